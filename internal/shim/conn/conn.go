@@ -96,7 +96,7 @@ type Conn struct {
 func newConn(h *Hub, nc net.Conn, addr netip.Addr, transport Transport) *Conn {
 	c := &Conn{
 		hub: h, o: &h.o, nc: nc, addr: addr, address: nc.RemoteAddr().String(), since: time.Now(),
-		in: input{r: nc, limit: h.o.MaxFrame}, out: newOutput(nc, h.o.MaxQueued), transport: transport,
+		in: input{r: readerOf(nc), limit: h.o.MaxFrame}, out: newOutput(nc, h.o.MaxQueued), transport: transport,
 	}
 	c.reads = c.readBurst
 	c.Reset()

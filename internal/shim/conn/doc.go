@@ -21,9 +21,9 @@
 // in the order of changes; their connections wait in the Outbox, each once, for
 // flushers, of which there are at most maxFlushers while there is work, or for
 // Outbox.Flush. These write only what the socket takes at once; while a socket is
-// full, and always if it cannot be asked (net.Pipe), a goroutine of that
-// connection waits for it. A reply to a read is appended while the view is held,
-// so that it cannot fall behind a later event.
+// full, and always if it cannot be asked (net.Pipe, a type that wraps a socket), a
+// goroutine of that connection waits for it. A reply to a read is appended while the
+// view is held, so that it cannot fall behind a later event.
 //
 // Of a Secure or Either listener's client the reader first shakes hands by TLS, with
 // handshakes under way bounded and the slowest the first to go; a certificate that the

@@ -10,10 +10,10 @@ const (
 	// wakeAt is how many connections wait for each flusher that is started
 	// before Flush is called: enough to be worth it, few enough that the first
 	// replies of a batch are on their way while the last ones are made.
-	wakeAt = 8
+	wakeAt = 32
 	// inline is how many connections the caller of Flush writes to by itself,
 	// which is sooner done than telling somebody else.
-	inline = 2
+	inline = 16
 	// maxFlushers bounds the flushers of an Outbox.
 	maxFlushers = 4
 )

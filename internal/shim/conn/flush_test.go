@@ -49,22 +49,9 @@ func (r *outRig) serve(nc net.Conn) *Conn {
 // socket returns a connection with little room on its way to the client.
 func (r *outRig) socket() (*Conn, net.Conn) {
 	r.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		r.Fatal(err)
-	}
-	defer l.Close()
-	client, err := net.Dial("tcp", l.Addr().String())
-	if err != nil {
-		r.Fatal(err)
-	}
-	server, err := l.Accept()
-	if err != nil {
-		r.Fatal(err)
-	}
-	_ = client.(*net.TCPConn).SetReadBuffer(64 << 10)
-	_ = server.(*net.TCPConn).SetWriteBuffer(64 << 10)
-	r.Cleanup(func() { client.Close() })
+	server, client := connected(r)
+	_ = client.SetReadBuffer(64 << 10)
+	_ = server.SetWriteBuffer(64 << 10)
 	return r.serve(server), client
 }
 
@@ -280,18 +267,11 @@ func TestCloseWhileSomeWait(t *testing.T) {
 
 // full is a socket that takes nothing, and runs meanwhile while it is asked.
 type full struct {
-	net.Conn
-	meanwhile func()
-}
-
-func (s full) SyscallConn() (syscall.RawConn, error) { return fullRaw{meanwhile: s.meanwhile}, nil }
-
-type fullRaw struct {
 	syscall.RawConn // nil
 	meanwhile       func()
 }
 
-func (r fullRaw) Write(func(fd uintptr) bool) error {
+func (r full) Write(func(fd uintptr) bool) error {
 	r.meanwhile()
 	return nil
 }
@@ -299,13 +279,13 @@ func (r fullRaw) Write(func(fd uintptr) bool) error {
 // Nobody begins to wait for a socket that was closed meanwhile: Hub.Close may be
 // over by then.
 func TestNobodyWaitsForAClosedSocket(t *testing.T) {
-	var o *output
 	var wait, closed bool
-	o = newOutput(full{meanwhile: func() {
+	o := newOutput(nil, 100)
+	o.raw = full{meanwhile: func() {
 		if o.unlock(append(o.lock(), "two"...)); closed {
 			o.close()
 		}
-	}}, 100)
+	}}
 	for _, closed = range []bool{false, true} {
 		wait = false
 		o.unlock(append(o.lock(), "one"...))

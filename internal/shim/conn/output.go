@@ -40,16 +40,11 @@ type output struct {
 }
 
 func newOutput(nc net.Conn, limit int) *output {
-	o := &output{nc: nc, limit: limit}
+	o := &output{nc: nc, limit: limit, raw: socketOf(nc)}
 	o.turn.L = &o.mu
-	if s, ok := nc.(syscall.Conn); ok && canWriteNoWait {
-		if raw, err := s.SyscallConn(); err == nil {
-			o.raw = raw
-			o.once = func(fd uintptr) bool {
-				o.took, o.err = writeNoWait(fd, o.tried)
-				return true
-			}
-		}
+	o.once = func(fd uintptr) bool {
+		o.took, o.err = writeNoWait(fd, o.tried)
+		return true
 	}
 	return o
 }

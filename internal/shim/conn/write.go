@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/hquorum/hquorum/internal/shim/audit"
@@ -87,7 +88,7 @@ func (c *Conn) submitWrite(h proto.RequestHeader, body []byte) (taken bool, err 
 // request makes a request of a write's frame; ok is false if that is malformed. Its
 // time is that of its arrival.
 func (c *Conn) request(h proto.RequestHeader, body []byte) (r *request, ok bool) {
-	op, ok := decodeWrite(h.Type, bytes.Clone(body)) // the input buffer is used again
+	op, ok := decodeWrite(h.Type, body)
 	r = &request{c: c, h: h, start: c.burst.start, weight: min(1+len(body)/outWeight, maxOutstanding), size: len(body)}
 	r.Request = tree.Request{
 		Session: c.session.ID, Epoch: c.session.Epoch, Identity: c.identity.Load(),
@@ -106,8 +107,8 @@ func (c *Conn) addOutstanding(weight int) error {
 	return nil
 }
 
-// decodeWrite reads the body of a write, whose memory becomes the op's. Of a malformed
-// one the op is what could be read.
+// decodeWrite reads the body of a write. The op shares no memory with it: the input buffer is
+// used again. Of a malformed one the op is what could be read.
 func decodeWrite(op proto.OpCode, body []byte) (tree.Op, bool) {
 	cur := jute.NewCursor(body)
 	var out tree.Op
@@ -131,7 +132,7 @@ func decodeWrite(op proto.OpCode, body []byte) (tree.Op, bool) {
 	case proto.OpSetData:
 		var r proto.SetDataRequest
 		r.Decode(&cur)
-		out = tree.SetData{Path: r.Path, Data: r.Data, Version: r.Version}
+		out = setData(r)
 	case proto.OpSetACL:
 		var r proto.SetACLRequest
 		r.Decode(&cur)
@@ -157,8 +158,16 @@ func create(op proto.OpCode, r proto.CreateRequest, ttl int64) tree.Create {
 	case proto.OpCreateTTL:
 		kind = tree.KindTTL
 	}
-	return tree.Create{Path: r.Path, Data: r.Data, ACL: r.ACL, Mode: r.Mode, TTL: ttl, Kind: kind}
+	return tree.Create{Path: r.Path, Data: own(r.Data), ACL: r.ACL, Mode: r.Mode, TTL: ttl, Kind: kind}
 }
+
+func setData(r proto.SetDataRequest) tree.SetData {
+	return tree.SetData{Path: r.Path, Data: own(r.Data), Version: r.Version}
+}
+
+// own returns a copy of data, which is null or empty if that is. It has no room to spare: all who
+// read the znode share it.
+func own(data []byte) []byte { return slices.Clip(bytes.Clone(data)) }
 
 func multi(r proto.MultiRequest) tree.Multi {
 	ops := make([]tree.Op, len(r.Ops))
@@ -173,7 +182,7 @@ func multi(r proto.MultiRequest) tree.Multi {
 				ops[i] = tree.Check(r)
 			}
 		case proto.SetDataRequest:
-			ops[i] = tree.SetData(r)
+			ops[i] = setData(r)
 		}
 	}
 	return tree.Multi{Ops: ops}

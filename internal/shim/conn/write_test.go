@@ -1,12 +1,12 @@
 package conn
 
 import (
+	"bytes"
 	"fmt"
+	"io"
 	"net"
 	"net/netip"
-	"os"
-	"strings"
-	"syscall"
+	"reflect"
 	"testing"
 	"time"
 
@@ -18,35 +18,30 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
-// void is a connection that takes everything at once.
-type void struct {
-	net.Conn // nil
-	*os.File
-}
-
-func (v void) Write(b []byte) (int, error)           { return v.File.Write(b) }
-func (v void) Read(b []byte) (int, error)            { return v.File.Read(b) }
-func (v void) Close() error                          { return v.File.Close() }
-func (v void) SyscallConn() (syscall.RawConn, error) { return v.File.SyscallConn() }
-func (void) RemoteAddr() net.Addr                    { return &net.TCPAddr{} }
-func (void) SetDeadline(time.Time) error             { return nil }
-func (void) SetReadDeadline(time.Time) error         { return nil }
-func (void) SetWriteDeadline(time.Time) error        { return nil }
-
-// toNobody is a connection with a session whose client reads everything.
+// toNobody is a connection with a session whose client reads everything. It is a pipe: time stands
+// still in a synctest while somebody waits for a socket.
 func toNobody(tb testing.TB) *Conn {
 	tb.Helper()
-	f, err := os.OpenFile(os.DevNull, os.O_RDWR, 0)
-	if err != nil {
-		tb.Fatal(err)
-	}
+	server, client := net.Pipe()
+	return discarding(tb, server, client)
+}
+
+// toSocket is toNobody over TCP.
+func toSocket(tb testing.TB) *Conn {
+	tb.Helper()
+	server, client := connected(tb)
+	return discarding(tb, server, client)
+}
+
+func discarding(tb testing.TB, server, client net.Conn) *Conn {
+	go func() { _, _ = io.Copy(io.Discard, client) }() // until it is closed
 	h := NewHub(Options{Outbox: NewOutbox(), Auth: auth.NewRegistry(auth.Options{}), Sessions: session.New(session.Options{Min: time.Second})})
 	tb.Cleanup(func() {
+		client.Close()
 		h.Close()
 		h.o.Sessions.Close()
-		f.Close()
 	})
-	c := newConn(h, void{File: f}, netip.IPv6Loopback(), Plain)
+	c := newConn(h, server, netip.IPv6Loopback(), Plain)
 	c.session, c.outstanding = session.Session{ID: 1}, &outstanding{}
 	c.burst.start = time.Now()
 	return c
@@ -59,8 +54,8 @@ var writes = []struct {
 	allocs float64 // of the request and its reply, apart from the rest of the server
 }{
 	{"set", proto.OpSetData, proto.SetDataRequest{Path: "/hbase/table/x", Data: make([]byte, 100), Version: -1}.Append(nil), 5},
-	{"delete", proto.OpDelete, proto.DeleteRequest{Path: "/hbase/table/x", Version: -1}.Append(nil), 5},
-	{"create", proto.OpCreate, proto.CreateRequest{Path: "/hbase/table/x", Data: make([]byte, 100), ACL: znode.OpenACL}.Append(nil), 8},
+	{"delete", proto.OpDelete, proto.DeleteRequest{Path: "/hbase/table/x", Version: -1}.Append(nil), 4},
+	{"create", proto.OpCreate, proto.CreateRequest{Path: "/hbase/table/x", Data: make([]byte, 100), ACL: znode.OpenACL}.Append(nil), 5},
 	{"multi", proto.OpMulti, proto.MultiRequest{Ops: []proto.MultiOp{
 		{Type: proto.OpDelete, Request: proto.DeleteRequest{Path: "/hbase/table/x", Version: -1}},
 		{Type: proto.OpSetData, Request: proto.SetDataRequest{Path: "/hbase/table/y", Data: make([]byte, 100), Version: -1}},
@@ -93,7 +88,7 @@ func roundTrip(tb testing.TB, c *Conn, op proto.OpCode, body []byte, out commit.
 
 func TestWritesAllocateLittle(t *testing.T) {
 	for _, w := range writes {
-		c := toNobody(t)
+		c := toSocket(t)
 		r, _ := c.request(proto.RequestHeader{Type: w.op}, w.body)
 		out := outcome(r.Request.Op)
 		const n = 20
@@ -103,11 +98,25 @@ func TestWritesAllocateLittle(t *testing.T) {
 	}
 }
 
+// TestWritesOutliveTheirFrames: the next request is read into the same memory.
+func TestWritesOutliveTheirFrames(t *testing.T) {
+	for _, w := range writes {
+		frame := bytes.Clone(w.body)
+		op, _ := decodeWrite(w.op, frame)
+		for i := range frame {
+			frame[i] = '?'
+		}
+		if want, _ := decodeWrite(w.op, w.body); !reflect.DeepEqual(op, want) {
+			t.Errorf("%s has become %+v", w.name, op)
+		}
+	}
+}
+
 func BenchmarkWrite(b *testing.B) {
 	for _, w := range writes {
 		for _, depth := range []int{1, 32} {
 			b.Run(fmt.Sprintf("%s/pipelined=%d", w.name, depth), func(b *testing.B) {
-				c := toNobody(b)
+				c := toSocket(b)
 				r, _ := c.request(proto.RequestHeader{Type: w.op}, w.body)
 				out := outcome(r.Request.Op)
 				b.ReportAllocs()
@@ -136,7 +145,7 @@ func BenchmarkDecodeWrite(b *testing.B) {
 func BenchmarkEncodeReply(b *testing.B) {
 	for _, w := range writes {
 		b.Run(w.name, func(b *testing.B) {
-			op, _ := decodeWrite(w.op, []byte(strings.Clone(string(w.body))))
+			op, _ := decodeWrite(w.op, w.body)
 			out := outcome(op)
 			var buf []byte
 			b.ReportAllocs()

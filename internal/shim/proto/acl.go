@@ -1,6 +1,8 @@
 package proto
 
 import (
+	"bytes"
+
 	"github.com/hquorum/hquorum/internal/shim/jute"
 	"github.com/hquorum/hquorum/shim/znode"
 )
@@ -44,6 +46,19 @@ func DecodeACL(c *jute.Cursor) []znode.ACL {
 		return nil
 	}
 	return acl
+}
+
+// openACL is the encoding of znode.OpenACL.
+var openACL = AppendACL(nil, znode.OpenACL)
+
+// decodeSharedACL is DecodeACL for a list that nobody modifies: that of nearly every znode is
+// znode.OpenACL itself.
+func decodeSharedACL(c *jute.Cursor) []znode.ACL {
+	if rest, open := bytes.CutPrefix(c.Rest(), openACL); open {
+		*c = jute.NewCursor(rest)
+		return znode.OpenACL
+	}
+	return DecodeACL(c)
 }
 
 // GetACLResponse answers getACL.

@@ -26,7 +26,7 @@ func (r CreateRequest) Append(dst []byte) []byte {
 func (r *CreateRequest) Decode(c *jute.Cursor) {
 	r.Path = znode.Path(c.Need())
 	r.Data = c.Buffer()
-	r.ACL = DecodeACL(c)
+	r.ACL = decodeSharedACL(c)
 	r.Mode = znode.CreateMode(c.Int())
 }
 
