@@ -93,6 +93,9 @@ func (c *Committer) firstBatch() *batch {
 		c.done(len(c.waiting))
 		return nil
 	}
+	if _, is := c.forwardTo(); is { // and so may another writer, from which b would take over
+		return nil
+	}
 	switch {
 	case c.journals(b):
 		c.write(b)

@@ -217,7 +217,7 @@ func TestSuccession(t *testing.T) {
 }
 
 // A server that has lost the store to another one takes no more writes: they go to
-// that one, unless whoever has them finds the store free and writes for all from then on.
+// that one.
 func TestRefused(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w, ann, bob := two(t, nil, slow(200*time.Millisecond))
@@ -236,8 +236,7 @@ func TestRefused(t *testing.T) {
 			t.Errorf("%+v", r.Outcome)
 		}
 		pass(time.Second)
-		_, bobWrites := bob.Head()
-		if got := cid.Stats().Relayed; got != 1 && !bobWrites {
+		if got := cid.Stats().Relayed; got != 1 {
 			t.Errorf("who writes now has done %d writes for others", got)
 		}
 		ann.must(session{}, create("/p/ann"))
