@@ -13,11 +13,9 @@ import (
 
 // batch is a record on its way into the log, and the writes that it answers.
 type batch struct {
-	before  *batch      // under way while this one is planned on its outcome; nil: none
-	tree    *tree.Batch // nil: nothing was planned yet
-	writes  []*Write
-	results []tree.Result
-	full    bool
+	before *batch // under way while this one is planned on its outcome; nil: none
+	planned
+	full bool
 
 	head record.Head    // of the record before
 	rev  store.Revision // of record.HeadKey, which holds it
@@ -36,6 +34,13 @@ type batch struct {
 	replied    chan reply // size 1
 
 	applied bool // under applier.mu: the replica has it, and the writes are answered
+}
+
+// planned are writes, and what they lead to.
+type planned struct {
+	tree    *tree.Batch // nil: nothing was planned yet
+	writes  []*Write
+	results []tree.Result
 }
 
 // reply is what the store said of a batch.
@@ -92,7 +97,7 @@ func (c *Committer) show(b *batch, v *replica.View) {
 		first = replica.NextZxid(max(b.head.Zxid, c.o.Floor), time.Now())
 		b.term = first
 	}
-	b.tree = c.newTree(view, first)
+	c.equip(b, view, first)
 }
 
 // otherOps is how many ops a transaction may have beside those of offices.
@@ -102,19 +107,22 @@ const otherOps = replica.MinCheckpointOps + 10
 // then.
 const recordSize = 256 << 10
 
-// newTree returns an empty tree.Batch against v: one that has served, if there is one.
-func (c *Committer) newTree(v tree.View, first znode.Zxid) *tree.Batch {
+// equip gives b an empty plan against v: in the memory of one that has served, if there is one.
+func (c *Committer) equip(b *batch, v tree.View, first znode.Zxid) {
 	if n := len(c.spare); n > 0 {
-		b := c.spare[n-1]
+		old := c.spare[n-1]
 		c.spare = c.spare[:n-1]
-		b.Reset(v, first)
-		return b
+		old.tree.Reset(v, first)
+		clear(old.writes)
+		clear(old.results)
+		b.planned = planned{old.tree, old.writes[:0], old.results[:0]}
+		return
 	}
 	limits := c.o.Store.Limits()
-	b := tree.NewBatch(v, first, tree.Limits{Bytes: limits.Bytes - replica.Spare, Enough: recordSize, Offices: max(limits.Ops-otherOps, 1)})
-	b.ExtendedTypes = !c.o.PlainTypes
-	b.Noted, b.EnforceQuota, b.Exceeded = c.o.Noted, c.o.EnforceQuota, c.o.Exceeded
-	return b
+	t := tree.NewBatch(v, first, tree.Limits{Bytes: limits.Bytes - replica.Spare, Enough: recordSize, Offices: max(limits.Ops-otherOps, 1)})
+	t.ExtendedTypes = !c.o.PlainTypes
+	t.Noted, t.EnforceQuota, t.Exceeded = c.o.Noted, c.o.EnforceQuota, c.o.Exceeded
+	b.tree = t
 }
 
 // sendable reports whether there is anything in b, and still somebody who waits for all of

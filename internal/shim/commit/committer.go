@@ -110,7 +110,7 @@ type Committer struct {
 	journal     journal
 	progress    progress
 	random      *mathrand.Rand
-	spare       []*tree.Batch // that were answered, two at most
+	spare       []planned // of batches that were answered, two at most
 }
 
 // New starts a Committer. The replica must be loaded before the first Submit.

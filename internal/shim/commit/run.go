@@ -224,7 +224,7 @@ func (c *Committer) finished(b *batch, r reply) {
 		c.o.Observe(Committed{len(b.writes), len(b.txn.Ops), len(b.txn.Compares), b.sent, r.took})
 	}
 	c.done(len(b.writes))
-	c.spare = append(c.spare, b.tree)
+	c.spare = append(c.spare, b.planned)
 }
 
 // done forgets the first n of the waiting writes.
