@@ -90,16 +90,13 @@ func (s *Server) FollowTree(ctx context.Context, scope TreeScope, sink TreeSink)
 // tellTree tells all that there is. Changes meanwhile are in the follower's
 // queue.
 func (s *Server) tellTree(ctx context.Context, f *treeFollower, sink TreeSink) error {
-	var todo []znode.Path // the next one last
-	s.replica.View(func(v *replica.View) {
-		todo = f.roots(v)
-	})
-	slices.Reverse(todo)
+	var walk *replica.Walk
+	s.replica.View(func(v *replica.View) { walk = replica.NewWalk(f.roots(v)...) })
 	var found []treeStep
-	for len(todo) > 0 {
+	for !walk.Done() {
 		found = found[:0]
 		s.replica.View(func(v *replica.View) {
-			for p, n := range v.Walk(&todo, treeBatch) {
+			for p, n := range walk.Next(v, treeBatch) {
 				found = append(found, treeStep{path: p, node: n})
 			}
 		})

@@ -21,9 +21,11 @@ type treeFollower struct {
 	spare []treeEvent // the last queue, to be used again
 	over  bool        // more happened than the queue could take
 
-	// What follows belongs to FollowTree's goroutine.
-	chosen map[znode.Path]bool // where the scope has no roots
-	fresh  bool                // the tree was told, its changes meanwhile were not
+	// chosen are the children of / that are followed, where the scope has no roots. FollowTree's goroutine
+	// changes it under mu or the replica's read lock; event holds mu and the write lock.
+	chosen map[znode.Path]bool
+	// fresh says that the tree was told, and its changes meanwhile were not. It is that goroutine's.
+	fresh bool
 }
 
 // treeEvent is what happened to a znode, or why it is gone.
@@ -42,8 +44,8 @@ type treeStep struct {
 	departure *Departure // nil: it is one of the others
 }
 
-// event notes what happened, or that it was too much. It is O(1) but for the
-// number of roots.
+// event notes what happened, or that it was too much, unless the sink will not hear of it anyway. It is
+// O(1) but for the number of roots.
 func (f *treeFollower) event(e treeEvent) {
 	if !f.concerns(e.path) {
 		return
@@ -51,7 +53,7 @@ func (f *treeFollower) event(e treeEvent) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	switch {
-	case f.over:
+	case f.over, !f.follows(e.path) && !decides(e.path):
 		return
 	case len(f.queue) == treeQueue:
 		f.over, f.queue = true, nil
@@ -91,6 +93,10 @@ func topOf(p znode.Path) znode.Path {
 	return p
 }
 
+// decides reports whether p, which is not /, bears on what TreeScope.Choose says: it is a child of /, or a
+// child of one.
+func decides(p znode.Path) bool { return len(p.Parent()) <= len(topOf(p)) }
+
 // take empties the queue. The result is valid until the next call.
 func (f *treeFollower) take() (events []treeEvent, over bool) {
 	f.mu.Lock()
@@ -111,7 +117,7 @@ func (f *treeFollower) forget() {
 // roots returns what the sink is to be told with all that is below.
 func (f *treeFollower) roots(v *replica.View) []znode.Path {
 	if len(f.scope.Roots) > 0 {
-		return slices.Clone(f.scope.Roots)
+		return f.scope.Roots
 	}
 	var roots []znode.Path
 	for _, name := range v.Children(znode.Root) {
@@ -188,7 +194,7 @@ func (f *treeFollower) steps(v *replica.View, events []treeEvent) []treeStep {
 		if !f.choose(v, top) {
 			continue
 		}
-		for p, n := range v.Walk(&[]znode.Path{top}, v.NodeCount()) {
+		for p, n := range replica.NewWalk(top).Next(v, v.NodeCount()) {
 			steps = append(steps, treeStep{path: p, node: n})
 		}
 		past(func(p znode.Path) bool { return below(p, top) })

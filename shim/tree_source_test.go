@@ -49,6 +49,20 @@ func TestEventsCostNobody(t *testing.T) {
 	}
 }
 
+// TestOtherProgramsWakeNobody: below a child of / that is not chosen, only that matters which may get it chosen.
+func TestOtherProgramsWakeNobody(t *testing.T) {
+	for path, want := range map[znode.Path]bool{
+		"/kafka": true, "/kafka/brokers": true, "/kafka/brokers/ids": false, "/k/b/i": false,
+		"/hbase/rs/host": true, "/hbase2/rs/host": false, "/zookeeper/quota": false,
+	} {
+		f := &treeFollower{chosen: map[znode.Path]bool{"/hbase": true}, wake: make(chan struct{}, 1)}
+		f.event(treeEvent{typ: znode.EventCreated, path: path})
+		if events, _ := f.take(); len(events) > 0 != want || len(f.wake) > 0 != want {
+			t.Errorf("%s: %d events, woken %d times", path, len(events), len(f.wake))
+		}
+	}
+}
+
 // BenchmarkFollowedEvent is what one follower costs an event, with the
 // allocation of its queue, which is kept.
 func BenchmarkFollowedEvent(b *testing.B) {

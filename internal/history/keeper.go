@@ -36,6 +36,9 @@ const Delay = 2 * flushEvery
 const (
 	// mostWaiting bounds what waits to be written, in bytes.
 	mostWaiting = 64 << 20
+	// enough is how many bytes are written without waiting for flushEvery. So the buffers stay small: the
+	// tree stands still while one grows.
+	enough = 1 << 20
 	// flushEvery is how old what was written may be until it can be read.
 	flushEvery = time.Second
 	// silence is after how long it is written that nothing has changed.
@@ -48,7 +51,8 @@ const (
 type Keeper struct {
 	o     Options
 	r     *replica.Replica
-	first *scan // until it is written
+	first *scan         // until it is written
+	due   chan struct{} // size 1: enough waits
 
 	mu      sync.Mutex
 	waiting entries
@@ -59,7 +63,7 @@ type Keeper struct {
 }
 
 // New returns a Keeper that writes when it has begun and is run.
-func New(o Options) *Keeper { return &Keeper{o: o} }
+func New(o Options) *Keeper { return &Keeper{o: o, due: make(chan struct{}, 1)} }
 
 // Begin has a first look at the tree that r shows, whose Hooks tell the Keeper. What happens from then
 // on is in the history.
@@ -73,8 +77,15 @@ func (k *Keeper) Applied(zxid znode.Zxid, t *record.Txn, numbers []int32) {
 		return
 	}
 	translate(&k.txn, zxid, t, numbers)
-	if k.waiting.add(&k.txn); len(k.waiting) > mostWaiting {
+	before := len(k.waiting)
+	switch k.waiting.add(&k.txn); {
+	case len(k.waiting) > mostWaiting:
 		k.over, k.waiting, k.left = true, nil, nil
+	case before/enough < len(k.waiting)/enough:
+		select {
+		case k.due <- struct{}{}:
+		default:
+		}
 	}
 }
 
@@ -157,6 +168,7 @@ type writer struct {
 	last  znode.Zxid // that was written
 	said  time.Time  // when it was written last that nothing has changed
 	most  int64      // size of the log at which a snapshot is due
+	spare entries    // that were written last, and serve again
 }
 
 func (w *writer) run(ctx context.Context) (err error) {
@@ -172,14 +184,12 @@ func (w *writer) run(ctx context.Context) (err error) {
 	if err := w.begin(context.WithoutCancel(ctx)); err != nil { // also if the server stops at once
 		return err
 	}
-	var spare entries
 	for ctx.Err() == nil {
 		now := time.Now()
-		waiting, whole, err := w.flush(spare[:0])
+		whole, err := w.flush()
 		if err != nil {
 			return err
 		}
-		spare = waiting
 		if whole && now.Sub(w.said) > silence {
 			if err := w.alive(now); err != nil {
 				return err
@@ -198,7 +208,9 @@ func (w *writer) run(ctx context.Context) (err error) {
 				return err
 			}
 		}
-		_ = pause.For(ctx, flushEvery) // its error is that ctx has ended
+		if err := w.wait(ctx); err != nil {
+			return err
+		}
 	}
 	if err := w.load.look(time.Second); err != nil { // what is left of a minute
 		return err
@@ -207,29 +219,47 @@ func (w *writer) run(ctx context.Context) (err error) {
 		return nil
 	}
 	now := time.Now()
-	_, whole, err := w.flush(nil)
+	whole, err := w.flush()
 	if err != nil || !whole {
 		return err
 	}
 	return errors.Join(w.alive(now), w.end(Stopped))
 }
 
+// wait returns after flushEvery, or when ctx ends. Meanwhile it writes whenever enough waits.
+func (w *writer) wait(ctx context.Context) error {
+	over := time.After(flushEvery)
+	for ctx.Err() == nil {
+		select {
+		case <-w.k.due:
+			if _, err := w.flush(); err != nil {
+				return err
+			}
+		case <-over:
+			return nil
+		case <-ctx.Done():
+		}
+	}
+	return nil
+}
+
 // flush writes what waits, and notes that all is written up to now, if it is whole.
-func (w *writer) flush(emptied entries) (written entries, whole bool, err error) {
+func (w *writer) flush() (whole bool, err error) {
 	now := time.Now()
-	waiting, left, whole := w.k.takeEntries(emptied)
+	waiting, left, whole := w.k.takeEntries(w.spare[:0])
+	w.spare = waiting
 	if err := w.write(waiting); err != nil {
-		return nil, false, err
+		return false, err
 	}
 	if len(left) > 0 {
 		if err := writeLines(w.k.o.Dir, departures, os.O_APPEND, left); err != nil {
-			return nil, false, err
+			return false, err
 		}
 	}
 	if whole && w.kept != nil {
 		err = w.kept.reach(now)
 	}
-	return waiting, whole, err
+	return whole, err
 }
 
 // end ends the run, if there is one.

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/rs/zerolog"
@@ -106,6 +107,25 @@ func begun(t *testing.T) *writer {
 	}
 	t.Cleanup(func() { _ = w.log.Close() })
 	return w
+}
+
+// TestEnough: a little waits for its time, and much is written at once.
+func TestEnough(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := begun(t)
+		done := make(chan error)
+		go func() { done <- w.wait(t.Context()) }()
+		for i, size := range []int{enough / 2, enough / 2, 10} {
+			w.k.Applied(znode.Zxid(i+1), &record.Txn{Changes: []record.Change{{Kind: record.DataSet, Path: "/a", Data: make([]byte, size)}}}, []int32{1})
+			synctest.Wait()
+			if want := []znode.Zxid{0, 2, 2}[i]; w.last != want {
+				t.Errorf("after %d transactions, %d are written", i+1, w.last)
+			}
+		}
+		if err := <-done; err != nil {
+			t.Error(err)
+		}
+	})
 }
 
 // TestMissing: where something was left out a run ends as failed, at the time up to which all was told.

@@ -99,8 +99,8 @@ type scan struct {
 	sessions    map[znode.SessionID]int32
 	clients     map[znode.SessionID]record.Client
 	acls        [][]znode.ACL
-	todo        []znode.Path // the next one last
-	found       []place      // by the latest look
+	walk        *replica.Walk
+	found       []place // by the latest look
 }
 
 type place struct {
@@ -110,7 +110,7 @@ type place struct {
 
 // newScan has had the first look, which is all that a small tree needs: so its moment is exact.
 func newScan(r *replica.Replica) *scan {
-	s := &scan{r: r, sessions: map[znode.SessionID]int32{}, clients: map[znode.SessionID]record.Client{}, todo: []znode.Path{znode.Root}}
+	s := &scan{r: r, sessions: map[znode.SessionID]int32{}, clients: map[znode.SessionID]record.Client{}, walk: replica.NewWalk(znode.Root)}
 	r.View(func(v *replica.View) {
 		s.begun, s.at, s.acls = v.Zxid(), time.Now(), slices.Collect(v.ACLs())
 		for id, session := range v.Sessions() {
@@ -127,7 +127,7 @@ func newScan(r *replica.Replica) *scan {
 // look finds the next znodes.
 func (s *scan) look(v *replica.View) {
 	s.seen, s.found = v.Zxid(), s.found[:0]
-	for p, n := range v.Walk(&s.todo, batch) {
+	for p, n := range s.walk.Next(v, batch) {
 		if n.Czxid <= s.begun {
 			s.found = append(s.found, place{p, datatree.Node{Node: n.Node, Creates: n.Creates, Pzxid: n.Pzxid}})
 		}
@@ -141,7 +141,7 @@ func (s *scan) write(ctx context.Context, out io.Writer) error {
 		for i := range s.found {
 			w.Node(s.found[i].path, &s.found[i].node)
 		}
-		if len(s.todo) == 0 {
+		if s.walk.Done() {
 			return w.Close()
 		}
 		if err := ctx.Err(); err != nil {

@@ -99,28 +99,6 @@ func (v *View) below(n *node, path []byte, do func(*node)) {
 	}
 }
 
-// Walk goes through the znodes of todo, whose last one is the first, and all that is below them,
-// parents first, but not more than so many. What is left to do is in todo then.
-func (v *View) Walk(todo *[]znode.Path, most int) iter.Seq2[znode.Path, *tree.Node] {
-	return func(yield func(znode.Path, *tree.Node) bool) {
-		for n := 0; n < most && len(*todo) > 0; n++ {
-			last := len(*todo) - 1
-			p := (*todo)[last]
-			*todo = (*todo)[:last]
-			node := v.Node(p)
-			if node == nil {
-				continue
-			}
-			for _, name := range slices.Backward(v.Children(p)) {
-				*todo = append(*todo, p.Child(name))
-			}
-			if !yield(p, node) {
-				return
-			}
-		}
-	}
-}
-
 // Nodes goes through all znodes, in no order.
 func (v *View) Nodes() iter.Seq2[znode.Path, *tree.Node] {
 	return func(yield func(znode.Path, *tree.Node) bool) {
