@@ -56,7 +56,8 @@ second signal skips the wait. The server also stops when its terminal closes. An
 does nothing: the server reads renewed certificates and keytabs by itself.
 
 Go collects garbage when the heap reaches 128 MiB, and then each time it has doubled. Set GOGC or
-GOMEMLIMIT to use Go's own rules instead.`,
+GOMEMLIMIT to use Go's own rules instead. A server with a journal runs on one thread more than
+it has CPUs, because one mostly waits for the disk. Set GOMAXPROCS to choose the number.`,
 		Example: `  hquorum serve
   hquorum serve --listen 10.0.0.5:2181 --data-dir /var/lib/hquorum --admin-listen 127.0.0.1:8080
   hquorum serve --config /etc/hquorum/hquorum.yaml

@@ -180,6 +180,9 @@ func (p *process) configure(ctx context.Context, s *instance.Instance) (c shim.C
 	if s.Backend.Embedded {
 		c.History.Leaders = leaderChanges
 	}
+	if c.Journal = s.Backend.Journal(p.Config.External.Prefix); c.Journal != nil {
+		addProcessor()
+	}
 	c.FirstReleaseGone = func() bool { return p.Config.Converts || s.Backend.Upgraded() }
 	p.starting.setReason("loading the data")
 	return c, err
