@@ -125,16 +125,15 @@ func (b *Bench) crud(ctx context.Context, s *server.Server, shape shape, d time.
 	return leave(ctx, pool)
 }
 
-// crudTarget: reads twice as fast and eight times when pipelined, writes 1.3
-// times with many under way and not slower with few.
+// writeTargets are how many times as fast as ZooKeeper's the writes are to be.
+var writeTargets = map[shape]float64{{1, 1}: 1.3, {16, 1}: 1.2, {256, 1}: 1.5, {16, 32}: 3}
+
+// crudTarget: reads twice as fast and eight times when pipelined, writes by writeTargets.
 func crudTarget(s shape, write bool) report.Target {
 	t := report.Target{Ratio: 2, P99: true, CPU: true, Whole: true}
-	many := s.sessions*s.window >= 256
 	switch {
-	case write && many:
-		t.Ratio = 1.3
 	case write:
-		t.Ratio = 1
+		t.Ratio = writeTargets[s]
 	case s.window > 1:
 		t.Ratio = 8
 	}
