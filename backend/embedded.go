@@ -180,7 +180,7 @@ func startEmbedded(ctx context.Context, c EmbeddedConfig) (*Backend, error) {
 	if err := b.recoverJournal(ctx, c); err != nil {
 		return nil, errors.Join(err, b.stop())
 	}
-	if c.Member.alone() && c.Journal != NoJournal {
+	if c.journals() {
 		b.journal = func(prefix string) store.Journal { return b.newJournal(c, prefix) }
 	}
 	return b, nil
@@ -293,7 +293,7 @@ func embedConfig(c EmbeddedConfig, dir string) *embed.Config {
 	cfg.Dir = dir
 	cfg.ListenClientUrls, cfg.AdvertiseClientUrls = nil, nil
 	cfg.AutoCompactionRetention = "0" // never: maintenance does it
-	cfg.CompactionBatchLimit, cfg.CompactionSleepInterval = compactionKeys, compactionPause
+	cfg.CompactionBatchLimit, cfg.CompactionSleepInterval = compactionKeys(c), compactionPause
 	cfg.QuotaBackendBytes = cmp.Or(c.Quota, embeddedQuota)
 	cfg.MaxTxnOps = embeddedTxnOps
 	cfg.MaxRequestBytes = uint(requestBytes(c))

@@ -22,6 +22,9 @@ import (
 // NoJournal, as EmbeddedConfig.Journal, has every write wait for etcd.
 const NoJournal = "off"
 
+// journals reports whether the etcd is one whose server may have a journal.
+func (c EmbeddedConfig) journals() bool { return c.Member.alone() && c.Journal != NoJournal }
+
 // Journal returns what answers the writes of a Server before its store has them, where that is below prefix. It is nil
 // where a write has to wait for etcd: in one that others write to as well, and with NoJournal. One Server may use it.
 func (b *Backend) Journal(prefix string) store.Journal {

@@ -17,15 +17,22 @@ import (
 
 const (
 	samplePeriod = time.Second
-	// While etcd compacts, writes wait for each step: it looks at so many keys,
-	// commits, and rests. With a million keys it takes 5 to 10 s, and a write
-	// waits for 15 ms now and then.
-	compactionKeys  = 3000
+	// compactionPause is for how long etcd rests between two steps of a compaction.
 	compactionPause = 10 * time.Millisecond
 	// turnTime is for how long only one member, by the clock, may defragment its
 	// file. It starts within the first third.
 	turnTime = 30 * time.Second
 )
+
+// compactionKeys is how many keys one step of a compaction takes. etcd reads all their values, from the disk if need
+// be, and takes no write meanwhile. Behind a journal keys are few, and hold up to a megabyte each. Otherwise there
+// may be thousands of new ones a second, with which the steps have to keep up.
+func compactionKeys(c EmbeddedConfig) int {
+	if c.journals() {
+		return 64
+	}
+	return 1000
+}
 
 // maintenance keeps an embedded etcd in order: it drops history when that has become
 // worth the scan of all keys that it costs, gives what a file no longer needs back

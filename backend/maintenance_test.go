@@ -48,17 +48,24 @@ func TestGrowth(t *testing.T) {
 	}
 }
 
-// TestKeeperCompacts: history goes, what is a few samples old stays, and so does the
-// data.
-func TestKeeperCompacts(t *testing.T) {
+// bareEtcd starts the etcd of a single server, without its maintenance.
+func bareEtcd(t *testing.T) *server {
+	t.Helper()
 	config := embedConfig(EmbeddedConfig{UnsafeNoSync: true, Log: zerolog.Nop()}, t.TempDir())
 	configureAlone(config)
 	e, err := startEtcd(t.Context(), config, zerolog.Nop())
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer e.Close()
+	t.Cleanup(func() { e.Close() })
 	<-e.Server.ReadyNotify()
+	return e
+}
+
+// TestKeeperCompacts: history goes, what is a few samples old stays, and so does the
+// data.
+func TestKeeperCompacts(t *testing.T) {
+	e := bareEtcd(t)
 	c := newMaintenance(e.Server, nil, 128*mib, EmbeddedConfig{Log: zerolog.Nop()})
 
 	var revisions []int64 // at each look
@@ -100,5 +107,25 @@ func TestKeeperCompacts(t *testing.T) {
 	}
 	if c.compact(t.Context(), c.growth.last+1, false) || told.Len() == 0 {
 		t.Error("it compacted an etcd that is gone, or did not say that it could not")
+	}
+}
+
+// TestCompactionTakesShortSteps: etcd takes no write during a step, which ends with a commit. Behind a journal a
+// thousand keys may hold hundreds of megabytes.
+func TestCompactionTakesShortSteps(t *testing.T) {
+	const keys, perStep = 1000, 100
+	e := bareEtcd(t)
+	for range keys {
+		if _, err := e.Server.Put(t.Context(), &pb.PutRequest{Key: []byte("k")}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	database := e.Server.Backend().(interface{ Commits() int64 })
+	before := database.Commits()
+	if _, err := e.Server.Compact(t.Context(), &pb.CompactionRequest{Revision: e.Server.KV().Rev(), Physical: true}); err != nil {
+		t.Fatal(err)
+	}
+	if steps := database.Commits() - before; steps < keys/perStep {
+		t.Errorf("%d keys were dropped in %d steps", keys, steps)
 	}
 }
