@@ -75,7 +75,7 @@ func (w *writer) finish(last znode.Zxid) error {
 	k := w.k
 	k.mu.Lock()
 	until, behind := k.waiting.split(last)
-	k.waiting = slices.Clone(behind)
+	k.waiting = behind // no copy: it may be long, and all writes wait for the lock
 	k.mu.Unlock()
 	return errors.Join(w.write(until), w.log.Close())
 }
