@@ -300,3 +300,51 @@ func TestUnreachable(t *testing.T) {
 		}
 	})
 }
+
+// TestCrashWhileStoreIsAway: sessions live on for as long as the store was away, but not that of a process that has
+// died meanwhile.
+func TestCrashWhileStoreIsAway(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		all, store := &ports{}, mem.NewServer(mem.Options{})
+		s := open(t, crashConfig("a", all), store.Open("/x/", nil))
+		defer s.Close()
+		admin := client(t, s)
+		mustCreate(admin, "/hbase", 0)
+		mustCreate(admin, "/hbase/rs", 0)
+		other, p := startProcess(t, s, all, 1, accepts, time.Hour), startProcess(t, s, all, 2, accepts, time.Minute)
+		store.SetDown(true)
+		p.kill()
+		died := time.Now()
+		time.Sleep(20 * time.Second)
+		store.SetDown(false)
+		time.Sleep(5 * time.Second)
+		other.resume(s)
+		time.Sleep(2 * time.Second)
+		if left := known(s); len(left) != 1 || left[0].Path != p.znode() || !left[0].Crashed || !left[0].Heard.Equal(died) {
+			t.Errorf("it died at %v; left: %+v", died, left)
+		}
+	})
+}
+
+// TestLastHeardBeforeStoreWasAway: a session ends later for the time in which the store was away, but its client was not
+// heard later for that.
+func TestLastHeardBeforeStoreWasAway(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		all, store := &ports{}, mem.NewServer(mem.Options{})
+		s := open(t, crashConfig("a", all), store.Open("/x/", nil))
+		defer s.Close()
+		admin := client(t, s)
+		mustCreate(admin, "/hbase", 0)
+		mustCreate(admin, "/hbase/rs", 0)
+		heard := time.Now()
+		startProcess(t, s, all, 1, accepts, time.Minute)
+		store.SetDown(true)
+		time.Sleep(20 * time.Second)
+		store.SetDown(false)
+		back := time.Now()
+		time.Sleep(2 * time.Minute)
+		if left := known(s); len(left) != 1 || left[0].Crashed || !left[0].Heard.Equal(heard) || left[0].Left.Sub(back) < time.Minute {
+			t.Errorf("it was heard at %v, and the store was back at %v; left: %+v", heard, back, left)
+		}
+	})
+}

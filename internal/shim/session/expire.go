@@ -107,7 +107,7 @@ func (m *Manager) dueSessions() ([]expiry, time.Duration) {
 	}
 	var silent []expiry
 	for _, o := range m.owned {
-		due := max(time.Duration(o.heard.Load())+o.Timeout, o.again)
+		due := max(o.silentSince()+o.Timeout, o.again)
 		switch {
 		case due > now:
 		case o.conn != nil && o.conn.Busy():

@@ -69,7 +69,8 @@ type Manager struct {
 // owned is a session of this server. All but heard and silence is under Manager.mu.
 type owned struct {
 	Session
-	heard          atomic.Int64 // nanoseconds since Manager.start
+	heard          atomic.Int64  // when its client was heard last, in nanoseconds since Manager.start
+	excused        time.Duration // until when its client's silence does not count, because the store was away
 	silence        silence
 	address        string        // of the last connection
 	conn           Conn          // nil: none
@@ -79,6 +80,9 @@ type owned struct {
 	again          time.Duration // when its expiry is tried again
 	loggedDeadline time.Duration // when its client was late, as logged; expireAll's alone
 }
+
+// silentSince returns from when the session's timeout counts. Manager.mu is held.
+func (o *owned) silentSince() time.Duration { return max(time.Duration(o.heard.Load()), o.excused) }
 
 // New returns a Manager. The replica must be loaded.
 func New(o Options) *Manager {
@@ -107,7 +111,7 @@ func (m *Manager) Touch(id znode.SessionID) {
 	m.mu.RLock()
 	if s := m.owned[id]; s != nil {
 		now := int64(m.now())
-		s.silence.note(now - s.heard.Swap(now))
+		s.silence.note(now - max(s.heard.Swap(now), int64(s.excused)))
 	}
 	m.mu.RUnlock()
 }
@@ -190,7 +194,7 @@ func (m *Manager) Info(id znode.SessionID) (info Info, ok bool) {
 
 func (o *owned) info(now time.Duration) Info {
 	return Info{
-		Session: o.Session, Heard: now - time.Duration(o.heard.Load()), Silence: o.silence.longest(),
+		Session: o.Session, Heard: now - o.silentSince(), Silence: o.silence.longest(),
 		Address: o.address, Connected: o.conn != nil,
 	}
 }

@@ -147,8 +147,8 @@ func (m *Manager) setTooMany(id znode.SessionID, is bool) {
 	m.tooMany[id] = max(cmp.Or(m.tooMany[id], maxLeft)/2, 1)
 	if o := m.owned[id]; o != nil {
 		o.closing = false
-		o.again = 0
-		o.heard.Store(int64(m.now() - o.Timeout))
+		o.again, o.excused = 0, m.now()-o.Timeout
+		o.heard.Store(int64(o.excused))
 		m.wakeExpiry()
 	}
 }

@@ -204,8 +204,7 @@ func (m *Manager) storeAnswered(now time.Time) {
 		return
 	}
 	for _, o := range m.owned {
-		heard := min(time.Duration(o.heard.Load())+silence, m.now())
-		o.heard.Store(int64(heard))
+		o.excused = min(o.silentSince()+silence, m.now())
 	}
 	for _, o := range m.orphans {
 		o.since = o.since.Add(silence)
@@ -220,6 +219,6 @@ func (m *Manager) Refresh() {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	for _, o := range m.owned {
-		o.heard.Store(int64(m.now()))
+		o.excused = m.now()
 	}
 }

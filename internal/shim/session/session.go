@@ -40,7 +40,7 @@ type Conn interface {
 // Info describes a session to operators.
 type Info struct {
 	Session
-	// Heard is how long ago the client was last heard.
+	// Heard is how long ago the client was last heard, less the time in which the store was away.
 	Heard time.Duration
 	// Silence is the longest that the client was silent in the last 5 to 10 minutes
 	// before it was last heard.
