@@ -39,7 +39,7 @@ func (w *world) crashes(h *judge.History, out *Result) (violations []judge.Viola
 		case older || p.reused || !aware || due > w.retired || troubled(h, p.crashed+aftermath, due):
 		default:
 			violations = append(violations, judge.Violation{
-				Property: "P20", Seq: last.Seq, Path: p.path, Session: p.session,
+				Property: "P20", Seq: p.closed, Path: p.path, Session: p.session,
 				Text: fmt.Sprintf("the process behind %s crashed at %v, which was not noticed within %v", p.path, p.crashed, noticed),
 			})
 		}

@@ -24,11 +24,21 @@ type process struct {
 	port    net.Listener // nobody accepts, and the kernel takes connections all the same
 	path    string
 	session int64
-	served  time.Duration // since when it was without a break
+	served  time.Duration // since when it was without a break; 0: it waits for its next answer
 
 	crashed time.Duration // 0: it has not
+	closed  judge.Seq     // where in the history its port was closed
 	reused  bool          // the next process has listened at its port at once
 	shaken  int           // how often it has lost its connection, or stood still, and lived
+}
+
+// disconnects notes that a process ends its connection, and lives. A server connects to the port only while the process
+// has a connection, so one that has not learned the port by now begins anew when the process is back.
+func (p *process) disconnects(now time.Duration) {
+	p.shaken++
+	if now-p.served < known {
+		p.served = 0
+	}
 }
 
 // regionServer starts one process after the other until ctx ends.
@@ -74,7 +84,7 @@ func (c *client) register(ctx context.Context, p *process) bool {
 			wire.Op{Code: wire.Create, Path: "/hbase", ACL: openACL}, wire.Op{Code: wire.Create, Path: rsPath, ACL: openACL},
 			wire.Op{Code: wire.Create, Path: p.path, ACL: openACL, Flags: 1})
 		if ok && !a[2].Lost && (a[2].Err == wire.OK || a[2].Err == wire.NodeExists) {
-			c.w.rec.Do(func(_ judge.Seq, at time.Duration) { p.served = at })
+			p.served = c.w.rec.Now()
 			return true
 		}
 	}
@@ -93,19 +103,23 @@ func (c *client) live(ctx context.Context, p *process) {
 		c.Set(func() {
 			what, rest, ended = c.Rand.IntN(200), time.Duration(c.Rand.Int64N(int64(3*time.Second))), c.Session != p.session
 		})
+		answered := ok && !a[0].Lost
+		if answered && p.served == 0 {
+			p.served = c.w.rec.Now()
+		}
 		switch {
 		case ctx.Err() != nil:
 			c.retire(c.w.ctx, p)
 			return
 		case ended || ok && a[0].Err == wire.NoNode:
 			return
-		case !ok || a[0].Lost:
-			c.w.rec.Do(func(_ judge.Seq, at time.Duration) { p.served = at })
+		case !answered:
+			p.served = 0
 		case what < 2:
-			p.shaken++
+			p.disconnects(c.w.rec.Now())
 			c.Drop()
 		case what < 4:
-			p.shaken++
+			p.disconnects(c.w.rec.Now())
 			c.Set(func() { c.Away = true })
 			c.HangUp()
 			_ = pause.For(ctx, rest)
@@ -130,8 +144,8 @@ func (c *client) live(ctx context.Context, p *process) {
 
 // close closes the port of a process, and returns when.
 func (c *client) close(p *process) (now time.Duration) {
-	c.w.rec.Do(func(_ judge.Seq, at time.Duration) {
-		now = at
+	c.w.rec.Do(func(seq judge.Seq, at time.Duration) {
+		now, p.closed = at, seq
 		c.w.rec.History().Closed[p.session] = at
 	})
 	_ = p.port.Close()
