@@ -47,17 +47,19 @@ func Crud(ctx context.Context, b *Bench) error {
 			return err
 		}
 		return b.settle(s, func(note func(op string, rate float64)) error {
-			return b.crud(ctx, s, shape{16, 32}, warmTime, func(p report.Point) { note(p.Op, p.Rate) })
+			return b.crud(ctx, []*server.Server{s}, shape{16, 32}, warmTime, func(p report.Point) { note(p.Op, p.Rate) })
 		})
 	}
 	shapes = slices.DeleteFunc(shapes, func(s shape) bool { return !matches(b.Shapes, s.String()) })
-	return b.rounds(ctx, b.withLimit(), prepare, func(ctx context.Context, s *server.Server, round int) error {
-		for _, shape := range shapes {
-			if err := b.crud(ctx, s, shape, b.Time, func(p report.Point) { b.record(round, p) }); err != nil {
-				return err
+	return b.roundsOfAll(ctx, b.withLimit(), prepare, func(servers []*server.Server, round int) error {
+		return b.resumed(ctx, func() error {
+			for _, shape := range shapes {
+				if err := b.crud(ctx, servers, shape, b.Time, func(p report.Point) { b.record(round, p) }); err != nil {
+					return err
+				}
 			}
-		}
-		return nil
+			return nil
+		}, servers...)
 	})
 }
 
@@ -87,42 +89,57 @@ func (b *Bench) prepareCrud(ctx context.Context, s *server.Server) error {
 	return nil
 }
 
-// crud measures every operation with one shape.
-func (b *Bench) crud(ctx context.Context, s *server.Server, shape shape, d time.Duration, record func(report.Point)) error {
-	pool, err := open(ctx, s, shape.sessions, sessionTimeout)
-	if err != nil {
-		return err
+// crudOps are the operations of crud. A program may need the znodes that the sessions create and delete.
+var crudOps = []struct {
+	name    string
+	write   bool
+	program func(made *family, i int) load.Program
+}{
+	{"create", true, (*family).creating},
+	{"set", true, func(_ *family, i int) load.Program { return picking(crudSet, crudNodes)(i) }},
+	{"get", false, func(_ *family, i int) load.Program { return picking(crudGet, crudNodes)(i) }},
+	{"exists", false, func(_ *family, i int) load.Program { return picking(crudExists, crudNodes)(i) }},
+	{"children", false, func(_ *family, i int) load.Program { return picking(crudChildren, crudParents)(i) }},
+	{"delete", true, (*family).removing},
+}
+
+// crud measures every operation with one shape, on servers that alternate.
+func (b *Bench) crud(ctx context.Context, servers []*server.Server, shape shape, d time.Duration, record func(report.Point)) (err error) {
+	pools, made := make([]*load.Pool, len(servers)), make([]*family, len(servers))
+	for n, s := range servers {
+		if pools[n], err = open(ctx, s, shape.sessions, sessionTimeout); err != nil {
+			return fmt.Errorf("%s: %w", s.Name, err)
+		}
+		made[n] = newFamily(shape.sessions,
+			func(int) *load.Template { return crudCreate },
+			func(int) *load.Template { return crudDelete })
 	}
-	made := newFamily(shape.sessions,
-		func(int) *load.Template { return crudCreate },
-		func(int) *load.Template { return crudDelete })
-	for _, op := range []struct {
-		name    string
-		write   bool
-		program func(i int) load.Program
-	}{
-		{"create", true, made.creating},
-		{"set", true, picking(crudSet, crudNodes)},
-		{"get", false, picking(crudGet, crudNodes)},
-		{"exists", false, picking(crudExists, crudNodes)},
-		{"children", false, picking(crudChildren, crudParents)},
-		{"delete", true, made.removing},
-	} {
+	for _, op := range crudOps {
 		needed := op.name == "create" && matches(b.Ops, "delete")
 		if !needed && !matches(b.Ops, op.name) {
 			continue
 		}
 		point := report.Point{Scenario: "crud", Op: op.name, Shape: shape.String(), Target: crudTarget(shape, op.write)}
-		point, err := b.steady(ctx, pool, s, point, shape.window, op.program, d)
-		if err != nil {
+		sides := make([]*side, len(servers))
+		for n, s := range servers {
+			sides[n] = &side{measurement: measurement{pool: pools[n], server: s, point: point}}
+			for i := range shape.sessions {
+				sides[n].programs = append(sides[n].programs, op.program(made[n], i))
+			}
+		}
+		if err := b.alternate(ctx, sides, shape.window, d); err != nil {
 			return err
 		}
-		record(point)
+		for _, s := range sides {
+			record(s.result())
+		}
 	}
-	if err := made.removeRest(ctx, pool, shape.window); err != nil {
-		return err
+	for n, pool := range pools {
+		if err := errors.Join(made[n].removeRest(ctx, pool, shape.window), leave(ctx, pool)); err != nil {
+			return fmt.Errorf("%s: %w", servers[n].Name, err)
+		}
 	}
-	return leave(ctx, pool)
+	return nil
 }
 
 // writeTargets are how many times as fast as ZooKeeper's the writes are to be.

@@ -25,7 +25,7 @@ func Growth() []Scenario {
 					return err
 				}
 				return once.settle(s, func(note func(op string, rate float64)) error {
-					return once.crud(ctx, s, shape{16, 32}, warmTime/2, func(p report.Point) { note(p.Op, p.Rate) })
+					return once.crud(ctx, []*server.Server{s}, shape{16, 32}, warmTime/2, func(p report.Point) { note(p.Op, p.Rate) })
 				})
 			}
 			return once.rounds(ctx, b.peers(), prepare, func(ctx context.Context, s *server.Server, _ int) error {

@@ -10,14 +10,17 @@ import (
 	"github.com/hquorum/hquorum/test/bench/load"
 )
 
-// Pause stops the server's clock, so to speak. Its sessions must be closed.
+// Pause stops the server's processes. Unless it is for a moment, its sessions must be closed.
 func (s *Server) Pause() error { return s.signal(syscall.SIGSTOP) }
 
-// Resume ends Pause and waits until the server gives sessions. A quorum may find
+// Continue ends a Pause that was too short for any timeout to pass.
+func (s *Server) Continue() error { return s.signal(syscall.SIGCONT) }
+
+// Resume ends a long Pause and waits until the server gives sessions. A quorum may find
 // that its members were silent for too long, and elect a leader once more: it is
 // waited for until sessions with all its servers have lived for a while.
 func (s *Server) Resume(ctx context.Context) error {
-	if err := s.signal(syscall.SIGCONT); err != nil {
+	if err := s.Continue(); err != nil {
 		return err
 	}
 	const settled = 2 * time.Second

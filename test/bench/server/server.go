@@ -131,7 +131,7 @@ func (s *Server) First() *Server {
 
 // Stop ends the server and removes its data.
 func (s *Server) Stop() error {
-	if err := s.signal(syscall.SIGCONT); err != nil {
+	if err := s.Continue(); err != nil {
 		return err
 	}
 	return s.stop()

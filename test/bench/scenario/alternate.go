@@ -1,0 +1,57 @@
+package scenario
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/hquorum/hquorum/test/bench/load"
+)
+
+// turnTime is how long a server is measured before the next one has its turn. A shared machine
+// changes its speed within seconds, and both sides of a ratio have to get the same.
+const turnTime = 300 * time.Millisecond
+
+// side is one server's part of a comparison.
+type side struct {
+	measurement
+	programs []load.Program // by session; they go on from turn to turn
+}
+
+// alternate measures each side for a time d in all, in short turns, or until a program is over.
+// A server is paused outside its turns, so what it does in the background slows down only itself.
+func (b *Bench) alternate(ctx context.Context, sides []*side, window int, d time.Duration) (err error) {
+	turns := max(1, d/turnTime)
+	if len(sides) == 1 || b.Profiles != "" { // a profile is taken in one piece
+		turns = 1
+	}
+	for _, s := range sides {
+		err = errors.Join(err, s.server.Pause())
+	}
+	order := slices.Clone(sides)
+	for left, over := turns, false; left > 0 && !over && err == nil; left-- {
+		over, err = b.turns(ctx, order, window, d/turns)
+		slices.Reverse(order)
+	}
+	for _, s := range sides {
+		err = errors.Join(err, s.server.Continue())
+	}
+	return err
+}
+
+// turns gives each side one turn, and reports whether a program is over.
+func (b *Bench) turns(ctx context.Context, sides []*side, window int, d time.Duration) (over bool, err error) {
+	for _, s := range sides {
+		if err := s.server.Continue(); err != nil {
+			return false, err
+		}
+		ended, err := b.addSteady(ctx, &s.measurement, window, func(i int) load.Program { return s.programs[i] }, d)
+		if err = errors.Join(err, s.server.Pause()); err != nil {
+			return false, fmt.Errorf("%s: %w", s.server.Name, err)
+		}
+		over = over || ended
+	}
+	return over, nil
+}
