@@ -167,7 +167,6 @@ type writer struct {
 	begun znode.Zxid // the last one in the last snapshot
 	last  znode.Zxid // that was written
 	said  time.Time  // when it was written last that nothing has changed
-	most  int64      // size of the log at which a snapshot is due
 	spare entries    // that were written last, and serve again
 }
 
@@ -203,7 +202,7 @@ func (w *writer) run(ctx context.Context) (err error) {
 				return err
 			}
 		}
-		if !whole || w.kept == nil || w.log.Size() > w.most {
+		if !whole || w.kept == nil || w.log.Size() > w.k.logLimit() {
 			if err := w.begin(ctx); err != nil && ctx.Err() == nil {
 				return err
 			}

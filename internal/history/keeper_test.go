@@ -5,6 +5,7 @@ import (
 	"os/signal"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"syscall"
 	"testing"
@@ -17,6 +18,9 @@ import (
 	"github.com/hquorum/hquorum/internal/datatree"
 	"github.com/hquorum/hquorum/internal/shim/record"
 	"github.com/hquorum/hquorum/internal/shim/replica"
+	"github.com/hquorum/hquorum/internal/shim/replica/replicatest"
+	"github.com/hquorum/hquorum/shim/store"
+	"github.com/hquorum/hquorum/shim/store/mem"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
@@ -107,6 +111,32 @@ func begun(t *testing.T) *writer {
 	}
 	t.Cleanup(func() { _ = w.log.Close() })
 	return w
+}
+
+// TestLogLimit: the larger the tree is now, the longer a log may get before the next snapshot.
+func TestLogLimit(t *testing.T) {
+	const mb = 1 << 20
+	st := mem.NewServer(mem.Options{}).Open("", nil)
+	replicatest.Create(t, st)
+	k := New(Options{Size: 1024 * mb})
+	k.r = replicatest.Stored(t, st)
+	data, znodes := make([]byte, mb), 0
+	for _, step := range []struct{ znodes, limit int }{{1, 64}, {30, 120}, {100, 256}, {20, 80}} {
+		var txn record.Txn
+		for ; znodes < step.znodes; znodes++ {
+			txn.Changes = append(txn.Changes, record.Change{Kind: record.ZnodeCreated, Path: znode.Root.Child(strconv.Itoa(znodes)), Data: data})
+		}
+		for ; znodes > step.znodes; znodes-- {
+			txn.Changes = append(txn.Changes, record.Change{Kind: record.ZnodeDeleted, Path: znode.Root.Child(strconv.Itoa(znodes - 1))})
+		}
+		next := &record.Record{Head: record.Head{Zxid: k.r.Zxid() + 1}, Before: k.r.Zxid(), Txns: []record.Txn{txn}}
+		if err := k.r.Apply(store.Change{}, next, nil); err != nil {
+			t.Fatal(err)
+		}
+		if got := k.logLimit() / mb; got != int64(step.limit) {
+			t.Errorf("with %d znodes of 1 MB a log may have %d MB, want %d", znodes, got, step.limit)
+		}
+	}
 }
 
 // TestEnough: a little waits for its time, and much is written at once.

@@ -17,10 +17,20 @@ import (
 const (
 	// batch is how many znodes are looked at at once: no change is applied in the meantime.
 	batch = 256
-	// leastLog is the size of a log before there is a new snapshot: more if the tree is larger, and a
-	// quarter of all that may be kept at most.
-	leastLog = 64 << 20
+	// leastLog is the size of a log before there is a new snapshot, and logPerSnapshot how many times as large as
+	// that snapshot it is at least: a snapshot costs several times the CPU of as much log, and holds up writes.
+	leastLog       = 64 << 20
+	logPerSnapshot = 4
+	// znodeSize is what a znode takes in a snapshot beside its path and its data.
+	znodeSize = 76
 )
+
+// logLimit is the size of a log at which a snapshot is due. That is a quarter of all that may be kept at most.
+func (k *Keeper) logLimit() int64 {
+	var snapshot int64
+	k.r.View(func(v *replica.View) { snapshot = v.DataSize() + znodeSize*int64(v.NodeCount()) })
+	return min(max(leastLog, logPerSnapshot*snapshot), k.o.Size/4)
+}
 
 // begin writes a snapshot, and makes the log begin anew behind it.
 func (w *writer) begin(ctx context.Context) error {
@@ -33,11 +43,8 @@ func (w *writer) begin(ctx context.Context) error {
 		}
 		tree = newScan(k.r)
 	}
-	size := int64(0)
 	err := datadir.Keep(k.o.Dir, tree.begun, func(out io.Writer) (znode.Zxid, error) {
-		counted := &counter{Writer: out}
-		err := tree.write(ctx, counted)
-		size = counted.size
+		err := tree.write(ctx, out)
 		return tree.seen, err
 	})
 	if err != nil {
@@ -60,7 +67,7 @@ func (w *writer) begin(ctx context.Context) error {
 	if err := w.log.Write((&datatree.Txn{Zxid: tree.begun, Time: tree.at.UnixMilli(), Clients: tree.clients}).Append(nil)); err != nil {
 		return err
 	}
-	w.begun, w.last, w.most = tree.begun, tree.begun, min(max(leastLog, size), k.o.Size/4)
+	w.begun, w.last = tree.begun, tree.begun
 	oldest := time.Now().Add(-k.o.Age)
 	if w.kept == nil {
 		if w.kept, err = beginRun(k.o.Dir, tree.at, oldest); err != nil {
@@ -78,16 +85,6 @@ func (w *writer) finish(last znode.Zxid) error {
 	k.waiting = behind // no copy: it may be long, and all writes wait for the lock
 	k.mu.Unlock()
 	return errors.Join(w.write(until), w.log.Close())
-}
-
-type counter struct {
-	io.Writer
-	size int64
-}
-
-func (c *counter) Write(b []byte) (int, error) {
-	c.size += int64(len(b))
-	return c.Writer.Write(b)
 }
 
 // scan reads the tree that r shows, while it changes. What came behind begun is left out: the log has
