@@ -59,6 +59,7 @@ func (c *Committer) plan(b *batch, waiting []*Write) {
 	}
 	c.o.Replica.View(func(v *replica.View) {
 		c.show(b, v)
+		c.prefetch(v, waiting[len(b.writes):most])
 		for _, w := range waiting[len(b.writes):most] {
 			var r tree.Result
 			// Answered are those that somebody has given up, or that the replica knows of by now.
@@ -72,6 +73,23 @@ func (c *Committer) plan(b *batch, waiting []*Write) {
 			b.writes, b.results = append(b.writes, w), append(b.results, r)
 		}
 	})
+}
+
+// prefetch has v fetch the znodes that writes are about.
+func (c *Committer) prefetch(v *replica.View, writes []*Write) {
+	for _, w := range writes {
+		switch op := w.Request.Op.(type) {
+		case tree.Create:
+			c.paths = append(c.paths, op.Path)
+		case tree.SetData:
+			c.paths = append(c.paths, op.Path)
+		case tree.Delete:
+			c.paths = append(c.paths, op.Path)
+		}
+	}
+	v.Prefetch(c.paths)
+	clear(c.paths)
+	c.paths = c.paths[:0]
 }
 
 // show has b planned against v and, over it, what the batch before will change. If the

@@ -110,7 +110,8 @@ type Committer struct {
 	journal     journal
 	progress    progress
 	random      *mathrand.Rand
-	spare       []planned // of batches that were answered, two at most
+	spare       []planned    // of batches that were answered, two at most
+	paths       []znode.Path // for prefetch
 }
 
 // New starts a Committer. The replica must be loaded before the first Submit.

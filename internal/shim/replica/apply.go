@@ -100,6 +100,7 @@ func (r *Replica) applyRecord(rec *record.Record, answer Answer) {
 	if answer != nil {
 		answer(-1, nil)
 	}
+	r.prefetch(rec)
 	zxid := rec.First()
 	for i := range rec.Txns {
 		t := &rec.Txns[i]

@@ -48,6 +48,7 @@ type Replica struct {
 	made        []*tree.Node      // by the transaction that is being applied
 	counted     []int32           // for Hooks.Applied
 	sessions    []sessionChange   // by the record that is
+	paths       []znode.Path      // for prefetch
 	servers     map[string]string // by id: what they have registered with
 	secret      *record.Secret    // nil: there is none
 	recent      []record.Head     // of the last records, the latest last
