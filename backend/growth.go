@@ -1,6 +1,9 @@
 package backend
 
-import "math"
+import (
+	"math"
+	"slices"
+)
 
 const (
 	// history is how many samples old a revision must be to be dropped up to: the
@@ -9,9 +12,10 @@ const (
 	history = 3
 	// minGrowth is how much a database grows at least before a compaction.
 	minGrowth = 16 << 20 // bytes
-	// A database that grows by more than busy bytes between two samples has better
-	// things to do: its history may grow to busyFactor times as much first.
-	busy       = 4 << 20
+	// A database that grows by more than busy bytes a sample has better things to do:
+	// its history may grow to busyFactor times as much first. That is a few thousand
+	// writes. The mean of the last samples counts, since a journal's writes come in bulk.
+	busy       = 256 << 10
 	busyFactor = 8
 )
 
@@ -19,12 +23,11 @@ const (
 type growth struct {
 	quota int64 // of the database file, in bytes
 
-	revisions [history]int64 // the last samples, in a circle
-	next      int
-	least     int64 // bytes in use, since the last compaction or the start
-	before    int64 // bytes in use, at the last sample
-	last      int64 // the last compaction; 0: none since the start
-	quiet     bool  // it did not grow much between the last two samples
+	revisions, sizes [history]int64 // the last samples, in a circle
+	next             int
+	least            int64 // bytes in use, since the last compaction or the start
+	last             int64 // the last compaction; 0: none since the start
+	quiet            bool  // it did not grow much during the last samples
 }
 
 func newGrowth(quota int64) growth { return growth{quota: quota, least: math.MaxInt64} }
@@ -38,17 +41,17 @@ func newGrowth(quota int64) growth { return growth{quota: quota, least: math.Max
 // what it reads stays.
 func (g *growth) sample(revision, inUse int64) (upTo int64, worth bool) {
 	upTo = g.revisions[g.next]
-	g.revisions[g.next] = revision
+	g.quiet = inUse-slices.Min(g.sizes[:]) <= history*busy
+	g.revisions[g.next], g.sizes[g.next] = revision, inUse
 	g.next = (g.next + 1) % history
 	g.least = min(g.least, inUse)
 	enough := int64(minGrowth)
 	if g.last > 0 {
 		enough = max(enough, g.least/2)
 	}
-	if g.quiet = inUse-g.before <= busy; !g.quiet {
+	if !g.quiet {
 		enough *= busyFactor
 	}
-	g.before = inUse
 	return upTo, upTo > g.last && inUse-g.least >= min(enough, g.quota/8)
 }
 
