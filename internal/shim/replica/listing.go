@@ -4,6 +4,8 @@ import (
 	"encoding/binary"
 	"iter"
 	"slices"
+	"sort"
+	"strings"
 )
 
 // listing is a sorted set of names, held as a reply to getChildren carries them
@@ -16,6 +18,9 @@ import (
 type listing struct {
 	len    int
 	chunks [][]byte // none is empty
+	// bounds[i] is behind the names of chunk i, and behind none of the next one. So a search
+	// need not read chunks, each of which is elsewhere in memory.
+	bounds []string
 }
 
 const (
@@ -66,10 +71,13 @@ func (l *listing) insert(name string) bool {
 		l.put(i, at, name)
 	case at == len(chunk) && i+1 < len(l.chunks) && fits(l.chunks[i+1], name):
 		l.put(i+1, 0, name)
+		l.bounds[i] = strings.Clone(name)
 	case at == len(chunk): // rising names fill one chunk after the other
 		l.add(i+1, name)
+		l.separate(i)
 	case at == 0: // and so do falling ones
 		l.add(i, name)
+		l.separate(i)
 	default:
 		l.split(i)
 		return l.insert(name)
@@ -79,18 +87,14 @@ func (l *listing) insert(name string) bool {
 
 func fits(chunk []byte, name string) bool { return len(chunk)+lenSize+len(name) <= chunkSize }
 
-// find returns the number of the chunk where name is or belongs, 0 at least.
+// find returns the number of the chunk where name is or belongs.
 func (l *listing) find(name string) int {
-	low, high := 0, len(l.chunks)
-	for low < high {
-		middle := (low + high) / 2
-		if string(first(l.chunks[middle])) <= name {
-			low = middle + 1
-		} else {
-			high = middle
-		}
-	}
-	return max(low-1, 0)
+	return sort.Search(len(l.bounds), func(i int) bool { return l.bounds[i] > name })
+}
+
+// separate puts a bound between chunk i and the next, one of which is new.
+func (l *listing) separate(i int) {
+	l.bounds = slices.Insert(l.bounds, i, string(first(l.chunks[i+1])))
 }
 
 // first returns the first name of a chunk, or of what is left of one.
@@ -142,6 +146,7 @@ func (l *listing) split(i int) {
 	right := append(make([]byte, 0, max(chunkSize, len(chunk)-at)), chunk[at:]...)
 	l.chunks[i] = chunk[:at]
 	l.chunks = slices.Insert(l.chunks, i+1, right)
+	l.separate(i)
 }
 
 // remove drops name and reports whether it was there.
@@ -181,8 +186,12 @@ func (l *listing) merge(i int) {
 
 func (l *listing) drop(i int) {
 	l.chunks = slices.Delete(l.chunks, i, i+1)
+	if len(l.bounds) > 0 {
+		before := max(i-1, 0)
+		l.bounds = slices.Delete(l.bounds, before, before+1)
+	}
 	if roomy(l.chunks, 4) {
-		l.chunks = slices.Clone(l.chunks)
+		l.chunks, l.bounds = slices.Clone(l.chunks), slices.Clone(l.bounds)
 	}
 }
 

@@ -42,6 +42,11 @@ func (l *listing) sound(t *testing.T, names []string) {
 		if len(chunk) == 0 || len(chunk) > chunkSize && len(chunk) != lenSize+len(first(chunk)) {
 			t.Fatalf("chunk %d has %d bytes", i, len(chunk))
 		}
+		for ; len(chunk) > 0; chunk = chunk[lenSize+len(first(chunk)):] {
+			if found := l.find(string(first(chunk))); found != i {
+				t.Fatalf("%q is in chunk %d, and is looked for in %d", first(chunk), i, found)
+			}
+		}
 	}
 }
 
