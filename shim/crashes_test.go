@@ -92,6 +92,14 @@ func connectTo(t *testing.T, s *Server, from net.IP) *conntest.Client {
 	return conntest.New(t, client)
 }
 
+// createRS creates /hbase/rs, and returns the client that has done it.
+func createRS(t *testing.T, s *Server) *conntest.Client {
+	admin := client(t, s)
+	mustCreate(admin, "/hbase", 0)
+	mustCreate(admin, "/hbase/rs", 0)
+	return admin
+}
+
 // startProcess starts the nth region server, whose port answers so. It is silent from then on.
 func startProcess(t *testing.T, s *Server, all *ports, n int, a portAnswer, timeout time.Duration) *process {
 	p := &process{t: t, ports: all, address: "10.0.0." + strconv.Itoa(n) + ":16020", machine: machine(n)}
@@ -182,9 +190,7 @@ func TestCrashes(t *testing.T) {
 				all := &ports{}
 				s := open(t, crashConfig("a", all), mem.NewServer(mem.Options{}).Open("/x/", nil))
 				defer s.Close()
-				admin := client(t, s)
-				mustCreate(admin, "/hbase", 0)
-				mustCreate(admin, "/hbase/rs", 0)
+				admin := createRS(t, s)
 				other := startProcess(t, s, all, 1, accepts, time.Hour)
 				p := startProcess(t, s, all, 2, c.port, time.Minute)
 				c.happen(s, p, other)
@@ -216,9 +222,7 @@ func TestCrashWithItsServer(t *testing.T) {
 		a := open(t, crashConfig("a", all), store.Open("/x/", nil))
 		b := open(t, crashConfig("b", all), store.Open("/x/", nil))
 		defer b.Close()
-		admin := client(t, b)
-		mustCreate(admin, "/hbase", 0)
-		mustCreate(admin, "/hbase/rs", 0)
+		admin := createRS(t, b)
 		startProcess(t, b, all, 1, accepts, time.Hour)
 		dies, moves := startProcess(t, a, all, 2, accepts, time.Minute), startProcess(t, a, all, 3, accepts, time.Minute)
 		if err := a.Close(); err != nil {
@@ -241,9 +245,7 @@ func TestCrashAfterRestart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		all, store := &ports{}, mem.NewServer(mem.Options{})
 		s := open(t, crashConfig("a", all), store.Open("/x/", nil))
-		admin := client(t, s)
-		mustCreate(admin, "/hbase", 0)
-		mustCreate(admin, "/hbase/rs", 0)
+		createRS(t, s)
 		other, p := startProcess(t, s, all, 1, accepts, time.Hour), startProcess(t, s, all, 2, accepts, time.Minute)
 		if err := s.Close(); err != nil {
 			t.Fatal(err)
@@ -268,9 +270,7 @@ func TestUnreachable(t *testing.T) {
 		all := &ports{}
 		s := open(t, crashConfig("a", all), mem.NewServer(mem.Options{}).Open("/x/", nil))
 		defer s.Close()
-		admin := client(t, s)
-		mustCreate(admin, "/hbase", 0)
-		mustCreate(admin, "/hbase/rs", 0)
+		createRS(t, s)
 		startProcess(t, s, all, 1, accepts, time.Hour)
 		startProcess(t, s, all, 2, refuses, time.Hour)
 		hidden := startProcess(t, s, all, 3, silent, time.Hour)
@@ -308,9 +308,7 @@ func TestCrashWhileStoreIsAway(t *testing.T) {
 		all, store := &ports{}, mem.NewServer(mem.Options{})
 		s := open(t, crashConfig("a", all), store.Open("/x/", nil))
 		defer s.Close()
-		admin := client(t, s)
-		mustCreate(admin, "/hbase", 0)
-		mustCreate(admin, "/hbase/rs", 0)
+		createRS(t, s)
 		other, p := startProcess(t, s, all, 1, accepts, time.Hour), startProcess(t, s, all, 2, accepts, time.Minute)
 		store.SetDown(true)
 		p.kill()
@@ -333,9 +331,7 @@ func TestLastHeardBeforeStoreWasAway(t *testing.T) {
 		all, store := &ports{}, mem.NewServer(mem.Options{})
 		s := open(t, crashConfig("a", all), store.Open("/x/", nil))
 		defer s.Close()
-		admin := client(t, s)
-		mustCreate(admin, "/hbase", 0)
-		mustCreate(admin, "/hbase/rs", 0)
+		createRS(t, s)
 		heard := time.Now()
 		startProcess(t, s, all, 1, accepts, time.Minute)
 		store.SetDown(true)
