@@ -41,15 +41,16 @@ generate: ## writes the Go code in internal/pb from the .proto files
 
 .PHONY: test-unit
 test-unit: ## unit tests and the simulation, without other programs
-	go test $$(go list ./... | grep -v '/test/') ./test/wire ./test/sim/... ./test/logmodel ./test/record ./test/election/judge ./test/election/memetcd ./test/robust/link -run '$(TEST)'
+	go test $$(go list ./... | grep -v '/test/') ./test/wire ./test/sim/... ./test/logmodel ./test/record ./test/election/judge ./test/election/memetcd ./test/robust/link ./test/bench/... -run '$(TEST)'
 
 .PHONY: test-race
 test-race: ## the unit tests of the concurrent packages under the race detector
-	go test -race -short ./shim/... ./internal/... ./quorum ./election ./liveness ./test/sim/... -run '$(TEST)'
+	go test -race -short ./shim/... ./internal/... ./quorum ./election ./liveness ./test/sim/... \
+	  . ./backend ./hbaserpc ./lookout ./locate ./dashboard ./hbasemodel/... -run '$(TEST)'
 
 # Two packages at a time, since much of it is waiting for sessions to end; the long ones
 # first, and each is shown when it is done.
-PEERS := hbase move robust away former election diff journal model tls browser sasl locate past zetta crash admin clients acl own zkcli stack image peer
+PEERS := hbase move robust away former election diff journal model tls browser sasl locate past zetta crash admin clients acl own zkcli zkdump stack image peer
 .PHONY: test-peers
 test-peers: ## tests against real ZooKeeper, etcd and HBase, which Maven and the Go proxy provide
 	go test -p 2 -count 1 -timeout 60m $(PEERS:%=./test/%) -run '$(TEST)' -v | $(FILTER)

@@ -1,6 +1,7 @@
 package backend
 
 import (
+	"context"
 	"errors"
 	"net/http"
 	"strings"
@@ -57,9 +58,13 @@ type Backend struct {
 	manage     *manageServer // nil: none
 	done       <-chan struct{}
 	crashes    *crashes     // of an embedded etcd
+	direct     *direct      // of an embedded etcd
 	release    func() error // gives its directory back
 	stopReason func() error
 	trouble    func() error
+	verify     func(context.Context) error
+	warnings   func() []error // of an external etcd
+	disks      []*flushMeter
 	close      func() error
 	leads      func() bool
 	journal    func(prefix string) store.Journal // nil: there is none

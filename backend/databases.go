@@ -6,6 +6,7 @@ import (
 	"sync"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	clientv3 "go.etcd.io/etcd/client/v3"
 )
 
 // Fare is how the database of a member fares.
@@ -32,7 +33,7 @@ func (b *Backend) Databases(ctx context.Context) []Fare {
 	for i, endpoint := range endpoints {
 		asking.Go(func() {
 			fares[i].Endpoint = endpoint
-			status, err := b.Client.Status(ctx, endpoint) // in this process the endpoint is ignored
+			status, err := b.status(ctx, endpoint)
 			if fares[i].Err = err; err == nil {
 				fares[i].Database = Database{Size: status.DbSize, InUse: status.DbSizeInUse, Quota: status.DbSizeQuota}
 				fares[i].Alarms = alarms((*pb.StatusResponse)(status))
@@ -41,4 +42,13 @@ func (b *Backend) Databases(ctx context.Context) []Fare {
 	}
 	asking.Wait()
 	return fares
+}
+
+// status asks one member. In this process the endpoint is ignored.
+func (b *Backend) status(ctx context.Context, endpoint string) (*clientv3.StatusResponse, error) {
+	ask := func() (*clientv3.StatusResponse, error) { return b.Client.Status(ctx, endpoint) }
+	if b.direct == nil {
+		return ask()
+	}
+	return read(ctx, b.direct, ask)
 }

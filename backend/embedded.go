@@ -44,6 +44,8 @@ type EmbeddedConfig struct {
 	// Dir is created if need be. It holds etcd/, which is etcd's own data
 	// directory and readable by etcd's tools, LOCK, and the socket of Manage.
 	Dir string
+	// Prefix is that of the keys that Backend.Verify checks. Default: /hquorum/.
+	Prefix string
 	// MaxBuffer is the shim's jute.maxbuffer in bytes. Requests of twice that
 	// size are accepted, and of 10 MiB in any case.
 	MaxBuffer int
@@ -153,10 +155,12 @@ func startEmbedded(ctx context.Context, c EmbeddedConfig) (*Backend, error) {
 		}
 		c.Member.configurePeer(cfg, own)
 	}
-	e, err := startEtcd(ctx, cfg, c.Log)
+	checker := newVerifier(c, asker)
+	e, err := startEtcd(ctx, cfg, c.Log, checker)
 	if err != nil {
 		return nil, startError(dir, own, err)
 	}
+	checker.server.Store(e)
 	if n := len(e.Server.Cluster().Members()); n > 1 && c.Member.alone() {
 		e.Close()
 		return nil, fmt.Errorf("%w: the data in %s is that of one of %d members; give the peer port that the others know with --listen-peer, or --initial-cluster as before", ErrCluster, dir, n)
@@ -165,6 +169,9 @@ func startEmbedded(ctx context.Context, c EmbeddedConfig) (*Backend, error) {
 		return nil, errors.Join(err, e.Close())
 	}
 	b := newBackend(e, c, asker)
+	if err := checker.attach(ctx, b); err != nil {
+		return nil, errors.Join(err, b.stop())
+	}
 	k := newMaintenance(e.Server, asker, cfg.QuotaBackendBytes, c)
 	b.trouble = k.problem.get
 	if b.Kind == KindMember {
@@ -191,6 +198,7 @@ func (b *Backend) startTasks(e *server, k *maintenance, c EmbeddedConfig, own pe
 	ctx, cancel := context.WithCancel(context.Background())
 	var running sync.WaitGroup
 	running.Go(func() { k.run(ctx) })
+	b.watchDisks(ctx, &running, k, c)
 	if b.Kind == KindMember {
 		t := newTerms()
 		b.KV, b.Lease = boundedKV{KVClient: b.KV, terms: t}, boundedLease{LeaseClient: b.Lease, terms: t}
@@ -248,7 +256,7 @@ func newBackend(e *server, c EmbeddedConfig, p *peers) *Backend {
 	return &Backend{
 		Conn: etcd.Conn{
 			Client:          client,
-			KV:              newDirect(e.Server, e.crashes),
+			KV:              e.kv,
 			Lease:           adapter.LeaseServerToLeaseClient(v3rpc.NewQuotaLeaseServer(e.Server)),
 			MaxTxnOps:       embeddedTxnOps,
 			MaxRequestBytes: requestBytes(c),
@@ -260,6 +268,7 @@ func newBackend(e *server, c EmbeddedConfig, p *peers) *Backend {
 		Embedded: true,
 		done:     e.stopped,
 		crashes:  e.crashes,
+		direct:   e.kv,
 		upgraded: func() bool { return kind == KindEmbedded || agreed(e.Server.ClusterVersion()) },
 		stopReason: func() error {
 			if e.crashes.why() != nil {

@@ -81,6 +81,8 @@ func External(ctx context.Context, c ExternalConfig) (*Backend, error) {
 		Version:   s.oldest.String(),
 		endpoints: c.Endpoints,
 		trouble:   c.monitor.problem.get,
+		warnings:  c.monitor.warnings,
+		verify:    func(ctx context.Context) error { return c.monitor.verify(ctx, s.cluster, c.Prefix) },
 		close: func() error {
 			c.monitor.close()
 			return client.Close()
@@ -116,7 +118,7 @@ func reach(ctx context.Context, c *ExternalConfig) (*clientv3.Client, survey, er
 	if len(c.Endpoints) == 0 {
 		return nil, survey{}, fmt.Errorf("%w: no endpoint given", ErrUnreachable)
 	}
-	c.DialTimeout, c.Prefix = cmp.Or(c.DialTimeout, 5*time.Second), cmp.Or(c.Prefix, "/hquorum/")
+	c.DialTimeout, c.Prefix = cmp.Or(c.DialTimeout, 5*time.Second), cmp.Or(c.Prefix, defaultPrefix)
 	secrets, err := c.TLS.config(c.Endpoints)
 	if err != nil {
 		return nil, survey{}, err

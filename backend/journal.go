@@ -65,6 +65,9 @@ func (b *Backend) recoverJournal(ctx context.Context, c EmbeddedConfig) error {
 		c.Log.Error().Err(err).Str("journal", files[0].Name()).Msg("the journal cannot be used")
 		return nil
 	}
+	if errors.Is(err, record.ErrDamaged) { // whoever loads the tree finds it too, and says what to do
+		return nil
+	}
 	if n > 0 {
 		c.Log.Info().Int("writes", n).Msg("etcd has got the last writes from the journal")
 	}

@@ -43,7 +43,8 @@ type memberMonitor struct {
 	ctx       context.Context // ends with close
 	cancel    context.CancelFunc
 	running   sync.WaitGroup
-	conns     sync.Map // of *memberConn, the client's open connections
+	conns     sync.Map                    // of *memberConn, the client's open connections
+	polling   map[string]*grpc.ClientConn // by endpoint; constant after start
 
 	leader  atomic.Pointer[grpc.ClientConn] // the connection that polls the leader; nil: none is known
 	problem problem                         // the alarms of the cluster
@@ -51,6 +52,7 @@ type memberMonitor struct {
 	mu           sync.Mutex
 	setEndpoints func(endpoints ...string) // the client's
 	inUse        []string                  // endpoints
+	damaged      map[string]error          // by endpoint, as the last check found
 	leaderless   map[string]int            // answers in a row without a leader, by endpoint
 }
 
@@ -64,6 +66,7 @@ type memberConn struct {
 func newMemberMonitor(endpoints []string, log zerolog.Logger) *memberMonitor {
 	m := &memberMonitor{
 		endpoints: endpoints, inUse: endpoints, setEndpoints: func(...string) {}, terms: newTerms(), log: log, leaderless: map[string]int{},
+		polling: map[string]*grpc.ClientConn{}, damaged: map[string]error{},
 	}
 	m.ctx, m.cancel = context.WithCancel(context.Background())
 	return m
@@ -120,13 +123,18 @@ func (m *memberMonitor) start(client *clientv3.Client, first []endpointInfo) err
 			m.close()
 			return err
 		}
-		address := strings.TrimPrefix(strings.TrimPrefix(endpoint, "http://"), "https://")
+		m.polling[endpoint] = conn
 		m.running.Go(func() {
 			defer conn.Close()
-			m.poll(conn, endpoint, address)
+			m.poll(conn, endpoint, addressOf(endpoint))
 		})
 	}
 	return nil
+}
+
+// addressOf returns the host and port of an endpoint.
+func addressOf(endpoint string) string {
+	return strings.TrimPrefix(strings.TrimPrefix(endpoint, "http://"), "https://")
 }
 
 // poll asks one member for its status, which it knows without the others, until close.
@@ -140,7 +148,7 @@ func (m *memberMonitor) poll(conn *grpc.ClientConn, endpoint, address string) {
 		if err == nil {
 			m.handleStatus(endpoint, resp)
 		}
-		if err == nil && resp.Leader == resp.Header.MemberId {
+		if err == nil && resp.Leader == resp.Header.MemberId && m.usable(endpoint) {
 			m.leader.Store(conn)
 		} else {
 			m.leader.CompareAndSwap(conn, nil)
@@ -180,10 +188,14 @@ func (m *memberMonitor) handleStatus(endpoint string, s *pb.StatusResponse) {
 
 // chooseEndpoints keeps the client away from members that are cut off from the others. They
 // take connections and answer what they know by themselves, and everything else waits there
-// for its time limit. m.mu is held.
+// for its time limit. It also avoids damaged members while there is another one. m.mu is held.
 func (m *memberMonitor) chooseEndpoints() {
+	intact := slices.DeleteFunc(slices.Clone(m.endpoints), func(e string) bool { return m.damaged[e] != nil })
+	if len(intact) == 0 {
+		intact = m.endpoints
+	}
 	var connected, apart []string
-	for _, e := range m.endpoints {
+	for _, e := range intact {
 		if m.leaderless[e] < maxLeaderlessPolls {
 			connected = append(connected, e)
 		} else {
@@ -191,16 +203,16 @@ func (m *memberMonitor) chooseEndpoints() {
 		}
 	}
 	if len(connected) == 0 {
-		connected = m.endpoints
+		connected = intact
 	}
 	if slices.Equal(connected, m.inUse) {
 		return
 	}
 	m.inUse = connected
 	m.setEndpoints(connected...)
-	if len(connected) < len(m.endpoints) {
+	if len(connected) < len(intact) {
 		m.log.Warn().Strs("members", apart).Msg("etcd members are cut off from the others: they are not asked")
-	} else {
+	} else if len(connected) == len(m.endpoints) {
 		m.log.Info().Msg("all etcd members are asked again")
 	}
 }

@@ -18,6 +18,7 @@ import (
 type server struct {
 	*embed.Etcd
 	crashes *crashes
+	kv      *direct
 	stopped chan struct{} // closed when it has stopped or crashed
 }
 
@@ -28,12 +29,15 @@ const crashedCloseTime = time.Second
 // startEtcd starts etcd. If that panics, the reason is returned as a crash, and what etcd had started until then
 // stays until the process ends. While it looks for others by discovery it ignores contexts: if ctx ends, it is closed
 // later, in the background.
-func startEtcd(ctx context.Context, cfg *embed.Config, log zerolog.Logger) (*server, error) {
+func startEtcd(ctx context.Context, cfg *embed.Config, log zerolog.Logger, hooks ...zapcore.Core) (*server, error) {
 	if err := checkDatabase(cfg.Dir); err != nil {
 		return nil, err
 	}
 	c := &crashes{happened: make(chan struct{})}
 	zapped := zapLogger(log, zapcore.WarnLevel).WithOptions(zap.WithPanicHook(c), zap.WithFatalHook(c))
+	zapped = zapped.WithOptions(zap.WrapCore(func(own zapcore.Core) zapcore.Core {
+		return zapcore.NewTee(append(hooks, own)...)
+	}))
 	cfg.ZapLoggerBuilder = embed.NewZapLoggerBuilder(zapped)
 	type outcome struct {
 		etcd *embed.Etcd
@@ -72,7 +76,7 @@ func startEtcd(ctx context.Context, cfg *embed.Config, log zerolog.Logger) (*ser
 	if o.err != nil {
 		return nil, o.err
 	}
-	s := &server{Etcd: o.etcd, crashes: c, stopped: make(chan struct{})}
+	s := &server{Etcd: o.etcd, crashes: c, kv: newDirect(o.etcd.Server, c), stopped: make(chan struct{})}
 	go s.awaitStop()
 	return s, nil
 }
@@ -88,6 +92,7 @@ func (s *server) awaitStop() {
 // Close stops the server and waits until it has closed its files. The error is errStillOpen if it never will.
 func (s *server) Close() error {
 	return s.crashes.wait(func() error {
+		s.kv.abandoned.Wait()
 		s.Etcd.Close()
 		return nil
 	})

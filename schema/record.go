@@ -1,6 +1,7 @@
 package schema
 
 import (
+	"errors"
 	"fmt"
 	"time"
 
@@ -9,12 +10,21 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/hbaserpc"
 	"github.com/hquorum/hquorum/internal/pb"
+	"github.com/hquorum/hquorum/internal/shim/checksum"
 )
 
 // encode gives the value of a key, with the fields that a later hquorum added.
 func encode(r *pb.Record, unknown []byte) []byte {
 	b, _ := proto.Marshal(r) // what is required is there
-	return append(b, unknown...)
+	return checksum.Sign(append(b, unknown...))
+}
+
+// unmarshal reads what encode has made, or an earlier release.
+func unmarshal(value []byte, r *pb.Record) error {
+	if !checksum.Intact(value) {
+		return errors.New("it has a wrong checksum")
+	}
+	return proto.Unmarshal(value, r)
 }
 
 func encodeTable(t Table) []byte {
@@ -28,7 +38,7 @@ func encodeTable(t Table) []byte {
 func decodeTable(name payload.TableName, value []byte, version int64) (Table, error) {
 	var r pb.Record
 	t := Table{Version: version}
-	err := proto.Unmarshal(value, &r)
+	err := unmarshal(value, &r)
 	if err == nil {
 		err = t.Schema.Decode(r.Schema)
 	}
@@ -54,7 +64,7 @@ func encodeNamespace(n Namespace) []byte {
 func decodeNamespace(name string, value []byte, version int64) (Namespace, error) {
 	var r pb.Record
 	n := Namespace{Version: version}
-	err := proto.Unmarshal(value, &r)
+	err := unmarshal(value, &r)
 	if err == nil {
 		err = n.Descriptor.Decode(r.Schema)
 	}

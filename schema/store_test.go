@@ -358,8 +358,16 @@ func TestBytes(t *testing.T) {
 	const key = "/hquorum/t/hbase//default:t"
 	descriptor := hexBytes(t, "0a0c0a0764656661756c74120174"+"1a120a0166120d0a0856455253494f4e53120133")
 	got := must[*clientv3.GetResponse](t)(db.Get(ctx, key)).Kvs[0].Value
-	if want := append(append([]byte{0x0a, byte(len(descriptor))}, descriptor...), hexBytes(t, "1001"+"188020"+"2080d095ffbc31"+"2880d095ffbc31")...); !bytes.Equal(got, want) {
+	want := append(hexBytes(t, "28cee6ab910e"), 0x0a, byte(len(descriptor))) // the checksum comes first
+	want = append(append(want, descriptor...), hexBytes(t, "1001"+"188020"+"2080d095ffbc31"+"2880d095ffbc31")...)
+	if !bytes.Equal(got, want) {
 		t.Errorf("%x, want %x", got, want)
+	}
+
+	// A flipped bit is noticed: here VERSIONS would be 7 instead of 3.
+	must[*clientv3.PutResponse](t)(db.Put(ctx, key, strings.Replace(string(got), "\x013\x10", "\x017\x10", 1)))
+	if flipped, err := s.Table(ctx, name("t")); !errors.Is(err, schema.ErrDamaged) {
+		t.Errorf("Table after a flip = %+v, %v; want ErrDamaged", flipped, err)
 	}
 
 	// A later hquorum and a later HBase have added fields.

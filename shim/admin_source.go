@@ -19,6 +19,10 @@ var _ admin.Source = adminSource{}
 
 func (x adminSource) Trouble() error { return x.s.cfg.Trouble() }
 
+func (x adminSource) Damage() error { return x.s.checks.damage.get() }
+
+func (x adminSource) Warnings() []error { return x.s.cfg.Warnings() }
+
 // nearExpiry is the part of its timeout after whose silence a session is near its
 // end. A client pings after a third, and may be late once.
 const nearExpiry = 2.0 / 3

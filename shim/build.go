@@ -45,6 +45,7 @@ func (s *Server) newCommitter(outbox *conn.Outbox) *commit.Committer {
 		Noted:        c.Noted,
 		Observe:      s.onBatch,
 		Flush:        outbox.Flush,
+		Diverged:     s.diverged,
 	}
 	if c.Relay != nil {
 		o.Relay = &relay.Dialer{Secret: s.replica.Secret, Connect: c.Relay.Dial}
@@ -65,6 +66,8 @@ func (s *Server) newSessions() *session.Manager {
 		Max:          s.cfg.MaxSessionTimeout,
 		StoreTimeout: s.storeTimeout(),
 		Log:          s.log,
+		Serving:      s.reachable,
+		Lagging:      s.lagging,
 		Ended:        func(id znode.SessionID, out *commit.Outcome) { audit.Ended(s.cfg.Audit, id, out) },
 	})
 }

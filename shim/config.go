@@ -152,6 +152,15 @@ type Config struct {
 	// Trouble, if set, returns what is wrong where the data is kept, such as that it takes no writes,
 	// and nil if nothing is. Readiness and metrics tell it (Server.Admin).
 	Trouble func() error
+	// Warnings, if set, returns what an operator has to know of a store that still works, such as a
+	// slow disk. Readiness shows them, and stays positive.
+	Warnings func() []error
+	// Verify, if set, reads every copy of the store that this server may be answered from, such as the
+	// members of an etcd, and takes damaged ones out of use. If no intact one is left, its error
+	// matches ErrDamaged and says what to do. Without it, the server verifies what the store returns.
+	Verify func(ctx context.Context) error
+	// AwaitListener says that clients come only through Serve. Until there is a listener, no session ages.
+	AwaitListener bool
 	// FormerRunning, if set, returns the names of those servers that run again of a ZooKeeper whose place this
 	// one has taken. servers are as in its zoo.cfg, empty where there was none. It is asked every few seconds.
 	FormerRunning func(ctx context.Context, servers string) []string
@@ -244,6 +253,9 @@ func (c Config) withDefaults() (Config, error) {
 	def(&c.History.Size, 1e9)
 	if c.Trouble == nil {
 		c.Trouble = func() error { return nil }
+	}
+	if c.Warnings == nil {
+		c.Warnings = func() []error { return nil }
 	}
 	if c.FirstReleaseGone == nil {
 		c.FirstReleaseGone = func() bool { return false }

@@ -35,9 +35,16 @@ func (s *Server) follow() {
 		if foreign == nil && pause < maxPause { // else it has been said
 			s.log.Warn().Err(err).Msg("the store's stream ended")
 		}
-		if errors.Is(err, store.ErrCompacted) || errors.Is(err, record.ErrCorrupt) {
-			if err = s.reload(); errors.Is(err, record.ErrVersion) || errors.Is(err, record.ErrRestoring) {
+		if errors.Is(err, store.ErrCompacted) || errors.Is(err, record.ErrCorrupt) || errors.Is(err, ErrDamaged) {
+			if errors.Is(err, ErrDamaged) {
+				s.checkSoon()
+			}
+			switch err = s.reload(); {
+			case errors.Is(err, record.ErrVersion), errors.Is(err, record.ErrRestoring):
 				foreign = err
+			case errors.Is(err, ErrDamaged):
+				s.checkSoon()
+				wait(s.ctx, checkPause)
 			}
 		}
 		if errors.Is(foreign, record.ErrRestoring) && s.replica.Source() != nil {

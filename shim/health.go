@@ -1,6 +1,7 @@
 package shim
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -52,17 +53,16 @@ func (s *Server) monitorStore() {
 			return
 		}
 		if errors.Is(s.Health(), errCopying) { // the store answers, and the tree does not follow
+			s.confirm()
 			last = time.Now()
 			continue
 		}
 		asked, patience := time.Now(), 2*tick
+		s.unconfirmed.CompareAndSwap(nil, &asked)
 		err := s.probe(last.Add(patience))
 		if err == nil {
-			err = s.sessions.Alive()
-			if silence := s.committer.JournalSilence(); err == nil && silence >= patience {
-				err = fmt.Errorf("the disk of the journal has not answered for %v", silence.Round(time.Second))
-			}
-			if err != nil {
+			s.confirm()
+			if err := s.stuck(); err != nil {
 				s.suspend(err)
 				continue
 			}
@@ -104,6 +104,12 @@ func (s *Server) probe(by time.Time) error {
 	told := time.Now()
 	err = s.replica.Wait(ctx, rev)
 	s.gauges.lag.Store(int64(time.Since(told)))
+	if err == nil {
+		err = s.checksums.VerifyHead(ctx, s.replica.Wait)
+	}
+	if errors.Is(err, ErrDamaged) {
+		s.checkSoon()
+	}
 	return err
 }
 
@@ -134,16 +140,19 @@ func (s *Server) retryPause() bool {
 }
 
 func (s *Server) suspend(why error) {
-	switch {
-	case errors.Is(why, errCopy):
-		s.log.Info().Msg("this is a copy of a ZooKeeper's tree: no client is served")
-	case s.health.get() == nil:
-		s.log.Error().Err(why).Msg("clients are sent away")
-	}
+	s.switching.Lock()
+	served := s.health.get() == nil
 	s.gauges.leave()
-	s.health.set(why)
+	s.health.set(cmp.Or(s.store.reason(), why))
 	s.hub.Suspend()
 	s.relay.Suspend()
+	s.switching.Unlock()
+	switch { // last, because the log may be on the disk that hangs
+	case errors.Is(why, errCopy):
+		s.log.Info().Msg("this is a copy of a ZooKeeper's tree: no client is served")
+	case served:
+		s.log.Error().Err(why).Msg("clients are sent away")
+	}
 }
 
 // errCopy is the health of a server whose tree is a copy.
@@ -162,20 +171,26 @@ func (s *Server) Current() error {
 }
 
 func (s *Server) serveAgain() {
+	if s.resume() {
+		s.log.Info().Msg("clients are served again")
+	}
+}
+
+// resume lets clients in again, and reports whether it did.
+func (s *Server) resume() bool {
+	s.switching.Lock()
+	defer s.switching.Unlock()
 	if s.health.get() == nil || s.store.retired() != nil {
-		return
+		return false
 	}
 	if s.replica.Source() != nil {
 		s.health.set(errCopy)
-		return
+		return false
 	}
-	s.log.Info().Msg("clients are served again")
 	s.gauges.back()
 	s.sessions.Refresh()
 	s.health.set(nil)
 	s.relay.Resume()
 	s.hub.Resume()
-	if err := s.store.retired(); err != nil { // since it was asked
-		s.suspend(err)
-	}
+	return true
 }

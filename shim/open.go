@@ -21,7 +21,7 @@ const openInterval = 2 * time.Second
 
 // createTree makes the built-in znodes unless there is a tree.
 func (s *Server) createTree(ctx context.Context) error {
-	nothing := []store.Compare{{Key: record.MetaKey}}
+	nothing := []store.Compare{{Key: record.MetaKey}, {Key: record.HeadKey}, {Key: record.SumKey}}
 	if empty, err := replica.CommitOnce(ctx, s.store, store.Txn{Compares: nothing}); err != nil || !empty {
 		return err
 	}
@@ -40,12 +40,21 @@ func (s *Server) load(ctx context.Context) (*replica.Loaded, error) {
 // open loads the tree, and converts it before if it is in the format of the first release. Then a
 // store that is out of reach is waited for: its members may be upgraded, too.
 func (s *Server) open(ctx context.Context) error {
-	for former := false; ; {
+	for former, verified := false, false; ; {
 		all, err := s.load(ctx)
 		switch {
 		case err == nil:
 			s.replica.Adopt(all, nil)
 			return nil
+		case errors.Is(err, ErrDamaged) && !verified && s.cfg.Verify != nil:
+			verified = true
+			if found := s.cfg.Verify(ctx); errors.Is(found, ErrDamaged) {
+				return found
+			}
+			continue // it may have found an intact copy
+		case errors.Is(err, ErrDamaged):
+			err = fmt.Errorf("%w. Restore a snapshot (hquorum snapshot restore) or, if other members have "+
+				"the data, replace this one (hquorum member remove, hquorum member add)", err)
 		case errors.Is(err, record.ErrJournal) && s.cfg.Restored:
 			err = s.forgetJournal(ctx)
 			if err == nil {

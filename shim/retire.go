@@ -28,8 +28,16 @@ func (s *retiringStore) retire(why error) { s.why.Store(&why) }
 
 // retired says why nothing may be written any more, nil while it may.
 func (s *retiringStore) retired() error {
+	if why := s.reason(); why != nil {
+		return fmt.Errorf("%w: %w", store.ErrUnavailable, why)
+	}
+	return nil
+}
+
+// reason returns what the server has retired for, nil if it has not.
+func (s *retiringStore) reason() error {
 	if why := s.why.Load(); why != nil {
-		return fmt.Errorf("%w: %w", store.ErrUnavailable, *why)
+		return *why
 	}
 	return nil
 }

@@ -73,6 +73,13 @@ func (s *Server) listen(l net.Listener, speech conn.Transport) bool {
 	return true
 }
 
+// reachable reports whether a client could connect now.
+func (s *Server) reachable() bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.health.get() == nil && !s.stopping && (len(s.listeners) > 0 || !s.cfg.AwaitListener)
+}
+
 func (s *Server) stopped() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -1,6 +1,7 @@
 package shim
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -14,6 +15,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/hquorum/hquorum/internal/shim/admin"
+	"github.com/hquorum/hquorum/internal/shim/checksum"
 	"github.com/hquorum/hquorum/internal/shim/commit"
 	"github.com/hquorum/hquorum/internal/shim/conn"
 	"github.com/hquorum/hquorum/internal/shim/crash"
@@ -33,6 +35,8 @@ type Server struct {
 	log       zerolog.Logger
 	started   time.Time
 	store     *retiringStore
+	checksums *checksum.Store // below store
+	checks    checks
 	replica   *replica.Replica
 	watches   *watch.Manager
 	committer *commit.Committer
@@ -43,12 +47,15 @@ type Server struct {
 	authors   authors
 	founded   bool // New has made the tree
 	health    health
-	relay     *relay.Server // without Config.Relay nobody connects to it
-	gauges    gauges
-	spans     *spans
-	history   recorder
-	crashes   *crash.Detector // nil: sessions end after their timeouts only
-	exceeded  *exceeded
+	switching sync.Mutex // between serving and not serving
+	// unconfirmed is when the store was first asked a question that it has not answered since; nil: none.
+	unconfirmed atomic.Pointer[time.Time]
+	relay       *relay.Server // without Config.Relay nobody connects to it
+	gauges      gauges
+	spans       *spans
+	history     recorder
+	crashes     *crash.Detector // nil: sessions end after their timeouts only
+	exceeded    *exceeded
 	// copyProgress says how far the tree is that somebody copies; nil: nobody does here.
 	copyProgress atomic.Pointer[func() Copy]
 
@@ -76,11 +83,13 @@ func New(ctx context.Context, c Config, st store.Store) (*Server, error) {
 		cfg: c, log: c.Log, started: time.Now(), watches: watch.New(conn.Frame),
 		exceeded: newExceeded(c.Log), spans: newSpans(c.Tracer), listeners: map[net.Listener]struct{}{},
 	}
-	s.store = &retiringStore{Store: timed.New(st, s.spans.call)}
+	s.checksums, s.checks.wanted = checksum.New(st), make(chan struct{}, 1)
+	s.store = &retiringStore{Store: timed.New(s.checksums, s.spans.call)}
 	s.history = s.newRecorder()
 	s.replica = replica.New(c.Log, replica.Hooks{
 		Event: s.onEvent, Session: s.onSession, Applied: s.onApplied, Departed: s.onDeparted, Replaced: s.onReplaced,
 	})
+	s.checksums.Digest, s.checksums.Compare = s.replica.Digest, s.compareDigest
 	if err := s.createTree(ctx); err != nil {
 		return nil, fmt.Errorf("shim: make the tree: %w", err)
 	}
@@ -140,6 +149,8 @@ func (s *Server) run() {
 	loops := []func(){
 		s.follow,
 		s.monitorStore,
+		s.watchdog,
+		s.checkInBackground,
 		s.deleteContainers,
 		s.pruneDepartures,
 		s.updateArrivals,
@@ -163,7 +174,7 @@ func (s *Server) run() {
 const aDay znode.Zxid = 24 * 60 * 60 << replica.ZxidsPerSecond
 
 // Health returns nil while clients are served, else why they are not.
-func (s *Server) Health() error { return s.health.get() }
+func (s *Server) Health() error { return cmp.Or(s.health.get(), s.sessions.Alive()) }
 
 // Founded reports whether New found nothing in the store and made an empty tree.
 func (s *Server) Founded() bool { return s.founded }

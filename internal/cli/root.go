@@ -52,7 +52,7 @@ HBase and its clients run on it unchanged.`,
 		commands  []*cobra.Command
 	}{
 		{"serve", "Running a server:", []*cobra.Command{
-			serveCommand(), memberCommand(), healthCommand(), checkBackendCommand(), dashboardCommand(),
+			serveCommand(), memberCommand(), healthCommand(), checkCommand(), checkBackendCommand(), dashboardCommand(),
 		}},
 		{"move", "Moving from ZooKeeper, and back:", []*cobra.Command{
 			joinCommand(), moveCommand(), leaveCommand(), stayCommand(), importCommand(), exportCommand(),

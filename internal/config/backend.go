@@ -16,6 +16,7 @@ func (o *Options) Backend(log zerolog.Logger) backend.Options {
 	member.Cluster, member.Existing = strings.Join(o.InitialCluster, ","), o.Joins()
 	return backend.Options{External: external, Embedded: backend.EmbeddedConfig{
 		Dir:         o.DataDir,
+		Prefix:      external.Prefix,
 		Journal:     o.Journal,
 		MaxBuffer:   o.MaxBuffer,
 		Quota:       o.EtcdQuota,

@@ -21,7 +21,7 @@ type Options struct {
 	Prefix  string // of all keys
 	ID      string // of this process, unique among those of the store
 
-	// Configure returns how to serve, when the backend is open; nil: by default. Trouble,
+	// Configure returns how to serve, when the backend is open; nil: by default. Trouble, Warnings, Verify,
 	// FirstReleaseGone, Journal and FormerRunning are filled in where it leaves them unset.
 	Configure func(*Instance) (shim.Config, error)
 }
@@ -43,6 +43,7 @@ func Open(ctx context.Context, o Options) (*Instance, error) {
 }
 
 func (s *Instance) open(ctx context.Context, o Options) (err error) {
+	o.Backend.Embedded.Prefix, o.Backend.External.Prefix = o.Prefix, o.Prefix
 	if s.Backend, err = backend.Open(ctx, o.Backend); err != nil {
 		return err
 	}
@@ -57,6 +58,12 @@ func (s *Instance) open(ctx context.Context, o Options) (err error) {
 	}
 	if c.Trouble == nil {
 		c.Trouble = s.Backend.Trouble
+	}
+	if c.Warnings == nil {
+		c.Warnings = s.Backend.Warnings
+	}
+	if c.Verify == nil {
+		c.Verify = s.Backend.Verify
 	}
 	if c.FirstReleaseGone == nil {
 		c.FirstReleaseGone = s.Backend.Upgraded

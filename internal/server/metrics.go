@@ -2,8 +2,10 @@ package server
 
 import (
 	"context"
+	"errors"
 	"math"
 	"net/url"
+	"slices"
 	"strings"
 	"time"
 
@@ -17,6 +19,8 @@ import (
 // storage is where the data is kept, as metrics tell of it. A backend.Backend is one.
 type storage interface {
 	Databases(context.Context) []backend.Fare
+	Disks() []backend.Disk
+	Warnings() []error
 }
 
 // gatherer has the server's metrics, those of where the data is kept, those of Go and
@@ -45,6 +49,13 @@ var (
 	databaseSize  = prometheus.NewDesc("hquorum_database_size_bytes", "The file of this member's database.", []string{"endpoint"}, nil)
 	databaseInUse = prometheus.NewDesc("hquorum_database_in_use_bytes", "What of the file is in use.", []string{"endpoint"}, nil)
 	databaseQuota = prometheus.NewDesc("hquorum_database_quota_bytes", "How large the file may get; not told by an etcd before 3.6.", []string{"endpoint"}, nil)
+
+	diskFlush = prometheus.NewDesc("hquorum_disk_flush_seconds",
+		"The median of the last flushes in this directory, or for how long one has hung.", []string{"dir"}, nil)
+	diskTrouble = prometheus.NewDesc("hquorum_disk_trouble",
+		"1 while the disk of this directory is slow, hangs or cannot be written.", []string{"dir"}, nil)
+	damagedMembers = prometheus.NewDesc("hquorum_backend_damaged_members",
+		"Members of an external etcd that are avoided because their data is damaged.", nil, nil)
 )
 
 // Describe implements prometheus.Collector.
@@ -52,6 +63,9 @@ func (d databases) Describe(out chan<- *prometheus.Desc) {
 	for _, desc := range []*prometheus.Desc{backendInfo, backendUp, backendAlarms, databaseSize, databaseInUse, databaseQuota} {
 		out <- desc
 	}
+	out <- diskFlush
+	out <- diskTrouble
+	out <- damagedMembers
 }
 
 // Collect implements prometheus.Collector.
@@ -62,6 +76,16 @@ func (d databases) Collect(out chan<- prometheus.Metric) {
 		out <- prometheus.MustNewConstMetric(desc, prometheus.GaugeValue, v, labels...)
 	}
 	gauge(backendInfo, 1, string(d.kind), d.version)
+	for _, disk := range d.of.Disks() {
+		trouble := 0.0
+		if disk.Problem != nil {
+			trouble = 1
+		}
+		gauge(diskFlush, disk.Flush.Seconds(), disk.Dir)
+		gauge(diskTrouble, trouble, disk.Dir)
+	}
+	damaged := slices.DeleteFunc(d.of.Warnings(), func(err error) bool { return !errors.Is(err, shim.ErrDamaged) })
+	gauge(damagedMembers, float64(len(damaged)))
 	for _, f := range d.of.Databases(ctx) {
 		endpoint := f.Endpoint
 		if u, err := url.Parse(endpoint); err == nil && u.Host != "" {

@@ -9,18 +9,23 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/testutil/promlint"
 
 	"github.com/hquorum/hquorum/backend"
 	"github.com/hquorum/hquorum/internal/shim/admin"
+	"github.com/hquorum/hquorum/shim"
 )
 
 // nowhere is a storage without members.
 type nowhere struct{}
 
 func (nowhere) Databases(context.Context) []backend.Fare { return nil }
+
+func (nowhere) Disks() []backend.Disk { return nil }
+func (nowhere) Warnings() []error     { return nil }
 
 // somewhere is a storage of two members, one of which is away.
 type somewhere struct{}
@@ -31,6 +36,12 @@ func (somewhere) Databases(context.Context) []backend.Fare {
 		{Endpoint: "e2:2379", Err: errors.New("away")},
 	}
 }
+
+func (somewhere) Disks() []backend.Disk {
+	return []backend.Disk{{Dir: "/data", Flush: 600 * time.Millisecond, Problem: errors.New("slow")}}
+}
+
+func (somewhere) Warnings() []error { return []error{errors.New("slow"), shim.ErrDamaged} }
 
 func TestDatabases(t *testing.T) {
 	registry := prometheus.NewRegistry()
@@ -45,12 +56,15 @@ func TestDatabases(t *testing.T) {
 	}
 	want := []string{
 		`hquorum_backend_alarms{endpoint="e1:2379"} 1`,
+		`hquorum_backend_damaged_members 1`,
 		`hquorum_backend_info{kind="etcd",version="3.6.5"} 1`,
 		`hquorum_backend_up{endpoint="e1:2379"} 1`,
 		`hquorum_backend_up{endpoint="e2:2379"} 0`,
 		`hquorum_database_in_use_bytes{endpoint="e1:2379"} 200`,
 		`hquorum_database_quota_bytes{endpoint="e1:2379"} 1000`,
 		`hquorum_database_size_bytes{endpoint="e1:2379"} 300`,
+		`hquorum_disk_flush_seconds{dir="/data"} 0.6`,
+		`hquorum_disk_trouble{dir="/data"} 1`,
 	}
 	if !slices.Equal(got, want) {
 		t.Errorf("got\n%s", strings.Join(got, "\n"))

@@ -17,6 +17,7 @@ import (
 	"github.com/hquorum/hquorum/internal/instance"
 	"github.com/hquorum/hquorum/internal/snapshot"
 	"github.com/hquorum/hquorum/internal/version"
+	"github.com/hquorum/hquorum/shim"
 )
 
 // What a server is told on the socket in its data directory.
@@ -25,6 +26,7 @@ const (
 	stayPath     = "/stay"
 	forGoodPath  = stayPath + "/for-good" // and give up the way back too
 	snapshotPath = "/snapshot"
+	verifyPath   = "/verify"
 )
 
 // leftBefore is what a server says that has left already.
@@ -56,6 +58,7 @@ func takeOrders(s *instance.Instance, back *wayBack, o config.Options, log zerol
 	s.Backend.Handle(http.MethodPost+" "+leavePath, orderHandler(back.leave))
 	s.Backend.Handle(http.MethodPost+" "+stayPath, orderHandler(back.stay))
 	s.Backend.Handle(http.MethodPost+" "+forGoodPath, orderHandler(back.stayForGood))
+	s.Backend.Handle(verifyPath, verifyHandler(s, o))
 	s.Backend.Handle(snapshotPath, snapshotHandler(s, o, log.With().Str("part", "snapshot").Logger()))
 }
 
@@ -99,11 +102,12 @@ func orderHandler(do func(context.Context) (string, error)) http.Handler {
 
 // snapshotHandler answers with a snapshot of the store, when that has everything that clients were answered.
 func snapshotHandler(s *instance.Instance, o config.Options, log zerolog.Logger) http.Handler {
-	saves := snapshot.Handler(s.Store, snapshot.Options{Prefix: o.External.Prefix, Version: version.Number}, log)
+	options := snapshot.Options{Prefix: o.External.Prefix, Version: version.Number, Served: s.Parts().Replica}
+	saves := snapshot.Handler(s.Store, options, log)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		resume, err := s.AwaitStore(r.Context())
 		defer resume()
-		if err != nil {
+		if err != nil && !errors.Is(s.Backend.Verify(r.Context()), shim.ErrDamaged) { // then memory has them
 			const why = "the last writes have not reached etcd, so no snapshot is made"
 			log.Warn().Err(err).Msg(why)
 			snapshot.Refuse(w, fmt.Sprintf("%s: %v", why, err))

@@ -174,6 +174,7 @@ func (p *process) configure(ctx context.Context, s *instance.Instance) (c shim.C
 	c, err = shimConfig(p.Config, p.credentials, p.Log)
 	c.ZxidFloor = p.zxidFile.zxid
 	c.Relay = p.ports.relay
+	c.AwaitListener = true
 	c.Audit = p.trail
 	c.Tracer = p.tracer
 	c.Starting = p.starting.setReason

@@ -8,6 +8,7 @@ import (
 	"math"
 	"time"
 
+	"github.com/hquorum/hquorum/internal/shim/checksum"
 	"github.com/hquorum/hquorum/internal/shim/record"
 	"github.com/hquorum/hquorum/internal/shim/replica"
 	"github.com/hquorum/hquorum/shim/store"
@@ -231,7 +232,7 @@ func (r *restore) first() []store.Op {
 
 // finish puts what servers take the pages for a tree with.
 func (r *restore) finish(ctx context.Context, b *batch) error {
-	_, err := r.st.Commit(ctx, store.Txn{
+	_, err := checksum.New(r.st).Commit(ctx, store.Txn{
 		Compares: []store.Compare{{Key: record.MetaKey, ModRevision: b.meta}},
 		Ops:      r.first(),
 	})

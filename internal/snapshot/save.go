@@ -12,6 +12,7 @@ import (
 
 	"github.com/rs/zerolog"
 
+	"github.com/hquorum/hquorum/internal/shim/checksum"
 	"github.com/hquorum/hquorum/internal/shim/record"
 	"github.com/hquorum/hquorum/internal/shim/replica"
 	"github.com/hquorum/hquorum/shim/store"
@@ -27,6 +28,8 @@ type Options struct {
 	Progress func(records int)
 	// Made is the time that the snapshot is of; now if it is zero.
 	Made time.Time
+	// Served, if set, is the tree of a running server. It is saved instead if the stored one is damaged.
+	Served *replica.Replica
 }
 
 // made is Made as the header has it.
@@ -48,7 +51,7 @@ func (o Options) progress(records int) {
 // queues of candidates, the last events.
 //
 // If it fails, out tells its reader so. The error matches ErrNothing, ErrChanged,
-// record.ErrRestoring, record.ErrVersion, replica.ErrDamaged or one of package store.
+// record.ErrRestoring, record.ErrVersion, record.ErrDamaged or one of package store.
 func Save(ctx context.Context, st store.Store, out io.Writer, o Options) (Info, error) {
 	w, err := NewWriter(out, Header{
 		Made: o.made(), Prefix: o.Prefix, Cluster: Hex(st.ClusterID()), Hquorum: o.Version, Origin: FromHquorum, Packing: o.Packing,
@@ -71,6 +74,9 @@ func Again(err error) bool {
 
 func save(ctx context.Context, st store.Store, w *Writer, o Options) (Info, error) {
 	c, err := load(ctx, st)
+	if errors.Is(err, record.ErrDamaged) && o.Served != nil {
+		c, err = rescue(ctx, st, o.Served)
+	}
 	switch {
 	case errors.Is(err, replica.ErrFormat):
 		return saveFormer(ctx, st, w, o)
@@ -79,12 +85,14 @@ func save(ctx context.Context, st store.Store, w *Writer, o Options) (Info, erro
 	case !c.born:
 		return Info{}, fmt.Errorf("%w: below %s", ErrNothing, o.Prefix)
 	}
-	rev, last := int64(c.tree.Revision()), c.tree.Zxid()
+	var rev int64
+	var last znode.Zxid
+	var tree []replica.Format1Record
+	c.tree.View(func(v *replica.View) { rev, last, tree = int64(v.Revision()), v.Zxid(), v.Format1Records() })
 	base := baseOf(last, rev)
 	c.others = append(c.others, about(w.header.Made.UnixMilli(), base, st.ClusterID())...)
 	slices.SortFunc(c.others, func(a, b Record) int { return strings.Compare(a.Key, b.Key) })
-	c.tree.View(func(v *replica.View) { err = w.merge(ctx, v.Format1Records(), c.others, o) })
-	if err != nil {
+	if err := w.merge(ctx, tree, c.others, o); err != nil {
 		return Info{}, err
 	}
 	w.totals.Format = record.Format
@@ -143,7 +151,7 @@ type loaded struct {
 func load(ctx context.Context, st store.Store) (*loaded, error) {
 	l := &loaded{tree: replica.New(zerolog.Nop(), replica.Hooks{})} // servers say what is wrong with it
 	return l, l.tree.Load(func(each func(store.KV) error) (store.Revision, error) {
-		return st.Load(ctx, func(kv store.KV) error {
+		return checksum.New(st).Load(ctx, func(kv store.KV) error {
 			kind, _, _ := record.ParseKey(string(kv.Key))
 			l.born = l.born || kind == record.KindMeta
 			switch {
@@ -157,6 +165,18 @@ func load(ctx context.Context, st store.Store) (*loaded, error) {
 			return nil
 		})
 	})
+}
+
+// rescue takes the tree from a server's memory, and from st the tables that are intact.
+func rescue(ctx context.Context, st store.Store, served *replica.Replica) (*loaded, error) {
+	l := &loaded{tree: served, born: true}
+	_, err := st.Load(ctx, func(kv store.KV) error {
+		if checksum.IsTable(kv.Key) && checksum.Intact(kv.Value) {
+			l.others = append(l.others, recordOf(kv))
+		}
+		return nil
+	})
+	return l, err
 }
 
 func recordOf(kv store.KV) Record {

@@ -1,7 +1,9 @@
 package admin
 
 import (
+	"errors"
 	"net/http"
+	"strings"
 	"time"
 )
 
@@ -13,49 +15,75 @@ type check struct {
 	note string
 }
 
-// health returns what was looked at, and in body what of it keeps clients from being
-// served as they should be: "ok" if nothing does.
-func (w *Words) health() (checks []check, body string) {
+// health returns whether clients are served as they should be, and a line that says so or why not.
+// It takes no lock, so it answers even if the rest of the server hangs.
+func (w *Words) health() (ready bool, verdict string) {
 	serving, trouble := w.source.Serving(), w.source.Trouble()
-	body = "ok\n"
 	switch {
 	case trouble != nil:
-		body = "not taking writes: " + trouble.Error() + "\n"
+		verdict = "not taking writes: " + trouble.Error()
 	case serving != nil && w.source.ReadOnly():
-		body = "serving only read-only clients: " + serving.Error() + "\n"
+		verdict = "serving only read-only clients: " + serving.Error()
 	case serving != nil:
-		body = "not serving: " + serving.Error() + "\n"
+		verdict = "not serving: " + serving.Error()
 	}
-	f := w.source.Figures()
+	warnings := w.warnings()
+	switch {
+	case verdict != "" && warnings != "":
+		return false, verdict + "; " + warnings
+	case verdict != "":
+		return false, verdict
+	case warnings != "":
+		return true, "serving, but " + warnings
+	}
+	return true, "ok"
+}
+
+// warnings returns, in one line, what is wrong beside the reason why no client is served.
+func (w *Words) warnings() string {
+	var all []string
+	if damage := w.source.Damage(); damage != nil && !errors.Is(w.source.Serving(), damage) {
+		all = append(all, damage.Error())
+	}
+	for _, err := range w.source.Warnings() {
+		all = append(all, err.Error())
+	}
+	return strings.Join(all, "; ")
+}
+
+// checks returns what the verdict of health rests on.
+func (w *Words) checks() []check {
+	serving, trouble, warnings, f := w.source.Serving(), w.source.Trouble(), w.warnings(), w.source.Figures()
 	note := func(err error, well string) string {
 		if err != nil {
 			return err.Error()
 		}
 		return well
 	}
-	return []check{
+	checks := []check{
 		{"clients", serving == nil, note(serving, "all are served")},
 		{"storage", trouble == nil, note(trouble, "no trouble is known")},
 		{"store", serving == nil, "answered " + f.Silence.Round(time.Millisecond).String() + " ago"},
 		{"replica", serving == nil, "took " + f.Lag.String() + " to show what the store had"},
-	}, body
+	}
+	if warnings != "" {
+		checks = append(checks, check{"disk", false, warnings})
+	}
+	return checks
 }
 
 // serveHealth answers /healthz and /readyz, with status if something is wrong.
 func (w *Words) serveHealth(rw http.ResponseWriter, r *http.Request, status int) {
-	checks, body := w.health()
-	verdict := "ok"
-	if body == "ok\n" {
+	ready, verdict := w.health()
+	if ready {
 		status = http.StatusOK
-	} else {
-		verdict = body[:len(body)-1]
 	}
 	if _, verbose := r.URL.Query()["verbose"]; !verbose {
-		text(rw, status, body)
+		text(rw, status, verdict+"\n")
 		return
 	}
 	all := list{}
-	for _, c := range checks {
+	for _, c := range w.checks() {
 		all = append(all, object{{"name", c.name}, {"ok", c.ok}, {"note", c.note}})
 	}
 	answer(rw, status, object{{"status", verdict}, {"mode", w.mode()}, {"version", w.source.Settings().Version}, {"checks", all}})

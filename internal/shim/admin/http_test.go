@@ -250,3 +250,26 @@ func TestMetricsAreLinted(t *testing.T) {
 		t.Errorf("%s: %s", p.Metric, p.Text)
 	}
 }
+
+// A server with a slow or damaged disk stays ready while it serves, and names the problem.
+func TestHealthWarns(t *testing.T) {
+	f := newFake()
+	f.damage, f.warnings = errors.New("damaged"), []error{errors.New("slow")}
+	for _, want := range []struct {
+		down error
+		code int
+		text string
+	}{
+		{nil, 200, "serving, but damaged; slow\n"},
+		{errors.New("away"), 503, "not serving: away; damaged; slow\n"},
+		{f.damage, 503, "not serving: damaged; slow\n"},
+	} {
+		f.down = want.down
+		if code, text := ask(Handler(words(f)), "GET", "/readyz"); code != want.code || text != want.text {
+			t.Errorf("/readyz = %d %q; want %d %q", code, text, want.code, want.text)
+		}
+	}
+	if _, text := ask(Handler(words(f)), "GET", "/metrics"); !strings.Contains(text, "\nhquorum_storage_damaged 1\n") {
+		t.Errorf("/metrics = %s; want hquorum_storage_damaged 1", text)
+	}
+}

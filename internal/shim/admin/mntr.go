@@ -100,6 +100,7 @@ func (w *Words) own(f Figures) []metric {
 		gauge("hquorum_serving", "1 while clients are served.", flag(w.source.Serving() == nil)),
 		gauge("hquorum_read_only", "1 while only clients that allow it are served, for reading.", flag(w.source.ReadOnly())),
 		gauge("hquorum_storage_trouble", "1 while the store takes no writes, for example because it is full.", flag(w.source.Trouble() != nil)),
+		gauge("hquorum_storage_damaged", "1 while the stored data is known to be damaged.", flag(w.source.Damage() != nil)),
 		lag, silence, near,
 		gauge("hquorum_store_revision", "The store's revision that the tree in memory shows.", float64(f.Revision)),
 		gauge("hquorum_sessions", "Sessions that this server keeps.", float64(f.Owned)),

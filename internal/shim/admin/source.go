@@ -23,6 +23,10 @@ type Source interface {
 	// Trouble is what an operator has to know of where the data is kept, such as that
 	// it takes no writes for want of space; nil is the ordinary answer.
 	Trouble() error
+	// Damage is what the last check has found wrong with the stored data, or nil.
+	Damage() error
+	// Warnings are other problems that do not keep clients from being served.
+	Warnings() []error
 	Figures() Figures
 	Settings() Settings
 	Connections() []conn.Info

@@ -21,14 +21,16 @@ import (
 
 // fake is a server with two clients, one of them in the middle of its handshake.
 type fake struct {
-	down    error
-	reads   bool
-	trouble error
-	dir     string
-	watches *watch.Manager
-	member  bool // of several
-	leads   bool
-	resets  []string
+	damage   error
+	warnings []error
+	down     error
+	reads    bool
+	trouble  error
+	dir      string
+	watches  *watch.Manager
+	member   bool // of several
+	leads    bool
+	resets   []string
 }
 
 var start = time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
@@ -52,6 +54,8 @@ func (w *watcher) Allowed([]znode.ACL) bool   { return true }
 func (w *watcher) SessionID() znode.SessionID { return w.id }
 func (f *fake) Serving() error                { return f.down }
 func (f *fake) ReadOnly() bool                { return f.reads }
+func (f *fake) Damage() error                 { return f.damage }
+func (f *fake) Warnings() []error             { return f.warnings }
 func (f *fake) Trouble() error                { return f.trouble }
 func (f *fake) Watches() *watch.Manager       { return f.watches }
 func (f *fake) ResetConnections()             { f.resets = append(f.resets, "connections") }
@@ -323,7 +327,7 @@ func TestWhileReadOnly(t *testing.T) {
 			t.Errorf("%s: %q", word, got)
 		}
 	}
-	if _, body := w.health(); body != "serving only read-only clients: no store\n" {
+	if _, body := w.health(); body != "serving only read-only clients: no store" {
 		t.Errorf("health: %q", body)
 	}
 }

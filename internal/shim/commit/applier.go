@@ -54,8 +54,7 @@ func (a *applier) committed(b *batch, rev store.Revision) {
 		a.answerLoaded(b)
 	default:
 		a.own = append(a.own, rev)
-		// It cannot fail: the record is behind the last one that the replica has.
-		_ = a.c.o.Replica.Apply(b.change(rev), &b.record, a.answers(b, b.head.Zxid))
+		a.applyOwn(b, b.change(rev), &b.record)
 	}
 	b.applied = true
 }
@@ -64,8 +63,20 @@ func (a *applier) committed(b *batch, rev store.Revision) {
 func (a *applier) journaled(b *batch) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	// It cannot fail: the record is behind the last one that the replica has.
-	_ = a.c.o.Replica.Apply(store.Change{}, &b.record, a.answers(b, b.head.Zxid))
+	a.applyOwn(b, store.Change{}, &b.record)
+}
+
+// applyOwn applies what this server has stored. If the replica refuses that, its tree is not the
+// one that the record was planned on, and nothing that it answers can be trusted any more.
+func (a *applier) applyOwn(b *batch, change store.Change, rec *record.Record) {
+	err := a.c.o.Replica.Apply(change, rec, a.answers(b, b.head.Zxid))
+	if err == nil {
+		return
+	}
+	a.c.o.Diverged(err)
+	for _, w := range b.writes {
+		a.c.answer(w, Outcome{Err: fmt.Errorf("%w: %w", store.ErrUnknown, err)})
+	}
 }
 
 // transferred notes that the store has the records of the journal that b has brought there at rev.
@@ -75,7 +86,7 @@ func (a *applier) transferred(b *batch, rev store.Revision) {
 	a.remove(b)
 	if !b.applied {
 		a.own = append(a.own, rev)
-		_ = a.c.o.Replica.Apply(b.change(rev), nil, nil)
+		a.applyOwn(b, b.change(rev), nil)
 		b.applied = true
 	}
 }

@@ -66,6 +66,9 @@ type Options struct {
 	// Flush, if set, is called when Done functions and hooks of the replica were
 	// called, and nothing is locked any more.
 	Flush func()
+	// Diverged, if set, is called when the replica refuses a record that this server has stored. The
+	// server must stop serving. It must not block or submit.
+	Diverged func(error)
 }
 
 // Committed is a batch: how many writes, ops and compares it had, when it was sent, and how long
@@ -88,6 +91,7 @@ type Committer struct {
 	linked    atomic.Bool  // to who writes for all
 	announces atomic.Bool  // that one is to hear that this server serves
 	leaving   atomic.Bool  // the next record is to be the last one
+	insisting atomic.Bool  // this server is to write the next record itself
 	bypasses  atomic.Int32 // who wants everything to be in the store
 	appending atomic.Int64 // when the journal was asked for what it has not answered; 0: nothing
 
@@ -120,6 +124,9 @@ func New(o Options) *Committer {
 	o.MaxBatch = cmp.Or(o.MaxBatch, defaultMaxBatch)
 	if o.Flush == nil {
 		o.Flush = func() {}
+	}
+	if o.Diverged == nil {
+		o.Diverged = func(error) {}
 	}
 	c := &Committer{o: o, id: rand.Text(), queue: newQueue(), outbox: make(chan *batch, 1), limit: o.MaxBatch}
 	var seed [32]byte
@@ -170,6 +177,13 @@ func (c *Committer) Ask(ctx context.Context, r tree.Request, told func(Outcome))
 // AppendNoOp writes a record that changes nothing: whoever does writes for all.
 func (c *Committer) AppendNoOp(ctx context.Context) error {
 	return c.Do(ctx, tree.Request{Internal: true, Now: time.Now().UnixMilli(), Op: tree.NoOp{}}).Err
+}
+
+// TakeOver is AppendNoOp, but this server writes the record itself.
+func (c *Committer) TakeOver(ctx context.Context) error {
+	c.insisting.Store(true)
+	defer c.insisting.Store(false)
+	return c.AppendNoOp(ctx)
 }
 
 // Apply brings a change of the store's Watch to the replica. The error is that of

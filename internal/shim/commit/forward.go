@@ -191,7 +191,7 @@ func (c *Committer) forwardOver(link Link, to record.Head) error {
 // shouldTakeOver reports whether this server is to write for all instead of another.
 func (c *Committer) shouldTakeOver() bool {
 	switch {
-	case c.leaving.Load():
+	case c.leaving.Load(), c.insisting.Load():
 		return true
 	case c.o.Prefers == nil || !c.o.Prefers():
 		c.preferred = time.Time{}

@@ -186,6 +186,10 @@ func (c *Conn) more() error {
 		return errReadOnlyTimeout
 	}
 	c.burst.start = time.Now()
+	// Each connection checks the lease itself: whoever suspends the hub may be stuck.
+	if !c.o.Sessions.AliveAt(c.burst.start) && !c.readOnly.Load() {
+		return errSuspended
+	}
 	return nil
 }
 

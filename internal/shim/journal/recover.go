@@ -7,6 +7,7 @@ import (
 	"io"
 	"slices"
 
+	"github.com/hquorum/hquorum/internal/shim/checksum"
 	"github.com/hquorum/hquorum/internal/shim/record"
 	"github.com/hquorum/hquorum/shim/store"
 	"github.com/hquorum/hquorum/shim/znode"
@@ -44,6 +45,10 @@ func Recover(ctx context.Context, files [2]File, st Store) (txns int, err error)
 	if err != nil || !errors.Is(formatError(meta.Value), record.ErrJournal) {
 		return 0, err
 	}
+	sealed := checksum.New(st)
+	if _, err := sealed.Load(ctx, nil); err != nil { // a new seal must not cover up damage
+		return 0, err
+	}
 	at, err := st.Get(ctx, record.HeadKey)
 	if err != nil {
 		return 0, err
@@ -56,7 +61,7 @@ func Recover(ctx context.Context, files [2]File, st Store) (txns int, err error)
 	txn := store.Txn{Compares: []store.Compare{{Key: record.HeadKey, ModRevision: at.ModRevision}}}
 	for _, r := range records {
 		txn.Ops = r.Ops()
-		rev, err := st.Commit(ctx, txn)
+		rev, err := sealed.Commit(ctx, txn)
 		if err != nil {
 			return txns, fmt.Errorf("bring the journal to the store: %w", err)
 		}
@@ -67,7 +72,7 @@ func Recover(ctx context.Context, files [2]File, st Store) (txns int, err error)
 		return txns, damage
 	}
 	txn.Ops = []store.Op{{Key: record.MetaKey, Value: record.FormatMeta()}}
-	_, err = st.Commit(ctx, txn)
+	_, err = sealed.Commit(ctx, txn)
 	return txns, err
 }
 

@@ -12,6 +12,8 @@ import (
 var (
 	// ErrCorrupt: the bytes are no record of this kind.
 	ErrCorrupt = errors.New("record: corrupt")
+	// ErrDamaged: what is stored is not what was written.
+	ErrDamaged = errors.New("the stored data is damaged")
 	// ErrVersion: the record has a version that this build does not know.
 	ErrVersion = errors.New("record: unknown version")
 )

@@ -13,6 +13,7 @@
 //
 //	m/meta           the format (FormatMeta), or a Restoring
 //	m/head           the Head of the last Record
+//	m/sum            the checksum of all that the log consists of (package checksum)
 //	l/<zxid>         Record, by its last transaction
 //	p/<zxid>         Page, by the Record that it was written with
 //	o<path>/<czxid>  Node that holds an office, as it was created

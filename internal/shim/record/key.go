@@ -13,6 +13,7 @@ import (
 const (
 	MetaKey   = "m/meta"
 	HeadKey   = "m/head"
+	SumKey    = "m/sum"
 	RelayKey  = "m/relay"
 	SourceKey = "m/source"
 	// CopierKey is there while somebody copies a ZooKeeper into the store.
@@ -64,6 +65,7 @@ const (
 	KindServer
 	KindTurn
 	KindOffice
+	KindSum
 )
 
 // LogKey returns the key of the Record whose last transaction has that zxid.
@@ -124,7 +126,7 @@ func parseHex(digits string) (v uint64, ok bool) {
 // single are the kinds of the keys that exist once.
 var single = map[string]Kind{
 	MetaKey: KindMeta, HeadKey: KindHead, RelayKey: KindRelay, SourceKey: KindSource, ReturnKey: KindBack,
-	ClockKey: KindClock, WriterKey: KindWriter, JournalKey: KindJournal,
+	ClockKey: KindClock, WriterKey: KindWriter, JournalKey: KindJournal, SumKey: KindSum,
 }
 
 // ParseKey says what key holds; p is set for a KindNode and a KindCounter, id

@@ -43,6 +43,12 @@ func DecodeHead(b []byte) (Head, error) {
 	return decoded(&c, h)
 }
 
+// Digest is a hash of all znodes as they are after the record with that zxid.
+type Digest struct {
+	Zxid znode.Zxid
+	Sum  uint64
+}
+
 // Record is a batch of transactions, one behind the other: what the log consists of. It has
 // one at least.
 type Record struct {

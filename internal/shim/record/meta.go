@@ -1,6 +1,7 @@
 package record
 
 import (
+	"bytes"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -17,7 +18,7 @@ func FormatMeta() []byte { return []byte{Format, 0} }
 // there, ErrJournal where it is a JournalMeta, and is a FormatError where the format is a later one.
 func FormatOf(b []byte) (int, error) {
 	switch {
-	case len(b) == 0 || b[0] == 0:
+	case len(b) == 0 || b[0] == 0 || b[0] == Format && !bytes.Equal(b, FormatMeta()):
 		return 0, ErrCorrupt
 	case IsRestoring(b):
 		return 0, ErrRestoring

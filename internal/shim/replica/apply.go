@@ -44,6 +44,7 @@ func (r *Replica) apply(c store.Change, rec *record.Record, answer Answer) error
 		r.applyRecord(rec, answer)
 		v.head = rec.Head
 		r.addRecent(rec.Head)
+		r.digests.add(v.Digest())
 	}
 	v.rev = max(v.rev, c.Revision)
 	r.publish()
@@ -166,8 +167,7 @@ func (r *Replica) applyChange(c *record.Change, zxid znode.Zxid, now int64) *tre
 		}
 		v.pages.markChanged(record.PositionOf(c.Path), zxid)
 		if c.Kind == record.ACLSet {
-			n.change(func(n *tree.Node) { n.SetACL(c.ACL) })
-			v.shareACL(n)
+			v.setACL(c.Path, n, c.ACL)
 			return n.Node
 		}
 		v.setData(c.Path, n, c, zxid, now)
@@ -194,7 +194,7 @@ func (r *Replica) create(c *record.Change, zxid znode.Zxid, now int64) *tree.Nod
 	}
 	n := v.create(c.Path, tree.NewNode(c, zxid, now))
 	parent.children = parent.children.with(c.Path.Name())
-	parent.change(func(n *tree.Node) { n.AddChild(zxid) })
+	v.change(parent, func(n *tree.Node) { n.AddChild(zxid) })
 	v.pages.markChanged(record.PositionOf(c.Path), zxid)
 	v.pages.markChanged(record.PositionOf(c.Path.Parent()), zxid)
 	r.addQuota(c.Path, c.Data)
@@ -211,7 +211,7 @@ func (r *Replica) remove(p znode.Path, zxid znode.Zxid) {
 	}
 	v.remove(p, n)
 	parent.children = parent.children.without(p.Name())
-	parent.change(func(n *tree.Node) { n.RemoveChild(zxid) })
+	v.change(parent, func(n *tree.Node) { n.RemoveChild(zxid) })
 	v.pages.markChanged(record.PositionOf(p), zxid)
 	v.pages.markChanged(record.PositionOf(p.Parent()), zxid)
 	r.hooks.Event(znode.EventDeleted, p, zxid, n.ACL, parent.ACL)

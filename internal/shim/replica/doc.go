@@ -26,6 +26,11 @@
 // which has waited longest (View.Checkpoint). Records older than what any page lacks are deleted,
 // and so are pages of which nothing counts any more.
 //
+// # The digest
+//
+// The digest is the sum of the hashes of all znodes, and is kept up to date with each change. Servers
+// that have applied the same records have the same digest, whichever pages they started from.
+//
 // # Quotas
 //
 // What counts against a quota is kept up to date with each change, and is what a count of the
@@ -35,7 +40,7 @@
 // # What cannot be read
 //
 // Load serves no half of a tree: a page or record that cannot be read, or a record that is missing,
-// is ErrDamaged. A znode without a parent, and a change that does not fit the tree, which no server
+// is record.ErrDamaged. A znode without a parent, and a change that does not fit the tree, which no server
 // writes, are logged and left out. ReadFormat1 reads a tree of format 1, which has a key for each
 // znode, and makes do without a record that it cannot read.
 //

@@ -16,9 +16,6 @@ import (
 // ErrFormat: the store has one key for each znode and is to be converted first.
 var ErrFormat = errors.New("the tree is in the format before the log")
 
-// ErrDamaged: the tree cannot be made from what is stored.
-var ErrDamaged = errors.New("the stored tree is damaged")
-
 // Load replaces the tree by what load delivers, usually Store.Load bound to a
 // context. load calls each for every key, in key order, and returns the revision
 // of them all. It is Read and Adopt.
@@ -40,7 +37,7 @@ type Loaded struct {
 // Zxid returns the last one.
 func (l *Loaded) Zxid() znode.Zxid { return l.head.Zxid }
 
-// Read reads what is stored. The error is load's, or matches ErrFormat, ErrDamaged,
+// Read reads what is stored. The error is load's, or matches ErrFormat, record.ErrDamaged,
 // record.ErrVersion or record.ErrRestoring.
 func (r *Replica) Read(load func(each func(store.KV) error) (store.Revision, error)) (*Loaded, error) {
 	started, l := r.Revision(), newLoader()
@@ -58,6 +55,19 @@ func (r *Replica) Read(load func(each func(store.KV) error) (store.Revision, err
 // KeepJournal says that the tree may have records that the store lacks, as long as that names this journal. It is
 // called before any of them is applied.
 func (r *Replica) KeepJournal(id uint64) { r.journal = record.JournalMeta(id) }
+
+// IgnoreJournal wraps what Load passes to its argument, for a reader that can do without the records
+// that are still in a server's journal.
+func IgnoreJournal(each func(store.KV) error) func(store.KV) error {
+	return func(kv store.KV) error {
+		if kv.Key == record.MetaKey {
+			if _, err := record.FormatOf(kv.Value); errors.Is(err, record.ErrJournal) {
+				kv.Value = record.FormatMeta()
+			}
+		}
+		return each(kv)
+	}
+}
 
 // CheckFormat returns nil if this build can go on with a store that has meta under record.MetaKey. journal: the store may
 // lack records of the tree.
@@ -103,7 +113,8 @@ type loader struct {
 	metadata    []store.Event // servers and their secret
 	recent      []record.Head // of the records in the log
 	from        znode.Zxid    // where the tree was before; 0: there was none
-	journal     bool          // the store may lack records of the tree
+	hasMeta     bool
+	journal     bool // the store may lack records of the tree
 	checkFormat func(meta []byte) (journal bool, err error)
 	missed      []*record.Record
 	format1Keys bool // there are keys of the first release
@@ -126,10 +137,13 @@ func (l *loader) each(kv store.KV) error {
 	var err error
 	switch kind, _, _ := record.ParseKey(string(kv.Key)); kind {
 	case record.KindMeta:
+		l.hasMeta = true
 		l.journal, err = l.checkFormat(kv.Value)
 	case record.KindHead:
 		l.headRev = kv.ModRevision
-		l.head, err = record.DecodeHead(kv.Value)
+		if l.head, err = record.DecodeHead(kv.Value); err != nil {
+			return unreadable(kv.Key, err)
+		}
 	case record.KindRecord:
 		l.log = append(l.log, kv)
 	case record.KindPage:
@@ -139,6 +153,9 @@ func (l *loader) each(kv store.KV) error {
 	default:
 		l.format1Keys = l.format1Keys || record.IsFormat1(string(kv.Key))
 	}
+	if errors.Is(err, record.ErrCorrupt) {
+		return unreadable(kv.Key, err)
+	}
 	if err != nil {
 		return fmt.Errorf("%s: %w", kv.Key, err)
 	}
@@ -147,6 +164,9 @@ func (l *loader) each(kv store.KV) error {
 
 // finish puts everything together.
 func (l *loader) finish() error {
+	if hasHead := l.headRev != 0; hasHead != l.hasMeta || hasHead != (len(l.log) > 0) {
+		return fmt.Errorf("%w: %s, %s or the log is missing", record.ErrDamaged, record.MetaKey, record.HeadKey)
+	}
 	for _, kv := range l.stored {
 		p, err := record.DecodePageHead(kv.Value)
 		if err != nil {
@@ -155,7 +175,7 @@ func (l *loader) finish() error {
 		l.pages.written(record.ZxidOf(string(kv.Key)), &p)
 	}
 	if i := slices.IndexFunc(l.pages.parts, func(t part) bool { return t.page == 0 }); i >= 0 && len(l.log) > 0 {
-		return fmt.Errorf("%w: there is no page with %q", ErrDamaged, l.pages.parts[i].from)
+		return fmt.Errorf("%w: there is no page with %q", record.ErrDamaged, l.pages.parts[i].from)
 	}
 	for _, kv := range l.stored {
 		name := record.ZxidOf(string(kv.Key))
@@ -173,7 +193,7 @@ func (l *loader) finish() error {
 }
 
 func unreadable(key store.Key, err error) error {
-	return fmt.Errorf("%w: %s: %w", ErrDamaged, key, err)
+	return fmt.Errorf("%w: %s: %w", record.ErrDamaged, key, err)
 }
 
 // replay applies the log.
@@ -185,7 +205,7 @@ func (l *loader) replay() error {
 		case err != nil:
 			return unreadable(kv.Key, err)
 		case i > 0 && r.Before != last:
-			return fmt.Errorf("%w: a record is missing between 0x%x and 0x%x", ErrDamaged, int64(last), int64(r.Before))
+			return fmt.Errorf("%w: a record is missing between 0x%x and 0x%x", record.ErrDamaged, int64(last), int64(r.Before))
 		}
 		last = r.Zxid
 		l.recent = append(l.recent, r.Head)
@@ -203,7 +223,7 @@ func (l *loader) replay() error {
 		}
 	}
 	if len(l.log) > 0 && last != l.head.Zxid {
-		return fmt.Errorf("%w: the log ends at 0x%x, and not at 0x%x", ErrDamaged, int64(last), int64(l.head.Zxid))
+		return fmt.Errorf("%w: the log ends at 0x%x, and not at 0x%x", record.ErrDamaged, int64(last), int64(l.head.Zxid))
 	}
 	l.log = nil
 	return nil
@@ -333,6 +353,7 @@ func (r *Replica) adopt(l *Loaded, next *View, answer func(*record.Record) Answe
 	default:
 		defer r.replace(old, next, !r.loaded)
 		r.view, r.recent = next, nil
+		r.digests.clear()
 		for _, h := range l.recent[max(len(l.recent)-maxRecent, 0):] {
 			r.addRecent(h)
 		}
@@ -340,6 +361,7 @@ func (r *Replica) adopt(l *Loaded, next *View, answer func(*record.Record) Answe
 	v := r.view
 	v.pages, v.head, v.headRev, v.rev = l.pages, l.head, l.headRev, max(l.rev, v.rev)
 	r.loaded, r.format1Keys = true, l.format1Keys
+	r.digests.add(v.Digest())
 	r.publish()
 	return true
 }
@@ -353,6 +375,7 @@ func (r *Replica) replayMissed(missed []*record.Record, answer func(*record.Reco
 		}
 		r.applyRecord(rec, told)
 		r.addRecent(rec.Head)
+		r.digests.add(record.Digest{Zxid: rec.Zxid, Sum: r.view.digest})
 	}
 }
 

@@ -67,10 +67,10 @@ func TestLoadFails(t *testing.T) {
 	}
 	slices.Sort(logs)
 	last := logs[len(logs)-1]
-	fails("a broken record", replica.ErrDamaged, with(last, []byte{record.Format, 1}))
-	fails("a record that is missing at the end", replica.ErrDamaged, with(last, nil))
-	fails("a broken page", replica.ErrDamaged, with(pages[0], []byte{record.Format, 1}))
-	fails("a page that is missing", replica.ErrDamaged, with(pages[0], nil))
+	fails("a broken record", record.ErrDamaged, with(last, []byte{record.Format, 1}))
+	fails("a record that is missing at the end", record.ErrDamaged, with(last, nil))
+	fails("a broken page", record.ErrDamaged, with(pages[0], []byte{record.Format, 1}))
+	fails("a page that is missing", record.ErrDamaged, with(pages[0], nil))
 	if err := p.Load(w.load); err != nil {
 		t.Error(err)
 	}

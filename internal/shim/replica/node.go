@@ -12,13 +12,17 @@ type node struct {
 	*tree.Node
 	children *listing // nil: none
 	acl      *sharedACL
+	// content is the hash of the path, the data and the ACL, so that a new child need not hash them again.
+	content uint64
 }
 
 // change replaces what readers get by a copy that do has changed.
-func (n *node) change(do func(*tree.Node)) {
+func (v *View) change(n *node, do func(*tree.Node)) {
+	v.digest -= n.hash()
 	next := *n.Node
 	do(&next)
 	n.Node = &next
+	v.digest += n.hash()
 }
 
 // create puts a znode in whose parent knows of it already, or will.
@@ -28,6 +32,8 @@ func (v *View) create(p znode.Path, is tree.Node) *node {
 	v.size += int64(len(p) + len(is.Data))
 	v.countUsage(p, quota.Of(is.Data))
 	v.shareACL(n)
+	n.content = contentHash(p, is.Data, n.ACL)
+	v.digest += n.hash()
 	v.indexOwner(p, is.Owner)
 	return n
 }
@@ -45,12 +51,25 @@ func (v *View) setData(p znode.Path, n *node, c *record.Change, zxid znode.Zxid,
 	change := quota.Of(c.Data).Minus(quota.Of(n.Data))
 	v.size += int64(len(c.Data) - len(n.Data))
 	v.countUsage(p, change)
-	n.change(func(n *tree.Node) { n.SetData(c.Data, zxid, now) })
+	v.change(n, func(next *tree.Node) {
+		next.SetData(c.Data, zxid, now)
+		n.content = contentHash(p, c.Data, next.ACL)
+	})
+}
+
+// setACL replaces the ACL of the znode n at p.
+func (v *View) setACL(p znode.Path, n *node, acl []znode.ACL) {
+	v.change(n, func(next *tree.Node) {
+		next.SetACL(acl)
+		n.content = contentHash(p, next.Data, acl)
+	})
+	v.shareACL(n)
 }
 
 // remove takes the znode n at p out, which its parent still knows of.
 func (v *View) remove(p znode.Path, n *node) {
 	delete(v.nodes, p)
+	v.digest -= n.hash()
 	v.size -= int64(len(p) + len(n.Data))
 	v.countUsage(p, quota.Usage{}.Minus(quota.Of(n.Data)))
 	v.removeQuota(p)

@@ -63,6 +63,7 @@ type Replica struct {
 	seen atomic.Int64 // what Seen returns
 
 	waiters waiters
+	digests digests
 }
 
 // New returns an empty Replica at revision 0.

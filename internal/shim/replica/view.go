@@ -22,9 +22,10 @@ type View struct {
 	ttls       map[znode.Path]struct{}
 	quotas     map[znode.Path]*quotaState // by whose quota it is
 	sessionData
-	acls  acls
-	size  int64 // bytes of paths and data
-	pages pages
+	acls   acls
+	size   int64 // bytes of paths and data
+	pages  pages
+	digest uint64 // the sum of the hashes of all znodes
 
 	head    record.Head    // of the last record
 	headRev store.Revision // the ModRevision of record.HeadKey, which has it

@@ -309,6 +309,9 @@ func (p *probe) dump() []string {
 // same fails unless two probes show the same tree.
 func same(t testing.TB, what string, a, b *probe) {
 	t.Helper()
+	if a.Digest() != b.Digest() {
+		t.Errorf("%s: the digests are %v and %v; want the same", what, a.Digest(), b.Digest())
+	}
 	da, db := a.dump(), b.dump()
 	for i := range max(len(da), len(db)) {
 		var la, lb string

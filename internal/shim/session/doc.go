@@ -2,7 +2,7 @@
 // ends those of servers that are dead.
 //
 // It promises: ids are unique and positive; a session expires within milliseconds after its
-// timeout has passed without a word, never before, and time in which the store does not answer
+// timeout has passed without a word, never before, and time in which the server serves nobody
 // does not count; all the ephemeral znodes of a session go in one step, unless they are more than a
 // record holds; a session that was resumed elsewhere, or has ended, loses its connection here.
 //

@@ -102,7 +102,7 @@ func (m *Manager) dueSessions() ([]expiry, time.Duration) {
 	defer m.mu.Unlock()
 	now := m.now()
 	m.next = now + idle
-	if !m.storeAnswers() {
+	if m.paused = !m.storeAnswers(); m.paused {
 		return nil, idle // keepAlive rouses us
 	}
 	var silent []expiry

@@ -16,7 +16,7 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
-// Options of a Manager. All but Lease, StoreTimeout, Log and Ended are required.
+// Options of a Manager. Store, Replica, Committer, Server, Min and Max are required.
 type Options struct {
 	Store     store.Store
 	Replica   *replica.Replica
@@ -36,6 +36,11 @@ type Options struct {
 	// Ended, if set, is told what became of each attempt to end a session, as a
 	// commit.Write's Done is.
 	Ended func(znode.SessionID, *commit.Outcome)
+	// Serving, if set, reports whether clients can connect. While they cannot, no session ages.
+	Serving func() bool
+	// Lagging, if set, reports that the replica has stopped following the store. The server then lets
+	// its lease run out, so that the others look after its sessions.
+	Lagging func() bool
 }
 
 // Manager keeps the sessions that this server owns.
@@ -49,21 +54,26 @@ type Manager struct {
 
 	opened, expired, crashed, closed atomic.Int64
 
+	// These take no lock, so that nothing that hangs can keep the server from seeing that it is dead.
+	aliveUntil atomic.Int64          // a margin before the lease may end, in nanoseconds since start
+	refused    atomic.Pointer[error] // why the store did not take the last sign of life
+
 	mu       sync.RWMutex
 	owned    map[znode.SessionID]*owned
 	next     time.Duration // when expireAll looks at them again
+	paused   bool          // it waits until the store answers
 	answered time.Time     // when the store last took a sign of life
 	// registered is what the others know of this server, and servers what it has seen of them.
 	registered registration
-	refused    error // why the store did not take the last sign of life
 	servers    map[string]string
 	orphans    map[znode.SessionID]*orphan
 	tooMany    map[znode.SessionID]int // how many ephemeral znodes those may end with that had too many
 
-	wake    chan struct{} // expireAll must look again
-	ctx     context.Context
-	cancel  context.CancelFunc
-	running sync.WaitGroup
+	wake     chan struct{} // expireAll must look again
+	renewNow chan struct{} // keepAlive must not wait for its tick
+	ctx      context.Context
+	cancel   context.CancelFunc
+	running  sync.WaitGroup
 }
 
 // owned is a session of this server. All but heard and silence is under Manager.mu.
@@ -88,10 +98,16 @@ func (o *owned) silentSince() time.Duration { return max(time.Duration(o.heard.L
 func New(o Options) *Manager {
 	o.StoreTimeout = cmp.Or(o.StoreTimeout, 10*time.Second)
 	o.Lease = cmp.Or(o.Lease, defaultLease)
+	if o.Serving == nil {
+		o.Serving = func() bool { return true }
+	}
+	if o.Lagging == nil {
+		o.Lagging = func() bool { return false }
+	}
 	m := &Manager{
 		o: o, tick: max(min(o.Min/6, maxTick), time.Millisecond), start: time.Now(), answered: time.Now(),
 		owned: map[znode.SessionID]*owned{}, tooMany: map[znode.SessionID]int{},
-		wake: make(chan struct{}, 1),
+		wake: make(chan struct{}, 1), renewNow: make(chan struct{}, 1),
 	}
 	m.ids.Store(firstID())
 	m.ctx, m.cancel = context.WithCancel(context.Background())

@@ -24,9 +24,10 @@ const (
 type registration struct {
 	lease   store.LeaseID
 	ttl     time.Duration
-	renewed time.Time      // the lease lives for the ttl from here on at least
-	number  int            // rises with each registration
-	rev     store.Revision // that put the key
+	renewed time.Time         // the lease lives for the ttl from here on at least
+	number  int               // rises with each registration
+	rev     store.Revision    // that put the key
+	greeted map[string]string // the servers at the last renewal
 }
 
 // announcement is what the others find in the key.
@@ -52,7 +53,7 @@ func parseAnnouncement(value string) (a announcement) {
 // error. It comes before the first client.
 func (m *Manager) Register(ctx context.Context) error {
 	err := m.register(ctx)
-	m.setRefused(err)
+	m.refused.Store(&err)
 	m.running.Go(m.expireAll)
 	m.running.Go(m.keepAlive)
 	return err
@@ -61,7 +62,7 @@ func (m *Manager) Register(ctx context.Context) error {
 func (m *Manager) register(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, callTime)
 	defer cancel()
-	r := registration{renewed: time.Now(), lease: store.NewLease()}
+	r := registration{renewed: time.Now(), lease: store.NewLease(), greeted: m.o.Replica.Servers()}
 	ttl, err := m.o.Store.Grant(ctx, r.lease, m.o.Lease)
 	if err != nil {
 		return err
@@ -73,7 +74,7 @@ func (m *Manager) register(ctx context.Context) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	r.number = m.registered.number + 1
-	m.registered = r
+	m.setRegistered(r)
 	return nil
 }
 
@@ -91,15 +92,32 @@ func (m *Manager) announce(ctx context.Context, r registration) (store.Revision,
 // Alive returns nil while the others know that this server lives. What a client says to one that
 // is taken for dead does not keep its session.
 func (m *Manager) Alive() error {
-	m.mu.RLock()
-	defer m.mu.RUnlock()
-	if ago := time.Since(m.registered.renewed); ago > m.registered.ttl-margin {
-		if m.refused != nil {
-			return m.refused
-		}
-		return fmt.Errorf("%w: the last sign of life was taken %v ago", store.ErrUnavailable, ago.Round(time.Millisecond))
+	if m.AliveAt(time.Now()) {
+		return nil
 	}
-	return nil
+	if why := m.refused.Load(); why != nil && *why != nil {
+		return *why
+	}
+	return errLeaseOver
+}
+
+var errLeaseOver = fmt.Errorf("%w: this server could not renew its lease in time", store.ErrUnavailable)
+
+// AliveAt reports whether the lease still holds at now. It is cheap enough for every request.
+func (m *Manager) AliveAt(now time.Time) bool { return int64(now.Sub(m.start)) <= m.aliveUntil.Load() }
+
+// setRegistered records a new or renewed registration. m.mu is held.
+func (m *Manager) setRegistered(r registration) {
+	m.registered = r
+	m.aliveUntil.Store(int64(r.renewed.Sub(m.start) + r.ttl - margin))
+}
+
+// RenewSoon asks for a sign of life without waiting for the next tick.
+func (m *Manager) RenewSoon() {
+	select {
+	case m.renewNow <- struct{}{}:
+	default: // one is pending
+	}
 }
 
 // keepAlive renews the registration until Close, and looks after the sessions of dead servers.
@@ -109,27 +127,26 @@ func (m *Manager) keepAlive() {
 	for {
 		select {
 		case <-ticker.C:
-			m.startPeriod()
-			_, err := m.renew(m.ctx)
-			if m.ctx.Err() != nil {
-				return
-			}
-			if m.setRefused(err); err != nil {
-				continue
-			}
-			m.storeAnswered(time.Now())
-			m.endOrphans()
+		case <-m.renewNow:
 		case <-m.ctx.Done():
 			return
 		}
+		m.startPeriod()
+		if m.o.Lagging() {
+			continue
+		}
+		_, err := m.renew(m.ctx)
+		if m.ctx.Err() != nil {
+			return
+		}
+		if m.refused.Store(&err); err != nil || !m.o.Serving() {
+			continue
+		}
+		// Nobody can resume a session while the journal hangs, so the clock stops where that began.
+		if m.storeAnswered(time.Now().Add(-m.o.Committer.JournalSilence())) {
+			m.endOrphans()
+		}
 	}
-}
-
-// setRefused notes why the store does not take this server's sign of life, nil if it does.
-func (m *Manager) setRefused(why error) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	m.refused = why
 }
 
 // renew gives the others a sign of life. That it is taken is the evidence that the
@@ -143,7 +160,8 @@ func (m *Manager) renew(ctx context.Context) (again bool, err error) {
 	r := m.registered
 	m.mu.RUnlock()
 	current := m.o.Replica.Seen() >= r.rev
-	shown := m.o.Replica.Servers()[m.o.Server]
+	servers := m.o.Replica.Servers()
+	shown := servers[m.o.Server]
 	if current && shown == "" {
 		return true, m.register(ctx)
 	}
@@ -154,8 +172,10 @@ func (m *Manager) renew(ctx context.Context) (again bool, err error) {
 	case len(gone) > 0:
 		return true, m.register(ctx)
 	}
-	if current && shown != m.announcement(r) {
-		// An attempt that met this one, or came late, has tied the key to a lease that nobody renews.
+	if current && shown != m.announcement(r) || m.hasNewcomer(r, servers) {
+		// An attempt that met this one, or came late, has tied the key to a lease that nobody renews. Or
+		// another server has started, and has read the key from a disk, where no checksum covers it: if
+		// it were lost there, that server would end our sessions.
 		if r.rev, err = m.announce(ctx, r); err != nil {
 			return false, err
 		}
@@ -163,9 +183,20 @@ func (m *Manager) renew(ctx context.Context) (again bool, err error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.registered.lease == r.lease {
-		m.registered.renewed, m.registered.rev = start, r.rev
+		r.renewed, r.greeted = start, servers
+		m.setRegistered(r)
 	}
 	return false, nil
+}
+
+// hasNewcomer reports whether another server has registered since r was last renewed.
+func (m *Manager) hasNewcomer(r registration, servers map[string]string) bool {
+	for id, announced := range servers {
+		if id != m.o.Server && r.greeted[id] != announced {
+			return true
+		}
+	}
+	return false
 }
 
 // Prolong gives the others a sign of life at once: a session of a client in this process lives
@@ -192,25 +223,31 @@ func (m *Manager) storeTimeout() time.Duration { return min(m.o.Min/3, 4*maxTick
 // storeAnswers reports whether the store has answered lately. m.mu is held.
 func (m *Manager) storeAnswers() bool { return time.Since(m.answered) <= m.storeTimeout() }
 
-// storeAnswered notes that the store has answered. If it was silent for long, or this process
-// was, the silence does not count for any session: those whose clients could not
-// be heard, or not be answered, would expire for no fault of theirs.
-func (m *Manager) storeAnswered(now time.Time) {
+// storeAnswered notes that clients could be served at that time, and reports whether it is recent.
+// A long gap since the last such time does not count against any session: its client could not be
+// heard, or not be answered.
+func (m *Manager) storeAnswered(at time.Time) (recent bool) {
 	m.mu.Lock()
-	defer m.mu.Unlock()
-	silence := now.Sub(m.answered)
-	m.answered = now
-	if silence <= m.storeTimeout() {
-		return
+	silence, sessions := max(at.Sub(m.answered), 0), len(m.owned)
+	m.answered = m.answered.Add(silence)
+	long := silence > m.storeTimeout()
+	if long {
+		for _, o := range m.owned {
+			o.excused = min(o.silentSince()+silence, m.now())
+		}
+		for _, o := range m.orphans {
+			o.since = o.since.Add(silence)
+		}
 	}
-	for _, o := range m.owned {
-		o.excused = min(o.silentSince()+silence, m.now())
+	if recent = m.storeAnswers(); long || recent && m.paused {
+		m.wakeExpiry()
 	}
-	for _, o := range m.orphans {
-		o.since = o.since.Add(silence)
+	m.mu.Unlock()
+	if long {
+		m.o.Log.Warn().Dur("silence", silence.Round(time.Millisecond)).Int("sessions", sessions).
+			Msg("no client could be served for a while: sessions live that much longer")
 	}
-	m.wakeExpiry()
-	m.o.Log.Warn().Dur("silence", silence.Round(time.Millisecond)).Int("sessions", len(m.owned)).Msg("the store was silent: sessions live on for as long")
+	return recent
 }
 
 // Refresh starts the time of all sessions again: their clients were refused and

@@ -1,0 +1,169 @@
+package backend
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/rs/zerolog"
+	"go.etcd.io/etcd/client/pkg/v3/fileutil"
+
+	"github.com/hquorum/hquorum/internal/pause"
+)
+
+const (
+	flushInterval = time.Second
+	// A disk is slow if most of the last flushSamples took slowFlush or longer. A sound one takes
+	// milliseconds, and etcd's leader should send a heartbeat every 100 ms.
+	flushSamples = 5
+	slowFlush    = 250 * time.Millisecond
+	// hungFlush is how long a single flush may take before the disk counts as hung.
+	hungFlush = 3 * time.Second
+	// A leader with a slow disk hands over again after these times, which double. If all disks are
+	// slow, the members then do not pass the role around all day.
+	minHandOverPause = 10 * time.Second
+	maxHandOverPause = 10 * time.Minute
+)
+
+// Disk is the state of a disk that holds an embedded etcd or its journal.
+type Disk struct {
+	Dir string
+	// Flush is the median of the last flushes, or the time for which the disk has hung.
+	Flush time.Duration
+	// Problem is nil unless the disk is slow, hangs or fails.
+	Problem error
+}
+
+// Disks returns the state of the disks. It does not touch them.
+func (b *Backend) Disks() []Disk {
+	disks := make([]Disk, len(b.disks))
+	for i, d := range b.disks {
+		disks[i] = d.state(time.Now())
+	}
+	return disks
+}
+
+// Warnings returns what an operator has to know of an etcd that still works: a slow disk, or a
+// damaged member that is avoided. It suits shim.Config.Warnings.
+func (b *Backend) Warnings() (all []error) {
+	if b.warnings != nil {
+		all = b.warnings()
+	}
+	for _, d := range b.Disks() {
+		if d.Problem != nil {
+			all = append(all, d.Problem)
+		}
+	}
+	return all
+}
+
+// flushMeter times flushes of its own in a directory. etcd's histogram would not show a flush that
+// never returns.
+type flushMeter struct {
+	dir string
+
+	mu     sync.Mutex
+	took   []time.Duration // the last flushSamples
+	began  time.Time       // of the flush under way; zero: there is none
+	failed error
+}
+
+// run measures until ctx ends.
+func (f *flushMeter) run(ctx context.Context) {
+	var file *os.File
+	defer func() { _ = file.Close() }() // nothing in it matters
+	block := make([]byte, 4<<10)
+	for pause.For(ctx, flushInterval) == nil {
+		f.begin(time.Now())
+		var err error
+		if file == nil {
+			if file, err = os.CreateTemp(f.dir, ".probe-"); err == nil {
+				err = os.Remove(file.Name())
+			}
+		}
+		if err == nil {
+			_, err = file.WriteAt(block, 0)
+			err = errors.Join(err, fileutil.Fdatasync(file))
+		}
+		f.end(time.Now(), err)
+	}
+}
+
+func (f *flushMeter) begin(now time.Time) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.began = now
+}
+
+func (f *flushMeter) end(now time.Time, err error) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.took = append(f.took[max(len(f.took)-flushSamples+1, 0):], now.Sub(f.began))
+	f.began, f.failed = time.Time{}, err
+}
+
+func (f *flushMeter) state(now time.Time) Disk {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	d := Disk{Dir: f.dir}
+	if len(f.took) > 0 {
+		d.Flush = slices.Sorted(slices.Values(f.took))[len(f.took)/2]
+	}
+	switch pending := now.Sub(f.began); {
+	case !f.began.IsZero() && pending >= hungFlush:
+		d.Flush = pending
+		d.Problem = fmt.Errorf("the disk of %s hangs: a flush has been waiting for %v", f.dir, pending.Round(time.Second))
+	case f.failed != nil:
+		d.Problem = fmt.Errorf("the disk of %s cannot be written: %w", f.dir, f.failed)
+	case len(f.took) == flushSamples && d.Flush >= slowFlush:
+		d.Problem = fmt.Errorf("the disk of %s is slow: a flush takes %v", f.dir, d.Flush.Round(time.Millisecond))
+	}
+	return d
+}
+
+// watchDisk logs when a disk gets a problem and when that ends, until ctx ends. Meanwhile a leader
+// hands over, because every write of the cluster waits for its disk.
+func watchDisk(ctx context.Context, f *flushMeter, k *maintenance, log zerolog.Logger) {
+	var known bool
+	var next time.Time
+	for rest := minHandOverPause; pause.For(ctx, flushInterval) == nil; {
+		problem := f.state(time.Now()).Problem
+		switch {
+		case problem == nil:
+			rest = minHandOverPause
+		case k.leads() && len(k.voters()) > 1 && time.Now().After(next):
+			if k.moveLeader(ctx) {
+				next, rest = time.Now().Add(rest), min(2*rest, maxHandOverPause)
+				log.Warn().Err(problem).Msg("this member has handed leadership over because of its disk")
+			}
+		}
+		switch {
+		case problem != nil && !known:
+			log.Warn().Err(problem).Msg("writes wait for a disk: check it, and what else uses it")
+		case problem == nil && known:
+			log.Info().Str("dir", f.dir).Msg("the disk is fast again")
+		}
+		known = problem != nil
+	}
+}
+
+// watchDisks starts to watch the disks of an embedded etcd.
+func (b *Backend) watchDisks(ctx context.Context, running *sync.WaitGroup, k *maintenance, c EmbeddedConfig) {
+	if c.UnsafeNoSync {
+		return
+	}
+	dirs := []string{c.Dir}
+	if c.journals() && c.Journal != "" {
+		dirs = append(dirs, c.Journal)
+	}
+	for _, dir := range dirs {
+		f := &flushMeter{dir: dir}
+		b.disks = append(b.disks, f)
+		running.Go(func() { f.run(ctx) })
+		running.Go(func() { watchDisk(ctx, f, k, c.Log) })
+	}
+}

@@ -1,0 +1,114 @@
+package server
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
+	"os"
+
+	"github.com/rs/zerolog"
+
+	"github.com/hquorum/hquorum/backend"
+	"github.com/hquorum/hquorum/internal/config"
+	"github.com/hquorum/hquorum/internal/instance"
+	"github.com/hquorum/hquorum/shim"
+	"github.com/hquorum/hquorum/shim/store/etcd"
+)
+
+// Verdict is the result of Verify.
+type Verdict struct {
+	Location string `json:"location"`
+	// Running says that a server has checked its own data.
+	Running bool `json:"running"`
+	Intact  bool `json:"intact"`
+	// Problems say what is damaged, and what to do.
+	Problems []string `json:"problems"`
+	// Tree is nil if it could not be read.
+	Tree *shim.Checked `json:"tree"`
+}
+
+// Verify checks the data that o names: through the server that runs on the data directory, or else
+// in the files or the external etcd. Damage is a Verdict; an error means that nothing is known.
+func Verify(ctx context.Context, o config.Options) (Verdict, error) {
+	if !o.Embedded() {
+		return verifyEtcd(ctx, o)
+	}
+	answer, err := backend.Manage(o.DataDir).Read(ctx, verifyPath)
+	if errors.Is(err, backend.ErrNotRunning) {
+		return verifyFiles(ctx, o)
+	}
+	if err != nil {
+		return Verdict{}, err
+	}
+	defer answer.Close()
+	var v Verdict
+	if err := json.NewDecoder(answer).Decode(&v); err != nil {
+		return v, fmt.Errorf("the server has stopped during the check; its log says why: %w", err)
+	}
+	return v, nil
+}
+
+func verifyFiles(ctx context.Context, o config.Options) (Verdict, error) {
+	tree, err := shim.CheckStore(ctx, backend.Stored{Dir: o.DataDir, Prefix: o.External.Prefix})
+	if errors.Is(err, os.ErrNotExist) {
+		err = shim.ErrNoData
+	}
+	return judge(o, tree, err)
+}
+
+func verifyEtcd(ctx context.Context, o config.Options) (_ Verdict, err error) {
+	b, err := backend.Open(ctx, o.Backend(zerolog.Nop()))
+	if err != nil {
+		return Verdict{}, err
+	}
+	defer func() { err = errors.Join(err, b.Close()) }()
+	if err := b.Verify(ctx); err != nil {
+		return judge(o, shim.Checked{}, err)
+	}
+	st, err := etcd.New(b.Conn, etcd.Options{Prefix: o.External.Prefix})
+	if err != nil {
+		return Verdict{}, err
+	}
+	defer st.Close()
+	tree, err := shim.CheckStore(ctx, st)
+	return judge(o, tree, err, b.Warnings()...)
+}
+
+// judge makes a Verdict of a check's results. Of the warnings, only those about damage count.
+func judge(o config.Options, tree shim.Checked, err error, warnings ...error) (Verdict, error) {
+	v := Verdict{Location: o.Location(), Problems: []string{}}
+	switch {
+	case err == nil:
+		v.Tree = &tree
+	case errors.Is(err, shim.ErrDamaged), errors.Is(err, shim.ErrDiverged):
+		v.Problems = append(v.Problems, err.Error())
+	case errors.Is(err, shim.ErrNoData):
+		return v, fmt.Errorf("there is no data of hquorum in %s: name the place with --data-dir or --prefix", v.Location)
+	default:
+		return v, err
+	}
+	for _, w := range warnings {
+		if errors.Is(w, shim.ErrDamaged) {
+			v.Problems = append(v.Problems, w.Error())
+		}
+	}
+	v.Intact = len(v.Problems) == 0
+	return v, nil
+}
+
+// verifyHandler answers with the Verdict of a running server.
+func verifyHandler(s *instance.Instance, o config.Options) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		tree, err := s.Check(r.Context())
+		v, err := judge(o, tree, err, s.Backend.Warnings()...)
+		if err != nil {
+			w.WriteHeader(http.StatusConflict)
+			_ = json.NewEncoder(w).Encode(orderLine{Error: err.Error()}) // the caller may be gone
+			return
+		}
+		v.Running = true
+		_ = json.NewEncoder(w).Encode(v)
+	})
+}

@@ -1,0 +1,200 @@
+package checksum
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+
+	"github.com/hquorum/hquorum/internal/shim/record"
+	"github.com/hquorum/hquorum/shim/store"
+)
+
+// Store seals what is written through it, and verifies what is read. Its callers never see the seal.
+type Store struct {
+	store.Store
+	// Digest, if set, returns the digest that goes into the next seal.
+	Digest func() record.Digest
+	// Compare, if set, gets the digest of each seal after Watch has delivered its change.
+	Compare func(record.Digest)
+
+	mu     sync.Mutex
+	ledger *ledger // nil until the first Load
+	// unsealed is the revision of the last commit that changed covered keys without a seal. The
+	// ledger learns of those from Watch or Load only.
+	unsealed store.Revision
+}
+
+// New returns a Store on top of inner. Set its hooks before its first use.
+func New(inner store.Store) *Store { return &Store{Store: inner} }
+
+// Limits implements store.Store. It leaves room for the seal.
+func (s *Store) Limits() store.Limits {
+	l := s.Store.Limits()
+	l.Ops--
+	l.Bytes -= len(record.SumKey) + sealBytes
+	return l
+}
+
+// Load implements store.Store, as Verify does.
+func (s *Store) Load(ctx context.Context, each func(store.KV) error) (store.Revision, error) {
+	s.mu.Lock()
+	started := s.unsealed
+	if s.ledger != nil {
+		started = max(started, s.ledger.rev)
+	}
+	s.mu.Unlock()
+
+	found := scan{ledger: ledger{sums: map[store.Key]uint32{}}}
+	if err := found.run(ctx, s.Store, each); err != nil {
+		return 0, err
+	}
+	rev := found.rev
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if rev < started { // the store was restored
+		s.ledger, s.unsealed = nil, 0
+	}
+	if s.ledger == nil || s.ledger.rev <= rev {
+		s.ledger = &found.ledger
+	}
+	return rev, nil
+}
+
+// Watch implements store.Store. It goes on from a revision that Load has returned or Watch has
+// reached, and ends with record.ErrDamaged before it delivers a damaged change.
+func (s *Store) Watch(ctx context.Context, from store.Revision, emit func(store.Change) error) error {
+	return s.Store.Watch(ctx, from, func(c store.Change) (err error) {
+		var found *seal
+		if i := slices.IndexFunc(c.Events, func(e store.Event) bool { return e.Key == record.SumKey }); i >= 0 {
+			if !c.Events[i].Delete {
+				if found, err = decodeSeal(c.Events[i].Value); err != nil {
+					return err
+				}
+			}
+			c.Events = slices.Delete(c.Events, i, i+1)
+		}
+		if !s.follow(editsOf(c.Events), c.Revision, found) {
+			return fmt.Errorf("%w: revision %d has a wrong checksum", record.ErrDamaged, c.Revision)
+		}
+		if err = emit(c); err == nil && found != nil && s.Compare != nil {
+			s.Compare(found.digest)
+		}
+		return err
+	})
+}
+
+// follow brings the ledger to rev. It returns false instead if the edits contradict their seal.
+func (s *Store) follow(edits []edit, rev store.Revision, with *seal) bool {
+	if with != nil && with.change != changeOf(edits) {
+		return false
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.ledger == nil || rev <= s.ledger.rev {
+		return true
+	}
+	if with != nil && with.total != s.ledger.totalAfter(edits) {
+		return false
+	}
+	s.ledger.apply(edits, rev)
+	s.ledger.sealed = with != nil || s.ledger.sealed && len(edits) == 0
+	return true
+}
+
+// Commit implements store.Store. It seals a transaction that changes covered keys, if that builds
+// on a head or puts the first one.
+func (s *Store) Commit(ctx context.Context, txn store.Txn) (store.Revision, error) {
+	edits := editsOf(txn.Ops)
+	if len(edits) == 0 {
+		return s.Store.Commit(ctx, txn)
+	}
+	base := baseOf(txn)
+	head := slices.IndexFunc(edits, func(e edit) bool { return e.key == record.HeadKey })
+	if head < 0 && base == 0 || head >= 0 && edits[head].deleted {
+		return s.commitUnsealed(ctx, txn)
+	}
+	total, current := s.totalAfter(edits, base)
+	if !current || base == 0 {
+		if _, err := s.Load(ctx, nil); err != nil {
+			return 0, err
+		}
+		total, _ = s.totalAfter(edits, base)
+	}
+	next := seal{total: total, change: changeOf(edits)}
+	if s.Digest != nil && base != 0 {
+		next.digest = s.Digest()
+	}
+	// The seal comes first: a database that loses its last keys then keeps the seal that shows it.
+	txn.Ops = slices.Concat([]store.Op{{Key: record.SumKey, Value: next.encode()}}, txn.Ops)
+	rev, err := s.Store.Commit(ctx, txn)
+	if err == nil {
+		s.follow(edits, rev, &next)
+	}
+	return rev, err
+}
+
+func (s *Store) commitUnsealed(ctx context.Context, txn store.Txn) (store.Revision, error) {
+	rev, err := s.Store.Commit(ctx, txn)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.unsealed = max(s.unsealed, rev)
+	return rev, err
+}
+
+// baseOf returns the revision of the head that txn builds on, or 0.
+func baseOf(txn store.Txn) store.Revision {
+	for _, c := range txn.Compares {
+		if c.Key == record.HeadKey {
+			return c.ModRevision
+		}
+	}
+	return 0
+}
+
+// totalAfter returns the total after edits. It is current if the ledger has reached the head at
+// base. If the ledger has passed that head, the total does not matter: the compare will fail.
+func (s *Store) totalAfter(edits []edit, base store.Revision) (total uint64, current bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.ledger == nil {
+		return 0, false
+	}
+	return s.ledger.totalAfter(edits), s.ledger.headRev >= base && s.ledger.rev >= s.unsealed
+}
+
+// Sealed reports whether the last write that this Store knows of has a seal.
+func (s *Store) Sealed() bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.ledger != nil && s.ledger.sealed
+}
+
+// VerifyHead has the store compare its head with the last one that was delivered or committed.
+// Every write depends on that compare, so a member of etcd whose head is damaged would silently
+// drop all further records. await waits until Watch has delivered a revision.
+func (s *Store) VerifyHead(ctx context.Context, await func(context.Context, store.Revision) error) error {
+	known := s.head()
+	if known.ModRevision == 0 {
+		return nil
+	}
+	rev, err := s.Store.Commit(ctx, store.Txn{Compares: []store.Compare{known}})
+	if !errors.Is(err, store.ErrConflict) {
+		return err
+	}
+	if err := await(ctx, rev); err != nil || s.head().ModRevision != known.ModRevision {
+		return err
+	}
+	return fmt.Errorf("%w: %s has changed, but nobody wrote it", record.ErrDamaged, record.HeadKey)
+}
+
+// head returns the compare that holds while the head is the ledger's.
+func (s *Store) head() store.Compare {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.ledger == nil {
+		return store.Compare{}
+	}
+	return store.Compare{Key: record.HeadKey, ModRevision: s.ledger.headRev, Value: s.ledger.head}
+}

@@ -1,0 +1,189 @@
+package shim
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/rs/zerolog"
+
+	"github.com/hquorum/hquorum/internal/shim/checksum"
+	"github.com/hquorum/hquorum/internal/shim/record"
+	"github.com/hquorum/hquorum/internal/shim/replica"
+	"github.com/hquorum/hquorum/shim/store"
+	"github.com/hquorum/hquorum/shim/znode"
+)
+
+// ErrDamaged means that the stored data is not what was written.
+var ErrDamaged = record.ErrDamaged
+
+// ErrDiverged means that the tree in memory is not the stored one. The server stops serving.
+var ErrDiverged = errors.New("the tree in memory differs from the stored one")
+
+const (
+	// The background check rests a thousand times as long as it has worked, within these bounds.
+	checkRest        = 1000
+	minCheckInterval = 10 * time.Second
+	maxCheckInterval = 15 * time.Minute
+	// checkPause is the least time between two checks, however urgent they are.
+	checkPause = time.Second
+)
+
+// checks is what a server knows about the integrity of its data.
+type checks struct {
+	wanted   chan struct{} // size 1: something looks wrong
+	disputed atomic.Bool   // another server has written a digest that is not ours
+	damage   health        // found by the last check
+	building sync.Mutex    // one second copy of the tree at a time
+}
+
+// Checked describes data that was found intact.
+type Checked struct {
+	Zxid   znode.Zxid `json:"zxid"`
+	Znodes int        `json:"znodes"`
+	Bytes  int64      `json:"bytes"`
+	// Checksums is false if a release before 1.1.0 has written last: then only the structure was checked.
+	Checksums bool `json:"checksums"`
+	// Compared is true if a running server has the same tree in memory.
+	Compared bool `json:"compared"`
+
+	revision store.Revision
+	digest   record.Digest
+}
+
+// Loader is the part of a store.Store that CheckStore needs.
+type Loader interface {
+	Load(ctx context.Context, each func(store.KV) error) (store.Revision, error)
+}
+
+// CheckStore verifies the checksums of the stored data, and builds the tree from it. It changes
+// nothing. The error matches ErrDamaged for damage, and ErrNoData for an empty store.
+func CheckStore(ctx context.Context, from Loader) (Checked, error) {
+	tree := replica.New(zerolog.Nop(), replica.Hooks{})
+	var report checksum.Report
+	err := tree.Load(func(each func(store.KV) error) (_ store.Revision, err error) {
+		report, err = checksum.Verify(ctx, from, replica.IgnoreJournal(each))
+		return report.Revision, err
+	})
+	switch {
+	case errors.Is(err, replica.ErrFormat):
+		return Checked{}, errors.New("the data is of the first release, which has no checksums: start a server on it first")
+	case err != nil:
+		return Checked{}, err
+	case tree.Zxid() == 0 && report.Bytes == 0:
+		return Checked{}, ErrNoData
+	}
+	c := Checked{Bytes: report.Bytes, Checksums: report.Sealed, revision: report.Revision}
+	tree.View(func(v *replica.View) { c.Zxid, c.Znodes, c.digest = v.Zxid(), v.NodeCount()-1, v.Digest() })
+	return c, nil
+}
+
+// Check runs Config.Verify and CheckStore, and compares the stored tree with the one that is served.
+// It needs memory for a second tree meanwhile. If the two differ, the error matches ErrDiverged.
+func (s *Server) Check(ctx context.Context) (Checked, error) {
+	if err := s.verify(ctx); err != nil {
+		return Checked{}, err
+	}
+	s.checks.building.Lock()
+	defer s.checks.building.Unlock()
+	c, err := CheckStore(ctx, s.checksums.Store)
+	if err == nil {
+		err = s.replica.Wait(ctx, c.revision)
+	}
+	if err != nil {
+		return Checked{}, err
+	}
+	var own record.Digest
+	if own, c.Compared = s.replica.DigestAt(c.Zxid); c.Compared && own != c.digest {
+		s.diverged(fmt.Errorf("its digest at zxid 0x%x is %x, but should be %x", int64(c.Zxid), own.Sum, c.digest.Sum))
+		return Checked{}, s.store.reason()
+	}
+	return c, nil
+}
+
+// diverged stops the server, whose tree cannot be trusted.
+func (s *Server) diverged(why error) {
+	s.retire(fmt.Errorf("%w (%w): restart this server, and test the machine's memory", ErrDiverged, why))
+}
+
+// verify reads the stored data, and records whether it is damaged. The tree in memory was verified
+// when it was read, so it is served either way.
+func (s *Server) verify(ctx context.Context) (err error) {
+	if s.cfg.Verify != nil {
+		err = s.cfg.Verify(ctx)
+	} else {
+		_, err = checksum.Verify(ctx, s.checksums.Store, nil)
+	}
+	if err != nil && !errors.Is(err, ErrDamaged) {
+		return err
+	}
+	known := s.checks.damage.get() != nil
+	if s.checks.damage.set(err); err != nil && !known {
+		s.log.Error().Err(err).Msg("the check of the stored data has failed")
+	}
+	return err
+}
+
+// compareDigest compares a digest from the log with this server's own.
+func (s *Server) compareDigest(theirs record.Digest) {
+	if own, known := s.replica.DigestAt(theirs.Zxid); known && theirs.Zxid != 0 && own != theirs {
+		s.checks.disputed.Store(true)
+		s.checkSoon()
+	}
+}
+
+// checkSoon has the background check run without its rest.
+func (s *Server) checkSoon() {
+	select {
+	case s.checks.wanted <- struct{}{}:
+	default: // one is pending
+	}
+}
+
+// checkInBackground verifies the stored data now and then, until Close.
+func (s *Server) checkInBackground() {
+	for rest := minCheckInterval; s.store.retired() == nil; {
+		s.seal()
+		select {
+		case <-time.After(rest):
+		case <-s.checks.wanted:
+		case <-s.ctx.Done():
+			return
+		}
+		began := time.Now()
+		ctx, cancel := context.WithTimeout(s.ctx, loadTimeout)
+		var err error
+		if s.checks.disputed.Swap(false) {
+			err = s.settleDispute(ctx)
+		} else {
+			err = s.verify(ctx)
+		}
+		cancel()
+		if rest = minCheckInterval; err == nil || errors.Is(err, ErrDamaged) {
+			rest = min(max(checkRest*time.Since(began), minCheckInterval), maxCheckInterval)
+		}
+		wait(s.ctx, checkPause)
+	}
+}
+
+// seal writes a record if the last one has no checksum, as after an upgrade.
+func (s *Server) seal() {
+	if !s.checksums.Sealed() && s.Health() == nil {
+		_ = s.committer.AppendNoOp(s.ctx) // or after the next check
+	}
+}
+
+// settleDispute lets the stored data decide whose digest is right. If ours is, this server writes
+// the next record, whose digest makes the other one check its own tree.
+func (s *Server) settleDispute(ctx context.Context) error {
+	checked, err := s.Check(ctx)
+	if err != nil || !checked.Compared {
+		return err
+	}
+	s.log.Warn().Str("writer", s.Writer().Address).
+		Msg("the server that writes has a wrong digest of the tree: this one takes over")
+	return s.committer.TakeOver(ctx)
+}

@@ -1,0 +1,38 @@
+package shim
+
+import (
+	"fmt"
+	"time"
+)
+
+// watchdog sends the clients away when the server is stuck. It never calls the store or the disk, so
+// it works even if those calls do not return.
+func (s *Server) watchdog() {
+	for wait(s.ctx, min(probeInterval, s.cfg.TickTime/4)/2) {
+		if err := s.stuck(); err != nil && s.health.get() == nil {
+			s.suspend(err)
+		}
+	}
+}
+
+// stuck returns an error if the server's lease has run out, or if its journal hangs.
+func (s *Server) stuck() error {
+	if silence := s.committer.JournalSilence(); silence >= 2*s.cfg.TickTime {
+		return fmt.Errorf("the disk of the journal has not answered for %v", silence.Round(time.Second))
+	}
+	return s.sessions.Alive()
+}
+
+// lagging reports whether the replica has not been seen to follow the store for two ticks.
+func (s *Server) lagging() bool {
+	since := s.unconfirmed.Load()
+	return since != nil && time.Since(*since) >= 2*s.cfg.TickTime
+}
+
+// confirm notes that the replica follows the store.
+func (s *Server) confirm() {
+	lagged := s.lagging()
+	if s.unconfirmed.Store(nil); lagged {
+		s.sessions.RenewSoon()
+	}
+}
