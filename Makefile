@@ -96,7 +96,7 @@ sim-mutants: ## plants bugs in how one server writes for others; the simulation 
 	go test -count 1 -timeout 0 ./test/sim -run TestPlanted -planted -v | $(FILTER)
 
 .PHONY: robust-mutants
-robust-mutants: ## plants eleven bugs, one after the other; make robust has to find each
+robust-mutants: ## plants bugs, one after the other; make robust has to find each
 	go test -count 1 -timeout 0 ./test/robust -run 'TestPlantsFit|TestMutants' -v -mutants -seed $(SEED) $(ROBUSTFLAGS) | $(FILTER)
 
 .PHONY: record

@@ -3,10 +3,14 @@ package robust
 import (
 	"context"
 	"errors"
+	"os"
+	"path/filepath"
+	"regexp"
 	"time"
 
 	"github.com/hquorum/hquorum/internal/pause"
 	"github.com/hquorum/hquorum/test/peer"
+	"github.com/hquorum/hquorum/test/robust/link"
 )
 
 // diskSize is in MiB: room for the two files of 64 MiB that etcd writes its log to, and for as much again.
@@ -47,4 +51,46 @@ func (s *strike) fullDisks(ctx context.Context) error {
 		_ = pause.For(ctx, s.hold/2)
 		return errors.Join(err, m.Kill(), disks[i].Close(), m.Restart())
 	}))
+}
+
+// written matches what the clients write: a name, a dash and a number.
+var written = regexp.MustCompile(`[prw][1-3][a-c]?-[0-9]`)
+
+// flipBits flips a bit in each value that a follower's database holds. A server is then started again with no other
+// member in reach, and gets the others back after a while. At the end the member is replaced.
+func (s *strike) flipBits(ctx context.Context) error {
+	list, x := s.followers(ctx), s.oneServer()[0]
+	m := list[0]
+	if err := errors.Join(x.kill(), m.etcd.Kill()); err != nil {
+		return err
+	}
+	name := filepath.Join(m.etcd.DataDir(), "member", "snap", "db")
+	db, err := os.ReadFile(name)
+	if err != nil {
+		return err
+	}
+	for _, at := range written.FindAllIndex(db, -1) {
+		db[at[1]-1] ^= 1
+		s.bit++
+	}
+	_ = pause.For(ctx, 500*time.Millisecond) // the truth gets from the others what it lacks
+	if err := errors.Join(os.WriteFile(name, db, 0o600), m.etcd.Restart()); err != nil {
+		return err
+	}
+	for i, l := range x.back {
+		if s.members[i] != m {
+			l.Set(link.Rule{Reset: true})
+		}
+	}
+	restarted := make(chan error, 1)
+	go func() { restarted <- x.restart(ctx) }()
+	_ = pause.For(ctx, s.hold)
+	for _, l := range x.back {
+		l.Heal()
+	}
+	if err := <-restarted; err != nil {
+		return err
+	}
+	_ = pause.For(ctx, s.hold/2)
+	return s.replace(ctx, m, list[1].client)
 }

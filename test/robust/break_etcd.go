@@ -41,14 +41,27 @@ func (s *strike) slowDisks(ctx context.Context) error {
 	if len(victims) == 0 {
 		return errNobody
 	}
-	delay := time.Duration(20+s.rng.IntN(180)) * time.Millisecond
+	return s.delaySyncs(ctx, victims, time.Duration(20+s.rng.IntN(180))*time.Millisecond, s.hold)
+}
+
+// hungDisk blocks each sync of the leader's disk or a follower's for longer than any session lasts.
+func (s *strike) hungDisk(ctx context.Context) error {
+	victims := [][]*member{s.leading(ctx), s.followers(ctx)[:1]}[s.rng.IntN(2)]
+	if len(victims) == 0 {
+		return errNobody
+	}
+	return s.delaySyncs(ctx, victims, s.hold+longest, s.hold+longest+time.Second)
+}
+
+// delaySyncs delays each sync of some members, for as long as hold.
+func (s *strike) delaySyncs(ctx context.Context, victims []*member, delay, hold time.Duration) error {
 	disks := make([]*peer.SlowDisk, len(victims))
 	err := each(len(victims), func(i int) (err error) {
 		disks[i], err = victims[i].etcd.SlowDisk(ctx, s.dir, delay, nil)
 		return err
 	})
 	if err == nil {
-		_ = pause.For(ctx, s.hold)
+		_ = pause.For(ctx, hold)
 	}
 	for _, d := range disks {
 		if d == nil {

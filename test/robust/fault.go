@@ -42,6 +42,7 @@ var faults = map[string]fault{
 	"etcd-stop-all":      func(ctx context.Context, s *strike) error { return s.stopMembers(ctx, s.members[:]) },
 	"etcd-stutter":       func(ctx context.Context, s *strike) error { return s.stutter(ctx) },
 	"etcd-slow-disk":     func(ctx context.Context, s *strike) error { return s.slowDisks(ctx) },
+	"etcd-hung-disk":     func(ctx context.Context, s *strike) error { return s.hungDisk(ctx) },
 	"etcd-move-leader":   func(ctx context.Context, s *strike) error { return s.moveLeader(ctx) },
 	"etcd-isolate-leader": func(ctx context.Context, s *strike) error {
 		return s.cutMembers(ctx, link.Way{Cut: true}, link.Way{Cut: true})
@@ -110,6 +111,7 @@ var faults = map[string]fault{
 		}
 		return s.killMembers(ctx, s.leading(ctx))
 	},
+	"flipped-bits":           func(ctx context.Context, s *strike) error { return s.flipBits(ctx) },
 	"moved-while-leases-end": func(ctx context.Context, s *strike) error { return s.moveWhileLeasesEnd(ctx) },
 }
 

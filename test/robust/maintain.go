@@ -119,14 +119,17 @@ func (w *world) compactOften(ctx context.Context) (done int64) {
 // replaceMember takes a follower out of the cluster, with its data, and puts a new one in its place.
 func (s *strike) replaceMember(ctx context.Context) error {
 	list := s.followers(ctx)
-	m := list[0]
+	return s.replace(ctx, list[0], list[1].client)
+}
+
+// replace has an empty member take the place of m, through the client of another one.
+func (s *strike) replace(ctx context.Context, m *member, helper *clientv3.Client) error {
 	var at int
 	for i := range s.members {
 		if s.members[i] == m {
 			at = i
 		}
 	}
-	helper := list[1].client
 	if err := m.etcd.Kill(); err != nil {
 		return err
 	}

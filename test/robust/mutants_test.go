@@ -60,6 +60,15 @@ var planted = []mutant{
 	{name: "a region server is taken for dead when it loses its connection", faults: []string{"client-reset"}, edits: []edit{{
 		"internal/shim/crash/detector.go", "if !d.refuses(ctx, p.ports) {", "if !d.refuses(ctx, p.ports) && false {",
 	}}},
+	{name: "a tree is loaded without its checksum", faults: []string{"flipped-bits"}, edits: []edit{
+		{"internal/shim/checksum/verify.go", "s.sealed && s.total != s.seal.total", "false"},
+		{"shim/check.go", "known && theirs.Zxid != 0", "known && false"},
+	}},
+	{name: "a write is answered when its disk is late", faults: []string{"etcd-hung-disk"}, edits: []edit{{
+		"internal/shim/commit/run.go", "rev, err := c.o.Store.Commit(ctx, txn)\n",
+		"rev, err := c.o.Store.Commit(ctx, txn)\nif errors.Is(err, store.ErrUnknown) {\n" +
+			"rev, err = c.o.Replica.Revision()+1, nil\n}\n",
+	}}},
 	{name: "no crash is noticed", faults: []string{"client-delay"}, edits: []edit{{
 		"internal/shim/crash/detector.go", "d.o.Sessions.EndCrashed(p.id, epoch, absent)", "_ = epoch",
 	}}},

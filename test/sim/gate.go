@@ -3,6 +3,7 @@ package sim
 import (
 	"context"
 	"math/rand/v2"
+	"slices"
 	"sync"
 	"time"
 
@@ -20,6 +21,7 @@ type gate struct {
 	w       *world
 	process string
 	faults  *faults
+	disk    *disk
 
 	mu      sync.Mutex
 	serving bool
@@ -34,7 +36,12 @@ func (g *gate) loaded() {
 }
 
 func (g *gate) Load(ctx context.Context, each func(store.KV) error) (store.Revision, error) {
-	rev, err := g.Store.Load(ctx, each)
+	g.disk.wait(false)
+	flipped := false
+	rev, err := g.Store.Load(ctx, func(kv store.KV) error {
+		flipped = flipped || g.disk.flip(&kv.Key, &kv.Value)
+		return each(kv)
+	})
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if err == nil {
@@ -43,18 +50,42 @@ func (g *gate) Load(ctx context.Context, each func(store.KV) error) (store.Revis
 				g.w.rec.History().Loads = append(g.w.rec.History().Loads, judge.Load{Seq: seq, At: at, Server: g.process, Revision: int64(rev), Emitted: g.emitted})
 			})
 		}
-		g.emitted = max(g.emitted, int64(rev))
+		if !flipped { // else the server may have refused it
+			g.emitted = max(g.emitted, int64(rev))
+		}
 	}
 	return rev, err
 }
 
 func (g *gate) Watch(ctx context.Context, from store.Revision, emit func(store.Change) error) error {
 	return g.Store.Watch(ctx, from, func(c store.Change) error {
+		g.disk.wait(false)
+		c.Events = slices.Clone(c.Events)
+		for i := range c.Events {
+			if g.disk.flip(&c.Events[i].Key, &c.Events[i].Value) {
+				return emit(c)
+			}
+		}
 		g.mu.Lock()
 		g.emitted = max(g.emitted, int64(c.Revision))
 		g.mu.Unlock()
 		return emit(c)
 	})
+}
+
+func (g *gate) Commit(ctx context.Context, txn store.Txn) (store.Revision, error) {
+	g.disk.wait(false)
+	return g.Store.Commit(ctx, txn)
+}
+
+func (g *gate) Sync(ctx context.Context) (store.Revision, error) {
+	g.disk.wait(false)
+	return g.Store.Sync(ctx)
+}
+
+func (g *gate) Renew(ctx context.Context, ids []store.LeaseID) ([]store.LeaseID, error) {
+	g.disk.wait(true)
+	return g.Store.Renew(ctx, ids)
 }
 
 // faults decides what goes wrong with a process's calls to the store.

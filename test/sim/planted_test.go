@@ -53,6 +53,28 @@ var planted = map[string][]plant{
 			"c.endsTerm = c.endsTerm || w.Term != 0", "_ = w.Term",
 		},
 	},
+	"TestDisks": {
+		{
+			"a change is applied without its checksum", "internal/shim/checksum/store.go",
+			"if !s.follow(editsOf(c.Events), c.Revision, found) {", "if !s.follow(editsOf(c.Events), c.Revision, nil) {",
+		},
+		{
+			"a tree is loaded without its checksum", "internal/shim/checksum/verify.go",
+			"s.sealed && s.total != s.seal.total", "false",
+		},
+		{
+			"a server serves after its lease has run out", "internal/shim/session/register.go",
+			"<= m.aliveUntil.Load()", "<= m.aliveUntil.Load() || true",
+		},
+		{
+			"a server renews its lease while its replica is stuck", "internal/shim/session/register.go",
+			"if m.o.Lagging() {", "if false {",
+		},
+		{
+			"sessions age while the journal hangs", "internal/shim/session/register.go",
+			"time.Now().Add(-m.o.Committer.JournalSilence())", "time.Now()",
+		},
+	},
 	"TestJournal": {
 		{
 			"a write is answered before it is on disk", "internal/shim/journal/journal.go",

@@ -42,7 +42,9 @@ func Run(o Options) *Result {
 		out.Violations = append(out.Violations, judge.Violation{Property: "P17", Seq: w.rec.Last(), Text: why})
 	}
 	w.farewell()
+	w.checkServers()
 	w.close()
+	out.Violations = append(out.Violations, w.violations...)
 	synctest.Wait()
 	if left := bubble(); len(left) > before {
 		out.Violations = append(out.Violations, judge.Violation{Property: "P18", Seq: w.rec.Last(), Text: "goroutines are left:\n" + strings.Join(left, "\n\n")})
@@ -100,6 +102,8 @@ func (w *world) step() {
 	switch n := w.rng.IntN(1000); {
 	case w.o.Journal && n < 4:
 		w.breakDisk()
+	case w.o.Disks && n >= 500 && n < 515:
+		w.diskFault(s)
 	case w.o.Contention && n < 40:
 		w.fillStore()
 	case w.o.Contention && n < 70, n < 8 && !w.relay.off:
@@ -293,6 +297,7 @@ func (w *world) heal() string {
 	w.rec.Note("healing")
 	w.calm()
 	w.setDown(false)
+	w.journalHang.Store(0)
 	time.Sleep(8 * time.Second) // what was to end later has ended
 	w.rec.End("rough sea")
 	for _, c := range w.clients {

@@ -21,6 +21,7 @@ type server struct {
 	w    *world
 	name string
 	rng  *rand.Rand
+	disk *disk
 
 	mu      sync.Mutex
 	lives   int
@@ -49,13 +50,14 @@ func (s *server) start() {
 	defer s.mu.Unlock()
 	s.lives++
 	p := &process{w: s.w, server: s.name, name: fmt.Sprintf("%s.%d", s.name, s.lives), listener: newListener()}
-	p.gate = &gate{w: s.w, process: p.name, faults: newFaults(s.rng, &s.w.rough)}
+	p.gate = &gate{w: s.w, process: p.name, disk: s.disk, faults: newFaults(s.rng, &s.w.rough)}
 	p.gate.Store = partition.New(s.w.server.Open(prefix, p.gate.faults.hook))
 	ctx, cancel := context.WithCancel(context.Background())
 	p.cancel = cancel
 	s.current = p
 	c := s.w.config
 	c.ID, c.Log = s.name, s.w.log.With().Str("server", p.name).Logger()
+	c.Verify = p.verify
 	s.w.relay.up(p)
 	p.running.Go(func() { p.run(ctx, c, s.w.wrap(p.gate), s.w.relay.between(p)) })
 }

@@ -15,12 +15,13 @@ import (
 )
 
 var (
-	flagSeeds      = flag.Int("seeds", 0, "how many seeds each test runs; 0: TestSimulation 300, the others 100")
+	flagSeeds      = flag.Int("seeds", 0, "how many seeds each test runs; 0: TestSimulation 300, TestDisks 30, the others 100")
 	flagFirst      = flag.Uint64("first", 1, "the first of them")
 	flagSeed       = flag.Uint64("seed", 0, "run this seed alone, with logs if -v is given")
 	flagSteps      = flag.Int("steps", 500, "steps of a run")
 	flagJournal    = flag.Bool("journal", false, "with -seed: as TestJournal does")
 	flagContention = flag.Bool("contention", false, "with -seed: as TestContention does")
+	flagDisks      = flag.Bool("disks", false, "with -seed: as TestDisks does")
 	flagProcs      = flag.Int("procs", 1, "processors to use: with more, seeds repeat less often")
 )
 
@@ -46,7 +47,7 @@ func run(t *testing.T, o Options) (out *Result) {
 func TestSimulation(t *testing.T) {
 	o := Options{Steps: *flagSteps, Log: zerolog.Nop()}
 	if *flagSeed != 0 {
-		o.Seed, o.Journal, o.Contention = *flagSeed, *flagJournal, *flagContention
+		o.Seed, o.Journal, o.Contention, o.Disks = *flagSeed, *flagJournal, *flagContention, *flagDisks
 		if testing.Verbose() {
 			o.Log = zerolog.New(zerolog.ConsoleWriter{Out: os.Stderr, NoColor: true, TimeFormat: "15:04:05.000000"}).With().Timestamp().Logger()
 		}
@@ -76,6 +77,12 @@ func TestSimulation(t *testing.T) {
 // TestContention: servers that write at once, and lose each other, keep the same promises.
 func TestContention(t *testing.T) { judgeSome(t, Options{Contention: true}) }
 
+// TestDisks: so do servers whose disks hang or flip bits, several together and one with a journal.
+func TestDisks(t *testing.T) {
+	t.Run("several", func(t *testing.T) { judgeSome(t, Options{Disks: true}) })
+	t.Run("journal", func(t *testing.T) { judgeSome(t, Options{Disks: true, Journal: true}) })
+}
+
 // TestJournal: so does one that answers writes before the store has them.
 func TestJournal(t *testing.T) {
 	requests, journaled := 0, 0
@@ -96,6 +103,9 @@ func TestJournal(t *testing.T) {
 func judgeSome(t *testing.T, o Options) (all []*Result) {
 	t.Helper()
 	seeds := cmp.Or(*flagSeeds, 100)
+	if o.Disks {
+		seeds = cmp.Or(*flagSeeds, 30)
+	}
 	if testing.Short() {
 		seeds = min(seeds, 10)
 	}

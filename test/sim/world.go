@@ -19,6 +19,7 @@ import (
 	"github.com/hquorum/hquorum/shim/store"
 	"github.com/hquorum/hquorum/shim/store/mem"
 	"github.com/hquorum/hquorum/shim/znode"
+	"github.com/hquorum/hquorum/test/sim/judge"
 	"github.com/hquorum/hquorum/test/sim/recorded"
 	"github.com/hquorum/hquorum/test/wire"
 )
@@ -32,6 +33,8 @@ type Options struct {
 	Journal bool
 	// Contention has servers that often lose each other, and a slow store.
 	Contention bool
+	// Disks has disks that hang, and reads that flip bits.
+	Disks bool
 	// Mutant breaks something on purpose.
 	Mutant Mutant
 }
@@ -63,10 +66,13 @@ type world struct {
 	relay   *relays
 	disk    journaltest.Disk // of the journal
 	broken  atomic.Bool      // it is
+	// journalHang is how long the next flush of the journal takes, if it is not 0.
+	journalHang atomic.Int64
 
-	mu      sync.Mutex
-	meddler *rand.Rand
-	down    chan struct{} // closed when the store works again; nil while it does
+	mu         sync.Mutex
+	violations []judge.Violation
+	meddler    *rand.Rand
+	down       chan struct{} // closed when the store works again; nil while it does
 
 	ctx     context.Context
 	cancel  context.CancelFunc
@@ -124,13 +130,14 @@ func newWorld(o Options) *world {
 			}
 			return nil
 		}
-		w.disk.Latency = func() time.Duration { return latency(rng, 2*time.Millisecond) }
+		w.disk.Latency = func() time.Duration { return w.journalLatency(rng) }
 	}
 	if o.Contention {
 		servers, w.relay.off = 3, false
 	}
 	for i := range servers {
-		w.servers = append(w.servers, &server{w: w, name: fmt.Sprintf("s%d", i+1), rng: w.split()})
+		d := &disk{rng: rand.New(rand.NewPCG(o.Seed, uint64(10+i)))}
+		w.servers = append(w.servers, &server{w: w, name: fmt.Sprintf("s%d", i+1), rng: w.split(), disk: d})
 	}
 	for i := range clients {
 		w.clients = append(w.clients, w.newClient(i))

@@ -19,6 +19,8 @@ type History struct {
 	// Trouble is when the store or a server did not work, so that sessions may
 	// have lived on.
 	Trouble []Span
+	// Unserved is when no server could serve any client. It must not count against a session.
+	Unserved []Span
 	// Closed is when the ports were closed that the znodes of sessions name: their processes
 	// have died, or are about to end, and the sessions may end at once.
 	Closed map[int64]time.Duration

@@ -114,7 +114,7 @@ func (j *court) early(l *life, heard []contact) {
 	longest := time.Duration(0)
 	for i := 1; i < len(times); i++ {
 		if l.endedAt-times[i]-j.troubled(times[i], l.endedAt) <= grace {
-			longest = max(longest, times[i]-times[i-1])
+			longest = max(longest, times[i]-times[i-1]-j.unserved(times[i-1], times[i]))
 		}
 	}
 	if longest < l.timeout {
@@ -131,6 +131,14 @@ func (j *court) troubled(from, to time.Duration) time.Duration {
 		if !s.Between {
 			sum += max(min(s.To, to)-max(s.From, from), 0)
 		}
+	}
+	return sum
+}
+
+// unserved is how much of a time no client could be served.
+func (j *court) unserved(from, to time.Duration) (sum time.Duration) {
+	for _, s := range j.h.Unserved {
+		sum += max(min(s.To, to)-max(s.From, from), 0)
 	}
 	return sum
 }
