@@ -96,17 +96,29 @@ func (a *Archive) Oldest() znode.Zxid {
 func (a *Archive) Begun(by time.Time) (znode.Zxid, error) {
 	var first error
 	later := sort.Search(len(a.logs), func(i int) bool {
-		var begun *datatree.Txn
-		err := readLog(a.logs[i], func(txn *datatree.Txn, _ znode.Zxid) error { begun = txn; return errEnough })
-		if !errors.Is(err, errEnough) {
-			first = cmp.Or(first, err)
-		}
+		begun, err := firstOf(a.logs[i:])
+		first = cmp.Or(first, err)
 		return begun == nil || begun.Time > by.UnixMilli()
 	})
 	if later == 0 || first != nil {
 		return 0, first
 	}
 	return a.logs[later-1].zxid, nil
+}
+
+// firstOf returns the first transaction of the first log that has one, or nil. A power cut can leave logs that are
+// empty or damaged; whoever needs their transactions is told when they are read.
+func firstOf(logs []file) (first *datatree.Txn, err error) {
+	for _, f := range logs {
+		err := readLog(f, func(txn *datatree.Txn, _ znode.Zxid) error { first = txn; return errEnough })
+		if first != nil {
+			return first, nil
+		}
+		if err != nil && !errors.Is(err, datatree.ErrDamaged) {
+			return nil, err
+		}
+	}
+	return nil, nil
 }
 
 // Within returns the first transaction of a log from which on there are no more than size bytes up to the

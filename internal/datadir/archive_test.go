@@ -107,3 +107,22 @@ func TestOpenIsQuick(t *testing.T) {
 		t.Errorf("%.0f allocations", allocated)
 	}
 }
+
+// TestLogGoesOnAfterDamage: a damaged log does not keep the history from being written.
+func TestLogGoesOnAfterDamage(t *testing.T) {
+	for _, start := range [][]byte{make([]byte, 100), []byte("this is not the head of a log")} {
+		dir := stored(t, 9)
+		write(t, filepath.Join(dir, version, "log.a"), append(start, entry(10)...))
+		log, err := NewLog(dir, 0, 10)
+		if err == nil {
+			err = errors.Join(log.Write((&datatree.Txn{Zxid: 10}).Append(nil)), log.Close())
+		}
+		a, unread := Open(dir, Options{})
+		if err = errors.Join(err, unread); err != nil {
+			t.Fatal(err)
+		}
+		if last, err := a.Last(); err != nil || last == nil || last.Zxid != 10 {
+			t.Errorf("after %q: got %+v and %v; want transaction 10", start, last, err)
+		}
+	}
+}

@@ -36,10 +36,10 @@ func NewLog(dir string, before, first znode.Zxid) (*Log, error) {
 		return nil, err
 	}
 	l := &Log{out: out, buffer: bufio.NewWriterSize(out, bufferSize)}
-	// It goes on behind an earlier one, but for what the disk had no room for.
+	// It goes on behind an earlier one, but for what the disk had no room for, or has damaged.
 	old := logFile{file: file{path: out.Name()}, in: out}
 	err = old.read(func(*datatree.Txn) error { return nil })
-	if err == nil {
+	if err == nil || errors.Is(err, datatree.ErrDamaged) {
 		err = out.Truncate(old.at)
 	}
 	if err != nil {

@@ -32,7 +32,7 @@ func Purge(dir string, age time.Duration, size int64) error {
 		made[f.path] = info.ModTime()
 	}
 	for len(kept) > 1 && (whole > size || time.Since(made[kept[1].path]) > age) {
-		gone := kept[:1]
+		gone := []file{kept[0]}
 		kept = kept[1:]
 		for len(all) > 1 && all[1].zxid <= kept[0].zxid+1 { // all of the first one is before the snapshot
 			gone, all = append(gone, all[0]), all[1:]

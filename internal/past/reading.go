@@ -135,9 +135,12 @@ func (r *reading) lastBy(end time.Time) (last znode.Zxid, err error) {
 		}
 		return ahead < maxAhead
 	})
-	if gap := (*datadir.Gap)(nil); errors.As(err, &gap) && (ahead > 0 || gap.Next.Time > end.UnixMilli()) {
+	if ahead > 0 && errors.Is(err, datatree.ErrDamaged) { // what is missing or damaged comes after that time
+		return last, nil
+	}
+	if gap := (*datadir.Gap)(nil); errors.As(err, &gap) && gap.Next.Time > end.UnixMilli() {
 		err = nil // unless the time is in the gap, and something may have followed by then
-		if ahead == 0 && (r.away(end) || end.After(gap.Until) && !r.kept(end)) {
+		if r.away(end) || end.After(gap.Until) && !r.kept(end) {
 			err = fmt.Errorf("%w: what was changed between %s and %s is in no log", ErrOlder, Format(gap.Until), Format(time.UnixMilli(gap.Next.Time)))
 		}
 	}
@@ -154,6 +157,9 @@ func (r *reading) fromSnapshot(from znode.Zxid, use func(*datatree.Tree) error) 
 	for {
 		tree, err := r.files.Tree(from)
 		switch {
+		case errors.Is(err, datatree.ErrDamaged) && damaged == nil:
+			damaged, from = err, r.last
+			continue
 		case err != nil:
 			return err
 		case tree == nil:
