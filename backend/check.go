@@ -10,6 +10,9 @@ import (
 	"strconv"
 	"syscall"
 	"time"
+
+	"github.com/hquorum/hquorum/internal/disk"
+	"github.com/hquorum/hquorum/internal/shim/journal"
 )
 
 // Report is what Check found.
@@ -67,9 +70,11 @@ const (
 	lameSync = 500 * time.Millisecond // half an election timeout
 	fewBytes = 1 << 30                // free on the disk
 
-	// leastRoom is for the first file of a log, of 64 MB, the database and what is written
+	// leastRoom is for two files of etcd's WAL, of 64 MB each, the journal, the database and what is written
 	// at the start.
-	leastRoom = 96 << 20
+	leastRoom = 192 << 20
+	// leastMoreRoom is for the next file of the WAL, where the others exist.
+	leastMoreRoom = 96 << 20
 )
 
 // checkDir looks at where an embedded etcd lives, or would.
@@ -104,11 +109,15 @@ func checkDir(ctx context.Context, c EmbeddedConfig) (Report, error) {
 	data := Finding{"data directory", c.Dir, Good, ""}
 	if !there {
 		data.Note = "it will be made"
-	} else if damage := checkDatabase(filepath.Join(dir, "etcd")); damage != nil {
-		data.Verdict, data.Note = Refused, fmt.Sprintf("the database is damaged (%v): restore a snapshot to another directory", damage)
+	} else if damage := checkFiles(dir); damage != nil {
+		data.Verdict, data.Note = Refused, damage.Error()
 	}
-	disk, err := checkDisk(dir)
-	r.Findings = append(append(r.Findings, data), disk...)
+	needed := int64(leastMoreRoom)
+	if isNew(filepath.Join(c.Dir, "etcd")) {
+		needed = leastRoom
+	}
+	found, err := checkDisk(dir, needed)
+	r.Findings = slices.Concat(r.Findings, []Finding{data}, found, c.checkJournalDir())
 	r.Usable = refuse(r.Findings) == nil
 	return r, errors.Join(err, release())
 }
@@ -151,7 +160,7 @@ func (r Report) running(c Cluster) Report {
 }
 
 // checkDisk measures what a write costs and what room there is.
-func checkDisk(dir string) ([]Finding, error) {
+func checkDisk(dir string, needed int64) ([]Finding, error) {
 	took, err := timeSyncs(dir)
 	if err != nil {
 		return nil, dirError(dir, err)
@@ -168,12 +177,37 @@ func checkDisk(dir string) ([]Finding, error) {
 		return nil, err
 	}
 	room := Finding{"free disk", fmt.Sprintf("%d MiB", free>>20), Good, ""}
-	if free < leastRoom {
-		room.Verdict, room.Note = Refused, fmt.Sprintf("etcd needs %d MiB to start: make room", leastRoom>>20)
+	if free < needed {
+		room.Verdict, room.Note = Refused, fmt.Sprintf("etcd needs %d MiB to start: make room", needed>>20)
 	} else if free < fewBytes {
-		room.Verdict, room.Note = Around, "little: etcd stops when the disk is full"
+		room.Verdict, room.Note = Around, "little: etcd's WAL alone grows to 450 MB, and the server stops on a full disk"
 	}
-	return []Finding{sync, room}, nil
+	return append([]Finding{sync, room}, checkLasting(dir)...), nil
+}
+
+// checkLasting finds a directory whose files are lost when the machine restarts.
+func checkLasting(dir string) []Finding {
+	if !disk.InMemory(dir) {
+		return nil
+	}
+	return []Finding{{"file system", dir + " is in memory (tmpfs)", Risky, "a reboot loses all data: use a disk"}}
+}
+
+// checkJournalDir looks at the place of a journal that is outside of the data directory.
+func (c EmbeddedConfig) checkJournalDir() []Finding {
+	if !c.journals() || c.Journal == "" {
+		return nil
+	}
+	dir, _ := existing(c.Journal)
+	f := Finding{"journal directory", c.Journal, Good, ""}
+	inUse := filepath.Dir(realPath(filepath.Join(c.Dir, journalLink))) == filepath.Clean(c.Journal)
+	if _, err := timeSyncs(dir); err != nil {
+		f.Verdict, f.Note = Around, fmt.Sprintf("writes would wait for etcd: %v", disk.Explain(err))
+	} else if free, err := Free(dir); err == nil && !inUse && free < 2*journal.Size {
+		f.Verdict = Around
+		f.Note = fmt.Sprintf("writes would wait for etcd: the journal needs %d MiB, so make room", 2*journal.Size>>20)
+	}
+	return append([]Finding{f}, checkLasting(dir)...)
 }
 
 // Free returns how many bytes can still be written to the disk of a directory.

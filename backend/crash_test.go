@@ -45,7 +45,7 @@ func TestDamaged(t *testing.T) {
 				t.Fatal(err)
 			}
 			report, err := Check(t.Context(), Options{Embedded: c})
-			if err != nil || report.Usable && name != "log is overwritten" {
+			if err != nil || report.Usable {
 				t.Errorf("it is said to be usable: %+v, %v", report, err)
 			}
 			b, err = Embedded(t.Context(), c)

@@ -19,6 +19,7 @@ import (
 
 	"github.com/rs/zerolog"
 
+	"github.com/hquorum/hquorum/internal/disk"
 	"github.com/hquorum/hquorum/shim/store"
 	"github.com/hquorum/hquorum/shim/store/etcd"
 )
@@ -57,6 +58,9 @@ type EmbeddedConfig struct {
 	Member Member
 	// RequireData refuses a directory in which no etcd has lived, and makes nothing there.
 	RequireData bool
+	// Replace allows a new etcd in a directory that has lost its own, and still has other files of a server. Set it
+	// if you bring the data, for example from a snapshot.
+	Replace bool
 	// Journal is a directory for the journal, from which writes are answered before etcd has them (Backend.Journal):
 	// best on a disk of its own. Empty: it is in Dir; NoJournal: there is none.
 	Journal string
@@ -108,8 +112,8 @@ func (c EmbeddedConfig) checkData() error {
 	if err := CheckDir(c.Dir); err != nil {
 		return err
 	}
-	if c.RequireData && isNew(filepath.Join(c.Dir, "etcd")) {
-		return fmt.Errorf("%w: there is no data of hquorum in %s: is a volume not mounted, or is it another directory?", ErrDir, c.Dir)
+	if isNew(filepath.Join(c.Dir, "etcd")) {
+		return c.checkEmpty()
 	}
 	return nil
 }
@@ -126,6 +130,9 @@ func (b *Backend) beforeClose(stop func()) {
 func startEmbedded(ctx context.Context, c EmbeddedConfig) (*Backend, error) {
 	dir := filepath.Join(c.Dir, "etcd")
 	if err := writable(dir); err != nil {
+		return nil, err
+	}
+	if err := c.prepare(dir); err != nil {
 		return nil, err
 	}
 	asker, err := newPeers(c.Member)
@@ -184,11 +191,12 @@ func startEmbedded(ctx context.Context, c EmbeddedConfig) (*Backend, error) {
 		return nil, errors.Join(err, b.stop())
 	}
 	b.startTasks(e, k, c, own)
-	if err := b.recoverJournal(ctx, c); err != nil {
+	damaged, err := b.recoverJournal(ctx, c)
+	if err != nil {
 		return nil, errors.Join(err, b.stop())
 	}
 	if c.journals() {
-		b.journal = func(prefix string) store.Journal { return b.newJournal(c, prefix) }
+		b.journal = func(prefix string) store.Journal { return b.newJournal(c, prefix, damaged) }
 	}
 	return b, nil
 }
@@ -314,7 +322,7 @@ func requestBytes(c EmbeddedConfig) int { return max(embeddedBytes, 2*c.MaxBuffe
 
 // writable makes dir and writes to it, since etcd's own complaint is a panic.
 func writable(dir string) error {
-	if err := os.MkdirAll(dir, 0o700); err != nil {
+	if err := disk.MakeDir(dir); err != nil {
 		return dirError(dir, err)
 	}
 	probe, err := os.CreateTemp(dir, ".probe-")

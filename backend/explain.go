@@ -62,7 +62,7 @@ func startError(dir string, s peerConfig, err error) error {
 	case errors.Is(err, context.Canceled), errors.Is(err, context.DeadlineExceeded), errors.As(err, new(*net.OpError)):
 		return fmt.Errorf("start etcd in %s: %w", dir, err)
 	}
-	return crash{text}.advise(dir)
+	return crash{reason: text}.advise(dir)
 }
 
 // probe connects to endpoint and, with TLS, shakes hands.

@@ -7,10 +7,8 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"strconv"
+	"strings"
 	"syscall"
-
-	"github.com/ncw/directio"
 
 	"github.com/hquorum/hquorum/internal/disk"
 	"github.com/hquorum/hquorum/internal/shim/journal"
@@ -38,11 +36,12 @@ func (b *Backend) Journal(prefix string) store.Journal {
 const journalLink = "journal"
 
 // recoverJournal brings etcd what a server that was killed had in its journal. Where that cannot be had, whoever reads
-// the tree is told (record.ErrJournal).
-func (b *Backend) recoverJournal(ctx context.Context, c EmbeddedConfig) error {
-	files, err := openJournal(filepath.Join(c.Dir, journalLink), os.O_RDONLY)
+// the tree is told (record.ErrJournal), and damaged is true.
+func (b *Backend) recoverJournal(ctx context.Context, c EmbeddedConfig) (damaged bool, err error) {
+	dir := filepath.Join(c.Dir, journalLink)
+	files, err := openJournal(dir, os.O_RDONLY)
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil
+		return true, nil
 	}
 	prefix := ""
 	if err == nil {
@@ -51,19 +50,22 @@ func (b *Backend) recoverJournal(ctx context.Context, c EmbeddedConfig) error {
 	}
 	if err != nil || prefix == "" {
 		if err != nil {
-			c.Log.Error().Err(err).Msg("the journal cannot be read")
+			c.Log.Error().Err(err).Str("journal", realPath(dir)).Msg("the journal cannot be read")
 		}
-		return nil
+		return true, nil
 	}
 	st, err := etcd.New(b.Conn, etcd.Options{Prefix: prefix, ID: journalLink})
 	if err != nil {
-		return err
+		return false, err
 	}
 	defer st.Close()
 	n, err := journal.Recover(ctx, files.all(), st)
 	if errors.Is(err, journal.ErrDamaged) || errors.Is(err, record.ErrJournal) {
-		c.Log.Error().Err(err).Str("journal", files[0].Name()).Msg("the journal cannot be used")
-		return nil
+		c.Log.Error().Err(err).Str("journal", realPath(dir)).Msg("the journal cannot be used")
+		return true, nil
+	}
+	if errors.Is(err, record.ErrCorrupt) {
+		return false, crash{reason: err.Error()}.advise(c.Dir)
 	}
 	if errors.Is(err, record.ErrDamaged) { // whoever loads the tree finds it too, and says what to do
 		return nil
@@ -71,15 +73,50 @@ func (b *Backend) recoverJournal(ctx context.Context, c EmbeddedConfig) error {
 	if n > 0 {
 		c.Log.Info().Int("writes", n).Msg("etcd has got the last writes from the journal")
 	}
-	return err
+	return false, err
 }
 
-// newJournal returns the journal for the keys below prefix.
-func (b *Backend) newJournal(c EmbeddedConfig, prefix string) store.Journal {
-	return journal.New(func() ([2]journal.File, error) {
-		files, err := makeJournal(c)
+// checkJournal reports why recoverJournal could not bring etcd the last writes from the data directory dir.
+func checkJournal(dir string, f *etcdFiles) error {
+	dir = filepath.Join(dir, journalLink)
+	for key := range f.db.keys {
+		prefix, found := strings.CutSuffix(key, record.MetaKey)
+		if !found {
+			continue
+		}
+		meta := f.nextValue(key)
+		if !journal.InUse(meta) {
+			continue
+		}
+		files, err := openJournal(dir, os.O_RDONLY)
+		if err == nil {
+			err = journal.Check(files.all(), meta, f.nextValue(prefix+record.HeadKey))
+			files.close()
+		}
+		if errors.Is(err, record.ErrJournal) {
+			return fmt.Errorf("%w: %s: %w", ErrDir, realPath(dir), err)
+		}
 		if err != nil {
-			return [2]journal.File{}, err
+			return fmt.Errorf("%w: %s: %w; %w", ErrDir, realPath(dir), err, record.ErrJournal)
+		}
+	}
+	return nil
+}
+
+// realPath returns where a link leads, and any other path as it is.
+func realPath(path string) string {
+	if target, err := os.Readlink(path); err == nil {
+		return target
+	}
+	return path
+}
+
+// newJournal returns the journal for the keys below prefix. Files that are damaged are not used as they are.
+func (b *Backend) newJournal(c EmbeddedConfig, prefix string, damaged bool) store.Journal {
+	return journal.New(func() ([2]journal.File, error) {
+		files, err := makeJournal(c, damaged)
+		if err != nil {
+			return [2]journal.File{}, disk.Explain(err)
 		}
 		for _, f := range files {
 			f.crashes = b.crashes
@@ -90,20 +127,18 @@ func (b *Backend) newJournal(c EmbeddedConfig, prefix string) store.Journal {
 }
 
 // makeJournal opens the files for writing, at the place that c names.
-func makeJournal(c EmbeddedConfig) (journalFiles, error) {
+func makeJournal(c EmbeddedConfig, damaged bool) (journalFiles, error) {
 	dir := filepath.Join(c.Dir, journalLink)
 	if err := placeJournal(dir, c.Journal); err != nil {
 		return journalFiles{}, err
 	}
-	files, err := openJournal(dir, os.O_CREATE|os.O_RDWR)
+	files, err := openJournal(realPath(dir), os.O_CREATE|os.O_RDWR|syscall.O_DSYNC)
 	if err != nil {
 		return files, err
 	}
-	for _, f := range files {
-		if err := errors.Join(f.lock(), f.fill()); err != nil {
-			files.close()
-			return files, err
-		}
+	if err := files.prepare(damaged); err != nil {
+		files.close()
+		return files, err
 	}
 	return files, errors.Join(disk.SyncDir(dir), disk.SyncDir(c.Dir))
 }
@@ -119,7 +154,7 @@ func placeJournal(dir, place string) error {
 		}
 	}
 	if linked && place != "" && filepath.Dir(was) == place {
-		return os.MkdirAll(was, 0o700)
+		return disk.MakeDir(was)
 	}
 	if linked || place != "" {
 		if err := os.RemoveAll(dir); err != nil {
@@ -129,7 +164,7 @@ func placeJournal(dir, place string) error {
 	if place == "" {
 		return os.MkdirAll(dir, 0o700)
 	}
-	if err := os.MkdirAll(place, 0o700); err != nil {
+	if err := disk.MakeDir(place); err != nil {
 		return err
 	}
 	own, err := os.MkdirTemp(place, "hquorum-journal-*")
@@ -137,89 +172,4 @@ func placeJournal(dir, place string) error {
 		return err
 	}
 	return errors.Join(disk.SyncDir(place), os.Symlink(own, dir))
-}
-
-// journalFiles are the two of a journal.
-type journalFiles [2]*journalFile
-
-func openJournal(dir string, flags int) (files journalFiles, err error) {
-	open := os.OpenFile
-	if flags != os.O_RDONLY {
-		open = openDirect
-	}
-	for i := range files {
-		f, err := open(filepath.Join(dir, strconv.Itoa(i)), flags, 0o600)
-		if err != nil {
-			files.close()
-			return files, err
-		}
-		files[i] = &journalFile{File: f}
-	}
-	return files, nil
-}
-
-// openDirect opens a file whose writes are on disk when they return. Where the disk allows it, they go past the system's
-// cache, which takes less time.
-func openDirect(name string, flags int, mode fs.FileMode) (*os.File, error) {
-	f, err := directio.OpenFile(name, flags|syscall.O_DSYNC, mode)
-	if errors.Is(err, syscall.EINVAL) {
-		return os.OpenFile(name, flags|syscall.O_DSYNC, mode)
-	}
-	return f, err
-}
-
-func (f journalFiles) all() [2]journal.File { return [2]journal.File{f[0], f[1]} }
-
-func (f journalFiles) close() {
-	for _, file := range f {
-		if file != nil {
-			_ = file.Close()
-		}
-	}
-}
-
-// journalFile is one of them. If it cannot be written, that is the end of the etcd: nothing can be answered any more.
-type journalFile struct {
-	*os.File
-	crashes *crashes
-}
-
-// WriteAt implements journal.File.
-func (f *journalFile) WriteAt(b []byte, at int64) (int, error) {
-	n, err := f.File.WriteAt(b, at)
-	return n, f.report(err)
-}
-
-// Sync implements journal.File.
-func (*journalFile) Sync() error { return nil } // see openDirect
-
-func (f *journalFile) report(err error) error {
-	if err != nil && f.crashes != nil {
-		f.crashes.report(crash{err.Error()})
-	}
-	return err
-}
-
-// lock refuses a file that another server writes.
-func (f *journalFile) lock() error {
-	err := syscall.Flock(int(f.Fd()), syscall.LOCK_EX|syscall.LOCK_NB)
-	if errors.Is(err, syscall.EWOULDBLOCK) {
-		return fmt.Errorf("%w: another server has its journal in %s", ErrInUse, filepath.Dir(f.Name()))
-	}
-	return err
-}
-
-// fill makes the file as long as it will be, so that a record does not change its length.
-func (f *journalFile) fill() error {
-	info, err := f.Stat()
-	if err != nil || info.Size() >= journal.Size {
-		return err
-	}
-	zeros := directio.AlignedBlock(1 << 20)
-	for at := int64(0); at < journal.Size; at += int64(len(zeros)) {
-		if _, err := f.File.WriteAt(zeros, at); err != nil {
-			return err
-		}
-	}
-	return f.File.Sync()
 }

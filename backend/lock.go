@@ -10,13 +10,15 @@ import (
 	"strconv"
 	"strings"
 	"syscall"
+
+	"github.com/hquorum/hquorum/internal/disk"
 )
 
 // lockDir creates dir and takes DIR/LOCK, without waiting. The lock goes with
 // the process, however it ends; the file stays and tells who had it last. release
 // leaves all in dir to its owner.
 func lockDir(dir string) (release func() error, err error) {
-	if err := os.MkdirAll(dir, 0o700); err != nil {
+	if err := disk.MakeDir(dir); err != nil {
 		return nil, dirError(dir, err)
 	}
 	file, err := os.OpenFile(filepath.Join(dir, "LOCK"), os.O_CREATE|os.O_RDWR, 0o600)
@@ -31,7 +33,7 @@ func lockDir(dir string) (release func() error, err error) {
 		return nil, fmt.Errorf("%w: lock %s: %w", ErrDir, file.Name(), err)
 	}
 	if err := errors.Join(file.Truncate(0), writePid(file)); err != nil {
-		return nil, errors.Join(fmt.Errorf("%w: %w", ErrDir, err), file.Close())
+		return nil, errors.Join(dirError(dir, err), file.Close())
 	}
 	return func() error {
 		leaveToOwner(dir)
@@ -72,7 +74,10 @@ func dirError(dir string, err error) error {
 	if errors.Is(err, fs.ErrPermission) {
 		return fmt.Errorf("%w: %w; run this as the owner of %s, who must own all that is in it (chown -R)", ErrDir, err, dir)
 	}
-	return fmt.Errorf("%w: %w", ErrDir, err)
+	if errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) || errors.Is(err, syscall.EIO) {
+		return crash{reason: err.Error()}.advise(dir)
+	}
+	return fmt.Errorf("%w: %w", ErrDir, disk.Explain(err))
 }
 
 func writePid(file *os.File) error {

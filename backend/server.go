@@ -30,9 +30,6 @@ const crashedCloseTime = time.Second
 // stays until the process ends. While it looks for others by discovery it ignores contexts: if ctx ends, it is closed
 // later, in the background.
 func startEtcd(ctx context.Context, cfg *embed.Config, log zerolog.Logger, hooks ...zapcore.Core) (*server, error) {
-	if err := checkDatabase(cfg.Dir); err != nil {
-		return nil, err
-	}
 	c := &crashes{happened: make(chan struct{})}
 	zapped := zapLogger(log, zapcore.WarnLevel).WithOptions(zap.WithPanicHook(c), zap.WithFatalHook(c))
 	zapped = zapped.WithOptions(zap.WrapCore(func(own zapcore.Core) zapcore.Core {
@@ -47,7 +44,7 @@ func startEtcd(ctx context.Context, cfg *embed.Config, log zerolog.Logger, hooks
 	go func() {
 		defer func() {
 			if broken := recover(); broken != nil {
-				c.report(crash{fmt.Sprint(broken)})
+				c.report(crash{reason: fmt.Sprint(broken)})
 			}
 		}()
 		e, err := embed.StartEtcd(cfg)
@@ -134,7 +131,7 @@ const closingFailed = "failed to close Raft storage"
 
 // OnWrite implements zapcore.CheckWriteHook, for log entries after which etcd would end the process or panic.
 func (c *crashes) OnWrite(entry *zapcore.CheckedEntry, fields []zapcore.Field) {
-	reason := crash{entry.Message}
+	reason := crash{reason: entry.Message}
 	if err, ok := values(fields)["error"].(string); ok {
 		reason.reason += ": " + err
 	}

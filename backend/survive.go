@@ -7,13 +7,7 @@ import (
 	"path/filepath"
 	"slices"
 
-	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
-	"go.etcd.io/etcd/client/pkg/v3/types"
-	etcdbackend "go.etcd.io/etcd/server/v3/storage/backend"
-	"go.etcd.io/etcd/server/v3/storage/schema"
-	"go.etcd.io/etcd/server/v3/storage/wal"
 	"go.etcd.io/raft/v3/raftpb"
-	"go.uber.org/zap"
 	"google.golang.org/protobuf/proto"
 )
 
@@ -38,6 +32,9 @@ func Survive(ctx context.Context, c EmbeddedConfig) (err error) {
 	} else if why != "" {
 		return fmt.Errorf("%w: the member in %s %s and may lack some of the data: choose one that had a vote, or restore a snapshot (hquorum snapshot restore)", ErrCluster, c.Dir, why)
 	}
+	if err := c.prepare(dir); err != nil {
+		return err
+	}
 	asker, err := newPeers(Member{})
 	if err != nil {
 		return err
@@ -55,41 +52,28 @@ func Survive(ctx context.Context, c EmbeddedConfig) (err error) {
 
 // voteless says why the member in dir, which does not run, has no vote; empty: it has one.
 func voteless(dir string) (why string, err error) {
-	if err := checkDatabase(dir); err != nil {
+	err = inspectEtcd(dir, func(f *etcdFiles) error {
+		id := f.log.member
+		switch self := f.db.members[id]; {
+		case f.unborn:
+			why = "has never been part of a cluster"
+		case f.db.removed[id] || slices.ContainsFunc(f.log.entries, func(e raftEntry) bool { return e.removes(id) }):
+			why = "was removed from its cluster"
+		case self != nil && self.IsLearner:
+			why = "was still learning from the others"
+		}
+		return nil
+	})
+	if err != nil {
 		return "", startError(dir, peerConfig{}, err)
 	}
-	log, logs := zap.NewNop(), filepath.Join(dir, "member", "wal")
-	snaps, err := wal.ValidSnapshotEntries(log, logs)
-	if err != nil || len(snaps) == 0 {
-		return "", crash{fmt.Sprintf("its log has no beginning: %v", err)}.advise(dir)
-	}
-	w, err := wal.OpenForRead(log, logs, snaps[len(snaps)-1])
-	if err != nil {
-		return "", crash{err.Error()}.advise(dir)
-	}
-	defer w.Close()
-	text, _, entries, err := w.ReadAll()
-	var own pb.Metadata
-	if err = errors.Join(err, proto.Unmarshal(text, &own)); err != nil {
-		return "", crash{err.Error()}.advise(dir)
-	}
-	db := etcdbackend.NewDefaultBackend(log, filepath.Join(dir, "member", "snap", "db"))
-	defer db.Close()
-	members, removed := schema.NewMembershipBackend(log, db).MustReadMembersFromBackend()
-	id := types.ID(own.GetNodeID())
-	if removed[id] || slices.ContainsFunc(entries, func(e *raftpb.Entry) bool { return removes(e, id) }) {
-		return "was removed from its cluster", nil
-	}
-	if self := members[id]; self != nil && self.IsLearner {
-		return "was still learning from the others", nil
-	}
-	return "", nil
+	return why, nil
 }
 
 // removes reports whether an entry of the log takes that member out. It may have stopped before it
 // did so itself.
-func removes(e *raftpb.Entry, id types.ID) bool {
+func (e raftEntry) removes(id uint64) bool {
 	var change raftpb.ConfChange
-	return e.GetType() == raftpb.EntryConfChange && proto.Unmarshal(e.GetData(), &change) == nil &&
-		change.GetType() == raftpb.ConfChangeRemoveNode && types.ID(change.GetNodeId()) == id
+	return e.kind == raftpb.EntryConfChange && proto.Unmarshal(e.data, &change) == nil &&
+		change.GetType() == raftpb.ConfChangeRemoveNode && change.GetNodeId() == id
 }

@@ -77,7 +77,9 @@ func (p *storageOptions) holds() bool {
 
 // with opens the place for do.
 func (p *storageOptions) with(ctx context.Context, do func(*etcd.Store) error) (err error) {
-	b, err := backend.Open(ctx, p.options.Backend(zerolog.Nop()))
+	place := p.options.Backend(zerolog.Nop())
+	place.Embedded.Replace = true // a restore brings its own data, and a save has found some
+	b, err := backend.Open(ctx, place)
 	if err != nil {
 		return err
 	}

@@ -21,6 +21,7 @@ func (o *Options) Backend(log zerolog.Logger) backend.Options {
 		MaxBuffer:   o.MaxBuffer,
 		Quota:       o.EtcdQuota,
 		RequireData: o.RequireData,
+		Replace:     o.Restored,
 		Log:         log,
 		Member:      member,
 	}}

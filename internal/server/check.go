@@ -10,7 +10,9 @@ import (
 
 	"github.com/rs/zerolog"
 
+	"github.com/hquorum/hquorum/backend"
 	"github.com/hquorum/hquorum/internal/config"
+	"github.com/hquorum/hquorum/internal/disk"
 )
 
 // Check reads all that Run would read before it opens the data. It opens no port and writes nothing.
@@ -25,9 +27,15 @@ func Check(o config.Options, log zerolog.Logger) error {
 		if err := writable(o.DataDir); err != nil {
 			return fmt.Errorf("--data-dir: %w", err)
 		}
+		if dir := journalDir(o); dir != "" {
+			if err := writable(dir); err != nil {
+				return fmt.Errorf("--journal-dir: %w", err)
+			}
+		}
 		if _, err := readZxidFile(o); err != nil {
 			return err
 		}
+		warnOfMemory(o, log)
 	}
 	if o.AuditLog != "" && o.AuditLog != "-" {
 		if _, err := os.Stat(filepath.Dir(o.AuditLog)); err != nil {
@@ -40,6 +48,24 @@ func Check(o config.Options, log zerolog.Logger) error {
 	return nil
 }
 
+// journalDir returns the directory of --journal-dir if the server uses it, and otherwise "".
+func journalDir(o config.Options) string {
+	if o.Journal == backend.NoJournal || len(o.InitialCluster) > 0 || o.Member.Listen != "" ||
+		len(o.Member.Discovery.Endpoints) > 0 {
+		return ""
+	}
+	return o.Journal
+}
+
+// warnOfMemory warns of directories that lose acknowledged writes when the machine restarts.
+func warnOfMemory(o config.Options, log zerolog.Logger) {
+	for _, dir := range []string{o.DataDir, journalDir(o)} {
+		if o.Embedded() && dir != "" && disk.InMemory(dir) {
+			log.Warn().Str("dir", dir).Msg("this directory is in memory (tmpfs), so a reboot loses its data: use a disk")
+		}
+	}
+}
+
 // writable says whether a file or directory may be written to, or be made.
 func writable(path string) error {
 	const write = 2 // W_OK
@@ -48,7 +74,7 @@ func writable(path string) error {
 		return writable(filepath.Dir(path))
 	}
 	if err != nil {
-		return &fs.PathError{Op: "write to", Path: path, Err: err}
+		return disk.Explain(&fs.PathError{Op: "write to", Path: path, Err: err})
 	}
 	return nil
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/hquorum/hquorum/internal/config"
+	"github.com/hquorum/hquorum/internal/disk"
 	"github.com/hquorum/hquorum/internal/join"
 	"github.com/hquorum/hquorum/internal/pause"
 	"github.com/hquorum/hquorum/shim"
@@ -46,7 +47,7 @@ func (f leftFile) follow(ctx context.Context, server *shim.Server) error {
 func (f leftFile) set(left bool) {
 	switch there := f.exists(); {
 	case left && !there:
-		_ = os.WriteFile(string(f), []byte(leftText), 0o600)
+		_ = disk.Replace(string(f), []byte(leftText))
 	case !left && there:
 		_ = os.Remove(string(f))
 	}

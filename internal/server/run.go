@@ -141,6 +141,7 @@ func (p *process) load(ctx context.Context) (err error) {
 		return err
 	}
 	p.whenClosed(func() { p.failed = errors.Join(p.failed, p.server.Close()) })
+	warnOfMemory(p.Config, p.Log)
 	if p.server.Founded() {
 		p.Log.Warn().Str("in", p.Config.Location()).Msg("there was no data here, so this is a new, empty quorum, and HBase would start as a new cluster; --require-data prevents that")
 	}
@@ -154,6 +155,7 @@ func (p *process) backend() backend.Options {
 	if _, err := os.Stat(p.Config.DataDir); err == nil || p.Join != nil {
 		place.External.Dir = p.Config.DataDir
 	}
+	place.Embedded.Replace = place.Embedded.Replace || p.Join != nil
 	return place
 }
 

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/hquorum/hquorum/internal/config"
+	"github.com/hquorum/hquorum/internal/disk"
 	"github.com/hquorum/hquorum/shim"
 	"github.com/hquorum/hquorum/shim/znode"
 )
@@ -29,7 +30,7 @@ func readZxidFile(o config.Options) (*zxidFile, error) {
 	}
 	f := &zxidFile{path: filepath.Join(o.DataDir, "ZXID")}
 	text, err := os.ReadFile(f.path)
-	if errors.Is(err, fs.ErrNotExist) || err == nil && len(text) == 0 { // as a power cut leaves it
+	if errors.Is(err, fs.ErrNotExist) || err == nil && strings.Trim(string(text), "\x00") == "" { // as a power cut leaves it
 		return f, nil
 	}
 	if err != nil {
@@ -52,14 +53,23 @@ func (f *zxidFile) follow(ctx context.Context, server *shim.Server) error {
 	return nil
 }
 
-// write writes a later zxid. A file that cannot be written only weakens the check, so that is no reason to stop. For the
-// same reason it is not synced: clients would wait for the disk.
+// write writes a later zxid. A file that cannot be written only weakens the check, so that is no reason to stop.
 func (f *zxidFile) write(zxid znode.Zxid) {
-	if zxid <= f.zxid {
-		return
-	}
-	next := f.path + ".next"
-	if os.WriteFile(next, fmt.Appendf(nil, "0x%x\n", int64(zxid)), 0o600) == nil && os.Rename(next, f.path) == nil {
+	if zxid > f.zxid && overwrite(f.path, fmt.Appendf(nil, "0x%x\n", int64(zxid))) == nil {
 		f.zxid = zxid
 	}
+}
+
+// overwrite changes a small file so that a power cut leaves the old text or the new one. Where the length stays the
+// same that needs no sync, for which clients would wait.
+func overwrite(name string, text []byte) error {
+	if info, err := os.Stat(name); err != nil || info.Size() != int64(len(text)) {
+		return disk.Replace(name, text)
+	}
+	file, err := os.OpenFile(name, os.O_WRONLY, 0)
+	if err != nil {
+		return err
+	}
+	_, err = file.Write(text)
+	return errors.Join(err, file.Close())
 }

@@ -9,8 +9,8 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
-// TestZxidFile: the last zxid is known after a restart. Where a power cut has left an empty file, the server starts all
-// the same.
+// TestZxidFile: the last zxid is known after a restart. Where a power cut has left an empty file or zeros, the
+// server starts all the same.
 func TestZxidFile(t *testing.T) {
 	o := config.Options{DataDir: t.TempDir()}
 	check := func(want znode.Zxid) *zxidFile {
@@ -31,7 +31,15 @@ func TestZxidFile(t *testing.T) {
 	if err := os.Truncate(name, 0); err != nil {
 		t.Fatal(err)
 	}
-	check(0)
+	check(0).write(0x1b)
+	check(0x1b).write(0x1c)
+	check(0x1c).write(0x100)
+	check(0x100)
+	if err := os.WriteFile(name, make([]byte, 6), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	check(0).write(0x101)
+	check(0x101)
 	if err := os.WriteFile(name, []byte("today\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}

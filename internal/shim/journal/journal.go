@@ -3,9 +3,7 @@ package journal
 import (
 	"crypto/rand"
 	"encoding/binary"
-	"errors"
 	"fmt"
-	"hash/crc32"
 	"io"
 
 	"github.com/ncw/directio"
@@ -24,15 +22,6 @@ type File interface {
 // Size is how long a file is made at first, so that its length does not change with each record.
 const Size = 16 << 20
 
-const (
-	block      = 4 << 10
-	headLength = 20
-	ownerMagic = "hqjf"
-	entryMagic = "hqjr"
-)
-
-var castagnoli = crc32.MakeTable(crc32.Castagnoli)
-
 // Journal is a store.Journal in two files.
 type Journal struct {
 	open   func() ([2]File, error)
@@ -47,7 +36,7 @@ type Journal struct {
 
 var _ store.Journal = (*Journal)(nil)
 
-// New returns a Journal for the store of that prefix. Start opens the files, which have Size bytes then.
+// New returns a Journal for the store of that prefix. Start opens the files, which are Prepared or Blank then.
 func New(open func() ([2]File, error), prefix string) *Journal {
 	return &Journal{open: open, prefix: prefix}
 }
@@ -60,7 +49,7 @@ func (j *Journal) Start() (id uint64, err error) {
 	var random [8]byte
 	_, _ = rand.Read(random[:]) // never fails
 	j.id, j.end = binary.BigEndian.Uint64(random[:]), block
-	j.fill(ownerMagic, []byte(j.prefix))
+	j.fill(current.ownerMagic, []byte(j.prefix))
 	for _, f := range j.files {
 		if err := j.write(f, 0); err != nil {
 			return 0, err
@@ -70,14 +59,14 @@ func (j *Journal) Start() (id uint64, err error) {
 }
 
 // Fits implements store.Journal. A record that is larger than a file has that for itself.
-func (j *Journal) Fits(size int) bool { return j.end == block || j.end+blocks(size) <= Size }
+func (j *Journal) Fits(size int) bool { return j.end == block || j.end+current.size(size) <= Size }
 
 // Append implements store.Journal.
 func (j *Journal) Append(record []byte) error {
 	if j.broken != nil {
 		return j.broken
 	}
-	j.fill(entryMagic, record)
+	j.fill(current.recordMagic, record)
 	if err := j.write(j.files[j.at], j.end); err != nil {
 		j.broken = err
 		return err
@@ -91,17 +80,12 @@ func (j *Journal) Turn() { j.at, j.end = 1-j.at, block }
 
 // fill makes buf what is to be written.
 func (j *Journal) fill(magic string, content []byte) {
-	n := int(blocks(len(content)))
+	n := int(current.size(len(content)))
 	if cap(j.buf) < n {
 		j.buf = directio.AlignedBlock(2 * n)
 	}
 	j.buf = j.buf[:n]
-	copy(j.buf, magic)
-	binary.BigEndian.PutUint64(j.buf[8:], j.id)
-	binary.BigEndian.PutUint32(j.buf[16:], uint32(len(content)))
-	end := headLength + copy(j.buf[headLength:], content)
-	binary.BigEndian.PutUint32(j.buf[4:], crc32.Checksum(j.buf[8:end], castagnoli))
-	clear(j.buf[end:])
+	encode(j.buf, magic, j.id, content)
 }
 
 func (j *Journal) write(f File, at int64) error {
@@ -112,43 +96,4 @@ func (j *Journal) write(f File, at int64) error {
 		return fmt.Errorf("write to the journal: %w", err)
 	}
 	return nil
-}
-
-// blocks is how many bytes of a file something of that length takes.
-func blocks(length int) int64 { return (headLength + int64(length) + block - 1) &^ (block - 1) }
-
-// entry is what a block begins with.
-type entry struct {
-	id      uint64
-	content []byte
-}
-
-// errNone: no whole entry begins there.
-var errNone = errors.New("nothing that can be read")
-
-// read returns the entry that begins at a block, and errNone or io.EOF where there is none.
-func read(f File, magic string, at int64) (e entry, err error) {
-	head := make([]byte, headLength)
-	if n, err := f.ReadAt(head, at); n < headLength {
-		return e, err
-	}
-	if string(head[:4]) != magic {
-		return e, errNone
-	}
-	const most = 1 << 30
-	length := binary.BigEndian.Uint32(head[16:])
-	if length > most {
-		return e, errNone
-	}
-	e = entry{binary.BigEndian.Uint64(head[8:]), make([]byte, length)}
-	if n, err := f.ReadAt(e.content, at+headLength); n < len(e.content) {
-		if errors.Is(err, io.EOF) { // it was cut off
-			err = errNone
-		}
-		return e, err
-	}
-	if crc32.Update(crc32.Checksum(head[8:], castagnoli), castagnoli, e.content) != binary.BigEndian.Uint32(head[4:]) {
-		return e, errNone
-	}
-	return e, nil
 }

@@ -1,10 +1,12 @@
 package journal
 
 import (
+	"bytes"
+	"cmp"
 	"context"
+	"encoding/binary"
 	"errors"
 	"fmt"
-	"io"
 	"slices"
 
 	"github.com/hquorum/hquorum/internal/shim/checksum"
@@ -13,7 +15,7 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
-// ErrDamaged: records that were answered are missing.
+// ErrDamaged: records that were answered are missing, or may be.
 var ErrDamaged = errors.New("the journal is damaged")
 
 // Store is one that can be asked for a key.
@@ -24,25 +26,47 @@ type Store interface {
 }
 
 // PrefixOf returns that of the store that the files belong to; empty: they are new.
-func PrefixOf(files [2]File) (string, error) {
+func PrefixOf(files [2]File) (prefix string, unread error) {
 	for _, f := range files {
-		e, err := read(f, ownerMagic, 0)
-		switch {
-		case err == nil:
+		e, _, err := owner(f)
+		if err == nil {
 			return string(e.content), nil
-		case !errors.Is(err, errNone) && !errors.Is(err, io.EOF):
-			return "", err
+		}
+		if !errors.Is(err, errNone) {
+			unread = err
 		}
 	}
-	return "", nil
+	return "", unread
+}
+
+// InUse reports whether meta, the value of record.MetaKey, says that the last records may be in a journal.
+func InUse(meta []byte) bool {
+	const idLength = 8
+	_, err := record.FormatOf(meta)
+	return errors.Is(err, record.ErrJournal) ||
+		len(meta) > idLength && names(meta, binary.BigEndian.Uint64(meta[len(meta)-idLength:]))
+}
+
+// names reports whether meta names the journal of that id. It ignores the first byte, in which a flipped bit says
+// that there is no journal.
+func names(meta []byte, id uint64) bool {
+	return len(meta) > 0 && bytes.Equal(meta[1:], record.JournalMeta(id)[1:])
+}
+
+// Check returns the error that Recover would return for a store with these values of record.MetaKey, which is InUse,
+// and record.HeadKey.
+func Check(files [2]File, meta, head []byte) error {
+	_, err := missing(files, meta, head)
+	return err
 }
 
 // Recover brings the records to st that it lacks, and returns how many transactions these had. It does nothing if st
-// knows of no journal. The error matches record.ErrJournal if the files are not those of the journal that st knows of, and
-// ErrDamaged if records are missing; then st gets those before. It may be interrupted and called again.
+// knows of no journal. The error matches record.ErrJournal if the files are not those of the journal that st knows of,
+// and ErrDamaged if records are or may be missing. Then st gets those before, and still knows of the journal. Recover
+// never writes to the files. It may be interrupted and called again.
 func Recover(ctx context.Context, files [2]File, st Store) (txns int, err error) {
 	meta, err := st.Get(ctx, record.MetaKey)
-	if err != nil || !errors.Is(formatError(meta.Value), record.ErrJournal) {
+	if err != nil || !InUse(meta.Value) {
 		return 0, err
 	}
 	sealed := checksum.New(st)
@@ -53,11 +77,7 @@ func Recover(ctx context.Context, files [2]File, st Store) (txns int, err error)
 	if err != nil {
 		return 0, err
 	}
-	head, err := record.DecodeHead(at.Value)
-	if err != nil {
-		return 0, err
-	}
-	records, damage := missing(files, meta.Value, head.Zxid)
+	records, damage := missing(files, meta.Value, at.Value)
 	txn := store.Txn{Compares: []store.Compare{{Key: record.HeadKey, ModRevision: at.ModRevision}}}
 	for _, r := range records {
 		txn.Ops = r.Ops()
@@ -76,53 +96,23 @@ func Recover(ctx context.Context, files [2]File, st Store) (txns int, err error)
 	return txns, err
 }
 
-func formatError(meta []byte) error {
-	_, err := record.FormatOf(meta)
-	return err
-}
-
 // joined is from how many bytes on a record gets no more.
 const joined = 1 << 20
 
-// missing returns the records behind a zxid, joined to larger ones, up to the first that cannot be had.
-func missing(files [2]File, meta []byte, last znode.Zxid) (all []*record.Joined, err error) {
-	var found []entry
-	owned := false
-	for _, f := range files {
-		owner, err := read(f, ownerMagic, 0)
-		if err == nil && slices.Equal(record.JournalMeta(owner.id), meta) {
-			owned = true
-		}
-		for at := int64(block); !errors.Is(err, io.EOF); {
-			var e entry
-			if e, err = read(f, entryMagic, at); err != nil {
-				at += block // if it was needed, the chain has a gap
-				continue
-			}
-			at += blocks(len(e.content))
-			if slices.Equal(record.JournalMeta(e.id), meta) {
-				found = append(found, e)
-			}
-		}
+// missing returns the records after head, joined to larger ones, up to the first that cannot be had.
+func missing(files [2]File, meta, head []byte) ([]*record.Joined, error) {
+	last, err := record.DecodeHead(head)
+	if err != nil {
+		return nil, err
 	}
-	if !owned {
-		return nil, record.ErrJournal
-	}
-	return chain(found, last)
+	found, damage := scanFiles(files, meta)
+	all, gap := chain(found, last.Zxid)
+	return all, cmp.Or(damage, gap)
 }
 
-// chain puts entries in order, up to the first that is missing.
-func chain(found []entry, last znode.Zxid) (all []*record.Joined, err error) {
-	var records []*record.Record
-	for _, e := range found {
-		r, err := record.DecodeRecord(e.content)
-		if err != nil {
-			return nil, fmt.Errorf("%w: %w", ErrDamaged, err)
-		}
-		if r.Zxid > last {
-			records = append(records, r)
-		}
-	}
+// chain puts the records after a zxid in order, up to the first that is missing.
+func chain(records []*record.Record, last znode.Zxid) (all []*record.Joined, err error) {
+	records = slices.DeleteFunc(records, func(r *record.Record) bool { return r.Zxid <= last })
 	slices.SortFunc(records, func(a, b *record.Record) int { return int(a.Zxid - b.Zxid) })
 	for _, r := range records {
 		if r.Before != last {

@@ -12,16 +12,19 @@ import (
 	"github.com/hquorum/hquorum/internal/shim/journal"
 )
 
-// Disk has the files of a journal. The zero value has empty ones, and writes at once.
+// Disk has the files of a journal. The zero value has blank ones, and writes at once.
 type Disk struct {
 	// Latency, if set, is how long a Sync takes, and Fail why writing fails. Both are asked each time.
 	Latency func() time.Duration
 	Fail    func() error
+	// FailRead, if set, is asked before each read why that fails.
+	FailRead func(file int, at int64, length int) error
 
 	mu    sync.Mutex
-	files [2][]byte
-	opens int     // files of earlier ones are out of use
-	cache []write // what was written since the last Sync, in order
+	files [2][]byte // what is not stored here is blank
+	short [2]int64  // how many bytes a file has less than journal.Size
+	opens int       // files of earlier ones are out of use
+	cache []write   // what was written since the last Sync, in order
 }
 
 type write struct {
@@ -63,7 +66,52 @@ func (d *Disk) LosePower(rng *rand.Rand) {
 func (d *Disk) Damage(file int, at int64) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	clear(d.files[file][at:min(at+4096, int64(len(d.files[file])))])
+	clear(d.bytes(file, at, block))
+}
+
+// Flip inverts the bits of mask in a byte.
+func (d *Disk) Flip(file int, at int64, mask byte) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.bytes(file, at, 1)[0] ^= mask
+}
+
+// Truncate cuts a file short.
+func (d *Disk) Truncate(file int, size int64) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.short[file] = journal.Size - size
+}
+
+const block = 4096
+
+// blank is a block that was never written.
+var blank = sync.OnceValue(func() []byte {
+	b := make([]byte, block)
+	journal.Blank(b)
+	return b
+})
+
+// bytes returns a part of a file, to change it.
+func (d *Disk) bytes(file int, at int64, length int) []byte {
+	for len(d.files[file]) < int(at)+length {
+		d.files[file] = append(d.files[file], blank()...)
+	}
+	return d.files[file][at:][:length]
+}
+
+// read is ReadAt of a file.
+func (d *Disk) read(file int, b []byte, at int64) (n int, err error) {
+	stored := d.files[file]
+	size := max(journal.Size, int64(len(stored))) - d.short[file]
+	if at+int64(len(b)) > size {
+		b, err = b[:max(size-at, 0)], io.EOF
+	}
+	n = copy(b, stored[min(at, int64(len(stored))):])
+	for n < len(b) {
+		n += copy(b[n:], blank()[(at+int64(n))%block:])
+	}
+	return n, err
 }
 
 type file struct {
@@ -85,11 +133,12 @@ func (f *file) locked(do func(d *Disk)) error {
 
 // ReadAt implements journal.File.
 func (f *file) ReadAt(b []byte, at int64) (n int, err error) {
-	if gone := f.locked(func(d *Disk) {
-		if n = copy(b, d.files[f.number][min(at, int64(len(d.files[f.number]))):]); n < len(b) {
-			err = io.EOF
+	if f.disk.FailRead != nil {
+		if err := f.disk.FailRead(f.number, at, len(b)); err != nil {
+			return 0, err
 		}
-	}); gone != nil {
+	}
+	if gone := f.locked(func(d *Disk) { n, err = d.read(f.number, b, at) }); gone != nil {
 		return 0, gone
 	}
 	return n, err
@@ -103,11 +152,8 @@ func (f *file) WriteAt(b []byte, at int64) (int, error) {
 		}
 	}
 	err := f.locked(func(d *Disk) {
-		if missing := int(at) + len(b) - len(d.files[f.number]); missing > 0 {
-			d.files[f.number] = append(d.files[f.number], make([]byte, missing)...)
-		}
-		there := d.files[f.number][at:]
-		d.cache = append(d.cache, write{f.number, at, slices.Clone(there[:len(b)])})
+		there := d.bytes(f.number, at, len(b))
+		d.cache = append(d.cache, write{f.number, at, slices.Clone(there)})
 		copy(there, b)
 	})
 	return len(b), err

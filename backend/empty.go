@@ -1,0 +1,34 @@
+package backend
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+)
+
+// traces are what a server writes to its data directory once its etcd has data.
+var traces = []string{"ZXID", filepath.Join(journalLink, "0"), filepath.Join("history", "version-2")}
+
+// checkEmpty says why no new etcd may be made in a directory that has none. HBase would take an empty quorum for a new
+// cluster.
+func (c EmbeddedConfig) checkEmpty() error {
+	var found []string
+	for _, name := range traces {
+		if _, err := os.Stat(filepath.Join(c.Dir, name)); err == nil {
+			top, _, _ := strings.Cut(name, string(filepath.Separator))
+			found = append(found, top)
+		}
+	}
+	switch {
+	case len(found) > 0 && !c.Replace && !c.Member.Existing:
+		return fmt.Errorf("%w: etcd's data is missing from %s, although a server has left %s there: put etcd/ back, "+
+			"or restore a snapshot (hquorum snapshot restore), or, if there are other members, remove this one and add "+
+			"it again (hquorum member remove, hquorum member add); to start an empty quorum, empty the directory",
+			ErrDir, c.Dir, strings.Join(found, ", "))
+	case c.RequireData:
+		return fmt.Errorf("%w: there is no data of hquorum in %s: is a volume not mounted, or is it another directory?",
+			ErrDir, c.Dir)
+	}
+	return nil
+}

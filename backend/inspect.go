@@ -1,0 +1,141 @@
+package backend
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+)
+
+// CheckData checks the files in the data directory of a server that does not run: etcd's WAL, the structure of its
+// database, whether the two agree, and the journal. It changes none of them, and does not look at the tree in the
+// database. What a crash or a power cut leaves behind is no damage.
+//
+// The error matches ErrInUse if a server runs there. Otherwise it matches ErrDir, and says what is damaged and what to
+// do.
+func CheckData(dir string) (err error) {
+	if _, err := os.Stat(filepath.Join(dir, "etcd", "member")); errors.Is(err, fs.ErrNotExist) {
+		return EmbeddedConfig{Dir: dir, RequireData: true}.checkData()
+	}
+	release, err := lockDir(dir)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, release()) }()
+	return checkFiles(dir)
+}
+
+// checkFiles is CheckData for a caller who has the lock.
+func checkFiles(dir string) error {
+	etcdDir := filepath.Join(dir, "etcd")
+	var journalErr error
+	err := inspectEtcd(etcdDir, func(f *etcdFiles) error {
+		journalErr = checkJournal(dir, f)
+		return nil
+	})
+	if err != nil {
+		return startError(etcdDir, peerConfig{}, err)
+	}
+	return journalErr
+}
+
+// etcdFiles are the files of an etcd that does not run, and in which no damage was found.
+type etcdFiles struct {
+	dir string
+	log *raftLog
+	db  *database
+	// unborn says that the first start was interrupted before etcd had stored or promised anything.
+	unborn bool
+	// ahead says that the database has applied entries that the WAL lacks.
+	ahead bool
+}
+
+// inspectEtcd checks the files of the etcd in dir, and calls use unless they are damaged. They are valid until use returns.
+// Damage is a crash.
+func inspectEtcd(dir string, use func(*etcdFiles) error) error {
+	err := withMappedFiles(func(m *mappedFiles) error {
+		f := &etcdFiles{dir: dir}
+		if err := f.read(m); err != nil {
+			return err
+		}
+		return use(f)
+	})
+	if err != nil {
+		return crash{reason: err.Error()}
+	}
+	return nil
+}
+
+func (f *etcdFiles) read(m *mappedFiles) (err error) {
+	if f.log, err = readWAL(m, f.dir); err != nil {
+		return err
+	}
+	f.db, err = readDatabase(m, databaseFile(f.dir))
+	if err != nil && f.log.lastFile == "" && f.databaseIsTiny() {
+		f.db, err = &database{}, nil // etcd makes the database first
+	}
+	if err != nil {
+		return err
+	}
+	if f.log.term == 0 {
+		if f.unborn = len(f.db.revisions) == 0; !f.unborn {
+			return errors.New("the WAL is missing or empty, and the database is not")
+		}
+		return nil
+	}
+	if f.db.applied.index < f.log.snapshot.index {
+		if f.db, err = f.receivedDatabase(m); err != nil {
+			return err
+		}
+	}
+	return f.compare()
+}
+
+// databaseIsTiny reports whether the database has at most the four pages with which bbolt begins a file.
+func (f *etcdFiles) databaseIsTiny() bool {
+	info, err := os.Stat(databaseFile(f.dir))
+	return err == nil && info.Size() <= 4*int64(os.Getpagesize())
+}
+
+// receivedDatabase reads the database that the leader has sent, and that etcd had not put in place yet.
+func (f *etcdFiles) receivedDatabase(m *mappedFiles) (*database, error) {
+	name := filepath.Join(filepath.Dir(databaseFile(f.dir)), fmt.Sprintf("%016x.snap.db", f.log.snapshot.index))
+	if _, err := os.Stat(name); errors.Is(err, fs.ErrNotExist) {
+		const text = "the database is missing or too old: it ends with entry %d, and the WAL needs all up to %d"
+		return nil, fmt.Errorf(text, f.db.applied.index, f.log.snapshot.index)
+	}
+	d, err := readDatabase(m, name)
+	if err == nil && d.applied.index < f.log.snapshot.index {
+		err = fmt.Errorf("database file %s is incomplete", filepath.Base(name))
+	}
+	return d, err
+}
+
+// compare checks that the database and the WAL belong together.
+func (f *etcdFiles) compare() error {
+	l, applied := f.log, f.db.applied
+	f.ahead = applied.index > l.lastIndex() ||
+		applied.index > l.commit && l.entries[applied.index-l.snapshot.index-1].term != applied.term
+	if !f.ahead {
+		return checkApplied(f.db, l, applied.index)
+	}
+	// A follower applies committed entries while it writes them to its WAL. Nobody else can be ahead by a crash.
+	if alone := len(f.db.members) == 1 && f.db.members[l.member] != nil; alone || l.endsWithFile {
+		const text = "the WAL lacks entries that the database has applied: it ends with %d, and the database with %d"
+		return fmt.Errorf(text, l.lastIndex(), applied.index)
+	}
+	if index := f.sharedIndex(); index > 0 {
+		return checkApplied(f.db, l, index)
+	}
+	return nil
+}
+
+// sharedIndex returns an index of the WAL at which the keys of a database that is ahead were as they are now, or 0 if
+// the database has puts that the WAL lacks.
+func (f *etcdFiles) sharedIndex() uint64 {
+	if source := f.log.sourceOfNewest(f.db); source > 0 {
+		return max(source, f.log.commit)
+	}
+	return 0
+}

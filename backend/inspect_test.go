@@ -1,0 +1,316 @@
+package backend
+
+import (
+	"bytes"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/rs/zerolog"
+	"go.etcd.io/bbolt"
+	clientv3 "go.etcd.io/etcd/client/v3"
+	"go.etcd.io/etcd/server/v3/storage/schema"
+	"go.etcd.io/etcd/server/v3/storage/wal"
+)
+
+// stopped is the data directory of an etcd that does not run.
+type stopped struct {
+	t   *testing.T
+	dir string
+}
+
+func (s stopped) must(err error) {
+	s.t.Helper()
+	if err != nil {
+		s.t.Fatal(err)
+	}
+}
+
+func (s stopped) etcd() string { return filepath.Join(s.dir, "etcd") }
+func (s stopped) wal() string  { return filepath.Join(walDir(s.etcd()), firstLog) }
+func (s stopped) db() string   { return databaseFile(s.etcd()) }
+
+func (s stopped) copyFor(t *testing.T) stopped {
+	t.Helper()
+	other := stopped{t, t.TempDir()}
+	other.must(exec.Command("cp", "-a", s.dir+"/.", other.dir).Run())
+	return other
+}
+
+// place returns where the WAL has a text first.
+func (s stopped) place(text string) int64 {
+	s.t.Helper()
+	file, err := os.Open(s.wal())
+	s.must(err)
+	defer file.Close()
+	b := make([]byte, 1<<20)
+	_, err = file.Read(b)
+	s.must(err)
+	at := bytes.Index(b, []byte(text))
+	if at < 0 {
+		s.t.Fatalf("the WAL does not have %q", text)
+	}
+	return int64(at)
+}
+
+// record returns where the record of the WAL begins that has a text.
+func (s stopped) record(text string) int64 {
+	s.t.Helper()
+	place, at := int(s.place(text)), 0
+	s.must(withMappedFiles(func(m *mappedFiles) error {
+		file, _, err := m.open(s.wal())
+		for _, next := frameAt(file, at); err == nil && next <= place; _, next = frameAt(file, at) {
+			at = next
+		}
+		return err
+	}))
+	return int64(at)
+}
+
+func (s stopped) write(name string, at int64, b []byte) {
+	s.t.Helper()
+	file, err := os.OpenFile(name, os.O_WRONLY, 0)
+	s.must(err)
+	_, err = file.WriteAt(b, at)
+	s.must(errors.Join(err, file.Close()))
+}
+
+// zeroFrom makes the WAL look as if nothing was written from a place on.
+func (s stopped) zeroFrom(at int64) {
+	s.must(errors.Join(os.Truncate(s.wal(), at), os.Truncate(s.wal(), wal.SegmentSizeBytes)))
+}
+
+func (s stopped) update(bucket fmt.Stringer, change func(*bbolt.Bucket) error) {
+	s.t.Helper()
+	db, err := bbolt.Open(s.db(), 0o600, &bbolt.Options{NoSync: true})
+	s.must(err)
+	err = db.Update(func(tx *bbolt.Tx) error { return change(tx.Bucket([]byte(bucket.String()))) })
+	s.must(errors.Join(err, db.Close()))
+}
+
+// shiftApplied adds to the index of the last entry that the database says it has applied.
+func (s stopped) shiftApplied(by int64) {
+	s.update(schema.Meta, func(b *bbolt.Bucket) error {
+		index := binary.BigEndian.Uint64(b.Get(schema.MetaConsistentIndexKeyName)) + uint64(by)
+		return b.Put(schema.MetaConsistentIndexKeyName, binary.BigEndian.AppendUint64(nil, index))
+	})
+}
+
+// putMarks puts the keys k/from to k/to-1, whose values have 3 kB and begin with "mark<number>.".
+func putMarks(t *testing.T, b *Backend, from, to int) {
+	t.Helper()
+	for i := from; i < to; i++ {
+		if err := put(t.Context(), b, fmt.Sprint("k/", i), fmt.Sprint("mark", i, ".", strings.Repeat("x", 3000))); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
+// marked returns the directory of a single etcd with 30 marks, and its database when it had 10.
+func marked(t *testing.T) (s stopped, olderDatabase []byte) {
+	s = stopped{t, t.TempDir()}
+	for _, span := range [][2]int{{0, 10}, {10, 30}} {
+		olderDatabase, _ = os.ReadFile(s.db()) // there is none at first
+		b, err := Embedded(t.Context(), EmbeddedConfig{Dir: s.dir, UnsafeNoSync: true, Log: zerolog.Nop()})
+		s.must(err)
+		putMarks(t, b, span[0], span[1])
+		s.must(b.Close())
+	}
+	return s, olderDatabase
+}
+
+// TestFilesOfSingleServer: damage is refused, also by the next start. What a crash can leave is not.
+func TestFilesOfSingleServer(t *testing.T) {
+	t.Parallel()
+	template, older := marked(t)
+	unapplied := func(s stopped) { s.must(os.WriteFile(s.db(), older, 0o600)) }
+	zeroBlock := func(s stopped, text string) { s.write(s.wal(), s.place(text)&^4095, make([]byte, 4096)) }
+	revisions := func(change func(*bbolt.Cursor) error) func(stopped) {
+		return func(s stopped) { s.update(schema.Key, func(b *bbolt.Bucket) error { return change(b.Cursor()) }) }
+	}
+	for name, damage := range map[string]func(stopped){
+		"a hole":                      func(s stopped) { zeroBlock(s, "mark5.") },
+		"a hole in unapplied entries": func(s stopped) { unapplied(s); zeroBlock(s, "mark20.") },
+		"the end is zeros":            func(s stopped) { s.zeroFrom(s.record("mark29.")) },
+		"unapplied entries are cut":   func(s stopped) { unapplied(s); s.must(os.Truncate(s.wal(), s.place("mark20."))) },
+		"the last length is wrong":    func(s stopped) { unapplied(s); s.write(s.wal(), s.record("mark29.")+2, []byte{1}) },
+		"the last entry is wrong":     func(s stopped) { unapplied(s); s.write(s.wal(), s.place("mark29."), []byte("n")) },
+		"an entry is a hard state":    func(s stopped) { unapplied(s); s.write(s.wal(), s.record("mark29.")+9, []byte{3}) },
+		"the WAL is empty":            func(s stopped) { s.must(os.Truncate(s.wal(), 0)) },
+		"the WAL's file is gone":      func(s stopped) { s.must(os.Remove(s.wal())) },
+		"the WAL is gone":             func(s stopped) { s.must(os.RemoveAll(walDir(s.etcd()))) },
+		"the index is after the end":  func(s stopped) { s.shiftApplied(64) },
+		"the index skips entries":     func(s stopped) { unapplied(s); s.shiftApplied(8) },
+		"the index repeats entries":   func(s stopped) { s.shiftApplied(-4) },
+		"the last revision is gone":   revisions(func(c *bbolt.Cursor) error { c.Last(); return c.Delete() }),
+		"a revision is gone":          revisions(func(c *bbolt.Cursor) error { c.Last(); c.Prev(); return c.Delete() }),
+		"a revision is another one": revisions(func(c *bbolt.Cursor) error {
+			_, value := c.First()
+			key, _ := c.Next()
+			return c.Bucket().Put(slices.Clone(key), slices.Clone(value))
+		}),
+		"a member is another one": func(s stopped) {
+			s.update(schema.Members, func(b *bbolt.Bucket) error {
+				key, value := b.Cursor().First()
+				return b.Put(slices.Clone(key), bytes.Replace(value, []byte(`"id"`), []byte(`"ie"`), 1))
+			})
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := template.copyFor(t)
+			damage(s)
+			b, err := Embedded(t.Context(), EmbeddedConfig{Dir: s.dir, Log: zerolog.Nop()})
+			if err == nil {
+				s.must(b.Close())
+			}
+			for _, err := range []error{err, CheckData(s.dir)} {
+				if !errors.Is(err, ErrDir) || !strings.Contains(err.Error(), "snapshot restore") {
+					t.Errorf("got %v; want ErrDir, with advice", err)
+				}
+			}
+		})
+	}
+	for name, c := range map[string]struct {
+		crash func(stopped)
+		keys  int64
+	}{
+		"entries are not applied": {unapplied, 30},
+		"the last entry is torn":  {func(s stopped) { unapplied(s); s.zeroFrom(s.place("mark29.")&^511 + 512) }, 29},
+		"a sector of the last entry is not written": {func(s stopped) {
+			unapplied(s)
+			s.write(s.wal(), s.place("mark29.")&^511+1024, make([]byte, 512))
+		}, 29},
+		"etcd was about to clear the rest of the WAL": {func(s stopped) {
+			unapplied(s)
+			s.must(os.Truncate(s.wal(), s.record("mark29.")))
+		}, 29},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s := template.copyFor(t)
+			c.crash(s)
+			s.must(CheckData(s.dir))
+			if got := count(t, embedded(t, EmbeddedConfig{Dir: s.dir, UnsafeNoSync: true}), "k/"); got != c.keys {
+				t.Errorf("got %d keys; want %d", got, c.keys)
+			}
+		})
+	}
+}
+
+// TestFirstStartInterrupted: a directory in which etcd has stored nothing yet is as good as an empty one.
+func TestFirstStartInterrupted(t *testing.T) {
+	t.Parallel()
+	for name, interrupt := range map[string]func(stopped){
+		"the WAL has no entries": func(s stopped) {
+			w, err := wal.Create(nil, walDir(s.etcd()), []byte{8, 1, 16, 1})
+			s.must(err)
+			s.must(w.Close())
+		},
+		"the database has no pages": func(s stopped) { s.must(os.WriteFile(s.db(), make([]byte, 16<<10), 0o600)) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s := stopped{t, t.TempDir()}
+			s.must(os.MkdirAll(filepath.Dir(s.db()), 0o700))
+			interrupt(s)
+			s.must(put(t.Context(), embedded(t, EmbeddedConfig{Dir: s.dir, UnsafeNoSync: true}), "a", "b"))
+		})
+	}
+}
+
+// TestFollowerAhead: a follower can crash when its database has entries that its WAL lacks. It starts, and does not
+// help to elect a leader without those entries.
+func TestFollowerAhead(t *testing.T) {
+	c := newTrio(t, nil)
+	c.start("n1", "n2", "n3")
+	putMarks(t, c.running["n1"], 0, 2)
+	c.stop("n1")
+	c.await("n2", "a leader that runs", func(Cluster) bool {
+		return c.running["n2"].Leads() || c.running["n3"].Leads()
+	})
+	putMarks(t, c.running["n2"], 2, 12)
+	c.stop("n2")
+	c.stop("n3")
+	s := stopped{t, c.configs["n2"].Dir}
+	for name, damage := range map[string]func(stopped){
+		"a hole":             func(s stopped) { s.write(s.wal(), s.place("mark5.")&^4095, make([]byte, 4096)) },
+		"cut at an entry":    func(s stopped) { s.must(os.Truncate(s.wal(), s.record("mark5."))) },
+		"cut within another": func(s stopped) { s.must(os.Truncate(s.wal(), s.place("mark5."))) },
+	} {
+		damaged := s.copyFor(t)
+		if damage(damaged); !errors.Is(CheckData(damaged.dir), ErrDir) {
+			t.Errorf("%s: got %v; want ErrDir", name, CheckData(damaged.dir))
+		}
+	}
+	s.zeroFrom(s.place("mark5.")&^511 + 512)
+	stopped{t, c.configs["n3"].Dir}.shiftApplied(1 << 20) // it looks the same, but its keys do not confirm it
+	c.start("n1", "n2")
+	putMarks(t, c.running["n1"], 12, 30)
+	c.start("n3")
+	for name, b := range c.running {
+		if got := count(t, b, "k/"); got != 30 {
+			t.Errorf("%s has %d keys; want 30", name, got)
+		}
+	}
+	c.stop("n2")
+	s.must(CheckData(s.dir))
+}
+
+// TestHealthyFiles: no mix of puts, deletions, leases and compactions is taken for damage.
+func TestHealthyFiles(t *testing.T) {
+	t.Parallel()
+	s, random := stopped{t, t.TempDir()}, rand.New(rand.NewPCG(1, 1))
+	c := EmbeddedConfig{Dir: s.dir, UnsafeNoSync: true}
+	cfg := embedConfig(c, s.etcd())
+	configureAlone(cfg)
+	e, err := startEtcd(t.Context(), cfg, zerolog.Nop())
+	s.must(err)
+	<-e.Server.ReadyNotify()
+	b := newBackend(e, c, nil)
+	defer b.Close()
+	ctx, lease := t.Context(), clientv3.NoLease
+	for step := range 1200 { // enough for a snapshot
+		key := fmt.Sprint("k/", random.IntN(4))
+		now, err := b.Client.Get(ctx, key)
+		s.must(err)
+		switch random.IntN(8) {
+		case 0:
+			_, err = b.Client.Delete(ctx, key)
+		case 1:
+			_, err = b.Client.Delete(ctx, "k/", clientv3.WithPrefix())
+		case 2:
+			_, _ = b.Client.Revoke(ctx, lease) // there is none at first
+			granted, err := b.Client.Grant(ctx, 600)
+			s.must(err)
+			lease = granted.ID
+		case 3:
+			_, _ = b.Client.Compact(ctx, now.Header.Revision-random.Int64N(3)) // it may be compacted already
+		case 4:
+			_, err = b.Client.Put(ctx, key, "leased", clientv3.WithLease(lease))
+		case 5:
+			unchanged := clientv3.Compare(clientv3.ModRevision(key), "=", now.Header.Revision)
+			_, err = b.Client.Txn(ctx).If(unchanged).Then(clientv3.OpPut(key, fmt.Sprint(step))).Commit()
+		default:
+			_, err = b.Client.Put(ctx, key, fmt.Sprint(step))
+		}
+		s.must(err)
+		if step%3 == 0 { // the files are now as kill -9 would leave them
+			if step%2 == 0 {
+				e.Server.Backend().ForceCommit()
+			}
+			tx := e.Server.Backend().BatchTx()
+			tx.Lock()
+			err := inspectEtcd(s.etcd(), func(*etcdFiles) error { return nil })
+			if tx.Unlock(); err != nil {
+				t.Fatalf("step %d: got %v; want no error", step, err)
+			}
+		}
+	}
+}

@@ -1,0 +1,132 @@
+package backend
+
+import (
+	"encoding/binary"
+	"errors"
+	"io"
+	"os"
+	"path/filepath"
+
+	"go.etcd.io/bbolt"
+	"go.etcd.io/etcd/server/v3/storage/schema"
+	"go.etcd.io/etcd/server/v3/storage/wal"
+	"go.etcd.io/etcd/server/v3/storage/wal/walpb"
+	"go.etcd.io/raft/v3/raftpb"
+	"go.uber.org/zap"
+
+	"github.com/hquorum/hquorum/internal/disk"
+)
+
+// prepare checks the files of the etcd in dir, and mends what a crash has left in a state that etcd cannot handle. It
+// changes nothing if they are damaged.
+func (c EmbeddedConfig) prepare(dir string) error {
+	var refused error
+	err := inspectEtcd(dir, func(f *etcdFiles) error {
+		if f.unborn { // etcd would wait for ever for members that it does not know
+			if refused = c.checkEmpty(); refused != nil {
+				return nil
+			}
+			return forget(dir)
+		}
+		if f.ahead {
+			c.Log.Warn().Uint64("database", f.db.applied.index).Uint64("wal", f.log.lastIndex()).
+				Msg("etcd's database is ahead of its WAL, as after a crash; this member continues from its database")
+			if err := f.align(); err != nil {
+				return err
+			}
+		}
+		return f.log.restoreLength()
+	})
+	if err != nil {
+		return startError(dir, peerConfig{}, err)
+	}
+	return refused
+}
+
+// forget deletes the files of an etcd that has never stored anything.
+func forget(dir string) error {
+	member := filepath.Join(dir, "member")
+	if err := os.RemoveAll(member); err != nil {
+		return err
+	}
+	return disk.MakeDir(member) // etcd would not sync its name
+}
+
+// align makes the WAL and the database end at the same entry. Otherwise the member could vote for a leader that lacks
+// the entries of its database, and then skip that leader's entries of the same numbers.
+func (f *etcdFiles) align() error {
+	if index := f.sharedIndex(); index > 0 { // nothing proves the database's index, which may be damaged itself
+		return f.rewindDatabase(index)
+	}
+	return f.advanceWAL()
+}
+
+// rewindDatabase has etcd apply the entries after an index again.
+func (f *etcdFiles) rewindDatabase(index uint64) error {
+	term := f.log.snapshot.term
+	if entries := f.log.upTo(index); len(entries) > 0 {
+		term = entries[len(entries)-1].term
+	}
+	db, err := bbolt.Open(databaseFile(f.dir), 0o600, &bbolt.Options{NoFreelistSync: true})
+	if err != nil {
+		return err
+	}
+	err = db.Update(func(tx *bbolt.Tx) error {
+		meta := tx.Bucket(schema.Meta.Name())
+		return errors.Join(
+			meta.Put(schema.MetaConsistentIndexKeyName, binary.BigEndian.AppendUint64(nil, index)),
+			meta.Put(schema.MetaTermKeyName, binary.BigEndian.AppendUint64(nil, term)))
+	})
+	return errors.Join(err, db.Close())
+}
+
+// advanceWAL notes the database in the WAL as a snapshot, as if the leader had sent it.
+func (f *etcdFiles) advanceWAL() error {
+	applied, members := f.db.applied, &raftpb.ConfState{}
+	for id, m := range f.db.members {
+		if m.IsLearner {
+			members.Learners = append(members.Learners, id)
+		} else {
+			members.Voters = append(members.Voters, id)
+		}
+	}
+	state := &raftpb.HardState{Term: new(f.log.term), Vote: new(f.log.vote), Commit: new(applied.index)}
+	if applied.term > f.log.term { // that term has its leader, so nobody else gets this member's vote in it
+		state.Term, state.Vote = new(applied.term), new(f.log.member)
+	}
+	w, err := f.openWAL()
+	if errors.Is(err, io.ErrUnexpectedEOF) && wal.Repair(zap.NewNop(), walDir(f.dir)) {
+		w, err = f.openWAL()
+	}
+	if err != nil {
+		return err
+	}
+	err = w.SaveSnapshot(&walpb.Snapshot{Index: new(applied.index), Term: new(applied.term), ConfState: members})
+	if err == nil {
+		err = w.Save(state, nil)
+	}
+	return errors.Join(err, w.Close())
+}
+
+// openWAL opens the WAL for writing.
+func (f *etcdFiles) openWAL() (*wal.WAL, error) {
+	from := &walpb.Snapshot{Index: new(f.log.snapshot.index), Term: new(f.log.snapshot.term)}
+	w, err := wal.Open(zap.NewNop(), walDir(f.dir), from)
+	if err != nil {
+		return nil, err
+	}
+	if _, _, _, err := w.ReadAll(); err != nil {
+		return nil, errors.Join(err, w.Close())
+	}
+	return w, nil
+}
+
+// restoreLength gives the last file its full length again, so that a torn record never looks like a file that was cut
+// short. At each start etcd shortens the file for a moment.
+func (l *raftLog) restoreLength() error {
+	info, err := os.Stat(l.lastFile)
+	if err != nil || info.Size() >= wal.SegmentSizeBytes {
+		return err
+	}
+	return os.Truncate(l.lastFile, wal.SegmentSizeBytes)
+}
