@@ -50,7 +50,7 @@ test-race: ## the unit tests of the concurrent packages under the race detector
 
 # Two packages at a time, since much of it is waiting for sessions to end; the long ones
 # first, and each is shown when it is done.
-PEERS := hbase move robust away former election diff journal model tls browser sasl locate past zetta crash admin clients acl own zkcli zkdump stack image peer
+PEERS := hbase move robust away former election diff journal disks model tls browser sasl locate past zetta crash admin clients acl own zkcli zkdump stack image peer
 .PHONY: test-peers
 test-peers: ## tests against real ZooKeeper, etcd and HBase, which Maven and the Go proxy provide
 	go test -p 2 -count 1 -timeout 60m $(PEERS:%=./test/%) -run '$(TEST)' -v | $(FILTER)
@@ -90,6 +90,16 @@ ROBUSTFLAGS ?=
 .PHONY: robust
 robust: ## breaks three etcds and three hquorums under load, and checks what clients saw: ROBUST=10m, or ROUNDS=3 SEED=7
 	go test -count 1 -timeout 0 ./test/robust -run TestRobust -v -seed $(SEED) -rounds $(ROUNDS) $(if $(ROBUST),-for $(ROBUST)) $(ROBUSTFLAGS) | $(FILTER)
+
+FLIPS ?= 1000
+.PHONY: test-flips
+test-flips: build ## flips bits in the files of one server and of one member of three, or cuts them short: FLIPS=1000 SEED=1
+	HQUORUM_BIN=$(CURDIR)/bin/hquorum go test -count 1 -timeout 0 -parallel 4 ./test/disks -run TestFlips -v -seed $(SEED) -flips $(FLIPS) | $(FILTER)
+
+CUTS ?= 12
+.PHONY: test-disks
+test-disks: build ## cuts the power of disks with a write cache, under one server and three: CUTS=12 SEED=1; needs root, FUSE and mkfs.xfs
+	HQUORUM_BIN=$(CURDIR)/bin/hquorum go test -count 1 -timeout 0 ./test/disks -run 'TestCacheIsLost|TestPowerCuts' -v -seed $(SEED) -cuts $(CUTS) | $(FILTER)
 
 .PHONY: sim-mutants
 sim-mutants: ## plants bugs in how one server writes for others; the simulation has to find each

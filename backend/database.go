@@ -35,8 +35,6 @@ type database struct {
 	buckets   map[string]bool
 }
 
-func databaseFile(dir string) string { return filepath.Join(dir, "member", "snap", "db") }
-
 // readDatabase reads and checks a database. A file that is missing or empty is an empty database, as it is for etcd.
 func readDatabase(m *mappedFiles, name string) (*database, error) {
 	d := &database{

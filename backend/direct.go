@@ -88,7 +88,7 @@ func read[T any](ctx context.Context, d *direct, call func() (T, error)) (none T
 		defer close(done)
 		defer func() {
 			if broken := recover(); broken != nil { // the file was damaged while it was open
-				d.crashes.report(crash{fmt.Sprint(broken)})
+				d.crashes.report(crash{reason: fmt.Sprint(broken)})
 			}
 			<-d.reads
 		}()

@@ -64,11 +64,11 @@ func (b *Backend) recoverJournal(ctx context.Context, c EmbeddedConfig) (damaged
 		c.Log.Error().Err(err).Str("journal", realPath(dir)).Msg("the journal cannot be used")
 		return true, nil
 	}
+	if errors.Is(err, record.ErrDamaged) { // whoever loads the tree finds it too, and says what to do
+		return false, nil
+	}
 	if errors.Is(err, record.ErrCorrupt) {
 		return false, crash{reason: err.Error()}.advise(c.Dir)
-	}
-	if errors.Is(err, record.ErrDamaged) { // whoever loads the tree finds it too, and says what to do
-		return nil
 	}
 	if n > 0 {
 		c.Log.Info().Int("writes", n).Msg("etcd has got the last writes from the journal")

@@ -97,7 +97,7 @@ func (v *verifier) conclude(err error) error {
 	err = fmt.Errorf("%w. Check the disk of %s. Then run `hquorum member remove %s` and `hquorum member add` where "+
 		"another member runs, and start this one with an empty directory", err, v.config.Dir, s.Server.Cfg.Name)
 	v.fatal.set(err)
-	s.crashes.report(crash{err.Error()})
+	s.crashes.report(crash{reason: err.Error()})
 	return err
 }
 

@@ -1,4 +1,4 @@
-// Package disk writes files that are there after a power cut, in whole or not at all.
+// Package disk makes files and directories that are there after a power cut, in whole or not at all.
 package disk
 
 import (

@@ -3,6 +3,7 @@ package disks
 import (
 	"context"
 	"errors"
+	"fmt"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
@@ -82,9 +83,17 @@ func (d *cachedDisk) mount() error {
 	return err
 }
 
+// unmount returns when the loop device is gone, too, which the kernel sees to a moment later.
 func (d *cachedDisk) unmount() error {
-	_, err := run("umount", d.dir)
-	return err
+	if _, err := run("umount", d.dir); err != nil {
+		return err
+	}
+	for end := time.Now().Add(patience); time.Now().Before(end); time.Sleep(20 * time.Millisecond) {
+		if devices, err := run("losetup", "--associated", d.device); err != nil || devices == "" {
+			return err
+		}
+	}
+	return fmt.Errorf("a loop device still uses %s", d.device)
 }
 
 // powerOn makes the file system usable again after a cut. Nobody may have its files open.

@@ -11,7 +11,6 @@ import (
 
 	"github.com/hquorum/hquorum/internal/shim/journal"
 	"github.com/hquorum/hquorum/internal/shim/record"
-	"github.com/hquorum/hquorum/shim/store"
 )
 
 const block = 4096
@@ -114,18 +113,6 @@ func TestReadErrors(t *testing.T) {
 		if n, err := r.recover(); n != 44 || err != nil {
 			t.Errorf("from byte %d, repaired: got %d znodes and %v; want 44", from, n, err)
 		}
-	}
-}
-
-// TestFlippedFormat: one bit of the store's meta key says whether there is a journal.
-func TestFlippedFormat(t *testing.T) {
-	r := written(t)
-	flipped := append([]byte{record.Format}, meta(t, r.store)[1:]...)
-	if _, err := r.store.Commit(t.Context(), store.Txn{Ops: []store.Op{{Key: record.MetaKey, Value: flipped}}}); err != nil {
-		t.Fatal(err)
-	}
-	if n, err := r.recover(); n != 44 || err != nil {
-		t.Errorf("got %d znodes and %v; want 44", n, err)
 	}
 }
 

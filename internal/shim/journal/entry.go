@@ -57,7 +57,7 @@ func encode(b []byte, magic string, id uint64, content []byte) {
 	copy(b, magic)
 	binary.BigEndian.PutUint64(b[8:], id)
 	binary.BigEndian.PutUint32(b[16:], uint32(len(content)))
-	binary.BigEndian.PutUint32(b[4:], checksum(b, content))
+	binary.BigEndian.PutUint32(b[4:], entrySum(b, content))
 	content = content[copy(b[headLength:payload], content):]
 	for at := sector; len(content) > 0; at += sector {
 		content = content[copy(b[at:at+payload], content):]
@@ -65,7 +65,7 @@ func encode(b []byte, magic string, id uint64, content []byte) {
 	seal(b)
 }
 
-func checksum(head, content []byte) uint32 {
+func entrySum(head, content []byte) uint32 {
 	return crc32.Update(crc32.Checksum(head[8:headLength], castagnoli), castagnoli, content)
 }
 
@@ -99,7 +99,7 @@ func (f format) read(file File, magic string, at int64) (e entry, err error) {
 			return e, err
 		}
 	}
-	if checksum(b, b[headLength:end]) != binary.BigEndian.Uint32(b[4:]) {
+	if entrySum(b, b[headLength:end]) != binary.BigEndian.Uint32(b[4:]) {
 		return e, errNone
 	}
 	return entry{binary.BigEndian.Uint64(b[8:]), b[headLength:end]}, nil

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"cmp"
 	"context"
-	"encoding/binary"
 	"errors"
 	"fmt"
 	"slices"
@@ -41,17 +40,12 @@ func PrefixOf(files [2]File) (prefix string, unread error) {
 
 // InUse reports whether meta, the value of record.MetaKey, says that the last records may be in a journal.
 func InUse(meta []byte) bool {
-	const idLength = 8
 	_, err := record.FormatOf(meta)
-	return errors.Is(err, record.ErrJournal) ||
-		len(meta) > idLength && names(meta, binary.BigEndian.Uint64(meta[len(meta)-idLength:]))
+	return errors.Is(err, record.ErrJournal)
 }
 
-// names reports whether meta names the journal of that id. It ignores the first byte, in which a flipped bit says
-// that there is no journal.
-func names(meta []byte, id uint64) bool {
-	return len(meta) > 0 && bytes.Equal(meta[1:], record.JournalMeta(id)[1:])
-}
+// names reports whether meta names the journal of that id.
+func names(meta []byte, id uint64) bool { return bytes.Equal(meta, record.JournalMeta(id)) }
 
 // Check returns the error that Recover would return for a store with these values of record.MetaKey, which is InUse,
 // and record.HeadKey.

@@ -1,0 +1,42 @@
+package disk
+
+import (
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"testing"
+)
+
+func TestMakeDir(t *testing.T) {
+	dir := filepath.Join(t.TempDir(), "a", "b")
+	if err := errors.Join(MakeDir(dir), MakeDir(dir), os.WriteFile(filepath.Join(dir, "file"), nil, 0o600)); err != nil {
+		t.Fatal(err)
+	}
+	if err := MakeDir(filepath.Join(dir, "file")); !errors.Is(err, syscall.ENOTDIR) {
+		t.Errorf("in the place of a file: got %v; want ENOTDIR", err)
+	}
+}
+
+func TestInMemory(t *testing.T) {
+	mounts, _ := os.ReadFile("/proc/mounts") // only Linux has it
+	if !strings.Contains(string(mounts), " /dev/shm tmpfs ") {
+		t.Skip("/dev/shm is no tmpfs here")
+	}
+	for dir, want := range map[string]bool{"/dev/shm": true, "/dev/shm/not/made/yet": true, "/proc": false} {
+		if got := InMemory(dir); got != want {
+			t.Errorf("%s: got %v; want %v", dir, got, want)
+		}
+	}
+}
+
+func TestExplain(t *testing.T) {
+	for cause, want := range map[error]bool{syscall.EROFS: true, syscall.EACCES: false} {
+		got := Explain(&fs.PathError{Op: "open", Path: "/x", Err: cause})
+		if !errors.Is(got, cause) || strings.Contains(got.Error(), "ReadWritePaths") != want {
+			t.Errorf("got %v; want the cause, and advice about systemd: %v", got, want)
+		}
+	}
+}
