@@ -4,19 +4,11 @@ import (
 	"bytes"
 	"cmp"
 	"context"
-	"fmt"
 	"maps"
 	"path/filepath"
 	"slices"
-	"time"
+	"strings"
 
-	"go.etcd.io/bbolt"
-	"go.etcd.io/etcd/api/v3/mvccpb"
-	"go.etcd.io/etcd/server/v3/storage/mvcc"
-	"go.etcd.io/etcd/server/v3/storage/schema"
-	"google.golang.org/protobuf/proto"
-
-	"github.com/hquorum/hquorum/internal/shim/record"
 	"github.com/hquorum/hquorum/shim/store"
 )
 
@@ -28,45 +20,20 @@ type Stored struct {
 }
 
 // Load reads the keys as store.Store's Load does. It changes nothing, and needs no other member.
-func (s Stored) Load(ctx context.Context, each func(store.KV) error) (store.Revision, error) {
-	name := databaseFile(filepath.Join(s.Dir, "etcd"))
-	db, err := bbolt.Open(name, 0o600, &bbolt.Options{ReadOnly: true, Timeout: time.Second})
-	if err != nil {
-		return 0, fmt.Errorf("open %s: %w", name, err)
-	}
-	defer db.Close()
-	var rev store.Revision
-	prefix, latest := []byte(cmp.Or(s.Prefix, defaultPrefix)), map[store.Key]store.KV{}
-	err = db.View(func(tx *bbolt.Tx) error {
-		revisions := tx.Bucket(schema.Key.Name())
-		if revisions == nil {
-			return nil
+func (s Stored) Load(_ context.Context, each func(store.KV) error) (rev store.Revision, err error) {
+	var refused error
+	err = inspectEtcd(filepath.Join(s.Dir, "etcd"), func(f *etcdFiles) error {
+		for _, name := range slices.Sorted(maps.Keys(f.db.keys)) {
+			r := f.db.keys[name]
+			rev = max(rev, store.Revision(r.main))
+			if key, ours := strings.CutPrefix(name, cmp.Or(s.Prefix, defaultPrefix)); ours && refused == nil {
+				refused = each(store.KV{
+					Key: store.Key(key), Value: bytes.Clone(r.value),
+					ModRevision: store.Revision(r.main), Lease: store.LeaseID(r.lease),
+				})
+			}
 		}
-		return revisions.ForEach(func(revision, value []byte) error {
-			var kv mvccpb.KeyValue
-			if err := proto.Unmarshal(value, &kv); err != nil {
-				return fmt.Errorf("%w: %s: %w", record.ErrDamaged, name, err)
-			}
-			rev = max(rev, store.Revision(kv.ModRevision))
-			switch key, ours := bytes.CutPrefix(kv.Key, prefix); {
-			case !ours:
-			case mvcc.IsTombstone(revision):
-				delete(latest, store.Key(key))
-			default:
-				latest[store.Key(key)] = store.KV{
-					Key: store.Key(key), Value: kv.Value, ModRevision: store.Revision(kv.ModRevision), Lease: store.LeaseID(kv.Lease),
-				}
-			}
-			return ctx.Err()
-		})
+		return nil
 	})
-	if err != nil {
-		return 0, err
-	}
-	for _, key := range slices.Sorted(maps.Keys(latest)) {
-		if err := each(latest[key]); err != nil {
-			return 0, err
-		}
-	}
-	return rev, nil
+	return rev, cmp.Or(err, refused)
 }

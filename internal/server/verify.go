@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net/http"
 	"os"
+	"slices"
 
 	"github.com/rs/zerolog"
 
@@ -51,12 +52,31 @@ func Verify(ctx context.Context, o config.Options) (Verdict, error) {
 }
 
 func verifyFiles(ctx context.Context, o config.Options) (Verdict, error) {
+	entries, err := os.ReadDir(o.DataDir)
+	if errors.Is(err, os.ErrNotExist) || err == nil && !slices.ContainsFunc(entries, isOurs) {
+		return judge(o, shim.Checked{}, shim.ErrNoData)
+	}
+	if err == nil {
+		err = backend.CheckData(o.DataDir)
+	}
+	switch {
+	case errors.Is(err, backend.ErrInUse):
+		return Verdict{}, fmt.Errorf("a server is starting on %s: try again when it serves, or stop it", o.DataDir)
+	case errors.Is(err, backend.ErrDir) && !errors.Is(err, os.ErrPermission):
+		return Verdict{Location: o.Location(), Problems: []string{err.Error()}}, nil
+	case err != nil:
+		return Verdict{}, err
+	}
 	tree, err := shim.CheckStore(ctx, backend.Stored{Dir: o.DataDir, Prefix: o.External.Prefix})
-	if errors.Is(err, os.ErrNotExist) {
-		err = shim.ErrNoData
+	if errors.Is(err, shim.ErrDamaged) {
+		err = fmt.Errorf("%w. If there are other members, replace this one (hquorum member remove, hquorum member add). "+
+			"Otherwise restore a snapshot to another directory (hquorum snapshot restore)", err)
 	}
 	return judge(o, tree, err)
 }
+
+// isOurs reports whether an entry of a directory is one that a server leaves there.
+func isOurs(e os.DirEntry) bool { return e.Name() == "etcd" || e.Name() == "ZXID" }
 
 func verifyEtcd(ctx context.Context, o config.Options) (_ Verdict, err error) {
 	b, err := backend.Open(ctx, o.Backend(zerolog.Nop()))

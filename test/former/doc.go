@@ -6,7 +6,7 @@
 //
 //	data.tar.gz    the data directory of a server that was killed (kill -9)
 //	quorum.snap    hquorum snapshot save of the same quorum, a moment earlier
-//	expected.json  what that server told over ZooKeeper's protocol, a moment earlier
+//	expected.json  (gzipped) what that server told over ZooKeeper's protocol, a moment earlier
 //
 // The command record makes such a directory. It is built from the commit whose format it
 // is to record.
@@ -26,7 +26,9 @@ type Expected struct {
 	Commit   string    // of the build that wrote it
 	Znodes   []Znode   // in the order of their paths
 	Sessions []Session // that were open
-	Tables   []string  // of the Go cluster below GoParent
+	// Late are sessions that were opened after the snapshot. In format 3 the last one is only in the journal.
+	Late   []Session
+	Tables []string // of the Go cluster below GoParent
 }
 
 // GoParent is the znode of the cluster whose master was a Go program.

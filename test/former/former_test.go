@@ -10,6 +10,7 @@ import (
 	"io"
 	"maps"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -23,7 +24,7 @@ import (
 	"github.com/hquorum/hquorum/test/wire"
 )
 
-var formats = []string{"format-1"}
+var formats = []string{"format-1", "format-2", "format-3"}
 
 // TestFormer opens what each format has: the directory of a server that was killed, and a
 // snapshot.
@@ -33,6 +34,8 @@ func TestFormer(t *testing.T) {
 			want, dir := expected(t, format), t.TempDir()
 			unpack(t, filepath.Join("testdata", format, "data.tar.gz"), filepath.Join(dir, "data"))
 			server := serve(t, dir)
+			resume(t, server.Addr(), former.Expected{Sessions: want.Late})
+			checkHistory(t, server, format)
 			check(t, server, format, want)
 
 			other := t.TempDir()
@@ -58,8 +61,23 @@ func check(t *testing.T, server *peer.Hquorum, format string, want former.Expect
 	if err := server.Stop(); err != nil {
 		t.Fatal(err)
 	}
+	sealed(t, server.Binary(), "--data-dir", server.DataDir())
 	if got := tables(t, server.DataDir()); !slices.Equal(got, want.Tables) {
 		t.Errorf("the Go cluster has the tables %q, want %q", got, want.Tables)
+	}
+}
+
+// checkHistory looks for a value that was overwritten long before the directory was recorded.
+func checkHistory(t *testing.T, server *peer.Hquorum, format string) {
+	t.Helper()
+	if format == "format-1" { // it has none
+		return
+	}
+	history := filepath.Join(server.DataDir(), "history")
+	said, err := exec.Command(server.Binary(), "history", "/kinds/changed", "--zk-data", history, "--since", "2000-01-01").
+		CombinedOutput()
+	if err != nil || strings.Count(string(said), "data set") != 2 {
+		t.Errorf("hquorum history = %s, %v; want two changes of the data", said, err)
 	}
 }
 
@@ -169,8 +187,15 @@ func write(name string, from io.Reader) error {
 
 func serve(t *testing.T, dir string) *peer.Hquorum {
 	t.Helper()
+	return serveWith(t, dir, "")
+}
+
+// serveWith is serve with another binary than this build's, unless that is empty.
+func serveWith(t *testing.T, dir, binary string) *peer.Hquorum {
+	t.Helper()
 	server, err := peer.StartHquorum(t.Context(), peer.HquorumOptions{
-		Dir: dir, Progress: func(line string) { t.Log(line) }, Args: []string{"--super-digest", former.SuperDigest, "--max-session-timeout", "1h", "--keep-departures", "876000h"},
+		Binary: binary,
+		Dir:    dir, Progress: func(line string) { t.Log(line) }, Args: []string{"--super-digest", former.SuperDigest, "--max-session-timeout", "1h", "--keep-departures", "876000h"},
 	})
 	if err != nil {
 		t.Fatal(err)

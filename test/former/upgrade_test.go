@@ -99,13 +99,7 @@ func start(t *testing.T, binary string, etcd ...string) []*peer.Hquorum {
 // long nobody served.
 func replace(t *testing.T, servers []*peer.Hquorum, current string, last ...string) time.Duration {
 	t.Helper()
-	counters := make([]*former.Counter, len(servers))
-	for i := range servers {
-		var err error
-		if counters[i], err = former.StartCounter(fmt.Sprintf("/counter-%d", i), servers[i].Addr(), servers[(i+1)%3].Addr(), servers[(i+2)%3].Addr()); err != nil {
-			t.Fatal(err)
-		}
-	}
+	counters := startCounters(t, servers)
 	var began time.Time
 	for i, s := range servers {
 		if err := s.Terminate(20 * time.Second); err != nil {
@@ -129,6 +123,27 @@ func replace(t *testing.T, servers []*peer.Hquorum, current string, last ...stri
 	}
 	took := time.Since(began)
 	t.Logf("all serve %v after the last one was stopped", took.Round(100*time.Millisecond))
+	stopCounters(t, counters)
+	return took
+}
+
+// startCounters starts a client at each of three servers.
+func startCounters(t *testing.T, servers []*peer.Hquorum) []*former.Counter {
+	t.Helper()
+	counters := make([]*former.Counter, len(servers))
+	for i := range servers {
+		var err error
+		addresses := []string{servers[i].Addr(), servers[(i+1)%3].Addr(), servers[(i+2)%3].Addr()}
+		if counters[i], err = former.StartCounter(fmt.Sprintf("/counter-%d", i), addresses...); err != nil {
+			t.Fatal(err)
+		}
+	}
+	return counters
+}
+
+// stopCounters makes sure that the clients go on, and have lost no write and no session.
+func stopCounters(t *testing.T, counters []*former.Counter) {
+	t.Helper()
 	for _, c := range counters {
 		for range 100 { // it goes on
 			c.Pause()
@@ -141,7 +156,6 @@ func replace(t *testing.T, servers []*peer.Hquorum, current string, last ...stri
 			t.Error("its server was not replaced")
 		}
 	}
-	return took
 }
 
 // waits makes sure that s says what it waits for, in its log and to who asks for its health.

@@ -80,6 +80,13 @@ func run(ctx context.Context, commit, out string) (err error) {
 	if said, err := save.CombinedOutput(); err != nil {
 		return fmt.Errorf("snapshot save: %w: %s", err, said)
 	}
+	for range 2 { // the first write after a snapshot waits for etcd
+		late, err := former.Connect(server.Addr(), former.Session{Timeout: int32(long.Milliseconds())}, 0)
+		if err != nil {
+			return err
+		}
+		want.Late = append(want.Late, late.Session)
+	}
 	if err := server.Kill(); err != nil {
 		return err
 	}
