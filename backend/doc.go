@@ -16,6 +16,8 @@
 // removed stops, and Err says so. Its KV.Txn takes a key in two ops, which package
 // shim/store/etcd never sends.
 //
+// Verify finds damaged data. A damaged member stops, and a leader with a slow disk hands over.
+//
 // An external etcd is only ever used through its client port; nothing global is
 // changed there: no compaction, no auth, no members.
 //
@@ -24,7 +26,7 @@
 //
 // Concurrency: a Backend's fields are constant and its methods safe for concurrent
 // use; Close may be called once. Goroutines: beside an embedded server one compacts and
-// defragments, one serves Manage, and for a member one follows the leaders and one ends when
+// defragments, two watch each disk, one serves Manage, and for a member one follows the leaders and one ends when
 // the member votes; of an external etcd one polls each endpoint. Close waits for all of them.
 //
 // Source of truth: etcd's embed package, its operations guide and its v3 discovery

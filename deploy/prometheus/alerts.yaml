@@ -48,6 +48,24 @@ groups:
           summary: "the database of hquorum on {{ $labels.instance }} accepts no writes"
           description: "/readyz says why. Usually it has reached its quota."
           runbook_url: https://github.com/hquorum/hquorum/blob/main/docs/observability.md#hquorumstoragetrouble
+      - alert: HquorumDataDamaged
+        expr: hquorum_storage_damaged == 1 or hquorum_backend_damaged_members > 0
+        for: 15s
+        labels:
+          severity: critical
+        annotations:
+          summary: "hquorum on {{ $labels.instance }} has found damaged data"
+          description: "/readyz says where. Save a snapshot before you restart the server."
+          runbook_url: https://github.com/hquorum/hquorum/blob/main/docs/observability.md#hquorumdatadamaged
+      - alert: HquorumDiskTrouble
+        expr: hquorum_disk_trouble == 1
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: "the disk of {{ $labels.dir }} on {{ $labels.instance }} is slow or fails"
+          description: "Writes at this server wait for it. /readyz says how long a flush takes."
+          runbook_url: https://github.com/hquorum/hquorum/blob/main/docs/observability.md#hquorumdisktrouble
       - alert: HquorumBackendAlarm
         expr: hquorum_backend_alarms > 0
         for: 1m

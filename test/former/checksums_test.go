@@ -69,8 +69,7 @@ func TestUpgradeToChecksums(t *testing.T) {
 // sealed makes sure that hquorum check finds the data intact, and with checksums.
 func sealed(t *testing.T, binary string, where ...string) {
 	t.Helper()
-	said, err := exec.CommandContext(t.Context(), binary, append([]string{"check", "-o", "json"}, where...)...).
-		CombinedOutput()
+	said, err := exec.CommandContext(t.Context(), binary, append([]string{"check", "-o", "json"}, where...)...).Output()
 	var verdict struct {
 		Intact bool
 		Tree   struct{ Checksums bool }

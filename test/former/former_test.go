@@ -76,8 +76,8 @@ func checkHistory(t *testing.T, server *peer.Hquorum, format string) {
 	history := filepath.Join(server.DataDir(), "history")
 	said, err := exec.Command(server.Binary(), "history", "/kinds/changed", "--zk-data", history, "--since", "2000-01-01").
 		CombinedOutput()
-	if err != nil || strings.Count(string(said), "data set") != 2 {
-		t.Errorf("hquorum history = %s, %v; want two changes of the data", said, err)
+	if err != nil || !strings.Contains(string(said), "data: 1 → 2") {
+		t.Errorf("hquorum history = %s, %v; want the change from 1 to 2", said, err)
 	}
 }
 
@@ -196,6 +196,7 @@ func serveWith(t *testing.T, dir, binary string) *peer.Hquorum {
 	server, err := peer.StartHquorum(t.Context(), peer.HquorumOptions{
 		Binary: binary,
 		Dir:    dir, Progress: func(line string) { t.Log(line) }, Args: []string{"--super-digest", former.SuperDigest, "--max-session-timeout", "1h", "--keep-departures", "876000h"},
+		Env: []string{"HQUORUM_KEEP_HISTORY=876000h"}, // the first release has no such flag
 	})
 	if err != nil {
 		t.Fatal(err)

@@ -29,6 +29,7 @@ type disk struct {
 	rng    *rand.Rand
 	rotten time.Time // until then, reads flip bits
 	hung   time.Time // until then, calls block whatever their contexts say
+	mended time.Time // when the last fault is over
 	renews bool      // except for renewals, which need no disk
 }
 
@@ -64,17 +65,24 @@ func (d *disk) flip(key *store.Key, value *[]byte) bool {
 
 // diskFault breaks a server's disk, or the journal's.
 func (w *world) diskFault(s *server) {
-	d, kind := latency(w.rng, 8*time.Second), w.rng.IntN(3)
+	d, kind := latency(w.rng, 8*time.Second), w.rng.IntN(4)
 	if w.o.Journal && kind == 0 {
 		w.journalHang.Store(int64(d))
+		return
+	}
+	if w.o.Journal && kind == 3 {
+		w.unreadable.Store(true)
+		w.restart(s)
+		w.later(d/2, func() { w.unreadable.Store(false) })
 		return
 	}
 	trouble := "a bad disk of " + s.name
 	s.disk.mu.Lock()
 	defer s.disk.mu.Unlock()
-	if now := time.Now(); now.Before(s.disk.rotten) || now.Before(s.disk.hung) {
+	if !time.Now().After(s.disk.mended) {
 		return
 	}
+	s.disk.mended = time.Now().Add(d)
 	w.rec.Begin(trouble)
 	w.later(d, func() { w.rec.End(trouble) })
 	if kind == 1 {

@@ -68,6 +68,7 @@ type world struct {
 	broken  atomic.Bool      // it is
 	// journalHang is how long the next flush of the journal takes, if it is not 0.
 	journalHang atomic.Int64
+	unreadable  atomic.Bool // some reads of the journal fail
 
 	mu         sync.Mutex
 	violations []judge.Violation
@@ -129,6 +130,15 @@ func newWorld(o Options) *world {
 				return errDisk
 			}
 			return nil
+		}
+		if o.Disks { // a start has to fail then, and the next one gets another chance
+			reads := rand.New(rand.NewPCG(o.Seed, 4))
+			w.disk.FailRead = func(int, int64, int) error {
+				if w.unreadable.Load() && reads.IntN(4) == 0 {
+					return errDisk
+				}
+				return nil
+			}
 		}
 		w.disk.Latency = func() time.Duration { return w.journalLatency(rng) }
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/hquorum/hquorum/internal/shim/record"
 	"github.com/hquorum/hquorum/shim/store"
 	"github.com/hquorum/hquorum/shim/store/mem"
+	"github.com/hquorum/hquorum/shim/znode"
 )
 
 // writer extends a log as a server does: each transaction compares the head, and puts the next one.
@@ -63,8 +64,8 @@ func sample(t *testing.T) (*mem.Store, *checksum.Store, *writer) {
 	t.Helper()
 	raw, w := mem.New(), &writer{t: t}
 	st := checksum.New(raw)
-	w.write(st, put(record.MetaKey, "meta"), put("p/1", "page"), put("l/1", "old record"))
-	w.write(st, put("l/2", "record"), put("o/hbase/master/2", "office"), del("l/1"))
+	w.write(st, put(record.MetaKey, "meta"), put(record.PageKey(1), "page"), put(record.LogKey(1), "old record"))
+	w.write(st, put(record.LogKey(2), "record"), put(record.OfficeKey("/hbase/master", 2), "office"), del(record.LogKey(1)))
 	return raw, st, w
 }
 
@@ -104,7 +105,8 @@ func TestEveryFlipIsFound(t *testing.T) {
 		}
 		damaged(string(kv.Key)+" lost", slices.Delete(slices.Clone(whole), i, i+1))
 	}
-	damaged("a deleted key back", append(whole, store.KV{Key: "l/1", Value: []byte("old record"), ModRevision: 1}))
+	back := store.KV{Key: store.Key(record.LogKey(1)), Value: []byte("old record"), ModRevision: 1}
+	damaged("a deleted key back", append(whole, back))
 }
 
 // Writers with and without seals take turns, as during an upgrade. Nothing is ever taken for damage.
@@ -113,13 +115,13 @@ func TestMixedWriters(t *testing.T) {
 		rng, raw, w := rand.New(rand.NewPCG(seed, 1)), mem.New(), &writer{t: t}
 		writers := []store.Store{raw, checksum.New(raw), checksum.New(raw)}
 		for range 50 {
-			op := put(fmt.Sprint("l/", rng.IntN(8)), fmt.Sprint(rng.Int()))
+			op := put(record.LogKey(znode.Zxid(rng.IntN(8))), fmt.Sprint(rng.Int()))
 			if rng.IntN(3) == 0 {
 				op = del(string(op.Key))
 			}
 			by := rng.IntN(len(writers))
 			if rng.IntN(5) == 0 { // as a move puts offices: without the head
-				office := store.Txn{Ops: []store.Op{put(fmt.Sprint("o/rs/", rng.Int()), "")}}
+				office := store.Txn{Ops: []store.Op{put(record.OfficeKey("/rs/a", znode.Zxid(rng.Int())), "")}}
 				if _, err := writers[by].Commit(t.Context(), office); err != nil {
 					t.Fatal(err)
 				}
@@ -151,7 +153,7 @@ func TestWatchDeliversNoDamage(t *testing.T) {
 	raw, st, w := sample(t)
 	before := keysOf(t, raw)
 	st.Digest = func() record.Digest { return record.Digest{Zxid: 2, Sum: 42} }
-	w.write(st, put("l/3", "record"), del("l/2"))
+	w.write(st, put(record.LogKey(3), "record"), del(record.LogKey(2)))
 	var sent store.Change
 	stop := errors.New("stop")
 	if err := raw.Watch(t.Context(), w.head, func(c store.Change) error { sent = c; return stop }); !errors.Is(err, stop) {
@@ -202,6 +204,20 @@ func TestDamageIsNotSealed(t *testing.T) {
 	}
 	if _, err := checksum.New(frozen{raw, damaged}).Commit(t.Context(), txn); !errors.Is(err, record.ErrDamaged) {
 		t.Errorf("Commit on damaged data = %v; want ErrDamaged", err)
+	}
+}
+
+// A writer that has read the seal under a damaged key must still compute the right total.
+func TestDamagedSealKeyIsNotCounted(t *testing.T) {
+	for bit := range 8 * len(record.SumKey) {
+		raw, _, w := sample(t)
+		read := keysOf(t, raw)
+		at := slices.IndexFunc(read, func(kv store.KV) bool { return kv.Key == record.SumKey })
+		read[at].Key = store.Key(flipped([]byte(record.SumKey), bit))
+		w.write(checksum.New(frozen{raw, read}))
+		if _, err := checksum.Verify(t.Context(), raw, nil); err != nil {
+			t.Errorf("Verify after a writer has read %q = %v; want nil", read[at].Key, err)
+		}
 	}
 }
 

@@ -46,11 +46,16 @@ func decodeSeal(b []byte) (*seal, error) {
 	return &seal{total: field(0), change: field(1), digest: digest}, nil
 }
 
-// covered reports whether a key counts in a seal.
+// covered reports whether a key counts in a seal. It insists on the zxid at the end, because one
+// flipped bit makes l/sum or o/sum of the seal's own key.
 func covered(key store.Key) bool {
+	const zxidDigits = 16
 	k := string(key)
-	return k == record.HeadKey || k == record.MetaKey || strings.HasPrefix(k, record.LogPrefix) ||
-		strings.HasPrefix(k, record.PagePrefix) || strings.HasPrefix(k, record.OfficePrefix+"/")
+	if slash := len(k) - zxidDigits - 1; slash < 0 || k[slash] != '/' {
+		return k == record.HeadKey || k == record.MetaKey
+	}
+	return strings.HasPrefix(k, record.LogPrefix) || strings.HasPrefix(k, record.PagePrefix) ||
+		strings.HasPrefix(k, record.OfficePrefix+"/")
 }
 
 // sumOf returns the checksum of a key with its value.

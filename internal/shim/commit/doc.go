@@ -41,6 +41,8 @@
 // a client's writes are done in order or not at all. Moving the session to its next epoch
 // (tree.MoveSession) ends that.
 //
+// If the replica refuses a record that this server has stored, Options.Diverged is called.
+//
 // # One writes for all
 //
 // A record names its writer, and the address where that takes requests. A term is an unbroken
