@@ -92,7 +92,8 @@ func (t *target) identify(meta []byte, rev store.Revision) error {
 		var r record.Restoring
 		r, err = record.DecodeRestoring(meta)
 		t.unfinished, t.last = true, max(t.last, r.Floor)
-	case err == nil && format == record.Format, errors.Is(err, record.ErrJournal): // which goes, too
+	case err == nil && format == record.Format, errors.Is(err, record.ErrJournal), // which goes, too
+		errors.Is(err, record.ErrCorrupt): // a restore is the cure for that
 		err = nil
 		t.clock = record.Clock{} // it is left over
 	case err == nil:

@@ -70,6 +70,8 @@ var planted = map[string][]plant{
 			"a server renews its lease while its replica is stuck", "internal/shim/session/register.go",
 			"if m.o.Lagging() {", "if false {",
 		},
+	},
+	"TestDisks/journal": {
 		{
 			"sessions age while the journal hangs", "internal/shim/session/register.go",
 			"time.Now().Add(-m.o.Committer.JournalSilence())", "time.Now()",
