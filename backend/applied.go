@@ -49,6 +49,18 @@ func (l *raftLog) sourceOfNewest(d *database) uint64 {
 	return 0
 }
 
+// hasTwoPuts reports whether the log has enough puts for sourceOfNewest to find one.
+func (l *raftLog) hasTwoPuts() bool {
+	found := 0
+	isPut := func(op *pb.RequestOp) bool { return op.GetRequestPut() != nil }
+	return slices.ContainsFunc(l.entries, func(e raftEntry) bool {
+		if slices.ContainsFunc(asTxn(e.decode()).GetSuccess(), isPut) {
+			found++
+		}
+		return found == 2
+	})
+}
+
 // lastPut returns the place of the last entry that asks for the put r, or -1.
 func lastPut(entries []raftEntry, r *revision) int {
 	if r == nil {

@@ -128,6 +128,9 @@ func (f *etcdFiles) compare() error {
 	if index := f.sharedIndex(); index > 0 {
 		return checkApplied(f.db, l, index)
 	}
+	if l.snapshot.index > 0 && !l.hasTwoPuts() { // a damaged index would look the same, and would mislead the others
+		return fmt.Errorf("the database says that it has entry %d, and the WAL ends with %d", applied.index, l.lastIndex())
+	}
 	return nil
 }
 

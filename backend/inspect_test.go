@@ -261,6 +261,10 @@ func TestFollowerAhead(t *testing.T) {
 	}
 	c.stop("n2")
 	s.must(CheckData(s.dir))
+	s.zeroFrom(s.record("mark12.")) // no put after the snapshot is left, to compare the database with
+	if err := CheckData(s.dir); !errors.Is(err, ErrDir) {
+		t.Errorf("ahead of a snapshot: got %v; want ErrDir", err)
+	}
 }
 
 // TestHealthyFiles: no mix of puts, deletions, leases and compactions is taken for damage.

@@ -63,7 +63,7 @@ func readWAL(m *mappedFiles, dir string) (*raftLog, error) {
 		case err != nil:
 		case i == len(files)-1:
 			err = l.checkEnd(data, end, written)
-		case end < len(data):
+		case !allZero(data[end:max(end, written)]):
 			err = errors.New("a record is damaged")
 		}
 		if err != nil {

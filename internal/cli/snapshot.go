@@ -38,7 +38,9 @@ way.`,
 type storageOptions struct {
 	options config.Options
 	own     *pflag.FlagSet
-	file    string
+	// replaces says that the command brings the data of an embedded etcd.
+	replaces bool
+	file     string
 }
 
 // register declares serve's options and shows those about the place.
@@ -78,7 +80,7 @@ func (p *storageOptions) holds() bool {
 // with opens the place for do.
 func (p *storageOptions) with(ctx context.Context, do func(*etcd.Store) error) (err error) {
 	place := p.options.Backend(zerolog.Nop())
-	place.Embedded.Replace = true // a restore brings its own data, and a save has found some
+	place.Embedded.Replace = p.replaces
 	b, err := backend.Open(ctx, place)
 	if err != nil {
 		return err

@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/hquorum/hquorum/internal/server"
 	"github.com/hquorum/hquorum/internal/signals"
 	"github.com/hquorum/hquorum/internal/snapshot"
 	shimstore "github.com/hquorum/hquorum/shim/store"
@@ -51,6 +52,10 @@ func (r *restoring) restore(ctx context.Context, cmd *cobra.Command, do func(shi
 	r.o.Progress = progressOn(cmd.ErrOrStderr(), "wrote %d bytes")
 	r.o.Log = Log(cmd.ErrOrStderr())
 	var report snapshot.Report
+	r.replaces = !r.o.DryRun && r.options.Embedded()
+	if r.replaces && !r.holds() {
+		server.BeginRestore(r.options)
+	}
 	if r.o.DryRun && r.options.Embedded() && !r.holds() {
 		report, err = do(nil)
 	} else {
@@ -64,6 +69,9 @@ func (r *restoring) restore(ctx context.Context, cmd *cobra.Command, do func(shi
 	}
 	if err != nil {
 		return err
+	}
+	if r.replaces {
+		server.EndRestore(r.options)
 	}
 	return r.out.print(cmd.OutOrStdout(), report, func(row func(...any)) { showReportOfRestore(report, r.o.DryRun, row) })
 }

@@ -134,6 +134,10 @@ func (p *process) load(ctx context.Context) (err error) {
 		Configure: func(s *instance.Instance) (shim.Config, error) { return p.configure(ctx, s) },
 	})
 	p.starting.end()
+	if errors.Is(err, shim.ErrNoData) && restoreBegun(p.Config) {
+		return fmt.Errorf("a restore was begun here and not finished: run it again, or empty %s to start without data",
+			p.Config.DataDir)
+	}
 	if errors.Is(err, shim.ErrNoData) {
 		return fmt.Errorf("--require-data: there is no data in %s: is it the right place, and is the volume mounted?", p.Config.Location())
 	}
@@ -175,6 +179,7 @@ func (p *process) configure(ctx context.Context, s *instance.Instance) (c shim.C
 	}
 	c, err = shimConfig(p.Config, p.credentials, p.Log)
 	c.ZxidFloor = p.zxidFile.zxid
+	c.RequireData = c.RequireData || restoreBegun(p.Config)
 	c.Relay = p.ports.relay
 	c.AwaitListener = true
 	c.Audit = p.trail
