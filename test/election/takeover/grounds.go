@@ -30,12 +30,12 @@ func start(ctx context.Context) (grounds []*ground, stop func() error, err error
 	}
 	say := func(line string) { fmt.Fprintln(os.Stderr, line) }
 
-	zookeeper, err := server.Start(ctx, server.ZooKeeper, false, say)
+	zookeeper, err := server.Start(ctx, server.ZooKeeper, false, "", say)
 	if err != nil {
 		return nil, stop, err
 	}
 	stops = append(stops, zookeeper.Stop)
-	hquorum, err := server.Start(ctx, server.Hquorum, false, say)
+	hquorum, err := server.Start(ctx, server.Hquorum, false, "", say)
 	if err != nil {
 		return nil, stop, err
 	}
