@@ -60,6 +60,7 @@ func run() (err error) {
 	op := flag.String("op", "", "of crud and three, run the operations whose name matches this regular expression")
 	shape := flag.String("shape", "", "of crud and three, run the shapes that match this regular expression, such as 16x32")
 	profiles := flag.String("profiles", "", "write a CPU profile of each of hquorum's points into this directory")
+	against := flag.String("against", "", "a commit whose hquorum takes the place of ZooKeeper, such as ca39d41")
 	file := flag.String("json", "", "write every point to this file")
 	show := flag.String("show", "", "print the tables of this JSON file, and measure nothing")
 	flag.Parse()
@@ -83,12 +84,15 @@ func run() (err error) {
 		return err
 	}
 	measured := &report.Run{Began: time.Now(), Setup: server.Describe(), Rounds: *rounds, Time: time.Duration(*seconds * float64(time.Second))}
+	if *against != "" {
+		measured.Setup = append(measured.Setup, "in ZooKeeper's columns: hquorum "+*against+", so no target applies")
+	}
 	if *smoke {
 		measured.Rounds, measured.Time, *quiet = 1, 500*time.Millisecond, time.Second
 	}
 	bench := &scenario.Bench{
 		Rounds: measured.Rounds, Time: measured.Time, Smoke: *smoke, Quiet: *quiet, Limit: *limit,
-		Ops: ops, Shapes: shapes, Profiles: *profiles,
+		Ops: ops, Shapes: shapes, Profiles: *profiles, Against: *against,
 		Say: func(line string) {
 			fmt.Fprintf(os.Stderr, "%5.0fs  %s\n", time.Since(measured.Began).Seconds(), line)
 		},

@@ -14,11 +14,13 @@ import (
 
 // Bench is how scenarios are run.
 type Bench struct {
-	Rounds int
-	Time   time.Duration // of each measurement
-	Smoke  bool          // fewer shapes and smaller numbers
-	Quiet  time.Duration // how long to wait, before each turn, for others to let go of the machine
-	Limit  bool          // measure the physical limit as well
+	// Against is a commit whose hquorum takes ZooKeeper's place; empty: none.
+	Against string
+	Rounds  int
+	Time    time.Duration // of each measurement
+	Smoke   bool          // fewer shapes and smaller numbers
+	Quiet   time.Duration // how long to wait, before each turn, for others to let go of the machine
+	Limit   bool          // measure the physical limit as well
 	// Servers to run; Ops and Shapes bound what crud does with them. nil is all.
 	Servers     []server.Name
 	Ops, Shapes *regexp.Regexp

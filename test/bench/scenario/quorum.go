@@ -36,7 +36,7 @@ func (b *Bench) recordQuorum(round int, s *server.Server, p report.Point) {
 // alone starts the quorums one after the other, calls turn for each, and stops it.
 func (b *Bench) alone(ctx context.Context, turn func(ctx context.Context, s *server.Server) error) (err error) {
 	for _, name := range b.quorums() {
-		s, e := server.Start(ctx, name, false, b.Say)
+		s, e := server.Start(ctx, name, false, b.Against, b.Say)
 		if e != nil {
 			return errors.Join(err, e)
 		}

@@ -35,7 +35,7 @@ func (b *Bench) roundsOfAll(ctx context.Context, names []server.Name, prepare fu
 		}
 	}()
 	for _, name := range names {
-		s, err := server.Start(ctx, name, b.Profiles != "", b.Say)
+		s, err := server.Start(ctx, name, b.Profiles != "", b.Against, b.Say)
 		if err != nil {
 			return err
 		}

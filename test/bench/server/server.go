@@ -67,8 +67,12 @@ type front interface {
 }
 
 // Start starts a server, or a quorum, in new temporary directories. With
-// profiled, Profile of a single hquorum works.
-func Start(ctx context.Context, name Name, profiled bool, progress peer.Progress) (*Server, error) {
+// profiled, Profile of a single hquorum works. If against is a commit, the hquorum of
+// that commit takes ZooKeeper's place.
+func Start(ctx context.Context, name Name, profiled bool, against string, progress peer.Progress) (*Server, error) {
+	if against != "" && name.Side() == ZooKeeper {
+		return startEarlier(ctx, name, against, progress)
+	}
 	switch name {
 	case Hquorum:
 		return startHquorum(ctx, profiled, progress)
@@ -102,6 +106,25 @@ func startHquorum(ctx context.Context, profiled bool, progress peer.Progress) (*
 	s := of(Hquorum, h)
 	s.admin = h.AdminAddr()
 	return s, nil
+}
+
+// startEarlier starts the hquorum of a commit under the name of ZooKeeper or Ensemble.
+func startEarlier(ctx context.Context, name Name, commit string, progress peer.Progress) (*Server, error) {
+	binary, err := peer.ReleasedHquorum(ctx, commit, progress)
+	if err != nil {
+		return nil, err
+	}
+	options := peer.HquorumOptions{Binary: binary, Args: hquorumArgs}
+	all := make([]*peer.Hquorum, 1)
+	if name == Ensemble {
+		all, err = peer.StartHquorumCluster(ctx, quorumSize, options)
+	} else {
+		all[0], err = peer.StartHquorum(ctx, options)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return of(name, all...), nil
 }
 
 // of is the server that fronts are, behind which further processes may stand.
