@@ -51,8 +51,8 @@ type etcdFiles struct {
 	ahead bool
 }
 
-// inspectEtcd checks the files of the etcd in dir, and calls use unless they are damaged. They are valid until use returns.
-// Damage is a crash.
+// inspectEtcd checks the files of the etcd in dir, and calls use unless they are damaged. They are valid until use
+// returns. Damage is a crash.
 func inspectEtcd(dir string, use func(*etcdFiles) error) error {
 	err := withMappedFiles(func(m *mappedFiles) error {
 		f := &etcdFiles{dir: dir}
@@ -129,7 +129,7 @@ func (f *etcdFiles) compare() error {
 		return checkApplied(f.db, l, index)
 	}
 	if l.snapshot.index > 0 && !l.hasTwoPuts() { // a damaged index would look the same, and would mislead the others
-		return fmt.Errorf("the database says that it has entry %d, and the WAL ends with %d", applied.index, l.lastIndex())
+		return fmt.Errorf("the database claims entry %d, and the WAL ends with %d", applied.index, l.lastIndex())
 	}
 	return nil
 }

@@ -82,6 +82,10 @@ func (s stopped) write(name string, at int64, b []byte) {
 	s.must(errors.Join(err, file.Close()))
 }
 
+// set changes a byte of the WAL, and cut makes the WAL end at one.
+func (s stopped) set(at int64, b byte) { s.write(s.wal(), at, []byte{b}) }
+func (s stopped) cut(at int64)         { s.must(os.Truncate(s.wal(), at)) }
+
 // zeroFrom makes the WAL look as if nothing was written from a place on.
 func (s stopped) zeroFrom(at int64) {
 	s.must(errors.Join(os.Truncate(s.wal(), at), os.Truncate(s.wal(), wal.SegmentSizeBytes)))
@@ -107,7 +111,8 @@ func (s stopped) shiftApplied(by int64) {
 func putMarks(t *testing.T, b *Backend, from, to int) {
 	t.Helper()
 	for i := from; i < to; i++ {
-		if err := put(t.Context(), b, fmt.Sprint("k/", i), fmt.Sprint("mark", i, ".", strings.Repeat("x", 3000))); err != nil {
+		value := fmt.Sprint("mark", i, ".", strings.Repeat("x", 3000))
+		if err := put(t.Context(), b, fmt.Sprint("k/", i), value); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -139,11 +144,11 @@ func TestFilesOfSingleServer(t *testing.T) {
 		"a hole":                      func(s stopped) { zeroBlock(s, "mark5.") },
 		"a hole in unapplied entries": func(s stopped) { unapplied(s); zeroBlock(s, "mark20.") },
 		"the end is zeros":            func(s stopped) { s.zeroFrom(s.record("mark29.")) },
-		"unapplied entries are cut":   func(s stopped) { unapplied(s); s.must(os.Truncate(s.wal(), s.place("mark20."))) },
-		"the last length is wrong":    func(s stopped) { unapplied(s); s.write(s.wal(), s.record("mark29.")+2, []byte{1}) },
-		"the last entry is wrong":     func(s stopped) { unapplied(s); s.write(s.wal(), s.place("mark29."), []byte("n")) },
-		"an entry is a hard state":    func(s stopped) { unapplied(s); s.write(s.wal(), s.record("mark29.")+9, []byte{3}) },
-		"the WAL is empty":            func(s stopped) { s.must(os.Truncate(s.wal(), 0)) },
+		"unapplied entries are cut":   func(s stopped) { unapplied(s); s.cut(s.place("mark20.")) },
+		"the last length is wrong":    func(s stopped) { unapplied(s); s.set(s.record("mark29.")+2, 1) },
+		"the last entry is wrong":     func(s stopped) { unapplied(s); s.set(s.place("mark29."), 'n') },
+		"an entry is a hard state":    func(s stopped) { unapplied(s); s.set(s.record("mark29.")+9, 3) },
+		"the WAL is empty":            func(s stopped) { s.cut(0) },
 		"the WAL's file is gone":      func(s stopped) { s.must(os.Remove(s.wal())) },
 		"the WAL is gone":             func(s stopped) { s.must(os.RemoveAll(walDir(s.etcd()))) },
 		"the index is after the end":  func(s stopped) { s.shiftApplied(64) },
@@ -189,7 +194,7 @@ func TestFilesOfSingleServer(t *testing.T) {
 		}, 29},
 		"etcd was about to clear the rest of the WAL": {func(s stopped) {
 			unapplied(s)
-			s.must(os.Truncate(s.wal(), s.record("mark29.")))
+			s.cut(s.record("mark29."))
 		}, 29},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -241,8 +246,8 @@ func TestFollowerAhead(t *testing.T) {
 	s := stopped{t, c.configs["n2"].Dir}
 	for name, damage := range map[string]func(stopped){
 		"a hole":             func(s stopped) { s.write(s.wal(), s.place("mark5.")&^4095, make([]byte, 4096)) },
-		"cut at an entry":    func(s stopped) { s.must(os.Truncate(s.wal(), s.record("mark5."))) },
-		"cut within another": func(s stopped) { s.must(os.Truncate(s.wal(), s.place("mark5."))) },
+		"cut at an entry":    func(s stopped) { s.cut(s.record("mark5.")) },
+		"cut within another": func(s stopped) { s.cut(s.place("mark5.")) },
 	} {
 		damaged := s.copyFor(t)
 		if damage(damaged); !errors.Is(CheckData(damaged.dir), ErrDir) {

@@ -17,7 +17,8 @@ import (
 
 func open(t *testing.T, freelist bool) *bbolt.DB {
 	t.Helper()
-	db, err := bbolt.Open(filepath.Join(t.TempDir(), "db"), 0o600, &bbolt.Options{NoSync: true, NoFreelistSync: !freelist})
+	options := &bbolt.Options{NoSync: true, NoFreelistSync: !freelist}
+	db, err := bbolt.Open(filepath.Join(t.TempDir(), "db"), 0o600, options)
 	if err != nil {
 		t.Fatal(err)
 	}

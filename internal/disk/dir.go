@@ -42,7 +42,8 @@ func InMemory(dir string) bool {
 // Explain adds the likely remedy to the error of a file system that is read-only.
 func Explain(err error) error {
 	if errors.Is(err, syscall.EROFS) {
-		return fmt.Errorf("%w; mount it for writing, or under systemd add it to ReadWritePaths= (systemctl edit hquorum)", err)
+		const advice = "mount it for writing, or under systemd add it to ReadWritePaths= (systemctl edit hquorum)"
+		return fmt.Errorf("%w; %s", err, advice)
 	}
 	return err
 }

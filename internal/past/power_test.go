@@ -63,7 +63,8 @@ func TestAfterPowerCuts(t *testing.T) {
 				q.end, q.last = second(40), 40
 				var last int64
 				all := hbasemodel.Changed{Path: "/", Below: true, Since: began}
-				if _, err := q.Changes(t.Context(), all, func(c hbasemodel.Change) { last = c.Zxid }); err != nil || last != 40 {
+				_, err = q.Changes(t.Context(), all, func(c hbasemodel.Change) { last = c.Zxid })
+				if err != nil || last != 40 {
 					t.Errorf("got changes up to %d and %v; want them up to 40", last, err)
 				}
 			})
