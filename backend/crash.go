@@ -31,7 +31,8 @@ func (c crash) advise(dir string) error {
 	case says(syscall.EIO), says(syscall.EROFS):
 		return fmt.Errorf("%w: the disk that holds %s fails (%w): move the directory to another one", ErrDir, dir, c)
 	case says(syscall.EACCES):
-		return fmt.Errorf("%w: %w; run this as the owner of %s, who must own all that is in it (chown -R)", ErrDir, c, dir)
+		return fmt.Errorf("%w: %w; run this as the owner of %s, who must own all that is in it (chown -R)",
+			ErrDir, c, dir)
 	}
 	return fmt.Errorf("%w: etcd cannot go on with its data in %s (%w): if the data is damaged, restore a snapshot to another directory (hquorum snapshot restore), or, if there are other members, remove this one and add it again (hquorum member remove, hquorum member add)",
 		ErrDir, dir, c)

@@ -30,7 +30,8 @@ func readZxidFile(o config.Options) (*zxidFile, error) {
 	}
 	f := &zxidFile{path: filepath.Join(o.DataDir, "ZXID")}
 	text, err := os.ReadFile(f.path)
-	if errors.Is(err, fs.ErrNotExist) || err == nil && strings.Trim(string(text), "\x00") == "" { // as a power cut leaves it
+	blank := strings.Trim(string(text), "\x00") == "" // as a power cut leaves it
+	if errors.Is(err, fs.ErrNotExist) || err == nil && blank {
 		return f, nil
 	}
 	if err != nil {
