@@ -8,6 +8,7 @@ import (
 	"github.com/hquorum/hquorum/internal/pause"
 	"github.com/hquorum/hquorum/test/peer"
 	"github.com/hquorum/hquorum/test/robust/link"
+	"github.com/hquorum/hquorum/test/sim/judge"
 )
 
 func (s *strike) killMembers(ctx context.Context, list []*member) error {
@@ -41,7 +42,7 @@ func (s *strike) slowDisks(ctx context.Context) error {
 	if len(victims) == 0 {
 		return errNobody
 	}
-	return s.delaySyncs(ctx, victims, time.Duration(20+s.rng.IntN(180))*time.Millisecond, s.hold)
+	return s.delaySyncs(ctx, victims, time.Duration(20+s.rng.IntN(180))*time.Millisecond, s.hold, func() {})
 }
 
 // hungDisk blocks each sync of the leader's disk or a follower's for longer than any session lasts.
@@ -50,17 +51,30 @@ func (s *strike) hungDisk(ctx context.Context) error {
 	if len(victims) == 0 {
 		return errNobody
 	}
-	return s.delaySyncs(ctx, victims, s.hold+longest, s.hold+longest+time.Second)
+	return s.delaySyncs(ctx, victims, s.hold+longest, s.hold+longest+time.Second, func() {})
 }
 
-// delaySyncs delays each sync of some members, for as long as hold.
-func (s *strike) delaySyncs(ctx context.Context, victims []*member, delay, hold time.Duration) error {
+// hungDisks does the same to all members. The servers may take a while to notice, and from then on no session ages.
+func (s *strike) hungDisks(ctx context.Context) error {
+	const notice = 3500 * time.Millisecond
+	delay := s.hold + longest
+	return s.delaySyncs(ctx, s.members[:], delay, delay, func() {
+		s.rec.Do(func(_ judge.Seq, at time.Duration) {
+			h := s.rec.History()
+			h.Unserved = append(h.Unserved, judge.Span{From: at + notice, To: at + delay - time.Second})
+		})
+	})
+}
+
+// delaySyncs delays each sync of some members, for as long as hold. It calls begun when that has begun.
+func (s *strike) delaySyncs(ctx context.Context, victims []*member, delay, hold time.Duration, begun func()) error {
 	disks := make([]*peer.SlowDisk, len(victims))
 	err := each(len(victims), func(i int) (err error) {
 		disks[i], err = victims[i].etcd.SlowDisk(ctx, s.dir, delay, nil)
 		return err
 	})
 	if err == nil {
+		begun()
 		_ = pause.For(ctx, hold)
 	}
 	for _, d := range disks {

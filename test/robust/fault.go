@@ -43,6 +43,7 @@ var faults = map[string]fault{
 	"etcd-stutter":       func(ctx context.Context, s *strike) error { return s.stutter(ctx) },
 	"etcd-slow-disk":     func(ctx context.Context, s *strike) error { return s.slowDisks(ctx) },
 	"etcd-hung-disk":     func(ctx context.Context, s *strike) error { return s.hungDisk(ctx) },
+	"etcd-hung-disks":    func(ctx context.Context, s *strike) error { return s.hungDisks(ctx) },
 	"etcd-move-leader":   func(ctx context.Context, s *strike) error { return s.moveLeader(ctx) },
 	"etcd-isolate-leader": func(ctx context.Context, s *strike) error {
 		return s.cutMembers(ctx, link.Way{Cut: true}, link.Way{Cut: true})

@@ -64,10 +64,8 @@ var planted = []mutant{
 		{"internal/shim/checksum/verify.go", "s.sealed && s.total != s.seal.total", "false"},
 		{"shim/check.go", "known && theirs.Zxid != 0", "known && false"},
 	}},
-	{name: "a write is answered when its disk is late", faults: []string{"etcd-hung-disk"}, edits: []edit{{
-		"internal/shim/commit/run.go", "rev, err := c.o.Store.Commit(ctx, txn)\n",
-		"rev, err := c.o.Store.Commit(ctx, txn)\nif errors.Is(err, store.ErrUnknown) {\n" +
-			"rev, err = c.o.Replica.Revision()+1, nil\n}\n",
+	{name: "sessions age while the disks hang", faults: []string{"etcd-hung-disks"}, edits: []edit{{
+		"internal/shim/session/expire.go", "m.paused = !m.storeAnswers()", "m.paused = false",
 	}}},
 	{name: "no crash is noticed", faults: []string{"client-delay"}, edits: []edit{{
 		"internal/shim/crash/detector.go", "d.o.Sessions.EndCrashed(p.id, epoch, absent)", "_ = epoch",
