@@ -11,6 +11,7 @@ import (
 
 	"github.com/rs/zerolog"
 	"go.etcd.io/etcd/server/v3/storage/schema"
+	"golang.org/x/sys/unix"
 )
 
 // TestCrashEndsServerOnly: an etcd that cannot write any more ends and says why. The process around it goes on.
@@ -71,9 +72,10 @@ func fillDisk(t *testing.T, name string) {
 		if _, err := fmt.Sscan(d.Name(), &fd); err != nil {
 			t.Fatal(err)
 		}
-		if err := syscall.Dup3(int(full.Fd()), fd, syscall.O_CLOEXEC); err != nil {
+		if err := unix.Dup2(int(full.Fd()), fd); err != nil {
 			t.Fatal(err)
 		}
+		syscall.CloseOnExec(fd)
 		return
 	}
 	t.Fatalf("%s is not open", name)
