@@ -20,13 +20,10 @@ import (
 // prepare checks the files of the etcd in dir, and mends what a crash has left in a state that etcd cannot handle. It
 // changes nothing if they are damaged.
 func (c EmbeddedConfig) prepare(dir string) error {
-	var refused error
+	unborn := false
 	err := inspectEtcd(dir, func(f *etcdFiles) error {
-		if f.unborn { // etcd would wait for ever for members that it does not know
-			if refused = c.checkEmpty(); refused != nil {
-				return nil
-			}
-			return forget(dir)
+		if unborn = f.unborn; unborn {
+			return nil
 		}
 		if f.ahead {
 			c.Log.Warn().Uint64("database", f.db.applied.index).Uint64("wal", f.log.lastIndex()).
@@ -40,7 +37,16 @@ func (c EmbeddedConfig) prepare(dir string) error {
 	if err != nil {
 		return startError(dir, peerConfig{}, err)
 	}
-	return refused
+	if !unborn {
+		return nil
+	}
+	if err := c.checkEmpty(); err != nil {
+		return err
+	}
+	if err := forget(dir); err != nil { // with such files etcd would wait for ever for members that it does not know
+		return dirError(dir, err)
+	}
+	return nil
 }
 
 // forget deletes the files of an etcd that has never stored anything.

@@ -35,7 +35,7 @@ func InMemory(dir string) bool {
 	if above := filepath.Dir(dir); errors.Is(err, fs.ErrNotExist) && above != dir {
 		return InMemory(above)
 	}
-	kind := int64(stat.Type) & (1<<32 - 1)
+	kind := uint32(stat.Type) // its type differs between systems
 	return err == nil && (kind == tmpfs || kind == ramfs)
 }
 
