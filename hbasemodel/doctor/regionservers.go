@@ -65,7 +65,8 @@ func regionServers(t Thresholds) []Rule {
 		{
 			ID: "R7", Name: "short-session-timeout", Severity: Info,
 			Explanation: "HBase asks for a session timeout of 90 s by default, and accepts what the quorum grants. ZooKeeper grants 20 ticks at most, which is 40 s by default. " +
-				"With a short timeout, a pause can kill a server. It gains little, because hquorum notices crashed processes at once.",
+				"With a short timeout, a pause can kill a server. It helps only when a machine hangs or loses power: " +
+				"hquorum notices a crashed process without the timeout.",
 			Advice: "Raise zookeeper.session.timeout in hbase-site.xml, and set the quorum's maxSessionTimeout (`hquorum serve --max-session-timeout`) above it. `hquorum " +
 				"sessions` shows the timeout of each session.",
 			look: &look{needs: sessions, check: shortTimeouts},
