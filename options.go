@@ -109,6 +109,9 @@ func (o Options) withDefaults() (Options, error) {
 	if s.ProcessPort == nil {
 		s.ProcessPort = instance.ProcessPort
 	}
+	if s.ProcessCluster == nil {
+		s.ProcessCluster = instance.ProcessCluster
+	}
 	if s.Sought == nil {
 		parents := []string{o.Parent}
 		s.Sought = func(p znode.Path) bool { return root.Sought(string(p), parents) }

@@ -58,6 +58,8 @@ type Departure struct {
 	// Crashed is for CauseExpired: the owner's process had died at Heard, which was noticed before the
 	// timeout had passed.
 	Crashed bool `json:"crashed,omitempty" doc:"its process had died, which was noticed before the timeout"`
+	// Returned is when an owner that was taken for crashed came back. Crashed is false then.
+	Returned time.Time `json:"returned,omitzero" doc:"when it came back, after it was taken for crashed by mistake"`
 	// By and ByAddress are the session that deleted the znode, for CauseDeleted.
 	By        SessionID `json:"by,omitzero"`
 	ByAddress string    `json:"byAddress,omitempty"`

@@ -14,6 +14,10 @@ func (l *Leaver) explain(by payload.ServerName) string {
 	case CauseClosed:
 		return "closed its session, as in a normal stop"
 	case CauseExpired:
+		if !l.Returned.IsZero() {
+			return "taken for crashed by mistake: its connection ended and its port refused new ones, but it came back " +
+				duration.Text(max(l.Returned.Sub(l.Left), 0)) + " later"
+		}
 		if l.Crashed {
 			return "crashed: its connection ended and its port refuses new ones; noticed after " + duration.Text(l.Left.Sub(l.Heard)) +
 				", the timeout is " + duration.Text(millis(l.TimeoutMs))

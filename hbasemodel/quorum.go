@@ -159,6 +159,18 @@ type Traffic struct {
 	Refused []Refusal `json:"refused"`
 	// Openings counts the sessions opened from an address in the last minute.
 	Openings []AddressCount `json:"openings"`
+	// Mistakes keep crash detection paused, the oldest first.
+	Mistakes []Mistake `json:"mistakes,omitempty"`
+}
+
+// Mistake is a server that was taken for crashed and came back.
+type Mistake struct {
+	// Cluster is the parent of its cluster.
+	Cluster string `json:"cluster"`
+	// Server is host:port.
+	Server   string    `json:"server"`
+	Session  SessionID `json:"session"`
+	Returned time.Time `json:"returned"`
 }
 
 // Miss is a znode that was read and is not there.

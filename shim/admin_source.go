@@ -42,6 +42,7 @@ func (x adminSource) Figures() admin.Figures {
 		Revision: s.replica.Revision(),
 	}
 	f.Quotas, f.Softly = s.quotas()
+	f.Mistakes = len(s.crashes.Mistakes())
 	w := s.Writer()
 	f.WritesHere, f.WriterAddress = w.Here, w.Address
 	f.Followers, f.Synced = s.relay.Followers()

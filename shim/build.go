@@ -8,7 +8,6 @@ import (
 	"github.com/hquorum/hquorum/internal/shim/auth"
 	"github.com/hquorum/hquorum/internal/shim/commit"
 	"github.com/hquorum/hquorum/internal/shim/conn"
-	"github.com/hquorum/hquorum/internal/shim/crash"
 	"github.com/hquorum/hquorum/internal/shim/relay"
 	"github.com/hquorum/hquorum/internal/shim/replica"
 	"github.com/hquorum/hquorum/internal/shim/session"
@@ -72,21 +71,6 @@ func (s *Server) newSessions() *session.Manager {
 	})
 }
 
-// newCrashDetector returns nil if nobody knows where clients' processes take connections.
-func (s *Server) newCrashDetector() *crash.Detector {
-	if s.cfg.ProcessPort == nil {
-		return nil
-	}
-	return crash.New(crash.Options{
-		Replica:  s.replica,
-		Sessions: s.sessions,
-		Server:   s.cfg.ID,
-		Port:     s.cfg.ProcessPort,
-		Log:      s.log,
-		Connect:  s.cfg.connect,
-	})
-}
-
 func (s *Server) newWords() *admin.Words {
 	answered := s.cfg.Whitelist
 	if !s.cfg.NoReadOnly { // by isro clients find a server that is not read-only
@@ -126,6 +110,7 @@ func (s *Server) newHub(outbox *conn.Outbox) *conn.Hub {
 		Audit:           c.Audit,
 		CountsAsMissing: c.Sought,
 		Disconnected:    s.crashes.Disconnected,
+		Returned:        s.crashes.Returned,
 		Slow:            s.spans.slow(),
 	})
 }

@@ -6,6 +6,7 @@ import (
 	"crypto/tls"
 	"encoding/hex"
 	"fmt"
+	"net"
 	"time"
 
 	"github.com/rs/zerolog"
@@ -142,7 +143,14 @@ type Config struct {
 	// sure that the process has crashed (Departure.Crashed), instead of after the session's timeout. It
 	// must be short, and not change the data.
 	ProcessPort func(path znode.Path, data []byte) string
-	connect     func(ctx context.Context, address string) error // of tests, see crash.Options
+	// ProcessCluster returns the znode of the cluster that such a znode belongs to. After a wrong verdict no process of
+	// that cluster is judged until ResumeCrashDetection. It must be short. Default: the znode's parent.
+	ProcessCluster func(znode.Path) znode.Path
+	// LastReport, if set, asks a master when the process behind such a znode has last reported to it, by any clock. A
+	// process that goes on reporting is not taken for crashed. find returns where the process behind another znode
+	// takes connections: as ProcessPort has named it, and with the IP address that has answered. Both may be empty.
+	LastReport func(ctx context.Context, of znode.Path, find func(znode.Path) (name, address string)) (time.Time, error)
+	dial       func(ctx context.Context, address string) (net.Conn, error) // of tests, see crash.Options
 
 	// Audit, if set, is told who has changed what (audit.enable): all that clients of
 	// this server ask for, and what goes with the sessions that it keeps. The caller

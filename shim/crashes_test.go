@@ -22,7 +22,8 @@ import (
 type ports struct {
 	mu      sync.Mutex
 	answers map[string]portAnswer
-	asked   map[string]int // how often somebody connected
+	asked   map[string]int        // how often somebody connected
+	taken   map[string][]net.Conn // the processes' ends of the connections
 }
 
 type portAnswer int
@@ -30,31 +31,46 @@ type portAnswer int
 const (
 	refuses portAnswer = iota
 	accepts
-	silent // as where there is no route, or a firewall drops
+	hangsUp // accepts, and closes the connection at once
+	silent  // as where there is no route, or a firewall drops
 )
 
 func (p *ports) set(address string, a portAnswer) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.answers == nil {
-		p.answers, p.asked = map[string]portAnswer{}, map[string]int{}
+		p.answers, p.asked, p.taken = map[string]portAnswer{}, map[string]int{}, map[string][]net.Conn{}
 	}
 	p.answers[address] = a
 }
 
-func (p *ports) connect(ctx context.Context, address string) error {
+// close has a port refuse, and ends its connections.
+func (p *ports) close(address string) {
+	p.set(address, refuses)
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for _, c := range p.taken[address] {
+		_ = c.Close()
+	}
+}
+
+func (p *ports) dial(ctx context.Context, address string) (net.Conn, error) {
+	ours, theirs := net.Pipe()
 	p.mu.Lock()
 	a := p.answers[address]
 	p.asked[address]++
+	p.taken[address] = append(p.taken[address], theirs)
 	p.mu.Unlock()
 	switch a {
 	case accepts:
-		return nil
+		return ours, nil
+	case hangsUp:
+		return ours, theirs.Close()
 	case silent:
 		<-ctx.Done()
-		return ctx.Err()
+		return nil, ctx.Err()
 	}
-	return syscall.ECONNREFUSED
+	return nil, syscall.ECONNREFUSED
 }
 
 // connections is how often somebody connected to an address.
@@ -113,8 +129,17 @@ func startProcess(t *testing.T, s *Server, all *ports, n int, a portAnswer, time
 
 // kill does what a kernel does for a process that dies.
 func (p *process) kill() {
-	p.ports.set(p.address, refuses)
+	p.ports.close(p.address)
 	p.client.Close()
+}
+
+// cutOff ends its connection, and it is not known who has done that.
+func (p *process) cutOff(s *Server) {
+	s.hub.Conns(func(c *conn.Conn) {
+		if c.SessionID() == p.client.Session.SessionID {
+			c.Kick(syscall.ECONNRESET)
+		}
+	})
 }
 
 // resume connects the client again.
@@ -139,7 +164,7 @@ func crashConfig(id string, all *ports) Config {
 			}
 			return ""
 		},
-		connect: all.connect,
+		dial: all.dial,
 	}
 }
 
@@ -166,6 +191,37 @@ func TestCrashes(t *testing.T) {
 			time.Sleep(10 * time.Second)
 			p.kill()
 		}, 6 * time.Second},
+		"killed, and keeps no idle connections": {hangsUp, func(_ *Server, p, _ *process) { p.kill() }, 410 * time.Millisecond},
+		"killed when this server had closed its connection": {accepts, func(s *Server, p, _ *process) {
+			p.cutOff(s)
+			p.kill()
+		}, 5 * time.Second},
+		"a firewall rejects": {accepts, func(s *Server, p, _ *process) {
+			p.ports.set(p.address, refuses)
+			p.cutOff(s)
+		}, 0},
+		"a firewall rejects, and it keeps no idle connections": {hangsUp, func(s *Server, p, _ *process) {
+			p.ports.set(p.address, refuses)
+			p.cutOff(s)
+		}, 0},
+		"closes its connection behind a firewall": {accepts, func(_ *Server, p, _ *process) {
+			p.ports.set(p.address, refuses)
+			p.client.Close()
+		}, 0},
+		"a firewall rejects long after it has closed its connection": {hangsUp, func(_ *Server, p, _ *process) {
+			p.client.Close()
+			time.Sleep(2 * time.Second)
+			p.ports.set(p.address, refuses)
+		}, 0},
+		"a firewall rejects after a proxy before its port has restarted": {accepts, func(s *Server, p, _ *process) {
+			p.ports.close(p.address)
+			time.Sleep(time.Second)
+			p.ports.set(p.address, accepts)
+			time.Sleep(6 * time.Second)
+			exists(p.client, p.znode()) // its timeout counts from here
+			p.ports.set(p.address, refuses)
+			p.cutOff(s)
+		}, 0},
 		"stands still": {accepts, func(*Server, *process, *process) {}, 0},
 		"lost its connection only": {accepts, func(_ *Server, p, _ *process) {
 			p.client.Close()

@@ -61,6 +61,9 @@ type Departure struct {
 	// Crashed is for CauseExpired: the owner's process had died at Heard, which was noticed before
 	// the timeout had passed. See Config.ProcessPort.
 	Crashed bool
+	// Returned is when an owner that was taken for crashed came back with its session's password. Crashed is false
+	// then.
+	Returned time.Time
 	// By is the session that deleted the znode, ByAddress its client's host:port;
 	// for CauseDeleted.
 	By        znode.SessionID

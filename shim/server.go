@@ -15,6 +15,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/hquorum/hquorum/internal/shim/admin"
+	"github.com/hquorum/hquorum/internal/shim/board"
 	"github.com/hquorum/hquorum/internal/shim/checksum"
 	"github.com/hquorum/hquorum/internal/shim/commit"
 	"github.com/hquorum/hquorum/internal/shim/conn"
@@ -54,7 +55,8 @@ type Server struct {
 	gauges      gauges
 	spans       *spans
 	history     recorder
-	crashes     *crash.Detector // nil: sessions end after their timeouts only
+	crashes     *crash.Detector
+	notes       *board.Board
 	exceeded    *exceeded
 	// copyProgress says how far the tree is that somebody copies; nil: nobody does here.
 	copyProgress atomic.Pointer[func() Copy]
@@ -84,7 +86,8 @@ func New(ctx context.Context, c Config, st store.Store) (*Server, error) {
 		exceeded: newExceeded(c.Log), spans: newSpans(c.Tracer), listeners: map[net.Listener]struct{}{},
 	}
 	s.checksums, s.checks.wanted = checksum.New(st), make(chan struct{}, 1)
-	s.store = &retiringStore{Store: timed.New(s.checksums, s.spans.call)}
+	s.notes = board.New(s.checksums)
+	s.store = &retiringStore{Store: timed.New(s.notes, s.spans.call)}
 	s.history = s.newRecorder()
 	s.replica = replica.New(c.Log, replica.Hooks{
 		Event: s.onEvent, Session: s.onSession, Applied: s.onApplied, Departed: s.onDeparted, Replaced: s.onReplaced,
@@ -156,12 +159,10 @@ func (s *Server) run() {
 		s.updateArrivals,
 		s.deleteLeftovers,
 		s.watchFormer,
+		func() { s.crashes.Run(s.ctx) },
 	}
 	if s.cfg.Relay != nil {
 		loops = append(loops, s.stayConnected)
-	}
-	if s.crashes != nil {
-		loops = append(loops, func() { s.crashes.Run(s.ctx) })
 	}
 	for _, loop := range loops {
 		s.running.Go(loop)

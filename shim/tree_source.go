@@ -130,7 +130,7 @@ func (s *Server) tellChanges(f *treeFollower, sink TreeSink) bool {
 	for _, step := range steps {
 		switch {
 		case step.departure != nil:
-			sink.Departed(*step.departure)
+			sink.Departed(s.Corrected(*step.departure))
 		case step.node == nil:
 			sink.Delete(step.path, step.zxid)
 		default:
@@ -166,6 +166,15 @@ func (t *treeFollowers) remove(f *treeFollower) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.all = slices.DeleteFunc(t.all, func(other *treeFollower) bool { return other == f })
+}
+
+// retell has all be told the whole tree again. It needs no lock of the replica.
+func (t *treeFollowers) retell() {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for _, f := range t.all {
+		f.retell()
+	}
 }
 
 func (t *treeFollowers) event(e treeEvent) {

@@ -60,6 +60,18 @@ func (f *treeFollower) event(e treeEvent) {
 	default:
 		f.queue = append(f.queue, e)
 	}
+	f.rouse()
+}
+
+// retell has the whole tree be told again.
+func (f *treeFollower) retell() {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.over, f.queue = true, nil
+	f.rouse()
+}
+
+func (f *treeFollower) rouse() {
 	select {
 	case f.wake <- struct{}{}:
 	default: // it is awake

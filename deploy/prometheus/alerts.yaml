@@ -164,6 +164,14 @@ groups:
           summary: "{{ $value }} sessions on {{ $labels.instance }} are about to expire"
           description: "Their clients are silent, because of long GC pauses or a network failure."
           runbook_url: https://github.com/hquorum/hquorum/blob/main/docs/observability.md#hquorumsessionsnearexpiry
+      - alert: HquorumWrongCrashVerdict
+        expr: max by (job) (hquorum_crash_detection_paused) == 1
+        labels:
+          severity: critical
+        annotations:
+          summary: "hquorum took a living server for crashed, and has paused crash detection for its cluster"
+          description: "`hquorum crash-detection status` shows the server."
+          runbook_url: https://github.com/hquorum/hquorum/blob/main/docs/observability.md#hquorumwrongcrashverdict
       - alert: HquorumConnectionsRejected
         expr: rate(connection_rejected[5m]) > 0
         for: 5m

@@ -246,6 +246,17 @@ var serverAilments = []ailment{
 		cure: func(p *cluster) { delete(p.changes, 2) },
 	},
 	{
+		rule: "R10", how: "a server comes back",
+		cause: func(p *cluster) {
+			p.traffic.Mistakes = []hbasemodel.Mistake{
+				{Cluster: "/hbase", Server: "b.example:16020", Session: 0x77, Returned: p.now},
+				{Cluster: "/other", Server: "c.example:16020", Session: 0x78, Returned: p.now},
+			}
+		},
+		subject: "0x77", says: []string{"b.example:16020 was taken for crashed by mistake", "paused"},
+		cure: func(p *cluster) { p.traffic.Mistakes = nil },
+	},
+	{
 		rule: "R8", how: "all leave",
 		cause: func(p *cluster) {
 			for _, s := range rs {

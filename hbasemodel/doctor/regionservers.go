@@ -87,6 +87,16 @@ func regionServers(t Thresholds) []Rule {
 				"the address that it connects from (`hquorum sessions`).",
 			look: &look{needs: sessions, check: unseenCrashes},
 		},
+		{
+			ID: "R10", Name: "wrong-crash-verdict", Severity: Critical,
+			Explanation: "hquorum ended the session of a living server, because something between them made it look crashed. " +
+				"The server aborts. Until then clients may have read stale rows from it, and if its WALs are not on HDFS, " +
+				"puts may be lost. hquorum now waits for the session's timeout after every crash in this cluster.",
+			Advice: "Start the server again, and find the proxy or firewall that was between it and hquorum. When that cannot " +
+				"happen again, run `hquorum crash-detection resume` on a machine of the quorum. If it can, also start all " +
+				"hquorum servers with --crash-detection=false.",
+			look: &look{needs: traffic, check: wrongVerdicts},
+		},
 	}
 }
 
@@ -277,6 +287,17 @@ func unseenCrashes(x *examination) {
 			x.add(finding{
 				subject: s.Servers[0],
 				message: fmt.Sprintf("hquorum cannot connect to %s at %s.", s.Servers[0], strings.Join(s.Unreachable, " and ")),
+			})
+		}
+	}
+}
+
+func wrongVerdicts(x *examination) {
+	for _, m := range x.Traffic.Mistakes {
+		if m.Cluster == x.parent {
+			x.add(finding{
+				subject: m.Session.String(), since: m.Returned,
+				message: fmt.Sprintf("%s was taken for crashed by mistake and came back. Crash detection is paused.", m.Server),
 			})
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/shim"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
@@ -117,7 +118,19 @@ func (s *Source) Traffic(ctx context.Context) (*hbasemodel.Traffic, error) {
 	for _, o := range seen.Openings {
 		t.Openings = append(t.Openings, hbasemodel.AddressCount{Address: o.Address, Count: o.Count})
 	}
+	t.Mistakes = Mistakes(s.server.Mistakes())
 	return t, nil
+}
+
+// Mistakes translates those of a server. The result is not nil.
+func Mistakes(all []shim.Mistake) []hbasemodel.Mistake {
+	list := []hbasemodel.Mistake{}
+	for _, m := range all {
+		list = append(list, hbasemodel.Mistake{
+			Cluster: string(m.Cluster), Server: m.Port, Session: hbasemodel.SessionID(m.Session), Returned: m.Returned,
+		})
+	}
+	return list
 }
 
 // open is what nearly all znodes have; nobody changes it.

@@ -58,6 +58,15 @@ func (s *Source) Author(zxid int64) (hbasemodel.Author, bool) {
 	return hbasemodel.Author{Session: hbasemodel.SessionID(session), Address: address}, known
 }
 
+// Corrector returns a function that adds to a departure what a server has learned since that was recorded.
+func Corrector(server *shim.Server) func(hbasemodel.Departure) hbasemodel.Departure {
+	return func(d hbasemodel.Departure) hbasemodel.Departure {
+		now := server.Corrected(shim.Departure{Session: znode.SessionID(d.Session), Crashed: d.Crashed})
+		d.Crashed, d.Returned = now.Crashed, now.Returned
+		return d
+	}
+}
+
 // translator tells an hbasemodel.Sink what a shim.TreeSink is told.
 type translator struct{ hbasemodel.Sink }
 
@@ -72,7 +81,8 @@ func (t translator) Departed(d shim.Departure) {
 		Path: string(d.Path), Session: hbasemodel.SessionID(d.Session), Czxid: int64(d.Czxid), Since: d.Since, Left: d.Left,
 		Cause: hbasemodel.Cause(d.Cause), Address: d.Address, TimeoutMs: d.Timeout.Milliseconds(),
 		Heard: d.Heard, SilenceMs: d.Silence.Milliseconds(), Connection: hbasemodel.Connection(d.Connection), Crashed: d.Crashed,
-		By: hbasemodel.SessionID(d.By), ByAddress: d.ByAddress, Shim: d.Shim,
+		Returned: d.Returned,
+		By:       hbasemodel.SessionID(d.By), ByAddress: d.ByAddress, Shim: d.Shim,
 	})
 }
 

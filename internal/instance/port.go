@@ -32,3 +32,14 @@ func ProcessPort(path znode.Path, data []byte) string {
 	}
 	return net.JoinHostPort(server.Host, strconv.Itoa(int(server.Port)))
 }
+
+// ProcessCluster returns the parent of the cluster that the znode of a server belongs to. For another program than
+// HBase that is the znode which lists its servers.
+func ProcessCluster(path znode.Path) znode.Path {
+	switch list := path.Parent(); list.Name() {
+	case root.RegionServers, "backup-masters":
+		return list.Parent()
+	default:
+		return list
+	}
+}

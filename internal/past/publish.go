@@ -18,6 +18,8 @@ type publisher struct {
 	tree  *datatree.Tree
 	sink  hbasemodel.Sink
 	roots []string
+	// corrected is Options.Corrected.
+	corrected func(hbasemodel.Departure) hbasemodel.Departure
 	// chosen are the children of / that are clusters, where there are no roots.
 	chosen map[string]bool
 	// children counts those of each znode.
@@ -26,8 +28,19 @@ type publisher struct {
 	left map[record.Ephemeral]*record.Departure
 }
 
-func newPublisher(tree *datatree.Tree, roots []string, sink hbasemodel.Sink) *publisher {
-	return &publisher{tree: tree, sink: sink, roots: roots, chosen: map[string]bool{}, children: map[znode.Path]int{}}
+func newPublisher(tree *datatree.Tree, o Options, sink hbasemodel.Sink) *publisher {
+	return &publisher{
+		tree: tree, sink: sink, roots: o.Roots, corrected: o.Corrected,
+		chosen: map[string]bool{}, children: map[znode.Path]int{},
+	}
+}
+
+// tellDeparture tells why a znode is gone, as far as that is known by now.
+func (p *publisher) tellDeparture(d hbasemodel.Departure) {
+	if p.corrected != nil {
+		d = p.corrected(d)
+	}
+	p.sink.Departed(d)
 }
 
 // publishAll puts the tree as it is.
@@ -65,7 +78,7 @@ func (p *publisher) put(path znode.Path) {
 func (p *publisher) publish(changes []datatree.Change) {
 	for _, c := range changes {
 		if c.Why != nil && p.follows(c.Path) && root.Noted(string(c.Path), p.roots) {
-			p.sink.Departed(departed(c, p.left))
+			p.tellDeparture(departed(c, p.left))
 		}
 	}
 	for _, c := range changes {
@@ -151,6 +164,6 @@ func (p *publisher) publishLeft(before time.Time) {
 		return cmp.Or(a.Left.Compare(b.Left), cmp.Compare(a.Path, b.Path))
 	})
 	for _, d := range all {
-		p.sink.Departed(d)
+		p.tellDeparture(d)
 	}
 }

@@ -25,6 +25,8 @@ type Options struct {
 	Roots []string
 	// Kind says whose files they are: "zookeeper" if it is empty, or "hquorum".
 	Kind string
+	// Corrected, if set, adds to a departure what has become known since the files were written.
+	Corrected func(hbasemodel.Departure) hbasemodel.Departure
 	// Log receives, at debug level, what could not be read, though the rest can be shown.
 	Log zerolog.Logger
 }

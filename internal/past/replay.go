@@ -43,7 +43,7 @@ func (q *Quorum) Follow(ctx context.Context, sink hbasemodel.Sink) error {
 
 // replay publishes what happened from a tree on up to the point in time.
 func (q *Quorum) replay(ctx context.Context, files *reading, tree *datatree.Tree, sink hbasemodel.Sink) error {
-	r := replay{q: q, publisher: newPublisher(tree, q.o.Roots, sink), outages: outagesOf(files.runs), skipped: files.skipped}
+	r := replay{q: q, publisher: newPublisher(tree, q.o, sink), outages: outagesOf(files.runs), skipped: files.skipped}
 	r.left = files.left
 	q.set(func() { q.tree, q.children = tree, nil })
 	sink.Reset()

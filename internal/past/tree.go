@@ -17,7 +17,7 @@ func (q *Quorum) Was(ctx context.Context, at time.Time, sink hbasemodel.Sink) er
 		return err
 	}
 	sink.Reset()
-	newPublisher(tree, q.o.Roots, sink).publishAll()
+	newPublisher(tree, q.o, sink).publishAll()
 	sink.Ready(int64(tree.Zxid), at)
 	return nil
 }

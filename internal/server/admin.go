@@ -12,6 +12,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"golang.org/x/sync/errgroup"
 
+	"github.com/hquorum/hquorum/hbasemodel/shimsource"
 	"github.com/hquorum/hquorum/internal/past"
 	"github.com/hquorum/hquorum/internal/shim/admin"
 	"github.com/hquorum/hquorum/internal/web"
@@ -90,10 +91,12 @@ var began = time.Now()
 
 // serveAdmin has the admin port tell health, metrics and what seen sees of the quorum.
 func (p *process) serveAdmin(ctx context.Context, group *errgroup.Group, seen *lookout.Lookout) {
+	files := past.Options{Dir: historyDir(p.Config), Roots: p.Config.ZnodeParents, Kind: "hquorum", Log: p.Log}
+	files.Corrected = shimsource.Corrector(p.server.Server)
 	site := web.New(ctx, web.Options{
 		Lookout: seen,
 		HBase:   p.HBase,
-		Past:    past.Options{Dir: historyDir(p.Config), Roots: p.Config.ZnodeParents, Kind: "hquorum", Log: p.Log},
+		Past:    files,
 		NoPast:  "this hquorum keeps no history: --keep-history says for how long, and --history-dir where, which an etcd of yours needs",
 		Began:   began,
 		Log:     p.Log,

@@ -48,7 +48,7 @@ func configureHBase(c *shim.Config, o config.Options) error {
 		c.Noted = instance.Noted(parents)
 		c.KeepDepartures = o.KeepDepartures
 		if o.CrashDetection {
-			c.ProcessPort = instance.ProcessPort
+			c.ProcessPort, c.ProcessCluster = instance.ProcessPort, instance.ProcessCluster
 		}
 	}
 	if o.Guard {

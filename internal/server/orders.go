@@ -35,17 +35,19 @@ const leftBefore = "it has left before"
 // Leave has the server of a data directory go back to a ZooKeeper: no server of its quorum serves clients any more. before
 // says that this was done already.
 func Leave(ctx context.Context, dir string) (before bool, err error) {
-	said, err := order(ctx, dir, leavePath)
+	said, err := order[string](ctx, backend.Manage(dir), leavePath)
 	return said == leftBefore, err
 }
 
 // Stay has the server of a data directory cancel Leave or, if that was long ago, give up the way back to a ZooKeeper. It
 // returns what the server says of that.
-func Stay(ctx context.Context, dir string) (string, error) { return order(ctx, dir, stayPath) }
+func Stay(ctx context.Context, dir string) (string, error) {
+	return order[string](ctx, backend.Manage(dir), stayPath)
+}
 
 // StayForGood is Stay, and gives up the way back at once.
 func StayForGood(ctx context.Context, dir string) (string, error) {
-	return order(ctx, dir, forGoodPath)
+	return order[string](ctx, backend.Manage(dir), forGoodPath)
 }
 
 // Snapshot reads a snapshot from the server of a data directory.
@@ -59,42 +61,43 @@ func takeOrders(s *instance.Instance, back *wayBack, o config.Options, log zerol
 	s.Backend.Handle(http.MethodPost+" "+stayPath, orderHandler(back.stay))
 	s.Backend.Handle(http.MethodPost+" "+forGoodPath, orderHandler(back.stayForGood))
 	s.Backend.Handle(verifyPath, verifyHandler(s, o))
+	takeCrashOrders(s, o)
 	s.Backend.Handle(snapshotPath, snapshotHandler(s, o, log.With().Str("part", "snapshot").Logger()))
 }
 
 // orderLine is what a server answers to an order.
-type orderLine struct {
-	Said  string `json:"said,omitempty"`
+type orderLine[T any] struct {
+	Said  T      `json:"said,omitempty"`
 	Error string `json:"error,omitempty"`
 }
 
 // order has the server of a data directory do something, and returns what it says.
-func order(ctx context.Context, dir, path string) (string, error) {
-	answer, err := backend.Manage(dir).Order(ctx, path)
+func order[T any](ctx context.Context, server *backend.Manager, path string) (said T, err error) {
+	answer, err := server.Order(ctx, path)
 	if err != nil {
-		return "", err
+		return said, err
 	}
 	defer answer.Close()
-	var line orderLine
+	var line orderLine[T]
 	if err := json.NewDecoder(answer).Decode(&line); err != nil {
-		return "", fmt.Errorf("the server has stopped; its log says why: %w", err)
+		return said, fmt.Errorf("the server has stopped; its log says why: %w", err)
 	}
 	if line.Error != "" {
-		return "", errors.New(line.Error)
+		return said, errors.New(line.Error)
 	}
 	return line.Said, nil
 }
 
 // orderHandler answers an order with what came of it.
-func orderHandler(do func(context.Context) (string, error)) http.Handler {
+func orderHandler[T any](do func(context.Context) (T, error)) http.Handler {
 	const patience = 10 * time.Second
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		ctx, cancel := context.WithTimeout(r.Context(), patience)
 		defer cancel()
-		var line orderLine
+		var line orderLine[T]
 		var err error
 		if line.Said, err = do(ctx); err != nil {
-			line = orderLine{Error: err.Error()}
+			line = orderLine[T]{Error: err.Error()}
 		}
 		_ = json.NewEncoder(w).Encode(line) // whoever asked may be gone
 	})

@@ -182,6 +182,7 @@ func (p *process) configure(ctx context.Context, s *instance.Instance) (c shim.C
 	c.RequireData = c.RequireData || restoreBegun(p.Config)
 	c.Relay = p.ports.relay
 	c.AwaitListener = true
+	c.LastReport = instance.LastReport(p.HBase)
 	c.Audit = p.trail
 	c.Tracer = p.tracer
 	c.Starting = p.starting.setReason

@@ -125,7 +125,7 @@ func verifyHandler(s *instance.Instance, o config.Options) http.Handler {
 		v, err := judge(o, tree, err, s.Backend.Warnings()...)
 		if err != nil {
 			w.WriteHeader(http.StatusConflict)
-			_ = json.NewEncoder(w).Encode(orderLine{Error: err.Error()}) // the caller may be gone
+			_ = json.NewEncoder(w).Encode(orderLine[string]{Error: err.Error()}) // the caller may be gone
 			return
 		}
 		v.Running = true

@@ -2,11 +2,13 @@ package crash
 
 import (
 	"bufio"
+	"context"
 	"fmt"
 	"io"
 	"net"
 	"os"
 	"os/exec"
+	"os/signal"
 	"path"
 	"strings"
 	"syscall"
@@ -20,7 +22,8 @@ import (
 
 const (
 	// asProcess, in the environment, makes this program a region server as far as the quorum can tell: the address of the
-	// quorum, the address that its znode names, and the address at which it listens.
+	// quorum, the address that its znode names, and the address at which it listens. Another word after these
+	// has it keep the connections to its port open, as HBase does.
 	asProcess = "HQUORUM_TEST_PROCESS"
 	// processTimeout is much longer than it takes to notice a crash.
 	processTimeout = time.Minute
@@ -28,8 +31,8 @@ const (
 
 // TestMain is that process where the environment says so.
 func TestMain(m *testing.M) {
-	if what := strings.Fields(os.Getenv(asProcess)); len(what) == 3 {
-		if err := beProcess(what[0], what[1], what[2]); err != nil {
+	if what := strings.Fields(os.Getenv(asProcess)); len(what) >= 3 {
+		if err := beProcess(what[0], what[1], what[2], len(what) > 3); err != nil {
 			fmt.Println(err)
 			os.Exit(1)
 		}
@@ -37,12 +40,12 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-func beProcess(quorum, name, listen string) error {
-	l, err := net.Listen("tcp", listen)
+func beProcess(quorum, name, listen string, keeps bool) error {
+	l, err := (&net.ListenConfig{KeepAlive: -1}).Listen(context.Background(), "tcp", listen)
 	if err != nil {
 		return err
 	}
-	client, events, err := zk.Connect([]string{quorum}, processTimeout, zk.WithLogInfo(false))
+	client, events, err := zk.Connect([]string{quorum}, processTimeout, zk.WithLogInfo(false), zk.WithDialer(dialerAs(name)))
 	if err != nil {
 		return err
 	}
@@ -50,6 +53,9 @@ func beProcess(quorum, name, listen string) error {
 		if e.State == zk.StateHasSession {
 			break
 		}
+	}
+	if _, _, _, err := client.ExistsW(bell); err != nil {
+		return err
 	}
 	if _, err := client.Create(znodeOf(name), nil, zk.FlagEphemeral, zk.WorldACL(zk.PermAll)); err != nil {
 		return err
@@ -60,7 +66,36 @@ func beProcess(quorum, name, listen string) error {
 			return err
 		}
 		fmt.Println("connected")
-		c.Close()
+		go func() {
+			if keeps {
+				_, _ = io.Copy(io.Discard, c)
+			}
+			c.Close()
+		}()
+	}
+}
+
+// bell is a znode that every process watches: creating it has the quorum send a packet to each.
+const bell = "/bell"
+
+// dialerAs connects from the host of an address. SIGUSR1 closes the connection, as a client does that gives up waiting.
+func dialerAs(address string) zk.Dialer {
+	host, _, _ := net.SplitHostPort(address)
+	giveUp := make(chan os.Signal, 1)
+	signal.Notify(giveUp, syscall.SIGUSR1)
+	return func(network, to string, timeout time.Duration) (net.Conn, error) {
+		dialer := net.Dialer{Timeout: timeout, KeepAlive: -1}
+		if ip := net.ParseIP(host); !ip.IsLoopback() {
+			dialer.LocalAddr = &net.TCPAddr{IP: ip}
+		}
+		c, err := dialer.Dial(network, to)
+		if err == nil {
+			go func() {
+				<-giveUp
+				c.Close()
+			}()
+		}
+		return c, err
 	}
 }
 
@@ -79,12 +114,20 @@ type regionServer struct {
 // the quorum has found its port.
 func startRegionServer(t *testing.T, quorum, name, listen, namespace string) *regionServer {
 	t.Helper()
+	p, found := launchRegionServer(t, namespace, quorum, name, listen)
+	found()
+	return p
+}
+
+// launchRegionServer starts one with the words of asProcess. found waits until the quorum has found its port.
+func launchRegionServer(t *testing.T, namespace string, words ...string) (p *regionServer, found func()) {
+	t.Helper()
 	command := []string{os.Args[0]}
 	if namespace != "" {
 		command = []string{"ip", "netns", "exec", namespace, os.Args[0]}
 	}
-	p := &regionServer{exec.Command(command[0], command[1:]...), name}
-	p.Env = append(os.Environ(), asProcess+"="+quorum+" "+name+" "+listen)
+	p = &regionServer{exec.Command(command[0], command[1:]...), words[1]}
+	p.Env = append(os.Environ(), asProcess+"="+strings.Join(words, " "))
 	out, err := p.StdoutPipe()
 	if err != nil {
 		t.Fatal(err)
@@ -96,11 +139,13 @@ func startRegionServer(t *testing.T, quorum, name, listen, namespace string) *re
 		_ = p.Process.Kill()
 		_ = p.Wait()
 	})
-	if line, err := bufio.NewReader(out).ReadString('\n'); line != "connected\n" {
-		t.Fatalf("the region server at %s says %q, %v", name, line, err)
+	return p, func() {
+		t.Helper()
+		if line, err := bufio.NewReader(out).ReadString('\n'); line != "connected\n" {
+			t.Fatalf("the region server at %s says %q, %v", p.name, line, err)
+		}
+		go func() { _, _ = io.Copy(io.Discard, out) }()
 	}
-	go func() { _, _ = io.Copy(io.Discard, out) }()
-	return p
 }
 
 // TestCrashedProcesses: of region servers that fall silent only those end at once whose processes are gone.

@@ -33,3 +33,12 @@ func aptInstall(ctx context.Context, progress Progress, packages ...string) erro
 	}
 	return nil
 }
+
+// EnsureProgram makes sure that a program is on the PATH. It installs the Debian package that has it where that is
+// needed and possible.
+func EnsureProgram(ctx context.Context, progress Progress, program, debianPackage string) error {
+	if len(missingPrograms(program)) == 0 {
+		return nil
+	}
+	return aptInstall(ctx, progress, debianPackage)
+}

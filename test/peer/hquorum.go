@@ -4,8 +4,10 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"net"
 	"os"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"time"
 )
@@ -13,7 +15,8 @@ import (
 // HquorumOptions configure StartHquorum. The zero value is embedded etcd in a temporary directory.
 type HquorumOptions struct {
 	Dir           string   // holds the data directory and the log, kept by Stop; "" is temporary, removed by Stop
-	Addr          string   // host:port to serve at; "" is a free port of 127.0.0.1
+	Addr          string   // host:port to serve at; "" is a free port of Host
+	Host          string   // an IP address of this machine; "" is 127.0.0.1
 	Join          []string // host:port of a ZooKeeper's servers: it copies them, and serves at Addr after a Move
 	EtcdEndpoints []string // host:port of an etcd to use instead of the embedded one
 	Admin         bool     // also serve the admin address on a free port
@@ -49,7 +52,7 @@ func StartHquorum(ctx context.Context, options HquorumOptions) (*Hquorum, error)
 		if err != nil {
 			return nil, err
 		}
-		h.addr = loopback(port)
+		h.addr = net.JoinHostPort(cmp.Or(options.Host, "127.0.0.1"), strconv.Itoa(port))
 	}
 	if h.Dir == "" {
 		if h.Dir, err = os.MkdirTemp("", "hquorum-server-"); err != nil {

@@ -56,6 +56,8 @@ type Figures struct {
 	Owned, NearExpiry int
 	Silent            float64
 	Lives             session.Counts
+	// Mistakes counts the wrong verdicts that keep crash detection paused.
+	Mistakes int
 
 	// Quotas are sorted by namespace; Softly counts the writes that went beyond a soft
 	// limit.

@@ -3,7 +3,6 @@ package conn
 import (
 	"context"
 	"errors"
-	"io"
 	"net"
 	"net/netip"
 	"os"
@@ -74,6 +73,8 @@ type Conn struct {
 	cancel context.CancelFunc
 	ending sync.Once
 	why    error // why it ended, once ctx has
+	// endedBy says whether that was the client's doing.
+	endedBy end
 
 	identity atomic.Pointer[auth.Identity]
 	bound    atomic.Pointer[session.Session] // set by the handshake
@@ -120,16 +121,10 @@ func (c *Conn) run() {
 	if s := c.bound.Load(); s != nil && !c.readOnly.Load() {
 		c.o.Sessions.Unbind(s.ID, c)
 		c.hub.leave(s.ID, c.outstanding)
-		if c.o.Disconnected != nil && endedByClient(c.why) {
-			c.o.Disconnected(s.ID)
+		if c.o.Disconnected != nil && c.endedBy != unknownEnd {
+			c.o.Disconnected(s.ID, c.endedBy == clientClosed)
 		}
 	}
-}
-
-// endedByClient reports whether a connection ended because the client closed it: one that was reset may have been so by
-// anybody.
-func endedByClient(why error) bool {
-	return errors.Is(why, io.EOF) || errors.Is(why, io.ErrUnexpectedEOF)
 }
 
 func (c *Conn) serve() error {
@@ -224,7 +219,7 @@ func (c *Conn) flush() error {
 // may be called by anybody; the first call tells why.
 func (c *Conn) abort(why error) {
 	c.ending.Do(func() {
-		c.why = why
+		c.why, c.endedBy = why, endOf(c.nc, why)
 		c.cancel()
 		c.out.close()
 		c.nc.Close()

@@ -65,6 +65,9 @@ func (c *Conn) handshake() error {
 		if errors.Is(err, session.ErrExpired) {
 			if r.SessionID != 0 {
 				c.hub.traffic.refuse(r.SessionID, c.address, c.burst.start)
+				if c.o.Returned != nil {
+					c.o.Returned(r.SessionID, r.Password)
+				}
 			}
 			return c.expired(r)
 		}

@@ -64,9 +64,11 @@ type Options struct {
 	// not there. It must be short, and not keep the path.
 	CountsAsMissing func(znode.Path) bool
 
-	// Disconnected, if set, is told of sessions whose clients have ended their connections
-	// without a farewell, as the kernel does for a process that dies. It must be short.
-	Disconnected func(znode.SessionID)
+	// Disconnected, if set, is told of sessions whose clients have ended their connections unprompted and without a
+	// farewell, as the kernel does for a process that dies. orderly says that it was no reset. It must be short.
+	Disconnected func(id znode.SessionID, orderly bool)
+	// Returned, if set, is told of clients that ask for a session that they cannot have. It must be short.
+	Returned func(id znode.SessionID, password []byte)
 
 	// MaxFrame is the longest frame taken, in bytes (jute.maxbuffer, 0xfffff).
 	MaxFrame int

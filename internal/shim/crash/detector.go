@@ -2,106 +2,126 @@ package crash
 
 import (
 	"context"
+	"net"
 	"slices"
 	"sync"
 	"time"
 
 	"github.com/rs/zerolog"
 
-	"github.com/hquorum/hquorum/internal/pause"
+	"github.com/hquorum/hquorum/internal/shim/board"
 	"github.com/hquorum/hquorum/internal/shim/record"
 	"github.com/hquorum/hquorum/internal/shim/replica"
 	"github.com/hquorum/hquorum/internal/shim/session"
+	"github.com/hquorum/hquorum/shim/store"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
-// Options of a Detector. All but Connect are required.
+// Options of a Detector.
 type Options struct {
 	Replica  *replica.Replica
 	Sessions *session.Manager
+	// Board shows the notes that are written to Store.
+	Board *board.Board
+	Store store.Store
 	// Server names this process among those that share the store.
 	Server string
 	// Port returns where the process behind a noted ephemeral znode takes connections, host:port; empty: not known.
+	// Without it the Detector knows no processes.
 	Port func(path znode.Path, data []byte) string
-	Log  zerolog.Logger
-	// Connect opens a connection to an address and closes it; nil: over the network.
-	Connect func(ctx context.Context, address string) error
+	// Cluster returns the znode of the cluster that such a znode belongs to; nil: its parent.
+	Cluster func(znode.Path) znode.Path
+	// LastReport, if set, returns when the process behind a znode has last reported to its master, by any clock. find
+	// returns the name and the address of the port of another process, or empty strings.
+	LastReport func(ctx context.Context, of znode.Path, find func(znode.Path) (name, address string)) (time.Time, error)
+	// Corrected is called when a verdict has turned out to be a Mistake.
+	Corrected func()
+	Log       zerolog.Logger
+	// Dial opens a connection that sends nothing by itself; nil: over the network.
+	Dial func(ctx context.Context, address string) (net.Conn, error)
 }
 
-const (
-	// refusalInterval is the time between two looks at a port that refuses.
-	refusalInterval = 200 * time.Millisecond
-	// updateInterval is the time between two looks at who has a session.
-	updateInterval = 500 * time.Millisecond
-	// enoughRefusals in a row are a verdict where the client has ended its connection.
-	enoughRefusals = 2
-	// unsureRefusals are one where that may have been somebody else.
-	unsureRefusals = 4
-	unsurePause    = time.Second
-	// maxPause is the longest time between two looks at a port that does not refuse.
-	maxPause = 5 * time.Second
-)
+// updateInterval is the time between two looks at who has a session.
+const updateInterval = 500 * time.Millisecond
 
 // Detector ends the sessions of processes that have crashed.
 type Detector struct {
-	o     Options
-	wake  chan struct{} // the processes are to be updated; holds one
-	looks sync.WaitGroup
+	o       Options
+	wake    chan struct{} // the processes are to be updated; holds one
+	running sync.WaitGroup
 
 	mu        sync.Mutex
 	processes map[znode.SessionID]*process
-	ended     map[znode.SessionID]time.Time // sessions whose clients have ended their connection, until the next update
+	ended     map[znode.SessionID]ending // until the next update
+	unposted  map[store.Key]store.Op     // notes that are still to be written
 }
 
 // process is what keeps a session and takes connections.
 type process struct {
-	id    znode.SessionID
-	names []string // host:port, as its znodes name them
-	stop  context.CancelFunc
+	id      znode.SessionID
+	names   []string // host:port, as its znodes name them
+	cluster znode.Path
+	stop    context.CancelFunc
+	broken  chan struct{} // its line has broken; holds one
 
 	// The rest is under Detector.mu.
-	ports   []port    // in the order of names, when all have taken a connection
-	failed  bool      // the last try to connect while it lives has failed
+	paths   []znode.Path // its znodes, sorted
+	ports   []port       // in the order of names, when all have taken a connection
+	trouble error        // why they take none although it lives
+	line    lineState
 	client  string    // its address, host:port
 	absent  time.Time // since when it has no connection; zero: it has one, or is none of this server's business
-	sure    bool      // the client itself has ended the connection
+	ending  ending    // of that connection
 	judging bool
+}
+
+// ending says that a client has ended its connection unprompted. The zero value says that nobody knows who did.
+type ending struct {
+	at      time.Time
+	orderly bool // it was closed, not reset
 }
 
 // New returns a Detector. Run it.
 func New(o Options) *Detector {
-	if o.Connect == nil {
-		o.Connect = connect
+	if o.Dial == nil {
+		o.Dial = dialSilently
+	}
+	if o.Cluster == nil {
+		o.Cluster = znode.Path.Parent
 	}
 	return &Detector{
-		o: o, wake: make(chan struct{}, 1),
-		processes: map[znode.SessionID]*process{}, ended: map[znode.SessionID]time.Time{},
+		o: o, wake: make(chan struct{}, 1), processes: map[znode.SessionID]*process{},
+		ended: map[znode.SessionID]ending{}, unposted: map[store.Key]store.Op{},
 	}
 }
 
-// Disconnected tells that the client of a session has ended its connection by itself. It may be called on nil.
-func (d *Detector) Disconnected(id znode.SessionID) {
-	if d == nil {
-		return
-	}
+// Disconnected tells that the client of a session has ended its connection, and not in answer to a packet. orderly
+// says that the connection was closed, not reset.
+func (d *Detector) Disconnected(id znode.SessionID, orderly bool) {
 	d.mu.Lock()
-	_, known := d.processes[id]
-	if known {
-		d.ended[id] = time.Now()
+	defer d.mu.Unlock()
+	if d.processes[id] != nil {
+		d.ended[id] = ending{time.Now(), orderly}
+		signal(d.wake)
 	}
-	d.mu.Unlock()
-	if !known {
-		return
-	}
+}
+
+// signal fills a channel that holds one, unless it is full.
+func signal(c chan<- struct{}) {
 	select {
-	case d.wake <- struct{}{}:
+	case c <- struct{}{}:
 	default:
 	}
 }
 
 // Run looks after the processes until ctx ends.
 func (d *Detector) Run(ctx context.Context) {
-	defer d.looks.Wait()
+	defer d.running.Wait()
+	d.running.Go(func() { d.answerQuestions(ctx) })
+	d.running.Go(func() { d.keepNotes(ctx) })
+	if d.o.Port == nil {
+		return
+	}
 	ticker := time.NewTicker(updateInterval)
 	defer ticker.Stop()
 	for {
@@ -115,28 +135,11 @@ func (d *Detector) Run(ctx context.Context) {
 	}
 }
 
-// Unseen returns the servers, by session, whose crash could not be noticed from here: they live, but their ports cannot
-// be reached. A port that refuses is none of these: the program behind it may not listen. It may be called on nil.
-func (d *Detector) Unseen() map[znode.SessionID][]string {
-	if d == nil {
-		return nil
-	}
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	unseen := map[znode.SessionID][]string{}
-	for id, p := range d.processes {
-		if p.failed {
-			unseen[id] = p.names
-		}
-	}
-	return unseen
-}
-
 // update brings the processes up to date, and begins to judge those that are absent.
 func (d *Detector) update(ctx context.Context) {
 	d.mu.Lock()
 	ended := d.ended // before the look at who is present: those in it have no connection by now
-	d.ended = map[znode.SessionID]time.Time{}
+	d.ended = map[znode.SessionID]ending{}
 	d.mu.Unlock()
 	now := d.present()
 	d.mu.Lock()
@@ -151,25 +154,35 @@ func (d *Detector) update(ctx context.Context) {
 		p := d.processes[id]
 		if p == nil {
 			p = found
-			d.processes[id] = p
-			life, stop := context.WithCancel(ctx)
-			p.stop = stop
-			d.looks.Go(func() { d.learn(life, p) })
+			d.add(ctx, p)
 		}
+		p.paths = found.paths
 		if found.absent.IsZero() {
-			p.absent, p.sure, p.client = time.Time{}, false, found.client
+			p.absent, p.ending, p.client = time.Time{}, ending{}, found.client
 			continue
 		}
-		if at, by := ended[id]; by {
-			p.absent, p.sure = at, true
+		if e, known := ended[id]; known {
+			p.absent, p.ending = e.at, e
 		} else if p.absent.IsZero() {
 			p.absent = found.absent
 		}
 		if p.ports != nil && !p.judging {
 			p.judging = true
-			d.looks.Go(func() { d.judge(ctx, p) })
+			d.running.Go(func() { d.judge(ctx, p) })
 		}
 	}
+}
+
+// add begins to watch the port of a new process. d.mu is held.
+func (d *Detector) add(ctx context.Context, p *process) {
+	d.processes[p.id] = p
+	ctx, p.stop = context.WithCancel(ctx)
+	p.broken = make(chan struct{}, 1)
+	d.running.Go(func() {
+		if ports := d.learn(ctx, p); ports != nil {
+			d.holdLine(ctx, p, ports[0])
+		}
+	})
 }
 
 // present returns the processes whose znodes name their ports.
@@ -195,6 +208,7 @@ func (d *Detector) present() map[znode.SessionID]*process {
 				p.absent = d.absentSince(ephemeral.Session, session, alive)
 				found[ephemeral.Session] = p
 			}
+			p.paths = append(p.paths, ephemeral.Path)
 			if !slices.Contains(p.names, name) {
 				p.names = append(p.names, name)
 			}
@@ -202,6 +216,8 @@ func (d *Detector) present() map[znode.SessionID]*process {
 	})
 	for _, p := range found {
 		slices.Sort(p.names)
+		slices.Sort(p.paths)
+		p.cluster = d.o.Cluster(p.paths[0])
 	}
 	return found
 }
@@ -221,77 +237,18 @@ func (d *Detector) absentSince(id znode.SessionID, s *record.Session, alive map[
 	return time.Now()
 }
 
-// judge looks at the ports of a process without a connection until it is back or gone for good.
-func (d *Detector) judge(ctx context.Context, p *process) {
-	defer func() {
-		d.mu.Lock()
-		p.judging = false
-		d.mu.Unlock()
-	}()
-	next, refused := refusalInterval, 0
-	for {
-		if pause.For(ctx, next) != nil {
-			return
-		}
-		absent, epoch, sure := d.state(p)
-		if absent.IsZero() {
-			return
-		}
-		if !d.refuses(ctx, p.ports) {
-			next, refused = min(2*next, maxPause), 0
-			continue
-		}
-		refused++
-		enough := enoughRefusals
-		if next = refusalInterval; !sure {
-			enough, next = unsureRefusals, unsurePause
-		}
-		if refused < enough {
-			continue
-		}
-		next = unsurePause
-		if others, answers := d.askOthers(ctx, p); others > 0 && !answers || others == 0 && !sure {
-			continue
-		}
-		d.o.Sessions.EndCrashed(p.id, epoch, absent)
-	}
-}
-
-// state tells since when a process is absent, zero if it is not any more or its session has ended; at which epoch the
-// session is; and whether the client itself has ended the connection.
-func (d *Detector) state(p *process) (absent time.Time, epoch int64, sure bool) {
-	var s *record.Session
-	d.o.Replica.View(func(v *replica.View) { s = v.Session(p.id) })
-	if s == nil || d.absentSince(p.id, s, d.o.Replica.Servers()).IsZero() {
-		return absent, 0, false
-	}
+// process returns a copy of what is known of the process behind a session. ok is false if nothing is.
+func (d *Detector) process(id znode.SessionID) (p process, ok bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if d.processes[p.id] != p {
-		return absent, 0, false
+	if known := d.processes[id]; known != nil {
+		return *known, true
 	}
-	return p.absent, s.Epoch, p.sure
+	return p, false
 }
 
-// askOthers connects to some other servers that are connected. others is how many other servers there are, answers
-// whether one has taken the connection. If all have lost their connections, this machine may have lost its network.
-func (d *Detector) askOthers(ctx context.Context, judged *process) (others int, answers bool) {
-	d.mu.Lock()
-	var ports []port
-	for _, p := range d.processes {
-		if p == judged || p.ports == nil || slices.Contains(judged.ports, p.ports[0]) {
-			continue
-		}
-		if others++; p.absent.IsZero() {
-			ports = append(ports, p.ports[0])
-		}
-	}
-	d.mu.Unlock()
-	const most = 5
-	for _, other := range ports[:min(len(ports), most)] {
-		if d.connect(ctx, other) == nil {
-			return others, true
-		}
-	}
-	return others, false
+// session returns the record of a session, nil if that has ended.
+func (d *Detector) session(id znode.SessionID) (s *record.Session) {
+	d.o.Replica.View(func(v *replica.View) { s = v.Session(id) })
+	return s
 }

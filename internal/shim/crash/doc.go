@@ -1,20 +1,23 @@
 // Package crash finds out that the process behind a session is gone long before the session's timeout has passed.
 //
-// When a process dies, its kernel closes its connections and refuses new ones at its port. The znodes of HBase's servers
-// name that port. So a Detector connects to it once while the server lives, and looks again when its session has no
-// connection any more. The session ends, as if its time were up, when all of this holds:
+// When a process dies, its kernel ends its connections and refuses new ones at its port, which its znodes name. A
+// firewall refuses connections too, but it only answers packets: it never ends a connection on which nothing is sent.
+// So a Detector keeps a silent connection to the port, the line. A session ends early when all of this holds:
 //
-//   - the client has no connection and was not heard since, at any server;
-//   - each port that its znodes name took a connection before, and now refuses one twice in a row;
-//   - another server that is connected takes a connection, if there are others. If all have fallen silent, this machine
-//     may be what is cut off.
+//   - its client has no connection and was not heard since, at any server;
+//   - the other side has ended the line or, where a program keeps none open, the session's connection, unprompted;
+//   - each port that its znodes name took a connection before, and now refuses every try;
+//   - another process that is connected takes a connection, if there are others. If all have fallen silent, this
+//     machine may be what is cut off;
+//   - no other server of the quorum sees a sign of life at the port;
+//   - no verdict in the same cluster has turned out to be a Mistake.
 //
-// Where the client itself has ended its connection, as the kernel does for a process that dies, that takes 0.4 s. Where
-// it was reset, or the hquorum server that kept it is gone, the port has to refuse for some seconds, and another server
-// has to answer: a firewall or a network that was taken down could look the same.
+// Where the client has closed its connection in order, the port has to refuse for a third of a second. Otherwise it has
+// to refuse for longer than the process takes between two reports to its master, which must not have got one.
 //
 // Whatever else happens is left to the timeout: a process that stands still still takes connections, a machine without
 // power and a cut network answer nothing.
 //
 // The ports are looked at by their IP addresses of before, so that another machine under the same name proves nothing.
+// The servers of a quorum ask and tell each other by notes on a board. All methods are safe for concurrent use.
 package crash

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/internal/pause"
+	"github.com/hquorum/hquorum/shim/znode"
 )
 
 // port is where a process has taken a connection, as an IP address and a port.
@@ -18,32 +19,35 @@ type port string
 // connectTimeout bounds one try to connect.
 const connectTimeout = 500 * time.Millisecond
 
-func (d *Detector) connect(ctx context.Context, p port) error {
+func dialSilently(ctx context.Context, address string) (net.Conn, error) {
+	return (&net.Dialer{KeepAlive: -1}).DialContext(ctx, "tcp", address)
+}
+
+func (d *Detector) dial(ctx context.Context, to port) (net.Conn, error) {
 	ctx, cancel := context.WithTimeout(ctx, connectTimeout)
 	defer cancel()
-	return d.o.Connect(ctx, string(p))
+	return d.o.Dial(ctx, string(to))
 }
 
-func connect(ctx context.Context, address string) error {
-	c, err := new(net.Dialer).DialContext(ctx, "tcp", address)
-	if err != nil {
-		return err
+// connect returns nil if a port takes a connection.
+func (d *Detector) connect(ctx context.Context, to port) error {
+	c, err := d.dial(ctx, to)
+	if err == nil {
+		hangUp(c)
 	}
-	return c.Close()
+	return err
 }
 
-// refuses reports whether all ports refuse a connection.
-func (d *Detector) refuses(ctx context.Context, ports []port) bool {
-	return !slices.ContainsFunc(ports, func(p port) bool { return !errors.Is(d.connect(ctx, p), syscall.ECONNREFUSED) })
-}
+func refused(err error) bool { return errors.Is(err, syscall.ECONNREFUSED) }
 
 const (
 	firstTry = time.Second
 	lastTry  = time.Minute
 )
 
-// learn connects to all ports of a process, again and again until they take a connection or the process is gone.
-func (d *Detector) learn(ctx context.Context, p *process) {
+// learn connects to all ports of a process, again and again until they take a connection. It returns them, or nil if
+// the process is gone.
+func (d *Detector) learn(ctx context.Context, p *process) []port {
 	next := firstTry
 	for {
 		d.mu.Lock()
@@ -51,22 +55,45 @@ func (d *Detector) learn(ctx context.Context, p *process) {
 		d.mu.Unlock()
 		if here {
 			ports, err := d.resolve(ctx, p.names, client)
-			d.mu.Lock()
-			// It may be starting, or be a program that does not listen.
-			p.ports, p.failed = ports, err != nil && next > firstTry && !errors.Is(err, syscall.ECONNREFUSED)
-			d.mu.Unlock()
 			if err == nil {
-				return
+				d.mu.Lock()
+				defer d.mu.Unlock()
+				p.ports, p.trouble = ports, nil
+				return ports
+			}
+			if next > firstTry { // it may be starting
+				d.noteTrouble(p, err)
 			}
 			d.o.Log.Debug().Err(err).Strs("ports", p.names).Msg("a crash of this server would be noticed by its session's timeout only")
 		}
 		if pause.For(ctx, next) != nil {
-			return
+			return nil
 		}
 		if here {
 			next = min(2*next, lastTry)
 		}
 	}
+}
+
+// noteTrouble notes why the port of p has taken no connection, nil if it has.
+func (d *Detector) noteTrouble(p *process, err error) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	p.trouble = err
+}
+
+// Unseen returns the servers, by session, whose crash could not be noticed from here: they live, but their ports cannot
+// be reached. A port that refuses is none of these: the program behind it may not listen.
+func (d *Detector) Unseen() map[znode.SessionID][]string {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	unseen := map[znode.SessionID][]string{}
+	for id, p := range d.processes {
+		if p.trouble != nil && !refused(p.trouble) {
+			unseen[id] = p.names
+		}
+	}
+	return unseen
 }
 
 // resolve returns for each host:port an address that takes a connection. It connects to the client's own machine only:

@@ -1,0 +1,69 @@
+package server
+
+import (
+	"context"
+	"net/http"
+	"net/url"
+
+	"github.com/hquorum/hquorum/backend"
+	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/hbasemodel/shimsource"
+	"github.com/hquorum/hquorum/internal/config"
+	"github.com/hquorum/hquorum/internal/instance"
+	"github.com/hquorum/hquorum/shim/znode"
+)
+
+// The orders about crashed servers.
+const (
+	detectionPath = "/crash-detection"
+	resumePath    = detectionPath + "/resume"
+)
+
+// Detection is the state of crash detection.
+type Detection struct {
+	// Off names the option that turns it off on this server, if one does.
+	Off string `json:"off,omitempty"`
+	// Paused are the wrong verdicts that keep it paused for their clusters.
+	Paused []hbasemodel.Mistake `json:"paused"`
+}
+
+// CrashDetection asks a server for the state of crash detection.
+func CrashDetection(ctx context.Context, server *backend.Manager) (Detection, error) {
+	return order[Detection](ctx, server, detectionPath)
+}
+
+// ResumeCrashDetection turns crash detection on again for a cluster, or for all if that is empty. by names who asks. It
+// returns the wrong verdicts that had paused it.
+func ResumeCrashDetection(ctx context.Context, server *backend.Manager, cluster, by string) ([]hbasemodel.Mistake, error) {
+	return order[[]hbasemodel.Mistake](ctx, server, resumePath+"?"+url.Values{"cluster": {cluster}, "by": {by}}.Encode())
+}
+
+// takeCrashOrders has s answer the orders about crashed servers.
+func takeCrashOrders(s *instance.Instance, o config.Options) {
+	takeOrder(s, detectionPath, func(context.Context, url.Values) (Detection, error) {
+		d := Detection{Paused: shimsource.Mistakes(s.Mistakes())}
+		switch {
+		case !o.CrashDetection:
+			d.Off = "--crash-detection=false"
+		case o.KeepDepartures == 0:
+			d.Off = "--keep-departures=0"
+		}
+		return d, nil
+	})
+	takeOrder(s, resumePath, func(ctx context.Context, asked url.Values) ([]hbasemodel.Mistake, error) {
+		settled, err := s.ResumeCrashDetection(ctx, znode.Path(asked.Get("cluster")), asked.Get("by"))
+		return shimsource.Mistakes(settled), err
+	})
+}
+
+// takeOrder has s answer an order with parameters, as long as it serves clients.
+func takeOrder[T any](s *instance.Instance, path string, do func(context.Context, url.Values) (T, error)) {
+	s.Backend.Handle(http.MethodPost+" "+path, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		orderHandler(func(ctx context.Context) (said T, err error) {
+			if err := s.Health(); err != nil {
+				return said, err
+			}
+			return do(ctx, r.URL.Query())
+		}).ServeHTTP(w, r)
+	}))
+}

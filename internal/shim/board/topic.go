@@ -1,0 +1,44 @@
+package board
+
+import (
+	"encoding/json"
+
+	"github.com/hquorum/hquorum/shim/store"
+)
+
+// Topic names the notes of one kind, which hold a T. The name has no slash.
+type Topic[T any] string
+
+// Put returns the op that writes a note.
+func (t Topic[T]) Put(name string, note T) store.Op {
+	value, _ := json.Marshal(note) // notes are plain data
+	return store.Op{Key: t.key(name), Value: value}
+}
+
+// Delete returns the op that removes a note.
+func (t Topic[T]) Delete(name string) store.Op { return store.Op{Key: t.key(name), Delete: true} }
+
+func (t Topic[T]) key(name string) store.Key { return store.Key(prefix + string(t) + "/" + name) }
+
+// Get returns a note. ok is false if there is none, or if it cannot be read.
+func (t Topic[T]) Get(b *Board, name string) (note T, ok bool) {
+	b.mu.Lock()
+	value, there := b.notes[string(t)][name]
+	b.mu.Unlock()
+	ok = there && json.Unmarshal(value, &note) == nil
+	return note, ok
+}
+
+// All returns the notes that can be read, by name.
+func (t Topic[T]) All(b *Board) map[string]T {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	all := map[string]T{}
+	for name, value := range b.notes[string(t)] {
+		var note T
+		if json.Unmarshal(value, &note) == nil {
+			all[name] = note
+		}
+	}
+	return all
+}

@@ -1,0 +1,29 @@
+package conn
+
+import (
+	"net"
+	"time"
+
+	"golang.org/x/sys/unix"
+)
+
+// stateOf asks the kernel about a connection. known is false if nc is no TCP socket.
+func stateOf(nc net.Conn) (state socketState, known bool) {
+	socket := socketOf(nc)
+	if socket == nil {
+		return state, false
+	}
+	_ = socket.Control(func(fd uintptr) { // if that fails, nothing is known
+		info, err := unix.GetsockoptTCPInfo(int(fd), unix.IPPROTO_TCP, unix.TCP_INFO)
+		if err != nil {
+			return
+		}
+		unacknowledged, err := unix.IoctlGetUint32(int(fd), unix.SIOCOUTQ)
+		state, known = socketState{
+			reset:      info.State == unix.BPF_TCP_CLOSE,
+			unanswered: unacknowledged > 0 || info.Probes > 0,
+			quiet:      time.Duration(info.Last_data_recv) * time.Millisecond,
+		}, err == nil
+	})
+	return state, known
+}

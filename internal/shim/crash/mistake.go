@@ -1,0 +1,103 @@
+package crash
+
+import (
+	"bytes"
+	"context"
+	"crypto/sha256"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/hquorum/hquorum/internal/shim/board"
+	"github.com/hquorum/hquorum/internal/shim/record"
+	"github.com/hquorum/hquorum/internal/shim/replica"
+	"github.com/hquorum/hquorum/shim/store"
+	"github.com/hquorum/hquorum/shim/znode"
+)
+
+// Both are named after their sessions.
+const (
+	verdicts board.Topic[verdict] = "verdict"
+	mistakes board.Topic[Mistake] = "mistake"
+)
+
+// verdict is written before a session is ended for a crash, so that any server can recognise its client afterwards.
+type verdict struct {
+	Password []byte     `json:"password"` // its SHA-256
+	Cluster  znode.Path `json:"cluster"`
+	Port     string     `json:"port"`
+}
+
+// Mistake is a process that was taken for crashed and came back with the password of its session.
+type Mistake struct {
+	Session znode.SessionID `json:"session"`
+	Cluster znode.Path      `json:"cluster"`
+	// Port is where the process takes connections, host:port.
+	Port     string    `json:"port"`
+	Returned time.Time `json:"returned"`
+	// ResumedBy is who has turned detection on again. While it is empty, no process of the cluster is judged.
+	ResumedBy string `json:"resumedBy,omitempty"`
+}
+
+func verdictOn(p *process, s *record.Session) store.Op {
+	sum := sha256.Sum256(s.Password[:])
+	return verdicts.Put(p.id.Hex(), verdict{Password: sum[:], Cluster: p.cluster, Port: p.names[0]})
+}
+
+// Returned tells that a client has asked in vain for a session, with that password.
+func (d *Detector) Returned(id znode.SessionID, password []byte) {
+	v, judged := verdicts.Get(d.o.Board, id.Hex())
+	if sum := sha256.Sum256(password); !judged || !bytes.Equal(sum[:], v.Password) {
+		return
+	}
+	if _, known := d.Mistake(id); known || !d.endedAsCrashed(id) {
+		return
+	}
+	d.o.Log.Error().Str("session", id.Hex()).Str("port", v.Port).Str("cluster", string(v.Cluster)).
+		Str("hint", "find the proxy or firewall between them, then run: hquorum crash-detection resume").
+		Msg("a server that was taken for crashed came back: crash detection is paused for its cluster")
+	d.postSoon(mistakes.Put(id.Hex(), Mistake{Session: id, Cluster: v.Cluster, Port: v.Port, Returned: time.Now()}))
+}
+
+// endedAsCrashed reports whether a verdict was carried out.
+func (d *Detector) endedAsCrashed(id znode.SessionID) (crashed bool) {
+	d.o.Replica.View(func(v *replica.View) {
+		for ephemeral, departure := range v.Departures() {
+			crashed = crashed || ephemeral.Session == id && departure.Crashed()
+		}
+	})
+	return crashed
+}
+
+// Mistake returns the one that was made with a session. ok is false if none is known.
+func (d *Detector) Mistake(id znode.SessionID) (m Mistake, ok bool) {
+	return mistakes.Get(d.o.Board, id.Hex())
+}
+
+// Mistakes returns those that keep detection paused, the oldest first.
+func (d *Detector) Mistakes() []Mistake {
+	all := slices.SortedFunc(maps.Values(mistakes.All(d.o.Board)), func(a, b Mistake) int {
+		return a.Returned.Compare(b.Returned)
+	})
+	return slices.DeleteFunc(all, func(m Mistake) bool { return m.ResumedBy != "" })
+}
+
+func (d *Detector) paused(cluster znode.Path) bool {
+	return slices.ContainsFunc(d.Mistakes(), func(m Mistake) bool { return m.Cluster == cluster })
+}
+
+// Resume turns detection on again for a cluster, or for all if that is empty. by names who asks, and is not empty. It
+// returns the mistakes that had paused it.
+func (d *Detector) Resume(ctx context.Context, cluster znode.Path, by string) ([]Mistake, error) {
+	settled := slices.DeleteFunc(d.Mistakes(), func(m Mistake) bool { return cluster != "" && m.Cluster != cluster })
+	var notes []store.Op
+	for _, m := range settled {
+		m.ResumedBy = by
+		notes = append(notes, mistakes.Put(m.Session.Hex(), m))
+	}
+	if err := d.post(ctx, notes...); err != nil || len(notes) == 0 {
+		return nil, err
+	}
+	d.o.Log.Warn().Str("by", by).Str("cluster", string(cluster)).Msg("crash detection is resumed")
+	return settled, d.o.Replica.CatchUp(ctx, d.o.Store)
+}

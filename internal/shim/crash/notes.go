@@ -1,0 +1,102 @@
+package crash
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/hquorum/hquorum/internal/pause"
+	"github.com/hquorum/hquorum/internal/shim/board"
+	"github.com/hquorum/hquorum/internal/shim/replica"
+	"github.com/hquorum/hquorum/shim/store"
+)
+
+const (
+	postTimeout   = 4 * time.Second
+	pruneInterval = time.Minute
+)
+
+// post writes notes.
+func (d *Detector) post(ctx context.Context, notes ...store.Op) error {
+	ctx, cancel := context.WithTimeout(ctx, postTimeout)
+	defer cancel()
+	for part := range slices.Chunk(notes, d.o.Store.Limits().Ops) {
+		if _, err := d.o.Store.Commit(ctx, store.Txn{Ops: part}); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// postSoon has a note written as soon as the store takes it.
+func (d *Detector) postSoon(note store.Op) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.unposted[note.Key] = note
+}
+
+// keepNotes writes the notes that nobody waits for, and removes those that nobody needs, until ctx ends.
+func (d *Detector) keepNotes(ctx context.Context) {
+	var needless map[store.Key]bool
+	pruned, known := time.Now(), mistakes.All(d.o.Board)
+	for pause.For(ctx, updateInterval) == nil {
+		d.postUnposted(ctx)
+		now := mistakes.All(d.o.Board)
+		if !maps.EqualFunc(now, known, func(_, _ Mistake) bool { return true }) {
+			d.o.Corrected()
+		}
+		if known = now; time.Since(pruned) >= pruneInterval {
+			pruned, needless = time.Now(), d.prune(ctx, needless)
+		}
+	}
+}
+
+func (d *Detector) postUnposted(ctx context.Context) {
+	d.mu.Lock()
+	notes := slices.Collect(maps.Values(d.unposted))
+	d.mu.Unlock()
+	if d.post(ctx, notes...) != nil {
+		return
+	}
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	for _, note := range notes {
+		delete(d.unposted, note.Key)
+	}
+}
+
+// prune removes the notes that are needless now and were so before. It returns those that are needless now.
+func (d *Detector) prune(ctx context.Context, before map[store.Key]bool) map[store.Key]bool {
+	needed := map[string]bool{} // by the name of a note
+	d.o.Replica.View(func(v *replica.View) {
+		for ephemeral := range v.Arrivals() {
+			needed[ephemeral.Session.Hex()] = true
+		}
+		for ephemeral := range v.Departures() {
+			needed[ephemeral.Session.Hex()] = true
+		}
+	})
+	for _, m := range d.Mistakes() {
+		needed[m.Session.Hex()] = true
+	}
+	b, now := d.o.Board, map[store.Key]bool{}
+	removals := slices.Concat(
+		remove(b, questions, nil), remove(b, answers, nil), remove(b, verdicts, needed), remove(b, mistakes, needed),
+	)
+	for _, removal := range removals {
+		now[removal.Key] = true
+	}
+	_ = d.post(ctx, slices.DeleteFunc(removals, func(op store.Op) bool { return !before[op.Key] })...) // or next time
+	return now
+}
+
+// remove returns the ops that delete all notes of a topic but those that are needed.
+func remove[T any](b *board.Board, t board.Topic[T], needed map[string]bool) (ops []store.Op) {
+	for name := range t.All(b) {
+		if !needed[name] {
+			ops = append(ops, t.Delete(name))
+		}
+	}
+	return ops
+}

@@ -1,0 +1,93 @@
+package crash
+
+import (
+	"context"
+	"crypto/rand"
+	"time"
+
+	"github.com/hquorum/hquorum/internal/shim/board"
+	"github.com/hquorum/hquorum/shim/store"
+	"github.com/hquorum/hquorum/shim/znode"
+)
+
+const (
+	// questions have random names. An answer has that of its question, a slash, and the id of its server.
+	questions board.Topic[question]  = "question"
+	answers   board.Topic[testimony] = "answer"
+	// answerTimeout is how long a server waits for the others. One that has just died does not answer, and neither
+	// does one of version 1.0.
+	answerTimeout = time.Second
+)
+
+// question asks the other servers of the quorum what they see of the process behind a session.
+type question struct {
+	Session znode.SessionID `json:"session"`
+	From    string          `json:"from"`
+}
+
+// testimony is what a server sees of a process.
+type testimony struct {
+	// Lives says that its port takes a connection, or refuses one while the line is open, as at a firewall.
+	Lives bool `json:"lives,omitempty"`
+}
+
+// ask returns the testimonies of the other servers that answer in time, by server. It writes some other notes with
+// the question.
+func (d *Detector) ask(ctx context.Context, about znode.SessionID, notes ...store.Op) (map[string]testimony, error) {
+	others, name := d.o.Replica.Servers(), rand.Text()
+	if delete(others, d.o.Server); len(others) > 0 {
+		notes = append(notes, questions.Put(name, question{about, d.o.Server}))
+	}
+	if err := d.post(ctx, notes...); err != nil {
+		return nil, err
+	}
+	heard, late := map[string]testimony{}, time.After(answerTimeout)
+	for {
+		changed := d.o.Board.Changed()
+		for server := range others {
+			if t, there := answers.Get(d.o.Board, name+"/"+server); there {
+				heard[server] = t
+			}
+		}
+		if len(heard) == len(others) {
+			return heard, nil
+		}
+		select {
+		case <-changed:
+		case <-late:
+			return heard, nil
+		case <-ctx.Done():
+			return nil, ctx.Err()
+		}
+	}
+}
+
+// answerQuestions answers each question of the other servers once, until ctx ends.
+func (d *Detector) answerQuestions(ctx context.Context) {
+	answered := questions.All(d.o.Board) // nobody waits for these any more
+	for {
+		changed, asked := d.o.Board.Changed(), questions.All(d.o.Board)
+		for name, q := range asked {
+			if _, done := answered[name]; !done && q.From != d.o.Server {
+				d.running.Go(func() {
+					_ = d.post(ctx, answers.Put(name+"/"+d.o.Server, d.testify(ctx, q.Session))) // else it is too late
+				})
+			}
+		}
+		answered = asked
+		select {
+		case <-changed:
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// testify says what this server sees of the process behind a session.
+func (d *Detector) testify(ctx context.Context, id znode.SessionID) (t testimony) {
+	if p, _ := d.process(id); p.ports != nil {
+		err := d.connect(ctx, p.ports[0])
+		t.Lives = err == nil || refused(err) && p.line == lineOpen
+	}
+	return t
+}

@@ -1,0 +1,114 @@
+package crash
+
+import (
+	"fmt"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+)
+
+// outage is for how long firewalls reject and proxies are away: longer than any verdict takes.
+const outage = 7 * time.Second
+
+// TestFirewallsAndProxies: real nftables rules and a real proxy cost no living server its session, while servers that
+// are killed beside them lose theirs. A proxy that carries all connections of a server cannot be told from it, and
+// that mistake is admitted.
+func TestFirewallsAndProxies(t *testing.T) {
+	s := newSite(t)
+	s.regionServer("keeps") // nothing happens to it
+	lives, rules, impatient := s.behindFirewalls()
+	toQuorum, before := s.behindProxy(true, false)
+	toPort, after := s.behindProxy(false, true)
+	lives["a proxy before the quorum"], lives["a proxy before the port"] = toQuorum, toPort
+	meshed, sidecar := s.behindProxy(true, true)
+	killed := []*regionServer{s.regionServer("keeps"), s.regionServer("")}
+	paused := []*regionServer{s.regionServer("keeps"), s.regionServer("")}
+	s.settle()
+
+	s.signal(syscall.SIGSTOP, paused...)
+	s.inside("nft", strings.Join(rules, "; "))
+	before.kill()
+	after.kill()
+	began := time.Now()
+	s.create(bell) // the paused ones do not read that
+	time.Sleep(time.Second)
+	s.signal(syscall.SIGUSR1, impatient...)
+	s.signal(syscall.SIGKILL, append(killed, paused...)...)
+	for _, p := range append(killed, paused...) {
+		await(t, "the end of "+p.name, func() bool { return strings.HasPrefix(s.why(0, p), "crashed") })
+		t.Logf("%s %s", p.name, s.why(0, p))
+	}
+	time.Sleep(outage - time.Since(began))
+	for what, p := range lives {
+		if !s.listed(p) {
+			t.Errorf("%s: got a server that %q, want it to keep its session", what, s.why(0, p))
+		}
+	}
+
+	sidecar.kill()
+	await(t, "the wrong verdict", func() bool { return !s.listed(meshed) })
+	sidecar.start()
+	s.wantAdmitted(meshed)
+}
+
+// behindFirewalls starts a region server for each way to reject packets, and returns them with the rules for that.
+// The impatient ones are to close their connections meanwhile.
+func (s *site) behindFirewalls() (all map[string]*regionServer, rules []string, impatient []*regionServer) {
+	const (
+		inbound  = "add rule inet site input ip daddr %[1]s meta l4proto tcp reject with %[2]s"
+		outbound = "add rule inet site output ip saddr %[1]s meta l4proto tcp tcp flags & rst == 0 reject with %[2]s"
+	)
+	all = map[string]*regionServer{}
+	for direction, rule := range map[string]string{"in": inbound, "out": outbound, "both": inbound + "; " + outbound} {
+		for _, answer := range []string{"tcp reset", "icmp port-unreachable"} {
+			for _, keeps := range []string{"keeps", ""} {
+				p := s.regionServer(keeps)
+				all[fmt.Sprintf("%s, %s, %q", direction, answer, keeps)] = p
+				rules = append(rules, fmt.Sprintf(rule, p.host(), answer))
+				if answer != "tcp reset" { // ICMP does not end a connection
+					impatient = append(impatient, p)
+				}
+			}
+		}
+	}
+	return all, rules, impatient
+}
+
+// behindProxy starts a region server whose connections to the quorum, to its port or both go through a proxy.
+func (s *site) behindProxy(toQuorum, toPort bool) (*regionServer, *proxy) {
+	ip, quorum := s.machine()
+	name, listen, routes := ip+":16020", ip+":16020", map[string]string{}
+	if toQuorum {
+		routes[ip+":2181"], quorum = quorum, ip+":2181"
+	}
+	if toPort {
+		listen = ip + ":16021"
+		routes[name] = listen
+	}
+	between := s.proxy(ip, routes)
+	return s.launch(quorum, name, listen, "keeps"), between
+}
+
+func (s *site) signal(signal syscall.Signal, to ...*regionServer) {
+	for _, p := range to {
+		if err := p.Process.Signal(signal); err != nil {
+			s.Fatal(err)
+		}
+	}
+}
+
+// wantAdmitted checks that every member admits a wrong verdict, until an operator resumes crash detection.
+func (s *site) wantAdmitted(p *regionServer) {
+	const admitted = "taken for crashed by mistake"
+	for n := range s.members {
+		await(s.T, "the corrected record", func() bool { return strings.HasPrefix(s.why(n, p), admitted) })
+		await(s.T, "the problem", func() bool { return strings.Contains(s.look(n, "doctor"), p.name+" was "+admitted) })
+	}
+	await(s.T, "the incident", func() bool { return strings.Contains(s.look(1, "incident"), admitted) })
+	s.order(0, 1, p.name, "crash-detection", "status")
+	s.order(1, 1, "not paused for /other", "crash-detection", "resume", "/other")
+	s.order(1, 0, "resumed for /hbase", "crash-detection", "resume")
+	s.order(1, 0, "Crash detection is on", "crash-detection", "status")
+	await(s.T, "the end of the problem", func() bool { return !strings.Contains(s.look(2, "status"), "R10") })
+}
