@@ -8,6 +8,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"github.com/hquorum/hquorum/hbasemodel/payload"
 )
 
 // ErrNoCluster: no HBase cluster is known under that parent.
@@ -18,7 +20,7 @@ type Options struct {
 	// Parents are the clusters' parents (zookeeper.znode.parent), such as
 	// "/hbase". Without any the model finds them among the top znodes: those that
 	// have hbaseid, or rs and one of master and running, or master and
-	// backup-masters.
+	// backup-masters. A deeper znode counts as a top one if the source tells nothing above it.
 	Parents []string
 	// Events is how many events are held, 4096 if it is 0.
 	Events int
@@ -72,8 +74,8 @@ func (m *Model) Observed() (Observed, bool) {
 	return m.observed, m.ready
 }
 
-// locate finds the cluster that a path belongs to.
-func (m *Model) locate(path string) (parent, rel string, ok bool) {
+// locate finds the cluster that a path belongs to. told says that the source has just told the znode. m.mu is held.
+func (m *Model) locate(path string, told bool) (parent, rel string, ok bool) {
 	for _, p := range m.parents {
 		if rest, below := strings.CutPrefix(path, p); below && (rest == "" || rest[0] == '/') {
 			return p, strings.TrimPrefix(rest, "/"), true
@@ -82,12 +84,19 @@ func (m *Model) locate(path string) (parent, rel string, ok bool) {
 	if len(m.parents) > 0 || len(path) < 2 {
 		return "", "", false
 	}
-	end := strings.IndexByte(path[1:], '/')
-	if end < 0 {
-		end = len(path) - 1
+	known := m.clusters
+	if m.coming != nil {
+		known = m.coming
 	}
-	parent = path[:end+1]
-	return parent, strings.TrimPrefix(path[end+1:], "/"), parent != "/zookeeper"
+	for end := len(path); end > 0; end = strings.LastIndexByte(path[:end], '/') {
+		if parent, rel = path[:end], strings.TrimPrefix(path[end:], "/"); known[parent] != nil {
+			return parent, rel, true
+		}
+	}
+	if told && payload.KindAt(rel) == payload.KindUnknown { // parents come first, so a subtree begins here
+		return path, "", parent != "/zookeeper"
+	}
+	return parent, rel, parent != "/zookeeper"
 }
 
 // Reset implements Sink. Views show the tree as it was until Ready.
@@ -99,7 +108,9 @@ func (m *Model) Reset() {
 
 // Put implements Sink.
 func (m *Model) Put(z Znode) {
-	parent, rel, ok := m.locate(z.Path)
+	m.mu.Lock()
+	parent, rel, ok := m.locate(z.Path, true)
+	m.mu.Unlock()
 	if !ok {
 		return
 	}
@@ -108,7 +119,10 @@ func (m *Model) Put(z Znode) {
 
 // Delete implements Sink.
 func (m *Model) Delete(path string, zxid int64) {
-	if parent, rel, ok := m.locate(path); ok {
+	m.mu.Lock()
+	parent, rel, ok := m.locate(path, false)
+	m.mu.Unlock()
+	if ok {
 		m.set(parent, rel, nil, zxid)
 	}
 }
@@ -120,12 +134,12 @@ const mostTold = 16384
 // Departed implements Sink. Between Reset and Ready it is held until Ready, since only then
 // it is known which znodes are there.
 func (m *Model) Departed(d Departure) {
-	parent, rel, ok := m.locate(d.Path)
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	parent, rel, ok := m.locate(d.Path, false)
 	if !ok || roleAt(rel) == "" {
 		return
 	}
-	m.mu.Lock()
-	defer m.mu.Unlock()
 	if m.coming != nil {
 		if m.told = append(m.told, d); len(m.told) > mostTold {
 			m.told = m.told[1:]
@@ -221,7 +235,7 @@ func (m *Model) Ready(zxid int64, at time.Time) {
 // before it, where the znodes that are gone meanwhile still are, or else to the new ones.
 func (m *Model) explain(at time.Time) (events []Event) {
 	for _, d := range m.told {
-		parent, rel, _ := m.locate(d.Path)
+		parent, rel, _ := m.locate(d.Path, false)
 		now := m.coming[parent]
 		if now == nil { // what is gone has no views
 			continue

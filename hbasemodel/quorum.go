@@ -118,6 +118,8 @@ type Session struct {
 	// Unreachable are the ports, host:port, at which the quorum cannot connect to the client's process, so that a
 	// crash of it is noticed by the timeout only.
 	Unreachable []string `json:"unreachable,omitempty" doc:"ports at which the quorum cannot connect to the process, so that its crash is noticed late"`
+	// Unseen says why a crash of the client's process would be noticed by the timeout only.
+	Unseen string `json:"unseen,omitempty" doc:"why a crash of the process would be noticed by the timeout only"`
 	// Role and Servers are the reader's to fill in (Model.Roles): a process may be
 	// a master and a region server.
 	Role    Role     `json:"role" enum:"master,backup-master,region-server,tool,client"`

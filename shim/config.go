@@ -7,6 +7,7 @@ import (
 	"encoding/hex"
 	"fmt"
 	"net"
+	"net/netip"
 	"time"
 
 	"github.com/rs/zerolog"
@@ -146,6 +147,9 @@ type Config struct {
 	// ProcessCluster returns the znode of the cluster that such a znode belongs to. After a wrong verdict no process of
 	// that cluster is judged until ResumeCrashDetection. It must be short. Default: the znode's parent.
 	ProcessCluster func(znode.Path) znode.Path
+	// ProcessNetworks are where this server may connect to such a port although the process's own connection comes
+	// from another address, as on a machine with several networks. Default: nowhere.
+	ProcessNetworks []netip.Prefix
 	// LastReport, if set, asks a master when the process behind such a znode has last reported to it, by any clock. A
 	// process that goes on reporting is not taken for crashed. find returns where the process behind another znode
 	// takes connections: as ProcessPort has named it, and with the IP address that has answered. Both may be empty.

@@ -18,6 +18,7 @@ func (s *Server) newCrashDetector() *crash.Detector {
 		Server:     s.cfg.ID,
 		Port:       s.cfg.ProcessPort,
 		Cluster:    s.cfg.ProcessCluster,
+		Networks:   s.cfg.ProcessNetworks,
 		LastReport: s.cfg.LastReport,
 		Corrected:  s.followers.retell,
 		Log:        s.log,

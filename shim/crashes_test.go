@@ -320,7 +320,8 @@ func TestCrashAfterRestart(t *testing.T) {
 	})
 }
 
-// TestUnreachable: a server whose port cannot be reached is named, one that does not listen is not.
+// TestUnreachable: a server whose port cannot be reached is named, one that does not listen is not called
+// unreachable.
 func TestUnreachable(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		all := &ports{}

@@ -30,6 +30,8 @@ type Session struct {
 	// Unreachable are the ports (Config.ProcessPort) at which this server cannot connect to the
 	// client's process. A crash of it is noticed by the timeout only.
 	Unreachable []string
+	// Unseen says why a crash of that process would be noticed by the timeout only, empty if it would be at once.
+	Unseen string
 
 	// Heard is when the client was heard last, Silence its longest silence in the
 	// minutes before.
@@ -64,7 +66,7 @@ func (s *Server) Sessions() []Session {
 	now := time.Now()
 	for i := range all {
 		x := &all[i]
-		x.Unreachable = unseen[x.ID]
+		x.Unreachable, x.Unseen = unseen[x.ID].Unreachable, unseen[x.ID].Why
 		info, ok := kept[x.ID]
 		if !ok || x.Shim != s.cfg.ID {
 			continue

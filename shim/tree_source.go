@@ -26,7 +26,7 @@ type TreeSink interface {
 	Delete(path znode.Path, zxid znode.Zxid)
 	// Departed says why a znode that Config.Noted chose is gone: before the Delete
 	// if it is known by then, else after it. Those of the past that are still known
-	// come between Reset and Ready, in the order of Left, and where a child of / is
+	// come between Reset and Ready, in the order of Left, and where a znode is
 	// chosen later, behind its Puts. The same may be told again.
 	Departed(d Departure)
 	// Ready says that what was told is the state after the transaction zxid, seen
@@ -44,6 +44,9 @@ type TreeScope struct {
 	// again whenever they change, until it says yes; then the znode is followed
 	// until it is deleted. Choose must be short: the tree stands still meanwhile.
 	Choose func(has func(name string) bool) bool
+	// Marks are names by which deeper znodes are chosen where Roots is empty: a znode that has a child of such a name
+	// is followed in the same way, unless a znode above it is.
+	Marks []string
 }
 
 const (
@@ -90,8 +93,7 @@ func (s *Server) FollowTree(ctx context.Context, scope TreeScope, sink TreeSink)
 // tellTree tells all that there is. Changes meanwhile are in the follower's
 // queue.
 func (s *Server) tellTree(ctx context.Context, f *treeFollower, sink TreeSink) error {
-	var walk *replica.Walk
-	s.replica.View(func(v *replica.View) { walk = replica.NewWalk(f.roots(v)...) })
+	walk := replica.NewWalk(f.roots(s.replica)...)
 	var found []treeStep
 	for !walk.Done() {
 		found = found[:0]

@@ -21,7 +21,7 @@ type treeFollower struct {
 	spare []treeEvent // the last queue, to be used again
 	over  bool        // more happened than the queue could take
 
-	// chosen are the children of / that are followed, where the scope has no roots. FollowTree's goroutine
+	// chosen are the znodes that are followed with all below them, where the scope has no roots. FollowTree's goroutine
 	// changes it under mu or the replica's read lock; event holds mu and the write lock.
 	chosen map[znode.Path]bool
 	// fresh says that the tree was told, and its changes meanwhile were not. It is that goroutine's.
@@ -53,7 +53,7 @@ func (f *treeFollower) event(e treeEvent) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	switch {
-	case f.over, !f.follows(e.path) && !decides(e.path):
+	case f.over, !f.follows(e.path) && !decides(e.path) && !f.marks(e.path):
 		return
 	case len(f.queue) == treeQueue:
 		f.over, f.queue = true, nil
@@ -109,6 +109,9 @@ func topOf(p znode.Path) znode.Path {
 // child of one.
 func decides(p znode.Path) bool { return len(p.Parent()) <= len(topOf(p)) }
 
+// marks reports whether p has its parent chosen by TreeScope.Marks.
+func (f *treeFollower) marks(p znode.Path) bool { return slices.Contains(f.scope.Marks, p.Name()) }
+
 // take empties the queue. The result is valid until the next call.
 func (f *treeFollower) take() (events []treeEvent, over bool) {
 	f.mu.Lock()
@@ -127,33 +130,55 @@ func (f *treeFollower) forget() {
 }
 
 // roots returns what the sink is to be told with all that is below.
-func (f *treeFollower) roots(v *replica.View) []znode.Path {
+func (f *treeFollower) roots(r *replica.Replica) []znode.Path {
 	if len(f.scope.Roots) > 0 {
 		return f.scope.Roots
 	}
-	var roots []znode.Path
-	for _, name := range v.Children(znode.Root) {
-		if p := znode.Root.Child(name); f.choose(v, p) {
-			roots = append(roots, p)
+	var roots, others []znode.Path
+	r.View(func(v *replica.View) {
+		for _, name := range v.Children(znode.Root) {
+			if p := znode.Root.Child(name); f.choose(v, p) {
+				roots = append(roots, p)
+			} else if len(f.scope.Marks) > 0 {
+				others = append(others, p)
+			}
 		}
+	})
+	for walk := replica.NewWalk(others...); !walk.Done(); {
+		r.View(func(v *replica.View) {
+			for p, n := range walk.Next(v, treeBatch) {
+				if n.Children > 0 && f.choose(v, p) {
+					roots = append(roots, p)
+				}
+			}
+		})
 	}
 	return roots
 }
 
-// choose asks whether a child of / is to be followed, and remembers it.
-func (f *treeFollower) choose(v *replica.View, top znode.Path) bool {
-	if !f.concerns(top) || v.Node(top) == nil || f.scope.Choose == nil {
+// choose reports whether p is to be followed from now on, and remembers it.
+func (f *treeFollower) choose(v *replica.View, p znode.Path) bool {
+	if !f.concerns(p) || f.follows(p) || v.Node(p) == nil {
 		return false
 	}
-	if f.scope.Choose(func(name string) bool { return v.Node(top.Child(name)) != nil }) {
-		f.chosen[top] = true
+	has := func(name string) bool { return v.Node(p.Child(name)) != nil }
+	if slices.ContainsFunc(f.scope.Marks, has) || p == topOf(p) && f.scope.Choose != nil && f.scope.Choose(has) {
+		f.chosen[p] = true
 	}
-	return f.chosen[top]
+	return f.chosen[p]
 }
 
 // follows reports whether the sink is told of p.
 func (f *treeFollower) follows(p znode.Path) bool {
-	return f.concerns(p) && (len(f.scope.Roots) > 0 || f.chosen[topOf(p)])
+	if concerned := f.concerns(p); !concerned || len(f.scope.Roots) > 0 {
+		return concerned
+	}
+	for ; p != znode.Root; p = p.Parent() {
+		if f.chosen[p] {
+			return true
+		}
+	}
+	return false
 }
 
 // steps makes of what happened what the sink is told: what went, in the order in which it did, and
@@ -170,7 +195,7 @@ func (f *treeFollower) steps(v *replica.View, events []treeEvent) []treeStep {
 	}
 	touched := map[znode.Path]bool{}
 	untold := map[znode.Path]bool{} // the sink does not know of them, and need not hear that they go
-	open := map[znode.Path]bool{}   // children of / that are not followed, to be looked at
+	open := map[znode.Path]bool{}   // znodes that are not followed, to be looked at
 	for _, e := range events {
 		switch {
 		case e.departure != nil:
@@ -179,7 +204,9 @@ func (f *treeFollower) steps(v *replica.View, events []treeEvent) []treeStep {
 			}
 			continue
 		case !f.follows(e.path):
-			open[topOf(e.path)] = true
+			if open[topOf(e.path)] = true; f.marks(e.path) {
+				open[e.path.Parent()] = true
+			}
 			continue
 		}
 		if e.typ == znode.EventDeleted && !untold[e.path] {

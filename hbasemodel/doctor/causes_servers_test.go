@@ -246,6 +246,14 @@ var serverAilments = []ailment{
 		cure: func(p *cluster) { delete(p.changes, 2) },
 	},
 	{
+		rule: "R9", how: "a known cause",
+		cause: func(p *cluster) {
+			p.changes[2] = func(s *hbasemodel.Session) { s.Unseen = "its name does not resolve" }
+		},
+		subject: rs[1].String(), says: []string{"would not be noticed: its name does not resolve."},
+		cure: func(p *cluster) { delete(p.changes, 2) },
+	},
+	{
 		rule: "R10", how: "a server comes back",
 		cause: func(p *cluster) {
 			p.traffic.Mistakes = []hbasemodel.Mistake{

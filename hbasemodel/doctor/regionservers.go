@@ -80,12 +80,11 @@ func regionServers(t Thresholds) []Rule {
 		},
 		{
 			ID: "R9", Name: "crash-unseen", Severity: Info,
-			Explanation: "To notice that a server has crashed, hquorum connects to the RPC port that the server's znode names. It cannot connect to this one, or the server's " +
-				"own connection comes from another address. So if this server crashes, hquorum notices it only after the session's timeout, and until then its regions " +
-				"are offline.",
-			Advice: "Let the machines of the quorum connect to the RPC ports of masters (16000) and region servers (16020). Check that they resolve the server's name to " +
-				"the address that it connects from (`hquorum sessions`).",
-			look: &look{needs: sessions, check: unseenCrashes},
+			Explanation: "To notice that a server has crashed, hquorum connects to the RPC port that the server's znode " +
+				"names. That does not work for this one. So if it crashes, hquorum notices it only after the session's " +
+				"timeout, and until then its regions are offline.",
+			Advice: "Remove the cause that the message names. hquorum tries again every minute.",
+			look:   &look{needs: sessions, check: unseenCrashes},
 		},
 		{
 			ID: "R10", Name: "wrong-crash-verdict", Severity: Critical,
@@ -283,12 +282,19 @@ func shortTimeouts(x *examination) {
 
 func unseenCrashes(x *examination) {
 	for _, s := range x.Sessions {
-		if s.Cluster == x.parent && len(s.Servers) > 0 && len(s.Unreachable) > 0 {
-			x.add(finding{
-				subject: s.Servers[0],
-				message: fmt.Sprintf("hquorum cannot connect to %s at %s.", s.Servers[0], strings.Join(s.Unreachable, " and ")),
-			})
+		if s.Cluster != x.parent || len(s.Servers) == 0 {
+			continue
 		}
+		f := finding{subject: s.Servers[0]}
+		switch {
+		case s.Unseen != "":
+			f.message = fmt.Sprintf("A crash of %s would not be noticed: %s.", s.Servers[0], s.Unseen)
+		case len(s.Unreachable) > 0:
+			f.message = fmt.Sprintf("hquorum cannot connect to %s at %s.", s.Servers[0], strings.Join(s.Unreachable, " and "))
+		default:
+			continue
+		}
+		x.add(f)
 	}
 }
 

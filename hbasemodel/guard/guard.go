@@ -61,7 +61,7 @@ type Tree interface {
 }
 
 // Policy says below which parents writes are looked at. The zero value looks
-// below every child of / that is the root of a cluster.
+// below every znode that is the root of a cluster.
 type Policy struct{ roots []string }
 
 // New returns the policy for clusters below roots; without any it is the zero

@@ -127,7 +127,8 @@ func TestClusters(t *testing.T) {
 		{"an application", nil, []string{"/app/master", "/app/rs"}, "/app", false},
 		{"a cluster that was up once", nil, []string{"/x/hbaseid"}, "/x", true},
 		{"a cluster that starts", nil, []string{"/x/rs", "/x/backup-masters"}, "/x", true},
-		{"a cluster deeper down", nil, []string{"/a/x/hbaseid"}, "/a/x", false},
+		{"a cluster deeper down", nil, []string{"/a/x/hbaseid"}, "/a/x", true},
+		{"an application deeper down", nil, []string{"/a/x/master", "/a/x/rs"}, "/a/x", false},
 		{"a parent that was given", []string{"/a/x"}, nil, "/a/x", true},
 		{"a cluster that was not given", []string{"/a/x"}, []string{"/x/hbaseid"}, "/x", false},
 	} {

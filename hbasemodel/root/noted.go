@@ -3,11 +3,12 @@ package root
 import "strings"
 
 // Below splits a path into the parent of a cluster and the rest, without the
-// slash between them. The parents are roots or, without any, every child of /
-// but ZooKeeper's own. It is false for a path that is not below a parent.
+// slash between them. The parents are roots. Without any, the parent is the child of / above the path, but for
+// ZooKeeper's own, or a deeper znode if the path ends like that of a server or of hbase:meta. It is false for a path
+// that is not below a parent.
 func Below(path string, roots []string) (parent, rel string, ok bool) {
 	if len(roots) == 0 {
-		return belowTop(path)
+		return belowAny(path)
 	}
 	for _, r := range roots {
 		if path != r && Within(path, r) {
@@ -15,6 +16,30 @@ func Below(path string, roots []string) (parent, rel string, ok bool) {
 		}
 	}
 	return "", "", false
+}
+
+func belowAny(path string) (parent, rel string, ok bool) {
+	top, rel, ok := belowTop(path)
+	if !ok {
+		return "", "", false
+	}
+	dir, name := split(path)
+	switch above, list := split(dir); {
+	case list == RegionServers, list == "backup-masters", list == "tokenauth" && name == "keymaster":
+		parent = above
+	case name == "master", name == "hbaseid", strings.HasPrefix(name, "meta-region-server"):
+		parent = dir
+	}
+	if len(parent) <= len(top) {
+		return top, rel, true
+	}
+	return parent, path[len(parent)+1:], true
+}
+
+// split cuts a path at its last slash. There is one.
+func split(path string) (dir, name string) {
+	slash := strings.LastIndexByte(path, '/')
+	return path[:slash], path[slash+1:]
 }
 
 func belowTop(path string) (parent, rel string, ok bool) {
@@ -30,7 +55,7 @@ func belowTop(path string) (parent, rel string, ok bool) {
 
 // Noted reports whether a znode is one whose owner's leaving matters to HBase: a
 // master, a backup master, a region server, or the one that rolls the token keys,
-// below one of roots or, without any, below any child of /. It does not allocate.
+// below one of roots or, without any, below any znode but /. It does not allocate.
 func Noted(path string, roots []string) bool {
 	_, rel, ok := Below(path, roots)
 	if !ok {
@@ -46,7 +71,7 @@ func Noted(path string, roots []string) bool {
 
 // Sought reports whether a znode is one that HBase's clients look for a cluster
 // by: hbaseid, meta-region-server or master below one of roots or below any child
-// of /, since a client that misses it looks below the wrong parent. It does not
+// of /, since a client that misses it looks below the wrong parent. The first two count at any depth. It does not
 // allocate.
 func Sought(path string, roots []string) bool {
 	if len(roots) > 0 {
@@ -54,8 +79,8 @@ func Sought(path string, roots []string) bool {
 			return true
 		}
 	}
-	_, rel, ok := belowTop(path)
-	return ok && sought(rel)
+	parent, rel, ok := belowAny(path)
+	return ok && sought(rel) && (rel != "master" || strings.LastIndexByte(parent, '/') == 0)
 }
 
 func sought(rel string) bool {

@@ -33,6 +33,18 @@ var marks = []string{"hbaseid", "master", "backup-masters", "running", RegionSer
 // names of its children.
 func Marked(has func(name string) bool) bool { return slices.ContainsFunc(marks, has) }
 
+// DeepMarks are those of the marks that nobody else uses. A znode that is no child of / needs one of them as a child
+// to count as the root of a cluster.
+func DeepMarks() []string { return []string{"hbaseid", "backup-masters"} }
+
+// MarkedAt reports whether the znode at path is the root of an HBase cluster, however deep it is.
+func MarkedAt(path string, has func(name string) bool) bool {
+	if strings.LastIndexByte(path, '/') == 0 {
+		return Marked(has)
+	}
+	return slices.ContainsFunc(DeepMarks(), has)
+}
+
 // ErrPath is what Clean's errors match with errors.Is.
 var ErrPath = errors.New("not the path of a znode")
 

@@ -20,14 +20,14 @@ type Source struct {
 var _ hbasemodel.Quorum = (*Source)(nil)
 
 // New returns a source that tells all below roots, which need not exist yet.
-// Without roots it tells every child of / that is the root of a cluster
-// (root.Marked), from when it is until it is deleted. The error is root.Clean's.
+// Without roots it tells every znode that is the root of a cluster
+// (root.MarkedAt), from when it is until it is deleted. The error is root.Clean's.
 func New(server *shim.Server, roots ...string) (*Source, error) {
 	clean, err := root.Clean(roots)
 	if err != nil {
 		return nil, err
 	}
-	s := &Source{server: server, scope: shim.TreeScope{Choose: root.Marked}}
+	s := &Source{server: server, scope: shim.TreeScope{Choose: root.Marked, Marks: root.DeepMarks()}}
 	for _, r := range clean {
 		s.scope.Roots = append(s.scope.Roots, znode.Path(r))
 	}

@@ -280,3 +280,38 @@ func TestRootsAreChecked(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+// TestDeepClustersAreFound: a cluster below a chroot is told, whether it was there before or comes later, and other
+// programs at that depth are not.
+func TestDeepClustersAreFound(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		server := start(t, mem.New())
+		defer server.Close()
+		c := client(t, server)
+		defer c.Close()
+		sourcetest.Create(t, c, "/z", "/z/hbase", "/z/hbase/hbaseid", "/z/app", "/z/app/master", "/z/app/rs")
+		m := &sourcetest.Mirror{Roots: []string{"/z/hbase", "/a/b/c"}}
+		source, err := New(server)
+		if err != nil {
+			t.Fatal(err)
+		}
+		go func() { _ = source.Follow(t.Context(), m) }()
+		same := func(roots ...string) {
+			t.Helper()
+			time.Sleep(5 * time.Second)
+			sourcetest.Same(t, m, c, roots...)
+		}
+		same("/z/hbase")
+		sourcetest.Create(t, c, "/a", "/a/b", "/a/b/c", "/a/b/c/rs")
+		same("/z/hbase")
+		sourcetest.Create(t, c, "/a/b/c/backup-masters", "/z/hbase/rs")
+		same("/z/hbase", "/a/b/c")
+		for _, p := range []string{"/a/b/c/rs", "/a/b/c/backup-masters", "/a/b/c"} {
+			if err := c.Delete(p, -1); err != nil {
+				t.Fatal(err)
+			}
+		}
+		sourcetest.Create(t, c, "/a/b/c", "/a/b/c/x")
+		same("/z/hbase")
+	})
+}

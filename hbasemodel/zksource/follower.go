@@ -112,7 +112,7 @@ func (f *follower) absorb() {
 			switch {
 			case n.parent == nil:
 				need |= needAll
-			case n.parent.kind == top: // whose list is read late
+			case n.parent.kind != shown: // whose list is read late
 				f.drop(n, 0)
 			default:
 				n.gone = true

@@ -13,7 +13,7 @@ type kind int
 
 const (
 	shown     kind = iota // the sink is told of it
-	candidate             // a child of / that is not known to be a cluster's root
+	candidate             // a znode near / that is not known to be a cluster's root
 	top                   // / itself, of which the candidates are children
 )
 

@@ -23,9 +23,9 @@ type Options struct {
 	// looked up anew for each connection.
 	Servers []string
 	// Roots are told with all that is below them, also when they come to exist
-	// later. Without roots every child of / that is the root of a cluster
-	// (root.Marked) is, from when that was seen, at most about a second late, until
-	// it is deleted.
+	// later. Without roots every znode that is the root of a cluster
+	// (root.MarkedAt) is, from when that was seen, some seconds late at most, until
+	// it is deleted. The search goes three levels deep, and not below a znode with more than 32 children.
 	Roots []string
 	// SessionTimeout is asked for: 30 s if it is 0. A server that is silent for two
 	// thirds of it is given up.

@@ -4,12 +4,21 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/hquorum/hquorum/hbasemodel/root"
 	"github.com/hquorum/hquorum/internal/client"
 	"github.com/hquorum/hquorum/internal/gozk"
 	"github.com/hquorum/hquorum/internal/shim/proto"
 	"github.com/hquorum/hquorum/shim/znode"
+)
+
+// Each candidate costs the quorum a read and a watch, so the search for clusters is bounded.
+const (
+	// deepestRoot is how many names the path of a cluster's root may have.
+	deepestRoot = 3
+	// mostCandidates is how many children a znode other than / may have for them to be looked at.
+	mostCandidates = 32
 )
 
 // plant adds a znode of which need has to be read.
@@ -33,7 +42,7 @@ func (f *follower) grow(parent *node, name string) {
 	switch {
 	case parent.kind == shown:
 		f.plant(parent, parent.child(name), shown, needAll)
-	case name != root.Reserved:
+	case parent.kind != top || name != root.Reserved:
 		f.plant(parent, parent.child(name), candidate, needAll)
 	}
 }
@@ -148,12 +157,20 @@ func (f *follower) looked(v visit) {
 		f.extend(v)
 		return
 	}
-	n.lists++
-	if root.Marked(func(name string) bool { return slices.Contains(v.names, name) }) {
-		n.kind = shown
-		f.await(n)
-		f.want(n, needAll)
+	if !root.MarkedAt(n.path, func(name string) bool { return slices.Contains(v.names, name) }) {
+		f.shrink(v)
+		if strings.Count(n.path, "/") < deepestRoot && len(v.names) <= mostCandidates {
+			f.extend(v)
+		}
+		return
 	}
+	n.lists++
+	for _, child := range n.children {
+		f.drop(child, 0)
+	}
+	n.kind = shown
+	f.await(n)
+	f.want(n, needAll)
 }
 
 // show tells what a visit has found.

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"net/url"
+	"slices"
 	"strings"
 	"syscall"
 	"time"
@@ -295,11 +296,16 @@ func (j *job) chosen(ctx context.Context) ([]string, error) {
 	return nil, fmt.Errorf("%s has no HBase cluster under %s, but under %s", j.whom, j.cluster, strings.Join(all, ", "))
 }
 
-// one gives the cluster that was named, or the only one.
+// one gives the cluster that was named, or the only one. A single child of / wins over deeper ones, which releases
+// before 1.1.0 did not see.
 func (j *job) one(ctx context.Context) (string, error) {
 	some, err := j.chosen(ctx)
 	if err != nil {
 		return "", err
+	}
+	deep := func(parent string) bool { return strings.Count(parent, "/") > 1 }
+	if top := slices.DeleteFunc(slices.Clone(some), deep); len(top) == 1 {
+		return top[0], nil
 	}
 	if len(some) > 1 {
 		return "", fmt.Errorf("%s has several HBase clusters: choose with --cluster one of %s", j.whom, strings.Join(some, ", "))

@@ -84,7 +84,7 @@ There is no login: keep it on a loopback address, or behind a proxy with a login
 	files.Register(flags, "at")
 	flags.StringVar(&address, "listen", "127.0.0.1:8080", "address to serve on")
 	flags.StringSliceVar(&hosts, "admin-hosts", nil, "host names that it accepts, besides localhost and IP addresses; *: any; empty: any, unless it listens on loopback")
-	flags.StringSliceVar(&parents, "znode-parent", nil, "parent znodes of the HBase clusters, such as /hbase,/hbase-secure; empty: find them below /")
+	flags.StringSliceVar(&parents, "znode-parent", nil, "parent znodes of the HBase clusters, such as /hbase,/hbase-secure; empty: find them")
 	return cmd
 }
 

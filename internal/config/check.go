@@ -31,6 +31,9 @@ func (o *Options) Check() error {
 			return fmt.Errorf("--znode-parent %q is not the path of a znode, such as /hbase", parent)
 		}
 	}
+	if _, err := o.Networks(); err != nil {
+		return err
+	}
 	switch {
 	case o.Pprof && o.AdminListen == "":
 		return fmt.Errorf("--pprof needs --admin-listen: profiles are served there")

@@ -45,6 +45,7 @@ type Options struct {
 	ZnodeParents []string
 	// CrashDetection ends sessions of HBase's servers whose processes have died at once.
 	CrashDetection bool
+	CrashNetworks  []string
 	Guard          bool
 
 	DrainTimeout time.Duration
@@ -102,9 +103,11 @@ func (o *Options) Register(fs *pflag.FlagSet) {
 	millisVar(fs, &o.ContainerCheckInterval, "container-check-interval", time.Minute, time.Millisecond, "how often to delete empty containers and expired TTL znodes")
 	sizeVar(fs, &o.MaxBuffer, "jute-maxbuffer", 0xfffff, 1<<10, "largest request in bytes (ZooKeeper's jute.maxbuffer)")
 
-	listVar(fs, &o.ZnodeParents, "znode-parent", nil, "parent znodes of the HBase clusters (zookeeper.znode.parent), such as /hbase,/hbase-secure; empty: find them below /")
+	listVar(fs, &o.ZnodeParents, "znode-parent", nil, "parent znodes of the HBase clusters (zookeeper.znode.parent), such as /hbase,/hbase-secure; empty: find them")
 	boolVar(fs, &o.Guard, "guard", false, "refuse writes that would break an HBase cluster: deleting a live server's znode, a malformed master")
 	boolVar(fs, &o.CrashDetection, "crash-detection", true, "end the session of a master or region server as soon as its process has crashed, not after its timeout (needs --keep-departures)")
+	listVar(fs, &o.CrashNetworks, "crash-detection-networks", nil, "networks such as 10.2.0.0/16 in which hquorum may "+
+		"connect to the port of a server whose own connection comes from another address")
 	millisVar(fs, &o.KeepDepartures, "keep-departures", 7*24*time.Hour, 0, "how long to remember why masters and region servers left; 0: not at all")
 	millisVar(fs, &o.History.Age, "keep-history", 7*24*time.Hour, 0, "how long to keep the history, which can show any past moment; 0: keep none")
 	sizeVar(fs, &o.History.Size, "history-size", 1e9, 1<<20, "largest size of the history in bytes")

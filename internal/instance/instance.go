@@ -115,7 +115,7 @@ func (s *Instance) Close() error {
 }
 
 // Noted says of which znodes it is kept who made them and why they are gone: of HBase's servers below
-// the clusters' parents, nil for any child of /, and of those of other programs. All servers of a quorum
+// the clusters' parents, nil for any znode, and of those of other programs. All servers of a quorum
 // have to agree on it.
 func Noted(parents []string) func(znode.Path) bool {
 	return func(p znode.Path) bool { return root.Noted(string(p), parents) || programs.Server(string(p)) }

@@ -3,7 +3,6 @@ package past
 import (
 	"cmp"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel"
@@ -20,7 +19,7 @@ type publisher struct {
 	roots []string
 	// corrected is Options.Corrected.
 	corrected func(hbasemodel.Departure) hbasemodel.Departure
-	// chosen are the children of / that are clusters, where there are no roots.
+	// chosen are the parents of the clusters, where there are no roots.
 	chosen map[string]bool
 	// children counts those of each znode.
 	children map[znode.Path]int
@@ -86,7 +85,7 @@ func (p *publisher) publish(changes []datatree.Change) {
 		case record.ZnodeCreated:
 			p.children[c.Path.Parent()]++
 			if p.choose(c.Path) {
-				p.putAll(func(path znode.Path) bool { return top(path) == top(c.Path) })
+				p.putAll(func(path znode.Path) bool { return root.Within(string(path), string(c.Path.Parent())) })
 				continue
 			}
 			p.put(c.Path.Parent())
@@ -105,29 +104,26 @@ func (p *publisher) publish(changes []datatree.Change) {
 	}
 }
 
-// choose reports whether the znode at path, which is there, makes the child of / above it a cluster
-// that is to be told.
+// choose reports whether the znode at path, which is there, makes its parent a cluster that is to be told.
 func (p *publisher) choose(path znode.Path) bool {
-	above := top(path)
-	if len(p.roots) > 0 || p.chosen[above] || string(path.Parent()) != above || above == "/"+root.Reserved {
+	above := path.Parent()
+	marks := root.MarkedAt(string(above), func(name string) bool { return name == path.Name() })
+	if !marks || len(p.roots) > 0 || above == znode.Root || root.Within(string(above), "/"+root.Reserved) {
 		return false
 	}
-	p.chosen[above] = root.Marked(func(name string) bool { return name == path.Name() })
-	return p.chosen[above]
+	told := p.follows(above)
+	p.chosen[string(above)] = true
+	return !told
 }
 
 // follows reports whether the sink is told of path.
 func (p *publisher) follows(path znode.Path) bool {
-	if len(p.roots) == 0 {
-		return p.chosen[top(path)]
+	for above := path; above != znode.Root; above = above.Parent() {
+		if p.chosen[string(above)] {
+			return true
+		}
 	}
 	return slices.ContainsFunc(p.roots, func(r string) bool { return root.Within(string(path), r) })
-}
-
-// top returns the child of / that path is or is below, and / for /.
-func top(path znode.Path) string {
-	name, _, _ := strings.Cut(string(path[1:]), "/")
-	return "/" + name
 }
 
 // departed says why an ephemeral znode was deleted: as known does or, if that has nothing, as far as the transaction

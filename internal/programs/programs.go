@@ -5,7 +5,6 @@ package programs
 import (
 	"encoding/json"
 	"net"
-	"net/url"
 	"regexp"
 	"strconv"
 	"strings"
@@ -116,16 +115,18 @@ var servers = []struct {
 }{
 	{"/brokers/ids/*", func(_ string, data []byte) string {
 		broker := KafkaBroker(data)
-		if endpoint, err := url.Parse(broker); err == nil && endpoint.Host != "" {
-			return endpoint.Host
+		if _, address, named := strings.Cut(broker, "://"); named { // no URL: the name may be SASL_SSL
+			return address
 		}
 		return broker
 	}},
 	{"/live_nodes/*", func(name string, _ []byte) string { // 10.0.0.1:8983_solr
-		address, _, _ := strings.Cut(name, "_")
-		return address
+		colon := strings.LastIndexByte(name, ':') + 1 // the host may have an underscore, too
+		port, _, _ := strings.Cut(name[colon:], "_")
+		return name[:colon] + port
 	}},
 	{"/ledgers/available/*", func(name string, _ []byte) string { return name }},
+	{"/ledgers/available/readonly/*", func(name string, _ []byte) string { return name }},
 	// The session is the failover controller's, which is another process than the NameNode.
 	{"/ActiveStandbyElectorLock", func(_ string, data []byte) string { return ActiveHadoopServer(data).Failover }},
 }

@@ -11,6 +11,10 @@ func TestPort(t *testing.T) {
 	}{
 		{"/kafka/prod/brokers/ids/1", `{"host":"k1","port":9092}`, "k1:9092", true},
 		{"/brokers/ids/1", `{"host":null,"port":-1,"endpoints":["SSL://k1:9093"]}`, "k1:9093", true},
+		{"/brokers/ids/1", `{"host":null,"port":-1,"endpoints":["SASL_SSL://k1:9094"]}`, "k1:9094", true},
+		{"/brokers/ids/1", `{"host":null,"port":-1,"endpoints":["MY_OWN://[fd00::1]:9094"]}`, "[fd00::1]:9094", true},
+		{"/solr/live_nodes/app_solr_1:8983_solr", "", "app_solr_1:8983", true},
+		{"/ledgers/available/readonly/b1:3181", "", "b1:3181", true},
 		{"/brokers/ids/1", "?", "", true},
 		{"/brokers/topics/1", `{"host":"k1","port":9092}`, "", false},
 		{"/solr/live_nodes/10.0.0.1:8983_solr", "", "10.0.0.1:8983", true},

@@ -43,6 +43,9 @@ func configureHBase(c *shim.Config, o config.Options) error {
 	if err != nil {
 		return err
 	}
+	if c.ProcessNetworks, err = o.Networks(); err != nil {
+		return err
+	}
 	c.Sought = func(p znode.Path) bool { return root.Sought(string(p), parents) }
 	if o.KeepDepartures > 0 {
 		c.Noted = instance.Noted(parents)

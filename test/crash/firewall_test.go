@@ -50,6 +50,7 @@ func TestFirewallsAndProxies(t *testing.T) {
 	await(t, "the wrong verdict", func() bool { return !s.listed(meshed) })
 	sidecar.start()
 	s.wantAdmitted(meshed)
+	s.wantDeepCluster() // here, because a quorum of three takes its time to start
 }
 
 // behindFirewalls starts a region server for each way to reject packets, and returns them with the rules for that.

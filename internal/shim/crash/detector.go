@@ -3,6 +3,7 @@ package crash
 import (
 	"context"
 	"net"
+	"net/netip"
 	"slices"
 	"sync"
 	"time"
@@ -31,6 +32,8 @@ type Options struct {
 	Port func(path znode.Path, data []byte) string
 	// Cluster returns the znode of the cluster that such a znode belongs to; nil: its parent.
 	Cluster func(znode.Path) znode.Path
+	// Networks are where a port may be although the connection of its process comes from another address.
+	Networks []netip.Prefix
 	// LastReport, if set, returns when the process behind a znode has last reported to its master, by any clock. find
 	// returns the name and the address of the port of another process, or empty strings.
 	LastReport func(ctx context.Context, of znode.Path, find func(znode.Path) (name, address string)) (time.Time, error)
@@ -67,7 +70,9 @@ type process struct {
 	// The rest is under Detector.mu.
 	paths   []znode.Path // its znodes, sorted
 	ports   []port       // in the order of names, when all have taken a connection
-	trouble error        // why they take none although it lives
+	guessed bool         // one is at the address of its connection, which its name does not resolve to
+	shared  bool         // and another process has had the same
+	trouble trouble
 	line    lineState
 	client  string    // its address, host:port
 	absent  time.Time // since when it has no connection; zero: it has one, or is none of this server's business
@@ -150,6 +155,7 @@ func (d *Detector) update(ctx context.Context) {
 			delete(d.processes, id)
 		}
 	}
+	d.markShared()
 	for id, found := range now {
 		p := d.processes[id]
 		if p == nil {

@@ -99,7 +99,8 @@ func (d *Detector) looksDead(ctx context.Context, p *process) bool {
 	if err == nil { // it has outlived its connection, so how that ended says nothing about later
 		p.ending = ending{}
 	}
-	return refuse && (p.line == lineBroken || p.line == noLine && !p.ending.at.IsZero())
+	unprompted := p.line == lineBroken || p.line == noLine && !p.ending.at.IsZero()
+	return refuse && unprompted && !p.shared
 }
 
 // othersAnswer reports whether this machine still has its network: another process that is connected takes a

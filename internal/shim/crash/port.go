@@ -5,12 +5,13 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"net/netip"
+	"os"
 	"slices"
 	"syscall"
 	"time"
 
 	"github.com/hquorum/hquorum/internal/pause"
-	"github.com/hquorum/hquorum/shim/znode"
 )
 
 // port is where a process has taken a connection, as an IP address and a port.
@@ -23,10 +24,22 @@ func dialSilently(ctx context.Context, address string) (net.Conn, error) {
 	return (&net.Dialer{KeepAlive: -1}).DialContext(ctx, "tcp", address)
 }
 
+// dial opens a connection to a port. Its error is for operators.
 func (d *Detector) dial(ctx context.Context, to port) (net.Conn, error) {
 	ctx, cancel := context.WithTimeout(ctx, connectTimeout)
 	defer cancel()
-	return d.o.Dial(ctx, string(to))
+	c, err := d.o.Dial(ctx, string(to))
+	switch {
+	case err == nil:
+		return c, nil
+	case refused(err):
+		return nil, fmt.Errorf("%s: %w; it listens at another address, or a firewall rejects", to, syscall.ECONNREFUSED)
+	case errors.Is(err, syscall.EHOSTUNREACH), errors.Is(err, syscall.ENETUNREACH):
+		return nil, fmt.Errorf("there is no route to %s, or a firewall rejects", to)
+	case ctx.Err() != nil, os.IsTimeout(err):
+		return nil, fmt.Errorf("%s does not answer; a firewall may drop the packets", to)
+	}
+	return nil, err
 }
 
 // connect returns nil if a port takes a connection.
@@ -48,21 +61,17 @@ const (
 // learn connects to all ports of a process, again and again until they take a connection. It returns them, or nil if
 // the process is gone.
 func (d *Detector) learn(ctx context.Context, p *process) []port {
-	next := firstTry
-	for {
+	for next := firstTry; ; {
 		d.mu.Lock()
 		client, here := p.client, p.absent.IsZero()
 		d.mu.Unlock()
 		if here {
-			ports, err := d.resolve(ctx, p.names, client)
-			if err == nil {
+			ports, guessed, err := d.resolveAll(ctx, p.names, hostOf(client))
+			if d.noteTrouble(p, err); err == nil {
 				d.mu.Lock()
 				defer d.mu.Unlock()
-				p.ports, p.trouble = ports, nil
+				p.ports, p.guessed = ports, guessed
 				return ports
-			}
-			if next > firstTry { // it may be starting
-				d.noteTrouble(p, err)
 			}
 			d.o.Log.Debug().Err(err).Strs("ports", p.names).Msg("a crash of this server would be noticed by its session's timeout only")
 		}
@@ -75,77 +84,80 @@ func (d *Detector) learn(ctx context.Context, p *process) []port {
 	}
 }
 
-// noteTrouble notes why the port of p has taken no connection, nil if it has.
-func (d *Detector) noteTrouble(p *process, err error) {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	p.trouble = err
-}
-
-// Unseen returns the servers, by session, whose crash could not be noticed from here: they live, but their ports cannot
-// be reached. A port that refuses is none of these: the program behind it may not listen.
-func (d *Detector) Unseen() map[znode.SessionID][]string {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	unseen := map[znode.SessionID][]string{}
-	for id, p := range d.processes {
-		if p.trouble != nil && !refused(p.trouble) {
-			unseen[id] = p.names
-		}
-	}
-	return unseen
-}
-
-// resolve returns for each host:port an address that takes a connection. It connects to the client's own machine only:
-// else any client could have this server connect to others, and another machine under that name would prove nothing.
-func (d *Detector) resolve(ctx context.Context, names []string, client string) ([]port, error) {
-	ports := make([]port, 0, len(names))
+// resolveAll resolves each name. guessed says that one of them was.
+func (d *Detector) resolveAll(ctx context.Context, names []string, client netip.Addr) ([]port, bool, error) {
+	ports, guessed := make([]port, 0, len(names)), false
 	for _, name := range names {
-		host, number, err := net.SplitHostPort(name)
+		found, named, err := d.resolve(ctx, name, client)
 		if err != nil {
-			return nil, err
+			return nil, false, err
 		}
-		addresses, err := net.DefaultResolver.LookupIP(ctx, "ip", host)
-		if err != nil {
-			return nil, err
-		}
-		found := port("")
-		for _, ip := range addresses {
-			if own := hostOf(client); !ip.Equal(own) && !(isHere(ip) && isHere(own)) {
-				err = fmt.Errorf("its connection comes from another address, %s", client)
-				continue
-			}
-			candidate := port(net.JoinHostPort(ip.String(), number))
-			if err = d.connect(ctx, candidate); err == nil {
-				found = candidate
-				break
-			}
-		}
-		if found == "" {
-			return nil, fmt.Errorf("%s: %w", name, err)
-		}
-		ports = append(ports, found)
+		ports, guessed = append(ports, found), guessed || !named
 	}
-	return ports, nil
+	return ports, guessed, nil
 }
 
-// hostOf returns the IP address of a client, host:port; nil if there is none.
-func hostOf(client string) net.IP {
-	host, _, err := net.SplitHostPort(client)
+// resolve returns an address that takes a connection for a host:port. It connects only to the client's own machine
+// and to Options.Networks: else any client could have this server connect anywhere.
+//
+// If the name is that of another address, such as a Service's or a second network's, the client's own address comes
+// first: a Service's answer says nothing about the process. named is false then.
+func (d *Detector) resolve(ctx context.Context, name string, client netip.Addr) (found port, named bool, err error) {
+	host, number, err := net.SplitHostPort(name)
 	if err != nil {
-		return nil
+		return "", false, err
 	}
-	return net.ParseIP(host)
+	addresses, err := net.DefaultResolver.LookupNetIP(ctx, "ip", host)
+	if err != nil {
+		return "", false, fmt.Errorf("its name %s does not resolve on hquorum's machine", host)
+	}
+	var own, allowed []netip.Addr
+	for _, ip := range addresses {
+		switch ip = ip.Unmap(); {
+		case ip == client, isHere(ip) && isHere(client):
+			own = append(own, ip)
+		case slices.ContainsFunc(d.o.Networks, func(n netip.Prefix) bool { return n.Contains(ip) }):
+			allowed = append(allowed, ip)
+		}
+	}
+	if len(own) == 0 && client.IsValid() && !client.IsLoopback() { // loopback is another machine for each member
+		if found, err = d.firstOpen(ctx, []netip.Addr{client}, number); err == nil {
+			return found, false, nil
+		}
+	}
+	if own = append(own, allowed...); len(own) == 0 {
+		return "", false, fmt.Errorf("it names itself %s but connects from %s, where its port cannot be reached; "+
+			"let it listen on all addresses, or add its network to --crash-detection-networks", addresses[0].Unmap(), client)
+	}
+	found, err = d.firstOpen(ctx, own, number)
+	return found, true, err
+}
+
+// firstOpen returns the first address at which a port takes a connection. There is at least one address.
+func (d *Detector) firstOpen(ctx context.Context, addresses []netip.Addr, number string) (found port, err error) {
+	for _, ip := range addresses {
+		found = port(net.JoinHostPort(ip.String(), number))
+		if err = d.connect(ctx, found); err == nil {
+			break
+		}
+	}
+	return found, err
+}
+
+// hostOf returns the IP address of a client, host:port. It is not valid if there is none.
+func hostOf(client string) netip.Addr {
+	address, _ := netip.ParseAddrPort(client)
+	return address.Addr().Unmap()
 }
 
 // isHere reports whether an IP address is this machine's.
-func isHere(ip net.IP) bool {
+func isHere(ip netip.Addr) bool {
 	if ip.IsLoopback() {
 		return true
 	}
 	own, err := net.InterfaceAddrs()
 	return err == nil && slices.ContainsFunc(own, func(a net.Addr) bool {
 		n, is := a.(*net.IPNet)
-		return is && n.IP.Equal(ip)
+		return is && n.IP.Equal(ip.AsSlice())
 	})
 }
