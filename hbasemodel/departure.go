@@ -60,6 +60,10 @@ type Departure struct {
 	Crashed bool `json:"crashed,omitempty" doc:"its process had died, which was noticed before the timeout"`
 	// Returned is when an owner that was taken for crashed came back. Crashed is false then.
 	Returned time.Time `json:"returned,omitzero" doc:"when it came back, after it was taken for crashed by mistake"`
+	// EndedBy is for CauseExpired: the operator who ended the session.
+	EndedBy string `json:"endedBy,omitempty" doc:"who ended its session with hquorum expire, as user@host"`
+	// Limit names the option that turned away connections from the owner's machine while the owner had none.
+	Limit string `json:"limit,omitempty" doc:"the limit that turned away connections from its machine meanwhile"`
 	// By and ByAddress are the session that deleted the znode, for CauseDeleted.
 	By        SessionID `json:"by,omitzero"`
 	ByAddress string    `json:"byAddress,omitempty"`

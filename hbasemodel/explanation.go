@@ -18,6 +18,9 @@ func (l *Leaver) explain(by payload.ServerName) string {
 			return "taken for crashed by mistake: its connection ended and its port refused new ones, but it came back " +
 				duration.Text(max(l.Returned.Sub(l.Left), 0)) + " later"
 		}
+		if l.EndedBy != "" {
+			return "ended by " + l.EndedBy + " with hquorum expire, after " + duration.Text(l.Left.Sub(l.Heard)) + " of silence"
+		}
 		if l.Crashed {
 			return "crashed: its connection ended and its port refuses new ones; noticed after " + duration.Text(l.Left.Sub(l.Heard)) +
 				", the timeout is " + duration.Text(millis(l.TimeoutMs))
@@ -32,7 +35,7 @@ func (l *Leaver) explain(by payload.ServerName) string {
 		if l.Shim != "" {
 			shim = "hquorum server " + l.Shim + ", which kept its session,"
 		}
-		return shim + " stopped, and the session was not resumed" + within(l.TimeoutMs)
+		return shim + " stopped, and the session was not resumed" + within(l.TimeoutMs) + l.lockout()
 	}
 	return "cause unknown: this quorum does not record it"
 }
@@ -50,6 +53,9 @@ func (l *Leaver) silence() string {
 			text += ", timeout " + duration.Text(millis(l.TimeoutMs))
 		}
 	}
+	if l.Limit != "" {
+		return text + l.lockout()
+	}
 	switch l.Connection {
 	case ConnectionEnded:
 		text += "; its connection had ended, as when a process dies"
@@ -60,6 +66,14 @@ func (l *Leaver) silence() string {
 		text += "; pings had been up to " + duration.Text(millis(l.SilenceMs)) + " apart"
 	}
 	return text
+}
+
+// lockout names the limit that may have kept the server out, if there was one.
+func (l *Leaver) lockout() string {
+	if l.Limit == "" {
+		return ""
+	}
+	return "; the limit --" + l.Limit + " turned away connections from its machine"
 }
 
 func (l *Leaver) withdrawal() string {

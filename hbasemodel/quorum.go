@@ -120,6 +120,9 @@ type Session struct {
 	Unreachable []string `json:"unreachable,omitempty" doc:"ports at which the quorum cannot connect to the process, so that its crash is noticed late"`
 	// Unseen says why a crash of the client's process would be noticed by the timeout only.
 	Unseen string `json:"unseen,omitempty" doc:"why a crash of the process would be noticed by the timeout only"`
+	// SilentSince is when the client, a server, was heard last if it should have been heard since. Every member of
+	// an hquorum knows it.
+	SilentSince time.Time `json:"silentSince,omitzero" doc:"when a server that is overdue was heard last"`
 	// Role and Servers are the reader's to fill in (Model.Roles): a process may be
 	// a master and a region server.
 	Role    Role     `json:"role" enum:"master,backup-master,region-server,tool,client"`

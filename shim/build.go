@@ -103,6 +103,7 @@ func (s *Server) newHub(outbox *conn.Outbox) *conn.Hub {
 		MaxFrame:         c.MaxBuffer,
 		MaxPerAddress:    max(c.MaxClientCnxns, 0),
 		Max:              c.MaxCnxns,
+		Reserve:          s.crashes,
 		Throttle:         c.Throttle,
 		HandshakeTimeout: handshakeTimeout,
 		StoreTimeout:     s.storeTimeout(),

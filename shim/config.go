@@ -144,6 +144,9 @@ type Config struct {
 	// sure that the process has crashed (Departure.Crashed), instead of after the session's timeout. It
 	// must be short, and not change the data.
 	ProcessPort func(path znode.Path, data []byte) string
+	// NoCrashDetection has this server connect to no such port. ProcessPort then only says which sessions are those
+	// of servers: these may be resumed beyond the limits on connections, and be ended by Expire.
+	NoCrashDetection bool
 	// ProcessCluster returns the znode of the cluster that such a znode belongs to. After a wrong verdict no process of
 	// that cluster is judged until ResumeCrashDetection. It must be short. Default: the znode's parent.
 	ProcessCluster func(znode.Path) znode.Path

@@ -17,6 +17,7 @@ func (s *Server) newCrashDetector() *crash.Detector {
 		Store:      s.store,
 		Server:     s.cfg.ID,
 		Port:       s.cfg.ProcessPort,
+		Off:        s.cfg.NoCrashDetection,
 		Cluster:    s.cfg.ProcessCluster,
 		Networks:   s.cfg.ProcessNetworks,
 		LastReport: s.cfg.LastReport,
@@ -63,5 +64,31 @@ func (s *Server) Corrected(d Departure) Departure {
 	if m, made := s.crashes.Mistake(d.Session); made && d.Crashed {
 		d.Crashed, d.Returned = false, m.Returned
 	}
+	if timedOut := d.Cause == CauseExpired || d.Cause == CauseShimDied; timedOut && d.Returned.IsZero() && !d.Crashed {
+		d.Limit = s.crashes.Limit(d.Session, d.Left.Add(-d.Timeout))
+	}
 	return d
+}
+
+// Expired is a process whose session Expire has ended.
+type Expired struct {
+	Session znode.SessionID
+	// Znodes are those of its znodes that name its port, sorted.
+	Znodes []znode.Path
+	// Heard is when it was heard last.
+	Heard time.Time
+}
+
+// Expire ends the sessions of the processes on a machine that is off, whichever servers keep them. host is its name
+// as Config.ProcessPort has it, or the IP address of its connections. by names who asks (Departure.EndedBy). If one
+// of the processes is still heard from, Expire ends nothing and says so.
+func (s *Server) Expire(ctx context.Context, host, by string) (list []Expired, err error) {
+	if by == "" {
+		return nil, errNobody
+	}
+	all, err := s.crashes.Expire(ctx, host, by)
+	for _, e := range all {
+		list = append(list, Expired(e))
+	}
+	return list, err
 }

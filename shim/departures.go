@@ -64,6 +64,11 @@ type Departure struct {
 	// Returned is when an owner that was taken for crashed came back with its session's password. Crashed is false
 	// then.
 	Returned time.Time
+	// EndedBy is for CauseExpired: who has ended the session with Server.Expire.
+	EndedBy string
+	// Limit names the option, such as max-client-cnxns, that turned away connections from the owner's machine while
+	// the owner had none.
+	Limit string
 	// By is the session that deleted the znode, ByAddress its client's host:port;
 	// for CauseDeleted.
 	By        znode.SessionID
@@ -75,11 +80,13 @@ type Departure struct {
 // departureOf translates what is stored; ok is false if that could not be read.
 func departureOf(s record.Ephemeral, d *record.Departure) (out Departure, ok bool) {
 	cause := Cause(d.Cause.String())
+	byAddress, endedBy := d.Authors()
 	return Departure{
 		Path: s.Path, Session: s.Session, Czxid: d.Czxid, Since: time.UnixMilli(s.Since), Left: moment(d.Left), Cause: cause,
 		Address: d.Address, Timeout: time.Duration(d.Timeout) * time.Millisecond,
 		Heard: moment(d.Heard), Silence: time.Duration(d.Silence) * time.Millisecond,
-		Connection: Connection(d.Connection.String()), Crashed: d.Crashed(), By: d.By, ByAddress: d.ByAddress, Shim: d.Server,
+		Connection: Connection(d.Connection.String()), Crashed: d.Crashed(), Shim: d.Server,
+		By: d.By, ByAddress: byAddress, EndedBy: endedBy,
 	}, cause != ""
 }
 

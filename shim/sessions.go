@@ -32,6 +32,8 @@ type Session struct {
 	Unreachable []string
 	// Unseen says why a crash of that process would be noticed by the timeout only, empty if it would be at once.
 	Unseen string
+	// SilentSince is when that process was heard last, if it should have been heard since. Every server knows it.
+	SilentSince time.Time
 
 	// Heard is when the client was heard last, Silence its longest silence in the
 	// minutes before.
@@ -62,11 +64,11 @@ func (s *Server) Sessions() []Session {
 		}
 	})
 	watches := s.watches.CountBySession()
-	unseen := s.crashes.Unseen()
+	unseen, silent := s.crashes.Unseen(), s.crashes.Silent()
 	now := time.Now()
 	for i := range all {
 		x := &all[i]
-		x.Unreachable, x.Unseen = unseen[x.ID].Unreachable, unseen[x.ID].Why
+		x.Unreachable, x.Unseen, x.SilentSince = unseen[x.ID].Unreachable, unseen[x.ID].Why, silent[x.ID]
 		info, ok := kept[x.ID]
 		if !ok || x.Shim != s.cfg.ID {
 			continue

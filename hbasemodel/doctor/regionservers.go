@@ -59,8 +59,9 @@ func regionServers(t Thresholds) []Rule {
 			ID: "R6", Name: "session-near-expiry", Severity: Warning,
 			Explanation: "HBase's client pings the quorum after a third of the session's timeout. If it has been silent for two thirds, it is paused, usually by garbage " +
 				"collection, or cut off. When the session expires, the master considers the server dead, and the server aborts.",
-			Advice: "Look at the process (`jstat -gcutil PID 1000`), the machine's swap, and its network. If such pauses are normal, raise zookeeper.session.timeout.",
-			look:   &look{needs: sessions, check: nearExpiry},
+			Advice: "Look at the process (`jstat -gcutil PID 1000`), the machine's swap, and its network. If such pauses are normal, raise zookeeper.session.timeout. " +
+				"If you know that the machine is off, run `hquorum expire HOST` on a machine of the quorum instead of waiting.",
+			look: &look{needs: sessions, check: nearExpiry},
 		},
 		{
 			ID: "R7", Name: "short-session-timeout", Severity: Info,
@@ -232,30 +233,43 @@ func nearExpiry(x *examination) {
 	heard := false
 	for _, s := range x.Sessions {
 		heard = heard || !s.Heard.IsZero()
-		if s.Cluster != x.parent || s.Heard.IsZero() || s.Role == hbasemodel.RoleTool || s.Role == hbasemodel.RoleClient {
+		last := cmp.Or(s.Heard, s.SilentSince)
+		if s.Cluster != x.parent || last.IsZero() || s.Role == hbasemodel.RoleTool || s.Role == hbasemodel.RoleClient {
 			continue
 		}
-		silent, timeout := x.Asked.Sub(s.Heard), millis(s.TimeoutMs)
-		if timeout == 0 || float64(silent) <= x.t.NearExpiry*float64(timeout) {
+		silent, timeout := x.Asked.Sub(last), millis(s.TimeoutMs)
+		near := float64(silent) > x.t.NearExpiry*float64(timeout)
+		if timeout == 0 || !near && s.SilentSince.IsZero() {
 			continue
 		}
 		if !s.Connected && x.replaced(s.Servers) {
 			continue
 		}
-		f := finding{subject: s.ID.String(), since: s.Heard, znodes: few(s.Ephemerals)}
+		f := finding{subject: s.ID.String(), since: last, znodes: few(s.Ephemerals)}
+		if !near {
+			f.severity = Info
+		}
 		who := "A " + string(s.Role)
 		if len(s.Servers) > 0 {
 			f.subject, who = s.Servers[0], strings.Join(s.Servers, ", ")
 		}
 		f.message = fmt.Sprintf("%s was silent for %s of the %s that its session allows.", who, duration.Text(silent), duration.Text(timeout))
-		if !s.Connected {
+		if s.Told() && !s.Connected {
 			f.message += " Its connection is gone."
+		}
+		if host, _, named := strings.Cut(f.subject, ","); named && !s.SilentSince.IsZero() && plainHost(host) {
+			f.message += " If its machine is off, run `hquorum expire " + host + "`."
 		}
 		x.add(f)
 	}
 	if !heard && len(x.Sessions) > 0 {
 		x.skip("", "the quorum does not report when it last heard from its clients")
 	}
+}
+
+// plainHost reports whether a host's name can go into a command for a shell. Any client can choose it.
+func plainHost(host string) bool {
+	return strings.TrimLeft(strings.ToLower(host), "abcdefghijklmnopqrstuvwxyz0123456789.-_:") == ""
 }
 
 func shortTimeouts(x *examination) {

@@ -61,8 +61,11 @@ func (s *Source) Author(zxid int64) (hbasemodel.Author, bool) {
 // Corrector returns a function that adds to a departure what a server has learned since that was recorded.
 func Corrector(server *shim.Server) func(hbasemodel.Departure) hbasemodel.Departure {
 	return func(d hbasemodel.Departure) hbasemodel.Departure {
-		now := server.Corrected(shim.Departure{Session: znode.SessionID(d.Session), Crashed: d.Crashed})
-		d.Crashed, d.Returned = now.Crashed, now.Returned
+		now := server.Corrected(shim.Departure{
+			Session: znode.SessionID(d.Session), Cause: shim.Cause(d.Cause), Crashed: d.Crashed,
+			Left: d.Left, Timeout: time.Duration(d.TimeoutMs) * time.Millisecond,
+		})
+		d.Crashed, d.Returned, d.Limit = now.Crashed, now.Returned, now.Limit
 		return d
 	}
 }
@@ -81,8 +84,8 @@ func (t translator) Departed(d shim.Departure) {
 		Path: string(d.Path), Session: hbasemodel.SessionID(d.Session), Czxid: int64(d.Czxid), Since: d.Since, Left: d.Left,
 		Cause: hbasemodel.Cause(d.Cause), Address: d.Address, TimeoutMs: d.Timeout.Milliseconds(),
 		Heard: d.Heard, SilenceMs: d.Silence.Milliseconds(), Connection: hbasemodel.Connection(d.Connection), Crashed: d.Crashed,
-		Returned: d.Returned,
-		By:       hbasemodel.SessionID(d.By), ByAddress: d.ByAddress, Shim: d.Shim,
+		Returned: d.Returned, EndedBy: d.EndedBy, Limit: d.Limit,
+		By: hbasemodel.SessionID(d.By), ByAddress: d.ByAddress, Shim: d.Shim,
 	})
 }
 

@@ -53,7 +53,7 @@ HBase and its clients run on it unchanged.`,
 	}{
 		{"serve", "Running a server:", []*cobra.Command{
 			serveCommand(), memberCommand(), healthCommand(), checkCommand(), checkBackendCommand(), dashboardCommand(),
-			crashDetectionCommand(),
+			expireCommand(), crashDetectionCommand(),
 		}},
 		{"move", "Moving from ZooKeeper, and back:", []*cobra.Command{
 			joinCommand(), moveCommand(), leaveCommand(), stayCommand(), importCommand(), exportCommand(),

@@ -248,7 +248,10 @@ func showTroubles(p *page, all []doctor.Anomaly) {
 		}
 	}
 	p.line("%s  %s; hquorum doctor says more", p.label("doctor"), strings.Join(tally, ", "))
-	for _, a := range all[:min(recent, len(all))] {
+	worst := all[:min(recent, len(all))]
+	// There is little time to act on a silent server, so other problems do not hide it.
+	silent := slices.DeleteFunc(slices.Clone(all[len(worst):]), func(a doctor.Anomaly) bool { return a.Rule != "R6" })
+	for _, a := range slices.Concat(worst, silent[:min(recent, len(silent))]) {
 		p.line("%s  %s %s %s", p.label(""), p.paint(severity(a.Severity)), a.Rule, Clean(a.Message))
 	}
 }

@@ -140,8 +140,9 @@ func departure(life record.Ephemeral, why *record.Departure) hbasemodel.Departur
 	d := hbasemodel.Departure{
 		Path: string(life.Path), Session: hbasemodel.SessionID(life.Session), Since: time.UnixMilli(life.Since), Left: time.UnixMilli(why.Left),
 		Czxid: int64(why.Czxid), Cause: hbasemodel.Cause(why.Cause.String()), TimeoutMs: int64(why.Timeout), SilenceMs: int64(why.Silence), Connection: hbasemodel.Connection(why.Connection.String()),
-		Crashed: why.Crashed(), By: hbasemodel.SessionID(why.By), Address: why.Address, ByAddress: why.ByAddress, Shim: why.Server,
+		Crashed: why.Crashed(), By: hbasemodel.SessionID(why.By), Address: why.Address, Shim: why.Server,
 	}
+	d.ByAddress, d.EndedBy = why.Authors()
 	if why.Heard != 0 {
 		d.Heard = time.UnixMilli(why.Heard)
 	}

@@ -50,9 +50,8 @@ func configureHBase(c *shim.Config, o config.Options) error {
 	if o.KeepDepartures > 0 {
 		c.Noted = instance.Noted(parents)
 		c.KeepDepartures = o.KeepDepartures
-		if o.CrashDetection {
-			c.ProcessPort, c.ProcessCluster = instance.ProcessPort, instance.ProcessCluster
-		}
+		c.ProcessPort, c.ProcessCluster = instance.ProcessPort, instance.ProcessCluster
+		c.NoCrashDetection = !o.CrashDetection
 	}
 	if o.Guard {
 		policy, err := guard.New(parents...)

@@ -2,8 +2,10 @@ package server
 
 import (
 	"context"
+	"errors"
 	"net/http"
 	"net/url"
+	"time"
 
 	"github.com/hquorum/hquorum/backend"
 	"github.com/hquorum/hquorum/hbasemodel"
@@ -17,6 +19,7 @@ import (
 const (
 	detectionPath = "/crash-detection"
 	resumePath    = detectionPath + "/resume"
+	expirePath    = "/expire"
 )
 
 // Detection is the state of crash detection.
@@ -38,6 +41,19 @@ func ResumeCrashDetection(ctx context.Context, server *backend.Manager, cluster,
 	return order[[]hbasemodel.Mistake](ctx, server, resumePath+"?"+url.Values{"cluster": {cluster}, "by": {by}}.Encode())
 }
 
+// Expired is a server whose session an operator has ended.
+type Expired struct {
+	Session hbasemodel.SessionID `json:"session"`
+	Znodes  []znode.Path         `json:"znodes"`
+	// Heard is when it was heard last.
+	Heard time.Time `json:"heard"`
+}
+
+// Expire ends the sessions of the servers on a machine that is off. by names who asks.
+func Expire(ctx context.Context, server *backend.Manager, host, by string) ([]Expired, error) {
+	return order[[]Expired](ctx, server, expirePath+"?"+url.Values{"host": {host}, "by": {by}}.Encode())
+}
+
 // takeCrashOrders has s answer the orders about crashed servers.
 func takeCrashOrders(s *instance.Instance, o config.Options) {
 	takeOrder(s, detectionPath, func(context.Context, url.Values) (Detection, error) {
@@ -53,6 +69,16 @@ func takeCrashOrders(s *instance.Instance, o config.Options) {
 	takeOrder(s, resumePath, func(ctx context.Context, asked url.Values) ([]hbasemodel.Mistake, error) {
 		settled, err := s.ResumeCrashDetection(ctx, znode.Path(asked.Get("cluster")), asked.Get("by"))
 		return shimsource.Mistakes(settled), err
+	})
+	takeOrder(s, expirePath, func(ctx context.Context, asked url.Values) (list []Expired, err error) {
+		if o.KeepDepartures == 0 {
+			return nil, errors.New("with --keep-departures=0 hquorum does not know which sessions are those of servers")
+		}
+		all, err := s.Expire(ctx, asked.Get("host"), asked.Get("by"))
+		for _, e := range all {
+			list = append(list, Expired{hbasemodel.SessionID(e.Session), e.Znodes, e.Heard})
+		}
+		return list, err
 	})
 }
 

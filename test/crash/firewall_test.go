@@ -16,8 +16,10 @@ const outage = 7 * time.Second
 // that mistake is admitted.
 func TestFirewallsAndProxies(t *testing.T) {
 	s := newSite(t)
-	s.regionServer("keeps") // nothing happens to it
+	healthy, off := s.regionServer("keeps"), s.regionServer("keeps")
 	lives, rules, impatient := s.behindFirewalls()
+	rules = append(rules, "add rule inet site input ip daddr "+off.host()+" drop",
+		"add rule inet site output ip saddr "+off.host()+" drop")
 	toQuorum, before := s.behindProxy(true, false)
 	toPort, after := s.behindProxy(false, true)
 	lives["a proxy before the quorum"], lives["a proxy before the port"] = toQuorum, toPort
@@ -45,6 +47,8 @@ func TestFirewallsAndProxies(t *testing.T) {
 			t.Errorf("%s: got a server that %q, want it to keep its session", what, s.why(0, p))
 		}
 	}
+
+	s.wantExpire(off, healthy)
 
 	sidecar.kill()
 	await(t, "the wrong verdict", func() bool { return !s.listed(meshed) })
@@ -96,6 +100,18 @@ func (s *site) signal(signal syscall.Signal, to ...*regionServer) {
 		if err := p.Process.Signal(signal); err != nil {
 			s.Fatal(err)
 		}
+	}
+}
+
+// wantExpire checks that status suggests hquorum expire, and that this ends only the session of a machine that is off.
+func (s *site) wantExpire(off, healthy *regionServer) {
+	await(s.T, "the hint", func() bool { return strings.Contains(s.look(0, "status"), "run `hquorum expire 10.") })
+	s.order(0, 1, "its port answers", "expire", healthy.host())
+	s.order(0, 1, `no server on "nowhere"`, "expire", "nowhere")
+	s.order(1, 0, znodeOf(off.name), "expire", off.host())
+	await(s.T, "who has ended it", func() bool { return strings.HasPrefix(s.why(2, off), "ended by root@") })
+	if !s.listed(healthy) || s.listed(off) {
+		s.Errorf("listed: got healthy %t and off %t, want only the healthy one", s.listed(healthy), s.listed(off))
 	}
 }
 

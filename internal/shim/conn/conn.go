@@ -61,6 +61,8 @@ type Conn struct {
 	addr      netip.Addr
 	inProcess bool // the client is in this process
 	transport Transport
+	beyond    error           // the limit that it exceeds; nil: none
+	claimed   znode.SessionID // the session for which it is let in beyond that; under Hub.mu
 	// address is the client's host:port, for people; made once.
 	address     string
 	since       time.Time
@@ -86,6 +88,8 @@ type Conn struct {
 	// The rest belongs to the reader.
 	session  session.Session
 	exchange login.Exchange // of SASL, once the client has begun
+	// stranger says that the client has asked for something that the Reserve is not for.
+	stranger bool
 	// saslWarned says that the client wants SASL where there is none.
 	saslWarned bool
 	burst      burst
@@ -128,6 +132,9 @@ func (c *Conn) run() {
 }
 
 func (c *Conn) serve() error {
+	if c.beyond != nil {
+		defer time.AfterFunc(reserveTimeout, c.endUnlessReserved).Stop()
+	}
 	if err := c.detectTransport(); err != nil {
 		return err
 	}

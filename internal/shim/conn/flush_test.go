@@ -34,7 +34,7 @@ func newOutRig(t *testing.T, maxQueued int) *outRig {
 func (r *outRig) serve(nc net.Conn) *Conn {
 	r.Helper()
 	c := newConn(r.hub, nc, netip.IPv6Loopback(), Plain)
-	if err := r.hub.add(c); err != nil {
+	if _, err := r.hub.add(c); err != nil {
 		r.Fatal(err)
 	}
 	go func() {

@@ -46,7 +46,11 @@ func (c *Conn) handshake() error {
 	}
 	c.burst.start = time.Now()
 	c.burst.count(proto.RequestHeader{Type: proto.OpCreateSession})
-	if !c.inProcess && !c.hub.bucket.take(c.burst.start) {
+	server, err := c.claimReserve(r)
+	if err != nil {
+		return err
+	}
+	if !c.inProcess && !server && !c.hub.bucket.take(c.burst.start) {
 		c.hub.stats.count(func(s *Stats) { s.Rejected++ })
 		return errRate
 	}
@@ -89,6 +93,9 @@ func (c *Conn) handshake() error {
 func (c *Conn) firstFrame() ([]byte, error) {
 	for {
 		if word, ok := c.in.word(); ok {
+			if c.stranger = true; c.beyond != nil {
+				return nil, c.beyond
+			}
 			if reply, known := c.o.Words(word); known {
 				c.burst.received++
 				c.countBurst()

@@ -78,6 +78,8 @@ type Options struct {
 	// MaxPerAddress bounds the connections from one IP address
 	// (maxClientCnxns), Max all of them (maxCnxns); 0 means no bound.
 	MaxPerAddress, Max int
+	// Reserve, if set, says who may resume a session beyond these bounds and the Throttle's.
+	Reserve Reserve
 	// Throttle bounds what clients may ask for at once.
 	Throttle conn.Throttle
 	// HandshakeTimeout is how long a connection may take to ask for a session;
@@ -130,7 +132,8 @@ type Hub struct {
 	mu          sync.Mutex
 	state       state
 	conns       map[*Conn]struct{}
-	from        map[netip.Addr]int
+	from        map[netip.Addr]int // counts those within the limits
+	reserved    reserved           // the others
 	outstanding map[znode.SessionID]*outstanding
 }
 
@@ -175,7 +178,11 @@ func (h *Hub) Serve(nc net.Conn, speech Transport) {
 	if c.inProcess = inside; inside {
 		c.address = "in-process"
 	}
-	if err := h.add(c); err != nil {
+	ousted, err := h.add(c)
+	if ousted != nil {
+		ousted.abort(ousted.beyond)
+	}
+	if err != nil {
 		h.stats.count(func(s *Stats) { s.Rejected++ })
 		h.refusals.Warn().Err(err).Func(hinted(err)).Stringer("client", addr).Msg("connection refused")
 		c.abort(err)
@@ -196,25 +203,30 @@ func address(nc net.Conn) (addr netip.Addr, inside bool) {
 	return netip.AddrFrom4([4]byte{127, 0, 0, 1}), true
 }
 
-// add takes c in unless a limit forbids it.
-func (h *Hub) add(c *Conn) error {
+// add takes c in unless a limit forbids it. The caller ends the connection that had to make room, if one had to.
+func (h *Hub) add(c *Conn) (ousted *Conn, err error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	switch {
+	switch within := len(h.conns) - h.reserved.len(); {
 	case h.state == draining || h.state == closed:
-		return errClosed
+		return nil, errClosed
 	case c.inProcess:
-	case h.o.Max > 0 && len(h.conns) >= h.o.Max:
-		return atMost(errTooMany, int64(len(h.conns))+1, int64(h.o.Max), "connections")
+	case h.o.Max > 0 && within >= h.o.Max:
+		c.beyond = atMost(errTooMany, int64(within)+1, int64(h.o.Max), "connections")
 	case h.o.MaxPerAddress > 0 && h.from[c.addr] >= h.o.MaxPerAddress:
-		return atMost(errTooManyFrom, int64(h.from[c.addr])+1, int64(h.o.MaxPerAddress), "connections")
+		c.beyond = atMost(errTooManyFrom, int64(h.from[c.addr])+1, int64(h.o.MaxPerAddress), "connections")
+	default:
+		h.from[c.addr]++
+	}
+	if c.beyond != nil {
+		if h.o.Reserve == nil || !h.o.Reserve.Expects(c.addr) {
+			return nil, c.beyond
+		}
+		ousted = h.reserved.add(c)
 	}
 	h.conns[c] = struct{}{}
 	h.running.Add(1)
-	if !c.inProcess {
-		h.from[c.addr]++
-	}
-	return nil
+	return ousted, nil
 }
 
 // remove forgets c.
@@ -222,10 +234,14 @@ func (h *Hub) remove(c *Conn) {
 	if errors.Is(c.why, io.EOF) || errors.Is(c.why, syscall.ECONNRESET) {
 		h.stats.count(func(s *Stats) { s.Left++ })
 	}
+	h.noteLimit(c)
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	delete(h.conns, c)
-	if c.inProcess {
+	if c.beyond != nil {
+		h.reserved.remove(c)
+	}
+	if c.inProcess || c.beyond != nil {
 		return
 	}
 	if h.from[c.addr]--; h.from[c.addr] == 0 {

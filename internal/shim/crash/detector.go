@@ -30,6 +30,8 @@ type Options struct {
 	// Port returns where the process behind a noted ephemeral znode takes connections, host:port; empty: not known.
 	// Without it the Detector knows no processes.
 	Port func(path znode.Path, data []byte) string
+	// Off has it connect to no port, and end no session by itself.
+	Off bool
 	// Cluster returns the znode of the cluster that such a znode belongs to; nil: its parent.
 	Cluster func(znode.Path) znode.Path
 	// Networks are where a port may be although the connection of its process comes from another address.
@@ -55,6 +57,7 @@ type Detector struct {
 
 	mu        sync.Mutex
 	processes map[znode.SessionID]*process
+	byHost    map[netip.Addr][]*process  // by the addresses of their connections
 	ended     map[znode.SessionID]ending // until the next update
 	unposted  map[store.Key]store.Op     // notes that are still to be written
 }
@@ -77,6 +80,7 @@ type process struct {
 	client  string    // its address, host:port
 	absent  time.Time // since when it has no connection; zero: it has one, or is none of this server's business
 	ending  ending    // of that connection
+	offline bool      // it has no connection at any server
 	judging bool
 }
 
@@ -156,13 +160,16 @@ func (d *Detector) update(ctx context.Context) {
 		}
 	}
 	d.markShared()
+	d.byHost = map[netip.Addr][]*process{}
 	for id, found := range now {
 		p := d.processes[id]
 		if p == nil {
 			p = found
 			d.add(ctx, p)
 		}
-		p.paths = found.paths
+		p.paths, p.offline = found.paths, found.offline
+		host := hostOf(found.client)
+		d.byHost[host] = append(d.byHost[host], p)
 		if found.absent.IsZero() {
 			p.absent, p.ending, p.client = time.Time{}, ending{}, found.client
 			continue
@@ -183,7 +190,9 @@ func (d *Detector) update(ctx context.Context) {
 func (d *Detector) add(ctx context.Context, p *process) {
 	d.processes[p.id] = p
 	ctx, p.stop = context.WithCancel(ctx)
-	p.broken = make(chan struct{}, 1)
+	if p.broken = make(chan struct{}, 1); d.o.Off {
+		return
+	}
 	d.running.Go(func() {
 		if ports := d.learn(ctx, p); ports != nil {
 			d.holdLine(ctx, p, ports[0])
@@ -212,6 +221,7 @@ func (d *Detector) present() map[znode.SessionID]*process {
 			if p == nil {
 				p = &process{id: ephemeral.Session, client: arrival.Address}
 				p.absent = d.absentSince(ephemeral.Session, session, alive)
+				p.offline = !p.absent.IsZero() || arrival.Server == ""
 				found[ephemeral.Session] = p
 			}
 			p.paths = append(p.paths, ephemeral.Path)

@@ -18,6 +18,9 @@
 // Whatever else happens is left to the timeout: a process that stands still still takes connections, a machine without
 // power and a cut network answer nothing.
 //
+// A Detector knows which sessions are those of servers, so it also tells which of them are silent (Silent), ends them
+// when an operator says that their machine is off (Expire), and has them let in beyond the limits (Reserves).
+//
 // The ports are looked at by their IP addresses of before, so that another machine under the same name proves nothing.
 // The servers of a quorum ask and tell each other by notes on a board. All methods are safe for concurrent use.
 package crash

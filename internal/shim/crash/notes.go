@@ -42,6 +42,7 @@ func (d *Detector) keepNotes(ctx context.Context) {
 	pruned, known := time.Now(), mistakes.All(d.o.Board)
 	for pause.For(ctx, updateInterval) == nil {
 		d.postUnposted(ctx)
+		_ = d.post(ctx, d.changedSilences()...) // or the next time
 		now := mistakes.All(d.o.Board)
 		if !maps.EqualFunc(now, known, func(_, _ Mistake) bool { return true }) {
 			d.o.Corrected()
@@ -83,6 +84,7 @@ func (d *Detector) prune(ctx context.Context, before map[store.Key]bool) map[sto
 	b, now := d.o.Board, map[store.Key]bool{}
 	removals := slices.Concat(
 		remove(b, questions, nil), remove(b, answers, nil), remove(b, verdicts, needed), remove(b, mistakes, needed),
+		remove(b, limits, needed),
 	)
 	for _, removal := range removals {
 		now[removal.Key] = true

@@ -29,6 +29,12 @@ type question struct {
 type testimony struct {
 	// Lives says that its port takes a connection, or refuses one while the line is open, as at a firewall.
 	Lives bool `json:"lives,omitempty"`
+	// Knows says that the port has taken a connection before.
+	Knows bool `json:"knows,omitempty"`
+	// Quiet is how long ago the process was heard, nil if another server keeps its session. Silent says that it
+	// should have been heard since.
+	Quiet  *time.Duration `json:"quiet,omitempty"`
+	Silent bool           `json:"silent,omitempty"`
 }
 
 // ask returns the testimonies of the other servers that answer in time, by server. It writes some other notes with
@@ -85,9 +91,13 @@ func (d *Detector) answerQuestions(ctx context.Context) {
 
 // testify says what this server sees of the process behind a session.
 func (d *Detector) testify(ctx context.Context, id znode.SessionID) (t testimony) {
-	if p, _ := d.process(id); p.ports != nil {
+	p, _ := d.process(id)
+	if t.Knows = p.ports != nil; t.Knows {
 		err := d.connect(ctx, p.ports[0])
 		t.Lives = err == nil || refused(err) && p.line == lineOpen
+	}
+	if quiet, silent, known := d.quiet(id, p.absent); known {
+		t.Quiet, t.Silent = &quiet, silent
 	}
 	return t
 }

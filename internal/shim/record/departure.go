@@ -74,7 +74,8 @@ type Departure struct {
 	Silence int32
 	// Connection is for CauseExpired. Of a CauseDeleted the Arrival may tell it.
 	Connection Connection
-	// By is the session that deleted the znode, ByAddress its client's address.
+	// By is the session that deleted the znode, ByAddress its client's address. For CauseExpired ByAddress
+	// names the operator who has ended the session, if one has.
 	By        znode.SessionID
 	ByAddress string
 	// Address is the client's, Server the id of the server that kept the session.
@@ -88,6 +89,14 @@ const clockError = 10
 // before its timeout has passed.
 func (d *Departure) Crashed() bool {
 	return d.Cause == CauseExpired && d.Connection == ConnectionEnded && d.Left-d.Heard < int64(d.Timeout)-clockError
+}
+
+// Authors returns the address of the client that has deleted the znode, and the operator who has ended its session.
+func (d *Departure) Authors() (byAddress, endedBy string) {
+	if d.Cause == CauseExpired {
+		return "", d.ByAddress
+	}
+	return d.ByAddress, ""
 }
 
 // Complete takes from the arrival what d does not tell of the owner.

@@ -1,6 +1,7 @@
 package session
 
 import (
+	"context"
 	"time"
 
 	"github.com/hquorum/hquorum/internal/shim/commit"
@@ -41,6 +42,20 @@ func (m *Manager) EndCrashed(id znode.SessionID, epoch int64, died time.Time) {
 		}
 		done(out)
 	})
+}
+
+// EndByOrder ends a session of any server, as if its time were up, because an operator has said so. by names the
+// operator, and heard is when the client was heard last. If the session has another epoch by now, the error is
+// tree.ErrSessionMoved.
+func (m *Manager) EndByOrder(ctx context.Context, s Session, heard time.Time, by string) error {
+	// Version 1.0 would call it a crash without Connected.
+	request := m.request(s, tree.CloseSession{ID: s.ID, Expired: true, Connected: true, Heard: heard.UnixMilli()})
+	request.From = tree.FromOperator + by
+	return m.o.Committer.Ask(ctx, request, func(out commit.Outcome) {
+		if m.countExpired(out); m.o.Ended != nil {
+			m.o.Ended(s.ID, &out)
+		}
+	}).Failure()
 }
 
 // countExpired is for a session that no server kept.

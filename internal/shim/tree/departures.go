@@ -2,6 +2,7 @@ package tree
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/hquorum/hquorum/internal/shim/record"
 	"github.com/hquorum/hquorum/shim/znode"
@@ -10,6 +11,10 @@ import (
 // maxRenewed is how many of its arrivals are written again when a session moves;
 // a session of HBase has two.
 const maxRenewed = 8
+
+// FromOperator begins the Request.From of a CloseSession that an operator has ordered, whose name follows. A writer of
+// version 1.0 can read such a request.
+const FromOperator = "operator "
 
 // noted reports whether it is noted who made the znode n at path, and why it goes.
 func (b *Batch) noted(path znode.Path, n *Node) bool {
@@ -30,7 +35,9 @@ func (p *plan) recordDeparture(path znode.Path, n *Node) {
 	switch op, ends := p.Op.(CloseSession); {
 	case ends:
 		d.Cause = record.CauseClosed
-		switch {
+		switch operator, ordered := strings.CutPrefix(p.From, FromOperator); {
+		case ordered:
+			d.Cause, d.ByAddress = record.CauseExpired, operator
 		case op.Orphaned:
 			d.Cause = record.CauseServerDied
 		case op.Expired:

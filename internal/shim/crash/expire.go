@@ -1,0 +1,103 @@
+package crash
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/hquorum/hquorum/internal/shim/session"
+	"github.com/hquorum/hquorum/shim/znode"
+)
+
+// Expired is a process whose session Expire has ended.
+type Expired struct {
+	Session znode.SessionID
+	Znodes  []znode.Path
+	Heard   time.Time
+}
+
+// Expire ends the sessions of the processes on a host, unless one of them is still heard from. by names who asks, and
+// is not empty.
+func (d *Detector) Expire(ctx context.Context, host, by string) ([]Expired, error) {
+	all := d.processesOn(host)
+	if len(all) == 0 {
+		return nil, fmt.Errorf("no server on %q has a session: use the host as hquorum rs shows it, or its IP address", host)
+	}
+	epochs, heard, objections := make([]int64, len(all)), make([]time.Time, len(all)), make([]error, len(all))
+	var asking sync.WaitGroup
+	for i, p := range all {
+		epochs[i] = d.epoch(p.id)
+		asking.Go(func() { heard[i], objections[i] = d.lastHeard(ctx, &p) })
+	}
+	asking.Wait()
+	if err := cmp.Or(objections...); err != nil {
+		return nil, fmt.Errorf("no session was ended: %w", err)
+	}
+	var ended []Expired
+	for i, p := range all {
+		if err := d.o.Sessions.EndByOrder(ctx, session.Session{ID: p.id, Epoch: epochs[i]}, heard[i], by); err != nil {
+			return ended, fmt.Errorf("%d of %d sessions were ended, but not that of %s: %w", i, len(all), p.names[0], err)
+		}
+		d.o.Log.Warn().Str("session", p.id.Hex()).Strs("ports", p.names).Str("by", by).
+			Msg("session ends: an operator says that its machine is off")
+		ended = append(ended, Expired{p.id, p.paths, heard[i]})
+	}
+	return ended, nil
+}
+
+// processesOn returns the processes that name a host or connect from it, in the order of their names.
+func (d *Detector) processesOn(host string) (all []process) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	for _, p := range d.processes {
+		named := slices.ContainsFunc(p.names, func(name string) bool {
+			own, _, _ := net.SplitHostPort(name) // what is no address has no host
+			return strings.EqualFold(own, host)
+		})
+		if named || hostOf(p.client).String() == host {
+			all = append(all, *p)
+		}
+	}
+	slices.SortFunc(all, func(a, b process) int { return slices.Compare(a.names, b.names) })
+	return all
+}
+
+var errNoKeeper = errors.New("the hquorum server that keeps the session does not answer, or runs version 1.0; " +
+	"if it is down, try again in ten seconds")
+
+// lastHeard asks all servers of the quorum when p was heard last. The error says why it may still live. A client pings
+// only after a third of its timeout: until it is overdue, its port has to be dead as well.
+func (d *Detector) lastHeard(ctx context.Context, p *process) (time.Time, error) {
+	all, err := d.ask(ctx, p.id)
+	if err != nil {
+		return time.Time{}, err
+	}
+	all[d.o.Server] = d.testify(ctx, p.id)
+	var keeper testimony
+	lives, knows := false, false
+	for _, t := range all {
+		lives, knows = lives || t.Lives, knows || t.Knows
+		if t.Quiet != nil && (keeper.Quiet == nil || *t.Quiet < *keeper.Quiet) {
+			keeper = t
+		}
+	}
+	if keeper.Quiet == nil {
+		return time.Time{}, fmt.Errorf("%s: %w", p.names[0], errNoKeeper)
+	}
+	quiet := *keeper.Quiet
+	if keeper.Silent || knows && !lives && quiet > grace {
+		return time.Now().Add(-quiet), nil
+	}
+	sign := ""
+	if lives {
+		sign = ", and its port answers"
+	}
+	return time.Time{}, fmt.Errorf("%s was heard %.0f s ago%s; try again when hquorum status shows it as silent",
+		p.names[0], quiet.Seconds(), sign)
+}

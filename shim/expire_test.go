@@ -1,0 +1,106 @@
+package shim
+
+import (
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+// wantSilent checks on each member for how long p is known to be silent, to the second. 0: it is not.
+func (q *trio) wantSilent(p *process, want time.Duration) {
+	q.t.Helper()
+	for _, s := range []*Server{q.a, q.b, q.c} {
+		for _, x := range s.Sessions() {
+			got := time.Duration(0)
+			if !x.SilentSince.IsZero() {
+				got = time.Since(x.SilentSince).Round(time.Second)
+			}
+			if x.ID == p.client.Session.SessionID && got != want {
+				q.t.Errorf("on %s %s is silent for %v, want %v", s.cfg.ID, p.address, got, want)
+			}
+		}
+	}
+}
+
+// wantExpire checks a part of the error of Expire, or that there is none.
+func (q *trio) wantExpire(s *Server, host, want string) {
+	q.t.Helper()
+	ended, err := s.Expire(q.t.Context(), host, "joe@zk1")
+	if (err == nil) != (want == "") || (err == nil) != (len(ended) > 0) || err != nil && !strings.Contains(err.Error(), want) {
+		q.t.Errorf("expire %s: got %+v, %v, want the error %q", host, ended, err, want)
+	}
+}
+
+// TestSilence: every member knows that a server has missed its ping, until it is heard again.
+func TestSilence(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		q := openTrio(t, nil)
+		p := q.start(q.a, 2)
+		time.Sleep(25 * time.Second)
+		q.wantSilent(p, 0)
+		time.Sleep(10 * time.Second)
+		q.wantSilent(p, 40*time.Second)
+		exists(p.client, p.znode())
+		time.Sleep(time.Second)
+		q.wantSilent(p, 0)
+		if time.Sleep(2 * time.Minute); len(q.notes()) > 0 {
+			t.Errorf("after its end got the notes %v, want none", q.notes())
+		}
+	})
+}
+
+// TestExpire: any member ends the sessions of a machine that is off, and of no other one.
+func TestExpire(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		q := openTrio(t, nil)
+		off, hangs := q.start(q.a, 2), q.start(q.a, 3)
+		q.wantExpire(q.c, "10.0.0.9", `no server on "10.0.0.9"`)
+		q.wantExpire(q.c, "10.0.0.2", "its port answers")
+		q.ports.set(off.address, silent)
+		exists(off.client, off.znode())
+		q.wantExpire(q.c, "10.0.0.2", "was heard 0 s ago")
+		time.Sleep(6 * time.Second)
+		q.wantExpire(q.c, "10.0.0.2", "")
+		q.wantListed(off, time.Second, false)
+		if left := known(q.b); len(left) != 1 || left[0].EndedBy != "joe@zk1" || left[0].Crashed {
+			t.Errorf("got %+v, want one departure that joe@zk1 has caused", left)
+		}
+		off.comeBack(q.b, off.client.Session.Password)
+		if got := q.b.Mistakes(); len(got) > 0 {
+			t.Errorf("got %+v, want no mistake of hquorum's", got)
+		}
+		q.wantExpire(q.a, "10.0.0.3", "its port answers")
+		time.Sleep(30 * time.Second)
+		q.wantExpire(q.a, "10.0.0.3", "")
+		q.wantListed(hangs, time.Second, false)
+	})
+}
+
+// TestExpireAllOrNothing: one server that is heard proves that the machine is on.
+func TestExpireAllOrNothing(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		q := openTrio(t, nil)
+		quiet, talks := q.start(q.a, 2), q.startNamed(2, "10.0.0.2:16000", "10.0.0.2:16000")
+		time.Sleep(40 * time.Second)
+		exists(talks.client, talks.znode())
+		q.wantExpire(q.b, "10.0.0.2", "10.0.0.2:16000 was heard")
+		q.wantListed(quiet, time.Second, true)
+	})
+}
+
+// TestExpireWithItsMember: the machine that is off had a member of the quorum, too. Crash detection need not be on.
+func TestExpireWithItsMember(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		q := openTrio(t, func(c *Config) { c.NoCrashDetection = true })
+		p := q.start(q.a, 2)
+		_ = q.a.Close()
+		q.wantExpire(q.b, "10.0.0.2", "does not answer")
+		time.Sleep(15 * time.Second)
+		q.wantExpire(q.b, "10.0.0.2", "")
+		q.wantListed(p, time.Second, false)
+		if got := q.ports.connections(p.address); got > 0 {
+			t.Errorf("got %d connections to its port, want none", got)
+		}
+	})
+}
