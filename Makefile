@@ -75,6 +75,10 @@ test-upgrade: ## upgrades from the first release and goes back, under a running 
 test-versions: ## kills a region server and the master of HBase 1.7 and 3.0 with kill -9; hquorum has to notice at once
 	go test -count 1 -timeout 30m ./test/hbase -all -run TestCrashesOfVersions -v | $(FILTER)
 
+.PHONY: test-hdfs
+test-hdfs: ## has a living region server on a real HDFS taken for crashed under load, and checks every acknowledged row
+	go test -count 1 -timeout 30m ./test/hbase -all -run TestWrongVerdict -v | $(FILTER)
+
 .PHONY: test-stack
 test-stack: ## programs that share a quorum with HBase, each on hquorum: Kafka, Solr, HDFS, YARN, BookKeeper, Flink, Patroni, C
 	go test -count 1 -timeout 60m ./test/stack -all -run '$(TEST)' -v | $(FILTER)
@@ -159,7 +163,7 @@ bench-takeover: ## how long there is no active master after the old one has clos
 	go run ./test/election/takeover $(BENCHFLAGS)
 
 .PHONY: bench-recovery
-bench-recovery: ## how long a put waits after a region server was killed, and HBase for its next master, on hquorum and on ZooKeeper
+bench-recovery: ## how long HBase on HDFS takes to recover from a crash, on hquorum and on ZooKeeper with and without help; BENCHFLAGS=--hang
 	go run ./test/hbase/recovery $(BENCHFLAGS)
 
 .PHONY: bench-move

@@ -117,11 +117,19 @@ func (h *HBase) Start(role Role) (*HBaseServer, error) {
 	if err != nil {
 		return nil, err
 	}
+	return h.StartAt(role, port)
+}
+
+// StartAt is Start on a port, with some properties of its own, name=value.
+func (h *HBase) StartAt(role Role, port int, properties ...string) (*HBaseServer, error) {
 	class := "org.apache.hadoop.hbase.master.HMaster"
 	if role == RegionServer {
 		class = "org.apache.hadoop.hbase.regionserver.HRegionServer"
 	}
 	command := h.Java(384, class, fmt.Sprintf("-Dhbase.%s.port=%d", role, port), "start")
+	for _, property := range properties {
+		command = slices.Insert(command, len(command)-1, "-D"+property)
+	}
 	name := fmt.Sprintf("%s-%d", role, port)
 	process, err := startProcess("HBase "+string(h.options.Version)+" "+name, filepath.Join(h.Dir, name+".log"), h.Dir, nil, command...)
 	if err != nil {

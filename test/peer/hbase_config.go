@@ -12,15 +12,19 @@ import (
 
 // writeConfig writes the hbase-site.xml and log4j.properties that all processes of the cluster share.
 func (o HBaseOptions) writeConfig(dir string) error {
-	conf := filepath.Join(dir, "conf")
-	if err := os.MkdirAll(conf, 0o755); err != nil {
-		return err
-	}
 	properties := o.siteProperties(dir)
 	if strings.HasPrefix(string(o.Version), "3.") { // its clients ask the masters unless told otherwise
 		properties["hbase.client.registry.impl"] = "org.apache.hadoop.hbase.client.ZKConnectionRegistry"
 	}
 	maps.Copy(properties, o.Properties)
+	return writeSite(filepath.Join(dir, "conf"), "hbase-site.xml", properties)
+}
+
+// writeSite writes a file of Hadoop's configuration into a folder, and a log4j.properties.
+func writeSite(conf, file string, properties map[string]string) error {
+	if err := os.MkdirAll(conf, 0o755); err != nil {
+		return err
+	}
 	var site strings.Builder
 	site.WriteString("<configuration>\n")
 	for _, name := range slices.Sorted(maps.Keys(properties)) {
@@ -31,7 +35,7 @@ func (o HBaseOptions) writeConfig(dir string) error {
 		site.WriteString("</value></property>\n")
 	}
 	site.WriteString("</configuration>\n")
-	if err := os.WriteFile(filepath.Join(conf, "hbase-site.xml"), []byte(site.String()), 0o644); err != nil {
+	if err := os.WriteFile(filepath.Join(conf, file), []byte(site.String()), 0o644); err != nil {
 		return err
 	}
 	return os.WriteFile(filepath.Join(conf, "log4j.properties"), []byte(log4j), 0o644)

@@ -1,6 +1,7 @@
 package link
 
 import (
+	"cmp"
 	"net"
 	"sync"
 	"sync/atomic"
@@ -28,6 +29,8 @@ type Rule struct {
 
 // Options of a Link.
 type Options struct {
+	// Listen is where the Link listens, host:port; empty: at a free port of 127.0.0.1.
+	Listen string
 	// Source names who a connection comes from, given the first bytes that it sends. nil: nobody is named.
 	Source func(first []byte) string
 }
@@ -47,9 +50,9 @@ type Link struct {
 	closed  bool
 }
 
-// New returns a Link to target (host:port) that listens on a free port of 127.0.0.1.
+// New returns a Link to target (host:port).
 func New(target string, o Options) (*Link, error) {
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	listener, err := net.Listen("tcp", cmp.Or(o.Listen, "127.0.0.1:0"))
 	if err != nil {
 		return nil, err
 	}

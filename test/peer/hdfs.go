@@ -1,0 +1,92 @@
+package peer
+
+import (
+	"context"
+	"errors"
+	"os"
+	"path/filepath"
+	"time"
+)
+
+// HDFS is a NameNode and a DataNode on loopback.
+type HDFS struct {
+	address   string // the NameNode's
+	processes []*Process
+}
+
+// StartHDFS formats a file system in dir, which also gets the logs, and waits until it takes files. ctx bounds the
+// start only.
+func StartHDFS(ctx context.Context, dir string, progress Progress) (*HDFS, error) {
+	port, err := FreePort()
+	if err != nil {
+		return nil, err
+	}
+	h, conf := &HDFS{address: loopback(port)}, filepath.Join(dir, "conf")
+	if err := h.writeConfig(dir, conf); err != nil {
+		return nil, err
+	}
+	start := func(name string, args ...string) (*Process, error) {
+		p, err := Program{Jars: "hadoop", Before: conf, Dir: dir, Name: name, HeapMB: 256}.Start(ctx, progress, args...)
+		if err == nil {
+			h.processes = append(h.processes, p)
+		}
+		return p, err
+	}
+	const nameNode = "org.apache.hadoop.hdfs.server.namenode.NameNode"
+	p, err := start("format", nameNode, "-format", "-force", "-nonInteractive")
+	if err == nil {
+		err = p.Wait(2 * time.Minute)
+	}
+	if err == nil {
+		_, err = start("namenode", nameNode)
+	}
+	if err == nil {
+		p, err = start("datanode", "org.apache.hadoop.hdfs.server.datanode.DataNode")
+	}
+	if err == nil {
+		err = p.awaitReady(ctx, 2*time.Minute, func() bool { return p.Said("successfully registered with NN") })
+	}
+	if err != nil {
+		return nil, errors.Join(err, h.Kill())
+	}
+	return h, nil
+}
+
+func (h *HDFS) writeConfig(dir, conf string) error {
+	for _, app := range []string{"hdfs", "datanode"} { // the jars come without their web pages
+		folder := filepath.Join(conf, "webapps", app, "WEB-INF")
+		if err := os.MkdirAll(folder, 0o755); err != nil {
+			return err
+		}
+		if err := os.WriteFile(filepath.Join(folder, "web.xml"), []byte("<web-app/>\n"), 0o644); err != nil {
+			return err
+		}
+	}
+	const anyPort = "127.0.0.1:0"
+	return writeSite(conf, "hdfs-site.xml", map[string]string{
+		"fs.defaultFS":              "hdfs://" + h.address,
+		"hadoop.tmp.dir":            filepath.Join(dir, "data"),
+		"dfs.permissions.enabled":   "false",
+		"dfs.namenode.http-address": anyPort,
+		"dfs.datanode.address":      anyPort,
+		"dfs.datanode.http.address": anyPort,
+		"dfs.datanode.ipc.address":  anyPort,
+	})
+}
+
+// HBaseProperties are those that put the files of an HBase, its WALs too, into a folder of this file system.
+func (h *HDFS) HBaseProperties(folder string) map[string]string {
+	return map[string]string{
+		"hbase.rootdir":                          "hdfs://" + h.address + "/" + folder,
+		"hbase.unsafe.stream.capability.enforce": "true",
+		"dfs.replication":                        "1",
+	}
+}
+
+// Kill ends its processes.
+func (h *HDFS) Kill() (err error) {
+	for _, p := range h.processes {
+		err = errors.Join(err, p.Kill())
+	}
+	return err
+}
