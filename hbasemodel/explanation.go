@@ -15,11 +15,12 @@ func (l *Leaver) explain(by payload.ServerName) string {
 		return "closed its session, as in a normal stop"
 	case CauseExpired:
 		if !l.Returned.IsZero() {
-			return "taken for crashed by mistake: its connection ended and its port refused new ones, but it came back " +
-				duration.Text(max(l.Returned.Sub(l.Left), 0)) + " later"
+			return "taken for crashed by mistake: its connection ended and its port refused new ones, " +
+				"but it came back " + duration.Text(max(l.Returned.Sub(l.Left), 0)) + " later"
 		}
 		if l.EndedBy != "" {
-			return "ended by " + l.EndedBy + " with hquorum expire, after " + duration.Text(l.Left.Sub(l.Heard)) + " of silence"
+			return "ended by " + l.EndedBy + " with hquorum expire, after " +
+				duration.Text(l.Left.Sub(l.Heard)) + " of silence"
 		}
 		if l.Crashed {
 			return "crashed: its connection ended and its port refuses new ones; noticed after " + duration.Text(l.Left.Sub(l.Heard)) +

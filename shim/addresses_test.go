@@ -25,7 +25,8 @@ func (q *trio) wantUnseen(p *process, want string) {
 	q.t.Helper()
 	for _, s := range []*Server{q.a, q.b, q.c} {
 		for _, x := range s.Sessions() {
-			if x.ID == p.client.Session.SessionID && (!strings.Contains(x.Unseen, want) || want == "" && x.Unseen != "") {
+			right := strings.Contains(x.Unseen, want) && (want != "" || x.Unseen == "")
+			if x.ID == p.client.Session.SessionID && !right {
 				q.t.Errorf("%s on %s: got %q, want %q", p.address, s.cfg.ID, x.Unseen, want)
 			}
 		}
@@ -37,7 +38,8 @@ func TestServiceAddress(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		q := openTrio(t, nil)
 		q.ports.set("10.96.0.2:16020", accepts)
-		dies, lives := q.startNamed(2, "10.96.0.2:16020", "10.0.0.2:16020"), q.startNamed(3, "10.96.0.3:16020", "10.0.0.3:16020")
+		dies := q.startNamed(2, "10.96.0.2:16020", "10.0.0.2:16020")
+		lives := q.startNamed(3, "10.96.0.3:16020", "10.0.0.3:16020")
 		q.wantUnseen(dies, "")
 		q.ports.close("10.0.0.2:16020")
 		dies.client.Close()
@@ -52,7 +54,8 @@ func TestServiceAddress(t *testing.T) {
 func TestSecondNetwork(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		q := openTrio(t, func(c *Config) { c.ProcessNetworks = []netip.Prefix{netip.MustParsePrefix("10.2.0.0/16")} })
-		allowed, other := q.startNamed(2, "10.2.0.2:16020", "10.2.0.2:16020"), q.startNamed(3, "10.3.0.3:16020", "10.3.0.3:16020")
+		allowed := q.startNamed(2, "10.2.0.2:16020", "10.2.0.2:16020")
+		other := q.startNamed(3, "10.3.0.3:16020", "10.3.0.3:16020")
 		q.wantUnseen(allowed, "")
 		q.wantUnseen(other, "it names itself 10.3.0.3 but connects from 10.0.0.3")
 		if got := q.ports.connections(other.address); got > 0 {

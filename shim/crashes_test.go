@@ -191,7 +191,9 @@ func TestCrashes(t *testing.T) {
 			time.Sleep(10 * time.Second)
 			p.kill()
 		}, 6 * time.Second},
-		"killed, and keeps no idle connections": {hangsUp, func(_ *Server, p, _ *process) { p.kill() }, 410 * time.Millisecond},
+		"killed, and keeps no idle connections": {hangsUp, func(_ *Server, p, _ *process) {
+			p.kill()
+		}, 410 * time.Millisecond},
 		"killed when this server had closed its connection": {accepts, func(s *Server, p, _ *process) {
 			p.cutOff(s)
 			p.kill()

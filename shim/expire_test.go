@@ -27,7 +27,9 @@ func (q *trio) wantSilent(p *process, want time.Duration) {
 func (q *trio) wantExpire(s *Server, host, want string) {
 	q.t.Helper()
 	ended, err := s.Expire(q.t.Context(), host, "joe@zk1")
-	if (err == nil) != (want == "") || (err == nil) != (len(ended) > 0) || err != nil && !strings.Contains(err.Error(), want) {
+	done := want == "" && err == nil && len(ended) > 0
+	refused := want != "" && err != nil && len(ended) == 0 && strings.Contains(err.Error(), want)
+	if !done && !refused {
 		q.t.Errorf("expire %s: got %+v, %v, want the error %q", host, ended, err, want)
 	}
 }

@@ -257,10 +257,13 @@ var serverAilments = []ailment{
 		rule: "R6", how: "silent at another member",
 		cause: func(p *cluster) {
 			since := p.now.Add(-70 * time.Second)
-			p.changes[2] = func(s *hbasemodel.Session) { s.Connected, s.Heard, s.SilentSince = false, time.Time{}, since }
+			p.changes[2] = func(s *hbasemodel.Session) {
+				s.Connected, s.Heard, s.SilentSince = false, time.Time{}, since
+			}
 		},
-		subject: rs[1].String(), says: []string{"allows. If its machine is off, run `hquorum expire " + rs[1].Host + "`."},
-		cure: func(p *cluster) { delete(p.changes, 2) },
+		subject: rs[1].String(),
+		says:    []string{"allows. If its machine is off, run `hquorum expire " + rs[1].Host + "`."},
+		cure:    func(p *cluster) { delete(p.changes, 2) },
 	},
 	{
 		rule: "R10", how: "a server comes back",

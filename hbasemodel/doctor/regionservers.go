@@ -59,8 +59,9 @@ func regionServers(t Thresholds) []Rule {
 			ID: "R6", Name: "session-near-expiry", Severity: Warning,
 			Explanation: "HBase's client pings the quorum after a third of the session's timeout. If it has been silent for two thirds, it is paused, usually by garbage " +
 				"collection, or cut off. When the session expires, the master considers the server dead, and the server aborts.",
-			Advice: "Look at the process (`jstat -gcutil PID 1000`), the machine's swap, and its network. If such pauses are normal, raise zookeeper.session.timeout. " +
-				"If you know that the machine is off, run `hquorum expire HOST` on a machine of the quorum instead of waiting.",
+			Advice: "Look at the process (`jstat -gcutil PID 1000`), the machine's swap, and its network. If " +
+				"such pauses are normal, raise zookeeper.session.timeout. If you know that the machine is " +
+				"off, run `hquorum expire HOST` on a machine of the quorum instead of waiting.",
 			look: &look{needs: sessions, check: nearExpiry},
 		},
 		{
@@ -81,20 +82,21 @@ func regionServers(t Thresholds) []Rule {
 		},
 		{
 			ID: "R9", Name: "crash-unseen", Severity: Info,
-			Explanation: "To notice that a server has crashed, hquorum connects to the RPC port that the server's znode " +
-				"names. That does not work for this one. So if it crashes, hquorum notices it only after the session's " +
-				"timeout, and until then its regions are offline.",
+			Explanation: "To notice that a server has crashed, hquorum connects to the RPC port that the server's " +
+				"znode names. That does not work for this one. So if it crashes, hquorum notices it only " +
+				"after the session's timeout, and until then its regions are offline.",
 			Advice: "Remove the cause that the message names. hquorum tries again every minute.",
 			look:   &look{needs: sessions, check: unseenCrashes},
 		},
 		{
 			ID: "R10", Name: "wrong-crash-verdict", Severity: Critical,
-			Explanation: "hquorum ended the session of a living server, because something between them made it look crashed. " +
-				"The server aborts. Until then clients may have read stale rows from it, and if its WALs are not on HDFS, " +
-				"puts may be lost. hquorum now waits for the session's timeout after every crash in this cluster.",
-			Advice: "Start the server again, and find the proxy or firewall that was between it and hquorum. When that cannot " +
-				"happen again, run `hquorum crash-detection resume` on a machine of the quorum. If it can, also start all " +
-				"hquorum servers with --crash-detection=false.",
+			Explanation: "hquorum ended the session of a living server, because something between them made it " +
+				"look crashed. The server aborts. Until then clients may have read stale rows from it, " +
+				"and if its WALs are not on HDFS, puts may be lost. hquorum now waits for the session's " +
+				"timeout after every crash in this cluster.",
+			Advice: "Start the server again, and find the proxy or firewall that was between it and hquorum. " +
+				"When that cannot happen again, run `hquorum crash-detection resume` on a machine of the " +
+				"quorum. If it can, also start all hquorum servers with --crash-detection=false.",
 			look: &look{needs: traffic, check: wrongVerdicts},
 		},
 	}
@@ -304,7 +306,8 @@ func unseenCrashes(x *examination) {
 		case s.Unseen != "":
 			f.message = fmt.Sprintf("A crash of %s would not be noticed: %s.", s.Servers[0], s.Unseen)
 		case len(s.Unreachable) > 0:
-			f.message = fmt.Sprintf("hquorum cannot connect to %s at %s.", s.Servers[0], strings.Join(s.Unreachable, " and "))
+			ports := strings.Join(s.Unreachable, " and ")
+			f.message = fmt.Sprintf("hquorum cannot connect to %s at %s.", s.Servers[0], ports)
 		default:
 			continue
 		}
@@ -317,7 +320,7 @@ func wrongVerdicts(x *examination) {
 		if m.Cluster == x.parent {
 			x.add(finding{
 				subject: m.Session.String(), since: m.Returned,
-				message: fmt.Sprintf("%s was taken for crashed by mistake and came back. Crash detection is paused.", m.Server),
+				message: m.Server + " was taken for crashed by mistake and came back. Crash detection is paused.",
 			})
 		}
 	}

@@ -30,12 +30,14 @@ directory.`,
   hquorum crash-detection resume`,
 	}
 	cmd.AddCommand(
-		memberTask("status", "Show whether crash detection is on", `Shows whether crash detection is on, and for which clusters it is paused.
+		memberTask("status", "Show whether crash detection is on",
+			`Shows whether crash detection is on, and for which clusters it is paused.
 
 Exit code: 0 it is not paused; 1 it is paused for a cluster, or the check failed.`,
 			`  hquorum crash-detection status
   hquorum crash-detection status -o json | jq -r '.paused[].cluster'`, cobra.NoArgs, showDetection),
-		memberTask("resume [CLUSTER]", "Turn crash detection on again", `Turns crash detection on again for a cluster, or for all. First remove what made a living server
+		memberTask("resume [CLUSTER]", "Turn crash detection on again",
+			`Turns crash detection on again for a cluster, or for all. First remove what made a living server
 look crashed: a proxy that carries all its connections, or a firewall that resets them.`,
 			`  hquorum crash-detection resume
   hquorum crash-detection resume /hbase --data-dir /var/lib/hquorum`, cobra.MaximumNArgs(1), resumeDetection),

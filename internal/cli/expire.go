@@ -24,7 +24,8 @@ Run it on any machine where hquorum runs, as a user who can open its data direct
 Exit code: 0 the sessions have ended; 1 they have not.`
 	const example = `  hquorum expire rs7.example.org
   hquorum expire 10.0.0.17 --data-dir /var/lib/hquorum -o json`
-	return memberTask("expire HOST", "End the sessions of a machine that is off", long, example, cobra.ExactArgs(1), expire)
+	const short = "End the sessions of a machine that is off"
+	return memberTask("expire HOST", short, long, example, cobra.ExactArgs(1), expire)
 }
 
 func expire(ctx context.Context, m *backend.Manager, args []string) (any, lines, error) {

@@ -18,8 +18,9 @@ func TestLastReport(t *testing.T) {
 	}
 	master := hbaserpc.NewServer(hbaserpc.ServerOptions{})
 	defer master.Close()
+	type request = hbaserpc.GetClusterStatusRequest
 	hbaserpc.Handle(master, hbaserpc.MasterService, "GetClusterStatus",
-		func(context.Context, *hbaserpc.Call, *hbaserpc.GetClusterStatusRequest) (hbaserpc.Message, []hbaserpc.Cell, error) {
+		func(context.Context, *hbaserpc.Call, *request) (hbaserpc.Message, []hbaserpc.Cell, error) {
 			return &hbaserpc.GetClusterStatusResponse{Status: hbaserpc.ClusterStatus{Live: []hbaserpc.LiveServer{
 				{Server: payload.ServerName{Host: "a", Port: 1, StartCode: 1}, ReportEnd: 1000},
 				{Server: payload.ServerName{Host: "b", Port: 1, StartCode: 1}, ReportEnd: 2000},

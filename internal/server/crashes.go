@@ -37,8 +37,9 @@ func CrashDetection(ctx context.Context, server *backend.Manager) (Detection, er
 
 // ResumeCrashDetection turns crash detection on again for a cluster, or for all if that is empty. by names who asks. It
 // returns the wrong verdicts that had paused it.
-func ResumeCrashDetection(ctx context.Context, server *backend.Manager, cluster, by string) ([]hbasemodel.Mistake, error) {
-	return order[[]hbasemodel.Mistake](ctx, server, resumePath+"?"+url.Values{"cluster": {cluster}, "by": {by}}.Encode())
+func ResumeCrashDetection(ctx context.Context, m *backend.Manager, cluster, by string) ([]hbasemodel.Mistake, error) {
+	query := url.Values{"cluster": {cluster}, "by": {by}}
+	return order[[]hbasemodel.Mistake](ctx, m, resumePath+"?"+query.Encode())
 }
 
 // Expired is a server whose session an operator has ended.

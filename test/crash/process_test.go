@@ -45,7 +45,8 @@ func beProcess(quorum, name, listen string, keeps bool) error {
 	if err != nil {
 		return err
 	}
-	client, events, err := zk.Connect([]string{quorum}, processTimeout, zk.WithLogInfo(false), zk.WithDialer(dialerAs(name)))
+	client, events, err := zk.Connect([]string{quorum}, processTimeout,
+		zk.WithLogInfo(false), zk.WithDialer(dialerAs(name)))
 	if err != nil {
 		return err
 	}

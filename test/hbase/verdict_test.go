@@ -146,7 +146,7 @@ func (s *scenario) noRowLost(former string) error {
 	}
 	lost, err := s.client.Verify(s.ctx, table, column)
 	if len(lost) > 0 {
-		return fmt.Errorf("got %d of %d acknowledged rows lost, want none; the first is %s", len(lost), load.Acked, lost[0])
+		return fmt.Errorf("got %d of %d acknowledged rows lost, want none; first %s", len(lost), load.Acked, lost[0])
 	}
 	s.log("all %d acknowledged rows are there", load.Acked)
 	return err

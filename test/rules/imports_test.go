@@ -82,8 +82,8 @@ var allowed = map[string][]string{
 	"internal/shim/parts": {"internal/shim/replica", "shim/store", "shim/znode", ""},
 	"internal/shim/board": {"shim/store"},
 	"internal/shim/crash": {
-		"internal/pause", "internal/shim/board", "internal/shim/record", "internal/shim/replica", "internal/shim/session",
-		"shim/store", "shim/znode", "",
+		"internal/pause", "internal/shim/board", "internal/shim/record", "internal/shim/replica",
+		"internal/shim/session", "shim/store", "shim/znode", "",
 	},
 	"shim": {
 		"internal/history", "internal/pause", "internal/shim/admin", "internal/shim/audit", "internal/shim/auth", "internal/shim/commit", "internal/shim/conn",

@@ -109,7 +109,7 @@ func (w *Words) own(f Figures) []metric {
 		count("hquorum_sessions_closed_total", "Sessions that their clients closed here.", f.Lives.Closed),
 		count("hquorum_sessions_expired_total", "Sessions that this server ended for their clients' silence or crash.", f.Lives.Expired),
 		count("hquorum_sessions_crashed_total", "Of these, sessions whose clients' processes had crashed.", f.Lives.Crashed),
-		gauge("hquorum_crash_detection_paused", "1 while crash detection is paused for a cluster after a wrong verdict.",
+		gauge("hquorum_crash_detection_paused", "1 while a wrong verdict keeps crash detection paused for a cluster.",
 			flag(f.Mistakes > 0)),
 		count("hquorum_slow_requests_total", "Bursts of requests that took a second.", f.Traffic.Slow),
 		gauge("hquorum_commit_queued", "Writes that wait to be planned.", float64(f.Commits.Queued)),

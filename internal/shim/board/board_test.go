@@ -20,7 +20,8 @@ func TestNotes(t *testing.T) {
 			}
 			synctest.Wait()
 		}
-		commit(numbers.Put("a", 1), numbers.Put("b", 2), others.Put("c", 3), store.Op{Key: "number/d", Value: []byte("4")})
+		commit(numbers.Put("a", 1), numbers.Put("b", 2), others.Put("c", 3))
+		commit(store.Op{Key: "number/d", Value: []byte("4")})
 		rev, err := b.Load(t.Context(), func(store.KV) error { return nil })
 		if err != nil {
 			t.Fatal(err)

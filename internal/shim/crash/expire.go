@@ -27,7 +27,7 @@ type Expired struct {
 func (d *Detector) Expire(ctx context.Context, host, by string) ([]Expired, error) {
 	all := d.processesOn(host)
 	if len(all) == 0 {
-		return nil, fmt.Errorf("no server on %q has a session: use the host as hquorum rs shows it, or its IP address", host)
+		return nil, fmt.Errorf("no server on %q has a session: use a host of hquorum rs, or its IP address", host)
 	}
 	epochs, heard, objections := make([]int64, len(all)), make([]time.Time, len(all)), make([]error, len(all))
 	var asking sync.WaitGroup
@@ -42,7 +42,7 @@ func (d *Detector) Expire(ctx context.Context, host, by string) ([]Expired, erro
 	var ended []Expired
 	for i, p := range all {
 		if err := d.o.Sessions.EndByOrder(ctx, session.Session{ID: p.id, Epoch: epochs[i]}, heard[i], by); err != nil {
-			return ended, fmt.Errorf("%d of %d sessions were ended, but not that of %s: %w", i, len(all), p.names[0], err)
+			return ended, fmt.Errorf("ended %d of %d sessions, but not that of %s: %w", i, len(all), p.names[0], err)
 		}
 		d.o.Log.Warn().Str("session", p.id.Hex()).Strs("ports", p.names).Str("by", by).
 			Msg("session ends: an operator says that its machine is off")

@@ -73,7 +73,8 @@ func (d *Detector) learn(ctx context.Context, p *process) []port {
 				p.ports, p.guessed = ports, guessed
 				return ports
 			}
-			d.o.Log.Debug().Err(err).Strs("ports", p.names).Msg("a crash of this server would be noticed by its session's timeout only")
+			d.o.Log.Debug().Err(err).Strs("ports", p.names).
+				Msg("a crash of this server would be noticed by its session's timeout only")
 		}
 		if pause.For(ctx, next) != nil {
 			return nil
@@ -127,7 +128,8 @@ func (d *Detector) resolve(ctx context.Context, name string, client netip.Addr) 
 	}
 	if own = append(own, allowed...); len(own) == 0 {
 		return "", false, fmt.Errorf("it names itself %s but connects from %s, where its port cannot be reached; "+
-			"let it listen on all addresses, or add its network to --crash-detection-networks", addresses[0].Unmap(), client)
+			"let it listen on all addresses, or add its network to --crash-detection-networks",
+			addresses[0].Unmap(), client)
 	}
 	found, err = d.firstOpen(ctx, own, number)
 	return found, true, err

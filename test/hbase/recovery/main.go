@@ -1,6 +1,6 @@
 // Recovery measures how long a real HBase on a real HDFS takes to recover when a region server and the active master
-// are killed, with the session timeout that HBase has by default. It compares hquorum with ZooKeeper alone, and with the
-// two kinds of help that ZooKeeper usually has.
+// are killed, with the session timeout that HBase has by default. It compares hquorum with ZooKeeper alone, and with
+// the two kinds of help that ZooKeeper usually has.
 package main
 
 import (

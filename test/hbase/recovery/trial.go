@@ -100,8 +100,8 @@ func (t *trial) loseMaster(ctx context.Context) (took time.Duration, err error) 
 	return took, err
 }
 
-// strike sends the blow to a server, and runs watch beside the help that the cluster gets.
-func (t *trial) strike(ctx context.Context, name string, watch func(ctx context.Context, struck time.Time) error) error {
+// strike sends the blow to a server, and runs watch with the time of that, beside the help that the cluster gets.
+func (t *trial) strike(ctx context.Context, name string, watch func(context.Context, time.Time) error) error {
 	server, err := t.cluster.ByName(name)
 	if err != nil {
 		return err
