@@ -31,6 +31,18 @@ func openTrio(t *testing.T, change func(*Config)) *trio {
 	return q
 }
 
+// openSplitTrio opens one whose member c has a network of its own, in which the second and third machines accept.
+func openSplitTrio(t *testing.T) (q *trio, fromC *ports) {
+	fromC = &ports{}
+	fromC.set("10.0.0.2:16020", accepts)
+	fromC.set("10.0.0.3:16020", accepts)
+	return openTrio(t, func(c *Config) {
+		if c.ID == "c" {
+			c.dial = fromC.dial
+		}
+	}), fromC
+}
+
 func (q *trio) open(id string, change func(*Config)) *Server {
 	c := crashConfig(id, q.ports)
 	if change != nil {
@@ -85,14 +97,7 @@ func (p *process) comeBack(s *Server, password []byte) {
 // TestOtherMembersAreAsked: a process that one member still reaches is not taken for crashed.
 func TestOtherMembersAreAsked(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		fromC := &ports{}
-		fromC.set("10.0.0.2:16020", accepts)
-		fromC.set("10.0.0.3:16020", accepts)
-		q := openTrio(t, func(c *Config) {
-			if c.ID == "c" {
-				c.dial = fromC.dial
-			}
-		})
+		q, fromC := openSplitTrio(t)
 		lives, dies := q.start(q.a, 2), q.start(q.a, 3)
 		lives.kill()
 		dies.kill()
@@ -105,6 +110,17 @@ func TestOtherMembersAreAsked(t *testing.T) {
 				t.Errorf("got the note %s, want only verdicts to stay", key)
 			}
 		}
+	})
+}
+
+// TestOtherMembersLine: a firewall rejects all members, and resets the connections of only one.
+func TestOtherMembersLine(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		q, fromC := openSplitTrio(t)
+		p := q.start(q.a, 2)
+		fromC.set(p.address, refuses)
+		p.kill()
+		q.wantListed(p, 80*time.Second, true)
 	})
 }
 
@@ -189,13 +205,7 @@ func TestMistake(t *testing.T) {
 // TestExpiredIsNoMistake: a process that comes back after its timeout proves nothing, even if it was suspected.
 func TestExpiredIsNoMistake(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		fromC := &ports{}
-		fromC.set("10.0.0.2:16020", accepts)
-		q := openTrio(t, func(c *Config) {
-			if c.ID == "c" {
-				c.dial = fromC.dial
-			}
-		})
+		q, _ := openSplitTrio(t)
 		p := q.start(q.a, 2)
 		p.kill()
 		q.wantListed(p, 91*time.Second, false)

@@ -5,6 +5,7 @@ import (
 	"crypto/rand"
 	"time"
 
+	"github.com/hquorum/hquorum/internal/pause"
 	"github.com/hquorum/hquorum/internal/shim/board"
 	"github.com/hquorum/hquorum/shim/store"
 	"github.com/hquorum/hquorum/shim/znode"
@@ -94,10 +95,19 @@ func (d *Detector) testify(ctx context.Context, id znode.SessionID) (t testimony
 	p, _ := d.process(id)
 	if t.Knows = p.ports != nil; t.Knows {
 		err := d.connect(ctx, p.ports[0])
-		t.Lives = err == nil || refused(err) && p.line == lineOpen
+		t.Lives = err == nil || refused(err) && d.lineStaysOpen(ctx, id)
 	}
 	if quiet, silent, known := d.quiet(id, p.absent); known {
 		t.Quiet, t.Silent = &quiet, silent
 	}
 	return t
+}
+
+// lineStaysOpen reports whether the line to a process is open, also after a busy server has had time to see its end.
+func (d *Detector) lineStaysOpen(ctx context.Context, id znode.SessionID) bool {
+	open := func() bool {
+		p, _ := d.process(id)
+		return p.line == lineOpen
+	}
+	return open() && pause.For(ctx, closing) == nil && open()
 }
