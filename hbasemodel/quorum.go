@@ -118,6 +118,11 @@ type Session struct {
 	// Unreachable are the ports, host:port, at which the quorum cannot connect to the client's process, so that a
 	// crash of it is noticed by the timeout only.
 	Unreachable []string `json:"unreachable,omitempty" doc:"ports at which the quorum cannot connect to the process, so that its crash is noticed late"`
+	// Unseen says why a crash of the client's process would be noticed by the timeout only.
+	Unseen string `json:"unseen,omitempty" doc:"why a crash of the process would be noticed by the timeout only"`
+	// SilentSince is when the client, a server, was heard last if it should have been heard since. Every member of
+	// an hquorum knows it.
+	SilentSince time.Time `json:"silentSince,omitzero" doc:"when a server that is overdue was heard last"`
 	// Role and Servers are the reader's to fill in (Model.Roles): a process may be
 	// a master and a region server.
 	Role    Role     `json:"role" enum:"master,backup-master,region-server,tool,client"`
@@ -159,6 +164,18 @@ type Traffic struct {
 	Refused []Refusal `json:"refused"`
 	// Openings counts the sessions opened from an address in the last minute.
 	Openings []AddressCount `json:"openings"`
+	// Mistakes keep crash detection paused, the oldest first.
+	Mistakes []Mistake `json:"mistakes,omitempty"`
+}
+
+// Mistake is a server that was taken for crashed and came back.
+type Mistake struct {
+	// Cluster is the parent of its cluster.
+	Cluster string `json:"cluster"`
+	// Server is host:port.
+	Server   string    `json:"server"`
+	Session  SessionID `json:"session"`
+	Returned time.Time `json:"returned"`
 }
 
 // Miss is a znode that was read and is not there.

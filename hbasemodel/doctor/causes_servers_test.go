@@ -246,6 +246,37 @@ var serverAilments = []ailment{
 		cure: func(p *cluster) { delete(p.changes, 2) },
 	},
 	{
+		rule: "R9", how: "a known cause",
+		cause: func(p *cluster) {
+			p.changes[2] = func(s *hbasemodel.Session) { s.Unseen = "its name does not resolve" }
+		},
+		subject: rs[1].String(), says: []string{"would not be noticed: its name does not resolve."},
+		cure: func(p *cluster) { delete(p.changes, 2) },
+	},
+	{
+		rule: "R6", how: "silent at another member",
+		cause: func(p *cluster) {
+			since := p.now.Add(-70 * time.Second)
+			p.changes[2] = func(s *hbasemodel.Session) {
+				s.Connected, s.Heard, s.SilentSince = false, time.Time{}, since
+			}
+		},
+		subject: rs[1].String(),
+		says:    []string{"allows. If its machine is off, run `hquorum expire " + rs[1].Host + "`."},
+		cure:    func(p *cluster) { delete(p.changes, 2) },
+	},
+	{
+		rule: "R10", how: "a server comes back",
+		cause: func(p *cluster) {
+			p.traffic.Mistakes = []hbasemodel.Mistake{
+				{Cluster: "/hbase", Server: "b.example:16020", Session: 0x77, Returned: p.now},
+				{Cluster: "/other", Server: "c.example:16020", Session: 0x78, Returned: p.now},
+			}
+		},
+		subject: "0x77", says: []string{"b.example:16020 was taken for crashed by mistake", "paused"},
+		cure: func(p *cluster) { p.traffic.Mistakes = nil },
+	},
+	{
 		rule: "R8", how: "all leave",
 		cause: func(p *cluster) {
 			for _, s := range rs {

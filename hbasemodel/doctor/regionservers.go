@@ -59,13 +59,16 @@ func regionServers(t Thresholds) []Rule {
 			ID: "R6", Name: "session-near-expiry", Severity: Warning,
 			Explanation: "HBase's client pings the quorum after a third of the session's timeout. If it has been silent for two thirds, it is paused, usually by garbage " +
 				"collection, or cut off. When the session expires, the master considers the server dead, and the server aborts.",
-			Advice: "Look at the process (`jstat -gcutil PID 1000`), the machine's swap, and its network. If such pauses are normal, raise zookeeper.session.timeout.",
-			look:   &look{needs: sessions, check: nearExpiry},
+			Advice: "Look at the process (`jstat -gcutil PID 1000`), the machine's swap, and its network. If " +
+				"such pauses are normal, raise zookeeper.session.timeout. If you know that the machine is " +
+				"off, run `hquorum expire HOST` on a machine of the quorum instead of waiting.",
+			look: &look{needs: sessions, check: nearExpiry},
 		},
 		{
 			ID: "R7", Name: "short-session-timeout", Severity: Info,
 			Explanation: "HBase asks for a session timeout of 90 s by default, and accepts what the quorum grants. ZooKeeper grants 20 ticks at most, which is 40 s by default. " +
-				"With a short timeout, a pause can kill a server. It gains little, because hquorum notices crashed processes at once.",
+				"With a short timeout, a pause can kill a server. It helps only when a machine hangs or loses power: " +
+				"hquorum notices a crashed process without the timeout.",
 			Advice: "Raise zookeeper.session.timeout in hbase-site.xml, and set the quorum's maxSessionTimeout (`hquorum serve --max-session-timeout`) above it. `hquorum " +
 				"sessions` shows the timeout of each session.",
 			look: &look{needs: sessions, check: shortTimeouts},
@@ -79,12 +82,22 @@ func regionServers(t Thresholds) []Rule {
 		},
 		{
 			ID: "R9", Name: "crash-unseen", Severity: Info,
-			Explanation: "To notice that a server has crashed, hquorum connects to the RPC port that the server's znode names. It cannot connect to this one, or the server's " +
-				"own connection comes from another address. So if this server crashes, hquorum notices it only after the session's timeout, and until then its regions " +
-				"are offline.",
-			Advice: "Let the machines of the quorum connect to the RPC ports of masters (16000) and region servers (16020). Check that they resolve the server's name to " +
-				"the address that it connects from (`hquorum sessions`).",
-			look: &look{needs: sessions, check: unseenCrashes},
+			Explanation: "To notice that a server has crashed, hquorum connects to the RPC port that the server's " +
+				"znode names. That does not work for this one. So if it crashes, hquorum notices it only " +
+				"after the session's timeout, and until then its regions are offline.",
+			Advice: "Remove the cause that the message names. hquorum tries again every minute.",
+			look:   &look{needs: sessions, check: unseenCrashes},
+		},
+		{
+			ID: "R10", Name: "wrong-crash-verdict", Severity: Critical,
+			Explanation: "hquorum ended the session of a living server, because something between them made it " +
+				"look crashed. The server aborts. Until then clients may have read stale rows from it, " +
+				"and if its WALs are not on HDFS, puts may be lost. hquorum now waits for the session's " +
+				"timeout after every crash in this cluster.",
+			Advice: "Start the server again, and find the proxy or firewall that was between it and hquorum. " +
+				"When that cannot happen again, run `hquorum crash-detection resume` on a machine of the " +
+				"quorum. If it can, also start all hquorum servers with --crash-detection=false.",
+			look: &look{needs: traffic, check: wrongVerdicts},
 		},
 	}
 }
@@ -222,30 +235,43 @@ func nearExpiry(x *examination) {
 	heard := false
 	for _, s := range x.Sessions {
 		heard = heard || !s.Heard.IsZero()
-		if s.Cluster != x.parent || s.Heard.IsZero() || s.Role == hbasemodel.RoleTool || s.Role == hbasemodel.RoleClient {
+		last := cmp.Or(s.Heard, s.SilentSince)
+		if s.Cluster != x.parent || last.IsZero() || s.Role == hbasemodel.RoleTool || s.Role == hbasemodel.RoleClient {
 			continue
 		}
-		silent, timeout := x.Asked.Sub(s.Heard), millis(s.TimeoutMs)
-		if timeout == 0 || float64(silent) <= x.t.NearExpiry*float64(timeout) {
+		silent, timeout := x.Asked.Sub(last), millis(s.TimeoutMs)
+		near := float64(silent) > x.t.NearExpiry*float64(timeout)
+		if timeout == 0 || !near && s.SilentSince.IsZero() {
 			continue
 		}
 		if !s.Connected && x.replaced(s.Servers) {
 			continue
 		}
-		f := finding{subject: s.ID.String(), since: s.Heard, znodes: few(s.Ephemerals)}
+		f := finding{subject: s.ID.String(), since: last, znodes: few(s.Ephemerals)}
+		if !near {
+			f.severity = Info
+		}
 		who := "A " + string(s.Role)
 		if len(s.Servers) > 0 {
 			f.subject, who = s.Servers[0], strings.Join(s.Servers, ", ")
 		}
 		f.message = fmt.Sprintf("%s was silent for %s of the %s that its session allows.", who, duration.Text(silent), duration.Text(timeout))
-		if !s.Connected {
+		if s.Told() && !s.Connected {
 			f.message += " Its connection is gone."
+		}
+		if host, _, named := strings.Cut(f.subject, ","); named && !s.SilentSince.IsZero() && plainHost(host) {
+			f.message += " If its machine is off, run `hquorum expire " + host + "`."
 		}
 		x.add(f)
 	}
 	if !heard && len(x.Sessions) > 0 {
 		x.skip("", "the quorum does not report when it last heard from its clients")
 	}
+}
+
+// plainHost reports whether a host's name can go into a command for a shell. Any client can choose it.
+func plainHost(host string) bool {
+	return strings.TrimLeft(strings.ToLower(host), "abcdefghijklmnopqrstuvwxyz0123456789.-_:") == ""
 }
 
 func shortTimeouts(x *examination) {
@@ -272,10 +298,29 @@ func shortTimeouts(x *examination) {
 
 func unseenCrashes(x *examination) {
 	for _, s := range x.Sessions {
-		if s.Cluster == x.parent && len(s.Servers) > 0 && len(s.Unreachable) > 0 {
+		if s.Cluster != x.parent || len(s.Servers) == 0 {
+			continue
+		}
+		f := finding{subject: s.Servers[0]}
+		switch {
+		case s.Unseen != "":
+			f.message = fmt.Sprintf("A crash of %s would not be noticed: %s.", s.Servers[0], s.Unseen)
+		case len(s.Unreachable) > 0:
+			ports := strings.Join(s.Unreachable, " and ")
+			f.message = fmt.Sprintf("hquorum cannot connect to %s at %s.", s.Servers[0], ports)
+		default:
+			continue
+		}
+		x.add(f)
+	}
+}
+
+func wrongVerdicts(x *examination) {
+	for _, m := range x.Traffic.Mistakes {
+		if m.Cluster == x.parent {
 			x.add(finding{
-				subject: s.Servers[0],
-				message: fmt.Sprintf("hquorum cannot connect to %s at %s.", s.Servers[0], strings.Join(s.Unreachable, " and ")),
+				subject: m.Session.String(), since: m.Returned,
+				message: m.Server + " was taken for crashed by mistake and came back. Crash detection is paused.",
 			})
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/shim"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
@@ -63,7 +64,8 @@ func (s *Source) Sessions(ctx context.Context) ([]*hbasemodel.Session, error) {
 		session := &hbasemodel.Session{
 			ID: hbasemodel.SessionID(x.ID), Address: x.Address, Connected: x.Connected, TimeoutMs: x.Timeout.Milliseconds(),
 			Established: x.Established, Heard: x.Heard, SilenceMs: x.Silence.Milliseconds(), Requests: x.Requests,
-			Queued: x.Queued, Watches: x.Watches, Shim: x.Shim, Unreachable: x.Unreachable,
+			Queued: x.Queued, Watches: x.Watches, Shim: x.Shim, Unreachable: x.Unreachable, Unseen: x.Unseen,
+			SilentSince: x.SilentSince,
 		}
 		if !x.Heard.IsZero() {
 			session.Expires = x.Heard.Add(x.Timeout)
@@ -117,7 +119,19 @@ func (s *Source) Traffic(ctx context.Context) (*hbasemodel.Traffic, error) {
 	for _, o := range seen.Openings {
 		t.Openings = append(t.Openings, hbasemodel.AddressCount{Address: o.Address, Count: o.Count})
 	}
+	t.Mistakes = Mistakes(s.server.Mistakes())
 	return t, nil
+}
+
+// Mistakes translates those of a server. The result is not nil.
+func Mistakes(all []shim.Mistake) []hbasemodel.Mistake {
+	list := []hbasemodel.Mistake{}
+	for _, m := range all {
+		list = append(list, hbasemodel.Mistake{
+			Cluster: string(m.Cluster), Server: m.Port, Session: hbasemodel.SessionID(m.Session), Returned: m.Returned,
+		})
+	}
+	return list
 }
 
 // open is what nearly all znodes have; nobody changes it.

@@ -20,14 +20,14 @@ type Source struct {
 var _ hbasemodel.Quorum = (*Source)(nil)
 
 // New returns a source that tells all below roots, which need not exist yet.
-// Without roots it tells every child of / that is the root of a cluster
-// (root.Marked), from when it is until it is deleted. The error is root.Clean's.
+// Without roots it tells every znode that is the root of a cluster
+// (root.MarkedAt), from when it is until it is deleted. The error is root.Clean's.
 func New(server *shim.Server, roots ...string) (*Source, error) {
 	clean, err := root.Clean(roots)
 	if err != nil {
 		return nil, err
 	}
-	s := &Source{server: server, scope: shim.TreeScope{Choose: root.Marked}}
+	s := &Source{server: server, scope: shim.TreeScope{Choose: root.Marked, Marks: root.DeepMarks()}}
 	for _, r := range clean {
 		s.scope.Roots = append(s.scope.Roots, znode.Path(r))
 	}
@@ -58,6 +58,18 @@ func (s *Source) Author(zxid int64) (hbasemodel.Author, bool) {
 	return hbasemodel.Author{Session: hbasemodel.SessionID(session), Address: address}, known
 }
 
+// Corrector returns a function that adds to a departure what a server has learned since that was recorded.
+func Corrector(server *shim.Server) func(hbasemodel.Departure) hbasemodel.Departure {
+	return func(d hbasemodel.Departure) hbasemodel.Departure {
+		now := server.Corrected(shim.Departure{
+			Session: znode.SessionID(d.Session), Cause: shim.Cause(d.Cause), Crashed: d.Crashed,
+			Left: d.Left, Timeout: time.Duration(d.TimeoutMs) * time.Millisecond,
+		})
+		d.Crashed, d.Returned, d.Limit = now.Crashed, now.Returned, now.Limit
+		return d
+	}
+}
+
 // translator tells an hbasemodel.Sink what a shim.TreeSink is told.
 type translator struct{ hbasemodel.Sink }
 
@@ -72,6 +84,7 @@ func (t translator) Departed(d shim.Departure) {
 		Path: string(d.Path), Session: hbasemodel.SessionID(d.Session), Czxid: int64(d.Czxid), Since: d.Since, Left: d.Left,
 		Cause: hbasemodel.Cause(d.Cause), Address: d.Address, TimeoutMs: d.Timeout.Milliseconds(),
 		Heard: d.Heard, SilenceMs: d.Silence.Milliseconds(), Connection: hbasemodel.Connection(d.Connection), Crashed: d.Crashed,
+		Returned: d.Returned, EndedBy: d.EndedBy, Limit: d.Limit,
 		By: hbasemodel.SessionID(d.By), ByAddress: d.ByAddress, Shim: d.Shim,
 	})
 }

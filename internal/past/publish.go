@@ -3,7 +3,6 @@ package past
 import (
 	"cmp"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel"
@@ -18,7 +17,9 @@ type publisher struct {
 	tree  *datatree.Tree
 	sink  hbasemodel.Sink
 	roots []string
-	// chosen are the children of / that are clusters, where there are no roots.
+	// corrected is Options.Corrected.
+	corrected func(hbasemodel.Departure) hbasemodel.Departure
+	// chosen are the parents of the clusters, where there are no roots.
 	chosen map[string]bool
 	// children counts those of each znode.
 	children map[znode.Path]int
@@ -26,8 +27,19 @@ type publisher struct {
 	left map[record.Ephemeral]*record.Departure
 }
 
-func newPublisher(tree *datatree.Tree, roots []string, sink hbasemodel.Sink) *publisher {
-	return &publisher{tree: tree, sink: sink, roots: roots, chosen: map[string]bool{}, children: map[znode.Path]int{}}
+func newPublisher(tree *datatree.Tree, o Options, sink hbasemodel.Sink) *publisher {
+	return &publisher{
+		tree: tree, sink: sink, roots: o.Roots, corrected: o.Corrected,
+		chosen: map[string]bool{}, children: map[znode.Path]int{},
+	}
+}
+
+// tellDeparture tells why a znode is gone, as far as that is known by now.
+func (p *publisher) tellDeparture(d hbasemodel.Departure) {
+	if p.corrected != nil {
+		d = p.corrected(d)
+	}
+	p.sink.Departed(d)
 }
 
 // publishAll puts the tree as it is.
@@ -65,7 +77,7 @@ func (p *publisher) put(path znode.Path) {
 func (p *publisher) publish(changes []datatree.Change) {
 	for _, c := range changes {
 		if c.Why != nil && p.follows(c.Path) && root.Noted(string(c.Path), p.roots) {
-			p.sink.Departed(departed(c, p.left))
+			p.tellDeparture(departed(c, p.left))
 		}
 	}
 	for _, c := range changes {
@@ -73,7 +85,7 @@ func (p *publisher) publish(changes []datatree.Change) {
 		case record.ZnodeCreated:
 			p.children[c.Path.Parent()]++
 			if p.choose(c.Path) {
-				p.putAll(func(path znode.Path) bool { return top(path) == top(c.Path) })
+				p.putAll(func(path znode.Path) bool { return root.Within(string(path), string(c.Path.Parent())) })
 				continue
 			}
 			p.put(c.Path.Parent())
@@ -92,29 +104,26 @@ func (p *publisher) publish(changes []datatree.Change) {
 	}
 }
 
-// choose reports whether the znode at path, which is there, makes the child of / above it a cluster
-// that is to be told.
+// choose reports whether the znode at path, which is there, makes its parent a cluster that is to be told.
 func (p *publisher) choose(path znode.Path) bool {
-	above := top(path)
-	if len(p.roots) > 0 || p.chosen[above] || string(path.Parent()) != above || above == "/"+root.Reserved {
+	above := path.Parent()
+	marks := root.MarkedAt(string(above), func(name string) bool { return name == path.Name() })
+	if !marks || len(p.roots) > 0 || above == znode.Root || root.Within(string(above), "/"+root.Reserved) {
 		return false
 	}
-	p.chosen[above] = root.Marked(func(name string) bool { return name == path.Name() })
-	return p.chosen[above]
+	told := p.follows(above)
+	p.chosen[string(above)] = true
+	return !told
 }
 
 // follows reports whether the sink is told of path.
 func (p *publisher) follows(path znode.Path) bool {
-	if len(p.roots) == 0 {
-		return p.chosen[top(path)]
+	for above := path; above != znode.Root; above = above.Parent() {
+		if p.chosen[string(above)] {
+			return true
+		}
 	}
 	return slices.ContainsFunc(p.roots, func(r string) bool { return root.Within(string(path), r) })
-}
-
-// top returns the child of / that path is or is below, and / for /.
-func top(path znode.Path) string {
-	name, _, _ := strings.Cut(string(path[1:]), "/")
-	return "/" + name
 }
 
 // departed says why an ephemeral znode was deleted: as known does or, if that has nothing, as far as the transaction
@@ -131,8 +140,9 @@ func departure(life record.Ephemeral, why *record.Departure) hbasemodel.Departur
 	d := hbasemodel.Departure{
 		Path: string(life.Path), Session: hbasemodel.SessionID(life.Session), Since: time.UnixMilli(life.Since), Left: time.UnixMilli(why.Left),
 		Czxid: int64(why.Czxid), Cause: hbasemodel.Cause(why.Cause.String()), TimeoutMs: int64(why.Timeout), SilenceMs: int64(why.Silence), Connection: hbasemodel.Connection(why.Connection.String()),
-		Crashed: why.Crashed(), By: hbasemodel.SessionID(why.By), Address: why.Address, ByAddress: why.ByAddress, Shim: why.Server,
+		Crashed: why.Crashed(), By: hbasemodel.SessionID(why.By), Address: why.Address, Shim: why.Server,
 	}
+	d.ByAddress, d.EndedBy = why.Authors()
 	if why.Heard != 0 {
 		d.Heard = time.UnixMilli(why.Heard)
 	}
@@ -151,6 +161,6 @@ func (p *publisher) publishLeft(before time.Time) {
 		return cmp.Or(a.Left.Compare(b.Left), cmp.Compare(a.Path, b.Path))
 	})
 	for _, d := range all {
-		p.sink.Departed(d)
+		p.tellDeparture(d)
 	}
 }

@@ -43,13 +43,15 @@ func configureHBase(c *shim.Config, o config.Options) error {
 	if err != nil {
 		return err
 	}
+	if c.ProcessNetworks, err = o.Networks(); err != nil {
+		return err
+	}
 	c.Sought = func(p znode.Path) bool { return root.Sought(string(p), parents) }
 	if o.KeepDepartures > 0 {
 		c.Noted = instance.Noted(parents)
 		c.KeepDepartures = o.KeepDepartures
-		if o.CrashDetection {
-			c.ProcessPort = instance.ProcessPort
-		}
+		c.ProcessPort, c.ProcessCluster = instance.ProcessPort, instance.ProcessCluster
+		c.NoCrashDetection = !o.CrashDetection
 	}
 	if o.Guard {
 		policy, err := guard.New(parents...)

@@ -3,7 +3,6 @@ package conn
 import (
 	"context"
 	"errors"
-	"io"
 	"net"
 	"net/netip"
 	"os"
@@ -62,6 +61,8 @@ type Conn struct {
 	addr      netip.Addr
 	inProcess bool // the client is in this process
 	transport Transport
+	beyond    error           // the limit that it exceeds; nil: none
+	claimed   znode.SessionID // the session for which it is let in beyond that; under Hub.mu
 	// address is the client's host:port, for people; made once.
 	address     string
 	since       time.Time
@@ -74,6 +75,8 @@ type Conn struct {
 	cancel context.CancelFunc
 	ending sync.Once
 	why    error // why it ended, once ctx has
+	// endedBy says whether that was the client's doing.
+	endedBy end
 
 	identity atomic.Pointer[auth.Identity]
 	bound    atomic.Pointer[session.Session] // set by the handshake
@@ -85,6 +88,8 @@ type Conn struct {
 	// The rest belongs to the reader.
 	session  session.Session
 	exchange login.Exchange // of SASL, once the client has begun
+	// stranger says that the client has asked for something that the Reserve is not for.
+	stranger bool
 	// saslWarned says that the client wants SASL where there is none.
 	saslWarned bool
 	burst      burst
@@ -120,19 +125,16 @@ func (c *Conn) run() {
 	if s := c.bound.Load(); s != nil && !c.readOnly.Load() {
 		c.o.Sessions.Unbind(s.ID, c)
 		c.hub.leave(s.ID, c.outstanding)
-		if c.o.Disconnected != nil && endedByClient(c.why) {
-			c.o.Disconnected(s.ID)
+		if c.o.Disconnected != nil && c.endedBy != unknownEnd {
+			c.o.Disconnected(s.ID, c.endedBy == clientClosed)
 		}
 	}
 }
 
-// endedByClient reports whether a connection ended because the client closed it: one that was reset may have been so by
-// anybody.
-func endedByClient(why error) bool {
-	return errors.Is(why, io.EOF) || errors.Is(why, io.ErrUnexpectedEOF)
-}
-
 func (c *Conn) serve() error {
+	if c.beyond != nil {
+		defer time.AfterFunc(reserveTimeout, c.endUnlessReserved).Stop()
+	}
 	if err := c.detectTransport(); err != nil {
 		return err
 	}
@@ -224,7 +226,7 @@ func (c *Conn) flush() error {
 // may be called by anybody; the first call tells why.
 func (c *Conn) abort(why error) {
 	c.ending.Do(func() {
-		c.why = why
+		c.why, c.endedBy = why, endOf(c.nc, why)
 		c.cancel()
 		c.out.close()
 		c.nc.Close()

@@ -46,7 +46,11 @@ func (c *Conn) handshake() error {
 	}
 	c.burst.start = time.Now()
 	c.burst.count(proto.RequestHeader{Type: proto.OpCreateSession})
-	if !c.inProcess && !c.hub.bucket.take(c.burst.start) {
+	server, err := c.claimReserve(r)
+	if err != nil {
+		return err
+	}
+	if !c.inProcess && !server && !c.hub.bucket.take(c.burst.start) {
 		c.hub.stats.count(func(s *Stats) { s.Rejected++ })
 		return errRate
 	}
@@ -65,6 +69,9 @@ func (c *Conn) handshake() error {
 		if errors.Is(err, session.ErrExpired) {
 			if r.SessionID != 0 {
 				c.hub.traffic.refuse(r.SessionID, c.address, c.burst.start)
+				if c.o.Returned != nil {
+					c.o.Returned(r.SessionID, r.Password)
+				}
 			}
 			return c.expired(r)
 		}
@@ -86,6 +93,9 @@ func (c *Conn) handshake() error {
 func (c *Conn) firstFrame() ([]byte, error) {
 	for {
 		if word, ok := c.in.word(); ok {
+			if c.stranger = true; c.beyond != nil {
+				return nil, c.beyond
+			}
 			if reply, known := c.o.Words(word); known {
 				c.burst.received++
 				c.countBurst()
