@@ -267,3 +267,24 @@ func TestUnsealedTreeIsSealed(t *testing.T) {
 		}
 	})
 }
+
+// A damaged leader stops, and the election ends the calls of a member that is just starting.
+func TestStartSurvivesAnElection(t *testing.T) {
+	for _, method := range []mem.Method{mem.Load, mem.Grant} {
+		synctest.Test(t, func(t *testing.T) {
+			server := mem.NewServer(mem.Options{})
+			defer open(t, Config{}, server.Open("/x/", nil)).Close()
+			var failed atomic.Bool
+			s := open(t, Config{}, server.Open("/x/", func(c mem.Call) mem.Fault {
+				if c.Method == method && !failed.Swap(true) {
+					return mem.Fault{Outcome: mem.LostAnswer}
+				}
+				return mem.Fault{}
+			}))
+			defer s.Close()
+			if err := s.Health(); err != nil || !failed.Load() {
+				t.Errorf("Health() = %v, and call %d has failed: %t; want nil, true", err, method, failed.Load())
+			}
+		})
+	}
+}

@@ -41,7 +41,8 @@ func (s *Server) load(ctx context.Context) (*replica.Loaded, error) {
 // store that is out of reach is waited for: its members may be upgraded, too.
 func (s *Server) open(ctx context.Context) error {
 	for former, verified := false, false; ; {
-		all, err := s.load(ctx)
+		var all *replica.Loaded
+		err := replica.Retry(ctx, func() (err error) { all, err = s.load(ctx); return err })
 		switch {
 		case err == nil:
 			s.replica.Adopt(all, nil)

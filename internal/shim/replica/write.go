@@ -34,6 +34,19 @@ func (i *Image) Write(
 // retryInterval is the time between two attempts to commit where the store does not answer.
 const retryInterval = 200 * time.Millisecond
 
+// Retry repeats a call a few times while the store does not answer it. That carries a start across a change of etcd's
+// leader, which ends the calls under way.
+func Retry(ctx context.Context, call func() error) error {
+	const attempts = 4
+	for attempt := 1; ; attempt++ {
+		err := call()
+		if !store.Unanswered(err) || errors.Is(err, store.ErrNoSpace) || attempt == attempts ||
+			pause.For(ctx, retryInterval) != nil {
+			return err
+		}
+	}
+}
+
 // CommitOnce commits a Txn whose compares make it fail if it was applied already, and waits for a store that does not
 // answer. made: they held.
 func CommitOnce(ctx context.Context, st store.Store, txn store.Txn) (made bool, err error) {

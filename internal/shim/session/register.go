@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/internal/shim/record"
+	"github.com/hquorum/hquorum/internal/shim/replica"
 	"github.com/hquorum/hquorum/shim/store"
 	"github.com/hquorum/hquorum/shim/znode"
 )
@@ -52,7 +53,7 @@ func parseAnnouncement(value string) (a announcement) {
 // Register makes this server known to the others, and goes on to do so until Close, also after an
 // error. It comes before the first client.
 func (m *Manager) Register(ctx context.Context) error {
-	err := m.register(ctx)
+	err := replica.Retry(ctx, func() error { return m.register(ctx) })
 	m.refused.Store(&err)
 	m.running.Go(m.expireAll)
 	m.running.Go(m.keepAlive)
