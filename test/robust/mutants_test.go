@@ -58,7 +58,9 @@ var planted = []mutant{
 		"	for _, p := range r.Data {\n		switch n := lookup(v, p); {\n		case n == nil:\n			c.o.Watches.AddData(p, c)",
 	}}},
 	{name: "a region server is taken for dead when it loses its connection", faults: []string{"client-reset"}, edits: []edit{{
-		"internal/shim/crash/detector.go", "if !d.refuses(ctx, p.ports) {", "if !d.refuses(ctx, p.ports) && false {",
+		"internal/shim/crash/judge.go", "return refuse && unprompted && !p.shared", "return true || refuse && unprompted",
+	}, {
+		"internal/shim/crash/judge.go", "if t.Lives {", "if t.Lives && false {",
 	}}},
 	{name: "a tree is loaded without its checksum", faults: []string{"flipped-bits"}, edits: []edit{
 		{"internal/shim/checksum/verify.go", "s.sealed && s.total != s.seal.total", "false"},
@@ -68,7 +70,7 @@ var planted = []mutant{
 		"internal/shim/session/expire.go", "m.paused = !m.storeAnswers()", "m.paused = false",
 	}}},
 	{name: "no crash is noticed", faults: []string{"client-delay"}, edits: []edit{{
-		"internal/shim/crash/detector.go", "d.o.Sessions.EndCrashed(p.id, epoch, absent)", "_ = epoch",
+		"internal/shim/crash/judge.go", "d.o.Sessions.EndCrashed(p.id, epoch, p.absent)", "_ = epoch",
 	}}},
 }
 
