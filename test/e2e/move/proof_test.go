@@ -2,6 +2,8 @@ package move
 
 import (
 	"bufio"
+	"bytes"
+	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
@@ -103,17 +105,21 @@ func TestLeaderStepsDown(t *testing.T) {
 	})
 }
 
-// pauseWhileLeading pauses m, and resumes it in the background as soon as leader no longer leads.
+// pauseWhileLeading pauses m, and resumes it in the background as soon as leader has begun a new election.
+//
+// The answer to srvr changes too early: a leader that is stepping down still answers its observers for a moment, and
+// such an answer proves that the copy is complete.
 func pauseWhileLeading(t *testing.T, m *peer.Hquorum, leader *peer.ZooKeeper) {
+	elections := func() int {
+		log, _ := os.ReadFile(leader.LogFile) // without the log, m stays paused and the move fails
+		return bytes.Count(log, []byte("PeerState set to LOOKING"))
+	}
+	before := elections()
 	if err := m.Signal(syscall.SIGSTOP); err != nil {
 		t.Fatal(err)
 	}
 	go func() {
-		for t.Context().Err() == nil {
-			said, err := peer.FourLetters(leader.Addr(), "srvr")
-			if err == nil && !strings.Contains(said, "Mode: leader") {
-				break
-			}
+		for t.Context().Err() == nil && elections() == before {
 			time.Sleep(50 * time.Millisecond)
 		}
 		_ = m.Signal(syscall.SIGCONT) // if this fails, the move fails
