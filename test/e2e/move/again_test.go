@@ -5,6 +5,7 @@ import (
 	"errors"
 	"flag"
 	"fmt"
+	"net"
 	"path/filepath"
 	"strconv"
 	"sync"
@@ -143,7 +144,11 @@ type counter struct {
 
 func newCounter(t *testing.T, z *zookeepers, i int) *counter {
 	t.Helper()
-	conn, _, err := zk.Connect(z.addresses(), timeout*time.Millisecond, peer.Silent)
+	dial := net.DialTimeout
+	if len(z.servers) == 1 {
+		dial = peer.Impatient(timeout * time.Millisecond / 4)
+	}
+	conn, _, err := zk.Connect(z.addresses(), timeout*time.Millisecond, zk.WithDialer(dial), peer.Silent)
 	if err != nil {
 		t.Fatal(err)
 	}

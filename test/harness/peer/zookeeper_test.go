@@ -20,7 +20,7 @@ func TestZooKeeperKeepsDataAndAddressOverKill(t *testing.T) {
 		t.Fatal(err)
 	}
 	peer.Own(t, server)
-	client := peer.Client(t, server.Addr(), 4*time.Second)
+	client := peer.ClientThrough(t, peer.Impatient(time.Second), server.Addr(), 4*time.Second)
 	if _, err := client.Create("/kept", []byte("v"), zk.FlagEphemeral, zk.WorldACL(zk.PermAll)); err != nil {
 		t.Fatal(err)
 	}

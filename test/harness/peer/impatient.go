@@ -1,0 +1,35 @@
+package peer
+
+import (
+	"net"
+	"sync/atomic"
+	"time"
+
+	"github.com/go-zookeeper/zk"
+)
+
+// Impatient returns a dialer for a client that reconnects while a standalone ZooKeeper starts. That server may accept
+// a connection and then neither answer nor close it (ZOOKEEPER-5051), and go-zookeeper would wait until its session
+// has expired. The dialer closes every connection after the first if it gets no answer within limit.
+func Impatient(limit time.Duration) zk.Dialer {
+	var connected atomic.Bool
+	return func(network, addr string, timeout time.Duration) (net.Conn, error) {
+		conn, err := net.DialTimeout(network, addr, timeout)
+		if err != nil || !connected.Swap(true) {
+			return conn, err
+		}
+		return impatientConn{Conn: conn, giveUp: time.AfterFunc(limit, func() { conn.Close() })}, nil
+	}
+}
+
+// impatientConn is closed by giveUp, unless a read returns first.
+type impatientConn struct {
+	net.Conn
+	giveUp *time.Timer
+}
+
+// Read implements net.Conn.
+func (c impatientConn) Read(b []byte) (int, error) {
+	defer c.giveUp.Stop()
+	return c.Conn.Read(b)
+}
