@@ -118,14 +118,16 @@ const (
 func (v *verifier) Enabled(level zapcore.Level) bool { return level == zapcore.InfoLevel }
 
 // Check implements zapcore.Core. Logging is etcd's only hook that can hold back a raft snapshot. If the database is
-// damaged, Check ends the goroutine that would complete the snapshot.
+// damaged, Check ends the goroutine that would complete the snapshot. It also does so if this member has crashed: a
+// crash interrupts the check, and damage may be its cause.
 func (v *verifier) Check(entry zapcore.Entry, checked *zapcore.CheckedEntry) *zapcore.CheckedEntry {
-	if entry.Message != snapshotSent || v.server.Load() == nil {
+	s := v.server.Load()
+	if entry.Message != snapshotSent || s == nil {
 		return checked
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), snapshotCheckTimeout)
 	defer cancel()
-	if errors.Is(v.conclude(v.keys(ctx)), record.ErrDamaged) {
+	if errors.Is(v.conclude(v.keys(ctx)), record.ErrDamaged) || s.crashes.why() != nil {
 		return checked.After(entry, zapcore.WriteThenGoexit)
 	}
 	return checked
