@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -32,20 +33,30 @@ func writeBalance(t *testing.T, s *peer.Hquorum) {
 	}
 }
 
-// flipBalance waits until the balance is in the database of the etcd in dir, and flips a bit that turns 1000 into 9000.
-func flipBalance(t *testing.T, dir string) {
+// flipBalance waits until the balance is in the database of the etcd that p runs in dir, and flips a bit that turns
+// 1000 into 9000. It pauses p meanwhile. Otherwise etcd could reuse the page, and the flip would hit other data.
+func flipBalance(t *testing.T, p *peer.Process, dir string) {
 	t.Helper()
 	const file = "member/snap/db"
+	intact := regexp.MustCompile("amount=1000")
+	var db []byte
+	read := func() (err error) {
+		db, err = os.ReadFile(filepath.Join(dir, file))
+		return err
+	}
 	eventually(t, "the balance is in the database", func() bool {
-		db, err := os.ReadFile(filepath.Join(dir, file))
-		found := regexp.MustCompile("amount=1000").FindAllIndex(db, -1)
-		for _, at := range found {
-			err = errors.Join(err, damage{file: file, at: at[0] + len("amount="), mask: 8}.apply(dir))
+		err := read()
+		if intact.Match(db) {
+			err = errors.Join(p.Signal(syscall.SIGSTOP), read())
+			for _, at := range intact.FindAllIndex(db, -1) {
+				err = errors.Join(err, damage{file: file, at: at[0] + len("amount="), mask: 8}.apply(dir))
+			}
+			err = errors.Join(err, p.Signal(syscall.SIGCONT))
 		}
 		if err != nil {
 			t.Fatal(err)
 		}
-		return len(found) > 0 || bytes.Contains(db, []byte("amount=9000"))
+		return intact.Match(db) || bytes.Contains(db, []byte("amount=9000"))
 	})
 }
 
@@ -113,7 +124,8 @@ func TestSingleServerFindsDamage(t *testing.T) {
 	writeBalance(t, s)
 	wantCheck(t, s, 0, "has the same tree in memory")
 	eventually(t, "the background check finds the damage", func() bool {
-		flipBalance(t, filepath.Join(s.DataDir(), "etcd")) // repeated, because etcd may just have copied the page
+		// The flip is repeated, because etcd may just have copied the page.
+		flipBalance(t, s.Process, filepath.Join(s.DataDir(), "etcd"))
 		return strings.Contains(get(s, "/readyz"), "serving, but the stored data is damaged")
 	})
 	wantBalance(t, s)
@@ -180,7 +192,7 @@ func damageLeader(t *testing.T, servers []*peer.Hquorum) (damaged, away, third *
 	if err != nil {
 		t.Fatal(err)
 	}
-	flipBalance(t, filepath.Join(damaged.DataDir(), "etcd"))
+	flipBalance(t, damaged.Process, filepath.Join(damaged.DataDir(), "etcd"))
 	each(t, []*peer.Hquorum{away}, (*peer.Hquorum).Launch)
 	return damaged, away, third
 }
@@ -206,7 +218,7 @@ func damageExternal(t *testing.T, members []*peer.Etcd, endpoints []string) {
 		if code, said := check(servers[0], all...); code == 2 && strings.Contains(said, endpoints[0]) {
 			return true
 		}
-		flipBalance(t, members[0].DataDir())
+		flipBalance(t, members[0].Process, members[0].DataDir())
 		return false
 	})
 	each(t, servers, (*peer.Hquorum).Launch)

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"os"
 	"path/filepath"
+	"syscall"
 	"testing"
 	"time"
 
@@ -22,7 +23,7 @@ func TestDamagedMemberReplacesItself(t *testing.T) {
 
 	database := filepath.Join(victim.DataDir(), "etcd", "member", "snap", "db")
 	await(t, "the member finds the damage", func() bool {
-		flip(t, database, want)
+		flip(t, victim, database, want)
 		_ = victim.Command(t.Context(), "check", "--data-dir", victim.DataDir()) // the log reports the result
 		return victim.Said("damaged")
 	})
@@ -39,9 +40,11 @@ func TestDamagedMemberReplacesItself(t *testing.T) {
 	}
 }
 
-// flip flips a bit in each copy of value in a file.
-func flip(t *testing.T, path string, value []byte) {
+// flip flips a bit in each copy of value in a file. It pauses the file's owner, which could otherwise reuse a page.
+func flip(t *testing.T, owner *peer.Hquorum, path string, value []byte) {
 	t.Helper()
+	check(t, owner.Signal(syscall.SIGSTOP))
+	defer func() { check(t, owner.Signal(syscall.SIGCONT)) }()
 	content, err := os.ReadFile(path)
 	check(t, err)
 	file, err := os.OpenFile(path, os.O_WRONLY, 0)
