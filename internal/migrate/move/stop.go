@@ -115,6 +115,7 @@ func (s *stopping) done(e mirror.Evidence) (bool, error) {
 		return false, fmt.Errorf("%w: a majority still acknowledges changes, "+
 			"so one of the servers that seem to have stopped still runs: %s", ErrUnproven, s.names())
 	case !e.Ended.IsZero() && s.noLaterLeader(e) && s.allReceived(e):
+		s.askToStop(leader) // it may have stepped down by itself
 		return true, nil
 	case !e.Ended.IsZero() && s.stopped(leader):
 		return false, fmt.Errorf("%w: %s was the leader, and stopped before the others or lost its connection to hquorum",
@@ -125,11 +126,18 @@ func (s *stopping) done(e mirror.Evidence) (bool, error) {
 	case s.allReceived(e) && !s.noLaterLeader(e):
 		return false, fmt.Errorf("%w: the servers that stopped may have followed another leader, and %s still runs",
 			ErrUnproven, label(leader))
-	case !s.asked && s.allReceived(e):
+	case s.allReceived(e):
+		s.askToStop(leader)
+	}
+	return false, nil
+}
+
+// askToStop asks the operator once to stop the leader, unless it has stopped.
+func (s *stopping) askToStop(leader ensemble.Server) {
+	if !s.asked && !s.stopped(leader) {
 		s.asked = true
 		s.report(do("now stop "+label(leader)+": the copy has all its changes", ""))
 	}
-	return false, nil
 }
 
 // names lists the servers that appear to have stopped.

@@ -1,0 +1,30 @@
+package move
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/hquorum/hquorum/internal/migrate/ensemble"
+	"github.com/hquorum/hquorum/internal/migrate/mirror"
+)
+
+// The leader confirms that the copy is complete, and its connection ends before the next probe. If it has only
+// stepped down, it still holds its client port, and the operator must be asked to stop it.
+func TestLeaderConfirmsAndDisconnects(t *testing.T) {
+	for state, want := range map[ensemble.State]int{ensemble.Runs: 1, ensemble.Stopped: 0} {
+		servers := ensemble.New(ensemble.Parse("server.1=a:1:2\nserver.2=b:1:2\nserver.3=c:1:2"), nil)
+		gone, asked := time.Now(), 0
+		s := &stopping{
+			Move: &Move{Ensemble: servers}, proof: proof{needed: gone, gone: gone},
+			seen:   []ensemble.Sight{{Server: servers.Leader(), State: state}},
+			report: func(e Event) { asked += strings.Count(e.Text, "now stop") },
+		}
+		e := mirror.Evidence{Ended: gone.Add(20 * time.Millisecond)}
+		e.Led, e.Answered = gone.Add(-10*time.Millisecond), gone.Add(10*time.Millisecond)
+		if done, err := s.done(e); !done || err != nil || asked != want {
+			t.Errorf("leader in state %v: done = %v, %v, after %d requests to stop it; want true after %d",
+				state, done, err, asked, want)
+		}
+	}
+}
