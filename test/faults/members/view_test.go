@@ -13,6 +13,7 @@ import (
 
 	"github.com/go-zookeeper/zk"
 
+	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
@@ -117,7 +118,11 @@ func TestOneNight(t *testing.T) {
 		shows(t, other, "2 of 3 members, n. leads", 0, "status")
 		c := peer.Client(t, other.Addr(), 30*time.Second)
 		servers++
-		create(t, c, zk.FlagEphemeral, fmt.Sprintf("/hbase/rs/rs%d,16020,1", servers))
+		// An empty znode would be a problem that lasts for milliseconds, which only some members would notice.
+		info := payload.Encode("regionserver:16020", &payload.RegionServerInfo{InfoPort: 16030})
+		path := fmt.Sprintf("/hbase/rs/rs%d,16020,1", servers)
+		_, err := c.Create(path, info, zk.FlagEphemeral, zk.WorldACL(zk.PermAll))
+		check(t, err)
 		c.Close()
 		check(t, down.Restart())
 		shows(t, down, fmt.Sprintf("(?s)created.*rs%d,16020,1", servers), 0, "history", "-R", "/hbase/rs", "--since", since)
