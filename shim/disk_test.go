@@ -50,6 +50,7 @@ func TestHungServerStopsServing(t *testing.T) {
 				c := dial(t, hung)
 				c.Open(10 * time.Second)
 				mustCreate(c, "/lock", znode.ModeEphemeral)
+				synctest.Wait() // until the other server's replica has both registrations
 				start()
 				for began := time.Now(); hung.Health() == nil; time.Sleep(100 * time.Millisecond) {
 					if len(other.replica.Servers()) < 2 || time.Since(began) > time.Minute {
