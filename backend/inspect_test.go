@@ -203,7 +203,9 @@ func TestFilesOfSingleServer(t *testing.T) {
 			s := template.copyFor(t)
 			c.crash(s)
 			s.must(CheckData(s.dir))
-			if got := count(t, embedded(t, EmbeddedConfig{Dir: s.dir, UnsafeNoSync: true}), "k/"); got != c.keys {
+			b := embedded(t, EmbeddedConfig{Dir: s.dir, UnsafeNoSync: true})
+			defer b.Close()
+			if got := count(t, b, "k/"); got != c.keys {
 				t.Errorf("got %d keys; want %d", got, c.keys)
 			}
 		})
@@ -226,7 +228,9 @@ func TestFirstStartInterrupted(t *testing.T) {
 			s := stopped{t, t.TempDir()}
 			s.must(os.MkdirAll(filepath.Dir(s.db()), 0o700))
 			interrupt(s)
-			s.must(put(t.Context(), embedded(t, EmbeddedConfig{Dir: s.dir, UnsafeNoSync: true}), "a", "b"))
+			b := embedded(t, EmbeddedConfig{Dir: s.dir, UnsafeNoSync: true})
+			defer b.Close()
+			s.must(put(t.Context(), b, "a", "b"))
 		})
 	}
 }
