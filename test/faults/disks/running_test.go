@@ -11,7 +11,6 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
 
@@ -34,30 +33,21 @@ func writeBalance(t *testing.T, s *peer.Hquorum) {
 }
 
 // flipBalance waits until the balance is in the database of the etcd that p runs in dir, and flips a bit that turns
-// 1000 into 9000. It pauses p meanwhile. Otherwise etcd could reuse the page, and the flip would hit other data.
+// 1000 into 9000.
 func flipBalance(t *testing.T, p *peer.Process, dir string) {
 	t.Helper()
-	const file = "member/snap/db"
-	intact := regexp.MustCompile("amount=1000")
-	var db []byte
-	read := func() (err error) {
-		db, err = os.ReadFile(filepath.Join(dir, file))
-		return err
-	}
-	eventually(t, "the balance is in the database", func() bool {
-		err := read()
-		if intact.Match(db) {
-			err = errors.Join(p.Signal(syscall.SIGSTOP), read())
-			for _, at := range intact.FindAllIndex(db, -1) {
-				err = errors.Join(err, damage{file: file, at: at[0] + len("amount="), mask: 8}.apply(dir))
-			}
-			err = errors.Join(err, p.Signal(syscall.SIGCONT))
-		}
+	path := filepath.Join(dir, "member", "snap", "db")
+	holds := func(value string) bool {
+		db, err := os.ReadFile(path)
 		if err != nil {
 			t.Fatal(err)
 		}
-		return intact.Match(db) || bytes.Contains(db, []byte("amount=9000"))
-	})
+		return bytes.Contains(db, []byte(value))
+	}
+	eventually(t, "the balance is in the database", func() bool { return holds("amount=1000") || holds("amount=9000") })
+	if err := p.FlipBits(path, "amount=1000", len("amount="), 8); err != nil {
+		t.Fatal(err)
+	}
 }
 
 func eventually(t *testing.T, what string, is func() bool) {

@@ -2,9 +2,7 @@ package members
 
 import (
 	"bytes"
-	"os"
 	"path/filepath"
-	"syscall"
 	"testing"
 	"time"
 
@@ -23,7 +21,7 @@ func TestDamagedMemberReplacesItself(t *testing.T) {
 
 	database := filepath.Join(victim.DataDir(), "etcd", "member", "snap", "db")
 	await(t, "the member finds the damage", func() bool {
-		flip(t, victim, database, want)
+		check(t, victim.FlipBits(database, string(want), 0, 1))
 		_ = victim.Command(t.Context(), "check", "--data-dir", victim.DataDir()) // the log reports the result
 		return victim.Said("damaged")
 	})
@@ -37,22 +35,5 @@ func TestDamagedMemberReplacesItself(t *testing.T) {
 	}
 	if aside, _ := filepath.Glob(filepath.Join(victim.DataDir(), "damaged-*", "member")); len(aside) != 1 {
 		t.Errorf("it has kept %v, want its old directory", aside)
-	}
-}
-
-// flip flips a bit in each copy of value in a file. It pauses the file's owner, which could otherwise reuse a page.
-func flip(t *testing.T, owner *peer.Hquorum, path string, value []byte) {
-	t.Helper()
-	check(t, owner.Signal(syscall.SIGSTOP))
-	defer func() { check(t, owner.Signal(syscall.SIGCONT)) }()
-	content, err := os.ReadFile(path)
-	check(t, err)
-	file, err := os.OpenFile(path, os.O_WRONLY, 0)
-	check(t, err)
-	defer file.Close()
-	for at := bytes.Index(content, value); at >= 0; at = bytes.Index(content, value) {
-		content[at] ^= 1
-		_, err := file.WriteAt(content[at:at+1], int64(at))
-		check(t, err)
 	}
 }
