@@ -5,7 +5,6 @@ import (
 	"errors"
 	"flag"
 	"fmt"
-	"net"
 	"path/filepath"
 	"strconv"
 	"sync"
@@ -144,10 +143,7 @@ type counter struct {
 
 func newCounter(t *testing.T, z *zookeepers, i int) *counter {
 	t.Helper()
-	dial := net.DialTimeout
-	if len(z.servers) == 1 {
-		dial = peer.Impatient(timeout * time.Millisecond / 4)
-	}
+	dial := peer.Impatient(&z.standaloneRestarts, timeout*time.Millisecond/4)
 	conn, _, err := zk.Connect(z.addresses(), timeout*time.Millisecond, zk.WithDialer(dial), peer.Silent)
 	if err != nil {
 		t.Fatal(err)

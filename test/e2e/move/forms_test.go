@@ -36,6 +36,7 @@ func TestStandalone(t *testing.T) {
 			t.Fatal(err)
 		}
 		time.Sleep(time.Second) // they go on
+		z.standaloneRestarts.Store(true)
 		if err := m.Leave(t.Context(), z.servers, func(line string) { t.Log(line) }); err != nil {
 			t.Fatal(err)
 		}

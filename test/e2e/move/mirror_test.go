@@ -6,6 +6,7 @@ import (
 	"errors"
 	"flag"
 	"net"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -101,6 +102,7 @@ var version = flag.String("zookeeper", "", "the version of ZooKeeper to move; th
 type zookeepers struct {
 	servers []*peer.ZooKeeper
 	*ensemble.Ensemble
+	standaloneRestarts atomic.Bool // see peer.Impatient
 }
 
 func startEnsemble(t *testing.T) *zookeepers { return startEnsembleWith(t, peer.ZooKeeperOptions{}) }
@@ -120,7 +122,7 @@ func startEnsembleWith(t *testing.T, o peer.ZooKeeperOptions) *zookeepers {
 	if err != nil || len(voters.Servers) != 3 {
 		t.Fatalf("%+v, %v", voters, err)
 	}
-	return &zookeepers{servers, ensemble.New(voters, &net.Dialer{})}
+	return &zookeepers{servers: servers, Ensemble: ensemble.New(voters, &net.Dialer{})}
 }
 
 // addresses returns the servers' client addresses.

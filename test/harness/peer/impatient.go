@@ -10,12 +10,11 @@ import (
 
 // Impatient returns a dialer for a client that reconnects while a standalone ZooKeeper starts. That server may accept
 // a connection and then neither answer nor close it (ZOOKEEPER-5051), and go-zookeeper would wait until its session
-// has expired. The dialer closes every connection after the first if it gets no answer within limit.
-func Impatient(limit time.Duration) zk.Dialer {
-	var connected atomic.Bool
+// has expired. Once restarted is set, the dialer closes each new connection that gets no answer within limit.
+func Impatient(restarted *atomic.Bool, limit time.Duration) zk.Dialer {
 	return func(network, addr string, timeout time.Duration) (net.Conn, error) {
 		conn, err := net.DialTimeout(network, addr, timeout)
-		if err != nil || !connected.Swap(true) {
+		if err != nil || !restarted.Load() {
 			return conn, err
 		}
 		return impatientConn{Conn: conn, giveUp: time.AfterFunc(limit, func() { conn.Close() })}, nil

@@ -2,6 +2,7 @@ package peer_test
 
 import (
 	"context"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -20,11 +21,13 @@ func TestZooKeeperKeepsDataAndAddressOverKill(t *testing.T) {
 		t.Fatal(err)
 	}
 	peer.Own(t, server)
-	client := peer.ClientThrough(t, peer.Impatient(time.Second), server.Addr(), 4*time.Second)
+	var restarted atomic.Bool
+	client := peer.ClientThrough(t, peer.Impatient(&restarted, time.Second), server.Addr(), 4*time.Second)
 	if _, err := client.Create("/kept", []byte("v"), zk.FlagEphemeral, zk.WorldACL(zk.PermAll)); err != nil {
 		t.Fatal(err)
 	}
 	first := server.Pid()
+	restarted.Store(true)
 	if err := server.Kill(); err != nil {
 		t.Fatal(err)
 	}
