@@ -12,12 +12,16 @@ import (
 
 	"github.com/hquorum/hquorum/backend"
 	"github.com/hquorum/hquorum/internal/base/disk"
+	"github.com/hquorum/hquorum/internal/member/roster"
 	"github.com/hquorum/hquorum/internal/server/config"
 )
 
 // Check reads and validates everything that Run reads before it opens the data. It opens no port and writes nothing.
 func Check(o config.Options, log zerolog.Logger) error {
 	if _, err := readCredentials(o, log); err != nil {
+		return err
+	}
+	if err := checkMembers(o, log); err != nil {
 		return err
 	}
 	if err := o.Backend(log).Verify(); err != nil {
@@ -44,6 +48,20 @@ func Check(o config.Options, log zerolog.Logger) error {
 		if err := writable(o.AuditLog); err != nil {
 			return fmt.Errorf("--audit-log: %w", err)
 		}
+	}
+	return nil
+}
+
+// checkMembers refuses a list of members that cannot work, and warns of one that looks wrong. A server that has data
+// starts if it can, because its data names the members, and it may have run with this list for a long time.
+func checkMembers(o config.Options, log zerolog.Logger) error {
+	_, err := os.Stat(filepath.Join(o.DataDir, "etcd", "member"))
+	empty := errors.Is(err, fs.ErrNotExist)
+	for _, finding := range o.ReviewMembers(roster.ThisMachine()) {
+		if finding.Severity == roster.NoStart || finding.Severity == roster.WrongList && empty {
+			return errors.New(finding.Message)
+		}
+		log.Warn().Msg(finding.Message)
 	}
 	return nil
 }

@@ -108,6 +108,9 @@ func (p *process) prepare(ctx context.Context) (err error) {
 	if err := bypassProxy(p.Config); err != nil {
 		return err
 	}
+	if err := checkMembers(p.Config, p.Log); err != nil {
+		return err
+	}
 	p.leftFile = leftFileOf(p.Config)
 	if p.ports, err = openPorts(p.Config, p.Log, p.Join == nil && !p.leftFile.exists()); err != nil {
 		return err

@@ -1,5 +1,5 @@
-// Package roster parses the list of a quorum's members, and finds this machine in it. The list is the same on all
-// members, so they can share one configuration file.
+// Package roster parses the list of a quorum's members, finds this machine in it, and looks for the usual mistakes.
+// The list is the same on all members, so they can share one configuration file.
 package roster
 
 import (

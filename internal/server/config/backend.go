@@ -7,6 +7,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/hquorum/hquorum/backend"
+	"github.com/hquorum/hquorum/internal/member/roster"
 )
 
 // Backend returns the options for backend.Open.
@@ -14,7 +15,7 @@ func (o *Options) Backend(log zerolog.Logger) backend.Options {
 	external, member := o.External, o.Member
 	external.MaxBuffer, external.Log = o.MaxBuffer, log
 	member.Cluster, member.Existing = strings.Join(o.InitialCluster, ","), o.Joins()
-	member.Name = o.ownName()
+	member.Name = o.ownName(roster.ThisMachine())
 	return backend.Options{External: external, Embedded: backend.EmbeddedConfig{
 		Dir:         o.DataDir,
 		Prefix:      external.Prefix,

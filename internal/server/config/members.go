@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/hquorum/hquorum/internal/member/founding"
 	"github.com/hquorum/hquorum/internal/member/roster"
 )
 
@@ -34,7 +35,7 @@ func (o *Options) checkMembers() error {
 
 // ownName returns this member's name. With --members and no --name, it looks for this machine in the list, and
 // returns "" if that fails.
-func (o *Options) ownName() string {
+func (o *Options) ownName(m roster.Machine) string {
 	name := o.Member.Name
 	list, _ := roster.Parse(o.Member.List) // Check has validated it
 	if len(list) == 0 || name != defaultName {
@@ -49,8 +50,47 @@ func (o *Options) ownName() string {
 		host, _, _ := net.SplitHostPort(address)
 		listen = append(listen, net.JoinHostPort(host, ""))
 	}
-	own, _ := list.Find(roster.ThisMachine(), "", listen...) // the backend reports a failure
+	own, _ := list.Find(m, "", listen...) // the backend reports a failure
 	return own.Name
+}
+
+// ReviewMembers looks for the usual mistakes in --members or --initial-cluster, as seen from m.
+func (o *Options) ReviewMembers(m roster.Machine) []roster.Finding {
+	seat := roster.Seat{Listen: founding.Address(o.Member.Listen), Ports: map[string]string{}}
+	for option, addresses := range map[string][]string{
+		"--listen": o.Listen, "--listen-tls": o.TLS.Listen, "--admin-listen": {o.AdminAddress()},
+	} {
+		for _, address := range addresses {
+			if address != "" {
+				seat.Ports[address] = option
+			}
+		}
+	}
+	option := "--initial-cluster"
+	switch {
+	case len(o.Member.List) > 0:
+		option, seat.Listed = "--members", true
+		seat.Members, _ = roster.Parse(o.Member.List)                 // Check has validated it
+		seat.Own, _ = seat.Members.Find(m, o.ownName(m), seat.Listen) // the backend reports a failure
+	case len(o.InitialCluster) == 0:
+		option = "--listen-peer"
+	}
+	for _, member := range o.InitialCluster {
+		name, url, _ := strings.Cut(member, "=")
+		host, port, err := net.SplitHostPort(founding.Address(url))
+		if err != nil {
+			return nil // the backend reports it
+		}
+		e := roster.Entry{Name: name, Host: host, Port: port}
+		if seat.Members = append(seat.Members, e); name == o.Member.Name && seat.Own.Name == "" {
+			seat.Own = e
+		}
+	}
+	findings := seat.Review(m)
+	for i := range findings {
+		findings[i].Message = option + ": " + findings[i].Message
+	}
+	return findings
 }
 
 // Peers returns the addresses of all members that the options name, including this one.
