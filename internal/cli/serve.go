@@ -79,7 +79,7 @@ it has CPUs, because one mostly waits for the disk. Set GOMAXPROCS to choose the
 	flags.SortFlags = false
 	s.options.Register(flags)
 	flags.StringVar(&s.file, "config", "", "YAML file with the options as keys")
-	flags.StringVar(&s.zooCfg, "zoo-cfg", "", "zoo.cfg of a ZooKeeper, to use its settings")
+	flags.StringVar(&s.zooCfg, "zoo-cfg", "", "zoo.cfg of a ZooKeeper, or an hbase-site.xml, to use its settings")
 	flags.BoolVar(&s.check, "check", false, "check the configuration and all files that it names, show where each value comes from, and exit")
 	flags.BoolVar(&s.printConfig, "print-config", false, "print the effective configuration as YAML for --config, without secrets, and exit")
 	cmd.MarkFlagsMutuallyExclusive("check", "print-config")
@@ -100,7 +100,7 @@ func (s *serving) run(cmd *cobra.Command) error {
 	if err := s.options.Check(); err != nil {
 		return err
 	}
-	if err := refuseAlone(s.zooCfg, found.Servers, &s.options); err != nil {
+	if err := refuseAlone(s.zooCfg, found, &s.options); err != nil {
 		return err
 	}
 	if s.printConfig {
@@ -175,11 +175,13 @@ func (s *serving) settings(cmd *cobra.Command) []config.Setting {
 
 // refuseAlone returns an error if a single server would start from the zoo.cfg of an ensemble. Each such server would
 // be a separate quorum, and HBase would switch between them.
-func refuseAlone(zooCfg string, servers int, o *config.Options) error {
-	if servers < 2 || !o.Alone() {
+func refuseAlone(zooCfg string, found config.Found, o *config.Options) error {
+	if found.Servers < 2 || !o.Alone() {
 		return nil
 	}
-	return fmt.Errorf("%s: server.N names %d servers, but this one would run alone, without the others: give all of them the same --secret-file (from `hquorum secret`), or set --initial-cluster or --etcd-endpoints; for a single server, remove the server.N lines", zooCfg, servers)
+	return fmt.Errorf("%s: %s names %d servers, but this one would run alone, without the others: give all of them "+
+		"the same --secret-file (from `hquorum secret`), or set --initial-cluster or --etcd-endpoints; "+
+		"for a single server, remove the others from the file", zooCfg, found.ServersKey, found.Servers)
 }
 
 // printEffective prints a file for --config on stdout, and warnings about what it lacks on stderr.

@@ -2,6 +2,8 @@ package config
 
 import (
 	"fmt"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -80,5 +82,56 @@ func TestDefaultsReadBack(t *testing.T) {
 	}
 	if got, want := Duration(90*time.Second), "90s"; got != want {
 		t.Errorf("got %s, want %s", got, want)
+	}
+}
+
+// TestHBaseSiteSaysWhatItCannotRead complements test/compat/site, which compares what can be read with HBase.
+func TestHBaseSiteSaysWhatItCannotRead(t *testing.T) {
+	broken := filepath.Join(t.TempDir(), "broken.xml")
+	if err := os.WriteFile(broken, []byte("<configuration>\n<property>"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	include := func(text, href, fallback string) string {
+		return strings.Replace(text, "</conf", `<xi:include href="`+href+`">`+fallback+"</xi:include></conf", 1)
+	}
+	one := site(siteQuorum, "zk1")
+	for _, c := range []struct{ text, want string }{
+		{include(one, "none.xml", ""), `the include "none.xml" are missing: cannot read`},
+		{include(site(), "none.xml", ""), `no ZooKeeper settings (` + sitePrefix + `*); `},
+		{include(site(), "none.xml", ""), `the include "none.xml"`},
+		{include(one, broken, "<xi:fallback/>"), "XML syntax error on line 2"},
+		{include(one, "http://127.0.0.1:1/a.xml", "<xi:fallback/>"), "reads only local files"},
+		{include(one, "zoo.cfg", ""), "includes itself"},
+		{one + "<property><name>a</name></property>", "the XML after </configuration> is ignored"},
+		{site(siteQuorum, "${env.HQUORUM_NOT_SET}"), "does not define ${env.HQUORUM_NOT_SET}"},
+		{site(siteQuorum, "zk1:2181 zk2:2181"), siteQuorum + `: "zk1:2181 zk2:2181" is not a host`},
+		{site(siteQuorum, "zk1", siteDistributed, "false"), "starts a ZooKeeper of its own"},
+		{site(siteTimeout, "soon"), siteTimeout + `: "soon"`},
+		{site(siteQuorum, "zk1", sitePrefix+"clientport", "1"), "ignored: " + sitePrefix + "clientport"},
+	} {
+		_, warnings, err := fill(t, nil, nil, "", c.text)
+		if got := fmt.Sprint(warnings, err); !strings.Contains(got, c.want) {
+			t.Errorf("%s: got %s; want %s", c.text, got, c.want)
+		}
+	}
+}
+
+func TestPortsInQuorum(t *testing.T) {
+	for _, c := range []struct{ quorum, clientPort, yaml, listen, warning string }{
+		{quorum: "zk1:2281", listen: ":2281"},
+		{quorum: "zk1:2281,zk2:2281/chroot", listen: ":2281"},
+		{quorum: "203.0.113.1:2281,127.0.0.1:2282", listen: ":2282"},
+		{quorum: "203.0.113.1:2281,127.0.0.1", clientPort: "2222", listen: ":2222"},
+		{quorum: "::1", listen: ":2181"},
+		{quorum: "127.0.0.1:2281,127.0.0.1:2282", yaml: "listen: ':2282'", listen: ":2282"},
+		{quorum: "127.0.0.1:2281,127.0.0.1:2282", listen: ":2181", warning: "HBase calls port 2281 or 2282"},
+		{quorum: "zk1:2281", clientPort: "2222", listen: ":2222", warning: "port 2281, but this server listens on :2222"},
+		{quorum: "zk1:2281", yaml: "listen: ':2222'", listen: ":2222", warning: "HBase calls port 2281"},
+	} {
+		o, warnings, err := fill(t, nil, nil, c.yaml, site(siteQuorum, c.quorum, sitePrefix+"clientPort", c.clientPort))
+		said := strings.Join(warnings, "\n")
+		if err != nil || o.Listen[0] != c.listen || !strings.Contains(said, c.warning) || c.warning == "" && said != "" {
+			t.Errorf("got %s, warnings %q, %v; want %+v", o.Listen, said, err, c)
+		}
 	}
 }

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -30,6 +29,8 @@ type Found struct {
 	Warnings []string
 	// Servers is the number of servers in the zoo.cfg, or 0.
 	Servers int
+	// ServersKey is the setting that lists them: server.N, or hbase.zookeeper.quorum in an hbase-site.xml.
+	ServersKey string
 	// Ensemble holds the client addresses of the voting servers in the zoo.cfg.
 	Ensemble []string
 	// Origins maps an option's name to the source of its value. An option that is missing from it has its default.
@@ -88,8 +89,11 @@ func (s Sources) Fill(set *pflag.FlagSet) (Found, error) {
 			return Found{}, fmt.Errorf("%s: %w", v.origin, unwrapFlag(err))
 		}
 	}
+	if err := zoo.followQuorumPort(set, origins); err != nil {
+		return Found{}, err
+	}
 	if zoo.Servers > 1 && wantsMembers(set) {
-		origins["members"] = s.ZooCfg + ": server.N"
+		origins["members"] = zoo.origin(serverLines)
 		zoo.ignored = slices.DeleteFunc(zoo.ignored, func(key string) bool { return strings.HasPrefix(key, "server.") })
 		if err := set.Set("members", strings.Join(zoo.servers.members(), ",")); err != nil {
 			return Found{}, fmt.Errorf("%s: %w", origins["members"], unwrapFlag(err))
@@ -110,7 +114,8 @@ func (s Sources) Fill(set *pflag.FlagSet) (Found, error) {
 	if zoo.sasl != "" && !hasSASL(set) {
 		zoo.Warnings = append(zoo.Warnings, fmt.Sprintf("%s: %s: clients cannot log in by SASL without --jaas-conf: ZooKeeper takes that file from the JVM property java.security.auth.login.config", s.ZooCfg, zoo.sasl))
 	}
-	return Found{Warnings: append(warnings, zoo.Warnings...), Servers: zoo.Servers, Ensemble: zoo.Ensemble, Origins: origins}, nil
+	zoo.Warnings, zoo.Origins = append(warnings, zoo.Warnings...), origins
+	return zoo.Found, nil
 }
 
 // wantsMembers reports whether --secret-file is set, but no option names the members.
@@ -200,6 +205,10 @@ func readYAML(path string) ([]setting, error) {
 			}
 			v.value = strings.Join(items, ",")
 		default:
+			if value.Kind == yaml.MappingNode && value.Style != yaml.FlowStyle {
+				return nil, fmt.Errorf("%s:%d: %s: %s (%s takes a plain value or a list)",
+					path, value.Line, value.Content[0].Value, indentedOption, v.name)
+			}
 			return nil, fmt.Errorf("%s: %s takes a plain value or a list", v.origin, v.name)
 		}
 		settings = append(settings, v)
@@ -218,33 +227,13 @@ func onlyDocument(text string) (top *yaml.Node, err error) {
 			return top, nil
 		case err != nil:
 			return nil, locateYAMLError(text, err)
-		case len(document.Content) == 0 || document.Content[0].ShortTag() == "!!null":
+		case isEmpty(&document):
 		case top != nil:
 			return nil, fmt.Errorf(":%d: a second document begins after ---: put all settings into one, without that line", document.Content[0].Line)
 		default:
 			top = document.Content[0]
 		}
 	}
-}
-
-// topLevelKey matches the name of an option in a YAML file.
-var topLevelKey = regexp.MustCompile(`(?m)^[\w-]+:`)
-
-// locateYAMLError adds to err the line and name of the first option at which text stops being valid YAML. The parser
-// names no option, and often reports the previous line.
-func locateYAMLError(text string, err error) error {
-	options := topLevelKey.FindAllStringIndex(text, -1)
-	for i, at := range options {
-		end := len(text)
-		if i+1 < len(options) {
-			end = options[i+1][0]
-		}
-		if yaml.Unmarshal([]byte(text[:end]), new(yaml.Node)) != nil {
-			return fmt.Errorf(":%d: %s this is not valid YAML: a value that begins with a sign, such as [::1]:2181 or *, needs quotes (%w)",
-				1+strings.Count(text[:at[0]], "\n"), text[at[0]:at[1]], err)
-		}
-	}
-	return fmt.Errorf(": %w", err)
 }
 
 // scalar returns the value of a scalar node. It returns "" for null, which may be written as ~.

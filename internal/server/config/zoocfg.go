@@ -26,7 +26,18 @@ type zooCfg struct {
 	ignored  []string // the keys that set no option
 	supers   []string // the SASL names that make a client the super user
 	sasl     string   // the key that enables SASL, or empty
+
+	siteNames map[string]string // the property of an hbase-site.xml that each key comes from
 }
+
+// serverLines stands for all the keys that list a server.
+const serverLines = "server.N"
+
+// written returns a key as the file spells it.
+func (z *zooCfg) written(key string) string { return cmp.Or(z.siteNames[key], key) }
+
+// origin returns the file and the key, for messages.
+func (z *zooCfg) origin(key string) string { return z.path + ": " + z.written(key) }
 
 // readZooCfg reads a ZooKeeper configuration file (Java properties; see "Configuration Parameters" in the ZooKeeper
 // Administrator's Guide). A key may also be written as a system property, with the prefix "zookeeper." or
@@ -51,10 +62,10 @@ func readZooCfg(path string) (*zooCfg, error) {
 		z.said[name] = strings.TrimSpace(value)
 		known, err := z.take(key, name, z.said[name])
 		if err != nil {
-			return nil, fmt.Errorf("%s: %s: %w", path, key, err)
+			return nil, fmt.Errorf("%s: %w", z.origin(key), err)
 		}
 		if !known {
-			ignored = append(ignored, key)
+			ignored = append(ignored, z.written(key))
 		}
 	}
 	if len(ignored) > 0 && len(ignored) == props.Len() && !slices.ContainsFunc(ignored, isZooKeepers) {
@@ -67,7 +78,7 @@ func readZooCfg(path string) (*zooCfg, error) {
 		}
 	}
 	z.ignored = slices.Sorted(slices.Values(ignored))
-	z.Servers = len(z.servers)
+	z.Servers, z.ServersKey = len(z.servers), z.written(serverLines)
 	z.Ensemble = z.servers.clientAddresses(cmp.Or(bare(z.said["clientPort"]), bare(z.said["secureClientPort"]), "2181"))
 	return z, nil
 }
@@ -105,7 +116,7 @@ func (z *zooCfg) take(key, name, value string) (known bool, err error) {
 	case refused.how != "", slices.Contains(zooRead, name), slices.Contains(zooSame, name), z.servers.take(name, value):
 		return true, nil
 	case differs.how != "" && differs.matters(value):
-		z.Warnings = append(z.Warnings, fmt.Sprintf("%s: %s: %s", z.path, key, differs.how))
+		z.Warnings = append(z.Warnings, z.origin(key)+": "+differs.how)
 		return true, nil
 	case name == "superUser" || strings.HasPrefix(name, "superUser."):
 		z.supers = append(z.supers, value)
@@ -125,7 +136,7 @@ func (z *zooCfg) take(key, name, value string) (known bool, err error) {
 
 // set records that key gives an option this value.
 func (z *zooCfg) set(option, value, key string) {
-	z.settings = append(z.settings, setting{option, value, z.path + ": " + key})
+	z.settings = append(z.settings, setting{option, value, z.origin(key)})
 }
 
 // on reports whether a key is true by Java's rules.
@@ -150,7 +161,7 @@ func bounded(key, value string) (_ string, ok bool) {
 func (z *zooCfg) provider(key, class string) error {
 	switch strings.TrimPrefix(class, "org.apache.zookeeper.server.auth.") {
 	case "SASLAuthenticationProvider":
-		z.sasl = key
+		z.sasl = z.written(key)
 	case "X509AuthenticationProvider", "DigestAuthenticationProvider", "IPAuthenticationProvider":
 	default:
 		return fmt.Errorf("the Java class %s cannot be loaded here; the supported schemes are world, digest, ip, "+
@@ -174,7 +185,7 @@ func (z *zooCfg) clients() error {
 	case err != nil:
 		return err
 	case address != "":
-		z.set("listen", address, "server.N")
+		z.set("listen", address, serverLines)
 	case host != "":
 		z.set("listen", zooAddress(host, "2181"), "clientPortAddress")
 	case z.said["secureClientPort"] != "":
@@ -234,7 +245,7 @@ func (z *zooCfg) versions() error {
 		return fmt.Errorf("%s: %s: hquorum supports only TLSv1.2 and TLSv1.3", key, list)
 	}
 	if len(bad) > 0 {
-		z.Warnings = append(z.Warnings, fmt.Sprintf("%s: %s: not supported, left out: %s", z.path, key, strings.Join(bad, ", ")))
+		z.Warnings = append(z.Warnings, z.origin(key)+": not supported, left out: "+strings.Join(bad, ", "))
 	}
 	slices.Sort(good)
 	z.set("tls-min-version", good[0], key)

@@ -21,6 +21,7 @@ type zooServers map[string]zooServer // by N
 type zooServer struct {
 	host     string
 	clients  string // the client address, after the semicolon
+	called   string // the port in hbase.zookeeper.quorum, if it names one
 	observer bool
 }
 
@@ -33,7 +34,8 @@ func (z zooServers) take(name, value string) bool {
 	own, clients, _ := strings.Cut(value, ";")
 	own, _, _ = strings.Cut(own, "|")         // the first of several addresses
 	clients, _, _ = strings.Cut(clients, ";") // what follows is for TLS, from ZooKeeper 3.10 on
-	z[id] = zooServer{hostOf(own), strings.TrimSpace(clients), strings.HasSuffix(strings.TrimSpace(own), ":observer")}
+	observer := strings.HasSuffix(strings.TrimSpace(own), ":observer")
+	z[id] = zooServer{host: hostOf(own), clients: strings.TrimSpace(clients), observer: observer}
 	return clients != ""
 }
 
@@ -76,7 +78,7 @@ func (z zooServers) clientAddresses(clientPort string) (list []string) {
 	for _, s := range z.voters() {
 		host, port, err := net.SplitHostPort(s.clients)
 		if err != nil {
-			port = cmp.Or(s.clients, clientPort)
+			port = cmp.Or(s.clients, s.called, clientPort)
 		}
 		if ip := net.ParseIP(host); host == "" || ip.IsUnspecified() {
 			host = s.host
