@@ -1,18 +1,15 @@
-// Command gohbase creates the table myTable2, looks its region up, puts "Hello
-// Word" into row "15" and gets it back, with github.com/tsuna/gohbase against
-// an HBase whose quorum is hquorum.
+// Command gohbase puts a row into HBase and gets it back, with github.com/tsuna/gohbase. It creates the table if there
+// is none. Nothing in it is specific to hquorum: gohbase takes hquorum's addresses where it took ZooKeeper's.
 //
-//	go run . -quorum 127.0.0.1:2181
+//	go run . -quorum zk1:2181,zk2:2181,zk3:2181 -parent /hbase
 package main
 
 import (
 	"context"
-	"errors"
 	"flag"
 	"fmt"
-	"log"
+	"log/slog"
 	"os"
-	"os/signal"
 	"strings"
 	"time"
 
@@ -28,41 +25,36 @@ const (
 )
 
 func main() {
-	quorum := flag.String("quorum", "127.0.0.1:2181", "host:port of hquorum, several separated by commas")
-	timeout := flag.Duration("timeout", 30*time.Second, "how long the whole example may take")
+	quorum := flag.String("quorum", "127.0.0.1:2181", "hquorum's servers as host:port, separated by commas")
+	parent := flag.String("parent", "/hbase", "HBase's parent znode (zookeeper.znode.parent)")
+	timeout := flag.Duration("timeout", 30*time.Second, "how long the program may take")
 	flag.Parse()
-	interrupted, stop := signal.NotifyContext(context.Background(), os.Interrupt)
-	defer stop()
-	ctx, cancel := context.WithTimeout(interrupted, *timeout)
-	defer cancel()
-	if err := run(ctx, *quorum); err != nil {
-		log.Fatal(err)
+
+	// Both gohbase and its ZooKeeper client log every connection. Show only warnings and errors.
+	slog.SetDefault(slog.New(slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: slog.LevelWarn})))
+
+	// gohbase retries a failed look-up until the context ends.
+	ctx, cancel := context.WithTimeout(context.Background(), *timeout)
+	err := run(ctx, *quorum, gohbase.ZookeeperRoot(*parent))
+	cancel()
+	if err != nil {
+		fmt.Fprintf(os.Stderr, "HBase at %s under %s: %v\n", *quorum, *parent, err)
+		os.Exit(1)
 	}
 }
 
-func run(ctx context.Context, quorum string) (err error) {
+func run(ctx context.Context, quorum string, options ...gohbase.Option) error {
 	// The admin client asks the quorum for the active master.
-	admin := gohbase.NewAdminClient(quorum)
-	created, err := create(ctx, admin)
-	if err != nil {
-		return fmt.Errorf("create %s: %w", table, err)
-	}
-	if created {
-		defer func() { err = errors.Join(err, drop(admin)) }()
+	admin := gohbase.NewAdminClient(quorum, options...)
+	families := map[string]map[string]string{family: nil}
+	err := admin.CreateTable(hrpc.NewCreateTable(ctx, []byte(table), families))
+	if err != nil && !strings.Contains(err.Error(), "TableExistsException") {
+		return fmt.Errorf("create table %s: %w", table, err)
 	}
 
-	// The client asks it for the place of hbase:meta, and hbase:meta for the
-	// region of the row.
-	client := gohbase.NewClient(quorum)
+	// The client asks the quorum where hbase:meta is, and hbase:meta where the row is.
+	client := gohbase.NewClient(quorum, options...)
 	defer client.Close()
-	if err := client.CacheRegions([]byte(table)); err != nil {
-		return fmt.Errorf("look up the regions of %s: %w", table, err)
-	}
-	state, err := gohbase.DebugState(client)
-	if err != nil {
-		return err
-	}
-	fmt.Printf("regions: %s\n", state)
 
 	put, err := hrpc.NewPutStr(ctx, table, row, map[string]map[string][]byte{family: {column: []byte("Hello Word")}})
 	if err != nil {
@@ -71,7 +63,8 @@ func run(ctx context.Context, quorum string) (err error) {
 	if _, err := client.Put(put); err != nil {
 		return fmt.Errorf("put row %s: %w", row, err)
 	}
-	get, err := hrpc.NewGetStr(ctx, table, row, hrpc.Families(map[string][]string{family: {column}}))
+
+	get, err := hrpc.NewGetStr(ctx, table, row)
 	if err != nil {
 		return err
 	}
@@ -79,42 +72,8 @@ func run(ctx context.Context, quorum string) (err error) {
 	if err != nil {
 		return fmt.Errorf("get row %s: %w", row, err)
 	}
-	if len(result.Cells) != 1 {
-		return fmt.Errorf("row %s has %d cells, not one", row, len(result.Cells))
+	for _, cell := range result.Cells {
+		fmt.Printf("row %s %s:%s = %q\n", cell.Row, cell.Family, cell.Qualifier, cell.Value)
 	}
-	fmt.Printf("row %s %s:%s = %q\n", row, family, column, result.Cells[0].Value)
-	return nil
-}
-
-// create reports false if the table is there already, as after a run that was killed. It is used then, and stays.
-func create(ctx context.Context, admin gohbase.AdminClient) (created bool, err error) {
-	families := map[string]map[string]string{family: nil}
-	err = admin.CreateTable(hrpc.NewCreateTable(ctx, []byte(table), families))
-	switch {
-	case err == nil:
-		fmt.Println("created", table)
-		return true, nil
-	case !strings.Contains(err.Error(), "TableExistsException"):
-		return false, err
-	}
-	fmt.Println(table, "exists already: using it")
-	err = admin.EnableTable(hrpc.NewEnableTable(ctx, []byte(table)))
-	if err != nil && !strings.Contains(err.Error(), "TableNotDisabledException") {
-		return false, err
-	}
-	return false, nil
-}
-
-// drop also works when the time for the example is over, or when somebody has interrupted it.
-func drop(admin gohbase.AdminClient) error {
-	ctx, cancel := context.WithTimeout(context.Background(), 30*time.Second)
-	defer cancel()
-	if err := admin.DisableTable(hrpc.NewDisableTable(ctx, []byte(table))); err != nil {
-		return fmt.Errorf("disable %s: %w", table, err)
-	}
-	if err := admin.DeleteTable(hrpc.NewDeleteTable(ctx, []byte(table))); err != nil {
-		return fmt.Errorf("delete %s: %w", table, err)
-	}
-	fmt.Println("dropped", table)
 	return nil
 }

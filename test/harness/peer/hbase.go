@@ -37,6 +37,8 @@ type HBaseOptions struct {
 	Progress       Progress
 	// DefaultRegistry has clients of HBase 3 ask the first master instead of the quorum, as they do by default.
 	DefaultRegistry bool
+	// OnlyProperties leaves every property that is not in Properties at HBase's default.
+	OnlyProperties bool
 }
 
 // Role is what an HBase process is.

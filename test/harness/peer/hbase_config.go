@@ -19,6 +19,9 @@ func (o HBaseOptions) writeConfig(dir string, firstMaster int) error {
 	} else if version3 {
 		properties["hbase.client.registry.impl"] = "org.apache.hadoop.hbase.client.ZKConnectionRegistry"
 	}
+	if o.OnlyProperties {
+		clear(properties)
+	}
 	maps.Copy(properties, o.Properties)
 	return writeSite(filepath.Join(dir, "conf"), "hbase-site.xml", properties)
 }

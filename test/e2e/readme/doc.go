@@ -1,0 +1,2 @@
+// Package readme tests that the README's steps lead to a healthy HBase.
+package readme
