@@ -28,6 +28,7 @@ var (
 	engine = group{"shim.", "internal/shim"}
 	hbase  = group{
 		"hbasemodel", "hbaserpc", "internal/hbase", "lookout", "locate", "catalog", "atlas", "api", "dashboard",
+		"roster",
 	}
 	libraries = slices.Concat(hbase, group{
 		"access", "backend", "certs", "election", "kerberos", "liveness", "quorum", "sasl", "schema", "shim",
@@ -76,6 +77,9 @@ var rules = []rule{{
 }, {
 	reason:   "only the store, and the packages whose API takes an etcd client, know etcd",
 	packages: product, but: group{"shim/store/etcd", "backend", ".", "election", "liveness", "schema"}, never: etcd,
+}, {
+	reason:   "a program that only follows a cluster stays small",
+	packages: group{"roster"}, never: etcd, indirectly: true,
 }, {
 	reason:   "a Go program that imports a library gets no flags, signals or ports with it",
 	packages: libraries, never: slices.Concat(program, group{"."}),

@@ -1,0 +1,14 @@
+// Package roster tells a Go program which master of an HBase cluster is active and which region servers are live, now
+// and after each change.
+//
+//	quorum := roster.Options{Servers: []string{"zk1:2181", "zk2:2181", "zk3:2181"}}
+//	for now, away := range roster.Follow(ctx, quorum) {
+//		fmt.Println(now.Master, now.RegionServers, away)
+//	}
+//
+// It works with hquorum and with ZooKeeper, only reads, and does not link etcd. Each loop has its own session, which
+// ends with the loop, as do all its goroutines. For more than names, such as tables or the causes of failures, use
+// package lookout.
+//
+// The source of truth is HBase's MasterAddressTracker and RegionServerTracker.
+package roster
