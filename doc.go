@@ -14,6 +14,12 @@
 //	event, err := q.Watch(liveness.WatchOptions{}).Next(ctx)   // that comes, or goes, and why
 //	at, err := q.Locator().Locate(ctx, name, row)              // the region of a row, its server
 //
+// Warning: under HBase's parent znode, which is the default, a program that campaigns
+// becomes HBase's active master at the next failover. To run only one copy of a job, set
+// Options.Parent to a znode of its own, such as "/my-job".
+//
+// A program that only follows a cluster needs none of this: see package roster.
+//
 // The example below is a whole cluster in one process. A cluster of several opens a
 // Quorum in each, with Endpoints of one etcd, or as members of an embedded one
 // (Backend.Embedded.Member); Listen is needed where clients of HBase, or servers in
@@ -23,7 +29,7 @@
 //
 //	to serve a quorum          shim, shim/store, backend, certs, sasl
 //	to take part in a cluster  quorum, access, election, liveness, schema
-//	to look at one             hbasemodel, lookout, catalog, atlas, api, dashboard
+//	to look at one             roster, hbasemodel, lookout, catalog, atlas, api, dashboard
 //	to talk to HBase           locate, hbaserpc, kerberos
 //
 // It promises that

@@ -51,7 +51,8 @@ type Options struct {
 	// port 0 is any (Quorum.Addr tells). With Server.TLS they must speak TLS. Empty:
 	// there is no port, and only this process's own sessions are served.
 	Listen string
-	// Parent is the cluster's (zookeeper.znode.parent): "/hbase".
+	// Parent is the cluster's (zookeeper.znode.parent): "/hbase". A job that is
+	// not an HBase master must campaign under a parent of its own, such as "/my-job".
 	Parent string
 	// SessionTimeout is what Session asks for: 30 s. It is how long after a crash
 	// others take over.

@@ -50,6 +50,9 @@ func (q *Quorum) dial(ctx context.Context) (net.Conn, error) {
 // own on Etcd. Of o, Client, Etcd, Prefix and Parent are filled in, and Server must be
 // set. It is closed with the Quorum, but whoever closes its session first closes it
 // before. The error is election's, or matches ErrSession.
+//
+// Warning: the candidate competes with HBase's masters unless the Quorum's Options.Parent
+// differs from HBase's.
 func (q *Quorum) Election(s *quorum.Session, o election.Options) (*election.Election, error) {
 	o.Client, o.Etcd, o.Prefix, o.Parent = s, q.server.Backend.Client, q.o.Prefix, q.o.Parent
 	e, err := election.New(o)

@@ -54,7 +54,15 @@ func (b *board) view(ctx context.Context, p *page, query url.Values) *pageView {
 			v.Cluster = ""
 		}
 	}
+	hbases := len(hbasemodel.WithoutJobs(v.Clusters)) // they come first
+	v.Clusters = append(v.Clusters[:hbases], slices.DeleteFunc(v.Clusters[hbases:], v.isEndedJob)...)
 	return v
+}
+
+// isEndedJob reports whether a job has no process left. The job that the page shows does not count as ended.
+func (v *pageView) isEndedJob(job *hbasemodel.Cluster) bool {
+	n := job.Counts
+	return job.Parent != v.Cluster && n.ActiveMasters+n.BackupMasters+n.RegionServers == 0
 }
 
 func (v *pageView) knows(parent string) bool {
@@ -118,7 +126,7 @@ func addressOf(path string) string {
 func (v *pageView) Live() string {
 	q := maps.Clone(v.query)
 	q.Set("page", v.Page.path)
-	if v.Cluster != "" { // stay with this cluster, even if another appears
+	if v.Cluster != "" && v.Snapshot.Cluster.HasHBase() { // stay with this HBase, even if another appears
 		q.Set("cluster", v.Cluster)
 	}
 	return "live?" + q.Encode()

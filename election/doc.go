@@ -10,6 +10,10 @@
 //	backend.Client.Txn(ctx).If(fence...).Then(...) // lands during the term only
 //	<-term.Lost() // stop; term.Reason() says why
 //
+// Warning: with the default Options.Parent, the program becomes HBase's active master
+// at the next failover. Unless it does a master's work, HBase then has no working master.
+// To run only one copy of a job, give it a parent of its own, such as "/my-job".
+//
 // The queue elects the candidate, the znode elects the master. Candidates queue
 // in etcd (concurrency.Election, each on a lease for its session's timeout); the
 // first of them creates the znode <parent>/master as a Java master does, and while
@@ -25,7 +29,8 @@
 //     that nothing listens for (shim.New over backend.External, no Serve). The
 //     server dies with the candidate then, which the others have to notice: nobody is
 //     in office for the session's timeout and a second or so, but for 6 to 7 s at least;
-//   - hquorum elsewhere: quorum.Connect with Servers, and a client of its etcd;
+//   - hquorum elsewhere: quorum.Connect with Servers, and a client of its etcd. An
+//     embedded etcd takes no clients, so such an hquorum counts as any ZooKeeper;
 //   - any ZooKeeper: quorum.Connect with Servers, and no etcd. There is no queue
 //     then: candidates contend as Java masters do, all at once and in no fair order.
 //     And there is no fence: Fence returns ErrNoFence. Deadline is all that keeps a

@@ -12,6 +12,7 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/hbasemodel/root"
+	"github.com/hquorum/hquorum/internal/hbase/salt"
 	"github.com/hquorum/hquorum/internal/shim/record"
 	"github.com/hquorum/hquorum/shim/store/etcd"
 	"github.com/hquorum/hquorum/shim/znode"
@@ -23,6 +24,10 @@ type Options struct {
 	// serve no other candidate of the same parent.
 	Client Client
 	// Parent is HBase's zookeeper.znode.parent: "/hbase" if empty.
+	//
+	// Warning: under HBase's parent the candidate becomes HBase's active master at the
+	// next failover. A job that only wants to be the one running copy needs a parent of
+	// its own, such as "/my-job".
 	Parent string
 	// Server is the candidate: what others are told to talk to. Its StartCode
 	// tells it from earlier processes at the same address.
@@ -104,5 +109,6 @@ func (o Options) officeKey(epoch int64) string {
 // data is what the candidate's znodes hold. Its salt tells one campaign's znode
 // from another's.
 func (o Options) data() []byte {
-	return payload.Encode("master:"+strconv.Itoa(int(o.Server.Port)), payload.Master{Server: o.Server, InfoPort: o.InfoPort})
+	body := payload.Master{Server: o.Server, InfoPort: o.InfoPort}.AppendBody(nil)
+	return payload.SealSalted("master:"+strconv.Itoa(int(o.Server.Port)), body, salt.OfCandidate())
 }

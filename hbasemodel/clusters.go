@@ -33,6 +33,9 @@ type Cluster struct {
 	// ClientCopy says that this is the quorum of hbase.client.zookeeper.quorum. The active master copies the id, its
 	// own address and that of hbase:meta here, and no server registers.
 	ClientCopy bool `json:"clientCopy,omitempty" doc:"only the copies for hbase.client.zookeeper.quorum are here"`
+	// Java says that HBase's own servers use this parent, or have used it. Each of them creates the znode splitWAL when
+	// it starts (ZKWatcher.createBaseZNodes), and Go programs do not.
+	Java bool `json:"java,omitempty" doc:"HBase's own servers use this parent, or have used it"`
 	// UpSince is when the master made running, zero if the cluster is down.
 	UpSince time.Time `json:"upSince,omitzero"`
 	// Flavour is what the region servers say they run, all together. Where none
@@ -90,7 +93,7 @@ func (c *cluster) view(o Observed) *Cluster {
 	if running != nil {
 		v.UpSince = running.origin.Ctime
 	}
-	v.ClientCopy = c.isClientCopy()
+	v.ClientCopy, v.Java = c.isClientCopy(), c.nodes["splitWAL"] != nil
 	v.Flavour, v.FlavourGuessed = c.flavour()
 	v.Access, v.AccessOrigins = c.access()
 	return v

@@ -32,6 +32,9 @@ type Master struct {
 	// election.
 	AlsoActive bool   `json:"alsoActive,omitempty"`
 	Origin     Origin `json:"origin"`
+	// Go means that it campaigns with package election, as `hquorum elect campaign` does. Releases up to 1.1.0 do not
+	// reveal that.
+	Go bool `json:"go,omitempty" doc:"it is a Go program or hquorum elect campaign"`
 	// Readiness is nil for a backup, and until the master has answered.
 	Readiness *Readiness `json:"readiness,omitempty"`
 }
@@ -56,7 +59,7 @@ func masterOf(n *node) *Master {
 	m := as[payload.Master](n)
 	return &Master{
 		Server: masterServer(n), InfoPort: m.InfoPort, Since: n.origin.Ctime,
-		Epoch: n.origin.Czxid, Session: n.origin.Session, Origin: n.origin,
+		Epoch: n.origin.Czxid, Session: n.origin.Session, Origin: n.origin, Go: n.candidate,
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel/payload"
+	"github.com/hquorum/hquorum/internal/hbase/salt"
 )
 
 // SessionID is the id of a session with the quorum, 0 for none.
@@ -52,6 +53,8 @@ type node struct {
 	message payload.Message
 	access  Access
 	since   time.Time // when it was written first as it means now
+	// candidate means that package election wrote this znode of a master.
+	candidate bool
 }
 
 // newNode reads a znode. One that is not HBase's has KindUnknown: it counts for
@@ -68,6 +71,7 @@ func newNode(rel string, z Znode) *node {
 		Version: z.Stat.Version, Form: v.Form, Length: v.Length, Hidden: z.Hidden,
 	}
 	n.since = n.origin.Mtime
+	n.candidate = (n.kind == payload.KindMaster || n.kind == payload.KindBackupMaster) && salt.IsCandidate(z.Data)
 	if z.Hidden {
 		n.message = nil
 	} else {

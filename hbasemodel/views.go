@@ -33,7 +33,8 @@ type Snapshot struct {
 	Probes *Probes `json:"probes,omitempty"`
 }
 
-// Clusters gives the clusters that are known, sorted by parent.
+// Clusters gives the clusters that are known: those of HBase before those of jobs (see WithoutJobs), and otherwise
+// sorted by parent.
 func (m *Model) Clusters() []*Cluster {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -43,6 +44,7 @@ func (m *Model) Clusters() []*Cluster {
 			all = append(all, c.view(m.observed))
 		}
 	}
+	slices.SortStableFunc(all, hbaseFirst)
 	return all
 }
 

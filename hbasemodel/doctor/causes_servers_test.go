@@ -1,10 +1,12 @@
 package doctor
 
 import (
+	"testing"
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
+	"github.com/hquorum/hquorum/internal/hbase/salt"
 )
 
 var masterAilments = []ailment{
@@ -130,6 +132,43 @@ var masterAilments = []ailment{
 		},
 		subject: "10.0.0.102,16000,999", says: []string{"earlier process than " + backup.String()},
 	},
+	{
+		rule: "M8", how: "a job waits", severity: Warning,
+		cause: func(p *cluster) {
+			p.put("splitWAL", nil)
+			p.campaign("backup-masters/" + job.String())
+		},
+		subject: job.String(), says: []string{"Backup master " + job.Address(), "next failover"},
+		cure: func(p *cluster) { p.vanish("backup-masters/" + job.String()) },
+	},
+	{
+		rule: "M8", how: "a Go program is active, and does not answer as a master",
+		cause: func(p *cluster) {
+			p.put("splitWAL", nil)
+			p.vanish("master")
+			p.campaign("master")
+		},
+		subject: job.String(), says: []string{"The active master " + job.Address()},
+		cure: answersWell,
+	},
+}
+
+var job = payload.ServerName{Host: "10.0.0.103", Port: 1, StartCode: 1000}
+
+// campaign creates a znode as package election does.
+func (p *cluster) campaign(rel string) {
+	p.addresses[103] = job.Host + ":40000"
+	p.own(rel, payload.SealSalted("master:1", payload.Master{Server: job}.AppendBody(nil), salt.OfCandidate()), 103)
+}
+
+func TestGoClusterMayHaveAGoMaster(t *testing.T) {
+	p := healthy(t)
+	p.vanish("master")
+	p.campaign("master")
+	p.wait(time.Hour)
+	if got := p.examine().Anomalies; len(got) > 0 {
+		t.Errorf("got %v; want no problems", got)
+	}
 }
 
 var serverAilments = []ailment{

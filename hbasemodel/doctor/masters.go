@@ -70,6 +70,15 @@ func masters(t Thresholds) []Rule {
 				"owner.",
 			look: &look{check: staleBackups},
 		},
+		{
+			ID: "M8", Name: "job-in-master-election", Severity: Critical,
+			Explanation: "A job that campaigns under HBase's parent znode competes with HBase's masters. While it is " +
+				"the active master, the backup masters keep waiting: regions of crashed servers stay offline, and " +
+				"nobody can create or change tables.",
+			Advice: "Stop the job, and make sure that one of HBase's masters runs. Then start the job with a parent " +
+				"znode of its own: `hquorum elect campaign --cluster /my-job`, or Options.Parent in Go.",
+			look: &look{check: jobsInElection},
+		},
 	}
 }
 
@@ -264,6 +273,26 @@ func staleBackups(x *examination) {
 			f.hold = x.lingers(b.Session)
 		default:
 			continue
+		}
+		x.add(f)
+	}
+}
+
+// jobsInElection finds Go candidates among Java servers. One that has answered a call as the active master is no job.
+func jobsInElection(x *examination) {
+	if !x.Snapshot.Cluster.Java {
+		return
+	}
+	for _, m := range x.masters {
+		if answer := x.probes.Master; !m.Go || m.AlsoActive || answer != nil && answer.Epoch == m.Epoch {
+			continue
+		}
+		const is = " is a Go program or `hquorum elect campaign`, "
+		f := finding{subject: m.Server.String(), since: m.Since, znodes: []string{m.Origin.Path}}
+		f.message = "The active master " + m.Server.Address() + is + "and has not answered as an HBase master."
+		if m != x.Snapshot.Masters.Active {
+			f.severity = Warning
+			f.message = "Backup master " + m.Server.Address() + is + "and may take over at the next failover."
 		}
 		x.add(f)
 	}

@@ -32,6 +32,10 @@ func campaignCommand(e environment) *cobra.Command {
 master, and prints a line when it becomes the active master and when its term ends. Without a
 COMMAND it stays the active master until you stop it.
 
+WARNING: without --cluster this process competes with HBase's own masters in /hbase. It becomes the
+active master at the next failover, and HBase then has no working master. To run only one copy of a
+job, give it a parent znode of its own: --cluster /my-job.
+
 With a COMMAND: hquorum runs it only while this candidate is the active master, with
 HQUORUM_EPOCH, HQUORUM_MASTER and HQUORUM_ZNODE in its environment. When it ends, hquorum resigns.
 stdout is the command's; hquorum's own lines go to stderr.
@@ -58,9 +62,9 @@ election).
 
 Exit code: 0 you stopped it, or the command's own; 75 the term ended by itself, run it again; 1 an
 error.`,
-		Example: `  hquorum elect campaign --server $(hostname),16000 --etcd-endpoints e1:2379,e2:2379,e3:2379
-  hquorum elect campaign --server $(hostname),16000 --zk zk1:2181,zk2:2181 -- /opt/job --as-leader
-  hquorum elect campaign --server $(hostname),16000 -o json | jq -r .event`,
+		Example: `  hquorum elect campaign --cluster /my-job --server $(hostname),1 --zk zk1,zk2 -- /opt/job
+  hquorum elect campaign --cluster /my-job --server $(hostname),1 --etcd-endpoints e1:2379,e2:2379
+  hquorum elect campaign --cluster /my-job --server $(hostname),1 -o json | jq -r .event`,
 		Args: childCommand,
 	}
 	flags := cmd.Flags()
@@ -114,6 +118,10 @@ func (c *campaign) inSession(ctx context.Context, j *job, t *target, me payload.
 		o.Etcd = t.etcd.Client
 	} else if first {
 		j.logf("with --zk there is neither a queue nor a fence: candidates compete, as Java masters do; --etcd-endpoints has both")
+	}
+	if _, _, err := session.Get(ctx, string(znode.Path(j.cluster).Child("hbaseid"))); err == nil && first {
+		j.logf("warning: %s belongs to an HBase cluster, and this process competes with its masters; "+
+			"a job needs a parent znode of its own, such as --cluster /my-job", j.cluster)
 	}
 	candidate, err := election.New(o)
 	if err != nil {

@@ -18,6 +18,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/hquorum/hquorum/api"
+	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/base/pause"
 	"github.com/hquorum/hquorum/internal/base/signals"
 	"github.com/hquorum/hquorum/lookout"
@@ -247,9 +248,8 @@ func below(cluster, path string) string {
 	return "/clusters/" + url.PathEscape(strings.TrimPrefix(cluster, "/")) + path
 }
 
-// clusters returns the parent znodes of all known clusters. It waits for a server that has just started and is still
-// loading the tree.
-func (j *job) clusters(ctx context.Context) ([]string, error) {
+// clusters returns all known clusters. It waits for a server that has just started and is still loading the tree.
+func (j *job) clusters(ctx context.Context) ([]*hbasemodel.Cluster, error) {
 	waiting, cancel := context.WithTimeout(ctx, j.patience)
 	defer cancel()
 	var list api.Clusters
@@ -265,11 +265,15 @@ func (j *job) clusters(ctx context.Context) ([]string, error) {
 		return nil, fmt.Errorf("%s has not read its quorum yet: %s",
 			j.source, cmp.Or(list.State.Problem, "still loading"))
 	}
-	var parents []string
-	for _, c := range list.Rows {
+	return list.Rows, nil
+}
+
+// parentsOf returns the parent znodes of clusters.
+func parentsOf(clusters []*hbasemodel.Cluster) (parents []string) {
+	for _, c := range clusters {
 		parents = append(parents, c.Parent)
 	}
-	return parents, nil
+	return parents
 }
 
 // errNoCluster means that the quorum has no HBase cluster.
@@ -278,18 +282,19 @@ var errNoCluster = errors.New("no HBase yet")
 // noHBaseHint explains how a cluster comes to appear in an empty quorum.
 const noHBaseHint = "it appears when a master starts whose hbase.zookeeper.quorum (hbase-site.xml) is this quorum"
 
-// chosen returns the cluster of --cluster, or all clusters.
+// chosen returns the cluster of --cluster, or all clusters that are not jobs.
 func (j *job) chosen(ctx context.Context) ([]string, error) {
-	all, err := j.clusters(ctx)
+	known, err := j.clusters(ctx)
 	if err != nil {
 		return nil, err
 	}
+	all := parentsOf(known)
 	if len(all) == 0 && j.cluster == "" {
 		return nil, fmt.Errorf("%w at %s: %s; --cluster names one that is deeper in the tree",
 			errNoCluster, j.source, noHBaseHint)
 	}
 	if j.cluster == "" {
-		return all, nil
+		return parentsOf(hbasemodel.WithoutJobs(known)), nil
 	}
 	for _, c := range all {
 		if c == j.cluster {

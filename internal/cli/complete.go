@@ -88,7 +88,10 @@ func (e environment) complete(ctx context.Context, o *options, find func(context
 func (e environment) completeClusters(o *options) cobra.CompletionFunc {
 	return func(cmd *cobra.Command, _ []string, _ string) ([]string, cobra.ShellCompDirective) {
 		o.cluster = ""
-		return e.complete(cmd.Context(), o, func(ctx context.Context, j *job) ([]string, error) { return j.clusters(ctx) })
+		return e.complete(cmd.Context(), o, func(ctx context.Context, j *job) ([]string, error) {
+			all, err := j.clusters(ctx)
+			return parentsOf(all), err
+		})
 	}
 }
 

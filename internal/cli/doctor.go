@@ -36,7 +36,7 @@ func doctorCommand(e environment) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "doctor", Short: "Find problems, and what to do about them",
 		Long: `Lists problems, the worst first, with why each matters and what to do. Then it lists the problems
-that were resolved in the last 24 hours. Without --cluster it checks all clusters.
+that were resolved in the last 24 hours. Without --cluster it checks all HBase clusters.
 
 Exit code: 0 no problems, or only notices; 1 the check failed; 2 warnings; 3 something critical.`,
 		Example: `  hquorum doctor

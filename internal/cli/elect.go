@@ -28,9 +28,9 @@ func electCommand(e environment) *cobra.Command {
 		Use: "elect", Short: "Become the active master, or see which server is", GroupID: participating,
 		Long: `Shows the active master, becomes it, or removes the znode of your own dead process. The active
 master is the process that owns the znode <parent>/master. Java masters and these commands compete
-for the same znode.`,
+for the same znode, so give a job a parent znode of its own with --cluster.`,
 		Example: `  hquorum elect status
-  hquorum elect campaign --server $(hostname),16000 -- /opt/job --as-leader`,
+  hquorum elect campaign --cluster /my-job --server $(hostname),1 -- /opt/job`,
 		Args: cobra.NoArgs,
 	}
 	cmd.AddCommand(electStatusCommand(e), campaignCommand(e), resignCommand(e))

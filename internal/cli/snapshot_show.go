@@ -38,7 +38,7 @@ func summarise(t *snapshot.Tree) summary {
 	model := hbasemodel.New(hbasemodel.Options{Now: func() time.Time { return t.Info.Made }})
 	t.Walk(znode.Root, func(p znode.Path, n *datatree.Node) { model.Put(past.Znode(p, n, len(t.Children[p]))) })
 	model.Ready(int64(t.Info.LastZxid), t.Info.Made)
-	s.Clusters = model.Clusters()
+	s.Clusters = hbasemodel.WithoutJobs(model.Clusters())
 	return s
 }
 

@@ -27,7 +27,7 @@ func statusCommand(e environment) *cobra.Command {
 	return e.apiCommand(&cobra.Command{
 		Use: "status", Short: "Show whether HBase is healthy, and if not, what is wrong",
 		Long: `Gives the verdict first, then the problems and what to do next, which servers left and why, and the
-active master. Without --cluster it shows all clusters.`,
+active master. Without --cluster it shows all HBase clusters.`,
 		Example: `  hquorum status
   hquorum status --at 03:12
   hquorum status --zk zk1:2181,zk2:2181,zk3:2181
@@ -58,10 +58,21 @@ func (j *job) overview(ctx context.Context) (*api.Status, error) {
 	if errors.Is(err, errNotFound) {
 		return nil, fmt.Errorf("%s runs an earlier version of hquorum: use the command of that version", j.source)
 	}
-	if err == nil && j.cluster != "" {
-		all.Clusters = slices.DeleteFunc(all.Clusters, func(c api.ClusterStatus) bool { return c.Cluster.Parent != j.cluster })
+	if err != nil {
+		return nil, err
 	}
-	return all, err
+	shown := []string{j.cluster}
+	if j.cluster == "" {
+		var known []*hbasemodel.Cluster
+		for _, c := range all.Clusters {
+			known = append(known, c.Cluster)
+		}
+		shown = parentsOf(hbasemodel.WithoutJobs(known))
+	}
+	all.Clusters = slices.DeleteFunc(all.Clusters, func(c api.ClusterStatus) bool {
+		return !slices.Contains(shown, c.Cluster.Parent)
+	})
+	return all, nil
 }
 
 // ask decodes the API's answer for path into v.

@@ -42,7 +42,7 @@ func (p problems) Collect(out chan<- prometheus.Metric) {
 			out <- m // skipped if a client has chosen a parent that is not UTF-8
 		}
 	}
-	for _, c := range p.seen.Model().Clusters() {
+	for _, c := range hbasemodel.WithoutJobs(p.seen.Model().Clusters()) {
 		found, err := p.seen.Anomalies(c.Parent)
 		if err != nil { // the cluster has just disappeared
 			continue

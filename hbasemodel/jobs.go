@@ -1,0 +1,30 @@
+package hbasemodel
+
+import (
+	"slices"
+
+	"github.com/hquorum/hquorum/hbasemodel/root"
+)
+
+// WithoutJobs returns the clusters that a user means who names none. A job that elects a leader or registers workers
+// under a parent of its own also has a Cluster, but it counts only in a quorum that has no HBase.
+func WithoutJobs(all []*Cluster) []*Cluster {
+	if len(all) == 0 {
+		return all
+	}
+	best := slices.MinFunc(all, hbaseFirst)
+	return slices.DeleteFunc(slices.Clone(all), func(c *Cluster) bool { return hbaseFirst(best, c) < 0 })
+}
+
+// hbaseFirst orders clusters by how likely they are to be an HBase.
+func hbaseFirst(a, b *Cluster) int { return a.rank() - b.rank() }
+
+func (c *Cluster) rank() int {
+	switch {
+	case c.HasHBase() || c.Java:
+		return 0
+	case c.Parent == root.Parent(""):
+		return 1
+	}
+	return 2
+}
