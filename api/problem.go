@@ -32,6 +32,8 @@ func asked(err error) error {
 	switch {
 	case err == nil:
 		return nil
+	case errors.Is(err, lookout.ErrAway): // first, because its cause may match the others
+		return later(err.Error())
 	case errors.Is(err, hbasemodel.ErrBadPath):
 		return huma.Error400BadRequest(err.Error())
 	case errors.Is(err, hbasemodel.ErrNoZnode):
@@ -42,8 +44,6 @@ func asked(err error) error {
 		return huma.Error501NotImplemented(err.Error())
 	case errors.Is(err, context.DeadlineExceeded):
 		return later("the quorum did not answer in " + requestTimeout.String())
-	case errors.Is(err, lookout.ErrAway):
-		return later(err.Error())
 	}
 	return later("the quorum could not answer: " + err.Error())
 }

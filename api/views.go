@@ -108,17 +108,37 @@ func (s *service) servers(api huma.API) {
 			only(l, in.PageInput, func(r *hbasemodel.RegionServer) string { return r.Name }, fits)
 			return l
 		})
-	view(s, api, "/dead", "Which servers left and why, the latest first", (*hbasemodel.Model).Departures,
-		func(in *someDead, v *hbasemodel.View[hbasemodel.Leaver]) *List[hbasemodel.Leaver] {
+	get(api, clusterPath+"/dead", tagCluster, "Which servers left and why, the latest first",
+		func(ctx context.Context, in *someDead) (*List[hbasemodel.Leaver], error) {
+			v, err := s.l.Model().Departures(in.parent())
+			if err != nil {
+				return nil, s.unknown(in.parent())
+			}
 			l := list(s.l.State(), v)
+			if len(v.Rows) == 0 {
+				l.Keeping = s.whyNoDepartures(ctx, v.Keeping)
+			}
 			if in.Role != "" || !in.Since.IsZero() {
 				only(l, PageInput{}, func(r *hbasemodel.Leaver) string { return r.Name }, func(r *hbasemodel.Leaver) bool {
 					return (in.Role == "" || r.Role == in.Role) && !r.Left.Before(in.Since)
 				})
 			}
 			cut(l, in.LimitInput)
-			return l
+			return l, nil
 		})
+}
+
+// whyNoDepartures returns none, unless the quorum would not tell if a server had left.
+func (s *service) whyNoDepartures(ctx context.Context, none hbasemodel.Keeping) hbasemodel.Keeping {
+	about, err := s.l.About(ctx)
+	if err != nil || about.KeepsDepartures { // the answer's state says that the quorum is away
+		return none
+	}
+	why := "ZooKeeper does not record that; --zk-data reads it from ZooKeeper's files"
+	if about.Kind == "hquorum" {
+		why = "hquorum tells that through --admin, not through --zk, and only with --keep-departures above 0"
+	}
+	return hbasemodel.Keeping{Availability: hbasemodel.NotKept, Reason: "cannot tell which servers have left: " + why}
 }
 
 // someTables asks for tables.

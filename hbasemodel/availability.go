@@ -24,7 +24,7 @@ const (
 	Kept Availability = "kept"
 	// Absent: nothing is there, though HBase would keep it there.
 	Absent Availability = "absent"
-	// NotKept: this version of HBase does not keep it in ZooKeeper.
+	// NotKept: this version of HBase does not keep it in ZooKeeper, or the quorum does not tell it.
 	NotKept Availability = "not-kept"
 )
 

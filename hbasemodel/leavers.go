@@ -31,9 +31,7 @@ type Leaver struct {
 
 func (c *cluster) departures(o Observed) *View[Leaver] {
 	rows := c.history.view()
-	keeping := c.keeping(len(rows), support{
-		absent: "no master or region server is known to have left; only hquorum records that, not ZooKeeper",
-	})
+	keeping := c.keeping(len(rows), support{absent: "no master or region server is known to have left"})
 	if len(c.history.latest()) >= maxLeavers {
 		keeping.Reason = "only the latest " + strconv.Itoa(maxLeavers) + " departures are listed"
 	}

@@ -88,6 +88,9 @@ func (m *Membership) String() string {
 	}
 	switch m.Survives {
 	case -1:
+		if len(m.Etcd) > 0 {
+			return text + ", but etcd has no majority"
+		}
 		return text + ", no majority"
 	case 0:
 		return text + ", survives no failure"

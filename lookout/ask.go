@@ -119,8 +119,7 @@ func (l *Lookout) away() error {
 
 // Away says why the quorum is away, nil if it is not.
 func (l *Lookout) Away() error {
-	if s := l.State(); s.Phase == Gone {
-		return errors.New(s.Problem)
-	}
-	return nil
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.cause
 }

@@ -51,6 +51,7 @@ type Lookout struct {
 
 	mu    sync.Mutex
 	state State
+	cause error // why the quorum is away, nil if it is not
 }
 
 // Phase says how a Lookout stands with its quorum.
@@ -123,7 +124,7 @@ func (l *Lookout) Run(ctx context.Context) error {
 	}
 	hbasemodel.Follow(ctx, l.o.Quorum, l.sink(ctx), func(why error, began bool) {
 		l.live.Store(false)
-		l.enter(Gone, why.Error())
+		l.enter(Gone, why.Error(), why)
 		if began {
 			l.o.Log.Warn().Err(why).Msg("the quorum is away")
 		}
@@ -179,7 +180,7 @@ func (s sink) Departed(d hbasemodel.Departure) {
 func (s sink) Ready(zxid int64, at time.Time) {
 	s.Model.Ready(zxid, at)
 	if !s.l.live.Swap(true) {
-		s.l.enter(Watching, "")
+		s.l.enter(Watching, "", nil)
 		notify(s.l.woken)
 		time.AfterFunc(firstAnswers, s.l.checkup.proceed)
 		s.l.changed()
@@ -203,13 +204,13 @@ func notify(c chan<- struct{}) {
 
 // enter begins a phase, or goes on with it: why the quorum is away may read differently each
 // time.
-func (l *Lookout) enter(p Phase, problem string) {
+func (l *Lookout) enter(p Phase, problem string, cause error) {
 	l.mu.Lock()
 	was := l.state
 	if was.Phase != p {
 		l.state = State{Phase: p, Since: l.o.Now()}
 	}
-	l.state.Problem = problem
+	l.state.Problem, l.cause = problem, cause
 	is := l.state
 	l.mu.Unlock()
 	if was != is {

@@ -41,7 +41,7 @@ func (p *player) Ready(zxid int64, at time.Time) {
 		if p.outage.Has(at) {
 			problem = p.outage.Note() + "; this is the last state before that"
 		}
-		p.l.enter(Watching, problem)
+		p.l.enter(Watching, problem, nil)
 	}
 }
 

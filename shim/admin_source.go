@@ -27,7 +27,12 @@ func (x adminSource) Warnings() []error { return x.s.cfg.Warnings() }
 // end. A client pings after a third, and may be late once.
 const nearExpiry = 2.0 / 3
 
-func (x adminSource) Serving() error { return x.s.Health() }
+func (x adminSource) Serving() error {
+	if err := x.s.Health(); err != nil || x.s.cfg.PortProblem == nil {
+		return err
+	}
+	return x.s.cfg.PortProblem()
+}
 
 func (x adminSource) ReadOnly() bool {
 	return x.s.Health() != nil && x.s.store.retired() == nil && !x.s.cfg.NoReadOnly && !x.s.stopped()

@@ -176,6 +176,9 @@ type Config struct {
 	Verify func(ctx context.Context) error
 	// AwaitListener says that clients come only through Serve. Until there is a listener, no session ages.
 	AwaitListener bool
+	// PortProblem, if set, returns why no listener could be opened, or nil. Readiness and metrics then say
+	// that no client is served.
+	PortProblem func() error
 	// FormerRunning, if set, returns the names of those servers that run again of a ZooKeeper whose place this
 	// one has taken. servers are as in its zoo.cfg, empty where there was none. It is asked every few seconds.
 	FormerRunning func(ctx context.Context, servers string) []string

@@ -60,6 +60,8 @@ type Anomaly struct {
 	Advice      string `json:"advice"`
 	// Since is when it began, as far as that is known, else when it was first seen.
 	Since time.Time `json:"since"`
+	// Urgent means that there are only seconds to act, so that a list should not leave it out for worse problems.
+	Urgent bool `json:"urgent,omitempty" doc:"there are only seconds to act"`
 	// Znodes are the paths that tell it.
 	Znodes []string `json:"znodes,omitempty"`
 	// Instances are all its subjects, the worst and oldest first, if a rule has found more than three. Subject is

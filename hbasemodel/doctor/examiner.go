@@ -14,7 +14,9 @@ type look struct {
 	// repaired: a running cluster mends it by itself. After a shutdown it stays as it is, and
 	// nothing is wrong.
 	repaired bool
-	check    func(*examination)
+	// urgent is the Urgent of its anomalies.
+	urgent bool
+	check  func(*examination)
 }
 
 // table gives all rules, by their families.
@@ -127,7 +129,7 @@ func (e *Examiner) judge(r Rule, x *examination, seen map[identity]sighting) (he
 		a := Anomaly{
 			Rule: r.ID, Name: r.Name, Severity: cmp.Or(f.severity, r.Severity),
 			Cluster: x.parent, Subject: f.subject, Message: f.message,
-			Explanation: r.Explanation, Since: first, Znodes: f.paths(),
+			Explanation: r.Explanation, Since: first, Znodes: f.paths(), Urgent: r.look.urgent,
 			Advice: strings.ReplaceAll(cmp.Or(f.advice, r.Advice), "$PARENT", x.parent),
 		}
 		if !f.since.IsZero() && f.since.Before(first) {

@@ -58,7 +58,8 @@ func TestFoldNamesTheRack(t *testing.T) {
 		p.changes[1010+i] = func(s *hbasemodel.Session) { s.Heard = p.now.Add(-80 * time.Second) }
 	}
 	const want = "In all, this affects 6 of the 10 servers in 10.20.1.0/24 (hb-r1-*)."
-	if got := of(p.examine().Anomalies, "R6"); len(got) != 1 || !strings.HasSuffix(got[0].Message, want) {
+	got := of(p.examine().Anomalies, "R6")
+	if len(got) != 1 || !strings.HasSuffix(got[0].Message, want) || !got[0].Urgent {
 		t.Errorf("got %+v, want one that ends with %q", got, want)
 	}
 }

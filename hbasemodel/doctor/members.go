@@ -1,6 +1,7 @@
 package doctor
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -80,7 +81,8 @@ func ExamineMembers(m *hbasemodel.Membership, now time.Time) []Anomaly {
 	for _, r := range memberRules {
 		for _, f := range r.find(m, now) {
 			all = append(all, Anomaly{
-				Rule: r.ID, Name: r.Name, Severity: r.Severity, Explanation: r.Explanation, Advice: r.Advice,
+				Rule: r.ID, Name: r.Name, Severity: r.Severity, Explanation: r.Explanation,
+				Advice:  cmp.Or(f.advice, r.Advice),
 				Subject: f.subject, Message: f.message, Since: f.since,
 			})
 		}
@@ -88,6 +90,10 @@ func ExamineMembers(m *hbasemodel.Membership, now time.Time) []Anomaly {
 	slices.SortStableFunc(all, func(a, b Anomaly) int { return a.Severity.Rank() - b.Severity.Rank() })
 	return all
 }
+
+// startEtcd is the advice if members of an external etcd are down. `hquorum member` does not manage those.
+const startEtcd = "Start the missing members of your etcd or PD, or repair the network to them. hquorum " +
+	"continues by itself. If their data is lost, recover them with the tools of etcd or PD."
 
 // absentees returns a finding for each server that is down.
 func absentees(m *hbasemodel.Membership) (all []finding) {
@@ -98,7 +104,9 @@ func absentees(m *hbasemodel.Membership) (all []finding) {
 	}
 	for _, e := range m.Etcd {
 		if !e.Up {
-			all = append(all, finding{subject: e.Endpoint, message: "etcd at " + e.Endpoint + " " + e.Problem})
+			all = append(all, finding{
+				subject: e.Endpoint, message: "etcd at " + e.Endpoint + " " + e.Problem, advice: startEtcd,
+			})
 		}
 	}
 	return all
@@ -116,6 +124,9 @@ func majorityLost(m *hbasemodel.Membership, _ time.Time) []finding {
 		}
 	}
 	lost.message = "The quorum has lost its majority: " + strings.Join(parts, ", and ") + "."
+	if len(m.Etcd) > 0 {
+		lost.advice = startEtcd
+	}
 	return []finding{lost}
 }
 

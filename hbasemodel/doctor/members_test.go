@@ -43,3 +43,15 @@ func TestMemberRules(t *testing.T) {
 		}
 	}
 }
+
+func TestAdviceForAnExternalEtcd(t *testing.T) {
+	for _, survives := range []int{-1, 0} {
+		m := &hbasemodel.Membership{
+			Members: []hbasemodel.Member{{Name: "a", Up: true}}, Survives: survives,
+			Etcd: []hbasemodel.EtcdMember{{Endpoint: "pd1:2379", Problem: "does not answer"}},
+		}
+		if got := ExamineMembers(m, start); len(got) != 1 || got[0].Advice != startEtcd {
+			t.Errorf("%s: got %+v; want one problem with the advice %q", m, got, startEtcd)
+		}
+	}
+}

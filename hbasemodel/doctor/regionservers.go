@@ -63,7 +63,7 @@ func regionServers(t Thresholds) []Rule {
 			Advice: "Look at the process (`jstat -gcutil PID 1000`), the machine's swap, and its network. If " +
 				"such pauses are normal, raise zookeeper.session.timeout. If you know that the machine is " +
 				"off, run `hquorum expire HOST` on a machine of the quorum instead of waiting.",
-			look: &look{needs: sessions, check: nearExpiry},
+			look: &look{needs: sessions, urgent: true, check: nearExpiry},
 		},
 		{
 			ID: "R7", Name: "short-session-timeout", Severity: Info,

@@ -15,9 +15,8 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/go-zookeeper/zk"
-
 	"github.com/hquorum/hquorum/api"
+	"github.com/hquorum/hquorum/hbasemodel/doctor"
 	"github.com/hquorum/hquorum/internal/base/pause"
 	"github.com/hquorum/hquorum/internal/history/past"
 )
@@ -47,6 +46,8 @@ type problem struct {
 		Location string `json:"location"`
 		Value    any    `json:"value"`
 	} `json:"errors"`
+	// Problems are those of the quorum that keep a server from starting.
+	Problems []doctor.Anomaly `json:"problems"`
 }
 
 var (
@@ -60,8 +61,9 @@ var (
 
 // refusal is the error for an error response of the API.
 type refusal struct {
-	status int
-	text   string
+	status   int
+	text     string
+	problems []doctor.Anomaly
 }
 
 func (r *refusal) Error() string { return r.text }
@@ -203,7 +205,10 @@ func (a *apiClient) getOnce(ctx context.Context, path string, query url.Values) 
 				text += "; check: " + e.Message
 			}
 		}
-		return nil, &refusal{answer.StatusCode, a.withIdentity(text)}
+		if answer.StatusCode == http.StatusForbidden {
+			text += a.denied()
+		}
+		return nil, &refusal{answer.StatusCode, text, p.Problems}
 	case answer.StatusCode >= http.StatusBadRequest && answer.StatusCode != http.StatusNotFound:
 		return nil, fmt.Errorf("%s answered %s%s", a.source, answer.Status, reason(answer))
 	}
@@ -219,12 +224,12 @@ func reason(answer *http.Response) string {
 	return ": " + Clean(strings.TrimSpace(string(text)))
 }
 
-// withIdentity adds the client's identity to the text of an error that an ACL has caused.
-func (a *apiClient) withIdentity(text string) string {
-	if a.identity == "" || !strings.Contains(text, zk.ErrNoAuth.Error()) {
-		return text
+// denied returns what to add to the text of an error that an ACL has caused.
+func (a *apiClient) denied() string {
+	if a.identity == "" {
+		return ""
 	}
-	return text + "; its ACL denies access, and you are " + a.identity
+	return "; its ACL denies access, and you are " + a.identity
 }
 
 // explain turns a connection error into one that says what to do.

@@ -28,13 +28,14 @@ What is checked:
   --etcd-endpoints  each member of an etcd or PD, below --prefix
 
 Exit code: 0 the data is intact; 1 it could not be checked; 2 it is damaged.`,
-		Example: `  hquorum check --data-dir /var/lib/hquorum
+		Example: `  hquorum check
+  hquorum check --data-dir /var/lib/hquorum
   hquorum check --config /etc/hquorum/hquorum.yaml -o json | jq .problems
   hquorum check --etcd-endpoints etcd1:2379,etcd2:2379,etcd3:2379`,
 		Args:              cobra.NoArgs,
 		ValidArgsFunction: cobra.NoFileCompletions,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if err := storage.load(); err != nil {
+			if err := storage.find(); err != nil {
 				return err
 			}
 			ctx, stop := signals.Working(cmd.Context())
@@ -53,7 +54,7 @@ Exit code: 0 the data is intact; 1 it could not be checked; 2 it is damaged.`,
 			return err
 		},
 	}
-	storage.register(cmd)
+	storage.registerRunning(cmd)
 	out.Register(cmd)
 	return cmd
 }

@@ -195,3 +195,19 @@ func TestEveryFormat(t *testing.T) {
 		}
 	}
 }
+
+func TestDeadSaysWhatItCannotKnow(t *testing.T) {
+	for about, want := range map[*hbasemodel.About]string{
+		{Kind: "hquorum", KeepsDepartures: true}: "no master or region server is known",
+		{Kind: "hquorum"}:                        "cannot tell which servers have left: hquorum",
+		{Kind: "zookeeper"}:                      "cannot tell which servers have left: ZooKeeper",
+	} {
+		q := newQuorum()
+		q.Put("/hbase/hbaseid", nil, 0)
+		q.SetAbout(*about)
+		url, _ := serve(t, q)
+		if got, _, err := run(t, nil, "rs", "--dead", "--admin", url); err != nil || !strings.HasPrefix(got, want) {
+			t.Errorf("%+v: got %q, %v; want it to begin with %q", about, got, err, want)
+		}
+	}
+}

@@ -82,8 +82,8 @@ first, and why:
   znode deleted    another client deleted its znode (deleted)
   lost with its hquorum server
                    that server died, and the session did not move in time (shim-died)
-  unknown          this quorum does not record the cause
-To see the causes from a machine without an hquorum server, use --admin or --zk-data.
+  unknown          the quorum does not tell the cause
+To see which servers left from a machine without an hquorum server, use --admin or --zk-data.
 
 Live servers have their full names (host,port,startcode), which hquorum rs drain takes.`,
 		Example: `  hquorum rs
@@ -92,7 +92,9 @@ Live servers have their full names (host,port,startcode), which hquorum rs drain
   hquorum rs -o json | jq '.rows | length'`,
 	}
 	cmd.Flags().BoolVar(&dead, "dead", false, "show the masters and region servers that left, and why")
-	e.apiCommand(cmd, &options{anyCluster: true, earliest: "all that are known"}, func(ctx context.Context, j *job, _ []string) error {
+	o := &options{anyCluster: true, earliest: "all that are known"}
+	cmd.PreRun = func(*cobra.Command, []string) { o.historic = dead }
+	e.apiCommand(cmd, o, func(ctx context.Context, j *job, _ []string) error {
 		query := url.Values{}
 		if err := j.addSince(query); err != nil {
 			return err

@@ -86,7 +86,8 @@ func examine(ctx context.Context, j *job, all bool) error {
 		return err
 	}
 	clusters, err := j.chosen(ctx)
-	if err != nil && (len(own) == 0 || !errors.Is(err, errNoCluster) && !errors.Is(err, errStarting)) {
+	// The quorum's own problems are worth showing without an HBase, and a critical one explains why none can be read.
+	if err != nil && (len(own) == 0 || !errors.Is(err, errNoCluster) && own[0].Severity != doctor.Critical) {
 		return err
 	}
 	found := findings{Rows: append([]doctor.Anomaly{}, own...), Pending: []doctor.Anomaly{}, NotExamined: []doctor.NotExamined{}, Ended: []lookout.Ended{}}

@@ -7,6 +7,7 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -187,5 +188,15 @@ func TestDoctorListsInstances(t *testing.T) {
 		if out, _, _ := run(t, nil, "doctor", all, "--admin", url); !strings.Contains(out, want) {
 			t.Errorf("%s: got %q, want %q", all, out, want)
 		}
+	}
+}
+
+func TestStatusShowsUrgentProblems(t *testing.T) {
+	all := slices.Repeat([]doctor.Anomaly{{Message: "worse"}}, maxProblems)
+	all = append(all, doctor.Anomaly{Message: "calm"}, doctor.Anomaly{Message: "silent", Urgent: true})
+	var out strings.Builder
+	showTroubles(&page{w: &out}, all, false)
+	if got := out.String(); !strings.Contains(got, "silent") || strings.Contains(got, "calm") {
+		t.Errorf("got %q; want the urgent problem after the worst, and not the calm one", got)
 	}
 }

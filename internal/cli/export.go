@@ -70,7 +70,8 @@ func (w *writing) register(cmd *cobra.Command) {
 	flags := cmd.Flags()
 	flags.StringVar(&w.logs, "log-dir", "", "the ZooKeeper's dataLogDir, if it has one")
 	flags.BoolVar(&w.types, "extended-types", false, "keep containers and TTL znodes, instead of making them persistent; for a ZooKeeper 3.5 or later with extendedTypesEnabled=true")
-	w.saving.register(cmd)
+	w.registerRunning(cmd)
+	cmd.PreRunE = func(*cobra.Command, []string) error { return w.find() }
 	w.out.Register(cmd)
 }
 
@@ -79,9 +80,6 @@ type writer func(dir, logs string, t *datatree.Tree) error
 
 // run loads the quorum's tree, and calls write to store it in dir.
 func (w *writing) run(ctx context.Context, cmd *cobra.Command, dir string, write writer) (exported, error) {
-	if err := w.storageOptions.load(); err != nil {
-		return exported{}, err
-	}
 	w.errOut = cmd.ErrOrStderr()
 	in, out := io.Pipe()
 	var saving sync.WaitGroup

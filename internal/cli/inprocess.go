@@ -11,6 +11,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/go-zookeeper/zk"
 	"github.com/rs/zerolog"
 
 	"github.com/hquorum/hquorum/api"
@@ -125,13 +126,17 @@ func (r *recorder) WriteHeader(status int) { r.status = status }
 func (a *apiClient) await(ctx context.Context, l *lookout.Lookout, timeout time.Duration) error {
 	changes := l.Changes()
 	for {
-		switch state := l.State(); state.Phase {
-		case lookout.Watching:
+		if l.State().Phase == lookout.Watching {
 			return nil
-		case lookout.Gone:
-			text := a.withIdentity(state.Problem)
-			if strings.Contains(text, zksource.ErrLost.Error()) {
-				text += " right after it was made: does the server require a login (--zk-sasl-…, --zk-cert; enforce.auth.schemes)?"
+		}
+		if away := l.Away(); away != nil {
+			text := away.Error()
+			switch {
+			case errors.Is(away, zk.ErrNoAuth):
+				text += a.denied()
+			case errors.Is(away, zksource.ErrLost):
+				text += " right after it was made: " +
+					"does the server require a login (--zk-sasl-…, --zk-cert; enforce.auth.schemes)?"
 			}
 			return fmt.Errorf("%s: %s", a.source, text)
 		}

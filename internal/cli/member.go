@@ -120,9 +120,11 @@ func memberTask(use, short, long, example string, args cobra.PositionalArgs, ask
 
 // registerRunningDir adds the flag that runningDir reads. whose says what runs in that directory.
 func registerRunningDir(flags *pflag.FlagSet, dir *string, whose string) {
-	flags.StringVar(dir, "data-dir", "", "data directory of "+whose+
-		" (default ./hquorum-data, or that of the server with port 2181, or /var/lib/hquorum)")
+	flags.StringVar(dir, "data-dir", "", "data directory of "+whose+usualDirHelp)
 }
+
+// usualDirHelp describes usualDir in the help for --data-dir.
+const usualDirHelp = " (default ./hquorum-data, or that of the running server, or /var/lib/hquorum)"
 
 // runningDir returns the data directory of the server on this machine: from --data-dir, from the environment, or else
 // usualDir.
@@ -135,7 +137,7 @@ func runningDir(flag string) (string, error) {
 	return dir, nil
 }
 
-// usualDir returns the first of: serve's default directory if it exists, the directory of the server with port 2181,
+// usualDir returns the first of: serve's default directory if it exists, the directory of the running server,
 // and the directory that the systemd unit and the image use.
 func usualDir() string {
 	if _, err := os.Stat("hquorum-data"); err == nil {

@@ -5,12 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/dustin/go-humanize"
 	"github.com/spf13/cobra"
 
-	"github.com/hquorum/hquorum/api"
 	"github.com/hquorum/hquorum/hbasemodel/doctor"
 	"github.com/hquorum/hquorum/lookout"
 )
@@ -48,17 +46,12 @@ func (j *job) members(ctx context.Context) (*lookout.Members, error) {
 	return members, nil
 }
 
-// memberProblems returns the problems of the quorum itself. A member that is still waiting for a majority cannot list
-// the others, so its startup message becomes the problem.
+// memberProblems returns the problems of the quorum itself, the worst first. A member that cannot start does not list
+// the others, but its refusal may name a problem.
 func (j *job) memberProblems(ctx context.Context) ([]doctor.Anomaly, error) {
 	members, err := j.members(ctx)
-	if errors.Is(err, errStarting) && strings.Contains(err.Error(), "the quorum needs") {
-		rule := doctor.MemberRules()[0]
-		_, reason, _ := strings.Cut(err.Error(), api.Starting)
-		return []doctor.Anomaly{{
-			Rule: rule.ID, Name: rule.Name, Severity: rule.Severity, Explanation: rule.Explanation, Advice: rule.Advice,
-			Subject: "quorum", Message: "This member cannot start: " + reason + ".",
-		}}, nil
+	if refused, ok := errors.AsType[*refusal](err); ok && len(refused.problems) > 0 {
+		return refused.problems, nil
 	}
 	if members == nil {
 		return nil, err

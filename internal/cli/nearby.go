@@ -116,8 +116,12 @@ func (o *options) askLocally(s *localServer) {
 	}
 }
 
-// dataDir returns the data directory of the server that has ZooKeeper's usual port on any address, or "".
+// dataDir returns the data directory of the server that find returns. Among several servers that are not at the usual
+// address, only one with the usual port will do, because they have a directory each. If there is none it returns "".
 func (m machine) dataDir() string {
+	if s, address, _ := m.find(); s != nil && (address == m.usual || len(m.servers()) == 1) {
+		return s.DataDir
+	}
 	_, port, _ := net.SplitHostPort(m.usual) // it is a constant
 	for _, s := range m.answering(func(s nearby.Server) bool { return strings.HasSuffix(s.Address(), ":"+port) }) {
 		return s.DataDir

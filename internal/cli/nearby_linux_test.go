@@ -60,6 +60,13 @@ func TestCommandsFindTheirServer(t *testing.T) {
 	}
 }
 
+func TestDataDirOfTheOnlyServer(t *testing.T) {
+	m, addresses := localQuorums(t, "")
+	if got, want := m.dataDir(), "/data/"+addresses[0]; got != want {
+		t.Errorf("got the data directory %q; want %s", got, want)
+	}
+}
+
 func TestCommandsDoNotGuessTheQuorum(t *testing.T) {
 	m, addresses := localQuorums(t, "", "")
 	if _, err := runOn(t, m, "masters"); err == nil || !strings.Contains(err.Error(), "--zk "+addresses[1]) {

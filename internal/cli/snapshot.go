@@ -64,6 +64,30 @@ func (p *storageOptions) load() error {
 	return p.options.Check()
 }
 
+// find is like load for a command that reads a server's data. If the options do not say where that is, it looks for
+// the server on this machine, as all commands do.
+func (p *storageOptions) find() (err error) {
+	if err := p.load(); err != nil || p.file != "" || p.own.Changed("data-dir") || !p.options.Embedded() {
+		return err
+	}
+	if p.options.DataDir, err = runningDir(""); err != nil {
+		return err
+	}
+	dir := p.options.DataDir
+	if _, err := os.Stat(dir); errors.Is(err, os.ErrNotExist) && dir == thisMachine.dataDir() {
+		return fmt.Errorf("the server on this machine has no data directory at %s: "+
+			"if it uses your own etcd, give its --etcd-endpoints or its --config", dir)
+	}
+	return nil
+}
+
+// registerRunning is like register for a command that calls find.
+func (p *storageOptions) registerRunning(cmd *cobra.Command) {
+	p.register(cmd)
+	dir := p.own.Lookup("data-dir")
+	dir.Usage, dir.DefValue = "data directory of a server"+usualDirHelp, ""
+}
+
 // alone removes the other members from the options. They are added after the restore.
 func (p *storageOptions) alone() {
 	o := &p.options

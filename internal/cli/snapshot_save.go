@@ -101,7 +101,7 @@ What is saved:
 	s.credentials.Register(flags)
 	s.credentials.Alias(flags)
 	flags.StringVar(&s.packing, "packing", string(snapshot.Gzip), "gzip or none")
-	s.register(cmd)
+	s.registerRunning(cmd)
 	s.out.Register(cmd)
 	cobra.CheckErr(cmd.RegisterFlagCompletionFunc("packing", cobra.FixedCompletions([]string{string(snapshot.Gzip), string(snapshot.Plain)}, cobra.ShellCompDirectiveNoFileComp)))
 	return cmd
@@ -130,7 +130,7 @@ func (s *saving) load() error {
 	if flag := s.credentials.Given(); flag != "" {
 		return fmt.Errorf("--%s is for --zk", flag)
 	}
-	return s.storageOptions.load()
+	return s.find()
 }
 
 // maxSaveAttempts limits how often a save is tried, for example if etcd compacts the revision that it is reading.

@@ -303,9 +303,8 @@ func showTroubles(p *page, all []doctor.Anomaly, gone bool) {
 	}
 	p.labelled("doctor", cell{text: strings.Join(tally, ", ") + "; hquorum doctor has the details"})
 	worst := all[:min(maxProblems, len(all))]
-	// There is little time to act on a silent server, so other problems do not hide it.
-	silent := slices.DeleteFunc(slices.Clone(all[len(worst):]), func(a doctor.Anomaly) bool { return a.Rule != "R6" })
-	for _, a := range slices.Concat(worst, silent[:min(maxProblems, len(silent))]) {
+	urgent := slices.DeleteFunc(slices.Clone(all[len(worst):]), func(a doctor.Anomaly) bool { return !a.Urgent })
+	for _, a := range slices.Concat(worst, urgent[:min(maxProblems, len(urgent))]) {
 		level := severity(a.Severity)
 		p.labelled("", cell{level.text + " " + a.Rule + " " + a.Message, level.hue})
 	}

@@ -3,6 +3,7 @@ package server
 import (
 	"context"
 	"errors"
+	"fmt"
 	"net"
 	"net/http"
 	"net/http/pprof"
@@ -148,4 +149,12 @@ func (p *process) serveAdmin(ctx context.Context, group *errgroup.Group, seen *l
 		return nil
 	})
 	group.Go(func() error { return <-p.admin.ended })
+}
+
+// missingPort returns why the server could not open its client ports, or nil.
+func (p *process) missingPort() error {
+	if err := p.portProblem.Load(); err != nil {
+		return fmt.Errorf("no client port: %w", *err)
+	}
+	return nil
 }

@@ -47,3 +47,29 @@ func TestHealthTellsTrouble(t *testing.T) {
 		t.Errorf("/metrics: %d", code)
 	}
 }
+
+func TestHealthTellsOfAMissingPort(t *testing.T) {
+	store, p := mem.New(), &process{}
+	defer store.Close()
+	server, err := shim.New(t.Context(), shim.Config{Log: zerolog.Nop(), PortProblem: p.missingPort}, store)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer server.Close()
+	mux := http.NewServeMux()
+	addAdmin(mux, server, gatherer(server, nowhere{}, backend.KindEtcd, "3.6.0", false), false)
+	expect := func(path string, code int, want string) {
+		t.Helper()
+		w := httptest.NewRecorder()
+		mux.ServeHTTP(w, httptest.NewRequest(http.MethodGet, path, nil))
+		if w.Code != code || !strings.Contains(w.Body.String(), want) {
+			t.Errorf("%s: got %d %q; want %d and %q", path, w.Code, w.Body, code, want)
+		}
+	}
+	p.portProblem.Store(new(errors.New("--listen :2181 is in use")))
+	expect("/readyz", http.StatusServiceUnavailable, "not serving: no client port: --listen :2181 is in use")
+	expect("/healthz", http.StatusOK, "no client port")
+	expect("/metrics", http.StatusOK, "hquorum_serving 0")
+	p.portProblem.Store(nil)
+	expect("/readyz", http.StatusOK, "ok")
+}

@@ -206,7 +206,7 @@ func (p *process) configure(ctx context.Context, s *instance.Instance) (c shim.C
 	c.ZxidFloor = p.zxidFile.zxid
 	c.RequireData = c.RequireData || restoreBegun(p.Config)
 	c.Relay = p.ports.relay
-	c.AwaitListener = true
+	c.AwaitListener, c.PortProblem = true, p.missingPort
 	c.LastReport = instance.LastReport(p.HBase)
 	c.Audit = p.trail
 	c.Tracer = p.tracer

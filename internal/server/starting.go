@@ -1,6 +1,7 @@
 package server
 
 import (
+	"encoding/json"
 	"io"
 	"net"
 	"net/http"
@@ -12,6 +13,9 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/hquorum/hquorum/api"
+	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/hbasemodel/doctor"
+	"github.com/hquorum/hquorum/internal/member/founding"
 	"github.com/hquorum/hquorum/internal/server/config"
 )
 
@@ -74,16 +78,31 @@ func closeConnections(listeners []net.Listener) (stop func()) {
 
 // ServeHTTP reports that the server is alive, but not ready.
 func (s *starting) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	text, status := api.Starting+*s.reason.Load(), http.StatusServiceUnavailable
+	reason := *s.reason.Load()
+	text, status := api.Starting+reason, http.StatusServiceUnavailable
 	switch r.URL.Path {
 	case "/healthz":
 		status = http.StatusOK
 	case "/readyz":
 	default:
-		api.Refuse(w, status, text)
+		w.Header().Set("Content-Type", "application/problem+json")
+		w.WriteHeader(status)
+		_ = json.NewEncoder(w).Encode(map[string]any{ // the caller may have gone
+			"title": http.StatusText(status), "status": status, "detail": text, "problems": startProblems(reason),
+		})
 		return
 	}
 	w.Header().Set("Content-Type", "text/plain")
 	w.WriteHeader(status)
 	_, _ = io.WriteString(w, text+"\n") // the caller may have gone
+}
+
+// startProblems returns the doctor's problem if the reason why a member waits is that the majority is lost.
+func startProblems(reason string) []doctor.Anomaly {
+	if !founding.LacksMajority(reason) {
+		return []doctor.Anomaly{}
+	}
+	lost := doctor.ExamineMembers(&hbasemodel.Membership{Survives: -1}, time.Now())[0]
+	lost.Message = "This member cannot start: " + reason + "."
+	return []doctor.Anomaly{lost}
 }

@@ -5,6 +5,7 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"net/http/httptest"
 	"strings"
 	"testing"
 	"time"
@@ -102,4 +103,17 @@ func get(t *testing.T, l net.Listener, path string) (code int, said string) {
 		t.Fatal(err)
 	}
 	return answer.StatusCode, string(body)
+}
+
+func TestStartingNamesALostMajority(t *testing.T) {
+	for reason, want := range map[string]string{
+		"opening the database": `"problems":[]`, "the quorum needs 2 of its 3 members": `"rule":"Q1"`,
+	} {
+		s, w := newStarting(config.Options{}, nil), httptest.NewRecorder()
+		s.setReason(reason)
+		s.ServeHTTP(w, httptest.NewRequest(http.MethodGet, "/v1/members", nil))
+		if got := w.Body.String(); w.Code != http.StatusServiceUnavailable || !strings.Contains(got, want) {
+			t.Errorf("%s: got %d %s; want 503 and %s", reason, w.Code, got, want)
+		}
+	}
 }

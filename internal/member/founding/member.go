@@ -70,9 +70,15 @@ func Leaderless(self *Greeting, others []Reply) string {
 	if slices.ContainsFunc(missing, func(r Reply) bool { return r.Greeting != nil }) {
 		advice = "if most members have lost their data, stop this one and run `hquorum member survive`"
 	}
-	return fmt.Sprintf("the quorum needs %d of its %d members, but %s; %s",
+	return fmt.Sprintf(needsMajority+"%d of its %d members, but %s; %s",
 		self.Voters()/2+1, self.Voters(), describe(missing), advice)
 }
+
+// needsMajority begins the reason why a member waits for members that are missing.
+const needsMajority = "the quorum needs "
+
+// LacksMajority reports whether a reason from Leaderless says that too many members are missing.
+func LacksMajority(reason string) bool { return strings.HasPrefix(reason, needsMajority) }
 
 // Replaceable returns the reason why a damaged member may not replace itself yet, or "". The others must be a
 // majority that serves without it, so that its data is certainly no longer needed.

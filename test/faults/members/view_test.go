@@ -72,6 +72,9 @@ func TestOneView(t *testing.T) {
 		all(t, members, func(h *peer.Hquorum) string { return h.Option("--name") })
 		check(t, members[1].Kill())
 		shows(t, members[0], "Q1 The quorum has lost its majority: n1 refuses .* n2 refuses", 3, "doctor")
+		// Once the server has noticed, it cannot list the clusters either.
+		shows(t, members[0], "has not read its quorum", 1, "masters")
+		shows(t, members[0], "Q1 The quorum has lost its majority", 3, "doctor")
 		check(t, members[0].Launch())
 		shows(t, members[0], "Q1 This member cannot start: the quorum needs 2", 3, "doctor", "--timeout", "500ms")
 	})
@@ -161,6 +164,30 @@ func TestOneNight(t *testing.T) {
 	for _, m := range followers {
 		if got := strings.Join(story(m), "\n"); got != want {
 			t.Errorf("%s tells\n%s\nwant what %s tells", m.Option("--name"), got, leader.Option("--name"))
+		}
+	}
+}
+
+// TestCommandsNeedNoFlags runs commands without flags beside three members, of which one has ZooKeeper's port.
+func TestCommandsNeedNoFlags(t *testing.T) {
+	needNamespace(t)
+	members := start(t, 3, peer.HquorumOptions{Admin: true})
+	local := members[2]
+	local.Replace(local.Binary(), "--listen", "127.0.0.1:2181")
+	check(t, local.Restart())
+	c := peer.Client(t, members[0].Addr(), 30*time.Second)
+	create(t, c, 0, "/hbase", "/hbase/rs", "/hbase/hbaseid")
+	create(t, c, zk.FlagEphemeral, "/hbase/rs/rs1,16020,1")
+	c.Close()
+	shows(t, local, "rs1:16020", 0, "rs", "--dead")
+	for _, c := range []struct{ args, want string }{
+		{"check", local.DataDir()}, {"snapshot save all.snap", "znodes"}, {"export zookeeper", "written"},
+		{"member list", "this one"}, {"rs --dead --zk 127.0.0.1:2181", "rs1:16020"}, {"leave back", "written"},
+	} {
+		cmd := exec.CommandContext(t.Context(), local.Binary(), strings.Fields(c.args)...)
+		cmd.Env, cmd.Dir = []string{}, t.TempDir()
+		if got, err := cmd.CombinedOutput(); err != nil || !strings.Contains(string(got), c.want) {
+			t.Errorf("hquorum %s: got %q, %v; want %q in it", c.args, got, err, c.want)
 		}
 	}
 }
