@@ -8,6 +8,7 @@ import (
 	"strings"
 	"sync/atomic"
 
+	"github.com/hquorum/hquorum/internal/shim/relay"
 	"github.com/hquorum/hquorum/shim/store"
 	"github.com/hquorum/hquorum/shim/store/etcd"
 )
@@ -83,12 +84,13 @@ type Backend struct {
 func (b *Backend) Leads() bool { return b.leads != nil && b.leads() }
 
 // Relay returns a listener for the writes that other servers forward to a member's peer port, and the address at
-// which they reach it; both suit shim.Relay. The listener is nil for other kinds of backend.
+// which they reach it; both suit shim.Relay. The listener is nil for other kinds of backend. With Member.List, a shim
+// that is given this very listener admits only servers that have a member's certificate.
 func (b *Backend) Relay() (net.Listener, string) {
 	if b.seat == nil {
 		return nil, ""
 	}
-	return b.seat.port.Relay, b.seat.own.advertise[0].Host
+	return relay.Listener{Listener: b.seat.port.Relay, Members: b.seat.members}, b.seat.own.advertise[0].Host
 }
 
 // Upgraded reports whether all that reach this etcd have one of their own that is of this

@@ -149,6 +149,10 @@ func TestListedMistakes(t *testing.T) {
 	c.configs["n3"] = right
 	c.change("n3", func(config *EmbeddedConfig) { config.Member.List = config.Member.List[1:] })
 	c.waits("use the same list on all", "n1", "n2", "n3")
+	c.change("n3", func(config *EmbeddedConfig) {
+		config.Member.List = strings.Split(strings.ReplaceAll(strings.Join(right.Member.List, ","), "127.0.0.1", "localhost"), ",")
+	})
+	c.waits(`calls itself "localhost", so the lists differ`, "n1", "n2", "n3")
 }
 
 // TestSwitchToSecret takes an unencrypted quorum to a secret, and then to another, one member at a time.
@@ -156,7 +160,7 @@ func TestSwitchToSecret(t *testing.T) {
 	c := newTrio(t, nil)
 	c.start("n1", "n2", "n3")
 	plain := c.through("n1").Members[0].PeerURLs[0]
-	old, next := secret.New(), secret.New()
+	before, old, next := c.configs["n1"], secret.New(), secret.New()
 	for _, secrets := range [][][]byte{{old}, {next, old}, {next}} {
 		for _, name := range []string{"n1", "n2", "n3"} {
 			c.stop(name)
@@ -175,6 +179,15 @@ func TestSwitchToSecret(t *testing.T) {
 	}
 	if r := stranger.greet(t.Context(), plain); !strings.Contains(r.Failure, "requires TLS") {
 		t.Errorf("a greeting without TLS gets %+v, %q; want a refusal", r.Greeting, r.Failure)
+	}
+	for _, url := range []string{"http://127.0.0.1:1", "HTTP://127.0.0.1:1"} {
+		if _, err := Manage(c.configs["n1"].Dir).Add(t.Context(), "n4", url); !errors.Is(err, ErrMember) {
+			t.Errorf("Add(%s) = %v; want a refusal", url, err)
+		}
+	}
+	c.stop("n1")
+	if _, err := Embedded(t.Context(), before); !errors.Is(err, ErrCluster) || !strings.Contains(err.Error(), "requires TLS") {
+		t.Errorf("a start with the old options gives %v; want a refusal", err)
 	}
 }
 

@@ -89,6 +89,10 @@ func (m *members) add(ctx context.Context, name, peerURL string) (Added, error) 
 	if err != nil {
 		return Added{}, fmt.Errorf("%w: %q is not a peer URL such as http://10.0.0.4:2380: %w", ErrMember, peerURL, err)
 	}
+	if urls[0].Scheme == "http" && m.maintenance.peers != nil && m.maintenance.peers.encrypted {
+		return Added{}, fmt.Errorf("%w: this quorum requires TLS, and %s has none: write https://%s. With --members, "+
+			"just add the server to the list on all members, and start it with the same secret", ErrMember, peerURL, urls[0].Host)
+	}
 	for _, known := range m.server.Cluster().Members() {
 		if known.Name == name {
 			return Added{}, fmt.Errorf("%w: a member named %s already exists, %s; remove it first",

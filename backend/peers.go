@@ -10,6 +10,8 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"net/http/httptrace"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -28,8 +30,9 @@ import (
 // peers greets other members at their peer ports.
 type peers struct {
 	http.Client
-	member Member
-	quorum atomic.Uint64 // the identity of this server's; 0 until its etcd has started
+	member    Member
+	encrypted bool          // this server is configured with an https URL
+	quorum    atomic.Uint64 // the identity of this server's; 0 until its etcd has started
 }
 
 const (
@@ -50,6 +53,9 @@ func newPeers(m Member, files transport.TLSInfo) (*peers, error) {
 	return &peers{Client: http.Client{Transport: carrier, Timeout: answer}, member: m}, nil
 }
 
+// errStalls means that a port has accepted a connection, and has then stayed silent.
+var errStalls = errors.New("the connection stalls")
+
 // statusError is an HTTP status other than 200.
 type statusError struct {
 	code int
@@ -64,7 +70,12 @@ func (p *peers) call(ctx context.Context, method, url string, body io.Reader, in
 	if err != nil {
 		return nil, err
 	}
-	resp, err := p.Do(req)
+	var connected atomic.Bool
+	trace := &httptrace.ClientTrace{ConnectDone: func(_, _ string, err error) { connected.CompareAndSwap(false, err == nil) }}
+	resp, err := p.Do(req.WithContext(httptrace.WithClientTrace(ctx, trace)))
+	if timeout := net.Error(nil); errors.As(err, &timeout) && timeout.Timeout() && connected.Load() {
+		return nil, errStalls
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -163,8 +174,15 @@ func (p *peers) explain(err error) string {
 		return "refuses connections" + refusalHint
 	case errors.As(err, new(*net.DNSError)):
 		return "does not resolve (is the name right?)"
+	case errors.Is(err, errStalls):
+		return "accepts connections, but does not answer (is its process paused, or does the network drop large " +
+			"packets? Compare the MTU)"
+	case errors.As(err, &name) && p.member.SecretFile != "" && p.member.TLS.Cert == "":
+		return fmt.Sprintf("calls itself %s, so the lists differ or the name leads to another member (use the same "+
+			"--members, with the same spelling, on all)", namesIn(name.Certificate))
 	case errors.As(err, &name):
-		return "has a certificate for another address (check the list, and its --name or --peer-cert)"
+		return fmt.Sprintf("has a certificate for another address, %s (check the list, and its --name or --peer-cert)",
+			namesIn(name.Certificate))
 	case errors.As(err, &invalid) && invalid.Reason == x509.Expired:
 		return "has a certificate that has expired (renew its --peer-cert)"
 	case errors.As(err, new(*tls.CertificateVerificationError)), errors.As(err, &operation) && operation.Op == "remote error":
@@ -182,6 +200,15 @@ func (p *peers) explain(err error) string {
 		return "closes the connection (is it the peer port, and is --peer-cert for this server's address?)"
 	}
 	return "does not answer (is the machine up, and does its firewall allow the port?)"
+}
+
+// namesIn returns the hosts that a certificate names. They are quoted, because nobody has verified them.
+func namesIn(cert *x509.Certificate) string {
+	hosts := slices.Clone(cert.DNSNames)
+	for _, ip := range cert.IPAddresses {
+		hosts = append(hosts, ip.String())
+	}
+	return fmt.Sprintf("%.200q", strings.Join(slices.Compact(hosts), ", "))
 }
 
 // reach greets a member. The error says why it does not count as present.

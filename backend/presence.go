@@ -17,6 +17,8 @@ type Presence struct {
 	Since   time.Time
 	// Old means that the member runs release 1.0.0 or earlier.
 	Old bool
+	// Open means that the quorum is switching to Member.List, and still reaches this member without TLS.
+	Open bool
 }
 
 // Identity returns the etcd cluster's ID in hexadecimal.
@@ -75,6 +77,7 @@ func (b *Backend) Presence() (all []Presence) {
 			p.Since = time.Time{}
 		}
 		p.Name, p.Leader, p.Learner = cmp.Or(m.Name, address), m.ID == w.server.Server.Leader(), m.IsLearner
+		p.Open = w.switching.Load() && isPlain(m.PeerURLs)
 		all = append(all, p)
 	}
 	return all

@@ -32,15 +32,17 @@ import (
 // seat serves a member's peer port. It opens before etcd starts, and answers greetings from then on. etcd has no
 // listener of its own: the seat passes requests on to etcd's peer handler.
 type seat struct {
-	config EmbeddedConfig
-	own    peerConfig
-	files  transport.TLSInfo
-	peers  *peers
-	port   *peerport.Port
+	config  EmbeddedConfig
+	own     peerConfig
+	files   transport.TLSInfo
+	peers   *peers
+	port    *peerport.Port
+	members *relay.Members // nil without a member list
 
 	stored    atomic.Pointer[founding.Greeting] // the greeting while etcd is not running
 	etcd      atomic.Pointer[seatedEtcd]        // nil while etcd is not running
 	yielded   problem                           // why this member stopped in favour of another quorum
+	keyNeeded atomic.Bool                       // see founding.KeyNeeded
 	http      *http.Server
 	serving   sync.WaitGroup
 	waiting   waiting
@@ -71,6 +73,10 @@ func openSeat(c EmbeddedConfig, own peerConfig, data *dataSummary, former bool) 
 		callers: map[string]time.Time{}, plainConns: map[net.Conn]bool{},
 	}
 	s.hold(data, former)
+	if s.stored.Load().LosesTLS() {
+		return nil, fmt.Errorf("%w: this member's quorum requires TLS, and %s would open its peer port to anybody: "+
+			"start it with --members and --secret-file, or with https, as before", ErrCluster, own.advertise[0].String())
+	}
 	hosts := hostsOf(own.advertise.StringSlice())
 	for _, m := range s.stored.Load().Members {
 		if m.ID == s.stored.Load().ID { // the others use the old URLs until they learn the new ones
@@ -82,6 +88,10 @@ func openSeat(c EmbeddedConfig, own peerConfig, data *dataSummary, former bool) 
 	}
 	if s.peers, err = newPeers(c.Member, s.files); err != nil {
 		return nil, err
+	}
+	s.peers.encrypted = own.advertise[0].Scheme == "https"
+	if s.members, err = s.relayMembers(); err != nil {
+		return nil, fmt.Errorf("%w: TLS between members: %w", ErrCluster, err)
 	}
 	if s.port, err = peerport.Listen(own.listen.Host, relay.Protocol); err != nil {
 		return nil, listenError(own.listen.Host, err)
@@ -144,11 +154,26 @@ func (s *seat) listenTLS() (net.Listener, error) {
 	return tls.NewListener(s.port.TLS, config), nil
 }
 
+// relayMembers returns the credentials of the peer port in the form that the relay needs, or nil without a member list.
+func (s *seat) relayMembers() (*relay.Members, error) {
+	if !s.own.listed {
+		return nil, nil //nolint:nilnil // the relay then uses its own key
+	}
+	config, err := s.files.ServerConfig()
+	if err != nil {
+		return nil, err
+	}
+	return &relay.Members{
+		Certificate: func() (*tls.Certificate, error) { return config.GetCertificate(nil) },
+		Authorities: config.ClientCAs, KeyNeeded: s.keyNeeded.Load,
+	}, nil
+}
+
 // hold sets the greeting that the server sends while etcd is not running. An empty server gets a new ID each time.
 func (s *seat) hold(data *dataSummary, former bool) {
 	g := &founding.Greeting{
 		Name: s.own.name, URL: s.own.advertise[0].String(), Etcd: version.Version, ID: randomID().String(),
-		List: s.own.addresses(), Static: !s.own.listed, Former: former,
+		List: s.own.addresses(), Static: !s.own.listed, Certified: s.own.listed, Former: former,
 	}
 	if g.Static {
 		g.Label = s.config.Member.label()
@@ -189,14 +214,13 @@ func (s *seat) greeting() *founding.Greeting {
 	return &g
 }
 
-// takesPlain reports whether the port accepts connections without TLS. With a member list, it does so only while the
-// members of an unencrypted quorum switch to the secret, one at a time.
+// takesPlain reports whether the port accepts connections without TLS. With a member list, it does so only until all
+// members of an unencrypted quorum have the secret.
 func (s *seat) takesPlain() bool {
 	if !s.own.listed {
 		return s.own.listen.Scheme == "http"
 	}
-	members := s.greeting().Members
-	return len(members) > 1 && slices.ContainsFunc(members, func(m founding.Member) bool { return isPlain(m.URLs) })
+	return s.greeting().TakesPlain()
 }
 
 func isPlain(urls []string) bool { return slices.ContainsFunc(urls, plain) }

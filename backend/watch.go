@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"go.etcd.io/etcd/server/v3/etcdserver/api/membership"
@@ -25,9 +26,10 @@ const (
 // watch greets the other members periodically while this one runs. It logs when members come and go, and detects
 // servers of another quorum.
 type watch struct {
-	seat    *seat
-	server  *server
-	foreign problem
+	seat      *seat
+	server    *server
+	foreign   problem
+	switching atomic.Bool // see founding.Switching
 
 	mu               sync.Mutex
 	seen             map[string]Presence // by address
@@ -51,6 +53,8 @@ func (w *watch) run(ctx context.Context) {
 			w.server.Server.HardStop()
 			return
 		}
+		w.seat.keyNeeded.Store(founding.KeyNeeded(self, others))
+		w.switching.Store(founding.Switching(self, others))
 		w.reportForeign(founding.Foreign(self, others))
 		w.reportMembers(self, others, began)
 		if !w.seat.takesPlain() {

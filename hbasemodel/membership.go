@@ -46,6 +46,9 @@ type Member struct {
 	// PortProblem says why the member has no client port.
 	PortProblem     string    `json:"portProblem,omitempty"`
 	CertificateEnds time.Time `json:"certificateEnds,omitzero" doc:"of the certificate that ends first"`
+	// PeerPortOpen means that a switch to the secret has begun, and that the member's peer port needs no TLS yet.
+	PeerPortOpen  bool   `json:"peerPortOpen,omitempty" doc:"its switch to the secret is unfinished"`
+	SecretProblem string `json:"secretProblem,omitempty" doc:"why strangers might know the members' secret"`
 	// Settings are the options that must be equal on all members.
 	Settings map[string]string `json:"settings,omitempty"`
 }

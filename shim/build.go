@@ -18,7 +18,7 @@ import (
 func (s *Server) build() {
 	outbox := conn.NewOutbox()
 	s.committer = s.newCommitter(outbox)
-	s.relay = relay.NewServer(relay.Options{Committer: s.committer, Replica: s.replica, Log: s.log})
+	s.relay = relay.NewServer(relay.Options{Committer: s.committer, Replica: s.replica, Members: s.members(), Log: s.log})
 	s.sessions = s.newSessions()
 	s.crashes = s.newCrashDetector()
 	s.words = s.newWords()
@@ -47,7 +47,7 @@ func (s *Server) newCommitter(outbox *conn.Outbox) *commit.Committer {
 		Diverged:     s.diverged,
 	}
 	if c.Relay != nil {
-		o.Relay = &relay.Dialer{Secret: s.replica.Secret, Connect: c.Relay.Dial}
+		o.Relay = &relay.Dialer{Secret: s.replica.Secret, Members: s.members(), Connect: c.Relay.Dial}
 		o.Address = c.Relay.Address
 		o.ShouldWrite = c.Relay.Leads
 	}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/internal/shim/record"
+	"github.com/hquorum/hquorum/internal/shim/relay"
 	"github.com/hquorum/hquorum/internal/shim/replica"
 	"github.com/hquorum/hquorum/shim/store"
 )
@@ -23,6 +24,14 @@ type Relay struct {
 	// Leads, if set, says that this server is nearer to the store than the others, such
 	// as beside its leader: then it is the one that writes. It must be quick.
 	Leads func() bool
+}
+
+// members returns the credentials that come with the listener of a member's peer port, or nil.
+func (s *Server) members() *relay.Members {
+	if s.cfg.Relay == nil {
+		return nil
+	}
+	return relay.MembersOf(s.cfg.Relay.Listener)
 }
 
 // Writer says who writes.

@@ -1,6 +1,9 @@
 # Three members on one machine, to try a quorum out:
-#   head -c 32 /dev/urandom > deploy/docker/secret
-#   docker compose -f deploy/docker/compose.yaml up --build
+#   docker build -f deploy/docker/Dockerfile -t hquorum:local .
+#   docker run --rm hquorum:local secret > deploy/docker/secret
+#   docker compose -f deploy/docker/compose.yaml up
+# On Linux, give the secret to the containers' user alone, before the last command:
+#   sudo chown 65532 deploy/docker/secret && sudo chmod 400 deploy/docker/secret
 # HBase inside the network has hbase.zookeeper.quorum=n1,n2,n3; from this machine they are 127.0.0.1:2181 to 2183.
 name: hquorum
 

@@ -61,6 +61,18 @@ var memberRules = []memberRule{
 		Explanation: "If a ZooKeeper has taken the port, the clients that connect there see old data.",
 		Advice:      "Stop and disable the program that has the port: `ss -ltnp` names it.",
 	}, eachMember(func(m hbasemodel.Member, _ time.Time) string { return m.PortProblem })},
+	{Rule{
+		ID: "Q8", Name: "peer-port-open", Severity: Warning,
+		Explanation: "Anyone who can reach such a port can join the quorum and read everything.",
+		Advice: "Finish the switch: restart each member with --members and --secret-file. Remove a member that " +
+			"will never start with `hquorum member remove`.",
+	}, peerPortsOpen},
+	{Rule{
+		ID: "Q9", Name: "weak-secret", Severity: Warning,
+		Explanation: "Anyone who knows the secret can join the quorum and read everything.",
+		Advice: "Change the secret to one that `hquorum secret` has made, and let only the server's user read the " +
+			"file (chmod o-r).",
+	}, eachMember(func(m hbasemodel.Member, _ time.Time) string { return m.SecretProblem })},
 }
 
 // MemberRules returns the rules about the quorum itself, which belong to no cluster.
@@ -205,4 +217,18 @@ func certificateProblem(m hbasemodel.Member, now time.Time) string {
 		return ""
 	}
 	return "a certificate is valid only until " + m.CertificateEnds.UTC().Format(time.DateOnly)
+}
+
+func peerPortsOpen(m *hbasemodel.Membership, _ time.Time) []finding {
+	var names []string
+	for _, member := range m.Members {
+		if member.PeerPortOpen {
+			names = append(names, member.Name)
+		}
+	}
+	if len(names) == 0 {
+		return nil
+	}
+	return []finding{{subject: "quorum", message: "The switch to the secret is unfinished: the peer port is open, " +
+		"without TLS, on " + strings.Join(names, ", ") + "."}}
 }

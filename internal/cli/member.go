@@ -30,7 +30,7 @@ where a member runs, as a user who can open its data directory. For your own etc
 Servers that run with --members join and replace themselves. With those you need only list, status,
 remove (for a machine that is gone for good) and survive.`,
 		Example: `  hquorum member list
-  hquorum member add n3 http://10.0.0.3:2380`,
+  hquorum member remove zk3`,
 	}
 	for _, c := range []*cobra.Command{
 		memberTask("list", "List the members", "", `  hquorum member list
@@ -51,7 +51,9 @@ Exit code: 0 all is well; 1 there is no leader, the database is at its quota, or
 				return c, func(row func(...any)) { showMemberCluster(c, row) }, err
 			}),
 		memberTask("add NAME PEER-URL", "Add a member", `Adds a member, and prints the command that starts it. The member is a learner at first, and gets its
-vote as soon as it has all data. To replace a lost member, remove that one first.`, `  hquorum member add n3 http://10.0.0.3:2380`,
+vote as soon as it has all data. To replace a lost member, remove that one first.
+
+Only quorums with --initial-cluster need this command. A quorum that uses TLS refuses an http URL.`, `  hquorum member add n3 https://10.0.0.3:2380`,
 			cobra.ExactArgs(2), func(ctx context.Context, m *backend.Manager, args []string) (any, lines, error) {
 				added, err := m.Add(ctx, args[0], args[1])
 				return added, func(row func(...any)) {

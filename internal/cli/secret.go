@@ -24,7 +24,8 @@ func secretCommand() *cobra.Command {
 once, and copy it to all members. They derive their TLS from it, and anyone who has it can join the
 quorum and read everything.
 
-Only the owner can read FILE. If you run this as root and there is a user hquorum, that is the owner.`,
+Only the owner can read FILE. If you run this as root and there is a user hquorum, that is the owner.
+Members ignore comments in the file: lines that begin with "# ".`,
 		Example: `  hquorum secret /etc/hquorum/secret
   hquorum secret | kubectl create secret generic hquorum --from-file=secret=/dev/stdin`,
 		Args: cobra.MaximumNArgs(1),
@@ -41,8 +42,8 @@ Only the owner can read FILE. If you run this as root and there is a user hquoru
 func writeSecret(path string) error {
 	file, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if errors.Is(err, fs.ErrExist) {
-		return fmt.Errorf("%s exists, and members may use it: to change the secret, add the output of `hquorum secret` "+
-			"as a second line on all members, restart them, and then delete the first line in the same way", path)
+		return fmt.Errorf("%s exists, and members may use it: to change the secret, append the same new one to it "+
+			"on all members, restart them one at a time, then keep only the new one, and restart them again", path)
 	}
 	if err != nil {
 		return err

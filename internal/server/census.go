@@ -22,6 +22,7 @@ import (
 	"github.com/hquorum/hquorum/internal/history"
 	"github.com/hquorum/hquorum/internal/history/past"
 	"github.com/hquorum/hquorum/internal/server/census"
+	"github.com/hquorum/hquorum/internal/shim/relay"
 )
 
 // historyPath is the endpoint at which a member asks another one for the changes that its history lacks.
@@ -39,6 +40,7 @@ func (p *process) startCensus(ctx context.Context, group *errgroup.Group) (*cens
 	}
 	if p.ports.questions != nil {
 		o.Listener, o.Address = p.ports.questions.Relay, p.ports.relay.Address
+		o.Members = relay.MembersOf(p.ports.relay.Listener)
 	}
 	dir := historyDir(p.Config)
 	o.Loads = func(time.Time) ([]hbasemodel.Load, error) { return nil, nil }
@@ -75,7 +77,9 @@ func (p *process) name() string {
 // a disk.
 func (p *process) reporter() func() hbasemodel.Member {
 	settings := p.Config.Shared()
+	weaknesses := secretWeaknesses(p.Config)
 	slow := newSample(10*time.Second, func() (m hbasemodel.Member) {
+		m.SecretProblem = weaknesses()
 		if p.Config.Embedded() {
 			m.DiskFree, _ = backend.Free(p.Config.DataDir) // a disk that fails is reported below
 		}

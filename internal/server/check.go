@@ -40,6 +40,7 @@ func Check(o config.Options, log zerolog.Logger) error {
 			return err
 		}
 		warnOfMemory(o, log)
+		warnOfSecret(o, log)
 	}
 	if o.AuditLog != "" && o.AuditLog != "-" {
 		if _, err := os.Stat(filepath.Dir(o.AuditLog)); err != nil {

@@ -163,6 +163,7 @@ func (p *process) load(ctx context.Context) (err error) {
 	}
 	p.whenClosed(func() { p.failed = errors.Join(p.failed, p.server.Close()) })
 	warnOfMemory(p.Config, p.Log)
+	warnOfSecret(p.Config, p.Log)
 	if p.server.Founded() {
 		p.Log.Warn().Str("in", p.Config.Location()).Msg("there was no data here, so this is a new, empty quorum, and HBase would start as a new cluster; --require-data prevents that")
 	}
@@ -192,15 +193,16 @@ func (p *process) configure(ctx context.Context, s *instance.Instance) (c shim.C
 	if p.zxidFile, err = readZxidFile(p.Config); err != nil {
 		return c, err
 	}
-	if l, address := s.Backend.Relay(); l != nil && p.Config.RelayListen == config.RelayAuto {
-		p.ports.relay = &shim.Relay{Listener: l, Address: cmp.Or(p.Config.RelayAdvertise, address)}
+	peerPort, address := s.Backend.Relay()
+	if peerPort != nil && p.Config.RelayListen == config.RelayAuto {
+		p.ports.relay = &shim.Relay{Listener: peerPort, Address: cmp.Or(p.Config.RelayAdvertise, address)}
 	}
 	if p.ports.relay != nil && s.Backend.Kind == backend.KindMember { // any server reaches an external etcd's leader
 		p.ports.relay.Leads = s.Backend.Leads
 	}
 	if r := p.ports.relay; r != nil { // census requests share the relay's port
 		p.ports.questions = peerport.Split(r.Listener, relay.QuestionProtocol)
-		r.Listener = p.ports.questions.TLS
+		r.Listener = relay.Listener{Listener: p.ports.questions.TLS, Members: relay.MembersOf(peerPort)}
 	}
 	c, err = shimConfig(p.Config, p.credentials, p.Log)
 	c.ZxidFloor = p.zxidFile.zxid

@@ -18,6 +18,8 @@ type Greeting struct {
 	Label string   `json:"label,omitempty"`
 	// Static means that the server runs with --initial-cluster instead of --members.
 	Static bool `json:"static,omitempty"`
+	// Certified means that the server presents its member's certificate for forwarded writes, too.
+	Certified bool `json:"certified,omitempty"`
 	// Former means that the server has lost or set aside its data, which may still exist elsewhere.
 	Former bool `json:"former,omitempty"`
 

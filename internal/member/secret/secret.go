@@ -5,14 +5,11 @@
 package secret
 
 import (
-	"bytes"
 	"crypto/rand"
 	"encoding/base64"
 	"fmt"
 	"io"
 	"os"
-
-	"github.com/hquorum/hquorum/internal/base/input"
 )
 
 const (
@@ -33,8 +30,7 @@ func New() []byte {
 	return append(base64.StdEncoding.AppendEncode(nil, random), '\n')
 }
 
-// Read reads a text file with one secret on each line, or a binary file that is a single secret. Errors never quote
-// the content.
+// Read reads a text file with one secret on each line, or a file of raw bytes. Errors never quote the content.
 func Read(path string) (Secrets, error) {
 	file, err := os.Open(path)
 	switch {
@@ -50,33 +46,12 @@ func Read(path string) (Secrets, error) {
 	if err != nil {
 		return nil, err
 	}
-	secrets := split(content)
-	if len(content) > maxFileBytes || len(secrets) > maxSecrets {
-		return nil, fmt.Errorf("%s is too long: it may have %d secrets, one on each line; %s", path, maxSecrets, advice)
+	if len(content) > maxFileBytes {
+		return nil, fmt.Errorf("%s is too long: it may have %d bytes; %s", path, maxFileBytes, advice)
 	}
-	if len(secrets) == 0 {
-		return nil, fmt.Errorf("%s is empty; %s", path, advice)
-	}
-	for _, s := range secrets {
-		if len(s) < MinBytes {
-			return nil, fmt.Errorf("%s has a secret that is too short: %d bytes, and it needs %d; %s",
-				path, len(s), MinBytes, advice)
-		}
+	secrets, err := parse(content)
+	if err != nil {
+		return nil, fmt.Errorf("%s %w; %s", path, err, advice)
 	}
 	return secrets, nil
 }
-
-func split(content []byte) (secrets Secrets) {
-	text, err := input.Decode(content)
-	if err != nil || bytes.ContainsFunc(text, isBinary) {
-		return Secrets{content}
-	}
-	for line := range bytes.Lines(text) {
-		if line = bytes.TrimSpace(line); len(line) > 0 {
-			secrets = append(secrets, line)
-		}
-	}
-	return secrets
-}
-
-func isBinary(r rune) bool { return r > '~' || r < ' ' && r != '\n' && r != '\t' }

@@ -15,6 +15,7 @@ import (
 	"github.com/hquorum/hquorum/backend"
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/base/pause"
+	"github.com/hquorum/hquorum/internal/shim/relay"
 	"github.com/hquorum/hquorum/shim"
 )
 
@@ -38,6 +39,8 @@ type Options struct {
 	// server has no such port.
 	Name, Address string
 	Listener      net.Listener
+	// Members is as in relay.Trust.
+	Members *relay.Members
 	// Report returns this server's state. It need not fill in Name, Role and Up.
 	Report func() hbasemodel.Member
 	// Loads returns this server's load since the given time.
@@ -78,7 +81,7 @@ type other struct {
 // New returns a Census. It knows only this server until Run is called.
 func New(o Options) *Census {
 	c := &Census{o: o, others: map[string]*other{}, names: map[string]string{o.Server.Notes().ID(): o.Name}}
-	c.client = newClient(o.Server)
+	c.client = c.newClient()
 	return c
 }
 
@@ -229,6 +232,7 @@ func fromPresence(all []backend.Presence, reports map[string]hbasemodel.Member) 
 			m = hbasemodel.Member{Since: p.Since, Problem: p.Problem}
 		}
 		m.Name, m.Up, m.Role = p.Name, p.Problem == "", hbasemodel.MemberFollower
+		m.PeerPortOpen = p.Open
 		if p.Old {
 			m.Version = cmp.Or(m.Version, "1.0.0 or earlier")
 		}

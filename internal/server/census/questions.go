@@ -20,7 +20,6 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/shim/relay"
-	"github.com/hquorum/hquorum/shim"
 )
 
 const (
@@ -34,9 +33,14 @@ const (
 	maxCacheAge = 500 * time.Millisecond
 )
 
-func newClient(server *shim.Server) *http.Client {
+// tlsConfig returns the TLS configuration for either side of one connection.
+func (c *Census) tlsConfig() (*tls.Config, error) {
+	return relay.Trust{Secret: c.o.Server.Parts().Replica.Secret, Members: c.o.Members}.QuestionConfig()
+}
+
+func (c *Census) newClient() *http.Client {
 	dial := func(ctx context.Context, network, address string) (net.Conn, error) {
-		config, err := relay.QuestionConfig(server.Parts().Replica.Secret())
+		config, err := c.tlsConfig()
 		if err != nil {
 			return nil, err
 		}
@@ -72,7 +76,7 @@ func (c *Census) serve(ctx context.Context) {
 		mux.Handle(path, handler)
 	}
 	config := &tls.Config{MinVersion: tls.VersionTLS13, GetConfigForClient: func(*tls.ClientHelloInfo) (*tls.Config, error) {
-		return relay.QuestionConfig(c.o.Server.Parts().Replica.Secret())
+		return c.tlsConfig()
 	}}
 	server := &http.Server{
 		Handler: mux, ReadHeaderTimeout: answerTimeout, IdleTimeout: time.Minute, ErrorLog: log.New(io.Discard, "", 0),

@@ -35,13 +35,13 @@ func newConn(s *Server, nc net.Conn) *conn {
 // run serves the connection until it ends.
 func (c *conn) run() {
 	defer c.close()
-	secret := c.s.o.Replica.Secret()
+	trust := Trust{c.s.o.Replica.Secret, c.s.o.Members}
 	head, me := c.s.o.Committer.Head()
-	if secret == nil || !me {
+	if trust.Secret() == nil || !me {
 		return
 	}
 	var err error
-	if c.tls, err = handshake(c.ctx, c.nc, tls.Server, secret, head); err != nil {
+	if c.tls, err = trust.handshake(c.ctx, c.nc, tls.Server, head); err != nil {
 		c.s.o.Log.Warn().Err(err).Stringer("from", c.nc.RemoteAddr()).
 			Str("hint", "only hquorum servers that share an etcd connect here (--relay-listen)").Msg(
 			"a connection that is not from an hquorum server")

@@ -27,6 +27,8 @@ const (
 type Dialer struct {
 	// Secret returns the secret in the store, or nil if there is none.
 	Secret func() *record.Secret
+	// Members is as in Trust.
+	Members *Members
 	// Connect opens a connection. The default uses net.Dialer.
 	Connect func(ctx context.Context, address string) (net.Conn, error)
 }
@@ -46,8 +48,7 @@ type link struct {
 
 // Dial implements commit.Relay.
 func (d *Dialer) Dial(ctx context.Context, from string, to record.Head) (commit.Link, error) {
-	secret := d.Secret()
-	if secret == nil {
+	if d.Secret() == nil {
 		return nil, errNoSecret
 	}
 	connect := d.Connect
@@ -61,7 +62,7 @@ func (d *Dialer) Dial(ctx context.Context, from string, to record.Head) (commit.
 		return nil, err
 	}
 	l := &link{nc: nc, from: from, done: make(chan struct{})}
-	if l.tls, err = handshake(ctx, nc, tls.Client, secret, to); err != nil {
+	if l.tls, err = (Trust{d.Secret, d.Members}).handshake(ctx, nc, tls.Client, to); err != nil {
 		_ = nc.Close()
 		return nil, err
 	}

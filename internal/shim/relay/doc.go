@@ -2,11 +2,12 @@
 // store. The outcomes of the writes arrive with the log.
 //
 // The writer accepts a connection's writes in the order in which they were sent, and only during the term for which the
-// connection was opened. Both ends prove that they know the secret in the store (record.Secret), and the dialing server
-// reaches only the writer that it asked for.
+// connection was opened. The dialing server reaches only the writer that it asked for.
 //
-// Connections use TLS 1.3. Each side presents a key that can only be derived from the secret. Someone who learns the
-// secret later cannot decrypt earlier traffic.
+// Connections use TLS 1.3. Members of a list present the certificates of their peer ports (Members), so a new secret
+// locks out everybody who had the old one. Other servers present a key that is derived from a secret in the store
+// (record.Secret). Members accept that key only while one of them has nothing else. Someone who learns a secret later
+// cannot decrypt earlier traffic.
 //
 // A frame without writes announces that its sender serves clients, which Server.Followers counts. The writer sends
 // empty frames as heartbeats.

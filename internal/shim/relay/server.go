@@ -16,10 +16,11 @@ import (
 // maxConns limits the connections of a Server. A quorum has only a few servers.
 const maxConns = 64
 
-// Options configures a Server. All fields except Log are required.
+// Options configures a Server. All fields except Members and Log are required.
 type Options struct {
 	Committer *commit.Committer
 	Replica   *replica.Replica
+	Members   *Members // as in Trust
 	Log       zerolog.Logger
 }
 

@@ -30,9 +30,9 @@ func StartHquorumCluster(ctx context.Context, members int, options HquorumOption
 		cluster = append(cluster, fmt.Sprintf("n%d=%s", i, net.JoinHostPort(cmp.Or(options.Host, "127.0.0.1"), strconv.Itoa(port))))
 	}
 	flag, list := "--members", strings.Join(cluster, ",")
-	if options.Static || options.Binary != "" {
+	if options.Static || options.Binary != "" && options.Secret == nil {
 		flag, list = "--initial-cluster", strings.ReplaceAll(list, "=", "=http://")
-	} else {
+	} else if options.Secret == nil {
 		options.Secret = []byte(rand.Text() + rand.Text())
 	}
 	return startHquorums(ctx, members, options, func(i int) []string {

@@ -1,0 +1,27 @@
+package members
+
+import (
+	"errors"
+	"os"
+	"testing"
+	"time"
+
+	"github.com/hquorum/hquorum/test/harness/peer"
+)
+
+// TestDoctorFollowsSwitchToSecret asks every member about the peer ports during a switch to the secret, and about
+// the secret's file after it.
+func TestDoctorFollowsSwitchToSecret(t *testing.T) {
+	members := start(t, 3, peer.HquorumOptions{Static: true, Admin: true})
+	check(t, peer.SwitchToSecret(t.Context(), members, func() (err error) {
+		check(t, os.Chmod(members[2].Option("--secret-file"), 0o644))
+		for i, m := range members {
+			if err = errors.Join(err, m.Terminate(20*time.Second), m.Restart()); i == 0 {
+				shows(t, members[0], `peer port is open, without TLS, on n0, n1, n2`, 2, "doctor")
+				shows(t, members[1], `peer port is open, without TLS, on n0, n1, n2`, 2, "doctor")
+			}
+		}
+		return err
+	}))
+	shows(t, members[0], `On n2, everybody can read the secret`, 2, "doctor")
+}

@@ -1,0 +1,180 @@
+package former_test
+
+import (
+	"bufio"
+	"crypto/rand"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"net"
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"go.etcd.io/bbolt"
+	"go.etcd.io/etcd/api/v3/mvccpb"
+	"google.golang.org/protobuf/proto"
+
+	"github.com/hquorum/hquorum/internal/base/version"
+	"github.com/hquorum/hquorum/internal/member/secret"
+	"github.com/hquorum/hquorum/internal/shim/record"
+	"github.com/hquorum/hquorum/internal/shim/relay"
+	"github.com/hquorum/hquorum/test/harness/peer"
+)
+
+// firstWithSecret is the commit of release 1.1.0.
+const firstWithSecret = "7b9c15d"
+
+// TestOldDiskOpensNothing upgrades three members of 1.1.0, and changes their secret of raw bytes, one member at a
+// time while clients write. Afterwards nothing on a member's old disk may open a peer port.
+func TestOldDiskOpensNothing(t *testing.T) {
+	_, current := peer.FirstAndCurrent(t)
+	old, err := peer.ReleasedHquorum(t.Context(), firstWithSecret, func(line string) { t.Log(line) })
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Parallel()
+	raw, next := []byte("\x00\xff\n"+rand.Text()+rand.Text()), secret.New()
+	servers, err := peer.StartHquorumCluster(t.Context(), 3, peer.HquorumOptions{Binary: old, Admin: true, Secret: raw})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, s := range servers {
+		peer.Own(t, s)
+	}
+	counters := startCounters(t, servers)
+	restart := func(s *peer.Hquorum, content []byte) {
+		t.Helper()
+		s.Replace(current)
+		err := errors.Join(s.Terminate(20*time.Second), os.WriteFile(s.Option("--secret-file"), content, 0o600), s.Restart())
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, c := range counters {
+			c.Pause()
+		}
+	}
+	disk := copyCredentials(t, servers[0])
+	disk.opens(t, "release 1.1.0", servers[1], "key", "raft")
+
+	restart(servers[0], raw)
+	for _, s := range servers[:2] { // each release gets the other's report
+		eventually(t, "hquorum quorum names both versions", func() bool {
+			said, _ := exec.CommandContext(t.Context(), current, "quorum", "--admin", "http://"+s.AdminAddr()).Output()
+			return strings.Count(string(said), " 1.1.0 ") >= 2 && strings.Contains(string(said), version.Number)
+		})
+	}
+	restart(servers[1], raw)
+	restart(servers[2], raw)
+	disk.opens(t, "the upgrade", servers[0], "certificate", "raft")
+
+	for _, content := range [][]byte{slices.Concat(raw, next), next} {
+		for _, s := range servers {
+			restart(s, content)
+		}
+	}
+	for _, s := range servers {
+		disk.opens(t, "a new secret", s)
+	}
+	stopCounters(t, counters)
+}
+
+func eventually(t *testing.T, what string, is func() bool) {
+	t.Helper()
+	for deadline := time.Now().Add(time.Minute); !is(); time.Sleep(100 * time.Millisecond) {
+		if time.Now().After(deadline) {
+			t.Fatalf("not within a minute: %s", what)
+		}
+	}
+}
+
+// credentials are what a member's disk holds.
+type credentials struct {
+	key         record.Secret
+	certificate tls.Certificate
+}
+
+// copyCredentials reads a member's credentials, and stops it.
+func copyCredentials(t *testing.T, s *peer.Hquorum) *credentials {
+	t.Helper()
+	dir := filepath.Join(s.DataDir(), "tls")
+	certificate, err := tls.LoadX509KeyPair(filepath.Join(dir, "member.pem"), filepath.Join(dir, "member.key"))
+	if err := errors.Join(err, s.Terminate(20*time.Second)); err != nil {
+		t.Fatal(err)
+	}
+	c := &credentials{certificate: certificate}
+	db, err := bbolt.Open(filepath.Join(s.DataDir(), "etcd/member/snap/db"), 0, &bbolt.Options{ReadOnly: true})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer db.Close()
+	err = db.View(func(tx *bbolt.Tx) error {
+		return tx.Bucket([]byte("key")).ForEach(func(_, value []byte) (err error) {
+			var kv mvccpb.KeyValue
+			if err = proto.Unmarshal(value, &kv); err == nil && strings.HasSuffix(string(kv.Key), record.RelayKey) {
+				c.key, err = record.DecodeSecret(kv.Value)
+			}
+			return err
+		})
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return c
+}
+
+// opens waits until exactly the wanted ways lead into the peer port of s.
+func (c *credentials) opens(t *testing.T, after string, s *peer.Hquorum, want ...string) {
+	t.Helper()
+	var address string
+	for entry := range strings.SplitSeq(s.Option("--members"), ",") {
+		if at, own := strings.CutPrefix(entry, s.Option("--name")+"="); own {
+			address = at
+		}
+	}
+	eventually(t, fmt.Sprintf("after %s, only %v lead into %s", after, want, address), func() bool {
+		return slices.Equal(c.ways(t, address), want)
+	})
+}
+
+// ways returns the credentials with which a peer port answers.
+func (c *credentials) ways(t *testing.T, address string) (open []string) {
+	t.Helper()
+	key := func() *record.Secret { return &c.key }
+	members := &relay.Members{
+		Certificate: func() (*tls.Certificate, error) { return &c.certificate, nil },
+		KeyNeeded:   func() bool { return false },
+	}
+	for name, trust := range map[string]relay.Trust{"key": {Secret: key}, "certificate": {Secret: key, Members: members}} {
+		config, err := trust.QuestionConfig()
+		if err != nil {
+			t.Fatal(err)
+		}
+		config.VerifyConnection = nil // a thief does not care who answers
+		if answers(address, "/report", config) {
+			open = append(open, name)
+		}
+	}
+	raft := &tls.Config{Certificates: []tls.Certificate{c.certificate}, InsecureSkipVerify: true} //nolint:gosec // as above
+	if answers(address, "/members", raft) {
+		open = append(open, "raft")
+	}
+	return open
+}
+
+func answers(address, path string, config *tls.Config) bool {
+	conn, err := tls.DialWithDialer(&net.Dialer{Timeout: 10 * time.Second}, "tcp", address, config)
+	if err != nil {
+		return false
+	}
+	defer conn.Close()
+	_ = conn.SetDeadline(time.Now().Add(10 * time.Second))
+	fmt.Fprintf(conn, "GET %s HTTP/1.0\r\n\r\n", path)
+	answer, err := http.ReadResponse(bufio.NewReader(conn), nil)
+	return err == nil && answer.Body.Close() == nil && answer.StatusCode == http.StatusOK
+}
