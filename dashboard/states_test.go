@@ -27,6 +27,7 @@ func TestStates(t *testing.T) {
 
 	staged(t, nil, func(r *rig) {
 		r.shows("/", "No HBase here yet", "hbase.zookeeper.quorum", "zk1.example:2181,zk2.example:2181")
+		r.shows("/", "hbase.cluster.distributed", "HBASE_MANAGES_ZK=false")
 		r.shows("/servers", "No HBase here yet")
 		r.shows("/znodes?path=/", "Tree")
 
@@ -55,6 +56,14 @@ func TestStates(t *testing.T) {
 			r.shows("/timeline?q="+server, "Active master left")
 		}
 	})
+}
+
+func TestToDial(t *testing.T) {
+	for address, want := range map[string]string{"[::]:2281": "HOST:2281", "0.0.0.0:1": "HOST:1", "zk1:1": "zk1:1"} {
+		if got := toDial(address); got != want {
+			t.Errorf("toDial(%q) = %q; want %q", address, got, want)
+		}
+	}
 }
 
 // Where the quorum does not tell when sessions end, the page says so.

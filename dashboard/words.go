@@ -3,6 +3,7 @@ package dashboard
 import (
 	"fmt"
 	"html/template"
+	"net"
 	"reflect"
 	"regexp"
 	"strings"
@@ -23,6 +24,7 @@ var words = template.FuncMap{
 	"minus":   func(a, b int64) int64 { return a - b },
 	"capital": capital,
 	"short":   short,
+	"toDial":  toDial,
 	"count":   count,
 	"many":    many,
 	"bytes":   func(n int64) string { return humanize.IBytes(uint64(n)) },
@@ -101,4 +103,12 @@ func text(value any) string {
 		return s
 	}
 	return fmt.Sprint(value)
+}
+
+// toDial returns a server's address for a client's configuration, where a wildcard such as [::] would be wrong.
+func toDial(address string) string {
+	if host, port, _ := net.SplitHostPort(address); net.ParseIP(host).IsUnspecified() {
+		return "HOST:" + port
+	}
+	return address
 }
