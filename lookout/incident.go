@@ -36,6 +36,8 @@ type Incident struct {
 
 	members   []Entry                         // what happened to the quorum itself
 	readiness map[int64]*hbasemodel.Readiness // of the masters, by epoch
+	// unwatched means that there is no history, and that the lookout started after From.
+	unwatched bool
 }
 
 // LongestIncident is the longest span of an Incident. A view of the past replays that much history before its moment.
@@ -61,6 +63,9 @@ func (l *Lookout) Incident(ctx context.Context, parent string, from time.Time) (
 		}
 	} else {
 		i.Untold = append(i.Untold, "Who changed which znode: "+noHistoryReason+".")
+		if i.unwatched = l.began.After(from); i.unwatched && l.began.After(i.Known) {
+			i.Known = l.began
+		}
 	}
 	i.addReadiness(l.readiness(parent))
 	i.addAnomalies(s, wrong)
@@ -78,7 +83,9 @@ func (l *Lookout) Incident(ctx context.Context, parent string, from time.Time) (
 	})
 	sessions := l.knownSessions(ctx)
 	i.Verdict, i.Entries = Judge(s, wrong.Rows, i.To), []Entry{}
-	i.describeNormal(s, left)
+	if !i.unwatched {
+		i.describeNormal(s, left)
+	}
 	i.summarize(s, Losses(s, left, sessions), wrong.Rows)
 	i.condense(func(gap time.Duration) []*Loss { return losses(s, left, sessions, gap) })
 	return i, nil
@@ -187,7 +194,7 @@ func (i *Incident) addAnomalies(s *hbasemodel.Snapshot, found *Anomalies) {
 	if cut := found.EndedCut; !cut.IsZero() && !cut.Before(i.From) {
 		i.Untold = append(i.Untold, fmt.Sprintf("Some problems that were resolved by %s: only the latest %d are kept.",
 			stamp(cut), MaxEnded))
-	} else if !found.Examined.IsZero() && len(i.times(hbasemodel.AnomalyRaised)) == 0 &&
+	} else if !i.unwatched && !found.Examined.IsZero() && len(i.times(hbasemodel.AnomalyRaised)) == 0 &&
 		Judge(s, nil, i.To).Severity == "" {
 		i.Normal = append(i.Normal, "The doctor found no problems.")
 	}

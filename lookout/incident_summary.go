@@ -32,6 +32,9 @@ func (i *Incident) summarize(s *hbasemodel.Snapshot, lost []*Loss, problems []do
 	}
 	if len(lost) == 0 && len(shutDown) == 0 {
 		paragraphs[0] = []string{"No server was lost."}
+		if i.unwatched {
+			paragraphs[0] = []string{"It is not known whether a server was lost before " + stamp(i.Known) + "."}
+		}
 	}
 	for _, sentences := range paragraphs {
 		if sentences = slices.DeleteFunc(sentences, func(s string) bool { return s == "" }); len(sentences) > 0 {

@@ -63,6 +63,19 @@ func TestIncident(t *testing.T) {
 	})
 }
 
+func TestIncidentBeforeTheLookoutStarted(t *testing.T) {
+	watched(t, cluster, func(t *testing.T, l *Lookout, _ *sourcetest.Quorum) {
+		pass(time.Minute)
+		i, err := l.Incident(t.Context(), "/hbase", time.Now().Add(-time.Hour))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if want := "It is not known whether"; !strings.HasPrefix(i.Summary[0], want) || len(i.Normal) > 0 {
+			t.Errorf("got %q, and as normal %q; want %q, and nothing as normal", i.Summary, i.Normal, want)
+		}
+	})
+}
+
 // A trouble of the quorum is one row, from its first minute until the first minute without it.
 func TestTroubles(t *testing.T) {
 	at := func(minute int) time.Time { return time.Date(2026, 3, 1, 3, minute, 0, 0, time.UTC) }

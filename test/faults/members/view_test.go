@@ -4,8 +4,10 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"net"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
@@ -190,4 +192,32 @@ func TestCommandsNeedNoFlags(t *testing.T) {
 			t.Errorf("hquorum %s: got %q, %v; want %q in it", c.args, got, err, c.want)
 		}
 	}
+}
+
+// TestMemberWithoutItsPort cancels a leave while another program has the client port of one member.
+func TestMemberWithoutItsPort(t *testing.T) {
+	members := start(t, 3, peer.HquorumOptions{Admin: true})
+	portless := members[2]
+	order := func(args ...string) {
+		t.Helper()
+		args = append(args, "--data-dir", members[0].DataDir())
+		if out, err := exec.CommandContext(t.Context(), portless.Binary(), args...).CombinedOutput(); err != nil {
+			t.Fatalf("hquorum %q: got %v: %s; want success", args, err, out)
+		}
+	}
+	order("leave", t.TempDir())
+	await(t, "the member has noted the leave", func() bool {
+		_, err := os.Stat(filepath.Join(portless.DataDir(), "LEFT"))
+		return err == nil
+	})
+	check(t, portless.Kill())
+	other, err := net.Listen("tcp", portless.Addr())
+	check(t, err)
+	defer other.Close()
+	check(t, portless.Launch())
+	shows(t, portless, "copy of a ZooKeeper", 1, "health")
+	order("stay")
+	shows(t, portless, "no client port: --listen .* is in use", 1, "health")
+	check(t, other.Close())
+	shows(t, portless, "^ok$", 0, "health")
 }
