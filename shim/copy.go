@@ -19,10 +19,10 @@ type Source struct {
 // Source returns the ZooKeeper that the tree is a copy of, or nil if the tree is not a copy.
 func (s *Server) Source() *Source { return (*Source)(s.replica.Source()) }
 
-// Parts returns the server's internals, for hquorum's own tools that keep the tree in sync with a ZooKeeper.
+// Parts returns the server's internals, for hquorum's own code, such as the tools that copy a ZooKeeper.
 // Other programs must not use it: it may change at any time.
 func (s *Server) Parts() parts.Parts {
-	return parts.Parts{Store: s.store, Replica: s.replica, Noted: s.cfg.Noted, Log: s.log}
+	return parts.Parts{Store: s.store, Replica: s.replica, Noted: s.cfg.Noted, Words: s.words, Log: s.log}
 }
 
 // ShowCopy makes About report the state of the copy from progress, until ctx ends. progress need not set Copy.Of.

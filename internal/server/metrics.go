@@ -155,14 +155,3 @@ func fsyncTime(h *dto.Histogram) *dto.MetricFamily {
 		SampleCount: &count, SampleSum: &sum, Quantile: []*dto.Quantile{{Quantile: &share, Value: &median}},
 	}}}}
 }
-
-// leaderChanges tells how often the etcd in this process has seen another leader.
-func leaderChanges() int64 {
-	all, _ := prometheus.DefaultGatherer.Gather() // what cannot be gathered is another metric
-	for _, family := range all {
-		if family.GetName() == "etcd_server_leader_changes_seen_total" && len(family.Metric) == 1 {
-			return int64(family.Metric[0].GetCounter().GetValue())
-		}
-	}
-	return 0
-}

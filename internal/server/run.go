@@ -24,6 +24,7 @@ import (
 	"github.com/hquorum/hquorum/internal/server/config"
 	"github.com/hquorum/hquorum/internal/server/instance"
 	"github.com/hquorum/hquorum/internal/server/web"
+	"github.com/hquorum/hquorum/internal/shim/admin"
 	"github.com/hquorum/hquorum/internal/shim/relay"
 	"github.com/hquorum/hquorum/shim"
 	"github.com/hquorum/hquorum/shim/audit"
@@ -129,7 +130,7 @@ func (p *process) prepare(ctx context.Context) (err error) {
 	}
 	p.tracer = tracer
 	p.whenClosed(endTraces)
-	p.starting = newStarting(p.Config, p.ports.clients)
+	p.starting = newStarting(p.Config, p.credentials, p.ports.clients)
 	p.whenClosed(p.starting.end)
 	p.admin = newAdminPort(p.starting)
 	p.whenClosed(p.admin.close)
@@ -214,7 +215,7 @@ func (p *process) configure(ctx context.Context, s *instance.Instance) (c shim.C
 	c.Tracer = p.tracer
 	c.Starting = p.starting.setReason
 	if s.Backend.Embedded {
-		c.History.Leaders = leaderChanges
+		c.History.Leaders = func() int64 { return etcdCounters().Elections }
 	}
 	if c.Journal = s.Backend.Journal(p.Config.External.Prefix); c.Journal != nil {
 		addProcessor()
@@ -232,6 +233,8 @@ func (p *process) serve(running context.Context, group *errgroup.Group) error {
 	if err != nil {
 		return err
 	}
+	embedded := p.server.Backend.Embedded
+	p.server.Parts().Words.Include(func() admin.Ensemble { return ensembleOf(members.Membership(), embedded) })
 	seen, err := web.Watch(p.server.Server, p.Config.ZnodeParents, members, p.Log)
 	if err != nil {
 		return err

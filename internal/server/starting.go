@@ -5,6 +5,7 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -15,21 +16,31 @@ import (
 	"github.com/hquorum/hquorum/api"
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/doctor"
+	"github.com/hquorum/hquorum/internal/base/version"
 	"github.com/hquorum/hquorum/internal/member/founding"
 	"github.com/hquorum/hquorum/internal/server/config"
+	"github.com/hquorum/hquorum/internal/shim/admin"
 )
 
 // starting stands in for a server that does not serve yet. A start can take long if it needs other members, or
-// converts data. Meanwhile starting closes client connections at once, so that clients try another server. As the
-// admin port's handler, it reports what the server is waiting for.
+// converts data. Meanwhile a doorman takes the client connections. As the admin port's handler, starting reports what
+// the server is waiting for.
 type starting struct {
-	reason atomic.Pointer[string]
-	end    func() // releases the listeners to the server
+	reason   atomic.Pointer[string]
+	commands http.Handler // answers below /commands
+	end      func()       // releases the listeners to the server
 }
 
-// newStarting closes every connection on the listeners until end is called.
-func newStarting(o config.Options, listeners []net.Listener) *starting {
-	s := &starting{}
+// newStarting takes the connections on the listeners until end is called.
+func newStarting(o config.Options, own *credentials, listeners []net.Listener) *starting {
+	s, d, whitelist := &starting{}, doorman{o: o}, o.Whitelist
+	if o.ReadOnlyMode { // as on a server that has started
+		whitelist = append(slices.Clip(whitelist), "isro")
+	}
+	d.words, s.commands = admin.Waiting(version.Number, whitelist)
+	if own.tls != nil {
+		d.tls = own.tls.Config()
+	}
 	switch {
 	case o.Alone():
 		s.setReason("opening the database")
@@ -39,7 +50,7 @@ func newStarting(o config.Options, listeners []net.Listener) *starting {
 	default:
 		s.setReason("looking for etcd at " + strings.Join(o.External.Endpoints, ","))
 	}
-	s.end = sync.OnceFunc(closeConnections(listeners))
+	s.end = sync.OnceFunc(d.attend(listeners))
 	return s
 }
 
@@ -48,36 +59,12 @@ func (s *starting) setReason(text string) { s.reason.Store(&text) }
 // Run implements zerolog.Hook. The last logged message becomes the reason.
 func (s *starting) Run(_ *zerolog.Event, _ zerolog.Level, text string) { s.setReason(text) }
 
-// closeConnections closes every connection on the listeners until stop is called.
-func closeConnections(listeners []net.Listener) (stop func()) {
-	var all sync.WaitGroup
-	for _, l := range listeners {
-		all.Go(func() {
-			for {
-				c, err := l.Accept()
-				if err != nil {
-					return // stop was called
-				}
-				c.Close()
-			}
-		})
-	}
-	set := func(deadline time.Time) {
-		for _, l := range listeners {
-			if tcp, ok := l.(*net.TCPListener); ok {
-				_ = tcp.SetDeadline(deadline) // cannot fail on an open listener
-			}
-		}
-	}
-	return func() {
-		set(time.Unix(1, 0))
-		all.Wait()
-		set(time.Time{})
-	}
-}
-
 // ServeHTTP reports that the server is alive, but not ready.
 func (s *starting) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	if r.URL.Path == "/commands" || strings.HasPrefix(r.URL.Path, "/commands/") {
+		s.commands.ServeHTTP(w, r)
+		return
+	}
 	reason := *s.reason.Load()
 	text, status := api.Starting+reason, http.StatusServiceUnavailable
 	switch r.URL.Path {

@@ -14,6 +14,13 @@ import (
 	"github.com/hquorum/hquorum/internal/server/config"
 )
 
+// waitingForEtcd returns the options of a server with one client port, which waits for an external etcd.
+func waitingForEtcd() config.Options {
+	return config.Options{
+		Listen: []string{"127.0.0.1:0"}, External: backend.ExternalConfig{Endpoints: []string{"etcd:2379"}},
+	}
+}
+
 // TestClientsBeforeTheServer checks that clients are disconnected at once during the start, and served afterwards.
 func TestClientsBeforeTheServer(t *testing.T) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
@@ -32,9 +39,12 @@ func TestClientsBeforeTheServer(t *testing.T) {
 		}
 		return c
 	}
-	s := newStarting(config.Options{External: backend.ExternalConfig{Endpoints: []string{"etcd:2379"}}}, []net.Listener{l})
+	s := newStarting(waitingForEtcd(), &credentials{}, []net.Listener{l})
+	silent := dial() // must delay neither the others nor the end
+	defer silent.Close()
 	for range 3 {
 		c := dial()
+		_, _ = c.Write([]byte{0, 0, 0, 45}) // the length of a connect request; the read fails, too
 		if _, err := c.Read(make([]byte, 1)); !errors.Is(err, io.EOF) {
 			t.Errorf("not sent away: %v", err)
 		}
@@ -61,7 +71,7 @@ func TestStarting(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := newStarting(config.Options{}, nil)
+	s := newStarting(config.Options{}, &credentials{}, nil)
 	port := newAdminPort(s)
 	port.serve(&http.Server{Handler: port}, l)
 	defer port.close()
@@ -76,6 +86,12 @@ func TestStarting(t *testing.T) {
 	s.setReason("it has a reason")
 	if code, said := get(t, l, "/readyz"); code != http.StatusServiceUnavailable || said != "starting: it has a reason\n" {
 		t.Errorf("ready: %d %q", code, said)
+	}
+	for _, command := range []string{"srvr", "monitor", "ruok"} {
+		const want = `"error" : "This ZooKeeper instance is not currently serving requests"`
+		if code, said := get(t, l, "/commands/"+command); code != http.StatusOK || !strings.Contains(said, want) {
+			t.Errorf("/commands/%s = %d %q; want 200 and %s", command, code, said, want)
+		}
 	}
 	port.pause()
 	if _, err := io.WriteString(early, "GET /readyz HTTP/1.0\r\nHost: localhost\r\n\r\n"); err != nil {

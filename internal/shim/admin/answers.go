@@ -163,6 +163,9 @@ func (w *Words) leader() object {
 
 // monitor is the same as mntr.
 func (w *Words) monitor() object {
+	if _, is := w.source.(waiting); is { // there are no figures yet
+		return object{{"error", commandNotServing}}
+	}
 	o := object{{"version", w.version()}, {"server_state", w.mode()}}
 	for _, m := range w.all(w.source.Figures()) {
 		if m.decimal {

@@ -78,7 +78,7 @@ func (w *Words) run(name string) (status int, answer object) {
 	case c.refused != "":
 		return http.StatusForbidden, failure(c.names[0], c.refused)
 	case !c.away && w.state() == away:
-		return http.StatusOK, failure(c.names[0], commandNotServing)
+		return http.StatusOK, failure(name, commandNotServing) // here ZooKeeper repeats the name as it was given
 	}
 	w.heavy.Lock()
 	answer = slices.Clone(c.run(w))

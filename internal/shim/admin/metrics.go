@@ -25,7 +25,8 @@ func (c collector) Describe(chan<- *prometheus.Desc) {}
 // Collect implements prometheus.Collector.
 func (c collector) Collect(out chan<- prometheus.Metric) {
 	f := c.words.source.Figures()
-	for _, m := range c.words.metrics(f) {
+	ensemble, _ := c.words.ensembleMetrics() // the program exports fsynctime, as a summary
+	for _, m := range append(c.words.metrics(f), ensemble...) {
 		kind := prometheus.GaugeValue
 		if m.counter {
 			kind = prometheus.CounterValue

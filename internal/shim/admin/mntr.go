@@ -3,6 +3,7 @@ package admin
 import (
 	"fmt"
 	"math"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -238,7 +239,8 @@ func (w *Words) mntr() string {
 
 // all returns the metrics, and the points of the summaries behind them.
 func (w *Words) all(f Figures) []metric {
-	all := w.metrics(f)
+	ensemble, fsync := w.ensembleMetrics()
+	all := slices.Concat(w.metrics(f), ensemble, fsync)
 	for _, s := range w.summaries(f) {
 		all = append(all, s.points()...)
 	}

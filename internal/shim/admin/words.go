@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
@@ -17,6 +18,8 @@ type Words struct {
 	words   map[string]func() string
 	now     func() time.Time
 	heavy   sync.Mutex // one of those that go over everything at a time
+
+	ensemble atomic.Pointer[func() Ensemble] // see Include
 }
 
 // NewWords returns the words about source. Those in the whitelist are answered

@@ -1,10 +1,11 @@
-// Package parts exposes the parts of a running server to a tool in the same process that updates the server's
-// tree from another source.
+// Package parts exposes the parts of a running server to hquorum's own code in the same process, such as a tool
+// that updates the server's tree from another source.
 package parts
 
 import (
 	"github.com/rs/zerolog"
 
+	"github.com/hquorum/hquorum/internal/shim/admin"
 	"github.com/hquorum/hquorum/internal/shim/replica"
 	"github.com/hquorum/hquorum/shim/store"
 	"github.com/hquorum/hquorum/shim/znode"
@@ -19,5 +20,7 @@ type Parts struct {
 	Replica *replica.Replica
 	// Noted selects the ephemeral znodes for which the server records why they were deleted. Nil selects none.
 	Noted func(znode.Path) bool
+	// Words answers the four-letter words.
+	Words *admin.Words
 	Log   zerolog.Logger
 }

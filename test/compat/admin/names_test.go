@@ -3,6 +3,7 @@ package admin
 // The reasons why a metric of ZooKeeper's has no meaning here.
 const (
 	noEnsemble  = "servers do not elect, follow or observe each other: etcd does, and tells of it (`etcd_server_*`)"
+	noSingle    = "only the members of an embedded cluster have it"
 	noStages    = "requests do not pass through such a stage; `hquorum_commit_*`, `hquorum_store_call_seconds` and `hquorum_request_seconds` tell what takes time"
 	noNamespace = "all of HBase is one namespace, and it would cost each request a look-up"
 	noSnapshots = "the log and its pages are etcd's data; a start reads them at once"
@@ -25,11 +26,11 @@ var meaningless = map[string]string{
 	"ensemble_auth_fail": noEnsemble, "ensemble_auth_skip": noEnsemble, "ensemble_auth_success": noEnsemble,
 	"follower_sync_time": noEnsemble, "inflight_diff_count": noEnsemble, "inflight_snap_count": noEnsemble, "leader_unavailable_time": noEnsemble,
 	"learner_commit_received_count": noEnsemble, "learner_handler_qp_size": noEnsemble, "learner_handler_qp_time_ms": noEnsemble,
-	"learner_proposal_received_count": noEnsemble, "learner_request_processor_queue_size": noEnsemble, "looking_count": noEnsemble,
+	"learner_proposal_received_count": noEnsemble, "learner_request_processor_queue_size": noEnsemble, "looking_count": noSingle,
 	"observer_sync_time": noEnsemble, "om_commit_process_time_ms": noEnsemble, "om_proposal_process_time_ms": noEnsemble,
 	"propagation_latency": noEnsemble, "proposal_ack_creation_latency": noEnsemble, "proposal_latency": noEnsemble,
 	"quit_leading_due_to_disloyal_voter": noEnsemble, "revalidate_count": noEnsemble, "server_write_committed_time_ms": noEnsemble,
-	"skip_learner_request_to_next_processor_count": noEnsemble, "snap_count": noEnsemble,
+	"skip_learner_request_to_next_processor_count": noEnsemble, "snap_count": noSingle,
 
 	"close_session_prep_time": noStages, "commit_commit_proc_req_queued": noStages, "commit_process_time": noStages,
 	"concurrent_request_processing_in_commit_processor": noStages, "local_write_committed_time_ms": noStages,

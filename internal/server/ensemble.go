@@ -1,0 +1,46 @@
+package server
+
+import (
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/internal/shim/admin"
+)
+
+// ensembleOf returns what ZooKeeper's monitoring expects to hear about the quorum. embedded means that etcd runs in
+// this process.
+func ensembleOf(m *hbasemodel.Membership, embedded bool) (e admin.Ensemble) {
+	for _, member := range m.Members {
+		if member.Role != hbasemodel.MemberLearner {
+			e.Voters++
+		} else if member.Up {
+			e.Learners++
+		}
+	}
+	if embedded {
+		e.Etcd = etcdCounters()
+	}
+	return e
+}
+
+// etcdCounters reads the counters of the etcd in this process.
+func etcdCounters() *admin.Etcd {
+	var e admin.Etcd
+	all, _ := prometheus.DefaultGatherer.Gather() // it returns the metrics that it could gather
+	for _, family := range all {
+		for _, m := range family.Metric {
+			switch family.GetName() {
+			case "etcd_server_leader_changes_seen_total":
+				e.Elections += int64(m.GetCounter().GetValue())
+			case "etcd_network_snapshot_send_success":
+				e.SnapshotsSent += int64(m.GetCounter().GetValue())
+			case "etcd_disk_wal_fsync_duration_seconds":
+				e.Fsyncs += int64(m.GetHistogram().GetSampleCount())
+				e.FsyncTime += time.Duration(m.GetHistogram().GetSampleSum() * float64(time.Second))
+			}
+		}
+	}
+	return &e
+}
