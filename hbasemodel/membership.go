@@ -111,6 +111,9 @@ type MemberEvent struct {
 	Member string `json:"member,omitempty"`
 	// LastedMs is how long the member was down, or no client could write; 0 if that is not known.
 	LastedMs int64 `json:"lastedMs,omitempty"`
+	// Command is set if an outage was part of a move. It is "move" for the move from ZooKeeper, "leave" for the way
+	// back, and "stay" for a way back that was cancelled.
+	Command string `json:"command,omitempty"`
 }
 
 // MemberEventKind is the kind of a MemberEvent.

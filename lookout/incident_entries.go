@@ -24,6 +24,8 @@ type Entry struct {
 	Count int `json:"count" doc:"how many events it stands for"`
 
 	weight int // if there are too many entries, the heaviest stay
+	// move is set for a move between ZooKeeper and hquorum. See describeMove.
+	move string
 }
 
 // Entry returns an entry for this event alone.

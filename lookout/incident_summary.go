@@ -24,6 +24,7 @@ func (i *Incident) summarize(s *hbasemodel.Snapshot, lost []*Loss, problems []do
 		append(shutDown, i.describeTotal(s, lost)...),
 		describeLosses(lost),
 		{i.describeMasterGaps(s), i.describeMetaGaps(s)},
+		i.describeMoves(),
 		i.describeOthers(),
 		{"At the end: " + i.Verdict.Text + ".", describeProblems(problems)},
 	}

@@ -97,5 +97,8 @@ func memberEntry(e hbasemodel.MemberEvent) Entry {
 	case hbasemodel.MemberOutage:
 		entry.weight, entry.Text = 5, "The quorum took no writes for "+lasted
 	}
+	if entry.move = describeMove(e); entry.move != "" {
+		entry.Tone, entry.Text = Plain, "The quorum "+entry.move
+	}
 	return entry
 }

@@ -142,7 +142,11 @@ func (s *Server) retryPause() bool {
 func (s *Server) suspend(why error) {
 	s.switching.Lock()
 	served := s.health.get() == nil
-	s.gauges.away.begin(s.stalledSince(), time.Now())
+	if errors.Is(why, errCopy) || errors.Is(why, errCopying) {
+		s.gauges.away.standBy(time.Now())
+	} else {
+		s.gauges.away.begin(s.stalledSince(), time.Now())
+	}
 	s.health.set(cmp.Or(s.store.reason(), why))
 	s.hub.Suspend()
 	s.relay.Suspend()
@@ -184,6 +188,7 @@ func (s *Server) resume() bool {
 		return false
 	}
 	if s.replica.Source() != nil {
+		s.gauges.away.standBy(time.Now())
 		s.health.set(errCopy)
 		return false
 	}

@@ -15,7 +15,7 @@ const (
 )
 
 // outages measures the periods in which clients were not served, because they were disconnected or because
-// the process was frozen. No moment counts twice.
+// the process was frozen. No moment counts twice, and none counts while the clients belong to a ZooKeeper.
 type outages struct {
 	lengths meter.Distribution // of finished outages, in nanoseconds
 
@@ -23,6 +23,7 @@ type outages struct {
 	ran   time.Time // the last beat; zero if pulse is not running
 	since time.Time // when the current outage began; zero if clients are served
 	until time.Time // when the last outage ended
+	idle  bool      // see standBy
 }
 
 // pulse calls beat regularly until Close. It does nothing else, so only a freeze can delay it.
@@ -46,7 +47,7 @@ func (o *outages) thaw(now time.Time) {
 	if o.ran.IsZero() || now.Sub(o.ran) < minFreeze {
 		return
 	}
-	if o.since.IsZero() {
+	if o.since.IsZero() && !o.idle {
 		o.count(o.ran, now)
 	}
 	o.ran = now
@@ -70,19 +71,29 @@ func (o *outages) uncounted(since time.Time) time.Time {
 func (o *outages) begin(since, now time.Time) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	if o.thaw(now); o.since.IsZero() {
+	if o.thaw(now); o.since.IsZero() && !o.idle {
 		o.since = o.uncounted(since)
 	}
 }
 
 // end records that clients are served again.
-func (o *outages) end(now time.Time) {
+func (o *outages) end(now time.Time) { o.finish(now, false) }
+
+// standBy records that the tree is a copy, whose clients a ZooKeeper serves. Nothing counts until end is called.
+func (o *outages) standBy(now time.Time) { o.finish(now, true) }
+
+// finish ends the current outage, if there is one.
+func (o *outages) finish(now time.Time, idle bool) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if o.thaw(now); !o.since.IsZero() {
 		o.count(o.since, now)
 		o.since = time.Time{}
 	}
+	if o.idle && !idle { // a stall may have begun before
+		o.until = now
+	}
+	o.idle = idle
 }
 
 // total returns the length of all outages, including the current one.

@@ -37,6 +37,16 @@ func TestFreezes(t *testing.T) {
 			o.end(at(20))
 			o.beat(at(20))
 		}, 19},
+		"the tree is a copy": {func(o *outages) {
+			o.standBy(at(1))
+			o.begin(at(5), at(6))
+			o.end(at(20))
+			o.begin(at(19), at(20))
+		}, 1},
+		"the tree becomes a copy during an outage": {func(o *outages) {
+			o.begin(at(0), at(1))
+			o.standBy(at(3))
+		}, 3},
 		"the server is closed": {func(o *outages) { o.beat(time.Time{}) }, 0},
 	} {
 		var o outages

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strconv"
 	"sync/atomic"
+	"time"
 
 	"github.com/coreos/go-systemd/v22/daemon"
 	"github.com/rs/zerolog"
@@ -227,12 +228,17 @@ func (p *process) configure(ctx context.Context, s *instance.Instance) (c shim.C
 
 // serve starts all long-running goroutines in group. running is the group's context.
 func (p *process) serve(running context.Context, group *errgroup.Group) error {
-	back := &wayBack{server: p.server.Server}
-	takeOrders(p.server, back, p.Config, p.Log)
 	members, err := p.startCensus(running, group)
 	if err != nil {
 		return err
 	}
+	paused := func(command string, from, until time.Time) {
+		if err := members.RecordPause(running, command, from, until); err != nil {
+			p.Log.Warn().Err(err).Msg("cannot record the " + command + ", so hquorum incident will not show it")
+		}
+	}
+	back := &wayBack{server: p.server.Server, paused: paused}
+	takeOrders(p.server, back, p.Config, p.Log)
 	embedded := p.server.Backend.Embedded
 	p.server.Parts().Words.Include(func() admin.Ensemble { return ensembleOf(members.Membership(), embedded) })
 	seen, err := web.Watch(p.server.Server, p.Config.ZnodeParents, members, p.Log)
@@ -241,7 +247,7 @@ func (p *process) serve(running context.Context, group *errgroup.Group) error {
 	}
 	p.admin.pause() // clients are served a moment before the admin handlers are ready
 	p.trail.Started()
-	p.serveClients(running, group)
+	p.serveClients(running, group, func(from, until time.Time) { paused("move", from, until) })
 	p.serveAdmin(running, group, seen, memberMetrics{members, p.name()})
 	group.Go(func() error { return p.zxidFile.follow(running, p.server.Server) })
 	group.Go(func() error { return p.leftFile.follow(running, p.server.Server) })
@@ -250,8 +256,9 @@ func (p *process) serve(running context.Context, group *errgroup.Group) error {
 	return nil
 }
 
-// serveClients starts serving clients: at once, or as soon as ZooKeeper has released their ports.
-func (p *process) serveClients(running context.Context, group *errgroup.Group) {
+// serveClients starts serving clients: at once, or as soon as ZooKeeper has released their ports. For moved,
+// see join.Copy.Run.
+func (p *process) serveClients(running context.Context, group *errgroup.Group, moved func(from, until time.Time)) {
 	take := func(listeners []net.Listener) { takeClients(group, p.server.Server, p.Config, listeners, p.Log) }
 	open := func(ctx context.Context, report func(error)) {
 		openWhenFree(ctx, p.Config, func(listeners []net.Listener) {
@@ -267,7 +274,7 @@ func (p *process) serveClients(running context.Context, group *errgroup.Group) {
 	}
 	switch {
 	case p.Join != nil:
-		group.Go(func() error { return p.Join.Run(running, p.server, p.Config, open, p.Log) })
+		group.Go(func() error { return p.Join.Run(running, p.server, p.Config, open, moved, p.Log) })
 	case p.server.Source() != nil, p.ports.clients == nil:
 		closeAll(p.ports.clients)
 		group.Go(func() error { return serveLater(running, p.server.Server, open, p.Log) })

@@ -11,7 +11,8 @@ import (
 // wayBack carries out the orders to go back to a ZooKeeper, or to stay.
 type wayBack struct {
 	server *shim.Server
-	left   atomic.Pointer[time.Time] // the last time that the quorum was seen to have left
+	paused func(command string, from, until time.Time) // records a period in which no client was served
+	left   atomic.Pointer[time.Time]                   // the last time that the quorum was seen to have left
 }
 
 // repeatWindow is how long after `hquorum leave` a second order to stay counts as a repetition. A repetition must not
@@ -46,7 +47,7 @@ func (w *wayBack) stay(ctx context.Context) (string, error) {
 	if w.server.Left() {
 		w.note()
 		const said = "hquorum leave is cancelled: clients are served again, and you can still go back to ZooKeeper"
-		return said, w.server.Stay(ctx)
+		return said, w.cancel(ctx, w.server.Stay)
 	}
 	if left := w.left.Load(); left != nil && time.Since(*left) < repeatWindow {
 		return "nothing to do: hquorum leave was cancelled before, and clients are served. " +
@@ -59,5 +60,15 @@ func (w *wayBack) stay(ctx context.Context) (string, error) {
 func (w *wayBack) stayForGood(ctx context.Context) (string, error) {
 	const said = "the way back to ZooKeeper is given up: sessions opened from now on would not survive a move back"
 	w.left.Store(nil)
-	return said, w.server.StayForGood(ctx)
+	return said, w.cancel(ctx, w.server.StayForGood)
+}
+
+// cancel calls stay. If that cancels a leave, it records how long the quorum has not served.
+func (w *wayBack) cancel(ctx context.Context, stay func(context.Context) error) error {
+	source := w.server.Source()
+	err := stay(ctx)
+	if err == nil && source != nil {
+		w.paused("stay", time.UnixMilli(source.Since), time.Now())
+	}
+	return err
 }

@@ -30,6 +30,7 @@ type follower struct {
 	config config.Options        // the server's configuration
 	free   func() (int64, error) // see move.Move
 	open   Open
+	moved  func(from, until time.Time) // see move.Move
 	log    zerolog.Logger
 
 	opened  bool // open was called
@@ -52,13 +53,18 @@ type moveRequest struct {
 }
 
 // Run keeps the copy in s up to date. It returns when the copy has replaced the ZooKeeper and serves clients,
-// when ctx ends, or when copying fails for good. o is the configuration of s.
-func (c *Copy) Run(ctx context.Context, s *instance.Instance, o config.Options, open Open, log zerolog.Logger) error {
+// when ctx ends, or when copying fails for good. o is the configuration of s. If this server makes the move, Run calls
+// moved with the period in which clients had to wait.
+func (c *Copy) Run(
+	ctx context.Context, s *instance.Instance, o config.Options, open Open, moved func(from, until time.Time),
+	log zerolog.Logger,
+) error {
 	f := &follower{
 		Copy:   c,
 		server: s.Server,
 		config: o,
 		open:   open,
+		moved:  moved,
 		log:    log,
 		moves:  make(chan *moveRequest),
 		ended:  make(chan struct{}),
@@ -218,6 +224,7 @@ func (f *follower) mover(ctx context.Context, m *mirror.Mirror, halt func()) *mo
 		Client:   f.Client,
 		Free:     f.free,
 		Halt:     halt,
+		Moved:    f.moved,
 		Open: func(report func(error)) {
 			f.opened = true
 			f.open(ctx, report)

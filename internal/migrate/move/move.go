@@ -1,6 +1,7 @@
 package move
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -33,6 +34,8 @@ type Move struct {
 	Halt func()
 	// Open starts listening for clients. It calls report with the reason if it has to wait for an address.
 	Open func(report func(error))
+	// Moved is called after the takeover, with the period in which no server took clients.
+	Moved func(from, until time.Time)
 }
 
 // Options configure a move.
@@ -81,7 +84,8 @@ func (m *Move) Run(ctx context.Context, o Options, report func(Event)) error {
 	}
 	defer claim.release(ctx)
 	report(do(m.stopOrder(), apart))
-	switch err := m.awaitStop(ctx, k, report); {
+	stopped, err := m.awaitStop(ctx, k, report)
+	switch {
 	case errors.Is(err, ErrUnproven):
 		return fmt.Errorf("hquorum has not taken over, and nothing has changed: %w. "+
 			"Start the ZooKeepers again, run hquorum move again and stop the leader last, "+
@@ -98,12 +102,17 @@ func (m *Move) Run(ctx context.Context, o Options, report func(Event)) error {
 	if err := m.take(ctx, logs, report); err != nil {
 		return err
 	}
+	var served time.Time
 	m.Open(func(err error) {
+		if served.IsZero() && len(m.Server.Notes().Peers("")) > 0 { // the other members take the clients meanwhile
+			served = time.Now()
+		}
 		report(do("clients cannot connect yet: "+err.Error(), "stop the program that uses the address"))
 	})
 	for m.Server.Health() != nil && pause.For(ctx, time.Millisecond) == nil {
 	}
 	report(fine("hquorum has taken over, %v after the ensemble stopped", time.Since(began).Round(time.Millisecond)))
+	m.Moved(stopped, cmp.Or(served, time.Now()))
 	m.reportClients(ctx, report)
 	return nil
 }

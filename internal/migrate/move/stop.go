@@ -29,8 +29,9 @@ type stopping struct {
 }
 
 // awaitStop waits until a majority has stopped and the copy has every change that any majority can have
-// acknowledged, or will get it from the logs. It returns an error if that can no longer happen.
-func (m *Move) awaitStop(ctx context.Context, k known, report func(Event)) error {
+// acknowledged, or will get it from the logs. It returns when the majority was first seen to have stopped, or an
+// error if the copy can no longer become complete.
+func (m *Move) awaitStop(ctx context.Context, k known, report func(Event)) (time.Time, error) {
 	s := &stopping{
 		Move: m, known: k, report: report,
 		answered: map[ensemble.Server]time.Time{}, reported: map[ensemble.Server]ensemble.State{},
@@ -38,13 +39,13 @@ func (m *Move) awaitStop(ctx context.Context, k known, report func(Event)) error
 	for {
 		s.probe(ctx)
 		if err := ctx.Err(); err != nil {
-			return err
+			return s.gone, err
 		}
 		if done, err := s.done(m.Mirror.Ask()); done || err != nil {
-			return err
+			return s.gone, err
 		}
 		if err := pause.For(ctx, pollInterval); err != nil {
-			return err
+			return s.gone, err
 		}
 	}
 }

@@ -43,7 +43,7 @@ func (c *Census) Events() []hbasemodel.MemberEvent {
 	}
 	c.story.mu.Lock()
 	defer c.story.mu.Unlock()
-	return c.story.events
+	return slices.Concat(c.story.events, c.leaving())
 }
 
 func (c *Census) readStory(ctx context.Context) (events []hbasemodel.MemberEvent, rev store.Revision, err error) {
@@ -65,13 +65,14 @@ type observer struct {
 	led     time.Time                // since when this server leads; zero if it does not
 }
 
-// record appends to the story while this server is the leader. A single server keeps no story, only its history.
+// record appends to the story while this server is the leader. A single server records only its moves.
 func (c *Census) record(ctx context.Context) {
 	var seen observer
 	var recorded string // the last state that the story is known to contain
 	for c.o.Backend.Kind != backend.KindEmbedded && pause.For(ctx, checkInterval) == nil {
 		now, m := time.Now(), c.Membership()
-		seen.look(now, m.Survives >= 0 || c.o.Server.Current() == nil, c.leads(), m)
+		copied := c.o.Server.Source() != nil // a ZooKeeper takes the writes
+		seen.look(now, m.Survives >= 0 || c.o.Server.Current() == nil || copied, c.leads(), m)
 		state := stateOf(m)
 		switch {
 		case seen.led.IsZero():

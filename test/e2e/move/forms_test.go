@@ -32,9 +32,11 @@ func TestStandalone(t *testing.T) {
 	z := &zookeepers{servers: []*peer.ZooKeeper{server}}
 	counted(t, z, func([]*counter) {
 		m := join(t, z, "--zk-data-dir", filepath.Join(server.Dir, "data"))
+		began := time.Now()
 		if err := m.Move(t.Context(), z.servers, func(line string) { t.Log(line) }); err != nil {
 			t.Fatal(err)
 		}
+		tellsTheMove(t, m, began)
 		time.Sleep(time.Second) // they go on
 		z.standaloneRestarts.Store(true)
 		if err := m.Leave(t.Context(), z.servers, func(line string) { t.Log(line) }); err != nil {
@@ -145,6 +147,7 @@ func TestThreeMembers(t *testing.T) {
 		if err := copier.Restart(); err != nil {
 			t.Fatal(err)
 		}
+		began := time.Now()
 		if err := copier.Move(t.Context(), z.servers, say); err != nil {
 			t.Fatal(err)
 		}
@@ -154,6 +157,7 @@ func TestThreeMembers(t *testing.T) {
 			if _, err := former.Connect(m.Addr(), former.Session{Timeout: timeout}, 0); err != nil {
 				t.Errorf("connecting to %s: %v; want a session", m.Addr(), err)
 			}
+			tellsTheMove(t, m, began)
 		}
 	})
 }

@@ -59,6 +59,10 @@ func TestLeave(t *testing.T) {
 		}
 		return err == nil
 	})
+	const paused = "the quorum stopped to go back to ZooKeeper, and served again after"
+	if got := incident(t, m); !strings.Contains(got, paused) {
+		t.Errorf("incident = %s; want %q", got, paused)
+	}
 	last := connect(t, server.Addr(), former.Session{Timeout: timeout}, 0) // it must survive the move back, too
 	run(t, m.Binary(), "leave", "--data-dir", m.DataDir(), data)
 	if err := m.Stop(); err != nil {
