@@ -3,6 +3,7 @@ package cli
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"net"
@@ -20,7 +21,7 @@ import (
 // maxHealthBytes limits how much of the response is read.
 const maxHealthBytes = 64 << 10
 
-const usualAdmin = "http://127.0.0.1:8080"
+const usualAdmin, usualAdminPort = "http://127.0.0.1:8080", 8080
 
 func healthCommand() *cobra.Command {
 	var admin string
@@ -44,8 +45,12 @@ Exit code: 0 yes; 1 no, or no answer.`,
 			if admin = cmp.Or(admin, adminOf(input.LookupEnv)); admin == "" {
 				admin = usualAdmin
 				// If there are several, the usual admin port decides.
-				if local, _, _ := thisMachine.find(); local != nil {
+				if local, _, err := thisMachine.find(); local != nil {
 					admin, transport = nearby.URL, local.Transport()
+				} else if errors.Is(err, nearby.ErrStranger) {
+					return err
+				} else if err := nearby.CheckPort(usualAdminPort); err != nil {
+					return fmt.Errorf("%w; to use it, name it with --admin", err)
 				}
 			}
 			path := "/readyz"

@@ -82,6 +82,12 @@ func (m machine) find() (*localServer, string, error) {
 	if s := m.at(m.usual); s != nil || len(m.servers()) == 0 {
 		return s, m.usual, nil
 	}
+	for _, usual := range resolve(m.usual) { // a ZooKeeper may belong to any user, but it has no socket
+		announced := slices.ContainsFunc(m.servers(), func(s nearby.Server) bool { return s.Serves(usual) })
+		if err := nearby.CheckPort(usual.Port()); announced && err != nil {
+			return nil, "", fmt.Errorf("%w; to use it, name it with --zk or --admin", err)
+		}
+	}
 	if c, err := net.DialTimeout("tcp", m.usual, nearbyTimeout); err == nil {
 		c.Close()
 		return nil, m.usual, nil

@@ -2,10 +2,13 @@ package nearby
 
 import (
 	"context"
+	"crypto/rand"
 	"encoding/json"
+	"errors"
 	"net"
 	"net/http"
 	"os"
+	"syscall"
 	"time"
 )
 
@@ -29,13 +32,17 @@ type About struct {
 // Listen announces a server whose clients connect to these addresses. The error matches errors.ErrUnsupported on
 // systems without abstract sockets.
 func Listen(clients []net.Addr) (net.Listener, error) {
-	name := prefix + clients[0].String()
+	name, suffix := prefix+clients[0].String(), ","+rand.Text()[:10]
 	for _, a := range clients[1:] {
-		if longer := name + "," + a.String(); len(longer) <= maxNameBytes {
+		if longer := name + "," + a.String(); len(longer)+len(suffix) <= maxNameBytes {
 			name = longer
 		}
 	}
-	return listen(name)
+	l, err := listen(name)
+	if errors.Is(err, syscall.EADDRINUSE) { // by somebody who does not have the client ports
+		return listen(name + suffix) // All ignores a part that is no address
+	}
+	return l, err
 }
 
 // allowedKey is the key of a request's context that holds About.Allowed.

@@ -3,6 +3,7 @@ package nearby
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"net"
@@ -14,6 +15,19 @@ import (
 
 // URL is the base of all requests that go through a Server's Transport.
 const URL = "http://localhost"
+
+// ErrStranger means that a socket or a port belongs to a user whom commands do not trust.
+var ErrStranger = errors.New("belongs neither to root, nor to you, nor to the service's user")
+
+// CheckPort returns an ErrStranger if an untrusted user listens on a TCP port of this machine.
+func CheckPort(port uint16) error {
+	for _, user := range listeners(port) {
+		if !trusted(user) {
+			return fmt.Errorf("the server on port %d %w, but to user %d", port, ErrStranger, user)
+		}
+	}
+	return nil
+}
 
 // Server is an hquorum server on this machine.
 type Server struct {
@@ -70,15 +84,19 @@ func (s Server) Transport() *http.Transport {
 	return &http.Transport{DialContext: s.dial, DisableKeepAlives: true}
 }
 
-// dial connects to the socket. It fails unless the socket's owner also owns the client ports, because any user can
-// bind any socket name.
+// dial connects to the socket. It fails unless the socket's owner is trusted, and also owns the client ports.
 func (s Server) dial(ctx context.Context, _, _ string) (net.Conn, error) {
 	c, err := new(net.Dialer).DialContext(ctx, "unix", s.socket)
 	if err != nil {
 		return nil, err
 	}
 	user, err := peer(c)
-	if err != nil || slices.ContainsFunc(s.clients, func(a netip.AddrPort) bool { return !listens(user, a.Port()) }) {
+	if err != nil || !trusted(user) {
+		c.Close()
+		return nil, fmt.Errorf("the socket %s %w", s.socket, ErrStranger)
+	}
+	foreign := func(a netip.AddrPort) bool { return !slices.Contains(listeners(a.Port()), user) }
+	if slices.ContainsFunc(s.clients, foreign) {
 		c.Close()
 		return nil, fmt.Errorf("the owner of the socket %s does not listen at %s", s.socket, s.Address())
 	}

@@ -80,3 +80,16 @@ func TestServerOnAllAddresses(t *testing.T) {
 		t.Errorf("got %s, want %s", got, want)
 	}
 }
+
+func TestServerWhoseNameIsTakenIsFound(t *testing.T) {
+	_, port := announce(t, About{DataDir: "/first"})
+	l, err := Listen([]net.Addr{port.Addr()})
+	if err != nil {
+		t.Fatalf("Listen = %v; want another name", err)
+	}
+	defer l.Close()
+	found := slices.DeleteFunc(All(), func(s Server) bool { return s.Address() != port.Addr().String() })
+	if len(found) != 2 {
+		t.Errorf("got %v; want two sockets for %v", found, port.Addr())
+	}
+}

@@ -7,6 +7,7 @@ import (
 	"iter"
 	"net"
 	"os"
+	"os/user"
 	"strconv"
 	"strings"
 	"syscall"
@@ -25,20 +26,21 @@ func sockets() (names []string) {
 	return names
 }
 
-// listens reports whether a user listens on a TCP port.
-func listens(user int, port uint16) bool {
+// listeners returns the users who listen on a TCP port, at any address.
+func listeners(port uint16) (users []int) {
 	const address, state, owner, listening = 1, 3, 7, "0A"
 	for _, file := range []string{"/proc/net/tcp", "/proc/net/tcp6"} {
 		for row := range table(file) {
 			if len(row) <= owner || row[state] != listening {
 				break // listeners come first
 			}
-			if strings.HasSuffix(row[address], fmt.Sprintf(":%04X", port)) && row[owner] == strconv.Itoa(user) {
-				return true
+			uid, err := strconv.Atoi(row[owner])
+			if err == nil && strings.HasSuffix(row[address], fmt.Sprintf(":%04X", port)) {
+				users = append(users, uid)
 			}
 		}
 	}
-	return false
+	return users
 }
 
 // table yields the rows of a file in /proc, without the heading. A file that cannot be read has no rows.
@@ -72,4 +74,19 @@ func peer(c net.Conn) (int, error) {
 		return 0, err
 	}
 	return int(who.Uid), nil
+}
+
+// The packages run the service as serviceUser. The image has no such user, but both give serviceDir to the server.
+const serviceUser, serviceDir = "hquorum", "/var/lib/hquorum"
+
+// trusted reports whether a user is root, the user of this process, or the service's user.
+func trusted(uid int) bool {
+	if uid == 0 || uid == os.Geteuid() {
+		return true
+	}
+	if service, err := user.Lookup(serviceUser); err == nil && service.Uid == strconv.Itoa(uid) {
+		return true
+	}
+	dir, err := os.Stat(serviceDir)
+	return err == nil && int(dir.Sys().(*syscall.Stat_t).Uid) == uid
 }

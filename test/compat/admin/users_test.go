@@ -1,0 +1,118 @@
+package admin
+
+import (
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/hquorum/hquorum/test/harness/peer"
+)
+
+// Users that need no account. service owns /var/lib/hquorum.
+const root, service, stranger = 0, 61001, 61002
+
+// host is a network and a /var/lib of the test's own, in which several users run hquorum.
+type host struct {
+	*testing.T
+	dir string
+	pid int // of the process that holds the namespaces
+}
+
+func newHost(t *testing.T, binary string) *host {
+	t.Helper()
+	dir, err := os.MkdirTemp("", "hquorum-users-") // other users cannot enter t.TempDir
+	if err != nil {
+		t.Fatal(err)
+	}
+	peer.EndWith(t, func() error { return os.RemoveAll(dir) })
+	script := fmt.Sprintf(`chmod 1777 "$1" && install "$2" "$1/hquorum" && ip link set lo up &&
+		mount -t tmpfs none /var/lib && install -d -o %d /var/lib/hquorum && echo && exec sleep 3600`, service)
+	holder := exec.CommandContext(t.Context(), "unshare", "--net", "--mount", "sh", "-c", script, "sh", dir, binary)
+	out, err := holder.StdoutPipe()
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := holder.Start(); err != nil {
+		t.Skipf("SKIPPED: no unshare: %v", err)
+	}
+	t.Cleanup(func() { _ = holder.Wait() }) // the end of the test kills it
+	if _, err := out.Read(make([]byte, 1)); err != nil {
+		t.Skip("SKIPPED: it takes root, ip and namespaces")
+	}
+	return &host{t, dir, holder.Process.Pid}
+}
+
+func (h *host) command(user int, args ...string) *exec.Cmd {
+	id := strconv.Itoa(user)
+	enter := []string{"-t", strconv.Itoa(h.pid), "-n", "-m", "-S", id, "-G", id, filepath.Join(h.dir, "hquorum")}
+	return exec.CommandContext(h.Context(), "nsenter", slices.Concat(enter, args)...)
+}
+
+// serve starts a user's server, and returns a function that kills it.
+func (h *host) serve(user int, port string, args ...string) (kill func()) {
+	h.Helper()
+	args = append(args, "--listen", "127.0.0.1:"+port, "--data-dir", h.dataDir(user, port))
+	server := h.command(user, append([]string{"serve"}, args...)...)
+	if err := server.Start(); err != nil {
+		h.Fatal(err)
+	}
+	kill = func() { _, _ = server.Process.Kill(), server.Wait() } // it may have ended before
+	h.Cleanup(kill)
+	eventually(h.T, func() (bool, any, any) {
+		out, err := h.command(user, "zk", "--zk", "127.0.0.1:"+port, "ls", "/").CombinedOutput()
+		return err == nil, string(out), "a server"
+	})
+	return kill
+}
+
+func (h *host) dataDir(user int, port string) string {
+	return filepath.Join(h.dir, fmt.Sprint(user, "-", port))
+}
+
+// expect runs a command as a user, and checks whether it succeeds and what it says.
+func (h *host) expect(user int, ok bool, want string, args ...string) {
+	h.Helper()
+	if out, err := h.command(user, args...).CombinedOutput(); (err == nil) != ok || !strings.Contains(string(out), want) {
+		h.Errorf("user %d runs %q: got %q, %v; want success: %v, and %q", user, args, out, err, ok, want)
+	}
+}
+
+// TestLocalSockets tries both sides of the abstract socket and of the one in the data directory, as several users.
+func TestLocalSockets(t *testing.T) {
+	if testing.Short() {
+		t.Skip("builds a server")
+	}
+	t.Parallel()
+	h := newHost(t, startHquorum(t).Binary())
+	const refusal = "belongs neither to root, nor to you, nor to the service's user"
+
+	kill := h.serve(stranger, "2181")
+	h.expect(stranger, true, "ok", "health")
+	h.expect(root, false, refusal, "health")
+	h.expect(root, false, refusal, "zk", "create", "/from-root")
+	h.expect(root, true, "zookeeper", "zk", "--zk", "127.0.0.1:2181", "ls", "/")
+	h.expect(root, false, "/var/lib/hquorum", "member", "status")
+	kill()
+
+	kill = h.serve(stranger, "3181", "--admin-listen", "127.0.0.1:8080")
+	h.expect(root, false, refusal, "health")
+	h.expect(root, false, "nothing listens", "zk", "create", "/from-root")
+	h.expect(root, true, "ok", "health", "--admin", "127.0.0.1:8080")
+
+	h.serve(service, "4181")
+	h.expect(root, true, "ok", "health")
+	h.expect(root, true, "", "zk", "create", "/from-root")
+	h.expect(root, true, "from-root", "zk", "--zk", "127.0.0.1:4181", "ls", "/")
+	kill()
+	h.expect(stranger, true, "ok", "health")
+	data := h.dataDir(service, "4181")
+	for _, user := range []int{root, service} {
+		h.expect(user, true, "", "member", "status", "--data-dir", data)
+	}
+	h.expect(stranger, false, "permission denied", "member", "status", "--data-dir", data)
+}
