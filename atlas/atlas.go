@@ -44,6 +44,9 @@ type Options struct {
 	// TTL is how long a location is kept that nothing speaks against: locate's if 0.
 	TTL time.Duration
 	RPC hbaserpc.Options
+	// ClusterRPC, if set, adapts RPC to the cluster under parent. Use it to keep credentials from
+	// clusters that any client of the quorum could have made up (hbaserpc.Options.MayLogIn).
+	ClusterRPC func(o hbaserpc.Options, parent string) hbaserpc.Options
 	// Call, if set, calls the servers of the regions that were found, and tells the Model
 	// how that went (SetProbes). Without it, an answer goes by what the Model knows.
 	Call func(ctx context.Context, servers []payload.ServerName)
@@ -54,8 +57,7 @@ type Options struct {
 type Atlas struct {
 	o      Options
 	quorum *lookup.Quorum
-	rpc    *hbaserpc.Client // to masters
-	turns  chan struct{}    // holds a token for each question under way
+	turns  chan struct{} // holds a token for each question under way
 
 	mu       sync.Mutex
 	closed   bool
@@ -66,13 +68,19 @@ type Atlas struct {
 type cluster struct {
 	locator *locate.Locator
 	catalog *catalog.Catalog
+	rpc     *hbaserpc.Client // to masters
+}
+
+func (c *cluster) close() {
+	c.locator.Close()
+	c.rpc.Close()
 }
 
 // New makes an Atlas. It must be closed.
 func New(o Options) *Atlas {
 	o.Timeout = cmp.Or(o.Timeout, defaultTimeout)
 	return &Atlas{
-		o: o, quorum: lookup.New(o.Model, o.Away), rpc: hbaserpc.NewClient(o.RPC), clusters: map[string]*cluster{},
+		o: o, quorum: lookup.New(o.Model, o.Away), clusters: map[string]*cluster{},
 		turns: make(chan struct{}, cmp.Or(o.AtOnce, defaultAtOnce)),
 	}
 }
@@ -85,9 +93,8 @@ func (a *Atlas) Close() {
 	a.clusters = nil
 	a.mu.Unlock()
 	for _, c := range clusters {
-		c.locator.Close()
+		c.close()
 	}
-	a.rpc.Close()
 }
 
 // cluster gives who answers for a cluster that the model knows. The error matches
@@ -110,13 +117,21 @@ func (a *Atlas) cluster(parent string) (*cluster, error) {
 	}
 	a.drop()
 	timeout := a.o.Timeout * 9 / 10 // so that they say what was in vain before a question ends
+	rpc := a.o.RPC
+	if a.o.ClusterRPC != nil {
+		rpc = a.o.ClusterRPC(rpc, parent)
+	}
 	locator, err := locate.New(locate.Options{
-		Model: a.o.Model, Away: a.o.Away, Parent: parent, TTL: a.o.TTL, MaxRegions: mostRegions, Timeout: timeout, RPC: a.o.RPC, Log: a.o.Log,
+		Model: a.o.Model, Away: a.o.Away, Parent: parent, TTL: a.o.TTL, MaxRegions: mostRegions, Timeout: timeout,
+		RPC: rpc, Log: a.o.Log,
 	})
 	if err != nil {
 		return nil, err
 	}
-	c := &cluster{locator, catalog.New(catalog.Options{Model: a.o.Model, Away: a.o.Away, Parent: parent, RPC: a.rpc, Timeout: timeout})}
+	c := &cluster{locator: locator, rpc: hbaserpc.NewClient(rpc)}
+	c.catalog = catalog.New(catalog.Options{
+		Model: a.o.Model, Away: a.o.Away, Parent: parent, RPC: c.rpc, Timeout: timeout,
+	})
 	a.clusters[parent] = c
 	return c, nil
 }
@@ -126,7 +141,7 @@ func (a *Atlas) drop() {
 	for parent, c := range a.clusters {
 		if _, err := a.quorum.Cluster(parent); err != nil || len(a.clusters) >= mostClusters {
 			delete(a.clusters, parent)
-			c.locator.Close()
+			c.close()
 		}
 	}
 }

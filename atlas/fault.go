@@ -9,6 +9,7 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/hbaserpc"
+	"github.com/hquorum/hquorum/internal/hbase/lookup"
 	"github.com/hquorum/hquorum/locate"
 )
 
@@ -115,6 +116,8 @@ func (a asked) fault(server payload.ServerName, err error) Fault {
 // should be; empty where that is not what is wrong.
 func unproved(err error) string {
 	switch {
+	case errors.As(err, new(*lookup.UntrustedError)):
+		return lookup.TrustAdvice
 	case hbaserpc.HasClass(err, hbaserpc.AccessDenied):
 		return "HBase requires Kerberos: run kinit, or pass --keytab FILE; add --hbase-principal if its servers are not " +
 			hbaserpc.DefaultPrincipal + ", and --krb5-conf if that file is not in /etc"

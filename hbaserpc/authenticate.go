@@ -83,8 +83,10 @@ func (c *Client) authenticate(ctx context.Context, n net.Conn, addr string) (str
 		if err != nil {
 			return "", nil, fmt.Errorf("%w: %w", ErrAuthentication, err)
 		}
-		if done && exchange.Layer() == nil && c.o.TLS == nil && c.o.Indirect != nil && c.o.Indirect(addr) {
-			return "", nil, errIndirect
+		if done {
+			if err := c.mayFinish(addr, exchange.Layer() != nil || c.o.TLS != nil); err != nil {
+				return "", nil, err
+			}
 		}
 		out = append(binary.BigEndian.AppendUint32(out, uint32(len(token))), token...)
 		if _, err := n.Write(out); err != nil {
@@ -104,8 +106,22 @@ func (c *Client) authenticate(ctx context.Context, n net.Conn, addr string) (str
 	}
 }
 
+// mayFinish returns why the last token of a login must not be sent to addr, or nil.
+func (c *Client) mayFinish(addr string, protected bool) error {
+	if !protected && c.o.Indirect != nil && c.o.Indirect(addr) {
+		return errIndirect
+	}
+	if err := c.o.MayLogIn(protected); err != nil {
+		return fmt.Errorf("%w: %w", ErrAuthentication, err)
+	}
+	return nil
+}
+
 // exchange begins one with the principal of a server, whose host is put for _HOST.
 func (c *Client) exchange(ctx context.Context, addr string) (*kerberos.Exchange, error) {
+	if err := c.o.MayLogIn(true); err != nil {
+		return nil, err
+	}
 	host, _, err := net.SplitHostPort(addr)
 	if err != nil {
 		return nil, err

@@ -44,6 +44,10 @@ type Options struct {
 	// could pass a login by Kerberos on to the real server and then take over the connection. So the login is given
 	// up there, unless the server insists on integrity or privacy, or TLS has verified it.
 	Indirect func(addr string) bool
+	// MayLogIn, if set, is asked twice in each login by Kerberos, which its error ends: with true before anything is
+	// sent, and before the last token with whether integrity, privacy or TLS protects the connection. Only such
+	// protection keeps the other side from passing the login on.
+	MayLogIn func(protected bool) error
 	// TLS, if set, is spoken on all connections (hbase.server.netty.tls.enabled). Without a ServerName, a server's
 	// certificate must have the host of its address.
 	TLS *tls.Config
@@ -98,6 +102,9 @@ func NewClient(o Options) *Client {
 	o.MaxFrame = cmp.Or(o.MaxFrame, defaultMaxFrame)
 	if o.Dial == nil {
 		o.Dial = new(net.Dialer).DialContext
+	}
+	if o.MayLogIn == nil {
+		o.MayLogIn = func(bool) error { return nil }
 	}
 	if o.User == "" {
 		o.User = "hquorum"

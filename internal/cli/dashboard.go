@@ -80,6 +80,7 @@ There is no login: keep it on a loopback address, or behind a proxy with a login
 			return serveDashboard(cmd.Context(), address, hosts, web.Options{
 				Lookout: l,
 				HBase:   hbase.Options(log),
+				Named:   parents,
 				Checks:  checks,
 				NoPast:  "a running ZooKeeper does not show its past; hquorum dashboard --zk-data DIR reads it from its data directory",
 				Log:     log.With().Strs("quorum", servers).Logger(),

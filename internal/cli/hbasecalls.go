@@ -32,8 +32,17 @@ func (o *options) call(ctx context.Context, l *lookout.Lookout, wanted probe.Wan
 		return
 	}
 	probe.New(probe.Options{
-		Model: l.Model(), Parent: o.cluster, RPC: o.hbase.Options(zerolog.Nop()), Changed: l.Reexamine,
+		Model: l.Model(), Parent: o.cluster, Named: o.named(), RPC: o.hbase.Options(zerolog.Nop()),
+		Changed: l.Reexamine,
 	}).Once(ctx, o.timeout, wanted)
+}
+
+// named returns the parent of the cluster that the user has named, if any.
+func (o *options) named() []string {
+	if o.cluster == "" {
+		return nil
+	}
+	return []string{o.cluster}
 }
 
 // caller returns a function for atlas.Options.Call.

@@ -17,6 +17,7 @@ import (
 	"github.com/hquorum/hquorum/api"
 	"github.com/hquorum/hquorum/atlas"
 	"github.com/hquorum/hquorum/hbasemodel/zksource"
+	"github.com/hquorum/hquorum/internal/hbase/lookup"
 	"github.com/hquorum/hquorum/lookout"
 )
 
@@ -60,6 +61,7 @@ func (o *options) connectZK(ctx context.Context, parents []string) (*apiClient, 
 	}
 	if o.hbase != nil {
 		asking.RPC, asking.Call = o.hbase.Options(zerolog.Nop()), o.caller(l)
+		asking.ClusterRPC = lookup.Trust{Model: l.Model(), Named: o.named()}.Options
 	}
 	a := serveAPI(ctx, l, atlas.New(asking))
 	a.source, a.identity, a.patience = strings.Join(o.zk, ","), o.credentials.String(), o.timeout

@@ -128,6 +128,7 @@ func (p *process) serveAdmin(ctx context.Context, group *errgroup.Group, seen *l
 	site := web.New(ctx, web.Options{
 		Lookout: seen,
 		HBase:   p.HBase,
+		Named:   p.Config.ZnodeParents,
 		Checks:  web.Checks{On: p.Config.HBaseChecks, Networks: networks, Server: p.server.Server},
 		Past:    files,
 		NoPast:  "this hquorum keeps no history: set --keep-history and, with your own etcd, --history-dir",

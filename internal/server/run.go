@@ -18,8 +18,10 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/hquorum/hquorum/backend"
+	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbaserpc"
 	"github.com/hquorum/hquorum/internal/base/signals"
+	"github.com/hquorum/hquorum/internal/hbase/lookup"
 	"github.com/hquorum/hquorum/internal/member/peerport"
 	"github.com/hquorum/hquorum/internal/migrate/join"
 	"github.com/hquorum/hquorum/internal/server/config"
@@ -56,7 +58,8 @@ type process struct {
 	admin       *adminPort
 	zxidFile    *zxidFile
 	server      *instance.Instance
-	portProblem atomic.Pointer[error] // why the client ports are not open yet
+	model       atomic.Pointer[hbasemodel.Model] // an empty one until the lookout exists
+	portProblem atomic.Pointer[error]            // why the client ports are not open yet
 }
 
 // Run serves until a signal arrives, ctx ends, or the server fails.
@@ -64,6 +67,7 @@ func Run(ctx context.Context, o Options) (err error) {
 	ctx, stop := signals.Serving(ctx)
 	defer stop()
 	p := &process{Options: o}
+	p.model.Store(hbasemodel.New(hbasemodel.Options{}))
 	defer func() { err = errors.Join(err, p.close()) }()
 	if err := p.prepare(ctx); err != nil {
 		return err
@@ -211,7 +215,7 @@ func (p *process) configure(ctx context.Context, s *instance.Instance) (c shim.C
 	c.RequireData = c.RequireData || restoreBegun(p.Config)
 	c.Relay = p.ports.relay
 	c.AwaitListener, c.PortProblem = true, p.missingPort
-	c.LastReport = instance.LastReport(p.HBase)
+	c.LastReport = instance.LastReport(p.hbaseOptions)
 	c.Audit = p.trail
 	c.Tracer = p.tracer
 	c.Starting = p.starting.setReason
@@ -224,6 +228,11 @@ func (p *process) configure(ctx context.Context, s *instance.Instance) (c shim.C
 	c.FirstReleaseGone = func() bool { return p.Config.ConvertAtOnce || s.Backend.Upgraded() }
 	p.starting.setReason("loading the data")
 	return c, err
+}
+
+// hbaseOptions returns how to call the servers of the cluster under parent.
+func (p *process) hbaseOptions(parent string) hbaserpc.Options {
+	return lookup.Trust{Model: p.model.Load(), Named: p.Config.ZnodeParents}.Options(p.HBase, parent)
 }
 
 // serve starts all long-running goroutines in group. running is the group's context.
@@ -245,6 +254,7 @@ func (p *process) serve(running context.Context, group *errgroup.Group) error {
 	if err != nil {
 		return err
 	}
+	p.model.Store(seen.Model())
 	p.admin.pause() // clients are served a moment before the admin handlers are ready
 	p.trail.Started()
 	p.serveClients(running, group, func(from, until time.Time) { paused("move", from, until) })

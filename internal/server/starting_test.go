@@ -125,7 +125,7 @@ func TestStartingNamesALostMajority(t *testing.T) {
 	for reason, want := range map[string]string{
 		"opening the database": `"problems":[]`, "the quorum needs 2 of its 3 members": `"rule":"Q1"`,
 	} {
-		s, w := newStarting(config.Options{}, nil), httptest.NewRecorder()
+		s, w := newStarting(config.Options{}, &credentials{}, nil), httptest.NewRecorder()
 		s.setReason(reason)
 		s.ServeHTTP(w, httptest.NewRequest(http.MethodGet, "/v1/members", nil))
 		if got := w.Body.String(); w.Code != http.StatusServiceUnavailable || !strings.Contains(got, want) {

@@ -1,5 +1,5 @@
 // Package lookup holds what the packages locate, catalog and atlas share: a model of the quorum, which may be
-// unreachable, and a way to call HBase servers, which may not answer.
+// unreachable, a way to call HBase servers, which may not answer, and the rule for which of them get a Kerberos login.
 package lookup
 
 import (

@@ -15,6 +15,7 @@ import (
 
 // cluster is a Prober's state for one HBase cluster.
 type cluster struct {
+	*caller // set while Run or Once runs
 	parent  string
 	targets map[payload.ServerName]*target
 	active  *target // nil if no master is active
@@ -121,8 +122,8 @@ func (p *Prober) forget(c *cluster, t *target) {
 			return
 		}
 	}
-	p.routes.Delete(t.name.Address())
-	p.rpc.Forget(t.name.Address())
+	c.routes.Delete(t.name.Address())
+	c.rpc.Forget(t.name.Address())
 }
 
 func (p *Prober) forgetServers(c *cluster) {

@@ -6,7 +6,7 @@
 //   - it only reads;
 //   - a server is visited at most once in 30 s, by one member on behalf of the whole quorum;
 //   - every call has a deadline, and the number of concurrent visits is bounded;
-//   - it connects only where package reach allows it;
+//   - it connects only where package reach allows it, and logs in only where lookup.Trust does;
 //   - after a server has refused a login, it does not try again for an hour. If that server is the master, it does not
 //     log in to the region servers at all.
 //

@@ -15,6 +15,7 @@ import (
 	"github.com/hquorum/hquorum/hbaserpc"
 	"github.com/hquorum/hquorum/internal/base/duration"
 	"github.com/hquorum/hquorum/internal/base/reach"
+	"github.com/hquorum/hquorum/internal/hbase/lookup"
 	"github.com/hquorum/hquorum/kerberos"
 )
 
@@ -30,7 +31,7 @@ func skipped(why string) *failure { return &failure{kind: hbasemodel.FailureSkip
 
 // reach does what a new client does first: it resolves the server's name and connects to its port. The connection for
 // calls would not notice that either has stopped working, because it stays open.
-func (p *Prober) reach(ctx context.Context, name payload.ServerName, origin netip.Addr) *failure {
+func (p *Prober) reach(ctx context.Context, by *caller, name payload.ServerName, origin netip.Addr) *failure {
 	resolving, cancel := context.WithTimeout(ctx, p.deadline)
 	defer cancel()
 	named, err := p.o.Resolve(resolving, name.Host)
@@ -43,7 +44,7 @@ func (p *Prober) reach(ctx context.Context, name payload.ServerName, origin neti
 		var guess netip.Addr
 		guess, named = reach.Addresses(named, origin, p.quorum.Networks)
 		switch {
-		case guess.IsValid() && p.connect(ctx, name, guess, true) == nil:
+		case guess.IsValid() && p.connect(ctx, by, name, guess, true) == nil:
 			return nil
 		case len(named) == 0 && origin.IsValid():
 			return skipped(fmt.Sprintf("it connects from %s, which is not the address of its name; %s",
@@ -54,28 +55,17 @@ func (p *Prober) reach(ctx context.Context, name payload.ServerName, origin neti
 	}
 	var f *failure
 	for _, ip := range named {
-		if f = p.connect(ctx, name, ip.Unmap(), false); f == nil {
+		if f = p.connect(ctx, by, name, ip.Unmap(), false); f == nil {
 			break
 		}
 	}
 	return f
 }
 
-// route is where a server has accepted a connection.
-type route struct {
-	address string // ip:port
-	guessed bool   // the server's name does not resolve to it
-}
-
-// routeTo returns the route to a host:port, the zero value if there is none.
-func (p *Prober) routeTo(name string) route {
-	stored, _ := p.routes.Load(name)
-	r, _ := stored.(route)
-	return r
-}
-
 // connect tries a server's port at one address. If that works, later calls use this address.
-func (p *Prober) connect(ctx context.Context, name payload.ServerName, ip netip.Addr, guessed bool) *failure {
+func (p *Prober) connect(
+	ctx context.Context, by *caller, name payload.ServerName, ip netip.Addr, guessed bool,
+) *failure {
 	ctx, cancel := context.WithTimeout(ctx, p.deadline/2)
 	defer cancel()
 	address := netip.AddrPortFrom(ip, name.Port).String()
@@ -84,7 +74,7 @@ func (p *Prober) connect(ctx context.Context, name payload.ServerName, ip netip.
 	switch {
 	case err == nil:
 		_ = c.Close() // nothing was sent
-		p.routes.Store(name.Address(), route{address, guessed})
+		by.routes.Store(name.Address(), route{address, guessed})
 		return nil
 	case errors.Is(err, syscall.ECONNREFUSED):
 		f.detail = address + " refuses it"
@@ -98,20 +88,14 @@ func (p *Prober) connect(ctx context.Context, name payload.ServerName, ip netip.
 	return f
 }
 
-// dialReached connects to a server at the address that reach has found, whatever its name resolves to by now.
-func (p *Prober) dialReached(ctx context.Context, network, name string) (net.Conn, error) {
-	address := p.routeTo(name).address
-	if address == "" {
-		return nil, errors.New("the server has left")
-	}
-	return p.o.RPC.Dial(ctx, network, address)
-}
-
 // failureOf returns the failure that a call's error indicates, or nil if the server is healthy. Most exceptions count
 // as answers. answered means that the server has answered before.
 func (p *Prober) failureOf(err error, answered bool) *failure {
 	silent := func(how string) *failure { return &failure{kind: hbasemodel.FailureSilent, detail: how} }
+	var untrusted *lookup.UntrustedError
 	switch {
+	case errors.As(err, &untrusted):
+		return &failure{hbasemodel.FailureSkipped, untrusted.Error() + "; " + lookup.TrustAdvice, loginRetryDelay}
 	case hbaserpc.HasClass(err, hbaserpc.AccessDenied, hbaserpc.FatalConnection),
 		errors.Is(err, hbaserpc.ErrAuthentication):
 		const advice = "; for Kerberos, run kinit or set HQUORUM_KEYTAB; for TLS, set HQUORUM_HBASE_CACERT"

@@ -27,6 +27,7 @@ const (
 // interview is one visit to the active master.
 type interview struct {
 	*Prober
+	*caller
 	parent string
 	name   payload.ServerName
 	since  time.Time
@@ -37,14 +38,9 @@ type interview struct {
 	lost bool
 }
 
-func (p *Prober) callMaster(ctx context.Context, at payload.ServerName, method string, in, out hbaserpc.Message) error {
-	_, err := p.rpc.Call(ctx, at.Address(), hbaserpc.MasterService, method, in, nil, out)
-	return err
-}
-
 // masterVisit returns the next visit to the active master.
 func (p *Prober) masterVisit(c *cluster, t *target) visit {
-	i := &interview{Prober: p, parent: c.parent, name: t.name, since: t.since, denied: t.denied}
+	i := &interview{Prober: p, caller: c.caller, parent: c.parent, name: t.name, since: t.since, denied: t.denied}
 	if c.master != nil && c.master.Epoch == t.epoch {
 		i.before = c.master
 	}
@@ -54,7 +50,7 @@ func (p *Prober) masterVisit(c *cluster, t *target) visit {
 		// Most calls succeed while the master initializes, or wait for a system table while its region moves. This one
 		// does neither. It asks about a procedure that cannot exist.
 		none := &hbaserpc.Procedure{ID: math.MaxInt64}
-		err := p.callMaster(ctx, i.name, "getProcedureResult", none, &hbaserpc.Empty{})
+		err := i.callMaster(ctx, i.name, "getProcedureResult", none, &hbaserpc.Empty{})
 		if m.Readiness.State = i.stateOf(err); m.Readiness.State == "" {
 			return nil, err
 		}

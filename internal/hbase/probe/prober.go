@@ -48,6 +48,8 @@ type Options struct {
 	Model *hbasemodel.Model
 	// Parent limits the Prober to one cluster, if it is set.
 	Parent string
+	// Named are the parents of the clusters that the operator has named. See lookup.Trust.
+	Named []string
 	// RPC has the credentials. Its Dial is given IP addresses.
 	RPC hbaserpc.Options
 	// Changed, if set, is called after the Prober has updated the Model.
@@ -79,13 +81,10 @@ type Prober struct {
 	// These are set while Run or Once runs.
 	pace
 	quorum           *Quorum // nil during Once
-	rpc              *hbaserpc.Client
 	visits           sync.WaitGroup
 	masters, servers chan struct{} // hold a token for each visit under way
 	results          chan func()   // record what a visit has found
 	underWay         int
-
-	routes sync.Map // by host:port
 }
 
 // New returns a Prober.
@@ -104,17 +103,19 @@ func New(o Options) *Prober {
 	}
 }
 
-// begin sets up the RPC client. It returns the context for visits, and a function that cancels them and waits.
+// begin sets up the callers. It returns the context for visits, and a function that cancels them and waits.
 func (p *Prober) begin(ctx context.Context, at pace) (context.Context, func()) {
-	rpc := p.o.RPC
-	rpc.Dial, rpc.ConnectTimeout, rpc.CallTimeout = p.dialReached, at.deadline, at.deadline
-	rpc.Indirect = func(name string) bool { return p.routeTo(name).guessed }
-	p.pace, p.rpc = at, hbaserpc.NewClient(rpc)
+	p.pace = at
+	for parent, c := range p.clusters {
+		c.caller = p.newCaller(parent)
+	}
 	ctx, cancel := context.WithCancel(ctx)
 	return ctx, func() {
 		cancel()
 		p.visits.Wait()
-		p.rpc.Close()
+		for _, c := range p.clusters {
+			c.rpc.Close()
+		}
 		p.underWay = 0
 	}
 }
@@ -218,12 +219,15 @@ func (p *Prober) findClusters() {
 	for parent, c := range p.clusters {
 		if !slices.Contains(parents, parent) {
 			p.forgetServers(c)
+			c.rpc.Close()
 			delete(p.clusters, parent)
 		}
 	}
 	for _, parent := range parents {
 		if p.clusters[parent] == nil {
-			p.clusters[parent] = &cluster{parent: parent, targets: map[payload.ServerName]*target{}, changed: true}
+			p.clusters[parent] = &cluster{
+				caller: p.newCaller(parent), parent: parent, targets: map[payload.ServerName]*target{}, changed: true,
+			}
 		}
 	}
 }
@@ -259,7 +263,7 @@ func (p *Prober) launch(ctx context.Context, c *cluster, t *target, turns chan s
 			return
 		}
 		began, record := time.Now(), func() {}
-		f := p.reach(ctx, name, origin)
+		f := p.reach(ctx, c.caller, name, origin)
 		if f == nil && barred != nil {
 			f = barred
 		} else if f == nil {

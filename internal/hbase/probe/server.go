@@ -18,7 +18,7 @@ import (
 func (p *Prober) serverVisit(c *cluster, t *target) visit {
 	if t.backup {
 		return func(ctx context.Context) (func(), error) {
-			return nil, p.callMaster(ctx, t.name, "IsMasterRunning", &hbaserpc.Empty{}, &hbaserpc.Empty{})
+			return nil, c.callMaster(ctx, t.name, "IsMasterRunning", &hbaserpc.Empty{}, &hbaserpc.Empty{})
 		}
 	}
 	if meta := p.meta(c); meta != nil && meta.Server == t.name && c.known != nil {
@@ -27,7 +27,7 @@ func (p *Prober) serverVisit(c *cluster, t *target) visit {
 	return func(ctx context.Context) (func(), error) {
 		// An empty batch does nothing, but waits in the same queue as the requests of clients.
 		in, out := &hbaserpc.MultiRequest{}, &hbaserpc.Empty{}
-		_, err := p.rpc.Call(ctx, t.name.Address(), hbaserpc.ClientService, "Multi", in, nil, out)
+		_, err := c.rpc.Call(ctx, t.name.Address(), hbaserpc.ClientService, "Multi", in, nil, out)
 		return nil, err
 	}
 }
@@ -74,7 +74,7 @@ func (p *Prober) sweepVisit(c *cluster, server payload.ServerName) visit {
 	return func(ctx context.Context) (func(), error) {
 		ctx, cancel := context.WithTimeout(ctx, p.deadline)
 		defer cancel()
-		regions, next, err := locate.Sweep(ctx, p.rpc, server, from, rows)
+		regions, next, err := locate.Sweep(ctx, c.rpc, server, from, rows)
 		if len(regions) > 0 && errors.Is(err, context.DeadlineExceeded) { // the server answers, but slowly
 			next, err = regions[len(regions)-1].Name, nil
 		}

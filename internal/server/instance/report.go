@@ -20,17 +20,21 @@ var errNoReports = errors.New("no active master gets reports from it")
 type finder = func(znode.Path) (name, address string)
 
 // LastReport returns a shim.Config.LastReport that asks HBase's active master when a region server last reported.
+// options returns how to call the servers of a cluster.
 //
 // It connects only to the address that crash detection has approved. If the master's name does not resolve to that
 // address, the machine there could relay a Kerberos login to the real master. The call then fails, unless SASL
 // integrity, SASL privacy or TLS protects the connection.
-func LastReport(o hbaserpc.Options) func(context.Context, znode.Path, finder) (time.Time, error) {
+func LastReport(
+	options func(parent string) hbaserpc.Options,
+) func(context.Context, znode.Path, finder) (time.Time, error) {
 	return func(ctx context.Context, of znode.Path, find finder) (time.Time, error) {
 		master, address := find(ProcessCluster(of).Child("master"))
 		if master == "" || of.Parent().Name() != root.RegionServers {
 			return time.Time{}, errNoReports
 		}
-		direct := o // Kerberos needs the name, but only the address is known to be the master's
+		direct := options(string(ProcessCluster(of)))
+		// Kerberos needs the name, but only the address is known to be the master's.
 		direct.Dial = func(ctx context.Context, network, _ string) (net.Conn, error) {
 			return new(net.Dialer).DialContext(ctx, network, address)
 		}

@@ -44,14 +44,15 @@ func TestLastReport(t *testing.T) {
 	for of, want := range map[znode.Path]int64{
 		"/z/hbase/rs/b,1,1": 2000, "/z/hbase/rs/b,1,2": 0, "/other/rs/b,1,1": 0, "/z/hbase/backup-masters/b,1,1": 0,
 	} {
-		got, err := LastReport(hbaserpc.Options{})(t.Context(), of, find)
+		got, err := LastReport(func(string) hbaserpc.Options { return hbaserpc.Options{} })(t.Context(), of, find)
 		if (err != nil) != (want == 0) || err == nil && got.UnixMilli() != want {
 			t.Errorf("%s: got %d, %v, want %d", of, got.UnixMilli(), err, want)
 		}
 	}
 }
 
-// A machine that the master's name does not resolve to gets no Kerberos login that it could relay.
+// A machine that the master's name does not resolve to gets no Kerberos login that it could relay. Neither does a
+// cluster that is not trusted.
 func TestLastReportLogsInOnlyAtTheNamedAddress(t *testing.T) {
 	const principal = "hbase/master"
 	realm := kerberostest.New(t, principal, "ops")
@@ -60,7 +61,17 @@ func TestLastReportLogsInOnlyAtTheNamedAddress(t *testing.T) {
 		return kerberos.Open(kerberos.Options{Cache: realm.Cache, Config: realm.Config})
 	}
 	// The names are IP addresses, so the test needs no DNS. LastReport does not connect to them.
-	for name, want := range map[string]bool{"127.0.0.1:16000": true, "127.0.0.2:16000": false} {
+	for _, c := range []struct {
+		name          string
+		trusted, want bool
+	}{{"127.0.0.1:16000", true, true}, {"127.0.0.2:16000", true, false}, {"127.0.0.1:16000", false, false}} {
+		name, want := c.name, c.want
+		o.MayLogIn = func(protected bool) error {
+			if !c.trusted && !protected {
+				return errors.New("untrusted")
+			}
+			return nil
+		}
 		master, err := sasl.Open(sasl.Options{Keytab: realm.Keytab, Principal: principal, Log: zerolog.Nop()})
 		if err != nil {
 			t.Fatal(err)
@@ -72,7 +83,7 @@ func TestLastReportLogsInOnlyAtTheNamedAddress(t *testing.T) {
 		loggedIn := make(chan bool, 1)
 		go func() { loggedIn <- acceptLogin(l, master) }()
 		find := func(znode.Path) (string, string) { return name, l.Addr().String() }
-		_, err = LastReport(o)(t.Context(), "/hbase/rs/a,1,1", find)
+		_, err = LastReport(func(string) hbaserpc.Options { return o })(t.Context(), "/hbase/rs/a,1,1", find)
 		l.Close()
 		if got := <-loggedIn; got != want || !want && !errors.Is(err, hbaserpc.ErrAuthentication) {
 			t.Errorf("%s at %s: got login %v and %v, want login %v", name, l.Addr(), got, err, want)

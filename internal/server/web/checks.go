@@ -34,7 +34,7 @@ func check(ctx context.Context, o Options) {
 	}
 	log := o.Log.With().Str("part", "checks").Logger()
 	o.HBase.Log = log
-	probe.New(probe.Options{Model: l.Model(), RPC: o.HBase, Changed: l.Reexamine, Log: log}).Run(ctx, q)
+	probe.New(probe.Options{Model: l.Model(), Named: o.Named, RPC: o.HBase, Changed: l.Reexamine, Log: log}).Run(ctx, q)
 }
 
 // origins returns the client address of each session. server may be nil. If it is not, the result includes the

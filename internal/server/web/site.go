@@ -17,6 +17,7 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel/shimsource"
 	"github.com/hquorum/hquorum/hbaserpc"
 	"github.com/hquorum/hquorum/internal/base/version"
+	"github.com/hquorum/hquorum/internal/hbase/lookup"
 	"github.com/hquorum/hquorum/internal/history/past"
 	"github.com/hquorum/hquorum/internal/shim/admin"
 	"github.com/hquorum/hquorum/lookout"
@@ -39,7 +40,9 @@ type Options struct {
 	// Lookout provides the quorum's current or last known state.
 	Lookout *lookout.Lookout
 	// HBase configures the calls to HBase's servers.
-	HBase  hbaserpc.Options
+	HBase hbaserpc.Options
+	// Named are the parents of the clusters that the operator has named. See lookup.Trust.
+	Named  []string
 	Checks Checks
 	// Past names the files from which earlier moments are read. Its At is ignored. If its Dir is empty, requests for
 	// the past get the error message NoPast.
@@ -73,10 +76,11 @@ func New(ctx context.Context, o Options) *Site {
 		rpc := o.HBase
 		rpc.Log = o.Log.With().Str("part", "atlas").Logger()
 		s.lookups = atlas.New(atlas.Options{
-			Model: o.Lookout.Model(),
-			Away:  o.Lookout.Away,
-			RPC:   rpc,
-			Log:   rpc.Log,
+			Model:      o.Lookout.Model(),
+			Away:       o.Lookout.Away,
+			RPC:        rpc,
+			ClusterRPC: lookup.Trust{Model: o.Lookout.Model(), Named: o.Named}.Options,
+			Log:        rpc.Log,
 		})
 	}
 	s.Present = show(ctx, o.Lookout, s.lookups, o.Past.Dir, o.Log)

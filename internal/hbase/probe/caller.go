@@ -1,0 +1,54 @@
+package probe
+
+import (
+	"context"
+	"errors"
+	"net"
+	"sync"
+
+	"github.com/hquorum/hquorum/hbasemodel/payload"
+	"github.com/hquorum/hquorum/hbaserpc"
+	"github.com/hquorum/hquorum/internal/hbase/lookup"
+)
+
+// caller calls the servers of one cluster. Clusters share neither connections nor routes, because one that a client has
+// made up can name the servers of another.
+type caller struct {
+	rpc    *hbaserpc.Client
+	routes sync.Map // by host:port
+}
+
+// route is where a server has accepted a connection.
+type route struct {
+	address string // ip:port
+	guessed bool   // the server's name does not resolve to it
+}
+
+// newCaller returns a caller for the cluster under parent. Its rpc must be closed.
+func (p *Prober) newCaller(parent string) *caller {
+	c, o := &caller{}, lookup.Trust{Model: p.o.Model, Named: p.o.Named}.Options(p.o.RPC, parent)
+	o.ConnectTimeout, o.CallTimeout = p.deadline, p.deadline
+	o.Indirect = func(name string) bool { return c.routeTo(name).guessed }
+	// It connects to the address that reach has found, whatever the name resolves to by now.
+	o.Dial = func(ctx context.Context, network, name string) (net.Conn, error) {
+		address := c.routeTo(name).address
+		if address == "" {
+			return nil, errors.New("the server has left")
+		}
+		return p.o.RPC.Dial(ctx, network, address)
+	}
+	c.rpc = hbaserpc.NewClient(o)
+	return c
+}
+
+// routeTo returns the route to a host:port, the zero value if there is none.
+func (c *caller) routeTo(name string) route {
+	stored, _ := c.routes.Load(name)
+	r, _ := stored.(route)
+	return r
+}
+
+func (c *caller) callMaster(ctx context.Context, at payload.ServerName, method string, in, out hbaserpc.Message) error {
+	_, err := c.rpc.Call(ctx, at.Address(), hbaserpc.MasterService, method, in, nil, out)
+	return err
+}
