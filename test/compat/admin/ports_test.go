@@ -8,6 +8,8 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+
+	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
 // TestNoPortOfAQuorum, CVE-2023-44981: whoever reached ZooKeeper's port for other
@@ -26,6 +28,35 @@ func TestNoPortOfAQuorum(t *testing.T) {
 	slices.Sort(want)
 	if got := listening(t, server.Pid()); !slices.Equal(got, want) {
 		t.Errorf("it listens on %q, wanted are %q", got, want)
+	}
+}
+
+// TestPortsOfAMember: a member has a peer port, too, and its etcd has none for clients. Only --pprof serves profiles.
+func TestPortsOfAMember(t *testing.T) {
+	if testing.Short() {
+		t.Skip("builds a server")
+	}
+	if _, err := os.Stat("/proc/self/net/tcp"); err != nil {
+		t.Skip("SKIPPED: no /proc")
+	}
+	t.Parallel()
+	members, err := peer.StartHquorumCluster(t.Context(), 3, peer.HquorumOptions{Admin: true})
+	if err != nil {
+		t.Fatal(err)
+	}
+	peers := strings.Split(members[0].Option("--members"), ",")
+	for i, m := range members {
+		peer.Own(t, m)
+		_, address, _ := strings.Cut(peers[i], "=")
+		want := []string{port(t, m.Addr()), port(t, m.AdminAddr()), port(t, address)}
+		if got := listening(t, m.Pid()); !slices.Equal(got, slices.Sorted(slices.Values(want))) {
+			t.Errorf("member %d listens on %q; want %q", i, got, want)
+		}
+	}
+	for server, want := range map[*peer.Hquorum]bool{members[0]: false, startHquorum(t, "--pprof"): true} {
+		if status, _ := get(t, "http://"+server.AdminAddr()+"/debug/pprof/cmdline"); (status == 200) != want {
+			t.Errorf("/debug/pprof/cmdline = %d; want an answer: %v", status, want)
+		}
 	}
 }
 
