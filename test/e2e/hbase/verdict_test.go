@@ -48,7 +48,8 @@ var masterHears = step{"the master tells when a region server has reported", fun
 	address := fmt.Sprint("127.0.0.1:", master.Port)
 	var first time.Time
 	return s.await(spare, "a later report", func(ctx context.Context) (bool, error) {
-		at, err := instance.LastReport(hbaserpc.Options{})(ctx, znode.Path("/hbase/rs/"+status.RegionServers[0]),
+		plain := func(string) hbaserpc.Options { return hbaserpc.Options{} }
+		at, err := instance.LastReport(plain)(ctx, znode.Path("/hbase/rs/"+status.RegionServers[0]),
 			func(znode.Path) (string, string) { return address, address })
 		if first.IsZero() {
 			first = at
