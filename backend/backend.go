@@ -5,36 +5,41 @@ import (
 	"errors"
 	"net"
 	"net/http"
+	"slices"
 	"strings"
-	"sync/atomic"
 
-	"github.com/hquorum/hquorum/internal/shim/relay"
-	"github.com/hquorum/hquorum/shim/store"
+	"github.com/hquorum/hquorum/internal/base/control"
+	"github.com/hquorum/hquorum/internal/etcd/embedded"
+	"github.com/hquorum/hquorum/internal/etcd/fault"
+	"github.com/hquorum/hquorum/internal/etcd/remote"
+	"github.com/hquorum/hquorum/internal/member/life"
+	"github.com/hquorum/hquorum/internal/member/poll"
+	"github.com/hquorum/hquorum/internal/shim/journal/journalfile"
 	"github.com/hquorum/hquorum/shim/store/etcd"
 )
 
 // The errors of Open and of Err, as errors.Is finds them.
 var (
 	// ErrInUse: another process holds the data directory.
-	ErrInUse = errors.New("data directory is in use")
+	ErrInUse = fault.ErrInUse
 	// ErrDir: the data directory cannot be created or written, or is a ZooKeeper's.
-	ErrDir = errors.New("data directory cannot be used")
+	ErrDir = fault.ErrDir
 	// ErrUnreachable: no endpoint answered.
-	ErrUnreachable = errors.New("cannot reach etcd")
+	ErrUnreachable = fault.ErrUnreachable
 	// ErrRefused: etcd answered, but not to us: credentials or certificates.
-	ErrRefused = errors.New("etcd refused us")
+	ErrRefused = fault.ErrRefused
 	// ErrUnsupported: the etcd is too old, or its limits are too low.
-	ErrUnsupported = errors.New("this etcd cannot be used")
+	ErrUnsupported = fault.ErrUnsupported
 	// ErrCluster: the members that were named and those that there are do not
 	// agree.
-	ErrCluster = errors.New("cannot join the cluster")
+	ErrCluster = fault.ErrCluster
 	// ErrRemoved: this member was removed from its cluster.
-	ErrRemoved = errors.New("this member was removed from its cluster")
+	ErrRemoved = fault.ErrRemoved
 	// ErrRestart means that a member of Member.List has found its data damaged. Start a new process, since a
 	// damaged etcd cannot be closed. The member then sets its data aside and gets the others'.
-	ErrRestart = errors.New("this member replaces itself at its next start")
+	ErrRestart = fault.ErrRestart
 	// ErrFull: the database is at its quota, and what is in it is not history.
-	ErrFull = errors.New("the database is full")
+	ErrFull = fault.ErrFull
 )
 
 // Kind says what a Backend is.
@@ -58,78 +63,85 @@ type Backend struct {
 	// Embedded says that etcd runs in this process.
 	Embedded bool
 
-	endpoints []string // of an external etcd, also those that are not asked at present
-
-	manage     *manageServer // nil: none
-	watch      *watch        // of a member
-	seat       *seat         // of a member
-	done       <-chan struct{}
-	crashes    *crashes     // of an embedded etcd
-	direct     *direct      // of an embedded etcd
-	release    func() error // gives its directory back
-	stopReason func() error
-	trouble    func() error
-	verify     func(context.Context) error
-	warnings   func() []error // of an external etcd, or of a member
-	disks      []*flushMeter
-	close      func() error
-	leads      func() bool
-	journal    func(prefix string) store.Journal // nil: there is none
-	// upgraded is nil for an external etcd.
-	upgraded func() bool
+	holder
+	local   *life.Server      // nil for an external etcd
+	remote  *remote.Client    // nil for an embedded etcd
+	control *control.Server   // nil if there is no socket
+	journal *journalfile.Home // nil if writes must wait for etcd
+	closers []func() error    // in the order of opening
+	release func() error      // gives the data directory back
 }
+
+type holder = poll.Holder
 
 // Leads reports whether this process's etcd leads a cluster of several, whose writes
 // then have the shortest way here. It is quick.
-func (b *Backend) Leads() bool { return b.leads != nil && b.leads() }
+func (b *Backend) Leads() bool { return b.Kind == KindMember && b.local.Etcd.Leads() }
 
 // Relay returns a listener for the writes that other servers forward to a member's peer port, and the address at
 // which they reach it; both suit shim.Relay. The listener is nil for other kinds of backend. With Member.List, a shim
 // that is given this very listener admits only servers that have a member's certificate.
 func (b *Backend) Relay() (net.Listener, string) {
-	if b.seat == nil {
+	if b.local == nil {
 		return nil, ""
 	}
-	return relay.Listener{Listener: b.seat.port.Relay, Members: b.seat.members}, b.seat.own.advertise[0].Host
+	return b.local.Relay()
 }
 
 // Upgraded reports whether all that reach this etcd have one of their own that is of this
 // build's minor version or a later one, so that no earlier build is or will be among them. Of an
 // external etcd that is not known.
-func (b *Backend) Upgraded() bool { return b.upgraded != nil && b.upgraded() }
+func (b *Backend) Upgraded() bool {
+	return b.Kind == KindEmbedded || b.Kind == KindMember && b.local.Etcd.Upgraded()
+}
 
 // Done is closed when the embedded server has stopped, whether by itself or by
 // Close. It is nil for an external etcd.
-func (b *Backend) Done() <-chan struct{} { return b.done }
+func (b *Backend) Done() <-chan struct{} {
+	if b.local == nil {
+		return nil
+	}
+	return b.local.Etcd.Stopped()
+}
 
 // Err says, once Done is closed, why the embedded server has stopped: ErrRemoved,
 // or that its log knows. It may ask other members, for 2 s at most.
 func (b *Backend) Err() error {
-	if b.stopReason == nil {
+	if b.local == nil {
 		return nil
 	}
-	return b.stopReason()
+	return b.local.Err()
 }
 
 // Trouble returns what an operator has to know of an etcd that serves, such as ErrFull or
 // an alarm; nil is the ordinary answer.
 func (b *Backend) Trouble() error {
-	if b.trouble == nil {
-		return nil
-	}
-	return b.trouble()
+	return b.source().Trouble()
 }
 
-// problem is what an operator has to know, nil if there is nothing.
-type problem struct{ last atomic.Pointer[error] }
+// Verify reads hquorum's keys again and verifies their checksums. Use it as shim.Config.Verify. If no intact copy is
+// left, the error matches shim.ErrDamaged and says what to do.
+//
+// A damaged member of an embedded cluster stops, so that it cannot pass its data on. With an external etcd, Verify
+// reads every endpoint, and the client avoids damaged ones as long as another one is intact.
+func (b *Backend) Verify(ctx context.Context) error { return b.source().Verify(ctx) }
 
-func (p *problem) set(err error) { p.last.Store(&err) }
+// Warnings returns the problems of an etcd that still works, such as a slow disk or a damaged member that the client
+// avoids. Use it as shim.Config.Warnings.
+func (b *Backend) Warnings() []error { return b.source().Warnings() }
 
-func (p *problem) get() error {
-	if err := p.last.Load(); err != nil {
-		return *err
+// source is what both kinds of etcd can say about themselves.
+type source interface {
+	Trouble() error
+	Warnings() []error
+	Verify(context.Context) error
+}
+
+func (b *Backend) source() source {
+	if b.local != nil {
+		return b.local
 	}
-	return nil
+	return b.remote
 }
 
 // Handle has h answer what Manager.Read asks for at path, such as "/snapshot", or Manager.Order where
@@ -139,8 +151,8 @@ func (b *Backend) Handle(path string, h http.Handler) {
 	if !strings.Contains(path, " ") {
 		path = http.MethodGet + " " + path
 	}
-	if b.manage != nil {
-		b.manage.mux.Handle(path, h)
+	if b.control != nil {
+		b.control.Handle(path, h)
 	}
 }
 
@@ -151,7 +163,7 @@ func (b *Backend) Close() error { return b.CloseAfter() }
 // not let them return. Then this does after a second, and the directory stays in use until the process ends.
 func (b *Backend) CloseAfter(users ...func() error) error {
 	err := b.stop(users...)
-	if errors.Is(err, errStillOpen) {
+	if errors.Is(err, embedded.ErrStillOpen) {
 		return nil
 	}
 	if b.release != nil {
@@ -160,17 +172,28 @@ func (b *Backend) CloseAfter(users ...func() error) error {
 	return err
 }
 
-// stop is CloseAfter, but for the directory of an embedded etcd. The error is errStillOpen if that is still in use.
+// stop is CloseAfter, but for the directory of an embedded etcd. The error is ErrStillOpen if that is still in use.
 func (b *Backend) stop(users ...func() error) error {
 	closeAll := func() error {
 		var errs []error
 		for _, closeUser := range users {
 			errs = append(errs, closeUser())
 		}
-		return errors.Join(append(errs, b.close())...)
+		for _, closePart := range slices.Backward(b.closers) {
+			errs = append(errs, closePart())
+		}
+		return errors.Join(errs...)
 	}
-	if b.crashes == nil {
+	if b.local == nil {
 		return closeAll()
 	}
-	return b.crashes.wait(closeAll)
+	return b.local.Etcd.Guard(closeAll)
+}
+
+// listen serves the socket in dir, for Manager.
+func (b *Backend) listen(dir string, routes *http.ServeMux) (err error) {
+	if b.control, err = control.Serve(dir, routes); err == nil {
+		b.closers = append(b.closers, func() error { b.control.Close(); return nil })
+	}
+	return err
 }

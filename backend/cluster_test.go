@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net"
+	"net/http"
 	"os"
 	"path/filepath"
 	"slices"
@@ -15,7 +17,9 @@ import (
 	"github.com/rs/zerolog"
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+	"go.etcd.io/etcd/client/pkg/v3/types"
 
+	"github.com/hquorum/hquorum/internal/etcd/embedded"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
@@ -25,6 +29,12 @@ type trio struct {
 	configs map[string]EmbeddedConfig
 	running map[string]*Backend
 }
+
+const (
+	mib = 1 << 20
+	// These are the limits of an embedded etcd.
+	clusterEntries, embeddedQuota, embeddedBytes, embeddedTxnOps = 1000, 8 << 30, 10 * mib, 16384
+)
 
 const together = time.Minute // everything here happens within
 
@@ -376,7 +386,7 @@ func TestClusterFull(t *testing.T) {
 // TestFullForGood: a database that is full of what is no history says what to do.
 func TestFullForGood(t *testing.T) {
 	config := EmbeddedConfig{Dir: t.TempDir(), Quota: 16 * mib, UnsafeNoSync: true, Log: zerolog.Nop()}
-	b := embedded(t, config)
+	b := mustEmbed(t, config)
 	deadline := time.Now().Add(together)
 	for n := 0; !errors.Is(b.Trouble(), ErrFull); n++ {
 		_ = put(t.Context(), b, fmt.Sprint(n), strings.Repeat("x", mib/2)) // what fits, fits
@@ -392,7 +402,7 @@ func TestFullForGood(t *testing.T) {
 		t.Errorf("again: %v", err)
 	}
 	config.Quota = 64 * mib
-	b = embedded(t, config)
+	b = mustEmbed(t, config)
 	defer b.Close()
 	if err := put(t.Context(), b, "more", strings.Repeat("x", mib)); err != nil || b.Trouble() != nil {
 		t.Errorf("with a larger quota: %v, trouble %v", err, b.Trouble())
@@ -406,8 +416,8 @@ func TestManageNobody(t *testing.T) {
 		t.Errorf("nobody there: %v", err)
 	}
 	config := EmbeddedConfig{Dir: dir, UnsafeNoSync: true, Log: zerolog.Nop()}
-	b := embedded(t, config)
-	info, err := os.Stat(filepath.Join(dir, socket))
+	b := mustEmbed(t, config)
+	info, err := os.Stat(filepath.Join(dir, "MEMBERS"))
 	if err != nil || info.Mode().Perm() != 0o600 {
 		t.Errorf("socket: %v, %v", info, err)
 	}
@@ -485,11 +495,25 @@ func TestSurviveRemoved(t *testing.T) {
 // learn runs a member for as long as it needs to hear of the others, and nobody promotes it.
 func learn(t *testing.T, c EmbeddedConfig) {
 	t.Helper()
-	e, err := startMember(t.Context(), c, filepath.Join(c.Dir, "etcd"))
+	members, err := types.NewURLsMap(c.Member.Cluster)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := errors.Join(e.Close(), e.seat.close()); err != nil {
+	own := members[c.Member.Name]
+	port, err := net.Listen("tcp", own[0].Host)
+	if err != nil {
+		t.Fatal(err)
+	}
+	e, err := embedded.Start(t.Context(), embedded.Config{
+		Dir: filepath.Join(c.Dir, "etcd"), Log: c.Log,
+		Cluster: &embedded.Cluster{Name: c.Member.Name, URLs: own, Members: members, Join: true},
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	server := &http.Server{Handler: e.PeerHandler(), ReadHeaderTimeout: together}
+	go func() { _ = server.Serve(port) }() // until Close
+	if err := errors.Join(e.AwaitReady(t.Context()), e.Close(), server.Close()); err != nil {
 		t.Fatal(err)
 	}
 }

@@ -2,11 +2,14 @@ package backend
 
 import (
 	"context"
-	"slices"
 	"sync"
+	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	clientv3 "go.etcd.io/etcd/client/v3"
+
+	"github.com/hquorum/hquorum/internal/etcd/embedded"
+	"github.com/hquorum/hquorum/internal/etcd/remote"
 )
 
 // Fare is how the database of a member fares.
@@ -26,7 +29,7 @@ type Fare struct {
 func (b *Backend) Databases(ctx context.Context) []Fare {
 	endpoints := []string{"embedded"}
 	if !b.Embedded {
-		endpoints = slices.Clone(b.endpoints)
+		endpoints = b.remote.Endpoints()
 	}
 	fares := make([]Fare, len(endpoints))
 	var asking sync.WaitGroup
@@ -36,7 +39,7 @@ func (b *Backend) Databases(ctx context.Context) []Fare {
 			status, err := b.status(ctx, endpoint)
 			if fares[i].Err = err; err == nil {
 				fares[i].Database = Database{Size: status.DbSize, InUse: status.DbSizeInUse, Quota: status.DbSizeQuota}
-				fares[i].Alarms = alarms((*pb.StatusResponse)(status))
+				fares[i].Alarms = remote.Alarms((*pb.StatusResponse)(status))
 			}
 		})
 	}
@@ -47,8 +50,28 @@ func (b *Backend) Databases(ctx context.Context) []Fare {
 // status asks one member. In this process the endpoint is ignored.
 func (b *Backend) status(ctx context.Context, endpoint string) (*clientv3.StatusResponse, error) {
 	ask := func() (*clientv3.StatusResponse, error) { return b.Client.Status(ctx, endpoint) }
-	if b.direct == nil {
+	if b.local == nil {
 		return ask()
 	}
-	return read(ctx, b.direct, ask)
+	return embedded.Read(ctx, b.local.Etcd, ask)
+}
+
+// Disk is the state of a disk that holds an embedded etcd or its journal.
+type Disk struct {
+	Dir string
+	// Flush is the median duration of the last flushes, or how long the disk has been hung.
+	Flush time.Duration
+	// Problem is nil unless the disk is slow, hangs or fails.
+	Problem error
+}
+
+// Disks returns the last measured state of the disks. It does no I/O.
+func (b *Backend) Disks() []Disk {
+	disks := []Disk{}
+	if b.local != nil {
+		for _, d := range b.local.Disks() {
+			disks = append(disks, Disk(d))
+		}
+	}
+	return disks
 }

@@ -16,7 +16,7 @@ func putTxn(value []byte, lease int64) *pb.TxnRequest {
 
 // TestDirect: transactions fail by the names that they have over the network.
 func TestDirect(t *testing.T) {
-	b := embedded(t, EmbeddedConfig{Dir: t.TempDir(), Quota: 64 * mib, UnsafeNoSync: true, Log: zerolog.Nop()})
+	b := mustEmbed(t, EmbeddedConfig{Dir: t.TempDir(), Quota: 64 * mib, UnsafeNoSync: true, Log: zerolog.Nop()})
 	defer b.Close()
 	for name, c := range map[string]struct {
 		txn  *pb.TxnRequest

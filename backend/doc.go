@@ -25,9 +25,10 @@
 // etcd watches Done: the server can stop by itself, for example on a full disk.
 //
 // Concurrency: a Backend's fields are constant and its methods safe for concurrent
-// use; Close may be called once. Goroutines: beside an embedded server one compacts and
-// defragments, two watch each disk, one serves Manage, and for a member one follows the leaders and one ends when
-// the member votes; of an external etcd one polls each endpoint. Close waits for all of them.
+// use; Close may be called once, and waits for all goroutines.
+//
+// This package only converts between its own types and those of the packages in
+// internal/etcd and internal/member, which do the work: see docs/flow.md.
 //
 // Source of truth: etcd's embed package, its operations guide and its v3 discovery
 // protocol; for PD, what it was measured to do (docs/operations-etcd.md).

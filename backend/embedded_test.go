@@ -18,7 +18,7 @@ import (
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 )
 
-func embedded(t *testing.T, c EmbeddedConfig) *Backend {
+func mustEmbed(t *testing.T, c EmbeddedConfig) *Backend {
 	t.Helper()
 	b, err := Embedded(t.Context(), c)
 	if err != nil {
@@ -45,7 +45,7 @@ func TestEmbeddedKeeps(t *testing.T) {
 	dir := t.TempDir()
 	var log strings.Builder
 	config := EmbeddedConfig{Dir: filepath.Join(dir, "made", "for us"), Log: zerolog.New(&log)}
-	b := embedded(t, config)
+	b := mustEmbed(t, config)
 	if err := put(t.Context(), b, "k", "v"); err != nil {
 		t.Fatal(err)
 	}
@@ -60,14 +60,14 @@ func TestEmbeddedKeeps(t *testing.T) {
 	}
 	<-b.Done()
 
-	b = embedded(t, config)
+	b = mustEmbed(t, config)
 	if n := count(t, b, "k"); n != 1 || b.ClusterID != id {
 		t.Errorf("after reopening: %d keys, cluster %x instead of %x", n, b.ClusterID, id)
 	}
 	if err := b.Close(); err != nil {
 		t.Error(err)
 	}
-	other := embedded(t, EmbeddedConfig{Dir: t.TempDir(), UnsafeNoSync: true, Log: config.Log})
+	other := mustEmbed(t, EmbeddedConfig{Dir: t.TempDir(), UnsafeNoSync: true, Log: config.Log})
 	if other.ClusterID == id {
 		t.Errorf("another directory is the same cluster %x", id)
 	}
@@ -81,7 +81,7 @@ func TestEmbeddedKeeps(t *testing.T) {
 
 func TestEmbeddedInUse(t *testing.T) {
 	config := EmbeddedConfig{Dir: t.TempDir(), UnsafeNoSync: true, Log: zerolog.Nop()}
-	b := embedded(t, config)
+	b := mustEmbed(t, config)
 	_, err := Embedded(t.Context(), config)
 	if !errors.Is(err, ErrInUse) || !strings.Contains(err.Error(), fmt.Sprintf("process %d;", os.Getpid())) || strings.Contains(err.Error(), "\n") {
 		t.Errorf("%v", err)
@@ -89,7 +89,7 @@ func TestEmbeddedInUse(t *testing.T) {
 	if err := b.Close(); err != nil {
 		t.Fatal(err)
 	}
-	if err := embedded(t, config).Close(); err != nil {
+	if err := mustEmbed(t, config).Close(); err != nil {
 		t.Error(err)
 	}
 }
@@ -119,7 +119,7 @@ func TestEmbeddedDir(t *testing.T) {
 	if err := os.Remove(filepath.Join(taken, "etcd")); err != nil {
 		t.Fatal(err)
 	}
-	if err := embedded(t, EmbeddedConfig{Dir: taken, UnsafeNoSync: true, Log: zerolog.Nop()}).Close(); err != nil {
+	if err := mustEmbed(t, EmbeddedConfig{Dir: taken, UnsafeNoSync: true, Log: zerolog.Nop()}).Close(); err != nil {
 		t.Error(err)
 	}
 }
@@ -130,7 +130,7 @@ func TestEmbeddedListens(t *testing.T) {
 		t.Skip("no /proc")
 	}
 	before := listening(t)
-	b := embedded(t, EmbeddedConfig{Dir: t.TempDir(), UnsafeNoSync: true, Log: zerolog.Nop()})
+	b := mustEmbed(t, EmbeddedConfig{Dir: t.TempDir(), UnsafeNoSync: true, Log: zerolog.Nop()})
 	defer b.Close()
 	if now := listening(t); now != before {
 		t.Errorf("it listens on %d sockets, before on %d", now, before)
@@ -218,7 +218,7 @@ func TestEmbeddedKilled(t *testing.T) {
 		if last != "49" {
 			t.Fatalf("round %d: the child said %q", round, last)
 		}
-		b := embedded(t, EmbeddedConfig{Dir: dir, Log: zerolog.Nop()})
+		b := mustEmbed(t, EmbeddedConfig{Dir: dir, Log: zerolog.Nop()})
 		if n := count(t, b, "killed/"); n < 50 {
 			t.Errorf("round %d: %d keys of 50", round, n)
 		}
@@ -232,7 +232,7 @@ func TestEmbeddedKilled(t *testing.T) {
 // after a restart.
 func TestEmbeddedFull(t *testing.T) {
 	config := EmbeddedConfig{Dir: t.TempDir(), Quota: 16 << 20, UnsafeNoSync: true, Log: zerolog.Nop()}
-	b := embedded(t, config)
+	b := mustEmbed(t, config)
 	var err error
 	for n := 0; err == nil && n < 1000; n++ { // how large the file is etcd notices by and by
 		err = put(t.Context(), b, "k", strings.Repeat("x", 1<<20))
@@ -243,7 +243,7 @@ func TestEmbeddedFull(t *testing.T) {
 	if err := b.Close(); err != nil {
 		t.Error(err)
 	}
-	b = embedded(t, config)
+	b = mustEmbed(t, config)
 	defer b.Close()
 	for range 3 {
 		if err := put(t.Context(), b, "k", strings.Repeat("x", 1<<20)); err != nil {
@@ -254,7 +254,7 @@ func TestEmbeddedFull(t *testing.T) {
 
 // TestEmbeddedSizes: requests as large as jute.maxbuffer allows are taken.
 func TestEmbeddedSizes(t *testing.T) {
-	b := embedded(t, EmbeddedConfig{Dir: t.TempDir(), MaxBuffer: 12 << 20, UnsafeNoSync: true, Log: zerolog.Nop()})
+	b := mustEmbed(t, EmbeddedConfig{Dir: t.TempDir(), MaxBuffer: 12 << 20, UnsafeNoSync: true, Log: zerolog.Nop()})
 	defer b.Close()
 	if err := put(t.Context(), b, "k", strings.Repeat("x", 20<<20)); err != nil {
 		t.Error(err)

@@ -25,7 +25,7 @@ func TestEtcdGone(t *testing.T) {
 			t.Errorf("with %s: etcd/ gives %v; want it not to be made", trace, err)
 		}
 		for _, c := range []EmbeddedConfig{{Dir: s.dir, Replace: true}, {Dir: s.dir, Member: Member{Existing: true}}} {
-			if err := c.checkData(); err != nil {
+			if err := c.life().Dir.Suits(); err != nil {
 				t.Errorf("with %s and %+v: got %v; want no error", trace, c, err)
 			}
 		}

@@ -14,13 +14,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/coreos/go-semver/semver"
 	"github.com/rs/zerolog"
 	"go.etcd.io/etcd/client/pkg/v3/transport"
 	"go.uber.org/zap"
-	"google.golang.org/grpc"
-	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/status"
 
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
@@ -259,42 +255,5 @@ func TestExternalUnreachable(t *testing.T) {
 	_, err = External(t.Context(), ExternalConfig{Endpoints: []string{"https://127.0.0.1:1"}, TLS: TLS{CA: missing}})
 	if !errors.Is(err, ErrRefused) || !errors.Is(err, os.ErrNotExist) || !strings.Contains(err.Error(), missing) {
 		t.Errorf("no such CA: %v", err)
-	}
-}
-
-func TestProgressTrusted(t *testing.T) {
-	for version, want := range map[string]bool{
-		"3.4.3": false, "3.4.23": false, "3.4.24": false, "3.4.25": true, "3.4.34": true,
-		"3.5.0": false, "3.5.7": false, "3.5.8": true, "3.5.15": true, "3.6.0": true, "3.6.16": true, "3.7.3": true, "4.0.0": true,
-	} {
-		if got := progressTrusted(*semver.New(version)); got != want {
-			t.Errorf("%s: %v", version, got)
-		}
-	}
-}
-
-// TestOnce: what an etcd client would repeat comes up as something it does not.
-func TestOnce(t *testing.T) {
-	const txn, other = "/etcdserverpb.KV/Txn", "/etcdserverpb.KV/Range"
-	ended, cancel := context.WithCancel(t.Context())
-	cancel()
-	for _, c := range []struct {
-		ctx       context.Context
-		method    string
-		got, want codes.Code
-	}{
-		{t.Context(), txn, codes.OK, codes.OK},
-		{t.Context(), txn, codes.DeadlineExceeded, codes.Unknown},
-		{t.Context(), txn, codes.Canceled, codes.Unknown},
-		{t.Context(), txn, codes.Unavailable, codes.Unavailable},
-		{t.Context(), other, codes.DeadlineExceeded, codes.DeadlineExceeded},
-		{ended, txn, codes.Canceled, codes.Canceled},
-	} {
-		err := once(c.ctx, c.method, nil, nil, nil, func(context.Context, string, any, any, *grpc.ClientConn, ...grpc.CallOption) error {
-			return status.Error(c.got, "message")
-		})
-		if status.Code(err) != c.want {
-			t.Errorf("%s %s: %v, want %s", c.method, c.got, err, c.want)
-		}
 	}
 }

@@ -5,7 +5,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
-	"math/rand/v2"
+	"io"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -15,10 +15,13 @@ import (
 
 	"github.com/rs/zerolog"
 	"go.etcd.io/bbolt"
-	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.etcd.io/etcd/server/v3/storage/schema"
 	"go.etcd.io/etcd/server/v3/storage/wal"
+
+	"github.com/hquorum/hquorum/internal/etcd/files"
 )
+
+func walDir(etcd string) string { return filepath.Join(etcd, "member", "wal") }
 
 // stopped is the data directory of a stopped etcd.
 type stopped struct {
@@ -35,7 +38,7 @@ func (s stopped) must(err error) {
 
 func (s stopped) etcd() string { return filepath.Join(s.dir, "etcd") }
 func (s stopped) wal() string  { return filepath.Join(walDir(s.etcd()), firstLog) }
-func (s stopped) db() string   { return databaseFile(s.etcd()) }
+func (s stopped) db() string   { return files.DatabaseFile(s.etcd()) }
 
 func (s stopped) copyFor(t *testing.T) stopped {
 	t.Helper()
@@ -63,15 +66,19 @@ func (s stopped) place(text string) int64 {
 // record returns the offset of the WAL record that contains text.
 func (s stopped) record(text string) int64 {
 	s.t.Helper()
-	place, at := int(s.place(text)), 0
-	s.must(withMappedFiles(func(m *mappedFiles) error {
-		file, _, err := m.open(s.wal())
-		for _, next := frameAt(file, at); err == nil && next <= place; _, next = frameAt(file, at) {
-			at = next
+	place := s.place(text)
+	file, err := os.Open(s.wal())
+	s.must(err)
+	defer file.Close()
+	for at := int64(0); ; {
+		var frame uint64 // the length of the record, and of its padding in the last byte
+		s.must(binary.Read(io.NewSectionReader(file, at, 8), binary.LittleEndian, &frame))
+		next := at + 8 + int64(frame<<8>>8) + int64(frame>>56&7)
+		if next > place {
+			return at
 		}
-		return err
-	}))
-	return int64(at)
+		at = next
+	}
 }
 
 func (s stopped) write(name string, at int64, b []byte) {
@@ -203,7 +210,7 @@ func TestFilesOfSingleServer(t *testing.T) {
 			s := template.copyFor(t)
 			c.crash(s)
 			s.must(CheckData(s.dir))
-			b := embedded(t, EmbeddedConfig{Dir: s.dir, UnsafeNoSync: true})
+			b := mustEmbed(t, EmbeddedConfig{Dir: s.dir, UnsafeNoSync: true})
 			defer b.Close()
 			if got := count(t, b, "k/"); got != c.keys {
 				t.Errorf("got %d keys; want %d", got, c.keys)
@@ -228,7 +235,7 @@ func TestFirstStartInterrupted(t *testing.T) {
 			s := stopped{t, t.TempDir()}
 			s.must(os.MkdirAll(filepath.Dir(s.db()), 0o700))
 			interrupt(s)
-			b := embedded(t, EmbeddedConfig{Dir: s.dir, UnsafeNoSync: true})
+			b := mustEmbed(t, EmbeddedConfig{Dir: s.dir, UnsafeNoSync: true})
 			defer b.Close()
 			s.must(put(t.Context(), b, "a", "b"))
 		})
@@ -274,57 +281,5 @@ func TestFollowerAhead(t *testing.T) {
 	s.zeroFrom(s.record("mark12.")) // no put after the snapshot is left, to compare the database with
 	if err := CheckData(s.dir); !errors.Is(err, ErrDir) {
 		t.Errorf("ahead of a snapshot: got %v; want ErrDir", err)
-	}
-}
-
-// TestHealthyFiles checks that no mix of puts, deletions, leases and compactions is mistaken for damage.
-func TestHealthyFiles(t *testing.T) {
-	t.Parallel()
-	s, random := stopped{t, t.TempDir()}, rand.New(rand.NewPCG(1, 1))
-	c := EmbeddedConfig{Dir: s.dir, UnsafeNoSync: true}
-	cfg := embedConfig(c, s.etcd())
-	configureAlone(cfg)
-	e, err := startEtcd(t.Context(), cfg, zerolog.Nop())
-	s.must(err)
-	<-e.Server.ReadyNotify()
-	b := newBackend(&readyEtcd{server: e}, c)
-	defer b.Close()
-	ctx, lease := t.Context(), clientv3.NoLease
-	for step := range 1200 { // enough for a snapshot
-		key := fmt.Sprint("k/", random.IntN(4))
-		now, err := b.Client.Get(ctx, key)
-		s.must(err)
-		switch random.IntN(8) {
-		case 0:
-			_, err = b.Client.Delete(ctx, key)
-		case 1:
-			_, err = b.Client.Delete(ctx, "k/", clientv3.WithPrefix())
-		case 2:
-			_, _ = b.Client.Revoke(ctx, lease) // there is none at first
-			granted, err := b.Client.Grant(ctx, 600)
-			s.must(err)
-			lease = granted.ID
-		case 3:
-			_, _ = b.Client.Compact(ctx, now.Header.Revision-random.Int64N(3)) // it may be compacted already
-		case 4:
-			_, err = b.Client.Put(ctx, key, "leased", clientv3.WithLease(lease))
-		case 5:
-			unchanged := clientv3.Compare(clientv3.ModRevision(key), "=", now.Header.Revision)
-			_, err = b.Client.Txn(ctx).If(unchanged).Then(clientv3.OpPut(key, fmt.Sprint(step))).Commit()
-		default:
-			_, err = b.Client.Put(ctx, key, fmt.Sprint(step))
-		}
-		s.must(err)
-		if step%3 == 0 { // the files are now as kill -9 would leave them
-			if step%2 == 0 {
-				e.Server.Backend().ForceCommit()
-			}
-			tx := e.Server.Backend().BatchTx()
-			tx.Lock()
-			err := inspectEtcd(s.etcd(), func(*etcdFiles) error { return nil })
-			if tx.Unlock(); err != nil {
-				t.Fatalf("step %d: got %v; want no error", step, err)
-			}
-		}
 	}
 }

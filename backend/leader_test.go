@@ -77,7 +77,7 @@ func TestRenewalsGoToTheLeader(t *testing.T) {
 			}
 			row = -1
 			select {
-			case <-time.After(pollInterval / 10):
+			case <-time.After(50 * time.Millisecond):
 			case <-ctx.Done():
 				t.Fatal("the leader is not asked")
 			}

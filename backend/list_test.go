@@ -3,17 +3,17 @@ package backend
 import (
 	"context"
 	"errors"
-	"net"
 	"os"
 	"path/filepath"
 	"strings"
 	"sync"
 	"testing"
-	"time"
 
 	"github.com/rs/zerolog"
 
-	"github.com/hquorum/hquorum/internal/member/roster"
+	"github.com/hquorum/hquorum/internal/etcd/datadir"
+	"github.com/hquorum/hquorum/internal/etcd/files"
+	"github.com/hquorum/hquorum/internal/member/founding"
 	"github.com/hquorum/hquorum/internal/member/secret"
 	"github.com/hquorum/hquorum/internal/testkit/certstest"
 )
@@ -91,16 +91,16 @@ func TestListedLife(t *testing.T) {
 
 	c.stop("n2")
 	c.stop("n3")
-	if err := os.Truncate(databaseFile(filepath.Join(c.configs["n2"].Dir, "etcd")), 5000); err != nil {
+	if err := os.Truncate(files.DatabaseFile(filepath.Join(c.configs["n2"].Dir, "etcd")), 5000); err != nil {
 		t.Fatal(err)
 	}
 	c.waits("as soon as the other members are a healthy majority", "n2")
-	if aside := damagedDirs(c.configs["n2"].Dir); len(aside) != 0 {
+	if aside := datadir.DamagedDirs(c.configs["n2"].Dir); len(aside) != 0 {
 		t.Errorf("without a majority n2 has set aside %v, want nothing", aside)
 	}
 	c.start("n2", "n3")
 	c.see("n2", "first")
-	if aside := damagedDirs(c.configs["n2"].Dir); len(aside) != 1 {
+	if aside := datadir.DamagedDirs(c.configs["n2"].Dir); len(aside) != 1 {
 		t.Errorf("n2 has set aside %v, want one directory", aside)
 	}
 	c.whole("n3")
@@ -170,14 +170,14 @@ func TestSwitchToSecret(t *testing.T) {
 			c.whole(name)
 		}
 		c.await("n1", "encrypted", func(c Cluster) bool {
-			return !isPlain(c.Members[0].PeerURLs) && !isPlain(c.Members[1].PeerURLs) && !isPlain(c.Members[2].PeerURLs)
+			return !founding.IsPlain(c.Members[0].PeerURLs[0]) && !founding.IsPlain(c.Members[1].PeerURLs[0]) && !founding.IsPlain(c.Members[2].PeerURLs[0])
 		})
 	}
-	stranger, err := newPeers(Member{}, Member{}.peerTLS())
+	stranger, err := peerClient(TLS{})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if r := stranger.greet(t.Context(), plain); !strings.Contains(r.Failure, "requires TLS") {
+	if r := stranger.Greet(t.Context(), plain); !strings.Contains(r.Failure, "requires TLS") {
 		t.Errorf("a greeting without TLS gets %+v, %q; want a refusal", r.Greeting, r.Failure)
 	}
 	for _, url := range []string{"http://127.0.0.1:1", "HTTP://127.0.0.1:1"} {
@@ -225,54 +225,9 @@ func TestRemovalKeepsAMajority(t *testing.T) {
 	}
 }
 
-func TestBindAddress(t *testing.T) {
-	names := map[string]string{"deb": "127.0.1.1", "lo": "127.0.0.2", "own": "10.0.0.1", "far": "10.0.0.2"}
-	m := roster.Machine{Resolve: func(host string) []net.IP { return []net.IP{net.ParseIP(names[host])} }}
-	for cluster, want := range map[string]string{
-		"a=http://deb:1,b=http://far:1": "0.0.0.0:1",
-		"a=http://deb:1":                "0.0.0.0:1",
-		"a=http://deb:1,b=http://lo:1":  "127.0.1.1:1",
-		"a=http://own:1,b=http://far:1": "10.0.0.1:1",
-	} {
-		s, err := Member{Name: "a", Cluster: cluster, Listen: "http://127.0.0.1:1"}.peerConfig()
-		if err != nil {
-			t.Fatal(err)
-		}
-		s.listen = s.advertise[0]
-		if got, err := s.bindAddress(m); got != want || err != nil {
-			t.Errorf("%s: listens at %s, %v; want %s", cluster, got, err, want)
-		}
-	}
-}
-
-func TestVerifyMember(t *testing.T) {
-	dir, ca := t.TempDir(), certstest.NewAuthority(t, "ca")
-	own := ca.Issue(t, certstest.Spec{Name: "member"}).Write(t, dir, "member.pem")
-	files := TLS{CA: ca.Write(t, dir, "ca.pem"), Cert: own, Key: own}
-	for want, m := range map[string]Member{
-		"is for another address": {Listen: "https://10.0.0.1:2380", TLS: files},
-		"more than once":         {Name: "zk", Cluster: "zk=http://10.0.0.1:2380,zk=http://10.0.0.2:2380"},
-		"hquorum secret":         {List: []string{"127.0.0.1"}, SecretFile: filepath.Join(dir, "none")},
-	} {
-		err := Options{Embedded: EmbeddedConfig{Dir: dir, Member: m, Log: zerolog.Nop()}}.Verify()
-		if !errors.Is(err, ErrCluster) || !strings.Contains(err.Error(), want) {
-			t.Errorf("Verify = %v, want %q", err, want)
-		}
-	}
-	m := Member{TLS: files}
-	cert, err := m.certificate()
-	if err != nil {
-		t.Fatal(err)
-	}
-	early, late := cert.NotAfter.Add(-certificateNotice-time.Hour), cert.NotAfter.Add(-time.Hour)
-	if m.certificateEnds(early) != nil || m.certificateEnds(late) == nil {
-		t.Errorf("long before its end: %v, just before: %v; want only the second", m.certificateEnds(early), m.certificateEnds(late))
-	}
-}
-
 func TestManageInLongDirectory(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), strings.Repeat("long", 50))
-	b := embedded(t, EmbeddedConfig{Dir: dir, UnsafeNoSync: true, Log: zerolog.Nop()})
+	b := mustEmbed(t, EmbeddedConfig{Dir: dir, UnsafeNoSync: true, Log: zerolog.Nop()})
 	defer b.Close()
 	if cluster, err := Manage(dir).Cluster(t.Context()); err != nil || len(cluster.Members) != 1 {
 		t.Errorf("Cluster() = %+v, %v; want one member", cluster, err)

@@ -1,91 +1,24 @@
 package backend
 
 import (
+	"cmp"
 	"context"
-	"crypto/rand"
 	"encoding/json"
 	"errors"
-	"fmt"
-	"io/fs"
-	"net"
 	"net/http"
-	"os"
-	"path/filepath"
-	"runtime"
-	"sync"
+	"slices"
+	"strings"
 	"time"
+
+	"github.com/hquorum/hquorum/internal/member/founding"
+	"github.com/hquorum/hquorum/internal/member/life"
 )
 
 const (
-	// socket is the Unix socket in the data directory on which a running server answers Manager. Only users who may
-	// open the directory can connect.
-	socket = "MEMBERS"
 	// manageTimeout bounds a request.
 	manageTimeout  = 20 * time.Second
 	maxManageBytes = 4 << 10
 )
-
-// manageServer serves the requests of Manager.
-type manageServer struct {
-	server  *http.Server
-	mux     *http.ServeMux
-	running sync.WaitGroup
-}
-
-// serveManage serves the socket in dir until close is called. m is nil for an external etcd.
-func serveManage(dir string, m *members) (*manageServer, error) {
-	path := filepath.Join(dir, socket)
-	if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return nil, err
-	}
-	// The directory has mode 0700, so no other user can connect before the Chmod below.
-	name, done, err := socketName(dir)
-	if err != nil {
-		return nil, err
-	}
-	listener, err := net.Listen("unix", name)
-	if err != nil {
-		done()
-		return nil, err
-	}
-	if err := os.Chmod(path, 0o600); err != nil {
-		defer done()
-		return nil, errors.Join(err, listener.Close())
-	}
-	d := &manageServer{mux: manageRoutes(m)}
-	d.server = &http.Server{Handler: d.mux, ReadHeaderTimeout: manageTimeout}
-	d.running.Go(func() {
-		defer done() // closing the listener deletes the socket by that name
-		_ = d.server.Serve(listener)
-	})
-	return d, nil
-}
-
-// socketName returns a name for the socket in dir, which is valid until done is called. The kernel takes names of
-// about 100 bytes, so a longer one goes through a short symbolic link, or on Linux through /proc.
-func socketName(dir string) (name string, done func(), err error) {
-	const maxNameBytes = 100
-	if name = filepath.Join(dir, socket); len(name) <= maxNameBytes {
-		return name, func() {}, nil
-	}
-	if runtime.GOOS == "linux" {
-		d, err := os.Open(dir)
-		if err != nil {
-			return "", nil, err
-		}
-		return fmt.Sprintf("/proc/self/fd/%d/%s", d.Fd(), socket), func() { _ = d.Close() }, nil
-	}
-	link := filepath.Join("/tmp", "hquorum-"+rand.Text())
-	if dir, err = filepath.Abs(dir); err == nil {
-		err = os.Symlink(dir, link)
-	}
-	return filepath.Join(link, socket), func() { _ = os.Remove(link) }, err
-}
-
-func (d *manageServer) close() {
-	_ = d.server.Close()
-	d.running.Wait()
-}
 
 // manageRoutes returns the handler for these routes:
 //
@@ -95,22 +28,77 @@ func (d *manageServer) close() {
 //	DELETE /members/<member>        MemberInfo
 //
 // An error response is {"error", "kind"}.
-func manageRoutes(m *members) *http.ServeMux {
+func manageRoutes(s *life.Server) *http.ServeMux {
 	mux := http.NewServeMux()
-	if m == nil { // etcdctl manages the members of an external etcd
-		return mux
+	route := func(pattern string, do func(context.Context, *http.Request) (any, error)) {
+		mux.HandleFunc(pattern, handleManage(do))
 	}
-	mux.HandleFunc("GET /members", handleManage(func(ctx context.Context, _ *http.Request) (any, error) { return m.describe(ctx), nil }))
-	mux.HandleFunc("POST /members", handleManage(func(ctx context.Context, r *http.Request) (any, error) {
+	route("GET /members", func(ctx context.Context, _ *http.Request) (any, error) {
+		s.Poller.Greet(ctx)
+		return describe(s), nil
+	})
+	route("POST /members", func(ctx context.Context, r *http.Request) (any, error) {
 		var wanted addRequest
 		if err := json.NewDecoder(http.MaxBytesReader(nil, r.Body, maxManageBytes)).Decode(&wanted); err != nil {
 			return nil, err
 		}
-		return m.add(ctx, wanted.Name, wanted.PeerURL)
-	}))
-	mux.HandleFunc("POST /members/{member}/promote", handleManage(func(ctx context.Context, r *http.Request) (any, error) { return m.promote(ctx, r.PathValue("member")) }))
-	mux.HandleFunc("DELETE /members/{member}", handleManage(func(ctx context.Context, r *http.Request) (any, error) { return m.remove(ctx, r.PathValue("member")) }))
+		m, err := s.Changes.Add(ctx, wanted.Name, wanted.PeerURL)
+		return Added{infoOf(s, m), initialCluster(s, wanted)}, err
+	})
+	route("POST /members/{member}/promote", func(ctx context.Context, r *http.Request) (any, error) {
+		m, err := s.Changes.Promote(ctx, r.PathValue("member"))
+		return infoOf(s, m), err
+	})
+	route("DELETE /members/{member}", func(ctx context.Context, r *http.Request) (any, error) {
+		m, err := s.Changes.Find(r.PathValue("member"))
+		if err != nil {
+			return nil, err
+		}
+		s.Poller.Greet(ctx)
+		return infoOf(s, m), s.Changes.Remove(ctx, m, s.Members())
+	})
 	return mux
+}
+
+// describe returns the cluster as of the last poll.
+func describe(s *life.Server) Cluster {
+	c := Cluster{ID: s.Etcd.Quorum(), Revision: s.Etcd.Revision(), Term: s.Etcd.Term(), Applied: s.Etcd.Applied()}
+	c.Database.Size, c.Database.InUse, c.Database.Quota = s.Etcd.Database()
+	if err := s.Trouble(); err != nil {
+		c.Trouble = err.Error()
+	}
+	for _, m := range s.Members() {
+		info := infoOf(s, m.Member)
+		if info.Answers, info.Problem = m.Greeting != nil, m.Problem; info.Answers {
+			info.Version = m.Greeting.Etcd
+		}
+		c.Members = append(c.Members, info)
+	}
+	slices.SortFunc(c.Members, func(a, b MemberInfo) int {
+		return cmp.Or(strings.Compare(a.Name, b.Name), strings.Compare(a.ID, b.ID))
+	})
+	return c
+}
+
+func infoOf(s *life.Server, m founding.Member) MemberInfo {
+	return MemberInfo{
+		ID: m.ID, Name: m.Name, PeerURLs: m.URLs, Learner: m.Learner,
+		Leader: m.ID == s.Etcd.Leader(), Self: m.ID == s.Etcd.ID(),
+	}
+}
+
+// initialCluster returns the value of Member.Cluster for a member that has been added.
+func initialCluster(s *life.Server, added addRequest) string {
+	cluster := []string{added.Name + "=" + added.PeerURL}
+	for _, m := range s.Etcd.Members() {
+		for _, url := range m.URLs {
+			if m.Name != "" {
+				cluster = append(cluster, m.Name+"="+url)
+			}
+		}
+	}
+	slices.Sort(cluster)
+	return strings.Join(cluster, ",")
 }
 
 type addRequest struct {

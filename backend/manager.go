@@ -12,6 +12,9 @@ import (
 	"net/url"
 	"strings"
 	"time"
+
+	"github.com/hquorum/hquorum/internal/base/control"
+	"github.com/hquorum/hquorum/internal/etcd/fault"
 )
 
 // Manager changes the members of an embedded cluster, through a server that runs
@@ -24,14 +27,7 @@ type Manager struct {
 // Manage returns the Manager for the server that has the data directory dir open.
 // Nothing is sent before its methods are called.
 func Manage(dir string) *Manager {
-	dial := func(ctx context.Context, _, _ string) (net.Conn, error) {
-		name, done, err := socketName(dir)
-		if err != nil {
-			return nil, err
-		}
-		defer done()
-		return (&net.Dialer{}).DialContext(ctx, "unix", name)
-	}
+	dial := func(ctx context.Context, _, _ string) (net.Conn, error) { return control.Dial(ctx, dir) }
 	return &Manager{http.Client{Transport: &http.Transport{DialContext: dial, DisableKeepAlives: true}}, dir}
 }
 
@@ -129,11 +125,11 @@ func askFor[T any](ctx context.Context, m *Manager, method, path string, body an
 var (
 	// ErrNotRunning: no server has the data directory open, or it is another
 	// user's.
-	ErrNotRunning = errors.New("no server runs on this data directory")
+	ErrNotRunning = fault.ErrNotRunning
 	// ErrMember: no member is called so, or what was asked does not go with it.
-	ErrMember = errors.New("no such member")
+	ErrMember = fault.ErrMember
 	// ErrQuorum: the cluster could lose its majority by it, or has none.
-	ErrQuorum = errors.New("the cluster is not healthy enough")
+	ErrQuorum = fault.ErrQuorum
 )
 
 // Cluster is what a member of an embedded cluster tells of it.

@@ -13,41 +13,14 @@ import (
 	"go.etcd.io/etcd/client/pkg/v3/transport"
 	"go.uber.org/zap"
 
+	"github.com/hquorum/hquorum/internal/etcd/datadir"
+	"github.com/hquorum/hquorum/internal/member/peerclient"
+	"github.com/hquorum/hquorum/internal/member/reconfig"
+	"github.com/hquorum/hquorum/internal/member/setup"
+	"github.com/hquorum/hquorum/internal/member/succession"
 	"github.com/hquorum/hquorum/internal/testkit/certstest"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
-
-// TestSeat: where a member stands, from what it was told.
-func TestSeat(t *testing.T) {
-	const two = "n1=http://10.0.0.1:2380,n2=http://10.0.0.2:2380"
-	for name, c := range map[string]struct {
-		member            Member
-		listen, advertise string
-		wrong             string
-	}{
-		"listens where it is known": {Member{Name: "n2", Cluster: two}, "http://10.0.0.2:2380", "http://10.0.0.2:2380", ""},
-		"listens everywhere":        {Member{Name: "n2", Cluster: two, Listen: "http://0.0.0.0:2380"}, "http://0.0.0.0:2380", "http://10.0.0.2:2380", ""},
-		"alone so far":              {Member{Listen: "http://10.0.0.1:2380"}, "http://10.0.0.1:2380", "http://10.0.0.1:2380", ""},
-		"by name":                   {Member{Name: "n1", Cluster: "n1=http://localhost:2380"}, "http://localhost:2380", "http://localhost:2380", ""},
-		"not among them":            {Member{Name: "n3", Cluster: two}, "", "", `does not name this member, "n3"`},
-		"no list":                   {Member{Name: "n1", Cluster: "n1"}, "", "", "is not name=http://host:port"},
-		"no address":                {Member{Discovery: Discovery{Token: "t", Endpoints: []string{"a:1"}}}, "", "", "no address for the other members"},
-		"no port":                   {Member{Listen: "http://10.0.0.1"}, "", "", "is not a peer URL"},
-		"no certificate":            {Member{Listen: "https://10.0.0.1:2380"}, "", "", "needs a certificate"},
-		"known nowhere":             {Member{Listen: "http://0.0.0.0:2380"}, "", "", "cannot reach this member"},
-	} {
-		s, err := c.member.peerConfig()
-		if c.wrong != "" {
-			if !errors.Is(err, ErrCluster) || !strings.Contains(err.Error(), c.wrong) || strings.Contains(err.Error(), "\n") {
-				t.Errorf("%s: %v", name, err)
-			}
-			continue
-		}
-		if err != nil || s.listen.String() != c.listen || s.advertise.String() != c.advertise {
-			t.Errorf("%s: listens at %s, is known at %s, %v", name, s.listen.String(), s.advertise, err)
-		}
-	}
-}
 
 // TestPeerFiles: etcd would read these in part, and trust fewer than are named.
 func TestPeerFiles(t *testing.T) {
@@ -58,24 +31,6 @@ func TestPeerFiles(t *testing.T) {
 	c := EmbeddedConfig{Dir: t.TempDir(), Log: zerolog.Nop(), Member: Member{Listen: "http://127.0.0.1:2380", TLS: TLS{CA: path}}}
 	if e, err := Embedded(t.Context(), c); !errors.Is(err, ErrCluster) || !strings.Contains(err.Error(), "of the 2 parts") {
 		t.Errorf("%v, %v", e, err)
-	}
-}
-
-// TestExposed: when whoever reaches the port may do anything.
-func TestExposed(t *testing.T) {
-	for name, c := range map[string]struct {
-		member Member
-		want   bool
-	}{
-		"loopback":         {Member{Listen: "http://127.0.0.1:2380"}, false},
-		"network":          {Member{Listen: "http://10.0.0.1:2380"}, true},
-		"one-sided":        {Member{Listen: "https://10.0.0.1:2380", TLS: TLS{Cert: "c", Key: "k"}}, true},
-		"both sides known": {Member{Listen: "https://10.0.0.1:2380", TLS: TLS{Cert: "c", Key: "k", CA: "ca"}}, false},
-	} {
-		s, err := c.member.peerConfig()
-		if err != nil || c.member.exposed(s) != c.want {
-			t.Errorf("%s: %t, %v", name, !c.want, err)
-		}
 	}
 }
 
@@ -105,26 +60,26 @@ func TestClusterTLS(t *testing.T) {
 		"nameless": {CA: own.CertFile, Insecure: true},
 		"stranger": {CA: own.CertFile, Cert: stranger.CertFile, Key: stranger.KeyFile, Insecure: true},
 	} {
-		p, err := newPeers(Member{}, Member{TLS: tls}.peerTLS())
+		p, err := peerClient(tls)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if r := p.greet(t.Context(), url); r.Greeting != nil {
+		if r := p.Greet(t.Context(), url); r.Greeting != nil {
 			t.Errorf("%s is greeted with %+v, want a refusal", name, r.Greeting)
 		}
 		// What a member sends others, and asks of them.
-		for _, path := range []string{"/raft", "/raft/stream/message/1", "/raft/snapshot", "/members", "/members/promote/1", "/lease/internal", "/downgrade/enabled", admissionPath, witnessPath} {
+		for _, path := range []string{"/raft", "/raft/stream/message/1", "/raft/snapshot", "/members", "/members/promote/1", "/lease/internal", "/downgrade/enabled", reconfig.AdmissionPath, succession.WitnessPath} {
 			if answer, err := p.Post(url+path, "application/protobuf", strings.NewReader("x")); err == nil {
 				answer.Body.Close()
 				t.Errorf("%s reaches %s: %s", name, path, answer.Status)
 			}
 		}
 	}
-	known, err := newPeers(Member{}, c.configs["n1"].Member.peerTLS())
+	known, err := peerClient(c.configs["n1"].Member.TLS)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if r := known.greet(t.Context(), url); r.Greeting == nil {
+	if r := known.Greet(t.Context(), url); r.Greeting == nil {
 		t.Errorf("the port %s to a member, want a greeting", r.Failure)
 	}
 }
@@ -179,7 +134,7 @@ func TestCheckEmbedded(t *testing.T) {
 	if _, err := os.Stat(filepath.Dir(c.Dir)); err == nil {
 		t.Error("looking made the directory")
 	}
-	b := embedded(t, c)
+	b := mustEmbed(t, c)
 	if said := subjects(Check(t.Context(), Options{Embedded: c})); !strings.Contains(said, "a server runs on the directory") || strings.Contains(said, "synced") {
 		t.Error(said)
 	}
@@ -190,7 +145,7 @@ func TestCheckEmbedded(t *testing.T) {
 		!strings.Contains(said, "free disk") {
 		t.Error(said)
 	}
-	taken, err := lockDir(c.Dir)
+	taken, err := datadir.Lock(c.Dir)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -198,4 +153,13 @@ func TestCheckEmbedded(t *testing.T) {
 	if _, err := Check(t.Context(), Options{Embedded: c}); !errors.Is(err, ErrInUse) {
 		t.Errorf("a directory that something else holds: %v", err)
 	}
+}
+
+// peerClient returns a client of peer ports that presents the given certificate.
+func peerClient(t TLS) (*peerclient.Client, error) {
+	files, err := setup.Member{TLS: setup.TLS(t)}.Credentials("", nil)
+	if err != nil {
+		return nil, err
+	}
+	return peerclient.New(setup.Member{}, files)
 }

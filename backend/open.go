@@ -2,10 +2,6 @@ package backend
 
 import (
 	"context"
-	"path/filepath"
-	"time"
-
-	"github.com/hquorum/hquorum/internal/member/roster"
 )
 
 // Options say which backend to open, and how.
@@ -30,29 +26,11 @@ func Open(ctx context.Context, o Options) (*Backend, error) {
 // without writing anything and without a connection.
 func (o Options) Verify() error {
 	if len(o.External.Endpoints) > 0 {
-		if _, err := o.External.TLS.config(o.External.Endpoints); err != nil {
-			return err
-		}
-		return o.External.readPassword()
+		return o.External.remote().ReadFiles()
 	}
-	if err := o.Embedded.checkData(); err != nil || o.Embedded.Member.alone() {
+	c := o.Embedded.life()
+	if err := c.Dir.Suits(); err != nil || c.Member.Alone() {
 		return err
 	}
-	m := o.Embedded.Member
-	own, err := m.peerConfig()
-	if err != nil {
-		return err
-	}
-	if isNew(filepath.Join(o.Embedded.Dir, "etcd")) {
-		if err := own.checkNameIsUnique(roster.ThisMachine()); err != nil {
-			return err
-		}
-	}
-	if _, err := m.readFiles(); err != nil {
-		return err
-	}
-	if warning := m.certificateEnds(time.Now()); warning != nil {
-		o.Embedded.Log.Warn().Msg(warning.Error())
-	}
-	return m.checkCertificate(own, time.Now())
+	return c.Member.Check(c.Dir.IsNew(), c.Log)
 }

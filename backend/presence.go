@@ -1,11 +1,8 @@
 package backend
 
 import (
-	"cmp"
 	"strconv"
 	"time"
-
-	"github.com/hquorum/hquorum/internal/member/founding"
 )
 
 // Presence is the state of a member of an embedded cluster, as of this member's last greeting.
@@ -17,8 +14,6 @@ type Presence struct {
 	Since   time.Time
 	// Old means that the member runs release 1.0.0 or earlier.
 	Old bool
-	// Open means that the quorum is switching to Member.List, and still reaches this member without TLS.
-	Open bool
 }
 
 // Identity returns the etcd cluster's ID in hexadecimal.
@@ -26,59 +21,41 @@ func (b *Backend) Identity() string { return strconv.FormatUint(b.ClusterID, 16)
 
 // Name returns this member's name in an embedded cluster, and otherwise "".
 func (b *Backend) Name() string {
-	if b.seat == nil {
+	if b.Kind != KindMember {
 		return ""
 	}
-	return b.seat.own.name
+	return b.local.Etcd.Name()
 }
 
 // CertificateEnds returns when the certificate in Member.TLS expires, or the zero time if there is none.
 func (b *Backend) CertificateEnds() time.Time {
-	if b.seat == nil {
-		return time.Time{}
+	if b.local != nil {
+		if cert := b.local.Certificate(); cert != nil {
+			return cert.NotAfter
+		}
 	}
-	cert, _ := b.seat.config.Member.certificate() // a file that cannot be read is reported where it is used
-	if cert == nil {
-		return time.Time{}
-	}
-	return cert.NotAfter
+	return time.Time{}
 }
 
 // LastFailover returns how long this member was without a leader after the last leader crashed. It returns 0 unless
 // the member noticed such a crash within the last few seconds.
 func (b *Backend) LastFailover() time.Duration {
-	if b.watch == nil {
+	if b.local == nil {
 		return 0
 	}
-	b.watch.mu.Lock()
-	defer b.watch.mu.Unlock()
-	if time.Since(b.watch.crashed) > callerTimeout {
-		return 0
-	}
-	return max(b.watch.elected.Sub(b.watch.crashed), 0)
+	return b.local.LastFailover()
 }
 
 // Presence returns the members of an embedded cluster, including this one. It returns nil for other kinds of backend.
 // It does not wait for other members.
 func (b *Backend) Presence() (all []Presence) {
-	if b.watch == nil {
+	if b.Kind != KindMember {
 		return nil
 	}
-	w := b.watch
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	for _, m := range w.server.Server.Cluster().Members() {
-		address := founding.Address(m.PeerURLs[0])
-		p := w.seen[address]
-		if m.ID == w.server.Server.MemberID() {
-			p = Presence{}
-		}
-		if p.Problem == "" {
-			p.Since = time.Time{}
-		}
-		p.Name, p.Leader, p.Learner = cmp.Or(m.Name, address), m.ID == w.server.Server.Leader(), m.IsLearner
-		p.Open = w.switching.Load() && isPlain(m.PeerURLs)
-		all = append(all, p)
+	for _, m := range b.local.Members() {
+		all = append(all, Presence{
+			Name: m.Label(), Leader: m.Leader, Learner: m.Learner, Problem: m.Problem, Since: m.Since, Old: m.Old(),
+		})
 	}
 	return all
 }

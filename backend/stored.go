@@ -4,11 +4,13 @@ import (
 	"bytes"
 	"cmp"
 	"context"
-	"maps"
-	"path/filepath"
-	"slices"
+	"errors"
 	"strings"
 
+	"github.com/hquorum/hquorum/internal/etcd/datadir"
+	"github.com/hquorum/hquorum/internal/etcd/files"
+	"github.com/hquorum/hquorum/internal/etcd/keyspace"
+	"github.com/hquorum/hquorum/internal/member/life"
 	"github.com/hquorum/hquorum/shim/store"
 )
 
@@ -22,14 +24,13 @@ type Stored struct {
 // Load reads the keys as store.Store's Load does. It changes nothing, and needs no other member.
 func (s Stored) Load(_ context.Context, each func(store.KV) error) (rev store.Revision, err error) {
 	var refused error
-	err = inspectEtcd(filepath.Join(s.Dir, "etcd"), func(f *etcdFiles) error {
-		for _, name := range slices.Sorted(maps.Keys(f.db.keys)) {
-			r := f.db.keys[name]
-			rev = max(rev, store.Revision(r.main))
-			if key, ours := strings.CutPrefix(name, cmp.Or(s.Prefix, defaultPrefix)); ours && refused == nil {
+	err = files.Inspect(datadir.Dir{Path: s.Dir}.Etcd(), func(f *files.Files) error {
+		for _, k := range f.Keys() {
+			rev = max(rev, store.Revision(k.Modified))
+			if key, ours := strings.CutPrefix(k.Name, cmp.Or(s.Prefix, keyspace.DefaultPrefix)); ours && refused == nil {
 				refused = each(store.KV{
-					Key: store.Key(key), Value: bytes.Clone(r.value),
-					ModRevision: store.Revision(r.main), Lease: store.LeaseID(r.lease),
+					Key: store.Key(key), Value: bytes.Clone(k.Value),
+					ModRevision: store.Revision(k.Modified), Lease: store.LeaseID(k.Lease),
 				})
 			}
 		}
@@ -37,3 +38,34 @@ func (s Stored) Load(_ context.Context, each func(store.KV) error) (rev store.Re
 	})
 	return rev, cmp.Or(err, refused)
 }
+
+// CheckData checks the files in the data directory of a stopped server: etcd's WAL, the structure of its database,
+// whether the two agree, and the journal. It changes no file, and does not check the tree in the database. The state
+// that a crash or a power cut leaves does not count as damage.
+//
+// The error matches ErrInUse if a server is running in dir. Otherwise it matches ErrDir, and says what is damaged and
+// what to do.
+func CheckData(dir string) (err error) {
+	d := datadir.Dir{Path: dir, RequireData: true}
+	if !d.HasEtcd() {
+		return d.Suits()
+	}
+	release, err := datadir.Lock(dir)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, release()) }()
+	return d.CheckFiles()
+}
+
+// CheckDir refuses the directory of a ZooKeeper, which a zoo.cfg names: clients would find nothing of what
+// is in there, and HBase takes an empty quorum for a new cluster's. The error matches ErrDir.
+func CheckDir(dir string) error { return datadir.Dir{Path: dir}.RefuseZooKeeper() }
+
+// Free returns how many bytes can still be written to the disk of a directory.
+func Free(dir string) (int64, error) { return datadir.Free(dir) }
+
+// Survive makes the member whose data is in c.Dir, and which does not run, the only one
+// of its cluster: for when most are lost for good. What the others had agreed on without
+// it is gone, and if one of them lives there are two clusters. ctx bounds it.
+func Survive(ctx context.Context, c EmbeddedConfig) error { return life.Survive(ctx, c.life()) }

@@ -1,16 +1,11 @@
 package backend
 
 import (
-	"context"
 	"errors"
 	"strings"
 	"testing"
-	"time"
 
-	"github.com/coreos/go-semver/semver"
 	"github.com/rs/zerolog"
-	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
-	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/hquorum/hquorum/test/harness/peer"
@@ -26,7 +21,7 @@ func TestExternalLimits(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer b.Close()
-	if b.MaxTxnOps != 200 || b.MaxRequestBytes != c.wantedBytes() || b.Kind != KindEtcd {
+	if b.MaxTxnOps != 200 || b.MaxRequestBytes != (c.MaxBuffer+8<<10)*4/3 || b.Kind != KindEtcd {
 		t.Errorf("%s with %d ops, %d bytes", b.Kind, b.MaxTxnOps, b.MaxRequestBytes)
 	}
 	before, err := b.Client.Get(t.Context(), "k")
@@ -138,62 +133,6 @@ func TestPD(t *testing.T) {
 			if _, err := External(t.Context(), c); !errors.Is(err, ErrUnsupported) || !strings.Contains(err.Error(), "--prefix") {
 				t.Errorf("%d members, below %s: %v", members, prefix, err)
 			}
-		}
-	}
-}
-
-// TestJudge: what is found out, and what follows.
-func TestJudge(t *testing.T) {
-	old, good := semver.New("3.4.3"), semver.New("3.6.0")
-	place := endpointInfo{status: &pb.StatusResponse{Leader: 1}}
-	base := survey{oldest: good, txnOps: 128, requestBytes: 3 << 19, shortestLease: 2 * time.Second}
-	for name, c := range map[string]struct {
-		change  func(*survey)
-		subject string
-		want    Verdict
-	}{
-		"all well":               {func(*survey) {}, "kind", Good},
-		"too old":                {func(s *survey) { s.oldest = semver.New("3.3.27") }, "kind", Refused},
-		"old":                    {func(s *survey) { s.oldest = old }, "progress of watches", Around},
-		"not for production":     {func(s *survey) { s.oldest = semver.New("3.5.5") }, "kind", Risky},
-		"just for production":    {func(s *survey) { s.oldest = semver.New("3.5.6") }, "kind", Good},
-		"3.4 not for production": {func(s *survey) { s.oldest = semver.New("3.4.21") }, "kind", Risky},
-		"few ops":                {func(s *survey) { s.txnOps = 8 }, "ops in a transaction", Refused},
-		"many ops":               {func(s *survey) { s.txnOps = mostTxnOps }, "ops in a transaction", Good},
-		"ops not known":          {func(s *survey) { s.txnOps = 0 }, "ops in a transaction", Unknown},
-		"small requests":         {func(s *survey) { s.requestBytes = 1 << 20 }, "bytes in a request", Refused},
-		"slow lease":             {func(s *survey) { s.shortestLease = 5 * time.Second }, "shortest lease", Around},
-		"no lease":               {func(s *survey) { s.shortestLease = 0 }, "shortest lease", Unknown},
-		"not allowed":            {func(s *survey) { s.access = rpctypes.ErrPermissionDenied }, "access to /hquorum/", Refused},
-		"not answered":           {func(s *survey) { s.access = context.DeadlineExceeded }, "access to /hquorum/", Unknown},
-		"no leader":              {func(s *survey) { s.endpoints[0].status = &pb.StatusResponse{} }, "endpoints", Unknown},
-		"one silent": {func(s *survey) {
-			s.endpoints = append(s.endpoints, s.endpoints[0])
-			s.endpoints[1].err = context.DeadlineExceeded
-		}, "endpoints", Unknown},
-		"full":             {func(s *survey) { s.alarms = []string{"NOSPACE"} }, "alarms", Refused},
-		"PD and its clock": {func(s *survey) { s.pd = true }, "prefix", Good},
-	} {
-		s := base
-		s.endpoints = append(s.endpoints, place)
-		c.change(&s)
-		found := false
-		findings := s.judge(ExternalConfig{Prefix: "/hquorum/", MaxBuffer: 0xfffff})
-		for _, f := range findings {
-			if f.Subject == c.subject {
-				found = f.Verdict == c.want
-			} else if f.Verdict == Refused {
-				t.Errorf("%s: %+v", name, f)
-			}
-		}
-		if !found {
-			t.Errorf("%s: %s is not %s: %+v", name, c.subject, c.want, findings)
-		}
-		if refused := refuse(findings); (refused != nil) != (c.want == Refused) {
-			t.Errorf("%s: refused with %v", name, refused)
-		}
-		if usable := s.usable(findings); usable == (c.want == Refused || name == "no leader") {
-			t.Errorf("%s: usable: %t", name, usable)
 		}
 	}
 }

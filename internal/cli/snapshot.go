@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"path/filepath"
 
 	"github.com/rs/zerolog"
 	"github.com/spf13/cobra"
@@ -14,6 +13,7 @@ import (
 
 	"github.com/hquorum/hquorum/backend"
 	"github.com/hquorum/hquorum/internal/base/input"
+	"github.com/hquorum/hquorum/internal/etcd/datadir"
 	"github.com/hquorum/hquorum/internal/server/config"
 	"github.com/hquorum/hquorum/internal/snapshot"
 	"github.com/hquorum/hquorum/shim/store/etcd"
@@ -97,8 +97,7 @@ func (p *storageOptions) alone() {
 
 // holds reports whether the data directory contains an embedded etcd.
 func (p *storageOptions) holds() bool {
-	info, err := os.Stat(filepath.Join(p.options.DataDir, "etcd", "member"))
-	return err == nil && info.IsDir()
+	return datadir.Dir{Path: p.options.DataDir}.HasEtcd()
 }
 
 // with opens the store, calls do, and closes the store.

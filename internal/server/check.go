@@ -12,6 +12,7 @@ import (
 
 	"github.com/hquorum/hquorum/backend"
 	"github.com/hquorum/hquorum/internal/base/disk"
+	"github.com/hquorum/hquorum/internal/etcd/datadir"
 	"github.com/hquorum/hquorum/internal/member/roster"
 	"github.com/hquorum/hquorum/internal/server/config"
 )
@@ -56,8 +57,7 @@ func Check(o config.Options, log zerolog.Logger) error {
 // checkMembers refuses a list of members that cannot work, and warns of one that looks wrong. A server that has data
 // starts if it can, because its data names the members, and it may have run with this list for a long time.
 func checkMembers(o config.Options, log zerolog.Logger) error {
-	_, err := os.Stat(filepath.Join(o.DataDir, "etcd", "member"))
-	empty := errors.Is(err, fs.ErrNotExist)
+	empty := !datadir.Dir{Path: o.DataDir}.HasEtcd()
 	for _, finding := range o.ReviewMembers(roster.ThisMachine()) {
 		if finding.Severity == roster.NoStart || finding.Severity == roster.WrongList && empty {
 			return errors.New(finding.Message)

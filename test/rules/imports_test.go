@@ -32,11 +32,16 @@ var (
 	}
 	libraries = slices.Concat(hbase, group{
 		"access", "backend", "certs", "election", "kerberos", "liveness", "quorum", "sasl", "schema", "shim",
-		"internal/base", "internal/history", "internal/member", "internal/shim", "internal/snapshot", "internal/zk",
+		"internal/base", "internal/etcd", "internal/history", "internal/member",
+		 "internal/shim", "internal/snapshot", "internal/zk",
 	})
 	program = group{"internal/server", "internal/migrate", "internal/cli"}
 	product = slices.Concat(libraries, program, group{".", "cmd"})
 	etcd    = group{"go.etcd.io/etcd"}
+
+	decisions = group{
+		"internal/member/founding", "internal/member/peerport", "internal/member/roster", "internal/member/secret",
+	}
 )
 
 // A rule forbids some packages to import others.
@@ -52,7 +57,20 @@ var rules = []rule{{
 	packages: group{"internal/base"}, never: product, except: group{"internal/base"},
 }, {
 	reason:   "the model of founding runs these decisions without a network, a store or etcd",
-	packages: group{"internal/member"}, never: slices.Concat(product, etcd), except: group{"internal/base"},
+	packages: decisions, never: slices.Concat(product, etcd), except: group{"internal/base"},
+}, {
+	reason:   "an upgrade of etcd touches only two packages: see docs/etcd-upgrade.md",
+	packages: product, but: group{"internal/etcd/embedded", "internal/etcd/files", "internal/base/boltfile"},
+	never:    group{"go.etcd.io/etcd/server", "go.etcd.io/raft", "go.etcd.io/bbolt"},
+}, {
+	reason:   "these packages run one etcd or reach one; what members do with each other is built on them",
+	packages: group{"internal/etcd"}, never: group{"internal/member"}, except: group{"internal/member/founding"},
+}, {
+	reason:   "backend is the front of these packages, and they never call it",
+	packages: group{"internal/etcd", "internal/member"}, never: group{"backend"},
+}, {
+	reason:   "life puts a member's parts together, and only backend starts it",
+	packages: product, but: group{"backend"}, never: group{"internal/member/life"},
 }, {
 	reason:   "ZooKeeper's formats and its client also serve --zk, where no hquorum runs",
 	packages: group{"internal/zk"}, never: product,
@@ -75,8 +93,9 @@ var rules = []rule{{
 	packages: hbase, but: group{"hbasemodel/shimsource"}, never: slices.Concat(engine, group{"backend"}),
 	indirectly: true,
 }, {
-	reason:   "only the store, and the packages whose API takes an etcd client, know etcd",
-	packages: product, but: group{"shim/store/etcd", "backend", ".", "election", "liveness", "schema"}, never: etcd,
+	reason:   "only the store, the backend, and the packages whose API takes an etcd client know etcd",
+	packages: product, never: etcd,
+	but: group{"shim/store/etcd", "backend", "internal/etcd", "internal/member", ".", "election", "liveness", "schema"},
 }, {
 	reason:   "a program that only follows a cluster stays small",
 	packages: group{"roster"}, never: etcd, indirectly: true,

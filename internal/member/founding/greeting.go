@@ -6,6 +6,13 @@ import (
 	"strings"
 )
 
+const (
+	// DefaultName is the name of a member that was given none.
+	DefaultName = "hquorum"
+	// NoAddress is the address under which a server without a peer port records itself.
+	NoAddress = "127.0.0.1:2380"
+)
+
 // Greeting is a server's description of itself. It is sent to the other servers as JSON.
 type Greeting struct {
 	Name string `json:"name"`

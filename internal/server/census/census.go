@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
-	"maps"
 	"net"
 	"net/http"
 	"slices"
@@ -14,13 +13,13 @@ import (
 
 	"github.com/hquorum/hquorum/backend"
 	"github.com/hquorum/hquorum/hbasemodel"
-	"github.com/hquorum/hquorum/internal/base/pause"
+	"github.com/hquorum/hquorum/internal/member/founding"
+	"github.com/hquorum/hquorum/internal/member/poll"
 	"github.com/hquorum/hquorum/internal/shim/relay"
 	"github.com/hquorum/hquorum/shim"
 )
 
 const (
-	pollInterval = time.Second
 	// forgetTimeout is how long a missing server on an external etcd is still listed. There is no member list that
 	// says whether it is still expected.
 	forgetTimeout = time.Hour
@@ -52,6 +51,7 @@ type Options struct {
 // Census is one server's view of all servers of the quorum.
 type Census struct {
 	o      Options
+	poller *poll.Poller
 	client *http.Client
 	story  story
 
@@ -61,7 +61,6 @@ type Census struct {
 	mu     sync.Mutex
 	others map[string]*other // by name
 	names  map[string]string // by server ID
-	etcd   []hbasemodel.EtcdMember
 	posted bool
 	// traffic holds the other servers' last answers, by name.
 	traffic map[string]hbasemodel.Traffic
@@ -81,11 +80,11 @@ type other struct {
 // New returns a Census. It knows only this server until Run is called.
 func New(o Options) *Census {
 	c := &Census{o: o, others: map[string]*other{}, names: map[string]string{o.Server.Notes().ID(): o.Name}}
-	c.client = c.newClient()
+	c.poller, c.client = poll.Of(o.Backend), c.newClient()
 	return c
 }
 
-// Run polls the other servers and answers their requests, until ctx ends.
+// Run has the poller ask the other servers, and answers their requests, until ctx ends.
 func (c *Census) Run(ctx context.Context) {
 	var running sync.WaitGroup
 	defer running.Wait()
@@ -94,23 +93,16 @@ func (c *Census) Run(ctx context.Context) {
 		running.Go(func() { c.serve(ctx) })
 	}
 	running.Go(func() { c.record(ctx) })
-	for {
-		c.count(ctx)
-		if pause.For(ctx, pollInterval) != nil {
-			return
-		}
-	}
+	defer c.poller.Attach(ctx, c.count)()
+	<-ctx.Done()
 }
 
-// count polls the other servers once.
-func (c *Census) count(ctx context.Context) {
+// count asks the other servers for their reports. The poller calls it in each round.
+func (c *Census) count(ctx context.Context) (all []poll.Member) {
 	ctx, cancel := context.WithTimeout(ctx, answerTimeout)
 	defer cancel()
 	var asking sync.WaitGroup
 	defer asking.Wait()
-	if !c.o.Backend.Embedded {
-		asking.Go(func() { c.countEtcd(ctx) })
-	}
 	if !c.posted && c.o.Backend.Kind != backend.KindEmbedded {
 		note, _ := json.Marshal(card{c.o.Name, c.o.Address}) // two strings cannot fail
 		c.posted = c.o.Server.Notes().Post(ctx, topic, note) == nil
@@ -130,8 +122,15 @@ func (c *Census) count(ctx context.Context) {
 		case began.Sub(o.missed) > forgetTimeout && !live[o.id]:
 			delete(c.others, name)
 			delete(c.names, o.id)
+			continue
 		}
+		m := poll.Member{Member: founding.Member{Name: name}, Since: o.missed, Report: o.report}
+		if !o.missed.IsZero() {
+			m.Problem = "does not answer at " + o.Address
+		}
+		all = append(all, m)
 	}
+	return all
 }
 
 // readCards reads the notes of the live servers, and returns their IDs. A killed server counts as alive for a few
@@ -151,20 +150,6 @@ func (c *Census) readCards() (live map[string]bool) {
 		}
 	}
 	return live
-}
-
-func (c *Census) countEtcd(ctx context.Context) {
-	var all []hbasemodel.EtcdMember
-	for _, f := range c.o.Backend.Databases(ctx) {
-		m := hbasemodel.EtcdMember{Endpoint: f.Endpoint, Up: f.Err == nil}
-		if !m.Up {
-			m.Problem = "does not answer"
-		}
-		all = append(all, m)
-	}
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.etcd = all
 }
 
 // own returns this server's report.
@@ -195,55 +180,44 @@ func (c *Census) MemberName(id string) string {
 
 // Membership implements lookout.Census.
 func (c *Census) Membership() *hbasemodel.Membership {
-	byName := map[string]hbasemodel.Member{c.o.Name: c.own()}
-	c.mu.Lock()
-	m := &hbasemodel.Membership{Quorum: c.o.Backend.Identity(), Etcd: c.etcd}
-	for name, o := range c.others {
-		byName[name] = o.member()
+	m, own := &hbasemodel.Membership{Quorum: c.o.Backend.Identity()}, c.own()
+	if c.poller.External != nil {
+		m.Etcd = c.poller.External()
 	}
-	c.mu.Unlock()
-	if c.o.Backend.Kind == backend.KindMember {
-		m.Members = fromPresence(c.o.Backend.Presence(), byName)
-	} else {
-		m.Members = slices.Collect(maps.Values(byName))
+	if c.poller.Quorum == nil {
+		m.Members = append(m.Members, own)
+	}
+	for _, polled := range c.poller.Members() {
+		if polled.Self {
+			polled.Report = &own
+		}
+		m.Members = append(m.Members, c.view(polled))
 	}
 	slices.SortFunc(m.Members, func(a, b hbasemodel.Member) int { return strings.Compare(a.Name, b.Name) })
 	m.Survives = survives(m, c.o.Backend.Embedded)
 	return m
 }
 
-func (o *other) member() hbasemodel.Member {
+// view converts a member to the form in which the API shows it.
+func (c *Census) view(polled poll.Member) hbasemodel.Member {
+	m := hbasemodel.Member{Role: hbasemodel.MemberFollower, Since: polled.Since, Problem: polled.Problem}
+	if polled.Report != nil {
+		m = *polled.Report
+	}
+	m.Name, m.Up, m.PeerPortOpen = polled.Label(), polled.Problem == "", polled.Open
+	if polled.Old() {
+		m.Version = cmp.Or(m.Version, "1.0.0 or earlier")
+	}
 	switch {
-	case o.report != nil:
-		return *o.report
-	case o.missed.IsZero():
-		return hbasemodel.Member{Name: o.Name, Role: hbasemodel.MemberFollower, Up: true}
+	case c.poller.Quorum == nil: // the server that writes for all says so itself
+	case polled.Leader:
+		m.Role = hbasemodel.MemberLeader
+	case polled.Learner:
+		m.Role = hbasemodel.MemberLearner
+	default:
+		m.Role = hbasemodel.MemberFollower
 	}
-	return hbasemodel.Member{
-		Name: o.Name, Role: hbasemodel.MemberFollower, Since: o.missed, Problem: "does not answer at " + o.Address,
-	}
-}
-
-// fromPresence merges the members' reports into the member list of an embedded etcd, which says who is expected.
-func fromPresence(all []backend.Presence, reports map[string]hbasemodel.Member) (members []hbasemodel.Member) {
-	for _, p := range all {
-		m := reports[p.Name]
-		if p.Problem != "" || !m.Up {
-			m = hbasemodel.Member{Since: p.Since, Problem: p.Problem}
-		}
-		m.Name, m.Up, m.Role = p.Name, p.Problem == "", hbasemodel.MemberFollower
-		m.PeerPortOpen = p.Open
-		if p.Old {
-			m.Version = cmp.Or(m.Version, "1.0.0 or earlier")
-		}
-		if p.Leader {
-			m.Role = hbasemodel.MemberLeader
-		} else if p.Learner {
-			m.Role = hbasemodel.MemberLearner
-		}
-		members = append(members, m)
-	}
-	return members
+	return m
 }
 
 // survives returns how many more failures the quorum can survive, or -1. With an external etcd one server is enough,

@@ -1,0 +1,60 @@
+package datadir
+
+import (
+	"io/fs"
+	"os"
+	"path/filepath"
+	"time"
+
+	"github.com/hquorum/hquorum/internal/base/disk"
+	"github.com/hquorum/hquorum/internal/etcd/fault"
+	"github.com/hquorum/hquorum/internal/shim/journal/journalfile"
+)
+
+// Discard deletes data that is neverElected or unused. It removes etcd's files last and atomically, so a crash leaves
+// all of them or none.
+func Discard(dataDir string) error {
+	trash := filepath.Join(dataDir, "discarded")
+	for _, name := range []string{"discarded", "ZXID", journalfile.Link, "history"} {
+		if err := os.RemoveAll(filepath.Join(dataDir, name)); err != nil {
+			return fault.Dir(dataDir, err)
+		}
+	}
+	if err := moveEtcd(dataDir, trash); err != nil {
+		return err
+	}
+	return os.RemoveAll(trash)
+}
+
+// moveEtcd moves etcd's directory away, and leaves an empty one.
+func moveEtcd(dataDir, to string) error {
+	dir := filepath.Join(dataDir, "etcd")
+	if err := os.Rename(dir, to); err != nil {
+		return fault.Dir(dataDir, err)
+	}
+	return Writable(dir) // also syncs dataDir
+}
+
+const (
+	// damagedMark is a file in etcd's directory that contains the finding of the check that stopped the member.
+	damagedMark = "DAMAGED"
+	// maxDamagedDirs limits how often a member replaces itself before an operator must check its disk.
+	maxDamagedDirs = 3
+)
+
+// DamagedDirs returns the names of the directories that SetAside has made.
+func DamagedDirs(dataDir string) []string {
+	found, _ := fs.Glob(os.DirFS(dataDir), "damaged-*") // the pattern is valid
+	return found
+}
+
+// MarkDamaged leaves a finding for the next start, which Examine reports.
+func MarkDamaged(dataDir string, finding error) error {
+	return disk.Replace(filepath.Join(dataDir, "etcd", damagedMark), []byte(finding.Error()+"\n"))
+}
+
+// SetAside moves damaged data to a new directory, and returns that directory's path.
+func SetAside(dataDir string) (string, error) {
+	aside := filepath.Join(dataDir, "damaged-"+time.Now().UTC().Format("20060102T150405.000Z"))
+	return aside, moveEtcd(dataDir, aside)
+}

@@ -1,0 +1,148 @@
+package datadir
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"syscall"
+	"time"
+
+	"github.com/hquorum/hquorum/internal/base/disk"
+	"github.com/hquorum/hquorum/internal/etcd/fault"
+	"github.com/hquorum/hquorum/internal/etcd/finding"
+	"github.com/hquorum/hquorum/internal/shim/journal"
+	"github.com/hquorum/hquorum/internal/shim/journal/journalfile"
+)
+
+const (
+	syncs    = 20                     // to find out how fast the disk is
+	slowSync = 50 * time.Millisecond  // a quorum on it can be used, but hesitates
+	lameSync = 500 * time.Millisecond // half an election timeout
+	fewBytes = 1 << 30                // free on the disk
+
+	// leastMoreRoom is for the next file of the WAL, where the others exist.
+	leastMoreRoom = 96 << 20
+)
+
+// Survey looks at d and its disk, and at journal, which is the journal's directory if that is elsewhere.
+func (d Dir) Survey(journal string) (_ []finding.Finding, err error) {
+	dir, there := existing(d.Path)
+	data := finding.Of("data directory", d.Path)
+	if there {
+		release, locked := Lock(d.Path)
+		if locked != nil {
+			return nil, locked
+		}
+		defer func() { err = errors.Join(err, release()) }()
+		if damage := d.CheckFiles(); damage != nil {
+			data = data.With(finding.Refused, damage.Error())
+		}
+	} else {
+		data.Note = "it will be created"
+	}
+	needed := int64(leastMoreRoom)
+	if d.IsNew() {
+		needed = fault.LeastRoom
+	}
+	found, err := checkDisk(dir, needed)
+	return slices.Concat([]finding.Finding{data}, found, d.checkJournalDir(journal)), err
+}
+
+// existing returns dir if it is there, else what is nearest above it.
+func existing(dir string) (nearest string, there bool) {
+	for at := filepath.Clean(dir); ; at = filepath.Dir(at) {
+		if _, err := os.Stat(at); err == nil || at == filepath.Dir(at) {
+			return at, at == filepath.Clean(dir)
+		}
+	}
+}
+
+// checkDisk measures what a write costs and what room there is.
+func checkDisk(dir string, needed int64) ([]finding.Finding, error) {
+	took, err := timeSyncs(dir)
+	if err != nil {
+		return nil, fault.Dir(dir, err)
+	}
+	sync := finding.Of("a synced write", fmt.Sprintf("%s, at most %s",
+		took[len(took)/2].Round(10*time.Microsecond), took[len(took)-1].Round(10*time.Microsecond)))
+	switch median := took[len(took)/2]; {
+	case median > lameSync:
+		sync.Verdict, sync.Note = finding.Refused, "a leader on this disk will keep losing leadership: use another disk"
+	case median > slowSync:
+		sync.Verdict, sync.Note = finding.Around, "every client write waits for at least one synced write, "+
+			"so a faster disk would help"
+	}
+	free, err := Free(dir)
+	if err != nil {
+		return nil, err
+	}
+	room := finding.Of("free disk", fmt.Sprintf("%d MiB", free>>20))
+	if free < needed {
+		room.Verdict, room.Note = finding.Refused, fmt.Sprintf("etcd needs %d MiB to start: free some space", needed>>20)
+	} else if free < fewBytes {
+		room.Verdict, room.Note = finding.Around, "low: etcd's WAL alone grows to 450 MB, and the server stops on a full disk"
+	}
+	return append([]finding.Finding{sync, room}, checkLasting(dir)...), nil
+}
+
+// checkLasting finds a directory whose files are lost when the machine restarts.
+func checkLasting(dir string) []finding.Finding {
+	if !disk.InMemory(dir) {
+		return nil
+	}
+	f := finding.Of("file system", dir+" is in memory (tmpfs)").With(finding.Risky,
+		"a reboot loses all data: use a disk")
+	return []finding.Finding{f}
+}
+
+// checkJournalDir looks at the place of a journal that is outside of the data directory.
+func (d Dir) checkJournalDir(place string) []finding.Finding {
+	if place == "" {
+		return nil
+	}
+	dir, _ := existing(place)
+	f := finding.Of("journal directory", place)
+	inUse := filepath.Dir(journalfile.Dir(d.Path)) == filepath.Clean(place)
+	if _, err := timeSyncs(dir); err != nil {
+		f.Verdict, f.Note = finding.Around, fmt.Sprintf("writes would wait for etcd: %v", disk.Explain(err))
+	} else if free, err := Free(dir); err == nil && !inUse && free < 2*journal.Size {
+		f.Verdict = finding.Around
+		f.Note = fmt.Sprintf("writes would wait for etcd: the journal needs %d MiB, so free some space",
+			2*journal.Size>>20)
+	}
+	return append([]finding.Finding{f}, checkLasting(dir)...)
+}
+
+// timeSyncs are what single synced writes took, the shortest first.
+func timeSyncs(dir string) ([]time.Duration, error) {
+	file, err := os.CreateTemp(dir, ".probe-")
+	if err != nil {
+		return nil, err
+	}
+	defer func() { _ = os.Remove(filepath.Join(dir, filepath.Base(file.Name()))) }()
+	defer file.Close()
+	took := make([]time.Duration, 0, syncs)
+	for range syncs {
+		start := time.Now()
+		if _, err := file.Write(make([]byte, 4<<10)); err != nil {
+			return nil, err
+		}
+		if err := file.Sync(); err != nil {
+			return nil, err
+		}
+		took = append(took, time.Since(start))
+	}
+	slices.Sort(took)
+	return took, nil
+}
+
+// Free returns how many bytes can still be written to the disk of a directory.
+func Free(dir string) (int64, error) {
+	var fs syscall.Statfs_t
+	if err := syscall.Statfs(dir, &fs); err != nil {
+		return 0, fmt.Errorf("%w: %w", fault.ErrDir, err)
+	}
+	return int64(fs.Bavail * uint64(fs.Bsize)), nil
+}

@@ -1,0 +1,72 @@
+package embedded
+
+import (
+	"errors"
+	"runtime"
+	"sync"
+	"time"
+
+	"go.uber.org/zap/zapcore"
+
+	"github.com/hquorum/hquorum/internal/etcd/fault"
+	"github.com/hquorum/hquorum/internal/etcd/zaplog"
+)
+
+// ErrStillOpen means that etcd has crashed, and keeps its files open until the process ends.
+var ErrStillOpen = errors.New("etcd has crashed, and keeps its directory open until this process ends")
+
+// wait runs call, which uses the server, and returns its error. If a crash keeps call from returning, wait returns
+// ErrStillOpen.
+func (c *crashes) wait(call func() error) error {
+	ended := make(chan error, 1) // receives nothing if the goroutine crashes, too
+	go func() { ended <- call() }()
+	select {
+	case err := <-ended:
+		return err
+	case <-c.happened:
+	}
+	select {
+	case err := <-ended:
+		return err
+	case <-time.After(crashedCloseTimeout):
+		return ErrStillOpen
+	}
+}
+
+// crashes keeps etcd from exiting the process. Only the goroutine that cannot continue exits.
+type crashes struct {
+	once     sync.Once
+	reason   fault.Crash   // the first crash; valid once happened is closed
+	happened chan struct{} // closed by the first crash
+}
+
+var _ zapcore.CheckWriteHook = (*crashes)(nil)
+
+// OnWrite implements zapcore.CheckWriteHook, for log entries after which etcd would end the process or panic.
+func (c *crashes) OnWrite(entry *zapcore.CheckedEntry, fields []zapcore.Field) {
+	reason := fault.Crash{Reason: entry.Message}
+	if err, ok := zaplog.Values(fields)["error"].(string); ok {
+		reason.Reason += ": " + err
+	}
+	c.report(reason)
+	if entry.Message != closingFailed {
+		runtime.Goexit()
+	}
+}
+
+func (c *crashes) report(reason fault.Crash) {
+	c.once.Do(func() {
+		c.reason = reason
+		close(c.happened)
+	})
+}
+
+// why returns the first crash, or nil if there was none.
+func (c *crashes) why() error {
+	select {
+	case <-c.happened:
+		return c.reason
+	default:
+		return nil
+	}
+}

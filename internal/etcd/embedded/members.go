@@ -1,0 +1,88 @@
+package embedded
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"go.etcd.io/etcd/client/pkg/v3/types"
+	"go.etcd.io/etcd/server/v3/etcdserver/api/membership"
+	etcderrors "go.etcd.io/etcd/server/v3/etcdserver/errors"
+
+	"github.com/hquorum/hquorum/internal/etcd/fault"
+	"github.com/hquorum/hquorum/internal/etcd/files"
+	"github.com/hquorum/hquorum/internal/member/founding"
+)
+
+// The refusals of a change of the members that pass by themselves.
+var (
+	ErrLearnerNotReady = etcderrors.ErrLearnerNotReady
+	ErrLeaderChanged   = etcderrors.ErrLeaderChanged
+)
+
+// parseID returns 0, which is no member's ID, for a text that is none.
+func parseID(hex string) uint64 {
+	id, _ := types.IDFromString(hex)
+	return uint64(id)
+}
+
+// Members returns the members as this one knows them, sorted by ID. A joining member knows none at first.
+func (s *Server) Members() []founding.Member { return files.Describe(s.server.Cluster().Members()) }
+
+// Member returns the member with an ID, or nil.
+func (s *Server) Member(id string) *founding.Member {
+	if m := s.server.Cluster().Member(types.ID(parseID(id))); m != nil {
+		return &files.Describe([]*membership.Member{m})[0]
+	}
+	return nil
+}
+
+// Removed reports whether this member has learned of its own removal.
+func (s *Server) Removed() bool { return s.server.IsIDRemoved(uint64(s.server.MemberID())) }
+
+// AddLearner adds a member without a vote.
+func (s *Server) AddLearner(ctx context.Context, id, url string) error {
+	_, err := s.server.AddMember(ctx, record(founding.Member{ID: id, URLs: []string{url}, Learner: true}))
+	return err
+}
+
+// Update publishes a member's URLs.
+func (s *Server) Update(ctx context.Context, m founding.Member) error {
+	_, err := s.server.UpdateMember(ctx, record(m))
+	return err
+}
+
+func record(m founding.Member) membership.Member {
+	return membership.Member{
+		ID: types.ID(parseID(m.ID)), RaftAttributes: membership.RaftAttributes{PeerURLs: m.URLs, IsLearner: m.Learner},
+	}
+}
+
+// Promote gives a learner its vote.
+func (s *Server) Promote(ctx context.Context, id string) error {
+	_, err := s.server.PromoteMember(ctx, parseID(id))
+	return err
+}
+
+// Remove removes a member for good.
+func (s *Server) Remove(ctx context.Context, id string) error {
+	_, err := s.server.RemoveMember(ctx, parseID(id))
+	return err
+}
+
+// ExplainRefusal says what etcd's refusal means.
+func ExplainRefusal(err error) error {
+	switch {
+	case err == nil:
+		return nil
+	case errors.Is(err, etcderrors.ErrLearnerNotReady):
+		return fmt.Errorf("%w: the learner is not in sync with the leader; it promotes itself as soon as it is", fault.ErrQuorum)
+	case errors.Is(err, membership.ErrTooManyLearners):
+		return fmt.Errorf("%w: another member is joining; wait until it votes, or remove it", fault.ErrQuorum)
+	case errors.Is(err, membership.ErrPeerURLexists):
+		return fmt.Errorf("%w: another member has that URL; remove that one first", fault.ErrMember)
+	case errors.Is(err, membership.ErrIDNotFound), errors.Is(err, membership.ErrMemberNotLearner):
+		return fmt.Errorf("%w: %w", fault.ErrMember, err)
+	}
+	return fmt.Errorf("%w: %w", fault.ErrQuorum, err) // timeouts: there is no leader
+}

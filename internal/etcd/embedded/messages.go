@@ -1,0 +1,69 @@
+package embedded
+
+import (
+	etcderrors "go.etcd.io/etcd/server/v3/etcdserver/errors"
+
+	"github.com/hquorum/hquorum/internal/etcd/zaplog"
+)
+
+// This file has every log message and error text of etcd that hquorum matches. TestMessagesAreEtcds looks each of them
+// up in etcd's source.
+
+// logFilter keeps etcd's log to what an operator needs.
+var logFilter = zaplog.Filter{
+	Quiet: quiet, Debug: explained,
+	Errors: []string{etcderrors.ErrCanceled.Error(), etcderrors.ErrStopped.Error(), tooEarly},
+}
+
+// quiet are warnings of etcd that are none in this process: about listeners and
+// logins that it does not have, and about requests that were refused, which the
+// one who asked is told.
+var quiet = map[string]bool{
+	"Running http and grpc server on single port. This is not recommended for production.": true,
+	"simple token is not cryptographically signed":                                         true,
+	"server has stopped; skipping GoAttach":                                                true, // while it is being closed
+	"failed to apply request":                                                              true,
+	"failed to publish local member to cluster through raft":                               true, // it spins until it has one entry
+}
+
+// explained are etcd's warnings about other members. The greetings say the same in one line, with the cause, so
+// these are logged at debug level.
+var explained = map[string]bool{
+	"prober detected unhealthy status":                                   true,
+	"failed to reach the peer URL":                                       true,
+	"failed to get version":                                              true,
+	"failed to unmarshal response":                                       true,
+	"failed to unmarshal cluster response":                               true,
+	"failed to get cluster response":                                     true,
+	"request cluster ID mismatch":                                        true,
+	"request sent was ignored due to cluster ID mismatch":                true,
+	"request sent was ignored by remote peer due to cluster ID mismatch": true,
+	"lost TCP streaming connection with remote peer":                     true,
+	"closed TCP streaming connection with remote peer":                   true,
+	"peer became inactive (message send to peer failed)":                 true,
+	"rejected stream from remote peer because it was removed":            true,
+	"failed to find remote peer in cluster":                              true,
+	"rejecting promote learner: learner is not ready":                    true,
+	"failed to promote a member":                                         true,
+}
+
+// tooEarly is what etcd says of a new database until its first term is stored; it
+// asks again by itself.
+const tooEarly = "missing term information"
+
+// closingFailed is etcd's last message when it cannot close its WAL, for example on a full disk. The goroutine must
+// continue after it: it only has to finish, and the rest of the server waits for that.
+const closingFailed = "failed to close Raft storage"
+
+// snapshotSent is the message that etcd logs after it has streamed its database to a lagging member, and before
+// it ends the stream. The receiver installs nothing until the stream ends.
+const snapshotSent = "sent database snapshot to writer"
+
+// discoveryFailed is in the errors of a start at which etcd's discovery protocol has failed.
+const discoveryFailed = "discovery"
+
+// The headers in which an etcd names itself to another one.
+const (
+	ClusterIDHeader = "X-Etcd-Cluster-ID"
+	peerURLsHeader  = "X-PeerURLs"
+)

@@ -1,0 +1,64 @@
+package embedded
+
+import (
+	"go/ast"
+	"go/parser"
+	"go/token"
+	"io/fs"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+)
+
+// TestMessagesAreEtcds looks each text that hquorum matches up in the source of the etcd that it is built with. After an
+// upgrade of etcd it fails for every message that was reworded.
+func TestMessagesAreEtcds(t *testing.T) {
+	list := exec.CommandContext(t.Context(), "go", "list", "-m", "-f", "{{.Dir}}", "go.etcd.io/etcd/server/v3", "go.etcd.io/raft/v3")
+	dirs, err := list.Output()
+	if err != nil {
+		t.Fatalf("go list fails with %v; want the directories of etcd and raft", err)
+	}
+	var theirs []string
+	for dir := range strings.Lines(string(dirs)) {
+		err := filepath.WalkDir(strings.TrimSpace(dir), func(path string, _ fs.DirEntry, err error) error {
+			if strings.HasSuffix(path, ".go") && !strings.HasSuffix(path, "_test.go") {
+				theirs = append(theirs, texts(t, path)...)
+			}
+			return err
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	ours := texts(t, "messages.go")
+	if len(ours) < len(quiet)+len(explained) {
+		t.Fatalf("found %d texts in messages.go; want all of them", len(ours))
+	}
+	for _, text := range ours {
+		whole := quiet[text] || explained[text] || text == closingFailed || text == snapshotSent
+		if !slices.ContainsFunc(theirs, func(s string) bool { return s == text || !whole && strings.Contains(s, text) }) {
+			t.Errorf("etcd's source no longer has %q; want messages.go to have its new wording", text)
+		}
+	}
+}
+
+// texts returns the string literals in a Go file, except for its imports.
+func texts(t *testing.T, path string) (all []string) {
+	t.Helper()
+	file, err := parser.ParseFile(token.NewFileSet(), path, nil, parser.SkipObjectResolution)
+	if err != nil {
+		t.Fatal(err)
+	}
+	ast.Inspect(file, func(n ast.Node) bool {
+		if literal, is := n.(*ast.BasicLit); is && literal.Kind == token.STRING {
+			text, _ := strconv.Unquote(literal.Value) // the parser has checked it
+			all = append(all, text)
+		}
+		_, imports := n.(*ast.ImportSpec)
+		return !imports
+	})
+	return all
+}

@@ -1,0 +1,77 @@
+package embedded
+
+import (
+	"context"
+	"net/http"
+	"strings"
+
+	"github.com/coreos/go-semver/semver"
+	"go.etcd.io/etcd/api/v3/version"
+	"go.etcd.io/etcd/server/v3/etcdserver/api/etcdhttp"
+	"go.etcd.io/raft/v3/raftpb"
+)
+
+// ClusterID returns the cluster's ID.
+func (s *Server) ClusterID() uint64 { return uint64(s.server.Cluster().ID()) }
+
+// Quorum returns the cluster's ID in hexadecimal.
+func (s *Server) Quorum() string { return s.server.Cluster().ID().String() }
+
+// ID returns this member's ID. All IDs are in hexadecimal.
+func (s *Server) ID() string { return s.server.MemberID().String() }
+
+// Name returns this member's name.
+func (s *Server) Name() string { return s.server.Cfg.Name }
+
+// Leader returns the leader's ID, or "".
+func (s *Server) Leader() string {
+	if leader := s.server.Leader(); leader != 0 {
+		return leader.String()
+	}
+	return ""
+}
+
+// Leads reports whether this member is the leader.
+func (s *Server) Leads() bool { return s.server.Leader() == s.server.MemberID() }
+
+// Term returns raft's term.
+func (s *Server) Term() uint64 { return s.server.Term() }
+
+// Committed returns the index of the last entry that this member knows to be committed.
+func (s *Server) Committed() uint64 { return s.server.CommittedIndex() }
+
+// Applied returns the index of the last entry that this member has applied.
+func (s *Server) Applied() uint64 { return s.server.AppliedIndex() }
+
+// LeaderChanged returns a channel that is closed when the next leader is known.
+func (s *Server) LeaderChanged() <-chan struct{} { return s.server.LeaderChangedNotify() }
+
+// TermBegun returns a channel that is closed when the next leader's first entry has been applied.
+func (s *Server) TermBegun() <-chan struct{} { return s.server.FirstCommitInTermNotify() }
+
+// Campaign starts an election at once, as if leader had handed over. That skips raft's pre-vote. If it fails, raft's
+// own timeout still runs.
+func (s *Server) Campaign(ctx context.Context, leader string) {
+	// The message has no term, so raft accepts it in any term.
+	_ = s.server.Process(ctx, &raftpb.Message{
+		Type: raftpb.MsgTimeoutNow.Enum(), From: new(parseID(leader)), To: new(uint64(s.server.MemberID())),
+	})
+}
+
+// PeerHandler returns the handler for the requests of other members' etcds.
+func (s *Server) PeerHandler() http.Handler {
+	return etcdhttp.NewPeerHandler(s.etcd.GetLogger(), s.server)
+}
+
+// Caller returns the peer URL and the cluster of the etcd that has sent a request. They are empty for other senders.
+func Caller(r *http.Request) (url, quorum string) {
+	url, _, _ = strings.Cut(r.Header.Get(peerURLsHeader), ",")
+	return url, r.Header.Get(ClusterIDHeader)
+}
+
+// Upgraded reports whether the members have agreed on a version that is not before this build's. etcd ends a member
+// that has an earlier one.
+func (s *Server) Upgraded() bool {
+	on, own := s.server.ClusterVersion(), semver.New(version.Version)
+	return on != nil && (on.Major > own.Major || on.Major == own.Major && on.Minor >= own.Minor)
+}

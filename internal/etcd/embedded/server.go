@@ -1,0 +1,158 @@
+package embedded
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"strings"
+	"time"
+
+	"go.etcd.io/etcd/server/v3/embed"
+	"go.etcd.io/etcd/server/v3/etcdserver"
+	"go.uber.org/zap"
+	"go.uber.org/zap/zapcore"
+
+	"github.com/hquorum/hquorum/internal/etcd/fault"
+	"github.com/hquorum/hquorum/internal/etcd/zaplog"
+)
+
+// Server is an etcd in this process.
+type Server struct {
+	etcd    *embed.Etcd
+	server  *etcdserver.EtcdServer
+	crashes *crashes
+	kv      *direct
+	stopped chan struct{} // closed when it has stopped or crashed
+}
+
+// crashedCloseTimeout is how long a crashed etcd may take to close. Usually it cannot close at all, because the locks
+// that it held when it crashed stay locked.
+const crashedCloseTimeout = time.Second
+
+// handoverTimeout is how long a stopping leader tries to hand leadership over. etcd would try for 7 s, even when the
+// other members are stopping, too.
+const handoverTimeout = time.Second
+
+// Start starts etcd. If etcd panics, the error is a fault.Crash, and anything that etcd has started keeps running until
+// the process ends. etcd ignores contexts during discovery, so if ctx ends then, etcd is closed later in the
+// background.
+func Start(ctx context.Context, config Config) (*Server, error) {
+	c, cfg := &crashes{happened: make(chan struct{})}, config.etcdConfig()
+	gate := &snapshotGate{Core: zapcore.NewNopCore(), maySend: config.MaySend}
+	zapped := zaplog.New(config.Log, zapcore.WarnLevel, logFilter).WithOptions(zap.WithPanicHook(c), zap.WithFatalHook(c),
+		zap.WrapCore(func(own zapcore.Core) zapcore.Core { return zapcore.NewTee(gate, own) }))
+	cfg.ZapLoggerBuilder = embed.NewZapLoggerBuilder(zapped)
+	type outcome struct {
+		etcd *embed.Etcd
+		err  error
+	}
+	started := make(chan outcome, 1)
+	go func() {
+		defer func() {
+			if broken := recover(); broken != nil {
+				c.report(fault.Crash{Reason: fmt.Sprint(broken)})
+			}
+		}()
+		e, err := embed.StartEtcd(cfg)
+		started <- outcome{e, err}
+	}()
+	var canceled <-chan struct{} // nil except during discovery
+	if len(cfg.DiscoveryCfg.Endpoints) > 0 {
+		canceled = ctx.Done()
+	}
+	var o outcome
+	select {
+	case o = <-started:
+	case <-c.happened:
+		return nil, c.reason
+	case <-canceled:
+		go func() {
+			if o := <-started; o.err == nil {
+				o.etcd.Close()
+			}
+		}()
+		return nil, fmt.Errorf("the other members were not discovered: %w", ctx.Err())
+	}
+	if why := c.why(); why != nil { // one of etcd's goroutines has crashed
+		return nil, why
+	}
+	if o.err != nil {
+		return nil, o.err
+	}
+	s := &Server{
+		etcd: o.etcd, server: o.etcd.Server, crashes: c, kv: newDirect(o.etcd.Server, c), stopped: make(chan struct{}),
+	}
+	gate.server.Store(s)
+	go s.awaitStop()
+	return s, nil
+}
+
+func (s *Server) awaitStop() {
+	defer close(s.stopped)
+	select {
+	case <-s.server.StopNotify():
+	case <-s.crashes.happened:
+	}
+}
+
+// Close stops the server and waits until it has closed its files. The error is ErrStillOpen if it never will.
+func (s *Server) Close() error {
+	return s.crashes.wait(func() error {
+		s.kv.abandoned.Wait()
+		defer time.AfterFunc(handoverTimeout, s.server.HardStop).Stop()
+		s.etcd.Close()
+		return nil
+	})
+}
+
+// StartError says what to do about an embedded etcd that did not start.
+func StartError(dir string, err error) error {
+	if reason := (fault.Crash{}); errors.As(err, &reason) {
+		return reason.Advise(dir)
+	}
+	text := err.Error()
+	switch {
+	case strings.Contains(text, discoveryFailed):
+		return fmt.Errorf("%w: %w; check --discovery-token and --discovery-endpoints", fault.ErrCluster, err)
+	case errors.Is(err, context.Canceled), errors.Is(err, context.DeadlineExceeded), errors.As(err, new(*net.OpError)):
+		return fmt.Errorf("start etcd in %s: %w", dir, err)
+	}
+	return fault.Crash{Reason: text}.Advise(dir)
+}
+
+// ErrStopped means that etcd has stopped by itself before it served.
+var ErrStopped = errors.New("stopped while starting; its log says why")
+
+// AwaitReady waits until the server serves.
+func (s *Server) AwaitReady(ctx context.Context) error {
+	select {
+	case <-s.server.ReadyNotify():
+		return nil
+	case <-s.stopped:
+		return cmp.Or(s.Crash(), fmt.Errorf("etcd in %s %w", s.etcd.Config().Dir, ErrStopped))
+	case <-ctx.Done():
+		return fmt.Errorf("etcd in %s is not ready: %w", s.etcd.Config().Dir, ctx.Err())
+	}
+}
+
+// Stopped is closed when the server has stopped or crashed.
+func (s *Server) Stopped() <-chan struct{} { return s.stopped }
+
+// Stop stops the server at once, without handing leadership over. Close must still be called.
+func (s *Server) Stop() { s.server.HardStop() }
+
+// Fail treats the server as crashed, unless it has crashed already.
+func (s *Server) Fail(reason fault.Crash) { s.crashes.report(reason) }
+
+// Crash returns the server's first crash and what to do about it, or nil.
+func (s *Server) Crash() error {
+	if s.crashes.why() == nil {
+		return nil
+	}
+	return s.crashes.reason.Advise(s.etcd.Config().Dir)
+}
+
+// Guard runs call, which uses the server. If a crash keeps call from returning, the error is ErrStillOpen.
+func (s *Server) Guard(call func() error) error { return s.crashes.wait(call) }

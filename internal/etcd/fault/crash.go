@@ -1,0 +1,49 @@
+package fault
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+	"syscall"
+)
+
+// Crash is the reason why etcd cannot continue. etcd returns no error in that case: it panics, or logs the reason and
+// tries to exit the process.
+type Crash struct {
+	Reason  string
+	Journal string // the journal's directory, if a write to the journal failed
+}
+
+// Error implements error.
+func (c Crash) Error() string { return c.Reason }
+
+// Advise returns an error that tells the operator what to do about a crash of the etcd in dir.
+func (c Crash) Advise(dir string) error {
+	says := func(cause syscall.Errno) bool { return strings.Contains(c.Reason, cause.Error()) }
+	switch {
+	case says(syscall.ENOSPC), says(syscall.EDQUOT):
+		return fmt.Errorf("%w: the disk that holds %s is full: free at least %d MiB there, and start again",
+			ErrDir, cmp.Or(c.Journal, dir), LeastRoom>>20)
+	case c.Journal != "":
+		return fmt.Errorf("%w: the disk that holds the journal in %s fails (%w): repair it and start again; "+
+			"if it is lost, start once with --restored and another --journal-dir, "+
+			"which loses the last second of writes",
+			ErrDir, c.Journal, c)
+	case says(syscall.EIO), says(syscall.EROFS):
+		return fmt.Errorf("%w: the disk that holds %s fails (%w): move the directory to another one", ErrDir, dir, c)
+	case says(syscall.EACCES):
+		return fmt.Errorf("%w: %w; run this as the owner of %s, who must own everything in it (chown -R)",
+			ErrDir, c, dir)
+	}
+	return DamageError{fmt.Errorf("%w: etcd cannot continue with its data in %s (%w): if the data is damaged, "+
+		"restore a snapshot to another directory (hquorum snapshot restore), or, if there are other members, "+
+		"remove this one and add it again (hquorum member remove, hquorum member add)", ErrDir, dir, c), c.Reason}
+}
+
+// DamageError means that the data is damaged, as opposed to a full disk or wrong permissions.
+type DamageError struct {
+	error
+	Cause string
+}
+
+func (e DamageError) Unwrap() error { return e.error }

@@ -1,0 +1,46 @@
+package fault
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"syscall"
+
+	"github.com/hquorum/hquorum/internal/base/disk"
+)
+
+// Package backend offers these errors under the same names, and describes them.
+var (
+	ErrInUse       = errors.New("data directory is in use")
+	ErrDir         = errors.New("data directory cannot be used")
+	ErrUnreachable = errors.New("cannot reach etcd")
+	ErrRefused     = errors.New("etcd refused us")
+	ErrUnsupported = errors.New("this etcd cannot be used")
+	ErrCluster     = errors.New("cannot join the cluster")
+	ErrRemoved     = errors.New("this member was removed from its cluster")
+	ErrRestart     = errors.New("this member replaces itself at its next start")
+	ErrFull        = errors.New("the database is full")
+	ErrNotRunning  = errors.New("no server runs on this data directory")
+	ErrMember      = errors.New("no such member")
+	ErrQuorum      = errors.New("the cluster is not healthy enough")
+)
+
+// LeastRoom is the space that a new data directory needs: for two files of etcd's WAL, of 64 MB each, the journal, the
+// database and what is written at the start.
+const LeastRoom = 192 << 20
+
+// Dir says what to do about err, which dir or a file in it has caused.
+func Dir(dir string, err error) error {
+	if _, missing := os.Stat(dir); missing != nil && errors.Is(err, fs.ErrPermission) {
+		return fmt.Errorf("%w: %w; create it first, for the user that runs hquorum", ErrDir, err)
+	}
+	if errors.Is(err, fs.ErrPermission) {
+		return fmt.Errorf("%w: %w; run this as the owner of %s, who must own everything in it (chown -R)",
+			ErrDir, err, dir)
+	}
+	if errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) || errors.Is(err, syscall.EIO) {
+		return Crash{Reason: err.Error()}.Advise(dir)
+	}
+	return fmt.Errorf("%w: %w", ErrDir, disk.Explain(err))
+}

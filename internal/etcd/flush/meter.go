@@ -1,0 +1,134 @@
+package flush
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/rs/zerolog"
+	"go.etcd.io/etcd/client/pkg/v3/fileutil"
+
+	"github.com/hquorum/hquorum/internal/base/pause"
+)
+
+const (
+	flushInterval = time.Second
+	// A disk is slow if most of the last flushSamples flushes took minSlowFlush or longer. A healthy disk takes
+	// milliseconds, and etcd's leader should send a heartbeat every 100 ms.
+	flushSamples = 5
+	minSlowFlush = 250 * time.Millisecond
+	// flushTimeout is how long a single flush may take before the disk counts as hung.
+	flushTimeout = 3 * time.Second
+	// The delay before a leader with a slow disk hands leadership over again doubles from the minimum to the maximum.
+	// So if all disks are slow, the members do not pass the role around all day.
+	minHandOverDelay = 10 * time.Second
+	maxHandOverDelay = 10 * time.Minute
+)
+
+// Disk has the fields of backend.Disk.
+type Disk struct {
+	Dir     string
+	Flush   time.Duration
+	Problem error
+}
+
+// NewMeter returns a Meter for the disk of dir.
+func NewMeter(dir string) *Meter { return &Meter{dir: dir} }
+
+// State returns the last measured state of the disk. It does no I/O.
+func (f *Meter) State() Disk { return f.state(time.Now()) }
+
+// Meter writes and flushes a probe file in a directory, and times the flushes. etcd's histogram would not show a
+// flush that never returns.
+type Meter struct {
+	dir string
+
+	mu     sync.Mutex
+	took   []time.Duration // the last flushSamples flushes
+	began  time.Time       // start of the current flush, or zero
+	failed error
+}
+
+// Run measures until ctx ends.
+func (f *Meter) Run(ctx context.Context) {
+	var file *os.File
+	defer func() { _ = file.Close() }() // its content does not matter
+	block := make([]byte, 4<<10)
+	for pause.For(ctx, flushInterval) == nil {
+		f.begin(time.Now())
+		var err error
+		if file == nil {
+			if file, err = os.CreateTemp(f.dir, ".probe-"); err == nil {
+				err = os.Remove(file.Name())
+			}
+		}
+		if err == nil {
+			_, err = file.WriteAt(block, 0)
+			err = errors.Join(err, fileutil.Fdatasync(file))
+		}
+		f.end(time.Now(), err)
+	}
+}
+
+func (f *Meter) begin(now time.Time) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.began = now
+}
+
+func (f *Meter) end(now time.Time, err error) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.took = append(f.took[max(len(f.took)-flushSamples+1, 0):], now.Sub(f.began))
+	f.began, f.failed = time.Time{}, err
+}
+
+func (f *Meter) state(now time.Time) Disk {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	d := Disk{Dir: f.dir}
+	if len(f.took) > 0 {
+		d.Flush = slices.Sorted(slices.Values(f.took))[len(f.took)/2]
+	}
+	switch pending := now.Sub(f.began); {
+	case !f.began.IsZero() && pending >= flushTimeout:
+		d.Flush = pending
+		d.Problem = fmt.Errorf("the disk of %s hangs: a flush has been waiting for %v", f.dir, pending.Round(time.Second))
+	case f.failed != nil:
+		d.Problem = fmt.Errorf("the disk of %s cannot be written: %w", f.dir, f.failed)
+	case len(f.took) == flushSamples && d.Flush >= minSlowFlush:
+		d.Problem = fmt.Errorf("the disk of %s is slow: a flush takes %v", f.dir, d.Flush.Round(time.Millisecond))
+	}
+	return d
+}
+
+// Watch logs when a disk problem begins and ends, until ctx ends. While there is a problem, a leader hands
+// leadership over, because every write in the cluster waits for the leader's disk.
+// handOver reports whether it has done so.
+func (f *Meter) Watch(ctx context.Context, handOver func(context.Context) bool, log zerolog.Logger) {
+	var known bool
+	var next time.Time
+	for rest := minHandOverDelay; pause.For(ctx, flushInterval) == nil; {
+		problem := f.state(time.Now()).Problem
+		switch {
+		case problem == nil:
+			rest = minHandOverDelay
+		case time.Now().After(next):
+			if handOver(ctx) {
+				next, rest = time.Now().Add(rest), min(2*rest, maxHandOverDelay)
+				log.Warn().Err(problem).Msg("this member has handed over leadership because of its disk")
+			}
+		}
+		switch {
+		case problem != nil && !known:
+			log.Warn().Err(problem).Msg("writes are waiting for a disk: check it, and what else uses it")
+		case problem == nil && known:
+			log.Info().Str("dir", f.dir).Msg("the disk is fast again")
+		}
+		known = problem != nil
+	}
+}

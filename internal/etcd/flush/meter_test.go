@@ -1,0 +1,35 @@
+package flush
+
+import (
+	"testing"
+	"time"
+)
+
+func TestFlushMeter(t *testing.T) {
+	const fast, slow = time.Millisecond, 600 * time.Millisecond
+	for _, test := range []struct {
+		flushes []time.Duration
+		pending time.Duration
+		want    string
+	}{
+		{[]time.Duration{slow, slow}, 0, ""},
+		{[]time.Duration{fast, slow, fast, slow, fast}, time.Second, ""},
+		{[]time.Duration{fast, fast, slow, slow, slow}, 0, "the disk of /d is slow: a flush takes 600ms"},
+		{[]time.Duration{slow, slow, slow, slow, slow, fast, fast, fast}, 0, ""},
+		{nil, 5 * time.Second, "the disk of /d hangs: a flush has been waiting for 5s"},
+	} {
+		f, now := &Meter{dir: "/d"}, time.Now()
+		for _, took := range test.flushes {
+			f.begin(now)
+			f.end(now.Add(took), nil)
+		}
+		f.begin(now)
+		got := ""
+		if problem := f.state(now.Add(test.pending)).Problem; problem != nil {
+			got = problem.Error()
+		}
+		if got != test.want {
+			t.Errorf("after %v and %v more: %q; want %q", test.flushes, test.pending, got, test.want)
+		}
+	}
+}

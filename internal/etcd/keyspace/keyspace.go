@@ -1,0 +1,25 @@
+package keyspace
+
+import (
+	"cmp"
+	"context"
+
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+
+	"github.com/hquorum/hquorum/internal/shim/checksum"
+	"github.com/hquorum/hquorum/shim/store/etcd"
+)
+
+// DefaultPrefix is the prefix of hquorum's keys, unless another one is configured.
+const DefaultPrefix = "/hquorum/"
+
+// Verify reads the keys under prefix from kv, and verifies their checksums.
+func Verify(ctx context.Context, kv pb.KVClient, cluster uint64, prefix string) error {
+	st, err := etcd.New(etcd.Conn{KV: kv, ClusterID: cluster}, etcd.Options{Prefix: cmp.Or(prefix, DefaultPrefix)})
+	if err != nil {
+		return err
+	}
+	defer st.Close()
+	_, err = checksum.Verify(ctx, st, nil)
+	return err
+}

@@ -1,0 +1,160 @@
+package remote
+
+import (
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/coreos/go-semver/semver"
+
+	"github.com/hquorum/hquorum/internal/etcd/finding"
+)
+
+// judge says what s means for a server with c.
+func (s *survey) judge(c Config) []finding.Finding {
+	return []finding.Finding{
+		s.judgeKind(), s.judgeMembers(), s.judgeProgress(), s.judgeOps(), s.judgeBytes(c), s.judgeLease(), s.judgeAccess(c), s.judgePrefix(c), s.judgeAlarms(), s.judgeHistory(),
+	}
+}
+
+func (s *survey) judgeKind() finding.Finding {
+	f := finding.Of("kind", "etcd "+s.oldest.String())
+	if s.pd {
+		f.Found, f.Note = strings.TrimSpace("PD "+s.pdVersion)+", etcd "+s.oldest.String(), "its keys are left alone; never turn etcd's auth on, PD fails with it"
+	}
+	switch {
+	case s.oldest.LessThan(semver.Version{Major: 3, Minor: 4}):
+		f.Verdict, f.Note = finding.Refused, "etcd 3.4 is needed"
+	case !forProduction(*s.oldest):
+		f.Verdict, f.Note = finding.Risky, "etcd before 3.4.22 and 3.5.6, its own minimum versions for production, "+
+			"can lose or damage data: upgrade it"
+	}
+	return f
+}
+
+func (s *survey) judgeMembers() finding.Finding {
+	var silent, apart []string
+	for _, p := range s.endpoints {
+		switch {
+		case p.err != nil:
+			silent = append(silent, p.endpoint)
+		case p.status.Leader == 0:
+			apart = append(apart, p.endpoint)
+		}
+	}
+	f := finding.Of("endpoints", fmt.Sprintf("%d of %d answer", len(s.endpoints)-len(silent), len(s.endpoints)))
+	var notes []string
+	if len(silent) > 0 {
+		notes = append(notes, "silent: "+strings.Join(silent, ", "))
+	}
+	if len(apart) > 0 {
+		notes = append(notes, "cut off from the others: "+strings.Join(apart, ", "))
+	}
+	if len(notes) > 0 {
+		f.Verdict, f.Note = finding.Unknown, strings.Join(notes, "; ")
+	}
+	if !s.leader() {
+		f.Verdict, f.Note = finding.Unknown, "there is no leader: most of the members are unreachable"
+	}
+	return f
+}
+
+func (s *survey) judgeProgress() finding.Finding {
+	if progressTrusted(*s.oldest) {
+		return finding.Of("progress of watches", "in order")
+	}
+	return finding.Of("progress of watches", "overtakes events").With(finding.Around,
+		"fixed in etcd 3.4.25 and 3.5.8; sync writes a key of its own under the prefix instead")
+}
+
+func (s *survey) judgeOps() finding.Finding {
+	f := finding.Of("ops in a transaction", fmt.Sprint(s.txnOps))
+	switch {
+	case s.txnOps == 0:
+		f.Found, f.Verdict, f.Note = "?", finding.Unknown, fmt.Sprintf("%d are assumed", externalTxnOps)
+	case s.txnOps < leastTxnOps:
+		f.Verdict, f.Note = finding.Refused, fmt.Sprintf("start etcd with --max-txn-ops=%d, its default", externalTxnOps)
+	case s.txnOps >= mostTxnOps:
+		f.Found = fmt.Sprintf("at least %d", mostTxnOps)
+	}
+	return f
+}
+
+func (s *survey) judgeBytes(c Config) finding.Finding {
+	want := c.wantedBytes()
+	f := finding.Of("bytes in a request", fmt.Sprintf("at least %d", want))
+	switch {
+	case s.requestBytes == 0 && want > externalBytes:
+		f.Found, f.Verdict, f.Note = "?", finding.Unknown, fmt.Sprintf("%d are assumed", externalBytes)
+	case s.requestBytes == 0:
+		f.Found, f.Verdict, f.Note = "?", finding.Unknown, "the default is assumed"
+	case s.requestBytes < want:
+		f.Found, f.Verdict = fmt.Sprint(s.requestBytes), finding.Refused
+		f.Note = fmt.Sprintf("a request of --jute-maxbuffer %d does not fit; start etcd with --max-request-bytes=%d", c.MaxBuffer, want)
+		if fitting := s.requestBytes/4*3 - 8<<10; c.MaxBuffer > 0 && fitting >= 64<<10 {
+			f.Note += fmt.Sprintf(", or this with --jute-maxbuffer %d", fitting)
+		}
+	}
+	return f
+}
+
+func (s *survey) judgeLease() finding.Finding {
+	f := finding.Of("shortest lease", s.shortestLease.String())
+	switch {
+	case s.shortestLease == 0:
+		f.Found, f.Verdict = "?", finding.Unknown
+	case s.shortestLease > 2*time.Second:
+		f.Verdict, f.Note = finding.Around, "sessions still expire to the millisecond; only the failure of an hquorum server "+
+			"takes that long to detect"
+	}
+	return f
+}
+
+func (s *survey) judgeAccess(c Config) finding.Finding {
+	who := "everybody"
+	if c.User != "" {
+		who = c.User
+	}
+	f := finding.Of("access to "+c.Prefix, "read and write as "+who)
+	switch {
+	case s.access == nil:
+	case denied(s.access):
+		f.Found, f.Verdict = s.access.Error(), finding.Refused
+		f.Note = fmt.Sprintf("grant the permission to one of the user's roles: etcdctl role grant-permission ROLE "+
+			"--prefix=true readwrite %s; or check --etcd-user and --etcd-password", c.Prefix)
+	default:
+		f.Found, f.Verdict, f.Note = "?", finding.Unknown, s.access.Error()
+	}
+	return f
+}
+
+func (s *survey) judgePrefix(c Config) finding.Finding {
+	f := finding.Of("prefix", c.Prefix)
+	if s.pd && belongsToPD(c.Prefix) {
+		f.Verdict, f.Note = finding.Refused, "PD and its clients keep their own keys there; choose another --prefix, such as /hquorum/"
+	}
+	return f
+}
+
+func (s *survey) judgeAlarms() finding.Finding {
+	f := finding.Of("alarms", "none")
+	if len(s.alarms) > 0 {
+		f.Found, f.Verdict = strings.Join(s.alarms, ", "), finding.Refused
+		f.Note = "it refuses writes; as its administrator, free some space (etcdctl compact, " +
+			"defrag) and run etcdctl alarm disarm"
+	}
+	return f
+}
+
+func (s *survey) judgeHistory() finding.Finding {
+	if s.pd {
+		return finding.Of("history", "kept for an hour").With(finding.Good, "PD drops it; hquorum never does")
+	}
+	return finding.Of("history", "up to its administrator").With(finding.Good,
+		"hquorum does not compact an etcd that others may use: run it with --auto-compaction-retention=1h")
+}
+
+// usable reports whether a server would start, and could write.
+func (s *survey) usable(findings []finding.Finding) bool {
+	return finding.Refuse(findings) == nil && s.leader()
+}

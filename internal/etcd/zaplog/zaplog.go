@@ -1,0 +1,89 @@
+package zaplog
+
+import (
+	"context"
+	"net"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/rs/zerolog"
+	"go.uber.org/zap"
+	"go.uber.org/zap/zapcore"
+)
+
+// New returns a zap logger, which etcd insists on, that writes to log what
+// is at least as severe as least: of the same words at most 10 lines in 10 s, since one
+// member with a wrong certificate is refused dozens of times a second.
+func New(log zerolog.Logger, least zapcore.Level, f Filter) *zap.Logger {
+	return zap.New(zapcore.NewSamplerWithOptions(bridge{least, f, log}, 10*time.Second, 10, 0))
+}
+
+// Filter lists what is not worth a line. Errors of a canceled context or a closed connection never are.
+type Filter struct {
+	Quiet  map[string]bool // messages that are dropped
+	Debug  map[string]bool // messages that are logged at debug level
+	Errors []string        // messages are dropped if their error ends with one of these
+}
+
+func (f Filter) drops(err string) bool {
+	ends := func(suffix string) bool { return strings.HasSuffix(err, suffix) }
+	return err == context.Canceled.Error() || ends(net.ErrClosed.Error()) || slices.ContainsFunc(f.Errors, ends)
+}
+
+// longest bounds a field in bytes: etcd logs slow requests whole, which are then
+// all keys of a batch.
+const longest = 300
+
+// bridge is a zapcore.Core.
+type bridge struct {
+	zapcore.LevelEnabler
+	filter Filter
+	log    zerolog.Logger
+}
+
+func (b bridge) With(fields []zapcore.Field) zapcore.Core {
+	b.log = b.log.With().Fields(Values(fields)).Logger()
+	return b
+}
+
+func (b bridge) Check(entry zapcore.Entry, checked *zapcore.CheckedEntry) *zapcore.CheckedEntry {
+	if b.Enabled(entry.Level) && !b.filter.Quiet[entry.Message] {
+		return checked.AddCore(entry, b)
+	}
+	return checked
+}
+
+// Write leaves the ending of the process on fatal entries to zap.
+func (b bridge) Write(entry zapcore.Entry, fields []zapcore.Field) error {
+	shown := Values(fields)
+	if text, ok := shown["error"].(string); ok && b.filter.drops(text) {
+		return nil
+	}
+	if b.filter.Debug[entry.Message] {
+		entry.Level = zapcore.DebugLevel
+	}
+	b.log.WithLevel(level(entry.Level)).Fields(shown).Msg(entry.Message)
+	return nil
+}
+
+func (bridge) Sync() error { return nil }
+
+// Values returns the fields of a log entry, and shortens long texts.
+func Values(fields []zapcore.Field) map[string]any {
+	encoder := zapcore.NewMapObjectEncoder()
+	for _, field := range fields {
+		field.AddTo(encoder)
+	}
+	for key, value := range encoder.Fields {
+		if text, ok := value.(string); ok && len(text) > longest {
+			encoder.Fields[key] = text[:longest] + "..."
+		}
+	}
+	return encoder.Fields
+}
+
+// level is a level of zap as zerolog counts them.
+func level(l zapcore.Level) zerolog.Level {
+	return min(zerolog.Level(l)+zerolog.InfoLevel, zerolog.FatalLevel)
+}

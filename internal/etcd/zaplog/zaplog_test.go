@@ -1,0 +1,40 @@
+package zaplog
+
+import (
+	"context"
+	"strings"
+	"testing"
+
+	"github.com/rs/zerolog"
+	"go.uber.org/zap"
+	"go.uber.org/zap/zapcore"
+)
+
+func TestLog(t *testing.T) {
+	var out strings.Builder
+	log := New(zerolog.New(&out), zapcore.WarnLevel, Filter{Quiet: map[string]bool{"failed to apply request": true}}).
+		With(zap.String("member", "one"))
+	log.Info("too low")
+	log.Warn("failed to apply request")
+	log.Warn("closing", zap.Error(context.Canceled))
+	log.Warn("slow", zap.Int("took", 7), zap.String("request", strings.Repeat("x", 1<<20)))
+	log.Error("bad")
+	want := `{"level":"warn","member":"one","request":"` + strings.Repeat("x", longest) + `...","took":7,"message":"slow"}
+{"level":"error","member":"one","message":"bad"}
+`
+	if out.String() != want {
+		t.Errorf("%s", out.String())
+	}
+}
+
+// A member whose certificate is refused comes again at once, for as long as it takes.
+func TestLogOfTheSame(t *testing.T) {
+	var out strings.Builder
+	log := New(zerolog.New(&out), zapcore.WarnLevel, Filter{})
+	for range 1000 {
+		log.Warn("rejected connection on peer endpoint")
+	}
+	if n := strings.Count(out.String(), "\n"); n == 0 || n > 500 {
+		t.Errorf("1000 times the same are %d lines", n)
+	}
+}

@@ -1,0 +1,107 @@
+package integrity
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/rs/zerolog"
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+
+	"github.com/hquorum/hquorum/internal/base/pause"
+	"github.com/hquorum/hquorum/internal/etcd/embedded"
+	"github.com/hquorum/hquorum/internal/member/founding"
+	"github.com/hquorum/hquorum/internal/member/peerclient"
+	"github.com/hquorum/hquorum/internal/shim/record"
+)
+
+const (
+	// maxHashedBytes is the size of the largest database that is compared. A member applies no writes while it
+	// hashes.
+	maxHashedBytes = 256 << 20
+	// compareTimeout bounds a comparison. A member that has not answered by then is ignored.
+	compareTimeout = time.Second
+)
+
+// compareMembers compares the hash of the database with those of the other members. This finds what checksums cannot:
+// data that is consistent in itself, but differs from the cluster's. This member counts as damaged if a majority
+// agrees on a different hash, and a second comparison confirms that. etcd's own check is of no use here, because its
+// alarm makes all members refuse writes.
+func compareMembers(ctx context.Context, s *embedded.Server, p *peerclient.Client, log zerolog.Logger) error {
+	others := slices.DeleteFunc(s.Members(), func(m founding.Member) bool { return m.Learner || m.ID == s.ID() })
+	if _, inUse, _ := s.Database(); len(others) == 0 || inUse > maxHashedBytes {
+		return nil
+	}
+	names := dissenters(ctx, s, p, others)
+	if len(names) > 0 {
+		names = dissenters(ctx, s, p, others)
+	}
+	switch {
+	case len(names) > (len(others)+1)/2:
+		return fmt.Errorf("%w: it differs from that of %s, which agree", record.ErrDamaged, strings.Join(names, " and "))
+	case len(names) > 0:
+		log.Warn().Strs("members", names).
+			Msg("these members have different data from this one: run `hquorum check` on each, " +
+				"while all of them are up")
+	}
+	return nil
+}
+
+// dissenters returns the names of the largest group of members that agree with each other, but not with this one.
+func dissenters(ctx context.Context, s *embedded.Server, p *peerclient.Client, others []founding.Member) (largest []string) {
+	ctx, cancel := context.WithTimeout(ctx, compareTimeout)
+	defer cancel()
+	kv := s.KV()
+	latest := &pb.RangeRequest{Key: []byte{0}, CountOnly: true}
+	before, err := kv.Range(ctx, latest)
+	if err != nil {
+		return nil
+	}
+	rev := before.Header.Revision
+	answers := make([]*embedded.Hash, len(others))
+	var asking sync.WaitGroup
+	for i, m := range others {
+		asking.Go(func() { answers[i] = askHash(ctx, s, p, m, rev) })
+	}
+	own, err := s.Hash(ctx, rev)
+	asking.Wait()
+	if err != nil {
+		return nil
+	}
+	// This read is linearizable: no member can have had a later revision before it.
+	after, err := kv.Range(ctx, latest)
+	groups := map[uint32][]string{}
+	for i, a := range answers {
+		if a == nil {
+			continue
+		}
+		missed := err == nil && a.Latest > after.Header.Revision
+		if missed || a.Compacted == own.Compacted && a.Sum != own.Sum {
+			if groups[a.Sum] = append(groups[a.Sum], others[i].Name); len(groups[a.Sum]) > len(largest) {
+				largest = groups[a.Sum]
+			}
+		}
+	}
+	return largest
+}
+
+// askHash returns a member's hash at rev, or nil. It waits for a member that has not applied rev yet.
+func askHash(ctx context.Context, s *embedded.Server, p *peerclient.Client, m founding.Member, rev int64) *embedded.Hash {
+	for _, url := range m.URLs {
+		for {
+			answer, err := s.AskHash(ctx, &p.Client, url, rev)
+			if err == nil {
+				return &answer
+			}
+			if !errors.Is(err, rpctypes.ErrFutureRev) || pause.For(ctx, compareTimeout/10) != nil {
+				break
+			}
+		}
+	}
+	return nil
+}

@@ -1,0 +1,115 @@
+package life
+
+import (
+	"context"
+	"crypto/rand"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"go.etcd.io/etcd/client/pkg/v3/types"
+
+	"github.com/hquorum/hquorum/internal/etcd/embedded"
+	"github.com/hquorum/hquorum/internal/etcd/fault"
+	"github.com/hquorum/hquorum/internal/member/founding"
+	"github.com/hquorum/hquorum/internal/member/reconfig"
+)
+
+// discovers reports whether this server is empty, and leaves it to etcd's discovery protocol to find the others.
+func (m *member) discovers() bool { return m.data == nil && len(m.Member.Discovery.Endpoints) > 0 }
+
+// configuredCluster returns the cluster as the options describe it.
+func (m *member) configuredCluster() *embedded.Cluster {
+	return &embedded.Cluster{
+		Name: m.own.Name, URLs: m.own.Advertise, TLS: m.tls, Members: m.own.Cluster, Token: m.Member.Label(),
+		DiscoveryToken: m.Member.Discovery.Token, DiscoveryEndpoints: m.Member.Discovery.Endpoints,
+	}
+}
+
+// awaitStep greets the others until this empty server may found or join a quorum.
+func (m *member) awaitStep(ctx context.Context) (founding.Step, error) {
+	var last founding.Step
+	for began, since := time.Now(), time.Now(); ; {
+		step, others := m.nextStep(ctx)
+		if m.Member.Existing && !m.own.Listed && !slices.ContainsFunc(others, founding.Reply.HasData) {
+			if time.Since(began) > existingTimeout || len(others) == 0 {
+				return step, fmt.Errorf("%w: no member answers at %v; name at least one running member in the "+
+					"initial cluster",
+					fault.ErrCluster, m.own.Others())
+			}
+			step = founding.Step{Reason: "no member answers at " + strings.Join(m.own.Others(), ", ")}
+		}
+		if !step.Equal(last) {
+			last, since = step, time.Now()
+		} else if time.Since(since) >= step.Patience {
+			switch step.Action {
+			case founding.Found, founding.Join:
+				return step, nil
+			case founding.Refuse:
+				return step, fmt.Errorf("%w: %s", fault.ErrCluster, step.Reason)
+			case founding.Ask:
+				step.Reason = reconfig.Ask(ctx, m.peers, m.Greeting(), step.From)
+			case founding.Wait:
+			}
+		}
+		if step.Reason != "" && ctx.Err() == nil {
+			m.waiting.report(step.Reason)
+		}
+		if err := m.waiting.pause(ctx); err != nil {
+			return step, err
+		}
+	}
+}
+
+func (m *member) nextStep(ctx context.Context) (founding.Step, []founding.Reply) {
+	self := m.Greeting()
+	var callers []string
+	if len(self.List) == 1 { // only callers can reveal that this server was a member
+		callers = m.port.CallersSince(time.Time{})
+	}
+	others := m.peers.GreetAll(ctx, m.othersOf(self, callers...))
+	return founding.ForEmpty(self, others), others
+}
+
+// follow sets etcd up to found or join a quorum as step says, and updates the greeting to match.
+func (m *member) follow(step founding.Step) error {
+	g := *m.stored.Load()
+	cluster := m.own.Cluster
+	switch {
+	case step.From.Greeting != nil:
+		g.Quorum, g.Token, g.Members = step.From.Quorum, step.From.Token, step.From.Members
+		var err error
+		if cluster, err = m.clusterOf(g.Members); err != nil {
+			return err
+		}
+	case m.own.Listed: // the others join later
+		cluster = types.URLsMap{m.own.Name: m.own.Advertise}
+		fallthrough
+	default:
+		g.Token = rand.Text()
+		g.Quorum = g.Token // a placeholder until etcd derives the cluster ID from the token
+	}
+	m.cluster.Members, m.cluster.URLs, m.cluster.Token = cluster, cluster[m.own.Name], g.Token
+	m.cluster.Join = step.Action == founding.Join
+	g.Former = false
+	m.stored.Store(&g)
+	return nil
+}
+
+// clusterOf converts members to etcd's initial cluster. It keeps the URLs exactly as the other members spell them.
+func (m *member) clusterOf(members []founding.Member) (cluster types.URLsMap, err error) {
+	cluster = types.URLsMap{}
+	for _, known := range members {
+		name := known.Name
+		if known.At(m.stored.Load().Own()) {
+			name = m.own.Name
+		} else if name == "" || name == m.own.Name || cluster[name] != nil {
+			name = known.ID
+		}
+		if cluster[name], err = types.NewURLs(known.URLs); err != nil {
+			return nil, fmt.Errorf("%w: member %s: %w", fault.ErrCluster, known.ID, err)
+		}
+	}
+	return cluster, nil
+}

@@ -1,0 +1,91 @@
+package life
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"go.etcd.io/etcd/api/v3/version"
+
+	"github.com/hquorum/hquorum/internal/member/founding"
+	"github.com/hquorum/hquorum/internal/member/reconfig"
+)
+
+// hold sets the greeting that the server sends while etcd is not running. An empty server gets a new ID each time.
+func (m *member) hold() {
+	g := &founding.Greeting{
+		Name: m.own.Name, URL: m.own.Advertise[0].String(), Etcd: version.Version, ID: reconfig.NewID(),
+		List: m.own.Addresses(), Static: !m.own.Listed, Certified: m.own.Listed,
+		Former: m.damage != "" || m.data == nil && m.Dir.HadData(),
+	}
+	if g.Static {
+		g.Label = m.Member.Label()
+	}
+	if m.data != nil {
+		g.ID, g.Quorum, g.Members = m.data.Member, m.data.Quorum, m.data.Members
+	}
+	m.stored.Store(g)
+}
+
+// Greeting implements poll.Quorum.
+func (m *member) Greeting() *founding.Greeting {
+	g := *m.stored.Load()
+	e := m.etcd.Load()
+	if e == nil {
+		return &g
+	}
+	g.ID, g.Quorum = e.ID(), e.Quorum()
+	if members := e.Members(); len(members) > 0 { // a joining member does not know them yet
+		g.Members = members
+	}
+	if e.Term() > 1 {
+		g.Token = ""
+	}
+	select {
+	case <-e.Stopped():
+	default:
+		g.Serves = g.Token == "" && e.Leader() != ""
+	}
+	return &g
+}
+
+// Leader implements poll.Quorum.
+func (m *member) Leader() string { return m.etcd.Load().Leader() }
+
+// GreetOthers implements poll.Quorum. It also greets the servers of other quorums that have called lately.
+func (m *member) GreetOthers(ctx context.Context, self *founding.Greeting) []founding.Reply {
+	others := m.peers.GreetAll(ctx, m.othersOf(self, m.port.CallersSince(time.Now().Add(-callerTimeout))...))
+	if ctx.Err() == nil {
+		m.serving(self, others)
+	}
+	return others
+}
+
+// greetAtStart greets the others. If the quorum already includes a majority of the list, it waits only briefly for a
+// machine that is down.
+func (m *member) greetAtStart(ctx context.Context, self *founding.Greeting) []founding.Reply {
+	if self.HasMajorityOf(self.List) {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, 3*greetInterval)
+		defer cancel()
+	}
+	return m.peers.GreetAll(ctx, m.othersOf(self))
+}
+
+// othersOf returns one peer URL for each other server: the members in self, the configured servers, and those in
+// more.
+func (m *member) othersOf(self *founding.Greeting, more ...string) []string {
+	var urls []string
+	for _, known := range self.Members {
+		if known.ID != self.ID {
+			urls = append(urls, known.URLs[0])
+		}
+	}
+	for _, url := range append(m.own.Others(), more...) {
+		if !slices.ContainsFunc(urls, func(known string) bool { return founding.Address(known) == founding.Address(url) }) {
+			urls = append(urls, url)
+		}
+	}
+	slices.Sort(urls)
+	return urls
+}

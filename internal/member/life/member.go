@@ -1,0 +1,146 @@
+package life
+
+import (
+	"errors"
+	"fmt"
+	"net/http"
+	"sync/atomic"
+	"time"
+
+	"go.etcd.io/etcd/client/pkg/v3/transport"
+
+	"github.com/hquorum/hquorum/internal/etcd/datadir"
+	"github.com/hquorum/hquorum/internal/etcd/embedded"
+	"github.com/hquorum/hquorum/internal/etcd/fault"
+	"github.com/hquorum/hquorum/internal/member/founding"
+	"github.com/hquorum/hquorum/internal/member/integrity"
+	"github.com/hquorum/hquorum/internal/member/peerclient"
+	"github.com/hquorum/hquorum/internal/member/peerserver"
+	"github.com/hquorum/hquorum/internal/member/reconfig"
+	"github.com/hquorum/hquorum/internal/member/roster"
+	"github.com/hquorum/hquorum/internal/member/setup"
+	"github.com/hquorum/hquorum/internal/member/succession"
+)
+
+// callerTimeout is how long a call from another quorum is remembered and reported.
+const callerTimeout = 10 * time.Second
+
+// member is what the states of a member share.
+type member struct {
+	Config
+	own     setup.Place
+	checker *integrity.Checker
+	waiting waiting
+
+	// The port stays open from the first check on.
+	tls   transport.TLSInfo
+	peers *peerclient.Client
+	port  *peerserver.Server
+
+	data     *datadir.Summary // nil for an empty server
+	damage   string
+	cluster  *embedded.Cluster // how etcd is started
+	failures int               // failed starts of an empty etcd
+	changes  *reconfig.Changes
+
+	stored  atomic.Pointer[founding.Greeting] // the greeting while etcd is not running
+	etcd    atomic.Pointer[embedded.Server]   // nil while etcd is not running
+	yielded fault.Latest                      // why this member stopped in favour of another quorum
+	foreign fault.Latest                      // which servers have the data of another quorum
+}
+
+// examine checks the data, and discards data that is not worth keeping: see datadir.Summary.
+func (m *member) examine() (data *datadir.Summary, damage string, err error) {
+	if data, damage, err = m.Dir.Examine(); err != nil || damage != "" {
+		return nil, damage, err
+	}
+	if data != nil && len(m.own.Others()) > 0 && !m.Dir.RequireData && (data.NeverElected || data.Unused) {
+		if data.Unused {
+			m.Log.Info().Msg("no client has written to this server's own tree, so it starts empty with the other members")
+		}
+		data, err = nil, datadir.Discard(m.Dir.Path)
+	}
+	if data == nil && err == nil {
+		err = m.own.CheckNameIsUnique(roster.ThisMachine())
+	}
+	return data, "", err
+}
+
+// openPort opens the peer port, unless it is open.
+func (m *member) openPort() (err error) {
+	if m.port != nil {
+		return nil
+	}
+	self := m.Greeting()
+	if self.LosesTLS() {
+		return fmt.Errorf("%w: this member's quorum requires TLS, and %s would open its peer port to anybody: "+
+			"start it with --members and --secret-file, or with https, as before", fault.ErrCluster, self.URL)
+	}
+	hosts := setup.HostsOf(m.own.Advertise.StringSlice())
+	for _, known := range self.Members {
+		if known.ID == self.ID { // the others use the old URLs until they learn the new ones
+			hosts = append(hosts, setup.HostsOf(known.URLs)...)
+		}
+	}
+	if m.tls, err = m.Member.Credentials(m.Dir.Path, hosts); err != nil {
+		return err
+	}
+	if m.peers, err = peerclient.New(m.Member, m.tls); err != nil {
+		return err
+	}
+	m.port, err = peerserver.Open(peerserver.Config{Member: m.Member, Place: m.own, TLS: m.tls, Greeting: m.Greeting})
+	if m.checker.Peers = m.peers; err == nil {
+		m.Member.Warn(m.own, m.Log)
+	}
+	return err
+}
+
+// closePort closes the peer port, if there is one. m may be nil.
+func (m *member) closePort() error {
+	if m == nil || m.port == nil {
+		return nil
+	}
+	err := m.port.Close()
+	m.peers.CloseIdleConnections()
+	return errors.Join(err, setup.RemoveCredentials(m.Dir.Path))
+}
+
+// attach routes the peer port's requests to e.
+func (m *member) attach(e *embedded.Server) {
+	m.changes = &reconfig.Changes{Server: e, Peers: m.peers, Own: m.own, Log: m.Log}
+	routes := http.NewServeMux()
+	routes.Handle("/", e.PeerHandler())
+	routes.HandleFunc(reconfig.AdmissionPath, m.changes.ServeAdmission)
+	routes.HandleFunc(succession.WitnessPath, func(w http.ResponseWriter, r *http.Request) {
+		succession.ServeWitness(w, r, e)
+	})
+	m.etcd.Store(e)
+	m.port.Attach(&peerserver.Etcd{Handler: routes, Quorum: e.Quorum()})
+}
+
+// detach forgets an etcd that has been closed, if there is one.
+func (m *member) detach() {
+	if m.etcd.Swap(nil) != nil {
+		m.port.Attach(nil)
+	}
+}
+
+func (m *member) reportForeign(text string) {
+	if text == "" {
+		m.foreign.Set(nil)
+		return
+	}
+	if before := m.foreign.Get(); before == nil || before.Error() != text {
+		m.Log.Error().Msg(text)
+	}
+	m.foreign.Set(errors.New(text))
+}
+
+func (m *member) removedError() error {
+	cure := "run `hquorum member add` where another member runs, remove %s, " +
+		"and start with --initial-cluster-state existing"
+	if m.own.Listed {
+		cure = "empty %s, and start again"
+	}
+	return fmt.Errorf("%w: its data can no longer be used; to add it again, "+cure, fault.ErrRemoved, m.Dir.Path)
+}

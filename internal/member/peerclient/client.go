@@ -1,0 +1,163 @@
+package peerclient
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"net/http/httptrace"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"go.etcd.io/etcd/api/v3/version"
+	"go.etcd.io/etcd/client/pkg/v3/transport"
+	"go.etcd.io/etcd/client/pkg/v3/types"
+
+	"github.com/hquorum/hquorum/internal/etcd/embedded"
+	"github.com/hquorum/hquorum/internal/etcd/fault"
+	"github.com/hquorum/hquorum/internal/member/founding"
+	"github.com/hquorum/hquorum/internal/member/peerport"
+	"github.com/hquorum/hquorum/internal/member/setup"
+)
+
+// Client calls other members at their peer ports.
+type Client struct {
+	http.Client
+	member setup.Member
+}
+
+const (
+	// Timeout is how long a member has to answer.
+	Timeout = 2 * time.Second
+	// GreetingPath is the endpoint at which a server describes itself.
+	GreetingPath   = "/hquorum/greeting"
+	maxAnswerBytes = 1 << 20
+	maxLineBytes   = 300
+)
+
+// New returns a client that shows the certificate of files.
+func New(m setup.Member, files transport.TLSInfo) (*Client, error) {
+	carrier, err := transport.NewTransport(files, Timeout)
+	if err != nil {
+		return nil, fmt.Errorf("%w: %w", fault.ErrCluster, err)
+	}
+	carrier.Proxy, carrier.IdleConnTimeout = nil, peerport.Timeout/2
+	return &Client{Client: http.Client{Transport: carrier, Timeout: Timeout}, member: m}, nil
+}
+
+// errStalls means that a port has accepted a connection, and has then stayed silent.
+var errStalls = errors.New("the connection stalls")
+
+// StatusError is an HTTP status other than 200.
+type StatusError struct {
+	code int
+	text string
+}
+
+// Error implements error.
+func (e StatusError) Error() string { return e.text }
+
+// Call sends a request and decodes the JSON of the answer.
+func (p *Client) Call(ctx context.Context, method, url string, body io.Reader, into any) (http.Header, error) {
+	req, err := http.NewRequestWithContext(ctx, method, url, body)
+	if err != nil {
+		return nil, err
+	}
+	var connected atomic.Bool
+	trace := &httptrace.ClientTrace{ConnectDone: func(_, _ string, err error) { connected.CompareAndSwap(false, err == nil) }}
+	resp, err := p.Do(req.WithContext(httptrace.WithClientTrace(ctx, trace)))
+	if timeout := net.Error(nil); errors.As(err, &timeout) && timeout.Timeout() && connected.Load() {
+		return nil, errStalls
+	}
+	if err != nil {
+		return nil, err
+	}
+	defer resp.Body.Close()
+	text, err := io.ReadAll(io.LimitReader(resp.Body, maxAnswerBytes))
+	if err != nil {
+		return nil, err
+	}
+	if resp.StatusCode != http.StatusOK {
+		line, _, _ := strings.Cut(string(text), "\n")
+		return nil, StatusError{resp.StatusCode, line[:min(len(line), maxLineBytes)]}
+	}
+	return resp.Header, json.Unmarshal(text, into)
+}
+
+// Greet asks the server at a peer URL who it is.
+func (p *Client) Greet(ctx context.Context, url string) founding.Reply {
+	g := &founding.Greeting{}
+	_, err := p.Call(ctx, http.MethodGet, url+GreetingPath, nil, g)
+	if status := (StatusError{}); errors.As(err, &status) && status.code == http.StatusNotFound {
+		g, err = p.greetOld(ctx, url)
+	}
+	if err != nil {
+		return founding.Reply{Address: founding.Address(url), Failure: p.Explain(err), Absent: absent(err)}
+	}
+	return founding.Reply{Address: founding.Address(url), Greeting: g}
+}
+
+// GreetAll greets several servers at once.
+func (p *Client) GreetAll(ctx context.Context, urls []string) []founding.Reply {
+	replies := make([]founding.Reply, len(urls))
+	var asking sync.WaitGroup
+	for i, url := range urls {
+		asking.Go(func() { replies[i] = p.Greet(ctx, url) })
+	}
+	asking.Wait()
+	return replies
+}
+
+// greetOld makes a greeting from what the etcd of release 1.0.0 or earlier tells. That does not say whether it
+// has a leader, only whether it ever had one.
+func (p *Client) greetOld(ctx context.Context, url string) (*founding.Greeting, error) {
+	var members []struct {
+		ID                   types.ID
+		Name                 string
+		PeerURLs, ClientURLs []string
+		IsLearner            bool
+	}
+	header, err := p.Call(ctx, http.MethodGet, url+"/members", nil, &members)
+	if err != nil {
+		return nil, err
+	}
+	var versions version.Versions
+	if _, err := p.Call(ctx, http.MethodGet, url+"/version", nil, &versions); err != nil {
+		return nil, err
+	}
+	g := &founding.Greeting{
+		URL: url, Etcd: versions.Server, Static: true, Old: true,
+		Quorum: header.Get(embedded.ClusterIDHeader),
+	}
+	if g.Serves = versions.Cluster != "not_decided"; !g.Serves {
+		g.Token = p.member.Label()
+	}
+	for _, old := range members {
+		m := founding.Member{
+			ID: old.ID.String(), Name: old.Name, URLs: old.PeerURLs, Learner: old.IsLearner, Started: len(old.ClientURLs) > 0,
+		}
+		if g.Members = append(g.Members, m); m.At(g.Own()) {
+			g.ID, g.Name = m.ID, m.Name
+		}
+	}
+	return g, nil
+}
+
+// Reach greets a member. The error says why it does not count as a present member of the quorum.
+func (p *Client) Reach(ctx context.Context, quorum string, m founding.Member) (*founding.Greeting, error) {
+	var r founding.Reply
+	for _, url := range m.URLs {
+		if r = p.Greet(ctx, url); r.Greeting != nil {
+			break
+		}
+	}
+	if problem := r.NotIn(quorum); problem != "" {
+		return nil, errors.New(problem)
+	}
+	return r.Greeting, nil
+}

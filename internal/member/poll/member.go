@@ -1,0 +1,46 @@
+package poll
+
+import (
+	"time"
+
+	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/internal/member/founding"
+)
+
+// Member is what one server knows of a member of its quorum, or of itself. Every view of the members is made from it.
+type Member struct {
+	// Member is etcd's record. A server on an external etcd has only a Name.
+	founding.Member
+	Self, Leader bool
+	// Problem says why the member does not count as present. Since is when it was first found missing.
+	Problem string
+	Since   time.Time
+	// Greeting is nil unless the member is present, and has a peer port.
+	Greeting *founding.Greeting
+	// Open means that the quorum is switching to a member list, and still reaches this member without TLS.
+	Open bool
+	// Report is the member's own account of how it serves clients, or nil.
+	Report *hbasemodel.Member
+}
+
+// Label returns the member's name, or its address if it has never started.
+func (m Member) Label() string {
+	if m.Name == "" && len(m.URLs) > 0 {
+		return founding.Address(m.URLs[0])
+	}
+	return m.Name
+}
+
+// Old reports whether the member runs release 1.0.0 or earlier.
+func (m Member) Old() bool { return m.Greeting != nil && m.Greeting.Old }
+
+// Holder gives the packages of this module a backend's Poller, without adding a name to the backend's interface.
+type Holder struct{ p *Poller }
+
+// Hold returns a Holder to embed.
+func Hold(p *Poller) Holder { return Holder{p} }
+
+func (h Holder) poller() *Poller { return h.p }
+
+// Of returns the Poller of whatever embeds a Holder.
+func Of(h interface{ poller() *Poller }) *Poller { return h.poller() }

@@ -1,0 +1,170 @@
+package poll
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/rs/zerolog"
+
+	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/internal/base/pause"
+	"github.com/hquorum/hquorum/internal/member/founding"
+	"github.com/hquorum/hquorum/internal/member/peerclient"
+)
+
+// interval is the time between two rounds.
+const interval = time.Second
+
+// Quorum is a quorum with an embedded etcd, as one of its members sees it.
+type Quorum interface {
+	// Greeting returns this member's own greeting.
+	Greeting() *founding.Greeting
+	// Leader returns the leader's ID, or "".
+	Leader() string
+	// GreetOthers greets all other servers once.
+	GreetOthers(ctx context.Context, self *founding.Greeting) []founding.Reply
+}
+
+// Poller polls the members. Set its fields before any method is called.
+type Poller struct {
+	// Quorum is nil if no etcd lists the members. The members are then those that the function in Attach finds.
+	Quorum Quorum
+	// External returns the members of an external etcd, as its client last found them. It may be nil.
+	External func() []hbasemodel.EtcdMember
+	Log      zerolog.Logger
+
+	asking sync.Mutex // held while ask runs
+	ask    func(context.Context) []Member
+
+	mu        sync.Mutex
+	seen      map[string]Member // by address: Problem, Since and Greeting
+	switching bool              // see founding.Switching
+	reports   []Member
+}
+
+// Run polls until ctx ends.
+func (p *Poller) Run(ctx context.Context) {
+	for wait := time.Duration(0); pause.For(ctx, wait) == nil; wait = interval {
+		var asking sync.WaitGroup
+		asking.Go(func() { p.collect(ctx) })
+		p.Greet(ctx)
+		asking.Wait()
+	}
+}
+
+// Attach calls ask now, and in every round until detach has returned. ask returns the other servers with their reports.
+func (p *Poller) Attach(ctx context.Context, ask func(context.Context) []Member) (detach func()) {
+	set := func(to func(context.Context) []Member) {
+		p.asking.Lock()
+		defer p.asking.Unlock()
+		p.ask = to
+	}
+	set(func(context.Context) []Member { return ask(ctx) })
+	p.collect(ctx)
+	return func() { set(nil) }
+}
+
+func (p *Poller) collect(ctx context.Context) {
+	p.asking.Lock()
+	defer p.asking.Unlock()
+	if p.ask == nil {
+		return
+	}
+	reports := p.ask(ctx)
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.reports = reports
+}
+
+// Greet greets the members now, for a caller that cannot use the last round.
+func (p *Poller) Greet(ctx context.Context) {
+	if p.Quorum == nil {
+		return
+	}
+	self, began := p.Quorum.Greeting(), time.Now()
+	others := p.Quorum.GreetOthers(ctx, self)
+	if ctx.Err() != nil {
+		return
+	}
+	for _, r := range others {
+		i := slices.IndexFunc(self.Members, func(m founding.Member) bool { return m.At(r.Address) })
+		switch {
+		case i >= 0 && r.NotIn(self.Quorum) == "":
+			p.note(r.Address, self.Members[i].Name, Member{Since: began, Greeting: r.Greeting})
+		case i >= 0:
+			problem := strings.TrimSuffix(r.NotIn(self.Quorum), peerclient.RefusalHint)
+			p.note(r.Address, self.Members[i].Name, Member{Since: began, Problem: problem})
+		case r.Greeting == nil: // it is listed, and has not joined
+			p.note(r.Address, "", Member{Since: began, Problem: r.Failure})
+		}
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.switching = founding.Switching(self, others)
+}
+
+// note records the state of the member at an address, and logs any change.
+func (p *Poller) note(address, name string, now Member) {
+	switch before, recorded := p.record(address, now); {
+	case !recorded, now.Problem == before.Problem:
+	case now.Problem == "":
+		p.Log.Info().Msgf("member %s is present", cmp.Or(name, address))
+	default:
+		p.Log.Warn().Msgf("member %s %s", cmp.Or(name, address), now.Problem)
+	}
+}
+
+// record stores a state unless it is older than the stored one.
+func (p *Poller) record(address string, now Member) (before Member, recorded bool) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if before = p.seen[address]; now.Since.Before(before.Since) {
+		return before, false
+	}
+	if before.Problem != "" && now.Problem != "" {
+		now.Since = before.Since
+	}
+	if p.seen == nil {
+		p.seen = map[string]Member{}
+	}
+	p.seen[address] = now
+	return before, true
+}
+
+// Refuses records that a member's port refuses connections, and reports whether the member was present until now. It
+// does not log, so a slow disk cannot delay it.
+func (p *Poller) Refuses(m founding.Member) bool {
+	before, _ := p.record(founding.Address(m.URLs[0]), Member{Problem: "refuses connections", Since: time.Now()})
+	return before.Problem == ""
+}
+
+// Members returns the members as of the last round, without waiting. With a Quorum, they include this server.
+func (p *Poller) Members() (all []Member) {
+	if p.Quorum == nil {
+		p.mu.Lock()
+		defer p.mu.Unlock()
+		return slices.Clone(p.reports)
+	}
+	self, leader := p.Quorum.Greeting(), p.Quorum.Leader()
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for _, record := range self.Members {
+		m := p.seen[founding.Address(record.URLs[0])]
+		if record.ID == self.ID {
+			m = Member{Self: true, Greeting: self}
+		}
+		m.Member, m.Leader, m.Open = record, record.ID == leader, p.switching && record.Plain()
+		if m.Problem == "" {
+			m.Since = time.Time{}
+			if i := slices.IndexFunc(p.reports, func(r Member) bool { return r.Name == m.Label() }); i >= 0 {
+				m.Report = p.reports[i].Report
+			}
+		}
+		all = append(all, m)
+	}
+	return all
+}

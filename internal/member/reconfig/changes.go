@@ -1,0 +1,164 @@
+package reconfig
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	mathrand "math/rand/v2"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/rs/zerolog"
+	"go.etcd.io/etcd/client/pkg/v3/types"
+
+	"github.com/hquorum/hquorum/internal/base/pause"
+	"github.com/hquorum/hquorum/internal/etcd/embedded"
+	"github.com/hquorum/hquorum/internal/etcd/fault"
+	"github.com/hquorum/hquorum/internal/member/founding"
+	"github.com/hquorum/hquorum/internal/member/peerclient"
+	"github.com/hquorum/hquorum/internal/member/poll"
+	"github.com/hquorum/hquorum/internal/member/setup"
+)
+
+// retryInterval is the time between attempts at a request that etcd refuses for now, for example while a learner
+// lags.
+const retryInterval = 250 * time.Millisecond
+
+// Changes changes the members of the quorum that Server belongs to.
+type Changes struct {
+	Server *embedded.Server
+	// Peers and Own are zero for a server that is alone.
+	Peers *peerclient.Client
+	Own   setup.Place
+	Log   zerolog.Logger
+
+	admitting sync.Mutex // held while a server is admitted
+}
+
+// NewID returns a random member ID.
+func NewID() string {
+	return types.ID(mathrand.Uint64() | 1).String() //nolint:gosec // it needs to be unique, not secret
+}
+
+// Find returns the member with a name or an ID.
+func (c *Changes) Find(name string) (founding.Member, error) {
+	id, notHex := types.IDFromString(name)
+	var known []string
+	for _, m := range c.Server.Members() {
+		if m.Name == name || notHex == nil && m.ID == id.String() {
+			return m, nil
+		}
+		known = append(known, strings.TrimPrefix(m.Name+" "+m.ID, " "))
+	}
+	return founding.Member{}, fmt.Errorf("%w: %q; the members are %s", fault.ErrMember, name, strings.Join(known, ", "))
+}
+
+// Add lets a member join, as a learner: one that cannot vote, so that a typing error in its URL breaks nothing. It
+// promotes itself when it is in sync.
+func (c *Changes) Add(ctx context.Context, name, peerURL string) (added founding.Member, err error) {
+	urls, err := types.NewURLs([]string{peerURL})
+	if err != nil {
+		return added, fmt.Errorf("%w: %q is not a peer URL such as http://10.0.0.4:2380: %w", fault.ErrMember, peerURL, err)
+	}
+	added = founding.Member{ID: NewID(), URLs: urls.StringSlice(), Learner: true}
+	if added.Plain() && len(c.Own.Advertise) > 0 && c.Own.Advertise[0].Scheme == "https" {
+		return added, fmt.Errorf("%w: this quorum requires TLS, and %s has none: write https://%s. With --members, just "+
+			"add the server to the list on all members, and start it with the same secret", fault.ErrMember, peerURL, urls[0].Host)
+	}
+	for _, known := range c.Server.Members() {
+		if known.Name == name {
+			return added, fmt.Errorf("%w: a member named %s already exists, %s; remove it first", fault.ErrMember, name, known.ID)
+		}
+		if known.ID == c.Server.ID() && unreachable(known) && !unreachable(added) {
+			return added, fmt.Errorf("%w: this member is known at %s, where no other machine can reach it; "+
+				"start it with --members, or with --name and --listen-peer, first", fault.ErrMember, known.URLs[0])
+		}
+	}
+	if err := retry(ctx, func() error { return c.Server.AddLearner(ctx, added.ID, added.URLs[0]) }); err != nil {
+		return added, err
+	}
+	c.Log.Info().Str("member", added.ID).Str("url", peerURL).Msg("a member may join")
+	return added, nil
+}
+
+// unreachable reports whether m has a URL that only its own machine understands.
+func unreachable(m founding.Member) bool { return m.Plain() && m.At(founding.NoAddress) }
+
+// Promote makes a learner vote. Learners do that by themselves.
+func (c *Changes) Promote(ctx context.Context, name string) (founding.Member, error) {
+	m, err := c.Find(name)
+	if err != nil {
+		return m, err
+	}
+	if !m.Learner {
+		return m, fmt.Errorf("%w: %s is already a voter", fault.ErrMember, name)
+	}
+	m.Learner = false
+	return m, retry(ctx, func() error { return c.Server.Promote(ctx, m.ID) })
+}
+
+// Remove takes a member out. It stops by itself, if it lives. now is the present state of all members.
+func (c *Changes) Remove(ctx context.Context, m founding.Member, now []poll.Member) error {
+	if len(now) == 1 {
+		return fmt.Errorf("%w: %s is the only one; stop it and remove its data directory instead",
+			fault.ErrMember, cmp.Or(m.Name, m.ID))
+	}
+	if err := checkRemains(m, now); err != nil {
+		return err
+	}
+	err := retry(ctx, func() error { return c.Server.Remove(ctx, m.ID) })
+	// A member that removes itself may have to stop before it hears of that: the others know.
+	if err != nil && (m.ID != c.Server.ID() || !c.Removed()) {
+		return err
+	}
+	c.Log.Info().Str("member", m.ID).Str("name", m.Name).Msg("a member was removed")
+	return nil
+}
+
+// checkRemains refuses to remove a member without which the voters that answer would be no majority.
+func checkRemains(leaving founding.Member, all []poll.Member) error {
+	voters, answering := 0, 0
+	for _, m := range all {
+		if !m.Learner && m.ID != leaving.ID {
+			if voters++; m.Problem == "" {
+				answering++
+			}
+		}
+	}
+	if !leaving.Learner && 2*answering <= voters {
+		return fmt.Errorf("%w: without it the remaining members would not be a majority; start the others first",
+			fault.ErrQuorum)
+	}
+	return nil
+}
+
+// retry repeats a change that etcd refuses for now, as it does until a learner is in sync.
+func retry(ctx context.Context, change func() error) error {
+	for {
+		err := change()
+		passing := errors.Is(err, embedded.ErrLearnerNotReady) || errors.Is(err, embedded.ErrLeaderChanged)
+		if !passing || ctx.Err() != nil || pause.For(ctx, retryInterval) != nil {
+			return embedded.ExplainRefusal(err)
+		}
+	}
+}
+
+// Removed reports whether this member has been removed from its quorum. A server that was down at the time does not
+// know, so Removed also asks the other members.
+func (c *Changes) Removed() bool {
+	if c.Server.Removed() {
+		return true
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), peerclient.Timeout)
+	defer cancel()
+	own := func(m founding.Member) bool { return m.ID == c.Server.ID() }
+	for _, m := range slices.DeleteFunc(c.Server.Members(), own) {
+		if g, err := c.Peers.Reach(ctx, c.Server.Quorum(), m); err == nil {
+			return !slices.ContainsFunc(g.Members, own)
+		}
+	}
+	return false
+}

@@ -1,0 +1,80 @@
+package reconfig
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/hquorum/hquorum/internal/etcd/embedded"
+	"github.com/hquorum/hquorum/internal/member/founding"
+	"github.com/hquorum/hquorum/internal/member/peerclient"
+)
+
+// Settle publishes this member's current peer URLs to the others, and promotes it to a voter. It retries until it
+// succeeds, whatever error etcd returns, because other members may be down for a while.
+func (c *Changes) Settle(ctx context.Context) {
+	var before string
+	for {
+		done, err := c.step(ctx)
+		if done || ctx.Err() != nil {
+			return
+		}
+		if err != nil && err.Error() != before && !errors.Is(err, embedded.ErrLearnerNotReady) {
+			before = err.Error()
+			c.Log.Warn().Err(err).Msg("not a full member yet; will retry")
+		}
+		select {
+		case <-time.After(retryInterval):
+		case <-c.Server.Stopped():
+			return
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+func (c *Changes) step(ctx context.Context) (done bool, err error) {
+	// Raft silently drops a membership change while another one is pending, and etcd would then wait forever.
+	ctx, cancel := context.WithTimeout(ctx, peerclient.Timeout)
+	defer cancel()
+	id, urls, log := c.Server.ID(), c.Own.Advertise.StringSlice(), c.Log
+	own := c.Server.Member(id)
+	switch {
+	case own == nil:
+		return true, nil // removed
+	case !slices.EqualFunc(own.URLs, urls, strings.EqualFold):
+		if err := c.othersHaveTLS(ctx); err != nil {
+			return false, err
+		}
+		if err = c.Server.Update(ctx, founding.Member{ID: id, URLs: urls, Learner: own.Learner}); err == nil {
+			log.Info().Strs("before", own.URLs).Strs("now", urls).Msg("the other members know the new address")
+		}
+		return false, err
+	case own.Learner:
+		if err = c.Server.Promote(ctx, id); err == nil {
+			log.Info().Msg("in sync with the cluster: this member now votes")
+		}
+		return false, err
+	}
+	return true, nil
+}
+
+// othersHaveTLS returns an error until every other member can connect to an https URL. Until then, a member with a
+// member list keeps its http URL.
+func (c *Changes) othersHaveTLS(ctx context.Context) error {
+	if !c.Own.Listed {
+		return nil
+	}
+	for _, m := range c.Server.Members() {
+		if m.ID == c.Server.ID() || !m.Plain() {
+			continue
+		}
+		if c.Peers.Greet(ctx, "https://"+founding.Address(m.URLs[0])).Greeting == nil {
+			return fmt.Errorf("the peer port is not encrypted until %s runs with --members and the secret, too", m.Name)
+		}
+	}
+	return nil
+}
