@@ -21,11 +21,11 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/hbaserpc"
+	"github.com/hquorum/hquorum/internal/testkit/etcdtest"
 	"github.com/hquorum/hquorum/liveness"
 	"github.com/hquorum/hquorum/locate"
 	"github.com/hquorum/hquorum/quorum"
 	"github.com/hquorum/hquorum/schema"
-	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
 func start(t *testing.T, o hquorum.Options) *hquorum.Quorum {
@@ -295,22 +295,6 @@ func TestKnownAtOnce(t *testing.T) {
 	}
 }
 
-// external runs an etcd process.
-func external(t *testing.T) *peer.Etcd {
-	t.Helper()
-	if testing.Short() {
-		t.Skip("starts an etcd process")
-	}
-	starting, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
-	defer cancel()
-	e, err := peer.StartEtcd(starting, peer.EtcdOptions{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	peer.Own(t, e)
-	return e
-}
-
 // journal keeps what is logged.
 type journal struct {
 	mu   sync.Mutex
@@ -326,7 +310,7 @@ func (j *journal) Write(b []byte) (int, error) {
 // TestGone: when the etcd is gone, whoever asks is told which one it is, the log says
 // so once, and Close ends all the same.
 func TestGone(t *testing.T) {
-	e := external(t)
+	e := etcdtest.Start(t)
 	var log journal
 	q := start(t, hquorum.Options{
 		Endpoints: []string{e.Endpoint()}, SessionTimeout: 4 * time.Second, Listen: "127.0.0.1:0", Log: zerolog.New(&log).Level(zerolog.WarnLevel),
@@ -335,9 +319,7 @@ func TestGone(t *testing.T) {
 	s, _, term := campaign(t, q, 16000)
 	server := must[*quorum.Session](t)(q.Session(ctx))
 	must[*liveness.Registration](t)(q.Register(ctx, server, liveness.Options{Server: name(16020)}))
-	if err := e.Kill(); err != nil {
-		t.Fatal(err)
-	}
+	e.Kill()
 	for q.Health() == nil { // until the server has noticed
 		time.Sleep(10 * time.Millisecond)
 	}
@@ -377,7 +359,7 @@ func TestGone(t *testing.T) {
 // TestTwo: two programs on one etcd are one cluster. When the master's goes, the
 // other takes over at once.
 func TestTwo(t *testing.T) {
-	e := external(t)
+	e := etcdtest.Start(t)
 	ctx := t.Context()
 	o := hquorum.Options{Endpoints: []string{e.Endpoint()}, Log: zerolog.Nop()}
 	a, b := start(t, o), start(t, o)

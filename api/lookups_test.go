@@ -6,12 +6,11 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/danielgtaylor/huma/v2"
 
-	"github.com/hquorum/hquorum/atlas"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
+	"github.com/hquorum/hquorum/internal/testkit/apitest"
 	"github.com/hquorum/hquorum/internal/testkit/atlastest"
 	"github.com/hquorum/hquorum/locate"
 )
@@ -19,13 +18,7 @@ import (
 // looking is a /v1 over a cluster whose servers answer look-ups, or do not.
 func looking(t *testing.T, meta, master payload.ServerName) http.Handler {
 	t.Helper()
-	q := furnished()
-	q.Write("/hbase/rs/"+meta.String(), payload.RegionServerInfo{}, 0x91)
-	q.Write("/hbase/meta-region-server", payload.MetaRegionServer{Server: meta, State: payload.RegionOpen}, 0)
-	q.Write("/hbase/master", payload.Master{Server: master}, 0x92)
-	l := watched(t, q, "/hbase")
-	a := atlas.New(atlas.Options{Model: l.Model(), Away: l.Away, Timeout: 2 * time.Second})
-	t.Cleanup(a.Close)
+	l, a := apitest.Looking(t, meta, master)
 	return Handler(l, Options{Atlas: a})
 }
 
@@ -71,12 +64,6 @@ func TestLookups(t *testing.T) {
 	}
 	if s := read[Schemas](t, v1, at+"schema?limit=1"); s.Total != 2 || s.Next != "ns1:old" || len(s.Rows) != 1 {
 		t.Errorf("%+v", s)
-	}
-	doc := document(t, v1, "/v1/openapi.json")
-	for path, target := range map[string]string{
-		"/locate": "locate?table=orders&row=h", "/tables/{table}/regions": "tables/orders/regions", "/schema": "schema", "/schema/{table}": "schema/orders",
-	} {
-		fits(t, doc, v1, clusterPath+path, at+target)
 	}
 }
 

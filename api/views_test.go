@@ -278,3 +278,17 @@ func TestAnswersAreTheModels(t *testing.T) {
 		t.Errorf("%+v", m)
 	}
 }
+
+// Nothing that huma would serve besides, and nothing that loads scripts.
+func TestNotServed(t *testing.T) {
+	h := Handler(watched(t, furnished()), Options{})
+	for _, path := range []string{
+		"/", "/v1", "/v1/", "/docs", "/v1/docs", "/openapi.json", "/v1/openapi-3.0.json",
+		"/schemas/State.json", "/v1/clusters/hbase/nothing",
+	} {
+		w := ask(h, path)
+		if w.Code != http.StatusNotFound || w.Header().Get("Content-Type") != "application/problem+json" {
+			t.Errorf("%s: got %d %s, want a problem with status 404", path, w.Code, w.Body)
+		}
+	}
+}

@@ -20,7 +20,7 @@ import (
 	"go.etcd.io/etcd/client/pkg/v3/types"
 
 	"github.com/hquorum/hquorum/internal/etcd/embedded"
-	"github.com/hquorum/hquorum/test/harness/peer"
+	"github.com/hquorum/hquorum/internal/testkit/porttest"
 )
 
 // trio is an embedded cluster in the making.
@@ -49,7 +49,7 @@ func newTrio(t *testing.T, change func(*EmbeddedConfig)) *trio {
 	c := &trio{t, map[string]EmbeddedConfig{}, map[string]*Backend{}}
 	var cluster []string
 	for _, name := range []string{"n1", "n2", "n3"} {
-		cluster = append(cluster, name+"=http://"+peer.FreeAddress(t))
+		cluster = append(cluster, name+"=http://"+porttest.Address(t))
 	}
 	for _, name := range []string{"n1", "n2", "n3"} {
 		config := c.config(Member{Name: name, Cluster: strings.Join(cluster, ",")})
@@ -304,14 +304,14 @@ func TestClusterGrows(t *testing.T) {
 		t.Errorf("removed the only one: %v", err)
 	}
 	c.stop("n1")
-	first.Member = Member{Name: "n1", Listen: "http://" + peer.FreeAddress(t)}
+	first.Member = Member{Name: "n1", Listen: "http://" + porttest.Address(t)}
 	c.configs["n1"] = first
 	c.start("n1")
 	c.await("n1", "known where it listens", func(c Cluster) bool {
 		return c.Members[0].PeerURLs[0] == first.Member.Listen && c.Members[0].Name == "n1"
 	})
 	for _, name := range []string{"n2", "n3"} {
-		listen := "http://" + peer.FreeAddress(t)
+		listen := "http://" + porttest.Address(t)
 		c.configs[name] = c.config(Member{Name: name, Cluster: "n1=" + first.Member.Listen + "," + name + "=" + listen})
 		// With others like it, it would have the majority of a second cluster.
 		if _, err := Open(t.Context(), Options{Embedded: c.configs[name]}); !errors.Is(err, ErrCluster) || !strings.Contains(err.Error(), "hquorum member add "+name) {
@@ -460,11 +460,11 @@ func TestSurvive(t *testing.T) {
 // TestSurviveLearner: a member that was still learning has not all data, and is refused.
 func TestSurviveLearner(t *testing.T) {
 	c := newTrio(t, nil)
-	first := c.config(Member{Name: "n1", Cluster: "n1=http://" + peer.FreeAddress(t)})
+	first := c.config(Member{Name: "n1", Cluster: "n1=http://" + porttest.Address(t)})
 	c.configs["n1"] = first
 	c.start("n1")
 	c.write("n1", "kept")
-	url := "http://" + peer.FreeAddress(t)
+	url := "http://" + porttest.Address(t)
 	added, err := Manage(first.Dir).Add(t.Context(), "n2", url)
 	if err != nil {
 		t.Fatal(err)

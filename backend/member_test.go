@@ -19,7 +19,8 @@ import (
 	"github.com/hquorum/hquorum/internal/member/setup"
 	"github.com/hquorum/hquorum/internal/member/succession"
 	"github.com/hquorum/hquorum/internal/testkit/certstest"
-	"github.com/hquorum/hquorum/test/harness/peer"
+	"github.com/hquorum/hquorum/internal/testkit/etcdtest"
+	"github.com/hquorum/hquorum/internal/testkit/porttest"
 )
 
 // TestPeerFiles: etcd would read these in part, and trust fewer than are named.
@@ -86,7 +87,7 @@ func TestClusterTLS(t *testing.T) {
 
 // TestClusterDiscovery: members that know nothing of each other but a token.
 func TestClusterDiscovery(t *testing.T) {
-	e := etcdProcess(t)
+	e := etcdtest.Start(t)
 	registry, err := External(t.Context(), ExternalConfig{Endpoints: []string{e.Endpoint()}, Log: zerolog.Nop()})
 	if err != nil {
 		t.Fatal(err)
@@ -96,7 +97,7 @@ func TestClusterDiscovery(t *testing.T) {
 		t.Fatal(err)
 	}
 	change := func(config *EmbeddedConfig) {
-		listen := "http://" + peer.FreeAddress(t)
+		listen := "http://" + porttest.Address(t)
 		config.Member = Member{Name: config.Member.Name, Listen: listen, Discovery: Discovery{Token: "token", Endpoints: []string{e.Endpoint()}}}
 		config.Log = zerolog.Nop()
 	}

@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/hquorum/hquorum/test/harness/peer"
+	"github.com/hquorum/hquorum/internal/testkit/porttest"
 )
 
 // serve starts a server on loopback and gives its address.
@@ -261,7 +261,7 @@ func TestTroubleWithServers(t *testing.T) {
 	defer close(hold)
 
 	t.Run("away", func(t *testing.T) {
-		gone := peer.FreeAddress(t)
+		gone := porttest.Address(t)
 		dials := 0
 		c := client(t, Options{Dial: func(ctx context.Context, network, address string) (net.Conn, error) {
 			dials++

@@ -14,7 +14,7 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/hbaserpc"
 	"github.com/hquorum/hquorum/internal/testkit/atlastest"
-	"github.com/hquorum/hquorum/test/harness/peer"
+	"github.com/hquorum/hquorum/internal/testkit/porttest"
 )
 
 // TestFailuresNameWhatIsAway: each is told without waiting for a time to run out.
@@ -50,7 +50,7 @@ func TestFailuresNameWhatIsAway(t *testing.T) {
 		},
 		"its server refuses": {
 			func(s *stage, _ payload.ServerName) {
-				port, err := peer.FreePort()
+				port, err := porttest.Free()
 				if err != nil {
 					s.t.Fatal(err)
 				}

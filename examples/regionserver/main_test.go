@@ -3,16 +3,17 @@ package main
 import (
 	"context"
 	"errors"
+	"flag"
 	"io"
 	"net"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/hquorum/hquorum/internal/testkit/etcdtest"
 	"github.com/hquorum/hquorum/quorum"
 	"github.com/hquorum/hquorum/shim"
 	"github.com/hquorum/hquorum/shim/store/mem"
-	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
 // TestQuorum is two region servers and an operator at a server with a port.
@@ -35,33 +36,16 @@ func TestQuorum(t *testing.T) {
 }
 
 // TestEtcd is the same with an etcd and no port.
-func TestEtcd(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts an etcd process")
-	}
-	e, err := peer.StartEtcd(t.Context(), peer.EtcdOptions{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	contest(t, options{etcd: e.Endpoint()})
-	if err := e.Stop(); err != nil {
-		t.Error(err)
-	}
-}
+func TestEtcd(t *testing.T) { contest(t, options{etcd: etcdtest.Start(t).Endpoint()}) }
+
+var zookeeper = flag.String("zookeeper", "", "host:port of the ZooKeeper for TestZooKeeper")
 
 // TestZooKeeper is the same with a ZooKeeper.
 func TestZooKeeper(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts a ZooKeeper process")
+	if *zookeeper == "" {
+		t.Skip("needs -zookeeper, which test/compat/libraries provides")
 	}
-	z, err := peer.StartZooKeeper(t.Context(), peer.ZooKeeperOptions{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	contest(t, options{quorum: z.Addr()})
-	if err := z.Stop(); err != nil {
-		t.Error(err)
-	}
+	contest(t, options{quorum: *zookeeper})
 }
 
 func contest(t *testing.T, o options) {

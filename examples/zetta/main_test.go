@@ -15,9 +15,9 @@ import (
 	"github.com/hquorum/hquorum/examples/zetta/region"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/hbaserpc"
+	"github.com/hquorum/hquorum/internal/testkit/etcdtest"
 	"github.com/hquorum/hquorum/liveness"
 	"github.com/hquorum/hquorum/quorum"
-	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
 func TestHelp(t *testing.T) {
@@ -135,9 +135,7 @@ func TestLostRegionServer(t *testing.T) {
 // TestLeaveWithoutQuorum: a region server that is told to stop does so, though the etcd
 // goes away while it waits for its regions to be moved.
 func TestLeaveWithoutQuorum(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts an etcd process")
-	}
+	etcd := etcdtest.Start(t)
 	must := func(err error) {
 		t.Helper()
 		if err != nil {
@@ -145,9 +143,6 @@ func TestLeaveWithoutQuorum(t *testing.T) {
 		}
 	}
 	ctx := t.Context()
-	etcd, err := peer.StartEtcd(ctx, peer.EtcdOptions{})
-	must(err)
-	defer etcd.Stop()
 	o := &options{data: t.TempDir(), parent: "/hbase"}
 	q, err := hquorum.Open(ctx, hquorum.Options{Endpoints: []string{etcd.Endpoint()}, SessionTimeout: 5 * time.Second})
 	must(err)
@@ -175,7 +170,7 @@ func TestLeaveWithoutQuorum(t *testing.T) {
 		must(err)
 		draining = len(servers)
 	}
-	must(etcd.Kill())
+	etcd.Kill()
 	timeIsUp()
 	select {
 	case <-left:

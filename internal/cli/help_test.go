@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"net/http"
 	"net/http/httptest"
+	"regexp"
 	"strings"
 	"testing"
 	"unicode/utf8"
@@ -11,6 +12,18 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 )
+
+// listedFlags counts the entries of each flag in a help text. A mention in an explanation is not an entry.
+func listedFlags(help string) map[string]int {
+	counts := map[string]int{}
+	for _, entry := range regexp.MustCompile(`(?m)^(?: {6}|  -\w, )(--[\w-]+(?:, --[\w-]+)*)`).
+		FindAllStringSubmatch(help, -1) {
+		for name := range strings.SplitSeq(entry[1], ", ") {
+			counts[strings.TrimPrefix(name, "--")]++
+		}
+	}
+	return counts
+}
 
 func TestHelpListsEveryFlagOnce(t *testing.T) {
 	var check func(*cobra.Command)
@@ -24,9 +37,14 @@ func TestHelpListsEveryFlagOnce(t *testing.T) {
 		if n := strings.Count(first, "\n      --"); n > 14 {
 			t.Errorf("%s: got %d flags in the first group, want only the most important", c.CommandPath(), n)
 		}
+		listed := listedFlags(groups)
 		c.LocalFlags().VisitAll(func(f *pflag.Flag) {
-			if !f.Hidden && !strings.Contains(groups, "--"+f.Name) {
-				t.Errorf("%s: --%s is missing", c.CommandPath(), f.Name)
+			want := 1
+			if f.Hidden {
+				want = 0
+			}
+			if listed[f.Name] != want {
+				t.Errorf("%s: --%s is listed %d times, want %d", c.CommandPath(), f.Name, listed[f.Name], want)
 			}
 		})
 		for line := range strings.SplitSeq(groups, "\n") {

@@ -20,8 +20,8 @@ import (
 	"github.com/hquorum/hquorum/election"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/internal/base/signals"
+	"github.com/hquorum/hquorum/internal/testkit/etcdtest"
 	"github.com/hquorum/hquorum/internal/zk/client"
-	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
 func TestServerFlag(t *testing.T) {
@@ -189,18 +189,7 @@ func start(t *testing.T, args ...string) *lasting {
 // TestDirectlyOnEtcd: two candidates and a region server, without a quorum that
 // listens.
 func TestDirectlyOnEtcd(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts an etcd process")
-	}
-	e, err := peer.StartEtcd(t.Context(), peer.EtcdOptions{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		if err := e.Stop(); err != nil {
-			t.Error(err)
-		}
-	})
+	e := etcdtest.Start(t)
 	where := []string{"--etcd-endpoints", e.Endpoint(), "--session-timeout", "10s", "-o", "json"}
 	decode := func(line string) (v electedEvent) {
 		t.Helper()

@@ -11,8 +11,8 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/hquorum/hquorum/internal/server/config"
+	"github.com/hquorum/hquorum/internal/testkit/porttest"
 	"github.com/hquorum/hquorum/internal/zk/client"
-	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
 // TestNotify: a supervisor hears that the server is ready when it is, and of its end.
@@ -37,7 +37,7 @@ func TestNotify(t *testing.T) {
 		return string(said[:n])
 	}
 	t.Setenv("NOTIFY_SOCKET", socket)
-	address := peer.FreeAddress(t)
+	address := porttest.Address(t)
 
 	var o config.Options
 	flags := pflag.NewFlagSet("", pflag.ContinueOnError)

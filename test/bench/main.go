@@ -7,7 +7,7 @@
 //	make bench-smoke                a short look, two minutes
 //	make bench-three                three hquorums beside three ZooKeepers
 //	make bench-scale                three of each with many sessions and znodes
-//	go run ./test/bench --only crud --rounds 5 --json bench.json
+//	go -C test run ./bench --only crud --rounds 5 --json bench.json
 //
 // docs/benchmarks.md says how to read it. The data is in the temporary
 // directory: TMPDIR chooses the disk.

@@ -33,7 +33,7 @@ var (
 	libraries = slices.Concat(hbase, group{
 		"access", "backend", "certs", "election", "kerberos", "liveness", "quorum", "sasl", "schema", "shim",
 		"internal/base", "internal/etcd", "internal/history", "internal/member",
-		 "internal/shim", "internal/snapshot", "internal/zk",
+		"internal/shim", "internal/snapshot", "internal/zk",
 	})
 	program = group{"internal/server", "internal/migrate", "internal/cli"}
 	product = slices.Concat(libraries, program, group{".", "cmd"})
@@ -61,7 +61,7 @@ var rules = []rule{{
 }, {
 	reason:   "an upgrade of etcd touches only two packages: see docs/etcd-upgrade.md",
 	packages: product, but: group{"internal/etcd/embedded", "internal/etcd/files", "internal/base/boltfile"},
-	never:    group{"go.etcd.io/etcd/server", "go.etcd.io/raft", "go.etcd.io/bbolt"},
+	never: group{"go.etcd.io/etcd/server", "go.etcd.io/raft", "go.etcd.io/bbolt"},
 }, {
 	reason:   "these packages run one etcd or reach one; what members do with each other is built on them",
 	packages: group{"internal/etcd"}, never: group{"internal/member"}, except: group{"internal/member/founding"},
@@ -111,7 +111,7 @@ var rules = []rule{{
 }, {
 	reason: "a judge that shares code with the product shares its mistakes",
 	packages: group{
-		"test/harness/wire", "test/compat/diff", "test/faults/sim/judge", "test/faults/election/judge",
+		"internal/testkit/wire", "test/compat/diff", "internal/testkit/sim/judge", "test/faults/election/judge",
 		"test/faults/logmodel",
 	},
 	never: product, indirectly: true,

@@ -14,10 +14,10 @@ import (
 	store "github.com/hquorum/hquorum/examples/zetta/region"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/hbaserpc"
+	"github.com/hquorum/hquorum/internal/testkit/porttest"
 	"github.com/hquorum/hquorum/liveness"
 	"github.com/hquorum/hquorum/locate"
 	"github.com/hquorum/hquorum/schema"
-	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
 // stage is a cluster in this process.
@@ -239,7 +239,7 @@ func TestHalfDone(t *testing.T) {
 // master may have seen it go, has no regions; its start code tells.
 func TestSameAddress(t *testing.T) {
 	s := raise(t)
-	address := peer.FreeAddress(t)
+	address := porttest.Address(t)
 	_, _, end := s.server(address)
 	m, stop := s.master()
 	defer stop()

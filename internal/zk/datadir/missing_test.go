@@ -5,6 +5,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"syscall"
 	"testing"
 
 	"github.com/hquorum/hquorum/internal/zk/datatree"
@@ -199,12 +200,20 @@ func TestUnreadable(t *testing.T) {
 	if _, err := Read(dir, Options{}); err == nil || errors.Is(err, ErrNoData) {
 		t.Errorf("a directory that cannot be opened: %v", err)
 	}
-	if os.Geteuid() == 0 {
-		return // root can read everything
-	}
 	closed := stored(t, 3)
 	if err := os.Chmod(closed, 0); err != nil {
 		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = os.Chmod(closed, 0o700) }) // so that it can be removed
+	if os.Geteuid() == 0 {                            // root can read everything, so the test becomes nobody
+		if err := syscall.Seteuid(65534); err != nil {
+			t.Fatal(err)
+		}
+		defer func() {
+			if err := syscall.Seteuid(0); err != nil {
+				t.Fatal(err)
+			}
+		}()
 	}
 	if _, err := Read(closed, Options{}); !errors.Is(err, os.ErrPermission) {
 		t.Errorf("a directory of somebody else: %v", err)

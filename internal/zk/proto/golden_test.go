@@ -13,7 +13,7 @@ import (
 
 // golden are captures of real ZooKeeper's connections; their README describes
 // the form.
-const golden = "../../../test/compat/diff/testdata/golden"
+const golden = "testdata/golden"
 
 // again decodes a T and encodes what came out.
 func again[T any, P interface {

@@ -6,26 +6,20 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"time"
 
 	"github.com/rs/zerolog"
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
 	"github.com/hquorum/hquorum/backend"
+	"github.com/hquorum/hquorum/internal/testkit/porttest"
 	"github.com/hquorum/hquorum/shim/store"
 	"github.com/hquorum/hquorum/shim/store/etcd"
 	"github.com/hquorum/hquorum/shim/store/storetest"
-	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
 func TestEmbedded(t *testing.T) {
 	t.Parallel()
 	conform(t, small(embedded(t).Conn))
-}
-
-func TestExternal(t *testing.T) {
-	t.Parallel()
-	conform(t, external(t, start(t)).Conn)
 }
 
 // TestUntrusted runs without progress notifications, as with an etcd whose
@@ -80,11 +74,6 @@ func embedded(t *testing.T) *backend.Backend {
 	}))
 }
 
-func external(t *testing.T, e *peer.Etcd) *backend.Backend {
-	t.Helper()
-	return ended(t)(backend.External(t.Context(), backend.ExternalConfig{Endpoints: []string{e.Endpoint()}, Log: zerolog.Nop()}))
-}
-
 // ended closes a backend with the test.
 func ended(t *testing.T) func(*backend.Backend, error) *backend.Backend {
 	return func(b *backend.Backend, err error) *backend.Backend {
@@ -101,55 +90,11 @@ func ended(t *testing.T) func(*backend.Backend, error) *backend.Backend {
 	}
 }
 
-// start runs an etcd process.
-func start(t *testing.T, args ...string) *peer.Etcd {
-	t.Helper()
-	if testing.Short() {
-		t.Skip("starts an etcd process")
-	}
-	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
-	defer cancel()
-	e, err := peer.StartEtcd(ctx, peer.EtcdOptions{Args: args})
-	if err != nil {
-		t.Fatal(err)
-	}
-	peer.Own(t, e)
-	return e
-}
-
 // TestMember runs through one member of an embedded cluster of three, whose leader
 // may be another.
 func TestMember(t *testing.T) {
 	t.Parallel()
 	conform(t, small(trio(t)[1].Conn))
-}
-
-// TestPD runs on PD, or what stands in for it: other tenants write, leases live
-// for 5 s at least.
-func TestPD(t *testing.T) {
-	t.Parallel()
-	for _, members := range []int{1, 3} {
-		t.Run(fmt.Sprint(members), func(t *testing.T) {
-			t.Parallel() // much of it waits for leases
-			conform(t, placed(t, members).Conn)
-		})
-	}
-}
-
-// placed is PD with so many members.
-func placed(t *testing.T, members int) *backend.Backend {
-	t.Helper()
-	if testing.Short() {
-		t.Skip("starts PD")
-	}
-	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
-	defer cancel()
-	pd, err := peer.StartPD(ctx, peer.PDOptions{Members: members})
-	if err != nil {
-		t.Fatal(err)
-	}
-	peer.EndWith(t, pd.Stop)
-	return ended(t)(backend.Open(t.Context(), backend.Options{External: backend.ExternalConfig{Endpoints: pd.Endpoints(), Log: zerolog.Nop()}}))
 }
 
 // trio is an embedded cluster.
@@ -160,7 +105,7 @@ func trio(t *testing.T) []*backend.Backend {
 	}
 	cluster := make([]string, 3)
 	for i := range cluster {
-		cluster[i] = fmt.Sprintf("n%d=http://%s", i, peer.FreeAddress(t))
+		cluster[i] = fmt.Sprintf("n%d=http://%s", i, porttest.Address(t))
 	}
 	members, failed := make([]*backend.Backend, 3), make([]error, 3)
 	var starting sync.WaitGroup

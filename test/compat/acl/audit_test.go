@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/hquorum/hquorum/test/harness/wire"
+	"github.com/hquorum/hquorum/internal/testkit/wire"
 )
 
 // trail is an audit log without what differs between two servers that are asked the same. What servers do by themselves

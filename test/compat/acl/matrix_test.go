@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/hquorum/hquorum/test/harness/wire"
+	"github.com/hquorum/hquorum/internal/testkit/wire"
 )
 
 // bob is the digest of "bob:secret".

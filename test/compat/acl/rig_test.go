@@ -16,8 +16,8 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/internal/testkit/certstest"
+	"github.com/hquorum/hquorum/internal/testkit/wire"
 	"github.com/hquorum/hquorum/test/harness/peer"
-	"github.com/hquorum/hquorum/test/harness/wire"
 )
 
 const patience = 30 * time.Second

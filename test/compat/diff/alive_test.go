@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/hquorum/hquorum/test/harness/wire"
+	"github.com/hquorum/hquorum/internal/testkit/wire"
 )
 
 // TestSignsOfLife checks that every request except SASL keeps a session alive.

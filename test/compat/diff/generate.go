@@ -3,7 +3,7 @@ package diff
 import (
 	"math/rand/v2"
 
-	"github.com/hquorum/hquorum/test/harness/wire"
+	"github.com/hquorum/hquorum/internal/testkit/wire"
 )
 
 // Generate makes a random program of about so many operations; the same seed gives the same program. With root it

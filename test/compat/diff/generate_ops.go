@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/hquorum/hquorum/test/harness/wire"
+	"github.com/hquorum/hquorum/internal/testkit/wire"
 )
 
 // operation is a request that may be sent together with others.

@@ -3,7 +3,7 @@ package diff
 import (
 	"slices"
 
-	"github.com/hquorum/hquorum/test/harness/wire"
+	"github.com/hquorum/hquorum/internal/testkit/wire"
 )
 
 // goldenExchanges are the captures. All znodes live under /golden, and no znode has two children, so that no list has

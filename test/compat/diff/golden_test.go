@@ -11,10 +11,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/hquorum/hquorum/test/harness/wire"
+	"github.com/hquorum/hquorum/internal/testkit/wire"
 )
 
-const goldenDir = "testdata/golden"
+const goldenDir = "../../../internal/zk/proto/testdata/golden"
 
 // TestGolden replays what was recorded from real ZooKeeper and wants the same bytes back, but for those that are marked
 // as volatile. With -record it records anew.

@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/hquorum/hquorum/internal/testkit/wire"
 	"github.com/hquorum/hquorum/test/harness/peer"
-	"github.com/hquorum/hquorum/test/harness/wire"
 )
 
 // limited are servers with limits, which a few connections reach.

@@ -8,8 +8,8 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/hquorum/hquorum/internal/testkit/wire"
 	"github.com/hquorum/hquorum/test/harness/peer"
-	"github.com/hquorum/hquorum/test/harness/wire"
 )
 
 // mutants are single mistakes that a server could make. Each gets the payloads that ZooKeeper sends after the handshake

@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/hquorum/hquorum/test/harness/wire"
+	"github.com/hquorum/hquorum/internal/testkit/wire"
 )
 
 // names gives what differs from run to run by nature the same names on both servers.

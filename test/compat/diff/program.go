@@ -5,7 +5,7 @@ import (
 	"math"
 	"strings"
 
-	"github.com/hquorum/hquorum/test/harness/wire"
+	"github.com/hquorum/hquorum/internal/testkit/wire"
 )
 
 // Program is what both servers are asked to do. A path that starts with ~ lies under the program's own znode.

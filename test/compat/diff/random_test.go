@@ -79,7 +79,7 @@ func repeatCommand(test string, seed int64) string {
 	if *flagSUT != "hquorum" {
 		sut = " -sut=" + *flagSUT
 	}
-	return fmt.Sprintf("go test ./test/compat/diff -run '^%s$' -seed=%d -ops=%d%s", test, seed, programSize, sut)
+	return fmt.Sprintf("go -C test test ./compat/diff -run '^%s$' -seed=%d -ops=%d%s", test, seed, programSize, sut)
 }
 
 // TestRandom runs seeded random programs, each in a subtree of its own, several at a time.

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/hquorum/hquorum/test/harness/wire"
+	"github.com/hquorum/hquorum/internal/testkit/wire"
 )
 
 // render turns what came in for one client in one step into lines.

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/hquorum/hquorum/test/harness/wire"
+	"github.com/hquorum/hquorum/internal/testkit/wire"
 )
 
 // SuperUser and SuperPassword are the credentials that the servers must know as their super user.

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/hquorum/hquorum/test/harness/wire"
+	"github.com/hquorum/hquorum/internal/testkit/wire"
 )
 
 // connect opens a connection for the client and gives the lines that tell how it went.

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/hquorum/hquorum/test/harness/wire"
+	"github.com/hquorum/hquorum/internal/testkit/wire"
 )
 
 // Shrink looks for a smaller program that still differs, by leaving out steps, then requests of a burst, then

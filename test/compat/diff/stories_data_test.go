@@ -3,7 +3,7 @@ package diff
 import (
 	"strings"
 
-	"github.com/hquorum/hquorum/test/harness/wire"
+	"github.com/hquorum/hquorum/internal/testkit/wire"
 )
 
 func dataStories() []story {

@@ -3,7 +3,7 @@ package diff
 import (
 	"fmt"
 
-	"github.com/hquorum/hquorum/test/harness/wire"
+	"github.com/hquorum/hquorum/internal/testkit/wire"
 )
 
 // errorStories cross every condition that can make a write fail with every other, so that each pair shows which error

@@ -1,7 +1,7 @@
 package diff
 
 import (
-	"github.com/hquorum/hquorum/test/harness/wire"
+	"github.com/hquorum/hquorum/internal/testkit/wire"
 )
 
 // hbaseStories are the ways in which HBase uses its quorum.

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/hquorum/hquorum/test/harness/wire"
+	"github.com/hquorum/hquorum/internal/testkit/wire"
 )
 
 // knownStories show where hquorum differs from ZooKeeper on purpose, and a few oddities beside. Each reason is a row of

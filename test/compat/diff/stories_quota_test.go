@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/hquorum/hquorum/test/harness/wire"
+	"github.com/hquorum/hquorum/internal/testkit/wire"
 )
 
 // kept servers keep to quotas.

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/hquorum/hquorum/test/harness/wire"
+	"github.com/hquorum/hquorum/internal/testkit/wire"
 )
 
 // story is a named program. Steps get their ids when it runs.

@@ -3,7 +3,7 @@ package diff
 import (
 	"math"
 
-	"github.com/hquorum/hquorum/test/harness/wire"
+	"github.com/hquorum/hquorum/internal/testkit/wire"
 )
 
 // life is what can happen to ~/a and its children.

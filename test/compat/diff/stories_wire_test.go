@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/hquorum/hquorum/test/harness/wire"
+	"github.com/hquorum/hquorum/internal/testkit/wire"
 )
 
 // samples has one request of every kind that can be damaged without harm to ZooKeeper (see NOTES.md).

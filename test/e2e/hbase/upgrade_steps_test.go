@@ -13,8 +13,8 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/backend"
+	"github.com/hquorum/hquorum/internal/testkit/wire"
 	"github.com/hquorum/hquorum/test/harness/peer"
-	"github.com/hquorum/hquorum/test/harness/wire"
 	"github.com/hquorum/hquorum/test/release/former"
 )
 

@@ -8,8 +8,8 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/hquorum/hquorum/internal/testkit/wire"
 	"github.com/hquorum/hquorum/test/harness/peer"
-	"github.com/hquorum/hquorum/test/harness/wire"
 	"github.com/hquorum/hquorum/test/release/former"
 )
 

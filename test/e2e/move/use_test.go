@@ -8,7 +8,7 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/hquorum/hquorum/test/harness/wire"
+	"github.com/hquorum/hquorum/internal/testkit/wire"
 	"github.com/hquorum/hquorum/test/release/former"
 )
 

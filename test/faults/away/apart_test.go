@@ -10,9 +10,9 @@ import (
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 
+	"github.com/hquorum/hquorum/internal/testkit/wire"
 	network "github.com/hquorum/hquorum/test/faults/robust/link"
 	"github.com/hquorum/hquorum/test/harness/peer"
-	"github.com/hquorum/hquorum/test/harness/wire"
 )
 
 // from returns the id of the member that opened a peer connection, given the connection's first bytes.

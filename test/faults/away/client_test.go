@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/hquorum/hquorum/test/harness/wire"
+	"github.com/hquorum/hquorum/internal/testkit/wire"
 )
 
 // patience is how long a client waits for an answer that must come.

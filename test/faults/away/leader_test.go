@@ -12,8 +12,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/hquorum/hquorum/internal/testkit/wire"
 	"github.com/hquorum/hquorum/test/harness/peer"
-	"github.com/hquorum/hquorum/test/harness/wire"
 )
 
 var flagKills = flag.Int("kills", 3, "how often TestLeaderKilled kills who leads")

@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/hquorum/hquorum/internal/testkit/wire"
 	"github.com/hquorum/hquorum/test/harness/peer"
-	"github.com/hquorum/hquorum/test/harness/wire"
 )
 
 // TestManyReturn kills a server with thousands of clients, which all reconnect at once. Each must

@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/hquorum/hquorum/internal/testkit/wire"
 	"github.com/hquorum/hquorum/test/harness/peer"
-	"github.com/hquorum/hquorum/test/harness/wire"
 )
 
 // three starts three hquorum servers on one etcd.

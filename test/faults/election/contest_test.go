@@ -141,7 +141,7 @@ func report(t *testing.T, seed uint64, out contest.Result) {
 		}
 	}
 	if len(out.Violations) > 0 {
-		t.Errorf("repeat with: go test ./test/faults/election -run 'TestMemory$' -seed %d -journal=%t -v", seed,
+		t.Errorf("repeat with: go -C test test ./faults/election -run 'TestMemory$' -seed %d -journal=%t -v", seed,
 			out.History.Unobserved)
 	}
 }

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/internal/base/pause"
+	"github.com/hquorum/hquorum/internal/testkit/sim/judge"
 	"github.com/hquorum/hquorum/test/faults/robust/link"
-	"github.com/hquorum/hquorum/test/faults/sim/judge"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 

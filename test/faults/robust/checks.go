@@ -9,9 +9,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/hquorum/hquorum/test/faults/sim/judge"
-	"github.com/hquorum/hquorum/test/faults/sim/recorded"
-	"github.com/hquorum/hquorum/test/harness/wire"
+	"github.com/hquorum/hquorum/internal/testkit/sim/judge"
+	"github.com/hquorum/hquorum/internal/testkit/sim/recorded"
+	"github.com/hquorum/hquorum/internal/testkit/wire"
 )
 
 // loadedAgain is what a server logs when it had to read the whole store.

@@ -5,8 +5,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/hquorum/hquorum/test/faults/sim/judge"
-	"github.com/hquorum/hquorum/test/harness/wire"
+	"github.com/hquorum/hquorum/internal/testkit/sim/judge"
+	"github.com/hquorum/hquorum/internal/testkit/wire"
 )
 
 func TestFences(t *testing.T) {

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/hquorum/hquorum/test/faults/sim/judge"
-	"github.com/hquorum/hquorum/test/faults/sim/recorded"
+	"github.com/hquorum/hquorum/internal/testkit/sim/judge"
+	"github.com/hquorum/hquorum/internal/testkit/sim/recorded"
 )
 
 // client is a recorded client that may be pinned to one server.

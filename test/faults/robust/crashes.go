@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/hquorum/hquorum/test/faults/sim/judge"
+	"github.com/hquorum/hquorum/internal/testkit/sim/judge"
 )
 
 const (

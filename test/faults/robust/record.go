@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/internal/base/pause"
-	"github.com/hquorum/hquorum/test/faults/sim/recorded"
+	"github.com/hquorum/hquorum/internal/testkit/sim/recorded"
 )
 
 // aftermath is how long the effects of a fault, such as elections and back-offs, may last.

@@ -9,8 +9,8 @@ import (
 
 	"github.com/anishathalye/porcupine"
 
-	"github.com/hquorum/hquorum/test/faults/sim/judge"
-	"github.com/hquorum/hquorum/test/harness/wire"
+	"github.com/hquorum/hquorum/internal/testkit/sim/judge"
+	"github.com/hquorum/hquorum/internal/testkit/wire"
 )
 
 // value is the state of one register; the znode is absent if version is -1.

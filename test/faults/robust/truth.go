@@ -11,8 +11,8 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/hquorum/hquorum/internal/base/pause"
-	"github.com/hquorum/hquorum/test/faults/sim/judge"
-	"github.com/hquorum/hquorum/test/faults/sim/recorded"
+	"github.com/hquorum/hquorum/internal/testkit/sim/judge"
+	"github.com/hquorum/hquorum/internal/testkit/sim/recorded"
 )
 
 const prefix = "/hquorum/"

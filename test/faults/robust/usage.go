@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/hquorum/hquorum/test/faults/sim/judge"
+	"github.com/hquorum/hquorum/internal/testkit/sim/judge"
 )
 
 // usage is what a server's process holds, by its own metrics.

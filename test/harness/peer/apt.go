@@ -8,6 +8,8 @@ import (
 	"path/filepath"
 	"runtime"
 	"strings"
+
+	"github.com/hquorum/hquorum/internal/testkit/cachetest"
 )
 
 // aptInstall installs Debian packages where this process may; otherwise its error is the command for a person.
@@ -16,7 +18,7 @@ func aptInstall(ctx context.Context, progress Progress, packages ...string) erro
 	if _, err := exec.LookPath("apt-get"); runtime.GOOS != "linux" || os.Geteuid() != 0 || err != nil {
 		return fmt.Errorf("on Debian or Ubuntu run: sudo sh -c '%s'", command)
 	}
-	root, err := CacheDir()
+	root, err := cachetest.Dir()
 	if err != nil {
 		return err
 	}

@@ -7,30 +7,16 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"syscall"
 	"time"
 
 	"github.com/hquorum/hquorum/internal/base/pause"
+	"github.com/hquorum/hquorum/internal/testkit/cachetest"
 )
-
-// CacheDir is where downloads, class paths and built binaries are kept: os.UserCacheDir()/hquorum, or the
-// directory named by the environment variable HQUORUM_CACHE.
-func CacheDir() (string, error) {
-	dir := os.Getenv("HQUORUM_CACHE")
-	if dir == "" {
-		base, err := os.UserCacheDir()
-		if err != nil {
-			return "", fmt.Errorf("no cache directory (set HQUORUM_CACHE): %w", err)
-		}
-		dir = filepath.Join(base, "hquorum")
-	}
-	return dir, os.MkdirAll(dir, 0o755)
-}
 
 // cached returns the cache directory called name for content, filling it first where it does not exist. One
 // process fills at a time, the others wait; what a failed or interrupted fill wrote is never taken for the content.
 func cached(ctx context.Context, name string, content []byte, fill func(dir string) error) (string, error) {
-	root, err := CacheDir()
+	root, err := cachetest.Dir()
 	if err != nil {
 		return "", err
 	}
@@ -62,7 +48,7 @@ func cached(ctx context.Context, name string, content []byte, fill func(dir stri
 // The lock goes with the process, so a killed one leaves none.
 func lockFile(ctx context.Context, path string) (release func(), err error) {
 	for {
-		release, err := tryLock(path)
+		release, err := cachetest.TryLock(path)
 		if err != nil || release != nil {
 			return release, err
 		}
@@ -70,21 +56,6 @@ func lockFile(ctx context.Context, path string) (release func(), err error) {
 			return nil, fmt.Errorf("wait for lock %s: %w", path, err)
 		}
 	}
-}
-
-// tryLock is lockFile without waiting: release is nil if somebody else has the lock.
-func tryLock(path string) (release func(), err error) {
-	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
-		return nil, err
-	}
-	file, err := os.OpenFile(path, os.O_CREATE|os.O_RDWR, 0o644)
-	if err != nil {
-		return nil, err
-	}
-	if syscall.Flock(int(file.Fd()), syscall.LOCK_EX|syscall.LOCK_NB) != nil {
-		return nil, file.Close()
-	}
-	return func() { file.Close() }, nil
 }
 
 func exists(path string) bool {

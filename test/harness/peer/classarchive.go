@@ -8,6 +8,8 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"github.com/hquorum/hquorum/internal/testkit/cachetest"
 )
 
 // classArchive is a class data sharing archive for one class path. It saves a JVM much of the CPU time of its start.
@@ -50,7 +52,7 @@ func (a classArchive) write(ctx context.Context, progress Progress) error {
 	if a.lists == "" {
 		return nil
 	}
-	unlock, err := tryLock(a.file() + ".lock")
+	unlock, err := cachetest.TryLock(a.file() + ".lock")
 	if err != nil || unlock == nil {
 		return err
 	}

@@ -68,11 +68,11 @@ func StartEtcd(ctx context.Context, options EtcdOptions) (*Etcd, error) {
 // EtcdTool returns the path of the pinned etcd, etcdctl or etcdutl, building it on first use.
 func EtcdTool(ctx context.Context, name string, progress Progress) (string, error) {
 	packages := map[string]string{"etcd": "go.etcd.io/etcd/server/v3", "etcdctl": "go.etcd.io/etcd/etcdctl/v3", "etcdutl": "go.etcd.io/etcd/etcdutl/v3"}
-	dir, err := sourceDir(ctx, "github.com/hquorum/hquorum/test/harness/peer")
+	dir, err := checkout(ctx)
 	if err != nil {
 		return "", err
 	}
-	module := filepath.Join(dir, "etcd")
+	module := filepath.Join(dir, "test/harness/peer/etcd")
 	pins, err := os.ReadFile(filepath.Join(module, "go.sum"))
 	if err != nil {
 		return "", err

@@ -2,6 +2,7 @@ package peer
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"fmt"
@@ -10,9 +11,11 @@ import (
 	"path/filepath"
 	"strings"
 	"sync"
+
+	"github.com/hquorum/hquorum/internal/testkit/cachetest"
 )
 
-// buildTool builds the Go package pkg, as seen from module directory dir, into the cache and links the binary to
+// buildTool builds the Go package pkg, as seen from dir (empty: the checkout), into the cache and links the binary to
 // target, so that a later build does not change what a running peer restarts with. Go's own cache makes the second
 // build a matter of a second; where much is to be compiled progress hears how far it is.
 func buildTool(ctx context.Context, progress Progress, dir, pkg, target string, flags ...string) error {
@@ -20,15 +23,15 @@ func buildTool(ctx context.Context, progress Progress, dir, pkg, target string, 
 	if binary, ok := built.Load(key); ok {
 		return linkOrCopy(binary.(string), target)
 	}
-	root, err := CacheDir()
+	root, err := cachetest.Dir()
 	if err != nil {
 		return err
 	}
-	checkout, err := sourceDir(ctx, "github.com/hquorum/hquorum")
+	top, err := checkout(ctx)
 	if err != nil {
 		return err
 	}
-	sum := sha256.Sum256([]byte(checkout + key))
+	sum := sha256.Sum256([]byte(top + key))
 	binary := filepath.Join(root, "bin", fmt.Sprintf("%s-%x", filepath.Base(target), sum[:4]))
 	unlock, err := lockFile(ctx, binary+".lock")
 	if err != nil {
@@ -37,7 +40,7 @@ func buildTool(ctx context.Context, progress Progress, dir, pkg, target string, 
 	defer unlock()
 	out := &packages{progress: progress}
 	build := exec.CommandContext(ctx, "go", append(append([]string{"build", "-v", "-o", binary}, flags...), pkg)...)
-	build.Dir, build.Stdout, build.Stderr = dir, out, out
+	build.Dir, build.Stdout, build.Stderr = cmp.Or(dir, top), out, out
 	if err := build.Run(); err != nil {
 		return fmt.Errorf("go build %s: %w\n%s", pkg, err, lastLines(out.text.Bytes(), 30))
 	}
@@ -80,8 +83,9 @@ func linkOrCopy(source, target string) error {
 	return os.WriteFile(target, content, 0o755)
 }
 
-// sourceDir is the directory of one of this module's packages.
-func sourceDir(ctx context.Context, pkg string) (string, error) {
+// checkout returns the top directory of the sources, from anywhere in them.
+func checkout(ctx context.Context) (string, error) {
+	const pkg = "github.com/hquorum/hquorum"
 	out, err := exec.CommandContext(ctx, "go", "list", "-e", "-f", "{{.Dir}}", pkg).Output()
 	dir := strings.TrimSpace(string(out))
 	if err != nil || dir == "" {

@@ -13,7 +13,7 @@ import (
 // BuildImage builds a container image of this checkout's server. It runs the last stage of the Dockerfile on
 // a locally built binary, and starts from scratch instead of the base image, which only adds certificates.
 func BuildImage(ctx context.Context, name string, progress Progress) error {
-	top, err := sourceDir(ctx, "github.com/hquorum/hquorum")
+	top, err := checkout(ctx)
 	if err != nil {
 		return err
 	}

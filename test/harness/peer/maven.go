@@ -11,6 +11,8 @@ import (
 	"path/filepath"
 	"strings"
 	"time"
+
+	"github.com/hquorum/hquorum/internal/testkit/cachetest"
 )
 
 //go:embed maven
@@ -53,7 +55,7 @@ func Classpath(ctx context.Context, name string, progress Progress) (string, err
 // resolve runs Maven on pom in dir and leaves the class path in dir/classpath. Maven's local repository is not safe
 // for several processes at once, so one lock covers all poms.
 func resolve(ctx context.Context, name, dir string, pom []byte, progress Progress) error {
-	root, err := CacheDir()
+	root, err := cachetest.Dir()
 	if err != nil {
 		return err
 	}

@@ -114,11 +114,11 @@ func pdCommand(binary string, real bool, e *Etcd, name, cluster string) []string
 
 // PDEtcd returns the path of the stand-in's program, and builds it on first use.
 func PDEtcd(ctx context.Context, progress Progress) (string, error) {
-	dir, err := sourceDir(ctx, "github.com/hquorum/hquorum/test/harness/peer")
+	dir, err := checkout(ctx)
 	if err != nil {
 		return "", err
 	}
-	module := filepath.Join(dir, "pd")
+	module := filepath.Join(dir, "test/harness/peer/pd")
 	pins, err := os.ReadFile(filepath.Join(module, "go.sum"))
 	if err != nil {
 		return "", err

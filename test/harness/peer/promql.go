@@ -20,7 +20,7 @@ type Expression struct {
 // ParsePromQL parses expressions and checks files of rules; those that are right are not in the answer. The program
 // that does so is built on first use.
 func ParsePromQL(ctx context.Context, expressions, ruleFiles []string) ([]Expression, error) {
-	dir, err := sourceDir(ctx, "github.com/hquorum/hquorum/test/harness/peer")
+	dir, err := checkout(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -30,7 +30,7 @@ func ParsePromQL(ctx context.Context, expressions, ruleFiles []string) ([]Expres
 	}
 	defer os.RemoveAll(temporary)
 	binary := filepath.Join(temporary, "promql")
-	if err := buildTool(ctx, nil, filepath.Join(dir, "promql"), ".", binary); err != nil {
+	if err := buildTool(ctx, nil, filepath.Join(dir, "test/harness/peer/promql"), ".", binary); err != nil {
 		return nil, err
 	}
 	cmd := exec.CommandContext(ctx, binary, ruleFiles...)

@@ -20,7 +20,7 @@ func ReleasedHquorum(ctx context.Context, commit string, progress Progress) (bin
 		if err := os.Mkdir(sources, 0o755); err != nil {
 			return err
 		}
-		top, err := sourceDir(ctx, "github.com/hquorum/hquorum")
+		top, err := checkout(ctx)
 		if err != nil {
 			return err
 		}

@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"github.com/go-zookeeper/zk"
+
+	"github.com/hquorum/hquorum/internal/testkit/porttest"
 )
 
 // Own stops p when t has ended, and shows the end of its log if t has failed.
@@ -55,11 +57,7 @@ func Folder(t testing.TB) string {
 // FreeAddress is FreePort's with its host.
 func FreeAddress(t testing.TB) string {
 	t.Helper()
-	port, err := FreePort()
-	if err != nil {
-		t.Fatal(err)
-	}
-	return loopback(port)
+	return porttest.Address(t)
 }
 
 // Client returns a go-zookeeper client of addr that is closed when t ends. It does not wait for its session, as every

@@ -3,5 +3,7 @@
 // only the packages that its manual documented. The list of 4644aa5 omits what ca39d41 spells differently: types
 // that moved to a public package, and lookout.Difference.Rows, whose elements now embed the old type.
 //
-// After a release, add its list with `go test ./test/release/api -write COMMIT`.
+// The files COMMIT-flags.txt list the commands and flags in the same way.
+//
+// After a release, add both lists with `go -C test test ./release/api -write COMMIT`, while that commit is checked out.
 package api

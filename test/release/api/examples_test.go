@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"os"
 	"os/exec"
+	"path"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -54,7 +55,7 @@ func TestReleasedExamplesCompile(t *testing.T) {
 			t.Fatal(err)
 		}
 		replaced[filepath.Join(top, file)] = old
-		packages = append(packages, "./"+filepath.Dir(file))
+		packages = append(packages, path.Join(module, path.Dir(file)))
 	}
 	overlay, err := json.Marshal(map[string]any{"Replace": replaced})
 	if err != nil {
@@ -66,7 +67,7 @@ func TestReleasedExamplesCompile(t *testing.T) {
 	}
 	slices.Sort(packages)
 	vet := exec.CommandContext(t.Context(), "go", append([]string{"vet", "-overlay", file}, slices.Compact(packages)...)...)
-	vet.Dir = top
+	vet.Dir = filepath.Join(top, "test") // this module sees both the examples and the harness
 	if said, err := vet.CombinedOutput(); err != nil {
 		t.Errorf("%v\n%s", err, said)
 	}

@@ -10,7 +10,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/hquorum/hquorum/test/harness/wire"
+	"github.com/hquorum/hquorum/internal/testkit/wire"
 )
 
 // outage is how long a Counter waits for a server. On a shared etcd, an upgrade waits until build

@@ -11,7 +11,7 @@
 // The command record creates such a directory. Build it from the commit whose format you want to record.
 package former
 
-import "github.com/hquorum/hquorum/test/harness/wire"
+import "github.com/hquorum/hquorum/internal/testkit/wire"
 
 // SuperUser may read every znode of the recorded quorums. SuperDigest is its digest, for --super-digest.
 const (

@@ -19,12 +19,12 @@ import (
 	"github.com/hquorum/hquorum"
 	"github.com/hquorum/hquorum/internal/shim/record"
 	"github.com/hquorum/hquorum/internal/snapshot"
+	"github.com/hquorum/hquorum/internal/testkit/wire"
 	"github.com/hquorum/hquorum/test/harness/peer"
-	"github.com/hquorum/hquorum/test/harness/wire"
 	"github.com/hquorum/hquorum/test/release/former"
 )
 
-var formats = []string{"format-1", "format-2", "format-3"}
+var formats = []string{"format-1", "format-2", "format-3", "format-4"}
 
 // TestFormer opens the recorded data of each format: the directory of a killed server, and a snapshot.
 func TestFormer(t *testing.T) {

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/hquorum/hquorum/test/harness/wire"
+	"github.com/hquorum/hquorum/internal/testkit/wire"
 )
 
 // Probe is a client that measures how long a quorum accepts no writes. It reconnects at once when

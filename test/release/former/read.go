@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/hquorum/hquorum/test/harness/wire"
+	"github.com/hquorum/hquorum/internal/testkit/wire"
 )
 
 const patience = 20 * time.Second

@@ -14,6 +14,7 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/hquorum/hquorum/internal/testkit/cachetest"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
@@ -95,7 +96,7 @@ func machine() error {
 // programs builds the programs of programs/go.mod, and etcd, unless they are cached. The first
 // build takes half an hour.
 func programs() error {
-	cache, err := peer.CacheDir()
+	cache, err := cachetest.Dir()
 	if err != nil {
 		return err
 	}

@@ -5,7 +5,7 @@
 //	HBASE=2.2.3 make demo
 //	make demo-move
 //	make demo-three
-//	go run ./test/tools/demo --quorum 127.0.0.1:2181
+//	go -C test run ./tools/demo --quorum 127.0.0.1:2181
 //
 // What is missing is fetched: a JDK and Maven (by apt-get, as root), then HBase's jars.
 package main

@@ -6,7 +6,7 @@
 // Hosts are localhost. Ports, start codes, sessions, times and the cluster's id are those of the recording that is
 // there already, so that a new one differs only where HBase does; without one they are as they were.
 //
-//	go run ./test/tools/record [--out dir] [--quorum zookeeper|hquorum] [version...]
+//	go -C test run ./tools/record --out ../hbasemodel/payload/testdata [--quorum zookeeper|hquorum] [version...]
 //
 // A JDK 17 and Maven are needed. A version takes about a minute, and its jars come from Maven the first time.
 package main

@@ -1,7 +1,7 @@
 // Command play serves the dashboard of a quorum that plays HBase's part, for those who
 // work on the page:
 //
-//	go run ./test/e2e/browser/play --listen 127.0.0.1:8642 cluster history
+//	go -C test run ./e2e/browser/play --listen 127.0.0.1:8642 cluster history
 //
 // The arguments are cues; later ones are given with curl -X POST …/cue/NAME.
 package main

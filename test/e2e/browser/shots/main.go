@@ -1,6 +1,6 @@
 // Command shots takes the pictures of the dashboard that the README shows:
 //
-//	go run ./test/e2e/browser/shots --out docs/img
+//	go -C test run ./e2e/browser/shots --out ../docs/img
 //
 // Without --url it starts an hquorum and an HBase 2.6.4 to show, with a little life
 // behind them: tables, and a region server and an active master that were killed.

@@ -2,7 +2,7 @@
 // same real HBase on hquorum, in turn: from their caches, and from hbase:meta; and
 // how long each goes on to name a server that has died.
 //
-//	go run ./test/e2e/locate/rates -rounds 7
+//	go -C test run ./e2e/locate/rates -rounds 7
 package main
 
 import (

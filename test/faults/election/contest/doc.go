@@ -7,7 +7,7 @@
 // They are connected, by connections that can be frozen and cut, to several shims
 // in this process, whose ways to the store can be cut. The store is a Ground:
 // Memory in the fake time of testing/synctest, or Cluster, real etcd processes. The
-// simulation (test/faults/sim) has only the former, so that contests are not part of it.
+// simulation (internal/testkit/sim) has only the former, so that contests are not part of it.
 //
 // What goes wrong, by a seed: candidates are killed (their connections end without
 // a word), paused beyond their session timeout, cut off for a moment; shims are

@@ -10,9 +10,9 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel/root"
 	"github.com/hquorum/hquorum/internal/base/pause"
 	"github.com/hquorum/hquorum/internal/shim/journal"
+	"github.com/hquorum/hquorum/internal/testkit/sim/partition"
 	"github.com/hquorum/hquorum/shim"
 	"github.com/hquorum/hquorum/shim/znode"
-	"github.com/hquorum/hquorum/test/faults/sim/partition"
 )
 
 // host is a shim that is killed and started again.

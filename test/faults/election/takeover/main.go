@@ -2,7 +2,7 @@
 // session: from the call of Close to the moment in which the next candidate knows
 // that it is the master.
 //
-//	go run ./test/faults/election/takeover -rounds 20 -each 15
+//	go -C test run ./faults/election/takeover -rounds 20 -each 15
 //
 // Four candidates contend, on each ground in turn: masters that take HBase's steps
 // over go-zookeeper, on ZooKeeper and on hquorum; and package election's, on

@@ -2,7 +2,7 @@
 // HBase, with every kind of znode and session, and a Go cluster. It runs for about a minute.
 //
 //	git worktree add --detach /tmp/released COMMIT     # and copy test/release/former there
-//	go run ./test/release/former/record -commit COMMIT -out test/release/former/testdata/format-N
+//	go -C test run ./release/former/record -commit COMMIT -out release/former/testdata/format-N
 package main
 
 import (
@@ -20,9 +20,9 @@ import (
 	"github.com/hquorum/hquorum/election"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/hbaserpc"
+	"github.com/hquorum/hquorum/internal/testkit/wire"
 	"github.com/hquorum/hquorum/schema"
 	"github.com/hquorum/hquorum/test/harness/peer"
-	"github.com/hquorum/hquorum/test/harness/wire"
 	"github.com/hquorum/hquorum/test/release/former"
 )
 

@@ -1,0 +1,313 @@
+package recorded
+
+import (
+	"context"
+	"encoding/binary"
+	"errors"
+	"io"
+	"math/rand/v2"
+	"net"
+	"sync"
+	"time"
+
+	"github.com/hquorum/hquorum/internal/base/pause"
+	"github.com/hquorum/hquorum/internal/testkit/sim/judge"
+	"github.com/hquorum/hquorum/internal/testkit/sim/rearm"
+	"github.com/hquorum/hquorum/internal/testkit/wire"
+)
+
+// Client behaves like ZooKeeper's own client. It keeps one session, pings, moves to another server
+// when it loses its connection, and sets its watches again there.
+type Client struct {
+	Name    string
+	Timeout time.Duration // of its session
+	Auth    string        // "user:password" to authenticate with, or ""
+	Rec     *Recorder
+	// Dial connects to a server, and returns a log that names the server for package judge.
+	Dial func(context.Context) (net.Conn, *judge.Conn, error)
+	// Rest returns the delay between two connections, and Beat the interval between two pings.
+	Rest, Beat func() time.Duration
+	// Meddle, if set, returns the frames to deliver in place of a frame from the server.
+	Meddle func(wire.Frame) []wire.Frame
+
+	mu sync.Mutex
+	// mu guards the remaining fields. Other packages use them only inside Set.
+	Rand     *rand.Rand
+	Session  int64
+	Frozen   bool // it sends neither pings nor requests
+	Away     bool // it does not reconnect
+	Watches  rearm.Watches
+	Versions map[string]int32 // as last seen
+	Tally    Tally
+
+	password []byte
+	zxid     int64
+	leaving  bool // closeSession was sent
+	conn     *connection
+}
+
+// Tally counts the answers that a client has received, except to pings.
+type Tally struct{ Answers, Writes int }
+
+// connection is the client's end of a connection.
+type connection struct {
+	net.Conn
+	log   *judge.Conn
+	asked int64 // the session that it asked to resume
+	xid   int32
+	waits []sent // requests that wait for a reply
+	heard time.Time
+	ready bool // established, and the first requests are sent
+	ended bool
+}
+
+type sent struct {
+	op     wire.Op
+	answer chan<- Answer // nil if no caller waits; otherwise buffered so that it never blocks
+}
+
+// Answer is the reply to a request of a Call. Lost means that the connection was lost before the reply came.
+type Answer struct {
+	Err   wire.Err
+	Reply wire.Reply
+	Lost  bool
+}
+
+var errExpired = errors.New("session expired")
+
+// Run keeps the client connected until ctx ends.
+func (c *Client) Run(ctx context.Context) {
+	c.Set(func() { c.Watches, c.Versions = rearm.New(), map[string]int32{} })
+	for ctx.Err() == nil {
+		var rest time.Duration
+		var away bool
+		c.Set(func() { rest, away = c.Rest(), c.Away })
+		if !away {
+			c.connect(ctx)
+		}
+		_ = pause.For(ctx, rest)
+	}
+}
+
+// connect opens a connection and serves it until it ends.
+func (c *Client) connect(ctx context.Context) {
+	socket, log, err := c.Dial(ctx)
+	if err != nil {
+		return
+	}
+	defer socket.Close()
+	defer context.AfterFunc(ctx, func() { _ = socket.Close() })()
+	conn := &connection{Conn: socket, log: log, heard: time.Now()}
+	c.Set(func() {
+		ask := wire.ConnectRequest{
+			LastZxidSeen: c.zxid, Timeout: int32(c.Timeout.Milliseconds()), SessionID: c.Session, Password: c.password, HasReadOnly: true,
+		}
+		if ask.Password == nil {
+			ask.Password = make([]byte, 16)
+		}
+		conn.asked = c.Session
+		c.Rec.open(log)
+		c.Rec.add(log, judge.Entry{Kind: judge.Asked, Session: c.Session, Zxid: c.zxid})
+		c.conn = conn
+		_, _ = conn.Write(ask.Frame()) // the reader notices a failure
+	})
+	reader, cancel := context.WithCancel(ctx)
+	var pinging sync.WaitGroup
+	pinging.Go(func() { c.ping(reader, conn) })
+	err = c.read(conn)
+	cancel()
+	pinging.Wait()
+
+	c.Set(func() {
+		c.Rec.hear(log, judge.Entry{Kind: judge.Ended, Text: err.Error()}, func() {})
+		conn.ended = true
+		for _, s := range conn.waits {
+			if s.answer != nil {
+				s.answer <- Answer{Lost: true}
+			}
+		}
+		if c.conn == conn {
+			c.conn = nil
+		}
+	})
+}
+
+// read handles what the server sends until the connection ends.
+func (c *Client) read(conn *connection) error {
+	body, err := frame(conn)
+	if err != nil {
+		return err
+	}
+	welcome, err := wire.DecodeConnectResponse(body)
+	if err != nil {
+		return err
+	}
+	if err := c.welcome(conn, welcome); err != nil {
+		return err
+	}
+	for {
+		raw, err := frame(conn)
+		if err != nil {
+			return err
+		}
+		if len(raw) < 16 {
+			return io.ErrUnexpectedEOF
+		}
+		frames := []wire.Frame{{
+			Xid: int32(binary.BigEndian.Uint32(raw)), Zxid: int64(binary.BigEndian.Uint64(raw[4:])),
+			Err: wire.Err(binary.BigEndian.Uint32(raw[12:])), Body: raw[16:],
+		}}
+		if c.Meddle != nil {
+			frames = c.Meddle(frames[0])
+		}
+		for _, f := range frames {
+			c.got(conn, f)
+		}
+	}
+}
+
+func frame(r io.Reader) ([]byte, error) {
+	var head [4]byte
+	if _, err := io.ReadFull(r, head[:]); err != nil {
+		return nil, err
+	}
+	n := binary.BigEndian.Uint32(head[:])
+	if n > 16<<20 {
+		return nil, io.ErrUnexpectedEOF
+	}
+	body := make([]byte, n)
+	_, err := io.ReadFull(r, body)
+	return body, err
+}
+
+// welcome handles the server's response to a ConnectRequest. Requests wait until the response is
+// recorded, so that it precedes them in the log.
+func (c *Client) welcome(conn *connection, r wire.ConnectResponse) error {
+	c.mu.Lock()
+	conn.heard = time.Now()
+	if r.SessionID == 0 {
+		defer c.mu.Unlock()
+		c.Rec.hear(conn.log, judge.Entry{Kind: judge.Welcomed, Text: "expired"}, func() {})
+		if c.conn == conn && conn.asked == c.Session {
+			c.forget()
+		}
+		return errExpired
+	}
+	if c.conn == conn {
+		c.Session, c.password, c.leaving = r.SessionID, r.Password, false // any closeSession was lost
+	}
+	conn.log.Session, conn.log.Timeout = r.SessionID, time.Duration(r.Timeout)*time.Millisecond
+	c.mu.Unlock()
+	c.Rec.hear(conn.log, judge.Entry{Kind: judge.Welcomed, Session: r.SessionID}, func() {
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		if c.conn != conn || conn.ended {
+			return
+		}
+		if c.Auth != "" {
+			c.send(conn, wire.Op{Code: wire.Auth, Scheme: "digest", Data: []byte(c.Auth)}, nil)
+		}
+		if op, any := c.Watches.Request(c.zxid); any {
+			c.send(conn, op, nil)
+		}
+		conn.ready = true
+	})
+	return nil
+}
+
+// forget discards the session and its state. The caller holds c.mu.
+func (c *Client) forget() {
+	c.Session, c.password, c.zxid, c.leaving = 0, nil, 0, false
+	c.Watches = rearm.New()
+}
+
+// send sends a request. The caller holds c.mu.
+func (c *Client) send(conn *connection, op wire.Op, ch chan<- Answer) {
+	xid := op.Xid()
+	if xid == 0 {
+		conn.xid++
+		xid = conn.xid
+	}
+	conn.waits = append(conn.waits, sent{op, ch})
+	c.Rec.add(conn.log, judge.Entry{Kind: judge.Sent, Xid: xid, Op: op})
+	_ = conn.SetWriteDeadline(time.Now().Add(c.Timeout))
+	if _, err := conn.Write(op.Frame(xid)); err != nil {
+		_ = conn.Close() // part of a frame may have been sent
+	}
+}
+
+// got handles a frame from the server.
+func (c *Client) got(conn *connection, f wire.Frame) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.Rec.hear(conn.log, judge.Entry{Kind: judge.Got, Frame: f}, func() {})
+	conn.heard = time.Now()
+	if c.conn != conn {
+		return // abandoned
+	}
+	if f.Zxid > 0 {
+		c.zxid = f.Zxid
+	}
+	if f.Xid == wire.XidEvent {
+		if e, err := wire.DecodeEvent(f.Body); err == nil {
+			c.Watches.Fired(e)
+		}
+		return
+	}
+	if len(conn.waits) == 0 {
+		return // the judge reports this
+	}
+	s := conn.waits[0]
+	conn.waits = conn.waits[1:]
+	c.Watches.Answered(s.op, f.Err)
+	if s.op.Code != wire.Ping {
+		c.Tally.Answers++
+	}
+	a := Answer{Err: f.Err}
+	if f.Err == wire.OK {
+		a.Reply, _ = wire.DecodeReply(s.op.Code, f.Body) // the judge reports an error
+		if a.Reply.Stat != nil {
+			c.Versions[s.op.Path] = a.Reply.Stat.Version
+		}
+		if IsWrite(s.op.Code) {
+			c.Tally.Writes++
+		}
+	}
+	if s.op.Code == wire.CloseSession && f.Err == wire.OK {
+		conn.log.Open = false // the rest of the stream may be cut off anywhere
+		c.forget()
+	}
+	if s.answer != nil {
+		s.answer <- a
+	}
+}
+
+// IsWrite reports whether a request changes something.
+func IsWrite(code wire.OpCode) bool {
+	switch code {
+	case wire.Create, wire.Create2, wire.Delete, wire.SetData, wire.SetACL, wire.Multi:
+		return true
+	}
+	return false
+}
+
+// ping keeps the session alive, and closes the connection if the server is silent.
+func (c *Client) ping(ctx context.Context, conn *connection) {
+	for {
+		var beat time.Duration
+		c.Set(func() { beat = c.Beat() })
+		_ = pause.For(ctx, beat)
+		if ctx.Err() != nil {
+			return
+		}
+		c.Set(func() {
+			switch {
+			case c.Frozen:
+			case time.Since(conn.heard) > c.Timeout*2/3:
+				_ = conn.Close()
+			case conn.ready && !c.leaving:
+				c.send(conn, wire.Op{Code: wire.Ping}, nil)
+			}
+		})
+	}
+}

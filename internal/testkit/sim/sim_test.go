@@ -1,0 +1,130 @@
+package sim
+
+import (
+	"cmp"
+	"flag"
+	"fmt"
+	"os"
+	"runtime"
+	"testing"
+	"testing/cryptotest"
+	"testing/synctest"
+	"time"
+
+	"github.com/rs/zerolog"
+)
+
+var (
+	flagLong       = flag.Bool("long", false, "run hundreds of seeds instead of a few, and the tests of the judge")
+	flagSeeds      = flag.Int("seeds", 0, "how many seeds each test runs; 0: a few, or 30 to 300 with -long")
+	flagFirst      = flag.Uint64("first", 1, "the first of them")
+	flagSeed       = flag.Uint64("seed", 0, "run this seed alone, with logs if -v is given")
+	flagSteps      = flag.Int("steps", 500, "steps of a run")
+	flagJournal    = flag.Bool("journal", false, "with -seed: as TestJournal does")
+	flagContention = flag.Bool("contention", false, "with -seed: as TestContention does")
+	flagDisks      = flag.Bool("disks", false, "with -seed: as TestDisks does")
+	flagProcs      = flag.Int("procs", 1, "processors to use: with more, seeds repeat less often")
+)
+
+func TestMain(m *testing.M) {
+	flag.Parse()
+	runtime.GOMAXPROCS(*flagProcs)
+	os.Exit(m.Run())
+}
+
+// seedCount returns how many seeds a test runs: few, or many with -long, unless -seeds is set.
+func seedCount(few, many int) int {
+	if *flagLong {
+		return cmp.Or(*flagSeeds, many)
+	}
+	return cmp.Or(*flagSeeds, few)
+}
+
+// run runs one seed in its own synctest bubble.
+func run(t *testing.T, o Options) (out *Result) {
+	t.Helper()
+	cryptotest.SetGlobalRandom(t, o.Seed)
+	defer func() {
+		if out == nil { // the bubble did not finish
+			fmt.Fprintf(os.Stderr, "seed %d failed\n", o.Seed)
+		}
+	}()
+	synctest.Test(t, func(*testing.T) { out = Run(o) })
+	return out
+}
+
+func TestSimulation(t *testing.T) {
+	o := Options{Steps: *flagSteps, Log: zerolog.Nop()}
+	if *flagSeed != 0 {
+		o.Seed, o.Journal, o.Contention, o.Disks = *flagSeed, *flagJournal, *flagContention, *flagDisks
+		if testing.Verbose() {
+			o.Log = zerolog.New(zerolog.ConsoleWriter{Out: os.Stderr, NoColor: true, TimeFormat: "15:04:05.000000"}).With().Timestamp().Logger()
+		}
+		judgeOne(t, o)
+		return
+	}
+	seeds := seedCount(20, 300)
+	began, requests, events, forwarded := time.Now(), 0, 0, 0
+	for i := range seeds {
+		o.Seed = *flagFirst + uint64(i)
+		t.Run(fmt.Sprint(o.Seed), func(t *testing.T) {
+			out := judgeOne(t, o)
+			requests += out.Requests
+			events += out.Events
+			forwarded += out.Forwarded
+		})
+	}
+	t.Logf("%d seeds in %v: %d requests, %d events, %d writes handed over", seeds, time.Since(began).Round(time.Millisecond), requests, events, forwarded)
+	if seeds >= 20 && forwarded < requests/20 {
+		t.Errorf("only %d writes of %d requests were handed over to another server", forwarded, requests)
+	}
+}
+
+// TestContention checks that the guarantees hold when servers write concurrently and lose contact with each other.
+func TestContention(t *testing.T) { judgeSome(t, Options{Contention: true}) }
+
+// TestDisks checks that the guarantees hold when disks hang or flip bits, both for several servers
+// and for one with a journal.
+func TestDisks(t *testing.T) {
+	t.Run("several", func(t *testing.T) { judgeSome(t, Options{Disks: true}) })
+	t.Run("journal", func(t *testing.T) { judgeSome(t, Options{Disks: true, Journal: true}) })
+}
+
+// TestJournal checks that the guarantees hold for a server that answers writes before the store has them.
+func TestJournal(t *testing.T) {
+	requests, journaled := 0, 0
+	for _, out := range judgeSome(t, Options{Journal: true}) {
+		requests += out.Requests
+		for _, c := range out.History.Changes {
+			if c.Journal {
+				journaled++
+			}
+		}
+	}
+	if journaled < requests/20 {
+		t.Errorf("only %d records were in the journal, of %d requests", journaled, requests)
+	}
+}
+
+// judgeSome runs and judges fewer seeds than TestSimulation does.
+func judgeSome(t *testing.T, o Options) (all []*Result) {
+	t.Helper()
+	seeds := seedCount(10, 100)
+	if o.Disks {
+		seeds = seedCount(10, 30)
+	}
+	for i := range seeds {
+		o.Seed, o.Steps, o.Log = *flagFirst+uint64(i), *flagSteps, zerolog.Nop()
+		t.Run(fmt.Sprint(o.Seed), func(t *testing.T) { all = append(all, judgeOne(t, o)) })
+	}
+	return all
+}
+
+func judgeOne(t *testing.T, o Options) *Result {
+	t.Helper()
+	out := run(t, o)
+	if len(out.Violations) > 0 {
+		t.Error(out.Report(o.Seed, o.Steps))
+	}
+	return out
+}

@@ -1,0 +1,232 @@
+package sim
+
+import (
+	"context"
+	"crypto/sha1"
+	"encoding/base64"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/rs/zerolog"
+
+	"github.com/hquorum/hquorum/internal/base/pause"
+	"github.com/hquorum/hquorum/internal/shim/journal/journaltest"
+	"github.com/hquorum/hquorum/internal/testkit/sim/judge"
+	"github.com/hquorum/hquorum/internal/testkit/sim/recorded"
+	"github.com/hquorum/hquorum/internal/testkit/wire"
+	"github.com/hquorum/hquorum/shim"
+	"github.com/hquorum/hquorum/shim/store"
+	"github.com/hquorum/hquorum/shim/store/mem"
+	"github.com/hquorum/hquorum/shim/znode"
+)
+
+// Options of a run.
+type Options struct {
+	Seed  uint64
+	Steps int
+	Log   zerolog.Logger
+	// Journal has one server, which answers writes from a journal.
+	Journal bool
+	// Contention has servers that often lose each other, and a slow store.
+	Contention bool
+	// Disks has disks that hang, and reads that flip bits.
+	Disks bool
+	// Mutant breaks something on purpose.
+	Mutant Mutant
+}
+
+// Mutant is a bug of the store, the servers or the network that the judge must
+// find. The zero value is none.
+type Mutant struct {
+	// Store stands between a server and the store.
+	Store func(rng *rand.Rand, st store.Store) store.Store
+	// Frame is what becomes of a frame on its way to a client.
+	Frame func(rng *rand.Rand, f wire.Frame) []wire.Frame
+	// Step is done before each step of the run.
+	Step func(rng *rand.Rand, server *mem.Server)
+}
+
+// world is a run.
+type world struct {
+	o       Options
+	rng     *rand.Rand
+	log     zerolog.Logger
+	rec     *recorder
+	config  shim.Config
+	server  *mem.Server
+	servers []*server
+	clients []*recorded.Client
+	last    *recorded.Client // that was picked
+	load    *workload
+	rough   rough
+	relay   *relays
+	disk    journaltest.Disk // of the journal
+	broken  atomic.Bool      // it is
+	// journalHang is how long the next flush of the journal takes, if it is not 0.
+	journalHang atomic.Int64
+	unreadable  atomic.Bool // some reads of the journal fail
+
+	mu         sync.Mutex
+	violations []judge.Violation
+	meddler    *rand.Rand
+	down       chan struct{} // closed when the store works again; nil while it does
+
+	ctx     context.Context
+	cancel  context.CancelFunc
+	running sync.WaitGroup
+}
+
+const (
+	user    = "ann:secret"
+	clients = 5
+)
+
+// digestOf is the id that a digest's user proves (DigestAuthenticationProvider).
+func digestOf(auth string) string {
+	sum := sha1.Sum([]byte(auth))
+	for i := range auth {
+		if auth[i] == ':' {
+			return auth[:i+1] + base64.StdEncoding.EncodeToString(sum[:])
+		}
+	}
+	return auth
+}
+
+var errDisk = errors.New("input/output error")
+
+func newWorld(o Options) *world {
+	w := &world{o: o, rng: rand.New(rand.NewPCG(o.Seed, 1)), log: o.Log, rec: &recorder{Recorder: recorded.NewRecorder(false)}}
+	w.meddler = rand.New(rand.NewPCG(o.Seed, 2))
+	limits := store.Limits{}
+	if w.rng.IntN(4) == 0 {
+		limits = store.Limits{Ops: 128, Compares: 128, Bytes: 64 << 10}
+	}
+	w.server = mem.NewServer(mem.Options{Limits: limits, MinTTL: 2 * time.Second})
+	w.load = &workload{rng: w.rng, digest: digestOf(user)}
+	w.config = shim.Config{
+		TickTime: time.Second, MinSessionTimeout: 2 * time.Second, MaxSessionTimeout: 10 * time.Second,
+		MaxClientCnxns: -1, ContainerCheckInterval: time.Second + latency(w.rng, time.Millisecond),
+	}
+	w.config.Pages = shim.Pages{Log: 1 + int64(w.rng.IntN(4000)), Page: 1 + w.rng.IntN(1000)} // nearly always under way
+	if o.Seed%2 == 1 {                                                                        // half of the runs keep why ephemeral znodes are gone
+		w.config.Noted = func(znode.Path) bool { return true }
+		w.rec.History().Noted = true
+	}
+	w.relay = newRelays(w.split(), w.rng.IntN(4) == 0)
+	w.calm()
+	ctx, cancel := context.WithCancel(context.Background())
+	w.ctx, w.cancel = ctx, cancel
+	w.running.Go(func() { w.rec.follow(ctx, w.server, w.up) })
+	servers := 2 + w.rng.IntN(2)
+	if o.Journal {
+		servers, w.relay.off = 1, true
+		rng := w.split()
+		w.disk.Fail = func() error {
+			if w.broken.Load() {
+				return errDisk
+			}
+			return nil
+		}
+		if o.Disks { // a start has to fail then, and the next one gets another chance
+			reads := rand.New(rand.NewPCG(o.Seed, 4))
+			w.disk.FailRead = func(int, int64, int) error {
+				if w.unreadable.Load() && reads.IntN(4) == 0 {
+					return errDisk
+				}
+				return nil
+			}
+		}
+		w.disk.Latency = func() time.Duration { return w.journalLatency(rng) }
+	}
+	if o.Contention {
+		servers, w.relay.off = 3, false
+	}
+	for i := range servers {
+		d := &disk{rng: rand.New(rand.NewPCG(o.Seed, uint64(10+i)))}
+		w.servers = append(w.servers, &server{w: w, name: fmt.Sprintf("s%d", i+1), rng: w.split(), disk: d})
+	}
+	for i := range clients {
+		w.clients = append(w.clients, w.newClient(i))
+	}
+	for _, s := range w.servers {
+		s.start()
+		time.Sleep(latency(w.rng, 20*time.Millisecond))
+	}
+	for _, c := range w.clients {
+		w.running.Go(func() {
+			_ = pause.For(ctx, latency(c.Rand, 10*time.Millisecond))
+			c.Run(ctx)
+		})
+	}
+	return w
+}
+
+// calm ends rough sea.
+func (w *world) calm() {
+	latency := time.Millisecond
+	if w.o.Contention {
+		latency = 30 * time.Millisecond
+	}
+	w.rough.set(0, latency)
+}
+
+func (w *world) split() *rand.Rand { return rand.New(rand.NewPCG(w.rng.Uint64(), w.rng.Uint64())) }
+
+// close ends everything.
+func (w *world) close() {
+	w.cancel()
+	for _, c := range w.clients {
+		c.Drop()
+	}
+	for _, s := range w.servers {
+		s.drain()
+	}
+	w.setDown(false)
+	w.running.Wait()
+}
+
+// up returns when the store works.
+func (w *world) up() {
+	w.mu.Lock()
+	down := w.down
+	w.mu.Unlock()
+	if down != nil {
+		<-down
+	}
+}
+
+func (w *world) setDown(is bool) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if is == (w.down != nil) {
+		return
+	}
+	w.server.SetDown(is)
+	if is {
+		w.down = make(chan struct{})
+		return
+	}
+	close(w.down)
+	w.down = nil
+}
+
+func (w *world) wrap(g *gate) store.Store {
+	if w.o.Mutant.Store == nil {
+		return g
+	}
+	return w.o.Mutant.Store(rand.New(rand.NewPCG(w.o.Seed, 3)), g)
+}
+
+// meddle returns what becomes of a frame.
+func (w *world) meddle(f wire.Frame) []wire.Frame {
+	if w.o.Mutant.Frame == nil {
+		return []wire.Frame{f}
+	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.o.Mutant.Frame(w.meddler, f)
+}

@@ -1,0 +1,125 @@
+package libraries
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"testing"
+	"time"
+
+	"github.com/hquorum/hquorum/internal/snapshot"
+	"github.com/hquorum/hquorum/internal/snapshot/fromzk"
+	"github.com/hquorum/hquorum/internal/zk/client"
+	"github.com/hquorum/hquorum/shim"
+	"github.com/hquorum/hquorum/shim/store/mem"
+	"github.com/hquorum/hquorum/shim/znode"
+	"github.com/hquorum/hquorum/test/harness/peer"
+)
+
+// TestSnapshotOfZooKeeper takes a real ZooKeeper's tree into hquorum, and compares what clients see
+// on either side.
+func TestSnapshotOfZooKeeper(t *testing.T) {
+	if testing.Short() {
+		t.Skip("starts a ZooKeeper")
+	}
+	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
+	defer cancel()
+	zookeeper, err := peer.StartQuorum(ctx, peer.KindZooKeeper, peer.QuorumOptions{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	peer.Own(t, zookeeper)
+	from := client.Options{Servers: []string{zookeeper.Addr()}, Timeout: 10 * time.Second, CallTimeout: 20 * time.Second}
+	admin := from
+	admin.Identities = []client.Identity{{Scheme: "digest", Credentials: []byte("admin:secret")}}
+	s := connect(t, admin)
+	for _, p := range []znode.Path{"/hbase", "/hbase/rs", "/hbase/gone", "/jobs"} {
+		must(t)(s.Create(ctx, p, []byte("data of "+p), znode.OpenACL, znode.ModePersistent, 0))
+	}
+	for range 3 {
+		must(t)(s.Create(ctx, "/jobs/job-", nil, znode.OpenACL, znode.ModePersistentSequential, 0))
+	}
+	must(t)(s.Create(ctx, "/hbase/rs/a,1,1", nil, znode.OpenACL, znode.ModeEphemeral, 0))
+	if err := s.Delete(ctx, "/hbase/gone", -1); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := s.Set(ctx, "/hbase", []byte("again"), -1); err != nil {
+		t.Fatal(err)
+	}
+	must(t)(s.Create(ctx, "/mine", []byte("x"), []znode.ACL{{Perms: znode.All, ID: znode.ID{Scheme: "auth"}}}, znode.ModePersistent, 0))
+
+	var file bytes.Buffer
+	anyone := connect(t, from)
+	if _, err := fromzk.Save(ctx, anyone, &file, snapshot.Options{}); !errors.Is(err, fromzk.ErrHidden) {
+		t.Errorf("a session that may not read all: %v", err)
+	}
+	file.Reset()
+	info, err := fromzk.Save(ctx, s, &file, snapshot.Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if info.Ephemerals != 0 || info.Origin != snapshot.FromZooKeeper {
+		t.Errorf("%+v", info)
+	}
+
+	store := mem.New()
+	defer store.Close()
+	if _, err := snapshot.Restore(ctx, store, bytes.NewReader(file.Bytes()), snapshot.RestoreOptions{}); err != nil {
+		t.Fatal(err)
+	}
+	server, err := shim.New(ctx, shim.Config{}, store)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer server.Close()
+	to := admin
+	to.Servers, to.Dial = nil, server.Dial
+	moved := connect(t, to)
+	for _, p := range []znode.Path{"/", "/zookeeper", "/zookeeper/quota", "/hbase", "/hbase/rs", "/jobs", "/jobs/job-0000000002", "/mine"} {
+		data, want, err := s.Get(ctx, p, false)
+		if err != nil {
+			t.Fatal(err)
+		}
+		acl, _, err := s.ACL(ctx, p)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if p == "/hbase/rs" { // its ephemeral is left out, as if it had been deleted
+			want.NumChildren, want.Cversion = 0, want.Cversion+1
+		}
+		got, stat, err := moved.Get(ctx, p, false)
+		if err != nil || !bytes.Equal(got, data) || (got == nil) != (data == nil) || stat != want {
+			t.Errorf("%s: %q %+v, want %q %+v: %v", p, got, stat, data, want, err)
+		}
+		if list, _, err := moved.ACL(ctx, p); err != nil || len(list) != len(acl) || list[0] != acl[0] {
+			t.Errorf("%s: %v, want %v: %v", p, list, acl, err)
+		}
+	}
+	next := must(t)(moved.Create(ctx, "/jobs/job-", nil, znode.OpenACL, znode.ModePersistentSequential, 0))
+	if next != "/jobs/job-0000000003" {
+		t.Errorf("the next name is %s", next)
+	}
+	if _, stat, err := moved.Get(ctx, next, false); err != nil || uint64(stat.Czxid) <= uint64(info.LastZxid) {
+		t.Errorf("zxid %x after %v: %v", stat.Czxid, info.LastZxid, err)
+	}
+}
+
+func connect(t *testing.T, o client.Options) *client.Session {
+	t.Helper()
+	s, err := client.Connect(t.Context(), o)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(s.Close)
+	return s
+}
+
+func must(t *testing.T) func(znode.Path, error) znode.Path {
+	return func(p znode.Path, err error) znode.Path {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+		return p
+	}
+}

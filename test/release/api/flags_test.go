@@ -1,0 +1,34 @@
+package api
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/hquorum/hquorum/internal/cli"
+)
+
+// TestReleasedFlagsStay checks that the released commands and flags still exist, and with them their variables and
+// YAML keys. With -write it lists those of this checkout, which must be at that commit.
+func TestReleasedFlagsStay(t *testing.T) {
+	var now []string
+	var list func(*cobra.Command)
+	list = func(c *cobra.Command) {
+		c.InitDefaultHelpFlag()
+		now = append(now, c.CommandPath())
+		c.Flags().VisitAll(func(f *pflag.Flag) { now = append(now, c.CommandPath()+" --"+f.Name) })
+		for _, sub := range c.Commands() {
+			list(sub)
+		}
+	}
+	list(cli.Command(""))
+	slices.Sort(now)
+	if *write != "" {
+		Compare(t, "testdata/"+*write+"-flags.txt", now, true)
+	}
+	for _, release := range []string{"70f9f03", "7b9c15d"} {
+		t.Run(release, func(t *testing.T) { Compare(t, "testdata/"+release+"-flags.txt", now, false) })
+	}
+}
