@@ -17,6 +17,7 @@ import (
 	"github.com/hquorum/hquorum/backend"
 	"github.com/hquorum/hquorum/internal/base/input"
 	"github.com/hquorum/hquorum/internal/server/config"
+	"github.com/hquorum/hquorum/internal/server/nearby"
 )
 
 func memberCommand() *cobra.Command {
@@ -125,6 +126,9 @@ func registerRunningDir(flags *pflag.FlagSet, dir *string, whose string) {
 	flags.StringVar(dir, "data-dir", "", "data directory of "+whose+usualDirHelp)
 }
 
+// localDir is serve's default data directory.
+const localDir = "./hquorum-data"
+
 // usualDirHelp describes usualDir in the help for --data-dir.
 const usualDirHelp = " (default ./hquorum-data, or that of the running server, or /var/lib/hquorum)"
 
@@ -132,6 +136,11 @@ const usualDirHelp = " (default ./hquorum-data, or that of the running server, o
 // usualDir.
 func runningDir(flag string) (string, error) {
 	own, _ := input.LookupEnv(input.EnvName("data-dir"))
+	if flag == "" && own == "" {
+		if err := nearby.CheckFile(localDir); err != nil {
+			return "", fmt.Errorf("%w: to use it all the same, name it with --data-dir", err)
+		}
+	}
 	dir, err := config.Path(cmp.Or(flag, own, usualDir()))
 	if err != nil {
 		return "", fmt.Errorf("--data-dir: %w", err)
@@ -142,8 +151,8 @@ func runningDir(flag string) (string, error) {
 // usualDir returns the first of: serve's default directory if it exists, the directory of the running server,
 // and the directory that the systemd unit and the image use.
 func usualDir() string {
-	if _, err := os.Stat("hquorum-data"); err == nil {
-		return "./hquorum-data"
+	if _, err := os.Stat(localDir); err == nil {
+		return localDir
 	}
 	return cmp.Or(thisMachine.dataDir(), "/var/lib/hquorum")
 }

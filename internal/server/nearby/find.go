@@ -9,8 +9,10 @@ import (
 	"net"
 	"net/http"
 	"net/netip"
+	"os"
 	"slices"
 	"strings"
+	"syscall"
 )
 
 // URL is the base of all requests that go through a Server's Transport.
@@ -24,6 +26,16 @@ func CheckPort(port uint16) error {
 	for _, user := range listeners(port) {
 		if !trusted(user) {
 			return fmt.Errorf("the server on port %d %w, but to user %d", port, ErrStranger, user)
+		}
+	}
+	return nil
+}
+
+// CheckFile returns an ErrStranger if a file or directory exists and belongs to an untrusted user.
+func CheckFile(name string) error {
+	if info, err := os.Lstat(name); err == nil {
+		if user := int(info.Sys().(*syscall.Stat_t).Uid); !trusted(user) {
+			return fmt.Errorf("%s %w, but to user %d", name, ErrStranger, user)
 		}
 	}
 	return nil

@@ -5,6 +5,7 @@ package nearby
 import (
 	"errors"
 	"net"
+	"os"
 )
 
 func listen(string) (net.Listener, error) { return nil, errors.ErrUnsupported }
@@ -13,6 +14,6 @@ func sockets() []string { return nil }
 
 func listeners(uint16) []int { return nil }
 
-func trusted(int) bool { return false }
+func trusted(uid int) bool { return uid == 0 || uid == os.Geteuid() }
 
 func peer(net.Conn) (int, error) { return 0, errors.ErrUnsupported }

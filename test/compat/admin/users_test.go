@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -49,7 +50,7 @@ func newHost(t *testing.T, binary string) *host {
 
 func (h *host) command(user int, args ...string) *exec.Cmd {
 	id := strconv.Itoa(user)
-	enter := []string{"-t", strconv.Itoa(h.pid), "-n", "-m", "-S", id, "-G", id, filepath.Join(h.dir, "hquorum")}
+	enter := []string{"-t", strconv.Itoa(h.pid), "-n", "-m", "-S", id, "-G", id, "-w" + h.dir, "./hquorum"}
 	return exec.CommandContext(h.Context(), "nsenter", slices.Concat(enter, args)...)
 }
 
@@ -97,6 +98,15 @@ func TestLocalSockets(t *testing.T) {
 	h.expect(root, false, refusal, "zk", "create", "/from-root")
 	h.expect(root, true, "zookeeper", "zk", "--zk", "127.0.0.1:2181", "ls", "/")
 	h.expect(root, false, "/var/lib/hquorum", "member", "status")
+	planted := filepath.Join(h.dir, "hquorum-data")
+	linked := os.Symlink(h.dataDir(stranger, "2181"), planted)
+	if err := errors.Join(linked, os.Lchown(planted, stranger, stranger)); err != nil {
+		t.Fatal(err)
+	}
+	h.expect(root, false, refusal, "member", "status")
+	if err := os.Remove(planted); err != nil {
+		t.Fatal(err)
+	}
 	kill()
 
 	kill = h.serve(stranger, "3181", "--admin-listen", "127.0.0.1:8080")
