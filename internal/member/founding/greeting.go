@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 	"strings"
+	"time"
 )
 
 const (
@@ -29,6 +30,10 @@ type Greeting struct {
 	Certified bool `json:"certified,omitempty"`
 	// Former means that the server has lost or set aside its data, which may still exist elsewhere.
 	Former bool `json:"former,omitempty"`
+	// Replaced says why this process has set its data aside, or is waiting to: "its data is damaged: …".
+	Replaced string `json:"replaced,omitempty"`
+	// Lost is set if the data that it has set aside had writes that the quorum lacks.
+	Lost *Loss `json:"lost,omitempty"`
 
 	// Quorum is the identity of the quorum whose data the server has. It is empty for an empty server.
 	Quorum  string   `json:"quorum,omitempty"`
@@ -39,6 +44,13 @@ type Greeting struct {
 	Serves bool `json:"serves,omitempty"`
 	// Old means that the server runs release 1.0.0 or earlier, which does not admit new members automatically.
 	Old bool `json:"old,omitempty"`
+}
+
+// Loss describes writes that were acknowledged, and that the quorum no longer has because it went back in time.
+type Loss struct {
+	// The writes were made after From, and before To.
+	From time.Time `json:"from"`
+	To   time.Time `json:"to"`
 }
 
 // Member is a member of a quorum.
