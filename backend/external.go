@@ -42,8 +42,8 @@ type ExternalConfig struct {
 // remote converts c.
 func (c ExternalConfig) remote() remote.Config {
 	return remote.Config{
-		Endpoints: c.Endpoints, TLS: remote.TLS(c.TLS), User: c.User, Password: c.Password, PasswordFile: c.PasswordFile,
-		Prefix: c.Prefix, MaxBuffer: c.MaxBuffer, DialTimeout: c.DialTimeout, Log: c.Log,
+		Endpoints: c.Endpoints, TLS: remote.TLS(c.TLS), User: c.User, Password: c.Password,
+		PasswordFile: c.PasswordFile, Prefix: c.Prefix, MaxBuffer: c.MaxBuffer, DialTimeout: c.DialTimeout, Log: c.Log,
 	}
 }
 
@@ -59,7 +59,8 @@ func External(ctx context.Context, c ExternalConfig) (*Backend, error) {
 	var running sync.WaitGroup
 	running.Go(func() { poller.Run(polling) })
 	b := &Backend{
-		Conn: client.Conn, Kind: externalKind(client.PD), Version: client.Version, holder: poll.Hold(poller), remote: client,
+		Conn: client.Conn, Kind: externalKind(client.PD), Version: client.Version, holder: poll.Hold(poller),
+		remote:  client,
 		closers: []func() error{client.Close, func() error { cancel(); running.Wait(); return nil }},
 	}
 	if c.Dir == "" {

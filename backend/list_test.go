@@ -150,7 +150,8 @@ func TestListedMistakes(t *testing.T) {
 	c.change("n3", func(config *EmbeddedConfig) { config.Member.List = config.Member.List[1:] })
 	c.waits("use the same list on all", "n1", "n2", "n3")
 	c.change("n3", func(config *EmbeddedConfig) {
-		config.Member.List = strings.Split(strings.ReplaceAll(strings.Join(right.Member.List, ","), "127.0.0.1", "localhost"), ",")
+		config.Member.List = strings.Split(strings.ReplaceAll(strings.Join(right.Member.List, ","), "127.0.0.1",
+			"localhost"), ",")
 	})
 	c.waits(`calls itself "localhost", so the lists differ`, "n1", "n2", "n3")
 }
@@ -170,7 +171,8 @@ func TestSwitchToSecret(t *testing.T) {
 			c.whole(name)
 		}
 		c.await("n1", "encrypted", func(c Cluster) bool {
-			return !founding.IsPlain(c.Members[0].PeerURLs[0]) && !founding.IsPlain(c.Members[1].PeerURLs[0]) && !founding.IsPlain(c.Members[2].PeerURLs[0])
+			return !founding.IsPlain(c.Members[0].PeerURLs[0]) && !founding.IsPlain(c.Members[1].PeerURLs[0]) &&
+				!founding.IsPlain(c.Members[2].PeerURLs[0])
 		})
 	}
 	stranger, err := peerClient(TLS{})
@@ -186,7 +188,8 @@ func TestSwitchToSecret(t *testing.T) {
 		}
 	}
 	c.stop("n1")
-	if _, err := Embedded(t.Context(), before); !errors.Is(err, ErrCluster) || !strings.Contains(err.Error(), "requires TLS") {
+	if _, err := Embedded(t.Context(), before); !errors.Is(err, ErrCluster) ||
+		!strings.Contains(err.Error(), "requires TLS") {
 		t.Errorf("a start with the old options gives %v; want a refusal", err)
 	}
 }

@@ -55,7 +55,7 @@ type TLS struct {
 // setup converts m.
 func (m Member) setup() setup.Member {
 	return setup.Member{
-		List: m.List, SecretFile: m.SecretFile, Name: m.Name, Listen: m.Listen, Cluster: m.Cluster, Existing: m.Existing,
-		Token: m.Token, Discovery: setup.Discovery(m.Discovery), TLS: setup.TLS(m.TLS),
+		List: m.List, SecretFile: m.SecretFile, Name: m.Name, Listen: m.Listen, Cluster: m.Cluster,
+		Existing: m.Existing, Token: m.Token, Discovery: setup.Discovery(m.Discovery), TLS: setup.TLS(m.TLS),
 	}
 }

@@ -69,7 +69,9 @@ func TestClusterTLS(t *testing.T) {
 			t.Errorf("%s is greeted with %+v, want a refusal", name, r.Greeting)
 		}
 		// What a member sends others, and asks of them.
-		for _, path := range []string{"/raft", "/raft/stream/message/1", "/raft/snapshot", "/members", "/members/promote/1", "/lease/internal", "/downgrade/enabled", reconfig.AdmissionPath, succession.WitnessPath} {
+		for _, path := range []string{"/raft", "/raft/stream/message/1", "/raft/snapshot", "/members",
+			"/members/promote/1", "/lease/internal", "/downgrade/enabled",
+			reconfig.AdmissionPath, succession.WitnessPath} {
 			if answer, err := p.Post(url+path, "application/protobuf", strings.NewReader("x")); err == nil {
 				answer.Body.Close()
 				t.Errorf("%s reaches %s: %s", name, path, answer.Status)

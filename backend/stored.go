@@ -27,7 +27,8 @@ func (s Stored) Load(_ context.Context, each func(store.KV) error) (rev store.Re
 	err = files.Inspect(datadir.Dir{Path: s.Dir}.Etcd(), func(f *files.Files) error {
 		for _, k := range f.Keys() {
 			rev = max(rev, store.Revision(k.Modified))
-			if key, ours := strings.CutPrefix(k.Name, cmp.Or(s.Prefix, keyspace.DefaultPrefix)); ours && refused == nil {
+			key, ours := strings.CutPrefix(k.Name, cmp.Or(s.Prefix, keyspace.DefaultPrefix))
+			if ours && refused == nil {
 				refused = each(store.KV{
 					Key: store.Key(key), Value: bytes.Clone(k.Value),
 					ModRevision: store.Revision(k.Modified), Lease: store.LeaseID(k.Lease),

@@ -26,7 +26,8 @@ func TestJobsComeAfterHBase(t *testing.T) {
 			m.Put(Znode{Path: path})
 		}
 		m.Ready(1, m.now())
-		if all, some := parents(m.Clusters()), parents(WithoutJobs(m.Clusters())); all != c.all || some != c.withoutJobs {
+		if all, some := parents(m.Clusters()), parents(WithoutJobs(m.Clusters())); all != c.all ||
+			some != c.withoutJobs {
 			t.Errorf("%s: got %q, and without jobs %q; want %q and %q", c.znodes, all, some, c.all, c.withoutJobs)
 		}
 	}

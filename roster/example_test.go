@@ -69,7 +69,8 @@ func (c *cluster) next() {
 		return
 	}
 	name := payload.ServerName{Host: fmt.Sprint("rs", len(c.servers)+1), Port: 16020, StartCode: 1}
-	c.servers = append(c.servers, must(liveness.Register(context.Background(), c.session, liveness.Options{Server: name})))
+	c.servers = append(c.servers, must(liveness.Register(context.Background(), c.session,
+		liveness.Options{Server: name})))
 }
 
 func (c *cluster) close() {

@@ -18,7 +18,8 @@ import (
 func (s *Server) build() {
 	outbox := conn.NewOutbox()
 	s.committer = s.newCommitter(outbox)
-	s.relay = relay.NewServer(relay.Options{Committer: s.committer, Replica: s.replica, Members: s.members(), Log: s.log})
+	s.relay = relay.NewServer(relay.Options{Committer: s.committer, Replica: s.replica, Members: s.members(),
+		Log: s.log})
 	s.sessions = s.newSessions()
 	s.crashes = s.newCrashDetector()
 	s.words = s.newWords()

@@ -155,11 +155,13 @@ func TestJobIsNotTakenForHBase(t *testing.T) {
 	beside, _ := serve(t, q)
 	for _, command := range []string{"masters", "rs", "meta", "tables", "elect status"} {
 		want, _, _ := run(t, nil, append(strings.Fields(command), "--admin", alone)...)
-		if got, _, err := run(t, nil, append(strings.Fields(command), "--admin", beside)...); got != want || err != nil {
+		if got, _, err := run(t, nil, append(strings.Fields(command), "--admin", beside)...); got != want ||
+			err != nil {
 			t.Errorf("%s: got %q, %v; want %q", command, got, err, want)
 		}
 	}
-	if got, _, err := run(t, nil, "status", "--cluster", "/a-job", "--admin", beside); !strings.Contains(got, "(/a-job)") {
+	if got, _, err := run(t, nil, "status", "--cluster", "/a-job", "--admin", beside); !strings.Contains(got,
+		"(/a-job)") {
 		t.Errorf("status --cluster /a-job: got %q, %v; want the job", got, err)
 	}
 }

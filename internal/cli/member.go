@@ -54,7 +54,8 @@ Exit code: 0 all is well; 1 there is no leader, the database is at its quota, or
 		memberTask("add NAME PEER-URL", "Add a member", `Adds a member, and prints the command that starts it. The member is a learner at first, and gets its
 vote as soon as it has all data. To replace a lost member, remove that one first.
 
-Only quorums with --initial-cluster need this command. A quorum that uses TLS refuses an http URL.`, `  hquorum member add n3 https://10.0.0.3:2380`,
+Only quorums with --initial-cluster need this command. A quorum that uses TLS refuses an http URL.`,
+			`  hquorum member add n3 https://10.0.0.3:2380`,
 			cobra.ExactArgs(2), func(ctx context.Context, m *backend.Manager, args []string) (any, lines, error) {
 				added, err := m.Add(ctx, args[0], args[1])
 				return added, func(row func(...any)) {

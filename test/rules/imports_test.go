@@ -61,7 +61,7 @@ var rules = []rule{{
 }, {
 	reason:   "an upgrade of etcd touches only two packages: see docs/etcd-upgrade.md",
 	packages: product, but: group{"internal/etcd/embedded", "internal/etcd/files", "internal/base/boltfile"},
-	never: group{"go.etcd.io/etcd/server", "go.etcd.io/raft", "go.etcd.io/bbolt"},
+	never: group{"go.etcd.io/etcd/server", "go.etcd.io/raft/v3/raftpb", "go.etcd.io/bbolt"},
 }, {
 	reason:   "these packages run one etcd or reach one; what members do with each other is built on them",
 	packages: group{"internal/etcd"}, never: group{"internal/member"}, except: group{"internal/member/founding"},

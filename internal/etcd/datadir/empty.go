@@ -36,7 +36,8 @@ func (d Dir) checkEmpty() error {
 	case d.Listed > 0 && d.HadData():
 	case len(found) > 0 && !d.Replace && !d.Existing:
 		return fmt.Errorf("%w: etcd's data is missing from %s, although a server has left %s there: put etcd/ back, "+
-			"or restore a snapshot (hquorum snapshot restore), or, if there are other members, remove this one and add "+
+			"or restore a snapshot (hquorum snapshot restore), or, if there are other members, "+
+			"remove this one and add "+
 			"it again (hquorum member remove, hquorum member add); to start an empty quorum, empty the directory",
 			fault.ErrDir, d.Path, strings.Join(found, ", "))
 	case d.RequireData:

@@ -80,9 +80,11 @@ func checkDisk(dir string, needed int64) ([]finding.Finding, error) {
 	}
 	room := finding.Of("free disk", fmt.Sprintf("%d MiB", free>>20))
 	if free < needed {
-		room.Verdict, room.Note = finding.Refused, fmt.Sprintf("etcd needs %d MiB to start: free some space", needed>>20)
+		room.Verdict, room.Note = finding.Refused, fmt.Sprintf("etcd needs %d MiB to start: free some space",
+			needed>>20)
 	} else if free < fewBytes {
-		room.Verdict, room.Note = finding.Around, "low: etcd's WAL alone grows to 450 MB, and the server stops on a full disk"
+		room.Verdict, room.Note = finding.Around, "low: etcd's WAL alone grows to 450 MB, "+
+			"and the server stops on a full disk"
 	}
 	return append([]finding.Finding{sync, room}, checkLasting(dir)...), nil
 }

@@ -52,7 +52,8 @@ func isBuiltIn(key string, value []byte) bool {
 	case record.KindPage:
 		builtIn := true
 		err := record.DecodePage(value, func(i *record.Item) {
-			builtIn = builtIn && (i.Path == "" || i.Path.Special() && (i.Node == nil || i.Node.Version+i.Node.Aversion == 0))
+			builtIn = builtIn && (i.Path == "" || i.Path.Special() &&
+				(i.Node == nil || i.Node.Version+i.Node.Aversion == 0))
 		})
 		return err == nil && builtIn
 	default:

@@ -24,7 +24,8 @@ func TestReadEndsWithItsContext(t *testing.T) {
 		}
 		close(disk)
 		d.abandoned.Wait()
-		if _, err := read(t.Context(), d, func() (int, error) { panic("a bad page") }); err == nil || d.crashes.why() == nil {
+		if _, err := read(t.Context(), d, func() (int, error) { panic("a bad page") }); err == nil ||
+			d.crashes.why() == nil {
 			t.Errorf("read of a bad page = %v, with the crash %v; want both", err, d.crashes.why())
 		}
 	})

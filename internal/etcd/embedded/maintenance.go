@@ -59,7 +59,8 @@ type Maintenance struct {
 
 // NewMaintenance returns the Maintenance of s. reach returns an error unless another member answers. turn is how long
 // each member may defragment; 0 means the default.
-func NewMaintenance(s *Server, reach func(context.Context, founding.Member) error, turn time.Duration, log zerolog.Logger,
+func NewMaintenance(s *Server, reach func(context.Context, founding.Member) error, turn time.Duration,
+	log zerolog.Logger,
 ) *Maintenance {
 	return &Maintenance{
 		server: s.server, reach: reach, quota: s.kv.quota, turn: cmp.Or(turn, turnInterval), log: log,
@@ -125,7 +126,8 @@ func (m *Maintenance) leads() bool { return m.server.Leader() == m.server.Member
 
 // voters returns the members that count towards a majority, sorted by ID.
 func (m *Maintenance) voters() []*membership.Member {
-	return slices.DeleteFunc(m.server.Cluster().Members(), func(member *membership.Member) bool { return member.IsLearner })
+	return slices.DeleteFunc(m.server.Cluster().Members(),
+		func(member *membership.Member) bool { return member.IsLearner })
 }
 
 // hasOthers reports whether the cluster has other members, learners included.

@@ -125,7 +125,8 @@ func TestCompactionTakesShortSteps(t *testing.T) {
 	}
 	database := e.server.Backend().(interface{ Commits() int64 })
 	before := database.Commits()
-	if _, err := e.server.Compact(t.Context(), &pb.CompactionRequest{Revision: e.server.KV().Rev(), Physical: true}); err != nil {
+	if _, err := e.server.Compact(t.Context(),
+		&pb.CompactionRequest{Revision: e.server.KV().Rev(), Physical: true}); err != nil {
 		t.Fatal(err)
 	}
 	if steps := database.Commits() - before; steps < keys/perStep {

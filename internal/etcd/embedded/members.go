@@ -76,7 +76,8 @@ func ExplainRefusal(err error) error {
 	case err == nil:
 		return nil
 	case errors.Is(err, etcderrors.ErrLearnerNotReady):
-		return fmt.Errorf("%w: the learner is not in sync with the leader; it promotes itself as soon as it is", fault.ErrQuorum)
+		return fmt.Errorf("%w: the learner is not in sync with the leader; it promotes itself as soon as it is",
+			fault.ErrQuorum)
 	case errors.Is(err, membership.ErrTooManyLearners):
 		return fmt.Errorf("%w: another member is joining; wait until it votes, or remove it", fault.ErrQuorum)
 	case errors.Is(err, membership.ErrPeerURLexists):

@@ -13,10 +13,11 @@ import (
 	"testing"
 )
 
-// TestMessagesAreEtcds looks each text that hquorum matches up in the source of the etcd that it is built with. After an
-// upgrade of etcd it fails for every message that was reworded.
+// TestMessagesAreEtcds looks each text that hquorum matches up in the source of the etcd that it is built with. After
+// an upgrade of etcd it fails for every message that was reworded.
 func TestMessagesAreEtcds(t *testing.T) {
-	list := exec.CommandContext(t.Context(), "go", "list", "-m", "-f", "{{.Dir}}", "go.etcd.io/etcd/server/v3", "go.etcd.io/raft/v3")
+	list := exec.CommandContext(t.Context(), "go", "list", "-m", "-f", "{{.Dir}}", "go.etcd.io/etcd/server/v3",
+		"go.etcd.io/raft/v3")
 	dirs, err := list.Output()
 	if err != nil {
 		t.Fatalf("go list fails with %v; want the directories of etcd and raft", err)
@@ -39,7 +40,10 @@ func TestMessagesAreEtcds(t *testing.T) {
 	}
 	for _, text := range ours {
 		whole := quiet[text] || explained[text] || text == closingFailed || text == snapshotSent
-		if !slices.ContainsFunc(theirs, func(s string) bool { return s == text || !whole && strings.Contains(s, text) }) {
+		if !slices.ContainsFunc(theirs, func(s string) bool {
+			return s == text || !whole &&
+				strings.Contains(s, text)
+		}) {
 			t.Errorf("etcd's source no longer has %q; want messages.go to have its new wording", text)
 		}
 	}

@@ -41,7 +41,8 @@ const handoverTimeout = time.Second
 func Start(ctx context.Context, config Config) (*Server, error) {
 	c, cfg := &crashes{happened: make(chan struct{})}, config.etcdConfig()
 	gate := &snapshotGate{Core: zapcore.NewNopCore(), maySend: config.MaySend}
-	zapped := zaplog.New(config.Log, zapcore.WarnLevel, logFilter).WithOptions(zap.WithPanicHook(c), zap.WithFatalHook(c),
+	zapped := zaplog.New(config.Log, zapcore.WarnLevel, logFilter).WithOptions(zap.WithPanicHook(c),
+		zap.WithFatalHook(c),
 		zap.WrapCore(func(own zapcore.Core) zapcore.Core { return zapcore.NewTee(gate, own) }))
 	cfg.ZapLoggerBuilder = embed.NewZapLoggerBuilder(zapped)
 	type outcome struct {

@@ -92,7 +92,8 @@ func (m *Maintenance) relieveFullDatabase(ctx context.Context, alarms []*pb.Alar
 	}
 	if !m.hasRoom() {
 		if members == 1 && dropped && m.defragmentedAt == rev || time.Since(m.alarmSince) > time.Duration(maxAlarmRounds*members)*m.turn {
-			m.report(fmt.Errorf("%w: %d MiB in use of a quota of %d MiB, and none of it is history; start with a larger --etcd-quota", fault.ErrFull, be.SizeInUse()>>20, m.quota>>20))
+			m.report(fmt.Errorf("%w: %d MiB in use of a quota of %d MiB, and none of it is history; "+
+				"start with a larger --etcd-quota", fault.ErrFull, be.SizeInUse()>>20, m.quota>>20))
 		}
 		return
 	}

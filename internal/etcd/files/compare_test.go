@@ -32,7 +32,8 @@ func TestCompareFiles(t *testing.T) {
 			return bytes.NewReader(whole).ReadAt(b, at)
 		}), nil},
 	} {
-		if err := compareFiles(t.Context(), bytes.NewReader(whole), test.disk, int64(len(whole))); !errors.Is(err, test.want) {
+		if err := compareFiles(t.Context(), bytes.NewReader(whole), test.disk, int64(len(whole))); !errors.Is(err,
+			test.want) {
 			t.Errorf("compareFiles with %s = %v; want %v", name, err, test.want)
 		}
 	}

@@ -97,7 +97,8 @@ func (f *Meter) state(now time.Time) Disk {
 	switch pending := now.Sub(f.began); {
 	case !f.began.IsZero() && pending >= flushTimeout:
 		d.Flush = pending
-		d.Problem = fmt.Errorf("the disk of %s hangs: a flush has been waiting for %v", f.dir, pending.Round(time.Second))
+		d.Problem = fmt.Errorf("the disk of %s hangs: a flush has been waiting for %v", f.dir,
+			pending.Round(time.Second))
 	case f.failed != nil:
 		d.Problem = fmt.Errorf("the disk of %s cannot be written: %w", f.dir, f.failed)
 	case len(f.took) == flushSamples && d.Flush >= minSlowFlush:

@@ -72,7 +72,8 @@ func Connect(ctx context.Context, c Config) (*Client, error) {
 		return nil, errors.Join(err, client.Close())
 	}
 	conn := etcd.Conn{
-		Client: client, KV: pb.NewKVClient(client.ActiveConnection()), Lease: pb.NewLeaseClient(client.ActiveConnection()),
+		Client: client, KV: pb.NewKVClient(client.ActiveConnection()),
+		Lease:     pb.NewLeaseClient(client.ActiveConnection()),
 		MaxTxnOps: cmp.Or(s.txnOps, externalTxnOps), MaxRequestBytes: cmp.Or(s.requestBytes, externalBytes),
 		ClusterID: s.cluster, ProgressTrusted: progressTrusted(*s.oldest),
 	}
@@ -159,10 +160,11 @@ func reach(ctx context.Context, c *Config) (*clientv3.Client, survey, error) {
 	// The client logs in during New, if there is a user.
 	client, err := clientv3.New(clientv3.Config{
 		Endpoints: c.Endpoints, TLS: secrets, Username: c.User, Password: c.Password,
-		DialTimeout: c.DialTimeout, DialKeepAliveTime: 10 * time.Second, DialKeepAliveTimeout: 5 * time.Second, PermitWithoutStream: true,
-		MaxCallSendMsgSize: sendBytes,
-		Logger:             zaplog.New(c.Log, zapcore.ErrorLevel, zaplog.Filter{}),
-		DialOptions:        dialing,
+		DialTimeout: c.DialTimeout, DialKeepAliveTime: 10 * time.Second, DialKeepAliveTimeout: 5 * time.Second,
+		PermitWithoutStream: true,
+		MaxCallSendMsgSize:  sendBytes,
+		Logger:              zaplog.New(c.Log, zapcore.ErrorLevel, zaplog.Filter{}),
+		DialOptions:         dialing,
 	})
 	if err != nil {
 		return nil, survey{}, explain(*c, secrets, err)

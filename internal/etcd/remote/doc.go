@@ -1,6 +1,6 @@
 // Package remote connects to an etcd that somebody else runs, or to TiKV's PD.
 //
-// It uses only the client port, and changes nothing global there: no compaction, no auth, no members. It finds out at the
-// start what that etcd cannot do, and works around it or refuses. One goroutine polls each endpoint, so that requests avoid
-// members that hang, are cut off, or are damaged. A Client is safe for concurrent use.
+// It uses only the client port, and changes nothing global there: no compaction, no auth, no members. It finds out at
+// the start what that etcd cannot do, and works around it or refuses. One goroutine polls each endpoint, so that
+// requests avoid members that hang, are cut off, or are damaged. A Client is safe for concurrent use.
 package remote

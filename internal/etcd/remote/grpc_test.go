@@ -26,9 +26,10 @@ func TestOnce(t *testing.T) {
 		{t.Context(), other, codes.DeadlineExceeded, codes.DeadlineExceeded},
 		{ended, txn, codes.Canceled, codes.Canceled},
 	} {
-		err := once(c.ctx, c.method, nil, nil, nil, func(context.Context, string, any, any, *grpc.ClientConn, ...grpc.CallOption) error {
-			return status.Error(c.got, "message")
-		})
+		err := once(c.ctx, c.method, nil, nil, nil,
+			func(context.Context, string, any, any, *grpc.ClientConn, ...grpc.CallOption) error {
+				return status.Error(c.got, "message")
+			})
 		if status.Code(err) != c.want {
 			t.Errorf("%s %s: %v, want %s", c.method, c.got, err, c.want)
 		}

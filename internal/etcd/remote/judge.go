@@ -13,14 +13,16 @@ import (
 // judge says what s means for a server with c.
 func (s *survey) judge(c Config) []finding.Finding {
 	return []finding.Finding{
-		s.judgeKind(), s.judgeMembers(), s.judgeProgress(), s.judgeOps(), s.judgeBytes(c), s.judgeLease(), s.judgeAccess(c), s.judgePrefix(c), s.judgeAlarms(), s.judgeHistory(),
+		s.judgeKind(), s.judgeMembers(), s.judgeProgress(), s.judgeOps(), s.judgeBytes(c), s.judgeLease(),
+		s.judgeAccess(c), s.judgePrefix(c), s.judgeAlarms(), s.judgeHistory(),
 	}
 }
 
 func (s *survey) judgeKind() finding.Finding {
 	f := finding.Of("kind", "etcd "+s.oldest.String())
 	if s.pd {
-		f.Found, f.Note = strings.TrimSpace("PD "+s.pdVersion)+", etcd "+s.oldest.String(), "its keys are left alone; never turn etcd's auth on, PD fails with it"
+		f.Found = strings.TrimSpace("PD "+s.pdVersion) + ", etcd " + s.oldest.String()
+		f.Note = "its keys are left alone; never turn etcd's auth on, PD fails with it"
 	}
 	switch {
 	case s.oldest.LessThan(semver.Version{Major: 3, Minor: 4}):
@@ -73,7 +75,8 @@ func (s *survey) judgeOps() finding.Finding {
 	case s.txnOps == 0:
 		f.Found, f.Verdict, f.Note = "?", finding.Unknown, fmt.Sprintf("%d are assumed", externalTxnOps)
 	case s.txnOps < leastTxnOps:
-		f.Verdict, f.Note = finding.Refused, fmt.Sprintf("start etcd with --max-txn-ops=%d, its default", externalTxnOps)
+		f.Verdict, f.Note = finding.Refused, fmt.Sprintf("start etcd with --max-txn-ops=%d, its default",
+			externalTxnOps)
 	case s.txnOps >= mostTxnOps:
 		f.Found = fmt.Sprintf("at least %d", mostTxnOps)
 	}
@@ -90,7 +93,8 @@ func (s *survey) judgeBytes(c Config) finding.Finding {
 		f.Found, f.Verdict, f.Note = "?", finding.Unknown, "the default is assumed"
 	case s.requestBytes < want:
 		f.Found, f.Verdict = fmt.Sprint(s.requestBytes), finding.Refused
-		f.Note = fmt.Sprintf("a request of --jute-maxbuffer %d does not fit; start etcd with --max-request-bytes=%d", c.MaxBuffer, want)
+		f.Note = fmt.Sprintf("a request of --jute-maxbuffer %d does not fit; start etcd with --max-request-bytes=%d",
+			c.MaxBuffer, want)
 		if fitting := s.requestBytes/4*3 - 8<<10; c.MaxBuffer > 0 && fitting >= 64<<10 {
 			f.Note += fmt.Sprintf(", or this with --jute-maxbuffer %d", fitting)
 		}
@@ -104,7 +108,8 @@ func (s *survey) judgeLease() finding.Finding {
 	case s.shortestLease == 0:
 		f.Found, f.Verdict = "?", finding.Unknown
 	case s.shortestLease > 2*time.Second:
-		f.Verdict, f.Note = finding.Around, "sessions still expire to the millisecond; only the failure of an hquorum server "+
+		f.Verdict, f.Note = finding.Around, "sessions still expire to the millisecond; "+
+			"only the failure of an hquorum server "+
 			"takes that long to detect"
 	}
 	return f
@@ -131,7 +136,8 @@ func (s *survey) judgeAccess(c Config) finding.Finding {
 func (s *survey) judgePrefix(c Config) finding.Finding {
 	f := finding.Of("prefix", c.Prefix)
 	if s.pd && belongsToPD(c.Prefix) {
-		f.Verdict, f.Note = finding.Refused, "PD and its clients keep their own keys there; choose another --prefix, such as /hquorum/"
+		f.Verdict, f.Note = finding.Refused, "PD and its clients keep their own keys there; choose another --prefix, "+
+			"such as /hquorum/"
 	}
 	return f
 }

@@ -32,11 +32,15 @@ func TestJudge(t *testing.T) {
 		"many ops":               {func(s *survey) { s.txnOps = mostTxnOps }, "ops in a transaction", finding.Good},
 		"ops not known":          {func(s *survey) { s.txnOps = 0 }, "ops in a transaction", finding.Unknown},
 		"small requests":         {func(s *survey) { s.requestBytes = 1 << 20 }, "bytes in a request", finding.Refused},
-		"slow lease":             {func(s *survey) { s.shortestLease = 5 * time.Second }, "shortest lease", finding.Around},
-		"no lease":               {func(s *survey) { s.shortestLease = 0 }, "shortest lease", finding.Unknown},
-		"not allowed":            {func(s *survey) { s.access = rpctypes.ErrPermissionDenied }, "access to /hquorum/", finding.Refused},
-		"not answered":           {func(s *survey) { s.access = context.DeadlineExceeded }, "access to /hquorum/", finding.Unknown},
-		"no leader":              {func(s *survey) { s.endpoints[0].status = &pb.StatusResponse{} }, "endpoints", finding.Unknown},
+		"slow lease": {func(s *survey) { s.shortestLease = 5 * time.Second }, "shortest lease",
+			finding.Around},
+		"no lease": {func(s *survey) { s.shortestLease = 0 }, "shortest lease", finding.Unknown},
+		"not allowed": {func(s *survey) { s.access = rpctypes.ErrPermissionDenied }, "access to /hquorum/",
+			finding.Refused},
+		"not answered": {func(s *survey) { s.access = context.DeadlineExceeded }, "access to /hquorum/",
+			finding.Unknown},
+		"no leader": {func(s *survey) { s.endpoints[0].status = &pb.StatusResponse{} }, "endpoints",
+			finding.Unknown},
 		"one silent": {func(s *survey) {
 			s.endpoints = append(s.endpoints, s.endpoints[0])
 			s.endpoints[1].err = context.DeadlineExceeded
@@ -53,7 +57,7 @@ func TestJudge(t *testing.T) {
 			if f.Subject == c.subject {
 				found = f.Verdict == c.want
 			} else if f.Verdict == finding.Refused {
-				t.Errorf("%s: %+v", name, f)
+				t.Errorf("%s: got %+v; want no other refusal", name, f)
 			}
 		}
 		if !found {

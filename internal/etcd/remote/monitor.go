@@ -67,8 +67,9 @@ type memberConn struct {
 
 func newMemberMonitor(endpoints []string, log zerolog.Logger) *memberMonitor {
 	m := &memberMonitor{
-		endpoints: endpoints, inUse: endpoints, setEndpoints: func(...string) {}, terms: terms.New(), log: log, leaderless: map[string]int{},
-		polling: map[string]*grpc.ClientConn{}, damaged: map[string]error{},
+		endpoints: endpoints, inUse: endpoints, setEndpoints: func(...string) {}, terms: terms.New(), log: log,
+		leaderless: map[string]int{},
+		polling:    map[string]*grpc.ClientConn{}, damaged: map[string]error{},
 	}
 	m.ctx, m.cancel = context.WithCancel(context.Background())
 	return m

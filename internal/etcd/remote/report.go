@@ -31,7 +31,8 @@ func Check(ctx context.Context, c Config) (Report, error) {
 		return Report{}, err
 	}
 	findings := s.judge(c)
-	r := Report{PD: s.pd, Version: s.oldest.String(), Cluster: s.cluster, Findings: findings, Usable: s.usable(findings)}
+	r := Report{PD: s.pd, Version: s.oldest.String(), Cluster: s.cluster, Findings: findings,
+		Usable: s.usable(findings)}
 	for _, p := range s.endpoints {
 		e := Endpoint{Endpoint: p.endpoint}
 		if p.err != nil {

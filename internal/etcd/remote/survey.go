@@ -79,7 +79,8 @@ func (s *survey) leaderEndpoint() endpointInfo {
 }
 
 // inspectEndpoint asks one endpoint.
-func inspectEndpoint(ctx context.Context, client *clientv3.Client, secrets *tls.Config, c Config, endpoint string) endpointInfo {
+func inspectEndpoint(ctx context.Context, client *clientv3.Client, secrets *tls.Config, c Config,
+	endpoint string) endpointInfo {
 	p := endpointInfo{endpoint: endpoint}
 	conn, err := client.Dial(endpoint)
 	if err != nil {
@@ -112,7 +113,8 @@ func (s *survey) combine() error {
 		if id := p.status.Header.ClusterId; s.cluster == 0 {
 			s.cluster = id
 		} else if s.cluster != id {
-			return fmt.Errorf("%w: the endpoints belong to different clusters, %x and %x", fault.ErrRefused, s.cluster, id)
+			return fmt.Errorf("%w: the endpoints belong to different clusters, %x and %x", fault.ErrRefused,
+				s.cluster, id)
 		}
 		if s.oldest == nil || v.LessThan(*s.oldest) {
 			s.oldest = v

@@ -14,7 +14,8 @@ func (m Member) Plain() bool { return slices.ContainsFunc(m.URLs, IsPlain) }
 // TakesPlain reports whether the server's peer port accepts connections without TLS. With a member list, that depends
 // on the server's own URL in the quorum, which only ever changes from http to https. No other member can open the port.
 func (g *Greeting) TakesPlain() bool {
-	return len(g.Members) > 1 && slices.ContainsFunc(g.Members, func(m Member) bool { return m.ID == g.ID && m.Plain() })
+	return len(g.Members) > 1 && slices.ContainsFunc(g.Members,
+		func(m Member) bool { return m.ID == g.ID && m.Plain() })
 }
 
 // LosesTLS reports whether the server is configured without TLS, although its quorum has required TLS of it.

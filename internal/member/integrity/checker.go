@@ -69,7 +69,8 @@ func (c *Checker) conclude(s *embedded.Server, err error) error {
 	if c.Dir.Listed > 0 && datadir.MarkDamaged(c.Dir.Path, err) == nil {
 		err = fmt.Errorf("%w. Check the disk of %s; %w", err, c.Dir.Path, fault.ErrRestart)
 	} else {
-		err = fmt.Errorf("%w. Check the disk of %s. Then run `hquorum member remove %s` and `hquorum member add` where "+
+		err = fmt.Errorf("%w. Check the disk of %s. Then run `hquorum member remove %s` and `hquorum member "+
+			"add` where "+
 			"another member runs, and start this one with an empty directory", err, c.Dir.Path, s.Name())
 	}
 	c.fatal.Set(err)

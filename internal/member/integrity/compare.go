@@ -43,7 +43,8 @@ func compareMembers(ctx context.Context, s *embedded.Server, p *peerclient.Clien
 	}
 	switch {
 	case len(names) > (len(others)+1)/2:
-		return fmt.Errorf("%w: it differs from that of %s, which agree", record.ErrDamaged, strings.Join(names, " and "))
+		return fmt.Errorf("%w: it differs from that of %s, which agree", record.ErrDamaged,
+			strings.Join(names, " and "))
 	case len(names) > 0:
 		log.Warn().Strs("members", names).
 			Msg("these members have different data from this one: run `hquorum check` on each, " +
@@ -53,7 +54,8 @@ func compareMembers(ctx context.Context, s *embedded.Server, p *peerclient.Clien
 }
 
 // dissenters returns the names of the largest group of members that agree with each other, but not with this one.
-func dissenters(ctx context.Context, s *embedded.Server, p *peerclient.Client, others []founding.Member) (largest []string) {
+func dissenters(ctx context.Context, s *embedded.Server, p *peerclient.Client,
+	others []founding.Member) (largest []string) {
 	ctx, cancel := context.WithTimeout(ctx, compareTimeout)
 	defer cancel()
 	kv := s.KV()
@@ -91,7 +93,8 @@ func dissenters(ctx context.Context, s *embedded.Server, p *peerclient.Client, o
 }
 
 // askHash returns a member's hash at rev, or nil. It waits for a member that has not applied rev yet.
-func askHash(ctx context.Context, s *embedded.Server, p *peerclient.Client, m founding.Member, rev int64) *embedded.Hash {
+func askHash(ctx context.Context, s *embedded.Server, p *peerclient.Client, m founding.Member,
+	rev int64) *embedded.Hash {
 	for _, url := range m.URLs {
 		for {
 			answer, err := s.AskHash(ctx, &p.Client, url, rev)

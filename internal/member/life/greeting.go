@@ -82,7 +82,8 @@ func (m *member) othersOf(self *founding.Greeting, more ...string) []string {
 		}
 	}
 	for _, url := range append(m.own.Others(), more...) {
-		if !slices.ContainsFunc(urls, func(known string) bool { return founding.Address(known) == founding.Address(url) }) {
+		same := func(known string) bool { return founding.Address(known) == founding.Address(url) }
+		if !slices.ContainsFunc(urls, same) {
 			urls = append(urls, url)
 		}
 	}

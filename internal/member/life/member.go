@@ -56,7 +56,8 @@ func (m *member) examine() (data *datadir.Summary, damage string, err error) {
 	}
 	if data != nil && len(m.own.Others()) > 0 && !m.Dir.RequireData && (data.NeverElected || data.Unused) {
 		if data.Unused {
-			m.Log.Info().Msg("no client has written to this server's own tree, so it starts empty with the other members")
+			m.Log.Info().Msg("no client has written to this server's own tree, " +
+				"so it starts empty with the other members")
 		}
 		data, err = nil, datadir.Discard(m.Dir.Path)
 	}

@@ -69,7 +69,10 @@ func (p *Client) Call(ctx context.Context, method, url string, body io.Reader, i
 		return nil, err
 	}
 	var connected atomic.Bool
-	trace := &httptrace.ClientTrace{ConnectDone: func(_, _ string, err error) { connected.CompareAndSwap(false, err == nil) }}
+	trace := &httptrace.ClientTrace{ConnectDone: func(_, _ string,
+		err error) {
+		connected.CompareAndSwap(false, err == nil)
+	}}
 	resp, err := p.Do(req.WithContext(httptrace.WithClientTrace(ctx, trace)))
 	if timeout := net.Error(nil); errors.As(err, &timeout) && timeout.Timeout() && connected.Load() {
 		return nil, errStalls
@@ -139,7 +142,8 @@ func (p *Client) greetOld(ctx context.Context, url string) (*founding.Greeting, 
 	}
 	for _, old := range members {
 		m := founding.Member{
-			ID: old.ID.String(), Name: old.Name, URLs: old.PeerURLs, Learner: old.IsLearner, Started: len(old.ClientURLs) > 0,
+			ID: old.ID.String(), Name: old.Name, URLs: old.PeerURLs, Learner: old.IsLearner,
+			Started: len(old.ClientURLs) > 0,
 		}
 		if g.Members = append(g.Members, m); m.At(g.Own()) {
 			g.ID, g.Name = m.ID, m.Name

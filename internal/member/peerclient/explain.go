@@ -47,7 +47,8 @@ func (p *Client) Explain(err error) string {
 			namesIn(name.Certificate))
 	case errors.As(err, &invalid) && invalid.Reason == x509.Expired:
 		return "has a certificate that has expired (renew its --peer-cert)"
-	case errors.As(err, new(*tls.CertificateVerificationError)), errors.As(err, &operation) && operation.Op == "remote error":
+	case errors.As(err, new(*tls.CertificateVerificationError)), errors.As(err, &operation) &&
+		operation.Op == "remote error":
 		if p.member.SecretFile != "" {
 			return "has another secret (copy the same --secret-file to all members)"
 		}

@@ -61,16 +61,20 @@ func (c *Changes) Find(name string) (founding.Member, error) {
 func (c *Changes) Add(ctx context.Context, name, peerURL string) (added founding.Member, err error) {
 	urls, err := types.NewURLs([]string{peerURL})
 	if err != nil {
-		return added, fmt.Errorf("%w: %q is not a peer URL such as http://10.0.0.4:2380: %w", fault.ErrMember, peerURL, err)
+		return added, fmt.Errorf("%w: %q is not a peer URL such as http://10.0.0.4:2380: %w", fault.ErrMember,
+			peerURL, err)
 	}
 	added = founding.Member{ID: NewID(), URLs: urls.StringSlice(), Learner: true}
 	if added.Plain() && len(c.Own.Advertise) > 0 && c.Own.Advertise[0].Scheme == "https" {
-		return added, fmt.Errorf("%w: this quorum requires TLS, and %s has none: write https://%s. With --members, just "+
-			"add the server to the list on all members, and start it with the same secret", fault.ErrMember, peerURL, urls[0].Host)
+		return added, fmt.Errorf("%w: this quorum requires TLS, and %s has none: "+
+			"write https://%s. With --members, just "+
+			"add the server to the list on all members, and start it with the same secret", fault.ErrMember, peerURL,
+			urls[0].Host)
 	}
 	for _, known := range c.Server.Members() {
 		if known.Name == name {
-			return added, fmt.Errorf("%w: a member named %s already exists, %s; remove it first", fault.ErrMember, name, known.ID)
+			return added, fmt.Errorf("%w: a member named %s already exists, %s; remove it first", fault.ErrMember, name,
+				known.ID)
 		}
 		if known.ID == c.Server.ID() && unreachable(known) && !unreachable(added) {
 			return added, fmt.Errorf("%w: this member is known at %s, where no other machine can reach it; "+

@@ -52,7 +52,8 @@ func TestCommentAdmitsNobody(t *testing.T) {
 			}
 		}
 	}
-	if _, err := parse([]byte("#\n" + ansible + "\n#\n")); err == nil || !strings.Contains(err.Error(), "only comments") {
+	if _, err := parse([]byte("#\n" + ansible + "\n#\n")); err == nil ||
+		!strings.Contains(err.Error(), "only comments") {
 		t.Errorf("a file of comments gives %v; want an error that says so", err)
 	}
 }

@@ -27,7 +27,8 @@ type Place struct {
 // resolveList returns m with the Name and the Cluster that its List stands for.
 func (m Member) resolveList() (Member, error) {
 	if m.SecretFile == "" && m.TLS.CA == "" {
-		return m, fmt.Errorf("%w: a list of members needs a secret, or certificates and their authority", fault.ErrCluster)
+		return m, fmt.Errorf("%w: a list of members needs a secret, or certificates and their authority",
+			fault.ErrCluster)
 	}
 	list, err := roster.Parse(m.List)
 	var own roster.Entry
@@ -61,10 +62,12 @@ func (m Member) Place() (s Place, err error) {
 	s = Place{Name: cmp.Or(m.Name, founding.DefaultName), Listed: m.Listed()}
 	if m.Cluster != "" {
 		if s.Cluster, err = types.NewURLsMap(m.Cluster); err != nil {
-			return s, fmt.Errorf("%w: the initial cluster %q is not name=http://host:port,…: %w", fault.ErrCluster, m.Cluster, err)
+			return s, fmt.Errorf("%w: the initial cluster %q is not name=http://host:port,…: %w", fault.ErrCluster,
+				m.Cluster, err)
 		}
 		if s.Advertise = s.Cluster[s.Name]; s.Advertise == nil {
-			return s, fmt.Errorf("%w: the initial cluster %q does not name this member, %q", fault.ErrCluster, m.Cluster, s.Name)
+			return s, fmt.Errorf("%w: the initial cluster %q does not name this member, %q", fault.ErrCluster,
+				m.Cluster, s.Name)
 		}
 	}
 	listen := m.Listen
@@ -72,7 +75,8 @@ func (m Member) Place() (s Place, err error) {
 		listen = s.Advertise[0].String()
 	}
 	if listen == "" {
-		return s, fmt.Errorf("%w: no address for the other members: give a peer URL such as http://10.0.0.1:2380", fault.ErrCluster)
+		return s, fmt.Errorf("%w: no address for the other members: give a peer URL such as http://10.0.0.1:2380",
+			fault.ErrCluster)
 	}
 	urls, err := types.NewURLs([]string{listen})
 	if err != nil {
@@ -92,7 +96,8 @@ func (m Member) Place() (s Place, err error) {
 		return s, fmt.Errorf("%w: %s needs a certificate and its key", fault.ErrCluster, s.Listen.String())
 	}
 	if host := s.Advertise[0].Hostname(); host == "0.0.0.0" || host == "::" {
-		return s, fmt.Errorf("%w: the others cannot reach this member at %s: name its address in the initial cluster", fault.ErrCluster, s.Advertise[0].String())
+		return s, fmt.Errorf("%w: the others cannot reach this member at %s: name its address in the initial cluster",
+			fault.ErrCluster, s.Advertise[0].String())
 	}
 	return s, nil
 }
@@ -107,7 +112,8 @@ func (s Place) bindAddress(m roster.Machine) (string, error) {
 	ips := m.Resolve(host)
 	switch everywhere := net.JoinHostPort("0.0.0.0", s.Listen.Port()); {
 	case len(ips) == 0 && !s.Listed:
-		return "", fmt.Errorf("%w: the name %s does not resolve: correct it, or set --listen-peer", fault.ErrCluster, host)
+		return "", fmt.Errorf("%w: the name %s does not resolve: correct it, or set --listen-peer",
+			fault.ErrCluster, host)
 	case m.OnlyLoopback(host):
 		if !m.OnlyLoopback(s.otherHosts()...) {
 			return everywhere, nil

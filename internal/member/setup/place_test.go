@@ -23,21 +23,27 @@ func TestSeat(t *testing.T) {
 		listen, advertise string
 		wrong             string
 	}{
-		"listens where it is known": {Member{Name: "n2", Cluster: two}, "http://10.0.0.2:2380", "http://10.0.0.2:2380", ""},
-		"listens everywhere":        {Member{Name: "n2", Cluster: two, Listen: "http://0.0.0.0:2380"}, "http://0.0.0.0:2380", "http://10.0.0.2:2380", ""},
-		"alone so far":              {Member{Listen: "http://10.0.0.1:2380"}, "http://10.0.0.1:2380", "http://10.0.0.1:2380", ""},
-		"by name":                   {Member{Name: "n1", Cluster: "n1=http://localhost:2380"}, "http://localhost:2380", "http://localhost:2380", ""},
-		"not among them":            {Member{Name: "n3", Cluster: two}, "", "", `does not name this member, "n3"`},
-		"no list":                   {Member{Name: "n1", Cluster: "n1"}, "", "", "is not name=http://host:port"},
-		"no address":                {Member{Discovery: Discovery{Token: "t", Endpoints: []string{"a:1"}}}, "", "", "no address for the other members"},
-		"no port":                   {Member{Listen: "http://10.0.0.1"}, "", "", "is not a peer URL"},
-		"no certificate":            {Member{Listen: "https://10.0.0.1:2380"}, "", "", "needs a certificate"},
-		"known nowhere":             {Member{Listen: "http://0.0.0.0:2380"}, "", "", "cannot reach this member"},
+		"listens where it is known": {Member{Name: "n2", Cluster: two}, "http://10.0.0.2:2380",
+			"http://10.0.0.2:2380", ""},
+		"listens everywhere": {Member{Name: "n2", Cluster: two, Listen: "http://0.0.0.0:2380"},
+			"http://0.0.0.0:2380", "http://10.0.0.2:2380", ""},
+		"alone so far": {Member{Listen: "http://10.0.0.1:2380"}, "http://10.0.0.1:2380",
+			"http://10.0.0.1:2380", ""},
+		"by name": {Member{Name: "n1", Cluster: "n1=http://localhost:2380"}, "http://localhost:2380",
+			"http://localhost:2380", ""},
+		"not among them": {Member{Name: "n3", Cluster: two}, "", "", `does not name this member, "n3"`},
+		"no list":        {Member{Name: "n1", Cluster: "n1"}, "", "", "is not name=http://host:port"},
+		"no address": {Member{Discovery: Discovery{Token: "t", Endpoints: []string{"a:1"}}}, "", "",
+			"no address for the other members"},
+		"no port":        {Member{Listen: "http://10.0.0.1"}, "", "", "is not a peer URL"},
+		"no certificate": {Member{Listen: "https://10.0.0.1:2380"}, "", "", "needs a certificate"},
+		"known nowhere":  {Member{Listen: "http://0.0.0.0:2380"}, "", "", "cannot reach this member"},
 	} {
 		s, err := c.member.Place()
 		if c.wrong != "" {
-			if !errors.Is(err, fault.ErrCluster) || !strings.Contains(err.Error(), c.wrong) || strings.Contains(err.Error(), "\n") {
-				t.Errorf("%s: %v", name, err)
+			if !errors.Is(err, fault.ErrCluster) || !strings.Contains(err.Error(), c.wrong) ||
+				strings.Contains(err.Error(), "\n") {
+				t.Errorf("%s: got the error %v; want none", name, err)
 			}
 			continue
 		}
@@ -60,7 +66,7 @@ func TestExposed(t *testing.T) {
 	} {
 		s, err := c.member.Place()
 		if err != nil || c.member.Exposed(s) != c.want {
-			t.Errorf("%s: %t, %v", name, !c.want, err)
+			t.Errorf("%s: got %t, %v; want %t", name, !c.want, err, c.want)
 		}
 	}
 }
@@ -106,6 +112,7 @@ func TestVerifyMember(t *testing.T) {
 	}
 	early, late := cert.NotAfter.Add(-certificateNotice-time.Hour), cert.NotAfter.Add(-time.Hour)
 	if m.CertificateEnds(early) != nil || m.CertificateEnds(late) == nil {
-		t.Errorf("long before its end: %v, just before: %v; want only the second", m.CertificateEnds(early), m.CertificateEnds(late))
+		t.Errorf("long before its end: %v, just before: %v; want only the second", m.CertificateEnds(early),
+			m.CertificateEnds(late))
 	}
 }

@@ -47,7 +47,8 @@ type Succession struct {
 }
 
 // New returns the Succession of a member. crashed must not wait for a disk.
-func New(s *embedded.Server, peers *peerclient.Client, crashed func(founding.Member) bool, log zerolog.Logger) *Succession {
+func New(s *embedded.Server, peers *peerclient.Client, crashed func(founding.Member) bool,
+	log zerolog.Logger) *Succession {
 	return &Succession{server: s, peers: peers, crashed: crashed, log: log}
 }
 

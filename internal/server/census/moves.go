@@ -36,5 +36,6 @@ func (c *Census) leaving() []hbasemodel.MemberEvent {
 	if source == nil || source.Servers != "" {
 		return nil
 	}
-	return []hbasemodel.MemberEvent{{Time: time.UnixMilli(source.Since), Kind: hbasemodel.MemberOutage, Command: "leave"}}
+	return []hbasemodel.MemberEvent{{Time: time.UnixMilli(source.Since), Kind: hbasemodel.MemberOutage,
+		Command: "leave"}}
 }

@@ -125,12 +125,14 @@ func TestPortsInQuorum(t *testing.T) {
 		{quorum: "::1", listen: ":2181"},
 		{quorum: "127.0.0.1:2281,127.0.0.1:2282", yaml: "listen: ':2282'", listen: ":2282"},
 		{quorum: "127.0.0.1:2281,127.0.0.1:2282", listen: ":2181", warning: "HBase calls port 2281 or 2282"},
-		{quorum: "zk1:2281", clientPort: "2222", listen: ":2222", warning: "port 2281, but this server listens on :2222"},
+		{quorum: "zk1:2281", clientPort: "2222", listen: ":2222",
+			warning: "port 2281, but this server listens on :2222"},
 		{quorum: "zk1:2281", yaml: "listen: ':2222'", listen: ":2222", warning: "HBase calls port 2281"},
 	} {
 		o, warnings, err := fill(t, nil, nil, c.yaml, site(siteQuorum, c.quorum, sitePrefix+"clientPort", c.clientPort))
 		said := strings.Join(warnings, "\n")
-		if err != nil || o.Listen[0] != c.listen || !strings.Contains(said, c.warning) || c.warning == "" && said != "" {
+		if err != nil || o.Listen[0] != c.listen || !strings.Contains(said, c.warning) || c.warning == "" &&
+			said != "" {
 			t.Errorf("got %s, warnings %q, %v; want %+v", o.Listen, said, err, c)
 		}
 	}

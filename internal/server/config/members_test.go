@@ -18,7 +18,10 @@ func zk1() roster.Machine {
 	}
 	return roster.Machine{
 		Hostname: "zk1",
-		Owns:     func(ip net.IP) bool { return ip.IsLoopback() || ip.String() == "10.0.0.1" || ip.String() == "10.1.0.1" },
+		Owns: func(ip net.IP) bool {
+			return ip.IsLoopback() || ip.String() == "10.0.0.1" ||
+				ip.String() == "10.1.0.1"
+		},
 		Resolve: func(host string) (ips []net.IP) {
 			for text := range strings.FieldsSeq(host + " " + names[host]) {
 				if ip := net.ParseIP(text); ip != nil {
@@ -36,7 +39,8 @@ func TestReviewMembers(t *testing.T) {
 		static = "--name n1 --initial-cluster n1=http://"
 		others = ",n2=http://zk2:2380,n3=http://zk3:2380"
 	)
-	severities := map[roster.Severity]string{roster.Doubtful: "doubt", roster.WrongList: "wrong", roster.NoStart: "stop"}
+	severities := map[roster.Severity]string{roster.Doubtful: "doubt", roster.WrongList: "wrong",
+		roster.NoStart: "stop"}
 	for _, c := range []struct{ args, want string }{
 		{"--listen :2181", ""},
 		{list + "zk1,zk2,zk3", ""},
@@ -62,7 +66,8 @@ func TestReviewMembers(t *testing.T) {
 		{static + "zk1:2181" + others, "stop --initial-cluster: port 2181"},
 		{"--listen-peer http://10.0.0.1:2181", "stop --listen-peer: port 2181"},
 
-		{list + "all", "wrong --members: all resolves to the addresses of several machines (10.0.0.1 10.0.0.2 10.0.0.3)"},
+		{list + "all", "wrong --members: all resolves to the addresses of several machines (10.0.0.1 10.0.0.2 " +
+			"10.0.0.3)"},
 		{list + "a=all:1,b=all:2,c=all:3 --name a", "wrong --members: all resolves"},
 		{list + "all,down", "doubt --members: all resolves"},
 		{static + "all:2380", "wrong --initial-cluster: all resolves"},
@@ -74,12 +79,15 @@ func TestReviewMembers(t *testing.T) {
 		{list + "zk1,debian,zk3", "doubt --members: debian resolves to the loopback address"},
 		{list + "zk1,zk2,zk3 --listen-peer https://127.0.0.1:2380", "doubt --members: --listen-peer 127.0.0.1:2380"},
 		{static + "127.0.0.1:2380" + others, "wrong --initial-cluster: 127.0.0.1 is a loopback"},
-		{static + "both:2380" + others, "wrong --initial-cluster: both resolves to the loopback address 127.0.1.1 first"},
+		{static + "both:2380" + others, "wrong --initial-cluster: " +
+			"both resolves to the loopback address 127.0.1.1 first"},
 
 		{list + "zk1,zk2,10.0.0.2", "doubt --members: zk2 and 10.0.0.2 resolve to the same address"},
-		{static + "zk1:2380,n2=http://zk2:2380,n3=http://ZK2:2380", "wrong --initial-cluster: zk2:2380 is listed twice"},
+		{static + "zk1:2380,n2=http://zk2:2380,n3=http://ZK2:2380",
+			"wrong --initial-cluster: zk2:2380 is listed twice"},
 		{static + "zk1:1,n2=http://zk1:2,n2=http://zk1:3", "wrong --initial-cluster: the name n2 is listed twice"},
-		{static + "zk1:2380,n2=http://zk2:2380,n2=http://zk3:2380", "doubt --initial-cluster: the name n2 is listed twice"},
+		{static + "zk1:2380,n2=http://zk2:2380,n2=http://zk3:2380",
+			"doubt --initial-cluster: the name n2 is listed twice"},
 	} {
 		o, _, err := fill(t, strings.Fields(c.args), nil, "", "")
 		if err != nil {

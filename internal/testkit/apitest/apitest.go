@@ -77,7 +77,8 @@ func Furnished() *sourcetest.Quorum {
 	q.Put("/hbase/draining/"+RS2.String(), []byte{}, 0)
 	q.Write("/hbase/meta-region-server", payload.MetaRegionServer{Server: RS1, State: payload.RegionOpen}, 0)
 	q.Write("/hbase/meta-region-server-1", payload.MetaRegionServer{Server: RS2, State: payload.RegionOpening}, 0)
-	for name, state := range map[string]payload.TableState{"a": payload.TableEnabled, "b": payload.TableDisabled, "ns:c": payload.TableEnabled} {
+	for name, state := range map[string]payload.TableState{"a": payload.TableEnabled, "b": payload.TableDisabled,
+		"ns:c": payload.TableEnabled} {
 		q.Write("/hbase/table/"+name, payload.Table{State: state}, 0)
 	}
 	q.Put("/hbase/table/broken", []byte("PBUF\x01"), 0)
@@ -85,7 +86,8 @@ func Furnished() *sourcetest.Quorum {
 	q.Write("/hbase/balancer", payload.Switch{On: true}, 0)
 	q.Put("/hbase/replication/peers/1", []byte("PBUF\x0a\x0dzk1:2181:/far"), 0)
 	q.Write("/hbase/replication/peers/1/peer-state", payload.ReplicationState{State: payload.PeerEnabled}, 0)
-	q.Write("/hbase/replication/rs/"+RS1.String()+"/1/"+RS1.Escaped()+".1700000001000", payload.Position{Position: 4711}, 0)
+	q.Write("/hbase/replication/rs/"+RS1.String()+"/1/"+RS1.Escaped()+".1700000001000",
+		payload.Position{Position: 4711}, 0)
 	q.Put("/hbase/replication/rs/"+RS1.String()+"/1/"+RS1.Escaped()+".1700000002000", []byte{}, 0)
 	q.Put("/hbase/replication/rs/"+RS1.String()+"/2-"+Dead.String()+"/"+Dead.Escaped()+".1700000000900", []byte{}, 0)
 	q.Put("/hbase/replication/rs/"+RS2.String(), []byte{}, 0)
@@ -105,13 +107,16 @@ func Furnished() *sourcetest.Quorum {
 	q.Write("/a/b/hbaseid", payload.ClusterID{ID: "small"}, 0)
 	q.Put("/plain", []byte("text"), 0)
 	q.Past(hbasemodel.Departure{
-		Path: "/hbase/rs/" + Dead.String(), Session: 0x9, Since: Start, Left: Start.Add(time.Hour), Cause: hbasemodel.CauseExpired,
-		Address: "10.0.0.3:4242", TimeoutMs: 10_000, Heard: Start.Add(time.Hour - 12*time.Second), SilenceMs: 3400, Shim: "s1",
+		Path: "/hbase/rs/" + Dead.String(), Session: 0x9, Since: Start, Left: Start.Add(time.Hour),
+		Cause:   hbasemodel.CauseExpired,
+		Address: "10.0.0.3:4242", TimeoutMs: 10_000, Heard: Start.Add(time.Hour - 12*time.Second), SilenceMs: 3400,
+		Shim: "s1",
 	}, hbasemodel.Departure{
 		Path: "/hbase/master", Session: 0x8, Since: Start.Add(-time.Hour), Left: Start, Cause: hbasemodel.CauseClosed,
 	})
 	q.Meet(
-		hbasemodel.Session{ID: 0x11, Address: "10.0.0.1:1", Connected: true, TimeoutMs: 90_000, Heard: Start, Expires: Start.Add(90 * time.Second)},
+		hbasemodel.Session{ID: 0x11, Address: "10.0.0.1:1", Connected: true, TimeoutMs: 90_000, Heard: Start,
+			Expires: Start.Add(90 * time.Second)},
 		hbasemodel.Session{ID: 0x13, Address: "10.0.0.3:1", Connected: true, TimeoutMs: 90_000},
 		hbasemodel.Session{ID: 0x16, TimeoutMs: 30_000},
 	)

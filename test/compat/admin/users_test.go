@@ -78,7 +78,8 @@ func (h *host) dataDir(user int, port string) string {
 // expect runs a command as a user, and checks whether it succeeds and what it says.
 func (h *host) expect(user int, ok bool, want string, args ...string) {
 	h.Helper()
-	if out, err := h.command(user, args...).CombinedOutput(); (err == nil) != ok || !strings.Contains(string(out), want) {
+	if out, err := h.command(user, args...).CombinedOutput(); (err == nil) != ok ||
+		!strings.Contains(string(out), want) {
 		h.Errorf("user %d runs %q: got %q, %v; want success: %v, and %q", user, args, out, err, ok, want)
 	}
 }

@@ -31,12 +31,15 @@ func TestExternalLimits(t *testing.T) {
 	}
 	c.MaxBuffer = 3000000
 	_, err = backend.External(t.Context(), c)
-	if !errors.Is(err, backend.ErrUnsupported) || !strings.Contains(err.Error(), "--max-request-bytes=") || !strings.Contains(err.Error(), ": 3000000;") || strings.Contains(err.Error(), "\n") {
+	if !errors.Is(err, backend.ErrUnsupported) || !strings.Contains(err.Error(), "--max-request-bytes=") ||
+		!strings.Contains(err.Error(), ": 3000000;") || strings.Contains(err.Error(), "\n") {
 		t.Errorf("a larger buffer: %v", err)
 	}
 	after, err := b.Client.Get(t.Context(), "k")
-	if err != nil || after.Header.Revision != before.Header.Revision || after.Header.RaftTerm != before.Header.RaftTerm {
-		t.Errorf("looking changed something: revision %d, then %d (%v)", before.Header.Revision, after.Header.Revision, err)
+	if err != nil || after.Header.Revision != before.Header.Revision ||
+		after.Header.RaftTerm != before.Header.RaftTerm {
+		t.Errorf("looking changed something: revision %d, then %d (%v)", before.Header.Revision,
+			after.Header.Revision, err)
 	}
 	report, err := backend.Check(t.Context(), backend.Options{External: c})
 	if err != nil || report.Usable || len(report.Endpoints) != 1 || !report.Endpoints[0].Leader {
@@ -48,7 +51,8 @@ func TestExternalLimits(t *testing.T) {
 // one that may less is told what is missing, and is let in nowhere (CVE-2018-8012).
 func TestExternalRole(t *testing.T) {
 	e := etcdProcess(t)
-	root, err := backend.External(t.Context(), backend.ExternalConfig{Endpoints: []string{e.Endpoint()}, Log: zerolog.Nop()})
+	root, err := backend.External(t.Context(),
+		backend.ExternalConfig{Endpoints: []string{e.Endpoint()}, Log: zerolog.Nop()})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -57,7 +61,8 @@ func TestExternalRole(t *testing.T) {
 	var failed []error
 	note := func(_ any, err error) { failed = append(failed, err) }
 	note(etcd.RoleAdd(ctx, "hquorum"))
-	note(etcd.RoleGrantPermission(ctx, "hquorum", "/hquorum/", "/hquorum0", clientv3.PermissionType(clientv3.PermReadWrite)))
+	note(etcd.RoleGrantPermission(ctx, "hquorum", "/hquorum/", "/hquorum0",
+		clientv3.PermissionType(clientv3.PermReadWrite)))
 	note(etcd.RoleAdd(ctx, "reader"))
 	note(etcd.RoleGrantPermission(ctx, "reader", "/hquorum/", "/hquorum0", clientv3.PermissionType(clientv3.PermRead)))
 	for user, role := range map[string]string{"root": "root", "hquorum": "hquorum", "reader": "reader"} {
@@ -71,8 +76,10 @@ func TestExternalRole(t *testing.T) {
 	for _, c := range []struct {
 		user, prefix string
 		want         error
-	}{{"hquorum", "/hquorum/", nil}, {"hquorum", "/other/", backend.ErrRefused}, {"reader", "/hquorum/", backend.ErrRefused}, {"", "/hquorum/", backend.ErrRefused}} {
-		b, err := backend.External(ctx, backend.ExternalConfig{Endpoints: []string{e.Endpoint()}, User: c.user, Password: "secret", Prefix: c.prefix, Log: zerolog.Nop()})
+	}{{"hquorum", "/hquorum/", nil}, {"hquorum", "/other/", backend.ErrRefused}, {"reader", "/hquorum/",
+		backend.ErrRefused}, {"", "/hquorum/", backend.ErrRefused}} {
+		b, err := backend.External(ctx, backend.ExternalConfig{Endpoints: []string{e.Endpoint()}, User: c.user,
+			Password: "secret", Prefix: c.prefix, Log: zerolog.Nop()})
 		if !errors.Is(err, c.want) || c.want != nil && !strings.Contains(err.Error(), "user") {
 			t.Errorf("%q below %s: %v, want %v", c.user, c.prefix, err, c.want)
 		}
@@ -94,8 +101,9 @@ func TestExternalFull(t *testing.T) {
 	for n := 0; err == nil && n < 64; n++ {
 		err = put(t.Context(), b, "k", strings.Repeat("x", 1<<20))
 	}
-	if _, err := backend.External(t.Context(), c); !errors.Is(err, backend.ErrUnsupported) || !strings.Contains(err.Error(), "NOSPACE") || !strings.Contains(err.Error(), "alarm disarm") {
-		t.Errorf("%v", err)
+	if _, err := backend.External(t.Context(), c); !errors.Is(err, backend.ErrUnsupported) ||
+		!strings.Contains(err.Error(), "NOSPACE") || !strings.Contains(err.Error(), "alarm disarm") {
+		t.Errorf("at the quota: got %v; want ErrUnsupported, with advice", err)
 	}
 }
 
@@ -106,7 +114,8 @@ func TestPD(t *testing.T) {
 		t.Skip("starts PD")
 	}
 	for _, members := range []int{1, 3} {
-		pd, err := peer.StartPD(t.Context(), peer.PDOptions{Members: members, Progress: func(line string) { t.Log(line) }})
+		pd, err := peer.StartPD(t.Context(), peer.PDOptions{Members: members,
+			Progress: func(line string) { t.Log(line) }})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -131,7 +140,8 @@ func TestPD(t *testing.T) {
 		}
 		for _, prefix := range []string{"/", "/pd/", "/pd/hquorum/", "/tidb/"} {
 			c.Prefix = prefix
-			if _, err := backend.External(t.Context(), c); !errors.Is(err, backend.ErrUnsupported) || !strings.Contains(err.Error(), "--prefix") {
+			if _, err := backend.External(t.Context(), c); !errors.Is(err, backend.ErrUnsupported) ||
+				!strings.Contains(err.Error(), "--prefix") {
 				t.Errorf("%d members, below %s: %v", members, prefix, err)
 			}
 		}

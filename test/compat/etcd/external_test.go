@@ -27,7 +27,8 @@ func TestExternal(t *testing.T) {
 	e := etcdProcess(t)
 	nobody := peer.FreeAddress(t)
 	for _, endpoints := range [][]string{{e.Endpoint()}, {"http://" + e.Endpoint()}, {nobody, e.Endpoint()}} {
-		b, err := backend.External(t.Context(), backend.ExternalConfig{Endpoints: endpoints, DialTimeout: time.Second, Log: zerolog.Nop()})
+		b, err := backend.External(t.Context(),
+			backend.ExternalConfig{Endpoints: endpoints, DialTimeout: time.Second, Log: zerolog.Nop()})
 		if err != nil {
 			t.Fatalf("%v: %v", endpoints, err)
 		}
@@ -45,7 +46,8 @@ func TestExternal(t *testing.T) {
 
 func TestExternalUser(t *testing.T) {
 	e := etcdProcess(t)
-	b, err := backend.External(t.Context(), backend.ExternalConfig{Endpoints: []string{e.Endpoint()}, Log: zerolog.Nop()})
+	b, err := backend.External(t.Context(), backend.ExternalConfig{Endpoints: []string{e.Endpoint()},
+		Log: zerolog.Nop()})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -61,7 +63,8 @@ func TestExternalUser(t *testing.T) {
 		user, password string
 		want           error
 	}{{"root", "secret", nil}, {"root", "wrong", backend.ErrRefused}, {"nobody", "secret", backend.ErrRefused}} {
-		b, err := backend.External(ctx, backend.ExternalConfig{Endpoints: []string{e.Endpoint()}, User: c.user, Password: c.password, Log: zerolog.Nop()})
+		b, err := backend.External(ctx, backend.ExternalConfig{Endpoints: []string{e.Endpoint()}, User: c.user,
+			Password: c.password, Log: zerolog.Nop()})
 		if !errors.Is(err, c.want) || c.want != nil && (!strings.Contains(err.Error(), "user and password") || strings.Contains(err.Error(), "\n")) {
 			t.Errorf("%s:%s: %v, want %v", c.user, c.password, err, c.want)
 		}
@@ -78,7 +81,8 @@ func TestExternalUser(t *testing.T) {
 // in both places.
 func TestExternalPasswordChanged(t *testing.T) {
 	e := etcdProcess(t)
-	root, err := backend.External(t.Context(), backend.ExternalConfig{Endpoints: []string{e.Endpoint()}, Log: zerolog.Nop()})
+	root, err := backend.External(t.Context(),
+		backend.ExternalConfig{Endpoints: []string{e.Endpoint()}, Log: zerolog.Nop()})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -101,12 +105,14 @@ func TestExternalPasswordChanged(t *testing.T) {
 		}
 	}
 	write("first")
-	b, err := backend.External(ctx, backend.ExternalConfig{Endpoints: []string{e.Endpoint()}, User: "hquorum", PasswordFile: file, Log: zerolog.Nop()})
+	b, err := backend.External(ctx, backend.ExternalConfig{Endpoints: []string{e.Endpoint()}, User: "hquorum",
+		PasswordFile: file, Log: zerolog.Nop()})
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer b.Close()
-	admin, err := backend.External(ctx, backend.ExternalConfig{Endpoints: []string{e.Endpoint()}, User: "root", Password: "first", Log: zerolog.Nop()})
+	admin, err := backend.External(ctx, backend.ExternalConfig{Endpoints: []string{e.Endpoint()}, User: "root",
+		Password: "first", Log: zerolog.Nop()})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -140,12 +146,15 @@ func TestExternalTLS(t *testing.T) {
 	}{
 		"both known":            {backend.TLS{CA: own.CertFile, Cert: own.CertFile, Key: own.KeyFile}, nil},
 		"server trusted anyway": {backend.TLS{Insecure: true, Cert: own.CertFile, Key: own.KeyFile}, nil},
-		"server unknown":        {backend.TLS{CA: stranger.CertFile, Cert: own.CertFile, Key: own.KeyFile}, backend.ErrRefused},
-		"system CAs":            {backend.TLS{}, backend.ErrRefused},
-		"client unknown":        {backend.TLS{CA: own.CertFile, Cert: stranger.CertFile, Key: stranger.KeyFile}, backend.ErrRefused},
-		"client nameless":       {backend.TLS{CA: own.CertFile}, backend.ErrRefused},
+		"server unknown": {backend.TLS{CA: stranger.CertFile, Cert: own.CertFile, Key: own.KeyFile},
+			backend.ErrRefused},
+		"system CAs": {backend.TLS{}, backend.ErrRefused},
+		"client unknown": {backend.TLS{CA: own.CertFile, Cert: stranger.CertFile, Key: stranger.KeyFile},
+			backend.ErrRefused},
+		"client nameless": {backend.TLS{CA: own.CertFile}, backend.ErrRefused},
 	} {
-		b, err := backend.External(t.Context(), backend.ExternalConfig{Endpoints: []string{endpoint}, TLS: c.tls, DialTimeout: time.Second, Log: zerolog.Nop()})
+		b, err := backend.External(t.Context(), backend.ExternalConfig{Endpoints: []string{endpoint}, TLS: c.tls,
+			DialTimeout: time.Second, Log: zerolog.Nop()})
 		if !errors.Is(err, c.want) || err != nil && (!strings.Contains(err.Error(), "certificate") || strings.Contains(err.Error(), "\n")) {
 			t.Errorf("%s: %v, want %v", name, err, c.want)
 		}
@@ -225,8 +234,10 @@ func TestExternalUnreachable(t *testing.T) {
 	defer silent.Close()
 	for reason, endpoint := range map[string]string{"connection refused": peer.FreeAddress(t), "does not answer": silent.Addr().String()} {
 		for _, user := range []string{"", "root"} {
-			_, err := backend.External(t.Context(), backend.ExternalConfig{Endpoints: []string{endpoint}, User: user, Password: "x", DialTimeout: 500 * time.Millisecond, Log: zerolog.Nop()})
-			if !errors.Is(err, backend.ErrUnreachable) || !strings.Contains(err.Error(), endpoint) || !strings.Contains(err.Error(), "--etcd-endpoints") || strings.Contains(err.Error(), "\n") {
+			_, err := backend.External(t.Context(), backend.ExternalConfig{Endpoints: []string{endpoint}, User: user,
+				Password: "x", DialTimeout: 500 * time.Millisecond, Log: zerolog.Nop()})
+			if !errors.Is(err, backend.ErrUnreachable) || !strings.Contains(err.Error(), endpoint) ||
+				!strings.Contains(err.Error(), "--etcd-endpoints") || strings.Contains(err.Error(), "\n") {
 				t.Errorf("%s: %v", reason, err)
 			}
 			if !strings.Contains(err.Error(), reason) {
@@ -238,8 +249,10 @@ func TestExternalUnreachable(t *testing.T) {
 		t.Errorf("no endpoint: %v", err)
 	}
 	missing := filepath.Join(t.TempDir(), "ca.pem")
-	_, err = backend.External(t.Context(), backend.ExternalConfig{Endpoints: []string{"https://127.0.0.1:1"}, TLS: backend.TLS{CA: missing}})
-	if !errors.Is(err, backend.ErrRefused) || !errors.Is(err, os.ErrNotExist) || !strings.Contains(err.Error(), missing) {
+	_, err = backend.External(t.Context(), backend.ExternalConfig{Endpoints: []string{"https://127.0.0.1:1"},
+		TLS: backend.TLS{CA: missing}})
+	if !errors.Is(err, backend.ErrRefused) || !errors.Is(err, os.ErrNotExist) ||
+		!strings.Contains(err.Error(), missing) {
 		t.Errorf("no such CA: %v", err)
 	}
 }

@@ -90,7 +90,10 @@ func TestRenewedCertificates(t *testing.T) {
 		files.Cert, files.Key = certstest.Write(t, dir, "cert.pem", own.CertPEM()), certstest.Write(t, dir, "key.pem", own.KeyPEM(t))
 	}
 	write(first)
-	b, err := backend.External(t.Context(), backend.ExternalConfig{Endpoints: []string{"https://" + g.listener.Addr().String()}, TLS: files, DialTimeout: 5 * time.Second, Log: zerolog.Nop()})
+	b, err := backend.External(t.Context(), backend.ExternalConfig{
+		Endpoints: []string{"https://" + g.listener.Addr().String()}, TLS: files, DialTimeout: 5 * time.Second,
+		Log: zerolog.Nop(),
+	})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -18,7 +18,8 @@ func TestRegionServerExample(t *testing.T) {
 		t.Fatal(err)
 	}
 	peer.Own(t, zookeeper)
-	said, err := exec.CommandContext(t.Context(), "go", "-C", "../../../examples/regionserver", "test", "-vet=off", "-v",
+	said, err := exec.CommandContext(t.Context(), "go", "-C", "../../../examples/regionserver", "test",
+		"-vet=off", "-v",
 		"-run", "^TestZooKeeper$", "-zookeeper", zookeeper.Addr()).CombinedOutput()
 	if err != nil || !strings.Contains(string(said), "--- PASS: TestZooKeeper") {
 		t.Errorf("got %v, want that TestZooKeeper passes:\n%s", err, said)

@@ -27,7 +27,8 @@ func TestAcknowledgedWritesSurvive(t *testing.T) {
 	if *seed == 0 {
 		*seed = uint64(time.Now().UnixNano())
 	}
-	t.Logf("repeat the moments with: go -C test test ./faults/crash -run %s -seed=%d -kills=%d", t.Name(), *seed, *kills)
+	t.Logf("repeat the moments with: go -C test test ./faults/crash -run %s -seed=%d -kills=%d", t.Name(), *seed,
+		*kills)
 	random := rand.New(rand.NewPCG(*seed, 0))
 
 	quorum, err := peer.StartQuorum(t.Context(), peer.KindFromEnv(peer.KindHquorum), peer.QuorumOptions{})

@@ -51,7 +51,8 @@ func TestOldDiskOpensNothing(t *testing.T) {
 	restart := func(s *peer.Hquorum, content []byte) {
 		t.Helper()
 		s.Replace(current)
-		err := errors.Join(s.Terminate(20*time.Second), os.WriteFile(s.Option("--secret-file"), content, 0o600), s.Restart())
+		err := errors.Join(s.Terminate(20*time.Second), os.WriteFile(s.Option("--secret-file"), content, 0o600),
+			s.Restart())
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -150,7 +151,8 @@ func (c *credentials) ways(t *testing.T, address string) (open []string) {
 		Certificate: func() (*tls.Certificate, error) { return &c.certificate, nil },
 		KeyNeeded:   func() bool { return false },
 	}
-	for name, trust := range map[string]relay.Trust{"key": {Secret: key}, "certificate": {Secret: key, Members: members}} {
+	for name, trust := range map[string]relay.Trust{"key": {Secret: key},
+		"certificate": {Secret: key, Members: members}} {
 		config, err := trust.QuestionConfig()
 		if err != nil {
 			t.Fatal(err)
