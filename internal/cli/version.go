@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/hquorum/hquorum/internal/base/version"
+	"github.com/hquorum/hquorum/internal/etcd/embedded"
 )
 
 // pseudo matches the commit in a pseudo-version, which go install records for an untagged commit.
@@ -27,7 +28,7 @@ type build struct {
 
 // describeBuild describes this program. It uses commit if the build information has none.
 func describeBuild(commit string) build {
-	b := build{Version: version.Number, Commit: commit, Go: runtime.Version()}
+	b := build{Version: version.Number, Commit: commit, Go: runtime.Version(), Etcd: "v" + embedded.Version}
 	info, ok := debug.ReadBuildInfo()
 	if !ok {
 		return b
@@ -39,11 +40,6 @@ func describeBuild(commit string) build {
 	}
 	if m := pseudo.FindStringSubmatch(info.Main.Version); m != nil {
 		b.Commit = cmp.Or(b.Commit, m[1])
-	}
-	for _, m := range info.Deps {
-		if m.Path == "go.etcd.io/etcd/server/v3" {
-			b.Etcd = m.Version
-		}
 	}
 	return b
 }

@@ -41,7 +41,7 @@ func (d Dir) IsNew() bool { return files.IsNew(d.Etcd()) }
 // RefuseZooKeeper returns an error if d is the directory of a ZooKeeper.
 func (d Dir) RefuseZooKeeper() error {
 	_, err := os.Stat(filepath.Join(d.Path, "version-2"))
-	if err != nil || !d.IsNew() {
+	if found := err == nil; !found || !d.IsNew() {
 		return nil
 	}
 	return fmt.Errorf("%w: %s has the data of a ZooKeeper: name another directory with --data-dir. "+

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 
 	"go.etcd.io/etcd/client/pkg/v3/types"
 	"go.etcd.io/etcd/server/v3/etcdserver/api/membership"
@@ -25,7 +26,7 @@ func IsNew(dir string) bool {
 // Exist reports whether etcd has created anything in dir.
 func Exist(dir string) bool {
 	_, err := os.Stat(filepath.Join(dir, "member"))
-	return !errors.Is(err, os.ErrNotExist)
+	return !errors.Is(err, os.ErrNotExist) && !errors.Is(err, syscall.ENOTDIR)
 }
 
 // DatabaseFile returns the database of the etcd in dir.

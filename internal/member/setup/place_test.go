@@ -43,7 +43,7 @@ func TestSeat(t *testing.T) {
 		if c.wrong != "" {
 			if !errors.Is(err, fault.ErrCluster) || !strings.Contains(err.Error(), c.wrong) ||
 				strings.Contains(err.Error(), "\n") {
-				t.Errorf("%s: got the error %v; want none", name, err)
+				t.Errorf("%s: got %v; want ErrCluster in one line, with %q", name, err, c.wrong)
 			}
 			continue
 		}

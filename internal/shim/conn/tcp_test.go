@@ -124,5 +124,6 @@ func TestGoroutinesOfIdleConnections(t *testing.T) {
 		}
 		time.Sleep(time.Millisecond)
 	}
-	t.Errorf("%d goroutines more for %d connections", more, conns)
+	stacks := make([]byte, 1<<20)
+	t.Errorf("%d goroutines more for %d connections:\n%s", more, conns, stacks[:runtime.Stack(stacks, true)])
 }

@@ -65,7 +65,8 @@ func TestExternalUser(t *testing.T) {
 	}{{"root", "secret", nil}, {"root", "wrong", backend.ErrRefused}, {"nobody", "secret", backend.ErrRefused}} {
 		b, err := backend.External(ctx, backend.ExternalConfig{Endpoints: []string{e.Endpoint()}, User: c.user,
 			Password: c.password, Log: zerolog.Nop()})
-		if !errors.Is(err, c.want) || c.want != nil && (!strings.Contains(err.Error(), "user and password") || strings.Contains(err.Error(), "\n")) {
+		if !errors.Is(err, c.want) || c.want != nil &&
+			(!strings.Contains(err.Error(), "user and password") || strings.Contains(err.Error(), "\n")) {
 			t.Errorf("%s:%s: %v, want %v", c.user, c.password, err, c.want)
 		}
 		if err == nil {
@@ -135,7 +136,8 @@ func TestExternalTLS(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	stranger, err := transport.SelfCert(zap.NewNop(), t.TempDir(), []string{"127.0.0.1:0"}, 1, x509.ExtKeyUsageClientAuth)
+	stranger, err := transport.SelfCert(zap.NewNop(), t.TempDir(), []string{"127.0.0.1:0"}, 1,
+		x509.ExtKeyUsageClientAuth)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -155,7 +157,8 @@ func TestExternalTLS(t *testing.T) {
 	} {
 		b, err := backend.External(t.Context(), backend.ExternalConfig{Endpoints: []string{endpoint}, TLS: c.tls,
 			DialTimeout: time.Second, Log: zerolog.Nop()})
-		if !errors.Is(err, c.want) || err != nil && (!strings.Contains(err.Error(), "certificate") || strings.Contains(err.Error(), "\n")) {
+		if !errors.Is(err, c.want) || err != nil &&
+			(!strings.Contains(err.Error(), "certificate") || strings.Contains(err.Error(), "\n")) {
 			t.Errorf("%s: %v, want %v", name, err, c.want)
 		}
 		if err == nil {
@@ -201,7 +204,8 @@ func terminate(t *testing.T, info transport.TLSInfo, target string) string {
 		t.Fatal(err)
 	}
 	listener, err := tls.Listen("tcp", "127.0.0.1:0", &tls.Config{
-		Certificates: []tls.Certificate{pair}, ClientCAs: pool, ClientAuth: tls.RequireAndVerifyClientCert, NextProtos: []string{"h2"},
+		Certificates: []tls.Certificate{pair}, ClientCAs: pool, ClientAuth: tls.RequireAndVerifyClientCert,
+		NextProtos: []string{"h2"},
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -232,7 +236,8 @@ func TestExternalUnreachable(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer silent.Close()
-	for reason, endpoint := range map[string]string{"connection refused": peer.FreeAddress(t), "does not answer": silent.Addr().String()} {
+	for reason, endpoint := range map[string]string{"connection refused": peer.FreeAddress(t),
+		"does not answer": silent.Addr().String()} {
 		for _, user := range []string{"", "root"} {
 			_, err := backend.External(t.Context(), backend.ExternalConfig{Endpoints: []string{endpoint}, User: user,
 				Password: "x", DialTimeout: 500 * time.Millisecond, Log: zerolog.Nop()})

@@ -87,7 +87,8 @@ func TestRenewedCertificates(t *testing.T) {
 	files := backend.TLS{CA: first.Write(t, dir, "ca.pem")}
 	write := func(ca *certstest.Authority) {
 		own := ca.Issue(t, certstest.Spec{Name: "shim"})
-		files.Cert, files.Key = certstest.Write(t, dir, "cert.pem", own.CertPEM()), certstest.Write(t, dir, "key.pem", own.KeyPEM(t))
+		files.Cert, files.Key = certstest.Write(t, dir, "cert.pem", own.CertPEM()), certstest.Write(t, dir, "key.pem",
+			own.KeyPEM(t))
 	}
 	write(first)
 	b, err := backend.External(t.Context(), backend.ExternalConfig{

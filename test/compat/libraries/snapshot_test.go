@@ -29,7 +29,8 @@ func TestSnapshotOfZooKeeper(t *testing.T) {
 		t.Fatal(err)
 	}
 	peer.Own(t, zookeeper)
-	from := client.Options{Servers: []string{zookeeper.Addr()}, Timeout: 10 * time.Second, CallTimeout: 20 * time.Second}
+	from := client.Options{Servers: []string{zookeeper.Addr()}, Timeout: 10 * time.Second,
+		CallTimeout: 20 * time.Second}
 	admin := from
 	admin.Identities = []client.Identity{{Scheme: "digest", Credentials: []byte("admin:secret")}}
 	s := connect(t, admin)
@@ -46,7 +47,8 @@ func TestSnapshotOfZooKeeper(t *testing.T) {
 	if _, err := s.Set(ctx, "/hbase", []byte("again"), -1); err != nil {
 		t.Fatal(err)
 	}
-	must(t)(s.Create(ctx, "/mine", []byte("x"), []znode.ACL{{Perms: znode.All, ID: znode.ID{Scheme: "auth"}}}, znode.ModePersistent, 0))
+	must(t)(s.Create(ctx, "/mine", []byte("x"), []znode.ACL{{Perms: znode.All, ID: znode.ID{Scheme: "auth"}}},
+		znode.ModePersistent, 0))
 
 	var file bytes.Buffer
 	anyone := connect(t, from)
@@ -75,7 +77,8 @@ func TestSnapshotOfZooKeeper(t *testing.T) {
 	to := admin
 	to.Servers, to.Dial = nil, server.Dial
 	moved := connect(t, to)
-	for _, p := range []znode.Path{"/", "/zookeeper", "/zookeeper/quota", "/hbase", "/hbase/rs", "/jobs", "/jobs/job-0000000002", "/mine"} {
+	for _, p := range []znode.Path{"/", "/zookeeper", "/zookeeper/quota", "/hbase", "/hbase/rs", "/jobs",
+		"/jobs/job-0000000002", "/mine"} {
 		data, want, err := s.Get(ctx, p, false)
 		if err != nil {
 			t.Fatal(err)

@@ -26,13 +26,16 @@ const clusterPath = "/v1/clusters/{cluster}"
 // served is every path and, for those of a cluster, what is behind it.
 var (
 	served = []string{
-		"/v1/state", "/v1/status", "/v1/about", "/v1/rules", "/v1/clusters", "/v1/events", "/v1/sessions", "/v1/watches", "/v1/traffic", "/v1/others",
+		"/v1/state", "/v1/status", "/v1/about", "/v1/rules", "/v1/clusters", "/v1/events", "/v1/sessions",
+		"/v1/watches", "/v1/traffic", "/v1/others",
 		"/v1/members", "/v1/znode", "/v1/tree", "/v1/history", "/v1/diff", "/v1/openapi.json", "/v1/openapi.yaml",
 	}
 	servedOfClusters = []string{
 		"", "/master", "/backup-masters", "/regionservers", "/dead", "/meta", "/tables", "/namespaces", "/replication",
-		"/replication/orphans", "/procedures", "/switches", "/splitwal", "/recovering", "/draining", "/maintenance", "/security",
-		"/groups", "/incident", "/transitions", "/table-locks", "/sizes", "/locate", "/tables/{table}/regions", "/schema", "/schema/{table}", "/anomalies", "/events", "/zkdump",
+		"/replication/orphans", "/procedures", "/switches", "/splitwal", "/recovering", "/draining", "/maintenance",
+		"/security",
+		"/groups", "/incident", "/transitions", "/table-locks", "/sizes", "/locate", "/tables/{table}/regions",
+		"/schema", "/schema/{table}", "/anomalies", "/events", "/zkdump",
 	}
 )
 
@@ -170,20 +173,24 @@ var words = []struct {
 }{
 	{"LookoutState", "phase", []any{lookout.Starting, lookout.Watching, lookout.Gone}},
 	{"Keeping", "availability", []any{hbasemodel.Kept, hbasemodel.Absent, hbasemodel.NotKept}},
-	{"Cluster", "flavour", []any{hbasemodel.Flavour1, hbasemodel.Flavour2, hbasemodel.Flavour3, hbasemodel.FlavourMixed, hbasemodel.FlavourUnknown}},
-	{"Cluster", "access", []any{hbasemodel.AccessOpen, hbasemodel.AccessSecured, hbasemodel.AccessMixed, hbasemodel.AccessUnknown}},
+	{"Cluster", "flavour", []any{hbasemodel.Flavour1, hbasemodel.Flavour2, hbasemodel.Flavour3, hbasemodel.FlavourMixed,
+		hbasemodel.FlavourUnknown}},
+	{"Cluster", "access", []any{hbasemodel.AccessOpen, hbasemodel.AccessSecured, hbasemodel.AccessMixed,
+		hbasemodel.AccessUnknown}},
 	{"Leaver", "role", []any{hbasemodel.RoleMaster, hbasemodel.RoleBackupMaster, hbasemodel.RoleRegionServer}},
 	{"Leaver", "cause", causes},
 	{"Leaver", "connection", []any{hbasemodel.ConnectionOpen, hbasemodel.ConnectionEnded}},
 	{"Term", "cause", causes},
-	{"Session", "role", []any{hbasemodel.RoleMaster, hbasemodel.RoleBackupMaster, hbasemodel.RoleRegionServer, hbasemodel.RoleTool, hbasemodel.RoleClient}},
+	{"Session", "role", []any{hbasemodel.RoleMaster, hbasemodel.RoleBackupMaster, hbasemodel.RoleRegionServer,
+		hbasemodel.RoleTool, hbasemodel.RoleClient}},
 	{"Anomaly", "severity", severities},
 	{"Rule", "severity", severities},
 	{"About", "kind", []any{"hquorum", "zookeeper"}},
 	{"Place", "liveness", []any{locate.Unknown, locate.Live, locate.Gone}},
 	{"Left", "cause", causes},
 	{"LookoutChange", "cause", causes},
-	{"LookoutChange", "kind", []any{hbasemodel.ZnodeCreated, hbasemodel.ZnodeDeleted, hbasemodel.DataSet, hbasemodel.ACLSet}},
+	{"LookoutChange", "kind", []any{hbasemodel.ZnodeCreated, hbasemodel.ZnodeDeleted, hbasemodel.DataSet,
+		hbasemodel.ACLSet}},
 }
 
 var (
@@ -199,13 +206,15 @@ func TestSchemasSayWhatThereIs(t *testing.T) {
 	doc := document(t, api.Handler(apitest.Watched(t, apitest.Furnished()), api.Options{}), "/v1/openapi.json")
 	schema := doc.Components.Schemas["ListRegionServer"].Value
 	rows := schema.Properties["rows"].Value.Items.Value
-	for name, kind := range map[string]string{"server": "string", "session": "string", "draining": "boolean", "since": "string", "origin": "object"} {
+	for name, kind := range map[string]string{"server": "string", "session": "string", "draining": "boolean",
+		"since": "string", "origin": "object"} {
 		if p := rows.Properties[name]; p == nil || !p.Value.Type.Is(kind) {
 			t.Errorf("%s of a region server is not described as a %s", name, kind)
 		}
 	}
 	for _, w := range words {
-		if p := doc.Components.Schemas[w.schema].Value.Properties[w.property]; p == nil || fmt.Sprint(p.Value.Enum) != fmt.Sprint(w.one) {
+		if p := doc.Components.Schemas[w.schema].Value.Properties[w.property]; p == nil ||
+			fmt.Sprint(p.Value.Enum) != fmt.Sprint(w.one) {
 			t.Errorf("%s of %s is not one of %v", w.property, w.schema, w.one)
 		}
 	}

@@ -115,7 +115,8 @@ func lookups(ts *testscript.TestScript, m1, rs1 *zk.Conn, how string) {
 	info := payload.RegionServerInfo{Version: &payload.VersionInfo{Version: "2.4.18"}}
 	makeZnode(ts, rs1, "/hbase/rs/"+meta.String(), payload.Encode("regionserver:1", info), zk.FlagEphemeral)
 	for path, m := range map[string]payload.Encodable{
-		"/hbase/meta-region-server": payload.MetaRegionServer{Server: meta, State: payload.RegionOpen}, "/hbase/master": payload.Master{Server: active},
+		"/hbase/meta-region-server": payload.MetaRegionServer{Server: meta, State: payload.RegionOpen},
+		"/hbase/master":             payload.Master{Server: active},
 	} {
 		_, err := m1.Set(path, payload.Encode("master:16000", m), -1)
 		ts.Check(err)
@@ -145,14 +146,16 @@ func up(ts *testscript.TestScript, all clients, port string) {
 	write("m2", "backup-masters/"+backup, payload.Master{Server: server(backup), InfoPort: 16010}, zk.FlagEphemeral)
 	write("rs1", "rs/"+regionServer, info, zk.FlagEphemeral)
 	write("rs2", "rs/"+other, info, zk.FlagEphemeral)
-	write("m1", "meta-region-server", payload.MetaRegionServer{Server: server(regionServer), State: payload.RegionOpen}, 0)
+	write("m1", "meta-region-server", payload.MetaRegionServer{Server: server(regionServer),
+		State: payload.RegionOpen}, 0)
 	write("m1", "table/orders", payload.Table{State: payload.TableEnabled}, 0)
 	write("m1", "namespace/default", payload.Namespace{Name: "default"}, 0)
 	write("m1", "balancer", payload.Switch{On: false}, 0)
 	write("m1", "replication/peers/1/peer-state", payload.ReplicationState{State: payload.PeerEnabled}, 0)
 	_, err := all["m1"].Set("/hbase/replication/peers/1", []byte("other:2181:/hbase"), -1)
 	ts.Check(err)
-	makeZnode(ts, all["m1"], "/hbase/replication/rs/"+regionServer+"/gone/"+strings.ReplaceAll(regionServer, ",", "%2C")+".1772359300000", nil, 0)
+	makeZnode(ts, all["m1"], "/hbase/replication/rs/"+regionServer+"/gone/"+strings.ReplaceAll(regionServer, ",",
+		"%2C")+".1772359300000", nil, 0)
 	makeZnode(ts, all["m1"], "/hbase/online-snapshot/acquired", nil, 0)
 }
 

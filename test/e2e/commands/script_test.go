@@ -41,7 +41,8 @@ func TestScripts(t *testing.T) {
 		},
 		Cmds: map[string]func(*testscript.TestScript, bool, []string){
 			"await": await, "4lw": fourLetterWord, "oneline": oneLine, "seed": seedZxid, "term": term,
-			"hbase": hbase, "until": until, "json": inJSON, "get": get, "mute": mute, "certificates": certificates(t), "realm": realm(t),
+			"hbase": hbase, "until": until, "json": inJSON, "get": get, "mute": mute, "certificates": certificates(t),
+			"realm": realm(t),
 		},
 	})
 }

@@ -162,7 +162,7 @@ func (c *credentials) ways(t *testing.T, address string) (open []string) {
 			open = append(open, name)
 		}
 	}
-	raft := &tls.Config{Certificates: []tls.Certificate{c.certificate}, InsecureSkipVerify: true} //nolint:gosec // as above
+	raft := &tls.Config{Certificates: []tls.Certificate{c.certificate}, InsecureSkipVerify: true}
 	if answers(address, "/members", raft) {
 		open = append(open, "raft")
 	}
