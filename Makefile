@@ -40,7 +40,7 @@ test-slow: ## what CI runs after make test: all other real peers, more simulated
 	@test/tools/stages test-rest+test-meanwhile test-race
 
 RELEASE_TESTS := test-packages test-kubernetes test-upgrade test-disks test-flips test-install test-hdfs test-doctor \
-  test-stack deploy-lint
+  test-stack test-copies deploy-lint
 .PHONY: test-all
 test-all: ## what CI leaves out, with a fresh seed unless SEED is given; takes hours and needs root
 	@seed=$(if $(filter file,$(origin SEED)),$$((RANDOM * 32768 + RANDOM + 1)),$(SEED)); \
@@ -151,6 +151,11 @@ FLIPS ?= 1000
 .PHONY: test-flips
 test-flips: build ## flips bits in the files of one server and of one member of three, or cuts them short: FLIPS=1000 SEED=1
 	HQUORUM_BIN=$(CURDIR)/bin/hquorum go -C test test -count 1 -timeout 0 -parallel 4 ./faults/disks -run TestFlips -v -seed $(SEED) -flips $(FLIPS) | $(FILTER)
+
+COPIES ?= 200
+.PHONY: test-copies
+test-copies: build ## copies, restores and wipes the disks of three members in random orders: COPIES=200 SEED=1
+	HQUORUM_BIN=$(CURDIR)/bin/hquorum go -C test test -count 1 -timeout 0 -parallel 4 ./faults/copies -v -seed $(SEED) -rounds $(COPIES) | $(FILTER)
 
 CUTS ?= 12
 .PHONY: test-disks

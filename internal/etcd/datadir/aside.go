@@ -11,11 +11,14 @@ import (
 	"github.com/hquorum/hquorum/internal/shim/journal/journalfile"
 )
 
+// derived names what a server derives from etcd's data in its data directory.
+var derived = []string{"ZXID", journalfile.Link, "history"}
+
 // Discard deletes data that is neverElected or unused. It removes etcd's files last and atomically, so a crash leaves
 // all of them or none.
 func Discard(dataDir string) error {
 	trash := filepath.Join(dataDir, "discarded")
-	for _, name := range []string{"discarded", "ZXID", journalfile.Link, "history"} {
+	for _, name := range append([]string{"discarded"}, derived...) {
 		if err := os.RemoveAll(filepath.Join(dataDir, name)); err != nil {
 			return fault.Dir(dataDir, err)
 		}

@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/hquorum/hquorum/internal/etcd/files"
 	"github.com/hquorum/hquorum/internal/etcd/keyspace"
@@ -16,6 +17,11 @@ import (
 type Summary struct {
 	Quorum, Member string
 	Members        []founding.Member
+	Removed        []string // IDs
+	Past           *founding.Past
+	// Committed is the index up to which etcd will replay its WAL. Written is when that was last written.
+	Committed uint64
+	Written   time.Time
 	// NeverElected means that the quorum never held an election, so this member has promised nothing.
 	NeverElected bool
 	// Unused means that this is the quorum's only member, and that no client has written to its tree.
@@ -25,6 +31,9 @@ type Summary struct {
 func (d Dir) summarize(f *files.Files) *Summary {
 	s := &Summary{Members: f.Members(), NeverElected: f.NeverElected(), Unused: !d.Alone && d.isUnused(f)}
 	s.Quorum, s.Member = f.IDs()
+	s.Removed, s.Committed, s.Written = f.Removed(), f.Committed(), f.Written()
+	generations := f.Key(keyspace.Generations)
+	s.Past = founding.DecodePast(generations.Value, generations.Modified, f.Revision())
 	return s
 }
 
@@ -33,7 +42,7 @@ func (d Dir) summarize(f *files.Files) *Summary {
 func (d Dir) isUnused(f *files.Files) bool {
 	return f.Settled() && !slices.ContainsFunc(f.Keys(), func(k files.Key) bool {
 		key, ours := strings.CutPrefix(k.Name, cmp.Or(d.Prefix, keyspace.DefaultPrefix))
-		return !ours || !isBuiltIn(key, k.Value)
+		return k.Name != keyspace.Generations && (!ours || !isBuiltIn(key, k.Value))
 	})
 }
 

@@ -38,7 +38,10 @@ func (s *Server) Member(id string) *founding.Member {
 }
 
 // Removed reports whether this member has learned of its own removal.
-func (s *Server) Removed() bool { return s.server.IsIDRemoved(uint64(s.server.MemberID())) }
+func (s *Server) Removed() bool { return s.HasRemoved(s.ID()) }
+
+// HasRemoved reports whether this member has learned of a member's removal.
+func (s *Server) HasRemoved(id string) bool { return s.server.IsIDRemoved(parseID(id)) }
 
 // AddLearner adds a member without a vote.
 func (s *Server) AddLearner(ctx context.Context, id, url string) error {

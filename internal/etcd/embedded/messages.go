@@ -67,3 +67,6 @@ const (
 	ClusterIDHeader = "X-Etcd-Cluster-ID"
 	peerURLsHeader  = "X-PeerURLs"
 )
+
+// contradictions are in raft's panics when a leader contradicts what a member has on its disk.
+var contradictions = []string{"Was the raft log corrupted, truncated, or lost?", "conflict with committed entry"}

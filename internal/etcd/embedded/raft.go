@@ -3,11 +3,13 @@ package embedded
 import (
 	"context"
 	"net/http"
+	"slices"
 	"strings"
 
 	"github.com/coreos/go-semver/semver"
 	"go.etcd.io/etcd/api/v3/version"
 	"go.etcd.io/etcd/server/v3/etcdserver/api/etcdhttp"
+	"go.etcd.io/etcd/server/v3/etcdserver/api/rafthttp"
 	"go.etcd.io/raft/v3/raftpb"
 )
 
@@ -74,4 +76,17 @@ func Caller(r *http.Request) (url, quorum string) {
 func (s *Server) Upgraded() bool {
 	on, own := s.server.ClusterVersion(), semver.New(version.Version)
 	return on != nil && (on.Major > own.Major || on.Major == own.Major && on.Minor >= own.Minor)
+}
+
+// CarriesRaft reports whether a request sends or fetches raft's messages.
+func CarriesRaft(r *http.Request) bool {
+	return strings.HasPrefix(r.URL.Path, rafthttp.RaftPrefix) && r.URL.Path != rafthttp.ProbingPrefix
+}
+
+// Contradicted reports whether the server has crashed because its log is not what the leader knows it to be.
+func (s *Server) Contradicted() bool {
+	why := s.crashes.why()
+	return why != nil && slices.ContainsFunc(contradictions, func(text string) bool {
+		return strings.Contains(why.Error(), text)
+	})
 }

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"syscall"
+	"time"
 
 	"go.etcd.io/etcd/client/pkg/v3/types"
 	"go.etcd.io/etcd/server/v3/etcdserver/api/membership"
@@ -39,11 +40,19 @@ type Key struct {
 	Modified, Lease int64
 }
 
+// Key returns a key of the database, or the zero Key.
+func (f *Files) Key(name string) Key {
+	if r := f.db.keys[name]; r != nil {
+		return Key{name, r.value, int64(r.main), int64(r.lease)}
+	}
+	return Key{}
+}
+
 // Keys returns the keys that exist, sorted by name. It does not see writes that are only in the WAL.
 func (f *Files) Keys() []Key {
 	keys := make([]Key, 0, len(f.db.keys))
-	for name, r := range f.db.keys {
-		keys = append(keys, Key{name, r.value, int64(r.main), int64(r.lease)})
+	for name := range f.db.keys {
+		keys = append(keys, f.Key(name))
 	}
 	slices.SortFunc(keys, func(a, b Key) int { return strings.Compare(a.Name, b.Name) })
 	return keys
@@ -103,4 +112,38 @@ func (e raftEntry) removes(id uint64) bool {
 	var change raftpb.ConfChange
 	return e.kind == raftpb.EntryConfChange && proto.Unmarshal(e.data, &change) == nil &&
 		change.GetType() == raftpb.ConfChangeRemoveNode && change.GetNodeId() == id
+}
+
+// Revision returns the revision of the database.
+func (f *Files) Revision() int64 {
+	if len(f.db.revisions) == 0 {
+		return 1
+	}
+	return int64(f.db.revisions[len(f.db.revisions)-1].main)
+}
+
+// Committed returns the index up to which etcd will replay its WAL without asking another member. It is 0 if the
+// database has all these entries.
+func (f *Files) Committed() uint64 {
+	if index := min(f.log.commit, f.log.lastIndex()); index > f.db.applied.index {
+		return index
+	}
+	return 0
+}
+
+// Written returns when the WAL was last written.
+func (f *Files) Written() time.Time {
+	info, err := os.Stat(f.log.lastFile)
+	if err != nil {
+		return time.Time{}
+	}
+	return info.ModTime().UTC().Truncate(time.Second)
+}
+
+// Removed returns the IDs of the members that the database knows to be removed.
+func (f *Files) Removed() (ids []string) {
+	for _, id := range slices.Sorted(maps.Keys(f.db.removed)) {
+		ids = append(ids, types.ID(id).String())
+	}
+	return ids
 }

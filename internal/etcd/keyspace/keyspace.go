@@ -23,3 +23,6 @@ func Verify(ctx context.Context, kv pb.KVClient, cluster uint64, prefix string) 
 	_, err = checksum.Verify(ctx, st, nil)
 	return err
 }
+
+// Generations is the key in which members keep their quorum's generations. It is outside of every prefix.
+const Generations = "hquorum generations"

@@ -41,6 +41,8 @@ const (
 	// listenTimeout is how long a server without a list waits for calls from former peers, which call ten times a
 	// second.
 	listenTimeout = 1500 * time.Millisecond
+	// callTimeout is that time for servers with a list.
+	callTimeout = 400 * time.Millisecond
 	// lagTimeout is how long a member may take to learn that another one was added.
 	lagTimeout = 3 * time.Second
 	// silenceTimeout is how long a server with --initial-cluster waits for a server that may exist, but does not
@@ -67,6 +69,10 @@ func ForEmpty(self *Greeting, others []Reply) Step {
 		return wait("%s contacted this server as a member, so it founds no quorum of its own: "+
 			"replace it there (hquorum member remove, hquorum member add), or mount its data directory", names(callers))
 	}
+	if called := filter(others, func(r Reply) bool { return r.Greeting != nil && r.Called }); len(called) > 0 {
+		return wait("%s belongs to a quorum that still calls it, so these servers found none of their own: "+
+			"list that quorum's members, or stop them", names(called))
+	}
 	if self.Static {
 		return foundByMajority(self, others)
 	}
@@ -80,7 +86,7 @@ func foundWithAll(self *Greeting, others []Reply) Step {
 	if missing := filter(others, func(r Reply) bool { return !r.isEmptyPeerOf(self) }); len(missing) > 0 {
 		return wait("all %d members must meet to found the quorum, but %s", len(self.List), obstacles(self, missing))
 	}
-	return foundIfFirst(self, others, 0)
+	return foundIfFirst(self, others, callTimeout)
 }
 
 // foundByMajority is the rule for --initial-cluster, which names all members from the start.
@@ -172,7 +178,8 @@ func (g *Greeting) hasMember(id string) bool {
 
 func seekAdmission(self *Greeting, serving []Reply) Step {
 	if sponsors := filter(serving, func(r Reply) bool { return !r.Old && r.Votes() }); len(sponsors) > 0 {
-		return Step{Action: Ask, From: sponsors[0]}
+		listing := slices.IndexFunc(sponsors, func(r Reply) bool { return slices.Contains(r.List, self.Own()) })
+		return Step{Action: Ask, From: sponsors[max(listing, 0)]}
 	}
 	return wait("no member can admit %s yet: upgrade %s to this release", self.Name, names(serving))
 }

@@ -21,6 +21,8 @@ type Greeting struct {
 	Etcd string `json:"etcd"` // etcd's version
 	// ID is etcd's member ID. An empty server picks a new one at each attempt to start.
 	ID string `json:"id"`
+	// Process is random. It tells two servers with the same data from one server under two addresses.
+	Process string `json:"process,omitempty"`
 	// List holds the server's configured member addresses, sorted. Label is its --initial-cluster-token.
 	List  []string `json:"list,omitempty"`
 	Label string   `json:"label,omitempty"`
@@ -30,6 +32,8 @@ type Greeting struct {
 	Certified bool `json:"certified,omitempty"`
 	// Former means that the server has lost or set aside its data, which may still exist elsewhere.
 	Former bool `json:"former,omitempty"`
+	// Called means that the server is empty, and that a quorum outside its list calls it as a member.
+	Called bool `json:"called,omitempty"`
 	// Replaced says why this process has set its data aside, or is waiting to: "its data is damaged: …".
 	Replaced string `json:"replaced,omitempty"`
 	// Lost is set if the data that it has set aside had writes that the quorum lacks.
@@ -38,6 +42,14 @@ type Greeting struct {
 	// Quorum is the identity of the quorum whose data the server has. It is empty for an empty server.
 	Quorum  string   `json:"quorum,omitempty"`
 	Members []Member `json:"members,omitempty"`
+	// Removed has the IDs of members that the quorum has removed.
+	Removed []string `json:"removed,omitempty"`
+	// Past is nil in releases before 1.2.0. Written is when the data was last written, as far as the server knows.
+	Past    *Past     `json:"past,omitempty"`
+	Written time.Time `json:"-"`
+	// Runs means that the server's etcd is running, or about to. Replays means that Past does not cover its WAL yet.
+	Runs    bool `json:"runs,omitempty"`
+	Replays bool `json:"replays,omitempty"`
 	// Token is set until the quorum has elected its first leader, because the other founders need it.
 	Token string `json:"token,omitempty"`
 	// Serves means that the server's etcd is running and has a leader.

@@ -60,8 +60,14 @@ func Leaderless(self *Greeting, others []Reply) string {
 			"survive` on the one that stopped last, and empty the data directories of the others",
 			self.option(), names(moved))
 	}
+	if forked := filter(kin(self, others), func(r Reply) bool { return self.Past.Forks(r.Past) }); len(forked) > 0 {
+		return fmt.Sprintf(needsMajority+"%d members with the same past, but the data of %s contradicts this "+
+			"member's, because a disk was rolled back; start the other members, or stop all of them and run `hquorum "+
+			"member survive` on the one whose data you want", self.Voters()/2+1, names(forked))
+	}
 	missing := filter(others, func(r Reply) bool {
-		return self.memberAt(r.Address) != nil && (!r.HasData() || r.Quorum != self.Quorum)
+		m := self.memberAt(r.Address)
+		return m != nil && m.ID != self.ID && (!r.HasData() || r.Quorum != self.Quorum)
 	})
 	if len(missing) == 0 {
 		return "the members are electing a leader"
@@ -79,17 +85,6 @@ const needsMajority = "the quorum needs "
 
 // LacksMajority reports whether a reason from Leaderless says that too many members are missing.
 func LacksMajority(reason string) bool { return strings.HasPrefix(reason, needsMajority) }
-
-// Replaceable returns the reason why a damaged member may not replace itself yet, or "". The others must be a
-// majority that serves without it, so that its data is certainly no longer needed.
-func Replaceable(self *Greeting, others []Reply) string {
-	serving := filter(others, func(r Reply) bool { return r.HasData() && r.Serves && r.Votes() })
-	if len(quorums(serving)) == 1 && 2*len(serving) > serving[0].Voters() {
-		return ""
-	}
-	return fmt.Sprintf("%s will replace itself as soon as the other members are a healthy majority, but %s",
-		self.Name, describe(others))
-}
 
 // quorums returns the distinct quorum identities of holders, in order of appearance.
 func quorums(holders []Reply) (all []string) {

@@ -1,6 +1,8 @@
 package founding
 
-import "testing"
+import (
+	"testing"
+)
 
 // trio returns the greeting of member a, in a quorum whose members have these schemes.
 func trio(a, b string) *Greeting {

@@ -58,6 +58,7 @@ func TestEmptyServerSaysWhy(t *testing.T) {
 
 func TestMemberSaysWhy(t *testing.T) {
 	whole := func(i int) *Greeting { return server(i, "q", 0, 1, 2) }
+	replaceable := func(self *Greeting, others []Reply) string { return Replaceable(self, others, Retirement{}) }
 	renumbered := func(g *Greeting) {
 		for i := range g.Members {
 			g.Members[i].URLs = []string{"https://old:1"}
@@ -75,8 +76,8 @@ func TestMemberSaysWhy(t *testing.T) {
 		{Yield, server(0, "r", 0), whole(1), nil, "separate quorums"},
 		{Yield, server(0, "r", 0), server(1, "s", 1).with(serves), nil, ""},
 		{Yield, whole(0), server(1, "s", 1).with(serves), nil, ""},
-		{Replaceable, server(0, ""), whole(1).with(serves), whole(2).with(serves), ""},
-		{Replaceable, server(0, ""), whole(1).with(serves), nil, "but b serves, and c:1 does not answer"},
+		{replaceable, server(0, ""), whole(1).with(serves), whole(2).with(serves), ""},
+		{replaceable, server(0, ""), whole(1).with(serves), nil, "but b serves, and c:1 does not answer"},
 	} {
 		if got := c.judge(c.self, replies(c.b, c.c)); !strings.Contains(got, c.want) || (got == "") != (c.want == "") {
 			t.Errorf("case %d: got %q, want %q", i, got, c.want)

@@ -58,6 +58,9 @@ func Survive(ctx context.Context, c Config) (err error) {
 	if _, err := c.Dir.Prepare(); err != nil {
 		return err
 	}
+	if err := c.Dir.Reinstate(); err != nil {
+		return err
+	}
 	config := c.etcdConfig(nil, nil)
 	config.Survive = true
 	e, err := embedded.Start(ctx, config)

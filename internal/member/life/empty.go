@@ -64,10 +64,9 @@ func (m *member) awaitStep(ctx context.Context) (founding.Step, error) {
 
 func (m *member) nextStep(ctx context.Context) (founding.Step, []founding.Reply) {
 	self := m.Greeting()
-	var callers []string
-	if len(self.List) == 1 { // only callers can reveal that this server was a member
-		callers = m.port.CallersSince(time.Time{})
-	}
+	callers := m.callers(self)
+	self.Called = len(callers) > 0
+	m.stored.Store(self)
 	others := m.peers.GreetAll(ctx, m.othersOf(self, callers...))
 	return founding.ForEmpty(self, others), others
 }
@@ -92,7 +91,7 @@ func (m *member) follow(step founding.Step) error {
 	}
 	m.cluster.Members, m.cluster.URLs, m.cluster.Token = cluster, cluster[m.own.Name], g.Token
 	m.cluster.Join = step.Action == founding.Join
-	g.Former = false
+	g.Former, g.Called = false, false
 	m.stored.Store(&g)
 	return nil
 }

@@ -16,15 +16,24 @@ func (m *member) hold() {
 	g := &founding.Greeting{
 		Name: m.own.Name, URL: m.own.Advertise[0].String(), Etcd: version.Version, ID: reconfig.NewID(),
 		List: m.own.Addresses(), Static: !m.own.Listed, Certified: m.own.Listed,
-		Former: m.damage != "" || m.data == nil && m.Dir.HadData(),
+		Process: m.process, Former: m.data == nil && (m.retired != nil || m.Dir.HadData()),
+		Replaced: m.replaced.Reason, Lost: m.replaced.Lost,
 	}
 	if g.Static {
 		g.Label = m.Member.Label()
 	}
 	if m.data != nil {
 		g.ID, g.Quorum, g.Members = m.data.Member, m.data.Quorum, m.data.Members
+		g.Removed, g.Past, g.Written, g.Replays = m.data.Removed, m.data.Past, m.data.Written, true
 	}
 	m.stored.Store(g)
+}
+
+// claim tells the others whether this member is about to start its etcd.
+func (m *member) claim(runs bool) {
+	g := *m.stored.Load()
+	g.Runs = runs
+	m.stored.Store(&g)
 }
 
 // Greeting implements poll.Quorum.
@@ -34,7 +43,15 @@ func (m *member) Greeting() *founding.Greeting {
 	if e == nil {
 		return &g
 	}
-	g.ID, g.Quorum = e.ID(), e.Quorum()
+	g.ID, g.Quorum, g.Runs = e.ID(), e.Quorum(), true
+	if g.Past, g.Replays = m.past.Load().Past(); m.served.Load() {
+		g.Written = time.Now().UTC().Truncate(time.Second)
+	}
+	for _, known := range g.Members {
+		if e.HasRemoved(known.ID) {
+			g.Removed = append(slices.Clip(g.Removed), known.ID)
+		}
+	}
 	if members := e.Members(); len(members) > 0 { // a joining member does not know them yet
 		g.Members = members
 	}
@@ -72,12 +89,26 @@ func (m *member) greetAtStart(ctx context.Context, self *founding.Greeting) []fo
 	return m.peers.GreetAll(ctx, m.othersOf(self))
 }
 
+// callers returns the peer URLs of the servers outside the list that have called this empty server as a member.
+func (m *member) callers(self *founding.Greeting) []string {
+	since := time.Now().Add(-callerTimeout)
+	switch {
+	case self.Static && len(self.List) > 1:
+		return nil
+	case len(self.List) == 1: // nothing else could ever reveal that it was a member
+		since = time.Time{}
+	}
+	return slices.DeleteFunc(m.port.CallersSince(since), func(url string) bool {
+		return slices.Contains(self.List, founding.Address(url))
+	})
+}
+
 // othersOf returns one peer URL for each other server: the members in self, the configured servers, and those in
-// more.
+// more. A member of several that has a new address also greets its former one.
 func (m *member) othersOf(self *founding.Greeting, more ...string) []string {
 	var urls []string
 	for _, known := range self.Members {
-		if known.ID != self.ID {
+		if known.ID != self.ID || len(self.Members) > 1 && !self.Seated() {
 			urls = append(urls, known.URLs[0])
 		}
 	}

@@ -7,22 +7,22 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/etcd/datadir"
 	"github.com/hquorum/hquorum/internal/etcd/embedded"
 	"github.com/hquorum/hquorum/internal/etcd/fault"
 	"github.com/hquorum/hquorum/internal/etcd/files"
 	"github.com/hquorum/hquorum/internal/member/founding"
+	"github.com/hquorum/hquorum/internal/member/roster"
 )
 
 // A member goes through these states. Each is a method that returns the next one, and any of them may fail.
 //
 //	check ──► decide ──► start ──► awaitLeader ──► serving ──► stopped
-//	  │ ▲       ▲          │            │
-//	  │ └───────┼──────────┴────────────┘ the quorum did not form
-//	  ▼         │
-//	replace ────┘ the data is damaged
+//	 │  ▲      │  ▲        │            │
+//	 │  └──────┴──┼────────┴────────────┘ the quorum did not form, or this member must give way
+//	 ▼            │
+//	replace ──────┘ the data is damaged, or does not belong to the quorum
 //
-// A member that finds damage while it serves stops with fault.ErrRestart, and its next process begins with check.
+// A member that finds that out while it serves stops with fault.ErrRestart, and its next process begins with check.
 type state func(context.Context) (state, error)
 
 const (
@@ -46,37 +46,35 @@ func (m *member) live(ctx context.Context) (err error) {
 // check examines the data, and opens the peer port, at which the member answers greetings from then on.
 func (m *member) check(context.Context) (_ state, err error) {
 	m.detach()
-	if m.data, m.damage, err = m.examine(); err != nil {
+	if err := m.examine(); err != nil {
 		return nil, err
 	}
 	m.hold()
 	if err := m.openPort(); err != nil {
 		return nil, err
 	}
-	if m.damage != "" {
+	if m.retired != nil && m.data == nil {
 		return m.replace, nil
 	}
 	return m.decide, nil
 }
 
-// replace sets damaged data aside as soon as the others can do without it.
+// replace sets the data aside as soon as the others can do without it. Until then the member stays up, and says why.
 func (m *member) replace(ctx context.Context) (state, error) {
+	why := *m.retired
+	if why.Removed && m.Waiting == nil { // nobody would learn why it waits
+		return nil, m.removedError()
+	}
 	err := m.await(ctx, func(self *founding.Greeting, others []founding.Reply) string {
-		if reason := founding.Replaceable(self, others); reason != "" {
-			return m.damage + "; " + reason
+		if reason := founding.Replaceable(self, others, why); reason != "" {
+			return why.Reason + "; " + reason
 		}
 		return ""
 	})
-	if err != nil {
-		return nil, err
+	if err == nil {
+		err = m.setAside()
 	}
-	aside, err := datadir.SetAside(m.Dir.Path)
-	if err != nil {
-		return nil, err
-	}
-	m.Log.Warn().Msgf("%s. This member replaces itself with a copy from the others, and keeps its old data "+
-		"in %s: check the disk, and then delete that directory", m.damage, aside)
-	return m.decide, nil
+	return m.decide, err
 }
 
 // decide greets the others until a member with data may start, or an empty server may found or join a quorum.
@@ -84,7 +82,7 @@ func (m *member) decide(ctx context.Context) (state, error) {
 	m.cluster = m.configuredCluster()
 	switch {
 	case m.data != nil:
-		return m.start, m.await(ctx, founding.Conflict)
+		return m.prove, nil
 	case m.discovers(): // etcd finds the others
 		return m.start, nil
 	}
@@ -93,6 +91,43 @@ func (m *member) decide(ctx context.Context) (state, error) {
 		return nil, err
 	}
 	return m.start, m.follow(step)
+}
+
+// prove is one round of decide for a member with data. Raft does not see the data before it is shown to belong.
+func (m *member) prove(ctx context.Context) (state, error) {
+	self := m.Greeting()
+	s := founding.Standing{Wait: founding.Strayed(self, roster.ThisMachine().Among)}
+	var others []founding.Reply
+	if s.Wait == "" {
+		others = m.greetAtStart(ctx, self)
+		s = m.standing(self, others)
+		s.Wait = cmp.Or(founding.Conflict(self, others), s.Wait)
+	}
+	if s == (founding.Standing{}) && m.retired != nil &&
+		founding.Leaderful(self, others) { // raft would refuse it again
+		if s.Wait = founding.Replaceable(self, others, *m.retired); s.Wait != "" {
+			s.Wait = m.retired.Reason + "; " + s.Wait
+		} else {
+			s.Retire = &founding.Retirement{Reason: m.retired.Reason}
+		}
+	}
+	switch {
+	case ctx.Err() != nil:
+		return nil, m.waiting.pause(ctx)
+	case s.Retire != nil:
+		return m.check, m.Dir.Retire(*s.Retire)
+	case s.Wait != "":
+		m.claim(false)
+		m.waiting.report(s.Wait)
+		return m.prove, m.waiting.pause(ctx)
+	}
+	if m.claim(true); !self.Seated() && !self.Runs { // of two copies that claim at once, at least one sees the other
+		return m.prove, nil
+	}
+	if m.retired != nil {
+		return m.start, m.Dir.Reinstate()
+	}
+	return m.start, nil
 }
 
 // start starts etcd, and lets the other members' etcds reach it.
@@ -117,25 +152,43 @@ func (m *member) start(ctx context.Context) (state, error) {
 // awaitLeader waits until etcd serves requests, and meanwhile reports why it does not.
 func (m *member) awaitLeader(ctx context.Context) (state, error) {
 	e, began := m.etcd.Load(), time.Now()
+	var s founding.Standing
 	gaveUp, err := m.whileUnready(ctx, func(self *founding.Greeting, others []founding.Reply) (giveUp bool) {
+		if m.data != nil {
+			if s = m.standing(self, others); s != (founding.Standing{}) {
+				return true
+			}
+		}
 		m.waiting.report(founding.Leaderless(self, others))
 		return self.Token != "" && len(self.List) > 1 && time.Since(began) > foundingTimeout
 	})
 	switch {
+	case gaveUp && s.Retire != nil:
+		return m.check, cmp.Or(m.closeEtcd(), m.Dir.Retire(*s.Retire))
 	case gaveUp:
-		return m.check, e.Close()
+		return m.check, m.closeEtcd()
 	case err == nil:
-		return nil, nil // it serves
-	case errors.Is(err, embedded.ErrStopped) && m.changes.Removed():
-		err = m.removedError()
+		m.served.Store(true)
+		return nil, nil
+	case ctx.Err() == nil:
+		if err = cmp.Or(m.retireIfRefused(e), err); errors.Is(err, fault.ErrRemoved) {
+			return m.check, m.closeEtcd()
+		}
 	}
-	return nil, errors.Join(err, e.Close())
+	return nil, errors.Join(err, m.closeEtcd())
 }
 
 // serving acts on a round of greetings while the member serves.
 func (m *member) serving(self *founding.Greeting, others []founding.Reply) {
-	if reason := founding.Yield(self, others); reason != "" {
-		m.yielded.Set(fmt.Errorf("%w: %s", fault.ErrCluster, reason))
+	var end error
+	s := founding.Judge(self, others)
+	if reason := cmp.Or(founding.Yield(self, others), s.Wait); reason != "" {
+		end = fmt.Errorf("%w: %s", fault.ErrCluster, reason)
+	} else if s.Retire != nil {
+		end = m.retire(*s.Retire)
+	}
+	if end != nil {
+		m.yielded.Set(end)
 		m.etcd.Load().Stop()
 		return
 	}
@@ -145,9 +198,26 @@ func (m *member) serving(self *founding.Greeting, others []founding.Reply) {
 
 // AwaitVote waits until a member of a list is a voter. If the quorum has stored nothing yet, it also waits until a
 // majority of the list are voters. So a ready member counts towards the majority, and the first write is never on one
-// disk only.
+// disk only. Then any member begins a generation, before its first client can write.
 func (s *Server) AwaitVote(ctx context.Context) error {
-	for m := s.member; m != nil && m.own.Listed; {
+	if s.member == nil {
+		return nil
+	}
+	if err := s.awaitVote(ctx); err != nil {
+		return err
+	}
+	past := s.member.past.Load()
+	if err := past.Begin(ctx); errors.Is(err, embedded.ErrStopped) {
+		return s.Err()
+	} else if err != nil {
+		return fmt.Errorf("the quorum has lost its leader: %w", err)
+	}
+	s.running.Go(func() { past.Lead(s.ctx) })
+	return nil
+}
+
+func (s *Server) awaitVote(ctx context.Context) error {
+	for m := s.member; m.own.Listed; {
 		switch self := m.Greeting(); {
 		case !self.Votes():
 			m.waiting.report("this member is receiving the quorum's data, and will then get its vote")
@@ -170,14 +240,16 @@ func (s *Server) AwaitVote(ctx context.Context) error {
 
 // Err says why etcd has stopped. It may ask other members, for 2 s at most.
 func (s *Server) Err() error {
-	if m := s.member; m != nil && m.yielded.Get() != nil {
-		return m.yielded.Get()
+	if m := s.member; m != nil && s.checker.Fatal() == nil {
+		if err := m.yielded.Get(); err != nil {
+			return err
+		}
+		if err := m.retireIfRefused(s.Etcd); err != nil {
+			return err
+		}
 	}
 	if err := cmp.Or(s.checker.Fatal(), s.Etcd.Crash()); err != nil {
 		return err
-	}
-	if s.member != nil && s.Changes.Removed() {
-		return s.member.removedError()
 	}
 	return errors.New("the embedded etcd has stopped; its last log lines say why")
 }

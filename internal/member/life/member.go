@@ -14,6 +14,7 @@ import (
 	"github.com/hquorum/hquorum/internal/etcd/fault"
 	"github.com/hquorum/hquorum/internal/member/founding"
 	"github.com/hquorum/hquorum/internal/member/integrity"
+	"github.com/hquorum/hquorum/internal/member/lineage"
 	"github.com/hquorum/hquorum/internal/member/peerclient"
 	"github.com/hquorum/hquorum/internal/member/peerserver"
 	"github.com/hquorum/hquorum/internal/member/reconfig"
@@ -29,6 +30,7 @@ const callerTimeout = 10 * time.Second
 type member struct {
 	Config
 	own     setup.Place
+	process string // see founding.Greeting
 	checker *integrity.Checker
 	waiting waiting
 
@@ -37,34 +39,68 @@ type member struct {
 	peers *peerclient.Client
 	port  *peerserver.Server
 
-	data     *datadir.Summary // nil for an empty server
-	damage   string
-	cluster  *embedded.Cluster // how etcd is started
-	failures int               // failed starts of an empty etcd
-	changes  *reconfig.Changes
+	data      *datadir.Summary     // nil for an empty server, and for data that cannot be used
+	retired   *founding.Retirement // why the data cannot be used; with data, it is Unsure
+	replaced  founding.Retirement  // the last such reason
+	outOfTurn time.Time            // when the member first let others go first
+	cluster   *embedded.Cluster    // how etcd is started
+	failures  int                  // failed starts of an empty etcd
+	changes   *reconfig.Changes
 
 	stored  atomic.Pointer[founding.Greeting] // the greeting while etcd is not running
 	etcd    atomic.Pointer[embedded.Server]   // nil while etcd is not running
-	yielded fault.Latest                      // why this member stopped in favour of another quorum
+	past    atomic.Pointer[lineage.Tracker]   // of etcd
+	served  atomic.Bool                       // etcd has had a leader
+	yielded fault.Latest                      // why this member has stopped its etcd
 	foreign fault.Latest                      // which servers have the data of another quorum
 }
 
 // examine checks the data, and discards data that is not worth keeping: see datadir.Summary.
-func (m *member) examine() (data *datadir.Summary, damage string, err error) {
-	if data, damage, err = m.Dir.Examine(); err != nil || damage != "" {
-		return nil, damage, err
+func (m *member) examine() (err error) {
+	var damage string
+	if m.data, damage, err = m.Dir.Examine(); err != nil {
+		return err
 	}
-	if data != nil && len(m.own.Others()) > 0 && !m.Dir.RequireData && (data.NeverElected || data.Unused) {
-		if data.Unused {
-			m.Log.Info().Msg("no client has written to this server's own tree, " +
-				"so it starts empty with the other members")
+	if m.retired, err = m.Dir.Retired(); err != nil {
+		return err
+	}
+	if damage != "" && (m.retired == nil || m.retired.Unsure) {
+		m.retired = &founding.Retirement{Reason: damage}
+	}
+	if m.retired != nil {
+		if !m.retired.Unsure {
+			m.data, m.replaced = nil, *m.retired
 		}
-		data, err = nil, datadir.Discard(m.Dir.Path)
+		return nil
 	}
-	if data == nil && err == nil {
+	if data := m.data; data != nil && len(m.own.Others()) > 0 && !m.Dir.RequireData &&
+		(data.NeverElected || data.Unused) {
+		if data.Unused {
+			m.Log.Info().Msg("no client has written to this server's own tree, so it starts empty with the others")
+		}
+		m.data, err = nil, datadir.Discard(m.Dir.Path)
+	}
+	if m.data == nil && err == nil {
 		err = m.own.CheckNameIsUnique(roster.ThisMachine())
 	}
-	return data, "", err
+	return err
+}
+
+// setAside moves data that cannot be used out of the way.
+func (m *member) setAside() error {
+	advice := "check the disk, and then delete that directory"
+	if marked, _ := m.Dir.Retired(); marked != nil { // it is not merely damaged
+		if err := m.Dir.Gather(); err != nil {
+			return err
+		}
+		advice = "delete that directory when you no longer need it"
+	}
+	aside, err := datadir.SetAside(m.Dir.Path)
+	if err == nil {
+		m.Log.Warn().Msgf("%s. This member replaces itself with a copy from the others, and keeps its old data "+
+			"in %s: %s", m.retired.Reason, aside, advice)
+	}
+	return err
 }
 
 // openPort opens the peer port, unless it is open.
@@ -108,15 +144,22 @@ func (m *member) closePort() error {
 
 // attach routes the peer port's requests to e.
 func (m *member) attach(e *embedded.Server) {
-	m.changes = &reconfig.Changes{Server: e, Peers: m.peers, Own: m.own, Log: m.Log}
+	m.changes = &reconfig.Changes{Server: e, Peers: m.peers, Own: m.own, Greeting: m.Greeting, Log: m.Log}
 	routes := http.NewServeMux()
-	routes.Handle("/", e.PeerHandler())
+	routes.Handle("/", &gate{Handler: e.PeerHandler(), member: m, heard: map[string]heard{}})
 	routes.HandleFunc(reconfig.AdmissionPath, m.changes.ServeAdmission)
 	routes.HandleFunc(succession.WitnessPath, func(w http.ResponseWriter, r *http.Request) {
 		succession.ServeWitness(w, r, e)
 	})
+	m.past.Store(lineage.Track(e, m.data))
 	m.etcd.Store(e)
 	m.port.Attach(&peerserver.Etcd{Handler: routes, Quorum: e.Quorum()})
+}
+
+// closeEtcd closes an etcd that has not served.
+func (m *member) closeEtcd() error {
+	m.past.Load().Stop()
+	return m.etcd.Load().Close()
 }
 
 // detach forgets an etcd that has been closed, if there is one.

@@ -3,6 +3,7 @@ package life
 import (
 	"cmp"
 	"context"
+	"crypto/rand"
 	"crypto/x509"
 	"errors"
 	"net"
@@ -37,6 +38,7 @@ type Server struct {
 	maintenance *embedded.Maintenance
 	succession  *succession.Succession
 	disks       []*flush.Meter
+	ctx         context.Context // ends with Close
 	cancel      context.CancelFunc
 	running     sync.WaitGroup
 }
@@ -76,7 +78,8 @@ func (s *Server) startMember(ctx context.Context, c Config) error {
 	if err != nil {
 		return err
 	}
-	m := &member{Config: c, own: own, checker: s.checker, waiting: waiting{log: c.Log, tell: c.Waiting}}
+	m := &member{Config: c, own: own, checker: s.checker, process: rand.Text()}
+	m.waiting = waiting{log: c.Log, tell: c.Waiting}
 	if err := m.live(ctx); err != nil {
 		return errors.Join(err, m.closePort())
 	}
@@ -91,8 +94,8 @@ func (s *Server) reach(ctx context.Context, other founding.Member) error {
 
 // startTasks starts what goes on beside etcd, until Close.
 func (s *Server) startTasks(c Config) {
-	var ctx context.Context
-	ctx, s.cancel = context.WithCancel(context.Background())
+	s.ctx, s.cancel = context.WithCancel(context.Background())
+	ctx := s.ctx
 	s.running.Go(func() { s.maintenance.Run(ctx) })
 	s.running.Go(func() { s.Poller.Run(ctx) })
 	for _, dir := range []string{c.Dir.Path, c.JournalDir} {
@@ -177,6 +180,9 @@ func (s *Server) Verify(ctx context.Context) error { return s.checker.Verify(ctx
 func (s *Server) Close() error {
 	s.cancel()
 	s.running.Wait()
+	if s.member != nil {
+		s.member.past.Load().Stop()
+	}
 	err := s.Conn.Client.Close()
 	if errors.Is(err, context.Canceled) {
 		err = nil // how a client without a connection says that it was open

@@ -13,6 +13,7 @@ import (
 
 	"github.com/hquorum/hquorum/internal/member/founding"
 	"github.com/hquorum/hquorum/internal/member/peerclient"
+	"github.com/hquorum/hquorum/internal/member/roster"
 )
 
 // AdmissionPath is the endpoint at which an empty server with a member list asks to join the quorum.
@@ -59,10 +60,22 @@ func (c *Changes) admit(ctx context.Context, peerURL, hexID string) error {
 		return nil
 	}
 	// Read the members before greeting the server, so that only a member that predates the server can be removed.
-	members, address := c.Server.Members(), founding.Address(peerURL)
-	for _, m := range members {
+	self, address := c.Greeting(), founding.Address(peerURL)
+	empty := c.Peers.Greet(ctx, peerURL)
+	switch {
+	case empty.Greeting == nil:
+		return fmt.Errorf("seen from there, %s %s", address, empty.Failure)
+	case empty.ID != hexID || empty.Quorum != "":
+		return fmt.Errorf("another server answers at %s: check the list, and this server's --name", address)
+	}
+	former, refusal := founding.Admit(self, empty.Greeting, c.greetUnlisted(ctx, self, empty.List),
+		roster.ThisMachine().Among)
+	if refusal != "" {
+		return errors.New(refusal)
+	}
+	for _, m := range self.Members {
 		switch {
-		case m.At(address):
+		case former != nil && m.ID == former.ID:
 		case m.Learner: // etcd allows one learner at a time
 			return fmt.Errorf("%s is joining; if that server is gone, run `hquorum member remove %s`",
 				founding.Address(m.URLs[0]), cmp.Or(m.Name, m.ID))
@@ -70,23 +83,34 @@ func (c *Changes) admit(ctx context.Context, peerURL, hexID string) error {
 			return fmt.Errorf("the peer port of %s is not encrypted: start all members with --members first", m.Name)
 		}
 	}
-	switch r := c.Peers.Greet(ctx, peerURL); {
-	case r.Greeting == nil:
-		return fmt.Errorf("seen from there, %s %s", address, r.Failure)
-	case r.ID != hexID || r.Quorum != "":
-		return fmt.Errorf("another server answers at %s: check the list, and this server's --name", address)
-	}
-	if i := slices.IndexFunc(members, func(m founding.Member) bool { return m.At(address) }); i >= 0 {
-		if err := c.Server.Remove(ctx, members[i].ID); err != nil {
+	if former != nil {
+		if err := c.Server.Remove(ctx, former.ID); err != nil {
 			return unconfirmed(err)
 		}
-		c.Log.Warn().Str("member", members[i].Name).Msg("a member has come back without its data, and is replaced")
+		what := "a member has come back without its data, and is replaced"
+		if !former.At(address) {
+			what = "a member does not answer, and is replaced by " + address + ", whose list leaves it out"
+		}
+		c.Log.Warn().Str("member", former.Name).Msg(what)
 	}
 	if err := c.Server.AddLearner(ctx, hexID, peerURL); err != nil {
 		return unconfirmed(err)
 	}
 	c.Log.Info().Str("address", address).Msg("a new member joins")
 	return nil
+}
+
+// greetUnlisted greets the members and the listed servers that another list leaves out.
+func (c *Changes) greetUnlisted(ctx context.Context, self *founding.Greeting, list []string) []founding.Reply {
+	urls := c.Own.Others()
+	for _, m := range self.Members {
+		urls = append(urls, m.URLs[0])
+	}
+	ctx, cancel := context.WithTimeout(ctx, peerclient.Timeout/2)
+	defer cancel()
+	return c.Peers.GreetAll(ctx, slices.DeleteFunc(urls, func(url string) bool {
+		return slices.Contains(list, founding.Address(url))
+	}))
 }
 
 func unconfirmed(err error) error {

@@ -30,10 +30,11 @@ const retryInterval = 250 * time.Millisecond
 // Changes changes the members of the quorum that Server belongs to.
 type Changes struct {
 	Server *embedded.Server
-	// Peers and Own are zero for a server that is alone.
-	Peers *peerclient.Client
-	Own   setup.Place
-	Log   zerolog.Logger
+	// Peers, Own and Greeting are zero for a server that is alone.
+	Greeting func() *founding.Greeting
+	Peers    *peerclient.Client
+	Own      setup.Place
+	Log      zerolog.Logger
 
 	admitting sync.Mutex // held while a server is admitted
 }

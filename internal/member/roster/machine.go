@@ -100,3 +100,18 @@ func (m Machine) OnlyLoopback(hosts ...string) bool {
 	}
 	return len(hosts) > 0
 }
+
+// Among reports whether a list has an address, or one that resolves to the same. Both are in the form host:port.
+func (m Machine) Among(list []string, address string) bool {
+	if slices.Contains(list, address) {
+		return true
+	}
+	host, port, _ := net.SplitHostPort(address)
+	ips := m.Resolve(host)
+	return slices.ContainsFunc(list, func(listed string) bool {
+		host, theirs, _ := net.SplitHostPort(listed)
+		return theirs == port && len(ips) > 0 && slices.ContainsFunc(m.Resolve(host), func(ip net.IP) bool {
+			return slices.ContainsFunc(ips, ip.Equal)
+		})
+	})
+}

@@ -1,0 +1,61 @@
+package datadir
+
+import (
+	"encoding/json"
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+
+	"github.com/hquorum/hquorum/internal/base/disk"
+	"github.com/hquorum/hquorum/internal/etcd/fault"
+	"github.com/hquorum/hquorum/internal/member/founding"
+)
+
+// retiredMark is a file in etcd's directory that says why the data must not be served again.
+const retiredMark = "RETIRED"
+
+// Retire records that d's data does not belong to the quorum.
+func (d Dir) Retire(why founding.Retirement) error {
+	text, _ := json.Marshal(why) // it has only plain fields
+	if err := disk.Replace(filepath.Join(d.Etcd(), retiredMark), append(text, '\n')); err != nil {
+		return fault.Dir(d.Path, err)
+	}
+	return nil
+}
+
+// Retired returns what Retire has recorded, or nil.
+func (d Dir) Retired() (*founding.Retirement, error) {
+	text, err := os.ReadFile(filepath.Join(d.Etcd(), retiredMark))
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil //nolint:nilnil // the data is in use
+	}
+	if err != nil {
+		return nil, fault.Dir(d.Path, err)
+	}
+	why := &founding.Retirement{}
+	if json.Unmarshal(text, why) != nil || why.Reason == "" {
+		why = &founding.Retirement{Reason: "this member's data was retired"}
+	}
+	return why, nil
+}
+
+// Reinstate undoes Retire.
+func (d Dir) Reinstate() error {
+	if err := os.Remove(filepath.Join(d.Etcd(), retiredMark)); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return fault.Dir(d.Path, err)
+	}
+	return Writable(d.Etcd())
+}
+
+// Gather moves what was derived from retired data into etcd's directory, so that SetAside takes it along. A journal, a
+// history and a zxid of another past must not meet the quorum's.
+func (d Dir) Gather() error {
+	for _, name := range derived {
+		err := os.Rename(filepath.Join(d.Path, name), filepath.Join(d.Etcd(), name))
+		if err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return fault.Dir(d.Path, err)
+		}
+	}
+	return nil
+}

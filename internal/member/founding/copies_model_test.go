@@ -1,0 +1,296 @@
+package founding
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"time"
+)
+
+// This file models copied, restored and wiped disks around the real decisions. Machines 0 to 2 are production. Machines
+// 3 and 4 are staging, and list only each other. Raft is reduced to what matters here: the longest log of a majority
+// leads, and a follower takes its leader's log.
+
+// entry is an entry of a log, with the state that it leaves.
+type entry struct {
+	id      int // unique
+	write   bool
+	past    Past
+	members []Member
+	removed []string
+}
+
+type disk struct {
+	id      string // "" if it is empty
+	log     []entry
+	retired *Retirement
+}
+
+func (d disk) last() entry { return d.log[len(d.log)-1] }
+
+// within reports whether d's log is a beginning of other's.
+func (d disk) within(other disk) bool {
+	return len(d.log) <= len(other.log) && (d.log == nil || other.log[len(d.log)-1].id == d.last().id)
+}
+
+type host struct {
+	disk
+	up, runs, begun bool
+	leader          *host // nil unless it serves
+	waited          int   // rounds out of turn
+}
+
+// decisions are those of package founding, or planted bugs.
+type decisions struct {
+	judge   func(*Greeting, []Reply) Standing
+	turn    func(*Greeting, []Reply) string
+	mayTalk func(a, b *Greeting) bool
+	strayed func(*Greeting, Among) string
+}
+
+type site struct {
+	decisions
+	random    *rand.Rand
+	hosts     [5]host
+	snapshots []disk
+	ids       int
+	violation string
+}
+
+// newSite returns a quorum of three, or a single server whose disk was cloned twice.
+func newSite(d decisions, seed uint64, single bool) *site {
+	s := &site{decisions: d, random: rand.New(rand.NewPCG(seed, 0)), ids: 10}
+	first := entry{members: []Member{{ID: "0", URLs: []string{"http://" + NoAddress}}}}
+	if !single {
+		first.members = []Member{{ID: "0", URLs: urls[:1]}, {ID: "1", URLs: urls[1:2]}, {ID: "2", URLs: urls[2:3]}}
+	}
+	for i := range 3 {
+		s.hosts[i] = host{disk: disk{id: first.members[i%len(first.members)].ID, log: []entry{first}}, up: true}
+	}
+	return s
+}
+
+func (s *site) greeting(i int) *Greeting {
+	h := &s.hosts[i]
+	g := &Greeting{
+		Name: addresses[i], URL: urls[i], List: addresses[:3], Process: addresses[i], Runs: h.runs,
+		Serves: h.leader != nil, Written: time.Unix(1, 0),
+	}
+	if i >= 3 {
+		g.List = addresses[3:]
+	}
+	if h.id != "" && h.retired == nil {
+		e := h.last()
+		g.ID, g.Quorum, g.Members, g.Removed = h.id, "q", e.members, e.removed
+		g.Past = &Past{Generations: e.past.Generations, Cut: e.past.Cut, Revision: int64(len(h.log))}
+	}
+	return g
+}
+
+// greet greets the listed servers, and the members that the data remembers.
+func (s *site) greet(self *Greeting) (others []Reply) {
+	for i, address := range addresses {
+		if address != self.Own() && (slices.Contains(self.List, address) || self.memberAt(address) != nil) {
+			if others = append(others, Reply{Address: address}); s.hosts[i].up {
+				others[len(others)-1].Greeting = s.greeting(i)
+			}
+		}
+	}
+	return others
+}
+
+// commit appends an entry to a leader's log and to those of its followers.
+func (s *site) commit(leader *host, change func(*entry)) {
+	e := leader.last()
+	s.ids++
+	e.id, e.write, e.members = s.ids, false, slices.Clone(e.members)
+	change(&e)
+	log := append(slices.Clip(leader.log), e)
+	for i := range s.hosts {
+		if s.hosts[i].leader == leader {
+			s.hosts[i].log = log
+		}
+	}
+}
+
+func (s *site) stop(h *host) {
+	h.runs, h.begun, h.leader = false, false, nil
+	for i := range s.hosts {
+		if l := &s.hosts[i]; l.leader == l && s.votes(l, func(j int) bool { return s.hosts[j].leader == l }) {
+			continue
+		}
+		for j := range s.hosts {
+			if s.hosts[j].leader == &s.hosts[i] {
+				s.hosts[j].leader, s.hosts[j].begun = nil, false
+			}
+		}
+	}
+}
+
+// votes reports whether the hosts for which yes is true are a majority of h's members.
+func (s *site) votes(h *host, yes func(int) bool) bool {
+	agreeing := filter(h.last().members, func(m Member) bool {
+		for j := range s.hosts {
+			if s.hosts[j].runs && s.hosts[j].id == m.ID && yes(j) {
+				return true
+			}
+		}
+		return false
+	})
+	return 2*len(agreeing) > len(h.last().members)
+}
+
+// talk reports whether raft connects two hosts. etcd calls the addresses in its data, and refuses removed members.
+func (s *site) talk(i, j int) bool {
+	a, b := s.greeting(i), s.greeting(j)
+	known := a.hasMember(b.ID) && !slices.Contains(b.Removed, a.ID) && (a.seats(b) || b.seats(a))
+	return i == j || a.Runs && b.Runs && a.ID != b.ID && known && s.mayTalk(a, b)
+}
+
+// step lets host i take its next step.
+func (s *site) step(i int) {
+	h := &s.hosts[i]
+	if !h.up {
+		return
+	}
+	self := s.greeting(i)
+	switch others := s.greet(self); {
+	case h.retired != nil:
+		if Replaceable(self, others, *h.retired) == "" {
+			h.disk = disk{}
+		}
+	case h.id == "":
+		s.join(i, self, others)
+	case !h.runs && s.strayed(self, slices.Contains[[]string]) != "":
+	case !s.stands(h, self, others):
+		s.stop(h)
+	case !h.runs:
+		h.runs = true
+	case h.leader == nil:
+		s.findLeader(i)
+	default:
+		s.serve(h, self)
+	}
+}
+
+func (s *site) stands(h *host, self *Greeting, others []Reply) bool {
+	standing := s.judge(self, others)
+	if h.retired = standing.Retire; h.retired != nil && h.retired.Lost == nil {
+		for j := range 3 {
+			if l := &s.hosts[j]; l.leader == l && l.begun && !h.within(l.disk) && !l.within(h.disk) && s.lacks(l, h) {
+				s.violation = "a lost write goes unreported"
+			}
+		}
+	}
+	const patience = 40
+	if standing == (Standing{}) && s.turn(self, others) != "" && h.waited < patience {
+		h.waited++
+		return false
+	}
+	return standing == Standing{}
+}
+
+func (s *site) lacks(leader, h *host) bool {
+	return slices.ContainsFunc(h.log, func(e entry) bool {
+		return e.write && !slices.ContainsFunc(leader.log, func(theirs entry) bool { return theirs.id == e.id })
+	})
+}
+
+func (s *site) findLeader(i int) {
+	h := &s.hosts[i]
+	for j := range s.hosts {
+		if l := &s.hosts[j]; l.leader == l && s.talk(j, i) {
+			s.follow(i, j)
+			return
+		}
+	}
+	grants := func(j int) bool { return s.hosts[j].leader == nil && s.talk(i, j) && len(s.hosts[j].log) <= len(h.log) }
+	if s.votes(h, grants) {
+		voters := filter([]int{0, 1, 2, 3, 4}, grants)
+		for _, j := range voters {
+			s.follow(j, i)
+		}
+	}
+}
+
+func (s *site) follow(i, leader int) {
+	h, l := &s.hosts[i], &s.hosts[leader]
+	switch {
+	case (i < 3) != (leader < 3):
+		s.violation = "staging and production talk raft"
+	case !h.within(l.disk):
+		s.violation = "raft merges two pasts"
+	}
+	h.log, h.leader, h.waited = l.log, l, 0
+}
+
+func (s *site) serve(h *host, self *Greeting) {
+	switch l := h.leader; {
+	case !h.begun:
+		h.begun = true
+		s.commit(l, func(e *entry) {
+			e.past = *DecodePast(self.Past.Next(Generation{ID: fmt.Sprint(e.id)}), int64(len(l.log)+1), 0)
+		})
+	case !self.Seated() && self.memberAt(self.Own()) == nil:
+		s.commit(l, func(e *entry) {
+			e.members[slices.IndexFunc(e.members,
+				func(m Member) bool { return m.ID == h.id })].URLs = []string{self.URL}
+		})
+	default:
+		s.commit(l, func(e *entry) { e.write = true })
+		for j := range 3 {
+			if other := &s.hosts[j]; other.begun && other.leader != l && self.List[0] == addresses[0] {
+				s.violation = "two trees are served"
+			}
+		}
+	}
+}
+
+func (s *site) join(i int, self *Greeting, others []Reply) {
+	for _, r := range filter(others, func(r Reply) bool { return r.Greeting != nil && r.Serves }) {
+		sponsor := &s.hosts[slices.Index(addresses, r.Address)]
+		former, refusal := Admit(r.Greeting, self, s.greet(r.Greeting), slices.Contains[[]string])
+		if refusal != "" || !sponsor.begun || former != nil && former.ID == sponsor.leader.id {
+			continue
+		}
+		l, h := sponsor.leader, &s.hosts[i]
+		h.id, h.runs, h.leader = fmt.Sprint(s.ids), true, l
+		s.commit(l, func(e *entry) {
+			if former != nil {
+				e.members = filter(e.members, func(m Member) bool { return m.ID != former.ID })
+				e.removed = append(slices.Clip(e.removed), former.ID)
+			}
+			e.members = append(e.members, Member{ID: h.id, URLs: []string{self.URL}})
+		})
+		return
+	}
+}
+
+// fault takes a snapshot of a disk, or stops or starts a host, or replaces the disk of a stopped one.
+func (s *site) fault() {
+	i := s.random.IntN(len(s.hosts))
+	switch h, kind := &s.hosts[i], s.random.IntN(8); {
+	case kind == 0 && i < 3 && h.id != "":
+		s.snapshots = append(s.snapshots, h.disk)
+	case h.up:
+		h.up, h.waited = false, 0
+		s.stop(h)
+	case kind == 1:
+		h.disk = disk{}
+	case kind <= 4 && len(s.snapshots) > 0:
+		h.disk = s.snapshots[s.random.IntN(len(s.snapshots))]
+	default:
+		h.up = true
+	}
+}
+
+// run takes steps in a random order. One in faultEvery is a fault, unless that is 0.
+func (s *site) run(steps, faultEvery int) {
+	for ; steps > 0 && s.violation == ""; steps-- {
+		if faultEvery > 0 && s.random.IntN(faultEvery) == 0 {
+			s.fault()
+		} else {
+			s.step(s.random.IntN(len(s.hosts)))
+		}
+	}
+}

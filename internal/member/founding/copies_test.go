@@ -1,0 +1,252 @@
+package founding
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+)
+
+var actualDecisions = decisions{judge: Judge, turn: Turn, mayTalk: MayTalk, strayed: Strayed}
+
+// tryCopies returns the first promise that a run of the model breaks, or "".
+func tryCopies(d decisions, seeds uint64) string {
+	for seed := range seeds {
+		for _, story := range []func(decisions, uint64) string{randomFaults, clonedServer, twoRestored, lateThird} {
+			if violation := story(d, seed); violation != "" {
+				return fmt.Sprintf("seed %d: %s", seed, violation)
+			}
+		}
+	}
+	return ""
+}
+
+// randomFaults copies, restores and wipes disks. If two members then have usable data, all three must serve again.
+func randomFaults(d decisions, seed uint64) string {
+	s := newSite(d, seed, false)
+	s.run(250, 4)
+	for i := range 3 {
+		s.hosts[i].up = true
+	}
+	usable := func(a, b int) bool {
+		x, y := s.greeting(a), s.greeting(b)
+		for i := range 3 {
+			if removed := s.greeting(i).Removed; slices.Contains(removed, x.ID) || slices.Contains(removed, y.ID) {
+				return false
+			}
+		}
+		return x.Quorum != "" && x.Seated() && y.Seated() && x.seats(y) && y.seats(x) &&
+			s.hosts[a].within(s.hosts[b].disk)
+	}
+	expected := usable(0, 1) || usable(1, 0) || usable(0, 2) || usable(2, 0) || usable(1, 2) || usable(2, 1)
+	if s.run(400, 0); s.violation == "" && expected && !s.whole() {
+		return "the quorum does not come back"
+	}
+	return s.violation
+}
+
+// whole reports whether all of production serves, apart from members that it has removed for good.
+func (s *site) whole() bool {
+	return !slices.ContainsFunc(s.hosts[:3], func(h host) bool {
+		return !h.begun &&
+			(h.retired == nil || !h.retired.Removed)
+	})
+}
+
+func clonedServer(d decisions, seed uint64) string {
+	s := newSite(d, seed, true)
+	if s.run(120, 0); s.violation == "" && !s.whole() {
+		return "the clones do not become one quorum"
+	}
+	return s.violation
+}
+
+// restoreTwo stops all members, and restores two of them from snapshots.
+func restoreTwo(d decisions, seed uint64) *site {
+	s := newSite(d, seed, false)
+	s.run(80, 0)
+	before := s.hosts
+	s.run(40, 0)
+	for i := range 3 {
+		s.stop(&s.hosts[i])
+	}
+	s.hosts[1].disk, s.hosts[2].disk = before[1].disk, before[2].disk
+	return s
+}
+
+// twoRestored starts the third member together with them. Its writes must survive.
+func twoRestored(d decisions, seed uint64) string {
+	s := restoreTwo(d, seed)
+	newest := s.hosts[0].disk
+	if s.run(100, 0); s.violation == "" && !newest.within(s.hosts[1].disk) {
+		return "the newest data is lost"
+	}
+	return s.violation
+}
+
+// lateThird lets it return at any later moment, also with its etcd running, as after a partition.
+func lateThird(d decisions, seed uint64) string {
+	s := restoreTwo(d, seed)
+	s.hosts[0].up = false
+	s.run(s.random.IntN(60), 0)
+	s.hosts[0].up, s.hosts[0].runs = true, seed%2 == 0
+	if s.hosts[0].runs { // raft is faster than a round of greetings
+		s.findLeader(0)
+	}
+	if s.run(200, 0); s.violation == "" && !s.whole() {
+		return "the quorum does not come back"
+	}
+	return s.violation
+}
+
+func TestCopies(t *testing.T) {
+	t.Parallel()
+	seeds := uint64(150)
+	if testing.Short() {
+		seeds = 10
+	}
+	if violation := tryCopies(actualDecisions, seeds); violation != "" {
+		t.Errorf("the model has found: %s; want nothing", violation)
+	}
+}
+
+// TestPlantedBugsWithCopies shows that the model notices when one of the rules is missing.
+func TestPlantedBugsWithCopies(t *testing.T) {
+	t.Parallel()
+	if testing.Short() {
+		t.Skip("runs the model many times")
+	}
+	judging := func(change func(self *Greeting, others []Reply, s *Standing)) func(*decisions) {
+		return func(d *decisions) {
+			d.judge = func(self *Greeting, others []Reply) Standing {
+				s := Judge(self, others)
+				change(self, others, &s)
+				return s
+			}
+		}
+	}
+	for want, plant := range map[string]func(*decisions){
+		"raft merges two pasts":   func(d *decisions) { d.mayTalk = func(_, _ *Greeting) bool { return true } },
+		"staging and production":  func(d *decisions) { d.strayed = func(*Greeting, Among) string { return "" } },
+		"the newest data is lost": func(d *decisions) { d.turn = func(*Greeting, []Reply) string { return "" } },
+		"two trees are served": judging(func(self *Greeting, others []Reply, s *Standing) {
+			*s = Judge(self, filter(others, func(r Reply) bool { return r.Greeting == nil || r.ID != self.ID }))
+		}),
+		"goes unreported": judging(func(_ *Greeting, _ []Reply, s *Standing) {
+			if s.Retire != nil {
+				s.Retire = &Retirement{Reason: s.Retire.Reason, Removed: s.Retire.Removed}
+			}
+		}),
+		"does not come back": judging(func(_ *Greeting, _ []Reply, s *Standing) {
+			if s.Retire != nil && strings.Contains(s.Retire.Reason, "back in time") {
+				s.Retire = nil
+			}
+		}),
+	} {
+		d := actualDecisions
+		plant(&d)
+		if got := tryCopies(d, 150); !strings.Contains(got, want) {
+			t.Errorf("the model has found %q; want %q", got, want)
+		}
+	}
+}
+
+// after returns p with one more generation, which has lasted for ten revisions.
+func (p *Past) after(id string) *Past {
+	return DecodePast(p.Next(Generation{ID: id, Time: time.Unix(p.Revision, 0)}), p.Revision+1, p.Revision+10)
+}
+
+func TestForks(t *testing.T) {
+	old := (&Past{Revision: 1}).after("a")
+	further := &Past{Generations: old.Generations, Revision: old.Revision + 1}
+	long := old
+	for i := range keptGenerations + 1 {
+		long = long.after(fmt.Sprint(i))
+	}
+	damaged := old.Next(Generation{ID: "b"})
+	damaged[len(damaged)/2] ^= 1
+	restarted := DecodePast((*Past)(nil).Next(Generation{ID: "c"}), old.Revision+1, old.Revision+1)
+	for name, c := range map[string]struct {
+		a, b *Past
+		want bool
+	}{
+		"it was away":                  {old, old.after("b"), false},
+		"it is in the same generation": {old, further, false},
+		"it goes beyond":               {further, old.after("b"), true},
+		"both have gone on":            {old.after("b"), old.after("c"), true},
+		"it is from before 1.2.0":      {&Past{Revision: 1}, old, false},
+		"the same, and it goes beyond": {&Past{Revision: 2}, old, true},
+		"it is too old to tell":        {old, long, false},
+		"its generations are damaged":  {DecodePast(damaged, 12, 99), old.after("c"), false},
+		"they have begun again":        {old, restarted, false},
+	} {
+		if c.a.Forks(c.b) != c.want || c.b.Forks(c.a) != c.want {
+			t.Errorf("%s: Forks = %t, and reversed %t; want %t", name, c.a.Forks(c.b), c.b.Forks(c.a), c.want)
+		}
+	}
+	if len(long.Generations) != keptGenerations {
+		t.Errorf("%d generations are kept; want %d", len(long.Generations), keptGenerations)
+	}
+}
+
+// TestOnlyOneGivesWay takes two servers that both serve, and that both have a reason to think the other one wrong.
+func TestOnlyOneGivesWay(t *testing.T) {
+	root := &Past{Revision: 1}
+	for name, change := range map[string]func(g *Greeting, i int){
+		"clones":    func(g *Greeting, _ int) { g.ID, g.Members[0].ID = "x", "x" },
+		"survivors": func(g *Greeting, i int) { g.Removed = addresses[1-i : 2-i] },
+	} {
+		var two [2]*Greeting
+		for i := range two {
+			two[i] = server(i, "q", i).with(serves)
+			two[i].Past = root.after(fmt.Sprint(i))
+			change(two[i], i)
+		}
+		first := Judge(two[0], []Reply{{Address: addresses[1], Greeting: two[1]}})
+		second := Judge(two[1], []Reply{{Address: addresses[0], Greeting: two[0]}})
+		if first != (Standing{}) || second.Retire == nil || second.Retire.Lost == nil {
+			t.Errorf("%s: got %+v and %+v; want only the second to retire, with a loss", name, first, second)
+		}
+	}
+}
+
+func TestAdmit(t *testing.T) {
+	listing := func(i int, list ...int) *Greeting {
+		return server(i, "").with(func(g *Greeting) {
+			g.List = nil
+			for _, j := range list {
+				g.List = append(g.List, addresses[j])
+			}
+		})
+	}
+	whole := server(0, "q", 0, 1, 2)
+	grown := server(0, "q", 0, 1, 2).with(func(g *Greeting) { g.List = addresses })
+	up, down := replies(server(1, "q"), server(2, "q")), replies(server(1, "q"), nil)
+	for name, c := range map[string]struct {
+		self, empty *Greeting
+		others      []Reply
+		want        string // the former member, or a part of the refusal
+	}{
+		"at a member's address":      {whole, listing(2, 0, 1, 2), up, "replaces c"},
+		"in place of a lost machine": {whole, listing(3, 0, 1, 3), down, "replaces c"},
+		"in place of a living one":   {whole, listing(3, 0, 1, 3), up, "does not list d:1"},
+		"after the removal":          {server(0, "q", 0, 1), listing(3, 0, 1, 3), down, "joins"},
+		"in nobody's list":           {whole, listing(3, 0, 1, 2, 3), down, "does not list d:1"},
+		"from another list":          {whole, listing(3, 0, 3, 4), down, "does not list d:1"},
+		"listed":                     {grown, listing(3, 0, 1, 2, 3, 4), down, "joins"},
+		"under a name that is taken": {
+			grown, listing(3, 0, 1, 2, 3, 4).with(func(g *Greeting) { g.Name = "c" }), up, "a member named c",
+		},
+	} {
+		former, got := Admit(c.self, c.empty, c.others, slices.Contains[[]string])
+		if former != nil {
+			got = "replaces " + former.Name
+		} else if got == "" {
+			got = "joins"
+		}
+		if !strings.Contains(got, c.want) {
+			t.Errorf("%s: got %q; want %q", name, got, c.want)
+		}
+	}
+}

@@ -1,0 +1,60 @@
+package life
+
+import (
+	"context"
+	"maps"
+	"net/http"
+	"sync"
+	"time"
+
+	"github.com/hquorum/hquorum/internal/etcd/embedded"
+	"github.com/hquorum/hquorum/internal/member/founding"
+)
+
+// A gate remembers a caller's greeting for verdictLife, and that it did not answer for silenceLife.
+const verdictLife, silenceLife = 50 * time.Millisecond, 10 * time.Second
+
+// gate keeps raft away from members whose data contradicts this one's. It asks each caller for its past. A caller that
+// cannot be called back passes, because raft works with connections in one direction.
+type gate struct {
+	http.Handler
+	member *member
+
+	mu    sync.Mutex
+	heard map[string]heard // by peer URL
+}
+
+type heard struct {
+	greeting *founding.Greeting
+	until    time.Time
+}
+
+// ServeHTTP implements http.Handler.
+func (g *gate) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	url, quorum := embedded.Caller(r)
+	if self := g.member.Greeting(); url != "" && quorum == self.Quorum && embedded.CarriesRaft(r) {
+		if caller := g.greet(r.Context(), url); caller != nil && !founding.MayTalk(self, caller) {
+			http.Error(w, "the data of these members does not belong together yet", http.StatusServiceUnavailable)
+			return
+		}
+	}
+	g.Handler.ServeHTTP(w, r)
+}
+
+func (g *gate) greet(ctx context.Context, url string) *founding.Greeting {
+	g.mu.Lock()
+	known := g.heard[url]
+	g.mu.Unlock()
+	if time.Now().Before(known.until) {
+		return known.greeting
+	}
+	reply := g.member.peers.Greet(context.WithoutCancel(ctx), url)
+	if known = (heard{reply.Greeting, time.Now().Add(verdictLife)}); reply.Greeting == nil && !reply.Absent {
+		known.until = time.Now().Add(silenceLife)
+	}
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	maps.DeleteFunc(g.heard, func(_ string, h heard) bool { return time.Now().After(h.until) })
+	g.heard[url] = known
+	return known.greeting
+}

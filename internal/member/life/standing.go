@@ -1,0 +1,52 @@
+package life
+
+import (
+	"cmp"
+	"fmt"
+	"time"
+
+	"github.com/hquorum/hquorum/internal/etcd/embedded"
+	"github.com/hquorum/hquorum/internal/etcd/fault"
+	"github.com/hquorum/hquorum/internal/member/founding"
+)
+
+// turnPatience is how long a member lets members with newer data go first.
+const turnPatience = 10 * time.Second
+
+// standing judges the member's data by a round of greetings, while it does not serve.
+func (m *member) standing(self *founding.Greeting, others []founding.Reply) founding.Standing {
+	s := founding.Judge(self, others)
+	if s != (founding.Standing{}) {
+		return s
+	}
+	if s.Wait = founding.Turn(self, others); s.Wait != "" && m.outOfTurn.IsZero() {
+		m.outOfTurn = time.Now()
+	}
+	if time.Since(m.outOfTurn) > turnPatience {
+		s.Wait = ""
+	}
+	return s
+}
+
+// retire records that the data must not be served again. It returns the error with which a running member ends.
+func (m *member) retire(why founding.Retirement) error {
+	end := fmt.Errorf("%s; %w", why.Reason, fault.ErrRestart)
+	if why.Removed {
+		end = m.removedError()
+	}
+	return cmp.Or(m.Dir.Retire(why), end)
+}
+
+// retireIfRefused returns the error with which the member ends if the others have refused its etcd, and otherwise nil.
+// It may ask them, for 2 s at most.
+func (m *member) retireIfRefused(e *embedded.Server) error {
+	switch {
+	case e.Contradicted():
+		return m.retire(founding.Retirement{
+			Reason: "this member's disk was rolled back: it lacks writes that it had acknowledged", Unsure: true,
+		})
+	case e.Crash() == nil && m.changes.Removed():
+		return m.retire(founding.Removal)
+	}
+	return nil
+}

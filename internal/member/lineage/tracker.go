@@ -1,0 +1,145 @@
+package lineage
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+
+	"github.com/hquorum/hquorum/internal/base/pause"
+	"github.com/hquorum/hquorum/internal/etcd/datadir"
+	"github.com/hquorum/hquorum/internal/etcd/embedded"
+	"github.com/hquorum/hquorum/internal/etcd/keyspace"
+	"github.com/hquorum/hquorum/internal/member/founding"
+)
+
+const (
+	// interval is how old a Tracker's Past may be. While etcd replays its WAL, it looks every replayInterval.
+	interval, replayInterval = 100 * time.Millisecond, 5 * time.Millisecond
+	// writeTimeout bounds one attempt to begin a generation. Raft may drop a proposal without a word.
+	writeTimeout = time.Second
+)
+
+// Tracker follows the past of a running etcd.
+type Tracker struct {
+	server   *embedded.Server
+	data     datadir.Summary
+	past     atomic.Pointer[founding.Past]
+	replayed atomic.Bool
+	cancel   context.CancelFunc
+	running  sync.WaitGroup
+}
+
+// Track follows s until Stop is called. data describes the files from which s has started, and is nil if there were
+// none.
+func Track(s *embedded.Server, data *datadir.Summary) *Tracker {
+	ctx, cancel := context.WithCancel(context.Background())
+	t := &Tracker{server: s, data: datadir.Summary{Past: &founding.Past{}}, cancel: cancel}
+	if data != nil {
+		t.data = *data
+	}
+	t.past.Store(t.data.Past)
+	t.running.Go(func() { t.follow(ctx) })
+	return t
+}
+
+// Stop ends the Tracker. Call it before etcd is closed.
+func (t *Tracker) Stop() {
+	t.cancel()
+	t.running.Wait()
+}
+
+// Past returns the member's past, or nil if its generations are damaged. replays means that the member has not yet
+// applied all that its WAL has committed, so that its past may still turn out to contradict another one.
+func (t *Tracker) Past() (past *founding.Past, replays bool) {
+	replays = !t.replayed.Load()
+	return t.past.Load(), replays
+}
+
+func (t *Tracker) follow(ctx context.Context) {
+	var seen int64
+	for wait := time.Duration(0); pause.For(ctx, wait) == nil; {
+		replayed := t.server.Applied() >= t.data.Committed
+		if wait = replayInterval; replayed {
+			wait = interval
+		}
+		if revision := t.server.Revision(); revision != seen {
+			past, _, err := t.read(ctx)
+			if err != nil {
+				wait = interval
+				continue
+			}
+			seen = revision
+			t.past.Store(past)
+		}
+		t.replayed.Store(replayed)
+	}
+}
+
+// read returns the member's own past, and the revision at which its generations were written.
+func (t *Tracker) read(ctx context.Context) (_ *founding.Past, written int64, _ error) {
+	got, err := t.server.KV().Range(ctx, &pb.RangeRequest{Key: []byte(keyspace.Generations), Serializable: true})
+	if err != nil {
+		return nil, 0, err
+	}
+	var value []byte
+	for _, kv := range got.Kvs {
+		value, written = kv.Value, kv.ModRevision
+	}
+	return founding.DecodePast(value, written, got.Header.Revision), written, nil
+}
+
+// Begin begins a generation, and retries until ctx ends or etcd stops. A full database needs none: it takes no writes.
+func (t *Tracker) Begin(ctx context.Context) error {
+	for {
+		done, err := t.write(ctx)
+		if done || errors.Is(rpctypes.Error(err), rpctypes.ErrNoSpace) {
+			return nil
+		}
+		select {
+		case <-t.server.Stopped():
+			return embedded.ErrStopped
+		case <-ctx.Done():
+			return ctx.Err()
+		case <-time.After(interval / 10):
+		}
+	}
+}
+
+func (t *Tracker) write(ctx context.Context) (done bool, err error) {
+	ctx, cancel := context.WithTimeout(ctx, writeTimeout)
+	defer cancel()
+	past, written, err := t.read(ctx)
+	if err != nil {
+		return false, err
+	}
+	key, now := []byte(keyspace.Generations), time.Now().UTC().Truncate(time.Second)
+	value := past.Next(founding.Generation{ID: rand.Text()[:13], Time: now, Idle: t.data.Written})
+	answer, err := t.server.KV().Txn(ctx, &pb.TxnRequest{
+		Compare: []*pb.Compare{{
+			Key: key, Target: pb.Compare_MOD, TargetUnion: &pb.Compare_ModRevision{ModRevision: written},
+		}},
+		Success: []*pb.RequestOp{{Request: &pb.RequestOp_RequestPut{RequestPut: &pb.PutRequest{Key: key,
+			Value: value}}}},
+	})
+	return answer.GetSucceeded(), err
+}
+
+// Lead begins a generation whenever this member becomes the leader, until ctx ends.
+func (t *Tracker) Lead(ctx context.Context) {
+	for {
+		select {
+		case <-t.server.TermBegun():
+		case <-ctx.Done():
+			return
+		}
+		if t.server.Leads() {
+			_ = t.Begin(ctx) // it fails only when the member is stopping
+		}
+	}
+}

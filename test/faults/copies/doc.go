@@ -1,0 +1,3 @@
+// Package copies clones, restores and wipes the data directories of real servers, as happens to virtual machines.
+// make test-copies runs many random rounds.
+package copies

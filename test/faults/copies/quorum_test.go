@@ -1,0 +1,122 @@
+package copies
+
+import (
+	"errors"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"github.com/go-zookeeper/zk"
+
+	"github.com/hquorum/hquorum/test/harness/peer"
+)
+
+// quorum is three members, whose helpers end the test when they fail.
+type quorum struct {
+	*testing.T
+	members []*peer.Hquorum
+}
+
+func start(t *testing.T) quorum {
+	t.Helper()
+	if testing.Short() {
+		t.Skip("SKIPPED in -short: starts a quorum")
+	}
+	members, err := peer.StartHquorumCluster(t.Context(), 3, peer.HquorumOptions{})
+	q := quorum{t, members}
+	q.check(err)
+	for _, m := range members {
+		peer.Own(t, m)
+	}
+	q.whole()
+	return q
+}
+
+func (q quorum) check(errs ...error) {
+	q.Helper()
+	if err := errors.Join(errs...); err != nil {
+		q.Fatal(err)
+	}
+}
+
+func (q quorum) await(what string, is func() bool) {
+	q.Helper()
+	for deadline := time.Now().Add(time.Minute); !is(); time.Sleep(20 * time.Millisecond) {
+		if time.Now().After(deadline) {
+			q.Fatalf("not within a minute: %s", what)
+		}
+	}
+}
+
+func (q quorum) says(m *peer.Hquorum, text string) {
+	q.Helper()
+	q.await(m.Option("--name")+" says: "+text, func() bool { return m.Said(text) })
+}
+
+// whole waits until all members serve and vote.
+func (q quorum) whole() (leader *peer.Hquorum, followers []*peer.Hquorum) {
+	q.Helper()
+	q.ready(q.members...)
+	leader, followers, err := peer.Leader(q.Context(), q.members)
+	q.check(err)
+	return leader, followers
+}
+
+func (q quorum) ready(members ...*peer.Hquorum) {
+	q.Helper()
+	for _, m := range members {
+		q.check(m.Ready(q.Context(), time.Minute))
+	}
+}
+
+func (q quorum) each(do func(*peer.Hquorum) error, members ...*peer.Hquorum) {
+	q.Helper()
+	for _, m := range members {
+		q.check(do(m))
+	}
+}
+
+func kill(m *peer.Hquorum) error   { return m.Kill() }
+func launch(m *peer.Hquorum) error { return m.Launch() }
+func wipe(m *peer.Hquorum) error   { return os.RemoveAll(m.DataDir()) }
+
+// snapshot copies the disk of a member that does not run.
+func (q quorum) snapshot(m *peer.Hquorum) string {
+	q.Helper()
+	dir := filepath.Join(q.TempDir(), "data")
+	q.check(exec.Command("cp", "-a", "--sparse=always", m.DataDir(), dir).Run())
+	return dir
+}
+
+func (q quorum) restore(m *peer.Hquorum, snapshot string) {
+	q.Helper()
+	q.check(wipe(m), exec.Command("cp", "-a", "--sparse=always", snapshot, m.DataDir()).Run())
+}
+
+func relist(m *peer.Hquorum, list string) {
+	m.Drop("--members")
+	m.Replace(m.Binary(), "--members", list)
+}
+
+func (q quorum) create(m *peer.Hquorum, path string) {
+	q.Helper()
+	c := peer.Client(q, m.Addr(), 10*time.Second)
+	defer c.Close()
+	_, err := c.Create(path, nil, 0, zk.WorldACL(zk.PermAll))
+	q.check(err)
+}
+
+// has checks on all members whether a znode exists.
+func (q quorum) has(path string, want bool) {
+	q.Helper()
+	for _, m := range q.members {
+		c := peer.Client(q, m.Addr(), 10*time.Second)
+		_, err := c.Sync("/")
+		got, _, existsErr := c.Exists(path)
+		if c.Close(); errors.Join(err, existsErr) != nil || got != want {
+			q.Errorf("%s has %s: %t, %v, %v; want %t", m.Option("--name"), path, got, err, existsErr, want)
+		}
+	}
+}

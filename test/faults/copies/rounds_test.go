@@ -1,0 +1,157 @@
+package copies
+
+import (
+	"flag"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/go-zookeeper/zk"
+
+	"github.com/hquorum/hquorum/test/harness/peer"
+)
+
+var (
+	seed   = flag.Uint64("seed", 1, "the first round's seed")
+	rounds = flag.Uint64("rounds", 4, "how many rounds to run")
+)
+
+// TestRounds copies, restores, wipes and restarts members in a random order, while a client writes through each.
+func TestRounds(t *testing.T) {
+	t.Parallel()
+	for s := *seed; s < *seed+*rounds; s++ {
+		t.Run(fmt.Sprint("seed ", s), func(t *testing.T) {
+			t.Parallel()
+			r := &round{quorum: start(t), random: rand.New(rand.NewPCG(s, 0)), acked: map[*peer.Hquorum][]string{}}
+			r.run()
+		})
+	}
+}
+
+type round struct {
+	quorum
+	random *rand.Rand
+
+	mu    sync.Mutex
+	acked map[*peer.Hquorum][]string // the znodes that each member has acknowledged
+}
+
+func (r *round) run() {
+	done := make(chan struct{})
+	var writers sync.WaitGroup
+	for _, m := range r.members {
+		writers.Go(func() { r.write(m, m.Addr(), done) })
+	}
+	stop := sync.OnceFunc(func() { close(done); writers.Wait() })
+	defer stop()
+
+	old := map[*peer.Hquorum]string{}
+	for _, m := range r.shuffled() {
+		r.each(kill, m)
+		old[m] = r.snapshot(m)
+		r.each(launch, m)
+		r.ready(m)
+	}
+	r.whole()
+	time.Sleep(time.Duration(r.random.IntN(300)) * time.Millisecond)
+
+	// The first member keeps its disk. At least one other has data of its own, so a majority can come back.
+	order := r.shuffled()
+	kept, second, third := order[0], order[1], order[2]
+	down := order[r.random.IntN(3):]
+	r.each(kill, down...)
+	rolledBack := len(down) > 1 && r.random.IntN(3) > 0
+	if rolledBack {
+		r.restore(second, old[second])
+	}
+	fault := r.random.IntN(4)
+	switch fault {
+	case 0:
+		r.each(wipe, third)
+	case 1:
+		r.restore(third, old[order[r.random.IntN(2)]])
+	default:
+		r.restore(third, old[third])
+	}
+	r.Logf("%d members are down; the second is rolled back: %t; fault of the third: %d", len(down), rolledBack, fault)
+	for _, i := range r.random.Perm(len(down)) {
+		r.each(launch, down[i])
+		time.Sleep(time.Duration(r.random.IntN(2)*r.random.IntN(4000)) * time.Millisecond)
+	}
+	r.await("all members serve and vote", func() bool { return r.supervise() })
+	stop()
+	r.judge(kept)
+}
+
+func (r *round) shuffled() (order []*peer.Hquorum) {
+	for _, i := range r.random.Perm(len(r.members)) {
+		order = append(order, r.members[i])
+	}
+	return order
+}
+
+// supervise reports whether all members serve. No member may end.
+func (r *round) supervise() bool {
+	for _, m := range r.members {
+		if !m.Alive() {
+			r.Fatalf("%s has ended; want it to stay up", m.Option("--name"))
+		}
+	}
+	return !slices.ContainsFunc(r.members, func(m *peer.Hquorum) bool { return !m.Serves() })
+}
+
+type silent struct{}
+
+func (silent) Printf(string, ...any) {}
+
+// write creates znodes through one member, each in a new session, until done is closed.
+func (r *round) write(m *peer.Hquorum, address string, done <-chan struct{}) {
+	for n := 0; ; n++ {
+		select {
+		case <-done:
+			return
+		case <-time.After(30 * time.Millisecond):
+		}
+		c, _, err := zk.Connect([]string{address}, 4*time.Second, zk.WithLogger(silent{}))
+		if err != nil {
+			continue
+		}
+		name := fmt.Sprint(address, "-", n)
+		limit := time.AfterFunc(time.Second, c.Close)
+		if _, err = c.Create("/"+name, nil, 0, zk.WorldACL(zk.PermAll)); err == nil {
+			r.mu.Lock()
+			r.acked[m] = append(r.acked[m], name)
+			r.mu.Unlock()
+		}
+		limit.Stop()
+		c.Close()
+	}
+}
+
+// judge checks that all members have one tree. It has all that kept has acknowledged, unless kept reports a loss.
+// Writes that only the other two had on their disks are gone without a trace.
+func (r *round) judge(kept *peer.Hquorum) {
+	r.whole()
+	var trees [][]string
+	r.await("all members have the same tree", func() bool {
+		trees = nil
+		for _, m := range r.members {
+			c := peer.Client(r, m.Addr(), 10*time.Second)
+			names, _, err := c.Children("/")
+			if c.Close(); err != nil {
+				return false
+			}
+			trees = append(trees, slices.Sorted(slices.Values(names)))
+		}
+		return slices.Equal(trees[0], trees[1]) && slices.Equal(trees[0], trees[2])
+	})
+	lost := slices.DeleteFunc(r.acked[kept], func(name string) bool { return slices.Contains(trees[0], name) })
+	reported := kept.Said(wentBack)
+	r.Logf("%d znodes, %d lost; reported: %t", len(trees[0]), len(lost), reported)
+	if len(lost) > 0 && !reported {
+		r.Errorf("%q are lost; want %s to say: %s", lost, kept.Option("--name"), wentBack)
+	}
+}
