@@ -29,14 +29,17 @@ const minFillPause, maxFillPause = 500 * time.Millisecond, time.Hour
 // Covered returns the periods for which the history is complete, whether this server recorded them or another one.
 func Covered(dir string) (covered []Run, err error) {
 	own, err := Runs(dir, time.Time{})
-	if err != nil {
+	if err != nil || len(own) == 0 {
 		return nil, err
 	}
+	end := own[len(own)-1].Until
+	own = upTo(own, end)
 	others, err := readRuns(dir, filledFile, time.Time{})
-	if err != nil || len(others) == 0 || len(own) == 0 {
+	if err != nil || len(others) == 0 {
 		return own, err
 	}
-	all := slices.SortedStableFunc(slices.Values(append(own, others...)), func(a, b Run) int { return a.Since.Compare(b.Since) })
+	all := append(upTo(others, end), own...)
+	slices.SortStableFunc(all, func(a, b Run) int { return a.Since.Compare(b.Since) })
 	for _, r := range all {
 		last := len(covered) - 1
 		switch {
@@ -47,6 +50,19 @@ func Covered(dir string) (covered []Run, err error) {
 		}
 	}
 	return covered, nil
+}
+
+// upTo cuts off what lies after the end of the latest run: a clock that was ahead has recorded it.
+func upTo(runs []Run, end time.Time) (kept []Run) {
+	for _, r := range runs {
+		if r.Until.After(end) {
+			r.Until = end
+		}
+		if !r.Since.After(end) {
+			kept = append(kept, r)
+		}
+	}
+	return kept
 }
 
 // Filler fetches from other members what a history lacks: the periods in which its server was down or did not
@@ -74,7 +90,7 @@ func (f Filler) Run(ctx context.Context) {
 			if i > 0 {
 				gap.Since = runs[i-1].Until
 			}
-			if done[gap.Until] || i == 0 && r.Since.Before(f.Began) { // do not fetch what was purged
+			if done[gap.Until] || gap.Until.Before(gap.Since) || i == 0 && !f.beginsHistory(r) {
 				continue
 			}
 			if err := f.fill(ctx, gap); err != nil {
@@ -84,6 +100,14 @@ func (f Filler) Run(ctx context.Context) {
 			done[gap.Until] = true
 		}
 	}
+}
+
+// beginsHistory reports whether r is this process's, and the first run ever. Otherwise what came before it was purged,
+// or was recorded by a clock that was ahead.
+func (f Filler) beginsHistory(r Run) bool {
+	own, err := Runs(f.Dir, time.Time{})
+	earlier := func(o Run) bool { return o.Since.Before(own[0].Since) }
+	return err == nil && !r.Since.Before(f.Began) && !slices.ContainsFunc(own, earlier)
 }
 
 // fill fetches the transactions of a gap, and writes them between the existing logs.

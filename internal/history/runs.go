@@ -80,7 +80,9 @@ func beginRun(dir string, began, forget time.Time) (*run, error) {
 
 // extend records that the history is complete up to until.
 func (r *run) extend(until time.Time) error {
-	r.Until = until
+	if r.Until = until; until.Before(r.Since) { // the clock was set back
+		r.Since = until
+	}
 	_, err := r.out.WriteAt(fmt.Appendf(nil, runFormat, r.Since.UnixMilli(), r.Until.UnixMilli(), r.End), r.at)
 	return err
 }

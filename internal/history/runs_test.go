@@ -62,3 +62,24 @@ func TestDepartures(t *testing.T) {
 		t.Errorf("%v, %v", all, err)
 	}
 }
+
+// A run whose clock was ahead must not make the present look recorded, or like a gap.
+func TestCoveredAfterClockWasAhead(t *testing.T) {
+	dir, now := t.TempDir(), time.UnixMilli(1_800_000_000_000)
+	var last *run
+	for _, began := range []time.Time{now.AddDate(1, 0, 0), now} {
+		var err error
+		if last, err = beginRun(dir, began, time.Time{}); err != nil {
+			t.Fatal(err)
+		}
+		if err := last.end(Stopped); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if got, err := Covered(dir); err != nil || len(got) != 1 || got[0] != last.Run {
+		t.Errorf("Covered() = %v, %v; want only %v", got, err, last.Run)
+	}
+	if (Filler{Dir: dir, Began: now}).beginsHistory(last.Run) {
+		t.Error("beginsHistory() = true; want false, because there are older logs")
+	}
+}

@@ -84,3 +84,39 @@ func TestClockSetBack(t *testing.T) {
 		}
 	}
 }
+
+// restarted writes a history in which the server has restarted before each log, and has missed a transaction. Each log
+// has a snapshot and one change, a second later.
+func restarted(t *testing.T, starts ...int) (dir string) {
+	t.Helper()
+	dir = t.TempDir()
+	tree := datatree.New()
+	for _, at := range starts {
+		tree.Apply(created(tree.Zxid+1, at))
+		first := tree.Zxid
+		must(t, datadir.Keep(dir, first, func(out io.Writer) (znode.Zxid, error) { return first, tree.Write(out) }))
+		log, err := datadir.NewLog(dir, 0, first)
+		must(t, err)
+		change := created(first+1, at+1)
+		must(t, log.Write((&datatree.Txn{Zxid: first, Time: second(at).UnixMilli()}).Append(nil)))
+		must(t, log.Write(change.Append(nil)))
+		must(t, log.Close())
+		tree.Apply(change)
+		tree.Apply(created(tree.Zxid+1, at+1))
+	}
+	return dir
+}
+
+// Logs from a time when the clock was a year ahead do not hide the later ones, however many there are.
+func TestClockCorrectedAtRestart(t *testing.T) {
+	const year = 365 * 24 * 60 * 60
+	for _, starts := range [][]int{{year, 50}, {year, year + 10, 50}, {0, year, year + 10, year + 20, 50}} {
+		tree, _, err := Tree(t.Context(), Options{Dir: restarted(t, starts...), At: Point{Time: second(60)}})
+		if err != nil {
+			t.Fatalf("with starts at %v: got %v; want a tree", starts, err)
+		}
+		if want := znode.Zxid(3*len(starts) - 1); tree.Zxid != want {
+			t.Errorf("with starts at %v: got the tree at %d; want %d", starts, tree.Zxid, want)
+		}
+	}
+}

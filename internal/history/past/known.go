@@ -37,7 +37,7 @@ func (o Options) waitForRuns(ctx context.Context, at time.Time) ([]history.Run, 
 		if err != nil || len(runs) == 0 || at.IsZero() {
 			return runs, err
 		}
-		latest := slices.MaxFunc(runs, func(a, b history.Run) int { return a.Until.Compare(b.Until) })
+		latest := runs[len(runs)-1]
 		patience := history.Delay
 		if latest.End == history.Running {
 			patience = writeTimeout

@@ -223,6 +223,19 @@ func (r *reading) treeTime(tree *datatree.Tree) (time.Time, error) {
 	return r.end, nil // the clock has been set back since
 }
 
+// firstBy returns the first time in the transactions after zxid that is not after r.end, or else r.end.
+func (r *reading) firstBy(zxid znode.Zxid) time.Time {
+	first := r.end
+	_ = r.files.ReadAfter(zxid, func(txn *datatree.Txn) bool { // the replay reports errors
+		if txn.Time > r.end.UnixMilli() {
+			return txn.Zxid < r.last
+		}
+		first = time.UnixMilli(txn.Time)
+		return false
+	})
+	return first
+}
+
 // firstFrom returns the time of the first transaction at or after zxid, or the zero time if the files have none.
 func firstFrom(files *datadir.Archive, zxid znode.Zxid) (at time.Time) {
 	err := files.ReadAfter(max(zxid-1, 0), func(txn *datatree.Txn) bool {

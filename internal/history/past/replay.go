@@ -55,6 +55,9 @@ func (q *Quorum) replay(ctx context.Context, files *reading, tree *datatree.Tree
 		if err != nil {
 			return err
 		}
+		if !made.Before(files.end) { // the clock may have been ahead
+			made = files.firstBy(tree.Zxid)
+		}
 		r.begin(made)
 	}
 	if err := files.apply(ctx, tree, r.apply); err != nil {
@@ -138,7 +141,11 @@ func (r *replay) advance(until time.Time) {
 
 // apply applies a transaction, and publishes what it has changed.
 func (r *replay) apply(txn *datatree.Txn) {
-	at := r.clamp(time.UnixMilli(txn.Time))
+	at := time.UnixMilli(txn.Time)
+	if r.begun && at.After(r.q.end) { // its clock was ahead; going to the end would skip the time of all that follows
+		at = r.q.Now()
+	}
+	at = r.clamp(at)
 	r.advance(at)
 	var changes []datatree.Change
 	r.q.set(func() {

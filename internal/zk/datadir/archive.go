@@ -6,7 +6,6 @@ import (
 	"maps"
 	"os"
 	"slices"
-	"sort"
 	"time"
 
 	"github.com/hquorum/hquorum/internal/zk/datatree"
@@ -100,17 +99,18 @@ func (a *Archive) Oldest() znode.Zxid {
 }
 
 // LogAt returns the first zxid of the newest log that began at or before the given time, or 0 if no log is that old.
+// The logs are not sorted by time, because a clock may have been set back.
 func (a *Archive) LogAt(by time.Time) (znode.Zxid, error) {
-	var first error
-	later := sort.Search(len(a.logs), func(i int) bool {
+	for i, f := range slices.Backward(a.logs) {
 		begun, err := firstOf(a.logs[i:])
-		first = cmp.Or(first, err)
-		return begun == nil || begun.Time > by.UnixMilli()
-	})
-	if later == 0 || first != nil {
-		return 0, first
+		if err != nil {
+			return 0, err
+		}
+		if begun != nil && begun.Time <= by.UnixMilli() {
+			return f.zxid, nil
+		}
 	}
-	return a.logs[later-1].zxid, nil
+	return 0, nil
 }
 
 // firstOf returns the first transaction of the first log that has one, or nil. It skips empty and damaged logs,
