@@ -10,12 +10,12 @@ import (
 	"strings"
 
 	"github.com/dustin/go-humanize"
-	"github.com/rs/zerolog"
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
 	"github.com/hquorum/hquorum/backend"
 	"github.com/hquorum/hquorum/internal/base/input"
+	"github.com/hquorum/hquorum/internal/server"
 	"github.com/hquorum/hquorum/internal/server/config"
 	"github.com/hquorum/hquorum/internal/server/nearby"
 )
@@ -229,8 +229,8 @@ Writes that the others had acknowledged without it are gone.
 
   1. Stop every member that still runs, this one too. Otherwise there would be two quorums.
   2. Keep a copy of the directory, and run this command.
-  3. Start the server once with --restored. Then start the others with empty data directories. Without
-     --members, add them first with hquorum member add.`,
+  3. Start the server as usual. Then start the others with empty data directories. Without --members,
+     add them first with hquorum member add.`,
 		Example: `  hquorum member survive --data-dir /var/lib/hquorum`,
 		Args:    cobra.NoArgs, ValidArgsFunction: cobra.NoFileCompletions,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -238,11 +238,11 @@ Writes that the others had acknowledged without it are gone.
 			if err != nil {
 				return fmt.Errorf("--data-dir: %w", err)
 			}
-			if err := backend.Survive(cmd.Context(), backend.EmbeddedConfig{Dir: dir, Log: zerolog.Nop()}); err != nil {
+			if err := server.Survive(cmd.Context(), dir); err != nil {
 				return err
 			}
-			_, err = fmt.Fprintf(cmd.OutOrStdout(), "%s is a quorum of one. Start it once with serve's usual flags "+
-				"and --restored, then without. Then start the others with empty data directories.\n", dir)
+			_, err = fmt.Fprintf(cmd.OutOrStdout(), "%s is a quorum of one. Start it as usual. "+
+				"Then start the others with empty data directories.\n", dir)
 			return err
 		},
 	}

@@ -56,10 +56,12 @@ func (f *zxidFile) follow(ctx context.Context, server *shim.Server) error {
 // write stores zxid if it is higher than the last one. It ignores errors, because a stale file only weakens the
 // check.
 func (f *zxidFile) write(zxid znode.Zxid) {
-	if zxid > f.zxid && overwrite(f.path, fmt.Appendf(nil, "0x%x\n", int64(zxid))) == nil {
+	if zxid > f.zxid && overwrite(f.path, zxidText(zxid)) == nil {
 		f.zxid = zxid
 	}
 }
+
+func zxidText(zxid znode.Zxid) []byte { return fmt.Appendf(nil, "0x%x\n", int64(zxid)) }
 
 // overwrite changes a small file so that a power cut leaves either the old or the new text. If the length stays the
 // same, it needs no sync, which would delay clients.

@@ -140,3 +140,6 @@ func NextZxid(last znode.Zxid, now time.Time) znode.Zxid {
 
 // ZxidTimeShift is the base-2 logarithm of how many zxids can be used per second without running ahead of the clock.
 const ZxidTimeShift = 20
+
+// ZxidsPerDay is by how much the clock raises zxids in a day.
+const ZxidsPerDay znode.Zxid = 24 * 60 * 60 << ZxidTimeShift
