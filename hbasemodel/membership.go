@@ -14,6 +14,10 @@ type Membership struct {
 	Etcd []EtcdMember `json:"etcd,omitempty" doc:"the members of an external etcd or PD"`
 	// Survives is how many more servers may fail. It is -1 if the majority is lost.
 	Survives int `json:"survives" doc:"how many more servers may fail; -1 if the majority is lost"`
+	// Losses are the known events of the kind MemberLost.
+	Losses []MemberEvent `json:"losses,omitempty" doc:"when the quorum went back in time"`
+	// Apart groups the servers of a client's list by their quorums. Only that client can know it.
+	Apart [][]string `json:"-"`
 }
 
 // MemberRole is what a member does in its quorum.
@@ -30,7 +34,8 @@ const (
 type Member struct {
 	Name string     `json:"name"`
 	Role MemberRole `json:"role" enum:"leader,follower,learner"`
-	Up   bool       `json:"up"`
+	// Up means that the member counts. With an embedded etcd, it must serve, and have the quorum's tree.
+	Up bool `json:"up"`
 	// Since is when the member started or, if it is down, when it was first missed.
 	Since   time.Time `json:"since,omitzero" doc:"when it started, or when it was first missed"`
 	Problem string    `json:"problem,omitempty" doc:"why it is down, or serves no clients"`
@@ -49,6 +54,9 @@ type Member struct {
 	// PeerPortOpen means that a switch to the secret has begun, and that the member's peer port needs no TLS yet.
 	PeerPortOpen  bool   `json:"peerPortOpen,omitempty" doc:"its switch to the secret is unfinished"`
 	SecretProblem string `json:"secretProblem,omitempty" doc:"why strangers might know the members' secret"`
+	// ClockAheadMs is how far the member's clock is at least ahead of the clock of the server that was asked.
+	ClockAheadMs int64 `json:"clockAheadMs,omitempty" doc:"of the clock of the server that answers; negative if behind"`
+	Unlisted     bool  `json:"unlisted,omitempty" doc:"no other member has it in --members"`
 	// Settings are the options that must be equal on all members.
 	Settings map[string]string `json:"settings,omitempty"`
 }
@@ -106,7 +114,7 @@ func (m *Membership) String() string {
 // MemberEvent is something that happened to the quorum itself.
 type MemberEvent struct {
 	Time time.Time       `json:"time"`
-	Kind MemberEventKind `json:"kind" enum:"down,up,leads,outage"`
+	Kind MemberEventKind `json:"kind" enum:"down,up,leads,outage,lost"`
 	// Member is empty for an outage.
 	Member string `json:"member,omitempty"`
 	// LastedMs is how long the member was down, or no client could write; 0 if that is not known.
@@ -114,6 +122,16 @@ type MemberEvent struct {
 	// Command is set if an outage was part of a move. It is "move" for the move from ZooKeeper, "leave" for the way
 	// back, and "stay" for a way back that was cancelled.
 	Command string `json:"command,omitempty"`
+	// Stopped means that the member went down in a clean stop. Started is when that process had started.
+	Stopped bool      `json:"stopped,omitempty"`
+	Started time.Time `json:"started,omitzero"`
+	// Replaced means that the member came up with a new ID, and so with a new copy of the data.
+	Replaced bool `json:"replaced,omitempty"`
+	// Reason says why the member went down or was replaced, if that is known.
+	Reason string `json:"reason,omitempty"`
+	// From and To enclose the writes that were lost.
+	From time.Time `json:"from,omitzero"`
+	To   time.Time `json:"to,omitzero"`
 }
 
 // MemberEventKind is the kind of a MemberEvent.
@@ -125,4 +143,6 @@ const (
 	MemberUp     MemberEventKind = "up"
 	MemberLeads  MemberEventKind = "leads"
 	MemberOutage MemberEventKind = "outage"
+	// MemberLost means that a member has found that the quorum went back in time.
+	MemberLost MemberEventKind = "lost"
 )

@@ -29,12 +29,13 @@ type Incident struct {
 	Omitted int     `json:"omitted,omitempty" doc:"rows for which the entries have no room"`
 	// Rows are in chronological order. They include anomalies that began before From.
 	Rows []Happening `json:"rows"`
+	// Members are the events of the quorum itself, which have no Rows.
+	Members []Entry `json:"members,omitempty" doc:"the events of the quorum's own servers"`
 	// Untold lists what the quorum does not know, and where to look instead.
 	Untold []string `json:"untold"`
 	// Normal lists what was not affected, and how busy the quorum was.
 	Normal []string `json:"normal"`
 
-	members   []Entry                         // what happened to the quorum itself
 	readiness map[int64]*hbasemodel.Readiness // of the masters, by epoch
 	// unwatched means that there is no history, and that the lookout started after From.
 	unwatched bool
@@ -75,7 +76,7 @@ func (l *Lookout) Incident(ctx context.Context, parent string, from time.Time) (
 	}
 	i.addLoads(loads)
 	i.describeLimits(s, wrong)
-	i.members = l.MemberEntries(i.From, i.To)
+	i.Members = l.MemberEntries(i.From, i.To)
 	slices.SortStableFunc(i.Rows, func(a, b Happening) int { return a.Time.Compare(b.Time) })
 
 	left := slices.DeleteFunc(slices.Clone(s.Departures.Rows), func(d *hbasemodel.Leaver) bool {

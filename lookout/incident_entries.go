@@ -88,7 +88,7 @@ func (i *Incident) condense(lost func(gap time.Duration) []*Loss) {
 	starts, rest := foldStarts(i.Rows)
 	var all []Entry
 	for _, gap := range []time.Duration{burstInterval, 10 * time.Minute, time.Hour} {
-		all = slices.Concat(starts, i.members, foldRows(rest, gap))
+		all = slices.Concat(starts, i.Members, foldRows(rest, gap))
 		for _, loss := range lost(gap) {
 			all = append(all, loss.entry())
 		}

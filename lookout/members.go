@@ -84,10 +84,22 @@ func memberEntry(e hbasemodel.MemberEvent) Entry {
 	switch e.Kind {
 	case hbasemodel.MemberDown:
 		entry.Text = "Quorum member " + e.Member + " went down"
+		if e.Stopped {
+			entry.Tone, entry.Text = Plain, "Quorum member "+e.Member+" was stopped cleanly"
+		}
 	case hbasemodel.MemberUp:
 		entry.Tone, entry.Text = Good, "Quorum member "+e.Member+" joined"
 		if e.LastedMs > 0 {
 			entry.Text = fmt.Sprintf("Quorum member %s came back after %s", e.Member, lasted)
+		}
+		if e.Replaced {
+			entry.Tone, entry.weight = Bad, 5
+			entry.Text += ", and was replaced with a new copy of the data"
+		}
+	case hbasemodel.MemberLost:
+		entry.weight, entry.Text = 5, "The quorum went back in time"
+		if !e.To.IsZero() {
+			entry.Text += ", and lost the writes between " + stamp(e.From) + " and " + stamp(e.To)
 		}
 	case hbasemodel.MemberLeads:
 		entry.Tone, entry.Text = Plain, "Quorum member "+e.Member+" became the leader"
@@ -96,6 +108,9 @@ func memberEntry(e hbasemodel.MemberEvent) Entry {
 		}
 	case hbasemodel.MemberOutage:
 		entry.weight, entry.Text = 5, "The quorum took no writes for "+lasted
+	}
+	if e.Reason != "" {
+		entry.Text += ": " + e.Reason
 	}
 	if entry.move = describeMove(e); entry.move != "" {
 		entry.Tone, entry.Text = Plain, "The quorum "+entry.move

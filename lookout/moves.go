@@ -24,7 +24,7 @@ func describeMove(e hbasemodel.MemberEvent) string {
 
 // describeMoves returns a sentence for each move between ZooKeeper and hquorum.
 func (i *Incident) describeMoves() (sentences []string) {
-	for _, e := range i.members {
+	for _, e := range i.Members {
 		if e.move != "" {
 			sentences = append(sentences, "At "+stamp(e.Time)+" the quorum "+e.move+".")
 		}

@@ -22,7 +22,9 @@ func (s *Server) Source() *Source { return (*Source)(s.replica.Source()) }
 // Parts returns the server's internals, for hquorum's own code, such as the tools that copy a ZooKeeper.
 // Other programs must not use it: it may change at any time.
 func (s *Server) Parts() parts.Parts {
-	return parts.Parts{Store: s.store, Replica: s.replica, Noted: s.cfg.Noted, Words: s.words, Log: s.log}
+	return parts.Parts{
+		Store: s.store, Replica: s.replica, Noted: s.cfg.Noted, Words: s.words, Withhold: s.withheld.set, Log: s.log,
+	}
 }
 
 // ShowCopy makes About report the state of the copy from progress, until ctx ends. progress need not set Copy.Of.

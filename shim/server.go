@@ -48,6 +48,7 @@ type Server struct {
 	authors   authors
 	founded   bool // New has made the tree
 	health    health
+	withheld  health     // see parts.Parts.Withhold
 	switching sync.Mutex // between serving and not serving
 	// unconfirmed is when the store was first asked a question that it has not answered since; nil: none.
 	unconfirmed atomic.Pointer[time.Time]
@@ -173,7 +174,7 @@ func (s *Server) run() {
 }
 
 // aDay is by how much zxids are raised for a clock that may have been wrong.
-const aDay znode.Zxid = 24 * 60 * 60 << replica.ZxidTimeShift
+const aDay = replica.ZxidsPerDay
 
 // Health returns nil while clients are served, else why they are not.
 func (s *Server) Health() error { return cmp.Or(s.health.get(), s.sessions.Alive()) }

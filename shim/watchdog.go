@@ -1,6 +1,7 @@
 package shim
 
 import (
+	"cmp"
 	"fmt"
 	"time"
 )
@@ -15,12 +16,12 @@ func (s *Server) watchdog() {
 	}
 }
 
-// stuck returns an error if the server's lease has run out, or if its journal hangs.
+// stuck returns an error if the server's lease has run out, if its journal hangs, or if its tree is withheld.
 func (s *Server) stuck() error {
 	if silence := s.committer.JournalStall(); silence >= 2*s.cfg.TickTime {
 		return fmt.Errorf("the disk of the journal has not answered for %v", silence.Round(time.Second))
 	}
-	return s.sessions.Alive()
+	return cmp.Or(s.withheld.get(), s.sessions.Alive())
 }
 
 // stalledSince returns since when the server has been waiting for the store or the journal, or the current

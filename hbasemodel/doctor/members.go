@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/internal/base/duration"
 )
 
 const (
@@ -16,6 +17,10 @@ const (
 	minDiskFreeBytes = 1 << 30
 	// certificateWarningInterval is how long before it expires a certificate is reported.
 	certificateWarningInterval = 30 * 24 * time.Hour
+	// lossInterval is how long lost writes are reported after they were noticed.
+	lossInterval = 24 * time.Hour
+	// maxClockDifference is how far apart the members' clocks may be.
+	maxClockDifference = 2 * time.Second
 )
 
 // memberRule is a rule about the quorum itself.
@@ -73,6 +78,32 @@ var memberRules = []memberRule{
 		Advice: "Change the secret to one that `hquorum secret` has made, and let only the server's user read the " +
 			"file (chmod o-r).",
 	}, eachMember(func(m hbasemodel.Member, _ time.Time) string { return m.SecretProblem })},
+	{Rule{
+		ID: "Q10", Name: "writes-lost", Severity: Critical,
+		Explanation: "HBase has acted on writes that the quorum no longer has. The location of hbase:meta, the " +
+			"states of tables and the list of servers may be stale. Replication queues may lack WALs, whose edits " +
+			"then never reach the peers.",
+		Advice: "Restart HBase's masters, and then its region servers. Check the tables with `hbase hbck`, and " +
+			"replicated ones with VerifyReplication for that period. Repeat changes to peers and switches. This " +
+			"problem is reported for 24 hours.",
+	}, writesLost},
+	{Rule{
+		ID: "Q11", Name: "clocks-differ", Severity: Warning,
+		Explanation: "The times of znodes, of the history and of incidents come from the members' clocks.",
+		Advice:      "Synchronize the clocks of all members, for example with chrony.",
+	}, clocksDiffer},
+	{Rule{
+		ID: "Q12", Name: "member-unlisted", Severity: Warning,
+		Explanation: "It still has a vote, so the majority is larger than the lists suggest.",
+		Advice:      "Add it to --members on all members, or remove it with `hquorum member remove`.",
+	}, unlisted},
+	{Rule{
+		ID: "Q13", Name: "quorums-mixed", Severity: Critical,
+		Explanation: "Clients with this list see one tree or another, depending on the server that they reach. " +
+			"HBase can then have two active masters.",
+		Advice: "List the servers of one quorum only, in --zk and in hbase.zookeeper.quorum. If they should be one " +
+			"quorum, keep the one whose data HBase uses, and let the other servers join it with empty directories.",
+	}, quorumsMixed},
 }
 
 // MemberRules returns the rules about the quorum itself, which belong to no cluster.
@@ -231,4 +262,55 @@ func peerPortsOpen(m *hbasemodel.Membership, _ time.Time) []finding {
 	}
 	return []finding{{subject: "quorum", message: "The switch to the secret is unfinished: the peer port is open, " +
 		"without TLS, on " + strings.Join(names, ", ") + "."}}
+}
+
+func writesLost(m *hbasemodel.Membership, now time.Time) (all []finding) {
+	for _, e := range m.Losses {
+		if now.Sub(e.Time).Abs() < lossInterval { // the clock that noted it may have been ahead
+			const form = "2006-01-02 15:04:05 MST"
+			all = append(all, finding{subject: "quorum", since: e.Time, message: fmt.Sprintf(
+				"The quorum went back in time: the writes between %s and %s are lost.",
+				e.From.UTC().Format(form), e.To.UTC().Format(form))})
+		}
+	}
+	return all
+}
+
+// clocksDiffer names the members with the earliest and the latest clock, because it cannot tell which one is wrong.
+func clocksDiffer(m *hbasemodel.Membership, _ time.Time) []finding {
+	up := slices.DeleteFunc(slices.Clone(m.Members), func(m hbasemodel.Member) bool { return m.Version == "" })
+	if len(up) == 0 {
+		return nil
+	}
+	byClock := func(a, b hbasemodel.Member) int { return cmp.Compare(a.ClockAheadMs, b.ClockAheadMs) }
+	first, last := slices.MinFunc(up, byClock), slices.MaxFunc(up, byClock)
+	apart := time.Duration(last.ClockAheadMs-first.ClockAheadMs) * time.Millisecond
+	if apart <= maxClockDifference {
+		return nil
+	}
+	return []finding{{subject: "quorum", message: fmt.Sprintf("The clock of %s is %s ahead of the clock of %s.",
+		last.Name, duration.Text(apart), first.Name)}}
+}
+
+func unlisted(m *hbasemodel.Membership, _ time.Time) (all []finding) {
+	for _, member := range m.Members {
+		if member.Unlisted {
+			all = append(all, finding{
+				subject: member.Name, message: member.Name + " is a member, but no other member has it in its list.",
+			})
+		}
+	}
+	return all
+}
+
+func quorumsMixed(m *hbasemodel.Membership, _ time.Time) []finding {
+	if len(m.Apart) < 2 {
+		return nil
+	}
+	var groups []string
+	for _, servers := range m.Apart {
+		groups = append(groups, strings.Join(servers, ", "))
+	}
+	return []finding{{subject: "quorum", message: fmt.Sprintf("The servers belong to %d different quorums: %s.",
+		len(groups), strings.Join(groups, "; "))}}
 }

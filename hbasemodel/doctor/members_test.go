@@ -55,3 +55,40 @@ func TestAdviceForAnExternalEtcd(t *testing.T) {
 		}
 	}
 }
+
+func TestRulesOfTheWholeQuorum(t *testing.T) {
+	now := time.Date(2026, 1, 1, 12, 0, 0, 0, time.UTC)
+	lost := func(ago time.Duration) hbasemodel.Membership {
+		from := now.Add(-30 * time.Hour)
+		e := hbasemodel.MemberEvent{Time: now.Add(-ago), From: from, To: from.Add(time.Hour)}
+		return hbasemodel.Membership{Losses: []hbasemodel.MemberEvent{e}}
+	}
+	with := func(b hbasemodel.Member) hbasemodel.Membership {
+		b.Name, b.Up, b.Version = "b", true, "1"
+		return hbasemodel.Membership{Members: []hbasemodel.Member{{Name: "a", Up: true, Version: "1"}, b}}
+	}
+	for _, c := range []struct {
+		m    hbasemodel.Membership
+		want string
+	}{
+		{lost(23 * time.Hour), "Q10 critical The quorum went back in time: the writes between " +
+			"2025-12-31 06:00:00 UTC and 2025-12-31 07:00:00 UTC are lost."},
+		{lost(25 * time.Hour), ""},
+		{with(hbasemodel.Member{ClockAheadMs: 1500}), ""},
+		{with(hbasemodel.Member{ClockAheadMs: -40_000}), "Q11 warning The clock of a is 40 s ahead of the clock of b."},
+		{with(hbasemodel.Member{Unlisted: true}), "Q12 warning b is a member, but no other member has it in its list."},
+		{hbasemodel.Membership{Apart: [][]string{{"a", "b"}}}, ""},
+		{
+			hbasemodel.Membership{Apart: [][]string{{"a", "b"}, {"c"}}},
+			"Q13 critical The servers belong to 2 different quorums: a, b; c.",
+		},
+	} {
+		var got []string
+		for _, a := range ExamineMembers(&c.m, now) {
+			got = append(got, a.Rule+" "+string(a.Severity)+" "+a.Message)
+		}
+		if strings.Join(got, "\n") != c.want {
+			t.Errorf("with %+v: got %q, want %q", c.m, got, c.want)
+		}
+	}
+}

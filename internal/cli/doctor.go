@@ -85,6 +85,7 @@ func examine(ctx context.Context, j *job, all bool) error {
 	if err != nil {
 		return err
 	}
+	own = append(j.listProblems(ctx), own...)
 	clusters, err := j.chosen(ctx)
 	// The quorum's own problems are worth showing without an HBase, and a critical one explains why none can be read.
 	if err != nil && (len(own) == 0 || !errors.Is(err, errNoCluster) && own[0].Severity != doctor.Critical) {

@@ -105,8 +105,8 @@ func showIncident(p *page, r *report.Report) {
 		p.line("None.")
 	case r.Hidden > 0:
 		p.note("Not shown: %s. --all lists every event.", count(r.Hidden, "less important event"))
-	case len(r.Shown) < len(r.Rows):
-		p.note("--all lists all %d events.", len(r.Rows))
+	case len(r.Shown) < len(r.Rows)+len(r.Members):
+		p.note("--all lists all %d events.", len(r.Rows)+len(r.Members))
 	}
 	for _, remark := range r.Remarks {
 		p.line("")

@@ -3,6 +3,7 @@ package report
 import (
 	"fmt"
 	"regexp"
+	"slices"
 	"time"
 
 	"github.com/hquorum/hquorum/lookout"
@@ -33,6 +34,8 @@ func New(i *lookout.Incident, zone *time.Location, all bool) *Report {
 		for _, h := range i.Rows {
 			r.Shown = append(r.Shown, h.Entry())
 		}
+		r.Shown = append(r.Shown, i.Members...)
+		slices.SortStableFunc(r.Shown, func(a, b lookout.Entry) int { return a.Time.Compare(b.Time) })
 	}
 	unknown := i.Untold
 	if !i.Known.IsZero() {

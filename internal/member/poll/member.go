@@ -1,6 +1,7 @@
 package poll
 
 import (
+	"slices"
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel"
@@ -29,6 +30,21 @@ func (m Member) Label() string {
 		return founding.Address(m.URLs[0])
 	}
 	return m.Name
+}
+
+// Unlisted reports whether the others who are present all have a member list, and m is in none of them.
+func (m Member) Unlisted(all []Member) (unlisted bool) {
+	for _, other := range all {
+		g := other.Greeting
+		if g == nil || other.ID == m.ID {
+			continue
+		}
+		if g.Static || len(g.List) == 0 || slices.ContainsFunc(g.List, m.At) {
+			return false
+		}
+		unlisted = true
+	}
+	return unlisted
 }
 
 // Old reports whether the member runs release 1.0.0 or earlier.

@@ -50,24 +50,44 @@ type Options struct {
 
 // Census is one server's view of all servers of the quorum.
 type Census struct {
-	o      Options
-	poller *poll.Poller
-	client *http.Client
-	story  story
+	o        Options
+	poller   *poll.Poller
+	client   *http.Client
+	story    story
+	standing standing
 
 	sessions cache[[]*hbasemodel.Session]
 	watches  cache[*hbasemodel.Watches]
 
-	mu     sync.Mutex
-	others map[string]*other // by name
-	names  map[string]string // by server ID
-	posted bool
+	mu      sync.Mutex
+	others  map[string]*other // by name
+	names   map[string]string // by server ID
+	posted  bool
+	doubted map[string]time.Time // since when each member is present, and does not count
 	// traffic holds the other servers' last answers, by name.
 	traffic map[string]hbasemodel.Traffic
 }
 
 // card is the note that a server posts about itself.
-type card struct{ Name, Address string }
+type card struct {
+	Name, Address string
+	// Testifies means that the server compares its tree with the others', and records its clean stop.
+	Testifies bool
+}
+
+// report is a server's answer to the poll.
+type report struct {
+	hbasemodel.Member
+	Clock time.Time `json:"clock,omitzero"`
+}
+
+// ahead returns how far the clock is at least ahead, given that it was read between two local times.
+func (r *report) ahead(from, until time.Time) time.Duration {
+	if r.Clock.IsZero() { // release 1.1.0
+		return 0
+	}
+	return max(r.Clock.Sub(until), min(r.Clock.Sub(from), 0))
+}
 
 // other is the known state of another server.
 type other struct {
@@ -75,6 +95,8 @@ type other struct {
 	id     string
 	report *hbasemodel.Member // nil if it did not answer the last poll
 	missed time.Time          // since when it is missing; zero while present
+	last   hbasemodel.Member  // its last report
+	heard  time.Time          // when that came
 }
 
 // New returns a Census. It knows only this server until Run is called.
@@ -95,6 +117,7 @@ func (c *Census) Run(ctx context.Context) {
 	running.Go(func() { c.record(ctx) })
 	defer c.poller.Attach(ctx, c.count)()
 	<-ctx.Done()
+	c.farewell(ctx)
 }
 
 // count asks the other servers for their reports. The poller calls it in each round.
@@ -104,16 +127,25 @@ func (c *Census) count(ctx context.Context) (all []poll.Member) {
 	var asking sync.WaitGroup
 	defer asking.Wait()
 	if !c.posted && c.o.Backend.Kind != backend.KindEmbedded {
-		note, _ := json.Marshal(card{c.o.Name, c.o.Address}) // two strings cannot fail
+		note, _ := json.Marshal(card{c.o.Name, c.o.Address, true}) // cannot fail
 		c.posted = c.o.Server.Notes().Post(ctx, topic, note) == nil
 	}
 	live, began := c.readCards(), time.Now()
 	asking.Go(func() { c.countTraffic(ctx) })
-	reports := askAll[*hbasemodel.Member](ctx, c, reportPath)
+	if c.o.Backend.Kind == backend.KindMember {
+		asking.Go(func() { c.compareTrees(ctx) })
+		asking.Go(func() { _, _, _ = c.readStory(ctx) }) // for its losses; the next round tries again
+	}
+	reports := askAll[report](ctx, c, reportPath)
+	ended := time.Now()
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for name, o := range c.others {
-		o.report = reports[name]
+		o.report = nil
+		if r, answered := reports[name]; answered {
+			r.ClockAheadMs = r.ahead(began, ended).Milliseconds()
+			o.report, o.last, o.heard = &r.Member, r.Member, ended
+		}
 		switch {
 		case o.report != nil, o.Address == "" && live[o.id]:
 			o.missed = time.Time{}
@@ -159,6 +191,9 @@ func (c *Census) own() hbasemodel.Member {
 	if c.leads() {
 		m.Role = hbasemodel.MemberLeader
 	}
+	if m.Problem == "" && c.comparesTrees() && !c.leads() && !c.standing.proven(time.Now()) {
+		m.Problem = "has not shown that it has the leader's tree"
+	}
 	return m
 }
 
@@ -187,12 +222,20 @@ func (c *Census) Membership() *hbasemodel.Membership {
 	if c.poller.Quorum == nil {
 		m.Members = append(m.Members, own)
 	}
-	for _, polled := range c.poller.Members() {
+	all, now := c.poller.Members(), time.Now()
+	for _, polled := range all {
 		if polled.Self {
 			polled.Report = &own
 		}
-		m.Members = append(m.Members, c.view(polled))
+		member := c.view(polled)
+		member.Unlisted = polled.Unlisted(all)
+		m.Members = append(m.Members, member)
 	}
+	// Without a majority nobody can serve, and it is more useful to know who is present.
+	if c.comparesTrees() && len(all) > 1 && survives(m, true) >= 0 {
+		c.discount(m.Members, all, now)
+	}
+	m.Losses = losses(c.story.last(), all, now)
 	slices.SortFunc(m.Members, func(a, b hbasemodel.Member) int { return strings.Compare(a.Name, b.Name) })
 	m.Survives = survives(m, c.o.Backend.Embedded)
 	return m

@@ -60,7 +60,10 @@ func (l opaque) Accept() (net.Conn, error) {
 
 func (c *Census) serve(ctx context.Context) {
 	mux := http.NewServeMux()
-	mux.Handle(reportPath, answering(func(context.Context) (hbasemodel.Member, error) { return c.own(), nil }))
+	mux.Handle(reportPath, answering(func(context.Context) (report, error) {
+		return report{c.own(), time.Now()}, nil
+	}))
+	mux.HandleFunc(treePath, c.testify)
 	mux.Handle(trafficPath, answering(c.o.Own.Traffic))
 	mux.Handle(watchesPath, answering(c.o.Own.Watches))
 	mux.Handle(sessionsPath, answering(func(ctx context.Context) ([]*hbasemodel.Session, error) {

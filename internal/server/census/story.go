@@ -3,6 +3,8 @@ package census
 import (
 	"context"
 	"encoding/json"
+	"fmt"
+	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -10,12 +12,15 @@ import (
 	"github.com/hquorum/hquorum/backend"
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/base/pause"
+	"github.com/hquorum/hquorum/internal/member/founding"
 	"github.com/hquorum/hquorum/shim/store"
 )
 
 const (
 	// storyKey holds the events as JSON. Releases before 1.1.0 ignore it.
 	storyKey store.Key = "m/note/quorum/story"
+	// idsKey holds the ID under which each member was last up, by name, as JSON. It changes only with storyKey.
+	idsKey store.Key = "m/note/quorum/ids"
 	// maxEvents limits the length of the story.
 	maxEvents = 500
 	// checkInterval is the time between two checks of whether the quorum accepts writes.
@@ -32,6 +37,14 @@ type Keys interface {
 type story struct {
 	mu     sync.Mutex
 	events []hbasemodel.MemberEvent
+	rev    store.Revision
+}
+
+// last returns the events, which the caller must not change.
+func (s *story) last() []hbasemodel.MemberEvent {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.events
 }
 
 // Events implements lookout.Census. Without a majority, it returns the events that it read last.
@@ -41,9 +54,7 @@ func (c *Census) Events() []hbasemodel.MemberEvent {
 		defer cancel()
 		_, _, _ = c.readStory(ctx)
 	}
-	c.story.mu.Lock()
-	defer c.story.mu.Unlock()
-	return slices.Concat(c.story.events, c.leaving())
+	return slices.Concat(c.story.last(), c.leaving())
 }
 
 func (c *Census) readStory(ctx context.Context) (events []hbasemodel.MemberEvent, rev store.Revision, err error) {
@@ -51,11 +62,13 @@ func (c *Census) readStory(ctx context.Context) (events []hbasemodel.MemberEvent
 	if err != nil {
 		return nil, 0, err
 	}
-	_ = json.Unmarshal(kv.Value, &events) // an unreadable story starts over
 	c.story.mu.Lock()
 	defer c.story.mu.Unlock()
-	c.story.events = events
-	return events, kv.ModRevision, nil
+	if kv.ModRevision != c.story.rev {
+		_ = json.Unmarshal(kv.Value, &events) // an unreadable story starts over
+		c.story.events, c.story.rev = events, kv.ModRevision
+	}
+	return c.story.events, kv.ModRevision, nil
 }
 
 // observer holds what one server has seen of the quorum, and would record if it were the leader.
@@ -63,6 +76,7 @@ type observer struct {
 	failing time.Time                // since when writes have failed; zero while they work
 	outages []hbasemodel.MemberEvent // not recorded yet
 	led     time.Time                // since when this server leads; zero if it does not
+	facts   map[string]facts         // about the members, by name
 }
 
 // record appends to the story while this server is the leader. A single server records only its moves.
@@ -73,26 +87,28 @@ func (c *Census) record(ctx context.Context) {
 		now, m := time.Now(), c.Membership()
 		copied := c.o.Server.Source() != nil // a ZooKeeper takes the writes
 		seen.look(now, m.Survives >= 0 || c.o.Server.Current() == nil || copied, c.leads(), m)
-		state := stateOf(m)
+		seen.facts = c.factsOf(c.poller.Members())
+		state := seen.stateOf(m, now)
 		switch {
 		case seen.led.IsZero():
 			recorded = ""
 		case !seen.failing.IsZero(), state == recorded && len(seen.outages) == 0:
-		case c.extend(ctx, func(story []hbasemodel.MemberEvent) []hbasemodel.MemberEvent {
-			return seen.news(story, m, c.o.Name, c.o.Backend.LastFailover(), now)
+		case c.extend(ctx, func(story []hbasemodel.MemberEvent, ids map[string]string) []hbasemodel.MemberEvent {
+			return seen.news(story, ids, m, c.o.Name, c.o.Backend.LastFailover(), now)
 		}) == nil:
 			recorded, seen.outages = state, nil
 		}
 	}
 }
 
-func stateOf(m *hbasemodel.Membership) (state string) {
+// stateOf returns a text that changes whenever there may be news.
+func (o *observer) stateOf(m *hbasemodel.Membership, now time.Time) string {
+	state := fmt.Sprintln(len(m.Losses))
 	for _, member := range m.Members {
-		if state += member.Name + ","; member.Up {
-			state += "up,"
-		}
+		f := o.facts[member.Name]
+		state += fmt.Sprintln(member.Name, f.id, member.Up, member.Since.UnixNano(), starting(member, f, now))
 	}
-	return state + "."
+	return state
 }
 
 // look records whether the quorum works, and whether this server leads it.
@@ -130,29 +146,35 @@ func lastLoss(m *hbasemodel.Membership, now time.Time) (last time.Time) {
 	return last
 }
 
-// news returns the events that bring the story up to date with the present.
+// news returns the events that bring the story up to date with the present, and updates ids.
 func (o *observer) news(
-	story []hbasemodel.MemberEvent, m *hbasemodel.Membership, own string, failover time.Duration, now time.Time,
+	story []hbasemodel.MemberEvent, ids map[string]string, m *hbasemodel.Membership,
+	own string, failover time.Duration, now time.Time,
 ) []hbasemodel.MemberEvent {
-	news, leader, down := slices.Clone(o.outages), "", map[string]time.Time{}
-	for _, e := range story {
+	news, leader, down := slices.Clone(o.outages), "", map[string]*hbasemodel.MemberEvent{}
+	for i, e := range story {
 		switch e.Kind {
 		case hbasemodel.MemberLeads:
 			leader = e.Member
 		case hbasemodel.MemberDown:
-			down[e.Member] = e.Time
+			down[e.Member] = &story[i]
 		case hbasemodel.MemberUp:
 			delete(down, e.Member)
-		case hbasemodel.MemberOutage:
+		case hbasemodel.MemberOutage, hbasemodel.MemberLost:
 		}
 	}
 	for _, member := range m.Members {
-		switch since, wasDown := down[member.Name]; {
-		case !member.Up && !wasDown && member.Role != hbasemodel.MemberLearner:
-			news = append(news, hbasemodel.MemberEvent{Time: member.Since, Kind: hbasemodel.MemberDown, Member: member.Name})
-		case member.Up && wasDown:
-			lasted := now.Sub(since).Milliseconds()
-			news = append(news, hbasemodel.MemberEvent{Time: now, Kind: hbasemodel.MemberUp, Member: member.Name, LastedMs: lasted})
+		f := o.facts[member.Name]
+		if e, changed := change(member, f, down[member.Name], ids[member.Name], now); changed {
+			news = append(news, e)
+		}
+		if f.id != "" && (member.Up || ids[member.Name] == "") {
+			ids[member.Name] = f.id
+		}
+	}
+	for _, e := range m.Losses {
+		if !tells(story, founding.Loss{From: e.From, To: e.To}) {
+			news = append(news, e)
 		}
 	}
 	if leader != own {
@@ -163,16 +185,45 @@ func (o *observer) news(
 	return news
 }
 
-// extend adds events to the story, unless another server has changed it meanwhile.
-func (c *Census) extend(ctx context.Context, news func([]hbasemodel.MemberEvent) []hbasemodel.MemberEvent) error {
+// add appends one event to the story.
+func (c *Census) add(ctx context.Context, event hbasemodel.MemberEvent) (err error) {
+	const attempts = 3 // the leader may be extending the story
+	for range attempts {
+		err = c.extend(ctx, func(story []hbasemodel.MemberEvent, _ map[string]string) []hbasemodel.MemberEvent {
+			for _, e := range story {
+				if e.Kind == event.Kind && e.Member == event.Member && e.Time.Equal(event.Time) {
+					return nil // an earlier attempt has succeeded after all
+				}
+			}
+			return []hbasemodel.MemberEvent{event}
+		})
+		if err == nil {
+			break
+		}
+	}
+	return err
+}
+
+// extend adds events to the story, unless another server has changed it meanwhile. news may change the IDs.
+func (c *Census) extend(
+	ctx context.Context, news func(story []hbasemodel.MemberEvent, ids map[string]string) []hbasemodel.MemberEvent,
+) error {
 	ctx, cancel := context.WithTimeout(ctx, answerTimeout)
 	defer cancel()
 	story, rev, err := c.readStory(ctx)
 	if err != nil {
 		return err
 	}
-	added := news(story)
-	if len(added) == 0 {
+	stored, err := c.o.Keys.Get(ctx, idsKey)
+	if err != nil {
+		return err
+	}
+	var before map[string]string
+	_ = json.Unmarshal(stored.Value, &before) // unreadable IDs start over
+	ids := map[string]string{}
+	maps.Copy(ids, before)
+	added := news(story, ids)
+	if len(added) == 0 && maps.Equal(ids, before) {
 		return nil
 	}
 	story = slices.Concat(story, added)
@@ -180,8 +231,10 @@ func (c *Census) extend(ctx context.Context, news func([]hbasemodel.MemberEvent)
 	if err != nil {
 		return err
 	}
+	idsValue, _ := json.Marshal(ids) // strings cannot fail
 	_, err = c.o.Keys.Commit(ctx, store.Txn{
-		Compares: []store.Compare{{Key: storyKey, ModRevision: rev}}, Ops: []store.Op{{Key: storyKey, Value: value}},
+		Compares: []store.Compare{{Key: storyKey, ModRevision: rev}},
+		Ops:      []store.Op{{Key: storyKey, Value: value}, {Key: idsKey, Value: idsValue}},
 	})
 	return err
 }

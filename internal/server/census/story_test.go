@@ -45,7 +45,7 @@ func TestNews(t *testing.T) {
 		if seen.look(at(c.now), c.works, c.leads, m); !c.leads {
 			continue
 		}
-		got := seen.news(story, m, "a", 50*time.Millisecond, at(c.now))
+		got := seen.news(story, nil, m, "a", 50*time.Millisecond, at(c.now))
 		if len(got)+len(c.want) > 0 && !reflect.DeepEqual(got, c.want) {
 			t.Errorf("at second %d: got %+v, want %+v", c.now, got, c.want)
 		}

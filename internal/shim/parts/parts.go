@@ -22,5 +22,7 @@ type Parts struct {
 	Noted func(znode.Path) bool
 	// Words answers the four-letter words.
 	Words *admin.Words
-	Log   zerolog.Logger
+	// Withhold keeps clients away for a reason, until it is called with nil.
+	Withhold func(error)
+	Log      zerolog.Logger
 }

@@ -107,6 +107,39 @@ func TestWrongParentOnAnotherMember(t *testing.T) {
 	})
 }
 
+// TestListOfTwoQuorums lets one member survive alone, and gives the doctor a list with it and the other two.
+func TestListOfTwoQuorums(t *testing.T) {
+	members := start(t, 3, peer.HquorumOptions{Admin: true})
+	create(t, peer.Client(t, members[0].Addr(), 30*time.Second), 0, "/hbase", "/hbase/rs", "/hbase/hbaseid")
+	run := func(args ...string) string {
+		out, _ := exec.CommandContext(t.Context(), members[0].Binary(), args...).CombinedOutput() // the text tells
+		return string(out)
+	}
+	two := members[0].Addr() + "," + members[1].Addr()
+	if got := run("doctor", "--zk", two+","+members[2].Addr()); strings.Contains(got, "Q13") {
+		t.Errorf("with one quorum, the doctor says %q; want no Q13", got)
+	}
+	check(t, members[2].Terminate(time.Minute))
+	said, moved := run("member", "survive", "--data-dir", members[2].DataDir()), t.TempDir()
+	check(t, os.Rename(members[2].DataDir(), filepath.Join(moved, "data")))
+	alone, err := peer.StartHquorum(t.Context(), peer.HquorumOptions{Dir: moved})
+	if err != nil {
+		t.Fatalf("after %q: got %v; want a server that starts without options", said, err)
+	}
+	peer.Own(t, alone)
+	want := fmt.Sprintf("2 different quorums: %s, %s; %s.", members[0].Addr(), members[1].Addr(), alone.Addr())
+	if got := run("doctor", "--zk", two+","+alone.Addr()); !strings.Contains(got, want) {
+		t.Errorf("with two quorums, the doctor says %q; want %q in it", got, want)
+	}
+	c := peer.Client(t, alone.Addr(), 30*time.Second)
+	create(t, c, 0, "/later")
+	_, stat, err := c.Exists("/later")
+	check(t, err)
+	if least := time.Now().Add(23*time.Hour).Unix() << 20; stat.Czxid < least {
+		t.Errorf("after member survive, a new znode has the zxid %#x; want at least %#x", stat.Czxid, least)
+	}
+}
+
 // TestOneNight restarts all members, kills the leader and replaces a member, while HBase servers
 // come and go. Afterwards each member must know the whole story.
 func TestOneNight(t *testing.T) {
@@ -158,7 +191,11 @@ func TestOneNight(t *testing.T) {
 	}
 	want := strings.Join(story(leader), "\n")
 	t.Log(want)
-	for _, part := range []string{"rs1", "n0 went down", "n1 came back after", "n2 went down", "became the leader"} {
+	for _, part := range []string{
+		"rs1", "n0 was stopped cleanly", "n1 came back after", "n2 was stopped cleanly", "became the leader",
+		leader.Option("--name") + " went down: it crashed",
+		"replaced with a new copy of the data: it came back without",
+	} {
 		if !strings.Contains(want, part) {
 			t.Errorf("the incident lacks %q", part)
 		}

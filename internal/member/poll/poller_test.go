@@ -1,0 +1,38 @@
+package poll
+
+import (
+	"context"
+	"testing"
+
+	"github.com/hquorum/hquorum/internal/member/founding"
+)
+
+// greeted is a quorum of a, b and c, as a sees it. A clone of b answers at c's address, which is in no list.
+type greeted struct{}
+
+func (greeted) Leader() string { return "a" }
+
+func (greeted) Greeting() *founding.Greeting {
+	g := &founding.Greeting{ID: "a", Quorum: "q", List: []string{"a:1", "b:1"}}
+	for _, id := range []string{"a", "b", "c"} {
+		g.Members = append(g.Members, founding.Member{ID: id, Name: id, URLs: []string{"https://" + id + ":1"}})
+	}
+	return g
+}
+
+func (greeted) GreetOthers(_ context.Context, self *founding.Greeting) []founding.Reply {
+	b := *self
+	b.ID = "b"
+	return []founding.Reply{{Address: "b:1", Greeting: &b}, {Address: "c:1", Greeting: &b}}
+}
+
+func TestCloneAndLists(t *testing.T) {
+	p := &Poller{Quorum: greeted{}}
+	p.Greet(t.Context())
+	all := p.Members()
+	for _, m := range all {
+		if want := m.Name == "c"; (m.Problem != "") != want || m.Unlisted(all) != want {
+			t.Errorf("%s: got the problem %q and unlisted %t; want both only for c", m.Name, m.Problem, m.Unlisted(all))
+		}
+	}
+}

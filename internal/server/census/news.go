@@ -1,0 +1,113 @@
+package census
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"time"
+
+	"github.com/hquorum/hquorum/backend"
+	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/internal/member/founding"
+	"github.com/hquorum/hquorum/internal/member/poll"
+)
+
+// farewellTimeout is how long recording a clean stop may delay it.
+const farewellTimeout = 500 * time.Millisecond
+
+// farewell records that this server is stopping on purpose. That needs a majority.
+func (c *Census) farewell(ctx context.Context) {
+	select {
+	case <-c.o.Backend.Done(): // it has failed
+		return
+	default:
+	}
+	if c.o.Backend.Kind == backend.KindEmbedded || c.o.Server.Current() != nil {
+		return
+	}
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), farewellTimeout)
+	defer cancel()
+	_ = c.add(ctx, hbasemodel.MemberEvent{ // on failure, the leader records that it went down
+		Time: time.Now(), Kind: hbasemodel.MemberDown, Member: c.o.Name, Stopped: true, Started: c.o.Report().Since,
+	})
+}
+
+// facts is what the story needs to know about a member, beyond what the API shows.
+type facts struct {
+	id, replaced string
+	// present means that it answers greetings. announces means that it would have recorded a clean stop.
+	present, announces bool
+}
+
+// factsOf returns the facts about each member, by name.
+func (c *Census) factsOf(polled []poll.Member) map[string]facts {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	all := map[string]facts{}
+	for _, p := range polled {
+		o := c.others[p.Label()]
+		f := facts{id: p.ID, present: p.Problem == "", announces: o != nil && o.Testifies && !o.heard.IsZero()}
+		if g := p.Greeting; g != nil {
+			if f.replaced = g.Replaced; !g.Old && g.ID != p.ID { // wait for the new process's greeting
+				f.id = ""
+			}
+		}
+		all[p.Label()] = f
+	}
+	return all
+}
+
+// change returns the event that tells what has become of a member, if there is one. down is its last event if that
+// says that it is down, and id is the ID under which it was last up.
+func change(
+	m hbasemodel.Member, f facts, down *hbasemodel.MemberEvent, id string, now time.Time,
+) (e hbasemodel.MemberEvent, changed bool) {
+	if !m.Up {
+		e = hbasemodel.MemberEvent{Time: m.Since, Kind: hbasemodel.MemberDown, Member: m.Name}
+		if f.present {
+			e.Reason = "it " + m.Problem
+		} else if f.announces {
+			e.Reason = "it crashed, hangs or is cut off (it " + m.Problem + ")"
+		}
+		return e, down == nil && m.Role != hbasemodel.MemberLearner && !starting(m, f, now)
+	}
+	e = hbasemodel.MemberEvent{Time: now, Kind: hbasemodel.MemberUp, Member: m.Name}
+	if e.Replaced = id != "" && f.id != "" && id != f.id; e.Replaced {
+		e.Reason = cmp.Or(f.replaced, "it came back without its data")
+	}
+	// A process that has recorded its stop is up for another moment.
+	if down == nil || down.Stopped && (down.Started.Equal(m.Since) || m.Since.IsZero() && f.announces) {
+		return e, e.Replaced
+	}
+	e.LastedMs = max(now.Sub(down.Time).Milliseconds(), 0) // the clocks may differ
+	return e, true
+}
+
+// starting reports whether a member that does not count may only need a moment to prove itself.
+func starting(m hbasemodel.Member, f facts, now time.Time) bool {
+	return !m.Up && f.present && now.Sub(m.Since) < evidenceTimeout
+}
+
+// losses returns the story's events about lost writes, and after them those that only the members' greetings have.
+func losses(story []hbasemodel.MemberEvent, polled []poll.Member, now time.Time) (all []hbasemodel.MemberEvent) {
+	for _, e := range story {
+		if e.Kind == hbasemodel.MemberLost && !e.To.IsZero() { // a leader of 1.1.0 drops the times
+			all = append(all, e)
+		}
+	}
+	for _, p := range polled {
+		if g := p.Greeting; g != nil && g.Lost != nil && !tells(all, *g.Lost) {
+			all = append(all, hbasemodel.MemberEvent{
+				Time: now, Kind: hbasemodel.MemberLost, Member: p.Label(), From: g.Lost.From, To: g.Lost.To,
+			})
+		}
+	}
+	return all
+}
+
+// tells reports whether one of the events is about a loss.
+func tells(events []hbasemodel.MemberEvent, l founding.Loss) bool {
+	return slices.ContainsFunc(events, func(e hbasemodel.MemberEvent) bool {
+		return e.Kind == hbasemodel.MemberLost && e.From.Equal(l.From) && e.To.Equal(l.To)
+	})
+}

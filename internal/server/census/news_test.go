@@ -1,0 +1,66 @@
+package census
+
+import (
+	"reflect"
+	"testing"
+
+	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/internal/member/founding"
+	"github.com/hquorum/hquorum/internal/member/poll"
+)
+
+// TestNewsOfGreetings has member b stop, and come back with a new ID and the news that writes were lost.
+func TestNewsOfGreetings(t *testing.T) {
+	type event = hbasemodel.MemberEvent
+	story := []event{
+		{Kind: hbasemodel.MemberLeads, Member: "a"},
+		{Time: at(10), Kind: hbasemodel.MemberDown, Member: "b", Stopped: true, Started: at(1)},
+	}
+	replaced := founding.Greeting{
+		ID: "2", Replaced: "its disk was rolled back", Lost: &founding.Loss{From: at(3), To: at(5)},
+	}
+	ids := map[string]string{}
+	for _, c := range []struct {
+		now, started int64
+		greeting     founding.Greeting
+		want         []event
+	}{
+		{11, 1, founding.Greeting{ID: "1"}, nil}, // it is still stopping
+		{20, 19, replaced, []event{
+			{
+				Time: at(20), Kind: hbasemodel.MemberUp, Member: "b", LastedMs: 10_000,
+				Replaced: true, Reason: replaced.Replaced,
+			},
+			{Time: at(20), Kind: hbasemodel.MemberLost, Member: "b", From: at(3), To: at(5)},
+		}},
+		{21, 19, replaced, nil},
+		{30, 29, founding.Greeting{ID: "3"}, []event{{
+			Time: at(30), Kind: hbasemodel.MemberUp, Member: "b", Replaced: true,
+			Reason: "it came back without its data",
+		}}},
+	} {
+		polled := []poll.Member{{Member: founding.Member{ID: c.greeting.ID, Name: "b"}, Greeting: &c.greeting}}
+		m := &hbasemodel.Membership{
+			Members: []hbasemodel.Member{{Name: "b", Up: true, Since: at(c.started)}},
+			Losses:  losses(story, polled, at(c.now)),
+		}
+		seen := observer{facts: new(Census).factsOf(polled)}
+		got := seen.news(story, ids, m, "a", 0, at(c.now))
+		if !reflect.DeepEqual(got, c.want) {
+			t.Errorf("at second %d: got %+v, want %+v", c.now, got, c.want)
+		}
+		story = append(story, got...)
+	}
+	if got := losses(story, nil, at(40)); len(got) != 1 {
+		t.Errorf("after the greeting is gone, the losses are %+v; want one", got)
+	}
+}
+
+func TestMemberThatDoesNotServe(t *testing.T) {
+	m := hbasemodel.Member{Name: "b", Since: at(10), Problem: "serves no clients"}
+	for now, want := range map[int64]bool{11: false, 20: true} { // at first it may be starting
+		if e, got := change(m, facts{present: true}, nil, "", at(now)); got != want {
+			t.Errorf("at second %d: got %+v, %t; want %t", now, e, got, want)
+		}
+	}
+}

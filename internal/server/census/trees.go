@@ -1,0 +1,194 @@
+package census
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"net/http"
+	"slices"
+	"strconv"
+	"sync"
+	"time"
+
+	"github.com/hquorum/hquorum/backend"
+	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/internal/member/poll"
+	"github.com/hquorum/hquorum/internal/shim/record"
+	"github.com/hquorum/hquorum/shim/znode"
+)
+
+const (
+	treePath = "/tree"
+	// evidenceTimeout is how long evidence about a member lasts. It outlasts two rounds that wait for a dead machine.
+	evidenceTimeout = 8 * time.Second
+	// maxObjections is the number of rounds with an objection after which a member stops serving.
+	maxObjections = 3
+)
+
+// testimony is what a member that serves says about its tree at the zxid that another member has asked for.
+type testimony struct {
+	// Digest is zero if the member has no such zxid, although it has caught up with the quorum.
+	Digest record.Digest
+	Last   znode.Zxid
+	// Backed means that a majority has this member's tree.
+	Backed bool
+}
+
+// standing is what the other members have said about this member's tree.
+type standing struct {
+	mu         sync.Mutex
+	backed     bool
+	confirmed  time.Time // when it was last found to be the quorum's tree
+	objected   time.Time // when it was last found not to be
+	objections int       // since it was last confirmed
+	objection  error
+}
+
+// hearing is the outcome of one round of questions about this member's tree.
+type hearing struct {
+	own     record.Digest
+	answers map[string]testimony // by name
+	voters  []string
+	// leader is "" if there is none. trusted means that there is nobody to compare with: this member leads, or
+	// the leader runs a release that cannot testify.
+	leader  string
+	trusted bool
+}
+
+// testify answers a member that asks for the digest at its own last zxid.
+func (c *Census) testify(w http.ResponseWriter, r *http.Request) {
+	zxid, _ := strconv.ParseInt(r.FormValue("zxid"), 10, 64) // 0 on failure, which no tree has
+	answering(func(ctx context.Context) (t testimony, err error) {
+		parts := c.o.Server.Parts()
+		if err := c.o.Server.Health(); err != nil {
+			return t, err
+		}
+		// After catching up, a member has all that the asker may have, whichever of them leads or lags.
+		if parts.Replica.Zxid() < znode.Zxid(zxid) {
+			if err := parts.Replica.CatchUp(ctx, parts.Store); err != nil {
+				return t, err
+			}
+		}
+		t.Digest, _ = parts.Replica.DigestAt(znode.Zxid(zxid))
+		c.standing.mu.Lock()
+		defer c.standing.mu.Unlock()
+		t.Last, t.Backed = parts.Replica.Zxid(), c.standing.backed
+		return t, nil
+	}).ServeHTTP(w, r)
+}
+
+// comparesTrees reports whether the members have to prove themselves. They need not while a ZooKeeper serves the
+// tree, or if they share an external etcd.
+func (c *Census) comparesTrees() bool {
+	return c.o.Backend.Kind == backend.KindMember && c.o.Server.Source() == nil
+}
+
+// compareTrees asks the other members about this one's tree, and keeps clients away while they object to it.
+func (c *Census) compareTrees(ctx context.Context) {
+	parts := c.o.Server.Parts()
+	h := hearing{own: parts.Replica.Digest(), trusted: !c.comparesTrees()}
+	if !h.trusted {
+		h.answers = askAll[testimony](ctx, c, fmt.Sprintf("%s?zxid=%d", treePath, int64(h.own.Zxid)))
+	}
+	for _, m := range c.poller.Members() {
+		if !m.Learner {
+			h.voters = append(h.voters, m.Name)
+		}
+		if m.Leader {
+			h.leader, h.trusted = m.Name, h.trusted || m.Self || c.cannotTestify(m)
+		}
+	}
+	parts.Withhold(c.standing.hear(h, time.Now()))
+}
+
+// cannotTestify reports whether a member runs release 1.1.0 or earlier, or has no port for questions.
+func (c *Census) cannotTestify(m poll.Member) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	o := c.others[m.Name]
+	return m.Old() || o != nil && (o.Address == "" || !o.Testifies)
+}
+
+// hear takes in a round, and returns why this member must not serve, or nil.
+//
+// The quorum's tree is the one that a majority has, or else the leader's. A member yields only to one that serves that
+// tree, and only while that one keeps objecting. So even if every comparison were wrong, the leader would still serve.
+func (s *standing) hear(h hearing, now time.Time) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	same, objector := 1, ""
+	for _, name := range slices.Sorted(maps.Keys(h.answers)) {
+		switch t := h.answers[name]; {
+		case t.Digest == h.own && slices.Contains(h.voters, name):
+			same++
+		case t.Digest != h.own && (t.Backed || name == h.leader):
+			objector = name
+		}
+	}
+	leaders, answered := h.answers[h.leader]
+	switch s.backed = 2*same > len(h.voters); {
+	case s.backed, objector == "" && (h.trusted || answered && leaders.Digest == h.own):
+		s.confirmed, s.objections = now, 0
+	case objector != "":
+		s.objected, s.objection = now, objectionOf(objector, h.own, h.answers[objector])
+		s.objections++
+	case now.Sub(s.objected) > evidenceTimeout:
+		s.objections = 0
+	}
+	if s.objections < maxObjections {
+		return nil
+	}
+	return s.objection
+}
+
+func objectionOf(name string, own record.Digest, t testimony) error {
+	how := "differs from"
+	if own.Zxid > t.Last {
+		how = "is ahead of"
+	}
+	return fmt.Errorf("its tree %s the quorum's, which %s serves, at zxid 0x%x: stop this member, move its data "+
+		"directory aside, and start it again", how, name, int64(own.Zxid))
+}
+
+// proven reports whether this member has lately been found to have the quorum's tree.
+func (s *standing) proven(now time.Time) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return now.Sub(s.confirmed) <= evidenceTimeout
+}
+
+// discount marks the members that are present, but have not shown that they serve the quorum's tree, as down.
+func (c *Census) discount(members []hbasemodel.Member, polled []poll.Member, now time.Time) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	doubted := map[string]time.Time{}
+	for i, p := range polled {
+		m := &members[i]
+		if !m.Up {
+			continue
+		}
+		if !p.Self && !p.Old() {
+			m.Problem = c.others[m.Name].doubt(now)
+		}
+		if m.Problem != "" {
+			if m.Up, m.Since = false, c.doubted[m.Name]; m.Since.IsZero() {
+				m.Since = now
+			}
+			doubted[m.Name] = m.Since
+		}
+	}
+	c.doubted = doubted
+}
+
+// doubt says why a member that is present does not count, or returns "". o is nil if it has never served.
+func (o *other) doubt(now time.Time) string {
+	switch {
+	case o == nil:
+		return "serves no clients yet"
+	case o.Address == "" && o.missed.IsZero(): // it cannot be asked, and it renews its lease
+		return ""
+	case now.Sub(o.heard) > evidenceTimeout:
+		return "does not report that it serves clients"
+	}
+	return o.last.Problem
+}
