@@ -91,7 +91,6 @@ func TestSurvivorAndClones(t *testing.T) {
 	q.create(a, "/precious")
 	q.each(kill, q.members...)
 	q.check(a.Command(t.Context(), "member", "survive", "--data-dir", a.DataDir()))
-	a.Replace(a.Binary(), "--restored")
 	q.check(a.Restart())
 	q.each(launch, b, c)
 	q.says(b, "was removed")
@@ -100,10 +99,7 @@ func TestSurvivorAndClones(t *testing.T) {
 	q.check(a.Terminate(20 * time.Second))
 	q.each(launch, b, c)
 	for _, m := range []*peer.Hquorum{b, c} {
-		q.await("the old member explains itself", func() bool {
-			err := m.Command(t.Context(), "health", "--zk", m.Addr())
-			return err != nil && m.Said("was removed")
-		})
+		q.says(m, "waiting: this member was removed")
 		if !m.Alive() || m.Serves() {
 			t.Errorf("an old member runs: %t, and serves: %t; want it to run, and not to serve", m.Alive(), m.Serves())
 		}
