@@ -62,7 +62,7 @@ func (m *member) check(context.Context) (_ state, err error) {
 // replace sets the data aside as soon as the others can do without it. Until then the member stays up, and says why.
 func (m *member) replace(ctx context.Context) (state, error) {
 	why := *m.retired
-	if why.Removed && m.Waiting == nil { // nobody would learn why it waits
+	if why.Removed && (m.Waiting == nil || !m.own.Listed) { // nobody would learn why it waits, or it waits in vain
 		return nil, m.removedError()
 	}
 	err := m.await(ctx, func(self *founding.Greeting, others []founding.Reply) string {
