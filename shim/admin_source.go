@@ -35,7 +35,8 @@ func (x adminSource) Serving() error {
 }
 
 func (x adminSource) ReadOnly() bool {
-	return x.s.Health() != nil && x.s.store.retired() == nil && !x.s.cfg.NoReadOnly && !x.s.stopped()
+	return x.s.Health() != nil && x.s.store.retired() == nil && x.s.withheld.get() == nil &&
+		!x.s.cfg.NoReadOnly && !x.s.stopped()
 }
 
 func (x adminSource) Figures() admin.Figures {

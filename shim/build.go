@@ -100,6 +100,7 @@ func (s *Server) newHub(outbox *conn.Outbox) *conn.Hub {
 		TLS:             conn.TLS{Config: c.TLS, Handshakes: c.MaxHandshakes, Detect: c.DetectTLS},
 		Guard:           c.Guard,
 		ReadOnly:        !c.NoReadOnly,
+		Withheld:        s.withheld.get,
 
 		MaxFrame:         c.MaxBuffer,
 		MaxPerAddress:    max(c.MaxClientCnxns, 0),

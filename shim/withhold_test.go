@@ -6,12 +6,13 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/hquorum/hquorum/internal/zk/proto"
 	"github.com/hquorum/hquorum/shim/store/mem"
 )
 
 func TestWithheldTreeIsNotServed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s, why := open(t, Config{NoReadOnly: true}, mem.New()), errors.New("its tree differs")
+		s, why := open(t, Config{}, mem.New()), errors.New("its tree differs")
 		defer s.Close()
 		c := client(t, s)
 		s.Parts().Withhold(why)
@@ -19,6 +20,10 @@ func TestWithheldTreeIsNotServed(t *testing.T) {
 		time.Sleep(time.Minute)
 		if err := s.Health(); !errors.Is(err, why) {
 			t.Errorf("while it is withheld, Health() = %v; want %v", err, why)
+		}
+		request := proto.ConnectRequest{Timeout: 10000, HasReadOnly: true, ReadOnly: true}
+		if got, ok := dial(t, s).Handshake(request); ok {
+			t.Errorf("a read-only client got %+v; want no session", got)
 		}
 		s.Parts().Withhold(nil)
 		time.Sleep(time.Second)

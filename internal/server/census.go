@@ -137,7 +137,7 @@ var (
 		"Always 1: the identity of the quorum, and this server's name in it.", []string{"quorum", "member"}, nil)
 	membersExpected = prometheus.NewDesc("hquorum_quorum_members_expected", "Servers in the quorum.", nil, nil)
 	membersPresent  = prometheus.NewDesc("hquorum_quorum_members_present",
-		"Servers of the quorum that answer this one, including itself.", nil, nil)
+		"Servers of the quorum that count as up, including this one.", nil, nil)
 	failuresSurvived = prometheus.NewDesc("hquorum_quorum_failures_survived",
 		"How many more servers may fail; -1 if the majority is lost.", nil, nil)
 )

@@ -58,6 +58,8 @@ type Options struct {
 	Guard func(conn.Guarded) error
 	// ReadOnly lets clients that allow it look at the tree during a Suspend.
 	ReadOnly bool
+	// Withheld, if set, returns why not even read-only clients may read at the moment, or nil.
+	Withheld func() error
 	// Server is what records of sessions that this server keeps say. Guard needs it.
 	Server string
 	// CountsAsMissing, if set, says which znodes count as a conn.Miss when they are read and are
@@ -253,7 +255,9 @@ func (h *Hub) remove(c *Conn) {
 
 func (h *Hub) serving() bool  { return h.is(serving) }
 func (h *Hub) draining() bool { return h.is(draining) }
-func (h *Hub) readOnly() bool { return h.o.ReadOnly && h.is(suspended) }
+func (h *Hub) readOnly() bool {
+	return h.o.ReadOnly && h.is(suspended) && (h.o.Withheld == nil || h.o.Withheld() == nil)
+}
 
 func (h *Hub) is(s state) bool {
 	h.mu.Lock()

@@ -20,7 +20,7 @@ type usage struct {
 	memory          int  // resident, bytes
 	forwarded       int  // writes that another server did
 	writes          bool // for all
-	present         int  // servers that answer it, itself included
+	present         int  // servers that count as up, itself included
 }
 
 func (s *server) usage() (usage, error) {
