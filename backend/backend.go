@@ -128,7 +128,13 @@ func (b *Backend) Verify(ctx context.Context) error { return b.source().Verify(c
 
 // Warnings returns the problems of an etcd that still works, such as a slow disk or a damaged member that the client
 // avoids. Use it as shim.Config.Warnings.
-func (b *Backend) Warnings() []error { return b.source().Warnings() }
+func (b *Backend) Warnings() []error {
+	all := b.source().Warnings()
+	if b.local != nil && b.local.Etcd.Alarm.Get() != nil {
+		all = append(all, b.local.Etcd.Alarm.Get())
+	}
+	return all
+}
 
 // source is what both kinds of etcd can say about themselves.
 type source interface {

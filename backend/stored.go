@@ -1,15 +1,12 @@
 package backend
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"errors"
-	"strings"
 
 	"github.com/hquorum/hquorum/internal/etcd/datadir"
 	"github.com/hquorum/hquorum/internal/etcd/files"
-	"github.com/hquorum/hquorum/internal/etcd/keyspace"
 	"github.com/hquorum/hquorum/internal/member/life"
 	"github.com/hquorum/hquorum/shim/store"
 )
@@ -22,19 +19,10 @@ type Stored struct {
 }
 
 // Load reads the keys as store.Store's Load does. It changes nothing, and needs no other member.
-func (s Stored) Load(_ context.Context, each func(store.KV) error) (rev store.Revision, err error) {
+func (s Stored) Load(ctx context.Context, each func(store.KV) error) (rev store.Revision, err error) {
 	var refused error
 	err = files.Inspect(datadir.Dir{Path: s.Dir}.Etcd(), func(f *files.Files) error {
-		for _, k := range f.Keys() {
-			rev = max(rev, store.Revision(k.Modified))
-			key, ours := strings.CutPrefix(k.Name, cmp.Or(s.Prefix, keyspace.DefaultPrefix))
-			if ours && refused == nil {
-				refused = each(store.KV{
-					Key: store.Key(key), Value: bytes.Clone(k.Value),
-					ModRevision: store.Revision(k.Modified), Lease: store.LeaseID(k.Lease),
-				})
-			}
-		}
+		rev, refused = datadir.Keys{Files: f, Prefix: s.Prefix}.Load(ctx, each)
 		return nil
 	})
 	return rev, cmp.Or(err, refused)

@@ -54,6 +54,8 @@ type Member struct {
 	// PeerPortOpen means that a switch to the secret has begun, and that the member's peer port needs no TLS yet.
 	PeerPortOpen  bool   `json:"peerPortOpen,omitempty" doc:"its switch to the secret is unfinished"`
 	SecretProblem string `json:"secretProblem,omitempty" doc:"why strangers might know the members' secret"`
+	// ChecksumProblem is set from the moment at which the member withdraws a wrong checksum until it restarts.
+	ChecksumProblem string `json:"checksumProblem,omitempty" doc:"when the member has withdrawn a wrong checksum"`
 	// ClockAheadMs is how far the member's clock is at least ahead of the clock of the server that was asked.
 	ClockAheadMs int64 `json:"clockAheadMs,omitempty" doc:"of the clock of the server that answers; negative if behind"`
 	Unlisted     bool  `json:"unlisted,omitempty" doc:"no other member has it in --members"`

@@ -104,6 +104,13 @@ var memberRules = []memberRule{
 		Advice: "List the servers of one quorum only, in --zk and in hbase.zookeeper.quorum. If they should be one " +
 			"quorum, keep the one whose data HBase uses, and let the other servers join it with empty directories.",
 	}, quorumsMixed},
+	{Rule{
+		ID: "Q14", Name: "wrong-checksum", Severity: Warning,
+		Explanation: "The writer's memory has failed, or hquorum has a bug. Usually only the checksum was wrong, " +
+			"but the data of that one write may be wrong, too.",
+		Advice: "Test the memory of the member that led at that time, and look at `hquorum history` around it. " +
+			"The problem is reported until the member that has noticed it restarts.",
+	}, eachMember(func(m hbasemodel.Member, _ time.Time) string { return m.ChecksumProblem })},
 }
 
 // MemberRules returns the rules about the quorum itself, which belong to no cluster.

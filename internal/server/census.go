@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"io"
 	"net"
 	"net/http"
@@ -21,6 +22,7 @@ import (
 	"github.com/hquorum/hquorum/internal/base/version"
 	"github.com/hquorum/hquorum/internal/history"
 	"github.com/hquorum/hquorum/internal/history/past"
+	"github.com/hquorum/hquorum/internal/member/integrity"
 	"github.com/hquorum/hquorum/internal/server/census"
 	"github.com/hquorum/hquorum/internal/shim/relay"
 )
@@ -80,6 +82,11 @@ func (p *process) reporter() func() hbasemodel.Member {
 	weaknesses := secretWeaknesses(p.Config)
 	slow := newSample(10*time.Second, func() (m hbasemodel.Member) {
 		m.SecretProblem = weaknesses()
+		for _, warning := range p.server.Backend.Warnings() {
+			if errors.Is(warning, integrity.ErrWithdrawn) {
+				m.ChecksumProblem = warning.Error()
+			}
+		}
 		if p.Config.Embedded() {
 			m.DiskFree, _ = backend.Free(p.Config.DataDir) // a disk that fails is reported below
 		}

@@ -6,7 +6,6 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/base/disk"
 	"github.com/hquorum/hquorum/internal/etcd/fault"
 	"github.com/hquorum/hquorum/internal/shim/journal/journalfile"
 )
@@ -38,22 +37,13 @@ func moveEtcd(dataDir, to string) error {
 	return Writable(dir) // also syncs dataDir
 }
 
-const (
-	// damagedMark is a file in etcd's directory that contains the finding of the check that stopped the member.
-	damagedMark = "DAMAGED"
-	// maxDamagedDirs limits how often a member replaces itself before an operator must check its disk.
-	maxDamagedDirs = 3
-)
+// maxDamagedDirs limits how often a member replaces itself before an operator must check its disk.
+const maxDamagedDirs = 3
 
 // DamagedDirs returns the names of the directories that SetAside has made.
 func DamagedDirs(dataDir string) []string {
 	found, _ := fs.Glob(os.DirFS(dataDir), "damaged-*") // the pattern is valid
 	return found
-}
-
-// MarkDamaged leaves a finding for the next start, which Examine reports.
-func MarkDamaged(dataDir string, finding error) error {
-	return disk.Replace(filepath.Join(dataDir, "etcd", damagedMark), []byte(finding.Error()+"\n"))
 }
 
 // SetAside moves damaged data to a new directory, and returns that directory's path.

@@ -112,9 +112,10 @@ func (d Dir) Examine() (data *Summary, damage string, err error) {
 		data, err = d.Prepare()
 		return data, "", err
 	}
-	if mark, err := os.ReadFile(filepath.Join(d.Etcd(), damagedMark)); err == nil {
-		damage = cmp.Or(strings.TrimSpace(string(mark)), record.ErrDamaged.Error())
-	} else {
+	if damage, err = d.reviewMark(); err != nil {
+		return nil, "", err
+	}
+	if damage == "" {
 		var found fault.DamageError
 		if data, err = d.Prepare(); !errors.As(err, &found) || d.Listed == 1 {
 			return data, "", err

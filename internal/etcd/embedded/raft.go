@@ -62,8 +62,23 @@ func (s *Server) Campaign(ctx context.Context, leader string) {
 
 // PeerHandler returns the handler for the requests of other members' etcds.
 func (s *Server) PeerHandler() http.Handler {
-	return etcdhttp.NewPeerHandler(s.etcd.GetLogger(), s.server)
+	routes := http.NewServeMux()
+	routes.Handle("/", etcdhttp.NewPeerHandler(s.etcd.GetLogger(), s.server))
+	routes.HandleFunc(CheckPath, func(w http.ResponseWriter, r *http.Request) {
+		if answer := s.checks.Load(); answer != nil {
+			(*answer)(w, r)
+		} else {
+			http.Error(w, "this member is still starting", http.StatusServiceUnavailable)
+		}
+	})
+	return routes
 }
+
+// CheckPath is the endpoint at which a member asks another one to verify its checksums.
+const CheckPath = "/hquorum/check"
+
+// AnswerChecks makes PeerHandler pass the requests for CheckPath to answer.
+func (s *Server) AnswerChecks(answer http.HandlerFunc) { s.checks.Store(&answer) }
 
 // Caller returns the peer URL and the cluster of the etcd that has sent a request. They are empty for other senders.
 func Caller(r *http.Request) (url, quorum string) {

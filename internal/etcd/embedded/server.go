@@ -6,7 +6,9 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"net/http"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"go.etcd.io/etcd/api/v3/version"
@@ -24,6 +26,10 @@ var Version = version.Version
 
 // Server is an etcd in this process.
 type Server struct {
+	// Alarm holds a fault in the data that has been mended, and that an operator must still hear of.
+	Alarm fault.Latest
+
+	checks  atomic.Pointer[http.HandlerFunc] // see AnswerChecks
 	etcd    *embed.Etcd
 	server  *etcdserver.EtcdServer
 	crashes *crashes

@@ -3,8 +3,20 @@ package fault
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 	"syscall"
+)
+
+// These errors say nothing about the data.
+var (
+	shortages = []syscall.Errno{
+		syscall.EMFILE, syscall.ENFILE, syscall.ENOMEM, syscall.ENOBUFS, syscall.ENOLCK, syscall.EAGAIN, syscall.EFBIG,
+	}
+	mountErrors = []syscall.Errno{
+		syscall.ESTALE, syscall.ENOTCONN, syscall.ETIMEDOUT, syscall.ENODEV, syscall.ENOTSUP, syscall.ENOSYS,
+		syscall.EBUSY, syscall.EINTR,
+	}
 )
 
 // Crash is the reason why etcd cannot continue. etcd returns no error in that case: it panics, or logs the reason and
@@ -31,7 +43,13 @@ func (c Crash) Advise(dir string) error {
 			ErrDir, c.Journal, c)
 	case says(syscall.EIO), says(syscall.EROFS):
 		return fmt.Errorf("%w: the disk that holds %s fails (%w): move the directory to another one", ErrDir, dir, c)
-	case says(syscall.EACCES):
+	case slices.ContainsFunc(shortages, says):
+		return fmt.Errorf("%w: the system denies etcd what it needs for %s (%w): free some memory, or raise this "+
+			"process's limits (ulimit), and start again", ErrDir, dir, c)
+	case slices.ContainsFunc(mountErrors, says):
+		return fmt.Errorf("%w: the file system that holds %s does not work (%w): check how it is mounted, or move "+
+			"the directory to a local disk", ErrDir, dir, c)
+	case says(syscall.EACCES), says(syscall.EPERM):
 		return fmt.Errorf("%w: %w; run this as the owner of %s, who must own everything in it (chown -R)",
 			ErrDir, c, dir)
 	}

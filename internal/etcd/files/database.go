@@ -1,7 +1,6 @@
 package files
 
 import (
-	"bytes"
 	"encoding/binary"
 	"encoding/json"
 	"errors"
@@ -116,9 +115,7 @@ func (d *database) addSetting(key, value []byte) (ok bool) {
 
 func (d *database) addMember(key, value []byte) (ok bool) {
 	var m membership.Member
-	decoder := json.NewDecoder(bytes.NewReader(value))
-	decoder.DisallowUnknownFields()
-	if decoder.Decode(&m) != nil || m.ID.String() != string(key) {
+	if json.Unmarshal(value, &m) != nil || m.ID.String() != string(key) {
 		return false
 	}
 	d.members[uint64(m.ID)] = &m

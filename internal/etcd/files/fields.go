@@ -11,14 +11,16 @@ type fields struct {
 }
 
 // decodeFields decodes a message. kinds has one letter for each field, starting at 1: n for a number, b for bytes.
-// Unknown fields and fields that are out of order are errors.
+// It skips further fields, which a later etcd may have added. Fields that are out of order are errors.
 func decodeFields(message []byte, kinds string) (f fields, ok bool) {
 	for last := protowire.Number(0); len(message) > 0; {
 		field, wire, n := protowire.ConsumeTag(message)
-		if n < 0 || field <= last || int(field) > len(kinds) {
+		if n < 0 || field < last || field == last && int(field) <= len(kinds) {
 			return f, false
 		}
 		switch message = message[n:]; {
+		case int(field) > len(kinds):
+			n = protowire.ConsumeFieldValue(field, wire, message)
 		case wire == protowire.VarintType && kinds[field-1] == 'n':
 			f.number[field], n = protowire.ConsumeVarint(message)
 		case wire == protowire.BytesType && kinds[field-1] == 'b':

@@ -5,6 +5,8 @@ import (
 	"context"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"google.golang.org/grpc"
+	"google.golang.org/protobuf/proto"
 
 	"github.com/hquorum/hquorum/internal/shim/checksum"
 	"github.com/hquorum/hquorum/shim/store/etcd"
@@ -26,3 +28,18 @@ func Verify(ctx context.Context, kv pb.KVClient, cluster uint64, prefix string) 
 
 // Generations is the key in which members keep their quorum's generations. It is outside of every prefix.
 const Generations = "hquorum generations"
+
+// At returns a view of one member's copy at a revision. Reading it needs no majority.
+func At(kv pb.KVClient, rev int64) pb.KVClient { return pinned{kv, rev} }
+
+type pinned struct {
+	pb.KVClient
+	rev int64
+}
+
+// Range implements pb.KVClient.
+func (p pinned) Range(ctx context.Context, r *pb.RangeRequest, o ...grpc.CallOption) (*pb.RangeResponse, error) {
+	r = proto.CloneOf(r)
+	r.Serializable, r.Revision = true, p.rev
+	return p.KVClient.Range(ctx, r, o...)
+}

@@ -1,29 +1,33 @@
 package integrity
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"sync/atomic"
 	"time"
 
+	"github.com/hquorum/hquorum/internal/base/pause"
 	"github.com/hquorum/hquorum/internal/etcd/datadir"
 	"github.com/hquorum/hquorum/internal/etcd/embedded"
 	"github.com/hquorum/hquorum/internal/etcd/fault"
 	"github.com/hquorum/hquorum/internal/etcd/files"
-	"github.com/hquorum/hquorum/internal/etcd/keyspace"
 	"github.com/hquorum/hquorum/internal/member/peerclient"
 	"github.com/hquorum/hquorum/internal/shim/record"
 )
 
-// snapshotCheckTimeout is less than the 5 s that the receiver of a raft snapshot waits.
-const snapshotCheckTimeout = 3 * time.Second
+// verdictInterval is the time between two attempts to get the other members' verdict at a start.
+const verdictInterval = 500 * time.Millisecond
 
 // Checker checks the data of an embedded etcd.
 type Checker struct {
 	Dir   datadir.Dir
 	Peers *peerclient.Client // nil for a server that is alone
 
-	fatal fault.Latest
+	fatal     fault.Latest
+	wasIntact atomic.Bool // the checksums have been right at some time since the start
+	sending   sendCheck
 }
 
 // Fatal returns the damage that has stopped this member, or nil.
@@ -31,30 +35,37 @@ func (c *Checker) Fatal() error { return c.fatal.Get() }
 
 // Verify runs all checks.
 func (c *Checker) Verify(ctx context.Context, s *embedded.Server) error {
-	err := c.keys(ctx, s)
+	err := c.checkSums(ctx, s)
 	if err == nil {
-		err = files.CompareWithDisk(ctx, files.DatabaseFile(c.Dir.Etcd()))
+		err = c.conclude(s, files.CompareWithDisk(ctx, files.DatabaseFile(c.Dir.Etcd())))
 	}
 	if err == nil {
-		err = compareMembers(ctx, s, c.Peers, c.Dir.Log)
+		err = c.conclude(s, c.compareMembers(ctx, s))
 	}
-	return c.conclude(s, err)
+	return err
 }
 
-// Compare returns an error if this member's data differs from that of the other members.
+// Compare returns an error if this member's data differs from that of the other members. If its checksums are wrong,
+// Compare waits until enough members answer to tell why. Call it at the start: from then on, the others can ask this
+// member for its finding.
 func (c *Checker) Compare(ctx context.Context, s *embedded.Server) error {
-	return c.conclude(s, compareMembers(ctx, s, c.Peers, c.Dir.Log))
-}
-
-// MaySend reports whether s may send its database to another member. Use it as embedded.Config.MaySend.
-func (c *Checker) MaySend(s *embedded.Server) bool {
-	ctx, cancel := context.WithTimeout(context.Background(), snapshotCheckTimeout)
-	defer cancel()
-	return !errors.Is(c.conclude(s, c.keys(ctx, s)), record.ErrDamaged)
-}
-
-func (c *Checker) keys(ctx context.Context, s *embedded.Server) error {
-	return keyspace.Verify(ctx, s.KV(), s.ClusterID(), c.Dir.Prefix)
+	s.AnswerChecks(c.findings(s))
+	for told := false; len(otherVoters(s)) > 0; told = true {
+		err := c.checkSums(ctx, s)
+		if fatal := cmp.Or(c.Fatal(), s.Crash()); fatal != nil {
+			return fatal
+		}
+		if !errors.Is(err, errNoVerdict) {
+			break
+		}
+		if !told {
+			c.Dir.Log.Error().Err(err).Msg("this member serves nobody yet")
+		}
+		if err := pause.For(ctx, verdictInterval); err != nil {
+			return err
+		}
+	}
+	return c.conclude(s, c.compareMembers(ctx, s))
 }
 
 // conclude adds advice to an error about damage. It also stops the member, unless it is the only one.

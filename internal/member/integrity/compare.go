@@ -9,15 +9,15 @@ import (
 	"sync"
 	"time"
 
-	"github.com/rs/zerolog"
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+	"go.etcd.io/etcd/api/v3/version"
 
 	"github.com/hquorum/hquorum/internal/base/pause"
+	"github.com/hquorum/hquorum/internal/etcd/datadir"
 	"github.com/hquorum/hquorum/internal/etcd/embedded"
 	"github.com/hquorum/hquorum/internal/member/founding"
 	"github.com/hquorum/hquorum/internal/member/peerclient"
-	"github.com/hquorum/hquorum/internal/shim/record"
 )
 
 const (
@@ -26,36 +26,50 @@ const (
 	maxHashedBytes = 256 << 20
 	// compareTimeout bounds a comparison. A member that has not answered by then is ignored.
 	compareTimeout = time.Second
+	// findingTimeout is how long a member has to verify the checksums of a database of that size.
+	findingTimeout = 10 * time.Second
 )
 
 // compareMembers compares the hash of the database with those of the other members. This finds what checksums cannot:
 // data that is consistent in itself, but differs from the cluster's. This member counts as damaged if a majority
 // agrees on a different hash, and a second comparison confirms that. etcd's own check is of no use here, because its
 // alarm makes all members refuse writes.
-func compareMembers(ctx context.Context, s *embedded.Server, p *peerclient.Client, log zerolog.Logger) error {
-	others := slices.DeleteFunc(s.Members(), func(m founding.Member) bool { return m.Learner || m.ID == s.ID() })
+func (c *Checker) compareMembers(ctx context.Context, s *embedded.Server) error {
+	others := otherVoters(s)
 	if _, inUse, _ := s.Database(); len(others) == 0 || inUse > maxHashedBytes {
 		return nil
 	}
-	names := dissenters(ctx, s, p, others)
-	if len(names) > 0 {
-		names = dissenters(ctx, s, p, others)
+	differing := dissenters(ctx, s, c.Peers, others)
+	if len(differing) > 0 {
+		differing = dissenters(ctx, s, c.Peers, others)
+	}
+	var names []string
+	for _, m := range differing {
+		// A damaged member and its copy agree, too. Release 1.1.0 cannot say whether its checksums are right.
+		found, err := c.askFinding(ctx, m, 0, findingTimeout)
+		if err == nil && found == "" || errors.Is(err, errCannotTell) {
+			names = append(names, m.Name)
+		}
 	}
 	switch {
 	case len(names) > (len(others)+1)/2:
-		return fmt.Errorf("%w: it differs from that of %s, which agree", record.ErrDamaged,
-			strings.Join(names, " and "))
+		return fmt.Errorf("%w from that of %s, which agree", datadir.ErrDiffers, strings.Join(names, " and "))
 	case len(names) > 0:
-		log.Warn().Strs("members", names).
+		c.Dir.Log.Warn().Strs("members", names).
 			Msg("these members have different data from this one: run `hquorum check` on each, " +
 				"while all of them are up")
 	}
 	return nil
 }
 
-// dissenters returns the names of the largest group of members that agree with each other, but not with this one.
-func dissenters(ctx context.Context, s *embedded.Server, p *peerclient.Client,
-	others []founding.Member) (largest []string) {
+func otherVoters(s *embedded.Server) []founding.Member {
+	return slices.DeleteFunc(s.Members(), func(m founding.Member) bool { return m.Learner || m.ID == s.ID() })
+}
+
+// dissenters returns the largest group of members that agree with each other, but not with this one.
+func dissenters(
+	ctx context.Context, s *embedded.Server, p *peerclient.Client, others []founding.Member,
+) (largest []founding.Member) {
 	ctx, cancel := context.WithTimeout(ctx, compareTimeout)
 	defer cancel()
 	kv := s.KV()
@@ -77,14 +91,14 @@ func dissenters(ctx context.Context, s *embedded.Server, p *peerclient.Client,
 	}
 	// This read is linearizable: no member can have had a later revision before it.
 	after, err := kv.Range(ctx, latest)
-	groups := map[uint32][]string{}
+	groups := map[uint32][]founding.Member{}
 	for i, a := range answers {
 		if a == nil {
 			continue
 		}
 		missed := err == nil && a.Latest > after.Header.Revision
 		if missed || a.Compacted == own.Compacted && a.Sum != own.Sum {
-			if groups[a.Sum] = append(groups[a.Sum], others[i].Name); len(groups[a.Sum]) > len(largest) {
+			if groups[a.Sum] = append(groups[a.Sum], others[i]); len(groups[a.Sum]) > len(largest) {
 				largest = groups[a.Sum]
 			}
 		}
@@ -92,9 +106,13 @@ func dissenters(ctx context.Context, s *embedded.Server, p *peerclient.Client,
 	return largest
 }
 
-// askHash returns a member's hash at rev, or nil. It waits for a member that has not applied rev yet.
+// askHash returns a member's hash at rev, or nil. It waits for a member that has not applied rev yet. It ignores a
+// member with another version of etcd, which may hash differently.
 func askHash(ctx context.Context, s *embedded.Server, p *peerclient.Client, m founding.Member,
 	rev int64) *embedded.Hash {
+	if greeting, err := p.Reach(ctx, s.Quorum(), m); err != nil || greeting.Etcd != version.Version {
+		return nil
+	}
 	for _, url := range m.URLs {
 		for {
 			answer, err := s.AskHash(ctx, &p.Client, url, rev)

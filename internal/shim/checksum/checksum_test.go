@@ -251,3 +251,27 @@ func TestTables(t *testing.T) {
 		t.Errorf("Verify of intact tables = %v; want nil", err)
 	}
 }
+
+// The writer's ledger is wrong, because it has missed a write. It must not produce a wrong seal a second time.
+func TestWriterRecountsAfterWithdrawal(t *testing.T) {
+	raw, st, w := sample(t)
+	if _, err := raw.Commit(t.Context(), store.Txn{Ops: []store.Op{put(record.PageKey(7), "unseen")}}); err != nil {
+		t.Fatal(err)
+	}
+	w.write(st)
+	if _, err := checksum.Verify(t.Context(), raw, nil); !errors.Is(err, checksum.ErrSeal) {
+		t.Fatalf("Verify after the wrong seal = %v; want ErrSeal", err)
+	}
+	rev, err := raw.Commit(t.Context(), store.Txn{Ops: []store.Op{del(record.SumKey)}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	stop := errors.New("stop")
+	if err := st.Watch(t.Context(), rev, func(store.Change) error { return stop }); !errors.Is(err, stop) {
+		t.Fatalf("Watch = %v; want the withdrawal to be delivered", err)
+	}
+	w.write(st)
+	if report, err := checksum.Verify(t.Context(), raw, nil); err != nil || !report.Sealed {
+		t.Errorf("Verify after the next write = %+v, %v; want sealed, nil", report, err)
+	}
+}

@@ -16,6 +16,9 @@
 // Releases before 1.1.0 ignore the seal, so they can share a store with this one. When they write, a covered key
 // becomes newer than the seal. The data is then unverified until the next seal is written.
 //
+// A seal that has proved wrong is withdrawn by a transaction that only deletes it. Every Store then reads the data
+// again before it writes the next seal.
+//
 // The tables of Go clusters are written by other programs, and carry checksums of their own (Sign).
 //
 // A Store is safe for concurrent use.

@@ -16,6 +16,9 @@ const (
 	sealBytes   = 1 + 4*8 + crc32.Size
 )
 
+// ErrSeal is the record.ErrDamaged that means that the covered keys and their seal disagree. Either may be wrong.
+var ErrSeal = fmt.Errorf("%w", record.ErrDamaged)
+
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
 // seal is the value of record.SumKey.
@@ -36,7 +39,7 @@ func (s seal) encode() []byte {
 func decodeSeal(b []byte) (*seal, error) {
 	end := len(b) - crc32.Size
 	if end < 1 || crc32.Checksum(b[:end], castagnoli) != binary.BigEndian.Uint32(b[end:]) {
-		return nil, fmt.Errorf("%w: %s has a wrong checksum", record.ErrDamaged, record.SumKey)
+		return nil, fmt.Errorf("%w: %s has a wrong checksum", ErrSeal, record.SumKey)
 	}
 	if b[0] != sealVersion || len(b) != sealBytes {
 		return nil, nil

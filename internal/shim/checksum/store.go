@@ -72,6 +72,10 @@ func (s *Store) Watch(ctx context.Context, from store.Revision, emit func(store.
 				if found, err = decodeSeal(c.Events[i].Value); err != nil {
 					return err
 				}
+			} else if len(c.Events) == 1 {
+				if err = s.recount(ctx); err != nil {
+					return err
+				}
 			}
 			c.Events = slices.Delete(c.Events, i, i+1)
 		}
@@ -83,6 +87,15 @@ func (s *Store) Watch(ctx context.Context, from store.Revision, emit func(store.
 		}
 		return err
 	})
+}
+
+// recount replaces the ledger after a wrong seal was withdrawn, because this ledger may have produced that seal.
+func (s *Store) recount(ctx context.Context) error {
+	s.mu.Lock()
+	s.ledger = nil
+	s.mu.Unlock()
+	_, err := s.Load(ctx, nil)
+	return err
 }
 
 // follow advances the ledger to rev. If the edits contradict their seal, it returns false and changes nothing.

@@ -56,7 +56,7 @@ func (s *scan) run(ctx context.Context, src Source, each func(store.KV) error) (
 	}
 	s.sealed = s.seal != nil && s.newest <= s.sealRev
 	if s.damage == nil && s.sealed && s.total != s.seal.total {
-		return fmt.Errorf("%w: its checksum is %x, but %x was written", record.ErrDamaged, s.total, s.seal.total)
+		return fmt.Errorf("%w: its checksum is %x, but %x was written", ErrSeal, s.total, s.seal.total)
 	}
 	return cmp.Or(s.damage, eachErr)
 }

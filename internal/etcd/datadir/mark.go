@@ -1,0 +1,87 @@
+package datadir
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/hquorum/hquorum/internal/base/disk"
+	"github.com/hquorum/hquorum/internal/etcd/fault"
+	"github.com/hquorum/hquorum/internal/etcd/files"
+	"github.com/hquorum/hquorum/internal/etcd/keyspace"
+	"github.com/hquorum/hquorum/internal/shim/checksum"
+	"github.com/hquorum/hquorum/internal/shim/record"
+	"github.com/hquorum/hquorum/shim/store"
+)
+
+// damagedMark is a file in etcd's directory that contains the finding of the check that stopped the member.
+const damagedMark = "DAMAGED"
+
+// ErrDiffers is damage that only the other members can see. Its text is stored in the mark, and must not change.
+var ErrDiffers = fmt.Errorf("%w: it differs", record.ErrDamaged)
+
+// MarkDamaged leaves a finding for the next start, which Examine reports unless the data is intact by then.
+func MarkDamaged(dataDir string, finding error) error {
+	return disk.Replace(filepath.Join(dataDir, "etcd", damagedMark), []byte(finding.Error()+"\n"))
+}
+
+// reviewMark returns the finding in the mark, or "". It removes a mark that no longer applies: because the data is
+// intact, or because no other member is left to replace it from.
+func (d Dir) reviewMark() (finding string, err error) {
+	name := filepath.Join(d.Etcd(), damagedMark)
+	mark, err := os.ReadFile(name)
+	if errors.Is(err, fs.ErrNotExist) {
+		return "", nil
+	}
+	if err != nil {
+		return "", fault.Dir(d.Etcd(), err)
+	}
+	finding = cmp.Or(strings.TrimSpace(string(mark)), record.ErrDamaged.Error())
+	var void bool
+	err = d.Inspect(func(f *files.Files) error {
+		void = len(f.Members()) == 1 || !strings.HasPrefix(finding, ErrDiffers.Error()) && d.isIntact(f)
+		return nil
+	})
+	if err != nil || !void {
+		return finding, nil //nolint:nilerr // files that cannot be checked do not refute the finding
+	}
+	if err := os.Remove(name); err != nil {
+		return "", fault.Dir(d.Etcd(), err)
+	}
+	d.Log.Warn().Str("finding", finding).
+		Msg("the finding that stopped this member no longer applies, so it starts; check its disk and its memory")
+	return "", nil
+}
+
+// isIntact repeats the checks that a running member makes by itself.
+func (d Dir) isIntact(f *files.Files) bool {
+	ctx := context.Background()
+	report, err := checksum.Verify(ctx, Keys{f, d.Prefix}, nil)
+	return err == nil && report.Sealed && files.CompareWithDisk(ctx, files.DatabaseFile(d.Etcd())) == nil
+}
+
+// Keys are hquorum's keys in the files of a stopped etcd.
+type Keys struct {
+	Files  *files.Files
+	Prefix string // empty means the default
+}
+
+// Load reads the keys as store.Store's Load does.
+func (s Keys) Load(_ context.Context, each func(store.KV) error) (rev store.Revision, err error) {
+	for _, k := range s.Files.Keys() {
+		rev = max(rev, store.Revision(k.Modified))
+		if key, ours := strings.CutPrefix(k.Name, cmp.Or(s.Prefix, keyspace.DefaultPrefix)); ours && err == nil {
+			err = each(store.KV{
+				Key: store.Key(key), Value: bytes.Clone(k.Value),
+				ModRevision: store.Revision(k.Modified), Lease: store.LeaseID(k.Lease),
+			})
+		}
+	}
+	return rev, err
+}
