@@ -1,6 +1,7 @@
 package datadir
 
 import (
+	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -39,6 +40,15 @@ func moveEtcd(dataDir, to string) error {
 
 // maxDamagedDirs limits how often a member replaces itself before an operator must check its disk.
 const maxDamagedDirs = 3
+
+// WornOut returns the reason why a damaged member should not trust its disk with another copy, or "".
+func (d Dir) WornOut() string {
+	if n := len(DamagedDirs(d.Path)); n >= maxDamagedDirs {
+		return fmt.Sprintf("this member has replaced itself %d times before: replace the disk of %s, or delete the "+
+			"directories damaged-* there", n, d.Path)
+	}
+	return ""
+}
 
 // DamagedDirs returns the names of the directories that SetAside has made.
 func DamagedDirs(dataDir string) []string {

@@ -122,11 +122,6 @@ func (d Dir) Examine() (data *Summary, damage string, err error) {
 		}
 		damage = record.ErrDamaged.Error() + ": " + found.Cause
 	}
-	if n := len(DamagedDirs(d.Path)); n >= maxDamagedDirs {
-		return nil, "", fmt.Errorf("%w: %s. This member has replaced itself %d times before: "+
-			"replace the disk of %s, or "+
-			"delete the directories damaged-* there, and start again", fault.ErrDir, damage, n, d.Path)
-	}
 	return nil, damage, nil
 }
 

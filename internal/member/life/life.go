@@ -66,7 +66,11 @@ func (m *member) replace(ctx context.Context) (state, error) {
 		return nil, m.removedError()
 	}
 	err := m.await(ctx, func(self *founding.Greeting, others []founding.Reply) string {
-		if reason := founding.Replaceable(self, others, why); reason != "" {
+		reason := founding.Replaceable(self, others, why)
+		if m.damaged {
+			reason = cmp.Or(m.Dir.WornOut(), reason)
+		}
+		if reason != "" {
 			return why.Reason + "; " + reason
 		}
 		return ""

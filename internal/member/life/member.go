@@ -41,7 +41,8 @@ type member struct {
 
 	data      *datadir.Summary     // nil for an empty server, and for data that cannot be used
 	retired   *founding.Retirement // why the data cannot be used; with data, it is Unsure
-	replaced  founding.Retirement  // the last such reason
+	damaged   bool                 // the reason is damage
+	replaced  founding.Retirement  // the last reason of this process
 	outOfTurn time.Time            // when the member first let others go first
 	cluster   *embedded.Cluster    // how etcd is started
 	failures  int                  // failed starts of an empty etcd
@@ -64,7 +65,7 @@ func (m *member) examine() (err error) {
 	if m.retired, err = m.Dir.Retired(); err != nil {
 		return err
 	}
-	if damage != "" && (m.retired == nil || m.retired.Unsure) {
+	if m.damaged = damage != "" && (m.retired == nil || m.retired.Unsure); m.damaged {
 		m.retired = &founding.Retirement{Reason: damage}
 	}
 	if m.retired != nil {
@@ -89,7 +90,7 @@ func (m *member) examine() (err error) {
 // setAside moves data that cannot be used out of the way.
 func (m *member) setAside() error {
 	advice := "check the disk, and then delete that directory"
-	if marked, _ := m.Dir.Retired(); marked != nil { // it is not merely damaged
+	if !m.damaged {
 		if err := m.Dir.Gather(); err != nil {
 			return err
 		}

@@ -25,7 +25,8 @@ func TestMain(m *testing.M) {
 // TestScripts runs testdata/script/*.txtar: the command as its users run it.
 func TestScripts(t *testing.T) {
 	testscript.Run(t, testscript.Params{
-		Dir: filepath.Join("testdata", "script"),
+		Dir:      filepath.Join("testdata", "script"),
+		Deadline: time.Now().Add(10 * time.Minute), // a server that should have refused to start would run for ever
 		Setup: func(env *testscript.Env) error {
 			env.Values[playing] = clients{}
 			env.Setenv("VERSION", version.Number)

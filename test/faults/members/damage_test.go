@@ -2,6 +2,8 @@ package members
 
 import (
 	"bytes"
+	"fmt"
+	"os"
 	"path/filepath"
 	"testing"
 	"time"
@@ -19,6 +21,8 @@ func TestDamagedMemberReplacesItself(t *testing.T) {
 	_, err := peer.Client(t, leader.Addr(), 10*time.Second).Create("/precious", want, 0, zk.WorldACL(zk.PermAll))
 	check(t, err)
 
+	earlier := func(i int) string { return filepath.Join(victim.DataDir(), fmt.Sprint("damaged-", i)) }
+	check(t, os.Mkdir(earlier(1), 0o700), os.Mkdir(earlier(2), 0o700), os.Mkdir(earlier(3), 0o700))
 	database := filepath.Join(victim.DataDir(), "etcd", "member", "snap", "db")
 	await(t, "the member finds the damage", func() bool {
 		check(t, victim.FlipBits(database, string(want), 0, 1))
@@ -26,6 +30,8 @@ func TestDamagedMemberReplacesItself(t *testing.T) {
 		return victim.Said("damaged")
 	})
 	counter := count(t, leader)
+	await(t, "the member distrusts its disk", func() bool { return victim.Said("has replaced itself 3 times") })
+	check(t, os.Remove(earlier(1)))
 	await(t, "the member replaces itself", func() bool { return victim.Said("keeps its old data in") })
 	check(t, victim.Ready(t.Context(), time.Minute))
 	leaderOf(t, members)
