@@ -60,7 +60,7 @@ generate: ## writes the Go code in internal/hbase/pb from the .proto files
 	go -C test/tools/generate run . $(CURDIR)/internal/hbase/pb $(CURDIR)/internal/hbase/pb
 
 # Several packages run at once, because they spend much of their time waiting for sessions to expire.
-PARALLEL ?= 3
+PARALLEL ?= 4
 GOTEST = test -vet=off -p $(PARALLEL) -count 1 -timeout 60m -run '$(TEST)'
 .PHONY: test-unit
 test-unit: ## the tests outside test/, which need only Go
@@ -70,7 +70,7 @@ test-unit: ## the tests outside test/, which need only Go
 QUICK := compat/diff faults/members e2e/commands compat/openapi release/api
 ONE_HBASE := ^TestOverThree$$
 # The folders with the longest tests come first. make check runs rules, and make test-all faults/logmodel.
-LONGEST := ./e2e/hbase ./e2e/move ./faults/robust ./e2e/... ./faults/... ./compat/... ./release/...
+LONGEST := ./faults/election ./e2e/hbase ./e2e/move ./faults/robust ./faults/away ./e2e/... ./faults/... ./compat/... ./release/...
 REST = $$(go -C test list $(LONGEST) ./... | grep -vE $(patsubst %,-e '/test/%$$',$(QUICK) rules faults/logmodel))
 .PHONY: test-quick test-one-hbase test-rest test-meanwhile
 test-quick:

@@ -20,7 +20,8 @@ func second(n int) time.Time { return began.Add(time.Duration(n) * time.Second) 
 // created returns a transaction that creates a znode named after its zxid.
 func created(zxid znode.Zxid, at int) *datatree.Txn {
 	txn := &datatree.Txn{Session: 1, Request: 1, Zxid: zxid, Time: second(at).UnixMilli()}
-	txn.Add(record.Change{Kind: record.ZnodeCreated, Path: znode.Path(fmt.Sprintf("/%d", zxid)), ACL: znode.OpenACL}, int32(zxid))
+	txn.Add(record.Change{Kind: record.ZnodeCreated, Path: znode.Path(fmt.Sprintf("/%d", zxid)), ACL: znode.OpenACL},
+		int32(zxid))
 	return txn
 }
 
@@ -78,7 +79,7 @@ func TestClockSetBack(t *testing.T) {
 		switch {
 		case errors.Is(err, ErrNotRecorded) && c.want == 0:
 		case err != nil:
-			t.Errorf("%+v: %v", c, err)
+			t.Errorf("%+v: got the error %v; want none", c, err)
 		case tree.Zxid != c.want:
 			t.Errorf("%+v: the last transaction is %d", c, tree.Zxid)
 		}

@@ -118,7 +118,8 @@ func (o *observer) look(now time.Time, works, leads bool, m *hbasemodel.Membersh
 		o.failing = lastLoss(m, now)
 	case works && !o.failing.IsZero():
 		lasted := now.Sub(o.failing).Milliseconds()
-		o.outages = append(o.outages, hbasemodel.MemberEvent{Time: o.failing, Kind: hbasemodel.MemberOutage, LastedMs: lasted})
+		o.outages = append(o.outages, hbasemodel.MemberEvent{Time: o.failing, Kind: hbasemodel.MemberOutage,
+			LastedMs: lasted})
 		o.failing = time.Time{}
 	}
 	if !leads {

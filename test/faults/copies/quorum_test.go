@@ -24,7 +24,7 @@ func start(t *testing.T) quorum {
 	if testing.Short() {
 		t.Skip("SKIPPED in -short: starts a quorum")
 	}
-	members, err := peer.StartHquorumCluster(t.Context(), 3, peer.HquorumOptions{})
+	members, err := peer.StartHquorumCluster(t.Context(), 3, peer.HquorumOptions{Admin: true})
 	q := quorum{t, members}
 	q.check(err)
 	for _, m := range members {

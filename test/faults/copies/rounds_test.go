@@ -81,7 +81,7 @@ func (r *round) run() {
 		r.each(launch, down[i])
 		time.Sleep(time.Duration(r.random.IntN(2)*r.random.IntN(4000)) * time.Millisecond)
 	}
-	r.await("all members serve and vote", func() bool { return r.supervise() })
+	r.await("all members serve and vote", r.supervise)
 	stop()
 	r.judge(kept)
 }

@@ -47,6 +47,10 @@ func TestTwoRestored(t *testing.T) {
 	q.whole()
 	q.has("/today", false)
 	q.has("/tomorrow", true)
+	q.await("the doctor reports the loss", func() bool {
+		err := b.Command(t.Context(), "doctor", "--admin", b.AdminAddr())
+		return err != nil && strings.Contains(err.Error(), "Q10")
+	})
 }
 
 // TestOneMemberHeals gives a follower an old disk, the disk of another member, and a disk that it has missed for one

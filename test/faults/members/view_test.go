@@ -163,7 +163,8 @@ func TestOneNight(t *testing.T) {
 		check(t, err)
 		c.Close()
 		check(t, down.Restart())
-		shows(t, down, fmt.Sprintf("(?s)created.*rs%d,16020,1", servers), 0, "history", "-R", "/hbase/rs", "--since", since)
+		shows(t, down, fmt.Sprintf("(?s)created.*rs%d,16020,1", servers), 0, "history", "-R", "/hbase/rs",
+			"--since", since)
 	}
 	for _, m := range members {
 		without(m, func() error { return m.Terminate(time.Minute) })
