@@ -19,6 +19,7 @@ import (
 	"go.etcd.io/etcd/server/v3/storage/wal"
 
 	"github.com/hquorum/hquorum/internal/etcd/files"
+	"github.com/hquorum/hquorum/internal/etcd/keyspace"
 )
 
 func walDir(etcd string) string { return filepath.Join(etcd, "member", "wal") }
@@ -48,25 +49,28 @@ func (s stopped) copyFor(t *testing.T) stopped {
 }
 
 // place returns the offset of the first occurrence of text in the WAL.
-func (s stopped) place(text string) int64 {
+func (s stopped) place(text string) int64 { return s.placeAfter(0, text) }
+
+func (s stopped) placeAfter(from int64, text string) int64 {
 	s.t.Helper()
 	file, err := os.Open(s.wal())
 	s.must(err)
 	defer file.Close()
 	b := make([]byte, 1<<20)
-	_, err = file.Read(b)
+	_, err = file.ReadAt(b, from)
 	s.must(err)
 	at := bytes.Index(b, []byte(text))
 	if at < 0 {
 		s.t.Fatalf("the WAL does not have %q", text)
 	}
-	return int64(at)
+	return from + int64(at)
 }
 
 // record returns the offset of the WAL record that contains text.
-func (s stopped) record(text string) int64 {
+func (s stopped) record(text string) int64 { return s.recordAt(s.place(text)) }
+
+func (s stopped) recordAt(place int64) int64 {
 	s.t.Helper()
-	place := s.place(text)
 	file, err := os.Open(s.wal())
 	s.must(err)
 	defer file.Close()
@@ -266,6 +270,7 @@ func TestFollowerAhead(t *testing.T) {
 			t.Errorf("%s: got %v; want ErrDir", name, CheckData(damaged.dir))
 		}
 	}
+	torn := s.record("mark5.")
 	s.zeroFrom(s.place("mark5.")&^511 + 512)
 	stopped{t, c.configs["n3"].Dir}.shiftApplied(1 << 20) // it looks the same, but its keys do not confirm it
 	c.start("n1", "n2")
@@ -278,7 +283,8 @@ func TestFollowerAhead(t *testing.T) {
 	}
 	c.stop("n2")
 	s.must(CheckData(s.dir))
-	s.zeroFrom(s.record("mark12.")) // no put after the snapshot is left, to compare the database with
+	// No put after the snapshot is left, to compare the database with. The first one begins a generation.
+	s.zeroFrom(s.recordAt(s.placeAfter(torn, keyspace.Generations)))
 	if err := CheckData(s.dir); !errors.Is(err, ErrDir) {
 		t.Errorf("ahead of a snapshot: got %v; want ErrDir", err)
 	}
