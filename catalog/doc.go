@@ -10,8 +10,8 @@
 //   - it only reads, and asks for a page of tables at a time;
 //   - Shell writes what HBase's own shell makes the same table from.
 //
-// Authentication is simple. A Catalog is safe for concurrent use and has no
-// goroutines of its own.
+// It logs in as Options.RPC does, also with Kerberos. A Catalog is safe for
+// concurrent use and has no goroutines of its own.
 //
 // The truth is HBase: MasterRpcServices, TableDescriptorBuilder,
 // ColumnFamilyDescriptorBuilder, and hbase-shell's admin.rb.
