@@ -4,6 +4,7 @@ import (
 	"context"
 	"net"
 	"runtime"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -113,17 +114,24 @@ func TestGoroutinesOfIdleConnections(t *testing.T) {
 	first := newVolley(t, addr).writes(t, 1)
 	first.fire(t)
 	const conns = 50
-	before := runtime.NumGoroutine()
+	before := len(connGoroutines())
 	for range conns {
 		newVolley(t, addr).writes(t, 10).fire(t)
 	}
 	more := 0
 	for range 1000 { // flushers end in their own time
-		if more = runtime.NumGoroutine() - before; more <= conns {
+		if more = len(connGoroutines()) - before; more <= conns {
 			return
 		}
 		time.Sleep(time.Millisecond)
 	}
-	stacks := make([]byte, 1<<20)
-	t.Errorf("%d goroutines more for %d connections:\n%s", more, conns, stacks[:runtime.Stack(stacks, true)])
+	t.Errorf("%d goroutines more for %d connections:\n%s", more, conns, connGoroutines())
+}
+
+// connGoroutines returns the stacks of the goroutines that package conn runs or has started. The server's other
+// goroutines come and go in their own time.
+func connGoroutines() []string {
+	stacks := make([]byte, 4<<20)
+	all := strings.Split(string(stacks[:runtime.Stack(stacks, true)]), "\n\n")
+	return slices.DeleteFunc(all, func(stack string) bool { return !strings.Contains(stack, "internal/shim/conn.") })
 }
