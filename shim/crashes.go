@@ -24,6 +24,8 @@ func (s *Server) newCrashDetector() *crash.Detector {
 		Corrected:  s.followers.retell,
 		Log:        s.log,
 		Dial:       s.cfg.dial,
+
+		UnreachableTimeout: s.cfg.UnreachableTimeout,
 	})
 }
 
@@ -68,6 +70,8 @@ func (s *Server) Corrected(d Departure) Departure {
 	}
 	if timedOut := d.Cause == CauseExpired || d.Cause == CauseShimDied; timedOut && d.Returned.IsZero() && !d.Crashed {
 		d.Limit = s.crashes.Limit(d.Session, d.Left.Add(-d.Timeout))
+		m := s.crashes.Machine(d.Session)
+		d.Paused, d.MachineLost = m.Paused, m.Lost
 	}
 	return d
 }

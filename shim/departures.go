@@ -64,8 +64,12 @@ type Departure struct {
 	// Returned is when an owner that was taken for crashed came back with its session's password. Crashed is false
 	// then.
 	Returned time.Time
-	// EndedBy is for CauseExpired: who has ended the session with Server.Expire.
+	// EndedBy is for CauseExpired: who has ended the session with Server.Expire. It is "--unreachable-timeout" if
+	// Config.UnreachableTimeout has.
 	EndedBy string
+	// Paused and MachineLost are those of the Session when it expired.
+	Paused      bool
+	MachineLost time.Time
 	// Limit names the option, such as max-client-cnxns, that turned away connections from the owner's machine while
 	// the owner had none.
 	Limit string

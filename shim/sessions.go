@@ -34,6 +34,12 @@ type Session struct {
 	Unseen string
 	// SilentSince is when that process was heard last, if it should have been heard since. Every server knows it.
 	SilentSince time.Time
+	// Paused means that the process is silent while its machine answers. MachineLost is when its machine last answered,
+	// if it now answers no server. Spared says why Config.UnreachableTimeout does not end the session then. Every
+	// server knows all three.
+	Paused      bool
+	MachineLost time.Time
+	Spared      string
 
 	// Heard is when the client was heard last, Silence its longest silence in the
 	// minutes before.
@@ -64,11 +70,13 @@ func (s *Server) Sessions() []Session {
 		}
 	})
 	watches := s.watches.CountBySession()
-	unseen, silent := s.crashes.Unseen(), s.crashes.Silent()
+	unseen, silent, machines := s.crashes.Unseen(), s.crashes.Silent(), s.crashes.Machines()
 	now := time.Now()
 	for i := range all {
 		x := &all[i]
 		x.Unreachable, x.Unseen, x.SilentSince = unseen[x.ID].Unreachable, unseen[x.ID].Why, silent[x.ID]
+		m := machines[x.ID]
+		x.Paused, x.MachineLost, x.Spared = m.Paused, m.Lost, m.Spared
 		info, ok := kept[x.ID]
 		if !ok || x.Shim != s.cfg.ID {
 			continue

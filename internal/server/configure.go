@@ -53,6 +53,7 @@ func configureHBase(c *shim.Config, o config.Options) error {
 		c.KeepDepartures = o.KeepDepartures
 		c.ProcessPort, c.ProcessCluster = instance.ProcessPort, instance.ProcessCluster
 		c.NoCrashDetection = !o.CrashDetection
+		c.UnreachableTimeout = instance.UnreachableTimeout(o.UnreachableTimeout)
 	}
 	if o.Guard {
 		policy, err := guard.New(parents...)

@@ -30,6 +30,9 @@ func (o *Options) Check() error {
 			return fmt.Errorf("--znode-parent %q is not the path of a znode, such as /hbase", parent)
 		}
 	}
+	if err := o.checkUnreachableTimeout(); err != nil {
+		return err
+	}
 	if _, err := o.Networks(); err != nil {
 		return err
 	}

@@ -49,6 +49,8 @@ type Options struct {
 	CrashDetection bool
 	CrashNetworks  []string
 	Guard          bool
+	// UnreachableTimeout ends the session of an HBase server whose machine answers no member for that long; 0 is off.
+	UnreachableTimeout time.Duration
 	// HBaseChecks lets the doctor call HBase's servers.
 	HBaseChecks bool
 
@@ -122,6 +124,9 @@ func (o *Options) Register(fs *pflag.FlagSet) {
 	boolVar(fs, &o.CrashDetection, "crash-detection", true, "end the session of a master or region server as soon as its process has crashed, not after its timeout (needs --keep-departures)")
 	listVar(fs, &o.CrashNetworks, "crash-detection-networks", nil, "networks such as 10.2.0.0/16 in which hquorum may "+
 		"connect to the port of a server whose own connection comes from another address")
+	millisVar(fs, &o.UnreachableTimeout, "unreachable-timeout", 0, 0, "end the session of a master or region server "+
+		"whose machine answers no member for this long, such as 10s, which also stops a server that is only cut off; "+
+		"0: wait for the session's timeout")
 	millisVar(fs, &o.KeepDepartures, "keep-departures", 7*24*time.Hour, 0, "how long to remember why masters and region servers left; 0: not at all")
 	millisVar(fs, &o.History.Age, "keep-history", 7*24*time.Hour, 0, "how long to keep the history, which can show any past moment; 0: keep none")
 	sizeVar(fs, &o.History.Size, "history-size", 1e9, 1<<20, "largest size of the history")

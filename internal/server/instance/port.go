@@ -4,6 +4,7 @@ import (
 	"net"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/hbasemodel/root"
@@ -41,5 +42,16 @@ func ProcessCluster(path znode.Path) znode.Path {
 		return list.Parent()
 	default:
 		return list
+	}
+}
+
+// UnreachableTimeout returns a shim.Config.UnreachableTimeout that applies to masters and region servers only.
+func UnreachableTimeout(timeout time.Duration) func(znode.Path) time.Duration {
+	return func(path znode.Path) time.Duration {
+		list := path.Parent().Name()
+		if list == root.RegionServers || list == "backup-masters" || path.Name() == "master" {
+			return timeout
+		}
+		return 0
 	}
 }

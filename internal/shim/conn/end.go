@@ -45,3 +45,6 @@ func endOf(nc net.Conn, why error) end {
 	}
 	return unknownEnd
 }
+
+// Socket returns the network connection beneath TLS, for crash detection. The caller must not read, write or close it.
+func (c *Conn) Socket() net.Conn { return c.nc }

@@ -38,13 +38,19 @@ type Options struct {
 	Networks []netip.Prefix
 	// LastReport, if set, returns when the owner of a znode last reported to its master. It may use any clock. find
 	// returns the name and the address of the port of another znode's owner, or empty strings.
-	LastReport func(ctx context.Context, of znode.Path, find func(znode.Path) (name, address string)) (time.Time, error)
+	LastReport func(ctx context.Context, of znode.Path, find finder) (time.Time, error)
+	// UnreachableTimeout, if set, returns for how long the machine of a znode's owner may answer no server before the
+	// session ends. 0 leaves the session to its own timeout.
+	UnreachableTimeout func(znode.Path) time.Duration
 	// Corrected is called when a verdict turns out to be a Mistake.
 	Corrected func()
 	Log       zerolog.Logger
-	// Dial opens a connection that sends nothing on its own, not even keep-alives. The default dials TCP.
+	// Dial opens a connection that sends nothing on its own, not even keep-alives. The default dials TCP. Any
+	// other kind of connection can be a pulse only if it has a method SinceLastPacket() time.Duration.
 	Dial func(ctx context.Context, address string) (net.Conn, error)
 }
+
+type finder = func(znode.Path) (name, address string)
 
 // updateInterval is the time between two updates of the set of processes.
 const updateInterval = 500 * time.Millisecond
@@ -54,6 +60,10 @@ type Detector struct {
 	o       Options
 	wake    chan struct{} // capacity 1; requests an update
 	running sync.WaitGroup
+
+	surveying sync.Mutex    // guards hearing and all contacts; taken before mu
+	hearing   bool          // the masters are being asked
+	heard     chan struct{} // capacity 1; signals that they have answered
 
 	mu          sync.Mutex
 	processes   map[znode.SessionID]*process
@@ -69,6 +79,7 @@ type process struct {
 	cluster znode.Path
 	stop    context.CancelFunc
 	broken  chan struct{} // capacity 1; signals that its line has broken
+	contact *contact
 
 	// Detector.mu guards the remaining fields.
 	paths      []znode.Path // its znodes, sorted
@@ -83,6 +94,10 @@ type process struct {
 	disconnect disconnect // how that connection ended
 	offline    bool       // it has no connection to any server
 	judging    bool
+	pulse      pulse
+
+	machine     Machine         // its note
+	machineRead <-chan struct{} // what Board.Changed returned before the note was read
 }
 
 // disconnect records that a client ended its connection unprompted. The zero value means that it is unknown which side
@@ -100,8 +115,11 @@ func New(o Options) *Detector {
 	if o.Cluster == nil {
 		o.Cluster = znode.Path.Parent
 	}
+	if o.UnreachableTimeout == nil {
+		o.UnreachableTimeout = func(znode.Path) time.Duration { return 0 }
+	}
 	return &Detector{
-		o: o, wake: make(chan struct{}, 1), processes: map[znode.SessionID]*process{},
+		o: o, wake: make(chan struct{}, 1), heard: make(chan struct{}, 1), processes: map[znode.SessionID]*process{},
 		disconnects: map[znode.SessionID]disconnect{}, unposted: map[store.Key]store.Op{},
 	}
 }
@@ -132,6 +150,9 @@ func (d *Detector) Run(ctx context.Context) {
 	d.running.Go(func() { d.maintainNotes(ctx) })
 	if d.o.Port == nil {
 		return
+	}
+	if !d.o.Off {
+		d.running.Go(func() { d.watchMachines(ctx) })
 	}
 	ticker := time.NewTicker(updateInterval)
 	defer ticker.Stop()
@@ -189,13 +210,14 @@ func (d *Detector) update(ctx context.Context) {
 
 // add starts to monitor the port of a new process. d.mu must be held.
 func (d *Detector) add(ctx context.Context, p *process) {
-	d.processes[p.id] = p
+	d.processes[p.id], p.contact = p, &contact{}
 	ctx, p.stop = context.WithCancel(ctx)
 	if p.broken = make(chan struct{}, 1); d.o.Off {
 		return
 	}
 	d.running.Go(func() {
 		if ports := d.discoverPorts(ctx, p); ports != nil {
+			d.running.Go(func() { d.holdPulse(ctx, p, ports[0]) })
 			d.holdLine(ctx, p, ports[0])
 		}
 	})

@@ -23,8 +23,15 @@
 // keeper every second, and its silence during the longer wait replaces the first condition. A keeper that runs version
 // 1.0 never answers, so its lease has to expire.
 //
-// All other failures are left to the session timeout: a paused process still accepts connections, and a machine without
-// power or network does not respond at all.
+// A paused process and a machine without power end no connection. To tell them apart (Machine), a Detector keeps a
+// second connection to the port, the pulse, whose keep-alive probes only a running kernel answers. A server that gets
+// no answers asks the others for their findings. With Options.UnreachableTimeout, the session ends if:
+//
+//   - every registered server answers, and none has reached the machine for that long while it served clients;
+//   - most of them have a pulse to it, and have reached more than half of the cluster's machines all along;
+//   - the master has told none of them of a new report.
+//
+// All other failures are left to the session timeout.
 //
 // A Detector knows which sessions belong to server processes. So it also reports which of them are silent (Silent),
 // ends them when an operator declares that their machine is off (Expire), and lets them connect in spite of connection

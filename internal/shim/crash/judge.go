@@ -167,14 +167,18 @@ func (d *Detector) anyAnswers(ctx context.Context, ports []port) bool {
 
 // lastReport returns when p last reported to its master, or zero if that is unknown.
 func (d *Detector) lastReport(ctx context.Context, p *process) time.Time {
+	return d.lastReportWithin(ctx, reportTimeout, p.paths[0], d.find)
+}
+
+func (d *Detector) lastReportWithin(ctx context.Context, limit time.Duration, of znode.Path, find finder) time.Time {
 	if d.o.LastReport == nil {
 		return time.Time{}
 	}
-	ctx, cancel := context.WithTimeout(ctx, reportTimeout)
+	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	at, err := d.o.LastReport(ctx, p.paths[0], d.find)
+	at, err := d.o.LastReport(ctx, of, find)
 	if err != nil {
-		d.o.Log.Debug().Err(err).Strs("ports", p.names).Msg("the master does not say whether it hears this server")
+		d.o.Log.Debug().Err(err).Str("znode", string(of)).Msg("the master does not say whether it hears this server")
 		return time.Time{}
 	}
 	return at

@@ -92,6 +92,7 @@ func (d *Detector) prune(ctx context.Context, before map[store.Key]bool) map[sto
 	removals := slices.Concat(
 		deleteOps(b, questions, nil), deleteOps(b, answers, nil), deleteOps(b, verdicts, needed),
 		deleteOps(b, mistakes, needed), deleteOps(b, limits, needed), deleteOps(b, witnesses, needed),
+		deleteOps(b, machines, needed),
 	)
 	for _, removal := range removals {
 		now[removal.Key] = true

@@ -23,6 +23,10 @@ const (
 	operatorTimeout = 4 * time.Second
 )
 
+// allMachines takes the place of a session in a question about all machines. Version 1.1 answers that it does not know
+// such a session.
+const allMachines znode.SessionID = 0
+
 // question asks the other servers of the quorum what they know about the process that owns a session.
 type question struct {
 	Session znode.SessionID `json:"session"`
@@ -31,7 +35,8 @@ type question struct {
 
 // testimony is what one server knows about a process.
 type testimony struct {
-	// Lives means that the port accepts a connection, or refuses one while the line is open, as a firewall would.
+	// Lives means that the port accepts a connection, or refuses one while the line is open, as a firewall would,
+	// or ignores one while the pulse is answered.
 	Lives bool `json:"lives,omitempty"`
 	// Knows means that the port has accepted a connection from this server before.
 	Knows bool `json:"knows,omitempty"`
@@ -41,6 +46,8 @@ type testimony struct {
 	// that the process is overdue.
 	Quiet  *time.Duration `json:"quiet,omitempty"`
 	Silent bool           `json:"silent,omitempty"`
+	// Machines is the answer about allMachines. It may be empty, but is nil only if the server cannot give it.
+	Machines findings `json:"machines,omitzero"`
 }
 
 // others returns the other servers that are registered.
@@ -114,10 +121,13 @@ func (d *Detector) answerQuestions(ctx context.Context) {
 
 // testify returns what this server knows about the process that owns a session.
 func (d *Detector) testify(ctx context.Context, id znode.SessionID) (t testimony) {
+	if id == allMachines {
+		return testimony{Machines: d.findings()}
+	}
 	p, _ := d.process(id)
 	if t.Knows = p.ports != nil; t.Knows {
 		err := d.probe(ctx, p.ports[0])
-		t.Lives = err == nil || refused(err) && d.lineStaysOpen(ctx, id)
+		t.Lives = err == nil || refused(err) && d.lineStaysOpen(ctx, id) || !refused(err) && d.beats(id)
 	}
 	_, t.Keeps = d.o.Sessions.Info(id)
 	if quiet, silent, known := d.quiet(id, p.absent); known {

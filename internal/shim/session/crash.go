@@ -2,6 +2,7 @@ package session
 
 import (
 	"context"
+	"net"
 	"time"
 
 	"github.com/hquorum/hquorum/internal/shim/commit"
@@ -56,6 +57,18 @@ func (m *Manager) EndByOperator(ctx context.Context, s Session, heard time.Time,
 			m.o.Ended(s.ID, &out)
 		}
 	}).Failure()
+}
+
+// Socket returns the network connection of a session's client, or nil if it has none to this server.
+func (m *Manager) Socket(id znode.SessionID) net.Conn {
+	m.mu.RLock()
+	defer m.mu.RUnlock()
+	if o := m.owned[id]; o != nil {
+		if c, has := o.conn.(interface{ Socket() net.Conn }); has {
+			return c.Socket()
+		}
+	}
+	return nil
 }
 
 // countExpired counts the expiry of a session that does not go through expiryDone.

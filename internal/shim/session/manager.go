@@ -63,6 +63,7 @@ type Manager struct {
 	next     time.Duration // when expireAll scans the sessions again
 	paused   bool          // expireAll is waiting for the store to answer
 	answered time.Time     // when the store last accepted a renewal
+	unserved time.Duration // the sum of the long gaps between those times
 	// registered is this server's registration. servers holds the announcements that it last saw.
 	registered registration
 	servers    map[string]string

@@ -232,6 +232,7 @@ func (m *Manager) storeAnswered(at time.Time) (recent bool) {
 	m.answered = m.answered.Add(silence)
 	long := silence > m.storeTimeout()
 	if long {
+		m.unserved += silence
 		for _, o := range m.owned {
 			o.excused = min(o.silentSince()+silence, m.now())
 		}
@@ -248,6 +249,16 @@ func (m *Manager) storeAnswered(at time.Time) (recent bool) {
 			Msg("no client could be served for a while: sessions are extended by that time")
 	}
 	return recent
+}
+
+// Unserved returns the total time since New in which no client could be served, and by which sessions are extended.
+func (m *Manager) Unserved() time.Duration {
+	m.mu.RLock()
+	defer m.mu.RUnlock()
+	if m.storeAnswers() {
+		return m.unserved
+	}
+	return m.unserved + time.Since(m.answered)
 }
 
 // Refresh restarts the timeouts of all sessions. Call it when clients are admitted again after they were
