@@ -143,8 +143,11 @@ SEED ?= 1
 ROUNDS ?= 12
 ROBUST ?=
 ROBUSTFLAGS ?=
-.PHONY: robust
-robust: ## breaks three etcds and three hquorums under load, and checks what clients saw: ROBUST=10m, or ROUNDS=3 SEED=7
+.PHONY: robust robust-machines robust-quorum
+robust: robust-quorum robust-machines ## both of the following, each with ROBUST=10m, or ROUNDS=3 SEED=7
+robust-machines: ## cuts machines off with nftables and pauses servers, under --unreachable-timeout; needs root
+	go -C test test -count 1 -timeout 0 ./faults/machines -run TestMachines -v -seed $(SEED) -rounds $(ROUNDS) $(if $(ROBUST),-for $(ROBUST)) | $(FILTER)
+robust-quorum: ## breaks three etcds and three hquorums under load, and checks what clients saw
 	go -C test test -count 1 -timeout 0 ./faults/robust -run TestRobust -v -seed $(SEED) -rounds $(ROUNDS) $(if $(ROBUST),-for $(ROBUST)) $(ROBUSTFLAGS) | $(FILTER)
 
 FLIPS ?= 1000
@@ -225,8 +228,12 @@ bench-takeover: ## how long there is no active master after the old one has clos
 	go -C test run ./faults/election/takeover $(BENCHFLAGS)
 
 .PHONY: bench-recovery
-bench-recovery: ## how long HBase on HDFS takes to recover from a crash, on hquorum and on ZooKeeper with and without help; BENCHFLAGS=--hang
+bench-recovery: ## how long HBase on HDFS takes to recover from a crash and from a vanished machine (needs root), on hquorum and on ZooKeeper; BENCHFLAGS=--hang
 	go -C test run ./e2e/hbase/recovery $(BENCHFLAGS)
+
+.PHONY: bench-machines
+bench-machines: ## a member's CPU use when idle and with 1,000 region servers, beside version 1.1.0; needs root
+	go -C test test -count 1 -timeout 30m ./faults/machines -run TestCost -v -cost 2m | $(FILTER)
 
 .PHONY: bench-failover
 bench-failover: ## how long three hquorums and three ZooKeepers take no write when their leader is killed, stopped or hangs

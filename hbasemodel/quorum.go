@@ -125,6 +125,11 @@ type Session struct {
 	// SilentSince is when the client, a server, was heard last if it should have been heard since. Every member of
 	// an hquorum knows it.
 	SilentSince time.Time `json:"silentSince,omitzero" doc:"when a server that is overdue was heard last"`
+	// Paused and MachineLost tell the two causes of a server's silence apart. Every member of an hquorum knows them.
+	Paused      bool      `json:"paused,omitempty" doc:"the server is silent while its machine answers"`
+	MachineLost time.Time `json:"machineLost,omitzero" doc:"when its machine last answered, if it answers no member"`
+	// Spared says why --unreachable-timeout does not end the session, although its machine is lost.
+	Spared string `json:"spared,omitempty" doc:"why --unreachable-timeout does not end the session"`
 	// Role and Servers are the reader's to fill in (Model.Roles): a process may be
 	// a master and a region server.
 	Role    Role     `json:"role" enum:"master,backup-master,region-server,tool,client"`

@@ -293,16 +293,31 @@ var serverAilments = []ailment{
 		cure: func(p *cluster) { delete(p.changes, 2) },
 	},
 	{
-		rule: "R6", how: "silent at another member",
+		rule: "R6", how: "paused at another member",
 		cause: func(p *cluster) {
 			since := p.now.Add(-70 * time.Second)
 			p.changes[2] = func(s *hbasemodel.Session) {
-				s.Connected, s.Heard, s.SilentSince = false, time.Time{}, since
+				s.Connected, s.Heard, s.SilentSince, s.Paused = false, time.Time{}, since, true
 			}
 		},
 		subject: rs[1].String(),
-		says:    []string{"90 s. If its machine is off, run `hquorum expire " + rs[1].Host + "`."},
+		says:    []string{"is paused: its machine answers, but the process has been silent for 70 s"},
 		cure:    func(p *cluster) { delete(p.changes, 2) },
+	},
+	{
+		rule: "R11", how: "a machine vanishes",
+		cause: func(p *cluster) {
+			since := p.now.Add(-70 * time.Second)
+			p.changes[2] = func(s *hbasemodel.Session) {
+				s.Heard, s.SilentSince, s.MachineLost, s.Unseen, s.Spared = since, since, since, "no route", "of this"
+			}
+		},
+		subject: rs[1].String(),
+		says: []string{
+			"does not answer: no member has reached it for 70 s", "timeout of 90 s, because of this.",
+			"run `hquorum expire " + rs[1].Host + "`.",
+		},
+		cure: func(p *cluster) { delete(p.changes, 2) },
 	},
 	{
 		rule: "R10", how: "a server comes back",

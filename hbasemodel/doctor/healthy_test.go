@@ -62,7 +62,8 @@ func TestHealthy(t *testing.T) {
 					}
 					want := []string{"R4"} // localhost tells no address
 					if untold {
-						want = []string{"M1", "M3", "M5", "R2", "R4", "R5", "R6", "R7", "R9", "R10", "B2", "B3", "Z1"}
+						want = []string{"M1", "M3", "M5", "R2", "R4", "R5", "R6", "R7", "R9", "R10", "R11",
+							"B2", "B3", "Z1"}
 					}
 					if skipped = slices.Compact(skipped); !slices.Equal(skipped, want) {
 						t.Errorf("not examined %v, want %v", skipped, want)

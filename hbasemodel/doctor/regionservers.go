@@ -61,8 +61,7 @@ func regionServers(t Thresholds) []Rule {
 			Explanation: "HBase's client pings the quorum after a third of the session's timeout. If it has been silent for two thirds, it is paused, usually by garbage " +
 				"collection, or cut off. When the session expires, the master considers the server dead, and the server aborts.",
 			Advice: "Look at the process (`jstat -gcutil PID 1000`), the machine's swap, and its network. If " +
-				"such pauses are normal, raise zookeeper.session.timeout. If you know that the machine is " +
-				"off, run `hquorum expire HOST` on a machine of the quorum instead of waiting.",
+				"such pauses are normal, raise zookeeper.session.timeout.",
 			look: &look{needs: sessions, urgent: true, check: nearExpiry},
 		},
 		{
@@ -99,6 +98,14 @@ func regionServers(t Thresholds) []Rule {
 				"When that cannot happen again, run `hquorum crash-detection resume` on a machine of the " +
 				"quorum. If it can, also start all hquorum servers with --crash-detection=false.",
 			look: &look{needs: traffic, check: wrongVerdicts},
+		},
+		{
+			ID: "R11", Name: "machine-unreachable", Severity: Warning,
+			Explanation: "The machine has lost power or its network. This is not a pause, during which the kernel " +
+				"would still answer. HBase replaces the server only when its session has ended.",
+			Advice: "Check the machine and its switch. If you know that it is off, run `hquorum expire HOST` on a " +
+				"machine of the quorum. With --unreachable-timeout, hquorum does that by itself.",
+			look: &look{needs: sessions, urgent: true, check: unreachableMachines},
 		},
 	}
 }
@@ -202,7 +209,7 @@ func nearExpiry(x *examination) {
 		if timeout == 0 || !near && s.SilentSince.IsZero() {
 			continue
 		}
-		if !s.Connected && x.replaced(s.Servers) {
+		if !s.MachineLost.IsZero() || !s.Connected && x.replaced(s.Servers) {
 			continue
 		}
 		f := finding{subject: s.ID.String(), since: last, znodes: few(s.Ephemerals)}
@@ -213,23 +220,18 @@ func nearExpiry(x *examination) {
 		if len(s.Servers) > 0 {
 			f.subject, who = s.Servers[0], short(s.Servers[0])
 		}
+		if s.Paused {
+			who += " is paused: its machine answers, but the process"
+		}
 		f.message = fmt.Sprintf("%s has been silent for %s, and its session timeout is %s.", who, duration.Text(silent), duration.Text(timeout))
 		if s.Told() && !s.Connected {
 			f.message += " It has no connection."
-		}
-		if host, _, named := strings.Cut(f.subject, ","); named && !s.SilentSince.IsZero() && plainHost(host) {
-			f.message += " If its machine is off, run `hquorum expire " + host + "`."
 		}
 		x.add(f)
 	}
 	if !heard && len(x.Sessions) > 0 {
 		x.skip("", "the quorum does not report when it last heard from its clients")
 	}
-}
-
-// plainHost reports whether a host's name can go into a command for a shell. Any client can choose it.
-func plainHost(host string) bool {
-	return strings.TrimLeft(strings.ToLower(host), "abcdefghijklmnopqrstuvwxyz0123456789.-_:") == ""
 }
 
 func shortTimeouts(x *examination) {
@@ -261,6 +263,8 @@ func unseenCrashes(x *examination) {
 		}
 		f := finding{subject: s.Servers[0]}
 		switch {
+		case s.Paused, !s.MachineLost.IsZero(): // that explains why its port does not answer
+			continue
 		case s.Unseen != "":
 			f.message = fmt.Sprintf("A crash of %s would not be noticed: %s.", short(s.Servers[0]), s.Unseen)
 		case len(s.Unreachable) > 0:

@@ -65,7 +65,7 @@ func (s *Source) Sessions(ctx context.Context) ([]*hbasemodel.Session, error) {
 			ID: hbasemodel.SessionID(x.ID), Address: x.Address, Connected: x.Connected, TimeoutMs: x.Timeout.Milliseconds(),
 			Established: x.Established, Heard: x.Heard, SilenceMs: x.Silence.Milliseconds(), Requests: x.Requests,
 			Queued: x.Queued, Watches: x.Watches, Shim: x.Shim, Unreachable: x.Unreachable, Unseen: x.Unseen,
-			SilentSince: x.SilentSince,
+			SilentSince: x.SilentSince, Paused: x.Paused, MachineLost: x.MachineLost, Spared: x.Spared,
 		}
 		if !x.Heard.IsZero() {
 			session.Expires = x.Heard.Add(x.Timeout)

@@ -6,6 +6,7 @@ import (
 	"net"
 	"net/netip"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel/root"
@@ -28,31 +29,74 @@ type finder = func(znode.Path) (name, address string)
 func LastReport(
 	options func(parent string) hbaserpc.Options,
 ) func(context.Context, znode.Path, finder) (time.Time, error) {
+	var calls sharedCalls
 	return func(ctx context.Context, of znode.Path, find finder) (time.Time, error) {
 		master, address := find(ProcessCluster(of).Child("master"))
 		if master == "" || of.Parent().Name() != root.RegionServers {
 			return time.Time{}, errNoReports
 		}
-		direct := options(string(ProcessCluster(of)))
-		// Kerberos needs the name, but only the address is known to be the master's.
-		direct.Dial = func(ctx context.Context, network, _ string) (net.Conn, error) {
-			return new(net.Dialer).DialContext(ctx, network, address)
+		reports, err := calls.do(ctx, ProcessCluster(of), func() (map[string]time.Time, error) {
+			return lastReports(ctx, options(string(ProcessCluster(of))), master, address)
+		})
+		at, live := reports[of.Name()]
+		if err == nil && !live {
+			err = errNoReports
 		}
-		direct.Indirect = func(name string) bool { return !resolvesTo(ctx, name, address) }
-		client := hbaserpc.NewClient(direct)
-		defer client.Close()
-		request := hbaserpc.GetClusterStatusRequest{Options: []hbaserpc.StatusOption{hbaserpc.StatusLiveServers}}
-		var response hbaserpc.GetClusterStatusResponse
-		_, err := client.Call(ctx, master, hbaserpc.MasterService, "GetClusterStatus", &request, nil, &response)
-		if err != nil {
-			return time.Time{}, err
-		}
-		for _, live := range response.Status.Live {
-			if live.Server.String() == of.Name() {
-				return time.UnixMilli(live.ReportEnd), nil
-			}
-		}
-		return time.Time{}, errNoReports
+		return at, err
+	}
+}
+
+// lastReports asks the master at address when each live region server last reported.
+func lastReports(ctx context.Context, direct hbaserpc.Options, master, address string) (map[string]time.Time, error) {
+	// Kerberos needs the name, but only the address is known to be the master's.
+	direct.Dial = func(ctx context.Context, network, _ string) (net.Conn, error) {
+		return new(net.Dialer).DialContext(ctx, network, address)
+	}
+	direct.Indirect = func(name string) bool { return !resolvesTo(ctx, name, address) }
+	client := hbaserpc.NewClient(direct)
+	defer client.Close()
+	request := hbaserpc.GetClusterStatusRequest{Options: []hbaserpc.StatusOption{hbaserpc.StatusLiveServers}}
+	var response hbaserpc.GetClusterStatusResponse
+	_, err := client.Call(ctx, master, hbaserpc.MasterService, "GetClusterStatus", &request, nil, &response)
+	if err != nil {
+		return nil, err
+	}
+	reports := map[string]time.Time{}
+	for _, live := range response.Status.Live {
+		reports[live.Server.String()] = time.UnixMilli(live.ReportEnd)
+	}
+	return reports, nil
+}
+
+// sharingWindow is for how long after its start a call also answers other questions, so that a dead rack costs the
+// master one call. It must be less than the 0.3 s that crash detection adds to the interval of the reports.
+const sharingWindow = 100 * time.Millisecond
+
+// sharedCalls holds a *sharedCall for each cluster whose master was called within the sharingWindow.
+type sharedCalls struct{ recent sync.Map }
+
+type sharedCall struct {
+	done    chan struct{}
+	reports map[string]time.Time
+	err     error
+}
+
+// do returns the result of a recent call to the master of a cluster, or of a new one.
+func (s *sharedCalls) do(
+	ctx context.Context, cluster znode.Path, call func() (map[string]time.Time, error),
+) (map[string]time.Time, error) {
+	entry, shared := s.recent.LoadOrStore(cluster, &sharedCall{done: make(chan struct{})})
+	c := entry.(*sharedCall)
+	if !shared {
+		time.AfterFunc(sharingWindow, func() { s.recent.Delete(cluster) })
+		c.reports, c.err = call()
+		close(c.done)
+	}
+	select {
+	case <-c.done:
+		return c.reports, c.err
+	case <-ctx.Done():
+		return nil, ctx.Err()
 	}
 }
 

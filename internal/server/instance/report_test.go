@@ -7,6 +7,8 @@ import (
 	"io"
 	"net"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/rs/zerolog"
 
@@ -115,4 +117,26 @@ func acceptLogin(l net.Listener, server *sasl.Server) bool {
 		statusAndSize := binary.BigEndian.AppendUint64(nil, uint64(len(step.Answer))) // status 0 is success
 		_, _ = c.Write(append(statusAndSize, step.Answer...))
 	}
+}
+
+// Questions at one moment cost each master one call. A later question gets a fresh answer.
+func TestSharedCalls(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var shared sharedCalls
+		calls := 0
+		for round := 1; round <= 2; round++ {
+			for _, cluster := range []znode.Path{"/a", "/b", "/a", "/a"} {
+				got, err := shared.do(t.Context(), cluster, func() (map[string]time.Time, error) {
+					calls++
+					return map[string]time.Time{string(cluster): time.Now()}, nil
+				})
+				if err != nil || !got[string(cluster)].Equal(time.Now()) {
+					t.Errorf("do(%s) = %v, %v; want a current report of that cluster", cluster, got, err)
+				}
+			}
+			if time.Sleep(2 * sharingWindow); calls != 2*round {
+				t.Errorf("got %d calls after round %d; want %d", calls, round, 2*round)
+			}
+		}
+	})
 }

@@ -15,7 +15,7 @@
 //
 // A round with too little traffic, or with a fault that touched nothing, is invalid: it has shown nothing, and says so.
 //
-//	make robust ROBUST=10m      # for ten minutes
-//	make robust ROUNDS=3 SEED=7 # seeds 7, 8 and 9
-//	make robust-mutants         # eleven planted bugs, each of which has to be found
+//	make robust-quorum ROBUST=10m      # for ten minutes
+//	make robust-quorum ROUNDS=3 SEED=7 # seeds 7, 8 and 9
+//	make robust-mutants                # eleven planted bugs, each of which has to be found
 package robust

@@ -10,6 +10,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/hquorum/hquorum/test/harness/lab"
 )
 
 // HBaseVersion is an HBase whose jars maven/hbase-<version>/pom.xml names.
@@ -39,6 +41,8 @@ type HBaseOptions struct {
 	DefaultRegistry bool
 	// OnlyProperties leaves every property that is not in Properties at HBase's default.
 	OnlyProperties bool
+	// Machines says where the servers run, in the order of their start. The default is loopback.
+	Machines []*lab.Machine
 }
 
 // Role is what an HBase process is.
@@ -153,6 +157,13 @@ func (h *HBase) StartAt(role Role, port int, properties ...string) (*HBaseServer
 		class = "org.apache.hadoop.hbase.regionserver.HRegionServer"
 	}
 	command := h.Java(384, class, fmt.Sprintf("-Dhbase.%s.port=%d", role, port), "start")
+	if n := len(h.Servers); n < len(h.options.Machines) {
+		m := h.options.Machines[n]
+		command = slices.Concat(m.Enter, command)
+		for _, key := range []string{"hbase.%s.ipc.address", "hbase.%s.hostname", "hbase.unsafe.%s.hostname"} {
+			properties = append(properties, fmt.Sprintf(key, role)+"="+m.IP)
+		}
+	}
 	for _, property := range properties {
 		command = slices.Insert(command, len(command)-1, "-D"+property)
 	}
@@ -228,10 +239,10 @@ func (h *HBase) AwaitRecovery(ctx context.Context, limit time.Duration) error {
 	})
 }
 
-// ByName returns the server that a status names, which is "localhost,<port>,<start code>".
+// ByName returns the server that a status names, which is "<host>,<port>,<start code>".
 func (h *HBase) ByName(name string) (*HBaseServer, error) {
 	for _, server := range h.Servers {
-		if server.Alive() && strings.HasPrefix(name, fmt.Sprintf("localhost,%d,", server.Port)) {
+		if server.Alive() && strings.Contains(name, fmt.Sprintf(",%d,", server.Port)) {
 			return server, nil
 		}
 	}

@@ -27,6 +27,7 @@ type HquorumOptions struct {
 	Static        bool     // a cluster has --initial-cluster and no TLS, as it always has with Binary
 	Args          []string // further arguments of "hquorum serve"
 	Env           []string // further environment, KEY=value
+	Enter         []string // a prefix of the command, such as that of a lab.Machine
 	Race          bool     // build with the race detector
 	Binary        string   // run this one, such as a ReleasedHquorum, instead of building
 	Progress      Progress
@@ -40,6 +41,7 @@ type Hquorum struct {
 	addr    string
 	keep    bool
 	env     []string
+	enter   []string
 	command []string
 	joins   bool
 }
@@ -49,7 +51,7 @@ var _ Quorum = (*Hquorum)(nil)
 // StartHquorum builds the server, starts it on a free port of 127.0.0.1 and waits until it serves. ctx bounds the
 // build and the start only.
 func StartHquorum(ctx context.Context, options HquorumOptions) (*Hquorum, error) {
-	h := &Hquorum{Dir: options.Dir, keep: options.Dir != "", addr: options.Addr, env: options.Env}
+	h := &Hquorum{Dir: options.Dir, keep: options.Dir != "", addr: options.Addr, env: options.Env, enter: options.Enter}
 	var err error
 	if h.addr == "" {
 		port, err := FreePort()
@@ -204,6 +206,7 @@ func (h *Hquorum) start(ctx context.Context) error {
 }
 
 func (h *Hquorum) launch() (err error) {
-	h.Process, err = startProcess("hquorum on "+h.addr, filepath.Join(h.Dir, "hquorum.log"), h.Dir, h.env, h.command...)
+	h.Process, err = startProcess("hquorum on "+h.addr, filepath.Join(h.Dir, "hquorum.log"), h.Dir, h.env,
+		slices.Concat(h.enter, h.command)...)
 	return err
 }

@@ -16,6 +16,7 @@ type Program struct {
 	Dir, Name string
 	HeapMB    int
 	Env       []string // added to this process's environment
+	Enter     []string // a prefix of the command, such as that of a lab.Machine
 }
 
 // Start starts the program. args are the JVM's flags, the class, and its arguments.
@@ -24,6 +25,7 @@ func (p Program) Start(ctx context.Context, progress Progress, args ...string) (
 	if err != nil {
 		return nil, err
 	}
-	command := slices.Concat([]string{"java"}, javaFlags(p.HeapMB), []string{"-cp", strings.Trim(p.Before+":"+jars, ":")}, args)
+	command := slices.Concat(p.Enter, []string{"java"}, javaFlags(p.HeapMB),
+		[]string{"-cp", strings.Trim(p.Before+":"+jars, ":")}, args)
 	return startProcess(p.Name, filepath.Join(p.Dir, p.Name+".log"), p.Dir, p.Env, command...)
 }

@@ -78,7 +78,8 @@ func StartZooKeeper(ctx context.Context, options ZooKeeperOptions) (*ZooKeeper, 
 	if err != nil {
 		return nil, err
 	}
-	z := &ZooKeeper{Dir: options.Dir, keep: options.Dir != "", audit: options.Audit, addr: loopback(port)}
+	z := &ZooKeeper{Dir: options.Dir, keep: options.Dir != "", audit: options.Audit}
+	z.addr = cmp.Or(options.Config["clientPortAddress"], "127.0.0.1") + ":" + strconv.Itoa(port)
 	if z.Dir == "" {
 		if z.Dir, err = os.MkdirTemp("", "hquorum-zookeeper-"); err != nil {
 			return nil, err

@@ -1,6 +1,7 @@
 // Recovery measures how long a real HBase on a real HDFS takes to recover when a region server and
 // the active master are killed, with HBase's default session timeout. It compares hquorum with plain
 // ZooKeeper, and with ZooKeeper plus each of its two usual aids: a clean-up script and a restart.
+// It then measures a region server's machine that vanishes with its DataNode, which needs root.
 package main
 
 import (
@@ -10,6 +11,8 @@ import (
 	"os"
 	"os/signal"
 	"path/filepath"
+	"regexp"
+	"strings"
 	"syscall"
 	"text/tabwriter"
 	"time"
@@ -24,19 +27,30 @@ type bench struct {
 	timeout time.Duration
 	blow    syscall.Signal // the signal that the servers receive
 	setups  []setup
+	rounds  int
+	only    *regexp.Regexp
+	tuning  map[string]string // of HDFS, when a machine vanishes
 	dir     string
-	hdfs    *peer.HDFS
 }
 
 func main() {
 	b := bench{blow: syscall.SIGKILL, setups: setups}
-	rounds := pflag.Int("rounds", 3, "how often each is measured, in turns")
+	pflag.IntVar(&b.rounds, "rounds", 3, "how often each is measured, in turns")
 	hang := pflag.Bool("hang", false, "have the servers hang (SIGSTOP) instead, where nothing cleans up or restarts")
+	only := pflag.String("only", "", "measure only the rows that match this regular expression, such as vanishes")
+	hdfs := pflag.String("hdfs", "short", "HDFS's timeouts when a machine vanishes: default, advised or short")
 	pflag.DurationVar(&b.timeout, "timeout", 90*time.Second, "HBase's session timeout (zookeeper.session.timeout)")
 	if pflag.Parse(); *hang {
 		b.blow, b.setups = syscall.SIGSTOP, setups[:2]
 	}
-	if err := b.run(*rounds); err != nil {
+	var err error
+	var known bool
+	b.only, err = regexp.Compile(*only)
+	if b.tuning, known = tunings[*hdfs]; err != nil || !known {
+		pflag.Usage()
+		os.Exit(2)
+	}
+	if err := b.run(); err != nil {
 		fmt.Fprintf(os.Stderr, "%v\nthe logs are in %s\n", err, b.dir)
 		os.Exit(1)
 	}
@@ -44,40 +58,63 @@ func main() {
 
 func progress(line string) { fmt.Fprintln(os.Stderr, line) }
 
-func (b *bench) run(rounds int) (err error) {
+func (b *bench) run() (err error) {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
 	defer stop()
 	if b.dir, err = os.MkdirTemp("", "hquorum-recovery-"); err != nil {
 		return err
 	}
-	if b.hdfs, err = peer.StartHDFS(ctx, b.dir, progress); err != nil {
+	if err := b.avoidDNS(ctx); err != nil {
 		return err
 	}
-	defer func() {
-		if err = errors.Join(err, b.hdfs.Kill()); err == nil {
-			err = os.RemoveAll(b.dir)
-		}
-	}()
 	out := tabwriter.NewWriter(os.Stdout, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(out, "quorum\tthe master knows\tregions are open\tlongest put\tthe next master answers")
-	for round := range rounds {
-		for i, s := range b.setups {
-			r, err := b.measure(ctx, s, fmt.Sprintf("hbase-%d-%d", round, i))
-			if err != nil {
-				return fmt.Errorf("%s: %w", s.name, err)
+	fmt.Fprintln(out, "\tthe master knows\tregions are open\tlongest put\tthe next master answers\tload average")
+	if err = b.compare(ctx, out, b.blow.String(), b.setups, b.measure); err == nil && b.blow == syscall.SIGKILL {
+		err = b.compare(ctx, out, "the machine vanishes", vanishingSetups, b.measureVanishing)
+	}
+	if err = errors.Join(err, out.Flush()); err != nil {
+		return err
+	}
+	return os.RemoveAll(b.dir)
+}
+
+// compare measures one fault on all setups in turns, and writes a row for each measurement.
+func (b *bench) compare(
+	ctx context.Context, out *tabwriter.Writer, fault string, all []setup,
+	measure func(context.Context, setup, string) (result, error),
+) error {
+	for round := range b.rounds {
+		for i, s := range all {
+			row := fault + ": " + s.name
+			if !b.only.MatchString(row) {
+				continue
 			}
-			row := fmt.Sprintf("%s\t%.1f s\t%.1f s\t%.1f s\t%.1f s",
-				s.name, r.known.Seconds(), r.open.Seconds(), r.put.Seconds(), r.master.Seconds())
-			fmt.Fprintln(out, row)
-			progress(row)
+			r, err := measure(ctx, s, fmt.Sprintf("hbase-%d-%d", round, i))
+			if err != nil {
+				return fmt.Errorf("%s: %w", row, err)
+			}
+			for _, took := range []time.Duration{r.known, r.open, r.put, r.master} {
+				if row += "\t"; took > 0 {
+					row += fmt.Sprintf("%.1f s", took.Seconds())
+				}
+			}
+			averages, _ := os.ReadFile("/proc/loadavg") // only Linux has it
+			load, _, _ := strings.Cut(string(averages), " ")
+			fmt.Fprintln(out, row+"\t"+load)
+			progress(row + "\t" + load)
 		}
 	}
-	return out.Flush()
+	return nil
 }
 
 // measure starts a cluster in the folder name, and takes down a region server and the active master.
 func (b *bench) measure(ctx context.Context, s setup, name string) (r result, err error) {
-	address, stopQuorum, err := s.quorum(ctx)
+	hdfs, err := peer.StartHDFS(ctx, filepath.Join(b.dir, name+"-hdfs"), progress)
+	if err != nil {
+		return r, err
+	}
+	defer func() { err = errors.Join(err, hdfs.Kill()) }()
+	address, stopQuorum, err := s.quorum(ctx, "127.0.0.1")
 	if err != nil {
 		return r, err
 	}
@@ -90,7 +127,7 @@ func (b *bench) measure(ctx context.Context, s setup, name string) (r result, er
 		RegionServers:  2,
 		SessionTimeout: b.timeout,
 		Dir:            filepath.Join(b.dir, name),
-		Properties:     b.hdfs.HBaseProperties(name),
+		Properties:     hdfs.HBaseProperties(name),
 		Progress:       progress,
 	})
 	if err != nil {

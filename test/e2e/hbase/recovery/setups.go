@@ -15,39 +15,48 @@ import (
 // setup is a kind of quorum, and an optional action after an HBase server has died.
 type setup struct {
 	name   string
-	quorum func(context.Context) (address string, stop func() error, err error)
+	quorum quorum
 	help   help // nil for no action
 }
+
+// quorum starts a quorum at an IP address of this machine.
+type quorum func(ctx context.Context, ip string) (address string, stop func() error, err error)
 
 // help is called as soon as a server's process has exited. name is the server's name.
 type help func(ctx context.Context, cluster *peer.HBase, dead *peer.HBaseServer, name string) error
 
 // setups lists the setups to compare. The first two have no help.
 var setups = []setup{
-	{"hquorum", hquorums, nil},
+	{"hquorum", hquorums(), nil},
 	{"ZooKeeper alone", zooKeeper, nil},
 	{"ZooKeeper and clean-up", zooKeeper, cleanUp},
 	{"ZooKeeper and restart", zooKeeper, restart},
 }
 
+// vanishingSetups lists the setups to compare when a machine vanishes, on which no script can run.
+var vanishingSetups = []setup{{"hquorum, 10 s", hquorums("--unreachable-timeout", "10s"), nil}, setups[1], setups[0]}
+
 // hquorums starts three members, so that a verdict requires them to consult each other.
-func hquorums(ctx context.Context) (string, func() error, error) {
-	members, err := peer.StartHquorumCluster(ctx, 3, peer.HquorumOptions{Progress: progress})
-	var addresses []string
-	for _, m := range members {
-		addresses = append(addresses, m.Addr())
-	}
-	return strings.Join(addresses, ","), func() (err error) {
+func hquorums(args ...string) quorum {
+	return func(ctx context.Context, ip string) (string, func() error, error) {
+		members, err := peer.StartHquorumCluster(ctx, 3, peer.HquorumOptions{Host: ip, Args: args, Progress: progress})
+		var addresses []string
 		for _, m := range members {
-			err = errors.Join(err, m.Stop())
+			addresses = append(addresses, m.Addr())
 		}
-		return err
-	}, err
+		return strings.Join(addresses, ","), func() (err error) {
+			for _, m := range members {
+				err = errors.Join(err, m.Stop())
+			}
+			return err
+		}, err
+	}
 }
 
 // zooKeeper starts a ZooKeeper with its defaults, which limit the session timeout to 40 s.
-func zooKeeper(ctx context.Context) (string, func() error, error) {
-	server, err := peer.StartZooKeeper(ctx, peer.ZooKeeperOptions{Progress: progress})
+func zooKeeper(ctx context.Context, ip string) (string, func() error, error) {
+	config := map[string]string{"clientPortAddress": ip}
+	server, err := peer.StartZooKeeper(ctx, peer.ZooKeeperOptions{Config: config, Progress: progress})
 	if err != nil {
 		return "", nil, err
 	}

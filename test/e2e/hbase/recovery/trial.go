@@ -26,6 +26,8 @@ type trial struct {
 	client  *peer.Driver
 	blow    syscall.Signal
 	help    help
+	delay   time.Duration             // between the start of the load and the blow
+	unplug  func(server string) error // if set, it is called just before the blow
 }
 
 // result holds the times from the signal until the master knew of the loss, until the region was
@@ -39,6 +41,9 @@ func (t *trial) loseRegionServer(ctx context.Context) (r result, err error) {
 		return r, err
 	}
 	if err := errors.Join(t.client.StartLoad(ctx, table, column), t.acknowledged(ctx, 1000)); err != nil {
+		return r, err
+	}
+	if err := pause.For(ctx, t.delay); err != nil {
 		return r, err
 	}
 	err = t.strike(ctx, victim, func(ctx context.Context, struck time.Time) error {
@@ -108,6 +113,11 @@ func (t *trial) strike(ctx context.Context, name string, watch func(context.Cont
 		return err
 	}
 	struck := time.Now()
+	if t.unplug != nil {
+		if err := t.unplug(name); err != nil {
+			return err
+		}
+	}
 	if err := server.Signal(t.blow); err != nil {
 		return err
 	}

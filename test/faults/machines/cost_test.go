@@ -1,0 +1,70 @@
+package machines
+
+import (
+	"flag"
+	"fmt"
+	"os"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"github.com/hquorum/hquorum/test/harness/peer"
+)
+
+var flagCost = flag.Duration("cost", 0, "for how long TestCost measures; 0 skips it")
+
+// TestCost runs a quorum of this build beside one of 1.1.0, and prints their CPU use without clients and with 1,000
+// region servers. It then checks that a rack of 50 among those is ended.
+func TestCost(t *testing.T) {
+	if *flagCost == 0 {
+		t.Skip("make bench-machines runs it")
+	}
+	common := []string{"--max-client-cnxns", "0", "--hbase-checks=false"}
+	ours := newSite(t, func(_ int, o *peer.HquorumOptions) {
+		o.Args = append(append(o.Args, common...), "--unreachable-timeout", timeout.String())
+	})
+	theirs := newSite(t, func(_ int, o *peer.HquorumOptions) {
+		o.Args, o.Binary = append(o.Args, common...), releasedBinary(t)
+	})
+	measure := func(what string) {
+		time.Sleep(15 * time.Second) // the start is over by then
+		a, b := ours.cpu(), theirs.cpu()
+		time.Sleep(*flagCost)
+		share := func(used time.Duration) float64 { return 100 * used.Seconds() / flagCost.Seconds() }
+		load, _ := os.ReadFile("/proc/loadavg")
+		t.Logf("%s: a member uses %.2f %% of a core, and one of 1.1.0 %.2f %%; load average %s",
+			what, share(ours.cpu()-a), share(theirs.cpu()-b), load)
+	}
+	measure("idle")
+	const racks, perRack = 20, 50
+	r := &round{site: ours, client: ours.connect(0)}
+	defer r.client.Close()
+	for n := range racks {
+		r.workers = append(r.workers, ours.startServers(ours.machine(), perRack, n))
+		theirs.startServers(theirs.machine(), perRack, n)
+	}
+	measure("1,000 region servers")
+	r.vanish(r.workers[0])
+	r.await("the end of the rack", func() bool {
+		_, stat, err := r.client.Exists("/hbase/rs")
+		return err == nil && stat.NumChildren == (racks-1)*perRack
+	})
+	r.wantEnded(timeout, r.workers[0])
+	r.wantOthersListed()
+}
+
+// cpu returns the mean CPU time of the members.
+func (s *site) cpu() (mean time.Duration) {
+	for _, m := range s.members {
+		threads, err := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/schedstat", m.Pid()))
+		s.must(err)
+		for _, file := range threads {
+			var used time.Duration
+			text, readErr := os.ReadFile(file)
+			_, err := fmt.Sscan(string(text), &used)
+			s.must(readErr, err)
+			mean += used / time.Duration(len(s.members))
+		}
+	}
+	return mean
+}

@@ -1,0 +1,7 @@
+// Package machines tests --unreachable-timeout with three members and nine machines, which real nftables rules cut off
+// from each other. In every round one region server is paused, and must keep its session.
+//
+// Consecutive seeds go through all faults. The seed also chooses the victims and the moments.
+//
+//	make robust-machines ROBUST=1h SEED=7
+package machines

@@ -1,0 +1,175 @@
+package machines
+
+import (
+	"fmt"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/hquorum/hquorum/test/harness/lab"
+)
+
+// quorum says how the members of a round differ from the usual ones.
+type quorum int
+
+const (
+	usual quorum = iota
+	withoutOption
+	withOldMember
+)
+
+var faults = []struct {
+	name   string
+	quorum quorum
+	strike func(*round)
+}{
+	{"a machine vanishes", usual, machineVanishes},
+	{"a rack vanishes", usual, rackVanishes},
+	{"a member vanishes with its server", usual, memberVanishes},
+	{"partitions heal just in time", usual, partitionsHeal},
+	{"one member is cut off", usual, memberCutOff},
+	{"only one member reaches a machine", usual, oneMemberReaches},
+	{"the quorum is cut off", usual, quorumCutOff},
+	{"the quorum serves nobody", usual, quorumStalls},
+	{"firewalls reject or block the port", usual, firewalls},
+	{"a pause of 80 s", usual, longPause},
+	{"a member runs 1.1.0", withOldMember, oldMember},
+	{"the option is off", withoutOption, bothTimeOut},
+}
+
+const (
+	noAnswer = "does not answer"
+	// outlast is long enough for a wrong verdict.
+	outlast = 2 * timeout
+)
+
+func (r *round) vanish(all ...*server) {
+	r.struck = time.Now()
+	for _, p := range all {
+		r.must(p.Vanish())
+	}
+}
+
+// cut drops the packets between some servers and some machines.
+func (r *round) cut(all []*server, from ...*lab.Machine) {
+	var ips []string
+	for _, m := range from {
+		ips = append(ips, m.IP)
+	}
+	set := "{ " + strings.Join(ips, ", ") + " } drop"
+	for _, p := range all {
+		r.must(p.Filter("iif eth0 ip saddr "+set, "oif eth0 ip daddr "+set))
+	}
+}
+
+func (r *round) heal(all ...*server) {
+	for _, p := range all {
+		r.must(p.Filter("", ""))
+	}
+}
+
+func machineVanishes(r *round) {
+	r.vanish(r.workers[0])
+	r.wantEnded(timeout, r.workers[0])
+	r.wantSaid("--unreachable-timeout", "rs --dead", "incident")
+}
+
+func rackVanishes(r *round) {
+	rack := r.workers[:2+r.rng.IntN(3)]
+	r.vanish(rack...)
+	r.wantEnded(timeout, rack...)
+}
+
+func memberVanishes(r *round) {
+	r.vanish(r.beside[r.other])
+	r.wantEnded(timeout, r.beside[r.other])
+	r.until(outlast)
+}
+
+// partitionsHeal also cuts off the paused server, to which no new connection can be made afterwards.
+func partitionsHeal(r *round) {
+	for range 3 {
+		r.vanish(r.workers[0], r.paused)
+		r.until(r.between(timeout-2*time.Second, timeout-time.Second))
+		r.heal(r.workers[0], r.paused)
+		time.Sleep(r.between(2*time.Second, 4*time.Second))
+	}
+	r.until(outlast)
+}
+
+func memberCutOff(r *round) {
+	r.cut(r.workers, r.hosts[r.observer])
+	r.until(outlast)
+	r.wantNotSaid("hquorum expire", "doctor")
+	r.vanish(r.workers[0])
+	r.wantEnded(timeout, r.workers[0])
+}
+
+func oneMemberReaches(r *round) {
+	r.cut([]*server{r.workers[0], r.paused}, r.hosts[r.observer], r.hosts[r.other])
+	r.until(outlast)
+	r.wantNotSaid("hquorum expire", "doctor")
+}
+
+func quorumCutOff(r *round) {
+	r.cut(r.workers, r.hosts...)
+	r.wantSaid("hquorum itself may be cut off", "status")
+	r.until(outlast)
+	for _, p := range r.workers { // the last ones are a minority
+		time.Sleep(r.between(0, 5*time.Second))
+		r.heal(p)
+	}
+}
+
+func quorumStalls(r *round) {
+	r.vanish(r.workers[:2]...)
+	r.until(r.between(0, 3*time.Second))
+	r.cut(r.beside, r.hosts...)
+	stall := r.between(timeout, outlast)
+	time.Sleep(stall)
+	r.heal(r.beside...)
+	time.Sleep(2 * time.Second)
+	r.heal(r.workers[1])
+	r.wantEnded(timeout+stall-3*time.Second, r.workers[0]) // a leader serves on until it misses its followers
+}
+
+func firewalls(r *round) {
+	for n, rule := range []string{
+		"meta l4proto tcp reject with tcp reset",
+		"meta l4proto tcp reject with icmp port-unreachable",
+		fmt.Sprint("tcp dport ", firstPort, " drop"),
+		"tcp flags == syn drop",
+	} {
+		r.must(r.workers[n].Filter(rule, ""))
+	}
+	r.until(2 * outlast)
+}
+
+func longPause(r *round) {
+	r.until(sessionTimeout / 3)
+	r.wantSaid("is paused", "status", "doctor", "/")
+	r.until(75 * time.Second)
+	r.wantNotSaid("hquorum expire", "doctor")
+	r.wantNotSaid(noAnswer, "doctor")
+	r.until(80 * time.Second)
+	r.must(r.paused.cmd.Process.Signal(syscall.SIGCONT))
+	r.until(sessionTimeout + 3*time.Second)
+	r.wantNotSaid("is paused", "doctor")
+}
+
+func oldMember(r *round) {
+	r.vanish(r.workers[0])
+	r.wantSaid("version 1.1 or older", "status")
+	r.until(outlast)
+}
+
+func bothTimeOut(r *round) {
+	r.touch(r.workers[0])
+	r.vanish(r.workers[0])
+	r.wantSaid(noAnswer, "status", "doctor", "/")
+	r.wantSaid("hquorum expire "+r.workers[0].IP, "status")
+	r.until(80 * time.Second)
+	r.wantEnded(85*time.Second, r.workers[0], r.paused)
+	r.wantSaid("its machine stopped answering", "rs --dead", "incident")
+	r.wantSaid("its machine still answered", "rs --dead", "incident")
+}
