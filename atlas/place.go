@@ -31,6 +31,7 @@ type Left struct {
 	Cause       hbasemodel.Cause `json:"cause" enum:"closed,expired,withdrawn,deleted,shim-died,unknown"`
 	Explanation string           `json:"explanation,omitempty"`
 	Crashed     bool             `json:"crashed,omitempty" doc:"the cause is expired because the process had died"`
+	Exit        hbasemodel.Exit  `json:"exit,omitempty" enum:"aborted,stopped"`
 }
 
 // places adds what is known of their servers to some locations.
@@ -89,7 +90,7 @@ func (a *Atlas) place(parent string, at locate.Location) Place {
 	}
 	for _, d := range departures.Rows { // the latest first
 		if d.Role == hbasemodel.RoleRegionServer && d.Server == at.Server {
-			p.Left = &Left{At: d.Left, Cause: d.Cause, Crashed: d.Crashed, Explanation: d.Explanation}
+			p.Left = &Left{At: d.Left, Cause: d.Cause, Crashed: d.Crashed, Exit: d.Exit, Explanation: d.Explanation}
 			break
 		}
 	}

@@ -151,8 +151,8 @@ func tiles(live []*hbasemodel.RegionServer, missing []*hbasemodel.Leaver) []tile
 		words := []string{address(r)}
 		if i >= len(live) {
 			l := missing[i-len(live)]
-			t.Left = l.Cause.Words(l.Crashed)
-			t.Stopped = l.Cause == hbasemodel.CauseClosed || l.Cause == hbasemodel.CauseWithdrawn
+			t.Left = l.Words()
+			t.Stopped = !l.Failed()
 			words = append(words, t.Left)
 		}
 		if t.Meta {

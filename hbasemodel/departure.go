@@ -1,6 +1,9 @@
 package hbasemodel
 
-import "time"
+import (
+	"cmp"
+	"time"
+)
 
 // Cause says why an ephemeral znode is gone.
 type Cause string
@@ -26,7 +29,7 @@ const (
 func (c Cause) Words(crashed bool) string {
 	switch c {
 	case CauseClosed, CauseWithdrawn:
-		return "stopped"
+		return "exited"
 	case CauseExpired:
 		if crashed {
 			return "crashed"
@@ -40,6 +43,18 @@ func (c Cause) Words(crashed bool) string {
 		return "cause unknown"
 	}
 }
+
+// Exit says how a region server ended that gave up its znode by itself. A stop and an abort look the same to the
+// quorum, so only the master can tell. Exit is empty if the master has not told.
+type Exit string
+
+// The ways to exit.
+const (
+	// ExitAborted means that the server reported a fatal error to the master.
+	ExitAborted Exit = "aborted"
+	// ExitStopped means that the master's list of such reports has none from the server.
+	ExitStopped Exit = "stopped"
+)
 
 // Connection says how a server was connected when its session expired or another session deleted
 // its znode, empty where that is not known.
@@ -90,4 +105,16 @@ type Departure struct {
 	Shim string `json:"shim,omitempty"`
 	// Member is that server's name, if it is known.
 	Member string `json:"member,omitempty" doc:"the name of the server that kept the session"`
+	// Exit is for CauseClosed and CauseWithdrawn.
+	Exit Exit `json:"exit,omitempty" enum:"aborted,stopped" doc:"how it exited; missing if the master has not told"`
+	// AbortReason is for ExitAborted. It is one line of text from HBase.
+	AbortReason string `json:"abortReason,omitempty" doc:"HBase's reason for the abort, and its cause"`
+}
+
+// Words returns why the server left in a word or two, such as "aborted" or "session expired".
+func (d *Departure) Words() string { return cmp.Or(string(d.Exit), d.Cause.Words(d.Crashed)) }
+
+// Failed reports whether the server aborted, or lost its znode without giving it up.
+func (d *Departure) Failed() bool {
+	return d.Exit == ExitAborted || d.Cause != CauseClosed && d.Cause != CauseWithdrawn
 }

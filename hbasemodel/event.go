@@ -72,7 +72,7 @@ const (
 	MaintenanceStop  EventKind = "maintenance-stop"
 
 	// DepartureExplained: the Cause of a master or a region server that left became
-	// known after it was told to have left.
+	// known after it was told to have left, or it turned out to have aborted.
 	DepartureExplained EventKind = "departure-explained"
 
 	// AnomalyRaised, AnomalyCleared and AnomalyDoubtful come from outside, by
@@ -124,6 +124,8 @@ type Event struct {
 	Note  string `json:"note,omitempty"`
 	// Crashed: the Cause is CauseExpired because the process had died.
 	Crashed bool `json:"crashed,omitempty" doc:"the cause is expired because the process had died"`
+	// Exit is that of the Departure.
+	Exit Exit `json:"exit,omitempty" enum:"aborted,stopped"`
 	// Origin is the znode; of one that is gone, as it was last. It is the zero
 	// value for ClusterFound and ClusterLost.
 	Origin Origin `json:"origin,omitzero"`

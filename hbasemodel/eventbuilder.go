@@ -159,7 +159,7 @@ func procedureName(n *node) string {
 func (b *eventBuilder) departure(e Event, n *node) Event {
 	l := b.cluster.left(n, b.at)
 	e.Server, e.Time, e.Cause, e.Note = masterServer(n), l.Left, l.Cause, l.Explanation
-	e.Crashed = l.Crashed
+	e.Crashed, e.Exit = l.Crashed, l.Exit
 	return e
 }
 

@@ -1,6 +1,7 @@
 package hbasemodel
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel/payload"
@@ -12,7 +13,7 @@ import (
 func (l *Leaver) explain(by payload.ServerName) string {
 	switch l.Cause {
 	case CauseClosed:
-		return "closed its session, as in a normal stop"
+		return l.exit("it closed its session")
 	case CauseExpired:
 		if !l.Returned.IsZero() {
 			return "taken for crashed by mistake: its connection ended and its port refused new ones, " +
@@ -28,7 +29,10 @@ func (l *Leaver) explain(by payload.ServerName) string {
 		}
 		return l.silence()
 	case CauseWithdrawn:
-		return l.withdrawal()
+		if l.Role == RoleBackupMaster {
+			return "elected: it deleted its own znode, as a backup master does when it becomes the active one"
+		}
+		return l.exit("it deleted its own znode")
 	case CauseDeleted:
 		return l.deletion(by)
 	case CauseShimDied:
@@ -77,14 +81,15 @@ func (l *Leaver) lockout() string {
 	return "; the limit --" + l.Limit + " turned away connections from its machine"
 }
 
-func (l *Leaver) withdrawal() string {
-	switch l.Role {
-	case RoleBackupMaster:
-		return "was elected: it deleted its own znode, as a backup master does when it becomes the active one"
-	case RoleMaster:
-		return "stopped normally: it deleted its own znode"
+// exit explains the departure of a server that gave up its znode. how is what the quorum saw.
+func (l *Leaver) exit(how string) string {
+	switch l.Exit {
+	case ExitAborted:
+		return "aborted: " + cmp.Or(l.AbortReason, "see its log for the reason")
+	case ExitStopped:
+		return "stopped: " + how + ", and reported no error to the master"
 	}
-	return "stopped normally: it deleted its own znode"
+	return "exited: " + how + "; see its log for the reason"
 }
 
 func (l *Leaver) deletion(by payload.ServerName) string {

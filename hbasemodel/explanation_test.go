@@ -8,6 +8,7 @@ import (
 )
 
 func TestExplanations(t *testing.T) {
+	const exited = "exited: it deleted its own znode; see its log for the reason"
 	const second = time.Second
 	for _, c := range []struct {
 		name string
@@ -15,7 +16,7 @@ func TestExplanations(t *testing.T) {
 		d    Departure
 		want string
 	}{
-		{"closed", aliveA, Departure{Cause: CauseClosed}, "closed its session, as in a normal stop"},
+		{"closed", aliveA, Departure{Cause: CauseClosed}, "exited: it closed its session; see its log for the reason"},
 		{
 			"expired, all told", aliveA,
 			Departure{Cause: CauseExpired, TimeoutMs: 90_000, SilenceMs: 30_050, Heard: start.Add(-125 * second)},
@@ -43,8 +44,13 @@ func TestExplanations(t *testing.T) {
 		},
 		{"expired, the last word is not known", aliveA, Departure{Cause: CauseExpired, TimeoutMs: 10_000}, "silent for longer than its timeout of 10 s"},
 		{"expired, nothing told", aliveA, Departure{Cause: CauseExpired}, "silent for longer than its timeout"},
-		{"a master stops", "/hbase/master", Departure{Cause: CauseWithdrawn}, "stopped normally: it deleted its own znode"},
-		{"a region server stops", aliveA, Departure{Cause: CauseWithdrawn}, "stopped normally: it deleted its own znode"},
+		{"a master exits", "/hbase/master", Departure{Cause: CauseWithdrawn}, exited},
+		{"an abort", aliveA, Departure{Cause: CauseWithdrawn, Exit: ExitAborted, AbortReason: "IOE"}, "aborted: IOE"},
+		{
+			"a stop", aliveA, Departure{Cause: CauseWithdrawn, Exit: ExitStopped},
+			"stopped: it deleted its own znode, and reported no error to the master",
+		},
+		{"a region server exits", aliveA, Departure{Cause: CauseWithdrawn}, exited},
 		{
 			"deleted by a stranger", aliveA, Departure{Cause: CauseDeleted, By: 0x1a2b, ByAddress: "10.0.0.9:4711"},
 			"its znode was deleted by session 0x1a2b from 10.0.0.9:4711; the server itself may still be running",

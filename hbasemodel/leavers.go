@@ -47,7 +47,8 @@ func roleAt(rel string) Role {
 	return ""
 }
 
-// explain records why a znode was deleted, or is about to be. It returns an event if the cause was unknown until now.
+// explain records why a znode was deleted, or is about to be. It returns an event if the cause, or an abort, was
+// unknown until now.
 func (c *cluster) explain(rel string, d Departure, at time.Time, late bool) []Event {
 	if d.Left.IsZero() {
 		d.Left = at
@@ -64,13 +65,15 @@ func (c *cluster) explain(rel string, d Departure, at time.Time, late bool) []Ev
 	}
 	row := c.leaver(rel, d, *was)
 	h.put(row)
-	if was.Cause != CauseUnknown || row.Cause == CauseUnknown || row.elected {
+	learned := was.Cause == CauseUnknown && row.Cause != CauseUnknown ||
+		was.Cause != "" && was.Exit == "" && row.Exit == ExitAborted
+	if !learned || row.elected {
 		return nil
 	}
 	return []Event{{
 		Kind: DepartureExplained, Cluster: c.parent, Time: row.Left, Late: late,
 		Server: row.Server, Name: row.Name, Cause: row.Cause, Note: row.Explanation, Origin: row.origin,
-		Crashed: row.Crashed,
+		Crashed: row.Crashed, Exit: row.Exit,
 	}}
 }
 

@@ -90,7 +90,7 @@ func TestComeAndGo(t *testing.T) {
 		}
 		expect(t, told(t, w, time.Second), "DrainStopped b,16020,100 is not")
 		closing(t, b)
-		expect(t, told(t, w, time.Second), "Offline b,16020,100 went offline: stopped normally")
+		expect(t, told(t, w, time.Second), "Offline b,16020,100 went offline: exited")
 
 		register(t, session, server("b", 200))
 		came := told(t, w, time.Second)

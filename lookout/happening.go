@@ -1,6 +1,7 @@
 package lookout
 
 import (
+	"cmp"
 	"strings"
 	"time"
 
@@ -194,7 +195,7 @@ func (h *Happening) Why() string {
 	case h.Kind == hbasemodel.BackupLeft && h.Cause == hbasemodel.CauseWithdrawn:
 		return "elected"
 	}
-	return h.Cause.Words(h.Crashed)
+	return cmp.Or(string(h.Exit), h.Cause.Words(h.Crashed))
 }
 
 // Detail returns Change, without the parts that Words already says.

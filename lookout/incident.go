@@ -167,7 +167,7 @@ func (h *Happening) explain(left []*hbasemodel.Leaver) (estimated bool) {
 		return false
 	}
 	d := left[at]
-	h.Time, h.Cause, h.Crashed, h.Note = d.Left, d.Cause, d.Crashed, d.Explanation
+	h.Time, h.Cause, h.Crashed, h.Exit, h.Note = d.Left, d.Cause, d.Crashed, d.Exit, d.Explanation
 	if sign := lastSign(d); sign.Before(d.Left) || sign.Equal(d.Heard) {
 		h.Heard = sign
 	}

@@ -3,6 +3,7 @@ package lookout
 import (
 	"fmt"
 	"net"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -36,6 +37,9 @@ type Loss struct {
 // the same moment expire within a third of their timeout.
 const burstInterval = time.Minute
 
+// particulars matches the words that differ between servers that abort for one reason, such as names of regions.
+var particulars = regexp.MustCompile(`\S*\d\S*`)
+
 // Losses groups departures. Both leavers and the result have the latest first. sessions give the addresses and members
 // of the live servers, and may be nil.
 func Losses(s *hbasemodel.Snapshot, leavers []*hbasemodel.Leaver, sessions []*hbasemodel.Session) []*Loss {
@@ -47,12 +51,14 @@ func losses(
 ) []*Loss {
 	all, open, down := []*Loss{}, map[string]*Loss{}, stillDown(s)
 	for _, l := range leavers {
-		why := l.Cause.Words(l.Crashed)
-		loss := open[string(l.Role)+why]
+		why := l.Words()
+		reason, _, _ := strings.Cut(l.AbortReason, ";") // the cause that follows names the server's own files
+		key := string(l.Role) + why + particulars.ReplaceAllString(reason, "")
+		loss := open[key]
 		if loss == nil || loss.Time.Sub(l.Left) > gap {
 			loss = &Loss{Until: l.Left, Role: l.Role, Why: why}
 			loss.Explanation = strings.TrimPrefix(l.Explanation, why+": ")
-			open[string(l.Role)+why], all = loss, append(all, loss)
+			open[key], all = loss, append(all, loss)
 		}
 		loss.Time, loss.Count, loss.Leavers = l.Left, loss.Count+1, append(loss.Leavers, l)
 		if down[l] {
@@ -116,12 +122,10 @@ func who(s *hbasemodel.Snapshot, leavers []*hbasemodel.Leaver, sessions []*hbase
 	return kinship.Shared(affected, others).Describe(len(names), "region servers")
 }
 
-// Failed reports whether the servers left for any reason other than a normal stop.
-func (l *Loss) Failed() bool { return !stopped(l.Leavers[0]) }
+// Failed reports whether the servers failed. See hbasemodel.Departure.Failed.
+func (l *Loss) Failed() bool { return l.Leavers[0].Failed() }
 
-func stopped(l *hbasemodel.Leaver) bool {
-	return l.Cause == hbasemodel.CauseClosed || l.Cause == hbasemodel.CauseWithdrawn
-}
+func stopped(l *hbasemodel.Leaver) bool { return !l.Failed() }
 
 // Sentence says what happened to the servers, and when. Its times are in RFC 3339.
 func (l *Loss) Sentence() string {
@@ -139,8 +143,10 @@ func (l *Loss) Sentence() string {
 	switch {
 	case first.Crashed:
 		return who + " crashed " + when(lastSign(first), lastSign(l.Leavers[0])) + "."
-	case stopped(first):
-		return who + " stopped " + left + "."
+	case first.Exit == hbasemodel.ExitAborted:
+		return who + " aborted " + left + ": " + strings.TrimSuffix(l.Explanation, ".") + "."
+	case !first.Failed():
+		return who + " " + l.Why + " " + left + "."
 	case first.Cause == hbasemodel.CauseExpired && lastSign(first).Before(first.Left):
 		return who + " fell silent " + when(lastSign(first), lastSign(l.Leavers[0])) + "."
 	case first.Cause == hbasemodel.CauseExpired:

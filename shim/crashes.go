@@ -73,7 +73,7 @@ func (s *Server) Corrected(d Departure) Departure {
 		m := s.crashes.Machine(d.Session)
 		d.Paused, d.MachineLost = m.Paused, m.Lost
 	}
-	return d
+	return s.withExit(d)
 }
 
 // Expired describes a process whose session Expire has ended.

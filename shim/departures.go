@@ -79,6 +79,8 @@ type Departure struct {
 	ByAddress string
 	// Shim is the Config.ID of the server that kept the session.
 	Shim string
+	// Exit and AbortReason say how and why the owner's process ended. Server.RecordExits adds them.
+	Exit, AbortReason string
 }
 
 // departureOf translates what is stored; ok is false if that could not be read.

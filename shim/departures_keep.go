@@ -33,6 +33,7 @@ func (s *Server) pruneDepartures() {
 		for part := range slices.Chunk(old, pruneAtOnce) {
 			s.committer.Do(s.ctx, internalRequest(tree.ForgetDepartures{Znodes: part})) // or the next time
 		}
+		s.pruneExits()
 	})
 }
 

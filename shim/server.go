@@ -158,6 +158,7 @@ func (s *Server) run() {
 		s.checkInBackground,
 		s.deleteContainers,
 		s.pruneDepartures,
+		s.announceExits,
 		s.updateArrivals,
 		s.deleteLeftovers,
 		s.watchFormer,

@@ -179,6 +179,15 @@ func (t *treeFollowers) retell() {
 	}
 }
 
+// repeat reports a departure again. It needs no lock of the replica.
+func (t *treeFollowers) repeat(d *Departure) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for _, f := range t.all {
+		f.enqueue(treeEvent{path: d.Path, departure: d})
+	}
+}
+
 func (t *treeFollowers) event(e treeEvent) {
 	for _, f := range t.all {
 		f.event(e)

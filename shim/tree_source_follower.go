@@ -47,9 +47,12 @@ type treeStep struct {
 // event notes what happened, or that it was too much, unless the sink will not hear of it anyway. It is
 // O(1) but for the number of roots.
 func (f *treeFollower) event(e treeEvent) {
-	if !f.follows(e.path) && !f.mayChoose(e) {
-		return
+	if f.follows(e.path) || f.mayChoose(e) {
+		f.enqueue(e)
 	}
+}
+
+func (f *treeFollower) enqueue(e treeEvent) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	switch {

@@ -63,9 +63,10 @@ func Corrector(server *shim.Server) func(hbasemodel.Departure) hbasemodel.Depart
 	return func(d hbasemodel.Departure) hbasemodel.Departure {
 		now := server.Corrected(shim.Departure{
 			Session: znode.SessionID(d.Session), Cause: shim.Cause(d.Cause), Crashed: d.Crashed,
-			Left: d.Left, Timeout: time.Duration(d.TimeoutMs) * time.Millisecond,
+			Since: d.Since, Left: d.Left, Timeout: time.Duration(d.TimeoutMs) * time.Millisecond,
 		})
 		d.Crashed, d.Returned, d.Limit = now.Crashed, now.Returned, now.Limit
+		d.Exit, d.AbortReason = hbasemodel.Exit(now.Exit), now.AbortReason
 		return d
 	}
 }
@@ -86,6 +87,7 @@ func (t translator) Departed(d shim.Departure) {
 		Heard: d.Heard, SilenceMs: d.Silence.Milliseconds(), Connection: hbasemodel.Connection(d.Connection), Crashed: d.Crashed,
 		Returned: d.Returned, EndedBy: d.EndedBy, Limit: d.Limit,
 		By: hbasemodel.SessionID(d.By), ByAddress: d.ByAddress, Shim: d.Shim,
+		Exit: hbasemodel.Exit(d.Exit), AbortReason: d.AbortReason,
 	})
 }
 

@@ -78,7 +78,9 @@ func serversCommand(e environment) *cobra.Command {
 first, and why:
   crashed          its process died, and hquorum noticed at once (JSON: expired, and crashed)
   session expired  it was silent for longer than its timeout (expired)
-  stopped          it closed its session or deleted its own znode (closed, withdrawn)
+  exited           it closed its session or deleted its own znode (closed, withdrawn)
+  aborted          it exited, and reported a fatal error to the master (exit: aborted)
+  stopped          it exited, and the master has no such report (exit: stopped)
   znode deleted    another client deleted its znode (deleted)
   lost with its hquorum server
                    that server died, and the session did not move in time (shim-died)

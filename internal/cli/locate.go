@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net/url"
 	"strconv"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -205,9 +206,10 @@ func livenessCell(at *atlas.Place, p *page) cell {
 	if !at.Left.At.IsZero() {
 		text += " for " + p.lasted(at.Left.At)
 	}
-	text += ", " + at.Left.Cause.Words(at.Left.Crashed)
+	why := cmp.Or(string(at.Left.Exit), at.Left.Cause.Words(at.Left.Crashed))
+	text += ", " + why
 	if at.Left.Explanation != "" {
-		text += ": " + at.Left.Explanation
+		text += ": " + strings.TrimPrefix(at.Left.Explanation, why+": ")
 	}
 	return cell{text, red}
 }

@@ -3,6 +3,7 @@ package cli
 import (
 	"cmp"
 	"fmt"
+	"strings"
 
 	"github.com/hquorum/hquorum/api"
 	"github.com/hquorum/hquorum/hbasemodel"
@@ -72,7 +73,8 @@ func showTerms(p *page, terms *hbasemodel.View[hbasemodel.Term]) {
 	t := newTable("SERVER", "EPOCH", "BEGAN", "STATE", "LASTED", "FAILOVER", "END", "WHY")
 	names := newServerNames(terms.Rows, func(term *hbasemodel.Term) payload.ServerName { return term.Server })
 	for _, term := range terms.Rows {
-		lasted, end := duration.Text(term.Until.Sub(term.Since)), causeCell(term.Cause, term.Crashed)
+		lasted := duration.Text(term.Until.Sub(term.Since))
+		end, why := causeCells(&hbasemodel.Departure{Cause: term.Cause, Crashed: term.Crashed}, term.Explanation)
 		switch {
 		case term.Until.IsZero():
 			lasted, end = p.lasted(term.Since), cell{"active", green}
@@ -80,7 +82,7 @@ func showTerms(p *page, terms *hbasemodel.View[hbasemodel.Term]) {
 			lasted = ""
 		}
 		t.row(cmp.Or(names.of(term.Server), "unknown"), epoch(term.Epoch), p.when(term.Since),
-			term.Readiness.String(), lasted, millis(term.TakeoverMs), end, term.Explanation)
+			term.Readiness.String(), lasted, millis(term.TakeoverMs), end, why)
 	}
 	p.rows(t, terms.Keeping)
 }
@@ -93,12 +95,14 @@ func epoch(czxid int64) string {
 	return zxid(czxid)
 }
 
-func causeCell(c hbasemodel.Cause, crashed bool) cell {
-	switch c {
-	case hbasemodel.CauseClosed, hbasemodel.CauseWithdrawn:
-		return cell{c.Words(crashed), plain}
-	case hbasemodel.CauseUnknown, "":
-		return cell{"unknown", faint}
+// causeCells returns why a server left, and the explanation without a repetition of those words.
+func causeCells(d *hbasemodel.Departure, explanation string) (cause cell, why string) {
+	why = strings.TrimPrefix(explanation, d.Words()+": ")
+	switch {
+	case d.Cause == hbasemodel.CauseUnknown, d.Cause == "":
+		return cell{"unknown", faint}, why
+	case d.Failed():
+		return cell{d.Words(), red}, why
 	}
-	return cell{c.Words(crashed), red}
+	return cell{d.Words(), plain}, why
 }

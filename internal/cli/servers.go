@@ -37,7 +37,8 @@ func showDead(p *page, v *api.List[hbasemodel.Leaver]) {
 		if !d.Since.IsZero() && !d.Left.IsZero() {
 			lived = duration.Text(d.Left.Sub(d.Since))
 		}
-		t.row(name, d.Role, p.when(d.Left), lived, causeCell(d.Cause, d.Crashed), d.Address, d.Explanation)
+		cause, why := causeCells(&d.Departure, d.Explanation)
+		t.row(name, d.Role, p.when(d.Left), lived, cause, d.Address, why)
 	}
 	p.rows(t, v.Keeping)
 }

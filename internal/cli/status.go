@@ -227,7 +227,7 @@ func showLosses(p *page, o *api.ClusterStatus) {
 	losses, label, shown := o.Losses, "left", 0
 	if losses == nil { // an older server does not group them
 		for _, d := range o.Dead {
-			losses = append(losses, &lookout.Loss{Time: d.Left, Who: d.Name, Why: d.Cause.Words(d.Crashed), Count: 1})
+			losses = append(losses, &lookout.Loss{Time: d.Left, Who: d.Name, Why: d.Words(), Count: 1})
 		}
 	}
 	for _, l := range losses {

@@ -15,7 +15,7 @@ func Text(d time.Duration) string {
 	switch d = d.Abs(); {
 	case d < time.Second:
 		return fmt.Sprintf("%d ms", d.Milliseconds())
-	case d < 2*time.Minute:
+	case d < 100*time.Second:
 		return strconv.FormatFloat(d.Truncate(100*time.Millisecond).Seconds(), 'f', -1, 64) + " s"
 	case d < time.Hour:
 		return units(d, time.Minute, "min", time.Second, "s")

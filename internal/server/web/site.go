@@ -71,6 +71,9 @@ func New(ctx context.Context, o Options) *Site {
 	ctx, s.end = context.WithCancel(ctx)
 	if o.Checks.On {
 		s.checks.Go(func() { check(ctx, o) })
+		if o.Checks.Server != nil {
+			s.checks.Go(func() { explainExits(ctx, o) })
+		}
 	}
 	if !o.Lookout.IsPast() {
 		rpc := o.HBase

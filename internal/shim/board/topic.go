@@ -42,3 +42,14 @@ func (t Topic[T]) All(b *Board) map[string]T {
 	}
 	return all
 }
+
+// Names returns the names of the topic's notes. Unlike All, it decodes nothing.
+func (t Topic[T]) Names(b *Board) map[string]bool {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	names := make(map[string]bool, len(b.notes[string(t)]))
+	for name := range b.notes[string(t)] {
+		names[name] = true
+	}
+	return names
+}

@@ -1,0 +1,26 @@
+// Package english writes numbers in the same way on every screen.
+package english
+
+import "github.com/dustin/go-humanize"
+
+// Number returns n with commas between the thousands: 1,000.
+func Number(n int) string { return humanize.Comma(int64(n)) }
+
+// Count returns "1 table" or "1,000 tables".
+func Count(n int, one, many string) string {
+	if n == 1 {
+		return "1 " + one
+	}
+	return Number(n) + " " + many
+}
+
+// Times returns "once", "twice" or "3 times".
+func Times(n int) string {
+	switch n {
+	case 1:
+		return "once"
+	case 2:
+		return "twice"
+	}
+	return Number(n) + " times"
+}

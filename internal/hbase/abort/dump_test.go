@@ -1,0 +1,72 @@
+package abort
+
+import (
+	"errors"
+	"strings"
+	"testing"
+)
+
+const rule = "\n===========================================================\n"
+
+// page returns a master's /dump with a list of aborts.
+func page(list string) string {
+	return "Master configuration:" + rule + "<value>secret" + strings.Repeat("x", 3*maxLineBytes) +
+		"\n\nRecent regionserver aborts:" + rule + list + "\n\nLogs" + rule
+}
+
+// report returns an entry of the list, as HBase 2 writes it.
+func report(server, reason, cause string) string {
+	text := "2026-03-01T03:12:00 " + server + " reported a fatal error:\n" +
+		"***** ABORTING region server " + server + ": " + reason + " *****\n"
+	if cause != "" {
+		text += "Cause:\n" + cause + "\n\tat org.example.Class.method(Class.java:1)\nCaused by: more\n\n"
+	}
+	return text
+}
+
+func TestReadDump(t *testing.T) {
+	const me, earlier = "rs1,16020,2", "rs1,16020,1"
+	for name, c := range map[string]struct {
+		page, reason string
+		complete     bool
+	}{
+		"no DataNode": {
+			page(report(me, "IOE in log roller", "org.apache.hadoop.ipc.RemoteException(java.io.IOException): "+
+				"File /hbase/WALs/rs1,16020,2/rs1%2C16020%2C2.3 could only be written to 0 of the 1 nodes.")),
+			"IOE in log roller; File /hbase/WALs/… could only be written to 0 of the 1 nodes", true,
+		},
+		"the reason repeats the cause": {
+			page(report(me, "com.example.Spy threw java.lang.LinkageError: no", "java.lang.LinkageError: no")),
+			"com.example.Spy threw LinkageError: no", true,
+		},
+		"HBase 1": {
+			page("2026-03-01T03:12:00 Region server " + me + " reported a fatal error:\n" +
+				"ABORTING region server " + me + ": why\n"), "why", true,
+		},
+		"another's cause":    {page(report(me, "why", "") + report(earlier, "other", "cause")), "why", true},
+		"two reports":        {page(report(me, "first", "") + report(me, "second", "cause")), "first", true},
+		"an earlier process": {page(report(earlier, "why", "")), "", true},
+		"only in the log":    {page("") + report(me, "why", ""), "", true},
+		"cut off":            {"Recent regionserver aborts:" + rule, "", false},
+		"a full list":        {page(strings.Repeat(report(earlier, "why", ""), 10_000)), "", false},
+		"escapes":            {page(report(me, "a\x1b[2J\r\u202e`hquorum stay`", "")), "a [2J 'hquorum stay'", true},
+		"a long reason": {
+			page(report(me, strings.Repeat("é", 1<<16), "")), strings.Repeat("é", maxTextRunes) + "…", true,
+		},
+	} {
+		got, err := readDump(strings.NewReader(c.page), map[string]bool{me: true})
+		if err != nil || got.reasons[me] != c.reason || got.complete != c.complete || len(got.reasons) > 1 {
+			t.Errorf("%s: readDump = %+v, %v; want %q, complete %t", name, got, err, c.reason, c.complete)
+		}
+	}
+}
+
+type endless struct{}
+
+func (endless) Read(b []byte) (int, error) { return len(b), nil }
+
+func TestEndlessPage(t *testing.T) {
+	if _, err := readDump(endless{}, nil); !errors.Is(err, errNoList) {
+		t.Errorf("readDump = %v; want %v", err, errNoList)
+	}
+}

@@ -1,0 +1,165 @@
+package abort
+
+import (
+	"context"
+	"maps"
+	"net"
+	"net/netip"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/rs/zerolog"
+	"golang.org/x/time/rate"
+
+	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/internal/base/pause"
+)
+
+const (
+	// tickInterval is how often Watch looks for exits. It is short, because what makes a region server abort often ends
+	// the master a few seconds later.
+	tickInterval = 500 * time.Millisecond
+	// turnDelay is how long a member waits for each member that is ahead of it.
+	turnDelay = 1500 * time.Millisecond
+	// A member sends a master at most burst requests in a row, and then one in each requestInterval.
+	burst, requestInterval = 3, 10 * time.Second
+	// A member asks about an exit at most maxAttempts times, requestInterval apart, and not after maxAge.
+	maxAttempts, maxAge = 3, 10 * time.Minute
+	// abortTimeout is how long an abort may take: the default of hbase.regionserver.abort.timeout.
+	abortTimeout = 20 * time.Minute
+	// maxRequests bounds the concurrent requests for all clusters.
+	maxRequests = 8
+)
+
+// Options configures Watch. All functions are required, and must be safe for concurrent use.
+type Options struct {
+	// Model is the model of the quorum. The caller keeps it up to date.
+	Model *hbasemodel.Model
+	// Record stores the Exit and the AbortReason of departures, so that they appear in the Model of every member.
+	Record func(context.Context, []hbasemodel.Departure) error
+	// Ahead returns how many members get their turn to ask before this one.
+	Ahead func() int
+	// Origins returns where the connections of sessions come from.
+	Origins func(context.Context) map[hbasemodel.SessionID]netip.Addr
+	// Networks are where a master may be asked although its connection comes from elsewhere.
+	Networks []netip.Prefix
+	Resolve  func(ctx context.Context, network, host string) ([]netip.Addr, error)
+	Dial     func(ctx context.Context, network, address string) (net.Conn, error)
+	Log      zerolog.Logger
+}
+
+// cluster is what Watch remembers of one HBase.
+type cluster struct {
+	limit     *rate.Limiter
+	busy      atomic.Bool
+	questions map[string]question // by the server's name
+}
+
+// question is an exit that has not been explained yet.
+type question struct {
+	due      time.Time
+	attempts int
+}
+
+// Watch asks the active masters about the region servers that exit, until ctx ends.
+func Watch(ctx context.Context, o Options) {
+	var requests sync.WaitGroup
+	defer requests.Wait()
+	clusters, turns := map[string]*cluster{}, make(chan struct{}, maxRequests)
+	for pause.For(ctx, tickInterval) == nil {
+		present := map[string]bool{}
+		for _, found := range o.Model.Clusters() {
+			present[found.Parent] = true
+			if clusters[found.Parent] == nil {
+				clusters[found.Parent] = &cluster{limit: rate.NewLimiter(rate.Every(requestInterval), burst)}
+			}
+			c := clusters[found.Parent]
+			master, exits := unexplained(o.Model, found.Parent)
+			if c.busy.Load() || len(turns) == maxRequests || !c.attempt(exits, o.Ahead) {
+				continue
+			}
+			c.busy.Store(true)
+			turns <- struct{}{}
+			requests.Go(func() {
+				if err := o.explain(ctx, master, exits); err != nil && ctx.Err() == nil {
+					o.Log.Info().Err(err).Str("master", master.Server.Address()).
+						Msg("cannot learn from the master why a region server exited")
+				}
+				c.busy.Store(false)
+				<-turns
+			})
+		}
+		maps.DeleteFunc(clusters, func(parent string, _ *cluster) bool { return !present[parent] })
+	}
+}
+
+// unexplained returns the active master, and the recent exits that it may know about.
+func unexplained(model *hbasemodel.Model, parent string) (master *hbasemodel.Master, exits []*hbasemodel.Leaver) {
+	masters, err := model.Masters(parent)
+	if err != nil || !hasWebUI(masters.Active) {
+		return nil, nil
+	}
+	left, err := model.Departures(parent)
+	if err != nil { // the cluster has just been removed
+		return nil, nil
+	}
+	for _, l := range left.Rows { // the latest first
+		if time.Since(l.Left) > maxAge || l.Left.Before(masters.Active.Since) {
+			break
+		}
+		if l.Role == hbasemodel.RoleRegionServer && l.Exit == "" && !l.Failed() {
+			exits = append(exits, l)
+		}
+	}
+	return masters.Active, exits
+}
+
+// attempt reports whether it is time to ask about the exits. If so, it counts the attempt.
+func (c *cluster) attempt(exits []*hbasemodel.Leaver, ahead func() int) bool {
+	now, open, due := time.Now(), map[string]question{}, false
+	for _, l := range exits {
+		q, known := c.questions[l.Name]
+		if !known {
+			q.due = now.Add(time.Duration(ahead()) * turnDelay)
+		}
+		open[l.Name], due = q, due || q.attempts < maxAttempts && !now.Before(q.due)
+	}
+	if c.questions = open; !due || !c.limit.Allow() {
+		return false
+	}
+	for name, q := range open {
+		open[name] = question{now.Add(requestInterval), q.attempts + 1}
+	}
+	return true
+}
+
+// explain asks the master about the exits, and records what its answer shows.
+func (o *Options) explain(ctx context.Context, master *hbasemodel.Master, exits []*hbasemodel.Leaver) error {
+	wanted := map[string]bool{}
+	for _, l := range exits {
+		wanted[l.Name] = true
+	}
+	found, err := o.fetch(ctx, master, wanted)
+	if err != nil {
+		return err
+	}
+	var explained []hbasemodel.Departure
+	for _, l := range exits {
+		d := l.Departure
+		// Otherwise the report may have gone to the previous master.
+		onlyMaster := !master.Since.After(l.Since) || l.Left.Sub(master.Since) > abortTimeout
+		switch reason, aborted := found.reasons[l.Name]; {
+		case aborted:
+			d.Exit, d.AbortReason = hbasemodel.ExitAborted, reason
+		case found.complete && onlyMaster:
+			d.Exit = hbasemodel.ExitStopped
+		default:
+			continue
+		}
+		explained = append(explained, d)
+	}
+	ctx, cancel := context.WithTimeout(ctx, fetchTimeout)
+	defer cancel()
+	return o.Record(ctx, explained)
+}

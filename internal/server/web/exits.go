@@ -1,0 +1,43 @@
+package web
+
+import (
+	"context"
+	"net"
+	"net/netip"
+
+	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/internal/hbase/abort"
+	"github.com/hquorum/hquorum/shim"
+	"github.com/hquorum/hquorum/shim/znode"
+)
+
+// explainExits asks HBase's masters why region servers have exited, until ctx ends. It needs Checks.Server.
+func explainExits(ctx context.Context, o Options) {
+	l, server := o.Lookout, o.Checks.Server
+	abort.Watch(ctx, abort.Options{
+		Model: l.Model(),
+		Record: func(ctx context.Context, exits []hbasemodel.Departure) error {
+			var all []shim.Departure
+			for _, d := range exits {
+				all = append(all, shim.Departure{
+					Session: znode.SessionID(d.Session), Since: d.Since,
+					Exit: string(d.Exit), AbortReason: d.AbortReason,
+				})
+			}
+			return server.RecordExits(ctx, all)
+		},
+		Ahead: func() (n int) {
+			for id := range server.Notes().Peers("") {
+				if id < server.Notes().ID() {
+					n++
+				}
+			}
+			return n
+		},
+		Origins:  func(ctx context.Context) map[hbasemodel.SessionID]netip.Addr { return origins(ctx, l, server) },
+		Networks: o.Checks.Networks,
+		Resolve:  net.DefaultResolver.LookupNetIP,
+		Dial:     new(net.Dialer).DialContext,
+		Log:      o.Log.With().Str("part", "checks").Logger(),
+	})
+}
