@@ -17,8 +17,22 @@ type Probes struct {
 	Failures []ProbeFailure `json:"failures,omitempty"`
 	// Strays are regions that hbase:meta records on a dead server which the master does not recover.
 	Strays []Region `json:"strays,omitempty"`
-	// Unread says why some rows of hbase:meta have not been checked for strays.
+	// Unread says why the regions in hbase:meta have not been checked.
 	Unread string `json:"unread,omitempty"`
+	// Census is nil until hquorum has tried to read hbase:meta.
+	Census *Census `json:"census,omitempty"`
+	// Hung lists the servers on which writes hang, sorted by server. HungUnknown says why that is not known.
+	Hung        []HungWrites `json:"hung,omitempty"`
+	HungUnknown string       `json:"hungUnknown,omitempty"`
+}
+
+// HungWrites are calls that a region server has begun, and does not finish.
+type HungWrites struct {
+	Server payload.ServerName `json:"server"`
+	Calls  int                `json:"calls"`
+	// Since and Seen are when hquorum first and last saw writes hang there.
+	Since time.Time `json:"since"`
+	Seen  time.Time `json:"seen"`
 }
 
 // FailureKind says how a call to a server has failed.
@@ -100,6 +114,10 @@ type MasterProbe struct {
 	// although they have no znode.
 	Unlisted []payload.ServerName `json:"unlisted,omitempty"`
 	Ghosts   []payload.ServerName `json:"ghosts,omitempty"`
+	// Version is HBase's version on the master, if it has reported it.
+	Version string `json:"version,omitempty"`
+	// Procedures is nil if the master has not listed them.
+	Procedures *MasterProcedures `json:"procedures,omitempty"`
 }
 
 // Region is a region that does not serve.

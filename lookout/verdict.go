@@ -13,9 +13,17 @@ import (
 
 // Verdict answers the first question: is HBase healthy, and if not, what is missing?
 type Verdict struct {
-	// Severity is that of the worst problem, and empty if the cluster is healthy. Notices do not count.
-	Severity doctor.Severity `json:"severity,omitempty" enum:"critical,warning" doc:"missing if the cluster is healthy"`
-	// Text is the answer in a few words, such as "1 of 3 region servers up, no active master".
+	// State is the verdict in one word.
+	State Health `json:"state,omitempty" enum:"healthy,unchecked,warning,critical"`
+	// Headline states the worst problem, such as "27 regions of 3 tables are offline", or else what is known to work.
+	Headline string `json:"headline,omitempty" doc:"the worst problem, or else what is known to work"`
+	// Regions is nil if the regions were not checked.
+	Regions *hbasemodel.RegionCounts `json:"regions,omitempty" doc:"missing if the regions were not checked"`
+	// Unchecked says why there is no evidence that all regions are served. It is empty if they were checked.
+	Unchecked string `json:"unchecked,omitempty" doc:"why the regions were not checked, or not all of them"`
+	// Severity is that of the worst problem, and empty if none is known. Notices do not count.
+	Severity doctor.Severity `json:"severity,omitempty" enum:"critical,warning" doc:"missing if no problem is known"`
+	// Text sums up the servers, such as "1 of 3 region servers up, no active master".
 	Text string `json:"text"`
 	// Advice says what to do first, and is empty if there is nothing to do.
 	Advice string `json:"advice,omitempty" doc:"what to do first"`
@@ -25,6 +33,19 @@ type Verdict struct {
 	// Missing are the region servers that left recently and are not back, the latest first.
 	Missing []*hbasemodel.Leaver `json:"-"`
 }
+
+// Health is a verdict in one word.
+type Health string
+
+// The verdicts.
+const (
+	// Healthy means that there is no problem, and evidence that all regions are served.
+	Healthy Health = "healthy"
+	// Unchecked means that no problem is known, but that evidence is missing.
+	Unchecked Health = "unchecked"
+	Warning   Health = Health(doctor.Warning)
+	Critical  Health = Health(doctor.Critical)
+)
 
 // A region server counts as missing for this long after a failure, and after a normal stop.
 const maxFailedAge, maxStoppedAge = 24 * time.Hour, time.Hour
@@ -85,6 +106,7 @@ func Judge(s *hbasemodel.Snapshot, problems []doctor.Anomaly, now time.Time) Ver
 		}
 	}
 	v.Text = strings.Join(parts, ", ")
+	v.conclude(s, now)
 	return v
 }
 

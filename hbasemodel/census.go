@@ -1,0 +1,72 @@
+package hbasemodel
+
+import (
+	"time"
+
+	"github.com/hquorum/hquorum/hbasemodel/payload"
+)
+
+// Census is the result of reading all of hbase:meta, and asking the region servers whether they have those regions. It
+// covers hbase:meta and the enabled tables, without split parents and secondary replicas.
+type Census struct {
+	// At is when the reading began. After Expires, the next census is overdue.
+	At      time.Time `json:"at"`
+	Expires time.Time `json:"expires"`
+	// Counts and Servers are empty if hbase:meta could not be read. Probes.Unread then says why.
+	Counts RegionCounts `json:"counts"`
+	// Servers counts the open regions by their server's full name. It omits servers without regions.
+	Servers map[string]int `json:"servers,omitempty"`
+	// Unavailable lists the regions that were not served in two readings in a row, the oldest first.
+	Unavailable []RegionGroup `json:"unavailable,omitempty"`
+}
+
+// RegionCounts counts regions by state.
+type RegionCounts struct {
+	Open         int `json:"open" doc:"open on a live server"`
+	InTransition int `json:"inTransition" doc:"opening or closing, or not open in the latest reading only"`
+	Offline      int `json:"offline" doc:"closed, on a dead server, or unknown to their server"`
+	Missing      int `json:"missing" doc:"ranges of rows that have no region in hbase:meta"`
+	Overlapping  int `json:"overlapping" doc:"open, but another region has some of their rows"`
+}
+
+// Total returns the number of regions in all states.
+func (n RegionCounts) Total() int {
+	return n.Open + n.InTransition + n.Offline + n.Missing + n.Overlapping
+}
+
+// RegionFault says why a region is not served.
+type RegionFault string
+
+// The faults of regions.
+const (
+	RegionInTransition RegionFault = "in-transition"
+	RegionClosed       RegionFault = "closed"
+	RegionOnDeadServer RegionFault = "on-dead-server"
+	// RegionNotServed means that the live server on which the region is recorded does not serve it.
+	RegionNotServed   RegionFault = "not-served"
+	RegionMissing     RegionFault = "missing"
+	RegionOverlapping RegionFault = "overlapping"
+)
+
+// RegionGroup is a number of regions of one table that have the same fault.
+type RegionGroup struct {
+	Table string      `json:"table"`
+	Fault RegionFault `json:"fault" enum:"in-transition,closed,on-dead-server,not-served,missing,overlapping"`
+	Count int         `json:"count"`
+	// Names has the encoded names of the first few. For RegionMissing it has ranges of rows.
+	Names []string `json:"names"`
+	// Server is the first region's server, for RegionOnDeadServer and RegionNotServed.
+	Server payload.ServerName `json:"server,omitzero"`
+	// Since is when hquorum first found one of them unavailable.
+	Since time.Time `json:"since"`
+	// Abandoned means that the master was asked between the two readings, and had no procedure for these regions.
+	Abandoned bool `json:"abandoned,omitempty"`
+}
+
+// CurrentCensus returns the census if it is complete and has not expired, and otherwise nil. p may be nil.
+func (p *Probes) CurrentCensus(now time.Time) *Census {
+	if p == nil || p.Census == nil || p.Unread != "" || now.After(p.Census.Expires) {
+		return nil
+	}
+	return p.Census
+}
