@@ -19,7 +19,7 @@ var (
 		"zk", "admin", "zk-data", "zk-data-log", "cluster", "timeout",
 	}}
 	// loginFlags is rarely needed, so --help lists only its names. `hquorum help credentials` explains them.
-	loginFlags = config.Group{Title: "TLS and logins (see hquorum help credentials)", Flags: []string{
+	loginFlags = config.Group{Title: "TLS and logins", Topic: "credentials", Flags: []string{
 		"zk-c*", "zk-key", "zk-tls-*", "zk-sasl-*", "zk-auth", "hbase-principal", "keytab", "principal", "krb5-conf",
 		"hbase-tls", "hbase-cacert", "hbase-cert", "hbase-key",
 	}}
@@ -57,6 +57,29 @@ func flagGroups(cmd *cobra.Command) string {
 		all = append(all, sourceFlags)
 	}
 	all = append(slices.Concat(all, config.Groups), ensembleFlags, loginFlags)
+	members := sortFlags(flags, all)
+	serves := flags.Lookup("print-config") != nil // other commands have few of the server's flags
+	var parts []string
+	for i, group := range all {
+		switch {
+		case len(members[i]) == 0:
+		case group.Topic == loginFlags.Topic, serves && group.Topic != "":
+			var names []string
+			for _, f := range members[i] {
+				names = append(names, "--"+f.Name)
+			}
+			lines := wrap(strings.Join(names, ", "), helpWidth-6)
+			parts = append(parts, fmt.Sprintf("%s (see hquorum help %s):\n      %s", group.Title, group.Topic,
+				strings.Join(lines, "\n      ")))
+		default:
+			parts = append(parts, group.Title+":"+explainFlags(members[i]))
+		}
+	}
+	return strings.Join(parts, "\n\n")
+}
+
+// sortFlags returns the visible flags of each group. The first group also gets those that belong to none.
+func sortFlags(flags *pflag.FlagSet, all []config.Group) [][]*pflag.Flag {
 	members := make([][]*pflag.Flag, len(all))
 	flags.VisitAll(func(f *pflag.Flag) {
 		matches := func(pattern string) bool { ok, _ := path.Match(pattern, f.Name); return ok }
@@ -65,22 +88,7 @@ func flagGroups(cmd *cobra.Command) string {
 			members[i] = append(members[i], f)
 		}
 	})
-	var parts []string
-	for i, group := range all {
-		switch {
-		case len(members[i]) == 0:
-		case group.Title == loginFlags.Title:
-			var names []string
-			for _, f := range members[i] {
-				names = append(names, "--"+f.Name)
-			}
-			lines := wrap(strings.Join(names, ", "), helpWidth-6)
-			parts = append(parts, group.Title+":\n      "+strings.Join(lines, "\n      "))
-		default:
-			parts = append(parts, group.Title+":"+explainFlags(members[i]))
-		}
-	}
-	return strings.Join(parts, "\n\n")
+	return members
 }
 
 // placeholders stand for the value of a flag in --help, by its type.
@@ -114,6 +122,20 @@ func explainFlags(flags []*pflag.Flag) string {
 		b.WriteString(strings.Join(wrap(usage, helpWidth-usageColumn), indent))
 	}
 	return b.String()
+}
+
+// serverTopics returns the help topics that explain the rarer flags of serve.
+func serverTopics(serve *cobra.Command) (topics []*cobra.Command) {
+	shortenDefaults(serve)
+	for i, flags := range sortFlags(serve.Flags(), config.Groups) {
+		if group := config.Groups[i]; group.Topic != "" {
+			topics = append(topics, &cobra.Command{
+				Use: group.Topic, Short: group.Title,
+				Long: group.Title + ". These are flags of hquorum serve:" + explainFlags(flags),
+			})
+		}
+	}
+	return topics
 }
 
 // credentialsTopic is `hquorum help credentials`.

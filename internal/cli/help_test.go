@@ -59,6 +59,32 @@ func TestHelpListsEveryFlagOnce(t *testing.T) {
 	check(Command(""))
 }
 
+func TestTopicsExplainWhatServeOnlyNames(t *testing.T) {
+	help := func(topic string) string {
+		root := Command("")
+		var out bytes.Buffer
+		root.SetOut(&out)
+		root.SetArgs([]string{"help", topic})
+		if err := root.Execute(); err != nil {
+			t.Fatal(err)
+		}
+		return out.String()
+	}
+	text := help("serve")
+	if lines := strings.Count(text, "\n"); lines > 110 {
+		t.Errorf("serve --help has %d lines; want at most 110", lines)
+	}
+	for _, topic := range regexp.MustCompile(`see hquorum help (\w+)`).FindAllStringSubmatch(text, -1) {
+		text += help(topic[1])
+	}
+	text = strings.Join(strings.Fields(text), " ")
+	serveCommand().Flags().VisitAll(func(f *pflag.Flag) {
+		if !f.Hidden && !strings.Contains(text, f.Usage) {
+			t.Errorf("no help explains --%s; want %q", f.Name, f.Usage)
+		}
+	})
+}
+
 func TestVersionFlag(t *testing.T) {
 	root := Command("abc")
 	var out bytes.Buffer

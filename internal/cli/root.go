@@ -54,12 +54,13 @@ HBase and its clients run on it unchanged.`,
 			}
 		},
 	}
+	serve := serveCommand()
 	for _, group := range []struct {
 		id, title string
 		commands  []*cobra.Command
 	}{
 		{"serve", "Running a server:", []*cobra.Command{
-			serveCommand(), secretCommand(), memberCommand(), healthCommand(), checkCommand(), checkBackendCommand(),
+			serve, secretCommand(), memberCommand(), healthCommand(), checkCommand(), checkBackendCommand(),
 			dashboardCommand(), expireCommand(), crashDetectionCommand(),
 		}},
 		{"move", "Moving from ZooKeeper, and back:", []*cobra.Command{
@@ -74,6 +75,7 @@ HBase and its clients run on it unchanged.`,
 		}
 	}
 	cmd.AddCommand(manCommand(), versionCommand(commit), credentialsTopic())
+	cmd.AddCommand(serverTopics(serve)...)
 	cmd.Version = describeBuild(commit).String()
 	cmd.SetVersionTemplate("{{.Version}}\n")
 	cmd.AddGroup(groups...)

@@ -58,11 +58,7 @@ items of a list with commas.
 To stop the server, send SIGTERM or press Ctrl-C. It accepts no new connections, finishes the
 requests in progress and exits. Clients keep their sessions if the server restarts in time. A
 second signal skips the wait. The server also stops when its terminal closes. Any other SIGHUP
-does nothing: the server reads renewed certificates and keytabs by itself.
-
-Go collects garbage when the heap reaches 128 MiB, and then each time it has doubled. Set GOGC or
-GOMEMLIMIT to use Go's own rules instead. A server with a journal runs on one thread more than
-it has CPUs, because one mostly waits for the disk. Set GOMAXPROCS to choose the number.`,
+does nothing: the server reads renewed certificates and keytabs by itself.`,
 		Example: `  hquorum serve
   hquorum serve --listen 10.0.0.5:2181 --data-dir /var/lib/hquorum --admin-listen 127.0.0.1:8080
   hquorum serve --members zk1,zk2,zk3 --secret-file /etc/hquorum/secret --data-dir /var/lib/hquorum
