@@ -38,6 +38,7 @@ type host struct {
 	up, runs, begun bool
 	leader          *host // nil unless it serves
 	waited          int   // rounds out of turn
+	deluded         int   // for so many more steps, it believes in a leader that is gone
 }
 
 // decisions are those of package founding, or planted bugs.
@@ -74,7 +75,7 @@ func (s *site) greeting(i int) *Greeting {
 	h := &s.hosts[i]
 	g := &Greeting{
 		Name: addresses[i], URL: urls[i], List: addresses[:3], Process: addresses[i], Runs: h.runs,
-		Serves: h.leader != nil, Written: time.Unix(1, 0),
+		Serves: h.leader != nil || h.deluded > 0, Written: time.Unix(1, 0),
 	}
 	if i >= 3 {
 		g.List = addresses[3:]
@@ -150,7 +151,7 @@ func (s *site) talk(i, j int) bool {
 // step lets host i take its next step.
 func (s *site) step(i int) {
 	h := &s.hosts[i]
-	if !h.up {
+	if h.deluded = max(0, h.deluded-1); !h.up || h.deluded > 0 {
 		return
 	}
 	self := s.greeting(i)

@@ -12,8 +12,9 @@ var actualDecisions = decisions{judge: Judge, turn: Turn, mayTalk: MayTalk, stra
 
 // tryCopies returns the first promise that a run of the model breaks, or "".
 func tryCopies(d decisions, seeds uint64) string {
+	stories := []func(decisions, uint64) string{randomFaults, clonedServer, twoRestored, runningThird, lateThird}
 	for seed := range seeds {
-		for _, story := range []func(decisions, uint64) string{randomFaults, clonedServer, twoRestored, lateThird} {
+		for _, story := range stories {
 			if violation := story(d, seed); violation != "" {
 				return fmt.Sprintf("seed %d: %s", seed, violation)
 			}
@@ -85,6 +86,19 @@ func twoRestored(d decisions, seed uint64) string {
 	return s.violation
 }
 
+// runningThird starts them one after the other, while the third has not yet noticed that they were gone.
+func runningThird(d decisions, seed uint64) string {
+	s := restoreTwo(d, seed)
+	newest, late := s.hosts[0].disk, &s.hosts[1+seed%2]
+	s.hosts[0].runs, s.hosts[0].deluded, late.up = true, s.random.IntN(10), false
+	s.run(s.random.IntN(10), 0)
+	late.up = true
+	if s.run(200, 0); s.violation != "" || !newest.within(late.disk) {
+		return "a running member is outvoted; " + s.violation
+	}
+	return ""
+}
+
 // lateThird lets it return at any later moment, also with its etcd running, as after a partition.
 func lateThird(d decisions, seed uint64) string {
 	s := restoreTwo(d, seed)
@@ -130,6 +144,14 @@ func TestPlantedBugsWithCopies(t *testing.T) {
 		"raft merges two pasts":   func(d *decisions) { d.mayTalk = func(_, _ *Greeting) bool { return true } },
 		"staging and production":  func(d *decisions) { d.strayed = func(*Greeting, Among) string { return "" } },
 		"the newest data is lost": func(d *decisions) { d.turn = func(*Greeting, []Reply) string { return "" } },
+		"a running member is outvoted": func(d *decisions) {
+			d.turn = func(self *Greeting, others []Reply) string {
+				if reason := Turn(self, others); !Leaderful(self, others) || strings.Contains(reason, "older data") {
+					return reason
+				}
+				return ""
+			}
+		},
 		"two trees are served": judging(func(self *Greeting, others []Reply, s *Standing) {
 			*s = Judge(self, filter(others, func(r Reply) bool { return r.Greeting == nil || r.ID != self.ID }))
 		}),

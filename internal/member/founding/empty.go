@@ -13,7 +13,7 @@ type Action int
 // The actions.
 const (
 	Wait   Action = iota // greet the others again later
-	Refuse               // refuse to start
+	Refuse               // wait for the operator, who must change something
 	Found                // found a new quorum, or the one that Step.From has begun to found
 	Ask                  // ask Step.From for admission
 	Join                 // join as the member that Step.From knows at this server's address
@@ -189,13 +189,13 @@ func enterStatic(self *Greeting, from Reply) Step {
 	add := fmt.Sprintf("`hquorum member add %s %s`", self.Name, self.URL)
 	switch m := from.memberAt(self.Own()); {
 	case m == nil:
-		return Step{Action: Refuse, Patience: lagTimeout, Reason: fmt.Sprintf("it does not expect a member at %s; "+
-			"compare --initial-cluster with that of %s, or run %s there, then start this server again",
+		return Step{Action: Refuse, Patience: lagTimeout, Reason: fmt.Sprintf("the quorum does not expect a member "+
+			"at %s; compare --initial-cluster with that of %s, or run %s there, then start this server again",
 			self.Own(), from.label(), add)}
 	case !m.Started:
 		return Step{Action: Join, From: from}
 	default:
-		reason := fmt.Sprintf("it knows %s, whose data is not here; mount the data directory, or run "+
+		reason := fmt.Sprintf("the quorum knows %s, whose data is not here; mount the data directory, or run "+
 			"`hquorum member remove %s` and %s where another member runs", m.Name, m.Name, add)
 		if len(self.List) == 1 { // keep running: restarted while the others are down, it would found a quorum
 			return Step{Reason: "this server belongs to the quorum of " + from.label() + ": " + reason}

@@ -163,6 +163,9 @@ func Replaceable(self *Greeting, others []Reply, why Retirement) string {
 	}
 	healthy := len(quorums(serving)) == 1 && 2*len(serving) > serving[0].Voters()
 	switch {
+	case self.Static && why.Removed:
+		return "to add it again, run `hquorum member add` where another member runs, empty its data directory, " +
+			"and start it with --initial-cluster-state existing"
 	case self.Static:
 		return fmt.Sprintf("to add it again, run `hquorum member remove %s` and `hquorum member add` where another "+
 			"member runs, empty its data directory, and start it with --initial-cluster-state existing", self.Name)

@@ -19,7 +19,8 @@ func Turn(self *Greeting, others []Reply) string {
 	if !self.Runs && len(older) >= majority {
 		return fmt.Sprintf("%s have older data than this member, and may be electing a leader", names(older))
 	}
-	if Leaderful(self, others) {
+	// One member's word is not enough: it believes in its leader for a while after the others have gone.
+	if len(witnesses(self, kin(self, others))) >= majority {
 		return ""
 	}
 	voters = append(voters, Reply{Address: self.Own(), Greeting: self})
@@ -32,11 +33,20 @@ func Turn(self *Greeting, others []Reply) string {
 			continue
 		}
 		chosen := slices.ContainsFunc(line[:majority], func(r Reply) bool { return r.Greeting == self })
-		if chosen || newest.revision() == self.revision() && !self.Past.Forks(newest.Past) {
+		lagging := filter(line, func(r Reply) bool {
+			return (r.Runs || r.Greeting == self) && r.revision() < newest.revision()
+		})
+		switch {
+		case newest.revision() == self.revision() && !self.Past.Forks(newest.Past):
 			return ""
+		case !chosen:
+			return fmt.Sprintf("%s have the data that the quorum goes on with, and elect a leader first",
+				names(line[:majority]))
+		case len(lagging) >= majority: // the one that was not chosen has started earlier, and will stop
+			return fmt.Sprintf("%s must not elect a leader without %s, which has newer data", names(lagging),
+				newest.label())
 		}
-		return fmt.Sprintf("%s have the data that the quorum goes on with, and elect a leader first",
-			names(line[:majority]))
+		return ""
 	}
 	return ""
 }

@@ -47,7 +47,9 @@ func (m *member) awaitStep(ctx context.Context) (founding.Step, error) {
 			case founding.Found, founding.Join:
 				return step, nil
 			case founding.Refuse:
-				return step, fmt.Errorf("%w: %s", fault.ErrCluster, step.Reason)
+				if m.Waiting == nil { // nobody would learn why it waits
+					return step, fmt.Errorf("%w: %s", fault.ErrCluster, step.Reason)
+				}
 			case founding.Ask:
 				step.Reason = reconfig.Ask(ctx, m.peers, m.Greeting(), step.From)
 			case founding.Wait:

@@ -19,6 +19,7 @@ const verdictLife, silenceLife = 50 * time.Millisecond, 10 * time.Second
 type gate struct {
 	http.Handler
 	member *member
+	quorum string
 
 	mu    sync.Mutex
 	heard map[string]heard // by peer URL
@@ -31,8 +32,8 @@ type heard struct {
 
 // ServeHTTP implements http.Handler.
 func (g *gate) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	url, quorum := embedded.Caller(r)
-	if self := g.member.Greeting(); url != "" && quorum == self.Quorum && embedded.CarriesRaft(r) {
+	if url, quorum := embedded.Caller(r); url != "" && quorum == g.quorum && embedded.CarriesRaft(r) {
+		self := g.member.Greeting()
 		if caller := g.greet(r.Context(), url); caller != nil && !founding.MayTalk(self, caller) {
 			http.Error(w, "the data of these members does not belong together yet", http.StatusServiceUnavailable)
 			return

@@ -62,7 +62,7 @@ func (m *member) check(context.Context) (_ state, err error) {
 // replace sets the data aside as soon as the others can do without it. Until then the member stays up, and says why.
 func (m *member) replace(ctx context.Context) (state, error) {
 	why := *m.retired
-	if why.Removed && (m.Waiting == nil || !m.own.Listed) { // nobody would learn why it waits, or it waits in vain
+	if why.Removed && m.Waiting == nil { // nobody would learn why it waits
 		return nil, m.removedError()
 	}
 	err := m.await(ctx, func(self *founding.Greeting, others []founding.Reply) string {
@@ -125,7 +125,7 @@ func (m *member) prove(ctx context.Context) (state, error) {
 		m.waiting.report(s.Wait)
 		return m.prove, m.waiting.pause(ctx)
 	}
-	if m.claim(true); !self.Seated() && !self.Runs { // of two copies that claim at once, at least one sees the other
+	if m.claim(true); !self.Runs { // of two servers that claim at once, at least one sees the other
 		return m.prove, nil
 	}
 	if m.retired != nil {

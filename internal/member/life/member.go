@@ -147,7 +147,7 @@ func (m *member) closePort() error {
 func (m *member) attach(e *embedded.Server) {
 	m.changes = &reconfig.Changes{Server: e, Peers: m.peers, Own: m.own, Greeting: m.Greeting, Log: m.Log}
 	routes := http.NewServeMux()
-	routes.Handle("/", &gate{Handler: e.PeerHandler(), member: m, heard: map[string]heard{}})
+	routes.Handle("/", &gate{Handler: e.PeerHandler(), member: m, quorum: e.Quorum(), heard: map[string]heard{}})
 	routes.HandleFunc(reconfig.AdmissionPath, m.changes.ServeAdmission)
 	routes.HandleFunc(succession.WitnessPath, func(w http.ResponseWriter, r *http.Request) {
 		succession.ServeWitness(w, r, e)

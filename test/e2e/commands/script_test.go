@@ -31,7 +31,7 @@ func TestScripts(t *testing.T) {
 			env.Values[playing] = clients{}
 			env.Setenv("VERSION", version.Number)
 			env.Setenv("HQUORUM_HBASE_CHECKS", "false") // most servers in the scripts are only names
-			for _, name := range []string{"PORT", "PORT2", "PORT3", "PEER", "PEER2", "PEER3"} {
+			for _, name := range []string{"PORT", "PORT2", "PORT3", "ADMIN", "PEER", "PEER2", "PEER3"} {
 				port, err := peer.FreePort()
 				if err != nil {
 					return err

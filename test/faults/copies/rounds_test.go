@@ -37,6 +37,21 @@ type round struct {
 
 	mu    sync.Mutex
 	acked map[*peer.Hquorum][]string // the znodes that each member has acknowledged
+	reads []read
+}
+
+// read is a tree that a member has served at some moment between two times.
+type read struct {
+	began, ended time.Time
+	names        []string // sorted
+}
+
+// missing returns the names that a sorted tree lacks.
+func missing(names, tree []string) []string {
+	return slices.DeleteFunc(slices.Clone(names), func(name string) bool {
+		_, found := slices.BinarySearch(tree, name)
+		return found
+	})
 }
 
 func (r *round) run() {
@@ -77,6 +92,11 @@ func (r *round) run() {
 		r.restore(third, old[third])
 	}
 	r.Logf("%d members are down; the second is rolled back: %t; fault of the third: %d", len(down), rolledBack, fault)
+	if len(down) == 3 && fault > 1 && rolledBack && r.random.IntN(3) > 0 { // the newest data returns too late
+		r.each(launch, second, third)
+		r.ready(second, third)
+		down = down[:1]
+	}
 	for _, i := range r.random.Perm(len(down)) {
 		r.each(launch, down[i])
 		time.Sleep(time.Duration(r.random.IntN(2)*r.random.IntN(4000)) * time.Millisecond)
@@ -107,7 +127,7 @@ type silent struct{}
 
 func (silent) Printf(string, ...any) {}
 
-// write creates znodes through one member, each in a new session, until done is closed.
+// write creates znodes through one member, each in a new session, and reads them, until done is closed.
 func (r *round) write(m *peer.Hquorum, address string, done <-chan struct{}) {
 	for n := 0; ; n++ {
 		select {
@@ -124,6 +144,13 @@ func (r *round) write(m *peer.Hquorum, address string, done <-chan struct{}) {
 		if _, err = c.Create("/"+name, nil, 0, zk.WorldACL(zk.PermAll)); err == nil {
 			r.mu.Lock()
 			r.acked[m] = append(r.acked[m], name)
+			r.mu.Unlock()
+		}
+		began := time.Now()
+		if names, _, err := c.Children("/"); err == nil {
+			got := read{began, time.Now(), slices.Sorted(slices.Values(names))}
+			r.mu.Lock()
+			r.reads = append(r.reads, got)
 			r.mu.Unlock()
 		}
 		limit.Stop()
@@ -148,10 +175,28 @@ func (r *round) judge(kept *peer.Hquorum) {
 		}
 		return slices.Equal(trees[0], trees[1]) && slices.Equal(trees[0], trees[2])
 	})
-	lost := slices.DeleteFunc(r.acked[kept], func(name string) bool { return slices.Contains(trees[0], name) })
+	r.judgeReads(trees[0])
+	lost := missing(r.acked[kept], trees[0])
 	reported := kept.Said(wentBack)
 	r.Logf("%d znodes, %d lost; reported: %t", len(trees[0]), len(lost), reported)
 	if len(lost) > 0 && !reported {
 		r.Errorf("%q are lost; want %s to say: %s", lost, kept.Option("--name"), wentBack)
+	}
+}
+
+// judgeReads checks that no member has served writes that are lost, once the quorum had gone on without them.
+func (r *round) judgeReads(final []string) {
+	for _, old := range r.reads {
+		lost := missing(old.names, final)
+		if len(lost) == 0 {
+			continue
+		}
+		for _, other := range r.reads {
+			if other.ended.Before(old.began) && len(missing(lost, other.names)) > 0 &&
+				len(missing(other.names, old.names)) > 0 {
+				r.Fatalf("a tree with %q was served at %v, and one that contradicts it at %v; want one tree at a time",
+					lost, old.began, other.ended)
+			}
+		}
 	}
 }

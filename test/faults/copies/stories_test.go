@@ -1,6 +1,7 @@
 package copies
 
 import (
+	"os"
 	"strings"
 	"testing"
 	"time"
@@ -51,6 +52,28 @@ func TestTwoRestored(t *testing.T) {
 		err := b.Command(t.Context(), "doctor", "--admin", b.AdminAddr())
 		return err != nil && strings.Contains(err.Error(), "Q10")
 	})
+}
+
+// TestRestoredBesideRunning restores two members so quickly that the third still believes in its leader.
+func TestRestoredBesideRunning(t *testing.T) {
+	t.Parallel()
+	q := start(t)
+	old := map[*peer.Hquorum]string{}
+	q.each(kill, q.members...)
+	for _, m := range q.members {
+		old[m] = q.snapshot(m)
+	}
+	q.each(launch, q.members...)
+	leader, followers := q.whole()
+	q.create(followers[0], "/today")
+	restored := []*peer.Hquorum{followers[1], leader}
+	q.each(kill, restored...)
+	for _, m := range restored {
+		q.check(wipe(m), os.Rename(old[m], m.DataDir()))
+	}
+	q.each(launch, restored...)
+	q.whole()
+	q.has("/today", true)
 }
 
 // TestOneMemberHeals gives a follower an old disk, the disk of another member, and a disk that it has missed for one
