@@ -31,5 +31,5 @@
 // internal/etcd and internal/member, which do the work: see docs/flow.md.
 //
 // Source of truth: etcd's embed package, its operations guide and its v3 discovery
-// protocol; for PD, what it was measured to do (docs/operations-etcd.md).
+// protocol; for PD, what it was measured to do (docs/etcd.md).
 package backend

@@ -1,4 +1,4 @@
-# A base for Kustomize: docs/operations.md has the file that names your image and namespace.
+# A base for Kustomize: docs/install.md has the file that names your image and namespace.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:

@@ -200,7 +200,7 @@ func (s *saving) stream(ctx context.Context, out io.Writer) (info snapshot.Info,
 	if errors.Is(err, backend.ErrCluster) {
 		err = fmt.Errorf("no server runs on %s, and a stopped member may lack the quorum's latest data: "+
 			"save from a running member; if most are lost for good, run hquorum member survive first "+
-			"(docs/operations-etcd.md)", s.options.DataDir)
+			"(docs/backups.md)", s.options.DataDir)
 	}
 	return info, err
 }

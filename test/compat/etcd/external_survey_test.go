@@ -47,7 +47,7 @@ func TestExternalLimits(t *testing.T) {
 	}
 }
 
-// TestExternalRole: a user that may do what docs/keyspace.md grants is enough, and
+// TestExternalRole: a user that may do what docs/etcd.md grants is enough, and
 // one that may less is told what is missing, and is let in nowhere (CVE-2018-8012).
 func TestExternalRole(t *testing.T) {
 	e := etcdProcess(t)

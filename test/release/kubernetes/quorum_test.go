@@ -34,7 +34,7 @@ spec:
   nodeAffinity: {required: {nodeSelectorTerms: [{matchExpressions: [{key: kubernetes.io/hostname, operator: Exists}]}]}}
 `
 
-// kustomization is the user's own kustomization.yaml, as in docs/operations.md.
+// kustomization is the user's own kustomization.yaml, as in docs/install.md.
 const kustomization = `
 namespace: %s
 resources:
