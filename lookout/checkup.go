@@ -123,6 +123,9 @@ func (l *Lookout) examineOne(parent string, parents []string, known facts) (chan
 		}
 	}
 	known.add(x)
+	if l.IsPast() {
+		x.Untold.Probes = "the history does not record what HBase answered"
+	}
 	if c.examiners[parent] == nil {
 		c.examiners[parent] = doctor.NewExaminer(*l.o.Thresholds)
 	}

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/internal/base/english"
 )
 
 // access are the rules about who may and who wants to reach the cluster.
@@ -67,7 +68,7 @@ func mismatches(x *examination) {
 		f := finding{
 			subject: root, znodes: few(l.paths),
 			message: fmt.Sprintf("%s looked for HBase under %s (%s), but this cluster is under %s.",
-				some(l.addresses), root, count(l.count, "time", "times"), x.parent),
+				some(l.addresses), root, english.Times(l.count), x.parent),
 		}
 		for _, p := range x.Snapshot.Replication.Peers.Rows {
 			if strings.HasSuffix(p.ClusterKey, root) { // its region servers are the clients

@@ -34,6 +34,8 @@ type Case struct {
 // Untold says why something is not known.
 type Untold struct {
 	Sessions, Watches, Traffic string
+	// Probes says why the Snapshot has none. The default is that the checks are turned off.
+	Probes string
 }
 
 // Memory is how far back a Case's events go.
@@ -70,7 +72,7 @@ func (c *Case) missing(f fact) string {
 		if c.Snapshot.Probes != nil || !c.Snapshot.Cluster.HasHBase() {
 			return ""
 		}
-		return "HBase's servers are called only in the present, and with --hbase-checks"
+		return cmp.Or(c.Untold.Probes, "HBase checks are turned off")
 	case departures:
 		if what, known = "departures", c.About.KeepsDepartures; c.About.Kind != "" {
 			why = "only hquorum records why servers left: use --admin, with --keep-departures above 0"
@@ -113,6 +115,9 @@ type examination struct {
 
 // finding is what a rule says of one subject.
 type finding struct {
+	// extent is how many things the message counts, if that can change while the problem lasts.
+	extent int
+
 	subject string
 	message string
 	// since is when it began, the zero time for when it is first seen.

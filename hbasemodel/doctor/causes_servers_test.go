@@ -43,7 +43,7 @@ var masterAilments = []ailment{
 			p.leave("backup-masters/"+backup.String(), hbasemodel.CauseClosed, 0)
 			p.vanish("master")
 		},
-		subject: "/hbase/master", says: []string{"no backup master is waiting"},
+		subject: "/hbase/master", says: []string{"no master is running"},
 	},
 	{
 		rule: "M3", how: "somebody makes it persistent",
@@ -338,7 +338,7 @@ var serverAilments = []ailment{
 				p.wait(time.Second)
 			}
 		},
-		subject: "/hbase/rs", says: []string{"no region server", "last one was " + rs[3].Address() + ": closed its session, as in a normal stop."},
+		subject: "/hbase/rs", says: []string{"no region server", rs[3].Address() + " exited at 2026-11-21T"},
 		cure: func(p *cluster) { p.serve(rs[0], 61, version) },
 	},
 }

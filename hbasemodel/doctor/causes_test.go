@@ -80,7 +80,7 @@ var metaAilments = []ailment{
 	{
 		rule: "T4", how: "disabling for ever",
 		cause:   func(p *cluster) { p.write("table/t", payload.Table{State: payload.TableDisabling}) },
-		subject: "t", says: []string{"t has been DISABLING since 2026-11-21 11:00:00 UTC"},
+		subject: "t", says: []string{"Table t has been DISABLING for "},
 		cure: func(p *cluster) { p.write("table/t", payload.Table{State: payload.TableDisabled}) },
 	},
 	{
@@ -355,7 +355,7 @@ var otherAilments = []ailment{
 		cause: func(p *cluster) {
 			p.traffic.Misses = []hbasemodel.Miss{{Path: "/x/hbaseid", Address: "10.0.0.9", Count: 1, Last: p.now}}
 		},
-		subject: "/x", says: []string{"10.0.0.9 looked for HBase under /x (1 time)"},
+		subject: "/x", says: []string{"10.0.0.9 looked for HBase under /x (once)"},
 	},
 	{
 		rule: "Z1", how: "a peer without a cluster",

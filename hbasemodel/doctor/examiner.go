@@ -57,9 +57,11 @@ type identity struct{ rule, subject string }
 // sighting is what is remembered of a finding.
 type sighting struct {
 	first time.Time // when it was seen first
-	// raised: it has held for long enough, and anomaly is how it was reported.
+	// raised: it has held for long enough, and anomaly is how it was reported at its worst.
 	raised  bool
 	anomaly Anomaly
+	// extent is how many things that anomaly affected.
+	extent int
 	// folded: it is reported as a part of another anomaly.
 	folded bool
 	// lacks is what must be known to see whether it lasts, 0 if it was seen.
@@ -80,6 +82,7 @@ type Report struct {
 	// Raised and Cleared are what came and went since the Case before. Doubtful is what
 	// went from sight because the quorum does not tell any more what it takes to see it;
 	// it is raised again, or cleared, when the quorum does.
+	// Cleared and Doubtful describe each problem as it was at its worst.
 	Raised, Cleared, Doubtful []Anomaly
 }
 
@@ -125,7 +128,7 @@ func (e *Examiner) judge(r Rule, x *examination, seen map[identity]sighting) (he
 		if before, ok := e.seen[id]; ok {
 			first = before.first
 		}
-		seen[id] = sighting{first: first}
+		seen[id] = sighting{first: first, extent: max(f.extent, 1)}
 		a := Anomaly{
 			Rule: r.ID, Name: r.Name, Severity: cmp.Or(f.severity, r.Severity),
 			Cluster: x.parent, Subject: f.subject, Message: f.message,
@@ -145,6 +148,7 @@ func (e *Examiner) judge(r Rule, x *examination, seen map[identity]sighting) (he
 	if held = x.fold(held, e.seen[whole].raised); len(held) > 0 && held[0].Instances != nil {
 		for _, i := range held[0].Instances {
 			id := identity{r.ID, i.Subject}
+			seen[whole] = sighting{extent: seen[whole].extent + seen[id].extent}
 			seen[id] = sighting{first: seen[id].first, folded: true}
 		}
 	}
@@ -158,10 +162,15 @@ func worst(a, b Anomaly) int { return cmp.Compare(a.Severity.Rank(), b.Severity.
 func (e *Examiner) compare(report *Report, seen map[identity]sighting, lacked map[string]fact, unknown fact) {
 	for _, a := range report.Anomalies {
 		id := identity{a.Rule, a.Subject}
-		if before := e.seen[id]; !before.raised || before.lacks != 0 {
+		before := e.seen[id]
+		if !before.raised || before.lacks != 0 {
 			report.Raised = append(report.Raised, a)
 		}
-		seen[id] = sighting{first: seen[id].first, raised: true, anomaly: a}
+		now := sighting{first: seen[id].first, raised: true, anomaly: a, extent: seen[id].extent}
+		if before.raised && cmp.Or(worst(before.anomaly, a), now.extent-before.extent) < 0 {
+			now.anomaly, now.extent = before.anomaly, before.extent
+		}
+		seen[id] = now
 	}
 	for id, before := range e.seen {
 		lost := lacked[id.rule] &^ e.unknown

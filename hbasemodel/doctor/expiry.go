@@ -28,7 +28,7 @@ func massExpiry(x *examination) {
 	if len(mass) < x.t.MassCount && (len(mass) < 2 || float64(len(mass)) < x.t.MassShare*float64(all)) {
 		return
 	}
-	f := finding{subject: x.path("rs"), since: mass[len(mass)-1].Left}
+	f := finding{subject: x.path("rs"), since: mass[len(mass)-1].Left, extent: len(mass)}
 	var names []string
 	var lost, others []kinship.Server
 	crashed := true
@@ -48,10 +48,14 @@ func massExpiry(x *examination) {
 	who := bonds.Describe(len(mass), "region servers")
 	if known := x.Snapshot.Departures.Rows; len(known) >= hbasemodel.MostDepartures &&
 		known[len(known)-1] == mass[len(mass)-1] {
-		who = fmt.Sprintf("at least %d region servers", len(mass))
+		who = "at least " + count(len(mass), "region server", "region servers")
 	}
-	f.message = fmt.Sprintf("%s %s within %s of each other: %s.", sentence(who), what,
-		duration.Text(max(mass[0].Left.Sub(f.since), millis(1))), some(names))
+	f.message = fmt.Sprintf("%s %s within %s of each other", sentence(who), what,
+		duration.Text(max(mass[0].Left.Sub(f.since), millis(1))))
+	if len(bonds) == 0 { // otherwise what they share says more than a few names
+		f.message += ": " + some(names)
+	}
+	f.message += "."
 	switch suffered := x.othersSuffered(mass); {
 	case crashed:
 		f.advice = checkKiller

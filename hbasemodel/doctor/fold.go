@@ -2,7 +2,6 @@ package doctor
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"strings"
 
@@ -43,7 +42,7 @@ func (x *examination) fold(all []Anomaly, folded bool) []Anomaly {
 	case len(servers) == len(all):
 		one.Message += " In all, this affects " + x.describe(servers) + "."
 	default:
-		one.Message += fmt.Sprintf(" In all, there are %d such cases.", len(all))
+		one.Message += " In all, there are " + count(len(all), "such case.", "such cases.")
 	}
 	return []Anomaly{one}
 }

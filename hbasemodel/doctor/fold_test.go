@@ -31,7 +31,7 @@ func TestFold(t *testing.T) {
 	check(set(0, 1, payload.TableDisabling), "[T4 t000] [T4 t000] []")
 	r := set(1, 250, payload.TableDisabling)
 	check(r, "[T4 several] [T4 several] []")
-	const want = "t000 has been DISABLING since 2026-11-21 11:00:00 UTC. In all, there are 250 such cases."
+	const want = "Table t000 has been DISABLING for 2 h. In all, there are 250 such cases."
 	if a := r.Anomalies[0]; len(a.Instances) != 250 || a.Message != want || !a.Since.Equal(began) {
 		t.Errorf("got %d instances since %v: %q, want 250 since %v: %q",
 			len(a.Instances), a.Since, a.Message, began, want)

@@ -134,13 +134,16 @@ func noMaster(x *examination) {
 		return
 	}
 	f := finding{subject: x.path("master"), znodes: []string{x.path("master"), x.path("running")}}
-	f.message = "The cluster is up but has no active master, and no backup master is waiting."
+	f.message = "HBase was not shut down, but no master is running."
 	if n := len(m.Backups); n > 0 {
-		f.message = fmt.Sprintf("The cluster is up but has no active master, although %s.", count(n, "backup master is waiting", "backup masters are waiting"))
+		f.message = fmt.Sprintf("No master is active, although %s.",
+			count(n, "backup master is waiting", "backup masters are waiting"))
 	}
 	if terms := x.Snapshot.Terms.Rows; len(terms) > 0 {
-		f.since = later(terms[0].Until, x.Snapshot.Cluster.UpSince)
-		f.message += last(short(terms[0].Server.String()), terms[0].Explanation)
+		last := terms[0]
+		f.since = later(last.Until, x.Snapshot.Cluster.UpSince)
+		f.message += departed(last.Server,
+			hbasemodel.Departure{Left: last.Until, Cause: last.Cause, Crashed: last.Crashed})
 	}
 	x.add(f)
 }
@@ -255,8 +258,8 @@ func flapping(x *examination) {
 			elected = "At least " + elected
 		}
 		x.add(finding{
-			subject: x.path("master"), since: last, znodes: []string{x.path("master")},
-			message: fmt.Sprintf("%s masters were elected within %s, none of them after a normal stop. "+
+			subject: x.path("master"), since: last, znodes: []string{x.path("master")}, extent: len(servers),
+			message: fmt.Sprintf("%s masters were elected within %s, none of them after an orderly exit. "+
 				"The latest first: %s.", elected, duration.Text(x.t.ElectionsWithin), some(servers)),
 		})
 	}

@@ -139,7 +139,7 @@ func turningTables(x *examination) {
 		if t.Origin.Err == nil && (t.State == payload.TableDisabling || t.State == payload.TableEnabling) {
 			x.add(finding{
 				subject: t.Name, since: t.Since, znodes: []string{t.Origin.Path},
-				message: fmt.Sprintf("%s has been %s since %s.", t.Name, t.State, t.Since.UTC().Format("2006-01-02 15:04:05 MST")),
+				message: fmt.Sprintf("Table %s has been %s for %s.", t.Name, t.State, ongoing(max(x.Now.Sub(t.Since), 0))),
 			})
 		}
 	}

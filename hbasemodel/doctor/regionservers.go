@@ -290,11 +290,12 @@ func wrongVerdicts(x *examination) {
 
 func noServers(x *examination) {
 	if x.Snapshot.Cluster.Up && len(x.Snapshot.RegionServers.Rows) == 0 {
-		f := finding{subject: x.path("rs"), message: "The cluster is up but has no region server.", znodes: []string{x.path("rs"), x.path("running")}}
+		f := finding{subject: x.path("rs"), znodes: []string{x.path("rs"), x.path("running")}}
+		f.message = "HBase was not shut down, but no region server is running."
 		for _, d := range x.Snapshot.Departures.Rows { // the newest first
 			if d.Role == hbasemodel.RoleRegionServer {
 				f.since = later(d.Left, x.Snapshot.Cluster.UpSince)
-				f.message += last(short(d.Name), d.Explanation)
+				f.message += departed(d.Server, d.Departure)
 				break
 			}
 		}

@@ -1,29 +1,25 @@
 package doctor
 
 import (
-	"fmt"
 	"strings"
 	"time"
 
+	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/internal/base/duration"
+	"github.com/hquorum/hquorum/internal/base/english"
 )
 
 // count gives "1 table" or "3 tables".
-func count(n int, one, many string) string {
-	if n == 1 {
-		return "1 " + one
-	}
-	return fmt.Sprintf("%d %s", n, many)
-}
+func count(n int, one, many string) string { return english.Count(n, one, many) }
 
-// some gives a list for people, the first five of it.
+// some lists the first three items, and counts the rest.
 func some(items []string) string {
-	const most = 5
+	const most = 3
 	if len(items) <= most {
 		return strings.Join(items, ", ")
 	}
-	return strings.Join(items[:most], ", ") + fmt.Sprintf(" and %d more", len(items)-most)
+	return strings.Join(items[:most], ", ") + " and " + english.Number(len(items)-most) + " more"
 }
 
 // short returns host:port for the name of a server. Only where two processes have to be told apart does the start
@@ -38,13 +34,29 @@ func short(name string) string {
 // sentence capitalizes the first letter of a text in ASCII.
 func sentence(text string) string { return strings.ToUpper(text[:1]) + text[1:] }
 
-// last says who was there last, and why no longer.
-func last(who, why string) string {
-	if why != "" {
-		who += ": " + why
+// departed returns a sentence such as "m1:16000 exited at 2026-11-21T11:33:58Z.", or "" if the server is not known.
+func departed(server payload.ServerName, d hbasemodel.Departure) string {
+	if server.Host == "" || d.Left.IsZero() {
+		return ""
 	}
-	return " The last one was " + who + "."
+	verb := "left"
+	switch {
+	case d.Crashed, d.Exit != "", !d.Failed():
+		verb = d.Words()
+	case d.Cause == hbasemodel.CauseDeleted:
+		verb = "lost its znode"
+	case d.Cause != hbasemodel.CauseUnknown:
+		verb = "lost its session"
+	}
+	text := " " + server.Address() + " " + verb + " at " + stamp(d.Left)
+	if d.AbortReason != "" {
+		text += ": " + d.AbortReason
+	}
+	return text + "."
 }
+
+// stamp formats a time for a message. Commands and the dashboard convert it to the user's time zone.
+func stamp(t time.Time) string { return t.UTC().Format(time.RFC3339) }
 
 // few bounds a list of paths.
 func few(paths []string) []string { return paths[:min(len(paths), 20)] }

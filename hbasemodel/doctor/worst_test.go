@@ -1,0 +1,43 @@
+package doctor
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
+)
+
+func TestResolvedProblemKeepsItsWorst(t *testing.T) {
+	q, model := sourcetest.NewQuorum(time.Now), hbasemodel.New(hbasemodel.Options{})
+	q.Cluster(1, 0)
+	q.Tell(model)
+	snapshot, err := model.Snapshot("/hbase")
+	if err != nil {
+		t.Fatal(err)
+	}
+	subjects := func(n int) (all []finding) {
+		for i := range n {
+			all = append(all, finding{subject: fmt.Sprint(i), message: "Bad."})
+		}
+		return all
+	}
+	for want, course := range map[string][][]finding{
+		"Bad. In all, there are 50 such cases.": {subjects(5), subjects(50), subjects(14), subjects(1)},
+
+		"many":     {{{message: "many", extent: 27}}, {{message: "few", extent: 2}}},
+		"critical": {{{message: "critical", severity: Critical}}, {{message: "milder", extent: 9}}},
+		"longer":   {{{message: "long"}}, {{message: "longer"}}},
+	} {
+		e := NewExaminer(DefaultThresholds())
+		var cleared []Anomaly
+		for _, found := range append(course, nil) {
+			e.table = []Rule{{ID: "X", Severity: Warning, look: &look{check: func(x *examination) { x.found = found }}}}
+			cleared = append(cleared, e.Examine(&Case{Now: time.Now(), Snapshot: snapshot}).Cleared...)
+		}
+		if len(cleared) != 1 || cleared[0].Message != want {
+			t.Errorf("Cleared = %+v; want one problem, %q", cleared, want)
+		}
+	}
+}
