@@ -94,8 +94,11 @@ type Departure struct {
 	Crashed bool `json:"crashed,omitempty" doc:"its process had died, which was noticed before the timeout"`
 	// Returned is when an owner that was taken for crashed came back. Crashed is false then.
 	Returned time.Time `json:"returned,omitzero" doc:"when it came back, after it was taken for crashed by mistake"`
-	// EndedBy is for CauseExpired: the operator who ended the session.
-	EndedBy string `json:"endedBy,omitempty" doc:"who ended its session with hquorum expire, as user@host"`
+	// EndedBy is for CauseExpired: the operator who ended the session, or the option "--unreachable-timeout".
+	EndedBy string `json:"endedBy,omitempty" doc:"the user@host who ran hquorum expire, or --unreachable-timeout"`
+	// Paused and MachineLost are those of the Session when it expired.
+	Paused      bool      `json:"paused,omitempty" doc:"it was silent while its machine answered"`
+	MachineLost time.Time `json:"machineLost,omitzero" doc:"when its machine last answered, if it answered no member"`
 	// Limit names the option that turned away connections from the owner's machine while the owner had none.
 	Limit string `json:"limit,omitempty" doc:"the limit that turned away connections from its machine meanwhile"`
 	// By and ByAddress are the session that deleted the znode, for CauseDeleted.

@@ -19,15 +19,18 @@ func (l *Leaver) explain(by payload.ServerName) string {
 			return "taken for crashed by mistake: its connection ended and its port refused new ones, " +
 				"but it came back " + duration.Text(max(l.Returned.Sub(l.Left), 0)) + " later"
 		}
+		if l.EndedBy == "--unreachable-timeout" {
+			return machineLost + "; ended by " + l.EndedBy + " after " + duration.Text(l.Left.Sub(l.Heard))
+		}
 		if l.EndedBy != "" {
-			return "ended by " + l.EndedBy + " with hquorum expire, after " +
+			return l.machine() + "ended by " + l.EndedBy + " with hquorum expire, after " +
 				duration.Text(l.Left.Sub(l.Heard)) + " of silence"
 		}
 		if l.Crashed {
 			return "crashed: its connection ended and its port refuses new ones; noticed after " + duration.Text(l.Left.Sub(l.Heard)) +
 				", the timeout is " + duration.Text(millis(l.TimeoutMs))
 		}
-		return l.silence()
+		return l.machine() + l.silence()
 	case CauseWithdrawn:
 		if l.Role == RoleBackupMaster {
 			return "elected: it deleted its own znode, as a backup master does when it becomes the active one"
@@ -40,9 +43,22 @@ func (l *Leaver) explain(by payload.ServerName) string {
 		if name := l.Keeper(); name != "" {
 			shim = "hquorum server " + name + ", which kept its session,"
 		}
-		return shim + " stopped, and the session was not resumed" + within(l.TimeoutMs) + l.lockout()
+		return l.machine() + shim + " stopped, and the session was not resumed" + within(l.TimeoutMs) + l.lockout()
 	}
 	return "cause unknown: this quorum does not record it"
+}
+
+const machineLost = "its machine stopped answering"
+
+// machine returns a prefix that tells a pause from a lost machine, or "" if the quorum could not tell.
+func (l *Leaver) machine() string {
+	switch {
+	case !l.MachineLost.IsZero():
+		return machineLost + "; "
+	case l.Paused:
+		return "paused while its machine still answered; "
+	}
+	return ""
 }
 
 func (l *Leaver) silence() string {
@@ -61,10 +77,11 @@ func (l *Leaver) silence() string {
 	if l.Limit != "" {
 		return text + l.lockout()
 	}
-	switch l.Connection {
-	case ConnectionEnded:
+	switch {
+	case !l.MachineLost.IsZero(): // that explains either state
+	case l.Connection == ConnectionEnded:
 		text += "; its connection had ended, as when a process dies"
-	case ConnectionOpen:
+	case l.Connection == ConnectionOpen && !l.Paused:
 		text += "; its connection was open, as when a process is paused (garbage collection) or the network fails"
 	}
 	if l.SilenceMs > l.TimeoutMs/10 { // else it left before its first ping

@@ -34,6 +34,24 @@ func TestExplanations(t *testing.T) {
 				"pings had been up to 3.3 s apart",
 		},
 		{
+			"known to be paused", aliveA, Departure{Cause: CauseExpired, Connection: ConnectionOpen, Paused: true},
+			"paused while its machine still answered; silent for longer than its timeout",
+		},
+		{
+			"its machine lost", aliveA, Departure{Cause: CauseExpired, Connection: ConnectionEnded, MachineLost: start},
+			"its machine stopped answering; silent for longer than its timeout",
+		},
+		{
+			"ended by an operator", aliveA,
+			Departure{Cause: CauseExpired, Heard: start.Add(-20 * second), MachineLost: start, EndedBy: "joe@zk1"},
+			"its machine stopped answering; ended by joe@zk1 with hquorum expire, after 20 s of silence",
+		},
+		{
+			"ended by the option", aliveA,
+			Departure{Cause: CauseExpired, Heard: start.Add(-11 * second), EndedBy: "--unreachable-timeout"},
+			"its machine stopped answering; ended by --unreachable-timeout after 11 s",
+		},
+		{
 			"expired before its first ping", aliveA, Departure{Cause: CauseExpired, TimeoutMs: 60_000, SilenceMs: 2, Heard: start.Add(-60 * second)},
 			"silent for 60 s, timeout 60 s",
 		},

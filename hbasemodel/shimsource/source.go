@@ -66,6 +66,7 @@ func Corrector(server *shim.Server) func(hbasemodel.Departure) hbasemodel.Depart
 			Since: d.Since, Left: d.Left, Timeout: time.Duration(d.TimeoutMs) * time.Millisecond,
 		})
 		d.Crashed, d.Returned, d.Limit = now.Crashed, now.Returned, now.Limit
+		d.Paused, d.MachineLost = now.Paused, now.MachineLost
 		d.Exit, d.AbortReason = hbasemodel.Exit(now.Exit), now.AbortReason
 		return d
 	}
@@ -85,7 +86,7 @@ func (t translator) Departed(d shim.Departure) {
 		Path: string(d.Path), Session: hbasemodel.SessionID(d.Session), Czxid: int64(d.Czxid), Since: d.Since, Left: d.Left,
 		Cause: hbasemodel.Cause(d.Cause), Address: d.Address, TimeoutMs: d.Timeout.Milliseconds(),
 		Heard: d.Heard, SilenceMs: d.Silence.Milliseconds(), Connection: hbasemodel.Connection(d.Connection), Crashed: d.Crashed,
-		Returned: d.Returned, EndedBy: d.EndedBy, Limit: d.Limit,
+		Returned: d.Returned, EndedBy: d.EndedBy, Limit: d.Limit, Paused: d.Paused, MachineLost: d.MachineLost,
 		By: hbasemodel.SessionID(d.By), ByAddress: d.ByAddress, Shim: d.Shim,
 		Exit: hbasemodel.Exit(d.Exit), AbortReason: d.AbortReason,
 	})

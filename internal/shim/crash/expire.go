@@ -104,6 +104,6 @@ func (d *Detector) lastHeard(ctx context.Context, p *process, patience time.Dura
 		sign = ", and its port answers"
 	}
 	return time.Time{}, fmt.Errorf("%s was last heard from %.0f s ago%s; try again when hquorum status "+
-		"shows it as silent",
+		"shows it as silent, or says that its machine does not answer",
 		p.names[0], quiet.Seconds(), sign)
 }
