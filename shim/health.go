@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/hquorum/hquorum/internal/base/duration"
 	"github.com/hquorum/hquorum/shim/store"
 )
 
@@ -82,10 +83,26 @@ func (s *Server) monitorStore() {
 			patience = tick / 2
 		}
 		if away := time.Since(last); away >= patience {
-			s.suspend(fmt.Errorf("the store is out of reach for %v: %w", away.Round(time.Second), err))
+			s.suspend(&awayError{away.Round(time.Second), err})
 		}
 	}
 }
+
+// awayError says for how long the store has been out of reach, and why.
+type awayError struct {
+	lasted time.Duration
+	cause  error
+}
+
+func (e *awayError) Error() string {
+	var worded interface{ Lasting(time.Duration) string }
+	if errors.As(e.cause, &worded) {
+		return worded.Lasting(e.lasted)
+	}
+	return fmt.Sprintf("the store has been out of reach for %s: %v", duration.Text(e.lasted), e.cause)
+}
+
+func (e *awayError) Unwrap() error { return e.cause }
 
 // probe returns nil when the replica shows what the store holds. It gives up by
 // the time named, if that is to come, else after half a tick. So does the question

@@ -179,9 +179,9 @@ func (s *Store) Sync(ctx context.Context) (store.Revision, error) {
 // at names the etcd that an error is about.
 func (s *Store) at(err error) error {
 	if endpoints := s.conn.Client.Endpoints(); len(endpoints) > 0 {
-		return fmt.Errorf("etcd at %s: %w", strings.Join(endpoints, ","), err)
+		return &locatedError{"etcd at " + strings.Join(endpoints, ","), err}
 	}
-	return fmt.Errorf("etcd in this process: %w", err)
+	return &locatedError{"etcd in this process", err}
 }
 
 // want makes the running, or the next, Watch reach rev.

@@ -123,7 +123,7 @@ func (s *story) says() {
 	if got := s.status("/healthz"); got != http.StatusOK {
 		s.Errorf("healthz: %d", got)
 	}
-	if _, text := s.get("/readyz"); !strings.HasPrefix(text, "serving only read-only clients: the store is out of reach for ") {
+	if _, text := s.get("/readyz"); !strings.HasPrefix(text, "serving only read-only clients: etcd at ") {
 		s.Errorf("readyz: %q", text)
 	}
 	if _, text := s.get("/metrics"); !strings.Contains(text, "\nhquorum_read_only 1\n") || !strings.Contains(text, "\nhquorum_serving 0\n") {
