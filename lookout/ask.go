@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"path"
+	"slices"
 
 	"github.com/hquorum/hquorum/hbasemodel"
 )
@@ -82,6 +84,11 @@ func (l *Lookout) Traffic(ctx context.Context) (*Traffic, error) {
 	answer := &Traffic{Telling: told}
 	if t != nil {
 		answer.Traffic = *t
+		// A server that starts looks for znodes that its own cluster does not have yet.
+		answer.Misses = slices.DeleteFunc(slices.Clone(t.Misses), func(m hbasemodel.Miss) bool {
+			_, err := l.model.Cluster(path.Dir(m.Path))
+			return err == nil
+		})
 	}
 	return answer, nil
 }

@@ -1,6 +1,7 @@
 package lookout
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -20,8 +21,12 @@ func (c *checkup) remember(found, before *Anomalies, cleared []doctor.Anomaly) {
 	found.Ended = []Ended{}
 	over := c.settle(found)
 	for _, a := range cleared {
-		if !slices.ContainsFunc(over, func(b doctor.Anomaly) bool { return isSame(a, b) }) {
+		i := slices.IndexFunc(over, func(b doctor.Anomaly) bool { return isSame(a, b) })
+		if i < 0 {
 			over = append(over, a)
+		} else if cmp.Or(a.Severity.Rank()-over[i].Severity.Rank(), len(over[i].Instances)-len(a.Instances)) < 0 {
+			a.Since = over[i].Since // it began before a restart, and grew worse afterwards
+			over[i] = a
 		}
 	}
 	for _, a := range over {

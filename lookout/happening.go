@@ -7,7 +7,6 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/doctor"
-	"github.com/hquorum/hquorum/hbasemodel/payload"
 )
 
 // Topic is a group of event kinds by which users can filter.
@@ -146,6 +145,9 @@ func NewHappening(e hbasemodel.Event) Happening {
 	if h.Subject == "" && h.Topic != TopicQuorum {
 		h.Subject = e.Cluster
 	}
+	if e.Exit == hbasemodel.ExitAborted {
+		h.Tone = Bad
+	}
 	if e.Kind == hbasemodel.TableState {
 		h.Words = tableWords(e)
 	}
@@ -157,21 +159,6 @@ func (h *Happening) setAuthor(c *Change) {
 	if by := c.By(); by != h.Subject {
 		h.By = by
 	}
-}
-
-// tableWords returns the Words for a change of a table's state.
-func tableWords(e hbasemodel.Event) string {
-	switch {
-	case e.New == "":
-		return "Table dropped"
-	case e.Old == "":
-		return "Table created"
-	case e.New == payload.TableDisabled.String():
-		return "Table disabled"
-	case e.New == payload.TableEnabled.String():
-		return "Table enabled"
-	}
-	return "Table"
 }
 
 // ruleName returns a rule's ID and name.
@@ -197,6 +184,9 @@ func (h *Happening) Why() string {
 	}
 	return cmp.Or(string(h.Exit), h.Cause.Words(h.Crashed))
 }
+
+// Remark returns Note, without the words that Why already says.
+func (h *Happening) Remark() string { return strings.TrimPrefix(h.Note, h.Why()+": ") }
 
 // Detail returns Change, without the parts that Words already says.
 func (h *Happening) Detail() string {

@@ -8,7 +8,6 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/doctor"
-	"github.com/hquorum/hquorum/hbasemodel/payload"
 )
 
 // Incident is a one-page account of what happened to a cluster between two moments.
@@ -21,6 +20,8 @@ type Incident struct {
 	Known time.Time `json:"known,omitzero"`
 	// Verdict is the cluster's state at To.
 	Verdict Verdict `json:"verdict" doc:"the state at the end"`
+	// Severity is that of the worst that happened, even if it is over. It is empty if nothing bad happened.
+	Severity doctor.Severity `json:"severity,omitempty" enum:"critical,warning" doc:"of the worst that happened"`
 	// Summary has the paragraphs for a ticket: what was lost, what is still down, and for how long there was no
 	// master and no hbase:meta. Its times are in RFC 3339.
 	Summary []string `json:"summary" doc:"paragraphs for a ticket; their times are in RFC 3339"`
@@ -89,6 +90,7 @@ func (l *Lookout) Incident(ctx context.Context, parent string, from time.Time) (
 	}
 	i.summarize(s, Losses(s, left, sessions), wrong.Rows)
 	i.condense(func(gap time.Duration) []*Loss { return losses(s, left, sessions, gap) })
+	i.Severity = i.worst()
 	return i, nil
 }
 
@@ -116,7 +118,7 @@ func (i *Incident) addEvents(events []hbasemodel.Event, most int, s *hbasemodel.
 		i.Known = events[0].Time
 	}
 	estimated := false
-	tables := map[string]int{} // the row of each table that is being enabled or disabled
+	tables := map[string]int{}
 	for _, e := range events {
 		switch e.Kind {
 		case hbasemodel.AnomalyRaised, hbasemodel.AnomalyCleared, hbasemodel.AnomalyDoubtful, hbasemodel.DepartureExplained:
@@ -129,16 +131,9 @@ func (i *Incident) addEvents(events []hbasemodel.Event, most int, s *hbasemodel.
 		if e.Cluster != i.Cluster || e.Time.Before(i.From) || e.Time.After(i.To) {
 			continue
 		}
-		if at, moving := tables[e.Name]; moving && e.Kind == hbasemodel.TableState {
-			e.Old, e.Time = i.Rows[at].Old, i.Rows[at].Time
-			i.Rows[at] = NewHappening(e)
-			if !isTransitional(e.New) {
-				delete(tables, e.Name)
-			}
+		if e.Kind == hbasemodel.TableState {
+			i.addTableEvent(e, tables)
 			continue
-		}
-		if e.Kind == hbasemodel.TableState && isTransitional(e.New) {
-			tables[e.Name] = len(i.Rows)
 		}
 		h := NewHappening(e)
 		if e.Cause != "" && h.explain(s.Departures.Rows) {
@@ -152,9 +147,20 @@ func (i *Incident) addEvents(events []hbasemodel.Event, most int, s *hbasemodel.
 	}
 }
 
-// isTransitional reports whether a table state is ENABLING or DISABLING.
-func isTransitional(state string) bool {
-	return state == payload.TableEnabling.String() || state == payload.TableDisabling.String()
+// worst returns the severity of the worst that happened, or "" if nothing bad did.
+func (i *Incident) worst() doctor.Severity {
+	worst := Verdict{Severity: i.Verdict.Severity}
+	for _, h := range i.Rows {
+		if h.Kind == hbasemodel.AnomalyRaised {
+			worst.worsen(doctor.Severity(h.New))
+		} else if h.Tone == Bad && h.Exit != hbasemodel.ExitStopped {
+			worst.worsen(doctor.Warning)
+		}
+	}
+	if slices.ContainsFunc(i.Entries, func(e Entry) bool { return e.Tone == Bad }) {
+		worst.worsen(doctor.Warning)
+	}
+	return worst.Severity
 }
 
 // explain updates a departure's row with what is known by now. It reports whether the last sign of life had to be

@@ -10,6 +10,7 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/doctor"
 	"github.com/hquorum/hquorum/internal/base/duration"
+	"github.com/hquorum/hquorum/internal/base/english"
 )
 
 // Entry describes one event, or several that belong together. The times in its texts are in RFC 3339.
@@ -18,6 +19,8 @@ type Entry struct {
 	Time time.Time `json:"time"`
 	Tone Tone      `json:"tone" enum:"good,bad,plain"`
 	Text string    `json:"text"`
+	// Severity is set if the entry is a problem that the doctor found.
+	Severity doctor.Severity `json:"severity,omitempty" enum:"critical,warning"`
 	// Details are further lines.
 	Details []string `json:"details,omitempty"`
 	// Count is how many events it stands for.
@@ -31,9 +34,10 @@ type Entry struct {
 // Entry returns an entry for this event alone.
 func (h *Happening) Entry() Entry {
 	e := Entry{Time: h.Time, Tone: h.Tone, Text: h.String(), Count: 1, weight: weightOf(h)}
-	note := h.Note
+	note := h.Remark()
 	if h.Kind == hbasemodel.AnomalyRaised {
 		e.Text, note = capital(h.New)+" ("+h.Name+"): "+h.Note, ""
+		e.Severity = doctor.Severity(h.New)
 	}
 	if !h.Over.IsZero() {
 		e.Text += " (resolved after " + duration.Text(h.Over.Sub(h.Time)) + ")"
@@ -115,8 +119,8 @@ func (i *Incident) condense(lost func(gap time.Duration) []*Loss) {
 
 func (l *Loss) entry() Entry {
 	e := Entry{Time: l.Time, Tone: Plain, Text: capital(l.Who) + ": " + l.Why, Count: l.Count, weight: 3}
-	if l.Until.Sub(l.Time) > burstInterval {
-		e.Text += fmt.Sprintf(" (%d times until %s)", l.Count, stamp(l.Until))
+	if l.Repeated || l.Until.Sub(l.Time) > burstInterval {
+		e.Text += fmt.Sprintf(" (%s, last at %s)", english.Times(l.Count), stamp(l.Until))
 	}
 	if !l.Failed() {
 		return e
@@ -232,7 +236,7 @@ func entryOf(group []Happening) Entry {
 		e.Text, e.Details = first.Words+": "+list(subjects), nil
 	}
 	if len(subjects) < e.Count || last.Time.Sub(first.Time) > burstInterval {
-		e.Text += fmt.Sprintf(" (%d times until %s)", e.Count, stamp(last.Time))
+		e.Text += fmt.Sprintf(" (%s, last at %s)", english.Times(e.Count), stamp(last.Time))
 	}
 	return e
 }

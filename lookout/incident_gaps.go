@@ -8,6 +8,7 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/internal/base/duration"
+	"github.com/hquorum/hquorum/internal/base/english"
 )
 
 // gap is a period in which something was unavailable. until is zero if it still is.
@@ -30,21 +31,20 @@ func (i *Incident) describeGaps(sentence string, gaps []gap) string {
 	switch n := len(lengths); {
 	case n == 0:
 		return ""
+	case n == 1 && last.until.IsZero():
+		return sentence + " for the last " + lengths[0] + ", since " + stamp(last.from) + "."
 	case n == 1:
 		sentence += " for " + lengths[0] + ", from " + stamp(last.from)
 	case n <= maxNames:
-		sentence += fmt.Sprintf(" %d times, for %s", n, list(lengths))
+		sentence += " " + english.Times(n) + ", for " + list(lengths)
 	default:
-		sentence += fmt.Sprintf(" %d times, for %s in all and %s at most",
-			n, duration.Text(total), duration.Text(longest))
+		sentence += fmt.Sprintf(" %s, for %s in all and %s at most",
+			english.Times(n), duration.Text(total), duration.Text(longest))
 	}
-	switch {
-	case !last.until.IsZero():
-		return sentence + "."
-	case len(lengths) == 1:
-		return sentence + " to the end."
+	if last.until.IsZero() {
+		sentence += ", the last time since " + stamp(last.from)
 	}
-	return sentence + "; the last time lasted to the end."
+	return sentence + "."
 }
 
 // describeMasterGaps says how long there was no working master. A master that fell silent stopped working at its last

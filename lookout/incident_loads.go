@@ -4,11 +4,14 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"math"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/internal/base/duration"
+	"github.com/hquorum/hquorum/internal/base/english"
 )
 
 // loads returns how busy each member was during an incident. A server that runs alone has the empty name.
@@ -58,7 +61,8 @@ func (i *Incident) addLoads(byMember map[string][]hbasemodel.Load) {
 		i.Untold = append(i.Untold, "Changes of etcd's leader: see the logs of your etcd.")
 	}
 	peak := max(mean, slices.Max(slices.Collect(maps.Values(minutes))))
-	text := fmt.Sprintf("The quorum served %.0f requests/s (peak %.0f)", mean, peak)
+	text := fmt.Sprintf("The quorum served %s (peak %s)",
+		count(int(math.Round(mean)), "request/s", "requests/s"), english.Number(int(math.Round(peak))))
 	if slow == 0 {
 		text += ", and none was slow"
 	}
@@ -90,10 +94,10 @@ func (i *Incident) addTroubles(member string, loads []hbasemodel.Load) {
 func troubleOf(l hbasemodel.Load) string {
 	var parts []string
 	if l.Away > 0 {
-		parts = append(parts, fmt.Sprintf("no client was served for %v", l.Away.Round(100*time.Millisecond)))
+		parts = append(parts, "no client was served for "+duration.Text(l.Away))
 	}
 	if l.Leaders > 0 {
-		parts = append(parts, "etcd changed its leader "+count(int(l.Leaders), "time", "times"))
+		parts = append(parts, "etcd changed its leader "+english.Times(int(l.Leaders)))
 	}
 	if l.SlowWrites > 0 {
 		parts = append(parts, count(int(l.SlowWrites), "write", "writes")+" took etcd half a second or longer")

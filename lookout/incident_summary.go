@@ -8,7 +8,7 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/doctor"
-	"github.com/hquorum/hquorum/hbasemodel/payload"
+	"github.com/hquorum/hquorum/internal/base/english"
 )
 
 // maxLossSentences is how many losses get a sentence of their own in the summary.
@@ -25,8 +25,8 @@ func (i *Incident) summarize(s *hbasemodel.Snapshot, lost []*Loss, problems []do
 		describeLosses(lost),
 		{i.describeMasterGaps(s), i.describeMetaGaps(s)},
 		i.describeMoves(),
-		i.describeOthers(),
-		{"At the end: " + i.Verdict.Text + ".", describeProblems(problems)},
+		append(i.describeTables(), i.describeOthers()...),
+		{i.describeEnd(problems), describeProblems(problems)},
 	}
 	if i.Verdict.Advice != "" {
 		paragraphs = append(paragraphs, []string{"What to do: " + i.Verdict.Advice})
@@ -69,12 +69,14 @@ func (i *Incident) describeTotal(s *hbasemodel.Snapshot, lost []*Loss) []string 
 	from, until, isDown := lastSign(lost[0].Leavers[0]), lost[0].Until, stillDown(s)
 	byRole := map[hbasemodel.Role]map[string]bool{}
 	var down []string
+	servers, unknown := map[string]bool{}, false
 	for _, loss := range slices.Backward(lost) {
 		if byRole[loss.Role] == nil {
 			byRole[loss.Role] = map[string]bool{}
 		}
 		for _, l := range slices.Backward(loss.Leavers) {
 			byRole[loss.Role][address(l)] = true
+			servers[address(l)], unknown = true, unknown || nameless(l)
 			from = slices.MinFunc([]time.Time{from, lastSign(l)}, time.Time.Compare)
 			if isDown[l] {
 				down = append(down, address(l))
@@ -85,9 +87,11 @@ func (i *Incident) describeTotal(s *hbasemodel.Snapshot, lost []*Loss) []string 
 	switch n, of := len(byRole[hbasemodel.RoleRegionServer]), peak(Living(s, i.From)); {
 	case n == 0:
 	case n < of:
-		parts = append(parts, fmt.Sprintf("%d of its %d region servers", n, of))
+		parts = append(parts, english.Number(n)+" of its "+english.Number(of)+" region servers")
+	case n == of && n == 2:
+		parts = append(parts, "both region servers")
 	case n == of && n > 1:
-		parts = append(parts, fmt.Sprintf("all %d of its region servers", n))
+		parts = append(parts, "all "+english.Number(n)+" region servers")
 	default:
 		parts = append(parts, count(n, "region server", "region servers"))
 	}
@@ -103,11 +107,31 @@ func (i *Incident) describeTotal(s *hbasemodel.Snapshot, lost []*Loss) []string 
 	if stamp(from) == stamp(until) {
 		when = "At " + stamp(from)
 	}
-	rest := "None is still down."
-	if len(down) > 0 {
-		rest = fmt.Sprintf("%s still down: %s.", count(len(down), "server is", "servers are"), list(down))
+	sentences := []string{when + " the cluster lost " + list(parts) + "."}
+	if len(down) == 0 && unknown {
+		return sentences
 	}
-	return []string{when + " the cluster lost " + list(parts) + ".", rest}
+	return append(sentences, describeReturns(len(servers), down))
+}
+
+// describeEnd gives the verdict's headline, or sums up the servers if the worst problem repeats that headline.
+func (i *Incident) describeEnd(problems []doctor.Anomaly) string {
+	state := i.Verdict.Headline
+	if len(problems) > 0 && strings.HasPrefix(problems[0].Message, state) {
+		state = i.Verdict.Text
+	}
+	return "At the end: " + state + "."
+}
+
+// describeReturns says which of the servers that were lost are not back.
+func describeReturns(lost int, down []string) string {
+	switch {
+	case len(down) > 0:
+		return fmt.Sprintf("%s still down: %s.", count(len(down), "server is", "servers are"), list(down))
+	case lost == 1:
+		return "It is back."
+	}
+	return "All are back."
 }
 
 // describeLosses describes the worst losses, in chronological order.
@@ -129,21 +153,16 @@ func describeLosses(lost []*Loss) (sentences []string) {
 		sentences = append(sentences, l.Sentence())
 	}
 	if rest > 0 {
-		sentences = append(sentences, count(rest, "more server", "more servers")+" left at other times.")
+		sentences = append(sentences, count(rest, "more departure", "more departures")+" happened at other times.")
 	}
 	return sentences
 }
 
-// describeOthers describes dropped and disabled tables, trouble with the quorum, and gaps in the history.
+// describeOthers describes trouble with the quorum, and gaps in the history.
 func (i *Incident) describeOthers() (sentences []string) {
-	dropped, disabled := []string{}, map[string]bool{}
 	var outages, troubles []string
 	for _, h := range i.Rows {
 		switch h.Kind {
-		case hbasemodel.TableState:
-			if disabled[h.Name] = h.New == payload.TableDisabled.String(); h.New == "" {
-				dropped = append(dropped, h.Name)
-			}
 		case hbasemodel.OutageSeen:
 			outages = append(outages, h.Note+" at "+stamp(h.Time))
 		case hbasemodel.QuorumTrouble:
@@ -151,21 +170,6 @@ func (i *Incident) describeOthers() (sentences []string) {
 		default:
 		}
 	}
-	var off []string
-	for _, h := range i.Rows {
-		if h.Kind == hbasemodel.TableState && disabled[h.Name] {
-			off, disabled[h.Name] = append(off, h.Name), false
-		}
-	}
-	tables := func(names []string, fate string) {
-		if len(names) == 1 {
-			sentences = append(sentences, "Table "+names[0]+" was "+fate+".")
-		} else if len(names) > 1 {
-			sentences = append(sentences, "Tables "+list(names)+" were "+fate+".")
-		}
-	}
-	tables(dropped, "dropped")
-	tables(off, "disabled")
 	if len(troubles) > 0 {
 		sentences = append(sentences, "The quorum had trouble at "+list(troubles)+".")
 	}

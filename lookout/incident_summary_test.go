@@ -72,8 +72,8 @@ func TestSummaryOfABadNight(t *testing.T) {
 			"Master m1.dc1.example:16000 crashed at 00:12:04.",
 			"10.0.0.77 deleted the znode of region server rs0001.dc1.example:16020 at 00:12:04.",
 			"There was no active master for 2 s, from 00:12:04. Master m2.dc1.example:16000 took over at 00:12:06.",
-			"hbase:meta was unavailable 2 times, for 34 s and 8 s; the last time lasted to the end.",
-			"Table table00001 was dropped.", "At the end: 2 of 3 region servers up, hbase:meta unavailable.",
+			"hbase:meta was unavailable twice, for 34 s and 8 s, the last time since 00:12:04.",
+			"Table table00001 was dropped.", "At the end: 2 of 3 region servers up, hbase:meta unavailable",
 			"What to do: ",
 		} {
 			if !strings.Contains(got, want) {
@@ -103,7 +103,7 @@ func TestStartIsOneEntryAndARackAnother(t *testing.T) {
 		if want := "30 of the 50 region servers named hb-r07-* fell silent"; !strings.Contains(summary, want) {
 			t.Errorf("got\n%s\nwant %q in it", summary, want)
 		}
-		const start = "Cluster started: master m1.dc1.example:16000, 1000 region servers and 501 tables"
+		const start = "Cluster started: master m1.dc1.example:16000, 1,000 region servers and 501 tables"
 		if len(i.Entries) > 5 || i.Entries[0].Text != start || len(i.Rows) < 1530 {
 			t.Errorf("got %d rows and the entries %+v, want all rows, and few entries after %q",
 				len(i.Rows), i.Entries, start)

@@ -89,7 +89,7 @@ func TestTroubles(t *testing.T) {
 		from, until time.Time
 		note        string
 	}{
-		{at(1), at(2), "no client was served for 1.5s; etcd changed its leader 1 time"},
+		{at(1), at(2), "no client was served for 1.5 s; etcd changed its leader once"},
 		{at(2), at(4), "2 writes took etcd half a second or longer"},
 	}
 	for n, w := range want {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/internal/base/english"
 	"github.com/hquorum/hquorum/internal/hbase/kinship"
 )
 
@@ -25,7 +26,10 @@ type Loss struct {
 	// Count is how many departures there were, and Down is how many of the servers are not back.
 	Count int `json:"count"`
 	Down  int `json:"down" doc:"how many of them are not back"`
-	// Status is "back", "still down" or "3 still down", and empty if their names are not known.
+	// Repeated means that one of the servers came back and left again within the Loss.
+	Repeated bool `json:"repeated,omitempty" doc:"one of the servers left more than once"`
+	// Status is "back", "still down", "3 still down" or "came back, and left again". It is empty if their names are not
+	// known.
 	Status string `json:"status,omitempty" doc:"whether they are back, in words"`
 	// Explanation is the explanation of the last departure.
 	Explanation string `json:"explanation"`
@@ -65,18 +69,51 @@ func losses(
 			loss.Down++
 		}
 	}
+	absent := map[string]bool{}
+	for l := range down {
+		absent[address(l)] = true
+	}
 	for _, loss := range all {
 		loss.Who = who(s, loss.Leavers, sessions)
-		switch {
-		case loss.Down == loss.Count:
-			loss.Status = "still down"
-		case loss.Down > 0:
-			loss.Status = fmt.Sprintf("%d still down", loss.Down)
-		case !slices.ContainsFunc(loss.Leavers, nameless):
-			loss.Status = "back"
-		}
+		loss.setStatus(absent)
 	}
 	return all
+}
+
+// setStatus sets Status and Repeated. absent has the addresses of all servers that are down now.
+func (l *Loss) setStatus(absent map[string]bool) {
+	servers, again := map[string]bool{}, 0
+	for _, leaver := range l.Leavers {
+		name := address(leaver)
+		if !servers[name] && absent[name] {
+			again++
+		}
+		servers[name] = true
+	}
+	l.Repeated = len(servers) < l.Count
+	switch {
+	case l.Down == len(servers):
+		l.Status = "still down"
+	case l.Down > 0:
+		l.Status = english.Number(l.Down) + " still down"
+	case again == len(servers):
+		l.Status = "came back, and left again"
+	case again > 0:
+		l.Status = "came back, and " + english.Number(again) + " left again"
+	case !slices.ContainsFunc(l.Leavers, nameless):
+		l.Status = "back"
+	}
+}
+
+// When says when the servers left. It ends with the time of the last departure. Its times are in RFC 3339.
+func (l *Loss) When() string {
+	switch {
+	case l.Repeated:
+		return english.Times(l.Count) + ", last at " + stamp(l.Until)
+	case stamp(l.Time) != stamp(l.Until):
+		return "between " + stamp(l.Time) + " and " + stamp(l.Until)
+	}
+	return "at " + stamp(l.Until)
 }
 
 // nameless reports whether l is a master whose name is not known, as after a restart of hquorum.
@@ -132,6 +169,8 @@ func (l *Loss) Sentence() string {
 	first := l.Leavers[len(l.Leavers)-1]
 	when := func(from, until time.Time) string {
 		switch {
+		case l.Repeated:
+			return english.Times(l.Count) + " between " + stamp(from) + " and " + stamp(until)
 		case until.Sub(from) > burstInterval:
 			return "between " + stamp(from) + " and " + stamp(until)
 		case l.Count > 1, first.Cause == hbasemodel.CauseExpired && first.Heard.IsZero():

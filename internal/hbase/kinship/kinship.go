@@ -8,6 +8,8 @@ import (
 	"fmt"
 	"math"
 	"strings"
+
+	"github.com/hquorum/hquorum/internal/base/english"
 )
 
 // Server is what is known of a server. Any field may be empty.
@@ -113,7 +115,7 @@ func (b Bonds) Has(kind Kind) bool {
 // noun is a plural. Without bonds the result is "30 region servers".
 func (b Bonds) Describe(n int, noun string) string {
 	if len(b) == 0 {
-		return fmt.Sprintf("%d %s", n, noun)
+		return fmt.Sprintf("%s %s", english.Number(n), noun)
 	}
 	first := b[0]
 	where := first.phrase()
@@ -126,13 +128,13 @@ func (b Bonds) Describe(n int, noun string) string {
 	}
 	switch {
 	case first.Affected < n:
-		return fmt.Sprintf("%d %s, %d of them %s,", n, noun, first.Affected, where)
+		return fmt.Sprintf("%s %s, %s of them %s,", english.Number(n), noun, english.Number(first.Affected), where)
 	case first.Total == 0:
-		return fmt.Sprintf("%d %s %s", n, noun, where)
+		return fmt.Sprintf("%s %s %s", english.Number(n), noun, where)
 	case first.Total == 2 && n == 2:
 		return fmt.Sprintf("both %s %s", noun, where)
 	case first.Total == n:
-		return fmt.Sprintf("all %d %s %s", n, noun, where)
+		return fmt.Sprintf("all %s %s %s", english.Number(n), noun, where)
 	}
-	return fmt.Sprintf("%d of the %d %s %s", n, first.Total, noun, where)
+	return fmt.Sprintf("%s of the %s %s %s", english.Number(n), english.Number(first.Total), noun, where)
 }

@@ -49,7 +49,7 @@ func TestShared(t *testing.T) {
 		{"a member", racks, func(i int) bool { return i%3 == 1 }, "all 333 servers connected to hquorum member b"},
 		{"two of one member, by chance", racks, func(i int) bool { return i == 0 || i == 300 }, "2 servers"},
 		{"here and there", racks, func(i int) bool { return i%100 == 0 }, "10 servers"},
-		{"all", racks, func(int) bool { return true }, "1000 servers"},
+		{"all", racks, func(int) bool { return true }, "1,000 servers"},
 		{
 			"a host", []Server{{Host: "a-1"}, {Host: "a-1"}, {Host: "b-1"}}, func(i int) bool { return i < 2 },
 			"both servers on a-1",

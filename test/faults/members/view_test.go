@@ -103,7 +103,7 @@ func TestWrongParentOnAnotherMember(t *testing.T) {
 	}
 	await(t, "the doctor names the wrong parent", func() bool {
 		said, _ := look(t, members[0], "doctor")
-		return strings.Contains(said, "127.0.0.1 looked for HBase under /hbase-unsecure (1 time)")
+		return strings.Contains(said, "127.0.0.1 looked for HBase under /hbase-unsecure (once)")
 	})
 }
 
