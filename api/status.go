@@ -36,6 +36,8 @@ type ClusterStatus struct {
 	Anomalies []doctor.Anomaly           `json:"anomalies" doc:"the worst first"`
 	Examined  time.Time                  `json:"examined,omitzero" doc:"when the doctor last checked; missing before the first check"`
 	Dead      []*hbasemodel.Leaver       `json:"dead" doc:"the last five that left, the latest first"`
+
+	Procedures *hbasemodel.MasterProcedures `json:"procedures,omitempty" doc:"missing unless the master listed them"`
 }
 
 // status registers /v1/status.
@@ -84,6 +86,7 @@ func (s *service) clusterStatus(parent string, sessions []*hbasemodel.Session) (
 		Examined:  wrong.Examined,
 		Dead:      dead[:min(len(dead), maxStatusDepartures)],
 	}
+	c.Procedures = now.MasterProcedures()
 	if c.Active != nil && len(now.Terms.Rows) > 0 {
 		c.Term = now.Terms.Rows[0]
 	}

@@ -2,6 +2,7 @@ package api
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"github.com/danielgtaylor/huma/v2"
@@ -106,6 +107,12 @@ func (s *service) servers(api huma.API) {
 				fits = func(r *hbasemodel.RegionServer) bool { return r.Draining == (in.Draining == "true") }
 			}
 			only(l, in.PageInput, func(r *hbasemodel.RegionServer) string { return r.Name }, fits)
+			probes, _ := s.l.Model().Probes(in.parent()) // nil if the cluster has just been removed
+			census := probes.CurrentCensus(s.l.Now())
+			l.Rows = slices.Clone(l.Rows)
+			for i, r := range l.Rows {
+				l.Rows[i] = r.Counted(census)
+			}
 			return l
 		})
 	get(api, clusterPath+"/dead", tagCluster, "Which servers left and why, the latest first",

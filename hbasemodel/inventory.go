@@ -78,11 +78,11 @@ func (now Inventory) switchStates() map[string]string {
 	return states
 }
 
-// reported returns the Keeping for a view that has that many rows from the inventory.
-func (c *cluster) reported(rows int) Keeping {
+// reported returns the Keeping for a view that has that many rows from the inventory. noun says what they are.
+func (c *cluster) reported(rows int, noun string) Keeping {
 	k := Keeping{Availability: Kept, Reason: "reported by the master", Reported: true}
 	if rows == 0 {
-		k.Availability, k.Reason = Absent, "the master reports none"
+		k.Availability, k.Reason = Absent, "no "+noun
 	}
 	master, p := c.nodes["master"], c.history.probes
 	if master == nil || p == nil || p.Master == nil || p.Master.Epoch != master.origin.Czxid ||
@@ -93,15 +93,15 @@ func (c *cluster) reported(rows int) Keeping {
 }
 
 // viewOf returns a view of the reported rows or, if they are nil, of the znodes.
-func viewOf[R any](znodes *rowCache[R], reported []*R, o Observed) *View[R] {
+func viewOf[R any](znodes *rowCache[R], reported []*R, noun string, o Observed) *View[R] {
 	if reported == nil {
 		return znodes.view(o)
 	}
-	return &View[R]{Observed: o, Rows: reported, Keeping: znodes.cluster.reported(len(reported))}
+	return &View[R]{Observed: o, Rows: reported, Keeping: znodes.cluster.reported(len(reported), noun)}
 }
 
 func (c *cluster) namespaceRows(o Observed) *View[Namespace] {
-	return viewOf(c.namespaces, c.history.inventory.Namespaces, o)
+	return viewOf(c.namespaces, c.history.inventory.Namespaces, "namespaces", o)
 }
 
 // queueRows adds the queues that were left behind in the quorum to those that were reported.
@@ -110,7 +110,7 @@ func (c *cluster) queueRows(o Observed) *View[Queue] {
 	if reported != nil {
 		reported = append(slices.Clip(reported), c.queues.read()...)
 	}
-	return viewOf(c.queues, reported, o)
+	return viewOf(c.queues, reported, "queues", o)
 }
 
 // peerRows prefers znodes to the inventory, because they are always up to date.
@@ -118,7 +118,7 @@ func (c *cluster) peerRows(o Observed) *View[Peer] {
 	if c.counts[payload.KindPeer] > 0 {
 		return c.peers.view(o)
 	}
-	return viewOf(c.peers, c.history.inventory.Peers, o)
+	return viewOf(c.peers, c.history.inventory.Peers, "peers", o)
 }
 
 func (c *cluster) hasPeer(id string) bool {

@@ -28,6 +28,19 @@ type RegionServer struct {
 	// CarriesMeta: a replica of hbase:meta is on it, says its location.
 	CarriesMeta bool   `json:"carriesMeta"`
 	Origin      Origin `json:"origin"`
+	// Regions counts its open regions. Only Counted sets it.
+	Regions *int `json:"regions,omitempty" doc:"its open regions; missing if they were not counted"`
+}
+
+// Counted returns a copy of the server with its Regions. If there is no census, or the server is younger than it,
+// Counted returns the server as it is.
+func (r *RegionServer) Counted(c *Census) *RegionServer {
+	if c == nil || r.Since.After(c.At) {
+		return r
+	}
+	counted := *r
+	counted.Regions = new(c.Servers[r.Name])
+	return &counted
 }
 
 func (c *cluster) regionServer(n *node) *RegionServer {

@@ -43,7 +43,7 @@ func (c *cluster) table(n *node) *Table {
 }
 
 func (c *cluster) tableStates(o Observed) *Tables {
-	v := &Tables{View: *viewOf(c.tables, c.history.inventory.Tables, o), Source: TablesNone}
+	v := &Tables{View: *viewOf(c.tables, c.history.inventory.Tables, "tables", o), Source: TablesNone}
 	if v.Keeping.Reported {
 		v.Source = TablesMaster
 		return v

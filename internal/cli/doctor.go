@@ -78,6 +78,9 @@ type findings struct {
 	Ended       []lookout.Ended      `json:"ended"`
 	EndedCut    time.Time            `json:"endedCut,omitzero"`
 	Examined    time.Time            `json:"examined,omitzero"`
+
+	// unwell are the clusters that are not healthy, although no check says so.
+	unwell []api.ClusterStatus
 }
 
 func examine(ctx context.Context, j *job, all bool) error {
@@ -111,6 +114,9 @@ func examine(ctx context.Context, j *job, all bool) error {
 		found.State, found.Examined = one.State, one.Examined
 	}
 	slices.SortStableFunc(found.Rows, func(a, b doctor.Anomaly) int { return a.Severity.Rank() - b.Severity.Rank() })
+	if j.output == asTable && len(clusters) > 0 && found.State.Phase != lookout.Gone {
+		found.unwell = j.unwell(ctx)
+	}
 	if err := printResult(j, &found, func(p *page, f *findings) { showAnomalies(p, f, all) }); err != nil {
 		return err
 	}
@@ -127,6 +133,17 @@ func examine(ctx context.Context, j *job, all bool) error {
 			j.source, j.lasted(found.State.Since), found.State.Problem)
 	}
 	return nil
+}
+
+// unwell returns the clusters whose verdict is bad for a reason that no check reports, such as a server that is down.
+func (j *job) unwell(ctx context.Context) []api.ClusterStatus {
+	status, err := j.overview(ctx)
+	if err != nil { // an older server gives no verdict
+		return nil
+	}
+	return slices.DeleteFunc(status.Clusters, func(c api.ClusterStatus) bool {
+		return c.Verdict.Severity == "" || len(c.Anomalies) > 0 && c.Anomalies[0].Severity != doctor.Info
+	})
 }
 
 // anomalies returns the problems of a cluster.
@@ -161,7 +178,8 @@ func showAnomalies(p *page, found *findings, all bool) {
 		if !a.Since.IsZero() {
 			where += ", for " + p.lasted(a.Since)
 		}
-		p.line("%s  %s  %s  %s", p.paint(s), p.paint(cell{a.Rule, bold}), Clean(a.Message), p.paint(cell{"(" + where + ")", faint}))
+		p.line("%s  %s  %s  %s", p.paint(s), p.paint(cell{a.Rule, bold}), Clean(p.local(a.Message)),
+			p.paint(cell{"(" + where + ")", faint}))
 		showInstances(p, a.Instances, all)
 		p.wrapped("why: ", a.Explanation)
 		p.wrapped("do:  ", a.Advice)
@@ -170,7 +188,12 @@ func showAnomalies(p *page, found *findings, all bool) {
 		}
 		p.line("")
 	}
-	if len(found.Rows) == 0 && found.State.Phase != lookout.Gone {
+	for _, c := range found.unwell {
+		text := fmt.Sprintf("No check has failed, but %s is not healthy: %s. %s",
+			c.Cluster.Parent, cmp.Or(c.Verdict.Headline, c.Verdict.Text), c.Verdict.Advice)
+		p.paragraph("", cell{p.local(text), severity(c.Verdict.Severity).hue})
+	}
+	if len(found.Rows)+len(found.unwell) == 0 && found.State.Phase != lookout.Gone {
 		text := "No problems found."
 		if n := doctor.Blind(found.NotExamined); n > 0 {
 			text += fmt.Sprintf(" %d %s skipped.", n, plural(n, "check was", "checks were"))
@@ -182,7 +205,10 @@ func showAnomalies(p *page, found *findings, all bool) {
 		p.note("Only the latest %d resolved problems of a cluster are kept.", lookout.MaxEnded)
 	}
 	if len(found.Pending) > 0 {
-		p.note("Too recent to count as problems: %s", strings.Join(names(found.Pending), ", "))
+		p.heading("Not a problem yet")
+	}
+	for _, a := range found.Pending {
+		p.wrapped(Clean(a.Rule)+"  ", a.Message)
 	}
 	for _, g := range doctor.Gaps(found.NotExamined) {
 		p.note("Skipped %s: %s", g, skipReason(g.Reason))
@@ -219,17 +245,9 @@ func showEnded(p *page, all []lookout.Ended) {
 	p.heading("Resolved in the last 24 hours")
 	t := newTable("SEVERITY", "RULE", "BEGAN", "RESOLVED", "PROBLEM")
 	for _, e := range all {
-		t.row(severity(e.Severity), e.Rule, p.clock(e.Since), p.clock(e.Over), e.Message)
+		t.row(severity(e.Severity), e.Rule, p.clock(e.Since), p.clock(e.Over), p.local(e.Message))
 	}
 	p.print(t, "")
-}
-
-func names(all []doctor.Anomaly) []string {
-	var list []string
-	for _, a := range all {
-		list = append(list, fmt.Sprintf("%s %s", a.Rule, a.Subject))
-	}
-	return list
 }
 
 func severity(s doctor.Severity) cell {
@@ -251,7 +269,7 @@ func (p *page) wrapped(label, text string) {
 	margin := "    "
 	line := margin + label
 	empty := true
-	for _, word := range strings.Fields(Clean(text)) {
+	for _, word := range strings.Fields(Clean(p.local(text))) {
 		if !empty && len(line)+1+len(word) > width {
 			p.line("%s", line)
 			line, empty = margin+strings.Repeat(" ", len(label)), true

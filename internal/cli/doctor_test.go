@@ -75,7 +75,8 @@ func TestDoctor(t *testing.T) {
 		{"doctor-critical", []doctor.Anomaly{critical, warning, hint}, Critical},
 	} {
 		url := canned(t, watching, lookout.Anomalies{
-			Cluster: "/hbase", Rows: c.found, Pending: []doctor.Anomaly{{Rule: "T4", Subject: "orders"}}, Examined: noon,
+			Cluster: "/hbase", Rows: c.found, Examined: noon,
+			Pending: []doctor.Anomaly{{Rule: "T4", Message: "Table orders has been DISABLING for 48 s."}},
 			Ended: []lookout.Ended{{Anomaly: critical, Over: noon.Add(-time.Minute)}},
 			NotExamined: []doctor.NotExamined{
 				{Rule: "M1", Name: "master-deleted", Reason: noDepartures},

@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/hbasemodel/doctor"
 	"github.com/hquorum/hquorum/lookout"
 )
 
@@ -116,6 +117,7 @@ func (j *job) event(raw []byte) error {
 		return err
 	}
 	text, look := describe(e)
+	text = j.local(text)
 	when := j.clock(e.Time)
 	if e.Late {
 		// The event was found by comparing two states, so it may have happened earlier.
@@ -142,9 +144,15 @@ func describe(e *hbasemodel.Event) (text string, look hue) {
 	case e.Note != "":
 		text += ": " + e.Note
 	}
+	switch {
+	case e.Exit == hbasemodel.ExitAborted:
+		return text, red
+	case e.Kind == hbasemodel.AnomalyRaised:
+		return text, severity(doctor.Severity(e.New)).hue
+	}
 	switch e.Kind {
 	case hbasemodel.MasterLost, hbasemodel.RegionServerOffline, hbasemodel.ClusterDown, hbasemodel.ClusterLost, hbasemodel.ClusterIDChanged,
-		hbasemodel.MetaLost, hbasemodel.ZnodeBroken, hbasemodel.AnomalyRaised, hbasemodel.ProcedureAborted:
+		hbasemodel.MetaLost, hbasemodel.ZnodeBroken, hbasemodel.ProcedureAborted:
 		return text, red
 	case hbasemodel.MasterElected, hbasemodel.RegionServerOnline, hbasemodel.ClusterUp:
 		return text, green

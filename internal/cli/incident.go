@@ -95,7 +95,11 @@ func showIncident(p *page, r *report.Report) {
 	p.heading("Events")
 	for _, e := range r.Shown {
 		at := r.Clock(e.Time) + "  "
-		p.paragraph(at, cell{r.Local(e.Text), toneHues[e.Tone]})
+		look := toneHues[e.Tone]
+		if e.Severity != "" {
+			look = severity(e.Severity).hue
+		}
+		p.paragraph(at, cell{r.Local(e.Text), look})
 		for _, detail := range e.Details {
 			p.paragraph(strings.Repeat(" ", len(at)+2), cell{r.Local(detail), faint})
 		}
@@ -106,7 +110,7 @@ func showIncident(p *page, r *report.Report) {
 	case r.Hidden > 0:
 		p.note("Not shown: %s. --all lists every event.", count(r.Hidden, "less important event"))
 	case len(r.Shown) < len(r.Rows)+len(r.Members):
-		p.note("--all lists all %d events.", len(r.Rows)+len(r.Members))
+		p.note("--all lists all %s.", count(len(r.Rows)+len(r.Members), "event"))
 	}
 	for _, remark := range r.Remarks {
 		p.line("")

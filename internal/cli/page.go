@@ -12,6 +12,7 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/base/duration"
+	"github.com/hquorum/hquorum/internal/hbase/report"
 )
 
 // page writes the human-readable output of a command.
@@ -217,12 +218,19 @@ func (p *page) when(t time.Time) string {
 	if t.IsZero() {
 		return ""
 	}
-	at, form := t.In(p.zone), "15:04:05"
-	if at.Format(time.DateOnly) != p.now.In(p.zone).Format(time.DateOnly) {
-		form = "2006-01-02 15:04:05"
-	}
-	return at.Format(form) + ", " + p.ago(t)
+	return p.timeOfDay(t) + ", " + p.ago(t)
 }
+
+// timeOfDay returns the time of day of t, with the date unless that is today.
+func (p *page) timeOfDay(t time.Time) string {
+	if t = t.In(p.zone); t.Format(time.DateOnly) == p.now.In(p.zone).Format(time.DateOnly) {
+		return t.Format(time.TimeOnly)
+	}
+	return t.Format(time.DateTime)
+}
+
+// local rewrites the RFC 3339 times in a server's sentence as times of day.
+func (p *page) local(text string) string { return report.ReplaceTimes(text, p.timeOfDay) }
 
 // lasted returns the time that has passed since a moment, or "" if that moment is unknown.
 func (p *page) lasted(since time.Time) string {

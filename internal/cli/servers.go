@@ -7,10 +7,11 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/internal/base/duration"
+	"github.com/hquorum/hquorum/internal/base/english"
 )
 
 func showServers(p *page, v *api.List[hbasemodel.RegionServer]) {
-	t := newTable("SERVER", "VERSION", "SINCE", "SESSION", "DRAINING", "META", "WEB UI", "PROBLEM")
+	t := newTable("SERVER", "REGIONS", "VERSION", "SINCE", "SESSION", "DRAINING", "META", "WEB UI", "PROBLEM")
 	for _, s := range v.Rows {
 		draining, meta := cell{}, ""
 		if s.Draining {
@@ -19,7 +20,12 @@ func showServers(p *page, v *api.List[hbasemodel.RegionServer]) {
 		if s.CarriesMeta {
 			meta = "hbase:meta"
 		}
-		t.row(s.Name, s.Version, p.when(s.Since), s.Session, draining, meta, webUI(s.Server, s.InfoPort), broken(s.Origin))
+		regions := ""
+		if s.Regions != nil {
+			regions = english.Number(*s.Regions)
+		}
+		t.row(s.Name, regions, s.Version, p.when(s.Since), s.Session, draining, meta,
+			webUI(s.Server, s.InfoPort), broken(s.Origin))
 	}
 	p.rows(t, v.Keeping)
 }

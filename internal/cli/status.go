@@ -17,6 +17,8 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/doctor"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
+	"github.com/hquorum/hquorum/internal/base/english"
+	"github.com/hquorum/hquorum/internal/hbase/report"
 	"github.com/hquorum/hquorum/lookout"
 )
 
@@ -88,15 +90,11 @@ func ask[T any](ctx context.Context, j *job, path string, query url.Values, v *T
 	return err
 }
 
+// showOverview prints the verdict first. If the quorum is unreachable, that is the verdict.
 func showOverview(p *page, o *api.Status) {
 	watching := o.State.Phase == lookout.Watching
-	if o.Members != nil {
-		showMemberLines(p, o.Members)
-	}
 	if !watching {
 		showQuorum(p, o)
-	}
-	if o.Members != nil || !watching {
 		p.line("")
 	}
 	for _, c := range o.Clusters {
@@ -132,6 +130,7 @@ func showQuorum(p *page, o *api.Status) {
 	}
 	label := "quorum"
 	if o.Members != nil {
+		showMemberLines(p, o.Members)
 		label = "server"
 	}
 	p.labelled(label, about)
@@ -160,29 +159,25 @@ func copied(c *hbasemodel.Copy) cell {
 }
 
 // labelled prints a text next to a label in the left column.
-func (p *page) labelled(name string, c cell) { p.paragraph(fmt.Sprintf("%-11s", name), c) }
+func (p *page) labelled(name string, c cell) {
+	p.paragraph(fmt.Sprintf("%-11s", name), cell{p.local(c.text), c.hue})
+}
 
 // showCluster prints the verdict, the problems, the servers that left, and the rest. gone means that the quorum is
 // unreachable, so that all of this is stale.
 func showCluster(p *page, o *api.ClusterStatus, gone bool) {
 	c := o.Cluster
-	verdict := cell{"HEALTHY", green}
-	switch {
-	case gone:
-		verdict = cell{"LAST SEEN", faint}
-	case o.Verdict.Severity != "":
-		verdict = severity(o.Verdict.Severity)
-	case !c.HasHBase():
-		verdict = cell{"NO HBASE", plain}
+	showHeadline(p, o, gone)
+	if c.HasHBase() {
+		showRegionCounts(p, &o.Verdict)
 	}
-	if o.Verdict.Text != "" { // an older server sends none
-		p.paragraph("", cell{verdict.text + ": " + o.Verdict.Text + " (" + c.Parent + ")", verdict.hue})
-		p.line("")
+	if len(o.Anomalies) > 0 || o.Verdict.Severity == "" { // "no problems" would contradict the verdict
+		showTroubles(p, o.Anomalies, gone)
 	}
-	showTroubles(p, o.Anomalies, gone)
 	p.labelled("what to do", cell{text: o.Verdict.Advice})
 	showLosses(p, o)
 	showMaster(p, o)
+	showMasterProcedures(p, o.Procedures)
 	for _, m := range o.Meta {
 		showMetaLine(p, m)
 	}
@@ -203,6 +198,59 @@ func showCluster(p *page, o *api.ClusterStatus, gone bool) {
 		servers += fmt.Sprintf(" (%d draining)", n.Draining)
 	}
 	p.labelled("", cell{text: servers + ", " + holdings(n)})
+}
+
+func showHeadline(p *page, o *api.ClusterStatus, gone bool) {
+	verdict := cell{"UNCHECKED", plain}
+	switch {
+	case gone:
+		verdict = cell{"LAST SEEN", faint}
+	case o.Verdict.Severity != "":
+		verdict = severity(o.Verdict.Severity)
+	case !o.Cluster.HasHBase():
+		verdict = cell{"NO HBASE", plain}
+	case o.Verdict.State == lookout.Healthy:
+		verdict = cell{"HEALTHY", green}
+	}
+	if headline := cmp.Or(o.Verdict.Headline, o.Verdict.Text); headline != "" { // older servers send less
+		p.paragraph("", cell{verdict.text + ": " + p.local(headline) + " (" + o.Cluster.Parent + ")", verdict.hue})
+		p.line("")
+	}
+}
+
+// showRegionCounts counts the regions by state, or says why they were not checked. It adds the state of the servers
+// unless the headline has it.
+func showRegionCounts(p *page, v *lookout.Verdict) {
+	var parts []string
+	for _, s := range report.RegionStates(v.Regions) {
+		if s.Count > 0 {
+			parts = append(parts, english.Number(s.Count)+" "+s.Name)
+		}
+	}
+	text := strings.Join(parts, ", ")
+	switch {
+	case v.Unchecked == "":
+	case text == "":
+		text = "not checked: " + v.Unchecked
+	default:
+		text += "; not fully checked: " + v.Unchecked
+	}
+	p.labelled("regions", cell{text: text})
+	if v.Headline != "" && !strings.Contains(v.Headline, v.Text) {
+		p.labelled("servers", cell{text: v.Text})
+	}
+}
+
+// showMasterProcedures prints nothing unless the master has listed an unfinished procedure.
+func showMasterProcedures(p *page, all *hbasemodel.MasterProcedures) {
+	if all == nil || len(all.Rows) == 0 {
+		return
+	}
+	text := all.Rows[0].String() + ", started " + p.ago(all.Rows[0].Since)
+	if all.Count > 1 {
+		text = english.Number(all.Count) + " unfinished; the oldest is " + text
+	}
+	p.labelled("procedures", cell{text: text})
 }
 
 func showMetaLine(p *page, m *hbasemodel.MetaLocation) {
@@ -227,11 +275,11 @@ func showLosses(p *page, o *api.ClusterStatus) {
 	losses, label, shown := o.Losses, "left", 0
 	if losses == nil { // an older server does not group them
 		for _, d := range o.Dead {
-			losses = append(losses, &lookout.Loss{Time: d.Left, Who: d.Name, Why: d.Words(), Count: 1})
+			losses = append(losses, &lookout.Loss{Time: d.Left, Until: d.Left, Who: d.Name, Why: d.Words(), Count: 1})
 		}
 	}
 	for _, l := range losses {
-		line := cell{text: fmt.Sprintf("%s: %s at %s", l.Who, l.Why, p.when(l.Time))}
+		line := cell{text: fmt.Sprintf("%s: %s %s, %s", l.Who, l.Why, l.When(), p.ago(l.Until))}
 		if l.Status != "" {
 			line.text += "; " + l.Status
 		}
@@ -239,13 +287,13 @@ func showLosses(p *page, o *api.ClusterStatus) {
 			line.hue = red
 		}
 		p.labelled(label, line)
-		if shown == 0 && l.Down > 0 {
+		if shown == 0 && l.Down > 0 || l.Why == string(hbasemodel.ExitAborted) {
 			p.labelled("", cell{l.Explanation, faint})
 		}
 		label, shown = "", shown+l.Count
 	}
 	if more := o.Left - shown; more > 0 {
-		p.labelled("", cell{fmt.Sprintf("and %d earlier; hquorum rs --dead lists all", more), faint})
+		p.labelled("", cell{fmt.Sprintf("and %s earlier; hquorum rs --dead lists all", english.Number(more)), faint})
 	} else if shown > 0 {
 		p.labelled("", cell{"hquorum incident shows what happened", faint})
 	}
@@ -291,7 +339,7 @@ func showTroubles(p *page, all []doctor.Anomaly, gone bool) {
 		p.labelled("doctor", cell{text: "there were no problems when it was last seen"})
 		return
 	case len(all) == 0:
-		p.labelled("doctor", cell{text: "no problems found"})
+		p.labelled("doctor", cell{text: "no problems found in HBase"})
 		return
 	}
 	var tally []string
@@ -310,9 +358,4 @@ func showTroubles(p *page, all []doctor.Anomaly, gone bool) {
 	}
 }
 
-func count(n int, of string) string {
-	if n == 1 {
-		return "1 " + of
-	}
-	return fmt.Sprintf("%d %ss", n, of)
-}
+func count(n int, of string) string { return english.Count(n, of, of+"s") }
