@@ -28,6 +28,7 @@ type chart struct {
 	Terms           []stretch
 	Vacancies       []stretch // without an active master
 	Gaps            []stretch // without data
+	Problems        []problemSpan
 	Marks           []mark
 	Ticks           []tick
 }
@@ -114,10 +115,15 @@ func (v *pageView) Chart() *chart {
 	c.Lanes = append(c.Lanes, c.lane("Region servers", alive))
 	if len(loads) > 0 {
 		c.Lanes = append(c.Lanes,
-			c.lane("Requests/s", numbers(loads, func(l hbasemodel.Load) float64 { return l.Requests })),
-			c.lane("Slow requests/s", numbers(loads, func(l hbasemodel.Load) float64 { return l.Slow })))
+			c.lane("Requests/s to hquorum", numbers(loads, func(l hbasemodel.Load) float64 { return l.Requests })),
+			c.lane("Slow requests/s to hquorum", numbers(loads, func(l hbasemodel.Load) float64 { return l.Slow })))
 	}
 	c.addTerms(s.Terms.Rows)
+	for _, l := range slices.Compact([]*lookout.Lookout{latest, v.board.l}) {
+		if found, err := l.Anomalies(s.Cluster.Parent); err == nil { // otherwise the cluster did not exist then
+			c.addProblems(found, l == latest)
+		}
+	}
 	happened := happenings(v.board.l, s.Cluster.Parent, time.Time{})
 	if latest != v.board.l {
 		happened = append(happened, happenings(latest, s.Cluster.Parent, v.now)...)

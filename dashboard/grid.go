@@ -3,11 +3,13 @@ package dashboard
 import (
 	"cmp"
 	"html/template"
+	"maps"
 	"slices"
 	"strings"
 	"sync"
 
 	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/internal/base/english"
 	"github.com/hquorum/hquorum/internal/hbase/kinship"
 )
 
@@ -17,9 +19,13 @@ type tile struct {
 	Name, Label, Words string
 	Meta, Draining     bool
 	Broken             bool
-	// Left is why it left, empty for a live server.
-	Left    string
-	Stopped bool
+	// Regions counts its regions in words, if they were counted. Idle means that it has none.
+	Regions string
+	Idle    bool
+	// Trouble says why a live server does not serve.
+	Trouble string
+	// Left is why it left, and Fate is the class for that: dead, exited or stopped. Both are empty for a live server.
+	Left, Fate string
 }
 
 // rack is a group of tiles that share something.
@@ -42,11 +48,14 @@ type keptGrid struct {
 	addresses int // how many of the rows have one
 	several   bool
 	untold    string
+	census    *hbasemodel.Census
+	troubles  map[string]string
 	html      template.HTML
 }
 
 func (k keptGrid) same(o keptGrid) bool {
 	return slices.Equal(k.rows, o.rows) && slices.Equal(k.missing, o.missing) &&
+		k.census == o.census && maps.Equal(k.troubles, o.troubles) &&
 		k.addresses == o.addresses && k.several == o.several && k.untold == o.untold
 }
 
@@ -61,6 +70,7 @@ const (
 func (v *pageView) Grid() (template.HTML, error) {
 	now := keptGrid{
 		rows: v.Snapshot.RegionServers.Rows, missing: v.Verdict().Missing, several: v.Several(), untold: v.untold(),
+		census: v.Census(), troubles: v.Troubles(),
 	}
 	var servers []kinship.Server
 	for _, r := range now.rows {
@@ -90,7 +100,7 @@ func (v *pageView) Grid() (template.HTML, error) {
 		Density string
 		Untold  string
 	}{
-		v, v.Snapshot.RegionServers.Keeping, racks(tiles(now.rows, now.missing), servers),
+		v, v.Snapshot.RegionServers.Keeping, racks(now.tiles(), servers),
 		len(now.rows), len(now.missing), "roomy", now.untold,
 	}
 	switch {
@@ -138,23 +148,53 @@ func racks(tiles []tile, servers []kinship.Server) (all []rack) {
 	return all
 }
 
+// Troubles says in a few words why live servers do not serve, by their full names.
+func (v *pageView) Troubles() map[string]string {
+	all := map[string]string{}
+	if p := v.Snapshot.Probes; p != nil {
+		for _, h := range p.Hung {
+			all[h.Server.String()] = "writes hang"
+		}
+		for _, f := range p.Failures {
+			if f.Kind != hbasemodel.FailureSkipped {
+				all[f.Server.String()] = "does not answer"
+			}
+		}
+	}
+	for _, r := range v.Snapshot.RegionServers.Rows {
+		switch s := v.Session(r.Session); {
+		case s == nil:
+		case !s.MachineLost.IsZero():
+			all[r.Name] = "machine unreachable"
+		case s.Paused:
+			all[r.Name] = "paused"
+		}
+	}
+	return all
+}
+
 // tiles returns the tiles of the live servers, followed by those of the missing ones.
-func tiles(live []*hbasemodel.RegionServer, missing []*hbasemodel.Leaver) []tile {
-	rows := slices.Clone(live)
-	for _, l := range missing {
+func (k keptGrid) tiles() []tile {
+	rows := slices.Clone(k.rows)
+	for _, l := range k.missing {
 		rows = append(rows, &hbasemodel.RegionServer{Name: l.Name, Server: l.Server})
 	}
 	label := labels(rows)
 	all := make([]tile, 0, len(rows))
 	for i, r := range rows {
 		t := tile{N: i, Name: r.Name, Label: label[i], Meta: r.CarriesMeta, Draining: r.Draining}
-		words := []string{address(r)}
-		if i >= len(live) {
-			l := missing[i-len(live)]
-			t.Left = l.Words()
-			t.Stopped = !l.Failed()
-			words = append(words, t.Left)
+		if i >= len(k.rows) {
+			l := k.missing[i-len(k.rows)]
+			if t.Left, t.Fate = l.Words(), l.Words(); l.Failed() {
+				t.Fate = "dead"
+			}
+		} else {
+			t.Trouble = k.troubles[r.Name]
+			if n := r.Counted(k.census).Regions; n != nil {
+				t.Regions, t.Idle = english.Count(*n, "region", "regions"), *n == 0
+			}
 		}
+		words := []string{address(r), t.Left, t.Trouble, t.Regions}
 		if t.Meta {
 			words = append(words, "hosts hbase:meta")
 		}
@@ -164,7 +204,7 @@ func tiles(live []*hbasemodel.RegionServer, missing []*hbasemodel.Leaver) []tile
 		if t.Broken = r.Origin.Err != nil; t.Broken {
 			words = append(words, "unreadable")
 		}
-		t.Words = strings.Join(words, ", ")
+		t.Words = strings.Join(slices.DeleteFunc(words, func(w string) bool { return w == "" }), ", ")
 		all = append(all, t)
 	}
 	return all

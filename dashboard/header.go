@@ -2,6 +2,7 @@ package dashboard
 
 import (
 	"cmp"
+	"strings"
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/doctor"
@@ -59,8 +60,27 @@ func (v *pageView) Verdict() *lookout.Verdict {
 // Level is the class of the verdict: good, warning, critical, or unknown.
 func (v *pageView) Level() string {
 	severity := string(v.Verdict().Severity)
-	if v.Gone() || severity == "" && !v.Snapshot.Cluster.HasHBase() {
+	if v.Gone() || severity == "" && v.Verdict().State != lookout.Healthy {
 		return "unknown"
 	}
 	return cmp.Or(severity, "good")
+}
+
+// LevelName is the verdict in a word or two.
+func (v *pageView) LevelName() string {
+	switch {
+	case v.Gone():
+		return "Last seen"
+	case v.Verdict().Severity == "" && !v.Snapshot.Cluster.HasHBase():
+		return "No HBase"
+	}
+	return capital(string(v.Verdict().State))
+}
+
+// ServerSummary sums up the servers. It returns "" if the verdict's headline already does.
+func (v *pageView) ServerSummary() string {
+	if strings.Contains(v.Verdict().Headline, v.Verdict().Text) {
+		return ""
+	}
+	return v.Verdict().Text
 }

@@ -137,7 +137,7 @@ type switches struct {
 	Reason          string // why those are not kept
 }
 
-// Switches is for the card that also shows what is under way.
+// Switches sorts the switches for the card with the facts of the cluster.
 func (v *pageView) Switches() (s switches) {
 	for _, w := range v.Snapshot.Switches.Rows {
 		switch w.Keeping.Availability {

@@ -11,7 +11,7 @@ import (
 
 func TestOverviewShowsTheLoss(t *testing.T) {
 	staged(t, func(q *sourcetest.Quorum) { q.Cluster(3, 1) }, func(r *rig) {
-		r.shows("/", `"answer good"`, "<h2>3 region servers up</h2>")
+		r.shows("/", `"answer unknown"`, "3 region servers up")
 		r.hides("/", "epoch", "0x10001")
 		r.shows("/timeline", "epoch", "0x10001")
 		for _, n := range []int{1, 2} {
@@ -19,11 +19,11 @@ func TestOverviewShowsTheLoss(t *testing.T) {
 			r.q.Leave("/hbase/rs/"+sourcetest.Server(n).String(), crash)
 		}
 		r.pass(time.Second)
-		r.shows("/", "<h2>1 of 3 region servers up</h2>", "rs0001.dc1.example:16020, crashed", "still down")
-		r.hides("/", `"answer good"`)
+		r.shows("/", "1 of 3 region servers up", "rs0001.dc1.example:16020, crashed", "still down")
+		r.hides("/", `"answer good"`, `"answer unknown"`, "No problems found")
 		for _, page := range []string{"/", "/servers", "/timeline", "/incident"} {
 			r.shows(page, "crashed")
-			r.hides(page, "session expired", ">expired<")
+			r.hides(page, "session expired", ">expired<", "crashed: its")
 		}
 		back := sourcetest.Server(1)
 		back.StartCode++

@@ -74,10 +74,16 @@ func (r *rig) page(address string) string {
 	return answer.Body.String()
 }
 
+// unwrapped returns a page with each run of white space as one space, as a browser shows it.
+func (r *rig) unwrapped(address string) string {
+	r.t.Helper()
+	return strings.Join(strings.Fields(r.page(address)), " ")
+}
+
 // shows fails unless the page holds all texts.
 func (r *rig) shows(address string, texts ...string) {
 	r.t.Helper()
-	page := r.page(address)
+	page := r.unwrapped(address)
 	for _, text := range texts {
 		if !strings.Contains(page, text) {
 			r.t.Errorf("%s does not show %q", address, text)
@@ -88,7 +94,7 @@ func (r *rig) shows(address string, texts ...string) {
 // hides fails if the page holds one of the texts.
 func (r *rig) hides(address string, texts ...string) {
 	r.t.Helper()
-	page := r.page(address)
+	page := r.unwrapped(address)
 	for _, text := range texts {
 		if strings.Contains(page, text) {
 			r.t.Errorf("%s shows %q", address, text)

@@ -37,7 +37,7 @@ func (v *pageView) Servers() part[serverRow] {
 	})
 	shown := make([]serverRow, 0, len(found.Rows))
 	for _, r := range found.Rows {
-		shown = append(shown, serverRow{r, place[r], v.Session(r.Session)})
+		shown = append(shown, serverRow{r.Counted(v.Census()), place[r], v.Session(r.Session)})
 	}
 	return part[serverRow]{found.Keeping, shown, found.Paging}
 }

@@ -118,8 +118,8 @@ func TestLongLists(t *testing.T) {
 				t.Errorf("%s shows %d rows, not %d", address, got, want)
 			}
 		}
-		r.shows("/tables", "1–50 of 20\u202f001")
-		r.shows("/tables?q=table1234&part=0", "10 of 20\u202f001 match")
+		r.shows("/tables", "1–50 of 20,001")
+		r.shows("/tables?q=table1234&part=0", "10 of 20,001 match")
 		r.shows("/znodes?path=/hbase/table", "more: filter to find them")
 		r.shows("/znodes?path=/hbase/table&q=table19999", ">table19999<")
 		r.shows("/znodes?path=/hbase/table/table19999", ">table19999<", "table table19999")

@@ -66,13 +66,14 @@ func TestTable(t *testing.T) {
 	for query, texts := range map[string][]string{
 		"name=orders": {
 			"VERSIONS = 3", "BLOOMFILTER = ROW", "org.example.Audit", "on <b>2</b> servers", "create &#39;orders&#39;", "g\\x00", sourcetest.Server(1).String(),
-			"1 region is not served", `<span class="cause expired">session expired</span>`, h.Meta.String(), `aria-current="page"><span class="long">Tables`,
+			"1 region is not served", `<span class="cause critical">session expired</span>`, h.Meta.String(),
+			`aria-current="page"> <span class="long">Tables`,
 		},
 		"name=orders&row=h":     {"<code>g\\x00</code>", "All regions", `value="h"`},
 		"name=ns1:old":          {"DISABLED", "all defaults", "CLOSED"},
 		"name=orders&row=a%5Cb": {"a backslash without xNN"},
 	} {
-		page := see(t, b, query, http.StatusOK)
+		page := strings.Join(strings.Fields(see(t, b, query, http.StatusOK)), " ")
 		for _, text := range texts {
 			if !strings.Contains(page, text) {
 				t.Errorf("%s does not show %s", query, text)

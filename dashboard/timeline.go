@@ -20,7 +20,10 @@ func newHappening(h lookout.Happening) happening {
 	if h.Kind == hbasemodel.AnomalyRaised {
 		return happening{h, h.New}
 	}
-	return happening{h, cmp.Or(string(h.Cause), string(h.Tone))}
+	if elected := h.Kind == hbasemodel.BackupLeft && h.Cause == hbasemodel.CauseWithdrawn; h.Cause != "" && !elected {
+		return happening{h, causeOf(h.Cause, h.Crashed, h.Exit).Class}
+	}
+	return happening{h, string(h.Tone)}
 }
 
 // topicNames are the names of the topics that people call otherwise than the API does.

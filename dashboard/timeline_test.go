@@ -14,7 +14,10 @@ func TestHappenings(t *testing.T) {
 		event                 hbasemodel.Event
 		subject, change, sign string
 	}{
-		{hbasemodel.Event{Kind: hbasemodel.RegionServerOffline, Server: server, Cause: hbasemodel.CauseExpired}, "a,1,2", "", "expired"},
+		{
+			hbasemodel.Event{Kind: hbasemodel.RegionServerOffline, Server: server, Cause: hbasemodel.CauseExpired},
+			"a,1,2", "", "critical",
+		},
 		{hbasemodel.Event{Kind: hbasemodel.MasterElected, Server: server, Old: "b,1,1"}, "a,1,2", "before: b,1,1", "good"},
 		{hbasemodel.Event{Kind: hbasemodel.MetaMoved, Server: server, Old: "b,1,1", New: "a,1,2"}, "a,1,2", "before: b,1,1", "good"},
 		{hbasemodel.Event{Kind: hbasemodel.MetaMoved, Server: server, Old: "a,1,2", New: "a,1,2"}, "a,1,2", "", "good"},

@@ -13,6 +13,7 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/internal/base/duration"
+	"github.com/hquorum/hquorum/internal/base/english"
 	"github.com/hquorum/hquorum/internal/hbase/report"
 )
 
@@ -21,12 +22,17 @@ var words = template.FuncMap{
 	"asset":   asset,
 	"time":    timeTag,
 	"prose":   prose,
+	"sign":    sign,
+	"cause":   causeOf,
+	"fault":   describeFault,
+	"number":  english.Number,
+	"times":   english.Times,
 	"minus":   func(a, b int64) int64 { return a - b },
 	"capital": capital,
 	"short":   short,
 	"toDial":  toDial,
 	"count":   count,
-	"many":    many,
+	"many":    english.Count,
 	"bytes":   func(n int64) string { return humanize.IBytes(uint64(n)) },
 	"ms":      func(ms int64) string { return duration.Text(time.Duration(ms) * time.Millisecond) },
 	"text":    text,
@@ -55,6 +61,11 @@ func timeTag(how string, t time.Time) template.HTML {
 		t.Format("2006-01-02T15:04:05.000Z"), how, t.Format("2006-01-02 15:04:05 UTC")))
 }
 
+// sign returns the shape that goes with a class such as "critical", so that colour never carries a meaning alone.
+func sign(class any) template.HTML {
+	return template.HTML(`<span class="sign ` + template.HTMLEscapeString(text(class)) + `" aria-hidden="true"></span>`)
+}
+
 // capital begins a sentence with a capital letter, unless its first word is a name such as hbase:meta.
 func capital(text string) string {
 	if text == "" || strings.HasPrefix(text, "hbase") || strings.HasPrefix(text, "hquorum") {
@@ -80,21 +91,13 @@ func prose(text string) template.HTML {
 	return template.HTML(report.ReplaceTimes(html, func(t time.Time) string { return string(timeTag("at", t)) }))
 }
 
-// count writes a number with thin spaces between thousands.
+// count writes a number with commas between thousands.
 func count(n any) string {
 	s := text(n)
 	for i := len(s) - 3; i > 0 && s[i-1] != '-'; i -= 3 {
-		s = s[:i] + "\u202f" + s[i:]
+		s = s[:i] + "," + s[i:]
 	}
 	return s
-}
-
-// many counts things: "1 queue", "2 queues".
-func many(n int, one, more string) string {
-	if n == 1 {
-		return "1 " + one
-	}
-	return count(n) + " " + more
 }
 
 // text gives what a value reads like.

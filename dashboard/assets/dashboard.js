@@ -275,15 +275,16 @@
   function read(chart, t) {
     const { from, to } = range(chart), words = [], within = r => t >= r.dataset.from && t < r.dataset.until;
     const gap = $$(".terms .gap", chart).find(within);
-    if (gap) return gap.textContent;
+    if (gap) return gap.textContent.trim();
     for (const lane of $$("[data-points]", chart)) {
       const last = lane.dataset.points.split(" ").filter(p => p && Number(p.split(":")[0]) <= t - from).at(-1);
       if (last) words.push(lane.dataset.lane.toLowerCase() + ": " + last.split(":")[1]);
     }
     const master = $$(".term", chart).find(within);
-    words.push(master ? "master " + master.textContent : "no master");
+    words.push(master ? "master " + master.textContent.trim() : "no master");
     const about = $$(".marks circle", chart).filter(m => Math.abs(m.dataset.at - t) <= (to - from) / 150);
-    return words.join(", ") + about.map(m => ". At " + clockOf.format(m.dataset.at * 1000) + ": " + m.textContent).join("");
+    const problems = $$(".problems rect", chart).filter(within).slice(0, 3).map(p => p.textContent.trim().replace(/\.$/, ""));
+    return [words.join(", "), ...problems].join(". ") + about.map(m => ". At " + clockOf.format(m.dataset.at * 1000) + ": " + m.textContent.trim()).join("");
   }
   function drawAxis(chart) {
     const { from, to } = range(chart), axis = $(".axis", chart), minute = 60, hour = 3600, day = 24 * hour;

@@ -64,10 +64,11 @@ await check('the time in office ticks', async () => {
   await page.waitForFunction(t => document.querySelector('#master .clock').innerText !== t, first, { timeout: 2500 });
   holds(/^\d\d:\d\d:\d\d$/.test(await clock()), 'it reads ' + await clock());
 });
-await check('each tile has a bar of the time left', async () => {
+await check('each tile knows the time left, and hides its bar while the heartbeat is on time', async () => {
   await page.waitForFunction(() => document.querySelectorAll('.tile.measured').length === 24, null, { timeout: 5000 });
   const left = await page.locator('.tile').first().evaluate(e => Number(e.querySelector('.bar i').style.getPropertyValue('--left')));
   holds(left > 0.3 && left <= 1, 'it is ' + left);
+  equal(await page.locator('.tile:not(.late) .bar:visible').count(), 0, 'bars');
 });
 await check('who dies is shown within two seconds, and the reader keeps focus, place and what was opened', async () => {
   await cue('history');
@@ -150,7 +151,7 @@ await check('the slider stands where the chart has the moment', async () => {
 await check('the chart tells what is under the pointer, and a click shows that moment', async () => {
   await go(page, 'timeline');
   await mark(page);
-  const lane = await page.locator('#chart [data-lane="Requests/s"]').boundingBox();
+  const lane = await page.locator('#chart [data-lane="Requests/s to hquorum"]').boundingBox();
   await page.mouse.move(lane.x + lane.width * 0.5, lane.y + 10);
   const read = await page.locator('#chart [data-under]').innerText();
   holds(/20\d\d.*requests\/s: \d+/.test(read), 'it reads ' + read);
@@ -441,7 +442,7 @@ await check('a table is looked up: its families, its regions, and who serves the
 await check('a dead rack of a thousand servers is on the first screen', async () => {
   await cue('racks');
   await go(page, '?cluster=/hbase-racks');
-  await shows(page, '970 of 1000 region servers up', 5000, '#verdict');
+  await shows(page, '970 of 1,000 region servers up', 5000, '#verdict');
   await shows(page, 'hb-r07-*', 3000, '#departures');
   const hurt = page.locator('.rack.hurt');
   await hurt.locator('.tile.dead').nth(29).waitFor({ timeout: 5000 });
@@ -450,6 +451,18 @@ await check('a dead rack of a thousand servers is on the first screen', async ()
   holds(tops[0] < tops[1] && tops[1] < tops[2], 'the verdict, the problems and the grid are at ' + tops);
   const rack = await hurt.boundingBox();
   holds(rack.y + rack.height < 900, 'the rack ends at ' + (rack.y + rack.height));
+});
+await check('an outage shows its regions, their names one click away, and why a server aborted', async () => {
+  await go(page, '');
+  await cue('abort');
+  await cue('outage');
+  await shows(page, '27 offline', 5000, '#census');
+  await shows(page, 'IOE in log roller; <img', 5000, '#departures');
+  await shows(page, 'waits for SplitWALProcedure', 5000, '#work');
+  await hides(page, '0123456789abcdef', 1000, '#census');
+  await page.locator('#census summary').click();
+  await shows(page, '0123456789abcdef', 1000, '#census');
+  equal((await audit(page, 'outage')).join('\n'), '', 'violations');
 });
 await check('no complaint, no request to another origin', async () => equal(faults.join('\n'), '', 'faults'));
 

@@ -42,6 +42,13 @@ var cues = map[string]func(*sourcetest.Quorum){
 	"kill": func(q *sourcetest.Quorum) {
 		q.Leave("/hbase/rs/"+sourcetest.Server(7).String(), expired("10.1.0.7:40007"))
 	},
+	"abort": func(q *sourcetest.Quorum) {
+		q.Leave("/hbase/rs/"+sourcetest.Server(10).String(), hbasemodel.Departure{Cause: hbasemodel.CauseWithdrawn})
+		q.Leave("/hbase/rs/"+sourcetest.Server(9).String(), hbasemodel.Departure{
+			Cause: hbasemodel.CauseWithdrawn, Exit: hbasemodel.ExitAborted,
+			AbortReason: "IOE in log roller; <img src=x onerror=alert(1)> could only be written to 0 nodes",
+		})
+	},
 	"kill-master": func(q *sourcetest.Quorum) {
 		q.Leave("/hbase/master", expired("10.1.0.1:40001"))
 		q.Leave("/hbase/backup-masters/"+sourcetest.Master(2).String(), hbasemodel.Departure{Cause: hbasemodel.CauseWithdrawn})
@@ -139,6 +146,8 @@ func NewStage(log zerolog.Logger) *Stage {
 		mux.HandleFunc("POST /"+name, func(http.ResponseWriter, *http.Request) { cue(q) })
 	}
 	mux.HandleFunc("POST /lookups", func(http.ResponseWriter, *http.Request) { s.lookups() })
+	mux.HandleFunc("POST /served", func(http.ResponseWriter, *http.Request) { s.probe(false) })
+	mux.HandleFunc("POST /outage", func(http.ResponseWriter, *http.Request) { s.probe(true) })
 	s.Cues = mux
 	return s
 }

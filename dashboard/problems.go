@@ -1,0 +1,47 @@
+package dashboard
+
+import (
+	"slices"
+	"time"
+
+	"github.com/hquorum/hquorum/hbasemodel/doctor"
+	"github.com/hquorum/hquorum/internal/hbase/report"
+	"github.com/hquorum/hquorum/lookout"
+)
+
+// minProblemWidth keeps a short problem visible in a long chart. It is in the units of laneWidth.
+const minProblemWidth = 4
+
+// problemSpan is the period in which a problem lasted.
+type problemSpan struct {
+	stretch
+	Severity doctor.Severity
+	id       string
+}
+
+// addProblems adds the warnings and critical problems that the chart does not have yet. An open problem lasts to the
+// end of the chart if found is the latest examination, and otherwise until that examination.
+func (c *chart) addProblems(found *lookout.Anomalies, latest bool) {
+	add := func(a doctor.Anomaly, until time.Time) {
+		id := a.Rule + " " + a.Subject
+		same := func(p problemSpan) bool { return p.id == id && p.From.Before(until) && a.Since.Before(p.Until) }
+		outside := until.Before(c.From) || a.Since.After(c.To)
+		if a.Severity == doctor.Info || outside || slices.ContainsFunc(c.Problems, same) {
+			return
+		}
+		message := report.ReplaceTimes(a.Message, func(t time.Time) string { return t.Format("15:04:05 MST") })
+		s := c.stretch(a.Since, until, capital(string(a.Severity))+": "+message)
+		s.Width = max(s.Width, minProblemWidth)
+		c.Problems = append(c.Problems, problemSpan{s, a.Severity, id})
+	}
+	end := found.Examined
+	if latest {
+		end = c.To
+	}
+	for _, a := range found.Rows {
+		add(a, end)
+	}
+	for _, e := range found.Ended {
+		add(e.Anomaly, e.Over)
+	}
+}
