@@ -94,3 +94,15 @@ func TestOwnServersAreNotUnusualClients(t *testing.T) {
 		r.hides("/sessions", "10.7.7.1")
 	})
 }
+
+func TestTilesTellAPauseFromALostMachine(t *testing.T) {
+	staged(t, threeServers, func(r *rig) {
+		r.hides("/", "troubled")
+		r.q.Meet(
+			hbasemodel.Session{ID: sourcetest.ServerSession + 1, Paused: true},
+			hbasemodel.Session{ID: sourcetest.ServerSession + 2, MachineLost: time.Now()},
+		)
+		r.pass(5 * time.Second)
+		r.shows("/", "rs0001.dc1.example:16020, paused", "rs0002.dc1.example:16020, machine unreachable")
+	})
+}

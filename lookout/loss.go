@@ -57,7 +57,7 @@ func losses(
 	for _, l := range leavers {
 		why := l.Words()
 		reason, _, _ := strings.Cut(l.AbortReason, ";") // the cause that follows names the server's own files
-		key := string(l.Role) + why + particulars.ReplaceAllString(reason, "")
+		key := fmt.Sprint(l.Role, why, l.Paused, l.MachineLost.IsZero(), particulars.ReplaceAllString(reason, ""))
 		loss := open[key]
 		if loss == nil || loss.Time.Sub(l.Left) > gap {
 			loss = &Loss{Until: l.Left, Role: l.Role, Why: why}
@@ -186,6 +186,10 @@ func (l *Loss) Sentence() string {
 		return who + " aborted " + left + ": " + strings.TrimSuffix(l.Explanation, ".") + "."
 	case !first.Failed():
 		return who + " " + l.Why + " " + left + "."
+	case !first.MachineLost.IsZero():
+		return who + " lost power or the network " + when(first.MachineLost, l.Leavers[0].MachineLost) + "."
+	case first.Paused:
+		return who + " paused " + when(lastSign(first), lastSign(l.Leavers[0])) + "."
 	case first.Cause == hbasemodel.CauseExpired && lastSign(first).Before(first.Left):
 		return who + " fell silent " + when(lastSign(first), lastSign(l.Leavers[0])) + "."
 	case first.Cause == hbasemodel.CauseExpired:

@@ -53,3 +53,24 @@ func TestLossesOfAServerThatKeepsAborting(t *testing.T) {
 		}
 	})
 }
+
+func TestPauseAndPowerCutAreTwoLosses(t *testing.T) {
+	watched(t, func(q *sourcetest.Quorum) { q.Cluster(3, 0) }, func(t *testing.T, l *Lookout, q *sourcetest.Quorum) {
+		from := time.Date(2000, 1, 1, 0, 10, 0, 0, time.UTC)
+		pass(time.Until(from) + time.Minute)
+		for n, d := range []hbasemodel.Departure{{Paused: true}, {MachineLost: from.Add(5 * time.Second)}} {
+			d.Cause, d.Heard = hbasemodel.CauseExpired, from
+			q.Leave(rsPath(sourcetest.Server(n+1)), d)
+		}
+		pass(time.Second)
+		_, summary := incidentSince(t, l, from)
+		for _, want := range []string{
+			"rs0001.dc1.example:16020 paused at 00:10:00.",
+			"rs0002.dc1.example:16020 lost power or the network at 00:10:05.",
+		} {
+			if !strings.Contains(summary, want) {
+				t.Errorf("got\n%s\nwant %q in it", summary, want)
+			}
+		}
+	})
+}

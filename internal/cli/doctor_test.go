@@ -77,7 +77,7 @@ func TestDoctor(t *testing.T) {
 		url := canned(t, watching, lookout.Anomalies{
 			Cluster: "/hbase", Rows: c.found, Examined: noon,
 			Pending: []doctor.Anomaly{{Rule: "T4", Message: "Table orders has been DISABLING for 48 s."}},
-			Ended: []lookout.Ended{{Anomaly: critical, Over: noon.Add(-time.Minute)}},
+			Ended:   []lookout.Ended{{Anomaly: critical, Over: noon.Add(-time.Minute)}},
 			NotExamined: []doctor.NotExamined{
 				{Rule: "M1", Name: "master-deleted", Reason: noDepartures},
 				{Rule: "M5", Name: "old-master", Part: "who came back", Reason: noTraffic},
