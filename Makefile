@@ -140,7 +140,7 @@ FILTER := grep -v --line-buffered -E '^=== (RUN|PAUSE|CONT|NAME)' ; exit $${PIPE
 
 # One seed after the other, the first of them SEED; ROBUST is for how long, and ROUNDS how many where it is empty.
 SEED ?= 1
-ROUNDS ?= 12
+ROUNDS ?= 13
 ROBUST ?=
 ROBUSTFLAGS ?=
 .PHONY: robust robust-machines robust-quorum

@@ -111,7 +111,8 @@ func (s *site) wantExpire(off, healthy *regionServer) {
 	s.order(0, 1, "its port answers", "expire", healthy.host())
 	s.order(0, 1, `no server on "nowhere"`, "expire", "nowhere")
 	s.order(1, 0, znodeOf(off.name), "expire", off.host())
-	await(s.T, "who has ended it", func() bool { return strings.HasPrefix(s.why(2, off), "ended by root@") })
+	const ended = "its machine stopped answering; ended by root@"
+	await(s.T, "who has ended it", func() bool { return strings.HasPrefix(s.why(2, off), ended) })
 	if !s.listed(healthy) || s.listed(off) {
 		s.Errorf("listed: got healthy %t and off %t, want only the healthy one", s.listed(healthy), s.listed(off))
 	}

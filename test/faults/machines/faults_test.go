@@ -35,6 +35,7 @@ var faults = []struct {
 	{"a pause of 80 s", usual, longPause},
 	{"a member runs 1.1.0", withOldMember, oldMember},
 	{"the option is off", withoutOption, bothTimeOut},
+	{"only the master reaches a machine", usual, masterReaches},
 }
 
 const (
@@ -71,7 +72,7 @@ func (r *round) heal(all ...*server) {
 func machineVanishes(r *round) {
 	r.vanish(r.workers[0])
 	r.wantEnded(timeout, r.workers[0])
-	r.wantSaid("--unreachable-timeout", "rs --dead", "incident")
+	r.wantSaid("its machine stopped answering; ended by --unreachable-timeout", "rs --dead", "incident")
 }
 
 func rackVanishes(r *round) {
@@ -119,6 +120,7 @@ func quorumCutOff(r *round) {
 		time.Sleep(r.between(0, 5*time.Second))
 		r.heal(p)
 	}
+	time.Sleep(timeout / 2)
 }
 
 func quorumStalls(r *round) {
@@ -154,7 +156,9 @@ func longPause(r *round) {
 	r.until(80 * time.Second)
 	r.must(r.paused.cmd.Process.Signal(syscall.SIGCONT))
 	r.until(sessionTimeout + 3*time.Second)
-	r.wantNotSaid("is paused", "doctor")
+	if now, _, _ := strings.Cut(r.screen(r.observer, "doctor"), "Resolved"); strings.Contains(now, "is paused") {
+		r.Errorf("after the pause the doctor says %q; want that problem to be resolved", now)
+	}
 }
 
 func oldMember(r *round) {

@@ -15,6 +15,7 @@ import (
 
 	"github.com/go-zookeeper/zk"
 
+	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/test/harness/lab"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
@@ -62,7 +63,8 @@ func serve(ip string, port int, members []string) (*zk.Conn, error) {
 	}()
 	client, _, err := zk.Connect(members, sessionTimeout, peer.Silent, zk.WithHostProvider(&inOrder{hosts: members}))
 	if err == nil {
-		_, err = client.Create(znodeOf(ip, port), nil, zk.FlagEphemeral, zk.WorldACL(zk.PermAll))
+		data := payload.Encode("regionserver", payload.RegionServerInfo{})
+		_, err = client.Create(znodeOf(ip, port), data, zk.FlagEphemeral, zk.WorldACL(zk.PermAll))
 	}
 	return client, err
 }

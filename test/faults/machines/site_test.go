@@ -1,6 +1,7 @@
 package machines
 
 import (
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"io"
@@ -43,11 +44,12 @@ func newSite(t *testing.T, configure func(n int, o *peer.HquorumOptions)) *site 
 		s.hosts = append(s.hosts, s.machine())
 		list = append(list, fmt.Sprintf("n%d=%s:2380", n, s.hosts[n].IP))
 	}
+	secret := []byte(rand.Text() + rand.Text())
 	var starting sync.WaitGroup
 	failed := make([]error, len(s.members))
 	for n, m := range s.hosts {
 		o := peer.HquorumOptions{
-			Enter: m.Enter, Addr: m.IP + ":2181", Dir: t.TempDir(), Secret: []byte("the secret of a quorum in a lab, 0123456789"),
+			Enter: m.Enter, Addr: m.IP + ":2181", Dir: t.TempDir(), Secret: secret,
 			Args: []string{
 				"--name", fmt.Sprint("n", n), "--members", strings.Join(list, ","), "--admin-listen", m.IP + ":8080",
 			},
