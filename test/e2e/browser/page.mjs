@@ -154,7 +154,7 @@ await check('the chart tells what is under the pointer, and a click shows that m
   const lane = await page.locator('#chart [data-lane="Requests/s to hquorum"]').boundingBox();
   await page.mouse.move(lane.x + lane.width * 0.5, lane.y + 10);
   const read = await page.locator('#chart [data-under]').innerText();
-  holds(/20\d\d.*requests\/s: \d+/.test(read), 'it reads ' + read);
+  holds(/20\d\d.*requests\/s to hquorum: \d+/.test(read), 'it reads ' + read);
   const gap = await page.locator('#chart .terms .gap').boundingBox();
   await page.mouse.move(gap.x + gap.width / 2, lane.y + 10);
   await shows(page, 'no data: hquorum was down', 1000, '#chart [data-under]');
