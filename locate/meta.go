@@ -6,10 +6,10 @@ import (
 	"context"
 	"encoding/binary"
 	"fmt"
-	"slices"
 
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/hbaserpc"
+	"github.com/hquorum/hquorum/internal/hbase/lookup"
 )
 
 // The parts of hbase:meta's rows (HConstants).
@@ -61,20 +61,9 @@ type asker struct {
 	server payload.ServerName
 }
 
-// scan asks, and gives rows.
-func (ask asker) scan(ctx context.Context, in *hbaserpc.ScanRequest) (*hbaserpc.ScanResponse, [][]hbaserpc.Cell, error) {
-	var out hbaserpc.ScanResponse
-	block, err := ask.rpc.Call(ctx, ask.server.Address(), hbaserpc.ClientService, "Scan", in, nil, &out)
-	if err != nil {
-		return nil, nil, err
-	}
-	rows, err := out.Rows(&block)
-	return &out, rows, err
-}
-
 // one gives the region of a row.
 func (ask asker) one(ctx context.Context, table payload.TableName, row []byte) (*Region, error) {
-	_, rows, err := ask.scan(ctx, regionBefore(table, row))
+	_, rows, err := lookup.Scan(ctx, ask.rpc, ask.server, regionBefore(table, row))
 	if err != nil {
 		return nil, err
 	}
@@ -102,7 +91,7 @@ func (ask asker) one(ctx context.Context, table payload.TableName, row []byte) (
 func (ask asker) part(ctx context.Context, table payload.TableName, from []byte, most int) ([]*Region, error) {
 	var regions []*Region
 	var broken error
-	err := ask.each(ctx, regionsFrom(table, from, most), func(cells []hbaserpc.Cell) bool {
+	err := lookup.EachRow(ctx, ask.rpc, ask.server, regionsFrom(table, from, most), func(cells []hbaserpc.Cell) bool {
 		r, gone, err := parse(cells)
 		if broken = err; err == nil && !gone && r.Table == table {
 			r.Source = ask.server
@@ -118,28 +107,6 @@ func (ask asker) part(ctx context.Context, table payload.TableName, from []byte,
 	}
 	return regions, nil
 }
-
-// each opens a scanner and shows its rows to visit, until there are no more or visit returns false.
-func (ask asker) each(ctx context.Context, in *hbaserpc.ScanRequest, visit func([]hbaserpc.Cell) bool) error {
-	for {
-		out, rows, err := ask.scan(ctx, in)
-		if err != nil {
-			return err
-		}
-		enough := slices.ContainsFunc(rows, func(cells []hbaserpc.Cell) bool { return !visit(cells) })
-		switch {
-		case isFalse(out.MoreResults), isFalse(out.MoreInRegion), out.ScannerID == nil:
-			return nil
-		case enough:
-			// The server drops a scanner that nobody closes, too, in a minute.
-			_, _, _ = ask.scan(ctx, &hbaserpc.ScanRequest{ScannerID: out.ScannerID, NumberOfRows: new(uint32), CloseScanner: true})
-			return nil
-		}
-		in = &hbaserpc.ScanRequest{ScannerID: out.ScannerID, NumberOfRows: in.NumberOfRows, Heartbeats: true}
-	}
-}
-
-func isFalse(b *bool) bool { return b != nil && !*b }
 
 // parse reads a row of hbase:meta. gone says that the region is one no more: it was
 // split, and its daughters have its rows.

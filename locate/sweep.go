@@ -5,7 +5,14 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/hbaserpc"
+	"github.com/hquorum/hquorum/internal/hbase/lookup"
 )
+
+// parsedColumns are the columns that parse reads.
+var parsedColumns = []hbaserpc.Column{{
+	Family:     []byte(catalog),
+	Qualifiers: [][]byte{[]byte("regioninfo"), []byte("server"), []byte("serverstartcode"), []byte("state")},
+}}
 
 // Sweep reads the regions of all tables from the server of hbase:meta, in the order of their names. It begins at the
 // name from, or at the first row if from is empty, and stops after most rows. next is the name at which to continue, or
@@ -17,11 +24,11 @@ func Sweep(
 	in := &hbaserpc.ScanRequest{
 		Region: &hbaserpc.MetaRegion, NumberOfRows: &atOnce, Heartbeats: true,
 		Scan: &hbaserpc.Scan{
-			Columns: catalogOnly, StartRow: from, Caching: atOnce, MaxResultSize: bytesAtOnce, MaxVersions: 1,
+			Columns: parsedColumns, StartRow: from, Caching: atOnce, MaxResultSize: bytesAtOnce, MaxVersions: 1,
 			BypassCache: true,
 		},
 	}
-	err = asker{rpc, server}.each(ctx, in, func(cells []hbaserpc.Cell) bool {
+	err = lookup.EachRow(ctx, rpc, server, in, func(cells []hbaserpc.Cell) bool {
 		if read++; read > most && len(cells) > 0 {
 			next = append([]byte{}, cells[0].Row...)
 			return false

@@ -4,11 +4,15 @@ import (
 	"context"
 	"errors"
 	"net"
+	"strings"
 	"sync"
+
+	"google.golang.org/protobuf/proto"
 
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/hbaserpc"
 	"github.com/hquorum/hquorum/internal/hbase/lookup"
+	"github.com/hquorum/hquorum/internal/hbase/pb"
 )
 
 // caller calls the servers of one cluster. Clusters share neither connections nor routes, because one that a client has
@@ -51,4 +55,29 @@ func (c *caller) routeTo(name string) route {
 func (c *caller) callMaster(ctx context.Context, at payload.ServerName, method string, in, out hbaserpc.Message) error {
 	_, err := c.rpc.Call(ctx, at.Address(), hbaserpc.MasterService, method, in, nil, out)
 	return err
+}
+
+func (c *caller) callServer(ctx context.Context, at payload.ServerName, method string, in, out hbaserpc.Message) error {
+	_, err := c.rpc.Call(ctx, at.Address(), hbaserpc.ClientService, method, in, nil, out)
+	return err
+}
+
+// generated makes a message of package pb an hbaserpc.Message.
+type generated struct{ proto.Message }
+
+// Append implements hbaserpc.Message.
+func (m generated) Append(dst []byte) []byte {
+	dst, _ = proto.MarshalOptions{AllowPartial: true}.MarshalAppend(dst, m.Message) // only required fields can fail
+	return dst
+}
+
+// Decode implements hbaserpc.Message.
+func (m generated) Decode(b []byte) error {
+	return proto.UnmarshalOptions{DiscardUnknown: true}.Unmarshal(b, m.Message)
+}
+
+func serverName(p *pb.ServerName) payload.ServerName {
+	return payload.ServerName{
+		Host: strings.ToLower(p.GetHostName()), Port: uint16(p.GetPort()), StartCode: int64(p.GetStartCode()),
+	}
 }

@@ -2,8 +2,6 @@ package probe
 
 import (
 	"cmp"
-	"fmt"
-	"maps"
 	"net/netip"
 	"slices"
 	"strings"
@@ -24,11 +22,10 @@ type cluster struct {
 	refusal     *failure
 
 	master *hbasemodel.MasterProbe
-	// known holds the servers that the master counts as live or dead. It is nil if the master has not listed them.
-	known map[payload.ServerName]bool
-	// restarted are the addresses at which a server had started shortly before the master answered.
-	restarted map[string]bool
-	sweep     sweep
+	// masterListsServers means that the master's last answer had live region servers.
+	masterListsServers bool
+	census             census
+	writes             writes
 	// changed means that probes is out of date.
 	changed bool
 
@@ -56,6 +53,14 @@ type target struct {
 	refused time.Time
 	// denied holds the methods that the master does not allow hquorum to call. Only the goroutine of a visit uses it.
 	denied map[string]bool
+}
+
+// answers reports whether the last visit to the server has succeeded.
+func (t *target) answers() bool { return t.answered && t.failure == nil }
+
+// masterAnswers reports whether c.master is the answer of the active master, and that master still answers.
+func (c *cluster) masterAnswers() bool {
+	return c.active != nil && c.active.answers() && c.master != nil && c.master.Epoch == c.active.epoch
 }
 
 // findServers updates a cluster's targets from the Model. It ignores znodes without a session, which no process owns.
@@ -116,7 +121,7 @@ func compareNames(a, b payload.ServerName) int {
 
 func (p *Prober) forget(c *cluster, t *target) {
 	delete(c.targets, t.name)
-	c.changed = c.changed || t.failure != nil
+	c.changed, c.census.doubtful = c.changed || t.failure != nil, true
 	for name := range c.targets {
 		if name.SameAddress(t.name) { // a later process at that address uses the connection
 			return
@@ -161,9 +166,9 @@ func (c *cluster) compile() {
 	if !c.changed {
 		return
 	}
-	p := &hbasemodel.Probes{Master: c.master, Unread: c.sweep.unread}
-	if len(c.sweep.strays) >= maxStrays {
-		p.Unread = fmt.Sprintf("only the first %d regions on dead servers are counted", maxStrays)
+	p := &hbasemodel.Probes{
+		Master: c.master, Census: c.census.result, Strays: c.census.strays, Unread: c.census.unread,
+		Hung: c.writes.hung, HungUnknown: c.writes.unknown,
 	}
 	for _, t := range c.targets {
 		if t.failure != nil {
@@ -171,8 +176,5 @@ func (c *cluster) compile() {
 		}
 	}
 	slices.SortFunc(p.Failures, func(a, b hbasemodel.ProbeFailure) int { return compareNames(a.Server, b.Server) })
-	for _, encoded := range slices.Sorted(maps.Keys(c.sweep.strays)) {
-		p.Strays = append(p.Strays, c.sweep.strays[encoded].Region)
-	}
 	c.probes, c.changed = p, false
 }

@@ -1,10 +1,11 @@
 // Package probe calls the servers of HBase clusters, and stores their answers in an hbasemodel.Model. The calls find
 // problems that znodes do not show: a master that is not ready, a server that does not answer, regions that are stuck.
-// A visit is one round of calls to one server.
+// A visit is one round of calls to one server. A survey reads the state of all regions, or of all writes in progress.
 //
 // Run visits the servers periodically. It promises that
 //   - it only reads;
 //   - a server is visited at most once in 30 s, by one member on behalf of the whole quorum;
+//   - a survey is repeated at most once in 8 s, and covers at most 2,000 regions a second on average;
 //   - every call has a deadline, and the number of concurrent visits is bounded;
 //   - it connects only where package reach allows it, and logs in only where lookup.Trust does;
 //   - after a server has refused a login, it does not try again for an hour. If that server is the master, it does not

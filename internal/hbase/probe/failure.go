@@ -7,6 +7,7 @@ import (
 	"net"
 	"net/netip"
 	"os"
+	"strings"
 	"syscall"
 	"time"
 
@@ -109,6 +110,8 @@ func (p *Prober) failureOf(err error, answered bool) *failure {
 		return silent("rejects calls, because its call queue is full")
 	case hbaserpc.HasClass(err, hbaserpc.ServerAborted):
 		return silent("has aborted and does not exit")
+	case hbaserpc.HasClass(err, hbaserpc.ServerStopped) && strings.Contains(err.Error(), "File system not available"):
+		return silent("rejects calls, because it has lost its file system")
 	case err == nil, errors.Is(err, hbaserpc.ErrRemote):
 		return nil
 	case errors.Is(err, context.DeadlineExceeded), errors.Is(err, os.ErrDeadlineExceeded):

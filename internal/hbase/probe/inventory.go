@@ -3,7 +3,6 @@ package probe
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"reflect"
 	"slices"
 	"strings"
@@ -17,14 +16,13 @@ import (
 // inventory asks the master for what its version keeps outside the quorum. It returns before, which may be nil, if
 // nothing has changed or the master stops answering.
 func (i *interview) inventory(ctx context.Context, version string, before *hbasemodel.Inventory) *hbasemodel.Inventory {
-	var major, minor int
-	_, _ = fmt.Sscanf(version, "%d.%d", &major, &minor) // an unreadable version counts as an old one
+	version3 := isAtLeast(version, 3, 0)
 	now := &hbasemodel.Inventory{}
-	if major >= 3 || major == 2 && minor >= 6 {
+	if isAtLeast(version, 2, 6) {
 		now.Switches = i.switches(ctx)
-		now.Peers, now.Queues = i.replication(ctx, major >= 3)
+		now.Peers, now.Queues = i.replication(ctx, version3)
 	}
-	if major >= 3 {
+	if version3 {
 		now.Tables = i.tables(ctx, cmp.Or(before, now).Tables)
 		now.Namespaces = i.namespaces(ctx)
 	}

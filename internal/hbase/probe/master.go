@@ -3,6 +3,7 @@ package probe
 import (
 	"context"
 	"errors"
+	"fmt"
 	"math"
 	"slices"
 	"strings"
@@ -11,7 +12,6 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/hbaserpc"
-	"github.com/hquorum/hquorum/locate"
 )
 
 const (
@@ -55,12 +55,15 @@ func (p *Prober) masterVisit(c *cluster, t *target) visit {
 			return nil, err
 		}
 		status := i.status(ctx, m)
+		if status != nil {
+			m.Version, m.Procedures = status.Version, i.procedures(ctx)
+		}
 		if status != nil && err == nil {
 			inventory = i.inventory(ctx, status.Version, inventory)
 		}
 		return func() {
 			c.inventory = inventory
-			p.recordMaster(c, m, status)
+			c.recordMaster(m, status)
 		}, nil
 	}
 }
@@ -97,7 +100,7 @@ func (i *interview) status(ctx context.Context, m *hbasemodel.MasterProbe) *hbas
 			m.Readiness.AfterMs, m.Readiness.AtMost = max(age.Milliseconds(), 1), true
 		}
 	}
-	listed := i.liveServers()
+	listed := i.liveServers(i.parent)
 	var out hbaserpc.GetClusterStatusResponse
 	if i.callMaster(ctx, i.name, "GetClusterStatus", in, &out) != nil {
 		return nil
@@ -152,9 +155,9 @@ func (i *interview) transitions(now time.Time, reported []hbaserpc.Transition) (
 }
 
 // liveServers returns the creation time of each region server's znode.
-func (i *interview) liveServers() map[payload.ServerName]time.Time {
+func (p *Prober) liveServers(parent string) map[payload.ServerName]time.Time {
 	since := map[payload.ServerName]time.Time{}
-	if servers, err := i.o.Model.RegionServers(i.parent); err == nil {
+	if servers, err := p.o.Model.RegionServers(parent); err == nil {
 		for _, r := range servers.Rows {
 			since[r.Server] = r.Since
 		}
@@ -192,41 +195,34 @@ func (i *interview) compare(
 }
 
 // recordMaster records the answer of the active master. status may be nil.
-func (p *Prober) recordMaster(c *cluster, m *hbasemodel.MasterProbe, status *hbaserpc.ClusterStatus) {
-	c.master, c.known, c.changed = m, nil, true
-	if status == nil {
-		return
+func (c *cluster) recordMaster(m *hbasemodel.MasterProbe, status *hbaserpc.ClusterStatus) {
+	if !sameStage(c.master, m) {
+		c.census.masterChanged()
 	}
-	c.known, c.restarted = map[payload.ServerName]bool{}, map[string]bool{}
-	for _, s := range slices.Concat(status.Servers, status.Dead) {
-		c.known[s] = true
-	}
-	for name, t := range c.targets {
-		if m.At.Sub(t.since) < recoveryTimeout {
-			c.restarted[name.Address()] = true
-		}
-	}
-	for encoded, r := range c.sweep.strays {
-		if r.Table == locate.MetaTable.String() || !c.isStray(r.Region) {
-			delete(c.sweep.strays, encoded)
-		}
-	}
-	if meta := p.meta(c); meta != nil && !meta.ServerLives {
-		c.check(hbasemodel.Region{
-			Table: locate.MetaTable.String(), Encoded: hbaserpc.MetaInfo.Encoded(), State: meta.State.String(),
-			Server: meta.Server,
-		})
-	}
+	c.master, c.masterListsServers, c.changed = m, status != nil && len(status.Servers) > 0, true
+}
+
+// sameStage reports whether two answers are from the same master, and agree on whether it is ready.
+func sameStage(a, b *hbasemodel.MasterProbe) bool {
+	return a != nil && b != nil && a.Epoch == b.Epoch && a.Readiness.State == b.Readiness.State
+}
+
+// isAtLeast compares a version of HBase with a release. An unreadable version counts as an old one.
+func isAtLeast(version string, major, minor int) bool {
+	var a, b int
+	_, _ = fmt.Sscanf(version, "%d.%d", &a, &b)
+	return a > major || a == major && b >= minor
 }
 
 // ask calls a method that the master may deny, and reports whether it succeeded. It never repeats a denied call,
-// because each denial appears in the master's audit log.
+// because each denial appears in the master's audit log. HBase wraps the exception for an unknown method.
 func (i *interview) ask(ctx context.Context, method string, in, out hbaserpc.Message) bool {
 	if i.denied[method] || i.lost {
 		return false
 	}
 	err := i.callMaster(ctx, i.name, method, in, out)
-	i.denied[method] = hbaserpc.HasClass(err, hbaserpc.AccessDenied, hbaserpc.UnsupportedMethod)
+	i.denied[method] = hbaserpc.HasClass(err, hbaserpc.AccessDenied, hbaserpc.UnsupportedMethod) ||
+		hbaserpc.HasClass(err, hbaserpc.DoNotRetry) && strings.Contains(err.Error(), string(hbaserpc.UnsupportedMethod))
 	i.lost = err != nil && !errors.Is(err, hbaserpc.ErrRemote)
 	return err == nil
 }

@@ -23,6 +23,8 @@ const (
 	// firstVisitDelay is how long a new server is left alone. A master's second visit then comes just after the time
 	// that the doctor allows for its initialization.
 	firstVisitDelay = 16 * time.Second
+	// recheckDelay is the shortest time between two readings of a survey.
+	recheckDelay = 8 * time.Second
 	// loginRetryDelay is the pause after a server has refused a login.
 	loginRetryDelay = time.Hour
 	// tickInterval is how often Run checks which servers are due.
@@ -38,8 +40,6 @@ type pace struct {
 	deadline time.Duration
 	// settle is how long a failure waits to be reported. A server that stops or crashes loses its znode meanwhile.
 	settle time.Duration
-	// rows is how many rows of hbase:meta a visit reads.
-	rows int
 }
 
 // Options of a Prober. Model is required.
@@ -123,7 +123,7 @@ func (p *Prober) begin(ctx context.Context, at pace) (context.Context, func()) {
 // Run visits all servers periodically, until ctx ends.
 func (p *Prober) Run(ctx context.Context, q Quorum) {
 	p.quorum = &q
-	ctx, end := p.begin(ctx, pace{deadline: 10 * time.Second, settle: 6 * time.Second, rows: 5_000})
+	ctx, end := p.begin(ctx, pace{deadline: 10 * time.Second, settle: 6 * time.Second})
 	defer end()
 	ticker := time.NewTicker(tickInterval)
 	defer ticker.Stop()
@@ -160,46 +160,51 @@ func (p *Prober) step(ctx context.Context, now time.Time, members *sharing) {
 			}
 			return due
 		})
+		p.surveyDue(ctx, c, func(s *survey) bool {
+			age := now.Sub(s.began)
+			return age >= c.surveyInterval(visitInterval) || s.doubtful && age >= c.surveyInterval(recheckDelay)
+		})
 		c.compile()
 	}
 	members.post(ctx, p, now)
 }
 
+const noTimeLeft = "there was no time left; raise --timeout"
+
 // Wanted reports whether Once should visit a server. active is true for the active master.
 type Wanted func(server payload.ServerName, active bool) bool
 
-// Once visits the servers that are wanted, and returns when they have answered or timeout has passed.
+// Once visits the servers that are wanted, and returns when they have answered or timeout has passed. If all
+// servers of a cluster are wanted, it also checks the regions and the writes.
 func (p *Prober) Once(ctx context.Context, timeout time.Duration, wanted Wanted) {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	deadline := min(4*time.Second, timeout*2/5) // for the master, and then for the others
-	ctx, end := p.begin(ctx, pace{deadline: deadline, settle: deadline / 8, rows: 50_000})
+	ctx, end := p.begin(ctx, pace{deadline: deadline, settle: deadline / 8})
 	defer end()
 	p.findClusters()
+	var surveyed []*cluster
 	for _, c := range p.clusters {
 		p.findServers(c)
+		all := len(c.targets)
 		maps.DeleteFunc(c.targets, func(s payload.ServerName, t *target) bool { return !wanted(s, t == c.active) })
 		if c.active != nil && c.targets[c.active.name] == nil {
 			c.active = nil
 		}
+		if len(c.targets) == all {
+			surveyed = append(surveyed, c)
+		}
 	}
-	for ctx.Err() == nil {
+	for more := true; more; more = p.awaitResult(ctx) {
 		for _, c := range p.clusters {
 			p.visitDue(ctx, c, func(t *target) bool { return t.visited.IsZero() })
 		}
-		if p.underWay == 0 {
-			break
-		}
-		select {
-		case record := <-p.results:
-			record()
-		case <-ctx.Done():
-		}
 	}
+	p.surveyOnce(ctx, surveyed)
 	for _, c := range p.clusters {
 		for _, t := range c.targets {
 			if t.visited.IsZero() {
-				c.setFailure(t, skipped("there was no time left; raise --timeout"), time.Now())
+				c.setFailure(t, skipped(noTimeLeft), time.Now())
 			}
 		}
 		c.compile()
@@ -233,7 +238,7 @@ func (p *Prober) findClusters() {
 }
 
 // visitDue starts the visits that are due. The other servers wait for the first visit to the active master, which shows
-// whether hquorum may log in, and what to look for in hbase:meta.
+// whether hquorum may log in.
 func (p *Prober) visitDue(ctx context.Context, c *cluster, due func(*target) bool) {
 	if t := c.active; t != nil && !t.busy && due(t) {
 		p.launch(ctx, c, t, p.masters, p.masterVisit(c, t))
@@ -275,19 +280,37 @@ func (p *Prober) launch(ctx context.Context, c *cluster, t *target, turns chan s
 		if <-turns; f != nil && f.kind != hbasemodel.FailureSkipped {
 			_ = pause.For(ctx, time.Until(began.Add(p.settle))) // ctx is checked below
 		}
-		if ctx.Err() != nil { // the failure may be due to the cancellation
-			return
-		}
-		select {
-		case p.results <- func() { p.finish(c, t, began, f, record) }:
-		case <-ctx.Done():
-		}
+		p.deliver(ctx, func() { p.finish(c, t, began, f, record) })
 	})
+}
+
+// deliver passes a result to the Prober's goroutine. It drops it if ctx has ended, which may have caused a failure.
+func (p *Prober) deliver(ctx context.Context, record func()) {
+	if ctx.Err() != nil {
+		return
+	}
+	select {
+	case p.results <- func() { p.underWay--; record() }:
+	case <-ctx.Done():
+	}
+}
+
+// awaitResult records the next result. It returns false if nothing is under way, or if ctx ends.
+func (p *Prober) awaitResult(ctx context.Context) bool {
+	if p.underWay == 0 {
+		return false
+	}
+	select {
+	case record := <-p.results:
+		record()
+		return true
+	case <-ctx.Done():
+		return false
+	}
 }
 
 // finish records a visit, unless its server has left or another member has taken over.
 func (p *Prober) finish(c *cluster, t *target, began time.Time, f *failure, record func()) {
-	p.underWay--
 	t.busy, t.visited = false, began
 	if c.targets[t.name] != t {
 		return

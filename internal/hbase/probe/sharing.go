@@ -115,13 +115,13 @@ func (s *sharing) lead(p *Prober, now time.Time) {
 		s.mayVisit = now.Add(claimDelay)
 	}
 	for _, c := range p.clusters {
-		if c.changed, c.known = true, nil; c.probes == nil {
+		if c.changed = true; c.probes == nil {
 			continue
 		}
-		c.master, c.sweep = c.probes.Master, sweep{strays: map[string]stray{}}
-		for _, r := range c.probes.Strays {
-			c.sweep.strays[r.Encoded] = stray{Region: r, pass: -1}
-		}
+		last := c.probes
+		c.master = last.Master
+		c.census = census{survey: c.census.survey, result: last.Census, strays: last.Strays, unread: last.Unread}
+		c.writes = writes{survey: c.writes.survey, hung: last.Hung, unknown: last.HungUnknown}
 	}
 }
 

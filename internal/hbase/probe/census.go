@@ -1,0 +1,194 @@
+package probe
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/hbasemodel/payload"
+)
+
+// These bound what the members share. The counts are always complete.
+const maxGroups, maxNames, maxStrays = 2_000, 10, 10_000
+
+// census is the survey of the regions.
+type census struct {
+	survey
+	rows     int // of hbase:meta, at the last complete reading
+	suspects map[regionKey]suspect
+
+	// The results are immutable.
+	result *hbasemodel.Census
+	strays []hbasemodel.Region
+	unread string
+}
+
+// regionKey identifies a region by its encoded name, or a hole by its rows.
+type regionKey struct{ table, name string }
+
+// suspect is a region that one reading has found unavailable.
+type suspect struct {
+	fault  hbasemodel.RegionFault
+	server payload.ServerName
+	since  time.Time
+}
+
+// censusReading returns the next reading of the regions, or nil if there cannot be one yet.
+func (p *Prober) censusReading(c *cluster) reading {
+	meta := p.meta(c)
+	if meta == nil {
+		return nil
+	}
+	r := &roll{Prober: p, caller: c.caller, parent: c.parent, meta: meta, callable: map[payload.ServerName]bool{}}
+	if t := c.targets[meta.Server]; t != nil && t.visited.IsZero() {
+		return nil
+	} else if t != nil && t.failure != nil && t.failure.Kind != hbasemodel.FailureSilent {
+		r.unread = "the server of hbase:meta cannot be called: " + t.failure.Detail
+	}
+	for name, t := range c.targets {
+		r.callable[name] = t.answers()
+	}
+	// A master lists region servers only after it has loaded its procedures, and scheduled those for dead servers.
+	master := c.master
+	ask := len(c.census.suspects) > 0 && c.masterAnswers() && master.Procedures != nil && c.masterListsServers
+	return func(ctx context.Context) func() {
+		var work *workload
+		if ask {
+			work = r.workload(ctx, master)
+		}
+		r.read(ctx)
+		return func() {
+			if !sameStage(master, c.master) {
+				work = nil
+			}
+			c.recordCensus(r, work)
+		}
+	}
+}
+
+// meta returns the location of hbase:meta. It returns nil if there is none, or if the quorum does not list the servers.
+func (p *Prober) meta(c *cluster) *hbasemodel.MetaLocation {
+	locations, err := p.o.Model.MetaLocations(c.parent)
+	if err != nil || len(c.targets) == 0 {
+		return nil
+	}
+	for _, m := range locations.Rows {
+		if m.Replica == 0 && m.Origin.Err == nil && !m.Origin.Hidden {
+			return m
+		}
+	}
+	return nil
+}
+
+// recordCensus compares a reading with the one before. work is what the master did between the two, or nil.
+func (c *cluster) recordCensus(r *roll, work *workload) {
+	s := &c.census
+	s.rows = cmp.Or(r.rows, s.rows)
+	result := &hbasemodel.Census{At: s.began, Expires: time.Now().Add(c.surveyInterval(visitInterval) + visitInterval)}
+	var confirmed []regionKey
+	for key, now := range r.suspects {
+		was, twice := s.suspects[key]
+		if now.since = s.began; twice {
+			now.since, confirmed = was.since, append(confirmed, key)
+		} else if since := s.reportedSince(key.table, now.fault); !since.IsZero() {
+			now.since, confirmed = since, append(confirmed, key)
+		}
+		r.suspects[key] = now
+		s.doubtful = s.doubtful || s.began.Sub(now.since) < 2*visitInterval
+	}
+	slices.SortFunc(confirmed, func(a, b regionKey) int {
+		return cmp.Or(r.suspects[a].since.Compare(r.suspects[b].since), cmp.Compare(a.table, b.table),
+			cmp.Compare(a.name, b.name))
+	})
+	if r.unread == "" {
+		result.Counts, result.Servers = r.count(confirmed)
+	}
+	result.Unavailable, s.strays = group(confirmed, r.suspects, func(key regionKey) bool {
+		return s.suspects[key] == r.suspects[key] && work.abandons(key)
+	})
+	s.result, s.suspects, s.unread, c.changed = result, r.suspects, r.unread, true
+}
+
+// reportedSince returns since when the member that led before this one has reported a fault of a table, or zero.
+func (s *census) reportedSince(table string, fault hbasemodel.RegionFault) time.Time {
+	if s.suspects == nil && s.result != nil {
+		for _, g := range s.result.Unavailable {
+			if g.Table == table && g.Fault == fault {
+				return g.Since
+			}
+		}
+	}
+	return time.Time{}
+}
+
+// group sums up regions, which are sorted by age.
+func group(
+	keys []regionKey, suspects map[regionKey]suspect, abandoned func(regionKey) bool,
+) (groups []hbasemodel.RegionGroup, strays []hbasemodel.Region) {
+	type kind struct {
+		table     string
+		fault     hbasemodel.RegionFault
+		abandoned bool
+	}
+	index := map[kind]int{}
+	for _, key := range keys {
+		s := suspects[key]
+		k := kind{key.table, s.fault, abandoned(key)}
+		if _, known := index[k]; !known {
+			index[k] = len(groups)
+			groups = append(groups, hbasemodel.RegionGroup{
+				Table: k.table, Fault: k.fault, Abandoned: k.abandoned, Server: s.server, Since: s.since,
+			})
+		}
+		g := &groups[index[k]]
+		if g.Count++; g.Count <= maxNames {
+			g.Names = append(g.Names, key.name)
+		}
+		if k.abandoned && k.fault == hbasemodel.RegionOnDeadServer && len(strays) < maxStrays {
+			strays = append(strays, hbasemodel.Region{
+				Table: key.table, Encoded: key.name, State: payload.RegionOpen.String(), Server: s.server,
+			})
+		}
+	}
+	return groups[:min(len(groups), maxGroups)], strays
+}
+
+// masterChanged withdraws the claim that regions are abandoned, which rested on the answer of another master.
+func (s *census) masterChanged() {
+	if s.result == nil {
+		return
+	}
+	result := *s.result
+	result.Unavailable = slices.Clone(result.Unavailable)
+	for i := range result.Unavailable {
+		result.Unavailable[i].Abandoned = false
+	}
+	s.result, s.strays, s.doubtful = &result, nil, true
+}
+
+// count returns the regions by state, and the open ones by server. confirmed are the suspects that were seen twice.
+func (r *roll) count(confirmed []regionKey) (n hbasemodel.RegionCounts, servers map[string]int) {
+	servers = make(map[string]int, len(r.open))
+	for server, regions := range r.open {
+		n.Open += len(regions)
+		servers[server.String()] = len(regions)
+	}
+	maps.DeleteFunc(servers, func(_ string, n int) bool { return n == 0 })
+	n.InTransition = len(r.suspects) - len(confirmed)
+	for _, key := range confirmed {
+		switch r.suspects[key].fault {
+		case hbasemodel.RegionInTransition:
+			n.InTransition++
+		case hbasemodel.RegionMissing:
+			n.Missing++
+		case hbasemodel.RegionOverlapping:
+			n.Overlapping++
+		default:
+			n.Offline++
+		}
+	}
+	return n, servers
+}

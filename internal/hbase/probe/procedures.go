@@ -1,0 +1,155 @@
+package probe
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+	"time"
+
+	"google.golang.org/protobuf/encoding/protowire"
+
+	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/hbasemodel/payload"
+	"github.com/hquorum/hquorum/hbaserpc"
+	"github.com/hquorum/hquorum/internal/hbase/pb"
+)
+
+// maxProcedures bounds the procedures that are kept.
+const maxProcedures = 100
+
+// unfinishedStates names the values of ProcedureState. A failed procedure still has to be rolled back.
+var unfinishedStates = map[int32]string{
+	1: "INITIALIZING", 2: "RUNNABLE", 3: "WAITING", 4: "WAITING_TIMEOUT", 7: "FAILED",
+}
+
+// fieldPath leads to a field of a nested message. An empty path leads to the message itself, and nil to nothing.
+type fieldPath []protowire.Number
+
+// subjects says where the messages of MasterProcedure.proto name what a procedure works on.
+var subjects = map[string]struct{ table, region, server, wal fieldPath }{
+	"RegionInfo":                         {region: fieldPath{}},
+	"RegionRemoteProcedureBaseStateData": {region: fieldPath{1}, server: fieldPath{2}},
+	"ServerCrashStateData":               {server: fieldPath{1}},
+	"SplitWALData":                       {wal: fieldPath{1}},
+	"SplitWALRemoteData":                 {wal: fieldPath{1}},
+	"CreateTableStateData":               {table: fieldPath{2, 1}},
+	"ModifyTableStateData":               {table: fieldPath{3, 1}},
+	"CloneSnapshotStateData":             {table: fieldPath{3, 1}},
+	"RestoreSnapshotStateData":           {table: fieldPath{3, 1}},
+	"TruncateTableStateData":             {table: fieldPath{4, 1}},
+	"DeleteTableStateData":               {table: fieldPath{2}},
+	"EnableTableStateData":               {table: fieldPath{2}},
+	"DisableTableStateData":              {table: fieldPath{2}},
+	"ReopenTableRegionsStateData":        {table: fieldPath{1}},
+	"MergeTableRegionsStateData":         {table: fieldPath{2, 2}},
+}
+
+// in returns the first such field of a message, or nil.
+func (path fieldPath) in(message []byte) []byte {
+	if path == nil {
+		return nil
+	}
+	for len(path) > 0 {
+		number, kind, size := protowire.ConsumeField(message)
+		switch {
+		case size < 0:
+			return nil
+		case number == path[0] && kind == protowire.BytesType:
+			message, _ = protowire.ConsumeBytes(message[protowire.SizeTag(number):])
+			path = path[1:]
+		default:
+			message = message[size:]
+		}
+	}
+	return message
+}
+
+// lastPart returns what follows the last separator in a name, cut to a length that fits on a screen.
+func lastPart(name string, separator byte) string {
+	name = name[strings.LastIndexByte(name, separator)+1:]
+	return strings.Clone(name[:min(len(name), 200)])
+}
+
+func describe(p *pb.ListedProcedure) hbasemodel.MasterProcedure {
+	row := hbasemodel.MasterProcedure{
+		ID: p.GetProcId(), Class: lastPart(p.GetClassName(), '.'), State: unfinishedStates[p.GetState()],
+		Since: time.UnixMilli(min(max(int64(p.GetSubmittedTime()), 0), time.Now().UnixMilli())),
+	}
+	for _, data := range p.StateMessage {
+		at := subjects[lastPart(data.GetTypeUrl(), '.')]
+		if t := new(pb.TableName); at.table != nil && (generated{t}).Decode(at.table.in(data.Value)) == nil {
+			row.Table = payload.TableName{Namespace: string(t.Namespace), Qualifier: string(t.Qualifier)}.String()
+		}
+		if r := new(hbaserpc.RegionInfo); at.region != nil && r.Decode(at.region.in(data.Value)) == nil {
+			row.Table, row.Region = r.Table.String(), r.Encoded()
+		}
+		if s := new(pb.ServerName); at.server != nil && (generated{s}).Decode(at.server.in(data.Value)) == nil {
+			row.Server = serverName(s)
+		}
+		row.WAL = cmp.Or(row.WAL, lastPart(string(at.wal.in(data.Value)), '/'))
+	}
+	return row
+}
+
+// unfinished returns the unfinished procedures that have no parent, the oldest first.
+func unfinished(listed *pb.GetProceduresResponse) (roots []hbasemodel.MasterProcedure) {
+	all := slices.DeleteFunc(slices.Clone(listed.Procedure), func(p *pb.ListedProcedure) bool {
+		return unfinishedStates[p.GetState()] == ""
+	})
+	slices.SortFunc(all, func(a, b *pb.ListedProcedure) int { return cmp.Compare(b.GetProcId(), a.GetProcId()) })
+	awaited := map[uint64]*pb.ListedProcedure{} // by the ID of the parent
+	for _, p := range all {                     // children come before their parents
+		leaf := awaited[p.GetProcId()]
+		if p.ParentId != nil {
+			awaited[p.GetParentId()] = cmp.Or(leaf, p)
+			continue
+		}
+		row := describe(p)
+		if leaf != nil {
+			row.WaitsFor = new(describe(leaf))
+		}
+		roots = append(roots, row)
+	}
+	slices.Reverse(roots)
+	return roots
+}
+
+// procedures returns the master's procedures, or nil if it does not list them.
+func (i *interview) procedures(ctx context.Context) *hbasemodel.MasterProcedures {
+	var out pb.GetProceduresResponse
+	if !i.ask(ctx, "GetProcedures", &hbaserpc.Empty{}, generated{&out}) {
+		return nil
+	}
+	roots := unfinished(&out)
+	return &hbasemodel.MasterProcedures{Count: len(roots), Rows: slices.Clone(roots[:min(len(roots), maxProcedures)])}
+}
+
+// workload is what a master works on.
+type workload struct {
+	ready bool
+	// tables has the tables of its procedures. It has "" if a procedure may affect any table.
+	tables map[string]bool
+}
+
+// workload asks a master what it works on. It returns nil if the master does not say.
+func (r *roll) workload(ctx context.Context, m *hbasemodel.MasterProbe) *workload {
+	ctx, cancel := context.WithTimeout(ctx, r.deadline/2)
+	defer cancel()
+	var out pb.GetProceduresResponse
+	if r.callMaster(ctx, m.Server, "GetProcedures", &hbaserpc.Empty{}, generated{&out}) != nil {
+		return nil
+	}
+	w := &workload{ready: m.Readiness.State == hbasemodel.MasterReady, tables: map[string]bool{}}
+	for _, p := range unfinished(&out) {
+		w.tables[p.Table] = true
+	}
+	return w
+}
+
+// abandons reports whether the master does nothing for a region. A master that is not ready gets to most regions
+// later. w may be nil.
+func (w *workload) abandons(key regionKey) bool {
+	return w != nil && !w.tables[""] && !w.tables[key.table] &&
+		(w.ready || key == metaKey || key.table == "hbase:namespace")
+}

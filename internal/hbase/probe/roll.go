@@ -1,0 +1,218 @@
+package probe
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/hbasemodel/payload"
+	"github.com/hquorum/hquorum/hbaserpc"
+	"github.com/hquorum/hquorum/internal/hbase/lookup"
+	"github.com/hquorum/hquorum/internal/hbase/pb"
+	"github.com/hquorum/hquorum/locate"
+)
+
+// maxMetaRows and maxMetaTime bound one reading of hbase:meta.
+const maxMetaRows, maxMetaTime = 1_000_000, 2 * time.Minute
+
+var metaKey = regionKey{locate.MetaTable.String(), hbaserpc.MetaInfo.Encoded()}
+
+// roll is one reading of all regions.
+type roll struct {
+	*Prober
+	*caller
+	parent   string
+	meta     *hbasemodel.MetaLocation
+	callable map[payload.ServerName]bool
+
+	// unread says why hbase:meta could not be read.
+	unread   string
+	rows     int
+	open     map[payload.ServerName][]regionKey
+	suspects map[regionKey]suspect
+}
+
+// read sorts all regions into open ones and suspects.
+func (r *roll) read(ctx context.Context) {
+	r.open, r.suspects = map[payload.ServerName][]regionKey{}, map[regionKey]suspect{}
+	r.place(metaKey, r.meta.State.String(), r.meta.Server, r.meta.ServerLives)
+	if len(r.suspects) > 0 {
+		r.unread = "hbase:meta is not open"
+	}
+	if r.unread != "" {
+		return
+	}
+	tables := r.readMeta(ctx)
+	live := r.liveServers(r.parent)
+	for table, regions := range tables {
+		r.checkChain(table, regions)
+		for _, region := range regions {
+			_, lives := live[region.Server]
+			r.place(regionKey{table, region.Encoded}, region.State, region.Server, lives)
+		}
+	}
+	if r.unread == "" {
+		r.callServers(ctx)
+	}
+}
+
+// readMeta returns the regions of the enabled tables, each in the order of their rows. If it fails, it sets r.unread.
+func (r *roll) readMeta(ctx context.Context) map[string][]*locate.Region {
+	ctx, cancel := context.WithTimeout(ctx, maxMetaTime)
+	defer cancel()
+	regions, more, err := locate.Sweep(ctx, r.rpc, r.meta.Server, nil, maxMetaRows)
+	var enabled map[string]bool
+	if err == nil {
+		enabled, err = r.tableStates(ctx)
+	}
+	switch {
+	case more != nil, ctx.Err() != nil:
+		r.unread, r.rows = "hbase:meta is too large to be read", maxMetaRows
+	case hbaserpc.HasClass(err, hbaserpc.NoSuchFamily):
+		r.unread = "this needs HBase 2 or later"
+	case err != nil:
+		r.unread = fmt.Sprintf("hbase:meta cannot be read: %.200s", err)
+		if f := r.failureOf(err, true); f == nil || f.kind != hbasemodel.FailureSkipped {
+			r.suspects[metaKey] = suspect{fault: hbasemodel.RegionNotServed, server: r.meta.Server}
+		}
+	}
+	if r.unread != "" {
+		return nil
+	}
+	r.rows = len(regions)
+	tables := map[string][]*locate.Region{}
+	for _, region := range regions {
+		if table := region.Table.String(); region.State != "SPLIT" && region.State != "MERGED" {
+			tables[table] = append(tables[table], region)
+		}
+	}
+	for table, on := range enabled {
+		if !on || table == metaKey.table {
+			delete(tables, table)
+		} else if tables[table] == nil {
+			tables[table] = []*locate.Region{} // all its rows are missing
+		}
+	}
+	return tables
+}
+
+// tableStates returns whether each table that has a state in hbase:meta is enabled.
+func (r *roll) tableStates(ctx context.Context) (map[string]bool, error) {
+	const atOnce = 1_000
+	in := &hbaserpc.ScanRequest{
+		Region: &hbaserpc.MetaRegion, NumberOfRows: new(uint32(atOnce)), Heartbeats: true,
+		Scan: &hbaserpc.Scan{Columns: []hbaserpc.Column{{Family: []byte("table")}}, Caching: atOnce},
+	}
+	enabled := map[string]bool{}
+	err := lookup.EachRow(ctx, r.rpc, r.meta.Server, in, func(cells []hbaserpc.Cell) bool {
+		for _, c := range cells {
+			if state := new(pb.TableState); string(c.Qualifier) == "state" && (generated{state}).Decode(c.Value) == nil {
+				enabled[string(c.Row)] = payload.TableState(state.GetState()) == payload.TableEnabled
+			}
+		}
+		return len(enabled) < maxMetaRows
+	})
+	return enabled, err
+}
+
+// checkChain finds the holes and overlaps between the regions of a table.
+func (r *roll) checkChain(table string, regions []*locate.Region) {
+	hole := func(from, to []byte) {
+		r.suspects[regionKey{table, rowRange(from, to)}] = suspect{fault: hbasemodel.RegionMissing}
+	}
+	// The regions so far cover the rows up to end, or all rows if complete is set.
+	var end []byte
+	complete, last := false, ""
+	for _, region := range regions {
+		switch order := bytes.Compare(region.Start, end); {
+		case complete || order < 0:
+			r.suspects[regionKey{table, last}] = suspect{fault: hbasemodel.RegionOverlapping}
+			r.suspects[regionKey{table, region.Encoded}] = suspect{fault: hbasemodel.RegionOverlapping}
+		case order > 0:
+			hole(end, region.Start)
+		}
+		if !complete && (len(region.End) == 0 || bytes.Compare(region.End, end) > 0) {
+			end, complete, last = region.End, len(region.End) == 0, region.Encoded
+		}
+	}
+	if !complete {
+		hole(end, nil)
+	}
+}
+
+func rowRange(from, to []byte) string {
+	switch {
+	case len(from)+len(to) == 0:
+		return "all rows"
+	case len(from) == 0:
+		return fmt.Sprintf("the rows before %+.60q", to)
+	case len(to) == 0:
+		return fmt.Sprintf("the rows from %+.60q on", from)
+	}
+	return fmt.Sprintf("the rows from %+.60q to %+.60q", from, to)
+}
+
+// place adds a region to the open ones or to the suspects, unless it is a suspect already.
+func (r *roll) place(key regionKey, state string, server payload.ServerName, lives bool) {
+	if _, known := r.suspects[key]; known {
+		return
+	}
+	switch open := state == "" || state == "OPEN" || state == "SPLITTING" || state == "MERGING"; {
+	case open && lives:
+		r.open[server] = append(r.open[server], key)
+	case open && server.Host != "":
+		r.suspects[key] = suspect{fault: hbasemodel.RegionOnDeadServer, server: server}
+	case state == "OPENING" || state == "CLOSING":
+		r.suspects[key] = suspect{fault: hbasemodel.RegionInTransition}
+	default:
+		r.suspects[key] = suspect{fault: hbasemodel.RegionClosed}
+	}
+}
+
+// callServers asks each server for its regions, and moves those that it denies to the suspects. It does not wait for
+// slow servers, because the visits report them.
+func (r *roll) callServers(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, r.deadline/2)
+	defer cancel()
+	servers := slices.Collect(maps.Keys(r.open))
+	denied := make([]map[regionKey]bool, len(servers))
+	var callers sync.WaitGroup
+	for first := range min(maxServerVisits, len(servers)) {
+		callers.Go(func() {
+			for i := first; i < len(servers); i += maxServerVisits {
+				if r.callable[servers[i]] {
+					denied[i] = r.denied(ctx, servers[i])
+				}
+			}
+		})
+	}
+	callers.Wait()
+	for i, server := range servers {
+		for key := range denied[i] {
+			r.suspects[key] = suspect{fault: hbasemodel.RegionNotServed, server: server}
+		}
+		r.open[server] = slices.DeleteFunc(r.open[server], func(key regionKey) bool { return denied[i][key] })
+	}
+}
+
+// denied sends a server an empty batch for each of its regions, and returns those that it does not serve.
+func (r *roll) denied(ctx context.Context, server payload.ServerName) map[regionKey]bool {
+	keys := r.open[server]
+	in, out := &hbaserpc.MultiRequest{Regions: make([]hbaserpc.RegionAction, len(keys))}, &hbaserpc.MultiResponse{}
+	for i, key := range keys {
+		in.Regions[i].Region = hbaserpc.RegionSpecifier{Name: []byte(key.name), Encoded: true}
+	}
+	all, denied := hbaserpc.Elsewhere(r.callServer(ctx, server, "Multi", in, out)), map[regionKey]bool{}
+	for i, key := range keys {
+		if all || i < len(out.Regions) && out.Regions[i].Exception != nil &&
+			hbaserpc.Elsewhere(&hbaserpc.RemoteError{Class: hbaserpc.Class(out.Regions[i].Exception.Name)}) {
+			denied[key] = true
+		}
+	}
+	return denied
+}

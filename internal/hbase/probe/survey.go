@@ -1,0 +1,78 @@
+package probe
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"time"
+
+	"github.com/hquorum/hquorum/internal/base/pause"
+)
+
+// regionsPerSecond bounds the load that a survey puts on HBase, on average.
+const regionsPerSecond = 2_000
+
+// survey schedules a check whose cost grows with the number of regions. One reading proves nothing, because HBase
+// changes while it is read. So a survey reports only what two readings in a row agree on.
+type survey struct {
+	busy  bool
+	began time.Time // of the last reading
+	// doubtful means that the last reading needs to be confirmed soon.
+	doubtful bool
+}
+
+// surveyInterval returns the time between two readings, which is at least least.
+func (c *cluster) surveyInterval(least time.Duration) time.Duration {
+	return max(least, time.Duration(c.census.rows)*time.Second/regionsPerSecond)
+}
+
+// surveyDue starts the readings that are due.
+func (p *Prober) surveyDue(ctx context.Context, c *cluster, due func(*survey) bool) {
+	if s := &c.census.survey; !s.busy && due(s) {
+		p.startReading(ctx, s, p.censusReading(c))
+	}
+	if s := &c.writes.survey; !s.busy && due(s) {
+		p.startReading(ctx, s, p.writesReading(c))
+	}
+}
+
+// surveyOnce takes one reading of each survey, and a second one where the first leaves a doubt.
+func (p *Prober) surveyOnce(ctx context.Context, clusters []*cluster) {
+	read := func(due func(*survey) bool) {
+		for _, c := range clusters {
+			p.surveyDue(ctx, c, due)
+		}
+		for more := true; more; {
+			more = p.awaitResult(ctx)
+		}
+	}
+	read(func(*survey) bool { return true })
+	doubtful := func(c *cluster) bool { return c.census.doubtful || c.writes.doubtful }
+	if slices.ContainsFunc(clusters, doubtful) && pause.For(ctx, p.deadline) == nil {
+		read(func(s *survey) bool { return s.doubtful })
+	}
+	for _, c := range clusters {
+		if ctx.Err() != nil && (c.census.doubtful || c.census.busy) {
+			c.census.unread, c.changed = cmp.Or(c.census.unread, noTimeLeft), true
+		}
+	}
+}
+
+// A reading calls HBase. record runs in the Prober's goroutine.
+type reading func(context.Context) (record func())
+
+// startReading runs a reading in its own goroutine. It does nothing if read is nil.
+func (p *Prober) startReading(ctx context.Context, s *survey, read reading) {
+	if read == nil {
+		return
+	}
+	*s = survey{busy: true, began: time.Now()}
+	p.underWay++
+	p.visits.Go(func() {
+		record := read(ctx)
+		p.deliver(ctx, func() {
+			s.busy = false
+			record()
+		})
+	})
+}
