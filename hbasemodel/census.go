@@ -1,6 +1,7 @@
 package hbasemodel
 
 import (
+	"fmt"
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel/payload"
@@ -17,7 +18,9 @@ type Census struct {
 	// Servers counts the open regions by their server's full name. It omits servers without regions.
 	Servers map[string]int `json:"servers,omitempty"`
 	// Unavailable lists the regions that were not served in two readings in a row, the oldest first.
-	Unavailable []RegionGroup `json:"unavailable,omitempty"`
+	Unavailable RegionGroups `json:"unavailable,omitempty"`
+	// Unconfirmed says why more regions may be unavailable. It is empty if there is no such doubt.
+	Unconfirmed string `json:"unconfirmed,omitempty"`
 }
 
 // RegionCounts counts regions by state.
@@ -61,6 +64,35 @@ type RegionGroup struct {
 	Since time.Time `json:"since"`
 	// Abandoned means that the master was asked between the two readings, and had no procedure for these regions.
 	Abandoned bool `json:"abandoned,omitempty"`
+}
+
+// RegionGroups is a list of regions that are not served.
+type RegionGroups []RegionGroup
+
+// String returns words such as "27 regions of 3 tables are offline".
+func (groups RegionGroups) String() string {
+	if len(groups) == 0 {
+		return "no regions are offline"
+	}
+	n, tables, faults := 0, map[string]bool{}, map[RegionFault]int{}
+	for _, g := range groups {
+		n, tables[g.Table] = n+g.Count, true
+		faults[g.Fault] += g.Count
+	}
+	of, state := "table "+groups[0].Table, "offline"
+	if len(tables) > 1 {
+		of = fmt.Sprint(len(tables), " tables")
+	}
+	switch n {
+	case faults[RegionMissing]:
+		state = "missing from hbase:meta"
+	case faults[RegionOverlapping]:
+		state = "overlapping"
+	}
+	if n == 1 {
+		return fmt.Sprintf("1 region of %s is %s", of, state)
+	}
+	return fmt.Sprintf("%d regions of %s are %s", n, of, state)
 }
 
 // CurrentCensus returns the census if it is complete and has not expired, and otherwise nil. p may be nil.

@@ -106,7 +106,10 @@ func Judge(s *hbasemodel.Snapshot, problems []doctor.Anomaly, now time.Time) Ver
 		}
 	}
 	v.Text = strings.Join(parts, ", ")
-	v.conclude(s, now)
+	if v.Up > 0 && v.Up == v.Expected && s.Cluster.Up {
+		parts = parts[1:]
+	}
+	v.conclude(s, problems, parts, now)
 	return v
 }
 

@@ -210,6 +210,19 @@ groups:
           summary: "hquorum took a living server for crashed, and has paused crash detection for its cluster"
           description: "`hquorum crash-detection status` shows the server."
           runbook_url: https://github.com/hquorum/hquorum/blob/main/docs/observability.md#hquorumwrongcrashverdict
+      - alert: HquorumRegionsUnavailable
+        expr: |
+          max by (job, namespace, cluster) (
+            hquorum_hbase_regions{state=~"offline|missing|overlapping"}
+            or hquorum_doctor_problem_subjects{rule=~"A3|A5|A6"}
+          ) > 0
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "clients cannot use some regions of the HBase cluster {{ $labels.cluster }}"
+          description: "`hquorum doctor` names the regions, and says what to do."
+          runbook_url: https://github.com/hquorum/hquorum/blob/main/docs/observability.md#hquorumregionsunavailable
       - alert: HquorumConnectionsRejected
         expr: rate(connection_rejected[5m]) > 0
         for: 5m

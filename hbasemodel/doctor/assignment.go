@@ -9,7 +9,9 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 )
 
-const hbck2 = "hbase hbck -j hbase-hbck2.jar"
+// askMaster is the advice if it is not known that the master has given up.
+const askMaster = "HBase may still be recovering by itself, so repair nothing yet. Make sure that a master is " +
+	"ready, and see what it works on: `list_procedures` in `hbase shell`, or its log."
 
 // assignment returns the rules that check what the active master reports about itself, the servers and the regions.
 func assignment(Thresholds) []Rule {
@@ -28,15 +30,14 @@ func assignment(Thresholds) []Rule {
 			Explanation: "A region does not serve while it opens or closes, which normally takes seconds. The " +
 				"balancer does not run until the transition has ended.",
 			Advice: "Search the logs of the master and of the region server for the region's encoded name, and " +
-				"run `list_procedures` in `hbase shell`. When the cause is fixed and no procedure is left for the " +
-				"region, run `" + hbck2 + " assigns REGION`.",
+				"run `list_procedures` in `hbase shell`. The master continues by itself when the cause is gone.",
 			look: &look{needs: probes, repaired: true, check: stuckRegions},
 		},
 		{
 			ID: "A3", Name: "regions-on-dead-server", Severity: Critical,
 			Explanation: "hbase:meta records regions as open on a dead server, and the master does not recover " +
 				"that server. The regions stay offline. This happens after WALs or the master's data were deleted.",
-			Advice: "Run `" + hbck2 + " scheduleRecoveries SERVER`, with the server's full name.",
+			Advice: askMaster,
 			look:   &look{needs: probes, repaired: true, check: strayRegions},
 		},
 		{
@@ -47,6 +48,27 @@ func assignment(Thresholds) []Rule {
 			Advice: "Compare `status 'simple'` in `hbase shell` with `hquorum rs`. Restart a region server that " +
 				"the master does not count. If it counts a dead one, restart the master.",
 			look: &look{needs: probes, repaired: true, check: disagreements},
+		},
+		{
+			ID: "A5", Name: "regions-offline", Severity: Critical,
+			Explanation: "Regions of an enabled table are not open on a live server. Clients can neither read nor " +
+				"write their rows.",
+			Advice: askMaster,
+			look:   &look{needs: probes, repaired: true, check: offlineRegions},
+		},
+		{
+			ID: "A6", Name: "meta-hole-or-overlap", Severity: Critical,
+			Explanation: "Each row of a table must belong to exactly one region in hbase:meta. Clients cannot find " +
+				"the rows in a hole. Where regions overlap, clients may use the wrong one.",
+			Advice: askMaster,
+			look:   &look{needs: probes, repaired: true, check: brokenChains},
+		},
+		{
+			ID: "A7", Name: "procedure-stuck", Severity: Warning,
+			Explanation: "The master creates tables, moves regions and recovers servers in procedures. It retries a " +
+				"step until it succeeds, and other work on the same table or server waits meanwhile.",
+			Advice: askMaster,
+			look:   &look{needs: probes, repaired: true, check: stuckProcedures},
 		},
 	}
 }
@@ -92,13 +114,13 @@ func masterNotReady(x *examination) {
 		f.advice = "Run `hdfs dfsadmin -safemode get`. If safe mode is on, `hdfs dfsadmin -report` shows missing " +
 			"DataNodes and blocks. The master continues by itself when HDFS leaves safe mode. If HDFS is well, " +
 			"look in the master's log."
-	case awaited >= 0:
+	case awaited >= 0 && x.Snapshot.MasterProcedures() != nil:
 		r := x.probes.Strays[awaited]
 		f.message += fmt.Sprintf("still initializing. It waits for %s (region %s), which is recorded on the "+
 			"dead server %s.", r.Table, r.Encoded, r.Server)
-		f.advice = fmt.Sprintf("Check that the master's log says \"is NOT online\" and "+
-			"\"ServerCrashProcedures=false\". Then assign the region with HBCK2: `%s -s assigns -o %s`. The master "+
-			"looks again at growing intervals, so restart it if it has waited for long.", hbck2, r.Encoded)
+		f.advice = "The master has no procedure for it. Check that its log says \"is NOT online\". Then " +
+			x.hbck2("-s assigns -o", r.Encoded) + ". The master looks again at growing intervals, so restart it if " +
+			"it has waited for long."
 	default:
 		if starting := m.At.Sub(active.Since) < x.t.Starting; starting && m.Advancing {
 			return
@@ -111,6 +133,9 @@ func masterNotReady(x *examination) {
 			f.message += fmt.Sprintf(" It waits for %s (region %s), which is %s.", r.Table, r.Encoded, r.State)
 		} else if m.Step != "" {
 			f.message += fmt.Sprintf(" Its current step is %q.", m.Step)
+		}
+		if p := x.procedure(recoversServer); p != nil {
+			f.message, f.advice = fmt.Sprintf("%s It is running %s.", f.message, p), waitAdvice(p)
 		}
 	}
 	x.add(f)
@@ -157,16 +182,15 @@ func strayRegions(x *examination) {
 	x.skip("some regions", x.probes.Unread)
 	byServer := map[payload.ServerName][]hbasemodel.Region{}
 	for _, r := range x.probes.Strays {
-		if r.Table != "hbase:meta" { // T1 reports hbase:meta
-			byServer[r.Server] = append(byServer[r.Server], r)
-		}
+		byServer[r.Server] = append(byServer[r.Server], r)
 	}
 	for server, regions := range byServer {
 		f := finding{subject: server.String()}
 		f.message = fmt.Sprintf("%s recorded on the dead server %s: %s.",
 			count(len(regions), "region is", "regions are"), server, regionNames(regions, false))
-		if plainHost(server.Host) {
-			f.advice = fmt.Sprintf("Run `%s scheduleRecoveries %s`.", hbck2, server)
+		if x.Snapshot.MasterProcedures() != nil { // members of 1.1.0 report strays without asking
+			f.advice = "The master has no procedure for this server, so " +
+				x.hbck2("scheduleRecoveries", server.String()) + "."
 		}
 		x.add(f)
 	}

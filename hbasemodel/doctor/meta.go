@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
@@ -16,16 +17,15 @@ func metaAndTables(t Thresholds) []Rule {
 			ID: "T1", Name: "meta-on-dead-server", Severity: Critical, For: t.MetaOnDead,
 			Explanation: "The location of hbase:meta names a dead server. The znode stays when that server is gone, until the master has assigned hbase:meta again and " +
 				"updates it. Until then, clients cannot find regions that they do not know yet.",
-			Advice: "Check whether a master is active and what it does (`hquorum masters`, its log). If it hangs, restart it. With HBase 2.x, `hbase hbck -j " +
-				"hbase-hbck2.jar scheduleRecoveries SERVER` recovers the server by hand.",
-			look: &look{repaired: true, check: metaOnDead},
+			Advice: askMaster,
+			look:   &look{repaired: true, check: metaOnDead},
 		},
 		{
 			ID: "T2", Name: "meta-not-open", Severity: Critical, For: t.MetaNotOpen,
 			Explanation: "hbase:meta is not open, so clients cannot find regions. Normally it opens within seconds. If it takes longer, the server cannot open it, or no server " +
 				"tries.",
-			Advice: "Look in the log of the server that the znode names for why the region does not open (HDFS, missing blocks), and then in the master's log. With HBase " +
-				"2.x, `hbase hbck -j hbase-hbck2.jar assigns 1588230740` assigns it again.",
+			Advice: "Look in the log of the server that the znode names for why the region does not open (HDFS, " +
+				"missing blocks), and then in the master's log.",
 			look: &look{repaired: true, check: metaNotOpen},
 		},
 		{
@@ -41,9 +41,8 @@ func metaAndTables(t Thresholds) []Rule {
 			ID: "T4", Name: "table-turning", Severity: Warning, For: t.TableTurning,
 			Explanation: "A table is being enabled or disabled, and this does not finish. Until it does, nobody can change the table, and only some of its regions serve. Up to " +
 				"HBase 1.x the znode decides the table's state. In 2.x it is a copy of what hbase:meta says.",
-			Advice: "With HBase 2.x, look for its procedure: `list_procedures` in `hbase shell`. With 1.x, look for regions in transition: `hquorum tree " +
-				"$PARENT/region-in-transition`. If there are none, run `hbase hbck -j hbase-hbck2.jar setTableState TABLE ENABLED` (1.x: `hbase hbck -fixAssignments`).",
-			look: &look{repaired: true, check: turningTables},
+			Advice: askMaster,
+			look:   &look{repaired: true, check: turningTables},
 		},
 		{
 			ID: "T5", Name: "cluster-id-changed", Severity: Critical,
@@ -136,12 +135,21 @@ func metaGaps(x *examination) {
 
 func turningTables(x *examination) {
 	for _, t := range x.Snapshot.Tables.Rows {
-		if t.Origin.Err == nil && (t.State == payload.TableDisabling || t.State == payload.TableEnabling) {
-			x.add(finding{
-				subject: t.Name, since: t.Since, znodes: []string{t.Origin.Path},
-				message: fmt.Sprintf("Table %s has been %s for %s.", t.Name, t.State, ongoing(max(x.Now.Sub(t.Since), 0))),
-			})
+		if t.Origin.Err != nil || t.State != payload.TableDisabling && t.State != payload.TableEnabling {
+			continue
 		}
+		f := finding{subject: t.Name, since: t.Since, znodes: []string{t.Origin.Path}}
+		f.message = fmt.Sprintf("Table %s has been %s for %s.", t.Name, t.State, ongoing(max(x.Now.Sub(t.Since), 0)))
+		switch {
+		case x.isHBase1():
+			f.advice = "Look for regions in transition: `hquorum tree $PARENT/region-in-transition`. If there are " +
+				"none, run `hbase hbck -fixAssignments`."
+		case x.idleSince(t.Since, t.Name):
+			f.hold = time.Second // waiting will not help
+			f.advice = "The master has no procedure for this table, so " + x.hbck2("setTableState", t.Name, "ENABLED") +
+				". Then ask the doctor again, because some regions may be closed."
+		}
+		x.add(f)
 	}
 }
 

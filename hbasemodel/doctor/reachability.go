@@ -46,6 +46,14 @@ func reachability(Thresholds) []Rule {
 				"and restart it. Or set " + setHostname,
 			look: &look{repaired: true, check: localhosts},
 		},
+		{
+			ID: "C5", Name: "writes-hang", Severity: Critical,
+			Explanation: "A region server has begun writes, and does not finish them. A write waits until HDFS has " +
+				"stored it in the WAL. Each one holds a handler, so reads will soon hang as well.",
+			Advice: "Take a thread dump of the server (`jstack PID`). If its handlers wait for the WAL, check HDFS: " +
+				"`hdfs dfsadmin -report`. Otherwise look for a coprocessor or a row lock that holds them.",
+			look: &look{needs: probes, repaired: true, check: hungWrites},
+		},
 	}
 }
 
@@ -84,8 +92,12 @@ func (x *examination) failed(f hbasemodel.ProbeFailure, format string) finding {
 }
 
 func silentServers(x *examination) {
-	for _, f := range x.failures(hbasemodel.FailureSilent) {
+	silent := x.failures(hbasemodel.FailureSilent)
+	for _, f := range silent {
 		found := x.failed(f, "%s holds its session, but %s.")
+		if len(silent) > 1 {
+			found.advice = "Several servers hang at once. " + checkHDFS + " If HDFS is well, take thread dumps."
+		}
 		switch r, active := x.servers[f.Server], x.Snapshot.Masters.Active; {
 		case r != nil && r.CarriesMeta:
 			found.message += " It carries hbase:meta."

@@ -107,6 +107,14 @@ func regionServers(t Thresholds) []Rule {
 				"machine of the quorum. With --unreachable-timeout, hquorum does that by itself.",
 			look: &look{needs: sessions, urgent: true, check: unreachableMachines},
 		},
+		{
+			ID: "R12", Name: "restart-loop", Severity: Critical,
+			Explanation: "A server dies soon after each start, and a supervisor starts it again. It looks well in " +
+				"between, but its regions go offline every time.",
+			Advice: "Search the server's log for \"ABORTING\", and the kernel's log for the OOM killer. If several " +
+				"servers restart, check HDFS, and look for a region that kills each server that opens it.",
+			look: &look{repaired: true, check: restartLoops},
+		},
 	}
 }
 

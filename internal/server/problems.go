@@ -16,6 +16,11 @@ var (
 	masterReady = prometheus.NewDesc("hquorum_hbase_master_ready",
 		"1 if the active master has finished its initialization. Missing until it has answered.",
 		[]string{"cluster"}, nil)
+	regionsByState = prometheus.NewDesc("hquorum_hbase_regions",
+		"Regions of enabled tables in this state. Missing while the regions are not checked.",
+		[]string{"cluster", "state"}, nil)
+	verdictState = prometheus.NewDesc("hquorum_hbase_verdict",
+		"1 for the state of the verdict: healthy, unchecked, warning or critical.", []string{"cluster", "state"}, nil)
 )
 
 // problems exports the doctor's results as metrics.
@@ -33,6 +38,8 @@ func (problems) Describe(out chan<- *prometheus.Desc) {
 	out <- doctorProblems
 	out <- doctorSubjects
 	out <- masterReady
+	out <- regionsByState
+	out <- verdictState
 }
 
 // Collect implements prometheus.Collector.
@@ -58,12 +65,30 @@ func (p problems) Collect(out chan<- prometheus.Metric) {
 		for labels, n := range subjects {
 			gauge(doctorSubjects, n, c.Parent, labels[0], labels[1], labels[2])
 		}
-		if m, err := p.seen.Model().Masters(c.Parent); err == nil && m.Active != nil && m.Active.Readiness != nil {
-			ready := 0
-			if m.Active.Readiness.State == hbasemodel.MasterReady {
-				ready = 1
-			}
-			gauge(masterReady, ready, c.Parent)
+		s, err := p.seen.Model().Snapshot(c.Parent)
+		if err != nil {
+			continue
+		}
+		if m := s.Masters.Active; m != nil && m.Readiness != nil {
+			gauge(masterReady, oneIf(m.Readiness.State == hbasemodel.MasterReady), c.Parent)
+		}
+		v := lookout.Judge(s, found.Rows, p.seen.Now())
+		for _, state := range []lookout.Health{lookout.Healthy, lookout.Unchecked, lookout.Warning, lookout.Critical} {
+			gauge(verdictState, oneIf(v.State == state), c.Parent, string(state))
+		}
+		if r := v.Regions; r != nil {
+			gauge(regionsByState, r.Open, c.Parent, "open")
+			gauge(regionsByState, r.InTransition, c.Parent, "in_transition")
+			gauge(regionsByState, r.Offline, c.Parent, "offline")
+			gauge(regionsByState, r.Missing, c.Parent, "missing")
+			gauge(regionsByState, r.Overlapping, c.Parent, "overlapping")
 		}
 	}
+}
+
+func oneIf(b bool) int {
+	if b {
+		return 1
+	}
+	return 0
 }

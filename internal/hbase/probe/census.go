@@ -89,15 +89,24 @@ func (c *cluster) recordCensus(r *roll, work *workload) {
 	s.rows = cmp.Or(r.rows, s.rows)
 	result := &hbasemodel.Census{At: s.began, Expires: time.Now().Add(c.surveyInterval(visitInterval) + visitInterval)}
 	var confirmed []regionKey
+	// A new suspect has probably just begun to move, but only if a recent reading has found all regions open.
+	wasWell := s.suspects != nil && s.unread == "" && len(s.result.Unavailable) == 0 && s.began.Before(s.result.Expires)
 	for key, now := range r.suspects {
 		was, twice := s.suspects[key]
 		if now.since = s.began; twice {
 			now.since, confirmed = was.since, append(confirmed, key)
 		} else if since := s.reportedSince(key.table, now.fault); !since.IsZero() {
 			now.since, confirmed = since, append(confirmed, key)
+		} else if !wasWell || now.fault == hbasemodel.RegionOnDeadServer {
+			result.Unconfirmed = "some regions were not open, and have not been checked again yet"
 		}
 		r.suspects[key] = now
 		s.doubtful = s.doubtful || s.began.Sub(now.since) < 2*visitInterval
+	}
+	if len(r.unheard) > 0 {
+		first := slices.MinFunc(r.unheard, compareNames)
+		result.Unconfirmed = first.Address() + " has not confirmed its regions"
+		s.doubtful = s.doubtful || r.callable[first]
 	}
 	slices.SortFunc(confirmed, func(a, b regionKey) int {
 		return cmp.Or(r.suspects[a].since.Compare(r.suspects[b].since), cmp.Compare(a.table, b.table),

@@ -316,6 +316,7 @@ func (p *Prober) finish(c *cluster, t *target, began time.Time, f *failure, reco
 		return
 	}
 	record()
+	c.census.doubtful = c.census.doubtful || f == nil && !t.answers() // it can confirm its regions now
 	if c.setFailure(t, f, began); f == nil {
 		t.answered, t.refusal = true, nil
 	} else if f.pause > 0 {

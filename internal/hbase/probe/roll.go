@@ -35,6 +35,8 @@ type roll struct {
 	rows     int
 	open     map[payload.ServerName][]regionKey
 	suspects map[regionKey]suspect
+	// unheard are the servers that have not confirmed their regions.
+	unheard []payload.ServerName
 }
 
 // read sorts all regions into open ones and suspects.
@@ -193,6 +195,9 @@ func (r *roll) callServers(ctx context.Context) {
 	}
 	callers.Wait()
 	for i, server := range servers {
+		if denied[i] == nil {
+			r.unheard = append(r.unheard, server)
+		}
 		for key := range denied[i] {
 			r.suspects[key] = suspect{fault: hbasemodel.RegionNotServed, server: server}
 		}
@@ -200,14 +205,19 @@ func (r *roll) callServers(ctx context.Context) {
 	}
 }
 
-// denied sends a server an empty batch for each of its regions, and returns those that it does not serve.
+// denied sends a server an empty batch for each of its regions, and returns those that it does not serve. It returns
+// nil if the server does not say.
 func (r *roll) denied(ctx context.Context, server payload.ServerName) map[regionKey]bool {
 	keys := r.open[server]
 	in, out := &hbaserpc.MultiRequest{Regions: make([]hbaserpc.RegionAction, len(keys))}, &hbaserpc.MultiResponse{}
 	for i, key := range keys {
 		in.Regions[i].Region = hbaserpc.RegionSpecifier{Name: []byte(key.name), Encoded: true}
 	}
-	all, denied := hbaserpc.Elsewhere(r.callServer(ctx, server, "Multi", in, out)), map[regionKey]bool{}
+	err := r.callServer(ctx, server, "Multi", in, out)
+	all, denied := hbaserpc.Elsewhere(err), map[regionKey]bool{}
+	if err != nil && !all {
+		return nil
+	}
 	for i, key := range keys {
 		if all || i < len(out.Regions) && out.Regions[i].Exception != nil &&
 			hbaserpc.Elsewhere(&hbaserpc.RemoteError{Class: hbaserpc.Class(out.Regions[i].Exception.Name)}) {

@@ -23,7 +23,7 @@ type survey struct {
 
 // surveyInterval returns the time between two readings, which is at least least.
 func (c *cluster) surveyInterval(least time.Duration) time.Duration {
-	return max(least, time.Duration(c.census.rows)*time.Second/regionsPerSecond)
+	return max(least, time.Duration(max(c.census.rows, c.writes.regions))*time.Second/regionsPerSecond)
 }
 
 // surveyDue starts the readings that are due.

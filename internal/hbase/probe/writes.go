@@ -23,6 +23,7 @@ const (
 // writes is the survey of the writes that the region servers are working on. They report those to the master.
 type writes struct {
 	survey
+	regions int // in the master's last answer
 	samples map[payload.ServerName]sample
 	hung    []hbasemodel.HungWrites // immutable
 	unknown string
@@ -91,13 +92,17 @@ func (p *Prober) writesReading(c *cluster) reading {
 		if err := c.callMaster(ctx, master.Server, "GetClusterStatus", in, generated{&out}); err != nil {
 			return func() { c.recordWrites(nil, fmt.Sprintf("the master does not list the calls: %.200s", err)) }
 		}
-		samples := map[payload.ServerName]sample{}
+		samples, regions := map[payload.ServerName]sample{}, 0
 		for _, live := range out.GetClusterStatus().GetLiveServers() {
+			regions += len(live.ServerLoad.GetRegionLoads())
 			if s := newSample(live.ServerLoad); len(s.calls) > 0 {
 				samples[serverName(live.Server)] = s
 			}
 		}
-		return func() { c.recordWrites(samples, "") }
+		return func() {
+			c.writes.regions = regions
+			c.recordWrites(samples, "")
+		}
 	}
 }
 

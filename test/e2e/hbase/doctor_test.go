@@ -1,6 +1,7 @@
 package hbase
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -59,8 +60,13 @@ func startWard(t *testing.T, options peer.HBaseOptions) *ward {
 		addresses = append(addresses, m.Addr())
 	}
 	w.quorum, options.Quorum = w.members[0], strings.Join(addresses, ",")
-	options.Version, options.Properties = peer.HBase26, w.hdfs.HBaseProperties("hbase")
+	options.Version, options.Properties = cmp.Or(options.Version, peer.HBase26), w.hdfs.HBaseProperties("hbase")
+	options.Properties["hbase.regionserver.handler.count"] = "30" // HBase's defaults, which matter to the doctor
+	options.Properties["hbase.regionserver.msginterval"] = "3000"
+	options.Properties["hbase.procedure.retry.max.sleep.time.ms"] = "10000" // so that a cure works soon
 	w.startCluster(options)
+	w.must(w.cluster.AddClass(w.ctx, "testdata/Stage.java"))
+	w.must(w.cluster.AddClass(w.ctx, "testdata/Judge.java"))
 	w.run(createTable)
 	w.run(putGetScan)
 	return w
@@ -238,10 +244,11 @@ func (w *ward) losesNamespace() {
 	w.shows([]string{"status"}, "A1", "not ready")
 	w.shows([]string{"masters"}, "not ready")
 	w.alsoShows("A1", "master-not-ready", "still initializing")
-	w.must(w.client.Do(w.ctx, nil, "hbck-assigns", namespace.Encoded))
+	w.followAdvice("-s assigns")
 	w.must(w.client.AwaitInitialised(w.ctx))
 	w.expect(time.Now(), 70*time.Second, "A3", rows.Encoded, "scheduleRecoveries "+otherName)
-	w.must(w.client.Do(w.ctx, nil, "hbck-recover", otherName))
+	w.followAdvice("scheduleRecoveries")
+	w.must(w.readable())
 	w.expectNone()
 }
 
@@ -316,18 +323,26 @@ func (w *ward) hides() {
 	w.expect(registered, time.Minute, "C4", "has registered as localhost")
 }
 
-// TestDoctorStaysQuiet restarts servers and splits regions under load. No member may report a problem.
+// terminate stops a server as its init script does.
+func (w *ward) terminate(server *peer.HBaseServer) {
+	const sigterm = 128 + 15 // a JVM exits with this after its shutdown hooks have run
+	var exit *exec.ExitError
+	if err := server.Terminate(spare); !errors.As(err, &exit) || exit.ExitCode() != sigterm {
+		w.must(err)
+	}
+}
+
+// TestDoctorStaysQuiet restarts servers, and splits, merges and balances regions under load. No member may report a
+// problem.
 func TestDoctorStaysQuiet(t *testing.T) {
 	w := startWard(t, peer.HBaseOptions{Masters: 2, RegionServers: 2, SessionTimeout: usualTimeout})
 	w.must(w.client.StartLoad(w.ctx, table, column))
+	w.stage("create")
+	w.hear()
 	restart := func(name string) {
 		server, err := w.cluster.ByName(name)
 		w.must(err)
-		const sigterm = 128 + 15 // a JVM exits with this after its shutdown hooks have run
-		var exit *exec.ExitError
-		if err := server.Terminate(spare); !errors.As(err, &exit) || exit.ExitCode() != sigterm {
-			w.must(err)
-		}
+		w.terminate(server)
 		_, err = w.cluster.StartAt(server.Role, server.Port)
 		w.must(err)
 		w.must(w.cluster.AwaitStatus(w.ctx, 2*spare, "all servers", func(s peer.Status) bool {
@@ -340,10 +355,17 @@ func TestDoctorStaysQuiet(t *testing.T) {
 	for round, began := 0, time.Now(); time.Since(began) < *healthyFor; round++ {
 		status, err := w.client.Status(w.ctx)
 		w.must(err)
-		switch round % 4 {
-		case 0, 2:
-			restart(status.RegionServers[round/2%2])
-		case 1:
+		switch round % 8 {
+		case 0, 4:
+			restart(slices.Sorted(slices.Values(status.RegionServers))[round/4%2])
+		case 2, 6:
+			w.stage("balance")
+			w.stage("compact", table)
+		case 7:
+			regions, err := w.client.Regions(w.ctx, table)
+			w.must(err)
+			w.log("merge of 2 of %d regions: %v", len(regions), w.tryStage("merge", regions[0].Name, regions[1].Name))
+		case 1, 5:
 			// A daughter region that still has references to its parent refuses to split. A later round tries again.
 			w.log("split: %v", w.client.Split(w.ctx, table, fmt.Sprintf("row%05d", 1+round*7%rows)))
 		case 3:
@@ -356,6 +378,7 @@ func TestDoctorStaysQuiet(t *testing.T) {
 			}
 		}
 	}
+	w.awaitHealthy()
 	load, err := w.client.StopLoad(w.ctx)
 	w.must(err)
 	w.log("%d rows were put\n%s", load.Acked, w.ask(w.views()[1], "masters"))

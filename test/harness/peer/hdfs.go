@@ -26,31 +26,59 @@ func StartHDFS(ctx context.Context, dir string, progress Progress) (*HDFS, error
 	if err := h.writeConfig(dir, conf); err != nil {
 		return nil, err
 	}
-	start := func(name string, args ...string) (*Process, error) {
-		p, err := Program{Jars: "hadoop", Before: conf, Dir: dir, Name: name, HeapMB: 256}.Start(ctx, progress, args...)
-		if err == nil {
-			h.processes = append(h.processes, p)
-		}
-		return p, err
-	}
-	const nameNode = "org.apache.hadoop.hdfs.server.namenode.NameNode"
-	p, err := start("format", nameNode, "-format", "-force", "-nonInteractive")
+	p, err := h.start(ctx, progress, "format", hdfsClasses[NameNode], "-format", "-force", "-nonInteractive")
 	if err == nil {
 		err = p.Wait(2 * time.Minute)
 	}
 	if err == nil {
-		_, err = start("namenode", nameNode)
+		err = errors.Join(h.Start(ctx, NameNode), h.Start(ctx, DataNode))
 	}
-	if err == nil {
-		p, err = start("datanode", "org.apache.hadoop.hdfs.server.datanode.DataNode")
-	}
-	if err == nil {
+	if p := h.Daemon(DataNode); err == nil {
 		err = p.awaitReady(ctx, 2*time.Minute, func() bool { return p.Said("successfully registered with NN") })
 	}
 	if err != nil {
 		return nil, errors.Join(err, h.Kill())
 	}
 	return h, nil
+}
+
+// HDFSDaemon is one of the two processes of an HDFS.
+type HDFSDaemon string
+
+// The daemons.
+const (
+	NameNode HDFSDaemon = "namenode"
+	DataNode HDFSDaemon = "datanode"
+)
+
+var hdfsClasses = map[HDFSDaemon]string{
+	NameNode: "org.apache.hadoop.hdfs.server.namenode.NameNode",
+	DataNode: "org.apache.hadoop.hdfs.server.datanode.DataNode",
+}
+
+// Start starts a daemon that does not run, and does not wait for it.
+func (h *HDFS) Start(ctx context.Context, d HDFSDaemon) error {
+	_, err := h.start(ctx, nil, string(d), hdfsClasses[d])
+	return err
+}
+
+// Daemon returns the latest process of a daemon.
+func (h *HDFS) Daemon(d HDFSDaemon) (latest *Process) {
+	for _, p := range h.processes {
+		if p.Name == string(d) {
+			latest = p
+		}
+	}
+	return latest
+}
+
+func (h *HDFS) start(ctx context.Context, progress Progress, name string, args ...string) (*Process, error) {
+	program := Program{Jars: "hadoop", Before: filepath.Join(h.dir, "conf"), Dir: h.dir, Name: name, HeapMB: 256}
+	p, err := program.Start(ctx, progress, args...)
+	if err == nil {
+		h.processes = append(h.processes, p)
+	}
+	return p, err
 }
 
 func (h *HDFS) writeConfig(dir, conf string) error {

@@ -111,6 +111,9 @@ public final class Driver {
         return loader.report();
       case "verify":
         return loader.lost(a[1], a[2]);
+      case "run": // a class that a test has added
+        return Class.forName(a[1]).getMethod("run", Connection.class, String[].class)
+            .invoke(null, connection(), java.util.Arrays.copyOfRange(a, 2, a.length));
       case "regions":
         return regions(a[1]);
       case "locate":
@@ -216,10 +219,6 @@ public final class Driver {
         return null;
       case "balancer-off":
         return admin.balancerSwitch(false, true);
-      case "hbck-assigns": // what HBCK2's assigns -o calls
-        return connection().getHbck().assigns(List.of(a[1]), true).size();
-      case "hbck-recover": // and its scheduleRecoveries
-        return connection().getHbck().scheduleServerCrashProcedures(List.of(ServerName.valueOf(a[1]))).size();
       case "peers":
         List<String> ids = new ArrayList<>();
         for (ReplicationPeerDescription peer : admin.listReplicationPeers()) {

@@ -1,0 +1,104 @@
+package doctor
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/hquorum/hquorum/hbasemodel"
+)
+
+// maxUnavailable is how long a region may be unavailable while HBase may still be moving or recovering it.
+const maxUnavailable = 45 * time.Second
+
+// unavailable returns the regions with one of these faults, the oldest first.
+func (x *examination) unavailable(faults ...hbasemodel.RegionFault) (groups hbasemodel.RegionGroups) {
+	x.skip("", x.probes.Unread)
+	if x.probes.Census != nil {
+		for _, g := range x.probes.Census.Unavailable {
+			if slices.Contains(faults, g.Fault) {
+				groups = append(groups, g)
+			}
+		}
+	}
+	return groups
+}
+
+// lasts reports whether a fault is more than HBase's normal work. A server that is stopping denies its regions before
+// the master has a procedure for them.
+func (x *examination) lasts(g hbasemodel.RegionGroup) bool {
+	if g.Abandoned && g.Fault != hbasemodel.RegionNotServed {
+		return true
+	}
+	at, p := x.probes.Census.At, x.procedureOf(g)
+	return at.Sub(g.Since) >= maxUnavailable || p != nil && x.probes.Master.At.Sub(p.Since) >= maxUnavailable
+}
+
+// reportRegions adds one finding for all groups, if one of them lasts. The advice is for the first that does.
+func (x *examination) reportRegions(subject string, groups hbasemodel.RegionGroups) {
+	first := slices.IndexFunc(groups, x.lasts)
+	if first < 0 {
+		return
+	}
+	g := groups[first]
+	f := finding{subject: subject, since: groups[0].Since, advice: x.regionAdvice(g)}
+	f.message = fmt.Sprintf("%s. In %s, %s.", groups, g.Table, faultText(g))
+	if p := x.procedureNear(g); p != nil {
+		f.message += fmt.Sprintf(" The master is running %s.", p)
+	}
+	x.add(f)
+}
+
+func offlineRegions(x *examination) {
+	groups := x.unavailable(hbasemodel.RegionInTransition, hbasemodel.RegionClosed, hbasemodel.RegionOnDeadServer,
+		hbasemodel.RegionNotServed)
+	x.reportRegions("offline regions", slices.DeleteFunc(groups, func(g hbasemodel.RegionGroup) bool {
+		return g.Abandoned && g.Fault == hbasemodel.RegionOnDeadServer // A1 or A3 reports them
+	}))
+}
+
+func brokenChains(x *examination) {
+	x.reportRegions("hbase:meta", x.unavailable(hbasemodel.RegionMissing, hbasemodel.RegionOverlapping))
+}
+
+// faultText says what is wrong with the first region of a group.
+func faultText(g hbasemodel.RegionGroup) string {
+	name := strings.Join(g.Names[:min(len(g.Names), 1)], "")
+	switch g.Fault {
+	case hbasemodel.RegionMissing:
+		return name + " have no region"
+	case hbasemodel.RegionOverlapping:
+		return "region " + name + " shares rows with another"
+	case hbasemodel.RegionOnDeadServer:
+		return fmt.Sprintf("region %s was on %s, which is down", name, g.Server)
+	case hbasemodel.RegionNotServed:
+		return fmt.Sprintf("region %s is recorded on %s, which does not serve it", name, g.Server.Address())
+	case hbasemodel.RegionInTransition:
+		return "region " + name + " is opening or closing"
+	}
+	return "region " + name + " is closed"
+}
+
+// regionAdvice returns a repair only for regions that the master has abandoned. It returns "" for the rule's advice.
+func (x *examination) regionAdvice(g hbasemodel.RegionGroup) string {
+	switch p := x.procedureNear(g); {
+	case p != nil:
+		return waitAdvice(p)
+	case !g.Abandoned || x.Snapshot.MasterProcedures() == nil:
+		return ""
+	case g.Fault == hbasemodel.RegionNotServed:
+		return "If another region server's web UI lists the region, run `move 'REGION'` in `hbase shell`, which " +
+			"corrects hbase:meta. Otherwise look in the log of " + g.Server.Address() + ". Unless it is stopping or " +
+			"waits for HDFS, restart it, so that the master assigns its regions again."
+	case g.Fault == hbasemodel.RegionOverlapping:
+		return "The master has no procedure for this table. Compare the regions' rows in hbase:meta with their " +
+			"folders in HDFS, to find the one that does not belong. Both may have data, so back them up first."
+	case g.Fault == hbasemodel.RegionMissing:
+		return "If a region server's web UI still lists the region, run `move 'REGION'` in `hbase shell`, which " +
+			"writes its row again. Otherwise " + x.hbck2("addFsRegionsMissingInMeta", g.Table) + ". Then restart " +
+			"the master, and ask the doctor again. Do not begin with fixMeta: it fills the hole with an empty region."
+	}
+	return "The master has no procedure for this table. Check that nobody has closed the regions on purpose, and " +
+		"that no region server's web UI lists them. Then " + x.hbck2("assigns -o", g.Names...) + "."
+}

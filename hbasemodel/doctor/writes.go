@@ -1,0 +1,40 @@
+package doctor
+
+import (
+	"fmt"
+	"time"
+)
+
+// maxWriteStall is how long writes may hang before that is critical.
+const maxWriteStall = 20 * time.Second
+
+const checkHDFS = "Check HDFS first, because all servers write their WALs there. `hdfs dfsadmin -report` shows when " +
+	"each DataNode last reported. Do not restart region servers while HDFS hangs: their recovery needs it, too."
+
+func hungWrites(x *examination) {
+	x.skip("", x.probes.HungUnknown)
+	f := finding{subject: "writes", severity: Warning, since: x.Now}
+	var servers []string
+	for _, h := range x.probes.Hung {
+		if x.servers[h.Server] == nil {
+			continue
+		}
+		if servers = append(servers, h.Server.Address()); h.Since.Before(f.since) {
+			f.since = h.Since
+		}
+		if h.Seen.Sub(h.Since) >= maxWriteStall {
+			f.severity = Critical
+		}
+	}
+	switch len(servers) {
+	case 0:
+		return
+	case 1:
+		f.message = "Writes hang on " + servers[0] + "."
+	default:
+		f.message = fmt.Sprintf("Writes hang on %d region servers at once, which points to HDFS. They are %s.",
+			len(servers), some(servers))
+		f.advice = checkHDFS
+	}
+	x.add(f)
+}

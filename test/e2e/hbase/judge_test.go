@@ -1,0 +1,166 @@
+package hbase
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"slices"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/hquorum/hquorum/test/harness/peer"
+)
+
+// verdict is what a member says. It is zero if the member does not answer.
+type verdict struct{ State, Headline, Unchecked string }
+
+func (v verdict) healthy() bool { return v.State == "healthy" }
+
+// verdicts asks all members. It also returns the advice for all problems.
+func (w *ward) verdicts() (all []verdict, advice string) {
+	for _, m := range w.members {
+		var status struct {
+			Clusters [1]struct {
+				Verdict   verdict
+				Anomalies []struct{ Advice string }
+			}
+		}
+		client := http.Client{Timeout: 5 * time.Second}
+		if answer, err := client.Get("http://" + m.AdminAddr() + "/v1/status"); err == nil {
+			_ = json.NewDecoder(answer.Body).Decode(&status) // an error is no verdict
+			answer.Body.Close()
+		}
+		all, advice = append(all, status.Clusters[0].Verdict), advice+fmt.Sprint(status.Clusters[0].Anomalies)
+	}
+	return all, advice
+}
+
+// hearing compares the members' verdicts with the experience of testdata/Judge.java.
+type hearing struct {
+	sync.Mutex
+	findings
+}
+
+// findings are the state of a hearing.
+type findings struct {
+	// failing is when the first of the judge's failed rounds in a row began. served is the same for good rounds.
+	failing, served time.Time
+	// wrong is the longest time for which the judge had failed when a member said HEALTHY.
+	wrong time.Duration
+	// repair is any advice that has named HBCK2.
+	repair string
+}
+
+func (h *hearing) now() findings {
+	h.Lock()
+	defer h.Unlock()
+	return h.findings
+}
+
+// hear runs a hearing until the current test ends.
+func (w *ward) hear() *hearing {
+	h, ctx := &hearing{}, w.t.Context()
+	var running sync.WaitGroup
+	w.t.Cleanup(running.Wait)
+	repeat := func(do func()) {
+		running.Go(func() {
+			for ; ctx.Err() == nil; time.Sleep(time.Second) {
+				do()
+			}
+		})
+	}
+	repeat(func() {
+		began, failed := time.Now(), 0
+		err := w.client.Do(ctx, &failed, "run", "Judge")
+		h.Lock()
+		defer h.Unlock()
+		if good := err == nil && failed == 0; good && h.served.IsZero() {
+			h.served, h.failing = time.Now(), time.Time{}
+		} else if !good && h.failing.IsZero() {
+			h.served, h.failing = time.Time{}, began
+		}
+	})
+	var last verdict
+	repeat(func() {
+		verdicts, advice := w.verdicts()
+		h.Lock()
+		defer h.Unlock()
+		if !h.failing.IsZero() && slices.ContainsFunc(verdicts, verdict.healthy) {
+			h.wrong = max(h.wrong, time.Since(h.failing))
+		}
+		if hasAll(advice, "hbck") {
+			h.repair = advice
+		}
+		if verdicts[1] != last {
+			last = verdicts[1]
+			w.log("served: %t; %q", h.failing.IsZero(), last)
+		}
+	})
+	return h
+}
+
+// awaitHealthy waits until all members say HEALTHY.
+func (w *ward) awaitHealthy() {
+	w.t.Helper()
+	w.must(w.await(2*spare, "HEALTHY", func(context.Context) (bool, error) {
+		verdicts, _ := w.verdicts()
+		if slices.ContainsFunc(verdicts, func(v verdict) bool { return !v.healthy() }) {
+			time.Sleep(time.Second)
+			return false, fmt.Errorf("got %q", verdicts)
+		}
+		return true, nil
+	}))
+}
+
+// try stages an outage, lets it last for more than a minute, and cures it.
+func (w *ward) try(o outage) {
+	s := w.setStage()
+	w.awaitHealthy()
+	h := w.hear()
+	cure := o.cause(s)
+	w.must(w.await(2*spare, "the judge to fail for more than a minute", func(context.Context) (bool, error) {
+		failing := h.now().failing
+		return o.spares || !failing.IsZero() && time.Since(failing) > 65*time.Second, nil
+	}))
+	w.log("%s", w.diagnosed(o.says...))
+	w.log("with --zk: %.200q", w.ask(w.views()[3], "status"))
+	cure()
+	cured := time.Now()
+	w.must(w.await(3*spare, "the judge to be served", func(context.Context) (bool, error) {
+		return !h.now().served.IsZero(), nil
+	}))
+	w.awaitHealthy()
+	found := h.now()
+	late := min(time.Since(cured), time.Since(found.served))
+	w.log("%s: HEALTHY until %.0f s into the failure, and %.0f s after the cure", o.name, found.wrong.Seconds(),
+		late.Seconds())
+	if found.wrong >= time.Minute || late >= time.Minute {
+		w.t.Errorf("got a wrong verdict for %v and for %v, want less than a minute", found.wrong, late)
+	}
+	if !o.needsRepair && found.repair != "" {
+		w.t.Errorf("got the advice %s, want no HBCK2 while HBase can recover by itself", found.repair)
+	}
+}
+
+// TestDoctorAgreesWithClients stages the outages one after the other. After a failure it goes on with a new cluster.
+func TestDoctorAgreesWithClients(t *testing.T) {
+	for _, version := range []peer.HBaseVersion{peer.HBase26, peer.HBase22} {
+		left := slices.DeleteFunc(slices.Clone(outages), func(o outage) bool { return version == peer.HBase22 && !o.main })
+		for before := 0; len(left) > 0 && len(left) != before; {
+			before = len(left)
+			t.Run(string(version), func(t *testing.T) {
+				w := startWard(t, peer.HBaseOptions{Version: version, RegionServers: 2, SessionTimeout: 10 * time.Minute})
+				w.stage("create")
+				w.must(w.client.Do(w.ctx, nil, "balancer-off"))
+				for ; len(left) > 0 && !t.Failed(); left = left[1:] {
+					t.Run(left[0].name, func(t *testing.T) {
+						w.t = t
+						w.try(left[0])
+					})
+				}
+			})
+		}
+	}
+}

@@ -1,0 +1,198 @@
+package hbase
+
+import (
+	"context"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/hquorum/hquorum/test/harness/peer"
+)
+
+// outage is a way in which HBase fails.
+type outage struct {
+	name string
+	// main outages are staged on HBase 2.2, too.
+	main bool
+	// needsRepair allows the doctor to advise HBCK2. spares means that the judge may be served meanwhile.
+	needsRepair, spares bool
+	// says are parts of a problem that every member must report.
+	says  []string
+	cause func(*set) (cure func())
+}
+
+func says(parts ...string) []string { return parts }
+
+// The order keeps the deaths of servers apart, because the doctor would rightly report them as a loop.
+var outages = []outage{
+	{name: "datanode-hangs", main: true, says: says("at once", "Check HDFS first"), cause: func(s *set) func() {
+		s.must(s.hdfs.Daemon(peer.DataNode).Signal(syscall.SIGSTOP))
+		return func() {
+			s.must(s.hdfs.Daemon(peer.DataNode).Signal(syscall.SIGCONT))
+			s.awaitAborts()
+		}
+	}},
+	{name: "region-closed", main: true, needsRepair: true, says: says("A5 1 region of table judged is offline"),
+		cause: func(s *set) func() {
+			s.closeTarget()
+			return s.assign
+		}},
+	{name: "wal-damaged", main: true, says: says("A5", "ServerCrashProcedure"), cause: func(s *set) func() {
+		folder, file := "/hbase/WALs/"+s.victimName, "/"+strings.ReplaceAll(s.victimName, ",", "%2C")+".1700000000000"
+		s.stage("write-junk", folder+file)
+		s.kill(s.victim)
+		s.revive()
+		return func() { s.stage("move-aside", folder+"-splitting"+file) }
+	}},
+	{name: "meta-server-blocked", main: true, says: says("C1", "It carries hbase:meta"), cause: func(s *set) func() {
+		defer s.stage("begin-gets", "0")
+		return s.tell(s.keeper, "hold-gets")
+	}},
+	{name: "hole-in-meta", main: true, needsRepair: true, says: says("A6", `from "3" to "4"`, "`move 'REGION'`"),
+		cause: func(s *set) func() {
+			s.stage("delete-row", s.target.Name)
+			return s.moveTarget
+		}},
+	{name: "restart-loop", main: true, spares: true, says: says("R12"), cause: restartLoop},
+	{name: "hfile-damaged", main: true, says: says("A5", "TransitRegionStateProcedure"), cause: damageHFile},
+	{name: "writes-blocked", says: says("C5 Writes hang on localhost"), cause: func(s *set) func() {
+		return s.tell(s.victim, "hold-puts")
+	}},
+	{name: "server-forgets-regions", says: says("A5 3 regions", "restart it"), cause: func(s *set) func() {
+		stop := s.tell(s.victim, "forget")
+		return func() {
+			stop()
+			s.kill(s.victim)
+			s.revive()
+		}
+	}},
+	{name: "meta-names-wrong-server", says: says("A5", "does not serve it", "`move"), cause: func(s *set) func() {
+		s.stage("misplace", s.target.Name, s.keeperName)
+		return s.moveTarget
+	}},
+	{name: "region-lost", needsRepair: true, says: says("A6", "missing"), cause: func(s *set) func() {
+		s.closeTarget()
+		s.stage("delete-row", s.target.Name)
+		return func() {
+			s.followAdvice("addFsRegionsMissingInMeta")
+			s.terminate(s.master)
+			s.revive()
+			s.assign()
+		}
+	}},
+	{name: "stale-row-in-meta", says: says("A6 2 regions", "overlapping"), cause: func(s *set) func() {
+		s.stage("add-stale-row")
+		return func() { s.stage("delete-stale-row") }
+	}},
+	{name: "table-left-disabling", needsRepair: true, says: says("T4"), cause: func(s *set) func() {
+		s.closeTarget()
+		s.must(s.cluster.HBCK2(s.ctx, "setTableState", judged, "DISABLING"))
+		return func() {
+			s.followAdvice("setTableState")
+			s.assign()
+		}
+	}},
+	{name: "cluster-restarts", says: says("A1"), cause: func(s *set) func() {
+		s.kill(s.master, s.keeper, s.victim)
+		s.supervise(&s.master)
+		return s.revive
+	}},
+	{name: "close-hangs", says: says("A5", "CloseRegionProcedure"), cause: func(s *set) func() {
+		defer s.moveTarget()
+		return s.tell(s.victim, "hold-close")
+	}},
+	{name: "members-restart", says: says("C1"), cause: func(s *set) func() {
+		stop := s.tell(s.victim, "hold-gets")
+		s.stage("begin-gets", "3")
+		for _, m := range s.members { // one of them makes the calls
+			time.Sleep(15 * time.Second)
+			s.must(m.Kill())
+			s.must(m.Restart())
+		}
+		return stop
+	}},
+	{name: "server-paused", says: says("C1", "kill the process"), cause: func(s *set) func() {
+		s.must(s.victim.Signal(syscall.SIGSTOP))
+		return func() {
+			s.kill(s.victim)
+			s.revive()
+		}
+	}},
+	{name: "failover-with-region-offline", says: says("A5"), cause: func(s *set) func() {
+		backup, err := s.cluster.Start(peer.Master)
+		s.must(err)
+		cure := damageHFile(s)
+		time.Sleep(time.Minute)
+		s.kill(s.master)
+		s.master = backup
+		s.revive()
+		return cure
+	}},
+	{name: "safe-mode", spares: true, says: says("A7", "CreateTableProcedure", "safe mode"), cause: func(s *set) func() {
+		s.must(s.hdfs.Run(s.ctx, peer.DFSAdmin, "-safemode", "enter"))
+		created := make(chan error, 1)
+		go func() { created <- s.client.Create(s.ctx, "late", family) }()
+		return func() {
+			s.must(s.hdfs.Run(s.ctx, peer.DFSAdmin, "-safemode", "leave"))
+			s.log("create: %v", <-created)
+			s.awaitAborts()
+		}
+	}},
+	{name: "server-dies-without-master", says: says("A5", "repair nothing yet"), cause: func(s *set) func() {
+		s.terminate(s.master)
+		s.kill(s.victim)
+		return s.revive
+	}},
+	{name: "namenode-dies", cause: func(s *set) func() { return s.killHDFS(peer.NameNode) }},
+	{name: "datanode-dies", cause: func(s *set) func() { return s.killHDFS(peer.DataNode) }},
+}
+
+// awaitAborts gives the servers time to abort after trouble with HDFS, and starts them again.
+func (s *set) awaitAborts() {
+	time.Sleep(5 * time.Second)
+	for _, server := range s.cluster.Alive() {
+		if server.Said("ABORTING") {
+			s.kill(server)
+		}
+	}
+	s.revive()
+}
+
+func (s *set) killHDFS(daemon peer.HDFSDaemon) (cure func()) {
+	s.must(s.hdfs.Daemon(daemon).Kill())
+	s.stage("begin-roll", s.victimName)
+	return func() {
+		s.must(s.hdfs.Start(s.ctx, daemon))
+		s.must(s.await(2*spare, "HDFS to accept files", func(context.Context) (bool, error) {
+			time.Sleep(time.Second)
+			return true, s.tryStage("write-junk", "/junk")
+		}))
+		s.awaitAborts()
+	}
+}
+
+func damageHFile(s *set) (cure func()) {
+	file := "/hbase/data/default/" + judged + "/" + s.target.Encoded + "/f/0123456789abcdef0123456789abcdef"
+	s.stage("write-junk", file)
+	s.moveTarget()
+	return func() { s.stage("move-aside", file) }
+}
+
+// restartLoop makes each region server abort at its first write, under a supervisor.
+func restartLoop(s *set) (cure func()) {
+	stopKeeper, stopVictim := s.tell(s.keeper, "abort"), s.tell(s.victim, "abort")
+	before := len(s.cluster.Servers)
+	s.must(s.await(5*spare, "nine restarts", func(context.Context) (bool, error) {
+		time.Sleep(time.Second)
+		if verdicts, _ := s.verdicts(); len(s.cluster.Servers) > before && verdicts[0].healthy() {
+			s.t.Errorf("got %q between two deaths, want another verdict", verdicts[0])
+		}
+		s.supervise(&s.keeper, &s.victim)
+		return len(s.cluster.Servers) >= before+9, nil
+	}))
+	return func() {
+		stopKeeper()
+		stopVictim()
+		s.awaitAborts()
+	}
+}

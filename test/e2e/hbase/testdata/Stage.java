@@ -1,0 +1,108 @@
+import java.io.OutputStream;
+import java.util.List;
+import java.util.Optional;
+import java.util.Random;
+import java.util.concurrent.Callable;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.locks.LockSupport;
+import org.apache.hadoop.fs.FileSystem;
+import org.apache.hadoop.fs.Path;
+import org.apache.hadoop.hbase.*;
+import org.apache.hadoop.hbase.client.*;
+import org.apache.hadoop.hbase.coprocessor.*;
+import org.apache.hadoop.hbase.regionserver.HRegion;
+import org.apache.hadoop.hbase.regionserver.MutableOnlineRegions;
+import org.apache.hadoop.hbase.wal.WALEdit;
+
+/** Causes outages: run in a client, and the rest as a coprocessor that obeys files in the configuration's folder. */
+public final class Stage implements RegionCoprocessor, RegionObserver {
+  private static final TableName TABLE = TableName.valueOf("judged");
+  private static final RegionInfo STALE = RegionInfoBuilder.newBuilder(TABLE)
+      .setStartKey("3-a".getBytes()).setEndKey("3-z".getBytes()).setRegionId(1).build();
+
+  /** Runs a command. Regions are given by their full names. */
+  public static Object run(Connection c, String[] a) throws Exception {
+    Admin admin = c.getAdmin();
+    Table meta = c.getTable(TableName.META_TABLE_NAME);
+    FileSystem files = new Path(c.getConfiguration().get("hbase.rootdir")).getFileSystem(c.getConfiguration());
+    switch (a[0]) {
+      case "create" -> admin.createTable(
+          TableDescriptorBuilder.newBuilder(TABLE).setColumnFamily(ColumnFamilyDescriptorBuilder.of("f"))
+              .setCoprocessor("Stage").build(),
+          new byte[][] {{'1'}, {'2'}, {'3'}, {'4'}, {'5'}});
+      case "unassign" -> admin.unassign(a[1].getBytes(), false);
+      case "begin-move" -> begin(() -> {
+        admin.move(a[1].getBytes(), ServerName.valueOf(a[2]));
+        return null;
+      });
+      case "begin-gets" -> {
+        for (int i = 0; i < 150; i++) {
+          begin(() -> c.getTable(TABLE).get(new Get(a[1].getBytes())));
+        }
+      }
+      case "begin-roll" -> begin(() -> {
+        admin.rollWALWriter(ServerName.valueOf(a[1]));
+        return null;
+      });
+      case "delete-row" -> meta.delete(new Delete(a[1].getBytes()));
+      case "misplace" -> meta.put(
+          MetaTableAccessor.addLocation(new Put(a[1].getBytes()), ServerName.valueOf(a[2]), 1, 0));
+      case "add-stale-row" -> meta.put(MetaTableAccessor.makePutFromRegionInfo(STALE, System.currentTimeMillis()));
+      case "delete-stale-row" -> meta.delete(new Delete(STALE.getRegionName()));
+      case "write-junk" -> {
+        byte[] junk = new byte[9000];
+        new Random(1).nextBytes(junk);
+        try (OutputStream out = files.create(new Path(a[1]))) {
+          out.write(junk);
+        }
+      }
+      case "move-aside" -> files.rename(new Path(a[1]), new Path("/aside-" + System.nanoTime()));
+      case "compact" -> admin.majorCompact(TableName.valueOf(a[1]));
+      case "merge" -> admin.mergeRegionsAsync(new byte[][] {a[1].getBytes(), a[2].getBytes()}, false).get();
+      case "balance" -> admin.balance();
+      default -> throw new IllegalArgumentException("unknown command " + a[0]);
+    }
+    return null;
+  }
+
+  private static void begin(Callable<Object> call) {
+    new Thread(new FutureTask<>(call)).start();
+  }
+
+  private static boolean told(ObserverContext<RegionCoprocessorEnvironment> context, String what) {
+    return new java.io.File("conf", what + "-" + context.getEnvironment().getServerName().getPort()).exists();
+  }
+
+  private static void hold(ObserverContext<RegionCoprocessorEnvironment> context, String what) {
+    while (told(context, what)) {
+      LockSupport.parkNanos(500_000_000);
+    }
+  }
+
+  @Override
+  public Optional<RegionObserver> getRegionObserver() {
+    return Optional.of(this);
+  }
+
+  @Override
+  public void preGetOp(ObserverContext<RegionCoprocessorEnvironment> context, Get get, List<Cell> cells) {
+    hold(context, "hold-gets");
+    if (told(context, "forget")) {
+      RegionCoprocessorEnvironment e = context.getEnvironment();
+      ((MutableOnlineRegions) e.getOnlineRegions()).removeRegion((HRegion) e.getRegion(), null);
+    }
+  }
+
+  @Override
+  public void prePut(ObserverContext<RegionCoprocessorEnvironment> context, Put put, WALEdit edit, Durability d) {
+    hold(context, "hold-puts");
+    if (told(context, "abort")) {
+      throw new IllegalStateException("a bug in a coprocessor");
+    }
+  }
+
+  @Override
+  public void postClose(ObserverContext<RegionCoprocessorEnvironment> context, boolean aborting) {
+    hold(context, "hold-close");
+  }
+}
