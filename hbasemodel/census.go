@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel/payload"
+	"github.com/hquorum/hquorum/internal/base/english"
 )
 
 // Census is the result of reading all of hbase:meta, and asking the region servers whether they have those regions. It
@@ -81,7 +82,7 @@ func (groups RegionGroups) String() string {
 	}
 	of, state := "table "+groups[0].Table, "offline"
 	if len(tables) > 1 {
-		of = fmt.Sprint(len(tables), " tables")
+		of = english.Number(len(tables)) + " tables"
 	}
 	switch n {
 	case faults[RegionMissing]:
@@ -92,7 +93,7 @@ func (groups RegionGroups) String() string {
 	if n == 1 {
 		return fmt.Sprintf("1 region of %s is %s", of, state)
 	}
-	return fmt.Sprintf("%d regions of %s are %s", n, of, state)
+	return fmt.Sprintf("%s regions of %s are %s", english.Number(n), of, state)
 }
 
 // CurrentCensus returns the census if it is complete and has not expired, and otherwise nil. p may be nil.

@@ -165,7 +165,8 @@ func (c *conn) call(ctx context.Context, method string, in Message, cells []Cell
 	}
 }
 
-var errSilent = errors.New("nothing was heard of the server")
+// errSilent is a timeout, also for the other calls that it ends.
+var errSilent = fmt.Errorf("nothing was heard of the server: %w", os.ErrDeadlineExceeded)
 
 // deaf says that the server has been silent for so long that it may be gone. That one
 // caller had no time to wait says nothing, and others may wait on the same connection.

@@ -9,6 +9,7 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/doctor"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
+	"github.com/hquorum/hquorum/internal/base/english"
 )
 
 // Verdict answers the first question: is HBase healthy, and if not, what is missing?
@@ -66,7 +67,7 @@ func Judge(s *hbasemodel.Snapshot, problems []doctor.Anomaly, now time.Time) Ver
 	}
 	parts := []string{count(v.Up, "region server", "region servers") + " up"}
 	if v.Expected > v.Up {
-		parts[0] = fmt.Sprintf("%d of %s up", v.Up, count(v.Expected, "region server", "region servers"))
+		parts[0] = english.Number(v.Up) + " of " + count(v.Expected, "region server", "region servers") + " up"
 		if slices.ContainsFunc(v.Missing, func(l *hbasemodel.Leaver) bool { return !stopped(l) }) {
 			v.Severity, v.Advice = doctor.Warning, "Check the logs of the servers that are down, and start them again."
 		}
@@ -82,6 +83,9 @@ func Judge(s *hbasemodel.Snapshot, problems []doctor.Anomaly, now time.Time) Ver
 		parts = []string{"only the copies for HBase's clients are here"}
 	case !c.HasHBase():
 		parts = append(parts, "no HBase master yet")
+	case !c.Up && s.Masters.Active != nil:
+		parts = slices.Insert(parts, 0, "HBase is starting or stopping")
+		v.worsen(doctor.Warning)
 	case !c.Up:
 		parts = slices.Insert(parts, 0, "HBase is shut down")
 		v.worsen(doctor.Warning)

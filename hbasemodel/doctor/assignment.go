@@ -2,6 +2,7 @@ package doctor
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -29,8 +30,8 @@ func assignment(Thresholds) []Rule {
 			ID: "A2", Name: "regions-stuck-in-transition", Severity: Warning,
 			Explanation: "A region does not serve while it opens or closes, which normally takes seconds. The " +
 				"balancer does not run until the transition has ended.",
-			Advice: "Search the logs of the master and of the region server for the region's encoded name, and " +
-				"run `list_procedures` in `hbase shell`. The master continues by itself when the cause is gone.",
+			Advice: "Run `list_procedures` in `hbase shell`, and search the logs of the master and of the region " +
+				"server for the region's name. The master continues by itself when the cause is gone.",
 			look: &look{needs: probes, repaired: true, check: stuckRegions},
 		},
 		{
@@ -141,11 +142,21 @@ func masterNotReady(x *examination) {
 	x.add(f)
 }
 
-// regionNames lists some regions, such as "a1b2 of orders", optionally with their states.
+// regionNames names up to two regions, such as "a1b2 of orders", optionally with their states. It counts more by table.
 func regionNames(regions []hbasemodel.Region, state bool) string {
-	names := make([]string, len(regions))
+	var names []string
+	if len(regions) > 2 {
+		byTable := map[string]int{}
+		for _, r := range regions {
+			byTable[r.Table]++
+		}
+		for _, table := range slices.Sorted(maps.Keys(byTable)) {
+			names = append(names, count(byTable[table], "region", "regions")+" of table "+table)
+		}
+		return some(names)
+	}
 	for i, r := range regions {
-		if names[i] = r.Encoded + " of " + r.Table; state {
+		if names = append(names, r.Encoded+" of "+r.Table); state {
 			names[i] += " (" + r.State + ")"
 		}
 	}
@@ -168,7 +179,7 @@ func stuckRegions(x *examination) {
 		}
 	}
 	if len(stuck) > 0 {
-		f.since = stuck[0].Since
+		f.since, f.extent = stuck[0].Since, len(stuck)
 		f.message = fmt.Sprintf("%s been in transition for more than %s: %s.",
 			count(len(stuck), "region has", "regions have"), ongoing(x.t.Transition), regionNames(stuck, true))
 		x.add(f)
@@ -185,7 +196,7 @@ func strayRegions(x *examination) {
 		byServer[r.Server] = append(byServer[r.Server], r)
 	}
 	for server, regions := range byServer {
-		f := finding{subject: server.String()}
+		f := finding{subject: server.String(), extent: len(regions)}
 		f.message = fmt.Sprintf("%s recorded on the dead server %s: %s.",
 			count(len(regions), "region is", "regions are"), server, regionNames(regions, false))
 		if x.Snapshot.MasterProcedures() != nil { // members of 1.1.0 report strays without asking

@@ -32,7 +32,67 @@ var (
 	lost        = payload.ServerName{Host: "gone", Port: 1, StartCode: 1}
 )
 
+// lacksRegions reports 27 regions that have had a fault for a minute.
+func lacksRegions(fault hbasemodel.RegionFault, procedures ...hbasemodel.MasterProcedure) func(*cluster) {
+	return answers(func(p *hbasemodel.Probes) {
+		p.Master.Procedures = &hbasemodel.MasterProcedures{Count: len(procedures), Rows: procedures}
+		p.Census = &hbasemodel.Census{At: p.Master.At}
+		for _, table := range []string{"t", "u", "v"} {
+			p.Census.Unavailable = append(p.Census.Unavailable, hbasemodel.RegionGroup{
+				Table: table, Fault: fault, Count: 9, Names: []string{"a"}, Server: lost,
+				Since: p.Master.At.Add(-time.Minute), Abandoned: len(procedures) == 0,
+			})
+		}
+	})
+}
+
+var recovery = hbasemodel.MasterProcedure{
+	ID: 7, Class: "ServerCrashProcedure", Server: lost, Since: start,
+	WaitsFor: &hbasemodel.MasterProcedure{ID: 8, Class: "SplitWALProcedure", WAL: "w.1", Since: start},
+}
+
+// restarts lets a new server leave n times, and come back.
+func restarts(n int64, life time.Duration, cause hbasemodel.Cause) func(*cluster) {
+	return func(p *cluster) {
+		for i := range n + 1 {
+			s := payload.ServerName{Host: "10.0.0.9", Port: 1, StartCode: 1 + i}
+			if p.serve(s, 70+i, version); i < n {
+				p.wait(life)
+				p.leave("rs/"+s.String(), cause, 0)
+			}
+		}
+	}
+}
+
 var probedAilments = []ailment{
+	{
+		rule: "A5", how: "a WAL cannot be split", cause: lacksRegions(hbasemodel.RegionOnDeadServer, recovery),
+		subject: "offline regions", cure: answersWell,
+		says: []string{"27 regions of 3 tables are offline", "waits for SplitWALProcedure 8 for the WAL w.1"},
+	},
+	{
+		rule: "A6", how: "holes", cause: lacksRegions(hbasemodel.RegionMissing),
+		subject: "hbase:meta", says: []string{"are missing from hbase:meta"}, cure: answersWell,
+	},
+	{
+		rule: "A7", how: "a recovery", cause: lacksRegions(hbasemodel.RegionOnDeadServer, recovery),
+		subject: "procedure 7", says: []string{"ServerCrashProcedure 7 for gone:1"}, cure: answersWell,
+	},
+	{
+		rule: "C5", how: "two servers",
+		cause: answers(func(p *hbasemodel.Probes) {
+			p.Hung = []hbasemodel.HungWrites{{Server: rs[0], Since: start, Seen: p.Master.At}, {Server: rs[1]}}
+		}),
+		subject: "writes", says: []string{"on 2 region servers at once", "HDFS"}, cure: answersWell,
+	},
+	{
+		rule: "R12", how: "fast", cause: restarts(3, 20*time.Second, hbasemodel.CauseClosed),
+		subject: "10.0.0.9:1", says: []string{"3 times", "within 20 s"}, cure: func(p *cluster) { p.wait(time.Minute) },
+	},
+	{
+		rule: "R12", how: "slow", cause: restarts(5, 6*time.Minute, hbasemodel.CauseExpired), severity: Warning,
+		subject: "10.0.0.9:1", says: []string{"5 times"}, cure: func(p *cluster) { p.wait(10 * time.Minute) },
+	},
 	{
 		rule: "A1", how: "it stays at one step",
 		cause: answers(func(p *hbasemodel.Probes) {

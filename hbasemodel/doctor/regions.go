@@ -44,6 +44,9 @@ func (x *examination) reportRegions(subject string, groups hbasemodel.RegionGrou
 	g := groups[first]
 	f := finding{subject: subject, since: groups[0].Since, advice: x.regionAdvice(g)}
 	f.message = fmt.Sprintf("%s. In %s, %s.", groups, g.Table, faultText(g))
+	for _, g := range groups {
+		f.extent += g.Count
+	}
 	if p := x.procedureNear(g); p != nil {
 		f.message += fmt.Sprintf(" The master is running %s.", p)
 	}
@@ -95,6 +98,9 @@ func (x *examination) regionAdvice(g hbasemodel.RegionGroup) string {
 		return "The master has no procedure for this table. Compare the regions' rows in hbase:meta with their " +
 			"folders in HDFS, to find the one that does not belong. Both may have data, so back them up first."
 	case g.Fault == hbasemodel.RegionMissing:
+		if !strings.Contains(g.Table, ":") { // HBCK2 would take the name for a namespace
+			g.Table = "default:" + g.Table
+		}
 		return "If a region server's web UI still lists the region, run `move 'REGION'` in `hbase shell`, which " +
 			"writes its row again. Otherwise " + x.hbck2("addFsRegionsMissingInMeta", g.Table) + ". Then restart " +
 			"the master, and ask the doctor again. Do not begin with fixMeta: it fills the hole with an empty region."

@@ -1,13 +1,9 @@
 package doctor
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 )
-
-// plainWord matches the names that are safe to paste into a shell.
-var plainWord = regexp.MustCompile(`^\w[\w.,:-]*$`)
 
 // beforeHBCK2 are the releases of HBase 2 whose masters lack the calls that HBCK2 makes.
 var beforeHBCK2 = []string{"2.0.0", "2.0.1", "2.0.2", "2.1.0", "2.1.1"}
@@ -28,7 +24,7 @@ func (x *examination) isHBase1() bool { return strings.HasPrefix(x.version(), "1
 // hbck2 returns the words that advise a command of HBCK2. The names come from outside.
 func (x *examination) hbck2(command string, names ...string) string {
 	for _, name := range names {
-		if !plainWord.MatchString(name) {
+		if !plainHost(strings.ReplaceAll(name, ",", "")) || strings.HasPrefix(name, "-") {
 			name = "NAME"
 		}
 		command += " " + name

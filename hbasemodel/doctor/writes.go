@@ -26,7 +26,7 @@ func hungWrites(x *examination) {
 			f.severity = Critical
 		}
 	}
-	switch len(servers) {
+	switch f.extent = len(servers); len(servers) {
 	case 0:
 		return
 	case 1:

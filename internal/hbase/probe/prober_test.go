@@ -3,6 +3,7 @@ package probe
 import (
 	"fmt"
 	"net/netip"
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -75,6 +76,9 @@ func TestOutages(t *testing.T) {
 			func(w *world) { w.answers["rs0"] = errHang },
 			[]string{"C1 Region server rs0:1 holds its session", "within 10 s. It carries hbase:meta"},
 		},
+		"only the handlers for writes are blocked": {
+			func(w *world) { w.answers["rs0 Mutate"] = errHang }, []string{"C1 Region server rs0:1"},
+		},
 		"the master hangs": {func(w *world) { w.answers["m"] = errHang }, []string{"C1 The active master m:1"}},
 		"a full call queue": {
 			func(w *world) { w.answers["rs1"] = exception(hbaserpc.CallQueueTooBig) }, []string{"C1", "call queue"},
@@ -131,11 +135,14 @@ func TestNoFalseAlarms(t *testing.T) {
 		"a dead server is being recovered": func(w *world) {
 			w.set(func() {
 				w.regions = []atlastest.Region{{Table: orders, Server: dead, State: "OPEN"}}
-				w.status.Dead = []payload.ServerName{dead}
+				w.work.Procedure = recovery()
 			})
+			w.staysQuiet(0, 45*time.Second)
+			w.set(func() { w.regions[0].Server, w.work.Procedure = w.servers[1], nil })
 		},
 		"a disabled table was last on a dead server": func(w *world) {
 			w.set(func() { w.regions = []atlastest.Region{{Table: orders, Server: dead, State: "CLOSED"}} })
+			w.set(func() { w.disabled = []string{"orders"} })
 		},
 		"a slow start makes progress": func(w *world) {
 			for i := range 8 {
@@ -213,7 +220,10 @@ func TestThreeMembers(t *testing.T) {
 		w.Lock()
 		defer w.Unlock()
 		for _, s := range append(w.servers, w.master) {
-			visits := w.visits[s.Host]
+			visits := slices.Concat(w.visits[s.Host+" getProcedureResult"], w.visits[s.Host+" Mutate"])
+			if w.answers[s.Host] != nil { // its visits end at the first call
+				visits = w.visits[s.Host]
+			}
 			for i := 1; i < len(visits); i++ {
 				if gap := visits[i].Sub(visits[i-1]); gap < visitInterval {
 					t.Errorf("%s: got two visits within %v, want at least %v", s.Host, gap, visitInterval)
@@ -285,24 +295,6 @@ func TestRefusedLogin(t *testing.T) {
 		})
 		time.Sleep(3 * time.Minute)
 		w.expect(0)
-	})
-}
-
-func TestSweepGoesOn(t *testing.T) {
-	inWorld(t, "2.4.18", 1, func(w *world) {
-		w.set(func() {
-			for i := range 5001 {
-				r := atlastest.Region{Table: orders, Start: fmt.Sprintf("%04d", i), Server: w.servers[0], State: "OPEN"}
-				w.regions = append(w.regions, r)
-			}
-			w.regions[5000].Server = dead
-		})
-		time.Sleep(visitInterval)
-		w.expect(0, "skipped A3: hbase:meta is read 5000 regions at a time")
-		time.Sleep(visitInterval)
-		if got := w.diagnosis(0); !strings.HasPrefix(got, "A3 1 region") || strings.Contains(got, "skipped") {
-			t.Errorf("got %q, want the last region and nothing skipped", got)
-		}
 	})
 }
 

@@ -18,8 +18,10 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel/doctor"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/hbaserpc"
+	"github.com/hquorum/hquorum/internal/hbase/pb"
 	"github.com/hquorum/hquorum/internal/testkit/atlastest"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
+	"github.com/hquorum/hquorum/lookout"
 )
 
 // world is an HBase and its quorum in memory, for a test in a synctest bubble. No packet leaves the process.
@@ -42,6 +44,10 @@ type world struct {
 	hanging   int
 	status    hbaserpc.ClusterStatus
 	regions   []atlastest.Region
+	disabled  []string // tables
+	denied    string   // a region that no server has
+	work      pb.GetProceduresResponse
+	loads     func() []*pb.ClusterWork_Server
 	replies   map[string]func(hbaserpc.Flag) hbaserpc.Message // by method
 	notes     map[string]map[string][]byte                    // by member and topic
 }
@@ -101,7 +107,7 @@ func (w *world) serve() {
 	s := hbaserpc.NewServer(hbaserpc.ServerOptions{MaxConnections: 10_000})
 	answer := func(method string, reply func() hbaserpc.Message) {
 		service := hbaserpc.MasterService
-		if method == "Multi" {
+		if method == "Mutate" {
 			service = hbaserpc.ClientService
 		}
 		hbaserpc.Handle(s, service, method,
@@ -109,12 +115,16 @@ func (w *world) serve() {
 				return w.answer(c, func() (hbaserpc.Message, []hbaserpc.Cell) { return reply(), nil })
 			})
 	}
-	answer("Multi", func() hbaserpc.Message { return &hbaserpc.Empty{} })
+	answer("Mutate", func() hbaserpc.Message { return &hbaserpc.Empty{} })
+	answer("GetProcedures", func() hbaserpc.Message {
+		return generated{&pb.GetProceduresResponse{Procedure: w.work.Procedure}}
+	})
+	hbaserpc.Handle(s, hbaserpc.ClientService, "Multi", w.multi)
+	hbaserpc.Handle(s, hbaserpc.MasterService, "GetClusterStatus", w.clusterStatus)
 	answer("getProcedureResult", func() hbaserpc.Message { return &hbaserpc.GetProcedureResultResponse{} })
 	answer("ListNamespaceDescriptors", func() hbaserpc.Message {
 		return &hbaserpc.ListNamespaceDescriptorsResponse{Namespaces: []hbaserpc.Namespace{{Name: "default"}}}
 	})
-	answer("GetClusterStatus", func() hbaserpc.Message { return &hbaserpc.GetClusterStatusResponse{Status: w.status} })
 	for _, method := range []string{"GetTableNames", "GetTableState", "IsBalancerEnabled", "ListReplicationPeers"} {
 		answer(method, func() hbaserpc.Message { return w.reply(method, hbaserpc.Flag{}) })
 	}
@@ -124,7 +134,7 @@ func (w *world) serve() {
 		})
 	hbaserpc.Handle(s, hbaserpc.ClientService, "Scan",
 		func(_ context.Context, c *hbaserpc.Call, in *hbaserpc.ScanRequest) (hbaserpc.Message, []hbaserpc.Cell, error) {
-			return w.answer(c, func() (hbaserpc.Message, []hbaserpc.Cell) { return w.scan(in.Scan.StartRow) })
+			return w.answer(c, func() (hbaserpc.Message, []hbaserpc.Cell) { return w.scan(in.Scan) })
 		})
 	go func() { _ = s.Serve(w) }() // until it is closed
 	w.t.Cleanup(s.Close)
@@ -140,11 +150,45 @@ func (w *world) reply(method string, in hbaserpc.Flag) hbaserpc.Message {
 	return &hbaserpc.Empty{}
 }
 
-func (w *world) scan(from []byte) (hbaserpc.Message, []hbaserpc.Cell) {
+func (w *world) multi(
+	_ context.Context, c *hbaserpc.Call, in *hbaserpc.MultiRequest,
+) (hbaserpc.Message, []hbaserpc.Cell, error) {
+	return w.answer(c, func() (hbaserpc.Message, []hbaserpc.Cell) {
+		out := &hbaserpc.MultiResponse{Regions: make([]hbaserpc.RegionActionResult, len(in.Regions))}
+		for i, r := range in.Regions {
+			if string(r.Region.Name) == w.denied {
+				out.Regions[i].Exception = &hbaserpc.NamedBytes{Name: string(hbaserpc.NotServingRegion)}
+			}
+		}
+		return out, nil
+	})
+}
+
+func (w *world) clusterStatus(
+	_ context.Context, c *hbaserpc.Call, in *hbaserpc.GetClusterStatusRequest,
+) (hbaserpc.Message, []hbaserpc.Cell, error) {
+	return w.answer(c, func() (hbaserpc.Message, []hbaserpc.Cell) {
+		if w.loads != nil && in.Options[0] == hbaserpc.StatusTasks {
+			return generated{&pb.ClusterWork{ClusterStatus: &pb.ClusterWork_Status{LiveServers: w.loads()}}}, nil
+		}
+		return &hbaserpc.GetClusterStatusResponse{Status: w.status}, nil
+	})
+}
+
+func (w *world) scan(scan *hbaserpc.Scan) (hbaserpc.Message, []hbaserpc.Cell) {
 	out, all := &hbaserpc.ScanResponse{MoreResults: new(bool)}, []hbaserpc.Cell{}
-	for _, r := range w.regions {
-		if cells := r.Cells(); string(cells[0].Row) >= string(from) {
-			out.CellsPerResult, all = append(out.CellsPerResult, uint32(len(cells))), append(all, cells...)
+	add := func(cells ...hbaserpc.Cell) {
+		out.CellsPerResult, all = append(out.CellsPerResult, uint32(len(cells))), append(all, cells...)
+	}
+	switch {
+	case len(scan.Columns) == 0:
+	case string(scan.Columns[0].Family) == "table":
+		for _, table := range w.disabled {
+			add(hbaserpc.Cell{Row: []byte(table), Qualifier: []byte("state"), Value: []byte{8, 1}})
+		}
+	default:
+		for _, r := range w.regions {
+			add(r.Cells()...)
 		}
 	}
 	return out, all
@@ -327,7 +371,7 @@ func (w *world) diagnosis(member int) string {
 		}
 	}
 	for _, n := range report.NotExamined {
-		if strings.ContainsAny(n.Rule[:1], "AC") {
+		if strings.ContainsAny(n.Rule[:1], "AC") && !strings.Contains(n.Reason, "from HBase 2.5 on") {
 			lines = append(lines, "skipped "+n.Rule+": "+n.Reason)
 		}
 	}
@@ -350,5 +394,15 @@ func (w *world) staysQuiet(member int, d time.Duration) {
 	for range d / time.Second {
 		time.Sleep(time.Second)
 		w.expect(member)
+	}
+}
+
+// expectVerdict fails unless the first member's verdict begins with want, as "state: headline (why unchecked)".
+func (w *world) expectVerdict(want string) {
+	w.t.Helper()
+	now := &doctor.Case{Now: time.Now(), Snapshot: w.snapshot(0)}
+	v := lookout.Judge(now.Snapshot, doctor.NewExaminer(doctor.DefaultThresholds()).Examine(now).Anomalies, now.Now)
+	if got := fmt.Sprintf("%s: %s (%s)", v.State, v.Headline, v.Unchecked); !strings.HasPrefix(got, want) {
+		w.t.Fatalf("got the verdict %q, want %q", got, want)
 	}
 }

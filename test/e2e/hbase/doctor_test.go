@@ -65,8 +65,9 @@ func startWard(t *testing.T, options peer.HBaseOptions) *ward {
 	options.Properties["hbase.regionserver.msginterval"] = "3000"
 	options.Properties["hbase.procedure.retry.max.sleep.time.ms"] = "10000" // so that a cure works soon
 	w.startCluster(options)
-	w.must(w.cluster.AddClass(w.ctx, "testdata/Stage.java"))
-	w.must(w.cluster.AddClass(w.ctx, "testdata/Judge.java"))
+	for _, class := range []string{"Stage", "Judge", "Repair"} {
+		w.must(w.cluster.AddClass(w.ctx, "testdata/"+class+".java"))
+	}
 	w.run(createTable)
 	w.run(putGetScan)
 	return w

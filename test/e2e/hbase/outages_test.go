@@ -86,7 +86,7 @@ var outages = []outage{
 	}},
 	{name: "table-left-disabling", needsRepair: true, says: says("T4"), cause: func(s *set) func() {
 		s.closeTarget()
-		s.must(s.cluster.HBCK2(s.ctx, "setTableState", judged, "DISABLING"))
+		s.repair("setTableState judged DISABLING")
 		return func() {
 			s.followAdvice("setTableState")
 			s.assign()

@@ -47,12 +47,18 @@ func (w *ward) diagnosed(parts ...string) (problem string) {
 
 var hbck2Command = regexp.MustCompile("`hbase hbck -j hbase-hbck2.jar ([^`]+)`")
 
-// followAdvice waits until the doctor advises a command of HBCK2, and runs it exactly as it is printed.
+// followAdvice waits until the doctor advises a command of HBCK2, and makes that repair with the printed arguments.
 func (w *ward) followAdvice(command string) {
 	w.t.Helper()
 	advised := hbck2Command.FindStringSubmatch(w.diagnosed("hbase-hbck2.jar " + command))[1]
-	w.log("running HBCK2: %s", advised)
-	w.must(w.cluster.HBCK2(w.ctx, strings.Fields(advised)...))
+	w.repair(advised)
+}
+
+// repair passes a command line of HBCK2 to testdata/Repair.java.
+func (w *ward) repair(line string) {
+	w.t.Helper()
+	w.log("repair: %s", line)
+	w.must(w.client.Do(w.ctx, nil, strings.Fields("run Repair "+line)...))
 }
 
 // set is a cluster before an outage. The keeper has the system tables and the judge's first three regions, and the

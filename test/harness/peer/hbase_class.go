@@ -2,9 +2,7 @@ package peer
 
 import (
 	"context"
-	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 )
 
@@ -20,19 +18,4 @@ func (h *HBase) AddClass(ctx context.Context, file string) error {
 	}
 	name := filepath.Base(file[:len(file)-len(".java")]) + ".class"
 	return os.Symlink(filepath.Join(dir, name), filepath.Join(h.Dir, "conf", name))
-}
-
-// HBCK2 runs what `hbase hbck -j hbase-hbck2.jar` runs.
-func (h *HBase) HBCK2(ctx context.Context, args ...string) error {
-	jars, err := Classpath(ctx, "hbck2", h.options.Progress)
-	if err != nil {
-		return err
-	}
-	command := h.Java(256, "org.apache.hbase.HBCK2")
-	command[len(command)-2] += ":" + jars
-	out, err := exec.CommandContext(ctx, command[0], append(command[1:], args...)...).CombinedOutput()
-	if err != nil {
-		return fmt.Errorf("HBCK2 %s: %w\n%s", args, err, lastLines(out, 20))
-	}
-	return nil
 }

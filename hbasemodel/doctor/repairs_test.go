@@ -1,0 +1,35 @@
+package doctor
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/hbasemodel/payload"
+)
+
+func TestRepairFitsTheMaster(t *testing.T) {
+	idle := &hbasemodel.MasterProcedures{}
+	busy := &hbasemodel.MasterProcedures{Count: 1, Rows: []hbasemodel.MasterProcedure{recovery}}
+	for _, c := range []struct {
+		version, table string
+		procedures     *hbasemodel.MasterProcedures
+		want           string
+	}{
+		{"2.6.4", "k", idle, "so run `hbase hbck -j hbase-hbck2.jar setTableState k ENABLED`"},
+		{"2.6.4", "k;reboot", idle, "setTableState NAME ENABLED"},
+		{"2.6.4", "k", busy, "repair nothing yet"},
+		{"2.6.4", "k", nil, "repair nothing yet"},
+		{"2.1.0", "k", idle, "too old for HBCK2"},
+		{"1.7.2", "k", nil, "hbck -fixAssignments"},
+	} {
+		p := healthy(t)
+		p.write("table/"+c.table, payload.Table{State: payload.TableDisabling})
+		p.wait(time.Hour)
+		p.answer(func(p *hbasemodel.Probes) { p.Master.Version, p.Master.Procedures = c.version, c.procedures })
+		if got := of(p.examine().Anomalies, "T4"); len(got) != 1 || !strings.Contains(got[0].Advice, c.want) {
+			t.Errorf("%s with %v: got %+v, want the advice %q", c.version, c.procedures, got, c.want)
+		}
+	}
+}

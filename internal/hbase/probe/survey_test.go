@@ -1,0 +1,150 @@
+package probe
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"google.golang.org/protobuf/encoding/protowire"
+
+	"github.com/hquorum/hquorum/hbasemodel/payload"
+	"github.com/hquorum/hquorum/hbaserpc"
+	"github.com/hquorum/hquorum/internal/hbase/pb"
+	"github.com/hquorum/hquorum/internal/testkit/atlastest"
+)
+
+const allWell = "healthy: 2 region servers up, 4 regions open ()"
+
+func wireName(s payload.ServerName) *pb.ServerName {
+	return &pb.ServerName{HostName: &s.Host, Port: new(uint32(s.Port)), StartCode: new(uint64(s.StartCode))}
+}
+
+// recovery returns the procedures of a master that has just begun to split a WAL of the dead server.
+func recovery() []*pb.ListedProcedure {
+	listed := func(id uint64, parent *uint64, class, data string, field1 []byte) *pb.ListedProcedure {
+		return &pb.ListedProcedure{
+			ProcId: &id, ParentId: parent, ClassName: new("org." + class), State: new(int32(3)),
+			SubmittedTime: new(uint64(time.Now().UnixMilli())),
+			StateMessage: []*pb.ProcedureData{
+				{TypeUrl: new("hbase.pb." + data), Value: protowire.AppendBytes([]byte{1<<3 | 2}, field1)},
+			},
+		}
+	}
+	return []*pb.ListedProcedure{
+		listed(1, nil, "ServerCrashProcedure", "ServerCrashStateData", generated{wireName(dead)}.Append(nil)),
+		listed(2, new(uint64(1)), "SplitWALProcedure", "SplitWALData", []byte("/WALs/gone/w.1")),
+	}
+}
+
+// openOrders gives the cluster one table with three open regions.
+func (w *world) openOrders() {
+	w.regions, w.denied, w.work.Procedure = nil, "", nil
+	for i, rows := range [][2]string{{"", "a"}, {"a", "b"}, {"b", ""}} {
+		w.regions = append(w.regions, atlastest.Region{
+			Table: orders, ID: int64(i + 1), Start: rows[0], End: rows[1], Server: w.servers[1], State: "OPEN",
+		})
+	}
+}
+
+func TestCensus(t *testing.T) {
+	const offline, missing = "1 region of table orders is offline", "1 region of table orders is missing"
+	second := fmt.Sprintf("%032x", 2)
+	for name, c := range map[string]struct {
+		cause          func(*world)
+		headline, says string
+		repair         bool
+	}{
+		"closed":     {func(w *world) { w.regions[1].State = "CLOSED" }, offline, "assigns -o " + second, true},
+		"first gone": {func(w *world) { w.regions = w.regions[1:] }, missing, `the rows before "a"`, true},
+		"last gone":  {func(w *world) { w.regions = w.regions[:2] }, missing, `the rows from "b" on`, true},
+		"broken row": {func(w *world) { w.regions[1].Broken = true }, missing, `from "a" to "b"`, true},
+		"overlap":    {func(w *world) { w.regions[1].End = "c" }, "2 regions of table orders are overlap", "A6", false},
+		"denied":     {func(w *world) { w.denied = second }, offline, "rs1:1, which does not serve it", false},
+		"recovering": {
+			func(w *world) { w.regions[1].Server, w.work.Procedure = dead, recovery() },
+			offline, "ServerCrashProcedure 1 for gone:1, which waits for SplitWALProcedure 2 for the WAL w.1", false,
+		},
+		"procedures unknown": {
+			func(w *world) {
+				w.regions[1].Server, w.answers["m GetProcedures"] = dead, exception(hbaserpc.AccessDenied)
+			},
+			offline, "repair nothing yet", false,
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inWorld(t, "2.5.0", 2, func(w *world) {
+				w.set(w.openOrders)
+				w.expectVerdict("unchecked: 2 region servers up; regions not checked")
+				time.Sleep(time.Minute)
+				w.expectVerdict(allWell)
+				w.set(func() { c.cause(w) })
+				time.Sleep(90 * time.Second)
+				w.expectVerdict("critical: " + c.headline)
+				w.expect(0, c.says)
+				if got := w.diagnosis(0); strings.Contains(got, "hbck") != c.repair {
+					t.Errorf("got %q, want advice to use HBCK2: %t", got, c.repair)
+				}
+				w.set(w.openOrders)
+				time.Sleep(35 * time.Second)
+				w.expectVerdict(allWell)
+			})
+		})
+	}
+}
+
+// Each piece of evidence is needed for a healthy verdict.
+func TestMissingEvidence(t *testing.T) {
+	for why, lose := range map[string]func(w *world, stop func()){
+		"checked (the last reading of hbase:meta is out of date": func(_ *world, stop func()) {
+			stop()
+			time.Sleep(time.Minute)
+		},
+		"fully checked (rs1:1 has not confirmed": func(w *world, _ func()) {
+			w.set(func() { w.answers["rs1"] = exception(hbaserpc.AccessDenied) })
+			time.Sleep(time.Minute)
+		},
+		"fully checked (the active master has not answered": func(w *world, _ func()) {
+			w.quorum.Delete("/hbase/master")
+			w.quorum.Write("/hbase/master", payload.Master{Server: w.master}, 1)
+		},
+		"fully checked (rs1:1 has just restarted": func(w *world, _ func()) {
+			w.quorum.Delete("/hbase/rs/" + w.servers[1].String())
+			w.quorum.Put("/hbase/rs/rs1,1,9", payload.Encode("regionserver:1", payload.RegionServerInfo{}), 3)
+		},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			w := newWorld(t, "2.5.0", 2, 1)
+			w.set(w.openOrders)
+			stop := w.run(0)
+			time.Sleep(time.Minute + tickInterval/2)
+			w.expectVerdict(allWell)
+			lose(w, stop)
+			w.expectVerdict("unchecked: 2 region servers up; regions not " + why)
+		})
+	}
+}
+
+// A handler that is always busy with the same client hangs only if its server gets nothing done.
+func TestHungWrites(t *testing.T) {
+	for rowsPerSecond, want := range map[int64]string{0: "critical: Writes hang on rs1:1", 5: allWell} {
+		inWorld(t, "2.5.0", 2, func(w *world) {
+			w.set(w.openOrders)
+			loads := func() []*pb.ClusterWork_Server {
+				written := uint64(time.Now().Unix() * rowsPerSecond)
+				call := &pb.ServerTask{Description: new("handler=1"), Status: new("from c: Mutate"), State: new(int32)}
+				return []*pb.ClusterWork_Server{{Server: wireName(w.servers[1]), ServerLoad: &pb.ClusterWork_Load{
+					ReportEndTime: new(uint64(time.Now().UnixMilli())), Tasks: []*pb.ServerTask{call},
+					RegionLoads: []*pb.ClusterWork_Region{{WriteRequestsCount: &written}},
+				}}}
+			}
+			w.set(func() { w.loads = loads })
+			time.Sleep(time.Minute)
+			w.expectVerdict(want)
+			w.set(func() { w.loads = nil })
+			time.Sleep(10 * time.Second)
+			w.expectVerdict(allWell)
+		})
+	}
+}
