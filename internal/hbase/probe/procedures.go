@@ -134,8 +134,6 @@ type workload struct {
 
 // workload asks a master what it works on. It returns nil if the master does not say.
 func (r *roll) workload(ctx context.Context, m *hbasemodel.MasterProbe) *workload {
-	ctx, cancel := context.WithTimeout(ctx, r.deadline/2)
-	defer cancel()
 	var out pb.GetProceduresResponse
 	if r.callMaster(ctx, m.Server, "GetProcedures", &hbaserpc.Empty{}, generated{&out}) != nil {
 		return nil

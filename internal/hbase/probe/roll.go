@@ -33,16 +33,22 @@ type roll struct {
 	// unread says why hbase:meta could not be read.
 	unread   string
 	rows     int
-	open     map[payload.ServerName][]regionKey
+	open     map[payload.ServerName][]openRegion
 	suspects map[regionKey]suspect
 	// unheard are the servers that have not confirmed their regions.
 	unheard []payload.ServerName
 }
 
+// openRegion has the full name of a region, because the calls of clients do not accept the encoded one.
+type openRegion struct {
+	key  regionKey
+	full []byte
+}
+
 // read sorts all regions into open ones and suspects.
 func (r *roll) read(ctx context.Context) {
-	r.open, r.suspects = map[payload.ServerName][]regionKey{}, map[regionKey]suspect{}
-	r.place(metaKey, r.meta.State.String(), r.meta.Server, r.meta.ServerLives)
+	r.open, r.suspects = map[payload.ServerName][]openRegion{}, map[regionKey]suspect{}
+	r.place(metaKey, hbaserpc.MetaRegion.Name, r.meta.State.String(), r.meta.Server, r.meta.ServerLives)
 	if len(r.suspects) > 0 {
 		r.unread = "hbase:meta is not open"
 	}
@@ -55,7 +61,7 @@ func (r *roll) read(ctx context.Context) {
 		r.checkChain(table, regions)
 		for _, region := range regions {
 			_, lives := live[region.Server]
-			r.place(regionKey{table, region.Encoded}, region.State, region.Server, lives)
+			r.place(regionKey{table, region.Encoded}, region.Name, region.State, region.Server, lives)
 		}
 	}
 	if r.unread == "" {
@@ -160,13 +166,13 @@ func rowRange(from, to []byte) string {
 }
 
 // place adds a region to the open ones or to the suspects, unless it is a suspect already.
-func (r *roll) place(key regionKey, state string, server payload.ServerName, lives bool) {
+func (r *roll) place(key regionKey, full []byte, state string, server payload.ServerName, lives bool) {
 	if _, known := r.suspects[key]; known {
 		return
 	}
 	switch open := state == "" || state == "OPEN" || state == "SPLITTING" || state == "MERGING"; {
 	case open && lives:
-		r.open[server] = append(r.open[server], key)
+		r.open[server] = append(r.open[server], openRegion{key, full})
 	case open && server.Host != "":
 		r.suspects[key] = suspect{fault: hbasemodel.RegionOnDeadServer, server: server}
 	case state == "OPENING" || state == "CLOSING":
@@ -176,18 +182,17 @@ func (r *roll) place(key regionKey, state string, server payload.ServerName, liv
 	}
 }
 
-// callServers asks each server for its regions, and moves those that it denies to the suspects. It does not wait for
-// slow servers, because the visits report them.
+// callServers asks each server for its regions, and moves those that it denies to the suspects. If servers are slow, it
+// skips the rest. It cancels no call early, because that would close the connection under a visit.
 func (r *roll) callServers(ctx context.Context) {
-	ctx, cancel := context.WithTimeout(ctx, r.deadline/2)
-	defer cancel()
+	last := time.Now().Add(r.deadline / 2)
 	servers := slices.Collect(maps.Keys(r.open))
 	denied := make([]map[regionKey]bool, len(servers))
 	var callers sync.WaitGroup
 	for first := range min(maxServerVisits, len(servers)) {
 		callers.Go(func() {
 			for i := first; i < len(servers); i += maxServerVisits {
-				if r.callable[servers[i]] {
+				if r.callable[servers[i]] && time.Now().Before(last) {
 					denied[i] = r.denied(ctx, servers[i])
 				}
 			}
@@ -201,27 +206,27 @@ func (r *roll) callServers(ctx context.Context) {
 		for key := range denied[i] {
 			r.suspects[key] = suspect{fault: hbasemodel.RegionNotServed, server: server}
 		}
-		r.open[server] = slices.DeleteFunc(r.open[server], func(key regionKey) bool { return denied[i][key] })
+		r.open[server] = slices.DeleteFunc(r.open[server], func(o openRegion) bool { return denied[i][o.key] })
 	}
 }
 
 // denied sends a server an empty batch for each of its regions, and returns those that it does not serve. It returns
 // nil if the server does not say.
 func (r *roll) denied(ctx context.Context, server payload.ServerName) map[regionKey]bool {
-	keys := r.open[server]
-	in, out := &hbaserpc.MultiRequest{Regions: make([]hbaserpc.RegionAction, len(keys))}, &hbaserpc.MultiResponse{}
-	for i, key := range keys {
-		in.Regions[i].Region = hbaserpc.RegionSpecifier{Name: []byte(key.name), Encoded: true}
+	open := r.open[server]
+	in, out := &hbaserpc.MultiRequest{Regions: make([]hbaserpc.RegionAction, len(open))}, &hbaserpc.MultiResponse{}
+	for i, o := range open {
+		in.Regions[i].Region = hbaserpc.RegionSpecifier{Name: o.full}
 	}
 	err := r.callServer(ctx, server, "Multi", in, out)
 	all, denied := hbaserpc.Elsewhere(err), map[regionKey]bool{}
 	if err != nil && !all {
 		return nil
 	}
-	for i, key := range keys {
+	for i, o := range open {
 		if all || i < len(out.Regions) && out.Regions[i].Exception != nil &&
 			hbaserpc.Elsewhere(&hbaserpc.RemoteError{Class: hbaserpc.Class(out.Regions[i].Exception.Name)}) {
-			denied[key] = true
+			denied[o.key] = true
 		}
 	}
 	return denied

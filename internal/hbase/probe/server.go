@@ -6,8 +6,8 @@ import (
 	"github.com/hquorum/hquorum/hbaserpc"
 )
 
-// noRegion names a region that cannot exist, because encoded names are hexadecimal.
-var noRegion = hbaserpc.RegionSpecifier{Name: []byte("hquorum-check"), Encoded: true}
+// noRegion names a region that cannot exist.
+var noRegion = hbaserpc.RegionSpecifier{Name: []byte("hquorum-check")}
 
 // idleCalls do nothing, but wait for the same handlers as the requests of clients. A server can have separate handlers
 // for reads, writes and scans (RWQueueRpcExecutor).

@@ -156,7 +156,7 @@ func (w *world) multi(
 	return w.answer(c, func() (hbaserpc.Message, []hbaserpc.Cell) {
 		out := &hbaserpc.MultiResponse{Regions: make([]hbaserpc.RegionActionResult, len(in.Regions))}
 		for i, r := range in.Regions {
-			if string(r.Region.Name) == w.denied {
+			if r.Region.Encoded || r.Region.EncodedName() == w.denied {
 				out.Regions[i].Exception = &hbaserpc.NamedBytes{Name: string(hbaserpc.NotServingRegion)}
 			}
 		}

@@ -1,32 +1,28 @@
 package hbase
 
 import (
-	"context"
 	"fmt"
-	"net"
 	"os"
 	"strings"
-	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/go-zookeeper/zk"
 
 	"github.com/hquorum/hquorum/hbasemodel/payload"
-	"github.com/hquorum/hquorum/hbaserpc"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
-// BenchmarkChecks measures the cost of calling 1,000 region servers, as the difference in CPU time
-// between two hquorum servers with the same znodes. The HBase servers are fakes in this process.
+// BenchmarkChecks measures the cost of checking 1,000 region servers with 100,000 regions, as the difference in CPU
+// time between two hquorum servers with the same znodes. Then it closes a region at the worst moment: just after its
+// row has been read.
 func BenchmarkChecks(b *testing.B) {
-	const regionServers, window = 1000, 2 * time.Minute
-	var calls atomic.Int64
-	names := standIns(b, 1+regionServers, &calls)
+	const window = 150 * time.Second // three censuses
+	fake := startStandIns(b)
 	var servers []*peer.Hquorum
 	for _, on := range []string{"true", "false"} {
 		h, err := peer.StartHquorum(b.Context(), peer.HquorumOptions{
-			Args: []string{"--hbase-checks=" + on, "--max-client-cnxns=0"},
+			Args: []string{"--hbase-checks=" + on, "--max-client-cnxns=0"}, Admin: true,
 		})
 		if err != nil {
 			b.Fatal(err)
@@ -34,43 +30,33 @@ func BenchmarkChecks(b *testing.B) {
 		peer.Own(b, h)
 		servers = append(servers, h)
 	}
-	register(b, servers, names)
-	time.Sleep(30 * time.Second) // until all have been called once
+	register(b, servers, fake.names)
+	await := func(verdict string) {
+		for began := time.Now(); ; time.Sleep(2 * time.Second) {
+			got := ask(b.Context(), servers[0].Binary(), "status", "--admin", "http://"+servers[0].AdminAddr())
+			if strings.Contains(got, verdict) {
+				return
+			} else if time.Since(began) > 4*time.Minute {
+				b.Fatalf("got\n%s\nwant %q", got, verdict)
+			}
+		}
+	}
+	await("HEALTHY")
 	for b.Loop() {
-		called, with, without := calls.Load(), cpuTime(b, servers[0]), cpuTime(b, servers[1])
+		with, without := cpuTime(b, servers[0]), cpuTime(b, servers[1])
+		fake.takeCounts()
 		time.Sleep(window)
 		with, without = cpuTime(b, servers[0])-with, cpuTime(b, servers[1])-without
 		b.ReportMetric(100*float64(with)/float64(window), "%core-with")
 		b.ReportMetric(100*float64(without)/float64(window), "%core-without")
-		b.ReportMetric(float64(calls.Load()-called)/regionServers, "calls/server")
-	}
-}
-
-// standIns starts n fake servers that answer both as a master and as region servers.
-func standIns(b *testing.B, n int, calls *atomic.Int64) (names []payload.ServerName) {
-	s := hbaserpc.NewServer(hbaserpc.ServerOptions{MaxConnections: 10 * n, WriteTimeout: time.Hour})
-	b.Cleanup(s.Close)
-	answer := func(service hbaserpc.Service, method string, with func() hbaserpc.Message) {
-		hbaserpc.Handle(s, service, method,
-			func(context.Context, *hbaserpc.Call, *hbaserpc.Empty) (hbaserpc.Message, []hbaserpc.Cell, error) {
-				return with(), nil, nil
-			})
-	}
-	answer(hbaserpc.ClientService, "Multi", func() hbaserpc.Message { calls.Add(1); return &hbaserpc.Empty{} })
-	answer(hbaserpc.MasterService, "getProcedureResult", func() hbaserpc.Message { return &hbaserpc.Empty{} })
-	answer(hbaserpc.MasterService, "GetClusterStatus", func() hbaserpc.Message {
-		return &hbaserpc.GetClusterStatusResponse{Status: hbaserpc.ClusterStatus{Servers: names[1:]}}
-	})
-	for range n {
-		l, err := net.Listen("tcp", "127.0.0.1:0")
-		if err != nil {
-			b.Fatal(err)
+		for unit, n := range fake.takeCounts() {
+			b.ReportMetric(float64(n)/window.Minutes(), unit+"/min")
 		}
-		go func() { _ = s.Serve(l) }() // until it is closed
-		port := uint16(l.Addr().(*net.TCPAddr).Port)
-		names = append(names, payload.ServerName{Host: "localhost", Port: port, StartCode: 1})
 	}
-	return names
+	fake.closing <- struct{}{}
+	closed := time.Now()
+	await("CRITICAL: 1 region of table t000 is offline")
+	b.ReportMetric(time.Since(closed).Seconds(), "s-to-report")
 }
 
 // register writes the znodes of a cluster whose master is the first of names. The other servers
@@ -97,6 +83,8 @@ func register(b *testing.B, quorums []*peer.Hquorum, names []payload.ServerName)
 		}
 		create("", nil, 0)
 		create("/rs", nil, 0)
+		meta := payload.MetaRegionServer{Server: names[1], State: payload.RegionOpen}
+		create("/meta-region-server", payload.Encode("master:1", meta), 0)
 		create("/running", payload.Encode("master:1", payload.NewClusterUp(time.Now())), 0)
 		create("/master", payload.Encode("master:1", payload.Master{Server: name}), zk.FlagEphemeral)
 	}

@@ -151,7 +151,9 @@ func TestDoctorAgreesWithClients(t *testing.T) {
 		for before := 0; len(left) > 0 && len(left) != before; {
 			before = len(left)
 			t.Run(string(version), func(t *testing.T) {
-				w := startWard(t, peer.HBaseOptions{Version: version, RegionServers: 2, SessionTimeout: 10 * time.Minute})
+				w := startWard(t, peer.HBaseOptions{
+					Version: version, Masters: 1, RegionServers: 2, SessionTimeout: 10 * time.Minute,
+				})
 				w.stage("create")
 				w.must(w.client.Do(w.ctx, nil, "balancer-off"))
 				for ; len(left) > 0 && !t.Failed(); left = left[1:] {
