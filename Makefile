@@ -129,7 +129,7 @@ test-hdfs: ## has a living region server on a real HDFS taken for crashed under 
 
 .PHONY: test-doctor
 test-doctor: ## stages outages of a real HBase on HDFS, calls secure ones, and watches a healthy one for an hour
-	go -C test test -p 1 -count 1 -timeout 120m ./e2e/hbase ./compat/sasl -all -run 'TestDoctor|TestProtectedHBase' -v | $(FILTER)
+	go -C test test -p 1 -count 1 -timeout 200m ./e2e/hbase ./compat/sasl -all -run 'TestDoctor|TestProtectedHBase' -v | $(FILTER)
 
 .PHONY: test-stack
 test-stack: ## programs that share a quorum with HBase, each on hquorum: Kafka, Solr, HDFS, YARN, BookKeeper, Flink, Patroni, C

@@ -50,7 +50,7 @@ func missingEvidence(s *hbasemodel.Snapshot, now time.Time) string {
 	p, master := s.Probes, s.Masters.Active
 	switch {
 	case p == nil:
-		return "hquorum calls HBase only with --hbase-checks, and keeps no history of the answers"
+		return "HBase checks are turned off, or this is a view of the past"
 	case p.Unread != "":
 		return p.Unread
 	case p.Census == nil:

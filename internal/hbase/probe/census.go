@@ -39,7 +39,8 @@ type suspect struct {
 // censusReading returns the next reading of the regions, or nil if there cannot be one yet.
 func (p *Prober) censusReading(c *cluster) reading {
 	meta := p.meta(c)
-	if meta == nil {
+	if meta == nil { // a later start of HBase must not inherit the suspects
+		c.census, c.changed = census{}, c.changed || c.census.result != nil
 		return nil
 	}
 	r := &roll{Prober: p, caller: c.caller, parent: c.parent, meta: meta, callable: map[payload.ServerName]bool{}}

@@ -148,3 +148,16 @@ func TestHungWrites(t *testing.T) {
 		})
 	}
 }
+
+func TestShutdownEndsTheCensus(t *testing.T) {
+	inWorld(t, "2.5.0", 1, func(w *world) {
+		w.quorum.Delete("/hbase/rs/" + w.servers[0].String())
+		time.Sleep(time.Minute)
+		w.expect(0, "of hbase:meta")
+		w.quorum.Delete("/hbase/master")
+		time.Sleep(2 * tickInterval)
+		if got := w.snapshot(0).Probes.Census; got != nil {
+			t.Errorf("got the census %+v without any server, want none", got)
+		}
+	})
+}
