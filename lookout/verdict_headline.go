@@ -28,7 +28,10 @@ func (v *Verdict) conclude(s *hbasemodel.Snapshot, problems []doctor.Anomaly, tr
 		v.Headline = strings.Join(append([]string{unavailable.String()}, troubles...), "; ")
 	case len(problems) > 0 && problems[0].Severity == v.Severity:
 		first, _, _ := strings.Cut(problems[0].Message, ". ")
-		v.Headline = strings.TrimSuffix(first, ".")
+		v.Headline, _, _ = strings.Cut(strings.TrimSuffix(first, "."), ": ") // without the details
+		if v.Up > 0 && v.Up < v.Expected {
+			v.Headline += "; " + v.Text
+		}
 	case v.Severity != "":
 		v.Headline = cmp.Or(strings.Join(troubles, ", "), v.Unchecked, v.Text)
 	case !s.Cluster.HasHBase() || s.Cluster.ClientCopy:

@@ -155,7 +155,7 @@ func TestShutdownEndsTheCensus(t *testing.T) {
 		time.Sleep(time.Minute)
 		w.expect(0, "of hbase:meta")
 		w.quorum.Delete("/hbase/master")
-		time.Sleep(2 * tickInterval)
+		time.Sleep(recheckDelay + tickInterval)
 		if got := w.snapshot(0).Probes.Census; got != nil {
 			t.Errorf("got the census %+v without any server, want none", got)
 		}
