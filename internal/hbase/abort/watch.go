@@ -5,6 +5,7 @@ import (
 	"maps"
 	"net"
 	"net/netip"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -17,9 +18,10 @@ import (
 )
 
 const (
-	// tickInterval is how often Watch looks for exits. It is short, because what makes a region server abort often ends
-	// the master a few seconds later.
+	// tickInterval is how often Watch looks for questions that are due.
 	tickInterval = 500 * time.Millisecond
+	// minInterval bounds how often it looks while many servers exit.
+	minInterval = 10 * time.Millisecond
 	// turnDelay is how long a member waits for each member that is ahead of it.
 	turnDelay = 1500 * time.Millisecond
 	// A member sends a master at most burst requests in a row, and then one in each requestInterval.
@@ -67,7 +69,9 @@ func Watch(ctx context.Context, o Options) {
 	var requests sync.WaitGroup
 	defer requests.Wait()
 	clusters, turns := map[string]*cluster{}, make(chan struct{}, maxRequests)
-	for pause.For(ctx, tickInterval) == nil {
+	events := o.Model.Subscribe(o.Model.LastEvent())
+	for pause.For(ctx, minInterval) == nil {
+		awaitExit(ctx, events)
 		present := map[string]bool{}
 		for _, found := range o.Model.Clusters() {
 			present[found.Parent] = true
@@ -91,6 +95,21 @@ func Watch(ctx context.Context, o Options) {
 			})
 		}
 		maps.DeleteFunc(clusters, func(parent string, _ *cluster) bool { return !present[parent] })
+	}
+}
+
+// awaitExit waits until a server gives up its znode, or for tickInterval. There is no time to lose: if HDFS has failed,
+// the master aborts as soon as it tries to record the exit.
+func awaitExit(ctx context.Context, events *hbasemodel.Subscription) {
+	ctx, cancel := context.WithTimeout(ctx, tickInterval)
+	defer cancel()
+	isExit := func(e hbasemodel.Event) bool {
+		return e.Cause == hbasemodel.CauseWithdrawn || e.Cause == hbasemodel.CauseClosed
+	}
+	for ctx.Err() == nil {
+		if batch, err := events.Next(ctx); err == nil && slices.ContainsFunc(batch.Events, isExit) {
+			return
+		}
 	}
 }
 

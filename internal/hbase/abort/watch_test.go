@@ -96,7 +96,9 @@ func TestOneMemberAsksAtOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig(t, ok+page(report(sourcetest.Server(1).String(), "IOE in log roller", "")))
 		r.watch(0, 1, 2)
-		if got, want := r.exit(1, time.Second), "aborted: IOE in log roller"; got.Explanation != want || !got.Failed() {
+		time.Sleep(tickInterval / 2)
+		const want = "aborted: IOE in log roller"
+		if got := r.exit(1, 2*minInterval); got.Explanation != want || !got.Failed() {
 			t.Errorf("got %+v; want a failure, %q", got, want)
 		}
 		if got := r.model.Events(r.model.LastEvent()-1, 1).Events[0]; got.Exit != hbasemodel.ExitAborted {
