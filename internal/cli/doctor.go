@@ -78,9 +78,6 @@ type findings struct {
 	Ended       []lookout.Ended      `json:"ended"`
 	EndedCut    time.Time            `json:"endedCut,omitzero"`
 	Examined    time.Time            `json:"examined,omitzero"`
-
-	// unwell are the clusters that are not healthy, although no check says so.
-	unwell []api.ClusterStatus
 }
 
 func examine(ctx context.Context, j *job, all bool) error {
@@ -114,10 +111,11 @@ func examine(ctx context.Context, j *job, all bool) error {
 		found.State, found.Examined = one.State, one.Examined
 	}
 	slices.SortStableFunc(found.Rows, func(a, b doctor.Anomaly) int { return a.Severity.Rank() - b.Severity.Rank() })
+	var unwell []api.ClusterStatus
 	if j.output == asTable && len(clusters) > 0 && found.State.Phase != lookout.Gone {
-		found.unwell = j.unwell(ctx)
+		unwell = j.unwell(ctx)
 	}
-	if err := printResult(j, &found, func(p *page, f *findings) { showAnomalies(p, f, all) }); err != nil {
+	if err := printResult(j, &found, func(p *page, f *findings) { showAnomalies(p, f, unwell, all) }); err != nil {
 		return err
 	}
 	for _, a := range found.Rows {
@@ -172,7 +170,7 @@ func askExamined[T any](ctx context.Context, j *job, path string, examined func(
 	}
 }
 
-func showAnomalies(p *page, found *findings, all bool) {
+func showAnomalies(p *page, found *findings, unwell []api.ClusterStatus, all bool) {
 	for _, a := range found.Rows {
 		s, where := severity(a.Severity), cmp.Or(a.Cluster, "the quorum")
 		if !a.Since.IsZero() {
@@ -188,12 +186,12 @@ func showAnomalies(p *page, found *findings, all bool) {
 		}
 		p.line("")
 	}
-	for _, c := range found.unwell {
+	for _, c := range unwell {
 		text := fmt.Sprintf("No check has failed, but %s is not healthy: %s. %s",
 			c.Cluster.Parent, cmp.Or(c.Verdict.Headline, c.Verdict.Text), c.Verdict.Advice)
 		p.paragraph("", cell{p.local(text), severity(c.Verdict.Severity).hue})
 	}
-	if len(found.Rows)+len(found.unwell) == 0 && found.State.Phase != lookout.Gone {
+	if len(found.Rows)+len(unwell) == 0 && found.State.Phase != lookout.Gone {
 		text := "No problems found."
 		if n := doctor.Blind(found.NotExamined); n > 0 {
 			text += fmt.Sprintf(" %d %s skipped.", n, plural(n, "check was", "checks were"))

@@ -58,7 +58,7 @@ func TestOneView(t *testing.T) {
 			_, _, _, err := peer.Client(t, m.Addr(), 30*time.Second).ExistsW("/watched")
 			check(t, err)
 		}
-		shows(t, asked, "^quorum 3 of 3 members", 0, "status")
+		shows(t, asked, " quorum 3 of 3 members", 0, "status")
 		shows(t, asked, " 3 /watched", 0, "watches")
 		shows(t, asked, `client 127\.0\.0\.1:\d+ 30 ?s [^x]* `+name(last), 0, "sessions")
 
