@@ -80,7 +80,7 @@ func TestOutageStaysVisibleWhenItIsOver(t *testing.T) {
 		r.pass(time.Second)
 		r.probe(func(*hbasemodel.Probes) {})
 		r.shows("/", "answer good")
-		r.shows("/incident", "story critical")
+		r.shows("/incident", "story critical", "A critical problem lasted from", "“No master is active")
 		r.shows("/timeline", `<rect class="critical"`, `width="30.`) // 3 of the chart's 10 minutes
 	})
 }

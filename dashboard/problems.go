@@ -32,6 +32,7 @@ func (c *chart) addProblems(found *lookout.Anomalies, latest bool) {
 		message := report.ReplaceTimes(a.Message, func(t time.Time) string { return t.Format("15:04:05 MST") })
 		s := c.stretch(a.Since, until, capital(string(a.Severity))+": "+message)
 		s.Width = max(s.Width, minProblemWidth)
+		s.X = min(s.X, laneWidth-s.Width)
 		c.Problems = append(c.Problems, problemSpan{s, a.Severity, id})
 	}
 	end := found.Examined

@@ -1,6 +1,7 @@
 package lookout
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -24,6 +25,7 @@ func (i *Incident) summarize(s *hbasemodel.Snapshot, lost []*Loss, problems []do
 		append(shutDown, i.describeTotal(s, lost)...),
 		describeLosses(lost),
 		{i.describeMasterGaps(s), i.describeMetaGaps(s)},
+		{i.describeResolved()},
 		i.describeMoves(),
 		append(i.describeTables(), i.describeOthers()...),
 		{i.describeEnd(problems), describeProblems(problems)},
@@ -112,6 +114,22 @@ func (i *Incident) describeTotal(s *hbasemodel.Snapshot, lost []*Loss) []string 
 		return sentences
 	}
 	return append(sentences, describeReturns(len(servers), down))
+}
+
+// describeResolved describes the critical problems that are over. Regions can be offline without any loss of a server.
+func (i *Incident) describeResolved() string {
+	over := slices.DeleteFunc(slices.Clone(i.Rows), func(h Happening) bool {
+		return h.Kind != hbasemodel.AnomalyRaised || h.New != string(doctor.Critical) || h.Over.IsZero()
+	})
+	if len(over) == 0 {
+		return ""
+	}
+	h := slices.MaxFunc(over, func(a, b Happening) int { return cmp.Compare(a.Over.Sub(a.Time), b.Over.Sub(b.Time)) })
+	which := "A critical problem"
+	if len(over) > 1 {
+		which = english.Number(len(over)) + " critical problems were resolved. The longest"
+	}
+	return which + " lasted from " + stamp(h.Time) + " to " + stamp(h.Over) + ": “" + h.Note + "”"
 }
 
 // describeEnd gives the verdict's headline, or sums up the servers if the worst problem repeats that headline.

@@ -101,6 +101,7 @@ func racks(q *sourcetest.Quorum) {
 	q.Write(at+"hbaseid", payload.ClusterID{ID: "racks"}, 0)
 	q.Write(at+"running", payload.NewClusterUp(time.Now()), 0)
 	q.Write(at+"master", payload.Master{Server: sourcetest.Master(3)}, 0x60000)
+	q.Meet(hbasemodel.Session{ID: 0x60000, Connected: true})
 	for n := range 1000 {
 		q.Write(path(n), payload.RegionServerInfo{}, hbasemodel.SessionID(0x50000+n))
 	}
