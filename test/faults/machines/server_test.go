@@ -3,6 +3,7 @@ package machines
 import (
 	"bufio"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"net"
@@ -62,11 +63,16 @@ func serve(ip string, port int, members []string) (*zk.Conn, error) {
 		}
 	}()
 	client, _, err := zk.Connect(members, sessionTimeout, peer.Silent, zk.WithHostProvider(&inOrder{hosts: members}))
-	if err == nil {
-		data := payload.Encode("regionserver", payload.RegionServerInfo{})
-		_, err = client.Create(znodeOf(ip, port), data, zk.FlagEphemeral, zk.WorldACL(zk.PermAll))
+	if err != nil {
+		return nil, err
 	}
-	return client, err
+	data := payload.Encode("regionserver", payload.RegionServerInfo{})
+	for began := time.Now(); ; { // a busy quorum may turn the first connections away
+		_, err = client.Create(znodeOf(ip, port), data, zk.FlagEphemeral, zk.WorldACL(zk.PermAll))
+		if !errors.Is(err, zk.ErrNoServer) || time.Since(began) > patience {
+			return client, err
+		}
+	}
 }
 
 func znodeOf(ip string, port int) string {
