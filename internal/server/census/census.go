@@ -102,7 +102,7 @@ type other struct {
 // New returns a Census. It knows only this server until Run is called.
 func New(o Options) *Census {
 	c := &Census{o: o, others: map[string]*other{}, names: map[string]string{o.Server.Notes().ID(): o.Name}}
-	c.poller, c.client = poll.Of(o.Backend), c.newClient()
+	c.poller, c.client = poll.Of(o.Backend), newClient(c.dial)
 	return c
 }
 

@@ -38,15 +38,19 @@ func (c *Census) tlsConfig() (*tls.Config, error) {
 	return relay.Trust{Secret: c.o.Server.Parts().Replica.Secret, Members: c.o.Members}.QuestionConfig()
 }
 
-func (c *Census) newClient() *http.Client {
-	dial := func(ctx context.Context, network, address string) (net.Conn, error) {
-		config, err := c.tlsConfig()
-		if err != nil {
-			return nil, err
-		}
-		return (&tls.Dialer{Config: config}).DialContext(ctx, network, address)
+// dial adds TLS below net/http.
+func (c *Census) dial(ctx context.Context, network, address string) (net.Conn, error) {
+	config, err := c.tlsConfig()
+	if err != nil {
+		return nil, err
 	}
-	return &http.Client{Transport: &http.Transport{DialContext: dial}} // the dialer adds TLS below net/http
+	return (&tls.Dialer{Config: config}).DialContext(ctx, network, address)
+}
+
+// newClient returns a client that keeps a connection for each of a round's concurrent questions. With net/http's
+// default of two, every round would pay for a TLS handshake.
+func newClient(dial func(ctx context.Context, network, address string) (net.Conn, error)) *http.Client {
+	return &http.Client{Transport: &http.Transport{DialContext: dial, MaxIdleConnsPerHost: 8}}
 }
 
 // opaque hides from net/http that a listener's connections use TLS, because net/http would not know the negotiated
