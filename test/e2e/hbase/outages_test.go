@@ -151,7 +151,7 @@ var outages = []outage{
 func (s *set) awaitAborts() {
 	time.Sleep(5 * time.Second)
 	for _, server := range s.cluster.Alive() {
-		if server.Said("ABORTING") {
+		if server.Said("ABORTING master") || server.Role == peer.RegionServer && server.Said("ABORTING") {
 			s.kill(server)
 		}
 	}
