@@ -42,6 +42,9 @@ func (v *Verdict) conclude(s *hbasemodel.Snapshot, problems []doctor.Anomaly, tr
 		v.State, v.Headline = Unchecked, v.Text+"; regions not fully checked"
 	default:
 		v.State, v.Headline = Healthy, v.Text+", "+count(v.Regions.Open, "region", "regions")+" open"
+		if n := v.Regions.InTransition; n > 0 {
+			v.Headline += fmt.Sprintf(", %d in transition", n)
+		}
 		if s.Probes.HungUnknown != "" {
 			v.Headline += "; not checked for hanging writes"
 		}

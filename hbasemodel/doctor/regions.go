@@ -2,6 +2,7 @@ package doctor
 
 import (
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 	"time"
@@ -35,14 +36,17 @@ func (x *examination) lasts(g hbasemodel.RegionGroup) bool {
 	return at.Sub(g.Since) >= maxUnavailable || p != nil && x.probes.Master.At.Sub(p.Since) >= maxUnavailable
 }
 
-// reportRegions adds one finding for all groups, if one of them lasts. The advice is for the first that does.
+// reportRegions adds one finding for all groups. It is pending until one of them lasts, and then describes that one.
 func (x *examination) reportRegions(subject string, groups hbasemodel.RegionGroups) {
-	first := slices.IndexFunc(groups, x.lasts)
-	if first < 0 {
+	if len(groups) == 0 {
 		return
 	}
-	g := groups[first]
+	first := slices.IndexFunc(groups, x.lasts)
+	g := groups[max(first, 0)]
 	f := finding{subject: subject, since: groups[0].Since, advice: x.regionAdvice(g)}
+	if first < 0 {
+		f.hold = math.MaxInt64 // only another census can raise it
+	}
 	f.message = fmt.Sprintf("%s. In %s, %s.", groups, g.Table, faultText(g))
 	for _, g := range groups {
 		f.extent += g.Count
