@@ -1,6 +1,7 @@
 package hbase
 
 import (
+	"crypto/rand"
 	"flag"
 	"strings"
 	"testing"
@@ -58,31 +59,60 @@ func TestUpgrade(t *testing.T) {
 // TestUpgradeToSecret upgrades three members of release 1.0.0 under a running HBase, one at a time. Then it switches
 // them to --members and a secret, again one at a time.
 func TestUpgradeToSecret(t *testing.T) {
-	if testing.Short() || !*all {
-		t.Skip("make test-upgrade")
-	}
-	_, current := peer.FirstAndCurrent(t)
-	old, err := peer.ReleasedHquorum(t.Context(), "ca39d41", func(line string) { t.Log(line) })
-	if err != nil {
-		t.Fatal(err)
-	}
-	u := &upgrade{busy: newBusy(t), current: current}
-	if err := u.startMembers(peer.HquorumOptions{Binary: old, Admin: true}); err != nil {
-		t.Fatal(err)
-	}
-	var addresses []string
-	for _, s := range u.servers {
-		peer.Own(t, s)
-		s.Replace(current) // from its next start on
-		addresses = append(addresses, s.Addr())
-	}
-	u.startCluster(peer.HBaseOptions{Version: peer.HBase26, Quorum: strings.Join(addresses, ","), Masters: 2, RegionServers: 2})
+	u, addresses := startRelease(t, "ca39d41", nil)
 	for _, step := range []step{
-		createTable, u.beginning(addresses), u.stage("from 1.0.0", u.replace),
+		createTable, u.beginning(addresses), u.stage("from 1.0.0", u.rollTo(u.current)),
 		u.stage("to the secret", func() error { return peer.SwitchToSecret(u.ctx, u.servers, u.replace) }),
 		u.ending(), shutDown,
 	} {
 		u.run(step)
+	}
+}
+
+// TestUpgradeWithSecret upgrades three members of release 1.1.0 under a running HBase, goes back, and upgrades again.
+func TestUpgradeWithSecret(t *testing.T) {
+	u, addresses := startRelease(t, "7b9c15d", []byte(rand.Text()+rand.Text()))
+	for _, step := range []step{
+		createTable, u.beginning(addresses), u.stage("from 1.1.0", u.rollTo(u.current)),
+		u.stage("back to 1.1.0", u.rollTo(u.first)), u.stage("from 1.1.0 again", u.rollTo(u.current)),
+		u.ending(), shutDown,
+	} {
+		u.run(step)
+	}
+}
+
+// startRelease starts three members of an earlier commit, and an HBase on them.
+func startRelease(t *testing.T, commit string, secret []byte) (u *upgrade, addresses []string) {
+	t.Helper()
+	if testing.Short() || !*all {
+		t.Skip("make test-upgrade")
+	}
+	_, current := peer.FirstAndCurrent(t)
+	old, err := peer.ReleasedHquorum(t.Context(), commit, func(line string) { t.Log(line) })
+	if err != nil {
+		t.Fatal(err)
+	}
+	u = &upgrade{busy: newBusy(t), first: old, current: current}
+	if err := u.startMembers(peer.HquorumOptions{Binary: old, Admin: true, Secret: secret}); err != nil {
+		t.Fatal(err)
+	}
+	for _, s := range u.servers {
+		peer.Own(t, s)
+		addresses = append(addresses, s.Addr())
+	}
+	u.startCluster(peer.HBaseOptions{
+		Version: peer.HBase26, Quorum: strings.Join(addresses, ","), Masters: 2, RegionServers: 2,
+	})
+	return u, addresses
+}
+
+// rollTo returns a function that restarts one server at a time with another binary.
+func (u *upgrade) rollTo(binary string) func() error {
+	return func() error {
+		for _, s := range u.servers {
+			s.Replace(binary) // from its next start on
+		}
+		return u.replace()
 	}
 }
 

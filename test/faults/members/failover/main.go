@@ -3,7 +3,9 @@
 package main
 
 import (
+	"cmp"
 	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"os"
@@ -48,19 +50,20 @@ func main() {
 	rounds := pflag.Int("rounds", 10, "how often each fault is measured")
 	size := pflag.Int("servers", 3, "how many servers each quorum has")
 	only := pflag.String("only", "", "one fault: killed, stopped or hangs")
+	against := pflag.String("against", "", "a commit from 1.1.0 on, whose hquorum takes the place of ZooKeeper")
 	pflag.Parse()
 	faults = slices.DeleteFunc(faults, func(f fault) bool { return *only != "" && f.name != *only })
 	if *rounds < 1 || *size < 3 || len(faults) == 0 {
 		pflag.Usage()
 		os.Exit(2)
 	}
-	if err := run(*rounds, *size); err != nil {
+	if err := run(*rounds, *size, *against); err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		os.Exit(1)
 	}
 }
 
-func run(rounds, size int) (err error) {
+func run(rounds, size int, against string) (err error) {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
 	defer stop()
 	ours, theirs := &quorum{gaps: map[fault][]time.Duration{}}, &quorum{gaps: map[fault][]time.Duration{}}
@@ -69,7 +72,8 @@ func run(rounds, size int) (err error) {
 			err = errors.Join(err, s.Stop())
 		}
 	}()
-	if err := errors.Join(ours.startHquorums(ctx, size), theirs.startZooKeepers(ctx, size)); err != nil {
+	baseline := cmp.Or(against, "ZooKeeper")
+	if err := errors.Join(ours.startHquorums(ctx, size, ""), theirs.startBaseline(ctx, size, against)); err != nil {
 		return err
 	}
 	for round := range rounds {
@@ -77,12 +81,12 @@ func run(rounds, size int) (err error) {
 			if err := errors.Join(ours.measure(f), theirs.measure(f), ctx.Err()); err != nil {
 				return fmt.Errorf("the leader %s: %w", f.name, err)
 			}
-			fmt.Fprintf(os.Stderr, "round %d of %d, %s: hquorum %.3f s, ZooKeeper %.3f s\n", round+1, rounds, f.name,
-				ours.gaps[f][round].Seconds(), theirs.gaps[f][round].Seconds())
+			fmt.Fprintf(os.Stderr, "round %d of %d, %s: hquorum %.3f s, %s %.3f s\n", round+1, rounds, f.name,
+				ours.gaps[f][round].Seconds(), baseline, theirs.gaps[f][round].Seconds())
 		}
 	}
 	table := tabwriter.NewWriter(os.Stdout, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(table, "the leader\thquorum: median\tworst\tZooKeeper: median\tworst\tratio of the medians")
+	fmt.Fprintf(table, "the leader\thquorum: median\tworst\t%s: median\tworst\tratio of the medians\n", baseline)
 	for _, f := range faults {
 		ourMedian, ourWorst := summarize(ours.gaps[f])
 		theirMedian, theirWorst := summarize(theirs.gaps[f])
@@ -98,8 +102,21 @@ func summarize(gaps []time.Duration) (median, worst float64) {
 	return (gaps[(n-1)/2] + gaps[n/2]).Seconds() / 2, gaps[n-1].Seconds()
 }
 
-func (q *quorum) startHquorums(ctx context.Context, size int) error {
-	members, err := peer.StartHquorumCluster(ctx, size, peer.HquorumOptions{})
+// startBaseline starts the hquorum of a commit, or ZooKeeper if commit is empty.
+func (q *quorum) startBaseline(ctx context.Context, size int, commit string) error {
+	if commit == "" {
+		return q.startZooKeepers(ctx, size)
+	}
+	binary, err := peer.ReleasedHquorum(ctx, commit, func(line string) { fmt.Fprintln(os.Stderr, line) })
+	if err != nil {
+		return err
+	}
+	return q.startHquorums(ctx, size, binary)
+}
+
+func (q *quorum) startHquorums(ctx context.Context, size int, binary string) error {
+	options := peer.HquorumOptions{Binary: binary, Secret: []byte(rand.Text() + rand.Text())}
+	members, err := peer.StartHquorumCluster(ctx, size, options)
 	for _, m := range members {
 		q.servers = append(q.servers, m)
 	}
