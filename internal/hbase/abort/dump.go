@@ -44,7 +44,7 @@ func readDump(page io.Reader, wanted map[string]bool) (reports, error) {
 		}
 	}
 	found, start := reports{reasons: map[string]string{}}, in.read
-	server := "" // whose report is being read, if it is wanted
+	var server, reason string // of the report that is being read, if it is wanted
 	for in.next() {
 		if in.section() == "Logs" {
 			found.complete = in.read-start < maxListBytes
@@ -53,14 +53,17 @@ func readDump(page io.Reader, wanted map[string]bool) (reports, error) {
 		if m := heading.FindStringSubmatch(in.previous); m != nil {
 			server = ""
 			if _, seen := found.reasons[m[1]]; wanted[m[1]] && !seen {
-				server = m[1]
-				found.reasons[server] = reasonOf(in.line)
+				server, reason = m[1], reasonOf(in.line)
+				found.reasons[server] = reason
 			}
-		} else if server != "" && in.previous == "Cause:" {
-			if cause := tidy(in.line); !strings.Contains(found.reasons[server], cause) {
-				found.reasons[server] = strings.TrimPrefix(found.reasons[server]+"; "+cause, "; ")
+			continue
+		}
+		// The innermost cause comes last. The outer ones say little, such as "cannot get log writer".
+		cause, nested := strings.CutPrefix(in.line, "Caused by: ")
+		if server != "" && (nested || in.previous == "Cause:") {
+			if cause = tidy(cause); !strings.Contains(reason, cause) {
+				found.reasons[server] = strings.TrimPrefix(reason+"; "+cause, "; ")
 			}
-			server = ""
 		}
 	}
 	return found, nil

@@ -19,7 +19,7 @@ func report(server, reason, cause string) string {
 	text := "2026-03-01T03:12:00 " + server + " reported a fatal error:\n" +
 		"***** ABORTING region server " + server + ": " + reason + " *****\n"
 	if cause != "" {
-		text += "Cause:\n" + cause + "\n\tat org.example.Class.method(Class.java:1)\nCaused by: more\n\n"
+		text += "Cause:\n" + cause + "\n\tat org.example.Class.method(Class.java:1)\n\n"
 	}
 	return text
 }
@@ -38,6 +38,10 @@ func TestReadDump(t *testing.T) {
 		"the reason repeats the cause": {
 			page(report(me, "com.example.Spy threw java.lang.LinkageError: no", "java.lang.LinkageError: no")),
 			"com.example.Spy threw LinkageError: no", true,
+		},
+		"nested causes": {
+			page(report(me, "why", "cannot get log writer\n\tat a\nCaused by: wrapped\nCaused by: the disk is full")),
+			"why; the disk is full", true,
 		},
 		"HBase 1": {
 			page("2026-03-01T03:12:00 Region server " + me + " reported a fatal error:\n" +
