@@ -19,6 +19,8 @@ type census struct {
 	survey
 	rows     int // of hbase:meta, at the last complete reading
 	suspects map[regionKey]suspect
+	// well means that the last reading covered all tables, and confirmed no suspect.
+	well bool
 
 	// The results are immutable.
 	result *hbasemodel.Census
@@ -91,7 +93,7 @@ func (c *cluster) recordCensus(r *roll, work *workload) {
 	result := &hbasemodel.Census{At: s.began, Expires: time.Now().Add(c.surveyInterval(visitInterval) + visitInterval)}
 	var confirmed []regionKey
 	// A new suspect has probably just begun to move, but only if a recent reading has found all regions open.
-	wasWell := s.suspects != nil && s.unread == "" && len(s.result.Unavailable) == 0 && s.began.Before(s.result.Expires)
+	wasWell := s.well && s.began.Before(s.result.Expires)
 	for key, now := range r.suspects {
 		was, twice := s.suspects[key]
 		if now.since = s.began; twice {
@@ -104,11 +106,8 @@ func (c *cluster) recordCensus(r *roll, work *workload) {
 		r.suspects[key] = now
 		s.doubtful = s.doubtful || s.began.Sub(now.since) < 2*visitInterval
 	}
-	if len(r.unheard) > 0 {
-		first := slices.MinFunc(r.unheard, compareNames)
-		result.Unconfirmed = first.Address() + " has not confirmed its regions"
-		s.doubtful = s.doubtful || r.callable[first]
-	}
+	result.Unconfirmed = cmp.Or(s.gap(r), result.Unconfirmed)
+	s.well = r.unread == "" && r.turning == "" && len(confirmed) == 0
 	slices.SortFunc(confirmed, func(a, b regionKey) int {
 		return cmp.Or(r.suspects[a].since.Compare(r.suspects[b].since), cmp.Compare(a.table, b.table),
 			cmp.Compare(a.name, b.name))
@@ -120,6 +119,20 @@ func (c *cluster) recordCensus(r *roll, work *workload) {
 		return s.suspects[key] == r.suspects[key] && work.abandons(key)
 	})
 	s.result, s.suspects, s.unread, c.changed = result, r.suspects, r.unread, true
+}
+
+// gap says what a reading has left out, if anything. It asks for another reading if that may soon have changed.
+func (s *census) gap(r *roll) string {
+	switch {
+	case len(r.unheard) > 0:
+		first := slices.MinFunc(r.unheard, compareNames)
+		s.doubtful = s.doubtful || r.callable[first]
+		return first.Address() + " has not confirmed its regions"
+	case r.turning != "":
+		s.doubtful = s.doubtful || s.well
+		return "table " + r.turning + " is being enabled or disabled"
+	}
+	return ""
 }
 
 // reportedSince returns since when the member that led before this one has reported a fault of a table, or zero.

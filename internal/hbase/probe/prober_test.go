@@ -142,7 +142,7 @@ func TestNoFalseAlarms(t *testing.T) {
 		},
 		"a disabled table was last on a dead server": func(w *world) {
 			w.set(func() { w.regions = []atlastest.Region{{Table: orders, Server: dead, State: "CLOSED"}} })
-			w.set(func() { w.disabled = []string{"orders"} })
+			w.set(func() { w.states = map[string]payload.TableState{"orders": payload.TableDisabled} })
 		},
 		"a slow start makes progress": func(w *world) {
 			for i := range 8 {

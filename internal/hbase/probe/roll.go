@@ -35,6 +35,8 @@ type roll struct {
 	rows     int
 	open     map[payload.ServerName][]openRegion
 	suspects map[regionKey]suspect
+	// turning is a table that is being enabled or disabled, or "". Its regions are not checked.
+	turning string
 	// unheard are the servers that have not confirmed their regions.
 	unheard []payload.ServerName
 }
@@ -74,9 +76,9 @@ func (r *roll) readMeta(ctx context.Context) map[string][]*locate.Region {
 	ctx, cancel := context.WithTimeout(ctx, maxMetaTime)
 	defer cancel()
 	regions, more, err := locate.Sweep(ctx, r.rpc, r.meta.Server, nil, maxMetaRows)
-	var enabled map[string]bool
+	var states map[string]payload.TableState
 	if err == nil {
-		enabled, err = r.tableStates(ctx)
+		states, err = r.tableStates(ctx)
 	}
 	switch {
 	case more != nil, ctx.Err() != nil:
@@ -99,8 +101,11 @@ func (r *roll) readMeta(ctx context.Context) map[string][]*locate.Region {
 			tables[table] = append(tables[table], region)
 		}
 	}
-	for table, on := range enabled {
-		if !on || table == metaKey.table {
+	for table, state := range states {
+		if state == payload.TableEnabling || state == payload.TableDisabling {
+			r.turning = max(r.turning, table)
+		}
+		if state != payload.TableEnabled || table == metaKey.table {
 			delete(tables, table)
 		} else if tables[table] == nil {
 			tables[table] = []*locate.Region{} // all its rows are missing
@@ -109,23 +114,23 @@ func (r *roll) readMeta(ctx context.Context) map[string][]*locate.Region {
 	return tables
 }
 
-// tableStates returns whether each table that has a state in hbase:meta is enabled.
-func (r *roll) tableStates(ctx context.Context) (map[string]bool, error) {
+// tableStates returns the states of the tables that have one in hbase:meta.
+func (r *roll) tableStates(ctx context.Context) (map[string]payload.TableState, error) {
 	const atOnce = 1_000
 	in := &hbaserpc.ScanRequest{
 		Region: &hbaserpc.MetaRegion, NumberOfRows: new(uint32(atOnce)), Heartbeats: true,
 		Scan: &hbaserpc.Scan{Columns: []hbaserpc.Column{{Family: []byte("table")}}, Caching: atOnce},
 	}
-	enabled := map[string]bool{}
+	states := map[string]payload.TableState{}
 	err := lookup.EachRow(ctx, r.rpc, r.meta.Server, in, func(cells []hbaserpc.Cell) bool {
 		for _, c := range cells {
 			if state := new(pb.TableState); string(c.Qualifier) == "state" && (generated{state}).Decode(c.Value) == nil {
-				enabled[string(c.Row)] = payload.TableState(state.GetState()) == payload.TableEnabled
+				states[string(c.Row)] = payload.TableState(state.GetState())
 			}
 		}
-		return len(enabled) < maxMetaRows
+		return len(states) < maxMetaRows
 	})
-	return enabled, err
+	return states, err
 }
 
 // checkChain finds the holes and overlaps between the regions of a table.

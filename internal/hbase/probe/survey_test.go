@@ -105,6 +105,10 @@ func TestMissingEvidence(t *testing.T) {
 			w.set(func() { w.answers["rs1"] = exception(hbaserpc.AccessDenied) })
 			time.Sleep(time.Minute)
 		},
+		"fully checked (table orders is being enabled": func(w *world, _ func()) {
+			w.set(func() { w.states = map[string]payload.TableState{"orders": payload.TableEnabling} })
+			time.Sleep(visitInterval)
+		},
 		"fully checked (the active master has not answered": func(w *world, _ func()) {
 			w.quorum.Delete("/hbase/master")
 			w.quorum.Write("/hbase/master", payload.Master{Server: w.master}, 1)

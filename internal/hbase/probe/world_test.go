@@ -44,8 +44,8 @@ type world struct {
 	hanging   int
 	status    hbaserpc.ClusterStatus
 	regions   []atlastest.Region
-	disabled  []string // tables
-	denied    string   // a region that no server has
+	states    map[string]payload.TableState
+	denied    string // a region that no server has
 	work      pb.GetProceduresResponse
 	loads     func() []*pb.ClusterWork_Server
 	replies   map[string]func(hbaserpc.Flag) hbaserpc.Message // by method
@@ -183,8 +183,8 @@ func (w *world) scan(scan *hbaserpc.Scan) (hbaserpc.Message, []hbaserpc.Cell) {
 	switch {
 	case len(scan.Columns) == 0:
 	case string(scan.Columns[0].Family) == "table":
-		for _, table := range w.disabled {
-			add(hbaserpc.Cell{Row: []byte(table), Qualifier: []byte("state"), Value: []byte{8, 1}})
+		for table, state := range w.states {
+			add(hbaserpc.Cell{Row: []byte(table), Qualifier: []byte("state"), Value: []byte{8, byte(state)}})
 		}
 	default:
 		for _, r := range w.regions {
