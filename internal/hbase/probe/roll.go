@@ -218,12 +218,8 @@ func (r *roll) callServers(ctx context.Context) {
 // denied sends a server an empty batch for each of its regions, and returns those that it does not serve. It returns
 // nil if the server does not say.
 func (r *roll) denied(ctx context.Context, server payload.ServerName) map[regionKey]bool {
-	open := r.open[server]
-	in, out := &hbaserpc.MultiRequest{Regions: make([]hbaserpc.RegionAction, len(open))}, &hbaserpc.MultiResponse{}
-	for i, o := range open {
-		in.Regions[i].Region = hbaserpc.RegionSpecifier{Name: o.full}
-	}
-	err := r.callServer(ctx, server, "Multi", in, out)
+	open, out := r.open[server], &hbaserpc.MultiResponse{}
+	err := r.callServer(ctx, server, "Multi", emptyBatch(open), out)
 	all, denied := hbaserpc.Elsewhere(err), map[regionKey]bool{}
 	if err != nil && !all {
 		return nil
