@@ -21,13 +21,13 @@ func (s *site) wantDeepCluster() {
 	for n, command := range [][]string{{"status"}, {"rs", "--dead"}, {"incident"}} {
 		await(s.T, "the deep cluster in "+command[0], func() bool {
 			said := s.look(n, append(command, "--cluster", parent)...)
-			return strings.Contains(said, "deep") && strings.Contains(said, "stopped")
+			return strings.Contains(said, "deep") && strings.Contains(said, "exited")
 		})
 	}
 	for _, m := range s.members { // on the same machine, the client address is enough to read the history
 		await(s.T, "the history at "+m.Addr(), func() bool {
 			said, _ := s.hquorum("history", parent+"/rs", "-R", "--zk", m.Addr())
-			return strings.Contains(said, "(stopped)")
+			return strings.Contains(said, "(exited)")
 		})
 	}
 	if said, _ := s.hquorum("status", "--zk", s.members[2].Addr()); !strings.Contains(said, parent) {
