@@ -360,7 +360,7 @@ func TestDoctorStaysQuiet(t *testing.T) {
 		case 0, 4:
 			restart(slices.Sorted(slices.Values(status.RegionServers))[round/4%2])
 		case 2, 6:
-			w.stage("balance")
+			w.log("balance: %v", w.tryStage("balance")) // it waits for all moves, which may take long
 			w.stage("compact", table)
 		case 7:
 			regions, err := w.client.Regions(w.ctx, table)
