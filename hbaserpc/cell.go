@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"fmt"
 	"math"
+	"slices"
 
 	"google.golang.org/protobuf/encoding/protowire"
 )
@@ -128,7 +129,7 @@ func checkCells(cells []Cell) error {
 // decodeBlock reads what appendBlock writes. The cells share b. What follows a
 // value, tags, is dropped.
 func decodeBlock(b []byte) ([]Cell, error) {
-	var cells []Cell
+	cells := slices.Grow([]Cell(nil), countCells(b))
 	for len(b) > 0 {
 		if len(b) < lengthSize {
 			return nil, brokenCell(len(cells), "%d bytes are left", len(b))
@@ -144,6 +145,18 @@ func decodeBlock(b []byte) ([]Cell, error) {
 		cells, b = append(cells, c), b[n:]
 	}
 	return cells, nil
+}
+
+// countCells counts the cells of a block, up to the first whose length is impossible.
+func countCells(b []byte) (count int) {
+	for ; len(b) >= lengthSize; count++ {
+		n := binary.BigEndian.Uint32(b)
+		if b = b[lengthSize:]; n < 2*lengthSize+keyFixed || uint64(n) > uint64(len(b)) {
+			break
+		}
+		b = b[n:]
+	}
+	return count
 }
 
 func brokenCell(i int, format string, args ...any) error {

@@ -1,7 +1,6 @@
 package hbaserpc
 
 import (
-	"bytes"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -33,6 +32,9 @@ const defaultMaxFrame = 64 << 20
 // firstRead is how much memory the mere length of a frame is worth.
 const firstRead = 64 << 10
 
+// frameGrowth is by which factor the buffer of a frame may exceed the bytes that have arrived.
+const frameGrowth = 8
+
 // readFrame reads what stands behind an int32 of its length. The memory it takes
 // grows with what arrives, not with what is announced.
 func readFrame(r io.Reader, most int) ([]byte, error) {
@@ -44,13 +46,17 @@ func readFrame(r io.Reader, most int) ([]byte, error) {
 	if uint64(n) > uint64(most) {
 		return nil, fmt.Errorf("%w: %d bytes, allowed are %d", ErrTooLarge, n, most)
 	}
-	var b bytes.Buffer
-	b.Grow(min(int(n), firstRead) + bytes.MinRead) // of which it wants to have some to spare
-	_, err := io.CopyN(&b, r, int64(n))
-	if errors.Is(err, io.EOF) {
-		err = io.ErrUnexpectedEOF
+	var b []byte
+	for len(b) < int(n) {
+		larger := make([]byte, min(int64(n), max(firstRead, frameGrowth*int64(len(b)))))
+		if _, err := io.ReadFull(r, larger[copy(larger, b):]); errors.Is(err, io.EOF) {
+			return nil, io.ErrUnexpectedEOF
+		} else if err != nil {
+			return nil, err
+		}
+		b = larger
 	}
-	return b.Bytes(), err
+	return b, nil
 }
 
 // appendFrame appends a frame of a header, a message if there is one, and a block.
