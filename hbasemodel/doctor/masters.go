@@ -134,8 +134,10 @@ func noMaster(x *examination) {
 		return
 	}
 	f := finding{subject: x.path("master"), znodes: []string{x.path("master"), x.path("running")}}
-	f.message = "HBase was not shut down, but no master is running."
-	if n := len(m.Backups); n > 0 {
+	if n := len(m.Backups); n == 0 {
+		f.message = "HBase was not shut down, but no master is running."
+		f.extent = 2 // the active master and its backup
+	} else {
 		f.message = fmt.Sprintf("No master is active, although %s.",
 			count(n, "backup master is waiting", "backup masters are waiting"))
 	}

@@ -2,6 +2,7 @@ package doctor
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 	"time"
 
@@ -39,5 +40,29 @@ func TestResolvedProblemKeepsItsWorst(t *testing.T) {
 		if len(cleared) != 1 || cleared[0].Message != want {
 			t.Errorf("Cleared = %+v; want one problem, %q", cleared, want)
 		}
+	}
+}
+
+// A master that ends an outage is a backup for a moment, which must not become the story of the whole outage.
+func TestOutageWithoutAnyMasterIsRememberedSo(t *testing.T) {
+	q, model := sourcetest.NewQuorum(time.Now), hbasemodel.New(hbasemodel.Options{})
+	q.Cluster(1, 0)
+	q.Tell(model)
+	e := NewExaminer(DefaultThresholds())
+	resolved := func() []Anomaly {
+		snapshot, err := model.Snapshot("/hbase")
+		if err != nil {
+			t.Fatal(err)
+		}
+		return of(e.Examine(&Case{Now: time.Now().Add(time.Hour), Snapshot: snapshot}).Cleared, "M2")
+	}
+	q.Delete("/hbase/master")
+	q.Delete("/hbase/backup-masters/" + sourcetest.Master(2).String())
+	for _, role := range []string{"backup-masters", "master"} {
+		resolved()
+		q.Join(role, sourcetest.Master(3), 3)
+	}
+	if got, want := resolved(), "no master is running"; len(got) != 1 || !strings.Contains(got[0].Message, want) {
+		t.Errorf("Cleared = %+v; want one problem with %q", got, want)
 	}
 }
