@@ -132,6 +132,8 @@ func TestPauseOrLostMachine(t *testing.T) {
 		q := openPlant(t, 0)
 		off, paused, wakes := q.rs[0], q.rs[1], q.rs[2]
 		q.cut("abc", off)
+		lockedOut := q.rs[3]
+		lockedOut.client.Close()
 		q.ports.set(paused.address, silent) // its queue is full
 		time.Sleep(7 * time.Second)
 		q.wantShown(off, false, true, "")
@@ -140,6 +142,7 @@ func TestPauseOrLostMachine(t *testing.T) {
 		time.Sleep(75 * time.Second)
 		q.wantShown(off, false, true, "")
 		q.wantShown(wakes, true, false, "")
+		q.wantShown(lockedOut, false, false, "")
 		exists(wakes.client, wakes.znode())
 		time.Sleep(2 * time.Second)
 		q.wantShown(wakes, false, false, "")
