@@ -29,7 +29,7 @@ type bench struct {
 	setups  []setup
 	rounds  int
 	only    *regexp.Regexp
-	tuning  map[string]string // of HDFS, when a machine vanishes
+	hdfs    string // a key of tunings
 	dir     string
 }
 
@@ -38,15 +38,14 @@ func main() {
 	pflag.IntVar(&b.rounds, "rounds", 3, "how often each is measured, in turns")
 	hang := pflag.Bool("hang", false, "have the servers hang (SIGSTOP) instead, where nothing cleans up or restarts")
 	only := pflag.String("only", "", "measure only the rows that match this regular expression, such as vanishes")
-	hdfs := pflag.String("hdfs", "short", "HDFS's timeouts when a machine vanishes: default, advised or short")
+	pflag.StringVar(&b.hdfs, "hdfs", "short", "HDFS's timeouts when a machine vanishes: default, advised or short")
 	pflag.DurationVar(&b.timeout, "timeout", 90*time.Second, "HBase's session timeout (zookeeper.session.timeout)")
 	if pflag.Parse(); *hang {
 		b.blow, b.setups = syscall.SIGSTOP, setups[:2]
 	}
 	var err error
-	var known bool
 	b.only, err = regexp.Compile(*only)
-	if b.tuning, known = tunings[*hdfs]; err != nil || !known {
+	if _, known := tunings[b.hdfs]; err != nil || !known {
 		pflag.Usage()
 		os.Exit(2)
 	}
@@ -70,7 +69,8 @@ func (b *bench) run() (err error) {
 	out := tabwriter.NewWriter(os.Stdout, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(out, "\tthe master knows\tregions are open\tlongest put\tthe next master answers\tload average")
 	if err = b.compare(ctx, out, b.blow.String(), b.setups, b.measure); err == nil && b.blow == syscall.SIGKILL {
-		err = b.compare(ctx, out, "the machine vanishes", vanishingSetups, b.measureVanishing)
+		fault := "with " + b.hdfs + " HDFS timeouts, the machine vanishes"
+		err = b.compare(ctx, out, fault, vanishingSetups, b.measureVanishing)
 	}
 	if err = errors.Join(err, out.Flush()); err != nil {
 		return err

@@ -16,8 +16,8 @@ import (
 
 const (
 	table, family, column = "t", "cf", "cf:a"
-	// patience covers a session timeout plus HBase's own recovery.
-	patience = 5 * time.Minute
+	// patience covers a session timeout plus HBase's own recovery, with HDFS's default timeouts.
+	patience = 10 * time.Minute
 )
 
 // trial is a cluster that loses servers.

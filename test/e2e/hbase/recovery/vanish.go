@@ -52,6 +52,9 @@ func merged(all ...map[string]string) map[string]string {
 // one of those. The master, the NameNode and the quorum run on this machine.
 func (b *bench) measureVanishing(ctx context.Context, s setup, name string) (r result, err error) {
 	name += "-vanishes"
+	if err := peer.EnsureProgram(ctx, progress, "nft", "nftables"); err != nil {
+		return r, err
+	}
 	network, err := lab.New()
 	if err != nil {
 		return r, err
@@ -63,7 +66,8 @@ func (b *bench) measureVanishing(ctx context.Context, s setup, name string) (r r
 			return r, err
 		}
 	}
-	hdfs, dataNodes, err := peer.StartHDFSOn(ctx, filepath.Join(b.dir, name+"-hdfs"), network.IP, machines, b.tuning)
+	tuning := tunings[b.hdfs]
+	hdfs, dataNodes, err := peer.StartHDFSOn(ctx, filepath.Join(b.dir, name+"-hdfs"), network.IP, machines, tuning)
 	if err != nil {
 		return r, err
 	}
@@ -85,7 +89,7 @@ func (b *bench) measureVanishing(ctx context.Context, s setup, name string) (r r
 		SessionTimeout: b.timeout,
 		Dir:            filepath.Join(b.dir, name),
 		Progress:       progress,
-		Properties: merged(hdfs.HBaseProperties(name), b.tuning, map[string]string{
+		Properties: merged(hdfs.HBaseProperties(name), tuning, map[string]string{
 			"dfs.replication": "3", "hbase.wal.provider": "asyncfs", // the defaults
 		}),
 	})
