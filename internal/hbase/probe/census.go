@@ -56,7 +56,7 @@ func (p *Prober) censusReading(c *cluster) reading {
 	}
 	// A master lists region servers only after it has loaded its procedures, and scheduled those for dead servers.
 	master := c.master
-	ask := len(c.census.suspects) > 0 && c.masterAnswers() && master.Procedures != nil && c.masterListsServers
+	ask := len(c.census.suspects) > 0 && c.masterAnswers() && master.Procedures != nil && c.known != nil
 	return func(ctx context.Context) func() {
 		var work *workload
 		if ask {
@@ -116,7 +116,10 @@ func (c *cluster) recordCensus(r *roll, work *workload) {
 		result.Counts, result.Servers = r.count(confirmed)
 	}
 	result.Unavailable, s.strays = group(confirmed, r.suspects, func(key regionKey) bool {
-		return s.suspects[key] == r.suspects[key] && work.abandons(key)
+		// While HDFS hangs, a master cannot store the procedure for a dead server, and so does not list it.
+		now := r.suspects[key]
+		noticed := now.fault == hbasemodel.RegionOnDeadServer && (c.known == nil || c.known[now.server])
+		return s.suspects[key] == now && !noticed && work.abandons(key)
 	})
 	s.result, s.suspects, s.unread, c.changed = result, r.suspects, r.unread, true
 }

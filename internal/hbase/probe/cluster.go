@@ -22,10 +22,10 @@ type cluster struct {
 	refusal     *failure
 
 	master *hbasemodel.MasterProbe
-	// masterListsServers means that the master's last answer had live region servers.
-	masterListsServers bool
-	census             census
-	writes             writes
+	// known holds the servers that the master counts as live or dead. It is nil unless it has listed live ones.
+	known  map[payload.ServerName]bool
+	census census
+	writes writes
 	// changed means that probes is out of date.
 	changed bool
 

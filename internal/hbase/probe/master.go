@@ -199,7 +199,13 @@ func (c *cluster) recordMaster(m *hbasemodel.MasterProbe, status *hbaserpc.Clust
 	if !sameStage(c.master, m) {
 		c.census.masterChanged()
 	}
-	c.master, c.masterListsServers, c.changed = m, status != nil && len(status.Servers) > 0, true
+	c.master, c.known, c.changed = m, nil, true
+	if status != nil && len(status.Servers) > 0 {
+		c.known = map[payload.ServerName]bool{}
+		for _, s := range slices.Concat(status.Servers, status.Dead) {
+			c.known[s] = true
+		}
+	}
 }
 
 // sameStage reports whether two answers are from the same master, and agree on whether it is ready.

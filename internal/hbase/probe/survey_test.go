@@ -66,6 +66,10 @@ func TestCensus(t *testing.T) {
 			func(w *world) { w.regions[1].Server, w.work.Procedure = dead, recovery() },
 			offline, "ServerCrashProcedure 1 for gone:1, which waits for SplitWALProcedure 2 for the WAL w.1", false,
 		},
+		"recovery not stored yet": {
+			func(w *world) { w.regions[1].Server, w.status.Dead = dead, []payload.ServerName{dead} },
+			offline, "repair nothing yet", false,
+		},
 		"procedures unknown": {
 			func(w *world) {
 				w.regions[1].Server, w.answers["m GetProcedures"] = dead, exception(hbaserpc.AccessDenied)
@@ -157,7 +161,7 @@ func TestShutdownEndsTheCensus(t *testing.T) {
 	inWorld(t, "2.5.0", 1, func(w *world) {
 		w.quorum.Delete("/hbase/rs/" + w.servers[0].String())
 		time.Sleep(time.Minute)
-		w.expect(0, "of hbase:meta")
+		w.expect(0, "hbase:meta is offline")
 		w.quorum.Delete("/hbase/master")
 		time.Sleep(recheckDelay + tickInterval)
 		if got := w.snapshot(0).Probes.Census; got != nil {

@@ -25,13 +25,8 @@ func says(parts ...string) []string { return parts }
 
 // The order keeps the deaths of servers apart, because the doctor would rightly report them as a loop.
 var outages = []outage{
-	{name: "datanode-hangs", main: true, says: says("at once", "Check HDFS first"), cause: func(s *set) func() {
-		s.must(s.hdfs.Daemon(peer.DataNode).Signal(syscall.SIGSTOP))
-		return func() {
-			s.must(s.hdfs.Daemon(peer.DataNode).Signal(syscall.SIGCONT))
-			s.awaitAborts()
-		}
-	}},
+	// Before HBase 2.5, hquorum misses this one: it sees hanging writes only when they hold all handlers.
+	{name: "datanode-hangs", says: says("C5", "Check HDFS first"), cause: hangDataNode},
 	{name: "region-closed", main: true, needsRepair: true, says: says("A5 1 region of table judged is offline"),
 		cause: func(s *set) func() {
 			s.closeTarget()
@@ -143,6 +138,10 @@ var outages = []outage{
 		s.kill(s.victim)
 		return s.revive
 	}},
+	{name: "datanode-hangs-under-load", main: true, says: says("Check HDFS first"), cause: func(s *set) func() {
+		defer s.stage("begin-puts")
+		return hangDataNode(s)
+	}},
 	{name: "namenode-dies", cause: func(s *set) func() { return s.killHDFS(peer.NameNode) }},
 	{name: "datanode-dies", cause: func(s *set) func() { return s.killHDFS(peer.DataNode) }},
 }
@@ -167,6 +166,14 @@ func (s *set) killHDFS(daemon peer.HDFSDaemon) (cure func()) {
 			time.Sleep(time.Second)
 			return true, s.tryStage("write-junk", "/junk")
 		}))
+		s.awaitAborts()
+	}
+}
+
+func hangDataNode(s *set) (cure func()) {
+	s.must(s.hdfs.Daemon(peer.DataNode).Signal(syscall.SIGSTOP))
+	return func() {
+		s.must(s.hdfs.Daemon(peer.DataNode).Signal(syscall.SIGCONT))
 		s.awaitAborts()
 	}
 }

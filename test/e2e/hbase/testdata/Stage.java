@@ -40,6 +40,15 @@ public final class Stage implements RegionCoprocessor, RegionObserver {
           begin(() -> c.getTable(TABLE).get(new Get(a[1].getBytes())));
         }
       }
+      case "begin-puts" -> {
+        for (int i = 0; i < 200; i++) {
+          byte[] row = (i % 6 + "-" + i).getBytes();
+          begin(() -> {
+            c.getTable(TABLE).put(new Put(row).addColumn("f".getBytes(), row, row));
+            return null;
+          });
+        }
+      }
       case "begin-roll" -> begin(() -> {
         admin.rollWALWriter(ServerName.valueOf(a[1]));
         return null;
