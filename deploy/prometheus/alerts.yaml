@@ -211,12 +211,7 @@ groups:
           description: "`hquorum crash-detection status` shows the server."
           runbook_url: https://github.com/hquorum/hquorum/blob/main/docs/observability.md#hquorumwrongcrashverdict
       - alert: HquorumRegionsUnavailable
-        expr: |
-          max by (job, namespace, cluster) (
-            hquorum_hbase_regions{state=~"offline|missing|overlapping"}
-            or hquorum_doctor_problem_subjects{rule=~"A3|A5|A6"}
-          ) > 0
-        for: 1m
+        expr: max by (job, namespace, cluster) (hquorum_doctor_problem_subjects{rule=~"A3|A5|A6"}) > 0
         labels:
           severity: critical
         annotations:

@@ -141,14 +141,13 @@ tests:
         exp_samples:
           - {labels: '{alertname="HquorumWrongCrashVerdict",namespace="a",quorum="x"}', value: 1}
           - {labels: '{alertname="HquorumWrongCrashVerdict",namespace="b"}', value: 1}
-  - name: regions that are offline or stuck raise one alert, and moving ones none
+  - name: unavailable regions raise one alert for all members, and other problems none
     interval: 1m
     input_series:
-      - {series: 'hquorum_hbase_regions{namespace="a",instance="a0",state="offline"}', values: 27+0x30}
-      - {series: 'hquorum_hbase_regions{namespace="a",instance="a1",state="offline"}', values: 27+0x30}
-      - {series: 'hquorum_doctor_problem_subjects{namespace="b",instance="b0",rule="A5"}', values: 1+0x30}
-      - {series: 'hquorum_hbase_regions{namespace="c",instance="c0",state="in_transition"}', values: 5+0x30}
-      - {series: 'hquorum_hbase_regions{namespace="c",instance="c0",state="offline"}', values: 0+0x30}
+      - {series: 'hquorum_doctor_problem_subjects{namespace="a",instance="a0",rule="A5"}', values: 1+0x30}
+      - {series: 'hquorum_doctor_problem_subjects{namespace="a",instance="a1",rule="A5"}', values: 1+0x30}
+      - {series: 'hquorum_doctor_problem_subjects{namespace="b",instance="b0",rule="A6"}', values: 1+0x30}
+      - {series: 'hquorum_doctor_problem_subjects{namespace="c",instance="c0",rule="A4"}', values: 1+0x30}
     promql_expr_test:
       - expr: count by (namespace) (ALERTS{alertstate="firing",alertname="HquorumRegionsUnavailable"})
         eval_time: 25m

@@ -8,7 +8,9 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
+	"github.com/go-zookeeper/zk"
 	"go.yaml.in/yaml/v3"
 
 	"github.com/hquorum/hquorum/test/harness/peer"
@@ -123,6 +125,7 @@ func TestDashboardsNameWhatExists(t *testing.T) {
 		t.Fatal(err)
 	}
 	server := startHquorum(t)
+	causeProblem(t, server.Addr())
 	busy(t, server.Addr())
 	shown := map[string]bool{}
 	for name, f := range scrape(t, "http://"+server.AdminAddr()+"/metrics") {
@@ -181,5 +184,17 @@ func TestAlertsHaveRunbooks(t *testing.T) {
 	}
 	if alerts < 15 {
 		t.Errorf("only %d alerts", alerts)
+	}
+}
+
+// causeProblem creates an HBase cluster with a malformed znode, so that the doctor has a problem to export.
+func causeProblem(t *testing.T, addr string) {
+	t.Helper()
+	var creates []any
+	for _, path := range []string{"", "/hbaseid", "/running", "/rs", "/rs/malformed", "/backup-masters"} {
+		creates = append(creates, &zk.CreateRequest{Path: "/ailing" + path, Acl: zk.WorldACL(zk.PermAll)})
+	}
+	if _, err := peer.Client(t, addr, 10*time.Second).Multi(creates...); err != nil {
+		t.Fatal(err)
 	}
 }

@@ -271,7 +271,13 @@ func (w *ward) alsoShows(rule, name, words string) {
 	}
 	series := fmt.Sprintf(`hquorum_doctor_problem_subjects{cluster="/hbase",name=%q,rule=%q,severity="critical"} 1`,
 		name, rule)
-	for path, want := range map[string]string{"/": words, "/metrics": series} {
+	w.serves(map[string]string{"/": words, "/metrics": series})
+}
+
+// serves fails unless a member's pages, by path, contain these texts.
+func (w *ward) serves(pages map[string]string) {
+	w.t.Helper()
+	for path, want := range pages {
 		answer, err := http.Get("http://" + w.members[2].AdminAddr() + path)
 		w.must(err)
 		got, err := io.ReadAll(answer.Body)

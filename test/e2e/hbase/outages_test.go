@@ -30,6 +30,8 @@ var outages = []outage{
 	{name: "region-closed", main: true, needsRepair: true, says: says("A5 1 region of table judged is offline"),
 		cause: func(s *set) func() {
 			s.closeTarget()
+			s.diagnosed("A5")
+			s.serves(map[string]string{"/metrics": `hquorum_hbase_regions{cluster="/hbase",state="offline"} 1`})
 			return s.assign
 		}},
 	{name: "wal-damaged", main: true, says: says("A5", "ServerCrashProcedure"), cause: func(s *set) func() {
