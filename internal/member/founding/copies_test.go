@@ -146,7 +146,7 @@ func TestPlantedBugsWithCopies(t *testing.T) {
 		"the newest data is lost": func(d *decisions) { d.turn = func(*Greeting, []Reply) string { return "" } },
 		"a running member is outvoted": func(d *decisions) {
 			d.turn = func(self *Greeting, others []Reply) string {
-				if reason := Turn(self, others); !Leaderful(self, others) || strings.Contains(reason, "older data") {
+				if reason := Turn(self, others); Needed(self, others) || strings.Contains(reason, "older data") {
 					return reason
 				}
 				return ""

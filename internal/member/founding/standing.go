@@ -178,7 +178,8 @@ func Replaceable(self *Greeting, others []Reply, why Retirement) string {
 	return ""
 }
 
-// Leaderful reports whether another server with data of self's quorum has a leader.
-func Leaderful(self *Greeting, others []Reply) bool {
-	return slices.ContainsFunc(kin(self, others), isServing)
+// Needed reports whether other servers of self's quorum answer, and none of them has a leader. Silence is no evidence.
+func Needed(self *Greeting, others []Reply) bool {
+	answering := kin(self, others)
+	return len(answering) > 0 && !slices.ContainsFunc(answering, isServing)
 }

@@ -79,9 +79,9 @@ func (m *member) GreetOthers(ctx context.Context, self *founding.Greeting) []fou
 }
 
 // greetAtStart greets the others. If the quorum already includes a majority of the list, it waits only briefly for a
-// machine that is down.
+// machine that is down. A member with retired data cannot start without their answers, so it waits longer.
 func (m *member) greetAtStart(ctx context.Context, self *founding.Greeting) []founding.Reply {
-	if self.HasMajorityOf(self.List) {
+	if self.HasMajorityOf(self.List) && m.retired == nil {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeout(ctx, 3*greetInterval)
 		defer cancel()

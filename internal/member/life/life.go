@@ -108,7 +108,7 @@ func (m *member) prove(ctx context.Context) (state, error) {
 		s.Wait = cmp.Or(founding.Conflict(self, others), s.Wait)
 	}
 	// The leader that has refused this data would refuse it again.
-	if s == (founding.Standing{}) && m.retired != nil && founding.Leaderful(self, others) {
+	if s == (founding.Standing{}) && m.retired != nil && !founding.Needed(self, others) {
 		if s.Wait = founding.Replaceable(self, others, *m.retired); s.Wait != "" {
 			s.Wait = m.retired.Reason + "; " + s.Wait
 		} else {

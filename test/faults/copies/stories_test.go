@@ -3,9 +3,12 @@ package copies
 import (
 	"os"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
+	"github.com/hquorum/hquorum/internal/etcd/datadir"
+	"github.com/hquorum/hquorum/internal/member/founding"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
@@ -107,6 +110,23 @@ func TestOneMemberHeals(t *testing.T) {
 		}
 		q.has(path, true)
 	}
+}
+
+// TestRefusedDataWaitsForAnswers starts a member whose data raft has refused, while the others are too slow to answer.
+// If it tried that data again, the same leader would end its process again.
+func TestRefusedDataWaitsForAnswers(t *testing.T) {
+	t.Parallel()
+	q := start(t)
+	leader, followers := q.whole()
+	victim, other := followers[0], followers[1]
+	q.each(kill, victim)
+	refused := founding.Retirement{Reason: "raft has refused it", Unsure: true}
+	q.check(datadir.Dir{Path: victim.DataDir()}.Retire(refused))
+	q.check(leader.Signal(syscall.SIGSTOP), other.Signal(syscall.SIGSTOP))
+	q.each(launch, victim)
+	q.says(victim, "waiting: raft has refused it")
+	q.check(leader.Signal(syscall.SIGCONT), other.Signal(syscall.SIGCONT))
+	q.whole()
 }
 
 // TestSurvivorAndClones follows one member's disk: it survives alone, its former peers return, and it is then cloned
