@@ -66,7 +66,8 @@ func (o *outage) restart(from time.Time, unserved time.Duration) {
 	}
 }
 
-// survey updates all contacts. It returns the findings, and the processes that have an outage. d.surveying must be held.
+// survey updates all contacts. It returns the findings, and the processes that have an outage. d.surveying must be
+// held.
 func (d *Detector) survey() (found findings, overdue []*process) {
 	all, now, unserved := d.contacts(), time.Now(), d.o.Sessions.Unserved()
 	for _, p := range all {
