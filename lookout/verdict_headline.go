@@ -69,7 +69,7 @@ func missingEvidence(s *hbasemodel.Snapshot, now time.Time) string {
 	return cmp.Or(unsettled(s, now), p.Census.Unconfirmed)
 }
 
-// unsettled names a region server that has left since the census, or may be between two deaths. Otherwise it returns "".
+// unsettled names a region server that has left since the census, or may be between two deaths, if there is one.
 func unsettled(s *hbasemodel.Snapshot, now time.Time) string {
 	young := map[string]bool{}
 	for _, r := range s.RegionServers.Rows {

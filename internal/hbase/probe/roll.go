@@ -124,7 +124,8 @@ func (r *roll) tableStates(ctx context.Context) (map[string]payload.TableState, 
 	states := map[string]payload.TableState{}
 	err := lookup.EachRow(ctx, r.rpc, r.meta.Server, in, func(cells []hbaserpc.Cell) bool {
 		for _, c := range cells {
-			if state := new(pb.TableState); string(c.Qualifier) == "state" && (generated{state}).Decode(c.Value) == nil {
+			state := new(pb.TableState)
+			if string(c.Qualifier) == "state" && (generated{state}).Decode(c.Value) == nil {
 				states[string(c.Row)] = payload.TableState(state.GetState())
 			}
 		}

@@ -147,7 +147,8 @@ func (w *ward) try(o outage) {
 // TestDoctorAgreesWithClients stages the outages one after the other. After a failure it goes on with a new cluster.
 func TestDoctorAgreesWithClients(t *testing.T) {
 	for _, version := range []peer.HBaseVersion{peer.HBase26, peer.HBase22} {
-		left := slices.DeleteFunc(slices.Clone(outages), func(o outage) bool { return version == peer.HBase22 && !o.main })
+		omitted := func(o outage) bool { return version == peer.HBase22 && !o.main }
+		left := slices.DeleteFunc(slices.Clone(outages), omitted)
 		for before := 0; len(left) > 0 && len(left) != before; {
 			before = len(left)
 			t.Run(string(version), func(t *testing.T) {

@@ -125,7 +125,7 @@ var outages = []outage{
 		s.revive()
 		return cure
 	}},
-	{name: "safe-mode", spares: true, says: says("A7", "CreateTableProcedure", "safe mode"), cause: func(s *set) func() {
+	{name: "safe-mode", spares: true, says: says("A7", "CreateTable", "safe mode"), cause: func(s *set) func() {
 		s.must(s.hdfs.Run(s.ctx, peer.DFSAdmin, "-safemode", "enter"))
 		created := make(chan error, 1)
 		go func() { created <- s.client.Create(s.ctx, "late", family) }()
