@@ -1,6 +1,7 @@
 package server
 
 import (
+	"errors"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -20,15 +21,15 @@ func ensembleOf(m *hbasemodel.Membership, embedded bool) (e admin.Ensemble) {
 		}
 	}
 	if embedded {
-		e.Etcd = etcdCounters()
+		e.Etcd = etcdCounters(prometheus.DefaultGatherer)
 	}
 	return e
 }
 
 // etcdCounters reads the counters of the etcd in this process.
-func etcdCounters() *admin.Etcd {
+func etcdCounters(metrics prometheus.Gatherer) *admin.Etcd {
 	var e admin.Etcd
-	all, _ := prometheus.DefaultGatherer.Gather() // it returns the metrics that it could gather
+	all, _ := metrics.Gather() // it returns the metrics that it could gather
 	for _, family := range all {
 		for _, m := range family.Metric {
 			switch family.GetName() {
@@ -43,4 +44,18 @@ func etcdCounters() *admin.Etcd {
 		}
 	}
 	return &e
+}
+
+// electionMetrics returns a gatherer that includes etcd's count of elections, and is cheap enough to be read every
+// second. etcd does not export that counter, but an attempt to register its twin returns it.
+func electionMetrics() prometheus.Gatherer {
+	twin := prometheus.NewCounter(prometheus.CounterOpts{
+		Name: "etcd_server_leader_changes_seen_total", Help: "The number of leader changes seen.",
+	})
+	only := prometheus.NewRegistry()
+	known, found := errors.AsType[prometheus.AlreadyRegisteredError](prometheus.Register(twin))
+	if !found || only.Register(known.ExistingCollector) != nil {
+		return prometheus.DefaultGatherer
+	}
+	return only
 }

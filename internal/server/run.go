@@ -220,7 +220,8 @@ func (p *process) configure(ctx context.Context, s *instance.Instance) (c shim.C
 	c.Tracer = p.tracer
 	c.Starting = p.starting.setReason
 	if s.Backend.Embedded {
-		c.History.Leaders = func() int64 { return etcdCounters().Elections }
+		metrics := electionMetrics()
+		c.History.Leaders = func() int64 { return etcdCounters(metrics).Elections }
 	}
 	if c.Journal = s.Backend.Journal(p.Config.External.Prefix); c.Journal != nil {
 		addProcessor()

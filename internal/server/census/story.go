@@ -24,7 +24,7 @@ const (
 	// maxEvents limits the length of the story.
 	maxEvents = 500
 	// checkInterval is the time between two checks of whether the quorum accepts writes.
-	checkInterval = 100 * time.Millisecond
+	checkInterval = 250 * time.Millisecond
 )
 
 // Keys is the part of the store's interface that the story needs.
