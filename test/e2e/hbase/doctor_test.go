@@ -249,7 +249,7 @@ func (w *ward) losesNamespace() {
 	w.must(w.client.AwaitInitialised(w.ctx))
 	w.expect(time.Now(), 70*time.Second, "A3", rows.Encoded, "scheduleRecoveries "+otherName)
 	w.followAdvice("scheduleRecoveries")
-	w.must(w.readable())
+	w.run(putGetScan) // the earlier rows were in the deleted WALs
 	w.expectNone()
 }
 
