@@ -26,7 +26,7 @@ func says(parts ...string) []string { return parts }
 // The order keeps the deaths of servers apart, because the doctor would rightly report them as a loop.
 var outages = []outage{
 	// Before HBase 2.5, hquorum misses this one: it sees hanging writes only when they hold all handlers.
-	{name: "datanode-hangs", says: says("C5", "Check HDFS first"), cause: hangDataNode},
+	{name: "datanode-hangs", main: true, says: says("C5", "Check HDFS first"), cause: hangDataNode},
 	{name: "region-closed", main: true, needsRepair: true, says: says("A5 1 region of table judged is offline"),
 		cause: func(s *set) func() {
 			s.closeTarget()
