@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/rs/zerolog"
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/client/pkg/v3/types"
 
 	"github.com/hquorum/hquorum/internal/base/pause"
@@ -26,6 +27,9 @@ import (
 // retryInterval is the time between attempts at a request that etcd refuses for now, for example while a learner
 // lags.
 const retryInterval = 250 * time.Millisecond
+
+// electionTimeout leaves time for two elections.
+const electionTimeout = 5 * time.Second
 
 // Changes changes the members of the quorum that Server belongs to.
 type Changes struct {
@@ -82,7 +86,7 @@ func (c *Changes) Add(ctx context.Context, name, peerURL string) (added founding
 				"start it with --members, or with --name and --listen-peer, first", fault.ErrMember, known.URLs[0])
 		}
 	}
-	if err := retry(ctx, func() error { return c.Server.AddLearner(ctx, added.ID, added.URLs[0]) }); err != nil {
+	if err := c.retry(ctx, func() error { return c.Server.AddLearner(ctx, added.ID, added.URLs[0]) }); err != nil {
 		return added, err
 	}
 	c.Log.Info().Str("member", added.ID).Str("url", peerURL).Msg("a member may join")
@@ -102,7 +106,7 @@ func (c *Changes) Promote(ctx context.Context, name string) (founding.Member, er
 		return m, fmt.Errorf("%w: %s is already a voter", fault.ErrMember, name)
 	}
 	m.Learner = false
-	return m, retry(ctx, func() error { return c.Server.Promote(ctx, m.ID) })
+	return m, c.retry(ctx, func() error { return c.Server.Promote(ctx, m.ID) })
 }
 
 // Remove takes a member out. It stops by itself, if it lives. now is the present state of all members.
@@ -114,7 +118,7 @@ func (c *Changes) Remove(ctx context.Context, m founding.Member, now []poll.Memb
 	if err := checkRemains(m, now); err != nil {
 		return err
 	}
-	err := retry(ctx, func() error { return c.Server.Remove(ctx, m.ID) })
+	err := c.retry(ctx, func() error { return c.Server.Remove(ctx, m.ID) })
 	// A member that removes itself may have to stop before it hears of that: the others know.
 	if err != nil && (m.ID != c.Server.ID() || !c.Removed()) {
 		return err
@@ -141,12 +145,26 @@ func checkRemains(leaving founding.Member, all []poll.Member) error {
 }
 
 // retry repeats a change that etcd refuses for now, as it does until a learner is in sync.
-func retry(ctx context.Context, change func() error) error {
+func (c *Changes) retry(ctx context.Context, change func() error) error {
+	c.awaitLeader(ctx)
 	for {
 		err := change()
 		passing := errors.Is(err, embedded.ErrLearnerNotReady) || errors.Is(err, embedded.ErrLeaderChanged)
 		if !passing || ctx.Err() != nil || pause.For(ctx, retryInterval) != nil {
 			return embedded.ExplainRefusal(err)
+		}
+	}
+}
+
+// awaitLeader waits until a leader confirms a read, for electionTimeout at most. Raft silently drops a change that is
+// sent to a leader that has just gone.
+func (c *Changes) awaitLeader(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, electionTimeout)
+	defer cancel()
+	for {
+		_, err := c.Server.KV().Range(ctx, &pb.RangeRequest{Key: []byte("/"), CountOnly: true})
+		if err == nil || pause.For(ctx, retryInterval) != nil {
+			return
 		}
 	}
 }
