@@ -88,7 +88,8 @@ func TestOutageStaysVisibleWhenItIsOver(t *testing.T) {
 func TestOwnServersAreNotUnusualClients(t *testing.T) {
 	staged(t, threeServers, func(r *rig) {
 		r.q.SetTraffic(hbasemodel.Traffic{Misses: []hbasemodel.Miss{
-			{Path: "/hbase/hbaseid", Address: "10.7.7.1", Count: 2}, {Path: "/x/hbaseid", Address: "10.7.7.2", Count: 1},
+			{Path: "/hbase/hbaseid", Address: "10.7.7.1", Count: 2},
+			{Path: "/x/hbaseid", Address: "10.7.7.2", Count: 1},
 		}})
 		r.shows("/sessions", "10.7.7.2", ">once,")
 		r.hides("/sessions", "10.7.7.1")

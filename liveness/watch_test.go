@@ -97,7 +97,7 @@ func TestComeAndGo(t *testing.T) {
 		expect(t, came, "Restarted b,16020,200 came online, restarted from b,16020,100")
 		session.Close()
 		went := told(t, w, time.Second)
-		expect(t, went, "Offline b,16020,200 went offline: closed its session")
+		expect(t, went, "Offline b,16020,200 went offline: exited: it closed its session; see its log for the reason")
 		restarted, gone := came[0].(Restarted), went[0].(Offline)
 		if restarted.Old != b.Server() || restarted.New != server("b", 200) || gone.Cause != hbasemodel.CauseClosed ||
 			gone.Departure.Session != hbasemodel.SessionID(session.ID()) || gone.Departure.TimeoutMs != timeout.Milliseconds() {

@@ -90,7 +90,7 @@ func (i *Incident) describeTotal(s *hbasemodel.Snapshot, lost []*Loss) []string 
 	case n == 0:
 	case n < of:
 		parts = append(parts, english.Number(n)+" of its "+english.Number(of)+" region servers")
-	case n == of && n == 2:
+	case n == 2 && of == 2:
 		parts = append(parts, "both region servers")
 	case n == of && n > 1:
 		parts = append(parts, "all "+english.Number(n)+" region servers")
@@ -135,7 +135,8 @@ func (i *Incident) describeResolved() string {
 // describeEnd gives the verdict's headline, or sums up the servers if the worst problem repeats that headline.
 func (i *Incident) describeEnd(problems []doctor.Anomaly) string {
 	state := i.Verdict.Headline
-	if len(problems) > 0 && strings.HasPrefix(problems[0].Message, state) {
+	worst := strings.TrimSuffix(state, "; "+i.Verdict.Text)
+	if len(problems) > 0 && strings.HasPrefix(problems[0].Message, worst) {
 		state = i.Verdict.Text
 	}
 	return "At the end: " + state + "."

@@ -154,7 +154,7 @@ type Config struct {
 	// from another address, as on a machine with several networks. Default: nowhere.
 	ProcessNetworks []netip.Prefix
 	// UnreachableTimeout, if set, returns for how long the machine of such a znode's owner may answer no server of the
-	// store before its session ends. 0 leaves the session to its own timeout. It must be short, and works on Linux only.
+	// store before its session ends. 0 leaves the session to its own timeout. It must be quick, and needs Linux.
 	UnreachableTimeout func(znode.Path) time.Duration
 	// LastReport, if set, asks a master when the process behind such a znode has last reported to it, by any clock. A
 	// process that goes on reporting is not taken for crashed. find returns where the process behind another znode
