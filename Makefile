@@ -295,7 +295,7 @@ lint: ## runs golangci-lint on what has changed since commit 70f9f03
 	    (cd $$module && nice -n 19 $$linter run --allow-serial-runners $$rules ./...) || failed=1; \
 	  done; \
 	done; exit $$failed
-	@if git diff -M -U0 $(NARROW) -- '*_test.go' | grep -E '^\+.*\.(Errorf|Fatalf)\("([^"[:alpha:]]|%[+#0-9.]*[[:alpha:]])*"'; then \
+	@if git diff -M -U0 $(NARROW) -- '*_test.go' | sed 's/fmt\.Errorf//g' | grep -E '^\+.*\.(Errorf|Fatalf)\("([^"[:alpha:]]|%[+#0-9.]*[[:alpha:]])*"'; then \
 	  echo "these failures print bare values: say what the test got and what it wanted"; exit 1; fi
 
 .PHONY: clean
