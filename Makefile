@@ -37,7 +37,7 @@ test: ## checks, lint, unit tests, the comparison with ZooKeeper, three members,
 
 .PHONY: test-slow
 test-slow: ## what CI runs after make test: all other real peers, more simulated seeds, the race detector
-	@test/tools/stages test-rest+test-meanwhile test-race
+	@test/tools/stages test-rest+test-meanwhile test-page test-race
 
 RELEASE_TESTS := test-packages test-kubernetes test-upgrade test-disks test-flips test-install test-hdfs test-doctor \
   test-stack test-copies deploy-lint
@@ -69,25 +69,31 @@ test-unit: ## the tests outside test/, which need only Go
 # make test runs these packages of test/, and one test of e2e/hbase. make test-slow runs all others, new ones too.
 QUICK := compat/diff faults/members e2e/commands compat/openapi release/api
 ONE_HBASE := ^TestOverThree$$
+# This test checks that the dashboard reacts within a second or two, so it must have the CPU to itself.
+PAGE := ^TestPage$$
 # The folders with the longest tests come first. make check runs rules, and make test-all faults/logmodel.
 LONGEST := ./faults/election ./e2e/hbase ./e2e/move ./faults/robust ./faults/away ./e2e/... ./faults/... ./compat/... ./release/...
 REST = $$(go -C test list $(LONGEST) ./... | grep -vE $(patsubst %,-e '/test/%$$',$(QUICK) rules faults/logmodel))
-.PHONY: test-quick test-one-hbase test-rest test-meanwhile
+.PHONY: test-quick test-one-hbase test-rest test-meanwhile test-page
 test-quick:
 	go -C test $(GOTEST) -p 2 $(QUICK:%=./%) $(TESTFLAGS)
 test-one-hbase:
 	go -C test $(GOTEST) ./e2e/hbase $(if $(filter .,$(TEST)),-run '$(ONE_HBASE)') $(TESTFLAGS)
 test-rest:
-	go -C test $(GOTEST) -skip '$(ONE_HBASE)' $(REST) $(TESTFLAGS)
+	go -C test $(GOTEST) -skip '$(ONE_HBASE)|$(PAGE)' $(REST) $(TESTFLAGS)
+test-page:
+	go -C test $(GOTEST) ./e2e/browser -run '$(PAGE)' $(TESTFLAGS)
 test-meanwhile:
 	nice -n 19 go build -race $(RACED)
 	nice -n 19 go $(GOTEST) ./internal/testkit/sim -long $(TESTFLAGS)
 
 RACED = $$(go list ./... | grep -vE '/(test|cmd|deploy|examples)(/|$$)')
 .PHONY: test-race
+# By default, the race detector sleeps for a second after each package.
+test-race: export GORACE := atexit_sleep_ms=100
 test-race: ## the short tests of the libraries and the simulation under the race detector
-	go test -race -short $(RACED) -run '$(TEST)'
-	go -C test test -race -short ./compat/openapi -run '$(TEST)'
+	go test -vet=off -race -short $(RACED) -run '$(TEST)'
+	go -C test test -vet=off -race -short ./compat/openapi -run '$(TEST)'
 
 .PHONY: test-peers
 test-peers: ## everything in test/: real ZooKeeper, etcd and HBase, which Maven and the Go proxy provide

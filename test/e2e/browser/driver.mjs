@@ -35,7 +35,11 @@ export function holds(is, what) {
 // shows waits until the page's text holds a text, and gives how long that took, in ms.
 export async function shows(page, text, within = 5000, selector = 'body') {
   const from = performance.now();
-  await page.waitForFunction(([s, t]) => document.querySelector(s)?.innerText.includes(t), [selector, text], { timeout: within, polling: 50 });
+  await page.waitForFunction(([s, t]) => document.querySelector(s)?.innerText.includes(t), [selector, text], { timeout: within, polling: 50 })
+    .catch(async problem => {
+      const got = await page.locator(selector).allInnerTexts();
+      throw new Error(`${page.url()}: ${selector} has "${got}" by now, want "${text}": ${problem.message}`);
+    });
   return performance.now() - from;
 }
 
