@@ -29,7 +29,6 @@ type Probes struct {
 // HungWrites are calls that a region server has begun, and does not finish.
 type HungWrites struct {
 	Server payload.ServerName `json:"server"`
-	Calls  int                `json:"calls"`
 	// Since and Seen are when hquorum first and last saw writes hang there.
 	Since time.Time `json:"since"`
 	Seen  time.Time `json:"seen"`

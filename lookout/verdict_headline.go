@@ -38,15 +38,14 @@ func (v *Verdict) conclude(s *hbasemodel.Snapshot, problems []doctor.Anomaly, tr
 		v.State, v.Headline = Unchecked, v.Text
 	case v.Regions == nil:
 		v.State, v.Headline = Unchecked, v.Text+"; regions not checked"
+	case v.Unchecked != "" && v.Unchecked == s.Probes.HungUnknown:
+		v.State, v.Headline = Unchecked, v.Text+", "+count(v.Regions.Open, "region", "regions")+" open; writes not checked"
 	case v.Unchecked != "":
 		v.State, v.Headline = Unchecked, v.Text+"; regions not fully checked"
 	default:
 		v.State, v.Headline = Healthy, v.Text+", "+count(v.Regions.Open, "region", "regions")+" open"
 		if n := v.Regions.InTransition; n > 0 {
 			v.Headline += fmt.Sprintf(", %d in transition", n)
-		}
-		if s.Probes.HungUnknown != "" {
-			v.Headline += "; not checked for hanging writes"
 		}
 	}
 }
@@ -66,7 +65,7 @@ func missingEvidence(s *hbasemodel.Snapshot, now time.Time) string {
 	case master != nil && master.Readiness == nil:
 		return "the active master has not answered yet"
 	}
-	return cmp.Or(unsettled(s, now), p.Census.Unconfirmed)
+	return cmp.Or(unsettled(s, now), p.Census.Unconfirmed, p.HungUnknown)
 }
 
 // unsettled names a region server that has left since the census, or may be between two deaths, if there is one.

@@ -49,7 +49,8 @@ func reachability(Thresholds) []Rule {
 		{
 			ID: "C5", Name: "writes-hang", Severity: Critical,
 			Explanation: "A region server has begun writes, and does not finish them. A write waits until HDFS has " +
-				"stored it in the WAL. Each one holds a handler, so reads will soon hang as well.",
+				"stored it in the WAL. Each one holds a handler, so reads will soon hang as well. When the WAL " +
+				"has timed out, writes fail at once until the server has a new one, or aborts.",
 			Advice: "Take a thread dump of the server (`jstack PID`). If its handlers wait for the WAL, check HDFS: " +
 				"`hdfs dfsadmin -report`. Otherwise look for a coprocessor or a row lock that holds them.",
 			look: &look{needs: probes, repaired: true, check: hungWrites},

@@ -407,8 +407,9 @@ func (x *ClusterWork_Load) GetTasks() []*ServerTask {
 
 type ClusterWork_Region struct {
 	state              protoimpl.MessageState `protogen:"open.v1"`
-	ReadRequestsCount  *uint64                `protobuf:"varint,7,opt,name=read_requests_count,json=readRequestsCount" json:"read_requests_count,omitempty"`
-	WriteRequestsCount *uint64                `protobuf:"varint,8,opt,name=write_requests_count,json=writeRequestsCount" json:"write_requests_count,omitempty"`
+	RegionSpecifier    []byte                 `protobuf:"bytes,1,opt,name=region_specifier,json=regionSpecifier" json:"region_specifier,omitempty"`
+	ReadRequestsCount  *uint64                `protobuf:"varint,8,opt,name=read_requests_count,json=readRequestsCount" json:"read_requests_count,omitempty"`
+	WriteRequestsCount *uint64                `protobuf:"varint,9,opt,name=write_requests_count,json=writeRequestsCount" json:"write_requests_count,omitempty"`
 	unknownFields      protoimpl.UnknownFields
 	sizeCache          protoimpl.SizeCache
 }
@@ -443,6 +444,13 @@ func (*ClusterWork_Region) Descriptor() ([]byte, []int) {
 	return file_hquorum_hbase_work_proto_rawDescGZIP(), []int{3, 3}
 }
 
+func (x *ClusterWork_Region) GetRegionSpecifier() []byte {
+	if x != nil {
+		return x.RegionSpecifier
+	}
+	return nil
+}
+
 func (x *ClusterWork_Region) GetReadRequestsCount() uint64 {
 	if x != nil && x.ReadRequestsCount != nil {
 		return *x.ReadRequestsCount
@@ -474,7 +482,7 @@ const file_hquorum_hbase_work_proto_rawDesc = "" +
 	"\rstate_message\x18\x0f \x03(\v2\x1c.hquorum.hbase.ProcedureDataR\fstateMessage\"@\n" +
 	"\rProcedureData\x12\x19\n" +
 	"\btype_url\x18\x01 \x01(\tR\atypeUrl\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\fR\x05value\"\xba\x04\n" +
+	"\x05value\x18\x02 \x01(\fR\x05value\"\xe6\x04\n" +
 	"\vClusterWork\x12H\n" +
 	"\x0ecluster_status\x18\x01 \x01(\v2!.hquorum.hbase.ClusterWork.StatusR\rclusterStatus\x1aN\n" +
 	"\x06Status\x12D\n" +
@@ -486,10 +494,11 @@ const file_hquorum_hbase_work_proto_rawDesc = "" +
 	"\x04Load\x12D\n" +
 	"\fregion_loads\x18\x05 \x03(\v2!.hquorum.hbase.ClusterWork.RegionR\vregionLoads\x12&\n" +
 	"\x0freport_end_time\x18\b \x01(\x04R\rreportEndTime\x12/\n" +
-	"\x05tasks\x18\x0f \x03(\v2\x19.hquorum.hbase.ServerTaskR\x05tasks\x1aj\n" +
-	"\x06Region\x12.\n" +
-	"\x13read_requests_count\x18\a \x01(\x04R\x11readRequestsCount\x120\n" +
-	"\x14write_requests_count\x18\b \x01(\x04R\x12writeRequestsCountB.Z,github.com/hquorum/hquorum/internal/hbase/pb"
+	"\x05tasks\x18\x0f \x03(\v2\x19.hquorum.hbase.ServerTaskR\x05tasks\x1a\x95\x01\n" +
+	"\x06Region\x12)\n" +
+	"\x10region_specifier\x18\x01 \x01(\fR\x0fregionSpecifier\x12.\n" +
+	"\x13read_requests_count\x18\b \x01(\x04R\x11readRequestsCount\x120\n" +
+	"\x14write_requests_count\x18\t \x01(\x04R\x12writeRequestsCountB.Z,github.com/hquorum/hquorum/internal/hbase/pb"
 
 var (
 	file_hquorum_hbase_work_proto_rawDescOnce sync.Once

@@ -45,14 +45,11 @@ func (p *Prober) censusReading(c *cluster) reading {
 		c.census, c.changed = census{}, c.changed || c.census.result != nil
 		return nil
 	}
-	r := &roll{Prober: p, caller: c.caller, parent: c.parent, meta: meta, callable: map[payload.ServerName]bool{}}
+	r := &roll{Prober: p, caller: c.caller, parent: c.parent, meta: meta, callable: c.those((*target).answers)}
 	if t := c.targets[meta.Server]; t != nil && t.visited.IsZero() {
 		return nil
-	} else if t != nil && t.failure != nil && t.failure.Kind != hbasemodel.FailureSilent {
+	} else if t != nil && t.failure != nil && !t.silent() {
 		r.unread = "the server of hbase:meta cannot be called: " + t.failure.Detail
-	}
-	for name, t := range c.targets {
-		r.callable[name] = t.answers()
 	}
 	// A master lists region servers only after it has loaded its procedures, and scheduled those for dead servers.
 	master := c.master

@@ -58,6 +58,18 @@ type target struct {
 // answers reports whether the last visit to the server has succeeded.
 func (t *target) answers() bool { return t.answered && t.failure == nil }
 
+// silent reports whether the server has left the last visit unanswered.
+func (t *target) silent() bool { return t.failure != nil && t.failure.Kind == hbasemodel.FailureSilent }
+
+// those returns the set of servers that have a property.
+func (c *cluster) those(has func(*target) bool) map[payload.ServerName]bool {
+	all := make(map[payload.ServerName]bool, len(c.targets))
+	for name, t := range c.targets {
+		all[name] = has(t)
+	}
+	return all
+}
+
 // masterAnswers reports whether c.master is the answer of the active master, and that master still answers.
 func (c *cluster) masterAnswers() bool {
 	return c.active != nil && c.active.answers() && c.master != nil && c.master.Epoch == c.active.epoch

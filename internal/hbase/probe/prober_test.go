@@ -128,6 +128,7 @@ func TestNoFalseAlarms(t *testing.T) {
 		"a ready master stops": func(w *world) {
 			w.staysQuiet(0, time.Minute)
 			w.set(func() { w.answers["m"] = exception(hbaserpc.ServerNotRunning) })
+			w.maySkip = "C5"
 		},
 		"hbase:namespace is being moved": func(w *world) {
 			w.set(func() { w.answers["m ListNamespaceDescriptors"] = errHang })

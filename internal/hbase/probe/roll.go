@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"sync"
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel"
@@ -188,23 +187,15 @@ func (r *roll) place(key regionKey, full []byte, state string, server payload.Se
 	}
 }
 
-// callServers asks each server for its regions, and moves those that it denies to the suspects. If servers are slow, it
-// skips the rest. It cancels no call early, because that would close the connection under a visit.
+// callServers asks each server for its regions, and moves those that it denies to the suspects.
 func (r *roll) callServers(ctx context.Context) {
-	last := time.Now().Add(r.deadline / 2)
 	servers := slices.Collect(maps.Keys(r.open))
 	denied := make([]map[regionKey]bool, len(servers))
-	var callers sync.WaitGroup
-	for first := range min(maxServerVisits, len(servers)) {
-		callers.Go(func() {
-			for i := first; i < len(servers); i += maxServerVisits {
-				if r.callable[servers[i]] && time.Now().Before(last) {
-					denied[i] = r.denied(ctx, servers[i])
-				}
-			}
-		})
-	}
-	callers.Wait()
+	r.inTurns(len(servers), func(i int) {
+		if r.callable[servers[i]] {
+			denied[i] = r.denied(ctx, servers[i])
+		}
+	})
 	for i, server := range servers {
 		if denied[i] == nil {
 			r.unheard = append(r.unheard, server)

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/hquorum/hquorum/internal/base/pause"
@@ -75,4 +76,19 @@ func (p *Prober) startReading(ctx context.Context, s *survey, read reading) {
 			record()
 		})
 	})
+}
+
+// inTurns calls each of n servers, a bounded number at a time. If they are slow, it skips the rest. It cancels no call
+// early, because that would close the connection under a visit.
+func (p *Prober) inTurns(n int, call func(i int)) {
+	last := time.Now().Add(p.deadline / 2)
+	var callers sync.WaitGroup
+	for first := range min(maxServerVisits, n) {
+		callers.Go(func() {
+			for i := first; i < n && time.Now().Before(last); i += maxServerVisits {
+				call(i)
+			}
+		})
+	}
+	callers.Wait()
 }

@@ -33,6 +33,7 @@ type world struct {
 	ended   chan struct{}
 	master  payload.ServerName
 	servers []payload.ServerName
+	maySkip string // a rule that cannot have evidence in this test
 
 	sync.Mutex
 	addresses map[string]netip.Addr // by host name
@@ -48,6 +49,9 @@ type world struct {
 	denied    string // a region that no server has
 	work      pb.GetProceduresResponse
 	loads     func() []*pb.ClusterWork_Server
+	readPoint func() uint64 // nil denies it
+	failing   bool          // writes store no cells
+	denials   int
 	replies   map[string]func(hbaserpc.Flag) hbaserpc.Message // by method
 	notes     map[string]map[string][]byte                    // by member and topic
 }
@@ -134,6 +138,9 @@ func (w *world) serve() {
 		})
 	hbaserpc.Handle(s, hbaserpc.ClientService, "Scan",
 		func(_ context.Context, c *hbaserpc.Call, in *hbaserpc.ScanRequest) (hbaserpc.Message, []hbaserpc.Cell, error) {
+			if in.Scan.TimeRange != nil && w.deniesReadPoint() {
+				return nil, nil, exception(hbaserpc.AccessDenied)
+			}
 			return w.answer(c, func() (hbaserpc.Message, []hbaserpc.Cell) { return w.scan(in.Scan) })
 		})
 	go func() { _ = s.Serve(w) }() // until it is closed
@@ -168,11 +175,20 @@ func (w *world) clusterStatus(
 	_ context.Context, c *hbaserpc.Call, in *hbaserpc.GetClusterStatusRequest,
 ) (hbaserpc.Message, []hbaserpc.Cell, error) {
 	return w.answer(c, func() (hbaserpc.Message, []hbaserpc.Cell) {
-		if w.loads != nil && in.Options[0] == hbaserpc.StatusTasks {
+		if w.loads != nil && len(in.Options) == 1 {
 			return generated{&pb.ClusterWork{ClusterStatus: &pb.ClusterWork_Status{LiveServers: w.loads()}}}, nil
 		}
 		return &hbaserpc.GetClusterStatusResponse{Status: w.status}, nil
 	})
+}
+
+func (w *world) deniesReadPoint() (denies bool) {
+	w.set(func() {
+		if denies = w.readPoint == nil; denies {
+			w.denials++
+		}
+	})
+	return denies
 }
 
 func (w *world) scan(scan *hbaserpc.Scan) (hbaserpc.Message, []hbaserpc.Cell) {
@@ -181,6 +197,10 @@ func (w *world) scan(scan *hbaserpc.Scan) (hbaserpc.Message, []hbaserpc.Cell) {
 		out.CellsPerResult, all = append(out.CellsPerResult, uint32(len(cells))), append(all, cells...)
 	}
 	switch {
+	case scan.TimeRange != nil:
+		if out.ReadPoint = w.readPoint(); scan.TimeRange.To > 0 && !w.failing {
+			add(hbaserpc.Cell{Row: []byte("new")})
+		}
 	case len(scan.Columns) == 0:
 	case string(scan.Columns[0].Family) == "table":
 		for table, state := range w.states {
@@ -371,7 +391,7 @@ func (w *world) diagnosis(member int) string {
 		}
 	}
 	for _, n := range report.NotExamined {
-		if strings.ContainsAny(n.Rule[:1], "AC") && !strings.Contains(n.Reason, "from HBase 2.5 on") {
+		if strings.ContainsAny(n.Rule[:1], "AC") && n.Rule != w.maySkip {
 			lines = append(lines, "skipped "+n.Rule+": "+n.Reason)
 		}
 	}

@@ -1,10 +1,11 @@
 package probe
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel"
@@ -13,117 +14,116 @@ import (
 	"github.com/hquorum/hquorum/internal/hbase/pb"
 )
 
-const (
-	// taskRunning is a ServerTask.State.
-	taskRunning = 0
-	// hungLatency is the time for one row from which a call counts as hung.
-	hungLatency = 2 * time.Second
-)
-
-// writes is the survey of the writes that the region servers are working on. They report those to the master.
+// writes is the survey of the writes that the region servers are working on.
 type writes struct {
 	survey
 	regions int // in the master's last answer
-	samples map[payload.ServerName]sample
-	hung    []hbasemodel.HungWrites // immutable
+	// denial is the error with which a server has denied hquorum a scan, and denied is when.
+	denial error
+	denied time.Time
+
+	// These are immutable.
+	servers map[payload.ServerName]progress
+	hung    []hbasemodel.HungWrites
 	unknown string
 }
 
-// sample is one report of a region server.
-type sample struct {
-	at time.Time // by the master's clock
-	// read and written count the rows that its regions have begun to work on.
-	read, written int64
-	// calls has the handler, client and method of each write in progress. The value is true for a batch.
-	calls map[string]bool
+// writer is a region server during a reading.
+type writer struct {
+	progress
+	name payload.ServerName
+	err  error // of its scans
 }
 
-func newSample(load *pb.ClusterWork_Load) sample {
-	s := sample{at: time.UnixMilli(int64(load.GetReportEndTime())), calls: map[string]bool{}}
-	for _, r := range load.GetRegionLoads() {
-		s.read, s.written = s.read+int64(r.GetReadRequestsCount()), s.written+int64(r.GetWriteRequestsCount())
-	}
-	for _, t := range load.GetTasks() {
-		batch := strings.HasSuffix(t.GetStatus(), ": Multi")
-		if t.GetState() == taskRunning && (batch || strings.HasSuffix(t.GetStatus(), ": Mutate")) {
-			s.calls[t.GetDescription()+t.GetStatus()] = batch
-		}
-	}
-	return s
-}
+var errNoAnswer = errors.New("it has not answered")
 
-// hungSince counts the calls that have hung since an earlier sample.
-//
-// A report does not say when a call began, and a busy handler serves the same client again and again. So the calls
-// count only if the server has done too little to explain them: by Little's law, their latency is their number divided
-// by the throughput. A batch may consist of reads, so reads can explain it, too.
-func (s sample) hungSince(before sample) int {
-	var all, single int64
-	for call, batch := range s.calls {
-		if _, same := before.calls[call]; same {
-			if all++; !batch {
-				single++
-			}
-		}
+// hungSince returns since when writes hang on a server, or zero.
+func (w *writes) hungSince(server payload.ServerName) time.Time {
+	if i := slices.IndexFunc(w.hung, func(h hbasemodel.HungWrites) bool { return h.Server == server }); i >= 0 {
+		return w.hung[i].Since
 	}
-	read, written := s.read-before.read, s.written-before.written
-	if read < 0 || written < 0 { // a region has left with its counters
-		return 0
-	}
-	finished, periods := max(written-(int64(len(s.calls))-all), 0), int64(s.at.Sub(before.at)/hungLatency)
-	if finished < single*periods || finished+read < all*periods {
-		return int(all)
-	}
-	return 0
+	return time.Time{}
 }
 
 // writesReading returns the next reading of the writes, or nil if the master cannot provide one.
 func (p *Prober) writesReading(c *cluster) reading {
-	if !c.masterAnswers() || c.master.Version == "" {
+	if !c.masterAnswers() || c.master.Version == "" && c.master.Readiness.State != hbasemodel.MasterReady {
 		return nil
 	}
-	master := c.master
+	was, master, callable, silent := c.writes, c.master, c.those((*target).answers), c.those((*target).silent)
+	listsCalls, option := isAtLeast(master.Version, 2, 5), hbaserpc.StatusLiveServers
+	if listsCalls {
+		option = hbaserpc.StatusTasks
+	}
 	return func(ctx context.Context) func() {
-		if !isAtLeast(master.Version, 2, 5) {
-			return func() { c.recordWrites(nil, "region servers report their calls only from HBase 2.5 on") }
+		if !listsCalls && p.quorum == nil {
+			const why = "before HBase 2.5, only hquorum serve and hquorum dashboard see whether writes hang"
+			return func() { c.setHung(nil, why) }
 		}
 		var out pb.ClusterWork
-		in := &hbaserpc.GetClusterStatusRequest{Options: []hbaserpc.StatusOption{hbaserpc.StatusTasks}}
+		in := &hbaserpc.GetClusterStatusRequest{Options: []hbaserpc.StatusOption{option}}
 		if err := c.callMaster(ctx, master.Server, "GetClusterStatus", in, generated{&out}); err != nil {
-			return func() { c.recordWrites(nil, fmt.Sprintf("the master does not list the calls: %.200s", err)) }
+			return func() { c.setHung(nil, fmt.Sprintf("the master does not report the servers' writes: %.200s", err)) }
 		}
-		samples, regions := map[payload.ServerName]sample{}, 0
-		for _, live := range out.GetClusterStatus().GetLiveServers() {
-			regions += len(live.ServerLoad.GetRegionLoads())
-			if s := newSample(live.ServerLoad); len(s.calls) > 0 {
-				samples[serverName(live.Server)] = s
+		var all, toScan []*writer
+		regions := 0
+		for _, report := range out.GetClusterStatus().GetLiveServers() {
+			s := was.writer(serverName(report.Server), listsCalls)
+			s.read(report.ServerLoad, silent[s.name])
+			all, regions = append(all, s), regions+len(report.ServerLoad.GetRegionLoads())
+			if s.needsScans() && (silent[s.name] || callable[s.name]) { // the census accounts for the others
+				s.err, toScan = errNoAnswer, append(toScan, s)
 			}
 		}
+		p.inTurns(len(toScan), func(i int) {
+			if s := toScan[i]; was.barred() {
+				s.err = s.scan(refusing(was.denial))
+			} else if callable[s.name] {
+				s.err = s.scan(c.scanner(ctx, s.name))
+			}
+		})
 		return func() {
 			c.writes.regions = regions
-			c.recordWrites(samples, "")
+			c.recordWrites(all)
 		}
 	}
 }
 
-// recordWrites compares the samples of the servers that have writes in progress with the ones before.
-func (c *cluster) recordWrites(samples map[payload.ServerName]sample, unknown string) {
-	w := &c.writes
+// barred reports whether a scan was denied recently. Each denial appears in HBase's audit log.
+func (w *writes) barred() bool { return time.Since(w.denied) < loginRetryDelay }
+
+// writer returns a copy of what is known of a server.
+func (w *writes) writer(name payload.ServerName, listsCalls bool) *writer {
+	p, known := w.servers[name]
+	if !known && !w.hungSince(name).IsZero() {
+		p = inheritedHang()
+	}
+	p.listsCalls = listsCalls
+	return &writer{progress: p, name: name}
+}
+
+func (c *cluster) recordWrites(all []*writer) {
+	w, unknown := &c.writes, ""
 	var hung []hbasemodel.HungWrites
-	for server, now := range samples {
-		before, seen := w.samples[server]
-		h := hbasemodel.HungWrites{Server: server, Since: w.began}
-		if i := slices.IndexFunc(w.hung, func(h hbasemodel.HungWrites) bool { return h.Server == server }); i >= 0 {
-			h = w.hung[i]
+	slices.SortFunc(all, func(a, b *writer) int { return compareNames(a.name, b.name) })
+	w.servers = make(map[payload.ServerName]progress, len(all))
+	for _, s := range all {
+		w.servers[s.name], w.doubtful = s.progress, w.doubtful || s.doubtful()
+		if s.hung || s.failing {
+			since := cmp.Or(w.hungSince(s.name), w.began)
+			hung = append(hung, hbasemodel.HungWrites{Server: s.name, Since: since, Seen: w.began})
 		}
-		if seen && now.at.Sub(before.at) >= hungLatency { // otherwise there is no new evidence
-			h.Calls, h.Seen = now.hungSince(before), w.began
+		if s.err != nil && unknown == "" {
+			unknown = fmt.Sprintf("%s does not show whether writes hang: %.200s", s.name.Address(), s.err)
 		}
-		if h.Calls > 0 {
-			hung = append(hung, h)
+		if hbaserpc.HasClass(s.err, hbaserpc.AccessDenied) && !w.barred() {
+			w.denial, w.denied = s.err, time.Now()
 		}
 	}
-	slices.SortFunc(hung, func(a, b hbasemodel.HungWrites) int { return compareNames(a.Server, b.Server) })
-	c.changed = c.changed || unknown != w.unknown || !slices.Equal(hung, w.hung)
-	w.samples, w.hung, w.unknown, w.doubtful = samples, hung, unknown, len(samples) > 0
+	c.setHung(hung, unknown)
+}
+
+func (c *cluster) setHung(hung []hbasemodel.HungWrites, unknown string) {
+	c.changed = c.changed || unknown != c.writes.unknown || !slices.Equal(hung, c.writes.hung)
+	c.writes.hung, c.writes.unknown = hung, unknown
 }

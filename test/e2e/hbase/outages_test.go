@@ -25,7 +25,6 @@ func says(parts ...string) []string { return parts }
 
 // The order keeps the deaths of servers apart, because the doctor would rightly report them as a loop.
 var outages = []outage{
-	// Before HBase 2.5, hquorum misses this one: it sees hanging writes only when they hold all handlers.
 	{name: "datanode-hangs", main: true, says: says("C5", "Check HDFS first"), cause: hangDataNode},
 	{name: "region-closed", main: true, needsRepair: true, says: says("A5 1 region of table judged is offline"),
 		cause: func(s *set) func() {
@@ -175,6 +174,7 @@ func (s *set) killHDFS(daemon peer.HDFSDaemon) (cure func()) {
 func hangDataNode(s *set) (cure func()) {
 	s.must(s.hdfs.Daemon(peer.DataNode).Signal(syscall.SIGSTOP))
 	return func() {
+		time.Sleep(40 * time.Second) // after a minute, writes no longer hang, but fail at once
 		s.must(s.hdfs.Daemon(peer.DataNode).Signal(syscall.SIGCONT))
 		s.awaitAborts()
 	}
