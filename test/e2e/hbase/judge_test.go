@@ -120,7 +120,8 @@ func (w *ward) try(o outage) {
 	w.awaitHealthy()
 	h := w.hear()
 	cure := o.cause(s)
-	w.must(w.await(2*spare, "the judge to fail for more than a minute", func(context.Context) (bool, error) {
+	// The failure can begin late: a server redirects clients for two minutes after a region has left it.
+	w.must(w.await(3*spare, "the judge to fail for more than a minute", func(context.Context) (bool, error) {
 		failing := h.now().failing
 		return o.spares || !failing.IsZero() && time.Since(failing) > 65*time.Second, nil
 	}))
