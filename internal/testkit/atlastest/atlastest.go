@@ -16,6 +16,7 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/hbaserpc"
+	"github.com/hquorum/hquorum/internal/testkit/porttest"
 )
 
 // Test is what a testing.TB has, and others may have.
@@ -139,16 +140,17 @@ func (h *HBase) state(_ context.Context, _ *hbaserpc.Call, in *hbaserpc.TableReq
 // refused, until the test ends. It plays servers that are silent or dead.
 func Listener(t Test, refused bool) payload.ServerName {
 	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
+	port, err := porttest.Free() // the kernel would give a port that it has chosen to the next listener
 	if err != nil {
 		t.Fatal(err)
 	}
-	name := payload.ServerName{Host: "127.0.0.1", Port: uint16(l.Addr().(*net.TCPAddr).Port), StartCode: 1772359200000}
+	name := payload.ServerName{Host: "127.0.0.1", Port: uint16(port), StartCode: 1772359200000}
 	if refused {
-		if err := l.Close(); err != nil {
-			t.Fatal(err)
-		}
 		return name
+	}
+	l, err := net.Listen("tcp", name.Address())
+	if err != nil {
+		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = l.Close() }) // what it took is in the backlog, and ends with it
 	return name

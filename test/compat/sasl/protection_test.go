@@ -6,6 +6,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -96,24 +97,26 @@ func protected(t *testing.T, properties map[string]string, env, flags []string, 
 	says(t, time.Minute, server.Binary(), []string{"switches", "--admin", server.AdminAddr()}, "reported by the master")
 	says(t, 0, server.Binary(), []string{"doctor", "--zk", server.Addr()}, "Skipped A1", refusal)
 
-	logged := func() (size int) {
+	complaint := regexp.MustCompile(`.* (WARN|ERROR) .*`)
+	logged := func() (lines []string) {
 		for _, s := range h.Servers {
 			text, err := os.ReadFile(s.LogFile)
 			if err != nil {
 				t.Fatal(err)
 			}
-			size += strings.Count(string(text), " WARN ") + strings.Count(string(text), " ERROR ")
+			lines = append(lines, complaint.FindAllString(string(text), -1)...)
 		}
-		return size
+		return lines
 	}
 	before, address := logged(), peer.FreeAddress(t)
 	watching, stop := context.WithTimeout(t.Context(), 70*time.Second)
 	defer stop()
 	out, _ := exec.CommandContext(watching, server.Binary(), "dashboard", "--zk", server.Addr(), "--listen", address).
 		CombinedOutput() // it is killed
-	said, complaints := strings.Count(string(out), "skipping the checks"), logged()-before
-	if said != 1 || complaints > 1 {
-		t.Errorf("without credentials got %d lines in hquorum's log and %d in HBase's, want 1 and at most 1:\n%s",
+	said := strings.Count(string(out), "skipping the checks")
+	complaints := slices.DeleteFunc(logged(), func(line string) bool { return slices.Contains(before, line) })
+	if said != 1 || len(complaints) > 1 {
+		t.Errorf("without credentials got %d lines in hquorum's log and %q in HBase's, want 1 and at most 1:\n%s",
 			said, complaints, out)
 	}
 }

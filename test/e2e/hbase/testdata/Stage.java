@@ -66,6 +66,7 @@ public final class Stage implements RegionCoprocessor, RegionObserver {
         }
       }
       case "move-aside" -> files.rename(new Path(a[1]), new Path("/aside-" + System.nanoTime()));
+      case "flush" -> admin.flush(TableName.valueOf(a[1]));
       case "compact" -> admin.majorCompact(TableName.valueOf(a[1]));
       case "merge" -> admin.mergeRegionsAsync(new byte[][] {a[1].getBytes(), a[2].getBytes()}, false).get();
       case "balance" -> admin.balance();
