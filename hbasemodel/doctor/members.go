@@ -38,7 +38,7 @@ var memberRules = []memberRule{
 	}, majorityLost},
 	{Rule{
 		ID: "Q2", Name: "member-down", Severity: Warning,
-		Explanation: "HBase works, but the quorum has less to spare.",
+		Explanation: "The quorum still has its majority, but less to spare.",
 		Advice:      "Start the member, or replace its machine. Restart no other member until it is back.",
 	}, memberDown},
 	{Rule{
@@ -95,7 +95,8 @@ var memberRules = []memberRule{
 	{Rule{
 		ID: "Q12", Name: "member-unlisted", Severity: Warning,
 		Explanation: "It still has a vote, so the majority is larger than the lists suggest.",
-		Advice:      "Add it to --members on all members, or remove it with `hquorum member remove`.",
+		Advice: "If it belongs to the quorum, add it to --members on all members, and restart them one at a time. " +
+			"Otherwise remove it with `hquorum member remove`.",
 	}, unlisted},
 	{Rule{
 		ID: "Q13", Name: "quorums-mixed", Severity: Critical,

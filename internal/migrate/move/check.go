@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/hquorum/hquorum/internal/base/english"
 	"github.com/hquorum/hquorum/internal/base/pause"
 	"github.com/hquorum/hquorum/internal/migrate/ensemble"
 	"github.com/hquorum/hquorum/internal/migrate/ensemble/conf"
@@ -156,7 +157,7 @@ func (m *Move) checkSessions() Event {
 			fmt.Sprintf("restart hquorum join with --max-session-timeout %v", longest),
 		)
 	}
-	return fine("%d sessions will continue, with timeouts of up to %v", len(all), longest)
+	return fine("%s will continue, with timeouts of up to %v", english.Count(len(all), "session", "sessions"), longest)
 }
 
 // checkPeers warns about HBase's replication peers, because their region servers tolerate only a short outage.
@@ -220,7 +221,7 @@ func (m *Move) checkSettings(said map[string]string) []Event {
 	if len(said) == 0 {
 		return []Event{note(
 			"cannot compare the settings: the ZooKeeper does not show them (4lw.commands.whitelist lacks conf)",
-			"to have the same settings, start hquorum join with --zoo-cfg and the ZooKeeper's zoo.cfg",
+			"unless you have done so, take them over with hquorum join --zoo-cfg",
 		)}
 	}
 	events := []Event{m.checkLimits(said)}
