@@ -114,7 +114,10 @@ func protected(t *testing.T, properties map[string]string, env, flags []string, 
 	out, _ := exec.CommandContext(watching, server.Binary(), "dashboard", "--zk", server.Addr(), "--listen", address).
 		CombinedOutput() // it is killed
 	said := strings.Count(string(out), "skipping the checks")
-	complaints := slices.DeleteFunc(logged(), func(line string) bool { return slices.Contains(before, line) })
+	complaints := slices.DeleteFunc(logged(), func(line string) bool {
+		// HBase restarts its metrics, with a warning, some seconds after it has opened a region.
+		return slices.Contains(before, line) || strings.Contains(line, "impl.MetricsConfig")
+	})
 	if said != 1 || len(complaints) > 1 {
 		t.Errorf("without credentials got %d lines in hquorum's log and %q in HBase's, want 1 and at most 1:\n%s",
 			said, complaints, out)
