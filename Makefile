@@ -168,7 +168,7 @@ test-copies: build ## copies, restores and wipes the disks of three members in r
 
 CUTS ?= 12
 .PHONY: test-disks
-test-disks: build ## cuts the power of disks with a write cache, under one server and three: CUTS=12 SEED=1; needs root, FUSE and mkfs.xfs
+test-disks: build ## cuts the power of disks with a write cache, under one server and three: CUTS=12 SEED=1; needs root and FUSE
 	HQUORUM_BIN=$(CURDIR)/bin/hquorum go -C test test -count 1 -timeout 0 ./faults/disks -run 'TestCacheIsLost|TestPowerCuts' -v -seed $(SEED) -cuts $(CUTS) | $(FILTER)
 
 .PHONY: sim-mutants

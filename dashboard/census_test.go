@@ -45,7 +45,7 @@ func TestOverviewSaysOnlyWhatHBaseAnswered(t *testing.T) {
 			p.Census.Unavailable = []hbasemodel.RegionGroup{
 				{Table: "k", Fault: hbasemodel.RegionClosed, Count: 6, Names: []string{"1588230740"}},
 			}
-			p.Hung = []hbasemodel.HungWrites{{Server: sourcetest.Server(1), Calls: 1}}
+			p.Hung = []hbasemodel.HungWrites{{Server: sourcetest.Server(1)}}
 			p.Master.Procedures = &hbasemodel.MasterProcedures{
 				Count: 1, Rows: []hbasemodel.MasterProcedure{{ID: 7, Class: "<Stuck>", State: "WAITING"}},
 			}

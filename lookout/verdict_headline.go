@@ -39,7 +39,8 @@ func (v *Verdict) conclude(s *hbasemodel.Snapshot, problems []doctor.Anomaly, tr
 	case v.Regions == nil:
 		v.State, v.Headline = Unchecked, v.Text+"; regions not checked"
 	case v.Unchecked != "" && v.Unchecked == s.Probes.HungUnknown:
-		v.State, v.Headline = Unchecked, v.Text+", "+count(v.Regions.Open, "region", "regions")+" open; writes not checked"
+		open := count(v.Regions.Open, "region", "regions")
+		v.State, v.Headline = Unchecked, v.Text+", "+open+" open; writes not checked"
 	case v.Unchecked != "":
 		v.State, v.Headline = Unchecked, v.Text+"; regions not fully checked"
 	default:

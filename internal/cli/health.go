@@ -105,7 +105,7 @@ func health(ctx context.Context, transport http.RoundTripper, admin, path string
 	}
 	response, err := (&http.Client{Transport: transport}).Do(request)
 	if err != nil {
-		return "", fmt.Errorf("no answer: does hquorum run there (systemctl status hquorum), with this admin port? %w", err)
+		return "", fmt.Errorf("no answer: does hquorum run there (systemctl status hquorum), on this port? %w", err)
 	}
 	defer response.Body.Close()
 	body, err := io.ReadAll(io.LimitReader(response.Body, maxHealthBytes))

@@ -18,8 +18,8 @@ const (
 	hungStalls = 2
 	// stallMemory is a little longer than a client waits before it sends a write again (hbase.rpc.timeout).
 	stallMemory = 75 * time.Second
-	// maxDistrust outlasts a server's attempt to replace a broken WAL. It is bounded, because clients that set their own
-	// timestamps never store a cell that looks new.
+	// maxDistrust outlasts a server's attempt to replace a broken WAL. It is bounded, because clients that set their
+	// own timestamps never store a cell that looks new.
 	maxDistrust = 2 * time.Minute
 )
 

@@ -45,7 +45,7 @@ func addOutage(p *hbasemodel.Probes, since time.Time) {
 		Table: "table00002", Fault: hbasemodel.RegionOnDeadServer, Count: 27, Server: dead, Since: since,
 		Names: []string{"0123456789abcdef0123456789abcdef"},
 	}}
-	p.Hung = []hbasemodel.HungWrites{{Server: sourcetest.Server(4), Calls: 3, Since: since, Seen: p.Census.At}}
+	p.Hung = []hbasemodel.HungWrites{{Server: sourcetest.Server(4), Since: since, Seen: p.Census.At}}
 	p.Master.Procedures = &hbasemodel.MasterProcedures{Count: 1, Rows: []hbasemodel.MasterProcedure{{
 		ID: 41, Class: "ServerCrashProcedure", State: "WAITING", Since: since, Server: dead,
 		WaitsFor: &hbasemodel.MasterProcedure{ID: 42, Class: "SplitWALProcedure", State: "RUNNABLE", WAL: "rs0009.17"},

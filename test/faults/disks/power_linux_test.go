@@ -57,6 +57,9 @@ func TestCacheIsLost(t *testing.T) {
 // very first start. They must start without help, have every acknowledged write, and answer from their history.
 func TestPowerCuts(t *testing.T) {
 	needLoopDevices(t)
+	if err := peer.EnsureProgram(t.Context(), nil, "mkfs.xfs", "xfsprogs"); err != nil {
+		t.Fatal(err)
+	}
 	for _, kind := range []string{"ext4", "xfs"} {
 		for _, size := range []int{1, 3} {
 			t.Run(fmt.Sprintf("%d on %s", size, kind), func(t *testing.T) {
