@@ -43,8 +43,11 @@ func readRuns(dir, name string, since time.Time) (all []Run, err error) {
 	err = readLines(dir, name, func(line string) {
 		var began, reached int64
 		var r Run
-		if n, _ := fmt.Sscanf(line, "%d %d %s", &began, &reached, &r.End); n < 3 {
+		if n, _ := fmt.Sscanf(line, "%13d %13d %s", &began, &reached, &r.End); n < 3 {
 			return
+		}
+		if r.End != Running && r.End != Stopped { // a damaged word may be too long to be written back
+			r.End = Failed
 		}
 		if r.Since, r.Until = time.UnixMilli(began), time.UnixMilli(reached); !r.Until.Before(since) {
 			all = append(all, r)

@@ -1,6 +1,7 @@
 package history
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
 	"testing"
@@ -81,5 +82,28 @@ func TestCoveredAfterClockWasAhead(t *testing.T) {
 	}
 	if (Filler{Dir: dir, Began: now}).beginsHistory(last.Run) {
 		t.Error("beginsHistory() = true; want false, because there are older logs")
+	}
+}
+
+func TestDamagedRunSparesTheNextOne(t *testing.T) {
+	const line = "1700000000000 1700000001000 running\n"
+	began := time.UnixMilli(1_800_000_000_000)
+	want, dir := Run{began, began.Add(time.Second), Stopped}, t.TempDir()
+	for bit := range 8 * len(line) {
+		damaged := []byte(line)
+		damaged[bit/8] ^= 1 << (bit % 8)
+		if err := os.WriteFile(filepath.Join(dir, runsFile), damaged, 0o600); err != nil {
+			t.Fatal(err)
+		}
+		r, err := beginRun(dir, began, time.Time{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if err := errors.Join(r.extend(want.Until), r.end(Stopped)); err != nil {
+			t.Fatal(err)
+		}
+		if got, err := Runs(dir, time.Time{}); len(got) == 0 || got[len(got)-1] != want {
+			t.Errorf("after %q got the runs %v and %v, want %v last", damaged, got, err, want)
+		}
 	}
 }
