@@ -244,6 +244,7 @@ func TestAdmit(t *testing.T) {
 	}
 	whole := server(0, "q", 0, 1, 2)
 	grown := server(0, "q", 0, 1, 2).with(func(g *Greeting) { g.List = addresses })
+	single := server(0, "q", 0).with(func(g *Greeting) { g.List = addresses[:1] })
 	up, down := replies(server(1, "q"), server(2, "q")), replies(server(1, "q"), nil)
 	for name, c := range map[string]struct {
 		self, empty *Greeting
@@ -256,6 +257,8 @@ func TestAdmit(t *testing.T) {
 		"after the removal":          {server(0, "q", 0, 1), listing(3, 0, 1, 3), down, "joins"},
 		"in nobody's list":           {whole, listing(3, 0, 1, 2, 3), down, "does not list d:1"},
 		"from another list":          {whole, listing(3, 0, 3, 4), down, "does not list d:1"},
+		"beside a single member":     {single, listing(1, 0, 1, 2), nil, "joins"},
+		"without the single member":  {single, listing(1, 1, 2, 3), nil, "does not list b:1"},
 		"listed":                     {grown, listing(3, 0, 1, 2, 3, 4), down, "joins"},
 		"under a name that is taken": {
 			grown, listing(3, 0, 1, 2, 3, 4).with(func(g *Greeting) { g.Name = "c" }), up, "a member named c",

@@ -41,7 +41,8 @@ func Strayed(self *Greeting, among Among) string {
 // result is the member whose place the server takes, if any, or else the reason for a refusal.
 //
 // A member admits the servers that it lists. It also admits one whose list is its own with one address exchanged, if
-// nobody answers there. So a lost machine can be replaced before the others restart with the new list.
+// nobody answers there. So a lost machine can be replaced before the others restart with the new list. A single
+// member admits the servers that list it, because Kubernetes restarts it only after they are ready.
 func Admit(self, empty *Greeting, others []Reply, among Among) (former *Member, refusal string) {
 	if former = self.memberAt(empty.Own()); former != nil {
 		return former, ""
@@ -55,7 +56,8 @@ func Admit(self, empty *Greeting, others []Reply, among Among) (former *Member, 
 	}
 	dropped := filter(self.List, func(address string) bool { return !among(empty.List, address) })
 	exchanged := len(empty.List) == len(self.List) && len(dropped) == 1 && !answers(dropped[0])
-	if !among(self.List, empty.Own()) && !exchanged {
+	grows := len(self.List) == 1 && len(dropped) == 0
+	if !among(self.List, empty.Own()) && !exchanged && !grows {
 		return nil, fmt.Sprintf("it does not list %s: add that to --members there, and restart it. To replace a "+
 			"member, stop that one first", empty.Own())
 	}
