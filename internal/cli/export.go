@@ -109,7 +109,7 @@ func (w *writing) run(ctx context.Context, cmd *cobra.Command, dir string, write
 }
 
 func (e exported) show(row func(...any)) {
-	row("written", fmt.Sprintf("%d znodes and %d sessions, up to zxid %v", e.Znodes, e.Sessions, e.Zxid))
+	row("written", fmt.Sprintf("%d znodes and %s, up to zxid %v", e.Znodes, count(e.Sessions, "session"), e.Zxid))
 	if e.Ending > 0 {
 		row("sessions", fmt.Sprintf("%d of them will expire: a ZooKeeper does not accept their passwords", e.Ending))
 	}
