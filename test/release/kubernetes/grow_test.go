@@ -11,8 +11,8 @@ replicas:
   - {name: hquorum, count: %d}
 `
 
-// alone is what a user also adds to start with a single member.
-const alone = `
+// list is what a user also adds to name these members.
+const list = `
 patches:
   - patch: |-
       apiVersion: apps/v1
@@ -24,15 +24,19 @@ patches:
             containers:
               - name: hquorum
                 env:
-                  - {name: HQUORUM_MEMBERS, value: hquorum-0.hquorum-peers}
+                  - {name: HQUORUM_MEMBERS, value: "%s"}
 `
 
-// TestGrow grows one member into three. Its client must keep its session.
+// TestGrow grows one member into three, and then into four. Its client must keep its session.
 func TestGrow(t *testing.T) {
-	q := deploy(t, fmt.Sprintf(count, 1)+alone, members...)
+	q := deploy(t, fmt.Sprintf(count+list, 1, "hquorum-0.hquorum-peers"), members...)
 	q.ready()
 	q.write()
-	q.apply(former, "")
-	q.ready()
-	q.writes()
+	q.provide("hquorum-3")
+	const four = "hquorum-0.hquorum-peers,hquorum-1.hquorum-peers,hquorum-2.hquorum-peers,hquorum-3.hquorum-peers"
+	for _, patches := range []string{"", fmt.Sprintf(list, four), fmt.Sprintf(count+list, 4, four)} {
+		q.apply(former, patches)
+		q.ready()
+		q.writes()
+	}
 }
