@@ -34,10 +34,10 @@ func (i *Image) Write(
 // retryInterval is the time between two attempts while the store does not answer.
 const retryInterval = 200 * time.Millisecond
 
-// Retry repeats call a few times while the store does not answer. This lets a start survive a change of etcd's leader,
-// which aborts the calls in flight.
+// Retry repeats call for at least 10 s while the store does not answer. This lets a start outlast several of etcd's
+// elections, during which calls fail at once.
 func Retry(ctx context.Context, call func() error) error {
-	const attempts = 4
+	const attempts = 1 + int(10*time.Second/retryInterval)
 	for attempt := 1; ; attempt++ {
 		err := call()
 		if !store.Unanswered(err) || errors.Is(err, store.ErrNoSpace) || attempt == attempts ||
