@@ -17,7 +17,7 @@ func TestStartOutlastsAnElection(t *testing.T) {
 		for outage, want := range map[time.Duration]error{8 * time.Second: nil, time.Minute: store.ErrUnavailable} {
 			synctest.Test(t, func(t *testing.T) {
 				began, created := time.Now(), new(atomic.Bool)
-				s, err := New(t.Context(), Config{}, mem.NewServer(mem.Options{}).Open("/x/", func(c mem.Call) mem.Fault {
+				st := mem.NewServer(mem.Options{}).Open("/x/", func(c mem.Call) mem.Fault {
 					if len(c.Txn.Ops) > 0 { // until the tree exists, New waits without a limit
 						created.Store(true)
 					}
@@ -25,7 +25,8 @@ func TestStartOutlastsAnElection(t *testing.T) {
 						return mem.Fault{Outcome: mem.Unavailable}
 					}
 					return mem.Fault{}
-				}))
+				})
+				s, err := New(t.Context(), Config{}, st)
 				if err == nil {
 					err = s.Close()
 				}
