@@ -196,7 +196,8 @@ fuzz: ## runs every fuzz target for FUZZTIME (10s)
 	  done; done
 
 # These benchmarks measure the program as it is released.
-MEASURED := bench bench-smoke bench-growth bench-three bench-scale bench-failover bench-move profile
+MEASURED := bench bench-smoke bench-growth bench-three bench-scale bench-failover bench-move \
+  bench-recovery bench-takeover bench-locate profile
 $(MEASURED): build
 $(MEASURED): export HQUORUM_BIN ?= $(CURDIR)/bin/hquorum
 
