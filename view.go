@@ -6,13 +6,16 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/base/pause"
+	"github.com/hquorum/hquorum/internal/base/supervisor"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
 // follow keeps the model up to date until Close.
 func (q *Quorum) follow(source hbasemodel.Source) {
-	hbasemodel.Pursue(q.ctx, source, q.model, func(why error) {
-		q.o.Log.Warn().Err(why).Msg("the quorum is away: its servers are not seen")
+	supervisor.New(q.o.Log).Part("model").Run(q.ctx, func(ctx context.Context) {
+		hbasemodel.Pursue(ctx, source, q.model, func(why error) {
+			q.o.Log.Warn().Err(why).Msg("the quorum is away: its servers are not seen")
+		})
 	})
 }
 

@@ -11,13 +11,13 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
+	"github.com/hquorum/hquorum/internal/base/supervisor"
 )
 
 // text is an answer that is not JSON.
@@ -191,9 +191,9 @@ func (d *dump) quorum() {
 		return
 	}
 	answers := make([]string, len(about.Servers))
-	var all sync.WaitGroup
+	var all supervisor.Group
 	for i, server := range about.Servers {
-		all.Go(func() {
+		all.Go(d.ctx, func() {
 			lines, err := statistics(d.ctx, server)
 			if err != nil {
 				lines = []string{"ERROR: " + err.Error()}

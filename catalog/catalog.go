@@ -15,6 +15,7 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/hbasemodel/root"
 	"github.com/hquorum/hquorum/hbaserpc"
+	"github.com/hquorum/hquorum/internal/base/supervisor"
 	"github.com/hquorum/hquorum/internal/hbase/lookup"
 	"github.com/hquorum/hquorum/locate"
 )
@@ -131,11 +132,12 @@ func (c *Catalog) describe(ctx context.Context, names []payload.TableName) ([]*T
 	for i := range described.Schemas {
 		all[i] = Of(&described.Schemas[i])
 		group.Go(func() (err error) {
-			all[i].State, err = c.state(asking, described.Schemas[i].Table)
-			return err
+			bug := supervisor.Catch(func() { all[i].State, err = c.state(asking, described.Schemas[i].Table) })
+			return cmp.Or(bug, err)
 		})
 	}
 	if err := group.Wait(); err != nil {
+		supervisor.Rethrow(err)
 		return nil, err
 	}
 	slices.SortFunc(all, func(a, b *Table) int { return strings.Compare(a.Name, b.Name) })

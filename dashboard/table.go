@@ -4,11 +4,11 @@ import (
 	"context"
 	"errors"
 	"strings"
-	"sync"
 
 	"github.com/hquorum/hquorum/atlas"
 	"github.com/hquorum/hquorum/catalog"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
+	"github.com/hquorum/hquorum/internal/base/supervisor"
 	"github.com/hquorum/hquorum/locate"
 )
 
@@ -48,9 +48,9 @@ func (v *pageView) ask() *lookup {
 	}
 	ctx, cancel := context.WithCancel(v.ctx)
 	defer cancel()
-	var asking sync.WaitGroup
-	asking.Go(func() { l.table, l.tableErr = a.Table(ctx, v.Cluster, table) })
-	asking.Go(func() {
+	var asking supervisor.Group
+	asking.Go(ctx, func() { l.table, l.tableErr = a.Table(ctx, v.Cluster, table) })
+	asking.Go(ctx, func() {
 		if v.query.Has("row") && v.Ask("row") != "" {
 			var at atlas.Place
 			at, l.placesErr = a.Locate(ctx, v.Cluster, table, row, true)

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/internal/base/pause"
+	"github.com/hquorum/hquorum/internal/base/supervisor"
 )
 
 // followRetryDelay is the pause between two attempts to follow an unreachable source.
@@ -14,7 +15,7 @@ const followRetryDelay = 500 * time.Millisecond
 // Follow feeds sink from source until ctx ends, and retries after every failure. It calls away with the error that
 // ended each attempt. began is true for the first failure of an outage.
 func Follow(ctx context.Context, source Source, sink Sink, away func(why error, began bool)) {
-	f := &follower{Sink: sink}
+	f := &follower{Sink: sink, ctx: ctx}
 	for {
 		err := source.Follow(ctx, f)
 		if ctx.Err() != nil {
@@ -41,9 +42,10 @@ func Pursue(ctx context.Context, source Source, sink Sink, away func(why error))
 	})
 }
 
-// follower notices when a source is back.
+// follower notices when a source is back, and when the sink hangs.
 type follower struct {
 	Sink
+	ctx  context.Context
 	away bool
 }
 
@@ -54,8 +56,27 @@ func (f *follower) Outage(o Outage) {
 	}
 }
 
+// Put implements Sink.
+func (f *follower) Put(n Znode) {
+	defer supervisor.Step(f.ctx)()
+	f.Sink.Put(n)
+}
+
+// Delete implements Sink.
+func (f *follower) Delete(path string, zxid int64) {
+	defer supervisor.Step(f.ctx)()
+	f.Sink.Delete(path, zxid)
+}
+
+// Departed implements Sink.
+func (f *follower) Departed(d Departure) {
+	defer supervisor.Step(f.ctx)()
+	f.Sink.Departed(d)
+}
+
 // Ready implements Sink.
 func (f *follower) Ready(zxid int64, at time.Time) {
+	defer supervisor.Step(f.ctx)()
 	f.Sink.Ready(zxid, at)
 	f.away = false
 }

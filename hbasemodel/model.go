@@ -108,6 +108,12 @@ func (m *Model) locate(path string, told bool) (parent, rel string, ok bool) {
 	return parent, rel, parent != "/zookeeper"
 }
 
+func (m *Model) lockAndLocate(path string, told bool) (parent, rel string, ok bool) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.locate(path, told)
+}
+
 // Reset implements Sink. Views show the tree as it was until Ready.
 func (m *Model) Reset() {
 	m.mu.Lock()
@@ -117,9 +123,7 @@ func (m *Model) Reset() {
 
 // Put implements Sink.
 func (m *Model) Put(z Znode) {
-	m.mu.Lock()
-	parent, rel, ok := m.locate(z.Path, true)
-	m.mu.Unlock()
+	parent, rel, ok := m.lockAndLocate(z.Path, true)
 	if !ok {
 		return
 	}
@@ -128,9 +132,7 @@ func (m *Model) Put(z Znode) {
 
 // Delete implements Sink.
 func (m *Model) Delete(path string, zxid int64) {
-	m.mu.Lock()
-	parent, rel, ok := m.locate(path, false)
-	m.mu.Unlock()
+	parent, rel, ok := m.lockAndLocate(path, false)
 	if ok {
 		m.set(parent, rel, nil, zxid)
 	}
@@ -220,6 +222,8 @@ func (m *Model) Ready(zxid int64, at time.Time) {
 	if m.coming == nil {
 		return
 	}
+	// Deferred, so that an old znode that causes a panic here does so only once.
+	defer func() { m.clusters, m.coming = m.coming, nil }()
 	all := maps.Clone(m.clusters)
 	for parent, now := range m.coming {
 		if before := m.clusters[parent]; before != nil {
@@ -234,7 +238,6 @@ func (m *Model) Ready(zxid int64, at time.Time) {
 	for _, parent := range slices.Sorted(maps.Keys(all)) {
 		events = append(events, compare(m.clusters[parent], m.coming[parent], at, m.states)...)
 	}
-	m.clusters, m.coming = m.coming, nil
 	if m.ready { // what was there when the model first looked is no news
 		m.log.append(events)
 	}

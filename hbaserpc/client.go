@@ -13,6 +13,7 @@ import (
 
 	"github.com/rs/zerolog"
 
+	"github.com/hquorum/hquorum/internal/base/supervisor"
 	"github.com/hquorum/hquorum/kerberos"
 )
 
@@ -244,7 +245,7 @@ func (c *Client) start(conn *conn) error {
 		return ErrClosed
 	}
 	c.group.Go(func() {
-		conn.read()
+		conn.end(supervisor.Catch(conn.read)) // read has ended it already, unless it panicked
 		c.o.Log.Debug().Str("server", conn.addr).Str("service", string(conn.service)).Err(conn.over()).Msg("connection ended")
 	})
 	return nil

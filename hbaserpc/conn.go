@@ -11,6 +11,8 @@ import (
 	"sync"
 	"syscall"
 	"time"
+
+	"github.com/hquorum/hquorum/internal/base/supervisor"
 )
 
 // inFlight is how many calls of a connection may be under way; more of them wait.
@@ -241,5 +243,6 @@ func (a *answer) decode(out Message) (Block, error) {
 // lost says that a call is over without an answer. A server that refused the
 // connection itself said why.
 func (c *conn) lost(method string, err error) error {
+	supervisor.Rethrow(err) // a panic of the reader belongs to the callers
 	return fmt.Errorf("%w: %s.%s at %s: %w", ErrLost, c.service, method, c.addr, err)
 }

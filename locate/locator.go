@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -17,6 +16,7 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/hbasemodel/root"
 	"github.com/hquorum/hquorum/hbaserpc"
+	"github.com/hquorum/hquorum/internal/base/supervisor"
 	"github.com/hquorum/hquorum/internal/hbase/lookup"
 )
 
@@ -66,7 +66,7 @@ type Locator struct {
 
 	ctx     context.Context // ends with Close
 	stop    context.CancelFunc
-	group   sync.WaitGroup
+	group   supervisor.Group
 	asking  singleflight.Group // one question for all who look for the same row
 	turns   chan struct{}      // holds a token for each question that hbase:meta is asked
 	silence hbaserpc.Silence   // of the server of hbase:meta
@@ -96,7 +96,8 @@ func New(o Options) (*Locator, error) {
 		l.quorum.Quorum = lookup.Follow(l.ctx, &l.group, o.Source, o.Parent, o.Log)
 	}
 	events := l.quorum.Subscribe(l.quorum.LastEvent())
-	l.group.Go(func() { l.watch(events) })
+	part := supervisor.New(o.Log).Part("locator")
+	l.group.Go(l.ctx, func() { part.Run(l.ctx, func(context.Context) { l.watch(events) }) })
 	return l, nil
 }
 
@@ -181,10 +182,14 @@ func (l *Locator) find(ctx context.Context, table payload.TableName, row []byte,
 	if !since.IsZero() {
 		l.asking.Forget(key)
 	}
-	answer := l.asking.DoChan(key, func() (any, error) { return l.ask(table, slices.Clone(row), since) })
+	answer := l.asking.DoChan(key, func() (at any, err error) {
+		bug := supervisor.Catch(func() { at, err = l.ask(table, slices.Clone(row), since) })
+		return at, cmp.Or(bug, err)
+	})
 	l.misses.Add(1)
 	select {
 	case a := <-answer:
+		supervisor.Rethrow(a.Err)
 		return a.Val.(Location), a.Err
 	case <-ctx.Done():
 		return Location{}, l.fail(table, string(row), l.late(ctx.Err()))

@@ -1,7 +1,6 @@
 package lookout
 
 import (
-	"context"
 	"slices"
 	"time"
 
@@ -46,7 +45,7 @@ func (l *Lookout) Anomalies(parent string) (*Anomalies, error) {
 	if a := l.checkup.latest(parent); a != nil {
 		return l.withProbed(a), nil
 	}
-	l.examine(context.Background())
+	l.examineNow()
 	if a := l.checkup.latest(parent); a != nil {
 		return l.withProbed(a), nil
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/doctor"
+	"github.com/hquorum/hquorum/internal/base/supervisor"
 )
 
 // checkup looks for anomalies in all clusters.
@@ -56,12 +57,13 @@ func (c *checkup) latest(parent string) *Anomalies {
 
 // Reexamine looks for problems now. Call it after you have given the Model facts that do not come from the quorum.
 func (l *Lookout) Reexamine() {
-	l.examine(context.Background()) // it waits a second at most
+	l.examineNow()
 	l.changes.add()
 }
 
 // examine examines every cluster, unless the quorum is unreachable.
 func (l *Lookout) examine(ctx context.Context) {
+	defer supervisor.Step(ctx)()
 	c := l.checkup
 	c.running.Lock()
 	defer c.running.Unlock()

@@ -7,6 +7,7 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/doctor"
+	"github.com/hquorum/hquorum/internal/base/supervisor"
 )
 
 const (
@@ -85,6 +86,7 @@ func (l *Lookout) askOften(ctx context.Context) {
 
 // ask asks for what is due.
 func (f *facts) ask(ctx context.Context, l *Lookout) {
+	defer supervisor.Within(ctx, askTime)()
 	ctx, cancel := context.WithTimeout(ctx, askTime)
 	defer cancel()
 	now := l.o.Now()

@@ -1,6 +1,7 @@
 package lookout
 
 import (
+	"cmp"
 	"context"
 	"sync"
 	"sync/atomic"
@@ -11,6 +12,7 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/doctor"
 	"github.com/hquorum/hquorum/internal/base/pause"
+	"github.com/hquorum/hquorum/internal/base/supervisor"
 )
 
 // Options of a Lookout. Quorum is required.
@@ -43,6 +45,7 @@ type Lookout struct {
 	model *hbasemodel.Model
 	began time.Time
 
+	parts   atomic.Pointer[supervisor.Supervisor]
 	changes changes
 	checkup *checkup
 	live    atomic.Bool   // the model shows the quorum as it is
@@ -73,8 +76,10 @@ type State struct {
 	// Since is when the phase began.
 	Since time.Time `json:"since"`
 	// Problem says why the quorum is away, empty if it is not. Of a moment of the past that is shown it says why
-	// little is known of it.
+	// little is known of it. Otherwise it says why the view is Stale.
 	Problem string `json:"problem,omitempty"`
+	// Stale means that some of the view is missing or old for a reason within hquorum, such as a failed part.
+	Stale bool `json:"stale,omitempty" doc:"some of the view is missing or old, and problem says why"`
 }
 
 const (
@@ -107,21 +112,37 @@ func New(o Options) *Lookout {
 	if quorum, knows := o.Quorum.(hbasemodel.Attributor); knows {
 		model.Author = quorum.Author
 	}
-	return &Lookout{
+	l := &Lookout{
 		o: o, model: hbasemodel.New(model), began: o.Now(),
 		checkup: newCheckup(), changes: changes{next: make(chan struct{})}, dirty: make(chan struct{}, 1), woken: make(chan struct{}, 1),
 		state: State{Phase: Starting, Since: o.Now()},
 	}
+	l.parts.Store(supervisor.New(o.Log))
+	return l
 }
 
 // Run follows the quorum until ctx ends; its error is ctx's. It runs once at a time.
 func (l *Lookout) Run(ctx context.Context) error {
-	var group sync.WaitGroup
-	defer group.Wait()
-	if l.o.Past == nil {
-		group.Go(func() { l.examineOften(ctx) })
-		group.Go(func() { l.askOften(ctx) })
+	parts := supervisor.Of(ctx, l.o.Log)
+	if l.IsPast() { // the same files would cause the same panic again
+		err := parts.Part("past").Do(ctx, l.follow)
+		if err != nil {
+			l.enter(Gone, err.Error(), err)
+		}
+		<-ctx.Done()
+		return ctx.Err()
 	}
+	l.parts.Store(parts)
+	var group supervisor.Group
+	group.Go(ctx, func() { parts.Part("doctor").Run(ctx, l.examineOften) })
+	group.Go(ctx, func() { parts.Part("doctor").Run(ctx, l.askOften) })
+	parts.Part("model").Run(ctx, l.follow)
+	group.Wait()
+	return ctx.Err()
+}
+
+// follow keeps the model up to date until ctx ends.
+func (l *Lookout) follow(ctx context.Context) {
 	hbasemodel.Follow(ctx, l.o.Quorum, l.sink(ctx), func(why error, began bool) {
 		l.live.Store(false)
 		l.enter(Gone, why.Error(), why)
@@ -129,7 +150,6 @@ func (l *Lookout) Run(ctx context.Context) error {
 			l.o.Log.Warn().Err(why).Msg("the quorum is away")
 		}
 	})
-	return ctx.Err()
 }
 
 // examineOften examines the clusters when something changed, and as time goes by.
@@ -222,7 +242,9 @@ func (l *Lookout) enter(p Phase, problem string, cause error) {
 func (l *Lookout) State() State {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return l.state
+	state, failed := l.state, l.failed()
+	state.Problem, state.Stale = cmp.Or(state.Problem, failed), failed != ""
+	return state
 }
 
 // Model gives the clusters' views and events.

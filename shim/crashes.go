@@ -11,6 +11,7 @@ import (
 
 func (s *Server) newCrashDetector() *crash.Detector {
 	return crash.New(crash.Options{
+		Part:       s.observers.crashes,
 		Replica:    s.replica,
 		Sessions:   s.sessions,
 		Board:      s.notes,

@@ -121,7 +121,7 @@ func departures(v *replica.View, of func(znode.Path) bool) []Departure {
 // onDeparted is the replica's hook.
 func (s *Server) onDeparted(stay record.Ephemeral, d *record.Departure) {
 	if out, ok := departureOf(stay, d); ok {
-		s.followers.event(treeEvent{path: stay.Path, departure: &out})
+		s.tellFollowers(treeEvent{path: stay.Path, departure: &out})
 	}
-	s.history.Departed(stay, d)
+	s.observers.history.Try(func() { s.history.Departed(stay, d) })
 }

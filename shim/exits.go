@@ -51,8 +51,8 @@ func (s *Server) withExit(d Departure) Departure {
 	return d
 }
 
-// announceExits reports a departure to the followers of the tree again when its exit is recorded, until Close.
-func (s *Server) announceExits() {
+// announceExits reports a departure to the followers of the tree again when its exit is recorded, until ctx ends.
+func (s *Server) announceExits(ctx context.Context) {
 	var known map[string]bool
 	for {
 		changed := s.notes.Changed()
@@ -62,7 +62,7 @@ func (s *Server) announceExits() {
 		}
 		select {
 		case <-changed:
-		case <-s.ctx.Done():
+		case <-ctx.Done():
 			return
 		}
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/rs/zerolog"
 
+	"github.com/hquorum/hquorum/internal/base/supervisor"
 	"github.com/hquorum/hquorum/internal/shim/admin"
 	"github.com/hquorum/hquorum/internal/shim/board"
 	"github.com/hquorum/hquorum/internal/shim/checksum"
@@ -44,6 +45,7 @@ type Server struct {
 	sessions  *session.Manager
 	hub       *conn.Hub
 	words     *admin.Words
+	observers observers
 	followers treeFollowers
 	authors   authors
 	founded   bool // New has made the tree
@@ -82,8 +84,9 @@ func New(ctx context.Context, c Config, st store.Store) (*Server, error) {
 	if err != nil {
 		return nil, err
 	}
+	parts := newObservers(supervisor.Of(ctx, c.Log))
 	s := &Server{
-		cfg: c, log: c.Log, started: time.Now(), watches: watch.New(conn.Frame),
+		cfg: parts.supervise(c), observers: parts, log: c.Log, started: time.Now(), watches: watch.New(conn.Frame),
 		exceeded: newExceeded(c.Log), spans: newSpans(c.Tracer), listeners: map[net.Listener]struct{}{},
 	}
 	s.checksums, s.checks.wanted = checksum.New(st), make(chan struct{}, 1)
@@ -116,8 +119,11 @@ func New(ctx context.Context, c Config, st store.Store) (*Server, error) {
 
 // onApplied is the replica's hook.
 func (s *Server) onApplied(zxid znode.Zxid, t *record.Txn, numbers []int32) {
-	s.authors.applied(zxid, t)
-	s.history.Applied(zxid, t, numbers)
+	s.observers.hooks.Try(func() { s.authors.applied(zxid, t) })
+	recorded := s.observers.history.Try(func() { s.history.Applied(zxid, t, numbers) })
+	if !recorded {
+		s.history.Replaced(time.Now()) // the history has a gap, and goes on with a snapshot
+	}
 }
 
 // onReplaced is the replica's hook.
@@ -158,7 +164,7 @@ func (s *Server) run() {
 		s.checkInBackground,
 		s.deleteContainers,
 		s.pruneDepartures,
-		s.announceExits,
+		func() { s.observers.hooks.Run(s.ctx, s.announceExits) },
 		s.updateArrivals,
 		s.deleteLeftovers,
 		s.watchFormer,
@@ -170,8 +176,8 @@ func (s *Server) run() {
 	for _, loop := range loops {
 		s.running.Go(loop)
 	}
-	s.history.Begin(s.replica)
-	s.running.Go(func() { _ = s.history.Run(s.ctx) })
+	s.observers.history.Try(func() { s.history.Begin(s.replica) })
+	s.running.Go(func() { s.observers.history.Run(s.ctx, func(ctx context.Context) { _ = s.history.Run(ctx) }) })
 }
 
 // aDay is by how much zxids are raised for a clock that may have been wrong.
@@ -190,7 +196,7 @@ func (s *Server) Zxid() znode.Zxid { return s.replica.Zxid() }
 // onBatch hears of a batch that was committed and answered.
 func (s *Server) onBatch(b commit.Committed) {
 	s.gauges.batches.Observe(int64(b.Writes))
-	s.spans.batch(b)
+	s.observers.hooks.Try(func() { s.spans.batch(b) })
 }
 
 // Collector returns the server's metrics: those of ZooKeeper's exporter that mean

@@ -14,7 +14,7 @@ import (
 
 // onSession is the replica's hook.
 func (s *Server) onSession(id znode.SessionID, rec *record.Session) {
-	s.spans.session(id, rec)
+	s.observers.hooks.Try(func() { s.spans.session(id, rec) })
 	s.sessions.OnSession(id, rec)
 }
 

@@ -148,7 +148,15 @@ func (s *Server) tellChanges(f *treeFollower, sink TreeSink) bool {
 // onEvent is called under the replica's lock.
 func (s *Server) onEvent(typ znode.EventType, path znode.Path, zxid znode.Zxid, acl, parentACL []znode.ACL) {
 	s.watches.Fire(typ, path, zxid, acl, parentACL)
-	s.followers.event(treeEvent{typ: typ, path: path, zxid: zxid})
+	s.tellFollowers(treeEvent{typ: typ, path: path, zxid: zxid})
+}
+
+// tellFollowers queues an event for the followers of the tree. If that fails, they get the whole tree again.
+func (s *Server) tellFollowers(e treeEvent) {
+	told := s.observers.hooks.Try(func() { s.followers.event(e) })
+	if !told {
+		s.followers.retell()
+	}
 }
 
 // treeFollowers are those who follow the tree. The zero value has none. Who changes the list holds the

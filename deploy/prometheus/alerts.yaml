@@ -253,3 +253,12 @@ groups:
           summary: "the etcd in hquorum on {{ $labels.instance }} changed its leader {{ $value | humanize }} times in an hour"
           description: "Members miss each other's heartbeats if a disk or the network is slow."
           runbook_url: https://github.com/hquorum/hquorum/blob/main/docs/observability.md#hquorumetcdleaderchanges
+      - alert: HquorumObserverFailed
+        expr: hquorum_observer_failed == 1 or increase(hquorum_observer_panics_total[10m]) > 0
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: "the part {{ $labels.part }} of hquorum on {{ $labels.instance }} has panicked or hangs"
+          description: "Clients are not affected, but what hquorum says about HBase may be missing or old."
+          runbook_url: https://github.com/hquorum/hquorum/blob/main/docs/observability.md#hquorumobserverfailed

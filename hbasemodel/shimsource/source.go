@@ -2,11 +2,11 @@ package shimsource
 
 import (
 	"context"
-	"sync"
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/root"
+	"github.com/hquorum/hquorum/internal/base/supervisor"
 	"github.com/hquorum/hquorum/shim"
 	"github.com/hquorum/hquorum/shim/znode"
 )
@@ -41,8 +41,9 @@ func (s *Source) Follow(ctx context.Context, sink hbasemodel.Sink) error {
 		return err
 	}
 	healthy, cancel := context.WithCancelCause(ctx)
-	var group sync.WaitGroup
-	group.Go(func() { s.ail(healthy, cancel) })
+	defer cancel(nil)
+	var group supervisor.Group
+	group.Go(ctx, func() { s.ail(healthy, cancel) })
 	err := s.server.FollowTree(healthy, s.scope, translator{sink})
 	if ctx.Err() == nil && healthy.Err() != nil {
 		err = context.Cause(healthy)

@@ -3,11 +3,11 @@ package zksource
 import (
 	"context"
 	"fmt"
-	"sync"
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/root"
+	"github.com/hquorum/hquorum/internal/base/supervisor"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
@@ -57,9 +57,9 @@ func newFollower(l *link, sink hbasemodel.Sink, roots []string) *follower {
 
 // run tells the sink until ctx ends or the link is lost, and closes the link.
 func (f *follower) run(ctx context.Context) error {
-	var group sync.WaitGroup
+	var group supervisor.Group
 	for range readers {
-		group.Go(func() { f.read(ctx) })
+		group.Go(ctx, func() { f.read(ctx) })
 	}
 	defer func() {
 		close(f.jobs)

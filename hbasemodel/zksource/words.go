@@ -6,12 +6,12 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/go-zookeeper/zk"
 
 	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/internal/base/supervisor"
 	"github.com/hquorum/hquorum/internal/zk/client"
 )
 
@@ -31,9 +31,9 @@ type said struct{ server, text string }
 func (s *Source) ask(ctx context.Context, word string) ([]said, error) {
 	servers := zk.FormatServers(s.o.Servers)
 	answers, problems := make([]said, len(servers)), make([]error, len(servers))
-	var group sync.WaitGroup
+	var group supervisor.Group
 	for i, server := range servers {
-		group.Go(func() {
+		group.Go(ctx, func() {
 			answers[i].server = server
 			answers[i].text, problems[i] = s.word(ctx, server, word)
 		})

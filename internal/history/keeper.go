@@ -11,6 +11,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/hquorum/hquorum/internal/base/pause"
+	"github.com/hquorum/hquorum/internal/base/supervisor"
 	"github.com/hquorum/hquorum/internal/shim/record"
 	"github.com/hquorum/hquorum/internal/shim/replica"
 	"github.com/hquorum/hquorum/internal/zk/datadir"
@@ -67,7 +68,10 @@ func New(o Options) *Keeper { return &Keeper{o: o, due: make(chan struct{}, 1)} 
 
 // Begin starts the first scan of r's tree. The history contains every change from then on. r's Hooks must call
 // the Keeper.
-func (k *Keeper) Begin(r *replica.Replica) { k.r, k.first = r, newScan(r) }
+func (k *Keeper) Begin(r *replica.Replica) {
+	k.r = r
+	k.first = newScan(r)
+}
 
 // Applied queues a transaction for writing. It is a hook for replica.Hooks.
 func (k *Keeper) Applied(zxid znode.Zxid, t *record.Txn, numbers []int32) {
@@ -187,30 +191,7 @@ func (w *writer) run(ctx context.Context) (err error) {
 		return err
 	}
 	for ctx.Err() == nil {
-		now := time.Now()
-		whole, err := w.flush()
-		if err != nil {
-			return err
-		}
-		if whole && now.Sub(w.aliveAt) > aliveInterval {
-			if err := w.writeAlive(now); err != nil {
-				return err
-			}
-		}
-		if err := w.load.sample(time.Minute); err != nil {
-			return err
-		}
-		if w.snapshotDeleted() {
-			if err := w.end(Failed); err != nil {
-				return err
-			}
-		}
-		if !whole || w.kept == nil || w.log.Size() > w.k.logLimit() {
-			if err := w.startSnapshot(ctx); err != nil && ctx.Err() == nil {
-				return err
-			}
-		}
-		if err := w.wait(ctx); err != nil {
+		if err := w.round(ctx); err != nil {
 			return err
 		}
 	}
@@ -226,6 +207,35 @@ func (w *writer) run(ctx context.Context) (err error) {
 		return err
 	}
 	return errors.Join(w.writeAlive(now), w.end(Stopped))
+}
+
+// round writes what is waiting and what is due, and returns after flushInterval.
+func (w *writer) round(ctx context.Context) error {
+	defer supervisor.Within(ctx, flushInterval+w.k.snapshotTime())()
+	now := time.Now()
+	whole, err := w.flush()
+	if err != nil {
+		return err
+	}
+	if whole && now.Sub(w.aliveAt) > aliveInterval {
+		if err := w.writeAlive(now); err != nil {
+			return err
+		}
+	}
+	if err := w.load.sample(time.Minute); err != nil {
+		return err
+	}
+	if w.snapshotDeleted() {
+		if err := w.end(Failed); err != nil {
+			return err
+		}
+	}
+	if !whole || w.kept == nil || w.log.Size() > w.k.logLimit() {
+		if err := w.startSnapshot(ctx); err != nil && ctx.Err() == nil {
+			return err
+		}
+	}
+	return w.wait(ctx)
 }
 
 // wait returns after flushInterval, or when ctx ends. Meanwhile it flushes whenever flushBytes are waiting.

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/hquorum/hquorum/internal/base/supervisor"
 	"github.com/hquorum/hquorum/internal/shim/record"
 	"github.com/hquorum/hquorum/internal/shim/replica"
 	"github.com/hquorum/hquorum/internal/zk/datadir"
@@ -27,13 +28,23 @@ const (
 
 // logLimit returns the size of the log at which a snapshot is due. It is at most a quarter of Options.Size.
 func (k *Keeper) logLimit() int64 {
-	var snapshot int64
-	k.r.View(func(v *replica.View) { snapshot = v.DataSize() + znodeOverheadBytes*int64(v.NodeCount()) })
-	return min(max(minLogBytes, logPerSnapshot*snapshot), k.o.Size/4)
+	return min(max(minLogBytes, logPerSnapshot*k.snapshotBytes()), k.o.Size/4)
+}
+
+// snapshotBytes estimates the size of a snapshot.
+func (k *Keeper) snapshotBytes() (size int64) {
+	k.r.View(func(v *replica.View) { size = v.DataSize() + znodeOverheadBytes*int64(v.NodeCount()) })
+	return size
+}
+
+// snapshotTime returns how long a snapshot takes on a very slow disk, which writes one megabyte a second.
+func (k *Keeper) snapshotTime() time.Duration {
+	return time.Duration(k.snapshotBytes()) * time.Microsecond
 }
 
 // startSnapshot writes a snapshot, starts a new log after it, and purges old files.
 func (w *writer) startSnapshot(ctx context.Context) error {
+	defer supervisor.Within(ctx, w.k.snapshotTime())()
 	k, tree := w.k, w.k.first
 	if k.first = nil; tree == nil {
 		if known, some := k.takeMissing(); some { // from here on, the log gets every change that the snapshot may lack
@@ -79,12 +90,15 @@ func (w *writer) startSnapshot(ctx context.Context) error {
 
 // finishLog writes the waiting transactions up to last, and closes the log. The rest go into the next log.
 func (w *writer) finishLog(last znode.Zxid) error {
-	k := w.k
+	return errors.Join(w.write(w.k.takeUpTo(last)), w.log.Close())
+}
+
+// takeUpTo removes the waiting transactions up to last, and returns them.
+func (k *Keeper) takeUpTo(last znode.Zxid) (until entries) {
 	k.mu.Lock()
-	until, later := k.waiting.split(last)
-	k.waiting = later // do not copy: it may be long, and all writes wait for the lock
-	k.mu.Unlock()
-	return errors.Join(w.write(until), w.log.Close())
+	defer k.mu.Unlock()
+	until, k.waiting = k.waiting.split(last) // do not copy: it may be long, and all writes wait for the lock
+	return until
 }
 
 // scan reads r's tree while it changes. It skips znodes that were created after begun, because the log has them.

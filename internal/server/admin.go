@@ -138,7 +138,9 @@ func (p *process) serveAdmin(ctx context.Context, group *errgroup.Group, seen *l
 	p.whenClosed(site.Close)
 	b := p.server.Backend
 	metrics := gatherer(p.server.Server, b, b.Kind, b.Version, b.Embedded)
-	addAdmin(site.Present, p.server.Server, withProblems(metrics, seen, members), p.Config.Pprof)
+	observed := prometheus.NewRegistry()
+	observed.MustRegister(members, web.Supervised(p.observers, problems{seen}))
+	addAdmin(site.Present, p.server.Server, prometheus.Gatherers{metrics, observed}, p.Config.Pprof)
 	p.admin.resume(site)
 	if p.ports.admin == nil {
 		p.Log.Info().Msg("the dashboard and metrics are off: enable them with --admin-listen 127.0.0.1:8080")

@@ -54,7 +54,7 @@ func (p *process) startCensus(ctx context.Context, group *errgroup.Group) (*cens
 	group.Go(func() error { c.Run(ctx); return nil })
 	if dir != "" && o.Listener != nil {
 		filler := history.Filler{Dir: dir, Began: began, Ask: askForHistory(c), Log: p.Log}
-		group.Go(func() error { filler.Run(ctx); return nil })
+		group.Go(func() error { p.observers.Part("history").Run(ctx, filler.Run); return nil })
 	}
 	return c, nil
 }

@@ -7,7 +7,7 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel/guard"
 	"github.com/hquorum/hquorum/hbasemodel/root"
-	"github.com/hquorum/hquorum/hbasemodel/shimsource"
+	"github.com/hquorum/hquorum/internal/base/supervisor"
 	"github.com/hquorum/hquorum/internal/server/config"
 	"github.com/hquorum/hquorum/internal/server/instance"
 	"github.com/hquorum/hquorum/shim"
@@ -16,7 +16,9 @@ import (
 
 // shimConfig converts the options to a shim.Config. process.configure adds the parts that depend on the running
 // process.
-func shimConfig(o config.Options, own *credentials, log zerolog.Logger) (shim.Config, error) {
+func shimConfig(
+	o config.Options, own *credentials, observers *supervisor.Supervisor, log zerolog.Logger,
+) (shim.Config, error) {
 	c := o.Config
 	c.Log = log
 	c.MinSessionTimeout = o.MinSession()
@@ -34,12 +36,12 @@ func shimConfig(o config.Options, own *credentials, log zerolog.Logger) (shim.Co
 	if own.sasl != nil {
 		c.SASL = own.sasl.Begin
 	}
-	err := configureHBase(&c, o)
+	err := configureHBase(&c, o, observers)
 	return c, err
 }
 
 // configureHBase sets the parts of c that depend on HBase's znodes: departures, crash detection and the guard.
-func configureHBase(c *shim.Config, o config.Options) error {
+func configureHBase(c *shim.Config, o config.Options, observers *supervisor.Supervisor) error {
 	parents, err := root.Clean(o.ZnodeParents)
 	if err != nil {
 		return err
@@ -60,7 +62,7 @@ func configureHBase(c *shim.Config, o config.Options) error {
 		if err != nil {
 			return err
 		}
-		c.Guard = shimsource.Guard(policy)
+		c.Guard = supervisedGuard(policy, observers.Part("guard"))
 	}
 	return nil
 }

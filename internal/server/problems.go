@@ -26,13 +26,6 @@ var (
 // problems exports the doctor's results as metrics.
 type problems struct{ seen *lookout.Lookout }
 
-// withProblems returns a gatherer for metrics, the doctor's results, and the collectors in more.
-func withProblems(metrics prometheus.Gatherer, seen *lookout.Lookout, more ...prometheus.Collector) prometheus.Gatherer {
-	registry := prometheus.NewRegistry()
-	registry.MustRegister(append(more, problems{seen})...)
-	return prometheus.Gatherers{metrics, registry}
-}
-
 // Describe implements prometheus.Collector.
 func (problems) Describe(out chan<- *prometheus.Desc) {
 	out <- doctorProblems

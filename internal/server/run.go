@@ -21,6 +21,7 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbaserpc"
 	"github.com/hquorum/hquorum/internal/base/signals"
+	"github.com/hquorum/hquorum/internal/base/supervisor"
 	"github.com/hquorum/hquorum/internal/hbase/lookup"
 	"github.com/hquorum/hquorum/internal/member/peerport"
 	"github.com/hquorum/hquorum/internal/migrate/join"
@@ -49,6 +50,7 @@ type process struct {
 	opened []func() // close what each step has opened
 	failed error    // errors from closing
 
+	observers   *supervisor.Supervisor
 	leftFile    leftFile
 	ports       *ports
 	credentials *credentials
@@ -66,7 +68,8 @@ type process struct {
 func Run(ctx context.Context, o Options) (err error) {
 	ctx, stop := signals.Serving(ctx)
 	defer stop()
-	p := &process{Options: o}
+	p := &process{Options: o, observers: supervisor.New(o.Log)}
+	ctx = p.observers.Context(ctx)
 	p.model.Store(hbasemodel.New(hbasemodel.Options{}))
 	defer func() { err = errors.Join(err, p.close()) }()
 	if err := p.prepare(ctx); err != nil {
@@ -210,7 +213,7 @@ func (p *process) configure(ctx context.Context, s *instance.Instance) (c shim.C
 		p.ports.questions = peerport.Split(r.Listener, relay.QuestionProtocol)
 		r.Listener = relay.Listener{Listener: p.ports.questions.TLS, Members: relay.MembersOf(peerPort)}
 	}
-	c, err = shimConfig(p.Config, p.credentials, p.Log)
+	c, err = shimConfig(p.Config, p.credentials, p.observers, p.Log)
 	c.ZxidFloor = p.zxidFile.zxid
 	c.RequireData = c.RequireData || restoreBegun(p.Config)
 	c.Relay = p.ports.relay

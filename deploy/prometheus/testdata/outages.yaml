@@ -154,3 +154,16 @@ tests:
         exp_samples:
           - {labels: '{namespace="a"}', value: 1}
           - {labels: '{namespace="b"}', value: 1}
+  - name: an observer that hangs or panics now and then raises an alert, and an old panic does not
+    interval: 1m
+    input_series:
+      - {series: 'hquorum_observer_failed{part="model"}', values: 1+0x30}
+      - {series: 'hquorum_observer_failed{part="guard"}', values: 0+0x30}
+      - {series: 'hquorum_observer_panics_total{part="guard"}', values: 0+0x20 1+0x10}
+      - {series: 'hquorum_observer_panics_total{part="doctor"}', values: 0 1+0x30}
+    promql_expr_test:
+      - expr: count by (part) (ALERTS{alertstate="firing",alertname="HquorumObserverFailed"})
+        eval_time: 25m
+        exp_samples:
+          - {labels: '{part="model"}', value: 1}
+          - {labels: '{part="guard"}', value: 1}

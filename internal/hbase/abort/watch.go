@@ -6,7 +6,6 @@ import (
 	"net"
 	"net/netip"
 	"slices"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -15,6 +14,7 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/base/pause"
+	"github.com/hquorum/hquorum/internal/base/supervisor"
 )
 
 const (
@@ -66,8 +66,7 @@ type question struct {
 
 // Watch asks the active masters about the region servers that exit, until ctx ends.
 func Watch(ctx context.Context, o Options) {
-	var requests sync.WaitGroup
-	defer requests.Wait()
+	var requests supervisor.Group
 	clusters, turns := map[string]*cluster{}, make(chan struct{}, maxRequests)
 	events := o.Model.Subscribe(o.Model.LastEvent())
 	for pause.For(ctx, minInterval) == nil {
@@ -85,7 +84,8 @@ func Watch(ctx context.Context, o Options) {
 			}
 			c.busy.Store(true)
 			turns <- struct{}{}
-			requests.Go(func() {
+			requests.Go(ctx, func() {
+				defer supervisor.Within(ctx, 2*fetchTimeout)()
 				if err := o.explain(ctx, master, exits); err != nil && ctx.Err() == nil {
 					o.Log.Info().Err(err).Str("master", master.Server.Address()).
 						Msg("cannot learn from the master why a region server exited")
@@ -96,6 +96,7 @@ func Watch(ctx context.Context, o Options) {
 		}
 		maps.DeleteFunc(clusters, func(parent string, _ *cluster) bool { return !present[parent] })
 	}
+	requests.Wait()
 }
 
 // awaitExit waits until a server gives up its znode, or for tickInterval. There is no time to lose: if HDFS has failed,

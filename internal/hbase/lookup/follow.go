@@ -2,21 +2,24 @@ package lookup
 
 import (
 	"context"
-	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/rs/zerolog"
 
 	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/internal/base/supervisor"
 )
 
 // Follow returns a Quorum that follows source in a goroutine of group, until ctx ends.
-func Follow(ctx context.Context, group *sync.WaitGroup, source hbasemodel.Source, parent string, log zerolog.Logger) *Quorum {
+func Follow(
+	ctx context.Context, group *supervisor.Group, source hbasemodel.Source, parent string, log zerolog.Logger,
+) *Quorum {
 	first, done := context.WithCancel(ctx)
 	f := &follower{Model: hbasemodel.New(hbasemodel.Options{Parents: []string{parent}}), tried: done}
 	f.fault.Store(&errUnseen)
-	group.Go(func() {
+	follow := func(ctx context.Context) {
+		defer f.fault.Store(&errUnseen)
 		hbasemodel.Follow(ctx, source, f, func(why error, began bool) {
 			f.fault.Store(&why)
 			f.tried()
@@ -24,7 +27,8 @@ func Follow(ctx context.Context, group *sync.WaitGroup, source hbasemodel.Source
 				log.Warn().Err(why).Msg("the quorum is away")
 			}
 		})
-	})
+	}
+	group.Go(ctx, func() { supervisor.New(log).Part("model").Run(ctx, follow) })
 	return &Quorum{Model: f.Model, Away: f.away, tried: first.Done()}
 }
 

@@ -15,6 +15,7 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/hbaserpc"
 	"github.com/hquorum/hquorum/internal/base/pause"
+	"github.com/hquorum/hquorum/internal/base/supervisor"
 )
 
 const (
@@ -27,6 +28,8 @@ const (
 	recheckDelay = 8 * time.Second
 	// loginRetryDelay is the pause after a server has refused a login.
 	loginRetryDelay = time.Hour
+	// longestCalls is more than the calls of a visit or a reading take together, even if each one times out.
+	longestCalls = 5 * time.Minute
 	// tickInterval is how often Run checks which servers are due.
 	tickInterval = time.Second
 	// maxServerVisits and maxMasterVisits bound the concurrent visits. They are separate, so that silent region servers
@@ -81,7 +84,7 @@ type Prober struct {
 	// These are set while Run or Once runs.
 	pace
 	quorum           *Quorum // nil during Once
-	visits           sync.WaitGroup
+	visits           supervisor.Group
 	masters, servers chan struct{} // hold a token for each visit under way
 	results          chan func()   // record what a visit has found
 	underWay         int
@@ -112,10 +115,10 @@ func (p *Prober) begin(ctx context.Context, at pace) (context.Context, func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	return ctx, func() {
 		cancel()
-		p.visits.Wait()
 		for _, c := range p.clusters {
 			c.rpc.Close()
 		}
+		p.visits.Wait()
 		p.underWay = 0
 	}
 }
@@ -131,7 +134,10 @@ func (p *Prober) Run(ctx context.Context, q Quorum) {
 	for {
 		select {
 		case record := <-p.results:
-			record()
+			func() {
+				defer supervisor.Step(ctx)()
+				record()
+			}()
 		case now := <-ticker.C:
 			if q.Away() == nil {
 				p.step(ctx, now, &members)
@@ -144,6 +150,7 @@ func (p *Prober) Run(ctx context.Context, q Quorum) {
 
 // step visits the servers that are due, unless another member does.
 func (p *Prober) step(ctx context.Context, now time.Time, members *sharing) {
+	defer supervisor.Step(ctx)()
 	p.findClusters()
 	defer p.publish()
 	if len(p.clusters) == 0 || members.follow(p, now) {
@@ -261,12 +268,13 @@ func (p *Prober) launch(ctx context.Context, c *cluster, t *target, turns chan s
 	t.busy = true
 	p.underWay++
 	name, origin, answered, barred := t.name, t.origin, t.answered, c.barred(t)
-	p.visits.Go(func() {
+	p.visits.Go(ctx, func() {
 		select {
 		case turns <- struct{}{}:
 		case <-ctx.Done():
 			return
 		}
+		defer supervisor.Within(ctx, longestCalls)()
 		began, record := time.Now(), func() {}
 		f := p.reach(ctx, c.caller, name, origin)
 		if f == nil && barred != nil {

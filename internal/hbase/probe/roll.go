@@ -191,7 +191,7 @@ func (r *roll) place(key regionKey, full []byte, state string, server payload.Se
 func (r *roll) callServers(ctx context.Context) {
 	servers := slices.Collect(maps.Keys(r.open))
 	denied := make([]map[regionKey]bool, len(servers))
-	r.inTurns(len(servers), func(i int) {
+	r.inTurns(ctx, len(servers), func(i int) {
 		if r.callable[servers[i]] {
 			denied[i] = r.denied(ctx, servers[i])
 		}

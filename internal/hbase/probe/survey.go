@@ -4,10 +4,10 @@ import (
 	"cmp"
 	"context"
 	"slices"
-	"sync"
 	"time"
 
 	"github.com/hquorum/hquorum/internal/base/pause"
+	"github.com/hquorum/hquorum/internal/base/supervisor"
 )
 
 // regionsPerSecond bounds the load that a survey puts on HBase, on average.
@@ -69,7 +69,8 @@ func (p *Prober) startReading(ctx context.Context, s *survey, read reading) {
 	}
 	*s = survey{busy: true, began: time.Now()}
 	p.underWay++
-	p.visits.Go(func() {
+	p.visits.Go(ctx, func() {
+		defer supervisor.Within(ctx, longestCalls)()
 		record := read(ctx)
 		p.deliver(ctx, func() {
 			s.busy = false
@@ -80,11 +81,11 @@ func (p *Prober) startReading(ctx context.Context, s *survey, read reading) {
 
 // inTurns calls each of n servers, a bounded number at a time. If they are slow, it skips the rest. It cancels no call
 // early, because that would close the connection under a visit.
-func (p *Prober) inTurns(n int, call func(i int)) {
+func (p *Prober) inTurns(ctx context.Context, n int, call func(i int)) {
 	last := time.Now().Add(p.deadline / 2)
-	var callers sync.WaitGroup
+	var callers supervisor.Group
 	for first := range min(maxServerVisits, n) {
-		callers.Go(func() {
+		callers.Go(ctx, func() {
 			for i := first; i < n && time.Now().Before(last); i += maxServerVisits {
 				call(i)
 			}

@@ -75,7 +75,7 @@ func (p *Prober) writesReading(c *cluster) reading {
 				s.err, toScan = errNoAnswer, append(toScan, s)
 			}
 		}
-		p.inTurns(len(toScan), func(i int) {
+		p.inTurns(ctx, len(toScan), func(i int) {
 			if s := toScan[i]; was.barred() {
 				s.err = s.scan(refusing(was.denial))
 			} else if callable[s.name] {

@@ -6,9 +6,9 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"runtime/debug"
 	"time"
 
+	"github.com/hquorum/hquorum/internal/base/supervisor"
 	"github.com/hquorum/hquorum/internal/history"
 	"github.com/hquorum/hquorum/internal/shim/record"
 	"github.com/hquorum/hquorum/internal/zk/datadir"
@@ -51,12 +51,11 @@ func (o Options) read(ctx context.Context, answer func(*reading) error) (err err
 	case <-ctx.Done():
 		return ctx.Err()
 	}
-	defer func() {
-		if wrong := recover(); wrong != nil {
-			o.Log.Error().Str("dir", o.Dir).Bytes("stack", debug.Stack()).Msgf("the files cannot be read: %v", wrong)
-			err = fmt.Errorf("%s: %w: %v", o.Dir, datatree.ErrDamaged, wrong)
-		}
-	}()
+	bug := supervisor.Of(ctx, o.Log).Part("past").Do(ctx, func(context.Context) { err = o.readFiles(answer) })
+	return cmp.Or(bug, err)
+}
+
+func (o Options) readFiles(answer func(*reading) error) (err error) {
 	for range maxAttempts {
 		r := &reading{o: o}
 		if r.files, err = datadir.Open(o.Dir, datadir.Options{Logs: o.Logs, Log: o.Log}); err != nil {

@@ -13,10 +13,10 @@ import (
 
 	"github.com/rs/zerolog"
 
-	"github.com/hquorum/hquorum/api"
 	"github.com/hquorum/hquorum/dashboard"
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/base/pause"
+	"github.com/hquorum/hquorum/internal/base/supervisor"
 	"github.com/hquorum/hquorum/internal/history"
 	"github.com/hquorum/hquorum/internal/history/past"
 	"github.com/hquorum/hquorum/lookout"
@@ -41,7 +41,7 @@ type pastViews struct {
 
 	mu      sync.Mutex
 	held    []*pastView // the most recently used view is last
-	running sync.WaitGroup
+	running supervisor.Group
 }
 
 // wait blocks until nothing reads the past any more. Call it after life has ended.
@@ -142,12 +142,8 @@ func isAPI(r *http.Request) bool { return strings.HasPrefix(r.URL.Path, "/v1/") 
 
 // refuse sends an error response. A browser gets the error on a dashboard page of the present.
 func refuse(present http.Handler, w http.ResponseWriter, r *http.Request, status int, why string) {
-	if isAPI(r) {
-		api.Refuse(w, status, why)
-		return
-	}
-	if !strings.Contains(r.Header.Get("Accept"), "text/html") {
-		http.Error(w, why, status)
+	if isAPI(r) || !strings.Contains(r.Header.Get("Accept"), "text/html") {
+		refusePlainly(w, r, status, why)
 		return
 	}
 	present.ServeHTTP(w, dashboard.Refused(r, status, why))
@@ -259,7 +255,7 @@ func (m *pastViews) hold(at past.Point) (*pastView, error) {
 		defer m.mu.Unlock()
 		m.held = slices.DeleteFunc(m.held, func(h *pastView) bool { return h == shown })
 	})
-	m.running.Go(func() { _ = l.Run(shown) })
+	m.running.Go(shown, func() { _ = l.Run(shown) })
 	if m.held = append(m.held, shown); len(m.held) > maxPastViews {
 		m.held[0].end()
 	}

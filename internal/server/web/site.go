@@ -5,17 +5,16 @@ import (
 	"errors"
 	"net"
 	"net/http"
-	"sync"
 	"time"
 
 	"github.com/rs/zerolog"
-	"golang.org/x/sync/errgroup"
 
 	"github.com/hquorum/hquorum/api"
 	"github.com/hquorum/hquorum/atlas"
 	"github.com/hquorum/hquorum/dashboard"
 	"github.com/hquorum/hquorum/hbasemodel/shimsource"
 	"github.com/hquorum/hquorum/hbaserpc"
+	"github.com/hquorum/hquorum/internal/base/supervisor"
 	"github.com/hquorum/hquorum/internal/base/version"
 	"github.com/hquorum/hquorum/internal/hbase/lookup"
 	"github.com/hquorum/hquorum/internal/history/past"
@@ -62,17 +61,21 @@ type Site struct {
 	lookups *atlas.Atlas // nil if Lookout shows the past, which HBase's servers do not know
 	past    *pastViews   // nil without a history
 	end     context.CancelFunc
-	checks  sync.WaitGroup
+	checks  supervisor.Group
 }
 
 // New returns a Site, which stops updating when ctx ends. The caller must close it.
 func New(ctx context.Context, o Options) *Site {
 	s := &Site{}
 	ctx, s.end = context.WithCancel(ctx)
+	parts := supervisor.Of(ctx, o.Log)
+	start := func(name string, loop func(context.Context, Options)) {
+		s.checks.Go(ctx, func() { parts.Part(name).Run(ctx, func(ctx context.Context) { loop(ctx, o) }) })
+	}
 	if o.Checks.On {
-		s.checks.Go(func() { check(ctx, o) })
+		start("prober", check)
 		if o.Checks.Server != nil {
-			s.checks.Go(func() { explainExits(ctx, o) })
+			start("aborts", explainExits)
 		}
 	}
 	if !o.Lookout.IsPast() {
@@ -93,7 +96,7 @@ func New(ctx context.Context, o Options) *Site {
 	}
 	s.past = newPastViews(ctx, o.Lookout, o.Past, o.Log)
 	if !o.Began.IsZero() {
-		s.past.running.Go(func() { s.past.recall(ctx, o.Began) })
+		start("past", func(ctx context.Context, o Options) { s.past.recall(ctx, o.Began) })
 	}
 	s.Handler = s.past.beside(s.Present)
 	return s
@@ -121,7 +124,9 @@ func show(
 	o := historyOptions(history)
 	o.Atlas, o.Log = lookups, log.With().Str("part", "dashboard").Logger()
 	mux.Handle("/", dashboard.Handler(l, o))
-	return mux
+	supervised := http.NewServeMux()
+	supervised.Handle("/", &pages{part: supervisor.Of(ctx, log).Part("pages"), model: l.Model(), next: mux})
+	return supervised
 }
 
 // NewHTTPServer returns an HTTP server for handler on l, whose requests end with ctx. It checks the Host header only
@@ -142,16 +147,21 @@ func NewHTTPServer(ctx context.Context, handler http.Handler, l net.Listener, ho
 
 // Serve runs the lookout and serves a Site on l until ctx ends. See NewHTTPServer for hosts.
 func Serve(ctx context.Context, l net.Listener, hosts []string, o Options) error {
-	group, running := errgroup.WithContext(ctx)
+	running, stop := context.WithCancel(supervisor.New(o.Log).Context(ctx))
+	defer stop()
 	site := New(running, o)
 	defer site.Close()
 	server := NewHTTPServer(running, site, l, hosts)
 	o.Log.Info().Stringer("address", l.Addr()).Msg("serving the dashboard")
-	group.Go(func() error { return server.Serve(l) })
-	group.Go(func() error { return o.Lookout.Run(running) })
-	<-running.Done()
-	server.Close()
-	if err := group.Wait(); !errors.Is(err, http.ErrServerClosed) && !errors.Is(err, context.Canceled) {
+	var looking supervisor.Group
+	looking.Go(running, func() {
+		_ = o.Lookout.Run(running) // it returns only the context's error
+		server.Close()
+	})
+	err := server.Serve(l)
+	stop()
+	looking.Wait()
+	if !errors.Is(err, http.ErrServerClosed) {
 		return err
 	}
 	return nil

@@ -10,6 +10,7 @@ import (
 
 	"github.com/rs/zerolog"
 
+	"github.com/hquorum/hquorum/internal/base/supervisor"
 	"github.com/hquorum/hquorum/internal/shim/board"
 	"github.com/hquorum/hquorum/internal/shim/record"
 	"github.com/hquorum/hquorum/internal/shim/replica"
@@ -20,6 +21,8 @@ import (
 
 // Options configures a Detector.
 type Options struct {
+	// Part supervises the Detector.
+	Part     *supervisor.Part
 	Replica  *replica.Replica
 	Sessions *session.Manager
 	// Board shows the notes that are written to Store.
@@ -57,9 +60,8 @@ const updateInterval = 500 * time.Millisecond
 
 // Detector ends the sessions of processes that have crashed.
 type Detector struct {
-	o       Options
-	wake    chan struct{} // capacity 1; requests an update
-	running sync.WaitGroup
+	o    Options
+	wake chan struct{} // capacity 1; requests an update
 
 	surveying sync.Mutex    // guards hearing and all contacts; taken before mu
 	hearing   bool          // the masters are being asked
@@ -124,9 +126,7 @@ func New(o Options) *Detector {
 	}
 }
 
-// Disconnected records that the client of a session ended its connection, and not in response to a packet. orderly is
-// true if the connection was closed cleanly, and false if it was reset.
-func (d *Detector) Disconnected(id znode.SessionID, orderly bool) {
+func (d *Detector) disconnected(id znode.SessionID, orderly bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if d.processes[id] != nil {
@@ -145,14 +145,33 @@ func signal(c chan<- struct{}) {
 
 // Run monitors the processes until ctx ends.
 func (d *Detector) Run(ctx context.Context) {
-	defer d.running.Wait()
-	d.running.Go(func() { d.answerQuestions(ctx) })
-	d.running.Go(func() { d.maintainNotes(ctx) })
+	var answering supervisor.Group
+	answering.Go(ctx, func() { d.o.Part.Run(ctx, d.answerQuestions) })
+	d.o.Part.Run(ctx, d.monitor)
+	answering.Wait()
+}
+
+// failed reports whether the Detector has a bug, so that it must not end a session.
+func (d *Detector) failed() bool { return d.o.Part.State().Failed }
+
+// forget drops the evidence that was collected before a panic.
+func (d *Detector) forget() {
+	d.surveying.Lock()
+	defer d.surveying.Unlock()
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.hearing = false
+	clear(d.processes)
+}
+
+func (d *Detector) monitor(ctx context.Context) {
+	d.forget()
+	supervisor.Go(ctx, func() { d.maintainNotes(ctx) })
 	if d.o.Port == nil {
 		return
 	}
 	if !d.o.Off {
-		d.running.Go(func() { d.watchMachines(ctx) })
+		supervisor.Go(ctx, func() { d.watchMachines(ctx) })
 	}
 	ticker := time.NewTicker(updateInterval)
 	defer ticker.Stop()
@@ -169,6 +188,7 @@ func (d *Detector) Run(ctx context.Context) {
 
 // update refreshes the set of processes, and starts to judge those that are disconnected or whose line is broken.
 func (d *Detector) update(ctx context.Context) {
+	defer supervisor.Step(ctx)()
 	d.mu.Lock()
 	disconnects := d.disconnects // read before listProcesses, so that its result reflects these disconnects
 	d.disconnects = map[znode.SessionID]disconnect{}
@@ -203,7 +223,7 @@ func (d *Detector) update(ctx context.Context) {
 		}
 		if suspect := !p.absent.IsZero() || p.line == lineBroken; suspect && p.ports != nil && !p.judging {
 			p.judging = true
-			d.running.Go(func() { d.judge(ctx, p) })
+			supervisor.Go(ctx, func() { d.judge(ctx, p) })
 		}
 	}
 }
@@ -215,12 +235,33 @@ func (d *Detector) add(ctx context.Context, p *process) {
 	if p.broken = make(chan struct{}, 1); d.o.Off {
 		return
 	}
-	d.running.Go(func() {
+	supervisor.Go(ctx, func() {
 		if ports := d.discoverPorts(ctx, p); ports != nil {
-			d.running.Go(func() { d.holdPulse(ctx, p, ports[0]) })
+			supervisor.Go(ctx, func() { d.holdPulse(ctx, p, ports[0]) })
 			d.holdLine(ctx, p, ports[0])
 		}
 	})
+}
+
+// office is a noted ephemeral znode.
+type office struct {
+	record.Ephemeral
+	data    []byte
+	arrival record.Arrival
+	owner   *record.Session
+}
+
+// listOffices returns the offices of other processes. It decodes nothing, because it holds the replica's lock.
+func (d *Detector) listOffices() (all []office) {
+	d.o.Replica.View(func(v *replica.View) {
+		for ephemeral, arrival := range v.Arrivals() {
+			node, owner := v.Node(ephemeral.Path), v.Session(ephemeral.Session)
+			if node != nil && owner != nil && !owner.InProcess {
+				all = append(all, office{ephemeral, node.Data, *arrival, owner})
+			}
+		}
+	})
+	return all
 }
 
 // listProcesses returns the processes whose znodes name their ports.
@@ -230,29 +271,23 @@ func (d *Detector) listProcesses() map[znode.SessionID]*process {
 		return found
 	}
 	alive := d.o.Replica.Servers()
-	d.o.Replica.View(func(v *replica.View) {
-		for ephemeral, arrival := range v.Arrivals() {
-			node, session := v.Node(ephemeral.Path), v.Session(ephemeral.Session)
-			if node == nil || session == nil || session.InProcess {
-				continue
-			}
-			name := d.o.Port(ephemeral.Path, node.Data)
-			if name == "" {
-				continue
-			}
-			p := found[ephemeral.Session]
-			if p == nil {
-				p = &process{id: ephemeral.Session, client: arrival.Address}
-				p.absent = d.absentSince(ephemeral.Session, session, alive)
-				p.offline = !p.absent.IsZero() || arrival.Server == ""
-				found[ephemeral.Session] = p
-			}
-			p.paths = append(p.paths, ephemeral.Path)
-			if !slices.Contains(p.names, name) {
-				p.names = append(p.names, name)
-			}
+	for _, o := range d.listOffices() {
+		name := d.o.Port(o.Path, o.data)
+		if name == "" {
+			continue
 		}
-	})
+		p := found[o.Session]
+		if p == nil {
+			p = &process{id: o.Session, client: o.arrival.Address}
+			p.absent = d.absentSince(o.Session, o.owner, alive)
+			p.offline = !p.absent.IsZero() || o.arrival.Server == ""
+			found[o.Session] = p
+		}
+		p.paths = append(p.paths, o.Path)
+		if !slices.Contains(p.names, name) {
+			p.names = append(p.names, name)
+		}
+	}
 	for _, p := range found {
 		slices.Sort(p.names)
 		slices.Sort(p.paths)

@@ -31,7 +31,8 @@
 //   - most of them have a pulse to it, and have reached more than half of the cluster's machines all along;
 //   - the master has told none of them of a new report.
 //
-// All other failures are left to the session timeout.
+// All other failures are left to the session timeout. So is every failure while a Detector has panicked or hangs: it
+// ends no session, and objects when another server asks.
 //
 // A Detector knows which sessions belong to server processes. So it also reports which of them are silent (Silent),
 // ends them when an operator declares that their machine is off (Expire), and lets them connect in spite of connection

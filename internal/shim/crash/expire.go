@@ -8,9 +8,9 @@ import (
 	"net"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
+	"github.com/hquorum/hquorum/internal/base/supervisor"
 	"github.com/hquorum/hquorum/internal/shim/session"
 	"github.com/hquorum/hquorum/shim/znode"
 )
@@ -30,10 +30,10 @@ func (d *Detector) Expire(ctx context.Context, host, by string) ([]Expired, erro
 		return nil, fmt.Errorf("no server on %q has a session: use a host of hquorum rs, or its IP address", host)
 	}
 	epochs, heard, objections := make([]int64, len(all)), make([]time.Time, len(all)), make([]error, len(all))
-	var asking sync.WaitGroup
+	var asking supervisor.Group
 	for i, p := range all {
 		epochs[i] = d.epoch(p.id)
-		asking.Go(func() {
+		asking.Go(ctx, func() {
 			if heard[i], objections[i] = d.lastHeard(ctx, &p, answerTimeout); errors.Is(objections[i], errNoKeeper) {
 				heard[i], objections[i] = d.lastHeard(ctx, &p, operatorTimeout)
 			}

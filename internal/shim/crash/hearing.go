@@ -3,9 +3,9 @@ package crash
 import (
 	"context"
 	"slices"
-	"sync"
 	"time"
 
+	"github.com/hquorum/hquorum/internal/base/supervisor"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
@@ -64,7 +64,7 @@ func (d *Detector) askMasters(ctx context.Context, overdue []*process) (next tim
 		return next
 	}
 	d.hearing = true
-	d.running.Go(func() {
+	supervisor.Go(ctx, func() {
 		d.hearAll(ctx, outages, func(master znode.Path) (name, address string) {
 			if slices.Contains(gone, master) {
 				return "", ""
@@ -77,10 +77,10 @@ func (d *Detector) askMasters(ctx context.Context, overdue []*process) (next tim
 
 // hearAll asks about the owners of some znodes concurrently, and then wakes watchMachines.
 func (d *Detector) hearAll(ctx context.Context, outages map[znode.Path]*outage, find finder) {
-	var asking sync.WaitGroup
+	var asking supervisor.Group
 	asked := time.Now()
 	for path, o := range outages {
-		asking.Go(func() {
+		asking.Go(ctx, func() {
 			report := d.lastReportWithin(ctx, hearingTimeout, path, find)
 			d.surveying.Lock()
 			defer d.surveying.Unlock()

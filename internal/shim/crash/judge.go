@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/hquorum/hquorum/internal/base/supervisor"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
@@ -134,9 +135,15 @@ func (d *Detector) looksDead(ctx context.Context, p *process) bool {
 // othersAnswer reports whether this machine's network still works, that is, whether another connected process accepts a
 // connection. If there is no other process, it returns true only if the client closed its connection cleanly.
 func (d *Detector) othersAnswer(ctx context.Context, judged *process) bool {
+	ports, alone := d.otherPorts(judged)
+	return alone && judged.disconnect.orderly || d.anyAnswers(ctx, ports[:min(len(ports), maxNetworkProbes)])
+}
+
+// otherPorts returns a port of each other process that is connected. alone is true if there is no other process.
+func (d *Detector) otherPorts(judged *process) (ports []port, alone bool) {
 	d.mu.Lock()
-	var ports []port
-	alone := true
+	defer d.mu.Unlock()
+	alone = true
 	for _, p := range d.processes {
 		if p.ports == nil || slices.Contains(judged.ports, p.ports[0]) {
 			continue
@@ -145,8 +152,7 @@ func (d *Detector) othersAnswer(ctx context.Context, judged *process) bool {
 			ports = append(ports, p.ports[0])
 		}
 	}
-	d.mu.Unlock()
-	return alone && judged.disconnect.orderly || d.anyAnswers(ctx, ports[:min(len(ports), maxNetworkProbes)])
+	return ports, alone
 }
 
 // anyAnswers connects to all ports concurrently, and returns true as soon as one accepts.
@@ -155,11 +161,16 @@ func (d *Detector) anyAnswers(ctx context.Context, ports []port) bool {
 	defer cancel()
 	results := make(chan error, len(ports))
 	for _, to := range ports {
-		d.running.Go(func() { results <- d.probe(ctx, to) })
+		supervisor.Go(ctx, func() { results <- d.probe(ctx, to) })
 	}
 	for range ports {
-		if <-results == nil {
-			return true
+		select {
+		case err := <-results:
+			if err == nil {
+				return true
+			}
+		case <-ctx.Done():
+			return false
 		}
 	}
 	return false
@@ -174,6 +185,7 @@ func (d *Detector) lastReportWithin(ctx context.Context, limit time.Duration, of
 	if d.o.LastReport == nil {
 		return time.Time{}
 	}
+	defer supervisor.Within(ctx, limit)()
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	at, err := d.o.LastReport(ctx, of, find)
@@ -206,7 +218,7 @@ func (d *Detector) convict(ctx context.Context, p *process, s *suspicion) (next 
 	others := d.others()
 	delete(others, s.keeper) // the keeper has already had its time to answer
 	heard, err := d.ask(ctx, others, answerTimeout, p.id, verdictOn(p, session))
-	if err != nil || !d.keeperYields(ctx, p, s) {
+	if err != nil || !d.keeperYields(ctx, p, s) || d.failed() {
 		return retryDelay
 	}
 	for server, t := range heard {

@@ -27,8 +27,7 @@ func (d *Detector) Machine(id znode.SessionID) Machine {
 	return m
 }
 
-// Machines returns, by session, the Machine of each current process for which it is not zero.
-func (d *Detector) Machines() map[znode.SessionID]Machine {
+func (d *Detector) machines() map[znode.SessionID]Machine {
 	changed := d.o.Board.Changed()
 	d.mu.Lock()
 	defer d.mu.Unlock()

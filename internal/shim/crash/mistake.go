@@ -45,9 +45,7 @@ func verdictOn(p *process, s *record.Session) store.Op {
 	return verdicts.Put(p.id.Hex(), verdict{Password: sum[:], Cluster: p.cluster, Port: p.names[0]})
 }
 
-// Returned records that a client tried and failed to resume a session with this password. If the session was ended
-// because of a crash, that verdict was a Mistake.
-func (d *Detector) Returned(id znode.SessionID, password []byte) {
+func (d *Detector) returned(id znode.SessionID, password []byte) {
 	v, judged := verdicts.Get(d.o.Board, id.Hex())
 	if sum := sha256.Sum256(password); !judged || !bytes.Equal(sum[:], v.Password) {
 		return

@@ -18,15 +18,13 @@ type limit struct {
 	At     time.Time `json:"at"`
 }
 
-// Expects reports whether a known process connects from this address.
-func (d *Detector) Expects(from netip.Addr) bool {
+func (d *Detector) expects(from netip.Addr) bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	return len(d.byHost[from]) > 0
 }
 
-// IsServerSession reports whether a session belongs to a known process and has this password.
-func (d *Detector) IsServerSession(id znode.SessionID, password []byte) bool {
+func (d *Detector) isServerSession(id znode.SessionID, password []byte) bool {
 	if _, known := d.process(id); !known {
 		return false
 	}
@@ -34,8 +32,7 @@ func (d *Detector) IsServerSession(id znode.SessionID, password []byte) bool {
 	return s != nil && subtle.ConstantTimeCompare(s.Password[:], password) == 1
 }
 
-// TurnedAway records that the limit named by option rejected a connection, which may have come from a known process.
-func (d *Detector) TurnedAway(from netip.Addr, option string) {
+func (d *Detector) turnedAway(from netip.Addr, option string) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	for _, p := range d.byHost[from] {

@@ -46,8 +46,7 @@ func (d *Detector) absences() map[znode.SessionID]time.Time {
 	return all
 }
 
-// Silent returns, by session, when each overdue process was last heard from.
-func (d *Detector) Silent() map[znode.SessionID]time.Time {
+func (d *Detector) silent() map[znode.SessionID]time.Time {
 	all, notes := map[znode.SessionID]time.Time{}, silences.All(d.o.Board)
 	for id, absent := range d.absences() {
 		quiet, silent, known := d.quiet(id, absent)

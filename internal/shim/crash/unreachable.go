@@ -3,9 +3,9 @@ package crash
 import (
 	"context"
 	"maps"
-	"sync"
 	"time"
 
+	"github.com/hquorum/hquorum/internal/base/supervisor"
 	"github.com/hquorum/hquorum/internal/shim/session"
 	"github.com/hquorum/hquorum/shim/store"
 	"github.com/hquorum/hquorum/shim/znode"
@@ -31,18 +31,7 @@ func (d *Detector) watchMachines(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		}
-		d.surveying.Lock()
-		found, overdue := d.survey()
-		if next = pulseInterval; len(overdue) > 0 {
-			next = d.askMasters(ctx, overdue)
-		}
-		epochs := map[znode.SessionID]int64{}
-		for _, p := range overdue {
-			if time.Since(p.contact.answered) >= unreachableAfter {
-				epochs[p.id] = d.epoch(p.id)
-			}
-		}
-		d.surveying.Unlock()
+		found, epochs, wait := d.surveyMachines(ctx)
 		began := time.Now()
 		_ = d.post(ctx, d.answeringOps(found)...) // retried in the next round
 		maps.DeleteFunc(found, func(id znode.SessionID, _ finding) bool { _, asks := epochs[id]; return !asks })
@@ -50,8 +39,27 @@ func (d *Detector) watchMachines(ctx context.Context) {
 			d.poll(ctx, epochs) {
 			polled, polledAt = found, began
 		}
-		next -= time.Since(began)
+		next = wait - time.Since(began)
 	}
+}
+
+// surveyMachines returns this server's findings, the epochs of the sessions whose machines it does not reach, and the
+// time until the next survey.
+func (d *Detector) surveyMachines(ctx context.Context) (_ findings, _ map[znode.SessionID]int64, next time.Duration) {
+	defer supervisor.Step(ctx)()
+	d.surveying.Lock()
+	defer d.surveying.Unlock()
+	found, overdue := d.survey()
+	if next = pulseInterval; len(overdue) > 0 {
+		next = d.askMasters(ctx, overdue)
+	}
+	epochs := map[znode.SessionID]int64{}
+	for _, p := range overdue {
+		if time.Since(p.contact.answered) >= unreachableAfter {
+			epochs[p.id] = d.epoch(p.id)
+		}
+	}
+	return found, epochs, next
 }
 
 // panel is what the registered servers have answered to one question about machines.
@@ -119,12 +127,12 @@ func (d *Detector) poll(ctx context.Context, epochs map[znode.SessionID]int64) (
 		}
 	}
 	notes, due := d.conclude(b, epochs)
-	if d.post(ctx, notes...) != nil {
+	if d.post(ctx, notes...) != nil || d.failed() {
 		return false
 	}
-	var ending sync.WaitGroup
+	var ending supervisor.Group
 	for p, answered := range due {
-		ending.Go(func() { d.endUnreachable(ctx, p, epochs[p.id], answered) })
+		ending.Go(ctx, func() { d.endUnreachable(ctx, p, epochs[p.id], answered) })
 	}
 	ending.Wait()
 	return complete

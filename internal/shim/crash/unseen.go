@@ -39,8 +39,7 @@ func (d *Detector) setFailure(p *process, err error) {
 	p.failure.err = err
 }
 
-// Unseen returns, by session, the connected processes whose crash this server could not detect.
-func (d *Detector) Unseen() map[znode.SessionID]Unseen {
+func (d *Detector) unseen() map[znode.SessionID]Unseen {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	unseen := map[znode.SessionID]Unseen{}

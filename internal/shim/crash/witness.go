@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/internal/base/pause"
+	"github.com/hquorum/hquorum/internal/base/supervisor"
 	"github.com/hquorum/hquorum/internal/shim/board"
 	"github.com/hquorum/hquorum/shim/store"
 	"github.com/hquorum/hquorum/shim/znode"
@@ -104,9 +105,9 @@ func (d *Detector) answerQuestions(ctx context.Context) {
 		changed, asked := d.o.Board.Changed(), questions.All(d.o.Board)
 		for name, q := range asked {
 			if _, done := answered[name]; !done && q.From != d.o.Server {
-				d.running.Go(func() {
+				supervisor.Go(ctx, func() {
 					// A retry would come too late.
-					_ = d.post(ctx, answers.Put(name+"/"+d.o.Server, d.testify(ctx, q.Session)))
+					_ = d.post(ctx, answers.Put(name+"/"+d.o.Server, d.answer(ctx, q.Session)))
 				})
 			}
 		}
@@ -117,6 +118,16 @@ func (d *Detector) answerQuestions(ctx context.Context) {
 			return
 		}
 	}
+}
+
+// answer returns this server's testimony. If the Detector has failed, it objects instead, because the others would
+// take silence for this server's death.
+func (d *Detector) answer(ctx context.Context, id znode.SessionID) testimony {
+	t, ok := supervisor.Call(d.o.Part, 2*answerTimeout, func() testimony { return d.testify(ctx, id) })
+	if !ok || d.failed() {
+		t.Lives, t.Machines = true, findings{}
+	}
+	return t
 }
 
 // testify returns what this server knows about the process that owns a session.

@@ -1,0 +1,94 @@
+package supervisor
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"runtime"
+	"runtime/debug"
+	"sync/atomic"
+	"testing"
+)
+
+// ErrPlanted is the value with which a test panics on purpose.
+var ErrPlanted = errors.New("a planted panic")
+
+// site identifies the place of a panic by its innermost frames.
+type site [6]uintptr
+
+// bug is a recovered panic.
+type bug struct {
+	value    any
+	site     site
+	stack    []byte
+	recorded atomic.Bool
+}
+
+// Error leaves out the panic's value, which may contain data that the reader must not see.
+func (b *bug) Error() string { return "hquorum has hit a bug of its own; its log has the details" }
+
+// rethrown passes a bug on to another goroutine. If nothing recovers it there, the runtime prints the original stack.
+type rethrown struct{ bug *bug }
+
+func (r rethrown) String() string { return fmt.Sprintf("%v\n\n%s", r.bug.value, r.bug.stack) }
+
+// Catch calls f, and returns its panic as an error. That error must reach Rethrow in a goroutine of a part.
+func Catch(f func()) (err error) {
+	defer func() {
+		switch value := recover().(type) {
+		case nil:
+		case rethrown:
+			err = value.bug
+		default:
+			b := &bug{value: value, stack: debug.Stack()}
+			runtime.Callers(3, b.site[:]) // skips itself, this function and panic
+			if cause, _ := value.(error); testing.Testing() && !errors.Is(cause, ErrPlanted) {
+				go panic(rethrown{b}) // where nothing recovers it
+				select {}
+			}
+			err = b
+		}
+	}()
+	f()
+	return nil
+}
+
+// report fails the part to which ctx belongs, if there is one and err is a panic from Catch.
+func report(ctx context.Context, err error) {
+	if b, is := errors.AsType[*bug](err); is && attemptOf(ctx) != nil {
+		attemptOf(ctx).fail(b)
+	}
+}
+
+// Rethrow panics in this goroutine if err is a panic from Catch.
+func Rethrow(err error) {
+	if b, is := errors.AsType[*bug](err); is {
+		panic(rethrown{b})
+	}
+}
+
+// Try calls f, and reports whether it returned without a panic. It does not allocate.
+func (p *Part) Try(f func()) bool {
+	b, panicked := errors.AsType[*bug](Catch(f))
+	if panicked {
+		p.record(b)
+	}
+	return !panicked
+}
+
+// record counts a panic, and logs it if it is the first at its site.
+func (p *Part) record(b *bug) {
+	if b.recorded.Swap(true) {
+		return
+	}
+	p.beginProbation()
+	p.mu.Lock()
+	known := p.logged[b.site]
+	p.logged[b.site] = true
+	p.panics++
+	p.mu.Unlock()
+	if !known {
+		p.log.Error().Str("panic", fmt.Sprint(b.value)).Bytes("stack", b.stack).
+			Msg("an observer has panicked; clients are not affected, but please report this bug")
+	}
+}

@@ -1,0 +1,65 @@
+package crash
+
+import (
+	"net/netip"
+	"slices"
+	"time"
+
+	"github.com/hquorum/hquorum/internal/base/supervisor"
+	"github.com/hquorum/hquorum/shim/znode"
+)
+
+// callTimeout is how long the server waits for the Detector in the methods of this file.
+const callTimeout = time.Second
+
+// consult returns the result of f, or the zero value if the Detector panics or hangs.
+func consult[T any](d *Detector, f func() T) T {
+	result, _ := supervisor.Call(d.o.Part, callTimeout, f)
+	return result
+}
+
+// inform is consult without a result.
+func (d *Detector) inform(f func()) {
+	consult(d, func() any {
+		f()
+		return nil
+	})
+}
+
+// Disconnected records that the client of a session ended its connection, and not in response to a packet. orderly is
+// true if the connection was closed cleanly, and false if it was reset.
+func (d *Detector) Disconnected(id znode.SessionID, orderly bool) {
+	d.inform(func() { d.disconnected(id, orderly) })
+}
+
+// Returned records that a client tried and failed to resume a session with this password. If the session was ended
+// because of a crash, that verdict was a Mistake.
+func (d *Detector) Returned(id znode.SessionID, password []byte) {
+	password = slices.Clone(password)
+	d.inform(func() { d.returned(id, password) })
+}
+
+// Expects reports whether a known process connects from this address.
+func (d *Detector) Expects(from netip.Addr) bool {
+	return consult(d, func() bool { return d.expects(from) })
+}
+
+// IsServerSession reports whether a session belongs to a known process and has this password.
+func (d *Detector) IsServerSession(id znode.SessionID, password []byte) bool {
+	password = slices.Clone(password)
+	return consult(d, func() bool { return d.isServerSession(id, password) })
+}
+
+// TurnedAway records that the limit named by option rejected a connection, which may have come from a known process.
+func (d *Detector) TurnedAway(from netip.Addr, option string) {
+	d.inform(func() { d.turnedAway(from, option) })
+}
+
+// Unseen returns, by session, the connected processes whose crash this server could not detect.
+func (d *Detector) Unseen() map[znode.SessionID]Unseen { return consult(d, d.unseen) }
+
+// Silent returns, by session, when each overdue process was last heard from.
+func (d *Detector) Silent() map[znode.SessionID]time.Time { return consult(d, d.silent) }
+
+// Machines returns, by session, the Machine of each current process for which it is not zero.
+func (d *Detector) Machines() map[znode.SessionID]Machine { return consult(d, d.machines) }
