@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"iter"
+	"math/rand/v2"
 	"slices"
 	"time"
 
@@ -17,7 +18,8 @@ import (
 
 // Options names the cluster to follow.
 type Options struct {
-	// Servers are the quorum's servers, each as host:port. The default port is 2181.
+	// Servers are the quorum's servers, each as host:port. The default port is 2181. Each loop tries them in its own
+	// random order.
 	Servers []string
 	// Parent is HBase's zookeeper.znode.parent, "/hbase" if empty.
 	Parent string
@@ -48,10 +50,13 @@ const sessionTimeout = 10 * time.Second
 func Follow(ctx context.Context, o Options) iter.Seq2[Roster, error] {
 	return func(yield func(Roster, error) bool) {
 		parent := root.Parent(o.Parent)
+		servers := slices.Clone(o.Servers)
+		rand.Shuffle(len(servers), func(i, j int) { servers[i], servers[j] = servers[j], servers[i] })
 		source, err := zksource.New(zksource.Options{
-			Servers: o.Servers, Roots: []string{parent}, SessionTimeout: sessionTimeout, Dial: o.Access.Dial,
+			Servers: servers, Roots: []string{parent + "/master", parent + "/" + root.RegionServers}, NamesOnly: true,
+			SessionTimeout: sessionTimeout, Dial: o.Access.Dial,
 		})
-		if err == nil && parent == "/" {
+		if parent == "/" {
 			err = errors.New("the parent must be a znode below /, such as /hbase")
 		}
 		if err != nil {

@@ -4,11 +4,15 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net"
+	"slices"
+	"sync/atomic"
 	"testing"
 
 	"github.com/go-zookeeper/zk"
 
 	"github.com/hquorum/hquorum/roster"
+	"github.com/hquorum/hquorum/shim"
 )
 
 func TestInvalidOptionsEndTheLoop(t *testing.T) {
@@ -45,4 +49,47 @@ func TestOnlyChangesAreYielded(t *testing.T) {
 	if want := "[{m1,16000,1 [rs1,16020,1]} <nil> { [rs1,16020,1]} <nil>]"; fmt.Sprint(got) != want {
 		t.Errorf("got %v; want %s", got, want)
 	}
+}
+
+// TestLoopsAreCheapAndSpread starts loops on three addresses of a server that has a replication queue.
+func TestLoopsAreCheapAndSpread(t *testing.T) {
+	c := startCluster()
+	defer c.close()
+	c.next()
+	for _, path := range []string{"", "/rs", "/rs/rs1,16020,1", "/rs/rs1,16020,1/dr"} {
+		must(c.session.Create(t.Context(), "/hbase/replication"+path, nil, 0, zk.WorldACL(zk.PermAll)))
+	}
+	var o roster.Options
+	var ports [3]countingPort
+	for i := range ports {
+		ports[i].Listener = must(net.Listen("tcp", "127.0.0.1:0"))
+		o.Servers = append(o.Servers, ports[i].Addr().String())
+		go func() { _ = c.server.Serve(&ports[i]) }()
+	}
+	for range 60 { // chance leaves a port out once in ten billion runs
+		for now, away := range roster.Follow(t.Context(), o) {
+			newest := slices.MaxFunc(c.server.Sessions(), func(a, b shim.Session) int {
+				return a.Established.Compare(b.Established)
+			})
+			if len(now.RegionServers) != 2 || newest.Watches != 3 {
+				t.Fatalf("got %v, %v with %d watches; want two region servers with 3", now, away, newest.Watches)
+			}
+			break
+		}
+	}
+	for i := range ports {
+		if ports[i].accepted.Load() == 0 {
+			t.Errorf("server %d got none of 60 loops; want some", i)
+		}
+	}
+}
+
+type countingPort struct {
+	net.Listener
+	accepted atomic.Int32
+}
+
+func (p *countingPort) Accept() (net.Conn, error) {
+	defer p.accepted.Add(1)
+	return p.Listener.Accept()
 }

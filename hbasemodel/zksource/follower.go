@@ -39,6 +39,8 @@ type follower struct {
 	ready    bool // told once
 	overdue  bool // there were news at the last tick
 	lastZxid znode.Zxid
+
+	namesOnly bool // see Options
 }
 
 func newFollower(l *link, sink hbasemodel.Sink, roots []string) *follower {
@@ -153,7 +155,8 @@ func (f *follower) next() (visit, chan<- visit) {
 		return visit{}, nil
 	}
 	n := (*queue)[0]
-	v := visit{n: n, want: n.need, wait: n.parent == nil, rights: n.depth <= deepestACL, named: n.depth == 2 && n.parent.name() == root.RegionServers}
+	v := visit{n: n, want: n.need, wait: n.parent == nil, named: n.depth == 2 && n.parent.name() == root.RegionServers}
+	v.rights = n.depth <= deepestACL && !f.namesOnly
 	if n.kind != shown {
 		v.want = needChildren
 	}

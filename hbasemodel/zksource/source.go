@@ -27,6 +27,8 @@ type Options struct {
 	// (root.MarkedAt) is, from when that was seen, some seconds late at most, until
 	// it is deleted. The search goes three levels deep, and not below a znode with more than 32 children.
 	Roots []string
+	// NamesOnly limits the Source to the roots and the names of their children, which it tells as Hidden.
+	NamesOnly bool
 	// SessionTimeout is asked for: 30 s if it is 0. A server that is silent for two
 	// thirds of it is given up.
 	SessionTimeout time.Duration
@@ -116,7 +118,9 @@ func (s *Source) Follow(ctx context.Context, sink hbasemodel.Sink) error {
 	}
 	began := time.Now()
 	s.session.Store(l)
-	err = newFollower(l, sink, s.o.Roots).run(ctx)
+	f := newFollower(l, sink, s.o.Roots)
+	f.namesOnly = s.o.NamesOnly
+	err = f.run(ctx)
 	s.session.Store(nil)
 	if time.Since(began) > mostPause {
 		s.atMost(leastPause)

@@ -40,6 +40,9 @@ func (f *follower) plant(parent *node, path string, k kind, need need) {
 // grow adds a child.
 func (f *follower) grow(parent *node, name string) {
 	switch {
+	case parent.kind == shown && f.namesOnly:
+		f.plant(parent, parent.child(name), shown, 0)
+		f.show(visit{n: parent.children[name], denied: true})
 	case parent.kind == shown:
 		f.plant(parent, parent.child(name), shown, needAll)
 	case parent.kind != top || name != root.Reserved:
