@@ -107,8 +107,8 @@ func (h *historian) apply(txn *datatree.Txn) {
 			d := departed(c, h.left)
 			change.Cause, change.Crashed = d.Cause, d.Crashed
 		}
-		if n := h.tree.Node(c.Path); n != nil && kind != hbasemodel.ZnodeDeleted {
-			change.After = withoutChildren(c.Path, n)
+		if c.New != nil {
+			change.After = withoutChildren(c.Path, c.New)
 		}
 		h.each(change)
 	}

@@ -14,6 +14,8 @@ type Change struct {
 	record.Change
 	// Old is the znode before the change. It is set for a deleted znode, and for those that Tree.KeepOld selects.
 	Old *Node
+	// New is the znode after the change, for those that Tree.KeepOld selects. A later step may change or delete it.
+	New *Node
 	// Why is the reason why an ephemeral znode was deleted, as far as the transaction shows it.
 	Why *record.Departure
 }
@@ -68,6 +70,9 @@ func (t *Tree) apply(done []Change, s *step, txn *Txn) []Change {
 			n.Data, n.Version, n.Mzxid, n.Mtime = s.Data, s.number, txn.Zxid, txn.Time
 		}
 		t.updateDigest(s.Path, n)
+	}
+	if t.KeepOld != nil && t.nodes[s.Path] != nil && t.KeepOld(s.Path) {
+		c.New = new(*t.nodes[s.Path])
 	}
 	return append(done, c)
 }
