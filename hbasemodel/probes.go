@@ -117,6 +117,8 @@ type MasterProbe struct {
 	Version string `json:"version,omitempty"`
 	// Procedures is nil if the master has not listed them.
 	Procedures *MasterProcedures `json:"procedures,omitempty"`
+	// ProceduresPaused means that Procedures is nil because the list is too large or too slow to ask for each time.
+	ProceduresPaused bool `json:"proceduresPaused,omitempty"`
 }
 
 // Region is a region that does not serve.

@@ -61,6 +61,10 @@ func stuckProcedures(x *examination) {
 	if m == nil {
 		return
 	}
+	if m.ProceduresPaused {
+		x.skip("", "the master's list of procedures is very large or slow, so hquorum asks for it less often")
+		return
+	}
 	if m.Procedures == nil {
 		x.skip("", "the master does not list its procedures; with access control, that needs admin rights")
 		return

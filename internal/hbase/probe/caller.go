@@ -20,6 +20,7 @@ import (
 type caller struct {
 	rpc    *hbaserpc.Client
 	routes sync.Map // by host:port
+	budget budget
 }
 
 // route is where a server has accepted a connection.
@@ -53,7 +54,9 @@ func (c *caller) routeTo(name string) route {
 }
 
 func (c *caller) callMaster(ctx context.Context, at payload.ServerName, method string, in, out hbaserpc.Message) error {
-	_, err := c.rpc.Call(ctx, at.Address(), hbaserpc.MasterService, method, in, nil, out)
+	reply := &measured{Message: out}
+	_, err := c.rpc.Call(ctx, at.Address(), hbaserpc.MasterService, method, in, nil, reply)
+	c.budget.charge(method, in, reply.bytes, err)
 	return err
 }
 

@@ -116,6 +116,8 @@ func (p *Prober) failureOf(err error, answered bool) *failure {
 		return nil
 	case errors.Is(err, context.DeadlineExceeded), errors.Is(err, os.ErrDeadlineExceeded):
 		return silent("did not answer a call within " + duration.Text(p.deadline))
+	case answered && errors.Is(err, hbaserpc.ErrTooLarge): // that ends all calls on the connection
+		return skipped("one of its replies was larger than 64 MiB")
 	case answered:
 		return silent("closes connections without an answer")
 	}

@@ -165,9 +165,13 @@ func (i *interview) peers(ctx context.Context) []*hbasemodel.Peer {
 	return rows
 }
 
-// queues returns the replication queues that the region servers have reported to the master.
+// queues returns the replication queues that the region servers have reported to the master. It repeats the
+// last answer if it is too early to ask again.
 func (i *interview) queues(ctx context.Context) []*hbasemodel.Queue {
 	in := &hbaserpc.GetClusterStatusRequest{Options: []hbaserpc.StatusOption{hbaserpc.StatusLiveServers}}
+	if !i.budget.allows("GetClusterStatus", in) {
+		return i.lastQueues
+	}
 	var out hbaserpc.GetClusterStatusResponse
 	if !i.ask(ctx, "GetClusterStatus", in, &out) {
 		return nil

@@ -34,6 +34,8 @@ type interview struct {
 	denied map[string]bool
 	// before is the master's previous answer, or nil.
 	before *hbasemodel.MasterProbe
+	// lastQueues are the replication queues of the previous visit.
+	lastQueues []*hbasemodel.Queue
 	// lost means that the master has stopped answering, so that further calls would only time out.
 	lost bool
 }
@@ -45,6 +47,9 @@ func (p *Prober) masterVisit(c *cluster, t *target) visit {
 		i.before = c.master
 	}
 	epoch, inventory := t.epoch, c.inventory
+	if inventory != nil {
+		i.lastQueues = inventory.Queues
+	}
 	return func(ctx context.Context) (func(), error) {
 		m := &hbasemodel.MasterProbe{Server: i.name, Epoch: epoch, At: time.Now()}
 		// Most calls succeed while the master initializes, or wait for a system table while its region moves. This one
@@ -57,6 +62,7 @@ func (p *Prober) masterVisit(c *cluster, t *target) visit {
 		status := i.status(ctx, m)
 		if status != nil {
 			m.Version, m.Procedures = status.Version, i.procedures(ctx)
+			m.ProceduresPaused = m.Procedures == nil && !i.mayListProcedures()
 		}
 		if status != nil && err == nil {
 			inventory = i.inventory(ctx, status.Version, inventory)
@@ -96,6 +102,9 @@ func (i *interview) status(ctx context.Context, m *hbasemodel.MasterProbe) *hbas
 		m.Readiness = i.before.Readiness
 	case !ready || age < maxAgeForTasks || i.before != nil:
 		in.Options = append(in.Options, hbaserpc.StatusTasks)
+		if !i.budget.allows("GetClusterStatus", in) {
+			in.Options = in.Options[:len(in.Options)-1]
+		}
 		if ready && (i.before != nil || age < visitInterval) {
 			m.Readiness.AfterMs, m.Readiness.AtMost = max(age.Milliseconds(), 1), true
 		}

@@ -115,10 +115,19 @@ func unfinished(listed *pb.GetProceduresResponse) (roots []hbasemodel.MasterProc
 	return roots
 }
 
+func (c *caller) mayListProcedures() bool { return c.budget.allows("GetProcedures", &hbaserpc.Empty{}) }
+
 // procedures returns the master's procedures, or nil if it does not list them.
 func (i *interview) procedures(ctx context.Context) *hbasemodel.MasterProcedures {
 	var out pb.GetProceduresResponse
+	if !i.mayListProcedures() {
+		return nil
+	}
+	began := time.Now()
 	if !i.ask(ctx, "GetProcedures", &hbaserpc.Empty{}, generated{&out}) {
+		if time.Since(began) >= i.deadline { // the master has just answered other calls, so the list is probably huge
+			i.budget.charge("GetProcedures", &hbaserpc.Empty{}, maxReplyBytes/2, nil)
+		}
 		return nil
 	}
 	roots := unfinished(&out)
@@ -135,7 +144,8 @@ type workload struct {
 // workload asks a master what it works on. It returns nil if the master does not say.
 func (r *roll) workload(ctx context.Context, m *hbasemodel.MasterProbe) *workload {
 	var out pb.GetProceduresResponse
-	if r.callMaster(ctx, m.Server, "GetProcedures", &hbaserpc.Empty{}, generated{&out}) != nil {
+	if !r.mayListProcedures() ||
+		r.callMaster(ctx, m.Server, "GetProcedures", &hbaserpc.Empty{}, generated{&out}) != nil {
 		return nil
 	}
 	w := &workload{ready: m.Readiness.State == hbasemodel.MasterReady, tables: map[string]bool{}}

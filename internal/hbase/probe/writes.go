@@ -45,7 +45,7 @@ func (w *writes) hungSince(server payload.ServerName) time.Time {
 	return time.Time{}
 }
 
-// writesReading returns the next reading of the writes, or nil if the master cannot provide one.
+// writesReading returns the next reading of the writes, or nil if the master cannot provide one now.
 func (p *Prober) writesReading(c *cluster) reading {
 	if !c.masterAnswers() || c.master.Version == "" && c.master.Readiness.State != hbasemodel.MasterReady {
 		return nil
@@ -55,13 +55,16 @@ func (p *Prober) writesReading(c *cluster) reading {
 	if listsCalls {
 		option = hbaserpc.StatusTasks
 	}
+	in := &hbaserpc.GetClusterStatusRequest{Options: []hbaserpc.StatusOption{option}}
+	if !c.budget.allows("GetClusterStatus", in) {
+		return nil
+	}
 	return func(ctx context.Context) func() {
 		if !listsCalls && p.quorum == nil {
 			const why = "before HBase 2.5, only hquorum serve and hquorum dashboard see whether writes hang"
 			return func() { c.setHung(nil, why) }
 		}
 		var out pb.ClusterWork
-		in := &hbaserpc.GetClusterStatusRequest{Options: []hbaserpc.StatusOption{option}}
 		if err := c.callMaster(ctx, master.Server, "GetClusterStatus", in, generated{&out}); err != nil {
 			return func() { c.setHung(nil, fmt.Sprintf("the master does not report the servers' writes: %.200s", err)) }
 		}
