@@ -45,7 +45,7 @@ RELEASE_TESTS := test-packages test-kubernetes test-upgrade test-disks test-flip
 test-all: ## what CI leaves out, with a fresh seed unless SEED is given; takes hours and needs root
 	@seed=$(if $(filter file,$(origin SEED)),$$((RANDOM * 32768 + RANDOM + 1)),$(SEED)); \
 	trap 'echo "To repeat it: make test-all SEED=$$seed"' EXIT; \
-	SEED=$$seed test/tools/stages $(RELEASE_TESTS) test-model test-seeds robust
+	SEED=$$seed test/tools/stages $(RELEASE_TESTS) test-model test-seeds fuzz robust
 
 .PHONY: check
 check: ## formatting, vet, and the rules of the project
@@ -104,8 +104,9 @@ test-model: ## checks the model of the log's design, which contains no code of h
 	go -C test $(GOTEST) ./faults/logmodel $(TESTFLAGS)
 
 .PHONY: test-seeds
-test-seeds: ## the simulation, the elections and the comparison with ZooKeeper, from SEED on
+test-seeds: ## the simulation, random histories, the elections and the comparison with ZooKeeper, from SEED on
 	go $(GOTEST) ./internal/testkit/sim -long -first $(SEED)
+	go $(GOTEST) ./internal/server/web -first $(SEED) -seeds 200
 	go -C test $(GOTEST) ./faults/election -first $(SEED)
 	go -C test $(GOTEST) ./compat/diff -seed $(SEED)
 
@@ -241,6 +242,10 @@ bench-recovery: ## how long HBase on HDFS takes to recover from a crash and from
 .PHONY: bench-machines
 bench-machines: ## a member's CPU use when idle and with 1,000 region servers, beside version 1.1.0; needs root
 	go -C test test -count 1 -timeout 30m ./faults/machines -run TestCost -v -cost 2m | $(FILTER)
+
+.PHONY: bench-observers
+bench-observers: build ## memory, CPU and a client's p99 with many clusters, queued WALs, dashboards and incidents
+	HQUORUM_BIN=$(CURDIR)/bin/hquorum go -C test test -count 1 -timeout 30m ./faults/observers -run TestCost -v -cost 20s | $(FILTER)
 
 .PHONY: bench-failover
 bench-failover: ## how long three hquorums and three ZooKeepers take no write when their leader is killed, stopped or hangs

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"runtime"
 	"runtime/debug"
+	"strings"
 	"sync/atomic"
 	"testing"
 )
@@ -13,13 +14,10 @@ import (
 // ErrPlanted is the value with which a test panics on purpose.
 var ErrPlanted = errors.New("a planted panic")
 
-// site identifies the place of a panic by its innermost frames.
-type site [6]uintptr
-
 // bug is a recovered panic.
 type bug struct {
 	value    any
-	site     site
+	site     string // file:line
 	stack    []byte
 	recorded atomic.Bool
 }
@@ -40,8 +38,7 @@ func Catch(f func()) (err error) {
 		case rethrown:
 			err = value.bug
 		default:
-			b := &bug{value: value, stack: debug.Stack()}
-			runtime.Callers(3, b.site[:]) // skips itself, this function and panic
+			b := &bug{value: value, site: panicSite(), stack: debug.Stack()}
 			if cause, _ := value.(error); testing.Testing() && !errors.Is(cause, ErrPlanted) {
 				go panic(rethrown{b}) // where nothing recovers it
 				select {}
@@ -51,6 +48,16 @@ func Catch(f func()) (err error) {
 	}()
 	f()
 	return nil
+}
+
+// panicSite returns the line that has panicked. The deferred function must call it directly.
+func panicSite() string {
+	for skip := 2; ; skip++ {
+		pc, file, line, ok := runtime.Caller(skip)
+		if !ok || !strings.HasPrefix(runtime.FuncForPC(pc).Name(), "runtime.") {
+			return fmt.Sprintf("%s:%d", file, line)
+		}
+	}
 }
 
 // report fails the part to which ctx belongs, if there is one and err is a panic from Catch.

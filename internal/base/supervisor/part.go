@@ -29,8 +29,8 @@ type Part struct {
 
 	mu      sync.Mutex
 	panics  int
-	trusted time.Time // when the probation ends
-	logged  map[site]bool
+	trusted time.Time       // when the probation ends
+	logged  map[string]bool // by the site of the panic
 }
 
 // State describes a part.
@@ -76,7 +76,6 @@ func (p *Part) Run(ctx context.Context, loop func(context.Context)) {
 	select {
 	case <-ended:
 	case <-time.After(patience):
-		p.logHang()
 	}
 }
 
@@ -129,6 +128,12 @@ func (p *Part) attempt(ctx context.Context, f func(context.Context)) error {
 	a := &attempt{part: p}
 	ctx, a.cancel = context.WithCancel(context.WithValue(ctx, attemptKey{}, a))
 	defer a.cancel()
+	ended := make(chan struct{})
+	defer close(ended)
+	defer context.AfterFunc(ctx, func() { // f may take any time, but must return soon after its context has ended
+		defer Step(ctx)()
+		<-ended
+	})()
 	pprof.Do(ctx, pprof.Labels(label, p.name), func(ctx context.Context) {
 		report(ctx, Catch(func() { f(ctx) }))
 	})

@@ -40,7 +40,7 @@ func (s *Supervisor) Part(name string) *Part {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.parts[name] == nil {
-		s.parts[name] = &Part{name: name, log: s.log.With().Str("observer", name).Logger(), logged: map[site]bool{}}
+		s.parts[name] = &Part{name: name, log: s.log.With().Str("observer", name).Logger(), logged: map[string]bool{}}
 	}
 	return s.parts[name]
 }

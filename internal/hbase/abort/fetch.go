@@ -37,9 +37,14 @@ func (o *Options) fetch(ctx context.Context, m *hbasemodel.Master, wanted map[st
 	if request.URL.Hostname() != m.Server.Host { // it would choose another path
 		return reports{}, fmt.Errorf("%q is not a host name", m.Server.Host)
 	}
+	conn, err := o.connect(ctx, m) // here, because the Transport would dial outside the supervisor
+	if err != nil {
+		return reports{}, err
+	}
+	defer conn.Close()
 	// Unlike a Client, a Transport follows no redirect.
 	transport := http.Transport{
-		DialContext:            func(context.Context, string, string) (net.Conn, error) { return o.connect(ctx, m) },
+		DialContext:            func(context.Context, string, string) (net.Conn, error) { return conn, nil },
 		DisableKeepAlives:      true,
 		MaxResponseHeaderBytes: 64 << 10,
 	}

@@ -78,7 +78,7 @@ func Watch(ctx context.Context, o Options) {
 				clusters[found.Parent] = &cluster{limit: rate.NewLimiter(rate.Every(requestInterval), burst)}
 			}
 			c := clusters[found.Parent]
-			master, exits := unexplained(o.Model, found.Parent)
+			master, exits := unexplained(ctx, o.Model, found.Parent)
 			if c.busy.Load() || len(turns) == maxRequests || !c.attempt(exits, o.Ahead) {
 				continue
 			}
@@ -115,7 +115,10 @@ func awaitExit(ctx context.Context, events *hbasemodel.Subscription) {
 }
 
 // unexplained returns the active master, and the recent exits that it may know about.
-func unexplained(model *hbasemodel.Model, parent string) (master *hbasemodel.Master, exits []*hbasemodel.Leaver) {
+func unexplained(
+	ctx context.Context, model *hbasemodel.Model, parent string,
+) (master *hbasemodel.Master, exits []*hbasemodel.Leaver) {
+	defer supervisor.Step(ctx)()
 	masters, err := model.Masters(parent)
 	if err != nil || !hasWebUI(masters.Active) {
 		return nil, nil

@@ -20,7 +20,7 @@ type pages struct {
 	model *hbasemodel.Model
 	next  http.Handler
 
-	abandoned sync.Map // has the *http.Request of each handler that still runs although its client has left
+	running sync.Map // its keys are the requests that are being answered
 }
 
 // ServeHTTP implements http.Handler.
@@ -30,33 +30,18 @@ func (p *pages) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 			"this view is missing, because a part of hquorum that only observes hangs or is overloaded; see its log")
 		return
 	}
-	err := p.part.Do(r.Context(), func(ctx context.Context) {
-		answered := make(chan struct{})
-		defer close(answered)
-		supervisor.Go(ctx, func() { p.watch(ctx, r, answered) })
-		p.next.ServeHTTP(w, r.WithContext(ctx))
-	})
+	p.running.Store(r, nil)
+	defer p.running.Delete(r)
+	err := p.part.Do(r.Context(), func(ctx context.Context) { p.next.ServeHTTP(w, r.WithContext(ctx)) })
 	if err != nil {
 		refusePlainly(w, r, http.StatusInternalServerError, "this view is missing: "+err.Error())
 	}
 }
 
-// watch notices a handler that hangs. A request may take any time, but must end soon after its client has left.
-func (p *pages) watch(ctx context.Context, r *http.Request, answered <-chan struct{}) {
-	select {
-	case <-answered:
-	case <-ctx.Done():
-		defer supervisor.Step(ctx)()
-		p.abandoned.Store(r, nil)
-		defer p.abandoned.Delete(r)
-		<-answered
-	}
-}
-
-// hangsAt reports whether a request for path hangs. More of them would only use up the CPU.
+// hangsAt reports whether a request for path hangs, although its client has left. More would only use up the CPU.
 func (p *pages) hangsAt(path string) bool {
-	for r := range p.abandoned.Range {
-		if r.(*http.Request).URL.Path == path {
+	for key := range p.running.Range {
+		if r := key.(*http.Request); r.URL.Path == path && r.Context().Err() != nil {
 			return p.part.State().Hangs
 		}
 	}

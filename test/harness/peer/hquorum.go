@@ -37,6 +37,7 @@ type HquorumOptions struct {
 type Hquorum struct {
 	*Process
 	Dir     string // data directory (Dir/data), log and the binary that runs
+	Panics  bool   // the test makes observers panic; otherwise that is an error of Stop
 	admin   string
 	addr    string
 	keep    bool
@@ -188,6 +189,9 @@ func (h *Hquorum) Stop() error {
 		if err := h.Terminate(20 * time.Second); err != nil {
 			return err
 		}
+	}
+	if h.Said("an observer has panicked") && !h.Panics {
+		return errors.New("hquorum has recovered from a panic: see " + h.LogFile)
 	}
 	if h.keep {
 		return nil
