@@ -177,6 +177,9 @@ func (d *dump) queues(path string) {
 					d.write("%d", w.Position)
 				}
 			}
+			if q.Unlisted > 0 {
+				d.write("\n%s: %d more WALs are not listed", q.Origin.Path, q.Unlisted)
+			}
 		}
 	}
 }

@@ -47,6 +47,7 @@ type board struct {
 	answers answers
 	grids   grids
 	streams chan struct{} // one element a stream
+	turn    chan struct{} // capacity 1; see awaitTurn
 	atlas   *atlas.Atlas  // nil: no look-ups
 	// remembers is Options.Remembers.
 	remembers bool
@@ -78,7 +79,7 @@ func Handler(l *lookout.Lookout, o Options) http.Handler {
 
 func newBoard(l *lookout.Lookout, o Options) *board {
 	b := &board{l: l, log: o.Log, now: o.Now, atlas: o.Atlas, remembers: o.Remembers, load: o.Load, streams: make(chan struct{}, maxStreams)}
-	b.oldest = o.Oldest
+	b.oldest, b.turn = o.Oldest, make(chan struct{}, 1)
 	switch {
 	case l.IsPast():
 		b.now = l.Now

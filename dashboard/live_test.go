@@ -225,3 +225,23 @@ func TestHaveIsOnlyCompared(t *testing.T) {
 		t.Errorf("%v became %v", cards, got)
 	}
 }
+
+func TestACrowdTakesTurns(t *testing.T) {
+	staged(t, threeServers, func(r *rig) {
+		var all []*reader
+		for range crowdSize + 1 {
+			r.hides("/", "take turns")
+			to, stop := r.listen("/live?page=", "")
+			defer stop()
+			to.read(t)
+			all = append(all, to)
+		}
+		r.shows("/", "take turns")
+		r.pass(3 * time.Second)
+		for i, to := range all[:crowdSize] {
+			if got := sent(to.read(t)); got["state"] != 1 {
+				t.Errorf("page %d got the cards %v; want the notice once", i, got)
+			}
+		}
+	})
+}

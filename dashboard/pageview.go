@@ -39,6 +39,9 @@ type pageView struct {
 // view returns the current view of a page.
 func (b *board) view(ctx context.Context, p *page, query url.Values) *pageView {
 	v := &pageView{ctx: ctx, board: b, Page: p, query: query, now: b.now(), State: b.l.State()}
+	if b.crowded() {
+		v.State.Problem = cmp.Or(v.State.Problem, crowdNotice)
+	}
 	m := b.l.Model()
 	v.Observed, _ = m.Observed()
 	v.Clusters = m.Clusters()

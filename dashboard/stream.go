@@ -121,6 +121,11 @@ func await(ctx context.Context, next func(context.Context) error, wait time.Dura
 // look sends what is not as the reader has it. It gives how long a card that is
 // held back has to wait, 0 for none.
 func (s *stream) look(ctx context.Context, r *http.Request) (late time.Duration, err error) {
+	end, err := s.awaitTurn(ctx)
+	if err != nil {
+		return 0, err
+	}
+	defer end()
 	v := s.board.view(ctx, s.page, r.URL.Query())
 	all := slices.Concat(always, v.cards())
 	u := update{Now: v.now.UnixMilli(), Whole: !slices.EqualFunc(s.have, all, func(d drawn, id string) bool { return d.ID == id })}

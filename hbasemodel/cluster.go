@@ -15,8 +15,9 @@ type cluster struct {
 	// found: this is an HBase cluster.
 	found bool
 
-	nodes    map[string]*node // by path below the parent
-	children paths[string]    // of those whose rows list them, by path
+	nodes    map[string]*node     // by path below the parent
+	backlog  map[string]briefNode // the same for those beyond maxFullZnodes
+	children paths[string]        // of those whose rows list them, by path
 	counts   map[payload.Kind]int
 	serving  map[payload.ServerName]int // znodes of region servers that live
 	versions map[string]int             // of region servers
@@ -51,7 +52,7 @@ type cluster struct {
 func newCluster(parent string, chosen bool) *cluster {
 	c := &cluster{
 		parent: parent, chosen: chosen,
-		nodes: map[string]*node{}, children: paths[string]{},
+		nodes: map[string]*node{}, backlog: map[string]briefNode{}, children: paths[string]{},
 		counts: map[payload.Kind]int{}, serving: map[payload.ServerName]int{}, versions: map[string]int{},
 		owned: paths[SessionID]{}, listings: map[string]listing{}, accesses: map[Access]int{},
 		history: newHistory(), byKind: map[payload.Kind]interface{ invalidate(rel string) }{},
@@ -107,16 +108,14 @@ func newCluster(parent string, chosen bool) *cluster {
 
 // set makes n the znode at rel, nil for none, and gives what was there before.
 func (c *cluster) set(rel string, n *node) (old *node) {
-	old = c.nodes[rel]
+	old = c.held(rel)
 	switch {
 	case n != nil:
 		n.keepSince(old)
-		c.nodes[rel] = n
 	case old == nil:
 		return nil
-	default:
-		delete(c.nodes, rel)
 	}
+	c.hold(rel, n)
 	c.index(old, -1)
 	c.index(n, +1)
 	c.resize(rel, old, n)

@@ -120,7 +120,7 @@ func (c *cluster) kinds() Counts {
 		Queues:        c.counts[payload.KindQueue],
 		QueueWALs:     c.counts[payload.KindQueueWAL],
 		SplitTasks:    c.counts[payload.KindSplitTask],
-		Znodes:        len(c.nodes) - c.counts[payload.KindUnknown],
+		Znodes:        len(c.nodes) + len(c.backlog) - c.counts[payload.KindUnknown],
 	}
 }
 

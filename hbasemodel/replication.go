@@ -134,6 +134,8 @@ type Queue struct {
 	// WALs are sorted by the time of their creation, the oldest first.
 	WALs   []WAL  `json:"wals"`
 	Origin Origin `json:"origin"`
+	// Unlisted counts later WALs that are left out, because the cluster has more than 20,000 znodes.
+	Unlisted int `json:"unlisted,omitempty" doc:"later WALs that are left out, in a cluster with over 20,000 znodes"`
 	// Backlog is set instead of WALs and Origin for a queue of the Inventory.
 	Backlog *Backlog `json:"backlog,omitempty"`
 }
@@ -149,7 +151,7 @@ func (q *Queue) Size() int {
 	if q.Backlog != nil {
 		return q.Backlog.WALs
 	}
-	return len(q.WALs)
+	return len(q.WALs) + q.Unlisted
 }
 
 // WAL is a write-ahead log in a queue.
@@ -172,14 +174,12 @@ func (c *cluster) queue(n *node) *Queue {
 		Name: n.name, Owner: base(owner), OwnerLives: c.nodes["rs/"+base(owner)] != nil,
 		Peer: id.Peer, Orphan: !c.hasPeer(id.Peer), RecoveredFrom: id.Dead,
 		ClaimedBy: as[payload.ReplicationLock](c.nodes[owner+"/lock"]).Owner,
-		WALs:      make([]WAL, 0, len(c.children[n.rel])), Origin: n.origin,
+		WALs:      c.listedWALs(n.rel), Origin: n.origin,
 	}
 	if err != nil {
 		q.Origin.Err, q.Origin.Problem = err, err.Error()
 	}
-	for wal := range c.children[n.rel] {
-		q.WALs = append(q.WALs, walOf(c.nodes[wal]))
-	}
+	q.Unlisted = len(c.children[n.rel]) - len(q.WALs)
 	slices.SortFunc(q.WALs, func(a, b WAL) int {
 		return cmp.Or(a.Created.Compare(b.Created), cmp.Compare(a.Name, b.Name))
 	})

@@ -35,8 +35,12 @@ func (l *Lookout) failed() string {
 	return strings.Join(all, "; ")
 }
 
-// examineNow examines every cluster for a caller that must not fail or hang with the doctor.
+// examineNow examines every cluster for a caller that must not fail or hang with the doctor. It leaves a large
+// tree to the next regular examination.
 func (l *Lookout) examineNow() {
+	if l.slowed() != "" {
+		return
+	}
 	supervisor.Call(l.parts.Load().Part("doctor"), examineTimeout, func() any {
 		l.examine(context.Background())
 		return nil

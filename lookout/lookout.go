@@ -46,6 +46,7 @@ type Lookout struct {
 	began time.Time
 
 	parts   atomic.Pointer[supervisor.Supervisor]
+	effort  atomic.Int32 // see effortOf
 	changes changes
 	checkup *checkup
 	live    atomic.Bool   // the model shows the quorum as it is
@@ -76,7 +77,7 @@ type State struct {
 	// Since is when the phase began.
 	Since time.Time `json:"since"`
 	// Problem says why the quorum is away, empty if it is not. Of a moment of the past that is shown it says why
-	// little is known of it. Otherwise it says why the view is Stale.
+	// little is known of it. Otherwise it says why the view is Stale, or that it is updated less often.
 	Problem string `json:"problem,omitempty"`
 	// Stale means that some of the view is missing or old for a reason within hquorum, such as a failed part.
 	Stale bool `json:"stale,omitempty" doc:"some of the view is missing or old, and problem says why"`
@@ -165,7 +166,8 @@ func (l *Lookout) examineOften(ctx context.Context) {
 			return
 		}
 		l.examine(ctx)
-		if pause.For(ctx, pace) != nil {
+		l.effort.Store(int32(effortOf(l.model.Clusters())))
+		if pause.For(ctx, l.rest()) != nil {
 			return
 		}
 	}
@@ -243,7 +245,7 @@ func (l *Lookout) State() State {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	state, failed := l.state, l.failed()
-	state.Problem, state.Stale = cmp.Or(state.Problem, failed), failed != ""
+	state.Problem, state.Stale = cmp.Or(state.Problem, failed, l.slowed()), failed != ""
 	return state
 }
 

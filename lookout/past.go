@@ -18,9 +18,10 @@ type Past interface {
 // player is the sink for a replay of the history. It runs the doctor as the replay advances.
 type player struct {
 	sink
-	ctx    context.Context
-	facts  facts
-	outage hbasemodel.Outage // the last one
+	ctx     context.Context
+	facts   facts
+	outage  hbasemodel.Outage // the last one
+	skipped int               // states since the last examination
 }
 
 // Outage implements hbasemodel.OutageSink.
@@ -33,6 +34,12 @@ func (p *player) Outage(o hbasemodel.Outage) {
 func (p *player) Ready(zxid int64, at time.Time) {
 	p.Model.Ready(zxid, at)
 	p.l.live.Store(true)
+	p.skipped++
+	if effort := int(p.l.effort.Load()); p.skipped < effort && !p.l.o.Past.There() {
+		return
+	}
+	p.skipped = 0
+	p.l.effort.Store(int32(effortOf(p.Clusters())))
 	p.facts.ask(p.ctx, p.l)
 	p.l.checkup.set(p.facts)
 	p.l.examine(p.ctx)

@@ -143,7 +143,7 @@ func stalled(x *examination) {
 	still := func(q *hbasemodel.Queue) (string, bool) {
 		// The last WAL may be idle, since nothing is written. An earlier one has an
 		// end, and goes when that is shipped.
-		stale := len(q.WALs) > 1 && !x.recent(q.WALs[0].Origin.Mtime, x.t.StalePosition) ||
+		stale := len(q.WALs) > 0 && q.Size() > 1 && !x.recent(q.WALs[0].Origin.Mtime, x.t.StalePosition) ||
 			q.Backlog != nil && q.Size() > 1 && millis(q.Backlog.LagMs) >= x.t.StalePosition
 		return "peer " + q.Peer, exists[q.Peer] && !disabled[q.Peer] && q.OwnerLives && stale
 	}

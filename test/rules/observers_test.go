@@ -1,6 +1,7 @@
 package rules
 
 import (
+	"context"
 	"go/ast"
 	"go/parser"
 	"go/token"
@@ -9,6 +10,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 )
 
 // observers are the packages whose bugs must not stop a server.
@@ -20,7 +22,7 @@ var reviewed = map[string]int{
 	"catalog/catalog.go": 1, "locate/locator.go": 1, "hbaserpc/client.go": 2,
 	// These only set a deadline, or close or forget something.
 	"hbaserpc/authenticate.go": 1, "internal/shim/crash/line.go": 1, "internal/shim/crash/pulse.go": 1,
-	"internal/server/web/past.go": 2, "lookout/lookout.go": 1,
+	"internal/server/web/past.go": 3, "lookout/lookout.go": 1, "dashboard/crowd.go": 1,
 	// Only programs that play an HBase server run this.
 	"hbaserpc/server.go": 3,
 }

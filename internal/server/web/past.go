@@ -6,6 +6,7 @@ import (
 	"errors"
 	"net/http"
 	"net/url"
+	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -29,6 +30,8 @@ const (
 	idleTimeout  = time.Minute
 	// readTimeout bounds the time to load a moment.
 	readTimeout = time.Minute
+	// maxSnapshotBytes limits the size of the trees whose past is loaded.
+	maxSnapshotBytes = 256 << 20
 )
 
 // pastViews serves the past. A request with at=TIME sees the quorum as it was at that time.
@@ -36,8 +39,12 @@ type pastViews struct {
 	o       past.Options // At is set for each view
 	present *lookout.Lookout
 	life    context.Context
+	// inServer means that this process also serves the quorum.
+	inServer bool
 	// serve returns the handler for one moment.
 	serve func(l *lookout.Lookout) http.Handler
+
+	turn chan struct{} // capacity 1; held by the request that reads the files
 
 	mu      sync.Mutex
 	held    []*pastView // the most recently used view is last
@@ -89,7 +96,16 @@ func (m *pastViews) beside(next http.Handler) http.Handler {
 			http.Redirect(w, r, (&url.URL{Path: r.URL.Path, RawQuery: query.Encode()}).String(), http.StatusFound)
 			return
 		}
+		end, err := m.awaitTurn(r.Context())
+		if err != nil {
+			refuse(next, w, r, http.StatusServiceUnavailable, err.Error())
+			return
+		}
+		defer end()
 		shown, err := m.show(r.Context(), at)
+		if !needsHistory(r.URL.Path) { // the answer reads no more files, and may be a stream
+			end()
+		}
 		if err != nil {
 			refuse(next, w, r, http.StatusNotFound, err.Error())
 			return
@@ -178,9 +194,27 @@ func historyOptions(dir string) dashboard.Options {
 // newPastViews returns the views of the history that o names. It ignores o.At. present is the lookout for the
 // quorum's current or last known state.
 func newPastViews(ctx context.Context, present *lookout.Lookout, o past.Options, log zerolog.Logger) *pastViews {
-	return &pastViews{o: o, present: present, life: ctx, serve: func(l *lookout.Lookout) http.Handler {
-		return show(ctx, l, nil, o.Dir, log)
-	}}
+	return &pastViews{
+		o: o, present: present, life: ctx, turn: make(chan struct{}, 1),
+		serve: func(l *lookout.Lookout) http.Handler { return show(ctx, l, nil, o.Dir, log) },
+	}
+}
+
+var errBusy = errors.New("too many requests for the past at once: try again")
+
+// awaitTurn waits until no other request reads the files, because each reader builds its own tree. The turn lasts until
+// end is called, or for readTimeout, so that a request that hangs does not keep it.
+func (m *pastViews) awaitTurn(ctx context.Context) (end func(), err error) {
+	select {
+	case m.turn <- struct{}{}:
+	case <-time.After(readTimeout):
+		return nil, errBusy
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	}
+	turn, end := context.WithTimeout(context.Background(), readTimeout)
+	context.AfterFunc(turn, func() { <-m.turn })
+	return end, nil
 }
 
 // show returns the view of a moment. For a very recent moment, it first waits for the history to be written.
@@ -197,6 +231,10 @@ func (m *pastViews) show(ctx context.Context, at past.Point) (*pastView, error) 
 
 // read returns the view of a moment as soon as it is loaded.
 func (m *pastViews) read(ctx context.Context, at past.Point) (*pastView, error) {
+	if m.inServer && largestFile(filepath.Join(m.o.Dir, "version-2", "snapshot.*")) > maxSnapshotBytes {
+		return nil, errors.New("the tree is too large to be in a server's memory twice: " +
+			"read its past with --zk-data " + m.o.Dir)
+	}
 	shown, err := m.hold(at)
 	if err != nil {
 		return nil, err
@@ -214,7 +252,7 @@ func (m *pastViews) read(ctx context.Context, at past.Point) (*pastView, error) 
 		}
 		if err := changes.Next(ctx); err != nil {
 			if shown.Err() != nil {
-				err = errors.New("too many requests for the past at once: try again")
+				err = errBusy
 			}
 			return nil, err
 		}

@@ -7,6 +7,7 @@ import (
 	"net/url"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -178,4 +179,20 @@ func TestLinksToThePast(t *testing.T) {
 	if got := v.get("/?zone=Asia/Tokyo&at=" + then.In(tokyo).Format("15:04")).Header().Get("Location"); got != want {
 		t.Errorf("a time in Tokyo: %s, want %s", got, want)
 	}
+}
+
+func TestTenIncidentsAtOnce(t *testing.T) {
+	dir, store := t.TempDir(), mem.New()
+	last := masterLeft(t, dir, store) + 2
+	v := visit(t, store, dir)
+	var asking sync.WaitGroup
+	for i := range znode.Zxid(10) {
+		asking.Go(func() {
+			target := "/v1/clusters/hbase/incident?at=" + past.Point{Zxid: last - i%5}.String()
+			if w := v.get(target); w.Code != http.StatusOK {
+				t.Errorf("GET %s = %d, %s; want 200", target, w.Code, w.Body)
+			}
+		})
+	}
+	asking.Wait()
 }

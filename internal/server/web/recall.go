@@ -11,9 +11,6 @@ import (
 	"github.com/hquorum/hquorum/internal/history/past"
 )
 
-// maxRecallBytes limits the size of a snapshot that recall reads, because the tree is in memory twice meanwhile.
-const maxRecallBytes = 256 << 20
-
 // recall gives the present lookout what the history knows about the time before this server started at began. It
 // returns when it is done, or when ctx ends.
 func (m *pastViews) recall(ctx context.Context, began time.Time) {
@@ -23,9 +20,6 @@ func (m *pastViews) recall(ctx context.Context, began time.Time) {
 		runs, err := history.Runs(m.o.Dir, began)
 		if _, seen := m.present.Model().Observed(); err != nil || !seen || len(runs) == 0 {
 			continue
-		}
-		if largestFile(filepath.Join(m.o.Dir, "version-2", "snapshot.*")) > maxRecallBytes {
-			return
 		}
 		if before, err := m.read(ctx, past.Point{Time: runs[0].Since}); err == nil {
 			m.present.Recall(before.lookout)

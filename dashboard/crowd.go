@@ -1,0 +1,59 @@
+package dashboard
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/hquorum/hquorum/internal/base/pause"
+	"github.com/hquorum/hquorum/internal/base/supervisor"
+)
+
+const (
+	// crowdSize is how many live pages are updated at once. If more are open, they take turns.
+	crowdSize = 16
+	// crowdRest is how many times as long as a turn the pause after it is.
+	crowdRest = 4
+	// maxTurn bounds a turn with its pause, so that a page that waits for something does not stop the others.
+	maxTurn = 500 * time.Millisecond
+)
+
+var crowdNotice = fmt.Sprintf("more than %d live pages are open, so they take turns to be updated", crowdSize)
+
+func (b *board) crowded() bool { return len(b.streams) > crowdSize }
+
+// awaitTurn waits until the stream may draw its page, and returns the function that ends its turn.
+func (s *stream) awaitTurn(ctx context.Context) (end func(), err error) {
+	b := s.board
+	if !b.crowded() {
+		return func() {}, nil
+	}
+	defer s.keepAlive(ctx)()
+	select {
+	case b.turn <- struct{}{}:
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	}
+	began, next := time.Now(), time.AfterFunc(maxTurn, func() { <-b.turn })
+	return func() {
+		took, early := time.Since(began), next.Stop()
+		if early {
+			next.Reset(min(crowdRest*took, maxTurn-took))
+		}
+	}, nil
+}
+
+// keepAlive sends empty updates until stop is called. Without them, the browser would give the stream up.
+func (s *stream) keepAlive(ctx context.Context) (stop func()) {
+	ctx, cancel := context.WithCancel(ctx)
+	var sending supervisor.Group
+	sending.Go(ctx, func() {
+		for pause.For(ctx, calm) == nil {
+			_ = s.update(update{Now: s.board.now().UnixMilli()}) // the next real update fails too
+		}
+	})
+	return func() {
+		cancel()
+		sending.Wait()
+	}
+}

@@ -1,0 +1,68 @@
+package hbasemodel
+
+import (
+	"cmp"
+	"time"
+
+	"github.com/hquorum/hquorum/hbasemodel/payload"
+)
+
+// maxFullZnodes is the number of a cluster's znodes from which further backlog of replication is held in brief. The
+// views count that backlog, but do not list it.
+const maxFullZnodes = 20_000
+
+// briefNode is all there is to know about an empty znode that has not changed since it was created.
+type briefNode struct {
+	czxid, ctime int64
+	access       Access
+}
+
+// isBacklog reports whether n is a file that waits for replication, and fits into a briefNode.
+func (n *node) isBacklog() bool {
+	o := &n.origin
+	return (n.kind == payload.KindQueueWAL || n.kind == payload.KindHFileRef) &&
+		o.Length == 0 && o.Version == 0 && o.Session == 0 && !o.Hidden
+}
+
+// hold stores the znode at rel. If n is nil, it forgets the znode.
+func (c *cluster) hold(rel string, n *node) {
+	delete(c.nodes, rel)
+	delete(c.backlog, rel)
+	switch {
+	case n == nil:
+	case len(c.nodes) >= maxFullZnodes && n.isBacklog():
+		c.backlog[rel] = briefNode{n.origin.Czxid, n.origin.Ctime.UnixMilli(), n.access}
+	default:
+		c.nodes[rel] = n
+	}
+}
+
+// held returns the znode at rel, or nil.
+func (c *cluster) held(rel string) *node {
+	b, brief := c.backlog[rel]
+	if !brief {
+		return c.nodes[rel]
+	}
+	at := time.UnixMilli(b.ctime)
+	stat := Stat{Czxid: b.czxid, Mzxid: b.czxid, Ctime: at, Mtime: at}
+	n := newNode(rel, Znode{Path: c.path(rel), Data: []byte{}, Stat: stat})
+	n.access = b.access
+	return n
+}
+
+// listedWALs returns the WALs of a queue that are held in full, and the oldest of the others, in any order.
+func (c *cluster) listedWALs(queue string) []WAL {
+	listed, oldest, czxid := []WAL{}, "", int64(0)
+	for rel := range c.children[queue] {
+		switch b, brief := c.backlog[rel]; {
+		case !brief:
+			listed = append(listed, walOf(c.nodes[rel]))
+		case oldest == "" || cmp.Or(cmp.Compare(b.czxid, czxid), cmp.Compare(rel, oldest)) < 0:
+			oldest, czxid = rel, b.czxid
+		}
+	}
+	if oldest != "" {
+		listed = append(listed, walOf(c.held(oldest)))
+	}
+	return listed
+}
