@@ -120,10 +120,7 @@ func New(ctx context.Context, c Config, st store.Store) (*Server, error) {
 // onApplied is the replica's hook.
 func (s *Server) onApplied(zxid znode.Zxid, t *record.Txn, numbers []int32) {
 	s.observers.hooks.Try(func() { s.authors.applied(zxid, t) })
-	recorded := s.observers.history.Try(func() { s.history.Applied(zxid, t, numbers) })
-	if !recorded {
-		s.history.Replaced(time.Now()) // the history has a gap, and goes on with a snapshot
-	}
+	s.history.Applied(zxid, t, numbers)
 }
 
 // onReplaced is the replica's hook.

@@ -60,6 +60,7 @@ type Keeper struct {
 	left    []byte       // lines for departuresFile, including departures that no transaction showed
 	dropped bool         // transactions were dropped since the last snapshot began
 	known   time.Time    // after Replaced, the time up to which the Keeper saw all changes
+	bug     error        // a panic in Applied
 	txn     datatree.Txn // reused for each transaction
 }
 
@@ -73,17 +74,20 @@ func (k *Keeper) Begin(r *replica.Replica) {
 	k.first = newScan(r)
 }
 
-// Applied queues a transaction for writing. It is a hook for replica.Hooks.
+// Applied queues a transaction for writing. It is a hook for replica.Hooks, so it leaves a panic to Run.
 func (k *Keeper) Applied(zxid znode.Zxid, t *record.Txn, numbers []int32) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	if k.dropped {
 		return
 	}
-	translate(&k.txn, zxid, t, numbers)
 	before := len(k.waiting)
-	switch k.waiting.add(&k.txn); {
-	case len(k.waiting) > maxWaitingBytes:
+	k.bug = supervisor.Catch(func() {
+		translate(&k.txn, zxid, t, numbers)
+		k.waiting.add(&k.txn)
+	})
+	switch {
+	case k.bug != nil, len(k.waiting) > maxWaitingBytes:
 		k.dropped, k.waiting = true, nil // k.left stays: no snapshot restores departures
 	case before/flushBytes < len(k.waiting)/flushBytes:
 		select {
@@ -113,6 +117,14 @@ func (k *Keeper) takeMissing() (known time.Time, some bool) {
 	known, some = k.known, k.dropped
 	k.known, k.dropped = time.Time{}, false
 	return known, some
+}
+
+// takeBug returns the last panic of Applied, once.
+func (k *Keeper) takeBug() (bug error) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	bug, k.bug = k.bug, nil
+	return bug
 }
 
 // translate converts t to ZooKeeper's form, and stores the result in txn.
@@ -217,6 +229,7 @@ func (w *writer) round(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	supervisor.Rethrow(w.k.takeBug()) // the pause before the restart keeps the snapshots apart
 	if whole && now.Sub(w.aliveAt) > aliveInterval {
 		if err := w.writeAlive(now); err != nil {
 			return err

@@ -99,11 +99,12 @@ func TestClientsNoticeNothing(t *testing.T) {
 		Binary: buildPlanted(t), Env: []string{"PLANTS=" + q.dir}, Args: []string{"--guard"},
 	})
 	server := newServer(t)
-	create(t, peer.Client(t, q.members[0].Addr(), 30*time.Second), cluster("/hbase", server))
+	guarded := "/hbase/backup-masters/" + server.String()
+	create(t, peer.Client(t, q.members[0].Addr(), 30*time.Second), append(cluster("/hbase", server), guarded))
 	var writers []func() []time.Duration
 	for _, m := range q.members {
 		m.Panics = true
-		writers = append(writers, keepWriting(t, m, "/hbase/table/t", "/hbase/rs/"+server.String()))
+		writers = append(writers, keepWriting(t, m, "/hbase/table/t", guarded))
 	}
 	for _, fault := range []string{"panic", "hang"} {
 		var others []string // they have nothing to do while the model has failed
