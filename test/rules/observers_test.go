@@ -1,7 +1,6 @@
 package rules
 
 import (
-	"context"
 	"go/ast"
 	"go/parser"
 	"go/token"
@@ -10,7 +9,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 )
 
 // observers are the packages whose bugs must not stop a server.
