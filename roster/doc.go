@@ -10,5 +10,7 @@
 // ends with the loop, as do all its goroutines. For more than names, such as tables or the causes of failures, use
 // package lookout.
 //
+// A loop sets three watches, however large the cluster is.
+//
 // The source of truth is HBase's MasterAddressTracker and RegionServerTracker.
 package roster

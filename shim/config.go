@@ -124,7 +124,7 @@ type Config struct {
 	// it matches ErrMalformed, with NOAUTH otherwise. The tree stands still
 	// meanwhile: Guard must be short, and not call the Server. It makes up for
 	// mistakes, not for malice: what another client does in the same moment it does
-	// not see.
+	// not see. If it panics, the write is allowed.
 	Guard func(Guarded) error
 	// Sought, if set, chooses the znodes of which Traffic.Misses tells when a client reads them and
 	// they are not there. It is asked at every such read, so it must be short; it must
