@@ -38,6 +38,7 @@ type ClusterStatus struct {
 	Dead      []*hbasemodel.Leaver       `json:"dead" doc:"the last five that left, the latest first"`
 
 	Procedures *hbasemodel.MasterProcedures `json:"procedures,omitempty" doc:"missing unless the master listed them"`
+	Silenced   []doctor.Anomaly             `json:"silenced,omitempty" doc:"findings that do not count"`
 }
 
 // status registers /v1/status.
@@ -75,7 +76,7 @@ func (s *service) clusterStatus(parent string, sessions []*hbasemodel.Session) (
 	dead := full(now.Departures.Rows)
 	losses := lookout.Losses(now, dead, sessions)
 	c := &ClusterStatus{
-		Verdict:   lookout.Judge(now, wrong.Rows, s.l.Now()),
+		Verdict:   wrong.Verdict,
 		Losses:    losses[:min(len(losses), maxStatusDepartures)],
 		Left:      len(dead),
 		Cluster:   now.Cluster,
@@ -83,6 +84,7 @@ func (s *service) clusterStatus(parent string, sessions []*hbasemodel.Session) (
 		Backups:   full(now.Masters.Backups),
 		Meta:      full(now.Meta.Rows),
 		Anomalies: wrong.Rows,
+		Silenced:  wrong.Silenced,
 		Examined:  wrong.Examined,
 		Dead:      dead[:min(len(dead), maxStatusDepartures)],
 	}

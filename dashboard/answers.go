@@ -65,6 +65,14 @@ func (v *pageView) sessions() (*sessions, error) {
 	}))
 }
 
+// knownSessions returns the sessions, or nil if the quorum does not list them.
+func (v *pageView) knownSessions() []*hbasemodel.Session {
+	if all, err := v.sessions(); err == nil {
+		return all.Rows
+	}
+	return nil
+}
+
 // Session gives what is known of a session, nil for nothing.
 func (v *pageView) Session(id hbasemodel.SessionID) *hbasemodel.Session {
 	s, err := v.sessions()

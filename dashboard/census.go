@@ -8,7 +8,12 @@ import (
 )
 
 // Census returns the latest count of the regions, or nil if there is no current one.
-func (v *pageView) Census() *hbasemodel.Census { return v.Snapshot.Probes.CurrentCensus(v.now) }
+func (v *pageView) Census() *hbasemodel.Census {
+	if v.Verdict().Regions == nil {
+		return nil
+	}
+	return v.Snapshot.Probes.CurrentCensus(v.now)
+}
 
 // RegionStates counts the regions by state. It returns nil if they were not checked.
 func (v *pageView) RegionStates() []report.RegionState {

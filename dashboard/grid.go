@@ -10,6 +10,7 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/base/english"
+	"github.com/hquorum/hquorum/internal/hbase/condition"
 	"github.com/hquorum/hquorum/internal/hbase/kinship"
 )
 
@@ -49,13 +50,14 @@ type keptGrid struct {
 	several   bool
 	untold    string
 	census    *hbasemodel.Census
-	troubles  map[string]string
+	troubles  map[string]condition.Trouble
+	meta      *hbasemodel.MetaLocation
 	html      template.HTML
 }
 
 func (k keptGrid) same(o keptGrid) bool {
 	return slices.Equal(k.rows, o.rows) && slices.Equal(k.missing, o.missing) &&
-		k.census == o.census && maps.Equal(k.troubles, o.troubles) &&
+		k.census == o.census && k.meta == o.meta && maps.Equal(k.troubles, o.troubles) &&
 		k.addresses == o.addresses && k.several == o.several && k.untold == o.untold
 }
 
@@ -69,8 +71,8 @@ const (
 // Grid returns the card that shows all region servers at a glance, including the missing ones.
 func (v *pageView) Grid() (template.HTML, error) {
 	now := keptGrid{
-		rows: v.Snapshot.RegionServers.Rows, missing: v.Verdict().Missing, several: v.Several(), untold: v.untold(),
-		census: v.Census(), troubles: v.Troubles(),
+		rows: v.Snapshot.RegionServers.Rows, missing: condition.Missing(v.Snapshot, v.now), several: v.Several(),
+		untold: v.untold(), census: v.Census(), troubles: v.Troubles(), meta: condition.Meta(v.Snapshot),
 	}
 	var servers []kinship.Server
 	for _, r := range now.rows {
@@ -149,28 +151,8 @@ func racks(tiles []tile, servers []kinship.Server) (all []rack) {
 }
 
 // Troubles says in a few words why live servers do not serve, by their full names.
-func (v *pageView) Troubles() map[string]string {
-	all := map[string]string{}
-	if p := v.Snapshot.Probes; p != nil {
-		for _, h := range p.Hung {
-			all[h.Server.String()] = "writes hang"
-		}
-		for _, f := range p.Failures {
-			if f.Kind != hbasemodel.FailureSkipped {
-				all[f.Server.String()] = "does not answer"
-			}
-		}
-	}
-	for _, r := range v.Snapshot.RegionServers.Rows {
-		switch s := v.Session(r.Session); {
-		case s == nil:
-		case !s.MachineLost.IsZero():
-			all[r.Name] = "machine unreachable"
-		case s.Paused:
-			all[r.Name] = "paused"
-		}
-	}
-	return all
+func (v *pageView) Troubles() map[string]condition.Trouble {
+	return condition.Troubles(v.Snapshot, v.knownSessions())
 }
 
 // tiles returns the tiles of the live servers, followed by those of the missing ones.
@@ -182,14 +164,15 @@ func (k keptGrid) tiles() []tile {
 	label := labels(rows)
 	all := make([]tile, 0, len(rows))
 	for i, r := range rows {
-		t := tile{N: i, Name: r.Name, Label: label[i], Meta: r.CarriesMeta, Draining: r.Draining}
+		t := tile{N: i, Name: r.Name, Label: label[i], Draining: r.Draining}
 		if i >= len(k.rows) {
 			l := k.missing[i-len(k.rows)]
 			if t.Left, t.Fate = l.Words(), l.Words(); l.Failed() {
 				t.Fate = "dead"
 			}
 		} else {
-			t.Trouble = k.troubles[r.Name]
+			t.Trouble = string(k.troubles[r.Name])
+			t.Meta = k.meta != nil && k.meta.Server == r.Server
 			if n := r.Counted(k.census).Regions; n != nil {
 				t.Regions, t.Idle = english.Count(*n, "region", "regions"), *n == 0
 			}

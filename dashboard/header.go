@@ -2,10 +2,10 @@ package dashboard
 
 import (
 	"cmp"
-	"strings"
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/doctor"
+	"github.com/hquorum/hquorum/internal/hbase/report"
 	"github.com/hquorum/hquorum/lookout"
 )
 
@@ -28,7 +28,7 @@ func (v *pageView) Tallies() map[string]doctor.Tally {
 	tallies := make(map[string]doctor.Tally, len(v.Clusters))
 	for _, c := range v.Clusters {
 		if a, err := v.board.l.Anomalies(c.Parent); err == nil { // else it went this moment
-			tallies[c.Parent] = doctor.Count(a.Rows)
+			tallies[c.Parent] = report.Tally(a.Rows)
 		}
 	}
 	return tallies
@@ -36,6 +36,9 @@ func (v *pageView) Tallies() map[string]doctor.Tally {
 
 // Gone says that the quorum is away, and what is shown was seen last.
 func (v *pageView) Gone() bool { return v.State.Phase == lookout.Gone }
+
+// Blind says that the findings may be out of date.
+func (v *pageView) Blind() bool { return v.Gone() || v.State.Stale }
 
 // Headline gives the cluster that the page is of, nil for none.
 func (v *pageView) Headline() *hbasemodel.Cluster {
@@ -45,42 +48,26 @@ func (v *pageView) Headline() *hbasemodel.Cluster {
 	return v.Snapshot.Cluster
 }
 
-// Verdict says whether the cluster is healthy.
-func (v *pageView) Verdict() *lookout.Verdict {
-	if v.verdict == nil {
-		var problems []doctor.Anomaly
-		if a, err := v.board.l.Anomalies(v.Cluster); err == nil { // else it went this moment
-			problems = a.Rows
-		}
-		v.verdict = new(lookout.Judge(v.Snapshot, problems, v.now))
+// assessment returns the cluster's findings and verdict. All cards of a page get the same.
+func (v *pageView) assessment() *lookout.Anomalies {
+	if v.assessed == nil {
+		found, _ := v.board.l.Anomalies(v.Cluster) // nil if the cluster went this moment
+		v.assessed = cmp.Or(found, &lookout.Anomalies{})
 	}
-	return v.verdict
+	return v.assessed
 }
+
+// Verdict says whether the cluster is healthy.
+func (v *pageView) Verdict() lookout.Verdict { return v.assessment().Verdict }
 
 // Level is the class of the verdict: good, warning, critical, or unknown.
 func (v *pageView) Level() string {
-	severity := string(v.Verdict().Severity)
-	if v.Gone() || severity == "" && v.Verdict().State != lookout.Healthy {
-		return "unknown"
-	}
-	return cmp.Or(severity, "good")
+	_, level := report.Word(v.Verdict(), v.Snapshot.Cluster)
+	return level
 }
 
 // LevelName is the verdict in a word or two.
 func (v *pageView) LevelName() string {
-	switch {
-	case v.Gone():
-		return "Last seen"
-	case v.Verdict().Severity == "" && !v.Snapshot.Cluster.HasHBase():
-		return "No HBase"
-	}
-	return capital(string(v.Verdict().State))
-}
-
-// ServerSummary sums up the servers. It returns "" if the verdict's headline already does.
-func (v *pageView) ServerSummary() string {
-	if strings.Contains(v.Verdict().Headline, v.Verdict().Text) {
-		return ""
-	}
-	return v.Verdict().Text
+	word, _ := report.Word(v.Verdict(), v.Snapshot.Cluster)
+	return word
 }

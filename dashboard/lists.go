@@ -129,15 +129,11 @@ type ruleRow struct {
 }
 
 // Rules gives what is looked for.
-func (v *pageView) Rules() ([]ruleRow, error) {
-	a, err := answered(v.board.l.Anomalies(v.Cluster))
-	if err != nil {
-		return nil, err
-	}
-	rows := []ruleRow{}
+func (v *pageView) Rules() []ruleRow {
+	a, rows := v.assessment(), []ruleRow{}
 	for _, rule := range doctor.Rules() {
 		row := ruleRow{Rule: rule}
-		for _, found := range a.Rows {
+		for _, found := range slices.Concat(a.Rows, a.Silenced) {
 			if found.Rule == rule.ID {
 				row.Found++
 			}
@@ -153,5 +149,5 @@ func (v *pageView) Rules() ([]ruleRow, error) {
 		}
 		rows = append(rows, row)
 	}
-	return append(rows, v.memberRules()...), nil
+	return append(rows, v.memberRules()...)
 }

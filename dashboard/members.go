@@ -31,7 +31,7 @@ func (v *pageView) MemberEntries() []lookout.Entry {
 func (v *pageView) memberRules() (rows []ruleRow) {
 	members, found := v.Members(), map[string]int{}
 	if members != nil {
-		for _, p := range members.Problems {
+		for _, p := range slices.Concat(members.Problems, members.Silenced) {
 			found[p.Rule]++
 		}
 	}

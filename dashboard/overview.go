@@ -9,6 +9,7 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/doctor"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
+	"github.com/hquorum/hquorum/internal/hbase/report"
 	"github.com/hquorum/hquorum/lookout"
 )
 
@@ -37,27 +38,27 @@ func (v *pageView) Master() tenure {
 type findings struct {
 	*lookout.Anomalies
 	*pageView
-	Tally          doctor.Tally
-	Shown          []doctor.Anomaly
-	Paging         paging
-	Rules, Skipped int // how many were examined, and how many not
-	Gaps           []doctor.Gap
+	Tally           doctor.Tally
+	Problems, Shown []report.Problem
+	Paging          paging
+	Rules, Skipped  int // how many were examined, and how many not
+	Gaps            []doctor.Gap
 }
 
 // Findings gives the worst of what is wrong on the overview, and a page of it elsewhere.
-func (v *pageView) Findings() (findings, error) {
-	a, err := answered(v.board.l.Anomalies(v.Cluster))
-	if err != nil {
-		return findings{}, err
+func (v *pageView) Findings() findings {
+	a := v.assessment()
+	f := findings{
+		Anomalies: a, pageView: v, Tally: report.Tally(a.Rows), Problems: report.Problems(a.Rows),
+		Skipped: doctor.Blind(a.NotExamined), Gaps: doctor.Gaps(a.NotExamined),
 	}
-	f := findings{Anomalies: a, pageView: v, Tally: doctor.Count(a.Rows), Skipped: doctor.Blind(a.NotExamined), Gaps: doctor.Gaps(a.NotExamined)}
 	f.Rules = len(doctor.Rules()) - f.Skipped
 	if v.Page.path == "" {
-		f.Shown = a.Rows[:min(len(a.Rows), fewRows)]
+		f.Shown = f.Problems[:min(len(f.Problems), fewRows)]
 	} else {
-		f.Shown, f.Paging = paged(v, "part", a.Rows, nil)
+		f.Shown, f.Paging = paged(v, "part", f.Problems, nil)
 	}
-	return f, nil
+	return f
 }
 
 // Departures gives the servers that left together: the latest on the overview, region servers on their page, and
@@ -70,11 +71,7 @@ func (v *pageView) Departures() part[*lookout.Loss] {
 			return l.Role != hbasemodel.RoleRegionServer || !contains(l.Name, sought)
 		})
 	}
-	var sessions []*hbasemodel.Session
-	if known, err := v.sessions(); err == nil { // without them, only names tell what servers share
-		sessions = known.Rows
-	}
-	losses := lookout.Losses(v.Snapshot, leavers, sessions)
+	losses := lookout.Losses(v.Snapshot, leavers, v.knownSessions())
 	if v.Page.path == "" {
 		return part[*lookout.Loss]{Keeping: all.Keeping, Rows: losses[:min(len(losses), fewRows)]}
 	}

@@ -72,6 +72,7 @@ var (
 // Where a page is of a cluster and there is none, this is shown instead.
 var (
 	waiting = []string{"loading"}
+	deleted = []string{"verdict", "anomalies"}
 	nothing = []string{"empty", "roles"}
 )
 

@@ -29,9 +29,9 @@ type pageView struct {
 	Cluster  string
 	Snapshot *hbasemodel.Snapshot
 
-	znodes  map[string]readZnode // read so far, by path
-	lookup  *lookup              // nil until it is needed
-	verdict *lookout.Verdict     // nil until it is needed
+	znodes   map[string]readZnode // read so far, by path
+	lookup   *lookup              // nil until it is needed
+	assessed *lookout.Anomalies   // nil until it is needed
 	// shownSessions are the rows of the sessions card, in order.
 	shownSessions []*hbasemodel.Session
 }
@@ -75,6 +75,8 @@ func (v *pageView) knows(parent string) bool {
 // cards returns the names of the cards in the page's main part.
 func (v *pageView) cards() []string {
 	switch {
+	case v.Snapshot != nil && v.Snapshot.Cluster.Deleted() && v.Page.path == "":
+		return deleted
 	case v.Snapshot != nil || v.Page.whole:
 		return v.Page.cards
 	case v.State.Phase != lookout.Watching && v.Observed.At.IsZero():

@@ -49,7 +49,7 @@ func TestStates(t *testing.T) {
 
 		r.q.Leave("/hbase/master", hbasemodel.Departure{Cause: hbasemodel.CauseExpired})
 		r.pass(time.Second)
-		r.shows("/servers", "no active master", "verdict-critical")
+		r.shows("/servers", "No master is active", "verdict-critical")
 
 		// What is on a page is found by being put into a filter, as are the names of HBase's logs.
 		for _, server := range []string{"m1.dc1.example:16000", "m1.dc1.example,16000,"} {

@@ -22,13 +22,14 @@ var words = template.FuncMap{
 	"asset":   asset,
 	"time":    timeTag,
 	"prose":   prose,
+	"message": report.Message,
 	"sign":    sign,
 	"cause":   causeOf,
 	"fault":   describeFault,
 	"number":  english.Number,
 	"times":   english.Times,
 	"minus":   func(a, b int64) int64 { return a - b },
-	"capital": capital,
+	"capital": english.Capital,
 	"short":   short,
 	"toDial":  toDial,
 	"count":   count,
@@ -64,14 +65,6 @@ func timeTag(how string, t time.Time) template.HTML {
 // sign returns the shape that goes with a class such as "critical", so that colour never carries a meaning alone.
 func sign(class any) template.HTML {
 	return template.HTML(`<span class="sign ` + template.HTMLEscapeString(text(class)) + `" aria-hidden="true"></span>`)
-}
-
-// capital begins a sentence with a capital letter, unless its first word is a name such as hbase:meta.
-func capital(text string) string {
-	if text == "" || strings.HasPrefix(text, "hbase") || strings.HasPrefix(text, "hquorum") {
-		return text
-	}
-	return strings.ToUpper(text[:1]) + text[1:]
 }
 
 // short gives host:port for the full name of a server, and any other text as it is.

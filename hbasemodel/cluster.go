@@ -47,6 +47,7 @@ type cluster struct {
 	byKind map[payload.Kind]interface{ invalidate(rel string) }
 
 	history *history
+	ending  ending // set by Model.shown
 }
 
 func newCluster(parent string, chosen bool) *cluster {

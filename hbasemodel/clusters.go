@@ -38,6 +38,12 @@ type Cluster struct {
 	Java bool `json:"java,omitempty" doc:"HBase's own servers use this parent, or have used it"`
 	// UpSince is when the master made running, zero if the cluster is down.
 	UpSince time.Time `json:"upSince,omitzero"`
+	// Ended is how HBase stopped running, if the model saw it: a ClusterDown, or a ClusterLost if its znodes were
+	// deleted. Unplanned means that HBase had not shut down by itself. Both need Options.Endings.
+	Ended     *Event `json:"ended,omitempty" doc:"the shutdown or the deletion, if hquorum saw it"`
+	Unplanned bool   `json:"unplanned,omitempty" doc:"it was ended by a deletion while it was running"`
+	// MasterVersion is the version of HBase that a master reported last.
+	MasterVersion string `json:"masterVersion,omitempty" doc:"the version that a master reported last"`
 	// Flavour is what the region servers say they run, all together. Where none
 	// is up, FlavourGuessed is true and it is taken from the znodes that only
 	// one flavour has.
@@ -82,6 +88,9 @@ type Counts struct {
 // programs have masters and region servers too, and then there is nothing that is up or down.
 func (c *Cluster) HasHBase() bool { return c.Up || c.IDOrigin != nil }
 
+// Deleted reports whether the cluster is shown only to say that its znodes were deleted.
+func (c *Cluster) Deleted() bool { return ending{event: c.Ended}.deleted() }
+
 func (c *cluster) view(o Observed) *Cluster {
 	id, running := c.nodes["hbaseid"], c.nodes["running"]
 	v := &Cluster{
@@ -89,6 +98,10 @@ func (c *cluster) view(o Observed) *Cluster {
 		Parent:   c.parent, ID: as[payload.ClusterID](id).ID, Up: running != nil,
 		Versions: maps.Clone(c.versions), Counts: c.countInventory(c.kinds()),
 		IDOrigin: originOf(id), RunningOrigin: originOf(running),
+		Ended: c.ending.event, Unplanned: c.ending.unplanned,
+	}
+	if p := c.history.probes; p != nil && p.Master != nil {
+		v.MasterVersion = p.Master.Version
 	}
 	if running != nil {
 		v.UpSince = running.origin.Ctime

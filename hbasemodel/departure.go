@@ -108,7 +108,7 @@ type Departure struct {
 	Shim string `json:"shim,omitempty"`
 	// Member is that server's name, if it is known.
 	Member string `json:"member,omitempty" doc:"the name of the server that kept the session"`
-	// Exit is for CauseClosed and CauseWithdrawn.
+	// Exit is for CauseClosed and CauseWithdrawn, and for a server that died during its abort.
 	Exit Exit `json:"exit,omitempty" enum:"aborted,stopped" doc:"how it exited; missing if the master has not told"`
 	// AbortReason is for ExitAborted. It is one line of text from HBase.
 	AbortReason string `json:"abortReason,omitempty" doc:"HBase's reason for the abort, and its cause"`

@@ -11,6 +11,9 @@ import (
 // explain says in a sentence why a server left. by is the server that deleted the
 // znode, if it was one of the cluster.
 func (l *Leaver) explain(by payload.ServerName) string {
+	if l.Exit == ExitAborted { // it may have died before it could give up its znode
+		return "aborted: " + cmp.Or(l.AbortReason, "see its log for the reason")
+	}
 	switch l.Cause {
 	case CauseClosed:
 		return l.exit("it closed its session")
@@ -100,10 +103,7 @@ func (l *Leaver) lockout() string {
 
 // exit explains the departure of a server that gave up its znode. how is what the quorum saw.
 func (l *Leaver) exit(how string) string {
-	switch l.Exit {
-	case ExitAborted:
-		return "aborted: " + cmp.Or(l.AbortReason, "see its log for the reason")
-	case ExitStopped:
+	if l.Exit == ExitStopped {
 		return "stopped: " + how + ", and reported no error to the master"
 	}
 	return "exited: " + how + "; see its log for the reason"

@@ -21,7 +21,7 @@ func hbaseFirst(a, b *Cluster) int { return a.rank() - b.rank() }
 
 func (c *Cluster) rank() int {
 	switch {
-	case c.HasHBase() || c.Java:
+	case c.HasHBase() || c.Java || c.Unplanned:
 		return 0
 	case c.Parent == root.Parent(""):
 		return 1

@@ -25,6 +25,7 @@ func (n *node) keepSince(before *node) {
 func (m *Model) Recall(earlier *Model) {
 	events := earlier.Events(0, len(m.log.ring)).Events
 	known := earlier.lastingNodes()
+	m.recallEnds(earlier)
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	for parent, c := range m.clusters {

@@ -21,6 +21,8 @@ type Leaver struct {
 	Departure
 	// Explanation is a sentence for users, with the relevant figures.
 	Explanation string `json:"explanation"`
+	// Drained means that the model saw the region server leave while it was marked as draining.
+	Drained bool `json:"drained,omitempty" doc:"it was marked as draining when it left"`
 
 	// origin is the znode's last state. It is zero if the model knows the znode only from Departed.
 	origin Origin
@@ -91,7 +93,8 @@ func (c *cluster) left(n *node, at time.Time) *Leaver {
 	}
 	delete(h.expected, n.rel)
 	d.Czxid = cmp.Or(d.Czxid, n.origin.Czxid)
-	row := c.leaver(n.rel, d, Leaver{Server: masterServer(n), origin: n.origin})
+	drained := n.kind == payload.KindRegionServer && c.nodes["draining/"+n.name] != nil
+	row := c.leaver(n.rel, d, Leaver{Server: masterServer(n), Drained: drained, origin: n.origin})
 	h.put(row)
 	return row
 }
@@ -108,9 +111,9 @@ func (c *cluster) causeOf(n *node) Cause {
 	return CauseUnknown
 }
 
-// leaver builds the row of a departure. It takes Server, origin and elected from known.
+// leaver builds the row of a departure. It takes Server, Drained, origin and elected from known.
 func (c *cluster) leaver(rel string, d Departure, known Leaver) *Leaver {
-	l := &Leaver{Role: roleAt(rel), Server: known.Server, Departure: d, origin: known.origin}
+	l := &Leaver{Role: roleAt(rel), Server: known.Server, Departure: d, Drained: known.Drained, origin: known.origin}
 	// A backup master deletes its own znode only when it becomes active (ActiveMasterManager).
 	l.elected = known.elected || l.Role == RoleBackupMaster && d.Cause == CauseWithdrawn
 	if l.Server == (payload.ServerName{}) {

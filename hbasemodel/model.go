@@ -30,6 +30,8 @@ type Options struct {
 	MemberName func(id string) string
 	// States: what differs between two trees is told as that, and not as what must have happened in between.
 	States bool
+	// Endings makes the model fill in Cluster.Ended, and show a deleted cluster for a day.
+	Endings bool
 	// Now is the clock that dates what the quorum does not, time.Now if nil.
 	Now func() time.Time
 }
@@ -47,6 +49,7 @@ type Model struct {
 	observed Observed
 	ready    bool // a whole tree was told
 	clusters map[string]*cluster
+	endings  map[string]ending // by parent; nil without Options.Endings
 	// coming is the tree that is being told, from New or Reset to Ready, else nil.
 	coming map[string]*cluster
 	told   []Departure // since Reset
@@ -59,6 +62,9 @@ func New(o Options) *Model {
 	m := &Model{now: o.Now, author: o.Author, states: o.States, clusters: map[string]*cluster{}, coming: map[string]*cluster{}}
 	if m.member = o.MemberName; m.member == nil {
 		m.member = func(string) string { return "" }
+	}
+	if o.Endings {
+		m.endings = map[string]ending{}
 	}
 	if m.now == nil {
 		m.now = time.Now
@@ -179,7 +185,7 @@ func (m *Model) set(parent, rel string, n *node, zxid int64) {
 		c = newCluster(parent, len(m.parents) > 0)
 		clusters[parent] = c
 	}
-	was := c.found
+	was, from := c.found, c.stage()
 	old := c.set(rel, n)
 	if len(c.nodes) == 0 {
 		delete(clusters, parent)
@@ -196,6 +202,9 @@ func (m *Model) set(parent, rel string, n *node, zxid int64) {
 	}
 	if b.at.After(m.observed.At) {
 		m.observed.At = b.at
+	}
+	if to := c.stage(); to != from {
+		m.noteEnding(from, to, Event{Cluster: parent, Time: b.at, Zxid: zxid, Note: b.stranger(zxid, true)})
 	}
 	switch {
 	case old == nil && n == nil:
@@ -237,6 +246,7 @@ func (m *Model) Ready(zxid int64, at time.Time) {
 	events := m.explain(at)
 	for _, parent := range slices.Sorted(maps.Keys(all)) {
 		events = append(events, compare(m.clusters[parent], m.coming[parent], at, m.states)...)
+		m.noteEnding(m.clusters[parent].stage(), m.coming[parent].stage(), Event{Cluster: parent, Time: at, Late: true})
 	}
 	if m.ready { // what was there when the model first looked is no news
 		m.log.append(events)

@@ -39,8 +39,10 @@ func (m *Model) Clusters() []*Cluster {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	all := []*Cluster{}
-	for _, parent := range slices.Sorted(maps.Keys(m.clusters)) {
-		if c := m.clusters[parent]; c.found {
+	parents := slices.AppendSeq(slices.Collect(maps.Keys(m.clusters)), maps.Keys(m.endings))
+	slices.Sort(parents)
+	for _, parent := range slices.Compact(parents) {
+		if c := m.shown(parent); c != nil {
 			all = append(all, c.view(m.observed))
 		}
 	}
@@ -168,8 +170,8 @@ func (m *Model) Sizes(parent string) (*Sizes, error) {
 func read[V any](m *Model, parent string, take func(*cluster, Observed) V) (view V, err error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	c := m.clusters[parent]
-	if c == nil || !c.found {
+	c := m.shown(parent)
+	if c == nil {
 		return view, fmt.Errorf("%w: %s", ErrNoCluster, parent)
 	}
 	return take(c, m.observed), nil

@@ -1,6 +1,7 @@
 package lookout
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -8,14 +9,17 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel/doctor"
 )
 
-// Anomalies is what is wrong with a cluster.
+// Anomalies is the assessment of a cluster: what is wrong with it, and the verdict.
 type Anomalies struct {
 	// Cluster is its parent.
-	Cluster string `json:"cluster"`
+	Cluster string  `json:"cluster"`
+	Verdict Verdict `json:"verdict"`
 	// Rows are sorted, the worst first.
 	Rows []doctor.Anomaly `json:"rows"`
 	// Pending was seen too, but not for long enough to count.
 	Pending []doctor.Anomaly `json:"pending"`
+	// Silenced do not count, because of Options.Silence.
+	Silenced []doctor.Anomaly `json:"silenced,omitempty" doc:"findings that do not count, because of --silence"`
 	// NotExamined are the rules, or parts of them, whose facts the quorum does not
 	// tell.
 	NotExamined []doctor.NotExamined `json:"notExamined"`
@@ -25,6 +29,18 @@ type Anomalies struct {
 	EndedCut time.Time `json:"endedCut,omitzero" doc:"set if ended is cut: problems resolved by then may be missing"`
 	// Examined is when, the zero time where it was not yet.
 	Examined time.Time `json:"examined,omitzero"`
+
+	evidence Verdict   // the result of gather
+	steady   time.Time // since when the evidence and the list of problems have been as they are
+}
+
+// unexamined returns the assessment of a cluster that the doctor has not seen yet.
+func unexamined(parent string) *Anomalies {
+	const why = "not examined yet"
+	return &Anomalies{
+		Cluster: parent, Rows: []doctor.Anomaly{}, Pending: []doctor.Anomaly{}, NotExamined: []doctor.NotExamined{},
+		Ended: []Ended{}, evidence: Verdict{Text: why, Headline: why, Unchecked: why},
+	}
 }
 
 // Ended is an anomaly that is over.
@@ -42,22 +58,34 @@ func (l *Lookout) Anomalies(parent string) (*Anomalies, error) {
 	if _, err := l.model.Cluster(parent); err != nil {
 		return nil, err
 	}
-	if a := l.checkup.latest(parent); a != nil {
-		return l.withProbed(a), nil
+	if l.checkup.latest(parent) == nil {
+		l.examineNow()
 	}
-	l.examineNow()
-	if a := l.checkup.latest(parent); a != nil {
-		return l.withProbed(a), nil
+	a := *l.withProbed(cmp.Or(l.checkup.latest(parent), unexamined(parent)))
+	a.Verdict = decide(l.aged(a.evidence), a.Rows)
+	return &a, nil
+}
+
+// aged withdraws stored evidence while the quorum is away, or a part of hquorum that renews it has failed.
+func (l *Lookout) aged(v Verdict) Verdict {
+	if state := l.State(); state.Phase == Gone || state.Stale {
+		v.Stale, v.Unchecked, v.Headline, v.Regions = state.Phase == Gone, state.Problem, v.Text, nil
 	}
-	return &Anomalies{Cluster: parent, Rows: []doctor.Anomaly{}, Pending: []doctor.Anomaly{}, NotExamined: []doctor.NotExamined{}, Ended: []Ended{}}, nil
+	return v
+}
+
+// agrees reports whether b, which may be nil, has the same evidence and lists the same problems.
+func (a *Anomalies) agrees(b *Anomalies) bool {
+	return b != nil && a.evidence.Headline == b.evidence.Headline && a.evidence.Unchecked == b.evidence.Unchecked &&
+		slices.EqualFunc(a.Rows, b.Rows, isSame)
 }
 
 // same says that a reader sees no difference but the time.
 func (a *Anomalies) same(b *Anomalies) bool {
 	alike := func(a, b doctor.Anomaly) bool {
-		return a.Rule == b.Rule && a.Subject == b.Subject && a.Severity == b.Severity && a.Message == b.Message
+		return isSame(a, b) && a.Severity == b.Severity && a.Message == b.Message && a.Stale == b.Stale
 	}
-	return b != nil && a.EndedCut.Equal(b.EndedCut) &&
+	return a.agrees(b) && a.EndedCut.Equal(b.EndedCut) && slices.EqualFunc(a.Silenced, b.Silenced, alike) &&
 		slices.EqualFunc(a.Rows, b.Rows, alike) && slices.EqualFunc(a.Pending, b.Pending, alike) &&
 		slices.Equal(a.NotExamined, b.NotExamined) && slices.EqualFunc(a.Ended, b.Ended, func(a, b Ended) bool { return alike(a.Anomaly, b.Anomaly) && a.Over.Equal(b.Over) })
 }

@@ -3,7 +3,6 @@ package lookout
 import (
 	"context"
 	"maps"
-	"slices"
 	"sync"
 
 	"github.com/hquorum/hquorum/hbasemodel"
@@ -76,12 +75,13 @@ func (l *Lookout) examine(ctx context.Context) {
 	}
 	c.readEvents(l.model)
 	var parents []string
+	exists := map[string]bool{}
 	for _, cluster := range l.model.Clusters() {
-		parents = append(parents, cluster.Parent)
+		parents, exists[cluster.Parent] = append(parents, cluster.Parent), true
 	}
-	maps.DeleteFunc(c.examiners, func(parent string, _ *doctor.Examiner) bool { return !slices.Contains(parents, parent) })
+	maps.DeleteFunc(c.examiners, func(parent string, _ *doctor.Examiner) bool { return !exists[parent] })
 	c.mu.Lock()
-	maps.DeleteFunc(c.anomalies, func(parent string, _ *Anomalies) bool { return !slices.Contains(parents, parent) })
+	maps.DeleteFunc(c.anomalies, func(parent string, _ *Anomalies) bool { return !exists[parent] })
 	facts := c.facts
 	c.mu.Unlock()
 	changed := false
@@ -118,7 +118,7 @@ func (l *Lookout) examineOne(parent string, parents []string, known facts) (chan
 		return false
 	}
 	c, now := l.checkup, l.o.Now()
-	x := &doctor.Case{Now: now, Snapshot: snapshot, Parents: parents}
+	x := &doctor.Case{Now: now, Snapshot: snapshot, Parents: parents, Silence: l.o.Silence}
 	for _, e := range c.events {
 		if e.Cluster == parent && now.Sub(e.Time) <= doctor.Memory {
 			x.Events = append(x.Events, e)
@@ -134,9 +134,13 @@ func (l *Lookout) examineOne(parent string, parents []string, known facts) (chan
 	report := c.examiners[parent].Examine(x)
 	found := &Anomalies{
 		Cluster: parent, Rows: report.Anomalies, Pending: report.Pending, NotExamined: report.NotExamined, Examined: now,
+		Silenced: report.Silenced, evidence: gather(x), steady: now,
 	}
 	c.mu.Lock()
 	before := c.anomalies[parent]
+	if found.agrees(before) {
+		found.steady = before.steady
+	}
 	c.remember(found, before, report.Cleared)
 	c.anomalies[parent] = found
 	c.mu.Unlock()

@@ -17,6 +17,9 @@
 // remembered for a day, and Recall takes it over from an earlier process. Changes tells
 // whoever shows all this when to look again.
 //
+// Each examination stores one assessment of a cluster, its Anomalies. Function decide makes its Verdict, and every
+// screen, exit code and metric only shows that.
+//
 // Secrets are not shown: of the keys of tokens and of the configuration of peers
 // neither the value nor the bytes, of a digest in an ACL only the user.
 //

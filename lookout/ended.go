@@ -87,14 +87,10 @@ func (l *Lookout) Recall(earlier *Lookout) {
 			continue
 		}
 		c.mu.Lock()
-		c.recalled[cluster.Parent] = slices.Clone(known.Rows)
-		next := Anomalies{
-			Cluster: cluster.Parent, Rows: []doctor.Anomaly{}, Pending: []doctor.Anomaly{},
-			NotExamined: []doctor.NotExamined{}, Ended: []Ended{},
-		}
-		if now := c.anomalies[cluster.Parent]; now != nil {
-			next = *now
-		}
+		c.recalled[cluster.Parent] = slices.DeleteFunc(slices.Clone(known.Rows), func(a doctor.Anomaly) bool {
+			return a.Early
+		})
+		next := *cmp.Or(c.anomalies[cluster.Parent], unexamined(cluster.Parent))
 		next.Ended = append(slices.Clip(next.Ended), known.Ended...)
 		next.EndedCut = later(next.EndedCut, known.EndedCut)
 		c.anomalies[cluster.Parent] = &next

@@ -69,7 +69,7 @@ func TestResolvedProblemsSayThatTheyAreCut(t *testing.T) {
 		t.Errorf("got %d problems, cut at %v; want %d, cut at %v", len(found.Ended), found.EndedCut, MaxEnded, start)
 	}
 	i := &Incident{From: start, To: found.Examined}
-	i.addAnomalies(nil, found)
+	i.addAnomalies(found)
 	if got, want := strings.Join(i.Untold, " "), "only the latest 200 are kept"; !strings.Contains(got, want) {
 		t.Errorf("got %q as not known, want %q in it", got, want)
 	}

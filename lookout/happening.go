@@ -51,7 +51,7 @@ var wordings = map[hbasemodel.EventKind]wording{
 	hbasemodel.ClusterFound:     {TopicCluster, Good, "Cluster found"},
 	hbasemodel.ClusterLost:      {TopicCluster, Bad, "Cluster removed"},
 	hbasemodel.ClusterUp:        {TopicCluster, Good, "Cluster started"},
-	hbasemodel.ClusterDown:      {TopicCluster, Bad, "Cluster shut down"},
+	hbasemodel.ClusterDown:      {TopicCluster, Plain, "Cluster shut down"},
 	hbasemodel.ClusterIDChanged: {TopicCluster, Bad, "Cluster id changed"},
 
 	hbasemodel.MasterElected:      {TopicMaster, Good, "Master became active"},
@@ -116,6 +116,10 @@ type Happening struct {
 	Over time.Time `json:"over,omitzero"`
 	// Readiness says when a master that became active was ready. Only an Incident sets it, and only if it is known.
 	Readiness *hbasemodel.Readiness `json:"readiness,omitempty" doc:"when a master that became active was ready"`
+
+	// Only an Incident sets these. problem is the doctor's finding, and created means that a client created the table.
+	problem *doctor.Anomaly
+	created bool
 }
 
 // NewHappening puts an event into words.

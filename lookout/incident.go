@@ -1,6 +1,7 @@
 package lookout
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -70,13 +71,13 @@ func (l *Lookout) Incident(ctx context.Context, parent string, from time.Time) (
 		}
 	}
 	i.addReadiness(l.readiness(parent))
-	i.addAnomalies(s, wrong)
+	i.addAnomalies(wrong)
 	loads, err := l.loads(ctx, i)
 	if err != nil {
 		return nil, err
 	}
 	i.addLoads(loads)
-	i.describeLimits(s, wrong)
+	i.describeLimits(s, cmp.Or(l.Latest().checkup.latest(parent), wrong))
 	i.Members = l.MemberEntries(i.From, i.To)
 	slices.SortStableFunc(i.Rows, func(a, b Happening) int { return a.Time.Compare(b.Time) })
 
@@ -84,7 +85,7 @@ func (l *Lookout) Incident(ctx context.Context, parent string, from time.Time) (
 		return d.Left.Before(i.From)
 	})
 	sessions := l.knownSessions(ctx)
-	i.Verdict, i.Entries = Judge(s, wrong.Rows, i.To), []Entry{}
+	i.Verdict, i.Entries = wrong.Verdict, []Entry{}
 	if !i.unwatched {
 		i.describeNormal(s, left)
 	}
@@ -149,18 +150,23 @@ func (i *Incident) addEvents(events []hbasemodel.Event, most int, s *hbasemodel.
 
 // worst returns the severity of the worst that happened, or "" if nothing bad did.
 func (i *Incident) worst() doctor.Severity {
-	worst := Verdict{Severity: i.Verdict.Severity}
+	worst := i.Verdict.Severity
+	worsen := func(to doctor.Severity) {
+		if to.Rank() < worst.Rank() {
+			worst = to
+		}
+	}
 	for _, h := range i.Rows {
 		if h.Kind == hbasemodel.AnomalyRaised {
-			worst.worsen(doctor.Severity(h.New))
+			worsen(doctor.Severity(h.New))
 		} else if h.Tone == Bad && h.Exit != hbasemodel.ExitStopped {
-			worst.worsen(doctor.Warning)
+			worsen(doctor.Warning)
 		}
 	}
 	if slices.ContainsFunc(i.Entries, func(e Entry) bool { return e.Tone == Bad }) {
-		worst.worsen(doctor.Warning)
+		worsen(doctor.Warning)
 	}
-	return worst.Severity
+	return worst
 }
 
 // explain updates a departure's row with what is known by now. It reports whether the last sign of life had to be
@@ -181,13 +187,13 @@ func (h *Happening) explain(left []*hbasemodel.Leaver) (estimated bool) {
 }
 
 // addAnomalies adds the doctor's findings, except notices.
-func (i *Incident) addAnomalies(s *hbasemodel.Snapshot, found *Anomalies) {
+func (i *Incident) addAnomalies(found *Anomalies) {
 	add := func(a doctor.Anomaly, over time.Time) {
-		if a.Severity == doctor.Info || a.Since.After(i.To) {
+		if a.Severity == doctor.Info || a.Early || a.Since.After(i.To) {
 			return
 		}
 		h := NewHappening(hbasemodel.Event{Kind: hbasemodel.AnomalyRaised, Cluster: i.Cluster, Time: a.Since, Name: a.Rule, New: string(a.Severity), Note: a.Message})
-		h.Words, h.Over = "Doctor: "+string(a.Severity), over
+		h.Words, h.Over, h.problem = "Doctor: "+string(a.Severity), over, &a
 		i.Rows = append(i.Rows, h)
 	}
 	for _, a := range found.Rows {
@@ -202,7 +208,7 @@ func (i *Incident) addAnomalies(s *hbasemodel.Snapshot, found *Anomalies) {
 		i.Untold = append(i.Untold, fmt.Sprintf("Some problems that were resolved by %s: only the latest %d are kept.",
 			stamp(cut), MaxEnded))
 	} else if !i.unwatched && !found.Examined.IsZero() && len(i.times(hbasemodel.AnomalyRaised)) == 0 &&
-		Judge(s, nil, i.To).Severity == "" {
+		found.Verdict.Severity == "" {
 		i.Normal = append(i.Normal, "The doctor found no problems.")
 	}
 }

@@ -102,6 +102,9 @@ func (i *Incident) addStrangers(changes []*Change) {
 			Kind: hbasemodel.ZnodeChanged, Cluster: i.Cluster, Time: first.Time, Zxid: top.Zxid, Name: top.Path, Note: top.Meaning(), Origin: hbasemodel.Origin{Path: top.Path},
 		})
 		h.Words, h.By = "Znode "+changeWords[top.Kind], top.By()
+		if top.Kind == hbasemodel.ZnodeCreated { // such as the parents, by a server that has not registered yet
+			h.Tone = Plain
+		}
 		if count > 1 {
 			h.Change = fmt.Sprintf("and %d more below %s", count-1, path.Dir(top.Path))
 		}

@@ -36,7 +36,7 @@ func (h *Happening) Entry() Entry {
 	e := Entry{Time: h.Time, Tone: h.Tone, Text: h.String(), Count: 1, weight: weightOf(h)}
 	note := h.Remark()
 	if h.Kind == hbasemodel.AnomalyRaised {
-		e.Text, note = capital(h.New)+" ("+h.Name+"): "+h.Note, ""
+		e.Text, note = english.Capital(h.New)+" ("+h.Name+"): "+h.Note, ""
 		e.Severity = doctor.Severity(h.New)
 	}
 	if !h.Over.IsZero() {
@@ -63,7 +63,7 @@ func weightOf(h *Happening) int {
 		return 2
 	case h.Tone == Bad:
 		return 4
-	case h.Topic == TopicMaster, h.Kind == hbasemodel.TableState && h.New == "":
+	case h.Topic == TopicMaster, h.Kind == hbasemodel.TableState && (h.New == "" || h.Old == ""):
 		return 3
 	case h.Kind == hbasemodel.MetaMoved, h.Topic == TopicServer, h.Topic == TopicWork:
 		return 1
@@ -118,7 +118,7 @@ func (i *Incident) condense(lost func(gap time.Duration) []*Loss) {
 }
 
 func (l *Loss) entry() Entry {
-	e := Entry{Time: l.Time, Tone: Plain, Text: capital(l.Who) + ": " + l.Why, Count: l.Count, weight: 3}
+	e := Entry{Time: l.Time, Tone: Plain, Text: english.Capital(l.Who) + ": " + l.Why, Count: l.Count, weight: 3}
 	if l.Repeated || l.Until.Sub(l.Time) > burstInterval {
 		e.Text += fmt.Sprintf(" (%s, last at %s)", english.Times(l.Count), stamp(l.Until))
 	}
@@ -145,7 +145,7 @@ var startKinds = []hbasemodel.EventKind{
 func foldStarts(rows []Happening) (starts []Entry, rest []Happening) {
 	var run []Happening // rows that may form a start
 	end := func() {
-		if slices.ContainsFunc(run, func(h Happening) bool { return h.Topic == TopicCluster }) {
+		if slices.ContainsFunc(run, func(h Happening) bool { return h.Kind == hbasemodel.ClusterUp }) {
 			starts = append(starts, startOf(run))
 		} else {
 			rest = append(rest, run...)
@@ -156,8 +156,7 @@ func foldStarts(rows []Happening) (starts []Entry, rest []Happening) {
 		if h.Cause != "" || len(run) > 0 && h.Time.Sub(run[len(run)-1].Time) > burstInterval {
 			end()
 		}
-		if slices.Contains(startKinds, h.Kind) && (h.Kind != hbasemodel.TableState && h.Kind != hbasemodel.SwitchFlip &&
-			h.Kind != hbasemodel.PeerState || h.Old == "") {
+		if belongsToStart(h) {
 			run = append(run, h)
 		} else {
 			rest = append(rest, h)
@@ -166,6 +165,34 @@ func foldStarts(rows []Happening) (starts []Entry, rest []Happening) {
 	end()
 	slices.SortStableFunc(rest, func(a, b Happening) int { return a.Time.Compare(b.Time) })
 	return starts, rest
+}
+
+// belongsToStart reports whether HBase causes such an event when it starts.
+func belongsToStart(h Happening) bool {
+	switch h.Kind {
+	case hbasemodel.TableState, hbasemodel.SwitchFlip, hbasemodel.PeerState:
+		return h.Old == "" && !h.created
+	default:
+		return slices.Contains(startKinds, h.Kind)
+	}
+}
+
+// isConsequence reports whether the row is a problem that another one explains.
+func (h *Happening) isConsequence() bool { return h.problem != nil && h.problem.Cause != "" }
+
+// suspects returns, for each row, the time of a failure that followed so soon that the row may have caused it, or zero.
+func suspects(rows []Happening) []time.Time {
+	all := make([]time.Time, len(rows))
+	var failure time.Time
+	for n, h := range slices.Backward(rows) {
+		change := h.Topic == TopicTable || h.Topic == TopicWork
+		if h.Tone == Bad {
+			failure = h.Time
+		} else if change && failure.Sub(h.Time) <= 2*burstInterval {
+			all[n] = failure
+		}
+	}
+	return all
 }
 
 func startOf(run []Happening) Entry {
@@ -189,18 +216,19 @@ func startOf(run []Happening) Entry {
 	return Entry{Time: run[0].Time, Tone: Good, Text: text, Details: details, Count: len(run), weight: 4}
 }
 
-// foldRows merges similar events that are at most gap apart into one entry. It skips departures, which appear as
-// losses, and the steps by which hbase:meta opens, whose duration is in the summary.
+// foldRows merges similar events that are at most gap apart into one entry. It skips consequences of other problems,
+// servers that left, which appear as losses, and the steps by which hbase:meta opens, whose duration is in the summary.
 func foldRows(rows []Happening, gap time.Duration) (entries []Entry) {
 	var groups [][]Happening
-	open := map[string]int{}
-	for _, h := range rows {
-		if h.Cause != "" || h.Kind == hbasemodel.MetaOpening || h.Kind == hbasemodel.MetaState {
+	open, failures := map[string]int{}, suspects(rows)
+	for n, h := range rows {
+		if h.Cause != "" || h.Kind == hbasemodel.MetaOpening || h.Kind == hbasemodel.MetaState || h.isConsequence() ||
+			h.problem != nil && h.problem.Rule == "R13" {
 			continue
 		}
-		key := h.Words
-		if h.Kind == hbasemodel.AnomalyRaised {
-			key += fmt.Sprint(h.Name, h.Over.IsZero())
+		key := fmt.Sprint(h.Words, failures[n].Unix())
+		if h.problem != nil {
+			key += fmt.Sprint(h.Name, h.problem.Subject, h.Over.IsZero())
 		}
 		at, is := open[key]
 		if !is || h.Time.Sub(groups[at][len(groups[at])-1].Time) > gap {

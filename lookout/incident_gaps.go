@@ -9,6 +9,7 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/internal/base/duration"
 	"github.com/hquorum/hquorum/internal/base/english"
+	"github.com/hquorum/hquorum/internal/hbase/condition"
 )
 
 // gap is a period in which something was unavailable. until is zero if it still is.
@@ -91,7 +92,7 @@ func (i *Incident) describeMetaGaps(s *hbasemodel.Snapshot) string {
 			from = at
 		}
 		if !from.IsZero() {
-			gaps = append(gaps, gap{from, until})
+			gaps = append(gaps, gap{i.metaFailed(from), until})
 		}
 	}
 	host := "" // the server on which it was last open
@@ -107,7 +108,7 @@ func (i *Incident) describeMetaGaps(s *hbasemodel.Snapshot) string {
 			closed = h.Time
 		}
 	}
-	if meta := primaryMeta(s); meta != nil && !serves(meta) {
+	if meta := condition.Meta(s); meta != nil && !serves(meta) {
 		if meta.State == payload.RegionOpen {
 			host = meta.Server.String()
 		} else if closed.IsZero() {
@@ -116,4 +117,16 @@ func (i *Incident) describeMetaGaps(s *hbasemodel.Snapshot) string {
 		add(host, time.Time{})
 	}
 	return i.describeGaps("hbase:meta was unavailable", gaps)
+}
+
+// metaFailed returns when an outage of hbase:meta began that its znodes show from a time on. The doctor's calls may have
+// failed earlier, because a server that aborts stops serving long before it leaves.
+func (i *Incident) metaFailed(from time.Time) time.Time {
+	for _, h := range i.Rows { // the earliest first
+		aboutMeta := h.problem != nil && slices.Contains(h.problem.Znodes, i.Cluster+"/meta-region-server")
+		if aboutMeta && h.Time.Before(from) && (h.Over.IsZero() || !h.Over.Before(from)) {
+			return h.Time
+		}
+	}
+	return from
 }

@@ -40,6 +40,7 @@ func TestIncidentSaysWhenANewMasterWasReady(t *testing.T) {
 			}
 			history := &Lookout{o: l.o, model: l.model, checkup: l.checkup}
 			history.o.Present = present
+			history.parts.Store(l.parts.Load())
 			i, _ := incidentSince(t, history, from)
 
 			want := "took over at 2000-01-01T00:10:02Z" + strings.TrimSuffix(" and was "+c.want, " and was ") + "."

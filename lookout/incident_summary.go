@@ -10,6 +10,7 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/doctor"
 	"github.com/hquorum/hquorum/internal/base/english"
+	"github.com/hquorum/hquorum/internal/hbase/condition"
 )
 
 // maxLossSentences is how many losses get a sentence of their own in the summary.
@@ -19,7 +20,7 @@ const maxLossSentences = 5
 func (i *Incident) summarize(s *hbasemodel.Snapshot, lost []*Loss, problems []doctor.Anomaly) {
 	shutDown := i.shutDowns()
 	problems = slices.DeleteFunc(slices.Clone(problems), func(a doctor.Anomaly) bool {
-		return a.Severity == doctor.Info
+		return a.Severity == doctor.Info || a.Cause != ""
 	})
 	paragraphs := [][]string{
 		append(shutDown, i.describeTotal(s, lost)...),
@@ -68,7 +69,7 @@ func (i *Incident) describeTotal(s *hbasemodel.Snapshot, lost []*Loss) []string 
 	if len(lost) == 0 {
 		return nil
 	}
-	from, until, isDown := lastSign(lost[0].Leavers[0]), lost[0].Until, stillDown(s)
+	from, until, isDown := lastSign(lost[0].Leavers[0]), lost[0].Until, condition.Down(s)
 	byRole := map[hbasemodel.Role]map[string]bool{}
 	var down []string
 	servers, unknown := map[string]bool{}, false
@@ -119,7 +120,8 @@ func (i *Incident) describeTotal(s *hbasemodel.Snapshot, lost []*Loss) []string 
 // describeResolved describes the critical problems that are over. Regions can be offline without any loss of a server.
 func (i *Incident) describeResolved() string {
 	over := slices.DeleteFunc(slices.Clone(i.Rows), func(h Happening) bool {
-		return h.Kind != hbasemodel.AnomalyRaised || h.New != string(doctor.Critical) || h.Over.IsZero()
+		return h.Kind != hbasemodel.AnomalyRaised || h.New != string(doctor.Critical) || h.Over.IsZero() ||
+			h.isConsequence()
 	})
 	if len(over) == 0 {
 		return ""
@@ -132,11 +134,10 @@ func (i *Incident) describeResolved() string {
 	return which + " lasted from " + stamp(h.Time) + " to " + stamp(h.Over) + ": “" + h.Note + "”"
 }
 
-// describeEnd gives the verdict's headline, or sums up the servers if the worst problem repeats that headline.
+// describeEnd gives the verdict's headline, or sums up the servers if a problem follows.
 func (i *Incident) describeEnd(problems []doctor.Anomaly) string {
 	state := i.Verdict.Headline
-	worst := strings.TrimSuffix(state, "; "+i.Verdict.Text)
-	if len(problems) > 0 && strings.HasPrefix(problems[0].Message, worst) {
+	if len(problems) > 0 {
 		state = i.Verdict.Text
 	}
 	return "At the end: " + state + "."

@@ -111,6 +111,19 @@ func TestStartIsOneEntryAndARackAnother(t *testing.T) {
 	})
 }
 
+func TestChangeBeforeAFailureIsNotMerged(t *testing.T) {
+	at := func(minute int64, kind hbasemodel.EventKind, name string) Happening {
+		return NewHappening(hbasemodel.Event{Time: time.Unix(minute*60, 0), Kind: kind, Name: name, New: "ENABLED"})
+	}
+	got := foldRows([]Happening{
+		at(1, hbasemodel.TableState, "a"), at(2, hbasemodel.TableState, "b"), at(9, hbasemodel.TableState, "bad"),
+		at(10, hbasemodel.MetaLost, ""),
+	}, time.Hour)
+	if len(got) != 3 || got[1].Text != "Table created: bad" {
+		t.Errorf("got %+v; want an entry of its own for the table bad", got)
+	}
+}
+
 func TestEntriesFitWhateverHappened(t *testing.T) {
 	var i Incident
 	for n := range 3000 {

@@ -103,8 +103,8 @@ func TestOverHquorum(t *testing.T) {
 		if err := stranger.Delete("/hbase/rs/"+three.String(), -1); err != nil {
 			t.Fatal(err)
 		}
-		found(2*time.Second, "R2", "Z1")
-		found(40*time.Second, "R2", "R8", "T1", "Z1")
-		found(20*time.Minute, "R8", "T1")
+		found(2*time.Second, "R2", "R13", "Z1", "R8", "T1")
+		found(40*time.Second, "R2", "R8", "R13", "T1", "Z1")
+		found(20*time.Minute, "R13", "R8", "T1")
 	})
 }

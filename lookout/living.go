@@ -50,3 +50,11 @@ func Living(s *hbasemodel.Snapshot, from time.Time) []Number {
 	}
 	return numbers
 }
+
+// peak returns the highest count.
+func peak(numbers []Number) (most int) {
+	for _, n := range numbers {
+		most = max(most, n.Count)
+	}
+	return most
+}

@@ -29,7 +29,9 @@ type Options struct {
 	Events int
 	// Thresholds say when something is an anomaly, doctor.DefaultThresholds if nil.
 	Thresholds *doctor.Thresholds
-	Log        zerolog.Logger
+	// Silence lists the findings that do not count: see doctor.CheckSilence. A view of the past takes that of Present.
+	Silence []string
+	Log     zerolog.Logger
 	// Now is the clock, time.Now if nil.
 	Now func() time.Time
 	// Past is set if the Quorum shows a moment of the past. It is the clock, then.
@@ -102,10 +104,10 @@ func New(o Options) *Lookout {
 		t := doctor.DefaultThresholds()
 		o.Thresholds = &t
 	}
-	model := hbasemodel.Options{Parents: o.Parents, Events: o.Events, Now: o.Now}
+	model := hbasemodel.Options{Parents: o.Parents, Events: o.Events, Now: o.Now, Endings: true}
 	census := o.Census
 	if o.Present != nil {
-		census = o.Present.o.Census
+		census, o.Silence = o.Present.o.Census, o.Present.o.Silence
 	}
 	if census != nil {
 		model.MemberName = census.MemberName

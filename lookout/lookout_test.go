@@ -122,7 +122,7 @@ func TestRaisedAndCleared(t *testing.T) {
 		}
 		f.Delete("/hbase/master")
 		pass(14 * time.Second)
-		if a, _ = l.Anomalies("/hbase"); len(a.Rows) > 0 || len(a.Pending) != 1 {
+		if a, _ = l.Anomalies("/hbase"); len(a.Rows) != 1 || !a.Rows[0].Early {
 			t.Fatalf("too early: %+v", a)
 		}
 		pass(3 * time.Second)
@@ -210,7 +210,7 @@ func TestEventsAndLostClusters(t *testing.T) {
 			f.Delete("/hbase/" + path)
 		}
 		pass(2 * time.Second)
-		if a, err := l.Anomalies("/hbase"); !errors.Is(err, hbasemodel.ErrNoCluster) {
+		if a, err := l.Anomalies("/hbase"); err != nil || rules(a) != "T6 /hbase" {
 			t.Errorf("%+v, %v", a, err)
 		}
 	})
@@ -265,7 +265,10 @@ func TestFlakyAnswers(t *testing.T) {
 			t.Errorf("after 5 s %+v", a)
 		}
 		pass(10 * time.Second)
-		if a, _ := l.Anomalies("/hbase"); len(a.Rows) > 0 || !slices.ContainsFunc(a.NotExamined, func(n notExamined) bool { return n.Rule == "R7" && strings.Contains(n.Reason, "refused") }) {
+		if a, _ := l.Anomalies("/hbase"); len(a.Rows) != 1 || !a.Rows[0].Stale ||
+			!slices.ContainsFunc(a.NotExamined, func(n notExamined) bool {
+				return n.Rule == "R7" && strings.Contains(n.Reason, "refused")
+			}) {
 			t.Errorf("after 15 s %+v", a)
 		}
 		if got := news(l, last); !slices.Equal(got, []string{"anomaly-doubtful /hbase R7 info"}) {

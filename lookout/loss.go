@@ -3,13 +3,13 @@ package lookout
 import (
 	"fmt"
 	"net"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/base/english"
+	"github.com/hquorum/hquorum/internal/hbase/condition"
 	"github.com/hquorum/hquorum/internal/hbase/kinship"
 )
 
@@ -28,8 +28,8 @@ type Loss struct {
 	Down  int `json:"down" doc:"how many of them are not back"`
 	// Repeated means that one of the servers came back and left again within the Loss.
 	Repeated bool `json:"repeated,omitempty" doc:"one of the servers left more than once"`
-	// Status is "back", "still down", "3 still down" or "came back, and left again". It is empty if their names are not
-	// known.
+	// Status is "back", "still down", "3 still down", "drained before" or "came back, and left again". It is empty if
+	// their names are not known.
 	Status string `json:"status,omitempty" doc:"whether they are back, in words"`
 	// Explanation is the explanation of the last departure.
 	Explanation string `json:"explanation"`
@@ -41,9 +41,6 @@ type Loss struct {
 // the same moment expire within a third of their timeout.
 const burstInterval = time.Minute
 
-// particulars matches the words that differ between servers that abort for one reason, such as names of regions.
-var particulars = regexp.MustCompile(`\S*\d\S*`)
-
 // Losses groups departures. Both leavers and the result have the latest first. sessions give the addresses and members
 // of the live servers, and may be nil.
 func Losses(s *hbasemodel.Snapshot, leavers []*hbasemodel.Leaver, sessions []*hbasemodel.Session) []*Loss {
@@ -53,11 +50,9 @@ func Losses(s *hbasemodel.Snapshot, leavers []*hbasemodel.Leaver, sessions []*hb
 func losses(
 	s *hbasemodel.Snapshot, leavers []*hbasemodel.Leaver, sessions []*hbasemodel.Session, gap time.Duration,
 ) []*Loss {
-	all, open, down := []*Loss{}, map[string]*Loss{}, stillDown(s)
+	all, open, down := []*Loss{}, map[string]*Loss{}, condition.Down(s)
 	for _, l := range leavers {
-		why := l.Words()
-		reason, _, _ := strings.Cut(l.AbortReason, ";") // the cause that follows names the server's own files
-		key := fmt.Sprint(l.Role, why, l.Paused, l.MachineLost.IsZero(), particulars.ReplaceAllString(reason, ""))
+		why, key := l.Words(), condition.Fate(l)
 		loss := open[key]
 		if loss == nil || loss.Time.Sub(l.Left) > gap {
 			loss = &Loss{Until: l.Left, Role: l.Role, Why: why}
@@ -92,6 +87,8 @@ func (l *Loss) setStatus(absent map[string]bool) {
 	}
 	l.Repeated = len(servers) < l.Count
 	switch {
+	case l.Down > 0 && !slices.ContainsFunc(l.Leavers, func(l *hbasemodel.Leaver) bool { return !l.Drained }):
+		l.Status = "drained before"
 	case l.Down == len(servers):
 		l.Status = "still down"
 	case l.Down > 0:
@@ -162,8 +159,6 @@ func who(s *hbasemodel.Snapshot, leavers []*hbasemodel.Leaver, sessions []*hbase
 // Failed reports whether the servers failed. See hbasemodel.Departure.Failed.
 func (l *Loss) Failed() bool { return l.Leavers[0].Failed() }
 
-func stopped(l *hbasemodel.Leaver) bool { return !l.Failed() }
-
 // Sentence says what happened to the servers, and when. Its times are in RFC 3339.
 func (l *Loss) Sentence() string {
 	first := l.Leavers[len(l.Leavers)-1]
@@ -178,12 +173,12 @@ func (l *Loss) Sentence() string {
 		}
 		return "at " + stamp(from)
 	}
-	who, left := capital(l.Who), when(l.Time, l.Until)
+	who, left := english.Capital(l.Who), when(l.Time, l.Until)
 	switch {
+	case first.Exit == hbasemodel.ExitAborted: // an abort can take minutes, and only its end is known
+		return who + " aborted, and left " + left + ": " + strings.TrimSuffix(l.Explanation, ".") + "."
 	case first.Crashed:
 		return who + " crashed " + when(lastSign(first), lastSign(l.Leavers[0])) + "."
-	case first.Exit == hbasemodel.ExitAborted:
-		return who + " aborted " + left + ": " + strings.TrimSuffix(l.Explanation, ".") + "."
 	case !first.Failed():
 		return who + " " + l.Why + " " + left + "."
 	case !first.MachineLost.IsZero():
@@ -222,45 +217,4 @@ func lastSign(l *hbasemodel.Leaver) time.Time {
 		return l.Left
 	}
 	return l.Left.Add(-time.Duration(l.TimeoutMs) * time.Millisecond)
-}
-
-// stillDown returns the departures of the servers that are not back. A server is back if one with its host and port
-// is up, or if a new one has started on its host since then.
-func stillDown(s *hbasemodel.Snapshot) map[*hbasemodel.Leaver]bool {
-	type place struct {
-		host   string
-		master bool
-	}
-	left := map[string]bool{}
-	for _, l := range s.Departures.Rows {
-		left[address(l)] = true
-	}
-	settled, started := map[string]bool{}, map[place][]time.Time{}
-	add := func(at place, address string, since time.Time) {
-		if settled[address] = true; !left[address] {
-			started[at] = append(started[at], since)
-		}
-	}
-	for _, r := range s.RegionServers.Rows {
-		add(place{r.Server.Host, false}, r.Server.Address(), r.Since)
-	}
-	for _, m := range append([]*hbasemodel.Master{s.Masters.Active}, s.Masters.Backups...) {
-		if m != nil {
-			add(place{m.Server.Host, true}, m.Server.Address(), m.Server.StartTime())
-		}
-	}
-	down := map[*hbasemodel.Leaver]bool{}
-	for _, l := range s.Departures.Rows {
-		if settled[address(l)] || nameless(l) {
-			continue
-		}
-		settled[address(l)] = true
-		at := place{l.Server.Host, l.Role != hbasemodel.RoleRegionServer}
-		if i := slices.IndexFunc(started[at], l.Left.Before); i >= 0 {
-			started[at] = slices.Delete(started[at], i, i+1)
-		} else {
-			down[l] = true
-		}
-	}
-	return down
 }

@@ -45,8 +45,8 @@ func TestLossesOfAServerThatKeepsAborting(t *testing.T) {
 		pass(time.Second)
 		_, summary := incidentSince(t, l, from)
 		for _, want := range []string{
-			"It is back.", "aborted at 00:10:10: no coprocessor.",
-			"aborted twice between 00:10:20 and 00:10:30: cannot",
+			"It is back.", "left at 00:10:10: no coprocessor.",
+			"left twice between 00:10:20 and 00:10:30: cannot",
 		} {
 			if !strings.Contains(summary, want) {
 				t.Errorf("got\n%s\nwant %q in it", summary, want)

@@ -9,6 +9,7 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/doctor"
 	"github.com/hquorum/hquorum/internal/base/duration"
+	"github.com/hquorum/hquorum/internal/hbase/silence"
 )
 
 // Census knows the members of a quorum, and asks each for what it alone knows about its clients.
@@ -52,6 +53,7 @@ type Members struct {
 	hbasemodel.Membership
 	Summary  string           `json:"summary" example:"3 of 3 members, zk2 leads, survives 1 failure"`
 	Problems []doctor.Anomaly `json:"problems" doc:"the worst first"`
+	Silenced []doctor.Anomaly `json:"silenced,omitempty" doc:"findings that do not count, because of --silence"`
 }
 
 // Members returns the quorum's members and their problems. It returns nil for a ZooKeeper, and for a moment of the
@@ -61,7 +63,15 @@ func (l *Lookout) Members() *Members {
 		return nil
 	}
 	m := l.o.Census.Membership()
-	return &Members{Membership: *m, Summary: m.String(), Problems: doctor.ExamineMembers(m, l.Now())}
+	all := &Members{Membership: *m, Summary: m.String(), Problems: []doctor.Anomaly{}}
+	for _, a := range doctor.ExamineMembers(m, l.Now()) {
+		if silence.Of(l.o.Silence, a.Rule, a.Name).Has(a.Subject) {
+			all.Silenced = append(all.Silenced, a)
+		} else {
+			all.Problems = append(all.Problems, a)
+		}
+	}
+	return all
 }
 
 // MemberEntries returns the events of the quorum itself between two times, the oldest first.

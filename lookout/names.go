@@ -48,11 +48,3 @@ func count(n int, one, many string) string { return english.Count(n, one, many) 
 
 // stamp formats a time for a sentence. Commands and the dashboard convert it to the user's time zone.
 func stamp(t time.Time) string { return t.UTC().Format(time.RFC3339) }
-
-// capital capitalizes the first letter of a text, which must be ASCII.
-func capital(text string) string {
-	if text == "" {
-		return ""
-	}
-	return strings.ToUpper(text[:1]) + text[1:]
-}

@@ -3,6 +3,7 @@ package lookout
 import (
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel"
@@ -51,12 +52,15 @@ func tableWords(e hbasemodel.Event) string {
 // last holds the latest row of each table.
 func (i *Incident) addTableEvent(e hbasemodel.Event, last map[string]int) {
 	h := NewHappening(e)
+	h.created = e.Old == "" && e.New == payload.TableEnabling.String() && !strings.HasPrefix(e.Name, "hbase:")
 	if at, known := last[e.Name]; known {
 		switch before := &i.Rows[at]; {
 		case e.New != "" && e.New == goals[before.New] && e.Time.Sub(before.Time) <= maxTableStep &&
 			before.Words != znodeRestored:
 			e.Old = before.Old
-			*before = NewHappening(e)
+			h = NewHappening(e)
+			h.created = before.created
+			*before = h
 			return
 		case before.New == "" && e.Origin.Path != "" && !isRecreation(before, e):
 			before.Words, h.Words = znodeRemoved, znodeRestored

@@ -210,7 +210,27 @@ groups:
           summary: "hquorum took a living server for crashed, and has paused crash detection for its cluster"
           description: "`hquorum crash-detection status` shows the server."
           runbook_url: https://github.com/hquorum/hquorum/blob/main/docs/observability.md#hquorumwrongcrashverdict
+      - alert: HquorumHBaseCritical
+        expr: max by (job, namespace, cluster) (hquorum_hbase_verdict{state="critical"}) > 0
+        for: 30s
+        labels:
+          severity: critical
+        annotations:
+          summary: "the HBase cluster {{ $labels.cluster }} has a critical problem"
+          description: "`hquorum status` names the cause, and says what to do."
+          runbook_url: https://github.com/hquorum/hquorum/blob/main/docs/observability.md#hquorumhbasecritical
+      - alert: HquorumHBaseWarning
+        # It includes critical, so that it does not end when things get worse.
+        expr: max by (job, namespace, cluster) (hquorum_hbase_verdict{state=~"warning|critical"}) > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "the HBase cluster {{ $labels.cluster }} has had a problem for five minutes"
+          description: "`hquorum status` names the cause, and says what to do."
+          runbook_url: https://github.com/hquorum/hquorum/blob/main/docs/observability.md#hquorumhbasewarning
       - alert: HquorumRegionsUnavailable
+        # HquorumHBaseCritical covers this. It is for routes that go by its name.
         expr: max by (job, namespace, cluster) (hquorum_doctor_problem_subjects{rule=~"A3|A5|A6"}) > 0
         labels:
           severity: critical

@@ -11,14 +11,14 @@ import (
 )
 
 // access are the rules about who may and who wants to reach the cluster.
-func access(Thresholds) []Rule {
+func access(t Thresholds) []Rule {
 	return []Rule{
 		{
 			ID: "Z1", Name: "znode-parent-mismatch", Severity: Warning,
 			Explanation: "A client looks for a cluster under a parent znode that does not exist. Its zookeeper.znode.parent differs from the cluster's, such as /hbase-unsecure " +
 				"instead of /hbase. It waits until it gives up, and does not say why.",
 			Advice: "Set zookeeper.znode.parent in the client's hbase-site.xml to $PARENT, or put the cluster's hbase-site.xml on its classpath. If a replication peer " +
-				"names the wrong parent, start that cluster or remove the peer.",
+				"names the wrong parent, start that cluster or remove the peer." + endsAfter(t.Recent),
 			look: &look{needs: traffic, check: mismatches},
 		},
 		{
@@ -67,12 +67,12 @@ func mismatches(x *examination) {
 		slices.Sort(l.paths)
 		f := finding{
 			subject: root, znodes: few(l.paths),
-			message: fmt.Sprintf("%s looked for HBase under %s (%s), but this cluster is under %s.",
+			summary: fmt.Sprintf("%s looked for HBase under %s (%s), but this cluster is under %s",
 				some(l.addresses), root, english.Times(l.count), x.parent),
 		}
 		for _, p := range x.Snapshot.Replication.Peers.Rows {
 			if strings.HasSuffix(p.ClusterKey, root) { // its region servers are the clients
-				f.message += fmt.Sprintf(" Peer %s names it: %s.", p.ID, p.ClusterKey)
+				f.detail += fmt.Sprintf(" Peer %s names it: %s.", p.ID, p.ClusterKey)
 				f.znodes = append(f.znodes, p.Origin.Path)
 			}
 		}
@@ -81,13 +81,16 @@ func mismatches(x *examination) {
 }
 
 func mixedAccess(x *examination) {
+	if x.Snapshot.Cluster.Deleted() {
+		return
+	}
 	switch x.Snapshot.Cluster.Access {
 	case hbasemodel.AccessMixed:
 		var paths []string
 		for _, o := range x.Snapshot.Cluster.AccessOrigins {
 			paths = append(paths, o.Path)
 		}
-		x.add(finding{subject: x.parent, znodes: paths, message: fmt.Sprintf("Most znodes of the cluster have other ACLs than these: %s.", some(paths))})
+		x.add(finding{subject: x.parent, znodes: paths, summary: fmt.Sprintf("Most znodes of the cluster have other ACLs than these: %s", some(paths))})
 	case hbasemodel.AccessOpen, hbasemodel.AccessSecured:
 	default:
 		x.skip("", "the quorum does not report the ACLs of znodes")

@@ -80,6 +80,7 @@ func (x *examination) probedMaster() *hbasemodel.MasterProbe {
 	isActive := func(f hbasemodel.ProbeFailure) bool { return active != nil && f.Server == active.Server }
 	if slices.ContainsFunc(x.failures(hbasemodel.FailureSkipped), isActive) {
 		x.skip("", x.uncalled())
+		x.lacked |= masterAnswer
 		return nil
 	}
 	if active == nil || m == nil || m.Epoch != active.Epoch {
@@ -93,50 +94,58 @@ func (x *examination) readyMaster() *hbasemodel.MasterProbe {
 	if m := x.probedMaster(); m != nil && m.Readiness.State == hbasemodel.MasterReady {
 		return m
 	}
+	x.lacked |= masterAnswer
 	return nil
 }
 
 // awaitedByMaster reports whether a master needs a region to finish its initialization.
 func awaitedByMaster(r hbasemodel.Region) bool {
-	return r.Table == "hbase:meta" || r.Table == "hbase:namespace"
+	return r.Table == metaTable || r.Table == "hbase:namespace"
 }
 
 func masterNotReady(x *examination) {
 	active, m := x.Snapshot.Masters.Active, x.probedMaster()
-	if m == nil || m.Readiness.State == hbasemodel.MasterReady || m.At.Sub(active.Since) < x.t.NotReady {
+	if m == nil || m.Readiness.State == hbasemodel.MasterReady {
 		return
 	}
 	f := finding{subject: m.Server.String(), since: active.Since, znodes: []string{active.Origin.Path}}
-	f.message = "The master " + m.Server.Address() + " is active, but "
+	f.early = Warning
+	if m.At.Sub(active.Since) < x.t.NotReady {
+		f.hold = untilNextAnswer
+	}
+	f.summary = "The master " + m.Server.Address() + " is active, but "
 	awaited := slices.IndexFunc(x.probes.Strays, awaitedByMaster)
 	switch {
 	case m.Readiness.State == hbasemodel.MasterNotRunning:
-		f.message += "not running yet. It probably waits for HDFS, which may be in safe mode."
+		f.summary += "not running yet"
+		f.detail = " It probably waits for HDFS, which may be in safe mode."
 		f.advice = "Run `hdfs dfsadmin -safemode get`. If safe mode is on, `hdfs dfsadmin -report` shows missing " +
 			"DataNodes and blocks. The master continues by itself when HDFS leaves safe mode. If HDFS is well, " +
 			"look in the master's log."
 	case awaited >= 0 && x.Snapshot.MasterProcedures() != nil:
 		r := x.probes.Strays[awaited]
-		f.message += fmt.Sprintf("still initializing. It waits for %s (region %s), which is recorded on the "+
+		f.summary += "still initializing"
+		f.detail = fmt.Sprintf(" It waits for %s (region %s), which is recorded on the "+
 			"dead server %s.", r.Table, r.Encoded, r.Server)
 		f.advice = "The master has no procedure for it. Check that its log says \"is NOT online\". Then " +
 			x.hbck2("-s assigns -o", r.Encoded) + ". The master looks again at growing intervals, so restart it if " +
 			"it has waited for long."
 	default:
-		if starting := m.At.Sub(active.Since) < x.t.Starting; starting && m.Advancing {
-			return
-		} else if starting { // a large cluster may take this long
+		if m.At.Sub(active.Since) < x.t.Starting { // a large cluster may take this long
 			f.severity = Warning
+			if m.Advancing {
+				f.hold = untilNextAnswer
+			}
 		}
-		f.message += "still initializing."
+		f.summary += "still initializing"
 		if at := slices.IndexFunc(m.Transitions, awaitedByMaster); at >= 0 {
 			r := m.Transitions[at]
-			f.message += fmt.Sprintf(" It waits for %s (region %s), which is %s.", r.Table, r.Encoded, r.State)
+			f.detail += fmt.Sprintf(" It waits for %s (region %s), which is %s.", r.Table, r.Encoded, r.State)
 		} else if m.Step != "" {
-			f.message += fmt.Sprintf(" Its current step is %q.", m.Step)
+			f.detail += fmt.Sprintf(" Its current step is %q.", m.Step)
 		}
 		if p := x.procedure(recoversServer); p != nil {
-			f.message, f.advice = fmt.Sprintf("%s It is running %s.", f.message, p), waitAdvice(p)
+			f.detail, f.advice = fmt.Sprintf("%s It is running %s.", f.detail, p), waitAdvice(p)
 		}
 	}
 	x.add(f)
@@ -168,19 +177,23 @@ func stuckRegions(x *examination) {
 	if m == nil {
 		return
 	}
-	f := finding{subject: "regions in transition"}
+	f := finding{subject: "regions in transition", merged: true}
 	var stuck []hbasemodel.Region
 	for _, r := range m.Transitions { // the oldest first
 		if m.At.Sub(r.Since) < x.t.Transition {
 			break
 		}
-		if stuck = append(stuck, r); strings.HasPrefix(r.Table, "hbase:") {
+		if !x.wants(r.Table, r.Server.String()) {
+			continue
+		}
+		stuck = append(stuck, r)
+		if strings.HasPrefix(r.Table, "hbase:") {
 			f.severity = Critical
 		}
 	}
 	if len(stuck) > 0 {
 		f.since, f.extent = stuck[0].Since, len(stuck)
-		f.message = fmt.Sprintf("%s been in transition for more than %s: %s.",
+		f.summary = fmt.Sprintf("%s been in transition for more than %s: %s",
 			count(len(stuck), "region has", "regions have"), ongoing(x.t.Transition), regionNames(stuck, true))
 		x.add(f)
 	}
@@ -190,14 +203,16 @@ func strayRegions(x *examination) {
 	if x.readyMaster() == nil { // A1 reports the cause
 		return
 	}
-	x.skip("some regions", x.probes.Unread)
+	x.readRegions("some regions")
 	byServer := map[payload.ServerName][]hbasemodel.Region{}
 	for _, r := range x.probes.Strays {
-		byServer[r.Server] = append(byServer[r.Server], r)
+		if x.wants(r.Table, r.Server.String()) {
+			byServer[r.Server] = append(byServer[r.Server], r)
+		}
 	}
 	for server, regions := range byServer {
-		f := finding{subject: server.String(), extent: len(regions)}
-		f.message = fmt.Sprintf("%s recorded on the dead server %s: %s.",
+		f := finding{subject: server.String(), merged: true, extent: len(regions)}
+		f.summary = fmt.Sprintf("%s recorded on the dead server %s: %s",
 			count(len(regions), "region is", "regions are"), server, regionNames(regions, false))
 		if x.Snapshot.MasterProcedures() != nil { // members of 1.1.0 report strays without asking
 			f.advice = "The master has no procedure for this server, so " +
@@ -216,7 +231,7 @@ func disagreements(x *examination) {
 		if r := x.servers[s]; r != nil && x.latest(s) == s { // R1 reports an earlier process
 			x.add(finding{
 				subject: s.String(), znodes: []string{r.Origin.Path},
-				message: s.Address() + " has a znode, but the master does not count it as live.",
+				summary: s.Address() + " has a znode, but the master does not count it as live",
 			})
 		}
 	}
@@ -224,7 +239,7 @@ func disagreements(x *examination) {
 		if x.servers[s] == nil {
 			x.add(finding{
 				subject: s.String(), znodes: []string{x.path("rs")},
-				message: fmt.Sprintf("The master counts %s as live, but it has no znode.", s),
+				summary: fmt.Sprintf("The master counts %s as live, but it has no znode", s),
 			})
 		}
 	}

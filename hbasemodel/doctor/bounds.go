@@ -17,7 +17,8 @@ func bounds(t Thresholds) []Rule {
 			Explanation: "The names of a znode's children come in one reply, which must not be longer than jute.maxbuffer: 1 MiB in a client by default. If it is longer, the " +
 				"client drops the connection, tries again, and fails again. HMasters have failed to start because of a long list of regions in transition.",
 			Advice: "Find out what piles up there and clean it up (queues of dead peers, tasks, tokens). Until then, raise jute.maxbuffer in the quorum and in every " +
-				"client: `-Djute.maxbuffer=4194304` in HBASE_OPTS.",
+				"client: `-Djute.maxbuffer=4194304` in HBASE_OPTS. A ZooKeeper does not report its setting, so " +
+				"there, add --silence B1.",
 			look: &look{check: longListings},
 		},
 		{
@@ -25,7 +26,8 @@ func bounds(t Thresholds) []Rule {
 			Explanation: "A quorum holds all its data in memory and sends each change to every server. Clients cannot read or write data that is larger than jute.maxbuffer. The " +
 				"end of a session with very many ephemeral znodes is a single transaction, too.",
 			Advice: "To see the data, run `hquorum znode PATH`. HBase's own znodes stay below 100 KiB, except for access rights and groups of very many tables or servers. " +
-				"Larger ones usually come from a program that uses the quorum to store data.",
+				"Larger ones usually come from a program that uses the quorum to store data. Move that data " +
+				"elsewhere, or silence this check for the znode: --silence B2=PATH.",
 			look: &look{check: largeZnodes},
 		},
 		{
@@ -51,7 +53,7 @@ func longListings(x *examination) {
 		if share > x.t.ListingCritical {
 			f.severity = Critical
 		}
-		f.message = fmt.Sprintf("Listing the %d children of %s takes %s, %.0f %% of jute.maxbuffer.", l.Children, l.Path, humanize.IBytes(uint64(l.Bytes)), 100*share)
+		f.summary = fmt.Sprintf("Listing the %d children of %s takes %s, %.0f %% of jute.maxbuffer", l.Children, l.Path, humanize.IBytes(uint64(l.Bytes)), 100*share)
 		x.add(f)
 	}
 }
@@ -59,7 +61,7 @@ func longListings(x *examination) {
 func largeZnodes(x *examination) {
 	for _, z := range x.Snapshot.Sizes.Largest {
 		if z.Bytes > x.t.ZnodeBytes {
-			x.add(finding{subject: z.Path, znodes: []string{z.Path}, message: fmt.Sprintf("%s holds %s.", z.Path, humanize.IBytes(uint64(z.Bytes)))})
+			x.add(finding{subject: z.Path, znodes: []string{z.Path}, summary: fmt.Sprintf("%s holds %s", z.Path, humanize.IBytes(uint64(z.Bytes)))})
 		}
 	}
 	if x.lacks(sessions, "the ephemeral znodes of each session") {
@@ -73,7 +75,7 @@ func largeZnodes(x *examination) {
 		if share := float64(size) / float64(x.buffer()); share > x.t.EphemeralsShare {
 			x.add(finding{
 				subject: "session " + s.ID.String(), znodes: few(s.Ephemerals),
-				message: fmt.Sprintf("The paths of the %d ephemeral znodes of session %s take %s, %.0f %% of jute.maxbuffer, in the transaction that ends it.",
+				summary: fmt.Sprintf("The paths of the %d ephemeral znodes of session %s take %s, %.0f %% of jute.maxbuffer, in the transaction that ends it",
 					len(s.Ephemerals), s.ID, humanize.IBytes(uint64(size)), 100*share),
 			})
 		}
@@ -84,11 +86,11 @@ func manyWatches(x *examination) {
 	if !x.lacks(watches, "watches") {
 		for _, s := range x.Watches.BySession {
 			if s.Count > x.t.SessionWatches {
-				x.add(finding{subject: "session " + s.Session.String(), message: fmt.Sprintf("Session %s%s has %d watches.", s.Session, x.client(s.Session), s.Count)})
+				x.add(finding{subject: "session " + s.Session.String(), summary: fmt.Sprintf("Session %s%s has %d watches", s.Session, x.client(s.Session), s.Count)})
 			}
 		}
 		if x.Watches.Total > x.t.Watches {
-			x.add(finding{subject: "watches", message: fmt.Sprintf("The quorum has %d watches.", x.Watches.Total)})
+			x.add(finding{subject: "watches", summary: fmt.Sprintf("The quorum has %d watches", x.Watches.Total)})
 		}
 	}
 	manyConnections(x)
@@ -97,7 +99,7 @@ func manyWatches(x *examination) {
 	}
 	for _, o := range x.Traffic.Openings {
 		if o.Count > x.t.Openings {
-			x.add(finding{subject: "openings from " + o.Address, message: fmt.Sprintf("%s opened %d sessions within a minute.", o.Address, o.Count)})
+			x.add(finding{subject: "openings from " + o.Address, summary: fmt.Sprintf("%s opened %d sessions within a minute", o.Address, o.Count)})
 		}
 	}
 }
@@ -133,7 +135,7 @@ func manyConnections(x *examination) {
 			}
 			x.add(finding{
 				subject: "connections from " + p.host + at,
-				message: fmt.Sprintf("%s has %d connections%s; maxClientCnxns allows %d.", p.host, n, at, x.About.MaxClientCnxns),
+				summary: fmt.Sprintf("%s has %d connections%s; maxClientCnxns allows %d", p.host, n, at, x.About.MaxClientCnxns),
 			})
 		}
 	}

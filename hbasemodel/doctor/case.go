@@ -9,6 +9,8 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
+	"github.com/hquorum/hquorum/internal/hbase/condition"
+	"github.com/hquorum/hquorum/internal/hbase/silence"
 )
 
 // Case is all that is known of one cluster at one moment.
@@ -29,6 +31,8 @@ type Case struct {
 	Traffic  *hbasemodel.Traffic
 	Asked    time.Time
 	Untold   Untold
+	// Silence lists the findings that do not count. See CheckSilence.
+	Silence []string
 }
 
 // Untold says why something is not known.
@@ -45,7 +49,7 @@ const Memory = time.Hour
 func Remembers(kind hbasemodel.EventKind) bool { return kind == hbasemodel.ClusterIDChanged }
 
 // fact is something that not every quorum tells, or several of them.
-type fact uint8
+type fact uint16
 
 const (
 	sessions fact = 1 << iota
@@ -53,35 +57,42 @@ const (
 	traffic
 	departures
 	probes
+	// These are parts of the probes. A rule that misses one calls without.
+	masterAnswer
+	procedureList
+	census
+	metaRows
+	writeProgress
 )
 
 var facts = []fact{sessions, watches, traffic, departures, probes}
 
 // missing gives why a fact is not known, empty if it is.
 func (c *Case) missing(f fact) string {
-	var what, why string
+	var why string
 	known := false
 	switch f {
 	case sessions:
-		what, known, why = "sessions", c.Sessions != nil, c.Untold.Sessions
+		known, why = c.Sessions != nil, c.Untold.Sessions
 	case watches:
-		what, known, why = "watches", c.Watches != nil, c.Untold.Watches
+		known, why = c.Watches != nil, c.Untold.Watches
 	case traffic:
-		what, known, why = "traffic", c.Traffic != nil, c.Untold.Traffic
+		known, why = c.Traffic != nil, c.Untold.Traffic
 	case probes:
 		if c.Snapshot.Probes != nil || !c.Snapshot.Cluster.HasHBase() {
 			return ""
 		}
 		return cmp.Or(c.Untold.Probes, "HBase checks are turned off")
 	case departures:
-		if what, known = "departures", c.About.KeepsDepartures; c.About.Kind != "" {
+		known = c.About.KeepsDepartures
+		if c.About.Kind != "" {
 			why = "only hquorum records why servers left: use --admin, with --keep-departures above 0"
 		}
 	}
 	if known {
 		return ""
 	}
-	return what + ": " + cmp.Or(why, "the quorum has not been asked yet")
+	return cmp.Or(why, "the quorum has not been asked yet")
 }
 
 // unknown gives all facts that are not known.
@@ -103,6 +114,8 @@ type examination struct {
 	sessions map[hbasemodel.SessionID]*hbasemodel.Session
 	servers  map[payload.ServerName]*hbasemodel.RegionServer
 	masters  []*hbasemodel.Master // the active one first, if there is one
+	// down are the region servers that have failed and are still missed, the latest first.
+	down []*hbasemodel.Leaver
 	// byAddress and spans are filled when they are first needed.
 	byAddress map[string]payload.ServerName
 	spans     *bool
@@ -111,6 +124,9 @@ type examination struct {
 	found   []finding
 	skipped []NotExamined
 	lacked  fact
+	// silence is that of the rule at work. muted means that it now looks for what is silenced.
+	silence silence.Names
+	muted   bool
 }
 
 // finding is what a rule says of one subject.
@@ -119,12 +135,21 @@ type finding struct {
 	extent int
 
 	subject string
-	message string
+	// about are further servers and tables for which the finding can be silenced. merged means that it covers many, of
+	// which the rule has left out those that the examination does not want.
+	about  []string
+	merged bool
+	// summary is the first sentence, without its period. Each sentence of detail begins with a space.
+	summary, detail string
 	// since is when it began, the zero time for when it is first seen.
 	since time.Time
 	// severity and hold are the rule's if they are zero.
 	severity Severity
 	hold     time.Duration
+	// early is its severity until it has held. Without one it is pending until then.
+	early Severity
+	// stale means that it is carried over from an earlier examination.
+	stale bool
 	// advice replaces the rule's, unless it is empty.
 	advice string
 	znodes []string
@@ -151,24 +176,35 @@ func newExamination(c *Case, t Thresholds) *examination {
 	for _, r := range c.Snapshot.RegionServers.Rows {
 		x.servers[r.Server] = r
 	}
+	stopped := func(l *hbasemodel.Leaver) bool { return !l.Failed() }
+	x.down = slices.DeleteFunc(condition.Missing(c.Snapshot, c.Now), stopped)
 	return x
 }
 
-func (x *examination) add(f finding) { x.found = append(x.found, f) }
+func (x *examination) add(f finding) {
+	if f.merged || x.wants(append(f.about, f.subject)...) {
+		x.found = append(x.found, f)
+	}
+}
 
-// missing is the Case's, for the rule at work.
-func (x *examination) missing(f fact) string {
-	reason := x.Case.missing(f)
-	if reason != "" {
+// wants reports whether something with these names belongs to this run of the rule. A rule with a silence runs twice:
+// for what counts, and for what is silenced.
+func (x *examination) wants(names ...string) bool {
+	return slices.ContainsFunc(names, x.silence.Has) == x.muted
+}
+
+// without notes that the rule at work has to do without a fact, if that is absent.
+func (x *examination) without(f fact, absent bool) {
+	if absent {
 		x.lacked |= f
 	}
-	return reason
 }
 
 // lacks says whether a fact is not known, and that this part of the rule could not be
 // examined then.
 func (x *examination) lacks(f fact, part string) bool {
 	reason := x.missing(f)
+	x.without(f, reason != "")
 	x.skip(part, reason)
 	return reason != ""
 }
@@ -246,13 +282,11 @@ func (x *examination) latest(at payload.ServerName) payload.ServerName {
 	return x.byAddress[key(at)]
 }
 
-// back says that a server which left was started again, or has come back itself.
-func (x *examination) back(d *hbasemodel.Leaver) bool {
-	return x.lives(d.Server) || x.replaced([]string{d.Name})
+// runs says that HBase has been neither shut down nor deleted.
+func (x *examination) runs() bool {
+	c := x.Snapshot.Cluster
+	return c.Up || !c.HasHBase() && !c.Deleted()
 }
-
-// runs says that HBase has not been shut down.
-func (x *examination) runs() bool { return x.Snapshot.Cluster.Up || !x.Snapshot.Cluster.HasHBase() }
 
 // starts says that the cluster came up a short while ago, and may not be ready yet.
 func (x *examination) starts() bool { return x.recent(x.Snapshot.Cluster.UpSince, x.t.Starting) }
@@ -263,25 +297,25 @@ func (x *examination) lives(s payload.ServerName) bool {
 }
 
 // elsewhere says that a session's client is on another host than the server that
-// it claims to be. known is false where that stays open: a name may stand for any
+// it claims to be. It is false where that stays open: a name may stand for any
 // address, and a host may have one of IPv4, one of IPv6, and those of loopback.
-func elsewhere(s *hbasemodel.Session, server payload.ServerName) (other, known bool) {
+func elsewhere(s *hbasemodel.Session, server payload.ServerName) bool {
 	if s == nil {
-		return false, false
+		return false
 	}
 	client, err1 := netip.ParseAddr(hostOf(s.Address))
 	host, err2 := netip.ParseAddr(server.Host)
 	if err1 != nil || err2 != nil {
-		return false, false
+		return false
 	}
 	client, host = client.Unmap().WithZone(""), host.Unmap().WithZone("")
 	switch {
 	case client == host, client.IsLoopback() && host.IsLoopback():
-		return false, true
+		return false
 	case !host.IsLoopback() && (client.IsLoopback() || client.Is4() != host.Is4()):
-		return false, false
+		return false
 	}
-	return true, true
+	return true
 }
 
 // hostOf gives the host of host:port.
@@ -292,10 +326,5 @@ func hostOf(address string) string {
 	return strings.Trim(address, "[]")
 }
 
-// buffer is jute.maxbuffer in bytes, as far as it is known.
-func (x *examination) buffer() int64 {
-	if x.About.MaxBuffer > 0 {
-		return int64(min(x.About.MaxBuffer, x.t.Buffer))
-	}
-	return int64(x.t.Buffer)
-}
+// buffer is jute.maxbuffer in bytes. The clients are assumed to have the quorum's setting.
+func (x *examination) buffer() int64 { return int64(cmp.Or(x.About.MaxBuffer, x.t.Buffer)) }

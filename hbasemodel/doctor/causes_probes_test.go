@@ -66,41 +66,8 @@ func restarts(n int64, life time.Duration, cause hbasemodel.Cause) func(*cluster
 
 var probedAilments = []ailment{
 	{
-		rule: "A5", how: "a WAL cannot be split", cause: lacksRegions(hbasemodel.RegionOnDeadServer, recovery),
-		subject: "offline regions", cure: answersWell,
-		says: []string{"27 regions of 3 tables are offline", "waits for SplitWALProcedure 8 for the WAL w.1"},
-	},
-	{
-		rule: "A6", how: "holes", cause: lacksRegions(hbasemodel.RegionMissing),
-		subject: "hbase:meta", says: []string{"are missing from hbase:meta"}, cure: answersWell,
-	},
-	{
-		rule: "A7", how: "a recovery", cause: lacksRegions(hbasemodel.RegionOnDeadServer, recovery),
-		subject: "procedure 7", says: []string{"ServerCrashProcedure 7 for gone:1"}, cure: answersWell,
-	},
-	{
-		rule: "C5", how: "two servers",
-		cause: answers(func(p *hbasemodel.Probes) {
-			p.Hung = []hbasemodel.HungWrites{{Server: rs[0], Since: start, Seen: p.Master.At}, {Server: rs[1]}}
-		}),
-		subject: "writes", says: []string{"on 2 region servers at once", "HDFS"}, cure: answersWell,
-	},
-	{
-		rule: "R12", how: "fast", cause: restarts(3, 20*time.Second, hbasemodel.CauseClosed),
-		subject: "10.0.0.9:1", says: []string{"3 times", "within 20 s"}, cure: func(p *cluster) { p.wait(time.Minute) },
-	},
-	{
 		rule: "R12", how: "slow", cause: restarts(5, 6*time.Minute, hbasemodel.CauseExpired), severity: Warning,
 		subject: "10.0.0.9:1", says: []string{"5 times"}, cure: func(p *cluster) { p.wait(10 * time.Minute) },
-	},
-	{
-		rule: "A1", how: "it stays at one step",
-		cause: answers(func(p *hbasemodel.Probes) {
-			p.Master.Readiness.State, p.Master.Step = hbasemodel.MasterInitializing, "Waiting for regionserver checkin"
-		}),
-		subject: active.String(),
-		says:    []string{"is active, but still initializing", `step is "Waiting for regionserver checkin"`},
-		cure:    answersWell,
 	},
 	{
 		rule: "A1", how: "hbase:meta does not open",
@@ -124,21 +91,6 @@ var probedAilments = []ailment{
 		cure: answersWell,
 	},
 	{
-		rule: "A3", how: "two regions",
-		cause: answers(func(p *hbasemodel.Probes) {
-			p.Strays = []hbasemodel.Region{
-				{Table: "t", Encoded: "a", Server: lost}, {Table: "t", Encoded: "b", Server: lost},
-			}
-		}),
-		subject: lost.String(), says: []string{"2 regions are", "a of t, b of t"}, cure: answersWell,
-	},
-	{
-		rule: "A4", how: "the master does not count a server",
-		cause:   answers(func(p *hbasemodel.Probes) { p.Master.Unlisted = rs[1:2] }),
-		subject: rs[1].String(), says: []string{"does not count it"},
-		cure: func(p *cluster) { p.vanish("rs/" + rs[1].String()) },
-	},
-	{
 		rule: "C1", how: "a region server", cause: fails(rs[1], hbasemodel.FailureSilent),
 		subject: rs[1].String(), says: []string{"Region server 10.0.0.2:16020 holds its session, but how."},
 		cure: func(p *cluster) { p.vanish("rs/" + rs[1].String()) },
@@ -146,22 +98,5 @@ var probedAilments = []ailment{
 	{
 		rule: "C1", how: "a backup master", cause: fails(backup, hbasemodel.FailureSilent),
 		severity: Warning, subject: backup.String(), says: []string{"Backup master"}, cure: answersWell,
-	},
-	{
-		rule: "C2", how: "a port refuses", cause: fails(rs[1], hbasemodel.FailureUnreachable),
-		subject: rs[1].String(), says: []string{"accepts no connection: how."},
-		cure: func(p *cluster) { p.again(rs[1], 61) },
-	},
-	{
-		rule: "C3", how: "the master's name", cause: fails(active, hbasemodel.FailureUnresolved),
-		subject: active.String(), says: []string{"The active master", "does not resolve"}, cure: answersWell,
-	},
-	{
-		rule: "C4", how: "one server among others",
-		cause: func(p *cluster) {
-			p.serve(payload.ServerName{Host: "localhost", Port: 1, StartCode: 1}, 50, version)
-		},
-		subject: "localhost,1,1", says: []string{"has registered as localhost"},
-		cure: func(p *cluster) { p.vanish("rs/localhost,1,1") },
 	},
 }

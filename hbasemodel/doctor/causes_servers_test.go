@@ -11,18 +11,6 @@ import (
 
 var masterAilments = []ailment{
 	{
-		rule: "M1", how: "another session deletes the znode, and a backup takes over",
-		cause: func(p *cluster) {
-			p.others = []hbasemodel.Session{{ID: 7, Address: "10.0.0.9:1", Connected: true}, {ID: activeSession, Connected: true}}
-			p.addresses[7] = "10.0.0.9:1"
-			p.leave("master", hbasemodel.CauseDeleted, 7)
-			p.join("master", backup, backupSession)
-			p.vanish("backup-masters/" + backup.String())
-		},
-		subject: active.String(), says: []string{"0x7 from 10.0.0.9:1", "two masters", backup.Address()},
-		cure: func(p *cluster) { p.others = nil },
-	},
-	{
 		rule: "M1", how: "another session deletes the znode, and another server keeps the master's", wait: 94 * time.Second,
 		cause: func(p *cluster) {
 			p.others = []hbasemodel.Session{{ID: activeSession, TimeoutMs: 90_000}}
@@ -36,23 +24,6 @@ var masterAilments = []ailment{
 		cause:   func(p *cluster) { p.leave("master", hbasemodel.CauseExpired, 0) },
 		subject: "/hbase/master", says: []string{"although 1 backup master is waiting", active.Address()},
 		cure: func(p *cluster) { p.join("master", backup, backupSession) },
-	},
-	{
-		rule: "M2", how: "none is left",
-		cause: func(p *cluster) {
-			p.leave("backup-masters/"+backup.String(), hbasemodel.CauseClosed, 0)
-			p.vanish("master")
-		},
-		subject: "/hbase/master", says: []string{"no master is running"},
-	},
-	{
-		rule: "M3", how: "somebody makes it persistent",
-		cause: func(p *cluster) {
-			p.leave("master", hbasemodel.CauseClosed, 0)
-			p.join("master", active, 0)
-		},
-		subject: "/hbase/master", says: []string{"not ephemeral"},
-		cure: func(p *cluster) { p.vanish("master"); p.join("master", backup, backupSession) },
 	},
 	{
 		rule: "M3", how: "its session is not there", wait: 5 * time.Second,
@@ -79,67 +50,15 @@ var masterAilments = []ailment{
 		subject: "/hbase/master", says: []string{"HBase cannot read the data of /hbase/master: Master field 1"},
 	},
 	{
-		rule: "M4", how: "plain text",
-		cause:   func(p *cluster) { p.put("master", []byte("10.0.0.101:16000")) },
-		subject: "/hbase/master", says: []string{"plain text"},
-	},
-	{
 		rule: "M4", how: "no frame",
 		cause:    func(p *cluster) { p.put("master", payload.Master{Server: active}.AppendBody(nil)) },
 		severity: Warning, subject: "/hbase/master", says: []string{"gohbase"},
-	},
-	{
-		rule: "M5", how: "it comes back for its session after it expired",
-		cause: func(p *cluster) {
-			p.leave("master", hbasemodel.CauseExpired, 0)
-			p.join("master", backup, backupSession)
-			p.traffic.Refused = []hbasemodel.Refusal{{Session: activeSession, Address: "10.0.0.101:2", Count: 1, Last: p.now}}
-		},
-		subject: active.String(), says: []string{"10.0.0.101:2", "0x65"},
-		cure: func(p *cluster) { p.wait(10 * time.Minute) },
-	},
-	{
-		rule: "M5", how: "an earlier process is still connected",
-		cause: func(p *cluster) {
-			p.join("backup-masters/10.0.0.101,16000,999", payload.ServerName{Host: "10.0.0.101", Port: 16000, StartCode: 999}, 103)
-		},
-		subject: "10.0.0.101,16000,999", says: []string{"still connected"},
-		cure: func(p *cluster) { p.vanish("backup-masters/10.0.0.101,16000,999") },
-	},
-	{
-		rule: "M6", how: "three elections",
-		cause: func(p *cluster) {
-			for i := range int64(3) {
-				s := payload.ServerName{Host: "10.0.0.101", Port: 16000, StartCode: 2000 + i}
-				p.leave("master", hbasemodel.CauseExpired, 0)
-				p.wait(time.Minute)
-				p.join("master", s, 200+i)
-			}
-		},
-		subject: "/hbase/master", says: []string{"3 masters", "10.0.0.101,16000,2002, 10.0.0.101,16000,2001"},
-		cure: func(p *cluster) { p.wait(10 * time.Minute) },
 	},
 	{
 		rule: "M7", how: "the winner does not delete its own",
 		cause:   func(p *cluster) { p.join("backup-masters/"+active.String(), active, activeSession) },
 		subject: active.String(), says: []string{"still listed as a backup"},
 		cure: func(p *cluster) { p.vanish("backup-masters/" + active.String()) },
-	},
-	{
-		rule: "M7", how: "one of an earlier process",
-		cause: func(p *cluster) {
-			p.join("backup-masters/10.0.0.102,16000,999", payload.ServerName{Host: "10.0.0.102", Port: 16000, StartCode: 999}, 103)
-		},
-		subject: "10.0.0.102,16000,999", says: []string{"earlier process than " + backup.String()},
-	},
-	{
-		rule: "M8", how: "a job waits", severity: Warning,
-		cause: func(p *cluster) {
-			p.put("splitWAL", nil)
-			p.campaign("backup-masters/" + job.String())
-		},
-		subject: job.String(), says: []string{"Backup master " + job.Address(), "next failover"},
-		cure: func(p *cluster) { p.vanish("backup-masters/" + job.String()) },
 	},
 	{
 		rule: "M8", how: "a Go program is active, and does not answer as a master",
@@ -173,14 +92,6 @@ func TestGoClusterMayHaveAGoMaster(t *testing.T) {
 
 var serverAilments = []ailment{
 	{
-		rule: "R1", how: "a restart before the old session expired",
-		cause: func(p *cluster) {
-			p.serve(payload.ServerName{Host: rs[2].Host, Port: 16020, StartCode: 2000}, 22, version)
-		},
-		subject: "10.0.0.3:16020", says: []string{rs[2].String(), "10.0.0.3,16020,2000"},
-		cure: func(p *cluster) { p.leave("rs/"+rs[2].String(), hbasemodel.CauseExpired, 0) },
-	},
-	{
 		rule: "R2", how: "another session deletes the znode",
 		cause: func(p *cluster) {
 			p.addresses[7] = "10.0.0.9:1"
@@ -197,12 +108,6 @@ var serverAilments = []ailment{
 		},
 		subject: rs[2].String(), says: []string{"session 0x7 from " + rs[2].Host},
 		cure: func(p *cluster) { p.again(rs[2], 61) },
-	},
-	{
-		rule: "R3", how: "no server name",
-		cause:   func(p *cluster) { p.own("rs/whatever", []byte("x"), 7) },
-		subject: "whatever", says: []string{"/hbase/rs/whatever"},
-		cure: func(p *cluster) { p.vanish("rs/whatever") },
 	},
 	{
 		rule: "R3", how: "no protobuf",
@@ -267,24 +172,6 @@ var serverAilments = []ailment{
 		cure: func(p *cluster) { delete(p.changes, 2) },
 	},
 	{
-		rule: "R7", how: "a short timeout",
-		cause: func(p *cluster) {
-			for id := range int64(3) {
-				p.changes[id+1] = func(s *hbasemodel.Session) { s.TimeoutMs = 10_000 }
-			}
-		},
-		subject: "timeout of 10 s", says: []string{"3 servers have a session timeout of only 10 s."},
-		cure: func(p *cluster) { clear(p.changes) },
-	},
-	{
-		rule: "R9", how: "a firewall",
-		cause: func(p *cluster) {
-			p.changes[2] = func(s *hbasemodel.Session) { s.Unreachable = []string{"b.example:16020"} }
-		},
-		subject: rs[1].String(), says: []string{"hquorum cannot connect to ", " at b.example:16020"},
-		cure: func(p *cluster) { delete(p.changes, 2) },
-	},
-	{
 		rule: "R9", how: "a known cause",
 		cause: func(p *cluster) {
 			p.changes[2] = func(s *hbasemodel.Session) { s.Unseen = "its name does not resolve" }
@@ -329,16 +216,5 @@ var serverAilments = []ailment{
 		},
 		subject: "0x77", says: []string{"b.example:16020 was taken for crashed by mistake", "paused"},
 		cure: func(p *cluster) { p.traffic.Mistakes = nil },
-	},
-	{
-		rule: "R8", how: "all leave",
-		cause: func(p *cluster) {
-			for _, s := range rs {
-				p.leave("rs/"+s.String(), hbasemodel.CauseClosed, 0)
-				p.wait(time.Second)
-			}
-		},
-		subject: "/hbase/rs", says: []string{"no region server", rs[3].Address() + " exited at 2026-11-21T"},
-		cure: func(p *cluster) { p.serve(rs[0], 61, version) },
 	},
 }

@@ -12,7 +12,8 @@
 //   - an anomaly keeps its identity, rule and subject, as long as it lasts, while
 //     its message may change;
 //   - a rule that cannot be examined says so, instead of finding nothing, and what it had
-//     found before is in doubt, not cleared;
+//     found before stays, as Stale;
+//   - an anomaly that another one explains names that Cause, and has no advice of its own;
 //   - what a rule finds on more than three subjects is one anomaly, which lists them all;
 //   - secrets are not shown, since it never sees any.
 //

@@ -54,7 +54,8 @@ type Anomaly struct {
 	// table, a znode. Rule, Cluster and Subject together are the anomaly's identity.
 	Cluster string `json:"cluster"`
 	Subject string `json:"subject"`
-	// Message says what is the matter with the subject, in a sentence.
+	// Summary is a headline without a final period. Message says what is the matter in full sentences.
+	Summary     string `json:"summary,omitempty" doc:"a headline"`
 	Message     string `json:"message"`
 	Explanation string `json:"explanation"`
 	Advice      string `json:"advice"`
@@ -62,6 +63,14 @@ type Anomaly struct {
 	Since time.Time `json:"since"`
 	// Urgent means that there are only seconds to act, so that a list should not leave it out for worse problems.
 	Urgent bool `json:"urgent,omitempty" doc:"there are only seconds to act"`
+	// Early means that clients are waiting, but that HBase may still recover by itself. Such an anomaly counts for the
+	// verdict, but causes no event unless it lasts.
+	Early bool `json:"early,omitempty" doc:"clients are waiting, but HBase may still recover by itself"`
+	// Stale means that it is shown as it was last seen, because the evidence for checking it again is missing.
+	Stale bool `json:"stale,omitempty" doc:"as it was last seen: it cannot be checked now"`
+	// Cause and CauseSubject are the Rule and Subject of the anomaly that explains this one, and whose Advice it has.
+	Cause        string `json:"cause,omitempty" doc:"the rule of the problem that explains this one"`
+	CauseSubject string `json:"causeSubject,omitempty" doc:"the subject of that problem"`
 	// Znodes are the paths that tell it.
 	Znodes []string `json:"znodes,omitempty"`
 	// Instances are all its subjects, the worst and oldest first, if a rule has found more than three. Subject is

@@ -2,9 +2,12 @@ package doctor
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/hquorum/hquorum/internal/hbase/silence"
 )
 
 // look is how to look for what a Rule says.
@@ -16,7 +19,9 @@ type look struct {
 	repaired bool
 	// urgent is the Urgent of its anomalies.
 	urgent bool
-	check  func(*examination)
+	// together completes the summary "3 servers …" if several have the problem.
+	together string
+	check    func(*examination)
 }
 
 // table gives all rules, by their families.
@@ -37,51 +42,71 @@ func Rules() []Rule { return table(DefaultThresholds()) }
 
 // NeedsProbes reports whether the rule with that ID goes by the answers of HBase's servers.
 func NeedsProbes(id string) bool {
-	t := DefaultThresholds()
-	return slices.ContainsFunc(slices.Concat(assignment(t), reachability(t)), func(r Rule) bool {
+	return slices.ContainsFunc(Rules(), func(r Rule) bool {
 		return r.ID == id && r.look.needs&probes != 0
 	})
+}
+
+// CheckSilence returns an error unless each entry is RULE or RULE=NAME. RULE is a rule's ID or name. NAME is a host, a
+// host:port, a table, or the Subject of an anomaly.
+func CheckSilence(entries []string) error {
+	for i, entry := range entries {
+		named := func(r Rule) bool { return silence.Of(entries[i:i+1], r.ID, r.Name) != nil }
+		if !slices.ContainsFunc(AllRules(), named) || strings.HasSuffix(entry, "=") {
+			return fmt.Errorf("%q is not RULE, RULE=HOST, RULE=HOST:PORT or RULE=TABLE: "+
+				"hquorum doctor --rules lists the rules", entry)
+		}
+	}
+	return nil
 }
 
 // Examiner examines one cluster again and again. Make it with NewExaminer.
 type Examiner struct {
 	thresholds Thresholds
 	table      []Rule
-	seen       map[identity]sighting // in the last Case
-	unknown    fact                  // in the last Case
+	seen       map[run]map[string]sighting // in the last Case, by subject
+	raised     map[identity]record
+}
+
+// run is a rule's search for the findings that count, or for the silenced ones.
+type run struct {
+	rule  string
+	muted bool
 }
 
 // identity is what stays of an anomaly while it lasts.
 type identity struct{ rule, subject string }
 
-// sighting is what is remembered of a finding.
+// sighting is a finding as it was last seen.
 type sighting struct {
-	first time.Time // when it was seen first
-	// raised: it has held for long enough, and anomaly is how it was reported at its worst.
-	raised  bool
-	anomaly Anomaly
-	// extent is how many things that anomaly affected.
-	extent int
-	// folded: it is reported as a part of another anomaly.
-	folded bool
-	// lacks is what must be known to see whether it lasts, 0 if it was seen.
-	lacks fact
+	finding
+	first  time.Time // when it was seen first
+	held   bool      // it has lasted long enough
+	lacked fact      // what the rule did not need to find it
+}
+
+// record is an anomaly that has been raised, as it was at its worst.
+type record struct {
+	worst  Anomaly
+	extent int  // how many things it affected then
+	stale  bool // it cannot be checked now
 }
 
 // NewExaminer makes an Examiner that has seen nothing yet.
 func NewExaminer(t Thresholds) *Examiner {
-	return &Examiner{thresholds: t, table: table(t), seen: map[identity]sighting{}}
+	return &Examiner{thresholds: t, table: table(t), seen: map[run]map[string]sighting{}}
 }
 
 // Report is what an Examiner says of a Case.
 type Report struct {
-	// Anomalies are sorted: the worst first, then as the rules are, the oldest
+	// Anomalies are sorted: the worst first, causes before consequences, then as the rules are, the oldest
 	// first. So are Pending, which have not held for long enough yet.
 	Anomalies, Pending []Anomaly
-	NotExamined        []NotExamined
-	// Raised and Cleared are what came and went since the Case before. Doubtful is what
-	// went from sight because the quorum does not tell any more what it takes to see it;
-	// it is raised again, or cleared, when the quorum does.
+	// Silenced would be Anomalies but for the Case's Silence.
+	Silenced    []Anomaly
+	NotExamined []NotExamined
+	// Raised and Cleared are what came and went since the Case before. Doubtful is what has become Stale; it is raised
+	// again, or cleared, when the evidence is back.
 	// Cleared and Doubtful describe each problem as it was at its worst.
 	Raised, Cleared, Doubtful []Anomaly
 }
@@ -90,106 +115,125 @@ type Report struct {
 func (e *Examiner) Examine(c *Case) *Report {
 	x := newExamination(c, e.thresholds)
 	report := &Report{Anomalies: []Anomaly{}, Pending: []Anomaly{}, NotExamined: []NotExamined{}}
-	seen := make(map[identity]sighting, len(e.seen))
-	lacked := make(map[string]fact, len(e.table)) // by rule
 	for _, r := range e.table {
-		x.found, x.skipped, x.lacked = nil, nil, 0
-		for _, f := range facts {
-			if r.look.needs&f != 0 {
-				x.lacks(f, "")
-			}
-		}
-		if len(x.skipped) == 0 && (x.runs() || !r.look.repaired) {
-			r.look.check(x)
-		}
-		lacked[r.ID] = x.lacked
+		x.silence, x.muted = silence.Of(c.Silence, r.ID, r.Name), false
+		found, pending := e.apply(r, x)
+		report.Anomalies, report.Pending = append(report.Anomalies, found...), append(report.Pending, pending...)
 		for _, n := range x.skipped {
 			n.Rule, n.Name = r.ID, r.Name
 			report.NotExamined = append(report.NotExamined, n)
 		}
-		held, pending := e.judge(r, x, seen)
-		report.Anomalies, report.Pending = append(report.Anomalies, held...), append(report.Pending, pending...)
+		if x.silence != nil {
+			x.muted = true
+			found, _ = e.apply(r, x)
+			report.Silenced = append(report.Silenced, found...)
+		}
 	}
-	slices.SortStableFunc(report.Anomalies, worst)
+	x.link(report.Anomalies)
 	slices.SortStableFunc(report.Pending, worst)
-	e.compare(report, seen, lacked, c.unknown())
+	e.compare(report)
 	return report
 }
 
-// judge makes anomalies of what a rule found, and notes in seen when each of them
-// was seen first.
-func (e *Examiner) judge(r Rule, x *examination, seen map[identity]sighting) (held, pending []Anomaly) {
-	for _, f := range x.found {
-		id := identity{r.ID, f.subject}
-		if _, twice := seen[id]; twice {
-			continue
+// apply runs a rule, and returns the anomalies that count and those that do not yet.
+func (e *Examiner) apply(r Rule, x *examination) (found, pending []Anomaly) {
+	x.found, x.skipped, x.lacked = nil, nil, 0
+	for _, f := range facts {
+		if r.look.needs&f != 0 {
+			x.lacks(f, "")
 		}
-		first := x.Now
-		if before, ok := e.seen[id]; ok {
-			first = before.first
-		}
-		seen[id] = sighting{first: first, extent: max(f.extent, 1)}
-		a := Anomaly{
-			Rule: r.ID, Name: r.Name, Severity: cmp.Or(f.severity, r.Severity),
-			Cluster: x.parent, Subject: f.subject, Message: f.message,
-			Explanation: r.Explanation, Since: first, Znodes: f.paths(), Urgent: r.look.urgent,
-			Advice: strings.ReplaceAll(cmp.Or(f.advice, r.Advice), "$PARENT", x.parent),
-		}
-		if !f.since.IsZero() && f.since.Before(first) {
-			a.Since = f.since
-		}
-		if x.Now.Sub(a.Since) >= cmp.Or(f.hold, r.For) {
-			held = append(held, a)
-		} else {
+	}
+	if len(x.skipped) == 0 && (x.runs() || !r.look.repaired) {
+		r.look.check(x)
+	}
+	key := run{r.ID, x.muted}
+	e.seen[key] = x.sightings(r, e.seen[key])
+	for _, s := range e.seen[key] {
+		a := r.anomaly(s.finding, x.parent)
+		switch {
+		case s.held:
+			found = append(found, a)
+		case s.early != "":
+			a.Severity, a.Early = s.early, true
+			found = append(found, a)
+		default:
 			pending = append(pending, a)
 		}
 	}
-	whole := identity{r.ID, several}
-	if held = x.fold(held, e.seen[whole].raised); len(held) > 0 && held[0].Instances != nil {
-		for _, i := range held[0].Instances {
-			id := identity{r.ID, i.Subject}
-			seen[whole] = sighting{extent: seen[whole].extent + seen[id].extent}
-			seen[id] = sighting{first: seen[id].first, folded: true}
+	_, folded := e.raised[identity{r.ID, several}]
+	return x.fold(r, found, folded && !x.muted), x.fold(r, pending, false)
+}
+
+// sightings returns what the rule at work has found, by subject. Missing evidence resolves nothing: a finding stays if
+// the rule now lacks a fact that it had when it made that finding.
+func (x *examination) sightings(r Rule, before map[string]sighting) map[string]sighting {
+	if len(x.found)+len(before) == 0 {
+		return nil
+	}
+	all := map[string]sighting{}
+	for subject, s := range before {
+		if s.held && x.lacked&^s.lacked != 0 {
+			s.stale, s.advice = true, "" // a repair needs current evidence
+			all[subject] = s
 		}
 	}
-	return held, x.fold(pending, false)
+	for _, f := range slices.Backward(x.found) { // the first finding for a subject counts
+		was := before[f.subject]
+		first := cmp.Or(was.first, x.Now)
+		if f.since.IsZero() || f.since.After(first) {
+			f.since = first
+		}
+		held := was.held || x.Now.Sub(f.since) >= cmp.Or(f.hold, r.For)
+		all[f.subject] = sighting{f, first, held, x.lacked | x.unknown()}
+	}
+	return all
+}
+
+// anomaly words a finding of the rule.
+func (r Rule) anomaly(f finding, parent string) Anomaly {
+	return Anomaly{
+		Rule: r.ID, Name: r.Name, Severity: cmp.Or(f.severity, r.Severity), Cluster: parent, Subject: f.subject,
+		Summary: clip(f.summary), Message: f.summary + "." + f.detail, Explanation: r.Explanation,
+		Advice: strings.ReplaceAll(cmp.Or(f.advice, r.Advice), "$PARENT", parent),
+		Since:  f.since, Znodes: f.paths(), Urgent: r.look != nil && r.look.urgent, Stale: f.stale,
+	}
 }
 
 // worst sorts by severity; rules and their subjects stay in order.
 func worst(a, b Anomaly) int { return cmp.Compare(a.Severity.Rank(), b.Severity.Rank()) }
 
-// compare reports what came and went, and remembers what was seen.
-func (e *Examiner) compare(report *Report, seen map[identity]sighting, lacked map[string]fact, unknown fact) {
+// compare reports what came and went, and remembers each anomaly at its worst.
+func (e *Examiner) compare(report *Report) {
+	raised := map[identity]record{}
 	for _, a := range report.Anomalies {
-		id := identity{a.Rule, a.Subject}
-		before := e.seen[id]
-		if !before.raised || before.lacks != 0 {
+		if a.Early {
+			continue
+		}
+		id, seen := identity{a.Rule, a.Subject}, e.seen[run{rule: a.Rule}]
+		now := record{a, seen[a.Subject].extent, a.Stale}
+		for _, i := range a.Instances {
+			now.extent += max(seen[i.Subject].extent, 1)
+		}
+		before, known := e.raised[id]
+		if known && (a.Stale || cmp.Or(worst(before.worst, a), now.extent-before.extent) < 0) {
+			now.worst, now.extent = before.worst, before.extent
+		}
+		switch {
+		case a.Stale && !before.stale:
+			report.Doubtful = append(report.Doubtful, now.worst)
+		case !known, before.stale && !a.Stale:
 			report.Raised = append(report.Raised, a)
 		}
-		now := sighting{first: seen[id].first, raised: true, anomaly: a, extent: seen[id].extent}
-		if before.raised && cmp.Or(worst(before.anomaly, a), now.extent-before.extent) < 0 {
-			now.anomaly, now.extent = before.anomaly, before.extent
-		}
-		seen[id] = now
+		raised[id] = now
 	}
-	for id, before := range e.seen {
-		lost := lacked[id.rule] &^ e.unknown
-		switch {
-		case !before.raised || seen[id].raised || seen[id].folded:
-		case before.lacks&unknown != 0: // if it lasts, it has all the while
-			seen[id] = before
-		case before.lacks == 0 && lost != 0:
-			before.lacks = lost
-			seen[id] = before
-			report.Doubtful = append(report.Doubtful, before.anomaly)
-		default:
-			report.Cleared = append(report.Cleared, before.anomaly)
+	for id, before := range e.raised {
+		_, lasts := raised[id]
+		if folded := e.seen[run{rule: id.rule}][id.subject].held; !lasts && !folded {
+			report.Cleared = append(report.Cleared, before.worst)
 		}
 	}
-	for _, gone := range [][]Anomaly{report.Cleared, report.Doubtful} {
-		slices.SortFunc(gone, func(a, b Anomaly) int {
-			return cmp.Or(worst(a, b), cmp.Compare(a.Rule, b.Rule), cmp.Compare(a.Subject, b.Subject))
-		})
-	}
-	e.seen, e.unknown = seen, unknown
+	slices.SortFunc(report.Cleared, func(a, b Anomaly) int {
+		return cmp.Or(worst(a, b), cmp.Compare(a.Rule, b.Rule), cmp.Compare(a.Subject, b.Subject))
+	})
+	e.raised = raised
 }

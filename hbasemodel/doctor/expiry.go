@@ -6,6 +6,7 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/base/duration"
+	"github.com/hquorum/hquorum/internal/base/english"
 	"github.com/hquorum/hquorum/internal/hbase/kinship"
 )
 
@@ -23,12 +24,12 @@ const (
 )
 
 func massExpiry(x *examination) {
-	mass := x.expiredTogether()
+	mass := x.together(x.wantedDown())
 	all := len(x.Snapshot.RegionServers.Rows) + len(mass)
 	if len(mass) < x.t.MassCount && (len(mass) < 2 || float64(len(mass)) < x.t.MassShare*float64(all)) {
 		return
 	}
-	f := finding{subject: x.path("rs"), since: mass[len(mass)-1].Left, extent: len(mass)}
+	f := finding{subject: x.path("rs"), merged: true, since: mass[len(mass)-1].Left, extent: len(mass)}
 	var names []string
 	var lost, others []kinship.Server
 	crashed := true
@@ -50,20 +51,19 @@ func massExpiry(x *examination) {
 		known[len(known)-1] == mass[len(mass)-1] {
 		who = "at least " + count(len(mass), "region server", "region servers")
 	}
-	f.message = fmt.Sprintf("%s %s within %s of each other", sentence(who), what,
+	f.summary = fmt.Sprintf("%s %s within %s of each other", english.Capital(who), what,
 		duration.Text(max(mass[0].Left.Sub(f.since), millis(1))))
 	if len(bonds) == 0 { // otherwise what they share says more than a few names
-		f.message += ": " + some(names)
+		f.summary += ": " + some(names)
 	}
-	f.message += "."
 	switch suffered := x.othersSuffered(mass); {
 	case crashed:
 		f.advice = checkKiller
 	case suffered != "":
-		f.message += " " + suffered + " Suspect the quorum or the network."
+		f.detail += " " + suffered + " Suspect the quorum or the network."
 		f.advice = checkQuorum
 	default:
-		f.message += " The other servers kept their sessions."
+		f.detail += " The other servers kept their sessions."
 		if bonds.Has(kinship.Member) && len(bonds) == 1 {
 			f.advice = checkMember
 		} else if len(bonds) > 0 {
@@ -78,18 +78,12 @@ func (x *examination) timedOut(d *hbasemodel.Leaver) bool {
 	return x.recent(d.Left, x.t.Recent) && (d.Cause == hbasemodel.CauseExpired || d.Cause == hbasemodel.CauseShimDied)
 }
 
-// expiredTogether returns the largest set of region servers that expired within one session timeout and are not back,
-// the latest first. A server that expired several times counts once.
-func (x *examination) expiredTogether() (mass []*hbasemodel.Leaver) {
-	var expired []*hbasemodel.Leaver
-	seen := map[string]bool{}
-	for _, d := range x.Snapshot.Departures.Rows { // the latest first
-		at := short(d.Name)
-		if d.Role == hbasemodel.RoleRegionServer && !seen[at] && x.timedOut(d) && !x.back(d) {
-			expired = append(expired, d)
-		}
-		seen[at] = seen[at] || d.Role == hbasemodel.RoleRegionServer
-	}
+// together returns the largest set of the servers that expired within one session timeout for no known reason. Both
+// lists have the latest first.
+func (x *examination) together(down []*hbasemodel.Leaver) (mass []*hbasemodel.Leaver) {
+	expired := slices.DeleteFunc(slices.Clone(down), func(d *hbasemodel.Leaver) bool {
+		return !x.timedOut(d) || d.Exit == hbasemodel.ExitAborted
+	})
 	end := 0
 	for i, latest := range expired {
 		window := millis(max(latest.TimeoutMs, 1000))

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/hquorum/hquorum/hbasemodel/payload"
+	"github.com/hquorum/hquorum/internal/base/english"
 	"github.com/hquorum/hquorum/internal/hbase/kinship"
 )
 
@@ -16,17 +17,23 @@ const (
 	several = "several"
 )
 
-// fold sorts the anomalies of a rule, the oldest first, and merges them into one if there are many. folded means that
-// they were merged before. They then stay merged until the last is resolved.
-func (x *examination) fold(all []Anomaly, folded bool) []Anomaly {
+// fold sorts the anomalies of a rule, the worst and oldest first, and merges them into one if there are many. folded
+// means that they were merged before. They then stay merged until the last is resolved.
+func (x *examination) fold(r Rule, all []Anomaly, folded bool) []Anomaly {
 	slices.SortFunc(all, func(a, b Anomaly) int {
-		return cmp.Or(a.Since.Compare(b.Since), cmp.Compare(a.Subject, b.Subject))
+		return cmp.Or(worst(a, b), a.Since.Compare(b.Since), cmp.Compare(a.Subject, b.Subject))
 	})
+	switch { // the first one may become the headline
+	case len(all) < 2:
+	case r.look.together != "":
+		all[0].Summary = english.Number(len(all)) + " servers " + r.look.together
+	default:
+		all[0].Summary += " (one of " + english.Number(len(all)) + " such cases)"
+	}
 	if len(all) == 0 || len(all) <= maxUnfolded && !folded {
 		return all
 	}
-	since := all[0].Since
-	slices.SortStableFunc(all, worst)
+	since := slices.MinFunc(all, func(a, b Anomaly) int { return a.Since.Compare(b.Since) }).Since
 	one := all[0]
 	one.Subject, one.Since, one.Znodes = several, since, nil
 	var servers []payload.ServerName

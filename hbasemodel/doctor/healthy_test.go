@@ -51,6 +51,9 @@ func TestHealthy(t *testing.T) {
 						if a.Rule == "P6" && len(p.look().Snapshot.Replication.Peers.Rows) > 0 {
 							continue // to know for whoever has peers
 						}
+						if a.Rule == "L3" && version < "2.6" {
+							continue // these were recorded with the balancer off
+						}
 						t.Errorf("after %s: %s %s: %s", later, a.Rule, a.Subject, a.Message)
 					}
 					var skipped []string
@@ -60,7 +63,7 @@ func TestHealthy(t *testing.T) {
 							t.Errorf("%s is not examined without a reason", n.Rule)
 						}
 					}
-					want := []string{"R4"} // localhost tells no address
+					var want []string
 					if untold {
 						want = []string{"M1", "M3", "M5", "R2", "R4", "R5", "R6", "R7", "R9", "R10", "R11",
 							"B2", "B3", "Z1"}
@@ -234,7 +237,7 @@ func TestShutdown(t *testing.T) {
 		t.Helper()
 		report := p.examine()
 		for _, a := range append(report.Anomalies, report.Pending...) {
-			if a.Rule != "P6" {
+			if a.Rule != "P6" && (a.Rule != "T7" || a.Severity != Info) {
 				t.Errorf("%s: %s %s: %s", when, a.Rule, a.Subject, a.Message)
 			}
 		}

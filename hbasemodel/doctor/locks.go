@@ -23,6 +23,13 @@ func locks(t Thresholds) []Rule {
 				"that stays: `hbase hbck -fixTableLocks`.",
 			look: &look{repaired: true, check: heldLocks},
 		},
+		{
+			ID: "L3", Name: "balancer-off", Severity: Info,
+			Explanation: "Without the balancer, a region server that starts gets no regions, and the others carry its " +
+				"load. graceful_stop.sh turns the balancer off, and may leave it so.",
+			Advice: "When the maintenance is over, run `balance_switch true` in `hbase shell`.",
+			look:   &look{repaired: true, check: balancerOff},
+		},
 	}
 }
 
@@ -30,25 +37,35 @@ func maintained(x *examination) {
 	for _, m := range x.Snapshot.Maintenance.Rows {
 		x.add(finding{
 			subject: m.Origin.Path, since: m.Since, znodes: []string{m.Origin.Path},
-			message: fmt.Sprintf("%s has paused the balancer (session %s%s).", m.Name, m.Session, x.client(m.Session)),
+			summary: fmt.Sprintf("%s has paused the balancer (session %s%s)", m.Name, m.Session, x.client(m.Session)),
 		})
 	}
 }
 
 func heldLocks(x *examination) {
 	for _, l := range x.Snapshot.TableLocks.Rows {
-		f := finding{subject: l.Origin.Path, znodes: []string{l.Origin.Path}}
+		f := finding{subject: l.Origin.Path, about: []string{l.Table}, znodes: []string{l.Origin.Path}}
 		purpose := ""
 		if l.Purpose != "" {
 			purpose = " (" + l.Purpose + ")"
 		}
 		if l.Owner != (payload.ServerName{}) && !x.lives(l.Owner) {
-			f.message = fmt.Sprintf("%s is locked by %s%s, which is down.", l.Table, l.Owner, purpose)
+			f.summary = fmt.Sprintf("%s is locked by %s%s, which is down", l.Table, l.Owner, purpose)
 			f.hold = x.t.DeadWorker
 		} else {
-			f.message = fmt.Sprintf("%s has been locked by %s%s for %s.", l.Table, l.Owner, purpose, ongoing(x.Now.Sub(l.Since)))
+			f.summary = fmt.Sprintf("%s has been locked by %s%s for %s", l.Table, l.Owner, purpose, ongoing(x.Now.Sub(l.Since)))
 			f.since = l.Since
 		}
 		x.add(f)
+	}
+}
+
+func balancerOff(x *examination) {
+	for _, s := range x.Snapshot.Switches.Rows {
+		// A Reason means that the znode is left over from an earlier version.
+		known := s.Keeping.Reported || s.Origin != nil && s.Origin.Err == nil && !s.Origin.Hidden && s.Keeping.Reason == ""
+		if s.Name == "balancer" && known && !s.On {
+			x.add(finding{subject: s.Name, summary: "The balancer is off"})
+		}
 	}
 }

@@ -13,14 +13,14 @@ func unreachableMachines(x *examination) {
 			continue
 		}
 		f := finding{subject: s.Servers[0], since: s.MachineLost, znodes: few(s.Ephemerals)}
-		f.message = fmt.Sprintf("The machine of %s does not answer: no member has reached it for %s.",
+		f.summary = fmt.Sprintf("The machine of %s does not answer: no member has reached it for %s",
 			short(f.subject), duration.Text(max(x.Asked.Sub(s.MachineLost), 0)))
 		if s.Spared != "" {
-			f.message += fmt.Sprintf(" hquorum waits for the session timeout of %s, because %s.",
+			f.detail += fmt.Sprintf(" hquorum waits for the session timeout of %s, because %s.",
 				duration.Text(millis(s.TimeoutMs)), s.Spared)
 		}
 		if host, _, named := strings.Cut(f.subject, ","); named && plainHost(host) {
-			f.message += " If the machine is off, run `hquorum expire " + host + "`."
+			f.detail += " If the machine is off, run `hquorum expire " + host + "`."
 		}
 		x.add(f)
 	}

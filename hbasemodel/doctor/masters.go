@@ -52,15 +52,16 @@ func masters(t Thresholds) []Rule {
 			Explanation: "A master that has lost its session does not notice before it reaches the quorum again. Until then it acts as the active master. HBase's fencing on " +
 				"HDFS prevents damage, but clients and region servers may still talk to it.",
 			Advice: "Check whether the old process still runs, and kill it if it does not exit by itself. The usual reason is a long pause: look in its garbage collection " +
-				"log.",
+				"log. Then start that master again.",
 			look: &look{check: zombies},
 		},
 		{
 			ID: "M6", Name: "master-flapping", Severity: Warning,
 			Explanation: "Several masters were elected within a few minutes. Each new one reads the state of the cluster again and restarts unfinished work. Often the same " +
 				"fault kills one after the other.",
-			Advice: "To see which masters were active and why each one left, run `hquorum masters`. Then look in the log of the one that left last.",
-			look:   &look{check: flapping},
+			Advice: "To see which masters were active and why each one left, run `hquorum masters`. Then look in " +
+				"the log of the one that left last." + endsAfter(t.ElectionsWithin),
+			look: &look{check: flapping},
 		},
 		{
 			ID: "M7", Name: "stale-backup-master", Severity: Info, For: t.StaleBackup,
@@ -92,11 +93,13 @@ func masterDeleted(x *examination) {
 			x.restarted(d):
 			continue
 		}
-		message := fmt.Sprintf("The znode of %s was deleted by session %s%s, but its process is still alive.", short(d.Name), d.By, from(d.ByAddress))
+		f := finding{subject: d.Name, since: d.Left, hold: x.lingers(d.Session), znodes: []string{d.Path}}
+		f.summary = fmt.Sprintf("The znode of %s was deleted by session %s%s, but its process is still alive",
+			short(d.Name), d.By, from(d.ByAddress))
 		if active != nil {
-			message += fmt.Sprintf(" %s is active now: there are two masters.", active.Server.Address())
+			f.detail = fmt.Sprintf(" %s is active now: there are two masters.", active.Server.Address())
 		}
-		x.add(finding{subject: d.Name, message: message, since: d.Left, hold: x.lingers(d.Session), znodes: []string{d.Path}})
+		x.add(f)
 	}
 }
 
@@ -133,18 +136,18 @@ func noMaster(x *examination) {
 	if !x.Snapshot.Cluster.Up || m.Active != nil {
 		return
 	}
-	f := finding{subject: x.path("master"), znodes: []string{x.path("master"), x.path("running")}}
+	f := finding{subject: x.path("master"), early: Critical, znodes: []string{x.path("master"), x.path("running")}}
 	if n := len(m.Backups); n == 0 {
-		f.message = "HBase was not shut down, but no master is running."
+		f.summary = "HBase was not shut down, but no master is running"
 		f.extent = 2 // the active master and its backup
 	} else {
-		f.message = fmt.Sprintf("No master is active, although %s.",
+		f.summary = fmt.Sprintf("No master is active, although %s",
 			count(n, "backup master is waiting", "backup masters are waiting"))
 	}
 	if terms := x.Snapshot.Terms.Rows; len(terms) > 0 {
 		last := terms[0]
 		f.since = later(last.Until, x.Snapshot.Cluster.UpSince)
-		f.message += departed(last.Server,
+		f.detail += departed(last.Server,
 			hbasemodel.Departure{Left: last.Until, Cause: last.Cause, Crashed: last.Crashed})
 	}
 	x.add(f)
@@ -157,7 +160,7 @@ func masterUnowned(x *examination) {
 	}
 	f := finding{subject: a.Origin.Path, znodes: []string{a.Origin.Path}}
 	if a.Session == 0 {
-		f.message = fmt.Sprintf("%s of %s is not ephemeral: it belongs to no session and never disappears.", a.Origin.Path, a.Server.Address())
+		f.summary = fmt.Sprintf("%s of %s is not ephemeral: it belongs to no session and never disappears", a.Origin.Path, a.Server.Address())
 		f.since = a.Since
 		x.add(f)
 		return
@@ -167,13 +170,13 @@ func masterUnowned(x *examination) {
 	}
 	owner := x.sessions[a.Session]
 	if owner == nil {
-		f.message = fmt.Sprintf("%s of %s belongs to session %s, which the quorum does not list.", a.Origin.Path, a.Server.Address(), a.Session)
+		f.summary = fmt.Sprintf("%s of %s belongs to session %s, which the quorum does not list", a.Origin.Path, a.Server.Address(), a.Session)
 		f.hold = x.t.NoOwner
 		x.add(f)
 		return
 	}
-	if other, _ := elsewhere(owner, a.Server); other {
-		f.message = fmt.Sprintf("%s names %s, but the session that owns it comes from %s.", a.Origin.Path, a.Server.Address(), owner.Address)
+	if elsewhere(owner, a.Server) {
+		f.summary = fmt.Sprintf("%s names %s, but the session that owns it comes from %s", a.Origin.Path, a.Server.Address(), owner.Address)
 		f.severity = Warning
 		x.add(f)
 	}
@@ -187,11 +190,11 @@ func masterMalformed(x *examination) {
 	f := finding{subject: a.Origin.Path, since: a.Origin.Mtime, znodes: []string{a.Origin.Path}}
 	switch o := a.Origin; {
 	case o.Err != nil || o.Form == payload.FormNull || o.Form == payload.FormEmpty:
-		f.message = fmt.Sprintf("HBase cannot read the data of %s: %s.", o.Path, strings.TrimPrefix(o.Problem, "payload: "))
+		f.summary = fmt.Sprintf("HBase cannot read the data of %s: %s", o.Path, strings.TrimPrefix(o.Problem, "payload: "))
 	case o.Form == payload.FormLegacy:
-		f.message = fmt.Sprintf("%s holds %s as plain text, without the start code that tells one process from another.", o.Path, a.Server.Address())
+		f.summary = fmt.Sprintf("%s holds %s as plain text, without the start code that tells one process from another", o.Path, a.Server.Address())
 	case o.Writer == "":
-		f.message = fmt.Sprintf("The data of %s has no HBase header, so gohbase and asynchbase cannot find the master.", o.Path)
+		f.summary = fmt.Sprintf("The data of %s has no HBase header, so gohbase and asynchbase cannot find the master", o.Path)
 		f.severity = Warning
 	default:
 		return
@@ -211,8 +214,10 @@ func zombies(x *examination) {
 			if d := gone[r.Session]; d != nil && x.recent(r.Last, x.t.Recent) && !x.replaced([]string{d.Name}) {
 				x.add(finding{
 					subject: d.Name,
-					message: fmt.Sprintf("%s reconnected from %s after its session %s had expired. It had been paused or cut off, and still acted as a master.", short(d.Name), r.Address, r.Session),
-					since:   r.Last, znodes: []string{d.Path},
+					summary: fmt.Sprintf("%s reconnected from %s after its session %s had expired",
+						short(d.Name), r.Address, r.Session),
+					detail: " It had been paused or cut off, and still acted as a master.",
+					since:  r.Last, znodes: []string{d.Path},
 				})
 			}
 		}
@@ -225,8 +230,9 @@ func zombies(x *examination) {
 			if s := x.living(b.Session); s != nil && s.Connected {
 				x.add(finding{
 					subject: b.Server.String(),
-					message: fmt.Sprintf("%s is still connected from %s, although %s runs at the same address.", b.Server, s.Address, newer),
-					znodes:  []string{b.Origin.Path},
+					summary: fmt.Sprintf("%s is still connected%s, although %s runs at the same address",
+						b.Server, from(s.Address), newer),
+					znodes: []string{b.Origin.Path},
 				})
 			}
 		}
@@ -261,8 +267,9 @@ func flapping(x *examination) {
 		}
 		x.add(finding{
 			subject: x.path("master"), since: last, znodes: []string{x.path("master")}, extent: len(servers),
-			message: fmt.Sprintf("%s masters were elected within %s, none of them after an orderly exit. "+
-				"The latest first: %s.", elected, duration.Text(x.t.ElectionsWithin), some(servers)),
+			summary: fmt.Sprintf("%s masters were elected within %s, none of them after an orderly exit",
+				elected, duration.Text(x.t.ElectionsWithin)),
+			detail: " The latest first: " + some(servers) + ".",
 		})
 	}
 }
@@ -272,9 +279,9 @@ func staleBackups(x *examination) {
 		f := finding{subject: b.Server.String(), znodes: []string{b.Origin.Path}}
 		switch newer := x.newerMaster(b); {
 		case b.AlsoActive:
-			f.message = fmt.Sprintf("%s is the active master, but is still listed as a backup.", b.Server.Address())
+			f.summary = fmt.Sprintf("%s is the active master, but is still listed as a backup", b.Server.Address())
 		case newer != "":
-			f.message = fmt.Sprintf("%s belongs to an earlier process than %s at the same address.", b.Server, newer)
+			f.summary = fmt.Sprintf("%s belongs to an earlier process than %s at the same address", b.Server, newer)
 			f.hold = x.lingers(b.Session)
 		default:
 			continue
@@ -294,10 +301,10 @@ func jobsInElection(x *examination) {
 		}
 		const is = " is a Go program or `hquorum elect campaign`, "
 		f := finding{subject: m.Server.String(), since: m.Since, znodes: []string{m.Origin.Path}}
-		f.message = "The active master " + m.Server.Address() + is + "and has not answered as an HBase master."
+		f.summary = "The active master " + m.Server.Address() + is + "and has not answered as an HBase master"
 		if m != x.Snapshot.Masters.Active {
 			f.severity = Warning
-			f.message = "Backup master " + m.Server.Address() + is + "and may take over at the next failover."
+			f.summary = "Backup master " + m.Server.Address() + is + "and may take over at the next failover"
 		}
 		x.add(f)
 	}

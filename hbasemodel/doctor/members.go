@@ -34,7 +34,8 @@ var memberRules = []memberRule{
 		ID: "Q1", Name: "majority-lost", Severity: Critical,
 		Explanation: "No client can write. Sessions do not expire meanwhile, but region servers with replication " +
 			"peers abort after about 20 s.",
-		Advice: "Start the missing members. If their disks are lost, run `hquorum member survive` on the last one.",
+		Advice: "Start the missing members, or repair the network to them. Only if their disks are lost for good, " +
+			"run `hquorum member survive` on the last one.",
 	}, majorityLost},
 	{Rule{
 		ID: "Q2", Name: "member-down", Severity: Warning,
@@ -131,14 +132,10 @@ func ExamineMembers(m *hbasemodel.Membership, now time.Time) []Anomaly {
 	all := []Anomaly{}
 	for _, r := range memberRules {
 		for _, f := range r.find(m, now) {
-			all = append(all, Anomaly{
-				Rule: r.ID, Name: r.Name, Severity: r.Severity, Explanation: r.Explanation,
-				Advice:  cmp.Or(f.advice, r.Advice),
-				Subject: f.subject, Message: f.message, Since: f.since,
-			})
+			all = append(all, r.anomaly(f, ""))
 		}
 	}
-	slices.SortStableFunc(all, func(a, b Anomaly) int { return a.Severity.Rank() - b.Severity.Rank() })
+	slices.SortStableFunc(all, worst)
 	return all
 }
 
@@ -150,13 +147,13 @@ const startEtcd = "Start the missing members of your etcd or PD, or repair the n
 func absentees(m *hbasemodel.Membership) (all []finding) {
 	for _, member := range m.Members {
 		if !member.Up {
-			all = append(all, finding{subject: member.Name, message: member.Name + " " + member.Problem, since: member.Since})
+			all = append(all, finding{subject: member.Name, summary: member.Name + " " + member.Problem, since: member.Since})
 		}
 	}
 	for _, e := range m.Etcd {
 		if !e.Up {
 			all = append(all, finding{
-				subject: e.Endpoint, message: "etcd at " + e.Endpoint + " " + e.Problem, advice: startEtcd,
+				subject: e.Endpoint, summary: "etcd at " + e.Endpoint + " " + e.Problem, advice: startEtcd,
 			})
 		}
 	}
@@ -170,11 +167,12 @@ func majorityLost(m *hbasemodel.Membership, _ time.Time) []finding {
 	lost := finding{subject: "quorum"}
 	var parts []string
 	for _, f := range absentees(m) {
-		if parts = append(parts, f.message); f.since.After(lost.since) {
+		parts = append(parts, f.summary)
+		if f.since.After(lost.since) {
 			lost.since = f.since
 		}
 	}
-	lost.message = "The quorum has lost its majority: " + strings.Join(parts, ", and ") + "."
+	lost.summary = "The quorum has lost its majority: " + strings.Join(parts, ", and ")
 	if len(m.Etcd) > 0 {
 		lost.advice = startEtcd
 	}
@@ -187,8 +185,9 @@ func memberDown(m *hbasemodel.Membership, _ time.Time) []finding {
 	}
 	all := absentees(m)
 	for i := range all {
-		if all[i].message = "Member " + all[i].message + "."; m.Survives == 0 {
-			all[i].message += " The quorum survives no further failure."
+		all[i].summary = "Member " + all[i].summary
+		if m.Survives == 0 {
+			all[i].detail += " The quorum survives no further failure."
 		}
 	}
 	return all
@@ -219,7 +218,7 @@ func settingsDiffer(m *hbasemodel.Membership, _ time.Time) (all []finding) {
 			return v, known
 		})
 		if list != "" {
-			all = append(all, finding{subject: option, message: "--" + option + " differs: " + list + "."})
+			all = append(all, finding{subject: option, summary: "--" + option + " differs: " + list})
 		}
 	}
 	return all
@@ -230,14 +229,14 @@ func versionsDiffer(m *hbasemodel.Membership, _ time.Time) []finding {
 	if list == "" {
 		return nil
 	}
-	return []finding{{subject: "version", message: "The versions differ: " + list + "."}}
+	return []finding{{subject: "version", summary: "The versions differ: " + list}}
 }
 
 func eachMember(problem func(hbasemodel.Member, time.Time) string) func(*hbasemodel.Membership, time.Time) []finding {
 	return func(m *hbasemodel.Membership, now time.Time) (all []finding) {
 		for _, member := range m.Members {
 			if text := problem(member, now); text != "" {
-				all = append(all, finding{subject: member.Name, message: "On " + member.Name + ", " + text + "."})
+				all = append(all, finding{subject: member.Name, summary: "On " + member.Name + ", " + text})
 			}
 		}
 		return all
@@ -268,16 +267,16 @@ func peerPortsOpen(m *hbasemodel.Membership, _ time.Time) []finding {
 	if len(names) == 0 {
 		return nil
 	}
-	return []finding{{subject: "quorum", message: "The switch to the secret is unfinished: the peer port is open, " +
-		"without TLS, on " + strings.Join(names, ", ") + "."}}
+	return []finding{{subject: "quorum", summary: "The switch to the secret is unfinished: the peer port is open, " +
+		"without TLS, on " + strings.Join(names, ", ")}}
 }
 
 func writesLost(m *hbasemodel.Membership, now time.Time) (all []finding) {
 	for _, e := range m.Losses {
 		if now.Sub(e.Time).Abs() < lossInterval { // the clock that noted it may have been ahead
 			const form = "2006-01-02 15:04:05 MST"
-			all = append(all, finding{subject: "quorum", since: e.Time, message: fmt.Sprintf(
-				"The quorum went back in time: the writes between %s and %s are lost.",
+			all = append(all, finding{subject: "quorum", since: e.Time, summary: fmt.Sprintf(
+				"The quorum went back in time: the writes between %s and %s are lost",
 				e.From.UTC().Format(form), e.To.UTC().Format(form))})
 		}
 	}
@@ -296,7 +295,7 @@ func clocksDiffer(m *hbasemodel.Membership, _ time.Time) []finding {
 	if apart <= maxClockDifference {
 		return nil
 	}
-	return []finding{{subject: "quorum", message: fmt.Sprintf("The clock of %s is %s ahead of the clock of %s.",
+	return []finding{{subject: "quorum", summary: fmt.Sprintf("The clock of %s is %s ahead of the clock of %s",
 		last.Name, duration.Text(apart), first.Name)}}
 }
 
@@ -304,7 +303,7 @@ func unlisted(m *hbasemodel.Membership, _ time.Time) (all []finding) {
 	for _, member := range m.Members {
 		if member.Unlisted {
 			all = append(all, finding{
-				subject: member.Name, message: member.Name + " is a member, but no other member has it in its list.",
+				subject: member.Name, summary: member.Name + " is a member, but no other member has it in its list",
 			})
 		}
 	}
@@ -319,6 +318,6 @@ func quorumsMixed(m *hbasemodel.Membership, _ time.Time) []finding {
 	for _, servers := range m.Apart {
 		groups = append(groups, strings.Join(servers, ", "))
 	}
-	return []finding{{subject: "quorum", message: fmt.Sprintf("The servers belong to %d different quorums: %s.",
+	return []finding{{subject: "quorum", summary: fmt.Sprintf("The servers belong to %d different quorums: %s",
 		len(groups), strings.Join(groups, "; "))}}
 }

@@ -49,14 +49,31 @@ func metaAndTables(t Thresholds) []Rule {
 			Explanation: "The cluster under this parent has another id than before. Either a cluster with other data has replaced it, or two clusters share the parent. Clients " +
 				"and peers still use the old id, and the masters of two clusters would fight for one lock.",
 			Advice: "If you have just installed HBase here again, all is well. If not, compare `hdfs dfs -cat ROOTDIR/hbase.id` of both clusters, and give each its own " +
-				"zookeeper.znode.parent.",
+				"zookeeper.znode.parent." + endsAfter(t.IDChanged),
 			look: &look{check: idChanged},
+		},
+		{
+			ID: "T6", Name: "cluster-deleted", Severity: Critical,
+			Explanation: "Without its znodes, clients cannot find HBase, and its servers stop. The tables in HDFS are " +
+				"not affected, but replication peers and queues that were kept in the quorum are lost.",
+			Advice: "Restart the masters and the region servers, which create the znodes again. Then check the " +
+				"replication peers: `hquorum replication --at TIME` shows the earlier ones. If the cluster is gone for " +
+				"good, this is reported for 24 hours.",
+			look: &look{check: clusterDeleted},
+		},
+		{
+			ID: "T7", Name: "shut-down", Severity: Info,
+			Explanation: "The master deletes the znode `running` when it is told to shut the cluster down, and the " +
+				"region servers stop when it is gone.",
+			Advice: "To start HBase again, run `start-hbase.sh` when all of its servers have stopped.",
+			look:   &look{check: shutDown},
 		},
 		{
 			ID: "D1", Name: "draining-dead-server", Severity: Info, For: t.DrainingDead,
 			Explanation: "A dead server is marked as draining. The mark is for one process, identified by its start code. It does not apply to a process that was " +
 				"started later at the same address.",
-			Advice: "If the server was restarted and should stay empty, decommission it again. Otherwise remove the mark: `recommission_regionserver` in `hbase shell`, or " +
+			Advice: "If the server was restarted and should stay empty, decommission it again. In any case, " +
+				"remove the old mark: `recommission_regionserver` in `hbase shell`, or " +
 				"`hbase zkcli delete $PARENT/draining/SERVER`.",
 			look: &look{repaired: true, check: drainingDead},
 		},
@@ -71,17 +88,25 @@ func replica(m *hbasemodel.MetaLocation) string {
 	return fmt.Sprintf("Replica %d of hbase:meta", m.Replica)
 }
 
+// felt returns the early severity of a replica that does not serve. Clients wait only for hbase:meta itself.
+func felt(m *hbasemodel.MetaLocation) Severity {
+	if m.Replica == 0 {
+		return Warning
+	}
+	return ""
+}
+
 func metaOnDead(x *examination) {
 	for _, m := range x.Snapshot.Meta.Rows {
 		former := m.Origin.Mtime.Before(x.Snapshot.Cluster.UpSince) // from before the cluster was shut down
 		if m.Origin.Err != nil || m.ServerLives || m.Server == (payload.ServerName{}) || former && x.starts() {
 			continue
 		}
-		f := finding{subject: m.Origin.Path, znodes: []string{m.Origin.Path, x.path("rs")}}
-		f.message = fmt.Sprintf("%s is %s on %s, which is down.", replica(m), m.State, m.Server)
+		f := finding{subject: m.Origin.Path, early: felt(m), znodes: []string{m.Origin.Path, x.path("rs")}}
+		f.summary = fmt.Sprintf("%s is %s on %s, which is down", replica(m), m.State, m.Server)
 		for _, r := range x.Snapshot.RegionServers.Rows {
 			if r.Server.SameAddress(m.Server) {
-				f.message += fmt.Sprintf(" A later process runs at that address: %s.", r.Name)
+				f.detail += fmt.Sprintf(" A later process runs at that address: %s.", r.Name)
 			}
 		}
 		x.add(f)
@@ -92,14 +117,14 @@ func metaNotOpen(x *examination) {
 	has := false
 	for _, m := range x.Snapshot.Meta.Rows {
 		has = has || m.Replica == 0
-		f := finding{subject: m.Origin.Path, since: m.Since, znodes: []string{m.Origin.Path}}
+		f := finding{subject: m.Origin.Path, early: felt(m), since: m.Since, znodes: []string{m.Origin.Path}}
 		switch {
 		case m.Origin.Hidden:
 			continue
 		case m.Origin.Err != nil:
-			f.message = fmt.Sprintf("HBase cannot read %s: %s.", m.Origin.Path, strings.TrimPrefix(m.Origin.Problem, "payload: "))
+			f.summary = fmt.Sprintf("HBase cannot read %s: %s", m.Origin.Path, strings.TrimPrefix(m.Origin.Problem, "payload: "))
 		case m.State != payload.RegionOpen:
-			f.message = fmt.Sprintf("%s is %s on %s.", replica(m), m.State, short(m.Server.String()))
+			f.summary = fmt.Sprintf("%s is %s on %s", replica(m), m.State, short(m.Server.String()))
 		default:
 			continue
 		}
@@ -108,7 +133,7 @@ func metaNotOpen(x *examination) {
 	if a := x.Snapshot.Masters.Active; !has && a != nil && x.Snapshot.Cluster.HasHBase() && !x.starts() {
 		x.add(finding{
 			subject: x.path("meta-region-server"), znodes: []string{x.path("meta-region-server")},
-			message: fmt.Sprintf("hbase:meta has no location, although %s is the active master.", a.Server.Address()),
+			summary: fmt.Sprintf("hbase:meta has no location, although %s is the active master", a.Server.Address()),
 		})
 	}
 }
@@ -127,7 +152,7 @@ func metaGaps(x *examination) {
 				continue // T2's
 			}
 			path := fmt.Sprintf("%s-%d", x.path("meta-region-server"), want)
-			x.add(finding{subject: path, znodes: []string{path}, message: fmt.Sprintf("Replica %d of hbase:meta has no location, although replica %d has.", want, m.Replica)})
+			x.add(finding{subject: path, znodes: []string{path}, summary: fmt.Sprintf("Replica %d of hbase:meta has no location, although replica %d has", want, m.Replica)})
 		}
 		want = m.Replica + 1
 	}
@@ -139,7 +164,7 @@ func turningTables(x *examination) {
 			continue
 		}
 		f := finding{subject: t.Name, since: t.Since, znodes: []string{t.Origin.Path}}
-		f.message = fmt.Sprintf("Table %s has been %s for %s.", t.Name, t.State, ongoing(max(x.Now.Sub(t.Since), 0)))
+		f.summary = fmt.Sprintf("Table %s has been %s for %s", t.Name, t.State, ongoing(max(x.Now.Sub(t.Since), 0)))
 		switch {
 		case x.isHBase1():
 			f.advice = "Look for regions in transition: `hquorum tree $PARENT/region-in-transition`. If there are " +
@@ -155,10 +180,10 @@ func turningTables(x *examination) {
 
 func idChanged(x *examination) {
 	for _, e := range slices.Backward(x.Events) {
-		if e.Kind == hbasemodel.ClusterIDChanged && x.recent(e.Time, x.t.IDChanged) {
+		if e.Kind == hbasemodel.ClusterIDChanged && x.recent(e.Time, x.t.IDChanged) && !x.Snapshot.Cluster.Deleted() {
 			x.add(finding{
 				subject: x.path("hbaseid"), since: e.Time, znodes: []string{x.path("hbaseid")},
-				message: fmt.Sprintf("The id of the cluster was %s and is now %s.", e.Old, e.New),
+				summary: fmt.Sprintf("The id of the cluster was %s and is now %s", e.Old, e.New),
 			})
 		}
 	}
@@ -170,10 +195,10 @@ func drainingDead(x *examination) {
 			continue
 		}
 		f := finding{subject: d.Name, znodes: []string{d.Origin.Path}}
-		f.message = fmt.Sprintf("%s is marked as draining, but is down.", d.Name)
+		f.summary = fmt.Sprintf("%s is marked as draining, but is down", d.Name)
 		for _, r := range x.Snapshot.RegionServers.Rows {
 			if d.Server.Host != "" && r.Server.SameAddress(d.Server) {
-				f.message += fmt.Sprintf(" A later process, %s, is not marked.", r.Name)
+				f.detail += fmt.Sprintf(" A later process, %s, is not marked.", r.Name)
 			}
 		}
 		x.add(f)

@@ -63,10 +63,12 @@ func stuckProcedures(x *examination) {
 	}
 	if m.ProceduresPaused {
 		x.skip("", "the master's list of procedures is very large or slow, so hquorum asks for it less often")
+		x.lacked |= procedureList
 		return
 	}
 	if m.Procedures == nil {
 		x.skip("", "the master does not list its procedures; with access control, that needs admin rights")
+		x.lacked |= procedureList
 		return
 	}
 	for _, p := range m.Procedures.Rows {
@@ -74,7 +76,8 @@ func stuckProcedures(x *examination) {
 		if p.Class != "LockProcedure" && m.At.Sub(cmp.Or(p.WaitsFor, &p).Since) >= maxProcedureStep {
 			x.add(finding{
 				subject: fmt.Sprint("procedure ", p.ID), since: p.Since, advice: waitAdvice(&p),
-				message: fmt.Sprintf("The master has not finished %s.", p),
+				about:   []string{p.Table, p.Server.String()},
+				summary: fmt.Sprintf("The master has not finished %s", p),
 			})
 		}
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
+	"github.com/hquorum/hquorum/internal/hbase/condition"
 )
 
 // reachability returns the rules that check whether clients get an answer from the servers that the znodes name.
@@ -20,7 +21,7 @@ func reachability(Thresholds) []Rule {
 			Advice: "Take a thread dump (`jstack PID`), and look in the server's log. The usual causes are a long " +
 				"garbage collection pause, and handlers that all wait for HDFS. If it does not recover, kill the " +
 				"process, so that another server takes over.",
-			look: &look{needs: probes, repaired: true, check: silentServers},
+			look: &look{needs: probes, repaired: true, check: silentServers, together: "do not answer"},
 		},
 		{
 			ID: "C2", Name: "port-unreachable", Severity: Warning,
@@ -28,7 +29,7 @@ func reachability(Thresholds) []Rule {
 				"connect there, so clients probably cannot either.",
 			Advice: "Check that the process runs and where it listens (`ss -ltnp`), and check the firewalls. To " +
 				"listen on all addresses, set hbase.regionserver.ipc.address and hbase.master.ipc.address to 0.0.0.0.",
-			look: &look{needs: probes, repaired: true, check: closedPorts},
+			look: &look{needs: probes, repaired: true, check: closedPorts, together: "accept no connection"},
 		},
 		{
 			ID: "C3", Name: "name-unresolved", Severity: Warning,
@@ -36,7 +37,7 @@ func reachability(Thresholds) []Rule {
 				"for them either, they fail with UnknownHostException, or retry until they time out.",
 			Advice: "Add the name to DNS, or to /etc/hosts on all clients. To register under another name, set " +
 				setHostname,
-			look: &look{needs: probes, repaired: true, check: unresolvedNames},
+			look: &look{needs: probes, repaired: true, check: unresolvedNames, together: "have unknown names"},
 		},
 		{
 			ID: "C4", Name: "registered-as-localhost", Severity: Warning,
@@ -88,20 +89,21 @@ func (x *examination) failed(f hbasemodel.ProbeFailure, format string) finding {
 	title, znode := x.title(f.Server)
 	return finding{
 		subject: f.Server.String(), since: f.Since, znodes: []string{znode},
-		message: fmt.Sprintf(format, title, f.Detail),
+		summary: fmt.Sprintf(format, title, f.Detail),
 	}
 }
 
 func silentServers(x *examination) {
-	silent := x.failures(hbasemodel.FailureSilent)
+	silent, meta := x.failures(hbasemodel.FailureSilent), condition.Meta(x.Snapshot)
 	for _, f := range silent {
-		found := x.failed(f, "%s holds its session, but %s.")
+		found := x.failed(f, "%s holds its session, but %s")
 		if len(silent) > 1 {
 			found.advice = "Several servers hang at once. " + checkHDFS + " If HDFS is well, take thread dumps."
 		}
 		switch r, active := x.servers[f.Server], x.Snapshot.Masters.Active; {
-		case r != nil && r.CarriesMeta:
-			found.message += " It carries hbase:meta."
+		case meta != nil && meta.Server == f.Server:
+			found.znodes = append(found.znodes, meta.Origin.Path)
+			found.detail += " It carries hbase:meta."
 		case r == nil && (active == nil || active.Server != f.Server):
 			found.severity = Warning // no client needs a backup master
 		}
@@ -126,14 +128,14 @@ func (x *examination) uncalled() string {
 func closedPorts(x *examination) {
 	for _, f := range x.failures(hbasemodel.FailureUnreachable) {
 		if !isLoopback(f.Server.Host) || !x.spansMachines() { // otherwise C4 reports the cause
-			x.add(x.failed(f, "%s accepts no connection: %s."))
+			x.add(x.failed(f, "%s accepts no connection: %s"))
 		}
 	}
 }
 
 func unresolvedNames(x *examination) {
 	for _, f := range x.failures(hbasemodel.FailureUnresolved) {
-		x.add(x.failed(f, "%s has a name that does not resolve on hquorum's machine: %s."))
+		x.add(x.failed(f, "%s has a name that does not resolve on hquorum's machine: %s"))
 	}
 }
 
@@ -146,7 +148,7 @@ func localhosts(x *examination) {
 			title, znode := x.title(s)
 			x.add(finding{
 				subject: s.String(), znodes: []string{znode},
-				message: fmt.Sprintf("%s has registered as %s, so other machines cannot reach it.", title, s.Host),
+				summary: fmt.Sprintf("%s has registered as %s, so other machines cannot reach it", title, s.Host),
 			})
 		}
 	}

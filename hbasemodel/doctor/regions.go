@@ -13,12 +13,24 @@ import (
 // maxUnavailable is how long a region may be unavailable while HBase may still be moving or recovering it.
 const maxUnavailable = 45 * time.Second
 
+// untilNextAnswer is the hold of a finding that only a later answer of HBase can raise.
+const untilNextAnswer = math.MaxInt64
+
+const metaTable = "hbase:meta"
+
+// readRegions notes what a part of the rule at work lacks to see all regions.
+func (x *examination) readRegions(part string) {
+	x.skip(part, x.probes.Unread)
+	x.without(census, x.probes.Census == nil)
+	x.without(metaRows, x.probes.Unread != "")
+}
+
 // unavailable returns the regions with one of these faults, the oldest first.
 func (x *examination) unavailable(faults ...hbasemodel.RegionFault) (groups hbasemodel.RegionGroups) {
-	x.skip("", x.probes.Unread)
+	x.readRegions("")
 	if x.probes.Census != nil {
 		for _, g := range x.probes.Census.Unavailable {
-			if slices.Contains(faults, g.Fault) {
+			if slices.Contains(faults, g.Fault) && x.wants(g.Table) {
 				groups = append(groups, g)
 			}
 		}
@@ -36,23 +48,26 @@ func (x *examination) lasts(g hbasemodel.RegionGroup) bool {
 	return at.Sub(g.Since) >= maxUnavailable || p != nil && x.probes.Master.At.Sub(p.Since) >= maxUnavailable
 }
 
-// reportRegions adds one finding for all groups. It is pending until one of them lasts, and then describes that one.
+// reportRegions adds one finding for all groups. It is early until one of them lasts, and then describes that one.
 func (x *examination) reportRegions(subject string, groups hbasemodel.RegionGroups) {
 	if len(groups) == 0 {
 		return
 	}
 	first := slices.IndexFunc(groups, x.lasts)
 	g := groups[max(first, 0)]
-	f := finding{subject: subject, since: groups[0].Since, advice: x.regionAdvice(g)}
+	f := finding{subject: subject, merged: true, early: Warning, since: groups[0].Since, advice: x.regionAdvice(g)}
 	if first < 0 {
-		f.hold = math.MaxInt64 // only another census can raise it
+		f.hold = untilNextAnswer
 	}
-	f.message = fmt.Sprintf("%s. In %s, %s.", groups, g.Table, faultText(g))
+	f.summary, f.detail = groups.String(), fmt.Sprintf(" In %s, %s.", g.Table, faultText(g))
+	if subject == g.Table {
+		f.znodes = []string{x.path("meta-region-server")}
+	}
 	for _, g := range groups {
 		f.extent += g.Count
 	}
 	if p := x.procedureNear(g); p != nil {
-		f.message += fmt.Sprintf(" The master is running %s.", p)
+		f.detail += fmt.Sprintf(" The master is running %s.", p)
 	}
 	x.add(f)
 }
@@ -60,13 +75,18 @@ func (x *examination) reportRegions(subject string, groups hbasemodel.RegionGrou
 func offlineRegions(x *examination) {
 	groups := x.unavailable(hbasemodel.RegionInTransition, hbasemodel.RegionClosed, hbasemodel.RegionOnDeadServer,
 		hbasemodel.RegionNotServed)
-	x.reportRegions("offline regions", slices.DeleteFunc(groups, func(g hbasemodel.RegionGroup) bool {
+	// While hbase:meta is offline, nothing is known about the other regions.
+	subject := "offline regions"
+	if len(groups) == 1 && groups[0].Table == metaTable {
+		subject = metaTable
+	}
+	x.reportRegions(subject, slices.DeleteFunc(groups, func(g hbasemodel.RegionGroup) bool {
 		return g.Abandoned && g.Fault == hbasemodel.RegionOnDeadServer // A1 or A3 reports them
 	}))
 }
 
 func brokenChains(x *examination) {
-	x.reportRegions("hbase:meta", x.unavailable(hbasemodel.RegionMissing, hbasemodel.RegionOverlapping))
+	x.reportRegions(metaTable, x.unavailable(hbasemodel.RegionMissing, hbasemodel.RegionOverlapping))
 }
 
 // faultText says what is wrong with the first region of a group.

@@ -29,7 +29,7 @@ func regionServers(t Thresholds) []Rule {
 				"alive, it learns this at its next report and aborts, and all its regions move for nothing.",
 			Advice: "Start the region server again. To find out who deleted the znode, run `hquorum events`. To take a server out of service, use " +
 				"decommission_regionservers in `hbase shell`, or graceful_stop.sh. `hquorum serve --guard` refuses such deletions.",
-			look: &look{needs: departures, check: serverDeleted},
+			look: &look{needs: departures, repaired: true, check: serverDeleted},
 		},
 		{
 			ID: "R3", Name: "rs-znode-malformed", Severity: Critical,
@@ -54,15 +54,15 @@ func regionServers(t Thresholds) []Rule {
 				"and that load can bring down more servers.",
 			Advice: "To see when each server was last heard from, run `hquorum rs --dead`. Look in their logs " +
 				"for long pauses, and check their machines and their network." + restartThem,
-			look: &look{needs: departures, check: massExpiry},
+			look: &look{needs: departures, repaired: true, check: massExpiry},
 		},
 		{
 			ID: "R6", Name: "session-near-expiry", Severity: Warning,
 			Explanation: "HBase's client pings the quorum after a third of the session's timeout. If it has been silent for two thirds, it is paused, usually by garbage " +
 				"collection, or cut off. When the session expires, the master considers the server dead, and the server aborts.",
 			Advice: "Look at the process (`jstat -gcutil PID 1000`), the machine's swap, and its network. If " +
-				"such pauses are normal, raise zookeeper.session.timeout.",
-			look: &look{needs: sessions, urgent: true, check: nearExpiry},
+				"it does not recover, kill the process. If such pauses are normal, raise zookeeper.session.timeout.",
+			look: &look{needs: sessions, urgent: true, check: nearExpiry, together: "are silent"},
 		},
 		{
 			ID: "R7", Name: "short-session-timeout", Severity: Info,
@@ -105,7 +105,7 @@ func regionServers(t Thresholds) []Rule {
 				"would still answer. HBase replaces the server only when its session has ended.",
 			Advice: "Check the machine and its switch. If you know that it is off, run `hquorum expire HOST` on a " +
 				"machine of the quorum. With --unreachable-timeout, hquorum does that by itself.",
-			look: &look{needs: sessions, urgent: true, check: unreachableMachines},
+			look: &look{needs: sessions, urgent: true, check: unreachableMachines, together: "are unreachable"},
 		},
 		{
 			ID: "R12", Name: "restart-loop", Severity: Critical,
@@ -113,7 +113,15 @@ func regionServers(t Thresholds) []Rule {
 				"between, but its regions go offline every time.",
 			Advice: "Search the server's log for \"ABORTING\", and the kernel's log for the OOM killer. If several " +
 				"servers restart, check HDFS, and look for a region that kills each server that opens it.",
-			look: &look{repaired: true, check: restartLoops},
+			look: &look{repaired: true, check: restartLoops, together: "restart again and again"},
+		},
+		{
+			ID: "R13", Name: "server-down", Severity: Warning,
+			Explanation: "A region server has failed, and is neither back nor replaced. The master moves its regions " +
+				"to the other servers, which carry its load. This is reported for 24 hours. To retire a server " +
+				"without it, decommission the server first.",
+			Advice: "Check the logs of the servers that are down, and start them again.",
+			look:   &look{repaired: true, check: serversDown},
 		},
 	}
 }
@@ -131,8 +139,8 @@ func twoIncarnations(x *examination) {
 		}
 		if other != nil {
 			x.add(finding{
-				subject: at, hold: x.lingers(older.Session),
-				message: fmt.Sprintf("%s and %s are both listed at %s.", other.Name, r.Name, at),
+				subject: at, about: []string{r.Name}, hold: x.lingers(older.Session),
+				summary: fmt.Sprintf("%s and %s are both listed at %s", other.Name, r.Name, at),
 				znodes:  []string{other.Origin.Path, r.Origin.Path},
 			})
 		}
@@ -140,17 +148,15 @@ func twoIncarnations(x *examination) {
 }
 
 func serverDeleted(x *examination) {
-	for _, d := range x.Snapshot.Departures.Rows {
-		switch {
-		case d.Role != hbasemodel.RoleRegionServer || d.Cause != hbasemodel.CauseDeleted || !x.recent(d.Left, x.t.Recent),
-			d.Session == 0, // no server's: whoever follows R3's advice deletes it
-			d.Connection == hbasemodel.ConnectionEnded, // it had died, and hbase-daemon.sh cleans up (ZNodeClearer)
-			x.back(d):
+	for _, d := range x.down {
+		// If its connection had ended, it had died, and hbase-daemon.sh has cleaned up (ZNodeClearer).
+		if d.Cause != hbasemodel.CauseDeleted || d.Connection == hbasemodel.ConnectionEnded ||
+			!x.recent(d.Left, x.t.Recent) {
 			continue
 		}
 		x.add(finding{
 			subject: d.Name, since: d.Left, znodes: []string{d.Path},
-			message: fmt.Sprintf("The znode of %s was deleted by session %s%s.", short(d.Name), d.By, from(d.ByAddress)),
+			summary: fmt.Sprintf("The znode of %s was deleted by session %s%s", short(d.Name), d.By, from(d.ByAddress)),
 		})
 	}
 }
@@ -160,7 +166,7 @@ func serverMalformed(x *examination) {
 		if r.Origin.Err != nil {
 			x.add(finding{
 				subject: r.Name, since: r.Origin.Mtime, znodes: []string{r.Origin.Path},
-				message: fmt.Sprintf("HBase cannot read %s: %s.", r.Origin.Path, strings.TrimPrefix(r.Origin.Problem, "payload: ")),
+				summary: fmt.Sprintf("HBase cannot read %s: %s", r.Origin.Path, strings.TrimPrefix(r.Origin.Problem, "payload: ")),
 			})
 		}
 	}
@@ -168,7 +174,7 @@ func serverMalformed(x *examination) {
 
 // serverUnseen goes by what znodes tell: who wrote the data, and where from.
 func serverUnseen(x *examination) {
-	named, untold := 0, x.missing(sessions)
+	x.lacks(sessions, "whether servers run where they say")
 	for _, r := range x.Snapshot.RegionServers.Rows {
 		if r.Origin.Err != nil || r.Origin.Hidden {
 			continue
@@ -180,27 +186,15 @@ func serverUnseen(x *examination) {
 			if !x.Snapshot.Cluster.HasHBase() { // no master will take it for one of its servers
 				continue
 			}
-			f.message = fmt.Sprintf("%s was written by %q, not by a region server.", r.Origin.Path, cmp.Or(r.Origin.Writer, "an unknown program"))
+			f.summary = fmt.Sprintf("%s was written by %q, not by a region server", r.Origin.Path, cmp.Or(r.Origin.Writer, "an unknown program"))
 			x.add(f)
-			continue
-		}
-		if untold != "" {
 			continue
 		}
 		s := x.sessions[r.Session]
-		switch other, known := elsewhere(s, r.Server); {
-		case other:
-			f.message = fmt.Sprintf("%s names %s, but the session that owns it comes from %s.", r.Origin.Path, r.Server.Host, s.Address)
+		if elsewhere(s, r.Server) {
+			f.summary = fmt.Sprintf("%s names %s, but the session that owns it comes from %s", r.Origin.Path, r.Server.Host, s.Address)
 			x.add(f)
-		case !known:
-			named++
 		}
-	}
-	switch {
-	case untold != "":
-		x.skip("whether servers run where they say", untold)
-	case named > 0:
-		x.skip(fmt.Sprintf("whether %s where they say", count(named, "server runs", "servers run")), "this check needs servers that register by IP address")
 	}
 }
 
@@ -231,9 +225,9 @@ func nearExpiry(x *examination) {
 		if s.Paused {
 			who += " is paused: its machine answers, but the process"
 		}
-		f.message = fmt.Sprintf("%s has been silent for %s, and its session timeout is %s.", who, duration.Text(silent), duration.Text(timeout))
+		f.summary = fmt.Sprintf("%s has been silent for %s, and its session timeout is %s", who, duration.Text(silent), duration.Text(timeout))
 		if s.Told() && !s.Connected {
-			f.message += " It has no connection."
+			f.detail += " It has no connection."
 		}
 		x.add(f)
 	}
@@ -259,7 +253,7 @@ func shortTimeouts(x *examination) {
 		}
 		x.add(finding{
 			subject: "timeout of " + duration.Text(millis(timeout)),
-			message: fmt.Sprintf("%s a session timeout of only %s.", who, duration.Text(millis(timeout))),
+			summary: fmt.Sprintf("%s a session timeout of only %s", who, duration.Text(millis(timeout))),
 		})
 	}
 }
@@ -274,10 +268,10 @@ func unseenCrashes(x *examination) {
 		case s.Paused, !s.MachineLost.IsZero(): // that explains why its port does not answer
 			continue
 		case s.Unseen != "":
-			f.message = fmt.Sprintf("A crash of %s would not be noticed: %s.", short(s.Servers[0]), s.Unseen)
+			f.summary = fmt.Sprintf("A crash of %s would not be noticed: %s", short(s.Servers[0]), s.Unseen)
 		case len(s.Unreachable) > 0:
 			ports := strings.Join(s.Unreachable, " and ")
-			f.message = fmt.Sprintf("hquorum cannot connect to %s at %s.", short(s.Servers[0]), ports)
+			f.summary = fmt.Sprintf("hquorum cannot connect to %s at %s", short(s.Servers[0]), ports)
 		default:
 			continue
 		}
@@ -290,7 +284,8 @@ func wrongVerdicts(x *examination) {
 		if m.Cluster == x.parent {
 			x.add(finding{
 				subject: m.Session.String(), since: m.Returned,
-				message: m.Server + " was taken for crashed by mistake and came back. Crash detection is paused.",
+				summary: m.Server + " was taken for crashed by mistake and came back",
+				detail:  " Crash detection is paused.", about: []string{m.Server, hostOf(m.Server)},
 			})
 		}
 	}
@@ -298,12 +293,12 @@ func wrongVerdicts(x *examination) {
 
 func noServers(x *examination) {
 	if x.Snapshot.Cluster.Up && len(x.Snapshot.RegionServers.Rows) == 0 {
-		f := finding{subject: x.path("rs"), znodes: []string{x.path("rs"), x.path("running")}}
-		f.message = "HBase was not shut down, but no region server is running."
+		f := finding{subject: x.path("rs"), early: Warning, znodes: []string{x.path("rs"), x.path("running")}}
+		f.summary = "HBase was not shut down, but no region server is running"
 		for _, d := range x.Snapshot.Departures.Rows { // the newest first
 			if d.Role == hbasemodel.RoleRegionServer {
 				f.since = later(d.Left, x.Snapshot.Cluster.UpSince)
-				f.message += departed(d.Server, d.Departure)
+				f.detail += departed(d.Server, d.Departure)
 				break
 			}
 		}

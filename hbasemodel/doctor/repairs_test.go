@@ -34,13 +34,13 @@ func TestRepairFitsTheMaster(t *testing.T) {
 	}
 }
 
-// Time alone does not make offline regions a problem: HBase may have opened them since the census.
+// Time alone does not make offline regions critical: HBase may have opened them since the census.
 func TestOfflineRegionsWaitForEvidence(t *testing.T) {
 	p := healthy(t)
 	closed := hbasemodel.RegionGroups{{Table: "t", Fault: hbasemodel.RegionClosed, Count: 1, Since: p.now}}
 	p.answer(func(found *hbasemodel.Probes) { found.Census = &hbasemodel.Census{At: p.now, Unavailable: closed} })
 	p.wait(time.Minute)
-	if got := p.examine(); len(got.Anomalies) > 0 || len(of(got.Pending, "A5")) != 1 {
-		t.Errorf("got %v and the pending %v, want only a pending A5", texts(got.Anomalies), texts(got.Pending))
+	if got := p.examine().Anomalies; len(got) != 1 || !got[0].Early || got[0].Severity != Warning {
+		t.Errorf("got %+v; want only an early warning", got)
 	}
 }

@@ -20,8 +20,9 @@ func replication(t Thresholds) []Rule {
 			ID: "P1", Name: "queue-unclaimed", Severity: Warning, For: t.Unclaimed,
 			Explanation: "The replication queues of a dead region server wait until another server claims them. Until then, their edits are not shipped, and their WALs stay in " +
 				"HDFS.",
-			Advice: "To see the queues, run `hquorum replication`. Another server claims them when it starts, or when the next server dies: restart one region server. With " +
-				"HBase 2.5 and later, the master assigns them: look for ClaimReplicationQueuesProcedure in its log.",
+			Advice: "To see the queues, run `hquorum replication`. From HBase 2.5 on, the master assigns them: look " +
+				"for ClaimReplicationQueuesProcedure in its log. Before that, a region server claims them when it " +
+				"starts, so restart one.",
 			look: &look{repaired: true, check: unclaimed},
 		},
 		{
@@ -58,7 +59,8 @@ func replication(t Thresholds) []Rule {
 			Explanation: "Up to HBase 2.x, a region server with replication peers writes to the quorum how far it has shipped, and aborts when that fails four times " +
 				"(ReplicationSourceManager). This is about 20 s after the quorum has gone. Without peers, it waits for its session's timeout.",
 			Advice: "Restart the quorum's servers one at a time. If there is only one, it has to be back within 15 s. To outlast a minute, set zookeeper.recovery.retry to " +
-				"5 in the region servers' hbase-site.xml. The default is 3.",
+				"5 in the region servers' hbase-site.xml. The default is 3. hquorum cannot see that setting, so " +
+				"add --silence P6 afterwards.",
 			look: &look{check: needQuorum},
 		},
 	}
@@ -82,7 +84,7 @@ func (x *examination) addBacklogs(pick func(*hbasemodel.Queue) (subject string, 
 	all := map[string]*backlog{}
 	for _, q := range x.Snapshot.Replication.Queues.Rows {
 		subject, ok := pick(q)
-		if !ok {
+		if !ok || !x.wants(subject, q.Owner) {
 			continue
 		}
 		b := all[subject]
@@ -98,7 +100,7 @@ func (x *examination) addBacklogs(pick func(*hbasemodel.Queue) (subject string, 
 	for _, subject := range slices.Sorted(maps.Keys(all)) {
 		b := all[subject]
 		text := message(subject, b)
-		x.add(finding{subject: subject, message: text, since: b.since, znodes: b.znodes})
+		x.add(finding{subject: subject, merged: true, summary: text, since: b.since, znodes: b.znodes})
 	}
 }
 
@@ -111,9 +113,12 @@ func unclaimed(x *examination) {
 		if at >= 0 {
 			b.since = x.Snapshot.Departures.Rows[at].Left
 		}
-		text := fmt.Sprintf("%s is down, and no server has claimed its %s.", short(owner), b)
+		text := fmt.Sprintf("%s is down, and no server has claimed its %s", short(owner), b)
+		if x.replaced([]string{owner}) {
+			text = fmt.Sprintf("An earlier process at %s left %s, which no server has claimed", short(owner), b)
+		}
 		if b.claimedBy != "" {
-			text += fmt.Sprintf(" %s holds the lock for claiming them.", b.claimedBy)
+			text += fmt.Sprintf("; %s holds the lock for claiming them", b.claimedBy)
 		}
 		return text
 	})
@@ -126,7 +131,7 @@ func orphans(x *examination) {
 		if b.queues == 1 {
 			wait = "waits"
 		}
-		return fmt.Sprintf("%s %s for %s, which does not exist.", b, wait, peer)
+		return fmt.Sprintf("%s %s for %s, which does not exist", b, wait, peer)
 	})
 }
 
@@ -139,7 +144,7 @@ func stalled(x *examination) {
 	grown := func(q *hbasemodel.Queue) (string, bool) {
 		return "peer " + q.Peer, disabled[q.Peer] && q.Size() > x.t.DisabledWALs
 	}
-	x.addBacklogs(grown, func(peer string, b *backlog) string { return fmt.Sprintf("%s is disabled and has %s.", peer, b) })
+	x.addBacklogs(grown, func(peer string, b *backlog) string { return fmt.Sprintf("%s is disabled and has %s", peer, b) })
 	still := func(q *hbasemodel.Queue) (string, bool) {
 		// The last WAL may be idle, since nothing is written. An earlier one has an
 		// end, and goes when that is shipped.
@@ -148,7 +153,7 @@ func stalled(x *examination) {
 		return "peer " + q.Peer, exists[q.Peer] && !disabled[q.Peer] && q.OwnerLives && stale
 	}
 	x.addBacklogs(still, func(peer string, b *backlog) string {
-		return fmt.Sprintf("Nothing was shipped to %s for %s from %s.", peer, duration.Text(x.t.StalePosition), b)
+		return fmt.Sprintf("Nothing was shipped to %s for %s from %s", peer, duration.Text(x.t.StalePosition), b)
 	})
 }
 
@@ -157,7 +162,7 @@ func claimedOften(x *examination) {
 		if n := len(q.RecoveredFrom); n > x.t.Claims {
 			x.add(finding{
 				subject: q.Origin.Path, since: q.Origin.Ctime, znodes: []string{q.Origin.Path},
-				message: fmt.Sprintf("A queue of peer %s has passed through %s, and now belongs to %s.", q.Peer, count(n, "server", "servers"), q.Owner),
+				summary: fmt.Sprintf("A queue of peer %s has passed through %s, and now belongs to %s", q.Peer, count(n, "server", "servers"), q.Owner),
 			})
 		}
 	}
@@ -173,7 +178,7 @@ func leftBehind(x *examination) {
 		return x.path("replication/rs"), x.version3() && q.Backlog == nil
 	}
 	x.addBacklogs(all, func(path string, b *backlog) string {
-		return fmt.Sprintf("HBase 3 runs, and %s still holds %s.", path, b)
+		return fmt.Sprintf("HBase 3 runs, and %s still holds %s", path, b)
 	})
 }
 
@@ -183,6 +188,6 @@ func needQuorum(x *examination) {
 		return
 	}
 	f := finding{subject: x.path("replication/peers"), znodes: []string{x.path("replication/peers")}}
-	f.message = fmt.Sprintf("%s: region servers abort when the whole quorum is down for 20 s.", count(len(peers), "replication peer", "replication peers"))
+	f.summary = fmt.Sprintf("%s: region servers abort when the whole quorum is down for 20 s", count(len(peers), "replication peer", "replication peers"))
 	x.add(f)
 }

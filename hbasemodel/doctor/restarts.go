@@ -76,9 +76,10 @@ func restartLoops(x *examination) {
 			if s.lives < l.lives || !x.continues(s) {
 				continue
 			}
-			f := finding{subject: address, since: s.first.Left}
-			f.message = fmt.Sprintf("%s restarts again and again. It has left %d times in a row, lately within %s of "+
-				"its start. The last time: %s.", address, s.lives, duration.Text(s.longest), s.last.Explanation)
+			f := finding{subject: address, about: []string{s.last.Name}, since: s.first.Left}
+			f.summary = address + " restarts again and again"
+			f.detail = fmt.Sprintf(" It has left %d times in a row, lately within %s of its start. The last time: %s.",
+				s.lives, duration.Text(s.longest), s.last.Explanation)
 			if l.failures || s.last.Exit == hbasemodel.ExitStopped {
 				f.severity = Warning
 			}

@@ -46,26 +46,26 @@ func stuckSplits(x *examination) {
 		name, dead := cmp.Or(s.WAL, s.Name), s.Server != (payload.ServerName{}) && !s.OwnerLives
 		switch {
 		case dead && s.State == payload.SplitOwned:
-			f.message = fmt.Sprintf("%s belongs to %s, which is down.", name, s.Server)
+			f.summary = fmt.Sprintf("%s belongs to %s, which is down", name, s.Server)
 			f.hold = x.t.DeadWorker
 		case dead && s.State == payload.SplitUnassigned:
-			f.message = fmt.Sprintf("%s was created by %s, which is down, and no server took it.", name, s.Server)
+			f.summary = fmt.Sprintf("%s was created by %s, which is down, and no server took it", name, s.Server)
 			f.hold = x.t.DeadWorker
 		case x.recent(s.Since, x.t.SplitTask): // a worker renews it
 			continue
 		default:
 			f.since = s.Since
-			f.message = fmt.Sprintf("%s has been %s without progress for %s.", name, s.State, ongoing(x.Now.Sub(s.Since)))
+			f.summary = fmt.Sprintf("%s has been %s without progress for %s", name, s.State, ongoing(x.Now.Sub(s.Since)))
 		}
 		if leftBehind != "" {
-			f.message += " " + leftBehind + "."
+			f.detail += " " + leftBehind + "."
 		}
 		x.add(f)
 	}
 	if rescans > x.t.Rescans {
 		x.add(finding{
 			subject: "rescans", since: oldest.Since, znodes: []string{oldest.Origin.Path},
-			message: fmt.Sprintf("%d RESCAN znodes are left over: the master that created them does not delete them.", rescans),
+			summary: fmt.Sprintf("%d RESCAN znodes are left over: the master that created them does not delete them", rescans),
 		})
 	}
 }
@@ -88,13 +88,14 @@ func stuckBarriers(x *examination) {
 		f := finding{subject: string(p.Kind) + " " + p.Name, znodes: []string{p.Origin.Path}}
 		switch {
 		case len(dead) > 0:
-			f.message = fmt.Sprintf("The %s %s waits for %s. A dead server will never report.", p.Kind, p.Name, some(dead))
+			f.summary = fmt.Sprintf("The %s %s waits for %s", p.Kind, p.Name, some(dead))
+			f.detail = " A dead server will never report."
 			f.hold = x.t.DeadWorker
 		case len(waiting) > 0:
 			f.since = p.Since
-			f.message = fmt.Sprintf("The %s %s waits for %d of its %s: %s.", p.Kind, p.Name, len(waiting), count(len(p.Acquired), "server", "servers"), some(waiting))
+			f.summary = fmt.Sprintf("The %s %s waits for %d of its %s: %s", p.Kind, p.Name, len(waiting), count(len(p.Acquired), "server", "servers"), some(waiting))
 		case p.Origin.Err != nil:
-			f.message = fmt.Sprintf("HBase cannot read the %s %s: %s.", p.Kind, p.Name, p.Origin.Problem)
+			f.summary = fmt.Sprintf("HBase cannot read the %s %s: %s", p.Kind, p.Name, p.Origin.Problem)
 		default:
 			continue
 		}

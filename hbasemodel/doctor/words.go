@@ -31,28 +31,37 @@ func short(name string) string {
 	return name
 }
 
-// sentence capitalizes the first letter of a text in ASCII.
-func sentence(text string) string { return strings.ToUpper(text[:1]) + text[1:] }
+// clip shortens a summary to what a headline has room for.
+func clip(text string) string {
+	const most = 160
+	if letters := []rune(text); len(letters) > most {
+		return string(letters[:most]) + "…"
+	}
+	return text
+}
 
 // departed returns a sentence such as "m1:16000 exited at 2026-11-21T11:33:58Z.", or "" if the server is not known.
 func departed(server payload.ServerName, d hbasemodel.Departure) string {
 	if server.Host == "" || d.Left.IsZero() {
 		return ""
 	}
-	verb := "left"
+	return " " + server.Address() + " " + departureVerb(d) + " at " + stamp(d.Left) + "."
+}
+
+// departureVerb says how one or more servers left.
+func departureVerb(d hbasemodel.Departure) string {
 	switch {
 	case d.Crashed, d.Exit != "", !d.Failed():
-		verb = d.Words()
-	case d.Cause == hbasemodel.CauseDeleted:
-		verb = "lost its znode"
-	case d.Cause != hbasemodel.CauseUnknown:
-		verb = "lost its session"
+		return d.Words()
+	case d.Cause == hbasemodel.CauseExpired, d.Cause == hbasemodel.CauseShimDied:
+		return "timed out"
 	}
-	text := " " + server.Address() + " " + verb + " at " + stamp(d.Left)
-	if d.AbortReason != "" {
-		text += ": " + d.AbortReason
-	}
-	return text + "."
+	return "left"
+}
+
+// endsAfter completes the advice of a rule about an event, which nobody can undo.
+func endsAfter(d time.Duration) string {
+	return " The problem is reported until this has not happened for " + duration.Text(d) + "."
 }
 
 // stamp formats a time for a message. Commands and the dashboard convert it to the user's time zone.

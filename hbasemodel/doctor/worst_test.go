@@ -20,16 +20,16 @@ func TestResolvedProblemKeepsItsWorst(t *testing.T) {
 	}
 	subjects := func(n int) (all []finding) {
 		for i := range n {
-			all = append(all, finding{subject: fmt.Sprint(i), message: "Bad."})
+			all = append(all, finding{subject: fmt.Sprint(i), summary: "Bad"})
 		}
 		return all
 	}
 	for want, course := range map[string][][]finding{
 		"Bad. In all, there are 50 such cases.": {subjects(5), subjects(50), subjects(14), subjects(1)},
 
-		"many":     {{{message: "many", extent: 27}}, {{message: "few", extent: 2}}},
-		"critical": {{{message: "critical", severity: Critical}}, {{message: "milder", extent: 9}}},
-		"longer":   {{{message: "long"}}, {{message: "longer"}}},
+		"many.":     {{{summary: "many", extent: 27}}, {{summary: "few", extent: 2}}},
+		"critical.": {{{summary: "critical", severity: Critical}}, {{summary: "milder", extent: 9}}},
+		"longer.":   {{{summary: "long"}}, {{summary: "longer"}}},
 	} {
 		e := NewExaminer(DefaultThresholds())
 		var cleared []Anomaly

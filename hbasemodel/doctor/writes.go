@@ -13,10 +13,11 @@ const checkHDFS = "Check HDFS first, because all servers write their WALs there.
 
 func hungWrites(x *examination) {
 	x.skip("", x.probes.HungUnknown)
-	f := finding{subject: "writes", severity: Warning, since: x.Now}
+	x.without(writeProgress, x.probes.HungUnknown != "" && len(x.servers) > 0)
+	f := finding{subject: "writes", merged: true, severity: Warning, since: x.Now}
 	var servers []string
 	for _, h := range x.probes.Hung {
-		if x.servers[h.Server] == nil {
+		if x.servers[h.Server] == nil || !x.wants(h.Server.String()) {
 			continue
 		}
 		if servers = append(servers, h.Server.Address()); h.Since.Before(f.since) {
@@ -30,10 +31,10 @@ func hungWrites(x *examination) {
 	case 0:
 		return
 	case 1:
-		f.message = "Writes hang on " + servers[0] + "."
+		f.summary = "Writes hang on " + servers[0]
 	default:
-		f.message = fmt.Sprintf("Writes hang on %d region servers at once, which points to HDFS. They are %s.",
-			len(servers), some(servers))
+		f.summary = fmt.Sprintf("Writes hang on %d region servers at once, which points to HDFS", len(servers))
+		f.detail = " They are " + some(servers) + "."
 		f.advice = checkHDFS
 	}
 	x.add(f)

@@ -76,12 +76,18 @@ func (r *refusal) Is(target error) bool {
 // connect returns a client of the API at --admin, or of one that this process serves from the quorum or from its files.
 // It reports on errOut which data it reads. The caller closes the client.
 func (o *options) connect(ctx context.Context, now time.Time, errOut io.Writer) (*apiClient, error) {
+	if err := doctor.CheckSilence(o.silence); err != nil {
+		return nil, fmt.Errorf("--silence %w", err)
+	}
 	parents := o.parents()
 	if o.files.Given() {
-		return o.files.connect(ctx, parents, now, o.timeout, errOut)
+		return o.files.connect(ctx, parents, o.silence, now, o.timeout, errOut)
 	}
 	if o.admin == "" {
 		return o.connectZK(ctx, parents)
+	}
+	if len(o.silence) > 0 {
+		return nil, errors.New("here, the hquorum server gives the verdict: add --silence to its options, or use --zk")
 	}
 	where, err := AdminURL(o.admin)
 	if err != nil {

@@ -130,6 +130,7 @@ func TestTables(t *testing.T) {
 	for _, c := range []struct {
 		name, url, args string
 	}{
+		{"status", url, "status"},
 		{"masters", url, "masters"}, {"elect", url, "elect status"}, {"rs", url, "rs"}, {"dead", url, "rs --dead"}, {"meta", url, "meta"},
 		{"tables", url, "tables"}, {"namespaces", url, "namespaces"}, {"replication", url, "replication"}, {"orphans", url, "replication --orphans"},
 		{"procedures", url, "procedures"}, {"switches", url, "switches"}, {"sessions", url, "sessions"}, {"region-servers", url, "sessions --role region-server"},

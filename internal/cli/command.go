@@ -201,7 +201,7 @@ func (j *job) warn(body []byte) error {
 	of, err := decode[struct {
 		State lookout.State `json:"state"`
 	}](j.apiClient, body)
-	if err == nil && of.State.Phase == lookout.Watching && of.State.Problem != "" {
+	if err == nil && of.State.Phase != lookout.Gone && of.State.Problem != "" {
 		j.line("%s", j.paint(cell{Clean(of.State.Problem + "."), red}))
 	}
 	if err != nil || of.State.Phase != lookout.Gone {
@@ -287,6 +287,11 @@ func (j *job) chosen(ctx context.Context) ([]string, error) {
 	known, err := j.clusters(ctx)
 	if err != nil {
 		return nil, err
+	}
+	// A cluster that was deleted must not make --cluster necessary.
+	existing := slices.DeleteFunc(slices.Clone(known), (*hbasemodel.Cluster).Deleted)
+	if !j.judges && j.cluster == "" && len(existing) > 0 {
+		known = existing
 	}
 	all := parentsOf(known)
 	if len(all) == 0 && j.cluster == "" {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"io"
 	"net/url"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -29,6 +30,12 @@ var flagCompletions = map[string]cobra.CompletionFunc{
 	"zk-auth":         cobra.FixedCompletions([]string{"digest:"}, cobra.ShellCompDirectiveNoFileComp|cobra.ShellCompDirectiveNoSpace),
 }
 
+// These match the names of the flags that take a path.
+var (
+	directoryFlag = regexp.MustCompile(`-dir$|^(logs|zk-data|zk-data-log)$`)
+	fileFlag      = regexp.MustCompile(`(file|cert|key|keytab|conf|cfg|jaas)$|^(audit-log|config|diff|sasl-users)$`)
+)
+
 // roles returns the roles that a session can have.
 func roles() (names []string) {
 	for _, r := range hbasemodel.AllRoles() {
@@ -38,7 +45,7 @@ func roles() (names []string) {
 }
 
 // completeFlags registers shell completions for the flags of cmd and its subcommands. A flag completes to the choices
-// that its type lists, or to directories or files if its help mentions them, or else to nothing.
+// that its type lists, or to directories or files if its name says so, or else to nothing.
 func completeFlags(cmd *cobra.Command) {
 	for _, c := range cmd.Commands() {
 		completeFlags(c)
@@ -52,10 +59,10 @@ func completeFlags(cmd *cobra.Command) {
 		case complete != nil:
 		case strings.Contains(kind, "|"):
 			complete = cobra.FixedCompletions(strings.Split(kind, "|"), cobra.ShellCompDirectiveNoFileComp)
-		case strings.HasSuffix(f.Name, "-dir"), strings.Contains(f.Usage, "director"):
+		case directoryFlag.MatchString(f.Name):
 			_ = cmd.MarkFlagDirname(f.Name) // fails only for an unknown flag
 			return
-		case strings.Contains(f.Usage, "file"):
+		case fileFlag.MatchString(f.Name):
 			return // the shell completes files by default
 		default:
 			complete = cobra.NoFileCompletions

@@ -3,23 +3,27 @@ package cli
 import (
 	"context"
 	"errors"
+	"fmt"
 	"time"
 
 	"github.com/rs/zerolog"
 	"github.com/spf13/cobra"
 
+	"github.com/hquorum/hquorum/hbasemodel/doctor"
 	"github.com/hquorum/hquorum/internal/base/input"
 	"github.com/hquorum/hquorum/internal/base/signals"
+	"github.com/hquorum/hquorum/internal/hbase/silence"
 	"github.com/hquorum/hquorum/internal/server"
 	"github.com/hquorum/hquorum/internal/server/config"
 	"github.com/hquorum/hquorum/internal/server/web"
+	"github.com/hquorum/hquorum/lookout"
 )
 
 func dashboardCommand() *cobra.Command {
 	var servers Servers
 	var parent string
 	key := clusterKey{&servers, &parent}
-	var parents, hosts, networks []string
+	var parents, hosts, networks, silenced []string
 	var address string
 	var by Credentials
 	var hbase HBaseCredentials
@@ -29,7 +33,7 @@ func dashboardCommand() *cobra.Command {
 		Short: "Serve the dashboard and the HTTP API for a ZooKeeper",
 		Long: `Serves the dashboard and the HTTP API for a ZooKeeper, which it only reads. An hquorum server has
 its own (--admin-listen), which knows more. If the quorum is down, it shows the last state. To
-stop it, press Ctrl-C or send SIGTERM.
+stop it, press Ctrl-C or send SIGTERM. /metrics has the verdict and the doctor's findings.
 
 There is no login: keep it on a loopback address, or behind a proxy with a login.`,
 		Example: `  hquorum dashboard --zk zk1:2181,zk2:2181,zk3:2181
@@ -42,6 +46,9 @@ There is no login: keep it on a loopback address, or behind a proxy with a login
 			if err := files.Check(len(servers) > 0); err != nil {
 				return err
 			}
+			if err := doctor.CheckSilence(silenced); err != nil {
+				return fmt.Errorf("--silence %w", err)
+			}
 			if cmd.Flags().Changed("at") && !files.Given() {
 				return errors.New("--at needs --zk-data DIR, the data directory of a ZooKeeper")
 			}
@@ -50,7 +57,7 @@ There is no login: keep it on a loopback address, or behind a proxy with a login
 				if err != nil {
 					return err
 				}
-				l, err := files.Watch(o, log)
+				l, err := files.Watch(o, silenced, log)
 				if err != nil {
 					return err
 				}
@@ -73,7 +80,7 @@ There is no login: keep it on a loopback address, or behind a proxy with a login
 				return err
 			}
 			by.Warn(cmd.ErrOrStderr())
-			l, err := Watch(servers, parents, &by, log)
+			l, err := watch(servers, parents, &by, lookout.Options{Silence: silenced, Log: log})
 			if err != nil {
 				return err
 			}
@@ -94,6 +101,7 @@ There is no login: keep it on a loopback address, or behind a proxy with a login
 	hbase.Register(flags)
 	flags.StringSliceVar(&networks, "hbase-networks", nil, "networks such as 10.2.0.0/16 in which HBase's servers may be "+
 		"called although ZooKeeper does not show that they connect from there")
+	flags.StringSliceVar(&silenced, "silence", nil, silence.Usage)
 	files.Register(flags, "at")
 	flags.StringVar(&address, "listen", "127.0.0.1:8080", "address to serve on")
 	flags.StringSliceVar(&hosts, "admin-hosts", nil, "host names that it accepts, besides localhost and IP addresses; *: any; empty: any, unless it listens on loopback")

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -12,9 +13,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/hquorum/hquorum/api"
-	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/doctor"
 	"github.com/hquorum/hquorum/internal/base/pause"
+	"github.com/hquorum/hquorum/internal/hbase/report"
+	"github.com/hquorum/hquorum/internal/hbase/silence"
 	"github.com/hquorum/hquorum/lookout"
 )
 
@@ -44,9 +46,9 @@ Exit code: 0 no problems, or only notices; 1 the check failed; 2 warnings; 3 som
   hquorum doctor -o json | jq .rows[].message
   hquorum doctor >/dev/null; test $? -lt 3 || page-somebody`,
 	}
-	cmd.Flags().BoolVar(&all, "all", false, "list every server that a problem affects")
+	cmd.Flags().BoolVar(&all, "all", false, "show consequences in full, and every server that a problem affects")
 	cmd.Flags().BoolVar(&rules, "rules", false, "list the checks, without asking a server")
-	o := &options{}
+	o := &options{judges: true}
 	check := e.apiCommand(cmd, o, func(ctx context.Context, j *job, _ []string) error {
 		return examine(ctx, j, all)
 	}).RunE
@@ -78,26 +80,40 @@ type findings struct {
 	Ended       []lookout.Ended      `json:"ended"`
 	EndedCut    time.Time            `json:"endedCut,omitzero"`
 	Examined    time.Time            `json:"examined,omitzero"`
+	Silenced    []doctor.Anomaly     `json:"silenced,omitempty"`
+	// Verdicts are by cluster. Older servers send none.
+	Verdicts map[string]lookout.Verdict `json:"verdicts,omitempty"`
 }
 
 func examine(ctx context.Context, j *job, all bool) error {
-	own, err := j.memberProblems(ctx)
+	own, silenced, err := j.memberProblems(ctx)
 	if err != nil {
 		return err
 	}
-	own = append(j.listProblems(ctx), own...)
+	for _, a := range j.listProblems(ctx) {
+		if silence.Of(j.silence, a.Rule, a.Name).Has(a.Subject) {
+			silenced = append(silenced, a)
+		} else {
+			own = slices.Insert(own, 0, a)
+		}
+	}
 	clusters, err := j.chosen(ctx)
 	// The quorum's own problems are worth showing without an HBase, and a critical one explains why none can be read.
-	if err != nil && (len(own) == 0 || !errors.Is(err, errNoCluster) && own[0].Severity != doctor.Critical) {
+	if err != nil && doctor.Count(own).Critical == 0 && (len(own)+len(silenced) == 0 || !errors.Is(err, errNoCluster)) {
 		return err
 	}
 	found := findings{Rows: append([]doctor.Anomaly{}, own...), Pending: []doctor.Anomaly{}, NotExamined: []doctor.NotExamined{}, Ended: []lookout.Ended{}}
+	found.Silenced, found.Verdicts = silenced, map[string]lookout.Verdict{}
 	for _, cluster := range clusters {
 		one, err := j.anomalies(ctx, cluster)
 		if err != nil {
 			return err
 		}
 		found.Rows = append(found.Rows, one.Rows...)
+		found.Silenced = append(found.Silenced, one.Silenced...)
+		if one.Verdict.State != "" {
+			found.Verdicts[cluster] = one.Verdict
+		}
 		found.Pending = append(found.Pending, one.Pending...)
 		found.Ended = append(found.Ended, one.Ended...)
 		if one.EndedCut.After(found.EndedCut) {
@@ -111,43 +127,30 @@ func examine(ctx context.Context, j *job, all bool) error {
 		found.State, found.Examined = one.State, one.Examined
 	}
 	slices.SortStableFunc(found.Rows, func(a, b doctor.Anomaly) int { return a.Severity.Rank() - b.Severity.Rank() })
-	var unwell []api.ClusterStatus
-	if j.output == asTable && len(clusters) > 0 && found.State.Phase != lookout.Gone {
-		unwell = j.unwell(ctx)
+	var blind error
+	switch {
+	case found.State.Phase == lookout.Gone:
+		blind = fmt.Errorf("cannot check %s, because its quorum has been unreachable for %s: %s",
+			j.source, j.lasted(found.State.Since), found.State.Problem)
+	case found.State.Stale:
+		blind = fmt.Errorf("cannot check %s: %s", j.source, found.State.Problem)
 	}
-	if err := printResult(j, &found, func(p *page, f *findings) { showAnomalies(p, f, unwell, all) }); err != nil {
+	if err := printResult(j, &found, func(p *page, f *findings) { showAnomalies(p, f, blind != nil, all) }); err != nil {
 		return err
 	}
-	for _, a := range found.Rows {
-		switch a.Severity {
-		case doctor.Critical:
-			return Critical
-		case doctor.Warning:
-			return Warnings
-		}
+	switch n := doctor.Count(found.Rows); {
+	case n.Critical > 0:
+		return Critical
+	case n.Warning > 0:
+		return Warnings
 	}
-	if found.State.Phase == lookout.Gone {
-		return fmt.Errorf("cannot check %s, because its quorum has been unreachable for %s: %s",
-			j.source, j.lasted(found.State.Since), found.State.Problem)
-	}
-	return nil
-}
-
-// unwell returns the clusters whose verdict is bad for a reason that no check reports, such as a server that is down.
-func (j *job) unwell(ctx context.Context) []api.ClusterStatus {
-	status, err := j.overview(ctx)
-	if err != nil { // an older server gives no verdict
-		return nil
-	}
-	return slices.DeleteFunc(status.Clusters, func(c api.ClusterStatus) bool {
-		return c.Verdict.Severity == "" || len(c.Anomalies) > 0 && c.Anomalies[0].Severity != doctor.Info
-	})
+	return blind
 }
 
 // anomalies returns the problems of a cluster.
 func (j *job) anomalies(ctx context.Context, cluster string) (*api.Anomalies, error) {
 	return askExamined(ctx, j, below(cluster, "/anomalies"), func(found *api.Anomalies) bool {
-		return !found.Examined.IsZero() || found.State.Phase == lookout.Gone
+		return !found.Examined.IsZero() || found.State.Phase == lookout.Gone || found.State.Stale
 	})
 }
 
@@ -170,55 +173,69 @@ func askExamined[T any](ctx context.Context, j *job, path string, examined func(
 	}
 }
 
-func showAnomalies(p *page, found *findings, unwell []api.ClusterStatus, all bool) {
-	for _, a := range found.Rows {
-		s, where := severity(a.Severity), cmp.Or(a.Cluster, "the quorum")
-		if !a.Since.IsZero() {
-			where += ", for " + p.lasted(a.Since)
+// showProblem prints a finding with its advice, and its consequences under it.
+func showProblem(p *page, a report.Problem, all bool) {
+	s, where := severity(a.Severity), cmp.Or(a.Cluster, "the quorum")
+	if !a.Since.IsZero() {
+		where += ", for " + p.lasted(a.Since)
+	}
+	label, indent := p.paint(s)+"  "+p.paint(cell{Clean(a.Rule), bold})+"  ", len(s.text)+len(a.Rule)+4
+	for _, line := range wrap(Clean(p.local(report.Message(a.Anomaly))+" ("+where+")"), width-indent) {
+		p.line("%s%s", label, line)
+		label = strings.Repeat(" ", indent)
+	}
+	showInstances(p, a.Instances, all)
+	p.wrapped("why: ", a.Explanation)
+	p.wrapped("do:  ", a.Advice)
+	p.wrapped("see: ", strings.Join(a.Znodes[:min(len(a.Znodes), maxInstances)], " "))
+	for _, c := range a.Consequences {
+		if all {
+			p.wrapped("so:  ", c.Rule+" "+report.Message(c))
+			showInstances(p, c.Instances, all)
+		} else {
+			p.wrapped("so:  ", c.Rule+" "+c.Summary+".")
 		}
-		p.line("%s  %s  %s  %s", p.paint(s), p.paint(cell{a.Rule, bold}), Clean(p.local(a.Message)),
-			p.paint(cell{"(" + where + ")", faint}))
+	}
+	p.line("")
+}
+
+// showBriefly lists findings that do not count under a heading, if there are any.
+func showBriefly(p *page, heading string, found []doctor.Anomaly, all bool) {
+	if len(found) > 0 {
+		p.heading(heading)
+	}
+	for _, a := range found {
+		p.wrapped(Clean(a.Rule)+"  ", report.Message(a))
 		showInstances(p, a.Instances, all)
-		p.wrapped("why: ", a.Explanation)
-		p.wrapped("do:  ", a.Advice)
-		if len(a.Znodes) > 0 {
-			p.wrapped("see: ", strings.Join(a.Znodes[:min(len(a.Znodes), maxInstances)], " "))
-		}
-		p.line("")
 	}
-	for _, c := range unwell {
-		text := fmt.Sprintf("No check has failed, but %s is not healthy: %s. %s",
-			c.Cluster.Parent, cmp.Or(c.Verdict.Headline, c.Verdict.Text), c.Verdict.Advice)
-		p.paragraph("", cell{p.local(text), severity(c.Verdict.Severity).hue})
+}
+
+// showAnomalies prints the findings. blind means that they may be out of date.
+func showAnomalies(p *page, found *findings, blind, all bool) {
+	for _, a := range report.Problems(found.Rows) {
+		showProblem(p, a, all)
 	}
-	if len(found.Rows)+len(unwell) == 0 && found.State.Phase != lookout.Gone {
+	if len(found.Rows) == 0 && !blind {
 		text := "No problems found."
 		if n := doctor.Blind(found.NotExamined); n > 0 {
 			text += fmt.Sprintf(" %d %s skipped.", n, plural(n, "check was", "checks were"))
 		}
 		p.line("%s", p.paint(cell{text, green}))
 	}
-	showEnded(p, found.Ended)
+	for _, cluster := range slices.Sorted(maps.Keys(found.Verdicts)) {
+		if v := found.Verdicts[cluster]; v.State == lookout.Unchecked && !blind {
+			p.paragraph("", cell{text: "The regions of " + cluster + " are not fully checked: " + v.Unchecked + "."})
+		}
+	}
+	showBriefly(p, "Silenced", found.Silenced, all)
+	showEnded(p, slices.DeleteFunc(found.Ended, func(e lookout.Ended) bool { return e.Cause != "" && !all }))
 	if !found.EndedCut.IsZero() {
 		p.note("Only the latest %d resolved problems of a cluster are kept.", lookout.MaxEnded)
 	}
-	if len(found.Pending) > 0 {
-		p.heading("Not a problem yet")
-	}
-	for _, a := range found.Pending {
-		p.wrapped(Clean(a.Rule)+"  ", a.Message)
-	}
+	showBriefly(p, "Not a problem yet", found.Pending, all)
 	for _, g := range doctor.Gaps(found.NotExamined) {
-		p.note("Skipped %s: %s", g, skipReason(g.Reason))
+		p.note("Skipped %s: %s", g, g.Reason)
 	}
-}
-
-// skipReason returns why a check was skipped, without the prefixes that the doctor and its source have added.
-func skipReason(reason string) string {
-	for _, prefix := range []string{"sessions", "watches", "traffic", "departures", hbasemodel.ErrNotTold.Error()} {
-		reason = strings.TrimPrefix(reason, prefix+": ")
-	}
-	return reason
 }
 
 // maxInstances is how many subjects of a problem are shown without --all.
@@ -262,20 +279,5 @@ func severity(s doctor.Severity) cell {
 // width is the maximum line length for sentences. Tables may be wider.
 const width = 100
 
-// wrapped prints a text after a label, and indents further lines to the end of the label.
-func (p *page) wrapped(label, text string) {
-	margin := "    "
-	line := margin + label
-	empty := true
-	for _, word := range strings.Fields(Clean(p.local(text))) {
-		if !empty && len(line)+1+len(word) > width {
-			p.line("%s", line)
-			line, empty = margin+strings.Repeat(" ", len(label)), true
-		}
-		if !empty {
-			line += " "
-		}
-		line, empty = line+word, false
-	}
-	p.line("%s", line)
-}
+// wrapped prints an indented paragraph.
+func (p *page) wrapped(label, text string) { p.paragraph("    "+label, cell{text: p.local(text)}) }

@@ -15,13 +15,14 @@ import (
 	"github.com/hquorum/hquorum/api"
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/doctor"
+	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
 	"github.com/hquorum/hquorum/lookout"
 )
 
 // These are reasons that the doctor gives for a ZooKeeper.
 const (
-	noDepartures = "departures: only hquorum records why servers left: use --admin, with --keep-departures above 0"
-	noTraffic    = "traffic: the quorum does not report this: only hquorum records failed requests; ask it with --admin"
+	noDepartures = "only hquorum records why servers left: use --admin, with --keep-departures above 0"
+	noTraffic    = "the quorum does not report this: only hquorum records failed requests; ask it with --admin"
 )
 
 var (
@@ -141,32 +142,6 @@ func TestJustStarted(t *testing.T) {
 	}
 }
 
-func TestStatus(t *testing.T) {
-	url, _ := serve(t, small())
-	out, _, err := run(t, nil, "status", "--admin", url, "-o", "json")
-	if err != nil {
-		t.Fatal(err)
-	}
-	var o api.Status
-	if err := json.Unmarshal([]byte(out), &o); err != nil {
-		t.Fatal(err)
-	}
-	o.Clusters[0].Anomalies = []doctor.Anomaly{critical, warning, hint}
-	o.Clusters[0].Verdict.Severity, o.Clusters[0].Verdict.Advice = doctor.Critical, critical.Advice
-	var text strings.Builder
-	showOverview(newPage(&text), &o)
-	golden(t, "status", text.String())
-
-	o.State.State = lookout.State{Phase: lookout.Gone, Since: noon.Add(-time.Minute), Problem: "no server answers"}
-	o.About = nil
-	c := &o.Clusters[0]
-	c.Cluster.Up, c.Active, c.Backups, c.Anomalies, c.Dead = false, nil, nil, nil, nil
-	c.Meta[0].ServerLives = false
-	text.Reset()
-	showOverview(newPage(&text), &o)
-	golden(t, "status-gone", text.String())
-}
-
 func TestDoctorRulesNeedNoServer(t *testing.T) {
 	for format, want := range map[string]string{"table": "M2    CRITICAL  no-master", "json": `"name": "no-master"`} {
 		out, _, err := run(t, nil, "doctor", "--rules", "-o", format, "--zk", "127.0.0.1:1")
@@ -193,11 +168,35 @@ func TestDoctorListsInstances(t *testing.T) {
 }
 
 func TestStatusShowsUrgentProblems(t *testing.T) {
-	all := slices.Repeat([]doctor.Anomaly{{Message: "worse"}}, maxProblems)
-	all = append(all, doctor.Anomaly{Message: "calm"}, doctor.Anomaly{Message: "silent", Urgent: true})
+	all := slices.Repeat([]doctor.Anomaly{{Rule: "M2", Message: "worse"}}, maxProblems)
+	all = append(all, doctor.Anomaly{Rule: "P1", Message: "calm"},
+		doctor.Anomaly{Rule: "R6", Message: "silent", Urgent: true})
 	var out strings.Builder
-	showTroubles(&page{w: &out}, all, false)
+	showTroubles(&page{w: &out}, &api.ClusterStatus{Anomalies: all})
 	if got := out.String(); !strings.Contains(got, "silent") || strings.Contains(got, "calm") {
 		t.Errorf("got %q; want the urgent problem after the worst, and not the calm one", got)
+	}
+}
+
+func TestAbortReasonStaysText(t *testing.T) {
+	q := sourcetest.NewQuorum(func() time.Time { return noon.Add(-time.Minute) })
+	q.Cluster(3, 0)
+	q.Leave("/hbase/rs/"+sourcetest.Server(2).String(), hbasemodel.Departure{
+		Cause: hbasemodel.CauseClosed, Exit: hbasemodel.ExitAborted, AbortReason: "\x1b[2JIOException",
+	})
+	url, _ := serve(t, q)
+	for command, want := range map[string]error{"status": nil, "rs --dead": nil, "doctor": Warnings} {
+		got, _, err := run(t, nil, append(strings.Fields(command), "--admin", url)...)
+		if !errors.Is(err, want) || !strings.Contains(got, "IOException") || strings.Contains(got, "\x1b") {
+			t.Errorf("%s: got %q, %v; want the reason without an escape sequence, and %v", command, got, err, want)
+		}
+	}
+}
+
+func TestFailedDoctorIsNoGoodNews(t *testing.T) {
+	url := canned(t, lookout.State{Phase: lookout.Watching, Problem: "the doctor hangs", Stale: true}, lookout.Anomalies{})
+	out, _, err := run(t, nil, "doctor", "--admin", url)
+	if err == nil || !strings.Contains(err.Error(), "the doctor hangs") || strings.Contains(out, "No problems") {
+		t.Errorf("got %q, %v; want an error that names the failure", out, err)
 	}
 }

@@ -21,12 +21,8 @@ import (
 	"github.com/hquorum/hquorum/lookout"
 )
 
-// Watch returns a lookout that follows any servers of ZooKeeper's protocol once it runs. Without parents it finds the
-// clusters by itself. It shows only what everybody may read. An error means that the arguments are invalid.
-func Watch(servers, parents []string, c *Credentials, log zerolog.Logger) (*lookout.Lookout, error) {
-	return watch(servers, parents, c, lookout.Options{Log: log})
-}
-
+// watch returns a lookout that follows any servers of ZooKeeper's protocol once it runs. Without parents it finds the
+// clusters by itself. An error means that the arguments are invalid.
 func watch(servers, parents []string, c *Credentials, l lookout.Options) (*lookout.Lookout, error) {
 	o := zksource.Options{Servers: servers, Roots: parents, Dial: c.Access().Dial, Log: zerolog.Nop()}
 	for _, i := range c.identities {
@@ -46,7 +42,7 @@ const lookupTimeout = 5 * time.Second
 // connectZK returns a client of an API that this process serves from its own lookout. It waits until the lookout has
 // loaded the tree.
 func (o *options) connectZK(ctx context.Context, parents []string) (*apiClient, error) {
-	l, err := watch(o.zk, parents, &o.credentials, lookout.Options{OwnSession: true, Log: zerolog.Nop()})
+	l, err := watch(o.zk, parents, &o.credentials, lookout.Options{OwnSession: true, Silence: o.silence, Log: zerolog.Nop()})
 	if err != nil {
 		return nil, err
 	}

@@ -48,15 +48,15 @@ func (j *job) members(ctx context.Context) (*lookout.Members, error) {
 
 // memberProblems returns the problems of the quorum itself, the worst first. A member that cannot start does not list
 // the others, but its refusal may name a problem.
-func (j *job) memberProblems(ctx context.Context) ([]doctor.Anomaly, error) {
+func (j *job) memberProblems(ctx context.Context) (problems, silenced []doctor.Anomaly, err error) {
 	members, err := j.members(ctx)
 	if refused, ok := errors.AsType[*refusal](err); ok && len(refused.problems) > 0 {
-		return refused.problems, nil
+		return refused.problems, nil, nil
 	}
 	if members == nil {
-		return nil, err
+		return nil, nil, err
 	}
-	return members.Problems, nil
+	return members.Problems, members.Silenced, nil
 }
 
 func showMemberTable(p *page, m *lookout.Members) {

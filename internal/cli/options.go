@@ -13,6 +13,7 @@ import (
 	"github.com/hquorum/hquorum/backend"
 	"github.com/hquorum/hquorum/internal/base/input"
 	"github.com/hquorum/hquorum/internal/hbase/probe"
+	"github.com/hquorum/hquorum/internal/hbase/silence"
 	"github.com/hquorum/hquorum/internal/server/config"
 	"github.com/hquorum/hquorum/internal/server/nearby"
 	"github.com/hquorum/hquorum/shim/znode"
@@ -38,6 +39,7 @@ type options struct {
 	timeout     time.Duration
 	session     time.Duration // the session timeout to ask for
 	since       string        // the start of the time span, for commands that have one
+	silence     []string
 
 	// Each command sets these fields before it registers the flags.
 	at         string   // the flag that names a moment of the past; "at" if empty
@@ -45,6 +47,7 @@ type options struct {
 	formats    []string // additional values of --output
 	anyCluster bool     // --cluster may name a parent that HBase has never used
 	historic   bool     // the command needs the history, even without --at
+	judges     bool     // the command gives a verdict, so it has --silence
 	lasting    bool     // the session lasts until the user stops the command
 }
 
@@ -68,6 +71,9 @@ func (o *options) registerAPI(flags *pflag.FlagSet) {
 		flags.StringVar(&o.files.at, "until", "", "end of the time span: the same as --at")
 	}
 	flags.StringVar(&o.cluster, "cluster", "", "parent znode of the cluster, such as /hbase; needed only if there are several")
+	if o.judges {
+		flags.StringSliceVar(&o.silence, "silence", nil, "with --zk or --zk-data: "+silence.Usage)
+	}
 	o.output.register(flags, o.formats...)
 	flags.DurationVar(&o.timeout, "timeout", 10*time.Second, "how long to wait for an answer")
 }

@@ -77,12 +77,14 @@ func (f *Files) explain(err error) error {
 }
 
 // Watch returns a lookout that shows the moment of o once it runs.
-func (f *Files) Watch(o past.Options, log zerolog.Logger) (*lookout.Lookout, error) {
+func (f *Files) Watch(o past.Options, silence []string, log zerolog.Logger) (*lookout.Lookout, error) {
 	quorum, err := past.New(o)
 	if err != nil {
 		return nil, f.explain(err)
 	}
-	return lookout.New(lookout.Options{Quorum: quorum, Past: quorum, Parents: o.Roots, Events: past.Events, Log: log}), nil
+	return lookout.New(lookout.Options{
+		Quorum: quorum, Past: quorum, Parents: o.Roots, Events: past.Events, Silence: silence, Log: log,
+	}), nil
 }
 
 // Tree returns the whole tree at the selected moment, and the time of that moment. log receives warnings about
@@ -98,13 +100,15 @@ func (f *Files) Tree(ctx context.Context, now time.Time, log zerolog.Logger) (*d
 
 // connect returns a client of an API that this process serves from the files. It waits until they are read, and prints
 // on errOut which moment they show.
-func (f *Files) connect(ctx context.Context, parents []string, now time.Time, patience time.Duration, errOut io.Writer) (*apiClient, error) {
+func (f *Files) connect(
+	ctx context.Context, parents, silence []string, now time.Time, patience time.Duration, errOut io.Writer,
+) (*apiClient, error) {
 	log := Log(errOut)
 	o, err := f.Options(parents, now, log)
 	if err != nil {
 		return nil, err
 	}
-	l, err := f.Watch(o, zerolog.Nop())
+	l, err := f.Watch(o, silence, zerolog.Nop())
 	if err != nil {
 		return nil, err
 	}

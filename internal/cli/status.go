@@ -35,7 +35,7 @@ active master. Without --cluster it shows all HBase clusters.`,
   hquorum status --zk zk1:2181,zk2:2181,zk3:2181
   hquorum status --admin http://10.0.0.1:8080 -o json | jq '.clusters[].verdict'
   watch -c hquorum status`,
-	}, &options{}, func(ctx context.Context, j *job, _ []string) error {
+	}, &options{judges: true}, func(ctx context.Context, j *job, _ []string) error {
 		o, err := j.overview(ctx)
 		if err != nil {
 			return err
@@ -55,7 +55,7 @@ func (j *job) overview(ctx context.Context) (*api.Status, error) {
 		unseen := func(c api.ClusterStatus) bool {
 			return c.Examined.IsZero() && (j.cluster == "" || c.Cluster.Parent == j.cluster)
 		}
-		return all.State.Phase == lookout.Gone || !slices.ContainsFunc(all.Clusters, unseen)
+		return all.State.Phase == lookout.Gone || all.State.Stale || !slices.ContainsFunc(all.Clusters, unseen)
 	})
 	if errors.Is(err, errNotFound) {
 		return nil, fmt.Errorf("%s runs an earlier version of hquorum: use the command of that version", j.source)
@@ -98,10 +98,11 @@ func showOverview(p *page, o *api.Status) {
 		p.line("")
 	}
 	for _, c := range o.Clusters {
-		showCluster(p, &c, !watching)
+		c.Verdict.Stale = c.Verdict.Stale || !watching // older servers do not say so
+		showCluster(p, &c, o.State.Stale)
 		p.line("")
 	}
-	if len(o.Clusters) == 0 && watching {
+	if len(o.Clusters) == 0 && watching && !o.State.Stale {
 		p.paragraph("", cell{"No HBase here yet: " + noHBaseHint + ".", plain})
 		p.line("")
 	}
@@ -163,23 +164,32 @@ func (p *page) labelled(name string, c cell) {
 	p.paragraph(fmt.Sprintf("%-11s", name), cell{p.local(c.text), c.hue})
 }
 
-// showCluster prints the verdict, the problems, the servers that left, and the rest. gone means that the quorum is
-// unreachable, so that all of this is stale.
-func showCluster(p *page, o *api.ClusterStatus, gone bool) {
-	c := o.Cluster
-	showHeadline(p, o, gone)
-	if c.HasHBase() {
-		showRegionCounts(p, &o.Verdict)
+// showCluster prints the verdict, the problems, the servers that left, and the rest. If no region server is left, it omits
+// the lines that would only repeat that. failed means that a part of hquorum has failed, so findings may be missing.
+func showCluster(p *page, o *api.ClusterStatus, failed bool) {
+	c, v := o.Cluster, o.Verdict
+	outage := c.Up && v.Up == 0 && v.Severity != ""
+	showHeadline(p, o)
+	if c.Up && !outage {
+		showRegionCounts(p, &v)
 	}
-	if len(o.Anomalies) > 0 || o.Verdict.Severity == "" { // "no problems" would contradict the verdict
-		showTroubles(p, o.Anomalies, gone)
+	if v.Severity != "" && !c.Deleted() { // otherwise the headline says it
+		p.labelled("servers", cell{text: v.Text})
 	}
-	p.labelled("what to do", cell{text: o.Verdict.Advice})
-	showLosses(p, o)
+	if len(o.Anomalies) > 0 || !failed {
+		showTroubles(p, o)
+	}
+	p.labelled("what to do", cell{text: v.Advice})
+	if c.Deleted() {
+		return
+	}
+	showLosses(p, o, outage)
 	showMaster(p, o)
-	showMasterProcedures(p, o.Procedures)
-	for _, m := range o.Meta {
-		showMetaLine(p, m)
+	if !outage {
+		showMasterProcedures(p, o.Procedures)
+		for _, m := range o.Meta {
+			showMetaLine(p, m)
+		}
 	}
 	about := []string{c.Parent}
 	if c.Up {
@@ -189,9 +199,12 @@ func showCluster(p *page, o *api.ClusterStatus, gone bool) {
 	case len(versions) > 0:
 		about = append(about, "HBase "+strings.Join(versions, " and "))
 	case c.HasHBase():
-		about = append(about, "HBase "+string(c.Flavour))
+		about = append(about, "HBase "+cmp.Or(c.MasterVersion, string(c.Flavour)))
 	}
 	p.labelled("cluster", cell{text: strings.Join(about, ", ")})
+	if outage {
+		return
+	}
 	n := c.Counts
 	servers := count(n.RegionServers, "region server")
 	if n.Draining > 0 {
@@ -200,26 +213,18 @@ func showCluster(p *page, o *api.ClusterStatus, gone bool) {
 	p.labelled("", cell{text: servers + ", " + holdings(n)})
 }
 
-func showHeadline(p *page, o *api.ClusterStatus, gone bool) {
-	verdict := cell{"UNCHECKED", plain}
-	switch {
-	case gone:
-		verdict = cell{"LAST SEEN", faint}
-	case o.Verdict.Severity != "":
-		verdict = severity(o.Verdict.Severity)
-	case !o.Cluster.HasHBase():
-		verdict = cell{"NO HBASE", plain}
-	case o.Verdict.State == lookout.Healthy:
-		verdict = cell{"HEALTHY", green}
-	}
+var levelHues = map[string]hue{"good": green, "warning": amber, "critical": red}
+
+func showHeadline(p *page, o *api.ClusterStatus) {
+	word, level := report.Word(o.Verdict, o.Cluster)
 	if headline := cmp.Or(o.Verdict.Headline, o.Verdict.Text); headline != "" { // older servers send less
-		p.paragraph("", cell{verdict.text + ": " + p.local(headline) + " (" + o.Cluster.Parent + ")", verdict.hue})
+		text := strings.ToUpper(word) + ": " + p.local(headline) + " (" + o.Cluster.Parent + ")"
+		p.paragraph("", cell{text, levelHues[level]})
 		p.line("")
 	}
 }
 
-// showRegionCounts counts the regions by state, or says why they were not checked. It adds the state of the servers
-// unless the headline has it.
+// showRegionCounts counts the regions by state, or says why they were not checked.
 func showRegionCounts(p *page, v *lookout.Verdict) {
 	var parts []string
 	for _, s := range report.RegionStates(v.Regions) {
@@ -236,9 +241,6 @@ func showRegionCounts(p *page, v *lookout.Verdict) {
 		text += "; not fully checked: " + v.Unchecked
 	}
 	p.labelled("regions", cell{text: text})
-	if v.Headline != "" && !strings.Contains(v.Headline, v.Text) {
-		p.labelled("servers", cell{text: v.Text})
-	}
 }
 
 // showMasterProcedures prints nothing unless the master has listed an unfinished procedure.
@@ -270,24 +272,27 @@ func showMetaLine(p *page, m *hbasemodel.MetaLocation) {
 	p.labelled(label, line)
 }
 
-// showLosses prints which servers left last.
-func showLosses(p *page, o *api.ClusterStatus) {
+// showLosses prints which servers left last. If brief, it prints only the last loss.
+func showLosses(p *page, o *api.ClusterStatus, brief bool) {
 	losses, label, shown := o.Losses, "left", 0
 	if losses == nil { // an older server does not group them
 		for _, d := range o.Dead {
 			losses = append(losses, &lookout.Loss{Time: d.Left, Until: d.Left, Who: d.Name, Why: d.Words(), Count: 1})
 		}
 	}
+	if brief {
+		losses = losses[:min(len(losses), 1)]
+	}
 	for _, l := range losses {
 		line := cell{text: fmt.Sprintf("%s: %s %s, %s", l.Who, l.Why, l.When(), p.ago(l.Until))}
 		if l.Status != "" {
 			line.text += "; " + l.Status
 		}
-		if l.Down > 0 {
+		if l.Down > 0 && o.Verdict.Severity != "" {
 			line.hue = red
 		}
 		p.labelled(label, line)
-		if shown == 0 && l.Down > 0 || l.Why == string(hbasemodel.ExitAborted) {
+		if !brief && (shown == 0 && l.Down > 0 || l.Why == string(hbasemodel.ExitAborted)) {
 			p.labelled("", cell{l.Explanation, faint})
 		}
 		label, shown = "", shown+l.Count
@@ -332,29 +337,38 @@ func showMaster(p *page, o *api.ClusterStatus) {
 	p.labelled("backups", cell{text: cmp.Or(strings.Join(names, ", "), "none")})
 }
 
-// showTroubles counts the problems, and names the worst.
-func showTroubles(p *page, all []doctor.Anomaly, gone bool) {
-	switch {
-	case len(all) == 0 && gone:
-		p.labelled("doctor", cell{text: "there were no problems when it was last seen"})
-		return
-	case len(all) == 0:
-		p.labelled("doctor", cell{text: "no problems found in HBase"})
-		return
-	}
+// showTroubles counts the problems, and names the worst with their consequences.
+func showTroubles(p *page, o *api.ClusterStatus) {
 	var tally []string
-	n := doctor.Count(all)
-	for i, of := range []int{n.Critical, n.Warning, n.Info} {
+	n := report.Tally(o.Anomalies)
+	for i, of := range []int{n.Critical, n.Warning, n.Info, len(o.Silenced)} {
 		if of > 0 {
-			tally = append(tally, count(of, []string{"critical problem", "warning", "notice"}[i]))
+			tally = append(tally, count(of, []string{"critical problem", "warning", "notice", "silenced finding"}[i]))
 		}
 	}
-	p.labelled("doctor", cell{text: strings.Join(tally, ", ") + "; hquorum doctor has the details"})
-	worst := all[:min(maxProblems, len(all))]
-	urgent := slices.DeleteFunc(slices.Clone(all[len(worst):]), func(a doctor.Anomaly) bool { return !a.Urgent })
-	for _, a := range slices.Concat(worst, urgent[:min(maxProblems, len(urgent))]) {
+	switch {
+	case len(tally) > 0:
+		p.labelled("doctor", cell{text: strings.Join(tally, ", ") + "; hquorum doctor has the details"})
+	case o.Verdict.Severity != "": // an older server has no rule for it
+	case o.Verdict.Stale:
+		p.labelled("doctor", cell{text: "there were no problems when it was last seen"})
+	default:
+		p.labelled("doctor", cell{text: "no problems found in HBase"})
+	}
+	for i, a := range report.Problems(o.Anomalies) {
+		if !a.Urgent && (i >= maxProblems || a.Severity == doctor.Info && n.Critical > 0) {
+			continue
+		}
 		level := severity(a.Severity)
-		p.labelled("", cell{level.text + " " + a.Rule + " " + a.Message, level.hue})
+		p.labelled("", cell{level.text + " " + a.Rule + " " + report.Message(a.Anomaly), level.hue})
+		var names []string
+		for _, c := range a.Consequences {
+			names = append(names, c.Name)
+		}
+		slices.Sort(names)
+		if len(names) > 0 {
+			p.labelled("", cell{"as a result: " + strings.Join(slices.Compact(names), ", "), faint})
+		}
 	}
 }
 

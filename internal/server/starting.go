@@ -90,6 +90,7 @@ func startProblems(reason string) []doctor.Anomaly {
 		return []doctor.Anomaly{}
 	}
 	lost := doctor.ExamineMembers(&hbasemodel.Membership{Survives: -1}, time.Now())[0]
-	lost.Message = "This member cannot start: " + reason + "."
+	lost.Summary = "This member cannot start"
+	lost.Message = lost.Summary + ": " + reason + "."
 	return []doctor.Anomaly{lost}
 }

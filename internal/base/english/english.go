@@ -1,7 +1,11 @@
-// Package english writes numbers in the same way on every screen.
+// Package english writes numbers and sentences in the same way on every screen.
 package english
 
-import "github.com/dustin/go-humanize"
+import (
+	"strings"
+
+	"github.com/dustin/go-humanize"
+)
 
 // Number returns n with commas between the thousands: 1,000.
 func Number(n int) string { return humanize.Comma(int64(n)) }
@@ -23,4 +27,13 @@ func Times(n int) string {
 		return "twice"
 	}
 	return Number(n) + " times"
+}
+
+// Capital begins a sentence with a capital letter, unless its first word is a name such as hbase:meta.
+func Capital(text string) string {
+	if text == "" || text[0] < 'a' || text[0] > 'z' || strings.HasPrefix(text, "hbase") ||
+		strings.HasPrefix(text, "hquorum") {
+		return text
+	}
+	return strings.ToUpper(text[:1]) + text[1:]
 }

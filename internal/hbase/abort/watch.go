@@ -5,6 +5,7 @@ import (
 	"maps"
 	"net"
 	"net/netip"
+	"regexp"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -99,13 +100,13 @@ func Watch(ctx context.Context, o Options) {
 	requests.Wait()
 }
 
-// awaitExit waits until a server gives up its znode, or for tickInterval. There is no time to lose: if HDFS has failed,
+// awaitExit waits until a region server leaves, or for tickInterval. There is no time to lose: if HDFS has failed,
 // the master aborts as soon as it tries to record the exit.
 func awaitExit(ctx context.Context, events *hbasemodel.Subscription) {
 	ctx, cancel := context.WithTimeout(ctx, tickInterval)
 	defer cancel()
 	isExit := func(e hbasemodel.Event) bool {
-		return e.Cause == hbasemodel.CauseWithdrawn || e.Cause == hbasemodel.CauseClosed
+		return e.Kind == hbasemodel.RegionServerOffline
 	}
 	for ctx.Err() == nil {
 		if batch, err := events.Next(ctx); err == nil && slices.ContainsFunc(batch.Events, isExit) {
@@ -131,7 +132,9 @@ func unexplained(
 		if time.Since(l.Left) > maxAge || l.Left.Before(masters.Active.Since) {
 			break
 		}
-		if l.Role == hbasemodel.RoleRegionServer && l.Exit == "" && !l.Failed() {
+		// A server that still ran when it lost its znode aborts because of that, so its report explains nothing.
+		died := l.Crashed || l.Connection == hbasemodel.ConnectionEnded && l.Returned.IsZero()
+		if l.Role == hbasemodel.RoleRegionServer && l.Exit == "" && (!l.Failed() || died) {
 			exits = append(exits, l)
 		}
 	}
@@ -157,6 +160,9 @@ func (c *cluster) attempt(exits []*hbasemodel.Leaver, ahead func() int) bool {
 	return true
 }
 
+// expelled matches the exceptions with which a server aborts after it has lost its session.
+var expelled = regexp.MustCompile(`YouAreDeadException|SessionExpiredException`)
+
 // explain asks the master about the exits, and records what its answer shows.
 func (o *Options) explain(ctx context.Context, master *hbasemodel.Master, exits []*hbasemodel.Leaver) error {
 	wanted := map[string]bool{}
@@ -173,9 +179,11 @@ func (o *Options) explain(ctx context.Context, master *hbasemodel.Master, exits 
 		// Otherwise the report may have gone to the previous master.
 		onlyMaster := !master.Since.After(l.Since) || l.Left.Sub(master.Since) > abortTimeout
 		switch reason, aborted := found.reasons[l.Name]; {
+		case aborted && l.Failed() && expelled.MatchString(reason):
+			continue
 		case aborted:
 			d.Exit, d.AbortReason = hbasemodel.ExitAborted, reason
-		case found.complete && onlyMaster:
+		case found.complete && onlyMaster && !l.Failed():
 			d.Exit = hbasemodel.ExitStopped
 		default:
 			continue

@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"net/netip"
 	"slices"
+	"strings"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -111,6 +112,29 @@ func TestOneMemberAsksAtOnce(t *testing.T) {
 			t.Errorf("got the requests %q; want one for each exit", got)
 		}
 	})
+}
+
+func TestDeathDuringAnAbort(t *testing.T) {
+	name := sourcetest.Server(1).String()
+	for reports, want := range map[string]string{
+		report(name, "a coprocessor threw", ""): "aborted: a coprocessor threw",
+		report(name, "YouAreDeadException", ""): "crashed: ",
+		"":                                      "crashed: ",
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			r := newRig(t, ok+page(reports))
+			r.watch(0, 1, 2)
+			r.Leave("/hbase/rs/"+name, hbasemodel.Departure{Cause: hbasemodel.CauseExpired, Crashed: true})
+			time.Sleep(time.Minute)
+			left, err := r.model.Departures("/hbase")
+			if err != nil {
+				t.Fatal(err)
+			}
+			if got := left.Rows[0]; !strings.HasPrefix(got.Explanation, want) || got.Exit == hbasemodel.ExitStopped {
+				t.Errorf("with the reports %q: got %+v; want %q", reports, got, want)
+			}
+		})
+	}
 }
 
 func TestAnotherMemberStepsIn(t *testing.T) {

@@ -380,13 +380,13 @@ func (w *world) snapshot(member int) *hbasemodel.Snapshot {
 	return s
 }
 
-// diagnosis returns a member's findings for the rules that need calls, and the reasons for skipped ones.
+// diagnosis returns a member's lasting findings for the rules that need calls, and the reasons for skipped ones.
 func (w *world) diagnosis(member int) string {
 	now := &doctor.Case{Now: time.Now(), Snapshot: w.snapshot(member)}
 	report := doctor.NewExaminer(doctor.DefaultThresholds()).Examine(now)
 	var lines []string
 	for _, a := range report.Anomalies {
-		if strings.ContainsAny(a.Rule[:1], "AC") {
+		if strings.ContainsAny(a.Rule[:1], "AC") && !a.Early {
 			lines = append(lines, a.Rule+" "+a.Message+" "+a.Advice)
 		}
 	}

@@ -3,13 +3,15 @@ package config
 import (
 	"encoding/base64"
 	"fmt"
-	"github.com/hquorum/hquorum/shim/store/etcd"
 	"net"
 	"net/url"
 	"path"
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/hquorum/hquorum/hbasemodel/doctor"
+	"github.com/hquorum/hquorum/shim/store/etcd"
 )
 
 // sessionTimeoutLimit is the upper bound of --max-session-timeout.
@@ -29,6 +31,9 @@ func (o *Options) Check() error {
 		if !strings.HasPrefix(parent, "/") || path.Clean(parent) != parent {
 			return fmt.Errorf("--znode-parent %q is not the path of a znode, such as /hbase", parent)
 		}
+	}
+	if err := doctor.CheckSilence(o.Silence); err != nil {
+		return fmt.Errorf("--silence %w", err)
 	}
 	if err := o.checkUnreachableTimeout(); err != nil {
 		return err

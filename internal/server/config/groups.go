@@ -14,7 +14,7 @@ type Group struct {
 // most people need.
 var Groups = []Group{
 	{"HBase", "", []string{
-		"znode-parent", "guard", "hbase-checks", "hbase-networks", "crash-detection*", "unreachable-timeout",
+		"znode-parent", "guard", "hbase-checks", "hbase-networks", "crash-detection*", "unreachable-timeout", "silence",
 	}},
 	{"Members, and older ways to form a quorum", "peers", []string{
 		"name", "join", "listen-peer", "initial-cluster*", "discovery-*", "peer-*", "relay-*",

@@ -118,7 +118,7 @@ func (o *Options) GivenName() string {
 var sharedOptions = []string{
 	"tick-time", "min-session-timeout", "max-session-timeout", "jute-maxbuffer", "enforce-quota", "extended-types",
 	"digest-auth", "require-auth", "znode-parent", "guard", "crash-detection", "crash-detection-networks",
-	"unreachable-timeout", "keep-departures", "etcd-quota",
+	"unreachable-timeout", "keep-departures", "etcd-quota", "silence",
 }
 
 // Shared returns the values of the options that must be equal on all servers of a quorum.

@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/hquorum/hquorum/backend"
+	"github.com/hquorum/hquorum/internal/hbase/silence"
 	"github.com/hquorum/hquorum/shim"
 )
 
@@ -53,6 +54,8 @@ type Options struct {
 	UnreachableTimeout time.Duration
 	// HBaseChecks lets the doctor call HBase's servers.
 	HBaseChecks bool
+	// Silence lists the findings of the doctor that do not count.
+	Silence []string
 
 	DrainTimeout  time.Duration
 	ConvertAtOnce bool // --alone
@@ -119,6 +122,7 @@ func (o *Options) Register(fs *pflag.FlagSet) {
 
 	listVar(fs, &o.ZnodeParents, "znode-parent", nil, "parent znodes of the HBase clusters (zookeeper.znode.parent), such as /hbase,/hbase-secure; empty: find them")
 	boolVar(fs, &o.Guard, "guard", false, "refuse writes that would break an HBase cluster: deleting a live server's znode, a malformed master")
+	listVar(fs, &o.Silence, "silence", nil, silence.Usage)
 	boolVar(fs, &o.HBaseChecks, "hbase-checks", true, "call HBase's servers every 30 s, to find problems that their "+
 		"znodes do not show")
 	boolVar(fs, &o.CrashDetection, "crash-detection", true, "end the session of a master or region server as soon as its process has crashed, not after its timeout (needs --keep-departures)")

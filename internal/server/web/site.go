@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"time"
 
+	"github.com/prometheus/client_golang/prometheus"
 	"github.com/rs/zerolog"
 
 	"github.com/hquorum/hquorum/api"
@@ -25,13 +26,15 @@ import (
 
 // Watch returns a lookout for a server in this process. The lookout looks for HBase clusters at parents, or discovers
 // them if parents is empty.
-func Watch(server *shim.Server, parents []string, census lookout.Census, log zerolog.Logger) (*lookout.Lookout, error) {
+func Watch(
+	server *shim.Server, parents, silence []string, census lookout.Census, log zerolog.Logger,
+) (*lookout.Lookout, error) {
 	source, err := shimsource.New(server, parents...)
 	if err != nil {
 		return nil, err
 	}
 	log = log.With().Str("part", "lookout").Logger()
-	return lookout.New(lookout.Options{Quorum: source, Census: census, Parents: parents, Log: log}), nil
+	return lookout.New(lookout.Options{Quorum: source, Census: census, Parents: parents, Silence: silence, Log: log}), nil
 }
 
 // Options configures a Site.
@@ -152,6 +155,11 @@ func Serve(ctx context.Context, l net.Listener, hosts []string, o Options) error
 	defer stop()
 	site := New(running, o)
 	defer site.Close()
+	if !o.Lookout.IsPast() {
+		metrics := prometheus.NewRegistry()
+		metrics.MustRegister(Supervised(supervisor.Of(running, o.Log), Metrics(o.Lookout)))
+		site.Present.Handle("GET /metrics", admin.MetricsHandler(metrics))
+	}
 	server := NewHTTPServer(running, site, l, hosts)
 	o.Log.Info().Stringer("address", l.Addr()).Msg("serving the dashboard")
 	var looking supervisor.Group

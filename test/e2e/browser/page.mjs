@@ -298,7 +298,7 @@ await check('by keyboard: the grid', async () => {
   await page.keyboard.press('ArrowRight');
   equal(await at(), 'rs0001', 'right');
   await page.keyboard.press('End');
-  equal(await at(), 'rs0103', 'end');
+  equal(await at(), 'rs0023', 'end');
   await page.keyboard.press('Home');
   await page.keyboard.press('ArrowDown');
   const below = await at();

@@ -101,7 +101,7 @@ func (w *ward) ask(view []string, args ...string) string {
 	return ask(w.ctx, w.members[0].Binary(), append(args, view...)...)
 }
 
-// problems returns the current and the resolved problems, counting only warnings and critical ones.
+// problems returns the current and the resolved problems, counting only lasting warnings and critical ones.
 func (w *ward) problems(view []string) (now, resolved []string) {
 	w.t.Helper()
 	var found lookout.Anomalies
@@ -109,7 +109,7 @@ func (w *ward) problems(view []string) (now, resolved []string) {
 		w.t.Fatalf("doctor %s: got %s, want JSON", view, out)
 	}
 	add := func(list *[]string, a doctor.Anomaly) {
-		if a.Severity != doctor.Info {
+		if a.Severity != doctor.Info && !a.Early {
 			*list = append(*list, a.Rule+" "+a.Message+" "+a.Advice)
 		}
 	}

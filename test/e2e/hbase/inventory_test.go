@@ -31,7 +31,7 @@ var callsWork = step{"the doctor calls the servers", func(s *scenario) error {
 	}
 	return errors.Join(
 		s.prints("switches", "balancer off"), s.prints("masters", "ago ready"),
-		s.prints("doctor", "No problems found."),
+		s.prints("doctor", "L3 The balancer is off."), s.prints("status", "doctor 1 notice;"),
 		s.prints("tables", "hbase:meta ENABLED", "t ENABLED"), s.prints("namespaces", "default", "hbase"),
 	)
 }}

@@ -137,7 +137,7 @@ var outages = []outage{
 			s.awaitAborts()
 		}
 	}},
-	{name: "server-dies-without-master", says: says("A5", "repair nothing yet"), cause: func(s *set) func() {
+	{name: "server-dies-without-master", says: says("A5", "Start a master"), cause: func(s *set) func() {
 		s.terminate(s.master)
 		s.kill(s.victim)
 		return s.revive

@@ -234,7 +234,8 @@ func (d *day) wrong(args []string) any {
 	d.read(&found, args...)
 	all := []string{}
 	for _, a := range slices.Concat(found.Rows, found.Pending) {
-		if a.Rule != "R6" { // the files do not record how long a client was silent
+		// The files do not record how long a client was silent, and a new connection does not know who has left.
+		if a.Rule != "R6" && a.Rule != "R13" {
 			all = append(all, a.Rule+" "+a.Subject)
 		}
 	}

@@ -113,7 +113,7 @@ func TestListOfTwoQuorums(t *testing.T) {
 	create(t, peer.Client(t, members[0].Addr(), 30*time.Second), 0, "/hbase", "/hbase/rs", "/hbase/hbaseid")
 	run := func(args ...string) string {
 		out, _ := exec.CommandContext(t.Context(), members[0].Binary(), args...).CombinedOutput() // the text tells
-		return string(out)
+		return strings.Join(strings.Fields(string(out)), " ")
 	}
 	two := members[0].Addr() + "," + members[1].Addr()
 	if got := run("doctor", "--zk", two+","+members[2].Addr()); strings.Contains(got, "Q13") {

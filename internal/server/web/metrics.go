@@ -1,4 +1,4 @@
-package server
+package web
 
 import (
 	"github.com/prometheus/client_golang/prometheus"
@@ -25,6 +25,9 @@ var (
 
 // problems exports the doctor's results as metrics.
 type problems struct{ seen *lookout.Lookout }
+
+// Metrics returns a collector of the verdict and the findings for each cluster.
+func Metrics(l *lookout.Lookout) prometheus.Collector { return problems{l} }
 
 // Describe implements prometheus.Collector.
 func (problems) Describe(out chan<- *prometheus.Desc) {
@@ -53,19 +56,21 @@ func (p problems) Collect(out chan<- prometheus.Metric) {
 		gauge(doctorProblems, n.Info, c.Parent, string(doctor.Info))
 		subjects := map[[3]string]int{}
 		for _, a := range found.Rows {
-			subjects[[3]string{a.Rule, a.Name, string(a.Severity)}] += max(len(a.Instances), 1)
+			if !a.Early { // alerts on single rules rely on the time that a rule waits
+				subjects[[3]string{a.Rule, a.Name, string(a.Severity)}] += max(len(a.Instances), 1)
+			}
 		}
 		for labels, n := range subjects {
 			gauge(doctorSubjects, n, c.Parent, labels[0], labels[1], labels[2])
 		}
-		s, err := p.seen.Model().Snapshot(c.Parent)
+		masters, err := p.seen.Model().Masters(c.Parent)
 		if err != nil {
 			continue
 		}
-		if m := s.Masters.Active; m != nil && m.Readiness != nil {
+		if m := masters.Active; m != nil && m.Readiness != nil {
 			gauge(masterReady, oneIf(m.Readiness.State == hbasemodel.MasterReady), c.Parent)
 		}
-		v := lookout.Judge(s, found.Rows, p.seen.Now())
+		v := found.Verdict
 		for _, state := range []lookout.Health{lookout.Healthy, lookout.Unchecked, lookout.Warning, lookout.Critical} {
 			gauge(verdictState, oneIf(v.State == state), c.Parent, string(state))
 		}

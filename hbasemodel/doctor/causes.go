@@ -1,0 +1,97 @@
+package doctor
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/hquorum/hquorum/hbasemodel"
+)
+
+// link says that the findings of one rule explain those of others.
+type link struct {
+	cause   string
+	effects []string
+	// when is a further condition, or nil.
+	when func(x *examination, cause, effect Anomaly) bool
+}
+
+// links are tried in order. They form no cycle.
+var links = []link{
+	{"R2", []string{"R13"}, coversAllDown},
+	{"R12", []string{"R13"}, coversAllDown},
+	{"R5", []string{"R13"}, func(x *examination, _, _ Anomaly) bool { return len(x.together(x.down)) == len(x.down) }},
+	{"R13", []string{"R8"}, nil},
+	{"R8", []string{"A1", "A2", "A3", "A4", "A5", "A7", "T1", "T2", "T3", "T4", "S1", "S2", "P1"}, nil},
+	{"M2", []string{"A2", "A3", "A4", "A5", "A7", "T1", "T2", "T3", "T4", "S1", "P1"}, nil},
+	// Once a recovery takes too long, it has a cause of its own.
+	{"R13", []string{"A5", "T1", "T2"}, func(x *examination, _, effect Anomaly) bool {
+		return effect.Early && effect.Since.Sub(x.down[0].Left) < maxProcedureStep
+	}},
+	{"A1", []string{"A5", "T1", "T2"}, func(_ *examination, cause, effect Anomaly) bool {
+		return !cause.Early || effect.Early
+	}},
+	{"R11", []string{"C1", "C2"}, sameServers},
+	{"R6", []string{"C1", "C2"}, sameServers},
+	{"C5", []string{"C1"}, func(x *examination, _, effect Anomaly) bool {
+		hung := func(h hbasemodel.HungWrites) bool { return effect.names(h.Server.String()) }
+		return slices.ContainsFunc(x.probes.Hung, hung)
+	}},
+	// These see the same stuck region or recovery from other sides.
+	{"A5", []string{"T1", "T2"}, func(_ *examination, cause, _ Anomaly) bool { return cause.Subject == metaTable }},
+	{"A5", []string{"A2", "A7"}, func(_ *examination, cause, effect Anomaly) bool {
+		return cause.Since.Sub(effect.Since).Abs() < maxProcedureStep
+	}},
+}
+
+// names reports whether the anomaly, or one of its instances, has a subject.
+func (a Anomaly) names(subject string) bool {
+	return a.Subject == subject || slices.ContainsFunc(a.Instances, func(i Instance) bool { return i.Subject == subject })
+}
+
+func sameServers(_ *examination, cause, effect Anomaly) bool {
+	other := func(i Instance) bool { return !cause.names(i.Subject) }
+	return cause.names(effect.Subject) && !slices.ContainsFunc(effect.Instances, other)
+}
+
+func coversAllDown(x *examination, cause, _ Anomaly) bool {
+	other := func(l *hbasemodel.Leaver) bool { return !cause.names(l.Name) && !cause.names(l.Server.Address()) }
+	return !slices.ContainsFunc(x.down, other)
+}
+
+// rootCause follows the links from one of the anomalies to their end. It returns effect if nothing explains that.
+func (x *examination) rootCause(all []Anomaly, effect *Anomaly) *Anomaly {
+	for _, l := range links {
+		if !slices.Contains(l.effects, effect.Rule) {
+			continue
+		}
+		for i, cause := range all {
+			if cause.Rule == l.cause && !cause.Stale && (l.when == nil || l.when(x, cause, *effect)) {
+				return x.rootCause(all, &all[i])
+			}
+		}
+	}
+	return effect
+}
+
+// link gives consequences their cause and its advice, makes a cause as severe as its worst consequence, and sorts all
+// anomalies. Among equally severe ones, the one that explains the most comes first.
+func (x *examination) link(all []Anomaly) {
+	weight := map[identity]int{}
+	for i := range all {
+		a := &all[i]
+		if a.Stale {
+			weight[identity{a.Rule, a.Subject}]--
+		}
+		if cause := x.rootCause(all, a); cause != a {
+			a.Cause, a.CauseSubject, a.Advice = cause.Rule, cause.Subject, cause.Advice
+			if worst(*a, *cause) < 0 {
+				cause.Severity = a.Severity
+			}
+			weight[identity{a.Rule, a.Subject}] -= len(all)
+			weight[identity{cause.Rule, cause.Subject}]++
+		}
+	}
+	slices.SortStableFunc(all, func(a, b Anomaly) int {
+		return cmp.Or(worst(a, b), weight[identity{b.Rule, b.Subject}]-weight[identity{a.Rule, a.Subject}])
+	})
+}

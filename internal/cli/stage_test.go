@@ -1,0 +1,333 @@
+package cli
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"strconv"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+	"go.yaml.in/yaml/v3"
+
+	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/hbasemodel/doctor"
+	"github.com/hquorum/hquorum/hbasemodel/payload"
+	"github.com/hquorum/hquorum/internal/hbase/salt"
+	"github.com/hquorum/hquorum/internal/server/web"
+	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
+	"github.com/hquorum/hquorum/lookout"
+)
+
+// stage is an HBase on a quorum of three members, as a scenario changes it. All from the model on is the real code.
+type stage struct {
+	*sourcetest.Quorum
+	t        *testing.T
+	l        *lookout.Lookout
+	client   *apiClient
+	metrics  *prometheus.Registry
+	alerts   []*alert
+	members  hbasemodel.Membership
+	skipped  atomic.Int64 // how far the clock is ahead of synctest's
+	stranger atomic.Bool  // the current change is not made by one of HBase's servers
+	servers  map[string]*process
+	answers  string // how HBase's answers differ from healthy ones
+	started  int    // processes
+}
+
+// process is the latest master or region server on a host.
+type process struct {
+	name    payload.ServerName
+	znode   string
+	session hbasemodel.Session
+}
+
+// census is a lookout.Census whose members have no clients.
+type census struct{ m *hbasemodel.Membership }
+
+func (c census) Membership() *hbasemodel.Membership                        { return c.m }
+func (census) Events() []hbasemodel.MemberEvent                            { return nil }
+func (census) AddSessions(context.Context, []*hbasemodel.Session) []string { return nil }
+func (census) AddWatches(context.Context, *hbasemodel.Watches) []string    { return nil }
+func (census) AddTraffic(*hbasemodel.Traffic)                              {}
+func (census) MemberName(string) string                                    { return "" }
+
+func (census) Loads(context.Context, time.Time) (map[string][]hbasemodel.Load, []string) {
+	return nil, nil
+}
+
+// newStage returns a healthy HBase that has run for two hours.
+func newStage(t *testing.T, silence []string) *stage {
+	s := &stage{t: t, servers: map[string]*process{}, metrics: prometheus.NewRegistry()}
+	s.skipped.Store(int64(time.Until(noon.Add(-2 * time.Hour))))
+	s.Quorum = sourcetest.NewQuorum(s.now)
+	s.must(doctor.CheckSilence(silence))
+	s.loadAlerts()
+	for _, line := range []string{
+		"members", "cluster-id a", "cluster up", "create splitWAL", "start m1 m2 rs1 rs2 rs3", "elect m1", "meta rs1 OPEN",
+		"table orders ENABLED",
+	} {
+		s.step(line)
+	}
+	s.l = lookout.New(lookout.Options{Quorum: s, Census: census{&s.members}, Now: s.now, Silence: silence})
+	s.client = serveAPI(t.Context(), s.l, nil)
+	s.client.patience = time.Second
+	t.Cleanup(s.client.close)
+	s.metrics.MustRegister(web.Metrics(s.l))
+	time.Sleep(2100 * time.Millisecond) // steps then fall into the pause after an examination, and race with none
+	s.skipped.Add(int64(noon.Sub(s.now()) - time.Second))
+	s.wait(0)
+	return s
+}
+
+func (s *stage) now() time.Time { return time.Now().Add(time.Duration(s.skipped.Load())).UTC() }
+
+func (s *stage) must(err error) {
+	s.t.Helper()
+	if err != nil {
+		s.t.Fatal(err)
+	}
+}
+
+// Author implements hbasemodel.Attributor.
+func (s *stage) Author(int64) (hbasemodel.Author, bool) {
+	return hbasemodel.Author{Session: 0x77, Address: "10.0.0.77:4000"}, s.stranger.Load()
+}
+
+// wait lets a second pass, and then the rest of d in a few leaps. HBase answers, and Prometheus scrapes, at each.
+func (s *stage) wait(d time.Duration) {
+	end := s.now().Add(d)
+	for {
+		s.answer()
+		time.Sleep(time.Second)
+		synctest.Wait()
+		s.l.Reexamine()
+		s.scrape()
+		if !s.now().Before(end) {
+			return
+		}
+		s.skipped.Add(int64(min(max((d/4).Truncate(time.Second), time.Second), end.Sub(s.now())) - time.Second))
+	}
+}
+
+// answer lets the servers ping the quorum, and gives the model what calls to them would show.
+func (s *stage) answer() {
+	var silent []hbasemodel.SessionID
+	for _, p := range s.servers {
+		if !p.session.SilentSince.IsZero() {
+			silent = append(silent, p.session.ID)
+		}
+	}
+	s.Hear(silent...)
+	now, err := s.l.Model().Snapshot("/hbase")
+	if err != nil {
+		return
+	}
+	p := &hbasemodel.Probes{Census: &hbasemodel.Census{At: s.now(), Expires: s.now().Add(time.Minute)}}
+	if m := now.Masters.Active; m != nil {
+		p.Master = &hbasemodel.MasterProbe{
+			Server: m.Server, Epoch: m.Epoch, At: s.now(), Version: "2.5.13", Procedures: &hbasemodel.MasterProcedures{},
+			Readiness: hbasemodel.Readiness{State: hbasemodel.MasterReady},
+		}
+	}
+	s.fill(&p, s.answers)
+	if p != nil && p.Census != nil {
+		for _, g := range p.Census.Unavailable {
+			p.Census.Counts.Offline += g.Count
+		}
+		p.Census.Counts.Open = 51 - p.Census.Counts.Offline
+		for i := range p.Hung {
+			p.Hung[i].Seen = s.now()
+		}
+	}
+	s.l.Model().SetProbes("/hbase", p)
+}
+
+// fill sets the fields of v that a line of YAML names. They have their names in JSON.
+func (s *stage) fill(v any, text string) {
+	var value any
+	s.must(yaml.Unmarshal([]byte(cmp.Or(text, "{}")), &value))
+	body, err := json.Marshal(value)
+	s.must(err)
+	in := json.NewDecoder(bytes.NewReader(body))
+	in.DisallowUnknownFields()
+	s.must(in.Decode(v))
+}
+
+// step does what a line of a scenario says.
+func (s *stage) step(line string) {
+	verb, rest, _ := strings.Cut(os.Expand(line, func(name string) string {
+		if name == "now" {
+			return s.now().Format(time.RFC3339)
+		}
+		return s.servers[name].name.String()
+	}), " ")
+	if !s.changeServers(verb, rest) && !s.changeZnodes(verb, strings.Fields(rest)) && !s.changeFacts(verb, rest) {
+		s.t.Fatalf("got the step %q; want one that the README lists", line)
+	}
+}
+
+var departures = map[string]hbasemodel.Departure{
+	"crash":  {Cause: hbasemodel.CauseExpired, Crashed: true, Connection: hbasemodel.ConnectionEnded},
+	"expire": {Cause: hbasemodel.CauseExpired, Connection: hbasemodel.ConnectionOpen},
+	"stop":   {Cause: hbasemodel.CauseClosed, Exit: hbasemodel.ExitStopped},
+	"abort":  {Cause: hbasemodel.CauseClosed},
+	"evict":  {Cause: hbasemodel.CauseDeleted, By: 0x77, ByAddress: "10.0.0.77:4000"},
+}
+
+func (s *stage) changeServers(verb, rest string) bool {
+	hosts, text, _ := strings.Cut(rest, ": ")
+	d, leaves := departures[verb]
+	if !leaves && !slices.Contains([]string{"start", "elect", "session"}, verb) {
+		return false
+	}
+	for host := range strings.FieldsSeq(hosts) {
+		switch p := s.servers[host]; verb {
+		case "start":
+			s.start(host, cmp.Or(text, "2.5.13"))
+		case "elect":
+			s.Write("/hbase/master", payload.Master{Server: p.name}, p.session.ID)
+			s.Delete(p.znode)
+			p.znode = "/hbase/master"
+		case "session":
+			s.connect(p, text)
+		default:
+			d.Heard, d.TimeoutMs = s.now(), p.session.TimeoutMs
+			if text != "" {
+				d.Exit, d.AbortReason = hbasemodel.ExitAborted, text
+			}
+			s.Leave(p.znode, d)
+		}
+	}
+	return true
+}
+
+func (s *stage) start(host, version string) {
+	s.started++
+	p := &process{name: payload.ServerName{Host: host, Port: 16020, StartCode: s.now().UnixMilli()}}
+	p.session.ID, s.servers["old_"+host], s.servers[host] = hbasemodel.SessionID(s.started), cmp.Or(s.servers[host], p), p
+	s.connect(p, "")
+	p.znode = "/hbase/rs/" + p.name.String()
+	data := payload.Encode("regionserver:16020", payload.RegionServerInfo{Version: &payload.VersionInfo{Version: version}})
+	if host[0] == 'm' || host == "job" {
+		p.name.Port = 16000
+		p.znode = "/hbase/backup-masters/" + p.name.String()
+		data = payload.Encode("master:16000", payload.Master{Server: p.name})
+	}
+	if host == "job" {
+		data = payload.SealSalted("master:16000", payload.Master{Server: p.name}.AppendBody(nil), salt.OfCandidate())
+	}
+	s.Put(p.znode, data, p.session.ID)
+}
+
+func (s *stage) connect(p *process, changes string) {
+	p.session = hbasemodel.Session{ID: p.session.ID, Connected: true, TimeoutMs: 90_000, Heard: s.now()}
+	s.fill(&p.session, changes)
+	s.Meet(p.session)
+}
+
+func (s *stage) changeZnodes(verb string, args []string) bool {
+	args = append(args, "", "")
+	at := strings.TrimSuffix("/hbase/"+args[0], "/.")
+	n, _ := strconv.Atoi(args[1]) // only some steps have a number
+	switch verb {
+	case "create":
+		var data payload.Bytes
+		s.must(data.UnmarshalText([]byte(args[1])))
+		s.Put(at, data, 0)
+	case "grow":
+		s.Put(at, make([]byte, n), 0)
+	case "children":
+		for i := range n {
+			s.Write(fmt.Sprintf("%s/%01000d.1", at, i), payload.Position{}, 0)
+		}
+	case "delete":
+		s.stranger.Store(true)
+		s.deleteAll(at)
+		s.stranger.Store(false)
+	case "acl":
+		s.SetACL(at, hbasemodel.ACLEntry{Scheme: args[1], ID: args[2], Perms: "cdrwa"})
+	case "cluster-id":
+		s.Write("/hbase/hbaseid", payload.ClusterID{ID: args[0]}, 0)
+	case "cluster":
+		if args[0] == "up" {
+			s.Write("/hbase/running", payload.NewClusterUp(s.now()), 0)
+		} else {
+			s.Delete("/hbase/running")
+		}
+	case "meta", "meta-1", "meta-2":
+		m := payload.MetaRegionServer{Server: s.servers[args[0]].name}
+		s.must(m.State.UnmarshalText([]byte(args[1])))
+		s.Write("/hbase/meta-region-server"+verb[len("meta"):], m, 0)
+	case "table":
+		var m payload.Table
+		s.must(m.State.UnmarshalText([]byte(args[1])))
+		s.Write("/hbase/table/"+args[0], m, 0)
+	case "peer":
+		var m payload.ReplicationState
+		s.must(m.State.UnmarshalText([]byte(args[1])))
+		s.Put("/hbase/replication/peers/"+args[0], []byte("zk:2181:/hbase"), 0)
+		s.Write("/hbase/replication/peers/"+args[0]+"/peer-state", m, 0)
+	case "balancer":
+		s.l.Model().SetInventory("/hbase", hbasemodel.Inventory{Switches: map[string]bool{verb: args[0] == "on"}})
+	default:
+		return false
+	}
+	return true
+}
+
+func (s *stage) deleteAll(at string) {
+	_, children, err := s.Read(s.t.Context(), at)
+	s.must(err)
+	for _, name := range slices.Backward(children) {
+		s.deleteAll(at + "/" + name)
+	}
+	s.Delete(at)
+}
+
+func (s *stage) changeFacts(verb, text string) bool {
+	switch verb {
+	case "wait":
+		d, err := time.ParseDuration(text)
+		s.must(err)
+		s.wait(d)
+	case "answers":
+		s.answers = text
+	case "traffic":
+		var traffic hbasemodel.Traffic
+		s.fill(&traffic, text)
+		s.SetTraffic(traffic)
+	case "settings":
+		about, err := s.About(s.t.Context())
+		s.must(err)
+		s.fill(&about, text)
+		s.SetAbout(about)
+	case "members":
+		s.members = hbasemodel.Membership{Survives: 1}
+		for _, name := range []string{"zk1", "zk2", "zk3"} {
+			member := hbasemodel.Member{Name: name, Up: true, Version: "1", Settings: map[string]string{"guard": "true"}}
+			s.members.Members = append(s.members.Members, member)
+		}
+		s.fill(&s.members, text)
+	case "zk2", "zk3":
+		s.fill(&s.members.Members[verb[2]-'1'], text)
+	case "quorums":
+		s.fill(&s.members.Apart, text)
+	case "away":
+		s.Go(errors.New(text))
+	case "back":
+		s.Return()
+	default:
+		return false
+	}
+	return true
+}

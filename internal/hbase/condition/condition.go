@@ -1,0 +1,65 @@
+// Package condition combines all that is known about each of HBase's servers: whether a live one serves, and whether
+// one that has left is still missed. The doctor, the verdict and the dashboard share it, so that they agree.
+//
+// All functions are pure.
+package condition
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/hbasemodel/payload"
+)
+
+// Trouble is why a server that holds its znode does not serve.
+type Trouble string
+
+// The troubles. Each one explains those above it, and takes their place.
+const (
+	Hung        Trouble = "writes hang"
+	Silent      Trouble = "does not answer"
+	Paused      Trouble = "paused"
+	Unreachable Trouble = "machine unreachable"
+)
+
+// Answers reports whether a server with this trouble, which may be empty, still answers reads.
+func (t Trouble) Answers() bool { return t == "" || t == Hung }
+
+// Troubles returns the live region servers that do not serve, by their full names. sessions may be nil.
+func Troubles(s *hbasemodel.Snapshot, sessions []*hbasemodel.Session) map[string]Trouble {
+	called, heard := map[payload.ServerName]Trouble{}, map[hbasemodel.SessionID]Trouble{}
+	if p := s.Probes; p != nil {
+		for _, h := range p.Hung {
+			called[h.Server] = Hung
+		}
+		for _, f := range p.Failures {
+			if f.Kind != hbasemodel.FailureSkipped {
+				called[f.Server] = Silent
+			}
+		}
+	}
+	for _, session := range sessions {
+		switch {
+		case !session.MachineLost.IsZero():
+			heard[session.ID] = Unreachable
+		case session.Paused:
+			heard[session.ID] = Paused
+		}
+	}
+	all := map[string]Trouble{}
+	for _, r := range s.RegionServers.Rows {
+		if t := cmp.Or(heard[r.Session], called[r.Server]); t != "" {
+			all[r.Name] = t
+		}
+	}
+	return all
+}
+
+// Meta returns the location of hbase:meta itself, not of a replica, or nil.
+func Meta(s *hbasemodel.Snapshot) *hbasemodel.MetaLocation {
+	if i := slices.IndexFunc(s.Meta.Rows, func(m *hbasemodel.MetaLocation) bool { return m.Replica == 0 }); i >= 0 {
+		return s.Meta.Rows[i]
+	}
+	return nil
+}

@@ -1,0 +1,45 @@
+package members
+
+import (
+	"testing"
+	"time"
+
+	"github.com/go-zookeeper/zk"
+
+	"github.com/hquorum/hquorum/test/harness/peer"
+)
+
+// TestMembersShareOneVerdict asks all members about changes that a client of one has made, also after a restart.
+func TestMembersShareOneVerdict(t *testing.T) {
+	options := []string{"--hbase-checks=false", "--silence", "M2,R2,R3,R4,R13=rs2"}
+	members := start(t, 3, peer.HquorumOptions{Admin: true, Args: options})
+	hbase, operator := peer.Client(t, members[1].Addr(), 30*time.Second), peer.Client(t, members[2].Addr(), 30*time.Second)
+	servers := []string{"/hbase/rs/rs1,1,1", "/hbase/rs/rs2,1,1", "/hbase/rs/rs3,1,1", "/hbase/rs/rs4,1,1"}
+	create(t, hbase, 0, "/hbase", "/hbase/rs", "/hbase/hbaseid", "/hbase/running", "/hbase/draining")
+	create(t, hbase, zk.FlagEphemeral, servers...)
+	create(t, hbase, 0, "/hbase/draining/rs1,1,1")
+	expect := func(status string, code int, deleted ...string) {
+		t.Helper()
+		for _, path := range deleted {
+			check(t, operator.Delete(path, -1))
+		}
+		for _, m := range members {
+			shows(t, m, status, 0, "status")
+			shows(t, m, "", code, "doctor")
+		}
+	}
+	restart := func() {
+		check(t, members[0].Terminate(30*time.Second))
+		check(t, members[0].Restart())
+	}
+	expect("^UNCHECKED: 4 region servers up", 0)
+	expect("^UNCHECKED: 2 of 3 region servers up", 0, servers[0], "/hbase/draining/rs1,1,1", servers[1])
+	restart()
+	expect("^WARNING: Region server rs3:1 left", 2, servers[2])
+
+	const deletion = `^CRITICAL: At .*/hbase was deleted by session 0x`
+	expect(deletion, 3, servers[3], "/hbase/rs", "/hbase/draining", "/hbase/running", "/hbase/hbaseid", "/hbase")
+	restart()
+	expect(deletion, 3)
+	shows(t, members[1], "/hbase was deleted by", 0, "incident")
+}
