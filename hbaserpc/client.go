@@ -13,6 +13,7 @@ import (
 
 	"github.com/rs/zerolog"
 
+	"github.com/hquorum/hquorum/internal/base/dns"
 	"github.com/hquorum/hquorum/internal/base/supervisor"
 	"github.com/hquorum/hquorum/kerberos"
 )
@@ -52,7 +53,7 @@ type Options struct {
 	// TLS, if set, is spoken on all connections (hbase.server.netty.tls.enabled). Without a ServerName, a server's
 	// certificate must have the host of its address.
 	TLS *tls.Config
-	// ConnectTimeout bounds the making of a connection: 3 s if it is 0.
+	// ConnectTimeout bounds the making of a connection, except for looking the name up: 3 s if it is 0.
 	ConnectTimeout time.Duration
 	// CallTimeout bounds a call with all that belongs to it, besides its context:
 	// 20 s if it is 0. The server is told, so that it does not work in vain.
@@ -198,13 +199,15 @@ func (c *Client) connect(ctx context.Context, to target, proof bool) (*conn, err
 }
 
 func (c *Client) dial(ctx context.Context, to target, proof bool) (*conn, error) {
-	ctx, cancel := context.WithTimeout(ctx, c.o.ConnectTimeout)
+	ctx, cancel := dns.WithTimeout(ctx, c.o.ConnectTimeout)
 	defer cancel()
 	defer context.AfterFunc(c.ctx, cancel)()
 	n, err := c.o.Dial(ctx, "tcp", to.addr)
 	if err != nil {
 		return nil, err
 	}
+	ctx, cancel = context.WithTimeout(ctx, c.o.ConnectTimeout) // the greeting needs a deadline
+	defer cancel()
 	conn, err := c.greet(ctx, n, to, proof)
 	if err != nil {
 		_ = n.Close()

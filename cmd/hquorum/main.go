@@ -5,10 +5,14 @@ package main
 import (
 	"os"
 
+	"github.com/hquorum/hquorum/internal/base/dns"
 	"github.com/hquorum/hquorum/internal/cli"
 )
 
 // commit is set by the linker where Go is not to ask the repository.
 var commit string
 
-func main() { os.Exit(cli.Main(commit)) }
+func main() {
+	dns.Install()
+	os.Exit(cli.Main(commit))
+}

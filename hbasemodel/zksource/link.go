@@ -12,6 +12,7 @@ import (
 	"github.com/go-zookeeper/zk"
 
 	"github.com/hquorum/hquorum/access"
+	"github.com/hquorum/hquorum/internal/base/dns"
 	"github.com/hquorum/hquorum/internal/zk/client"
 	"github.com/hquorum/hquorum/internal/zk/gozk"
 	"github.com/hquorum/hquorum/shim/znode"
@@ -50,7 +51,7 @@ func newLink(server string) *link {
 // connect gives a session at the first server that has one to give. It tries each once,
 // for connectTimeout in all. What it returns must be closed.
 func connect(ctx context.Context, o Options) (*link, error) {
-	trying, cancel := context.WithTimeout(ctx, connectTimeout)
+	trying, cancel := dns.WithTimeout(ctx, connectTimeout)
 	defer cancel()
 	var all faults
 	for _, server := range zk.FormatServers(o.Servers) {
@@ -73,7 +74,7 @@ func connect(ctx context.Context, o Options) (*link, error) {
 
 // open begins the session.
 func (l *link) open(ctx context.Context, o Options) error {
-	ctx, cancel := context.WithTimeout(ctx, max(connectTimeout/time.Duration(len(o.Servers)), leastPatience))
+	ctx, cancel := dns.WithTimeout(ctx, max(connectTimeout/time.Duration(len(o.Servers)), leastPatience))
 	defer cancel()
 	accepted := false
 	dial := func(ctx context.Context) (net.Conn, error) {

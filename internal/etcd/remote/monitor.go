@@ -17,6 +17,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
+	"github.com/hquorum/hquorum/internal/base/dns"
 	"github.com/hquorum/hquorum/internal/base/pause"
 	"github.com/hquorum/hquorum/internal/etcd/fault"
 	"github.com/hquorum/hquorum/internal/etcd/terms"
@@ -84,6 +85,7 @@ func (m *memberMonitor) dial(ctx context.Context, address string) (net.Conn, err
 	if path, ok := strings.CutPrefix(address, "unix:"); ok {
 		network, name = "unix", strings.TrimPrefix(path, "//")
 	}
+	dns.Remember(address)
 	raw, err := (&net.Dialer{}).DialContext(ctx, network, name)
 	if err != nil || m.single() {
 		return raw, err

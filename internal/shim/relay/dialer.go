@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/hquorum/hquorum/internal/base/dns"
 	"github.com/hquorum/hquorum/internal/shim/commit"
 	"github.com/hquorum/hquorum/internal/shim/record"
 	"github.com/hquorum/hquorum/internal/zk/jute"
@@ -54,6 +55,7 @@ func (d *Dialer) Dial(ctx context.Context, from string, to record.Head) (commit.
 	connect := d.Connect
 	if connect == nil {
 		connect = func(ctx context.Context, address string) (net.Conn, error) {
+			dns.Remember(address)
 			return new(net.Dialer).DialContext(ctx, "tcp", address)
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"net"
 	"time"
 
+	"github.com/hquorum/hquorum/internal/base/dns"
 	"github.com/hquorum/hquorum/internal/zk/jute"
 	"github.com/hquorum/hquorum/internal/zk/proto"
 )
@@ -47,7 +48,7 @@ func (s *Session) nextServer() string {
 func (s *Session) dial(ctx context.Context, address string) (net.Conn, error) {
 	if s.o.DialTimeout > 0 {
 		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeout(ctx, s.o.DialTimeout)
+		ctx, cancel = dns.WithTimeout(ctx, s.o.DialTimeout)
 		defer cancel()
 	}
 	if s.o.Dial != nil {
