@@ -35,7 +35,7 @@ func (x adminSource) Serving() error {
 }
 
 func (x adminSource) ReadOnly() bool {
-	return x.s.Health() != nil && x.s.store.retired() == nil && x.s.withheld.get() == nil &&
+	return x.s.health.get() != nil && x.s.store.retired() == nil && x.s.withheld.get() == nil &&
 		!x.s.cfg.NoReadOnly && !x.s.stopped()
 }
 

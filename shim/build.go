@@ -36,7 +36,7 @@ func (s *Server) newCommitter(outbox *conn.Outbox) *commit.Committer {
 		Replica:      s.replica,
 		Log:          s.log,
 		Journal:      s.store.Journal(c.Journal),
-		Timeout:      s.storeTimeout(),
+		Timeout:      s.limits.Request,
 		Sizes:        replica.Sizes(c.Pages),
 		Floor:        c.ZxidFloor,
 		PlainTypes:   c.PlainTypes,
@@ -61,10 +61,10 @@ func (s *Server) newSessions() *session.Manager {
 		Replica:      s.replica,
 		Committer:    s.committer,
 		Server:       s.cfg.ID,
-		Lease:        2*s.cfg.TickTime + 2*time.Second,
+		Lease:        s.limits.Lease,
 		Min:          s.cfg.MinSessionTimeout,
 		Max:          s.cfg.MaxSessionTimeout,
-		StoreTimeout: s.storeTimeout(),
+		StoreTimeout: s.limits.Request,
 		Log:          s.log,
 		Serving:      s.reachable,
 		Lagging:      s.lagging,
@@ -108,7 +108,9 @@ func (s *Server) newHub(outbox *conn.Outbox) *conn.Hub {
 		Reserve:          s.crashes,
 		Throttle:         c.Throttle,
 		HandshakeTimeout: handshakeTimeout,
-		StoreTimeout:     s.storeTimeout(),
+		Limits:           s.limits,
+		Confirmed:        &s.confirmed,
+		Journaled:        c.Journal != nil,
 
 		Audit:           c.Audit,
 		CountsAsMissing: c.Sought,
@@ -131,8 +133,3 @@ func (s *Server) newAuth() *auth.Registry {
 }
 
 const handshakeTimeout = 10 * time.Second
-
-// storeTimeout returns how long a client waits for the store. It equals the time for which the store may be
-// silent before all clients are disconnected. Without this limit, a write that was on its way to a leader
-// that died would wait 7 s (11 s with PD) for an answer that leaves its outcome unknown.
-func (s *Server) storeTimeout() time.Duration { return max(2*s.cfg.TickTime, 4*time.Second) }

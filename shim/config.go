@@ -13,6 +13,7 @@ import (
 	"github.com/rs/zerolog"
 	tracing "go.opentelemetry.io/otel/trace"
 
+	"github.com/hquorum/hquorum/internal/base/patience"
 	"github.com/hquorum/hquorum/internal/base/version"
 	"github.com/hquorum/hquorum/shim/audit"
 	"github.com/hquorum/hquorum/shim/auth"
@@ -34,7 +35,7 @@ type Config struct {
 	// Log receives what an operator may want to know.
 	Log zerolog.Logger
 
-	// TickTime is ZooKeeper's unit of time: 2 s.
+	// TickTime is ZooKeeper's unit of time: 2 s. Clients stay connected while the store is silent for up to 5 ticks.
 	TickTime time.Duration
 	// MinSessionTimeout is the shortest session timeout that clients get: 2 ticks.
 	MinSessionTimeout time.Duration
@@ -262,7 +263,7 @@ func (c Config) withDefaults() (Config, error) {
 	}
 	def(&c.Version, version.Number)
 	const least, most = 10 * time.Millisecond, 24 * time.Hour
-	def(&c.TickTime, 2*time.Second)
+	def(&c.TickTime, patience.Tick)
 	def(&c.MinSessionTimeout, 2*c.TickTime)
 	def(&c.MaxSessionTimeout, max(3*time.Minute, c.MinSessionTimeout, min(20*c.TickTime, most)))
 	def(&c.MaxBuffer, 0xfffff)

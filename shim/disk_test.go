@@ -81,7 +81,8 @@ func TestConnectionChecksTheLease(t *testing.T) {
 		start()
 		time.Sleep(6 * time.Second)
 		c.Send(proto.OpExists, proto.ExistsRequest{Path: "/"}.Append)
-		c.Closed()
+		time.AfterFunc(15*time.Second, s.hub.Suspend)
+		c.Closed() // without an answer
 	})
 }
 

@@ -2,14 +2,12 @@ package shim
 
 import (
 	"cmp"
-	"context"
 	"errors"
 	"fmt"
 	"sync/atomic"
 	"time"
 
 	"github.com/hquorum/hquorum/internal/base/duration"
-	"github.com/hquorum/hquorum/shim/store"
 )
 
 // health is whether clients are served.
@@ -30,64 +28,6 @@ func (h *health) set(err error) {
 	h.err.Store(&err)
 }
 
-// The times between two questions to the store: while it answers, and while it
-// does not.
-const (
-	probeInterval = 500 * time.Millisecond
-	awayInterval  = 100 * time.Millisecond
-)
-
-// monitorStore asks the store for a sign of life every now and then, and waits for
-// the replica to show what it says. When the store has been silent for two ticks,
-// as long as the next leader may take to be elected, or has refused connections for half a tick,
-// or if the other servers may take this one for dead, the clients are sent away. They may come back
-// as soon as it answers.
-func (s *Server) monitorStore() {
-	tick := s.cfg.TickTime
-	last := time.Now() // when the last question was asked that was answered
-	for {
-		pause := probeInterval
-		if s.health.get() != nil {
-			pause = awayInterval
-		}
-		if !wait(s.ctx, min(pause, tick/4)) {
-			return
-		}
-		if errors.Is(s.Health(), errCopying) { // the store answers, and the tree does not follow
-			s.confirm()
-			last = time.Now()
-			continue
-		}
-		asked, patience := time.Now(), 2*tick
-		s.unconfirmed.CompareAndSwap(nil, &asked)
-		err := s.probe(last.Add(patience))
-		if err == nil {
-			s.confirm()
-			if err := s.stuck(); err != nil {
-				s.suspend(err)
-				continue
-			}
-		}
-		switch {
-		case s.ctx.Err() != nil, s.store.retired() != nil:
-			return
-		case err == nil && s.Health() == nil && s.replica.Source() != nil: // it goes back to a ZooKeeper
-			s.suspend(errCopy)
-			continue
-		case err == nil:
-			last = asked
-			s.gauges.heard()
-			s.serveAgain()
-			continue
-		case errors.Is(err, store.ErrUnreachable):
-			patience = tick / 2
-		}
-		if away := time.Since(last); away >= patience {
-			s.suspend(&awayError{away.Round(time.Second), err})
-		}
-	}
-}
-
 // awayError says for how long the store has been out of reach, and why.
 type awayError struct {
 	lasted time.Duration
@@ -103,38 +43,6 @@ func (e *awayError) Error() string {
 }
 
 func (e *awayError) Unwrap() error { return e.cause }
-
-// probe returns nil when the replica shows what the store holds. It gives up by
-// the time named, if that is to come, else after half a tick. So does the question
-// alone: the next one may go to another member of the store.
-func (s *Server) probe(by time.Time) error {
-	soon := time.Now().Add(s.cfg.TickTime / 2)
-	if by.Before(time.Now()) {
-		by = soon
-	}
-	ctx, cancel := context.WithDeadline(s.ctx, by)
-	defer cancel()
-	rev, err := s.ask(ctx, soon)
-	if err != nil {
-		return err
-	}
-	told := time.Now()
-	err = s.replica.Wait(ctx, rev)
-	s.gauges.lag.Store(int64(time.Since(told)))
-	if err == nil {
-		err = s.checksums.VerifyHead(ctx, s.replica.Wait)
-	}
-	if errors.Is(err, ErrDamaged) {
-		s.checkSoon()
-	}
-	return err
-}
-
-func (s *Server) ask(ctx context.Context, by time.Time) (store.Revision, error) {
-	ctx, cancel := context.WithDeadline(ctx, by)
-	defer cancel()
-	return s.store.Sync(ctx)
-}
 
 // every does something again and again, while clients are served, until Close.
 func (s *Server) every(interval time.Duration, do func()) {

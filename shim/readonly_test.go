@@ -144,7 +144,7 @@ func TestReadOnlyEnds(t *testing.T) {
 			t.Errorf("isro: %q", got)
 		}
 		store.SetDown(true)
-		time.Sleep(5 * time.Second)
+		time.Sleep(11 * time.Second)
 		last, _, ok := connect(t, s, proto.ConnectRequest{})
 		if !ok {
 			t.Fatal("not served")

@@ -14,6 +14,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/rs/zerolog"
 
+	"github.com/hquorum/hquorum/internal/base/patience"
 	"github.com/hquorum/hquorum/internal/base/supervisor"
 	"github.com/hquorum/hquorum/internal/shim/admin"
 	"github.com/hquorum/hquorum/internal/shim/board"
@@ -52,8 +53,12 @@ type Server struct {
 	health    health
 	withheld  health     // see parts.Parts.Withhold
 	switching sync.Mutex // between serving and not serving
-	// unconfirmed is when the store was first asked a question that it has not answered since; nil: none.
-	unconfirmed atomic.Pointer[time.Time]
+	limits    patience.Limits
+	// confirmed is a time up to which the replica is known to have all changes of the store.
+	confirmed patience.Mark
+	probed    health // the outcome of the last probe
+	// silentSince is when the first probe after the last answer began, or nil.
+	silentSince atomic.Pointer[time.Time]
 	relay       *relay.Server // without Config.Relay nobody connects to it
 	gauges      gauges
 	spans       *spans
@@ -87,6 +92,7 @@ func New(ctx context.Context, c Config, st store.Store) (*Server, error) {
 	parts := newObservers(supervisor.Of(ctx, c.Log))
 	s := &Server{
 		cfg: parts.supervise(c), observers: parts, log: c.Log, started: time.Now(), watches: watch.New(conn.Frame),
+		limits:   patience.For(c.TickTime),
 		exceeded: newExceeded(c.Log), spans: newSpans(c.Tracer), listeners: map[net.Listener]struct{}{},
 	}
 	s.checksums, s.checks.wanted = checksum.New(st), make(chan struct{}, 1)
@@ -103,6 +109,7 @@ func New(ctx context.Context, c Config, st store.Store) (*Server, error) {
 	if err := s.storeSecret(ctx); err != nil {
 		return nil, fmt.Errorf("shim: store the secret of servers: %w", err)
 	}
+	s.confirmed.Advance(time.Now()) // the tree is about to be loaded
 	if err := s.open(ctx); err != nil {
 		return nil, fmt.Errorf("shim: load the tree: %w", err)
 	}
@@ -148,6 +155,10 @@ func (s *Server) start(ctx context.Context) error {
 	if err != nil {
 		return errors.Join(err, s.Close())
 	}
+	// Loading may have taken long. If the store does not confirm the tree, Health says so.
+	ctx, cancel := context.WithTimeout(ctx, s.limits.Silence)
+	defer cancel()
+	_ = s.confirmed.Await(ctx, time.Now().Add(-s.limits.Stale/2))
 	return nil
 }
 
@@ -180,8 +191,9 @@ func (s *Server) run() {
 // aDay is by how much zxids are raised for a clock that may have been wrong.
 const aDay = replica.ZxidsPerDay
 
-// Health returns nil while clients are served, else why they are not.
-func (s *Server) Health() error { return cmp.Or(s.health.get(), s.sessions.Alive()) }
+// Health returns nil while clients are served, else why they are not. They may still be connected, and
+// waiting for their answers.
+func (s *Server) Health() error { return cmp.Or(s.health.get(), s.doubt()) }
 
 // Founded reports whether New found nothing in the store and made an empty tree.
 func (s *Server) Founded() bool { return s.founded }

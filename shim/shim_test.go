@@ -282,8 +282,8 @@ func TestStoreOutOfReach(t *testing.T) {
 		server.SetDown(true)
 		start := time.Now()
 		c.Closed()
-		if took := time.Since(start); took > 4*time.Second {
-			t.Errorf("clients were sent away after %v", took)
+		if took := time.Since(start); took < 10*time.Second || took > 10*time.Second+probeInterval {
+			t.Errorf("clients were sent away after %v; want five ticks after the first unanswered probe", took)
 		}
 		if s.Health() == nil {
 			t.Error("healthy without a store")

@@ -50,7 +50,7 @@ func creates(prefix string, n int) func([]byte) []byte {
 // Transactions that together take the store far longer than it may be silent are slow but succeed, whichever
 // server writes them. A client that connects in the meantime gets a session.
 func TestSlowImport(t *testing.T) {
-	const transactions, each, perByte = 60, 500, 8 * time.Microsecond
+	const transactions, each, perByte = 60, 500, 20 * time.Microsecond
 	for name, pick := range map[string]func(ann, bob *neighbour) *neighbour{
 		"by itself":        func(ann, _ *neighbour) *neighbour { return ann },
 		"over a neighbour": func(_, bob *neighbour) *neighbour { return bob },
@@ -72,13 +72,16 @@ func TestSlowImport(t *testing.T) {
 					}
 				}()
 				time.Sleep(time.Second)
-				mustCreate(client(t, s), "/late", znode.ModePersistent)
+				late := dial(t, s)
+				late.Patience = time.Minute // its session is queued after the import
+				late.Open(10 * time.Second)
+				mustCreate(late, "/late", znode.ModePersistent)
 				for i := range transactions {
 					if f := c.Recv(); f.Err != proto.OK {
 						t.Fatalf("transaction %d: %v", i, f.Err)
 					}
 				}
-				if took := time.Since(began); took < 2*ann.storeTimeout() {
+				if took := time.Since(began); took < 2*ann.limits.Request {
 					t.Errorf("it took only %v", took)
 				}
 			})

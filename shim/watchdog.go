@@ -2,48 +2,76 @@ package shim
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"time"
+
+	"github.com/hquorum/hquorum/shim/store"
 )
 
 // watchdog disconnects the clients when the server is stuck. It never calls the store or the disk, so it
 // works even if those calls do not return.
 func (s *Server) watchdog() {
-	for wait(s.ctx, min(probeInterval, s.cfg.TickTime/4)/2) {
-		if err := s.stuck(); err != nil && s.health.get() == nil {
+	interval := min(probeInterval, s.cfg.TickTime/4) / 2
+	var unleased time.Duration // counted in rounds, so that a pause of this process adds nothing
+	for wait(s.ctx, interval) {
+		unleased += interval
+		if s.sessions.Alive() == nil {
+			unleased = 0
+		}
+		if err := s.stuck(unleased); err != nil && s.health.get() == nil {
 			s.suspend(err)
 		}
+		s.countHolding()
 	}
 }
 
-// stuck returns an error if the server's lease has run out, if its journal hangs, or if its tree is withheld.
-func (s *Server) stuck() error {
-	if silence := s.committer.JournalStall(); silence >= 2*s.cfg.TickTime {
+// stuck returns why the server should no longer hold its clients, or nil. unleased is the time since its lease ended.
+func (s *Server) stuck(unleased time.Duration) error {
+	switch {
+	case s.lagging():
+		return s.away()
+	case s.committer.JournalStall() >= s.limits.Silence,
+		unleased >= s.limits.Silence,
+		errors.Is(s.sessions.Alive(), store.ErrNoSpace):
+		return s.obstacle()
+	case s.stopped(): // its clients have to move anyway
+		return s.doubt()
+	}
+	return s.withheld.get()
+}
+
+// obstacle returns why the server cannot serve even if the store answers, or nil.
+func (s *Server) obstacle() error {
+	if silence := s.committer.JournalStall(); silence >= s.limits.Stale {
 		return fmt.Errorf("the disk of the journal has not answered for %v", silence.Round(time.Second))
 	}
 	return cmp.Or(s.withheld.get(), s.sessions.Alive())
 }
 
+// doubt returns why the server cannot vouch for its answers at the moment, or nil.
+func (s *Server) doubt() error {
+	if !s.confirmed.Covers(time.Now().Add(-s.limits.Stale)) {
+		return s.away()
+	}
+	return s.obstacle()
+}
+
 // stalledSince returns since when the server has been waiting for the store or the journal, or the current
 // time if it is waiting for neither.
 func (s *Server) stalledSince() time.Time {
-	since := time.Now().Add(-s.committer.JournalStall())
-	if asked := s.unconfirmed.Load(); asked != nil && asked.Before(since) {
-		return *asked
-	}
-	return since
+	return time.Now().Add(-max(s.committer.JournalStall(), s.silence()))
 }
 
-// lagging reports whether the replica has not been seen to follow the store for two ticks.
-func (s *Server) lagging() bool {
-	since := s.unconfirmed.Load()
-	return since != nil && time.Since(*since) >= 2*s.cfg.TickTime
-}
-
-// confirm records that the replica is following the store.
-func (s *Server) confirm() {
-	lagged := s.lagging()
-	if s.unconfirmed.Store(nil); lagged {
-		s.sessions.RenewSoon()
+// countHolding counts a long wait as an outage, even though the clients stay connected.
+func (s *Server) countHolding() {
+	s.switching.Lock()
+	defer s.switching.Unlock()
+	switch since := s.stalledSince(); {
+	case s.health.get() != nil:
+	case time.Since(since) >= s.limits.Stale:
+		s.gauges.away.begin(since, time.Now())
+	default:
+		s.gauges.away.end(time.Now())
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/hquorum/hquorum/internal/base/patience"
 	"github.com/hquorum/hquorum/internal/base/pause"
 	"github.com/hquorum/hquorum/internal/shim/record"
 	"github.com/hquorum/hquorum/internal/shim/replica"
@@ -19,9 +20,9 @@ const (
 	// maxRecordTxns and maxRecordBytes limit a record. A record with a single transaction may be larger.
 	maxRecordTxns  = 1000
 	maxRecordBytes = 256 << 10
-	// commitTimeout is how long the store may take to answer before the commit is sent again.
-	commitTimeout = 2 * time.Second
-	retryDelay    = 100 * time.Millisecond
+	// resendInterval is how long the store may take to answer before the commit is sent again.
+	resendInterval = 2 * time.Second
+	retryDelay     = 100 * time.Millisecond
 )
 
 // write writes the received transactions to the log until ctx ends.
@@ -135,9 +136,10 @@ func (m *Mirror) guards() []store.Compare {
 // commit commits txn, which changes record.HeadKey, and retries until the outcome is known. done must report
 // whether the Replica shows the effect of txn.
 func (m *Mirror) commit(ctx context.Context, txn store.Txn, done func() bool) error {
+	send := func(ctx context.Context) (store.Revision, error) { return m.server.Store.Commit(ctx, txn) }
 	for {
-		limited, cancel := context.WithTimeout(ctx, commitTimeout)
-		rev, err := m.server.Store.Commit(limited, txn)
+		limited, cancel := context.WithTimeout(ctx, patience.Silence)
+		rev, err := patience.Ask(limited, resendInterval, store.Unanswered, send)
 		cancel()
 		switch {
 		case err == nil:

@@ -15,10 +15,17 @@ type check struct {
 	note string
 }
 
+// Await keeps a serving server from being ready for as long as condition returns an error.
+func (w *Words) Await(condition func() error) { w.awaited.Store(&condition) }
+
 // health reports whether clients are served normally, and returns a line that says so or explains why not. It
 // takes no lock, so it answers even if the rest of the server hangs.
 func (w *Words) health() (ready bool, verdict string) {
 	serving, trouble := w.source.Serving(), w.source.Trouble()
+	var awaited error
+	if condition := w.awaited.Load(); condition != nil && serving == nil {
+		awaited = (*condition)()
+	}
 	switch {
 	case trouble != nil:
 		verdict = "not taking writes: " + trouble.Error()
@@ -26,6 +33,8 @@ func (w *Words) health() (ready bool, verdict string) {
 		verdict = "serving only read-only clients: " + serving.Error()
 	case serving != nil:
 		verdict = "not serving: " + serving.Error()
+	case awaited != nil:
+		verdict = "serving, but not ready: " + awaited.Error()
 	}
 	warnings := w.warnings()
 	switch {

@@ -20,6 +20,7 @@ type Words struct {
 	heavy   sync.Mutex // one of those that go over everything at a time
 
 	ensemble atomic.Pointer[func() Ensemble] // see Include
+	awaited  atomic.Pointer[func() error]    // see Await
 }
 
 // NewWords returns the words about source. Those in the whitelist are answered

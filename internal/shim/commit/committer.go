@@ -12,6 +12,7 @@ import (
 
 	"github.com/rs/zerolog"
 
+	"github.com/hquorum/hquorum/internal/base/patience"
 	"github.com/hquorum/hquorum/internal/shim/quota"
 	"github.com/hquorum/hquorum/internal/shim/replica"
 	"github.com/hquorum/hquorum/internal/shim/tree"
@@ -23,7 +24,7 @@ import (
 const QueueSize = 4096
 
 const (
-	defaultTimeout  = 10 * time.Second
+	defaultTimeout  = patience.Silence
 	defaultMaxBatch = 1000
 )
 

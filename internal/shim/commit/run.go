@@ -6,8 +6,11 @@ import (
 	"errors"
 	"fmt"
 	"runtime"
+	"slices"
+	"sync/atomic"
 	"time"
 
+	"github.com/hquorum/hquorum/internal/base/patience"
 	"github.com/hquorum/hquorum/internal/base/pause"
 	"github.com/hquorum/hquorum/internal/shim/replica"
 	"github.com/hquorum/hquorum/internal/shim/tree"
@@ -19,8 +22,8 @@ const (
 	// planChunkWrites is how many writes are planned at a time while a batch is in flight. Waking up for each write
 	// would cost more than it saves.
 	planChunkWrites = 16
-	// commitTimeout is how long to wait for the store before sending a transaction again.
-	commitTimeout = 2 * time.Second
+	// resendInterval is how long to wait for the store before sending a transaction again.
+	resendInterval = 2 * time.Second
 	// minRetryDelay and maxRetryDelay bound the delay between two attempts. checkInterval is the time between two
 	// checks for writes that have timed out.
 	minRetryDelay = 10 * time.Millisecond
@@ -132,18 +135,29 @@ func (c *Committer) commitAll() {
 // commit sends txn until the store reports its outcome. That is safe because the same transaction cannot succeed twice.
 // A conflict may mean that an earlier attempt succeeded.
 func (c *Committer) commit(txn store.Txn) reply {
+	var sent atomic.Bool
+	send := func(ctx context.Context) (store.Revision, error) {
+		again := sent.Swap(true)
+		if again {
+			c.counts.retries.Add(1)
+		}
+		return c.o.Store.Commit(ctx, txn)
+	}
 	for delay := minRetryDelay; ; delay = min(2*delay, maxRetryDelay) {
-		ctx, cancel := context.WithTimeout(c.ctx, commitTimeout)
-		rev, err := c.o.Store.Commit(ctx, txn)
+		ctx, cancel := context.WithTimeout(c.ctx, patience.Silence)
+		rev, err := patience.Ask(ctx, resendInterval, undecided, send)
 		cancel()
-		switch {
-		case err == nil, errors.Is(err, store.ErrConflict), errors.Is(err, store.ErrTooLarge), errors.Is(err, store.ErrInvalid),
-			errors.Is(err, store.ErrNoSpace), errors.Is(err, store.ErrClosed), c.ctx.Err() != nil:
+		if !undecided(err) || c.ctx.Err() != nil {
 			return reply{rev: rev, err: err}
 		}
-		c.counts.retries.Add(1)
 		c.pause(delay)
 	}
+}
+
+// undecided reports whether the result of a commit leaves its outcome open.
+func undecided(err error) bool {
+	final := []error{store.ErrConflict, store.ErrTooLarge, store.ErrInvalid, store.ErrNoSpace, store.ErrClosed}
+	return err != nil && !slices.ContainsFunc(final, func(known error) bool { return errors.Is(err, known) })
 }
 
 // nextBatch waits for the outcome of b and handles it. It returns the next batch, or nil if there is none. That batch

@@ -22,7 +22,7 @@ func (c *Committer) afterConflict() {
 		c.pause(time.Duration(c.random.Int64N(int64(2 * time.Millisecond))))
 		return
 	}
-	ctx, cancel := context.WithTimeout(c.ctx, commitTimeout)
+	ctx, cancel := context.WithTimeout(c.ctx, resendInterval)
 	defer cancel()
 	// Turns only provide fairness, so an error does not matter.
 	_, _ = c.o.Store.Commit(ctx, store.Txn{Ops: []store.Op{{Key: store.Key(record.TurnKey(c.id)), Value: []byte{}}}})

@@ -89,6 +89,8 @@ type Conn struct {
 	// The rest belongs to the reader.
 	session  session.Session
 	exchange login.Exchange // of SASL, once the client has begun
+	// registration is the Sessions.Registration under which the session was last claimed.
+	registration int64
 	// stranger says that the client has asked for something that the Reserve is not for.
 	stranger bool
 	// saslWarned says that the client wants SASL where there is none.
@@ -189,11 +191,7 @@ func (c *Conn) more() error {
 		return errReadOnlyTimeout
 	}
 	c.burst.start = time.Now()
-	// Each connection checks the lease itself: whoever suspends the hub may be stuck.
-	if !c.o.Sessions.AliveAt(c.burst.start) && !c.readOnly.Load() {
-		return errSuspended
-	}
-	return nil
+	return c.awaitLease()
 }
 
 // touch notes a sign of life, once a burst.

@@ -54,6 +54,15 @@ func (c *Conn) handle(frame []byte) error {
 		if err := c.waitForWrites(); err != nil {
 			return err
 		}
+		switch {
+		case c.fresh():
+		case h.Type == proto.OpPing:
+			return c.pingInDoubt()
+		default:
+			if err := c.await(c.o.Confirmed, c.oldest()); err != nil {
+				return err
+			}
+		}
 		c.frame = frame
 		c.o.Replica.View(c.reads)
 		return nil

@@ -23,10 +23,6 @@ var (
 			"otherwise this server lags behind the others")
 )
 
-// maxHold bounds how long a client from the future waits for this server to
-// catch up.
-const maxHold = 2 * time.Second
-
 // handshake answers the connection's first frame, which asks for a session, or
 // the four-letter word that came in its place.
 func (c *Conn) handshake() error {
@@ -138,7 +134,7 @@ func (c *Conn) catchUpWith(seen znode.Zxid, timeout time.Duration) error {
 	if seen <= shown.Zxid() {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(c.ctx, max(min(timeout/3, maxHold), 0))
+	ctx, cancel := context.WithTimeout(c.ctx, max(min(timeout/3, c.o.Limits.Request), 0))
 	defer cancel()
 	err := shown.CatchUp(ctx, c.o.Store)
 	if err == nil && seen > shown.Zxid() && seen <= replica.NextZxid(0, time.Now()) {
@@ -157,6 +153,7 @@ func (c *Conn) zxidAhead(seen znode.Zxid) error {
 // openSession opens or resumes the session and tells the client so.
 func (c *Conn) openSession(r proto.ConnectRequest) error {
 	ctx, timeout := c.ctx, time.Duration(r.Timeout)*time.Millisecond
+	c.registration = c.o.Sessions.Registration()
 	var s session.Session
 	var err error
 	switch {

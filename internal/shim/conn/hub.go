@@ -16,6 +16,7 @@ import (
 
 	"github.com/rs/zerolog"
 
+	"github.com/hquorum/hquorum/internal/base/patience"
 	"github.com/hquorum/hquorum/internal/shim/auth"
 	"github.com/hquorum/hquorum/internal/shim/commit"
 	"github.com/hquorum/hquorum/internal/shim/replica"
@@ -37,6 +38,10 @@ type Options struct {
 	Sessions  *session.Manager
 	Auth      *auth.Registry
 	Outbox    *Outbox // whose Flush the Committer calls
+	// Confirmed is a time up to which the replica has all changes of the store.
+	Confirmed *patience.Mark
+	// Journaled means that an answered write says nothing about the store.
+	Journaled bool
 	// SASL begins a client's exchange; nil: there is none, and tokens are answered
 	// with null, as ZooKeeper does.
 	SASL func() login.Exchange
@@ -89,8 +94,8 @@ type Options struct {
 	HandshakeTimeout time.Duration
 	// TLS is for Secure and Either listeners, which need its Config.
 	TLS TLS
-	// StoreTimeout bounds how long a sync waits for the store; 10 s.
-	StoreTimeout time.Duration
+	// Limits defaults to those of the default tick.
+	Limits patience.Limits
 
 	// SlowAfter is how long requests take that count as slow; 1 s. Slow, if set, is
 	// told of them; it must be short.
@@ -157,7 +162,8 @@ func NewHub(o Options) *Hub {
 	o.MaxFrame = cmp.Or(o.MaxFrame, 0xfffff)
 	o.MaxQueued = cmp.Or(o.MaxQueued, 16<<20)
 	o.HandshakeTimeout = cmp.Or(o.HandshakeTimeout, 10*time.Second)
-	o.StoreTimeout = cmp.Or(o.StoreTimeout, 10*time.Second)
+	o.Confirmed = cmp.Or(o.Confirmed, new(patience.Mark))
+	o.Limits = cmp.Or(o.Limits, patience.For(patience.Tick))
 	o.SlowAfter = cmp.Or(o.SlowAfter, time.Second)
 	o.TLS.Handshakes = cmp.Or(o.TLS.Handshakes, 1000)
 	o.TLS.Detect = cmp.Or(o.TLS.Detect, 5*time.Second)

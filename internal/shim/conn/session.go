@@ -57,6 +57,9 @@ func (c *Conn) sync(h proto.RequestHeader, body []byte) error {
 	if err := c.catchUp(); err != nil {
 		return fmt.Errorf("sync: %w", err)
 	}
+	if err := c.reclaim(); err != nil { // the lease may have ended meanwhile
+		return err
+	}
 	c.o.Replica.View(func(v *replica.View) { c.reply(h.Xid, v.Zxid(), proto.OK, answer) })
 	return nil
 }
@@ -64,14 +67,16 @@ func (c *Conn) sync(h proto.RequestHeader, body []byte) error {
 func (c *Conn) catchUp() error {
 	c.outstanding.add(1) // the client waits for the store
 	defer c.outstanding.done(1)
-	ctx, cancel := context.WithTimeout(c.ctx, c.o.StoreTimeout)
+	ctx, cancel := context.WithTimeout(c.ctx, c.o.Limits.Request)
 	defer cancel()
-	if c.inProcess { // should the process die, its session counts from the last sign of life
-		if err := c.o.Sessions.Prolong(ctx, c.session.ID); err != nil {
-			return err
+	return replica.Retry(ctx, func() error {
+		if c.inProcess { // should the process die, its session counts from the last sign of life
+			if err := c.o.Sessions.Prolong(ctx, c.session.ID); err != nil {
+				return err
+			}
 		}
-	}
-	return c.o.Replica.CatchUp(ctx, c.o.Store)
+		return c.o.Replica.CatchUp(ctx, c.o.Store)
+	})
 }
 
 // closeSession ends the session. The reply comes when its ephemeral znodes are

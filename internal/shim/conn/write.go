@@ -203,6 +203,9 @@ func (r *request) done(out commit.Outcome) {
 
 // answer tells the client what a request that came at start has led to.
 func (c *Conn) answer(h proto.RequestHeader, out *commit.Outcome, start time.Time) {
+	if out.Failure() == nil && h.Type != proto.OpCloseSession {
+		c.confirm(start)
+	}
 	c.stats.answered(h, out.Zxid, start)
 	switch {
 	case out.Err != nil:

@@ -24,5 +24,7 @@ type Parts struct {
 	Words *admin.Words
 	// Withhold keeps clients away for a reason, until it is called with nil.
 	Withhold func(error)
-	Log      zerolog.Logger
+	// Suspended returns why the server has disconnected its clients. It is nil while they only have to wait.
+	Suspended func() error
+	Log       zerolog.Logger
 }

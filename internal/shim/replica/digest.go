@@ -60,6 +60,13 @@ func (r *Replica) DigestAt(zxid znode.Zxid) (d record.Digest, known bool) {
 	return d, known
 }
 
+// Forgot reports whether zxid is older than all records that DigestAt covers.
+func (r *Replica) Forgot(zxid znode.Zxid) bool {
+	r.digests.mu.Lock()
+	defer r.digests.mu.Unlock()
+	return len(r.digests.recent) == 0 || zxid < r.digests.recent[0].Zxid
+}
+
 // minDigests is the number of recent records that DigestAt always covers: a few seconds' worth under load.
 const minDigests = 1 << 14
 

@@ -16,7 +16,7 @@
 // for the session nor expire it. Only the server that keeps a session decides that its client is silent. No
 // session ends by itself.
 //
-// A server shows that it is alive with a key on a lease (Register). It considers itself dead one second
+// A server shows that it is alive with a key on a lease (Register). It considers itself dead shortly
 // before the others do (Alive). When the others see that the key is gone, they wait for each session's
 // timeout and then end the session. Sessions therefore survive even an hour in which no server runs. The wait
 // is shorter for a client that dies with its server (OpenInProcess).
@@ -28,12 +28,12 @@
 //
 //   - Call Touch for every frame from a client, and when requests that waited for the store are done.
 //   - Call Manager.OnSession from the replica's hook.
-//   - Turn clients away while Alive returns an error.
+//   - Answer a request only when Leased covers its arrival, and after Reclaim if Registration has changed.
 //   - Do not call a blocking method (Open, Resume, End) while the replica is locked.
 //
 // # Concurrency
 //
-// A Manager runs two goroutines, which Close stops: one expires sessions, and one renews the lease. All
+// A Manager's goroutines expire sessions and renew the lease, until Close. All
 // methods are safe for concurrent use. The lock order is replica, Manager.
 //
 // The source of truth is ZooKeeper's Programmer's Guide ("ZooKeeper Sessions"), and the classes

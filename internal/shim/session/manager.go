@@ -9,6 +9,7 @@ import (
 
 	"github.com/rs/zerolog"
 
+	"github.com/hquorum/hquorum/internal/base/patience"
 	"github.com/hquorum/hquorum/internal/shim/commit"
 	"github.com/hquorum/hquorum/internal/shim/record"
 	"github.com/hquorum/hquorum/internal/shim/replica"
@@ -55,8 +56,9 @@ type Manager struct {
 	opened, expired, crashed, closed atomic.Int64
 
 	// These need no lock, so that a goroutine that hangs cannot keep the server from noticing that it is dead.
-	aliveUntil atomic.Int64          // leaseMargin before the lease may end, in nanoseconds since start
-	refused    atomic.Pointer[error] // why the last renewal failed
+	leased        patience.Mark         // patience.Margin before the lease may end
+	registrations atomic.Int64          // see Registration
+	refused       atomic.Pointer[error] // why the last renewal failed
 
 	mu       sync.RWMutex
 	owned    map[znode.SessionID]*owned
@@ -72,11 +74,12 @@ type Manager struct {
 	// keep for its final step.
 	tooMany map[znode.SessionID]int
 
-	wake     chan struct{} // makes expireAll scan again
-	renewNow chan struct{} // makes keepAlive renew before its next tick
-	ctx      context.Context
-	cancel   context.CancelFunc
-	running  sync.WaitGroup
+	wake        chan struct{} // makes expireAll scan again
+	renewNow    chan struct{} // makes keepAlive renew before its next tick
+	registering chan struct{} // has an element while the server registers again
+	ctx         context.Context
+	cancel      context.CancelFunc
+	running     sync.WaitGroup
 }
 
 // owned is a session of this server. Manager.mu guards all fields except heard and silence.
@@ -87,7 +90,7 @@ type owned struct {
 	silence        silence
 	address        string        // of the last connection
 	conn           Conn          // nil if there is none
-	registration   int           // the registration.number at which this server got the session
+	registration   int64         // the Registration at which this server got the session
 	ending         bool          // its expiry is in progress
 	closing        bool          // its client's closeSession is in progress
 	again          time.Duration // when its expiry is retried
@@ -99,8 +102,8 @@ func (o *owned) silentSince() time.Duration { return max(time.Duration(o.heard.L
 
 // New returns a Manager. The replica must be loaded.
 func New(o Options) *Manager {
-	o.StoreTimeout = cmp.Or(o.StoreTimeout, 10*time.Second)
-	o.Lease = cmp.Or(o.Lease, defaultLease)
+	o.StoreTimeout = cmp.Or(o.StoreTimeout, patience.Silence)
+	o.Lease = cmp.Or(o.Lease, patience.For(patience.Tick).Lease)
 	if o.Serving == nil {
 		o.Serving = func() bool { return true }
 	}
@@ -110,7 +113,7 @@ func New(o Options) *Manager {
 	m := &Manager{
 		o: o, tick: max(min(o.Min/6, maxTick), time.Millisecond), start: time.Now(), answered: time.Now(),
 		owned: map[znode.SessionID]*owned{}, tooMany: map[znode.SessionID]int{},
-		wake: make(chan struct{}, 1), renewNow: make(chan struct{}, 1),
+		wake: make(chan struct{}, 1), renewNow: make(chan struct{}, 1), registering: make(chan struct{}, 1),
 	}
 	m.ids.Store(firstID())
 	m.ctx, m.cancel = context.WithCancel(context.Background())
@@ -271,7 +274,7 @@ func (m *Manager) add(s Session) {
 		m.owned[s.ID] = o
 	}
 	now := m.now()
-	o.Session, o.registration, o.ending, o.closing, o.again = s, m.registered.number, false, false, 0
+	o.Session, o.registration, o.ending, o.closing, o.again = s, m.Registration(), false, false, 0
 	if o.heard.Store(int64(now)); now+s.Timeout < m.next {
 		m.wakeExpiry()
 	}

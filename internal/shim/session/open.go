@@ -106,7 +106,7 @@ func (m *Manager) find(ctx context.Context, id znode.SessionID) (record.Session,
 func (m *Manager) catchUp(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, m.o.StoreTimeout)
 	defer cancel()
-	return m.o.Replica.CatchUp(ctx, m.o.Store)
+	return replica.Retry(ctx, func() error { return m.o.Replica.CatchUp(ctx, m.o.Store) })
 }
 
 func (m *Manager) record(id znode.SessionID) (rec record.Session, ok bool) {
@@ -124,7 +124,7 @@ func (m *Manager) has(s Session) bool {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
 	o := m.owned[s.ID]
-	return o != nil && o.Session == s && !o.ending && !o.closing && o.registration == m.registered.number
+	return o != nil && o.Session == s && !o.ending && !o.closing && o.registration == m.Registration()
 }
 
 // move makes this server the session's owner, at the next epoch.
@@ -147,6 +147,31 @@ func (m *Manager) move(ctx context.Context, s Session, from string) (Session, er
 	}
 	s.Epoch = out.Result.Epoch
 	return s, m.confirm(s)
+}
+
+// Reclaim moves s to its next epoch, which it returns, and leaves its connection open. That voids any decision to end
+// the session that another server has made while it considered this one dead. Reclaim fails if the session has moved
+// or ended. from is as in Resume.
+func (m *Manager) Reclaim(ctx context.Context, s Session, from string) (epoch int64, err error) {
+	registration := m.Registration()
+	request := m.request(s, tree.MoveSession{ID: s.ID, Shim: m.o.Server, Timeout: int32(s.Timeout.Milliseconds())})
+	request.From = from
+	out := m.o.Committer.Ask(ctx, request, func(out commit.Outcome) {
+		m.mu.Lock()
+		defer m.mu.Unlock()
+		if o := m.owned[s.ID]; out.Failure() == nil && o != nil && o.Epoch == s.Epoch {
+			o.Epoch, o.registration, o.ending = out.Result.Epoch, registration, false
+			o.heard.Store(int64(m.now()))
+		}
+	})
+	if err := out.Failure(); err != nil {
+		return 0, err
+	}
+	if out.Result.Epoch != s.Epoch+1 { // a writer of release 1.2.0 does not compare the epoch
+		return 0, ErrMoved
+	}
+	s.Epoch++
+	return s.Epoch, m.confirm(s)
 }
 
 // confirm returns an error if this server has already lost a session that it has just taken over. OnSession

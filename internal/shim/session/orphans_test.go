@@ -7,6 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/hquorum/hquorum/internal/base/patience"
 	"github.com/hquorum/hquorum/internal/shim/record"
 	"github.com/hquorum/hquorum/internal/shim/session"
 	"github.com/hquorum/hquorum/shim/store"
@@ -83,8 +84,12 @@ func TestInside(t *testing.T) {
 			if stored(t, server, got.ID) != nil {
 				t.Fatalf("timeout %v: it lives on", timeout)
 			}
-			if err := s.Prolong(t.Context(), got.ID); err == nil {
-				t.Error("prolonged after its end")
+			before := s.Registration()
+			if err := s.Prolong(t.Context(), got.ID); err == nil && s.Registration() == before {
+				t.Error("prolonged after its end, without the need to reclaim it")
+			}
+			if _, err := s.Reclaim(t.Context(), got, ""); err == nil {
+				t.Error("reclaimed after its end")
 			}
 		})
 	}
@@ -182,7 +187,7 @@ func TestAlive(t *testing.T) {
 		for s.Alive() == nil {
 			pass(10 * time.Millisecond)
 		}
-		if after := time.Since(down); after > lease-time.Second+10*time.Millisecond || after < 3*time.Second {
+		if after := time.Since(down); after > lease-patience.Margin+10*time.Millisecond || after < 3*time.Second {
 			t.Errorf("it takes itself for dead after %v", after)
 		}
 		if err := s.Alive(); !errors.Is(err, store.ErrUnavailable) {

@@ -2,22 +2,16 @@ package session
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"sync"
 	"time"
 
+	"github.com/hquorum/hquorum/internal/base/patience"
+	"github.com/hquorum/hquorum/internal/base/pause"
 	"github.com/hquorum/hquorum/internal/shim/record"
 	"github.com/hquorum/hquorum/internal/shim/replica"
 	"github.com/hquorum/hquorum/shim/store"
-	"github.com/hquorum/hquorum/shim/znode"
-)
-
-const (
-	maxTick          = 500 * time.Millisecond
-	leaseCallTimeout = 5 * time.Second
-	// defaultLease is how long the others consider this server alive after its last renewal.
-	defaultLease = 6 * time.Second
-	// leaseMargin is how much earlier the server considers itself dead.
-	leaseMargin = time.Second
 )
 
 // registration is the key on a lease that shows the other servers that this one is alive.
@@ -25,7 +19,6 @@ type registration struct {
 	lease        store.LeaseID
 	ttl          time.Duration
 	renewed      time.Time         // the lease lasts at least until renewed + ttl
-	number       int               // rises with each registration
 	rev          store.Revision    // the revision that wrote the key
 	knownServers map[string]string // the servers at the last renewal
 }
@@ -59,23 +52,49 @@ func (m *Manager) Register(ctx context.Context) error {
 	return err
 }
 
-func (m *Manager) register(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, leaseCallTimeout)
-	defer cancel()
+// register takes a new lease, and writes this server's key.
+func (m *Manager) register(ctx context.Context) (err error) {
 	r := registration{renewed: time.Now(), lease: store.NewLease(), knownServers: m.o.Replica.Servers()}
-	ttl, err := m.o.Store.Grant(ctx, r.lease, m.o.Lease)
-	if err != nil {
+	// On a slow store, these two writes take longer than the lease lasts.
+	ctx, cancel := context.WithCancel(ctx)
+	var renewing sync.WaitGroup
+	defer renewing.Wait()
+	defer cancel()
+	lease := r.lease
+	renewing.Go(func() {
+		for pause.For(ctx, maxTick) == nil {
+			if !m.o.Lagging() {
+				_, _ = m.renewLease(ctx, lease) // it may not exist yet
+			}
+		}
+	})
+	if r.ttl, err = m.grant(ctx, lease); err != nil {
 		return err
 	}
-	r.ttl = ttl
-	if r.rev, err = m.announce(ctx, r); err != nil {
+	r.rev, err = m.announce(ctx, r)
+	switch {
+	case errors.Is(err, store.ErrLeaseGone): // the store has stalled in between
+		return errLeaseOver
+	case err != nil:
 		return err
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	r.number = m.registered.number + 1
+	m.registrations.Add(1)
 	m.setRegistered(r)
 	return nil
+}
+
+// grant creates a lease. Raft may drop the request, so it is repeated.
+func (m *Manager) grant(ctx context.Context, lease store.LeaseID) (ttl time.Duration, err error) {
+	ctx, cancel := context.WithTimeout(ctx, m.o.StoreTimeout)
+	defer cancel()
+	grant := func(ctx context.Context) (time.Duration, error) { return m.o.Store.Grant(ctx, lease, m.o.Lease) }
+	ttl, err = patience.Ask(ctx, patience.Tick, func(error) bool { return true }, grant)
+	if errors.Is(err, store.ErrLeaseExists) { // the answer to another attempt was lost
+		err = fmt.Errorf("%w: %w", store.ErrUnavailable, err)
+	}
+	return ttl, err
 }
 
 // announcement returns the value for the key of r.
@@ -85,14 +104,18 @@ func (m *Manager) announcement(r registration) string {
 
 // announce writes the key of r.
 func (m *Manager) announce(ctx context.Context, r registration) (store.Revision, error) {
+	ctx, cancel := context.WithTimeout(ctx, m.o.StoreTimeout)
+	defer cancel()
 	put := store.Op{Key: store.Key(record.ServerKey(m.o.Server)), Value: []byte(m.announcement(r)), Lease: r.lease}
-	return m.o.Store.Commit(ctx, store.Txn{Ops: []store.Op{put}})
+	return patience.Ask(ctx, patience.Tick, store.Unanswered, func(ctx context.Context) (store.Revision, error) {
+		return m.o.Store.Commit(ctx, store.Txn{Ops: []store.Op{put}})
+	})
 }
 
 // Alive returns nil as long as the others consider this server alive. Requests to a server that is considered
 // dead do not keep a session alive.
 func (m *Manager) Alive() error {
-	if m.AliveAt(time.Now()) {
+	if m.leased.Covers(time.Now()) {
 		return nil
 	}
 	if why := m.refused.Load(); why != nil && *why != nil {
@@ -103,116 +126,21 @@ func (m *Manager) Alive() error {
 
 var errLeaseOver = fmt.Errorf("%w: this server could not renew its lease in time", store.ErrUnavailable)
 
-// AliveAt reports whether the lease still holds at now. It is cheap enough for every request.
-func (m *Manager) AliveAt(now time.Time) bool { return int64(now.Sub(m.start)) <= m.aliveUntil.Load() }
+// Leased returns the time until which the lease is certain to last.
+func (m *Manager) Leased() *patience.Mark { return &m.leased }
+
+// Registration returns a number that rises whenever this server has registered, before Leased advances. A session
+// from an earlier registration needs Reclaim.
+func (m *Manager) Registration() int64 { return m.registrations.Load() }
 
 // setRegistered records a new or renewed registration. The caller holds m.mu.
 func (m *Manager) setRegistered(r registration) {
 	m.registered = r
-	m.aliveUntil.Store(int64(r.renewed.Sub(m.start) + r.ttl - leaseMargin))
+	m.leased.Advance(r.renewed.Add(r.ttl - patience.Margin))
 }
 
 // Lease returns how long a server stays registered after its last renewal.
 func (m *Manager) Lease() time.Duration { return m.o.Lease }
-
-// RenewSoon requests a lease renewal before the next tick.
-func (m *Manager) RenewSoon() {
-	select {
-	case m.renewNow <- struct{}{}:
-	default: // one is pending
-	}
-}
-
-// keepAlive renews the registration until Close, and ends the sessions of dead servers.
-func (m *Manager) keepAlive() {
-	ticker := time.NewTicker(m.tick)
-	defer ticker.Stop()
-	for {
-		select {
-		case <-ticker.C:
-		case <-m.renewNow:
-		case <-m.ctx.Done():
-			return
-		}
-		m.startPeriod()
-		if m.o.Lagging() {
-			continue
-		}
-		_, err := m.renew(m.ctx)
-		if m.ctx.Err() != nil {
-			return
-		}
-		if m.refused.Store(&err); err != nil || !m.o.Serving() {
-			continue
-		}
-		// No client can resume a session while the journal hangs, so the clock stops when the hang begins.
-		if m.storeAnswered(time.Now().Add(-m.o.Committer.JournalStall())) {
-			m.endOrphans()
-		}
-	}
-}
-
-// renew renews the lease. Success also proves that the store works, and no session expires without that
-// proof. again reports that the others considered this server dead, so that it had to register again.
-func (m *Manager) renew(ctx context.Context) (again bool, err error) {
-	ctx, cancel := context.WithTimeout(ctx, leaseCallTimeout)
-	defer cancel()
-	start := time.Now()
-	m.mu.RLock()
-	r := m.registered
-	m.mu.RUnlock()
-	current := m.o.Replica.Seen() >= r.rev
-	servers := m.o.Replica.Servers()
-	shown := servers[m.o.Server]
-	if current && shown == "" {
-		return true, m.register(ctx)
-	}
-	gone, err := m.o.Store.Renew(ctx, []store.LeaseID{r.lease})
-	switch {
-	case err != nil:
-		return false, err
-	case len(gone) > 0:
-		return true, m.register(ctx)
-	}
-	if current && shown != m.announcement(r) || m.hasNewcomer(r, servers) {
-		// Either a concurrent or delayed attempt has tied the key to a lease that is not being renewed, or
-		// another server has started. That server has read the key from a disk, where no checksum covers it.
-		// If the key were lost there, that server would end our sessions.
-		if r.rev, err = m.announce(ctx, r); err != nil {
-			return false, err
-		}
-	}
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	if m.registered.lease == r.lease {
-		r.renewed, r.knownServers = start, servers
-		m.setRegistered(r)
-	}
-	return false, nil
-}
-
-// hasNewcomer reports whether another server has registered since r was last renewed.
-func (m *Manager) hasNewcomer(r registration, servers map[string]string) bool {
-	for id, announced := range servers {
-		if id != m.o.Server && r.knownServers[id] != announced {
-			return true
-		}
-	}
-	return false
-}
-
-// Prolong renews the lease at once. The session of an in-process client then lives for at least its timeout
-// from the time of the call, even if the process dies. The error is ErrExpired or comes from the store.
-func (m *Manager) Prolong(ctx context.Context, id znode.SessionID) error {
-	again, err := m.renew(ctx)
-	if err != nil {
-		return err
-	}
-	if _, ours := m.Info(id); !ours || again { // others may be about to end it
-		return ErrExpired
-	}
-	return nil
-}
 
 // storeTimeout returns how long the store may be silent before sessions stop aging. A live client was last
 // heard from at most a third of its timeout before the silence began, so its session becomes due two thirds

@@ -473,6 +473,9 @@ func (a attempt) moveSession(op tree.MoveSession) (epoch int64, err error) {
 	if !ok {
 		return 0, tree.ErrSessionExpired
 	}
+	if a.r.Session == op.ID && a.r.Epoch != s.Epoch {
+		return 0, tree.ErrSessionMoved
+	}
 	s.Server, s.Timeout, s.Epoch = op.Shim, op.Timeout, s.Epoch+1
 	a.sessions[op.ID] = s
 	a.changes++

@@ -75,6 +75,7 @@ type (
 	// MoveSession gives a session to a server, with a new timeout in milliseconds
 	// and its epoch raised by one. It needs an Internal request; Result.Epoch
 	// tells the new epoch.
+	// If the request is on behalf of that session, it must have the current epoch.
 	MoveSession struct {
 		ID      znode.SessionID
 		Shim    string

@@ -35,6 +35,9 @@ func (p *plan) moveSession(m MoveSession) error {
 	if s == nil {
 		return ErrSessionExpired
 	}
+	if p.Request.Session == m.ID && s.Epoch != p.Epoch {
+		return ErrSessionMoved
+	}
 	moved := *s
 	moved.Server, moved.Timeout = m.Shim, m.Timeout
 	moved.Epoch++

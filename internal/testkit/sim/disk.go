@@ -16,8 +16,8 @@ import (
 )
 
 const (
-	// stopsWithin is how long a server may keep serving after its disk has begun to hang: two ticks
-	// until it stops renewing its lease, plus the lease's TTL.
+	// stopsWithin is how long a server may keep serving after its disk has begun to hang, and keep renewing
+	// its lease: five ticks from its next probe.
 	stopsWithin = 6 * time.Second
 	// noticesWithin is how long a server may take to notice that its journal hangs.
 	noticesWithin = time.Second
@@ -25,18 +25,22 @@ const (
 
 // disk is the disk from which a server reads the store. It outlives the server's processes.
 type disk struct {
-	mu     sync.Mutex
-	rng    *rand.Rand
-	rotten time.Time // until then, reads flip bits
-	hung   time.Time // until then, calls block and ignore their contexts
-	mended time.Time // when the last fault is over
-	renews bool      // lease renewals, which need no disk, do not block
+	mu      sync.Mutex
+	rng     *rand.Rand
+	rotten  time.Time // until then, reads flip bits
+	hung    time.Time // until then, calls block and ignore their contexts
+	renewed time.Time // when the server last tried to renew its lease
+	mended  time.Time // when the last fault is over
+	renews  bool      // lease renewals, which need no disk, do not block
 }
 
 // wait blocks while the disk hangs.
 func (d *disk) wait(renewal bool) {
 	d.mu.Lock()
 	left := time.Until(d.hung)
+	if renewal {
+		d.renewed = time.Now()
+	}
 	if renewal && d.renews {
 		left = 0
 	}
@@ -94,6 +98,12 @@ func (w *world) diskFault(s *server) {
 		w.later(stopsWithin, func() {
 			if srv := s.shim(); srv != nil && srv.Health() == nil {
 				w.violate("P8", fmt.Sprintf("%s serves although its disk has hung for %v", s.name, stopsWithin))
+			}
+			running := s.shim() != nil
+			s.disk.mu.Lock()
+			defer s.disk.mu.Unlock()
+			if running && time.Since(s.disk.renewed) < stopsWithin/12 {
+				w.violate("P8", fmt.Sprintf("%s renews its lease although its disk has hung for %v", s.name, stopsWithin))
 			}
 		})
 	}

@@ -97,6 +97,8 @@ type faults struct {
 	stalled time.Time
 	// away is until when it does not reach the store.
 	away time.Time
+	// silent is until when the calls of each method are delayed.
+	silent [mem.Emit + 1]time.Time
 }
 
 func newFaults(rng *rand.Rand, world *rough) *faults {
@@ -134,6 +136,7 @@ func (f *faults) hook(c mem.Call) mem.Fault {
 	defer f.mu.Unlock()
 	rng := f.rngs[c.Method]
 	out := mem.Fault{Before: latency(rng, most), After: latency(rng, most)}
+	out.Before += max(time.Until(f.silent[c.Method]), 0)
 	bad := rng.IntN(1000) < chance
 	switch {
 	case time.Now().Before(f.away):

@@ -64,18 +64,24 @@ var planted = map[string][]plant{
 			"s.sealed && s.total != s.seal.total", "false",
 		},
 		{
-			"a server serves after its lease has run out", "internal/shim/session/register.go",
-			"<= m.aliveUntil.Load()", "<= m.aliveUntil.Load() || true",
-		},
-		{
-			"a server renews its lease while its replica is stuck", "internal/shim/session/register.go",
-			"if m.o.Lagging() {", "if false {",
+			"a server renews its lease while its replica is stuck", "internal/shim/session/renew.go",
+			" && !m.o.Lagging() {", " {",
 		},
 	},
 	"TestDisks/journal": {
 		{
-			"sessions age while the journal hangs", "internal/shim/session/register.go",
+			"sessions age while the journal hangs", "internal/shim/session/renew.go",
 			"time.Now().Add(-m.o.Committer.JournalStall())", "time.Now()",
+		},
+	},
+	"TestSilence": {
+		{
+			"a held connection is answered after the lease has run out", "internal/shim/conn/hold.go",
+			"c.await(c.o.Sessions.Leased(), c.burst.start)", "c.await(c.o.Sessions.Leased(), time.Time{})",
+		},
+		{
+			"a held connection reads an old tree", "internal/shim/conn/dispatch.go",
+			"case c.fresh():", "case true:",
 		},
 	},
 	"TestJournal": {

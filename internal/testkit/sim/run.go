@@ -51,7 +51,7 @@ func Run(o Options) *Result {
 	}
 	out.notes = w.rec.Notes()
 	out.Forwarded = int(w.relay.forwarded)
-	w.rec.History().Late = slack
+	w.rec.History().Late, w.rec.History().Stale = slack, 2*w.config.TickTime
 	out.Violations = append(out.Violations, judge.Check(w.rec.History())...)
 	for _, c := range w.rec.History().Conns {
 		for _, e := range c.Log {
@@ -104,6 +104,8 @@ func (w *world) step() {
 		w.breakDisk()
 	case w.o.Disks && n >= 500 && n < 515:
 		w.diskFault(s)
+	case w.o.Silence && n >= 500 && n < 512:
+		w.silence(s)
 	case w.o.Contention && n < 40:
 		w.fillStore()
 	case w.o.Contention && n < 70, n < 8 && !w.relay.off:

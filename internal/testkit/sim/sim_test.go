@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"github.com/rs/zerolog"
+
+	"github.com/hquorum/hquorum/internal/testkit/sim/judge"
 )
 
 var (
@@ -23,6 +25,7 @@ var (
 	flagJournal    = flag.Bool("journal", false, "with -seed: as TestJournal does")
 	flagContention = flag.Bool("contention", false, "with -seed: as TestContention does")
 	flagDisks      = flag.Bool("disks", false, "with -seed: as TestDisks does")
+	flagSilence    = flag.Bool("silence", false, "with -seed: as TestSilence does")
 	flagProcs      = flag.Int("procs", 1, "processors to use: with more, seeds repeat less often")
 )
 
@@ -57,6 +60,7 @@ func TestSimulation(t *testing.T) {
 	o := Options{Steps: *flagSteps, Log: zerolog.Nop()}
 	if *flagSeed != 0 {
 		o.Seed, o.Journal, o.Contention, o.Disks = *flagSeed, *flagJournal, *flagContention, *flagDisks
+		o.Silence = *flagSilence
 		if testing.Verbose() {
 			o.Log = zerolog.New(zerolog.ConsoleWriter{Out: os.Stderr, NoColor: true, TimeFormat: "15:04:05.000000"}).With().Timestamp().Logger()
 		}
@@ -88,6 +92,27 @@ func TestContention(t *testing.T) { judgeSome(t, Options{Contention: true}) }
 func TestDisks(t *testing.T) {
 	t.Run("several", func(t *testing.T) { judgeSome(t, Options{Disks: true}) })
 	t.Run("journal", func(t *testing.T) { judgeSome(t, Options{Disks: true, Journal: true}) })
+}
+
+// TestSilence checks that the guarantees hold for the connections that a server keeps while the store is silent.
+func TestSilence(t *testing.T) {
+	held := 0
+	for _, out := range judgeSome(t, Options{Silence: true}) {
+		for _, c := range out.History.Conns {
+			sent := map[int32]time.Duration{}
+			for _, e := range c.Log {
+				switch at, asked := sent[e.Frame.Xid]; {
+				case e.Kind == judge.Sent && e.Xid > 0:
+					sent[e.Xid] = e.At
+				case e.Kind == judge.Got && asked && e.At-at > out.History.Stale:
+					held++
+				}
+			}
+		}
+	}
+	if held == 0 {
+		t.Error("no request was answered after more than two ticks; want some connections to be held that long")
+	}
 }
 
 // TestJournal checks that the guarantees hold for a server that answers writes before the store has them.

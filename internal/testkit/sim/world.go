@@ -35,6 +35,8 @@ type Options struct {
 	Contention bool
 	// Disks has disks that hang, and reads that flip bits.
 	Disks bool
+	// Silence has a store that does not answer some servers for seconds, so that they hold their clients.
+	Silence bool
 	// Mutant breaks something on purpose.
 	Mutant Mutant
 }

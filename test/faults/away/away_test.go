@@ -19,6 +19,9 @@ const (
 	// knowing is how long hquorum may take to know: two ticks of silence, or half
 	// a tick of refusals, and what a busy machine adds.
 	knowing, knowingRefused = 6 * time.Second, 3 * time.Second
+	// holding is how long hquorum then keeps its clients if the store is only silent: the rest of five ticks, which
+	// count from its next probe.
+	holding = 6500 * time.Millisecond
 	// atOnce is how long a client that is refused may wait on a busy machine: no time
 	// limit of anybody's.
 	atOnce = 2 * time.Second
@@ -83,12 +86,16 @@ func (s *story) goesAway() {
 	}
 	within(s.T, limit, "hquorum knows that its store is gone", func() bool { return s.status("/readyz") == http.StatusServiceUnavailable })
 	knows := time.Now()
+	due := knows.Add(telling)
+	if !s.fault.refused {
+		due = due.Add(holding)
+	}
 	for _, ended := range told {
 		select {
 		case at := <-ended:
 			s.Logf("known after %v, told after %v", knows.Sub(start).Round(time.Millisecond), at.Sub(start).Round(time.Millisecond))
-		case <-time.After(time.Until(knows.Add(telling))):
-			s.Fatalf("a connected client was not told within %v", telling)
+		case <-time.After(time.Until(due)):
+			s.Fatalf("a connected client was not told within %v", due.Sub(knows))
 		}
 	}
 }

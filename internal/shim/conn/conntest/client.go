@@ -1,6 +1,7 @@
 package conntest
 
 import (
+	"cmp"
 	"encoding/binary"
 	"io"
 	"net"
@@ -26,11 +27,13 @@ type Frame struct {
 
 // Client is one connection.
 type Client struct {
-	tb     testing.TB
-	nc     net.Conn
-	frames chan []byte   // closed when the connection ends; backlog
-	gate   chan struct{} // holds a token unless stalled; 1
-	xid    proto.Xid
+	// Patience replaces the constant, unless it is 0.
+	Patience time.Duration
+	tb       testing.TB
+	nc       net.Conn
+	frames   chan []byte   // closed when the connection ends; backlog
+	gate     chan struct{} // holds a token unless stalled; 1
+	xid      proto.Xid
 	// Session is what the handshake answered.
 	Session proto.ConnectResponse
 }
@@ -168,7 +171,7 @@ func (c *Client) Recv() Frame {
 
 func (c *Client) next() ([]byte, bool) {
 	c.tb.Helper()
-	timer := time.NewTimer(Patience)
+	timer := time.NewTimer(cmp.Or(c.Patience, Patience))
 	defer timer.Stop()
 	select {
 	case f, ok := <-c.frames:

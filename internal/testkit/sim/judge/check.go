@@ -13,6 +13,7 @@ func Check(h *History) []Violation {
 	if j.replay() {
 		j.acknowledge()
 		j.floors()
+		j.staleness()
 		j.replies()
 		j.pipelines()
 		j.watches()

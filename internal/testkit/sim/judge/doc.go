@@ -21,6 +21,7 @@
 //	P5   the zxid that a session sees never falls, whichever server it is on
 //	P6   a reply says what is true at its zxid
 //	P7   what was acknowledged before a sync is seen after it
+//	P8   no reply except a ping's shows a tree that was outdated History.Stale before its request
 //	P9   a multi is done as a whole, at once
 //	P10  watches: nothing missed, nothing twice, nothing strange
 //	P11  an event comes before any reply that could show the change

@@ -29,6 +29,8 @@ type History struct {
 	// Late is how long after its time a session may end at most while nothing
 	// is in trouble.
 	Late time.Duration
+	// Stale is how old the tree of a reply may be when its request is sent. 0 means that there is no limit.
+	Stale time.Duration
 }
 
 // Span is a time, from and to included.

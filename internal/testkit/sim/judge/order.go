@@ -79,6 +79,20 @@ func (j *court) floors() {
 	}
 }
 
+// staleness checks that no read misses a change that was stored long before it was sent.
+func (j *court) staleness() {
+	for _, c := range j.calls {
+		if j.h.Stale == 0 || !c.answered() || c.op.Code == wire.Ping || c.zxid() <= 0 {
+			continue
+		}
+		i := sort.Search(len(j.bounds), func(i int) bool { return j.bounds[i].zxid > c.zxid() })
+		if i < len(j.bounds) && c.sent.At-j.bounds[i].at > j.h.Stale {
+			j.find(blame("P8", c), "%v is answered at %#x, but %#x was stored %v before it was asked for",
+				c.op.Code, c.zxid(), j.bounds[i].zxid, c.sent.At-j.bounds[i].at)
+		}
+	}
+}
+
 // pipelines checks that the writes of a connection were done in order or not at
 // all, those without an answer included. A closeSession is done in any case: the
 // client learns of the connection's end, and its session had to end.

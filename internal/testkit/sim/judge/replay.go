@@ -147,7 +147,7 @@ func (j *court) transaction(c *Change, t *txn) bool {
 				return fail("P13", "", "session %#x ends at %#x, which does not live", ends, t.zxid)
 			}
 		case sessionSet:
-			if why := j.begin(c, &s, len(effects) > 0 && s.owner == t.session); why != "" {
+			if why := j.begin(c, &s, s.owner == t.session, len(effects) > 0); why != "" {
 				return fail("P13", "", "%s at %#x", why, t.zxid)
 			}
 		default:

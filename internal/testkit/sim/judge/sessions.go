@@ -26,9 +26,9 @@ func (j *court) alive(id int64) bool {
 	return l != nil && l.ended == 0
 }
 
-// begin takes a session's beginning or move, and returns what is wrong with it. byItself says that it
-// comes with a write of that session.
-func (j *court) begin(c *Change, s *step, byItself bool) string {
+// begin takes a session's beginning or move, and returns what is wrong with it. onBehalf says that the
+// transaction is that session's own, and writes that it changes znodes.
+func (j *court) begin(c *Change, s *step, onBehalf, writes bool) string {
 	l := j.lives[s.owner]
 	switch {
 	case l == nil:
@@ -37,13 +37,16 @@ func (j *court) begin(c *Change, s *step, byItself bool) string {
 	case l.ended != 0:
 		return fmt.Sprintf("session %#x comes back", s.owner)
 	}
-	if s.epoch == l.epoch && byItself { // it says who its client is
+	if s.epoch == l.epoch && onBehalf && writes { // it says who its client is
 		return ""
 	}
 	if s.epoch != l.epoch+1 {
 		return fmt.Sprintf("session %#x goes from epoch %d to %d", s.owner, l.epoch, s.epoch)
 	}
-	l.moved, l.epoch, l.timeout = c.Seq, s.epoch, time.Duration(s.timeout)*time.Millisecond
+	if !onBehalf { // otherwise its server has reclaimed it, for the same connection
+		l.moved = c.Seq
+	}
+	l.epoch, l.timeout = s.epoch, time.Duration(s.timeout)*time.Millisecond
 	return ""
 }
 

@@ -1,0 +1,141 @@
+package shim
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"time"
+
+	"github.com/hquorum/hquorum/shim/store"
+)
+
+const (
+	// probeInterval is the time between two probes. awayInterval is that time while no client is served, and the
+	// probes fail at once.
+	probeInterval = 500 * time.Millisecond
+	awayInterval  = 100 * time.Millisecond
+	// maxProbes limits the probes that a store can hold if it ignores their deadlines.
+	maxProbes = 64
+)
+
+// monitorStore probes the store until Close. A probe does not wait for the earlier ones, and does not replace them:
+// it may reach another member of the store, and they may only be slow.
+func (s *Server) monitorStore() {
+	outcomes, pending := make(chan error, maxProbes), 0
+	var confirmed time.Time
+	next := time.NewTimer(0)
+	defer next.Stop()
+	for {
+		select {
+		case <-s.ctx.Done():
+			return
+		case err := <-outcomes:
+			pending--
+			if s.ctx.Err() != nil || s.store.retired() != nil {
+				return
+			}
+			s.handleProbe(err)
+			if pending == 0 && s.health.get() != nil {
+				next.Reset(min(awayInterval, s.cfg.TickTime/4))
+			}
+		case <-next.C:
+			next.Reset(min(probeInterval, s.cfg.TickTime/4))
+			copying := errors.Is(s.health.get(), errCopying)                // the store answers, and the tree does not follow
+			if now := s.confirmed.Time(); copying || now.After(confirmed) { // a write is an answer, too
+				confirmed = now
+				s.endSilence()
+			}
+			if !copying && pending < maxProbes {
+				pending++
+				s.silentSince.CompareAndSwap(nil, new(time.Now()))
+				// The first probe soon yields an error that names the store. The later ones wait for a late answer.
+				timeout := min(time.Duration(pending)*s.cfg.TickTime, 2*s.limits.Request)
+				s.running.Go(func() { outcomes <- s.probe(timeout) })
+			}
+		}
+	}
+}
+
+// handleProbe lets clients in as soon as the store answers. It disconnects them when the store has been silent for
+// the limit, or has refused connections for half a tick.
+func (s *Server) handleProbe(err error) {
+	if errors.Is(s.health.get(), errCopying) {
+		return
+	}
+	s.probed.set(err)
+	if err != nil {
+		if s.lagging() || s.silence() >= s.cfg.TickTime/2 && errors.Is(err, store.ErrUnreachable) {
+			s.suspend(s.away())
+		}
+		return
+	}
+	s.endSilence()
+	s.gauges.heard()
+	switch served, obstacle := s.health.get() == nil, s.obstacle(); {
+	case served && s.replica.Source() != nil: // it goes back to a ZooKeeper
+		s.suspend(errCopy)
+	case served:
+	case obstacle != nil:
+		s.suspend(obstacle)
+	default:
+		s.serveAgain()
+	}
+}
+
+// probe confirms that the replica shows all that the store holds now.
+func (s *Server) probe(timeout time.Duration) error {
+	asked := time.Now()
+	ctx, cancel := context.WithTimeout(s.ctx, timeout)
+	defer cancel()
+	verified := make(chan error, 1) // side by side, because each takes a round trip
+	go func() { verified <- s.checksums.VerifyHead(ctx, s.replica.Wait) }()
+	err := s.catchUpWithStore(ctx)
+	err = cmp.Or(err, <-verified)
+	switch {
+	case err == nil:
+		s.confirmed.Advance(asked)
+	case errors.Is(err, ErrDamaged):
+		s.checkSoon()
+	}
+	return err
+}
+
+// catchUpWithStore waits for the replica, and measures its lag.
+func (s *Server) catchUpWithStore(ctx context.Context) error {
+	rev, err := s.store.Sync(ctx)
+	if err != nil {
+		return err
+	}
+	told := time.Now()
+	err = s.replica.Wait(ctx, rev)
+	s.gauges.lag.Store(int64(time.Since(told)))
+	return err
+}
+
+// silence returns how long the store has not answered. It counts from a question rather than from the last
+// answer, so a pause of this process is not blamed on the store.
+func (s *Server) silence() time.Duration {
+	if since := s.silentSince.Load(); since != nil {
+		return time.Since(*since)
+	}
+	return 0
+}
+
+// away returns for how long, and why, the store has not confirmed the tree.
+func (s *Server) away() error {
+	return &awayError{time.Since(s.confirmed.Time()).Truncate(time.Second), cmp.Or(s.probed.get(), errSilent)}
+}
+
+var errSilent = errors.New("it is slow, or does not answer")
+
+// lagging reports whether the replica has not been seen to follow the store within the limit.
+func (s *Server) lagging() bool { return s.silence() >= s.limits.Silence }
+
+// endSilence records that the replica is following the store.
+func (s *Server) endSilence() {
+	lagged := s.lagging()
+	s.silentSince.Store(nil)
+	if lagged {
+		s.sessions.RenewSoon()
+	}
+}
