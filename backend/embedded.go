@@ -77,6 +77,9 @@ func Embedded(ctx context.Context, c EmbeddedConfig) (*Backend, error) {
 	if err := c.life().Dir.Suits(); err != nil {
 		return nil, err
 	}
+	if err := life.AwaitRoom(ctx, c.life()); err != nil {
+		return nil, err
+	}
 	release, err := datadir.Lock(c.Dir)
 	if err != nil {
 		return nil, err

@@ -100,7 +100,7 @@ func (p *process) reporter() func() hbasemodel.Member {
 		m, load := slow.get(), p.server.Load()
 		m.Since, m.Version, m.Settings = began, version.Number, settings
 		m.Clients, m.LagMs = load.Connections, milliseconds(load.Lag)
-		if err := p.server.Health(); err != nil {
+		if err := p.server.Parts().Suspended(); err != nil {
 			m.Problem = "serves no clients: " + err.Error()
 		}
 		if err := p.portProblem.Load(); err != nil && p.server.Source() == nil {

@@ -20,10 +20,12 @@ import (
 	"github.com/hquorum/hquorum/backend"
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbaserpc"
+	"github.com/hquorum/hquorum/internal/base/patience"
 	"github.com/hquorum/hquorum/internal/base/signals"
 	"github.com/hquorum/hquorum/internal/base/supervisor"
 	"github.com/hquorum/hquorum/internal/hbase/lookup"
 	"github.com/hquorum/hquorum/internal/member/peerport"
+	"github.com/hquorum/hquorum/internal/member/poll"
 	"github.com/hquorum/hquorum/internal/migrate/join"
 	"github.com/hquorum/hquorum/internal/server/config"
 	"github.com/hquorum/hquorum/internal/server/instance"
@@ -64,10 +66,19 @@ type process struct {
 	portProblem atomic.Pointer[error]            // why the client ports are not open yet
 }
 
-// Run serves until a signal arrives, ctx ends, or the server fails.
-func Run(ctx context.Context, o Options) (err error) {
-	ctx, stop := signals.Serving(ctx)
-	defer stop()
+// Run serves until a signal arrives, ctx ends, or the server fails. It then returns in bounded time, even if parts of
+// the server keep running, so the process should end.
+func Run(ctx context.Context, o Options) error {
+	signaled, release := signals.Serving(ctx)
+	defer release()
+	ctx, stop := context.WithCancelCause(signaled)
+	defer stop(nil)
+	context.AfterFunc(ctx, release) // a second signal ends the process
+	return endWithin(ctx, o.Config.DrainTimeout+patience.Silence, func() error { return run(ctx, stop, o) })
+}
+
+// run calls stop, which ends ctx, as soon as it begins to stop.
+func run(ctx context.Context, stop context.CancelCauseFunc, o Options) (err error) {
 	p := &process{Options: o, observers: supervisor.New(o.Log)}
 	ctx = p.observers.Context(ctx)
 	p.model.Store(hbasemodel.New(hbasemodel.Options{}))
@@ -88,7 +99,7 @@ func Run(ctx context.Context, o Options) (err error) {
 		return err
 	}
 	err = p.wait(running)
-	stop()                                   // a second signal ends the process
+	stop(err)
 	if !errors.Is(err, backend.ErrRestart) { // systemd kills a process that reports STOPPING and keeps running
 		notify(daemon.SdNotifyStopping, p.Log)
 	}
@@ -259,6 +270,7 @@ func (p *process) serve(running context.Context, group *errgroup.Group) error {
 		return err
 	}
 	p.model.Store(seen.Model())
+	p.server.Parts().Words.Await(poll.Of(p.server.Backend).Unreached())
 	p.admin.pause() // clients are served a moment before the admin handlers are ready
 	p.trail.Started()
 	p.serveClients(running, group, func(from, until time.Time) { paused("move", from, until) })

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/internal/base/disk"
+	"github.com/hquorum/hquorum/internal/base/patience"
 	"github.com/hquorum/hquorum/internal/etcd/fault"
 	"github.com/hquorum/hquorum/internal/etcd/finding"
 	"github.com/hquorum/hquorum/internal/shim/journal"
@@ -17,10 +18,10 @@ import (
 )
 
 const (
-	syncs    = 20                     // to find out how fast the disk is
-	slowSync = 50 * time.Millisecond  // a quorum on it can be used, but hesitates
-	lameSync = 500 * time.Millisecond // half an election timeout
-	fewBytes = 1 << 30                // free on the disk
+	syncs    = 20                    // to find out how fast the disk is
+	slowSync = 50 * time.Millisecond // a quorum on it can be used, but hesitates
+	lameSync = patience.Election / 2
+	fewBytes = 1 << 30 // free on the disk
 
 	// leastMoreRoom is for the next file of the WAL, where the others exist.
 	leastMoreRoom = 96 << 20

@@ -4,12 +4,14 @@ import (
 	"cmp"
 	"crypto/rand"
 	"net/url"
+	"time"
 
 	"github.com/rs/zerolog"
 	"go.etcd.io/etcd/client/pkg/v3/transport"
 	"go.etcd.io/etcd/client/pkg/v3/types"
 	"go.etcd.io/etcd/server/v3/embed"
 
+	"github.com/hquorum/hquorum/internal/base/patience"
 	"github.com/hquorum/hquorum/internal/member/founding"
 )
 
@@ -27,6 +29,10 @@ const (
 	// clusterEntries are both, where there are others: one that was away for a
 	// few seconds goes on with the log, after that with the whole database.
 	clusterEntries = 1000
+
+	// A member commits its database after commitInterval, or after so many keys. The WAL makes writes durable, but
+	// none is applied during a commit. At etcd's default of 100 ms, a slow disk would be committing all the time.
+	commitInterval, commitKeys = time.Second, 1000
 )
 
 // Config says how to run an etcd.
@@ -97,6 +103,10 @@ func (c *Cluster) configure(cfg *embed.Config) {
 	// With the strict check, etcd refuses membership changes for 5 s after any member connects. The check is not
 	// needed: a learner is harmless, and package reconfig asks the others whether they would still be a majority.
 	cfg.StrictReconfigCheck = false
+	cfg.ElectionMs = uint(patience.Election.Milliseconds())
+	// The advance can make a new leader step down. Package succession hurries the first election instead.
+	cfg.InitialElectionTickAdvance = false
+	cfg.BackendBatchInterval, cfg.BackendBatchLimit = commitInterval, commitKeys
 	cfg.SnapshotCount, cfg.SnapshotCatchUpEntries = clusterEntries, clusterEntries
 }
 

@@ -14,6 +14,7 @@ import (
 	"go.etcd.io/etcd/server/v3/etcdserver/api/membership"
 	"go.etcd.io/etcd/server/v3/storage/mvcc"
 
+	"github.com/hquorum/hquorum/internal/base/patience"
 	"github.com/hquorum/hquorum/internal/etcd/fault"
 	"github.com/hquorum/hquorum/internal/etcd/files"
 	"github.com/hquorum/hquorum/internal/member/founding"
@@ -21,8 +22,6 @@ import (
 
 const (
 	sampleInterval = time.Second
-	// moveTimeout bounds one attempt to hand leadership over.
-	moveTimeout = 2 * time.Second
 	// compactionDelay is how long etcd sleeps between two steps of a compaction.
 	compactionDelay = 10 * time.Millisecond
 	// turnInterval is the length of a member's turn to defragment its file. Turns go by the wall clock, and a member
@@ -71,9 +70,9 @@ func NewMaintenance(s *Server, reach func(context.Context, founding.Member) erro
 // Trouble returns the reason why the database refuses writes, or nil.
 func (m *Maintenance) Trouble() error { return m.problem.Get() }
 
-// HandOver hands leadership to another member if this one has it, and reports whether it has done so.
-func (m *Maintenance) HandOver(ctx context.Context) bool {
-	return m.leads() && len(m.voters()) > 1 && m.moveLeader(ctx)
+// HandOver hands leadership to a member that suits, if this one has it, and reports whether it has done so.
+func (m *Maintenance) HandOver(ctx context.Context, suits func(context.Context, founding.Member) error) bool {
+	return m.leads() && len(m.voters()) > 1 && m.moveLeader(ctx, suits)
 }
 
 // answering reports whether each of the members answers that is another voter.
@@ -149,17 +148,17 @@ func inTurn(now time.Time, turn time.Duration, rank, members int) bool {
 	return rank >= 0 && at/int64(turn)%int64(members) == int64(rank) && at%int64(turn) < int64(turn)/3
 }
 
-// moveLeader hands leadership to another member. It reports whether another member is the leader afterwards.
-func (m *Maintenance) moveLeader(ctx context.Context) bool {
+// moveLeader hands leadership to a member that suits. It reports whether another member is the leader afterwards.
+func (m *Maintenance) moveLeader(ctx context.Context, suits func(context.Context, founding.Member) error) bool {
 	own := m.server.MemberID()
 	voters := m.voters()
 	at := slices.IndexFunc(voters, func(member *membership.Member) bool { return member.ID == own })
 	for i := 1; m.leads() && i < len(voters); i++ {
 		next := voters[(at+i)%len(voters)]
-		if !m.answering(ctx, next) {
+		if err := suits(ctx, files.Describe([]*membership.Member{next})[0]); err != nil {
 			continue
 		}
-		limited, cancel := context.WithTimeout(ctx, moveTimeout)
+		limited, cancel := context.WithTimeout(ctx, patience.Silence)
 		err := m.server.MoveLeader(limited, uint64(own), uint64(next.ID))
 		cancel()
 		if err != nil {

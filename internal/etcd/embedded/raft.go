@@ -10,6 +10,7 @@ import (
 	"go.etcd.io/etcd/api/v3/version"
 	"go.etcd.io/etcd/server/v3/etcdserver/api/etcdhttp"
 	"go.etcd.io/etcd/server/v3/etcdserver/api/rafthttp"
+	"go.etcd.io/raft/v3"
 	"go.etcd.io/raft/v3/raftpb"
 )
 
@@ -60,6 +61,16 @@ func (s *Server) Campaign(ctx context.Context, leader string) {
 	})
 }
 
+// PreVote does what the election timeout does: it starts an election if a majority has no leader either.
+func (s *Server) PreVote(ctx context.Context) {
+	_ = s.server.Process(ctx, electionTimeout(uint64(s.server.MemberID()))) // raft's own timeout still runs
+}
+
+// electionTimeout returns the message that raft sends itself. It takes that only from a sender in its own process.
+func electionTimeout(id uint64) *raftpb.Message {
+	return &raftpb.Message{Type: raftpb.MsgHup.Enum(), From: new(raft.LocalAppendThread), To: &id}
+}
+
 // PeerHandler returns the handler for the requests of other members' etcds.
 func (s *Server) PeerHandler() http.Handler {
 	routes := http.NewServeMux()
@@ -96,6 +107,11 @@ func (s *Server) Upgraded() bool {
 // CarriesRaft reports whether a request sends or fetches raft's messages.
 func CarriesRaft(r *http.Request) bool {
 	return strings.HasPrefix(r.URL.Path, rafthttp.RaftPrefix) && r.URL.Path != rafthttp.ProbingPrefix
+}
+
+// OpensStream reports whether a request is for a new stream of raft's messages.
+func OpensStream(r *http.Request) bool {
+	return strings.HasPrefix(r.URL.Path, rafthttp.RaftStreamPrefix)
 }
 
 // Contradicted reports whether the server has crashed because its log is not what the leader knows it to be.

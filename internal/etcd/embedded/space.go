@@ -51,7 +51,7 @@ func (m *Maintenance) checkSpace(ctx context.Context) {
 	if !worth || !soon && (!m.growth.quiet || time.Since(m.lastTidied) < tidyInterval) || !m.myTurn(time.Now()) {
 		return
 	}
-	if m.hasOthers() && (!m.answering(ctx, m.voters()...) || !m.moveLeader(ctx)) {
+	if m.hasOthers() && (!m.answering(ctx, m.voters()...) || !m.moveLeader(ctx, m.reach)) {
 		return
 	}
 	m.lastTidied = time.Now()
@@ -86,7 +86,7 @@ func (m *Maintenance) relieveFullDatabase(ctx context.Context, alarms []*pb.Alar
 	if (dropped || time.Since(m.alarmSince) > time.Duration(members)*m.turn) && worth && !m.hasRoom() && m.myTurn(time.Now()) {
 		m.defragmentedAt = rev
 		if m.hasOthers() {
-			m.moveLeader(ctx)
+			m.moveLeader(ctx, m.reach)
 		}
 		m.defragment()
 	}

@@ -23,10 +23,8 @@ const (
 	minSlowFlush = 250 * time.Millisecond
 	// flushTimeout is how long a single flush may take before the disk counts as hung.
 	flushTimeout = 3 * time.Second
-	// The delay before a leader with a slow disk hands leadership over again doubles from the minimum to the maximum.
-	// So if all disks are slow, the members do not pass the role around all day.
-	minHandOverDelay = 10 * time.Second
-	maxHandOverDelay = 10 * time.Minute
+	// clearlyFaster is how many times faster a disk must be for its member to take over leadership.
+	clearlyFaster = 4
 )
 
 // Disk has the fields of backend.Disk.
@@ -34,6 +32,11 @@ type Disk struct {
 	Dir     string
 	Flush   time.Duration
 	Problem error
+}
+
+// SlowerThan reports whether d, which has a problem, is clearly slower than a disk whose Meter.Slowest is other.
+func (d Disk) SlowerThan(other time.Duration) bool {
+	return other > 0 && clearlyFaster*other <= max(d.Flush, minSlowFlush)
 }
 
 // NewMeter returns a Meter for the disk of dir.
@@ -107,22 +110,31 @@ func (f *Meter) state(now time.Time) Disk {
 	return d
 }
 
-// Watch logs when a disk problem begins and ends, until ctx ends. While there is a problem, a leader hands
+// Slowest returns the longest recent flush, including the current one, or 0 if there is none or the disk fails. Unlike
+// the median it rises at once, so of several disks that slow down together, none looks faster than another.
+func (f *Meter) Slowest() time.Duration {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	switch {
+	case f.failed != nil, len(f.took) == 0:
+		return 0
+	case f.began.IsZero():
+		return slices.Max(f.took)
+	}
+	return max(slices.Max(f.took), time.Since(f.began))
+}
+
+// Watch logs when a disk problem begins and ends, until ctx ends. While there is a problem, a leader tries to hand
 // leadership over, because every write in the cluster waits for the leader's disk.
 // handOver reports whether it has done so.
-func (f *Meter) Watch(ctx context.Context, handOver func(context.Context) bool, log zerolog.Logger) {
+func (f *Meter) Watch(ctx context.Context, handOver func(context.Context, Disk) bool, log zerolog.Logger) {
 	var known bool
-	var next time.Time
-	for rest := minHandOverDelay; pause.For(ctx, flushInterval) == nil; {
-		problem := f.state(time.Now()).Problem
-		switch {
-		case problem == nil:
-			rest = minHandOverDelay
-		case time.Now().After(next):
-			if handOver(ctx) {
-				next, rest = time.Now().Add(rest), min(2*rest, maxHandOverDelay)
-				log.Warn().Err(problem).Msg("this member has handed over leadership because of its disk")
-			}
+	for pause.For(ctx, flushInterval) == nil {
+		disk := f.State()
+		problem := disk.Problem
+		handedOver := problem != nil && handOver(ctx, disk)
+		if handedOver {
+			log.Warn().Err(problem).Msg("this member has handed over leadership because of its disk")
 		}
 		switch {
 		case problem != nil && !known:

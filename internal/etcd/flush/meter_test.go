@@ -1,6 +1,7 @@
 package flush
 
 import (
+	"syscall"
 	"testing"
 	"time"
 )
@@ -30,6 +31,25 @@ func TestFlushMeter(t *testing.T) {
 		}
 		if got != test.want {
 			t.Errorf("after %v and %v more: %q; want %q", test.flushes, test.pending, got, test.want)
+		}
+	}
+}
+
+func TestOnlyAClearlyFasterDiskTakesOver(t *testing.T) {
+	const fast, slow = time.Millisecond, 400 * time.Millisecond
+	for name, c := range map[string]struct {
+		other *Meter
+		want  bool
+	}{
+		"is fast":              {&Meter{took: []time.Duration{fast, fast}}, true},
+		"is a little faster":   {&Meter{took: []time.Duration{slow / 2}}, false},
+		"has just slowed down": {&Meter{took: []time.Duration{fast, fast, fast, fast, slow}}, false},
+		"hangs":                {&Meter{took: []time.Duration{fast}, began: time.Now().Add(-slow)}, false},
+		"fails":                {&Meter{took: []time.Duration{fast}, failed: syscall.ENOSPC}, false},
+		"is unknown":           {&Meter{}, false},
+	} {
+		if got := (Disk{Flush: slow}).SlowerThan(c.other.Slowest()); got != c.want {
+			t.Errorf("SlowerThan(a disk that %s) = %t; want %t", name, got, c.want)
 		}
 	}
 }

@@ -134,7 +134,7 @@ func (g *Greeting) hasMembersOf(list []string) bool {
 
 // enter decides how to join an existing quorum.
 func enter(self *Greeting, holders []Reply) Step {
-	serving := filter(holders, func(r Reply) bool { return r.Serves })
+	serving := filter(holders, isServing)
 	if len(serving) == 0 {
 		if len(quorums(holders)) > 1 {
 			return wait("%s", split(holders))
@@ -177,7 +177,7 @@ func (g *Greeting) hasMember(id string) bool {
 }
 
 func seekAdmission(self *Greeting, serving []Reply) Step {
-	if sponsors := filter(serving, func(r Reply) bool { return !r.Old && r.Votes() }); len(sponsors) > 0 {
+	if sponsors := filter(serving, func(r Reply) bool { return !r.Old }); len(sponsors) > 0 {
 		listing := slices.IndexFunc(sponsors, func(r Reply) bool { return slices.Contains(r.List, self.Own()) })
 		return Step{Action: Ask, From: sponsors[max(listing, 0)]}
 	}

@@ -54,6 +54,8 @@ type Greeting struct {
 	Token string `json:"token,omitempty"`
 	// Serves means that the server's etcd is running and has a leader.
 	Serves bool `json:"serves,omitempty"`
+	// Flush is the longest recent flush of the server's disk. It is 0 if that is unknown, or if the disk fails.
+	Flush time.Duration `json:"flush,omitempty"`
 	// Old means that the server runs release 1.0.0 or earlier, which does not admit new members automatically.
 	Old bool `json:"old,omitempty"`
 }

@@ -65,6 +65,9 @@ func Leaderless(self *Greeting, others []Reply) string {
 			"member's, because a disk was rolled back; start the other members, or stop all of them and run `hquorum "+
 			"member survive` on the one whose data you want", self.Voters()/2+1, names(forked))
 	}
+	if self.Serves && self.Votes() {
+		return "the quorum has a leader, and this member is catching up; if that takes long, check the disks"
+	}
 	missing := filter(others, func(r Reply) bool {
 		m := self.memberAt(r.Address)
 		return m != nil && m.ID != self.ID && (!r.HasData() || r.Quorum != self.Quorum)

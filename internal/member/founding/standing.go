@@ -39,7 +39,8 @@ func kin(self *Greeting, others []Reply) (all []Reply) {
 	return all
 }
 
-func isServing(r Reply) bool { return r.Serves }
+// isServing reports whether r is evidence that its quorum works. A learner is not: it never times its leader out.
+func isServing(r Reply) bool { return r.Serves && r.Votes() }
 
 // Judge returns the standing of a member with data. Only a server that serves can make it retire. If the member serves,
 // too, one rule decides for both of them, so that they never both give way.
@@ -55,7 +56,7 @@ func retire(self *Greeting, by Reply, why Retirement) Standing {
 
 // witnesses returns the other members that serve.
 func witnesses(self *Greeting, kin []Reply) []Reply {
-	return filter(kin, func(r Reply) bool { return r.Serves && r.ID != self.ID })
+	return filter(kin, func(r Reply) bool { return isServing(r) && r.ID != self.ID })
 }
 
 // judgeRemoval asks whether the member has been removed.
@@ -64,7 +65,7 @@ func judgeRemoval(self *Greeting, kin []Reply) Standing {
 		mutual := slices.Contains(self.Removed, r.ID) // both have run `member survive`
 		switch {
 		case !slices.Contains(r.Removed, self.ID), mutual && precedes(self, r.Greeting, nil):
-		case r.Serves:
+		case isServing(r):
 			return retire(self, r, Removal)
 		case !self.Serves && !slices.ContainsFunc(kin, isServing):
 			return Standing{Wait: r.label() + " says that this member was removed: start the other members"}
@@ -157,7 +158,7 @@ func Replaceable(self *Greeting, others []Reply, why Retirement) string {
 	var serving []Reply
 	for _, r := range others {
 		same := func(known Reply) bool { return known.ID == r.ID }
-		if r.HasData() && r.Serves && r.Votes() && !slices.ContainsFunc(serving, same) {
+		if r.HasData() && isServing(r) && !slices.ContainsFunc(serving, same) {
 			serving = append(serving, r)
 		}
 	}

@@ -84,3 +84,17 @@ func TestMemberSaysWhy(t *testing.T) {
 		}
 	}
 }
+
+// A learner names its last leader for ever, even when all voters are gone.
+func TestLearnerIsNoWitness(t *testing.T) {
+	learner := server(1, "q", 0, 1, 2).with(serves)
+	learner.Members[1].Learner = true
+	if got := ForEmpty(server(0, ""), replies(learner, nil)); !strings.Contains(got.Reason, "has no leader") {
+		t.Errorf("an empty server says %q; want it to say that the quorum has no leader", got.Reason)
+	}
+	self := server(0, "q", 0, 1, 2)
+	learner.Removed = []string{self.ID}
+	if got := Judge(self, replies(learner, nil)); got.Retire != nil {
+		t.Errorf("a member gives up its data because %s; want it to wait for a voter", got.Retire.Reason)
+	}
+}

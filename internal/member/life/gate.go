@@ -5,10 +5,12 @@ import (
 	"maps"
 	"net/http"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/hquorum/hquorum/internal/etcd/embedded"
 	"github.com/hquorum/hquorum/internal/member/founding"
+	"github.com/hquorum/hquorum/internal/member/succession"
 )
 
 // A gate remembers a caller's greeting for verdictLife, and that it did not answer for silenceLife.
@@ -18,8 +20,9 @@ const verdictLife, silenceLife = 50 * time.Millisecond, 10 * time.Second
 // cannot be called back passes, because raft works with connections in one direction.
 type gate struct {
 	http.Handler
-	member *member
-	quorum string
+	member   *member
+	etcd     *embedded.Server
+	hurrying atomic.Bool
 
 	mu    sync.Mutex
 	heard map[string]heard // by peer URL
@@ -32,14 +35,26 @@ type heard struct {
 
 // ServeHTTP implements http.Handler.
 func (g *gate) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	if url, quorum := embedded.Caller(r); url != "" && quorum == g.quorum && embedded.CarriesRaft(r) {
+	if url, quorum := embedded.Caller(r); url != "" && quorum == g.etcd.Quorum() && embedded.CarriesRaft(r) {
 		self := g.member.Greeting()
 		if caller := g.greet(r.Context(), url); caller != nil && !founding.MayTalk(self, caller) {
 			http.Error(w, "the data of these members does not belong together yet", http.StatusServiceUnavailable)
 			return
 		}
 	}
+	if embedded.OpensStream(r) && g.etcd.Leader() == "" { // a member has started, or the network is back
+		go g.hurry()
+	}
 	g.Handler.ServeHTTP(w, r)
+}
+
+// hurry hurries the election, unless it is doing so already. It ends with etcd, at the latest.
+func (g *gate) hurry() {
+	first := g.hurrying.CompareAndSwap(false, true)
+	if first {
+		defer g.hurrying.Store(false)
+		succession.Hurry(context.Background(), g.etcd)
+	}
 }
 
 func (g *gate) greet(ctx context.Context, url string) *founding.Greeting {

@@ -7,6 +7,7 @@ import (
 
 	"go.etcd.io/etcd/api/v3/version"
 
+	"github.com/hquorum/hquorum/internal/base/dns"
 	"github.com/hquorum/hquorum/internal/member/founding"
 	"github.com/hquorum/hquorum/internal/member/reconfig"
 )
@@ -43,7 +44,7 @@ func (m *member) Greeting() *founding.Greeting {
 	if e == nil {
 		return &g
 	}
-	g.ID, g.Quorum, g.Runs = e.ID(), e.Quorum(), true
+	g.ID, g.Quorum, g.Runs, g.Flush = e.ID(), e.Quorum(), true, m.disk.Slowest()
 	if g.Past, g.Replays = m.past.Load().Past(); m.served.Load() {
 		g.Written = time.Now().UTC().Truncate(time.Second)
 	}
@@ -69,6 +70,9 @@ func (m *member) Greeting() *founding.Greeting {
 // Leader implements poll.Quorum.
 func (m *member) Leader() string { return m.etcd.Load().Leader() }
 
+// CalledBy implements poll.Quorum.
+func (m *member) CalledBy(url string) bool { return m.port.CalledBy(url) }
+
 // GreetOthers implements poll.Quorum. It also greets the servers of other quorums that have called lately.
 func (m *member) GreetOthers(ctx context.Context, self *founding.Greeting) []founding.Reply {
 	others := m.peers.GreetAll(ctx, m.othersOf(self, m.port.CallersSince(time.Now().Add(-callerTimeout))...))
@@ -83,7 +87,7 @@ func (m *member) GreetOthers(ctx context.Context, self *founding.Greeting) []fou
 func (m *member) greetAtStart(ctx context.Context, self *founding.Greeting) []founding.Reply {
 	if self.HasMajorityOf(self.List) && m.retired == nil {
 		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeout(ctx, 3*greetInterval)
+		ctx, cancel = dns.WithTimeout(ctx, 3*greetInterval)
 		defer cancel()
 	}
 	return m.peers.GreetAll(ctx, m.othersOf(self))

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/hquorum/hquorum/internal/base/patience"
 	"github.com/hquorum/hquorum/internal/etcd/embedded"
 	"github.com/hquorum/hquorum/internal/etcd/fault"
 	"github.com/hquorum/hquorum/internal/etcd/files"
@@ -28,9 +29,9 @@ type state func(context.Context) (state, error)
 const (
 	// foundingTimeout is how long a founder waits for its quorum's first leader. After that it greets the others
 	// again, because they may have founded another quorum at the same moment.
-	foundingTimeout = 10 * time.Second
+	foundingTimeout = patience.Silence
 	// existingTimeout is how long a server with Member.Existing looks for the other members.
-	existingTimeout = 10 * time.Second
+	existingTimeout = patience.Silence
 	// maxStartAttempts limits the failed starts of an empty etcd. A start fails if the membership changes during it.
 	maxStartAttempts = 5
 )
@@ -211,6 +212,7 @@ func (s *Server) AwaitVote(ctx context.Context) error {
 		return err
 	}
 	past := s.member.past.Load()
+	s.member.waiting.report("the quorum is storing this member's first write; if that takes long, check the disks")
 	if err := past.Begin(ctx); errors.Is(err, embedded.ErrStopped) {
 		return s.Err()
 	} else if err != nil {

@@ -12,6 +12,7 @@ import (
 	"github.com/hquorum/hquorum/internal/etcd/datadir"
 	"github.com/hquorum/hquorum/internal/etcd/embedded"
 	"github.com/hquorum/hquorum/internal/etcd/fault"
+	"github.com/hquorum/hquorum/internal/etcd/flush"
 	"github.com/hquorum/hquorum/internal/member/founding"
 	"github.com/hquorum/hquorum/internal/member/integrity"
 	"github.com/hquorum/hquorum/internal/member/lineage"
@@ -33,6 +34,7 @@ type member struct {
 	process string // see founding.Greeting
 	checker *integrity.Checker
 	waiting waiting
+	disk    *flush.Meter // of the data directory
 
 	// The port stays open from the first check on.
 	tls   transport.TLSInfo
@@ -126,6 +128,7 @@ func (m *member) openPort() (err error) {
 	if m.peers, err = peerclient.New(m.Member, m.tls); err != nil {
 		return err
 	}
+	m.peers.From = self.URL
 	m.port, err = peerserver.Open(peerserver.Config{Member: m.Member, Place: m.own, TLS: m.tls, Greeting: m.Greeting})
 	if m.checker.Peers = m.peers; err == nil {
 		m.Member.Warn(m.own, m.Log)
@@ -147,7 +150,8 @@ func (m *member) closePort() error {
 func (m *member) attach(e *embedded.Server) {
 	m.changes = &reconfig.Changes{Server: e, Peers: m.peers, Own: m.own, Greeting: m.Greeting, Log: m.Log}
 	routes := http.NewServeMux()
-	routes.Handle("/", &gate{Handler: e.PeerHandler(), member: m, quorum: e.Quorum(), heard: map[string]heard{}})
+	raft := &gate{Handler: e.PeerHandler(), member: m, etcd: e, heard: map[string]heard{}}
+	routes.Handle("/", raft)
 	routes.HandleFunc(reconfig.AdmissionPath, m.changes.ServeAdmission)
 	routes.HandleFunc(succession.WitnessPath, func(w http.ResponseWriter, r *http.Request) {
 		succession.ServeWitness(w, r, e)
@@ -155,12 +159,18 @@ func (m *member) attach(e *embedded.Server) {
 	m.past.Store(lineage.Track(e, m.data))
 	m.etcd.Store(e)
 	m.port.Attach(&peerserver.Etcd{Handler: routes, Quorum: e.Quorum()})
+	if len(e.Members()) == 1 { // it needs nobody's vote
+		go raft.hurry()
+	}
 }
 
 // closeEtcd closes an etcd that has not served.
 func (m *member) closeEtcd() error {
-	m.past.Load().Stop()
-	return m.etcd.Load().Close()
+	e := m.etcd.Load()
+	return e.Guard(func() error {
+		m.past.Load().Stop() // it may wait for a lock that a crash has left
+		return e.Close()
+	})
 }
 
 // detach forgets an etcd that has been closed, if there is one.

@@ -50,11 +50,12 @@ func Start(ctx context.Context, c Config) (_ *Server, err error) {
 		return nil, err
 	}
 	s := &Server{checker: &integrity.Checker{Dir: c.Dir}, Poller: &poll.Poller{Log: c.Log}, cancel: func() {}}
+	disk := flush.NewMeter(c.Dir.Path)
 	if c.Member.Alone() {
 		s.Etcd, err = startAlone(ctx, c, s.checker)
 		s.Changes = &reconfig.Changes{Server: s.Etcd, Log: c.Log}
 	} else {
-		err = s.startMember(ctx, c)
+		err = s.startMember(ctx, c, disk)
 	}
 	if err != nil {
 		return nil, err
@@ -69,16 +70,16 @@ func Start(ctx context.Context, c Config) (_ *Server, err error) {
 	if err != nil {
 		return nil, errors.Join(err, s.Etcd.Guard(s.Close))
 	}
-	s.startTasks(c)
+	s.startTasks(c, disk)
 	return s, nil
 }
 
-func (s *Server) startMember(ctx context.Context, c Config) error {
+func (s *Server) startMember(ctx context.Context, c Config, disk *flush.Meter) error {
 	own, err := c.Member.Place()
 	if err != nil {
 		return err
 	}
-	m := &member{Config: c, own: own, checker: s.checker, process: rand.Text()}
+	m := &member{Config: c, own: own, checker: s.checker, process: rand.Text(), disk: disk}
 	m.waiting = waiting{log: c.Log, tell: c.Waiting}
 	if err := m.live(ctx); err != nil {
 		return errors.Join(err, m.closePort())
@@ -93,18 +94,21 @@ func (s *Server) reach(ctx context.Context, other founding.Member) error {
 }
 
 // startTasks starts what goes on beside etcd, until Close.
-func (s *Server) startTasks(c Config) {
+func (s *Server) startTasks(c Config, disk *flush.Meter) {
 	s.ctx, s.cancel = context.WithCancel(context.Background())
 	ctx := s.ctx
 	s.running.Go(func() { s.maintenance.Run(ctx) })
 	s.running.Go(func() { s.Poller.Run(ctx) })
-	for _, dir := range []string{c.Dir.Path, c.JournalDir} {
-		if dir != "" && !c.UnsafeNoSync {
-			meter := flush.NewMeter(dir)
-			s.disks = append(s.disks, meter)
-			s.running.Go(func() { meter.Run(ctx) })
-			s.running.Go(func() { meter.Watch(ctx, s.maintenance.HandOver, c.Log) })
-		}
+	switch {
+	case c.UnsafeNoSync:
+	case c.JournalDir == "":
+		s.disks = []*flush.Meter{disk}
+	default:
+		s.disks = []*flush.Meter{disk, flush.NewMeter(c.JournalDir)}
+	}
+	for _, meter := range s.disks {
+		s.running.Go(func() { meter.Run(ctx) })
+		s.running.Go(func() { meter.Watch(ctx, s.handOver, c.Log) })
 	}
 	if s.member == nil {
 		return

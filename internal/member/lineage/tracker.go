@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/rand"
 	"errors"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -11,6 +12,7 @@ import (
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 
+	"github.com/hquorum/hquorum/internal/base/patience"
 	"github.com/hquorum/hquorum/internal/base/pause"
 	"github.com/hquorum/hquorum/internal/etcd/datadir"
 	"github.com/hquorum/hquorum/internal/etcd/embedded"
@@ -21,8 +23,8 @@ import (
 const (
 	// interval is how old a Tracker's Past may be. While etcd replays its WAL, it looks every replayInterval.
 	interval, replayInterval = 100 * time.Millisecond, 5 * time.Millisecond
-	// writeTimeout bounds one attempt to begin a generation. Raft may drop a proposal without a word.
-	writeTimeout = time.Second
+	// resendInterval is the time between two proposals of a generation. Raft may drop one without a word.
+	resendInterval = time.Second
 )
 
 // Tracker follows the past of a running etcd.
@@ -96,8 +98,10 @@ func (t *Tracker) read(ctx context.Context) (_ *founding.Past, written int64, _ 
 
 // Begin begins a generation, and retries until ctx ends or etcd stops. A full database needs none: it takes no writes.
 func (t *Tracker) Begin(ctx context.Context) error {
+	g := founding.Generation{ID: rand.Text()[:13], Time: time.Now().UTC().Truncate(time.Second), Idle: t.data.Written}
+	write := func(ctx context.Context) (bool, error) { return t.write(ctx, g) }
 	for {
-		done, err := t.write(ctx)
+		done, err := patience.Ask(ctx, resendInterval, func(error) bool { return true }, write)
 		if done || errors.Is(rpctypes.Error(err), rpctypes.ErrNoSpace) {
 			return nil
 		}
@@ -111,15 +115,16 @@ func (t *Tracker) Begin(ctx context.Context) error {
 	}
 }
 
-func (t *Tracker) write(ctx context.Context) (done bool, err error) {
-	ctx, cancel := context.WithTimeout(ctx, writeTimeout)
-	defer cancel()
+// write adds g to the past, unless an earlier attempt has done so.
+func (t *Tracker) write(ctx context.Context, g founding.Generation) (done bool, err error) {
 	past, written, err := t.read(ctx)
 	if err != nil {
 		return false, err
 	}
-	key, now := []byte(keyspace.Generations), time.Now().UTC().Truncate(time.Second)
-	value := past.Next(founding.Generation{ID: rand.Text()[:13], Time: now, Idle: t.data.Written})
+	if past != nil && slices.ContainsFunc(past.Generations, func(o founding.Generation) bool { return o.ID == g.ID }) {
+		return true, nil
+	}
+	key, value := []byte(keyspace.Generations), past.Next(g)
 	answer, err := t.server.KV().Txn(ctx, &pb.TxnRequest{
 		Compare: []*pb.Compare{{
 			Key: key, Target: pb.Compare_MOD, TargetUnion: &pb.Compare_ModRevision{ModRevision: written},

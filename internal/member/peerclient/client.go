@@ -18,6 +18,7 @@ import (
 	"go.etcd.io/etcd/client/pkg/v3/transport"
 	"go.etcd.io/etcd/client/pkg/v3/types"
 
+	"github.com/hquorum/hquorum/internal/base/dns"
 	"github.com/hquorum/hquorum/internal/etcd/embedded"
 	"github.com/hquorum/hquorum/internal/etcd/fault"
 	"github.com/hquorum/hquorum/internal/member/founding"
@@ -28,6 +29,8 @@ import (
 // Client calls other members at their peer ports.
 type Client struct {
 	http.Client
+	// From is the peer URL by which the calls name their sender.
+	From   string
 	member setup.Member
 }
 
@@ -35,7 +38,9 @@ const (
 	// Timeout is how long a member has to answer.
 	Timeout = 2 * time.Second
 	// GreetingPath is the endpoint at which a server describes itself.
-	GreetingPath   = "/hquorum/greeting"
+	GreetingPath = "/hquorum/greeting"
+	// FromHeader carries Client.From.
+	FromHeader     = "X-Hquorum-From"
 	maxAnswerBytes = 1 << 20
 	maxLineBytes   = 300
 )
@@ -68,6 +73,8 @@ func (p *Client) Call(ctx context.Context, method, url string, body io.Reader, i
 	if err != nil {
 		return nil, err
 	}
+	req.Header.Set(FromHeader, p.From)
+	dns.Remember(req.URL.Host)
 	var connected atomic.Bool
 	trace := &httptrace.ClientTrace{ConnectDone: func(_, _ string,
 		err error) {

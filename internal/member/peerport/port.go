@@ -36,6 +36,7 @@ type Port struct {
 	listener net.Listener
 	protocol []byte
 	timeout  time.Duration // for Plain and TLS
+	open     connections   // only accept uses it
 	ctx      context.Context
 	cancel   context.CancelFunc
 	running  sync.WaitGroup
@@ -60,6 +61,7 @@ func Split(l net.Listener, protocol string) *Port {
 func start(p *Port, l net.Listener, protocol string) *Port {
 	p.Relay, p.listener, p.protocol = newListener(l.Addr()), l, []byte(protocol)
 	p.ctx, p.cancel = context.WithCancel(context.Background())
+	p.open = connections{}
 	p.running.Go(p.accept)
 	return p
 }
@@ -71,6 +73,7 @@ func (p *Port) accept() {
 			_ = pause.For(p.ctx, acceptRetryDelay) // the error may be temporary, such as too many open files
 			continue
 		}
+		p.track(c)
 		p.running.Go(func() { p.route(c) })
 	}
 }

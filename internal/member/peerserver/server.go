@@ -55,6 +55,7 @@ type Server struct {
 
 	mu         sync.Mutex
 	callers    map[string]time.Time // by peer URL: when an etcd of another quorum last called this server
+	reachedBy  map[string]bool      // the addresses of all servers that have called
 	plainConns map[net.Conn]bool    // the connections without TLS
 }
 
@@ -67,6 +68,7 @@ type Etcd struct {
 // Open opens the peer port.
 func Open(c Config) (_ *Server, err error) {
 	s := &Server{config: c, callers: map[string]time.Time{}, plainConns: map[net.Conn]bool{}}
+	s.reachedBy = map[string]bool{}
 	if s.members, err = s.relayMembers(); err != nil {
 		return nil, fmt.Errorf("%w: TLS between members: %w", fault.ErrCluster, err)
 	}
@@ -107,6 +109,7 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	case r.TLS == nil && !s.takesPlain():
 		http.Error(w, "this peer port requires TLS", http.StatusUpgradeRequired)
 	case r.URL.Path == peerclient.GreetingPath:
+		s.noteReached(r.Header.Get(peerclient.FromHeader))
 		_ = json.NewEncoder(w).Encode(s.config.Greeting()) // the caller may have gone
 	case e == nil:
 		s.noteCaller(r, "")
@@ -131,6 +134,7 @@ func listenError(address string, err error) error {
 // member of another quorum.
 func (s *Server) noteCaller(r *http.Request, quorum string) {
 	url, theirs := embedded.Caller(r)
+	s.noteReached(url)
 	if url == "" || theirs == quorum {
 		return
 	}
@@ -139,6 +143,22 @@ func (s *Server) noteCaller(r *http.Request, quorum string) {
 	if _, known := s.callers[url]; known || len(s.callers) < maxCallers {
 		s.callers[url] = time.Now()
 	}
+}
+
+// noteReached records that the server at a peer URL can reach this one.
+func (s *Server) noteReached(url string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if url != "" && len(s.reachedBy) < maxCallers {
+		s.reachedBy[founding.Address(url)] = true
+	}
+}
+
+// CalledBy reports whether the server at a peer URL has called since the port was opened.
+func (s *Server) CalledBy(url string) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.reachedBy[founding.Address(url)]
 }
 
 // CallersSince returns the peer URLs that noteCaller has recorded since the given time, and forgets older ones.

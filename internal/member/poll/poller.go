@@ -16,7 +16,7 @@ import (
 	"github.com/hquorum/hquorum/internal/member/peerclient"
 )
 
-// interval is the time between two rounds.
+// interval is the time from the start of one round to the next, unless it takes longer.
 const interval = time.Second
 
 // Quorum is a quorum with an embedded etcd, as one of its members sees it.
@@ -25,6 +25,8 @@ type Quorum interface {
 	Greeting() *founding.Greeting
 	// Leader returns the leader's ID, or "".
 	Leader() string
+	// CalledBy reports whether the server at a peer URL has reached this process.
+	CalledBy(url string) bool
 	// GreetOthers greets all other servers once.
 	GreetOthers(ctx context.Context, self *founding.Greeting) []founding.Reply
 }
@@ -48,7 +50,8 @@ type Poller struct {
 
 // Run polls until ctx ends.
 func (p *Poller) Run(ctx context.Context) {
-	for wait := time.Duration(0); pause.For(ctx, wait) == nil; wait = interval {
+	for next := time.Now(); pause.For(ctx, time.Until(next)) == nil && ctx.Err() == nil; {
+		next = time.Now().Add(interval)
 		var asking sync.WaitGroup
 		asking.Go(func() { p.collect(ctx) })
 		p.Greet(ctx)

@@ -3,12 +3,16 @@ package poll
 import (
 	"context"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/hquorum/hquorum/internal/member/founding"
 )
 
 // greeted is a quorum of a, b and c, as a sees it. A clone of b answers at c's address, which is in no list.
-type greeted struct{}
+type greeted struct{ caller string }
+
+func (q greeted) CalledBy(url string) bool { return url == q.caller }
 
 func (greeted) Leader() string { return "a" }
 
@@ -22,7 +26,7 @@ func (greeted) Greeting() *founding.Greeting {
 
 func (greeted) GreetOthers(_ context.Context, self *founding.Greeting) []founding.Reply {
 	b := *self
-	b.ID = "b"
+	b.ID, b.Runs = "b", true
 	return []founding.Reply{{Address: "b:1", Greeting: &b}, {Address: "c:1", Greeting: &b}}
 }
 
@@ -35,4 +39,25 @@ func TestCloneAndLists(t *testing.T) {
 			t.Errorf("%s: got the problem %q and unlisted %t; want both only for c", m.Name, m.Problem, m.Unlisted(all))
 		}
 	}
+}
+
+func TestUnreached(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		q := &greeted{}
+		p := &Poller{Quorum: q}
+		p.Greet(t.Context())
+		early, late := p.Unreached(), p.Unreached()
+		if early() == nil {
+			t.Error("the member is ready before b has called; want it to wait")
+		}
+		for _, q.caller = range []string{"https://b:1", ""} {
+			if err := early(); err != nil {
+				t.Errorf("got %v after b has called; want the member to be ready for good, although c is down", err)
+			}
+		}
+		time.Sleep(reachTimeout + 1)
+		if err := late(); err != nil {
+			t.Errorf("got %v after %v; want the member to stop waiting", err, reachTimeout)
+		}
+	})
 }

@@ -15,6 +15,7 @@ import (
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/client/pkg/v3/types"
 
+	"github.com/hquorum/hquorum/internal/base/patience"
 	"github.com/hquorum/hquorum/internal/base/pause"
 	"github.com/hquorum/hquorum/internal/etcd/embedded"
 	"github.com/hquorum/hquorum/internal/etcd/fault"
@@ -27,9 +28,6 @@ import (
 // retryInterval is the time between attempts at a request that etcd refuses for now, for example while a learner
 // lags.
 const retryInterval = 250 * time.Millisecond
-
-// electionTimeout leaves time for two elections.
-const electionTimeout = 5 * time.Second
 
 // Changes changes the members of the quorum that Server belongs to.
 type Changes struct {
@@ -156,10 +154,10 @@ func (c *Changes) retry(ctx context.Context, change func() error) error {
 	}
 }
 
-// awaitLeader waits until a leader confirms a read, for electionTimeout at most. Raft silently drops a change that is
+// awaitLeader waits until a leader confirms a read, or stays silent for too long. Raft silently drops a change that is
 // sent to a leader that has just gone.
 func (c *Changes) awaitLeader(ctx context.Context) {
-	ctx, cancel := context.WithTimeout(ctx, electionTimeout)
+	ctx, cancel := context.WithTimeout(ctx, patience.Silence)
 	defer cancel()
 	for {
 		_, err := c.Server.KV().Range(ctx, &pb.RangeRequest{Key: []byte("/"), CountOnly: true})

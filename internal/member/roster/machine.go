@@ -7,7 +7,9 @@ import (
 	"os"
 	"slices"
 	"strings"
-	"time"
+
+	"github.com/hquorum/hquorum/internal/base/dns"
+	"github.com/hquorum/hquorum/internal/base/patience"
 )
 
 // Machine is what a server knows about the machine that it runs on.
@@ -19,8 +21,6 @@ type Machine struct {
 	Owns func(net.IP) bool
 }
 
-const resolveTimeout = 2 * time.Second
-
 // ThisMachine returns the real machine.
 func ThisMachine() Machine {
 	hostname, _ := os.Hostname() // without one, the addresses decide
@@ -28,7 +28,8 @@ func ThisMachine() Machine {
 }
 
 func resolve(host string) []net.IP {
-	ctx, cancel := context.WithTimeout(context.Background(), resolveTimeout)
+	dns.Remember(host)
+	ctx, cancel := context.WithTimeout(context.Background(), patience.Silence)
 	defer cancel()
 	ips, _ := net.DefaultResolver.LookupIP(ctx, "ip", host) // the name of a member that is down may not exist
 	return ips

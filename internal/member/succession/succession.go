@@ -15,6 +15,7 @@ import (
 	"github.com/rs/zerolog"
 	"go.etcd.io/etcd/client/pkg/v3/types"
 
+	"github.com/hquorum/hquorum/internal/base/dns"
 	"github.com/hquorum/hquorum/internal/base/pause"
 	"github.com/hquorum/hquorum/internal/etcd/embedded"
 	"github.com/hquorum/hquorum/internal/member/founding"
@@ -126,8 +127,9 @@ func (s *Succession) follow(ctx context.Context, leader *founding.Member) {
 // refuses reports whether a member's peer port refuses a connection. If hold is true and the port accepts, refuses
 // blocks until the connection ends.
 func refuses(ctx context.Context, m *founding.Member, hold bool) bool {
-	dialer := net.Dialer{Timeout: witnessTimeout}
-	c, err := dialer.DialContext(ctx, "tcp", founding.Address(m.URLs[0]))
+	dialing, cancel := dns.WithTimeout(ctx, witnessTimeout)
+	defer cancel()
+	c, err := new(net.Dialer).DialContext(dialing, "tcp", founding.Address(m.URLs[0]))
 	if err != nil {
 		return errors.Is(err, syscall.ECONNREFUSED) || errors.Is(err, syscall.ECONNRESET)
 	}
@@ -151,12 +153,17 @@ func (s *Succession) campaign(ctx context.Context, leader *founding.Member) {
 	if rank < 0 || pause.For(ctx, time.Duration(rank)*electionDelay) != nil {
 		return
 	}
-	if now := s.server.Leader(); now != leader.ID && now != "" {
+	switch s.server.Leader() {
+	case leader.ID:
+		s.server.Campaign(ctx, leader.ID)
+	case "": // another member is campaigning, and may be about to win
+		s.server.PreVote(ctx)
+	default:
 		return
 	}
-	s.server.Campaign(ctx, leader.ID)
 	s.log.Warn().Msgf("the leader %s has crashed, so this member has started an election", leader.Name)
-	<-ctx.Done() // once is enough for one leader
+	Hurry(ctx, s.server) // the vote may split
+	<-ctx.Done()         // once is enough for one leader
 }
 
 // consult asks the voters whether the leader's port refuses them. It returns their testimonies as soon as a majority

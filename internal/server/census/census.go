@@ -232,12 +232,18 @@ func (c *Census) Membership() *hbasemodel.Membership {
 		m.Members = append(m.Members, member)
 	}
 	// Without a majority nobody can serve, and it is more useful to know who is present.
-	if c.comparesTrees() && len(all) > 1 && survives(m, true) >= 0 {
+	present := survives(m, c.o.Backend.Embedded) >= 0
+	if c.comparesTrees() && len(all) > 1 && present {
 		c.discount(m.Members, all, now)
 	}
 	m.Losses = losses(c.story.last(), all, now)
 	slices.SortFunc(m.Members, func(a, b hbasemodel.Member) int { return strings.Compare(a.Name, b.Name) })
 	m.Survives = survives(m, c.o.Backend.Embedded)
+	// A server that serves has a majority, whatever the polls say. One that only waits for members that are all there
+	// has no evidence to the contrary.
+	if c.o.Server.Health() == nil || present && c.o.Server.Parts().Suspended() == nil {
+		m.Survives = max(m.Survives, 0)
+	}
 	return m
 }
 

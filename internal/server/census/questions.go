@@ -19,6 +19,7 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/internal/base/dns"
 	"github.com/hquorum/hquorum/internal/shim/relay"
 )
 
@@ -44,6 +45,7 @@ func (c *Census) dial(ctx context.Context, network, address string) (net.Conn, e
 	if err != nil {
 		return nil, err
 	}
+	dns.Remember(address)
 	return (&tls.Dialer{Config: config}).DialContext(ctx, network, address)
 }
 

@@ -2,6 +2,7 @@ package census
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"net/http"
@@ -60,7 +61,7 @@ func (c *Census) testify(w http.ResponseWriter, r *http.Request) {
 	zxid, _ := strconv.ParseInt(r.FormValue("zxid"), 10, 64) // 0 on failure, which no tree has
 	answering(func(ctx context.Context) (t testimony, err error) {
 		parts := c.o.Server.Parts()
-		if err := c.o.Server.Health(); err != nil {
+		if err := parts.Suspended(); err != nil {
 			return t, err
 		}
 		// After catching up, a member has all that the asker may have, whichever of them leads or lags.
@@ -70,6 +71,9 @@ func (c *Census) testify(w http.ResponseWriter, r *http.Request) {
 			}
 		}
 		t.Digest, _ = parts.Replica.DigestAt(znode.Zxid(zxid))
+		if parts.Replica.Forgot(znode.Zxid(zxid)) { // the asker may only lag
+			return t, errors.New("this member cannot tell: it keeps no digest that old")
+		}
 		c.standing.mu.Lock()
 		defer c.standing.mu.Unlock()
 		t.Last, t.Backed = parts.Replica.Zxid(), c.standing.backed

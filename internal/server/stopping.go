@@ -1,0 +1,28 @@
+package server
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+)
+
+// endWithin returns the result of run, which has to end when ctx does. If it takes longer than limit from then on,
+// endWithin leaves it running, and returns an error with ctx's cause. etcd cannot be closed while its disk hangs, or
+// after it has crashed with a lock held. Exiting then is as safe as a crash.
+func endWithin(ctx context.Context, limit time.Duration, run func() error) error {
+	ended := make(chan error, 1)
+	go func() { ended <- run() }()
+	select {
+	case err := <-ended:
+		return err
+	case <-ctx.Done():
+	}
+	select {
+	case err := <-ended:
+		return err
+	case <-time.After(limit):
+		return errors.Join(context.Cause(ctx), fmt.Errorf("the server has not stopped within %v, so it exits "+
+			"without closing its files; no acknowledged write is lost. Check the disk", limit))
+	}
+}
