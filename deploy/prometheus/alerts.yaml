@@ -134,7 +134,7 @@ groups:
           severity: warning
         annotations:
           summary: "etcd has not answered hquorum on {{ $labels.instance }} for {{ $value | humanizeDuration }}"
-          description: "After two ticks (4 s), hquorum disconnects its clients."
+          description: "After five ticks (10 s), hquorum disconnects its clients."
           runbook_url: https://github.com/hquorum/hquorum/blob/main/docs/observability.md#hquorumstoresilent
       - alert: HquorumStoreSlow
         expr: instance_call:hquorum_store_call_seconds:p99_5m{call="commit"} > 0.25
