@@ -40,7 +40,7 @@ test-slow: ## what CI runs after make test: all other real peers, more simulated
 	@test/tools/stages test-rest+test-meanwhile test-page test-race
 
 RELEASE_TESTS := test-packages test-kubernetes test-upgrade test-disks test-flips test-install test-hdfs test-doctor \
-  test-stack test-copies deploy-lint
+  test-stack test-copies test-availability deploy-lint
 .PHONY: test-all
 test-all: ## what CI leaves out, with a fresh seed unless SEED is given; takes hours and needs root
 	@seed=$(if $(filter file,$(origin SEED)),$$((RANDOM * 32768 + RANDOM + 1)),$(SEED)); \
@@ -138,6 +138,11 @@ test-hdfs: ## has a living region server on a real HDFS taken for crashed under 
 test-doctor: ## stages outages of a real HBase on HDFS, calls secure ones, and watches a healthy one for an hour
 	go -C test test -p 1 -count 1 -timeout 200m ./e2e/hbase ./compat/sasl -all -run 'TestDoctor|TestProtectedHBase' -v | $(FILTER)
 
+AVAILABILITY := go -C test test -count 1 -timeout 90m ./faults/availability -all -v -parallel 2
+.PHONY: test-availability
+test-availability: ## slow, stalled and full disks, pauses, outages and failing DNS, also under HBase; needs root
+	$(AVAILABILITY) -run '$(TEST)' $(TESTFLAGS) | $(FILTER)
+
 .PHONY: test-stack
 test-stack: ## programs that share a quorum with HBase, each on hquorum: Kafka, Solr, HDFS, YARN, BookKeeper, Flink, Patroni, C
 	go -C test test -count 1 -timeout 60m ./compat/stack -all -run '$(TEST)' -v | $(FILTER)
@@ -198,7 +203,7 @@ fuzz: ## runs every fuzz target for FUZZTIME (10s)
 
 # These benchmarks measure the program as it is released.
 MEASURED := bench bench-smoke bench-growth bench-three bench-scale bench-failover bench-move \
-  bench-recovery bench-takeover bench-locate profile
+  bench-availability bench-recovery bench-takeover bench-locate profile
 $(MEASURED): build
 $(MEASURED): export HQUORUM_BIN ?= $(CURDIR)/bin/hquorum
 
@@ -250,6 +255,10 @@ bench-observers: build ## memory, CPU and a client's p99 with many clusters, que
 .PHONY: bench-failover
 bench-failover: ## how long three hquorums and three ZooKeepers take no write when their leader is killed, stopped or hangs
 	go -C test run ./faults/members/failover $(BENCHFLAGS)
+
+.PHONY: bench-availability
+bench-availability: ## three hquorums and three ZooKeepers under the same troubles, in 20 minutes: CASES=stall/8s; needs root
+	$(AVAILABILITY) -compare -run 'TestTroubles/$(CASES)' $(BENCHFLAGS) | $(FILTER)
 
 .PHONY: bench-move
 bench-move: ## how long a client finds no quorum when hquorum replaces a ZooKeeper, and when a leader dies

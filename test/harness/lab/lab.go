@@ -44,7 +44,7 @@ func New() (*Lab, error) {
 	if err != nil {
 		return nil, err
 	}
-	second, third := 216+labs.Add(1)%8, os.Getpid()%256
+	second, third := 216+labs.Add(1)%32, os.Getpid()%256
 	l := &Lab{hub: hub, subnet: fmt.Sprintf("10.%d.%d.", second, third), link: fmt.Sprintf("hqlab%d-%d", second, third)}
 	l.IP = l.subnet + "254"
 	if err = hub.ip("link add switch up type bridge"); err == nil {

@@ -1,12 +1,14 @@
 package peer
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io"
 	"net/http"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 )
@@ -18,6 +20,8 @@ const EtcdVersion = "3.7.4"
 type EtcdOptions struct {
 	Dir      string   // holds data and log, kept by Stop; "" is temporary, removed by Stop
 	Args     []string // further arguments, for example --max-txn-ops=1024
+	Addr     string   // host:port for clients; "" is a free port of 127.0.0.1
+	Enter    []string // a prefix of the command, such as that of a lab.Machine
 	Progress Progress
 }
 
@@ -46,7 +50,7 @@ func StartEtcd(ctx context.Context, options EtcdOptions) (*Etcd, error) {
 	if err != nil {
 		return nil, err
 	}
-	e := &Etcd{Dir: options.Dir, keep: options.Dir != "", client: loopback(clientPort)}
+	e := &Etcd{Dir: options.Dir, keep: options.Dir != "", client: cmp.Or(options.Addr, loopback(clientPort))}
 	if e.Dir == "" {
 		if e.Dir, err = os.MkdirTemp("", "hquorum-etcd-"); err != nil {
 			return nil, err
@@ -54,11 +58,11 @@ func StartEtcd(ctx context.Context, options EtcdOptions) (*Etcd, error) {
 	}
 	client, member := "http://"+e.client, "http://"+loopback(peerPort)
 	e.member = member
-	e.command = append([]string{
+	e.command = slices.Concat(options.Enter, []string{
 		binary, "--name", "test", "--data-dir", e.DataDir(),
 		"--listen-client-urls", client, "--advertise-client-urls", client,
 		"--listen-peer-urls", member, "--initial-advertise-peer-urls", member, "--initial-cluster", "test=" + member,
-	}, options.Args...)
+	}, options.Args)
 	if err := e.start(ctx); err != nil {
 		return nil, err
 	}

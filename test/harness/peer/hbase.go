@@ -43,6 +43,8 @@ type HBaseOptions struct {
 	OnlyProperties bool
 	// Machines says where the servers run, in the order of their start. The default is loopback.
 	Machines []*lab.Machine
+	// Enter is a prefix of the commands of all servers and of the Driver, such as that of a lab.Machine.
+	Enter []string
 }
 
 // Role is what an HBase process is.
@@ -180,7 +182,7 @@ func (h *HBase) StartAt(role Role, port int, properties ...string) (*HBaseServer
 // Java is the command that runs a main class with the cluster's configuration and jars.
 func (h *HBase) Java(heapMB int, class string, args ...string) []string {
 	classpath := h.classpath + ":" + filepath.Join(h.Dir, "conf")
-	command := slices.Concat([]string{"java"}, javaFlags(heapMB), h.classes.flags())
+	command := slices.Concat(h.options.Enter, []string{"java"}, javaFlags(heapMB), h.classes.flags())
 	return append(append(command, "-cp", classpath, class), args...)
 }
 

@@ -72,6 +72,11 @@ func launch(name, logFile string, cmd *exec.Cmd) (*Process, error) {
 	return p, nil
 }
 
+// Again runs the same command in a new process, with the same log. It does not wait for anything.
+func (p *Process) Again() (*Process, error) {
+	return startProcess(p.Name, p.LogFile, p.cmd.Dir, p.cmd.Env, p.cmd.Args...)
+}
+
 // Pid is the process id; it stays known after the process has ended.
 func (p *Process) Pid() int { return p.cmd.Process.Pid }
 

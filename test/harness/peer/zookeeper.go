@@ -40,6 +40,7 @@ type ZooKeeperOptions struct {
 	Exporter               bool              // also serve Prometheus metrics on a free port
 	Audit                  bool              // also write an audit log, with the layout of ZooKeeper's own logback.xml; not with Admin or Exporter
 	ID                     int               // which of Config's server.N lines is this server; 0 is standalone
+	Enter                  []string          // a prefix of the command, such as that of a lab.Machine
 	Progress               Progress
 }
 
@@ -110,7 +111,7 @@ func StartZooKeeper(ctx context.Context, options ZooKeeperOptions) (*ZooKeeper, 
 	if err != nil {
 		return nil, err
 	}
-	z.command = append([]string{"java"}, javaFlags(cmp.Or(options.HeapMB, 256))...)
+	z.command = slices.Concat(options.Enter, []string{"java"}, javaFlags(cmp.Or(options.HeapMB, 256)))
 	z.command = append(z.command, options.properties()...)
 	if options.Audit {
 		z.command = append(z.command, "-Dlogback.configurationFile="+filepath.Join(z.Dir, "logback.xml"), "-Dzookeeper.audit.enable=true")

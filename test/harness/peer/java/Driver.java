@@ -217,6 +217,10 @@ public final class Driver {
         admin.addReplicationPeer(a[1], ReplicationPeerConfig.newBuilder()
             .setReplicationEndpointImpl("org.apache.hadoop.hbase.replication.VerifyWALEntriesReplicationEndpoint").build());
         return null;
+      case "replicate":
+        admin.modifyColumnFamily(TableName.valueOf(a[1]),
+            ColumnFamilyDescriptorBuilder.newBuilder(bytes(a[2])).setScope(1).build());
+        return null;
       case "balancer-off":
         return admin.balancerSwitch(false, true);
       case "peers":

@@ -1,0 +1,149 @@
+//go:build linux
+
+package availability
+
+import (
+	"bytes"
+	_ "embed"
+	"errors"
+	"fmt"
+	"os"
+	"strings"
+	"time"
+
+	"github.com/hquorum/hquorum/test/harness/peer"
+)
+
+//go:embed java/Sessions.java
+var sessionsSource []byte
+
+// clients are three of ZooKeeper's Java clients for each server of a site.
+type clients struct {
+	*site
+	process *peer.Process
+	read    int // how much of their output has been counted
+}
+
+// outcome is what a trouble has cost.
+type outcome struct {
+	write, read time.Duration // the longest waits
+	followers   time.Duration // the longest wait of the writers that began on a follower
+	whole       time.Duration // from the end of the trouble until each server had taken a new session's write
+
+	disconnects, expired, elections, exits int
+}
+
+// connect starts the clients, and waits until all are served.
+func (q *site) connect() *clients {
+	q.t.Helper()
+	jars, err := peer.Classpath(q.t.Context(), "zookeeper", nil)
+	check(q.t, err)
+	classes, err := peer.CompileJava(q.t.Context(), "Sessions.java", sessionsSource, jars)
+	check(q.t, err)
+	args := []string{
+		"-Dorg.slf4j.simpleLogger.defaultLogLevel=off", "-Dzookeeper.sasl.client=false",
+		"-Djdk.net.hosts.file=/etc/hosts", // the clients' own reverse look-ups must not wait for DNS
+		"Sessions",
+	}
+	for _, s := range q.servers {
+		args = append(args, s.addr)
+	}
+	c := &clients{site: q}
+	c.process, err = peer.Program{
+		Jars: "zookeeper", Before: classes, Dir: q.dir, Name: "clients", HeapMB: 64, Enter: q.outside.Enter,
+	}.Start(q.t.Context(), nil, args...)
+	check(q.t, err)
+	peer.EndWith(q.t, c.process.Kill)
+	check(q.t, c.settle(new(outcome)))
+	return c
+}
+
+// count adds the clients' new output to o, and notes which of them were served.
+func (c *clients) count(o *outcome, served map[string]bool) error {
+	text, err := os.ReadFile(c.process.LogFile)
+	if err != nil {
+		return err
+	}
+	if !c.process.Alive() {
+		return fmt.Errorf("the clients have %s", c.process.Death())
+	}
+	for line := range strings.Lines(string(text[c.read : bytes.LastIndexByte(text, '\n')+1])) {
+		var home int
+		var role, event string
+		var waited time.Duration
+		_, err := fmt.Sscan(line, &home, &role, &event, &waited)
+		c.read += len(line)
+		if err != nil {
+			continue // a notice of the JVM
+		}
+		waited *= time.Millisecond
+		served[fmt.Sprint(role, home)] = true
+		switch {
+		case event == "disconnected":
+			o.disconnects++
+			clear(served)
+		case event == "expired":
+			o.expired++
+			clear(served)
+		case role == "reader":
+			o.read = max(o.read, waited)
+		case role == "writer":
+			o.write = max(o.write, waited)
+			if c.servers[home] != c.leader {
+				o.followers = max(o.followers, waited)
+			}
+		}
+	}
+	return nil
+}
+
+// settle counts until every client has been served once more.
+func (c *clients) settle(o *outcome) error {
+	served := map[string]bool{}
+	err := c.count(o, served)
+	if err != nil {
+		return err
+	}
+	clear(served)
+	return until(func() error {
+		err := c.count(o, served)
+		if err == nil && len(served) < 3*len(c.servers) {
+			return fmt.Errorf("only these clients are served: %v", served)
+		}
+		return err
+	})
+}
+
+// suffer causes a trouble, and waits until the quorum and the clients have recovered.
+func (c *clients) suffer(cause trouble, strength time.Duration) (o outcome, err error) {
+	const calm = 3 * time.Second // for a start to finish, and for late effects to show
+	time.Sleep(calm)
+	before, err := c.findLeader()
+	err = errors.Join(err, c.settle(new(outcome)))
+	if err != nil {
+		return o, err
+	}
+	err = cause(c.site, strength)
+	repaired := time.Now()
+	err = errors.Join(err, each(c.servers, (*server).ready))
+	o.whole = time.Since(repaired)
+	time.Sleep(calm)
+	err = errors.Join(err, c.settle(&o))
+	for _, s := range c.servers {
+		o.exits += int(s.exits.Swap(0))
+	}
+	if err != nil {
+		return o, err
+	}
+	after, err := c.findLeader()
+	o.elections = after - before
+	return o, err
+}
+
+const columns = "  write  on followers    read  disconnects  expired  elections  exits  whole after"
+
+// String returns a row under columns.
+func (o outcome) String() string {
+	return fmt.Sprintf("%7.2f %13.2f %7.2f %12d %8d %10d %6d %12.1f", o.write.Seconds(), o.followers.Seconds(),
+		o.read.Seconds(), o.disconnects, o.expired, o.elections, o.exits, o.whole.Seconds())
+}

@@ -1,0 +1,171 @@
+//go:build linux
+
+package availability
+
+import (
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"net"
+	"os"
+	"os/exec"
+	"runtime"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+	"unsafe"
+
+	"golang.org/x/sys/unix"
+)
+
+// disk delays the fsync and fdatasync calls of programs, with seccomp_unotify(2). Unlike peer.SlowDisk, it leaves
+// their other system calls at full speed, and applies from a program's first instruction.
+type disk struct {
+	enter   []string     // a prefix that makes a command use this disk
+	least   atomic.Int64 // the shortest delay of a sync
+	spread  atomic.Int64 // the most that chance adds to it
+	stalled atomic.Bool  // no sync returns
+	delayed atomic.Int64 // how many syncs had to wait
+
+	socket  *net.UnixConn // receives the seccomp listener of each new process
+	serving sync.WaitGroup
+}
+
+// onDisk is the first argument with which the test binary calls execOnDisk.
+const onDisk = "on-disk"
+
+// newDisk returns a fast disk. With journal it also delays pwrite on files with O_DSYNC, as a single server's journal
+// needs. That makes every other pwrite a little slower.
+func newDisk(socket string, journal bool) (*disk, error) {
+	self, err := os.Executable()
+	if err != nil {
+		return nil, err
+	}
+	d := &disk{enter: []string{self, onDisk, socket, fmt.Sprint(journal)}}
+	d.socket, err = net.ListenUnixgram("unixgram", &net.UnixAddr{Name: socket})
+	if err != nil {
+		return nil, err
+	}
+	d.serving.Go(d.accept)
+	return d, nil
+}
+
+// slow makes each sync take between least and most.
+func (d *disk) slow(least, most time.Duration) {
+	d.least.Store(int64(least))
+	d.spread.Store(int64(most - least))
+}
+
+// close must be called after the programs have ended.
+func (d *disk) close() error {
+	defer d.serving.Wait()
+	d.stalled.Store(false)
+	return d.socket.Close()
+}
+
+func (d *disk) accept() {
+	for rights := make([]byte, unix.CmsgSpace(4)); ; {
+		_, _, _, _, err := d.socket.ReadMsgUnix(make([]byte, 1), rights)
+		if err != nil {
+			return
+		}
+		messages, _ := unix.ParseSocketControlMessage(rights) // only execOnDisk sends
+		listeners, _ := unix.ParseUnixRights(&messages[0])
+		d.serving.Go(func() { d.serve(listeners[0]) })
+	}
+}
+
+// serve handles the syncs of one process, until it ends.
+func (d *disk) serve(listener int) {
+	defer unix.Close(listener)
+	var syncs sync.WaitGroup
+	defer syncs.Wait()
+	ioctl := func(request uintptr, arg unsafe.Pointer) bool {
+		for {
+			_, _, errno := unix.Syscall(unix.SYS_IOCTL, uintptr(listener), request, uintptr(arg))
+			if errno != unix.EINTR {
+				return errno == 0
+			}
+		}
+	}
+	for poll := []unix.PollFd{{Fd: int32(listener), Events: unix.POLLIN}}; poll[0].Revents&unix.POLLHUP == 0; {
+		_, err := unix.Poll(poll, -1)
+		var call systemCall
+		received := err == nil && poll[0].Revents&unix.POLLIN != 0 &&
+			ioctl(unix.SECCOMP_IOCTL_NOTIF_RECV, unsafe.Pointer(&call))
+		if !received {
+			continue
+		}
+		syncs.Go(func() {
+			if call.syncs() {
+				d.wait()
+			}
+			response := struct {
+				id, _    uint64
+				_, flags uint32
+			}{id: call.id, flags: unix.SECCOMP_USER_NOTIF_FLAG_CONTINUE}
+			ioctl(unix.SECCOMP_IOCTL_NOTIF_SEND, unsafe.Pointer(&response)) // fails if the process has ended
+		})
+	}
+}
+
+// systemCall is Linux's struct seccomp_notif.
+type systemCall struct {
+	id                   uint64
+	thread, _, number, _ uint32
+	_                    uint64
+	args                 [6]uint64
+}
+
+func (c systemCall) syncs() bool {
+	if c.number != unix.SYS_PWRITE64 {
+		return true
+	}
+	info, _ := os.ReadFile(fmt.Sprintf("/proc/%d/fdinfo/%d", c.thread, c.args[0])) // the process may have ended
+	var position, flags int
+	_, err := fmt.Sscanf(string(info), "pos: %d\nflags: %o", &position, &flags)
+	return err == nil && flags&unix.O_DSYNC != 0
+}
+
+func (d *disk) wait() {
+	delay := time.Duration(d.least.Load() + rand.N(d.spread.Load()+1))
+	if delay == 0 && !d.stalled.Load() {
+		return
+	}
+	d.delayed.Add(1)
+	time.Sleep(delay)
+	for d.stalled.Load() {
+		time.Sleep(10 * time.Millisecond)
+	}
+}
+
+// execOnDisk replaces this process with a command whose syncs wait for the disk that listens at socket.
+func execOnDisk(socket string, journal bool, command []string) error {
+	runtime.LockOSThread() // the filter belongs to the thread
+	filter := []unix.SockFilter{
+		{Code: unix.BPF_LD | unix.BPF_W | unix.BPF_ABS}, // the number of the system call
+		{Code: unix.BPF_JMP | unix.BPF_JEQ, K: unix.SYS_FSYNC, Jt: 2},
+		{Code: unix.BPF_JMP | unix.BPF_JEQ, K: unix.SYS_FDATASYNC, Jt: 1},
+		{Code: unix.BPF_RET, K: unix.SECCOMP_RET_ALLOW},
+		{Code: unix.BPF_RET, K: unix.SECCOMP_RET_USER_NOTIF},
+	}
+	if journal {
+		filter = slices.Insert(filter, 1,
+			unix.SockFilter{Code: unix.BPF_JMP | unix.BPF_JEQ, K: unix.SYS_PWRITE64, Jt: 3})
+	}
+	listener, _, errno := unix.Syscall(unix.SYS_SECCOMP, unix.SECCOMP_SET_MODE_FILTER,
+		unix.SECCOMP_FILTER_FLAG_NEW_LISTENER|unix.SECCOMP_FILTER_FLAG_WAIT_KILLABLE_RECV,
+		uintptr(unsafe.Pointer(&unix.SockFprog{Len: uint16(len(filter)), Filter: &filter[0]})))
+	if errno != 0 {
+		return fmt.Errorf("a slow disk needs root and Linux 5.19: %w", errno)
+	}
+	program, pathErr := exec.LookPath(command[0])
+	sender, socketErr := unix.Socket(unix.AF_UNIX, unix.SOCK_DGRAM|unix.SOCK_CLOEXEC, 0)
+	err := errors.Join(pathErr, socketErr,
+		unix.Sendmsg(sender, []byte{0}, unix.UnixRights(int(listener)), &unix.SockaddrUnix{Name: socket}, 0))
+	if err != nil {
+		return err
+	}
+	return unix.Exec(program, command, os.Environ())
+}

@@ -1,0 +1,72 @@
+//go:build linux
+
+package availability
+
+import (
+	"flag"
+	"fmt"
+	"log"
+	"testing"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+)
+
+var (
+	all     = flag.Bool("all", false, "also run the tests that are too slow for CI")
+	compare = flag.Bool("compare", false, "run every case of TestTroubles, on ZooKeeper too, and print a table")
+)
+
+// TestMain also lets the test binary act as two small programs on the lab's machines.
+func TestMain(m *testing.M) {
+	flag.Parse()
+	switch flag.Arg(0) {
+	case onDisk:
+		log.Fatal(execOnDisk(flag.Arg(1), flag.Arg(2) == "true", flag.Args()[3:]))
+	case asProgram:
+		printRoster(flag.Arg(1))
+	default:
+		m.Run()
+	}
+}
+
+// long marks a parallel test that CI skips.
+func long(t *testing.T) {
+	t.Helper()
+	if !*all {
+		t.Skip("needs -all: make test-availability")
+	}
+	t.Parallel()
+}
+
+func check(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// patience is how long anything may take before it counts as never.
+const patience = 2 * time.Minute
+
+// until repeats try until it succeeds.
+func until(try func() error) error {
+	for began := time.Now(); ; time.Sleep(100 * time.Millisecond) {
+		err := try()
+		if err == nil {
+			return nil
+		}
+		if time.Since(began) > patience {
+			return fmt.Errorf("after %v: %w", patience, err)
+		}
+	}
+}
+
+// each calls do for all servers concurrently.
+func each(servers []*server, do func(*server) error) error {
+	var group errgroup.Group
+	for _, s := range servers {
+		group.Go(func() error { return do(s) })
+	}
+	return group.Wait()
+}

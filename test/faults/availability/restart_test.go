@@ -1,0 +1,74 @@
+//go:build linux
+
+package availability
+
+import (
+	"errors"
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/hquorum/hquorum/test/harness/peer"
+)
+
+func TestRestartOnSlowDisk(t *testing.T) {
+	eachSetup(t, func(t *testing.T, q *site, run program) {
+		s := q.start(run).servers[0]
+		check(t, s.restart(func(p *peer.Process) error {
+			defer s.disk.slow(1100*time.Millisecond, 1300*time.Millisecond)
+			return terminate(p)
+		}))
+		began := time.Now()
+		check(t, errors.Join(s.ready(), s.expectDelays(0)))
+		t.Logf("it serves after %v", time.Since(began))
+		atMost(t, "exits", int(s.exits.Load()), 0)
+	})
+}
+
+// stopAndRepair checks that SIGTERM ends every server, with any exit code, and that all serve again after a repair.
+func (q *site) stopAndRepair(repair func(*server) error) {
+	check(q.t, each(q.servers, func(s *server) error {
+		return s.restart(func(p *peer.Process) error {
+			if !p.Alive() {
+				return fmt.Errorf("before SIGTERM, %s has %s", p.Name, p.Death())
+			}
+			began, err := time.Now(), terminate(p)
+			q.t.Logf("%s ended after %v: %v", p.Name, time.Since(began), err)
+			if errors.Is(err, peer.ErrStillRunning) {
+				return err
+			}
+			return repair(s)
+		})
+	}))
+	check(q.t, each(q.servers, (*server).ready))
+}
+
+func TestStopOnStalledDisk(t *testing.T) {
+	eachSetup(t, func(t *testing.T, q *site, run program) {
+		c := q.start(run).connect()
+		check(t, each(q.servers, func(s *server) error {
+			s.disk.stalled.Store(true)
+			return s.expectDelays(5 * time.Second)
+		}))
+		q.stopAndRepair(func(s *server) error {
+			s.disk.stalled.Store(false)
+			return nil
+		})
+		check(t, c.settle(new(outcome)))
+	})
+}
+
+func TestStopOnFullDisk(t *testing.T) {
+	long(t)
+	for name, servers := range map[string]int{"one": 1, "three": 3} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			q := newSite(t, servers)
+			q.shrinkDisks()
+			c := q.start(embedded).connect()
+			check(t, keepFull(q.servers, spell))
+			q.stopAndRepair((*server).free)
+			check(t, c.settle(new(outcome)))
+		})
+	}
+}
