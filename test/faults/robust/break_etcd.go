@@ -45,6 +45,18 @@ func (s *strike) slowDisks(ctx context.Context) error {
 	return s.delaySyncs(ctx, victims, time.Duration(20+s.rng.IntN(180))*time.Millisecond, s.hold, func() {})
 }
 
+// slowerDisks makes each sync of all disks take 200 to 1,200 ms longer, for longer than any session lasts.
+func (s *strike) slowerDisks(ctx context.Context) error {
+	delay := time.Duration(200+s.rng.IntN(1000)) * time.Millisecond
+	return s.delaySyncs(ctx, s.members[:], delay, s.hold+longest, func() {})
+}
+
+// stall blocks all disks for two to five ticks: the servers cannot vouch for their trees, but still hold their clients.
+func (s *strike) stall(ctx context.Context) error {
+	delay := time.Duration(2000+s.rng.IntN(3000)) * time.Millisecond
+	return s.delaySyncs(ctx, s.members[:], delay, delay, func() {})
+}
+
 // hungDisk blocks each sync of the leader's disk or a follower's for longer than any session lasts.
 func (s *strike) hungDisk(ctx context.Context) error {
 	victims := [][]*member{s.leading(ctx), s.followers(ctx)[:1]}[s.rng.IntN(2)]

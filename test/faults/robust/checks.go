@@ -93,7 +93,7 @@ func fences(master, ledger []judge.Version) []judge.Violation {
 	return out
 }
 
-// oldest is how old what a reply shows may be while nothing is in trouble.
+// oldest is how old the tree of a reply may be: two ticks. The reply to a ping may be older during a fault.
 const oldest = 2 * time.Second
 
 // ages finds out how old what replies show was when they were asked for: a record behind the reply's zxid had been

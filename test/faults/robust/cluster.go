@@ -55,6 +55,7 @@ func (s *server) life() string { return fmt.Sprintf("%s.%d", s.name, s.lives.Loa
 // cluster is all processes and links.
 type cluster struct {
 	dir     string
+	names   names
 	members [size]*member
 	servers [size]*server
 	running sync.WaitGroup // restarts
@@ -77,7 +78,7 @@ func from(first []byte) string {
 // startCluster starts everything; with turns no server writes for others. watch is called for each etcd before the first hquorum is started. What it returns must
 // be stopped, also with an error.
 func startCluster(ctx context.Context, dir string, turns bool, watch func(*member)) (*cluster, error) {
-	c := &cluster{dir: dir}
+	c := &cluster{dir: dir, names: startNames(dir)}
 	for i := range c.members {
 		m := &member{name: "m" + strconv.Itoa(i+1)}
 		c.members[i] = m
@@ -105,7 +106,7 @@ func startCluster(ctx context.Context, dir string, turns bool, watch func(*membe
 			}
 		}
 	}
-	return c, each(size, func(i int) error { return c.servers[i].start(ctx, dir, turns) })
+	return c, each(size, func(i int) error { return c.servers[i].start(ctx, dir, turns, c.names) })
 }
 
 // each does something for 0 to n - 1 at once.
@@ -181,10 +182,10 @@ func (c *cluster) leader(ctx context.Context) *member {
 }
 
 // start starts the server for the first time.
-func (s *server) start(ctx context.Context, dir string, turns bool) error {
+func (s *server) start(ctx context.Context, dir string, turns bool, names names) error {
 	var endpoints []string
 	for _, l := range s.back {
-		endpoints = append(endpoints, l.Addr())
+		endpoints = append(endpoints, names.of(l))
 	}
 	relay, err := freeAddr()
 	if err != nil {
@@ -198,7 +199,11 @@ func (s *server) start(ctx context.Context, dir string, turns bool) error {
 	}
 	proc, err := peer.StartHquorum(ctx, peer.HquorumOptions{
 		Dir: filepath.Join(dir, s.name), EtcdEndpoints: endpoints, Admin: true, Env: []string{"GOMAXPROCS=1", "NO_COLOR=1"},
-		Args: []string{"--tick-time", "1000", "--min-session-timeout", "2000", "--max-client-cnxns", "0", "--container-check-interval", "1000", "--relay-listen", relay, "--relay-advertise", s.side.Addr()},
+		Enter: names.enter,
+		Args: []string{
+			"--tick-time", "1000", "--min-session-timeout", "2000", "--max-client-cnxns", "0",
+			"--container-check-interval", "1000", "--relay-listen", relay, "--relay-advertise", names.of(s.side),
+		},
 	})
 	if err != nil {
 		return err
@@ -244,6 +249,9 @@ func (s *server) replace(ctx context.Context, binary string) error {
 func (c *cluster) stop() error {
 	c.running.Wait()
 	var errs []error
+	if c.names.server != nil {
+		errs = append(errs, c.names.server.Close())
+	}
 	for _, s := range c.servers {
 		if s == nil {
 			continue

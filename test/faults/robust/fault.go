@@ -14,6 +14,7 @@ import (
 
 	"github.com/hquorum/hquorum/internal/base/pause"
 	"github.com/hquorum/hquorum/test/faults/robust/link"
+	"github.com/hquorum/hquorum/test/harness/lab"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
@@ -42,6 +43,8 @@ var faults = map[string]fault{
 	"etcd-stop-all":      func(ctx context.Context, s *strike) error { return s.stopMembers(ctx, s.members[:]) },
 	"etcd-stutter":       func(ctx context.Context, s *strike) error { return s.stutter(ctx) },
 	"etcd-slow-disk":     func(ctx context.Context, s *strike) error { return s.slowDisks(ctx) },
+	"etcd-slower-disks":  func(ctx context.Context, s *strike) error { return s.slowerDisks(ctx) },
+	"etcd-stall":         func(ctx context.Context, s *strike) error { return s.stall(ctx) },
 	"etcd-hung-disk":     func(ctx context.Context, s *strike) error { return s.hungDisk(ctx) },
 	"etcd-hung-disks":    func(ctx context.Context, s *strike) error { return s.hungDisks(ctx) },
 	"etcd-move-leader":   func(ctx context.Context, s *strike) error { return s.moveLeader(ctx) },
@@ -105,6 +108,9 @@ var faults = map[string]fault{
 	"client-trickle": func(ctx context.Context, s *strike) error { return s.cutFront(ctx, both(link.Way{Rate: 2000})) },
 	"client-reset":   func(ctx context.Context, s *strike) error { return s.resetFront(ctx) },
 	"client-hang":    func(ctx context.Context, s *strike) error { return s.cutFront(ctx, link.Rule{Hang: true}) },
+
+	"dns-down": func(ctx context.Context, s *strike) error { return s.delayNames(ctx, lab.Never) },
+	"dns-slow": func(ctx context.Context, s *strike) error { return s.delayNames(ctx, s.hold) },
 
 	"both-killed": func(ctx context.Context, s *strike) error {
 		if err := s.killServers(ctx, s.oneServer(), true); err != nil {

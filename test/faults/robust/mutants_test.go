@@ -23,8 +23,10 @@ type mutant struct {
 
 var planted = []mutant{
 	{name: "a write is answered before it is committed", faults: []string{"etcd-no-space", "etcd-kill-leader", "etcd-stop-leader"}, edits: []edit{{
-		"internal/shim/commit/run.go", "rev, err := c.o.Store.Commit(ctx, txn)\n",
-		"rev, err := c.o.Store.Commit(ctx, txn)\nif err != nil && !errors.Is(err, store.ErrConflict) && len(txn.Ops) > 0 {\nrev, err = c.o.Replica.Revision()+1, nil\n}\n",
+		"internal/shim/commit/run.go", "return c.o.Store.Commit(ctx, txn)\n",
+		"rev, err := c.o.Store.Commit(ctx, txn)\n" +
+			"if err != nil && !errors.Is(err, store.ErrConflict) && len(txn.Ops) > 0 {\n" +
+			"rev, err = c.o.Replica.Revision()+1, nil\n}\nreturn rev, err\n",
 	}}},
 	{name: "a session is resumed without regard to what its client has seen", faults: []string{"shim-late"}, edits: []edit{
 		{"internal/shim/conn/handshake.go", "if seen <= shown.Zxid() {", "if seen <= shown.Zxid() || true {"},

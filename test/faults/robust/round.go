@@ -144,7 +144,7 @@ func (w *world) requests() int {
 func choose(rng *rand.Rand, names []string) []string {
 	one, other := pick(rng, names), pick(rng, names)
 	what, _, _ := strings.Cut(other, "-")
-	if strings.HasPrefix(one, "etcd-") && slices.Contains([]string{"shim", "writer", "relay", "client"}, what) {
+	if strings.HasPrefix(one, "etcd-") && slices.Contains([]string{"shim", "writer", "relay", "client", "dns"}, what) {
 		return []string{one, other}
 	}
 	return []string{one}
@@ -288,6 +288,9 @@ func (w *world) farewell() {
 func (w *world) verdict(out *Result) {
 	h := w.rec.History()
 	h.Late = late
+	if !strings.Contains(strings.Join(out.Faults, " "), "shim-versions") { // the earlier build promises less
+		h.Stale = oldest
+	}
 	h.Loads = w.loads()
 	out.History, out.Notes, out.Revisions = h, w.rec.Notes(), len(h.Changes)
 	for _, c := range h.Conns {
