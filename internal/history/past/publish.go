@@ -84,7 +84,8 @@ func (p *publisher) publish(changes []datatree.Change) {
 		switch c.Kind {
 		case record.ZnodeCreated:
 			p.children[c.Path.Parent()]++
-			if p.choose(c.Path) {
+			found := p.choose(c.Path)
+			if found && p.children[c.Path.Parent()] > 1 { // finding its siblings takes a pass over the whole tree
 				p.putAll(func(path znode.Path) bool { return root.Within(string(path), string(c.Path.Parent())) })
 				continue
 			}

@@ -48,6 +48,7 @@ type pastViews struct {
 
 	mu      sync.Mutex
 	held    []*pastView // the most recently used view is last
+	now     time.Time   // see shareNow
 	running supervisor.Group
 }
 
@@ -102,6 +103,9 @@ func (m *pastViews) beside(next http.Handler) http.Handler {
 			return
 		}
 		defer end()
+		if isAPI && said == "now" {
+			at.Time = m.shareNow(at.Time)
+		}
 		shown, err := m.show(r.Context(), at)
 		if !needsHistory(r.URL.Path) { // the answer reads no more files, and may be a stream
 			end()
@@ -217,6 +221,18 @@ func (m *pastViews) awaitTurn(ctx context.Context) (end func(), err error) {
 	return end, nil
 }
 
+// shareNow returns the moment to show for a request for the present that came at asked. It is never earlier. Requests
+// that have waited for their turns together get the same moment, so that it is loaded only once.
+func (m *pastViews) shareNow(asked time.Time) time.Time {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.now.Before(asked) || m.now.After(time.Now()) { // the clock may have been set back
+		waited := max(time.Since(asked)-history.Delay, 0)
+		m.now = asked.Add(waited.Truncate(time.Millisecond))
+	}
+	return m.now
+}
+
 // show returns the view of a moment. For a very recent moment, it first waits for the history to be written.
 func (m *pastViews) show(ctx context.Context, at past.Point) (*pastView, error) {
 	ctx, cancel := context.WithTimeout(ctx, readTimeout)
@@ -252,9 +268,9 @@ func (m *pastViews) read(ctx context.Context, at past.Point) (*pastView, error) 
 		}
 		if err := changes.Next(ctx); err != nil {
 			if shown.Err() != nil {
-				err = errBusy
+				return nil, errBusy
 			}
-			return nil, err
+			return nil, errors.New("the past takes too long to load here: read it with --zk-data " + m.o.Dir)
 		}
 	}
 }

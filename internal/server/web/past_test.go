@@ -196,3 +196,12 @@ func TestTenIncidentsAtOnce(t *testing.T) {
 	}
 	asking.Wait()
 }
+
+func TestWaitingRequestsShareTheirMoment(t *testing.T) {
+	var m pastViews
+	now := time.Now()
+	first, second := m.shareNow(now.Add(-9*time.Second)), m.shareNow(now.Add(-8*time.Second))
+	if fresh := m.shareNow(now); !first.Equal(second) || fresh.Before(now) {
+		t.Errorf("got %v, %v and %v; want two equal moments, and one not before %v", first, second, fresh, now)
+	}
+}
