@@ -198,7 +198,7 @@ screenshots: ## docs/img/*.png: the dashboard of a real HBase 2.6.4, or of SHOTF
 fuzz: ## runs every fuzz target for FUZZTIME (10s)
 	@set -e; for package in $$(go list ./...); do \
 	  for target in $$(go test -list '^Fuzz' $$package | grep '^Fuzz' || true); do \
-	    echo "$$package $$target"; go test $$package -run '^$$' -fuzz "^$$target$$" -fuzztime $(FUZZTIME); \
+	    echo "$$package $$target"; go test $$package -run '^$$' -fuzz "^$$target$$" -fuzztime $(FUZZTIME) -fuzzminimizetime 100x; \
 	  done; done
 
 # These benchmarks measure the program as it is released.
