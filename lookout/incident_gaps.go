@@ -119,8 +119,8 @@ func (i *Incident) describeMetaGaps(s *hbasemodel.Snapshot) string {
 	return i.describeGaps("hbase:meta was unavailable", gaps)
 }
 
-// metaFailed returns when an outage of hbase:meta began that its znodes show from a time on. The doctor's calls may have
-// failed earlier, because a server that aborts stops serving long before it leaves.
+// metaFailed returns when an outage of hbase:meta began that its znodes show from a time on. The doctor's calls may
+// have failed earlier, because a server that aborts stops serving long before it leaves.
 func (i *Incident) metaFailed(from time.Time) time.Time {
 	for _, h := range i.Rows { // the earliest first
 		aboutMeta := h.problem != nil && slices.Contains(h.problem.Znodes, i.Cluster+"/meta-region-server")

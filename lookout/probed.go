@@ -22,7 +22,9 @@ func (l *Lookout) withProbed(past *Anomalies) *Anomalies {
 		return past
 	}
 	unseen := func(rule string) bool {
-		return slices.ContainsFunc(past.NotExamined, func(n doctor.NotExamined) bool { return n.Rule == rule && n.Part == "" })
+		return slices.ContainsFunc(past.NotExamined, func(n doctor.NotExamined) bool {
+			return n.Rule == rule && n.Part == ""
+		})
 	}
 	all := *past
 	all.Rows, all.Ended = slices.Clone(past.Rows), slices.Clone(past.Ended)

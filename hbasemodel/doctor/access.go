@@ -90,7 +90,10 @@ func mixedAccess(x *examination) {
 		for _, o := range x.Snapshot.Cluster.AccessOrigins {
 			paths = append(paths, o.Path)
 		}
-		x.add(finding{subject: x.parent, znodes: paths, summary: fmt.Sprintf("Most znodes of the cluster have other ACLs than these: %s", some(paths))})
+		x.add(finding{
+			subject: x.parent, znodes: paths,
+			summary: fmt.Sprintf("Most znodes of the cluster have other ACLs than these: %s", some(paths)),
+		})
 	case hbasemodel.AccessOpen, hbasemodel.AccessSecured:
 	default:
 		x.skip("", "the quorum does not report the ACLs of znodes")

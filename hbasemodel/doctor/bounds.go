@@ -53,7 +53,8 @@ func longListings(x *examination) {
 		if share > x.t.ListingCritical {
 			f.severity = Critical
 		}
-		f.summary = fmt.Sprintf("Listing the %d children of %s takes %s, %.0f %% of jute.maxbuffer", l.Children, l.Path, humanize.IBytes(uint64(l.Bytes)), 100*share)
+		f.summary = fmt.Sprintf("Listing the %d children of %s takes %s, %.0f %% of jute.maxbuffer",
+			l.Children, l.Path, humanize.IBytes(uint64(l.Bytes)), 100*share)
 		x.add(f)
 	}
 }
@@ -61,7 +62,10 @@ func longListings(x *examination) {
 func largeZnodes(x *examination) {
 	for _, z := range x.Snapshot.Sizes.Largest {
 		if z.Bytes > x.t.ZnodeBytes {
-			x.add(finding{subject: z.Path, znodes: []string{z.Path}, summary: fmt.Sprintf("%s holds %s", z.Path, humanize.IBytes(uint64(z.Bytes)))})
+			x.add(finding{
+				subject: z.Path, znodes: []string{z.Path},
+				summary: fmt.Sprintf("%s holds %s", z.Path, humanize.IBytes(uint64(z.Bytes))),
+			})
 		}
 	}
 	if x.lacks(sessions, "the ephemeral znodes of each session") {
@@ -75,7 +79,8 @@ func largeZnodes(x *examination) {
 		if share := float64(size) / float64(x.buffer()); share > x.t.EphemeralsShare {
 			x.add(finding{
 				subject: "session " + s.ID.String(), znodes: few(s.Ephemerals),
-				summary: fmt.Sprintf("The paths of the %d ephemeral znodes of session %s take %s, %.0f %% of jute.maxbuffer, in the transaction that ends it",
+				summary: fmt.Sprintf("The paths of the %d ephemeral znodes of session %s take %s, %.0f %% of "+
+					"jute.maxbuffer, in the transaction that ends it",
 					len(s.Ephemerals), s.ID, humanize.IBytes(uint64(size)), 100*share),
 			})
 		}
@@ -86,7 +91,10 @@ func manyWatches(x *examination) {
 	if !x.lacks(watches, "watches") {
 		for _, s := range x.Watches.BySession {
 			if s.Count > x.t.SessionWatches {
-				x.add(finding{subject: "session " + s.Session.String(), summary: fmt.Sprintf("Session %s%s has %d watches", s.Session, x.client(s.Session), s.Count)})
+				x.add(finding{
+					subject: "session " + s.Session.String(),
+					summary: fmt.Sprintf("Session %s%s has %d watches", s.Session, x.client(s.Session), s.Count),
+				})
 			}
 		}
 		if x.Watches.Total > x.t.Watches {
@@ -99,7 +107,10 @@ func manyWatches(x *examination) {
 	}
 	for _, o := range x.Traffic.Openings {
 		if o.Count > x.t.Openings {
-			x.add(finding{subject: "openings from " + o.Address, summary: fmt.Sprintf("%s opened %d sessions within a minute", o.Address, o.Count)})
+			x.add(finding{
+				subject: "openings from " + o.Address,
+				summary: fmt.Sprintf("%s opened %d sessions within a minute", o.Address, o.Count),
+			})
 		}
 	}
 }
@@ -135,7 +146,8 @@ func manyConnections(x *examination) {
 			}
 			x.add(finding{
 				subject: "connections from " + p.host + at,
-				summary: fmt.Sprintf("%s has %d connections%s; maxClientCnxns allows %d", p.host, n, at, x.About.MaxClientCnxns),
+				summary: fmt.Sprintf("%s has %d connections%s; maxClientCnxns allows %d",
+					p.host, n, at, x.About.MaxClientCnxns),
 			})
 		}
 	}

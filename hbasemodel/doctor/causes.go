@@ -45,7 +45,9 @@ var links = []link{
 
 // names reports whether the anomaly, or one of its instances, has a subject.
 func (a Anomaly) names(subject string) bool {
-	return a.Subject == subject || slices.ContainsFunc(a.Instances, func(i Instance) bool { return i.Subject == subject })
+	return a.Subject == subject || slices.ContainsFunc(a.Instances, func(i Instance) bool {
+		return i.Subject == subject
+	})
 }
 
 func sameServers(_ *examination, cause, effect Anomaly) bool {

@@ -27,29 +27,7 @@ func fails(s payload.ServerName, kind hbasemodel.FailureKind) func(*cluster) {
 	})
 }
 
-var (
-	answersWell = answers(func(*hbasemodel.Probes) {})
-	lost        = payload.ServerName{Host: "gone", Port: 1, StartCode: 1}
-)
-
-// lacksRegions reports 27 regions that have had a fault for a minute.
-func lacksRegions(fault hbasemodel.RegionFault, procedures ...hbasemodel.MasterProcedure) func(*cluster) {
-	return answers(func(p *hbasemodel.Probes) {
-		p.Master.Procedures = &hbasemodel.MasterProcedures{Count: len(procedures), Rows: procedures}
-		p.Census = &hbasemodel.Census{At: p.Master.At}
-		for _, table := range []string{"t", "u", "v"} {
-			p.Census.Unavailable = append(p.Census.Unavailable, hbasemodel.RegionGroup{
-				Table: table, Fault: fault, Count: 9, Names: []string{"a"}, Server: lost,
-				Since: p.Master.At.Add(-time.Minute), Abandoned: len(procedures) == 0,
-			})
-		}
-	})
-}
-
-var recovery = hbasemodel.MasterProcedure{
-	ID: 7, Class: "ServerCrashProcedure", Server: lost, Since: start,
-	WaitsFor: &hbasemodel.MasterProcedure{ID: 8, Class: "SplitWALProcedure", WAL: "w.1", Since: start},
-}
+var answersWell = answers(func(*hbasemodel.Probes) {})
 
 // restarts lets a new server leave n times, and come back.
 func restarts(n int64, life time.Duration, cause hbasemodel.Cause) func(*cluster) {

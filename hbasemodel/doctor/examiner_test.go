@@ -214,7 +214,8 @@ func BenchmarkExamine(b *testing.B) {
 
 func TestCheckSilence(t *testing.T) {
 	for entry, want := range map[string]bool{
-		"P3": true, "q5=zk1": true, "regions-offline=ns:t": true, "": false, "P33": false, "P3=": false, "R13:rs1": false,
+		"P3": true, "q5=zk1": true, "regions-offline=ns:t": true,
+		"": false, "P33": false, "P3=": false, "R13:rs1": false,
 	} {
 		if err := CheckSilence([]string{"B1", entry}); (err == nil) != want {
 			t.Errorf("CheckSilence(%q) = %v; want it accepted: %t", entry, err, want)

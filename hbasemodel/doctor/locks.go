@@ -25,8 +25,8 @@ func locks(t Thresholds) []Rule {
 		},
 		{
 			ID: "L3", Name: "balancer-off", Severity: Info,
-			Explanation: "Without the balancer, a region server that starts gets no regions, and the others carry its " +
-				"load. graceful_stop.sh turns the balancer off, and may leave it so.",
+			Explanation: "Without the balancer, a region server that starts gets no regions, and the others carry " +
+				"its load. graceful_stop.sh turns the balancer off, and may leave it so.",
 			Advice: "When the maintenance is over, run `balance_switch true` in `hbase shell`.",
 			look:   &look{repaired: true, check: balancerOff},
 		},
@@ -53,7 +53,8 @@ func heldLocks(x *examination) {
 			f.summary = fmt.Sprintf("%s is locked by %s%s, which is down", l.Table, l.Owner, purpose)
 			f.hold = x.t.DeadWorker
 		} else {
-			f.summary = fmt.Sprintf("%s has been locked by %s%s for %s", l.Table, l.Owner, purpose, ongoing(x.Now.Sub(l.Since)))
+			f.summary = fmt.Sprintf("%s has been locked by %s%s for %s",
+				l.Table, l.Owner, purpose, ongoing(x.Now.Sub(l.Since)))
 			f.since = l.Since
 		}
 		x.add(f)
@@ -63,7 +64,8 @@ func heldLocks(x *examination) {
 func balancerOff(x *examination) {
 	for _, s := range x.Snapshot.Switches.Rows {
 		// A Reason means that the znode is left over from an earlier version.
-		known := s.Keeping.Reported || s.Origin != nil && s.Origin.Err == nil && !s.Origin.Hidden && s.Keeping.Reason == ""
+		known := s.Keeping.Reported ||
+			s.Origin != nil && s.Origin.Err == nil && !s.Origin.Hidden && s.Keeping.Reason == ""
 		if s.Name == "balancer" && known && !s.On {
 			x.add(finding{subject: s.Name, summary: "The balancer is off"})
 		}

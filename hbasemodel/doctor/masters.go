@@ -160,7 +160,8 @@ func masterUnowned(x *examination) {
 	}
 	f := finding{subject: a.Origin.Path, znodes: []string{a.Origin.Path}}
 	if a.Session == 0 {
-		f.summary = fmt.Sprintf("%s of %s is not ephemeral: it belongs to no session and never disappears", a.Origin.Path, a.Server.Address())
+		f.summary = fmt.Sprintf("%s of %s is not ephemeral: it belongs to no session and never disappears",
+			a.Origin.Path, a.Server.Address())
 		f.since = a.Since
 		x.add(f)
 		return
@@ -170,13 +171,15 @@ func masterUnowned(x *examination) {
 	}
 	owner := x.sessions[a.Session]
 	if owner == nil {
-		f.summary = fmt.Sprintf("%s of %s belongs to session %s, which the quorum does not list", a.Origin.Path, a.Server.Address(), a.Session)
+		f.summary = fmt.Sprintf("%s of %s belongs to session %s, which the quorum does not list",
+			a.Origin.Path, a.Server.Address(), a.Session)
 		f.hold = x.t.NoOwner
 		x.add(f)
 		return
 	}
 	if elsewhere(owner, a.Server) {
-		f.summary = fmt.Sprintf("%s names %s, but the session that owns it comes from %s", a.Origin.Path, a.Server.Address(), owner.Address)
+		f.summary = fmt.Sprintf("%s names %s, but the session that owns it comes from %s",
+			a.Origin.Path, a.Server.Address(), owner.Address)
 		f.severity = Warning
 		x.add(f)
 	}
@@ -190,11 +193,14 @@ func masterMalformed(x *examination) {
 	f := finding{subject: a.Origin.Path, since: a.Origin.Mtime, znodes: []string{a.Origin.Path}}
 	switch o := a.Origin; {
 	case o.Err != nil || o.Form == payload.FormNull || o.Form == payload.FormEmpty:
-		f.summary = fmt.Sprintf("HBase cannot read the data of %s: %s", o.Path, strings.TrimPrefix(o.Problem, "payload: "))
+		f.summary = fmt.Sprintf("HBase cannot read the data of %s: %s",
+			o.Path, strings.TrimPrefix(o.Problem, "payload: "))
 	case o.Form == payload.FormLegacy:
-		f.summary = fmt.Sprintf("%s holds %s as plain text, without the start code that tells one process from another", o.Path, a.Server.Address())
+		f.summary = fmt.Sprintf("%s holds %s as plain text, without the start code that tells one process from another",
+			o.Path, a.Server.Address())
 	case o.Writer == "":
-		f.summary = fmt.Sprintf("The data of %s has no HBase header, so gohbase and asynchbase cannot find the master", o.Path)
+		f.summary = fmt.Sprintf("The data of %s has no HBase header, so gohbase and asynchbase cannot find the master",
+			o.Path)
 		f.severity = Warning
 	default:
 		return

@@ -147,7 +147,9 @@ const startEtcd = "Start the missing members of your etcd or PD, or repair the n
 func absentees(m *hbasemodel.Membership) (all []finding) {
 	for _, member := range m.Members {
 		if !member.Up {
-			all = append(all, finding{subject: member.Name, summary: member.Name + " " + member.Problem, since: member.Since})
+			all = append(all, finding{
+				subject: member.Name, summary: member.Name + " " + member.Problem, since: member.Since,
+			})
 		}
 	}
 	for _, e := range m.Etcd {

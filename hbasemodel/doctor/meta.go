@@ -54,11 +54,11 @@ func metaAndTables(t Thresholds) []Rule {
 		},
 		{
 			ID: "T6", Name: "cluster-deleted", Severity: Critical,
-			Explanation: "Without its znodes, clients cannot find HBase, and its servers stop. The tables in HDFS are " +
-				"not affected, but replication peers and queues that were kept in the quorum are lost.",
+			Explanation: "Without its znodes, clients cannot find HBase, and its servers stop. The tables in HDFS " +
+				"are not affected, but replication peers and queues that were kept in the quorum are lost.",
 			Advice: "Restart the masters and the region servers, which create the znodes again. Then check the " +
-				"replication peers: `hquorum replication --at TIME` shows the earlier ones. If the cluster is gone for " +
-				"good, this is reported for 24 hours.",
+				"replication peers: `hquorum replication --at TIME` shows the earlier ones. If the cluster is gone " +
+				"for good, this is reported for 24 hours.",
 			look: &look{check: clusterDeleted},
 		},
 		{
@@ -122,7 +122,8 @@ func metaNotOpen(x *examination) {
 		case m.Origin.Hidden:
 			continue
 		case m.Origin.Err != nil:
-			f.summary = fmt.Sprintf("HBase cannot read %s: %s", m.Origin.Path, strings.TrimPrefix(m.Origin.Problem, "payload: "))
+			f.summary = fmt.Sprintf("HBase cannot read %s: %s",
+				m.Origin.Path, strings.TrimPrefix(m.Origin.Problem, "payload: "))
 		case m.State != payload.RegionOpen:
 			f.summary = fmt.Sprintf("%s is %s on %s", replica(m), m.State, short(m.Server.String()))
 		default:
@@ -152,7 +153,11 @@ func metaGaps(x *examination) {
 				continue // T2's
 			}
 			path := fmt.Sprintf("%s-%d", x.path("meta-region-server"), want)
-			x.add(finding{subject: path, znodes: []string{path}, summary: fmt.Sprintf("Replica %d of hbase:meta has no location, although replica %d has", want, m.Replica)})
+			x.add(finding{
+				subject: path, znodes: []string{path},
+				summary: fmt.Sprintf("Replica %d of hbase:meta has no location, although replica %d has",
+					want, m.Replica),
+			})
 		}
 		want = m.Replica + 1
 	}

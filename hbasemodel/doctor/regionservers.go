@@ -117,9 +117,8 @@ func regionServers(t Thresholds) []Rule {
 		},
 		{
 			ID: "R13", Name: "server-down", Severity: Warning,
-			Explanation: "A region server has failed, and is neither back nor replaced. The master moves its regions " +
-				"to the other servers, which carry its load. This is reported for 24 hours. To retire a server " +
-				"without it, decommission the server first.",
+			Explanation: "A region server has failed, and is neither back nor replaced. Its regions need another " +
+				"server. This is reported for 24 hours, unless the server was decommissioned before it left.",
 			Advice: "Check the logs of the servers that are down, and start them again.",
 			look:   &look{repaired: true, check: serversDown},
 		},
@@ -166,7 +165,8 @@ func serverMalformed(x *examination) {
 		if r.Origin.Err != nil {
 			x.add(finding{
 				subject: r.Name, since: r.Origin.Mtime, znodes: []string{r.Origin.Path},
-				summary: fmt.Sprintf("HBase cannot read %s: %s", r.Origin.Path, strings.TrimPrefix(r.Origin.Problem, "payload: ")),
+				summary: fmt.Sprintf("HBase cannot read %s: %s",
+					r.Origin.Path, strings.TrimPrefix(r.Origin.Problem, "payload: ")),
 			})
 		}
 	}
@@ -186,13 +186,15 @@ func serverUnseen(x *examination) {
 			if !x.Snapshot.Cluster.HasHBase() { // no master will take it for one of its servers
 				continue
 			}
-			f.summary = fmt.Sprintf("%s was written by %q, not by a region server", r.Origin.Path, cmp.Or(r.Origin.Writer, "an unknown program"))
+			f.summary = fmt.Sprintf("%s was written by %q, not by a region server",
+				r.Origin.Path, cmp.Or(r.Origin.Writer, "an unknown program"))
 			x.add(f)
 			continue
 		}
 		s := x.sessions[r.Session]
 		if elsewhere(s, r.Server) {
-			f.summary = fmt.Sprintf("%s names %s, but the session that owns it comes from %s", r.Origin.Path, r.Server.Host, s.Address)
+			f.summary = fmt.Sprintf("%s names %s, but the session that owns it comes from %s",
+				r.Origin.Path, r.Server.Host, s.Address)
 			x.add(f)
 		}
 	}
@@ -225,7 +227,8 @@ func nearExpiry(x *examination) {
 		if s.Paused {
 			who += " is paused: its machine answers, but the process"
 		}
-		f.summary = fmt.Sprintf("%s has been silent for %s, and its session timeout is %s", who, duration.Text(silent), duration.Text(timeout))
+		f.summary = fmt.Sprintf("%s has been silent for %s, and its session timeout is %s",
+			who, duration.Text(silent), duration.Text(timeout))
 		if s.Told() && !s.Connected {
 			f.detail += " It has no connection."
 		}

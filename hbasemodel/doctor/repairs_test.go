@@ -44,3 +44,5 @@ func TestOfflineRegionsWaitForEvidence(t *testing.T) {
 		t.Errorf("got %+v; want only an early warning", got)
 	}
 }
+
+var recovery = hbasemodel.MasterProcedure{ID: 7, Class: "ServerCrashProcedure", Server: rs[3], Since: start}

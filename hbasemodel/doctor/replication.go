@@ -144,7 +144,9 @@ func stalled(x *examination) {
 	grown := func(q *hbasemodel.Queue) (string, bool) {
 		return "peer " + q.Peer, disabled[q.Peer] && q.Size() > x.t.DisabledWALs
 	}
-	x.addBacklogs(grown, func(peer string, b *backlog) string { return fmt.Sprintf("%s is disabled and has %s", peer, b) })
+	x.addBacklogs(grown, func(peer string, b *backlog) string {
+		return fmt.Sprintf("%s is disabled and has %s", peer, b)
+	})
 	still := func(q *hbasemodel.Queue) (string, bool) {
 		// The last WAL may be idle, since nothing is written. An earlier one has an
 		// end, and goes when that is shipped.
@@ -162,7 +164,8 @@ func claimedOften(x *examination) {
 		if n := len(q.RecoveredFrom); n > x.t.Claims {
 			x.add(finding{
 				subject: q.Origin.Path, since: q.Origin.Ctime, znodes: []string{q.Origin.Path},
-				summary: fmt.Sprintf("A queue of peer %s has passed through %s, and now belongs to %s", q.Peer, count(n, "server", "servers"), q.Owner),
+				summary: fmt.Sprintf("A queue of peer %s has passed through %s, and now belongs to %s",
+					q.Peer, count(n, "server", "servers"), q.Owner),
 			})
 		}
 	}
@@ -188,6 +191,7 @@ func needQuorum(x *examination) {
 		return
 	}
 	f := finding{subject: x.path("replication/peers"), znodes: []string{x.path("replication/peers")}}
-	f.summary = fmt.Sprintf("%s: region servers abort when the whole quorum is down for 20 s", count(len(peers), "replication peer", "replication peers"))
+	f.summary = fmt.Sprintf("%s: region servers abort when the whole quorum is down for 20 s",
+		count(len(peers), "replication peer", "replication peers"))
 	x.add(f)
 }

@@ -55,7 +55,8 @@ func stuckSplits(x *examination) {
 			continue
 		default:
 			f.since = s.Since
-			f.summary = fmt.Sprintf("%s has been %s without progress for %s", name, s.State, ongoing(x.Now.Sub(s.Since)))
+			f.summary = fmt.Sprintf("%s has been %s without progress for %s",
+				name, s.State, ongoing(x.Now.Sub(s.Since)))
 		}
 		if leftBehind != "" {
 			f.detail += " " + leftBehind + "."
@@ -65,7 +66,8 @@ func stuckSplits(x *examination) {
 	if rescans > x.t.Rescans {
 		x.add(finding{
 			subject: "rescans", since: oldest.Since, znodes: []string{oldest.Origin.Path},
-			summary: fmt.Sprintf("%d RESCAN znodes are left over: the master that created them does not delete them", rescans),
+			summary: fmt.Sprintf("%d RESCAN znodes are left over: the master that created them does not delete them",
+				rescans),
 		})
 	}
 }
@@ -93,7 +95,8 @@ func stuckBarriers(x *examination) {
 			f.hold = x.t.DeadWorker
 		case len(waiting) > 0:
 			f.since = p.Since
-			f.summary = fmt.Sprintf("The %s %s waits for %d of its %s: %s", p.Kind, p.Name, len(waiting), count(len(p.Acquired), "server", "servers"), some(waiting))
+			f.summary = fmt.Sprintf("The %s %s waits for %d of its %s: %s",
+				p.Kind, p.Name, len(waiting), count(len(p.Acquired), "server", "servers"), some(waiting))
 		case p.Origin.Err != nil:
 			f.summary = fmt.Sprintf("HBase cannot read the %s %s: %s", p.Kind, p.Name, p.Origin.Problem)
 		default:

@@ -293,6 +293,11 @@ func (j *job) chosen(ctx context.Context) ([]string, error) {
 	if !j.judges && j.cluster == "" && len(existing) > 0 {
 		known = existing
 	}
+	for _, c := range known {
+		if !j.judges && c.Deleted() && cmp.Or(j.cluster, c.Parent) == c.Parent {
+			j.logf("the znodes of %s were deleted: see hquorum status", Clean(c.Parent))
+		}
+	}
 	all := parentsOf(known)
 	if len(all) == 0 && j.cluster == "" {
 		return nil, fmt.Errorf("%w at %s: %s; --cluster names one that is deeper in the tree",

@@ -84,7 +84,7 @@ func (e environment) complete(ctx context.Context, o *options, find func(context
 		return nil, cobra.ShellCompDirectiveError
 	}
 	defer a.close()
-	names, err := find(ctx, &job{options: o, apiClient: a})
+	names, err := find(ctx, &job{options: o, apiClient: a, errOut: io.Discard})
 	if err != nil {
 		return nil, cobra.ShellCompDirectiveError
 	}

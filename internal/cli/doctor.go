@@ -135,7 +135,8 @@ func examine(ctx context.Context, j *job, all bool) error {
 	case found.State.Stale:
 		blind = fmt.Errorf("cannot check %s: %s", j.source, found.State.Problem)
 	}
-	if err := printResult(j, &found, func(p *page, f *findings) { showAnomalies(p, f, blind != nil, all) }); err != nil {
+	err = printResult(j, &found, func(p *page, f *findings) { showAnomalies(p, f, blind != nil, all) })
+	if err != nil {
 		return err
 	}
 	switch n := doctor.Count(found.Rows); {

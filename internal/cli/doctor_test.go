@@ -194,7 +194,8 @@ func TestAbortReasonStaysText(t *testing.T) {
 }
 
 func TestFailedDoctorIsNoGoodNews(t *testing.T) {
-	url := canned(t, lookout.State{Phase: lookout.Watching, Problem: "the doctor hangs", Stale: true}, lookout.Anomalies{})
+	failed := lookout.State{Phase: lookout.Watching, Problem: "the doctor hangs", Stale: true}
+	url := canned(t, failed, lookout.Anomalies{})
 	out, _, err := run(t, nil, "doctor", "--admin", url)
 	if err == nil || !strings.Contains(err.Error(), "the doctor hangs") || strings.Contains(out, "No problems") {
 		t.Errorf("got %q, %v; want an error that names the failure", out, err)

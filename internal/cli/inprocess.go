@@ -42,7 +42,9 @@ const lookupTimeout = 5 * time.Second
 // connectZK returns a client of an API that this process serves from its own lookout. It waits until the lookout has
 // loaded the tree.
 func (o *options) connectZK(ctx context.Context, parents []string) (*apiClient, error) {
-	l, err := watch(o.zk, parents, &o.credentials, lookout.Options{OwnSession: true, Silence: o.silence, Log: zerolog.Nop()})
+	l, err := watch(o.zk, parents, &o.credentials, lookout.Options{
+		OwnSession: true, Silence: o.silence, Log: zerolog.Nop(),
+	})
 	if err != nil {
 		return nil, err
 	}

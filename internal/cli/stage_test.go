@@ -73,8 +73,8 @@ func newStage(t *testing.T, silence []string) *stage {
 	s.must(doctor.CheckSilence(silence))
 	s.loadAlerts()
 	for _, line := range []string{
-		"members", "cluster-id a", "cluster up", "create splitWAL", "start m1 m2 rs1 rs2 rs3", "elect m1", "meta rs1 OPEN",
-		"table orders ENABLED",
+		"members", "cluster-id a", "cluster up", "create splitWAL", "start m1 m2 rs1 rs2 rs3", "elect m1",
+		"meta rs1 OPEN", "table orders ENABLED",
 	} {
 		s.step(line)
 	}
@@ -135,8 +135,9 @@ func (s *stage) answer() {
 	p := &hbasemodel.Probes{Census: &hbasemodel.Census{At: s.now(), Expires: s.now().Add(time.Minute)}}
 	if m := now.Masters.Active; m != nil {
 		p.Master = &hbasemodel.MasterProbe{
-			Server: m.Server, Epoch: m.Epoch, At: s.now(), Version: "2.5.13", Procedures: &hbasemodel.MasterProcedures{},
-			Readiness: hbasemodel.Readiness{State: hbasemodel.MasterReady},
+			Server: m.Server, Epoch: m.Epoch, At: s.now(), Version: "2.5.13",
+			Procedures: &hbasemodel.MasterProcedures{},
+			Readiness:  hbasemodel.Readiness{State: hbasemodel.MasterReady},
 		}
 	}
 	s.fill(&p, s.answers)
@@ -214,10 +215,12 @@ func (s *stage) changeServers(verb, rest string) bool {
 func (s *stage) start(host, version string) {
 	s.started++
 	p := &process{name: payload.ServerName{Host: host, Port: 16020, StartCode: s.now().UnixMilli()}}
-	p.session.ID, s.servers["old_"+host], s.servers[host] = hbasemodel.SessionID(s.started), cmp.Or(s.servers[host], p), p
+	p.session.ID = hbasemodel.SessionID(s.started)
+	s.servers["old_"+host], s.servers[host] = cmp.Or(s.servers[host], p), p
 	s.connect(p, "")
 	p.znode = "/hbase/rs/" + p.name.String()
-	data := payload.Encode("regionserver:16020", payload.RegionServerInfo{Version: &payload.VersionInfo{Version: version}})
+	info := payload.RegionServerInfo{Version: &payload.VersionInfo{Version: version}}
+	data := payload.Encode("regionserver:16020", info)
 	if host[0] == 'm' || host == "job" {
 		p.name.Port = 16000
 		p.znode = "/hbase/backup-masters/" + p.name.String()
@@ -314,8 +317,9 @@ func (s *stage) changeFacts(verb, text string) bool {
 	case "members":
 		s.members = hbasemodel.Membership{Survives: 1}
 		for _, name := range []string{"zk1", "zk2", "zk3"} {
-			member := hbasemodel.Member{Name: name, Up: true, Version: "1", Settings: map[string]string{"guard": "true"}}
-			s.members.Members = append(s.members.Members, member)
+			s.members.Members = append(s.members.Members, hbasemodel.Member{
+				Name: name, Up: true, Version: "1", Settings: map[string]string{"guard": "true"},
+			})
 		}
 		s.fill(&s.members, text)
 	case "zk2", "zk3":

@@ -164,8 +164,8 @@ func (p *page) labelled(name string, c cell) {
 	p.paragraph(fmt.Sprintf("%-11s", name), cell{p.local(c.text), c.hue})
 }
 
-// showCluster prints the verdict, the problems, the servers that left, and the rest. If no region server is left, it omits
-// the lines that would only repeat that. failed means that a part of hquorum has failed, so findings may be missing.
+// showCluster prints the verdict, the problems, the servers that left, and the rest. If no region server is left, it
+// omits the lines that repeat that. failed means that a part of hquorum has failed, so findings may be missing.
 func showCluster(p *page, o *api.ClusterStatus, failed bool) {
 	c, v := o.Cluster, o.Verdict
 	outage := c.Up && v.Up == 0 && v.Severity != ""

@@ -34,7 +34,8 @@ func Watch(
 		return nil, err
 	}
 	log = log.With().Str("part", "lookout").Logger()
-	return lookout.New(lookout.Options{Quorum: source, Census: census, Parents: parents, Silence: silence, Log: log}), nil
+	o := lookout.Options{Quorum: source, Census: census, Parents: parents, Silence: silence, Log: log}
+	return lookout.New(o), nil
 }
 
 // Options configures a Site.

@@ -13,7 +13,8 @@ import (
 func TestMembersShareOneVerdict(t *testing.T) {
 	options := []string{"--hbase-checks=false", "--silence", "M2,R2,R3,R4,R13=rs2"}
 	members := start(t, 3, peer.HquorumOptions{Admin: true, Args: options})
-	hbase, operator := peer.Client(t, members[1].Addr(), 30*time.Second), peer.Client(t, members[2].Addr(), 30*time.Second)
+	hbase := peer.Client(t, members[1].Addr(), 30*time.Second)
+	operator := peer.Client(t, members[2].Addr(), 30*time.Second)
 	servers := []string{"/hbase/rs/rs1,1,1", "/hbase/rs/rs2,1,1", "/hbase/rs/rs3,1,1", "/hbase/rs/rs4,1,1"}
 	create(t, hbase, 0, "/hbase", "/hbase/rs", "/hbase/hbaseid", "/hbase/running", "/hbase/draining")
 	create(t, hbase, zk.FlagEphemeral, servers...)
@@ -42,4 +43,5 @@ func TestMembersShareOneVerdict(t *testing.T) {
 	restart()
 	expect(deletion, 3)
 	shows(t, members[1], "/hbase was deleted by", 0, "incident")
+	shows(t, members[1], "/hbase were deleted", 0, "tables")
 }
