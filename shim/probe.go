@@ -40,8 +40,9 @@ func (s *Server) monitorStore() {
 			}
 		case <-next.C:
 			next.Reset(min(probeInterval, s.cfg.TickTime/4))
-			copying := errors.Is(s.health.get(), errCopying)                // the store answers, and the tree does not follow
-			if now := s.confirmed.Time(); copying || now.After(confirmed) { // a write is an answer, too
+			// A write is an answer, too. During a copy the store answers, but the tree does not follow it.
+			copying := errors.Is(s.health.get(), errCopying)
+			if now := s.confirmed.Time(); copying || now.After(confirmed) {
 				confirmed = now
 				s.endSilence()
 			}

@@ -103,7 +103,7 @@ func (w *world) diskFault(s *server) {
 			s.disk.mu.Lock()
 			defer s.disk.mu.Unlock()
 			if running && time.Since(s.disk.renewed) < stopsWithin/12 {
-				w.violate("P8", fmt.Sprintf("%s renews its lease although its disk has hung for %v", s.name, stopsWithin))
+				w.violate("P8", fmt.Sprintf("%s renews its lease %v after its disk hung", s.name, stopsWithin))
 			}
 		})
 	}
