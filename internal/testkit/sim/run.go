@@ -104,8 +104,8 @@ func (w *world) step() {
 		w.breakDisk()
 	case w.o.Disks && n >= 500 && n < 515:
 		w.diskFault(s)
-	case w.o.Silence && n >= 500 && n < 512:
-		w.silence(s)
+	case w.o.Silence && n < 900:
+		w.silentStep(c, s, n)
 	case w.o.Contention && n < 40:
 		w.fillStore()
 	case w.o.Contention && n < 70, n < 8 && !w.relay.off:
@@ -286,7 +286,7 @@ func (s *server) gate() *gate {
 // the others take it for dead.
 func (w *world) loseLease() {
 	ids := w.server.Leases()
-	if len(ids) == 0 || w.isDown() {
+	if len(ids) == 0 || w.isDown() || w.o.Silence { // a server that hears nothing has to rely on its lease
 		return
 	}
 	id := pick(w.rng, ids)
