@@ -98,12 +98,13 @@ type Committer struct {
 	running sync.WaitGroup
 
 	// Only the run goroutine uses the remaining fields.
-	waiting        []*Write // taken from the queue and not yet answered; those in flight come first
-	inFlight       int      // how many of the waiting writes are in flight
-	batchLimit     int      // the maximum number of writes in the next batch
-	number         uint64   // the number of the last record that this Committer built
-	conflicts      int      // consecutive conflicts
-	servedTurns    []string // servers that have had their turn; the next record deletes their keys
+	waiting        []*Write      // taken from the queue and not yet answered; those in flight come first
+	inFlight       int           // how many of the waiting writes are in flight
+	batchLimit     int           // the maximum number of writes in the next batch
+	number         uint64        // the number of the last record that this Committer built
+	conflicts      int           // consecutive conflicts
+	lastCommit     time.Duration // how long the last batch took to commit
+	servedTurns    []string      // servers that have had their turn; the next record deletes their keys
 	avoided        avoided
 	sameAddress    bool      // another server has this server's address, and that was logged
 	endsTerm       bool      // a relayed write failed, which its sender can only learn from a new term

@@ -205,6 +205,11 @@ func TestLostConfirmationIsAskedForAgain(t *testing.T) {
 
 // Who is slower than another one that writes all the time gets its turn.
 func TestSlowWriterGetsItsTurn(t *testing.T) {
+	slowWriterGetsItsTurn(t, time.Millisecond, 20*time.Millisecond, time.Second)
+	slowWriterGetsItsTurn(t, 100*time.Millisecond, 300*time.Millisecond, 5*time.Second)
+}
+
+func slowWriterGetsItsTurn(t *testing.T, fastCommit, slowCommit, limit time.Duration) {
 	synctest.Test(t, func(t *testing.T) {
 		server := mem.NewServer(mem.Options{})
 		seed(t, server)
@@ -216,8 +221,8 @@ func TestSlowWriterGetsItsTurn(t *testing.T) {
 				return mem.Fault{Before: d / 2, After: d / 2}
 			}
 		}
-		fast := start(t, server.Open("", delay(time.Millisecond)), commit.Options{})
-		slow := start(t, server.Open("", delay(20*time.Millisecond)), commit.Options{})
+		fast := start(t, server.Open("", delay(fastCommit)), commit.Options{})
+		slow := start(t, server.Open("", delay(slowCommit)), commit.Options{})
 		ctx, cancel := context.WithCancel(t.Context())
 		var writing sync.WaitGroup
 		for range 10 {
@@ -232,7 +237,7 @@ func TestSlowWriterGetsItsTurn(t *testing.T) {
 			if out := slow.do(tree.SetData{Path: "/zookeeper/quota", Version: -1}); out.Err != nil || out.Result.Err != nil {
 				t.Errorf("%+v", out)
 			}
-			if took := time.Since(began); took > time.Second {
+			if took := time.Since(began); took > limit {
 				t.Errorf("a write took %v", took)
 			}
 		}

@@ -12,8 +12,10 @@ const (
 	// conflictsPerTurn is the number of consecutive conflicts after which a server asks the others for a turn. Without
 	// turns, the server nearest to the store would always win.
 	conflictsPerTurn = 3
-	// turnTimeout is how long the others wait for a server that has asked for a turn.
+	// turnTimeout is how long the others wait for a server that has asked for a turn. On a slow store they wait
+	// for turnCommits times as long as their last commit took, up to resendInterval.
 	turnTimeout = 50 * time.Millisecond
+	turnCommits = 4
 )
 
 // afterConflict waits for a short random time or, after repeated conflicts, asks for a turn.
@@ -35,7 +37,7 @@ func (c *Committer) awaitTurns() {
 		return
 	}
 	h, _ := c.Head()
-	ctx, cancel := context.WithTimeout(c.ctx, turnTimeout)
+	ctx, cancel := context.WithTimeout(c.ctx, min(max(turnTimeout, turnCommits*c.lastCommit), resendInterval))
 	defer cancel()
 	_ = c.o.Replica.WaitZxid(ctx, h.Zxid+1)
 	c.servedTurns = turns // the next record ends these turns
