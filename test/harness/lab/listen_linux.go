@@ -17,14 +17,17 @@ func (m *Machine) listenUDP(addr string) (net.PacketConn, error) {
 	}
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
-	here, hereErr := os.Open("/proc/thread-self/ns/net")
-	defer here.Close()
-	there, thereErr := os.Open(fmt.Sprintf("/proc/%d/ns/net", m.holder.Process.Pid))
-	defer there.Close()
-	err := errors.Join(hereErr, thereErr)
-	if err == nil {
-		err = unix.Setns(int(there.Fd()), unix.CLONE_NEWNET)
+	here, err := os.Open("/proc/thread-self/ns/net")
+	if err != nil {
+		return nil, err
 	}
+	defer here.Close()
+	there, err := os.Open(fmt.Sprintf("/proc/%d/ns/net", m.holder.Process.Pid))
+	if err != nil {
+		return nil, err
+	}
+	defer there.Close()
+	err = unix.Setns(int(there.Fd()), unix.CLONE_NEWNET)
 	if err != nil {
 		return nil, err
 	}
