@@ -257,7 +257,7 @@ bench-failover: ## how long three hquorums and three ZooKeepers take no write wh
 	go -C test run ./faults/members/failover $(BENCHFLAGS)
 
 .PHONY: bench-availability
-bench-availability: ## three hquorums and three ZooKeepers under the same troubles, in 20 minutes: CASES=stall/8s; needs root
+bench-availability: ## three hquorums and three ZooKeepers under the same troubles: CASES=stall/8s; needs root
 	$(AVAILABILITY) -compare -run 'TestTroubles/$(CASES)' $(BENCHFLAGS) | $(FILTER)
 
 .PHONY: bench-move
