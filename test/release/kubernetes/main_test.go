@@ -102,11 +102,13 @@ func programs() error {
 	}
 	bin := filepath.Join(cache, "kubernetes")
 	say("building Kubernetes, which takes long the first time")
-	build := exec.Command("go", "build", "-ldflags=-s -w", "-o", bin+"/", "./dns",
+	const quickly = "-gcflags=k8s.io/...=-N -l -dwarf=false"
+	build := exec.Command("go", "build", quickly, "-ldflags=-s -w", "-o", bin+"/", "./dns",
 		"k8s.io/kubernetes/cmd/kube-apiserver", "k8s.io/kubernetes/cmd/kube-controller-manager", "k8s.io/kubernetes/cmd/kube-scheduler",
 		"k8s.io/kubernetes/cmd/kubectl", "k8s.io/kubernetes/cmd/kubelet")
 	build.Dir, build.Env = "programs", append(os.Environ(), "CGO_ENABLED=0")
-	policies := exec.Command("go", "build", "-ldflags=-s -w", "-o", filepath.Join(bin, "policies"), "sigs.k8s.io/kube-network-policies/cmd")
+	policies := exec.Command("go", "build", quickly, "-ldflags=-s -w", "-o", filepath.Join(bin, "policies"),
+		"sigs.k8s.io/kube-network-policies/cmd")
 	policies.Dir, policies.Env = build.Dir, build.Env
 	if err := errors.Join(os.MkdirAll(bin, 0o755), run(build), run(policies)); err != nil {
 		return err

@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+	"time"
 )
 
 // TestUp checks that three members start on different nodes, and that a client finds them through the ConfigMap.
@@ -39,7 +40,8 @@ func TestKill(t *testing.T) {
 	}
 }
 
-// TestUpgrade rolls out another version, pod by pod.
+// TestUpgrade rolls out another version, pod by pod, while DNS caches the pods' old addresses for 30 s (see
+// ./cluster). Writes must go on, so the update may not take a member before the others have found the previous one.
 func TestUpgrade(t *testing.T) {
 	q := deploy(t, "", members...)
 	q.ready()
@@ -51,7 +53,10 @@ func TestUpgrade(t *testing.T) {
 			t.Errorf("%s runs %s", member, image)
 		}
 	}
-	q.writes()
+	got, want := q.writes(), 7*time.Second
+	if got > want {
+		t.Errorf("the longest wait for a write: got %v; want at most %v", got, want)
+	}
 }
 
 // TestUpdateWaits starts an upgrade while the first member is down. The upgrade must not stop

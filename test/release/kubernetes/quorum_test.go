@@ -195,8 +195,8 @@ func (q *quorum) write() {
 
 var written = regexp.MustCompile(`^(\d+) writes, (\S+)$`)
 
-// writes checks that the client still writes, in its original session.
-func (q *quorum) writes() {
+// writes checks that the client still writes, in its original session. It returns its longest wait so far.
+func (q *quorum) writes() (longest time.Duration) {
 	q.Helper()
 	before := written.FindStringSubmatch(q.kubectl("logs", "writer", "--tail=1"))
 	q.until("the client writes on", func() bool {
@@ -207,7 +207,10 @@ func (q *quorum) writes() {
 		if now[1] == before[1] {
 			return false
 		}
-		q.Logf("the client has waited for %s at most", now[2])
-		return true
+		var err error
+		longest, err = time.ParseDuration(now[2])
+		return err == nil
 	})
+	q.Logf("the client has waited for %v at most", longest)
+	return longest
 }
