@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"crypto/rand"
 	"net/url"
-	"time"
 
 	"github.com/rs/zerolog"
 	"go.etcd.io/etcd/client/pkg/v3/transport"
@@ -29,10 +28,6 @@ const (
 	// clusterEntries are both, where there are others: one that was away for a
 	// few seconds goes on with the log, after that with the whole database.
 	clusterEntries = 1000
-
-	// A member commits its database after commitInterval, or after so many keys. The WAL makes writes durable, but
-	// none is applied during a commit. At etcd's default of 100 ms, a slow disk would be committing all the time.
-	commitInterval, commitKeys = time.Second, 1000
 )
 
 // Config says how to run an etcd.
@@ -106,7 +101,6 @@ func (c *Cluster) configure(cfg *embed.Config) {
 	cfg.ElectionMs = uint(patience.Election.Milliseconds())
 	// The advance can make a new leader step down. Package succession hurries the first election instead.
 	cfg.InitialElectionTickAdvance = false
-	cfg.BackendBatchInterval, cfg.BackendBatchLimit = commitInterval, commitKeys
 	cfg.SnapshotCount, cfg.SnapshotCatchUpEntries = clusterEntries, clusterEntries
 }
 
