@@ -47,7 +47,7 @@ func configured() (all []string) {
 func (s *servers) ask(ctx context.Context, first string, query *message) (answer *message) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	order := append([]string{first}, slices.DeleteFunc(s.list(), func(server string) bool { return server == first })...)
+	order := append([]string{first}, slices.DeleteFunc(s.list(), func(name string) bool { return name == first })...)
 	answers := make(chan *message, len(order))
 	for asked, answered := 0, 0; answered < len(order) && !answer.conclusive(); {
 		var late <-chan time.Time
