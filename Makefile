@@ -307,6 +307,10 @@ RELEASED := 70f9f03
 # Lines that are newer than this commit have at most 120 columns, and the failures in them have words.
 NARROW := 387413b
 .PHONY: lint
+# So many files have moved since then that git would stop looking for renames, and take them all for new.
+lint: export GIT_CONFIG_COUNT := 1
+lint: export GIT_CONFIG_KEY_0 := diff.renameLimit
+lint: export GIT_CONFIG_VALUE_0 := 10000
 lint: ## runs golangci-lint on what has changed since commit 70f9f03
 	@git cat-file -e $(RELEASED) || { echo "make lint needs the history since $(RELEASED): git fetch --unshallow"; exit 1; }
 	@echo "golangci-lint (the first time it is built, which takes minutes)"

@@ -81,8 +81,9 @@ func (b *board) stream(w http.ResponseWriter, r *http.Request) {
 	w.Header().Set("Content-Type", "text/event-stream")
 	w.Header().Set("Cache-Control", "no-store")
 	w.Header().Set("X-Accel-Buffering", "no") // a proxy shall not hold it back
-	if err := s.run(r); err != nil && r.Context().Err() == nil {
-		b.log.Debug().Err(err).Str("page", p.path).Msg("a page's stream ended")
+	ended := s.run(r)
+	if r.Context().Err() == nil {
+		b.log.Debug().Err(ended).Str("page", p.path).Msg("a page's stream ended")
 	}
 }
 

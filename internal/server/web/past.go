@@ -155,7 +155,8 @@ const incidentPage = "/incident"
 
 // needsHistory reports whether a request for path can be answered only from the history's files.
 func needsHistory(path string) bool {
-	return path == "/v1/history" || path == "/v1/diff" || path == incidentPage || strings.HasPrefix(path, "/v1/clusters/") && strings.HasSuffix(path, "/incident")
+	return path == "/v1/history" || path == "/v1/diff" || path == incidentPage ||
+		strings.HasPrefix(path, "/v1/clusters/") && strings.HasSuffix(path, "/incident")
 }
 
 func isAPI(r *http.Request) bool { return strings.HasPrefix(r.URL.Path, "/v1/") }
