@@ -70,9 +70,9 @@ func Leaderless(self *Greeting, others []Reply) string {
 	}
 	missing := filter(others, func(r Reply) bool {
 		m := self.memberAt(r.Address)
-		return m != nil && m.ID != self.ID && (!r.HasData() || r.Quorum != self.Quorum)
+		return m != nil && m.ID != self.ID && !m.Learner && (!r.HasData() || r.Quorum != self.Quorum)
 	})
-	if len(missing) == 0 {
+	if len(missing) == 0 || 2*len(missing) < self.Voters() {
 		return "the members are electing a leader"
 	}
 	advice := "start the other members"

@@ -98,3 +98,12 @@ func TestLearnerIsNoWitness(t *testing.T) {
 		t.Errorf("a member gives up its data because %s; want it to wait for a voter", got.Retire.Reason)
 	}
 }
+
+func TestStartingMemberCountsBeforeItMissesAMajority(t *testing.T) {
+	self, b := server(0, "q", 0, 1, 2), server(1, "q", 0, 1, 2)
+	for other, want := range map[*Greeting]bool{b: false, nil: true} {
+		if got := Leaderless(self, replies(other, nil)); LacksMajority(got) != want {
+			t.Errorf("got %q; want a lost majority only if two of three are missing", got)
+		}
+	}
+}
