@@ -6,6 +6,7 @@ import (
 	"errors"
 	"time"
 
+	"github.com/hquorum/hquorum/internal/base/patience"
 	"github.com/hquorum/hquorum/shim/store"
 )
 
@@ -22,7 +23,7 @@ const (
 // it may reach another member of the store, and they may only be slow.
 func (s *Server) monitorStore() {
 	outcomes, pending := make(chan error, maxProbes), 0
-	var confirmed time.Time
+	var confirmed, asked time.Time
 	next := time.NewTimer(0)
 	defer next.Stop()
 	for {
@@ -39,20 +40,21 @@ func (s *Server) monitorStore() {
 				next.Reset(min(awayInterval, s.cfg.TickTime/4))
 			}
 		case <-next.C:
-			next.Reset(min(probeInterval, s.cfg.TickTime/4))
 			// A write is an answer, too. During a copy the store answers, but the tree does not follow it.
 			copying := errors.Is(s.health.get(), errCopying)
 			if now := s.confirmed.Time(); copying || now.After(confirmed) {
 				confirmed = now
 				s.endSilence()
 			}
-			if !copying && pending < maxProbes {
-				pending++
-				s.silentSince.CompareAndSwap(nil, new(time.Now()))
+			due := pending == 0 || time.Since(asked) >= probeInterval // a short tick must not flood a slow store
+			if due && !copying && pending < maxProbes {
+				pending, asked = pending+1, time.Now()
+				s.silentSince.CompareAndSwap(nil, new(asked))
 				// The first probe soon yields an error that names the store. The later ones wait for a late answer.
-				timeout := min(time.Duration(pending)*s.cfg.TickTime, 2*s.limits.Request)
+				timeout := min(time.Duration(pending)*patience.Tick, 2*s.limits.Request)
 				s.running.Go(func() { outcomes <- s.probe(timeout) })
 			}
+			next.Reset(min(probeInterval, s.cfg.TickTime/4))
 		}
 	}
 }

@@ -29,6 +29,7 @@ func (m *Manager) keepAlive() {
 	ticker := time.NewTicker(m.tick)
 	defer ticker.Stop()
 	outcomes, pending := make(chan error, maxRenewals), 0
+	var asked time.Time
 	for m.ctx.Err() == nil {
 		select {
 		case <-ticker.C:
@@ -41,8 +42,9 @@ func (m *Manager) keepAlive() {
 			return
 		}
 		m.startPeriod()
-		if pending < maxRenewals && !m.o.Lagging() {
-			pending++
+		due := pending == 0 || time.Since(asked) > maxTick-m.tick/2 // a short tick must not flood a slow store
+		if due && pending < maxRenewals && !m.o.Lagging() {
+			pending, asked = pending+1, time.Now()
 			m.running.Go(func() { outcomes <- m.renew(m.ctx) })
 		}
 	}
