@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"syscall"
 	"testing"
 	"time"
 
@@ -101,6 +102,9 @@ func (c *trio) stop(name string) {
 	if err := b.Close(); err != nil {
 		c.t.Fatal(err)
 	}
+	// A process that another test is starting holds a copy of the peer port until it runs its program.
+	syscall.ForkLock.RLock()
+	defer syscall.ForkLock.RUnlock()
 }
 
 // through asks a member about the cluster.

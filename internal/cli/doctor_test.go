@@ -116,7 +116,8 @@ func TestDoctorOfWhatIsAway(t *testing.T) {
 func TestNothingSeenYet(t *testing.T) {
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Type", "application/json")
-		io.WriteString(w, `{"state":{"phase":"gone","since":"2026-03-01T11:59:00Z","problem":"no server answers"},"rows":[]}`)
+		_, _ = io.WriteString(w, `{"state":{"phase":"gone","since":"2026-03-01T11:59:00Z",`+
+			`"problem":"no server answers"},"rows":[]}`)
 	}))
 	defer server.Close()
 	if _, _, err := run(t, nil, "rs", "--admin", server.URL); err == nil || !strings.Contains(err.Error(), "has not read its quorum yet: no server answers") {

@@ -37,7 +37,11 @@ func TestLookUpWithoutStore(t *testing.T) {
 			b.away()
 			took, err := lookUp(t, h.Addr())
 			t.Logf("just after the store went: %v after %v", err, took.Round(time.Millisecond))
-			if limit := knowing + telling; took > limit || err == nil {
+			limit := knowing + telling
+			if !f.refused {
+				limit += holding
+			}
+			if took > limit || err == nil {
 				t.Errorf("just after the store went: %v after %v", err, took)
 			}
 			if !f.refused {

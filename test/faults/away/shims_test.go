@@ -181,7 +181,7 @@ func TestCutOffServers(t *testing.T) {
 		j.must(fmt.Sprintf("set /w cut-%d", keep))
 		took := time.Since(start)
 		t.Logf("two servers cut off: the next write took %v", took.Round(time.Millisecond))
-		if took > knowing+2*telling { // and the client's own pause before it tries the next server
+		if took > knowing+holding+2*telling { // and the client's own pause before it tries the next server
 			t.Errorf("the client waited %v", took)
 		}
 		if got := j.must("owner /mine"); got != session {

@@ -76,6 +76,8 @@ func TestHBase(t *testing.T) {
 	s.must(backup.Kill())
 	go2.stand()
 	s.until("go2 in the queue", func() bool { return s.queued() == 1 })
+	// The JVM of a master that aborts in the middle of its initialization may never exit.
+	s.until("the master's initialization", func() bool { return active.Said("completed initialization") })
 	s.must(active.Signal(syscall.SIGSTOP))
 	stopped := time.Now()
 	term = go2.office(soon)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"os"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -242,8 +243,8 @@ func (s *stage) judge() {
 		s.note(func(now *judge.History, _ time.Duration) { h = *now })
 		return !h.Behind()
 	})
-	h.Waiting = waiting
-	for _, r := range h.Revisions { // what processes have written
+	h.Waiting, h.Writes = waiting, slices.Clone(h.Writes) // the candidates keep appending theirs
+	for _, r := range h.Revisions {                       // what processes have written
 		for _, e := range r.Events {
 			rest, _ := strings.CutPrefix(e.Key, "/interop-app/")
 			epoch, name, _ := strings.Cut(rest, "/")
