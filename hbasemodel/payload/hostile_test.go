@@ -144,12 +144,12 @@ func FuzzDecode(f *testing.F) {
 }
 
 func FuzzNames(f *testing.F) {
-	for _, s := range []string{"", "a,1,2", "1-a,1,2-b,3,4", "a%2C1%2C2.meta.3.meta", "[::1],1,2", "RESCAN1"} {
+	for _, s := range []string{"", "a,1,2", "1-a,1,2-b,3,4", "a%2C1%2C2.meta.3.meta", "[::1],1,2", "RESCAN1", "A,1,2"} {
 		f.Add(s)
 	}
 	f.Fuzz(func(t *testing.T, s string) {
 		if name, err := ParseServerName(s); err == nil {
-			if name.String() != s {
+			if name.String() != strings.ToLower(s) { // as in HBase
 				t.Fatalf("%q came back as %q", s, name)
 			}
 			if back, err := ParseEscapedServerName(name.Escaped()); err != nil || back != name {
