@@ -15,10 +15,12 @@ const askMaster = "HBase may still be recovering by itself, so repair nothing ye
 	"ready, and see what it works on: `list_procedures` in `hbase shell`, or its log."
 
 // assignment returns the rules that check what the active master reports about itself, the servers and the regions.
-func assignment(Thresholds) []Rule {
+func assignment(t Thresholds) []Rule {
 	return []Rule{
 		{
 			ID: "A1", Name: "master-not-ready", Severity: Critical,
+			When: figures("The active master is not ready. This is a warning at first, and critical after %v, or "+
+				"after %v if it waits for HDFS or for a dead server.", t.Starting, t.NotReady),
 			Explanation: "A master becomes active first, and then initializes. Until it is ready, nobody can create " +
 				"or change tables, and regions may stay offline. Clients get \"Master is initializing\" or " +
 				"\"Server is not running yet\".",
@@ -28,6 +30,8 @@ func assignment(Thresholds) []Rule {
 		},
 		{
 			ID: "A2", Name: "regions-stuck-in-transition", Severity: Warning,
+			When: figures("A region has been in transition for %v. For a system table, this is critical.",
+				t.Transition),
 			Explanation: "A region does not serve while it opens or closes, which normally takes seconds. The " +
 				"balancer does not run until the transition has ended.",
 			Advice: "Run `list_procedures` in `hbase shell`, and search the logs of the master and of the region " +
@@ -36,6 +40,7 @@ func assignment(Thresholds) []Rule {
 		},
 		{
 			ID: "A3", Name: "regions-on-dead-server", Severity: Critical,
+			When: "hbase:meta records regions on a dead server, and the master has no procedure for that server.",
 			Explanation: "hbase:meta records regions as open on a dead server, and the master does not recover " +
 				"that server. The regions stay offline. This happens after WALs or the master's data were deleted.",
 			Advice: askMaster,
@@ -43,6 +48,7 @@ func assignment(Thresholds) []Rule {
 		},
 		{
 			ID: "A4", Name: "master-disagrees", Severity: Warning,
+			When: "The master's list of live region servers has differed from the znodes for 15 s.",
 			Explanation: "The master and the quorum disagree about which region servers are live. The master " +
 				"assigns no regions to a server that it does not count. If it counts a dead one, it does not " +
 				"recover that server's regions.",
@@ -52,6 +58,8 @@ func assignment(Thresholds) []Rule {
 		},
 		{
 			ID: "A5", Name: "regions-offline", Severity: Critical,
+			When: figures("A region of an enabled table is not open in two readings in a row. This is a warning at "+
+				"first, and critical after %v, or as soon as the master has no procedure for it.", maxUnavailable),
 			Explanation: "Regions of an enabled table are not open on a live server. Clients can neither read nor " +
 				"write their rows.",
 			Advice: askMaster,
@@ -59,6 +67,7 @@ func assignment(Thresholds) []Rule {
 		},
 		{
 			ID: "A6", Name: "meta-hole-or-overlap", Severity: Critical,
+			When: "hbase:meta has a hole or an overlap in two readings in a row. It becomes critical like A5.",
 			Explanation: "Each row of a table must belong to exactly one region in hbase:meta. Clients cannot find " +
 				"the rows in a hole. Where regions overlap, clients may use the wrong one.",
 			Advice: askMaster,
@@ -66,6 +75,7 @@ func assignment(Thresholds) []Rule {
 		},
 		{
 			ID: "A7", Name: "procedure-stuck", Severity: Warning,
+			When: figures("One step of a master's procedure has taken %v.", maxProcedureStep),
 			Explanation: "The master creates tables, moves regions and recovers servers in procedures. It retries a " +
 				"step until it succeeds, and other work on the same table or server waits meanwhile.",
 			Advice: askMaster,

@@ -34,6 +34,8 @@ type Rule struct {
 	Name string `json:"name"`
 	// Severity is that of most findings; some are milder or worse.
 	Severity Severity `json:"severity" enum:"critical,warning,info"`
+	// When says under which conditions the rule fires.
+	When string `json:"when,omitempty"`
 	// Explanation says why it matters and what HBase does, Advice what to do.
 	Explanation string `json:"explanation"`
 	Advice      string `json:"advice"`

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/hquorum/hquorum/internal/hbase/silence"
@@ -38,7 +39,9 @@ func table(t Thresholds) []Rule {
 
 // Rules gives all rules with the default thresholds. Advice says $PARENT where an
 // anomaly's says the cluster's parent.
-func Rules() []Rule { return table(DefaultThresholds()) }
+func Rules() []Rule { return slices.Clone(defaultRules()) }
+
+var defaultRules = sync.OnceValue(func() []Rule { return table(DefaultThresholds()) })
 
 // NeedsProbes reports whether the rule with that ID goes by the answers of HBase's servers.
 func NeedsProbes(id string) bool {

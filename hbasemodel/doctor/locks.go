@@ -11,6 +11,7 @@ func locks(t Thresholds) []Rule {
 	return []Rule{
 		{
 			ID: "L1", Name: "hbck-lock", Severity: Info,
+			When: "A tool has a znode below `master-maintenance`.",
 			Explanation: "A tool, usually hbck of HBase 1, has asked the master to leave the regions alone. Until it ends, the master does not balance, normalize or clean up " +
 				"anything.",
 			Advice: "Wait for the tool to end. Its znode disappears with its session. `hquorum sessions --role tool` shows where it runs.",
@@ -18,6 +19,8 @@ func locks(t Thresholds) []Rule {
 		},
 		{
 			ID: "L2", Name: "table-lock-held", Severity: Warning, For: t.TableLock,
+			When: figures("A live server has held a table's lock for %v, or a dead one for %v.",
+				t.TableLock, t.DeadWorker),
 			Explanation: "A table of an HBase 1 cluster has been locked for a long time, or by a dead server. Until the lock is released, nobody can change the table.",
 			Advice: "If the owner is alive, look in its log for what it does with the table. If not, the lock disappears with the owner's session. You may delete a lock " +
 				"that stays: `hbase hbck -fixTableLocks`.",
@@ -25,6 +28,7 @@ func locks(t Thresholds) []Rule {
 		},
 		{
 			ID: "L3", Name: "balancer-off", Severity: Info,
+			When: "The balancer is switched off.",
 			Explanation: "Without the balancer, a region server that starts gets no regions, and the others carry " +
 				"its load. graceful_stop.sh turns the balancer off, and may leave it so.",
 			Advice: "When the maintenance is over, run `balance_switch true` in `hbase shell`.",

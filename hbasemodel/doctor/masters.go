@@ -15,6 +15,7 @@ func masters(t Thresholds) []Rule {
 	return []Rule{
 		{
 			ID: "M1", Name: "master-znode-deleted-by-other", Severity: Critical, For: time.Second,
+			When: "Another client has deleted the active master's znode, and that master is still connected.",
 			Explanation: "The active master sees that its znode is gone, but stays active: HBase only wakes up the waiting masters (ActiveMasterManager.handleMasterNodeChange). " +
 				"The next one takes the lock, and then there are two active masters.",
 			Advice: "Stop the old master process now. The other one carries on. To find out who deleted the znode, run `hquorum events`. `hquorum serve --guard` refuses " +
@@ -23,6 +24,7 @@ func masters(t Thresholds) []Rule {
 		},
 		{
 			ID: "M2", Name: "no-master", Severity: Critical, For: t.NoMaster,
+			When: "HBase was not shut down, and no master is active.",
 			Explanation: "The cluster is up, because the znode `running` exists, but no master is active. Clients can still read and write, but nothing repairs the cluster: " +
 				"regions of crashed servers stay offline, and nobody can create or change tables.",
 			Advice: "Start a master: `hbase-daemon.sh start master`. If backup masters wait and none takes over, look for a stale lock (`hquorum znode $PARENT/master`), " +
@@ -31,6 +33,8 @@ func masters(t Thresholds) []Rule {
 		},
 		{
 			ID: "M3", Name: "master-without-session", Severity: Critical,
+			When: "The znode `master` has no live session. If its session comes from another host, this is a " +
+				"warning.",
 			Explanation: "The znode `master` is the lock of the election. HBase makes it ephemeral, so that it disappears with its owner's session. Without a session it stays " +
 				"forever: no master can be elected, and all clients talk to a master that may not exist.",
 			Advice: "Make sure that no master process runs at the address in the znode. Then delete it: `hbase zkcli delete $PARENT/master`. Find the tool that wrote it, " +
@@ -40,6 +44,7 @@ func masters(t Thresholds) []Rule {
 		},
 		{
 			ID: "M4", Name: "master-data-malformed", Severity: Critical,
+			When: "HBase cannot read the znode `master`. If only HBase's header is missing, this is a warning.",
 			Explanation: "All clients read the master's address from this znode. If its data is malformed, a backup master retries without a pause and floods its log with stack " +
 				"traces. If its data is null, a starting master dies of a stack overflow. If only HBase's header is missing, Java clients can still read it, but " +
 				"gohbase and asynchbase cannot.",
@@ -49,6 +54,8 @@ func masters(t Thresholds) []Rule {
 		},
 		{
 			ID: "M5", Name: "old-master-zombie", Severity: Warning,
+			When: figures("A master reconnected with an expired session in the last %v, or is still connected "+
+				"although a newer process has its address.", t.Recent),
 			Explanation: "A master that has lost its session does not notice before it reaches the quorum again. Until then it acts as the active master. HBase's fencing on " +
 				"HDFS prevents damage, but clients and region servers may still talk to it.",
 			Advice: "Check whether the old process still runs, and kill it if it does not exit by itself. The usual reason is a long pause: look in its garbage collection " +
@@ -57,6 +64,8 @@ func masters(t Thresholds) []Rule {
 		},
 		{
 			ID: "M6", Name: "master-flapping", Severity: Warning,
+			When: figures("%v masters were elected within %v, none of them after an orderly exit.",
+				t.Elections, t.ElectionsWithin),
 			Explanation: "Several masters were elected within a few minutes. Each new one reads the state of the cluster again and restarts unfinished work. Often the same " +
 				"fault kills one after the other.",
 			Advice: "To see which masters were active and why each one left, run `hquorum masters`. Then look in " +
@@ -65,6 +74,8 @@ func masters(t Thresholds) []Rule {
 		},
 		{
 			ID: "M7", Name: "stale-backup-master", Severity: Info, For: t.StaleBackup,
+			When: figures("The active master, or an earlier process, has been listed as a backup master for %v.",
+				t.StaleBackup),
 			Explanation: "A master deletes its backup znode right after it has won the election. If the znode stays, or belongs to an earlier process at the same address, it " +
 				"shows a backup master that does not exist.",
 			Advice: "If the session of its owner is alive, look at that process. Otherwise the znode disappears when the session expires. `hquorum sessions` shows the " +
@@ -73,6 +84,8 @@ func masters(t Thresholds) []Rule {
 		},
 		{
 			ID: "M8", Name: "job-in-master-election", Severity: Critical,
+			When: "A Go program is the active master among Java servers. While it waits as a backup, this is a " +
+				"warning.",
 			Explanation: "A job that campaigns under HBase's parent znode competes with HBase's masters. While it is " +
 				"the active master, the backup masters keep waiting: regions of crashed servers stay offline, and " +
 				"nobody can create or change tables.",

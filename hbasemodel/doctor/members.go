@@ -32,6 +32,7 @@ type memberRule struct {
 var memberRules = []memberRule{
 	{Rule{
 		ID: "Q1", Name: "majority-lost", Severity: Critical,
+		When: "No majority of the voting members is up.",
 		Explanation: "No client can write. Sessions do not expire meanwhile, but region servers with replication " +
 			"peers abort after about 20 s.",
 		Advice: "Start the missing members, or repair the network to them. Only if their disks are lost for good, " +
@@ -39,48 +40,57 @@ var memberRules = []memberRule{
 	}, majorityLost},
 	{Rule{
 		ID: "Q2", Name: "member-down", Severity: Warning,
+		When:        "A member is down, and the others still have a majority.",
 		Explanation: "The quorum still has its majority, but less to spare.",
 		Advice:      "Start the member, or replace its machine. Restart no other member until it is back.",
 	}, memberDown},
 	{Rule{
 		ID: "Q3", Name: "settings-differ", Severity: Warning,
+		When:        "The members differ in an option that must be the same on all.",
 		Explanation: "What a client may do then depends on the member that it happens to be connected to.",
 		Advice:      "Use the same configuration file on all members, and restart them one at a time.",
 	}, settingsDiffer},
 	{Rule{
 		ID: "Q4", Name: "versions-differ", Severity: Info,
+		When:        "The members run different versions of hquorum.",
 		Explanation: "That is normal during an upgrade.",
 		Advice:      "Upgrade the remaining members, one at a time.",
 	}, versionsDiffer},
 	{Rule{
 		ID: "Q5", Name: "member-disk", Severity: Warning,
+		When:        figures("A member's disk is slow, or has less than %v GiB free.", minDiskFreeBytes>>30),
 		Explanation: "Every write waits for the disks of a majority, and a member whose disk is full stops.",
 		Advice:      "Free some space, and keep other programs away from the disk of --data-dir.",
 	}, eachMember(diskProblem)},
 	{Rule{
 		ID: "Q6", Name: "certificate-ends", Severity: Warning,
+		When:        figures("A member's certificate expires within %v.", certificateWarningInterval),
 		Explanation: "Clients and other members refuse a certificate that has expired.",
 		Advice:      "Replace the certificate's file. hquorum reads it again without a restart.",
 	}, eachMember(certificateProblem)},
 	{Rule{
 		ID: "Q7", Name: "no-client-port", Severity: Critical,
+		When:        "A member cannot listen on its client port.",
 		Explanation: "If a ZooKeeper has taken the port, the clients that connect there see old data.",
 		Advice:      "Stop and disable the program that has the port: `ss -ltnp` names it.",
 	}, eachMember(func(m hbasemodel.Member, _ time.Time) string { return m.PortProblem })},
 	{Rule{
 		ID: "Q8", Name: "peer-port-open", Severity: Warning,
+		When:        "The quorum is switching to a secret, and a member's peer port still works without TLS.",
 		Explanation: "Anyone who can reach such a port can join the quorum and read everything.",
 		Advice: "Finish the switch: restart each member with --members and --secret-file. Remove a member that " +
 			"will never start with `hquorum member remove`.",
 	}, peerPortsOpen},
 	{Rule{
 		ID: "Q9", Name: "weak-secret", Severity: Warning,
+		When:        "The quorum's secret is easy to guess, or every user can read its file.",
 		Explanation: "Anyone who knows the secret can join the quorum and read everything.",
 		Advice: "Change the secret to one that `hquorum secret` has made, and let only the server's user read the " +
 			"file (chmod o-r).",
 	}, eachMember(func(m hbasemodel.Member, _ time.Time) string { return m.SecretProblem })},
 	{Rule{
 		ID: "Q10", Name: "writes-lost", Severity: Critical,
+		When: "The quorum has gone on from older data, and lacks writes that it had acknowledged.",
 		Explanation: "HBase has acted on writes that the quorum no longer has. The location of hbase:meta, the " +
 			"states of tables and the list of servers may be stale. Replication queues may lack WALs, whose edits " +
 			"then never reach the peers.",
@@ -90,17 +100,20 @@ var memberRules = []memberRule{
 	}, writesLost},
 	{Rule{
 		ID: "Q11", Name: "clocks-differ", Severity: Warning,
+		When:        figures("The clocks of two members are more than %v apart.", maxClockDifference),
 		Explanation: "The times of znodes, of the history and of incidents come from the members' clocks.",
 		Advice:      "Synchronize the clocks of all members, for example with chrony.",
 	}, clocksDiffer},
 	{Rule{
 		ID: "Q12", Name: "member-unlisted", Severity: Warning,
+		When:        "The quorum has a member that no other member lists in --members.",
 		Explanation: "It still has a vote, so the majority is larger than the lists suggest.",
 		Advice: "If it belongs to the quorum, add it to --members on all members, and restart them one at a time. " +
 			"Otherwise remove it with `hquorum member remove`.",
 	}, unlisted},
 	{Rule{
 		ID: "Q13", Name: "quorums-mixed", Severity: Critical,
+		When: "The servers in --zk belong to different quorums.",
 		Explanation: "Clients with this list see one tree or another, depending on the server that they reach. " +
 			"HBase can then have two active masters.",
 		Advice: "List the servers of one quorum only, in --zk and in hbase.zookeeper.quorum. If they should be one " +
@@ -108,6 +121,7 @@ var memberRules = []memberRule{
 	}, quorumsMixed},
 	{Rule{
 		ID: "Q14", Name: "wrong-checksum", Severity: Warning,
+		When: "A write was stored with a checksum that does not match its data.",
 		Explanation: "The writer's memory has failed, or hquorum has a bug. Usually only the checksum was wrong, " +
 			"but the data of that one write may be wrong, too.",
 		Advice: "Test the memory of the member that led at that time, and look at `hquorum history` around it. " +

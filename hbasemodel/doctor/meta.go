@@ -15,6 +15,8 @@ func metaAndTables(t Thresholds) []Rule {
 	return []Rule{
 		{
 			ID: "T1", Name: "meta-on-dead-server", Severity: Critical, For: t.MetaOnDead,
+			When: figures("The location of hbase:meta names a dead server. For the first %v, this is a warning.",
+				t.MetaOnDead),
 			Explanation: "The location of hbase:meta names a dead server. The znode stays when that server is gone, until the master has assigned hbase:meta again and " +
 				"updates it. Until then, clients cannot find regions that they do not know yet.",
 			Advice: askMaster,
@@ -22,6 +24,7 @@ func metaAndTables(t Thresholds) []Rule {
 		},
 		{
 			ID: "T2", Name: "meta-not-open", Severity: Critical, For: t.MetaNotOpen,
+			When: figures("hbase:meta is not open. For the first %v, this is a warning.", t.MetaNotOpen),
 			Explanation: "hbase:meta is not open, so clients cannot find regions. Normally it opens within seconds. If it takes longer, the server cannot open it, or no server " +
 				"tries.",
 			Advice: "Look in the log of the server that the znode names for why the region does not open (HDFS, " +
@@ -30,6 +33,7 @@ func metaAndTables(t Thresholds) []Rule {
 		},
 		{
 			ID: "T3", Name: "meta-replica-gap", Severity: Warning, For: t.ReplicaGap,
+			When: figures("A replica of hbase:meta has had no location for %v.", t.ReplicaGap),
 			Explanation: "A replica of hbase:meta has no location, although one with a higher number has. So it is not assigned, and clients that read from replicas have one " +
 				"less to ask.",
 			Advice: "To see the replicas, run `hquorum meta`. The master writes the missing location when it assigns the replica: look in its log. The number of replicas " +
@@ -39,6 +43,8 @@ func metaAndTables(t Thresholds) []Rule {
 		},
 		{
 			ID: "T4", Name: "table-turning", Severity: Warning, For: t.TableTurning,
+			When: figures("A table has been ENABLING or DISABLING for %v, or is so without a procedure of the "+
+				"master.", t.TableTurning),
 			Explanation: "A table is being enabled or disabled, and this does not finish. Until it does, nobody can change the table, and only some of its regions serve. Up to " +
 				"HBase 1.x the znode decides the table's state. In 2.x it is a copy of what hbase:meta says.",
 			Advice: askMaster,
@@ -46,6 +52,7 @@ func metaAndTables(t Thresholds) []Rule {
 		},
 		{
 			ID: "T5", Name: "cluster-id-changed", Severity: Critical,
+			When: figures("The cluster's id changed in the last %v.", t.IDChanged),
 			Explanation: "The cluster under this parent has another id than before. Either a cluster with other data has replaced it, or two clusters share the parent. Clients " +
 				"and peers still use the old id, and the masters of two clusters would fight for one lock.",
 			Advice: "If you have just installed HBase here again, all is well. If not, compare `hdfs dfs -cat ROOTDIR/hbase.id` of both clusters, and give each its own " +
@@ -54,6 +61,7 @@ func metaAndTables(t Thresholds) []Rule {
 		},
 		{
 			ID: "T6", Name: "cluster-deleted", Severity: Critical,
+			When: "HBase's znodes were deleted. If HBase had been shut down before, this is a notice.",
 			Explanation: "Without its znodes, clients cannot find HBase, and its servers stop. The tables in HDFS " +
 				"are not affected, but replication peers and queues that were kept in the quorum are lost.",
 			Advice: "Restart the masters and the region servers, which create the znodes again. Then check the " +
@@ -63,6 +71,8 @@ func metaAndTables(t Thresholds) []Rule {
 		},
 		{
 			ID: "T7", Name: "shut-down", Severity: Info,
+			When: "HBase was shut down. If a client other than the master deleted the znode `running`, this is a " +
+				"warning.",
 			Explanation: "The master deletes the znode `running` when it is told to shut the cluster down, and the " +
 				"region servers stop when it is gone.",
 			Advice: "To start HBase again, run `start-hbase.sh` when all of its servers have stopped.",
@@ -70,6 +80,7 @@ func metaAndTables(t Thresholds) []Rule {
 		},
 		{
 			ID: "D1", Name: "draining-dead-server", Severity: Info, For: t.DrainingDead,
+			When: figures("A dead server has been marked as draining for %v.", t.DrainingDead),
 			Explanation: "A dead server is marked as draining. The mark is for one process, identified by its start code. It does not apply to a process that was " +
 				"started later at the same address.",
 			Advice: "If the server was restarted and should stay empty, decommission it again. In any case, " +

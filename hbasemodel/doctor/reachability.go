@@ -16,6 +16,7 @@ func reachability(Thresholds) []Rule {
 	return []Rule{
 		{
 			ID: "C1", Name: "server-not-answering", Severity: Critical,
+			When: "A server holds its session, but has not answered a call. For a backup master, this is a warning.",
 			Explanation: "The server keeps its session, so HBase counts it as live and does not move its regions. " +
 				"But requests to it time out or are rejected.",
 			Advice: "Take a thread dump (`jstack PID`), and look in the server's log. The usual causes are a long " +
@@ -25,6 +26,7 @@ func reachability(Thresholds) []Rule {
 		},
 		{
 			ID: "C2", Name: "port-unreachable", Severity: Warning,
+			When: "A server's RPC port refuses hquorum's connection, or does not respond.",
 			Explanation: "Clients connect to the host and port under which a server has registered. hquorum cannot " +
 				"connect there, so clients probably cannot either.",
 			Advice: "Check that the process runs and where it listens (`ss -ltnp`), and check the firewalls. To " +
@@ -33,6 +35,7 @@ func reachability(Thresholds) []Rule {
 		},
 		{
 			ID: "C3", Name: "name-unresolved", Severity: Warning,
+			When: "A server's host name does not resolve on hquorum's machine.",
 			Explanation: "Clients look up the host name under which a server has registered. If it does not resolve " +
 				"for them either, they fail with UnknownHostException, or retry until they time out.",
 			Advice: "Add the name to DNS, or to /etc/hosts on all clients. To register under another name, set " +
@@ -41,6 +44,7 @@ func reachability(Thresholds) []Rule {
 		},
 		{
 			ID: "C4", Name: "registered-as-localhost", Severity: Warning,
+			When: "A server has registered under a loopback name, and the cluster spans several machines.",
 			Explanation: "A server has registered under a loopback address. Clients and servers on other machines " +
 				"look for it on their own machine, and get \"connection refused\".",
 			Advice: "In the server's /etc/hosts, remove its host name from the lines for 127.0.0.1 and 127.0.1.1, " +
@@ -49,6 +53,8 @@ func reachability(Thresholds) []Rule {
 		},
 		{
 			ID: "C5", Name: "writes-hang", Severity: Critical,
+			When: figures("Writes hang on a region server, or fail after a hang. For the first %v, this is a "+
+				"warning.", maxWriteStall),
 			Explanation: "A region server has begun writes, and does not finish them. A write waits until HDFS has " +
 				"stored it in the WAL. Each one holds a handler, so reads will soon hang as well. When the WAL " +
 				"has timed out, writes fail at once until the server has a new one, or aborts.",

@@ -18,6 +18,8 @@ func regionServers(t Thresholds) []Rule {
 	return []Rule{
 		{
 			ID: "R1", Name: "two-incarnations", Severity: Warning,
+			When: "Two region servers with the same host and port are listed, and the older one is still connected " +
+				"or has outlived its session timeout.",
 			Explanation: "A region server restarted before the session of its earlier process had expired, so both are listed. The master declares the old one dead when the new " +
 				"one reports (ServerManager.checkAndRecordNewServer). Until then the regions of the old one are not recovered.",
 			Advice: "Wait for the old session to expire. If both processes run, stop the older one. `hquorum rs` shows both with their start times.",
@@ -25,6 +27,8 @@ func regionServers(t Thresholds) []Rule {
 		},
 		{
 			ID: "R2", Name: "rs-znode-deleted-by-other", Severity: Critical,
+			When: figures("Another client deleted the znode of a live region server in the last %v, and the server "+
+				"is not back.", t.Recent),
 			Explanation: "The master considers a region server dead within milliseconds after its znode is gone, and starts to recover its regions. If the server is still " +
 				"alive, it learns this at its next report and aborts, and all its regions move for nothing.",
 			Advice: "Start the region server again. To find out who deleted the znode, run `hquorum events`. To take a server out of service, use " +
@@ -33,6 +37,7 @@ func regionServers(t Thresholds) []Rule {
 		},
 		{
 			ID: "R3", Name: "rs-znode-malformed", Severity: Critical,
+			When: "A znode below `rs` has a name or data that HBase cannot read.",
 			Explanation: "The master parses the names of all znodes below `rs` when one of them changes. If one is not a server name, the master throws an exception, and then " +
 				"no longer notices when servers come and go.",
 			Advice: "To see the data, run `hquorum znode PATH`. Then delete the znode: `hbase zkcli delete PATH`. Find the tool that wrote it, because region servers never " +
@@ -41,6 +46,8 @@ func regionServers(t Thresholds) []Rule {
 		},
 		{
 			ID: "R4", Name: "rs-znode-unseen-by-master", Severity: Warning, For: 5 * time.Second,
+			When: "For 5 s, a znode below `rs` has belonged to another kind of program, or to a session from another " +
+				"host.",
 			Explanation: "The master knows a region server by its reports over RPC, and only logs a new znode. But a new master takes every znode below `rs` for a server, so it " +
 				"would assign regions to this one.",
 			Advice: "If the program that wrote the znode is not a region server, let it delete the znode. If it is one, let it register with the master first " +
@@ -49,6 +56,8 @@ func regionServers(t Thresholds) []Rule {
 		},
 		{
 			ID: "R5", Name: "mass-expiry", Severity: Critical,
+			When: figures("%v region servers have lost their sessions within one session timeout. Two are enough if "+
+				"they are %v of all.", t.MassCount, t.MassShare),
 			Explanation: "When many servers are lost together, the cause is usually something that they share: " +
 				"a machine, a rack, the network or the quorum. HBase recovers all their regions at once, " +
 				"and that load can bring down more servers.",
@@ -58,6 +67,8 @@ func regionServers(t Thresholds) []Rule {
 		},
 		{
 			ID: "R6", Name: "session-near-expiry", Severity: Warning,
+			When: figures("A server has been silent for %v of its session timeout. A shorter silence is a notice at "+
+				"most.", t.NearExpiry),
 			Explanation: "HBase's client pings the quorum after a third of the session's timeout. If it has been silent for two thirds, it is paused, usually by garbage " +
 				"collection, or cut off. When the session expires, the master considers the server dead, and the server aborts.",
 			Advice: "Look at the process (`jstat -gcutil PID 1000`), the machine's swap, and its network. If " +
@@ -66,6 +77,7 @@ func regionServers(t Thresholds) []Rule {
 		},
 		{
 			ID: "R7", Name: "short-session-timeout", Severity: Info,
+			When: figures("A server's session timeout is below %v.", t.ShortTimeout),
 			Explanation: "HBase asks for a session timeout of 90 s by default, and accepts what the quorum grants. ZooKeeper grants 20 ticks at most, which is 40 s by default. " +
 				"With a short timeout, a pause can kill a server. It helps only when a machine hangs or loses power: " +
 				"hquorum notices a crashed process without the timeout.",
@@ -75,6 +87,8 @@ func regionServers(t Thresholds) []Rule {
 		},
 		{
 			ID: "R8", Name: "no-region-servers", Severity: Critical, For: t.NoServers,
+			When: figures("HBase was not shut down, and has no region server. For the first %v, this is a warning.",
+				t.NoServers),
 			Explanation: "The cluster is up, because the znode `running` exists, but it has no region server. Clients cannot read or write anything.",
 			Advice: "Start the region servers: `start-hbase.sh` or `hbase-daemon.sh start regionserver`. If they run, their logs say what they wait for: $PARENT/master, " +
 				"$PARENT/running, or another zookeeper.znode.parent.",
@@ -82,6 +96,7 @@ func regionServers(t Thresholds) []Rule {
 		},
 		{
 			ID: "R9", Name: "crash-unseen", Severity: Info,
+			When: "hquorum cannot or may not connect to a server's RPC port.",
 			Explanation: "To notice that a server has crashed, hquorum connects to the RPC port that the server's " +
 				"znode names. That does not work for this one. So if it crashes, hquorum notices it only " +
 				"after the session's timeout, and until then its regions are offline.",
@@ -90,6 +105,7 @@ func regionServers(t Thresholds) []Rule {
 		},
 		{
 			ID: "R10", Name: "wrong-crash-verdict", Severity: Critical,
+			When: "A server has come back after hquorum declared it crashed.",
 			Explanation: "hquorum ended the session of a living server, because something between them made it " +
 				"look crashed. The server aborts. Until then clients may have read stale rows from it, " +
 				"and if its WALs are not on HDFS, puts may be lost. hquorum now waits for the session's " +
@@ -101,6 +117,7 @@ func regionServers(t Thresholds) []Rule {
 		},
 		{
 			ID: "R11", Name: "machine-unreachable", Severity: Warning,
+			When: "No member of the quorum can reach the machine of a server that still has its session.",
 			Explanation: "The machine has lost power or its network. This is not a pause, during which the kernel " +
 				"would still answer. HBase replaces the server only when its session has ended.",
 			Advice: "Check the machine and its switch. If you know that it is off, run `hquorum expire HOST` on a " +
@@ -109,6 +126,8 @@ func regionServers(t Thresholds) []Rule {
 		},
 		{
 			ID: "R12", Name: "restart-loop", Severity: Critical,
+			When: "A server has died 3 times in a row, each time within 2 min of its start. 5 failures in a row, " +
+				"each within 10 min of a start, are a warning.",
 			Explanation: "A server dies soon after each start, and a supervisor starts it again. It looks well in " +
 				"between, but its regions go offline every time.",
 			Advice: "Search the server's log for \"ABORTING\", and the kernel's log for the OOM killer. If several " +
@@ -117,6 +136,7 @@ func regionServers(t Thresholds) []Rule {
 		},
 		{
 			ID: "R13", Name: "server-down", Severity: Warning,
+			When: "A region server has crashed, aborted or lost its session. If no other is left, this is critical.",
 			Explanation: "A region server has failed, and is neither back nor replaced. Its regions need another " +
 				"server. This is reported for 24 hours, unless the server was decommissioned before it left.",
 			Advice: "Check the logs of the servers that are down, and start them again.",

@@ -18,6 +18,7 @@ func replication(t Thresholds) []Rule {
 	return []Rule{
 		{
 			ID: "P1", Name: "queue-unclaimed", Severity: Warning, For: t.Unclaimed,
+			When: figures("No server has claimed the queues of a dead server for %v.", t.Unclaimed),
 			Explanation: "The replication queues of a dead region server wait until another server claims them. Until then, their edits are not shipped, and their WALs stay in " +
 				"HDFS.",
 			Advice: "To see the queues, run `hquorum replication`. From HBase 2.5 on, the master assigns them: look " +
@@ -27,6 +28,7 @@ func replication(t Thresholds) []Rule {
 		},
 		{
 			ID: "P2", Name: "queue-orphaned", Severity: Warning, For: t.Orphaned,
+			When:        figures("A queue has outlived its peer by %v.", t.Orphaned),
 			Explanation: "Queues belong to a peer that does not exist. Nothing ships or deletes them, and the WALs that they list are never cleaned up, so HDFS fills up.",
 			Advice: "To see them, run `hquorum replication --orphans`. To remove them, run `hbase hbck -j hbase-hbck2.jar replication --fix` (1.x: `hbase hbck " +
 				"-fixReplication`).",
@@ -34,6 +36,8 @@ func replication(t Thresholds) []Rule {
 		},
 		{
 			ID: "P3", Name: "replication-stalled", Severity: Warning,
+			When: figures("A queue of a disabled peer has more than %v WALs, or a queue with several WALs has "+
+				"shipped nothing for %v.", t.DisabledWALs, t.StalePosition),
 			Explanation: "WALs pile up in a queue, because its peer is disabled, or because nothing was shipped from the oldest WAL for a long time. They stay in HDFS, and the " +
 				"other cluster falls behind.",
 			Advice: "If the peer was disabled by mistake, run `enable_peer` in `hbase shell`. If it is not needed, run `remove_peer`. Otherwise look for ReplicationSource " +
@@ -42,12 +46,14 @@ func replication(t Thresholds) []Rule {
 		},
 		{
 			ID: "P4", Name: "queue-claimed-often", Severity: Info,
+			When:        figures("A queue has passed through more than %v servers.", t.Claims),
 			Explanation: "A queue has passed from one dead server to the next several times, and its name grows each time. Servers die faster than they ship their edits.",
 			Advice:      "To find out why region servers die, run `hquorum rs --dead`. The queue itself is shipped like any other.",
 			look:        &look{check: claimedOften},
 		},
 		{
 			ID: "P5", Name: "queues-left-behind", Severity: Info,
+			When: "HBase 3 runs, and the quorum still has replication queues.",
 			Explanation: "HBase 3 keeps replication queues in its table hbase:replication, and moves those that it finds in ZooKeeper there. These were left behind, and nothing " +
 				"ships them.",
 			Advice: "Check whether MigrateReplicationQueueFromZkToTableProcedure has finished: look in `list_procedures` of `hbase shell`, and in the master's log. It " +
@@ -56,6 +62,7 @@ func replication(t Thresholds) []Rule {
 		},
 		{
 			ID: "P6", Name: "peers-need-quorum", Severity: Info,
+			When: "An HBase before version 3 has a replication peer.",
 			Explanation: "Up to HBase 2.x, a region server with replication peers writes to the quorum how far it has shipped, and aborts when that fails four times " +
 				"(ReplicationSourceManager). This is about 20 s after the quorum has gone. Without peers, it waits for its session's timeout.",
 			Advice: "Restart the quorum's servers one at a time. If there is only one, it has to be back within 15 s. To outlast a minute, set zookeeper.recovery.retry to " +

@@ -15,6 +15,8 @@ func splitting(t Thresholds) []Rule {
 	return []Rule{
 		{
 			ID: "S1", Name: "split-task-stuck", Severity: Warning, For: t.SplitTask,
+			When: figures("A task has made no progress for %v, or has waited %v for a dead server, or more than %v "+
+				"RESCAN znodes are left over.", t.SplitTask, t.DeadWorker, t.Rescans),
 			Explanation: "The WAL of a dead server waits to be split, and until then the server's regions stay offline. A worker renews its task while it works, and the master " +
 				"gives the task of a dead worker to another one. HBase 2.4 and later split by procedures by default, so tasks there were left behind.",
 			Advice: "To see the tasks and their workers, run `hquorum tree $PARENT/splitWAL`. If the master is active and does not reassign anything, look for " +
@@ -23,6 +25,8 @@ func splitting(t Thresholds) []Rule {
 		},
 		{
 			ID: "S2", Name: "procedure-barrier-stuck", Severity: Warning, For: t.Barrier,
+			When: figures("A snapshot or flush has waited %v for a live server, or %v for a dead one.",
+				t.Barrier, t.DeadWorker),
 			Explanation: "A snapshot or flush waits for servers that have joined it and have not reported. The coordinator waits for all of them, up to " +
 				"hbase.snapshot.master.timeout.millis, but a dead server never reports.",
 			Advice: "To see which servers are missing, run `hquorum procedures`. Look in the logs of those servers. If the master that began it is gone, you may delete the " +

@@ -1,6 +1,7 @@
 package doctor
 
 import (
+	"fmt"
 	"strings"
 	"time"
 
@@ -88,4 +89,19 @@ func later(a, b time.Time) time.Time {
 		return b
 	}
 	return a
+}
+
+// figures fills thresholds into a rule's text. A float is a share, and appears as a percentage.
+func figures(text string, values ...any) string {
+	for i, value := range values {
+		switch v := value.(type) {
+		case time.Duration:
+			values[i] = duration.Text(v)
+		case float64:
+			values[i] = fmt.Sprintf("%.0f%%", 100*v)
+		case int:
+			values[i] = english.Number(v)
+		}
+	}
+	return fmt.Sprintf(text, values...)
 }

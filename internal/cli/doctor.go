@@ -64,9 +64,9 @@ Exit code: 0 no problems, or only notices; 1 the check failed; 2 warnings; 3 som
 }
 
 func showRules(p *page, list *api.Rules) {
-	t := newTable("RULE", "SEVERITY", "NAME", "AFTER")
+	t := newTable("RULE", "SEVERITY", "NAME", "WHEN")
 	for _, r := range list.Rows {
-		t.row(r.ID, severity(r.Severity), r.Name, millis(r.ForMs))
+		t.row(r.ID, severity(r.Severity), r.Name, r.When)
 	}
 	p.print(t, "")
 }
