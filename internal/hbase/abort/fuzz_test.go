@@ -12,6 +12,8 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
+	"github.com/hquorum/hquorum/hbaserpc"
+	"github.com/hquorum/hquorum/internal/hbase/webui"
 )
 
 const fuzzed = "rs1,16020,2"
@@ -52,12 +54,12 @@ func FuzzResponse(f *testing.F) {
 		}()
 		o := Options{
 			Resolve: func(context.Context, string, string) ([]netip.Addr, error) { return []netip.Addr{at}, nil },
-			Dial:    func(context.Context, string, string) (net.Conn, error) { return client, nil },
 			Origins: func(context.Context) map[hbasemodel.SessionID]netip.Addr {
 				return map[hbasemodel.SessionID]netip.Addr{0: at}
 			},
 		}
-		found, _ := o.fetch(t.Context(), master, map[string]bool{fuzzed: true})
+		dial := func(context.Context, string, string) (net.Conn, error) { return client, nil }
+		found, _ := o.fetch(t.Context(), webui.New(hbaserpc.Options{Dial: dial}), master, map[string]bool{fuzzed: true})
 		wantPrintable(t, found)
 	})
 }

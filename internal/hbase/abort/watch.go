@@ -3,7 +3,6 @@ package abort
 import (
 	"context"
 	"maps"
-	"net"
 	"net/netip"
 	"regexp"
 	"slices"
@@ -14,8 +13,10 @@ import (
 	"golang.org/x/time/rate"
 
 	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/hbaserpc"
 	"github.com/hquorum/hquorum/internal/base/pause"
 	"github.com/hquorum/hquorum/internal/base/supervisor"
+	"github.com/hquorum/hquorum/internal/hbase/webui"
 )
 
 const (
@@ -31,6 +32,8 @@ const (
 	maxAttempts, maxAge = 3, 10 * time.Minute
 	// abortTimeout is how long an abort may take: the default of hbase.regionserver.abort.timeout.
 	abortTimeout = 20 * time.Minute
+	// recordTimeout bounds storing what a master has answered.
+	recordTimeout = 10 * time.Second
 	// maxRequests bounds the concurrent requests for all clusters.
 	maxRequests = 8
 )
@@ -48,12 +51,14 @@ type Options struct {
 	// Networks are where a master may be asked although its connection comes from elsewhere.
 	Networks []netip.Prefix
 	Resolve  func(ctx context.Context, network, host string) ([]netip.Addr, error)
-	Dial     func(ctx context.Context, network, address string) (net.Conn, error)
-	Log      zerolog.Logger
+	// Credentials returns what the cluster under parent may get. See webui.New.
+	Credentials func(parent string) hbaserpc.Options
+	Log         zerolog.Logger
 }
 
 // cluster is what Watch remembers of one HBase.
 type cluster struct {
+	web       *webui.Client
 	limit     *rate.Limiter
 	busy      atomic.Bool
 	questions map[string]question // by the server's name
@@ -76,7 +81,10 @@ func Watch(ctx context.Context, o Options) {
 		for _, found := range o.Model.Clusters() {
 			present[found.Parent] = true
 			if clusters[found.Parent] == nil {
-				clusters[found.Parent] = &cluster{limit: rate.NewLimiter(rate.Every(requestInterval), burst)}
+				clusters[found.Parent] = &cluster{
+					web:   webui.New(o.Credentials(found.Parent)),
+					limit: rate.NewLimiter(rate.Every(requestInterval), burst),
+				}
 			}
 			c := clusters[found.Parent]
 			master, exits := unexplained(ctx, o.Model, found.Parent)
@@ -86,8 +94,8 @@ func Watch(ctx context.Context, o Options) {
 			c.busy.Store(true)
 			turns <- struct{}{}
 			requests.Go(ctx, func() {
-				defer supervisor.Within(ctx, 2*fetchTimeout)()
-				if err := o.explain(ctx, master, exits); err != nil && ctx.Err() == nil {
+				defer supervisor.Within(ctx, webui.Timeout+recordTimeout)()
+				if err := o.explain(ctx, c.web, master, exits); err != nil && ctx.Err() == nil {
 					o.Log.Info().Err(err).Str("master", master.Server.Address()).
 						Msg("cannot learn from the master why a region server exited")
 				}
@@ -164,12 +172,14 @@ func (c *cluster) attempt(exits []*hbasemodel.Leaver, ahead func() int) bool {
 var expelled = regexp.MustCompile(`YouAreDeadException|SessionExpiredException`)
 
 // explain asks the master about the exits, and records what its answer shows.
-func (o *Options) explain(ctx context.Context, master *hbasemodel.Master, exits []*hbasemodel.Leaver) error {
+func (o *Options) explain(
+	ctx context.Context, web *webui.Client, master *hbasemodel.Master, exits []*hbasemodel.Leaver,
+) error {
 	wanted := map[string]bool{}
 	for _, l := range exits {
 		wanted[l.Name] = true
 	}
-	found, err := o.fetch(ctx, master, wanted)
+	found, err := o.fetch(ctx, web, master, wanted)
 	if err != nil {
 		return err
 	}
@@ -190,7 +200,7 @@ func (o *Options) explain(ctx context.Context, master *hbasemodel.Master, exits 
 		}
 		explained = append(explained, d)
 	}
-	ctx, cancel := context.WithTimeout(ctx, fetchTimeout)
+	ctx, cancel := context.WithTimeout(ctx, recordTimeout)
 	defer cancel()
 	return o.Record(ctx, explained)
 }

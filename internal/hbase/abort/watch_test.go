@@ -16,6 +16,7 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
+	"github.com/hquorum/hquorum/hbaserpc"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
 )
 
@@ -47,7 +48,8 @@ func newRig(t *testing.T, answer string) *rig {
 func (r *rig) watch(places ...int) {
 	for _, place := range places {
 		go Watch(r.t.Context(), Options{
-			Model: r.model, Dial: r.dial, Ahead: func() int { return place },
+			Model: r.model, Ahead: func() int { return place },
+			Credentials: func(string) hbaserpc.Options { return hbaserpc.Options{Dial: r.dial} },
 			Record: func(_ context.Context, all []hbasemodel.Departure) error {
 				for _, d := range all {
 					r.model.Departed(d)

@@ -6,7 +6,9 @@ import (
 	"net/netip"
 
 	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/hbaserpc"
 	"github.com/hquorum/hquorum/internal/hbase/abort"
+	"github.com/hquorum/hquorum/internal/hbase/lookup"
 	"github.com/hquorum/hquorum/shim"
 	"github.com/hquorum/hquorum/shim/znode"
 )
@@ -37,7 +39,9 @@ func explainExits(ctx context.Context, o Options) {
 		Origins:  func(ctx context.Context) map[hbasemodel.SessionID]netip.Addr { return origins(ctx, l, server) },
 		Networks: o.Checks.Networks,
 		Resolve:  net.DefaultResolver.LookupNetIP,
-		Dial:     new(net.Dialer).DialContext,
-		Log:      o.Log.With().Str("part", "checks").Logger(),
+		Credentials: func(parent string) hbaserpc.Options {
+			return lookup.Trust{Model: l.Model(), Named: o.Named}.Options(o.HBase, parent)
+		},
+		Log: o.Log.With().Str("part", "checks").Logger(),
 	})
 }
