@@ -7,6 +7,7 @@
 //	make bench-smoke                a short look, two minutes
 //	make bench-three                three hquorums beside three ZooKeepers
 //	make bench-scale                three of each with many sessions and znodes
+//	make bench-three BENCHFLAGS='--rtt 2ms --fsync 1ms --op set'
 //	go -C test run ./bench --only crud --rounds 5 --json bench.json
 //
 // docs/benchmarks.md says how to read it. The data is in the temporary
@@ -28,9 +29,11 @@ import (
 	"github.com/hquorum/hquorum/test/bench/report"
 	"github.com/hquorum/hquorum/test/bench/scenario"
 	"github.com/hquorum/hquorum/test/bench/server"
+	"github.com/hquorum/hquorum/test/harness/lab"
 )
 
 func main() {
+	lab.EnterDisk()
 	if len(os.Args) == 3 && os.Args[1] == server.LimitCommand {
 		if err := server.ServeLimit(os.Args[2]); err != nil {
 			fmt.Fprintln(os.Stderr, "bench:", err)
@@ -63,6 +66,9 @@ func run() (err error) {
 	against := flag.String("against", "", "a commit whose hquorum takes the place of ZooKeeper, such as ca39d41")
 	file := flag.String("json", "", "write every point to this file")
 	show := flag.String("show", "", "print the tables of this JSON file, and measure nothing")
+	var zones server.Zones
+	flag.DurationVar(&zones.RoundTrip, "rtt", 0, "with --three: the round trip between the servers; needs root")
+	flag.DurationVar(&zones.Fsync, "fsync", 0, "with --three: how much longer each fsync takes; needs root")
 	flag.Parse()
 	if *show != "" {
 		saved, err := report.Load(*show)
@@ -85,14 +91,21 @@ func run() (err error) {
 	}
 	measured := &report.Run{Began: time.Now(), Setup: server.Describe(), Rounds: *rounds, Time: time.Duration(*seconds * float64(time.Second))}
 	if *against != "" {
-		measured.Setup = append(measured.Setup, "in ZooKeeper's columns: hquorum "+*against+", so no target applies")
+		measured.Setup = append(measured.Setup, "in ZooKeeper's columns: hquorum "+*against)
+	}
+	if zones != (server.Zones{}) {
+		if !*three || *profiles != "" || min(zones.RoundTrip, zones.Fsync) < 0 {
+			return errors.New("--rtt and --fsync must be positive, need --three, and do not work with --profiles")
+		}
+		added := fmt.Sprintf("added: %v to a round trip between servers, %v to an fsync", zones.RoundTrip, zones.Fsync)
+		measured.Setup = append(measured.Setup, added)
 	}
 	if *smoke {
 		measured.Rounds, measured.Time, *quiet = 1, 500*time.Millisecond, time.Second
 	}
 	bench := &scenario.Bench{
 		Rounds: measured.Rounds, Time: measured.Time, Smoke: *smoke, Quiet: *quiet, Limit: *limit,
-		Ops: ops, Shapes: shapes, Profiles: *profiles, Against: *against,
+		Ops: ops, Shapes: shapes, Profiles: *profiles, Against: *against, Zones: zones,
 		Say: func(line string) {
 			fmt.Fprintf(os.Stderr, "%5.0fs  %s\n", time.Since(measured.Began).Seconds(), line)
 		},

@@ -1,4 +1,4 @@
-// Package report turns what was measured into tables, verdicts and JSON.
+// Package report turns what was measured into tables and JSON.
 //
 // A Point is one measurement of one server in one round; points with the same
 // scenario, op and shape are a row. Numbers in a row are medians over the

@@ -29,23 +29,11 @@ type Point struct {
 	Failed       int                `json:"failed,omitempty"`              // requests
 	Lost         int                `json:"lost,omitempty"`                // sessions
 	More         map[string]float64 `json:"more,omitempty"`
-
-	Target Target `json:"target"`
-}
-
-// Target is what hquorum is to reach beside ZooKeeper.
-type Target struct {
-	Ratio  float64 `json:"ratio,omitempty"`  // at least so many times as fast; 0 is no target
-	P99    bool    `json:"p99,omitempty"`    // p99 no worse
-	CPU    bool    `json:"cpu,omitempty"`    // at most half the CPU an operation
-	Memory bool    `json:"memory,omitempty"` // less resident memory
-	Whole  bool    `json:"whole,omitempty"`  // no request fails and no session is lost
 }
 
 // Row is all points of one scenario, op and shape.
 type Row struct {
 	Scenario, Op, Shape string
-	Target              Target
 	points              map[server.Name][]Point
 }
 
@@ -57,7 +45,7 @@ func Rows(points []Point) []*Row {
 		key := [3]string{p.Scenario, p.Op, p.Shape}
 		row := find[key]
 		if row == nil {
-			row = &Row{Scenario: p.Scenario, Op: p.Op, Shape: p.Shape, Target: p.Target, points: map[server.Name][]Point{}}
+			row = &Row{Scenario: p.Scenario, Op: p.Op, Shape: p.Shape, points: map[server.Name][]Point{}}
 			find[key] = row
 			rows = append(rows, row)
 		}

@@ -13,7 +13,7 @@ import (
 func point(name server.Name, round int, rate float64, others float64) Point {
 	return Point{
 		Scenario: "crud", Op: "get", Shape: "1×1", Server: name, Round: round, Rate: rate, Others: others,
-		P99: time.Millisecond, CPU: time.Microsecond, Target: Target{Ratio: 2, P99: true, CPU: true, Whole: true},
+		P99: time.Millisecond, CPU: time.Microsecond,
 	}
 }
 
@@ -50,17 +50,11 @@ func TestWhatTookLessTimeIsFaster(t *testing.T) {
 	}
 }
 
-func TestVerdicts(t *testing.T) {
-	h, z := point(server.Hquorum, 0, 190, 0), point(server.ZooKeeper, 0, 100, 0)
-	h.P99, z.CPU, h.Lost = 2*time.Millisecond, 2*time.Microsecond, 1
-	want := []Verdict{{"≥2×", false}, {"p99", false}, {"CPU", true}, {"none lost", false}}
-	if got := Rows([]Point{h, z})[0].Verdicts(); !reflect.DeepEqual(got, want) {
-		t.Errorf("Verdicts = %v, want %v", got, want)
-	}
-	h.Rate, h.P99, h.CPU, h.Lost = 200, z.P99, z.CPU, 0
-	want = []Verdict{{"≥2×", true}, {"p99", true}, {"CPU", false}, {"none lost", true}}
-	if got := Rows([]Point{h, z})[0].Verdicts(); !reflect.DeepEqual(got, want) {
-		t.Errorf("Verdicts = %v, want %v", got, want)
+func TestLossInOneRoundIsShown(t *testing.T) {
+	points := []Point{point(server.Hquorum, 0, 9, 0), point(server.Hquorum, 1, 9, 0), point(server.Hquorum, 2, 9, 0)}
+	points[1].Lost = 1
+	if got, want := Rows(points)[0].speed(server.Hquorum), "9/s 0 failed, 1 lost!"; got != want {
+		t.Errorf("got %q, want %q", got, want)
 	}
 }
 
@@ -104,7 +98,7 @@ func TestSavedRunPrintsTheSame(t *testing.T) {
 	if before.String() != after.String() {
 		t.Errorf("printed\n%s\nand after loading\n%s", &before, &after)
 	}
-	for _, want := range []string{"- a machine", "### crud", "1,234,567/s", "**12.35** (12.35–12.35)", "✓≥2×", "50 %"} {
+	for _, want := range []string{"- a machine", "### crud", "1,234,567/s", "**12.35** (12.35–12.35)", "50 %"} {
 		if !strings.Contains(before.String(), want) {
 			t.Errorf("no %q in\n%s", want, &before)
 		}

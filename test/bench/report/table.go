@@ -35,7 +35,7 @@ func writeTables(w io.Writer, rows []*Row) error {
 func writeScenario(w io.Writer, rows []*Row) error {
 	title := []string{
 		"op", "conns×window", "hquorum", "p50/p99 ms", "CPU µs", "ZooKeeper", "p50/p99 ms", "CPU µs",
-		"ratio (min–max)", "RSS MB", "targets", "limit", "of it", "gen. µs", "others",
+		"ratio (min–max)", "RSS MB", "limit", "of it", "gen. µs", "others",
 	}
 	cells := [][]string{title}
 	for _, r := range rows {
@@ -82,10 +82,6 @@ func (r *Row) cells() []string {
 	if n := len(ratios); n > 0 {
 		ratio = fmt.Sprintf("**%.2f** (%.2f–%.2f)", median(ratios), ratios[0], ratios[n-1])
 	}
-	var verdicts []string
-	for _, v := range r.Verdicts() {
-		verdicts = append(verdicts, map[bool]string{true: "✓", false: "✗"}[v.Reached]+v.What)
-	}
 	limit, share := r.speed(server.Limit), ""
 	if l := of(r, server.Limit, speed); l > 0 {
 		share = fmt.Sprintf("%.0f %%", 100*of(r, server.Hquorum, speed)/l)
@@ -94,22 +90,23 @@ func (r *Row) cells() []string {
 	others := fmt.Sprintf("%.0f %%", 100*max(
 		of(r, server.Hquorum, func(p Point) float64 { return p.Others }),
 		of(r, server.ZooKeeper, func(p Point) float64 { return p.Others })))
-	return append(cells, ratio, r.memory(), strings.Join(verdicts, " "), limit, share, generator, others)
+	return append(cells, ratio, r.memory(), limit, share, generator, others)
 }
 
 func (r *Row) speed(name server.Name) string {
-	switch took := of(r, name, func(p Point) time.Duration { return p.Took }); {
-	case len(r.points[name]) == 0:
+	if len(r.points[name]) == 0 {
 		return ""
-	case took > 0:
-		return millis(took) + " ms"
 	}
 	text := thousands(of(r, name, func(p Point) float64 { return p.Rate })) + "/s"
-	if failed := of(r, name, func(p Point) int { return p.Failed }); failed > 0 {
-		text += fmt.Sprintf(" %d failed!", failed)
+	if took := of(r, name, func(p Point) time.Duration { return p.Took }); took > 0 {
+		text = millis(took) + " ms"
 	}
-	if lost := of(r, name, func(p Point) int { return p.Lost }); lost > 0 {
-		text += fmt.Sprintf(" %d lost!", lost)
+	var failed, lost int
+	for _, p := range r.points[name] {
+		failed, lost = failed+p.Failed, lost+p.Lost
+	}
+	if failed+lost > 0 {
+		text += fmt.Sprintf(" %d failed, %d lost!", failed, lost)
 	}
 	return text
 }

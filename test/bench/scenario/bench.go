@@ -16,6 +16,7 @@ import (
 type Bench struct {
 	// Against is a commit whose hquorum takes ZooKeeper's place; empty: none.
 	Against string
+	Zones   server.Zones
 	Rounds  int
 	Time    time.Duration // of each measurement
 	Smoke   bool          // fewer shapes and smaller numbers
@@ -42,6 +43,11 @@ const (
 )
 
 func (b *Bench) say(format string, args ...any) { b.Say(fmt.Sprintf(format, args...)) }
+
+func (b *Bench) start(ctx context.Context, name server.Name) (*server.Server, error) {
+	options := server.Options{Profiled: b.Profiles != "", Against: b.Against, Zones: b.Zones, Progress: b.Say}
+	return server.Start(ctx, name, options)
+}
 
 // settle repeats step until no rate that it notes rises by much any more, or for
 // a while. A JVM needs that; the others get the same.

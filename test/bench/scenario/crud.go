@@ -92,15 +92,14 @@ func (b *Bench) prepareCrud(ctx context.Context, s *server.Server) error {
 // crudOps are the operations of crud. A program may need the znodes that the sessions create and delete.
 var crudOps = []struct {
 	name    string
-	write   bool
 	program func(made *family, i int) load.Program
 }{
-	{"create", true, (*family).creating},
-	{"set", true, func(_ *family, i int) load.Program { return picking(crudSet, crudNodes)(i) }},
-	{"get", false, func(_ *family, i int) load.Program { return picking(crudGet, crudNodes)(i) }},
-	{"exists", false, func(_ *family, i int) load.Program { return picking(crudExists, crudNodes)(i) }},
-	{"children", false, func(_ *family, i int) load.Program { return picking(crudChildren, crudParents)(i) }},
-	{"delete", true, (*family).removing},
+	{"create", (*family).creating},
+	{"set", func(_ *family, i int) load.Program { return picking(crudSet, crudNodes)(i) }},
+	{"get", func(_ *family, i int) load.Program { return picking(crudGet, crudNodes)(i) }},
+	{"exists", func(_ *family, i int) load.Program { return picking(crudExists, crudNodes)(i) }},
+	{"children", func(_ *family, i int) load.Program { return picking(crudChildren, crudParents)(i) }},
+	{"delete", (*family).removing},
 }
 
 // crud measures every operation with one shape, on servers that alternate.
@@ -119,7 +118,7 @@ func (b *Bench) crud(ctx context.Context, servers []*server.Server, shape shape,
 		if !needed && !matches(b.Ops, op.name) {
 			continue
 		}
-		point := report.Point{Scenario: "crud", Op: op.name, Shape: shape.String(), Target: crudTarget(shape, op.write)}
+		point := report.Point{Scenario: "crud", Op: op.name, Shape: shape.String()}
 		sides := make([]*side, len(servers))
 		for n, s := range servers {
 			program := func(i int) load.Program { return op.program(made[n], i) }
@@ -138,19 +137,4 @@ func (b *Bench) crud(ctx context.Context, servers []*server.Server, shape shape,
 		}
 	}
 	return nil
-}
-
-// writeTargets are how many times as fast as ZooKeeper's the writes are to be.
-var writeTargets = map[shape]float64{{1, 1}: 1.3, {16, 1}: 1.2, {256, 1}: 1.5, {16, 32}: 3}
-
-// crudTarget: reads twice as fast and eight times when pipelined, writes by writeTargets.
-func crudTarget(s shape, write bool) report.Target {
-	t := report.Target{Ratio: 2, P99: true, CPU: true, Whole: true}
-	switch {
-	case write:
-		t.Ratio = writeTargets[s]
-	case s.window > 1:
-		t.Ratio = 8
-	}
-	return t
 }

@@ -67,7 +67,6 @@ func (w *watcher) Event() {
 func (b *Bench) fanout(ctx context.Context, s *server.Server, watchers, sets int) (report.Point, error) {
 	point := report.Point{
 		Scenario: "fan-out", Op: "set to last event", Shape: shape{watchers, 1}.String(),
-		Target: report.Target{Ratio: 1, P99: true, CPU: true, Whole: true},
 	}
 	control, err := load.Dial(ctx, s.Addr)
 	if err != nil {

@@ -14,7 +14,7 @@ import (
 )
 
 // Growth returns the scenarios that show how throughput and memory change with
-// one size at a time. They have one round and no targets.
+// one size at a time. They have one round.
 func Growth() []Scenario {
 	series := func(name string, turn func(*growth) error) Scenario {
 		return Scenario{name, func(ctx context.Context, b *Bench) error {

@@ -73,7 +73,6 @@ func (r *rereader) Event() { r.stale = true }
 func (b *Bench) joins(ctx context.Context, s *server.Server, watchers, joiners int) (report.Point, error) {
 	point := report.Point{
 		Scenario: "joins", Op: "until all saw all", Shape: shape{watchers, 1}.String(),
-		Target: report.Target{Ratio: 1, P99: true, CPU: true, Whole: true},
 	}
 	limited, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()

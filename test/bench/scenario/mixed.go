@@ -37,7 +37,6 @@ func Mixed(ctx context.Context, b *Bench) error {
 func (b *Bench) mixed(ctx context.Context, s *server.Server, shape shape, d time.Duration) (report.Point, error) {
 	point := report.Point{
 		Scenario: "mixed", Op: "90/10", Shape: shape.String(),
-		Target: report.Target{Ratio: 1, P99: true, CPU: true, Whole: true},
 	}
 	pool, err := open(ctx, s, shape.sessions, sessionTimeout)
 	if err != nil {

@@ -12,6 +12,9 @@ import (
 
 // quorums are the servers of a scenario that is about three of them.
 func (b *Bench) quorums() []server.Name {
+	if b.Zones != (server.Zones{}) {
+		return b.chosen(server.Members, server.Ensemble)
+	}
 	return b.chosen(server.Members, server.OverEtcds, server.Ensemble)
 }
 
@@ -36,7 +39,7 @@ func (b *Bench) recordQuorum(round int, s *server.Server, p report.Point) {
 // alone starts the quorums one after the other, calls turn for each, and stops it.
 func (b *Bench) alone(ctx context.Context, turn func(ctx context.Context, s *server.Server) error) (err error) {
 	for _, name := range b.quorums() {
-		s, e := server.Start(ctx, name, false, b.Against, b.Say)
+		s, e := b.start(ctx, name)
 		if e != nil {
 			return errors.Join(err, e)
 		}

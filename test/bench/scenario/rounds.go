@@ -34,7 +34,7 @@ func (b *Bench) roundsOfAll(ctx context.Context, names []server.Name, prepare fu
 		}
 	}()
 	for _, name := range names {
-		s, err := server.Start(ctx, name, b.Profiles != "", b.Against, b.Say)
+		s, err := b.start(ctx, name)
 		if err != nil {
 			return err
 		}

@@ -11,7 +11,7 @@ import (
 )
 
 // Scale returns the scenarios with many sessions, and many znodes, on quorums of
-// three. They have one round and no targets; what must hold is an error where it
+// three. They have one round; what must hold is an error where it
 // does not.
 func Scale() []Scenario {
 	return []Scenario{{"disconnect", Disconnect}, {"restart", Restart}}

@@ -97,8 +97,8 @@ func (b *Bench) storm(ctx context.Context, st *storm, busy, thinking time.Durati
 	return observer.Close()
 }
 
-func (st *storm) point(op string, target report.Target) report.Point {
-	return report.Point{Scenario: "storm", Op: op, Shape: shape{st.sessions, 1}.String(), Target: target}
+func (st *storm) point(op string) report.Point {
+	return report.Point{Scenario: "storm", Op: op, Shape: shape{st.sessions, 1}.String()}
 }
 
 // join opens the sessions, each of which makes its ephemeral at once.
@@ -108,7 +108,7 @@ func (st *storm) join(ctx context.Context) (err error) {
 	}
 	st.pool.Start(1, func(i int) load.Program { return &count{template: stormJoin, next: i, end: i + 1} })
 	began := time.Now()
-	st.joined, err = measure(st.pool, st.server, st.point("join", report.Target{Ratio: 1, Whole: true}), func() error {
+	st.joined, err = measure(st.pool, st.server, st.point("join"), func() error {
 		limited, cancel := context.WithTimeout(ctx, patience)
 		defer cancel()
 		return errors.Join(st.pool.Connect(limited), st.pool.Wait(limited))
@@ -123,11 +123,7 @@ func (st *storm) join(ctx context.Context) (err error) {
 // work reads four times out of five and writes the fifth, with pauses of think
 // on average.
 func (st *storm) work(ctx context.Context, op string, think, d time.Duration) (report.Point, error) {
-	target := report.Target{P99: true, Whole: true}
-	if think == 0 {
-		target.Ratio = 1
-	}
-	return st.steady(ctx, st.pool, st.server, st.point(op, target), 1, func(i int) load.Program {
+	return st.steady(ctx, st.pool, st.server, st.point(op), 1, func(i int) load.Program {
 		p := pick{template: crudGet, other: crudSet, every: 5, size: crudNodes, random: seeded(i)}
 		if think == 0 {
 			return &p
@@ -156,7 +152,7 @@ func (st *storm) leave(ctx context.Context, observer *load.Control, op string, l
 	if err != nil {
 		return err
 	}
-	point := st.point(op, report.Target{Whole: true})
+	point := st.point(op)
 	point.Server, point.Lost = st.server.Name, st.sessions-alive
 	began := time.Now()
 	left := make(chan error, 1)

@@ -23,7 +23,7 @@ const ownParents = 240
 // three is each operation for itself, as in Crud, with the sessions spread over
 // the three servers.
 func three(ctx context.Context, b *Bench) error {
-	shapes := []shape{{3, 1}, {48, 1}, {ownParents, 1}, {48, 32}}
+	shapes := []shape{{1, 1}, {3, 1}, {12, 1}, {48, 1}, {ownParents, 1}, {48, 32}}
 	if b.Smoke {
 		shapes = []shape{{3, 1}, {48, 32}}
 	}
@@ -56,14 +56,12 @@ func three(ctx context.Context, b *Bench) error {
 // threeOp is an operation that one quorum is measured with.
 type threeOp struct {
 	name    string
-	ratio   float64 // the target, as a multiple of ZooKeeper's throughput
 	created *family // the znodes that it creates, if any
 	program func(i int) load.Program
 }
 
 // threeOps returns the operations for one quorum. Those that delete use the znodes of those that create.
 func threeOps(sessions int) []threeOp {
-	const reads, writes = 2, 2.5
 	one := newFamily(sessions,
 		func(int) *load.Template { return crudCreate },
 		func(int) *load.Template { return crudDelete })
@@ -74,15 +72,15 @@ func threeOps(sessions int) []threeOp {
 		return &pick{template: crudGet, other: crudSet, every: 10, size: crudNodes, random: seeded(i)}
 	}
 	return []threeOp{
-		{"create, one parent", writes, one, one.creating},
-		{"delete, one parent", writes, nil, one.removing},
-		{"create, own parents", writes, own, own.creating},
-		{"delete, own parents", writes, nil, own.removing},
-		{"set", writes, nil, picking(crudSet, crudNodes)},
-		{"get", reads, nil, picking(crudGet, crudNodes)},
-		{"exists", reads, nil, picking(crudExists, crudNodes)},
-		{"children", reads, nil, picking(crudChildren, crudParents)},
-		{"90/10", reads, nil, mixed},
+		{"create, one parent", one, one.creating},
+		{"delete, one parent", nil, one.removing},
+		{"create, own parents", own, own.creating},
+		{"delete, own parents", nil, own.removing},
+		{"set", nil, picking(crudSet, crudNodes)},
+		{"get", nil, picking(crudGet, crudNodes)},
+		{"exists", nil, picking(crudExists, crudNodes)},
+		{"children", nil, picking(crudChildren, crudParents)},
+		{"90/10", nil, mixed},
 	}
 }
 
@@ -100,9 +98,7 @@ func (b *Bench) three(
 		if !needed && !matches(b.Ops, op.name) {
 			continue
 		}
-		point := report.Point{
-			Scenario: "three", Op: op.name, Shape: shape.String(), Target: report.Target{Ratio: op.ratio, Whole: true},
-		}
+		point := report.Point{Scenario: "three", Op: op.name, Shape: shape.String()}
 		sides := make([]*side, len(quorums))
 		for n, s := range quorums {
 			pool, err := open(ctx, s, shape.sessions, sessionTimeout) // a new one replaces any lost sessions

@@ -50,7 +50,6 @@ func (b *Bench) tree(ctx context.Context, s *server.Server, size int, d time.Dur
 	loading := shape{16, 32}
 	loaded, err := b.bulk(ctx, s, report.Point{
 		Scenario: "tree", Op: fmt.Sprintf("load %d", size), Shape: loading.String(),
-		Target: report.Target{Ratio: 1, P99: true, CPU: true, Memory: true, Whole: true},
 	}, loading, load.Create(path, make([]byte, 100), znode.ModePersistent), size)
 	if err != nil {
 		return err
@@ -74,7 +73,6 @@ func (b *Bench) tree(ctx context.Context, s *server.Server, size int, d time.Dur
 		}
 		point := report.Point{
 			Scenario: "tree", Op: read.op, Shape: read.shape.String(),
-			Target: report.Target{Ratio: 2, P99: true, CPU: true, Whole: true},
 		}
 		point, err = b.steady(ctx, pool, s, point, read.shape.window, func(i int) load.Program {
 			return &pick{template: read.template, size: uint64(size), random: seeded(i)}

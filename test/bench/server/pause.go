@@ -4,10 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"syscall"
 	"time"
 
 	"github.com/hquorum/hquorum/test/bench/load"
+	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
 // Pause stops the server's processes. Unless it is for a moment, its sessions must be closed.
@@ -45,11 +47,25 @@ func (s *Server) Resume(ctx context.Context) error {
 		}
 		switch {
 		case err == nil:
+			s.putLeaderLast()
 			return nil
 		case ctx.Err() != nil:
 			return fmt.Errorf("%s after a pause: %w; %s", s.Name, err, s.death())
 		}
 	}
+}
+
+// putLeaderLast orders the servers so that a single client is a follower's, whichever server has won the election.
+func (s *Server) putLeaderLast() {
+	last := len(s.Addrs) - 1
+	for i := range last {
+		said, _ := peer.FourLetters(s.Addrs[i], "srvr") // a silent server does not lead
+		if strings.Contains(said, "Mode: leader") {
+			s.Addrs[i], s.Addrs[last] = s.Addrs[last], s.Addrs[i]
+			s.fronts[i], s.fronts[last] = s.fronts[last], s.fronts[i]
+		}
+	}
+	s.Addr = s.Addrs[0]
 }
 
 // Restarted is what it takes to start one server of a quorum again.

@@ -67,22 +67,32 @@ type front interface {
 	process
 }
 
-// Start starts a server, or a quorum, in new temporary directories. With
-// profiled, this checkout's hquorums serve profiles. If against is a commit, the hquorum of
-// that commit takes ZooKeeper's place.
-func Start(ctx context.Context, name Name, profiled bool, against string, progress peer.Progress) (*Server, error) {
-	if against != "" && name.Side() == ZooKeeper {
-		return startEarlier(ctx, name, against, progress)
+// Options say how a server is started.
+type Options struct {
+	Profiled bool   // this checkout's hquorums serve profiles
+	Against  string // a commit whose hquorum takes ZooKeeper's place
+	Zones    Zones  // only for Members and Ensemble
+	Progress peer.Progress
+}
+
+// Start starts a server, or a quorum, in new temporary directories.
+func Start(ctx context.Context, name Name, o Options) (*Server, error) {
+	return o.Zones.run(func(places []peer.Place) (*Server, error) { return start(ctx, name, places, o) })
+}
+
+func start(ctx context.Context, name Name, places []peer.Place, o Options) (*Server, error) {
+	options := peer.HquorumOptions{Args: hquorumArgs, Places: places, Progress: o.Progress}
+	if o.Against != "" && name.Side() == ZooKeeper {
+		return startEarlier(ctx, name, o.Against, options)
 	}
-	options := peer.HquorumOptions{Args: hquorumArgs, Progress: progress}
-	if profiled {
+	if o.Profiled {
 		options.Args, options.Admin = append(slices.Clip(hquorumArgs), "--pprof"), true
 	}
 	switch name {
 	case Hquorum:
 		return startHquorum(ctx, options)
 	case ZooKeeper:
-		return startZooKeeper(ctx, progress)
+		return startZooKeeper(ctx, o.Progress)
 	case Limit:
 		return startLimit(ctx)
 	case Members:
@@ -90,7 +100,7 @@ func Start(ctx context.Context, name Name, profiled bool, against string, progre
 	case OverEtcds:
 		return startOverEtcds(ctx, options)
 	case Ensemble:
-		return startEnsemble(ctx, progress)
+		return startEnsemble(ctx, places, o.Progress)
 	default:
 		return nil, fmt.Errorf("unknown server %q", name)
 	}
@@ -119,12 +129,12 @@ func ofHquorums(name Name, options peer.HquorumOptions, all ...*peer.Hquorum) *S
 }
 
 // startEarlier starts the hquorum of a commit under the name of ZooKeeper or Ensemble.
-func startEarlier(ctx context.Context, name Name, commit string, progress peer.Progress) (*Server, error) {
-	binary, err := peer.ReleasedHquorum(ctx, commit, progress)
+func startEarlier(ctx context.Context, name Name, commit string, options peer.HquorumOptions) (*Server, error) {
+	binary, err := peer.ReleasedHquorum(ctx, commit, options.Progress)
 	if err != nil {
 		return nil, err
 	}
-	options := peer.HquorumOptions{Binary: binary, Args: hquorumArgs}
+	options.Binary = binary
 	all := make([]*peer.Hquorum, 1)
 	if name == Ensemble {
 		all, err = peer.StartHquorumCluster(ctx, quorumSize, options)

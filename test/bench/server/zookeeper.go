@@ -20,9 +20,11 @@ func startZooKeeper(ctx context.Context, progress peer.Progress) (s *Server, err
 	return s, err
 }
 
-func startEnsemble(ctx context.Context, progress peer.Progress) (s *Server, err error) {
+func startEnsemble(ctx context.Context, places []peer.Place, progress peer.Progress) (s *Server, err error) {
 	err = withWholeJVM(func() error {
-		all, err := peer.StartZooKeeperEnsemble(ctx, quorumSize, zooKeeperOptions(progress))
+		options := zooKeeperOptions(progress)
+		options.Places = places
+		all, err := peer.StartZooKeeperEnsemble(ctx, quorumSize, options)
 		if err == nil {
 			s = of(Ensemble, all...)
 		}

@@ -5,11 +5,12 @@ package availability
 import (
 	"flag"
 	"fmt"
-	"log"
 	"testing"
 	"time"
 
 	"golang.org/x/sync/errgroup"
+
+	"github.com/hquorum/hquorum/test/harness/lab"
 )
 
 var (
@@ -19,15 +20,13 @@ var (
 
 // TestMain also lets the test binary act as two small programs on the lab's machines.
 func TestMain(m *testing.M) {
+	lab.EnterDisk()
 	flag.Parse()
-	switch flag.Arg(0) {
-	case onDisk:
-		log.Fatal(execOnDisk(flag.Arg(1), flag.Arg(2) == "true", flag.Args()[3:]))
-	case asProgram:
+	if flag.Arg(0) == asProgram {
 		printRoster(flag.Arg(1))
-	default:
-		m.Run()
+		return
 	}
+	m.Run()
 }
 
 // long marks a parallel test that CI skips.

@@ -15,7 +15,7 @@ func TestRestartOnSlowDisk(t *testing.T) {
 	eachSetup(t, func(t *testing.T, q *site, run program) {
 		s := q.start(run).servers[0]
 		check(t, s.restart(func(p *peer.Process) error {
-			defer s.disk.slow(1100*time.Millisecond, 1300*time.Millisecond)
+			defer s.disk.Slow(1100*time.Millisecond, 1300*time.Millisecond)
 			return terminate(p)
 		}))
 		began := time.Now()
@@ -47,11 +47,11 @@ func TestStopOnStalledDisk(t *testing.T) {
 	eachSetup(t, func(t *testing.T, q *site, run program) {
 		c := q.start(run).connect()
 		check(t, each(q.servers, func(s *server) error {
-			s.disk.stalled.Store(true)
+			s.disk.Stalled.Store(true)
 			return s.expectDelays(5 * time.Second)
 		}))
 		q.stopAndRepair(func(s *server) error {
-			s.disk.stalled.Store(false)
+			s.disk.Stalled.Store(false)
 			return nil
 		})
 		check(t, c.settle(new(outcome)))

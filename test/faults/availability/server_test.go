@@ -22,7 +22,7 @@ type server struct {
 	*lab.Machine
 	index     int
 	dir, addr string
-	disk      *disk
+	disk      *lab.Disk
 	space     *peer.SmallDisk // nil unless the disk is small
 	hquorum   *peer.Hquorum   // as first started; nil for a ZooKeeper
 	exits     atomic.Int64    // how often it has ended by itself

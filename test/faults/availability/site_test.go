@@ -53,9 +53,9 @@ func newSite(t *testing.T, servers int) *site {
 	for i := range servers {
 		s := &server{Machine: q.machine(), index: i, dir: filepath.Join(q.dir, fmt.Sprint("n", i))}
 		check(t, os.MkdirAll(filepath.Join(s.dir, "data"), 0o700))
-		s.disk, err = newDisk(filepath.Join(s.dir, "disk"), servers == 1)
+		s.disk, err = lab.NewDisk(filepath.Join(s.dir, "disk"), servers == 1)
 		check(t, err)
-		peer.EndWith(t, s.disk.close)
+		peer.EndWith(t, s.disk.Close)
 		q.servers = append(q.servers, s)
 	}
 	return q
@@ -113,7 +113,7 @@ func zooKeeper(q *site, s *server) error {
 		config[fmt.Sprint("server.", other.index+1)] = lab.Name(other.IP) + ":2888:3888"
 	}
 	z, err := peer.StartZooKeeper(q.t.Context(), peer.ZooKeeperOptions{
-		Dir: s.dir, ID: s.index + 1, Fsync: true, Config: config, Enter: slices.Concat(s.Enter, s.disk.enter),
+		Dir: s.dir, ID: s.index + 1, Fsync: true, Config: config, Enter: slices.Concat(s.Enter, s.disk.Enter),
 	})
 	if err == nil {
 		s.addr = z.Addr()
@@ -124,7 +124,7 @@ func zooKeeper(q *site, s *server) error {
 
 func (q *site) hquorum(s *server, o peer.HquorumOptions) (err error) {
 	s.addr = s.IP + ":2181"
-	o.Dir, o.Addr, o.Enter = s.dir, s.addr, slices.Concat(s.Enter, s.disk.enter)
+	o.Dir, o.Addr, o.Enter = s.dir, s.addr, slices.Concat(s.Enter, s.disk.Enter)
 	o.Args = []string{"--admin-listen", "127.0.0.1:8080"}
 	if len(q.servers) > 1 && o.EtcdEndpoints == nil {
 		o.Secret = []byte(q.secret)
@@ -142,7 +142,7 @@ func embedded(q *site, s *server) error { return q.hquorum(s, peer.HquorumOption
 // external runs an etcd process beside each server, on the same disk.
 func external(q *site, s *server) error {
 	etcd, err := peer.StartEtcd(q.t.Context(), peer.EtcdOptions{
-		Dir: filepath.Join(s.dir, "etcd"), Addr: s.IP + ":2379", Enter: slices.Concat(s.Enter, s.disk.enter),
+		Dir: filepath.Join(s.dir, "etcd"), Addr: s.IP + ":2379", Enter: slices.Concat(s.Enter, s.disk.Enter),
 		Args: []string{
 			"--name", fmt.Sprint("n", s.index), "--initial-cluster", q.list("n%d=http://%s:2380"),
 			"--listen-peer-urls", "http://" + s.IP + ":2380",

@@ -38,21 +38,21 @@ func on(who victims, strike func(*server, time.Duration) error) trouble {
 func slowDisk(s *server, mean time.Duration) error { return s.slowDiskFor(mean, spell) }
 
 func (s *server) slowDiskFor(mean, d time.Duration) error {
-	s.disk.slow(mean/2, mean*3/2)
-	defer s.disk.slow(0, 0)
+	s.disk.Slow(mean/2, mean*3/2)
+	defer s.disk.Slow(0, 0)
 	return s.expectDelays(d)
 }
 
 func stall(s *server, d time.Duration) error {
-	s.disk.stalled.Store(true)
-	defer s.disk.stalled.Store(false)
+	s.disk.Stalled.Store(true)
+	defer s.disk.Stalled.Store(false)
 	return s.expectDelays(d)
 }
 
 // expectDelays waits, and fails if the disk has delayed nothing: such a trouble would prove nothing.
 func (s *server) expectDelays(d time.Duration) error {
 	time.Sleep(d)
-	delayed := s.disk.delayed.Swap(0)
+	delayed := s.disk.Delayed.Swap(0)
 	if delayed == 0 {
 		return fmt.Errorf("no sync of %s was delayed", s.dir)
 	}
@@ -75,8 +75,8 @@ func kill(s *server, d time.Duration) error {
 
 func killOnSlowDisks(q *site, mean time.Duration) error {
 	for _, s := range q.servers {
-		s.disk.slow(mean/2, mean*3/2)
-		defer s.disk.slow(0, 0)
+		s.disk.Slow(mean/2, mean*3/2)
+		defer s.disk.Slow(0, 0)
 	}
 	time.Sleep(time.Second)
 	return kill(q.leader, 10*time.Second)

@@ -100,3 +100,12 @@ func Resolver(file string, servers ...*NameServer) ([]string, error) {
 	}
 	return enter, (&Machine{Enter: enter}).feed("", "true")
 }
+
+// listenUDP opens a socket on the machine.
+func (m *Machine) listenUDP(addr string) (conn net.PacketConn, err error) {
+	err = m.inside(func() (err error) {
+		conn, err = net.ListenPacket("udp4", addr)
+		return err
+	})
+	return conn, err
+}

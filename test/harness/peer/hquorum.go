@@ -28,6 +28,7 @@ type HquorumOptions struct {
 	Args          []string // further arguments of "hquorum serve"
 	Env           []string // further environment, KEY=value
 	Enter         []string // a prefix of the command, such as that of a lab.Machine
+	Places        []Place  // of a cluster's members; nil is Host and Enter for all
 	Race          bool     // build with the race detector
 	Binary        string   // run this one, such as a ReleasedHquorum, instead of building
 	Progress      Progress

@@ -22,12 +22,12 @@ import (
 // them serve. It starts them concurrently, because none serves until all have met. ctx bounds only the start.
 func StartHquorumCluster(ctx context.Context, members int, options HquorumOptions) ([]*Hquorum, error) {
 	var cluster []string
-	for i := range members {
+	for i, place := range placesOr(options.Places, members, Place{IP: cmp.Or(options.Host, "127.0.0.1")}) {
 		port, err := FreePort()
 		if err != nil {
 			return nil, err
 		}
-		cluster = append(cluster, fmt.Sprintf("n%d=%s", i, net.JoinHostPort(cmp.Or(options.Host, "127.0.0.1"), strconv.Itoa(port))))
+		cluster = append(cluster, fmt.Sprintf("n%d=%s", i, net.JoinHostPort(place.IP, strconv.Itoa(port))))
 	}
 	flag, list := "--members", strings.Join(cluster, ",")
 	if options.Static || options.Binary != "" && options.Secret == nil {
@@ -49,8 +49,9 @@ func StartHquorums(ctx context.Context, servers int, options HquorumOptions) ([]
 func startHquorums(ctx context.Context, servers int, options HquorumOptions, args func(i int) []string) ([]*Hquorum, error) {
 	all, failed := make([]*Hquorum, servers), make([]error, servers)
 	var starting sync.WaitGroup
-	for i := range servers {
+	for i, place := range placesOr(options.Places, servers, Place{options.Host, options.Enter}) {
 		own := options
+		own.Host, own.Enter = place.IP, place.Enter
 		own.Args = slices.Concat(options.Args, args(i))
 		if i < len(options.Join) { // it replaces one of the ZooKeeper servers
 			own.Addr = options.Join[i]

@@ -41,6 +41,7 @@ type ZooKeeperOptions struct {
 	Audit                  bool              // also write an audit log, with the layout of ZooKeeper's own logback.xml; not with Admin or Exporter
 	ID                     int               // which of Config's server.N lines is this server; 0 is standalone
 	Enter                  []string          // a prefix of the command, such as that of a lab.Machine
+	Places                 []Place           // of an ensemble's servers; nil is loopback
 	Progress               Progress
 }
 

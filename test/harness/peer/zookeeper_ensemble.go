@@ -13,7 +13,8 @@ import (
 func StartZooKeeperEnsemble(ctx context.Context, servers int, options ZooKeeperOptions) ([]*ZooKeeper, error) {
 	config := map[string]string{"initLimit": "10", "syncLimit": "5"} // ticks, as in ZooKeeper's sample
 	maps.Copy(config, options.Config)
-	for i := range servers {
+	places := placesOr(options.Places, servers, Place{"127.0.0.1", options.Enter})
+	for i, place := range places {
 		member, err := FreePort()
 		if err != nil {
 			return nil, err
@@ -22,13 +23,14 @@ func StartZooKeeperEnsemble(ctx context.Context, servers int, options ZooKeeperO
 		if err != nil {
 			return nil, err
 		}
-		config[fmt.Sprintf("server.%d", i+1)] = fmt.Sprintf("%s:%d", loopback(member), election)
+		config[fmt.Sprintf("server.%d", i+1)] = fmt.Sprintf("%s:%d:%d", place.IP, member, election)
 	}
 	all, failed := make([]*ZooKeeper, servers), make([]error, servers)
 	var starting sync.WaitGroup
-	for i := range servers {
+	for i, place := range places {
 		own := options
-		own.Config, own.ID = config, i+1
+		own.Config, own.ID, own.Enter = map[string]string{"clientPortAddress": place.IP}, i+1, place.Enter
+		maps.Copy(own.Config, config)
 		starting.Go(func() { all[i], failed[i] = StartZooKeeper(ctx, own) })
 	}
 	starting.Wait()

@@ -1,10 +1,9 @@
-//go:build linux
-
-package availability
+package lab
 
 import (
 	"errors"
 	"fmt"
+	"log"
 	"math/rand/v2"
 	"net"
 	"os"
@@ -19,30 +18,38 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// disk delays the fsync and fdatasync calls of programs, with seccomp_unotify(2). Unlike peer.SlowDisk, it leaves
+// Disk delays the fsync and fdatasync calls of programs, with seccomp_unotify(2). Unlike peer.SlowDisk, it leaves
 // their other system calls at full speed, and applies from a program's first instruction.
-type disk struct {
-	enter   []string     // a prefix that makes a command use this disk
+type Disk struct {
+	Enter   []string     // a prefix that makes a command use this disk
 	least   atomic.Int64 // the shortest delay of a sync
 	spread  atomic.Int64 // the most that chance adds to it
-	stalled atomic.Bool  // no sync returns
-	delayed atomic.Int64 // how many syncs had to wait
+	Stalled atomic.Bool  // no sync returns
+	Delayed atomic.Int64 // how many syncs had to wait
 
 	socket  *net.UnixConn // receives the seccomp listener of each new process
 	serving sync.WaitGroup
 }
 
-// onDisk is the first argument with which the test binary calls execOnDisk.
+// onDisk is the first argument of the process that Disk.Enter starts.
 const onDisk = "on-disk"
 
-// newDisk returns a fast disk. With journal it also delays pwrite on files with O_DSYNC, as a single server's journal
+// EnterDisk must be the first call of a program that uses a Disk, because Disk.Enter runs that program again. In such
+// a process it does not return.
+func EnterDisk() {
+	if len(os.Args) > 4 && os.Args[1] == onDisk {
+		log.Fatal(execOnDisk(os.Args[2], os.Args[3] == "true", os.Args[4:]))
+	}
+}
+
+// NewDisk returns a fast disk. With journal it also delays pwrite on files with O_DSYNC, as a single server's journal
 // needs. That makes every other pwrite a little slower.
-func newDisk(socket string, journal bool) (*disk, error) {
+func NewDisk(socket string, journal bool) (*Disk, error) {
 	self, err := os.Executable()
 	if err != nil {
 		return nil, err
 	}
-	d := &disk{enter: []string{self, onDisk, socket, fmt.Sprint(journal)}}
+	d := &Disk{Enter: []string{self, onDisk, socket, fmt.Sprint(journal)}}
 	d.socket, err = net.ListenUnixgram("unixgram", &net.UnixAddr{Name: socket})
 	if err != nil {
 		return nil, err
@@ -51,20 +58,20 @@ func newDisk(socket string, journal bool) (*disk, error) {
 	return d, nil
 }
 
-// slow makes each sync take between least and most.
-func (d *disk) slow(least, most time.Duration) {
+// Slow makes each sync take between least and most.
+func (d *Disk) Slow(least, most time.Duration) {
 	d.least.Store(int64(least))
 	d.spread.Store(int64(most - least))
 }
 
-// close must be called after the programs have ended.
-func (d *disk) close() error {
+// Close must be called after the programs have ended.
+func (d *Disk) Close() error {
 	defer d.serving.Wait()
-	d.stalled.Store(false)
+	d.Stalled.Store(false)
 	return d.socket.Close()
 }
 
-func (d *disk) accept() {
+func (d *Disk) accept() {
 	for rights := make([]byte, unix.CmsgSpace(4)); ; {
 		_, _, _, _, err := d.socket.ReadMsgUnix(make([]byte, 1), rights)
 		if err != nil {
@@ -77,7 +84,7 @@ func (d *disk) accept() {
 }
 
 // serve handles the syncs of one process, until it ends.
-func (d *disk) serve(listener int) {
+func (d *Disk) serve(listener int) {
 	defer unix.Close(listener)
 	var syncs sync.WaitGroup
 	defer syncs.Wait()
@@ -128,14 +135,17 @@ func (c systemCall) syncs() bool {
 	return err == nil && flags&unix.O_DSYNC != 0
 }
 
-func (d *disk) wait() {
+func (d *Disk) wait() {
 	delay := time.Duration(d.least.Load() + rand.N(d.spread.Load()+1))
-	if delay == 0 && !d.stalled.Load() {
+	if delay == 0 && !d.Stalled.Load() {
 		return
 	}
-	d.delayed.Add(1)
-	time.Sleep(delay)
-	for d.stalled.Load() {
+	d.Delayed.Add(1)
+	for due := time.Now().Add(delay); delay > 0; delay = time.Until(due) {
+		left := unix.NsecToTimespec(int64(delay))
+		_ = unix.Nanosleep(&left, nil) // time.Sleep rounds up to a millisecond
+	}
+	for d.Stalled.Load() {
 		time.Sleep(10 * time.Millisecond)
 	}
 }
