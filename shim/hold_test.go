@@ -118,3 +118,30 @@ func TestSlowStoreServes(t *testing.T) {
 		})
 	}
 }
+
+// etcd renews leases although its disks hang. No client can resume its session then, so that time must not count.
+func TestSessionsDoNotAgeWhileOnlyLeasesWork(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		hook, stall := stalling()
+		s := open(t, Config{}, mem.NewServer(mem.Options{}).Open("/x/", func(call mem.Call) mem.Fault {
+			if call.Method == mem.Renew {
+				return mem.Fault{}
+			}
+			return hook(call)
+		}))
+		defer s.Close()
+		c := dial(t, s)
+		c.Open(6 * time.Second)
+		mustCreate(c, "/lock", znode.ModeEphemeral)
+		synctest.Wait()
+		stall(8 * time.Second)
+		time.Sleep(10 * time.Second)
+		if node(s, "/lock") == nil {
+			t.Error("the session has expired during the stall; want it extended")
+		}
+		time.Sleep(5 * time.Second)
+		if node(s, "/lock") != nil {
+			t.Error("the silent session lives a whole timeout after the stall; want it expired")
+		}
+	})
+}

@@ -73,8 +73,12 @@ func (s *Server) listen(l net.Listener, speech conn.Transport) bool {
 	return true
 }
 
-// reachable reports whether a client could connect now.
+// reachable reports whether a client could connect now. A silent store admits nobody, although it may still renew
+// leases: that needs no disk.
 func (s *Server) reachable() bool {
+	if s.silence() >= s.cfg.TickTime {
+		return false
+	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.health.get() == nil && !s.stopping && (len(s.listeners) > 0 || !s.cfg.AwaitListener)
