@@ -2,7 +2,8 @@
 .DEFAULT_GOAL := help
 SHELL := /bin/bash
 export HBASE ?= 2.6.4
-FUZZTIME ?= 10s
+# A number of inputs: with a duration, Go's fuzzer sometimes reports its own deadline as a failure.
+FUZZTIME ?= 50000x
 # Set TEST to run some tests only: make test-peers TEST=TestHBase TESTFLAGS=-v
 TEST ?= .
 
@@ -195,7 +196,7 @@ screenshots: ## docs/img/*.png: the dashboard of a real HBase 2.6.4, or of SHOTF
 	go -C test run ./e2e/browser/shots --out $(CURDIR)/docs/img $(SHOTFLAGS)
 
 .PHONY: fuzz
-fuzz: ## runs every fuzz target for FUZZTIME (10s)
+fuzz: ## runs every fuzz target on 50,000 inputs, or for FUZZTIME=1m
 	@set -e; for package in $$(go list ./...); do \
 	  for target in $$(go test -list '^Fuzz' $$package | grep '^Fuzz' || true); do \
 	    echo "$$package $$target"; go test $$package -run '^$$' -fuzz "^$$target$$" -fuzztime $(FUZZTIME) -fuzzminimizetime 100x; \

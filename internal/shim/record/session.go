@@ -58,6 +58,9 @@ func (c *cursor) wholeSession() *Session {
 	}
 	if s != nil && flags&flagClient != 0 {
 		s.Client = Client{Address: c.string(), User: c.string()}
+		if s.Client == (Client{}) { // appendWhole never writes that
+			c.fail()
+		}
 	}
 	return s
 }

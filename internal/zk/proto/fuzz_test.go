@@ -3,6 +3,7 @@ package proto
 import (
 	"reflect"
 	"runtime/metrics"
+	"slices"
 	"testing"
 
 	"github.com/hquorum/hquorum/internal/zk/jute"
@@ -35,6 +36,9 @@ func FuzzRecord(f *testing.F) {
 			}
 			return
 		}
+		if holdsBadCreate(first) {
+			return
+		}
 		encoded := first.Append(nil)
 		c = jute.NewCursor(encoded)
 		second := s.fresh()
@@ -48,6 +52,16 @@ func FuzzRecord(f *testing.F) {
 		if !holdsNullList(first) && !reflect.DeepEqual(first, second) {
 			t.Fatalf("%s:\n%+v became\n%+v", s.name, first, second)
 		}
+	})
+}
+
+// holdsBadCreate reports whether r is a multi with a create that cannot be sent as such. It comes from a createTTL
+// without a TTL mode, which ZooKeeper decodes unchecked and rejects later.
+func holdsBadCreate(r any) bool {
+	multi, ok := r.(*MultiRequest)
+	return ok && slices.ContainsFunc(multi.Ops, func(op MultiOp) bool {
+		create, ok := op.Request.(CreateRequest)
+		return ok && (!create.Mode.Valid() || create.ACL == nil)
 	})
 }
 
