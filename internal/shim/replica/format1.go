@@ -67,8 +67,7 @@ func (f *format1Reader) each(kv store.KV) error {
 			}
 		}
 		n.Czxid, n.Mzxid = f.zxid(n.Czxid, kv), f.zxid(n.Mzxid, kv)
-		f.nodes[p] = &tree.Node{Node: n, Pzxid: n.Czxid}
-		f.order = append(f.order, p)
+		f.add(p, &tree.Node{Node: n, Pzxid: n.Czxid})
 	default:
 	}
 	if err != nil {
@@ -103,7 +102,7 @@ func (f *format1Reader) setCounters(last znode.Zxid) {
 	}
 	for p, n := range f.nodes {
 		if n.Owner.Kind() == znode.Ephemeral && f.sessions[n.Owner.Session()] == nil {
-			delete(f.nodes, p) // its session is gone, so nothing would ever delete it
+			f.remove(p) // its session is gone, so nothing would ever delete it
 		} else if p != znode.Root {
 			children[p.Parent()]++
 		}
@@ -160,5 +159,5 @@ func (f *format1Reader) setDepartures() {
 // exists reports whether the ephemeral znode s is in the tree.
 func (f *format1Reader) exists(s record.Ephemeral) bool {
 	n := f.nodes[s.Path]
-	return n != nil && n.Owner.Kind() == znode.Ephemeral && record.EphemeralOf(s.Path, n.Node) == s
+	return n != nil && n.Owner.Kind() == znode.Ephemeral && record.EphemeralOf(s.Path, n.Node.Node) == s
 }

@@ -38,8 +38,7 @@ func NewTree() *Image {
 func ImageOf(nodes iter.Seq2[znode.Path, tree.Node], sessions map[znode.SessionID]*record.Session, last znode.Zxid) *Image {
 	c := newContents()
 	for p, n := range nodes {
-		c.nodes[p] = &n
-		c.order = append(c.order, p)
+		c.add(p, &n)
 	}
 	c.sessions = sessions
 	return &Image{view: c.view(New(zerolog.Nop(), Hooks{})), last: last}

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/hquorum/hquorum/internal/shim/quota"
 	"github.com/hquorum/hquorum/internal/shim/record"
 	"github.com/hquorum/hquorum/internal/shim/tree"
 	"github.com/hquorum/hquorum/shim/store"
@@ -117,17 +116,6 @@ type loader struct {
 	format1Keys bool // the store has keys in format 1
 }
 
-// contents holds the data of a tree, without a View's indexes.
-type contents struct {
-	nodes map[znode.Path]*tree.Node // Children is not yet set
-	order []znode.Path              // all paths, unsorted; may include duplicates and deleted znodes
-	sessionData
-}
-
-func newContents() contents {
-	return contents{nodes: map[znode.Path]*tree.Node{}, sessionData: newSessionData()}
-}
-
 func newLoader() *loader { return &loader{contents: newContents(), pages: pages{parts: []part{{}}}} }
 
 func (l *loader) each(kv store.KV) error {
@@ -171,6 +159,7 @@ func (l *loader) finish() error {
 		}
 		l.pages.addPage(record.ZxidOf(string(kv.Key)), &p)
 	}
+	l.reserve()
 	if i := slices.IndexFunc(l.pages.parts, func(t part) bool { return t.page == 0 }); i >= 0 && len(l.log) > 0 {
 		return fmt.Errorf("%w: there is no page with %q", record.ErrDamaged, l.pages.parts[i].from)
 	}
@@ -187,6 +176,17 @@ func (l *loader) finish() error {
 	}
 	l.pageKVs = nil
 	return l.replay()
+}
+
+// reserve makes room for as many znodes as the stored bytes suggest, because growing a large map is slow.
+func (l *loader) reserve() {
+	const usualBytes, maxZnodes = 150, 1 << 20
+	size := 0
+	for _, kv := range slices.Concat(l.pageKVs, l.log) {
+		size += len(kv.Value)
+	}
+	n := min(size/usualBytes, maxZnodes)
+	l.nodes, l.added = make(map[znode.Path]*node, n), make([]entry, 0, n)
 }
 
 func unreadable(key store.Key, err error) error {
@@ -241,10 +241,11 @@ func (l *loader) recordsAfter(h record.Head) (records []*record.Record, ok bool)
 
 // pageLacks reports whether the page that holds p lacks the change at zxid. If so, it marks that part as changed.
 func (l *loader) pageLacks(p record.Position, zxid znode.Zxid) bool {
-	if l.pages.parts[l.pages.find(p)].at >= zxid {
+	holder := &l.pages.parts[l.pages.find(p)]
+	if holder.at >= zxid {
 		return false
 	}
-	l.pages.markChanged(p, zxid)
+	holder.markChanged(zxid)
 	return true
 }
 
@@ -257,10 +258,9 @@ func (l *loader) applyChange(c *record.Change, zxid znode.Zxid, now int64) {
 		if l.pageLacks(record.PositionOf(c.Path), zxid) {
 			if created {
 				n := tree.NewNode(c, zxid, now)
-				l.nodes[c.Path] = &n
-				l.order = append(l.order, c.Path)
+				l.add(c.Path, &n)
 			} else {
-				delete(l.nodes, c.Path)
+				l.remove(c.Path)
 			}
 		}
 		if parent := l.nodes[c.Path.Parent()]; l.pageLacks(record.PositionOf(c.Path.Parent()), zxid) && parent != nil {
@@ -282,49 +282,6 @@ func (l *loader) applyChange(c *record.Change, zxid znode.Zxid, now int64) {
 			l.set(c)
 		}
 	}
-}
-
-// put adds an item from a page.
-func (c *contents) put(i *record.Item) {
-	if i.Node == nil {
-		c.set(&i.Change)
-		return
-	}
-	i.Node.Data = slices.Clone(i.Node.Data) // otherwise the whole page would stay in memory
-	c.nodes[i.Path] = &tree.Node{Node: *i.Node, Creates: i.Creates, Pzxid: i.Pzxid}
-	c.order = append(c.order, i.Path)
-}
-
-// view builds a View, which takes over the data of c. It logs inconsistencies to r's logger.
-func (c *contents) view(r *Replica) *View {
-	v := newView()
-	v.sessionData, v.nodes = c.sessionData, make(map[znode.Path]*node, len(c.nodes))
-	slices.SortFunc(c.order, func(a, b znode.Path) int { return record.PositionOf(a).Compare(record.PositionOf(b)) })
-	var quotas []znode.Path
-	for _, p := range c.order {
-		is := c.nodes[p]
-		if is == nil || v.nodes[p] != nil {
-			continue // deleted, or listed twice because it was created again
-		}
-		if parent := v.nodes[p.Parent()]; parent != nil {
-			parent.children = parent.children.with(p.Name())
-			parent.Children++ // safe: no reader has seen the node yet
-		} else if p != znode.Root {
-			r.log.Error().Str("path", string(p)).Msg("a stored znode has no parent; it is left out")
-			continue
-		}
-		is.Children = 0
-		v.create(p, is)
-		if _, part := quota.Split(p); part != quota.None {
-			quotas = append(quotas, p)
-		}
-	}
-	for _, p := range quotas {
-		if err := v.addQuota(p, v.nodes[p].Data); err != nil {
-			r.log.Warn().Err(err).Str("path", string(p)).Msg("the limits of a quota cannot be read; nothing is limited")
-		}
-	}
-	return v
 }
 
 // adopt updates the tree to l. next is the View built from l, or nil. adopt returns false if it needs next and next is

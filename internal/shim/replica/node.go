@@ -29,13 +29,18 @@ func (v *View) change(p znode.Path, n *node, do func(*tree.Node)) {
 func (v *View) create(p znode.Path, is *tree.Node) *node {
 	n := &node{Node: is}
 	v.nodes[p] = n
-	v.size += int64(len(p) + len(is.Data))
-	v.countUsage(p, quota.Of(is.Data))
-	v.shareACL(n)
-	n.content = contentHash(p, &is.Node)
-	v.digest += n.hash()
-	v.indexOwner(p, is.Owner)
+	v.index(p, n)
 	return n
+}
+
+// index adds a new znode to the view's sums and indexes.
+func (v *View) index(p znode.Path, n *node) {
+	v.size += int64(len(p) + len(n.Data))
+	v.countUsage(p, quota.Of(n.Data))
+	v.shareACL(n)
+	n.content = contentHash(p, &n.Node.Node)
+	v.digest += n.hash()
+	v.indexOwner(p, n.Owner)
 }
 
 // shareACL makes n use the shared copy of its ACL. No reader may have seen n.Node yet.
