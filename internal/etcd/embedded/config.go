@@ -28,6 +28,9 @@ const (
 	// clusterEntries are both, where there are others: one that was away for a
 	// few seconds goes on with the log, after that with the whole database.
 	clusterEntries = 1000
+
+	// heartbeatsPerElection is how many heartbeats fit into the election timeout. etcd requires five.
+	heartbeatsPerElection = 8
 )
 
 // Config says how to run an etcd.
@@ -99,6 +102,7 @@ func (c *Cluster) configure(cfg *embed.Config) {
 	// needed: a learner is harmless, and package reconfig asks the others whether they would still be a majority.
 	cfg.StrictReconfigCheck = false
 	cfg.ElectionMs = uint(patience.Election.Milliseconds())
+	cfg.TickMs = cfg.ElectionMs / heartbeatsPerElection
 	// The advance can make a new leader step down. Package succession hurries the first election instead.
 	cfg.InitialElectionTickAdvance = false
 	cfg.SnapshotCount, cfg.SnapshotCatchUpEntries = clusterEntries, clusterEntries

@@ -18,7 +18,7 @@ import (
 const (
 	flushInterval = time.Second
 	// A disk is slow if most of the last flushSamples flushes took minSlowFlush or longer. A healthy disk takes
-	// milliseconds, and etcd's leader should send a heartbeat every 100 ms.
+	// milliseconds, and etcd's leader should send a heartbeat every 250 ms.
 	flushSamples = 5
 	minSlowFlush = 250 * time.Millisecond
 	// flushTimeout is how long a single flush may take before the disk counts as hung.

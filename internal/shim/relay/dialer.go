@@ -18,8 +18,8 @@ import (
 const (
 	// heartbeatInterval is the time between two heartbeats of the writer. silenceTimeout is how long a link waits for
 	// one.
-	heartbeatInterval = 200 * time.Millisecond
-	silenceTimeout    = 1500 * time.Millisecond
+	heartbeatInterval = 400 * time.Millisecond
+	silenceTimeout    = 1700 * time.Millisecond
 	// fullFrameBytes is the size at which a frame takes no more writes.
 	fullFrameBytes = 64 << 10
 )
