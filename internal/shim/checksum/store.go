@@ -123,17 +123,17 @@ func (s *Store) Commit(ctx context.Context, txn store.Txn) (store.Revision, erro
 	if len(edits) == 0 {
 		return s.Store.Commit(ctx, txn)
 	}
-	base := baseOf(txn)
+	all, base := withEarlier(ctx, txn, edits)
 	head := slices.IndexFunc(edits, func(e edit) bool { return e.key == record.HeadKey })
 	if head < 0 && base == 0 || head >= 0 && edits[head].deleted {
 		return s.commitUnsealed(ctx, txn)
 	}
-	total, current := s.totalAfter(edits, base)
+	total, current := s.totalAfter(all, base)
 	if !current || base == 0 {
 		if _, err := s.Load(ctx, nil); err != nil {
 			return 0, err
 		}
-		total, _ = s.totalAfter(edits, base)
+		total, _ = s.totalAfter(all, base)
 	}
 	next := seal{total: total, change: changeOf(edits)}
 	if s.Digest != nil && base != 0 {
@@ -143,7 +143,7 @@ func (s *Store) Commit(ctx context.Context, txn store.Txn) (store.Revision, erro
 	txn.Ops = slices.Concat([]store.Op{{Key: record.SumKey, Value: next.encode()}}, txn.Ops)
 	rev, err := s.Store.Commit(ctx, txn)
 	if err == nil {
-		s.follow(edits, rev, &next)
+		s.follow(all, rev, &seal{total: total, change: changeOf(all)})
 	}
 	return rev, err
 }

@@ -39,6 +39,13 @@ func (a *applier) track(b *batch) {
 	a.sent = append(a.sent, b)
 }
 
+// forget stops tracking a batch whose writes it must no longer answer.
+func (a *applier) forget(b *batch) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.untrack(b)
+}
+
 func (a *applier) untrack(b *batch) {
 	a.sent = slices.DeleteFunc(a.sent, func(o *batch) bool { return o == b })
 }

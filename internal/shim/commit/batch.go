@@ -13,13 +13,13 @@ import (
 
 // batch is a record on its way to the log, together with the writes that it answers.
 type batch struct {
-	before *batch // the batch in flight on top of which this one is planned, or nil
 	planned
 	full bool
 
-	head record.Head    // the head of the previous record
-	rev  store.Revision // the ModRevision of record.HeadKey when it holds head
-	term znode.Zxid     // the term of the new record
+	head     record.Head    // the head of the previous record
+	rev      store.Revision // the ModRevision of record.HeadKey when it holds head
+	expected store.Revision // the revision that the record gets, unless another key changes first
+	term     znode.Zxid     // the term of the new record
 	// beginsTerm is true if the record is the first of its term.
 	beginsTerm bool
 	// record has no Txns if there is nothing to write. The results are then valid only if head still names the last
@@ -29,6 +29,7 @@ type batch struct {
 	last       bool // no server may write after this record; see Leave
 	journal    bool // after this record, record.MetaKey names the journal
 	transfer   bool // copies records from the journal to the store, and answers no writes
+	early      bool // was sent before its predecessor was stored
 	txn        store.Txn
 	sent       time.Time
 	replied    chan reply // capacity 1
@@ -92,25 +93,25 @@ func (c *Committer) prefetch(v *replica.View, writes []*Write) {
 	c.paths = c.paths[:0]
 }
 
-// setView makes b plan against v, overlaid with the changes of the batch before it. If the replica has received another
+// setView makes b plan against v, overlaid with the changes of the batches in flight. If the replica has received another
 // server's record in the meantime, b's compare will fail.
 func (c *Committer) setView(b *batch, v *replica.View) {
 	var view tree.View = v
-	if b.before != nil {
-		b.before.tree.SetView(v)
-		view = b.before.tree
+	for _, earlier := range c.flights {
+		earlier.tree.SetView(view)
+		view = earlier.tree
 	}
 	if b.tree != nil {
 		b.tree.SetView(view)
 		return
 	}
-	if b.before == nil {
-		b.head, b.rev = v.Head()
-	} else {
-		b.head = b.before.record.Head // its revision is known once it is stored
+	b.head, b.rev = v.Head()
+	endsTerm := c.endsTerm
+	for _, earlier := range c.flights {
+		b.head, endsTerm = earlier.record.Head, endsTerm && !earlier.beginsTerm // sendNext sets b.rev
 	}
 	first := b.head.Zxid + 1
-	b.beginsTerm = b.head.Writer.ID != c.id || c.endsTerm && (b.before == nil || !b.before.beginsTerm)
+	b.beginsTerm = b.head.Writer.ID != c.id || endsTerm
 	if b.term = b.head.Term; b.beginsTerm {
 		first = replica.NextZxid(max(b.head.Zxid, c.o.Floor), time.Now())
 		b.term = first
@@ -169,10 +170,8 @@ func (c *Committer) buildRecord(b *batch) bool {
 	return true
 }
 
-// buildTxn builds b.txn from the plan: if head still names the last record, the transaction writes the new record and
-// the other keys that change with it.
+// buildTxn builds the ops of b.txn from the plan: the new record, and the other keys that change with it.
 func (c *Committer) buildTxn(b *batch) {
-	b.txn.Compares = []store.Compare{{Key: record.HeadKey, ModRevision: b.rev, Value: b.head.Append(nil)}}
 	if b.journal = c.journal.registered; !c.buildRecord(b) {
 		return
 	}

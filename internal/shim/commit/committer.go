@@ -50,7 +50,8 @@ type Options struct {
 	Relay   Relay
 	Address string
 	// ShouldWrite, if set, reports whether this server is better placed to be the writer than any other. If that stays
-	// true for several seconds, the server takes over. It must return quickly.
+	// true for several seconds, the server takes over. Only while it is true are several batches in flight.
+	// It must return quickly.
 	ShouldWrite func() bool
 	// PlainTypes rejects TTL znodes, as ZooKeeper does with zookeeper.extendedTypesEnabled=false.
 	PlainTypes bool
@@ -82,7 +83,7 @@ type Committer struct {
 	o              Options
 	id             string // unique to this Committer
 	queue          *queue
-	outbox         chan *batch // capacity 1: one batch is in flight at a time
+	outbox         chan proposal
 	applier        applier
 	blocked        blocked
 	counts         counts
@@ -100,6 +101,9 @@ type Committer struct {
 	// Only the run goroutine uses the remaining fields.
 	waiting        []*Write      // taken from the queue and not yet answered; those in flight come first
 	inFlight       int           // how many of the waiting writes are in flight
+	flights        []*batch      // the batches in flight, oldest first
+	next           *batch        // is being planned on top of them, or nil
+	proposed       int           // how many of them have been proposed since the last early failure
 	batchLimit     int           // the maximum number of writes in the next batch
 	number         uint64        // the number of the last record that this Committer built
 	conflicts      int           // consecutive conflicts
@@ -109,11 +113,12 @@ type Committer struct {
 	sameAddress    bool      // another server has this server's address, and that was logged
 	endsTerm       bool      // a relayed write failed, which its sender can only learn from a new term
 	preferredSince time.Time // since when Options.ShouldWrite has been true, or zero
+	pace           pace
 	stall          stall
 	journal        journal
 	progress       progress
 	random         *mathrand.Rand
-	spare          []planned    // memory of answered batches, for reuse; at most two
+	spare          []planned    // memory of answered batches, for reuse
 	paths          []znode.Path // scratch space for prefetch
 }
 
@@ -127,14 +132,17 @@ func New(o Options) *Committer {
 	if o.Diverged == nil {
 		o.Diverged = func(error) {}
 	}
-	c := &Committer{o: o, id: rand.Text(), queue: newQueue(), outbox: make(chan *batch, 1), batchLimit: o.MaxBatch}
+	c := &Committer{o: o, id: rand.Text(), queue: newQueue(), batchLimit: o.MaxBatch}
+	c.outbox = make(chan proposal, 2*maxFlights) // batches that were given up may still be in it
 	var seed [32]byte
 	_, _ = rand.Read(seed[:]) // never fails, and is deterministic in the simulation
 	c.applier.c, c.random = c, mathrand.New(mathrand.NewChaCha8(seed))
 	c.ctx, c.cancel = context.WithCancel(context.Background())
 	c.startJournal()
 	c.running.Go(c.run)
-	c.running.Go(c.commitAll)
+	for range maxFlights {
+		c.running.Go(c.commitAll)
+	}
 	return c
 }
 
@@ -203,8 +211,8 @@ func (c *Committer) Load(all *replica.Loaded) {
 // Blocked reports whether the session's writes are rejected until the session is moved.
 func (c *Committer) Blocked(id znode.SessionID) bool { return c.blocked.has(id) }
 
-// Close stops the goroutines. It abandons a transaction in flight, whose writes end with store.ErrUnknown. Later writes
-// end with ErrClosed.
+// Close stops the goroutines. It abandons the transactions in flight, whose writes end with store.ErrUnknown. Later
+// writes end with ErrClosed.
 func (c *Committer) Close() error {
 	c.cancel()
 	c.queue.close()

@@ -19,9 +19,13 @@
 // planned, or not at all, and the same transaction can safely be sent again until the store reports its outcome. A
 // batch that changes nothing sends only the compare, which proves that its errors are still valid.
 //
-// One batch is in flight at a time. Meanwhile the next batch is planned on top of it, and is sent as soon as the first
-// is stored, before the first is answered. From time to time a record also carries a page of the tree, and deletes the
-// keys that the pages replace (replica.View.Checkpoint).
+// The next batch is planned on top of those in flight. It is sent as soon as they are stored, or earlier if this server
+// is next to the store's leader and commits mostly wait for the network (see pace). An early batch may overtake its
+// predecessor, so its failure proves nothing: it is sent again, unchanged, once its predecessor is stored. The table
+// applies to that attempt. If a batch can no longer be stored, neither can the later ones.
+//
+// From time to time a record also carries a page of the tree, and deletes the keys that the pages replace
+// (replica.View.Checkpoint).
 //
 //	store error      what happens to the writes
 //	nil              answered with their Results
@@ -55,8 +59,8 @@
 //
 // # Concurrency
 //
-// A Committer has two goroutines, which Close stops. One plans, forwards and applies, and the other waits for the
-// store. Submit blocks once QueueSize writes are waiting. All methods are safe for concurrent use.
+// One of a Committer's goroutines plans, forwards and applies, and the others wait for the store. Close stops them.
+// Submit blocks once QueueSize writes are waiting. All methods are safe for concurrent use.
 //
 // The sources of truth are ZooKeeper's PrepRequestProcessor, which plans against outstanding changes, and
 // SyncRequestProcessor, which groups writes.

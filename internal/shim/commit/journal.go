@@ -194,8 +194,7 @@ func (c *Committer) startTransfer() {
 		c.applier.track(b)
 	}
 	j.transferErr = nil
-	j.transfer.sent, j.transfer.replied = time.Now(), make(chan reply, 1)
-	c.outbox <- j.transfer
+	c.propose(j.transfer, nil)
 }
 
 // awaitTransfer waits for the store's reply to the current transfer, and returns the store's error. If the store has

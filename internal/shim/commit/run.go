@@ -6,11 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"runtime"
-	"slices"
-	"sync/atomic"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/base/patience"
 	"github.com/hquorum/hquorum/internal/base/pause"
 	"github.com/hquorum/hquorum/internal/shim/replica"
 	"github.com/hquorum/hquorum/internal/shim/tree"
@@ -22,12 +19,7 @@ const (
 	// planChunkWrites is how many writes are planned at a time while a batch is in flight. Waking up for each write
 	// would cost more than it saves.
 	planChunkWrites = 16
-	// resendInterval is how long to wait for the store before sending a transaction again.
-	resendInterval = 2 * time.Second
-	// minRetryDelay and maxRetryDelay bound the delay between two attempts. checkInterval is the time between two
-	// checks for writes that have timed out.
-	minRetryDelay = 10 * time.Millisecond
-	maxRetryDelay = 200 * time.Millisecond
+	// checkInterval is the time between two checks for writes that have timed out.
 	checkInterval = 250 * time.Millisecond
 )
 
@@ -39,9 +31,7 @@ func (c *Committer) run() {
 			c.forward(to)
 			continue
 		}
-		for b := c.firstBatch(); b != nil; {
-			b = c.nextBatch(b)
-		}
+		c.writeWaiting()
 	}
 }
 
@@ -77,15 +67,15 @@ func (c *Committer) takeWaiting(enough int) (open bool) {
 	return open
 }
 
-// firstBatch plans a batch from the waiting writes and sends it to the store. It returns nil if it sent nothing.
-func (c *Committer) firstBatch() *batch {
+// writeWaiting plans a batch from the waiting writes and writes it. It returns when no batch is in flight.
+func (c *Committer) writeWaiting() {
 	if c.ctx.Err() != nil {
 		c.fail(c.waiting, ErrClosed)
 		c.dropWaiting(len(c.waiting))
-		return nil
+		return
 	}
 	if c.pruneWaiting(); len(c.waiting) == 0 {
-		return nil
+		return
 	}
 	c.awaitTurns()
 	b := &batch{checkpoint: true}
@@ -93,130 +83,19 @@ func (c *Committer) firstBatch() *batch {
 	if c.o.Replica.Source() != nil { // the tree may have become a copy since the last check
 		c.fail(c.waiting, ErrCopy)
 		c.dropWaiting(len(c.waiting))
-		return nil
+		return
 	}
 	if _, ok := c.forwardTo(); ok { // a new writer may have appeared too, and b would take over from it
-		return nil
+		return
 	}
 	switch {
 	case c.canJournal(b):
 		c.writeToJournal(b)
-		return nil
 	case c.journal.isAhead():
-		c.drainJournal(b)
-		return nil // the store's head has moved, so plan again
-	}
-	return c.send(b)
-}
-
-// send passes b to commitAll.
-func (c *Committer) send(b *batch) *batch {
-	c.buildTxn(b)
-	b.before, b.sent, b.replied = nil, time.Now(), make(chan reply, 1)
-	c.applier.track(b)
-	c.inFlight += len(b.writes)
-	c.queue.setHeld(len(c.waiting) - c.inFlight)
-	c.outbox <- b
-	return b
-}
-
-// commitAll commits the batches to the store, one at a time, until run ends.
-func (c *Committer) commitAll() {
-	for b := range c.outbox {
-		r := c.commit(b.txn)
-		r.took = time.Since(b.sent)
-		b.replied <- r
-		if b.transfer {
-			c.queue.wake()
-		}
-	}
-}
-
-// commit sends txn until the store reports its outcome. That is safe because the same transaction cannot succeed twice.
-// A conflict may mean that an earlier attempt succeeded.
-func (c *Committer) commit(txn store.Txn) reply {
-	var sent atomic.Bool
-	send := func(ctx context.Context) (store.Revision, error) {
-		again := sent.Swap(true)
-		if again {
-			c.counts.retries.Add(1)
-		}
-		return c.o.Store.Commit(ctx, txn)
-	}
-	for delay := minRetryDelay; ; delay = min(2*delay, maxRetryDelay) {
-		ctx, cancel := context.WithTimeout(c.ctx, patience.Silence)
-		rev, err := patience.Ask(ctx, resendInterval, undecided, send)
-		cancel()
-		if !undecided(err) || c.ctx.Err() != nil {
-			return reply{rev: rev, err: err}
-		}
-		c.pause(delay)
-	}
-}
-
-// undecided reports whether the result of a commit leaves its outcome open.
-func undecided(err error) bool {
-	final := []error{store.ErrConflict, store.ErrTooLarge, store.ErrInvalid, store.ErrNoSpace, store.ErrClosed}
-	return err != nil && !slices.ContainsFunc(final, func(known error) bool { return errors.Is(err, known) })
-}
-
-// nextBatch waits for the outcome of b and handles it. It returns the next batch, or nil if there is none. That batch
-// was planned in the meantime, and is sent before the writes of b are answered.
-func (c *Committer) nextBatch(b *batch) (next *batch) {
-	defer c.o.Flush()
-	n, r := c.await(b)
-	switch {
-	case r.err != nil:
-		c.handleStoreError(b, r)
-		return nil
-	case len(b.record.Txns) == 0:
-		// Clients may already have seen a newer record. In that case the writes are planned again.
-		if c.applier.answerUnchanged(b) {
-			c.completeBatch(b, r)
-		} else {
-			c.inFlight -= len(b.writes)
-		}
-		return nil
-	}
-	c.journal.registered = b.journal // the next batch builds on this
-	if n != nil && c.sendable(n) && len(c.o.Replica.Turns(c.id)) == 0 {
-		n.rev = r.rev
-		n.checkpoint = !b.checkpoint // the replica does not yet show b's checkpoint
-		next = c.send(n)
-	}
-	c.applier.applyCommitted(b, r.rev)
-	c.completeBatch(b, r)
-	return next
-}
-
-// await waits for the outcome of b. Meanwhile it plans new writes into next, as if b were committed. It does not plan
-// ahead after a conflict, while a session is blocked or the journal is in use, or if b changes nothing or is the last
-// record.
-func (c *Committer) await(b *batch) (next *batch, r reply) {
-	if c.conflicts == 0 && c.blocked.empty() && len(b.record.Txns) > 0 && !b.last && !c.useJournal() {
-		next = &batch{before: b}
-	}
-	plan := func() {
-		c.takeWaiting(planChunkWrites)
-		if next != nil {
-			c.plan(next, c.waiting[c.inFlight:])
-		}
-	}
-	ticker := time.NewTicker(checkInterval)
-	defer ticker.Stop()
-	for {
-		plan()
-		select {
-		case r := <-b.replied:
-			if r.err == nil {
-				plan()
-			}
-			return next, r
-		case <-c.queue.awake:
-		case <-ticker.C:
-			c.expire(c.waiting[:c.inFlight], store.ErrUnknown)
-			c.expire(c.waiting[c.inFlight:], store.ErrUnavailable)
-		}
+		c.drainJournal(b) // the store's head moves, so the writes are planned again
+	default:
+		c.send(b)
+		c.awaitFlights()
 	}
 }
 
@@ -257,13 +136,14 @@ func (c *Committer) handleStoreError(b *batch, r reply) {
 	}
 	applied, known := c.applier.resolve(b)
 	if applied {
+		c.removeOldest()
 		c.completeBatch(b, r)
 		return
 	}
-	c.inFlight -= len(b.writes)
+	writes := c.dropFlights() // the later batches can be stored only if b is
 	switch {
 	case c.ctx.Err() != nil || !known:
-		c.fail(b.writes, fmt.Errorf("%w: %w", store.ErrUnknown, cmp.Or(c.ctx.Err(), r.err)))
+		c.fail(writes, fmt.Errorf("%w: %w", store.ErrUnknown, cmp.Or(c.ctx.Err(), r.err)))
 	case conflict:
 		c.counts.conflicts.Add(1)
 		c.conflicts++
@@ -276,7 +156,7 @@ func (c *Committer) handleStoreError(b *batch, r reply) {
 		w := b.writes[0]
 		c.endWrite(w, Outcome{Result: tree.Result{Err: tree.ErrTooLarge, Op: w.Request.Op}, Zxid: c.o.Replica.Zxid()})
 	default:
-		c.fail(b.writes, r.err)
+		c.fail(writes, r.err)
 	}
 	c.dropWaiting(len(b.writes))
 }

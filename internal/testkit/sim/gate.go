@@ -111,6 +111,8 @@ func newFaults(rng *rand.Rand, world *rough) *faults {
 
 // rough is how bad things are.
 type rough struct {
+	distant bool // see Options.Distant
+
 	mu sync.Mutex
 	// outcome is the chance of a call to end badly, of a thousand.
 	outcome int
@@ -151,6 +153,9 @@ func (f *faults) hook(c mem.Call) mem.Fault {
 	case bad:
 		out.Outcome = []mem.Outcome{mem.Unavailable, mem.LostRequest, mem.LostAnswer, mem.Late}[rng.IntN(4)]
 		out.Delay = latency(rng, time.Second)
+	}
+	if f.world.distant && c.Method == mem.Commit {
+		return distant(rng, out)
 	}
 	return out
 }

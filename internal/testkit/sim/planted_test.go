@@ -54,6 +54,24 @@ var planted = map[string][]plant{
 			"c.endsTerm = c.endsTerm || w.Term != 0", "_ = w.Term",
 		},
 	},
+	"TestDistant": {
+		{
+			"the refusal of an early record is final", "internal/shim/commit/pipeline.go",
+			"case r.err != nil && b.early:", "case false:",
+		},
+		{
+			"an early record may outlive its predecessor", "internal/shim/commit/pipeline.go",
+			"\tif !b.early {\n", "\tif b.early {\nb.txn.Compares[0].Value = nil\n} else {\n",
+		},
+		{
+			"the checksum omits the records in flight", "internal/shim/checksum/after.go",
+			"editsOf(t.Ops)...", "editsOf(t.Ops[:0])...",
+		},
+		{
+			"a record is planned on the last one in flight only", "internal/shim/commit/batch.go",
+			"earlier.tree.SetView(view)", "earlier.tree.SetView(v)",
+		},
+	},
 	"TestDisks": {
 		{
 			"a change is applied without its checksum", "internal/shim/checksum/store.go",

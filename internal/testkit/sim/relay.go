@@ -15,6 +15,8 @@ import (
 // relays are the links between servers by which one of them writes for all.
 type relays struct {
 	off bool // there are none in this run
+	// allLead tells every server that it is nearest to the store. So they keep taking over from each other.
+	allLead bool
 
 	mu        sync.Mutex
 	rng       *rand.Rand
@@ -86,6 +88,7 @@ func (r *relays) leads(p *process) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	switch {
+	case r.allLead:
 	case r.leader != p.server:
 		return false
 	case r.told.IsZero():

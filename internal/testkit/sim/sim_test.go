@@ -26,6 +26,7 @@ var (
 	flagContention = flag.Bool("contention", false, "with -seed: as TestContention does")
 	flagDisks      = flag.Bool("disks", false, "with -seed: as TestDisks does")
 	flagSilence    = flag.Bool("silence", false, "with -seed: as TestSilence does")
+	flagDistant    = flag.Bool("distant", false, "with -seed: as TestDistant does")
 	flagProcs      = flag.Int("procs", 1, "processors to use: with more, seeds repeat less often")
 )
 
@@ -60,7 +61,7 @@ func TestSimulation(t *testing.T) {
 	o := Options{Steps: *flagSteps, Log: zerolog.Nop()}
 	if *flagSeed != 0 {
 		o.Seed, o.Journal, o.Contention, o.Disks = *flagSeed, *flagJournal, *flagContention, *flagDisks
-		o.Silence = *flagSilence
+		o.Silence, o.Distant = *flagSilence, *flagDistant
 		if testing.Verbose() {
 			o.Log = zerolog.New(zerolog.ConsoleWriter{Out: os.Stderr, NoColor: true, TimeFormat: "15:04:05.000000"}).With().Timestamp().Logger()
 		}
@@ -86,6 +87,10 @@ func TestSimulation(t *testing.T) {
 
 // TestContention checks that the guarantees hold when servers write concurrently and lose contact with each other.
 func TestContention(t *testing.T) { judgeSome(t, Options{Contention: true}) }
+
+// TestDistant checks that the guarantees hold when records overtake each other, get lost, arrive twice, or outlive
+// their writer's term.
+func TestDistant(t *testing.T) { judgeSome(t, Options{Distant: true}) }
 
 // TestDisks checks that the guarantees hold when disks hang or flip bits, both for several servers
 // and for one with a journal.

@@ -37,6 +37,8 @@ type Options struct {
 	Disks bool
 	// Silence has a store that does not answer some servers for seconds, so that they hold their clients.
 	Silence bool
+	// Distant has three servers and a store that is far away, so that several records are in flight.
+	Distant bool
 	// Mutant breaks something on purpose.
 	Mutant Mutant
 }
@@ -119,6 +121,7 @@ func newWorld(o Options) *world {
 		w.rec.History().Noted = true
 	}
 	w.relay = newRelays(w.split(), w.rng.IntN(4) == 0)
+	w.rough.distant, w.relay.allLead = o.Distant, o.Distant
 	w.calm()
 	ctx, cancel := context.WithCancel(context.Background())
 	w.ctx, w.cancel = ctx, cancel
@@ -144,7 +147,7 @@ func newWorld(o Options) *world {
 		}
 		w.disk.Latency = func() time.Duration { return w.journalLatency(rng) }
 	}
-	if o.Contention {
+	if o.Contention || o.Distant {
 		servers, w.relay.off = 3, false
 	}
 	for i := range servers {

@@ -37,6 +37,11 @@ var models = []model{
 	{"a backup is restored under running servers", scenario{servers: 2, restore: true, reqs: []request{
 		{home: 0, session: 0, op: create}, {home: 0, session: 0, op: remove, after: 1}, {home: 1, session: 1, op: create},
 	}}.run, []string{"only the number of the record is compared", "records do not name the one before"}},
+	{"several records in flight", func(t *testing.T, bug string) { check(t, bug != "", pipeline(bug)) }, []string{
+		"the refusal of an early record is final", "an early record is answered with its predecessor",
+		"a refused duplicate is planned again", "only the revision is compared",
+		"the checksum omits the records in flight",
+	}},
 	{"pages, history, and what may go", func(t *testing.T, bug string) { check(t, bug != "", pages(bug)) },
 		[]string{"a record is applied to newer pages too", "records go that one page does not need", "old pages go when there is a newer one"}},
 	{"sessions of a server that is gone", func(t *testing.T, bug string) { check(t, bug != "", sessions(bug)) },

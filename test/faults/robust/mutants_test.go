@@ -23,7 +23,7 @@ type mutant struct {
 
 var planted = []mutant{
 	{name: "a write is answered before it is committed", faults: []string{"etcd-no-space", "etcd-kill-leader", "etcd-stop-leader"}, edits: []edit{{
-		"internal/shim/commit/run.go", "return c.o.Store.Commit(ctx, txn)\n",
+		"internal/shim/commit/send.go", "return c.o.Store.Commit(ctx, txn)\n",
 		"rev, err := c.o.Store.Commit(ctx, txn)\n" +
 			"if err != nil && !errors.Is(err, store.ErrConflict) && len(txn.Ops) > 0 {\n" +
 			"rev, err = c.o.Replica.Revision()+1, nil\n}\nreturn rev, err\n",
@@ -40,8 +40,8 @@ var planted = []mutant{
 		{"internal/shim/replica/load.go", "d.fire(r.hooks.Event)", "_ = d"},
 	}},
 	{name: "a server writes behind a record that it does not know", faults: []string{"writer-stop"}, edits: []edit{{
-		"internal/shim/commit/batch.go", "b.txn.Compares = []store.Compare{{Key: record.HeadKey, ModRevision: b.rev, Value: b.head.Append(nil)}}",
-		"if c.number < 100 {\nb.txn.Compares = []store.Compare{{Key: record.HeadKey, ModRevision: b.rev, Value: b.head.Append(nil)}}\n}",
+		"internal/shim/commit/pipeline.go", "c.propose(b, c.flights[:c.proposed])",
+		"if c.number >= 100 {\nb.txn.Compares = nil\n}\nc.propose(b, c.flights[:c.proposed])",
 	}}},
 	{name: "any password resumes a session", faults: []string{"client-reset"}, edits: []edit{{
 		"internal/shim/session/open.go", "if subtle.ConstantTimeCompare(rec.Password[:], password) != 1 {",

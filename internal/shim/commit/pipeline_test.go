@@ -1,0 +1,64 @@
+package commit_test
+
+import (
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/hquorum/hquorum/internal/shim/checksum"
+	"github.com/hquorum/hquorum/internal/shim/commit"
+	"github.com/hquorum/hquorum/shim/store/mem"
+)
+
+// Two writes arrive half a round trip apart.
+func TestEarlyRecord(t *testing.T) {
+	const trip = 20 * time.Millisecond
+	usual := mem.Fault{Before: trip}
+	slow := mem.Fault{Before: 2 * trip}
+	for name, c := range map[string]struct {
+		follower bool
+		faults   []mem.Fault   // of the first commits
+		want     time.Duration // until the second write is answered
+	}{
+		"takes one round trip":       {want: trip},
+		"is not sent by a follower":  {follower: true, want: trip * 3 / 2},
+		"overtakes its predecessor":  {faults: []mem.Fault{slow}, want: trip * 5 / 2},
+		"is refused but then stored": {faults: []mem.Fault{slow, {Outcome: mem.Late, Delay: 2 * trip}, {}}, want: 2 * trip},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				server := mem.NewServer(mem.Options{})
+				seed(t, server)
+				var commits atomic.Int64
+				st := checksum.New(server.Open("", func(call mem.Call) mem.Fault {
+					if call.Method != mem.Commit {
+						return mem.Fault{}
+					}
+					n := int(commits.Add(1)) - 2 // the first one opens the session
+					if n >= 0 && n < len(c.faults) {
+						return c.faults[n]
+					}
+					return usual
+				}))
+				s := start(t, st, commit.Options{ShouldWrite: func() bool { return !c.follower }})
+				ann := s.open(1)
+				s.submitFor(ann, "", create("/a"))
+				pass(trip / 2)
+				began, second := time.Now(), s.submitFor(ann, "", sequential("/a/b"))
+				<-second.done
+				if got := time.Since(began); got != c.want || second.Failure() != nil {
+					t.Errorf("got error %v after %v; want none after %v", second.Failure(), got, c.want)
+				}
+				pass(time.Minute)
+				if got := paths(t, server, "/a"); len(got) != 1 {
+					t.Errorf("got the children %v; want one", got)
+				}
+				report, err := checksum.Verify(t.Context(), st.Store, nil)
+				if err != nil || !report.Sealed {
+					t.Errorf("Verify = %+v, %v; want sealed data", report, err)
+				}
+			})
+		})
+	}
+}
