@@ -46,7 +46,7 @@ RELEASE_TESTS := test-packages test-kubernetes test-upgrade test-disks test-flip
 test-all: ## what CI leaves out, with a fresh seed unless SEED is given; takes hours and needs root
 	@seed=$(if $(filter file,$(origin SEED)),$$((RANDOM * 32768 + RANDOM + 1)),$(SEED)); \
 	trap 'echo "To repeat it: make test-all SEED=$$seed"' EXIT; \
-	SEED=$$seed test/tools/stages $(RELEASE_TESTS) test-model test-seeds fuzz robust
+	SEED=$$seed test/tools/stages $(RELEASE_TESTS) test-model test-seldom test-seeds fuzz robust
 
 .PHONY: check
 check: ## formatting, vet, and the rules of the project
@@ -70,8 +70,10 @@ test-unit: ## the tests outside test/, which need only Go
 # make test runs these packages of test/, and one test of e2e/hbase. make test-slow runs all others, new ones too.
 QUICK := compat/diff faults/members e2e/commands compat/openapi release/api
 ONE_HBASE := ^TestOverThree$$
-# This test checks that the dashboard reacts within a second or two, so it must have the CPU to itself.
-PAGE := ^TestPage$$
+# These tests check that the dashboard reacts within a second or two, so they must have the CPU to themselves.
+PAGE := ^TestPage$$|^TestRealHBase$$
+# make test-all runs these, which cost minutes of CPU, and in which no hquorum server is under test.
+SELDOM := ^TestMutants$$|^Test(Night|HBase)$$/on_3
 # The folders with the longest tests come first. make check runs rules, and make test-all faults/logmodel.
 LONGEST := ./faults/election ./e2e/hbase ./e2e/move ./faults/robust ./faults/away ./e2e/... ./faults/... ./compat/... ./release/...
 REST = $$(go -C test list $(LONGEST) ./... | grep -vE $(patsubst %,-e '/test/%$$',$(QUICK) rules faults/logmodel))
@@ -81,7 +83,7 @@ test-quick:
 test-one-hbase:
 	go -C test $(GOTEST) ./e2e/hbase $(if $(filter .,$(TEST)),-run '$(ONE_HBASE)') $(TESTFLAGS)
 test-rest:
-	go -C test $(GOTEST) -skip '$(ONE_HBASE)|$(PAGE)' $(REST) $(TESTFLAGS)
+	go -C test $(GOTEST) -skip '$(ONE_HBASE)|$(PAGE)|$(SELDOM)' $(REST) $(TESTFLAGS)
 test-page:
 	go -C test $(GOTEST) ./e2e/browser -run '$(PAGE)' $(TESTFLAGS)
 test-meanwhile:
@@ -103,6 +105,10 @@ test-peers: ## everything in test/: real ZooKeeper, etcd and HBase, which Maven 
 .PHONY: test-model
 test-model: ## checks the model of the log's design, which contains no code of hquorum
 	go -C test $(GOTEST) ./faults/logmodel $(TESTFLAGS)
+
+.PHONY: test-seldom
+test-seldom: ## plants bugs for the elections' judge, and reads a real HBase's past from ZooKeeper's files
+	go -C test $(GOTEST) ./faults/election ./e2e/past -run '$(SELDOM)' $(TESTFLAGS)
 
 .PHONY: test-seeds
 test-seeds: ## the simulation, random histories, the elections and the comparison with ZooKeeper, from SEED on
@@ -224,7 +230,7 @@ bench-growth: ## how throughput and memory change with more connections, znodes,
 	@exec bin/bench --growth $(BENCHFLAGS)
 
 .PHONY: bench-three
-bench-three: ## three hquorums, with embedded etcds and with separate ones, and three ZooKeepers; BENCHFLAGS=--smoke for a quick look
+bench-three: ## three hquorums beside three ZooKeepers; across a network, as root: BENCHFLAGS='--rtt 2ms --fsync 1ms'
 	$(call build,bench,./bench,,test)
 	@exec bin/bench --three $(BENCHFLAGS)
 
