@@ -5,8 +5,11 @@ import (
 	"context"
 	"crypto/tls"
 	"encoding/binary"
+	"errors"
 	"fmt"
+	"io"
 	"net"
+	"syscall"
 
 	"github.com/hquorum/hquorum/kerberos"
 )
@@ -19,12 +22,17 @@ func handshake(ctx context.Context, n net.Conn, addr string, config *tls.Config)
 	}
 	secured := tls.Client(n, config)
 	if err := secured.HandshakeContext(ctx); err != nil {
-		if ctx.Err() != nil {
+		if ctx.Err() != nil || broken(err) {
 			return nil, err
 		}
 		return nil, fmt.Errorf("%w: TLS: %w", ErrAuthentication, err)
 	}
 	return secured, nil
+}
+
+// broken reports whether err is a failure of the connection itself, which says nothing about certificates.
+func broken(err error) bool {
+	return errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) || errors.As(err, new(syscall.Errno))
 }
 
 // protected is a connection with hbase.rpc.protection=integrity or privacy. Each write becomes one token, after an

@@ -47,8 +47,10 @@ type Config struct {
 	MaxClientCnxns int
 	// MaxCnxns bounds all connections; 0 means no bound.
 	MaxCnxns int
-	// MaxBuffer is jute.maxbuffer, the longest request in bytes: 0xfffff.
+	// MaxBuffer is jute.maxbuffer, the longest request in bytes: 0xfffff. If it is left at 0, an active master or a
+	// region server may send a multi of up to 4 MiB, as far as the store can take it.
 	MaxBuffer int
+	maxMulti  int
 	// Whitelist are the four-letter words that are answered
 	// (4lw.commands.whitelist), "*" for all. Default, a little more than
 	// ZooKeeper's: srvr, ruok, and stat, which HBase's Master shows.
@@ -161,7 +163,9 @@ type Config struct {
 	// process that goes on reporting is not taken for crashed. find returns where the process behind another znode
 	// takes connections: as ProcessPort has named it, and with the IP address that has answered. Both may be empty.
 	LastReport func(ctx context.Context, of znode.Path, find func(znode.Path) (name, address string)) (time.Time, error)
-	dial       func(ctx context.Context, address string) (net.Conn, error) // of tests, see crash.Options
+	// Reports replaces LastReport where processes may report less often than every 3 s: it also returns their interval.
+	Reports func(context.Context, znode.Path, func(znode.Path) (name, address string)) (time.Time, time.Duration, error)
+	dial    func(ctx context.Context, address string) (net.Conn, error) // of tests, see crash.Options
 
 	// Audit, if set, is told who has changed what (audit.enable): all that clients of
 	// this server ask for, and what goes with the sessions that it keeps. The caller
@@ -266,7 +270,16 @@ func (c Config) withDefaults() (Config, error) {
 	def(&c.TickTime, patience.Tick)
 	def(&c.MinSessionTimeout, 2*c.TickTime)
 	def(&c.MaxSessionTimeout, max(3*time.Minute, c.MinSessionTimeout, min(20*c.TickTime, most)))
-	def(&c.MaxBuffer, 0xfffff)
+	if c.MaxBuffer == 0 {
+		c.MaxBuffer, c.maxMulti = 0xfffff, 4<<20
+	}
+	if last := c.LastReport; c.Reports == nil && last != nil {
+		type finder = func(znode.Path) (name, address string)
+		c.Reports = func(ctx context.Context, of znode.Path, find finder) (time.Time, time.Duration, error) {
+			at, err := last(ctx, of, find)
+			return at, 0, err
+		}
+	}
 	def(&c.ContainerCheckInterval, time.Minute)
 	def(&c.ContainerMaxPerMinute, 10000)
 	def(&c.MaxClientCnxns, 60)

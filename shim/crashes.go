@@ -21,7 +21,7 @@ func (s *Server) newCrashDetector() *crash.Detector {
 		Off:        s.cfg.NoCrashDetection,
 		Cluster:    s.cfg.ProcessCluster,
 		Networks:   s.cfg.ProcessNetworks,
-		LastReport: s.cfg.LastReport,
+		LastReport: s.cfg.Reports,
 		Corrected:  s.followers.retell,
 		Log:        s.log,
 		Dial:       s.cfg.dial,

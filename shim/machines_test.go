@@ -41,9 +41,14 @@ func (c probed) SinceLastPacket() time.Duration {
 	return 0
 }
 
-func openPlant(t *testing.T, timeout time.Duration) *plant {
+func openPlant(t *testing.T, timeout time.Duration, more ...func(*Config)) *plant {
 	q := &plant{trio: &trio{t: t, store: mem.NewServer(mem.Options{}), ports: &ports{}}}
-	change := q.configure(timeout)
+	change := func(c *Config) {
+		q.configure(timeout)(c)
+		for _, f := range more {
+			f(c)
+		}
+	}
 	q.a, q.b, q.c = q.open("a", change), q.open("b", change), q.open("c", change)
 	createRS(t, q.a)
 	for n := range 8 {

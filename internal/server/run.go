@@ -229,7 +229,7 @@ func (p *process) configure(ctx context.Context, s *instance.Instance) (c shim.C
 	c.RequireData = c.RequireData || restoreBegun(p.Config)
 	c.Relay = p.ports.relay
 	c.AwaitListener, c.PortProblem = true, p.missingPort
-	c.LastReport = instance.LastReport(p.hbaseOptions)
+	c.Reports = instance.LastReport(p.hbaseOptions)
 	c.Audit = p.trail
 	c.Tracer = p.tracer
 	c.Starting = p.starting.setReason

@@ -120,7 +120,20 @@ func (p *Prober) failureOf(err error, answered bool) *failure {
 		return skipped("one of its replies was larger than 64 MiB")
 	case answered:
 		return silent("closes connections without an answer")
+	case p.o.RPC.TLS != nil:
+		return &failure{hbasemodel.FailureSkipped, closedDetail, visitInterval}
 	}
 	const detail = "it closes the connection, so it may require TLS; see HQUORUM_HBASE_CACERT and HQUORUM_HBASE_CERT"
 	return &failure{hbasemodel.FailureSkipped, detail, loginRetryDelay}
+}
+
+const closedDetail = "it has closed a TLS connection; if that persists, check HQUORUM_HBASE_CERT"
+
+// after returns f as the successor of an earlier refusal, which may be nil. A closed connection may be an accident, so
+// its pause grows only if it happens again.
+func (f *failure) after(earlier *failure) *failure {
+	if earlier == nil || f.detail != closedDetail {
+		return f
+	}
+	return &failure{f.kind, f.detail, min(2*earlier.pause, loginRetryDelay)}
 }

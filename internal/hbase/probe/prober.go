@@ -328,7 +328,7 @@ func (p *Prober) finish(c *cluster, t *target, began time.Time, f *failure, reco
 	if c.setFailure(t, f, began); f == nil {
 		t.answered, t.refusal = true, nil
 	} else if f.pause > 0 {
-		t.refusal, t.refused = f, began
+		t.refusal, t.refused = f.after(t.refusal), began
 	}
 	if t != c.active {
 		return

@@ -20,7 +20,15 @@ var errNoReports = errors.New("no active master gets reports from it")
 // detection has reached it.
 type finder = func(znode.Path) (name, address string)
 
-// LastReport returns a shim.Config.LastReport that asks HBase's active master when a region server last reported.
+// reports holds the last report of each live region server, by its name.
+type reports map[string]report
+
+type report struct {
+	at       time.Time
+	interval time.Duration // 0 if it is unknown
+}
+
+// LastReport returns a shim.Config.Reports that asks HBase's active master when a region server last reported.
 // options returns how to call the servers of a cluster.
 //
 // It connects only to the address that crash detection has approved. If the master's name does not resolve to that
@@ -28,26 +36,26 @@ type finder = func(znode.Path) (name, address string)
 // integrity, SASL privacy or TLS protects the connection.
 func LastReport(
 	options func(parent string) hbaserpc.Options,
-) func(context.Context, znode.Path, finder) (time.Time, error) {
+) func(context.Context, znode.Path, finder) (time.Time, time.Duration, error) {
 	var calls sharedCalls
-	return func(ctx context.Context, of znode.Path, find finder) (time.Time, error) {
+	return func(ctx context.Context, of znode.Path, find finder) (time.Time, time.Duration, error) {
 		master, address := find(ProcessCluster(of).Child("master"))
 		if master == "" || of.Parent().Name() != root.RegionServers {
-			return time.Time{}, errNoReports
+			return time.Time{}, 0, errNoReports
 		}
-		reports, err := calls.do(ctx, ProcessCluster(of), func() (map[string]time.Time, error) {
+		all, err := calls.do(ctx, ProcessCluster(of), func() (reports, error) {
 			return lastReports(ctx, options(string(ProcessCluster(of))), master, address)
 		})
-		at, live := reports[of.Name()]
+		last, live := all[of.Name()]
 		if err == nil && !live {
 			err = errNoReports
 		}
-		return at, err
+		return last.at, last.interval, err
 	}
 }
 
 // lastReports asks the master at address when each live region server last reported.
-func lastReports(ctx context.Context, direct hbaserpc.Options, master, address string) (map[string]time.Time, error) {
+func lastReports(ctx context.Context, direct hbaserpc.Options, master, address string) (reports, error) {
 	// Kerberos needs the name, but only the address is known to be the master's.
 	direct.Dial = func(ctx context.Context, network, _ string) (net.Conn, error) {
 		return new(net.Dialer).DialContext(ctx, network, address)
@@ -61,11 +69,15 @@ func lastReports(ctx context.Context, direct hbaserpc.Options, master, address s
 	if err != nil {
 		return nil, err
 	}
-	reports := map[string]time.Time{}
+	all := reports{}
 	for _, live := range response.Status.Live {
-		reports[live.Server.String()] = time.UnixMilli(live.ReportEnd)
+		last := report{at: time.UnixMilli(live.ReportEnd)}
+		if live.ReportStart > 0 { // the end of the previous report
+			last.interval = last.at.Sub(time.UnixMilli(live.ReportStart))
+		}
+		all[live.Server.String()] = last
 	}
-	return reports, nil
+	return all, nil
 }
 
 // sharingWindow is for how long after its start a call also answers other questions, so that a dead rack costs the
@@ -77,14 +89,14 @@ type sharedCalls struct{ recent sync.Map }
 
 type sharedCall struct {
 	done    chan struct{}
-	reports map[string]time.Time
+	reports reports
 	err     error
 }
 
 // do returns the result of a recent call to the master of a cluster, or of a new one.
 func (s *sharedCalls) do(
-	ctx context.Context, cluster znode.Path, call func() (map[string]time.Time, error),
-) (map[string]time.Time, error) {
+	ctx context.Context, cluster znode.Path, call func() (reports, error),
+) (reports, error) {
 	entry, shared := s.recent.LoadOrStore(cluster, &sharedCall{done: make(chan struct{})})
 	c := entry.(*sharedCall)
 	if !shared {

@@ -33,7 +33,7 @@ func TestLastReport(t *testing.T) {
 		func(context.Context, *hbaserpc.Call, *request) (hbaserpc.Message, []hbaserpc.Cell, error) {
 			return &hbaserpc.GetClusterStatusResponse{Status: hbaserpc.ClusterStatus{Live: []hbaserpc.LiveServer{
 				{Server: payload.ServerName{Host: "a", Port: 1, StartCode: 1}, ReportEnd: 1000},
-				{Server: payload.ServerName{Host: "b", Port: 1, StartCode: 1}, ReportEnd: 2000},
+				{Server: payload.ServerName{Host: "b", Port: 1, StartCode: 1}, ReportStart: 1000, ReportEnd: 2000},
 			}}}, nil, nil
 		})
 	go func() { _ = master.Serve(l) }()
@@ -46,9 +46,10 @@ func TestLastReport(t *testing.T) {
 	for of, want := range map[znode.Path]int64{
 		"/z/hbase/rs/b,1,1": 2000, "/z/hbase/rs/b,1,2": 0, "/other/rs/b,1,1": 0, "/z/hbase/backup-masters/b,1,1": 0,
 	} {
-		got, err := LastReport(func(string) hbaserpc.Options { return hbaserpc.Options{} })(t.Context(), of, find)
-		if (err != nil) != (want == 0) || err == nil && got.UnixMilli() != want {
-			t.Errorf("%s: got %d, %v, want %d", of, got.UnixMilli(), err, want)
+		ask := LastReport(func(string) hbaserpc.Options { return hbaserpc.Options{} })
+		got, every, err := ask(t.Context(), of, find)
+		if (err != nil) != (want == 0) || err == nil && (got.UnixMilli() != want || every != time.Second) {
+			t.Errorf("%s: got %d, %v, %v; want %d, 1s", of, got.UnixMilli(), every, err, want)
 		}
 	}
 }
@@ -85,7 +86,7 @@ func TestLastReportLogsInOnlyAtTheNamedAddress(t *testing.T) {
 		loggedIn := make(chan bool, 1)
 		go func() { loggedIn <- acceptLogin(l, master) }()
 		find := func(znode.Path) (string, string) { return name, l.Addr().String() }
-		_, err = LastReport(func(string) hbaserpc.Options { return o })(t.Context(), "/hbase/rs/a,1,1", find)
+		_, _, err = LastReport(func(string) hbaserpc.Options { return o })(t.Context(), "/hbase/rs/a,1,1", find)
 		l.Close()
 		if got := <-loggedIn; got != want || !want && !errors.Is(err, hbaserpc.ErrAuthentication) {
 			t.Errorf("%s at %s: got login %v and %v, want login %v", name, l.Addr(), got, err, want)
@@ -126,11 +127,11 @@ func TestSharedCalls(t *testing.T) {
 		calls := 0
 		for round := 1; round <= 2; round++ {
 			for _, cluster := range []znode.Path{"/a", "/b", "/a", "/a"} {
-				got, err := shared.do(t.Context(), cluster, func() (map[string]time.Time, error) {
+				got, err := shared.do(t.Context(), cluster, func() (reports, error) {
 					calls++
-					return map[string]time.Time{string(cluster): time.Now()}, nil
+					return reports{string(cluster): {at: time.Now()}}, nil
 				})
-				if err != nil || !got[string(cluster)].Equal(time.Now()) {
+				if err != nil || !got[string(cluster)].at.Equal(time.Now()) {
 					t.Errorf("do(%s) = %v, %v; want a current report of that cluster", cluster, got, err)
 				}
 			}

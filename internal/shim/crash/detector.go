@@ -39,9 +39,9 @@ type Options struct {
 	Cluster func(znode.Path) znode.Path
 	// Networks lists the networks in which a port may be probed even if its process connects from another address.
 	Networks []netip.Prefix
-	// LastReport, if set, returns when the owner of a znode last reported to its master. It may use any clock. find
-	// returns the name and the address of the port of another znode's owner, or empty strings.
-	LastReport func(ctx context.Context, of znode.Path, find finder) (time.Time, error)
+	// LastReport, if set, returns when the owner of a znode last reported to its master, by any clock, and how often it
+	// reports, or 0. find returns the name and the address of the port of another znode's owner, or empty strings.
+	LastReport func(ctx context.Context, of znode.Path, find finder) (time.Time, time.Duration, error)
 	// UnreachableTimeout, if set, returns for how long the machine of a znode's owner may answer no server before the
 	// session ends. 0 leaves the session to its own timeout.
 	UnreachableTimeout func(znode.Path) time.Duration

@@ -6,8 +6,8 @@
 // conditions hold:
 //
 //   - its client has no connection to any server, and has not been heard from since it lost the last one;
-//   - the other side has ended the line unprompted or, if the program closes idle connections, has ended the session's
-//     connection unprompted;
+//   - the other side has ended the line unprompted or, if the program closes idle connections at once, has ended the
+//     session's connection unprompted;
 //   - each port that its znodes name accepted a connection before, and now refuses every attempt;
 //   - if there are other processes, a connected one accepts a connection. If none responds, this machine may be the
 //     one that is cut off;

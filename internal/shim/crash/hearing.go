@@ -15,13 +15,13 @@ const hearingTimeout = 2 * time.Second
 // hearing is what the master has said about a process during an outage.
 type hearing struct {
 	asked  time.Time // when the latest call began that has returned
-	report time.Time // the last report that the master has named, by its own clock
+	report report    // the last one that the master has named
 	seen   time.Time // when it first named that report
 }
 
 // confirms reports whether the master was asked after deadline, and late enough to have received another report.
 func (h *hearing) confirms(deadline time.Time) bool {
-	return !h.asked.Before(deadline) && h.asked.Sub(h.seen) >= reportInterval
+	return !h.asked.Before(deadline) && h.asked.Sub(h.seen) >= h.report.patience()
 }
 
 // nextHearing returns how soon the master must be asked: when the outage begins, at its deadline, and then regularly.
@@ -30,18 +30,20 @@ func (o *outage) nextHearing(unserved time.Duration) time.Duration {
 	case o.master.asked.IsZero():
 		return 0
 	case o.Due:
-		return time.Until(o.master.asked.Add(reportInterval))
+		return time.Until(o.master.asked.Add(o.master.report.patience()))
 	}
-	return max(time.Until(o.deadline(unserved)), time.Until(o.master.seen.Add(reportInterval)))
+	return max(time.Until(o.deadline(unserved)), time.Until(o.master.seen.Add(o.master.report.patience())))
 }
 
 // hear records the master's answer, which is zero if it gave none. A master that does not answer is no obstacle, unless
 // its last word was that it hears the process.
-func (o *outage) hear(asked, report time.Time, unserved time.Duration) {
-	if o.master.asked = asked; !report.IsZero() {
-		changed := !report.Equal(o.master.report)
-		if o.Reports = changed && !o.master.report.IsZero(); changed {
-			o.master.report, o.master.seen = report, time.Now()
+func (o *outage) hear(asked time.Time, last report, unserved time.Duration) {
+	o.master.asked = asked
+	if !last.at.IsZero() {
+		changed := !last.at.Equal(o.master.report.at)
+		o.Reports = changed && !o.master.report.at.IsZero()
+		if changed {
+			o.master.report, o.master.seen = last, time.Now()
 		}
 	}
 	if o.Reports {

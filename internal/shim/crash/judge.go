@@ -13,9 +13,8 @@ const (
 	// probeInterval is the time between two probes of a port that refuses connections. Two refusals are enough if the
 	// client closed its connection cleanly.
 	probeInterval = 160 * time.Millisecond
-	// reportInterval is how long the port must refuse connections otherwise. A region server reports to its master
-	// every 3 s.
-	reportInterval = 3300 * time.Millisecond
+	// minReportInterval is HBase's default for hbase.regionserver.msginterval.
+	minReportInterval = 3 * time.Second
 	// reportTimeout limits a call to Options.LastReport.
 	reportTimeout = 500 * time.Millisecond
 	// retryDelay is the time between two attempts while a witness or the store is unavailable.
@@ -30,9 +29,18 @@ const (
 type suspicion struct {
 	custody
 	since     time.Time
-	report    time.Time // the last report that the master had at that time; zero if unknown
-	questions []string  // the names of the questions that were put to the keeper
+	report    report   // the last report that the master had at that time; zero if unknown
+	questions []string // the names of the questions that were put to the keeper
 }
+
+// report is the last report of a process to its master. The zero value means that it is unknown.
+type report struct {
+	at       time.Time // by any clock
+	interval time.Duration
+}
+
+// patience returns the time within which a live process reports again.
+func (r report) patience() time.Duration { return max(r.interval, minReportInterval) / 10 * 11 }
 
 // custody identifies the server that keeps a session.
 type custody struct {
@@ -77,11 +85,11 @@ func (d *Detector) judge(ctx context.Context, p *process) {
 			if !now.disconnect.orderly {
 				s.report = d.lastReport(ctx, &now)
 			}
-		case !now.disconnect.orderly && time.Since(s.since) < reportInterval:
-			next = min(retryDelay, reportInterval-time.Since(s.since))
+		case !now.disconnect.orderly && time.Since(s.since) < s.report.patience():
+			next = min(retryDelay, s.report.patience()-time.Since(s.since))
 		case s.keeper != "" && len(s.questions) < minQuestions, !d.othersAnswer(ctx, &now):
 			next = retryDelay
-		case !s.report.IsZero() && d.lastReport(ctx, &now).After(s.report):
+		case !s.report.at.IsZero() && d.lastReport(ctx, &now).at.After(s.report.at):
 			next, s = maxProbeInterval, suspicion{}
 		default:
 			next = d.convict(ctx, &now, &s)
@@ -177,23 +185,23 @@ func (d *Detector) anyAnswers(ctx context.Context, ports []port) bool {
 }
 
 // lastReport returns when p last reported to its master, or zero if that is unknown.
-func (d *Detector) lastReport(ctx context.Context, p *process) time.Time {
+func (d *Detector) lastReport(ctx context.Context, p *process) report {
 	return d.lastReportWithin(ctx, reportTimeout, p.paths[0], d.find)
 }
 
-func (d *Detector) lastReportWithin(ctx context.Context, limit time.Duration, of znode.Path, find finder) time.Time {
+func (d *Detector) lastReportWithin(ctx context.Context, limit time.Duration, of znode.Path, find finder) report {
 	if d.o.LastReport == nil {
-		return time.Time{}
+		return report{}
 	}
 	defer supervisor.Within(ctx, limit)()
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	at, err := d.o.LastReport(ctx, of, find)
+	at, interval, err := d.o.LastReport(ctx, of, find)
 	if err != nil {
 		d.o.Log.Debug().Err(err).Str("znode", string(of)).Msg("the master does not say whether it hears this server")
-		return time.Time{}
+		return report{}
 	}
-	return at
+	return report{at, interval}
 }
 
 // find returns the name and the address of the port of a znode's owner, or empty strings if they are unknown.

@@ -1,6 +1,7 @@
 package crash
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -30,36 +31,49 @@ const (
 	lineRenewInterval = time.Minute
 	// socketCloseDelay is the time allowed for the kernel to close the other sockets of a dying process.
 	socketCloseDelay = 100 * time.Millisecond
-	// maxDroppedLines is how many consecutive lines a live process may close before the Detector stops opening them.
+	// maxDroppedLines is how many consecutive lines a live process must close to show that it closes idle connections.
 	maxDroppedLines = 2
+	// minIdleLimit is how long a process must keep an idle connection for it to be worth replacing all the time.
+	minIdleLimit = 3 * time.Second
 )
 
-// holdLine keeps a line to a port of p until ctx ends, or until it is clear that the process closes idle connections.
+// holdLine keeps a line to a port of p until ctx ends, or until it is clear that the process closes idle connections
+// too soon. If it closes them only after a while, as HBase does where it requires TLS, each line is renewed in time.
 func (d *Detector) holdLine(ctx context.Context, p *process, to port) {
 	var line net.Conn // nil if there is none
 	defer func() { hangUp(line) }()
+	var opened time.Time
+	var lasted, idleLimit time.Duration // idleLimit is 0 unless the process closes idle connections
 	for dropped, justEnded := 0, false; ctx.Err() == nil; {
 		next, err := d.dial(ctx, to)
 		d.setFailure(p, err)
 		switch {
-		case err == nil && dropped == maxDroppedLines:
+		case err == nil && dropped == maxDroppedLines && lasted < minIdleLimit:
 			hangUp(next)
 			d.setLine(p, noLine)
 			return
 		case err == nil:
+			if dropped == maxDroppedLines {
+				dropped, idleLimit = 0, min(lasted, lineRenewInterval)
+			}
 			hangUp(line)
-			line = next
+			line, opened = next, time.Now()
 			d.setLine(p, lineOpen)
 		case justEnded && refused(err):
 			d.setLine(p, lineBroken)
 			signal(p.broken)
 			signal(d.wake)
 		}
-		if justEnded = line != nil && awaitLineEnd(ctx, line); justEnded {
+		justEnded = line != nil && awaitLineEnd(ctx, line, cmp.Or(idleLimit*2/3, lineRenewInterval))
+		if justEnded {
 			d.markAlive(p.id, time.Now())
 			hangUp(line)
-			line, dropped = nil, dropped+1
-			d.setLine(p, noLine)
+			line, lasted, dropped = nil, time.Since(opened), dropped+1
+			// A live process ends a line that was not renewed in time. If the renewal was refused, that was a firewall.
+			justEnded = idleLimit == 0 || lasted < idleLimit*5/6
+			if justEnded || !refused(err) {
+				d.setLine(p, noLine)
+			}
 			_ = pause.For(ctx, socketCloseDelay)
 			continue
 		}
@@ -69,10 +83,10 @@ func (d *Detector) holdLine(ctx context.Context, p *process, to port) {
 	}
 }
 
-// awaitLineEnd waits for at most lineRenewInterval, and reports whether the other side ended the line.
-func awaitLineEnd(ctx context.Context, line net.Conn) bool {
+// awaitLineEnd waits for at most limit, and reports whether the other side ended the line.
+func awaitLineEnd(ctx context.Context, line net.Conn, limit time.Duration) bool {
 	defer context.AfterFunc(ctx, func() { hangUp(line) })()
-	_ = line.SetReadDeadline(time.Now().Add(lineRenewInterval)) // if this fails, so does the read
+	_ = line.SetReadDeadline(time.Now().Add(limit)) // if this fails, so does the read
 	_, err := io.Copy(io.Discard, line)
 	return ctx.Err() == nil && !errors.Is(err, os.ErrDeadlineExceeded)
 }

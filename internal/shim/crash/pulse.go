@@ -27,6 +27,8 @@ type pulse struct {
 	conn net.Conn // nil if there is none
 	// vouched is until when the machine counts as answering because it has refused or ended a connection.
 	vouched time.Time
+	// gaps is until when the process counts as closing its pulses too soon to have one all the time.
+	gaps time.Time
 }
 
 // holdPulse keeps a pulse to a port of p until ctx ends.
@@ -40,7 +42,7 @@ func (d *Detector) holdPulse(ctx context.Context, p *process, to port) {
 			hangUp(next)
 			return
 		case err == nil:
-			held = pulse{conn: next}
+			held = pulse{conn: next, gaps: held.gaps}
 		case refused(err):
 			held.vouched = time.Now().Add(redialInterval + pulseInterval)
 		}
@@ -49,12 +51,15 @@ func (d *Detector) holdPulse(ctx context.Context, p *process, to port) {
 		}
 		wait := redialInterval
 		if held.conn != nil && awaitPulseEnd(ctx, held.conn) {
-			if time.Since(dialed) > lineRenewInterval {
-				backoff = redialInterval
+			if time.Since(dialed) >= minIdleLimit {
+				backoff = redialInterval // which has passed, so there is no gap
 			}
 			wait, backoff = backoff, min(2*backoff, lineRenewInterval) // some programs close idle connections
 			hangUp(held.conn)
 			held = pulse{vouched: time.Now().Add(wait + pulseInterval)}
+			if wait > 2*redialInterval {
+				held.gaps = held.vouched.Add(minIdleLimit)
+			}
 			d.setPulse(p, held)
 		}
 		_ = pause.For(ctx, time.Until(dialed.Add(wait)))

@@ -53,6 +53,9 @@ func (d *Detector) unseen() map[znode.SessionID]Unseen {
 			unseen[id] = Unseen{Why: err.Error()}
 		case err != nil && !refused(err) && lasted >= unreachableReportDelay:
 			unseen[id] = Unseen{Why: err.Error(), Unreachable: p.names}
+		case time.Now().Before(p.pulse.gaps) && d.o.UnreachableTimeout(p.paths[0]) > 0:
+			unseen[id] = Unseen{Why: fmt.Sprintf("%s closes idle connections within 3 s, so --unreachable-timeout "+
+				"cannot tell when its machine is off", p.ports[0])}
 		}
 	}
 	return unseen

@@ -49,7 +49,7 @@ var masterHears = step{"the master tells when a region server has reported", fun
 	var first time.Time
 	return s.await(spare, "a later report", func(ctx context.Context) (bool, error) {
 		plain := func(string) hbaserpc.Options { return hbaserpc.Options{} }
-		at, err := instance.LastReport(plain)(ctx, znode.Path("/hbase/rs/"+status.RegionServers[0]),
+		at, _, err := instance.LastReport(plain)(ctx, znode.Path("/hbase/rs/"+status.RegionServers[0]),
 			func(znode.Path) (string, string) { return address, address })
 		if first.IsZero() {
 			first = at
