@@ -50,6 +50,8 @@ type About struct {
 	// bound or it is not known; MaxBuffer is jute.maxbuffer in bytes, 0 likewise.
 	MaxClientCnxns int `json:"maxClientCnxns,omitempty"`
 	MaxBuffer      int `json:"maxBuffer,omitempty"`
+	// MaxMulti is the longest multi that a master or region server may send, in bytes. 0 means MaxBuffer.
+	MaxMulti int `json:"maxMulti,omitempty"`
 	// KeepsDepartures: the quorum knows why ephemeral znodes are gone.
 	KeepsDepartures bool `json:"keepsDepartures"`
 	// Copy is nil unless the quorum shows the tree of a ZooKeeper, and serves no clients.
@@ -173,6 +175,16 @@ type Traffic struct {
 	Openings []AddressCount `json:"openings"`
 	// Mistakes keep crash detection paused, the oldest first.
 	Mistakes []Mistake `json:"mistakes,omitempty"`
+	// Rejections are the requests that a limit or a setting has refused: each session's latest one at each member.
+	Rejections []Rejection `json:"rejections,omitempty"`
+}
+
+// Rejection is a request that a limit or a setting of the quorum has refused.
+type Rejection struct {
+	Session SessionID `json:"session"`
+	Why     string    `json:"why"`
+	Remedy  string    `json:"remedy"`
+	Last    time.Time `json:"last"`
 }
 
 // Mistake is a server that was taken for crashed and came back.

@@ -14,6 +14,8 @@ type About struct {
 	MaxClientCnxns int
 	// MaxBuffer is jute.maxbuffer in bytes.
 	MaxBuffer int
+	// MaxMulti is the longest multi that an active master or a region server may send, in bytes.
+	MaxMulti int
 	// KeepsDepartures says that it is kept why some ephemeral znodes are gone
 	// (Config.Noted).
 	KeepsDepartures bool
@@ -28,7 +30,7 @@ type About struct {
 func (s *Server) About() About {
 	a := About{
 		ID: s.cfg.ID, Version: s.cfg.Version, MaxClientCnxns: max(s.cfg.MaxClientCnxns, 0), MaxBuffer: s.cfg.MaxBuffer,
-		KeepsDepartures: s.cfg.Noted != nil, Copy: s.copy(),
+		KeepsDepartures: s.cfg.Noted != nil, Copy: s.copy(), MaxMulti: s.maxMulti(),
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()

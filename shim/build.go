@@ -103,6 +103,7 @@ func (s *Server) newHub(outbox *conn.Outbox) *conn.Hub {
 		Withheld:        s.withheld.get,
 
 		MaxFrame:         c.MaxBuffer,
+		MaxMulti:         s.maxMulti(),
 		MaxPerAddress:    max(c.MaxClientCnxns, 0),
 		Max:              c.MaxCnxns,
 		Reserve:          s.crashes,
@@ -118,6 +119,12 @@ func (s *Server) newHub(outbox *conn.Outbox) *conn.Hub {
 		Returned:        s.crashes.Returned,
 		Slow:            s.spans.slow(),
 	})
+}
+
+// maxMulti returns About.MaxMulti. It leaves an eighth of the store's limit free, because a record can be a little
+// larger than its request.
+func (s *Server) maxMulti() int {
+	return max(s.cfg.MaxBuffer, min(s.cfg.maxMulti, s.store.Limits().Bytes/8*7))
 }
 
 func (s *Server) newAuth() *auth.Registry {

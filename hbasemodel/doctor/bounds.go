@@ -46,6 +46,16 @@ func bounds(t Thresholds) []Rule {
 				"one host, raise maxClientCnxns.",
 			look: &look{check: manyWatches},
 		},
+		{
+			ID: "B4", Name: "request-refused", Severity: Warning,
+			When: figures("A limit or a setting of hquorum has refused a request of a master or region server "+
+				"within %v, or just before a server left that is still down.", rejectionAge),
+			Explanation: "HBase retries a refused request a few times at most, and then its server usually aborts. " +
+				"The next server that takes over the work sends the same request.",
+			Advice: "Change the setting that the message names, and restart hquorum's members one at a time. Then " +
+				"start the servers of HBase that have aborted.",
+			look: &look{needs: traffic, check: refusedRequests},
+		},
 	}
 }
 

@@ -17,6 +17,7 @@ type link struct {
 
 // links are tried in order. They form no cycle.
 var links = []link{
+	{"B4", []string{"R5", "R13"}, refusalsExplainExits},
 	{"R2", []string{"R13"}, coversAllDown},
 	{"R12", []string{"R13"}, coversAllDown},
 	{"R5", []string{"R13"}, func(x *examination, _, _ Anomaly) bool { return len(x.together(x.down)) == len(x.down) }},

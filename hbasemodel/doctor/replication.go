@@ -70,6 +70,19 @@ func replication(t Thresholds) []Rule {
 				"add --silence P6 afterwards.",
 			look: &look{check: needQuorum},
 		},
+		{
+			ID: "P7", Name: "queue-too-long-to-claim", Severity: Warning,
+			When: figures("A queue has more than %v of the WALs that a server can claim. It is critical once the "+
+				"quorum would refuse the claim.", t.ListingWarning),
+			Explanation: "When a region server of HBase 1 or 2 stops, another one claims each of its queues with a " +
+				"single request. If that is too long for the quorum, all region servers abort in turn. The doctor " +
+				"assumes that HBase has the quorum's jute.maxbuffer.",
+			Advice: "Do not stop the queue's server. Let the peer catch up (`enable_peer` in `hbase shell`), or " +
+				"run `remove_peer`. Otherwise raise jute.maxbuffer to more than twice the claim's size, first in " +
+				"the quorum (--jute-maxbuffer) and then in HBASE_OPTS (`-Djute.maxbuffer=16777216`). A ZooKeeper " +
+				"does not report its setting, so there, add --silence P7 afterwards.",
+			look: &look{check: longQueues},
+		},
 	}
 }
 

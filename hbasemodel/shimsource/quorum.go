@@ -30,7 +30,8 @@ func (s *Source) About(ctx context.Context) (hbasemodel.About, error) {
 	return hbasemodel.About{
 		Copy: copied, Former: a.Former,
 		Kind: "hquorum", Version: a.Version, Servers: a.Listen,
-		MaxClientCnxns: a.MaxClientCnxns, MaxBuffer: a.MaxBuffer, KeepsDepartures: a.KeepsDepartures,
+		MaxClientCnxns: a.MaxClientCnxns, MaxBuffer: a.MaxBuffer, MaxMulti: a.MaxMulti,
+		KeepsDepartures: a.KeepsDepartures,
 	}, ctx.Err()
 }
 
@@ -118,6 +119,11 @@ func (s *Source) Traffic(ctx context.Context) (*hbasemodel.Traffic, error) {
 	}
 	for _, o := range seen.Openings {
 		t.Openings = append(t.Openings, hbasemodel.AddressCount{Address: o.Address, Count: o.Count})
+	}
+	for _, r := range seen.Rejections {
+		t.Rejections = append(t.Rejections, hbasemodel.Rejection{
+			Session: hbasemodel.SessionID(r.Session), Why: r.Why, Remedy: r.Remedy, Last: r.Last,
+		})
 	}
 	t.Mistakes = Mistakes(s.server.Mistakes())
 	return t, nil

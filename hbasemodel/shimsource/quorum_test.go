@@ -148,6 +148,7 @@ func TestQuorumTells(t *testing.T) {
 		}
 		ctx := t.Context()
 		want := hbasemodel.About{Kind: "hquorum", Version: "1.2", MaxClientCnxns: 7, MaxBuffer: 1 << 20, KeepsDepartures: true}
+		want.MaxMulti = want.MaxBuffer
 		if about, err := source.About(ctx); err != nil || !reflect.DeepEqual(about, want) {
 			t.Errorf("%+v %v", about, err)
 		}

@@ -21,6 +21,7 @@ func shimConfig(
 ) (shim.Config, error) {
 	c := o.Config
 	c.Log = log
+	c.MaxBuffer = o.GivenMaxBuffer()
 	c.MinSessionTimeout = o.MinSession()
 	c.PlainTypes, c.NoReadOnly, c.NoDigest, c.Throttle.KeepStale = !o.ExtendedTypes, !o.ReadOnlyMode, !o.DigestAuth, !o.DropStale
 	if o.Embedded() {

@@ -15,6 +15,15 @@ type Traffic struct {
 	Refused []Refusal
 	// Openings says which hosts have opened sessions in the last minute.
 	Openings []Opening
+	// Rejections are the requests that a limit or a setting has refused, the latest one of each session.
+	Rejections []Rejection
+}
+
+// Rejection is a request that a limit or a setting has refused.
+type Rejection struct {
+	Session     znode.SessionID
+	Why, Remedy string    // clauses for operators, without any text from the client
+	Last        time.Time // when it was refused
 }
 
 // Miss is a znode that shim.Config.Sought chose, and that a client read although it is not there.

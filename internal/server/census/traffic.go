@@ -25,6 +25,7 @@ func (c *Census) AddTraffic(t *hbasemodel.Traffic) {
 	for _, name := range slices.Sorted(maps.Keys(c.traffic)) {
 		other := c.traffic[name]
 		t.Misses, t.Refused = append(t.Misses, other.Misses...), append(t.Refused, other.Refused...)
+		t.Rejections = append(t.Rejections, other.Rejections...)
 		for _, o := range other.Openings {
 			same := func(known hbasemodel.AddressCount) bool { return known.Address == o.Address }
 			if i := slices.IndexFunc(t.Openings, same); i >= 0 {

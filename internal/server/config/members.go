@@ -114,6 +114,14 @@ func (o *Options) GivenName() string {
 	return o.Member.Name
 }
 
+// GivenMaxBuffer returns the value of --jute-maxbuffer, or 0 if no source sets it.
+func (o *Options) GivenMaxBuffer() int {
+	if o.flags != nil && !o.flags.Changed("jute-maxbuffer") {
+		return 0
+	}
+	return o.MaxBuffer
+}
+
 // sharedOptions must be equal on all servers of a quorum.
 var sharedOptions = []string{
 	"tick-time", "min-session-timeout", "max-session-timeout", "jute-maxbuffer", "enforce-quota", "extended-types",

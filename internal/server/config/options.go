@@ -118,7 +118,8 @@ func (o *Options) Register(fs *pflag.FlagSet) {
 	secretVar(fs, &o.SuperDigest, "super-digest", "digest of a super user, as ZooKeeper writes it: "+
 		"super:<base64 of the SHA-1 of super:password>, where super may be any name")
 	millisVar(fs, &o.ContainerCheckInterval, "container-check-interval", time.Minute, time.Millisecond, "how often to delete empty containers and expired TTL znodes")
-	sizeVar(fs, &o.MaxBuffer, "jute-maxbuffer", 0xfffff, 1<<10, "largest request in bytes (ZooKeeper's jute.maxbuffer)")
+	sizeVar(fs, &o.MaxBuffer, "jute-maxbuffer", 0xfffff, 1<<10, "largest request in bytes (ZooKeeper's "+
+		"jute.maxbuffer); unless you set it, HBase's servers may send a multi of up to 4 MiB")
 
 	listVar(fs, &o.ZnodeParents, "znode-parent", nil, "parent znodes of the HBase clusters (zookeeper.znode.parent), such as /hbase,/hbase-secure; empty: find them")
 	boolVar(fs, &o.Guard, "guard", false, "refuse writes that would break an HBase cluster: deleting a live server's znode, a malformed master")

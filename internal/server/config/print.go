@@ -23,7 +23,8 @@ func Effective(set *pflag.FlagSet) []Setting {
 	var settings []Setting
 	own.VisitAll(func(f *pflag.Flag) {
 		s := Setting{Name: f.Name, Value: text(set.Lookup(f.Name).Value)}
-		s.Default = s.Value == text(f.Value) || !set.Lookup(f.Name).Changed // a default may depend on another option
+		same := s.Value == text(f.Value) && s.Name != "jute-maxbuffer" // setting that one also limits HBase's multis
+		s.Default = same || !set.Lookup(f.Name).Changed                // a default may depend on another option
 		if secrets[s.Name] && s.Value != "" {
 			s.Value = "(hidden)"
 		}

@@ -146,16 +146,16 @@ func (c *Conn) serve() error {
 	}
 	for {
 		frame, ok, err := c.in.next()
+		switch {
+		case ok:
+			err = c.handle(frame)
+		case err == nil:
+			err = c.more()
+		case errors.Is(err, errLong):
+			err = c.handleLong(err)
+		}
 		if err != nil {
-			return err
-		}
-		if !ok {
-			if err := c.more(); err != nil {
-				return err
-			}
-			continue
-		}
-		if err := c.handle(frame); err != nil {
+			c.noteRejection(err)
 			return err
 		}
 		if c.pending >= outBurst {

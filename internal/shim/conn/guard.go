@@ -13,6 +13,8 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
+var errGuarded = refuse("--guard forbids the write, as hquorum's log explains", "set --guard=false")
+
 // refuseByGuard answers a write with an error if the guard refuses it, and reports whether it did.
 func (c *Conn) refuseByGuard(r *request) (refused bool, err error) {
 	if c.super() {
@@ -33,6 +35,7 @@ func (c *Conn) refuseByGuard(r *request) (refused bool, err error) {
 		Str("session", c.session.ID.Hex()).
 		Str("hint", "this is --guard, not the ACL: the super user (--super-digest) may still do it").
 		Msg("write refused by a guard")
+	c.noteRejection(errGuarded)
 	code := tree.ErrNoAuth
 	if errors.Is(why, conn.ErrMalformed) {
 		code = tree.ErrBadArguments

@@ -79,6 +79,8 @@ type Options struct {
 
 	// MaxFrame is the longest frame taken, in bytes (jute.maxbuffer, 0xfffff).
 	MaxFrame int
+	// MaxMulti, if it is larger, is the longest multi that an active master or a region server may send.
+	MaxMulti int
 	// MaxQueued is how many bytes of events and of replies to writes may wait
 	// for a client that does not read, before it is cut; 16 MiB.
 	MaxQueued int

@@ -104,6 +104,9 @@ func (b *input) fill() error {
 	return err
 }
 
+// shrink drops the buffer, and keeps only what has not been consumed.
+func (b *input) shrink() { b.buf, b.at = append(make([]byte, 0, inSmall), b.buf[b.at:]...), 0 }
+
 // begun reports whether there are bytes that were not consumed: a frame has begun to
 // arrive.
 func (b *input) begun() bool { return len(b.buf) > b.at }

@@ -39,6 +39,7 @@ func withHint(err error) func(*zerolog.Event) {
 
 // refused logs why a request was refused, for cases in which the reply cannot carry the reason.
 func (c *Conn) refused(why error) {
+	c.noteRejection(why)
 	c.hub.refusals.Warn().AnErr("why", why).Func(withHint(why)).Str("client", c.remote()).Msg("request refused")
 }
 

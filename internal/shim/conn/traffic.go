@@ -1,10 +1,12 @@
 package conn
 
 import (
+	"errors"
 	"iter"
 	"maps"
 	"net/netip"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -26,6 +28,7 @@ type traffic struct {
 	misses   recent[znode.Path, conn.Miss]
 	refused  recent[znode.SessionID, conn.Refusal]
 	openings recent[netip.Addr, minute]
+	rejected recent[znode.SessionID, conn.Rejection]
 }
 
 func (t *traffic) miss(p znode.Path, from netip.Addr, now time.Time) {
@@ -45,6 +48,12 @@ func (t *traffic) refuse(id znode.SessionID, from string, now time.Time) {
 	r := t.refused.at(id, now)
 	r.Address = from
 	r.Count++
+}
+
+func (t *traffic) reject(r conn.Rejection) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	*t.rejected.at(r.Session, r.Last) = r
 }
 
 func (t *traffic) opened(from netip.Addr, now time.Time) {
@@ -71,6 +80,9 @@ func (t *traffic) get(now time.Time) conn.Traffic {
 		if n := e.value.count(now); n > 0 {
 			out.Openings = append(out.Openings, conn.Opening{Address: host.String(), Count: n, Last: e.last})
 		}
+	}
+	for _, e := range t.rejected.latest() {
+		out.Rejections = append(out.Rejections, e.value)
 	}
 	return out
 }
@@ -160,5 +172,14 @@ func (h *Hub) Traffic() conn.Traffic { return h.traffic.get(time.Now()) }
 func (c *Conn) missing(p znode.Path, code proto.Code) {
 	if c.o.CountsAsMissing != nil && code == proto.NoNode && c.o.CountsAsMissing(p) {
 		c.hub.traffic.miss(clone(p), c.addr, time.Now())
+	}
+}
+
+// noteRejection records err if it means that a limit or a setting has refused a request.
+func (c *Conn) noteRejection(err error) {
+	settings := []error{errLong, errLarge, errStale, errThrottledOp, errTransaction, errQuota, errGuarded}
+	if slices.ContainsFunc(settings, func(s error) bool { return errors.Is(err, s) }) {
+		why := strings.TrimPrefix(err.Error(), "conn: ")
+		c.hub.traffic.reject(conn.Rejection{Session: c.SessionID(), Why: why, Remedy: hintOf(err), Last: time.Now()})
 	}
 }

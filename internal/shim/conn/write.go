@@ -18,6 +18,8 @@ import (
 var errTransaction = refuse("the request changes more than etcd accepts at once",
 	"split it; an etcd of your own accepts more with --max-request-bytes")
 
+var errQuota = refuse("the write exceeds a quota", "raise or delete the quota")
+
 func isWrite(op proto.OpCode) bool {
 	switch op {
 	case proto.OpCreate, proto.OpCreate2, proto.OpCreateContainer, proto.OpCreateTTL, proto.OpDelete,
@@ -73,6 +75,7 @@ func (c *Conn) submitWrite(h proto.RequestHeader, body []byte) (taken bool, err 
 	if err := c.hub.throttle.enter(c, r.start); err != nil {
 		c.outstanding.done(r.weight)
 		if errors.Is(err, errThrottledOp) {
+			c.noteRejection(err)
 			return false, c.fail(h, proto.ThrottledOp)
 		}
 		return false, err
@@ -194,6 +197,9 @@ func (r *request) done(out commit.Outcome) {
 	audit.Write(r.c.o.Audit, &r.Request, &out)
 	if errors.Is(out.Result.Err, tree.ErrTooLarge) {
 		r.c.refused(fmt.Errorf("%w, which is %d bytes", errTransaction, r.c.o.Store.Limits().Bytes))
+	}
+	if errors.Is(out.Result.Err, tree.ErrQuotaExceeded) {
+		r.c.noteRejection(errQuota)
 	}
 	r.c.answer(r.h, &out, r.start)
 	r.c.outstanding.done(r.weight)
