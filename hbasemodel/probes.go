@@ -24,6 +24,9 @@ type Probes struct {
 	// Hung lists the servers on which writes hang, sorted by server. HungUnknown says why that is not known.
 	Hung        []HungWrites `json:"hung,omitempty"`
 	HungUnknown string       `json:"hungUnknown,omitempty"`
+	// Faults are sorted by server. FaultsOmitted says which could not be looked for, and why.
+	Faults        []Fault `json:"faults,omitempty"`
+	FaultsOmitted string  `json:"faultsOmitted,omitempty"`
 }
 
 // HungWrites are calls that a region server has begun, and does not finish.

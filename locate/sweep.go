@@ -2,6 +2,7 @@ package locate
 
 import (
 	"context"
+	"slices"
 
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/hbaserpc"
@@ -20,11 +21,27 @@ var parsedColumns = []hbaserpc.Column{{
 func Sweep(
 	ctx context.Context, rpc *hbaserpc.Client, server payload.ServerName, from []byte, most int,
 ) (regions []*Region, next []byte, err error) {
+	regions, next, err = sweep(ctx, rpc, server, parsedColumns, from, most)
+	if err == nil && slices.ContainsFunc(regions, isIncomplete) {
+		// HBase can leave out named columns that a scan of the whole family returns. That one is half as large again.
+		return sweep(ctx, rpc, server, []hbaserpc.Column{{Family: []byte(catalog)}}, from, most)
+	}
+	return regions, next, err
+}
+
+func isIncomplete(r *Region) bool {
+	return r.Server.StartCode == payload.NoStartCode || r.Server.Host == "" && (r.State == "" || r.State == "OPEN")
+}
+
+func sweep(
+	ctx context.Context, rpc *hbaserpc.Client, server payload.ServerName, columns []hbaserpc.Column, from []byte,
+	most int,
+) (regions []*Region, next []byte, err error) {
 	atOnce, read := uint32(min(most+1, rowsAtOnce)), 0
 	in := &hbaserpc.ScanRequest{
 		Region: &hbaserpc.MetaRegion, NumberOfRows: &atOnce, Heartbeats: true,
 		Scan: &hbaserpc.Scan{
-			Columns: parsedColumns, StartRow: from, Caching: atOnce, MaxResultSize: bytesAtOnce, MaxVersions: 1,
+			Columns: columns, StartRow: from, Caching: atOnce, MaxResultSize: bytesAtOnce, MaxVersions: 1,
 			BypassCache: true,
 		},
 	}

@@ -77,7 +77,7 @@ func (l *Lookout) aged(v Verdict) Verdict {
 // agrees reports whether b, which may be nil, has the same evidence and lists the same problems.
 func (a *Anomalies) agrees(b *Anomalies) bool {
 	return b != nil && a.evidence.Headline == b.evidence.Headline && a.evidence.Unchecked == b.evidence.Unchecked &&
-		slices.EqualFunc(a.Rows, b.Rows, isSame)
+		a.evidence.Omitted == b.evidence.Omitted && slices.EqualFunc(a.Rows, b.Rows, isSame)
 }
 
 // same says that a reader sees no difference but the time.

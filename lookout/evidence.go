@@ -31,6 +31,7 @@ func gather(c *doctor.Case) Verdict {
 		}
 		return v
 	}
+	v.Omitted = s.Probes.FaultsOmitted
 	v.Regions, v.Unchecked = &s.Probes.Census.Counts, unconfirmed(s, len(silent), c.Now)
 	if v.Unchecked != "" {
 		v.Headline += "; regions not fully checked"

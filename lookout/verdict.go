@@ -19,6 +19,8 @@ type Verdict struct {
 	Regions *hbasemodel.RegionCounts `json:"regions,omitempty" doc:"missing if the regions were not checked"`
 	// Unchecked says why there is no evidence that all regions are served. It is empty if they were checked.
 	Unchecked string `json:"unchecked,omitempty" doc:"why the regions were not checked, or not all of them"`
+	// Omitted says which optional evidence is missing. The verdict can be Healthy without it.
+	Omitted string `json:"omitted,omitempty" doc:"what was not checked, although the verdict can be healthy without it"`
 	// Stale means that hquorum no longer sees the cluster, so that the verdict is about what it saw last.
 	Stale bool `json:"stale,omitempty" doc:"the verdict is about the last known state"`
 	// Severity is that of the worst problem, and empty if none is known. Notices do not count.

@@ -2,6 +2,9 @@
 # label, and those labelled hquorum-client=true in any namespace; those labelled
 # hquorum-admin=true (Prometheus) see the admin port. Probes come from the node, which a
 # policy does not keep out.
+#
+# This policy does not limit outgoing connections. If HBase's pods have a policy of their own, it
+# must admit hquorum to ports 16000 and 16010 of masters, and 16020 and 16030 of region servers.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:

@@ -28,8 +28,8 @@ type look struct {
 // table gives all rules, by their families.
 func table(t Thresholds) []Rule {
 	all := slices.Concat(
-		masters(t), regionServers(t), assignment(t), reachability(t), metaAndTables(t), splitting(t), replication(t),
-		bounds(t), locks(t), access(t),
+		masters(t), regionServers(t), assignment(t), reachability(t), faults(), metaAndTables(t), splitting(t),
+		replication(t), bounds(t), locks(t), access(t),
 	)
 	for i := range all {
 		all[i].ForMs = all[i].For.Milliseconds()

@@ -241,6 +241,7 @@ func showRegionCounts(p *page, v *lookout.Verdict) {
 		text += "; not fully checked: " + v.Unchecked
 	}
 	p.labelled("regions", cell{text: text})
+	p.labelled("unchecked", cell{text: v.Omitted})
 }
 
 // showMasterProcedures prints nothing unless the master has listed an unfinished procedure.

@@ -249,6 +249,51 @@ func (x *ClusterWork) GetClusterStatus() *ClusterWork_Status {
 	return nil
 }
 
+// SpaceQuotas is the part of a GetSpaceQuotaSnapshotsResponse that shows which tables exceed their quotas.
+type SpaceQuotas struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Snapshots     []*SpaceQuotas_Table   `protobuf:"bytes,1,rep,name=snapshots" json:"snapshots,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SpaceQuotas) Reset() {
+	*x = SpaceQuotas{}
+	mi := &file_hquorum_hbase_work_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SpaceQuotas) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SpaceQuotas) ProtoMessage() {}
+
+func (x *SpaceQuotas) ProtoReflect() protoreflect.Message {
+	mi := &file_hquorum_hbase_work_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SpaceQuotas.ProtoReflect.Descriptor instead.
+func (*SpaceQuotas) Descriptor() ([]byte, []int) {
+	return file_hquorum_hbase_work_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *SpaceQuotas) GetSnapshots() []*SpaceQuotas_Table {
+	if x != nil {
+		return x.Snapshots
+	}
+	return nil
+}
+
 type ClusterWork_Status struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	LiveServers   []*ClusterWork_Server  `protobuf:"bytes,2,rep,name=live_servers,json=liveServers" json:"live_servers,omitempty"`
@@ -258,7 +303,7 @@ type ClusterWork_Status struct {
 
 func (x *ClusterWork_Status) Reset() {
 	*x = ClusterWork_Status{}
-	mi := &file_hquorum_hbase_work_proto_msgTypes[4]
+	mi := &file_hquorum_hbase_work_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -270,7 +315,7 @@ func (x *ClusterWork_Status) String() string {
 func (*ClusterWork_Status) ProtoMessage() {}
 
 func (x *ClusterWork_Status) ProtoReflect() protoreflect.Message {
-	mi := &file_hquorum_hbase_work_proto_msgTypes[4]
+	mi := &file_hquorum_hbase_work_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -303,7 +348,7 @@ type ClusterWork_Server struct {
 
 func (x *ClusterWork_Server) Reset() {
 	*x = ClusterWork_Server{}
-	mi := &file_hquorum_hbase_work_proto_msgTypes[5]
+	mi := &file_hquorum_hbase_work_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -315,7 +360,7 @@ func (x *ClusterWork_Server) String() string {
 func (*ClusterWork_Server) ProtoMessage() {}
 
 func (x *ClusterWork_Server) ProtoReflect() protoreflect.Message {
-	mi := &file_hquorum_hbase_work_proto_msgTypes[5]
+	mi := &file_hquorum_hbase_work_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -356,7 +401,7 @@ type ClusterWork_Load struct {
 
 func (x *ClusterWork_Load) Reset() {
 	*x = ClusterWork_Load{}
-	mi := &file_hquorum_hbase_work_proto_msgTypes[6]
+	mi := &file_hquorum_hbase_work_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -368,7 +413,7 @@ func (x *ClusterWork_Load) String() string {
 func (*ClusterWork_Load) ProtoMessage() {}
 
 func (x *ClusterWork_Load) ProtoReflect() protoreflect.Message {
-	mi := &file_hquorum_hbase_work_proto_msgTypes[6]
+	mi := &file_hquorum_hbase_work_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -405,10 +450,53 @@ func (x *ClusterWork_Load) GetTasks() []*ServerTask {
 	return nil
 }
 
+type ClusterWork_Name struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Value         []byte                 `protobuf:"bytes,2,opt,name=value" json:"value,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ClusterWork_Name) Reset() {
+	*x = ClusterWork_Name{}
+	mi := &file_hquorum_hbase_work_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ClusterWork_Name) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ClusterWork_Name) ProtoMessage() {}
+
+func (x *ClusterWork_Name) ProtoReflect() protoreflect.Message {
+	mi := &file_hquorum_hbase_work_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ClusterWork_Name.ProtoReflect.Descriptor instead.
+func (*ClusterWork_Name) Descriptor() ([]byte, []int) {
+	return file_hquorum_hbase_work_proto_rawDescGZIP(), []int{3, 3}
+}
+
+func (x *ClusterWork_Name) GetValue() []byte {
+	if x != nil {
+		return x.Value
+	}
+	return nil
+}
+
 type ClusterWork_Region struct {
 	state              protoimpl.MessageState `protogen:"open.v1"`
-	RegionSpecifier    []byte                 `protobuf:"bytes,1,opt,name=region_specifier,json=regionSpecifier" json:"region_specifier,omitempty"`
-	ReadRequestsCount  *uint64                `protobuf:"varint,8,opt,name=read_requests_count,json=readRequestsCount" json:"read_requests_count,omitempty"`
+	RegionSpecifier    *ClusterWork_Name      `protobuf:"bytes,1,opt,name=region_specifier,json=regionSpecifier" json:"region_specifier,omitempty"`
 	WriteRequestsCount *uint64                `protobuf:"varint,9,opt,name=write_requests_count,json=writeRequestsCount" json:"write_requests_count,omitempty"`
 	unknownFields      protoimpl.UnknownFields
 	sizeCache          protoimpl.SizeCache
@@ -416,7 +504,7 @@ type ClusterWork_Region struct {
 
 func (x *ClusterWork_Region) Reset() {
 	*x = ClusterWork_Region{}
-	mi := &file_hquorum_hbase_work_proto_msgTypes[7]
+	mi := &file_hquorum_hbase_work_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -428,7 +516,7 @@ func (x *ClusterWork_Region) String() string {
 func (*ClusterWork_Region) ProtoMessage() {}
 
 func (x *ClusterWork_Region) ProtoReflect() protoreflect.Message {
-	mi := &file_hquorum_hbase_work_proto_msgTypes[7]
+	mi := &file_hquorum_hbase_work_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -441,21 +529,14 @@ func (x *ClusterWork_Region) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClusterWork_Region.ProtoReflect.Descriptor instead.
 func (*ClusterWork_Region) Descriptor() ([]byte, []int) {
-	return file_hquorum_hbase_work_proto_rawDescGZIP(), []int{3, 3}
+	return file_hquorum_hbase_work_proto_rawDescGZIP(), []int{3, 4}
 }
 
-func (x *ClusterWork_Region) GetRegionSpecifier() []byte {
+func (x *ClusterWork_Region) GetRegionSpecifier() *ClusterWork_Name {
 	if x != nil {
 		return x.RegionSpecifier
 	}
 	return nil
-}
-
-func (x *ClusterWork_Region) GetReadRequestsCount() uint64 {
-	if x != nil && x.ReadRequestsCount != nil {
-		return *x.ReadRequestsCount
-	}
-	return 0
 }
 
 func (x *ClusterWork_Region) GetWriteRequestsCount() uint64 {
@@ -463,6 +544,146 @@ func (x *ClusterWork_Region) GetWriteRequestsCount() uint64 {
 		return *x.WriteRequestsCount
 	}
 	return 0
+}
+
+type SpaceQuotas_Table struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	TableName     *TableName             `protobuf:"bytes,1,opt,name=table_name,json=tableName" json:"table_name,omitempty"`
+	Snapshot      *SpaceQuotas_Snapshot  `protobuf:"bytes,2,opt,name=snapshot" json:"snapshot,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SpaceQuotas_Table) Reset() {
+	*x = SpaceQuotas_Table{}
+	mi := &file_hquorum_hbase_work_proto_msgTypes[10]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SpaceQuotas_Table) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SpaceQuotas_Table) ProtoMessage() {}
+
+func (x *SpaceQuotas_Table) ProtoReflect() protoreflect.Message {
+	mi := &file_hquorum_hbase_work_proto_msgTypes[10]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SpaceQuotas_Table.ProtoReflect.Descriptor instead.
+func (*SpaceQuotas_Table) Descriptor() ([]byte, []int) {
+	return file_hquorum_hbase_work_proto_rawDescGZIP(), []int{4, 0}
+}
+
+func (x *SpaceQuotas_Table) GetTableName() *TableName {
+	if x != nil {
+		return x.TableName
+	}
+	return nil
+}
+
+func (x *SpaceQuotas_Table) GetSnapshot() *SpaceQuotas_Snapshot {
+	if x != nil {
+		return x.Snapshot
+	}
+	return nil
+}
+
+type SpaceQuotas_Snapshot struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	QuotaStatus   *SpaceQuotas_Status    `protobuf:"bytes,1,opt,name=quota_status,json=quotaStatus" json:"quota_status,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SpaceQuotas_Snapshot) Reset() {
+	*x = SpaceQuotas_Snapshot{}
+	mi := &file_hquorum_hbase_work_proto_msgTypes[11]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SpaceQuotas_Snapshot) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SpaceQuotas_Snapshot) ProtoMessage() {}
+
+func (x *SpaceQuotas_Snapshot) ProtoReflect() protoreflect.Message {
+	mi := &file_hquorum_hbase_work_proto_msgTypes[11]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SpaceQuotas_Snapshot.ProtoReflect.Descriptor instead.
+func (*SpaceQuotas_Snapshot) Descriptor() ([]byte, []int) {
+	return file_hquorum_hbase_work_proto_rawDescGZIP(), []int{4, 1}
+}
+
+func (x *SpaceQuotas_Snapshot) GetQuotaStatus() *SpaceQuotas_Status {
+	if x != nil {
+		return x.QuotaStatus
+	}
+	return nil
+}
+
+type SpaceQuotas_Status struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	InViolation   *bool                  `protobuf:"varint,2,opt,name=in_violation,json=inViolation" json:"in_violation,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SpaceQuotas_Status) Reset() {
+	*x = SpaceQuotas_Status{}
+	mi := &file_hquorum_hbase_work_proto_msgTypes[12]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SpaceQuotas_Status) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SpaceQuotas_Status) ProtoMessage() {}
+
+func (x *SpaceQuotas_Status) ProtoReflect() protoreflect.Message {
+	mi := &file_hquorum_hbase_work_proto_msgTypes[12]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SpaceQuotas_Status.ProtoReflect.Descriptor instead.
+func (*SpaceQuotas_Status) Descriptor() ([]byte, []int) {
+	return file_hquorum_hbase_work_proto_rawDescGZIP(), []int{4, 2}
+}
+
+func (x *SpaceQuotas_Status) GetInViolation() bool {
+	if x != nil && x.InViolation != nil {
+		return *x.InViolation
+	}
+	return false
 }
 
 var File_hquorum_hbase_work_proto protoreflect.FileDescriptor
@@ -482,7 +703,7 @@ const file_hquorum_hbase_work_proto_rawDesc = "" +
 	"\rstate_message\x18\x0f \x03(\v2\x1c.hquorum.hbase.ProcedureDataR\fstateMessage\"@\n" +
 	"\rProcedureData\x12\x19\n" +
 	"\btype_url\x18\x01 \x01(\tR\atypeUrl\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\fR\x05value\"\xe6\x04\n" +
+	"\x05value\x18\x02 \x01(\fR\x05value\"\xf5\x04\n" +
 	"\vClusterWork\x12H\n" +
 	"\x0ecluster_status\x18\x01 \x01(\v2!.hquorum.hbase.ClusterWork.StatusR\rclusterStatus\x1aN\n" +
 	"\x06Status\x12D\n" +
@@ -494,11 +715,22 @@ const file_hquorum_hbase_work_proto_rawDesc = "" +
 	"\x04Load\x12D\n" +
 	"\fregion_loads\x18\x05 \x03(\v2!.hquorum.hbase.ClusterWork.RegionR\vregionLoads\x12&\n" +
 	"\x0freport_end_time\x18\b \x01(\x04R\rreportEndTime\x12/\n" +
-	"\x05tasks\x18\x0f \x03(\v2\x19.hquorum.hbase.ServerTaskR\x05tasks\x1a\x95\x01\n" +
-	"\x06Region\x12)\n" +
-	"\x10region_specifier\x18\x01 \x01(\fR\x0fregionSpecifier\x12.\n" +
-	"\x13read_requests_count\x18\b \x01(\x04R\x11readRequestsCount\x120\n" +
-	"\x14write_requests_count\x18\t \x01(\x04R\x12writeRequestsCountB.Z,github.com/hquorum/hquorum/internal/hbase/pb"
+	"\x05tasks\x18\x0f \x03(\v2\x19.hquorum.hbase.ServerTaskR\x05tasks\x1a\x1c\n" +
+	"\x04Name\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\fR\x05value\x1a\x86\x01\n" +
+	"\x06Region\x12J\n" +
+	"\x10region_specifier\x18\x01 \x01(\v2\x1f.hquorum.hbase.ClusterWork.NameR\x0fregionSpecifier\x120\n" +
+	"\x14write_requests_count\x18\t \x01(\x04R\x12writeRequestsCount\"\xd0\x02\n" +
+	"\vSpaceQuotas\x12>\n" +
+	"\tsnapshots\x18\x01 \x03(\v2 .hquorum.hbase.SpaceQuotas.TableR\tsnapshots\x1a\x81\x01\n" +
+	"\x05Table\x127\n" +
+	"\n" +
+	"table_name\x18\x01 \x01(\v2\x18.hquorum.hbase.TableNameR\ttableName\x12?\n" +
+	"\bsnapshot\x18\x02 \x01(\v2#.hquorum.hbase.SpaceQuotas.SnapshotR\bsnapshot\x1aP\n" +
+	"\bSnapshot\x12D\n" +
+	"\fquota_status\x18\x01 \x01(\v2!.hquorum.hbase.SpaceQuotas.StatusR\vquotaStatus\x1a+\n" +
+	"\x06Status\x12!\n" +
+	"\fin_violation\x18\x02 \x01(\bR\vinViolationB.Z,github.com/hquorum/hquorum/internal/hbase/pb"
 
 var (
 	file_hquorum_hbase_work_proto_rawDescOnce sync.Once
@@ -512,33 +744,44 @@ func file_hquorum_hbase_work_proto_rawDescGZIP() []byte {
 	return file_hquorum_hbase_work_proto_rawDescData
 }
 
-var file_hquorum_hbase_work_proto_msgTypes = make([]protoimpl.MessageInfo, 8)
+var file_hquorum_hbase_work_proto_msgTypes = make([]protoimpl.MessageInfo, 13)
 var file_hquorum_hbase_work_proto_goTypes = []any{
 	(*GetProceduresResponse)(nil), // 0: hquorum.hbase.GetProceduresResponse
 	(*ListedProcedure)(nil),       // 1: hquorum.hbase.ListedProcedure
 	(*ProcedureData)(nil),         // 2: hquorum.hbase.ProcedureData
 	(*ClusterWork)(nil),           // 3: hquorum.hbase.ClusterWork
-	(*ClusterWork_Status)(nil),    // 4: hquorum.hbase.ClusterWork.Status
-	(*ClusterWork_Server)(nil),    // 5: hquorum.hbase.ClusterWork.Server
-	(*ClusterWork_Load)(nil),      // 6: hquorum.hbase.ClusterWork.Load
-	(*ClusterWork_Region)(nil),    // 7: hquorum.hbase.ClusterWork.Region
-	(*ServerName)(nil),            // 8: hquorum.hbase.ServerName
-	(*ServerTask)(nil),            // 9: hquorum.hbase.ServerTask
+	(*SpaceQuotas)(nil),           // 4: hquorum.hbase.SpaceQuotas
+	(*ClusterWork_Status)(nil),    // 5: hquorum.hbase.ClusterWork.Status
+	(*ClusterWork_Server)(nil),    // 6: hquorum.hbase.ClusterWork.Server
+	(*ClusterWork_Load)(nil),      // 7: hquorum.hbase.ClusterWork.Load
+	(*ClusterWork_Name)(nil),      // 8: hquorum.hbase.ClusterWork.Name
+	(*ClusterWork_Region)(nil),    // 9: hquorum.hbase.ClusterWork.Region
+	(*SpaceQuotas_Table)(nil),     // 10: hquorum.hbase.SpaceQuotas.Table
+	(*SpaceQuotas_Snapshot)(nil),  // 11: hquorum.hbase.SpaceQuotas.Snapshot
+	(*SpaceQuotas_Status)(nil),    // 12: hquorum.hbase.SpaceQuotas.Status
+	(*ServerName)(nil),            // 13: hquorum.hbase.ServerName
+	(*ServerTask)(nil),            // 14: hquorum.hbase.ServerTask
+	(*TableName)(nil),             // 15: hquorum.hbase.TableName
 }
 var file_hquorum_hbase_work_proto_depIdxs = []int32{
-	1, // 0: hquorum.hbase.GetProceduresResponse.procedure:type_name -> hquorum.hbase.ListedProcedure
-	2, // 1: hquorum.hbase.ListedProcedure.state_message:type_name -> hquorum.hbase.ProcedureData
-	4, // 2: hquorum.hbase.ClusterWork.cluster_status:type_name -> hquorum.hbase.ClusterWork.Status
-	5, // 3: hquorum.hbase.ClusterWork.Status.live_servers:type_name -> hquorum.hbase.ClusterWork.Server
-	8, // 4: hquorum.hbase.ClusterWork.Server.server:type_name -> hquorum.hbase.ServerName
-	6, // 5: hquorum.hbase.ClusterWork.Server.server_load:type_name -> hquorum.hbase.ClusterWork.Load
-	7, // 6: hquorum.hbase.ClusterWork.Load.region_loads:type_name -> hquorum.hbase.ClusterWork.Region
-	9, // 7: hquorum.hbase.ClusterWork.Load.tasks:type_name -> hquorum.hbase.ServerTask
-	8, // [8:8] is the sub-list for method output_type
-	8, // [8:8] is the sub-list for method input_type
-	8, // [8:8] is the sub-list for extension type_name
-	8, // [8:8] is the sub-list for extension extendee
-	0, // [0:8] is the sub-list for field type_name
+	1,  // 0: hquorum.hbase.GetProceduresResponse.procedure:type_name -> hquorum.hbase.ListedProcedure
+	2,  // 1: hquorum.hbase.ListedProcedure.state_message:type_name -> hquorum.hbase.ProcedureData
+	5,  // 2: hquorum.hbase.ClusterWork.cluster_status:type_name -> hquorum.hbase.ClusterWork.Status
+	10, // 3: hquorum.hbase.SpaceQuotas.snapshots:type_name -> hquorum.hbase.SpaceQuotas.Table
+	6,  // 4: hquorum.hbase.ClusterWork.Status.live_servers:type_name -> hquorum.hbase.ClusterWork.Server
+	13, // 5: hquorum.hbase.ClusterWork.Server.server:type_name -> hquorum.hbase.ServerName
+	7,  // 6: hquorum.hbase.ClusterWork.Server.server_load:type_name -> hquorum.hbase.ClusterWork.Load
+	9,  // 7: hquorum.hbase.ClusterWork.Load.region_loads:type_name -> hquorum.hbase.ClusterWork.Region
+	14, // 8: hquorum.hbase.ClusterWork.Load.tasks:type_name -> hquorum.hbase.ServerTask
+	8,  // 9: hquorum.hbase.ClusterWork.Region.region_specifier:type_name -> hquorum.hbase.ClusterWork.Name
+	15, // 10: hquorum.hbase.SpaceQuotas.Table.table_name:type_name -> hquorum.hbase.TableName
+	11, // 11: hquorum.hbase.SpaceQuotas.Table.snapshot:type_name -> hquorum.hbase.SpaceQuotas.Snapshot
+	12, // 12: hquorum.hbase.SpaceQuotas.Snapshot.quota_status:type_name -> hquorum.hbase.SpaceQuotas.Status
+	13, // [13:13] is the sub-list for method output_type
+	13, // [13:13] is the sub-list for method input_type
+	13, // [13:13] is the sub-list for extension type_name
+	13, // [13:13] is the sub-list for extension extendee
+	0,  // [0:13] is the sub-list for field type_name
 }
 
 func init() { file_hquorum_hbase_work_proto_init() }
@@ -554,7 +797,7 @@ func file_hquorum_hbase_work_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_hquorum_hbase_work_proto_rawDesc), len(file_hquorum_hbase_work_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   8,
+			NumMessages:   13,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

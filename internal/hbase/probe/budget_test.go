@@ -59,11 +59,15 @@ func FuzzMasterReplies(f *testing.F) {
 				}
 			}
 		}
+		if n := page(reply).number("exceptions"); n < 0 {
+			t.Errorf("got the counter %d; want at least 0", n)
+		}
 		var work pb.ClusterWork
 		if (generated{&work}).Decode(reply) == nil {
-			p := progress{listsCalls: true}
+			var p progress
 			for _, report := range work.GetClusterStatus().GetLiveServers() {
-				p.read(report.ServerLoad, true)
+				p.count(report.ServerLoad, true)
+				p.weigh(listedCalls(report.ServerLoad), true)
 			}
 		}
 	})

@@ -6,6 +6,7 @@ import (
 	"net"
 	"strings"
 	"sync"
+	"time"
 
 	"google.golang.org/protobuf/proto"
 
@@ -13,14 +14,21 @@ import (
 	"github.com/hquorum/hquorum/hbaserpc"
 	"github.com/hquorum/hquorum/internal/hbase/lookup"
 	"github.com/hquorum/hquorum/internal/hbase/pb"
+	"github.com/hquorum/hquorum/internal/hbase/webui"
 )
+
+var errLeft = errors.New("the server has left")
 
 // caller calls the servers of one cluster. Clusters share neither connections nor routes, because one that a client has
 // made up can name the servers of another.
 type caller struct {
-	rpc    *hbaserpc.Client
-	routes sync.Map // by host:port
-	budget budget
+	rpc *hbaserpc.Client
+	// patient reads the users' regions. It has its own connections, because a call that times out can close one.
+	patient    *hbaserpc.Client
+	web        *webui.Client
+	webTimeout time.Duration
+	routes     sync.Map // by host:port
+	budget     budget
 }
 
 // route is where a server has accepted a connection.
@@ -29,21 +37,29 @@ type route struct {
 	guessed bool   // the server's name does not resolve to it
 }
 
-// newCaller returns a caller for the cluster under parent. Its rpc must be closed.
+// newCaller returns a caller for the cluster under parent. It must be closed.
 func (p *Prober) newCaller(parent string) *caller {
 	c, o := &caller{}, lookup.Trust{Model: p.o.Model, Named: p.o.Named}.Options(p.o.RPC, parent)
+	c.web, c.webTimeout = webui.New(o), p.deadline/3
 	o.ConnectTimeout, o.CallTimeout = p.deadline, p.deadline
 	o.Indirect = func(name string) bool { return c.routeTo(name).guessed }
 	// It connects to the address that reach has found, whatever the name resolves to by now.
 	o.Dial = func(ctx context.Context, network, name string) (net.Conn, error) {
 		address := c.routeTo(name).address
 		if address == "" {
-			return nil, errors.New("the server has left")
+			return nil, errLeft
 		}
 		return p.o.RPC.Dial(ctx, network, address)
 	}
 	c.rpc = hbaserpc.NewClient(o)
+	o.CallTimeout = readTimeout
+	c.patient = hbaserpc.NewClient(o)
 	return c
+}
+
+func (c *caller) close() {
+	c.rpc.Close()
+	c.patient.Close()
 }
 
 // routeTo returns the route to a host:port, the zero value if there is none.

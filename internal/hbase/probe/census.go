@@ -19,6 +19,8 @@ type census struct {
 	survey
 	rows     int // of hbase:meta, at the last complete reading
 	suspects map[regionKey]suspect
+	// open is from the last complete reading.
+	open map[payload.ServerName][]openRegion
 	// well means that the last reading covered all tables, and confirmed no suspect.
 	well bool
 
@@ -111,6 +113,7 @@ func (c *cluster) recordCensus(r *roll, work *workload) {
 	})
 	if r.unread == "" {
 		result.Counts, result.Servers = r.count(confirmed)
+		s.open = r.open
 	}
 	result.Unavailable, s.strays = group(confirmed, r.suspects, func(key regionKey) bool {
 		// While HDFS hangs, a master cannot store the procedure for a dead server, and so does not list it.
@@ -128,6 +131,8 @@ func (s *census) gap(r *roll) string {
 		first := slices.MinFunc(r.unheard, compareNames)
 		s.doubtful = s.doubtful || r.callable[first]
 		return first.Address() + " has not confirmed its regions"
+	case r.incomplete != "":
+		return "hbase:meta has an incomplete row for table " + r.incomplete
 	case r.turning != "":
 		s.doubtful = s.doubtful || s.well
 		return "table " + r.turning + " is being enabled or disabled"

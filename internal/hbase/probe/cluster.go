@@ -53,6 +53,16 @@ type target struct {
 	refused time.Time
 	// denied holds the methods that the master does not allow hquorum to call. Only the goroutine of a visit uses it.
 	denied map[string]bool
+
+	// The rest is for region servers. counters are from the last full visit, and suspected is what they have shown.
+	fullyVisited time.Time
+	web          *webPort
+	counters     counters
+	suspected    bool
+	inspected    survey
+	inspection   inspection
+	// These are immutable.
+	visitFaults, inspectionFaults []hbasemodel.Fault
 }
 
 // answers reports whether the last visit to the server has succeeded.
@@ -105,7 +115,11 @@ func (p *Prober) findServers(c *cluster) {
 		add(b.Server, b.Origin, true)
 	}
 	for _, r := range servers.Rows {
-		add(r.Server, r.Origin, false)
+		t := add(r.Server, r.Origin, false)
+		if t != nil && t.web == nil {
+			t.web = &webPort{server: t.name, number: r.InfoPort, hidden: r.Origin.Hidden}
+			t.inherit(c.probes)
+		}
 	}
 	for name, t := range c.targets {
 		if !live[name] {
@@ -133,7 +147,7 @@ func compareNames(a, b payload.ServerName) int {
 
 func (p *Prober) forget(c *cluster, t *target) {
 	delete(c.targets, t.name)
-	c.changed, c.census.doubtful = c.changed || t.failure != nil, true
+	c.changed, c.census.doubtful = true, true
 	for name := range c.targets {
 		if name.SameAddress(t.name) { // a later process at that address uses the connection
 			return
@@ -141,6 +155,7 @@ func (p *Prober) forget(c *cluster, t *target) {
 	}
 	c.routes.Delete(t.name.Address())
 	c.rpc.Forget(t.name.Address())
+	c.patient.Forget(t.name.Address())
 }
 
 func (p *Prober) forgetServers(c *cluster) {
@@ -188,5 +203,6 @@ func (c *cluster) compile() {
 		}
 	}
 	slices.SortFunc(p.Failures, func(a, b hbasemodel.ProbeFailure) int { return compareNames(a.Server, b.Server) })
+	p.Faults, p.FaultsOmitted = c.faults()
 	c.probes, c.changed = p, false
 }

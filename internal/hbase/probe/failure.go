@@ -30,6 +30,10 @@ type failure struct {
 
 func skipped(why string) *failure { return &failure{kind: hbasemodel.FailureSkipped, detail: why} }
 
+func timedOut(err error) bool {
+	return errors.Is(err, context.DeadlineExceeded) || errors.Is(err, os.ErrDeadlineExceeded)
+}
+
 // reach does what a new client does first: it resolves the server's name and connects to its port. The connection for
 // calls would not notice that either has stopped working, because it stays open.
 func (p *Prober) reach(ctx context.Context, by *caller, name payload.ServerName, origin netip.Addr) *failure {
@@ -114,7 +118,7 @@ func (p *Prober) failureOf(err error, answered bool) *failure {
 		return silent("rejects calls, because it has lost its file system")
 	case err == nil, errors.Is(err, hbaserpc.ErrRemote):
 		return nil
-	case errors.Is(err, context.DeadlineExceeded), errors.Is(err, os.ErrDeadlineExceeded):
+	case timedOut(err):
 		return silent("did not answer a call within " + duration.Text(p.deadline))
 	case answered && errors.Is(err, hbaserpc.ErrTooLarge): // that ends all calls on the connection
 		return skipped("one of its replies was larger than 64 MiB")

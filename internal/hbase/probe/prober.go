@@ -1,7 +1,9 @@
 package probe
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"maps"
 	"net"
 	"net/netip"
@@ -116,7 +118,7 @@ func (p *Prober) begin(ctx context.Context, at pace) (context.Context, func()) {
 	return ctx, func() {
 		cancel()
 		for _, c := range p.clusters {
-			c.rpc.Close()
+			c.close()
 		}
 		p.visits.Wait()
 		p.underWay = 0
@@ -170,6 +172,10 @@ func (p *Prober) step(ctx context.Context, now time.Time, members *sharing) {
 		p.surveyDue(ctx, c, func(s *survey) bool {
 			age := now.Sub(s.began)
 			return age >= c.surveyInterval(visitInterval) || s.doubtful && age >= c.surveyInterval(recheckDelay)
+		})
+		p.inspectDue(ctx, c, inspectionsPerTick, func(s *survey) bool {
+			age := now.Sub(s.began)
+			return age >= visitInterval || s.doubtful && age >= counterDelay
 		})
 		c.compile()
 	}
@@ -231,7 +237,7 @@ func (p *Prober) findClusters() {
 	for parent, c := range p.clusters {
 		if !slices.Contains(parents, parent) {
 			p.forgetServers(c)
-			c.rpc.Close()
+			c.close()
 			delete(p.clusters, parent)
 		}
 	}
@@ -267,7 +273,7 @@ type visit func(context.Context) (record func(), err error)
 func (p *Prober) launch(ctx context.Context, c *cluster, t *target, turns chan struct{}, v visit) {
 	t.busy = true
 	p.underWay++
-	name, origin, answered, barred := t.name, t.origin, t.answered, c.barred(t)
+	name, origin, answered, barred, brief := t.name, t.origin, t.answered, c.barred(t), c.brief(t)
 	p.visits.Go(ctx, func() {
 		select {
 		case turns <- struct{}{}:
@@ -276,13 +282,19 @@ func (p *Prober) launch(ctx context.Context, c *cluster, t *target, turns chan s
 		}
 		defer supervisor.Within(ctx, longestCalls)()
 		began, record := time.Now(), func() {}
-		f := p.reach(ctx, c.caller, name, origin)
+		var f *failure
+		if !brief {
+			f = p.reach(ctx, c.caller, name, origin)
+		}
 		if f == nil && barred != nil {
 			f = barred
 		} else if f == nil {
 			found, err := v(ctx)
 			if f = p.failureOf(err, answered); found != nil {
 				record = found
+			}
+			if brief && errors.Is(err, hbaserpc.ErrUnreachable) {
+				f = cmp.Or(p.reach(ctx, c.caller, name, origin), f)
 			}
 		}
 		if <-turns; f != nil && f.kind != hbasemodel.FailureSkipped {

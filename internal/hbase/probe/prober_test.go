@@ -77,7 +77,10 @@ func TestOutages(t *testing.T) {
 			[]string{"C1 Region server rs0:1 holds its session", "within 10 s. It carries hbase:meta"},
 		},
 		"only the handlers for writes are blocked": {
-			func(w *world) { w.answers["rs0 Mutate"] = errHang }, []string{"C1 Region server rs0:1"},
+			func(w *world) {
+				w.answers["rs1 Mutate"], w.counters["numCallsInWriteQueue"] = errHang, func() int { return 1 }
+			},
+			[]string{"C1 Region server rs1:1"},
 		},
 		"the master hangs": {func(w *world) { w.answers["m"] = errHang }, []string{"C1 The active master m:1"}},
 		"a full call queue": {
@@ -221,10 +224,7 @@ func TestThreeMembers(t *testing.T) {
 		w.Lock()
 		defer w.Unlock()
 		for _, s := range append(w.servers, w.master) {
-			visits := slices.Concat(w.visits[s.Host+" getProcedureResult"], w.visits[s.Host+" Mutate"])
-			if w.answers[s.Host] != nil { // its visits end at the first call
-				visits = w.visits[s.Host]
-			}
+			visits := slices.Concat(w.visits[s.Host+" getProcedureResult"], w.visits[s.Host+" visit"])
 			for i := 1; i < len(visits); i++ {
 				if gap := visits[i].Sub(visits[i-1]); gap < visitInterval {
 					t.Errorf("%s: got two visits within %v, want at least %v", s.Host, gap, visitInterval)

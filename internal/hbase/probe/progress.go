@@ -1,6 +1,8 @@
 package probe
 
 import (
+	"errors"
+	"hash/maphash"
 	"maps"
 	"slices"
 	"time"
@@ -10,12 +12,10 @@ import (
 )
 
 const (
-	// maxWatched bounds the regions of a server that one reading scans.
+	// maxWatched bounds the regions of a server that one reading or inspection reads.
 	maxWatched = 8
 	// reportDelay is how old the master's counts can be.
 	reportDelay = 5 * time.Second
-	// hungStalls is how many stalls prove a hang. One does not, because of reportDelay.
-	hungStalls = 2
 	// stallMemory is a little longer than a client waits before it sends a write again (hbase.rpc.timeout).
 	stallMemory = 75 * time.Second
 	// maxDistrust outlasts a server's attempt to replace a broken WAL. It is bounded, because clients that set their
@@ -23,128 +23,154 @@ const (
 	maxDistrust = 2 * time.Minute
 )
 
-// progress follows the writes of one region server from reading to reading. Regions are named by their serialized
-// RegionSpecifier. A copy shares the maps, so methods replace them.
-type progress struct {
-	// listsCalls means that the server reports its calls in progress, as it does from HBase 2.5 on.
-	listsCalls bool
-	last       sample
+var seed = maphash.MakeSeed()
 
-	begun map[string]uint64
+var errNoNewCell = errors.New("hquorum has seen no new cell there since it was in trouble")
+
+// progress follows the writes of one region server from reading to reading. A region counts a write when it begins, and
+// advances its MVCC read point when it ends. So writes hang if a count grows, all read points stay, and calls pile up.
+//
+// A copy shares the maps, so methods replace them.
+type progress struct {
+	reported uint64 // when the server last reported to the master
+	// begun counts writes by the hash of the region, because 100,000 names would burden the garbage collector.
+	begun map[uint64]uint64
+	// used are some of the regions that have ever begun a write.
+	used []string
 	// written are some of the regions that have begun a write between the last two counts.
 	written         []string
 	counted, before time.Time
 
-	points map[string]uint64
-	// stalls counts the readings that have found new writes since one last ended.
-	stalls int
-	// active is when a watched region last began or ended a write.
-	active time.Time
+	points map[string]point // by region
+	// stalls counts the readings that have found new writes since one last ended, and stalled is the time of the last.
+	stalls  int
+	stalled time.Time
+	pile    pile
 
-	// hung means that writes do not end, and failing that they have stored nothing since they hung.
+	// hung means that writes do not end, and failing that they end without storing anything.
 	hung, failing bool
-	// troubled is when the server last hung, unless it has stored a cell since.
+	// troubled is when the server last hung or was silent, unless it has stored a cell since. hasHung says which.
 	troubled time.Time
+	hasHung  bool
 }
 
-// inheritedHang returns the progress of a server on which another member has found hanging writes.
-func inheritedHang() progress {
-	return progress{hung: true, failing: true, stalls: hungStalls, active: time.Now()}
+// point is a read point, with the time of the count after which it was first read.
+type point struct {
+	value uint64
+	since time.Time
 }
 
 func (p *progress) distrusted() bool { return time.Since(p.troubled) < maxDistrust }
 
-// doubtful reports whether the next reading should come soon.
-func (p *progress) doubtful() bool { return len(p.last.calls)+len(p.points) > 0 || p.distrusted() }
-
-// needsScans reports whether the server's report is not enough.
-func (p *progress) needsScans() bool { return !p.listsCalls || p.distrusted() && !p.hung }
-
-// read takes in the server's latest report. silent means that the server does not answer calls.
-func (p *progress) read(load *pb.ClusterWork_Load, silent bool) {
+// count takes the number of writes that each region has begun from a report.
+func (p *progress) count(load *pb.ClusterWork_Load, silent bool) {
 	if p.hung || silent {
 		p.troubled = time.Now()
 	}
-	if p.listsCalls {
-		now := newSample(load)
-		if len(now.calls) == 0 || p.last.calls != nil && now.at.Sub(p.last.at) >= hungLatency { // new evidence
-			p.hung = now.hungSince(p.last)
-		}
-		p.last = now
-	}
-	if p.failing = p.failing && p.distrusted(); p.hung || p.needsScans() {
-		p.count(load)
-	} else {
-		p.begun = nil
-	}
-}
-
-// count takes the number of writes that each region has begun from a report.
-func (p *progress) count(load *pb.ClusterWork_Load) {
-	was := p.begun
-	p.begun, p.written, p.before, p.counted = map[string]uint64{}, nil, p.counted, time.Now()
+	p.hasHung, p.failing = p.hung || p.hasHung && p.distrusted(), p.failing && p.distrusted()
+	was, stalls := p.begun, false
+	p.begun, p.used, p.written = make(map[uint64]uint64, len(was)), nil, nil
+	p.before, p.counted = p.counted, time.Now()
 	for _, r := range load.GetRegionLoads() {
-		region, n := string(r.RegionSpecifier), r.GetWriteRequestsCount()
-		_, watched := p.points[region]
-		if p.begun[region] = n; was != nil && n > was[region] && (watched || len(p.written) < maxWatched) {
-			p.written = append(p.written, region)
-		}
-	}
-}
-
-// scan asks the server for what its report does not show.
-func (p *progress) scan(s scanner) error {
-	if !p.listsCalls {
-		if err := p.comparePoints(s); err != nil {
-			p.troubled = time.Now()
-			return err
-		}
-		p.hung = p.stalls >= hungStalls
-	}
-	if p.hung || !p.distrusted() {
-		return nil
-	}
-	// When a WAL has timed out, writes fail at once. They look like progress, except that they store nothing.
-	for _, region := range p.written {
-		switch stored, err := s.hasCellSince(region, p.before.Add(-reportDelay)); {
-		case hbaserpc.Elsewhere(err):
-		case err != nil:
-			return err
-		case stored:
-			p.troubled, p.failing = time.Time{}, false
-			return nil
-		default:
-			p.failing = true
-		}
-	}
-	return nil
-}
-
-// comparePoints updates the stalls. A region counts a write when it begins, and advances its MVCC read point when it
-// ends. So writes stall if a count grows while all read points stay.
-func (p *progress) comparePoints(s scanner) error {
-	if time.Since(p.active) > stallMemory {
-		p.points, p.stalls, p.active = nil, 0, time.Now()
-	}
-	points, stalled := map[string]uint64{}, false
-	for _, region := range append(slices.Collect(maps.Keys(p.points)), p.written...) {
-		if _, done := points[region]; done || len(points) == maxWatched {
+		n := r.GetWriteRequestsCount()
+		if n == 0 {
 			continue
 		}
-		point, err := s.readPoint(region)
-		switch before, watched := p.points[region]; {
-		case hbaserpc.Elsewhere(err):
-		case err != nil:
-			return err
-		case watched && point != before:
-			p.points, p.stalls, p.active = map[string]uint64{region: point}, 0, time.Now()
-			return nil
-		default:
-			points[region], stalled = point, stalled || watched && slices.Contains(p.written, region)
+		region := r.GetRegionSpecifier().GetValue()
+		key := maphash.Bytes(seed, region)
+		p.begun[key] = n
+		if len(p.used) < maxWatched {
+			p.used = append(p.used, string(region))
+		}
+		at, watched := p.points[string(region)]
+		if was != nil && n > was[key] && (watched || len(p.written) < maxWatched) {
+			p.written = append(p.written, string(region))
+			stalls = stalls || watched && at.since.Before(p.before) // a newer point may include these writes
 		}
 	}
-	if p.points = points; stalled {
-		p.stalls, p.active = p.stalls+1, time.Now()
+	if stalls {
+		p.stalls, p.stalled = p.stalls+1, p.counted
+	} else if time.Since(p.stalled) > stallMemory {
+		p.stalls = 0
 	}
-	return nil
+}
+
+// advance reads some read points, and reports whether one has moved.
+func (p *progress) advance(r reader) (moved bool, err error) {
+	unwatched := func(region string) bool { return p.points[region].since.IsZero() }
+	regions := slices.Concat(slices.DeleteFunc(slices.Clone(p.written), unwatched), p.written)
+	regions = slices.AppendSeq(regions, maps.Keys(p.points))
+	if len(regions) == 0 { // the writes have begun before the first count
+		regions = p.used
+	}
+	points := map[string]point{}
+	for _, region := range regions {
+		if _, done := points[region]; done || len(points) == maxWatched || p.begun[maphash.String(seed, region)] == 0 {
+			continue
+		}
+		value, err := r.readPoint(region)
+		switch was, watched := p.points[region]; {
+		case hbaserpc.Elsewhere(err):
+			p.stalls = 0 // they may have been this region's
+		case err != nil:
+			return false, err
+		case !watched:
+			points[region] = point{value, p.counted}
+		case value == was.value:
+			points[region] = was
+		default:
+			p.points, p.stalls, p.pile, p.hung = map[string]point{region: {value, p.counted}}, 0, pile{}, false
+			return true, nil
+		}
+	}
+	p.points = points
+	return false, nil
+}
+
+// weigh takes in the calls in progress. unmoved means that the read points have just been found unchanged.
+func (p *progress) weigh(now calls, unmoved bool) {
+	if p.hung && now.count > p.pile.base {
+		return
+	}
+	p.pile.follow(now, len(p.written) > 0)
+	const proof = 3 // so many stalls without a pile show that these writes end: they are rejected
+	if !p.pile.stands() && p.stalls < proof {
+		p.pile = newPile(now)
+	}
+	p.hung = unmoved && p.stalls > 0 && p.pile.grown(now)
+}
+
+// weighSilent takes in the calls of a server that has no handler left to show a read point. Its writes hang if they
+// have stalled before, or if they are what holds many of the handlers.
+func (p *progress) weighSilent(now calls) {
+	const many = 10
+	if now.count > 0 && !p.hung {
+		p.weigh(now, false)
+	}
+	p.hung = p.hung || p.pile.lasts() && (p.stalls > 1 || now.count >= many)
+}
+
+// verify looks for a new cell on a server that was in trouble. When a WAL has timed out, writes fail at once, and look
+// like progress. mayFail means that other evidence points to that.
+func (p *progress) verify(r reader, mayFail bool) error {
+	if p.hung || !p.distrusted() || len(p.written) == 0 {
+		return nil
+	}
+	for _, region := range p.written {
+		row, err := r.firstKey(region, p.before.Add(-reportDelay).UnixMilli())
+		if row != nil {
+			p.troubled, p.failing = time.Time{}, false
+			return nil
+		} else if err != nil && !hbaserpc.Elsewhere(err) {
+			return err
+		}
+	}
+	if mayFail && !p.failing { // unless access control hides all cells
+		row, err := r.firstKey(p.written[0], 0)
+		p.failing = row != nil || timedOut(err)
+	}
+	if p.failing {
+		return nil
+	}
+	return errNoNewCell
 }

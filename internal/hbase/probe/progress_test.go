@@ -2,6 +2,7 @@ package probe
 
 import (
 	"fmt"
+	"math/rand/v2"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -11,55 +12,87 @@ import (
 	"github.com/hquorum/hquorum/internal/hbase/pb"
 )
 
+const (
+	hang          = "critical: Writes hang on rs1:1"
+	unknownWrites = "unchecked: 2 region servers up, 4 regions open; writes not checked (rs1:1 does not show"
+)
+
 // A count is a number of writes at a second of the test.
 type count func(second int) int
+
+func never(int) int { return 0 }
 
 func steadily(second int) int { return second }
 
 func untilOneMinute(second int) int { return min(second, 60) }
 
-// write makes a region of rs1 begin and end writes. The master's count is 3 s old.
-func (w *world) write(begun, ended count) {
+// traffic is what a region of rs1 does.
+type traffic struct {
+	begun, ended count
+	// busy returns the handlers that work on writes. The default is one for each write that has not ended.
+	busy func(second int) []int
+}
+
+func handlers(n int) (all []int) {
+	for i := range n {
+		all = append(all, i)
+	}
+	return all
+}
+
+// write starts the traffic on a server of that version. The master's report is 3 s old.
+func (w *world) write(version string, f traffic) {
 	start := time.Now()
-	at := func(n count, age int) uint64 { return uint64(n(max(int(time.Since(start).Seconds())-age, 0))) }
+	second := func(age int) int { return max(int(time.Since(start).Seconds())-age, 0) }
+	if f.busy == nil {
+		f.busy = func(s int) []int { return handlers(f.begun(s) - f.ended(s)) }
+	}
 	w.set(func() {
 		w.openOrders()
-		w.readPoint = func() uint64 { return at(ended, 0) }
+		w.readPoint = func() uint64 { return uint64(f.ended(second(0))) }
+		w.counters["numActiveGeneralHandler"] = func() int { return len(f.busy(second(0))) }
 		w.loads = func() []*pb.ClusterWork_Server {
-			var calls []*pb.ServerTask
-			for w.readPoint != nil && w.readPoint()+uint64(len(calls)) < at(begun, 3) {
-				calls = append(calls, &pb.ServerTask{
-					Description: new(fmt.Sprint("handler=", len(calls))), Status: new("c: Mutate"), State: new(int32),
+			tasks := []*pb.ServerTask{{Description: new("idle"), Status: new("Waiting"), State: new(int32(1))}}
+			for _, n := range f.busy(second(3)) {
+				tasks = append(tasks, &pb.ServerTask{
+					Description: new(fmt.Sprint("handler=", n)), Status: new("c: Multi"), State: new(int32),
 				})
 			}
-			return []*pb.ClusterWork_Server{{Server: wireName(w.servers[1]), ServerLoad: &pb.ClusterWork_Load{
-				ReportEndTime: new(uint64(time.Now().UnixMilli())), Tasks: calls,
-				RegionLoads: []*pb.ClusterWork_Region{{
-					RegionSpecifier: noRegion.Append(nil), WriteRequestsCount: new(at(begun, 3)),
-				}},
-			}}}
+			if !isAtLeast(version, 2, 5) {
+				tasks = nil
+			}
+			region := &pb.ClusterWork_Region{
+				RegionSpecifier:    &pb.ClusterWork_Name{Value: []byte("orders")},
+				WriteRequestsCount: new(uint64(f.begun(second(3)))),
+			}
+			load := &pb.ClusterWork_Load{Tasks: tasks, RegionLoads: []*pb.ClusterWork_Region{region}}
+			load.ReportEndTime = new(uint64(second(3)))
+			return []*pb.ClusterWork_Server{{Server: wireName(w.servers[1]), ServerLoad: load}}
 		}
 	})
 }
 
-// The problem outlasts the member that has found it, and the time in which writes fail at once.
-func TestHangLastsUntilWritesSucceed(t *testing.T) {
+// eachVersion runs a test for servers that list their calls, and for those that only count them.
+func eachVersion(t *testing.T, test func(t *testing.T, version string)) {
 	for _, version := range []string{"2.2.3", "2.5.0"} {
-		t.Run(version, func(t *testing.T) { hangAndFail(t, version) })
+		t.Run(version, func(t *testing.T) { test(t, version) })
 	}
 }
+
+// The problem outlasts the member that has found it, and the time in which writes fail at once.
+func TestHangLastsUntilWritesSucceed(t *testing.T) { eachVersion(t, hangAndFail) }
 
 func hangAndFail(t *testing.T, version string) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, version, 2, 3)
-		w.write(steadily, untilOneMinute)
+		w.write(version, traffic{begun: steadily, ended: untilOneMinute})
 		stop := w.run(0)
 		w.run(1)
 		w.run(2)
 		time.Sleep(time.Minute)
 		w.expectVerdict(allWell)
-		time.Sleep(time.Minute)
-		w.expectVerdict("critical: Writes hang on rs1:1")
+		time.Sleep(75 * time.Second)
+		w.expectVerdict(hang)
 		stop()
 		for range 180 {
 			time.Sleep(time.Second)
@@ -76,38 +109,133 @@ func hangAndFail(t *testing.T, version string) {
 	})
 }
 
-func TestReadPointRaisesNoFalseAlarm(t *testing.T) {
-	for period := 1; period < 100; period += 7 {
-		rarely := func(second int) int { return second / period }
-		inWorld(t, "2.2.3", 2, func(w *world) {
-			w.write(rarely, rarely)
-			w.set(func() { w.failing = true }) // as it looks when clients set their own timestamps
-			time.Sleep(visitInterval)
-			w.staysQuiet(0, 5*time.Minute)
-			w.expectVerdict(allWell)
+// The master is always new, as in a rolling upgrade.
+func TestHangsAreFound(t *testing.T) {
+	retries := func(s int) int { return 2 * (s / 60) } // of two clients
+	waiting := func(s int) []int { return handlers(retries(s)) }
+	twoClients := traffic{begun: func(s int) int { return min(s, 60) + retries(s) }, ended: untilOneMinute}
+	manyClients := traffic{begun: steadily, ended: untilOneMinute}
+	for name, c := range map[string]struct {
+		version string
+		traffic
+		noWeb bool
+		want  string
+	}{
+		"two clients":                 {"2.6.4", twoClients, true, hang},
+		"beside a wrong family":       {"2.6.4", traffic{steadily, untilOneMinute, waiting}, true, hang},
+		"two clients, old server":     {"2.4.18", twoClients, false, hang},
+		"many clients, old server":    {"2.4.18", manyClients, false, hang},
+		"old server without counters": {"2.4.18", manyClients, true, unknownWrites},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inWorld(t, "2.6.4", 2, func(w *world) {
+				w.write(c.version, c.traffic)
+				w.set(func() { w.refusing["rs1 web"] = c.noWeb })
+				time.Sleep(160 * time.Second)
+				w.expectVerdict(c.want)
+			})
 		})
 	}
 }
 
+func TestHangExplainsASilentServer(t *testing.T) {
+	inWorld(t, "2.6.4", 2, func(w *world) {
+		w.write("2.6.4", traffic{begun: func(s int) int { return min(s/60, 1) * 30 }, ended: never})
+		time.Sleep(time.Minute)
+		w.set(func() { w.answers["rs1"] = errHang })
+		time.Sleep(90 * time.Second)
+		w.expectVerdict(hang)
+	})
+}
+
+func TestWritesThatEndRaiseNoAlarm(t *testing.T) {
+	saturated := func(int) []int { return handlers(30) }
+	changing := func(s int) []int {
+		r := rand.New(rand.NewPCG(1, uint64(s)))
+		return r.Perm(30)[:r.IntN(20)]
+	}
+	cases := map[string]traffic{
+		"put-if-absent":                    {untilOneMinute, untilOneMinute, saturated},
+		"put-if-absent, more and more":     {untilOneMinute, untilOneMinute, handlers},
+		"wrong family":                     {steadily, untilOneMinute, func(int) []int { return nil }},
+		"wrong family on all handlers":     {steadily, never, saturated},
+		"wrong family and put-if-absent":   {steadily, untilOneMinute, changing},
+		"a region reopens again and again": {func(s int) int { return s % 50 }, steadily, saturated},
+	}
+	for period := 1; period < 100; period += 21 {
+		rarely := func(second int) int { return second / period }
+		cases[fmt.Sprint("one write in ", period)] = traffic{rarely, rarely, handlers}
+	}
+	eachVersion(t, func(t *testing.T, version string) {
+		for name, f := range cases {
+			t.Run(name, func(t *testing.T) {
+				inWorld(t, version, 2, func(w *world) {
+					w.write(version, f)
+					w.set(func() { w.failing = true }) // as it looks when clients set their own timestamps
+					time.Sleep(visitInterval)
+					for range 5 * time.Minute / recheckDelay {
+						time.Sleep(recheckDelay)
+						w.expect(0)
+					}
+					w.expectVerdict(allWell)
+				})
+			})
+		}
+	})
+}
+
+// Without permission to read, only a suspicion makes the verdict UNCHECKED.
 func TestDeniedReadPointIsNoEvidence(t *testing.T) {
-	inWorld(t, "2.2.3", 2, func(w *world) {
-		w.write(steadily, steadily)
-		w.set(func() { w.readPoint = nil })
-		time.Sleep(10 * time.Minute)
-		w.expectVerdict("unchecked: 2 region servers up, 4 regions open; writes not checked (rs1:1 does not show")
-		w.set(func() {
-			if w.denials != 1 {
-				t.Errorf("got %s %d times, want it once", hbaserpc.AccessDenied, w.denials)
-			}
+	eachVersion(t, func(t *testing.T, version string) {
+		inWorld(t, version, 2, func(w *world) {
+			w.write(version, traffic{begun: steadily, ended: untilOneMinute})
+			w.set(func() { w.readPoint = nil })
+			time.Sleep(time.Minute)
+			w.expectVerdict(allWell)
+			time.Sleep(10 * time.Minute)
+			w.expectVerdict(unknownWrites)
+			w.set(func() {
+				if w.denials != 1 {
+					t.Errorf("got %s %d times, want it once", hbaserpc.AccessDenied, w.denials)
+				}
+			})
 		})
 	})
 }
 
-func TestOneLookShowsNoReadPoints(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t, "2.2.3", 2, 1)
-		w.write(steadily, steadily)
-		w.prober(0).Once(t.Context(), time.Minute, func(payload.ServerName, bool) bool { return true })
-		w.expectVerdict("unchecked: 2 region servers up, 4 regions open; writes not checked (before HBase 2.5")
+// Access control can hide all cells instead of denying a scan.
+func TestHiddenCellsAreNoFailedWrites(t *testing.T) {
+	inWorld(t, "2.6.4", 2, func(w *world) {
+		w.write("2.6.4", traffic{begun: steadily, ended: steadily})
+		w.raise("exceptions")
+		time.Sleep(time.Minute)
+		w.set(func() { w.hidden, w.answers["rs1"] = true, errHang })
+		time.Sleep(time.Minute)
+		w.set(func() { clear(w.answers) })
+		time.Sleep(time.Minute)
+		w.expectVerdict(unknownWrites)
+		time.Sleep(maxDistrust)
+		w.expectVerdict(allWell)
 	})
+}
+
+func TestOneLookAtWrites(t *testing.T) {
+	for _, c := range []struct {
+		version string
+		ended   count
+		want    string
+	}{{"2.2.3", steadily, unknownWrites}, {"2.6.4", steadily, allWell}, {"2.6.4", never, unknownWrites}} {
+		synctest.Test(t, func(t *testing.T) {
+			w := newWorld(t, c.version, 2, 1)
+			w.write(c.version, traffic{steadily, c.ended, func(int) []int { return handlers(2) }})
+			w.lookOnce()
+			w.expectVerdict(c.want)
+		})
+	}
+}
+
+// lookOnce does what a command with --zk does, a minute from now.
+func (w *world) lookOnce() {
+	time.Sleep(time.Minute)
+	w.prober(0).Once(w.t.Context(), 10*time.Second, func(payload.ServerName, bool) bool { return true })
 }

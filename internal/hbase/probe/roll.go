@@ -36,6 +36,8 @@ type roll struct {
 	suspects map[regionKey]suspect
 	// turning is a table that is being enabled or disabled, or "". Its regions are not checked.
 	turning string
+	// incomplete is a table of which a row names a server without its start code, or "".
+	incomplete string
 	// unheard are the servers that have not confirmed their regions.
 	unheard []payload.ServerName
 }
@@ -178,6 +180,8 @@ func (r *roll) place(key regionKey, full []byte, state string, server payload.Se
 	switch open := state == "" || state == "OPEN" || state == "SPLITTING" || state == "MERGING"; {
 	case open && lives:
 		r.open[server] = append(r.open[server], openRegion{key, full})
+	case open && server.StartCode == payload.NoStartCode:
+		r.incomplete = max(r.incomplete, key.table)
 	case open && server.Host != "":
 		r.suspects[key] = suspect{fault: hbasemodel.RegionOnDeadServer, server: server}
 	case state == "OPENING" || state == "CLOSING":

@@ -3,6 +3,8 @@ package probe
 import (
 	"cmp"
 	"context"
+	"errors"
+	"maps"
 	"slices"
 	"time"
 
@@ -10,8 +12,8 @@ import (
 	"github.com/hquorum/hquorum/internal/base/supervisor"
 )
 
-// regionsPerSecond bounds the load that a survey puts on HBase, on average.
-const regionsPerSecond = 2_000
+// regionsPerSecond and serversPerSecond bound the load that a survey puts on HBase, on average.
+const regionsPerSecond, serversPerSecond = 2_000, 40
 
 // survey schedules a check whose cost grows with the number of regions. One reading proves nothing, because HBase
 // changes while it is read. So a survey reports only what two readings in a row agree on.
@@ -24,7 +26,8 @@ type survey struct {
 
 // surveyInterval returns the time between two readings, which is at least least.
 func (c *cluster) surveyInterval(least time.Duration) time.Duration {
-	return max(least, time.Duration(max(c.census.rows, c.writes.regions))*time.Second/regionsPerSecond)
+	return max(least, time.Duration(max(c.census.rows, c.writes.regions))*time.Second/regionsPerSecond,
+		time.Duration(len(c.targets))*time.Second/serversPerSecond)
 }
 
 // surveyDue starts the readings that are due.
@@ -43,12 +46,19 @@ func (p *Prober) surveyOnce(ctx context.Context, clusters []*cluster) {
 		for _, c := range clusters {
 			p.surveyDue(ctx, c, due)
 		}
-		for more := true; more; {
-			more = p.awaitResult(ctx)
+		start := time.Now()
+		for more := true; more; more = p.awaitResult(ctx) {
+			for _, c := range clusters {
+				p.inspectDue(ctx, c, maxInspections, func(s *survey) bool { return s.began.Before(start) && due(s) })
+			}
 		}
 	}
 	read(func(*survey) bool { return true })
-	doubtful := func(c *cluster) bool { return c.census.doubtful || c.writes.doubtful }
+	doubtful := func(c *cluster) bool {
+		suspect := func(t *target) bool { return t.inspected.doubtful }
+		return c.census.doubtful || c.writes.doubtful ||
+			slices.ContainsFunc(slices.Collect(maps.Values(c.targets)), suspect)
+	}
 	if slices.ContainsFunc(clusters, doubtful) && pause.For(ctx, p.deadline) == nil {
 		read(func(s *survey) bool { return s.doubtful })
 	}
@@ -56,7 +66,26 @@ func (p *Prober) surveyOnce(ctx context.Context, clusters []*cluster) {
 		if ctx.Err() != nil && (c.census.doubtful || c.census.busy) {
 			c.census.unread, c.changed = cmp.Or(c.census.unread, noTimeLeft), true
 		}
+		for _, t := range c.targets {
+			c.admitOneLook(t)
+		}
 	}
+}
+
+// admitOneLook says what Once has had no time to find out about a server.
+func (c *cluster) admitOneLook(t *target) {
+	i := &t.inspection
+	if t.inspected.busy || t.web != nil && t.answers() && i.counters.at.IsZero() {
+		i.omitted = cmp.Or(i.omitted, noTimeLeft)
+	} else if i.tooBusy.value+i.failed.value > 0 {
+		i.omitted = cmp.Or(i.omitted, errOneLook.Error())
+	}
+	for table, r := range i.spared {
+		if errors.Is(r.err, errSlowRead) && c.census.result != nil { // not published yet
+			c.census.result.Unconfirmed = t.name.Address() + " has not answered a read of table " + table + " in time"
+		}
+	}
+	c.changed = true
 }
 
 // A reading calls HBase. record runs in the Prober's goroutine.

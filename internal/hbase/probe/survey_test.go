@@ -109,6 +109,10 @@ func TestMissingEvidence(t *testing.T) {
 			w.set(func() { w.answers["rs1"] = exception(hbaserpc.AccessDenied) })
 			time.Sleep(time.Minute)
 		},
+		"fully checked (hbase:meta has an incomplete row": func(w *world, _ func()) {
+			w.set(func() { w.regions[1].Server.StartCode, w.regions[1].State = payload.NoStartCode, "" })
+			w.staysQuiet(0, 3*time.Minute)
+		},
 		"fully checked (table orders is being enabled": func(w *world, _ func()) {
 			w.set(func() { w.states = map[string]payload.TableState{"orders": payload.TableEnabling} })
 			time.Sleep(visitInterval)
@@ -134,29 +138,6 @@ func TestMissingEvidence(t *testing.T) {
 	}
 }
 
-// A handler that is always busy with the same client hangs only if its server gets nothing done.
-func TestHungWrites(t *testing.T) {
-	for rowsPerSecond, want := range map[int64]string{0: "critical: Writes hang on rs1:1", 5: allWell} {
-		inWorld(t, "2.5.0", 2, func(w *world) {
-			w.set(w.openOrders)
-			loads := func() []*pb.ClusterWork_Server {
-				written := uint64(time.Now().Unix() * rowsPerSecond)
-				call := &pb.ServerTask{Description: new("handler=1"), Status: new("from c: Mutate"), State: new(int32)}
-				return []*pb.ClusterWork_Server{{Server: wireName(w.servers[1]), ServerLoad: &pb.ClusterWork_Load{
-					ReportEndTime: new(uint64(time.Now().UnixMilli())), Tasks: []*pb.ServerTask{call},
-					RegionLoads: []*pb.ClusterWork_Region{{WriteRequestsCount: &written}},
-				}}}
-			}
-			w.set(func() { w.loads = loads })
-			time.Sleep(time.Minute)
-			w.expectVerdict(want)
-			w.set(func() { w.loads = nil })
-			time.Sleep(10 * time.Second)
-			w.expectVerdict(allWell)
-		})
-	}
-}
-
 func TestShutdownEndsTheCensus(t *testing.T) {
 	inWorld(t, "2.5.0", 1, func(w *world) {
 		w.quorum.Delete("/hbase/rs/" + w.servers[0].String())
@@ -167,5 +148,14 @@ func TestShutdownEndsTheCensus(t *testing.T) {
 		if got := w.snapshot(0).Probes.Census; got != nil {
 			t.Errorf("got the census %+v without any server, want none", got)
 		}
+	})
+}
+
+func TestShortRowsAreReadAgain(t *testing.T) {
+	inWorld(t, "2.6.4", 2, func(w *world) {
+		w.set(w.openOrders)
+		w.set(func() { w.shortRows = true })
+		time.Sleep(time.Minute)
+		w.expectVerdict(allWell)
 	})
 }

@@ -1,11 +1,16 @@
 package probe
 
 import (
+	"bufio"
+	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"maps"
 	"net"
+	"net/http"
 	"net/netip"
 	"slices"
 	"strings"
@@ -51,7 +56,12 @@ type world struct {
 	loads     func() []*pb.ClusterWork_Server
 	readPoint func() uint64 // nil denies it
 	failing   bool          // writes store no cells
+	hidden    bool          // scans see no cells
+	shortRows bool          // hbase:meta leaves out some of the named columns
 	denials   int
+	quotas    []*pb.SpaceQuotas_Table
+	counters  map[string]func() int                           // of rs1
+	webAnswer string                                          // instead of the counters; the connection then stays open
 	replies   map[string]func(hbaserpc.Flag) hbaserpc.Message // by method
 	notes     map[string]map[string][]byte                    // by member and topic
 }
@@ -68,6 +78,7 @@ func newWorld(t *testing.T, version string, servers, members int) *world {
 		addresses: map[string]netip.Addr{}, origins: map[hbasemodel.SessionID]netip.Addr{}, refusing: map[string]bool{},
 		answers: map[string]error{}, dials: map[string]int{}, visits: map[string][]time.Time{},
 		notes: map[string]map[string][]byte{}, replies: map[string]func(hbaserpc.Flag) hbaserpc.Message{},
+		counters: map[string]func() int{},
 	}
 	w.quorum.Write("/hbase/hbaseid", payload.ClusterID{ID: "a"}, 0)
 	w.quorum.Write("/hbase/running", payload.NewClusterUp(time.Now()), 0)
@@ -75,7 +86,7 @@ func newWorld(t *testing.T, version string, servers, members int) *world {
 	w.quorum.Write("/hbase/master", payload.Master{Server: w.master}, w.session())
 	for i := range servers {
 		s := w.name(fmt.Sprint("rs", i))
-		info := payload.RegionServerInfo{Version: &payload.VersionInfo{Version: version}}
+		info := payload.RegionServerInfo{InfoPort: 2, Version: &payload.VersionInfo{Version: version}}
 		w.quorum.Put("/hbase/rs/"+s.String(), payload.Encode("regionserver:1", info), w.session())
 		w.servers = append(w.servers, s)
 	}
@@ -111,8 +122,11 @@ func (w *world) serve() {
 	s := hbaserpc.NewServer(hbaserpc.ServerOptions{MaxConnections: 10_000})
 	answer := func(method string, reply func() hbaserpc.Message) {
 		service := hbaserpc.MasterService
-		if method == "Mutate" {
+		switch method {
+		case "Mutate", "Get":
 			service = hbaserpc.ClientService
+		case "GetSpaceQuotaSnapshots":
+			service = hbaserpc.AdminService
 		}
 		hbaserpc.Handle(s, service, method,
 			func(_ context.Context, c *hbaserpc.Call, _ *hbaserpc.Empty) (hbaserpc.Message, []hbaserpc.Cell, error) {
@@ -120,6 +134,8 @@ func (w *world) serve() {
 			})
 	}
 	answer("Mutate", func() hbaserpc.Message { return &hbaserpc.Empty{} })
+	answer("Get", func() hbaserpc.Message { return &hbaserpc.Empty{} })
+	answer("GetSpaceQuotaSnapshots", func() hbaserpc.Message { return generated{&pb.SpaceQuotas{Snapshots: w.quotas}} })
 	answer("GetProcedures", func() hbaserpc.Message {
 		return generated{&pb.GetProceduresResponse{Procedure: w.work.Procedure}}
 	})
@@ -138,7 +154,7 @@ func (w *world) serve() {
 		})
 	hbaserpc.Handle(s, hbaserpc.ClientService, "Scan",
 		func(_ context.Context, c *hbaserpc.Call, in *hbaserpc.ScanRequest) (hbaserpc.Message, []hbaserpc.Cell, error) {
-			if in.Scan.TimeRange != nil && w.deniesReadPoint() {
+			if in.Scan.TimeRange != nil && in.Scan.Filter == nil && w.deniesReadPoint() {
 				return nil, nil, exception(hbaserpc.AccessDenied)
 			}
 			return w.answer(c, func() (hbaserpc.Message, []hbaserpc.Cell) { return w.scan(in.Scan) })
@@ -160,6 +176,9 @@ func (w *world) reply(method string, in hbaserpc.Flag) hbaserpc.Message {
 func (w *world) multi(
 	_ context.Context, c *hbaserpc.Call, in *hbaserpc.MultiRequest,
 ) (hbaserpc.Message, []hbaserpc.Cell, error) {
+	if key := c.Remote.String() + " visit"; len(in.Regions) == 0 {
+		w.set(func() { w.visits[key] = append(w.visits[key], time.Now()) })
+	}
 	return w.answer(c, func() (hbaserpc.Message, []hbaserpc.Cell) {
 		out := &hbaserpc.MultiResponse{Regions: make([]hbaserpc.RegionActionResult, len(in.Regions))}
 		for i, r := range in.Regions {
@@ -197,10 +216,12 @@ func (w *world) scan(scan *hbaserpc.Scan) (hbaserpc.Message, []hbaserpc.Cell) {
 		out.CellsPerResult, all = append(out.CellsPerResult, uint32(len(cells))), append(all, cells...)
 	}
 	switch {
-	case scan.TimeRange != nil:
-		if out.ReadPoint = w.readPoint(); scan.TimeRange.To > 0 && !w.failing {
-			add(hbaserpc.Cell{Row: []byte("new")})
+	case scan.Filter != nil:
+		if !w.hidden && (scan.TimeRange.From == 0 || !w.failing) {
+			add(hbaserpc.Cell{Row: []byte("secret-row")})
 		}
+	case scan.TimeRange != nil:
+		out.ReadPoint = w.readPoint()
 	case len(scan.Columns) == 0:
 	case string(scan.Columns[0].Family) == "table":
 		for table, state := range w.states {
@@ -208,7 +229,11 @@ func (w *world) scan(scan *hbaserpc.Scan) (hbaserpc.Message, []hbaserpc.Cell) {
 		}
 	default:
 		for _, r := range w.regions {
-			add(r.Cells()...)
+			cells := r.Cells()
+			if w.shortRows && scan.Columns[0].Qualifiers != nil {
+				cells = cells[:2]
+			}
+			add(cells...)
 		}
 	}
 	return out, all
@@ -274,7 +299,7 @@ type dialed struct {
 func (d dialed) RemoteAddr() net.Addr { return &net.UnixAddr{Name: d.host} }
 
 func (w *world) dial(_ context.Context, _, address string) (net.Conn, error) {
-	host, refuses := "nobody", false
+	host, refuses, web := "nobody", false, strings.HasSuffix(address, ":2")
 	w.set(func() {
 		for name, ip := range w.addresses {
 			if strings.HasPrefix(address, ip.String()+":") {
@@ -282,14 +307,38 @@ func (w *world) dial(_ context.Context, _, address string) (net.Conn, error) {
 			}
 		}
 		w.dials[host]++
-		refuses = w.refusing[host] || host == "nobody"
+		refuses = w.refusing[host] || host == "nobody" || web && w.refusing[host+" web"]
 	})
 	if refuses {
 		return nil, syscall.ECONNREFUSED
 	}
 	ours, theirs := net.Pipe()
-	w.accepts <- dialed{theirs, host}
+	if web {
+		go w.showCounters(theirs, host)
+	} else {
+		w.accepts <- dialed{theirs, host}
+	}
 	return ours, nil
+}
+
+// showCounters answers one request to a web port.
+func (w *world) showCounters(c net.Conn, host string) {
+	defer c.Close()
+	if _, err := http.ReadRequest(bufio.NewReader(c)); err != nil {
+		return
+	}
+	bean, answer := map[string]int{"TotalCallTime_num_ops": 0, "blockedRequestCount": 0}, ""
+	w.set(func() {
+		w.visits[host+" web"], answer = append(w.visits[host+" web"], time.Now()), w.webAnswer
+		for name, value := range w.counters {
+			if host == "rs1" {
+				bean[name] = value()
+			}
+		}
+	})
+	page, _ := json.MarshalIndent(map[string]any{"beans": []any{bean}}, "", " ")
+	fmt.Fprint(c, cmp.Or(answer, fmt.Sprintf("HTTP/1.0 200 OK\r\nContent-Length: %d\r\n\r\n%s", len(page), page)))
+	_, _ = io.Copy(io.Discard, c) // until the client closes
 }
 
 func (w *world) prober(member int) *Prober {

@@ -18,9 +18,8 @@ import (
 type writes struct {
 	survey
 	regions int // in the master's last answer
-	// denial is the error with which a server has denied hquorum a scan, and denied is when.
-	denial error
-	denied time.Time
+	// denial is set once a server has denied hquorum a scan.
+	denial *refusal
 
 	// These are immutable.
 	servers map[payload.ServerName]progress
@@ -32,10 +31,63 @@ type writes struct {
 type writer struct {
 	progress
 	name payload.ServerName
-	err  error // of its scans
+	// web is nil unless the server answers calls. suspected is what its counters have shown.
+	web       *webPort
+	suspected bool
+	// listsCalls means that the server reports its calls in progress, as it does from HBase 2.5 on.
+	listsCalls bool
+	calls      calls
+	// err is the error of its scans. unknown says why a suspicion could be neither confirmed nor refuted.
+	err, unknown error
 }
 
-var errNoAnswer = errors.New("it has not answered")
+var (
+	errNoAnswer = errors.New("it has not answered")
+	errOneLook  = errors.New("that takes more readings, which hquorum serve and hquorum dashboard make")
+)
+
+// read takes in the server's latest report. silent means that the server does not answer calls.
+func (s *writer) read(load *pb.ClusterWork_Load, silent bool) {
+	s.listsCalls, s.calls = len(load.GetTasks()) > 0, listedCalls(load) // idle handlers are tasks too
+	s.count(load, silent)
+	switch {
+	case silent && load.GetReportEndTime() != s.reported: // a paused server sends no reports
+		s.weighSilent(s.calls)
+	case !s.suspect():
+		s.weigh(s.calls, false)
+	}
+	s.reported = load.GetReportEndTime()
+}
+
+// suspect reports whether writes may hang on the server, as far as its report shows.
+func (s *writer) suspect() bool {
+	return s.calls.count > 0 || s.distrusted() || !s.listsCalls && (len(s.written) > 0 || s.pile.stands())
+}
+
+// check asks a suspect for what its report does not show.
+func (s *writer) check(r reader, count func() (counters, error)) {
+	moved, err := s.advance(r)
+	var uncounted error
+	if !s.listsCalls && !moved {
+		var n counters
+		n, uncounted = count()
+		s.calls.count = int(n.active)
+	}
+	if uncounted == nil {
+		s.weigh(s.calls, err == nil && !moved)
+	}
+	s.err = err
+	if err == nil {
+		s.err = s.verify(r, moved && (s.hasHung || s.suspected))
+	}
+	switch {
+	case s.hung:
+	case s.err != nil && (s.distrusted() || s.pile.lasts() || uncounted != nil):
+		s.unknown = s.err
+	case s.stalls > 1 && uncounted != nil:
+		s.unknown = fmt.Errorf("it stores none of them, and %w", uncounted)
+	}
+}
 
 // hungSince returns since when writes hang on a server, or zero.
 func (w *writes) hungSince(server payload.ServerName) time.Time {
@@ -50,9 +102,15 @@ func (p *Prober) writesReading(c *cluster) reading {
 	if !c.masterAnswers() || c.master.Version == "" && c.master.Readiness.State != hbasemodel.MasterReady {
 		return nil
 	}
-	was, master, callable, silent := c.writes, c.master, c.those((*target).answers), c.those((*target).silent)
-	listsCalls, option := isAtLeast(master.Version, 2, 5), hbaserpc.StatusLiveServers
-	if listsCalls {
+	was, master, silent := c.writes, c.master, c.those((*target).silent)
+	all := map[payload.ServerName]*writer{}
+	for name, t := range c.targets {
+		if t.web != nil {
+			all[name] = was.writer(t)
+		}
+	}
+	option := hbaserpc.StatusLiveServers
+	if isAtLeast(master.Version, 2, 5) {
 		option = hbaserpc.StatusTasks
 	}
 	in := &hbaserpc.GetClusterStatusRequest{Options: []hbaserpc.StatusOption{option}}
@@ -60,49 +118,66 @@ func (p *Prober) writesReading(c *cluster) reading {
 		return nil
 	}
 	return func(ctx context.Context) func() {
-		if !listsCalls && p.quorum == nil {
-			const why = "before HBase 2.5, only hquorum serve and hquorum dashboard see whether writes hang"
-			return func() { c.setHung(nil, why) }
-		}
 		var out pb.ClusterWork
 		if err := c.callMaster(ctx, master.Server, "GetClusterStatus", in, generated{&out}); err != nil {
 			return func() { c.setHung(nil, fmt.Sprintf("the master does not report the servers' writes: %.200s", err)) }
 		}
-		var all, toScan []*writer
+		var reported, suspects []*writer
 		regions := 0
 		for _, report := range out.GetClusterStatus().GetLiveServers() {
-			s := was.writer(serverName(report.Server), listsCalls)
-			s.read(report.ServerLoad, silent[s.name])
-			all, regions = append(all, s), regions+len(report.ServerLoad.GetRegionLoads())
-			if s.needsScans() && (silent[s.name] || callable[s.name]) { // the census accounts for the others
-				s.err, toScan = errNoAnswer, append(toScan, s)
+			load, s := report.ServerLoad, all[serverName(report.Server)]
+			regions += len(load.GetRegionLoads())
+			if s == nil {
+				continue
+			}
+			delete(all, s.name)
+			reported = append(reported, s)
+			s.read(load, silent[s.name])
+			if s.suspect() {
+				suspects = append(suspects, s)
 			}
 		}
-		p.inTurns(ctx, len(toScan), func(i int) {
-			if s := toScan[i]; was.barred() {
-				s.err = s.scan(refusing(was.denial))
-			} else if callable[s.name] {
-				s.err = s.scan(c.scanner(ctx, s.name))
+		p.checkWriters(ctx, c.caller, suspects, was.denial)
+		for _, s := range reported {
+			if p.quorum == nil && (!s.listsCalls || s.pile.stands() && s.pile.readings > 0) {
+				s.unknown = errOneLook
 			}
-		})
+		}
 		return func() {
 			c.writes.regions = regions
-			c.recordWrites(all)
+			c.recordWrites(reported)
 		}
 	}
 }
 
-// barred reports whether a scan was denied recently. Each denial appears in HBase's audit log.
-func (w *writes) barred() bool { return time.Since(w.denied) < loginRetryDelay }
+func (p *Prober) checkWriters(ctx context.Context, c *caller, suspects []*writer, denial *refusal) {
+	for _, s := range suspects {
+		s.unknown = errNoAnswer // unless it gets its turn
+	}
+	p.inTurns(ctx, len(suspects), func(i int) {
+		s, r := suspects[i], c.reader(ctx, suspects[i].name, p.deadline)
+		if s.web == nil {
+			return
+		}
+		if denial.holds() {
+			r = refusing(denial.err)
+		}
+		s.unknown = nil
+		s.check(r, func() (counters, error) { return c.counters(ctx, s.web) })
+	})
+}
 
 // writer returns a copy of what is known of a server.
-func (w *writes) writer(name payload.ServerName, listsCalls bool) *writer {
-	p, known := w.servers[name]
-	if !known && !w.hungSince(name).IsZero() {
-		p = inheritedHang()
+func (w *writes) writer(t *target) *writer {
+	p, known := w.servers[t.name]
+	if !known && !w.hungSince(t.name).IsZero() { // another member has found that
+		p = progress{hung: true, failing: true}
 	}
-	p.listsCalls = listsCalls
-	return &writer{progress: p, name: name}
+	s := &writer{progress: p, name: t.name, suspected: t.suspected}
+	if t.answers() {
+		s.web = t.web
+	}
+	return s
 }
 
 func (c *cluster) recordWrites(all []*writer) {
@@ -111,16 +186,16 @@ func (c *cluster) recordWrites(all []*writer) {
 	slices.SortFunc(all, func(a, b *writer) int { return compareNames(a.name, b.name) })
 	w.servers = make(map[payload.ServerName]progress, len(all))
 	for _, s := range all {
-		w.servers[s.name], w.doubtful = s.progress, w.doubtful || s.doubtful()
+		w.servers[s.name], w.doubtful = s.progress, w.doubtful || s.suspect() || len(s.written) > 0
 		if s.hung || s.failing {
 			since := cmp.Or(w.hungSince(s.name), w.began)
 			hung = append(hung, hbasemodel.HungWrites{Server: s.name, Since: since, Seen: w.began})
 		}
-		if s.err != nil && unknown == "" {
-			unknown = fmt.Sprintf("%s does not show whether writes hang: %.200s", s.name.Address(), s.err)
+		if s.unknown != nil && unknown == "" {
+			unknown = fmt.Sprintf("%s does not show whether writes hang: %.200s", s.name.Address(), s.unknown)
 		}
-		if hbaserpc.HasClass(s.err, hbaserpc.AccessDenied) && !w.barred() {
-			w.denial, w.denied = s.err, time.Now()
+		if hbaserpc.HasClass(s.err, hbaserpc.AccessDenied) && !w.denial.holds() {
+			w.denial = &refusal{s.err, time.Now().Add(loginRetryDelay)}
 		}
 	}
 	c.setHung(hung, unknown)

@@ -3,8 +3,6 @@ package hbase
 import (
 	"context"
 	"fmt"
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -70,10 +68,6 @@ func (w *ward) addRegionServer() (server *peer.HBaseServer, name string) {
 
 // restartMasterWithWebUI replaces the master. The jars come without web pages, but /dump needs none.
 func (w *ward) restartMasterWithWebUI() {
-	apps := filepath.Join(w.cluster.Dir, "conf", "hbase-webapps")
-	w.must(os.MkdirAll(filepath.Join(apps, "static"), 0o755))
-	w.must(os.MkdirAll(filepath.Join(apps, "master", "WEB-INF"), 0o755))
-	w.must(os.WriteFile(filepath.Join(apps, "master", "WEB-INF", "web.xml"), []byte("<web-app/>\n"), 0o644))
 	port, err := peer.FreePort()
 	w.must(err)
 	webPort, err := peer.FreePort()

@@ -30,7 +30,7 @@ func BenchmarkChecks(b *testing.B) {
 		peer.Own(b, h)
 		servers = append(servers, h)
 	}
-	register(b, servers, fake.names)
+	register(b, servers, fake.names, payload.RegionServerInfo{InfoPort: fake.webPort})
 	await := func(verdict string) {
 		for began := time.Now(); ; time.Sleep(2 * time.Second) {
 			got := ask(b.Context(), servers[0].Binary(), "status", "--admin", "http://"+servers[0].AdminAddr())
@@ -61,7 +61,7 @@ func BenchmarkChecks(b *testing.B) {
 
 // register writes the znodes of a cluster whose master is the first of names. The other servers
 // register over 20 s, so that the calls to them do not all come at once.
-func register(b *testing.B, quorums []*peer.Hquorum, names []payload.ServerName) {
+func register(b *testing.B, quorums []*peer.Hquorum, names []payload.ServerName, info payload.RegionServerInfo) {
 	clients := make([]*zk.Conn, len(quorums))
 	create := func(path string, data []byte, flags int32) {
 		for _, c := range clients {
@@ -78,7 +78,7 @@ func register(b *testing.B, quorums []*peer.Hquorum, names []payload.ServerName)
 			}
 		}
 		if i > 0 {
-			create("/rs/"+name.String(), payload.Encode("regionserver:1", payload.RegionServerInfo{}), zk.FlagEphemeral)
+			create("/rs/"+name.String(), payload.Encode("regionserver:1", info), zk.FlagEphemeral)
 			continue
 		}
 		create("", nil, 0)

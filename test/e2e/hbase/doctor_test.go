@@ -8,6 +8,7 @@ import (
 	"flag"
 	"fmt"
 	"io"
+	"maps"
 	"net/http"
 	"os"
 	"os/exec"
@@ -32,6 +33,7 @@ var unknownHost = strings.Repeat("x", 64)
 type ward struct {
 	*scenario
 	hdfs    *peer.HDFS
+	hdfsDir string
 	members []*peer.Hquorum
 }
 
@@ -47,7 +49,8 @@ func startWard(t *testing.T, options peer.HBaseOptions) *ward {
 	w.must(os.WriteFile(hosts, []byte("127.0.0.1 localhost "+machine+" "+unknownHost+"\n"), 0o644))
 	t.Setenv("JAVA_TOOL_OPTIONS", "-Djdk.net.hosts.file="+hosts)
 	t.Setenv("GODEBUG", "netdns=go")
-	w.hdfs, err = peer.StartHDFS(w.ctx, peer.Folder(t), nil)
+	w.hdfsDir = peer.Folder(t)
+	w.hdfs, err = peer.StartHDFS(w.ctx, w.hdfsDir, nil)
 	w.must(err)
 	peer.EndWith(t, w.hdfs.Kill)
 	w.members, err = peer.StartHquorumCluster(w.ctx, 3, peer.HquorumOptions{
@@ -60,12 +63,16 @@ func startWard(t *testing.T, options peer.HBaseOptions) *ward {
 		addresses = append(addresses, m.Addr())
 	}
 	w.quorum, options.Quorum = w.members[0], strings.Join(addresses, ",")
+	own := options.Properties
 	options.Version, options.Properties = cmp.Or(options.Version, peer.HBase26), w.hdfs.HBaseProperties("hbase")
 	options.Properties["hbase.regionserver.handler.count"] = "30" // HBase's defaults, which matter to the doctor
 	options.Properties["hbase.regionserver.msginterval"] = "3000"
 	options.Properties["hbase.procedure.retry.max.sleep.time.ms"] = "10000" // so that a cure works soon
+	options.Properties["hbase.regionserver.info.port"] = "0"                // any free one
+	options.Properties["hbase.regionserver.info.bindAddress"] = "127.0.0.1"
+	maps.Copy(options.Properties, own)
 	w.startCluster(options)
-	for _, class := range []string{"Stage", "Judge", "Repair"} {
+	for _, class := range []string{"Stage", "Judge", "Repair", "Mixed"} {
 		w.must(w.cluster.AddClass(w.ctx, "testdata/"+class+".java"))
 	}
 	w.run(createTable)
@@ -343,8 +350,9 @@ func (w *ward) terminate(server *peer.HBaseServer) {
 // problem.
 func TestDoctorStaysQuiet(t *testing.T) {
 	w := startWard(t, peer.HBaseOptions{Masters: 2, RegionServers: 2, SessionTimeout: usualTimeout})
-	w.must(w.client.StartLoad(w.ctx, table, column))
 	w.stage("create")
+	w.startClients(judged, mixedLoad)
+	w.startClients(table, "250 get batch")
 	w.hear()
 	restart := func(name string) {
 		server, err := w.cluster.ByName(name)
@@ -381,12 +389,11 @@ func TestDoctorStaysQuiet(t *testing.T) {
 		time.Sleep(time.Duration(30+round*11%30) * time.Second) // so that calls meet every phase
 		for _, view := range w.views() {
 			if now, resolved := w.problems(view); len(now)+len(resolved) > 0 {
-				t.Fatalf("doctor %s: got %q and the resolved %q, want nothing", view, now, resolved)
+				t.Errorf("doctor %s: got %q and the resolved %q, want nothing", view, now, resolved)
 			}
 		}
 	}
 	w.awaitHealthy()
-	load, err := w.client.StopLoad(w.ctx)
-	w.must(err)
-	w.log("%d rows were put\n%s", load.Acked, w.ask(w.views()[1], "masters"))
+	w.stopClients()
+	w.log("%s", w.ask(w.views()[1], "masters"))
 }

@@ -117,6 +117,8 @@ func (w *ward) awaitHealthy() {
 // try stages an outage, lets it last for more than a minute, and cures it.
 func (w *ward) try(o outage) {
 	s := w.setStage()
+	w.startClients(judged, mixedLoad)
+	defer w.stopClients()
 	w.awaitHealthy()
 	h := w.hear()
 	cure := o.cause(s)
@@ -127,6 +129,7 @@ func (w *ward) try(o outage) {
 	}))
 	w.log("%s", w.diagnosed(o.says...))
 	w.log("with --zk: %.200q", w.ask(w.views()[3], "status"))
+	wrong := h.now().wrong
 	cure()
 	cured := time.Now()
 	w.must(w.await(3*spare, "the judge to be served", func(context.Context) (bool, error) {
@@ -134,6 +137,9 @@ func (w *ward) try(o outage) {
 	}))
 	w.awaitHealthy()
 	found := h.now()
+	if s.truncated { // the judge fails while its table is disabled, but that is no outage
+		found.wrong = wrong
+	}
 	late := min(time.Since(cured), time.Since(found.served))
 	w.log("%s: HEALTHY until %.0f s into the failure, and %.0f s after the cure", o.name, found.wrong.Seconds(),
 		late.Seconds())
@@ -155,6 +161,7 @@ func TestDoctorAgreesWithClients(t *testing.T) {
 			t.Run(string(version), func(t *testing.T) {
 				w := startWard(t, peer.HBaseOptions{
 					Version: version, Masters: 1, RegionServers: 2, SessionTimeout: 10 * time.Minute,
+					Properties: quickQuotas,
 				})
 				w.stage("create")
 				w.must(w.client.Do(w.ctx, nil, "balancer-off"))

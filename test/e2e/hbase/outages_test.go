@@ -2,6 +2,10 @@ package hbase
 
 import (
 	"context"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 	"time"
@@ -25,6 +29,28 @@ func says(parts ...string) []string { return parts }
 
 // The order keeps the deaths of servers apart, because the doctor would rightly report them as a loop.
 var outages = []outage{
+	{name: "gets-fail", main: true, says: says("C6 Reads of table judged fail with IOException on localhost"),
+		cause: func(s *set) func() { return s.tell(s.victim, "fail-gets") }},
+	{name: "memstore-full", main: true, says: says("C7", "RegionTooBusyException"), cause: func(s *set) func() {
+		defer s.stage("fill")
+		return s.tell(s.victim, "hold-flush")
+	}},
+	{name: "space-quota", says: says("C7 Table judged exceeds"), cause: func(s *set) func() {
+		s.stage("fill")
+		s.stage("limit-space", "1000")
+		return func() { s.stage("limit-space", "1000000000") }
+	}},
+	{name: "blocks-lost", main: true, says: says("C6 Reads of table judged", "BlockMissing"),
+		cause: func(s *set) func() { return s.damageBlocks(os.Remove) }},
+	{name: "file-damaged-halfway", spares: true, says: says("C6", "wrong checksums"), cause: func(s *set) func() {
+		s.stage("fill")
+		return s.damageBlocks(flipMiddle)
+	}},
+	{name: "files-deleted", says: says("C6 Reads of table judged", "FileNotFound"), cause: func(s *set) func() {
+		s.flushJudged()
+		s.stage("delete-files", s.target.Encoded)
+		return s.truncate
+	}},
 	{name: "datanode-hangs", main: true, says: says("C5", "Check HDFS first"), cause: hangDataNode},
 	{name: "region-closed", main: true, needsRepair: true, says: says("A5 1 region of table judged is offline"),
 		cause: func(s *set) func() {
@@ -125,7 +151,7 @@ var outages = []outage{
 		return cure
 	}},
 	{name: "safe-mode", spares: true, says: says("A7", "CreateTable", "safe mode"), cause: func(s *set) func() {
-		for _, name := range []string{"hbase:meta", "hbase:namespace", judged, table} {
+		for _, name := range []string{"hbase:meta", "hbase:namespace", "hbase:quota", judged, table} {
 			s.stage("flush", name) // a periodic flush in safe mode would abort its server, which is another outage
 		}
 		s.must(s.hdfs.Run(s.ctx, peer.DFSAdmin, "-safemode", "enter"))
@@ -181,6 +207,37 @@ func hangDataNode(s *set) (cure func()) {
 		s.must(s.hdfs.Daemon(peer.DataNode).Signal(syscall.SIGCONT))
 		s.awaitAborts()
 	}
+}
+
+// flushJudged puts the judge's rows into files, and leaves time for the compaction that may follow.
+func (s *set) flushJudged() {
+	time.Sleep(3 * time.Second)
+	s.stage("flush", judged)
+	time.Sleep(5 * time.Second)
+}
+
+// flipMiddle changes a byte in a large file, far from its first row.
+func flipMiddle(path string) error {
+	data, err := os.ReadFile(path)
+	if len(data) < 1<<20 {
+		return err
+	}
+	data[len(data)/2]++
+	return os.WriteFile(path, data, 0o644)
+}
+
+// damageBlocks damages the DataNode's files for the target.
+func (s *set) damageBlocks(damage func(path string) error) (cure func()) {
+	s.flushJudged()
+	var blocks string
+	s.must(s.client.Do(s.ctx, &blocks, "run", "Stage", "blocks", s.target.Encoded))
+	s.must(filepath.WalkDir(s.hdfsDir, func(path string, _ fs.DirEntry, _ error) error {
+		if slices.Contains(strings.Fields(blocks), filepath.Base(path)) {
+			return damage(path)
+		}
+		return nil
+	}))
+	return s.truncate
 }
 
 func damageHFile(s *set) (cure func()) {

@@ -68,7 +68,8 @@ type set struct {
 	master, keeper, victim *peer.HBaseServer
 	keeperName, victimName string
 	// target is the victim's first region.
-	target peer.Region
+	target    peer.Region
+	truncated bool
 }
 
 func (w *ward) setStage() *set {
@@ -84,7 +85,8 @@ func (w *ward) setStage() *set {
 	regions, err := w.client.Regions(w.ctx, judged)
 	w.must(err)
 	namespace, _ := w.region("hbase:namespace")
-	for i, r := range append(regions, namespace) {
+	quota, _ := w.region("hbase:quota")
+	for i, r := range append(regions, namespace, quota) {
 		if to := []string{s.keeperName, s.victimName}[i/3%2]; r.Server != to {
 			w.must(w.client.Move(w.ctx, r.Encoded, to))
 		}
@@ -125,6 +127,11 @@ func (s *set) kill(servers ...*peer.HBaseServer) {
 	for _, server := range servers {
 		s.must(server.Kill())
 	}
+}
+
+func (s *set) truncate() {
+	s.truncated = true
+	s.stage("truncate")
 }
 
 func (s *set) closeTarget() { s.stage("unassign", s.target.Name) }

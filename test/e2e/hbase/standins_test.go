@@ -4,7 +4,10 @@ import (
 	"context"
 	"fmt"
 	"net"
+	"net/http"
+	"net/http/httptest"
 	"slices"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -20,7 +23,8 @@ const fakeServers, fakeRegions = 1_000, 100_000
 
 // standIns answer as a master of HBase 2.6, which is the first of names, and as its region servers.
 type standIns struct {
-	names []payload.ServerName
+	names   []payload.ServerName
+	webPort int32
 	// closing makes the next scan close the first region, after it has read it.
 	closing chan struct{}
 
@@ -57,6 +61,12 @@ func startStandIns(b *testing.B) *standIns {
 	standIn(f, s, hbaserpc.ClientService, "Multi", func(in *hbaserpc.MultiRequest) reply {
 		return reply{m: &hbaserpc.MultiResponse{Regions: make([]hbaserpc.RegionActionResult, len(in.Regions))}}
 	})
+	standIn(f, s, hbaserpc.AdminService, "GetSpaceQuotaSnapshots", func(*hbaserpc.Empty) reply {
+		return reply{m: encoded{}}
+	})
+	web := httptest.NewServer(f)
+	b.Cleanup(web.Close)
+	f.webPort = int32(web.Listener.Addr().(*net.TCPAddr).Port)
 	for range 1 + fakeServers {
 		l, err := net.Listen("tcp", "127.0.0.1:0")
 		if err != nil {
@@ -68,6 +78,15 @@ func startStandIns(b *testing.B) *standIns {
 	}
 	f.assign()
 	return f
+}
+
+// ServeHTTP shows 9 kB of counters, as /jmx does.
+func (f *standIns) ServeHTTP(w http.ResponseWriter, _ *http.Request) {
+	f.Lock()
+	f.counts["web-calls"]++
+	f.Unlock()
+	fmt.Fprintf(w, `{"beans" : [ {%s"TotalCallTime_num_ops" : 1, "blockedRequestCount" : 0, "exceptions" : 0} ]}`,
+		strings.Repeat(`    "ProcessCallTime_99th_percentile" : 12,`, 210))
 }
 
 // assign gives each server one region of each table, with a name and 24 counters in its load.
@@ -84,14 +103,16 @@ func (f *standIns) assign() {
 			Table: payload.TableName{Namespace: "default", Qualifier: fmt.Sprintf("t%03d", i/fakeServers)},
 			ID:    1772359200000 + int64(i), Start: keys[n], End: keys[n+1], Server: f.names[1+n], State: "OPEN",
 		})
-		load := encoded{}.with(1, f.regions[i].Cells()[0].Row)
+		load := encoded{}.with(1, encoded{}.with(2, f.regions[i].Cells()[0].Row))
 		for field := range protowire.Number(24) {
 			load = protowire.AppendVarint(protowire.AppendTag(load, 2+field, protowire.VarintType), 100_000)
 		}
 		loads[n] = loads[n].with(5, load)
 	}
-	for _, load := range loads {
-		f.loads = f.loads.with(2, encoded{}.with(2, load))
+	for i, load := range loads {
+		name := encoded{}.with(1, []byte("localhost"))
+		name = append(protowire.AppendVarint(append(name, 2<<3), uint64(f.names[1+i].Port)), 3<<3, 1)
+		f.loads = f.loads.with(2, encoded{}.with(1, name).with(2, load))
 	}
 	f.loads = encoded{}.with(1, f.loads)
 }

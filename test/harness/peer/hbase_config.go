@@ -23,6 +23,11 @@ func (o HBaseOptions) writeConfig(dir string, firstMaster int) error {
 		clear(properties)
 	}
 	maps.Copy(properties, o.Properties)
+	for _, app := range []string{"master", "regionserver", "static"} { // enough for /jmx and /dump, if a port is set
+		if err := writeWebApp(filepath.Join(dir, "conf", "hbase-webapps", app)); err != nil {
+			return err
+		}
+	}
 	return writeSite(filepath.Join(dir, "conf"), "hbase-site.xml", properties)
 }
 
@@ -89,4 +94,12 @@ func (o HBaseOptions) siteProperties(dir string) map[string]string {
 		"hbase.master.cleaner.interval":                 milliseconds(10 * time.Minute),
 		"hbase.regionserver.msginterval":                "1000",
 	}
+}
+
+// writeWebApp writes an empty web application, in place of one that the jars lack.
+func writeWebApp(dir string) error {
+	if err := os.MkdirAll(filepath.Join(dir, "WEB-INF"), 0o755); err != nil {
+		return err
+	}
+	return os.WriteFile(filepath.Join(dir, "WEB-INF", "web.xml"), []byte("<web-app/>\n"), 0o644)
 }

@@ -3,7 +3,6 @@ package peer
 import (
 	"context"
 	"errors"
-	"os"
 	"path/filepath"
 	"time"
 )
@@ -83,11 +82,7 @@ func (h *HDFS) start(ctx context.Context, progress Progress, name string, args .
 
 func (h *HDFS) writeConfig(dir, conf string) error {
 	for _, app := range []string{"hdfs", "datanode"} { // the jars come without their web pages
-		folder := filepath.Join(conf, "webapps", app, "WEB-INF")
-		if err := os.MkdirAll(folder, 0o755); err != nil {
-			return err
-		}
-		if err := os.WriteFile(filepath.Join(folder, "web.xml"), []byte("<web-app/>\n"), 0o644); err != nil {
+		if err := writeWebApp(filepath.Join(conf, "webapps", app)); err != nil {
 			return err
 		}
 	}

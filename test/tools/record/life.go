@@ -8,7 +8,6 @@ import (
 	"maps"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"strconv"
 	"strings"
 	"time"
@@ -89,19 +88,12 @@ func makeOther(client *zk.Conn) error {
 func (l *life) start(ctx context.Context, dir, quorum string) (*peer.HBase, error) {
 	properties := map[string]string{}
 	for _, role := range []string{"master", "regionserver"} {
-		// The jars of 2.6 lack the pages, without which a server does not start.
-		if err := os.MkdirAll(filepath.Join(dir, "conf", "hbase-webapps", role, "WEB-INF"), 0o755); err != nil {
-			return nil, err
-		}
 		port, err := peer.FreePort()
 		if err != nil {
 			return nil, err
 		}
 		properties["hbase."+role+".info.port"] = strconv.Itoa(port)
 		properties["hbase."+role+".info.bindAddress"] = "127.0.0.1"
-	}
-	if err := os.MkdirAll(filepath.Join(dir, "conf", "hbase-webapps", "static"), 0o755); err != nil {
-		return nil, err
 	}
 	if l.version == peer.HBase24 {
 		maps.Copy(properties, guarded)

@@ -1,22 +1,30 @@
+import java.io.IOException;
 import java.io.OutputStream;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.Callable;
 import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.stream.IntStream;
+import org.apache.hadoop.fs.FileStatus;
 import org.apache.hadoop.fs.FileSystem;
 import org.apache.hadoop.fs.Path;
 import org.apache.hadoop.hbase.*;
 import org.apache.hadoop.hbase.client.*;
 import org.apache.hadoop.hbase.coprocessor.*;
+import org.apache.hadoop.hbase.quotas.*;
+import org.apache.hadoop.hbase.regionserver.FlushLifeCycleTracker;
 import org.apache.hadoop.hbase.regionserver.HRegion;
 import org.apache.hadoop.hbase.regionserver.MutableOnlineRegions;
 import org.apache.hadoop.hbase.wal.WALEdit;
+import org.apache.hadoop.hdfs.client.HdfsDataInputStream;
 
 /** Causes outages: run in a client, and the rest as a coprocessor that obeys files in the configuration's folder. */
 public final class Stage implements RegionCoprocessor, RegionObserver {
   private static final TableName TABLE = TableName.valueOf("judged");
+  private static final byte[] F = {'f'};
   private static final RegionInfo STALE = RegionInfoBuilder.newBuilder(TABLE)
       .setStartKey("3-a".getBytes()).setEndKey("3-z".getBytes()).setRegionId(1).build();
 
@@ -27,9 +35,36 @@ public final class Stage implements RegionCoprocessor, RegionObserver {
     FileSystem files = new Path(c.getConfiguration().get("hbase.rootdir")).getFileSystem(c.getConfiguration());
     switch (a[0]) {
       case "create" -> admin.createTable(
-          TableDescriptorBuilder.newBuilder(TABLE).setColumnFamily(ColumnFamilyDescriptorBuilder.of("f"))
-              .setCoprocessor("Stage").build(),
+          TableDescriptorBuilder.newBuilder(TABLE).setCoprocessor("Stage").setMemStoreFlushSize(1 << 20)
+              .setRegionSplitPolicyClassName("org.apache.hadoop.hbase.regionserver.DisabledRegionSplitPolicy")
+              .setColumnFamily(ColumnFamilyDescriptorBuilder.newBuilder(F).setBlockCacheEnabled(false).build()).build(),
           new byte[][] {{'1'}, {'2'}, {'3'}, {'4'}, {'5'}});
+      case "fill" -> c.getTable(TABLE).put(IntStream.range(0, 50)
+          .mapToObj(i -> new Put(("3-z" + i).getBytes()).addColumn(F, F, new byte[100_000])).toList());
+      case "limit-space" -> admin.setQuota(
+          QuotaSettingsFactory.limitTableSpace(TABLE, Long.parseLong(a[1]), SpaceViolationPolicy.NO_WRITES));
+      case "throttle" -> admin.setQuota(
+          QuotaSettingsFactory.throttleTable(TABLE, ThrottleType.REQUEST_NUMBER, 10, TimeUnit.MINUTES));
+      case "read-only" -> admin.modifyTable(
+          TableDescriptorBuilder.newBuilder(admin.getDescriptor(TABLE)).setReadOnly(true).build());
+      case "truncate" -> {
+        admin.disableTable(TABLE);
+        admin.truncateTable(TABLE, true);
+      }
+      case "delete-files" -> {
+        for (FileStatus file : files.listStatus(store(a[1]))) {
+          files.delete(file.getPath(), false);
+        }
+      }
+      case "blocks" -> {
+        StringBuilder names = new StringBuilder();
+        for (FileStatus file : files.listStatus(store(a[1]))) {
+          try (HdfsDataInputStream in = (HdfsDataInputStream) files.open(file.getPath())) {
+            in.getAllBlocks().forEach(block -> names.append(block.getBlock().getBlockName() + " "));
+          }
+        }
+        return names.toString();
+      }
       case "unassign" -> admin.unassign(a[1].getBytes(), false);
       case "begin-move" -> begin(() -> {
         admin.move(a[1].getBytes(), ServerName.valueOf(a[2]));
@@ -75,6 +110,10 @@ public final class Stage implements RegionCoprocessor, RegionObserver {
     return null;
   }
 
+  private static Path store(String encodedName) {
+    return new Path("/hbase/data/default/" + TABLE + "/" + encodedName + "/f");
+  }
+
   private static void begin(Callable<Object> call) {
     new Thread(new FutureTask<>(call)).start();
   }
@@ -95,7 +134,11 @@ public final class Stage implements RegionCoprocessor, RegionObserver {
   }
 
   @Override
-  public void preGetOp(ObserverContext<RegionCoprocessorEnvironment> context, Get get, List<Cell> cells) {
+  public void preGetOp(ObserverContext<RegionCoprocessorEnvironment> context, Get get, List<Cell> cells)
+      throws IOException {
+    if (told(context, "fail-gets")) {
+      throw new IOException("a service that the coprocessor needs is down");
+    }
     hold(context, "hold-gets");
     if (told(context, "forget")) {
       RegionCoprocessorEnvironment e = context.getEnvironment();
@@ -109,6 +152,17 @@ public final class Stage implements RegionCoprocessor, RegionObserver {
     if (told(context, "abort")) {
       throw new IllegalStateException("a bug in a coprocessor");
     }
+  }
+
+  @Override
+  public Result preIncrement(ObserverContext<RegionCoprocessorEnvironment> context, Increment increment) {
+    hold(context, "hold-puts");
+    return null;
+  }
+
+  @Override
+  public void preFlush(ObserverContext<RegionCoprocessorEnvironment> context, FlushLifeCycleTracker tracker) {
+    hold(context, "hold-flush");
   }
 
   @Override

@@ -1,0 +1,109 @@
+package doctor
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/hbasemodel/payload"
+)
+
+// faults returns the rules for region servers that answer, but fail their clients.
+func faults() []Rule {
+	check := func(kinds ...hbasemodel.FaultKind) *look {
+		return &look{needs: probes, repaired: true, check: func(x *examination) { x.reportFaults(kinds) }}
+	}
+	return []Rule{
+		{
+			ID: "C6", Name: "reads-fail", Severity: Critical,
+			When: "hquorum's own reads of a region fail for 10 s. It is a warning if a server only counts broken " +
+				"scans or wrong checksums, in three readings.",
+			Explanation: "A region is open, but answers reads with an error. HBase does not repair that by itself.",
+			Advice: "Search the server's log for the exception. `hdfs fsck` on hbase.rootdir finds lost and corrupt " +
+				"blocks. If the files are intact, check the table's coprocessors.",
+			look: check(hbasemodel.ReadsFail, hbasemodel.ScansBreak, hbasemodel.BadFile),
+		},
+		{
+			ID: "C7", Name: "writes-rejected", Severity: Warning,
+			When: "A server enforces a space quota, or counts new RegionTooBusyExceptions in three readings.",
+			Explanation: "HBase rejects writes to a region whose memstore is full, and to a table that exceeds its " +
+				"space quota.",
+			Advice: "Search the server's log for \"Over memstore limit\" and \"too many store files\", which name " +
+				"the region. Flushes wait for compactions, so check that these are turned on and keep up.",
+			look: check(hbasemodel.TooBusy, hbasemodel.OverQuota),
+		},
+		{
+			ID: "C8", Name: "scans-wait", Severity: Warning,
+			When:        "A server answers other calls, but has no handler for a scan within 10 s.",
+			Explanation: "The handlers that the server reserves for scans are all busy. Gets and puts have their own.",
+			Advice: "Find the job among the RPC tasks in the server's web UI, and let it run fewer scans at once. " +
+				"Or raise hbase.ipc.server.callqueue.scan.ratio.",
+			look: check(hbasemodel.ScansWait),
+		},
+		{
+			ID: "C9", Name: "calls-fail", Severity: Info,
+			When: "A server counts new exceptions in three readings, and hquorum finds no cause.",
+			Explanation: "Usually a client makes a mistake, such as naming a wrong column family. But a coprocessor " +
+				"that fails writes, or a lost block in the middle of a file, can look the same from outside.",
+			Advice: "Look in your clients' logs. The server logs each failed call if you set " +
+				"org.apache.hadoop.hbase.ipc.RpcServer to DEBUG.",
+			look: check(hbasemodel.CallsFail),
+		},
+	}
+}
+
+// reportFaults makes one finding for each kind and table.
+func (x *examination) reportFaults(kinds []hbasemodel.FaultKind) {
+	groups, perServer := map[string][]hbasemodel.Fault{}, map[payload.ServerName]int{}
+	for _, f := range x.probes.Faults {
+		perServer[f.Server]++
+	}
+	for _, f := range x.probes.Faults {
+		subject := cmp.Or(f.Table, string(f.Kind))
+		explained := f.Kind == hbasemodel.CallsFail && perServer[f.Server] > 1
+		if slices.Contains(kinds, f.Kind) && !explained && x.servers[f.Server] != nil &&
+			x.wants(f.Server.String(), subject) {
+			groups[subject] = append(groups[subject], f)
+		}
+	}
+	for subject, group := range groups {
+		found := describeFaults(group)
+		found.subject, found.merged, found.extent = subject, true, len(group)
+		x.add(found)
+	}
+}
+
+// describeFaults words faults of one kind and table.
+func describeFaults(group []hbasemodel.Fault) finding {
+	first := slices.MinFunc(group, func(a, b hbasemodel.Fault) int { return a.Since.Compare(b.Since) })
+	f, where := finding{since: first.Since}, first.Server.Address()
+	if len(group) > 1 {
+		var servers []string
+		for _, fault := range group {
+			servers = append(servers, fault.Server.Address())
+		}
+		where, f.detail = count(len(group), "region server", "region servers"), " They are "+some(servers)+"."
+	}
+	switch first.Kind {
+	case hbasemodel.ReadsFail:
+		f.summary = fmt.Sprintf("Reads of table %s fail with %s on %s", first.Table, first.Exception, where)
+		f.detail += " One such region is " + first.Region + "."
+	case hbasemodel.ScansBreak:
+		f.summary, f.severity = "Scans keep failing with ScannerResetException on "+where, Warning
+	case hbasemodel.BadFile:
+		f.summary, f.severity = "Reads keep finding wrong checksums in an HFile on "+where, Warning
+		f.advice = "Search the server's log for \"checksum verification failed\", and run `hdfs fsck` on that file."
+	case hbasemodel.TooBusy:
+		f.summary = "Writes are rejected with RegionTooBusyException on " + where
+	case hbasemodel.OverQuota:
+		f.summary = fmt.Sprintf("Table %s exceeds its space quota, so puts get SpaceLimitingException on %s",
+			first.Table, where)
+		f.advice = "Run `list_quota_snapshots` in the HBase shell. Raise the limit with `set_quota`, or free space."
+	case hbasemodel.ScansWait:
+		f.summary = "Scans wait for a handler on " + where
+	case hbasemodel.CallsFail:
+		f.summary = "Some calls keep failing on " + where
+	}
+	return f
+}

@@ -1,0 +1,142 @@
+package probe
+
+import (
+	"cmp"
+	"fmt"
+	"regexp"
+	"slices"
+	"time"
+
+	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/hbaserpc"
+)
+
+const (
+	// maxFaults bounds the faults of one server that the members share.
+	maxFaults = 10
+	// trendReadings is the number of readings that begin a trend, and that end it. One burst can show in two.
+	trendReadings = 3
+)
+
+// trend follows a counter of errors. Clients pause between their attempts, so it need not grow in every reading.
+type trend struct {
+	known bool
+	value int64
+	// rises counts the readings in which it has grown, and calm those since the last of them.
+	rises, calm int
+}
+
+func (t *trend) follow(value int64) {
+	t.calm++
+	if t.known && value > t.value {
+		t.rises, t.calm = t.rises+1, 0
+	} else if t.calm >= trendReadings {
+		t.rises = 0
+	}
+	t.known, t.value = true, value
+}
+
+// trends returns the counters by the fault that they show.
+func (i *inspection) trends() map[hbasemodel.FaultKind]*trend {
+	return map[hbasemodel.FaultKind]*trend{
+		hbasemodel.CallsFail: &i.failed, hbasemodel.TooBusy: &i.tooBusy, hbasemodel.ScansBreak: &i.scansBroken,
+		hbasemodel.BadFile: &i.badChecksums,
+	}
+}
+
+// faults returns what the inspection has found, without Server and Since.
+func (i *inspection) faults() (all []hbasemodel.Fault) {
+	for table, b := range i.broken {
+		if b.lasting {
+			all = append(all, hbasemodel.Fault{
+				Kind: hbasemodel.ReadsFail, Table: table, Region: b.region, Exception: b.exception,
+			})
+		}
+	}
+	for _, table := range i.overQuota {
+		all = append(all, hbasemodel.Fault{Kind: hbasemodel.OverQuota, Table: table})
+	}
+	for kind, t := range i.trends() {
+		if t.rises >= trendReadings {
+			all = append(all, hbasemodel.Fault{Kind: kind})
+		}
+	}
+	slices.SortFunc(all, compareFaults)
+	return all[:min(len(all), maxFaults)]
+}
+
+// inherit continues with the faults that another member has found on a server. probes may be nil.
+func (t *target) inherit(probes *hbasemodel.Probes) {
+	i := &t.inspection
+	i.broken, i.spared = map[string]brokenRead{}, map[string]*refusal{}
+	for _, f := range cmp.Or(probes, &hbasemodel.Probes{}).Faults {
+		switch {
+		case f.Server != t.name:
+		case f.Kind == hbasemodel.ScansWait:
+			t.visitFaults = append(t.visitFaults, f)
+		default:
+			t.inspectionFaults = append(t.inspectionFaults, f)
+		}
+	}
+	for _, f := range t.inspectionFaults {
+		if trend := i.trends()[f.Kind]; trend != nil {
+			trend.rises = trendReadings
+		} else if f.Kind == hbasemodel.ReadsFail {
+			i.broken[f.Table] = brokenRead{f.Region, f.Exception, f.Since, true}
+		}
+	}
+}
+
+func compareFaults(a, b hbasemodel.Fault) int {
+	return cmp.Or(compareNames(a.Server, b.Server), cmp.Compare(a.Table, b.Table), cmp.Compare(a.Kind, b.Kind))
+}
+
+// setFaults replaces one of a server's lists of faults. Those that were in it keep their age.
+func (c *cluster) setFaults(t *target, list *[]hbasemodel.Fault, found []hbasemodel.Fault) {
+	for n := range found {
+		f := &found[n]
+		f.Server, f.Since = t.name, time.Now()
+		if at, known := slices.BinarySearchFunc(*list, *f, compareFaults); known {
+			f.Since = (*list)[at].Since
+		}
+	}
+	c.changed, *list = c.changed || !slices.Equal(*list, found), found
+}
+
+// faults returns the faults of all servers, and says in one line where they could not be looked for.
+func (c *cluster) faults() (all []hbasemodel.Fault, omitted string) {
+	var unchecked []*target
+	for _, t := range c.targets {
+		all = append(append(all, t.visitFaults...), t.inspectionFaults...)
+		if t.inspection.omitted != "" {
+			unchecked = append(unchecked, t)
+		}
+	}
+	slices.SortFunc(all, compareFaults)
+	if len(unchecked) == 0 {
+		return all, ""
+	}
+	first := slices.MinFunc(unchecked, func(a, b *target) int { return compareNames(a.name, b.name) })
+	where := first.name.Address()
+	if len(unchecked) > 1 {
+		where += fmt.Sprintf(" and %d more", len(unchecked)-1)
+	}
+	return all, fmt.Sprintf("failing calls on %s: %s", where, first.inspection.omitted)
+}
+
+// thrownClass finds the classes in a stack trace. Hadoop prints a NameNode's as RemoteException(class).
+var thrownClass = regexp.MustCompile(
+	`(?m)^(?:Caused by: )?(?:[\w.]+RemoteException\()?(?:\w+\.)+([\w$]{0,60}(?:Exception|Error))\b`)
+
+// exceptionName names an exception and its root cause. It leaves out their messages, which can quote rows.
+func exceptionName(e *hbaserpc.RemoteError) string {
+	classes := thrownClass.FindAllStringSubmatch(string(e.Class)+"\n"+e.Trace, -1)
+	if len(classes) == 0 {
+		return "an exception"
+	}
+	thrown, cause := classes[0][1], classes[len(classes)-1][1]
+	if cause == thrown {
+		return thrown
+	}
+	return thrown + " from " + cause
+}

@@ -1,0 +1,196 @@
+package probe
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/hquorum/hquorum/hbasemodel/payload"
+	"github.com/hquorum/hquorum/hbaserpc"
+	"github.com/hquorum/hquorum/internal/hbase/pb"
+)
+
+const (
+	// inspectionsPerTick and maxInspections bound the inspections of a cluster that begin, and that are under way.
+	inspectionsPerTick, maxInspections = 2, 32
+	// counterDelay is a little longer than a server caches its counters.
+	counterDelay = 10*time.Second + tickInterval/2
+	// readTimeout outlasts the attempts of HDFS's client to find a lost block.
+	readTimeout = time.Minute
+	// slowReadDelay is the pause after a read has timed out. That read may still hold a handler.
+	slowReadDelay = 5 * time.Minute
+
+	throttled hbaserpc.Class = "org.apache.hadoop.hbase.quotas.RpcThrottlingException"
+)
+
+var errSlowRead = errors.New("no answer in time")
+
+// inspection finds the errors with which the open regions of one server answer. Counters raise a suspicion, but include
+// the clients' own mistakes. So a few reads have to confirm it.
+type inspection struct {
+	counters                                   counters
+	failed, tooBusy, scansBroken, badChecksums trend
+	// round selects the regions to read.
+	round int
+	// These are by table. spared are not read for a while.
+	broken    map[string]brokenRead
+	spared    map[string]*refusal
+	overQuota []string
+	// omitted says what could not be checked.
+	omitted string
+}
+
+// brokenRead is a region whose last read has failed.
+type brokenRead struct {
+	region, exception string
+	since             time.Time
+	// lasting means that reads have failed for longer than a call may take.
+	lasting bool
+}
+
+// inspectDue starts up to most of the inspections that are due. Suspects get their turn ten times as often as others.
+func (p *Prober) inspectDue(ctx context.Context, c *cluster, most int, due func(*survey) bool) {
+	var waiting []*target
+	free, now := maxInspections, time.Now()
+	for _, t := range c.targets {
+		if t.inspected.busy {
+			free--
+		} else if t.web != nil && t.answers() && c.census.open != nil && due(&t.inspected) {
+			waiting = append(waiting, t)
+		}
+	}
+	urgency := func(t *target) float64 {
+		if t.suspected || t.inspected.doubtful {
+			return 10 * now.Sub(t.inspected.began).Seconds()
+		}
+		return now.Sub(t.inspected.began).Seconds()
+	}
+	for range min(most, free, len(waiting)) {
+		t := slices.MaxFunc(waiting, func(a, b *target) int { return cmp.Compare(urgency(a), urgency(b)) })
+		waiting = slices.DeleteFunc(waiting, func(other *target) bool { return other == t })
+		p.startReading(ctx, &t.inspected, p.inspectionReading(c, t))
+	}
+}
+
+func (p *Prober) inspectionReading(c *cluster, t *target) reading {
+	i, regions := t.inspection, slices.Clone(c.census.open[t.name])
+	i.broken, i.spared = maps.Clone(i.broken), maps.Clone(i.spared)
+	timeout := readTimeout
+	if p.quorum == nil {
+		timeout = p.deadline / 2
+	}
+	return func(ctx context.Context) func() {
+		suspicious := i.count(ctx, c.caller, t.web)
+		i.askQuotas(ctx, c.caller, t.name)
+		i.keepOnly(regions)
+		if suspicious || len(i.broken) > 0 {
+			i.read(c.reader(ctx, t.name, timeout), regions, p.deadline)
+		}
+		return func() {
+			c.changed = c.changed || i.omitted != t.inspection.omitted
+			t.inspection = i
+			t.inspected.doubtful = len(i.broken)+i.tooBusy.rises+i.scansBroken.rises+i.badChecksums.rises > 0
+			c.setFaults(t, &t.inspectionFaults, i.faults())
+		}
+	}
+}
+
+// count reads the counters, and reports whether they raise a suspicion.
+func (i *inspection) count(ctx context.Context, c *caller, web *webPort) bool {
+	now, err := c.counters(ctx, web)
+	var blocked int64
+	if err == nil {
+		blocked, err = c.blocked(ctx, web)
+	}
+	if err != nil {
+		i.omitted = fmt.Sprintf("%.300s", err)
+		return false
+	}
+	i.failed.follow(now.failed)
+	i.tooBusy.follow(now.tooBusy + blocked)
+	i.scansBroken.follow(now.scansBroken)
+	i.badChecksums.follow(i.badChecksums.value + now.badChecksums)
+	before := i.counters
+	i.counters, i.omitted = now, ""
+	return now.suspicious(before)
+}
+
+// askQuotas asks on which tables the server enforces a space quota. No counter shows the batches that it rejects.
+func (i *inspection) askQuotas(ctx context.Context, c *caller, server payload.ServerName) {
+	var out pb.SpaceQuotas
+	_, err := c.rpc.Call(ctx, server.Address(), hbaserpc.AdminService, "GetSpaceQuotaSnapshots", &hbaserpc.Empty{}, nil,
+		generated{&out})
+	if err != nil {
+		return
+	}
+	i.overQuota = nil
+	for _, s := range out.Snapshots {
+		if name := s.GetTableName(); s.GetSnapshot().GetQuotaStatus().GetInViolation() {
+			table := payload.TableName{Namespace: string(name.GetNamespace()), Qualifier: string(name.GetQualifier())}
+			i.overQuota = append(i.overQuota, table.String())
+		}
+	}
+}
+
+// keepOnly forgets the tables that the server does not have.
+func (i *inspection) keepOnly(regions []openRegion) {
+	gone := func(table string) bool {
+		return !slices.ContainsFunc(regions, func(r openRegion) bool { return r.key.table == table })
+	}
+	i.overQuota = slices.DeleteFunc(slices.Clone(i.overQuota), gone)
+	maps.DeleteFunc(i.broken, func(table string, _ brokenRead) bool { return gone(table) })
+	maps.DeleteFunc(i.spared, func(_ string, r *refusal) bool { return !r.holds() })
+}
+
+// choose returns the regions that have failed, and then a sample that covers all regions in a few rounds.
+func (i *inspection) choose(regions []openRegion) (chosen []openRegion) {
+	slices.SortFunc(regions, func(a, b openRegion) int { return bytes.Compare(a.full, b.full) })
+	i.round++
+	stride := (len(regions) + maxWatched - 1) / maxWatched
+	for n, r := range regions {
+		if i.broken[r.key.table].region == r.key.name {
+			chosen = slices.Insert(chosen, 0, r)
+		} else if n%stride == i.round%stride {
+			chosen = append(chosen, r)
+		}
+	}
+	return chosen
+}
+
+// read tries some regions one after the other, so that it holds at most one handler. It starts no read after limit.
+func (i *inspection) read(r reader, regions []openRegion, limit time.Duration) {
+	start, failed := time.Now(), map[string]bool{}
+	for _, region := range i.choose(regions) {
+		table, began := region.key.table, time.Now()
+		if failed[table] || i.spared[table] != nil || began.Sub(start) >= limit {
+			continue
+		}
+		var remote *hbaserpc.RemoteError
+		switch err := r.try(string(region.full)); {
+		case err == nil:
+			delete(i.broken, table)
+		case hbaserpc.Elsewhere(err),
+			hbaserpc.HasClass(err, hbaserpc.RegionOpening, hbaserpc.CallQueueTooBig, hbaserpc.CallDropped):
+		case timedOut(err):
+			i.spared[table] = &refusal{errSlowRead, time.Now().Add(slowReadDelay)}
+		case !errors.As(err, &remote), errors.Is(err, hbaserpc.ErrAuthentication): // the next visit judges that
+			return
+		case hbaserpc.HasClass(err, hbaserpc.AccessDenied, throttled):
+			i.spared[table] = &refusal{errors.New(exceptionName(remote)), time.Now().Add(loginRetryDelay)}
+			delete(i.broken, table)
+		default:
+			since := cmp.Or(i.broken[table].since, began)
+			i.broken[table] = brokenRead{region.key.name, exceptionName(remote), since, time.Since(since) >= limit}
+			failed[table] = true
+		}
+	}
+	if len(i.spared) > 0 {
+		table := slices.Min(slices.Collect(maps.Keys(i.spared)))
+		i.omitted = fmt.Sprintf("hquorum's own read of table %s got %s", table, i.spared[table].err)
+	}
+}
