@@ -16,7 +16,8 @@
 // removed stops, and Err says so. Its KV.Txn takes a key in two ops, which package
 // shim/store/etcd never sends.
 //
-// Verify finds damaged data. A damaged member stops, and a leader with a slow disk hands over.
+// Verify finds damaged data. A damaged member stops, and a leader with a slow disk hands over to a
+// member whose disk is much faster.
 //
 // An external etcd is only ever used through its client port; nothing global is
 // changed there: no compaction, no auth, no members.

@@ -24,7 +24,7 @@
 //     takes questions and does not answer one caller at a time waits, the others are
 //     told at once.
 //
-// It asks hbase:meta as any client does, with simple authentication. Replicas of
+// It asks hbase:meta as any client does, and logs in as Options.RPC says. Replicas of
 // regions are not told. Rows and names that it hands out are shared by all readers
 // and must not be changed. A Locator is safe for concurrent use.
 //

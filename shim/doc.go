@@ -11,9 +11,9 @@
 //	srv.Close(); st.Close(); b.Close()
 //
 // It promises what docs/guarantees.md says. While the store is out of reach
-// (Health says so) clients are disconnected and refused, so that they go to
-// another server; the server recovers by itself. It never stops because of what
-// is stored or what a client sends.
+// (Health says so) the server delays its answers for up to five ticks. Then it
+// disconnects and refuses clients, so that they go to another server. It recovers
+// by itself. Nothing that a client sends makes it stop.
 //
 // It asks for a store.Store that nobody else in this process uses, and closes it
 // never. Several processes may share what is behind it.

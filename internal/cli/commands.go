@@ -31,14 +31,14 @@ func (e environment) commands() []*cobra.Command {
   hquorum meta -o json | jq -r '.rows[0].server'`,
 		}, "/meta", showMeta),
 		view(e, &cobra.Command{
-			Use: "tables", Short: "The tables and their states, as far as ZooKeeper knows them",
+			Use: "tables", Short: "The tables and their states",
 			Example: `  hquorum tables
   hquorum tables -o json | jq -r '.rows[] | select(.state != "ENABLED") | .name'`,
 		}, "/tables", showTables),
 		locateCommand(e),
 		schemaCommand(e),
 		view(e, &cobra.Command{
-			Use: "namespaces", Short: "The namespaces, as far as ZooKeeper knows them",
+			Use: "namespaces", Short: "The namespaces",
 			Example: `  hquorum namespaces`,
 		}, "/namespaces", showNamespaces),
 		replicationCommand(e),

@@ -19,7 +19,8 @@
 // The package promises that:
 //   - no client of a quorum hangs. --timeout limits every command, except those that run until they are stopped, such
 //     as events --follow, elect campaign and rs register;
-//   - -o json and -o yaml print the API's answers unchanged;
+//   - -o json and -o yaml print the API's answer unchanged if one answer is enough. Commands that combine several,
+//     such as doctor, print an object of their own;
 //   - errors say what to do. The exit code is 1 for an error, unless the error is an ExitCode.
 //
 // Commands run one at a time, and each has its own state. Everything that a command starts has ended when it returns.

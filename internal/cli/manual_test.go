@@ -19,7 +19,7 @@ func inManual(t *testing.T, page, want string) {
 	}
 	got, err := os.ReadFile(page)
 	if err != nil || string(got) != want {
-		t.Errorf("got an outdated %s (error: %v); want what go test ./internal/cli -run Manual -update writes", page, err)
+		t.Errorf("got an outdated %s (%v); want what go test ./internal/cli -run Manual -update writes", page, err)
 	}
 }
 
@@ -50,7 +50,8 @@ func TestManualListsRules(t *testing.T) {
 		}
 		if family != current {
 			current = family
-			fmt.Fprintf(&index, "- %c: [%s](#%s)\n", r.ID[0], family, strings.ReplaceAll(strings.ToLower(family), " ", "-"))
+			anchor := strings.ReplaceAll(strings.ToLower(family), " ", "-")
+			fmt.Fprintf(&index, "- %c: [%s](#%s)\n", r.ID[0], family, anchor)
 			fmt.Fprintf(&body, "\n## %s\n", family)
 		}
 		fmt.Fprintf(&body, "\n### %s %s\n\n", r.ID, r.Name)

@@ -23,8 +23,10 @@ func TestDocs(t *testing.T) {
 	link := regexp.MustCompile(`\]\(([^)# ]*)(#[^) ]*)?\)`)
 	for _, page := range append(append(pages, decisions...), root+"/README.md", root+"/CONTRIBUTING.md", root+"/SECURITY.md", root+"/CHANGELOG.md") {
 		text := read(t, page)
+		printed := false // the tables that commands print cannot be wrapped
 		for n, line := range strings.Split(text, "\n") {
-			if length := utf8.RuneCountInString(line); length > 100 {
+			printed = strings.HasPrefix(line, "```console") || printed && line != "```"
+			if length := utf8.RuneCountInString(line); length > 100 && !printed {
 				t.Errorf("%s:%d has %d characters, more than 100", page, n+1, length)
 			}
 		}

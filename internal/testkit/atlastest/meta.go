@@ -18,6 +18,7 @@ type Region struct {
 	Table      payload.TableName
 	Start, End string
 	ID         int64              // 0 means a fixed time in 2026
+	Encoded    string             // the encoded name, if it matters
 	Server     payload.ServerName // the zero value means unassigned
 	State      string             // empty means no state, as before HBase 2.0
 	Split      bool               // the region was split, and its daughters have its rows
@@ -26,10 +27,11 @@ type Region struct {
 
 const someTime = 1772359200000
 
-// name returns the region's name. The encoded name is derived from the ID or, without one, from the start key.
+// name returns the region's name. By default, the encoded name is derived from the ID, or else from the start key.
 func (r Region) name() string {
 	encoded := cmp.Or(r.ID, int64(binary.BigEndian.Uint32(append([]byte(r.Start), 0, 0, 0, 0))))
-	return fmt.Sprintf("%s,%s,%d.%032x.", r.Table, r.Start, cmp.Or(r.ID, someTime), encoded)
+	suffix := cmp.Or(r.Encoded, fmt.Sprintf("%032x", encoded))
+	return fmt.Sprintf("%s,%s,%d.%s.", r.Table, r.Start, cmp.Or(r.ID, someTime), suffix)
 }
 
 // Cells returns the cells of the row.

@@ -2,6 +2,7 @@ package diff
 
 import (
 	"os"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -42,8 +43,11 @@ func knownStories() []story {
 		)},
 		{name: "a null beside another mistake", steps: steps(
 			join("ann"),
-			known("two mistakes with a null", do("ann", wire.Op{Code: wire.CreateTTL, Path: wire.Null, ACL: open, Flags: withTTL, TTL: -1})),
-			known("two mistakes with a null", do("ann", createACL("~/a", wire.ACL{Perms: 31, Scheme: "auth", ID: wire.Null}, wire.ACL{Perms: 31, Scheme: "auth", ID: wire.Null}))),
+			known("a null field",
+				do("ann", wire.Op{Code: wire.CreateTTL, Path: wire.Null, ACL: open, Flags: withTTL, TTL: -1})),
+			known("a null field",
+				do("ann", createACL("~/a", wire.ACL{Perms: 31, Scheme: "auth", ID: wire.Null},
+					wire.ACL{Perms: 31, Scheme: "auth", ID: wire.Null}))),
 		)},
 		{name: "sync beyond the first plane", steps: steps(
 			join("ann"), known("beyond U+FFFF", do("ann", syncAt("~/😀"))),
@@ -65,8 +69,9 @@ func TestKnownDifferencesAreDocumented(t *testing.T) {
 			}
 		}
 	}
+	_, table, _ := strings.Cut(string(text), "## Where the answers differ")
 	for reason := range reasons {
-		if !strings.Contains(string(text), "`"+reason+"`") {
+		if !regexp.MustCompile(`(?m)^\| [^|]*` + regexp.QuoteMeta(reason)).MatchString(table) {
 			t.Errorf("docs/guarantees.md has no row with `%s`, which a story of test/compat/diff names as a known "+
 				"difference", reason)
 		}

@@ -95,18 +95,20 @@ func quotaStories() []story {
 		{name: "the nearest quota counts", root: true, with: kept, steps: steps(
 			superuser(), each("sue", create("/q", ""), create("/q/in", "")), each("sue", quota("/q", hard(4, -1))...), each("sue", quota("/q/in", hard(3, -1))[1:]...),
 			each("sue", create("/q/in/a", ""), create("/q/in/b", ""), create("/q/in/c", ""), stats("/q/in")),
-			known("quotas within quotas", do("sue", create("/q/a", ""))), known("quotas within quotas", do("sue", stats("/q"))),
+			known("nested quotas", do("sue", create("/q/a", ""))),
+			known("nested quotas", do("sue", stats("/q"))),
 		)},
 		{name: "a multi under a hard limit", root: true, with: kept, steps: steps(
 			superuser(), each("sue", create("/q", "")), each("sue", quota("/q", hard(2, -1))...),
-			known("limits and what is under way", do("sue", multi(create("/q/a", ""), create("/q/b", ""), create("/q/c", "")))),
+			known("pending writes", do("sue", multi(create("/q/a", ""), create("/q/b", ""), create("/q/c", "")))),
 		)},
 		{name: "what stands in zookeeper_stats", root: true, steps: steps(
 			superuser(), each("sue", create("/q", "")), each("sue", quota("/q", "count=5,bytes=-1")...), each("sue", set("/zookeeper/quota/q/zookeeper_stats", "count=40,bytes=2", -1)),
 			known("zookeeper_stats", do("sue", stats("/q"))),
 		)},
 		{name: "limits that cannot be read", root: true, with: kept, steps: steps(
-			superuser(), each("sue", create("/q", "")), each("sue", quota("/q", "many")...), known("limits without numbers", do("sue", create("/q/a", ""))),
+			superuser(), each("sue", create("/q", "")), each("sue", quota("/q", "many")...),
+			known("not a number", do("sue", create("/q/a", ""))),
 		)},
 	}
 }

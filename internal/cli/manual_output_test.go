@@ -1,0 +1,112 @@
+package cli
+
+import (
+	"errors"
+	"net/http"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/internal/base/version"
+	"github.com/hquorum/hquorum/internal/testkit/atlastest"
+	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
+)
+
+// transcript matches a block of the manual that names a scene, and shows a command with its output.
+var transcript = regexp.MustCompile("(?s)(```console (\\S+)\n\\$ hquorum ([^\n]+)\n).*?```")
+
+const rs3Aborts = "abort rs3: Failed log close in log roller"
+
+// scenes has the steps that lead to each situation in the manual. testdata/scenarios/README.md explains them.
+var scenes = map[string][]string{
+	"healthy": {},
+	"outage": {rs3Aborts, `answers {census: {unavailable: [{table: orders, fault: on-dead-server, count: 17,
+		names: [6ec2a1e2a9ad3a2c1f6c2b7f6d4a1c55], since: $now, server: "$rs3"}]}, master: {procedures: {count: 1,
+		rows: [{id: 88, class: ServerCrashProcedure, state: RUNNABLE, server: "$rs3", since: $now}]}}}`, "wait 60s"},
+	"recovered": {rs3Aborts, "wait 3m", "start rs3", "wait 2m", "abort m1", "wait 2s", "elect m2", "wait 10m"},
+}
+
+func TestManualShowsRealOutput(t *testing.T) {
+	pages, err := filepath.Glob("../../docs/*.md")
+	if err != nil || len(pages) == 0 {
+		t.Fatalf("got %q, %v; want the manual's pages", pages, err)
+	}
+	for _, page := range append(pages, "../../README.md") {
+		text, err := os.ReadFile(page)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got, want := len(transcript.FindAll(text, -1)), strings.Count(string(text), "```console"); got != want {
+			t.Errorf("%s: got %d console blocks with a scene and a command; want all %d", page, got, want)
+		}
+		inManual(t, page, transcript.ReplaceAllStringFunc(string(text), func(block string) string {
+			parts := transcript.FindStringSubmatch(block)
+			head, scene, args := parts[1], parts[2], strings.Fields(parts[3])
+			if scene == "regions" {
+				return head + outputOfLookup(t, args) + "```"
+			}
+			var out string
+			synctest.Test(t, func(t *testing.T) { out = newScene(t, scene).output(args) })
+			return head + strings.TrimSpace(out) + "\n```"
+		}))
+	}
+}
+
+// newScene returns a stage on which a scene has been played.
+func newScene(t *testing.T, name string) *stage {
+	steps, known := scenes[name]
+	if !known {
+		t.Fatalf("got the scene %q; want one of those in scenes", name)
+	}
+	s := newStage(t, nil)
+	s.step(`settings {version: "` + version.Number + `", servers: ["zk1:2181"]}`)
+	for i := range s.members.Members {
+		m := &s.members.Members[i]
+		m.Role, m.Version, m.Since = hbasemodel.MemberFollower, version.Number, noon.Add(-9*24*time.Hour)
+		m.LagMs, m.FlushMs, m.DiskFree, m.Clients = 0.4, 0.9, 18<<30, 4+i
+	}
+	s.step("zk2 {role: leader}")
+	for _, line := range steps {
+		s.step(line)
+	}
+	s.wait(0)
+	return s
+}
+
+// output runs a whole command against the stage, as a user would.
+func (s *stage) output(args []string) string {
+	defer func(was http.RoundTripper) { http.DefaultTransport = was }(http.DefaultTransport)
+	http.DefaultTransport = s.client.client.Transport // synctest cannot wait for a network
+	var out strings.Builder
+	root := &cobra.Command{SilenceErrors: true, SilenceUsage: true}
+	root.AddGroup(groups...)
+	root.AddCommand(environment{func(string) (string, bool) { return "", false }, s.now, time.UTC, bare}.commands()...)
+	root.SetOut(&out)
+	root.SetArgs(append(args, "--admin", "127.0.0.1:1"))
+	if err := root.ExecuteContext(s.t.Context()); !errors.As(err, new(ExitCode)) {
+		s.must(err)
+	}
+	return out.String()
+}
+
+// outputOfLookup runs a command that reads hbase:meta. The output names that server without its random port.
+func outputOfLookup(t *testing.T, args []string) string {
+	h := atlastest.Start(t)
+	h.Set([]atlastest.Region{{
+		Table: atlastest.Orders, Start: "user3", End: "user6", Encoded: "6ec2a1e2a9ad3a2c1f6c2b7f6d4a1c55",
+		Server: named(rs1), State: "OPEN",
+	}}, nil)
+	url := lookups(t, func(q *sourcetest.Quorum) { appoint(q, h.Meta, h.Master) })
+	out, _, err := run(t, nil, append(args, "--admin", url)...)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return strings.ReplaceAll(out, h.Meta.String(), rs2)
+}
