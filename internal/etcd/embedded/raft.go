@@ -114,6 +114,9 @@ func OpensStream(r *http.Request) bool {
 	return strings.HasPrefix(r.URL.Path, rafthttp.RaftStreamPrefix)
 }
 
+// IsSnapshot reports whether a request carries the leader's whole database.
+func IsSnapshot(r *http.Request) bool { return r.URL.Path == rafthttp.RaftSnapshotPrefix }
+
 // Contradicted reports whether the server has crashed because its log is not what the leader knows it to be.
 func (s *Server) Contradicted() bool {
 	why := s.crashes.why()

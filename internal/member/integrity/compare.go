@@ -39,13 +39,17 @@ func (c *Checker) compareMembers(ctx context.Context, s *embedded.Server) error 
 	if _, inUse, _ := s.Database(); len(others) == 0 || inUse > maxHashedBytes {
 		return nil
 	}
-	differing := dissenters(ctx, s, c.Peers, others)
+	differing, agreeing := dissenters(ctx, s, c.Peers, others)
+	if agreeing == len(others) {
+		c.confirmCopy()
+	}
 	if len(differing) > 0 {
-		differing = dissenters(ctx, s, c.Peers, others)
+		differing, _ = dissenters(ctx, s, c.Peers, others)
 	}
 	var names []string
 	for _, m := range differing {
-		// A damaged member and its copy agree, too. Release 1.1.0 cannot say whether its checksums are right.
+		// A damaged member and its copy agree, too, so an unconfirmed copy gives no finding here.
+		// Release 1.1.0 cannot say whether its checksums are right.
 		found, err := c.askFinding(ctx, m, 0, findingTimeout)
 		if err == nil && found == "" || errors.Is(err, errCannotTell) {
 			names = append(names, m.Name)
@@ -57,7 +61,8 @@ func (c *Checker) compareMembers(ctx context.Context, s *embedded.Server) error 
 	case len(names) > 0:
 		c.Dir.Log.Warn().Strs("members", names).
 			Msg("these members have different data from this one: run `hquorum check` on each, " +
-				"while all of them are up")
+				"while all of them are up; if that finds nothing, test the disks and the memory of these members " +
+				"and of this one")
 	}
 	return nil
 }
@@ -66,17 +71,18 @@ func otherVoters(s *embedded.Server) []founding.Member {
 	return slices.DeleteFunc(s.Members(), func(m founding.Member) bool { return m.Learner || m.ID == s.ID() })
 }
 
-// dissenters returns the largest group of members that agree with each other, but not with this one.
+// dissenters returns the largest group of members that agree with each other, but not with this one. It also counts
+// the members that agree with this one.
 func dissenters(
 	ctx context.Context, s *embedded.Server, p *peerclient.Client, others []founding.Member,
-) (largest []founding.Member) {
+) (largest []founding.Member, agreeing int) {
 	ctx, cancel := context.WithTimeout(ctx, compareTimeout)
 	defer cancel()
 	kv := s.KV()
 	latest := &pb.RangeRequest{Key: []byte{0}, CountOnly: true}
 	before, err := kv.Range(ctx, latest)
 	if err != nil {
-		return nil
+		return nil, 0
 	}
 	rev := before.Header.Revision
 	answers := make([]*embedded.Hash, len(others))
@@ -87,7 +93,7 @@ func dissenters(
 	own, err := s.Hash(ctx, rev)
 	asking.Wait()
 	if err != nil {
-		return nil
+		return nil, 0
 	}
 	// This read is linearizable: no member can have had a later revision before it.
 	after, err := kv.Range(ctx, latest)
@@ -101,9 +107,11 @@ func dissenters(
 			if groups[a.Sum] = append(groups[a.Sum], others[i]); len(groups[a.Sum]) > len(largest) {
 				largest = groups[a.Sum]
 			}
+		} else if a.Sum == own.Sum {
+			agreeing++
 		}
 	}
-	return largest
+	return largest, agreeing
 }
 
 // askHash returns a member's hash at rev, or nil. It waits for a member that has not applied rev yet. It ignores a

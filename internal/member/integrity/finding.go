@@ -33,6 +33,10 @@ func (c *Checker) findings(s *embedded.Server) http.HandlerFunc {
 			http.Error(w, "revision must be a number of 0 or more", http.StatusBadRequest)
 			return
 		}
+		if rev == 0 && c.isCopy() { // the caller is counting the witnesses against its own data
+			http.Error(w, "this member's data is an unconfirmed copy", http.StatusConflict)
+			return
+		}
 		switch _, err := c.verifyAt(r.Context(), s, rev); {
 		case errors.Is(err, record.ErrDamaged):
 			_, _ = io.WriteString(w, err.Error()) // the caller may have gone

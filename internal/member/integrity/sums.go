@@ -51,8 +51,12 @@ func (c *Checker) checkSums(ctx context.Context, s *embedded.Server) error {
 		switch theirs, err := c.askFinding(ctx, m, rev, patience); {
 		case err == nil && theirs == found.Error():
 			same++
-		case err == nil, len(dissenters(ctx, s, c.Peers, others[i:i+1])) > 0:
+		case err == nil:
 			return c.conclude(s, found)
+		default:
+			if differing, _ := dissenters(ctx, s, c.Peers, others[i:i+1]); len(differing) > 0 {
+				return c.conclude(s, found)
+			}
 		}
 	}
 	// Two members that started with the same damage may be copies of one disk, and the absent one may be right.

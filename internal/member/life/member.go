@@ -150,7 +150,7 @@ func (m *member) closePort() error {
 func (m *member) attach(e *embedded.Server) {
 	m.changes = &reconfig.Changes{Server: e, Peers: m.peers, Own: m.own, Greeting: m.Greeting, Log: m.Log}
 	routes := http.NewServeMux()
-	raft := &gate{Handler: e.PeerHandler(), member: m, etcd: e, heard: map[string]heard{}}
+	raft := &gate{Handler: m.checker.MarkCopies(e.PeerHandler()), member: m, etcd: e, heard: map[string]heard{}}
 	routes.Handle("/", raft)
 	routes.HandleFunc(reconfig.AdmissionPath, m.changes.ServeAdmission)
 	routes.HandleFunc(succession.WitnessPath, func(w http.ResponseWriter, r *http.Request) {
