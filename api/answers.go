@@ -134,7 +134,7 @@ type Traffic struct {
 type Events struct {
 	State lookout.State `json:"state"`
 	// Missed: events between the one that was asked for and these are gone.
-	Missed bool `json:"missed" doc:"some events after the requested one are no longer kept; read the views again"`
+	Missed bool `json:"missed" doc:"events after the requested one may have been skipped; read the views again"`
 	// Last is to be asked for as after, to go on.
 	Last uint64             `json:"last" doc:"ask for what follows with after=this"`
 	Rows []hbasemodel.Event `json:"rows"`

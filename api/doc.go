@@ -12,7 +12,8 @@
 //   - what has to be asked of the quorum is answered 503 while it is away. That and
 //     every other error is a problem of RFC 9457 that says why;
 //   - a stream resumes behind Last-Event-ID: no event comes twice, and none is
-//     skipped unless an event named missed says so;
+//     skipped unless an event named missed says so. Each member has its own ids:
+//     docs/http.md says what happens when a client changes members;
 //   - who reads slowly is cut, never waited for.
 //
 // It asks of the caller an http.Server with limits of its own on headers, and to

@@ -57,7 +57,8 @@ func register[I any](api huma.API, path, summary string, answer func(context.Con
 	op := operation(path, tagEvents, summary)
 	op.Description = "A list, or with Accept: text/event-stream a stream. It sends each event with its id as id, its kind as " +
 		"event and the event as JSON as data, and resumes after Last-Event-ID or after. An event named missed says that " +
-		"some events are no longer kept: read the views again. A comment is sent after 15 seconds without an event."
+		"some events are no longer kept, or that the id is another member's: read the views again. " +
+		"A comment is sent after 15 seconds without an event."
 	schemas := api.OpenAPI().Components.Schemas
 	op.Responses = map[string]*huma.Response{"200": {Description: "OK", Content: map[string]*huma.MediaType{
 		"application/json": {Schema: schemas.Schema(reflect.TypeFor[Events](), true, "")},
@@ -92,6 +93,10 @@ func (s *service) collect(to *Events, in *EventsInput) {
 	to.Rows = []hbasemodel.Event{}
 	to.Last = number(in.After)
 	last := s.l.Model().LastEvent() // before the look at them: what comes meanwhile is behind it
+	if s.lost(to.Last) {
+		to.Missed, to.Last = true, last
+		return
+	}
 	for {
 		b := s.l.Model().Events(to.Last, batch)
 		to.Missed = to.Missed || b.Missed
@@ -112,6 +117,16 @@ func (s *service) collect(to *Events, in *EventsInput) {
 	if to.Last == 0 || to.Missed && len(to.Rows) == 0 {
 		to.Last = last
 	}
+}
+
+// lost reports whether a client that has seen the events up to id has to continue with the next new one. Each member
+// numbers its events itself. So an unknown id may come from another member, which has sent the kept events already.
+func (s *service) lost(id uint64) bool {
+	if !s.l.Model().Events(id, 0).Missed {
+		return false
+	}
+	quorum := s.l.Members()
+	return quorum != nil && len(quorum.Members) > 1
 }
 
 // number reads an id that its pattern let pass.

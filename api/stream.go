@@ -27,7 +27,13 @@ func (s *service) stream(ctx context.Context, w http.ResponseWriter, from uint64
 	// A browser waits for so many milliseconds before it comes back. Its place is
 	// told at once: it may be gone before the first event.
 	out.b.WriteString("retry: 1000\n")
-	out.place(from)
+	if asked := from; s.lost(asked) {
+		from = s.l.Model().LastEvent()
+		fmt.Fprintf(&out.b, "id: %d\n", from)
+		out.missed(asked)
+	} else {
+		out.place(from)
+	}
 	sub := s.l.Model().Subscribe(from)
 	for out.send() == nil {
 		wait, stop := context.WithTimeout(ctx, heartbeat)

@@ -11,6 +11,19 @@ spec:
     - {name: client, port: 2181, targetPort: client}
     - {name: admin, port: 8080, targetPort: admin}
 ---
+# For the dashboard and the HTTP API. Each member numbers its events itself, so a client should stay
+# with one. The Service above has no affinity, because a session must be able to leave a hung member.
+apiVersion: v1
+kind: Service
+metadata:
+  name: hquorum-http
+  labels: {app.kubernetes.io/name: hquorum, app.kubernetes.io/component: http}
+spec:
+  sessionAffinity: ClientIP
+  selector: {app.kubernetes.io/name: hquorum}
+  ports:
+    - {name: admin, port: 8080, targetPort: admin}
+---
 # The names of the members.
 apiVersion: v1
 kind: Service

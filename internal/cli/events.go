@@ -82,13 +82,13 @@ func (j *job) list(ctx context.Context, path, afterID string, limit int) error {
 			return err
 		}
 		if events.Missed && afterID != "" {
-			j.note("earlier events are no longer kept")
+			j.note("events were skipped: that id is too old, or another member's; --after 0 shows all that are kept")
 		}
 		if len(events.Rows) == 0 && (j.since != "" || !j.past.IsZero()) {
 			j.note("no events were recorded in that time")
 			return j.page.err
 		}
-		if len(events.Rows) == 0 {
+		if len(events.Rows) == 0 && !events.Missed {
 			since := "this command"
 			if j.admin != "" {
 				since = "the server"

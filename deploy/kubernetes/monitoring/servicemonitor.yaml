@@ -7,7 +7,7 @@ metadata:
 spec:
   selector:
     matchLabels: {app.kubernetes.io/name: hquorum}
-    # The headless one names the same pods, and would count them twice.
+    # The other Services name the same pods, and would count them again.
     matchExpressions:
       - {key: app.kubernetes.io/component, operator: DoesNotExist}
   endpoints:

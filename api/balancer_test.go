@@ -1,0 +1,78 @@
+package api
+
+import (
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"testing"
+	"time"
+
+	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/lookout"
+)
+
+// sized is a lookout.Census that knows only how many members there are.
+type sized struct {
+	lookout.Census
+	members int
+}
+
+func (s sized) Membership() *hbasemodel.Membership {
+	return &hbasemodel.Membership{Members: make([]hbasemodel.Member, s.members)}
+}
+
+func (sized) MemberName(string) string { return "" }
+
+// threeProcesses returns the APIs of processes that started a minute apart, and a function that gives all an event.
+func threeProcesses(members int) (handlers []http.Handler, happen func(name string)) {
+	var all []*lookout.Lookout
+	for i := range 3 {
+		now := func() time.Time { return time.Date(2026, 3, 1, 12, i, 0, 0, time.UTC) }
+		l := lookout.New(lookout.Options{Quorum: furnished(), Census: sized{members: members}, Now: now})
+		all, handlers = append(all, l), append(handlers, Handler(l, Options{}))
+	}
+	return handlers, func(name string) {
+		for _, l := range all {
+			l.Model().Report(hbasemodel.Event{Kind: hbasemodel.TableState, Cluster: "/hbase", Name: name})
+		}
+	}
+}
+
+func TestAnotherMemberRepeatsNoEvent(t *testing.T) {
+	members, happen := threeProcesses(3)
+	happen("first")
+	got := read[Events](t, members[0], "/v1/events?after=0")
+	for _, i := range []int{1, 2, 0} {
+		got = read[Events](t, members[i], fmt.Sprint("/v1/events?after=", got.Last))
+		if !got.Missed || len(got.Rows) > 0 {
+			t.Errorf("member %d: got %+v; want missed, and no event", i, got)
+		}
+		happen("next")
+		got = read[Events](t, members[i], fmt.Sprint("/v1/events?after=", got.Last))
+		if got.Missed || len(got.Rows) != 1 {
+			t.Errorf("member %d again: got %+v; want only the next event", i, got)
+		}
+	}
+
+	server := httptest.NewServer(members[1])
+	defer server.Close()
+	s := follow(t, server.URL, "/v1/events", fmt.Sprint(got.Last))
+	defer s.answer.Body.Close()
+	if kind, _ := s.next(); kind != "missed" {
+		t.Errorf("got a stream that begins with %s; want missed", kind)
+	}
+	happen("last")
+	if name := s.table(); name != "last" {
+		t.Errorf("got the event %q; want last", name)
+	}
+}
+
+func TestRestartedSingleServerSendsEventsSinceItsStart(t *testing.T) {
+	processes, happen := threeProcesses(1)
+	before := read[Events](t, processes[0], "/v1/events")
+	happen("meanwhile")
+	got := read[Events](t, processes[1], fmt.Sprint("/v1/events?after=", before.Last))
+	if !got.Missed || len(got.Rows) != 1 {
+		t.Errorf("got %+v; want missed, and the event", got)
+	}
+}
