@@ -100,6 +100,8 @@ func (o *options) connect(ctx context.Context, now time.Time, errOut io.Writer) 
 	}
 	if o.socket != nil {
 		client.Transport, a.source = o.socket.Transport(), o.socket.Address()
+	} else if proxy, err := http.ProxyFromEnvironment(&http.Request{URL: where}); err == nil && proxy != nil {
+		a.source += fmt.Sprintf(" (through the proxy %s in %s_PROXY)", proxy.Host, strings.ToUpper(where.Scheme))
 	}
 	if o.files.at != "" {
 		if err := a.goBack(ctx, o.files.at, now); err != nil {
@@ -242,11 +244,15 @@ func (a *apiClient) denied() string {
 func (a *apiClient) explain(err error) error {
 	var timeout net.Error
 	var name *net.DNSError
+	var dial *net.OpError
 	switch {
 	case errors.Is(err, context.DeadlineExceeded), errors.As(err, &timeout) && timeout.Timeout():
 		return fmt.Errorf("%s did not answer within %v (--timeout)", a.source, a.patience)
 	case errors.Is(err, context.Canceled):
 		return context.Canceled
+	case errors.As(err, &dial) && dial.Op == "proxyconnect":
+		return fmt.Errorf("%s: cannot reach the proxy: %w; to connect directly, add the server to NO_PROXY",
+			a.source, dial.Err)
 	case errors.As(err, &name):
 		return fmt.Errorf("%s: no such host %q", a.source, name.Name)
 	case errors.Is(err, syscall.ECONNREFUSED):

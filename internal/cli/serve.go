@@ -18,6 +18,7 @@ import (
 	"github.com/hquorum/hquorum/hbaserpc"
 	"github.com/hquorum/hquorum/internal/base/input"
 	"github.com/hquorum/hquorum/internal/base/version"
+	"github.com/hquorum/hquorum/internal/member/roster"
 	"github.com/hquorum/hquorum/internal/server"
 	"github.com/hquorum/hquorum/internal/server/config"
 )
@@ -193,6 +194,14 @@ func printEffective(cmd *cobra.Command, o config.Options, effective []config.Set
 			warnings = append(warnings, fmt.Sprintf("%s is an address of this machine: to use the file on all members, "+
 				"change it to :%s", address, port))
 		}
+	}
+	members, _ := roster.Parse(o.Member.List) // Check has validated it
+	local := func(e roster.Entry) bool {
+		return net.ParseIP(e.Host).IsLoopback() || strings.HasPrefix(strings.ToLower(e.Host)+".", "localhost.")
+	}
+	if i := slices.IndexFunc(members, local); i >= 0 && len(members) > 1 {
+		warnings = append(warnings, fmt.Sprintf("members has %s, which other machines cannot reach: unless all "+
+			"members run on this machine, replace it with this machine's name throughout the file", members[i].Host))
 	}
 	text, left, err := config.YAML(effective)
 	if err != nil {

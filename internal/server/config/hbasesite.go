@@ -54,7 +54,8 @@ func (z *zooCfg) fromHBaseSite(text string) (*properties.Properties, error) {
 	}
 	if len(cfg)+len(z.servers)+len(z.Warnings) == 0 {
 		return nil, errors.New("this XML file has no ZooKeeper settings (" + sitePrefix + "*); " +
-			cmp.Or(strings.Join(site.unread, "; "), "--zoo-cfg takes a zoo.cfg or an hbase-site.xml"))
+			cmp.Or(strings.Join(site.unread, "; "), "give the ZooKeeper's own zoo.cfg, or leave out --zoo-cfg to use "+
+				"the defaults"))
 	}
 	z.Warnings = append(z.Warnings, site.unread...)
 	if strings.EqualFold(site.get(siteDistributed), "false") {

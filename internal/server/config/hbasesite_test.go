@@ -52,6 +52,7 @@ func TestHBaseSiteCountsServers(t *testing.T) {
 func TestWrongKindOfFile(t *testing.T) {
 	for _, c := range []struct{ yaml, zoo, want string }{
 		{zoo: site("fs.defaultFS", "hdfs://nn"), want: "no ZooKeeper settings"},
+		{zoo: site("hbase.rootdir", "/hbase"), want: "or leave out --zoo-cfg"},
 		{zoo: "<configuration><property>", want: "XML syntax error"},
 		{zoo: "listen: :2181\ndata-dir: /x\n", want: "--config"},
 		{zoo: "log4j.rootLogger=INFO\n", want: "is not a zoo.cfg"},
