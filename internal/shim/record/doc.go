@@ -24,6 +24,7 @@
 //	                 has moved from a ZooKeeper, lists its servers as in its zoo.cfg
 //	m/server/<id>    exists while the server is alive
 //	m/turn/<id>      exists while the server asks the others to let it write
+//	m/note/...       what the servers tell each other (package board)
 //	m/fence/<id>     reserved for the store
 //
 // Build 70f9f03 had one key for each znode (format 1). Snapshots still use that format, and a server

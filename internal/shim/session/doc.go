@@ -5,7 +5,7 @@
 //
 //   - Session ids are unique and positive.
 //   - A session expires within milliseconds after its client has been silent for the timeout, and never
-//     earlier. Time in which the server serves no clients does not count.
+//     earlier unless package crash ends it. Time in which the server serves no clients does not count.
 //   - All ephemeral znodes of a session are deleted in one step, unless they do not fit into one record.
 //   - A session that has ended, or was resumed on another server, loses its connection here.
 //
