@@ -69,15 +69,21 @@ func TestUpgradeToSecret(t *testing.T) {
 	}
 }
 
-// TestUpgradeWithSecret upgrades three members of release 1.1.0 under a running HBase, goes back, and upgrades again.
+// TestUpgradeWithSecret upgrades three members of a release under a running HBase, goes back, and upgrades again.
 func TestUpgradeWithSecret(t *testing.T) {
-	u, addresses := startRelease(t, "7b9c15d", []byte(rand.Text()+rand.Text()))
-	for _, step := range []step{
-		createTable, u.beginning(addresses), u.stage("from 1.1.0", u.rollTo(u.current)),
-		u.stage("back to 1.1.0", u.rollTo(u.first)), u.stage("from 1.1.0 again", u.rollTo(u.current)),
-		u.ending(), shutDown,
-	} {
-		u.run(step)
+	for _, release := range []struct{ name, commit string }{{"1.1.0", "7b9c15d"}, {"1.2.0", "9cd8f0a"}} {
+		t.Run(release.name, func(t *testing.T) {
+			u, addresses := startRelease(t, release.commit, []byte(rand.Text()+rand.Text()))
+			for _, step := range []step{
+				createTable, u.beginning(addresses),
+				u.stage("from "+release.name, u.rollTo(u.current)),
+				u.stage("back to "+release.name, u.rollTo(u.first)),
+				u.stage("from "+release.name+" again", u.rollTo(u.current)),
+				u.ending(), shutDown,
+			} {
+				u.run(step)
+			}
+		})
 	}
 }
 
