@@ -41,7 +41,7 @@ test-slow: ## what CI runs after make test: all other real peers, more simulated
 	@test/tools/stages test-rest+test-meanwhile test-page test-race
 
 RELEASE_TESTS := test-packages test-kubernetes test-upgrade test-disks test-flips test-install test-hdfs test-doctor \
-  test-stack test-copies test-availability deploy-lint
+  test-stack test-copies test-availability test-proxy deploy-lint
 .PHONY: test-all
 test-all: ## what CI leaves out, with a fresh seed unless SEED is given; takes hours and needs root
 	@seed=$(if $(filter file,$(origin SEED)),$$((RANDOM * 32768 + RANDOM + 1)),$(SEED)); \
@@ -132,6 +132,10 @@ test-kubernetes: ## runs deploy/kubernetes on a Kubernetes with four nodes, kill
 .PHONY: test-upgrade
 test-upgrade: ## upgrades from earlier releases and goes back, under a running HBase: one server, and three
 	go -C test test -count 1 -timeout 60m ./e2e/hbase -all -run TestUpgrade -v | $(FILTER)
+
+.PHONY: test-proxy
+test-proxy: ## every page and form of the dashboard in a browser, behind an nginx with the manual's configuration
+	go -C test test -count 1 ./e2e/browser -all -run TestBehindNginx -v | $(FILTER)
 
 .PHONY: test-versions
 test-versions: ## kills a region server and the master of HBase 1.7 and 3.0 with kill -9; hquorum has to notice at once
@@ -329,6 +333,10 @@ lint: ## runs golangci-lint on what has changed since commit 70f9f03
 	done; exit $$failed
 	@if git diff -M -U0 $(NARROW) -- '*_test.go' | sed 's/fmt\.Errorf//g' | grep -E '^\+.*\.(Errorf|Fatalf)\("([^"[:alpha:]]|%[+#0-9.]*[[:alpha:]])*"'; then \
 	  echo "these failures print bare values: say what the test got and what it wanted"; exit 1; fi
+
+.PHONY: vulncheck
+vulncheck: ## looks for known vulnerabilities in the code that hquorum calls; needs the internet
+	go run golang.org/x/vuln/cmd/govulncheck@v1.11.0 ./...
 
 .PHONY: clean
 clean: ## removes what make has built here

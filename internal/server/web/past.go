@@ -94,7 +94,9 @@ func (m *pastViews) beside(next http.Handler) http.Handler {
 		// present.
 		current := !r.URL.Query().Has("at") && !r.URL.Query().Has("since")
 		if query.Encode() != r.URL.Query().Encode() && !isAPI && !current {
-			http.Redirect(w, r, (&url.URL{Path: r.URL.Path, RawQuery: query.Encode()}).String(), http.StatusFound)
+			// http.Redirect would add the path, which lacks the prefix that a proxy has stripped.
+			w.Header().Set("Location", "?"+query.Encode())
+			w.WriteHeader(http.StatusFound)
 			return
 		}
 		end, err := m.awaitTurn(r.Context())

@@ -160,14 +160,15 @@ func TestLinksToThePast(t *testing.T) {
 	v := visit(t, store, dir)
 
 	incident := v.get("/incident?since=1h+ago&at=")
-	link := incident.Header().Get("Location")
+	link := "/incident" + incident.Header().Get("Location")
 	if incident.Code != http.StatusFound || !strings.Contains(link, "&since=20") {
 		t.Errorf("an incident: %d %s", incident.Code, link)
 	}
 	if w := v.get(link); w.Code != http.StatusOK || !strings.Contains(w.Body.String(), "Znode ACL changed") {
 		t.Errorf("%s: %d %s", link, w.Code, w.Body)
 	}
-	if w := v.get("/servers?at=now"); w.Code != http.StatusFound || !strings.HasPrefix(w.Header().Get("Location"), "/servers?at=20") {
+	w := v.get("/servers?at=now")
+	if w.Code != http.StatusFound || !strings.HasPrefix(w.Header().Get("Location"), "?at=20") { // under any prefix
 		t.Errorf("now: %d %v", w.Code, w.Header())
 	}
 	tokyo, err := time.LoadLocation("Asia/Tokyo")
@@ -175,7 +176,7 @@ func TestLinksToThePast(t *testing.T) {
 		t.Fatal(err)
 	}
 	then := time.Now().Truncate(time.Minute)
-	want := "/?at=" + url.QueryEscape(then.UTC().Format(time.RFC3339))
+	want := "?at=" + url.QueryEscape(then.UTC().Format(time.RFC3339))
 	if got := v.get("/?zone=Asia/Tokyo&at=" + then.In(tokyo).Format("15:04")).Header().Get("Location"); got != want {
 		t.Errorf("a time in Tokyo: %s, want %s", got, want)
 	}

@@ -47,10 +47,16 @@ func TestPage(t *testing.T) {
 		stage.Close()
 	}()
 
+	runChecks(t, "page.mjs", 20, "PAGE="+page.URL, "CUES="+director.URL)
+}
+
+// runChecks runs a script that prints a line for each of its checks, and must make at least so many.
+func runChecks(t *testing.T, name string, least int, env ...string) {
+	t.Helper()
 	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Minute)
 	defer cancel()
 	checks := 0
-	script := Script{Name: "page.mjs", Env: []string{"PAGE=" + page.URL, "CUES=" + director.URL}, Progress: logTo(t)}
+	script := Script{Name: name, Env: env, Progress: logTo(t)}
 	script.Line = func(line string) {
 		verdict, rest, _ := strings.Cut(line, " ")
 		name, problem, _ := strings.Cut(rest, ": ")
@@ -68,7 +74,7 @@ func TestPage(t *testing.T) {
 	if err := script.Run(ctx); err != nil {
 		t.Error(err)
 	}
-	if checks < 20 {
+	if checks < least {
 		t.Errorf("only %d checks were made", checks)
 	}
 }
