@@ -2,7 +2,9 @@ package cli
 
 import (
 	"errors"
+	"maps"
 	"net/http"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -13,6 +15,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/hquorum/hquorum/api"
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/base/version"
 	"github.com/hquorum/hquorum/internal/testkit/atlastest"
@@ -52,9 +55,7 @@ func TestManualShowsRealOutput(t *testing.T) {
 			if scene == "regions" {
 				return head + outputOfLookup(t, args) + "```"
 			}
-			var out string
-			synctest.Test(t, func(t *testing.T) { out = newScene(t, scene).output(args) })
-			return head + strings.TrimSpace(out) + "\n```"
+			return head + strings.TrimSpace(outputIn(t, scene, args)) + "\n```"
 		}))
 	}
 }
@@ -80,19 +81,43 @@ func newScene(t *testing.T, name string) *stage {
 	return s
 }
 
-// output runs a whole command against the stage, as a user would.
-func (s *stage) output(args []string) string {
-	defer func(was http.RoundTripper) { http.DefaultTransport = was }(http.DefaultTransport)
-	http.DefaultTransport = s.client.client.Transport // synctest cannot wait for a network
+// outputIn runs a command against the API of a scene. The scene needs synctest's clock, but commands handle signals,
+// which synctest forbids. So the command runs outside the bubble, and its requests are passed in.
+func outputIn(t *testing.T, scene string, args []string) string {
+	requests, answers := make(chan string), make(chan *httptest.ResponseRecorder)
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		requests <- r.RequestURI
+		answer := <-answers
+		maps.Copy(w.Header(), answer.Header())
+		w.WriteHeader(answer.Code)
+		_, _ = answer.Body.WriteTo(w) // the command reports a failure
+	}))
+	defer server.Close()
 	var out strings.Builder
-	root := &cobra.Command{SilenceErrors: true, SilenceUsage: true}
-	root.AddGroup(groups...)
-	root.AddCommand(environment{func(string) (string, bool) { return "", false }, s.now, time.UTC, bare}.commands()...)
-	root.SetOut(&out)
-	root.SetArgs(append(args, "--admin", "127.0.0.1:1"))
-	if err := root.ExecuteContext(s.t.Context()); !errors.As(err, new(ExitCode)) {
-		s.must(err)
-	}
+	played := make(chan time.Time)
+	go func() {
+		defer close(requests)
+		now := <-played
+		e := environment{func(string) (string, bool) { return "", false }, now.UTC, time.UTC, bare}
+		root := &cobra.Command{SilenceErrors: true, SilenceUsage: true}
+		root.AddGroup(groups...)
+		root.AddCommand(e.commands()...)
+		root.SetOut(&out)
+		root.SetArgs(append(args, "--admin", server.URL, "--timeout", "1m"))
+		if err := root.ExecuteContext(t.Context()); err != nil && !errors.As(err, new(ExitCode)) {
+			t.Errorf("hquorum %s = %v; want no error", args, err)
+		}
+	}()
+	synctest.Test(t, func(t *testing.T) {
+		s := newScene(t, scene)
+		handler := api.Handler(s.l, api.Options{})
+		played <- s.now()
+		for target := range requests {
+			answer := httptest.NewRecorder()
+			handler.ServeHTTP(answer, httptest.NewRequest(http.MethodGet, target, nil))
+			answers <- answer
+		}
+	})
 	return out.String()
 }
 
