@@ -55,7 +55,8 @@ func newSite(t *testing.T, https, spnego bool) *site {
 		l = tls.NewListener(l, &tls.Config{Certificates: []tls.Certificate{leaf.TLS()}})
 	}
 	if spnego {
-		s.logins, err = sasl.Open(sasl.Options{Keytab: realm.Keytab, Principal: "HTTP/" + host + "@" + kerberostest.Name})
+		const principal = "HTTP/" + host + "@" + kerberostest.Name
+		s.logins, err = sasl.Open(sasl.Options{Keytab: realm.Keytab, Principal: principal})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -28,6 +28,8 @@ func TestTypedValues(t *testing.T) {
 		{"etcd-quota", "4GiB", func(o *Options) bool { return o.EtcdQuota == 4<<30 }},
 		{"etcd-quota", "4 GB", func(o *Options) bool { return o.EtcdQuota == 4e9 }},
 		{"etcd-quota", "1.5Gi", func(o *Options) bool { return o.EtcdQuota == 3<<29 }},
+		{"jute-maxbuffer", "0xfffff", func(o *Options) bool { return o.GivenMaxBuffer() == 0xfffff }},
+		{"max-cnxns", "1", func(o *Options) bool { return o.GivenMaxBuffer() == 0 }},
 		{"jute-maxbuffer", "4MiB", func(o *Options) bool { return o.MaxBuffer == 4<<20 }},
 		{"jute-maxbuffer", "0x100000", func(o *Options) bool { return o.MaxBuffer == 1<<20 }},
 		{"keep-departures", "7d", func(o *Options) bool { return o.KeepDepartures == 7*24*time.Hour }},
