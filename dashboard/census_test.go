@@ -40,6 +40,9 @@ func TestOverviewSaysOnlyWhatHBaseAnswered(t *testing.T) {
 		r.shows("/", "answer good", "<b>1,201</b> open", ">1 region<", `"tile idle"`, "The master had none")
 		r.shows("/servers", `"Regions"> 1,200 <`, `"Regions"> 0 <`)
 
+		r.probe(func(p *hbasemodel.Probes) { p.FaultsOmitted = "failing calls on <rs1>" })
+		r.shows("/", "answer good", "Not checked: failing calls on &lt;rs1&gt;")
+
 		r.probe(func(p *hbasemodel.Probes) {
 			p.Census.Counts.Offline = 6
 			p.Census.Unavailable = []hbasemodel.RegionGroup{

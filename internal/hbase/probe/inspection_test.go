@@ -45,19 +45,22 @@ func (w *world) expectOmitted(want string) {
 
 // Each fault is found within a minute, outlasts the member that has found it, and ends with its cause.
 func TestFaults(t *testing.T) {
+	answer := func(method string, err error) func(*world) {
+		return func(w *world) { w.answers["rs1 "+method] = err }
+	}
 	for name, c := range map[string]struct {
 		counter string
 		cause   func(*world)
 		want    string
 	}{
-		"scans fail":       {"exceptions", func(w *world) { w.answers["rs1 Scan"] = errLostBlock }, lostBlocks},
-		"only gets fail":   {"exceptions", func(w *world) { w.answers["rs1 Get"] = errLostBlock }, lostBlocks},
-		"calls are slow":   {"numActiveGeneralHandler", func(w *world) { w.answers["rs1 Get"] = errLostBlock }, lostBlocks},
+		"scans fail":       {"exceptions", answer("Scan", errLostBlock), lostBlocks},
+		"only gets fail":   {"exceptions", answer("Get", errLostBlock), lostBlocks},
+		"calls are slow":   {"numActiveGeneralHandler", answer("Get", errLostBlock), lostBlocks},
 		"scans break":      {"exceptions.ScannerResetException", func(*world) {}, "warning: Scans keep failing"},
 		"a damaged file":   {"fsChecksumFailureCount", func(*world) {}, "warning: Reads keep finding"},
 		"puts rejected":    {"exceptions.RegionTooBusyException", func(*world) {}, "warning: Writes are rejected"},
 		"batches rejected": {"blockedRequestCount", func(*world) {}, "warning: Writes are rejected"},
-		"a scan job":       {"numCallsInScanQueue", func(w *world) { w.answers["rs1 Scan"] = errHang }, "warning: Scans wait"},
+		"a scan job":       {"numCallsInScanQueue", answer("Scan", errHang), "warning: Scans wait"},
 		"a space quota": {"none", func(w *world) {
 			w.quotas = []*pb.SpaceQuotas_Table{{
 				TableName: &pb.TableName{Namespace: []byte("default"), Qualifier: []byte("orders")},
@@ -82,7 +85,8 @@ func TestFaults(t *testing.T) {
 					w.expectVerdict(c.want)
 					time.Sleep(time.Second)
 				}
-				if got := w.diagnosis(1); got == "" || strings.Contains(got, "secret") || strings.Contains(got, "kill") {
+				got := w.diagnosis(1)
+				if got == "" || strings.Contains(got, "secret") || strings.Contains(got, "kill") {
 					t.Errorf("got %q, want a finding without a row, and without the advice to kill", got)
 				}
 				w.set(func() {

@@ -38,7 +38,9 @@ func (w *ward) stopClients() (counts string) {
 func TestDoctorIgnoresMistakes(t *testing.T) {
 	for _, version := range []peer.HBaseVersion{peer.HBase26, peer.HBase22} {
 		t.Run(string(version), func(t *testing.T) {
-			w := startWard(t, peer.HBaseOptions{Version: version, SessionTimeout: usualTimeout, Properties: quickQuotas})
+			w := startWard(t, peer.HBaseOptions{
+				Version: version, SessionTimeout: usualTimeout, Properties: quickQuotas,
+			})
 			for _, c := range []struct{ setup, load, want string }{
 				{"create", "5 wrong-put wrong-batch scan" + strings.Repeat(" condition", 8), "wrong-batch failed"},
 				{"read-only", mixedLoad, "increment failed"},
