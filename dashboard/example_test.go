@@ -62,6 +62,7 @@ func startCluster() (address string, stop func()) {
 	}
 	m1 := payload.ServerName{Host: "m1", Port: 16000, StartCode: 1}
 	rs1 := payload.ServerName{Host: "rs1", Port: 16020, StartCode: 2}
+	meta := payload.MetaRegionServer{Server: rs1, State: payload.RegionOpen}
 	open := zk.WorldACL(zk.PermAll)
 	must(client.Create("/hbase", nil, 0, open))
 	must(client.Create("/hbase/rs", nil, 0, open))
@@ -69,7 +70,7 @@ func startCluster() (address string, stop func()) {
 		"hbaseid":            payload.Encode("master", payload.ClusterID{ID: "example"}),
 		"running":            payload.Encode("master", payload.NewClusterUp(time.Now())),
 		"master":             payload.Encode("master", payload.Master{Server: m1}),
-		"meta-region-server": payload.Encode("master", payload.MetaRegionServer{Server: rs1, State: payload.RegionOpen}),
+		"meta-region-server": payload.Encode("master", meta),
 		"rs/" + rs1.String(): payload.Encode("regionserver", payload.RegionServerInfo{}),
 	} {
 		must(client.Create("/hbase/"+name, data, zk.FlagEphemeral, open))

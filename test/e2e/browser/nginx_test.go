@@ -46,8 +46,9 @@ func TestBehindNginx(t *testing.T) {
 
 	addr := startNginx(t, members[0].AdminAddr())
 	runChecks(t, "nginx.mjs", 26, "PAGE=http://"+addr+"/hq/", "CUES="+cues.URL)
+	admin := "http://ann:sesame@" + addr + "/hq"
 	for args, want := range map[string]string{"quorum": "3 members", "tables": "orders", "incident": nested} {
-		said, err := exec.Command(members[0].Binary(), args, "--admin", "http://ann:sesame@"+addr+"/hq").CombinedOutput()
+		said, err := exec.Command(members[0].Binary(), args, "--admin", admin).CombinedOutput()
 		if err != nil || !strings.Contains(string(said), want) {
 			t.Errorf("hquorum %s = %s, %v; want %q", args, said, err, want)
 		}

@@ -13,7 +13,7 @@ func TestReleasedStays(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, release := range []string{"70f9f03", "4644aa5", "ca39d41", "7b9c15d"} {
+	for _, release := range []string{"70f9f03", "4644aa5", "ca39d41", "7b9c15d", "9cd8f0a"} {
 		t.Run(release, func(t *testing.T) { Compare(t, "testdata/"+release+".txt", now, false) })
 	}
 }

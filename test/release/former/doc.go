@@ -2,7 +2,7 @@
 // build opens all of it: every znode with its data, ACL and stat, the open sessions with their
 // ephemeral znodes, and the schema of a Go cluster.
 //
-// testdata has one directory for each stored format, which is never regenerated:
+// testdata has one directory for each stored format, and for each release from 1.2.0 on. None is ever regenerated:
 //
 //	data.tar.gz    the data directory of a server that was killed (kill -9)
 //	quorum.snap    hquorum snapshot save of the same quorum, a moment earlier

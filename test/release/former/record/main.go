@@ -2,7 +2,8 @@
 // HBase, with every kind of znode and session, and a Go cluster. It runs for about a minute.
 //
 //	git worktree add --detach /tmp/released COMMIT     # and copy test/release/former there
-//	go -C test run ./release/former/record -commit COMMIT -out release/former/testdata/format-N
+//	go -C test run ./release/former/record -commit COMMIT -out release/former/testdata/release-VERSION
+//	gzip test/release/former/testdata/release-VERSION/expected.json
 package main
 
 import (
