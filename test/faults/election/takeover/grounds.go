@@ -30,7 +30,7 @@ func start(ctx context.Context) (grounds []*ground, stop func() error, err error
 	}
 	say := func(line string) { fmt.Fprintln(os.Stderr, line) }
 
-	zookeeper, err := server.Start(ctx, server.ZooKeeper, false, "", say)
+	zookeeper, err := server.Start(ctx, server.ZooKeeper, server.Options{Progress: say})
 	if err != nil {
 		return nil, stop, err
 	}
