@@ -93,8 +93,8 @@ func (c *Committer) prefetch(v *replica.View, writes []*Write) {
 	c.paths = c.paths[:0]
 }
 
-// setView makes b plan against v, overlaid with the changes of the batches in flight. If the replica has received another
-// server's record in the meantime, b's compare will fail.
+// setView makes b plan against v, overlaid with the changes of the batches in flight. If the replica has received
+// another server's record in the meantime, b's compare will fail.
 func (c *Committer) setView(b *batch, v *replica.View) {
 	var view tree.View = v
 	for _, earlier := range c.flights {

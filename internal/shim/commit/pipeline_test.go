@@ -16,6 +16,7 @@ func TestEarlyRecord(t *testing.T) {
 	const trip = 20 * time.Millisecond
 	usual := mem.Fault{Before: trip}
 	slow := mem.Fault{Before: 2 * trip}
+	late := mem.Fault{Outcome: mem.Late, Delay: 2 * trip}
 	for name, c := range map[string]struct {
 		follower bool
 		faults   []mem.Fault   // of the first commits
@@ -24,7 +25,7 @@ func TestEarlyRecord(t *testing.T) {
 		"takes one round trip":       {want: trip},
 		"is not sent by a follower":  {follower: true, want: trip * 3 / 2},
 		"overtakes its predecessor":  {faults: []mem.Fault{slow}, want: trip * 5 / 2},
-		"is refused but then stored": {faults: []mem.Fault{slow, {Outcome: mem.Late, Delay: 2 * trip}, {}}, want: 2 * trip},
+		"is refused but then stored": {faults: []mem.Fault{slow, late, {}}, want: 2 * trip},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

@@ -35,7 +35,7 @@ func start(ctx context.Context) (grounds []*ground, stop func() error, err error
 		return nil, stop, err
 	}
 	stops = append(stops, zookeeper.Stop)
-	hquorum, err := server.Start(ctx, server.Hquorum, false, "", say)
+	hquorum, err := server.Start(ctx, server.Hquorum, server.Options{Progress: say})
 	if err != nil {
 		return nil, stop, err
 	}
