@@ -182,6 +182,9 @@ func damageLeader(t *testing.T, servers []*peer.Hquorum) (damaged, away, third *
 	if err != nil {
 		t.Fatal(err)
 	}
+	if leader(third) == (at+2)%3 { // a leader hands over if a busy machine makes its disk slow
+		damaged, third = third, damaged
+	}
 	flipBalance(t, damaged.Process, filepath.Join(damaged.DataDir(), "etcd"))
 	each(t, []*peer.Hquorum{away}, (*peer.Hquorum).Launch)
 	return damaged, away, third
