@@ -153,7 +153,7 @@ func (p *progress) weighSilent(now calls) {
 // verify looks for a new cell on a server that was in trouble. When a WAL has timed out, writes fail at once, and look
 // like progress. mayFail means that other evidence points to that.
 func (p *progress) verify(r reader, mayFail bool) error {
-	if p.hung || !p.distrusted() || len(p.written) == 0 {
+	if p.hung || !p.distrusted() || len(p.written) == 0 && !p.hasHung {
 		return nil
 	}
 	for _, region := range p.written {
@@ -165,7 +165,7 @@ func (p *progress) verify(r reader, mayFail bool) error {
 			return err
 		}
 	}
-	if mayFail && !p.failing { // unless access control hides all cells
+	if mayFail && !p.failing && len(p.written) > 0 { // unless access control hides all cells
 		row, err := r.firstKey(p.written[0], 0)
 		p.failing = row != nil || timedOut(err)
 	}

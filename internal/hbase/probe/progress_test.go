@@ -148,6 +148,26 @@ func TestHangExplainsASilentServer(t *testing.T) {
 	})
 }
 
+// A WAL that times out frees the handlers, but that is no recovery.
+func TestOnlyANewCellEndsTrouble(t *testing.T) {
+	for want, begun := range map[string]count{hang: steadily, unknownWrites: func(s int) int { return min(s, 110) }} {
+		inWorld(t, "2.2.3", 2, func(w *world) {
+			ended := func(s int) int { return max(untilOneMinute(s), begun(s)*min(s/130, 1)) }
+			w.write("2.2.3", traffic{begun: begun, ended: ended})
+			w.raise("exceptions")
+			w.set(func() { w.failing = true })
+			time.Sleep(80 * time.Second)
+			if want == hang { // the handlers run out before the hang is confirmed
+				w.set(func() { w.answers["rs1 Scan"] = errHang })
+			}
+			time.Sleep(50 * time.Second)
+			w.set(func() { clear(w.answers) })
+			time.Sleep(time.Minute)
+			w.expectVerdict(want)
+		})
+	}
+}
+
 func TestWritesThatEndRaiseNoAlarm(t *testing.T) {
 	saturated := func(int) []int { return handlers(30) }
 	changing := func(s int) []int {

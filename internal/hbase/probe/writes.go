@@ -76,6 +76,9 @@ func (s *writer) check(r reader, count func() (counters, error)) {
 	if uncounted == nil {
 		s.weigh(s.calls, err == nil && !moved)
 	}
+	if timedOut(err) && s.pile.stands() { // the handlers may have run out between two visits
+		s.troubled = time.Now()
+	}
 	s.err = err
 	if err == nil {
 		s.err = s.verify(r, moved && (s.hasHung || s.suspected))
