@@ -45,7 +45,9 @@ type progress struct {
 	// stalls counts the readings that have found new writes since one last ended, and stalled is the time of the last.
 	stalls  int
 	stalled time.Time
-	pile    pile
+	// still means that the last read points had stayed, although their regions had begun writes.
+	still bool
+	pile  pile
 
 	// hung means that writes do not end, and failing that they end without storing anything.
 	hung, failing bool
@@ -103,7 +105,7 @@ func (p *progress) advance(r reader) (moved bool, err error) {
 	if len(regions) == 0 { // the writes have begun before the first count
 		regions = p.used
 	}
-	points := map[string]point{}
+	points, still := map[string]point{}, false
 	for _, region := range regions {
 		if _, done := points[region]; done || len(points) == maxWatched || p.begun[maphash.String(seed, region)] == 0 {
 			continue
@@ -117,13 +119,14 @@ func (p *progress) advance(r reader) (moved bool, err error) {
 		case !watched:
 			points[region] = point{value, p.counted}
 		case value == was.value:
-			points[region] = was
+			points[region], still = was, still || slices.Contains(p.written, region)
 		default:
-			p.points, p.stalls, p.pile, p.hung = map[string]point{region: {value, p.counted}}, 0, pile{}, false
+			p.points = map[string]point{region: {value, p.counted}}
+			p.stalls, p.still, p.pile, p.hung = 0, false, pile{}, false
 			return true, nil
 		}
 	}
-	p.points = points
+	p.points, p.still = points, still
 	return false, nil
 }
 
@@ -147,7 +150,12 @@ func (p *progress) weighSilent(now calls) {
 	if now.count > 0 && !p.hung {
 		p.weigh(now, false)
 	}
-	p.hung = p.hung || p.pile.lasts() && (p.stalls > 1 || now.count >= many)
+	p.hung = p.hung || p.pile.lasts() && now.count >= many || p.ranOut()
+}
+
+// ranOut reports whether stalled writes explain why a server that has answered so far has no handler left.
+func (p *progress) ranOut() bool {
+	return p.still && p.stalls > 0 && p.pile.stands() && p.pile.peak > p.pile.base+p.pile.additions
 }
 
 // verify looks for a new cell on a server that was in trouble. When a WAL has timed out, writes fail at once, and look
@@ -167,7 +175,7 @@ func (p *progress) verify(r reader, mayFail bool) error {
 	}
 	if mayFail && !p.failing && len(p.written) > 0 { // unless access control hides all cells
 		row, err := r.firstKey(p.written[0], 0)
-		p.failing = row != nil || timedOut(err)
+		p.failing = p.hasHung || row != nil || timedOut(err)
 	}
 	if p.failing {
 		return nil

@@ -161,6 +161,7 @@ func TestOnlyANewCellEndsTrouble(t *testing.T) {
 				w.set(func() { w.answers["rs1 Scan"] = errHang })
 			}
 			time.Sleep(50 * time.Second)
+			w.expect(0, "C5 Writes hang on rs1:1")
 			w.set(func() { clear(w.answers) })
 			time.Sleep(time.Minute)
 			w.expectVerdict(want)
@@ -258,4 +259,15 @@ func TestOneLookAtWrites(t *testing.T) {
 func (w *world) lookOnce() {
 	time.Sleep(time.Minute)
 	w.prober(0).Once(w.t.Context(), 10*time.Second, func(payload.ServerName, bool) bool { return true })
+}
+
+func TestScanJobIsNoHang(t *testing.T) {
+	inWorld(t, "2.2.3", 2, func(w *world) {
+		w.write("2.2.3", traffic{steadily, steadily, handlers})
+		time.Sleep(time.Minute)
+		w.raise("numCallsInScanQueue")
+		w.set(func() { w.answers["rs1 Scan"] = errHang })
+		time.Sleep(3 * time.Minute)
+		w.expectVerdict("warning: Scans wait")
+	})
 }

@@ -77,7 +77,7 @@ func (s *writer) check(r reader, count func() (counters, error)) {
 		s.weigh(s.calls, err == nil && !moved)
 	}
 	if timedOut(err) && s.pile.stands() { // the handlers may have run out between two visits
-		s.troubled = time.Now()
+		s.troubled, s.hung = time.Now(), s.hung || s.ranOut()
 	}
 	s.err = err
 	if err == nil {
