@@ -150,11 +150,11 @@ func (p *progress) weighSilent(now calls) {
 	if now.count > 0 && !p.hung {
 		p.weigh(now, false)
 	}
-	p.hung = p.hung || p.pile.lasts() && now.count >= many || p.ranOut()
+	p.hung = p.hung || p.pile.lasts() && now.count >= many || p.piled()
 }
 
-// ranOut reports whether stalled writes explain why a server that has answered so far has no handler left.
-func (p *progress) ranOut() bool {
+// piled reports whether calls have begun to pile up behind stalled writes. That alone does not prove a hang.
+func (p *progress) piled() bool {
 	return p.still && p.stalls > 0 && p.pile.stands() && p.pile.peak > p.pile.base+p.pile.additions
 }
 

@@ -271,3 +271,16 @@ func TestScanJobIsNoHang(t *testing.T) {
 		w.expectVerdict("warning: Scans wait")
 	})
 }
+
+func TestShortStall(t *testing.T) {
+	for want, failing := range map[string]bool{hang: true, allWell: false} {
+		inWorld(t, "2.2.3", 2, func(w *world) {
+			ended := func(s int) int { return max(untilOneMinute(s), s*min(s/92, 1)) }
+			w.write("2.2.3", traffic{begun: steadily, ended: ended})
+			w.set(func() { w.failing = failing })
+			w.staysQuiet(0, 90*time.Second)
+			time.Sleep(time.Minute)
+			w.expectVerdict(want)
+		})
+	}
+}

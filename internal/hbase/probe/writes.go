@@ -66,7 +66,11 @@ func (s *writer) suspect() bool {
 
 // check asks a suspect for what its report does not show.
 func (s *writer) check(r reader, count func() (counters, error)) {
+	piled := s.piled()
 	moved, err := s.advance(r)
+	if piled && moved { // the WAL may have timed out before the hang was confirmed
+		s.troubled, s.hasHung = time.Now(), true
+	}
 	var uncounted error
 	if !s.listsCalls && !moved {
 		var n counters
@@ -77,7 +81,7 @@ func (s *writer) check(r reader, count func() (counters, error)) {
 		s.weigh(s.calls, err == nil && !moved)
 	}
 	if timedOut(err) && s.pile.stands() { // the handlers may have run out between two visits
-		s.troubled, s.hung = time.Now(), s.hung || s.ranOut()
+		s.troubled, s.hung = time.Now(), s.hung || s.piled()
 	}
 	s.err = err
 	if err == nil {
