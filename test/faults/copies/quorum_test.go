@@ -61,6 +61,7 @@ func (q quorum) whole() (leader *peer.Hquorum, followers []*peer.Hquorum) {
 	q.ready(q.members...)
 	leader, followers, err := peer.Leader(q.Context(), q.members)
 	q.check(err)
+	q.ready(q.members...) // a copy may have served until it met its original, and then replaced itself
 	return leader, followers
 }
 
