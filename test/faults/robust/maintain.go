@@ -10,6 +10,7 @@ import (
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
+	"google.golang.org/grpc"
 
 	"github.com/hquorum/hquorum/internal/base/pause"
 	"github.com/hquorum/hquorum/test/faults/robust/link"
@@ -22,7 +23,8 @@ func (s *strike) noSpace(ctx context.Context) error {
 	set := func(action pb.AlarmRequest_AlarmAction) error {
 		within, cancel := context.WithTimeout(ctx, 5*time.Second)
 		defer cancel()
-		_, err := maintenance.Alarm(within, &pb.AlarmRequest{Action: action, MemberID: m.id, Alarm: pb.AlarmType_NOSPACE})
+		request := &pb.AlarmRequest{Action: action, MemberID: m.id, Alarm: pb.AlarmType_NOSPACE}
+		_, err := maintenance.Alarm(within, request, grpc.WaitForReady(true)) // the member may just have restarted
 		return err
 	}
 	if err := set(pb.AlarmRequest_ACTIVATE); err != nil {
