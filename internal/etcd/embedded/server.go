@@ -1,7 +1,6 @@
 package embedded
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -131,21 +130,6 @@ func StartError(dir string, err error) error {
 		return fmt.Errorf("start etcd in %s: %w", dir, err)
 	}
 	return fault.Crash{Reason: text}.Advise(dir)
-}
-
-// ErrStopped means that etcd has stopped by itself before it served.
-var ErrStopped = errors.New("stopped while starting; its log says why")
-
-// AwaitReady waits until the server serves.
-func (s *Server) AwaitReady(ctx context.Context) error {
-	select {
-	case <-s.server.ReadyNotify():
-		return nil
-	case <-s.stopped:
-		return cmp.Or(s.Crash(), fmt.Errorf("etcd in %s %w", s.etcd.Config().Dir, ErrStopped))
-	case <-ctx.Done():
-		return fmt.Errorf("etcd in %s is not ready: %w", s.etcd.Config().Dir, ctx.Err())
-	}
 }
 
 // Stopped is closed when the server has stopped or crashed.
