@@ -26,6 +26,8 @@ type cluster struct {
 	known  map[payload.ServerName]bool
 	census census
 	writes writes
+	// overdue is the address of a server whose inspection is taking longer than a call may.
+	overdue string
 	// changed means that probes is out of date.
 	changed bool
 
@@ -196,6 +198,10 @@ func (c *cluster) compile() {
 	p := &hbasemodel.Probes{
 		Master: c.master, Census: c.census.result, Strays: c.census.strays, Unread: c.census.unread,
 		Hung: c.writes.hung, HungUnknown: c.writes.unknown,
+	}
+	if c.overdue != "" && p.Census != nil {
+		p.Census = new(*p.Census)
+		p.Census.Unconfirmed = cmp.Or(p.Census.Unconfirmed, c.overdue+" is slow to answer hquorum's reads")
 	}
 	for _, t := range c.targets {
 		if t.failure != nil {

@@ -77,6 +77,18 @@ func (p *Prober) inspectDue(ctx context.Context, c *cluster, most int, due func(
 	}
 }
 
+// findOverdue looks for an inspection that has lasted longer than limit. A read of a lost block can take half a minute
+// to fail, and until then there is no evidence that the server is healthy.
+func (c *cluster) findOverdue(limit time.Duration) {
+	var overdue string
+	for _, t := range c.targets {
+		if t.inspected.busy && time.Since(t.inspected.began) > limit {
+			overdue = max(overdue, t.name.Address())
+		}
+	}
+	c.changed, c.overdue = c.changed || overdue != c.overdue, overdue
+}
+
 func (p *Prober) inspectionReading(c *cluster, t *target) reading {
 	i, regions := t.inspection, slices.Clone(c.census.open[t.name])
 	i.broken, i.spared = maps.Clone(i.broken), maps.Clone(i.spared)

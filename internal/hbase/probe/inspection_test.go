@@ -172,6 +172,20 @@ func TestUnreadableWebPort(t *testing.T) {
 	}
 }
 
+func TestSlowReadIsNotHealthy(t *testing.T) {
+	inWorld(t, "2.6.4", 2, func(w *world) {
+		w.set(w.openOrders)
+		time.Sleep(time.Minute)
+		w.raise("exceptions")
+		w.set(func() { w.answers["rs1 Get"] = errHang })
+		w.staysQuiet(0, 45*time.Second)
+		w.expectVerdict("unchecked: 2 region servers up; regions not fully checked (rs1:1 is slow to answer")
+		w.set(func() { clear(w.answers) })
+		time.Sleep(readTimeout)
+		w.expectVerdict(allWell)
+	})
+}
+
 func TestOneLookAtReads(t *testing.T) {
 	const slow = "unchecked: 2 region servers up; regions not fully checked (rs1:1 has not answered a read"
 	for want, answer := range map[string]error{lostBlocks: errLostBlock, slow: errHang} {

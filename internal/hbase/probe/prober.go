@@ -177,6 +177,7 @@ func (p *Prober) step(ctx context.Context, now time.Time, members *sharing) {
 			age := now.Sub(s.began)
 			return age >= visitInterval || s.doubtful && age >= counterDelay
 		})
+		c.findOverdue(p.deadline)
 		c.compile()
 	}
 	members.post(ctx, p, now)
