@@ -101,11 +101,10 @@ func (x *examination) failed(f hbasemodel.ProbeFailure, format string) finding {
 
 func silentServers(x *examination) {
 	silent, meta := x.failures(hbasemodel.FailureSilent), condition.Meta(x.Snapshot)
+	advice := x.adviceIfSeveralHang()
 	for _, f := range silent {
 		found := x.failed(f, "%s holds its session, but %s")
-		if len(silent) > 1 {
-			found.advice = "Several servers hang at once. " + checkHDFS + " If HDFS is well, take thread dumps."
-		}
+		found.advice = advice
 		switch r, active := x.servers[f.Server], x.Snapshot.Masters.Active; {
 		case meta != nil && meta.Server == f.Server:
 			found.znodes = append(found.znodes, meta.Origin.Path)

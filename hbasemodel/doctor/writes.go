@@ -3,6 +3,8 @@ package doctor
 import (
 	"fmt"
 	"time"
+
+	"github.com/hquorum/hquorum/hbasemodel"
 )
 
 // maxWriteStall is how long writes may hang before that is critical.
@@ -31,11 +33,29 @@ func hungWrites(x *examination) {
 	case 0:
 		return
 	case 1:
-		f.summary = "Writes hang on " + servers[0]
+		f.summary, f.advice = "Writes hang on "+servers[0], x.adviceIfSeveralHang()
 	default:
 		f.summary = fmt.Sprintf("Writes hang on %d region servers at once, which points to HDFS", len(servers))
 		f.detail = " They are " + some(servers) + "."
 		f.advice = checkHDFS
 	}
 	x.add(f)
+}
+
+// adviceIfSeveralHang returns "" unless more than one server hangs. When HDFS hangs, one server may already have run
+// out of handlers, while another one still answers reads.
+func (x *examination) adviceIfSeveralHang() string {
+	hanging := map[string]bool{}
+	for _, f := range x.failures(hbasemodel.FailureSilent) {
+		hanging[f.Server.String()] = true
+	}
+	for _, h := range x.probes.Hung {
+		if x.servers[h.Server] != nil {
+			hanging[h.Server.String()] = true
+		}
+	}
+	if len(hanging) < 2 {
+		return ""
+	}
+	return "Several servers hang at once. " + checkHDFS + " If HDFS is well, take thread dumps."
 }

@@ -3,10 +3,13 @@ package probe
 import (
 	"fmt"
 	"math/rand/v2"
+	"slices"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"github.com/hquorum/hquorum/hbasemodel/doctor"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/hbaserpc"
 	"github.com/hquorum/hquorum/internal/hbase/pb"
@@ -283,4 +286,25 @@ func TestShortStall(t *testing.T) {
 			w.expectVerdict(want)
 		})
 	}
+}
+
+func TestDifferentHangsPointToHDFS(t *testing.T) {
+	inWorld(t, "2.6.4", 3, func(w *world) {
+		w.write("2.6.4", traffic{begun: steadily, ended: untilOneMinute})
+		time.Sleep(2 * time.Minute)
+		w.expectVerdict(hang)
+		w.set(func() { w.answers["rs2"] = errHang })
+		time.Sleep(2 * time.Minute)
+		now := &doctor.Case{Now: time.Now(), Snapshot: w.snapshot(0)}
+		var got []string
+		for _, a := range doctor.NewExaminer(doctor.DefaultThresholds()).Examine(now).Anomalies {
+			if strings.Contains(a.Advice, "Check HDFS first") {
+				got = append(got, a.Rule)
+			}
+		}
+		slices.Sort(got)
+		if !slices.Equal(got, []string{"C1", "C5"}) {
+			t.Errorf("got the advice to check HDFS first from %q, want it from C1 and C5", got)
+		}
+	})
 }
