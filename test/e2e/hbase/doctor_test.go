@@ -257,6 +257,9 @@ func (w *ward) losesNamespace() {
 	w.expect(time.Now(), 70*time.Second, "A3", rows.Encoded, "scheduleRecoveries "+otherName)
 	w.followAdvice("scheduleRecoveries")
 	w.run(putGetScan) // the earlier rows were in the deleted WALs
+	w.diagnosed("R13", "start them again")
+	_, err = w.cluster.StartAt(other.Role, other.Port)
+	w.must(err)
 	w.expectNone()
 }
 

@@ -2,9 +2,11 @@ package hbase
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -85,10 +87,8 @@ var wrongVerdict = step{"a sidecar restarts under load", func(s *scenario) error
 		return err
 	}
 
-	_, _ = toPort.Close(), toQuorum.Close() // an error does not matter
-	if err := s.cluster.AwaitStatus(s.ctx, usualTimeout/3, "the verdict", func(now peer.Status) bool {
-		return !slices.Contains(now.RegionServers, name)
-	}); err != nil {
+	err = s.mistake(name, func() { _, _ = toPort.Close(), toQuorum.Close() }) // an error does not matter
+	if err != nil {
 		return err
 	}
 	if toPort, err = openPort(); err != nil {
@@ -100,6 +100,23 @@ var wrongVerdict = step{"a sidecar restarts under load", func(s *scenario) error
 	}
 	return s.noRowLost(name)
 }}
+
+// mistake cuts a region server off, and waits until hquorum has ended its session. Meanwhile it pauses the master,
+// which would otherwise tell hquorum that the server still reports.
+func (s *scenario) mistake(name string, cut func()) error {
+	alive, quorum := s.cluster.Alive(), peer.Client(s.t, s.quorum.Addr(), usualTimeout)
+	master := alive[slices.IndexFunc(alive, func(m *peer.HBaseServer) bool { return m.Role == peer.Master })]
+	err := master.Signal(syscall.SIGSTOP)
+	if err != nil {
+		return err
+	}
+	cut()
+	err = s.await(usualTimeout/3, "the verdict", func(context.Context) (bool, error) {
+		exists, _, err := quorum.Exists("/hbase/rs/" + name)
+		return err == nil && !exists, err
+	})
+	return errors.Join(err, master.Signal(syscall.SIGCONT))
+}
 
 // loadOn moves the table to a server that is starting, and starts a load of puts. It returns the server's name.
 func (s *scenario) loadOn(server *peer.HBaseServer) (name string, err error) {
