@@ -167,6 +167,10 @@ func TestVerdictMissesServersUntilTheyAreBackOrOld(t *testing.T) {
 		check("with a new server on that host", 0, "3 of 4 region servers up", "")
 		q.Leave("/hbase/master", silentFor(time.Second))
 		check("without a master", 0, "3 of 4 region servers up, no active master", doctor.Critical)
+		q.Join("master", sourcetest.Master(9), 0x778)
+		q.Leave("/hbase/master", hbasemodel.Departure{Cause: hbasemodel.CauseClosed})
+		check("in a planned failover", 0, "3 of 4 region servers up, no active master", doctor.Warning)
+		check("if no backup takes over", time.Minute, "3 of 4 region servers up, no active master", doctor.Critical)
 	})
 }
 

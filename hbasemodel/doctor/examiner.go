@@ -18,6 +18,8 @@ type look struct {
 	// repaired: a running cluster mends it by itself. After a shutdown it stays as it is, and
 	// nothing is wrong.
 	repaired bool
+	// cautious means that a finding's own advice is no repair, and so still holds when the finding is stale.
+	cautious bool
 	// urgent is the Urgent of its anomalies.
 	urgent bool
 	// together completes the summary "3 servers …" if several have the problem.
@@ -176,7 +178,10 @@ func (x *examination) sightings(r Rule, before map[string]sighting) map[string]s
 	all := map[string]sighting{}
 	for subject, s := range before {
 		if s.held && x.lacked&^s.lacked != 0 {
-			s.stale, s.advice = true, "" // a repair needs current evidence
+			s.stale = true
+			if !r.look.cautious {
+				s.advice = "" // a repair needs current evidence
+			}
 			all[subject] = s
 		}
 	}

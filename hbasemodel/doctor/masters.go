@@ -24,7 +24,8 @@ func masters(t Thresholds) []Rule {
 		},
 		{
 			ID: "M2", Name: "no-master", Severity: Critical, For: t.NoMaster,
-			When: "HBase was not shut down, and no master is active.",
+			When: figures("HBase was not shut down, and no master is active. After an orderly exit, while a "+
+				"backup is waiting, this is a warning for the first %v.", t.NoMaster),
 			Explanation: "The cluster is up, because the znode `running` exists, but no master is active. Clients can still read and write, but nothing repairs the cluster: " +
 				"regions of crashed servers stay offline, and nobody can create or change tables.",
 			Advice: "Start a master: `hbase-daemon.sh start master`. If backup masters wait and none takes over, look for a stale lock (`hquorum znode $PARENT/master`), " +
@@ -159,6 +160,9 @@ func noMaster(x *examination) {
 	}
 	if terms := x.Snapshot.Terms.Rows; len(terms) > 0 {
 		last := terms[0]
+		if orderlyExit(last.Cause) && len(m.Backups) > 0 { // every planned failover passes through this state
+			f.early = Warning
+		}
 		f.since = later(last.Until, x.Snapshot.Cluster.UpSince)
 		f.detail += departed(last.Server,
 			hbasemodel.Departure{Left: last.Until, Cause: last.Cause, Crashed: last.Crashed})
@@ -268,12 +272,16 @@ func (x *examination) newerMaster(b *hbasemodel.Master) string {
 	return ""
 }
 
+func orderlyExit(c hbasemodel.Cause) bool {
+	return c == hbasemodel.CauseClosed || c == hbasemodel.CauseWithdrawn
+}
+
 func flapping(x *examination) {
 	var servers []string
 	var last time.Time
 	terms := x.Snapshot.Terms.Rows // the newest first
 	for i, term := range terms {
-		orderly := i+1 < len(terms) && (terms[i+1].Cause == hbasemodel.CauseClosed || terms[i+1].Cause == hbasemodel.CauseWithdrawn)
+		orderly := i+1 < len(terms) && orderlyExit(terms[i+1].Cause)
 		if x.recent(term.Since, x.t.ElectionsWithin) && !orderly {
 			servers = append(servers, term.Server.String())
 			last = term.Since

@@ -22,7 +22,7 @@ func reachability(Thresholds) []Rule {
 			Advice: "Take a thread dump (`jstack PID`), and look in the server's log. The usual causes are a long " +
 				"garbage collection pause, and handlers that all wait for HDFS. If it does not recover, kill the " +
 				"process, so that another server takes over.",
-			look: &look{needs: probes, repaired: true, check: silentServers, together: "do not answer"},
+			look: &look{needs: probes, repaired: true, cautious: true, check: silentServers, together: "do not answer"},
 		},
 		{
 			ID: "C2", Name: "port-unreachable", Severity: Warning,
@@ -60,7 +60,7 @@ func reachability(Thresholds) []Rule {
 				"has timed out, writes fail at once until the server has a new one, or aborts.",
 			Advice: "Take a thread dump of the server (`jstack PID`). If its handlers wait for the WAL, check HDFS: " +
 				"`hdfs dfsadmin -report`. Otherwise look for a coprocessor or a row lock that holds them.",
-			look: &look{needs: probes, repaired: true, check: hungWrites},
+			look: &look{needs: probes, repaired: true, cautious: true, check: hungWrites},
 		},
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/doctor"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/hbaserpc"
@@ -295,16 +296,19 @@ func TestDifferentHangsPointToHDFS(t *testing.T) {
 		w.expectVerdict(hang)
 		w.set(func() { w.answers["rs2"] = errHang })
 		time.Sleep(2 * time.Minute)
-		now := &doctor.Case{Now: time.Now(), Snapshot: w.snapshot(0)}
-		var got []string
-		for _, a := range doctor.NewExaminer(doctor.DefaultThresholds()).Examine(now).Anomalies {
-			if strings.Contains(a.Advice, "Check HDFS first") {
-				got = append(got, a.Rule)
+		examiner, blind := doctor.NewExaminer(doctor.DefaultThresholds()), *w.snapshot(0)
+		blind.Probes = nil // the findings become stale
+		for _, s := range []*hbasemodel.Snapshot{w.snapshot(0), &blind} {
+			var got []string
+			for _, a := range examiner.Examine(&doctor.Case{Now: time.Now(), Snapshot: s}).Anomalies {
+				if strings.Contains(a.Advice, "Check HDFS first") {
+					got = append(got, a.Rule)
+				}
 			}
-		}
-		slices.Sort(got)
-		if !slices.Equal(got, []string{"C1", "C5"}) {
-			t.Errorf("got the advice to check HDFS first from %q, want it from C1 and C5", got)
+			slices.Sort(got)
+			if !slices.Equal(got, []string{"C1", "C5"}) {
+				t.Errorf("got the advice to check HDFS first from %q, want it from C1 and C5", got)
+			}
 		}
 	})
 }

@@ -356,7 +356,7 @@ func TestDoctorStaysQuiet(t *testing.T) {
 	w.stage("create")
 	w.startClients(judged, mixedLoad)
 	w.startClients(table, "250 get batch")
-	w.hear()
+	h := w.hear()
 	restart := func(name string) {
 		server, err := w.cluster.ByName(name)
 		w.must(err)
@@ -395,6 +395,9 @@ func TestDoctorStaysQuiet(t *testing.T) {
 				t.Errorf("doctor %s: got %q and the resolved %q, want nothing", view, now, resolved)
 			}
 		}
+	}
+	if got := h.now().critical; got != "" {
+		t.Errorf("got the critical verdict %q, want none", got)
 	}
 	w.awaitHealthy()
 	w.stopClients()

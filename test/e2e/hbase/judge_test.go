@@ -51,6 +51,8 @@ type findings struct {
 	wrong time.Duration
 	// repair is any advice that has named HBCK2.
 	repair string
+	// critical is the headline of any critical verdict.
+	critical string
 }
 
 func (h *hearing) now() findings {
@@ -89,6 +91,11 @@ func (w *ward) hear() *hearing {
 		defer h.Unlock()
 		if !h.failing.IsZero() && slices.ContainsFunc(verdicts, verdict.healthy) {
 			h.wrong = max(h.wrong, time.Since(h.failing))
+		}
+		for _, v := range verdicts {
+			if v.State == "critical" {
+				h.critical = v.Headline
+			}
 		}
 		if hasAll(advice, "hbck") {
 			h.repair = advice
