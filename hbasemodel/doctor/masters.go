@@ -160,12 +160,12 @@ func noMaster(x *examination) {
 	}
 	if terms := x.Snapshot.Terms.Rows; len(terms) > 0 {
 		last := terms[0]
-		if orderlyExit(last.Cause) && len(m.Backups) > 0 { // every planned failover passes through this state
+		left := hbasemodel.Departure{Left: last.Until, Cause: last.Cause, Crashed: last.Crashed}
+		if !left.Failed() && len(m.Backups) > 0 { // every planned failover passes through this state
 			f.early = Warning
 		}
 		f.since = later(last.Until, x.Snapshot.Cluster.UpSince)
-		f.detail += departed(last.Server,
-			hbasemodel.Departure{Left: last.Until, Cause: last.Cause, Crashed: last.Crashed})
+		f.detail += departed(last.Server, left)
 	}
 	x.add(f)
 }
@@ -272,16 +272,12 @@ func (x *examination) newerMaster(b *hbasemodel.Master) string {
 	return ""
 }
 
-func orderlyExit(c hbasemodel.Cause) bool {
-	return c == hbasemodel.CauseClosed || c == hbasemodel.CauseWithdrawn
-}
-
 func flapping(x *examination) {
 	var servers []string
 	var last time.Time
 	terms := x.Snapshot.Terms.Rows // the newest first
 	for i, term := range terms {
-		orderly := i+1 < len(terms) && orderlyExit(terms[i+1].Cause)
+		orderly := i+1 < len(terms) && !(&hbasemodel.Departure{Cause: terms[i+1].Cause}).Failed()
 		if x.recent(term.Since, x.t.ElectionsWithin) && !orderly {
 			servers = append(servers, term.Server.String())
 			last = term.Since
