@@ -15,7 +15,6 @@ const checkHDFS = "Check HDFS first, because all servers write their WALs there.
 
 func hungWrites(x *examination) {
 	x.skip("", x.probes.HungUnknown)
-	x.without(writeProgress, x.probes.HungUnknown != "" && len(x.servers) > 0)
 	f := finding{subject: "writes", merged: true, severity: Warning, since: x.Now}
 	var servers []string
 	for _, h := range x.probes.Hung {
@@ -31,6 +30,7 @@ func hungWrites(x *examination) {
 	}
 	switch f.extent = len(servers); len(servers) {
 	case 0:
+		x.without(writeProgress, x.probes.HungUnknown != "" && len(x.servers) > 0)
 		return
 	case 1:
 		f.summary, f.advice = "Writes hang on "+servers[0], x.adviceIfSeveralHang()
@@ -42,8 +42,8 @@ func hungWrites(x *examination) {
 	x.add(f)
 }
 
-// adviceIfSeveralHang returns "" unless more than one server hangs. When HDFS hangs, one server may already have run
-// out of handlers, while another one still answers reads.
+// adviceIfSeveralHang returns "" unless more than one server may hang. When HDFS hangs, one server may have run out of
+// handlers, while another one still answers reads, and a third has given up on its WAL and gets no new writes.
 func (x *examination) adviceIfSeveralHang() string {
 	hanging := map[string]bool{}
 	for _, f := range x.failures(hbasemodel.FailureSilent) {
@@ -54,8 +54,9 @@ func (x *examination) adviceIfSeveralHang() string {
 			hanging[h.Server.String()] = true
 		}
 	}
-	if len(hanging) < 2 {
+	othersUnknown := len(x.probes.Hung) > 0 && x.probes.HungUnknown != ""
+	if len(hanging) < 2 && !othersUnknown {
 		return ""
 	}
-	return "Several servers hang at once. " + checkHDFS + " If HDFS is well, take thread dumps."
+	return "Several servers seem to hang at once. " + checkHDFS + " If HDFS is well, take thread dumps."
 }

@@ -312,3 +312,20 @@ func TestDifferentHangsPointToHDFS(t *testing.T) {
 		}
 	})
 }
+
+// When their WALs time out, servers stop showing a hang one after the other.
+func TestHangOutlastsItsEvidence(t *testing.T) {
+	inWorld(t, "2.6.4", 3, func(w *world) {
+		w.write("2.6.4", traffic{begun: steadily, ended: untilOneMinute})
+		time.Sleep(2 * time.Minute)
+		examiner, s := doctor.NewExaminer(doctor.DefaultThresholds()), *w.snapshot(0)
+		for _, hung := range [][]hbasemodel.HungWrites{s.Probes.Hung, nil} {
+			s.Probes = new(*s.Probes)
+			s.Probes.Hung, s.Probes.HungUnknown = hung, "rs2:1 does not show whether writes hang"
+			got := examiner.Examine(&doctor.Case{Now: time.Now(), Snapshot: new(s)}).Anomalies
+			if len(got) != 1 || got[0].Stale != (hung == nil) || !strings.Contains(got[0].Advice, "Check HDFS first") {
+				t.Errorf("with %d hanging servers: got %+v, want C5 with the advice to check HDFS", len(hung), got)
+			}
+		}
+	})
+}
