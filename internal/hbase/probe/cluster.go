@@ -26,7 +26,7 @@ type cluster struct {
 	known  map[payload.ServerName]bool
 	census census
 	writes writes
-	// overdue is the address of a server whose inspection is taking longer than a call may.
+	// overdue is the address of a server that is slow to answer the reads of an inspection.
 	overdue string
 	// changed means that probes is out of date.
 	changed bool

@@ -20,15 +20,11 @@ const (
 	inspectionsPerTick, maxInspections = 2, 32
 	// counterDelay is a little longer than a server caches its counters.
 	counterDelay = 10*time.Second + tickInterval/2
-	// readTimeout outlasts the attempts of HDFS's client to find a lost block.
-	readTimeout = time.Minute
-	// slowReadDelay is the pause after a read has timed out. That read may still hold a handler.
-	slowReadDelay = 5 * time.Minute
+	// readTimeout is long because a read that has timed out may keep its handler, and the next one takes another.
+	readTimeout = 5 * time.Minute
 
 	throttled hbaserpc.Class = "org.apache.hadoop.hbase.quotas.RpcThrottlingException"
 )
-
-var errSlowRead = errors.New("no answer in time")
 
 // inspection finds the errors with which the open regions of one server answer. Counters raise a suspicion, but include
 // the clients' own mistakes. So a few reads have to confirm it.
@@ -37,6 +33,8 @@ type inspection struct {
 	failed, tooBusy, scansBroken, badChecksums trend
 	// round selects the regions to read.
 	round int
+	// slow is the region whose read has timed out in the last round.
+	slow string
 	// These are by table. spared are not read for a while.
 	broken    map[string]brokenRead
 	spared    map[string]*refusal
@@ -77,12 +75,12 @@ func (p *Prober) inspectDue(ctx context.Context, c *cluster, most int, due func(
 	}
 }
 
-// findOverdue looks for an inspection that has lasted longer than limit. A read of a lost block can take half a minute
-// to fail, and until then there is no evidence that the server is healthy.
+// findOverdue looks for a server whose last read has timed out, or whose inspection has lasted longer than limit. A
+// read of a lost block can take half a minute to fail, and until then there is no evidence that the server is healthy.
 func (c *cluster) findOverdue(limit time.Duration) {
 	var overdue string
 	for _, t := range c.targets {
-		if t.inspected.busy && time.Since(t.inspected.began) > limit {
+		if t.inspection.slow != "" || t.inspected.busy && time.Since(t.inspected.began) > limit {
 			overdue = max(overdue, t.name.Address())
 		}
 	}
@@ -100,7 +98,7 @@ func (p *Prober) inspectionReading(c *cluster, t *target) reading {
 		suspicious := i.count(ctx, c.caller, t.web)
 		i.askQuotas(ctx, c.caller, t.name)
 		i.keepOnly(regions)
-		if suspicious || len(i.broken) > 0 {
+		if suspicious || len(i.broken) > 0 || i.slow != "" {
 			i.read(c.reader(ctx, t.name, timeout), regions, p.deadline)
 		}
 		return func() {
@@ -165,7 +163,7 @@ func (i *inspection) choose(regions []openRegion) (chosen []openRegion) {
 	i.round++
 	stride := (len(regions) + maxWatched - 1) / maxWatched
 	for n, r := range regions {
-		if i.broken[r.key.table].region == r.key.name {
+		if r.key.name == i.broken[r.key.table].region || r.key.name == i.slow {
 			chosen = slices.Insert(chosen, 0, r)
 		} else if n%stride == i.round%stride {
 			chosen = append(chosen, r)
@@ -176,8 +174,9 @@ func (i *inspection) choose(regions []openRegion) (chosen []openRegion) {
 
 // read tries some regions one after the other, so that it holds at most one handler. It starts no read after limit.
 func (i *inspection) read(r reader, regions []openRegion, limit time.Duration) {
-	start, failed := time.Now(), map[string]bool{}
-	for _, region := range i.choose(regions) {
+	start, failed, chosen := time.Now(), map[string]bool{}, i.choose(regions)
+	i.slow = ""
+	for _, region := range chosen {
 		table, began := region.key.table, time.Now()
 		if failed[table] || i.spared[table] != nil || began.Sub(start) >= limit {
 			continue
@@ -189,7 +188,8 @@ func (i *inspection) read(r reader, regions []openRegion, limit time.Duration) {
 		case hbaserpc.Elsewhere(err),
 			hbaserpc.HasClass(err, hbaserpc.RegionOpening, hbaserpc.CallQueueTooBig, hbaserpc.CallDropped):
 		case timedOut(err):
-			i.spared[table] = &refusal{errSlowRead, time.Now().Add(slowReadDelay)}
+			i.slow = region.key.name
+			return
 		case !errors.As(err, &remote), errors.Is(err, hbaserpc.ErrAuthentication): // the next visit judges that
 			return
 		case hbaserpc.HasClass(err, hbaserpc.AccessDenied, throttled):

@@ -172,6 +172,8 @@ func TestUnreadableWebPort(t *testing.T) {
 	}
 }
 
+const slowReads = "unchecked: 2 region servers up; regions not fully checked (rs1:1 is slow to answer"
+
 func TestSlowReadIsNotHealthy(t *testing.T) {
 	inWorld(t, "2.6.4", 2, func(w *world) {
 		w.set(w.openOrders)
@@ -179,16 +181,20 @@ func TestSlowReadIsNotHealthy(t *testing.T) {
 		w.raise("exceptions")
 		w.set(func() { w.answers["rs1 Get"] = errHang })
 		w.staysQuiet(0, 45*time.Second)
-		w.expectVerdict("unchecked: 2 region servers up; regions not fully checked (rs1:1 is slow to answer")
+		w.set(func() { clear(w.counters) })
+		for range 2 * readTimeout / recheckDelay { // a timeout is no answer
+			w.expectVerdict(slowReads)
+			time.Sleep(recheckDelay)
+		}
+		w.expectCalls("rs1 Get", 3, 3)
 		w.set(func() { clear(w.answers) })
-		time.Sleep(readTimeout)
+		time.Sleep(recheckDelay)
 		w.expectVerdict(allWell)
 	})
 }
 
 func TestOneLookAtReads(t *testing.T) {
-	const slow = "unchecked: 2 region servers up; regions not fully checked (rs1:1 has not answered a read"
-	for want, answer := range map[string]error{lostBlocks: errLostBlock, slow: errHang} {
+	for want, answer := range map[string]error{lostBlocks: errLostBlock, slowReads: errHang} {
 		synctest.Test(t, func(t *testing.T) {
 			w := newWorld(t, "2.6.4", 2, 1)
 			w.openOrders()

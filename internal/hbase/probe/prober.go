@@ -31,7 +31,7 @@ const (
 	// loginRetryDelay is the pause after a server has refused a login.
 	loginRetryDelay = time.Hour
 	// longestCalls is more than the calls of a visit or a reading take together, even if each one times out.
-	longestCalls = 5 * time.Minute
+	longestCalls = 2*readTimeout + time.Minute
 	// tickInterval is how often Run checks which servers are due.
 	tickInterval = time.Second
 	// maxServerVisits and maxMasterVisits bound the concurrent visits. They are separate, so that silent region servers

@@ -3,7 +3,6 @@ package probe
 import (
 	"cmp"
 	"context"
-	"errors"
 	"maps"
 	"slices"
 	"time"
@@ -69,6 +68,7 @@ func (p *Prober) surveyOnce(ctx context.Context, clusters []*cluster) {
 		for _, t := range c.targets {
 			c.admitOneLook(t)
 		}
+		c.findOverdue(p.deadline)
 	}
 }
 
@@ -79,11 +79,6 @@ func (c *cluster) admitOneLook(t *target) {
 		i.omitted = cmp.Or(i.omitted, noTimeLeft)
 	} else if i.tooBusy.value+i.failed.value > 0 {
 		i.omitted = cmp.Or(i.omitted, errOneLook.Error())
-	}
-	for table, r := range i.spared {
-		if errors.Is(r.err, errSlowRead) && c.census.result != nil { // not published yet
-			c.census.result.Unconfirmed = t.name.Address() + " has not answered a read of table " + table + " in time"
-		}
 	}
 	c.changed = true
 }

@@ -66,7 +66,7 @@ type world struct {
 	notes     map[string]map[string][]byte                    // by member and topic
 }
 
-// errHang makes a server hang instead of answering.
+// errHang makes a server hold a call until the test sets another answer.
 var errHang = errors.New("hang")
 
 func exception(class hbaserpc.Class) error { return &hbaserpc.RemoteError{Class: class} }
@@ -250,14 +250,17 @@ func (w *world) answer(
 	if !slices.ContainsFunc(w.visits[host], time.Now().Equal) {
 		w.visits[host] = append(w.visits[host], time.Now())
 	}
-	err := w.answers[key]
-	if err == nil {
-		err = w.answers[host]
-	}
+	err := cmp.Or(w.answers[key], w.answers[host])
 	if errors.Is(err, errHang) {
 		w.hanging++
+	}
+	for ended := false; errors.Is(err, errHang) && !ended; err = cmp.Or(w.answers[key], w.answers[host]) {
 		w.Unlock()
-		<-w.ended
+		select {
+		case <-w.ended:
+			ended = true
+		case <-time.After(time.Second):
+		}
 		w.Lock()
 	}
 	if err != nil {
