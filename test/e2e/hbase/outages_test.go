@@ -158,9 +158,11 @@ var outages = []outage{
 		created := make(chan error, 1)
 		go func() { created <- s.client.Create(s.ctx, "late", family) }()
 		return func() {
+			// If safe mode ends in the middle of an attempt, HBase creates the table without a descriptor.
+			s.kill(s.master)
 			s.must(s.hdfs.Run(s.ctx, peer.DFSAdmin, "-safemode", "leave"))
-			s.log("create: %v", <-created)
 			s.awaitAborts()
+			s.log("create: %v", <-created)
 		}
 	}},
 	{name: "server-dies-without-master", says: says("A5", "Start a master"), cause: func(s *set) func() {

@@ -39,7 +39,7 @@ func TestHBase(t *testing.T) {
 		strength time.Duration
 	}{
 		{"slow disks", on(everyone, fiveMinutes), 400 * time.Millisecond},
-		{"a stall", on(everyone, stall), 8 * time.Second},
+		{"a stall", stallAll, 8 * time.Second},
 		{"a DNS outage with a change of leader", withoutDNS(on(leader, kill)), 35 * time.Second},
 		{"a rolling restart", rollingRestart, 2 * time.Second},
 	} {

@@ -39,7 +39,7 @@ func TestSlowDisksDropNobody(t *testing.T) {
 	eachSetup(t, func(t *testing.T, q *site, run program) {
 		c := q.start(run).connect()
 		atMost(t, "disconnects", c.survive("slow", on(everyone, slowDisk), 400*time.Millisecond).disconnects, 0)
-		atMost(t, "disconnects", c.survive("stalled", on(everyone, stall), 6*time.Second).disconnects, 0)
+		atMost(t, "disconnects", c.survive("stalled", stallAll, 6*time.Second).disconnects, 0)
 	})
 }
 
@@ -57,7 +57,7 @@ func TestBesideRelease(t *testing.T) {
 				}
 				return embedded(q, s)
 			}).connect()
-			c.survive("stalled disks", on(everyone, stall), 5*time.Second)
+			c.survive("stalled disks", stallAll, 5*time.Second)
 			c.survive("a killed leader", on(leader, kill), 5*time.Second)
 			c.survive("a rolling restart", rollingRestart, 2*time.Second)
 		})

@@ -23,8 +23,8 @@ var sweep = []struct {
 	{"slow-disks", on(everyone, slowDisk), "400ms", []promise{drops(0), noElection, waitRatio(2)}},
 	{"slow-disks", on(everyone, slowDisk), "2s", nil},
 	{"slow-leader", on(leader, slowDisk), "400ms 1s", []promise{drops(0)}},
-	{"stall", on(everyone, stall), "2s 5s 8s", []promise{drops(0)}},
-	{"stall", on(everyone, stall), "12s 20s", nil},
+	{"stall", stallAll, "2s 5s 8s", []promise{drops(0)}},
+	{"stall", stallAll, "12s 20s", nil},
 	{"stall-leader", on(leader, stall), "2s 5s 8s", []promise{drops(3)}},
 	{"stall-leader", on(leader, stall), "20s", nil},
 	// An idle client with a session of 10 s leaves by itself after 3.3 to 6.7 s of silence.

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"os"
 	"slices"
+	"sync"
 	"syscall"
 	"time"
 
@@ -47,6 +48,20 @@ func stall(s *server, d time.Duration) error {
 	s.disk.Stalled.Store(true)
 	defer s.disk.Stalled.Store(false)
 	return s.expectDelays(d)
+}
+
+// stallAll expects delays on one disk only: while the leader's disk stalls, a follower may get nothing to write.
+func stallAll(q *site, d time.Duration) error {
+	errs := make([]error, len(q.servers))
+	var stalls sync.WaitGroup
+	for i, s := range q.servers {
+		stalls.Go(func() { errs[i] = stall(s, d) })
+	}
+	stalls.Wait()
+	if slices.Contains(errs, nil) {
+		return nil
+	}
+	return errors.Join(errs...)
 }
 
 // expectDelays waits, and fails if the disk has delayed nothing: such a trouble would prove nothing.
