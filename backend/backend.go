@@ -37,6 +37,7 @@ var (
 	ErrRemoved = fault.ErrRemoved
 	// ErrRestart means that a member of Member.List has found its data damaged. Start a new process, since a
 	// damaged etcd cannot be closed. The member then sets its data aside and gets the others'.
+	// Rarely, it means that a race has crashed an embedded etcd. The new process then keeps its data.
 	ErrRestart = fault.ErrRestart
 	// ErrFull: the database is at its quota, and what is in it is not history.
 	ErrFull = fault.ErrFull

@@ -3,9 +3,11 @@ package embedded
 import (
 	"errors"
 	"runtime"
+	"strings"
 	"sync"
 	"time"
 
+	"go.etcd.io/raft/v3"
 	"go.uber.org/zap/zapcore"
 
 	"github.com/hquorum/hquorum/internal/etcd/fault"
@@ -70,3 +72,22 @@ func (c *crashes) why() error {
 		return nil
 	}
 }
+
+// advise returns an error that says what to do about a crash of the etcd in dir.
+func advise(c fault.Crash, dir string) error {
+	if strings.Contains(c.Reason, unappliedScan) && strings.Contains(c.Reason, raft.ErrCompacted.Error()) {
+		return electionRaceError{}
+	}
+	return c.Advise(dir)
+}
+
+// electionRaceError is a race in etcd, which may drop applied entries from memory before it tells raft that they are
+// applied. If an election begins in between, raft panics. The files are not involved.
+type electionRaceError struct{}
+
+func (electionRaceError) Error() string {
+	return "etcd has crashed because an election began while it compacted its log; the data is intact, " +
+		"and the server only needs to restart"
+}
+
+func (electionRaceError) Unwrap() error { return fault.ErrRestart }

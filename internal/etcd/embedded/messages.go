@@ -70,3 +70,6 @@ const (
 
 // contradictions are in raft's panics when a leader contradicts what a member has on its disk.
 var contradictions = []string{"Was the raft log corrupted, truncated, or lost?", "conflict with committed entry"}
+
+// unappliedScan begins raft's panic when it cannot read its log before an election.
+const unappliedScan = "error scanning unapplied entries"

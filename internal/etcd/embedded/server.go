@@ -120,7 +120,7 @@ func (s *Server) Close() error {
 // StartError says what to do about an embedded etcd that did not start.
 func StartError(dir string, err error) error {
 	if reason := (fault.Crash{}); errors.As(err, &reason) {
-		return reason.Advise(dir)
+		return advise(reason, dir)
 	}
 	text := err.Error()
 	switch {
@@ -146,7 +146,7 @@ func (s *Server) Crash() error {
 	if s.crashes.why() == nil {
 		return nil
 	}
-	return s.crashes.reason.Advise(s.etcd.Config().Dir)
+	return advise(s.crashes.reason, s.etcd.Config().Dir)
 }
 
 // Guard runs call, which uses the server. If a crash keeps call from returning, the error is ErrStillOpen.

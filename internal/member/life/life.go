@@ -169,18 +169,18 @@ func (m *member) awaitLeader(ctx context.Context) (state, error) {
 	})
 	switch {
 	case gaveUp && s.Retire != nil:
-		return m.check, cmp.Or(m.closeEtcd(), m.Dir.Retire(*s.Retire))
+		return m.check, cmp.Or(m.closeEtcd(nil), m.Dir.Retire(*s.Retire))
 	case gaveUp:
-		return m.check, m.closeEtcd()
+		return m.check, m.closeEtcd(nil)
 	case err == nil:
 		m.served.Store(true)
 		return nil, nil
 	case ctx.Err() == nil:
 		if err = cmp.Or(m.retireIfRefused(e), err); errors.Is(err, fault.ErrRemoved) {
-			return m.check, m.closeEtcd()
+			return m.check, m.closeEtcd(nil)
 		}
 	}
-	return nil, errors.Join(err, m.closeEtcd())
+	return nil, m.closeEtcd(err)
 }
 
 // serving acts on a round of greetings while the member serves.

@@ -1,6 +1,7 @@
 package life
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"net/http"
@@ -164,13 +165,17 @@ func (m *member) attach(e *embedded.Server) {
 	}
 }
 
-// closeEtcd closes an etcd that has not served.
-func (m *member) closeEtcd() error {
+// closeEtcd closes an etcd that has not served. It returns cause, which may be nil, and why etcd cannot be closed.
+func (m *member) closeEtcd(cause error) error {
 	e := m.etcd.Load()
-	return e.Guard(func() error {
+	err := e.Guard(func() error {
 		m.past.Load().Stop() // it may wait for a lock that a crash has left
 		return e.Close()
 	})
+	if err == nil {
+		return cause
+	}
+	return errors.Join(cmp.Or(cause, e.Crash()), err)
 }
 
 // detach forgets an etcd that has been closed, if there is one.
