@@ -30,13 +30,22 @@ func TestCluster(t *testing.T) {
 		outs  [contests]contest.Result
 		group sync.WaitGroup
 	)
+	// Each election in etcd renews all leases, so no contest can heal while another one causes faults.
+	var disturbing sync.WaitGroup
+	disturbing.Add(contests)
 	began := time.Now()
 	for i := range uint64(contests) {
 		group.Go(func() {
+			done := sync.OnceFunc(disturbing.Done)
+			defer done()
 			out, err := contest.Run(contest.Options{
 				Seed: *flagFirst + i, Queuers: 3, Javalikes: int(i % 3), Hosts: 2, Terms: terms, For: *flagReal,
 				Timeout: time.Second, Office: 500 * time.Millisecond, Pause: 400 * time.Millisecond,
 				TTL: 6 * time.Second, Slack: time.Second, Log: zerolog.Nop(),
+				AwaitOthers: func() {
+					done()
+					disturbing.Wait()
+				},
 			}, cluster)
 			mu.Lock()
 			defer mu.Unlock()

@@ -37,6 +37,8 @@ type Options struct {
 	TTL, Slack time.Duration
 	Mutant     Mutant
 	Log        zerolog.Logger
+	// AwaitOthers, if set, waits until the other contests on this ground have stopped disturbing it.
+	AwaitOthers func()
 }
 
 // Arena is a contest that runs.
@@ -200,6 +202,9 @@ func (a *Arena) later(d time.Duration, f func()) {
 // judge grants them.
 func (a *Arena) heal() {
 	a.resting.Store(true)
+	if a.o.AwaitOthers != nil {
+		a.o.AwaitOthers()
+	}
 	a.ground.Rough(0, a.o.Latency)
 	_ = pause.For(a.ctx, 2*a.o.Timeout+a.o.TTL) // what was to end later has ended, sessions of the dead included
 	for _, h := range a.hosts {
