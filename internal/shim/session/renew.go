@@ -42,7 +42,7 @@ func (m *Manager) keepAlive() {
 			return
 		}
 		m.startPeriod()
-		due := pending == 0 || time.Since(asked) > maxTick-m.tick/2 // a short tick must not flood a slow store
+		due := pending == 0 || time.Since(asked) > m.tick/2 // a longer gap would count as silence
 		if due && pending < maxRenewals && !m.o.Lagging() {
 			pending, asked = pending+1, time.Now()
 			m.running.Go(func() { outcomes <- m.renew(m.ctx) })

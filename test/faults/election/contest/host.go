@@ -48,7 +48,7 @@ func (h *host) start(rough bool) error {
 	h.now = p
 	c := shim.Config{
 		ID: h.name, Log: h.a.o.Log.With().Str("shim", fmt.Sprintf("%s.%d", h.name, h.lives)).Logger(),
-		TickTime: h.a.o.Timeout / 2, MinSessionTimeout: h.a.o.Timeout / 4, MaxSessionTimeout: 4 * h.a.o.Timeout,
+		TickTime: h.a.o.Timeout / 2, MinSessionTimeout: h.a.o.Timeout, MaxSessionTimeout: 4 * h.a.o.Timeout,
 		MaxClientCnxns: -1, Noted: func(p znode.Path) bool { return root.Noted(string(p), nil) },
 	}
 	h.mu.Unlock()
