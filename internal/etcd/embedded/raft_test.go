@@ -3,6 +3,8 @@ package embedded
 import (
 	"errors"
 	"fmt"
+	"io"
+	"log"
 	"testing"
 
 	"go.etcd.io/raft/v3"
@@ -28,6 +30,7 @@ func raftConfig(storage raft.Storage) *raft.Config {
 	return &raft.Config{
 		ID: 1, ElectionTick: 10, HeartbeatTick: 1, MaxInflightMsgs: 1, MaxSizePerMsg: 1 << 10, Storage: storage,
 		PreVote: Config{Cluster: &Cluster{}}.etcdConfig().PreVote,
+		Logger:  &raft.DefaultLogger{Logger: log.New(io.Discard, "", 0)}, // each embedded etcd replaces the global one
 	}
 }
 
