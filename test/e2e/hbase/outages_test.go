@@ -258,7 +258,7 @@ func restartLoop(s *set) (cure func()) {
 		if verdicts, _ := s.verdicts(); len(s.cluster.Servers) > before && verdicts[0].healthy() {
 			s.t.Errorf("got %q between two deaths, want another verdict", verdicts[0])
 		}
-		s.supervise(&s.keeper, &s.victim)
+		s.supervise(&s.master, &s.keeper, &s.victim) // a master aborts if it cannot write to hbase:meta
 		return len(s.cluster.Servers) >= before+9, nil
 	}))
 	return func() {
