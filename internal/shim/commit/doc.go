@@ -41,7 +41,8 @@
 // in flight, otherwise ErrUnavailable. This is never a ZooKeeper error code, because SYSTEMERROR would make HBase's
 // servers abort. Clients lose their connection instead, and retry. The write's session is then blocked: every later
 // write with the same epoch is rejected, so that a client's writes take effect in order or not at all. Moving the
-// session to its next epoch (tree.MoveSession) unblocks it.
+// session to its next epoch (tree.MoveSession) unblocks it. The timeout starts again after a conflict, and when this
+// server stops forwarding to a writer.
 //
 // If the replica rejects a record that this server has stored, the Committer calls Options.Diverged.
 //

@@ -27,6 +27,7 @@ const (
 func (c *Committer) run() {
 	defer close(c.outbox)
 	for c.waitForWrites() {
+		c.progress.at = time.Now() // a change of writer takes several attempts, and each gets the full timeout
 		if to, ok := c.forwardTo(); ok {
 			c.forward(to)
 			continue
@@ -212,7 +213,7 @@ func (c *Committer) fail(writes []*Write, err error) {
 	c.o.Flush()
 }
 
-// progress holds the number of completed writes, and when that number was first observed.
+// progress holds the number of completed writes, and when that number was first observed or an attempt began.
 type progress struct {
 	completed uint64
 	at        time.Time

@@ -343,3 +343,22 @@ func TestDoGivesUpWaiting(t *testing.T) {
 		}
 	})
 }
+
+// Each attempt takes less than the timeout, but both together take longer.
+func TestWriteOutlastsAChangeOfWriterOnASlowStore(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		server := mem.NewServer(mem.Options{})
+		seed(t, server)
+		f := &faults{}
+		f.commit.Store(&mem.Fault{Before: 6 * time.Second})
+		slow := start(t, server.Open("", f.hook), commit.Options{})
+		other := start(t, server.Open("", nil), commit.Options{})
+		r := slow.submit("", create("/a"))
+		synctest.Wait()
+		other.do(create("/b"))
+		<-r.done
+		if conflicts := slow.Stats().Conflicts; r.Err != nil || r.Result.Err != nil || conflicts != 1 {
+			t.Errorf("got %v and %v after %d conflicts, want success after one", r.Err, r.Result.Err, conflicts)
+		}
+	})
+}
