@@ -140,6 +140,7 @@ func (w *ward) try(o outage) {
 	cure()
 	cured := time.Now()
 	w.must(w.await(3*spare, "the judge to be served", func(context.Context) (bool, error) {
+		s.supervise(&s.master) // 2.2.3 can hang when the server of hbase:meta dies, and aborts minutes later
 		return !h.now().served.IsZero(), nil
 	}))
 	w.awaitHealthy()
