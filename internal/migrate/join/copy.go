@@ -7,9 +7,11 @@ import (
 	"net"
 	"strings"
 	"sync/atomic"
+	"time"
 
 	"github.com/rs/zerolog"
 
+	"github.com/hquorum/hquorum/internal/base/pause"
 	"github.com/hquorum/hquorum/internal/migrate/ensemble"
 	"github.com/hquorum/hquorum/internal/migrate/ensemble/conf"
 	"github.com/hquorum/hquorum/internal/migrate/mirror"
@@ -161,9 +163,25 @@ func (c *Copy) initialJoin(log zerolog.Logger) (join mirror.Join, copied func())
 		if c.Dir != "" {
 			return c.follow(ctx, last)
 		}
-		return mirror.Observe(dial, c.ensemble.Update)(ctx, last)
+		return retryBriefly(mirror.Observe(dial, c.ensemble.Update), log)(ctx, last)
 	}
 	return join, func() { done.Store(true) }
+}
+
+// retryBriefly returns a Join that outlasts a dropped connection or a short election. The attempts are few, because
+// each may cost the leader a snapshot. A leader that does not greet us needs other flags, so it gets only one.
+func retryBriefly(join mirror.Join, log zerolog.Logger) mirror.Join {
+	const attempts = 3
+	return func(ctx context.Context, last znode.Zxid) (mirror.Stream, *datatree.Tree, error) {
+		for attempt := 1; ; attempt++ {
+			stream, tree, err := join(ctx, last)
+			if err == nil || attempt == attempts || errors.Is(err, observer.ErrNoGreeting) || ctx.Err() != nil {
+				return stream, tree, err
+			}
+			log.Info().Err(err).Msg("cannot copy the tree: trying again")
+			_ = pause.For(ctx, time.Second) // if ctx ends, the next attempt fails at once
+		}
+	}
 }
 
 // countedConn reports the total number of bytes read from a connection.
