@@ -75,7 +75,8 @@ PAGE := ^TestPage$$|^TestRealHBase$$
 # make test-all runs these, which cost minutes of CPU, and in which no hquorum server is under test.
 SELDOM := ^TestMutants$$|^Test(Night|HBase)$$/on_3
 # The folders with the longest tests come first. make check runs rules, and make test-all faults/logmodel.
-LONGEST := ./faults/election ./e2e/hbase ./e2e/move ./faults/robust ./faults/away ./e2e/... ./faults/... ./compat/... ./release/...
+LONGEST := ./faults/election ./e2e/hbase ./e2e/move ./faults/robust ./faults/away ./release/former \
+  ./e2e/... ./faults/... ./compat/... ./release/...
 REST = $$(go -C test list $(LONGEST) ./... | grep -vE $(patsubst %,-e '/test/%$$',$(QUICK) rules faults/logmodel))
 .PHONY: test-quick test-one-hbase test-rest test-meanwhile test-page
 test-quick:
