@@ -136,7 +136,8 @@ func (c *Copy) ensureCopy(ctx context.Context, o config.Options, log zerolog.Log
 	case errors.Is(err, mirror.ErrNewer):
 		return fmt.Errorf("%w: to delete it and copy the ZooKeeper anyway, add --anew", err)
 	case errors.Is(err, observer.ErrNoGreeting):
-		return fmt.Errorf("%w: if its servers use TLS among themselves (sslQuorum), add --quorum-cacert; if they use SASL (quorum.auth.enableSasl), add --quorum-jaas", err)
+		return fmt.Errorf("%w: if its servers use TLS among themselves (sslQuorum), add --quorum-cacert; "+
+			"if they use SASL (quorum.auth.enableSasl), add --quorum-jaas", err)
 	}
 	return err
 }
