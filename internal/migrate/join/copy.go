@@ -115,9 +115,6 @@ func (c *Copy) serversText() string {
 func (c *Copy) ensureCopy(ctx context.Context, o config.Options, log zerolog.Logger) (err error) {
 	join, copied := c.initialJoin(log)
 	defer copied()
-	if c.ensemble != nil { // the flags have worked before, so keep trying
-		join = mirror.Retry(join, log)
-	}
 	c.turn, err = mirror.Begin(ctx, c.store, c.turn, mirror.Copying{
 		Join:    join,
 		Servers: c.serversText,
@@ -156,27 +153,30 @@ func (c *Copy) initialJoin(log zerolog.Logger) (join mirror.Join, copied func())
 	}
 	join = func(ctx context.Context, last znode.Zxid) (mirror.Stream, *datatree.Tree, error) {
 		log.Info().Msgf("copying the tree of the ZooKeeper at %s", c.servers())
-		if c.ensemble == nil {
+		proven := c.ensemble != nil
+		if !proven {
 			if err := c.discover(ctx); err != nil {
 				return nil, nil, err
 			}
 		}
-		if c.Dir != "" {
-			return c.follow(ctx, last)
+		source := c.follow
+		if c.Dir == "" {
+			source = mirror.Observe(dial, c.ensemble.Update)
 		}
-		return retryBriefly(mirror.Observe(dial, c.ensemble.Update), log)(ctx, last)
+		return c.retry(source, proven, log)(ctx, last)
 	}
 	return join, func() { done.Store(true) }
 }
 
-// retryBriefly returns a Join that outlasts a dropped connection or a short election. The attempts are few, because
-// each may cost the leader a snapshot. A leader that does not greet us needs other flags, so it gets only one.
-func retryBriefly(join mirror.Join, log zerolog.Logger) mirror.Join {
-	const attempts = 3
+// retry returns a Join that keeps trying if the options are proven to work. Otherwise it only outlasts a dropped
+// connection or a short election. Unreadable files, or a leader that does not greet us, need other options.
+func (o *Options) retry(join mirror.Join, proven bool, log zerolog.Logger) mirror.Join {
+	const attempts = 3 // each may cost the leader a snapshot
 	return func(ctx context.Context, last znode.Zxid) (mirror.Stream, *datatree.Tree, error) {
 		for attempt := 1; ; attempt++ {
 			stream, tree, err := join(ctx, last)
-			if err == nil || attempt == attempts || errors.Is(err, observer.ErrNoGreeting) || ctx.Err() != nil {
+			giveUp := !proven && (attempt == attempts || o.Dir != "" || errors.Is(err, observer.ErrNoGreeting))
+			if err == nil || giveUp || ctx.Err() != nil {
 				return stream, tree, err
 			}
 			log.Info().Err(err).Msg("cannot copy the tree: trying again")

@@ -16,19 +16,26 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
-func TestFirstCopyIsRetriedBriefly(t *testing.T) {
-	for name, results := range map[string][]error{
-		"an election":     {io.EOF, ensemble.ErrNoLeader, nil},
-		"a lasting fault": {io.EOF, io.EOF, io.EOF},
-		"a missing login": {observer.ErrNoGreeting},
+func TestCopyIsRetried(t *testing.T) {
+	for name, row := range map[string]struct {
+		options Options
+		proven  bool
+		results []error
+	}{
+		"an election":      {results: []error{io.EOF, ensemble.ErrNoLeader, nil}},
+		"a lasting fault":  {results: []error{io.EOF, io.EOF, io.EOF}},
+		"a missing login":  {results: []error{observer.ErrNoGreeting}},
+		"unreadable files": {options: Options{Dir: "data"}, results: []error{datatree.ErrDamaged}},
+		"a later copy":     {proven: true, results: []error{observer.ErrNoGreeting, io.EOF, io.EOF, io.EOF, nil}},
 	} {
+		results := row.results
 		synctest.Test(t, func(t *testing.T) {
 			attempts := 0
 			join := func(context.Context, znode.Zxid) (mirror.Stream, *datatree.Tree, error) {
 				attempts++
 				return nil, nil, results[attempts-1]
 			}
-			_, _, err := retryBriefly(join, zerolog.Nop())(t.Context(), 0)
+			_, _, err := row.options.retry(join, row.proven, zerolog.Nop())(t.Context(), 0)
 			if want := results[len(results)-1]; !errors.Is(err, want) || attempts != len(results) {
 				t.Errorf("%s: got %v after %d attempts, want %v after %d", name, err, attempts, want, len(results))
 			}

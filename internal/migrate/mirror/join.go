@@ -6,9 +6,6 @@ import (
 	"fmt"
 	"net"
 
-	"github.com/rs/zerolog"
-
-	"github.com/hquorum/hquorum/internal/base/pause"
 	"github.com/hquorum/hquorum/internal/migrate/observer"
 	"github.com/hquorum/hquorum/internal/zk/datadir"
 	"github.com/hquorum/hquorum/internal/zk/datatree"
@@ -63,19 +60,6 @@ type observed struct {
 func (o observed) Close() error {
 	o.stop()
 	return o.Observer.Close()
-}
-
-// Retry returns a Join that retries join until it succeeds or its context ends.
-func Retry(join Join, log zerolog.Logger) Join {
-	return func(ctx context.Context, last znode.Zxid) (Stream, *datatree.Tree, error) {
-		for {
-			stream, tree, err := join(ctx, last)
-			if err == nil || pause.For(ctx, maxPause) != nil {
-				return stream, tree, err
-			}
-			log.Info().Err(err).Msg(retryMessage)
-		}
-	}
 }
 
 // Read returns a Join that follows a ZooKeeper through its data directory. It is meant for a standalone server.

@@ -117,8 +117,6 @@ func (m *Mirror) Run(ctx context.Context) error {
 const (
 	minPause = 50 * time.Millisecond
 	maxPause = 2 * time.Second
-
-	retryMessage = "receiving nothing from the ZooKeeper; trying again"
 )
 
 // listen receives transactions from the current leader, and reconnects when the stream ends.
@@ -129,7 +127,7 @@ func (m *Mirror) listen(ctx context.Context) error {
 		if ctx.Err() != nil || errors.Is(err, ErrBehind) {
 			return err
 		}
-		m.server.Log.Info().Err(err).Msg(retryMessage)
+		m.server.Log.Info().Err(err).Msg("receiving nothing from the ZooKeeper; trying again")
 		if time.Since(began) > maxPause {
 			wait = minPause
 		}
