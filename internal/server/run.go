@@ -162,14 +162,24 @@ func (p *process) prepare(ctx context.Context) (err error) {
 	return nil
 }
 
+// loadingData is why the server does not serve during the last step of its start.
+const loadingData = "loading the data"
+
 // load opens the data and creates the server.
 func (p *process) load(ctx context.Context) (err error) {
-	p.server, err = instance.Open(ctx, instance.Options{
+	o := instance.Options{
 		Backend:   p.backend(),
 		Prefix:    p.Config.External.Prefix,
 		ID:        strconv.Itoa(os.Getpid()),
-		Configure: func(s *instance.Instance) (shim.Config, error) { return p.configure(ctx, s) },
-	})
+		Configure: p.configure,
+	}
+	if p.Join != nil {
+		o.Prepare = func(s *instance.Instance) error {
+			defer p.starting.setReason(loadingData)
+			return p.Join.Prepare(ctx, s.Store, p.Config, p.Log.Hook(p.starting))
+		}
+	}
+	p.server, err = instance.Open(ctx, o)
 	p.starting.end()
 	if errors.Is(err, shim.ErrNoData) && restoreBegun(p.Config) {
 		return fmt.Errorf("a restore was started here but not finished: run it again, "+
@@ -203,13 +213,8 @@ func (p *process) backend() backend.Options {
 }
 
 // configure returns the shim's configuration for s, whose backend is already open.
-func (p *process) configure(ctx context.Context, s *instance.Instance) (c shim.Config, err error) {
+func (p *process) configure(s *instance.Instance) (c shim.Config, err error) {
 	p.Log.Info().Str("backend", string(s.Backend.Kind)).Str("etcd", s.Backend.Version).Msg("backend is ready")
-	if p.Join != nil {
-		if err := p.Join.Prepare(ctx, s.Store, p.Config, p.Log.Hook(p.starting)); err != nil {
-			return c, err
-		}
-	}
 	if p.zxidFile, err = readZxidFile(p.Config); err != nil {
 		return c, err
 	}
@@ -241,7 +246,7 @@ func (p *process) configure(ctx context.Context, s *instance.Instance) (c shim.C
 		addProcessor()
 	}
 	c.FirstReleaseGone = func() bool { return p.Config.ConvertAtOnce || s.Backend.Upgraded() }
-	p.starting.setReason("loading the data")
+	p.starting.setReason(loadingData)
 	return c, err
 }
 

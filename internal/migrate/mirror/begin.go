@@ -121,6 +121,8 @@ func Exists(ctx context.Context, st store.Store) (bool, error) {
 		moved, err = used(ctx, st)
 	}
 	switch {
+	case errors.Is(err, errReplaced):
+		return false, nil
 	case err != nil:
 		return false, err
 	case !moved:
@@ -132,12 +134,21 @@ func Exists(ctx context.Context, st store.Store) (bool, error) {
 // errFound stops a Load early.
 var errFound = errors.New("found")
 
-// used reports whether the tree has anything beyond the built-in znodes.
+// errReplaced means that another server has begun to replace the tree while it was being examined.
+var errReplaced = errors.New("the tree was replaced")
+
+// used reports whether a tree that is not a copy has anything beyond the built-in znodes.
 func used(ctx context.Context, st store.Store) (bool, error) {
 	_, err := st.Load(ctx, func(kv store.KV) error {
 		more := false
 		var err error
 		switch kind, _, _ := record.ParseKey(string(kv.Key)); kind {
+		case record.KindSource:
+			return errReplaced
+		case record.KindMeta:
+			if _, err := record.FormatOf(kv.Value); errors.Is(err, record.ErrRestoring) {
+				return errReplaced
+			}
 		case record.KindRecord:
 			var r *record.Record
 			if r, err = record.DecodeRecord(kv.Value); err == nil {

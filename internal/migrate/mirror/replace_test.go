@@ -16,6 +16,7 @@ import (
 	"github.com/hquorum/hquorum/internal/zk/datatree"
 	"github.com/hquorum/hquorum/internal/zk/proto"
 	"github.com/hquorum/hquorum/shim"
+	"github.com/hquorum/hquorum/shim/store"
 	"github.com/hquorum/hquorum/shim/store/mem"
 	"github.com/hquorum/hquorum/shim/znode"
 )
@@ -105,4 +106,50 @@ func TestTreeThatIsNoCopy(t *testing.T) {
 			t.Errorf("a quorum with a client: %v", err)
 		}
 	})
+}
+
+// interleaved is a store on which another server acts between the caller's reads.
+type interleaved struct {
+	store.Store
+	afterCommit, beforeLoad func()
+}
+
+func (s interleaved) Commit(ctx context.Context, txn store.Txn) (store.Revision, error) {
+	defer s.afterCommit()
+	return s.Store.Commit(ctx, txn)
+}
+
+func (s interleaved) Load(ctx context.Context, each func(store.KV) error) (store.Revision, error) {
+	s.beforeLoad()
+	return s.Store.Load(ctx, each)
+}
+
+// ErrUnused advises to delete the data, so it must not describe a copy that another server is replacing.
+func TestReplacedCopyIsNotUnused(t *testing.T) {
+	for _, finished := range []bool{false, true} {
+		st := mem.New()
+		finish := func() {
+			o := snapshot.RestoreOptions{Source: &record.CopySource{Servers: "a:1"}}
+			if _, err := snapshot.RestoreTree(t.Context(), st, datatree.New(), o); err != nil {
+				t.Fatal(err)
+			}
+		}
+		begin := func() {
+			_, err := st.Commit(t.Context(), store.Txn{Ops: []store.Op{
+				{Key: record.MetaKey, Value: record.Restoring{}.Append(nil)}, {Key: record.HeadKey, Delete: true},
+				{Key: record.SourceKey, Delete: true}, {Key: record.ReturnKey, Delete: true},
+			}})
+			if err != nil {
+				t.Fatal(err)
+			}
+		}
+		finish()
+		raced := interleaved{Store: st, afterCommit: begin, beforeLoad: func() {}}
+		if finished {
+			raced.beforeLoad = finish
+		}
+		if _, err := mirror.Exists(t.Context(), raced); err != nil {
+			t.Errorf("finished %t: got %v, want no error", finished, err)
+		}
+	}
 }

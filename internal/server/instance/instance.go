@@ -9,6 +9,7 @@ import (
 	"github.com/hquorum/hquorum/backend"
 	"github.com/hquorum/hquorum/hbasemodel/root"
 	"github.com/hquorum/hquorum/internal/migrate/ensemble"
+	"github.com/hquorum/hquorum/internal/shim/record"
 	"github.com/hquorum/hquorum/internal/zk/programs"
 	"github.com/hquorum/hquorum/shim"
 	"github.com/hquorum/hquorum/shim/store/etcd"
@@ -24,6 +25,9 @@ type Options struct {
 	// Configure returns the shim's configuration. Open calls it once the backend is open; nil means the defaults.
 	// Open fills in Trouble, Warnings, Verify, FirstReleaseGone, Journal and FormerRunning if they are unset.
 	Configure func(*Instance) (shim.Config, error)
+	// Prepare, if set, puts a tree into the store, or waits for another server to do so. Open calls it before it
+	// loads the tree, and again if another server has begun to replace the tree in between.
+	Prepare func(*Instance) error
 }
 
 // Instance is a server of the quorum. The caller gives it listeners.
@@ -74,7 +78,18 @@ func (s *Instance) open(ctx context.Context, o Options) (err error) {
 	if c.FormerRunning == nil {
 		c.FormerRunning = ensemble.Running
 	}
-	return s.start(ctx, c)
+	if o.Prepare == nil {
+		return s.start(ctx, c)
+	}
+	for {
+		if err := o.Prepare(s); err != nil {
+			return err
+		}
+		err = s.start(ctx, c)
+		if !errors.Is(err, record.ErrRestoring) {
+			return err
+		}
+	}
 }
 
 // start creates the shim. It gives up as soon as an embedded etcd stops.
