@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"net/http"
 	"slices"
 	"sync"
@@ -161,6 +162,9 @@ func (w *ward) try(o outage) {
 
 // TestDoctorAgreesWithClients stages the outages one after the other. After a failure it goes on with a new cluster.
 func TestDoctorAgreesWithClients(t *testing.T) {
+	properties := maps.Clone(quickQuotas)
+	// A periodic flush while HDFS is in safe mode would abort its server, which is another outage.
+	properties["hbase.regionserver.flush.check.period"] = "86400000"
 	for _, version := range []peer.HBaseVersion{peer.HBase26, peer.HBase22} {
 		omitted := func(o outage) bool { return version == peer.HBase22 && !o.main }
 		left := slices.DeleteFunc(slices.Clone(outages), omitted)
@@ -169,7 +173,7 @@ func TestDoctorAgreesWithClients(t *testing.T) {
 			t.Run(string(version), func(t *testing.T) {
 				w := startWard(t, peer.HBaseOptions{
 					Version: version, Masters: 1, RegionServers: 2, SessionTimeout: 10 * time.Minute,
-					Properties: quickQuotas,
+					Properties: properties,
 				})
 				w.stage("create")
 				w.must(w.client.Do(w.ctx, nil, "balancer-off"))

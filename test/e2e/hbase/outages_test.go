@@ -151,9 +151,6 @@ var outages = []outage{
 		return cure
 	}},
 	{name: "safe-mode", spares: true, says: says("A7", "CreateTable", "safe mode"), cause: func(s *set) func() {
-		for _, name := range []string{"hbase:meta", "hbase:namespace", "hbase:quota", judged, table} {
-			s.stage("flush", name) // a periodic flush in safe mode would abort its server, which is another outage
-		}
 		s.must(s.hdfs.Run(s.ctx, peer.DFSAdmin, "-safemode", "enter"))
 		created := make(chan error, 1)
 		go func() { created <- s.client.Create(s.ctx, "late", family) }()
