@@ -50,6 +50,8 @@
 //     first has it. One candidate wakes for each change.
 //   - A waiting candidate is a backup master to others: backup-masters/<server>
 //     exists from the start of Campaign until it is in office or has given up.
+//     If the cleanup takes over a tenth of the session timeout, the term begins
+//     anyway, and the new master keeps trying to delete that znode.
 //   - Data of others that are null, empty or broken hold the office like any: they
 //     neither disturb nor hasten a candidate.
 //   - No create is taken for failed that may have succeeded: after a broken
