@@ -171,7 +171,11 @@ var outages = []outage{
 		defer s.stage("begin-puts")
 		return hangDataNode(s)
 	}},
-	{name: "namenode-dies", cause: func(s *set) func() { return s.killHDFS(peer.NameNode) }},
+	{name: "namenode-dies", cause: func(s *set) func() {
+		// The last two outages can each end a young master. A third would be a restart loop, which is another outage.
+		time.Sleep(2 * time.Minute)
+		return s.killHDFS(peer.NameNode)
+	}},
 	{name: "datanode-dies", cause: func(s *set) func() { return s.killHDFS(peer.DataNode) }},
 }
 
