@@ -20,6 +20,9 @@ var poms embed.FS
 
 const dependencyPlugin = "org.apache.maven.plugins:maven-dependency-plugin:3.6.1"
 
+// mavenEnv is the environment before any test changes it. With a test's hosts file, Maven would find no repository.
+var mavenEnv = os.Environ()
+
 // Classpath returns the class path of maven/<name>/pom.xml, downloading its jars on first use. The answer is kept
 // and is computed again when the pom changes or a jar has gone.
 func Classpath(ctx context.Context, name string, progress Progress) (string, error) {
@@ -70,6 +73,7 @@ func resolve(ctx context.Context, name, dir string, pom []byte, progress Progres
 	progress.say("resolving the jars of %s with Maven (first time only)", name)
 	cmd := exec.CommandContext(ctx, "mvn", "-B", "-f", filepath.Join(dir, "pom.xml"), dependencyPlugin+":build-classpath",
 		"-Dmdep.includeScope=runtime", "-Dmdep.outputFile="+filepath.Join(dir, "classpath"), "-Dstyle.color=never")
+	cmd.Env = mavenEnv
 	cmd.WaitDelay = 5 * time.Second
 	output, err := cmd.StdoutPipe()
 	if err != nil {
