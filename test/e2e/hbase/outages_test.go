@@ -31,6 +31,7 @@ func says(parts ...string) []string { return parts }
 var outages = []outage{
 	{name: "gets-fail", main: true, says: says("C6 Reads of table judged fail with IOException on localhost"),
 		cause: func(s *set) func() { return s.tell(s.victim, "fail-gets") }},
+	{name: "one-server-loops", main: true, spares: true, says: says("R12"), cause: loopVictim},
 	{name: "memstore-full", main: true, says: says("C7", "RegionTooBusyException"), cause: func(s *set) func() {
 		defer s.stage("fill")
 		return s.tell(s.victim, "hold-flush")
@@ -75,7 +76,7 @@ var outages = []outage{
 			s.stage("delete-row", s.target.Name)
 			return s.moveTarget
 		}},
-	{name: "restart-loop", main: true, spares: true, says: says("R12"), cause: restartLoop},
+	{name: "restart-loop", spares: true, says: says("R12"), cause: restartLoop},
 	{name: "hfile-damaged", main: true, says: says("A5", "TransitRegionStateProcedure"), cause: damageHFile},
 	{name: "writes-blocked", says: says("C5 Writes hang on localhost"), cause: func(s *set) func() {
 		return s.tell(s.victim, "hold-puts")
@@ -248,23 +249,4 @@ func damageHFile(s *set) (cure func()) {
 	s.stage("write-junk", file)
 	s.moveTarget()
 	return func() { s.stage("move-aside", file) }
-}
-
-// restartLoop makes each region server abort at its first write, under a supervisor.
-func restartLoop(s *set) (cure func()) {
-	stopKeeper, stopVictim := s.tell(s.keeper, "abort"), s.tell(s.victim, "abort")
-	before := len(s.cluster.Servers)
-	s.must(s.await(5*spare, "nine restarts", func(context.Context) (bool, error) {
-		time.Sleep(time.Second)
-		if verdicts, _ := s.verdicts(); len(s.cluster.Servers) > before && verdicts[0].healthy() {
-			s.t.Errorf("got %q between two deaths, want another verdict", verdicts[0])
-		}
-		s.supervise(&s.master, &s.keeper, &s.victim) // a master aborts if it cannot write to hbase:meta
-		return len(s.cluster.Servers) >= before+9, nil
-	}))
-	return func() {
-		stopKeeper()
-		stopVictim()
-		s.awaitAborts()
-	}
 }
