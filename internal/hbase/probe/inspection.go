@@ -20,6 +20,8 @@ const (
 	inspectionsPerTick, maxInspections = 2, 32
 	// counterDelay is a little longer than a server caches its counters.
 	counterDelay = 10*time.Second + tickInterval/2
+	// inspectionInterval lets a trend show within a minute, even if the first reading comes from that cache.
+	inspectionInterval = 20 * time.Second
 	// readTimeout is long because a read that has timed out may keep its handler, and the next one takes another.
 	readTimeout = 5 * time.Minute
 

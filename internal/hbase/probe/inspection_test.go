@@ -101,6 +101,25 @@ func TestFaults(t *testing.T) {
 	}
 }
 
+// HBase caches its counters, so a reading can miss the errors of the last 10 s.
+func TestStaleCountersShowFaultsWithinAMinute(t *testing.T) {
+	for counter, want := range map[string]string{
+		"blockedRequestCount":              "warning: Writes are rejected",
+		"exceptions.ScannerResetException": "warning: Scans keep failing",
+		"fsChecksumFailureCount":           "warning: Reads keep finding",
+	} {
+		for phase := time.Duration(0); phase < visitInterval; phase += tickInterval {
+			inWorld(t, "2.6.4", 2, func(w *world) {
+				w.set(w.openOrders)
+				time.Sleep(time.Minute + phase)
+				time.AfterFunc(10*time.Second, func() { w.raise(counter) })
+				time.Sleep(time.Minute)
+				w.expectVerdict(want)
+			})
+		}
+	}
+}
+
 func TestHealthyServersGetNoReadsAndNoExceptions(t *testing.T) {
 	inWorld(t, "2.6.4", 2, func(w *world) {
 		w.set(w.openOrders)

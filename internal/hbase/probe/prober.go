@@ -175,7 +175,7 @@ func (p *Prober) step(ctx context.Context, now time.Time, members *sharing) {
 		})
 		p.inspectDue(ctx, c, inspectionsPerTick, func(s *survey) bool {
 			age := now.Sub(s.began)
-			return age >= visitInterval || s.doubtful && age >= counterDelay
+			return age >= inspectionInterval || s.doubtful && age >= counterDelay
 		})
 		c.findOverdue(p.deadline)
 		c.compile()
