@@ -26,37 +26,48 @@ func TestCrashEndsServerOnly(t *testing.T) {
 		"snap/db": "failed to commit tx",
 	} {
 		t.Run(filepath.Dir(file), func(t *testing.T) {
-			c := backend.EmbeddedConfig{Dir: t.TempDir(), Log: zerolog.Nop()}
-			b, err := backend.Embedded(t.Context(), c)
-			if err != nil {
-				t.Fatal(err)
+			err := crashOnFullDisk(t, file)
+			// If /dev/full replaces the file between a write and its sync, the sync fails unlike on a full disk.
+			for tries := 1; tries < 3 && strings.Contains(fmt.Sprint(err), syscall.EINVAL.Error()); tries++ {
+				err = crashOnFullDisk(t, file)
 			}
-			// The database's next transaction must grow the file, which fails differently from a write within the
-			// file.
-			next := embedded.DatabaseOf(b.KV).BatchTx()
-			next.LockOutsideApply()
-			next.UnsafePut(schema.Meta, []byte("test"), make([]byte, 1<<20))
-			fillDisk(t, filepath.Join(c.Dir, "etcd", "member", file))
-			next.Unlock()
-			go func() {
-				for i, err := 0, error(nil); err == nil; i++ {
-					_, err = b.KV.Put(t.Context(), &pb.PutRequest{Key: fmt.Append(nil, i), Value: make([]byte, 1<<16)})
-				}
-			}()
-			<-b.Done()
-			if err := b.Err(); !errors.Is(err, backend.ErrDir) || !strings.Contains(err.Error(), why) {
+			if !errors.Is(err, backend.ErrDir) || !strings.Contains(err.Error(), why) {
 				t.Errorf("it has stopped because of: %v", err)
-			}
-			if err := b.Close(); err != nil {
-				t.Error(err)
-			}
-			if again, err := backend.Embedded(t.Context(), c); err == nil {
-				again.Close()
-			} else if !errors.Is(err, backend.ErrInUse) {
-				t.Errorf("opening it again: %v", err)
 			}
 		})
 	}
+}
+
+// crashOnFullDisk starts an etcd, makes its writes to a file fail, and returns why it has stopped.
+func crashOnFullDisk(t *testing.T, file string) error {
+	t.Helper()
+	c := backend.EmbeddedConfig{Dir: t.TempDir(), Log: zerolog.Nop()}
+	b, err := backend.Embedded(t.Context(), c)
+	if err != nil {
+		t.Fatal(err)
+	}
+	// The database's next transaction must grow the file, which fails differently from a write within the file.
+	next := embedded.DatabaseOf(b.KV).BatchTx()
+	next.LockOutsideApply()
+	next.UnsafePut(schema.Meta, []byte("test"), make([]byte, 1<<20))
+	fillDisk(t, filepath.Join(c.Dir, "etcd", "member", file))
+	next.Unlock()
+	go func() {
+		for i, err := 0, error(nil); err == nil; i++ {
+			_, err = b.KV.Put(t.Context(), &pb.PutRequest{Key: fmt.Append(nil, i), Value: make([]byte, 1<<16)})
+		}
+	}()
+	<-b.Done()
+	reason := b.Err()
+	if err := b.Close(); err != nil {
+		t.Error(err)
+	}
+	if again, err := backend.Embedded(t.Context(), c); err == nil {
+		again.Close()
+	} else if !errors.Is(err, backend.ErrInUse) {
+		t.Errorf("opening it again: %v", err)
+	}
+	return reason
 }
 
 // fillDisk makes writes to an open file fail as they would on a full disk.
