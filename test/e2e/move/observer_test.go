@@ -84,6 +84,25 @@ type copied struct {
 	tree     *datatree.Tree
 	trees    int
 	compared int
+	received chan received
+}
+
+// received is one result of Observer.Next.
+type received struct {
+	txn *datatree.Txn
+	err error
+}
+
+// receive reads from the leader until the connection ends. Only Next answers pings, and the leader drops
+// an observer that is silent for syncLimit, so reading must go on while the test does other work.
+func receive(o *observer.Observer, to chan<- received) {
+	for {
+		txn, err := o.Next()
+		to <- received{txn, err}
+		if err != nil {
+			return
+		}
+	}
 }
 
 func (c *copied) join(t *testing.T) {
@@ -102,6 +121,8 @@ func (c *copied) join(t *testing.T) {
 			}
 		}
 		if err == nil {
+			c.received = make(chan received, 1<<16) // more than the test writes
+			go receive(c.Observer, c.received)
 			return
 		}
 		if time.Now().After(deadline) {
@@ -114,10 +135,11 @@ func (c *copied) join(t *testing.T) {
 func (c *copied) follow(t *testing.T, transactions int) {
 	t.Helper()
 	for range transactions {
-		txn, err := c.Next()
-		if err != nil {
-			t.Fatal(err)
+		next := <-c.received
+		if next.err != nil {
+			t.Fatal(next.err)
 		}
+		txn := next.txn
 		c.tree.Apply(txn)
 		if !txn.Digested { // a failed transaction
 			continue
