@@ -69,6 +69,24 @@ func TestGoodStory(t *testing.T) {
 	}
 }
 
+// TestUnansweredCheck tests that a multi that only checks is not confused with a server's reclaim of the session.
+// Neither changes a znode, but only the multi can overtake an earlier write.
+func TestUnansweredCheck(t *testing.T) {
+	logging := func(steps ...step) *story {
+		s := newStory()
+		a := s.connect(1)
+		s.send(a, create("/never"))
+		s.send(a, wire.Op{Code: wire.Multi, Ops: []wire.Op{{Code: wire.Check, Path: "/", Version: -1}}})
+		s.log(txn{session: 1, steps: steps})
+		return s
+	}
+	logging(step{kind: sessionSet, owner: 1, timeout: 5000, epoch: 1}).mustBeGood(t)
+	found := Check(&logging().h)
+	if len(found) != 1 || found[0].Property != "P4" {
+		t.Errorf("the multi overtook a write, and the judge found %v; want P4", found)
+	}
+}
+
 // TestDeafServers: a session may end later by as long as servers did not hear each
 // other.
 func TestDeafServers(t *testing.T) {

@@ -217,6 +217,9 @@ func (j *court) doer(c *Change, before state, t *txn, effects []step, ends int64
 			return x
 		}
 	}
+	if len(t.steps) > 0 && len(effects) == 0 && ends == 0 {
+		return nil // a server's bookkeeping; a multi that only checks has no steps
+	}
 	var could []*call
 	var best *call
 	for _, x := range j.pending[t.session] {
