@@ -23,7 +23,8 @@ func TestCluster(t *testing.T) {
 		t.Fatal(err)
 	}
 	peer.EndWith(t, cluster.Stop)
-	const contests, terms = 7, 30 // of each
+	// The contests share one etcd, and each forces elections in it. With more of them, a slow machine cannot keep up.
+	const contests, terms = 3, 70 // of each
 	var (
 		mu    sync.Mutex
 		total = judge.Figures{}

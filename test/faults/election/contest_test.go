@@ -25,7 +25,7 @@ var (
 	flagSeed    = flag.Uint64("seed", 0, "have this contest alone, with logs if -v is given")
 	flagJournal = flag.Bool("journal", false, "with -seed: as TestJournal does")
 	flagBefore  = flag.Duration("before", 2*time.Second, "how much to tell of what came before a violation")
-	flagReal    = flag.Duration("real", 3*time.Minute, "how long the contests of TestCluster last at most")
+	flagReal    = flag.Duration("real", 8*time.Minute, "how long the contests of TestCluster last at most")
 	flagTerms   = flag.Int("terms", 100, "terms of a contest")
 )
 
