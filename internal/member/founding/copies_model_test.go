@@ -163,6 +163,9 @@ func (s *site) step(i int) {
 	case h.id == "":
 		s.join(i, self, others)
 	case !h.runs && s.strayed(self, slices.Contains[[]string]) != "":
+	case h.runs && !h.begun && self.Voters() == 1 && s.random.IntN(2) == 0: // faster than a round of greetings
+		s.findLeader(i)
+		s.serve(h, self)
 	case !s.stands(h, self, others):
 		s.stop(h)
 	case !h.runs:
@@ -251,6 +254,9 @@ func (s *site) join(i int, self *Greeting, others []Reply) {
 	for _, r := range filter(others, func(r Reply) bool { return r.Greeting != nil && r.Serves }) {
 		sponsor := &s.hosts[slices.Index(addresses, r.Address)]
 		former, refusal := Admit(r.Greeting, self, s.greet(r.Greeting), slices.Contains[[]string])
+		if former != nil && former.ID == sponsor.id {
+			s.violation = "a member removes itself"
+		}
 		if refusal != "" || !sponsor.begun || former != nil && former.ID == sponsor.leader.id {
 			continue
 		}

@@ -55,8 +55,16 @@ func (s *site) whole() bool {
 	})
 }
 
+// clonedServer starts a single server and two clones at about the same time. Their data may name the first one's
+// address, as it does after `member survive`.
 func clonedServer(d decisions, seed uint64) string {
 	s := newSite(d, seed, true)
+	if seed%2 == 0 {
+		s.hosts[0].last().members[0].URLs = urls[:1] // all three share this slice
+	}
+	s.hosts[0].up = false
+	s.run(s.random.IntN(10), 0)
+	s.hosts[0].up = true
 	if s.run(120, 0); s.violation == "" && !s.whole() {
 		return "the clones do not become one quorum"
 	}
@@ -229,6 +237,35 @@ func TestOnlyOneGivesWay(t *testing.T) {
 		second := Judge(two[1], []Reply{{Address: addresses[0], Greeting: two[0]}})
 		if first != (Standing{}) || second.Retire == nil || second.Retire.Lost == nil {
 			t.Errorf("%s: got %+v and %+v; want only the second to retire, with a loss", name, first, second)
+		}
+	}
+}
+
+// TestThirdServerWaitsForClones takes two clones that have started apart, and both serve. If the third server took
+// sides, the clone that remains could lose its majority for good.
+func TestThirdServerWaitsForClones(t *testing.T) {
+	root := &Past{Revision: 1}
+	clone := func(i int) *Greeting {
+		g := server(i, "q", i).with(serves)
+		g.ID, g.Members[0].ID, g.Process, g.Past = addresses[1], addresses[1], addresses[i], root.after(addresses[i])
+		return g
+	}
+	b, c := clone(1), clone(2)
+	if got := ForEmpty(server(0, ""), replies(b, c)); got.Action != Wait || !strings.Contains(got.Reason, "b and c") {
+		t.Errorf("an empty server takes action %d, and says %q; want it to wait for b and c", got.Action, got.Reason)
+	}
+	if got := ForEmpty(server(0, ""), replies(b, b)); got.Action != Ask {
+		t.Errorf("with one server under two addresses, an empty server says %q; want it to ask", got.Reason)
+	}
+	learner, restarted := server(0, "q", 0, 1).with(serves), server(0, "q", 0, 1)
+	learner.Members[0].Learner = true
+	for name, self := range map[string]*Greeting{"learner": learner, "restarted voter": restarted} {
+		self.Past = b.Past
+		if got := Judge(self, replies(b, c)); got.Retire != nil {
+			t.Errorf("b's %s retires because %s; want it to stay while b serves", name, got.Retire.Reason)
+		}
+		if got := Judge(self, replies(server(1, ""), c)); got.Retire == nil {
+			t.Errorf("b's %s stays; want it to retire after b has given way", name)
 		}
 	}
 }

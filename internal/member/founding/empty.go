@@ -148,6 +148,10 @@ func enter(self *Greeting, holders []Reply) Step {
 	if len(quorums(serving)) > 1 {
 		return wait("%s", split(serving))
 	}
+	if twins := filter(serving, func(r Reply) bool { return disputed(r, serving) }); len(twins) > 0 {
+		return wait("%s serve copies of the same member's data, and only one can stay; if this persists, let them "+
+			"reach each other", names(twins))
+	}
 	holders = filter(holders, func(r Reply) bool { return r.Quorum == serving[0].Quorum })
 	if self.Static {
 		return enterStatic(self, serving[0])

@@ -45,6 +45,9 @@ func Strayed(self *Greeting, among Among) string {
 // member admits the servers that list it, because Kubernetes restarts it only after they are ready.
 func Admit(self, empty *Greeting, others []Reply, among Among) (former *Member, refusal string) {
 	if former = self.memberAt(empty.Own()); former != nil {
+		if former.ID == self.ID { // it would remove itself
+			return nil, fmt.Sprintf("it has moved from %s, and has yet to publish its new address", empty.Own())
+		}
 		return former, ""
 	}
 	answers := func(address string) bool {

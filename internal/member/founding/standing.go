@@ -59,6 +59,14 @@ func witnesses(self *Greeting, kin []Reply) []Reply {
 	return filter(kin, func(r Reply) bool { return isServing(r) && r.ID != self.ID })
 }
 
+// disputed reports whether another of these servers serves as the same member as r. One of the two will give way, and
+// until then neither speaks for the quorum.
+func disputed(r Reply, servers []Reply) bool {
+	return slices.ContainsFunc(servers, func(other Reply) bool {
+		return isServing(other) && other.ID == r.ID && other.Process != r.Process
+	})
+}
+
 // judgeRemoval asks whether the member has been removed.
 func judgeRemoval(self *Greeting, kin []Reply) Standing {
 	for _, r := range kin {
@@ -74,14 +82,15 @@ func judgeRemoval(self *Greeting, kin []Reply) Standing {
 	return Standing{}
 }
 
-// judgeTwins asks whether the server is the only one with its ID.
+// judgeTwins asks whether the server is the only one with its ID. A member at its own address may start beside a copy
+// that is starting, unless it is the only voter: both would then serve before their next round of greetings.
 func judgeTwins(self *Greeting, kin []Reply) Standing {
 	for _, twin := range filter(kin, func(r Reply) bool { return r.ID == self.ID }) {
 		copied := "this server's data is a copy of that of the member at " + twin.Address
 		switch first := precedes(twin.Greeting, self, witnesses(self, kin)); {
 		case first && twin.Serves:
 			return retire(self, twin, Retirement{Reason: copied})
-		case first, twin.Runs && !self.Serves && !self.Seated():
+		case first, twin.Runs && !self.Serves && (!self.Seated() || self.Voters() == 1):
 			return Standing{Wait: copied + ", which starts first"}
 		}
 	}
@@ -110,7 +119,8 @@ func judgeAddress(self *Greeting, kin []Reply) Standing {
 // judgePast asks whether the member's past is the quorum's. After `member survive`, the former members are no quorum.
 func judgePast(self *Greeting, kin []Reply) Standing {
 	forked := filter(witnesses(self, kin), func(r Reply) bool {
-		return self.Past.Forks(r.Past) && (self.hasMember(r.ID) || !self.Serves && self.Voters() > 1)
+		return self.Past.Forks(r.Past) && !disputed(r, kin) &&
+			(self.hasMember(r.ID) || !self.Serves && self.Voters() > 1)
 	})
 	if len(forked) == 0 || self.Serves && 2*len(forked) <= self.Voters() {
 		return Standing{}
