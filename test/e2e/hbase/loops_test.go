@@ -35,7 +35,8 @@ func loopVictim(s *set) (cure func()) {
 		s.must(s.await(spare, "the victim to abort", func(ctx context.Context) (bool, error) {
 			time.Sleep(time.Second)
 			verdicts, _ := s.verdicts()
-			if deaths >= 3 && slices.ContainsFunc(verdicts, milder) {
+			// R12 needs three short lives. The victim's first life began before this outage, and may have been long.
+			if deaths > 3 && slices.ContainsFunc(verdicts, milder) {
 				s.t.Errorf("got %q after %d deaths, want CRITICAL", verdicts, deaths)
 			}
 			return !s.victim.Alive(), s.returnTarget(ctx)
