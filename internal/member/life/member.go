@@ -153,7 +153,7 @@ func (m *member) attach(e *embedded.Server) {
 	routes := http.NewServeMux()
 	raft := &gate{Handler: m.checker.MarkCopies(e.PeerHandler()), member: m, etcd: e, heard: map[string]heard{}}
 	routes.Handle("/", raft)
-	routes.HandleFunc(reconfig.AdmissionPath, m.changes.ServeAdmission)
+	routes.HandleFunc(reconfig.AdmissionPath, m.serveAdmission)
 	routes.HandleFunc(succession.WitnessPath, func(w http.ResponseWriter, r *http.Request) {
 		succession.ServeWitness(w, r, e)
 	})
@@ -163,6 +163,16 @@ func (m *member) attach(e *embedded.Server) {
 	if len(e.Members()) == 1 { // it needs nobody's vote
 		go raft.hurry()
 	}
+}
+
+// serveAdmission lets only a voter that has caught up admit a server. A member that is replaying the log sees the
+// others at their former addresses, and could remove the wrong one, even the last voter.
+func (m *member) serveAdmission(w http.ResponseWriter, r *http.Request) {
+	if !m.served.Load() || !m.Greeting().Votes() {
+		http.Error(w, "it is still catching up with its quorum", http.StatusConflict)
+		return
+	}
+	m.changes.ServeAdmission(w, r)
 }
 
 // closeEtcd closes an etcd that has not served. It returns cause, which may be nil, and why etcd cannot be closed.

@@ -193,36 +193,3 @@ func TestOtherLists(t *testing.T) {
 		return c.Command(t.Context(), "zk", "--zk", c.Addr(), "set", "/precious", "x") == nil
 	})
 }
-
-// TestCloneStartsFirst starts a survivor while a clone of its disk is starting. It tries one delay for every ten
-// rounds.
-func TestCloneStartsFirst(t *testing.T) {
-	t.Parallel()
-	if *rounds < 10 {
-		t.Skip("SKIPPED with few rounds: make test-copies runs it")
-	}
-	for i := range *rounds / 10 {
-		delay := time.Duration(i) * 10 * time.Millisecond
-		t.Run(delay.String(), func(t *testing.T) {
-			t.Parallel()
-			q := start(t)
-			a, b, c := q.members[0], q.members[1], q.members[2]
-			q.create(a, "/precious")
-			q.each(kill, q.members...)
-			q.check(a.Command(t.Context(), "member", "survive", "--data-dir", a.DataDir()))
-			q.check(a.Restart(), a.Terminate(20*time.Second))
-			q.restore(b, a.DataDir())
-			q.restore(c, a.DataDir())
-			q.each(launch, c)
-			time.Sleep(delay)
-			q.each(launch, b, a)
-			q.whole()
-			q.has("/precious", true)
-			for _, m := range q.members {
-				if m.Said("replaces itself at its next start") {
-					t.Errorf("%s gave way after it had served; want only one copy to start", m.Option("--name"))
-				}
-			}
-		})
-	}
-}

@@ -1,0 +1,78 @@
+package copies
+
+import (
+	"testing"
+	"time"
+
+	"github.com/hquorum/hquorum/test/harness/peer"
+)
+
+// race tries a race on new quorums, with one delay for every ten rounds.
+func race(t *testing.T, try func(q quorum, delay time.Duration)) {
+	t.Helper()
+	if *rounds < 10 {
+		t.Skip("SKIPPED with few rounds: make test-copies runs it")
+	}
+	for i := range *rounds / 10 {
+		delay := time.Duration(i%20) * 10 * time.Millisecond
+		t.Run(delay.String(), func(t *testing.T) {
+			t.Parallel()
+			try(start(t), delay)
+		})
+	}
+}
+
+// survive makes m the only member, and leaves all servers stopped.
+func (q quorum) survive(m *peer.Hquorum) {
+	q.Helper()
+	q.each(kill, q.members...)
+	q.check(m.Command(q.Context(), "member", "survive", "--data-dir", m.DataDir()))
+	q.check(m.Restart(), m.Terminate(20*time.Second))
+}
+
+// TestCloneStartsFirst starts a survivor while a clone of its disk is starting.
+func TestCloneStartsFirst(t *testing.T) {
+	t.Parallel()
+	race(t, func(q quorum, delay time.Duration) {
+		a, b, c := q.members[0], q.members[1], q.members[2]
+		q.create(a, "/precious")
+		q.survive(a)
+		q.restore(b, a.DataDir())
+		q.restore(c, a.DataDir())
+		q.each(launch, c)
+		time.Sleep(delay)
+		q.each(launch, b, a)
+		q.whole()
+		q.has("/precious", true)
+		for _, m := range q.members {
+			if m.Said("replaces itself at its next start") {
+				q.Errorf("%s gave way after it had served; want only one copy to start", m.Option("--name"))
+			}
+		}
+	})
+}
+
+// TestSurvivorMoves starts an empty server at a survivor's former address, while another new member is replaying the
+// part of the log in which the survivor still had that address.
+func TestSurvivorMoves(t *testing.T) {
+	t.Parallel()
+	race(t, func(q quorum, delay time.Duration) {
+		a, b, c := q.members[0], q.members[1], q.members[2]
+		q.create(a, "/precious")
+		client := peer.Client(q, a.Addr(), 10*time.Second)
+		for range 30 { // so that the replay takes a while
+			_, err := client.Set("/precious", make([]byte, 900_000), -1)
+			q.check(err)
+		}
+		client.Close()
+		q.survive(a)
+		q.restore(c, a.DataDir())
+		q.each(wipe, a, b)
+		q.check(c.Restart())
+		q.each(launch, b)
+		time.Sleep(delay)
+		q.each(launch, a)
+		q.whole()
+		q.has("/precious", true)
+	})
+}
