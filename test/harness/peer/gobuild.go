@@ -20,8 +20,12 @@ import (
 // build a matter of a second; where much is to be compiled progress hears how far it is.
 func buildTool(ctx context.Context, progress Progress, dir, pkg, target string, flags ...string) error {
 	key := fmt.Sprint(dir, pkg, flags)
-	if binary, ok := built.Load(key); ok {
-		return linkOrCopy(binary.(string), target)
+	entry, _ := tools.LoadOrStore(key, new(builtTool))
+	tool := entry.(*builtTool)
+	tool.Lock()
+	defer tool.Unlock()
+	if tool.binary != "" {
+		return linkOrCopy(tool.binary, target)
 	}
 	root, err := cachetest.Dir()
 	if err != nil {
@@ -44,12 +48,17 @@ func buildTool(ctx context.Context, progress Progress, dir, pkg, target string, 
 	if err := build.Run(); err != nil {
 		return fmt.Errorf("go build %s: %w\n%s", pkg, err, lastLines(out.text.Bytes(), 30))
 	}
-	built.Store(key, binary)
+	tool.binary = binary
 	return linkOrCopy(binary, target)
 }
 
-// built has the binaries that this process has brought up to date, so that it asks Go only once for each.
-var built sync.Map
+// tools has a builtTool for each program, so that this process asks Go only once, even if servers start together.
+var tools sync.Map
+
+type builtTool struct {
+	sync.Mutex
+	binary string // set once it is up to date
+}
 
 // packages takes what `go build -v` prints, a line for each package that it compiles.
 type packages struct {
