@@ -38,7 +38,7 @@ test: ## checks, lint, unit tests, the comparison with ZooKeeper, three members,
 
 .PHONY: test-slow
 test-slow: ## what CI runs after make test: all other real peers, more simulated seeds, the race detector
-	@test/tools/stages test-rest+test-meanwhile test-page test-race
+	@test/tools/stages test-rest+test-meanwhile test-alone test-race
 
 RELEASE_TESTS := test-packages test-kubernetes test-upgrade test-disks test-flips test-install test-hdfs test-doctor \
   test-stack test-copies test-availability test-proxy deploy-lint
@@ -70,23 +70,24 @@ test-unit: ## the tests outside test/, which need only Go
 # make test runs these packages of test/, and one test of e2e/hbase. make test-slow runs all others, new ones too.
 QUICK := compat/diff faults/members e2e/commands compat/openapi release/api
 ONE_HBASE := ^TestOverThree$$
-# These tests check that the dashboard reacts within a second or two, so they must have the CPU to themselves.
-PAGE := ^TestPage$$|^TestRealHBase$$
+# These tests must have the CPU to themselves. The dashboard has to react within a second or two, and 8,000 clients
+# have to reconnect within their session timeout.
+ALONE := ^TestPage$$|^TestRealHBase$$|^TestManyReturn$$
 # make test-all runs these, which cost minutes of CPU, and in which no hquorum server is under test.
 SELDOM := ^TestMutants$$|^Test(Night|HBase)$$/on_3
 # The folders with the longest tests come first. make check runs rules, and make test-all faults/logmodel.
 LONGEST := ./faults/election ./e2e/hbase ./e2e/move ./faults/robust ./faults/away ./release/former \
   ./e2e/... ./faults/... ./compat/... ./release/...
 REST = $$(go -C test list $(LONGEST) ./... | grep -vE $(patsubst %,-e '/test/%$$',$(QUICK) rules faults/logmodel))
-.PHONY: test-quick test-one-hbase test-rest test-meanwhile test-page
+.PHONY: test-quick test-one-hbase test-rest test-meanwhile test-alone
 test-quick:
 	go -C test $(GOTEST) -p 2 $(QUICK:%=./%) $(TESTFLAGS)
 test-one-hbase:
 	go -C test $(GOTEST) ./e2e/hbase $(if $(filter .,$(TEST)),-run '$(ONE_HBASE)') $(TESTFLAGS)
 test-rest:
-	go -C test $(GOTEST) -skip '$(ONE_HBASE)|$(PAGE)|$(SELDOM)' $(REST) $(TESTFLAGS)
-test-page:
-	go -C test $(GOTEST) ./e2e/browser -run '$(PAGE)' $(TESTFLAGS)
+	go -C test $(GOTEST) -skip '$(ONE_HBASE)|$(ALONE)|$(SELDOM)' $(REST) $(TESTFLAGS)
+test-alone:
+	go -C test $(GOTEST) -p 1 ./e2e/browser ./faults/away -run '$(ALONE)' $(TESTFLAGS)
 test-meanwhile:
 	nice -n 19 go build -race $(RACED)
 	nice -n 19 go $(GOTEST) ./internal/testkit/sim -long $(TESTFLAGS)
