@@ -124,6 +124,8 @@ func (w *ward) awaitHealthy() {
 
 // try stages an outage, lets it last for more than a minute, and cures it.
 func (w *ward) try(o outage) {
+	// After a server has aborted in an earlier outage, the client of 2.2.3 can keep writing to the closed channel.
+	w.must(w.client.Do(w.ctx, nil, "disconnect"))
 	s := w.setStage()
 	w.startClients(judged, mixedLoad)
 	defer w.stopClients()

@@ -62,6 +62,14 @@ public final class Driver {
     return connection;
   }
 
+  /** Closes the connection. The next command opens a new one. */
+  private synchronized void disconnect() throws IOException {
+    if (connection != null) {
+      connection.close();
+      connection = null;
+    }
+  }
+
   public static void main(String[] args) throws Exception {
     Driver driver = new Driver();
     if (args.length > 0) {
@@ -114,6 +122,9 @@ public final class Driver {
       case "run": // a class that a test has added
         return Class.forName(a[1]).getMethod("run", Connection.class, String[].class)
             .invoke(null, connection(), java.util.Arrays.copyOfRange(a, 2, a.length));
+      case "disconnect":
+        disconnect();
+        return null;
       case "regions":
         return regions(a[1]);
       case "locate":
