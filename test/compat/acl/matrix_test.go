@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/internal/testkit/wire"
 )
 
@@ -90,6 +91,7 @@ func sorted(acl []wire.ACL) []string {
 }
 
 func TestMatrix(t *testing.T) {
+	suite.In(t, suite.Compat)
 	s := start(t)
 	actors := make([]*actor, len(kinds))
 	for i, k := range kinds {

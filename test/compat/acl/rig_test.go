@@ -47,9 +47,6 @@ type sides struct {
 
 func start(t *testing.T) *sides {
 	t.Helper()
-	if testing.Short() {
-		t.Skip("SKIPPED in -short: needs a JVM and downloads")
-	}
 	dir := t.TempDir()
 	file := filepath.Join(dir, "jaas.conf")
 	if err := os.WriteFile(file, []byte(jaas), 0o600); err != nil {

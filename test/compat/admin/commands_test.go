@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
@@ -71,9 +72,7 @@ var extra = regexp.MustCompile(`^\.(go\.version|hquorum\..*|hquorum_.*|(avg|min|
 // TestCommandsLikeZooKeeper asks both for every command that AdminServer lists, and compares names and types of all
 // fields.
 func TestCommandsLikeZooKeeper(t *testing.T) {
-	if testing.Short() {
-		t.Skip("needs a JVM")
-	}
+	suite.In(t, suite.Compat)
 	oracle, ours := startZooKeeper(t, peer.ZooKeeperOptions{Admin: true}), startHquorum(t)
 	busy(t, oracle.Addr())
 	busy(t, ours.Addr())

@@ -13,6 +13,7 @@ import (
 	"github.com/go-zookeeper/zk"
 	"go.yaml.in/yaml/v3"
 
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
@@ -92,9 +93,7 @@ var published = []string{
 // TestDashboardsNameWhatExists: Prometheus understands every expression of the dashboard and of the rules, and every
 // metric in them is shown by a server that has some traffic.
 func TestDashboardsNameWhatExists(t *testing.T) {
-	if testing.Short() {
-		t.Skip("builds a server")
-	}
+	suite.In(t, suite.Compat)
 	files, err := filepath.Glob("../../../deploy/prometheus/*.yaml")
 	if err != nil || len(files) < 2 {
 		t.Fatalf("rules: %q, %v", files, err)
@@ -157,6 +156,7 @@ func TestDashboardsNameWhatExists(t *testing.T) {
 
 // TestAlertsHaveRunbooks: every alert says how bad it is, and what to do is in the documentation.
 func TestAlertsHaveRunbooks(t *testing.T) {
+	suite.In(t, suite.Compat)
 	text, err := os.ReadFile("../../../docs/observability.md")
 	if err != nil {
 		t.Fatal(err)

@@ -6,15 +6,14 @@ import (
 	"testing"
 	"time"
 
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
 // TestThreeAsMonitoringSeesThem compares three members with three ZooKeepers, while one after the other is killed. At
 // the end, the last hquorum is restarted and waits for the others.
 func TestThreeAsMonitoringSeesThem(t *testing.T) {
-	if testing.Short() {
-		t.Skip("needs a JVM")
-	}
+	suite.In(t, suite.Compat)
 	t.Parallel()
 	oracles, err := peer.StartZooKeeperEnsemble(t.Context(), 3, peer.ZooKeeperOptions{Admin: true})
 	if err != nil {

@@ -6,15 +6,14 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
 // TestMetricNames: every metric that ZooKeeper's exporter shows is shown here too, of the same type and with the same
 // quantiles, or has a reason why not.
 func TestMetricNames(t *testing.T) {
-	if testing.Short() {
-		t.Skip("needs a JVM")
-	}
+	suite.In(t, suite.Compat)
 	quotas := map[string]string{"zookeeper.enforceQuota": "true"}
 	oracle, server := startZooKeeper(t, peer.ZooKeeperOptions{Exporter: true, Properties: quotas}), startHquorum(t, "--enforce-quota")
 	overdo(t, busy(t, oracle.Addr()))

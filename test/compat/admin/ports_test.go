@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
@@ -16,9 +17,7 @@ import (
 // servers could become one of them. Here there is no such port: with etcd embedded
 // alone a server listens for clients and for operators, and nowhere else.
 func TestNoPortOfAQuorum(t *testing.T) {
-	if testing.Short() {
-		t.Skip("builds a server")
-	}
+	suite.In(t, suite.Compat)
 	if _, err := os.Stat("/proc/self/net/tcp"); err != nil {
 		t.Skip("SKIPPED: no /proc")
 	}
@@ -33,9 +32,7 @@ func TestNoPortOfAQuorum(t *testing.T) {
 
 // TestPortsOfAMember: a member has a peer port, too, and its etcd has none for clients. Only --pprof serves profiles.
 func TestPortsOfAMember(t *testing.T) {
-	if testing.Short() {
-		t.Skip("builds a server")
-	}
+	suite.In(t, suite.Compat)
 	if _, err := os.Stat("/proc/self/net/tcp"); err != nil {
 		t.Skip("SKIPPED: no /proc")
 	}

@@ -10,6 +10,8 @@ import (
 
 	collector "go.opentelemetry.io/proto/otlp/collector/trace/v1"
 	"google.golang.org/grpc"
+
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 )
 
 // receiver takes traces by OTLP/gRPC.
@@ -39,9 +41,7 @@ func (r *receiver) Export(_ context.Context, request *collector.ExportTraceServi
 // TestTraces: a real receiver gets spans of what a server does, under the service's name, and nothing of what is in
 // the znodes; a receiver that has gone holds nobody up.
 func TestTraces(t *testing.T) {
-	if testing.Short() {
-		t.Skip("builds a server")
-	}
+	suite.In(t, suite.Compat)
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)

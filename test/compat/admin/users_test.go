@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
@@ -86,9 +87,7 @@ func (h *host) expect(user int, ok bool, want string, args ...string) {
 
 // TestLocalSockets tries both sides of the abstract socket and of the one in the data directory, as several users.
 func TestLocalSockets(t *testing.T) {
-	if testing.Short() {
-		t.Skip("builds a server")
-	}
+	suite.In(t, suite.Compat)
 	t.Parallel()
 	h := newHost(t, startHquorum(t).Binary())
 	const refusal = "belongs neither to root, nor to you, nor to the service's user"

@@ -12,6 +12,7 @@ import (
 
 	"github.com/go-zookeeper/zk"
 
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
@@ -58,6 +59,7 @@ func create(t *testing.T, client *zk.Conn, path, data string, flags int32) strin
 }
 
 func TestGoLockExcludes(t *testing.T) {
+	suite.In(t, suite.Compat)
 	path := root(t, connect(t)) + "/lock"
 	var holders, entries atomic.Int32
 	var group sync.WaitGroup
@@ -89,6 +91,7 @@ func TestGoLockExcludes(t *testing.T) {
 }
 
 func TestGoLockGoesWithItsSession(t *testing.T) {
+	suite.In(t, suite.Compat)
 	first, second := connect(t), connect(t)
 	path := root(t, first) + "/lock"
 	if err := zk.NewLock(first, path, world).Lock(); err != nil {
@@ -113,6 +116,7 @@ func TestGoLockGoesWithItsSession(t *testing.T) {
 
 // TestGoElection elects by the lowest ephemeral sequential znode; each candidate watches its predecessor only.
 func TestGoElection(t *testing.T) {
+	suite.In(t, suite.Compat)
 	path := root(t, connect(t))
 	leaders := make(chan int, 3)
 	candidates := make([]*zk.Conn, 3)
@@ -160,6 +164,7 @@ func awaitLead(client *zk.Conn, path, mine string) error {
 }
 
 func TestGoWatches(t *testing.T) {
+	suite.In(t, suite.Compat)
 	watcher, writer := connect(t), connect(t)
 	parent := root(t, writer)
 	child := parent + "/child"
@@ -201,6 +206,7 @@ func TestGoWatches(t *testing.T) {
 }
 
 func TestGoEphemerals(t *testing.T) {
+	suite.In(t, suite.Compat)
 	owner, observer := connect(t), connect(t)
 	parent := root(t, observer)
 	path := parent + "/e"
@@ -222,6 +228,7 @@ func TestGoEphemerals(t *testing.T) {
 
 // TestGoEphemeralsGoWithAnExpiredSession cuts a client off without a closeSession.
 func TestGoEphemeralsGoWithAnExpiredSession(t *testing.T) {
+	suite.In(t, suite.Compat)
 	observer := connect(t)
 	path := root(t, observer) + "/e"
 	var cut atomic.Bool
@@ -248,6 +255,7 @@ func TestGoEphemeralsGoWithAnExpiredSession(t *testing.T) {
 }
 
 func TestGoMulti(t *testing.T) {
+	suite.In(t, suite.Compat)
 	client := connect(t)
 	parent := root(t, client)
 	a, b := parent+"/a", parent+"/b"
@@ -281,6 +289,7 @@ func TestGoMulti(t *testing.T) {
 
 // TestGoSessionSurvivesRestart kills the server; the session, its ephemeral and its watch are there afterwards.
 func TestGoSessionSurvivesRestart(t *testing.T) {
+	suite.In(t, suite.Compat)
 	client := connect(t)
 	if given != "" {
 		t.Skip("SKIPPED: the server at HQUORUM_TEST_ADDR is not ours to kill")

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
@@ -13,6 +14,7 @@ import (
 var javaSuite []byte
 
 func TestJava(t *testing.T) {
+	suite.In(t, suite.Compat)
 	addr := quorumAddr(t)
 	ctx := context.Background()
 	classpath, err := peer.Classpath(ctx, "clients", func(line string) { t.Log(line) })

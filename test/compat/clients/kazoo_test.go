@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
@@ -15,6 +16,7 @@ import (
 var kazooSuite []byte
 
 func TestKazoo(t *testing.T) {
+	suite.In(t, suite.Compat)
 	addr := quorumAddr(t)
 	python, err := peer.KazooPython(context.Background(), func(line string) { t.Log(line) })
 	if err != nil {

@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
@@ -49,9 +50,6 @@ func TestMain(m *testing.M) {
 
 func quorumAddr(t *testing.T) string {
 	t.Helper()
-	if testing.Short() {
-		t.Skip("SKIPPED in -short: real clients need a server, a JVM and downloads")
-	}
 	if given != "" {
 		return given
 	}

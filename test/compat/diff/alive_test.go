@@ -4,11 +4,13 @@ import (
 	"testing"
 	"time"
 
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/internal/testkit/wire"
 )
 
 // TestSignsOfLife checks that every request except SASL keeps a session alive.
 func TestSignsOfLife(t *testing.T) {
+	suite.In(t, suite.Quick, suite.Compare, suite.Sample)
 	const timeout = 2 * time.Second
 	both := servers(t, quick)
 	for _, test := range []struct {

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/internal/testkit/wire"
 )
 
@@ -19,6 +20,7 @@ const goldenDir = "../../../internal/zk/proto/testdata/golden"
 // TestGolden replays what was recorded from real ZooKeeper and wants the same bytes back, but for those that are marked
 // as volatile. With -record it records anew.
 func TestGolden(t *testing.T) {
+	suite.In(t, suite.Quick, suite.Compare, suite.Sample)
 	p := servers(t, calm)
 	if *flagRecord {
 		for _, g := range goldenExchanges() {

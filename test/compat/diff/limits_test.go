@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/internal/testkit/wire"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
@@ -66,9 +67,7 @@ func ask(conn *wire.Conn, op wire.Op) string {
 
 // TestLimits: what is beyond a limit ends in the same way.
 func TestLimits(t *testing.T) {
-	if testing.Short() {
-		t.Skip("SKIPPED in -short: a ZooKeeper a limit is started")
-	}
+	suite.In(t, suite.Quick, suite.Compare, suite.Sample)
 	sessions := func(n int) func(addr string) []string {
 		return func(addr string) (all []string) {
 			for range n {

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/internal/testkit/wire"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
@@ -203,6 +204,7 @@ func (m *mutator) step(payload []byte, held *[]byte) [][]byte {
 // TestMistakesAreFound puts a proxy before ZooKeeper that makes one mistake in a random program, and wants it found.
 // So a run without a difference means something.
 func TestMistakesAreFound(t *testing.T) {
+	suite.In(t, suite.Quick, suite.Compare, suite.Sample)
 	oracle := start(t, string(peer.KindZooKeeper), calm)
 	peer.Own(t, oracle)
 	for name, mutate := range mutants {

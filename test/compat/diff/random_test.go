@@ -7,6 +7,8 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 )
 
 // programSize is how many operations a random program has; a run is made of many.
@@ -84,6 +86,7 @@ func repeatCommand(test string, seed int64) string {
 
 // TestRandom runs seeded random programs, each in a subtree of its own, several at a time.
 func TestRandom(t *testing.T) {
+	suite.In(t, suite.Quick, suite.Compare, suite.Sample)
 	p := servers(t, calm)
 	var next, done atomic.Int64
 	var found survey
@@ -137,6 +140,7 @@ func TestRandom(t *testing.T) {
 
 // TestRandomRoot runs a twentieth as many operations in programs that also touch the root and /zookeeper, one at a time.
 func TestRandomRoot(t *testing.T) {
+	suite.In(t, suite.Quick, suite.Compare, suite.Sample)
 	p := servers(t, calm)
 	for n := range int64(max(1, *flagOps/programSize/20)) {
 		seed := *flagSeed + n

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/internal/testkit/wire"
 )
 
@@ -57,6 +58,7 @@ func knownStories() []story {
 
 // TestKnownDifferencesAreDocumented wants a row in docs/guarantees.md for every reason that a story names.
 func TestKnownDifferencesAreDocumented(t *testing.T) {
+	suite.In(t, suite.Quick, suite.Compare, suite.Sample)
 	text, err := os.ReadFile("../../../docs/guarantees.md")
 	if err != nil {
 		t.Fatal(err)

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/internal/testkit/wire"
 )
 
@@ -180,6 +181,7 @@ func allStories() []story {
 
 // TestStories runs every named program. `-run TestStories/name` runs one.
 func TestStories(t *testing.T) {
+	suite.In(t, suite.Quick, suite.Compare, suite.Sample)
 	names := map[string]bool{}
 	for _, s := range allStories() {
 		if names[s.name] {

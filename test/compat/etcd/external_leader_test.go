@@ -11,14 +11,13 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/hquorum/hquorum/backend"
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
 // Renewals go to the member that leads an external etcd, and follow the leadership.
 func TestRenewalsGoToTheLeader(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts a cluster")
-	}
+	suite.In(t, suite.Compat)
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	members, err := peer.StartEtcdCluster(ctx, 3, func(line string) { t.Log(line) })

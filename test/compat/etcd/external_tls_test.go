@@ -13,6 +13,7 @@ import (
 
 	"github.com/hquorum/hquorum/backend"
 	"github.com/hquorum/hquorum/internal/testkit/certstest"
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 )
 
 // gate stands with TLS in front of an etcd, and can change its certificates.
@@ -80,6 +81,7 @@ func (g *gate) drop() {
 // TestRenewedCertificates: all certificates change, ours and etcd's, and no restart
 // is needed.
 func TestRenewedCertificates(t *testing.T) {
+	suite.In(t, suite.Compat)
 	first, second := certstest.NewAuthority(t, "first"), certstest.NewAuthority(t, "second")
 	g := openGate(t, etcdProcess(t).Endpoint())
 	g.turn(t, first)

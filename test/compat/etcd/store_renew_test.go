@@ -8,12 +8,14 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/hquorum/hquorum/backend"
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/shim/store"
 )
 
 // If etcd has users, each login costs a log entry and a password hash. Repeated lease renewals must log in
 // only once.
 func TestRenewLogsInOnce(t *testing.T) {
+	suite.In(t, suite.Compat)
 	t.Parallel()
 	e := etcdProcess(t)
 	admin, ctx := external(t, e).Client, t.Context()

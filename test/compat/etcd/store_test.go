@@ -10,6 +10,7 @@ import (
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
 	"github.com/hquorum/hquorum/backend"
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/shim/store"
 	"github.com/hquorum/hquorum/shim/store/etcd"
 	"github.com/hquorum/hquorum/shim/store/storetest"
@@ -17,6 +18,7 @@ import (
 )
 
 func TestStoreOnEtcd(t *testing.T) {
+	suite.In(t, suite.Compat)
 	t.Parallel()
 	conform(t, external(t, etcdProcess(t)).Conn)
 }
@@ -24,6 +26,7 @@ func TestStoreOnEtcd(t *testing.T) {
 // TestStoreOnPD runs on PD, or what stands in for it: other tenants write, leases live
 // for 5 s at least.
 func TestStoreOnPD(t *testing.T) {
+	suite.In(t, suite.Compat)
 	t.Parallel()
 	for _, members := range []int{1, 3} {
 		t.Run(fmt.Sprint(members), func(t *testing.T) {
@@ -36,9 +39,6 @@ func TestStoreOnPD(t *testing.T) {
 // placed is PD with so many members.
 func placed(t *testing.T, members int) *backend.Backend {
 	t.Helper()
-	if testing.Short() {
-		t.Skip("starts PD")
-	}
 	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
 	defer cancel()
 	pd, err := peer.StartPD(ctx, peer.PDOptions{Members: members})
@@ -59,9 +59,6 @@ func external(t *testing.T, e *peer.Etcd) *backend.Backend {
 // etcdProcess runs an etcd process.
 func etcdProcess(t *testing.T, args ...string) *peer.Etcd {
 	t.Helper()
-	if testing.Short() {
-		t.Skip("starts an etcd process")
-	}
 	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
 	defer cancel()
 	e, err := peer.StartEtcd(ctx, peer.EtcdOptions{Args: args})

@@ -5,14 +5,13 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
 // TestRegionServerExample gives the example's own test the ZooKeeper that it cannot start.
 func TestRegionServerExample(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts a ZooKeeper")
-	}
+	suite.In(t, suite.Compat)
 	zookeeper, err := peer.StartZooKeeper(t.Context(), peer.ZooKeeperOptions{})
 	if err != nil {
 		t.Fatal(err)

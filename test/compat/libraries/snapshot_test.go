@@ -9,6 +9,7 @@ import (
 
 	"github.com/hquorum/hquorum/internal/snapshot"
 	"github.com/hquorum/hquorum/internal/snapshot/fromzk"
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/internal/zk/client"
 	"github.com/hquorum/hquorum/shim"
 	"github.com/hquorum/hquorum/shim/store/mem"
@@ -19,9 +20,7 @@ import (
 // TestSnapshotOfZooKeeper takes a real ZooKeeper's tree into hquorum, and compares what clients see
 // on either side.
 func TestSnapshotOfZooKeeper(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts a ZooKeeper")
-	}
+	suite.In(t, suite.Compat)
 	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
 	defer cancel()
 	zookeeper, err := peer.StartQuorum(ctx, peer.KindZooKeeper, peer.QuorumOptions{})

@@ -17,6 +17,7 @@ import (
 	"github.com/hquorum/hquorum/internal/testkit/apitest"
 	"github.com/hquorum/hquorum/internal/testkit/atlastest"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/locate"
 	"github.com/hquorum/hquorum/lookout"
 )
@@ -54,6 +55,7 @@ func document(t *testing.T, h http.Handler, path string) *openapi3.T {
 }
 
 func TestDescription(t *testing.T) {
+	suite.In(t, suite.Quick, suite.Race)
 	h := api.Handler(apitest.Watched(t, apitest.Furnished()), api.Options{Version: "1.2.3"})
 	doc := document(t, h, "/v1/openapi.json")
 	if doc.OpenAPI != "3.1.0" || doc.Info.Version != "1.2.3" {
@@ -81,6 +83,7 @@ func TestDescription(t *testing.T) {
 // TestAnswersFitTheirSchemas asks for everything, of a cluster that has some of
 // everything, of one that has nothing, and of a quorum that is away.
 func TestAnswersFitTheirSchemas(t *testing.T) {
+	suite.In(t, suite.Quick, suite.Race)
 	for _, c := range []struct {
 		name    string
 		cluster string
@@ -115,6 +118,7 @@ func TestAnswersFitTheirSchemas(t *testing.T) {
 }
 
 func TestLookupsFitTheirSchemas(t *testing.T) {
+	suite.In(t, suite.Quick, suite.Race)
 	hbase := atlastest.Start(t)
 	hbase.Stock(apitest.RS1, apitest.Dead)
 	l, a := apitest.Looking(t, hbase.Meta, hbase.Master)
@@ -203,6 +207,7 @@ var (
 
 // A schema that says nothing fits everything: what is in an answer is named in it.
 func TestSchemasSayWhatThereIs(t *testing.T) {
+	suite.In(t, suite.Quick, suite.Race)
 	doc := document(t, api.Handler(apitest.Watched(t, apitest.Furnished()), api.Options{}), "/v1/openapi.json")
 	schema := doc.Components.Schemas["ListRegionServer"].Value
 	rows := schema.Properties["rows"].Value.Items.Value

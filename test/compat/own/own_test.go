@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
@@ -60,9 +61,7 @@ var inside = map[string][]string{
 }
 
 func TestZooKeepersOwn(t *testing.T) {
-	if testing.Short() {
-		t.Skip("SKIPPED in -short: many JVMs and hquorums are started")
-	}
+	suite.In(t, suite.Compat)
 	classpath, err := peer.Classpath(t.Context(), "zookeeper-tests", func(line string) { t.Log(line) })
 	if err != nil {
 		t.Fatal(err)

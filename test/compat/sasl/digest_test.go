@@ -3,6 +3,7 @@ package sasl
 import (
 	"testing"
 
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
@@ -15,6 +16,7 @@ const serverJAAS = "Server {\n  " + digestModule + ` required
 `
 
 func TestDigest(t *testing.T) {
+	suite.In(t, suite.Compat)
 	dir := t.TempDir()
 	p := both(t, write(t, dir, "server.jaas", serverJAAS), "", settings{"superUser": "super", "superUser.2": "nobody"})
 	t.Run("ann", func(t *testing.T) {

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/internal/testkit/certstest"
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
@@ -46,9 +47,7 @@ func guarded(t *testing.T, keys string) (properties map[string]string, ca string
 
 // TestDoctorWithGrants checks what each of the rights in docs/security.md adds.
 func TestDoctorWithGrants(t *testing.T) {
-	if !*all {
-		t.Skip("SKIPPED without -all: make test-doctor runs it")
-	}
+	suite.In(t, suite.Doctor)
 	must := func(err error) {
 		t.Helper()
 		if err != nil {

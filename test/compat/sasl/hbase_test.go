@@ -17,6 +17,7 @@ import (
 
 	"github.com/go-zookeeper/zk"
 
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
@@ -129,6 +130,7 @@ func walk(t *testing.T, quorum string) map[string]string {
 // TestSecureHBase: an HBase whose masters and region servers are known by Kerberos makes the same znodes with the same
 // ACLs as on ZooKeeper, and nobody else may touch them.
 func TestSecureHBase(t *testing.T) {
+	suite.In(t, suite.Compat)
 	k := kdc(t)
 	dir := t.TempDir()
 	jaas := write(t, dir, "server.jaas", kerberos("Server", keytab(t, k, "server", "zookeeper/localhost"), service))

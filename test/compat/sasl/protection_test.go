@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/internal/testkit/certstest"
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
@@ -51,9 +52,7 @@ func callsAll(t *testing.T, binary, quorum string, login ...string) {
 // TestProtectedHBase calls an HBase that requires integrity, privacy or TLS: from commands, from a
 // server with credentials, and from a dashboard without them.
 func TestProtectedHBase(t *testing.T) {
-	if !*all {
-		t.Skip("SKIPPED without -all: make test-doctor runs it")
-	}
+	suite.In(t, suite.Doctor)
 	for _, protection := range []string{"integrity", "privacy"} {
 		t.Run(protection, func(t *testing.T) {
 			k := kdc(t)

@@ -25,9 +25,6 @@ func progress(t *testing.T) peer.Progress { return func(line string) { t.Log(lin
 
 func slow(t *testing.T) {
 	t.Helper()
-	if testing.Short() {
-		t.Skip("SKIPPED in -short: needs JVMs, a KDC and downloads")
-	}
 }
 
 // write writes a file of the test.

@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/hquorum/hquorum/internal/server/config"
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
@@ -96,9 +97,7 @@ func (c conf) write(t *testing.T) string {
 }
 
 func TestReadsAsHBase(t *testing.T) {
-	if testing.Short() {
-		t.Skip("SKIPPED in -short: needs Java and HBase's jars")
-	}
+	suite.In(t, suite.Compat)
 	t.Setenv("SITE_HOST", "zk7")
 	t.Setenv("SITE_EMPTY", "")
 	for _, version := range []peer.HBaseVersion{peer.HBase22, peer.HBase26, peer.HBase30} {

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
@@ -15,6 +16,7 @@ var ledgers []byte
 
 // TestBookKeeper checks that clients find bookies and ledgers in the quorum, and recover the ledgers of dead clients.
 func TestBookKeeper(t *testing.T) {
+	suite.In(t, suite.Stack)
 	s := begin(t, "bookkeeper")
 	s.compile("Ledgers.java", ledgers)
 	uri := "zk+hierarchical://" + s.quorum.Addr() + "/ledgers"

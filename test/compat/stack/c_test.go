@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
@@ -14,6 +15,7 @@ var member []byte
 
 // TestC checks that programs built on ZooKeeper's C client elect a leader.
 func TestC(t *testing.T) {
+	suite.In(t, suite.Stack)
 	s := begin(t, "")
 	program, err := peer.CompileC(t.Context(), "member.c", member, s.say)
 	if err != nil {

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
@@ -18,6 +19,7 @@ var endlessJob []byte
 // TestFlink checks that a job survives its JobManager, because the quorum records the leader and
 // the location of the checkpoints.
 func TestFlink(t *testing.T) {
+	suite.In(t, suite.Stack)
 	s := begin(t, "flink")
 	s.compile("Job.java", endlessJob)
 	archive := filepath.Join(s.Dir, "job.jar")

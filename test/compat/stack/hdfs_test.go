@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
@@ -22,6 +23,7 @@ type nameNode struct {
 
 // TestHDFS checks that failover controllers use the quorum to decide which of two NameNodes is active.
 func TestHDFS(t *testing.T) {
+	suite.In(t, suite.Stack)
 	s := begin(t, "hadoop")
 	nodes := []*nameNode{{name: "nn1"}, {name: "nn2"}}
 	for _, n := range nodes {

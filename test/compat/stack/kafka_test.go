@@ -7,11 +7,13 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
 // TestKafka checks that two brokers keep their topics in the quorum and elect their controller there.
 func TestKafka(t *testing.T) {
+	suite.In(t, suite.Stack)
 	s := begin(t, "kafka")
 	addresses := []string{peer.FreeAddress(t), peer.FreeAddress(t)}
 	at := strings.Join(addresses, ",")

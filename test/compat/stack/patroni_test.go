@@ -13,11 +13,13 @@ import (
 	"testing"
 	"time"
 
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
 // TestPatroni checks that the quorum decides which of two PostgreSQL servers is the primary.
 func TestPatroni(t *testing.T) {
+	suite.In(t, suite.Stack)
 	s := begin(t, "")
 	patroni, err := peer.InstallPatroni(t.Context(), s.Dir, s.say)
 	if err != nil {

@@ -7,6 +7,7 @@ import (
 	"net"
 	"testing"
 
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
@@ -15,6 +16,7 @@ var solrNode []byte
 
 // TestSolr checks that two nodes keep a collection's configuration in the quorum and elect its shard leader.
 func TestSolr(t *testing.T) {
+	suite.In(t, suite.Stack)
 	s := begin(t, "solr")
 	s.compile("Solr.java", solrNode)
 	s.file("conf/solrconfig.xml", `<config><luceneMatchVersion>8.11.3</luceneMatchVersion><updateHandler class="solr.DirectUpdateHandler2"><updateLog/></updateHandler>

@@ -53,9 +53,6 @@ var all = flag.Bool("all", false, "run all programs, not only the quickest")
 // begin starts an hquorum server for programs that run on the named set of jars.
 func begin(t *testing.T, jars string) *stage {
 	t.Helper()
-	if testing.Short() {
-		t.Skip("SKIPPED in -short: starts many processes")
-	}
 	if !*all && t.Name() != "TestHDFS" {
 		t.Skip("make test-stack")
 	}

@@ -7,12 +7,14 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
 // TestYARN checks that one of two ResourceManagers is active, and that the other finds its
 // applications in the quorum when it takes over.
 func TestYARN(t *testing.T) {
+	suite.In(t, suite.Stack)
 	s := begin(t, "yarn")
 	names, pages := []string{"rm1", "rm2"}, map[string]string{}
 	yarn := map[string]string{

@@ -6,11 +6,13 @@ import (
 	"testing"
 	"time"
 
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
 // TestHBase: a stock HBase whose JVMs are told as for a ZooKeeper with TLS works through the TLS port.
 func TestHBase(t *testing.T) {
+	suite.In(t, suite.Compat)
 	p := newPlace(t)
 	secure := freePort(t)
 	server(t, p.zooCfg(secure, map[string]string{"maxClientCnxns": "0"}))

@@ -15,6 +15,7 @@ import (
 
 	"github.com/hquorum/hquorum/internal/shim/auth"
 	"github.com/hquorum/hquorum/internal/testkit/certstest"
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/shim/znode"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
@@ -25,9 +26,6 @@ var javaSource []byte
 // java is the command that runs java/Tls.java, without its arguments.
 func java(t *testing.T, flags ...string) []string {
 	t.Helper()
-	if testing.Short() {
-		t.Skip("SKIPPED in -short: needs a JVM and downloads")
-	}
 	ctx := context.Background()
 	classpath, err := peer.Classpath(ctx, "clients", func(line string) { t.Log(line) })
 	if err != nil {
@@ -103,6 +101,7 @@ const (
 
 // TestSubjectsAsJava: certificates with odd subjects are known by the name that Java gives them.
 func TestSubjectsAsJava(t *testing.T) {
+	suite.In(t, suite.Compat)
 	one := func(oid string, tag int, value string) []attributeSET { return []attributeSET{{av(oid, tag, value)}} }
 	subjects := [][]attributeSET{
 		{},
@@ -153,6 +152,7 @@ func TestSubjectsAsJava(t *testing.T) {
 
 // TestIDsAsJava: an ACL takes for x509 what Java takes for a distinguished name.
 func TestIDsAsJava(t *testing.T) {
+	suite.In(t, suite.Compat)
 	ids := []string{
 		"", " ", "CN=a", "cn=a", " Cn = a ", "CN=", "CN", "=a", "a=b", "CN=a,", ",CN=a", "CN=a,,O=b", "CN=a;O=b", "CN=a+OU=b", "CN=a+", "+CN=a", "CN=a\\,b", "CN=a\\", "CN=a\\\\,O=b",
 		"CN=\"a,b\"", "CN=\"a", "CN=a\"b", "CN=\"a\"b", "CN=\"a\" ", "CN=\"a\\\"b\"", "CN=#0401ff", "CN=#", "CN=#0", "CN=#zz", "CN=#04ff", "CN=#0401ff00", "CN=#0401ff ", "1.2.3=a", "OID.1.2.3=a", "oid.1.2.3=a",

@@ -10,12 +10,14 @@ import (
 	"github.com/hquorum/hquorum/access"
 	"github.com/hquorum/hquorum/certs"
 	"github.com/hquorum/hquorum/internal/testkit/certstest"
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	zk "github.com/hquorum/hquorum/internal/zk/client"
 )
 
 // TestOwnClient: hquorum's own client enters a ZooKeeper as it does an hquorum, and says
 // the same where it does not get in.
 func TestOwnClient(t *testing.T) {
+	suite.In(t, suite.Compat)
 	p := newPlace(t)
 	ours, theirs := p.zooCfg(freePort(t), nil), p.zooCfg(freePort(t), nil)
 	h, z := server(t, ours), zookeeper(t, theirs)

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/internal/testkit/certstest"
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
@@ -69,9 +70,6 @@ func at(port int) string { return fmt.Sprintf("127.0.0.1:%d", port) }
 // server starts an hquorum with that zoo.cfg.
 func server(t *testing.T, cfg map[string]string, args ...string) *peer.Hquorum {
 	t.Helper()
-	if testing.Short() {
-		t.Skip("SKIPPED in -short: builds and starts servers")
-	}
 	h, err := peer.StartHquorum(context.Background(), peer.HquorumOptions{ZooCfg: text(cfg), Args: args, Admin: true})
 	if err != nil {
 		t.Fatal(err)
@@ -116,6 +114,7 @@ func javaClient(t *testing.T, address, trust, identity string, flags ...string) 
 
 // TestJavaAsWithZooKeeper: the stock client sees the same on both servers, whatever it shows.
 func TestJavaAsWithZooKeeper(t *testing.T) {
+	suite.In(t, suite.Compat)
 	p := newPlace(t)
 	identity := p.client.Write(t, p.dir, "client.pem")
 	super := p.ca.Issue(t, certstest.Spec{Name: "root"}).Write(t, p.dir, "super.pem")

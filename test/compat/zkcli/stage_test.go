@@ -25,9 +25,6 @@ type stage struct {
 
 func set(t *testing.T) *stage {
 	t.Helper()
-	if testing.Short() {
-		t.Skip("SKIPPED in -short: a ZooKeeper, its zkCli and an hquorum are started")
-	}
 	ctx, cancel := context.WithTimeout(t.Context(), 5*patience)
 	defer cancel()
 	progress := func(line string) { t.Log(line) }

@@ -4,10 +4,13 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 )
 
 // TestZkCli compares all there is to compare, with one ZooKeeper.
 func TestZkCli(t *testing.T) {
+	suite.In(t, suite.Compat)
 	s := set(t)
 	t.Run("reads", s.reads)
 	t.Run("writes", s.writes)

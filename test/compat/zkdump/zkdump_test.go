@@ -17,6 +17,7 @@ import (
 	"github.com/hquorum/hquorum/api"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/hbasemodel/zksource"
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/lookout"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
@@ -28,9 +29,7 @@ var dumper []byte
 const patience = time.Minute
 
 func TestAgainstHBase(t *testing.T) {
-	if testing.Short() {
-		t.Skip("SKIPPED in -short: HBase's jars and a ZooKeeper are started")
-	}
+	suite.In(t, suite.Compat)
 	for _, c := range []struct{ version, class string }{{"2.2.3", "ZKUtil"}, {"2.4.18", "ZKUtil"}, {"2.6.4", "ZKDump"}} {
 		t.Run(c.version, func(t *testing.T) {
 			ctx, cancel := context.WithTimeout(t.Context(), 5*patience)

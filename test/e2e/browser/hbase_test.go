@@ -12,6 +12,7 @@ import (
 	"github.com/go-zookeeper/zk"
 
 	"github.com/hquorum/hquorum/hbasemodel/payload"
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
@@ -108,9 +109,7 @@ func (s *sight) end() {
 // hquorum: the page shows each within two seconds of its znode's end, which a client
 // of its own tells, and why it ended.
 func TestRealHBase(t *testing.T) {
-	if testing.Short() {
-		t.Skip("it starts a whole HBase")
-	}
+	suite.In(t, suite.Alone)
 	ctx := t.Context()
 	quorum, err := peer.StartHquorum(ctx, peer.HquorumOptions{Admin: true, Progress: logTo(t)})
 	if err != nil {

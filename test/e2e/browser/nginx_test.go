@@ -16,6 +16,7 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/internal/testkit/atlastest"
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
@@ -26,9 +27,7 @@ const nested = "/prod/hbase"
 
 // TestBehindNginx puts one of three members behind the manual's configuration, and lets nginx.mjs use the dashboard.
 func TestBehindNginx(t *testing.T) {
-	if !*all {
-		t.Skip("make test-proxy")
-	}
+	suite.In(t, suite.Views)
 	members, err := peer.StartHquorumCluster(t.Context(), 3, peer.HquorumOptions{
 		Admin: true, Args: []string{"--hbase-checks=false"},
 	})

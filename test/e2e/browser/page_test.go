@@ -11,15 +11,14 @@ import (
 
 	"github.com/rs/zerolog"
 
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
 // TestPage lets page.mjs walk through the dashboard of a quorum that plays HBase's
 // part. Each line that the script prints is a check.
 func TestPage(t *testing.T) {
-	if testing.Short() {
-		t.Skip("it starts a Chromium")
-	}
+	suite.In(t, suite.Alone)
 	stage := NewStage(zerolog.New(zerolog.NewTestWriter(t)).Level(zerolog.WarnLevel))
 	var cut atomic.Bool // the page's server is lost
 	page := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

@@ -8,11 +8,13 @@ import (
 	"testing"
 	"time"
 
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
 // TestDoctorTellsAbortFromStop ends region servers in ways that look the same to the quorum: each deletes its znode.
 func TestDoctorTellsAbortFromStop(t *testing.T) {
+	suite.In(t, suite.Doctor)
 	for _, version := range []peer.HBaseVersion{peer.HBase26, peer.HBase22} {
 		t.Run(string(version), func(t *testing.T) {
 			options := peer.HBaseOptions{Version: version, Masters: 1, RegionServers: 1, SessionTimeout: usualTimeout}

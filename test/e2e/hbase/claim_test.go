@@ -12,6 +12,7 @@ import (
 
 	"github.com/go-zookeeper/zk"
 
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
@@ -112,9 +113,7 @@ func (c claims) says(m *peer.Hquorum, args []string, want ...string) {
 
 // TestDoctorAndLongClaims sends claims of nearly 4 MiB to each kind of quorum.
 func TestDoctorAndLongClaims(t *testing.T) {
-	if !*all {
-		t.Skip("SKIPPED without -all: make test-doctor runs it")
-	}
+	suite.In(t, suite.Doctor)
 	for name, story := range map[string]func(claims){
 		"three members": claims.threeMembers, "one server": claims.oneServer, "an upgrade": claims.upgrade,
 		"an external etcd": claims.externalEtcd, "a real HBase": claims.realHBase,

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
@@ -17,9 +18,7 @@ const usualTimeout = 90 * time.Second
 // TestCrashes kills each kind of HBase server under a load of puts, with HBase's default session
 // timeout. The quorum must detect each crash at once, and must leave a paused server alone.
 func TestCrashes(t *testing.T) {
-	if testing.Short() {
-		t.Skip("SKIPPED in -short: starts a whole HBase cluster")
-	}
+	suite.In(t, suite.HBase)
 	s := start(t, peer.KindHquorum, peer.HBaseOptions{
 		Version:        peer.HBase26,
 		Masters:        2,

@@ -11,6 +11,7 @@ import (
 	"github.com/go-zookeeper/zk"
 
 	"github.com/hquorum/hquorum/internal/server/instance"
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/shim/znode"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
@@ -18,9 +19,7 @@ import (
 // TestCrashesOfVersions kills a region server and the active master in the other major versions of
 // HBase. It checks only their znodes, because HBase 1 has a different client API.
 func TestCrashesOfVersions(t *testing.T) {
-	if !*all {
-		t.Skip("make test-versions")
-	}
+	suite.In(t, suite.HBase)
 	for _, version := range []peer.HBaseVersion{peer.HBase17, peer.HBase30} {
 		t.Run(string(version), func(t *testing.T) {
 			s := &scenario{t: t, ctx: t.Context(), begun: time.Now()}

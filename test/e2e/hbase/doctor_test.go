@@ -20,6 +20,7 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel/doctor"
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/lookout"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
@@ -39,9 +40,6 @@ type ward struct {
 
 func startWard(t *testing.T, options peer.HBaseOptions) *ward {
 	t.Helper()
-	if !*all {
-		t.Skip("SKIPPED without -all: make test-doctor runs it")
-	}
 	w := &ward{scenario: &scenario{t: t, ctx: t.Context(), begun: time.Now()}}
 	machine, err := os.Hostname()
 	w.must(err)
@@ -208,6 +206,7 @@ func (w *ward) region(table string) (peer.Region, *peer.HBaseServer) {
 // The outages of region servers need a cluster of their own. A master that has lost its data uses procedure IDs again,
 // and a region server ignores a procedure with an ID that it has seen.
 func TestDoctorNamesOutages(t *testing.T) {
+	suite.In(t, suite.Doctor)
 	options := peer.HBaseOptions{Masters: 1, RegionServers: 2, SessionTimeout: 10 * time.Minute}
 	t.Run("master", func(t *testing.T) {
 		w := startWard(t, options)
@@ -352,6 +351,7 @@ func (w *ward) terminate(server *peer.HBaseServer) {
 // TestDoctorStaysQuiet restarts servers, and splits, merges and balances regions under load. No member may report a
 // problem.
 func TestDoctorStaysQuiet(t *testing.T) {
+	suite.In(t, suite.Soak)
 	w := startWard(t, peer.HBaseOptions{Masters: 2, RegionServers: 2, SessionTimeout: usualTimeout})
 	w.stage("create")
 	w.startClients(judged, mixedLoad)

@@ -3,13 +3,12 @@ package hbase
 import (
 	"testing"
 
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
 func TestHBase(t *testing.T) {
-	if testing.Short() {
-		t.Skip("SKIPPED in -short: starts whole HBase clusters, which takes minutes")
-	}
+	suite.In(t, suite.HBase)
 	for _, row := range []struct {
 		name                   string
 		version                peer.HBaseVersion

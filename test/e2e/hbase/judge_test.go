@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
@@ -164,6 +165,7 @@ func (w *ward) try(o outage) {
 
 // TestDoctorAgreesWithClients stages the outages one after the other. After a failure it goes on with a new cluster.
 func TestDoctorAgreesWithClients(t *testing.T) {
+	suite.In(t, suite.Doctor)
 	properties := maps.Clone(quickQuotas)
 	// A periodic flush while HDFS is in safe mode would abort its server, which is another outage.
 	properties["hbase.regionserver.flush.check.period"] = "86400000"

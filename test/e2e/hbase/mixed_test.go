@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
@@ -36,6 +37,7 @@ func (w *ward) stopClients() (counts string) {
 
 // TestDoctorIgnoresMistakes runs clients whose calls fail or store nothing, although HBase works as intended.
 func TestDoctorIgnoresMistakes(t *testing.T) {
+	suite.In(t, suite.Doctor)
 	for _, version := range []peer.HBaseVersion{peer.HBase26, peer.HBase22} {
 		t.Run(string(version), func(t *testing.T) {
 			w := startWard(t, peer.HBaseOptions{

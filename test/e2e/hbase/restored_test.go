@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
@@ -17,9 +18,7 @@ import (
 // processes go on. Then it loses the data, and restores a snapshot that is older than a region server and a table: all
 // servers stop, since their sessions are void, and come up again with all their tables.
 func TestRestored(t *testing.T) {
-	if testing.Short() {
-		t.Skip("SKIPPED in -short: starts a whole HBase cluster")
-	}
+	suite.In(t, suite.HBase)
 	s := start(t, peer.KindHquorum, peer.HBaseOptions{Version: peer.HBase26, Masters: 1, RegionServers: 1})
 	quorum, ok := s.quorum.(*peer.Hquorum)
 	if !ok {

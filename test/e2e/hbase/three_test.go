@@ -7,15 +7,14 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
 // TestOverThree runs HBase on three hquorums over three etcds, and kills each of them in turn, the leader of the etcds
 // last, under load. No server of HBase may notice more than a connection that is lost.
 func TestOverThree(t *testing.T) {
-	if testing.Short() {
-		t.Skip("SKIPPED in -short: starts a whole HBase cluster, three etcds and three hquorums")
-	}
+	suite.In(t, suite.HBase)
 	q := startThree(t)
 	q.startCluster(peer.HBaseOptions{Version: peer.HBase26, Quorum: q.addrs(), Masters: 2, RegionServers: 2})
 	for _, step := range []step{createTable, q.step("begin the load", (*three).begin)} {

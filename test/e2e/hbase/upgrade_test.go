@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
 	"github.com/hquorum/hquorum/test/release/former"
 )
@@ -17,9 +18,7 @@ var all = flag.Bool("all", false, "also run what takes long: the upgrade of thre
 // a build with the same format, goes back to build 70f9f03, and upgrades again. No HBase server
 // may stop, no row may be lost, and HBase's znodes and their sessions must stay unchanged.
 func TestUpgrade(t *testing.T) {
-	if testing.Short() {
-		t.Skip("SKIPPED in -short: starts a whole HBase cluster")
-	}
+	suite.In(t, suite.Upgrade)
 	first, current := peer.FirstAndCurrent(t)
 	for _, row := range []struct {
 		name  string
@@ -59,6 +58,7 @@ func TestUpgrade(t *testing.T) {
 // TestUpgradeToSecret upgrades three members of release 1.0.0 under a running HBase, one at a time. Then it switches
 // them to --members and a secret, again one at a time.
 func TestUpgradeToSecret(t *testing.T) {
+	suite.In(t, suite.Upgrade)
 	u, addresses := startRelease(t, "ca39d41", nil)
 	for _, step := range []step{
 		createTable, u.beginning(addresses), u.stage("from 1.0.0", u.rollTo(u.current)),
@@ -71,6 +71,7 @@ func TestUpgradeToSecret(t *testing.T) {
 
 // TestUpgradeWithSecret upgrades three members of a release under a running HBase, goes back, and upgrades again.
 func TestUpgradeWithSecret(t *testing.T) {
+	suite.In(t, suite.Upgrade)
 	for _, release := range []struct{ name, commit string }{{"1.1.0", "7b9c15d"}, {"1.2.0", "9cd8f0a"}} {
 		t.Run(release.name, func(t *testing.T) {
 			u, addresses := startRelease(t, release.commit, []byte(rand.Text()+rand.Text()))
@@ -90,9 +91,6 @@ func TestUpgradeWithSecret(t *testing.T) {
 // startRelease starts three members of an earlier commit, and an HBase on them.
 func startRelease(t *testing.T, commit string, secret []byte) (u *upgrade, addresses []string) {
 	t.Helper()
-	if testing.Short() || !*all {
-		t.Skip("make test-upgrade")
-	}
 	_, current := peer.FirstAndCurrent(t)
 	old, err := peer.ReleasedHquorum(t.Context(), commit, func(line string) { t.Log(line) })
 	if err != nil {

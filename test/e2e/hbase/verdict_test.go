@@ -12,6 +12,7 @@ import (
 
 	"github.com/hquorum/hquorum/hbaserpc"
 	"github.com/hquorum/hquorum/internal/server/instance"
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/shim/znode"
 	"github.com/hquorum/hquorum/test/faults/robust/link"
 	"github.com/hquorum/hquorum/test/harness/peer"
@@ -20,9 +21,7 @@ import (
 // TestWrongVerdict makes hquorum wrongly declare a region server on HDFS crashed while a client writes to it. The
 // server keeps accepting puts, and learns only later that it was declared dead. No acknowledged row may be lost.
 func TestWrongVerdict(t *testing.T) {
-	if !*all {
-		t.Skip("SKIPPED without -all: make test-hdfs runs it")
-	}
+	suite.In(t, suite.HBase)
 	hdfs, err := peer.StartHDFS(t.Context(), peer.Folder(t), func(line string) { t.Log(line) })
 	if err != nil {
 		t.Fatal(err)

@@ -12,6 +12,7 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/hbasemodel/zksource"
 	"github.com/hquorum/hquorum/internal/testkit/atlastest"
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/locate"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
@@ -21,9 +22,7 @@ const atOnce = 8 * time.Second
 
 // TestEtcdGone: hquorum is there, its etcd is not. Look-ups end at once, each time, and say so.
 func TestEtcdGone(t *testing.T) {
-	if testing.Short() {
-		t.Skip("SKIPPED in -short: starts etcd and hquorum as processes")
-	}
+	suite.In(t, suite.Views)
 	must := func(err error) {
 		t.Helper()
 		if err != nil {

@@ -12,6 +12,7 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/hbasemodel/zksource"
 	"github.com/hquorum/hquorum/hbaserpc"
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/locate"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
@@ -30,9 +31,7 @@ var (
 )
 
 func TestLocate(t *testing.T) {
-	if testing.Short() {
-		t.Skip("SKIPPED in -short: starts HBase clusters, which takes minutes")
-	}
+	suite.In(t, suite.Views)
 	for _, version := range []peer.HBaseVersion{peer.HBase26, peer.HBase22} {
 		t.Run(string(version), func(t *testing.T) { start(t, version).run() })
 	}

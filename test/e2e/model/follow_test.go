@@ -16,6 +16,7 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel/shimsource"
 	"github.com/hquorum/hquorum/hbasemodel/zksource"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/shim"
 	"github.com/hquorum/hquorum/shim/store/etcd"
 	"github.com/hquorum/hquorum/test/harness/peer"
@@ -29,15 +30,18 @@ const (
 )
 
 // TestOverZooKeeper is the one that tells whether zksource is right: its peer is.
-func TestOverZooKeeper(t *testing.T) { overQuorum(t, peer.KindZooKeeper) }
+func TestOverZooKeeper(t *testing.T) {
+	suite.In(t, suite.Views)
+	overQuorum(t, peer.KindZooKeeper)
+}
 
-func TestOverHquorum(t *testing.T) { overQuorum(t, peer.KindHquorum) }
+func TestOverHquorum(t *testing.T) {
+	suite.In(t, suite.Views)
+	overQuorum(t, peer.KindHquorum)
+}
 
 // overQuorum follows a server in a process of its own, which is killed halfway.
 func overQuorum(t *testing.T, kind peer.QuorumKind) {
-	if testing.Short() {
-		t.Skip("SKIPPED in -short: a real server is built or downloaded")
-	}
 	quorum, err := peer.StartQuorum(t.Context(), kind, peer.QuorumOptions{TickTime: 500 * time.Millisecond})
 	if err != nil {
 		t.Fatal(err)
@@ -53,9 +57,7 @@ func overQuorum(t *testing.T, kind peer.QuorumKind) {
 
 // TestInProcess follows hquorum in this process, over a socket and without one.
 func TestInProcess(t *testing.T) {
-	if testing.Short() {
-		t.Skip("SKIPPED in -short: takes half a minute")
-	}
+	suite.In(t, suite.Views)
 	store := embedded(t)
 	addr := peer.FreeAddress(t)
 	server := serve(t, store, addr)

@@ -16,6 +16,7 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/hbasemodel/root"
 	"github.com/hquorum/hquorum/hbasemodel/shimsource"
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/shim"
 	"github.com/hquorum/hquorum/shim/znode"
 	"github.com/hquorum/hquorum/test/harness/peer"
@@ -24,9 +25,7 @@ import (
 // TestLive looks at a real HBase on hquorum: all that it ever writes decodes, the
 // views show the servers that run, and events tell why they went.
 func TestLive(t *testing.T) {
-	if testing.Short() {
-		t.Skip("SKIPPED in -short: starts HBase clusters, which takes minutes")
-	}
+	suite.In(t, suite.Views)
 	for _, version := range []peer.HBaseVersion{peer.HBase26, peer.HBase22} {
 		t.Run(string(version), func(t *testing.T) { newLive(t, version).run() })
 	}

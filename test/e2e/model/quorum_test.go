@@ -15,6 +15,7 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/shimsource"
 	"github.com/hquorum/hquorum/hbasemodel/zksource"
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/shim"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
@@ -22,9 +23,7 @@ import (
 // TestQuorumTells: sessions and watches are the same over ZooKeeper, over
 // hquorum, and in process.
 func TestQuorumTells(t *testing.T) {
-	if testing.Short() {
-		t.Skip("SKIPPED in -short: a real server is downloaded")
-	}
+	suite.In(t, suite.Views)
 	zookeeper, err := peer.StartZooKeeper(t.Context(), peer.ZooKeeperOptions{})
 	if err != nil {
 		t.Fatal(err)
@@ -160,9 +159,7 @@ func readable(t *testing.T, quorum hbasemodel.Quorum) {
 // TestZooKeeperByDefault allows srvr alone: what is not told is explained, the rest
 // is there, and a quorum that is gone is an error at once.
 func TestZooKeeperByDefault(t *testing.T) {
-	if testing.Short() {
-		t.Skip("SKIPPED in -short: a real server is downloaded")
-	}
+	suite.In(t, suite.Views)
 	zookeeper, err := peer.StartZooKeeper(t.Context(), peer.ZooKeeperOptions{Config: map[string]string{"4lw.commands.whitelist": "srvr"}})
 	if err != nil {
 		t.Fatal(err)

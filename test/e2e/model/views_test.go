@@ -17,6 +17,7 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/shimsource"
 	"github.com/hquorum/hquorum/hbasemodel/zksource"
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
@@ -24,9 +25,7 @@ import (
 // process: znodes of five versions of HBase and of messages that these did not
 // show, and the same random changes to them.
 func TestViewsAreTheSame(t *testing.T) {
-	if testing.Short() {
-		t.Skip("SKIPPED in -short: a real server is downloaded")
-	}
+	suite.In(t, suite.Views)
 	zookeeper, err := peer.StartZooKeeper(t.Context(), peer.ZooKeeperOptions{TickTime: 500 * time.Millisecond})
 	if err != nil {
 		t.Fatal(err)

@@ -13,6 +13,7 @@ import (
 
 	"github.com/go-zookeeper/zk"
 
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
@@ -22,9 +23,7 @@ var rounds = flag.Int("rounds", 2, "how often TestAgain moves there and back")
 // step: the ensemble's leader, hquorum while it copies, and hquorum after it has taken over. Every
 // other round kills all ZooKeeper servers and hquorum at once, before the move.
 func TestAgain(t *testing.T) {
-	if testing.Short() {
-		t.Skip("SKIPPED in -short: a ZooKeeper ensemble and an hquorum are started")
-	}
+	suite.In(t, suite.Move)
 	z := startEnsemble(t)
 	counted(t, z, func(clients []*counter) {
 		for round := range *rounds {

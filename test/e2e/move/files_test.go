@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 	"testing"
 
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/internal/testkit/wire"
 	"github.com/hquorum/hquorum/shim/znode"
 	"github.com/hquorum/hquorum/test/harness/peer"
@@ -14,9 +15,7 @@ import (
 // TestFiles imports a ZooKeeper data directory into hquorum and exports it again. Every znode must
 // be the same after each step, and a client must keep its session in both directions.
 func TestFiles(t *testing.T) {
-	if testing.Short() {
-		t.Skip("SKIPPED in -short: a ZooKeeper and an hquorum are started")
-	}
+	suite.In(t, suite.Move)
 	// The low snapCount makes ZooKeeper write snapshots during the test.
 	q := start(t, build(t), map[string]string{"zookeeper.snapCount": "150"})
 	client := connect(t, q.addr, former.Session{Timeout: timeout}, 0)
@@ -49,9 +48,7 @@ func TestFiles(t *testing.T) {
 // TestFilesOfOtherSettings covers settings that change ZooKeeper's files. With each of them,
 // ZooKeeper must start from the files that hquorum writes.
 func TestFilesOfOtherSettings(t *testing.T) {
-	if testing.Short() {
-		t.Skip("SKIPPED in -short: ZooKeepers are started")
-	}
+	suite.In(t, suite.Move)
 	binary := build(t)
 	for name, properties := range map[string]map[string]string{
 		"without digests":            {"zookeeper.digest.enabled": "false"},

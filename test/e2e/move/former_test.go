@@ -6,14 +6,14 @@ import (
 	"testing"
 
 	"golang.org/x/sync/errgroup"
+
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 )
 
 // TestRunsAgain restarts two ZooKeeper servers after a move, where clients can find them. hquorum's
 // log must report them, and so must `hquorum status` until they stop.
 func TestRunsAgain(t *testing.T) {
-	if testing.Short() {
-		t.Skip("SKIPPED in -short: a ZooKeeper ensemble and an hquorum are started")
-	}
+	suite.In(t, suite.Move)
 	z := startEnsemble(t)
 	m := join(t, z)
 	if err := m.Move(t.Context(), z.servers, func(line string) { t.Log(line) }); err != nil {

@@ -13,15 +13,14 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/hquorum/hquorum/internal/testkit/certstest"
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
 	"github.com/hquorum/hquorum/test/release/former"
 )
 
 // TestStandalone moves a ZooKeeper that is no ensemble there and back, by its files.
 func TestStandalone(t *testing.T) {
-	if testing.Short() {
-		t.Skip("SKIPPED in -short: a ZooKeeper and an hquorum are started")
-	}
+	suite.In(t, suite.Move)
 	server, err := peer.StartZooKeeper(t.Context(), peer.ZooKeeperOptions{
 		Dir: peer.Folder(t), SuperDigest: former.SuperDigest, Progress: func(line string) { t.Log(line) },
 	})
@@ -47,9 +46,7 @@ func TestStandalone(t *testing.T) {
 
 // TestSharedEtcd moves an ensemble to an etcd that two hquorums share, and back.
 func TestSharedEtcd(t *testing.T) {
-	if testing.Short() {
-		t.Skip("SKIPPED in -short: a ZooKeeper ensemble, an etcd and two hquorums are started")
-	}
+	suite.In(t, suite.Move)
 	etcd, err := peer.StartEtcd(t.Context(), peer.EtcdOptions{Progress: func(line string) { t.Log(line) }})
 	if err != nil {
 		t.Fatal(err)
@@ -113,9 +110,7 @@ func writeLarge(t *testing.T, z *zookeepers) (paths []string) {
 // TestThreeMembers moves an ensemble to three members, each at the address of a ZooKeeper. The member that copies is
 // killed, and another one continues. The first one then makes the move.
 func TestThreeMembers(t *testing.T) {
-	if testing.Short() {
-		t.Skip("SKIPPED in -short: a ZooKeeper ensemble and three hquorums are started")
-	}
+	suite.In(t, suite.Move)
 	z := startEnsemble(t)
 	say := func(line string) { t.Log(line) }
 	counted(t, z, func([]*counter) {
@@ -164,9 +159,7 @@ func TestThreeMembers(t *testing.T) {
 
 // TestSecureEnsemble moves an ensemble whose servers speak TLS with each other.
 func TestSecureEnsemble(t *testing.T) {
-	if testing.Short() {
-		t.Skip("SKIPPED in -short: a ZooKeeper ensemble and an hquorum are started")
-	}
+	suite.In(t, suite.Move)
 	dir, ca := peer.Folder(t), certstest.NewAuthority(t, "ca")
 	trusted, own := ca.Write(t, dir, "ca.pem"), ca.Issue(t, certstest.Spec{Name: "server"}).Write(t, dir, "server.pem")
 	z := startEnsembleWith(t, peer.ZooKeeperOptions{Config: map[string]string{
@@ -183,9 +176,7 @@ func TestSecureEnsemble(t *testing.T) {
 
 // TestLogins moves ensembles whose servers log in at each other, as clients do, with a password or with Kerberos.
 func TestLogins(t *testing.T) {
-	if testing.Short() {
-		t.Skip("SKIPPED in -short: ZooKeeper ensembles, a KDC and hquorums are started")
-	}
+	suite.In(t, suite.Move)
 	t.Run("password", func(t *testing.T) {
 		const module = "{ org.apache.zookeeper.server.auth.DigestLoginModule required "
 		secret := write(t, "secret", "word")
@@ -270,9 +261,7 @@ func logsIn(t *testing.T, jaas, krb5, name string, login ...string) {
 // TestOldEnsemble moves a ZooKeeper 3.4 there and back. Before, hquorum is away for longer than its leader keeps the
 // changes: it copies the whole tree again.
 func TestOldEnsemble(t *testing.T) {
-	if testing.Short() {
-		t.Skip("SKIPPED in -short: a ZooKeeper ensemble and an hquorum are started")
-	}
+	suite.In(t, suite.Move)
 	z := startEnsembleWith(t, peer.ZooKeeperOptions{Version: peer.OldZooKeeper})
 	say := func(line string) { t.Log(line) }
 	counted(t, z, func([]*counter) {

@@ -16,15 +16,14 @@ import (
 
 	"github.com/go-zookeeper/zk"
 
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
 // TestLeaveFullDisk runs `hquorum leave` into a directory whose disk is full, and into one whose disk fills
 // up after the trial write. Clients must still be served, and ZooKeeper's old files must stay unchanged.
 func TestLeaveFullDisk(t *testing.T) {
-	if testing.Short() {
-		t.Skip("SKIPPED in -short: an hquorum is started")
-	}
+	suite.In(t, suite.Move)
 	dir := filepath.Join(t.TempDir(), "zookeeper")
 	files := filepath.Join(dir, "version-2")
 	if err := errors.Join(os.MkdirAll(files, 0o755), os.WriteFile(filepath.Join(files, "snapshot.1"), []byte("former"), 0o644)); err != nil {

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
@@ -15,9 +16,7 @@ var release = flag.String("hbase", string(peer.HBase26), "the HBase that TestHBa
 // TestHBase moves the ensemble of a running, replicating HBase to hquorum and back under a load of
 // puts. No HBase process may exit, no put may fail, and the master must still create tables.
 func TestHBase(t *testing.T) {
-	if testing.Short() {
-		t.Skip("SKIPPED in -short: a ZooKeeper ensemble and a whole HBase are started")
-	}
+	suite.In(t, suite.Move)
 	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Minute)
 	defer cancel()
 	const table, family, column = "orders", "cf", "cf:a"

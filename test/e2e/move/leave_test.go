@@ -8,6 +8,7 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/internal/testkit/wire"
 	"github.com/hquorum/hquorum/test/harness/peer"
 	"github.com/hquorum/hquorum/test/release/former"
@@ -16,9 +17,7 @@ import (
 // TestLeave moves to hquorum and back while things go wrong: the operator names another ZooKeeper's
 // files, the directory is not writable, the operator cancels, and hquorum is restarted after it has left.
 func TestLeave(t *testing.T) {
-	if testing.Short() {
-		t.Skip("SKIPPED in -short: a ZooKeeper and an hquorum are started")
-	}
+	suite.In(t, suite.Move)
 	server, err := peer.StartZooKeeper(t.Context(), peer.ZooKeeperOptions{
 		Dir: peer.Folder(t), SuperDigest: former.SuperDigest,
 		Properties: map[string]string{"file.encoding": "US-ASCII"}, // changes the digests of non-ASCII paths

@@ -9,6 +9,7 @@ import (
 
 	"github.com/go-zookeeper/zk"
 
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/internal/testkit/wire"
 	"github.com/hquorum/hquorum/shim/znode"
 	"github.com/hquorum/hquorum/test/harness/peer"
@@ -18,9 +19,7 @@ import (
 // TestLive moves an ensemble to hquorum and back as an operator does, with `hquorum join`, `move`
 // and `leave`. Clients keep their sessions, including one that was opened on hquorum.
 func TestLive(t *testing.T) {
-	if testing.Short() {
-		t.Skip("SKIPPED in -short: a ZooKeeper ensemble and an hquorum are started")
-	}
+	suite.In(t, suite.Move)
 	z := startEnsemble(t)
 	user := connect(t, z.servers[0].Addr(), former.Session{Timeout: timeout}, 0)
 	furnish(t, user, "/first")

@@ -8,15 +8,14 @@ import (
 	"testing"
 	"time"
 
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
 // TestOldObserver moves a ZooKeeper 3.4 ensemble that has an observer. The move must not wait for
 // the observer, which has no vote and keeps looking for a leader.
 func TestOldObserver(t *testing.T) {
-	if testing.Short() {
-		t.Skip("SKIPPED in -short: a ZooKeeper ensemble and an hquorum are started")
-	}
+	suite.In(t, suite.Move)
 	ports := [2]int{}
 	for i := range ports {
 		var err error
@@ -58,9 +57,7 @@ func TestOldObserver(t *testing.T) {
 // TestReconfig removes a server from the ensemble while hquorum follows it and clients write. That
 // server keeps running for a while, and the others form a majority without it.
 func TestReconfig(t *testing.T) {
-	if testing.Short() {
-		t.Skip("SKIPPED in -short: a ZooKeeper ensemble and an hquorum are started")
-	}
+	suite.In(t, suite.Move)
 	z := startEnsembleWith(t, peer.ZooKeeperOptions{
 		Config: map[string]string{"reconfigEnabled": "true"}, Properties: map[string]string{"zookeeper.skipACL": "yes"},
 	})

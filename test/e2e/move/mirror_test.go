@@ -15,6 +15,7 @@ import (
 	"github.com/hquorum/hquorum/internal/migrate/ensemble"
 	"github.com/hquorum/hquorum/internal/migrate/ensemble/conf"
 	"github.com/hquorum/hquorum/internal/migrate/mirror"
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/internal/testkit/wire"
 	"github.com/hquorum/hquorum/internal/zk/client"
 	"github.com/hquorum/hquorum/shim"
@@ -28,9 +29,7 @@ import (
 // TestMirror copies an ensemble that is in use, restarts the copy, and lets it replace the
 // ensemble. All znodes must be there, and a client must keep its session.
 func TestMirror(t *testing.T) {
-	if testing.Short() {
-		t.Skip("SKIPPED in -short: a ZooKeeper ensemble is started")
-	}
+	suite.In(t, suite.Move)
 	e := startEnsemble(t)
 	user := connect(t, e.servers[0].Addr(), former.Session{Timeout: timeout}, 0)
 	furnish(t, user, "/first")

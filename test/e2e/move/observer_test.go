@@ -6,6 +6,7 @@ import (
 
 	"github.com/hquorum/hquorum/internal/migrate/ensemble"
 	"github.com/hquorum/hquorum/internal/migrate/observer"
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/internal/zk/datatree"
 	"github.com/hquorum/hquorum/shim/znode"
 	"github.com/hquorum/hquorum/test/release/former"
@@ -14,9 +15,7 @@ import (
 // TestObserver joins an ensemble that is in use, and follows it across the death of its leader.
 // Every digest that ZooKeeper sends must match the copy.
 func TestObserver(t *testing.T) {
-	if testing.Short() {
-		t.Skip("SKIPPED in -short: a ZooKeeper ensemble is started")
-	}
+	suite.In(t, suite.Move)
 	e := startEnsemble(t)
 	servers := e.servers
 	client := connect(t, servers[0].Addr(), former.Session{Timeout: timeout}, 0)

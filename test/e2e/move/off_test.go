@@ -10,15 +10,14 @@ import (
 
 	"github.com/go-zookeeper/zk"
 
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
 // TestMachineIsOff moves while a follower's machine is off, so that nothing answers there. hquorum
 // must not assume that the server has stopped, and must move once the operator confirms it.
 func TestMachineIsOff(t *testing.T) {
-	if testing.Short() {
-		t.Skip("SKIPPED in -short: a ZooKeeper ensemble and an hquorum are started")
-	}
+	suite.In(t, suite.Move)
 	z := startEnsemble(t)
 	m := join(t, z)
 	off, others := followerElsewhere(t, z)

@@ -14,6 +14,7 @@ import (
 
 	"github.com/go-zookeeper/zk"
 
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
@@ -21,9 +22,7 @@ import (
 // and acknowledge a write that hquorum has not seen, and are then stopped as the move asks. hquorum
 // must not take over without that write, and must take over once it has the logs of a majority.
 func TestLeaderStandsStill(t *testing.T) {
-	if testing.Short() {
-		t.Skip("SKIPPED in -short: a ZooKeeper ensemble and an hquorum are started")
-	}
+	suite.In(t, suite.Move)
 	z := startEnsembleWith(t, peer.ZooKeeperOptions{TickTime: time.Second, Config: map[string]string{"syncLimit": "3"}})
 	m := join(t, z)
 	moving := beginMove(t, m)
@@ -84,9 +83,7 @@ func TestLeaderStandsStill(t *testing.T) {
 // TestLeaderStepsDown pauses hquorum while the followers stop, until the leader has stepped down. hquorum must refuse
 // to take over. After the followers have started again, the move must succeed and lose neither a write nor a session.
 func TestLeaderStepsDown(t *testing.T) {
-	if testing.Short() {
-		t.Skip("SKIPPED in -short: a ZooKeeper ensemble and an hquorum are started")
-	}
+	suite.In(t, suite.Move)
 	z := startEnsemble(t)
 	counted(t, z, func([]*counter) {
 		m, leader := join(t, z), leads(t, z)

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/internal/testkit/wire"
 	"github.com/hquorum/hquorum/test/harness/peer"
 	"github.com/hquorum/hquorum/test/release/former"
@@ -14,9 +15,7 @@ import (
 // cases: when all of them were away for longer than the leader keeps its changes, and after a move
 // back to ZooKeeper. One server copies, and all carry on. The moves that follow lose nothing.
 func TestCopiedAgain(t *testing.T) {
-	if testing.Short() {
-		t.Skip("SKIPPED in -short: a ZooKeeper ensemble, an etcd and three hquorums are started")
-	}
+	suite.In(t, suite.Move)
 	say := func(line string) { t.Log(line) }
 	etcd, err := peer.StartEtcd(t.Context(), peer.EtcdOptions{Progress: say})
 	if err != nil {

@@ -13,6 +13,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
 	"github.com/hquorum/hquorum/test/release/former"
 )
@@ -20,9 +21,7 @@ import (
 // TestOnlyOneTakesOver has two separate hquorums copy one ensemble. The one that moves is killed after a follower has
 // stopped, and cannot know that afterwards.
 func TestOnlyOneTakesOver(t *testing.T) {
-	if testing.Short() {
-		t.Skip("SKIPPED in -short: a ZooKeeper ensemble and two hquorums are started")
-	}
+	suite.In(t, suite.Move)
 	z := startEnsemble(t)
 	first, second := join(t, z), join(t, z)
 	moving := beginMove(t, first)
@@ -53,9 +52,7 @@ func TestOnlyOneTakesOver(t *testing.T) {
 
 // TestOneFileForThree follows the manual: the servers in zoo.cfg become the members, and `serve` copies the tree.
 func TestOneFileForThree(t *testing.T) {
-	if testing.Short() {
-		t.Skip("SKIPPED in -short: a ZooKeeper ensemble and three hquorums are started")
-	}
+	suite.In(t, suite.Move)
 	z := startEnsemble(t)
 	_, binary := peer.FirstAndCurrent(t)
 	dir, cfg := peer.Folder(t), ""

@@ -17,6 +17,7 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/doctor"
 	"github.com/hquorum/hquorum/internal/cli"
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/lookout"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
@@ -24,9 +25,7 @@ import (
 // TestHBase runs through a day in the life of an HBase at high speed. Then it asks ZooKeeper's
 // files, or hquorum, about each moment. The answers must be those that the quorum gave at the time.
 func TestHBase(t *testing.T) {
-	if testing.Short() {
-		t.Skip("SKIPPED in -short: starts whole HBase clusters")
-	}
+	suite.In(t, suite.Views)
 	for _, row := range []struct {
 		hbase     peer.HBaseVersion
 		zookeeper string // empty: hquorum

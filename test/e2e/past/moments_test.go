@@ -14,6 +14,7 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/history/past"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/shim/znode"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
@@ -29,9 +30,7 @@ type seen struct {
 // TestMoments changes a tree at random and looks back at many moments, both while ZooKeeper runs and
 // after it was killed. ZooKeeper writes snapshots all the time, so many moments fall within one.
 func TestMoments(t *testing.T) {
-	if testing.Short() {
-		t.Skip("SKIPPED in -short: starts ZooKeepers")
-	}
+	suite.In(t, suite.Views)
 	for _, version := range []string{"", peer.OldZooKeeper} {
 		t.Run("ZooKeeper "+cmp.Or(version, peer.ZooKeeperVersion), func(t *testing.T) {
 			zookeeper, err := peer.StartZooKeeper(t.Context(), peer.ZooKeeperOptions{Version: version, Properties: map[string]string{"zookeeper.snapCount": "200"}})

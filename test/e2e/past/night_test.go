@@ -12,6 +12,7 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/cli"
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/lookout"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
@@ -19,9 +20,7 @@ import (
 // TestNight puts an HBase through a bad night, and then asks for the incident report. The report
 // must list everything that went wrong, with its cause and who caused it.
 func TestNight(t *testing.T) {
-	if testing.Short() {
-		t.Skip("SKIPPED in -short: starts whole HBase clusters")
-	}
+	suite.In(t, suite.Views)
 	for _, zookeeper := range []string{"", peer.ZooKeeperVersion} {
 		t.Run("on "+cmp.Or(zookeeper, "hquorum"), func(t *testing.T) {
 			d := &day{T: t}

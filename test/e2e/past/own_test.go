@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/shim"
 	"github.com/hquorum/hquorum/shim/store/mem"
 	"github.com/hquorum/hquorum/test/harness/peer"
@@ -14,6 +15,7 @@ import (
 
 // TestOwnMoments is TestMoments for hquorum's own history, across restarts.
 func TestOwnMoments(t *testing.T) {
+	suite.In(t, suite.Views)
 	dir, store := t.TempDir(), mem.New()
 	rnd := rand.New(rand.NewPCG(1, 2))
 	var moments []seen

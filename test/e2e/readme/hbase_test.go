@@ -10,15 +10,14 @@ import (
 	"testing"
 	"time"
 
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
 // TestHBaseOnOneMachine starts HBase with the hbase-site.xml and the processes that the README shows. HBase's
 // scripts are not among its jars, so the test runs the main classes that hbase-daemon.sh runs.
 func TestHBaseOnOneMachine(t *testing.T) {
-	if testing.Short() {
-		t.Skip("SKIPPED in -short: starts a whole HBase")
-	}
+	suite.In(t, suite.HBase)
 	steps := section(t, "### HBase on one machine")
 	server, err := peer.StartHquorum(t.Context(), peer.HquorumOptions{Admin: true})
 	if err != nil {

@@ -15,6 +15,7 @@ import (
 
 	"github.com/hquorum/hquorum/election"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/quorum"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
@@ -40,9 +41,7 @@ type stage struct {
 }
 
 func TestZetta(t *testing.T) {
-	if testing.Short() {
-		t.Skip("SKIPPED in -short: starts an etcd, an hquorum, five servers and two JVMs")
-	}
+	suite.In(t, suite.HBase)
 	s := raise(t)
 	s.each("suite")
 	s.example()

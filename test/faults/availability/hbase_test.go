@@ -9,12 +9,14 @@ import (
 
 	"github.com/go-zookeeper/zk"
 
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
 // TestHBase puts the quorum of a real HBase through several troubles while a client writes. Region servers with a
 // replication peer record their progress in the quorum all the time, and abort after about 20 s without it.
 func TestHBase(t *testing.T) {
+	suite.In(t, suite.Availability)
 	long(t)
 	const table, family, column = "orders", "f", "f:c"
 	q, ctx := newSite(t, 3).start(embedded), t.Context()

@@ -32,9 +32,6 @@ func TestMain(m *testing.M) {
 // long marks a parallel test that CI skips.
 func long(t *testing.T) {
 	t.Helper()
-	if !*all {
-		t.Skip("needs -all: make test-availability")
-	}
 	t.Parallel()
 }
 

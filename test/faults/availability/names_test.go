@@ -14,6 +14,7 @@ import (
 
 	"github.com/go-zookeeper/zk"
 
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/roster"
 	"github.com/hquorum/hquorum/test/harness/lab"
 	"github.com/hquorum/hquorum/test/harness/peer"
@@ -36,6 +37,7 @@ func printRoster(servers string) {
 
 // TestFirstNameServerDead has each look-up take the resolver's 5 s. Members must start, and clients must connect.
 func TestFirstNameServerDead(t *testing.T) {
+	suite.In(t, suite.Availability)
 	long(t)
 	q := newSite(t, 3)
 	q.names[0].Delay(lab.Never)
@@ -60,6 +62,7 @@ func TestFirstNameServerDead(t *testing.T) {
 
 // TestSlowDNSIsNoLostMajority asks the doctor on a member that takes writes, while the former leader is down.
 func TestSlowDNSIsNoLostMajority(t *testing.T) {
+	suite.In(t, suite.Availability)
 	long(t)
 	q := newSite(t, 3).start(embedded)
 	_, err := q.findLeader()

@@ -8,10 +8,12 @@ import (
 	"testing"
 	"time"
 
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
 func TestRestartOnSlowDisk(t *testing.T) {
+	suite.In(t, suite.Availability)
 	eachSetup(t, func(t *testing.T, q *site, run program) {
 		s := q.start(run).servers[0]
 		check(t, s.restart(func(p *peer.Process) error {
@@ -44,6 +46,7 @@ func (q *site) stopAndRepair(repair func(*server) error) {
 }
 
 func TestStopOnStalledDisk(t *testing.T) {
+	suite.In(t, suite.Availability)
 	eachSetup(t, func(t *testing.T, q *site, run program) {
 		c := q.start(run).connect()
 		check(t, each(q.servers, func(s *server) error {
@@ -59,6 +62,7 @@ func TestStopOnStalledDisk(t *testing.T) {
 }
 
 func TestStopOnFullDisk(t *testing.T) {
+	suite.In(t, suite.Availability)
 	long(t)
 	for name, servers := range map[string]int{"one": 1, "three": 3} {
 		t.Run(name, func(t *testing.T) {

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
@@ -36,6 +37,7 @@ func (c *clients) survive(what string, cause trouble, strength time.Duration) ou
 }
 
 func TestSlowDisksDropNobody(t *testing.T) {
+	suite.In(t, suite.Availability)
 	eachSetup(t, func(t *testing.T, q *site, run program) {
 		c := q.start(run).connect()
 		atMost(t, "disconnects", c.survive("slow", on(everyone, slowDisk), 400*time.Millisecond).disconnects, 0)
@@ -45,6 +47,7 @@ func TestSlowDisksDropNobody(t *testing.T) {
 
 // TestBesideRelease runs one or two members of 1.2.0 beside this build. Those may drop their clients.
 func TestBesideRelease(t *testing.T) {
+	suite.In(t, suite.Availability)
 	long(t)
 	released, err := peer.ReleasedHquorum(t.Context(), "9cd8f0a", nil)
 	check(t, err)

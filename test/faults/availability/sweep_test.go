@@ -10,6 +10,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 )
 
 // sweep lists the troubles and their strengths. Strengths without promises are only measured, with -compare.
@@ -78,6 +80,7 @@ func waitRatio(most float64) promise {
 
 // TestTroubles puts a new quorum of three through each case of the sweep.
 func TestTroubles(t *testing.T) {
+	suite.In(t, suite.Availability)
 	t.Parallel()
 	var table []*string
 	t.Cleanup(func() {

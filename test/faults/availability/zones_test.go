@@ -15,12 +15,14 @@ import (
 	"github.com/go-zookeeper/zk"
 	"golang.org/x/sync/errgroup"
 
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
 // Members that are far apart have several records in flight when their leader fails. No write may get lost or be
 // performed twice, and the checksums must hold.
 func TestLeadersFailAcrossZones(t *testing.T) {
+	suite.In(t, suite.Availability)
 	long(t)
 	q := newSite(t, 3)
 	stop, err := q.lab.Delay(40 * time.Millisecond)

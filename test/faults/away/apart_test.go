@@ -10,6 +10,7 @@ import (
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/internal/testkit/wire"
 	network "github.com/hquorum/hquorum/test/faults/robust/link"
 	"github.com/hquorum/hquorum/test/harness/peer"
@@ -68,6 +69,7 @@ func apart(t *testing.T) (endpoints []string) {
 // A server must start, and its clients must write, while one of three etcd members is cut off and
 // reports that it has no leader.
 func TestStartBesideCutOffMember(t *testing.T) {
+	suite.In(t, suite.Faults)
 	needPeers(t)
 	h := startShim(t, apart(t))
 	c := open(t, h.Addr(), long)

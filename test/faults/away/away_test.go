@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/internal/testkit/wire"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
@@ -45,6 +46,7 @@ type story struct {
 }
 
 func TestAway(t *testing.T) {
+	suite.In(t, suite.Faults)
 	needPeers(t)
 	for _, f := range faults {
 		t.Run(f.name, func(t *testing.T) {

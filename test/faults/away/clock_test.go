@@ -8,11 +8,14 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 )
 
 // TestClock sets a server's wall clock forward and back by an hour. Sessions must end on time and
 // no earlier, zxids must rise, and the server's metrics and history must stay correct.
 func TestClock(t *testing.T) {
+	suite.In(t, suite.Faults)
 	needPeers(t)
 	shim := startShim(t, nil)
 	c, alive, dead := open(t, shim.Addr(), long), open(t, shim.Addr(), short), open(t, shim.Addr(), short)

@@ -149,9 +149,6 @@ func startShim(t *testing.T, endpoints []string, args ...string) *peer.Hquorum {
 
 func needPeers(t *testing.T) {
 	t.Helper()
-	if testing.Short() {
-		t.Skip("SKIPPED in -short: it needs etcd and hquorum as processes")
-	}
 }
 
 // outage is how long the backend stays away: longer than the shortest session.

@@ -9,6 +9,7 @@ import (
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
 
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/internal/testkit/wire"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
@@ -16,6 +17,7 @@ import (
 // TestFullStore makes etcd refuse writes for longer than any session timeout. No session may be
 // lost, and clients must carry on once there is space again.
 func TestFullStore(t *testing.T) {
+	suite.In(t, suite.Faults)
 	needPeers(t)
 	e := startEtcd(t, peer.EtcdOptions{Args: []string{"--quota-backend-bytes=16777216"}})
 	shim := startShim(t, []string{e.Endpoint()})

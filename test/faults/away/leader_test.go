@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/internal/testkit/wire"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
@@ -21,6 +22,7 @@ var flagKills = flag.Int("kills", 3, "how often TestLeaderKilled kills who leads
 // TestLeaderKilled kills the leader repeatedly. Clients of the other members must keep their
 // connections, and every write must be answered with its true outcome.
 func TestLeaderKilled(t *testing.T) {
+	suite.In(t, suite.Faults)
 	needPeers(t)
 	members, err := peer.StartHquorumCluster(context.Background(), 3, peer.HquorumOptions{
 		Admin: true, Progress: func(line string) { t.Log(line) },

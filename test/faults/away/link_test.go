@@ -7,6 +7,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 )
 
 // mode is what a link does with connections.
@@ -147,6 +149,7 @@ func (k *link) pass(from, to *net.TCPConn) {
 }
 
 func TestLink(t *testing.T) {
+	suite.In(t, suite.Faults)
 	echo, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/internal/testkit/wire"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
@@ -13,6 +14,7 @@ import (
 // TestManyReturn kills a server with thousands of clients, which all reconnect at once. Each must
 // keep its session and its znode.
 func TestManyReturn(t *testing.T) {
+	suite.In(t, suite.Alone)
 	needPeers(t)
 	const many = 8000
 	shim := startShim(t, []string{startEtcd(t, peer.EtcdOptions{}).Endpoint()}, "--max-client-cnxns", "0")

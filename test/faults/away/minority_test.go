@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/internal/testkit/wire"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
@@ -17,6 +18,7 @@ const stall = 8 * time.Second
 
 // One member of three, whichever it is, may stop or be killed: clients are served on.
 func TestMinority(t *testing.T) {
+	suite.In(t, suite.Faults)
 	needPeers(t)
 	members := startCluster(t)
 	var endpoints []string

@@ -3,11 +3,14 @@ package away
 import (
 	"testing"
 	"time"
+
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 )
 
 // TestAllServersGone kills all servers and keeps them down for longer than any session timeout.
 // When they are back, clients must keep their sessions, as they do after a ZooKeeper election.
 func TestAllServersGone(t *testing.T) {
+	suite.In(t, suite.Faults)
 	needPeers(t)
 	shims, _ := three(t)
 	back, late := open(t, shims[0].Addr(), 6*time.Second), open(t, shims[0].Addr(), 6*time.Second)

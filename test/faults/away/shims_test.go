@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/internal/testkit/wire"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
@@ -27,6 +28,7 @@ func three(t *testing.T) (shims []*peer.Hquorum, addrs string) {
 // A session that moves is fenced where it was, and nobody sees an older tree where
 // it goes.
 func TestMoves(t *testing.T) {
+	suite.In(t, suite.Faults)
 	needPeers(t)
 	shims, _ := three(t)
 	c := open(t, shims[0].Addr(), long)
@@ -61,6 +63,7 @@ func TestMoves(t *testing.T) {
 // After a sync a server shows every write that was acknowledged anywhere before the
 // sync was sent: the readers are on other servers than the writer.
 func TestSync(t *testing.T) {
+	suite.In(t, suite.Faults)
 	needPeers(t)
 	shims, _ := three(t)
 	writer := open(t, shims[0].Addr(), long)
@@ -79,6 +82,7 @@ func TestSync(t *testing.T) {
 // ZooKeeper's own client, connected to all three, while one after another is killed
 // and started again.
 func TestJavaOverThree(t *testing.T) {
+	suite.In(t, suite.Faults)
 	needPeers(t)
 	shims, addrs := three(t)
 	other := func(not int) *client { return open(t, shims[(not+1)%3].Addr(), long) }
@@ -118,6 +122,7 @@ func TestJavaOverThree(t *testing.T) {
 // A Java client that may be read-only is served on when the store goes, and gets its
 // session back when that is back.
 func TestJavaReadOnly(t *testing.T) {
+	suite.In(t, suite.Faults)
 	needPeers(t)
 	b := killed(t)
 	h := startShim(t, b.endpoints)
@@ -158,6 +163,7 @@ func TestJavaReadOnly(t *testing.T) {
 // Servers that are cut off from an etcd that lives send their clients to those that
 // are not: the session moves, and what may be read-only looks for a better server.
 func TestCutOffServers(t *testing.T) {
+	suite.In(t, suite.Faults)
 	needPeers(t)
 	e := startEtcd(t, peer.EtcdOptions{})
 	var links []*link

@@ -21,9 +21,6 @@ type quorum struct {
 
 func start(t *testing.T) quorum {
 	t.Helper()
-	if testing.Short() {
-		t.Skip("SKIPPED in -short: starts a quorum")
-	}
 	members, err := peer.StartHquorumCluster(t.Context(), 3, peer.HquorumOptions{Admin: true})
 	q := quorum{t, members}
 	q.check(err)

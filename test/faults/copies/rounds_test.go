@@ -11,6 +11,7 @@ import (
 
 	"github.com/go-zookeeper/zk"
 
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
@@ -21,6 +22,7 @@ var (
 
 // TestRounds copies, restores, wipes and restarts members in a random order, while a client writes through each.
 func TestRounds(t *testing.T) {
+	suite.In(t, suite.Copies)
 	t.Parallel()
 	for s := *seed; s < *seed+*rounds; s++ {
 		t.Run(fmt.Sprint("seed ", s), func(t *testing.T) {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/go-zookeeper/zk"
 
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
@@ -24,6 +25,7 @@ var (
 // nothing was applied by halves, that zxids only rose, and that the clients'
 // sessions and ephemerals are still alive.
 func TestAcknowledgedWritesSurvive(t *testing.T) {
+	suite.In(t, suite.Faults)
 	if *seed == 0 {
 		*seed = uint64(time.Now().UnixNano())
 	}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/go-zookeeper/zk"
 
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
@@ -13,6 +14,7 @@ import (
 // client's session, its ephemeral and its watch go on as if nothing had
 // happened.
 func TestDrainKeepsSessions(t *testing.T) {
+	suite.In(t, suite.Faults)
 	quorum, err := peer.StartHquorum(t.Context(), peer.HquorumOptions{})
 	if err != nil {
 		t.Fatal(err)

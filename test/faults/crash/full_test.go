@@ -9,12 +9,14 @@ import (
 
 	"github.com/go-zookeeper/zk"
 
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
 // TestFullDisk fills a server's data disk while clients write. The server must exit and say why.
 // Once there is space again, it must start with every acknowledged write and every session.
 func TestFullDisk(t *testing.T) {
+	suite.In(t, suite.Faults)
 	quorum := startHquorum(t, peer.HquorumOptions{})
 	if err := quorum.Terminate(20 * time.Second); err != nil {
 		t.Fatal(err)

@@ -6,11 +6,13 @@ import (
 	"testing"
 	"time"
 
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
 // TestCrashWithItsMember kills a region server together with the member that keeps its session.
 func TestCrashWithItsMember(t *testing.T) {
+	suite.In(t, suite.Faults)
 	t.Run("embedded etcd", func(t *testing.T) {
 		t.Parallel()
 		members, err := peer.StartHquorumCluster(t.Context(), 3, peer.HquorumOptions{Admin: true})

@@ -17,6 +17,7 @@ import (
 
 	"github.com/go-zookeeper/zk"
 
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
@@ -154,6 +155,7 @@ func launchRegionServer(t *testing.T, namespace string, words ...string) (p *reg
 // TestCrashedProcesses lets several region servers fall silent. Only those whose processes are gone
 // may lose their sessions at once.
 func TestCrashedProcesses(t *testing.T) {
+	suite.In(t, suite.Faults)
 	host := "127.0.0.1"
 	containers := []*namespace{newNamespace(t, 1), newNamespace(t, 2)}
 	if containers[0] != nil {

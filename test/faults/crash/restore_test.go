@@ -6,12 +6,14 @@ import (
 
 	"github.com/go-zookeeper/zk"
 
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
 // TestRestoredBackupRaisesZxids puts an etcd back to an earlier snapshot, with
 // its name and URLs as they were, and checks that no client sees time go back.
 func TestRestoredBackupRaisesZxids(t *testing.T) {
+	suite.In(t, suite.Faults)
 	ctx := t.Context()
 	etcd, err := peer.StartEtcd(ctx, peer.EtcdOptions{})
 	if err != nil {

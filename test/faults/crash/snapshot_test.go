@@ -14,6 +14,7 @@ import (
 	"github.com/go-zookeeper/zk"
 	clientv3 "go.etcd.io/etcd/client/v3"
 
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
@@ -22,6 +23,7 @@ import (
 // clients come back with their sessions and ephemerals to zxids that rise, although one
 // has seen writes that are undone.
 func TestSnapshotInPlace(t *testing.T) {
+	suite.In(t, suite.Faults)
 	quorum := startHquorum(t, peer.HquorumOptions{})
 	reader := connect(t, quorum.Addr())
 	if _, err := reader.Create("/crash", nil, 0, zk.WorldACL(zk.PermAll)); err != nil {
@@ -95,6 +97,7 @@ func halves(t *testing.T, quorum *peer.Hquorum, file string, writers []*writer) 
 // TestSnapshotRestoreKilled kills a restore into an etcd at several points: no server
 // starts on what is there, and the next restore makes it whole.
 func TestSnapshotRestoreKilled(t *testing.T) {
+	suite.In(t, suite.Faults)
 	from := startHquorum(t, peer.HquorumOptions{})
 	conn := connect(t, from.Addr())
 	for _, p := range []string{"/big", "/small"} {

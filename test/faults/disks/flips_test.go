@@ -16,6 +16,7 @@ import (
 	"github.com/go-zookeeper/zk"
 
 	"github.com/hquorum/hquorum/backend"
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
@@ -30,6 +31,7 @@ const roundsPerTemplate = 25
 // TestFlips damages one file of a stopped server, and starts the quorum. That server must either
 // serve the right data, or exit and say what to do. The other members must serve the right data.
 func TestFlips(t *testing.T) {
+	suite.In(t, suite.Flips)
 	worlds := []struct {
 		name   string
 		size   int

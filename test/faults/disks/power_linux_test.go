@@ -14,6 +14,7 @@ import (
 
 	"github.com/go-zookeeper/zk"
 
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
@@ -28,6 +29,7 @@ func needLoopDevices(t *testing.T) {
 
 // TestCacheIsLost shows that the disk of TestPowerCuts keeps what was flushed, and loses what was not.
 func TestCacheIsLost(t *testing.T) {
+	suite.In(t, suite.Disks)
 	needLoopDevices(t)
 	d := newCachedDisk(t, "ext4", filepath.Join(t.TempDir(), "disk"))
 	const size = 1 << 20
@@ -56,6 +58,7 @@ func TestCacheIsLost(t *testing.T) {
 // TestPowerCuts cuts the power of all servers while clients write, while the servers recover, and during their
 // very first start. They must start without help, have every acknowledged write, and answer from their history.
 func TestPowerCuts(t *testing.T) {
+	suite.In(t, suite.Disks)
 	needLoopDevices(t)
 	if err := peer.EnsureProgram(t.Context(), nil, "mkfs.xfs", "xfsprogs"); err != nil {
 		t.Fatal(err)

@@ -16,6 +16,7 @@ import (
 
 	"github.com/go-zookeeper/zk"
 
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
@@ -109,6 +110,7 @@ func leader(s *peer.Hquorum) int {
 // After the damage, a single server's memory holds the only good copy. The server must keep serving
 // that copy, and must be able to save it.
 func TestSingleServerFindsDamage(t *testing.T) {
+	suite.In(t, suite.Disks)
 	t.Parallel()
 	s := startQuorum(t, 1)[0]
 	writeBalance(t, s)
@@ -144,6 +146,7 @@ func TestSingleServerFindsDamage(t *testing.T) {
 
 // The leader's database is damaged just before the leader sends it to a member that was down.
 func TestDamageDoesNotSpread(t *testing.T) {
+	suite.In(t, suite.Disks)
 	t.Parallel()
 	t.Run("with --initial-cluster it stops", func(t *testing.T) {
 		damaged, away, third := damageLeader(t, startWith(t, 3, peer.HquorumOptions{Admin: true, Static: true}))
@@ -192,6 +195,7 @@ func damageLeader(t *testing.T, servers []*peer.Hquorum) (damaged, away, third *
 
 // A server must avoid a damaged member of an external etcd, and must refuse to start if there is no other member.
 func TestDamagedMemberOfExternalEtcd(t *testing.T) {
+	suite.In(t, suite.Disks)
 	t.Parallel()
 	peer.OnEachExternal(t, damageExternal)
 }
@@ -243,6 +247,7 @@ func slowLeader(t *testing.T, delay time.Duration) (slow, other *peer.Hquorum, a
 }
 
 func TestSlowLeaderHandsOver(t *testing.T) {
+	suite.In(t, suite.Disks)
 	t.Parallel()
 	slow, other, at := slowLeader(t, 600*time.Millisecond)
 	named := "the disk of " + slow.DataDir() + " is slow"
@@ -257,6 +262,7 @@ func TestSlowLeaderHandsOver(t *testing.T) {
 }
 
 func TestHungMemberStopsServing(t *testing.T) {
+	suite.In(t, suite.Disks)
 	t.Parallel()
 	hung, other, _ := slowLeader(t, 2*patience)
 	writeBalance(t, other) // opening a session is a write

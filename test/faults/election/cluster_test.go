@@ -7,6 +7,7 @@ import (
 
 	"github.com/rs/zerolog"
 
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/faults/election/contest"
 	"github.com/hquorum/hquorum/test/faults/election/judge"
 	"github.com/hquorum/hquorum/test/harness/peer"
@@ -15,9 +16,7 @@ import (
 // TestCluster: hundreds of terms over three etcd processes, in real time: a few
 // contests at once, each of which lasts until it has had its terms.
 func TestCluster(t *testing.T) {
-	if testing.Short() {
-		t.Skip("SKIPPED in -short: starts etcd processes, and takes a minute")
-	}
+	suite.In(t, suite.Seeds)
 	cluster, err := contest.StartCluster(t.Context(), *flagFirst, func(line string) { t.Log(line) })
 	if err != nil {
 		t.Fatal(err)

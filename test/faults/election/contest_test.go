@@ -15,6 +15,7 @@ import (
 
 	"github.com/rs/zerolog"
 
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/faults/election/contest"
 	"github.com/hquorum/hquorum/test/faults/election/judge"
 )
@@ -56,6 +57,7 @@ func memory(t *testing.T, o contest.Options) (out contest.Result) {
 
 // TestMemory: thousands of terms over the store in memory.
 func TestMemory(t *testing.T) {
+	suite.In(t, suite.Seeds)
 	before := runtime.GOMAXPROCS(1) // seeds repeat better so
 	defer runtime.GOMAXPROCS(before)
 	if *flagSeed != 0 {
@@ -104,6 +106,7 @@ func withJournal(o contest.Options) contest.Options {
 
 // TestJournal: hundreds of terms while etcd is behind.
 func TestJournal(t *testing.T) {
+	suite.In(t, suite.Seeds)
 	before := runtime.GOMAXPROCS(1)
 	defer runtime.GOMAXPROCS(before)
 	seeds := max(*flagSeeds/4, 1)

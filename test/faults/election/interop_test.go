@@ -11,6 +11,7 @@ import (
 	"github.com/go-zookeeper/zk"
 
 	"github.com/hquorum/hquorum/election"
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/faults/election/judge"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
@@ -25,9 +26,7 @@ const soon = interopTimeout + time.Second
 // TestHBase: Go candidates and real masters of HBase 2.6.4, both ways, on an
 // hquorum process over an etcd process.
 func TestHBase(t *testing.T) {
-	if testing.Short() {
-		t.Skip("SKIPPED in -short: starts HBase, and takes more than a minute")
-	}
+	suite.In(t, suite.HBase)
 	s := newStage(t)
 	java1 := s.startHBase()
 

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/faults/election/contest"
 	"github.com/hquorum/hquorum/test/faults/election/judge"
 )
@@ -12,6 +13,7 @@ import (
 // TestMutants: the judge finds bugs that are put into the candidates, by the
 // property that they break.
 func TestMutants(t *testing.T) {
+	suite.In(t, suite.Planted)
 	before := runtime.GOMAXPROCS(1)
 	defer runtime.GOMAXPROCS(before)
 	for name, mutant := range contest.Mutants {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/go-zookeeper/zk"
 
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
@@ -59,6 +60,7 @@ func write(t *testing.T, s *peer.Hquorum, name string, killed <-chan struct{}) (
 // TestKilled kills the server at random moments. The next start must have every acknowledged write,
 // also if a snapshot was saved in between.
 func TestKilled(t *testing.T) {
+	suite.In(t, suite.Faults)
 	s := start(t)
 	seed := uint64(time.Now().UnixNano())
 	t.Logf("seed %d", seed)
@@ -125,6 +127,7 @@ func children(t *testing.T, s *peer.Hquorum) map[string]bool {
 // TestEarlierRelease checks that an earlier release opens the data after a clean shutdown. After a
 // kill, it must name the release that is needed instead of losing the last writes.
 func TestEarlierRelease(t *testing.T) {
+	suite.In(t, suite.Faults)
 	earlier, err := peer.ReleasedHquorum(t.Context(), "4644aa5", func(line string) { t.Log(line) })
 	if err != nil {
 		t.Fatal(err)

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
@@ -16,6 +17,7 @@ var flagCost = flag.Duration("cost", 0, "for how long TestCost measures; 0 skips
 // TestCost runs a quorum of this build beside one of 1.1.0, and prints their CPU use without clients and with 1,000
 // region servers. It then checks that a rack of 50 among those is ended.
 func TestCost(t *testing.T) {
+	suite.In(t, suite.Robust)
 	if *flagCost == 0 {
 		t.Skip("make bench-machines runs it")
 	}

@@ -14,6 +14,7 @@ import (
 
 	"github.com/go-zookeeper/zk"
 
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
@@ -30,6 +31,7 @@ const (
 )
 
 func TestMachines(t *testing.T) {
+	suite.In(t, suite.Robust)
 	for n, began := 0, time.Now(); time.Since(began) < *flagFor || *flagFor == 0 && n < *flagRounds; n++ {
 		seed := *flagSeed + uint64(n)
 		f, skipped := faults[seed%uint64(len(faults))], false

@@ -10,11 +10,13 @@ import (
 
 	"github.com/go-zookeeper/zk"
 
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
 // TestDamagedMemberReplacesItself flips a bit under a running member, which has no supervisor.
 func TestDamagedMemberReplacesItself(t *testing.T) {
+	suite.In(t, suite.Faults)
 	members := start(t, 3, peer.HquorumOptions{})
 	leader, followers := leaderOf(t, members)
 	victim, want := followers[0], []byte("a value that is easy to find")

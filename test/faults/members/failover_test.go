@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
@@ -17,6 +18,7 @@ const hastened = "has crashed, so this member has started an election"
 
 // TestLeaderCrashes kills as many leaders as the quorum can lose. The survivors must not wait for raft's timeout.
 func TestLeaderCrashes(t *testing.T) {
+	suite.In(t, suite.Faults)
 	for _, n := range []int{3, 5} {
 		t.Run(fmt.Sprint(n, " members"), func(t *testing.T) {
 			members := start(t, n, peer.HquorumOptions{})
@@ -54,6 +56,7 @@ func leads(t *testing.T) func(*peer.Hquorum) bool {
 // TestCutOffFollower puts a firewall between a follower and the leader, and then between it and all
 // other members. The leader must not change.
 func TestCutOffFollower(t *testing.T) {
+	suite.In(t, suite.Faults)
 	needNamespace(t)
 	members := start(t, 3, peer.HquorumOptions{})
 	leader, followers := leaderOf(t, members)

@@ -11,12 +11,14 @@ import (
 
 	"github.com/hquorum/hquorum/election"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/quorum"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
 // TestJobBesideHBase runs one job under a parent of its own, and one in HBase's election.
 func TestJobBesideHBase(t *testing.T) {
+	suite.In(t, suite.Faults)
 	members := start(t, 3, peer.HquorumOptions{Admin: true})
 	asked := members[0]
 	hbase := peer.Client(t, members[1].Addr(), 30*time.Second)

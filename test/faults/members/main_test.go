@@ -51,9 +51,6 @@ func needNamespace(t *testing.T) {
 
 func start(t *testing.T, n int, options peer.HquorumOptions) []*peer.Hquorum {
 	t.Helper()
-	if testing.Short() {
-		t.Skip("SKIPPED in -short: starts a quorum")
-	}
 	members, err := peer.StartHquorumCluster(t.Context(), n, options)
 	check(t, err)
 	for _, m := range members {

@@ -6,12 +6,14 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
 // TestOnePort forms quorums while http_proxy is set. Members must need only the peer port to talk
 // to each other, even for forwarded writes.
 func TestOnePort(t *testing.T) {
+	suite.In(t, suite.Faults)
 	needNamespace(t)
 	proxy := "http://" + peer.FreeAddress(t) // nothing listens there
 	for _, static := range []bool{false, true} {

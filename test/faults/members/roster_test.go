@@ -10,12 +10,14 @@ import (
 	"github.com/go-zookeeper/zk"
 
 	"github.com/hquorum/hquorum/hbasemodel/payload"
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/roster"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
 // TestRoster follows a cluster that starts after the program, while the quorum loses its majority and gets it back.
 func TestRoster(t *testing.T) {
+	suite.In(t, suite.Faults)
 	members := start(t, 3, peer.HquorumOptions{Admin: true})
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 	defer cancel()

@@ -6,11 +6,13 @@ import (
 
 	"github.com/go-zookeeper/zk"
 
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
 // TestMembersShareOneVerdict asks all members about changes that a client of one has made, also after a restart.
 func TestMembersShareOneVerdict(t *testing.T) {
+	suite.In(t, suite.Faults)
 	options := []string{"--hbase-checks=false", "--silence", "M2,R2,R3,R4,R13=rs2"}
 	members := start(t, 3, peer.HquorumOptions{Admin: true, Args: options})
 	hbase := peer.Client(t, members[1].Addr(), 30*time.Second)

@@ -16,6 +16,7 @@ import (
 	"github.com/go-zookeeper/zk"
 
 	"github.com/hquorum/hquorum/hbasemodel/payload"
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
@@ -52,6 +53,7 @@ func create(t *testing.T, c *zk.Conn, flags int32, paths ...string) {
 
 // TestOneView asks one member about the whole quorum while the members fail one by one.
 func TestOneView(t *testing.T) {
+	suite.In(t, suite.Faults)
 	all := func(t *testing.T, members []*peer.Hquorum, name func(*peer.Hquorum) string) {
 		asked, last := members[0], members[2]
 		for _, m := range members {
@@ -80,9 +82,6 @@ func TestOneView(t *testing.T) {
 		check(t, members[0].Launch())
 		shows(t, members[0], "Q1 This member cannot start: the quorum needs 2", 3, "doctor", "--timeout", "500ms")
 	})
-	if testing.Short() {
-		t.Skip("SKIPPED in -short: starts an etcd")
-	}
 	peer.OnEachExternal(t, func(t *testing.T, _ []*peer.Etcd, endpoints []string) {
 		servers, err := peer.StartHquorums(t.Context(), 3, peer.HquorumOptions{Admin: true, EtcdEndpoints: endpoints})
 		check(t, err)
@@ -95,6 +94,7 @@ func TestOneView(t *testing.T) {
 
 // TestWrongParentOnAnotherMember asks the doctor of a member to which the lost client has not connected.
 func TestWrongParentOnAnotherMember(t *testing.T) {
+	suite.In(t, suite.Faults)
 	members := start(t, 3, peer.HquorumOptions{Admin: true})
 	create(t, peer.Client(t, members[1].Addr(), 30*time.Second), 0, "/hbase", "/hbase/rs", "/hbase/hbaseid")
 	_, _, err := peer.Client(t, members[2].Addr(), 30*time.Second).Get("/hbase-unsecure/hbaseid")
@@ -109,6 +109,7 @@ func TestWrongParentOnAnotherMember(t *testing.T) {
 
 // TestListOfTwoQuorums lets one member survive alone, and gives the doctor a list with it and the other two.
 func TestListOfTwoQuorums(t *testing.T) {
+	suite.In(t, suite.Faults)
 	members := start(t, 3, peer.HquorumOptions{Admin: true})
 	create(t, peer.Client(t, members[0].Addr(), 30*time.Second), 0, "/hbase", "/hbase/rs", "/hbase/hbaseid")
 	run := func(args ...string) string {
@@ -143,6 +144,7 @@ func TestListOfTwoQuorums(t *testing.T) {
 // TestOneNight restarts all members, kills the leader and replaces a member, while HBase servers
 // come and go. Afterwards each member must know the whole story.
 func TestOneNight(t *testing.T) {
+	suite.In(t, suite.Faults)
 	members := start(t, 3, peer.HquorumOptions{Admin: true})
 	create(t, peer.Client(t, members[0].Addr(), 30*time.Second), 0, "/hbase", "/hbase/rs", "/hbase/hbaseid")
 	since, servers := time.Now().Add(time.Second).UTC().Format(time.RFC3339), 0
@@ -210,6 +212,7 @@ func TestOneNight(t *testing.T) {
 
 // TestCommandsNeedNoFlags runs commands without flags beside three members, of which one has ZooKeeper's port.
 func TestCommandsNeedNoFlags(t *testing.T) {
+	suite.In(t, suite.Faults)
 	needNamespace(t)
 	members := start(t, 3, peer.HquorumOptions{Admin: true})
 	local := members[2]
@@ -234,6 +237,7 @@ func TestCommandsNeedNoFlags(t *testing.T) {
 
 // TestMemberWithoutItsPort cancels a leave while another program has the client port of one member.
 func TestMemberWithoutItsPort(t *testing.T) {
+	suite.In(t, suite.Faults)
 	members := start(t, 3, peer.HquorumOptions{Admin: true})
 	portless := members[2]
 	order := func(args ...string) {

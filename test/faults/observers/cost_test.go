@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
@@ -19,6 +20,7 @@ var cost = flag.Duration("cost", 0, "measure each case of TestCost for this long
 // TestCost measures the member of three that serves the pages and a writing client. It fails if the member needs more
 // memory than the manual asks for.
 func TestCost(t *testing.T) {
+	suite.In(t, suite.Faults)
 	if *cost == 0 {
 		t.Skip("needs -cost")
 	}

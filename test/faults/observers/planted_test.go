@@ -16,6 +16,7 @@ import (
 
 	"github.com/go-zookeeper/zk"
 
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
@@ -94,6 +95,7 @@ func buildPlanted(t *testing.T) string {
 
 // TestClientsNoticeNothing makes each part panic and then hang, on all three members at once.
 func TestClientsNoticeNothing(t *testing.T) {
+	suite.In(t, suite.Faults)
 	q := plantedQuorum{t: t, dir: t.TempDir()}
 	q.members = startThree(t, peer.HquorumOptions{
 		Binary: buildPlanted(t), Env: []string{"PLANTS=" + q.dir}, Args: []string{"--guard"},

@@ -6,10 +6,12 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/internal/testkit/sim/judge"
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/internal/testkit/wire"
 )
 
 func TestFences(t *testing.T) {
+	suite.In(t, suite.Robust)
 	version := func(zxid, owner int64, data string) judge.Version {
 		return judge.Version{Zxid: zxid, Owner: owner, Data: []byte(data)}
 	}
@@ -37,6 +39,7 @@ func answered(seq judge.Seq, zxid int64, err wire.Err, body []byte) judge.Entry 
 }
 
 func TestAges(t *testing.T) {
+	suite.In(t, suite.Robust)
 	read := wire.Op{Code: wire.GetData, Path: "/x"}
 	for name, c := range map[string]struct {
 		asked   time.Duration
@@ -68,6 +71,7 @@ func body(data string, version int32) []byte {
 }
 
 func TestSecondOpinion(t *testing.T) {
+	suite.In(t, suite.Robust)
 	create := wire.Op{Code: wire.Create, Path: register(0), Data: []byte("a")}
 	sync, read := wire.Op{Code: wire.Sync, Path: "/"}, wire.Op{Code: wire.GetData, Path: register(0)}
 	set := wire.Op{Code: wire.SetData, Path: register(0), Data: []byte("b"), Version: 0}

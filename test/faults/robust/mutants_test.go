@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 )
 
 var flagMutants = flag.Bool("mutants", false, "run TestMutants, which takes some minutes")
@@ -116,6 +118,7 @@ func (m mutant) overlay(t *testing.T) string {
 
 // TestPlantsFit checks that the mutants still apply to the product's code.
 func TestPlantsFit(t *testing.T) {
+	suite.In(t, suite.Planted, suite.Sample)
 	for _, m := range planted {
 		t.Run(m.name, func(t *testing.T) { m.overlay(t) })
 		for _, name := range m.faults {
@@ -128,6 +131,7 @@ func TestPlantsFit(t *testing.T) {
 
 // TestMutants checks that each planted bug is found within twenty rounds.
 func TestMutants(t *testing.T) {
+	suite.In(t, suite.Planted)
 	if !*flagMutants {
 		t.Skip("make robust-mutants")
 	}

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
@@ -97,9 +98,7 @@ func round(t *testing.T, o Options) *Result {
 
 // TestRobust runs rounds. More than one invalid of twenty is a failure of the harness.
 func TestRobust(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts processes")
-	}
+	suite.In(t, suite.Robust)
 	build(t, "")
 	if _, err := peer.ReleasedHquorum(t.Context(), earlier, func(line string) { t.Log(line) }); err != nil {
 		t.Fatal(err)

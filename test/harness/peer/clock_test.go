@@ -5,9 +5,12 @@ import (
 	"errors"
 	"testing"
 	"time"
+
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 )
 
 func TestShiftClock(t *testing.T) {
+	suite.In(t, suite.Sample)
 	etcd, err := StartEtcd(context.Background(), EtcdOptions{Progress: func(line string) { t.Log(line) }})
 	if err != nil {
 		t.Fatal(err)

@@ -6,13 +6,12 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
 func TestEtcdKeepsDataOverKill(t *testing.T) {
-	if testing.Short() {
-		t.Skip("builds etcd")
-	}
+	suite.In(t, suite.Sample)
 	t.Parallel()
 	progress := func(line string) { t.Log(line) }
 	member, err := peer.StartEtcd(context.Background(), peer.EtcdOptions{Progress: progress})

@@ -22,6 +22,7 @@ const (
 	HBase17 HBaseVersion = "1.7.2" // Unawaited only
 	HBase22 HBaseVersion = "2.2.3"
 	HBase24 HBaseVersion = "2.4.18"
+	HBase25 HBaseVersion = "2.5.13"
 	HBase26 HBaseVersion = "2.6.4"
 	HBase30 HBaseVersion = "3.0.0-alpha-4"
 )

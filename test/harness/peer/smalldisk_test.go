@@ -6,9 +6,12 @@ import (
 	"path/filepath"
 	"syscall"
 	"testing"
+
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 )
 
 func TestSmallDisk(t *testing.T) {
+	suite.In(t, suite.Sample)
 	dir := filepath.Join(t.TempDir(), "data")
 	file := filepath.Join(dir, "sub", "file")
 	put := func(bytes int) error { return os.WriteFile(file, make([]byte, bytes), 0o600) }

@@ -8,13 +8,12 @@ import (
 
 	"github.com/go-zookeeper/zk"
 
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
 func TestZooKeeperKeepsDataAndAddressOverKill(t *testing.T) {
-	if testing.Short() {
-		t.Skip("needs a JVM")
-	}
+	suite.In(t, suite.Sample)
 	t.Parallel()
 	server, err := peer.StartZooKeeper(context.Background(), peer.ZooKeeperOptions{TickTime: 200 * time.Millisecond, Progress: func(line string) { t.Log(line) }})
 	if err != nil {

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
@@ -15,6 +16,7 @@ const lastWithoutChecksums = "ca39d41"
 // TestUpgradeToChecksums upgrades three servers from 1.0.0 to this build one at a time while clients write,
 // then downgrades and upgrades again. Checksums that 1.0.0 has left stale must never count as damage.
 func TestUpgradeToChecksums(t *testing.T) {
+	suite.In(t, suite.Upgrade, suite.Sample)
 	_, current := peer.FirstAndCurrent(t)
 	old, err := peer.ReleasedHquorum(t.Context(), lastWithoutChecksums, func(line string) { t.Log(line) })
 	if err != nil {

@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/internal/testkit/wire"
 	"github.com/hquorum/hquorum/test/harness/peer"
 	"github.com/hquorum/hquorum/test/release/former"
@@ -28,6 +29,7 @@ const (
 // TestKilledWhileConverting kills the server (kill -9) at random moments of a conversion. Nothing
 // may be lost, and the next start must finish the conversion.
 func TestKilledWhileConverting(t *testing.T) {
+	suite.In(t, suite.Upgrade, suite.Sample)
 	old, current := peer.FirstAndCurrent(t)
 	s, err := peer.StartHquorum(t.Context(), peer.HquorumOptions{Binary: old})
 	if err != nil {

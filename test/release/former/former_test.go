@@ -19,6 +19,7 @@ import (
 	"github.com/hquorum/hquorum"
 	"github.com/hquorum/hquorum/internal/shim/record"
 	"github.com/hquorum/hquorum/internal/snapshot"
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/internal/testkit/wire"
 	"github.com/hquorum/hquorum/test/harness/peer"
 	"github.com/hquorum/hquorum/test/release/former"
@@ -28,6 +29,7 @@ var formats = []string{"format-1", "format-2", "format-3", "format-4", "release-
 
 // TestFormer opens the recorded data of each format: the directory of a killed server, and a snapshot.
 func TestFormer(t *testing.T) {
+	suite.In(t, suite.Upgrade, suite.Sample)
 	for _, format := range formats {
 		t.Run(format, func(t *testing.T) {
 			want, dir := expected(t, format), t.TempDir()

@@ -24,6 +24,7 @@ import (
 	"github.com/hquorum/hquorum/internal/member/secret"
 	"github.com/hquorum/hquorum/internal/shim/record"
 	"github.com/hquorum/hquorum/internal/shim/relay"
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
@@ -33,6 +34,7 @@ const firstWithSecret = "7b9c15d"
 // TestOldDiskOpensNothing upgrades three members of 1.1.0, and changes their secret of raw bytes, one member at a
 // time while clients write. Afterwards nothing on a member's old disk may open a peer port.
 func TestOldDiskOpensNothing(t *testing.T) {
+	suite.In(t, suite.Upgrade, suite.Sample)
 	_, current := peer.FirstAndCurrent(t)
 	old, err := peer.ReleasedHquorum(t.Context(), firstWithSecret, func(line string) { t.Log(line) })
 	if err != nil {

@@ -5,12 +5,14 @@ import (
 	"testing"
 	"time"
 
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
 // TestUpgradeStraightToSecret changes the release and the configuration of three members in one rolling restart, as
 // the new manifests for Kubernetes do.
 func TestUpgradeStraightToSecret(t *testing.T) {
+	suite.In(t, suite.Upgrade, suite.Sample)
 	_, current := peer.FirstAndCurrent(t)
 	old, err := peer.ReleasedHquorum(t.Context(), lastWithoutChecksums, func(line string) { t.Log(line) })
 	if err != nil {

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
 	"github.com/hquorum/hquorum/test/release/former"
 )
@@ -21,6 +22,7 @@ const upgradeTime = 2 * time.Minute
 // TestUpgrade upgrades three servers from build 70f9f03 to this build, one at a time, while
 // clients write through all of them. No acknowledged write and no session may be lost.
 func TestUpgrade(t *testing.T) {
+	suite.In(t, suite.Upgrade, suite.Sample)
 	old, current := peer.FirstAndCurrent(t)
 	t.Run("an etcd of its own", func(t *testing.T) { replace(t, start(t, old, startEtcd(t).Endpoint()), current) })
 	t.Run("the last one is said to be", func(t *testing.T) {
@@ -40,6 +42,7 @@ func TestUpgrade(t *testing.T) {
 // TestWayBack checks that build 70f9f03 opens a snapshot of this build. It cannot open this
 // build's etcd data directly.
 func TestWayBack(t *testing.T) {
+	suite.In(t, suite.Upgrade, suite.Sample)
 	old, current := peer.FirstAndCurrent(t)
 	want, dir, back := expected(t, "format-1"), t.TempDir(), t.TempDir()
 	unpack(t, filepath.Join("testdata", "format-1", "data.tar.gz"), filepath.Join(dir, "data"))

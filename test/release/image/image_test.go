@@ -12,6 +12,7 @@ import (
 	"github.com/go-zookeeper/zk"
 
 	"github.com/hquorum/hquorum/internal/base/pause"
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
@@ -24,9 +25,6 @@ type image struct {
 
 func build(t *testing.T) *image {
 	t.Helper()
-	if testing.Short() {
-		t.Skip("SKIPPED in -short: runs containers")
-	}
 	peer.NeedsContainers(t)
 	i := &image{t, fmt.Sprintf("localhost/hquorum-test:%d", os.Getpid()), peer.Folder(t)} // unique to this run
 	if err := peer.BuildImage(t.Context(), i.name, func(line string) { t.Log(line) }); err != nil {
@@ -101,6 +99,7 @@ func (c *container) healthy() {
 
 // TestOne checks that the data survives when a container is killed and replaced by a new one.
 func TestOne(t *testing.T) {
+	suite.In(t, suite.Packages)
 	c := build(t).container("one", nil)
 	c.start()
 	c.healthy()
@@ -121,6 +120,7 @@ func TestOne(t *testing.T) {
 
 // TestThree checks that a cluster keeps serving while its containers are replaced one at a time.
 func TestThree(t *testing.T) {
+	suite.In(t, suite.Packages)
 	i := build(t)
 	var members []string
 	addresses := map[string]string{}

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/hquorum/hquorum/internal/base/version"
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 )
 
 var all = flag.Bool("all", false, "run the tests, which compile everything again")
@@ -22,9 +23,6 @@ type machine struct {
 
 func fresh(t *testing.T) *machine {
 	t.Helper()
-	if !*all {
-		t.Skip("SKIPPED without -all: make test-install")
-	}
 	root, err := filepath.Abs("../../..")
 	if err != nil {
 		t.Fatal(err)
@@ -55,6 +53,7 @@ func (m *machine) latest() string {
 
 // TestGoInstall checks that a binary from go install reports its version and commit.
 func TestGoInstall(t *testing.T) {
+	suite.In(t, suite.Packages)
 	m := fresh(t)
 	commit := m.latest()
 	m.run(m.home, "go", "install", "github.com/hquorum/hquorum/cmd/hquorum@"+commit)
@@ -66,6 +65,7 @@ func TestGoInstall(t *testing.T) {
 // TestGoGet checks that a program in an empty module can serve a quorum and become its master, as
 // at the start of docs/go.md.
 func TestGoGet(t *testing.T) {
+	suite.In(t, suite.Packages)
 	m := fresh(t)
 	if err := os.WriteFile(filepath.Join(m.home, "main.go"), []byte(program), 0o600); err != nil {
 		t.Fatal(err)

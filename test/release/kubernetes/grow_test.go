@@ -3,6 +3,8 @@ package kubernetes
 import (
 	"fmt"
 	"testing"
+
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 )
 
 // count is what a user adds to the kustomization to run more or fewer than three members.
@@ -29,6 +31,7 @@ patches:
 
 // TestGrow grows one member into three, and then into four. Its client must keep its session.
 func TestGrow(t *testing.T) {
+	suite.In(t, suite.Kubernetes)
 	q := deploy(t, fmt.Sprintf(count+list, 1, "hquorum-0.hquorum-peers"), members...)
 	q.ready()
 	q.write()

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
@@ -81,6 +82,7 @@ func (q *quorum) live() (names []string) {
 // TestHBase checks that HBase's servers keep their sessions while the quorum's pods are replaced,
 // and that the quorum detects a server's crash long before its session would time out.
 func TestHBase(t *testing.T) {
+	suite.In(t, suite.Kubernetes)
 	q := deploy(t, "", members...)
 	q.ready()
 	jars, err := peer.Classpath(t.Context(), "hbase-"+string(peer.HBase26), nil)

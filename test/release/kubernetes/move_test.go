@@ -6,10 +6,13 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 )
 
 // TestUp checks that three members start on different nodes, and that a client finds them through the ConfigMap.
 func TestUp(t *testing.T) {
+	suite.In(t, suite.Kubernetes)
 	q := deploy(t, "", members...)
 	q.ready()
 	homes := map[string]bool{}
@@ -26,6 +29,7 @@ func TestUp(t *testing.T) {
 // TestKill deletes each member's pod without a grace period. The member must come back with its
 // data and a new address, which all others find.
 func TestKill(t *testing.T) {
+	suite.In(t, suite.Kubernetes)
 	q := deploy(t, "", members...)
 	q.ready()
 	q.write()
@@ -43,6 +47,7 @@ func TestKill(t *testing.T) {
 // TestUpgrade rolls out another version, pod by pod, while DNS caches the pods' old addresses for 30 s (see
 // ./cluster). Writes must go on, so the update may not take a member before the others have found the previous one.
 func TestUpgrade(t *testing.T) {
+	suite.In(t, suite.Kubernetes)
 	q := deploy(t, "", members...)
 	q.ready()
 	q.write()
@@ -62,6 +67,7 @@ func TestUpgrade(t *testing.T) {
 // TestUpdateWaits starts an upgrade while the first member is down. The upgrade must not stop
 // another member until that one is back.
 func TestUpdateWaits(t *testing.T) {
+	suite.In(t, suite.Kubernetes)
 	q := deploy(t, "", members...)
 	q.ready()
 	q.write()
@@ -86,6 +92,7 @@ func TestUpdateWaits(t *testing.T) {
 
 // TestOtherNamespace gives the addresses of the ConfigMap to a client in another namespace.
 func TestOtherNamespace(t *testing.T) {
+	suite.In(t, suite.Kubernetes)
 	q := deploy(t, "", members...)
 	q.ready()
 	hosts := q.kubectl("get", "configmap", "hquorum", "--output=jsonpath={.data.ZOOKEEPER_HOSTS}")
@@ -100,6 +107,7 @@ func TestOtherNamespace(t *testing.T) {
 
 // TestDrain drains nodes one after another. The disruption budget must block the next drain while a member is down.
 func TestDrain(t *testing.T) {
+	suite.In(t, suite.Kubernetes)
 	q := deploy(t, "", members...)
 	q.ready()
 	q.write()
@@ -154,6 +162,7 @@ func (q *quorum) crash() (member string, number int) {
 
 // TestNodeCrash cuts a node's power. Its member must come back when the node does.
 func TestNodeCrash(t *testing.T) {
+	suite.In(t, suite.Kubernetes)
 	q := deploy(t, "", members...)
 	q.ready()
 	q.write()
@@ -167,6 +176,7 @@ func TestNodeCrash(t *testing.T) {
 
 // TestNodeGone deletes a crashed node. Another node must take its member.
 func TestNodeGone(t *testing.T) {
+	suite.In(t, suite.Kubernetes)
 	q := deploy(t, "", members...)
 	q.ready()
 	q.write()

@@ -4,10 +4,13 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 )
 
 // TestPolicy checks that a pod can reach the quorum only once it has the client label.
 func TestPolicy(t *testing.T) {
+	suite.In(t, suite.Kubernetes)
 	q := deploy(t, "", members...)
 	q.ready()
 	q.create(strings.Replace(writer, "hquorum-client", "stranger", 1))

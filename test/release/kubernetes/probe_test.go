@@ -5,11 +5,14 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 )
 
 // TestProbes checks that a member without a majority is not ready but is not restarted, and that a
 // member that hangs is restarted.
 func TestProbes(t *testing.T) {
+	suite.In(t, suite.Kubernetes)
 	q := deploy(t, "", members...)
 	q.ready()
 	restarts := func(member string) string { return q.of(member, ".status.containerStatuses[0].restartCount") }

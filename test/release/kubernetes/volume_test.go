@@ -5,11 +5,14 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 )
 
 // TestVolumeMissing checks that two members do not form a quorum while the third waits for its
 // volume, and that they say so.
 func TestVolumeMissing(t *testing.T) {
+	suite.In(t, suite.Kubernetes)
 	q := deploy(t, "", members[:2]...)
 	q.until("a member says for whom it waits", func() bool {
 		said, _ := kubectl("", "logs", members[0], "--namespace", q.namespace)
@@ -27,6 +30,7 @@ func TestVolumeMissing(t *testing.T) {
 // TestVolumeFull fills a member's volume. The member must stop being ready while the others serve,
 // and must recover once there is space.
 func TestVolumeFull(t *testing.T) {
+	suite.In(t, suite.Kubernetes)
 	q := deploy(t, "", members...)
 	q.ready()
 	q.write()
@@ -44,6 +48,7 @@ func TestVolumeFull(t *testing.T) {
 
 // TestVolumeLost checks that a member whose volume was wiped gets the data from the others.
 func TestVolumeLost(t *testing.T) {
+	suite.In(t, suite.Kubernetes)
 	q := deploy(t, "", members...)
 	q.ready()
 	q.write()

@@ -5,12 +5,14 @@ import (
 	"testing"
 	"time"
 
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
 // TestArchive checks that the archive is all that a machine without Go needs. A package that is
 // installed over it must name the conflicting files, and serve the same data.
 func TestArchive(t *testing.T) {
+	suite.In(t, suite.Packages)
 	m := fresh(t)
 	folder, name := made(t, former)
 	m.run("cd " + folder + " && sha256sum --check SHA256SUMS && ! command -v go && tar --extract --gzip --directory=/root --file=" + name + ".tar.gz")

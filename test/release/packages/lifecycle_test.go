@@ -8,6 +8,7 @@ import (
 	"github.com/go-zookeeper/zk"
 
 	"github.com/hquorum/hquorum/internal/base/version"
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
@@ -23,6 +24,7 @@ var (
 // TestLifecycle installs a package, starts it by hand, upgrades it while clients are connected, and
 // removes it. The data must stay.
 func TestLifecycle(t *testing.T) {
+	suite.In(t, suite.Packages)
 	for _, by := range []manager{apt, rpm} {
 		t.Run(by.kind, func(t *testing.T) {
 			m := fresh(t)

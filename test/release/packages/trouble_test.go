@@ -10,6 +10,7 @@ import (
 	"github.com/go-zookeeper/zk"
 
 	"github.com/hquorum/hquorum/internal/testkit/certstest"
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
@@ -24,6 +25,7 @@ func installed(t *testing.T, options string) *machine {
 
 // TestKilled checks that systemd restarts a killed server, and that the data survives.
 func TestKilled(t *testing.T) {
+	suite.In(t, suite.Packages)
 	m := installed(t, "")
 	m.run("systemctl start hquorum")
 	client := peer.Client(t, m.listen, 10*time.Second)
@@ -37,6 +39,7 @@ func TestKilled(t *testing.T) {
 
 // TestLogReaderRestarts checks that a server survives the loss of journald, and logs to it again afterwards.
 func TestLogReaderRestarts(t *testing.T) {
+	suite.In(t, suite.Packages)
 	m := installed(t, "")
 	m.run("systemctl start hquorum")
 	client := peer.Client(t, m.listen, 10*time.Second)
@@ -56,6 +59,7 @@ func TestLogReaderRestarts(t *testing.T) {
 // TestReload checks that the same process serves a renewed certificate, and that a broken
 // certificate fails the reload but not the server.
 func TestReload(t *testing.T) {
+	suite.In(t, suite.Packages)
 	address := peer.FreeAddress(t)
 	m := installed(t, "listen-tls: "+address+"\ntls-cert-file: /etc/hquorum/server.pem\ntls-client-auth: none\n")
 	ca := certstest.NewAuthority(t, "ca")
@@ -97,6 +101,7 @@ func TestReload(t *testing.T) {
 
 // TestFullDisk checks that a server reports a full disk, and has every acknowledged write once there is space again.
 func TestFullDisk(t *testing.T) {
+	suite.In(t, suite.Packages)
 	m := installed(t, "")
 	m.run("mkdir --parents /var/lib/hquorum && mount -t tmpfs -o size=200m,mode=700 tmpfs /var/lib/hquorum")
 	m.run("systemctl start hquorum")

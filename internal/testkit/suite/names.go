@@ -1,0 +1,43 @@
+package suite
+
+// Name is the name of a suite. test/tools/suites reads the constants of this file, with their comments.
+type Name string
+
+// Quick is the first tier, make test.
+const (
+	Quick Name = "quick" // make test: unit tests, the commands, the comparison's stories, one HBase
+)
+
+// The second tier, which CI runs after make test.
+const (
+	Sample Name = "sample" // CI: released data, the other setups, and a sample of the suites below
+	Alone  Name = "alone"  // CI: tests that need the CPU to themselves
+	Race   Name = "race"   // CI: the libraries and three members under the race detector
+)
+
+// The third tier. Each of these suites but Soak has to finish within an hour on two cores.
+const (
+	Compare        Name = "compare"         // long comparisons with ZooKeeper, on each setup
+	Compat         Name = "compat"          // clients, logins, TLS, monitoring, etcd and PD
+	Stack          Name = "stack"           // Kafka, Solr, HDFS, YARN, BookKeeper, Flink, Patroni, C
+	HBase          Name = "hbase"           // the life and the crashes of each version of HBase
+	Views          Name = "views"           // the model, look-ups, the past and the dashboard
+	Doctor         Name = "doctor"          // the doctor's calls to HBase, and its logins
+	StorageOutages Name = "storage-outages" // the verdict when HDFS or its files fail
+	RegionOutages  Name = "region-outages"  // the verdict when regions or hbase:meta are broken
+	ServerOutages  Name = "server-outages"  // the verdict when servers hang or die
+	OldOutages     Name = "old-outages"     // the main outages on HBase 2.2
+	Move           Name = "move"            // the move from ZooKeeper, and the way back
+	Upgrade        Name = "upgrade"         // from each release and back, also under HBase
+	Faults         Name = "faults"          // crashes, cut links and lost stores
+	Availability   Name = "availability"    // slow, stalled and full disks, pauses, failing DNS
+	Disks          Name = "disks"           // power cuts, and damage while servers run
+	Flips          Name = "flips"           // flipped bits and truncated files
+	Copies         Name = "copies"          // copied, restored and wiped disks
+	Robust         Name = "robust"          // random faults under load, with a judge
+	Seeds          Name = "seeds"           // many seeds of the simulation and the elections
+	Planted        Name = "planted"         // planted bugs, which the judges have to find
+	Packages       Name = "packages"        // go install, the image, the .deb, the .rpm and the archive
+	Kubernetes     Name = "kubernetes"      // deploy/kubernetes on four nodes
+	Soak           Name = "soak"            // an hour of routine work, in which the doctor stays quiet
+)
