@@ -2,7 +2,6 @@ package browser
 
 import (
 	"errors"
-	"flag"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -19,8 +18,6 @@ import (
 	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
-
-var all = flag.Bool("all", false, "also run the test that needs nginx")
 
 // nested is a parent znode whose name in the API has an escaped slash.
 const nested = "/prod/hbase"

@@ -12,6 +12,7 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/hbasemodel/zksource"
 	"github.com/hquorum/hquorum/internal/testkit/atlastest"
+	"github.com/hquorum/hquorum/internal/testkit/poll"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/locate"
 	"github.com/hquorum/hquorum/test/harness/peer"
@@ -22,7 +23,7 @@ const atOnce = 8 * time.Second
 
 // TestEtcdGone: hquorum is there, its etcd is not. Look-ups end at once, each time, and say so.
 func TestEtcdGone(t *testing.T) {
-	suite.In(t, suite.Views)
+	suite.In(t, suite.Views, suite.Sample)
 	must := func(err error) {
 		t.Helper()
 		if err != nil {
@@ -60,12 +61,10 @@ func TestEtcdGone(t *testing.T) {
 	}
 
 	must(etcd.Kill())
-	began := time.Now()
-	var gone error
-	for ; !errors.Is(gone, locate.ErrQuorum) && time.Since(began) < time.Minute; time.Sleep(50 * time.Millisecond) {
-		_, gone = locator.Fresh(t.Context(), atlastest.Orders, nil)
-	}
-	t.Logf("known after %v", time.Since(began).Round(time.Millisecond))
+	poll.Until(t, time.Minute, "a look-up to fail with ErrQuorum", func() bool {
+		_, err := locator.Fresh(t.Context(), atlastest.Orders, nil)
+		return errors.Is(err, locate.ErrQuorum)
+	})
 	for range 3 {
 		begun := time.Now()
 		_, err := locator.Fresh(t.Context(), atlastest.Orders, nil)

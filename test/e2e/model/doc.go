@@ -3,8 +3,5 @@
 // Package zksource follows Apache ZooKeeper and hquorum, and package shimsource hquorum in this process, while clients
 // change znodes at random, connections are cut and servers are killed: at quiet points what was told must be what a
 // fresh walk reads. The views of all three are compared, as JSON, on the znodes of five versions of HBase and on
-// what goes wrong in clusters, and after the same random changes. A real HBase on hquorum shows that all it writes
-// decodes, that the views show who runs, and that events tell why servers went.
-//
-// Short runs (-short) skip everything, because JVMs and downloads are slow.
+// what goes wrong in clusters, and after the same random changes.
 package model

@@ -3,6 +3,7 @@ package model
 import (
 	"context"
 	"errors"
+	"fmt"
 	"math/rand/v2"
 	"net"
 	"sync"
@@ -15,6 +16,7 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/shimsource"
 	"github.com/hquorum/hquorum/hbasemodel/zksource"
+	"github.com/hquorum/hquorum/internal/testkit/poll"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/shim"
@@ -31,13 +33,13 @@ const (
 
 // TestOverZooKeeper is the one that tells whether zksource is right: its peer is.
 func TestOverZooKeeper(t *testing.T) {
-	suite.In(t, suite.Views)
+	suite.In(t, suite.Views, suite.Sample)
 	overQuorum(t, peer.KindZooKeeper)
 }
 
 func TestOverHquorum(t *testing.T) {
-	suite.In(t, suite.Views)
-	overQuorum(t, peer.KindHquorum)
+	suite.In(t, suite.Views, suite.Sample)
+	overQuorum(t, peer.KindCluster)
 }
 
 // overQuorum follows a server in a process of its own, which is killed halfway.
@@ -57,7 +59,7 @@ func overQuorum(t *testing.T, kind peer.QuorumKind) {
 
 // TestInProcess follows hquorum in this process, over a socket and without one.
 func TestInProcess(t *testing.T) {
-	suite.In(t, suite.Views)
+	suite.In(t, suite.Views, suite.Sample)
 	store := embedded(t)
 	addr := peer.FreeAddress(t)
 	server := serve(t, store, addr)
@@ -239,15 +241,10 @@ func (s *scene) play(restart func()) {
 // answers waits until a writer is connected again.
 func (s *scene) answers(client *zk.Conn) {
 	s.t.Helper()
-	for deadline := time.Now().Add(patience); ; time.Sleep(50 * time.Millisecond) {
+	poll.UntilNil(s.t, patience, "a writer to reconnect", func() error {
 		_, err := client.Sync("/")
-		if err == nil {
-			return
-		}
-		if time.Now().After(deadline) {
-			s.t.Fatal(err)
-		}
-	}
+		return err
+	})
 }
 
 // compare waits until all mirrors show what is there. Sessions may still end
@@ -259,8 +256,7 @@ func (s *scene) compare() {
 		if walked == nil {
 			walked = []string{"/hbase"}
 		}
-		var err error
-		for deadline := time.Now().Add(patience); ; {
+		poll.UntilNil(s.t, patience, fmt.Sprintf("the mirror of %q", m.Roots), func() (err error) {
 			want := map[string]hbasemodel.Znode{}
 			for _, r := range walked {
 				err = errors.Join(err, sourcetest.Walk(s.writers[0], r, want))
@@ -269,16 +265,9 @@ func (s *scene) compare() {
 				s.t.Fatal(err)
 			}
 			ctx, cancel := context.WithTimeout(context.Background(), 2*time.Second)
-			err = m.Until(ctx, func(tree map[string]hbasemodel.Znode) string { return sourcetest.Differences(tree, want) })
-			cancel()
-			if err == nil {
-				break
-			}
-			if time.Now().After(deadline) {
-				s.t.Fatalf("roots %q: %v", m.Roots, err)
-			}
-			err = nil
-		}
+			defer cancel()
+			return m.Until(ctx, func(tree map[string]hbasemodel.Znode) string { return sourcetest.Differences(tree, want) })
+		})
 		if faults := m.Faults(); faults != nil {
 			s.t.Fatalf("roots %q: %q", m.Roots, faults)
 		}

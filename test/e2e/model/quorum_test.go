@@ -23,7 +23,7 @@ import (
 // TestQuorumTells: sessions and watches are the same over ZooKeeper, over
 // hquorum, and in process.
 func TestQuorumTells(t *testing.T) {
-	suite.In(t, suite.Views)
+	suite.In(t, suite.Views, suite.Sample)
 	zookeeper, err := peer.StartZooKeeper(t.Context(), peer.ZooKeeperOptions{})
 	if err != nil {
 		t.Fatal(err)
@@ -159,7 +159,7 @@ func readable(t *testing.T, quorum hbasemodel.Quorum) {
 // TestZooKeeperByDefault allows srvr alone: what is not told is explained, the rest
 // is there, and a quorum that is gone is an error at once.
 func TestZooKeeperByDefault(t *testing.T) {
-	suite.In(t, suite.Views)
+	suite.In(t, suite.Views, suite.Sample)
 	zookeeper, err := peer.StartZooKeeper(t.Context(), peer.ZooKeeperOptions{Config: map[string]string{"4lw.commands.whitelist": "srvr"}})
 	if err != nil {
 		t.Fatal(err)

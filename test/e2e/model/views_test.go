@@ -17,6 +17,7 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/shimsource"
 	"github.com/hquorum/hquorum/hbasemodel/zksource"
+	"github.com/hquorum/hquorum/internal/testkit/poll"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
@@ -25,7 +26,7 @@ import (
 // process: znodes of five versions of HBase and of messages that these did not
 // show, and the same random changes to them.
 func TestViewsAreTheSame(t *testing.T) {
-	suite.In(t, suite.Views)
+	suite.In(t, suite.Views, suite.Sample)
 	zookeeper, err := peer.StartZooKeeper(t.Context(), peer.ZooKeeperOptions{TickTime: 500 * time.Millisecond})
 	if err != nil {
 		t.Fatal(err)
@@ -199,40 +200,31 @@ func (s *stage) mark(round uint64) {
 // marked waits until a model has seen the mark, which was made after all changes.
 func marked(t *testing.T, m *hbasemodel.Model, round uint64) {
 	t.Helper()
-	for deadline := time.Now().Add(patience); ; time.Sleep(20 * time.Millisecond) {
+	poll.Until(t, patience, fmt.Sprintf("the mark of round %d", round), func() bool {
 		tables, err := m.Tables(barrier)
-		if err == nil && len(tables.Rows) == int(round)+1 {
-			return
-		}
-		if time.Now().After(deadline) {
-			t.Fatalf("the mark of round %d was not seen: %v", round, err)
-		}
-	}
+		return err == nil && len(tables.Rows) == int(round)+1
+	})
 }
 
 // equal waits until all show the same clusters, at least some, in the same way.
 func equal(t *testing.T, views map[string]*hbasemodel.Model, begun time.Time, least int, but ...string) {
 	t.Helper()
-	for deadline := time.Now().Add(patience); ; time.Sleep(100 * time.Millisecond) {
+	poll.UntilNil(t, patience, "equal views", func() error {
 		texts := map[string]string{}
 		for name, m := range views {
 			texts[name] = shown(t, m, begun, but)
 		}
 		want := texts["ZooKeeper"]
-		different := ""
 		for name, text := range texts {
 			if text != want {
-				different = fmt.Sprintf("%s shows, where ZooKeeper does otherwise:\n%s", name, difference(text, want))
+				return fmt.Errorf("%s shows, where ZooKeeper does otherwise:\n%s", name, difference(text, want))
 			}
 		}
-		if clusters := len(views["ZooKeeper"].Clusters()); different == "" && clusters >= least {
-			t.Logf("%d clusters, %d bytes of JSON", clusters, len(want))
-			return
+		if clusters := len(views["ZooKeeper"].Clusters()); clusters < least {
+			return fmt.Errorf("got %d clusters, want at least %d", clusters, least)
 		}
-		if time.Now().After(deadline) {
-			t.Fatalf("%d clusters; %s", len(views["ZooKeeper"].Clusters()), different)
-		}
-	}
+		return nil
+	})
 }
 
 func shown(t *testing.T, m *hbasemodel.Model, begun time.Time, but []string) string {

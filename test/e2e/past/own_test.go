@@ -15,7 +15,7 @@ import (
 
 // TestOwnMoments is TestMoments for hquorum's own history, across restarts.
 func TestOwnMoments(t *testing.T) {
-	suite.In(t, suite.Views)
+	suite.In(t, suite.Views, suite.Sample)
 	dir, store := t.TempDir(), mem.New()
 	rnd := rand.New(rand.NewPCG(1, 2))
 	var moments []seen

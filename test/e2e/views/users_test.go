@@ -1,4 +1,4 @@
-package locate
+package views
 
 import (
 	"encoding/json"
@@ -28,7 +28,7 @@ func (s *scene) example() {
 	binary := filepath.Join(s.t.TempDir(), "example")
 	s.command("go", "build", "-o", binary, "github.com/hquorum/hquorum/examples/hbase")
 	for _, created := range []bool{true, false} {
-		out := s.command(binary, "-zk", s.quorum.Addr())
+		out := s.command(binary, "-zk", peer.ConnectString(s.quorum))
 		s.t.Log("\n" + out)
 		at, err := s.java.Locate(s.t.Context(), "myTable2", "15")
 		s.must(err)
@@ -49,13 +49,13 @@ func (s *scene) example() {
 
 // users lets the command tell what the Java client does, over the quorum and over the admin port.
 func (s *scene) users() {
-	h, ok := s.quorum.(*peer.Hquorum)
-	if !ok {
+	h := s.member
+	if h == nil {
 		return
 	}
 	theirs, err := s.java.Regions(s.t.Context(), table)
 	s.must(err)
-	for _, whom := range [][]string{{"--zk", h.Addr()}, {"--admin", h.AdminAddr()}} {
+	for _, whom := range [][]string{s.present, {"--admin", h.AdminAddr()}} {
 		ask := func(v any, args ...string) string {
 			s.t.Helper()
 			text := s.command(h.Binary(), append(args, whom...)...)

@@ -1,4 +1,4 @@
-package locate
+package views
 
 import (
 	"context"
@@ -8,14 +8,13 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/hbaserpc"
+	"github.com/hquorum/hquorum/internal/testkit/poll"
 	"github.com/hquorum/hquorum/locate"
 )
 
 // master calls the active master.
 func (s *scene) master(method string, in, out hbaserpc.Message) error {
-	status, err := s.java.Status(s.t.Context())
-	s.must(err)
-	server, err := payload.ParseServerName(status.Active)
+	server, err := payload.ParseServerName(s.status().Active)
 	s.must(err)
 	_, err = s.rpc.Call(s.t.Context(), server.Address(), hbaserpc.MasterService, method, in, nil, out)
 	return err
@@ -28,19 +27,15 @@ func (s *scene) done(method string, in hbaserpc.Message) error {
 	if err := s.master(method, in, &procedure); err != nil {
 		return err
 	}
-	for deadline := time.Now().Add(time.Minute); time.Now().Before(deadline); time.Sleep(50 * time.Millisecond) {
-		var result hbaserpc.GetProcedureResultResponse
-		if err := s.master("getProcedureResult", &procedure, &result); err != nil {
-			return err
-		}
-		if result.State == hbaserpc.ProcedureFinished {
-			if result.Exception != nil {
-				return fmt.Errorf("%s: %s", result.Exception.Class, result.Exception.Message)
-			}
-			return nil
-		}
+	var result hbaserpc.GetProcedureResultResponse
+	poll.Until(s.t, time.Minute, "the end of "+method, func() bool {
+		s.must(s.master("getProcedureResult", &procedure, &result))
+		return result.State == hbaserpc.ProcedureFinished
+	})
+	if result.Exception != nil {
+		return fmt.Errorf("%s: %s", result.Exception.Class, result.Exception.Message)
 	}
-	return fmt.Errorf("%s does not end", method)
+	return nil
 }
 
 // administer makes, describes and drops a table at the master.

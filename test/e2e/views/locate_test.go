@@ -1,4 +1,4 @@
-package locate
+package views
 
 import (
 	"context"
@@ -6,13 +6,12 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"testing"
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/hbasemodel/zksource"
 	"github.com/hquorum/hquorum/hbaserpc"
-	"github.com/hquorum/hquorum/internal/testkit/suite"
+	"github.com/hquorum/hquorum/internal/testkit/poll"
 	"github.com/hquorum/hquorum/locate"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
@@ -30,38 +29,20 @@ var (
 	rows = []string{"", "row00000", "row00049", "row00050", "row00099", "zzz"}
 )
 
-func TestLocate(t *testing.T) {
-	suite.In(t, suite.Views)
-	for _, version := range []peer.HBaseVersion{peer.HBase26, peer.HBase22} {
-		t.Run(string(version), func(t *testing.T) { start(t, version).run() })
-	}
-}
-
-// scene is a cluster with one who locates beside the Java client.
+// scene compares our look-ups and calls with those of HBase's Java client.
 type scene struct {
-	t       *testing.T
-	quorum  peer.Quorum
-	cluster *peer.HBase
-	java    *peer.Driver
+	*day
+	addrs   []string // of the quorum
 	locator *locate.Locator
 	rpc     *hbaserpc.Client
 }
 
-func start(t *testing.T, version peer.HBaseVersion) *scene {
-	s := &scene{t: t, rpc: hbaserpc.NewClient(hbaserpc.Options{User: "tester"})}
+// newScene must be called before HBase starts.
+func newScene(d *day) *scene {
+	t, s := d.t, &scene{day: d, rpc: hbaserpc.NewClient(hbaserpc.Options{User: "tester"})}
 	t.Cleanup(s.rpc.Close)
-	progress := func(line string) { t.Log(line) }
-	var err error
-	if kind := peer.KindFromEnv(peer.KindHquorum); kind == peer.KindHquorum {
-		h, err := peer.StartHquorum(t.Context(), peer.HquorumOptions{Admin: true, Progress: progress})
-		s.must(err)
-		s.quorum = h
-	} else {
-		s.quorum, err = peer.StartQuorum(t.Context(), kind, peer.QuorumOptions{Progress: progress})
-		s.must(err)
-	}
-	peer.Own(t, s.quorum)
-	source, err := zksource.New(zksource.Options{Servers: []string{s.quorum.Addr()}, Roots: []string{"/hbase"}})
+	s.addrs = strings.Split(peer.ConnectString(d.quorum), ",")
+	source, err := zksource.New(zksource.Options{Servers: s.addrs, Roots: []string{parent}})
 	s.must(err)
 	s.locator, err = locate.New(locate.Options{Source: source, TTL: ttl})
 	s.must(err)
@@ -69,25 +50,11 @@ func start(t *testing.T, version peer.HBaseVersion) *scene {
 	if _, err := s.locator.Locate(t.Context(), name, nil); !errors.Is(err, locate.ErrMeta) {
 		t.Errorf("before there is an HBase: %v", err)
 	}
-	dir := peer.Folder(t)
-	s.cluster, err = peer.StartHBase(t.Context(), peer.HBaseOptions{
-		Version: version, Quorum: s.quorum.Addr(), RegionServers: 2, Dir: dir, Progress: progress,
-	})
-	s.must(err)
-	peer.EndWith(t, s.cluster.KillAll)
-	s.java, err = s.cluster.Driver(t.Context())
-	s.must(err)
 	return s
 }
 
-func (s *scene) must(err error) {
-	s.t.Helper()
-	if err != nil {
-		s.t.Fatal(err)
-	}
-}
-
-func (s *scene) run() {
+// work creates, splits and moves a table. It returns the server that has both hbase:meta and the table's first region.
+func (s *scene) work() payload.ServerName {
 	ctx := s.t.Context()
 	s.administer()
 	if _, err := s.locator.Locate(ctx, name, nil); !errors.Is(err, locate.ErrNoTable) {
@@ -114,28 +81,19 @@ func (s *scene) run() {
 		s.must(s.java.Move(ctx, first.Encoded, server))
 		s.agree("the move to "+server, func(all []peer.Region) bool { return all[0].Server == server })
 	}
-	s.serverDies(meta.Server)
-	s.quorumDies()
+	return meta.Server
 }
 
 // agree waits until the Java client sees what it should, and then until both tell the same.
 func (s *scene) agree(what string, seen func([]peer.Region) bool) {
 	s.t.Helper()
-	ctx, cancel := context.WithTimeout(s.t.Context(), 90*time.Second)
-	defer cancel()
-	begun := time.Now()
-	for {
+	s.must(poll.For(s.t.Context(), patience, "agreement on "+what, func(ctx context.Context) error {
 		difference := s.difference(ctx, seen)
-		if difference == "" {
-			s.t.Logf("%s: both agree after %v", what, time.Since(begun).Round(10*time.Millisecond))
-			return
+		if difference != "" {
+			return errors.New(difference)
 		}
-		select {
-		case <-time.After(100 * time.Millisecond):
-		case <-ctx.Done():
-			s.t.Fatalf("%s: %s", what, difference)
-		}
-	}
+		return nil
+	}))
 }
 
 // difference says what Java's and our look-ups do not agree in.
@@ -176,8 +134,7 @@ func (s *scene) at(row string) locate.Location {
 // other gives the region server that is not this one.
 func (s *scene) other(than string) string {
 	s.t.Helper()
-	status, err := s.java.Status(s.t.Context())
-	s.must(err)
+	status := s.status()
 	i := slices.IndexFunc(status.RegionServers, func(n string) bool { return n != than })
 	if i < 0 {
 		s.t.Fatalf("%+v", status)
@@ -185,11 +142,10 @@ func (s *scene) other(than string) string {
 	return status.RegionServers[i]
 }
 
-// serverDies kills the server of hbase:meta, which also has the first region.
+// serverDies kills the server of hbase:meta, which also has the first region. It checks a look-up every 20 ms until
+// that region is served again.
 func (s *scene) serverDies(dead payload.ServerName) {
-	process, err := s.cluster.ByName(dead.String())
-	s.must(err)
-	s.must(process.Kill())
+	s.must(s.server(dead.String()).Kill())
 	begun, known := time.Now(), false
 	problems := map[string]int{}
 	for deadline := begun.Add(90 * time.Second); ; time.Sleep(20 * time.Millisecond) {
@@ -226,17 +182,16 @@ func (s *scene) serverDies(dead payload.ServerName) {
 
 // quorumDies: what is not known fails at once, and what is known is told.
 func (s *scene) quorumDies() {
+	s.flushHistory()
 	s.must(s.quorum.Kill())
-	for deadline := time.Now().Add(30 * time.Second); ; time.Sleep(20 * time.Millisecond) {
+	poll.UntilNil(s.t, 30*time.Second, "a look-up to blame the quorum", func() error {
 		_, err := s.locator.Fresh(s.t.Context(), name, nil)
-		if errors.Is(err, locate.ErrQuorum) && strings.Contains(err.Error(), s.quorum.Addr()) {
-			s.t.Log(err)
-			break
+		unnamed := func(addr string) bool { return !strings.Contains(err.Error(), addr) }
+		if !errors.Is(err, locate.ErrQuorum) || slices.ContainsFunc(s.addrs, unnamed) {
+			return fmt.Errorf("got %w, want ErrQuorum with %q", err, s.addrs)
 		}
-		if time.Now().After(deadline) {
-			s.t.Fatalf("the quorum is dead, and %v", err)
-		}
-	}
+		return nil
+	})
 	s.must(s.quorum.Restart())
 	s.agree("the quorum's return", nil)
 }

@@ -1,0 +1,169 @@
+package views
+
+import (
+	"encoding/json"
+	"fmt"
+	"io"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/go-zookeeper/zk"
+
+	"github.com/hquorum/hquorum/test/e2e/browser"
+	"github.com/hquorum/hquorum/test/harness/peer"
+)
+
+// promise is how long after an event the page shows it.
+const promise = 2 * time.Second
+
+// want is what the page is to hold: an element with all the texts.
+type want struct {
+	Selector string   `json:"selector"`
+	Texts    []string `json:"texts"`
+}
+
+// sight is the dashboard in a browser. A nil sight lets servers die, and checks nothing.
+type sight struct {
+	*day
+	client *zk.Conn // an independent witness
+	input  *io.PipeWriter
+	lines  chan string
+	ended  chan error
+}
+
+// watch opens the member's dashboard and returns when it is live.
+func watch(d *day) *sight {
+	t := d.t
+	input, feed := io.Pipe()
+	s := &sight{day: d, input: feed, lines: make(chan string, 64), ended: make(chan error, 1)}
+	s.client = peer.Client(t, d.quorum.Addr(), 30*time.Second)
+	script := browser.Script{
+		Name: "hbase.mjs", Env: []string{"PAGE=http://" + d.member.AdminAddr() + "/"}, Input: input,
+		Line: func(line string) { s.lines <- line }, Progress: func(line string) { t.Log(line) },
+	}
+	ctx := t.Context()
+	go func() {
+		err := script.Run(ctx)
+		close(s.lines)
+		s.ended <- err
+	}()
+	if line := s.line(); line != "ready" {
+		t.Fatalf("the page: %q, %v", line, <-s.ended)
+	}
+	return s
+}
+
+func (s *sight) line() string {
+	s.t.Helper()
+	select {
+	case line := <-s.lines:
+		return line
+	case <-time.After(2 * time.Minute):
+		s.t.Fatal("the script says nothing")
+		return ""
+	}
+}
+
+// expect asks for what is to be shown; shown waits for it.
+func (s *sight) expect(name string, wants ...want) {
+	s.t.Helper()
+	line, err := json.Marshal(map[string]any{"name": name, "wants": wants})
+	s.must(err)
+	_, err = s.input.Write(append(line, '\n'))
+	s.must(err)
+}
+
+func (s *sight) shown(name string) time.Time {
+	s.t.Helper()
+	line := s.line()
+	text, ok := strings.CutPrefix(line, "shown "+name+" ")
+	ms, err := strconv.ParseInt(text, 10, 64)
+	if !ok || err != nil {
+		s.t.Fatalf("the page shows no %s: %s", name, line)
+	}
+	return time.UnixMilli(ms)
+}
+
+// end closes the page, which must not have been loaded anew nor have complained.
+func (s *sight) end() {
+	if s == nil {
+		return
+	}
+	s.t.Helper()
+	s.input.Close()
+	oks := 0
+	for line := range s.lines {
+		if strings.HasPrefix(line, "ok ") {
+			oks++
+		} else {
+			s.t.Error(line)
+		}
+	}
+	if err := <-s.ended; err != nil || oks != 2 {
+		s.t.Errorf("%d checks of the page are good, %v", oks, err)
+	}
+}
+
+// showsCrash calls kill. The page must show in time that the region server's znode has gone, and why.
+func (s *sight) showsCrash(server string, kill func()) {
+	if s == nil {
+		kill()
+		return
+	}
+	ended := deletion(s.t, s.client, "/hbase/rs/"+server)
+	why := []string{s.address(server), "region server", "crashed", "its port refuses", "the timeout is 10 s"}
+	s.expect("region-server", want{"#departures li", why},
+		want{"#verdict", []string{"1 of 2 region servers up"}}, want{"#grid h2", []string{"1"}})
+	kill()
+	judge(s.t, "the region server's death", <-ended, s.shown("region-server"))
+}
+
+// showsFailover is showsCrash for the active master. The page must also show its successor in time.
+func (s *sight) showsFailover(master, successor string, kill func()) {
+	if s == nil {
+		kill()
+		return
+	}
+	ended := deletion(s.t, s.client, "/hbase/master")
+	s.expect("master", want{"#departures li", []string{s.address(master), "crashed", "its port refuses"}})
+	kill()
+	judge(s.t, "the master's death", <-ended, s.shown("master"))
+	s.expect("successor", want{"#master .big", []string{s.address(successor)}})
+	shown := s.shown("successor")
+	_, stat, err := s.client.Get("/hbase/master")
+	s.must(err)
+	judge(s.t, "the new master", time.UnixMilli(stat.Ctime), shown)
+}
+
+func (s *sight) address(server string) string {
+	return fmt.Sprintf("localhost:%d", s.server(server).Port)
+}
+
+// judge compares when something happened with when the page showed it.
+func judge(t *testing.T, what string, happened, shown time.Time) {
+	t.Helper()
+	took := shown.Sub(happened).Round(time.Millisecond)
+	t.Logf("%s was on the page %v after it happened", what, took)
+	if took > promise {
+		t.Errorf("%s was on the page only %v after it happened, not within %v", what, took, promise)
+	}
+}
+
+// deletion gives when a znode ends, as an independent client learns it.
+func deletion(t *testing.T, client *zk.Conn, path string) <-chan time.Time {
+	t.Helper()
+	exists, _, events, err := client.ExistsW(path)
+	if err != nil || !exists {
+		t.Fatalf("%s: %v, %v", path, exists, err)
+	}
+	at := make(chan time.Time, 1)
+	go func() {
+		if e := <-events; e.Type == zk.EventNodeDeleted {
+			at <- time.Now()
+		}
+		close(at)
+	}()
+	return at
+}

@@ -1,0 +1,170 @@
+package views
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"reflect"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/hbasemodel/doctor"
+	"github.com/hquorum/hquorum/internal/cli"
+	"github.com/hquorum/hquorum/lookout"
+)
+
+// answer is the recorded output of a command.
+type answer struct {
+	when    string
+	command []string
+	zxid    int64
+	told    any
+}
+
+// remembered fails unless the history gives each answer that look has recorded.
+func (d *day) remembered() {
+	for _, a := range d.seen {
+		told := d.ask(slices.Concat(a.command, d.past, []string{"--at", fmt.Sprintf("0x%x", a.zxid)})...)
+		if !reflect.DeepEqual(told, a.told) {
+			d.t.Errorf("%s: %v\nnow  %v\nthen %v", a.when, a.command, told, a.told)
+		}
+	}
+}
+
+// explained fails unless the history explains why these servers left between from and to.
+func (d *day) explained(from, to time.Time, master string, left map[string]hbasemodel.Cause) {
+	d.t.Helper()
+	at := to.Format(time.RFC3339Nano)
+	var dead struct{ Rows []*hbasemodel.Leaver }
+	d.read(&dead, append(slices.Clone(d.past), "rs", "--dead", "--at", at)...)
+	got := map[string]hbasemodel.Cause{}
+	for _, row := range dead.Rows {
+		got[row.Name] = row.Cause
+	}
+	if !reflect.DeepEqual(got, left) {
+		d.t.Errorf("left: %v, want %v", got, left)
+	}
+	var difference lookout.Difference
+	d.read(&difference, append(slices.Clone(d.past), "diff", "--from", from.Format(time.RFC3339Nano), "--to", at)...)
+	kinds := map[hbasemodel.EventKind]bool{}
+	for _, e := range difference.Rows {
+		kinds[e.Kind] = true
+	}
+	if !kinds[hbasemodel.MasterElected] || !kinds[hbasemodel.RegionServerOffline] || !kinds[hbasemodel.TableState] {
+		d.t.Errorf("different: %v", kinds)
+	}
+	var history lookout.History
+	d.read(&history, append(slices.Clone(d.past), "history", "/hbase/master", "--at", at)...)
+	if !slices.ContainsFunc(history.Rows, func(c *lookout.Change) bool {
+		return c.Kind == hbasemodel.ZnodeDeleted && c.Server == master && c.Cause == hbasemodel.CauseExpired
+	}) {
+		for _, c := range history.Rows {
+			d.t.Errorf("/hbase/master: %+v", c)
+		}
+	}
+}
+
+// look records the quorum's current answers. It starts over if the cluster changes meanwhile.
+func (d *day) look(when string) {
+	d.t.Helper()
+	for {
+		zxid, seen := d.last(), []answer(nil)
+		for _, command := range [][]string{
+			{"masters"}, {"rs"}, {"meta"}, {"tables"}, {"namespaces"}, {"replication"}, {"switches"}, {"procedures"}, {"doctor"},
+		} {
+			seen = append(seen, answer{when, command, zxid, d.ask(slices.Concat(command, d.present)...)})
+		}
+		if d.last() == zxid {
+			d.seen = append(d.seen, seen...)
+			return
+		}
+	}
+}
+
+// last returns the zxid of the cluster's last transaction.
+func (d *day) last() int64 {
+	d.t.Helper()
+	var at struct {
+		Observed hbasemodel.Observed `json:"observed"`
+	}
+	d.read(&at, append([]string{"masters"}, d.present...)...)
+	return at.Observed.Zxid
+}
+
+// ask returns a command's answer without the fields that depend on when it was asked.
+func (d *day) ask(args ...string) any {
+	d.t.Helper()
+	if args[0] == "doctor" {
+		return d.wrong(args)
+	}
+	var told any
+	d.read(&told, args...)
+	return timeless(told)
+}
+
+// wrong returns the doctor's findings, including pending ones, which have not lasted long enough to
+// be reported. A command that has just connected cannot know how long they have lasted.
+func (d *day) wrong(args []string) any {
+	d.t.Helper()
+	var found struct{ Rows, Pending []doctor.Anomaly }
+	d.read(&found, args...)
+	all := []string{}
+	for _, a := range slices.Concat(found.Rows, found.Pending) {
+		// The files do not record how long a client was silent, and a new connection does not know who has left.
+		// Only the server sees that this test's commands may open more sessions a minute than B3 allows.
+		if a.Rule != "R6" && a.Rule != "R13" && a.Subject != "openings from 127.0.0.1" {
+			all = append(all, a.Rule+" "+a.Subject)
+		}
+	}
+	slices.Sort(all)
+	return all
+}
+
+// timeless removes from an answer the time at which it was given, the terms, which ZooKeeper does not have, and the
+// time since which a table or hbase:meta has been in its state, which a command that has just connected cannot know.
+func timeless(told any) any {
+	switch told := told.(type) {
+	case map[string]any:
+		if told["state"] != nil {
+			delete(told, "since")
+		}
+		for name, value := range told {
+			if name == "observed" || name == "state" || name == "terms" {
+				delete(told, name)
+			} else {
+				timeless(value)
+			}
+		}
+	case []any:
+		for _, value := range told {
+			timeless(value)
+		}
+	}
+	return told
+}
+
+// read runs a command, and decodes its answer.
+func (d *day) read(answer any, args ...string) {
+	d.t.Helper()
+	out, err := d.run(append(args, "-o", "json")...)
+	if err == nil || errors.As(err, new(cli.ExitCode)) {
+		err = json.Unmarshal([]byte(out), answer)
+	}
+	if err != nil {
+		d.t.Fatalf("hquorum %v = %q, %v; want JSON", args, out, err)
+	}
+}
+
+// run runs a command in this process, and returns its output.
+func (d *day) run(args ...string) (string, error) {
+	root := cli.Command("")
+	var out strings.Builder
+	root.SetOut(&out)
+	root.SetErr(io.Discard)
+	root.SetArgs(args)
+	err := root.ExecuteContext(d.t.Context())
+	return out.String(), err
+}
