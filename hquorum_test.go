@@ -22,6 +22,7 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/hbaserpc"
 	"github.com/hquorum/hquorum/internal/testkit/etcdtest"
+	"github.com/hquorum/hquorum/internal/testkit/poll"
 	"github.com/hquorum/hquorum/liveness"
 	"github.com/hquorum/hquorum/locate"
 	"github.com/hquorum/hquorum/quorum"
@@ -320,9 +321,7 @@ func TestGone(t *testing.T) {
 	server := must[*quorum.Session](t)(q.Session(ctx))
 	must[*liveness.Registration](t)(q.Register(ctx, server, liveness.Options{Server: name(16020)}))
 	e.Kill()
-	for q.Health() == nil { // until the server has noticed
-		time.Sleep(10 * time.Millisecond)
-	}
+	poll.Until(t, time.Minute, "the server to notice", func() bool { return q.Health() != nil })
 	_, err := q.Schema().Tables(ctx)
 	is(t, err, schema.ErrUnavailable)
 	_, err = q.Schema().Create(ctx, term, table("t"))

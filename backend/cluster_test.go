@@ -21,6 +21,7 @@ import (
 	"go.etcd.io/etcd/client/pkg/v3/types"
 
 	"github.com/hquorum/hquorum/internal/etcd/embedded"
+	"github.com/hquorum/hquorum/internal/testkit/poll"
 	"github.com/hquorum/hquorum/internal/testkit/porttest"
 )
 
@@ -43,9 +44,6 @@ const together = time.Minute // everything here happens within
 // its elections and for the end of its connections.
 func newTrio(t *testing.T, change func(*EmbeddedConfig)) *trio {
 	t.Helper()
-	if testing.Short() {
-		t.Skip("starts a cluster")
-	}
 	t.Parallel()
 	c := &trio{t, map[string]EmbeddedConfig{}, map[string]*Backend{}}
 	var cluster []string
@@ -120,13 +118,13 @@ func (c *trio) through(name string) Cluster {
 // await waits until a member says what is wanted.
 func (c *trio) await(name, what string, is func(Cluster) bool) {
 	c.t.Helper()
-	deadline := time.Now().Add(together)
-	for !is(c.through(name)) {
-		if time.Now().After(deadline) {
-			c.t.Fatalf("%s: not %s: %+v", name, what, c.through(name))
+	poll.UntilNil(c.t, together, name, func() error {
+		got := c.through(name)
+		if !is(got) {
+			return fmt.Errorf("got %+v, want it to be %s", got, what)
 		}
-		time.Sleep(50 * time.Millisecond)
-	}
+		return nil
+	})
 }
 
 // write puts a key through a member, as soon as there is a leader.
@@ -391,14 +389,16 @@ func TestClusterFull(t *testing.T) {
 func TestFullForGood(t *testing.T) {
 	config := EmbeddedConfig{Dir: t.TempDir(), Quota: 16 * mib, UnsafeNoSync: true, Log: zerolog.Nop()}
 	b := mustEmbed(t, config)
-	deadline := time.Now().Add(together)
-	for n := 0; !errors.Is(b.Trouble(), ErrFull); n++ {
-		_ = put(t.Context(), b, fmt.Sprint(n), strings.Repeat("x", mib/2)) // what fits, fits
-		if time.Now().After(deadline) {
-			t.Fatalf("trouble: %v", b.Trouble())
+	n := 0
+	poll.UntilNil(t, together, "a full database", func() error {
+		trouble := b.Trouble()
+		if errors.Is(trouble, ErrFull) {
+			return nil
 		}
-		time.Sleep(50 * time.Millisecond)
-	}
+		n++
+		_ = put(t.Context(), b, fmt.Sprint(n), strings.Repeat("x", mib/2)) // what fits, fits
+		return fmt.Errorf("got the trouble %s, want ErrFull", fmt.Sprint(trouble))
+	})
 	if err := b.Close(); err != nil {
 		t.Error(err)
 	}

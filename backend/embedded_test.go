@@ -16,6 +16,8 @@ import (
 	"github.com/rs/zerolog"
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 )
 
 func mustEmbed(t *testing.T, c EmbeddedConfig) *Backend {
@@ -127,7 +129,7 @@ func TestEmbeddedDir(t *testing.T) {
 // TestEmbeddedListens: on nothing.
 func TestEmbeddedListens(t *testing.T) {
 	if _, err := os.Stat("/proc/self/net/tcp"); err != nil {
-		t.Skip("no /proc")
+		suite.Lacks(t, "/proc")
 	}
 	before := listening(t)
 	b := mustEmbed(t, EmbeddedConfig{Dir: t.TempDir(), UnsafeNoSync: true, Log: zerolog.Nop()})

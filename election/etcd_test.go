@@ -20,6 +20,7 @@ import (
 	"github.com/hquorum/hquorum/backend"
 	"github.com/hquorum/hquorum/election"
 	"github.com/hquorum/hquorum/internal/shim/record"
+	"github.com/hquorum/hquorum/internal/testkit/poll"
 	"github.com/hquorum/hquorum/shim"
 	"github.com/hquorum/hquorum/shim/store/etcd"
 	"github.com/hquorum/hquorum/shim/store/mem"
@@ -79,20 +80,13 @@ func (h *house) candidate(server *shim.Server, host string, timeout time.Duratio
 	return q
 }
 
-// until waits for a condition that nothing tells of.
-func until(t *testing.T, what string, holds func() bool) {
-	t.Helper()
-	for deadline := time.Now().Add(20 * time.Second); !holds(); time.Sleep(time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatal("never: ", what)
-		}
-	}
-}
+// soon limits the wait for a condition that no event announces.
+const soon = 20 * time.Second
 
 // queued waits until n candidates are in the queue.
 func (h *house) queued(n int) {
 	h.t.Helper()
-	until(h.t, fmt.Sprintf("%d in the queue", n), func() bool {
+	poll.Until(h.t, soon, fmt.Sprintf("%d in the queue", n), func() bool {
 		resp, err := h.etcd.Client.Get(h.t.Context(), prefix+"e"+master+"/", clientv3.WithPrefix(), clientv3.WithCountOnly())
 		if err != nil {
 			h.t.Fatal(err)
@@ -137,7 +131,7 @@ func TestQueue(t *testing.T) {
 	}
 	watching := func(i int) { // the first in the queue looks at the znode and waits
 		t.Helper()
-		until(t, "the first in the queue watches", func() bool { return waiting[i].counter.of("watch") == 1 })
+		poll.Until(t, soon, "the first one to watch", func() bool { return waiting[i].counter.of("watch") == 1 })
 	}
 	watching(1)
 	for i := range n - 1 {
@@ -173,7 +167,7 @@ func TestQueueMovesUp(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	dies, quits, last := h.candidate(server, "dies", time.Minute), h.candidate(server, "quits", time.Minute), h.candidate(server, "last", time.Minute)
 	gone := quits.campaign(ctx)
-	until(t, "the first in the queue watches", func() bool { return quits.counter.of("watch") == 1 })
+	poll.Until(t, soon, "the first in the queue watches", func() bool { return quits.counter.of("watch") == 1 })
 	dead := dies.campaign(t.Context())
 	h.queued(2)
 	g := last.campaign(t.Context())
@@ -201,9 +195,9 @@ func TestQueueAndJava(t *testing.T) {
 	a := h.candidate(server, "a", time.Minute)
 	first := a.campaign(t.Context()).won(t)
 	j := newJava(t, server, "j", 1)
-	until(t, "the Java master waits", func() bool { return len(children(t, j.conn, backups)) == 1 })
+	poll.Until(t, soon, "the Java master waits", func() bool { return len(children(t, j.conn, backups)) == 1 })
 	resign(t, first)
-	until(t, "the Java master is active", j.active.Load)
+	poll.Until(t, soon, "the Java master is active", j.active.Load)
 	b := h.candidate(server, "b", time.Minute)
 	next, last := a.campaign(t.Context()), (*campaign)(nil)
 	h.queued(1)
@@ -250,7 +244,7 @@ func TestFence(t *testing.T) {
 		{"closed", election.ErrSession, func(_ *testing.T, q *queuer, _ *election.Term) { q.session.Close() }},
 		{"cut off", election.ErrDoubt, func(t *testing.T, q *queuer, _ *election.Term) {
 			q.line.set(true)
-			until(t, "the session expires", func() bool { return !exists(t, see, master) })
+			poll.Until(t, soon, "the session expires", func() bool { return !exists(t, see, master) })
 		}},
 	} {
 		t.Run(test.name, func(t *testing.T) {
@@ -510,7 +504,7 @@ func TestForeignEtcd(t *testing.T) {
 	if _, err := e.Campaign(t.Context()); !errors.Is(err, election.ErrForeignEtcd) {
 		t.Errorf("another prefix: %v", err)
 	}
-	until(t, "the znode is given up", func() bool { return !exists(t, plain(t, server), master) })
+	poll.Until(t, soon, "the znode is given up", func() bool { return !exists(t, plain(t, server), master) })
 
 	// Who waits finds out at once, and not when it is needed.
 	term := h.candidate(server, "b", time.Minute).campaign(t.Context()).won(t)

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/hquorum/hquorum/internal/testkit/poll"
 	"github.com/hquorum/hquorum/internal/testkit/porttest"
 )
 
@@ -331,9 +332,7 @@ func TestTroubleWithServers(t *testing.T) {
 			}
 			answered := make(chan error, 1)
 			go func() { _, err := ask(c, addr, "hold"); answered <- err }()
-			for under(c) == 0 {
-				time.Sleep(time.Millisecond)
-			}
+			poll.Until(t, time.Minute, "a call in progress", func() bool { return under(c) > 0 })
 			end()
 			if err := <-answered; !errors.Is(err, ErrLost) {
 				t.Error(err)

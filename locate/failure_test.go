@@ -14,6 +14,7 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/hbaserpc"
 	"github.com/hquorum/hquorum/internal/testkit/atlastest"
+	"github.com/hquorum/hquorum/internal/testkit/poll"
 	"github.com/hquorum/hquorum/internal/testkit/porttest"
 )
 
@@ -271,7 +272,7 @@ func TestSilentMeta(t *testing.T) {
 		t.Errorf("%d questions, then %d", asked, s.asked())
 	}
 	close(hold)
-	eventually(t, "an answer", func() bool { // which may take more than a call has
+	poll.Until(t, time.Minute, "an answer", func() bool { // which may take more than a call has
 		now.Add(10)
 		return ask() == nil
 	})

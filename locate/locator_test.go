@@ -13,6 +13,7 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/hbaserpc"
 	"github.com/hquorum/hquorum/internal/testkit/atlastest"
+	"github.com/hquorum/hquorum/internal/testkit/poll"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
 )
 
@@ -79,8 +80,8 @@ func TestWhatIsForgotten(t *testing.T) {
 			// A server that joins last is told last.
 			end := payload.ServerName{Host: "end", Port: 1, StartCode: 1}
 			s.join(end)
-			eventually(t, "the events are heard", func() bool { return l.cache.lives(end) == Live })
-			eventually(t, "what is left", func() bool { return l.Stats().Regions == row.left })
+			poll.Until(t, time.Minute, "the events are heard", func() bool { return l.cache.lives(end) == Live })
+			poll.Until(t, time.Minute, "what is left", func() bool { return l.Stats().Regions == row.left })
 		})
 	}
 }
@@ -221,7 +222,7 @@ func TestOneQuestion(t *testing.T) {
 			t.Error(err)
 		}
 	})
-	eventually(t, "all wait", func() bool { return l.Stats().Misses == 21 })
+	poll.Until(t, time.Minute, "all wait", func() bool { return l.Stats().Misses == 21 })
 	cancel() // one who gives up takes nobody along
 	close(hold)
 	group.Wait()
@@ -236,7 +237,7 @@ func TestAnswersOfAnotherTime(t *testing.T) {
 	l := s.locator(Options{})
 	s.Before(func(*hbaserpc.ScanRequest) error {
 		s.leave(rs1)
-		eventually(t, "the locator knows", func() bool { return l.cache.lives(rs1) == Gone })
+		poll.Until(t, time.Minute, "the locator knows", func() bool { return l.cache.lives(rs1) == Gone })
 		return nil
 	})
 	if got := text(l.Locate(t.Context(), t2, []byte("x"))); got != "[,) b,16020,2 live OPEN" || l.Stats().Regions != 0 {
@@ -301,12 +302,12 @@ func TestQuorumComesAndGoes(t *testing.T) {
 	}
 	q.Return()
 	q.word <- struct{}{}
-	eventually(t, "the quorum is back", func() bool { return l.quorum.Away() == nil })
+	poll.Until(t, time.Minute, "the quorum is back", func() bool { return l.quorum.Away() == nil })
 	if got := text(l.Locate(t.Context(), t1, nil)); got != "[,g) a,16020,1 live OPEN" {
 		t.Error(got)
 	}
 	q.Go(errAway)
-	eventually(t, "the quorum is away", func() bool { return l.quorum.Away() != nil })
+	poll.Until(t, time.Minute, "the quorum is away", func() bool { return l.quorum.Away() != nil })
 	if got := text(l.Locate(t.Context(), t1, nil)); got != "[,g) a,16020,1 unknown OPEN cached" {
 		t.Error(got)
 	}

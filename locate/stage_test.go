@@ -100,13 +100,3 @@ func text(at Location, err error) string {
 	}
 	return fmt.Sprintf("[%s,%s) %s %s %s%s", at.Start, at.End, at.Server, at.Liveness, at.State, cached)
 }
-
-// eventually waits for what a goroutine does soon.
-func eventually(t testing.TB, what string, is func() bool) {
-	t.Helper()
-	for deadline := time.Now().Add(time.Minute); !is(); time.Sleep(time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatalf("waited in vain: %s", what)
-		}
-	}
-}

@@ -16,6 +16,7 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/hbaserpc"
 	"github.com/hquorum/hquorum/internal/testkit/etcdtest"
+	"github.com/hquorum/hquorum/internal/testkit/poll"
 	"github.com/hquorum/hquorum/liveness"
 	"github.com/hquorum/hquorum/quorum"
 )
@@ -65,18 +66,15 @@ func TestServe(t *testing.T) {
 			ended <- c.ExecuteContext(ctx)
 		}()
 		cells := filepath.Join(data, "tables", "hbase:meta", "1588230740", "cells.db")
-		for ctx.Err() == nil {
-			if _, err := os.Stat(cells); err == nil {
-				break
+		err := poll.For(ctx, time.Minute, "hbase:meta to be opened", func(context.Context) error {
+			if len(ended) > 0 {
+				t.Fatalf("serve ended with %v; want it to run", <-ended)
 			}
-			select {
-			case err := <-ended:
-				t.Fatal(err)
-			case <-time.After(10 * time.Millisecond):
-			}
-		}
-		if ctx.Err() != nil {
-			t.Error("hbase:meta was never opened")
+			_, err := os.Stat(cells)
+			return err
+		})
+		if err != nil {
+			t.Error(err)
 		}
 		cancel()
 		if err := <-ended; err != nil {
@@ -165,11 +163,11 @@ func TestLeaveWithoutQuorum(t *testing.T) {
 		defer close(left)
 		o.leave(leaving, q, session, me, server)
 	}()
-	for draining := 0; draining == 0; time.Sleep(time.Millisecond) {
+	poll.Until(t, time.Minute, "a draining server", func() bool {
 		servers, err := q.Draining(session).List(ctx)
 		must(err)
-		draining = len(servers)
-	}
+		return len(servers) > 0
+	})
 	etcd.Kill()
 	timeIsUp()
 	select {

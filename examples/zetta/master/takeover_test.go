@@ -14,6 +14,7 @@ import (
 	store "github.com/hquorum/hquorum/examples/zetta/region"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/hbaserpc"
+	"github.com/hquorum/hquorum/internal/testkit/poll"
 	"github.com/hquorum/hquorum/internal/testkit/porttest"
 	"github.com/hquorum/hquorum/liveness"
 	"github.com/hquorum/hquorum/locate"
@@ -131,16 +132,6 @@ func described(name string) hbaserpc.TableSchema {
 	return hbaserpc.TableSchema{Table: named(name), Families: []hbaserpc.FamilySchema{{Name: "f"}}}
 }
 
-// until waits until f holds.
-func (s *stage) until(what string, f func() bool) {
-	s.t.Helper()
-	for !f() {
-		if wait(s.ctx, 10*time.Millisecond); s.ctx.Err() != nil {
-			s.t.Fatal("not so: ", what)
-		}
-	}
-}
-
 // has says how many regions of a table a server has.
 func has(server *store.Server, name string) (n int) {
 	for _, g := range server.Regions() {
@@ -208,7 +199,7 @@ func TestHalfDone(t *testing.T) {
 	for name, want := range map[string]payload.TableState{
 		"stays": payload.TableEnabled, "making": payload.TableEnabled, "starting": payload.TableEnabled, "stopping": payload.TableDisabled,
 	} {
-		s.until(name+" is "+want.String(), func() bool {
+		poll.Until(t, time.Minute, name+" is "+want.String(), func() bool {
 			var out hbaserpc.GetTableStateResponse
 			s.check(s.call(second, "GetTableState", &hbaserpc.TableRequest{Table: named(name)}, &out))
 			return out.State == want
@@ -247,8 +238,8 @@ func TestSameAddress(t *testing.T) {
 	end()
 	server, _, end := s.server(address)
 	defer end()
-	s.until("the region is open again", func() bool { return has(server, "t") == 1 })
-	s.until("hbase:meta says so", func() bool {
+	poll.Until(t, time.Minute, "the region is open again", func() bool { return has(server, "t") == 1 })
+	poll.Until(t, time.Minute, "hbase:meta says so", func() bool {
 		at, err := s.quorum.Locator().Fresh(s.ctx, named("t"), nil)
 		return err == nil && at.Server.StartCode == s.start && at.Err() == nil
 	})

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 )
 
 func TestMakeDir(t *testing.T) {
@@ -23,7 +25,7 @@ func TestMakeDir(t *testing.T) {
 func TestInMemory(t *testing.T) {
 	mounts, _ := os.ReadFile("/proc/mounts") // only Linux has it
 	if !strings.Contains(string(mounts), " /dev/shm tmpfs ") {
-		t.Skip("/dev/shm is no tmpfs here")
+		suite.Lacks(t, "a tmpfs at /dev/shm")
 	}
 	for dir, want := range map[string]bool{"/dev/shm": true, "/dev/shm/not/made/yet": true, "/proc": false} {
 		if got := InMemory(dir); got != want {

@@ -15,6 +15,8 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/internal/cli/child"
+	"github.com/hquorum/hquorum/internal/testkit/poll"
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 )
 
 const forever = time.Hour
@@ -43,7 +45,7 @@ type outcome struct {
 func play(t *testing.T, ctx context.Context, script string, r *right, after func(first string)) outcome {
 	t.Helper()
 	if _, err := exec.LookPath("sh"); err != nil {
-		t.Skip("no sh")
+		suite.Lacks(t, "sh")
 	}
 	reader, writer := io.Pipe()
 	var o outcome
@@ -147,15 +149,10 @@ func TestNothingIsLeftBehind(t *testing.T) {
 		t.Fatal(err)
 	}
 	// It has been killed; whoever adopted it may not have reaped it yet.
-	for syscall.Kill(pid, 0) == nil {
-		if stat, err := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/stat"); err == nil && strings.Contains(string(stat), ") Z ") {
-			return
-		}
-		if t.Context().Err() != nil {
-			t.Fatal("it lives")
-		}
-		time.Sleep(time.Millisecond)
-	}
+	poll.Until(t, time.Minute, "the process to end", func() bool {
+		stat, _ := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/stat") // only Linux has it
+		return syscall.Kill(pid, 0) != nil || strings.Contains(string(stat), ") Z ")
+	})
 }
 
 // TestNoTerminal: a command has a session of its own. In the background of a terminal it

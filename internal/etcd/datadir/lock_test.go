@@ -5,13 +5,15 @@ import (
 	"path/filepath"
 	"syscall"
 	"testing"
+
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 )
 
 // What root makes in the directory of another user, as by a restore, that user's server
 // has to open afterwards.
 func TestRootLeavesItToTheOwner(t *testing.T) {
 	if os.Geteuid() != 0 {
-		t.Skip("needs root")
+		suite.Lacks(t, "root")
 	}
 	const nobody = 65534
 	dir := t.TempDir()

@@ -16,6 +16,7 @@ import (
 
 	"github.com/hquorum/hquorum/backend"
 	"github.com/hquorum/hquorum/internal/etcd/embedded"
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 )
 
 // TestCrashEndsServerOnly checks that an etcd that can no longer write stops with a reason, and that the process
@@ -75,12 +76,12 @@ func fillDisk(t *testing.T, name string) {
 	t.Helper()
 	full, err := os.OpenFile("/dev/full", os.O_RDWR, 0)
 	if err != nil {
-		t.Skip(err)
+		suite.Lacks(t, err)
 	}
 	defer full.Close()
 	descriptors, err := os.ReadDir("/proc/self/fd")
 	if err != nil {
-		t.Skip(err)
+		suite.Lacks(t, err)
 	}
 	for _, d := range descriptors {
 		var fd int

@@ -32,9 +32,6 @@ func (p *lossyPeer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 }
 
 func TestRestartIsReadyThoughItsAnnouncementIsLost(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts three etcds")
-	}
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	check := func(err error) {

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"crypto/tls"
+	"fmt"
 	"io"
 	"net"
 	"slices"
@@ -17,6 +18,7 @@ import (
 	"github.com/hquorum/hquorum/certs"
 	"github.com/hquorum/hquorum/internal/shim/conn/conntest"
 	"github.com/hquorum/hquorum/internal/testkit/certstest"
+	"github.com/hquorum/hquorum/internal/testkit/poll"
 	"github.com/hquorum/hquorum/internal/zk/proto"
 	"github.com/hquorum/hquorum/shim"
 	"github.com/hquorum/hquorum/shim/store/mem"
@@ -38,17 +40,17 @@ func (j *journal) Write(b []byte) (int, error) {
 // await returns when the log has all of parts in a line.
 func (j *journal) await(t *testing.T, parts ...string) {
 	t.Helper()
-	for deadline := time.Now().Add(10 * time.Second); time.Now().Before(deadline); time.Sleep(time.Millisecond) {
+	poll.UntilNil(t, 10*time.Second, "a line in the log", func() error {
 		j.mu.Lock()
 		text := j.text.String()
 		j.mu.Unlock()
 		for line := range strings.SplitSeq(text, "\n") {
 			if !slices.ContainsFunc(parts, func(part string) bool { return !strings.Contains(line, part) }) {
-				return
+				return nil
 			}
 		}
-	}
-	t.Errorf("nothing is logged that has %q:\n%s", parts, j.text.String())
+		return fmt.Errorf("want one with %q, got:\n%s", parts, text)
+	})
 }
 
 // secured is a server with a plain, a secure and a common port.
@@ -320,9 +322,9 @@ func TestTooManyHandshakes(t *testing.T) {
 	for range 2 {
 		defer connect(t, x.secure).Close()
 	}
-	for !strings.Contains(conntest.Text(t, connect(t, x.plain), "mntr"), "zk_outstanding_tls_handshake\t2\n") {
-		time.Sleep(time.Millisecond)
-	}
+	poll.Until(t, time.Minute, "two handshakes", func() bool {
+		return strings.Contains(conntest.Text(t, connect(t, x.plain), "mntr"), "zk_outstanding_tls_handshake\t2\n")
+	})
 	closed(t, connect(t, x.secure))
 	x.log.await(t, "too many TLS handshakes")
 	if text := conntest.Text(t, connect(t, x.plain), "mntr"); !strings.Contains(text, "zk_tls_handshake_exceeded\t1\n") {
