@@ -143,7 +143,7 @@ func TestEntriesFitWhateverHappened(t *testing.T) {
 	}
 }
 
-func TestVerdictMissesServersUntilTheyAreBackOrOld(t *testing.T) {
+func TestJudgeMissesServersUntilTheyAreBackOrOld(t *testing.T) {
 	watched(t, func(q *sourcetest.Quorum) { q.Cluster(4, 0) }, func(t *testing.T, l *Lookout, q *sourcetest.Quorum) {
 		check := func(step string, later time.Duration, text string, severity doctor.Severity) {
 			t.Helper()
@@ -182,7 +182,9 @@ func TestClientsQuorumIsNotShutDown(t *testing.T) {
 		}
 		copied, cluster := *s, *s.Cluster
 		cluster.ClientCopy, cluster.Up, copied.Cluster = true, false, &cluster
-		if got := Judge(&copied, nil, time.Now()); got.Severity != "" || !strings.Contains(got.Text, "copies") {
+		c := &doctor.Case{Now: time.Now(), Snapshot: &copied}
+		got := decide(gather(c), doctor.NewExaminer(doctor.DefaultThresholds()).Examine(c).Anomalies)
+		if got.Severity != "" || !strings.Contains(got.Text, "copies") {
 			t.Errorf("got %q, %q; want the copies, and no warning", got.Text, got.Severity)
 		}
 	})

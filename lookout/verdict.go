@@ -65,8 +65,9 @@ func decide(v Verdict, findings []doctor.Anomaly) Verdict {
 	return v
 }
 
-// Judge returns the verdict on a cluster, from problems and from the outages that the snapshot itself shows. With a
-// Lookout, use the Verdict of its Anomalies instead, which also knows the sessions and what is silenced.
+// Judge returns the verdict on a cluster, from problems and from the outages that the snapshot itself shows.
+//
+// Deprecated: Use the Verdict of [Lookout.Anomalies], which also knows the sessions and what is silenced.
 func Judge(s *hbasemodel.Snapshot, problems []doctor.Anomaly, now time.Time) Verdict {
 	c, all := &doctor.Case{Now: now, Snapshot: s}, slices.Clone(problems)
 	for _, a := range doctor.NewExaminer(doctor.DefaultThresholds()).Examine(c).Anomalies {

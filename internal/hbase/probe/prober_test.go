@@ -349,7 +349,9 @@ func TestInventory(t *testing.T) {
 			w.answers["m ListReplicationPeers"] = exception(hbaserpc.AccessDenied)
 		})
 		time.Sleep(5 * time.Minute)
-		events := w.models[0].Events(0, 10).Events
+		events := slices.DeleteFunc(w.models[0].Events(0, 100).Events, func(e hbasemodel.Event) bool {
+			return strings.HasPrefix(string(e.Kind), "anomaly-") // the doctor's
+		})
 		if len(events) != 1 || events[0].Kind != hbasemodel.TableState ||
 			events[0].Name != "off" || events[0].New != "" {
 			t.Errorf("got the events %+v, want that off was dropped", events)

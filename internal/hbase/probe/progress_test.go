@@ -154,7 +154,8 @@ func TestHangExplainsASilentServer(t *testing.T) {
 
 // A WAL that times out frees the handlers, but that is no recovery.
 func TestOnlyANewCellEndsTrouble(t *testing.T) {
-	for want, begun := range map[string]count{hang: steadily, unknownWrites: func(s int) int { return min(s, 110) }} {
+	const remembered = "stale " + hang + " (rs1:1 does not show"
+	for want, begun := range map[string]count{hang: steadily, remembered: func(s int) int { return min(s, 110) }} {
 		inWorld(t, "2.2.3", 2, func(w *world) {
 			ended := func(s int) int { return max(untilOneMinute(s), begun(s)*min(s/130, 1)) }
 			w.write("2.2.3", traffic{begun: begun, ended: ended})

@@ -17,6 +17,7 @@ import (
 	"sync"
 	"syscall"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel"
@@ -33,7 +34,8 @@ import (
 type world struct {
 	t       *testing.T
 	quorum  *sourcetest.Quorum
-	models  fanOut
+	lookout *lookout.Lookout // of the first member
+	models  []*hbasemodel.Model
 	accepts chan net.Conn
 	ended   chan struct{}
 	master  payload.ServerName
@@ -93,10 +95,14 @@ func newWorld(t *testing.T, version string, servers, members int) *world {
 	w.quorum.Write("/hbase/meta-region-server",
 		payload.MetaRegionServer{Server: w.servers[0], State: payload.RegionOpen}, 0)
 	w.status = hbaserpc.ClusterStatus{Version: version, Servers: w.servers}
-	for range members {
+	for range members - 1 {
 		w.models = append(w.models, hbasemodel.New(hbasemodel.Options{}))
 	}
-	w.quorum.Tell(w.models)
+	w.quorum.Refuse(hbasemodel.ErrNotTold, sourcetest.AskSessions) // the servers here send no heartbeats
+	w.lookout = lookout.New(lookout.Options{Quorum: sharedQuorum{w.quorum, w.models}})
+	w.models = append([]*hbasemodel.Model{w.lookout.Model()}, w.models...)
+	go func() { _ = w.lookout.Run(t.Context()) }() // until the test ends
+	synctest.Wait()
 	w.serve()
 	return w
 }
@@ -405,22 +411,36 @@ func (b board) Post(_ context.Context, topic string, note []byte) error {
 	return nil
 }
 
-// fanOut sends the tree to several models.
-type fanOut []*hbasemodel.Model
+// sharedQuorum sends the tree to the other members' models, too.
+type sharedQuorum struct {
+	*sourcetest.Quorum
+	others []*hbasemodel.Model
+}
 
-func (f fanOut) each(tell func(*hbasemodel.Model)) {
+func (q sharedQuorum) Follow(ctx context.Context, sink hbasemodel.Sink) error {
+	all := fanOut{sink}
+	for _, m := range q.others {
+		all = append(all, m)
+	}
+	return q.Quorum.Follow(ctx, all)
+}
+
+// fanOut sends the tree to several sinks.
+type fanOut []hbasemodel.Sink
+
+func (f fanOut) each(tell func(hbasemodel.Sink)) {
 	for _, m := range f {
 		tell(m)
 	}
 }
-func (f fanOut) Reset()                 { f.each((*hbasemodel.Model).Reset) }
-func (f fanOut) Put(z hbasemodel.Znode) { f.each(func(m *hbasemodel.Model) { m.Put(z) }) }
+func (f fanOut) Reset()                 { f.each(hbasemodel.Sink.Reset) }
+func (f fanOut) Put(z hbasemodel.Znode) { f.each(func(m hbasemodel.Sink) { m.Put(z) }) }
 func (f fanOut) Delete(path string, zxid int64) {
-	f.each(func(m *hbasemodel.Model) { m.Delete(path, zxid) })
+	f.each(func(m hbasemodel.Sink) { m.Delete(path, zxid) })
 }
-func (f fanOut) Departed(d hbasemodel.Departure) { f.each(func(m *hbasemodel.Model) { m.Departed(d) }) }
+func (f fanOut) Departed(d hbasemodel.Departure) { f.each(func(m hbasemodel.Sink) { m.Departed(d) }) }
 func (f fanOut) Ready(zxid int64, at time.Time) {
-	f.each(func(m *hbasemodel.Model) { m.Ready(zxid, at) })
+	f.each(func(m hbasemodel.Sink) { m.Ready(zxid, at) })
 }
 
 func (w *world) snapshot(member int) *hbasemodel.Snapshot {
@@ -470,11 +490,20 @@ func (w *world) staysQuiet(member int, d time.Duration) {
 }
 
 // expectVerdict fails unless the first member's verdict begins with want, as "state: headline (why unchecked)".
+// The word "stale" comes first if the doctor only remembers the worst problem, and can no longer check it.
 func (w *world) expectVerdict(want string) {
 	w.t.Helper()
-	now := &doctor.Case{Now: time.Now(), Snapshot: w.snapshot(0)}
-	v := lookout.Judge(now.Snapshot, doctor.NewExaminer(doctor.DefaultThresholds()).Examine(now).Anomalies, now.Now)
-	if got := fmt.Sprintf("%s: %s (%s)", v.State, v.Headline, v.Unchecked); !strings.HasPrefix(got, want) {
+	w.lookout.Reexamine()
+	found, err := w.lookout.Anomalies("/hbase")
+	if err != nil {
+		w.t.Fatal(err)
+	}
+	v := found.Verdict
+	got := fmt.Sprintf("%s: %s (%s)", v.State, v.Headline, v.Unchecked)
+	if v.Severity != "" && found.Rows[0].Stale {
+		got = "stale " + got
+	}
+	if !strings.HasPrefix(got, want) {
 		w.t.Fatalf("got the verdict %q, want %q", got, want)
 	}
 }
