@@ -4,10 +4,10 @@
 // machine can do at all.
 //
 //	make bench                      everything, about half an hour
-//	make bench-smoke                a short look, two minutes
-//	make bench-three                three hquorums beside three ZooKeepers
-//	make bench-scale                three of each with many sessions and znodes
-//	make bench-three BENCHFLAGS='--rtt 2ms --fsync 1ms --op set'
+//	make bench NAME=smoke           a short look, two minutes
+//	make bench NAME=three           three hquorums beside three ZooKeepers
+//	make bench NAME=scale           three of each with many sessions and znodes
+//	make bench NAME=three BENCHFLAGS='--rtt 2ms --fsync 1ms --op set'
 //	go -C test run ./bench --only crud --rounds 5 --json bench.json
 //
 // docs/benchmarks.md says how to read it. The data is in the temporary

@@ -4,6 +4,7 @@ package availability
 
 import (
 	"bytes"
+	"context"
 	_ "embed"
 	"errors"
 	"fmt"
@@ -11,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/hquorum/hquorum/internal/testkit/poll"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
@@ -105,7 +107,7 @@ func (c *clients) settle(o *outcome) error {
 		return err
 	}
 	clear(served)
-	return until(func() error {
+	return poll.For(c.t.Context(), patience, "the clients", func(context.Context) error {
 		err := c.count(o, served)
 		if err == nil && len(served) < 3*len(c.servers) {
 			return fmt.Errorf("only these clients are served: %v", served)

@@ -4,6 +4,6 @@
 // Each case has a network of its own (package lab), with a machine for each server, two name servers, and a machine
 // for ZooKeeper's Java clients. Servers know each other by name. The tests need root and Linux 5.19.
 //
-//	make test-availability                   # all tests; CI runs a few
-//	make bench-availability CASES=outage/30s # both sides, and a table; without CASES, the whole sweep
+//	make test-all SUITE=availability
+//	go -C test test ./faults/availability -v -compare -run TestTroubles/outage/30s # both sides, and a table
 package availability

@@ -17,7 +17,7 @@ import (
 // replication peer record their progress in the quorum all the time, and abort after about 20 s without it.
 func TestHBase(t *testing.T) {
 	suite.In(t, suite.Availability)
-	long(t)
+	t.Parallel()
 	const table, family, column = "orders", "f", "f:c"
 	q, ctx := newSite(t, 3).start(embedded), t.Context()
 	hbase, err := peer.StartHBase(ctx, peer.HBaseOptions{

@@ -4,7 +4,6 @@ package availability
 
 import (
 	"flag"
-	"fmt"
 	"testing"
 	"time"
 
@@ -13,10 +12,7 @@ import (
 	"github.com/hquorum/hquorum/test/harness/lab"
 )
 
-var (
-	all     = flag.Bool("all", false, "also run the tests that are too slow for CI")
-	compare = flag.Bool("compare", false, "run every case of TestTroubles, on ZooKeeper too, and print a table")
-)
+var compare = flag.Bool("compare", false, "run every case of TestTroubles, on ZooKeeper too, and print a table")
 
 // TestMain also lets the test binary act as two small programs on the lab's machines.
 func TestMain(m *testing.M) {
@@ -29,12 +25,6 @@ func TestMain(m *testing.M) {
 	m.Run()
 }
 
-// long marks a parallel test that CI skips.
-func long(t *testing.T) {
-	t.Helper()
-	t.Parallel()
-}
-
 func check(t *testing.T, err error) {
 	t.Helper()
 	if err != nil {
@@ -44,19 +34,6 @@ func check(t *testing.T, err error) {
 
 // patience is how long anything may take before it counts as never.
 const patience = 2 * time.Minute
-
-// until repeats try until it succeeds.
-func until(try func() error) error {
-	for began := time.Now(); ; time.Sleep(100 * time.Millisecond) {
-		err := try()
-		if err == nil {
-			return nil
-		}
-		if time.Since(began) > patience {
-			return fmt.Errorf("after %v: %w", patience, err)
-		}
-	}
-}
 
 // each calls do for all servers concurrently.
 func each(servers []*server, do func(*server) error) error {

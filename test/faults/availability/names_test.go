@@ -38,7 +38,7 @@ func printRoster(servers string) {
 // TestFirstNameServerDead has each look-up take the resolver's 5 s. Members must start, and clients must connect.
 func TestFirstNameServerDead(t *testing.T) {
 	suite.In(t, suite.Availability)
-	long(t)
+	t.Parallel()
 	q := newSite(t, 3)
 	q.names[0].Delay(lab.Never)
 	s := q.start(embedded).servers[0]
@@ -63,7 +63,7 @@ func TestFirstNameServerDead(t *testing.T) {
 // TestSlowDNSIsNoLostMajority asks the doctor on a member that takes writes, while the former leader is down.
 func TestSlowDNSIsNoLostMajority(t *testing.T) {
 	suite.In(t, suite.Availability)
-	long(t)
+	t.Parallel()
 	q := newSite(t, 3).start(embedded)
 	_, err := q.findLeader()
 	check(t, err)

@@ -63,7 +63,7 @@ func TestStopOnStalledDisk(t *testing.T) {
 
 func TestStopOnFullDisk(t *testing.T) {
 	suite.In(t, suite.Availability)
-	long(t)
+	t.Parallel()
 	for name, servers := range map[string]int{"one": 1, "three": 3} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -13,6 +13,7 @@ import (
 
 	"github.com/go-zookeeper/zk"
 
+	"github.com/hquorum/hquorum/internal/testkit/poll"
 	"github.com/hquorum/hquorum/test/harness/lab"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
@@ -78,7 +79,9 @@ func (s *server) write(data []byte) error {
 }
 
 // ready waits until the server takes a write.
-func (s *server) ready() error { return until(func() error { return s.write(nil) }) }
+func (s *server) ready() error {
+	return poll.For(context.Background(), patience, "a write", func(context.Context) error { return s.write(nil) })
+}
 
 // leads reports whether the server is the leader, and its raft term or ZooKeeper epoch.
 func (s *server) leads(ctx context.Context) (leads bool, term int) {

@@ -13,7 +13,7 @@ import (
 
 // eachSetup runs a test for each way to run hquorum.
 func eachSetup(t *testing.T, test func(t *testing.T, q *site, run program)) {
-	long(t)
+	t.Parallel()
 	for name, setup := range map[string]struct {
 		servers int
 		run     program
@@ -48,7 +48,7 @@ func TestSlowDisksDropNobody(t *testing.T) {
 // TestBesideRelease runs one or two members of 1.2.0 beside this build. Those may drop their clients.
 func TestBesideRelease(t *testing.T) {
 	suite.In(t, suite.Availability)
-	long(t)
+	t.Parallel()
 	released, err := peer.ReleasedHquorum(t.Context(), "9cd8f0a", nil)
 	check(t, err)
 	for old := 1; old <= 2; old++ {

@@ -3,6 +3,7 @@
 package availability
 
 import (
+	"context"
 	"crypto/rand"
 	"errors"
 	"fmt"
@@ -14,6 +15,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/hquorum/hquorum/internal/testkit/poll"
 	"github.com/hquorum/hquorum/test/harness/lab"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
@@ -33,12 +35,7 @@ type site struct {
 // newSite prepares the machines for some servers.
 func newSite(t *testing.T, servers int) *site {
 	t.Helper()
-	network, err := lab.New()
-	if err != nil && !*all {
-		t.Skip(err)
-	}
-	check(t, err)
-	peer.EndWith(t, network.Close)
+	network := lab.For(t)
 	check(t, peer.EnsureProgram(t.Context(), nil, "nft", "nftables"))
 	q := &site{t: t, dir: peer.Folder(t), secret: rand.Text() + rand.Text(), lab: network}
 	for range 2 {
@@ -47,6 +44,7 @@ func newSite(t *testing.T, servers int) *site {
 		peer.EndWith(t, names.Close)
 		q.names = append(q.names, names)
 	}
+	var err error
 	q.resolver, err = lab.Resolver(filepath.Join(q.dir, "resolv.conf"), q.names...)
 	check(t, err)
 	q.outside = q.machine()
@@ -54,7 +52,7 @@ func newSite(t *testing.T, servers int) *site {
 		s := &server{Machine: q.machine(), index: i, dir: filepath.Join(q.dir, fmt.Sprint("n", i))}
 		check(t, os.MkdirAll(filepath.Join(s.dir, "data"), 0o700))
 		s.disk, err = lab.NewDisk(filepath.Join(s.dir, "disk"), servers == 1)
-		check(t, err)
+		peer.Need(t, err)
 		peer.EndWith(t, s.disk.Close)
 		q.servers = append(q.servers, s)
 	}
@@ -74,7 +72,7 @@ func (q *site) shrinkDisks() {
 	for _, s := range q.servers {
 		var err error
 		s.space, err = peer.NewSmallDisk(filepath.Join(s.dir, "data"), 400)
-		check(q.t, err)
+		peer.Need(q.t, err)
 		peer.EndWith(q.t, s.space.Close)
 	}
 }
@@ -162,7 +160,7 @@ func (q *site) findLeader() (term int, err error) {
 	if q.leader.hquorum != nil && q.leader.hquorum.Option("--members") == "" {
 		return 0, nil
 	}
-	err = until(func() error {
+	err = poll.For(q.t.Context(), patience, "a leader", func(context.Context) error {
 		for _, s := range q.servers {
 			leads, its := s.leads(q.t.Context())
 			if leads {

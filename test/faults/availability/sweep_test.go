@@ -80,7 +80,7 @@ func waitRatio(most float64) promise {
 
 // TestTroubles puts a new quorum of three through each case of the sweep.
 func TestTroubles(t *testing.T) {
-	suite.In(t, suite.Availability)
+	suite.In(t, suite.Availability, suite.Sample)
 	t.Parallel()
 	var table []*string
 	t.Cleanup(func() {
@@ -95,7 +95,7 @@ func TestTroubles(t *testing.T) {
 			check(t, err)
 			name, rows := c.name+"/"+text, new(string)
 			table = append(table, rows)
-			if *compare || *all && c.promises != nil || slices.Contains(quick, name) {
+			if *compare || suite.Size(slices.Contains(quick, name), c.promises != nil) {
 				t.Run(name, func(t *testing.T) {
 					t.Parallel()
 					*rows = try(t, name, c.cause, strength, c.promises)

@@ -1,7 +1,6 @@
 package away
 
 import (
-	"bytes"
 	"fmt"
 	"strconv"
 	"strings"
@@ -12,26 +11,19 @@ import (
 
 	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/internal/testkit/wire"
-	network "github.com/hquorum/hquorum/test/faults/robust/link"
+	"github.com/hquorum/hquorum/test/harness/link"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
-
-// from returns the id of the member that opened a peer connection, given the connection's first bytes.
-func from(first []byte) string {
-	_, rest, _ := bytes.Cut(first, []byte("\r\nX-Server-From: "))
-	id, _, _ := bytes.Cut(rest, []byte("\r\n"))
-	return string(id)
-}
 
 // apart starts three etcd members, and cuts the first off from the others. Clients can still reach it.
 func apart(t *testing.T) (endpoints []string) {
 	t.Helper()
 	const size = 3
-	var fronts [size]*network.Link
+	var fronts [size]*link.Link
 	var ports, cluster [size]string
 	for i := range size {
 		ports[i] = peer.FreeAddress(t)
-		front, err := network.New(ports[i], network.Options{Source: from})
+		front, err := link.New(ports[i], link.Options{Source: link.EtcdMember})
 		check(t, err)
 		t.Cleanup(func() { check(t, front.Close()) })
 		fronts[i], cluster[i] = front, fmt.Sprintf("m%d=http://%s", i, front.Addr())
@@ -53,7 +45,7 @@ func apart(t *testing.T) (endpoints []string) {
 	defer client.Close()
 	status, err := client.Status(t.Context(), endpoints[0])
 	check(t, err)
-	cut := network.Rule{Up: network.Way{Cut: true}, Down: network.Way{Cut: true}}
+	cut := hangs
 	fronts[0].Set(cut)
 	cut.From = strconv.FormatUint(status.Header.MemberId, 16)
 	for _, other := range fronts[1:] {
@@ -69,8 +61,7 @@ func apart(t *testing.T) (endpoints []string) {
 // A server must start, and its clients must write, while one of three etcd members is cut off and
 // reports that it has no leader.
 func TestStartBesideCutOffMember(t *testing.T) {
-	suite.In(t, suite.Faults)
-	needPeers(t)
+	suite.In(t, suite.Faults, suite.Sample)
 	h := startShim(t, apart(t))
 	c := open(t, h.Addr(), long)
 	for i := range 20 {

@@ -46,10 +46,12 @@ type story struct {
 }
 
 func TestAway(t *testing.T) {
-	suite.In(t, suite.Faults)
-	needPeers(t)
+	suite.In(t, suite.Faults, suite.Sample)
 	for _, f := range faults {
 		t.Run(f.name, func(t *testing.T) {
+			if f.name != "hangs" {
+				suite.In(t, suite.Faults)
+			}
 			b := f.setUp(t)
 			s := &story{T: t, fault: f, backend: b, shim: startShim(t, b.endpoints)}
 			s.begin()

@@ -184,7 +184,8 @@ func (c *client) pings() <-chan time.Time {
 	return ended
 }
 
-// within waits until is is true, and fails if that takes longer.
+// within measures how long it takes until is returns true, and fails after limit. Package poll is too coarse for the
+// bounds that these tests put on a time.
 func within(t *testing.T, limit time.Duration, what string, is func() bool) time.Duration {
 	t.Helper()
 	start := time.Now()

@@ -1,7 +1,6 @@
 package away
 
 import (
-	"errors"
 	"fmt"
 	"os/exec"
 	"path/filepath"
@@ -10,13 +9,13 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/internal/testkit/suite"
+	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
 // TestClock sets a server's wall clock forward and back by an hour. Sessions must end on time and
 // no earlier, zxids must rise, and the server's metrics and history must stay correct.
 func TestClock(t *testing.T) {
-	suite.In(t, suite.Faults)
-	needPeers(t)
+	suite.In(t, suite.Faults, suite.Sample)
 	shim := startShim(t, nil)
 	c, alive, dead := open(t, shim.Addr(), long), open(t, shim.Addr(), short), open(t, shim.Addr(), short)
 	c.create("/data", 0)
@@ -27,10 +26,7 @@ func TestClock(t *testing.T) {
 	dead.Close()
 	for _, by := range []time.Duration{time.Hour, -time.Hour, 0} {
 		err := shim.ShiftClock(by)
-		if errors.Is(err, errors.ErrUnsupported) {
-			t.Skip(err)
-		}
-		check(t, err)
+		peer.Need(t, err)
 		const name = "\nhquorum_store_silence_seconds "
 		_, text := (&story{T: t, shim: shim}).get("/metrics")
 		_, text, _ = strings.Cut(text, name)

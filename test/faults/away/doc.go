@@ -6,7 +6,7 @@
 // client are processes of their own, on loopback; what breaks, breaks by signals and
 // by a link between hquorum and etcd that can be cut in two ways.
 //
-// It asks: what package test/harness/peer asks. -short skips all of it.
+// It asks: what package test/harness/peer asks.
 //
 // Source of truth: docs/guarantees.md, and for what read-only clients get ZooKeeper's
 // ReadOnlyZooKeeperServer.

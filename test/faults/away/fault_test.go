@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/hquorum/hquorum/test/harness/link"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
@@ -33,7 +34,7 @@ var faults = []fault{
 	{"killed", killed, true, true},
 	{"stopped", stopped, false, false},
 	{"hangs", cut(hangs), false, false},
-	{"refuses", cut(refuses), false, true},
+	{"refuses", cut(link.Rule{Reset: true}), false, true},
 	{"quorum lost", quorumLost(2), true, false},
 	{"all killed", quorumLost(3), true, true},
 }
@@ -75,13 +76,24 @@ func stopped(t *testing.T) backend {
 	}
 }
 
-func cut(how mode) func(t *testing.T) backend {
+// hangs makes a link take connections and bytes, and pass nothing on until it heals.
+var hangs = link.Rule{Up: link.Way{Cut: true}, Down: link.Way{Cut: true}}
+
+func newLink(t *testing.T, to string) *link.Link {
+	t.Helper()
+	l, err := link.New(to, link.Options{})
+	check(t, err)
+	peer.EndWith(t, l.Close)
+	return l
+}
+
+func cut(how link.Rule) func(t *testing.T) backend {
 	return func(t *testing.T) backend {
 		l := newLink(t, startEtcd(t, peer.EtcdOptions{}).Endpoint())
 		return backend{
-			endpoints: []string{l.addr()},
-			away:      func() { l.set(how) },
-			back:      func() { l.set(passes) },
+			endpoints: []string{l.Addr()},
+			away:      func() { l.Set(how) },
+			back:      func() { l.Heal() },
 		}
 	}
 }
@@ -134,21 +146,11 @@ func together(t *testing.T, n int, do func(i int) error) {
 // startShim starts hquorum on a backend.
 func startShim(t *testing.T, endpoints []string, args ...string) *peer.Hquorum {
 	t.Helper()
-	h, err := peer.StartHquorum(context.Background(), peer.HquorumOptions{
+	h := peer.Serve(t, 1, peer.HquorumOptions{
 		EtcdEndpoints: endpoints, Admin: true, Args: append([]string{"--4lw-whitelist", "*"}, args...),
-	})
-	check(t, err)
-	t.Cleanup(func() {
-		if t.Failed() {
-			t.Log(h.LogTail(30))
-		}
-		_ = h.Stop()
-	})
+	})[0]
+	peer.EndWith(t, func() error { return h.Kill() }) // its store may be gone
 	return h
-}
-
-func needPeers(t *testing.T) {
-	t.Helper()
 }
 
 // outage is how long the backend stays away: longer than the shortest session.

@@ -24,8 +24,7 @@ func lookUp(t *testing.T, addr string) (took time.Duration, err error) {
 // The test that this project began with: with its store closed, a look-up hung for
 // 30 s. It fails at once, and says that there is no server.
 func TestLookUpWithoutStore(t *testing.T) {
-	suite.In(t, suite.Faults)
-	needPeers(t)
+	suite.In(t, suite.Faults, suite.Sample)
 	for _, f := range faults {
 		if f.name != "killed" && f.name != "hangs" {
 			continue

@@ -15,7 +15,6 @@ import (
 // keep its session and its znode.
 func TestManyReturn(t *testing.T) {
 	suite.In(t, suite.Alone)
-	needPeers(t)
 	const many = 8000
 	shim := startShim(t, []string{startEtcd(t, peer.EtcdOptions{}).Endpoint()}, "--max-client-cnxns", "0")
 	clients := make([]*client, many)

@@ -19,7 +19,6 @@ const stall = 8 * time.Second
 // One member of three, whichever it is, may stop or be killed: clients are served on.
 func TestMinority(t *testing.T) {
 	suite.In(t, suite.Faults)
-	needPeers(t)
 	members := startCluster(t)
 	var endpoints []string
 	for _, m := range members {

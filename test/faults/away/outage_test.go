@@ -11,7 +11,6 @@ import (
 // When they are back, clients must keep their sessions, as they do after a ZooKeeper election.
 func TestAllServersGone(t *testing.T) {
 	suite.In(t, suite.Faults)
-	needPeers(t)
 	shims, _ := three(t)
 	back, late := open(t, shims[0].Addr(), 6*time.Second), open(t, shims[0].Addr(), 6*time.Second)
 	back.create("/back", 1)

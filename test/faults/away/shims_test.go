@@ -9,6 +9,7 @@ import (
 
 	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/internal/testkit/wire"
+	"github.com/hquorum/hquorum/test/harness/link"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
@@ -28,8 +29,7 @@ func three(t *testing.T) (shims []*peer.Hquorum, addrs string) {
 // A session that moves is fenced where it was, and nobody sees an older tree where
 // it goes.
 func TestMoves(t *testing.T) {
-	suite.In(t, suite.Faults)
-	needPeers(t)
+	suite.In(t, suite.Faults, suite.Sample)
 	shims, _ := three(t)
 	c := open(t, shims[0].Addr(), long)
 	c.create("/moves", 0)
@@ -63,8 +63,7 @@ func TestMoves(t *testing.T) {
 // After a sync a server shows every write that was acknowledged anywhere before the
 // sync was sent: the readers are on other servers than the writer.
 func TestSync(t *testing.T) {
-	suite.In(t, suite.Faults)
-	needPeers(t)
+	suite.In(t, suite.Faults, suite.Sample)
 	shims, _ := three(t)
 	writer := open(t, shims[0].Addr(), long)
 	writer.create("/sync", 0)
@@ -82,8 +81,7 @@ func TestSync(t *testing.T) {
 // ZooKeeper's own client, connected to all three, while one after another is killed
 // and started again.
 func TestJavaOverThree(t *testing.T) {
-	suite.In(t, suite.Faults)
-	needPeers(t)
+	suite.In(t, suite.Faults, suite.Sample)
 	shims, addrs := three(t)
 	other := func(not int) *client { return open(t, shims[(not+1)%3].Addr(), long) }
 	other(0).create("/w", 0)
@@ -122,8 +120,7 @@ func TestJavaOverThree(t *testing.T) {
 // A Java client that may be read-only is served on when the store goes, and gets its
 // session back when that is back.
 func TestJavaReadOnly(t *testing.T) {
-	suite.In(t, suite.Faults)
-	needPeers(t)
+	suite.In(t, suite.Faults, suite.Sample)
 	b := killed(t)
 	h := startShim(t, b.endpoints)
 	j := startJava(t, h.Addr(), 20*time.Second, true)
@@ -164,13 +161,12 @@ func TestJavaReadOnly(t *testing.T) {
 // are not: the session moves, and what may be read-only looks for a better server.
 func TestCutOffServers(t *testing.T) {
 	suite.In(t, suite.Faults)
-	needPeers(t)
 	e := startEtcd(t, peer.EtcdOptions{})
-	var links []*link
+	var links []*link.Link
 	var addrs []string
 	for range 3 {
 		l := newLink(t, e.Endpoint())
-		links, addrs = append(links, l), append(addrs, startShim(t, []string{l.addr()}).Addr())
+		links, addrs = append(links, l), append(addrs, startShim(t, []string{l.Addr()}).Addr())
 	}
 	open(t, addrs[0], long).create("/w", 0)
 	j := startJava(t, strings.Join(addrs, ","), 20*time.Second, false)
@@ -180,7 +176,7 @@ func TestCutOffServers(t *testing.T) {
 	for keep := range 2 { // in one of the two it has to move
 		for i, l := range links {
 			if i != keep {
-				l.set(hangs)
+				l.Set(hangs)
 			}
 		}
 		start := time.Now()
@@ -199,7 +195,7 @@ func TestCutOffServers(t *testing.T) {
 			reader.must("set /w reader")
 		}
 		for _, l := range links {
-			l.set(passes)
+			l.Heal()
 		}
 		for _, addr := range addrs {
 			within(t, knowing, "a server that was cut off serves again", func() bool {

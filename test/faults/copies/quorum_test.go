@@ -10,6 +10,7 @@ import (
 
 	"github.com/go-zookeeper/zk"
 
+	"github.com/hquorum/hquorum/internal/testkit/poll"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
@@ -21,12 +22,7 @@ type quorum struct {
 
 func start(t *testing.T) quorum {
 	t.Helper()
-	members, err := peer.StartHquorumCluster(t.Context(), 3, peer.HquorumOptions{Admin: true})
-	q := quorum{t, members}
-	q.check(err)
-	for _, m := range members {
-		peer.Own(t, m)
-	}
+	q := quorum{t, peer.Serve(t, 3, peer.HquorumOptions{Admin: true})}
 	q.whole()
 	return q
 }
@@ -38,18 +34,9 @@ func (q quorum) check(errs ...error) {
 	}
 }
 
-func (q quorum) await(what string, is func() bool) {
-	q.Helper()
-	for deadline := time.Now().Add(time.Minute); !is(); time.Sleep(20 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			q.Fatalf("not within a minute: %s", what)
-		}
-	}
-}
-
 func (q quorum) says(m *peer.Hquorum, text string) {
 	q.Helper()
-	q.await(m.Option("--name")+" says: "+text, func() bool { return m.Said(text) })
+	poll.Until(q, time.Minute, m.Option("--name")+" to say: "+text, func() bool { return m.Said(text) })
 }
 
 // whole waits until all members serve and vote.

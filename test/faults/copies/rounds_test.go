@@ -11,18 +11,19 @@ import (
 
 	"github.com/go-zookeeper/zk"
 
+	"github.com/hquorum/hquorum/internal/testkit/poll"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
 var (
-	seed   = flag.Uint64("seed", 1, "the first round's seed")
-	rounds = flag.Uint64("rounds", 4, "how many rounds to run")
+	seed   = flag.Uint64("seed", suite.Seed(), "the first round's seed")
+	rounds = flag.Uint64("rounds", suite.Size[uint64](2, 200), "how many rounds to run")
 )
 
 // TestRounds copies, restores, wipes and restarts members in a random order, while a client writes through each.
 func TestRounds(t *testing.T) {
-	suite.In(t, suite.Copies)
+	suite.In(t, suite.Copies, suite.Sample)
 	t.Parallel()
 	for s := *seed; s < *seed+*rounds; s++ {
 		t.Run(fmt.Sprint("seed ", s), func(t *testing.T) {
@@ -103,7 +104,7 @@ func (r *round) run() {
 		r.each(launch, down[i])
 		time.Sleep(time.Duration(r.random.IntN(2)*r.random.IntN(4000)) * time.Millisecond)
 	}
-	r.await("all members serve and vote", r.supervise)
+	poll.Until(r, time.Minute, "all members to serve and vote", r.supervise)
 	stop()
 	r.judge(kept)
 }
@@ -165,7 +166,7 @@ func (r *round) write(m *peer.Hquorum, address string, done <-chan struct{}) {
 func (r *round) judge(kept *peer.Hquorum) {
 	r.whole()
 	var trees [][]string
-	r.await("all members have the same tree", func() bool {
+	poll.Until(r, time.Minute, "all members to have the same tree", func() bool {
 		trees = nil
 		for _, m := range r.members {
 			c := peer.Client(r, m.Addr(), 10*time.Second)

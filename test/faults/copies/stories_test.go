@@ -9,6 +9,7 @@ import (
 
 	"github.com/hquorum/hquorum/internal/etcd/datadir"
 	"github.com/hquorum/hquorum/internal/member/founding"
+	"github.com/hquorum/hquorum/internal/testkit/poll"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
@@ -21,7 +22,7 @@ const (
 // TestTwoRestored restores two members twice. The third one's writes survive if it starts with them. If it starts
 // later, it reports them as lost.
 func TestTwoRestored(t *testing.T) {
-	suite.In(t, suite.Copies)
+	suite.In(t, suite.Copies, suite.Sample)
 	t.Parallel()
 	q := start(t)
 	a, b, c := q.members[0], q.members[1], q.members[2]
@@ -53,7 +54,7 @@ func TestTwoRestored(t *testing.T) {
 	q.whole()
 	q.has("/today", false)
 	q.has("/tomorrow", true)
-	q.await("the doctor reports the loss", func() bool {
+	poll.Until(q, time.Minute, "the doctor to report the loss", func() bool {
 		err := b.Command(t.Context(), "doctor", "--admin", b.AdminAddr())
 		return err != nil && strings.Contains(err.Error(), "Q10")
 	})
@@ -85,7 +86,7 @@ func TestRestoredBesideRunning(t *testing.T) {
 // TestOneMemberHeals gives a follower an old disk, the disk of another member, and a disk that it has missed for one
 // start. It must replace itself each time, without a supervisor.
 func TestOneMemberHeals(t *testing.T) {
-	suite.In(t, suite.Copies)
+	suite.In(t, suite.Copies, suite.Sample)
 	t.Parallel()
 	q := start(t)
 	leader, followers := q.whole()
@@ -196,7 +197,7 @@ func TestOtherLists(t *testing.T) {
 	q.whole()
 	q.has("/precious", true)
 	q.each(kill, b)
-	q.await("two members take a write", func() bool {
+	poll.Until(q, time.Minute, "two members to take a write", func() bool {
 		return c.Command(t.Context(), "zk", "--zk", c.Addr(), "set", "/precious", "x") == nil
 	})
 }

@@ -11,10 +11,7 @@ import (
 // race tries a race on new quorums, with one delay for every ten rounds.
 func race(t *testing.T, try func(q quorum, delay time.Duration)) {
 	t.Helper()
-	if *rounds < 10 {
-		t.Skip("SKIPPED with few rounds: make test-copies runs it")
-	}
-	for i := range *rounds / 10 {
+	for i := range max(*rounds/10, 1) {
 		delay := time.Duration(i%20) * 10 * time.Millisecond
 		t.Run(delay.String(), func(t *testing.T) {
 			t.Parallel()

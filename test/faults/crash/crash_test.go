@@ -1,126 +1,118 @@
 package crash
 
 import (
-	"context"
+	"errors"
 	"flag"
-	"fmt"
 	"math/rand/v2"
-	"strconv"
+	"path/filepath"
+	"slices"
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/go-zookeeper/zk"
 
 	"github.com/hquorum/hquorum/internal/testkit/suite"
+	"github.com/hquorum/hquorum/test/harness/acked"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
 var (
-	seed  = flag.Uint64("seed", 0, "seed of the moments at which the server is killed; 0: a new one")
-	kills = flag.Int("kills", 15, "how often the server is killed")
+	seed  = flag.Uint64("seed", suite.Seed(), "seed of the moments at which the server is killed")
+	kills = flag.Int("kills", suite.Size(4, 15), "how often the server is killed")
 )
 
-// TestAcknowledgedWritesSurvive kills the server at random moments while
-// clients write, and checks that every acknowledged write is there, that
-// nothing was applied by halves, that zxids only rose, and that the clients'
-// sessions and ephemerals are still alive.
+// patience is how long anything may take before it counts as never.
+const patience = 2 * time.Minute
+
+// TestAcknowledgedWritesSurvive kills a quorum at random moments while clients write: a single server, which answers
+// from its journal, and three members at once. Package acked says what must hold.
 func TestAcknowledgedWritesSurvive(t *testing.T) {
-	suite.In(t, suite.Faults)
-	if *seed == 0 {
-		*seed = uint64(time.Now().UnixNano())
-	}
+	suite.In(t, suite.Faults, suite.Sample)
 	t.Logf("repeat the moments with: go -C test test ./faults/crash -run %s -seed=%d -kills=%d", t.Name(), *seed,
 		*kills)
-	random := rand.New(rand.NewPCG(*seed, 0))
-
-	quorum, err := peer.StartQuorum(t.Context(), peer.KindFromEnv(peer.KindHquorum), peer.QuorumOptions{})
-	if err != nil {
-		t.Fatal(err)
+	kinds := []peer.QuorumKind{peer.KindFromEnv(peer.KindHquorum), peer.KindFromEnv(peer.KindCluster)}
+	for _, kind := range slices.Compact(kinds) {
+		t.Run(string(kind), func(t *testing.T) { killUnderLoad(t, kind) })
 	}
+}
+
+func killUnderLoad(t *testing.T, kind peer.QuorumKind) {
+	quorum, err := peer.StartQuorum(t.Context(), kind, peer.QuorumOptions{})
+	check(t, err)
 	peer.Own(t, quorum)
-
-	reader := connect(t, quorum.Addr())
-	if _, err := reader.Create("/crash", nil, 0, zk.WorldACL(zk.PermAll)); err != nil {
-		t.Fatal(err)
+	var single *peer.Hquorum
+	if kind == peer.KindHquorum {
+		single = quorum.(*peer.Hquorum)
 	}
-	writers, told, stop := startWriters(t, quorum.Addr(), 12)
-
-	for kill := range *kills {
-		target := told.acknowledged.Load() + 1 + random.Int64N(1500)
-		await(t, fmt.Sprintf("%d acknowledged writes", target), func() bool { return told.acknowledged.Load() >= target })
-		if err := quorum.Kill(); err != nil {
-			t.Fatal(err)
+	random, load := rand.New(rand.NewPCG(*seed, 0)), acked.Start(t, 12, quorum.Addr())
+	var cutOff int64
+	for left := *kills; left > 0; left-- {
+		load.Await(100 + random.Int64N(1400))
+		time.Sleep(time.Duration(random.IntN(2)*random.IntN(2000)) * time.Millisecond)
+		if got := load.Unanswered.Load() - cutOff; got > 0 {
+			t.Errorf("got %d writes without an answer while the server lived; want none", got)
 		}
-		if err := quorum.Restart(); err != nil {
-			t.Fatalf("restart %d: %v", kill+1, err)
+		check(t, quorum.Kill())
+		if single != nil && left%2 == 0 { // saving must not cost the writes that are only in the journal
+			run(t, single, "snapshot", "save", "--data-dir", single.DataDir(), filepath.Join(t.TempDir(), "snap"))
 		}
+		check(t, quorum.Restart())
+		load.CheckNames(quorum.Addr())
+		load.Await(0)
+		cutOff = load.Unanswered.Load()
 	}
-	target := told.acknowledged.Load() + 1000
-	await(t, "writes after the last restart", func() bool { return told.acknowledged.Load() >= target })
-	stop()
-	t.Logf("%d writes acknowledged, %d without an answer, %d kills", told.acknowledged.Load(), told.unknown.Load(), *kills)
-	if told.unknown.Load() < int64(*kills) {
-		t.Errorf("only %d writes were cut off by %d kills: the kills did not bite", told.unknown.Load(), *kills)
+	load.Await(1000)
+	load.Check(quorum.Addr())
+	t.Logf("%d writes acknowledged, %d without an answer, %d kills", load.Acknowledged.Load(), cutOff, *kills)
+	if cutOff < int64(*kills) {
+		t.Errorf("the kills cut off %d writes; want at least %d to prove anything", cutOff, *kills)
 	}
-	for _, w := range writers {
-		w.check(t, reader)
+	const replayed = "the last writes in the journal have reached etcd"
+	if single != nil && !single.Said(replayed) {
+		t.Errorf("the journal had nothing that etcd lacked; want %q in the log", replayed)
 	}
 }
 
-// check compares what the writer was told with what is there.
-func (w *writer) check(t *testing.T, reader *zk.Conn) {
-	t.Helper()
-	if w.err != nil {
-		t.Error(w.err)
+// TestEarlierRelease checks that an earlier release opens the data after a clean shutdown. After a
+// kill, it must name the release that is needed instead of losing the writes in the journal.
+func TestEarlierRelease(t *testing.T) {
+	suite.In(t, suite.Faults, suite.Sample)
+	earlier, err := peer.ReleasedHquorum(t.Context(), "4644aa5", func(line string) { t.Log(line) })
+	check(t, err)
+	s := peer.Serve(t, 1, peer.HquorumOptions{})[0]
+	current, conn := s.Binary(), connect(t, s.Addr())
+	for _, path := range []string{"/a", "/b"} {
+		_, err := conn.Create(path, nil, 0, zk.WorldACL(zk.PermAll))
+		check(t, err)
 	}
-	for path, want := range w.created {
-		if data, _, err := reader.Get(path); err != nil || string(data) != want {
-			t.Errorf("%s was acknowledged with %q; now %q, %v", path, want, data, err)
-		}
+	conn.Close()
+	check(t, s.Kill())
+	s.Replace(earlier)
+	err = s.Restart()
+	if want := "hquorum 1.0.0 or later is needed"; err == nil || !strings.Contains(err.Error(), want) {
+		t.Fatalf("starting the earlier release after a kill: got %v; want %q", err, want)
 	}
-	data, _, err := reader.Get(w.root() + "/counter")
-	counter, _ := strconv.Atoi(string(data))
-	if err != nil || counter < w.counter {
-		t.Errorf("%s/counter was acknowledged at %d; now %q, %v", w.root(), w.counter, data, err)
-	}
-	if counter%3 == 2 {
-		if ok, _, err := reader.Exists(w.root() + "/m" + strconv.Itoa(counter)); !ok || err != nil {
-			t.Errorf("%s: half of the multi %d: %v", w.root(), counter, err)
-		}
-	}
-	for i := 1; i < len(w.zxids); i++ {
-		if w.zxids[i] <= w.zxids[i-1] {
-			t.Errorf("%s: zxid %#x was followed by %#x", w.name, w.zxids[i-1], w.zxids[i])
-		}
-	}
-	ok, stat, err := reader.Exists(w.alive())
-	switch {
-	case w.conn.SessionID() != w.session:
-		t.Errorf("%s: session %#x was lost, now %#x", w.name, w.session, w.conn.SessionID())
-	case !ok || err != nil:
-		t.Errorf("%s is gone while its session lives: %v", w.alive(), err)
-	case stat.EphemeralOwner != w.session:
-		t.Errorf("%s belongs to %#x, not to %#x", w.alive(), stat.EphemeralOwner, w.session)
+	s.Replace(current)
+	check(t, s.Restart())
+	check(t, s.Terminate(time.Minute))
+	s.Replace(earlier)
+	check(t, s.Restart())
+	got, _, err := connect(t, s.Addr()).Children("/")
+	if err != nil || !slices.Contains(got, "a") || !slices.Contains(got, "b") {
+		t.Errorf("the earlier release has %q, %v; want a and b", got, err)
 	}
 }
 
+// connect returns a client whose session outlasts a kill and a restart.
 func connect(t *testing.T, addr string) *zk.Conn {
 	t.Helper()
-	return peer.Client(t, addr, sessionTimeout)
+	return peer.Client(t, addr, 30*time.Second)
 }
 
-// await waits for something that the test's own clients bring about.
-func await(t *testing.T, what string, reached func() bool) {
+func check(t *testing.T, errs ...error) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
-	defer cancel()
-	tick := time.NewTicker(time.Millisecond)
-	defer tick.Stop()
-	for !reached() {
-		select {
-		case <-tick.C:
-		case <-ctx.Done():
-			t.Fatalf("waited in vain for %s", what)
-		}
+	if err := errors.Join(errs...); err != nil {
+		t.Fatal(err)
 	}
 }

@@ -5,6 +5,7 @@ import (
 
 	"github.com/go-zookeeper/zk"
 
+	"github.com/hquorum/hquorum/internal/testkit/poll"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
@@ -19,13 +20,13 @@ func (s *site) wantDeepCluster() {
 	}
 	leaves.Close()
 	for n, command := range [][]string{{"status"}, {"rs", "--dead"}, {"incident"}} {
-		await(s.T, "the deep cluster in "+command[0], func() bool {
+		poll.Until(s.T, patience, "the deep cluster in "+command[0], func() bool {
 			said := s.look(n, append(command, "--cluster", parent)...)
 			return strings.Contains(said, "deep") && strings.Contains(said, "exited")
 		})
 	}
 	for _, m := range s.members { // on the same machine, the client address is enough to read the history
-		await(s.T, "the history at "+m.Addr(), func() bool {
+		poll.Until(s.T, patience, "the history at "+m.Addr(), func() bool {
 			said, _ := s.hquorum("history", parent+"/rs", "-R", "--zk", m.Addr())
 			return strings.Contains(said, "(exited)")
 		})

@@ -14,12 +14,8 @@ import (
 // client's session, its ephemeral and its watch go on as if nothing had
 // happened.
 func TestDrainKeepsSessions(t *testing.T) {
-	suite.In(t, suite.Faults)
-	quorum, err := peer.StartHquorum(t.Context(), peer.HquorumOptions{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	peer.Own(t, quorum)
+	suite.In(t, suite.Faults, suite.Sample)
+	quorum := peer.Serve(t, 1, peer.HquorumOptions{})[0]
 	client, other := connect(t, quorum.Addr()), connect(t, quorum.Addr())
 	if _, err := client.Create("/alive", nil, zk.FlagEphemeral, zk.WorldACL(zk.PermAll)); err != nil {
 		t.Fatal(err)

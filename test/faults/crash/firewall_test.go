@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/hquorum/hquorum/internal/testkit/poll"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
 )
 
@@ -17,7 +18,7 @@ const outage = 7 * time.Second
 // session, while servers that are killed at the same time lose theirs. A proxy that carries all of
 // a server's connections is indistinguishable from the server, and hquorum must admit that mistake.
 func TestFirewallsAndProxies(t *testing.T) {
-	suite.In(t, suite.Faults)
+	suite.In(t, suite.Faults, suite.Sample)
 	s := newSite(t)
 	healthy, off := s.regionServer("keeps"), s.regionServer("keeps")
 	lives, rules, impatient := s.behindFirewalls()
@@ -41,7 +42,7 @@ func TestFirewallsAndProxies(t *testing.T) {
 	s.signal(syscall.SIGUSR1, impatient...)
 	s.signal(syscall.SIGKILL, append(killed, paused...)...)
 	for _, p := range append(killed, paused...) {
-		await(t, "the end of "+p.name, func() bool { return strings.HasPrefix(s.why(0, p), "crashed") })
+		poll.Until(t, patience, "the end of "+p.name, func() bool { return strings.HasPrefix(s.why(0, p), "crashed") })
 		t.Logf("%s %s", p.name, s.why(0, p))
 	}
 	time.Sleep(outage - time.Since(began))
@@ -54,7 +55,7 @@ func TestFirewallsAndProxies(t *testing.T) {
 	s.wantExpire(off, healthy)
 
 	sidecar.kill()
-	await(t, "the wrong verdict", func() bool { return !s.listed(meshed) })
+	poll.Until(t, patience, "the wrong verdict", func() bool { return !s.listed(meshed) })
 	sidecar.start()
 	s.wantAdmitted(meshed)
 	s.wantDeepCluster() // done here because a quorum of three is slow to start
@@ -110,12 +111,14 @@ func (s *site) signal(signal syscall.Signal, to ...*regionServer) {
 // wantExpire checks that status suggests `hquorum expire`, and that this command ends only the
 // session of a machine that is off.
 func (s *site) wantExpire(off, healthy *regionServer) {
-	await(s.T, "the hint", func() bool { return strings.Contains(s.look(0, "status"), "run `hquorum expire 10.") })
+	poll.Until(s.T, patience, "the hint", func() bool {
+		return strings.Contains(s.look(0, "status"), "run `hquorum expire 10.")
+	})
 	s.order(0, 1, "its port answers", "expire", healthy.host())
 	s.order(0, 1, `no server on "nowhere"`, "expire", "nowhere")
 	s.order(1, 0, znodeOf(off.name), "expire", off.host())
 	const ended = "its machine stopped answering; ended by root@"
-	await(s.T, "who has ended it", func() bool { return strings.HasPrefix(s.why(2, off), ended) })
+	poll.Until(s.T, patience, "who has ended it", func() bool { return strings.HasPrefix(s.why(2, off), ended) })
 	if !s.listed(healthy) || s.listed(off) {
 		s.Errorf("listed: got healthy %t and off %t, want only the healthy one", s.listed(healthy), s.listed(off))
 	}
@@ -125,13 +128,19 @@ func (s *site) wantExpire(off, healthy *regionServer) {
 func (s *site) wantAdmitted(p *regionServer) {
 	const admitted = "taken for crashed by mistake"
 	for n := range s.members {
-		await(s.T, "the corrected record", func() bool { return strings.HasPrefix(s.why(n, p), admitted) })
-		await(s.T, "the problem", func() bool { return strings.Contains(s.look(n, "doctor"), p.name+" was "+admitted) })
+		poll.Until(s.T, patience, "the corrected record", func() bool {
+			return strings.HasPrefix(s.why(n, p), admitted)
+		})
+		poll.Until(s.T, patience, "the problem", func() bool {
+			return strings.Contains(s.look(n, "doctor"), p.name+" was "+admitted)
+		})
 	}
-	await(s.T, "the incident", func() bool { return strings.Contains(s.look(1, "incident"), admitted) })
+	poll.Until(s.T, patience, "the incident", func() bool { return strings.Contains(s.look(1, "incident"), admitted) })
 	s.order(0, 1, p.name, "crash-detection", "status")
 	s.order(1, 1, "not paused for /other", "crash-detection", "resume", "/other")
 	s.order(1, 0, "resumed for /hbase", "crash-detection", "resume")
 	s.order(1, 0, "Crash detection is on", "crash-detection", "status")
-	await(s.T, "the end of the problem", func() bool { return !strings.Contains(s.look(2, "status"), "R10") })
+	poll.Until(s.T, patience, "the end of the problem", func() bool {
+		return !strings.Contains(s.look(2, "status"), "R10")
+	})
 }

@@ -6,20 +6,17 @@ import (
 	"testing"
 	"time"
 
+	"github.com/hquorum/hquorum/internal/testkit/poll"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
 // TestCrashWithItsMember kills a region server together with the member that keeps its session.
 func TestCrashWithItsMember(t *testing.T) {
-	suite.In(t, suite.Faults)
+	suite.In(t, suite.Faults, suite.Sample)
 	t.Run("embedded etcd", func(t *testing.T) {
 		t.Parallel()
-		members, err := peer.StartHquorumCluster(t.Context(), 3, peer.HquorumOptions{Admin: true})
-		if err != nil {
-			t.Fatal(err)
-		}
-		killWithMember(t, members)
+		killWithMember(t, peer.Serve(t, 3, peer.HquorumOptions{Admin: true}))
 	})
 	t.Run("external etcd", func(t *testing.T) {
 		t.Parallel()
@@ -29,24 +26,17 @@ func TestCrashWithItsMember(t *testing.T) {
 		}
 		peer.Own(t, etcd)
 		options := peer.HquorumOptions{Admin: true, EtcdEndpoints: []string{etcd.Endpoint()}}
-		members, err := peer.StartHquorums(t.Context(), 3, options)
-		if err != nil {
-			t.Fatal(err)
-		}
-		killWithMember(t, members)
+		killWithMember(t, peer.Serve(t, 3, options))
 	})
 }
 
 // killWithMember kills the first member and one of its two region servers. Only that one may lose its session.
 func killWithMember(t *testing.T, members []*peer.Hquorum) {
-	for _, m := range members {
-		peer.Own(t, m)
-	}
 	s := &site{T: t, members: members, client: connect(t, members[1].Addr())}
 	s.create("/hbase", "/hbase/rs", "/hbase/hbaseid")
 	start := func(member *peer.Hquorum) *regionServer {
 		address := peer.FreeAddress(t)
-		p, found := launchRegionServer(t, "", member.Addr(), address, address, "keeps")
+		p, found := launchRegionServer(t, here, member.Addr(), address, address, "keeps")
 		s.starting = append(s.starting, found)
 		return p
 	}
@@ -58,10 +48,10 @@ func killWithMember(t *testing.T, members []*peer.Hquorum) {
 		t.Fatal(err)
 	}
 	killed := time.Now()
-	await(t, "the end of "+dies.name, func() bool { return !s.listed(dies) })
+	poll.Until(t, patience, "the end of "+dies.name, func() bool { return !s.listed(dies) })
 	t.Logf("its znode was gone after %v", time.Since(killed).Round(time.Millisecond))
 	var why string
-	await(t, "the cause", func() bool { why = s.why(1, dies); return why != "" })
+	poll.Until(t, patience, "the cause", func() bool { why = s.why(1, dies); return why != "" })
 	if t.Log(why); !strings.HasPrefix(why, "crashed") {
 		t.Errorf("got the cause %q, want a crash", why)
 	}

@@ -17,7 +17,9 @@ import (
 
 	"github.com/go-zookeeper/zk"
 
+	"github.com/hquorum/hquorum/internal/testkit/poll"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
+	"github.com/hquorum/hquorum/test/harness/lab"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
@@ -113,24 +115,22 @@ type regionServer struct {
 	name string
 }
 
-// startRegionServer starts a region server, inside namespace unless that is empty, and waits until
-// the quorum has connected to its port.
-func startRegionServer(t *testing.T, quorum, name, listen, namespace string) *regionServer {
+// here is the test's own machine.
+var here = new(lab.Machine)
+
+// startRegionServer starts a region server, and waits until the quorum has connected to its port.
+func startRegionServer(t *testing.T, quorum, name, listen string, on *lab.Machine) *regionServer {
 	t.Helper()
-	p, found := launchRegionServer(t, namespace, quorum, name, listen)
+	p, found := launchRegionServer(t, on, quorum, name, listen)
 	found()
 	return p
 }
 
 // launchRegionServer starts a region server with words as the value of asProcess. found waits until
 // the quorum has connected to its port.
-func launchRegionServer(t *testing.T, namespace string, words ...string) (p *regionServer, found func()) {
+func launchRegionServer(t *testing.T, on *lab.Machine, words ...string) (p *regionServer, found func()) {
 	t.Helper()
-	command := []string{os.Args[0]}
-	if namespace != "" {
-		command = []string{"ip", "netns", "exec", namespace, os.Args[0]}
-	}
-	p = &regionServer{exec.Command(command[0], command[1:]...), words[1]}
+	p = &regionServer{on.Command(os.Args[0]), words[1]}
 	p.Env = append(os.Environ(), asProcess+"="+strings.Join(words, " "))
 	out, err := p.StdoutPipe()
 	if err != nil {
@@ -155,17 +155,19 @@ func launchRegionServer(t *testing.T, namespace string, words ...string) (p *reg
 // TestCrashedProcesses lets several region servers fall silent. Only those whose processes are gone
 // may lose their sessions at once.
 func TestCrashedProcesses(t *testing.T) {
-	suite.In(t, suite.Faults)
-	host := "127.0.0.1"
-	containers := []*namespace{newNamespace(t, 1), newNamespace(t, 2)}
-	if containers[0] != nil {
-		host = containers[0].outside
-	}
-	port, err := peer.FreePort()
-	if err != nil {
-		t.Fatal(err)
-	}
-	quorum := startHquorum(t, peer.HquorumOptions{Addr: fmt.Sprintf("%s:%d", host, port)})
+	suite.In(t, suite.Faults, suite.Sample)
+	t.Run("on one machine", func(t *testing.T) { crashProcesses(t, "127.0.0.1", nil) })
+	t.Run("with containers", func(t *testing.T) {
+		network := lab.For(t)
+		first, firstErr := network.Add()
+		second, secondErr := network.Add()
+		check(t, firstErr, secondErr)
+		crashProcesses(t, network.IP, []*lab.Machine{first, second})
+	})
+}
+
+func crashProcesses(t *testing.T, host string, containers []*lab.Machine) {
+	quorum := peer.Serve(t, 1, peer.HquorumOptions{Host: host})[0]
 	admin := connect(t, quorum.Addr())
 	for _, p := range []string{"/hbase", "/hbase/rs"} {
 		if _, err := admin.Create(p, nil, 0, zk.WorldACL(zk.PermAll)); err != nil {
@@ -174,21 +176,21 @@ func TestCrashedProcesses(t *testing.T) {
 	}
 	start := func() *regionServer {
 		address := peer.FreeAddress(t)
-		return startRegionServer(t, quorum.Addr(), address, address, "")
+		return startRegionServer(t, quorum.Addr(), address, address, here)
 	}
 	killed, stopped := start(), start()
 	behind := peer.FreeAddress(t)
-	forwarded := startRegionServer(t, quorum.Addr(), forward(t, behind), behind, "")
+	forwarded := startRegionServer(t, quorum.Addr(), forward(t, behind), behind, here)
 	lost := []*regionServer{killed}
 	lives := []*regionServer{start(), stopped, forwarded}
-	if containers[0] != nil {
+	if containers != nil {
 		var inside []*regionServer
 		for _, c := range containers {
-			address := c.inside + ":16020"
-			inside = append(inside, startRegionServer(t, quorum.Addr(), address, address, c.name))
+			address := c.IP + ":16020"
+			inside = append(inside, startRegionServer(t, quorum.Addr(), address, address, c))
 		}
 		lost, lives = append(lost, inside[0]), append(lives, inside[1])
-		containers[1].cutOff(t)
+		check(t, containers[1].Unplug())
 	}
 
 	if err := stopped.Process.Signal(syscall.SIGSTOP); err != nil {
@@ -212,7 +214,7 @@ func TestCrashedProcesses(t *testing.T) {
 		return there
 	}
 	for _, p := range lost {
-		await(t, "the end of "+p.name, func() bool { return !names()[path.Base(znodeOf(p.name))] })
+		poll.Until(t, patience, "the end of "+p.name, func() bool { return !names()[path.Base(znodeOf(p.name))] })
 	}
 	if took := time.Since(began); took > processTimeout/2 {
 		t.Errorf("they ended after %v", took)

@@ -13,18 +13,14 @@ import (
 // TestRestoredBackupRaisesZxids puts an etcd back to an earlier snapshot, with
 // its name and URLs as they were, and checks that no client sees time go back.
 func TestRestoredBackupRaisesZxids(t *testing.T) {
-	suite.In(t, suite.Faults)
+	suite.In(t, suite.Faults, suite.Sample)
 	ctx := t.Context()
 	etcd, err := peer.StartEtcd(ctx, peer.EtcdOptions{})
 	if err != nil {
 		t.Fatal(err)
 	}
 	peer.Own(t, etcd)
-	quorum, err := peer.StartHquorum(ctx, peer.HquorumOptions{EtcdEndpoints: []string{etcd.Endpoint()}})
-	if err != nil {
-		t.Fatal(err)
-	}
-	peer.Own(t, quorum)
+	quorum := peer.Serve(t, 1, peer.HquorumOptions{EtcdEndpoints: []string{etcd.Endpoint()}})[0]
 
 	client := connect(t, quorum.Addr())
 	create := func(path string) {

@@ -12,13 +12,15 @@ import (
 
 	"github.com/go-zookeeper/zk"
 
+	"github.com/hquorum/hquorum/internal/testkit/poll"
+	"github.com/hquorum/hquorum/test/harness/lab"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
 // site is a quorum of three, and a network namespace in which each region server has its own address.
 type site struct {
 	*testing.T
-	net      *namespace
+	net      *lab.Machine
 	members  []*peer.Hquorum
 	client   *zk.Conn
 	machines int
@@ -26,23 +28,16 @@ type site struct {
 }
 
 func newSite(t *testing.T) *site {
-	s := &site{T: t, net: newNamespace(t, 3)}
-	if s.net == nil {
-		t.Skip("SKIPPED: firewalls need network namespaces, which need Linux and root")
-	}
+	network := lab.For(t)
+	machine, err := network.Add()
+	check(t, err)
+	s := &site{T: t, net: machine}
 	for program, from := range map[string]string{"nft": "nftables", "haproxy": "haproxy"} {
 		if err := peer.EnsureProgram(t.Context(), func(line string) { t.Log(line) }, program, from); err != nil {
 			t.Fatal(err)
 		}
 	}
-	var err error
-	s.members, err = peer.StartHquorumCluster(t.Context(), 3, peer.HquorumOptions{Host: s.net.outside, Admin: true})
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, m := range s.members {
-		peer.Own(t, m)
-	}
+	s.members = peer.Serve(t, 3, peer.HquorumOptions{Host: network.IP, Admin: true})
 	s.client = connect(t, s.members[0].Addr())
 	s.create("/hbase", "/hbase/rs", "/hbase/hbaseid")
 	s.inside("nft", `add table inet site; add chain inet site input { type filter hook input priority 0; }; `+
@@ -59,26 +54,21 @@ func (s *site) create(paths ...string) {
 	}
 }
 
-func (s *site) run(command ...string) {
-	s.Helper()
-	if said, err := exec.Command(command[0], command[1:]...).CombinedOutput(); err != nil {
-		s.Fatalf("%q: %v: %s", command, err, said)
-	}
-}
-
 // inside runs a command in the namespace.
 func (s *site) inside(command ...string) {
 	s.Helper()
-	s.run(append([]string{"ip", "netns", "exec", s.net.name}, command...)...)
+	said, err := s.net.Command(command...).CombinedOutput()
+	if err != nil {
+		s.Fatalf("%q failed: %v: %s", command, err, said)
+	}
 }
 
 // machine adds an IP address to the namespace. It returns that address, and the member that a
 // server there should connect to.
 func (s *site) machine() (ip, member string) {
 	s.machines++
-	ip = strings.Replace(strings.TrimSuffix(s.net.inside, "2"), "10.213.", "10.214.", 1) + fmt.Sprint(s.machines)
+	ip = fmt.Sprintf("%s%02d", s.net.IP, s.machines) // from x.y.z.101 on
 	s.inside("ip", "addr", "add", ip+"/32", "dev", "eth0")
-	s.run("ip", "route", "add", ip+"/32", "via", s.net.inside) // removed with the namespace
 	return ip, s.members[s.machines%len(s.members)].Addr()
 }
 
@@ -91,7 +81,7 @@ func (s *site) regionServer(keeps string) *regionServer {
 
 // launch starts a region server with words as the value of asProcess.
 func (s *site) launch(words ...string) *regionServer {
-	p, found := launchRegionServer(s.T, s.net.name, words...)
+	p, found := launchRegionServer(s.T, s.net, words...)
 	s.starting = append(s.starting, found)
 	return p
 }
@@ -131,13 +121,13 @@ func (s *site) proxy(ip string, routes map[string]string) *proxy {
 }
 
 func (p *proxy) start() {
-	p.Cmd = exec.Command("ip", "netns", "exec", p.site.net.name, "haproxy", "-db", "-f", p.file)
+	p.Cmd = p.site.net.Command("haproxy", "-db", "-f", p.file)
 	if err := p.Start(); err != nil {
 		p.site.Fatal(err)
 	}
 	for _, port := range p.ports {
-		await(p.site.T, "a proxy at "+port, func() bool {
-			listed, _ := exec.Command("ip", "netns", "exec", p.site.net.name, "ss", "-Hltn", "src", port).Output()
+		poll.Until(p.site.T, patience, "a proxy at "+port, func() bool {
+			listed, _ := p.site.net.Command("ss", "-Hltn", "src", port).Output()
 			return len(listed) > 0
 		})
 	}

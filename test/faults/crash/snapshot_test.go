@@ -14,7 +14,9 @@ import (
 	"github.com/go-zookeeper/zk"
 	clientv3 "go.etcd.io/etcd/client/v3"
 
+	"github.com/hquorum/hquorum/internal/testkit/poll"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
+	"github.com/hquorum/hquorum/test/harness/acked"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
@@ -23,28 +25,25 @@ import (
 // clients come back with their sessions and ephemerals to zxids that rise, although one
 // has seen writes that are undone.
 func TestSnapshotInPlace(t *testing.T) {
-	suite.In(t, suite.Faults)
-	quorum := startHquorum(t, peer.HquorumOptions{})
+	suite.In(t, suite.Faults, suite.Sample)
+	quorum := peer.Serve(t, 1, peer.HquorumOptions{})[0]
 	reader := connect(t, quorum.Addr())
-	if _, err := reader.Create("/crash", nil, 0, zk.WorldACL(zk.PermAll)); err != nil {
-		t.Fatal(err)
-	}
-	writers, told, stop := startWriters(t, quorum.Addr(), 6)
+	load := acked.Start(t, 6, quorum.Addr())
 	// A few saves while the writers write, each of them sound.
-	for round := range int64(3) {
-		await(t, "writes", func() bool { return told.acknowledged.Load() > (round+1)*1000 })
+	for range 3 {
+		load.Await(1000)
 		file := filepath.Join(t.TempDir(), "busy.snap")
 		run(t, quorum, "snapshot", "save", "--data-dir", quorum.DataDir(), file)
-		halves(t, quorum, file, writers)
+		halves(t, quorum, file, load.Writers)
 	}
-	stop()
+	load.Stop()
 	want := tree(t, reader, "/")
 	file := filepath.Join(t.TempDir(), "last.snap")
 	run(t, quorum, "snapshot", "save", "--data-dir", quorum.DataDir(), file)
 	// What comes after it is lost with the data.
 	var last int64
 	for i := range 500 {
-		stat, err := reader.Set("/crash", []byte(strconv.Itoa(i)), -1)
+		stat, err := reader.Set(acked.Parent, []byte(strconv.Itoa(i)), -1)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -64,31 +63,29 @@ func TestSnapshotInPlace(t *testing.T) {
 	if got := tree(t, reader, "/"); got != want {
 		t.Errorf("the tree is another: %s", firstDifference(got, want))
 	}
-	for _, w := range writers {
-		w.check(t, reader)
-	}
-	stat, err := reader.Set("/crash", []byte("since"), -1)
+	load.Check(quorum.Addr())
+	stat, err := reader.Set(acked.Parent, []byte("since"), -1)
 	if err != nil || stat.Mzxid <= last {
 		t.Errorf("zxid %#x after %#x: %v", stat.Mzxid, last, err)
 	}
 }
 
 // halves checks that a snapshot has both or neither part of each writer's multi.
-func halves(t *testing.T, quorum *peer.Hquorum, file string, writers []*writer) {
+func halves(t *testing.T, quorum *peer.Hquorum, file string, writers []*acked.Writer) {
 	t.Helper()
-	listed := run(t, quorum, "snapshot", "inspect", "-R", file, "/crash")
+	listed := run(t, quorum, "snapshot", "inspect", "-R", file, acked.Parent)
 	has := map[string]bool{}
 	for line := range strings.Lines(listed) {
 		has[strings.TrimSpace(line)] = true
 	}
 	for _, w := range writers {
-		shown := run(t, quorum, "snapshot", "inspect", file, w.root()+"/counter")
+		shown := run(t, quorum, "snapshot", "inspect", file, w.Root+"/counter")
 		_, text, _ := strings.Cut(shown, "  text")
 		text, _, _ = strings.Cut(text, "\n")
 		counter, _ := strconv.Atoi(strings.TrimSpace(text))
 		for i := 2; i <= counter+3; i += 3 {
-			if has[w.root()+"/m"+strconv.Itoa(i)] != (i <= counter) {
-				t.Errorf("%s: half of the multi %d, and the counter is %d", w.root(), i, counter)
+			if has[w.Root+"/m"+strconv.Itoa(i)] != (i <= counter) {
+				t.Errorf("%s: half of the multi %d, and the counter is %d", w.Root, i, counter)
 			}
 		}
 	}
@@ -97,8 +94,8 @@ func halves(t *testing.T, quorum *peer.Hquorum, file string, writers []*writer) 
 // TestSnapshotRestoreKilled kills a restore into an etcd at several points: no server
 // starts on what is there, and the next restore makes it whole.
 func TestSnapshotRestoreKilled(t *testing.T) {
-	suite.In(t, suite.Faults)
-	from := startHquorum(t, peer.HquorumOptions{})
+	suite.In(t, suite.Faults, suite.Sample)
+	from := peer.Serve(t, 1, peer.HquorumOptions{})[0]
 	conn := connect(t, from.Addr())
 	for _, p := range []string{"/big", "/small"} {
 		if _, err := conn.Create(p, nil, 0, zk.WorldACL(zk.PermAll)); err != nil {
@@ -159,8 +156,8 @@ func TestSnapshotRestoreKilled(t *testing.T) {
 		if err := cmd.Start(); err != nil {
 			t.Fatal(err)
 		}
-		await(t, "the old keys to go", func() bool { return anew(before.Header.Revision) })
-		await(t, fmt.Sprintf("%d keys", at), func() bool { return count() >= at })
+		poll.Until(t, patience, "the old keys to go", func() bool { return anew(before.Header.Revision) })
+		poll.Until(t, patience, fmt.Sprintf("%d keys", at), func() bool { return count() >= at })
 		if err := cmd.Process.Kill(); err != nil {
 			t.Fatal(err)
 		}
@@ -175,7 +172,7 @@ func TestSnapshotRestoreKilled(t *testing.T) {
 	if said := run(t, from, line...); !strings.Contains(said, "of a restore that was interrupted") {
 		t.Errorf("the last restore says\n%s", said)
 	}
-	to := startHquorum(t, peer.HquorumOptions{EtcdEndpoints: []string{etcd.Endpoint()}})
+	to := peer.Serve(t, 1, peer.HquorumOptions{EtcdEndpoints: []string{etcd.Endpoint()}})[0]
 	moved := connect(t, to.Addr())
 	if got := tree(t, moved, "/small") + tree(t, moved, "/zookeeper"); got != want {
 		t.Errorf("the tree is another: %s", firstDifference(got, want))
@@ -187,16 +184,6 @@ func TestSnapshotRestoreKilled(t *testing.T) {
 	if got, _, err := moved.Get("/big/n19999"); err != nil || string(got) != string(data) {
 		t.Errorf("/big/n19999: %q, %v", got, err)
 	}
-}
-
-func startHquorum(t *testing.T, o peer.HquorumOptions) *peer.Hquorum {
-	t.Helper()
-	quorum, err := peer.StartHquorum(t.Context(), o)
-	if err != nil {
-		t.Fatal(err)
-	}
-	peer.Own(t, quorum)
-	return quorum
 }
 
 // run runs a command of hquorum and gives what it prints.
@@ -227,11 +214,11 @@ func tree(t *testing.T, conn *zk.Conn, p string) string {
 	if err != nil {
 		t.Fatalf("%s: %v", p, err)
 	}
-	text := fmt.Sprintf("%s %q %+v %+v\n", p, data, *stat, acl)
+	lines := []string{fmt.Sprintf("%s %q %+v %+v\n", p, data, *stat, acl)}
 	for _, name := range names {
-		text += tree(t, conn, strings.TrimSuffix(p, "/")+"/"+name)
+		lines = append(lines, tree(t, conn, strings.TrimSuffix(p, "/")+"/"+name))
 	}
-	return text
+	return strings.Join(lines, "")
 }
 
 func firstDifference(got, want string) string {

@@ -3,7 +3,6 @@ package disks
 import (
 	"context"
 	"errors"
-	"fmt"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
@@ -16,6 +15,7 @@ import (
 	"github.com/hanwen/go-fuse/v2/fs"
 	"github.com/hanwen/go-fuse/v2/fuse"
 
+	"github.com/hquorum/hquorum/internal/testkit/poll"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
@@ -88,12 +88,13 @@ func (d *cachedDisk) unmount() error {
 	if _, err := run("umount", d.dir); err != nil {
 		return err
 	}
-	for end := time.Now().Add(patience); time.Now().Before(end); time.Sleep(20 * time.Millisecond) {
-		if devices, err := run("losetup", "--associated", d.device); err != nil || devices == "" {
-			return err
+	return poll.For(context.Background(), patience, "the end of the loop device", func(context.Context) error {
+		devices, err := run("losetup", "--associated", d.device)
+		if devices != "" {
+			return errors.New(devices)
 		}
-	}
-	return fmt.Errorf("a loop device still uses %s", d.device)
+		return err
+	})
 }
 
 // powerOn makes the file system usable again after a power cut. None of its files may be open.

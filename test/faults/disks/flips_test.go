@@ -21,8 +21,8 @@ import (
 )
 
 var (
-	seed  = flag.Uint64("seed", 1, "of the random choices")
-	flips = flag.Int("flips", 8, "how many times TestFlips damages a file")
+	seed  = flag.Uint64("seed", suite.Seed(), "of the random choices")
+	flips = flag.Int("flips", suite.Size(8, 1000), "how many times TestFlips damages a file")
 )
 
 // roundsPerTemplate is the number of rounds after which a quorum gets more writes, and so different files.
@@ -31,7 +31,7 @@ const roundsPerTemplate = 25
 // TestFlips damages one file of a stopped server, and starts the quorum. That server must either
 // serve the right data, or exit and say what to do. The other members must serve the right data.
 func TestFlips(t *testing.T) {
-	suite.In(t, suite.Flips)
+	suite.In(t, suite.Flips, suite.Sample)
 	worlds := []struct {
 		name   string
 		size   int
@@ -51,7 +51,7 @@ func TestFlips(t *testing.T) {
 			}
 			t.Logf("outcomes: %v", outcomes)
 			if t.Failed() {
-				t.Logf("to make the same choices again: make test-flips FLIPS=%d SEED=%d", *flips, *seed)
+				t.Logf("to repeat it: go -C test test ./faults/disks -run TestFlips -flips %d -seed %d", *flips, *seed)
 			}
 		})
 	}

@@ -6,6 +6,7 @@ import (
 	"flag"
 	"fmt"
 	"math/rand/v2"
+	"os"
 	"path/filepath"
 	"strings"
 	"sync"
@@ -18,12 +19,17 @@ import (
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
-var cuts = flag.Int("cuts", 0, "how many times TestPowerCuts cuts the power of each quorum")
+var cuts = flag.Int("cuts", 12, "how many times TestPowerCuts cuts the power of each quorum")
 
 func needLoopDevices(t *testing.T) {
 	t.Helper()
-	if *cuts == 0 {
-		t.Skip("run make test-disks, as root")
+	if os.Geteuid() != 0 {
+		suite.Lacks(t, "root")
+	}
+	for _, device := range []string{"/dev/fuse", "/dev/loop-control"} {
+		if _, err := os.Stat(device); err != nil {
+			suite.Lacks(t, err)
+		}
 	}
 }
 

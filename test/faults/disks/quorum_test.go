@@ -11,6 +11,7 @@ import (
 
 	"github.com/go-zookeeper/zk"
 
+	"github.com/hquorum/hquorum/test/harness/lab"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
@@ -18,6 +19,11 @@ import (
 const patience = time.Minute
 
 var everybody = zk.WorldACL(zk.PermAll)
+
+func TestMain(m *testing.M) {
+	lab.EnterDisk()
+	m.Run()
+}
 
 // startQuorum starts a single server or a cluster.
 func startQuorum(t *testing.T, size int) []*peer.Hquorum {
@@ -27,25 +33,8 @@ func startQuorum(t *testing.T, size int) []*peer.Hquorum {
 
 func startWith(t *testing.T, size int, options peer.HquorumOptions) []*peer.Hquorum {
 	t.Helper()
-	servers := make([]*peer.Hquorum, 1)
-	var err error
-	if size == 1 {
-		servers[0], err = peer.StartHquorum(t.Context(), options)
-	} else {
-		servers, err = peer.StartHquorumCluster(t.Context(), size, options)
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, s := range servers {
-		peer.EndWith(t, func() error {
-			if err := s.Kill(); err != nil || !t.Failed() {
-				return errors.Join(err, s.Stop())
-			}
-			t.Logf("data and log are kept in %s", s.Dir)
-			return nil
-		})
-	}
+	servers := peer.Serve(t, size, options)
+	t.Cleanup(func() { each(t, servers, (*peer.Hquorum).Kill) }) // a damaged server need not stop in order
 	return servers
 }
 

@@ -16,7 +16,9 @@ import (
 
 	"github.com/go-zookeeper/zk"
 
+	"github.com/hquorum/hquorum/internal/testkit/poll"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
+	"github.com/hquorum/hquorum/test/harness/lab"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
@@ -45,18 +47,11 @@ func flipBalance(t *testing.T, p *peer.Process, dir string) {
 		}
 		return bytes.Contains(db, []byte(value))
 	}
-	eventually(t, "the balance is in the database", func() bool { return holds("amount=1000") || holds("amount=9000") })
+	poll.Until(t, patience, "the balance in the database", func() bool {
+		return holds("amount=1000") || holds("amount=9000")
+	})
 	if err := p.FlipBits(path, "amount=1000", len("amount="), 8); err != nil {
 		t.Fatal(err)
-	}
-}
-
-func eventually(t *testing.T, what string, is func() bool) {
-	t.Helper()
-	for end := time.Now().Add(patience); !is(); time.Sleep(100 * time.Millisecond) {
-		if time.Now().After(end) {
-			t.Fatalf("%v have passed; want that %s", patience, what)
-		}
 	}
 }
 
@@ -115,7 +110,7 @@ func TestSingleServerFindsDamage(t *testing.T) {
 	s := startQuorum(t, 1)[0]
 	writeBalance(t, s)
 	wantCheck(t, s, 0, "has the same tree in memory")
-	eventually(t, "the background check finds the damage", func() bool {
+	poll.Until(t, patience, "the background check to find the damage", func() bool {
 		// The flip is repeated, because etcd may just have copied the page.
 		flipBalance(t, s.Process, filepath.Join(s.DataDir(), "etcd"))
 		return strings.Contains(get(s, "/readyz"), "serving, but the stored data is damaged")
@@ -146,7 +141,7 @@ func TestSingleServerFindsDamage(t *testing.T) {
 
 // The leader's database is damaged just before the leader sends it to a member that was down.
 func TestDamageDoesNotSpread(t *testing.T) {
-	suite.In(t, suite.Disks)
+	suite.In(t, suite.Disks, suite.Sample)
 	t.Parallel()
 	t.Run("with --initial-cluster it stops", func(t *testing.T) {
 		damaged, away, third := damageLeader(t, startWith(t, 3, peer.HquorumOptions{Admin: true, Static: true}))
@@ -158,7 +153,7 @@ func TestDamageDoesNotSpread(t *testing.T) {
 	})
 	t.Run("with --members it replaces itself", func(t *testing.T) {
 		damaged, away, third := damageLeader(t, startQuorum(t, 3))
-		eventually(t, "the damaged data is put aside", func() bool {
+		poll.Until(t, patience, "the damaged data to be put aside", func() bool {
 			aside, _ := filepath.Glob(filepath.Join(damaged.DataDir(), "damaged-*")) // the pattern is valid
 			return len(aside) > 0
 		})
@@ -173,7 +168,7 @@ func damageLeader(t *testing.T, servers []*peer.Hquorum) (damaged, away, third *
 	t.Helper()
 	writeBalance(t, servers[0])
 	at := -1
-	eventually(t, "there is a leader", func() bool { at = leader(servers[0]); return at >= 0 })
+	poll.Until(t, patience, "a leader", func() bool { at = leader(servers[0]); return at >= 0 })
 	damaged, away, third = servers[at], servers[(at+1)%3], servers[(at+2)%3]
 	each(t, []*peer.Hquorum{away}, (*peer.Hquorum).Kill)
 	err := ask(t.Context(), damaged, func(conn *zk.Conn) (err error) {
@@ -201,17 +196,11 @@ func TestDamagedMemberOfExternalEtcd(t *testing.T) {
 }
 
 func damageExternal(t *testing.T, members []*peer.Etcd, endpoints []string) {
-	servers, err := peer.StartHquorums(t.Context(), 3, peer.HquorumOptions{EtcdEndpoints: endpoints, Admin: true})
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, s := range servers {
-		peer.Own(t, s)
-	}
+	servers := peer.Serve(t, 3, peer.HquorumOptions{EtcdEndpoints: endpoints, Admin: true})
 	writeBalance(t, servers[0])
 	all := []string{"--etcd-endpoints", strings.Join(endpoints, ",")}
 	wantCheck(t, servers[0], 0, "intact", all...)
-	eventually(t, "hquorum check names the member", func() bool {
+	poll.Until(t, patience, "hquorum check to name the member", func() bool {
 		if code, said := check(servers[0], all...); code == 2 && strings.Contains(said, endpoints[0]) {
 			return true
 		}
@@ -220,7 +209,7 @@ func damageExternal(t *testing.T, members []*peer.Etcd, endpoints []string) {
 	})
 	each(t, servers, (*peer.Hquorum).Launch)
 	wantBalance(t, servers...)
-	eventually(t, "/readyz names the member", func() bool {
+	poll.Until(t, patience, "/readyz to name the member", func() bool {
 		return strings.Contains(get(servers[0], "/readyz"), "serving, but etcd member "+endpoints[0])
 	})
 	said, err := run(servers[0].Binary(), "serve", "--listen", peer.FreeAddress(t), "--etcd-endpoints", endpoints[0])
@@ -232,27 +221,32 @@ func damageExternal(t *testing.T, members []*peer.Etcd, endpoints []string) {
 // slowLeader starts three members, and delays each of the leader's flushes.
 func slowLeader(t *testing.T, delay time.Duration) (slow, other *peer.Hquorum, at int) {
 	t.Helper()
-	servers := startQuorum(t, 3)
+	var disks []*lab.Disk
+	options := peer.HquorumOptions{Admin: true}
+	for range 3 {
+		disk, err := lab.NewDisk(filepath.Join(t.TempDir(), "disk"), false)
+		peer.Need(t, err)
+		peer.EndWith(t, disk.Close)
+		disks = append(disks, disk)
+		options.Places = append(options.Places, peer.Place{IP: "127.0.0.1", Enter: disk.Enter})
+	}
+	servers := startWith(t, 3, options)
 	writeBalance(t, servers[0])
-	eventually(t, "there is a leader", func() bool { at = leader(servers[0]); return at >= 0 })
-	disk, err := servers[at].SlowDisk(t.Context(), t.TempDir(), delay, nil)
-	if errors.Is(err, errors.ErrUnsupported) {
-		t.Skip(err)
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
-	peer.EndWith(t, disk.Stop)
+	poll.Until(t, patience, "a leader", func() bool { at = leader(servers[0]); return at >= 0 })
+	disks[at].Slow(delay, delay)
 	return servers[at], servers[(at+1)%3], at
 }
 
 func TestSlowLeaderHandsOver(t *testing.T) {
-	suite.In(t, suite.Disks)
+	suite.In(t, suite.Disks, suite.Sample)
 	t.Parallel()
 	slow, other, at := slowLeader(t, 600*time.Millisecond)
 	named := "the disk of " + slow.DataDir() + " is slow"
 	peer.Logged(t, slow, named)
-	eventually(t, "another member leads", func() bool { now := leader(other); return now >= 0 && now != at })
+	poll.Until(t, patience, "another member to lead", func() bool {
+		now := leader(other)
+		return now >= 0 && now != at
+	})
 	if said := get(slow, "/readyz"); !strings.Contains(said, named) {
 		t.Errorf("/readyz = %q; want %q", said, named)
 	}
@@ -262,11 +256,11 @@ func TestSlowLeaderHandsOver(t *testing.T) {
 }
 
 func TestHungMemberStopsServing(t *testing.T) {
-	suite.In(t, suite.Disks)
+	suite.In(t, suite.Disks, suite.Sample)
 	t.Parallel()
 	hung, other, _ := slowLeader(t, 2*patience)
 	writeBalance(t, other) // opening a session is a write
-	eventually(t, "/readyz says that it does not serve, and names the disk", func() bool {
+	poll.Until(t, patience, "/readyz to say that it does not serve, and to name the disk", func() bool {
 		said := get(hung, "/readyz")
 		return strings.Contains(said, "serving only read-only") && strings.Contains(said, hung.DataDir()+" hangs")
 	})

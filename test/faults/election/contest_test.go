@@ -20,9 +20,12 @@ import (
 	"github.com/hquorum/hquorum/test/faults/election/judge"
 )
 
+// enoughSeeds is how many contests it takes for every kind of event to occur often.
+const enoughSeeds = 40
+
 var (
-	flagSeeds   = flag.Int("seeds", 40, "how many contests TestMemory has")
-	flagFirst   = flag.Uint64("first", 1, "the seed of the first of them")
+	flagSeeds   = flag.Int("seeds", suite.Size(4, enoughSeeds), "how many contests TestMemory has")
+	flagFirst   = flag.Uint64("first", suite.Seed(), "the seed of the first of them")
 	flagSeed    = flag.Uint64("seed", 0, "have this contest alone, with logs if -v is given")
 	flagJournal = flag.Bool("journal", false, "with -seed: as TestJournal does")
 	flagBefore  = flag.Duration("before", 2*time.Second, "how much to tell of what came before a violation")
@@ -57,7 +60,7 @@ func memory(t *testing.T, o contest.Options) (out contest.Result) {
 
 // TestMemory: thousands of terms over the store in memory.
 func TestMemory(t *testing.T) {
-	suite.In(t, suite.Seeds)
+	suite.In(t, suite.Seeds, suite.Sample)
 	before := runtime.GOMAXPROCS(1) // seeds repeat better so
 	defer runtime.GOMAXPROCS(before)
 	if *flagSeed != 0 {
@@ -72,9 +75,6 @@ func TestMemory(t *testing.T) {
 		return
 	}
 	seeds := *flagSeeds
-	if testing.Short() {
-		seeds = 2
-	}
 	total, began := judge.Figures{}, time.Now()
 	for i := range seeds {
 		seed := *flagFirst + uint64(i)
@@ -85,7 +85,7 @@ func TestMemory(t *testing.T) {
 		})
 	}
 	t.Logf("%d contests in %v:\n%s", seeds, time.Since(began).Round(time.Millisecond), figures(total))
-	if !testing.Short() {
+	if seeds >= enoughSeeds {
 		valid(t, total, 2000)
 		if late := total["requests that came too late"]; late > total["terms"]/200 {
 			t.Errorf("%d requests came too late, in %d terms", late, total["terms"])
@@ -106,7 +106,7 @@ func withJournal(o contest.Options) contest.Options {
 
 // TestJournal: hundreds of terms while etcd is behind.
 func TestJournal(t *testing.T) {
-	suite.In(t, suite.Seeds)
+	suite.In(t, suite.Seeds, suite.Sample)
 	before := runtime.GOMAXPROCS(1)
 	defer runtime.GOMAXPROCS(before)
 	seeds := max(*flagSeeds/4, 1)

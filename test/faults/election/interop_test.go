@@ -11,6 +11,7 @@ import (
 	"github.com/go-zookeeper/zk"
 
 	"github.com/hquorum/hquorum/election"
+	"github.com/hquorum/hquorum/internal/testkit/poll"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/faults/election/judge"
 	"github.com/hquorum/hquorum/test/harness/peer"
@@ -33,9 +34,9 @@ func TestHBase(t *testing.T) {
 	s.step("Go candidates wait while a Java master is active, and are its backups")
 	go1, go2 := s.candidate("go1", 17001), s.candidate("go2", 17002)
 	go1.stand()
-	s.until("go1 in the queue", func() bool { return s.queued() == 1 })
+	poll.Until(s.t, time.Minute, "go1 in the queue", func() bool { return s.queued() == 1 })
 	go2.stand()
-	s.until("go2 in the queue", func() bool { return s.queued() == 2 })
+	poll.Until(s.t, time.Minute, "go2 in the queue", func() bool { return s.queued() == 2 })
 	s.awaitStatus("both Go candidates as backup masters", func(status peer.Status) bool {
 		return strings.HasPrefix(status.Active, fmt.Sprintf("localhost,%d,", java1.Port)) &&
 			len(status.Backups) == 2 && strings.HasPrefix(strings.Join(status.Backups, " ")+" ", "go")
@@ -53,7 +54,9 @@ func TestHBase(t *testing.T) {
 	for _, j := range []*peer.HBaseServer{java2, java3} {
 		s.logs(j, "Another master is the active master, "+go1.name.String())
 	}
-	s.until("two Java backups", func() bool { return len(s.children("backup-masters", "localhost,")) == 2 })
+	poll.Until(s.t, time.Minute, "two Java backups", func() bool {
+		return len(s.children("backup-masters", "localhost,")) == 2
+	})
 	s.lasts(term)
 
 	s.step("it hands over to Java")
@@ -74,9 +77,11 @@ func TestHBase(t *testing.T) {
 	s.step("a Java master is stopped for longer than its session lives")
 	s.must(backup.Kill())
 	go2.stand()
-	s.until("go2 in the queue", func() bool { return s.queued() == 1 })
+	poll.Until(s.t, time.Minute, "go2 in the queue", func() bool { return s.queued() == 1 })
 	// The JVM of a master that aborts in the middle of its initialization may never exit.
-	s.until("the master's initialization", func() bool { return active.Said("completed initialization") })
+	poll.Until(s.t, time.Minute, "the master's initialization", func() bool {
+		return active.Said("completed initialization")
+	})
 	s.must(active.Signal(syscall.SIGSTOP))
 	stopped := time.Now()
 	term = go2.office(soon)
@@ -101,7 +106,7 @@ func TestHBase(t *testing.T) {
 	case <-time.After(interopTimeout):
 		t.Error("go2 was not told")
 	}
-	s.until("somebody else in office", func() bool { return s.exists("master") })
+	poll.Until(s.t, time.Minute, "somebody else in office", func() bool { return s.exists("master") })
 	s.overFor(term)
 	s.must(java4.Kill())
 	go2.withdraw()
@@ -120,7 +125,7 @@ func TestHBase(t *testing.T) {
 	s.step("a Go process is stopped in office for longer than its session lives, and cannot write when it goes on")
 	holder = s.holder()
 	holder.await("waiting", 10*time.Second)
-	s.until("the process in the queue", func() bool { return s.queued() == 1 })
+	poll.Until(s.t, time.Minute, "the process in the queue", func() bool { return s.queued() == 1 })
 	s.must(java5.Kill())
 	holder.await("office", soon)
 	s.must(holder.cmd.Process.Signal(syscall.SIGSTOP))

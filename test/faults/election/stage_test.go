@@ -18,6 +18,7 @@ import (
 
 	"github.com/hquorum/hquorum/backend"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
+	"github.com/hquorum/hquorum/internal/testkit/poll"
 	"github.com/hquorum/hquorum/shim"
 	"github.com/hquorum/hquorum/shim/store/etcd"
 	"github.com/hquorum/hquorum/test/faults/election/contest"
@@ -124,16 +125,6 @@ func (s *stage) step(what string) {
 	s.t.Logf("%5.1f s  %s", time.Since(s.begun).Seconds(), what)
 }
 
-// until waits for what is only a matter of time.
-func (s *stage) until(what string, holds func() bool) {
-	s.t.Helper()
-	for began := time.Now(); !holds(); time.Sleep(20 * time.Millisecond) {
-		if time.Since(began) > time.Minute {
-			s.t.Fatalf("waited in vain for %s", what)
-		}
-	}
-}
-
 func (s *stage) exists(name string) bool {
 	there, _, err := s.zk.Exists("/hbase/" + name)
 	s.must(err)
@@ -180,7 +171,7 @@ func (s *stage) awaitStatus(what string, reached func(peer.Status) bool) {
 	driver, err := s.cluster.Driver(s.ctx)
 	s.must(err)
 	var last peer.Status
-	s.until(what, func() bool {
+	poll.Until(s.t, time.Minute, what, func() bool {
 		ctx, cancel := context.WithTimeout(s.ctx, 5*time.Second)
 		defer cancel()
 		last, err = driver.Status(ctx)
@@ -192,7 +183,7 @@ func (s *stage) awaitStatus(what string, reached func(peer.Status) bool) {
 // logs waits for a line in a master's log.
 func (s *stage) logs(j *peer.HBaseServer, line string) {
 	s.t.Helper()
-	s.until(line, func() bool {
+	poll.Until(s.t, time.Minute, line, func() bool {
 		if !j.Alive() {
 			s.t.Fatalf("%s %s", j.Name, j.Death())
 		}
@@ -203,25 +194,22 @@ func (s *stage) logs(j *peer.HBaseServer, line string) {
 }
 
 // awaitJava waits for a Java master in office.
-func (s *stage) awaitJava(limit time.Duration) *peer.HBaseServer {
+func (s *stage) awaitJava(limit time.Duration) (j *peer.HBaseServer) {
 	s.t.Helper()
-	for began := time.Now(); ; time.Sleep(10 * time.Millisecond) {
+	poll.Until(s.t, limit, "a Java master in office", func() bool {
 		data, _, err := s.zk.Get("/hbase/master")
 		if err != nil && !isNode(err) {
 			s.t.Fatal(err)
 		}
 		if frame, openErr := payload.Open(data); err == nil && openErr == nil {
 			if m, _, err := payload.DecodeMaster(frame.Body); err == nil && m.Server.Host == "localhost" {
-				j, err := s.cluster.ByName(m.Server.String())
-				if err == nil {
-					return j
-				}
+				j, err = s.cluster.ByName(m.Server.String())
+				return err == nil
 			}
 		}
-		if time.Since(began) > limit {
-			s.t.Fatalf("no Java master is in office after %v", limit)
-		}
-	}
+		return false
+	})
+	return j
 }
 
 // deed writes down that the stage itself may end a term.
@@ -239,7 +227,7 @@ func (s *stage) judge() {
 	s.note(func(h *judge.History, at time.Duration) { h.Healed, h.End = at, at })
 	waiting := s.children("backup-masters", "")
 	var h judge.History
-	s.until("the judge to see all that was written", func() bool {
+	poll.Until(s.t, time.Minute, "the judge to see all that was written", func() bool {
 		s.note(func(now *judge.History, _ time.Duration) { h = *now })
 		return !h.Behind()
 	})

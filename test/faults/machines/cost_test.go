@@ -8,34 +8,29 @@ import (
 	"testing"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
-var flagCost = flag.Duration("cost", 0, "for how long TestCost measures; 0 skips it")
+var flagCost = flag.Duration("cost", 2*time.Minute, "for how long BenchmarkCost measures")
 
-// TestCost runs a quorum of this build beside one of 1.1.0, and prints their CPU use without clients and with 1,000
-// region servers. It then checks that a rack of 50 among those is ended.
-func TestCost(t *testing.T) {
-	suite.In(t, suite.Robust)
-	if *flagCost == 0 {
-		t.Skip("make bench-machines runs it")
-	}
+// BenchmarkCost runs a quorum of this build beside one of 1.1.0, and prints their CPU use without clients and with
+// 1,000 region servers. It then checks that a rack of 50 among those is ended.
+func BenchmarkCost(b *testing.B) {
 	common := []string{"--max-client-cnxns", "0", "--hbase-checks=false"}
-	ours := newSite(t, func(_ int, o *peer.HquorumOptions) {
+	ours := newSite(b, func(_ int, o *peer.HquorumOptions) {
 		o.Args = append(append(o.Args, common...), "--unreachable-timeout", timeout.String())
 	})
-	theirs := newSite(t, func(_ int, o *peer.HquorumOptions) {
-		o.Args, o.Binary = append(o.Args, common...), releasedBinary(t)
+	theirs := newSite(b, func(_ int, o *peer.HquorumOptions) {
+		o.Args, o.Binary = append(o.Args, common...), releasedBinary(b)
 	})
 	measure := func(what string) {
 		time.Sleep(15 * time.Second) // the start is over by then
-		a, b := ours.cpu(), theirs.cpu()
+		our, their := ours.cpu(), theirs.cpu()
 		time.Sleep(*flagCost)
 		share := func(used time.Duration) float64 { return 100 * used.Seconds() / flagCost.Seconds() }
 		load, _ := os.ReadFile("/proc/loadavg")
-		t.Logf("%s: a member uses %.2f %% of a core, and one of 1.1.0 %.2f %%; load average %s",
-			what, share(ours.cpu()-a), share(theirs.cpu()-b), load)
+		b.Logf("%s: a member uses %.2f %% of a core, and one of 1.1.0 %.2f %%; load average %s",
+			what, share(ours.cpu()-our), share(theirs.cpu()-their), load)
 	}
 	measure("idle")
 	const racks, perRack = 20, 50

@@ -1,6 +1,7 @@
 package machines
 
 import (
+	"context"
 	"flag"
 	"fmt"
 	"math/rand/v2"
@@ -14,14 +15,15 @@ import (
 
 	"github.com/go-zookeeper/zk"
 
+	"github.com/hquorum/hquorum/internal/testkit/poll"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
 var (
-	flagRounds = flag.Int("rounds", 1, "how many rounds TestMachines runs")
+	flagRounds = flag.Int("rounds", suite.Size(1, len(faults)), "how many rounds TestMachines runs")
 	flagFor    = flag.Duration("for", 0, "run rounds for so long instead")
-	flagSeed   = flag.Uint64("seed", 0, "the first round's seed")
+	flagSeed   = flag.Uint64("seed", suite.Seed(), "the first round's seed")
 )
 
 const (
@@ -31,7 +33,7 @@ const (
 )
 
 func TestMachines(t *testing.T) {
-	suite.In(t, suite.Robust)
+	suite.In(t, suite.Robust, suite.Sample)
 	for n, began := 0, time.Now(); time.Since(began) < *flagFor || *flagFor == 0 && n < *flagRounds; n++ {
 		seed := *flagSeed + uint64(n)
 		f, skipped := faults[seed%uint64(len(faults))], false
@@ -42,7 +44,7 @@ func TestMachines(t *testing.T) {
 			r.wantOthersListed()
 		})
 		if !passed {
-			t.Logf("to repeat it: make robust-machines ROUNDS=1 SEED=%d", seed)
+			t.Logf("to repeat it: go -C test test ./faults/machines -seed %d", seed)
 		} else if skipped {
 			return
 		}
@@ -118,10 +120,14 @@ func (r *round) pause(p *server) {
 
 func (r *round) await(what string, reached func() bool) {
 	r.Helper()
-	for began := time.Now(); !reached(); time.Sleep(100 * time.Millisecond) {
-		if time.Since(began) > patience {
-			r.Fatalf("waited in vain for %s; the doctor says: %s", what, r.screen(r.observer, "doctor"))
+	err := poll.For(r.Context(), patience, what, func(context.Context) error {
+		if reached() {
+			return nil
 		}
+		return poll.ErrNotYet
+	})
+	if err != nil {
+		r.Fatalf("%v; the doctor says: %s", err, r.screen(r.observer, "doctor"))
 	}
 }
 

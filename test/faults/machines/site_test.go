@@ -24,20 +24,15 @@ const release = "7b9c15d"
 
 // site is a quorum of three in a lab.
 type site struct {
-	*testing.T
+	testing.TB
 	lab     *lab.Lab
 	hosts   []*lab.Machine // of the members
 	members []*peer.Hquorum
 }
 
 // newSite starts a quorum. configure sets the options of the nth member.
-func newSite(t *testing.T, configure func(n int, o *peer.HquorumOptions)) *site {
-	s := &site{T: t, members: make([]*peer.Hquorum, 3)}
-	var err error
-	if s.lab, err = lab.New(); err != nil {
-		t.Skipf("SKIPPED: %v", err)
-	}
-	t.Cleanup(func() { s.must(s.lab.Close()) })
+func newSite(t testing.TB, configure func(n int, o *peer.HquorumOptions)) *site {
+	s := &site{TB: t, lab: lab.For(t), members: make([]*peer.Hquorum, 3)}
 	s.must(peer.EnsureProgram(t.Context(), func(line string) { t.Log(line) }, "nft", "nftables"))
 	var list []string
 	for n := range s.members {
@@ -117,7 +112,7 @@ func (s *site) screen(n int, what string) string {
 
 var direct = http.Client{Transport: &http.Transport{DisableKeepAlives: true}, Timeout: 10 * time.Second}
 
-func releasedBinary(t *testing.T) string {
+func releasedBinary(t testing.TB) string {
 	binary, err := peer.ReleasedHquorum(t.Context(), release, func(line string) { t.Log(line) })
 	if err != nil {
 		t.Fatal(err)

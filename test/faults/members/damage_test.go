@@ -10,14 +10,15 @@ import (
 
 	"github.com/go-zookeeper/zk"
 
+	"github.com/hquorum/hquorum/internal/testkit/poll"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
 // TestDamagedMemberReplacesItself flips a bit under a running member, which has no supervisor.
 func TestDamagedMemberReplacesItself(t *testing.T) {
-	suite.In(t, suite.Faults)
-	members := start(t, 3, peer.HquorumOptions{})
+	suite.In(t, suite.Faults, suite.Sample, suite.Race)
+	members := peer.Serve(t, 3, peer.HquorumOptions{})
 	leader, followers := leaderOf(t, members)
 	victim, want := followers[0], []byte("a value that is easy to find")
 	_, err := peer.Client(t, leader.Addr(), 10*time.Second).Create("/precious", want, 0, zk.WorldACL(zk.PermAll))
@@ -26,15 +27,19 @@ func TestDamagedMemberReplacesItself(t *testing.T) {
 	earlier := func(i int) string { return filepath.Join(victim.DataDir(), fmt.Sprint("damaged-", i)) }
 	check(t, os.Mkdir(earlier(1), 0o700), os.Mkdir(earlier(2), 0o700), os.Mkdir(earlier(3), 0o700))
 	database := filepath.Join(victim.DataDir(), "etcd", "member", "snap", "db")
-	await(t, "the member finds the damage", func() bool {
+	poll.Until(t, time.Minute, "the member to find the damage", func() bool {
 		check(t, victim.FlipBits(database, string(want), 0, 1))
 		_ = victim.Command(t.Context(), "check", "--data-dir", victim.DataDir()) // the log reports the result
 		return victim.Said("damaged")
 	})
 	counter := count(t, leader)
-	await(t, "the member distrusts its disk", func() bool { return victim.Said("has replaced itself 3 times") })
+	poll.Until(t, time.Minute, "the member to distrust its disk", func() bool {
+		return victim.Said("has replaced itself 3 times")
+	})
 	check(t, os.Remove(earlier(1)))
-	await(t, "the member replaces itself", func() bool { return victim.Said("keeps its old data in") })
+	poll.Until(t, time.Minute, "the member to replace itself", func() bool {
+		return victim.Said("keeps its old data in")
+	})
 	check(t, victim.Ready(t.Context(), time.Minute))
 	leaderOf(t, members)
 	counter.Pause()

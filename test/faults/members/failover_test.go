@@ -1,7 +1,11 @@
 package members
 
 import (
+	"flag"
 	"fmt"
+	"io"
+	"maps"
+	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -10,43 +14,103 @@ import (
 	"testing"
 	"time"
 
+	"github.com/hquorum/hquorum/internal/testkit/poll"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
+	"github.com/hquorum/hquorum/test/release/former"
 )
+
+var kills = flag.Int("kills", suite.Size(1, 3), "how often TestLeaderCrashes kills the leader of three")
 
 const hastened = "has crashed, so this member has started an election"
 
-// TestLeaderCrashes kills as many leaders as the quorum can lose. The survivors must not wait for raft's timeout.
+// TestLeaderCrashes kills one leader after the other: of three members, which restart, and as many of five as the
+// quorum can lose. No write and no session may be lost.
 func TestLeaderCrashes(t *testing.T) {
-	suite.In(t, suite.Faults)
-	for _, n := range []int{3, 5} {
-		t.Run(fmt.Sprint(n, " members"), func(t *testing.T) {
-			members := start(t, n, peer.HquorumOptions{})
+	suite.In(t, suite.Faults, suite.Sample, suite.Race)
+	t.Run("3 members", func(t *testing.T) {
+		members := peer.Serve(t, 3, peer.HquorumOptions{Admin: true})
+		written := map[string]int{}
+		for range *kills {
 			leader, survivors := leaderOf(t, members)
-			counter := count(t, survivors...)
-			for range n / 2 {
-				check(t, leader.Kill())
-				line := "the leader " + leader.Option("--name") + " " + hastened
-				await(t, "a survivor says: "+line, func() bool {
-					return slices.ContainsFunc(survivors, func(m *peer.Hquorum) bool { return m.Said(line) })
-				})
-				t.Logf("no write for %v", max(counter.Pause(), counter.Pause()))
-				var at int
-				await(t, "a survivor leads", func() bool { at = slices.IndexFunc(survivors, leads(t)); return at >= 0 })
-				leader = survivors[at]
-				survivors = slices.Delete(survivors, at, at+1)
+			maps.Copy(written, writeThrough(t, survivors, func() {
+				time.Sleep(time.Second)
+				outage := time.After(6 * time.Second) // longer than the shortest session
+				killLeader(t, leader, survivors)
+				<-outage
+			}))
+			check(t, leader.Restart())
+			reader := peer.Client(t, leader.Addr(), 30*time.Second)
+			for path, want := range written {
+				_, got, err := reader.Get(path)
+				if err != nil || int(got.Version) != want {
+					t.Errorf("%s on the former leader: got %+v, %v; want version %d", path, got, err, want)
+				}
 			}
-		})
-	}
+			reader.Close()
+		}
+	})
+	t.Run("5 members", func(t *testing.T) {
+		suite.In(t, suite.Faults, suite.Sample)
+		leader, survivors := leaderOf(t, peer.Serve(t, 5, peer.HquorumOptions{Admin: true}))
+		counter := count(t, survivors...)
+		for range 2 {
+			at := killLeader(t, leader, survivors)
+			t.Logf("no write for %v", max(counter.Pause(), counter.Pause()))
+			leader = survivors[at]
+			survivors = slices.Delete(survivors, at, at+1)
+		}
+	})
 }
 
+// killLeader returns the index of the survivor that takes over. The election must not wait for raft's timeout.
+func killLeader(t *testing.T, leader *peer.Hquorum, survivors []*peer.Hquorum) (at int) {
+	t.Helper()
+	check(t, leader.Kill())
+	line := "the leader " + leader.Option("--name") + " " + hastened
+	poll.Until(t, time.Minute, "a survivor to say: "+line, func() bool {
+		return slices.ContainsFunc(survivors, func(m *peer.Hquorum) bool { return m.Said(line) })
+	})
+	poll.Until(t, time.Minute, "a survivor to lead", func() bool {
+		at = slices.IndexFunc(survivors, leads(t))
+		return at >= 0
+	})
+	return at
+}
+
+// writeThrough has a client of each member write during a fault. They must keep their connections, and every write
+// must succeed. It returns how often each znode was written.
+func writeThrough(t *testing.T, members []*peer.Hquorum, fault func()) map[string]int {
+	t.Helper()
+	counters, written := map[string]*former.Counter{}, map[string]int{}
+	for _, m := range members {
+		path := fmt.Sprint("/counter-", time.Now().UnixNano())
+		c, err := former.StartCounter(path, m.Addr())
+		check(t, err)
+		counters[path] = c
+	}
+	fault()
+	for path, c := range counters {
+		t.Logf("no write for %v", max(c.Pause(), c.Pause()))
+		err := c.Stop()
+		check(t, err, c.Failure)
+		written[path] = c.Writes
+	}
+	return written
+}
+
+// leads returns a function that reports whether a member leads, by both its list and its metrics.
 func leads(t *testing.T) func(*peer.Hquorum) bool {
 	return func(h *peer.Hquorum) bool {
 		c, err := h.Members(t.Context())
 		check(t, err)
+		answer, err := http.Get("http://" + h.AdminAddr() + "/metrics")
+		check(t, err)
+		metrics, err := io.ReadAll(answer.Body)
+		check(t, err, answer.Body.Close())
 		for _, m := range c.Members {
 			if m.Self {
-				return m.Leader
+				return m.Leader && strings.Contains(string(metrics), "\netcd_server_is_leader 1\n")
 			}
 		}
 		return false
@@ -58,7 +122,7 @@ func leads(t *testing.T) func(*peer.Hquorum) bool {
 func TestCutOffFollower(t *testing.T) {
 	suite.In(t, suite.Faults)
 	needNamespace(t)
-	members := start(t, 3, peer.HquorumOptions{})
+	members := peer.Serve(t, 3, peer.HquorumOptions{})
 	leader, followers := leaderOf(t, members)
 	cut := followers[0]
 	const group = "4238" // lets the firewall recognise the follower's connections

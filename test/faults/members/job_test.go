@@ -18,8 +18,8 @@ import (
 
 // TestJobBesideHBase runs one job under a parent of its own, and one in HBase's election.
 func TestJobBesideHBase(t *testing.T) {
-	suite.In(t, suite.Faults)
-	members := start(t, 3, peer.HquorumOptions{Admin: true})
+	suite.In(t, suite.Faults, suite.Sample)
+	members := peer.Serve(t, 3, peer.HquorumOptions{Admin: true})
 	asked := members[0]
 	hbase := peer.Client(t, members[1].Addr(), 30*time.Second)
 	create(t, hbase, 0, "/hbase", "/hbase/rs", "/hbase/splitWAL", "/hbase/hbaseid")

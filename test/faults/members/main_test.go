@@ -5,58 +5,56 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"os/exec"
 	"testing"
 	"time"
 
+	"github.com/hquorum/hquorum/internal/testkit/suite"
+	"github.com/hquorum/hquorum/test/harness/lab"
 	"github.com/hquorum/hquorum/test/harness/peer"
 	"github.com/hquorum/hquorum/test/release/former"
 )
 
-const (
-	isolatedVariable = "MEMBERS_TEST_ISOLATED"
-	// ownAddress is the namespace's non-loopback address. Go never uses a proxy for a loopback address.
-	ownAddress = "10.38.0.1"
-)
+const addressVariable = "MEMBERS_TEST_ADDRESS"
 
+// ownAddress is that of the lab's machine on which the tests run, if any. Go never uses a proxy for a loopback address.
+var ownAddress = os.Getenv(addressVariable)
+
+// TestMain moves the tests to a machine of their own if it can, because some need a firewall or fixed ports.
 func TestMain(m *testing.M) {
-	if isolated() || exec.Command("unshare", "--net", "ip", "link").Run() != nil {
+	if ownAddress != "" {
 		os.Exit(m.Run())
 	}
-	// Fetch the tools now: the namespace has no network access.
-	say := func(line string) { fmt.Println(line) }
-	_, err := peer.EtcdTool(context.Background(), "etcd", say)
-	_, pdErr := peer.PDEtcd(context.Background(), say)
-	if err := errors.Join(err, pdErr, peer.EnsureProgram(context.Background(), say, "nft", "nftables")); err != nil {
-		fmt.Println(err)
-		os.Exit(1)
+	network, err := lab.New()
+	if err != nil {
+		os.Exit(m.Run())
 	}
-	script := `ip link set lo up && ip address add ` + ownAddress + `/32 dev lo && exec "$@"`
-	cmd := exec.Command("unshare", append([]string{"--net", "sh", "-c", script, "sh"}, os.Args...)...)
-	cmd.Env, cmd.Stdout, cmd.Stderr = append(os.Environ(), isolatedVariable+"=1"), os.Stdout, os.Stderr
-	if err := cmd.Run(); err != nil {
+	err = errors.Join(runIn(network), network.Close())
+	if err != nil {
 		fmt.Println(err)
 		os.Exit(1)
 	}
 }
 
-func isolated() bool { return os.Getenv(isolatedVariable) != "" }
+func runIn(network *lab.Lab) error {
+	// Fetch the tools now: the lab has no way out.
+	ctx, say := context.Background(), func(line string) { fmt.Println(line) }
+	_, etcdErr := peer.EtcdTool(ctx, "etcd", say)
+	_, pdErr := peer.PDEtcd(ctx, say)
+	machine, err := network.Add()
+	err = errors.Join(err, etcdErr, pdErr, peer.EnsureProgram(ctx, say, "nft", "nftables"))
+	if err != nil {
+		return err
+	}
+	cmd := machine.Command(os.Args...)
+	cmd.Env, cmd.Stdout, cmd.Stderr = append(os.Environ(), addressVariable+"="+machine.IP), os.Stdout, os.Stderr
+	return cmd.Run()
+}
 
 func needNamespace(t *testing.T) {
 	t.Helper()
-	if !isolated() {
-		t.Skip("SKIPPED: needs a network namespace, which needs Linux and root")
+	if ownAddress == "" {
+		suite.Lacks(t, "a network namespace, which needs Linux and root")
 	}
-}
-
-func start(t *testing.T, n int, options peer.HquorumOptions) []*peer.Hquorum {
-	t.Helper()
-	members, err := peer.StartHquorumCluster(t.Context(), n, options)
-	check(t, err)
-	for _, m := range members {
-		peer.Own(t, m)
-	}
-	return members
 }
 
 func check(t *testing.T, errs ...error) {
@@ -85,13 +83,4 @@ func count(t *testing.T, at ...*peer.Hquorum) *former.Counter {
 	check(t, err)
 	t.Cleanup(func() { check(t, c.Stop()) })
 	return c
-}
-
-func await(t *testing.T, what string, is func() bool) {
-	t.Helper()
-	for deadline := time.Now().Add(time.Minute); !is(); time.Sleep(20 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatalf("not within a minute: %s", what)
-		}
-	}
 }

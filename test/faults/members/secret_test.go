@@ -13,8 +13,8 @@ import (
 // TestDoctorFollowsSwitchToSecret asks every member about the peer ports during a switch to the secret, and about
 // the secret's file after it.
 func TestDoctorFollowsSwitchToSecret(t *testing.T) {
-	suite.In(t, suite.Faults)
-	members := start(t, 3, peer.HquorumOptions{Static: true, Admin: true})
+	suite.In(t, suite.Faults, suite.Sample)
+	members := peer.Serve(t, 3, peer.HquorumOptions{Static: true, Admin: true})
 	check(t, peer.SwitchToSecret(t.Context(), members, func() (err error) {
 		check(t, os.Chmod(members[2].Option("--secret-file"), 0o644))
 		for i, m := range members {

@@ -12,9 +12,9 @@ import (
 
 // TestMembersShareOneVerdict asks all members about changes that a client of one has made, also after a restart.
 func TestMembersShareOneVerdict(t *testing.T) {
-	suite.In(t, suite.Faults)
+	suite.In(t, suite.Faults, suite.Sample, suite.Race)
 	options := []string{"--hbase-checks=false", "--silence", "M2,R2,R3,R4,R13=rs2"}
-	members := start(t, 3, peer.HquorumOptions{Admin: true, Args: options})
+	members := peer.Serve(t, 3, peer.HquorumOptions{Admin: true, Args: options})
 	hbase := peer.Client(t, members[1].Addr(), 30*time.Second)
 	operator := peer.Client(t, members[2].Addr(), 30*time.Second)
 	servers := []string{"/hbase/rs/rs1,1,1", "/hbase/rs/rs2,1,1", "/hbase/rs/rs3,1,1", "/hbase/rs/rs4,1,1"}

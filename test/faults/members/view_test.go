@@ -16,6 +16,7 @@ import (
 	"github.com/go-zookeeper/zk"
 
 	"github.com/hquorum/hquorum/hbasemodel/payload"
+	"github.com/hquorum/hquorum/internal/testkit/poll"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
@@ -32,15 +33,13 @@ func look(t *testing.T, at *peer.Hquorum, args ...string) (string, int) {
 // shows waits until a command's output matches pattern and its exit code is code.
 func shows(t *testing.T, at *peer.Hquorum, pattern string, code int, args ...string) {
 	t.Helper()
-	for deadline := time.Now().Add(40 * time.Second); ; time.Sleep(200 * time.Millisecond) {
+	poll.UntilNil(t, 40*time.Second, fmt.Sprintf("hquorum %q", args), func() error {
 		said, got := look(t, at, args...)
 		if got == code && regexp.MustCompile(pattern).MatchString(said) {
-			return
+			return nil
 		}
-		if time.Now().After(deadline) {
-			t.Fatalf("hquorum %q ends with %d and says %q; want %d and %q", args, got, said, code, pattern)
-		}
-	}
+		return fmt.Errorf("it ends with %d and says %q; want %d and %q", got, said, code, pattern)
+	})
 }
 
 func create(t *testing.T, c *zk.Conn, flags int32, paths ...string) {
@@ -72,7 +71,7 @@ func TestOneView(t *testing.T) {
 		shows(t, asked, "No answer from "+name(last), 0, "watches")
 	}
 	t.Run("embedded", func(t *testing.T) {
-		members := start(t, 3, peer.HquorumOptions{Admin: true})
+		members := peer.Serve(t, 3, peer.HquorumOptions{Admin: true})
 		all(t, members, func(h *peer.Hquorum) string { return h.Option("--name") })
 		check(t, members[1].Kill())
 		shows(t, members[0], "Q1 The quorum has lost its majority: n1 refuses .* n2 refuses", 3, "doctor")
@@ -83,25 +82,21 @@ func TestOneView(t *testing.T) {
 		shows(t, members[0], "Q1 This member cannot start: the quorum needs 2", 3, "doctor", "--timeout", "500ms")
 	})
 	peer.OnEachExternal(t, func(t *testing.T, _ []*peer.Etcd, endpoints []string) {
-		servers, err := peer.StartHquorums(t.Context(), 3, peer.HquorumOptions{Admin: true, EtcdEndpoints: endpoints})
-		check(t, err)
-		for _, s := range servers {
-			peer.Own(t, s)
-		}
+		servers := peer.Serve(t, 3, peer.HquorumOptions{Admin: true, EtcdEndpoints: endpoints})
 		all(t, servers, (*peer.Hquorum).Addr)
 	})
 }
 
 // TestWrongParentOnAnotherMember asks the doctor of a member to which the lost client has not connected.
 func TestWrongParentOnAnotherMember(t *testing.T) {
-	suite.In(t, suite.Faults)
-	members := start(t, 3, peer.HquorumOptions{Admin: true})
+	suite.In(t, suite.Faults, suite.Sample)
+	members := peer.Serve(t, 3, peer.HquorumOptions{Admin: true})
 	create(t, peer.Client(t, members[1].Addr(), 30*time.Second), 0, "/hbase", "/hbase/rs", "/hbase/hbaseid")
 	_, _, err := peer.Client(t, members[2].Addr(), 30*time.Second).Get("/hbase-unsecure/hbaseid")
 	if !errors.Is(err, zk.ErrNoNode) {
 		t.Fatalf("reading under the wrong parent: %v; want %v", err, zk.ErrNoNode)
 	}
-	await(t, "the doctor names the wrong parent", func() bool {
+	poll.Until(t, time.Minute, "the doctor to name the wrong parent", func() bool {
 		said, _ := look(t, members[0], "doctor")
 		return strings.Contains(said, "127.0.0.1 looked for HBase under /hbase-unsecure (once)")
 	})
@@ -109,8 +104,8 @@ func TestWrongParentOnAnotherMember(t *testing.T) {
 
 // TestListOfTwoQuorums lets one member survive alone, and gives the doctor a list with it and the other two.
 func TestListOfTwoQuorums(t *testing.T) {
-	suite.In(t, suite.Faults)
-	members := start(t, 3, peer.HquorumOptions{Admin: true})
+	suite.In(t, suite.Faults, suite.Sample)
+	members := peer.Serve(t, 3, peer.HquorumOptions{Admin: true})
 	create(t, peer.Client(t, members[0].Addr(), 30*time.Second), 0, "/hbase", "/hbase/rs", "/hbase/hbaseid")
 	run := func(args ...string) string {
 		out, _ := exec.CommandContext(t.Context(), members[0].Binary(), args...).CombinedOutput() // the text tells
@@ -144,8 +139,8 @@ func TestListOfTwoQuorums(t *testing.T) {
 // TestOneNight restarts all members, kills the leader and replaces a member, while HBase servers
 // come and go. Afterwards each member must know the whole story.
 func TestOneNight(t *testing.T) {
-	suite.In(t, suite.Faults)
-	members := start(t, 3, peer.HquorumOptions{Admin: true})
+	suite.In(t, suite.Faults, suite.Sample)
+	members := peer.Serve(t, 3, peer.HquorumOptions{Admin: true})
 	create(t, peer.Client(t, members[0].Addr(), 30*time.Second), 0, "/hbase", "/hbase/rs", "/hbase/hbaseid")
 	since, servers := time.Now().Add(time.Second).UTC().Format(time.RFC3339), 0
 	time.Sleep(time.Second)
@@ -212,9 +207,9 @@ func TestOneNight(t *testing.T) {
 
 // TestCommandsNeedNoFlags runs commands without flags beside three members, of which one has ZooKeeper's port.
 func TestCommandsNeedNoFlags(t *testing.T) {
-	suite.In(t, suite.Faults)
+	suite.In(t, suite.Faults, suite.Sample)
 	needNamespace(t)
-	members := start(t, 3, peer.HquorumOptions{Admin: true})
+	members := peer.Serve(t, 3, peer.HquorumOptions{Admin: true})
 	local := members[2]
 	local.Replace(local.Binary(), "--listen", "127.0.0.1:2181")
 	check(t, local.Restart())
@@ -237,8 +232,8 @@ func TestCommandsNeedNoFlags(t *testing.T) {
 
 // TestMemberWithoutItsPort cancels a leave while another program has the client port of one member.
 func TestMemberWithoutItsPort(t *testing.T) {
-	suite.In(t, suite.Faults)
-	members := start(t, 3, peer.HquorumOptions{Admin: true})
+	suite.In(t, suite.Faults, suite.Sample)
+	members := peer.Serve(t, 3, peer.HquorumOptions{Admin: true})
 	portless := members[2]
 	order := func(args ...string) {
 		t.Helper()
@@ -248,7 +243,7 @@ func TestMemberWithoutItsPort(t *testing.T) {
 		}
 	}
 	order("leave", t.TempDir())
-	await(t, "the member has noted the leave", func() bool {
+	poll.Until(t, time.Minute, "the member to note the leave", func() bool {
 		_, err := os.Stat(filepath.Join(portless.DataDir(), "LEFT"))
 		return err == nil
 	})

@@ -11,19 +11,14 @@ import (
 	"testing"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
-var cost = flag.Duration("cost", 0, "measure each case of TestCost for this long")
+var cost = flag.Duration("cost", 20*time.Second, "measure each case of BenchmarkCost for this long")
 
-// TestCost measures the member of three that serves the pages and a writing client. It fails if the member needs more
-// memory than the manual asks for.
-func TestCost(t *testing.T) {
-	suite.In(t, suite.Faults)
-	if *cost == 0 {
-		t.Skip("needs -cost")
-	}
+// BenchmarkCost measures the member of three that serves the pages and a writing client. It fails if the member needs
+// more memory than the manual asks for.
+func BenchmarkCost(b *testing.B) {
 	for _, c := range []struct {
 		name                    string
 		clusters, servers, wals int
@@ -33,25 +28,25 @@ func TestCost(t *testing.T) {
 		{"1000 clusters", 1000, 3, 1, 512},
 		{"300000 WALs", 1, 200, 1500, 800},
 	} {
-		t.Run(c.name, func(t *testing.T) {
+		b.Run(c.name, func(b *testing.B) {
 			limit := fmt.Sprintf("GOMEMLIMIT=%dMiB", c.mebibytes*8/10)
-			m := startThree(t, peer.HquorumOptions{Env: []string{limit}, Args: []string{"--pprof"}})[0]
-			paths, shipped := replicating(t, c.clusters, c.servers, c.wals)
-			create(t, peer.Client(t, m.Addr(), 40*time.Second), paths)
+			m := peer.Serve(b, 3, peer.HquorumOptions{Admin: true, Env: []string{limit}, Args: []string{"--pprof"}})[0]
+			paths, shipped := replicating(b, c.clusters, c.servers, c.wals)
+			create(b, peer.Client(b, m.Addr(), 40*time.Second), paths)
 			time.Sleep(10 * time.Second) // the observers catch up
 			for _, r := range []readers{
 				{"nobody", 0, ""},
 				{"100 dashboards", 100, "/live?cluster=/hbase0"},
 				{"10 incidents", 10, "/v1/clusters/hbase0/incident"},
 			} {
-				t.Run(r.name, func(t *testing.T) { measure(t, m, r, shipped, c.mebibytes) })
+				b.Run(r.name, func(b *testing.B) { measure(b, m, r, shipped, c.mebibytes) })
 			}
 		})
 	}
 }
 
 // replicating returns the paths of clusters whose servers have queued WALs, and the oldest WAL of each queue.
-func replicating(t *testing.T, clusters, servers, wals int) (paths, oldest []string) {
+func replicating(b *testing.B, clusters, servers, wals int) (paths, oldest []string) {
 	for i := range clusters {
 		parent := fmt.Sprint("/hbase", i)
 		paths = append(paths, cluster(parent)...)
@@ -60,7 +55,7 @@ func replicating(t *testing.T, clusters, servers, wals int) (paths, oldest []str
 		}
 	}
 	for range servers {
-		name := newServer(t).String()
+		name := newServer(b).String()
 		for i := range clusters {
 			owner := fmt.Sprintf("/hbase%d/replication/rs/%s", i, name)
 			paths = append(paths, fmt.Sprintf("/hbase%d/rs/%s", i, name), owner, owner+"/dr")
@@ -80,16 +75,16 @@ type readers struct {
 	path  string
 }
 
-func measure(t *testing.T, m *peer.Hquorum, r readers, written []string, mebibytes int) {
+func measure(b *testing.B, m *peer.Hquorum, r readers, written []string, mebibytes int) {
 	const resetPeak = "5" // see proc(5)
 	if err := os.WriteFile(fmt.Sprintf("/proc/%d/clear_refs", m.Pid()), []byte(resetPeak), 0); err != nil {
-		t.Fatal(err)
+		b.Fatal(err)
 	}
 	limit := 3 * time.Minute
 	if strings.HasPrefix(r.path, "/live") {
 		limit = *cost
 	}
-	cpu, began, stop := metric(m, "process_cpu_seconds_total"), time.Now(), keepWriting(t, m, written...)
+	cpu, began, stop := metric(m, "process_cpu_seconds_total"), time.Now(), keepWriting(b, m, written...)
 	var reading sync.WaitGroup
 	var answered atomic.Int32
 	for range r.count {
@@ -98,7 +93,7 @@ func measure(t *testing.T, m *peer.Hquorum, r readers, written []string, mebibyt
 			if status, body := get(m, r.path, limit); status == http.StatusOK {
 				answered.Add(1)
 			} else {
-				t.Logf("status %d: %.200s", status, body)
+				b.Logf("status %d: %.200s", status, body)
 			}
 		})
 	}
@@ -108,13 +103,13 @@ func measure(t *testing.T, m *peer.Hquorum, r readers, written []string, mebibyt
 	cpu = metric(m, "process_cpu_seconds_total") - cpu
 	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", m.Pid()))
 	if err != nil {
-		t.Fatal(err)
+		b.Fatal(err)
 	}
 	// The kernel can drop the pages of files, such as etcd's database.
 	peak := (numberAfter(string(status), "VmHWM:") - numberAfter(string(status), "RssFile:")) / 1024
-	t.Logf("%.0f MiB, %.0f %% of a core for %.0f s, p99 %d ms, %d of %d readers answered", peak,
+	b.Logf("%.0f MiB, %.0f %% of a core for %.0f s, p99 %d ms, %d of %d readers answered", peak,
 		100*cpu/lasted.Seconds(), lasted.Seconds(), took[len(took)*99/100].Milliseconds(), answered.Load(), r.count)
 	if peak > float64(mebibytes) {
-		t.Errorf("the member used %.0f MiB; want at most %d", peak, mebibytes)
+		b.Errorf("the member used %.0f MiB; want at most %d", peak, mebibytes)
 	}
 }

@@ -1,6 +1,7 @@
 package observers
 
 import (
+	"crypto/rand"
 	"encoding/json"
 	"fmt"
 	"net"
@@ -16,6 +17,7 @@ import (
 
 	"github.com/go-zookeeper/zk"
 
+	"github.com/hquorum/hquorum/internal/testkit/poll"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
@@ -97,7 +99,8 @@ func buildPlanted(t *testing.T) string {
 func TestClientsNoticeNothing(t *testing.T) {
 	suite.In(t, suite.Faults)
 	q := plantedQuorum{t: t, dir: t.TempDir()}
-	q.members = startThree(t, peer.HquorumOptions{
+	q.members = peer.Serve(t, 3, peer.HquorumOptions{
+		Admin: true, Secret: []byte(rand.Text() + rand.Text()),
 		Binary: buildPlanted(t), Env: []string{"PLANTS=" + q.dir}, Args: []string{"--guard"},
 	})
 	server := newServer(t)
@@ -159,7 +162,7 @@ func (q plantedQuorum) strike(fault string, parts ...string) {
 
 // await waits until hquorum_observer_failed has a value for all these parts of all members.
 func (q plantedQuorum) await(parts []string, want float64) {
-	for deadline := time.Now().Add(2 * time.Minute); ; time.Sleep(300 * time.Millisecond) {
+	poll.UntilNil(q.t, 2*time.Minute, "hquorum_observer_failed", func() error {
 		var wrong []string
 		for _, m := range q.members {
 			if want == 1 && slices.Contains(parts, "pages") {
@@ -174,12 +177,10 @@ func (q plantedQuorum) await(parts []string, want float64) {
 			}
 		}
 		if wrong == nil {
-			return
+			return nil
 		}
-		if time.Now().After(deadline) {
-			q.t.Fatalf("got another hquorum_observer_failed for %v; want %v", wrong, want)
-		}
-	}
+		return fmt.Errorf("got another value for %v; want %v", wrong, want)
+	})
 }
 
 // reconnect checks that a new client can open a session, and resume it. Both involve crash detection.

@@ -2,7 +2,6 @@ package observers
 
 import (
 	"context"
-	"crypto/rand"
 	"io"
 	"net"
 	"net/http"
@@ -22,21 +21,8 @@ import (
 
 var open = zk.WorldACL(zk.PermAll)
 
-func startThree(t *testing.T, o peer.HquorumOptions) []*peer.Hquorum {
-	t.Helper()
-	o.Admin, o.Secret = true, []byte(rand.Text()+rand.Text())
-	members, err := peer.StartHquorumCluster(t.Context(), 3, o)
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, m := range members {
-		peer.Own(t, m)
-	}
-	return members
-}
-
 // newServer returns the name of a server whose port accepts connections and never answers.
-func newServer(t *testing.T) payload.ServerName {
+func newServer(t testing.TB) payload.ServerName {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -60,7 +46,7 @@ func cluster(parent string, servers ...payload.ServerName) []string {
 }
 
 // create creates znodes. Those of region servers are ephemeral.
-func create(t *testing.T, c *zk.Conn, paths []string) {
+func create(t testing.TB, c *zk.Conn, paths []string) {
 	t.Helper()
 	for part := range slices.Chunk(paths, 1000) {
 		var ops []any
@@ -79,7 +65,7 @@ func create(t *testing.T, c *zk.Conn, paths []string) {
 
 // keepWriting writes the paths in turn, at most 50 times a second, until stop is called. It fails t if a write fails or
 // the client has to reconnect. stop returns the sorted durations of the writes.
-func keepWriting(t *testing.T, m *peer.Hquorum, paths ...string) (stop func() []time.Duration) {
+func keepWriting(t testing.TB, m *peer.Hquorum, paths ...string) (stop func() []time.Duration) {
 	var dials atomic.Int32
 	c := peer.ClientThrough(t, func(network, address string, limit time.Duration) (net.Conn, error) {
 		dials.Add(1)

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/internal/base/pause"
-	"github.com/hquorum/hquorum/test/faults/robust/link"
+	"github.com/hquorum/hquorum/test/harness/link"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 

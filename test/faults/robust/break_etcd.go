@@ -3,11 +3,12 @@ package robust
 import (
 	"context"
 	"errors"
+	"fmt"
 	"time"
 
 	"github.com/hquorum/hquorum/internal/base/pause"
 	"github.com/hquorum/hquorum/internal/testkit/sim/judge"
-	"github.com/hquorum/hquorum/test/faults/robust/link"
+	"github.com/hquorum/hquorum/test/harness/link"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
@@ -80,24 +81,19 @@ func (s *strike) hungDisks(ctx context.Context) error {
 
 // delaySyncs delays each sync of some members, for as long as hold. It calls begun when that has begun.
 func (s *strike) delaySyncs(ctx context.Context, victims []*member, delay, hold time.Duration, begun func()) error {
-	disks := make([]*peer.SlowDisk, len(victims))
-	err := each(len(victims), func(i int) (err error) {
-		disks[i], err = victims[i].etcd.SlowDisk(ctx, s.dir, delay, nil)
-		return err
-	})
-	if err == nil {
-		begun()
-		_ = pause.For(ctx, hold)
-	}
-	for _, d := range disks {
-		if d == nil {
-			continue
+	for _, m := range victims {
+		if m.disk == nil {
+			return fmt.Errorf("a slow disk: %w", errors.ErrUnsupported)
 		}
-		n, e := d.Count()
-		s.bit += n
-		err = errors.Join(err, e, d.Stop())
+		m.disk.Slow(delay, delay)
 	}
-	return err
+	begun()
+	_ = pause.For(ctx, hold)
+	for _, m := range victims {
+		m.disk.Heal()
+		s.bit += m.disk.Delayed.Swap(0)
+	}
+	return nil
 }
 
 // stutter lets the leader work in fits and starts, as one does whose disk is slow.

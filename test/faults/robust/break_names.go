@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/internal/base/pause"
-	"github.com/hquorum/hquorum/test/faults/robust/link"
 	"github.com/hquorum/hquorum/test/harness/lab"
+	"github.com/hquorum/hquorum/test/harness/link"
 )
 
 // names is the DNS by which the servers find etcd and each other. It needs Linux and root.

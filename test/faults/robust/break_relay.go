@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/internal/base/pause"
-	"github.com/hquorum/hquorum/test/faults/robust/link"
+	"github.com/hquorum/hquorum/test/harness/link"
 )
 
 // writer returns the server that writes for all, any if none says so.

@@ -11,7 +11,7 @@ import (
 )
 
 func TestFences(t *testing.T) {
-	suite.In(t, suite.Robust)
+	suite.In(t, suite.Robust, suite.Sample)
 	version := func(zxid, owner int64, data string) judge.Version {
 		return judge.Version{Zxid: zxid, Owner: owner, Data: []byte(data)}
 	}
@@ -39,7 +39,7 @@ func answered(seq judge.Seq, zxid int64, err wire.Err, body []byte) judge.Entry 
 }
 
 func TestAges(t *testing.T) {
-	suite.In(t, suite.Robust)
+	suite.In(t, suite.Robust, suite.Sample)
 	read := wire.Op{Code: wire.GetData, Path: "/x"}
 	for name, c := range map[string]struct {
 		asked   time.Duration
@@ -71,7 +71,7 @@ func body(data string, version int32) []byte {
 }
 
 func TestSecondOpinion(t *testing.T) {
-	suite.In(t, suite.Robust)
+	suite.In(t, suite.Robust, suite.Sample)
 	create := wire.Op{Code: wire.Create, Path: register(0), Data: []byte("a")}
 	sync, read := wire.Op{Code: wire.Sync, Path: "/"}, wire.Op{Code: wire.GetData, Path: register(0)}
 	set := wire.Op{Code: wire.SetData, Path: register(0), Data: []byte("b"), Version: 0}

@@ -1,7 +1,6 @@
 package robust
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -17,7 +16,8 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/hquorum/hquorum/internal/base/pause"
-	"github.com/hquorum/hquorum/test/faults/robust/link"
+	"github.com/hquorum/hquorum/test/harness/lab"
+	"github.com/hquorum/hquorum/test/harness/link"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
@@ -29,6 +29,7 @@ type member struct {
 	name  string
 	front *link.Link // before its peer port
 	peer  string     // that port, host:port
+	disk  *lab.Disk  // nil if this machine has no slow disks
 
 	mu     sync.Mutex // of start, kill and stop
 	etcd   *peer.Etcd
@@ -67,14 +68,6 @@ func freeAddr() (string, error) {
 	return net.JoinHostPort("127.0.0.1", strconv.Itoa(port)), err
 }
 
-// from returns the id of the member that has opened a connection to another one (rafthttp's header).
-func from(first []byte) string {
-	const header = "\r\nX-Server-From: "
-	_, rest, _ := bytes.Cut(first, []byte(header))
-	id, _, _ := bytes.Cut(rest, []byte("\r\n"))
-	return string(id)
-}
-
 // startCluster starts everything; with turns no server writes for others. watch is called for each etcd before the first hquorum is started. What it returns must
 // be stopped, also with an error.
 func startCluster(ctx context.Context, dir string, turns bool, watch func(*member)) (*cluster, error) {
@@ -83,10 +76,14 @@ func startCluster(ctx context.Context, dir string, turns bool, watch func(*membe
 		m := &member{name: "m" + strconv.Itoa(i+1)}
 		c.members[i] = m
 		var err error
+		m.disk, err = lab.NewDisk(filepath.Join(dir, m.name+".disk"), false)
+		if err != nil && !errors.Is(err, errors.ErrUnsupported) {
+			return c, err
+		}
 		if m.peer, err = freeAddr(); err != nil {
 			return c, err
 		}
-		if m.front, err = link.New(m.peer, link.Options{Source: from}); err != nil {
+		if m.front, err = link.New(m.peer, link.Options{Source: link.EtcdMember}); err != nil {
 			return c, err
 		}
 	}
@@ -136,7 +133,11 @@ func (c *cluster) startMember(ctx context.Context, i int, state string) error {
 	if err != nil {
 		return err
 	}
-	etcd, err := peer.StartEtcd(ctx, peer.EtcdOptions{Dir: dir, Args: []string{
+	var enter []string
+	if m.disk != nil {
+		enter = m.disk.Enter
+	}
+	etcd, err := peer.StartEtcd(ctx, peer.EtcdOptions{Dir: dir, Enter: enter, Args: []string{
 		"--name", m.name, "--listen-peer-urls", "http://" + m.peer, "--initial-advertise-peer-urls", "http://" + m.front.Addr(),
 		"--initial-cluster", c.initial(), "--initial-cluster-state", state, "--snapshot-count", "100",
 		"--quota-backend-bytes", strconv.Itoa(64 << 20), "--log-level", "warn",
@@ -271,6 +272,9 @@ func (c *cluster) stop() error {
 		}
 		if m.etcd != nil {
 			errs = append(errs, m.etcd.Kill())
+		}
+		if m.disk != nil {
+			errs = append(errs, m.disk.Close())
 		}
 		if m.front != nil {
 			errs = append(errs, m.front.Close())

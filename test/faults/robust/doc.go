@@ -15,7 +15,7 @@
 //
 // A round with too little traffic, or with a fault that touched nothing, is invalid: it has shown nothing, and says so.
 //
-//	make robust-quorum ROBUST=10m      # for ten minutes
-//	make robust-quorum ROUNDS=3 SEED=7 # seeds 7, 8 and 9
-//	make robust-mutants                # eleven planted bugs, each of which has to be found
+//	go -C test test ./faults/robust -v -timeout 0 -for 10m # for ten minutes
+//	go -C test test ./faults/robust -v -rounds 3 -seed 7   # seeds 7, 8 and 9
+//	make test-all SUITE=planted                            # planted bugs, each of which has to be found
 package robust

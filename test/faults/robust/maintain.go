@@ -13,7 +13,7 @@ import (
 	"google.golang.org/grpc"
 
 	"github.com/hquorum/hquorum/internal/base/pause"
-	"github.com/hquorum/hquorum/test/faults/robust/link"
+	"github.com/hquorum/hquorum/test/harness/link"
 )
 
 // noSpace raises the alarm that a full database raises, and lifts it.

@@ -2,16 +2,14 @@ package robust
 
 import (
 	"encoding/json"
-	"flag"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
 
 	"github.com/hquorum/hquorum/internal/testkit/suite"
 )
-
-var flagMutants = flag.Bool("mutants", false, "run TestMutants, which takes some minutes")
 
 // edit replaces text that occurs exactly once in a product file.
 type edit struct{ file, old, new string }
@@ -132,13 +130,16 @@ func TestPlantsFit(t *testing.T) {
 // TestMutants checks that each planted bug is found within twenty rounds.
 func TestMutants(t *testing.T) {
 	suite.In(t, suite.Planted)
-	if !*flagMutants {
-		t.Skip("make robust-mutants")
-	}
 	const rounds = 20
 	for _, m := range planted {
 		t.Run(m.name, func(t *testing.T) {
-			build(t, m.overlay(t))
+			const program = "github.com/hquorum/hquorum/cmd/hquorum"
+			binary := filepath.Join(t.TempDir(), "hquorum")
+			said, err := exec.Command("go", "build", "-o", binary, "-overlay", m.overlay(t), program).CombinedOutput()
+			if err != nil {
+				t.Fatalf("go build: %v\n%s", err, said)
+			}
+			t.Setenv("HQUORUM_BIN", binary)
 			for i := range uint64(rounds) {
 				o := options(t, *flagSeed+i)
 				o.Faults = m.faults

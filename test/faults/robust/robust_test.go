@@ -5,43 +5,28 @@ import (
 	"flag"
 	"fmt"
 	"os"
-	"os/exec"
-	"path/filepath"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/hquorum/hquorum/internal/testkit/suite"
+	"github.com/hquorum/hquorum/test/harness/lab"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
 var (
-	flagRounds = flag.Int("rounds", 12, "how many rounds TestRobust runs")
+	flagRounds = flag.Int("rounds", suite.Size(2, 13), "how many rounds TestRobust runs")
 	flagFor    = flag.Duration("for", 0, "run rounds for so long instead")
-	flagSeed   = flag.Uint64("seed", 1, "the first round's seed")
+	flagSeed   = flag.Uint64("seed", suite.Seed(), "the first round's seed")
 	flagFaults = flag.String("faults", "", "choose from these faults only, separated by commas")
 	flagCalm   = flag.Duration("calm", 2*time.Second, "traffic before the first fault of a round")
 	flagHold   = flag.Duration("hold", 3*time.Second, "how long a fault lasts at most")
 	flagKeep   = flag.String("keep", "", "directory for reports and logs of rounds that fail; empty: a temporary one")
 )
 
-// build builds the server, once for all rounds, and has package peer use it. Without an overlay the environment variable
-// HQUORUM_BIN may name one that exists.
-func build(t *testing.T, overlay string) {
-	t.Helper()
-	if overlay == "" && os.Getenv("HQUORUM_BIN") != "" {
-		return
-	}
-	binary := filepath.Join(t.TempDir(), "hquorum")
-	args := []string{"build", "-o", binary}
-	if overlay != "" {
-		args = append(args, "-overlay", overlay)
-	}
-	out, err := exec.Command("go", append(args, "github.com/hquorum/hquorum/cmd/hquorum")...).CombinedOutput()
-	if err != nil {
-		t.Fatalf("go build: %v\n%s", err, out)
-	}
-	t.Setenv("HQUORUM_BIN", binary)
+func TestMain(m *testing.M) {
+	lab.EnterDisk()
+	m.Run()
 }
 
 func options(t *testing.T, seed uint64) Options {
@@ -98,8 +83,7 @@ func round(t *testing.T, o Options) *Result {
 
 // TestRobust runs rounds. More than one invalid of twenty is a failure of the harness.
 func TestRobust(t *testing.T) {
-	suite.In(t, suite.Robust)
-	build(t, "")
+	suite.In(t, suite.Robust, suite.Sample)
 	if _, err := peer.ReleasedHquorum(t.Context(), earlier, func(line string) { t.Log(line) }); err != nil {
 		t.Fatal(err)
 	}

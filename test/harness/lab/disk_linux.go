@@ -18,8 +18,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Disk delays the fsync and fdatasync calls of programs, with seccomp_unotify(2). Unlike peer.SlowDisk, it leaves
-// their other system calls at full speed, and applies from a program's first instruction.
+// Disk delays the fsync and fdatasync calls of programs, with seccomp_unotify(2). Their other system calls run at
+// full speed.
 type Disk struct {
 	Enter   []string     // a prefix that makes a command use this disk
 	least   atomic.Int64 // the shortest delay of a sync
@@ -27,6 +27,7 @@ type Disk struct {
 	Stalled atomic.Bool  // no sync returns
 	Delayed atomic.Int64 // how many syncs had to wait
 
+	heals   atomic.Int64  // counts the calls of Heal
 	socket  *net.UnixConn // receives the seccomp listener of each new process
 	serving sync.WaitGroup
 }
@@ -43,7 +44,7 @@ func EnterDisk() {
 }
 
 // NewDisk returns a fast disk. With journal it also delays pwrite on files with O_DSYNC, as a single server's journal
-// needs. That makes every other pwrite a little slower.
+// needs. That makes every other pwrite a little slower. Before Linux 5.19, the error is errors.ErrUnsupported.
 func NewDisk(socket string, journal bool) (*Disk, error) {
 	self, err := os.Executable()
 	if err != nil {
@@ -55,6 +56,10 @@ func NewDisk(socket string, journal bool) (*Disk, error) {
 		return nil, err
 	}
 	d.serving.Go(d.accept)
+	said, err := (&Machine{Enter: d.Enter}).Command("true").CombinedOutput()
+	if err != nil {
+		return nil, errors.Join(fmt.Errorf("%w: %w: %s", errors.ErrUnsupported, err, said), d.Close())
+	}
 	return d, nil
 }
 
@@ -64,10 +69,17 @@ func (d *Disk) Slow(least, most time.Duration) {
 	d.spread.Store(int64(most - least))
 }
 
+// Heal makes the disk fast, also for the syncs that are waiting.
+func (d *Disk) Heal() {
+	d.Slow(0, 0)
+	d.Stalled.Store(false)
+	d.heals.Add(1)
+}
+
 // Close must be called after the programs have ended.
 func (d *Disk) Close() error {
 	defer d.serving.Wait()
-	d.Stalled.Store(false)
+	d.Heal()
 	return d.socket.Close()
 }
 
@@ -136,13 +148,14 @@ func (c systemCall) syncs() bool {
 }
 
 func (d *Disk) wait() {
+	heals := d.heals.Load()
 	delay := time.Duration(d.least.Load() + rand.N(d.spread.Load()+1))
 	if delay == 0 && !d.Stalled.Load() {
 		return
 	}
 	d.Delayed.Add(1)
-	for due := time.Now().Add(delay); delay > 0; delay = time.Until(due) {
-		left := unix.NsecToTimespec(int64(delay))
+	for due := time.Now().Add(delay); delay > 0 && d.heals.Load() == heals; delay = time.Until(due) {
+		left := unix.NsecToTimespec(int64(min(delay, 10*time.Millisecond)))
 		_ = unix.Nanosleep(&left, nil) // time.Sleep rounds up to a millisecond
 	}
 	for d.Stalled.Load() {
@@ -164,11 +177,12 @@ func execOnDisk(socket string, journal bool, command []string) error {
 		filter = slices.Insert(filter, 1,
 			unix.SockFilter{Code: unix.BPF_JMP | unix.BPF_JEQ, K: unix.SYS_PWRITE64, Jt: 3})
 	}
+	_ = unix.Prctl(unix.PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) // without it, only root may set a filter
 	listener, _, errno := unix.Syscall(unix.SYS_SECCOMP, unix.SECCOMP_SET_MODE_FILTER,
 		unix.SECCOMP_FILTER_FLAG_NEW_LISTENER|unix.SECCOMP_FILTER_FLAG_WAIT_KILLABLE_RECV,
 		uintptr(unsafe.Pointer(&unix.SockFprog{Len: uint16(len(filter)), Filter: &filter[0]})))
 	if errno != 0 {
-		return fmt.Errorf("a slow disk needs root and Linux 5.19: %w", errno)
+		return fmt.Errorf("a slow disk needs seccomp and Linux 5.19: %w", errno)
 	}
 	program, pathErr := exec.LookPath(command[0])
 	sender, socketErr := unix.Socket(unix.AF_UNIX, unix.SOCK_DGRAM|unix.SOCK_CLOEXEC, 0)

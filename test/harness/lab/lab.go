@@ -8,12 +8,16 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net"
 	"os"
 	"os/exec"
 	"slices"
 	"strconv"
 	"strings"
 	"sync/atomic"
+	"testing"
+
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 )
 
 // Lab is a switch that connects this process's machine with the others.
@@ -26,7 +30,7 @@ type Lab struct {
 	machines     []*Machine
 }
 
-// Machine is a network namespace.
+// Machine is a network namespace. The zero value is this process's own.
 type Machine struct {
 	IP string
 	// Enter is a prefix that makes a command run on the machine, with the same process id.
@@ -44,8 +48,14 @@ func New() (*Lab, error) {
 	if err != nil {
 		return nil, err
 	}
-	second, third := 216+labs.Add(1)%32, os.Getpid()%256
-	l := &Lab{hub: hub, subnet: fmt.Sprintf("10.%d.%d.", second, third), link: fmt.Sprintf("hqlab%d-%d", second, third)}
+	l := &Lab{hub: hub}
+	for range 32 {
+		second, third := 216+labs.Add(1)%32, os.Getpid()%256
+		l.subnet, l.link = fmt.Sprintf("10.%d.%d.", second, third), fmt.Sprintf("hqlab%d-%d", second, third)
+		if taken, _ := net.InterfaceByName(l.link); taken == nil { // another process may have a lab there
+			break
+		}
+	}
 	l.IP = l.subnet + "254"
 	if err = hub.ip("link add switch up type bridge"); err == nil {
 		err = l.plug(&Machine{IP: l.IP}, l.link)
@@ -54,6 +64,22 @@ func New() (*Lab, error) {
 		return nil, errors.Join(err, hub.close())
 	}
 	return l, nil
+}
+
+// For returns a Lab that is closed when t has ended. It ends t if this machine allows none.
+func For(t testing.TB) *Lab {
+	t.Helper()
+	l, err := New()
+	if err != nil {
+		suite.Lacks(t, err)
+	}
+	t.Cleanup(func() {
+		err := l.Close()
+		if err != nil {
+			t.Error(err)
+		}
+	})
+	return l
 }
 
 // Add adds a machine.
@@ -131,3 +157,11 @@ func (m *Machine) Filter(input, output string) error {
 
 // Vanish makes the machine drop all IP packets from and to the network.
 func (m *Machine) Vanish() error { return m.Filter("iif eth0 drop", "oif eth0 drop") }
+
+// Unplug removes the machine's link to the network for good.
+func (m *Machine) Unplug() error {
+	if m.holder == nil {
+		return errors.New("only a machine of a lab can be unplugged")
+	}
+	return m.ip("link del eth0")
+}

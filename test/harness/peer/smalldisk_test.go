@@ -19,12 +19,7 @@ func TestSmallDisk(t *testing.T) {
 		t.Fatal(err)
 	}
 	disk, err := NewSmallDisk(dir, 2)
-	if errors.Is(err, errors.ErrUnsupported) {
-		t.Skip(err)
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
+	Need(t, err)
 	if err := disk.Fill(); err != nil {
 		t.Error(err)
 	}

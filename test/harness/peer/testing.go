@@ -1,6 +1,9 @@
 package peer
 
 import (
+	"cmp"
+	"context"
+	"errors"
 	"io"
 	"log"
 	"net"
@@ -12,8 +15,45 @@ import (
 
 	"github.com/go-zookeeper/zk"
 
+	"github.com/hquorum/hquorum/internal/testkit/poll"
 	"github.com/hquorum/hquorum/internal/testkit/porttest"
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 )
+
+// Serve starts a quorum of n hquorums, and stops it when t has ended. Several servers are members of a cluster, unless
+// the options name an external etcd. If t fails, their data and logs are kept.
+func Serve(t testing.TB, n int, options HquorumOptions) []*Hquorum {
+	t.Helper()
+	start := StartHquorumCluster
+	if n == 1 || len(options.EtcdEndpoints) > 0 {
+		start = StartHquorums
+	}
+	servers, err := start(t.Context(), n, options)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, s := range servers {
+		Own(t, s)
+		t.Cleanup(func() {
+			if t.Failed() {
+				s.keep = true
+				t.Logf("data and log are kept in %s", s.Dir)
+			}
+		})
+	}
+	return servers
+}
+
+// Need ends t unless err is nil. errors.ErrUnsupported means that the machine lacks something.
+func Need(t testing.TB, err error) {
+	t.Helper()
+	if errors.Is(err, errors.ErrUnsupported) {
+		suite.Lacks(t, err)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+}
 
 // Own stops p when t has ended, and shows the end of its log if t has failed.
 func Own(t testing.TB, p interface {
@@ -85,19 +125,21 @@ func Logged(t testing.TB, h *Hquorum, parts ...string) string {
 	lacks := func(line string) bool {
 		return slices.ContainsFunc(parts, func(part string) bool { return !strings.Contains(line, part) })
 	}
-	for deadline := time.Now().Add(time.Minute); time.Now().Before(deadline); time.Sleep(50 * time.Millisecond) {
+	var line string
+	err := poll.For(context.Background(), time.Minute, "a line in the log", func(context.Context) error {
 		all, err := os.ReadFile(h.LogFile)
-		if err != nil {
-			t.Fatal(err)
-		}
-		for line := range strings.SplitSeq(string(all), "\n") {
+		for line = range strings.SplitSeq(string(all), "\n") {
 			if !lacks(line) {
-				return line
+				return nil
 			}
 		}
+		return cmp.Or(err, poll.ErrNotYet)
+	})
+	if err != nil {
+		t.Errorf("%v; got\n%s\nwant a line with %q", err, h.LogTail(30), parts)
+		return ""
 	}
-	t.Errorf("nothing in the log has %q:\n%s", parts, h.LogTail(30))
-	return ""
+	return line
 }
 
 // Silent is an option for zk.Connect. It discards the client's log, which would bury the cause of a failure.

@@ -1,6 +1,7 @@
 package former
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -18,13 +19,16 @@ import (
 const outage = 2 * time.Minute
 
 // Counter is a client that knows all servers. It counts up in one znode, and holds an ephemeral znode next to it.
+// Each write names the version that it expects, so it fails if the one before it was lost or applied twice.
 type Counter struct {
-	Writes, Connections int // set by Stop
+	Writes, Connections int   // set by Stop
+	Failure             error // of the first write that failed; set by Stop
 
 	path    string
 	servers []string
 	client  *Client
 	zxid    int64
+	version int32
 	pauses  chan time.Duration
 	over    chan struct{}
 	ended   sync.WaitGroup
@@ -86,14 +90,16 @@ func (c *Counter) count() error {
 			return err
 		default:
 		}
-		done, err := c.client.Do(wire.Op{Code: wire.SetData, Path: c.path, Data: fmt.Append(nil, next), Version: -1})
+		write := wire.Op{Code: wire.SetData, Path: c.path, Data: fmt.Append(nil, next), Version: c.version}
+		done, err := c.client.Do(write)
 		if err != nil {
+			c.Failure = cmp.Or(c.Failure, err)
 			if err := c.resume(next); err != nil {
 				return err
 			}
 			continue
 		}
-		c.Writes, c.zxid = next, done.Stat.Mzxid
+		c.Writes, c.zxid, c.version = next, done.Stat.Mzxid, c.version+1
 		longest, last = max(longest, time.Since(last)), time.Now()
 		select {
 		case c.pauses <- longest:
@@ -128,7 +134,7 @@ func (c *Counter) resume(attempted int) (err error) {
 	if _, err := fmt.Sscan(string(z.Data), &n); err != nil || n != c.Writes && n != attempted {
 		return fmt.Errorf("it reads %q after write %d of %d was acknowledged", z.Data, c.Writes, attempted)
 	}
-	c.Writes = n
+	c.Writes, c.version = n, z.Stat.Version
 	return nil
 }
 

@@ -31,11 +31,7 @@ const (
 func TestKilledWhileConverting(t *testing.T) {
 	suite.In(t, suite.Upgrade, suite.Sample)
 	old, current := peer.FirstAndCurrent(t)
-	s, err := peer.StartHquorum(t.Context(), peer.HquorumOptions{Binary: old})
-	if err != nil {
-		t.Fatal(err)
-	}
-	peer.Own(t, s)
+	s := peer.Serve(t, 1, peer.HquorumOptions{Binary: old})[0]
 	fill(t, s.Addr())
 	want := digest(t, s.Addr())
 	if err := s.Terminate(time.Minute); err != nil {

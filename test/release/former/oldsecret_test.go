@@ -24,6 +24,7 @@ import (
 	"github.com/hquorum/hquorum/internal/member/secret"
 	"github.com/hquorum/hquorum/internal/shim/record"
 	"github.com/hquorum/hquorum/internal/shim/relay"
+	"github.com/hquorum/hquorum/internal/testkit/poll"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
@@ -42,13 +43,7 @@ func TestOldDiskOpensNothing(t *testing.T) {
 	}
 	t.Parallel()
 	raw, next := []byte("\x00\xff\n"+rand.Text()+rand.Text()), secret.New()
-	servers, err := peer.StartHquorumCluster(t.Context(), 3, peer.HquorumOptions{Binary: old, Admin: true, Secret: raw})
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, s := range servers {
-		peer.Own(t, s)
-	}
+	servers := peer.Serve(t, 3, peer.HquorumOptions{Binary: old, Admin: true, Secret: raw})
 	counters := startCounters(t, servers)
 	restart := func(s *peer.Hquorum, content []byte) {
 		t.Helper()
@@ -67,7 +62,7 @@ func TestOldDiskOpensNothing(t *testing.T) {
 
 	restart(servers[0], raw)
 	for _, s := range servers[:2] { // each release gets the other's report
-		eventually(t, "hquorum quorum names both versions", func() bool {
+		poll.Until(t, time.Minute, "hquorum quorum to name both versions", func() bool {
 			said, _ := exec.CommandContext(t.Context(), current, "quorum", "--admin", "http://"+s.AdminAddr()).Output()
 			return strings.Count(string(said), " 1.1.0 ") >= 2 && strings.Contains(string(said), version.Number)
 		})
@@ -85,15 +80,6 @@ func TestOldDiskOpensNothing(t *testing.T) {
 		disk.opens(t, "a new secret", s)
 	}
 	stopCounters(t, counters)
-}
-
-func eventually(t *testing.T, what string, is func() bool) {
-	t.Helper()
-	for deadline := time.Now().Add(time.Minute); !is(); time.Sleep(100 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatalf("not within a minute: %s", what)
-		}
-	}
 }
 
 // credentials are what a member's disk holds.
@@ -140,7 +126,7 @@ func (c *credentials) opens(t *testing.T, after string, s *peer.Hquorum, want ..
 			address = at
 		}
 	}
-	eventually(t, fmt.Sprintf("after %s, only %v lead into %s", after, want, address), func() bool {
+	poll.Until(t, time.Minute, fmt.Sprintf("only %v to lead into %s after %s", want, address, after), func() bool {
 		return slices.Equal(c.ways(t, address), want)
 	})
 }

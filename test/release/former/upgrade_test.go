@@ -84,18 +84,7 @@ func refuses(t *testing.T, old string, etcd *peer.Etcd) {
 // start starts three servers, on an external etcd if one is given, and otherwise with embedded members.
 func start(t *testing.T, binary string, etcd ...string) []*peer.Hquorum {
 	t.Helper()
-	begin := peer.StartHquorumCluster
-	if len(etcd) > 0 {
-		begin = peer.StartHquorums
-	}
-	servers, err := begin(t.Context(), 3, peer.HquorumOptions{Binary: binary, Admin: true, EtcdEndpoints: etcd})
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, s := range servers {
-		peer.Own(t, s)
-	}
-	return servers
+	return peer.Serve(t, 3, peer.HquorumOptions{Binary: binary, Admin: true, EtcdEndpoints: etcd})
 }
 
 // replace restarts the servers with this build, one at a time, and passes the arguments last to the

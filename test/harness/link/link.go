@@ -1,6 +1,7 @@
 package link
 
 import (
+	"bytes"
 	"cmp"
 	"net"
 	"sync"
@@ -33,6 +34,13 @@ type Options struct {
 	Listen string
 	// Source names who a connection comes from, given the first bytes that it sends. nil: nobody is named.
 	Source func(first []byte) string
+}
+
+// EtcdMember is a Source for etcd's peer port. It returns the id of the member that has opened the connection.
+func EtcdMember(first []byte) string {
+	_, rest, _ := bytes.Cut(first, []byte("\r\nX-Server-From: "))
+	id, _, _ := bytes.Cut(rest, []byte("\r\n"))
+	return string(id)
 }
 
 // Link is a listener that passes its connections on.
