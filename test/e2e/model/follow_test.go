@@ -266,7 +266,9 @@ func (s *scene) compare() {
 			}
 			ctx, cancel := context.WithTimeout(context.Background(), 2*time.Second)
 			defer cancel()
-			return m.Until(ctx, func(tree map[string]hbasemodel.Znode) string { return sourcetest.Differences(tree, want) })
+			return m.Until(ctx, func(tree map[string]hbasemodel.Znode) string {
+				return sourcetest.Differences(tree, want)
+			})
 		})
 		if faults := m.Faults(); faults != nil {
 			s.t.Fatalf("roots %q: %q", m.Roots, faults)

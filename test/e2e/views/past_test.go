@@ -73,7 +73,8 @@ func (d *day) look(when string) {
 	for {
 		zxid, seen := d.last(), []answer(nil)
 		for _, command := range [][]string{
-			{"masters"}, {"rs"}, {"meta"}, {"tables"}, {"namespaces"}, {"replication"}, {"switches"}, {"procedures"}, {"doctor"},
+			{"masters"}, {"rs"}, {"meta"}, {"tables"}, {"namespaces"}, {"replication"},
+			{"switches"}, {"procedures"}, {"doctor"},
 		} {
 			seen = append(seen, answer{when, command, zxid, d.ask(slices.Concat(command, d.present)...)})
 		}
