@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"flag"
 	"fmt"
 	"maps"
 	"math/rand/v2"
@@ -28,28 +27,26 @@ import (
 	"github.com/hquorum/hquorum/hbaserpc"
 	"github.com/hquorum/hquorum/internal/history/past"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/lookout"
 	"github.com/hquorum/hquorum/shim"
 	"github.com/hquorum/hquorum/shim/store/mem"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
-var (
-	firstSeed = flag.Uint64("first", 1, "the first seed of TestRandomHistories")
-	seeds     = flag.Uint64("seeds", 5, "how many seeds it tries")
-)
-
 // TestRandomHistories changes the znodes of real HBases at random, and asks for every page and every route of the API,
 // of the present and of the past. The doctor runs all the while. A panic ends the test, even if it is recovered.
 func TestRandomHistories(t *testing.T) {
+	suite.In(t, suite.Quick, suite.Race, suite.Seeds)
 	files, _ := filepath.Glob("../../../hbasemodel/payload/testdata/[0-9]*.txt")
-	for seed := *firstSeed; seed < *firstSeed+*seeds && (seed == *firstSeed || !testing.Short()); seed++ {
+	first, seeds := suite.Seed(), suite.Size[uint64](5, 200)
+	for seed := first; seed < first+seeds && (seed == first || !testing.Short()); seed++ {
 		recorded, err := sourcetest.Recording(files[seed%uint64(len(files))])
 		if err != nil {
 			t.Fatal(err)
 		}
 		// Unlike t.Log, this also appears after a panic in another goroutine.
-		fmt.Printf("go test ./internal/server/web -run %s -first %d -seeds 1\n", t.Name(), seed)
+		fmt.Printf("HQUORUM_TEST_SEED=%d go test ./internal/server/web -short -run %s\n", seed, t.Name())
 		synctest.Test(t, func(t *testing.T) {
 			h := &randomHistory{t: t, Rand: rand.New(rand.NewPCG(seed, 0)), recorded: recorded}
 			h.play()

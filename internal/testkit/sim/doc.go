@@ -15,6 +15,7 @@
 //
 // TestMutants shows that bugs are found: it breaks the store's contract, or what
 // is sent to the clients, in ways that look like bugs of the servers.
+// TestPlanted does the same with bugs in the servers' own source.
 //
 // The bubble of testing/synctest tells when nothing is left to do, and that no
 // goroutine was left behind.

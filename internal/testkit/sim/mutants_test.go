@@ -2,12 +2,16 @@ package sim
 
 import (
 	"context"
+	"errors"
 	"math/rand/v2"
+	"slices"
 	"sync"
 	"testing"
 
 	"github.com/rs/zerolog"
 
+	"github.com/hquorum/hquorum/internal/shim/record"
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/internal/testkit/wire"
 	"github.com/hquorum/hquorum/shim/store"
 	"github.com/hquorum/hquorum/shim/store/mem"
@@ -96,6 +100,24 @@ var storeMutants = map[string]func(b *broken, d *dice){
 	"compares of the writer are forgotten": func(b *broken, _ *dice) {
 		b.commit = func(ctx context.Context, txn store.Txn) (store.Revision, error) {
 			return b.Store.Commit(ctx, without(txn, func(k store.Key) bool { return k == "m/head" }))
+		}
+	},
+	"only who wrote last is compared": func(b *broken, _ *dice) {
+		b.commit = func(ctx context.Context, txn store.Txn) (store.Revision, error) {
+			rev, err := b.Store.Commit(ctx, txn)
+			i := slices.IndexFunc(txn.Ops, func(op store.Op) bool { return op.Key == record.HeadKey })
+			if i < 0 || !errors.Is(err, store.ErrConflict) {
+				return rev, err
+			}
+			next, _ := record.DecodeHead(txn.Ops[i].Value)
+			_, _ = b.Load(ctx, func(kv store.KV) error {
+				last, _ := record.DecodeHead(kv.Value)
+				if kv.Key == record.HeadKey && last.Writer == next.Writer {
+					txn.Compares = []store.Compare{{Key: kv.Key, ModRevision: kv.ModRevision}}
+				}
+				return nil
+			})
+			return b.Store.Commit(ctx, txn)
 		}
 	},
 	"a write is split in two": func(b *broken, _ *dice) {
@@ -200,9 +222,7 @@ var stepMutants = map[string]func(rng *rand.Rand, server *mem.Server){
 // TestMutants shows that the simulation finds bugs: each of these within a few
 // seeds.
 func TestMutants(t *testing.T) {
-	if !*flagLong {
-		t.Skip("run it with -long")
-	}
+	suite.In(t, suite.Sample, suite.Seeds)
 	const seeds = 300
 	find := func(name string, m func() Mutant) {
 		t.Run(name, func(t *testing.T) {

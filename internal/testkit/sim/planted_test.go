@@ -1,16 +1,19 @@
 package sim
 
 import (
+	"bytes"
+	"cmp"
 	"encoding/json"
-	"flag"
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
-)
 
-var flagPlanted = flag.Bool("planted", false, "run TestPlanted with all bugs, each of which needs a build")
+	"github.com/hquorum/hquorum/internal/testkit/suite"
+)
 
 // plant is a planted bug. It replaces text that occurs exactly once in a product file.
 type plant struct{ name, file, old, new string }
@@ -19,6 +22,27 @@ type plant struct{ name, file, old, new string }
 // journal. The key is the test that finds them.
 var planted = map[string][]plant{
 	"TestSimulation": {
+		{
+			"a write does not compare the session's epoch", "internal/shim/tree/session.go",
+			"case s.Epoch != p.Epoch:", "case false:",
+		},
+		{
+			"a refused duplicate is planned again", "internal/shim/commit/run.go",
+			"if applied {",
+			"if applied {\nfor _, w := range b.writes { c.waiting = append(c.waiting, &Write{Request: w.Request}) }",
+		},
+		{
+			"a record is applied to newer pages too", "internal/shim/replica/load.go",
+			"if holder.at >= zxid {", "if false {",
+		},
+		{
+			"records are deleted that only some pages have", "internal/shim/replica/pages.go",
+			"at, needed := s.oldest()", "at, needed := s.oldest()\nneeded = max(needed, s.parts[0].first)",
+		},
+		{
+			"the lease's time counts against all clients", "internal/shim/session/orphans.go",
+			"s.InProcess && s.Server", "s.Server",
+		},
 		{
 			"what was answered while a server had missed changes is done again", "internal/shim/commit/applier.go",
 			"Adopt(all, a.answer)", "Adopt(all, nil)",
@@ -38,6 +62,18 @@ var planted = map[string][]plant{
 	},
 	"TestContention": {
 		{
+			"a refusal is answered without asking the store", "internal/shim/commit/send.go",
+			"var sent atomic.Bool", "if len(txn.Ops) == 0 {\nreturn reply{}\n}\nvar sent atomic.Bool",
+		},
+		{
+			"a connection outlives the writer's term", "internal/shim/relay/conn.go",
+			"Term: c.term, ", "",
+		},
+		{
+			"a request is sent again after a later one", "internal/shim/commit/applier.go",
+			"func(v, w *Write) int", "func(w, v *Write) int",
+		},
+		{
 			"what another server may have done is handed to the next one", "internal/shim/commit/forward.go",
 			"return h, !slices.ContainsFunc(", "return h, true || slices.ContainsFunc(",
 		},
@@ -55,6 +91,15 @@ var planted = map[string][]plant{
 		},
 	},
 	"TestDistant": {
+		{
+			"only the revision of the last record is compared", "internal/shim/commit/pipeline.go",
+			", Value: b.head.Append(nil)", "",
+		},
+		{
+			"an early record is answered with its predecessor", "internal/shim/commit/pipeline.go",
+			"case r.err != nil && b.early:",
+			"case b.early:\nc.handleStored(b, reply{rev: b.expected, took: r.took})\ncase false:",
+		},
 		{
 			"the refusal of an early record is final", "internal/shim/commit/pipeline.go",
 			"case r.err != nil && b.early:", "case false:",
@@ -134,13 +179,57 @@ var planted = map[string][]plant{
 	},
 }
 
-// quick names the one bug that is tried with -long, even without -planted.
-const quick = "a start forgets the last record of the journal"
+// unsimulated lists bugs that the simulation does not reach. Most need what it lacks: active masters, a restored
+// backup, the history, or data in the first format. The key is the package and the test that find them.
+var unsimulated = map[[2]string][]plant{
+	{"internal/shim/tree", "TestOffices"}: {
+		{
+			"an active master has one key for all its terms", "internal/shim/tree/office.go",
+			" && before.Czxid == o.Czxid", "",
+		},
+	},
+	{"internal/shim/replica", "TestGap"}: {
+		{
+			"a record need not follow the one that it names", "internal/shim/replica/apply.go",
+			"rec != nil && rec.Before != v.head.Zxid", "false",
+		},
+	},
+	{"internal/zk/datadir", "TestPurge"}: {
+		{
+			"the history drops a snapshot as soon as there is a newer one", "internal/zk/datadir/purge.go",
+			"time.Since(made[kept[1].path]) > age", "true",
+		},
+	},
+	{"shim", "TestHeldSyncKeepsItsPromise"}: {
+		{
+			"a server comes back without reclaiming its sessions", "internal/shim/conn/hold.go",
+			"registration == c.registration", "true",
+		},
+	},
+	{"shim", "TestConvertUnderAWriter"}: {
+		{
+			"the tree is converted without a claim", "internal/shim/format1/state.go",
+			"{Key: record.WriterKey, ModRevision: s.writer.ModRevision},", "",
+		},
+	},
+	{"shim", "TestConvertWaits"}: {
+		{
+			"the tree is converted while an old server runs", "internal/shim/format1/state.go",
+			"passed >= silenceTimeout || o.Gone()", "true",
+		},
+	},
+}
+
+// sampled names the one bug that CI plants, too.
+const sampled = "a start forgets the last record of the journal"
+
+// root is the module's directory.
+const root = "../../.."
 
 // overlay writes a mutated file and its list for `go test -overlay`, and returns the list's path.
 func overlay(t *testing.T, file, old, new string) string {
 	t.Helper()
-	path, err := filepath.Abs(filepath.Join("../../..", file))
+	path, err := filepath.Abs(filepath.Join(root, file))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -167,32 +256,39 @@ func overlay(t *testing.T, file, old, new string) string {
 
 // TestPlanted checks that the simulation finds each planted bug within 1000 seeds. It finds most within 100.
 func TestPlanted(t *testing.T) {
+	suite.In(t, suite.Quick, suite.Sample, suite.Planted)
+	seeds := fmt.Sprint("-seeds=", cmp.Or(*flagSeeds, 1000))
 	for test, plants := range planted {
 		for _, p := range plants {
-			t.Run(p.name, func(t *testing.T) { p.find(t, test) })
+			t.Run(p.name, func(t *testing.T) { p.find(t, "internal/testkit/sim", test, `(?m)^\s*P.*: .*`, seeds) })
+		}
+	}
+	for test, plants := range unsimulated {
+		for _, p := range plants {
+			t.Run(p.name, func(t *testing.T) { p.find(t, test[0], test[1], `\w+_test\.go:\d+: .*`) })
 		}
 	}
 }
 
-// find checks that test finds the bug.
-func (p plant) find(t *testing.T, test string) {
+// find checks that the bug fits the source. If its suite runs, it also checks that a test of pkg fails with the bug,
+// and prints something that matches the pattern want.
+func (p plant) find(t *testing.T, pkg, test, want string, flags ...string) {
 	list := overlay(t, p.file, p.old, p.new)
-	if !*flagPlanted && (p.name != quick || !*flagLong) {
-		t.Skip("only whether it fits: run it with -planted")
+	if !suite.Runs(suite.Planted) && (p.name != sampled || !suite.Runs(suite.Sample)) {
+		return
 	}
-	binary := filepath.Join(t.TempDir(), "sim.test")
-	if out, err := exec.Command("go", "test", "-c", "-overlay", list, "-o", binary, ".").CombinedOutput(); err != nil {
+	dir, binary := filepath.Join(root, pkg), filepath.Join(t.TempDir(), "planted.test")
+	out, err := exec.Command("go", "test", "-c", "-vet=off", "-overlay", list, "-o", binary, dir).CombinedOutput()
+	if err != nil {
 		t.Fatalf("go test -c: %v\n%s", err, out)
 	}
-	out, err := exec.Command(binary, "-test.run", "^"+test+"$", "-test.failfast", "-seeds", "1000").CombinedOutput()
-	if err == nil {
-		t.Fatal("not found by 1000 seeds")
+	cmd := exec.Command(binary, append(flags, "-test.run", "^"+test+"$", "-test.failfast")...)
+	// The test must not skip itself, and fresh seeds could miss a rare bug.
+	cmd.Dir, cmd.Env = dir, append(os.Environ(), "HQUORUM_TEST_SUITE=", "HQUORUM_TEST_SEED=")
+	out, err = cmd.CombinedOutput()
+	finding := regexp.MustCompile(want).Find(out)
+	if err == nil || finding == nil {
+		t.Fatalf("%s %v: got the error %v; want a failure that matches %s:\n%s", test, flags, err, want, out)
 	}
-	for line := range strings.Lines(string(out)) {
-		if line = strings.TrimSpace(line); strings.HasPrefix(line, "P") && strings.Contains(line, ": ") {
-			t.Log(line)
-			return
-		}
-	}
-	t.Fatalf("no violation is told:\n%s", out)
+	t.Logf("%s%s", regexp.MustCompile(`seed \d+: `).Find(out), bytes.TrimSpace(finding))
 }

@@ -9,15 +9,14 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/hquorum/hquorum/internal/testkit/sim/judge"
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 )
 
 // TestRepeats runs seeds twice and counts those that do not give the same
 // history. The runtime does not promise any, see the package's documentation; if
 // most of them fail, something draws from a source that no seed decides.
 func TestRepeats(t *testing.T) {
-	if !*flagLong {
-		t.Skip("run it with -long, and without the race detector, which shuffles goroutines")
-	}
+	suite.In(t, suite.Sample, suite.Seeds) // not under the race detector, which shuffles goroutines
 	const seeds = 20
 	same := 0
 	for seed := uint64(1); seed <= seeds; seed++ {

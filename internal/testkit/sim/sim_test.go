@@ -14,12 +14,11 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/hquorum/hquorum/internal/testkit/sim/judge"
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 )
 
 var (
-	flagLong       = flag.Bool("long", false, "run hundreds of seeds instead of a few, and the tests of the judge")
-	flagSeeds      = flag.Int("seeds", 0, "how many seeds each test runs; 0: a few, or 30 to 300 with -long")
-	flagFirst      = flag.Uint64("first", 1, "the first of them")
+	flagSeeds      = flag.Int("seeds", 0, "how many seeds each test runs; 0: a few, or 30 to 300 in the suite seeds")
 	flagSeed       = flag.Uint64("seed", 0, "run this seed alone, with logs if -v is given")
 	flagSteps      = flag.Int("steps", 500, "steps of a run")
 	flagJournal    = flag.Bool("journal", false, "with -seed: as TestJournal does")
@@ -36,13 +35,8 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// seedCount returns how many seeds a test runs: few, or many with -long, unless -seeds is set.
-func seedCount(few, many int) int {
-	if *flagLong {
-		return cmp.Or(*flagSeeds, many)
-	}
-	return cmp.Or(*flagSeeds, few)
-}
+// seedCount returns how many seeds a test runs: few, or many in suite.Seeds, unless -seeds is set.
+func seedCount(few, many int) int { return cmp.Or(*flagSeeds, suite.Size(few, many)) }
 
 // run runs one seed in its own synctest bubble.
 func run(t *testing.T, o Options) (out *Result) {
@@ -58,6 +52,7 @@ func run(t *testing.T, o Options) (out *Result) {
 }
 
 func TestSimulation(t *testing.T) {
+	suite.In(t, suite.Quick, suite.Race, suite.Seeds)
 	o := Options{Steps: *flagSteps, Log: zerolog.Nop()}
 	if *flagSeed != 0 {
 		o.Seed, o.Journal, o.Contention, o.Disks = *flagSeed, *flagJournal, *flagContention, *flagDisks
@@ -71,7 +66,7 @@ func TestSimulation(t *testing.T) {
 	seeds := seedCount(20, 300)
 	began, requests, events, forwarded := time.Now(), 0, 0, 0
 	for i := range seeds {
-		o.Seed = *flagFirst + uint64(i)
+		o.Seed = suite.Seed() + uint64(i)
 		t.Run(fmt.Sprint(o.Seed), func(t *testing.T) {
 			out := judgeOne(t, o)
 			requests += out.Requests
@@ -86,21 +81,29 @@ func TestSimulation(t *testing.T) {
 }
 
 // TestContention checks that the guarantees hold when servers write concurrently and lose contact with each other.
-func TestContention(t *testing.T) { judgeSome(t, Options{Contention: true}) }
+func TestContention(t *testing.T) {
+	suite.In(t, suite.Quick, suite.Race, suite.Seeds)
+	judgeSome(t, Options{Contention: true})
+}
 
 // TestDistant checks that the guarantees hold when records overtake each other, get lost, arrive twice, or outlive
 // their writer's term.
-func TestDistant(t *testing.T) { judgeSome(t, Options{Distant: true}) }
+func TestDistant(t *testing.T) {
+	suite.In(t, suite.Quick, suite.Race, suite.Seeds)
+	judgeSome(t, Options{Distant: true})
+}
 
 // TestDisks checks that the guarantees hold when disks hang or flip bits, both for several servers
 // and for one with a journal.
 func TestDisks(t *testing.T) {
+	suite.In(t, suite.Quick, suite.Race, suite.Seeds)
 	t.Run("several", func(t *testing.T) { judgeSome(t, Options{Disks: true}) })
 	t.Run("journal", func(t *testing.T) { judgeSome(t, Options{Disks: true, Journal: true}) })
 }
 
 // TestSilence checks that the guarantees hold for the connections that a server keeps while the store is silent.
 func TestSilence(t *testing.T) {
+	suite.In(t, suite.Quick, suite.Race, suite.Seeds)
 	held := 0
 	for _, out := range judgeSome(t, Options{Silence: true}) {
 		for _, c := range out.History.Conns {
@@ -122,6 +125,7 @@ func TestSilence(t *testing.T) {
 
 // TestJournal checks that the guarantees hold for a server that answers writes before the store has them.
 func TestJournal(t *testing.T) {
+	suite.In(t, suite.Quick, suite.Race, suite.Seeds)
 	requests, journaled := 0, 0
 	for _, out := range judgeSome(t, Options{Journal: true}) {
 		requests += out.Requests
@@ -144,7 +148,7 @@ func judgeSome(t *testing.T, o Options) (all []*Result) {
 		seeds = seedCount(10, 30)
 	}
 	for i := range seeds {
-		o.Seed, o.Steps, o.Log = *flagFirst+uint64(i), *flagSteps, zerolog.Nop()
+		o.Seed, o.Steps, o.Log = suite.Seed()+uint64(i), *flagSteps, zerolog.Nop()
 		t.Run(fmt.Sprint(o.Seed), func(t *testing.T) { all = append(all, judgeOne(t, o)) })
 	}
 	return all
