@@ -4,7 +4,7 @@
 // and the checksums of all.
 //
 // It promises the same bytes for the same sources, commit, epoch and Go, wherever and
-// whenever it runs; `make dist-check` compares. It is run at the top of the sources.
+// whenever it runs; deploy/dist/check compares. It is run at the top of the sources.
 package main
 
 import (

@@ -112,7 +112,6 @@ var rules = []rule{{
 	reason: "a judge that shares code with the product shares its mistakes",
 	packages: group{
 		"internal/testkit/wire", "test/compat/diff", "internal/testkit/sim/judge", "test/faults/election/judge",
-		"test/faults/logmodel",
 	},
 	never: product, indirectly: true,
 }}

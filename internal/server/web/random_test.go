@@ -46,7 +46,7 @@ func TestRandomHistories(t *testing.T) {
 			t.Fatal(err)
 		}
 		// Unlike t.Log, this also appears after a panic in another goroutine.
-		fmt.Printf("HQUORUM_TEST_SEED=%d go test ./internal/server/web -short -run %s\n", seed, t.Name())
+		fmt.Printf("TEST_SEED=%d go test ./internal/server/web -short -run %s\n", seed, t.Name())
 		synctest.Test(t, func(t *testing.T) {
 			h := &randomHistory{t: t, Rand: rand.New(rand.NewPCG(seed, 0)), recorded: recorded}
 			h.play()

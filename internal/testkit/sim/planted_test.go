@@ -284,7 +284,7 @@ func (p plant) find(t *testing.T, pkg, test, want string, flags ...string) {
 	}
 	cmd := exec.Command(binary, append(flags, "-test.run", "^"+test+"$", "-test.failfast")...)
 	// The test must not skip itself, and fresh seeds could miss a rare bug.
-	cmd.Dir, cmd.Env = dir, append(os.Environ(), "HQUORUM_TEST_SUITE=", "HQUORUM_TEST_SEED=")
+	cmd.Dir, cmd.Env = dir, append(os.Environ(), "TEST_SUITE=", "TEST_SEED=")
 	out, err = cmd.CombinedOutput()
 	finding := regexp.MustCompile(want).Find(out)
 	if err == nil || finding == nil {

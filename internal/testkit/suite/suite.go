@@ -1,7 +1,7 @@
 // Package suite decides when a test runs. A test names its suites with In, and each suite belongs to one of three
 // tiers: make test, CI, or make test-all. A test that names none belongs to Quick.
 //
-// The variable HQUORUM_TEST_SUITE selects a suite. Without it, go test runs the tests of the first two tiers.
+// The variable TEST_SUITE selects a suite. Without it, go test runs the tests of the first two tiers.
 package suite
 
 import (
@@ -12,7 +12,7 @@ import (
 	"testing"
 )
 
-func selected() Name { return Name(os.Getenv("HQUORUM_TEST_SUITE")) }
+func selected() Name { return Name(os.Getenv("TEST_SUITE")) }
 
 func (n Name) inCI() bool { return slices.Contains([]Name{Quick, Sample, Alone, Race}, n) }
 
@@ -43,11 +43,11 @@ func Size[T any](small, full T) T {
 	return full
 }
 
-// Seed returns the first seed of a random test: HQUORUM_TEST_SEED, which make test-all sets, or else 1.
+// Seed returns the first seed of a random test: TEST_SEED, which make test-all sets, or else 1.
 func Seed() uint64 {
-	seed, err := strconv.ParseUint(cmp.Or(os.Getenv("HQUORUM_TEST_SEED"), "1"), 10, 63)
+	seed, err := strconv.ParseUint(cmp.Or(os.Getenv("TEST_SEED"), "1"), 10, 63)
 	if err != nil {
-		panic("HQUORUM_TEST_SEED: " + err.Error())
+		panic("TEST_SEED: " + err.Error())
 	}
 	return seed
 }
@@ -58,6 +58,7 @@ func Lacks(t testing.TB, what any) {
 	t.Helper()
 	if os.Getenv("CI") != "" {
 		t.Fatalf("CI must run this test, but the machine lacks something: %v", what)
+	} else {
+		t.Skipf("the machine lacks something: %v", what)
 	}
-	t.Skipf("the machine lacks something: %v", what)
 }

@@ -83,7 +83,7 @@ func (s *sides) compareTrails(t *testing.T, least int) {
 // What ZooKeeper's logger fails at is not here: an unknown create mode, an ACL that is null, values with line
 // breaks.
 func TestAuditLog(t *testing.T) {
-	suite.In(t, suite.Compat)
+	suite.In(t, suite.Compat, suite.Sample)
 	s := start(t)
 	several := []wire.ACL{{Perms: wire.PermAll, Scheme: "world", ID: "anyone"}, {Perms: wire.PermRead, Scheme: "digest", ID: bob}, {Scheme: "auth"}}
 	sub := func(ops ...wire.Op) wire.Op { return wire.Op{Code: wire.Multi, Ops: ops} }

@@ -72,7 +72,7 @@ var extra = regexp.MustCompile(`^\.(go\.version|hquorum\..*|hquorum_.*|(avg|min|
 // TestCommandsLikeZooKeeper asks both for every command that AdminServer lists, and compares names and types of all
 // fields.
 func TestCommandsLikeZooKeeper(t *testing.T) {
-	suite.In(t, suite.Compat)
+	suite.In(t, suite.Compat, suite.Sample)
 	oracle, ours := startZooKeeper(t, peer.ZooKeeperOptions{Admin: true}), startHquorum(t)
 	busy(t, oracle.Addr())
 	busy(t, ours.Addr())

@@ -93,7 +93,7 @@ var published = []string{
 // TestDashboardsNameWhatExists: Prometheus understands every expression of the dashboard and of the rules, and every
 // metric in them is shown by a server that has some traffic.
 func TestDashboardsNameWhatExists(t *testing.T) {
-	suite.In(t, suite.Compat)
+	suite.In(t, suite.Compat, suite.Sample)
 	files, err := filepath.Glob("../../../deploy/prometheus/*.yaml")
 	if err != nil || len(files) < 2 {
 		t.Fatalf("rules: %q, %v", files, err)
@@ -156,7 +156,7 @@ func TestDashboardsNameWhatExists(t *testing.T) {
 
 // TestAlertsHaveRunbooks: every alert says how bad it is, and what to do is in the documentation.
 func TestAlertsHaveRunbooks(t *testing.T) {
-	suite.In(t, suite.Compat)
+	suite.In(t, suite.Compat, suite.Sample)
 	text, err := os.ReadFile("../../../docs/observability.md")
 	if err != nil {
 		t.Fatal(err)

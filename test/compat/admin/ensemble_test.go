@@ -2,10 +2,12 @@ package admin
 
 import (
 	"encoding/json"
+	"fmt"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/hquorum/hquorum/internal/testkit/poll"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
@@ -13,7 +15,7 @@ import (
 // TestThreeAsMonitoringSeesThem compares three members with three ZooKeepers, while one after the other is killed. At
 // the end, the last hquorum is restarted and waits for the others.
 func TestThreeAsMonitoringSeesThem(t *testing.T) {
-	suite.In(t, suite.Compat)
+	suite.In(t, suite.Compat, suite.Sample)
 	t.Parallel()
 	oracles, err := peer.StartZooKeeperEnsemble(t.Context(), 3, peer.ZooKeeperOptions{Admin: true})
 	if err != nil {
@@ -126,11 +128,11 @@ func monitor(t *testing.T, s monitored) (fields map[string]any) {
 // eventually waits until check is satisfied.
 func eventually(t *testing.T, check func() (ok bool, got, want any)) {
 	t.Helper()
-	for deadline := time.Now().Add(time.Minute); ; time.Sleep(50 * time.Millisecond) {
-		if ok, got, want := check(); ok {
-			return
-		} else if time.Now().After(deadline) {
-			t.Fatalf("got %v; want %v", got, want)
+	poll.UntilNil(t, time.Minute, "the right answer", func() error {
+		ok, got, want := check()
+		if ok {
+			return nil
 		}
-	}
+		return fmt.Errorf("got %v; want %v", got, want)
+	})
 }

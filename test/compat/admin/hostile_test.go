@@ -22,7 +22,7 @@ import (
 // CVE-2026-24308: secrets in what is logged, or in what operators are told. None of those that the server is given,
 // or makes, is in its log at debug level, in its answers, metrics or four-letter words.
 func TestSecretsAreNotTold(t *testing.T) {
-	suite.In(t, suite.Compat)
+	suite.In(t, suite.Compat, suite.Sample)
 	digest := base64.StdEncoding.EncodeToString([]byte("marked-super-digest!"))
 	server := startHquorum(t, "--log-level", "debug", "--super-digest", "super:"+digest, "--4lw-whitelist", "*")
 	client := busy(t, server.Addr())
@@ -74,7 +74,7 @@ func TestSecretsAreNotTold(t *testing.T) {
 // CVE-2017-5637: four-letter words that cost a server much, asked by anybody. They are refused unless the whitelist
 // has them; over HTTP one of them is answered at a time.
 func TestExpensiveWordsAreRefused(t *testing.T) {
-	suite.In(t, suite.Compat)
+	suite.In(t, suite.Compat, suite.Sample)
 	server := startHquorum(t)
 	for _, word := range []string{"wchp", "wchc", "wchs", "dump", "cons", "mntr", "conf", "envi", "crst", "srst", "dirs"} {
 		if got, want := say(t, server.Addr(), word), word+" is not executed because it is not in the whitelist.\n"; got != want {
@@ -105,7 +105,7 @@ func TestExpensiveWordsAreRefused(t *testing.T) {
 
 // Clients that send too much, or never finish, are cut; others are answered meanwhile.
 func TestAdminPortUnderAttack(t *testing.T) {
-	suite.In(t, suite.Compat)
+	suite.In(t, suite.Compat, suite.Sample)
 	server := startHquorum(t)
 	for range 200 {
 		c, err := net.Dial("tcp", server.AdminAddr())

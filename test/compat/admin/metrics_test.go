@@ -13,7 +13,7 @@ import (
 // TestMetricNames: every metric that ZooKeeper's exporter shows is shown here too, of the same type and with the same
 // quantiles, or has a reason why not.
 func TestMetricNames(t *testing.T) {
-	suite.In(t, suite.Compat)
+	suite.In(t, suite.Compat, suite.Sample)
 	quotas := map[string]string{"zookeeper.enforceQuota": "true"}
 	oracle, server := startZooKeeper(t, peer.ZooKeeperOptions{Exporter: true, Properties: quotas}), startHquorum(t, "--enforce-quota")
 	overdo(t, busy(t, oracle.Addr()))

@@ -17,9 +17,9 @@ import (
 // servers could become one of them. Here there is no such port: with etcd embedded
 // alone a server listens for clients and for operators, and nowhere else.
 func TestNoPortOfAQuorum(t *testing.T) {
-	suite.In(t, suite.Compat)
+	suite.In(t, suite.Compat, suite.Sample)
 	if _, err := os.Stat("/proc/self/net/tcp"); err != nil {
-		t.Skip("SKIPPED: no /proc")
+		suite.Lacks(t, "/proc")
 	}
 	server := startHquorum(t)
 	busy(t, server.Addr())
@@ -32,9 +32,9 @@ func TestNoPortOfAQuorum(t *testing.T) {
 
 // TestPortsOfAMember: a member has a peer port, too, and its etcd has none for clients. Only --pprof serves profiles.
 func TestPortsOfAMember(t *testing.T) {
-	suite.In(t, suite.Compat)
+	suite.In(t, suite.Compat, suite.Sample)
 	if _, err := os.Stat("/proc/self/net/tcp"); err != nil {
-		t.Skip("SKIPPED: no /proc")
+		suite.Lacks(t, "/proc")
 	}
 	t.Parallel()
 	members, err := peer.StartHquorumCluster(t.Context(), 3, peer.HquorumOptions{Admin: true})

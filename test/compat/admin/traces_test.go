@@ -41,7 +41,7 @@ func (r *receiver) Export(_ context.Context, request *collector.ExportTraceServi
 // TestTraces: a real receiver gets spans of what a server does, under the service's name, and nothing of what is in
 // the znodes; a receiver that has gone holds nobody up.
 func TestTraces(t *testing.T) {
-	suite.In(t, suite.Compat)
+	suite.In(t, suite.Compat, suite.Sample)
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)

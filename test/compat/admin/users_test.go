@@ -40,11 +40,11 @@ func newHost(t *testing.T, binary string) *host {
 		t.Fatal(err)
 	}
 	if err := holder.Start(); err != nil {
-		t.Skipf("SKIPPED: no unshare: %v", err)
+		suite.Lacks(t, err)
 	}
 	t.Cleanup(func() { _ = holder.Wait() }) // the end of the test kills it
 	if _, err := out.Read(make([]byte, 1)); err != nil {
-		t.Skip("SKIPPED: it takes root, ip and namespaces")
+		suite.Lacks(t, "root, ip and namespaces")
 	}
 	return &host{t, dir, holder.Process.Pid}
 }
@@ -87,7 +87,7 @@ func (h *host) expect(user int, ok bool, want string, args ...string) {
 
 // TestLocalSockets tries both sides of the abstract socket and of the one in the data directory, as several users.
 func TestLocalSockets(t *testing.T) {
-	suite.In(t, suite.Compat)
+	suite.In(t, suite.Compat, suite.Sample)
 	t.Parallel()
 	h := newHost(t, startHquorum(t).Binary())
 	const refusal = "belongs neither to root, nor to you, nor to the service's user"

@@ -12,6 +12,7 @@ import (
 
 	"github.com/go-zookeeper/zk"
 
+	"github.com/hquorum/hquorum/internal/testkit/poll"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
@@ -59,7 +60,7 @@ func create(t *testing.T, client *zk.Conn, path, data string, flags int32) strin
 }
 
 func TestGoLockExcludes(t *testing.T) {
-	suite.In(t, suite.Compat)
+	suite.In(t, suite.Compat, suite.Sample)
 	path := root(t, connect(t)) + "/lock"
 	var holders, entries atomic.Int32
 	var group sync.WaitGroup
@@ -91,7 +92,7 @@ func TestGoLockExcludes(t *testing.T) {
 }
 
 func TestGoLockGoesWithItsSession(t *testing.T) {
-	suite.In(t, suite.Compat)
+	suite.In(t, suite.Compat, suite.Sample)
 	first, second := connect(t), connect(t)
 	path := root(t, first) + "/lock"
 	if err := zk.NewLock(first, path, world).Lock(); err != nil {
@@ -99,7 +100,7 @@ func TestGoLockGoesWithItsSession(t *testing.T) {
 	}
 	acquired := make(chan error, 1)
 	go func() { acquired <- zk.NewLock(second, path, world).Lock() }()
-	waitFor(t, "the second contender to queue", func() bool {
+	poll.Until(t, patience, "the second contender to queue", func() bool {
 		children, _, err := first.Children(path)
 		return err == nil && len(children) == 2
 	})
@@ -116,7 +117,7 @@ func TestGoLockGoesWithItsSession(t *testing.T) {
 
 // TestGoElection elects by the lowest ephemeral sequential znode; each candidate watches its predecessor only.
 func TestGoElection(t *testing.T) {
-	suite.In(t, suite.Compat)
+	suite.In(t, suite.Compat, suite.Sample)
 	path := root(t, connect(t))
 	leaders := make(chan int, 3)
 	candidates := make([]*zk.Conn, 3)
@@ -164,7 +165,7 @@ func awaitLead(client *zk.Conn, path, mine string) error {
 }
 
 func TestGoWatches(t *testing.T) {
-	suite.In(t, suite.Compat)
+	suite.In(t, suite.Compat, suite.Sample)
 	watcher, writer := connect(t), connect(t)
 	parent := root(t, writer)
 	child := parent + "/child"
@@ -206,7 +207,7 @@ func TestGoWatches(t *testing.T) {
 }
 
 func TestGoEphemerals(t *testing.T) {
-	suite.In(t, suite.Compat)
+	suite.In(t, suite.Compat, suite.Sample)
 	owner, observer := connect(t), connect(t)
 	parent := root(t, observer)
 	path := parent + "/e"
@@ -228,7 +229,7 @@ func TestGoEphemerals(t *testing.T) {
 
 // TestGoEphemeralsGoWithAnExpiredSession cuts a client off without a closeSession.
 func TestGoEphemeralsGoWithAnExpiredSession(t *testing.T) {
-	suite.In(t, suite.Compat)
+	suite.In(t, suite.Compat, suite.Sample)
 	observer := connect(t)
 	path := root(t, observer) + "/e"
 	var cut atomic.Bool
@@ -255,7 +256,7 @@ func TestGoEphemeralsGoWithAnExpiredSession(t *testing.T) {
 }
 
 func TestGoMulti(t *testing.T) {
-	suite.In(t, suite.Compat)
+	suite.In(t, suite.Compat, suite.Sample)
 	client := connect(t)
 	parent := root(t, client)
 	a, b := parent+"/a", parent+"/b"
@@ -289,7 +290,7 @@ func TestGoMulti(t *testing.T) {
 
 // TestGoSessionSurvivesRestart kills the server; the session, its ephemeral and its watch are there afterwards.
 func TestGoSessionSurvivesRestart(t *testing.T) {
-	suite.In(t, suite.Compat)
+	suite.In(t, suite.Compat, suite.Sample)
 	client := connect(t)
 	if given != "" {
 		t.Skip("SKIPPED: the server at HQUORUM_TEST_ADDR is not ours to kill")
@@ -309,19 +310,10 @@ func TestGoSessionSurvivesRestart(t *testing.T) {
 	if err := quorum.Restart(); err != nil {
 		t.Fatal(err)
 	}
-	waitFor(t, "the client to read again", func() bool {
+	poll.Until(t, patience, "the client to read again", func() bool {
 		data, stat, err := client.Get(path)
 		return err == nil && string(data) == "kept" && stat.EphemeralOwner == session
 	})
 	create(t, client, parent+"/later", "", 0)
 	nextEvent(t, changed, zk.EventNodeChildrenChanged, parent)
-}
-
-func waitFor(t *testing.T, what string, reached func() bool) {
-	t.Helper()
-	for deadline := time.Now().Add(patience); !reached(); time.Sleep(50 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatalf("waited in vain for %s", what)
-		}
-	}
 }

@@ -14,7 +14,7 @@ import (
 var javaSuite []byte
 
 func TestJava(t *testing.T) {
-	suite.In(t, suite.Compat)
+	suite.In(t, suite.Compat, suite.Sample)
 	addr := quorumAddr(t)
 	ctx := context.Background()
 	classpath, err := peer.Classpath(ctx, "clients", func(line string) { t.Log(line) })

@@ -16,7 +16,7 @@ import (
 var kazooSuite []byte
 
 func TestKazoo(t *testing.T) {
-	suite.In(t, suite.Compat)
+	suite.In(t, suite.Compat, suite.Sample)
 	addr := quorumAddr(t)
 	python, err := peer.KazooPython(context.Background(), func(line string) { t.Log(line) })
 	if err != nil {

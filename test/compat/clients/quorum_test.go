@@ -13,7 +13,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
@@ -23,7 +22,7 @@ const reapEvery = time.Second
 // started is the one quorum of this test process, started by the first test that needs it.
 var started = sync.OnceValues(func() (peer.Quorum, error) {
 	inUse.Store(true)
-	kind := peer.KindFromEnv(peer.KindHquorum)
+	kind := peer.KindFromEnv(peer.KindCluster)
 	return peer.StartQuorum(context.Background(), kind, peer.QuorumOptions{
 		TickTime: 500 * time.Millisecond, ContainerCheckInterval: reapEvery,
 		Progress: func(line string) { fmt.Println(line) },
@@ -72,13 +71,13 @@ func runSuite(t *testing.T, limit time.Duration, command ...string) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(context.Background(), limit)
 	defer cancel()
-	suite := exec.CommandContext(ctx, command[0], command[1:]...)
-	output, err := suite.StdoutPipe()
+	cmd := exec.CommandContext(ctx, command[0], command[1:]...)
+	output, err := cmd.StdoutPipe()
 	if err != nil {
 		t.Fatal(err)
 	}
-	suite.Stderr = suite.Stdout
-	if err := suite.Start(); err != nil {
+	cmd.Stderr = cmd.Stdout
+	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
 	cases, announced, rest := 0, -1, []string{}
@@ -103,7 +102,7 @@ func runSuite(t *testing.T, limit time.Duration, command ...string) {
 			rest = append(rest, lines.Text())
 		}
 	}
-	if err := suite.Wait(); err != nil && !t.Failed() {
+	if err := cmd.Wait(); err != nil && !t.Failed() {
 		t.Errorf("the suite ended with %v\n%s", err, strings.Join(rest, "\n"))
 	}
 	if cases == 0 || cases != announced {

@@ -6,13 +6,18 @@ import (
 
 	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/internal/testkit/wire"
+	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
 // TestSignsOfLife checks that every request except SASL keeps a session alive.
 func TestSignsOfLife(t *testing.T) {
-	suite.In(t, suite.Quick, suite.Compare, suite.Sample)
+	suite.In(t, suite.Quick, suite.Compare)
+	onEachKind(t, compareSignsOfLife)
+}
+
+func compareSignsOfLife(t *testing.T, kind peer.QuorumKind) {
 	const timeout = 2 * time.Second
-	both := servers(t, quick)
+	both := servers(t, kind, quick)
 	for _, test := range []struct {
 		name  string
 		op    wire.Op
@@ -22,7 +27,7 @@ func TestSignsOfLife(t *testing.T) {
 		{"read", wire.Op{Code: wire.Exists, Path: "/"}, true},
 		{"SASL", wire.Op{Code: wire.SASL, Data: []byte{}}, false},
 	} {
-		for kind, s := range map[string]server{"ZooKeeper": both.oracle, "hquorum": both.test} {
+		for kind, s := range map[string]peer.Quorum{"ZooKeeper": both.oracle, "hquorum": both.test} {
 			t.Run(test.name+" to "+kind, func(t *testing.T) {
 				t.Parallel()
 				if lives := outlives(t, s.Addr(), test.op, timeout); lives != test.lives {

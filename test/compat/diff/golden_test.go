@@ -13,6 +13,7 @@ import (
 
 	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/internal/testkit/wire"
+	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
 const goldenDir = "../../../internal/zk/proto/testdata/golden"
@@ -21,7 +22,11 @@ const goldenDir = "../../../internal/zk/proto/testdata/golden"
 // as volatile. With -record it records anew.
 func TestGolden(t *testing.T) {
 	suite.In(t, suite.Quick, suite.Compare, suite.Sample)
-	p := servers(t, calm)
+	onEachKind(t, compareGolden)
+}
+
+func compareGolden(t *testing.T, kind peer.QuorumKind) {
+	p := servers(t, kind, calm)
 	if *flagRecord {
 		for _, g := range goldenExchanges() {
 			if err := clearGolden(p.oracle.Addr()); err != nil {

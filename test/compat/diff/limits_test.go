@@ -14,10 +14,10 @@ import (
 )
 
 // limited are servers with limits, which a few connections reach.
-func limited(t *testing.T, properties map[string]string) (oracle, test server) {
+func limited(t *testing.T, kind peer.QuorumKind, properties map[string]string) (oracle, test peer.Quorum) {
 	t.Helper()
-	if *flagSUT != string(peer.KindHquorum) {
-		t.Skip("SKIPPED: both servers are started by the test")
+	if kind == peer.KindZooKeeper {
+		t.Skip("the test checks ZooKeeper anyway")
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
 	defer cancel()
@@ -31,7 +31,7 @@ func limited(t *testing.T, properties map[string]string) (oracle, test server) {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = zookeeper.Stop() })
-	hquorum, err := peer.StartHquorum(ctx, peer.HquorumOptions{ZooCfg: cfg.String(), Progress: say})
+	hquorum, err := peer.StartQuorum(ctx, kind, peer.QuorumOptions{ZooCfg: cfg.String(), Progress: say})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -67,7 +67,11 @@ func ask(conn *wire.Conn, op wire.Op) string {
 
 // TestLimits: what is beyond a limit ends in the same way.
 func TestLimits(t *testing.T) {
-	suite.In(t, suite.Quick, suite.Compare, suite.Sample)
+	suite.In(t, suite.Compare)
+	onEachKind(t, compareLimits)
+}
+
+func compareLimits(t *testing.T, kind peer.QuorumKind) {
 	sessions := func(n int) func(addr string) []string {
 		return func(addr string) (all []string) {
 			for range n {
@@ -110,8 +114,8 @@ func TestLimits(t *testing.T) {
 		},
 	} {
 		t.Run(strings.ReplaceAll(name, " ", "_"), func(t *testing.T) {
-			oracle, test := limited(t, c.properties)
-			for kind, s := range map[string]server{"ZooKeeper": oracle, "hquorum": test} {
+			oracle, test := limited(t, kind, c.properties)
+			for kind, s := range map[string]peer.Quorum{"ZooKeeper": oracle, "hquorum": test} {
 				if got := c.do(s.Addr()); !slices.Equal(got, c.want) {
 					t.Errorf("%s: %q, want %q\n%s", kind, got, c.want, s.LogTail(10))
 				}

@@ -204,8 +204,8 @@ func (m *mutator) step(payload []byte, held *[]byte) [][]byte {
 // TestMistakesAreFound puts a proxy before ZooKeeper that makes one mistake in a random program, and wants it found.
 // So a run without a difference means something.
 func TestMistakesAreFound(t *testing.T) {
-	suite.In(t, suite.Quick, suite.Compare, suite.Sample)
-	oracle := start(t, string(peer.KindZooKeeper), calm)
+	suite.In(t, suite.Sample)
+	oracle := start(t, peer.KindZooKeeper, calm)
 	peer.Own(t, oracle)
 	for name, mutate := range mutants {
 		t.Run(name, func(t *testing.T) {

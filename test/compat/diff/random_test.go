@@ -3,12 +3,14 @@ package diff
 import (
 	"fmt"
 	"os"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/hquorum/hquorum/internal/testkit/suite"
+	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
 // programSize is how many operations a random program has; a run is made of many.
@@ -76,18 +78,19 @@ func explain(t *testing.T, p pair, d *Difference, repeat string) {
 	t.Errorf("servers differ. Repeat with:\n  %s\nshrunk from %d to %d operations:\n%s", repeat, size, small.Program.Operations(), small)
 }
 
-func repeatCommand(test string, seed int64) string {
-	sut := ""
-	if *flagSUT != "hquorum" {
-		sut = " -sut=" + *flagSUT
-	}
-	return fmt.Sprintf("go -C test test ./compat/diff -run '^%s$' -seed=%d -ops=%d%s", test, seed, programSize, sut)
+func repeatCommand(t *testing.T, seed int64) string {
+	test := strings.ReplaceAll(t.Name(), "/", "$/")
+	return fmt.Sprintf("go -C test test ./compat/diff -run '%s' -seed=%d -ops=%d", test, seed, programSize)
 }
 
 // TestRandom runs seeded random programs, each in a subtree of its own, several at a time.
 func TestRandom(t *testing.T) {
-	suite.In(t, suite.Quick, suite.Compare, suite.Sample)
-	p := servers(t, calm)
+	suite.In(t, suite.Quick, suite.Compare, suite.Sample, suite.Race)
+	onEachKind(t, compareRandom)
+}
+
+func compareRandom(t *testing.T, kind peer.QuorumKind) {
+	p := servers(t, kind, calm)
 	var next, done atomic.Int64
 	var found survey
 	var workers sync.WaitGroup
@@ -114,9 +117,9 @@ func TestRandom(t *testing.T) {
 					switch {
 					case t.Failed():
 					case err != nil:
-						t.Errorf("%s: %v\nserver under test:\n%s", repeatCommand("TestRandom", seed), err, p.test.LogTail(10))
+						t.Errorf("%s: %v\nserver under test:\n%s", repeatCommand(t, seed), err, p.test.LogTail(10))
 					default:
-						explain(t, p, d, repeatCommand("TestRandom", seed))
+						explain(t, p, d, repeatCommand(t, seed))
 					}
 					return
 				}
@@ -141,15 +144,19 @@ func TestRandom(t *testing.T) {
 // TestRandomRoot runs a twentieth as many operations in programs that also touch the root and /zookeeper, one at a time.
 func TestRandomRoot(t *testing.T) {
 	suite.In(t, suite.Quick, suite.Compare, suite.Sample)
-	p := servers(t, calm)
+	onEachKind(t, compareRandomRoot)
+}
+
+func compareRandomRoot(t *testing.T, kind peer.QuorumKind) {
+	p := servers(t, kind, calm)
 	for n := range int64(max(1, *flagOps/programSize/20)) {
 		seed := *flagSeed + n
 		d, err := both(p, Generate(seed, programSize, true))
 		if err != nil {
-			t.Fatalf("%s: %v", repeatCommand("TestRandomRoot", seed), err)
+			t.Fatalf("%s: %v", repeatCommand(t, seed), err)
 		}
 		if d != nil {
-			explain(t, p, d, repeatCommand("TestRandomRoot", seed))
+			explain(t, p, d, repeatCommand(t, seed))
 			return
 		}
 	}

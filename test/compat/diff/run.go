@@ -56,6 +56,9 @@ type run struct {
 	base    string
 	clients map[string]*client
 	names   *names
+	// racing is set in the step before an Await. The server's timer may or may not fire during that step, so the
+	// other clients read their events only after the Await.
+	racing bool
 }
 
 // Run executes the program on the server at addr, with ~ standing for base, which must be empty (the root) or the path
@@ -67,7 +70,8 @@ func Run(addr, base string, p Program) (Transcript, error) {
 		return nil, fmt.Errorf("preparing %s on %s: %w", base, addr, err)
 	}
 	var t Transcript
-	for _, s := range p.Steps {
+	for i, s := range p.Steps {
+		r.racing = i+1 < len(p.Steps) && p.Steps[i+1].Await != ""
 		t = append(t, StepLog{ID: s.ID, Lines: r.step(s)})
 	}
 	return t, r.finish(p)
@@ -163,7 +167,7 @@ func (r *run) others(c *client, step int) []string {
 func (r *run) barrier(but *client) (pinged []*client) {
 	for _, name := range slices.Sorted(maps.Keys(r.clients)) {
 		c := r.clients[name]
-		if c == but || c.conn == nil || !c.watching {
+		if c == but || c.conn == nil || !c.watching || r.racing {
 			continue
 		}
 		_, _ = c.conn.Write(ping) // trouble is seen when reading

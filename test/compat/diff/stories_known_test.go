@@ -58,7 +58,7 @@ func knownStories() []story {
 
 // TestKnownDifferencesAreDocumented wants a row in docs/guarantees.md for every reason that a story names.
 func TestKnownDifferencesAreDocumented(t *testing.T) {
-	suite.In(t, suite.Quick, suite.Compare, suite.Sample)
+	suite.In(t, suite.Quick)
 	text, err := os.ReadFile("../../../docs/guarantees.md")
 	if err != nil {
 		t.Fatal(err)

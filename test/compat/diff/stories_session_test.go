@@ -107,14 +107,15 @@ func reapStories() []story {
 		)},
 		{name: "a TTL node goes when nobody changes it", with: quick, steps: steps(
 			join("ann", "bob"), do("bob", addWatch("~/t", recursiveWatch)),
-			each("ann", createTTL("~/t", 300, withTTL), createTTL("~/keep", 1<<40-1, withTTL)), gone("ann", "~/t"),
+			each("ann", createTTL("~/t", 2000, withTTL), createTTL("~/keep", 1<<40-1, withTTL)), gone("ann", "~/t"),
 			each("bob", children2("~"), exists("~/keep")),
 		)},
 		{name: "a sequential TTL node goes too", with: quick, steps: steps(
 			join("ann"), do("ann", createTTL("~/s-", 300, sequentialWithTTL)), gone("ann", "~/s-0000000000"), do("ann", children2("~")),
 		)},
 		{name: "a TTL node with children stays", with: quick, steps: steps(
-			join("ann", "bob"), each("ann", createTTL("~/t", 200, withTTL), create("~/t/k", ""), createTTL("~/u", 200, withTTL)),
+			join("ann", "bob"), each("ann", createTTL("~/t", 2000, withTTL), create("~/t/k", ""),
+				createTTL("~/u", 2000, withTTL)),
 			gone("ann", "~/u"), do("bob", exists("~/t")), do("ann", del("~/t/k", -1)), gone("ann", "~/t"), do("bob", exists("~")),
 		)},
 	}

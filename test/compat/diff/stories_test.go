@@ -8,6 +8,7 @@ import (
 
 	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/internal/testkit/wire"
+	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
 // story is a named program. Steps get their ids when it runs.
@@ -179,9 +180,13 @@ func allStories() []story {
 		sessionStories(), reapStories(), wireStories(), hbaseStories(), rootStories(), quotaStories(), knownStories())
 }
 
-// TestStories runs every named program. `-run TestStories/name` runs one.
+// TestStories runs every named program. `-run TestStories/cluster/name` runs one.
 func TestStories(t *testing.T) {
 	suite.In(t, suite.Quick, suite.Compare, suite.Sample)
+	onEachKind(t, compareStories)
+}
+
+func compareStories(t *testing.T, kind peer.QuorumKind) {
 	names := map[string]bool{}
 	for _, s := range allStories() {
 		if names[s.name] {
@@ -197,11 +202,8 @@ func TestStories(t *testing.T) {
 			if with == (settings{}) {
 				with = calm
 			}
-			p := servers(t, with)
+			p := servers(t, kind, with)
 			d, err := both(p, program)
-			for again := 0; again < 2 && err == nil && d != nil && with == quick; again++ {
-				d, err = both(p, program) // a server's own clock may have struck within another step
-			}
 			if err != nil {
 				t.Fatalf("%v\nserver under test:\n%s", err, p.test.LogTail(20))
 			}
@@ -216,7 +218,8 @@ func TestStories(t *testing.T) {
 
 // wantKnown fails where a story names a known difference that is none any more.
 func wantKnown(t *testing.T, p pair, program Program) {
-	if *flagSUT == "zookeeper" || !slices.ContainsFunc(program.Steps, func(s Step) bool { return s.Known != "" }) {
+	_, itself := p.test.(*peer.ZooKeeper)
+	if itself || !slices.ContainsFunc(program.Steps, func(s Step) bool { return s.Known != "" }) {
 		return
 	}
 	for i := range program.Steps {

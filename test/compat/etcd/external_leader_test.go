@@ -17,7 +17,7 @@ import (
 
 // Renewals go to the member that leads an external etcd, and follow the leadership.
 func TestRenewalsGoToTheLeader(t *testing.T) {
-	suite.In(t, suite.Compat)
+	suite.In(t, suite.Compat, suite.Sample)
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	members, err := peer.StartEtcdCluster(ctx, 3, func(line string) { t.Log(line) })

@@ -16,7 +16,7 @@ import (
 // TestExternalLimits: what a server was configured to is found out, and one that
 // cannot do what is needed is refused with what to do.
 func TestExternalLimits(t *testing.T) {
-	suite.In(t, suite.Compat)
+	suite.In(t, suite.Compat, suite.Sample)
 	e := etcdProcess(t, "--max-txn-ops=200", "--max-request-bytes=3000000")
 	c := backend.ExternalConfig{Endpoints: []string{e.Endpoint()}, MaxBuffer: 2000000, Log: zerolog.Nop()}
 	b, err := backend.External(t.Context(), c)
@@ -52,7 +52,7 @@ func TestExternalLimits(t *testing.T) {
 // TestExternalRole: a user that may do what docs/etcd.md grants is enough, and
 // one that may less is told what is missing, and is let in nowhere (CVE-2018-8012).
 func TestExternalRole(t *testing.T) {
-	suite.In(t, suite.Compat)
+	suite.In(t, suite.Compat, suite.Sample)
 	e := etcdProcess(t)
 	root, err := backend.External(t.Context(),
 		backend.ExternalConfig{Endpoints: []string{e.Endpoint()}, Log: zerolog.Nop()})
@@ -94,7 +94,7 @@ func TestExternalRole(t *testing.T) {
 
 // TestExternalFull: a server at its quota is refused with what to do.
 func TestExternalFull(t *testing.T) {
-	suite.In(t, suite.Compat)
+	suite.In(t, suite.Compat, suite.Sample)
 	e := etcdProcess(t, "--quota-backend-bytes=16777216")
 	c := backend.ExternalConfig{Endpoints: []string{e.Endpoint()}, Log: zerolog.Nop()}
 	b, err := backend.External(t.Context(), c)
@@ -114,7 +114,7 @@ func TestExternalFull(t *testing.T) {
 // TestPD: it is recognised, its keys are left alone, and what it does differently
 // is known.
 func TestPD(t *testing.T) {
-	suite.In(t, suite.Compat)
+	suite.In(t, suite.Compat, suite.Sample)
 	for _, members := range []int{1, 3} {
 		pd, err := peer.StartPD(t.Context(), peer.PDOptions{Members: members,
 			Progress: func(line string) { t.Log(line) }})

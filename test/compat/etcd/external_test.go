@@ -25,7 +25,7 @@ import (
 )
 
 func TestExternal(t *testing.T) {
-	suite.In(t, suite.Compat)
+	suite.In(t, suite.Compat, suite.Sample)
 	e := etcdProcess(t)
 	nobody := peer.FreeAddress(t)
 	for _, endpoints := range [][]string{{e.Endpoint()}, {"http://" + e.Endpoint()}, {nobody, e.Endpoint()}} {
@@ -47,7 +47,7 @@ func TestExternal(t *testing.T) {
 }
 
 func TestExternalUser(t *testing.T) {
-	suite.In(t, suite.Compat)
+	suite.In(t, suite.Compat, suite.Sample)
 	e := etcdProcess(t)
 	b, err := backend.External(t.Context(), backend.ExternalConfig{Endpoints: []string{e.Endpoint()},
 		Log: zerolog.Nop()})
@@ -84,7 +84,7 @@ func TestExternalUser(t *testing.T) {
 // TestExternalPasswordChanged: who reads the password from a file goes on when it is changed
 // in both places.
 func TestExternalPasswordChanged(t *testing.T) {
-	suite.In(t, suite.Compat)
+	suite.In(t, suite.Compat, suite.Sample)
 	e := etcdProcess(t)
 	root, err := backend.External(t.Context(),
 		backend.ExternalConfig{Endpoints: []string{e.Endpoint()}, Log: zerolog.Nop()})
@@ -136,7 +136,7 @@ func TestExternalPasswordChanged(t *testing.T) {
 // TestExternalTLS: certificates on both sides, in front of a real etcd. Who shows no
 // good one is let in nowhere (CVE-2018-8012).
 func TestExternalTLS(t *testing.T) {
-	suite.In(t, suite.Compat)
+	suite.In(t, suite.Compat, suite.Sample)
 	own, err := transport.SelfCert(zap.NewNop(), t.TempDir(), []string{"127.0.0.1:0"}, 1, x509.ExtKeyUsageClientAuth)
 	if err != nil {
 		t.Fatal(err)
@@ -236,7 +236,7 @@ func terminate(t *testing.T, info transport.TLSInfo, target string) string {
 }
 
 func TestExternalUnreachable(t *testing.T) {
-	suite.In(t, suite.Compat)
+	suite.In(t, suite.Compat, suite.Sample)
 	silent, err := net.Listen("tcp", "127.0.0.1:0") // accepts, says nothing
 	if err != nil {
 		t.Fatal(err)

@@ -81,7 +81,7 @@ func (g *gate) drop() {
 // TestRenewedCertificates: all certificates change, ours and etcd's, and no restart
 // is needed.
 func TestRenewedCertificates(t *testing.T) {
-	suite.In(t, suite.Compat)
+	suite.In(t, suite.Compat, suite.Sample)
 	first, second := certstest.NewAuthority(t, "first"), certstest.NewAuthority(t, "second")
 	g := openGate(t, etcdProcess(t).Endpoint())
 	g.turn(t, first)

@@ -43,7 +43,7 @@ func contents(t *testing.T, s store.Store) map[store.Key]string {
 // An etcd that does not answer leaves the outcome open, and what was
 // sent takes effect when it thaws.
 func TestStoreWhileEtcdIsFrozen(t *testing.T) {
-	suite.In(t, suite.Compat)
+	suite.In(t, suite.Compat, suite.Sample)
 	t.Parallel()
 	e := etcdProcess(t)
 	s := open(t, external(t, e).Conn, "/frozen/")
@@ -87,7 +87,7 @@ func TestStoreWhileEtcdIsFrozen(t *testing.T) {
 // success stays, a refusal left nothing, and only "unknown" can be either. A
 // running Watch tells of exactly what stayed.
 func TestStoreWhenEtcdIsKilled(t *testing.T) {
-	suite.In(t, suite.Compat)
+	suite.In(t, suite.Compat, suite.Sample)
 	t.Parallel()
 	e := etcdProcess(t)
 	conn := external(t, e).Conn
@@ -205,7 +205,7 @@ func TestStoreWhenEtcdIsKilled(t *testing.T) {
 }
 
 func TestNoSpace(t *testing.T) {
-	suite.In(t, suite.Compat)
+	suite.In(t, suite.Compat, suite.Sample)
 	t.Parallel()
 	s := open(t, external(t, etcdProcess(t, "--quota-backend-bytes=16777216")).Conn, "/full/")
 	defer s.Close()
@@ -230,7 +230,7 @@ func TestNoSpace(t *testing.T) {
 
 // TestAgeOfSome: a member that does not answer does not keep Age from answering.
 func TestAgeOfSome(t *testing.T) {
-	suite.In(t, suite.Compat)
+	suite.In(t, suite.Compat, suite.Sample)
 	t.Parallel()
 	e := etcdProcess(t)
 	silent, err := net.Listen("tcp", "127.0.0.1:0") // accepts, says nothing

@@ -15,7 +15,7 @@ import (
 // If etcd has users, each login costs a log entry and a password hash. Repeated lease renewals must log in
 // only once.
 func TestRenewLogsInOnce(t *testing.T) {
-	suite.In(t, suite.Compat)
+	suite.In(t, suite.Compat, suite.Sample)
 	t.Parallel()
 	e := etcdProcess(t)
 	admin, ctx := external(t, e).Client, t.Context()

@@ -11,7 +11,7 @@ import (
 
 // TestRegionServerExample gives the example's own test the ZooKeeper that it cannot start.
 func TestRegionServerExample(t *testing.T) {
-	suite.In(t, suite.Compat)
+	suite.In(t, suite.Compat, suite.Sample)
 	zookeeper, err := peer.StartZooKeeper(t.Context(), peer.ZooKeeperOptions{})
 	if err != nil {
 		t.Fatal(err)

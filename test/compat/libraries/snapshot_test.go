@@ -20,7 +20,7 @@ import (
 // TestSnapshotOfZooKeeper takes a real ZooKeeper's tree into hquorum, and compares what clients see
 // on either side.
 func TestSnapshotOfZooKeeper(t *testing.T) {
-	suite.In(t, suite.Compat)
+	suite.In(t, suite.Compat, suite.Sample)
 	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
 	defer cancel()
 	zookeeper, err := peer.StartQuorum(ctx, peer.KindZooKeeper, peer.QuorumOptions{})

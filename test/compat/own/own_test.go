@@ -4,7 +4,6 @@ import (
 	"context"
 	"embed"
 	"encoding/xml"
-	"flag"
 	"fmt"
 	"os"
 	"os/exec"
@@ -20,8 +19,6 @@ import (
 
 //go:embed java
 var sources embed.FS
-
-var all = flag.Bool("all", false, "run all classes, which takes some ten minutes")
 
 // The test classes in org.apache.zookeeper, split into quick ones and the rest. Select one like any
 // subtest: -run TestZooKeepersOwn/StatTest.
@@ -61,7 +58,7 @@ var inside = map[string][]string{
 }
 
 func TestZooKeepersOwn(t *testing.T) {
-	suite.In(t, suite.Compat)
+	suite.In(t, suite.Compat, suite.Sample)
 	classpath, err := peer.Classpath(t.Context(), "zookeeper-tests", func(line string) { t.Log(line) })
 	if err != nil {
 		t.Fatal(err)
@@ -72,10 +69,7 @@ func TestZooKeepersOwn(t *testing.T) {
 	}
 	peer.Own(t, server)
 	classpath = compile(t, classpath) + ":" + classpath
-	classes := quick
-	if *all {
-		classes = slices.Concat(quick, others)
-	}
+	classes := suite.Size(quick, slices.Concat(quick, others))
 	for i, class := range classes {
 		t.Run(class, func(t *testing.T) {
 			t.Parallel()

@@ -16,7 +16,7 @@ const serverJAAS = "Server {\n  " + digestModule + ` required
 `
 
 func TestDigest(t *testing.T) {
-	suite.In(t, suite.Compat)
+	suite.In(t, suite.Compat, suite.Sample)
 	dir := t.TempDir()
 	p := both(t, write(t, dir, "server.jaas", serverJAAS), "", settings{"superUser": "super", "superUser.2": "nobody"})
 	t.Run("ann", func(t *testing.T) {

@@ -39,7 +39,7 @@ func own(t *testing.T, address string, login func(context.Context, string) (acce
 
 // TestOwnPasswords: hquorum's own clients log in by DIGEST-MD5, at both.
 func TestOwnPasswords(t *testing.T) {
-	suite.In(t, suite.Compat)
+	suite.In(t, suite.Compat, suite.Sample)
 	p := both(t, write(t, t.TempDir(), "server.jaas", serverJAAS), "", settings{})
 	for name, address := range map[string]string{"hquorum": p.ours.Addr(), "ZooKeeper": p.theirs.Addr()} {
 		for user, password := range map[string]string{"ann": `ann's "secret"`, "müller": "größe"} {
@@ -55,7 +55,7 @@ func TestOwnPasswords(t *testing.T) {
 
 // TestOwnTickets: they log in by Kerberos, at both.
 func TestOwnTickets(t *testing.T) {
-	suite.In(t, suite.Compat)
+	suite.In(t, suite.Compat, suite.Sample)
 	k := kdc(t)
 	p := both(t, write(t, t.TempDir(), "server.jaas", kerberos("Server", keytab(t, k, "server", "zookeeper/localhost"), service)), k.Conf(), settings{})
 	c, err := tickets.Open(tickets.Options{Keytab: keytab(t, k, "clients", "ann"), Principal: "ann@" + realm, Config: k.Conf()})

@@ -2,7 +2,6 @@ package sasl
 
 import (
 	"context"
-	"flag"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -16,8 +15,6 @@ import (
 	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
-
-var all = flag.Bool("all", false, "also run what takes long: HBase with each kind of protection")
 
 // says runs a command repeatedly, at least once, and fails unless it prints all of want in time.
 func says(t *testing.T, within time.Duration, binary string, args []string, want ...string) {

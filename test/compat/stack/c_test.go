@@ -15,7 +15,7 @@ var member []byte
 
 // TestC checks that programs built on ZooKeeper's C client elect a leader.
 func TestC(t *testing.T) {
-	suite.In(t, suite.Stack)
+	suite.In(t, suite.Stack, suite.Sample)
 	s := begin(t, "")
 	program, err := peer.CompileC(t.Context(), "member.c", member, s.say)
 	if err != nil {

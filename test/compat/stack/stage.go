@@ -5,7 +5,6 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"flag"
 	"fmt"
 	"io"
 	"net/http"
@@ -22,6 +21,7 @@ import (
 	"github.com/hquorum/hquorum/api"
 	"github.com/hquorum/hquorum/internal/base/pause"
 	"github.com/hquorum/hquorum/internal/cli"
+	"github.com/hquorum/hquorum/internal/testkit/poll"
 	"github.com/hquorum/hquorum/lookout"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
@@ -48,14 +48,9 @@ type stage struct {
 
 type program = peer.Program
 
-var all = flag.Bool("all", false, "run all programs, not only the quickest")
-
 // begin starts an hquorum server for programs that run on the named set of jars.
 func begin(t *testing.T, jars string) *stage {
 	t.Helper()
-	if !*all && t.Name() != "TestHDFS" {
-		t.Skip("make test-stack")
-	}
 	quorum, err := peer.StartHquorum(t.Context(), peer.HquorumOptions{Args: []string{"--4lw-whitelist", "*"}})
 	if err != nil {
 		t.Fatal(err)
@@ -119,18 +114,14 @@ func (s *stage) say(line string) { s.Log(line) }
 func (s *stage) await(what string, is func() (problem string)) {
 	s.Helper()
 	began := time.Now()
-	ctx, cancel := context.WithTimeout(s.Context(), patience)
-	defer cancel()
-	for {
+	poll.UntilNil(s.T, patience, what, func() error {
 		problem := is()
 		if problem == "" {
-			s.Logf("%s, after %v", what, time.Since(began).Round(100*time.Millisecond))
-			return
+			return nil
 		}
-		if err := pause.For(ctx, 200*time.Millisecond); err != nil {
-			s.Fatalf("not so: %s, but %s", what, problem)
-		}
-	}
+		return errors.New(problem)
+	})
+	s.Logf("%s, after %v", what, time.Since(began).Round(100*time.Millisecond))
 }
 
 // restart kills the quorum and restarts it before any session times out. Then it waits until the

@@ -50,7 +50,7 @@ func gozk(t *testing.T, address string, config *tls.Config) *zk.Conn {
 
 // TestGoZooKeeper: the port for both takes clients of either kind, and knows those with certificates.
 func TestGoZooKeeper(t *testing.T) {
-	suite.In(t, suite.Compat)
+	suite.In(t, suite.Compat, suite.Sample)
 	p := newPlace(t)
 	cfg := p.zooCfg(freePort(t), map[string]string{"client.portUnification": "true", "ssl.clientAuth": "want"})
 	h := server(t, cfg)
@@ -100,7 +100,7 @@ func portOf(cfg map[string]string) int {
 }
 
 func TestKazoo(t *testing.T) {
-	suite.In(t, suite.Compat)
+	suite.In(t, suite.Compat, suite.Sample)
 	p := newPlace(t)
 	secure := freePort(t)
 	server(t, p.zooCfg(secure, map[string]string{"ssl.clientAuth": "want"}))
@@ -135,7 +135,7 @@ func javaRefused(t *testing.T, h *peer.Hquorum, why, address, trust, identity st
 
 // TestJavaRefused: who is not let in gets no session, and the log says why.
 func TestJavaRefused(t *testing.T) {
-	suite.In(t, suite.Compat)
+	suite.In(t, suite.Compat, suite.Sample)
 	p := newPlace(t)
 	secure := freePort(t)
 	h := server(t, p.zooCfg(secure, nil))
@@ -163,7 +163,7 @@ func TestJavaRefused(t *testing.T) {
 
 // TestJavaWrongName: the stock client refuses a server that is called otherwise.
 func TestJavaWrongName(t *testing.T) {
-	suite.In(t, suite.Compat)
+	suite.In(t, suite.Compat, suite.Sample)
 	p := newPlace(t)
 	p.ca.Issue(t, certstest.Spec{Name: "127.0.0.1", IPs: []net.IP{net.IPv4(127, 0, 0, 2)}}).Write(t, p.dir, "server.pem")
 	secure := freePort(t)
@@ -173,7 +173,7 @@ func TestJavaWrongName(t *testing.T) {
 
 // TestKeytoolStores: what Java's keytool makes serves here as it does there.
 func TestKeytoolStores(t *testing.T) {
-	suite.In(t, suite.Compat)
+	suite.In(t, suite.Compat, suite.Sample)
 	for _, file := range []struct{ kind, extension string }{{"PKCS12", ".p12"}, {"JKS", ".jks"}, {"PKCS12", ".jks"}} { // the last is what keytool makes if it is told no type
 		t.Run(file.kind+file.extension, func(t *testing.T) {
 			dir := t.TempDir()
@@ -211,7 +211,7 @@ func TestKeytoolStores(t *testing.T) {
 
 // TestReloadUnderLoad: certificates change while clients come and go, and nobody notices.
 func TestReloadUnderLoad(t *testing.T) {
-	suite.In(t, suite.Compat)
+	suite.In(t, suite.Compat, suite.Sample)
 	p := newPlace(t)
 	secure := freePort(t)
 	h := server(t, p.zooCfg(secure, map[string]string{"maxClientCnxns": "0"}))
@@ -306,7 +306,7 @@ func TestReloadUnderLoad(t *testing.T) {
 
 // TestHalfOpenHandshakes: clients that begin to shake hands and stop do not keep others out.
 func TestHalfOpenHandshakes(t *testing.T) {
-	suite.In(t, suite.Compat)
+	suite.In(t, suite.Compat, suite.Sample)
 	p := newPlace(t)
 	secure := freePort(t)
 	h := server(t, p.zooCfg(secure, map[string]string{"maxClientCnxns": "0", "netty.server.outstandingHandshake.limit": "50"}))

@@ -101,7 +101,7 @@ const (
 
 // TestSubjectsAsJava: certificates with odd subjects are known by the name that Java gives them.
 func TestSubjectsAsJava(t *testing.T) {
-	suite.In(t, suite.Compat)
+	suite.In(t, suite.Compat, suite.Sample)
 	one := func(oid string, tag int, value string) []attributeSET { return []attributeSET{{av(oid, tag, value)}} }
 	subjects := [][]attributeSET{
 		{},
@@ -152,7 +152,7 @@ func TestSubjectsAsJava(t *testing.T) {
 
 // TestIDsAsJava: an ACL takes for x509 what Java takes for a distinguished name.
 func TestIDsAsJava(t *testing.T) {
-	suite.In(t, suite.Compat)
+	suite.In(t, suite.Compat, suite.Sample)
 	ids := []string{
 		"", " ", "CN=a", "cn=a", " Cn = a ", "CN=", "CN", "=a", "a=b", "CN=a,", ",CN=a", "CN=a,,O=b", "CN=a;O=b", "CN=a+OU=b", "CN=a+", "+CN=a", "CN=a\\,b", "CN=a\\", "CN=a\\\\,O=b",
 		"CN=\"a,b\"", "CN=\"a", "CN=a\"b", "CN=\"a\"b", "CN=\"a\" ", "CN=\"a\\\"b\"", "CN=#0401ff", "CN=#", "CN=#0", "CN=#zz", "CN=#04ff", "CN=#0401ff00", "CN=#0401ff ", "1.2.3=a", "OID.1.2.3=a", "oid.1.2.3=a",

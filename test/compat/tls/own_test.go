@@ -17,7 +17,7 @@ import (
 // TestOwnClient: hquorum's own client enters a ZooKeeper as it does an hquorum, and says
 // the same where it does not get in.
 func TestOwnClient(t *testing.T) {
-	suite.In(t, suite.Compat)
+	suite.In(t, suite.Compat, suite.Sample)
 	p := newPlace(t)
 	ours, theirs := p.zooCfg(freePort(t), nil), p.zooCfg(freePort(t), nil)
 	h, z := server(t, ours), zookeeper(t, theirs)

@@ -110,10 +110,10 @@ func greet(t *testing.T, address string, leaf *certstest.Leaf, meet func(address
 // address is taken where the DNS calls the address by a name that it has. Here it is
 // refused, towards etcd, towards other servers and of clients, and the DNS is not asked.
 func TestReverseDNSIsNotAsked(t *testing.T) {
-	suite.In(t, suite.Compat)
+	suite.In(t, suite.Compat, suite.Sample)
 	const address = "127.0.0.77" // /etc/hosts has no name for it
 	if l, err := net.Listen("tcp", address+":0"); err != nil {
-		t.Skipf("SKIPPED: this machine is not %s: %v", address, err)
+		suite.Lacks(t, err)
 	} else {
 		l.Close()
 	}

@@ -6,7 +6,7 @@
 // and dates), events, the exit code; and that an error begins as zkCli's. Not compared
 // are usage texts, "Created …", which zkCli prints to stderr, and what hquorum zk adds.
 //
-// It asks what package peer asks, and is skipped with -short. Tests run one after the
+// It asks what package peer asks. Tests run one after the
 // other.
 //
 // Source of truth: org.apache.zookeeper.ZooKeeperMain of ZooKeeper 3.9.6.

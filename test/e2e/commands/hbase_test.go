@@ -1,6 +1,8 @@
 package commands
 
 import (
+	"cmp"
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -17,6 +19,7 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/internal/testkit/atlastest"
+	"github.com/hquorum/hquorum/internal/testkit/poll"
 )
 
 // clients are the processes that a script plays: a session each, by name.
@@ -179,17 +182,14 @@ func makeZnode(ts *testscript.TestScript, conn *zk.Conn, at string, data []byte,
 
 // until TEXT COMMAND… runs a command until its output has the text.
 func until(ts *testscript.TestScript, _ bool, args []string) {
-	deadline := time.Now().Add(30 * time.Second)
-	for pause := 20 * time.Millisecond; ; pause = min(2*pause, 500*time.Millisecond) {
+	what := fmt.Sprintf("%q to say %q", args[1:], args[0])
+	ts.Check(poll.For(context.Background(), 30*time.Second, what, func(context.Context) error {
 		err := ts.Exec(args[1], args[2:]...)
 		if strings.Contains(ts.ReadFile("stdout"), args[0]) {
-			return
+			return nil
 		}
-		if time.Now().After(deadline) {
-			ts.Fatalf("%q never said %q: %v", args[1:], args[0], err)
-		}
-		time.Sleep(pause)
-	}
+		return cmp.Or(err, poll.ErrNotYet)
+	}))
 }
 
 // json PATH WANT checks a value in the JSON of the last stdout: names and indices with

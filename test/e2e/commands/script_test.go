@@ -1,6 +1,8 @@
 package commands
 
 import (
+	"context"
+	"fmt"
 	"io"
 	"net"
 	"os"
@@ -15,6 +17,8 @@ import (
 
 	"github.com/hquorum/hquorum/internal/base/version"
 	"github.com/hquorum/hquorum/internal/cli"
+	"github.com/hquorum/hquorum/internal/testkit/poll"
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
@@ -28,7 +32,7 @@ func TestScripts(t *testing.T) {
 		Dir:      filepath.Join("testdata", "script"),
 		Deadline: time.Now().Add(10 * time.Minute), // a server that should have refused to start would run for ever
 		Setup: func(env *testscript.Env) error {
-			env.Values[playing] = clients{}
+			env.Values[playing], env.Values[subtest{}] = clients{}, env.T()
 			env.Setenv("VERSION", version.Number)
 			env.Setenv("HQUORUM_HBASE_CHECKS", "false") // most servers in the scripts are only names
 			for _, name := range []string{"PORT", "PORT2", "PORT3", "ADMIN", "PEER", "PEER2", "PEER3"} {
@@ -43,25 +47,32 @@ func TestScripts(t *testing.T) {
 		Cmds: map[string]func(*testscript.TestScript, bool, []string){
 			"await": await, "4lw": fourLetterWord, "oneline": oneLine, "seed": seedZxid, "term": term,
 			"hbase": hbase, "until": until, "json": inJSON, "get": get, "mute": mute, "certificates": certificates(t),
-			"realm": realm(t),
+			"realm": realm(t), "needs": needs,
 		},
 	})
 }
 
 // await PORT waits until the server there answers ruok.
 func await(ts *testscript.TestScript, _ bool, args []string) {
-	deadline := time.Now().Add(time.Minute)
-	for {
+	ts.Check(poll.For(context.Background(), time.Minute, "port "+args[0], func(context.Context) error {
 		reply, err := ask(args[0], "ruok")
-		if err == nil && reply == "imok" {
-			return
+		if err == nil && reply != "imok" {
+			return fmt.Errorf("got %q; want imok", reply)
 		}
-		if time.Now().After(deadline) {
-			ts.Fatalf("nothing serves port %s: %q, %v", args[0], reply, err)
-		}
-		time.Sleep(20 * time.Millisecond)
+		return err
+	}))
+}
+
+// needs COMMAND… ends the script with suite.Lacks unless the command works.
+func needs(ts *testscript.TestScript, _ bool, args []string) {
+	err := ts.Exec(args[0], args[1:]...)
+	if err != nil {
+		suite.Lacks(ts.Value(subtest{}).(testing.TB), fmt.Errorf("%s: %w", strings.Join(args, " "), err))
 	}
 }
+
+// subtest is the key of a script's own test.
+type subtest struct{}
 
 // 4lw PORT WORD TEXT… checks that the answer to a four-letter word has each of
 // the texts.

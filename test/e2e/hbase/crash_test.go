@@ -19,7 +19,7 @@ const usualTimeout = 90 * time.Second
 // timeout. The quorum must detect each crash at once, and must leave a paused server alone.
 func TestCrashes(t *testing.T) {
 	suite.In(t, suite.HBase)
-	s := start(t, peer.KindHquorum, peer.HBaseOptions{
+	s := start(t, peer.KindCluster, peer.HBaseOptions{
 		Version:        peer.HBase26,
 		Masters:        2,
 		RegionServers:  3,

@@ -24,12 +24,13 @@ func TestCrashesOfVersions(t *testing.T) {
 		t.Run(string(version), func(t *testing.T) {
 			s := &scenario{t: t, ctx: t.Context(), begun: time.Now()}
 			var err error
-			if s.quorum, err = peer.StartQuorum(s.ctx, peer.KindHquorum, peer.QuorumOptions{}); err != nil {
+			if s.quorum, err = peer.StartQuorum(s.ctx, peer.KindCluster, peer.QuorumOptions{}); err != nil {
 				t.Fatal(err)
 			}
 			peer.Own(t, s.quorum)
 			s.cluster, err = peer.StartHBase(s.ctx, peer.HBaseOptions{
-				Version: version, Quorum: s.quorum.Addr(), Masters: 2, RegionServers: 2, SessionTimeout: usualTimeout, Unawaited: true,
+				Version: version, Quorum: peer.ConnectString(s.quorum), Masters: 2, RegionServers: 2,
+				SessionTimeout: usualTimeout, Unawaited: true,
 				Dir: peer.Folder(t), Progress: func(line string) { s.log("%s", line) },
 			})
 			if err != nil {

@@ -1,6 +1,7 @@
 package hbase
 
 import (
+	"fmt"
 	"testing"
 
 	"github.com/hquorum/hquorum/internal/testkit/suite"
@@ -8,20 +9,24 @@ import (
 )
 
 func TestHBase(t *testing.T) {
-	suite.In(t, suite.HBase)
+	suite.In(t, suite.HBase, suite.Quick, suite.Sample)
 	for _, row := range []struct {
-		name                   string
 		version                peer.HBaseVersion
 		kind                   peer.QuorumKind
 		masters, regionServers int
 		steps                  []step
+		suite                  suite.Name
 	}{
-		{"2.6.4", peer.HBase26, peer.KindHquorum, 2, 2, wholeLife},
-		{"2.2.3", peer.HBase22, peer.KindHquorum, 2, 2, wholeLife},
-		{"2.2.3-etcd", peer.HBase22, peer.KindEtcd, 1, 1, crashOfQuorum},
-		{"3.0.0-alpha-4", peer.HBase30, peer.KindHquorum, 1, 1, version3},
+		{peer.HBase26, peer.KindCluster, 2, 2, wholeLife, suite.Quick},
+		{peer.HBase22, peer.KindHquorum, 2, 2, wholeLife, suite.Sample},
+		{peer.HBase26, peer.KindEtcd, 1, 1, crashOfQuorum, suite.Sample},
+		{peer.HBase26, peer.KindHquorum, 2, 2, wholeLife, suite.HBase},
+		{peer.HBase25, peer.KindCluster, 2, 2, wholeLife, suite.HBase},
+		{peer.HBase22, peer.KindEtcd, 1, 1, crashOfQuorum, suite.HBase},
+		{peer.HBase30, peer.KindCluster, 1, 1, version3, suite.HBase},
 	} {
-		t.Run(row.name, func(t *testing.T) {
+		t.Run(fmt.Sprint(row.version, "-", row.kind), func(t *testing.T) {
+			suite.In(t, row.suite)
 			s := start(t, peer.KindFromEnv(row.kind), peer.HBaseOptions{
 				Version: row.version, Masters: row.masters, RegionServers: row.regionServers,
 				DefaultRegistry: true,

@@ -123,10 +123,16 @@ func (w *ward) awaitHealthy() {
 	}))
 }
 
-// try stages an outage, lets it last for more than a minute, and cures it.
-func (w *ward) try(o outage) {
-	// After a server has aborted in an earlier outage, the client of 2.2.3 can keep writing to the closed channel.
-	w.must(w.client.Do(w.ctx, nil, "disconnect"))
+// try stages an outage on a new cluster, lets it last for more than a minute, and cures it.
+func (o outage) try(t *testing.T, version peer.HBaseVersion) {
+	properties := maps.Clone(quickQuotas)
+	// A periodic flush while HDFS is in safe mode would abort its server, which is another outage.
+	properties["hbase.regionserver.flush.check.period"] = "86400000"
+	w := startWard(t, peer.HBaseOptions{
+		Version: version, Masters: 1, RegionServers: 2, SessionTimeout: 10 * time.Minute, Properties: properties,
+	})
+	w.stage("create")
+	w.must(w.client.Do(w.ctx, nil, "balancer-off"))
 	s := w.setStage()
 	w.startClients(judged, mixedLoad)
 	defer w.stopClients()
@@ -163,31 +169,21 @@ func (w *ward) try(o outage) {
 	}
 }
 
-// TestDoctorAgreesWithClients stages the outages one after the other. After a failure it goes on with a new cluster.
+// TestDoctorAgreesWithClients stages each outage on a cluster of its own, so that none depends on another.
 func TestDoctorAgreesWithClients(t *testing.T) {
-	suite.In(t, suite.Doctor)
-	properties := maps.Clone(quickQuotas)
-	// A periodic flush while HDFS is in safe mode would abort its server, which is another outage.
-	properties["hbase.regionserver.flush.check.period"] = "86400000"
-	for _, version := range []peer.HBaseVersion{peer.HBase26, peer.HBase22} {
-		omitted := func(o outage) bool { return version == peer.HBase22 && !o.main }
-		left := slices.DeleteFunc(slices.Clone(outages), omitted)
-		for before := 0; len(left) > 0 && len(left) != before; {
-			before = len(left)
-			t.Run(string(version), func(t *testing.T) {
-				w := startWard(t, peer.HBaseOptions{
-					Version: version, Masters: 1, RegionServers: 2, SessionTimeout: 10 * time.Minute,
-					Properties: properties,
-				})
-				w.stage("create")
-				w.must(w.client.Do(w.ctx, nil, "balancer-off"))
-				for ; len(left) > 0 && !t.Failed(); left = left[1:] {
-					t.Run(left[0].name, func(t *testing.T) {
-						w.t = t
-						w.try(left[0])
-					})
-				}
+	suite.In(t, suite.StorageOutages, suite.RegionOutages, suite.ServerOutages, suite.OldOutages, suite.Sample)
+	stage := func(outages []outage, version peer.HBaseVersion, suites ...suite.Name) {
+		for _, o := range outages {
+			t.Run(fmt.Sprint(version, "/", o.name), func(t *testing.T) {
+				suite.In(t, suites...)
+				o.try(t, version)
 			})
 		}
 	}
+	stage(storageOutages, peer.HBase26, suite.StorageOutages)
+	stage(regionOutages, peer.HBase26, suite.RegionOutages)
+	stage(serverOutages[:1], peer.HBase26, suite.ServerOutages, suite.Sample)
+	stage(serverOutages[1:], peer.HBase26, suite.ServerOutages)
+	all := slices.Concat(storageOutages, regionOutages, serverOutages)
+	stage(slices.DeleteFunc(all, func(o outage) bool { return !o.main }), peer.HBase22, suite.OldOutages)
 }

@@ -27,20 +27,7 @@ type outage struct {
 
 func says(parts ...string) []string { return parts }
 
-// The order keeps the deaths of servers apart, because the doctor would rightly report them as a loop.
-var outages = []outage{
-	{name: "gets-fail", main: true, says: says("C6 Reads of table judged fail with IOException on localhost"),
-		cause: func(s *set) func() { return s.tell(s.victim, "fail-gets") }},
-	{name: "one-server-loops", main: true, spares: true, says: says("R12"), cause: loopVictim},
-	{name: "memstore-full", main: true, says: says("C7", "RegionTooBusyException"), cause: func(s *set) func() {
-		defer s.stage("fill")
-		return s.tell(s.victim, "hold-flush")
-	}},
-	{name: "space-quota", says: says("C7 Table judged exceeds"), cause: func(s *set) func() {
-		s.stage("fill")
-		s.stage("limit-space", "1000")
-		return func() { s.stage("limit-space", "1000000000") }
-	}},
+var storageOutages = []outage{
 	{name: "blocks-lost", main: true, says: says("C6 Reads of table judged", "BlockMissing"),
 		cause: func(s *set) func() { return s.damageBlocks(os.Remove) }},
 	{name: "file-damaged-halfway", spares: true, says: says("C6", "wrong checksums"), cause: func(s *set) func() {
@@ -53,13 +40,6 @@ var outages = []outage{
 		return s.truncate
 	}},
 	{name: "datanode-hangs", main: true, says: says("C5", "Check HDFS first"), cause: hangDataNode},
-	{name: "region-closed", main: true, needsRepair: true, says: says("A5 1 region of table judged is offline"),
-		cause: func(s *set) func() {
-			s.closeTarget()
-			s.diagnosed("A5")
-			s.serves(map[string]string{"/metrics": `hquorum_hbase_regions{cluster="/hbase",state="offline"} 1`})
-			return s.assign
-		}},
 	{name: "wal-damaged", main: true, says: says("A5", "ServerCrashProcedure"), cause: func(s *set) func() {
 		folder, file := "/hbase/WALs/"+s.victimName, "/"+strings.ReplaceAll(s.victimName, ",", "%2C")+".1700000000000"
 		s.stage("write-junk", folder+file)
@@ -67,20 +47,49 @@ var outages = []outage{
 		s.revive()
 		return func() { s.stage("move-aside", folder+"-splitting"+file) }
 	}},
-	{name: "meta-server-blocked", main: true, says: says("C1", "It carries hbase:meta"), cause: func(s *set) func() {
-		defer s.stage("begin-gets", "0")
-		return s.tell(s.keeper, "hold-gets")
+	{name: "hfile-damaged", main: true, says: says("A5", "TransitRegionStateProcedure"), cause: damageHFile},
+	{name: "safe-mode", spares: true, says: says("A7", "CreateTable", "safe mode"), cause: func(s *set) func() {
+		s.must(s.hdfs.Run(s.ctx, peer.DFSAdmin, "-safemode", "enter"))
+		created := make(chan error, 1)
+		go func() { created <- s.client.Create(s.ctx, "late", family) }()
+		return func() {
+			// If safe mode ends in the middle of an attempt, HBase creates the table without a descriptor.
+			s.kill(s.master)
+			s.must(s.hdfs.Run(s.ctx, peer.DFSAdmin, "-safemode", "leave"))
+			s.awaitAborts()
+			s.log("create: %v", <-created)
+		}
 	}},
+	{name: "datanode-hangs-under-load", main: true, says: says("Check HDFS first"), cause: func(s *set) func() {
+		defer s.stage("begin-puts")
+		return hangDataNode(s)
+	}},
+	{name: "namenode-dies", cause: func(s *set) func() { return s.killHDFS(peer.NameNode) }},
+	{name: "datanode-dies", cause: func(s *set) func() { return s.killHDFS(peer.DataNode) }},
+}
+
+var regionOutages = []outage{
+	{name: "memstore-full", main: true, says: says("C7", "RegionTooBusyException"), cause: func(s *set) func() {
+		defer s.stage("fill")
+		return s.tell(s.victim, "hold-flush")
+	}},
+	{name: "space-quota", says: says("C7 Table judged exceeds"), cause: func(s *set) func() {
+		s.stage("fill")
+		s.stage("limit-space", "1000")
+		return func() { s.stage("limit-space", "1000000000") }
+	}},
+	{name: "region-closed", main: true, needsRepair: true, says: says("A5 1 region of table judged is offline"),
+		cause: func(s *set) func() {
+			s.closeTarget()
+			s.diagnosed("A5")
+			s.serves(map[string]string{"/metrics": `hquorum_hbase_regions{cluster="/hbase",state="offline"} 1`})
+			return s.assign
+		}},
 	{name: "hole-in-meta", main: true, needsRepair: true, says: says("A6", `from "3" to "4"`, "`move 'REGION'`"),
 		cause: func(s *set) func() {
 			s.stage("delete-row", s.target.Name)
 			return s.moveTarget
 		}},
-	{name: "restart-loop", spares: true, says: says("R12"), cause: restartLoop},
-	{name: "hfile-damaged", main: true, says: says("A5", "TransitRegionStateProcedure"), cause: damageHFile},
-	{name: "writes-blocked", says: says("C5 Writes hang on localhost"), cause: func(s *set) func() {
-		return s.tell(s.victim, "hold-puts")
-	}},
 	{name: "server-forgets-regions", says: says("A5 3 regions", "restart it"), cause: func(s *set) func() {
 		stop := s.tell(s.victim, "forget")
 		return func() {
@@ -115,14 +124,28 @@ var outages = []outage{
 			s.assign()
 		}
 	}},
+	{name: "close-hangs", says: says("A5", "CloseRegionProcedure"), cause: func(s *set) func() {
+		defer s.moveTarget()
+		return s.tell(s.victim, "hold-close")
+	}},
+}
+
+var serverOutages = []outage{
+	{name: "gets-fail", main: true, says: says("C6 Reads of table judged fail with IOException on localhost"),
+		cause: func(s *set) func() { return s.tell(s.victim, "fail-gets") }},
+	{name: "one-server-loops", main: true, spares: true, says: says("R12"), cause: loopVictim},
+	{name: "meta-server-blocked", main: true, says: says("C1", "It carries hbase:meta"), cause: func(s *set) func() {
+		defer s.stage("begin-gets", "0")
+		return s.tell(s.keeper, "hold-gets")
+	}},
+	{name: "restart-loop", spares: true, says: says("R12"), cause: restartLoop},
+	{name: "writes-blocked", says: says("C5 Writes hang on localhost"), cause: func(s *set) func() {
+		return s.tell(s.victim, "hold-puts")
+	}},
 	{name: "cluster-restarts", says: says("A1"), cause: func(s *set) func() {
 		s.kill(s.master, s.keeper, s.victim)
 		s.supervise(&s.master)
 		return s.revive
-	}},
-	{name: "close-hangs", says: says("A5", "CloseRegionProcedure"), cause: func(s *set) func() {
-		defer s.moveTarget()
-		return s.tell(s.victim, "hold-close")
 	}},
 	{name: "members-restart", says: says("C1"), cause: func(s *set) func() {
 		stop := s.tell(s.victim, "hold-gets")
@@ -151,33 +174,11 @@ var outages = []outage{
 		s.revive()
 		return cure
 	}},
-	{name: "safe-mode", spares: true, says: says("A7", "CreateTable", "safe mode"), cause: func(s *set) func() {
-		s.must(s.hdfs.Run(s.ctx, peer.DFSAdmin, "-safemode", "enter"))
-		created := make(chan error, 1)
-		go func() { created <- s.client.Create(s.ctx, "late", family) }()
-		return func() {
-			// If safe mode ends in the middle of an attempt, HBase creates the table without a descriptor.
-			s.kill(s.master)
-			s.must(s.hdfs.Run(s.ctx, peer.DFSAdmin, "-safemode", "leave"))
-			s.awaitAborts()
-			s.log("create: %v", <-created)
-		}
-	}},
 	{name: "server-dies-without-master", says: says("A5", "Start a master"), cause: func(s *set) func() {
 		s.terminate(s.master)
 		s.kill(s.victim)
 		return s.revive
 	}},
-	{name: "datanode-hangs-under-load", main: true, says: says("Check HDFS first"), cause: func(s *set) func() {
-		defer s.stage("begin-puts")
-		return hangDataNode(s)
-	}},
-	{name: "namenode-dies", cause: func(s *set) func() {
-		// The last two outages can each end a young master. A third would be a restart loop, which is another outage.
-		time.Sleep(2 * time.Minute)
-		return s.killHDFS(peer.NameNode)
-	}},
-	{name: "datanode-dies", cause: func(s *set) func() { return s.killHDFS(peer.DataNode) }},
 }
 
 // awaitAborts gives the servers time to abort after trouble with HDFS, and starts them again.

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/hquorum/hquorum/internal/testkit/poll"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
@@ -41,13 +42,15 @@ func start(t *testing.T, kind peer.QuorumKind, options peer.HBaseOptions) *scena
 	t.Helper()
 	s := &scenario{t: t, ctx: t.Context(), begun: time.Now()}
 	var err error
-	s.quorum, err = peer.StartQuorum(s.ctx, kind, peer.QuorumOptions{Progress: func(line string) { s.log("%s", line) }})
+	s.quorum, err = peer.StartQuorum(s.ctx, kind, peer.QuorumOptions{
+		Admin: true, Progress: func(line string) { s.log("%s", line) },
+	})
 	if err != nil {
 		t.Fatal(err)
 	}
 	peer.Own(t, s.quorum)
-	s.log("%s quorum at %s", kind, s.quorum.Addr())
-	options.Quorum = s.quorum.Addr()
+	options.Quorum = peer.ConnectString(s.quorum)
+	s.log("%s quorum at %s", kind, options.Quorum)
 	s.startCluster(options)
 	return s
 }
@@ -83,23 +86,15 @@ func (s *scenario) log(format string, args ...any) {
 	s.t.Logf("%6.1f s  %s", time.Since(s.begun).Seconds(), fmt.Sprintf(format, args...))
 }
 
-// await polls reached every 200 ms until it is true; its errors count as "not yet" and the last one is reported.
+// await polls reached until it is true; its errors count as "not yet" and the last one is reported.
 func (s *scenario) await(limit time.Duration, what string, reached func(context.Context) (bool, error)) error {
-	ctx, cancel := context.WithTimeout(s.ctx, limit)
-	defer cancel()
-	tick := time.NewTicker(200 * time.Millisecond)
-	defer tick.Stop()
-	for {
+	return poll.For(s.ctx, limit, what, func(ctx context.Context) error {
 		done, err := reached(ctx)
-		if done && err == nil {
-			return nil
+		if done {
+			return err
 		}
-		select {
-		case <-ctx.Done():
-			return fmt.Errorf("waited %s in vain for %s; last: %v", limit, what, err)
-		case <-tick.C:
-		}
-	}
+		return cmp.Or(err, poll.ErrNotYet)
+	})
 }
 
 // readable fails unless a scan finds every row that was put.

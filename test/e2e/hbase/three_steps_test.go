@@ -49,20 +49,20 @@ func (q *three) killed(what string, victim interface {
 // killShim kills one hquorum for longer than a session lasts. In the end all sessions have moved: each is at a server
 // that is killed while it is there.
 func (q *three) killShim(i int) error {
-	connections, err := connections(q.shims[i])
+	connections, err := connections(q.Servers[i])
 	if err != nil {
 		return err
 	}
 	q.cut += connections
-	return q.killed(fmt.Sprintf("hquorum %d of 3, %d connections", i+1, connections), q.shims[i], shimAway, func() error {
-		return q.nobodyLeft(q.shims[(i+1)%len(q.shims)])
+	return q.killed(fmt.Sprintf("hquorum %d of 3, %d connections", i+1, connections), q.Servers[i], shimAway, func() error {
+		return q.nobodyLeft(q.Servers[(i+1)%len(q.Servers)])
 	})
 }
 
 // killEtcds kills every member, followers first and the leader last: also if it should have been a follower before.
 func (q *three) killEtcds() error {
 	alive := func() error { return nil }
-	left := slices.Clone(q.etcds)
+	left := slices.Clone(q.Etcds)
 	for {
 		leader, err := q.leader()
 		if err != nil {
@@ -83,7 +83,7 @@ func (q *three) killEtcds() error {
 func (q *three) leader() (leader *peer.Etcd, err error) {
 	return leader, q.await(spare, "a leader of the etcds", func(ctx context.Context) (bool, error) {
 		var problems []error
-		for _, e := range q.etcds {
+		for _, e := range q.Etcds {
 			leads, err := e.Leads(ctx)
 			if leads {
 				leader = e
@@ -105,7 +105,7 @@ func (q *three) settle() error {
 	if q.cut < len(q.before.RegionServers)+len(q.before.Backups)+1 {
 		return fmt.Errorf("the hquorums that were killed had %d connections: fewer than HBase has servers", q.cut)
 	}
-	for _, h := range q.shims {
+	for _, h := range q.Servers {
 		if err := q.nobodyLeft(h); err != nil {
 			return err
 		}
@@ -118,7 +118,7 @@ func (q *three) whoLeft() error {
 	servers := append(slices.Clone(q.before.RegionServers), q.before.Backups...)
 	servers = append(servers, q.before.Active)
 	return q.await(spare, "every server of HBase among those that left", func(context.Context) (bool, error) {
-		left, err := q.leavers(q.shims[0])
+		left, err := q.leavers(q.Servers[0])
 		if err != nil {
 			return false, err
 		}

@@ -2,7 +2,6 @@ package hbase
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"strings"
 	"testing"
@@ -11,20 +10,30 @@ import (
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
-// TestOverThree runs HBase on three hquorums over three etcds, and kills each of them in turn, the leader of the etcds
-// last, under load. No server of HBase may notice more than a connection that is lost.
+// TestOverThree runs HBase under load on three members, and on three servers over three etcds. It kills each process in
+// turn, the leader of the etcds last. No server of HBase may notice more than a lost connection.
 func TestOverThree(t *testing.T) {
 	suite.In(t, suite.HBase)
-	q := startThree(t)
-	q.startCluster(peer.HBaseOptions{Version: peer.HBase26, Quorum: q.addrs(), Masters: 2, RegionServers: 2})
+	for _, kind := range []peer.QuorumKind{peer.KindCluster, peer.KindEtcd} {
+		t.Run(string(kind), func(t *testing.T) { killEach(t, kind) })
+	}
+}
+
+func killEach(t *testing.T, kind peer.QuorumKind) {
+	q := &three{busy: newBusy(t)}
+	q.scenario = start(t, kind, peer.HBaseOptions{Version: peer.HBase26, Masters: 2, RegionServers: 2})
+	q.Group = q.quorum.(*peer.Group)
 	for _, step := range []step{createTable, q.step("begin the load", (*three).begin)} {
 		q.run(step)
 	}
-	for i := range q.shims {
+	for i := range q.Servers {
 		q.run(q.step("hquorum kill -9", func(q *three) error { return q.killShim(i) }))
 	}
+	if kind == peer.KindEtcd {
+		q.run(q.step("etcd kill -9", (*three).killEtcds))
+	}
 	for _, step := range []step{
-		q.step("etcd kill -9", (*three).killEtcds), q.step("settle", (*three).settle),
+		q.step("settle", (*three).settle),
 		q.step("all know that the master is ready", (*three).shareChecks), q.step("read back", (*three).readBack),
 		shutDown, q.step("who left", (*three).whoLeft),
 	} {
@@ -32,59 +41,11 @@ func TestOverThree(t *testing.T) {
 	}
 }
 
-// three is a busy HBase on a quorum of three, each a process on three etcd processes.
+// three is a busy HBase on a quorum of three.
 type three struct {
 	*busy
-	etcds []*peer.Etcd
-	shims []*peer.Hquorum
-	cut   int // connections that were cut with the shims
-}
-
-func startThree(t *testing.T) *three {
-	t.Helper()
-	q := &three{busy: newBusy(t)}
-	progress := func(line string) { q.log("%s", line) }
-	t.Cleanup(func() {
-		var problems []error
-		for _, h := range q.shims {
-			if t.Failed() {
-				t.Logf("the log of %s ends with:\n%s", h.Name, h.LogTail(20))
-			}
-			problems = append(problems, h.Stop())
-		}
-		for _, e := range q.etcds {
-			problems = append(problems, e.Stop())
-		}
-		if err := errors.Join(problems...); err != nil {
-			t.Error(err)
-		}
-	})
-	var err error
-	if q.etcds, err = peer.StartEtcdCluster(q.ctx, 3, progress); err != nil {
-		t.Fatal(err)
-	}
-	var endpoints []string
-	for _, e := range q.etcds {
-		endpoints = append(endpoints, e.Endpoint())
-	}
-	for range 3 {
-		h, err := peer.StartHquorum(q.ctx, peer.HquorumOptions{EtcdEndpoints: endpoints, Admin: true, Progress: progress})
-		if err != nil {
-			t.Fatal(err)
-		}
-		q.shims = append(q.shims, h)
-	}
-	q.log("three hquorums at %s on three etcds at %s", q.addrs(), strings.Join(endpoints, ","))
-	return q
-}
-
-// addrs is what hbase.zookeeper.quorum says.
-func (q *three) addrs() string {
-	var all []string
-	for _, h := range q.shims {
-		all = append(all, h.Addr())
-	}
-	return strings.Join(all, ",")
+	*peer.Group
+	cut int // connections that were cut with the shims
 }
 
 func (q *three) step(name string, do func(*three) error) step {
@@ -93,7 +54,7 @@ func (q *three) step(name string, do func(*three) error) step {
 
 // shareChecks waits until each hquorum shows what one of them has heard from the master.
 func (q *three) shareChecks() error {
-	for _, h := range q.shims {
+	for _, h := range q.Servers {
 		err := q.await(spare, "the master's answer", func(ctx context.Context) (bool, error) {
 			if got := ask(ctx, h.Binary(), "masters", "--admin", h.AdminAddr()); !strings.Contains(got, "  ready") {
 				return false, fmt.Errorf("got\n%s\nwant a ready master", got)

@@ -2,7 +2,6 @@ package hbase
 
 import (
 	"crypto/rand"
-	"flag"
 	"strings"
 	"testing"
 
@@ -10,8 +9,6 @@ import (
 	"github.com/hquorum/hquorum/test/harness/peer"
 	"github.com/hquorum/hquorum/test/release/former"
 )
-
-var all = flag.Bool("all", false, "also run what takes long: the upgrade of three servers, and other versions of HBase")
 
 // TestUpgrade follows the operators' guide to upgrade the quorum of a running HBase whose clients
 // put and get all the time. It goes from build 70f9f03 to this build, does a rolling restart to
@@ -29,9 +26,6 @@ func TestUpgrade(t *testing.T) {
 		{"three on an etcd", (*upgrade).startOnEtcd},
 	} {
 		t.Run(row.name, func(t *testing.T) {
-			if !*all && row.name != "one server" {
-				t.Skip("make test-upgrade")
-			}
 			u := &upgrade{busy: newBusy(t), first: first, current: current}
 			if err := row.start(u, peer.HquorumOptions{Binary: first, Admin: true}); err != nil {
 				t.Fatal(err)

@@ -13,6 +13,7 @@ import (
 
 	"github.com/go-zookeeper/zk"
 
+	"github.com/hquorum/hquorum/internal/testkit/poll"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
@@ -46,7 +47,7 @@ func there(t *testing.T, z *zookeepers, clients []*counter, round int) {
 	if err := m.Restart(); err != nil {
 		t.Fatalf("hquorum join after kill -9: %v", err)
 	}
-	await(t, "the copy to be up to date", func() bool { return ready(t, m) })
+	poll.Until(t, time.Minute, "the copy to be up to date", func() bool { return ready(t, m) })
 	var logs []string
 	if round%2 == 1 {
 		for _, s := range z.servers {
@@ -119,15 +120,6 @@ func killLeader(t *testing.T, z *zookeepers) {
 func ready(t *testing.T, m *peer.Hquorum) bool {
 	t.Helper()
 	return m.Command(t.Context(), "move", "--data-dir", m.DataDir(), "--dry-run") == nil
-}
-
-func await(t *testing.T, what string, reached func() bool) {
-	t.Helper()
-	for deadline := time.Now().Add(time.Minute); !reached(); time.Sleep(100 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatalf("waited for %s", what)
-		}
-	}
 }
 
 // counter is a client that counts in one znode and holds an ephemeral znode.

@@ -1,4 +1,4 @@
 // Package move tests moves from ZooKeeper to hquorum and back while clients hold sessions.
 //
-// It has the same requirements as package peer, and is skipped with -short.
+// It has the same requirements as package peer.
 package move

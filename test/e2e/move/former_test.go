@@ -4,9 +4,11 @@ import (
 	"os/exec"
 	"strings"
 	"testing"
+	"time"
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/hquorum/hquorum/internal/testkit/poll"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
 )
 
@@ -37,7 +39,7 @@ func TestRunsAgain(t *testing.T) {
 	if err := starting.Wait(); err != nil {
 		t.Fatal(err)
 	}
-	await(t, "status to name them", func() bool { return strings.Contains(status(), named) })
+	poll.Until(t, time.Minute, "status to name them", func() bool { return strings.Contains(status(), named) })
 	if !m.Said("the ZooKeeper that hquorum replaced is running again at 127.0.0.1") {
 		t.Error("the log does not say so")
 	}
@@ -46,5 +48,5 @@ func TestRunsAgain(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	await(t, "status to name them no more", func() bool { return !strings.Contains(status(), named) })
+	poll.Until(t, time.Minute, "status to name them no more", func() bool { return !strings.Contains(status(), named) })
 }

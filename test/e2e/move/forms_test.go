@@ -13,6 +13,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/hquorum/hquorum/internal/testkit/certstest"
+	"github.com/hquorum/hquorum/internal/testkit/poll"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
 	"github.com/hquorum/hquorum/test/release/former"
@@ -110,7 +111,7 @@ func writeLarge(t *testing.T, z *zookeepers) (paths []string) {
 // TestThreeMembers moves an ensemble to three members, each at the address of a ZooKeeper. The member that copies is
 // killed, and another one continues. The first one then makes the move.
 func TestThreeMembers(t *testing.T) {
-	suite.In(t, suite.Move)
+	suite.In(t, suite.Move, suite.Sample)
 	z := startEnsemble(t)
 	say := func(line string) { t.Log(line) }
 	counted(t, z, func([]*counter) {
@@ -148,7 +149,7 @@ func TestThreeMembers(t *testing.T) {
 		}
 		for _, m := range members {
 			// The other members open their ports when they see the move. All clients can be back before that.
-			await(t, m.Addr()+" to serve", m.Serves)
+			poll.Until(t, time.Minute, m.Addr()+" to serve", m.Serves)
 			if _, err := former.Connect(m.Addr(), former.Session{Timeout: timeout}, 0); err != nil {
 				t.Errorf("connecting to %s: %v; want a session", m.Addr(), err)
 			}
@@ -273,7 +274,7 @@ func TestOldEnsemble(t *testing.T) {
 		if err := m.Restart(); err != nil {
 			t.Fatal(err)
 		}
-		await(t, "the copy to be up to date", func() bool { return ready(t, m) })
+		poll.Until(t, time.Minute, "the copy to be up to date", func() bool { return ready(t, m) })
 		if !m.Said("copying the whole tree again") {
 			t.Error("it was not away for long enough")
 		}

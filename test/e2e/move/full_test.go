@@ -16,6 +16,7 @@ import (
 
 	"github.com/go-zookeeper/zk"
 
+	"github.com/hquorum/hquorum/internal/testkit/poll"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
@@ -31,7 +32,7 @@ func TestLeaveFullDisk(t *testing.T) {
 	}
 	disk, err := peer.NewSmallDisk(dir, 16)
 	if errors.Is(err, errors.ErrUnsupported) {
-		t.Skip(err)
+		suite.Lacks(t, err)
 	}
 	if err != nil {
 		t.Fatal(err)
@@ -56,7 +57,10 @@ func TestLeaveFullDisk(t *testing.T) {
 		if text, err := os.ReadFile(filepath.Join(files, "snapshot.1")); err != nil || string(text) != "former" {
 			t.Errorf("the former snapshot: %q, %v", text, err)
 		}
-		await(t, "clients to be served", func() bool { _, err := client.Set("/large0", []byte("served"), -1); return err == nil })
+		poll.Until(t, time.Minute, "clients to be served", func() bool {
+			_, err := client.Set("/large0", []byte("served"), -1)
+			return err == nil
+		})
 	}
 
 	if err := disk.Fill(); err != nil {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/go-zookeeper/zk"
 
+	"github.com/hquorum/hquorum/internal/testkit/poll"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
@@ -25,7 +26,7 @@ func incident(t *testing.T, m *peer.Hquorum) string {
 		}
 	}
 	var out []byte
-	await(t, "hquorum incident to know the cluster", func() bool {
+	poll.Until(t, time.Minute, "hquorum incident to know the cluster", func() bool {
 		var err error
 		out, err = exec.CommandContext(t.Context(), m.Binary(), "incident", "--all", "--zk", m.Addr(),
 			"--cluster", "/told").Output()

@@ -7,7 +7,9 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
+	"github.com/hquorum/hquorum/internal/testkit/poll"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/internal/testkit/wire"
 	"github.com/hquorum/hquorum/test/harness/peer"
@@ -17,7 +19,7 @@ import (
 // TestLeave moves to hquorum and back while things go wrong: the operator names another ZooKeeper's
 // files, the directory is not writable, the operator cancels, and hquorum is restarted after it has left.
 func TestLeave(t *testing.T) {
-	suite.In(t, suite.Move)
+	suite.In(t, suite.Move, suite.Sample)
 	server, err := peer.StartZooKeeper(t.Context(), peer.ZooKeeperOptions{
 		Dir: peer.Folder(t), SuperDigest: former.SuperDigest,
 		Properties: map[string]string{"file.encoding": "US-ASCII"}, // changes the digests of non-ASCII paths
@@ -51,7 +53,7 @@ func TestLeave(t *testing.T) {
 
 	run(t, m.Binary(), "leave", "--data-dir", m.DataDir(), data)
 	run(t, m.Binary(), "stay", "--data-dir", m.DataDir())
-	await(t, "clients to be served again", func() bool {
+	poll.Until(t, time.Minute, "clients to be served again", func() bool {
 		c, err := former.Connect(server.Addr(), young.Session, 0)
 		if err == nil {
 			young = c
@@ -75,7 +77,7 @@ func TestLeave(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer func() { _ = errors.Join(again.Process.Kill(), again.Wait()) }() // the kill causes an error
-	await(t, "hquorum to leave the port to the ZooKeeper", func() bool { return log.has("gone back to a ZooKeeper") })
+	poll.Until(t, time.Minute, "hquorum to leave the port to the ZooKeeper", func() bool { return log.has("gone back to a ZooKeeper") })
 	if err := server.Restart(); err != nil {
 		t.Fatal(err)
 	}

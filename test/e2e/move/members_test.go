@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/hquorum/hquorum/internal/testkit/poll"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
@@ -73,7 +74,7 @@ func TestReconfig(t *testing.T) {
 		if _, err := peer.Client(t, others[0].Addr(), timeout*time.Millisecond).IncrementalReconfig(nil, []string{id}, -1); err != nil {
 			t.Fatal(err)
 		}
-		await(t, "hquorum to follow the new ensemble", func() bool { return ready(t, m) })
+		poll.Until(t, time.Minute, "hquorum to follow the new ensemble", func() bool { return ready(t, m) })
 		if err := out.Kill(); err != nil { // as an operator would
 			t.Fatal(err)
 		}

@@ -14,6 +14,7 @@ import (
 
 	"github.com/go-zookeeper/zk"
 
+	"github.com/hquorum/hquorum/internal/testkit/poll"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
@@ -32,7 +33,7 @@ func TestLeaderStandsStill(t *testing.T) {
 	if said := moving.failure(t); !strings.Contains(said, "nothing has changed") {
 		t.Errorf("Ctrl-C: %s", said)
 	}
-	await(t, "the move to be given up", func() bool { return ready(t, m) })
+	poll.Until(t, time.Minute, "the move to be given up", func() bool { return ready(t, m) })
 
 	moving = beginMove(t, m)
 	var others []*peer.ZooKeeper
@@ -50,7 +51,7 @@ func TestLeaderStandsStill(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	await(t, "the others to take a write", func() bool {
+	poll.Until(t, time.Minute, "the others to take a write", func() bool {
 		_, err := client.Create("/acknowledged", nil, 0, zk.WorldACL(zk.PermAll))
 		return err == nil
 	})

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/hquorum/hquorum/internal/testkit/poll"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/internal/testkit/wire"
 	"github.com/hquorum/hquorum/test/harness/peer"
@@ -31,7 +32,7 @@ func TestCopiedAgain(t *testing.T) {
 			}
 		}
 		killLeader(t, z) // otherwise the changes would wait in the open connection
-		await(t, "the ZooKeepers to serve", func() bool { return serves(z.servers[0].Addr()) == nil })
+		poll.Until(t, time.Minute, "the ZooKeepers to serve", func() bool { return serves(z.servers[0].Addr()) == nil })
 		churn(t, z.servers[0].Addr(), 1)
 		for _, m := range all {
 			if err := m.Signal(syscall.SIGCONT); err != nil {
@@ -65,7 +66,7 @@ func joinAll(t *testing.T, z *zookeepers, etcd *peer.Etcd) []*peer.Hquorum {
 func moveAnew(t *testing.T, z *zookeepers, all []*peer.Hquorum) {
 	t.Helper()
 	var mover *peer.Hquorum
-	await(t, "the copy to be made again", func() bool {
+	poll.Until(t, time.Minute, "the copy to be made again", func() bool {
 		copied := 0
 		for _, m := range all {
 			if m.Said("copying the whole tree again") {
@@ -79,7 +80,7 @@ func moveAnew(t *testing.T, z *zookeepers, all []*peer.Hquorum) {
 	if mover == nil {
 		t.Fatal("each of them has copied the tree")
 	}
-	await(t, "the copy to be up to date", func() bool { return ready(t, mover) })
+	poll.Until(t, time.Minute, "the copy to be up to date", func() bool { return ready(t, mover) })
 	if err := mover.Move(t.Context(), z.servers, func(line string) { t.Log(line) }); err != nil {
 		t.Fatal(err)
 	}

@@ -19,7 +19,7 @@ func TestShiftClock(t *testing.T) {
 	for _, want := range []time.Duration{10 * time.Minute, -time.Hour, 0} {
 		err := etcd.ShiftClock(want)
 		if errors.Is(err, errors.ErrUnsupported) {
-			t.Skip(err)
+			suite.Lacks(t, err)
 		}
 		if err != nil {
 			t.Fatal(err)

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/internal/base/pause"
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 )
 
 // NeedsContainers skips t, and says why, if containers cannot run here.
@@ -23,7 +24,7 @@ func NeedsContainers(t testing.TB) {
 		_, err = Podman(t.Context(), func(line string) { t.Log(line) }, "info")
 	}
 	if err != nil {
-		t.Skipf("SKIPPED, no containers here: %v", err)
+		suite.Lacks(t, fmt.Errorf("containers: %w", err))
 	}
 }
 

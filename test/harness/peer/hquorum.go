@@ -1,12 +1,15 @@
 package peer
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"net"
 	"os"
 	"path/filepath"
+	"runtime/debug"
 	"slices"
 	"strconv"
 	"strings"
@@ -29,7 +32,6 @@ type HquorumOptions struct {
 	Env           []string // further environment, KEY=value
 	Enter         []string // a prefix of the command, such as that of a lab.Machine
 	Places        []Place  // of a cluster's members; nil is Host and Enter for all
-	Race          bool     // build with the race detector
 	Binary        string   // run this one, such as a ReleasedHquorum, instead of building
 	Progress      Progress
 }
@@ -116,10 +118,16 @@ func buildHquorum(ctx context.Context, target string, options HquorumOptions) er
 		return err
 	}
 	options.Progress.say("building hquorum")
-	if options.Race {
+	if racing() {
 		return buildTool(ctx, options.Progress, "", "github.com/hquorum/hquorum/cmd/hquorum", target, "-race")
 	}
 	return buildTool(ctx, options.Progress, "", "github.com/hquorum/hquorum/cmd/hquorum", target)
+}
+
+// racing reports whether this program runs under the race detector. Its servers then do so, too.
+func racing() bool {
+	info, known := debug.ReadBuildInfo()
+	return known && slices.Contains(info.Settings, debug.BuildSetting{Key: "-race", Value: "true"})
 }
 
 // Addr implements Quorum.
@@ -190,6 +198,10 @@ func (h *Hquorum) Stop() error {
 		if err := h.Terminate(20 * time.Second); err != nil {
 			return err
 		}
+	}
+	log, _ := os.ReadFile(h.LogFile) // some tests remove it
+	if _, race, found := bytes.Cut(log, []byte("WARNING: DATA RACE")); found {
+		return fmt.Errorf("%s has a data race:%s", h.Name, firstLines(race, 80))
 	}
 	if h.Said("an observer has panicked") && !h.Panics {
 		return errors.New("hquorum has recovered from a panic: see " + h.LogFile)

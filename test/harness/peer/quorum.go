@@ -2,14 +2,13 @@ package peer
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"os"
 	"time"
 )
 
 // Quorum is a ZooKeeper-protocol server under test that can be killed and started again with the same data on the
-// same address.
+// same address. A Group acts as one such server.
 type Quorum interface {
 	// Addr is host:port of the client port; it stays the same over restarts.
 	Addr() string
@@ -27,9 +26,9 @@ type Quorum interface {
 type QuorumKind string
 
 const (
-	KindHquorum   QuorumKind = "hquorum"   // hquorum on embedded etcd
-	KindCluster   QuorumKind = "cluster"   // one of three hquorums whose embedded etcds form a cluster
-	KindEtcd      QuorumKind = "etcd"      // hquorum on a real etcd process
+	KindCluster   QuorumKind = "cluster"   // three members, as the manual installs them; use it unless a test needs another
+	KindHquorum   QuorumKind = "hquorum"   // a single server
+	KindEtcd      QuorumKind = "etcd"      // three servers on three etcd processes
 	KindPD        QuorumKind = "pd"        // hquorum on TiKV's PD, or what stands in for it, with three members
 	KindZooKeeper QuorumKind = "zookeeper" // Apache ZooKeeper: shows that a test is right itself
 )
@@ -46,36 +45,33 @@ func KindFromEnv(otherwise QuorumKind) QuorumKind {
 type QuorumOptions struct {
 	TickTime               time.Duration // the shortest session is two ticks, the longest twenty
 	ContainerCheckInterval time.Duration // how often container and TTL znodes are reaped
+	ZooCfg                 string        // more lines of hquorum's zoo.cfg
+	Admin                  bool          // hquorum also serves the admin address
 	Progress               Progress
 }
 
 // StartQuorum starts a quorum of the given kind with a temporary data directory. ctx bounds the start only.
 func StartQuorum(ctx context.Context, kind QuorumKind, options QuorumOptions) (Quorum, error) {
+	own := HquorumOptions{ZooCfg: options.zooCfg(), Admin: options.Admin, Progress: options.Progress}
 	switch kind {
+	case KindCluster:
+		return startMembers(ctx, own)
 	case KindHquorum:
-		return startHquorumQuorum(ctx, nil, options)
+		return StartHquorum(ctx, own)
 	case KindEtcd:
-		etcd, err := StartEtcd(ctx, EtcdOptions{Progress: options.Progress})
+		etcds, err := StartEtcdCluster(ctx, 3, options.Progress)
 		if err != nil {
 			return nil, err
 		}
-		server, err := startHquorumQuorum(ctx, []string{etcd.Endpoint()}, options)
-		if err != nil {
-			return nil, errors.Join(err, etcd.Stop())
-		}
-		return &over{Hquorum: server, below: etcd.Stop}, nil
+		g := &Group{Etcds: etcds, stopStore: func() error { return each(etcds, (*Etcd).Stop) }}
+		return g.serve(ctx, 3, own)
 	case KindPD:
 		pd, err := StartPD(ctx, PDOptions{Members: 3, Progress: options.Progress})
 		if err != nil {
 			return nil, err
 		}
-		server, err := startHquorumQuorum(ctx, pd.Endpoints(), options)
-		if err != nil {
-			return nil, errors.Join(err, pd.Stop())
-		}
-		return &over{Hquorum: server, below: pd.Stop}, nil
-	case KindCluster:
-		return startCluster(ctx, options)
+		g := &Group{Etcds: pd.Members, stopStore: pd.Stop}
+		return g.serve(ctx, 1, own)
 	case KindZooKeeper:
 		return StartZooKeeper(ctx, ZooKeeperOptions{
 			TickTime: options.TickTime, ContainerCheckInterval: options.ContainerCheckInterval, Progress: options.Progress,
@@ -85,14 +81,9 @@ func StartQuorum(ctx context.Context, kind QuorumKind, options QuorumOptions) (Q
 	}
 }
 
-// startHquorumQuorum starts one hquorum, over etcd if there is one.
-func startHquorumQuorum(ctx context.Context, etcd []string, options QuorumOptions) (*Hquorum, error) {
-	return StartHquorum(ctx, HquorumOptions{EtcdEndpoints: etcd, ZooCfg: options.zooCfg(), Progress: options.Progress})
-}
-
 // zooCfg hands the options over as an operator who moves from ZooKeeper does.
 func (o QuorumOptions) zooCfg() string {
-	var text string
+	text := o.ZooCfg
 	if o.TickTime > 0 {
 		text += "tickTime=" + milliseconds(o.TickTime) + "\n"
 	}
@@ -101,26 +92,3 @@ func (o QuorumOptions) zooCfg() string {
 	}
 	return text
 }
-
-// startCluster starts three members, the first of which is the one to talk to.
-func startCluster(ctx context.Context, options QuorumOptions) (Quorum, error) {
-	servers, err := StartHquorumCluster(ctx, 3, HquorumOptions{ZooCfg: options.zooCfg(), Progress: options.Progress})
-	if err != nil {
-		return nil, err
-	}
-	return &over{Hquorum: servers[0], below: func() (err error) {
-		for _, s := range servers[1:] {
-			err = errors.Join(err, s.Stop())
-		}
-		return err
-	}}, nil
-}
-
-// over is an hquorum together with what its state is kept in.
-type over struct {
-	*Hquorum
-	below func() error // stops it
-}
-
-// Stop implements Quorum.
-func (o *over) Stop() error { return errors.Join(o.Hquorum.Stop(), o.below()) }

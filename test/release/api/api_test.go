@@ -4,11 +4,14 @@ import (
 	"flag"
 	"os/exec"
 	"testing"
+
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 )
 
 var write = flag.String("write", "", "write the list of the release at this commit")
 
 func TestReleasedStays(t *testing.T) {
+	suite.In(t, suite.Sample)
 	now, err := List("../../..")
 	if err != nil {
 		t.Fatal(err)
@@ -19,6 +22,7 @@ func TestReleasedStays(t *testing.T) {
 }
 
 func TestWrite(t *testing.T) {
+	suite.In(t, suite.Sample)
 	if *write == "" {
 		t.Skip("only with -write")
 	}

@@ -11,12 +11,14 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
 // TestReleasedExamplesCompile compiles build 70f9f03's example programs and documentation
 // examples, unchanged, against this build.
 func TestReleasedExamplesCompile(t *testing.T) {
+	suite.In(t, suite.Sample)
 	git := func(args ...string) string {
 		t.Helper()
 		out, err := exec.CommandContext(t.Context(), "git", args...).Output()

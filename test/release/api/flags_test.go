@@ -8,11 +8,13 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/hquorum/hquorum/internal/cli"
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 )
 
 // TestReleasedFlagsStay checks that the released commands and flags still exist, and with them their variables and
 // YAML keys. With -write it lists those of this checkout, which must be at that commit.
 func TestReleasedFlagsStay(t *testing.T) {
+	suite.In(t, suite.Sample)
 	var now []string
 	var list func(*cobra.Command)
 	list = func(c *cobra.Command) {

@@ -120,7 +120,7 @@ func TestOne(t *testing.T) {
 
 // TestThree checks that a cluster keeps serving while its containers are replaced one at a time.
 func TestThree(t *testing.T) {
-	suite.In(t, suite.Packages)
+	suite.In(t, suite.Packages, suite.Sample)
 	i := build(t)
 	var members []string
 	addresses := map[string]string{}

@@ -1,7 +1,6 @@
 package install
 
 import (
-	"flag"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -11,8 +10,6 @@ import (
 	"github.com/hquorum/hquorum/internal/base/version"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
 )
-
-var all = flag.Bool("all", false, "run the tests, which compile everything again")
 
 // machine is an empty home directory, which gets the sources from a local clone.
 type machine struct {

@@ -1,9 +1,10 @@
+//go:build linux
+
 package kubernetes
 
 import (
 	"context"
 	"errors"
-	"flag"
 	"fmt"
 	"log"
 	"os"
@@ -15,13 +16,15 @@ import (
 	"testing"
 
 	"github.com/hquorum/hquorum/internal/testkit/cachetest"
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
 // folder holds the whole cluster: programs, images, logs, and the data of nodes and volumes.
 var folder = os.Getenv(inside)
 
-var all = flag.Bool("all", false, "run the tests, which need root and take long")
+// lacking says why this machine cannot run a cluster.
+var lacking error
 
 // inside is the environment variable that passes the folder to the process that runs the tests.
 const inside = "HQUORUM_TEST_KUBERNETES"
@@ -29,10 +32,9 @@ const inside = "HQUORUM_TEST_KUBERNETES"
 // TestMain runs the tests in a second process, inside the cluster's namespaces. Their processes,
 // mounts and networks disappear when it exits.
 func TestMain(m *testing.M) {
-	flag.Parse()
-	if !*all {
-		fmt.Println("SKIPPED without -all: make test-kubernetes")
-		return
+	lacking = machine()
+	if lacking != nil || !suite.Runs(suite.Kubernetes) {
+		os.Exit(m.Run()) // each test says why it does not run
 	}
 	if folder == "" {
 		if err := beside(); err != nil {
@@ -63,7 +65,8 @@ func beside() error {
 	if err != nil {
 		return err
 	}
-	for _, step := range []func() error{machine, programs, images} {
+	containerd := func() error { return peer.EnsureContainerd(context.Background(), say) }
+	for _, step := range []func() error{containerd, programs, images} {
 		if err := step(); err != nil {
 			return errors.Join(err, os.RemoveAll(folder))
 		}
@@ -85,12 +88,12 @@ func say(line string) { log.Print(line) }
 // machine checks that this machine can run nodes.
 func machine() error {
 	if os.Geteuid() != 0 {
-		return errors.New("a node is root's to run")
+		return errors.New("a node needs root")
 	}
 	if _, err := os.Stat("/sys/fs/cgroup/cgroup.controllers"); err == nil {
 		return errors.New("./node makes control groups of version 1, and this machine has version 2")
 	}
-	return peer.EnsureContainerd(context.Background(), say)
+	return nil
 }
 
 // programs builds the programs of programs/go.mod, and etcd, unless they are cached. The first

@@ -1,3 +1,5 @@
+//go:build linux
+
 package kubernetes
 
 import (
@@ -11,6 +13,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/hquorum/hquorum/internal/testkit/poll"
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
@@ -61,6 +65,9 @@ spec:
 // deploy applies the manifests with patches, and gives a volume to each member named in with. It does not wait.
 func deploy(t *testing.T, patches string, with ...string) *quorum {
 	t.Helper()
+	if lacking != nil {
+		suite.Lacks(t, lacking)
+	}
 	q := &quorum{t, strings.ToLower(strings.TrimPrefix(t.Name(), "Test")), map[string]*peer.SmallDisk{}}
 	q.kubectl("create", "namespace", q.namespace)
 	peer.EndWith(t, func() error {
@@ -178,11 +185,7 @@ func (q *quorum) tell() string {
 // until waits up to five minutes for ask to return true.
 func (q *quorum) until(what string, ask func() bool) {
 	q.Helper()
-	for deadline := time.Now().Add(5 * time.Minute); !ask(); time.Sleep(200 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			q.Fatalf("not within five minutes: %s", what)
-		}
-	}
+	poll.Until(q.T, 5*time.Minute, what, ask)
 }
 
 // write starts a client that writes all the time, and waits for its first writes.

@@ -2,8 +2,6 @@ package packages
 
 import (
 	"context"
-	"flag"
-	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -12,8 +10,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/base/pause"
 	"github.com/hquorum/hquorum/internal/base/version"
+	"github.com/hquorum/hquorum/internal/testkit/poll"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
@@ -25,13 +23,7 @@ const former, latest = "former", "latest"
 // dist has a folder with the output of `make dist` for each commit.
 var dist string
 
-var all = flag.Bool("all", false, "run the tests, which install packages in containers and take long")
-
 func TestMain(m *testing.M) {
-	if flag.Parse(); !*all {
-		fmt.Println("SKIPPED without -all: make test-packages")
-		return
-	}
 	var err error
 	if dist, err = os.MkdirTemp("", "hquorum-packages-"); err != nil {
 		panic(err)
@@ -107,13 +99,7 @@ func (m *machine) configure(more string) {
 // until waits up to a minute for ask to return true.
 func (m *machine) until(what string, ask func() bool) {
 	m.Helper()
-	ctx, cancel := context.WithTimeout(m.Context(), time.Minute)
-	defer cancel()
-	for !ask() {
-		if pause.For(ctx, 100*time.Millisecond) != nil {
-			m.Fatalf("not within a minute: %s", what)
-		}
-	}
+	poll.Until(m.T, time.Minute, what, ask)
 }
 
 // healthy waits until the server says that it serves.

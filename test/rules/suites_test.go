@@ -1,0 +1,35 @@
+package rules
+
+import (
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+)
+
+// TestEveryTestHasASuite checks that a folder of test/ names the suites of all of its tests, or of none. make test
+// runs the second kind whole, and would miss an unmarked test in the first.
+func TestEveryTestHasASuite(t *testing.T) {
+	test := regexp.MustCompile(`(?m)^func (Test\w*)\(\w+ \*testing\.T\) \{(\s*suite\.In\()?`)
+	mark := regexp.MustCompile(`(?m)^\s*suite\.In\(`)
+	marked, unmarked := map[string]bool{}, map[string][]string{}
+	goFiles(t, func(path string, text []byte) {
+		dir := filepath.Dir(path)
+		if strings.HasPrefix(path, root+"/test/") && mark.Match(text) {
+			marked[dir] = true
+		}
+		for _, found := range test.FindAllSubmatch(text, -1) {
+			if found[2] == nil {
+				unmarked[dir] = append(unmarked[dir], string(found[1]))
+			}
+		}
+	})
+	if len(marked) == 0 {
+		t.Fatal("got no folder that names a suite; want many")
+	}
+	for dir := range marked {
+		for _, name := range unmarked[dir] {
+			t.Errorf("%s in %s names no suite; want suite.In as its first line", name, dir)
+		}
+	}
+}
