@@ -46,6 +46,7 @@ suites: ## lists the suites
 
 # Vet needs only the types of the dependencies, so their second compilation omits the optimisations.
 .PHONY: check
+check lint: export GOGC := 400
 check: ## formatting, and vet for Linux and macOS
 	@files=$$(gofmt -l .); if [ -n "$$files" ]; then echo "not formatted (run gofmt -w):"; echo "$$files"; exit 1; fi
 	GOOS=linux go -C test vet github.com/hquorum/hquorum/...

@@ -23,6 +23,7 @@ import (
 	"github.com/hquorum/hquorum/internal/etcd/embedded"
 	"github.com/hquorum/hquorum/internal/testkit/poll"
 	"github.com/hquorum/hquorum/internal/testkit/porttest"
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 )
 
 // trio is an embedded cluster in the making.
@@ -44,6 +45,7 @@ const together = time.Minute // everything here happens within
 // its elections and for the end of its connections.
 func newTrio(t *testing.T, change func(*EmbeddedConfig)) *trio {
 	t.Helper()
+	suite.In(t, suite.Race)
 	t.Parallel()
 	c := &trio{t, map[string]EmbeddedConfig{}, map[string]*Backend{}}
 	var cluster []string

@@ -14,6 +14,7 @@ import (
 	"github.com/hquorum/hquorum/internal/shim/conn/conntest"
 	"github.com/hquorum/hquorum/internal/shim/replica"
 	"github.com/hquorum/hquorum/internal/shim/replica/replicatest"
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/internal/zk/proto"
 	"github.com/hquorum/hquorum/shim/store"
 	"github.com/hquorum/hquorum/shim/store/mem"
@@ -405,7 +406,8 @@ func TestPruning(t *testing.T) {
 		expect(1, 1)
 		pass(4 * time.Minute)
 		expect(1, 0)
-		if pass(2 * time.Hour); !testing.Short() { // a simulated day takes a minute under the race detector
+		pass(2 * time.Hour)
+		if suite.Runs(suite.Seeds) { // a simulated day takes long
 			pass(22 * time.Hour)
 		}
 		expect(1, 0)

@@ -4,6 +4,8 @@ import (
 	"math/rand/v2"
 	"strings"
 	"testing"
+
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 )
 
 func actual(n, used int) rules {
@@ -13,10 +15,8 @@ func actual(n, used int) rules {
 // TestAllOrders explores every order of starts, crashes, lost disks and partitions of three servers. Servers that
 // have each served alone cannot be kept apart if they never meet, so those have no partitions.
 func TestAllOrders(t *testing.T) {
-	faults := int8(2)
-	if testing.Short() {
-		faults = 1
-	}
+	suite.In(t, suite.Quick, suite.Seeds)
+	faults := suite.Size[int8](1, 2)
 	for used, name := range []string{"new quorum", "growth", "two used servers"} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -39,8 +39,8 @@ import (
 func TestRandomHistories(t *testing.T) {
 	suite.In(t, suite.Quick, suite.Race, suite.Seeds)
 	files, _ := filepath.Glob("../../../hbasemodel/payload/testdata/[0-9]*.txt")
-	first, seeds := suite.Seed(), suite.Size[uint64](5, 200)
-	for seed := first; seed < first+seeds && (seed == first || !testing.Short()); seed++ {
+	first, seeds := suite.Seed(), suite.Size[uint64](1, 200)
+	for seed := first; seed < first+seeds; seed++ {
 		recorded, err := sourcetest.Recording(files[seed%uint64(len(files))])
 		if err != nil {
 			t.Fatal(err)

@@ -75,7 +75,7 @@ var planted = map[string][]plant{
 		},
 		{
 			"what another server may have done is handed to the next one", "internal/shim/commit/forward.go",
-			"return h, !slices.ContainsFunc(", "return h, true || slices.ContainsFunc(",
+			"c.avoided.add(to, 0)", "for _, w := range c.applier.unanswered() {\nw.forwarded = 0\n}",
 		},
 		{
 			"who writes does the writes of a term that has ended", "internal/shim/commit/batch.go",
@@ -290,5 +290,14 @@ func (p plant) find(t *testing.T, pkg, test, want string, flags ...string) {
 	if err == nil || finding == nil {
 		t.Fatalf("%s %v: got the error %v; want a failure that matches %s:\n%s", test, flags, err, want, out)
 	}
-	t.Logf("%s%s", regexp.MustCompile(`seed \d+: `).Find(out), bytes.TrimSpace(finding))
+	t.Logf("%s", bytes.TrimSpace(finding))
+	if seed := regexp.MustCompile(`seed (\d+): `).FindSubmatch(out); seed != nil {
+		t.Logf("found with seed %s", seed[1])
+		control := exec.Command(os.Args[0], "-seeds=1", "-test.run", "^"+test+"$")
+		control.Env = append(os.Environ(), "TEST_SUITE=", "TEST_SEED="+string(seed[1]))
+		out, _ = control.CombinedOutput() // one seed may be too few for the test's other checks
+		if regexp.MustCompile(`(?m)^\s*P\d`).Match(out) {
+			t.Errorf("got a violation without the bug, too; want none:\n%s", out)
+		}
+	}
 }

@@ -91,7 +91,7 @@ func sorted(acl []wire.ACL) []string {
 }
 
 func TestMatrix(t *testing.T) {
-	suite.In(t, suite.Compat, suite.Sample)
+	suite.In(t, suite.Compat)
 	s := start(t)
 	actors := make([]*actor, len(kinds))
 	for i, k := range kinds {

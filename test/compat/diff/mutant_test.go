@@ -204,7 +204,7 @@ func (m *mutator) step(payload []byte, held *[]byte) [][]byte {
 // TestMistakesAreFound puts a proxy before ZooKeeper that makes one mistake in a random program, and wants it found.
 // So a run without a difference means something.
 func TestMistakesAreFound(t *testing.T) {
-	suite.In(t, suite.Sample)
+	suite.In(t, suite.Planted)
 	oracle := start(t, peer.KindZooKeeper, calm)
 	peer.Own(t, oracle)
 	for name, mutate := range mutants {

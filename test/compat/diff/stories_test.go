@@ -182,7 +182,7 @@ func allStories() []story {
 
 // TestStories runs every named program. `-run TestStories/cluster/name` runs one.
 func TestStories(t *testing.T) {
-	suite.In(t, suite.Quick, suite.Compare, suite.Sample)
+	suite.In(t, suite.Quick, suite.Compare)
 	onEachKind(t, compareStories)
 }
 
@@ -194,6 +194,9 @@ func compareStories(t *testing.T, kind peer.QuorumKind) {
 		}
 		names[s.name] = true
 		t.Run(strings.ReplaceAll(s.name, " ", "_"), func(t *testing.T) {
+			if !s.root { // it has a subtree of its own
+				t.Parallel()
+			}
 			program := Program{Name: s.name, Root: s.root, Steps: slices.Clone(s.steps)}
 			for i := range program.Steps {
 				program.Steps[i].ID = i + 1

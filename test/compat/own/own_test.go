@@ -20,15 +20,12 @@ import (
 //go:embed java
 var sources embed.FS
 
-// The test classes in org.apache.zookeeper, split into quick ones and the rest. Select one like any
-// subtest: -run TestZooKeepersOwn/StatTest.
+// The test classes in org.apache.zookeeper. Select one like any subtest: -run TestZooKeepersOwn/StatTest.
 var (
-	quick = []string{
+	classes = []string{
 		"GetAllChildrenNumberTest", "GetEphemeralsTest", "test.ACLRootTest", "test.ChrootTest", "test.CreateModeTest", "test.CreateTest",
 		"test.DigestAuthDisabledTest", "test.EnforceQuotaTest", "test.EventTypeTest", "test.GetChildren2Test", "test.MaxCnxnsTest",
 		"test.MultiAsyncTransactionTest", "test.NullDataTest", "test.SaslClientTest", "test.SessionInvalidationTest", "test.StatTest", "test.SyncCallTest",
-	}
-	others = []string{
 		"RemoveWatchesTest", "ZooKeeperTest", "test.ACLTest", "test.AsyncOpsTest", "test.AuthTest", "test.ChrootAsyncTest", "test.ChrootClientTest",
 		"test.ClientRetryTest", "test.ClientTest", "test.DisconnectedWatcherTest", "test.MultiOperationTest", "test.PersistentRecursiveWatcherTest",
 		"test.PersistentWatcherACLTest", "test.PersistentWatcherTest", "test.SaslSuperUserTest", "test.SessionTest",
@@ -58,7 +55,7 @@ var inside = map[string][]string{
 }
 
 func TestZooKeepersOwn(t *testing.T) {
-	suite.In(t, suite.Compat, suite.Sample)
+	suite.In(t, suite.Compat)
 	classpath, err := peer.Classpath(t.Context(), "zookeeper-tests", func(line string) { t.Log(line) })
 	if err != nil {
 		t.Fatal(err)
@@ -69,7 +66,6 @@ func TestZooKeepersOwn(t *testing.T) {
 	}
 	peer.Own(t, server)
 	classpath = compile(t, classpath) + ":" + classpath
-	classes := suite.Size(quick, slices.Concat(quick, others))
 	for i, class := range classes {
 		t.Run(class, func(t *testing.T) {
 			t.Parallel()

@@ -55,7 +55,7 @@ func talk(t *testing.T, address string, ops []wire.Op) string {
 
 // TestRefusals: who may not stay is told so as ZooKeeper tells it.
 func TestRefusals(t *testing.T) {
-	suite.In(t, suite.Compat, suite.Sample)
+	suite.In(t, suite.Compat)
 	token := func(s string) wire.Op { return wire.Op{Code: wire.SASL, Data: []byte(s)} }
 	begin, exists := wire.Op{Code: wire.SASL, Data: []byte{}}, wire.Op{Code: wire.Exists, Path: "/"}
 	digest := wire.Op{Code: wire.Auth, Scheme: "digest", Data: []byte("bob:secret")}

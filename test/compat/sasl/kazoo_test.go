@@ -19,7 +19,7 @@ var kazooScript string
 // TestKazoo: kazoo with pure-sasl, by passwords; and, through MIT Kerberos' own library, by tickets where the client
 // wants the server to prove itself, too, which Java's does not.
 func TestKazoo(t *testing.T) {
-	suite.In(t, suite.Compat, suite.Sample)
+	suite.In(t, suite.Compat)
 	dir := t.TempDir()
 	script := write(t, dir, "sasl.py", kazooScript)
 	run := func(python string, env []string, args ...string) string {

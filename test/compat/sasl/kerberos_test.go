@@ -37,7 +37,7 @@ func keytab(t *testing.T, k *peer.KDC, name string, principals ...string) string
 }
 
 func TestKerberos(t *testing.T) {
-	suite.In(t, suite.Compat, suite.Sample)
+	suite.In(t, suite.Compat)
 	k := kdc(t)
 	dir := t.TempDir()
 	keys := keytab(t, k, "server", "zookeeper/localhost")
@@ -105,7 +105,7 @@ func TestKerberos(t *testing.T) {
 
 // TestSHA2 has keys of the newer encryption types.
 func TestSHA2(t *testing.T) {
-	suite.In(t, suite.Compat, suite.Sample)
+	suite.In(t, suite.Compat)
 	k := kdc(t)
 	dir := t.TempDir()
 	for _, kind := range []string{"aes128-sha2", "aes256-sha2"} {

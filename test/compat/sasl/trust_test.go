@@ -70,7 +70,7 @@ func madeUpCluster(t *testing.T, quorum string) *atomic.Int32 {
 // TestMadeUpCluster: a cluster that a client has made up gets no Kerberos login from a command, from three members or
 // from a dashboard, unless the operator has named it.
 func TestMadeUpCluster(t *testing.T) {
-	suite.In(t, suite.Compat, suite.Sample)
+	suite.In(t, suite.Compat)
 	t.Parallel()
 	k := kdc(t)
 	keytab(t, k, "hbase", "hbase/localhost")

@@ -97,7 +97,7 @@ func (c conf) write(t *testing.T) string {
 }
 
 func TestReadsAsHBase(t *testing.T) {
-	suite.In(t, suite.Compat, suite.Sample)
+	suite.In(t, suite.Compat)
 	t.Setenv("SITE_HOST", "zk7")
 	t.Setenv("SITE_EMPTY", "")
 	for _, version := range []peer.HBaseVersion{peer.HBase22, peer.HBase26, peer.HBase30} {

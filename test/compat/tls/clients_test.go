@@ -135,7 +135,7 @@ func javaRefused(t *testing.T, h *peer.Hquorum, why, address, trust, identity st
 
 // TestJavaRefused: who is not let in gets no session, and the log says why.
 func TestJavaRefused(t *testing.T) {
-	suite.In(t, suite.Compat, suite.Sample)
+	suite.In(t, suite.Compat)
 	p := newPlace(t)
 	secure := freePort(t)
 	h := server(t, p.zooCfg(secure, nil))
@@ -173,7 +173,7 @@ func TestJavaWrongName(t *testing.T) {
 
 // TestKeytoolStores: what Java's keytool makes serves here as it does there.
 func TestKeytoolStores(t *testing.T) {
-	suite.In(t, suite.Compat, suite.Sample)
+	suite.In(t, suite.Compat)
 	for _, file := range []struct{ kind, extension string }{{"PKCS12", ".p12"}, {"JKS", ".jks"}, {"PKCS12", ".jks"}} { // the last is what keytool makes if it is told no type
 		t.Run(file.kind+file.extension, func(t *testing.T) {
 			dir := t.TempDir()
@@ -211,7 +211,7 @@ func TestKeytoolStores(t *testing.T) {
 
 // TestReloadUnderLoad: certificates change while clients come and go, and nobody notices.
 func TestReloadUnderLoad(t *testing.T) {
-	suite.In(t, suite.Compat, suite.Sample)
+	suite.In(t, suite.Compat)
 	p := newPlace(t)
 	secure := freePort(t)
 	h := server(t, p.zooCfg(secure, map[string]string{"maxClientCnxns": "0"}))

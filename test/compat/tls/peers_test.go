@@ -114,7 +114,7 @@ func javaClient(t *testing.T, address, trust, identity string, flags ...string) 
 
 // TestJavaAsWithZooKeeper: the stock client sees the same on both servers, whatever it shows.
 func TestJavaAsWithZooKeeper(t *testing.T) {
-	suite.In(t, suite.Compat, suite.Sample)
+	suite.In(t, suite.Compat)
 	p := newPlace(t)
 	identity := p.client.Write(t, p.dir, "client.pem")
 	super := p.ca.Issue(t, certstest.Spec{Name: "root"}).Write(t, p.dir, "super.pem")

@@ -10,7 +10,7 @@ import (
 
 // TestZkCli compares all there is to compare, with one ZooKeeper.
 func TestZkCli(t *testing.T) {
-	suite.In(t, suite.Compat, suite.Sample)
+	suite.In(t, suite.Compat)
 	s := set(t)
 	t.Run("reads", s.reads)
 	t.Run("writes", s.writes)

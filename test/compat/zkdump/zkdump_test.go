@@ -29,7 +29,7 @@ var dumper []byte
 const patience = time.Minute
 
 func TestAgainstHBase(t *testing.T) {
-	suite.In(t, suite.Compat, suite.Sample)
+	suite.In(t, suite.Compat)
 	for _, c := range []struct{ version, class string }{{"2.2.3", "ZKUtil"}, {"2.4.18", "ZKUtil"}, {"2.6.4", "ZKDump"}} {
 		t.Run(c.version, func(t *testing.T) {
 			ctx, cancel := context.WithTimeout(t.Context(), 5*patience)

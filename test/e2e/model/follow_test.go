@@ -33,12 +33,12 @@ const (
 
 // TestOverZooKeeper is the one that tells whether zksource is right: its peer is.
 func TestOverZooKeeper(t *testing.T) {
-	suite.In(t, suite.Views, suite.Sample)
+	suite.In(t, suite.Views)
 	overQuorum(t, peer.KindZooKeeper)
 }
 
 func TestOverHquorum(t *testing.T) {
-	suite.In(t, suite.Views, suite.Sample)
+	suite.In(t, suite.Views)
 	overQuorum(t, peer.KindCluster)
 }
 

@@ -15,7 +15,7 @@ import (
 // TestFiles imports a ZooKeeper data directory into hquorum and exports it again. Every znode must
 // be the same after each step, and a client must keep its session in both directions.
 func TestFiles(t *testing.T) {
-	suite.In(t, suite.Move, suite.Sample)
+	suite.In(t, suite.Move)
 	// The low snapCount makes ZooKeeper write snapshots during the test.
 	q := start(t, build(t), map[string]string{"zookeeper.snapCount": "150"})
 	client := connect(t, q.addr, former.Session{Timeout: timeout}, 0)

@@ -19,7 +19,7 @@ import (
 // TestLive moves an ensemble to hquorum and back as an operator does, with `hquorum join`, `move`
 // and `leave`. Clients keep their sessions, including one that was opened on hquorum.
 func TestLive(t *testing.T) {
-	suite.In(t, suite.Move, suite.Sample)
+	suite.In(t, suite.Move)
 	z := startEnsemble(t)
 	user := connect(t, z.servers[0].Addr(), former.Session{Timeout: timeout}, 0)
 	furnish(t, user, "/first")

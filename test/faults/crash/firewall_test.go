@@ -18,7 +18,7 @@ const outage = 7 * time.Second
 // session, while servers that are killed at the same time lose theirs. A proxy that carries all of
 // a server's connections is indistinguishable from the server, and hquorum must admit that mistake.
 func TestFirewallsAndProxies(t *testing.T) {
-	suite.In(t, suite.Faults, suite.Sample)
+	suite.In(t, suite.Faults)
 	s := newSite(t)
 	healthy, off := s.regionServer("keeps"), s.regionServer("keeps")
 	lives, rules, impatient := s.behindFirewalls()

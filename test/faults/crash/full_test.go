@@ -15,7 +15,7 @@ import (
 // TestFullDisk fills a server's data disk while clients write. The server must exit and say why.
 // Once there is space again, it must start with every acknowledged write and every session.
 func TestFullDisk(t *testing.T) {
-	suite.In(t, suite.Faults, suite.Sample)
+	suite.In(t, suite.Faults)
 	quorum := peer.Serve(t, 1, peer.HquorumOptions{})[0]
 	if err := quorum.Terminate(20 * time.Second); err != nil {
 		t.Fatal(err)

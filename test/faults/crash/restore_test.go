@@ -13,7 +13,7 @@ import (
 // TestRestoredBackupRaisesZxids puts an etcd back to an earlier snapshot, with
 // its name and URLs as they were, and checks that no client sees time go back.
 func TestRestoredBackupRaisesZxids(t *testing.T) {
-	suite.In(t, suite.Faults, suite.Sample)
+	suite.In(t, suite.Faults)
 	ctx := t.Context()
 	etcd, err := peer.StartEtcd(ctx, peer.EtcdOptions{})
 	if err != nil {

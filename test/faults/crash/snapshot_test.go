@@ -25,7 +25,7 @@ import (
 // clients come back with their sessions and ephemerals to zxids that rise, although one
 // has seen writes that are undone.
 func TestSnapshotInPlace(t *testing.T) {
-	suite.In(t, suite.Faults, suite.Sample)
+	suite.In(t, suite.Faults)
 	quorum := peer.Serve(t, 1, peer.HquorumOptions{})[0]
 	reader := connect(t, quorum.Addr())
 	load := acked.Start(t, 6, quorum.Addr())

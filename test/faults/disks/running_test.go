@@ -141,7 +141,7 @@ func TestSingleServerFindsDamage(t *testing.T) {
 
 // The leader's database is damaged just before the leader sends it to a member that was down.
 func TestDamageDoesNotSpread(t *testing.T) {
-	suite.In(t, suite.Disks, suite.Sample)
+	suite.In(t, suite.Disks)
 	t.Parallel()
 	t.Run("with --initial-cluster it stops", func(t *testing.T) {
 		damaged, away, third := damageLeader(t, startWith(t, 3, peer.HquorumOptions{Admin: true, Static: true}))

@@ -15,7 +15,7 @@ import (
 // TestOnePort forms quorums while http_proxy is set. Members must need only the peer port to talk
 // to each other, even for forwarded writes.
 func TestOnePort(t *testing.T) {
-	suite.In(t, suite.Faults, suite.Sample)
+	suite.In(t, suite.Faults)
 	needNamespace(t)
 	proxy := "http://" + peer.FreeAddress(t) // nothing listens there
 	for _, static := range []bool{false, true} {

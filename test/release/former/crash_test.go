@@ -29,7 +29,7 @@ const (
 // TestKilledWhileConverting kills the server (kill -9) at random moments of a conversion. Nothing
 // may be lost, and the next start must finish the conversion.
 func TestKilledWhileConverting(t *testing.T) {
-	suite.In(t, suite.Upgrade, suite.Sample)
+	suite.In(t, suite.Upgrade)
 	old, current := peer.FirstAndCurrent(t)
 	s := peer.Serve(t, 1, peer.HquorumOptions{Binary: old})[0]
 	fill(t, s.Addr())
