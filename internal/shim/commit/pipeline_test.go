@@ -63,3 +63,31 @@ func TestEarlyRecord(t *testing.T) {
 		})
 	}
 }
+
+// TestRelayedWriteNeedsItsTerm relays writes while a record is in flight. Only the current term's may be done.
+func TestRelayedWriteNeedsItsTerm(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		server := mem.NewServer(mem.Options{})
+		seed(t, server)
+		slow := server.Open("", func(mem.Call) mem.Fault { return mem.Fault{Before: 20 * time.Millisecond} })
+		s := start(t, slow, commit.Options{})
+		ann := s.open(1)
+		head, _ := s.Head()
+		s.submitFor(ann, "", create("/a"))
+		pass(time.Millisecond)
+		for _, w := range []*commit.Write{
+			{Term: head.Term, Request: ann.request(create("/a/current"))},
+			{Term: head.Term - 1, Request: ann.request(create("/a/ended"))},
+		} {
+			w.Done = func(commit.Outcome) {}
+			err := s.Submit(t.Context(), w)
+			if err != nil {
+				t.Fatal(err)
+			}
+		}
+		pass(time.Minute)
+		if got := paths(t, server, "/a"); len(got) != 1 || got["/a/current"] == nil {
+			t.Errorf("got the children %v; want only /a/current", got)
+		}
+	})
+}

@@ -78,10 +78,6 @@ var planted = map[string][]plant{
 			"c.avoided.add(to, 0)", "for _, w := range c.applier.unanswered() {\nw.forwarded = 0\n}",
 		},
 		{
-			"who writes does the writes of a term that has ended", "internal/shim/commit/batch.go",
-			"(w.Term == 0 || w.Term == b.term)", "true",
-		},
-		{
 			"a session goes on after what was not answered", "internal/shim/commit/blocked.go",
 			"return is && r.Epoch <= epoch", "return is && r.Epoch < epoch",
 		},
@@ -92,6 +88,10 @@ var planted = map[string][]plant{
 	},
 	"TestDistant": {
 		{
+			"who writes does the writes of a term that has ended", "internal/shim/commit/batch.go",
+			"(w.Term == 0 || w.Term == b.term)", "true",
+		},
+		{
 			"only the revision of the last record is compared", "internal/shim/commit/pipeline.go",
 			", Value: b.head.Append(nil)", "",
 		},
@@ -99,10 +99,6 @@ var planted = map[string][]plant{
 			"an early record is answered with its predecessor", "internal/shim/commit/pipeline.go",
 			"case r.err != nil && b.early:",
 			"case b.early:\nc.handleStored(b, reply{rev: b.expected, took: r.took})\ncase false:",
-		},
-		{
-			"the refusal of an early record is final", "internal/shim/commit/pipeline.go",
-			"case r.err != nil && b.early:", "case false:",
 		},
 		{
 			"an early record may outlive its predecessor", "internal/shim/commit/pipeline.go",
@@ -182,6 +178,12 @@ var planted = map[string][]plant{
 // unsimulated lists bugs that the simulation does not reach. Most need what it lacks: active masters, a restored
 // backup, the history, or data in the first format. The key is the package and the test that find them.
 var unsimulated = map[[2]string][]plant{
+	{"internal/shim/commit", "TestEarlyRecord"}: {
+		{
+			"the refusal of an early record is final", "internal/shim/commit/pipeline.go",
+			"case r.err != nil && b.early:", "case false:",
+		},
+	},
 	{"internal/shim/tree", "TestOffices"}: {
 		{
 			"an active master has one key for all its terms", "internal/shim/tree/office.go",
