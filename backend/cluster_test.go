@@ -45,7 +45,7 @@ const together = time.Minute // everything here happens within
 // its elections and for the end of its connections.
 func newTrio(t *testing.T, change func(*EmbeddedConfig)) *trio {
 	t.Helper()
-	suite.In(t, suite.Race)
+	suite.In(t, suite.Sample, suite.LongRace)
 	t.Parallel()
 	c := &trio{t, map[string]EmbeddedConfig{}, map[string]*Backend{}}
 	var cluster []string

@@ -2,7 +2,6 @@ package backend
 
 import (
 	"bytes"
-	"crypto/x509"
 	"errors"
 	"os"
 	"path/filepath"
@@ -10,8 +9,6 @@ import (
 	"testing"
 
 	"github.com/rs/zerolog"
-	"go.etcd.io/etcd/client/pkg/v3/transport"
-	"go.uber.org/zap"
 
 	"github.com/hquorum/hquorum/internal/etcd/datadir"
 	"github.com/hquorum/hquorum/internal/member/peerclient"
@@ -39,17 +36,13 @@ func TestPeerFiles(t *testing.T) {
 // nobody else is heard. (CVE-2018-8012: anybody could join ZooKeeper's quorum, and
 // write; TestExternalTLS and TestExternalRole are of an etcd of its own.)
 func TestClusterTLS(t *testing.T) {
-	own, err := transport.SelfCert(zap.NewNop(), t.TempDir(), []string{"127.0.0.1:0"}, 1, x509.ExtKeyUsageClientAuth)
-	if err != nil {
-		t.Fatal(err)
-	}
-	stranger, err := transport.SelfCert(zap.NewNop(), t.TempDir(), []string{"127.0.0.1:0"}, 1, x509.ExtKeyUsageClientAuth)
-	if err != nil {
-		t.Fatal(err)
-	}
+	// etcd's own certificates use P-521, whose handshakes take too long under the race detector.
+	dir, authority := t.TempDir(), certstest.NewAuthority(t, "ca")
+	ca, own := authority.Write(t, dir, "ca.pem"), authority.Issue(t, certstest.Spec{}).Write(t, dir, "own.pem")
+	stranger := certstest.NewAuthority(t, "ca").Issue(t, certstest.Spec{}).Write(t, dir, "stranger.pem")
 	c := newTrio(t, func(config *EmbeddedConfig) {
 		config.Member.Cluster = strings.ReplaceAll(config.Member.Cluster, "http://", "https://")
-		config.Member.TLS = TLS{CA: own.CertFile, Cert: own.CertFile, Key: own.KeyFile}
+		config.Member.TLS = TLS{CA: ca, Cert: own, Key: own}
 		config.Log = zerolog.Nop()
 	})
 	c.start("n1", "n2", "n3")
@@ -58,8 +51,8 @@ func TestClusterTLS(t *testing.T) {
 	c.await("n2", "complete", voting("n1", "n2", "n3"))
 	url := c.through("n1").Members[0].PeerURLs[0]
 	for name, tls := range map[string]TLS{
-		"nameless": {CA: own.CertFile, Insecure: true},
-		"stranger": {CA: own.CertFile, Cert: stranger.CertFile, Key: stranger.KeyFile, Insecure: true},
+		"nameless": {CA: ca, Insecure: true},
+		"stranger": {CA: ca, Cert: stranger, Key: stranger, Insecure: true},
 	} {
 		p, err := peerClient(tls)
 		if err != nil {

@@ -13,6 +13,7 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 )
 
 // have asks for the stream of a page by someone who has it as it is.
@@ -94,6 +95,7 @@ func TestLiveFollowsTheStates(t *testing.T) {
 // With 2,000 servers a heartbeat costs a figure each, at most every two seconds, and
 // never the grid.
 func TestHeartbeatsAreFigures(t *testing.T) {
+	suite.In(t, suite.Quick, suite.LongRace)
 	staged(t, func(q *sourcetest.Quorum) { q.Cluster(2000, 1) }, func(r *rig) {
 		r.pass(30 * time.Second)
 		to, stop := r.listen(r.have(""), "")
@@ -122,6 +124,7 @@ func TestHeartbeatsAreFigures(t *testing.T) {
 // A large card is held back rather than sent with each of many changes, and comes in
 // the end.
 func TestLargeCardsAreHeldBack(t *testing.T) {
+	suite.In(t, suite.Quick, suite.LongRace)
 	staged(t, func(q *sourcetest.Quorum) { q.Cluster(2000, 1) }, func(r *rig) {
 		to, stop := r.listen(r.have(""), "")
 		defer stop()

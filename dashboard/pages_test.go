@@ -13,6 +13,7 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 )
 
 // suspects are what no page may hold: signs of a template gone wrong, and what the
@@ -49,6 +50,7 @@ func sound(t *testing.T, address, page string) {
 
 // Every page of the clusters of five real HBases.
 func TestPagesOfRecordedClusters(t *testing.T) {
+	suite.In(t, suite.Quick, suite.LongRace)
 	for version, texts := range map[string]map[string][]string{
 		"1.7.2": {
 			"/": {"localhost:34279", "1.7.2", "hbase:meta"}, "/servers": {"localhost:39815"},
@@ -83,6 +85,7 @@ func TestPagesOfRecordedClusters(t *testing.T) {
 
 // Whatever a znode is called and holds is text.
 func TestHostileZnodes(t *testing.T) {
+	suite.In(t, suite.Quick, suite.LongRace)
 	hostile := []string{`<script>alert(1)</script>`, `"><img src=x onerror=alert(1)>`, `'};alert(1);//`, `{{.}}`, "</pre></section>"}
 	staged(t, func(q *sourcetest.Quorum) {
 		q.Cluster(2, 1)

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel/payload"
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 )
 
 // A random life among few names, so that everything meets everything.
@@ -147,6 +148,7 @@ func timeless[R any](rows []*R, forget func(*R)) (all []*R) {
 // After any life the views are those of a model that was told the last state
 // alone, whether they were read in between or not.
 func TestViewsDependOnTheTreeAlone(t *testing.T) {
+	suite.In(t, suite.Quick, suite.LongRace)
 	for seed := range uint64(60) {
 		t.Run(strconv.FormatUint(seed, 10), func(t *testing.T) {
 			o := Options{}

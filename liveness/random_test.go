@@ -10,11 +10,13 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 )
 
 // TestWhoFollowsTheEventsKnows: whatever happens to the tree, its source and the
 // reader, nobody is told to come or go twice, and the events add up to what is.
 func TestWhoFollowsTheEventsKnows(t *testing.T) {
+	suite.In(t, suite.Quick, suite.LongRace)
 	for seed := range uint64(200) {
 		synctest.Test(t, func(t *testing.T) {
 			rnd := rand.New(rand.NewPCG(seed, 6))

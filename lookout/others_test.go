@@ -11,6 +11,7 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 )
 
 // Programs are recognized by their znodes. test/compat/stack tests the real programs.
@@ -126,6 +127,7 @@ func TestOthersWhereTheyAre(t *testing.T) {
 
 // The result counts the znodes that were not searched.
 func TestOthersAmongTooMany(t *testing.T) {
+	suite.In(t, suite.Quick, suite.LongRace)
 	q := sourcetest.NewQuorum(time.Now)
 	for i := range maxSearched {
 		q.Put(fmt.Sprintf("/app%d", i), nil, 0)

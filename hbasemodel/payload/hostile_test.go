@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 )
 
 // samples gives every znode there is to test with.
@@ -101,6 +103,7 @@ func TestGarbled(t *testing.T) {
 // What the smallest elements make HBase's repeated fields allocate stays a
 // small multiple of their bytes, and lengths that lie allocate nothing.
 func TestAllocationIsBounded(t *testing.T) {
+	suite.In(t, suite.Quick, suite.LongRace)
 	const size = 1 << 20
 	fill := func(head, element string) []byte {
 		return []byte("PBUF" + head + strings.Repeat(element, size/len(element)))

@@ -15,6 +15,7 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/root"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/shim"
 	"github.com/hquorum/hquorum/shim/store/mem"
 )
@@ -126,6 +127,7 @@ func TestClustersAreFound(t *testing.T) {
 
 // TestSlowSink: what the sink could not take it is told as a whole.
 func TestSlowSink(t *testing.T) {
+	suite.In(t, suite.Quick, suite.LongRace)
 	synctest.Test(t, func(t *testing.T) {
 		server := start(t, mem.New())
 		defer server.Close()
@@ -219,6 +221,7 @@ func (o onPut) Put(n hbasemodel.Znode) {
 // another one, whose death takes its sessions' znodes; streams break, and the
 // store forgets.
 func TestRandom(t *testing.T) {
+	suite.In(t, suite.Quick, suite.LongRace)
 	for seed := range uint64(5) {
 		synctest.Test(t, func(t *testing.T) {
 			rnd := rand.New(rand.NewPCG(seed, 1))

@@ -16,6 +16,7 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/root"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 )
 
 func TestChangesAreTold(t *testing.T) {
@@ -140,6 +141,7 @@ func TestClustersAreFound(t *testing.T) {
 // TestRandom compares after each burst of changes, also when the connection was
 // cut, or the server was away, in the middle of one.
 func TestRandom(t *testing.T) {
+	suite.In(t, suite.Quick, suite.LongRace)
 	for seed := range uint64(12) {
 		synctest.Test(t, func(t *testing.T) {
 			rnd := rand.New(rand.NewPCG(seed, 1))

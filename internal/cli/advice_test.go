@@ -11,10 +11,13 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 )
 
 // TestAdviceCanBeFollowed checks that each `hquorum …` in a message is an existing command with existing flags.
 func TestAdviceCanBeFollowed(t *testing.T) {
+	suite.In(t, suite.Quick, suite.LongRace)
 	quoted := regexp.MustCompile("`hquorum ([^`]+)`")
 	found := 0
 	for _, text := range literals(t, "../..") {

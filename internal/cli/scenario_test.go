@@ -20,11 +20,13 @@ import (
 	"github.com/hquorum/hquorum/api"
 	"github.com/hquorum/hquorum/hbasemodel/doctor"
 	"github.com/hquorum/hquorum/internal/hbase/report"
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/lookout"
 )
 
 // TestScenarios plays the files in testdata/scenarios, whose README explains them.
 func TestScenarios(t *testing.T) {
+	suite.In(t, suite.Quick, suite.LongRace)
 	files, err := filepath.Glob("testdata/scenarios/*.txt")
 	if err != nil || len(files) == 0 {
 		t.Fatalf("got %q, %v; want scenarios", files, err)

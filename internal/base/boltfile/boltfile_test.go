@@ -13,6 +13,7 @@ import (
 	"go.etcd.io/bbolt"
 
 	"github.com/hquorum/hquorum/internal/base/boltfile"
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 )
 
 func open(t *testing.T, freelist bool) *bbolt.DB {
@@ -84,6 +85,7 @@ func TestHealthy(t *testing.T) {
 
 // TestFlips checks that no flipped bit near the start of a page makes Walk lose a key silently, or panic.
 func TestFlips(t *testing.T) {
+	suite.In(t, suite.Quick, suite.LongRace)
 	db := open(t, true)
 	file := change(t, db, rand.New(rand.NewPCG(1, 1)), false)
 	count := func() (n int, err error) {

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/internal/zk/client"
 	"github.com/hquorum/hquorum/internal/zk/jute"
 	"github.com/hquorum/hquorum/internal/zk/proto"
@@ -189,6 +190,7 @@ func (l liar) paths(t *testing.T) []string {
 // CVE-2016-5017, TestOverlongLines: a line, a word, a path or an option may be as long
 // as it likes; what is told of it is not.
 func TestOverlongLines(t *testing.T) {
+	suite.In(t, suite.Quick, suite.LongRace)
 	l := liar{answer: func(proto.OpCode) []byte { return proto.StatResponse{}.Append(nil) }}
 	long := strings.Repeat("x", 5<<20)
 	for name, line := range map[string]string{

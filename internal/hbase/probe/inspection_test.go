@@ -9,6 +9,7 @@ import (
 
 	"github.com/hquorum/hquorum/hbaserpc"
 	"github.com/hquorum/hquorum/internal/hbase/pb"
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 )
 
 var errLostBlock = &hbaserpc.RemoteError{
@@ -103,6 +104,7 @@ func TestFaults(t *testing.T) {
 
 // HBase caches its counters, so a reading can miss the errors of the last 10 s.
 func TestStaleCountersShowFaultsWithinAMinute(t *testing.T) {
+	suite.In(t, suite.Quick, suite.LongRace)
 	for counter, want := range map[string]string{
 		"blockedRequestCount":              "warning: Writes are rejected",
 		"exceptions.ScannerResetException": "warning: Scans keep failing",

@@ -14,6 +14,7 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/hbaserpc"
 	"github.com/hquorum/hquorum/internal/hbase/pb"
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 )
 
 const (
@@ -175,6 +176,7 @@ func TestOnlyANewCellEndsTrouble(t *testing.T) {
 }
 
 func TestWritesThatEndRaiseNoAlarm(t *testing.T) {
+	suite.In(t, suite.Quick, suite.LongRace)
 	saturated := func(int) []int { return handlers(30) }
 	changing := func(s int) []int {
 		r := rand.New(rand.NewPCG(1, uint64(s)))

@@ -14,6 +14,7 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/shim/record"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/internal/zk/datadir"
 	"github.com/hquorum/hquorum/internal/zk/datatree"
 	"github.com/hquorum/hquorum/shim/znode"
@@ -22,6 +23,7 @@ import (
 // TestNoFilesEndAServer runs every query on files that were deleted, truncated or overwritten, or that hold
 // data that ZooKeeper never writes. Each query must return an answer or an error, without a panic.
 func TestNoFilesEndAServer(t *testing.T) {
+	suite.In(t, suite.Quick, suite.LongRace)
 	for seed := range uint64(40) {
 		random := rand.New(rand.NewPCG(seed, 8))
 		dir := hostile(t, random)

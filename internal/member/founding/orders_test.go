@@ -15,7 +15,7 @@ func actual(n, used int) rules {
 // TestAllOrders explores every order of starts, crashes, lost disks and partitions of three servers. Servers that
 // have each served alone cannot be kept apart if they never meet, so those have no partitions.
 func TestAllOrders(t *testing.T) {
-	suite.In(t, suite.Quick, suite.Seeds)
+	suite.In(t, suite.Quick, suite.LongRace, suite.Seeds)
 	faults := suite.Size[int8](1, 2)
 	for used, name := range []string{"new quorum", "growth", "two used servers"} {
 		t.Run(name, func(t *testing.T) {
@@ -32,6 +32,7 @@ func TestAllOrders(t *testing.T) {
 // TestRandomOrders adds five servers, more faults, and rounds of greetings between which the others act. When the
 // faults end, all servers must become voters of one quorum, unless most of its voters have lost their disks.
 func TestRandomOrders(t *testing.T) {
+	suite.In(t, suite.Quick, suite.LongRace)
 	healed := 0
 	const seeds = 400
 	for seed := range uint64(seeds) {

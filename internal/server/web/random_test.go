@@ -37,7 +37,7 @@ import (
 // TestRandomHistories changes the znodes of real HBases at random, and asks for every page and every route of the API,
 // of the present and of the past. The doctor runs all the while. A panic ends the test, even if it is recovered.
 func TestRandomHistories(t *testing.T) {
-	suite.In(t, suite.Quick, suite.Race, suite.Seeds)
+	suite.In(t, suite.Quick, suite.LongRace, suite.Seeds)
 	files, _ := filepath.Glob("../../../hbasemodel/payload/testdata/[0-9]*.txt")
 	first, seeds := suite.Seed(), suite.Size[uint64](1, 200)
 	for seed := first; seed < first+seeds; seed++ {

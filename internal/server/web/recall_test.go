@@ -14,6 +14,7 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/internal/history/past"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/lookout"
 	"github.com/hquorum/hquorum/shim"
 	"github.com/hquorum/hquorum/shim/store/mem"
@@ -76,6 +77,7 @@ func recalled(t *testing.T, server *shim.Server, dir string, began time.Time) (s
 
 // TestRecalledAnomaly checks that a restarted server knows about a problem that lasted for a minute, hours earlier.
 func TestRecalledAnomaly(t *testing.T) {
+	suite.In(t, suite.Quick, suite.LongRace)
 	synctest.Test(t, func(t *testing.T) {
 		dir, store := t.TempDir(), mem.New()
 		server, err := shim.New(t.Context(), shim.Config{History: shim.History{Dir: dir}}, store)

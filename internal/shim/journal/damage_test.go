@@ -11,6 +11,7 @@ import (
 
 	"github.com/hquorum/hquorum/internal/shim/journal"
 	"github.com/hquorum/hquorum/internal/shim/record"
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 )
 
 const block = 4096
@@ -52,6 +53,7 @@ func (r *rig) recoverTwice() error {
 
 // No flipped bit causes a record to be lost silently.
 func TestFlippedBits(t *testing.T) {
+	suite.In(t, suite.Quick, suite.LongRace)
 	random := rand.New(rand.NewPCG(1, 1))
 	for i := range 240 {
 		file, at := i%2, int64(i/2%4*block+random.IntN([]int{24, 512, block}[i/8%3]))

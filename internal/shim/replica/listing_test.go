@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
@@ -51,6 +52,7 @@ func (l *listing) sound(t *testing.T, names []string) {
 }
 
 func TestListingAgainstModel(t *testing.T) {
+	suite.In(t, suite.Quick, suite.LongRace)
 	for seed := range uint64(30) {
 		rnd := rand.New(rand.NewPCG(seed, 3))
 		var l *listing

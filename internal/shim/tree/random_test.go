@@ -13,6 +13,7 @@ import (
 
 	"github.com/hquorum/hquorum/internal/shim/record"
 	"github.com/hquorum/hquorum/internal/shim/tree"
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
@@ -365,6 +366,7 @@ func newScript(t *testing.T, seed uint64) *script {
 // TestModel runs random requests through batches of all sizes: results, state
 // and events must be the model's, wherever the batches end.
 func TestModel(t *testing.T) {
+	suite.In(t, suite.Quick, suite.LongRace)
 	one, all := func(*source) int { return 1 }, func(*source) int { return math.MaxInt }
 	some := func(src *source) int { return 1 + src.IntN(20) }
 	tight := tree.Limits{Bytes: 2000, Offices: 4}

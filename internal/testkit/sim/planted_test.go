@@ -116,7 +116,8 @@ var planted = map[string][]plant{
 	"TestDisks": {
 		{
 			"a change is applied without its checksum", "internal/shim/checksum/store.go",
-			"if !s.follow(editsOf(c.Events), c.Revision, found) {", "if !s.follow(editsOf(c.Events), c.Revision, nil) {",
+			"if !s.follow(editsOf(c.Events), c.Revision, found) {",
+			"if !s.follow(editsOf(c.Events), c.Revision, nil) {",
 		},
 		{
 			"a tree is loaded without its checksum", "internal/shim/checksum/verify.go",
@@ -150,7 +151,8 @@ var planted = map[string][]plant{
 		},
 		{
 			"a start forgets the last record of the journal", "internal/shim/journal/recover.go",
-			"	for _, r := range records {\n		if r.Before", "	for _, r := range records[:max(len(records)-1, 0)] {\n		if r.Before",
+			"	for _, r := range records {\n		if r.Before",
+			"	for _, r := range records[:max(len(records)-1, 0)] {\n		if r.Before",
 		},
 		{
 			"a start leaves the journal alone", "internal/shim/journal/recover.go",
@@ -162,11 +164,13 @@ var planted = map[string][]plant{
 		},
 		{
 			"a transfer lacks the last record", "internal/shim/commit/journal.go",
-			"	j.ahead.Add(&b.record) // one server writes", "	if c.number%50 != 0 {\n		j.ahead.Add(&b.record)\n	}",
+			"	j.ahead.Add(&b.record) // one server writes",
+			"	if c.number%50 != 0 {\n		j.ahead.Add(&b.record)\n	}",
 		},
 		{
 			"a write that may be on disk is said to have failed", "internal/shim/commit/journal.go",
-			"c.fail(b.writes, fmt.Errorf(\"%w: %w\", store.ErrUnknown, err))", "c.fail(b.writes[1:], fmt.Errorf(\"%w: %w\", store.ErrUnknown, err))\n		c.applier.journaled(b)",
+			"c.fail(b.writes, fmt.Errorf(\"%w: %w\", store.ErrUnknown, err))",
+			"c.fail(b.writes[1:], fmt.Errorf(\"%w: %w\", store.ErrUnknown, err))\n		c.applier.journaled(b)",
 		},
 		{
 			"the store's older tree replaces that of the server", "internal/shim/replica/load.go",

@@ -82,7 +82,7 @@ func TestSimulation(t *testing.T) {
 
 // TestContention checks that the guarantees hold when servers write concurrently and lose contact with each other.
 func TestContention(t *testing.T) {
-	suite.In(t, suite.Quick, suite.Race, suite.Seeds)
+	suite.In(t, suite.Quick, suite.LongRace, suite.Seeds)
 	judgeSome(t, Options{Contention: true})
 }
 
@@ -96,7 +96,7 @@ func TestDistant(t *testing.T) {
 // TestDisks checks that the guarantees hold when disks hang or flip bits, both for several servers
 // and for one with a journal.
 func TestDisks(t *testing.T) {
-	suite.In(t, suite.Quick, suite.Race, suite.Seeds)
+	suite.In(t, suite.Quick, suite.LongRace, suite.Seeds)
 	t.Run("several", func(t *testing.T) { judgeSome(t, Options{Disks: true}) })
 	t.Run("journal", func(t *testing.T) { judgeSome(t, Options{Disks: true, Journal: true}) })
 }

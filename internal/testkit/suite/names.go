@@ -36,6 +36,7 @@ const (
 	Copies         Name = "copies"          // copied, restored and wiped disks
 	Robust         Name = "robust"          // random faults under load, with a judge
 	Seeds          Name = "seeds"           // many seeds of the simulation and the elections
+	LongRace       Name = "long-race"       // the race detector, also on the tests that it slows down most
 	Planted        Name = "planted"         // planted bugs, which the judges have to find
 	Packages       Name = "packages"        // go install, the image, the .deb, the .rpm and the archive
 	Kubernetes     Name = "kubernetes"      // deploy/kubernetes on four nodes

@@ -54,7 +54,8 @@ func (q *three) killShim(i int) error {
 		return err
 	}
 	q.cut += connections
-	return q.killed(fmt.Sprintf("hquorum %d of 3, %d connections", i+1, connections), q.Servers[i], shimAway, func() error {
+	what := fmt.Sprintf("hquorum %d of 3, %d connections", i+1, connections)
+	return q.killed(what, q.Servers[i], shimAway, func() error {
 		return q.nobodyLeft(q.Servers[(i+1)%len(q.Servers)])
 	})
 }

@@ -36,7 +36,9 @@ func TestUpgrade(t *testing.T) {
 				addresses = append(addresses, s.Addr())
 			}
 			each := min(len(u.servers), 2)
-			u.startCluster(peer.HBaseOptions{Version: peer.HBase26, Quorum: strings.Join(addresses, ","), Masters: each, RegionServers: each})
+			u.startCluster(peer.HBaseOptions{
+				Version: peer.HBase26, Quorum: strings.Join(addresses, ","), Masters: each, RegionServers: each,
+			})
 			for _, step := range []step{
 				createTable, u.beginning(addresses),
 				u.stage("from build 70f9f03", u.convert), u.stage("one after the other", u.replace),

@@ -77,7 +77,9 @@ func TestLeave(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer func() { _ = errors.Join(again.Process.Kill(), again.Wait()) }() // the kill causes an error
-	poll.Until(t, time.Minute, "hquorum to leave the port to the ZooKeeper", func() bool { return log.has("gone back to a ZooKeeper") })
+	poll.Until(t, time.Minute, "hquorum to leave the port to the ZooKeeper", func() bool {
+		return log.has("gone back to a ZooKeeper")
+	})
 	if err := server.Restart(); err != nil {
 		t.Fatal(err)
 	}

@@ -138,22 +138,24 @@ func TestCutOffFollower(t *testing.T) {
 	for _, m := range before.Members {
 		port[m.Name] = m.PeerURLs[0][strings.LastIndex(m.PeerURLs[0], ":")+1:]
 	}
-	own, leaders, others := port[cut.Option("--name")], port[leader.Option("--name")], port[followers[1].Option("--name")]
+	own, leaders := port[cut.Option("--name")], port[leader.Option("--name")]
+	others := port[followers[1].Option("--name")]
 	counter := count(t, leader)
 	for _, rules := range [][]string{
 		{"meta skgid " + group + " tcp dport " + leaders + " reject with tcp reset"},
 		{"meta skgid " + group + " tcp dport {" + leaders + "," + others + "} reject", "tcp dport " + own + " reject"},
 		{"meta skgid " + group + " tcp dport {" + leaders + "," + others + "} drop", "tcp dport " + own + " drop"},
 	} {
-		nft(t, "add table inet cut; add chain inet cut out { type filter hook output priority 0; }; add rule inet cut out "+
-			strings.Join(rules, "; add rule inet cut out "))
+		nft(t, "add table inet cut; add chain inet cut out { type filter hook output priority 0; }; "+
+			"add rule inet cut out "+strings.Join(rules, "; add rule inet cut out "))
 		time.Sleep(6 * time.Second) // until the follower has lost its idle connection, and raft's timeout has passed
 		nft(t, "delete table inet cut")
 		counter.Pause()
 		leaderOf(t, members)
 		after, err := leader.Members(t.Context())
 		if err != nil || after.Term != before.Term || cut.Said(hastened) {
-			t.Fatalf("after %q: term %d, %v, election started: %v; want term %d", rules, after.Term, err, cut.Said(hastened), before.Term)
+			t.Fatalf("after %q: term %d, %v, election started: %v; want term %d",
+				rules, after.Term, err, cut.Said(hastened), before.Term)
 		}
 	}
 }

@@ -26,7 +26,7 @@ type Quorum interface {
 type QuorumKind string
 
 const (
-	KindCluster   QuorumKind = "cluster"   // three members, as the manual installs them; use it unless a test needs another
+	KindCluster   QuorumKind = "cluster"   // three members, as the manual installs them; the usual choice
 	KindHquorum   QuorumKind = "hquorum"   // a single server
 	KindEtcd      QuorumKind = "etcd"      // three servers on three etcd processes
 	KindPD        QuorumKind = "pd"        // hquorum on TiKV's PD, or what stands in for it, with three members
