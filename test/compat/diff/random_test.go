@@ -153,7 +153,7 @@ func compareRandomRoot(t *testing.T, kind peer.QuorumKind) {
 		seed := *flagSeed + n
 		d, err := both(p, Generate(seed, programSize, true))
 		if err != nil {
-			t.Fatalf("%s: %v", repeatCommand(t, seed), err)
+			t.Fatalf("%v; repeat it with: %s", err, repeatCommand(t, seed))
 		}
 		if d != nil {
 			explain(t, p, d, repeatCommand(t, seed))

@@ -93,7 +93,7 @@ func (d *day) incident(onHquorum bool) {
 		d.t.Errorf("an outage of the quorum is told: %v", outage)
 	}
 	if !slices.IsSortedFunc(page.Rows, func(a, b lookout.Happening) int { return a.Time.Compare(b.Time) }) || len(page.Summary) < 4 || len(page.Untold) == 0 {
-		d.t.Errorf("%+v", page)
+		d.t.Errorf("got %+v; want sorted rows, four sentences, and untold events", page)
 	}
 }
 

@@ -156,7 +156,7 @@ func deletion(t *testing.T, client *zk.Conn, path string) <-chan time.Time {
 	t.Helper()
 	exists, _, events, err := client.ExistsW(path)
 	if err != nil || !exists {
-		t.Fatalf("%s: %v, %v", path, exists, err)
+		t.Fatalf("ExistsW(%s) = %v, %v; want true", path, exists, err)
 	}
 	at := make(chan time.Time, 1)
 	go func() {
