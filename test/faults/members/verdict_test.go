@@ -12,7 +12,7 @@ import (
 
 // TestMembersShareOneVerdict asks all members about changes that a client of one has made, also after a restart.
 func TestMembersShareOneVerdict(t *testing.T) {
-	suite.In(t, suite.Faults, suite.Sample, suite.Race)
+	suite.In(t, suite.Faults, suite.Sample, suite.LongRace)
 	options := []string{"--hbase-checks=false", "--silence", "M2,R2,R3,R4,R13=rs2"}
 	members := peer.Serve(t, 3, peer.HquorumOptions{Admin: true, Args: options})
 	hbase := peer.Client(t, members[1].Addr(), 30*time.Second)

@@ -24,7 +24,10 @@ const upgradeTime = 2 * time.Minute
 func TestUpgrade(t *testing.T) {
 	suite.In(t, suite.Upgrade, suite.Sample)
 	old, current := peer.FirstAndCurrent(t)
-	t.Run("an etcd of its own", func(t *testing.T) { replace(t, start(t, old, startEtcd(t).Endpoint()), current) })
+	t.Run("an etcd of its own", func(t *testing.T) {
+		suite.In(t, suite.Upgrade)
+		replace(t, start(t, old, startEtcd(t).Endpoint()), current)
+	})
 	t.Run("the last one is said to be", func(t *testing.T) {
 		etcd := startEtcd(t)
 		if took := replace(t, start(t, old, etcd.Endpoint()), current, "--alone"); took > time.Minute {
