@@ -97,6 +97,21 @@ func TestSecondServerStandsIn(t *testing.T) {
 		n.expect(t, "a.", 0, 0)
 		n.set(behaviour{delay: 3 * headStart, last: 1}, dead)
 		n.expect(t, "a.", 1, 3*headStart)
+		time.Sleep(time.Minute) // the last exchange ends
+	})
+}
+
+func TestFallbackDoesNotOverrule(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		unknown, slow := behaviour{code: dnsmessage.RCodeNameError}, behaviour{delay: 2 * headStart, last: 1}
+		n := newNetwork(slow, unknown)
+		n.expect(t, "a.", 1, slow.delay)
+		n.set(behaviour{delay: slow.delay, code: dnsmessage.RCodeServerFailure}, unknown)
+		n.expect(t, "a.", 0, slow.delay)
+		n.set(slow, behaviour{last: 2})
+		n.expect(t, "a.", 2, headStart)
+		n.set(behaviour{delay: headStart / 2, last: 1}, behaviour{last: 2})
+		n.expect(t, "a.", 1, headStart/2) // the late answer has restored its head start
 	})
 }
 

@@ -83,6 +83,13 @@ func parse(packet []byte) *message {
 // found reports whether m says that the name exists.
 func (m *message) found() bool { return m != nil && m.RCode == dnsmessage.RCodeSuccess }
 
+// positive reports whether m has what was asked for. Most hosts have no IPv6 address, so an empty answer to that
+// question is no denial.
+func (m *message) positive() bool {
+	const answerCount = 6 // its offset in the header
+	return m.found() && (binary.BigEndian.Uint16(m.packet[answerCount:]) > 0 || m.question.kind == dnsmessage.TypeAAAA)
+}
+
 // conclusive reports whether m is about the name, rather than about the name server's own trouble.
 func (m *message) conclusive() bool {
 	return m.found() || m != nil && m.RCode == dnsmessage.RCodeNameError

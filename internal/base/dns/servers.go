@@ -10,6 +10,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"github.com/hquorum/hquorum/internal/base/patience"
 )
 
 const (
@@ -43,26 +45,34 @@ func configured() (all []string) {
 }
 
 // ask sends query to first, and then to each other server for as long as none has given a conclusive answer. It keeps
-// listening to all that it has asked. It returns nil if none has answered when ctx ends.
+// listening to all that it has asked. A denial waits for the earlier servers, which may know names that a fallback
+// does not. ask returns nil if there is no answer when ctx ends.
 func (s *servers) ask(ctx context.Context, first string, query *message) (answer *message) {
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
 	order := append([]string{first}, slices.DeleteFunc(s.list(), func(name string) bool { return name == first })...)
-	answers := make(chan *message, len(order))
-	for asked, answered := 0, 0; answered < len(order) && !answer.conclusive(); {
+	answers, ended := make([]*message, len(order)), make([]bool, len(order))
+	arrivals := make(chan int, len(order))
+	for asked, heard := 0, 0; heard < len(order) && !answer.conclusive(); {
 		var late <-chan time.Time
-		if asked < len(order) {
-			server := order[asked]
+		if i := asked; i < len(order) {
 			asked++
-			go func() { answers <- s.exchange(ctx, server, query) }()
-			late = time.After(s.headStart(server))
+			go func() {
+				answers[i] = s.exchange(order[i], query)
+				arrivals <- i
+			}()
+			late = time.After(s.headStart(order[i]))
 		}
 		select {
-		case next := <-answers:
-			answer = cmp.Or(next, answer)
-			answered++
+		case i := <-arrivals:
+			if answers[i].positive() {
+				return answers[i]
+			}
+			for ended[i] = true; heard < len(order) && ended[heard] && !answer.conclusive(); heard++ {
+				answer = cmp.Or(answers[heard], answer)
+			}
 		case <-late:
 			s.silent.Store(order[asked-1], nil)
+		case <-ctx.Done():
+			return answer
 		}
 	}
 	return answer
@@ -76,8 +86,11 @@ func (s *servers) headStart(server string) time.Duration {
 	return headStart
 }
 
-// exchange returns one server's answer, or nil.
-func (s *servers) exchange(ctx context.Context, server string, query *message) *message {
+// exchange returns one server's answer, or nil. It outlives the look-up, because a late answer shows that the server
+// is back.
+func (s *servers) exchange(server string, query *message) *message {
+	ctx, cancel := context.WithTimeout(context.Background(), patience.Silence)
+	defer cancel()
 	c, err := s.dial(ctx, "udp", server)
 	if err != nil {
 		return nil
