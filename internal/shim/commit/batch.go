@@ -150,7 +150,8 @@ func (c *Committer) initPlan(b *batch, v tree.View, first znode.Zxid) {
 // sendable reports whether b has writes, all of them are still awaited, and no session is blocked. A write that has
 // ended without an answer must not be performed, and neither must the later writes of its session.
 func (c *Committer) sendable(b *batch) bool {
-	return len(b.writes) > 0 && c.blocked.empty() && !slices.ContainsFunc(b.writes, func(w *Write) bool { return w.answered.Load() })
+	return len(b.writes) > 0 && c.blocked.empty() &&
+		!slices.ContainsFunc(b.writes, func(w *Write) bool { return w.answered.Load() || w.abandoned() })
 }
 
 // buildRecord builds b.record from the plan. It returns false if the plan changes nothing.

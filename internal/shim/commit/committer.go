@@ -170,7 +170,11 @@ func (c *Committer) Do(ctx context.Context, r tree.Request) Outcome {
 // of Write.Done and is called even if ctx has ended in the meantime.
 func (c *Committer) Ask(ctx context.Context, r tree.Request, onDone func(Outcome)) Outcome {
 	done := make(chan Outcome, 1)
-	if err := c.Submit(ctx, &Write{Request: r, Done: func(o Outcome) { onDone(o); done <- o }}); err != nil {
+	w := &Write{Request: r, Done: func(o Outcome) { onDone(o); done <- o }}
+	if _, resumes := r.Op.(tree.MoveSession); resumes && r.Session == 0 {
+		w.wanted = ctx // later it would take the session from the client's next connection
+	}
+	if err := c.Submit(ctx, w); err != nil {
 		return Outcome{Err: err}
 	}
 	select {

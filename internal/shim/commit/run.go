@@ -237,14 +237,17 @@ func (c *Committer) expire(writes []*Write, why error) {
 	c.fail(writes[:n], fmt.Errorf("%w: no answer for %v", why, c.o.Timeout))
 }
 
-// pruneWaiting ends the waiting writes of blocked sessions. It then removes the writes that have ended, and relayed
-// writes whose term is over. No write may be in flight.
+// pruneWaiting ends abandoned writes and those of blocked sessions. It then removes the writes that have ended, and
+// relayed writes whose term is over. No write may be in flight.
 func (c *Committer) pruneWaiting() {
 	head, me := c.Head()
 	kept := c.waiting[:0]
 	for _, w := range c.waiting {
 		if !w.answered.Load() && c.blocked.rejects(w.Request) {
 			c.endWrite(w, Outcome{Err: ErrBlocked})
+		}
+		if w.abandoned() {
+			c.endWrite(w, Outcome{Err: w.wanted.Err()})
 		}
 		if !w.answered.Load() && (w.Term == 0 || me && w.Term == head.Term && !c.endsTerm) {
 			kept = append(kept, w)

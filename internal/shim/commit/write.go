@@ -2,6 +2,7 @@ package commit
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"sync/atomic"
 	"time"
@@ -33,12 +34,16 @@ type Write struct {
 	// ends. Term is 0 for this server's own writes.
 	Term znode.Zxid
 
+	wanted   context.Context // if set, the write is dropped unless it has left this server before that ends
 	since    time.Time
 	answered atomic.Bool
 	// forwarded is the term in which this server last forwarded the write. That term's writer may perform the write
 	// until another server writes a record.
 	forwarded znode.Zxid
 }
+
+// abandoned reports whether the write can be dropped because nobody waits for it.
+func (w *Write) abandoned() bool { return w.wanted != nil && w.wanted.Err() != nil && w.forwarded == 0 }
 
 // Outcome is how a Write ended.
 type Outcome struct {

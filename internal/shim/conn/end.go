@@ -1,6 +1,7 @@
 package conn
 
 import (
+	"context"
 	"errors"
 	"io"
 	"net"
@@ -21,9 +22,9 @@ const (
 // maxFirewallDelay is an upper bound on the time that a firewall takes to respond to a packet.
 const maxFirewallDelay = 200 * time.Millisecond
 
-// socketState is the kernel's state of a connection that the other side has ended.
+// socketState is the kernel's state of a connection.
 type socketState struct {
-	reset bool
+	ended, reset bool
 	// unanswered says that data or a keep-alive probe was sent and not acknowledged.
 	unanswered bool
 	// quiet is the time since data last arrived. The kernel sent a packet to acknowledge that data.
@@ -44,6 +45,26 @@ func endOf(nc net.Conn, why error) end {
 		return clientReset
 	}
 	return unknownEnd
+}
+
+// hangUpInterval is the time between two checks of untilHangUp.
+const hangUpInterval = 100 * time.Millisecond
+
+// untilHangUp returns a context that ends when the client closes the connection, even though nobody reads from it.
+func (c *Conn) untilHangUp() (context.Context, context.CancelFunc) {
+	ctx, cancel := context.WithCancel(c.ctx)
+	var check func()
+	check = func() {
+		switch state, known := stateOf(c.nc); {
+		case !known, ctx.Err() != nil:
+		case state.ended:
+			cancel()
+		default:
+			time.AfterFunc(hangUpInterval, check)
+		}
+	}
+	check()
+	return ctx, cancel
 }
 
 // Socket returns the network connection beneath TLS, for crash detection. The caller must not read, write or close it.

@@ -20,6 +20,7 @@ func stateOf(nc net.Conn) (state socketState, known bool) {
 		}
 		unacknowledged, err := unix.IoctlGetUint32(int(fd), unix.SIOCOUTQ)
 		state, known = socketState{
+			ended:      info.State != unix.BPF_TCP_ESTABLISHED,
 			reset:      info.State == unix.BPF_TCP_CLOSE,
 			unanswered: unacknowledged > 0 || info.Probes > 0,
 			quiet:      time.Duration(info.Last_data_recv) * time.Millisecond,

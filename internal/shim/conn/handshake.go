@@ -158,7 +158,9 @@ func (c *Conn) openSession(r proto.ConnectRequest) error {
 	var err error
 	switch {
 	case r.SessionID != 0:
-		s, err = c.o.Sessions.Resume(ctx, r.SessionID, r.Password, timeout, c.address)
+		waiting, cancel := c.untilHangUp()
+		defer cancel()
+		s, err = c.o.Sessions.Resume(waiting, r.SessionID, r.Password, timeout, c.address)
 	case c.inProcess:
 		s, err = c.o.Sessions.OpenInProcess(ctx, timeout)
 	default:
