@@ -5,7 +5,8 @@
 //
 //   - Session ids are unique and positive.
 //   - A session expires within milliseconds after its client has been silent for the timeout, and never
-//     earlier unless package crash ends it. Time in which the server serves no clients does not count.
+//     earlier unless package crash ends it. An outage does not count, and short stalls count only once they add up
+//     to the timeout.
 //   - All ephemeral znodes of a session are deleted in one step, unless they do not fit into one record.
 //   - A session that has ended, or was resumed on another server, loses its connection here.
 //
@@ -18,8 +19,9 @@
 //
 // A server shows that it is alive with a key on a lease (Register). It considers itself dead shortly
 // before the others do (Alive). When the others see that the key is gone, they wait for each session's
-// timeout and then end the session. Sessions therefore survive even an hour in which no server runs. The wait
-// is shorter for a client that dies with its server (OpenInProcess).
+// timeout and then end the session, even if the server has returned without hearing the client. Sessions
+// therefore survive even an hour in which no server runs. The wait is shorter for a client that dies with its
+// server (OpenInProcess).
 //
 // While the store is unreachable, OpenReadOnly gives clients sessions for reading. Refresh restarts the
 // timeouts of all sessions when clients are admitted again.

@@ -39,7 +39,7 @@ type Options struct {
 	Ended func(znode.SessionID, *commit.Outcome)
 	// Serving, if set, reports whether clients can connect. While they cannot, no session ages.
 	Serving func() bool
-	// Lagging, if set, reports whether the replica has stopped following the store. The server then lets its
+	// Lagging, if set, reports whether the server has fallen behind the store or the others. It then lets its
 	// lease expire, so that the others take care of its sessions.
 	Lagging func() bool
 }
@@ -87,6 +87,7 @@ type owned struct {
 	Session
 	heard          atomic.Int64  // when the client was last heard from, in nanoseconds since Manager.start
 	excused        time.Duration // silence until then does not count, because the store was unreachable
+	grace          grace
 	silence        silence
 	address        string        // of the last connection
 	conn           Conn          // nil if there is none
@@ -265,8 +266,8 @@ func (m *Manager) drop(o *owned, epoch int64, reason error) {
 	}
 }
 
-// add records that the log has made this server the owner of s.
-func (m *Manager) add(s Session) {
+// add records that the log has made this server the owner of s, as it had asked during a registration.
+func (m *Manager) add(s Session, registration int64) {
 	m.mu.Lock()
 	o := m.owned[s.ID]
 	if o == nil {
@@ -274,7 +275,7 @@ func (m *Manager) add(s Session) {
 		m.owned[s.ID] = o
 	}
 	now := m.now()
-	o.Session, o.registration, o.ending, o.closing, o.again = s, m.Registration(), false, false, 0
+	o.Session, o.registration, o.ending, o.closing, o.again = s, registration, false, false, 0
 	if o.heard.Store(int64(now)); now+s.Timeout < m.next {
 		m.wakeExpiry()
 	}

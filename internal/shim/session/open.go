@@ -35,7 +35,7 @@ func (m *Manager) OpenInProcess(ctx context.Context, timeout time.Duration) (Ses
 }
 
 func (m *Manager) open(ctx context.Context, timeout time.Duration, inside bool) (Session, error) {
-	s := Session{Timeout: m.negotiate(timeout)}
+	s, registration := Session{Timeout: m.negotiate(timeout)}, m.Registration()
 	_, _ = rand.Read(s.Password[:]) // never fails
 	for range maxOpens {
 		s.ID = znode.SessionID(m.ids.Add(1))
@@ -47,7 +47,7 @@ func (m *Manager) open(ctx context.Context, timeout time.Duration, inside bool) 
 		}}
 		err := m.o.Committer.Ask(ctx, m.request(Session{}, op), func(out commit.Outcome) {
 			if out.Failure() == nil {
-				m.add(s)
+				m.add(s, registration)
 			}
 		}).Failure()
 		switch {
@@ -130,13 +130,13 @@ func (m *Manager) has(s Session) bool {
 // move makes this server the session's owner, at the next epoch.
 func (m *Manager) move(ctx context.Context, s Session, from string) (Session, error) {
 	op := tree.MoveSession{ID: s.ID, Shim: m.o.Server, Timeout: int32(s.Timeout.Milliseconds())}
-	request := m.request(Session{}, op)
+	request, registration := m.request(Session{}, op), m.Registration()
 	request.From = from
 	out := m.o.Committer.Ask(ctx, request, func(out commit.Outcome) {
 		if out.Failure() == nil {
 			moved := s
 			moved.Epoch = out.Result.Epoch
-			m.add(moved)
+			m.add(moved, registration)
 		}
 	})
 	switch err := out.Failure(); {

@@ -10,6 +10,7 @@ import (
 	"github.com/hquorum/hquorum/internal/shim/record"
 	"github.com/hquorum/hquorum/internal/shim/replica"
 	"github.com/hquorum/hquorum/internal/shim/tree"
+	"github.com/hquorum/hquorum/shim/store"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
@@ -19,9 +20,22 @@ const nonWriterDelay = 2 * time.Second
 // orphan is a session that no server keeps. If its client comes back, the session gets a new epoch and no
 // longer matches.
 type orphan struct {
-	epoch  int64
-	since  time.Time // when its client was last heard from, as far as is known
-	ending bool      // its end is in progress
+	epoch   int64
+	since   time.Time // when its client was last heard from, as far as is known
+	ending  bool      // its end is in progress
+	timeout time.Duration
+	grace   grace
+
+	keeper announcement   // the last one of its server
+	rev    store.Revision // at which it had its epoch
+	// forfeited means that its server had no key at or after rev. The replica can show records before earlier keys.
+	forfeited bool
+}
+
+// outlasts reports whether a session stays an orphan although its server is back. A server that has registered
+// again raises the epoch before it answers the client, so one that comes and goes cannot keep a silent session alive.
+func (o *orphan) outlasts(back string) bool {
+	return o != nil && o.forfeited && o.keeper.number > 0 && parseAnnouncement(back).number > o.keeper.number
 }
 
 // endOrphans ends each session that no server keeps, one timeout after it first saw the session in that
@@ -29,7 +43,7 @@ type orphan struct {
 // has heard from since. Every server runs endOrphans. The epoch ensures that a session ends only once, and
 // not at all if its client has come back.
 func (m *Manager) endOrphans() {
-	now := time.Now()
+	now, seen := time.Now(), m.o.Replica.Seen()
 	alive := m.o.Replica.Servers()
 	writes := m.writes(alive)
 	due := map[znode.SessionID]*orphan{}
@@ -40,16 +54,25 @@ func (m *Manager) endOrphans() {
 			clear(m.orphans)
 			return
 		}
+		_, rev := v.Head()
 		before := m.orphans
 		m.orphans = map[znode.SessionID]*orphan{}
 		for id, s := range v.Sessions() {
-			if _, there := alive[s.Server]; there && s.Server != m.o.Server || m.owned[id] != nil {
+			o := before[id]
+			if o != nil && o.epoch != s.Epoch {
+				o = nil
+			}
+			keeper, there := alive[s.Server]
+			if there && s.Server != m.o.Server && !o.outlasts(keeper) || m.owned[id] != nil {
 				continue
 			}
-			o := before[id]
-			if o == nil || o.epoch != s.Epoch {
-				o = &orphan{epoch: s.Epoch, since: m.silentSince(s, now)}
+			if o == nil {
+				o = &orphan{
+					epoch: s.Epoch, since: m.silentSince(s, now), timeout: time.Duration(s.Timeout) * time.Millisecond,
+					keeper: parseAnnouncement(m.servers[s.Server]), rev: rev,
+				}
 			}
+			o.forfeited = o.forfeited || !there && seen >= o.rev
 			m.orphans[id] = o
 			if now.Sub(o.since) >= m.orphanTimeout(s, writes) && !o.ending {
 				o.ending = true

@@ -16,6 +16,7 @@ import (
 
 // registration is the key on a lease that shows the other servers that this one is alive.
 type registration struct {
+	number       int64 // see Manager.Registration
 	lease        store.LeaseID
 	ttl          time.Duration
 	renewed      time.Time         // the lease lasts at least until renewed + ttl
@@ -28,16 +29,17 @@ type announcement struct {
 	writer string // the record.Writer.ID of its records
 	lease  store.LeaseID
 	ttl    time.Duration
+	number int64 // of the registration; 0 up to release 1.3.0
 }
 
 func (a announcement) String() string {
-	return fmt.Sprintf("%s %x %v", a.writer, int64(a.lease), a.ttl)
+	return fmt.Sprintf("%s %x %v %d", a.writer, int64(a.lease), a.ttl, a.number)
 }
 
 // parseAnnouncement is the inverse of String. Fields that it cannot parse stay zero.
 func parseAnnouncement(value string) (a announcement) {
 	var ttl string
-	_, _ = fmt.Sscanf(value, "%s %x %s", &a.writer, &a.lease, &ttl)
+	_, _ = fmt.Sscanf(value, "%s %x %s %d", &a.writer, &a.lease, &ttl, &a.number)
 	a.ttl, _ = time.ParseDuration(ttl)
 	return a
 }
@@ -55,6 +57,7 @@ func (m *Manager) Register(ctx context.Context) error {
 // register takes a new lease, and writes this server's key.
 func (m *Manager) register(ctx context.Context) (err error) {
 	r := registration{renewed: time.Now(), lease: store.NewLease(), knownServers: m.o.Replica.Servers()}
+	r.number = m.Registration() + 1
 	// On a slow store, these two writes take longer than the lease lasts.
 	ctx, cancel := context.WithCancel(ctx)
 	var renewing sync.WaitGroup
@@ -80,7 +83,7 @@ func (m *Manager) register(ctx context.Context) (err error) {
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.registrations.Add(1)
+	m.registrations.Store(r.number)
 	m.setRegistered(r)
 	return nil
 }
@@ -99,7 +102,7 @@ func (m *Manager) grant(ctx context.Context, lease store.LeaseID) (ttl time.Dura
 
 // announcement returns the value for the key of r.
 func (m *Manager) announcement(r registration) string {
-	return announcement{m.o.Committer.ID(), r.lease, r.ttl}.String()
+	return announcement{m.o.Committer.ID(), r.lease, r.ttl, r.number}.String()
 }
 
 // announce writes the key of r.
@@ -141,60 +144,3 @@ func (m *Manager) setRegistered(r registration) {
 
 // Lease returns how long a server stays registered after its last renewal.
 func (m *Manager) Lease() time.Duration { return m.o.Lease }
-
-// storeTimeout returns how long the store may be silent before sessions stop aging. A live client was last
-// heard from at most a third of its timeout before the silence began, so its session becomes due two thirds
-// of the timeout later at the earliest. The renewal interval (a sixth) plus this limit (a third) is less than
-// that, so the silence is noticed in time.
-func (m *Manager) storeTimeout() time.Duration { return min(m.o.Min/3, 4*maxTick) }
-
-// storeAnswers reports whether the store has answered recently. The caller holds m.mu.
-func (m *Manager) storeAnswers() bool { return time.Since(m.answered) <= m.storeTimeout() }
-
-// storeAnswered records that clients could be served at the given time, and reports whether that time is
-// recent. A long gap since the previous call does not count against any session, because its client could not
-// be heard or answered.
-func (m *Manager) storeAnswered(at time.Time) (recent bool) {
-	m.mu.Lock()
-	silence, sessions := max(at.Sub(m.answered), 0), len(m.owned)
-	m.answered = m.answered.Add(silence)
-	long := silence > m.storeTimeout()
-	if long {
-		m.unserved += silence
-		for _, o := range m.owned {
-			o.excused = min(o.silentSince()+silence, m.now())
-		}
-		for _, o := range m.orphans {
-			o.since = o.since.Add(silence)
-		}
-	}
-	if recent = m.storeAnswers(); long || recent && m.paused {
-		m.wakeExpiry()
-	}
-	m.mu.Unlock()
-	if long {
-		m.o.Log.Warn().Dur("silence", silence.Round(time.Millisecond)).Int("sessions", sessions).
-			Msg("no client could be served for a while: sessions are extended by that time")
-	}
-	return recent
-}
-
-// Unserved returns the total time since New in which no client could be served, and by which sessions are extended.
-func (m *Manager) Unserved() time.Duration {
-	m.mu.RLock()
-	defer m.mu.RUnlock()
-	if m.storeAnswers() {
-		return m.unserved
-	}
-	return m.unserved + time.Since(m.answered)
-}
-
-// Refresh restarts the timeouts of all sessions. Call it when clients are admitted again after they were
-// refused. A leader election has the same effect in ZooKeeper.
-func (m *Manager) Refresh() {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	for _, o := range m.owned {
-		o.excused = m.now()
-	}
-}

@@ -30,7 +30,7 @@ var planted = []mutant{
 	}}},
 	{name: "a session is resumed without regard to what its client has seen", faults: []string{"shim-late"}, edits: []edit{
 		{"internal/shim/conn/handshake.go", "if seen <= shown.Zxid() {", "if seen <= shown.Zxid() || true {"},
-		{"internal/shim/session/open.go", "return m.move(ctx, s, from)", "m.add(s)\nreturn s, nil"},
+		{"internal/shim/session/open.go", "return m.move(ctx, s, from)", "m.add(s, m.Registration())\nreturn s, nil"},
 	}},
 	{name: "the store's watch is opened without a revision", faults: []string{"shim-reset", "etcd-kill-follower", "shim-kill"}, edits: []edit{{
 		"shim/store/etcd/watch.go", "clientv3.WithRev(max(int64(from)-1, 1))", "clientv3.WithRev(0)",

@@ -1,0 +1,83 @@
+package session
+
+import (
+	"time"
+
+	"github.com/hquorum/hquorum/internal/base/patience"
+)
+
+// grace limits how far stalls of the store extend one silence of a client. A slow store stalls all the time.
+type grace struct {
+	heard int64 // identifies the silence
+	used  time.Duration
+}
+
+// extend returns how much of a gap in the service does not count against a session. Together, short gaps extend it
+// by its timeout, or by the limit of silence if that is more. A longer gap is an outage, and never counts.
+func (g *grace) extend(gap, timeout time.Duration) time.Duration {
+	if gap < patience.Silence {
+		gap = min(gap, max(timeout, patience.Silence)-g.used)
+		g.used += gap
+	}
+	return gap
+}
+
+// storeTimeout returns how long the store may be silent before sessions stop aging. A live client was last
+// heard from at most a third of its timeout before the silence began, so its session becomes due two thirds
+// of the timeout later at the earliest. The renewal interval (a sixth) plus this limit (a third) is less than
+// that, so the silence is noticed in time.
+func (m *Manager) storeTimeout() time.Duration { return min(m.o.Min/3, 4*maxTick) }
+
+// storeAnswers reports whether the store has answered recently. The caller holds m.mu.
+func (m *Manager) storeAnswers() bool { return time.Since(m.answered) <= m.storeTimeout() }
+
+// storeAnswered records that clients could be served at the given time, and reports whether that time is
+// recent. A long gap since the previous call extends the sessions, because their clients could not
+// be heard or answered.
+func (m *Manager) storeAnswered(at time.Time) (recent bool) {
+	m.mu.Lock()
+	silence, sessions := max(at.Sub(m.answered), 0), len(m.owned)
+	m.answered = m.answered.Add(silence)
+	long := silence > m.storeTimeout()
+	if long {
+		m.unserved += silence
+		for _, o := range m.owned {
+			if heard := o.heard.Load(); heard != o.grace.heard {
+				o.grace = grace{heard: heard}
+			}
+			o.excused = min(o.silentSince()+o.grace.extend(silence, o.Timeout), m.now())
+		}
+		for _, o := range m.orphans {
+			o.since = o.since.Add(o.grace.extend(silence, o.timeout))
+		}
+	}
+	if recent = m.storeAnswers(); long || recent && m.paused {
+		m.wakeExpiry()
+	}
+	m.mu.Unlock()
+	if long {
+		m.o.Log.Warn().Dur("silence", silence.Round(time.Millisecond)).Int("sessions", sessions).
+			Msg("no client could be served for a while: sessions are extended by that time")
+	}
+	return recent
+}
+
+// Unserved returns the total time since New in which no client could be served, and by which sessions are extended.
+func (m *Manager) Unserved() time.Duration {
+	m.mu.RLock()
+	defer m.mu.RUnlock()
+	if m.storeAnswers() {
+		return m.unserved
+	}
+	return m.unserved + time.Since(m.answered)
+}
+
+// Refresh restarts the timeouts of all sessions. Call it when clients are admitted again after they were
+// refused. A leader election has the same effect in ZooKeeper.
+func (m *Manager) Refresh() {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	for _, o := range m.owned {
+		o.excused = m.now()
+	}
+}
