@@ -67,7 +67,7 @@ func (s *Server) newSessions() *session.Manager {
 		StoreTimeout: s.limits.Request,
 		Log:          s.log,
 		Serving:      s.reachable,
-		Lagging:      s.lagging,
+		Lagging:      s.withdrawn,
 		Ended:        func(id znode.SessionID, out *commit.Outcome) { audit.Ended(s.cfg.Audit, id, out) },
 	})
 }
@@ -100,7 +100,7 @@ func (s *Server) newHub(outbox *conn.Outbox) *conn.Hub {
 		TLS:             conn.TLS{Config: c.TLS, Handshakes: c.MaxHandshakes, Detect: c.DetectTLS},
 		Guard:           c.Guard,
 		ReadOnly:        !c.NoReadOnly,
-		Withheld:        s.withheld.get,
+		Withheld:        s.excluded,
 
 		MaxFrame:         c.MaxBuffer,
 		MaxMulti:         s.maxMulti(),

@@ -24,7 +24,7 @@ func (s *Server) Source() *Source { return (*Source)(s.replica.Source()) }
 func (s *Server) Parts() parts.Parts {
 	return parts.Parts{
 		Store: s.store, Replica: s.replica, Noted: s.cfg.Noted, Words: s.words, Withhold: s.withheld.set, Log: s.log,
-		Suspended: s.health.get,
+		Suspended: s.health.get, StepAside: s.aside.set, Delays: s.delays, Posted: s.Notes().posted,
 	}
 }
 

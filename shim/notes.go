@@ -33,6 +33,9 @@ func (n Notes) Peers(topic string) map[string][]byte {
 	return notes
 }
 
+// posted reports whether the server has a note on a topic.
+func (n Notes) posted(topic string) bool { return notesOn(topic).Names(n.s.notes)[n.ID()] }
+
 // Post replaces the server's note on a topic, and removes those of servers that are gone.
 func (n Notes) Post(ctx context.Context, topic string, note []byte) error {
 	on, live := notesOn(topic), n.s.replica.Servers()

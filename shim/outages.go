@@ -29,8 +29,11 @@ type outages struct {
 // pulse calls beat regularly until Close. It does nothing else, so only a freeze can delay it.
 func (s *Server) pulse() {
 	defer s.gauges.away.beat(time.Time{})
-	for ok := true; ok; ok = wait(s.ctx, pulseInterval) {
-		s.gauges.away.beat(time.Now())
+	for running := true; running; {
+		now := time.Now()
+		s.gauges.away.beat(now)
+		running = wait(s.ctx, pulseInterval)
+		s.pauses.Observe(time.Since(now) - pulseInterval)
 	}
 }
 

@@ -72,6 +72,7 @@ func (s *Server) handleProbe(err error) {
 		}
 		return
 	}
+	s.waits.Observe(s.silence()) // earlier probes may have been lost
 	s.endSilence()
 	s.gauges.heard()
 	switch served, obstacle := s.health.get() == nil, s.obstacle(); {
@@ -97,6 +98,7 @@ func (s *Server) probe(timeout time.Duration) error {
 	switch {
 	case err == nil:
 		s.confirmed.Advance(asked)
+		s.waits.Observe(time.Since(asked))
 	case errors.Is(err, ErrDamaged):
 		s.checkSoon()
 	}

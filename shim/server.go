@@ -52,11 +52,15 @@ type Server struct {
 	founded   bool // New has made the tree
 	health    health
 	withheld  health     // see parts.Parts.Withhold
+	aside     health     // see parts.Parts.StepAside
 	switching sync.Mutex // between serving and not serving
 	limits    patience.Limits
 	// confirmed is a time up to which the replica is known to have all changes of the store.
 	confirmed patience.Mark
 	probed    health // the outcome of the last probe
+	// pauses are the delays of this process, and waits are those of the store.
+	pauses, waits patience.Delays
+
 	// silentSince is when the first probe after the last answer began, or nil.
 	silentSince atomic.Pointer[time.Time]
 	relay       *relay.Server // without Config.Relay nobody connects to it

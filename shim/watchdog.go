@@ -38,7 +38,18 @@ func (s *Server) stuck(unleased time.Duration) error {
 	case s.stopped(): // its clients have to move anyway
 		return s.doubt()
 	}
-	return s.withheld.get()
+	return s.excluded()
+}
+
+// excluded returns why the program around the server keeps clients away from it, or nil.
+func (s *Server) excluded() error { return cmp.Or(s.withheld.get(), s.aside.get()) }
+
+// withdrawn reports whether the server should leave its sessions to the others.
+func (s *Server) withdrawn() bool { return s.lagging() || s.excluded() != nil }
+
+// delays implements parts.Parts.Delays.
+func (s *Server) delays() (process, store time.Duration) {
+	return s.pauses.Total(), s.waits.Total() + min(s.silence(), s.limits.Stale)
 }
 
 // obstacle returns why the server cannot serve even if the store answers, or nil.
@@ -46,7 +57,7 @@ func (s *Server) obstacle() error {
 	if silence := s.committer.JournalStall(); silence >= s.limits.Stale {
 		return fmt.Errorf("the disk of the journal has not answered for %v", silence.Round(time.Second))
 	}
-	return cmp.Or(s.withheld.get(), s.sessions.Alive())
+	return cmp.Or(s.excluded(), s.sessions.Alive())
 }
 
 // doubt returns why the server cannot vouch for its answers at the moment, or nil.

@@ -12,6 +12,7 @@ import (
 	"github.com/rs/zerolog"
 	"go.etcd.io/etcd/client/pkg/v3/fileutil"
 
+	"github.com/hquorum/hquorum/internal/base/patience"
 	"github.com/hquorum/hquorum/internal/base/pause"
 )
 
@@ -20,7 +21,7 @@ const (
 	// A disk is slow if most of the last flushSamples flushes took minSlowFlush or longer. A healthy disk takes
 	// milliseconds, and etcd's leader should send a heartbeat every 250 ms.
 	flushSamples = 5
-	minSlowFlush = 250 * time.Millisecond
+	minSlowFlush = patience.Slow
 	// flushTimeout is how long a single flush may take before the disk counts as hung.
 	flushTimeout = 3 * time.Second
 	// clearlyFaster is how many times faster a disk must be for its member to take over leadership.
@@ -48,7 +49,8 @@ func (f *Meter) State() Disk { return f.state(time.Now()) }
 // Meter writes and flushes a probe file in a directory, and times the flushes. etcd's histogram would not show a
 // flush that never returns.
 type Meter struct {
-	dir string
+	dir    string
+	delays patience.Delays
 
 	mu     sync.Mutex
 	took   []time.Duration // the last flushSamples flushes
@@ -87,6 +89,7 @@ func (f *Meter) end(now time.Time, err error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.took = append(f.took[max(len(f.took)-flushSamples+1, 0):], now.Sub(f.began))
+	f.delays.Observe(now.Sub(f.began))
 	f.began, f.failed = time.Time{}, err
 }
 
@@ -122,6 +125,16 @@ func (f *Meter) Slowest() time.Duration {
 		return slices.Max(f.took)
 	}
 	return max(slices.Max(f.took), time.Since(f.began))
+}
+
+// Delays returns for how long the disk has been slow lately. A flush that is still waiting counts in full.
+func (f *Meter) Delays() time.Duration {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if f.began.IsZero() {
+		return f.delays.Total()
+	}
+	return f.delays.Total() + time.Since(f.began)
 }
 
 // Watch logs when a disk problem begins and ends, until ctx ends. While there is a problem, a leader tries to hand

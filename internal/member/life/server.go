@@ -38,6 +38,7 @@ type Server struct {
 	maintenance *embedded.Maintenance
 	succession  *succession.Succession
 	disks       []*flush.Meter
+	resigning   chan struct{}
 	ctx         context.Context // ends with Close
 	cancel      context.CancelFunc
 	running     sync.WaitGroup
@@ -85,6 +86,7 @@ func (s *Server) startMember(ctx context.Context, c Config, disk *flush.Meter) e
 		return errors.Join(err, m.closePort())
 	}
 	s.member, s.Etcd, s.Changes, s.Poller.Quorum = m, m.etcd.Load(), m.changes, m
+	s.resigning, s.Poller.Local = make(chan struct{}), s
 	return nil
 }
 
@@ -108,7 +110,7 @@ func (s *Server) startTasks(c Config, disk *flush.Meter) {
 	}
 	for _, meter := range s.disks {
 		s.running.Go(func() { meter.Run(ctx) })
-		s.running.Go(func() { meter.Watch(ctx, s.handOver, c.Log) })
+		s.running.Go(func() { meter.Watch(ctx, s.handOverToFaster, c.Log) })
 	}
 	if s.member == nil {
 		return
@@ -119,6 +121,7 @@ func (s *Server) startTasks(c Config, disk *flush.Meter) {
 	s.running.Go(func() { leaders.Follow(ctx, s.Etcd.TermBegun, s.Etcd.Stopped()) })
 	s.running.Go(func() { s.Changes.Settle(ctx) })
 	s.running.Go(func() { s.succession.Run(ctx) })
+	s.running.Go(func() { s.resignOnRequest(ctx) })
 }
 
 // Members returns the members as of the last poll. A server that is alone is its only member.

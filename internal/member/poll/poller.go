@@ -31,10 +31,19 @@ type Quorum interface {
 	GreetOthers(ctx context.Context, self *founding.Greeting) []founding.Reply
 }
 
+// Local is the embedded etcd of the server that polls.
+type Local interface {
+	// DiskDelays returns for how long its disk has been slow lately.
+	DiskDelays() time.Duration
+	// Resign makes it hand leadership over soon, if it leads.
+	Resign()
+}
+
 // Poller polls the members. Set its fields before any method is called.
 type Poller struct {
 	// Quorum is nil if no etcd lists the members. The members are then those that the function in Attach finds.
 	Quorum Quorum
+	Local  Local // nil if Quorum is
 	// External returns the members of an external etcd, as its client last found them. It may be nil.
 	External func() []hbasemodel.EtcdMember
 	Log      zerolog.Logger

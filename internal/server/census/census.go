@@ -13,6 +13,7 @@ import (
 
 	"github.com/hquorum/hquorum/backend"
 	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/internal/member/fitness"
 	"github.com/hquorum/hquorum/internal/member/founding"
 	"github.com/hquorum/hquorum/internal/member/poll"
 	"github.com/hquorum/hquorum/internal/shim/relay"
@@ -55,6 +56,7 @@ type Census struct {
 	client   *http.Client
 	story    story
 	standing standing
+	fitness  fitness.Judge // only count uses it
 
 	sessions cache[[]*hbasemodel.Session]
 	watches  cache[*hbasemodel.Watches]
@@ -78,7 +80,9 @@ type card struct {
 // report is a server's answer to the poll.
 type report struct {
 	hbasemodel.Member
-	Clock time.Time `json:"clock,omitzero"`
+	Clock     time.Time       `json:"clock,omitzero"`
+	Delays    *fitness.Delays `json:"delays,omitempty"`
+	Unreached []string        `json:"unreached,omitempty"`
 }
 
 // ahead returns how far the clock is at least ahead, given that it was read between two local times.
@@ -97,6 +101,9 @@ type other struct {
 	missed time.Time          // since when it is missing; zero while present
 	last   hbasemodel.Member  // its last report
 	heard  time.Time          // when that came
+
+	silent    time.Time // the last poll that it did not answer, or when it became known
+	unreached []string  // as in its last report
 }
 
 // New returns a Census. It knows only this server until Run is called.
@@ -126,6 +133,8 @@ func (c *Census) count(ctx context.Context) (all []poll.Member) {
 	defer cancel()
 	var asking sync.WaitGroup
 	defer asking.Wait()
+	// A server that starts deletes the notes of those that have no lease at that moment.
+	c.posted = c.posted && (c.o.Server.Parts().Posted(topic) || c.o.Server.Health() != nil)
 	if !c.posted && c.o.Backend.Kind != backend.KindEmbedded {
 		note, _ := json.Marshal(card{c.o.Name, c.o.Address, true}) // cannot fail
 		c.posted = c.o.Server.Notes().Post(ctx, topic, note) == nil
@@ -138,13 +147,16 @@ func (c *Census) count(ctx context.Context) (all []poll.Member) {
 	}
 	reports := askAll[report](ctx, c, reportPath)
 	ended := time.Now()
+	c.compareDelays(reports)
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for name, o := range c.others {
 		o.report = nil
 		if r, answered := reports[name]; answered {
 			r.ClockAheadMs = r.ahead(began, ended).Milliseconds()
-			o.report, o.last, o.heard = &r.Member, r.Member, ended
+			o.report, o.last, o.heard, o.unreached = &r.Member, r.Member, ended, r.Unreached
+		} else {
+			o.silent = ended
 		}
 		switch {
 		case o.report != nil, o.Address == "" && live[o.id]:
@@ -178,7 +190,7 @@ func (c *Census) readCards() (live map[string]bool) {
 			continue
 		}
 		if c.names[id] = from.Name; from.Name != c.o.Name {
-			c.others[from.Name] = &other{card: from, id: id}
+			c.others[from.Name] = &other{card: from, id: id, silent: time.Now()}
 		}
 	}
 	return live
@@ -239,6 +251,9 @@ func (c *Census) Membership() *hbasemodel.Membership {
 	m.Losses = losses(c.story.last(), all, now)
 	slices.SortFunc(m.Members, func(a, b hbasemodel.Member) int { return strings.Compare(a.Name, b.Name) })
 	m.Survives = survives(m, c.o.Backend.Embedded)
+	if c.poller.Quorum != nil {
+		c.nameCuts(m, now)
+	}
 	// A server that serves has a majority, whatever the polls say. One that only waits for members that are all there
 	// has no evidence to the contrary.
 	if c.o.Server.Health() == nil || present && c.o.Server.Parts().Suspended() == nil {

@@ -67,7 +67,7 @@ func (l opaque) Accept() (net.Conn, error) {
 func (c *Census) serve(ctx context.Context) {
 	mux := http.NewServeMux()
 	mux.Handle(reportPath, answering(func(context.Context) (report, error) {
-		return report{c.own(), time.Now()}, nil
+		return report{c.own(), time.Now(), new(c.delays()), c.unreached(time.Now())}, nil
 	}))
 	mux.HandleFunc(treePath, c.testify)
 	mux.Handle(trafficPath, answering(c.o.Own.Traffic))

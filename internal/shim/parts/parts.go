@@ -3,6 +3,8 @@
 package parts
 
 import (
+	"time"
+
 	"github.com/rs/zerolog"
 
 	"github.com/hquorum/hquorum/internal/shim/admin"
@@ -24,6 +26,12 @@ type Parts struct {
 	Words *admin.Words
 	// Withhold keeps clients away for a reason, until it is called with nil.
 	Withhold func(error)
+	// StepAside is like Withhold, for a server that leaves its clients to faster ones.
+	StepAside func(error)
+	// Delays returns for how long the process has paused lately, and for how long the store has been slow.
+	Delays func() (process, store time.Duration)
+	// Posted reports whether the server has a note on a topic.
+	Posted func(topic string) bool
 	// Suspended returns why the server has disconnected its clients. It is nil while they only have to wait.
 	Suspended func() error
 	Log       zerolog.Logger

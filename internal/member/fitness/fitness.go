@@ -1,0 +1,78 @@
+// Package fitness decides when a server steps aside: it does so while it is clearly slower than a majority that
+// serves. The package does no I/O.
+package fitness
+
+import (
+	"errors"
+	"time"
+
+	"github.com/hquorum/hquorum/internal/base/patience"
+)
+
+// Delays says for how long each part of a server has been slow, as patience.Delays measures it.
+type Delays struct {
+	Process time.Duration `json:"process"`
+	Disk    time.Duration `json:"disk"`
+	Store   time.Duration `json:"store"`
+}
+
+// parts puts causes before their effects: a pause also delays flushes, and a slow disk also delays the store.
+func (d Delays) parts() [len(troubles)]time.Duration {
+	return [...]time.Duration{d.Process, d.Disk, d.Store}
+}
+
+var troubles = [...]error{
+	errors.New("it has stepped aside, because its process keeps pausing (check its CPU and memory)"),
+	errors.New("it has stepped aside, because its disk is much slower than the others'"),
+	errors.New("it has stepped aside, because it waits much longer for etcd than the others (check its network)"),
+}
+
+// clearly is how many times longer than another server's a server's delays must be.
+const clearly = 4
+
+// Judge judges one server. The zero value has not stepped aside. It is not safe for concurrent use.
+type Judge struct {
+	verdict error
+	doubted bool // the last round did not confirm the verdict
+}
+
+// Round returns why the server should serve no clients, or nil. others are the delays of the other servers that serve
+// now, and size is the number of all servers.
+func (j *Judge) Round(own Delays, others []Delays, size int) error {
+	limit := patience.Silence
+	if j.verdict != nil { // it returns only after a quiet period
+		limit /= clearly
+	}
+	verdict := compare(own, others, size, limit)
+	j.doubted = verdict == nil && j.verdict != nil && !j.doubted // its own pause can spoil one round
+	if !j.doubted {
+		j.verdict = verdict
+	}
+	return j.verdict
+}
+
+func compare(own Delays, others []Delays, size int, limit time.Duration) error {
+	for part, delay := range own.parts() {
+		better := 0
+		for _, other := range others {
+			if other.beats(part, delay) {
+				better++
+			}
+		}
+		if delay >= limit && 2*better > size {
+			return troubles[part]
+		}
+	}
+	return nil
+}
+
+// beats reports whether one part of d is clearly better than delay. A server with trouble in an earlier part beats
+// nobody, so two servers never step aside for each other.
+func (d Delays) beats(part int, delay time.Duration) bool {
+	for earlier := range part {
+		if d.parts()[earlier] >= patience.Silence {
+			return false
+		}
+	}
+	return clearly*d.parts()[part] <= delay
+}

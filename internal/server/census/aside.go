@@ -1,0 +1,85 @@
+package census
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/internal/base/patience"
+	"github.com/hquorum/hquorum/internal/member/fitness"
+)
+
+// delays returns this server's recent delays.
+func (c *Census) delays() (d fitness.Delays) {
+	d.Process, d.Store = c.o.Server.Parts().Delays()
+	if c.poller.Local != nil {
+		d.Disk = c.poller.Local.DiskDelays()
+	}
+	return d
+}
+
+// delays returns the delays in a report. Release 1.3.0 and earlier report only how slow they are now.
+func (r *report) delays() fitness.Delays {
+	switch {
+	case r.Delays != nil:
+		return *r.Delays
+	case max(r.FlushMs, r.LagMs) >= float64(patience.Slow.Milliseconds()):
+		return fitness.Delays{Disk: patience.Memory}
+	}
+	return fitness.Delays{}
+}
+
+// compareDelays leaves the clients and the leadership to the other servers while this one is clearly slower.
+func (c *Census) compareDelays(reports map[string]report) {
+	var serving []fitness.Delays
+	size := 1
+	for _, m := range c.poller.Members() {
+		if m.Self || m.Learner {
+			continue
+		}
+		size++
+		if r, answered := reports[m.Name]; answered && r.Problem == "" && r.PortProblem == "" {
+			serving = append(serving, r.delays())
+		}
+	}
+	why := c.fitness.Round(c.delays(), serving, size)
+	c.o.Server.Parts().StepAside(why)
+	if why != nil && c.poller.Local != nil {
+		c.poller.Local.Resign()
+	}
+}
+
+// unreached returns the servers that this one has been missing for a while.
+func (c *Census) unreached(now time.Time) (names []string) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, name := range slices.Sorted(maps.Keys(c.others)) {
+		if missed := c.others[name].missed; !missed.IsZero() && now.Sub(missed) > evidenceTimeout {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
+// nameCuts gives a problem to each member that cannot reach another one, although both are up. Two such members cannot
+// be part of one majority, so the quorum survives one failure less.
+func (c *Census) nameCuts(m *hbasemodel.Membership, now time.Time) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	steady := func(member hbasemodel.Member) bool {
+		o := c.others[member.Name]
+		return member.Up && o != nil && o.report != nil && now.Sub(o.silent) > evidenceTimeout
+	}
+	reduced := min(m.Survives, max(m.Survives-1, 0))
+	for i, from := range m.Members {
+		for _, to := range m.Members {
+			if steady(from) && steady(to) && slices.Contains(c.others[from.Name].unreached, to.Name) {
+				m.Members[i].Problem = cmp.Or(from.Problem, fmt.Sprint("cannot reach ", to.Name))
+				m.Survives = reduced
+			}
+		}
+	}
+}
