@@ -30,7 +30,9 @@ const (
 	Move           Name = "move"            // the move from ZooKeeper, and the way back
 	Upgrade        Name = "upgrade"         // from each release and back, also under HBase
 	Faults         Name = "faults"          // crashes, cut links and lost stores
-	Availability   Name = "availability"    // slow, stalled and full disks, pauses, failing DNS
+	Availability   Name = "availability"    // passing troubles: disks, pauses, outages, failing DNS
+	BadMember      Name = "bad-member"      // lasting troubles of one member of three
+	BadEtcd        Name = "bad-etcd"        // the same for servers on external etcds
 	Disks          Name = "disks"           // power cuts, and damage while servers run
 	Flips          Name = "flips"           // flipped bits and truncated files
 	Copies         Name = "copies"          // copied, restored and wiped disks

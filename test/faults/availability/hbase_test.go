@@ -3,12 +3,15 @@
 package availability
 
 import (
+	"errors"
 	"path/filepath"
+	"syscall"
 	"testing"
 	"time"
 
 	"github.com/go-zookeeper/zk"
 
+	"github.com/hquorum/hquorum/internal/testkit/poll"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
@@ -19,9 +22,9 @@ func TestHBase(t *testing.T) {
 	suite.In(t, suite.Availability)
 	t.Parallel()
 	const table, family, column = "orders", "f", "f:c"
-	q, ctx := newSite(t, 3).start(embedded), t.Context()
+	q, ctx := members.open(t), t.Context()
 	hbase, err := peer.StartHBase(ctx, peer.HBaseOptions{
-		Version: peer.HBase26, Quorum: q.list("%[2]s:2181"), RegionServers: 2, SessionTimeout: 90 * time.Second,
+		Version: peer.HBase26, Quorum: list(q.servers, "%[2]s:2181"), RegionServers: 2, SessionTimeout: 90 * time.Second,
 		Dir: filepath.Join(q.dir, "hbase"), Enter: q.outside.Enter,
 	})
 	check(t, err)
@@ -34,20 +37,16 @@ func TestHBase(t *testing.T) {
 	check(t, client.StartLoad(ctx, table, column))
 	session := peer.Client(t, q.servers[0].addr, time.Minute)
 
-	fiveMinutes := func(s *server, mean time.Duration) error { return s.slowDiskFor(mean, 5*time.Minute) }
 	for _, step := range []struct {
-		name     string
-		cause    trouble
-		strength time.Duration
+		name   string
+		length time.Duration
 	}{
-		{"slow disks", on(everyone, fiveMinutes), 400 * time.Millisecond},
-		{"a stall", stallAll, 8 * time.Second},
-		{"a DNS outage with a change of leader", withoutDNS(on(leader, kill)), 35 * time.Second},
-		{"a rolling restart", rollingRestart, 2 * time.Second},
+		{"fsync-400ms", 5 * time.Minute}, {"stalled", 8 * time.Second},
+		{"dns-down-leader-killed", 35 * time.Second}, {"restarted", 2 * time.Second},
 	} {
 		_, err := q.findLeader()
 		check(t, err)
-		check(t, step.cause(q, step.strength))
+		check(t, troubles[step.name](q, q.voters, step.length))
 		check(t, each(q.servers, (*server).ready))
 		time.Sleep(10 * time.Second) // an abort takes a while
 		before := lastChange(t, session, "/hbase/replication/rs")
@@ -76,6 +75,59 @@ func TestHBase(t *testing.T) {
 	if err != nil || len(status.RegionServers) != 2 || len(status.Dead) > 0 {
 		t.Errorf("status: got %+v, %v; want two region servers, and no dead one", status, err)
 	}
+}
+
+// TestHungRegionServer hangs a region server whose session is on a member with a slow disk. The disk stays slow.
+func TestHungRegionServer(t *testing.T) {
+	suite.In(t, suite.BadMember)
+	const table, family, column, rows, timeout = "orders", "f", "f:c", 100, 30 * time.Second
+	q, ctx := members.open(t), t.Context()
+	_, err := q.findLeader()
+	check(t, err)
+	bad, good := q.followers()[0], q.followers()[1]
+	// The other members refuse HBase at first, so all its sessions begin on the bad one.
+	refuse := func(rule string) {
+		check(t, each(without(q.servers, bad), func(s *server) error { return s.Filter(rule, "") }))
+	}
+	refuse("tcp dport 2181 reject with tcp reset")
+	hbase, err := peer.StartHBase(ctx, peer.HBaseOptions{
+		Version: peer.HBase26, Quorum: list(q.servers, "%[2]s:2181"), RegionServers: 2, SessionTimeout: timeout,
+		Dir: filepath.Join(q.dir, "hbase"), Enter: q.outside.Enter,
+	})
+	check(t, err)
+	peer.EndWith(t, hbase.KillAll)
+	refuse("")
+	client, err := hbase.Driver(ctx)
+	check(t, err)
+	check(t, errors.Join(client.Create(ctx, table, family), client.Fill(ctx, table, column, rows)))
+	region, err := client.Locate(ctx, table, "a")
+	check(t, err)
+	hung, err := hbase.ByName(region.Server)
+	check(t, err)
+	there, _, gone, err := peer.Client(t, good.addr, time.Minute).ExistsW("/hbase/rs/" + region.Server)
+	if err != nil || !there {
+		t.Fatalf("the znode of %s: got %t, %v; want it to exist", region.Server, there, err)
+	}
+
+	bad.disk.Slow(500*ms, 1500*ms)
+	began := time.Now()
+	check(t, hung.Signal(syscall.SIGSTOP))
+	select {
+	case <-gone:
+	case <-time.After(timeout + 20*time.Second):
+		t.Fatalf("the hung server's znode is still there after %v; want it gone", time.Since(began))
+	}
+	expired := time.Since(began)
+	poll.Until(t, patience, "another server for the region", func() bool {
+		now, err := client.Locate(ctx, table, "a")
+		return err == nil && now.Server != region.Server
+	})
+	got, err := client.Scan(ctx, table)
+	if err != nil || len(got) != rows || len(hbase.Alive()) != len(hbase.Servers) {
+		t.Errorf("got %d rows, %v, and %d processes; want %d rows, and all", len(got), err, len(hbase.Alive()), rows)
+	}
+	check(t, expectDelays([]*server{bad}, 0))
+	t.Logf("expired after %v, readable after %v\n%s%s", expired, time.Since(began), good.ask("doctor"), bad.ask("status"))
 }
 
 // lastChange returns the zxid of the latest write in a subtree.

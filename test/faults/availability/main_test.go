@@ -12,7 +12,7 @@ import (
 	"github.com/hquorum/hquorum/test/harness/lab"
 )
 
-var compare = flag.Bool("compare", false, "run every case of TestTroubles, on ZooKeeper too, and print a table")
+var compare = flag.Bool("compare", false, "run every cell of TestTroubles, and on ZooKeeper too")
 
 // TestMain also lets the test binary act as two small programs on the lab's machines.
 func TestMain(m *testing.M) {
@@ -35,11 +35,11 @@ func check(t *testing.T, err error) {
 // patience is how long anything may take before it counts as never.
 const patience = 2 * time.Minute
 
-// each calls do for all servers concurrently.
-func each(servers []*server, do func(*server) error) error {
+// each calls do for all items concurrently.
+func each[T any](items []T, do func(T) error) error {
 	var group errgroup.Group
-	for _, s := range servers {
-		group.Go(func() error { return do(s) })
+	for _, item := range items {
+		group.Go(func() error { return do(item) })
 	}
 	return group.Wait()
 }

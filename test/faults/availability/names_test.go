@@ -41,14 +41,15 @@ func TestFirstNameServerDead(t *testing.T) {
 	t.Parallel()
 	q := newSite(t, 3)
 	q.names[0].Delay(lab.Never)
-	s := q.start(embedded).servers[0]
+	members.start(q)
+	s := q.servers[0]
 	check(t, errors.Join(s.restart(terminate), s.ready()))
 	session := peer.Client(t, s.addr, 30*time.Second)
 	for _, path := range []string{"/hbase", "/hbase/rs", "/hbase/rs/rs1,16020,1"} {
 		_, err := session.Create(path, nil, 0, zk.WorldACL(zk.PermAll))
 		check(t, err)
 	}
-	servers := q.list("%[2]s:2181")
+	servers := list(q.servers, "%[2]s:2181")
 	for _, command := range [][]string{
 		{s.hquorum.Binary(), "rs", "--zk", servers, "--cluster", "/hbase", "--timeout", "60s"},
 		{os.Args[0], asProgram, servers},
@@ -64,23 +65,22 @@ func TestFirstNameServerDead(t *testing.T) {
 func TestSlowDNSIsNoLostMajority(t *testing.T) {
 	suite.In(t, suite.Availability)
 	t.Parallel()
-	q := newSite(t, 3).start(embedded)
+	q := members.open(t)
 	_, err := q.findLeader()
 	check(t, err)
 	q.names[0].Delay(lab.Never)
-	s, alarm := follower(q)[0], regexp.MustCompile(`\bQ1\b|member\s+survive`)
-	var got []byte
+	s, alarm := q.followers()[0], regexp.MustCompile(`\bQ1\b|member\s+survive`)
+	var got string
 	check(t, q.leader.restart(func(p *peer.Process) error {
 		err := errors.Join(p.Kill(), s.ready())
-		for began := time.Now(); err == nil && time.Since(began) < 2*spell && !alarm.Match(got); {
+		for began := time.Now(); err == nil && time.Since(began) < 2*spell && !alarm.MatchString(got); {
 			time.Sleep(time.Second)
-			doctor := s.Command(s.hquorum.Binary(), "doctor", "--admin", "http://127.0.0.1:8080")
-			got, _ = doctor.CombinedOutput() // findings set the exit code
+			got = s.ask("doctor")
 			err = s.write(nil)
 		}
 		return err
 	}))
-	if alarm.Match(got) || !strings.Contains(string(got), "Q2") {
+	if alarm.MatchString(got) || !strings.Contains(got, "Q2") {
 		t.Errorf("doctor: got\n%s\nwant a missing member (Q2), and no lost majority (Q1)", got)
 	}
 }

@@ -12,16 +12,27 @@ import (
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
+// eachSetup runs a test for each way to run hquorum.
+func eachSetup(t *testing.T, test func(t *testing.T, q *site)) {
+	t.Parallel()
+	for _, s := range []setup{single, members, etcds} {
+		t.Run(s.name, func(t *testing.T) {
+			t.Parallel()
+			test(t, s.open(t))
+		})
+	}
+}
+
 func TestRestartOnSlowDisk(t *testing.T) {
 	suite.In(t, suite.Availability)
-	eachSetup(t, func(t *testing.T, q *site, run program) {
-		s := q.start(run).servers[0]
+	eachSetup(t, func(t *testing.T, q *site) {
+		s := q.servers[0]
 		check(t, s.restart(func(p *peer.Process) error {
 			defer s.disk.Slow(1100*time.Millisecond, 1300*time.Millisecond)
 			return terminate(p)
 		}))
 		began := time.Now()
-		check(t, errors.Join(s.ready(), s.expectDelays(0)))
+		check(t, errors.Join(s.ready(), expectDelays(q.servers, 0)))
 		t.Logf("it serves after %v", time.Since(began))
 		atMost(t, "exits", int(s.exits.Load()), 0)
 	})
@@ -47,11 +58,11 @@ func (q *site) stopAndRepair(repair func(*server) error) {
 
 func TestStopOnStalledDisk(t *testing.T) {
 	suite.In(t, suite.Availability)
-	eachSetup(t, func(t *testing.T, q *site, run program) {
-		c := q.start(run).connect()
+	eachSetup(t, func(t *testing.T, q *site) {
+		c := q.connect()
 		check(t, each(q.servers, func(s *server) error {
 			s.disk.Stalled.Store(true)
-			return s.expectDelays(5 * time.Second)
+			return expectDelays([]*server{s}, 5*time.Second)
 		}))
 		q.stopAndRepair(func(s *server) error {
 			s.disk.Stalled.Store(false)
@@ -64,13 +75,13 @@ func TestStopOnStalledDisk(t *testing.T) {
 func TestStopOnFullDisk(t *testing.T) {
 	suite.In(t, suite.Availability)
 	t.Parallel()
-	for name, servers := range map[string]int{"one": 1, "three": 3} {
-		t.Run(name, func(t *testing.T) {
+	for _, s := range []setup{single, members} {
+		t.Run(s.name, func(t *testing.T) {
 			t.Parallel()
-			q := newSite(t, servers)
-			q.shrinkDisks()
-			c := q.start(embedded).connect()
-			check(t, keepFull(q.servers, spell))
+			q := s.open(t)
+			peer.Need(t, shrinkDisks(q.servers))
+			c := q.connect()
+			check(t, keepFull(q, q.servers, spell))
 			q.stopAndRepair((*server).free)
 			check(t, c.settle(new(outcome)))
 		})

@@ -12,21 +12,26 @@ import (
 	"time"
 
 	"github.com/go-zookeeper/zk"
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/hquorum/hquorum/internal/testkit/poll"
 	"github.com/hquorum/hquorum/test/harness/lab"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
-// server is an hquorum or a ZooKeeper, with its machine.
+// server is an hquorum, an etcd or a ZooKeeper, with its machine.
 type server struct {
 	*lab.Machine
-	index     int
-	dir, addr string
-	disk      *lab.Disk
-	space     *peer.SmallDisk // nil unless the disk is small
-	hquorum   *peer.Hquorum   // as first started; nil for a ZooKeeper
-	exits     atomic.Int64    // how often it has ended by itself
+	index           int
+	name, dir, addr string
+	disk            *lab.Disk
+	space           *peer.SmallDisk  // nil unless the disk is small
+	hquorum         *peer.Hquorum    // nil for the other programs
+	etcd            *clientv3.Client // of this server alone; nil for the other programs
+	links                            // only on a wired site
+	restarts        atomic.Int64
+	exits           atomic.Int64 // how often it has ended by itself
 
 	mu      sync.Mutex // held while the server is meant to be down
 	process atomic.Pointer[peer.Process]
@@ -45,7 +50,12 @@ func (s *server) supervise(ctx context.Context) (err error) {
 	return err
 }
 
+// launch starts the server again, unless it runs.
 func (s *server) launch() error {
+	s.restarts.Add(1)
+	if s.process.Load().Alive() {
+		return nil
+	}
 	next, err := s.process.Load().Again()
 	if err == nil {
 		s.process.Store(next)
@@ -53,7 +63,7 @@ func (s *server) launch() error {
 	return err
 }
 
-// restart calls end, which must end the process, and then starts the server again.
+// restart calls end, which must end or replace the process, and then starts the server again.
 func (s *server) restart(end func(*peer.Process) error) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -78,13 +88,53 @@ func (s *server) write(data []byte) error {
 	return err
 }
 
-// ready waits until the server takes a write.
+// ready waits until the server takes a write. Where the judge must know all writes, it waits until it serves.
 func (s *server) ready() error {
-	return poll.For(context.Background(), patience, "a write", func(context.Context) error { return s.write(nil) })
+	return poll.For(context.Background(), patience, s.name, func(ctx context.Context) error {
+		switch {
+		case s.etcd != nil:
+			ctx, cancel := context.WithTimeout(ctx, time.Second)
+			defer cancel()
+			_, err := s.etcd.Get(ctx, "/")
+			return err
+		case s.front == nil:
+			return s.write(nil)
+		case !s.hquorum.Serves():
+			return poll.ErrNotYet
+		}
+		return nil
+	})
 }
+
+// life names the process that runs, or ran last.
+func (s *server) life() string { return fmt.Sprintf("%s.%d", s.name, s.restarts.Load()+1) }
+
+// admin returns the address of an hquorum's admin port.
+func (s *server) admin() string { return s.IP + ":8080" }
+
+// ask returns the output of a command that asks an hquorum.
+func (s *server) ask(command string) string {
+	said, _ := s.Command(s.hquorum.Binary(), command, "--admin", s.admin()).CombinedOutput() // findings set the exit code
+	return string(said)
+}
+
+// status returns the status of an etcd, or nil.
+func (s *server) status(ctx context.Context) *pb.StatusResponse {
+	ctx, cancel := context.WithTimeout(ctx, time.Second)
+	defer cancel()
+	status, _ := s.etcd.Status(ctx, s.addr)
+	return (*pb.StatusResponse)(status)
+}
+
+// id returns the member ID of an etcd, or 0.
+func (s *server) id(ctx context.Context) uint64 { return s.status(ctx).GetHeader().GetMemberId() }
 
 // leads reports whether the server is the leader, and its raft term or ZooKeeper epoch.
 func (s *server) leads(ctx context.Context) (leads bool, term int) {
+	if s.etcd != nil {
+		status := s.status(ctx)
+		return status != nil && status.Leader == status.Header.MemberId, int(status.GetRaftTerm())
+	}
 	if s.hquorum == nil {
 		said, _ := peer.FourLetters(s.addr, "srvr") // a silent server does not lead
 		_, rest, _ := strings.Cut(said, "Zxid: ")

@@ -4,65 +4,173 @@ package availability
 
 import (
 	"fmt"
+	"slices"
+	"strconv"
+	"strings"
 	"testing"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/testkit/suite"
+	"github.com/hquorum/hquorum/test/harness/lab"
+	"github.com/hquorum/hquorum/test/harness/link"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
-// eachSetup runs a test for each way to run hquorum.
-func eachSetup(t *testing.T, test func(t *testing.T, q *site, run program)) {
-	t.Parallel()
-	for name, setup := range map[string]struct {
-		servers int
-		run     program
-	}{"one": {1, embedded}, "three": {3, embedded}, "etcd": {3, external}} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			test(t, newSite(t, setup.servers), setup.run)
+// setup is a way to run a quorum.
+type setup struct {
+	name  string
+	size  int
+	start func(*site)
+}
+
+var (
+	single     = setup{"single", 1, (*site).startHquorums}
+	members    = setup{"members", 3, (*site).startHquorums}
+	etcds      = setup{"etcds", 3, (*site).startOnEtcds}
+	zooKeepers = setup{"ZooKeeper", 3, func(q *site) { q.run(q.servers, q.startZooKeeper) }}
+	// Distant members have several records in flight.
+	distant = setup{"distant", 3, func(q *site) {
+		stop, err := q.lab.Delay(10 * time.Millisecond)
+		check(q.t, err)
+		peer.EndWith(q.t, stop)
+		q.startHquorums()
+	}}
+)
+
+// beside returns a setup in which the first members run a release.
+func beside(commit string, old int) setup {
+	return setup{fmt.Sprintf("%d-of-%s", old, commit), 3, func(q *site) {
+		released, err := peer.ReleasedHquorum(q.t.Context(), commit, nil)
+		check(q.t, err)
+		q.run(q.servers, func(s *server) error {
+			if s.index < old {
+				return q.startHquorum(s, released)
+			}
+			return q.startHquorum(s, "")
 		})
+	}}
+}
+
+// open starts a quorum on a new site.
+func (s setup) open(t *testing.T) *site {
+	q := newSite(t, s.size)
+	s.start(q)
+	return q
+}
+
+func (q *site) startZooKeeper(s *server) error {
+	config := map[string]string{"initLimit": "10", "syncLimit": "5", "clientPortAddress": s.IP}
+	for _, other := range q.servers {
+		config[fmt.Sprint("server.", other.index+1)] = lab.Name(other.IP) + ":2888:3888"
 	}
-}
-
-// survive causes a trouble that must cost no session and no process.
-func (c *clients) survive(what string, cause trouble, strength time.Duration) outcome {
-	c.t.Helper()
-	got, err := c.suffer(cause, strength)
-	c.t.Logf("%s:\n%s\n%v", what, columns, got)
-	check(c.t, err)
-	atMost(c.t, what+": expired sessions", got.expired, 0)
-	atMost(c.t, what+": exits", got.exits, 0)
-	return got
-}
-
-func TestSlowDisksDropNobody(t *testing.T) {
-	suite.In(t, suite.Availability)
-	eachSetup(t, func(t *testing.T, q *site, run program) {
-		c := q.start(run).connect()
-		atMost(t, "disconnects", c.survive("slow", on(everyone, slowDisk), 400*time.Millisecond).disconnects, 0)
-		atMost(t, "disconnects", c.survive("stalled", stallAll, 6*time.Second).disconnects, 0)
+	z, err := peer.StartZooKeeper(q.t.Context(), peer.ZooKeeperOptions{
+		Dir: s.dir, ID: s.index + 1, Fsync: true, Config: config, Enter: slices.Concat(s.Enter, s.disk.Enter),
 	})
+	if err == nil {
+		s.addr = z.Addr()
+		s.process.Store(z.Process)
+	}
+	return err
 }
 
-// TestBesideRelease runs one or two members of 1.2.0 beside this build. Those may drop their clients.
-func TestBesideRelease(t *testing.T) {
-	suite.In(t, suite.Availability)
-	t.Parallel()
-	released, err := peer.ReleasedHquorum(t.Context(), "9cd8f0a", nil)
-	check(t, err)
-	for old := 1; old <= 2; old++ {
-		t.Run(fmt.Sprint(old), func(t *testing.T) {
-			t.Parallel()
-			c := newSite(t, 3).start(func(q *site, s *server) error {
-				if s.index < old {
-					return q.hquorum(s, peer.HquorumOptions{Binary: released})
-				}
-				return embedded(q, s)
-			}).connect()
-			c.survive("stalled disks", stallAll, 5*time.Second)
-			c.survive("a killed leader", on(leader, kill), 5*time.Second)
-			c.survive("a rolling restart", rollingRestart, 2*time.Second)
-		})
+func (q *site) startHquorums() {
+	q.run(q.servers, func(s *server) error { return q.startHquorum(s, "") })
+}
+
+// startHquorum starts a binary, or this build.
+func (q *site) startHquorum(s *server, binary string) (err error) {
+	s.addr = s.IP + ":2181"
+	o := peer.HquorumOptions{
+		Binary: binary, Dir: s.dir, Addr: s.addr, Enter: slices.Concat(s.Enter, s.disk.Enter),
+		Args: []string{"--admin-listen", s.admin()},
 	}
+	switch {
+	case q.external():
+		o.EtcdEndpoints = strings.Split(list(q.voters, "%[2]s:2379"), ",")
+	case len(q.servers) > 1:
+		o.Secret = []byte(q.secret)
+		o.Args = append(o.Args, "--name", s.name, "--members", list(q.servers, "%s=%s:2380"))
+	}
+	if q.wired {
+		err = q.wire(s, &o)
+	}
+	if err == nil {
+		s.hquorum, err = peer.StartHquorum(q.t.Context(), o)
+	}
+	if err == nil {
+		s.process.Store(s.hquorum.Process)
+	}
+	return err
+}
+
+// startOnEtcds runs an etcd for each server, on the same disk, but with an address of its own.
+func (q *site) startOnEtcds() {
+	q.voters = nil
+	for i, s := range q.servers {
+		e := q.newServer("e", i)
+		e.addr, e.disk = e.IP+":2379", s.disk
+		var err error
+		e.etcd, err = dial(e.addr)
+		check(q.t, err)
+		peer.EndWith(q.t, e.etcd.Close)
+		q.voters = append(q.voters, e)
+	}
+	q.run(q.voters, func(e *server) error { return q.startEtcd(e, "new") })
+	q.startHquorums()
+}
+
+// startEtcd starts an etcd without data. state is its --initial-cluster-state.
+func (q *site) startEtcd(e *server, state string) error {
+	o := peer.EtcdOptions{Dir: e.dir, Addr: e.addr, Enter: slices.Concat(e.Enter, e.disk.Enter), Args: []string{
+		"--name", e.name, "--initial-cluster", list(q.voters, "%s=http://%s:2380"), "--initial-cluster-state", state,
+		"--listen-peer-urls", "http://" + e.IP + ":2380", "--initial-advertise-peer-urls", e.peerURL(),
+		"--log-level", "warn",
+	}}
+	if q.wired {
+		o.Args = append(o.Args, "--snapshot-count", "100", "--quota-backend-bytes", strconv.Itoa(64<<20))
+	}
+	etcd, err := peer.StartEtcd(q.t.Context(), o)
+	if err == nil {
+		e.process.Store(etcd.Process)
+	}
+	return err
+}
+
+func (s *server) peerURL() string { return "http://" + lab.Name(s.IP) + ":2380" }
+
+// links are the proxies of a server on a wired site, which can break single connections.
+type links struct {
+	front *link.Link   // from its clients
+	back  []*link.Link // to each external etcd
+	side  *link.Link   // from the servers that forward their writes, on external etcds
+}
+
+// wire puts links into the connections of a server, and halves its tick, so that short faults reach its limits.
+func (q *site) wire(s *server, o *peer.HquorumOptions) (failed error) {
+	to := func(target string) (l *link.Link, name string) {
+		l, err := link.New(target, link.Options{Listen: q.lab.IP + ":0"})
+		if err != nil {
+			failed = err
+			return nil, ""
+		}
+		peer.EndWith(q.t, l.Close)
+		return l, strings.Replace(l.Addr(), q.lab.IP, lab.Name(q.lab.IP), 1)
+	}
+	s.front, _ = to(s.addr)
+	o.Env = []string{"GOMAXPROCS=1", "NO_COLOR=1"}
+	o.Args = append(o.Args, "--tick-time", "1000", "--min-session-timeout", "2000", "--max-client-cnxns", "0",
+		"--container-check-interval", "1000")
+	if !q.external() {
+		return failed
+	}
+	s.back = make([]*link.Link, len(q.voters))
+	for i, e := range q.voters {
+		s.back[i], o.EtcdEndpoints[i] = to(e.addr)
+	}
+	relay, advertised := s.IP+":2888", ""
+	s.side, advertised = to(relay)
+	if q.turns {
+		relay = "off"
+	}
+	o.Args = append(o.Args, "--relay-listen", relay, "--relay-advertise", advertised)
+	return failed
 }

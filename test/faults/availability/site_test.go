@@ -27,9 +27,12 @@ type site struct {
 	lab         *lab.Lab
 	names       []*lab.NameServer
 	resolver    []string
-	servers     []*server
+	servers     []*server    // where clients connect
+	voters      []*server    // the same, or their external etcds
+	wired       bool         // see links
+	turns       bool         // no server of a wired site writes for the others
 	outside     *lab.Machine // where clients and commands run
-	leader      *server      // when findLeader last looked
+	leader      *server      // of the voters, when findLeader last looked
 }
 
 // newSite prepares the machines for some servers.
@@ -49,14 +52,37 @@ func newSite(t *testing.T, servers int) *site {
 	check(t, err)
 	q.outside = q.machine()
 	for i := range servers {
-		s := &server{Machine: q.machine(), index: i, dir: filepath.Join(q.dir, fmt.Sprint("n", i))}
-		check(t, os.MkdirAll(filepath.Join(s.dir, "data"), 0o700))
+		s := q.newServer("n", i)
 		s.disk, err = lab.NewDisk(filepath.Join(s.dir, "disk"), servers == 1)
 		peer.Need(t, err)
 		peer.EndWith(t, s.disk.Close)
 		q.servers = append(q.servers, s)
 	}
+	q.voters = q.servers
 	return q
+}
+
+func (q *site) newServer(kind string, index int) *server {
+	s := &server{Machine: q.machine(), index: index, name: fmt.Sprint(kind, index)}
+	s.dir = filepath.Join(q.dir, s.name)
+	check(q.t, os.MkdirAll(filepath.Join(s.dir, "data"), 0o700))
+	q.t.Cleanup(func() {
+		if s.space != nil {
+			check(q.t, s.space.Close())
+		}
+	})
+	return s
+}
+
+// external reports whether the servers run on external etcds.
+func (q *site) external() bool { return q.voters[0] != q.servers[0] }
+
+// all returns the servers and their etcds.
+func (q *site) all() []*server {
+	if q.external() {
+		return slices.Concat(q.voters, q.servers)
+	}
+	return q.servers
 }
 
 // machine adds a machine that uses the site's name servers.
@@ -67,33 +93,34 @@ func (q *site) machine() *lab.Machine {
 	return m
 }
 
-// shrinkDisks gives the servers disks that can be filled. Call it before start.
-func (q *site) shrinkDisks() {
-	for _, s := range q.servers {
-		var err error
-		s.space, err = peer.NewSmallDisk(filepath.Join(s.dir, "data"), 400)
-		peer.Need(q.t, err)
-		peer.EndWith(q.t, s.space.Close)
-	}
+// shrinkDisks restarts some servers on disks that can be filled.
+func shrinkDisks(servers []*server) error {
+	return each(servers, func(s *server) error {
+		if s.space != nil {
+			return nil
+		}
+		return errors.Join(s.restart(func(p *peer.Process) (err error) {
+			killed := p.Kill()
+			s.space, err = peer.NewSmallDisk(filepath.Join(s.dir, "data"), 400)
+			return errors.Join(killed, err)
+		}), s.ready())
+	})
 }
 
-// list joins the servers with commas. The format takes a server's index and its host name.
-func (q *site) list(format string) string {
-	var list []string
-	for _, s := range q.servers {
-		list = append(list, fmt.Sprintf(format, s.index, lab.Name(s.IP)))
+// list joins some servers with commas. The format takes a server's name and its host name.
+func list(servers []*server, format string) string {
+	var items []string
+	for _, s := range servers {
+		items = append(items, fmt.Sprintf(format, s.name, lab.Name(s.IP)))
 	}
-	return strings.Join(list, ",")
+	return strings.Join(items, ",")
 }
 
-// program starts one server of a site.
-type program func(*site, *server) error
-
-// start starts all servers, and keeps them running.
-func (q *site) start(run program) *site {
+// run starts some servers, and keeps them running.
+func (q *site) run(servers []*server, start func(*server) error) {
 	q.t.Helper()
-	check(q.t, each(q.servers, func(s *server) error {
-		err := run(q, s)
+	check(q.t, each(servers, func(s *server) error {
+		err := start(s)
 		if err != nil {
 			return err
 		}
@@ -102,73 +129,28 @@ func (q *site) start(run program) *site {
 		peer.EndWith(q.t, func() error { return errors.Join(supervisor.Wait(), s.process.Load().Kill()) })
 		return s.ready()
 	}))
-	return q
 }
 
-func zooKeeper(q *site, s *server) error {
-	config := map[string]string{"initLimit": "10", "syncLimit": "5", "clientPortAddress": s.IP}
-	for _, other := range q.servers {
-		config[fmt.Sprint("server.", other.index+1)] = lab.Name(other.IP) + ":2888:3888"
+// leading returns the leader, and its term. A single server leads in term 0.
+func (q *site) leading() (leader *server, term int, err error) {
+	if len(q.voters) == 1 {
+		return q.voters[0], 0, nil
 	}
-	z, err := peer.StartZooKeeper(q.t.Context(), peer.ZooKeeperOptions{
-		Dir: s.dir, ID: s.index + 1, Fsync: true, Config: config, Enter: slices.Concat(s.Enter, s.disk.Enter),
-	})
-	if err == nil {
-		s.addr = z.Addr()
-		s.process.Store(z.Process)
-	}
-	return err
-}
-
-func (q *site) hquorum(s *server, o peer.HquorumOptions) (err error) {
-	s.addr = s.IP + ":2181"
-	o.Dir, o.Addr, o.Enter = s.dir, s.addr, slices.Concat(s.Enter, s.disk.Enter)
-	o.Args = []string{"--admin-listen", "127.0.0.1:8080"}
-	if len(q.servers) > 1 && o.EtcdEndpoints == nil {
-		o.Secret = []byte(q.secret)
-		o.Args = append(o.Args, "--name", fmt.Sprint("n", s.index), "--members", q.list("n%d=%s:2380"))
-	}
-	s.hquorum, err = peer.StartHquorum(q.t.Context(), o)
-	if err == nil {
-		s.process.Store(s.hquorum.Process)
-	}
-	return err
-}
-
-func embedded(q *site, s *server) error { return q.hquorum(s, peer.HquorumOptions{}) }
-
-// external runs an etcd process beside each server, on the same disk.
-func external(q *site, s *server) error {
-	etcd, err := peer.StartEtcd(q.t.Context(), peer.EtcdOptions{
-		Dir: filepath.Join(s.dir, "etcd"), Addr: s.IP + ":2379", Enter: slices.Concat(s.Enter, s.disk.Enter),
-		Args: []string{
-			"--name", fmt.Sprint("n", s.index), "--initial-cluster", q.list("n%d=http://%s:2380"),
-			"--listen-peer-urls", "http://" + s.IP + ":2380",
-			"--initial-advertise-peer-urls", "http://" + lab.Name(s.IP) + ":2380",
-		},
-	})
-	if err != nil {
-		return err
-	}
-	peer.EndWith(q.t, etcd.Kill)
-	return q.hquorum(s, peer.HquorumOptions{EtcdEndpoints: strings.Split(q.list("%[2]s:2379"), ",")})
-}
-
-// findLeader sets q.leader, and returns its term. Without embedded members, the first server leads in term 0.
-func (q *site) findLeader() (term int, err error) {
-	q.leader = q.servers[0]
-	if q.leader.hquorum != nil && q.leader.hquorum.Option("--members") == "" {
-		return 0, nil
-	}
-	err = poll.For(q.t.Context(), patience, "a leader", func(context.Context) error {
-		for _, s := range q.servers {
-			leads, its := s.leads(q.t.Context())
+	err = poll.For(q.t.Context(), patience, "a leader", func(ctx context.Context) error {
+		for _, s := range q.voters {
+			leads, its := s.leads(ctx)
 			if leads {
-				q.leader, term = s, its
+				leader, term = s, its
 				return nil
 			}
 		}
 		return errors.New("no server leads")
 	})
+	return leader, term, err
+}
+
+// findLeader sets q.leader, and returns its term.
+func (q *site) findLeader() (term int, err error) {
+	q.leader, term, err = q.leading()
 	return term, err
 }

@@ -5,173 +5,96 @@ package availability
 import (
 	"bytes"
 	"errors"
-	"fmt"
+	"maps"
 	"os"
+	"regexp"
 	"slices"
-	"sync"
+	"strings"
+	"sync/atomic"
 	"syscall"
 	"time"
+
+	"golang.org/x/sync/errgroup"
 
 	"github.com/hquorum/hquorum/test/harness/lab"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
-// trouble breaks something, and returns when it has repaired it. Its strength is how long it lasts, or a delay.
-type trouble func(q *site, strength time.Duration) error
+// trouble breaks some servers for a while, and returns when it has repaired them. They may still be starting then.
+type trouble func(q *site, who []*server, d time.Duration) error
 
-// spell is how long a trouble lasts if its strength is a delay.
+// errMissed means that a trouble has touched nothing, and so proves nothing.
+var errMissed = errors.New("the trouble has touched nothing")
+
+// spell is how long a passing trouble lasts if its length is not what matters.
 const spell = 20 * time.Second
 
-// victims chooses the servers that a trouble strikes.
-type victims func(*site) []*server
+const ms = time.Millisecond
 
-func everyone(q *site) []*server { return q.servers }
-func leader(q *site) []*server   { return []*server{q.leader} }
-func follower(q *site) []*server { return []*server{q.servers[(q.leader.index+1)%len(q.servers)]} }
+// troubles has the troubles that every setup can suffer.
+var troubles = map[string]trouble{
+	"killed":            killed,
+	"restarted":         restarted,
+	"paused":            paused,
+	"pausing":           repeated(paused, 4*time.Second, time.Second),
+	"stuttering":        repeated(paused, 700*ms, 300*ms),
+	"fsync-100ms":       slowDisk(50*ms, 150*ms),
+	"fsync-400ms":       slowDisk(200*ms, 600*ms),
+	"fsync-1s":          slowDisk(500*ms, 1500*ms),
+	"fsync-2s":          slowDisk(1000*ms, 3000*ms),
+	"stalled":           stalled,
+	"stalling":          repeated(stalled, 6*time.Second, 2*time.Second),
+	"full":              fullDisk,
+	"offline":           offline,
+	"flapping":          repeated(offline, 13*time.Second, 12*time.Second),
+	"cut-off":           cut(everyone, inbound|outbound),
+	"deaf":              cut(everyone, inbound),
+	"mute":              cut(everyone, outbound),
+	"cut-from-leader":   cut(leader, inbound|outbound),
+	"cut-from-follower": cut(victims{of: (*site).followers}, inbound|outbound),
+	"no-dns":            withoutNames,
 
-// on makes a trouble that strikes some servers at once.
-func on(who victims, strike func(*server, time.Duration) error) trouble {
-	return func(q *site, strength time.Duration) error {
-		return each(who(q), func(s *server) error { return strike(s, strength) })
+	"fsync-100ms-leader-killed": during(slowDisk(50*ms, 150*ms), time.Second, leader, killed, 0),
+	"fsync-400ms-leader-killed": during(slowDisk(200*ms, 600*ms), spell, leader, killed, 0),
+	"cut-off-server-restarted":  during(cut(everyone, inbound|outbound), 5*time.Second, newest, restarted, spell),
+	"dns-1s-leader-killed":      during(slowNames(time.Second), 5*time.Second, leader, killed, 0),
+	"dns-4s-leader-killed":      during(slowNames(4*time.Second), 5*time.Second, leader, killed, 0),
+	"dns-down-leader-killed":    during(slowNames(lab.Never), 5*time.Second, leader, killed, spell),
+	"dns-down-offline":          during(slowNames(lab.Never), 5*time.Second, everyone, offline, spell),
+}
+
+// repeated causes a trouble again and again.
+func repeated(cause trouble, on, off time.Duration) trouble {
+	return func(q *site, who []*server, d time.Duration) (err error) {
+		for end := time.Now().Add(d); err == nil && time.Until(end) > on/2; time.Sleep(min(off, time.Until(end))) {
+			err = cause(q, who, min(on, time.Until(end)))
+		}
+		return err
 	}
 }
 
-func slowDisk(s *server, mean time.Duration) error { return s.slowDiskFor(mean, spell) }
-
-func (s *server) slowDiskFor(mean, d time.Duration) error {
-	s.disk.Slow(mean/2, mean*3/2)
-	defer s.disk.Slow(0, 0)
-	return s.expectDelays(d)
-}
-
-func stall(s *server, d time.Duration) error {
-	s.disk.Stalled.Store(true)
-	defer s.disk.Stalled.Store(false)
-	return s.expectDelays(d)
-}
-
-// stallAll expects delays on one disk only: while the leader's disk stalls, a follower may get nothing to write.
-func stallAll(q *site, d time.Duration) error {
-	errs := make([]error, len(q.servers))
-	var stalls sync.WaitGroup
-	for i, s := range q.servers {
-		stalls.Go(func() { errs[i] = stall(s, d) })
+// during causes a second trouble. The first one begins earlier by lead, and lasts longer by tail.
+func during(first trouble, lead time.Duration, whom victims, second trouble, tail time.Duration) trouble {
+	return func(q *site, who []*server, d time.Duration) error {
+		var lasting errgroup.Group
+		lasting.Go(func() error { return first(q, who, lead+d+tail) })
+		time.Sleep(lead)
+		return errors.Join(second(q, whom.of(q), d), lasting.Wait())
 	}
-	stalls.Wait()
-	if slices.Contains(errs, nil) {
-		return nil
-	}
-	return errors.Join(errs...)
 }
 
-// expectDelays waits, and fails if the disk has delayed nothing: such a trouble would prove nothing.
-func (s *server) expectDelays(d time.Duration) error {
-	time.Sleep(d)
-	delayed := s.disk.Delayed.Swap(0)
-	if delayed == 0 {
-		return fmt.Errorf("no sync of %s was delayed", s.dir)
-	}
-	return nil
-}
-
-func pause(s *server, d time.Duration) error {
-	p := s.process.Load()
-	err := p.Signal(syscall.SIGSTOP)
-	time.Sleep(d)
-	return errors.Join(err, p.Signal(syscall.SIGCONT))
-}
-
-func kill(s *server, d time.Duration) error {
-	return s.restart(func(p *peer.Process) error {
-		defer time.Sleep(d)
-		return p.Kill()
+func killed(_ *site, who []*server, d time.Duration) error {
+	return each(who, func(s *server) error {
+		return s.restart(func(p *peer.Process) error {
+			defer time.Sleep(d)
+			return p.Kill()
+		})
 	})
 }
 
-func killOnSlowDisks(q *site, mean time.Duration) error {
-	for _, s := range q.servers {
-		s.disk.Slow(mean/2, mean*3/2)
-		defer s.disk.Slow(0, 0)
-	}
-	time.Sleep(time.Second)
-	return kill(q.leader, 10*time.Second)
-}
-
-func fullDisks(who victims) trouble {
-	return func(q *site, d time.Duration) error {
-		return errors.Join(keepFull(who(q), d), each(who(q), (*server).free))
-	}
-}
-
-func (s *server) free() error { return s.space.Free() }
-
-// keepFull fills disks again and again, while large writes use up the room in the servers' files.
-func keepFull(servers []*server, d time.Duration) error {
-	for began := time.Now(); time.Since(began) < d; time.Sleep(500 * time.Millisecond) {
-		err := each(servers, func(s *server) error { return s.space.Fill() })
-		if err != nil {
-			return err
-		}
-		if time.Since(began) < 10*time.Second {
-			go func() { _ = servers[0].write(make([]byte, 200<<10)) }() // it may fail, or wait until there is room
-		}
-	}
-	for _, s := range servers {
-		log, err := os.ReadFile(s.process.Load().LogFile)
-		if err != nil || bytes.Contains(bytes.ToLower(log), []byte("no space left")) {
-			return err
-		}
-	}
-	return errors.New("no server has run out of space")
-}
-
-// outage loses all packets from and to some servers. Only receivers drop them, because a sender would notice.
-func outage(who victims) trouble {
-	return func(q *site, d time.Duration) error {
-		var fromVictims string
-		for _, s := range who(q) {
-			fromVictims += "ip saddr " + s.IP + " drop\n"
-		}
-		err := errors.Join(q.outside.Filter(fromVictims, ""), each(q.servers, func(s *server) error {
-			if slices.Contains(who(q), s) {
-				return s.Filter("iif eth0 drop", "")
-			}
-			return s.Filter(fromVictims, "")
-		}))
-		time.Sleep(d)
-		return errors.Join(err, q.outside.Filter("", ""),
-			each(q.servers, func(s *server) error { return s.Filter("", "") }))
-	}
-}
-
-func (q *site) delayNames(d time.Duration) {
-	for _, names := range q.names {
-		names.Delay(d)
-	}
-}
-
-// slowDNS kills the leader while each answer of DNS is delayed.
-func slowDNS(q *site, delay time.Duration) error {
-	q.delayNames(delay)
-	defer q.delayNames(0)
-	time.Sleep(5 * time.Second)
-	return kill(q.leader, spell)
-}
-
-// withoutDNS causes another trouble in the middle of a DNS outage.
-func withoutDNS(cause trouble) trouble {
-	return func(q *site, strength time.Duration) error {
-		q.delayNames(lab.Never)
-		defer q.delayNames(0)
-		time.Sleep(5 * time.Second)
-		defer time.Sleep(spell)
-		return cause(q, strength)
-	}
-}
-
-// rollingRestart restarts one server after the other, and rests after each.
-func rollingRestart(q *site, rest time.Duration) error {
-	for _, s := range q.servers {
+// restarted restarts one server after the other, and rests after each.
+func restarted(_ *site, who []*server, rest time.Duration) error {
+	for _, s := range who {
 		err := errors.Join(s.restart(terminate), s.ready())
 		if err != nil {
 			return err
@@ -179,4 +102,159 @@ func rollingRestart(q *site, rest time.Duration) error {
 		time.Sleep(rest)
 	}
 	return nil
+}
+
+func paused(_ *site, who []*server, d time.Duration) error {
+	return each(who, func(s *server) error {
+		p := s.process.Load()
+		err := p.Signal(syscall.SIGSTOP)
+		time.Sleep(d)
+		return errors.Join(err, p.Signal(syscall.SIGCONT))
+	})
+}
+
+func slowDisk(least, most time.Duration) trouble {
+	return func(_ *site, who []*server, d time.Duration) error {
+		for _, s := range who {
+			s.disk.Slow(least, most)
+			defer s.disk.Heal()
+		}
+		return expectDelays(who, d)
+	}
+}
+
+func stalled(_ *site, who []*server, d time.Duration) error {
+	for _, s := range who {
+		s.disk.Stalled.Store(true)
+		defer s.disk.Heal()
+	}
+	return expectDelays(who, d)
+}
+
+// expectDelays waits, and fails if no disk has delayed a sync. While the leader's disk stalls, a follower may get
+// nothing to write.
+func expectDelays(who []*server, d time.Duration) error {
+	time.Sleep(d)
+	var delayed int64
+	for _, s := range who {
+		delayed += s.disk.Delayed.Swap(0)
+	}
+	if delayed == 0 {
+		return errMissed
+	}
+	return nil
+}
+
+// fullDisk needs shrinkDisks.
+func fullDisk(q *site, who []*server, d time.Duration) error {
+	return errors.Join(keepFull(q, who, d), each(who, (*server).free))
+}
+
+func (s *server) free() error { return s.space.Free() }
+
+// keepFull fills disks again and again, while large writes use up the room in the servers' files.
+func keepFull(q *site, who []*server, d time.Duration) error {
+	for began := time.Now(); time.Since(began) < d; time.Sleep(500 * ms) {
+		err := each(who, func(s *server) error { return s.space.Fill() })
+		if err != nil {
+			return err
+		}
+		if time.Since(began) < 10*time.Second && !q.wired {
+			go func() { _ = q.servers[0].write(make([]byte, 200<<10)) }() // it may fail, or wait until there is room
+		}
+	}
+	for _, s := range who {
+		log, err := os.ReadFile(s.process.Load().LogFile)
+		if err != nil || bytes.Contains(bytes.ToLower(log), []byte("no space left")) {
+			return err
+		}
+	}
+	return errMissed
+}
+
+// losses holds the packets that each machine drops when they arrive, in the words of nftables. A sender would notice.
+type losses map[*lab.Machine]string
+
+func (l losses) add(at *lab.Machine, packets string) { l[at] += packets + " counter drop\n" }
+
+// last applies the losses for a while. This process's machine has no firewall, so its senders drop for it.
+func (l losses) last(q *site, d time.Duration) error {
+	var dropped atomic.Bool
+	err := each(slices.Collect(maps.Keys(l)), func(m *lab.Machine) error {
+		var output string
+		if strings.Contains(l[m], everything) {
+			output = "ip daddr " + q.lab.IP + " drop"
+		}
+		err := m.Filter(l[m], output)
+		time.Sleep(d)
+		counters, listErr := m.Command("nft", "list", "ruleset").Output()
+		dropped.CompareAndSwap(false, somePackets.Match(counters))
+		return errors.Join(err, listErr, m.Filter("", ""))
+	})
+	if err == nil && !dropped.Load() {
+		return errMissed
+	}
+	return err
+}
+
+const everything = "iif != lo"
+
+var somePackets = regexp.MustCompile(`packets [1-9]`)
+
+// offline loses all packets from and to some servers.
+func offline(q *site, who []*server, d time.Duration) error {
+	l := losses{}
+	for _, s := range who {
+		l.add(s.Machine, everything)
+		l.add(q.outside, "ip saddr "+s.IP)
+		for _, other := range without(q.all(), who...) {
+			l.add(other.Machine, "ip saddr "+s.IP)
+		}
+	}
+	return l.last(q, d)
+}
+
+// The directions in which cut loses packets.
+const (
+	inbound = 1 << iota
+	outbound
+)
+
+// cut loses the packets between its victims and some others. Clients still reach both.
+func cut(from victims, directions int) trouble {
+	return func(q *site, who []*server, d time.Duration) error {
+		l := losses{}
+		for _, s := range who {
+			for _, other := range without(from.of(q), who...) {
+				if directions&inbound != 0 {
+					l.add(s.Machine, "ip saddr "+other.IP)
+				}
+				if directions&outbound != 0 {
+					l.add(other.Machine, "ip saddr "+s.IP)
+				}
+			}
+		}
+		return l.last(q, d)
+	}
+}
+
+// withoutNames takes DNS from some servers. They may never ask, which is the best outcome.
+func withoutNames(_ *site, who []*server, d time.Duration) error {
+	return each(who, func(s *server) error {
+		err := s.Filter("udp sport 53 drop", "")
+		time.Sleep(d)
+		return errors.Join(err, s.Filter("", ""))
+	})
+}
+
+// slowNames delays the answers of DNS for the whole site.
+func slowNames(delay time.Duration) trouble {
+	return func(q *site, _ []*server, d time.Duration) error {
+		for _, names := range q.names {
+			names.Delay(delay)
+			defer names.Delay(0)
+		}
+		time.Sleep(d)
+		return nil
+	}
 }

@@ -5,7 +5,6 @@ import (
 	"math/rand/v2"
 	"net"
 	"sync"
-	"sync/atomic"
 	"time"
 )
 
@@ -21,7 +20,6 @@ const (
 type conn struct {
 	link   *Link
 	client *net.TCPConn
-	source atomic.Value // string, once it is known
 
 	mu     sync.Mutex
 	server *net.TCPConn
@@ -84,7 +82,7 @@ func (c *conn) run(target string) {
 func (c *conn) pump(from, to *net.TCPConn, up bool) {
 	pieces := make(chan piece, queue)
 	var reading sync.WaitGroup
-	reading.Go(func() { c.read(from, pieces, up) })
+	reading.Go(func() { c.read(from, pieces) })
 	defer reading.Wait()
 	for p := range pieces {
 		if !c.deliver(p, to, up) {
@@ -95,15 +93,12 @@ func (c *conn) pump(from, to *net.TCPConn, up bool) {
 	_ = to.CloseWrite() // what the other side still sends goes through
 }
 
-func (c *conn) read(from *net.TCPConn, pieces chan<- piece, up bool) {
+func (c *conn) read(from *net.TCPConn, pieces chan<- piece) {
 	defer close(pieces)
 	for {
 		b := make([]byte, pieceSize)
 		n, err := from.Read(b)
 		if n > 0 {
-			if up && c.link.o.Source != nil && c.source.Load() == nil {
-				c.source.Store(c.link.o.Source(b[:n]))
-			}
 			select {
 			case pieces <- piece{time.Now(), b[:n]}:
 			case <-c.done:
@@ -123,7 +118,7 @@ func (c *conn) read(from *net.TCPConn, pieces chan<- piece, up bool) {
 func (c *conn) deliver(p piece, to *net.TCPConn, up bool) bool {
 	bitten := false
 	for len(p.bytes) > 0 {
-		rule, changed := c.link.now(c)
+		rule, changed := c.link.now()
 		way := rule.Down
 		if up {
 			way = rule.Up

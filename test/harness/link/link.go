@@ -1,7 +1,6 @@
 package link
 
 import (
-	"bytes"
 	"cmp"
 	"net"
 	"sync"
@@ -24,28 +23,16 @@ type Rule struct {
 	Up, Down Way  // towards the target, and back
 	Reset    bool // connections are reset, also those to come
 	Hang     bool // connections to come are accepted, and nothing more; those that there are stay as they are
-	// From limits the rule to the connections that Options.Source calls so; empty: all.
-	From string
 }
 
 // Options of a Link.
 type Options struct {
 	// Listen is where the Link listens, host:port; empty: at a free port of 127.0.0.1.
 	Listen string
-	// Source names who a connection comes from, given the first bytes that it sends. nil: nobody is named.
-	Source func(first []byte) string
-}
-
-// EtcdMember is a Source for etcd's peer port. It returns the id of the member that has opened the connection.
-func EtcdMember(first []byte) string {
-	_, rest, _ := bytes.Cut(first, []byte("\r\nX-Server-From: "))
-	id, _, _ := bytes.Cut(rest, []byte("\r\n"))
-	return string(id)
 }
 
 // Link is a listener that passes its connections on.
 type Link struct {
-	o        Options
 	listener net.Listener
 	running  sync.WaitGroup
 	bites    atomic.Int64
@@ -64,20 +51,13 @@ func New(target string, o Options) (*Link, error) {
 	if err != nil {
 		return nil, err
 	}
-	l := &Link{o: o, listener: listener, target: target, changed: make(chan struct{}), conns: map[*conn]bool{}}
+	l := &Link{listener: listener, target: target, changed: make(chan struct{}), conns: map[*conn]bool{}}
 	l.running.Go(l.accept)
 	return l, nil
 }
 
 // Addr is where the Link listens, host:port.
 func (l *Link) Addr() string { return l.listener.Addr().String() }
-
-// SetTarget changes where new connections go.
-func (l *Link) SetTarget(target string) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	l.target = target
-}
 
 // Set makes r the rule.
 func (l *Link) Set(r Rule) {
@@ -89,10 +69,8 @@ func (l *Link) Set(r Rule) {
 		return
 	}
 	for c := range l.conns {
-		if source, _ := c.source.Load().(string); r.From == "" || r.From == source {
-			l.bites.Add(1)
-			c.reset()
-		}
+		l.bites.Add(1)
+		c.reset()
 	}
 }
 
@@ -122,15 +100,11 @@ func (l *Link) change() {
 	l.changed = make(chan struct{})
 }
 
-// now returns the rule for a connection, and what is closed when it changes.
-func (l *Link) now(c *conn) (Rule, <-chan struct{}) {
+// now returns the rule, and what is closed when it changes.
+func (l *Link) now() (Rule, <-chan struct{}) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	r := l.rule
-	if source, _ := c.source.Load().(string); r.From != "" && r.From != source {
-		r = Rule{}
-	}
-	return r, l.changed
+	return l.rule, l.changed
 }
 
 func (l *Link) accept() {
@@ -149,7 +123,7 @@ func (l *Link) accept() {
 		switch {
 		case closed:
 			c.reset()
-		case rule.Reset && rule.From == "":
+		case rule.Reset:
 			l.bites.Add(1)
 			c.reset()
 			l.forget(c)

@@ -189,35 +189,3 @@ func TestHang(t *testing.T) {
 		t.Errorf("%q, %d bites", got, l.Bites())
 	}
 }
-
-func TestRulesForSome(t *testing.T) {
-	l := start(t, Options{Source: func(first []byte) string { return string(first[:1]) }})
-	a, b := dial(t, l), dial(t, l)
-	a.say("a")
-	a.hear(long)
-	b.say("b")
-	b.hear(long)
-	l.Set(Rule{Up: Way{Cut: true}, From: "a"})
-	a.say("a2")
-	b.say("b2")
-	if got := b.hear(long); got != "b2" {
-		t.Errorf("the other: %q", got)
-	}
-	if got := a.hear(short); got != "" {
-		t.Errorf("the one: %q", got)
-	}
-}
-
-func TestSetTarget(t *testing.T) {
-	l := start(t, Options{})
-	l.SetTarget("127.0.0.1:1")
-	if !dead(t, l) {
-		t.Error("it leads somewhere")
-	}
-	l.SetTarget(echo(t))
-	c := dial(t, l)
-	c.say("1")
-	if got := c.hear(long); got != "1" {
-		t.Errorf("%q", got)
-	}
-}

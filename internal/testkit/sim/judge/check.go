@@ -8,8 +8,7 @@ import (
 
 // Check returns what was broken, in the order in which it shows.
 func Check(h *History) []Violation {
-	j := &court{h: h, tree: newTree(), lives: map[int64]*life{}, acked: map[int64][]*call{}, pending: map[int64][]*call{}}
-	j.pair()
+	j := paired(h)
 	if j.replay() {
 		j.acknowledge()
 		j.floors()
@@ -23,6 +22,14 @@ func Check(h *History) []Violation {
 	j.zxids()
 	slices.SortStableFunc(j.violations, func(a, b Violation) int { return cmp.Compare(a.Seq, b.Seq) })
 	return j.violations
+}
+
+// paired returns a court that has matched the requests of h with their replies.
+func paired(h *History) *court {
+	j := &court{h: h, tree: newTree(), lives: map[int64]*life{}}
+	j.acked, j.pending = map[int64][]*call{}, map[int64][]*call{}
+	j.pair()
+	return j
 }
 
 // court holds what is known while a History is judged.

@@ -10,8 +10,8 @@ import org.apache.zookeeper.client.HostProvider;
 
 /**
  * Starts a writer, a reader and an idle client on each server whose ip:port is an argument. A client that loses its
- * connection moves to the next server. Each line of output has a client's first server, its role, an event, and the
- * milliseconds that the client has waited.
+ * connection moves to the next server. Each line of output has a client's first server, its role, an event, the
+ * milliseconds that the client has waited, and the time.
  */
 public class Sessions extends Thread implements HostProvider {
   private final String[] servers;
@@ -87,7 +87,7 @@ public class Sessions extends Thread implements HostProvider {
   }
 
   private void say(String event, long waited) {
-    System.out.println(home + " " + role + " " + event + " " + waited);
+    System.out.println(home + " " + role + " " + event + " " + waited + " " + System.currentTimeMillis());
   }
 
   /** Pauses after each round of failures, like ZooKeeper's own provider, but does not shuffle the servers. */

@@ -1,7 +1,11 @@
-package robust
+//go:build linux
+
+package availability
 
 import (
 	"context"
+	"errors"
+	"slices"
 	"time"
 
 	"github.com/hquorum/hquorum/internal/base/pause"
@@ -9,42 +13,37 @@ import (
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
-// killServers kills servers, mid-write in the middle of their writes: the store has done them, but its answers do not
-// arrive any more.
-func (s *strike) killServers(ctx context.Context, list []*server, midWrite bool) error {
-	for _, x := range list {
-		if midWrite {
-			for _, l := range x.back {
-				l.Set(link.Rule{Down: link.Way{Cut: true}})
-			}
-			_ = pause.For(ctx, 50*time.Millisecond)
+// killedMidWrite kills servers after the store has done their writes, and before its answers arrive.
+func killedMidWrite(q *site, who []*server, d time.Duration) error {
+	for _, x := range who {
+		for _, l := range x.back {
+			l.Set(link.Rule{Down: link.Way{Cut: true}})
+			defer l.Heal()
 		}
-		if err := x.kill(); err != nil {
-			return err
-		}
-		s.bit++
-		if midWrite {
-			for _, l := range x.back {
-				s.bit += l.Bites()
+	}
+	time.Sleep(50 * ms)
+	return killed(q, who, d)
+}
+
+// delayNames delays the answers of DNS, and resets the servers' connections, so that they have to dial again.
+func (s *strike) delayNames(delay time.Duration) error {
+	redial := func(*site, []*server, time.Duration) error {
+		for _, x := range s.servers {
+			for _, l := range append(slices.Clip(x.back), x.side) {
+				l.Set(link.Rule{Reset: true})
 				l.Heal()
 			}
 		}
+		return nil
 	}
-	_ = pause.For(ctx, s.hold)
-	for _, x := range list {
-		s.running.Go(func() { s.fail(x.restart(s.ctx)) })
-	}
-	return nil
-}
-
-// stopServer stops a server for longer than its clients' timeouts.
-func (s *strike) stopServer(ctx context.Context) error {
-	x := s.oneServer()[0]
-	return s.stop(ctx, s.hold+longest, x.proc.Process)
+	before := s.names[0].Queries()
+	err := during(slowNames(delay), 50*ms, everyone, redial, longest)(s.site, nil, s.hold)
+	s.bit += s.names[0].Queries() - before
+	return err
 }
 
 func (s *strike) cutBack(ctx context.Context, links int, r link.Rule) error {
-	x := s.oneServer()[0]
+	x := s.oneServer()
 	from := s.rng.IntN(size)
 	before := int64(0)
 	for i := range links {
@@ -63,7 +62,7 @@ func (s *strike) cutBack(ctx context.Context, links int, r link.Rule) error {
 }
 
 func (s *strike) cutFront(ctx context.Context, r link.Rule) error {
-	l := s.oneServer()[0].front
+	l := s.oneServer().front
 	before := l.Bites()
 	l.Set(r)
 	if r.Hang {
@@ -79,7 +78,7 @@ func (s *strike) cutFront(ctx context.Context, r link.Rule) error {
 
 // loseAnswers lets one server's requests reach the store, and breaks the connections before the answers come.
 func (s *strike) loseAnswers(ctx context.Context) error {
-	x := s.oneServer()[0]
+	x := s.oneServer()
 	all := func(r link.Rule) (bites int64) {
 		for _, l := range x.back {
 			l.Set(r)
@@ -102,7 +101,7 @@ func (s *strike) loseAnswers(ctx context.Context) error {
 func (s *strike) lateServer(ctx context.Context) error {
 	over, stop := context.WithTimeout(ctx, s.hold)
 	defer stop()
-	s.running.Go(func() {
+	s.working.Go(func() {
 		for ; over.Err() == nil; _ = pause.For(over, 300*time.Millisecond) {
 			for _, c := range s.clients {
 				if c.home < 0 {
@@ -116,7 +115,7 @@ func (s *strike) lateServer(ctx context.Context) error {
 
 // resetFront resets all clients of a server again and again.
 func (s *strike) resetFront(ctx context.Context) error {
-	l := s.oneServer()[0].front
+	l := s.oneServer().front
 	before := l.Bites()
 	for began := time.Now(); time.Since(began) < s.hold && ctx.Err() == nil; _ = pause.For(ctx, 300*time.Millisecond) {
 		l.Set(link.Rule{Reset: true})
@@ -124,6 +123,18 @@ func (s *strike) resetFront(ctx context.Context) error {
 	}
 	s.bit += l.Bites() - before
 	return nil
+}
+
+// replace stops an hquorum, and starts another build in its place.
+func (s *server) replace(binary string) error {
+	return errors.Join(s.restart(func(p *peer.Process) error {
+		s.hquorum.Replace(binary)
+		err := errors.Join(terminate(p), s.hquorum.Launch())
+		if err == nil {
+			s.process.Store(s.hquorum.Process)
+		}
+		return err
+	}), s.ready())
 }
 
 // earlier is the oldest commit whose server writes the data that this build writes, and reads all of it.
@@ -135,15 +146,15 @@ func (s *strike) twoVersions(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	x := s.oneServer()[0]
-	current := x.proc.Binary()
-	if err := x.replace(ctx, binary); err != nil {
+	x := s.oneServer()
+	current := x.hquorum.Binary()
+	if err := x.replace(binary); err != nil {
 		return err
 	}
 	s.bit++
 	_ = pause.For(ctx, s.hold)
 	if s.rng.IntN(2) == 0 {
-		return x.replace(ctx, current)
+		return x.replace(current)
 	}
 	return nil
 }

@@ -1,9 +1,13 @@
-package robust
+//go:build linux
+
+package availability
 
 import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
+	"path/filepath"
 	"strings"
 	"time"
 
@@ -13,17 +17,19 @@ import (
 	"google.golang.org/grpc"
 
 	"github.com/hquorum/hquorum/internal/base/pause"
+	"github.com/hquorum/hquorum/internal/testkit/poll"
 	"github.com/hquorum/hquorum/test/harness/link"
+	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
 // noSpace raises the alarm that a full database raises, and lifts it.
 func (s *strike) noSpace(ctx context.Context) error {
-	m := s.members[s.rng.IntN(size)]
-	maintenance := pb.NewMaintenanceClient(m.client.ActiveConnection())
+	m := s.voters[s.rng.IntN(size)]
+	maintenance := pb.NewMaintenanceClient(m.etcd.ActiveConnection())
 	set := func(action pb.AlarmRequest_AlarmAction) error {
 		within, cancel := context.WithTimeout(ctx, 5*time.Second)
 		defer cancel()
-		request := &pb.AlarmRequest{Action: action, MemberID: m.id, Alarm: pb.AlarmType_NOSPACE}
+		request := &pb.AlarmRequest{Action: action, MemberID: m.id(ctx), Alarm: pb.AlarmType_NOSPACE}
 		_, err := maintenance.Alarm(within, request, grpc.WaitForReady(true)) // the member may just have restarted
 		return err
 	}
@@ -33,7 +39,7 @@ func (s *strike) noSpace(ctx context.Context) error {
 	_ = pause.For(ctx, s.hold)
 	within, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
-	if list, err := m.client.AlarmList(within); err == nil {
+	if list, err := m.etcd.AlarmList(within); err == nil {
 		s.bit += int64(len(list.Alarms))
 	}
 	return set(pb.AlarmRequest_DEACTIVATE)
@@ -53,14 +59,14 @@ func (s *strike) ownerAtWork(ctx context.Context) error {
 			}
 			return nil
 		},
-		func(ctx context.Context, s *strike) error { return s.stutter(ctx) },
+		stutter,
 	})
 }
 
 func (s *strike) defragment(ctx context.Context) error {
-	for _, m := range s.members {
+	for _, m := range s.voters {
 		within, cancel := context.WithTimeout(ctx, 10*time.Second)
-		_, err := m.client.Defragment(within, m.etcd.Endpoint())
+		_, err := m.etcd.Defragment(within, m.addr)
 		cancel()
 		if err != nil {
 			return err
@@ -73,8 +79,8 @@ func (s *strike) defragment(ctx context.Context) error {
 // compactBehind keeps one server from hearing of changes until they are compacted away, so that it has to load
 // everything again.
 func (s *strike) compactBehind(ctx context.Context) error {
-	x := s.oneServer()[0]
-	before := strings.Count(x.proc.LogTail(1<<20), loadedAgain)
+	x := s.oneServer()
+	before := strings.Count(x.process.Load().LogTail(1<<20), loadedAgain)
 	for _, l := range x.back {
 		l.Set(both(link.Way{Cut: true}))
 	}
@@ -88,7 +94,7 @@ func (s *strike) compactBehind(ctx context.Context) error {
 	rev := s.truth.revision()
 	within, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
-	_, err := s.members[s.rng.IntN(size)].client.Compact(within, rev, clientv3.WithCompactPhysical())
+	_, err := s.voters[s.rng.IntN(size)].etcd.Compact(within, rev, clientv3.WithCompactPhysical())
 	for _, l := range x.back {
 		l.Heal()
 	}
@@ -96,7 +102,7 @@ func (s *strike) compactBehind(ctx context.Context) error {
 		return fmt.Errorf("compact at %d: %w", rev, err)
 	}
 	for began := time.Now(); s.bit == 0 && time.Since(began) < 5*time.Second && ctx.Err() == nil; _ = pause.For(ctx, 50*time.Millisecond) {
-		s.bit = int64(strings.Count(x.proc.LogTail(1<<20), loadedAgain) - before)
+		s.bit = int64(strings.Count(x.process.Load().LogTail(1<<20), loadedAgain) - before)
 	}
 	return nil
 }
@@ -106,7 +112,7 @@ func (s *strike) compactBehind(ctx context.Context) error {
 func (w *world) compactOften(ctx context.Context) (done int64) {
 	for i := 0; ctx.Err() == nil; i++ {
 		within, cancel := context.WithTimeout(ctx, time.Second)
-		_, err := w.members[i%size].client.Compact(within, w.truth.revision())
+		_, err := w.voters[i%size].etcd.Compact(within, w.truth.revision())
 		if err == nil {
 			done++
 		}
@@ -120,75 +126,38 @@ func (w *world) compactOften(ctx context.Context) (done int64) {
 
 // replaceMember takes a follower out of the cluster, with its data, and puts a new one in its place.
 func (s *strike) replaceMember(ctx context.Context) error {
-	list := s.followers(ctx)
-	return s.replace(ctx, list[0], list[1].client)
-}
-
-// replace has an empty member take the place of m, through the client of another one.
-func (s *strike) replace(ctx context.Context, m *member, helper *clientv3.Client) error {
-	var at int
-	for i := range s.members {
-		if s.members[i] == m {
-			at = i
-		}
-	}
-	if err := m.etcd.Kill(); err != nil {
-		return err
-	}
-	patiently := func(what string, do func(ctx context.Context) error) error {
-		var err error
-		for began := time.Now(); time.Since(began) < 20*time.Second && ctx.Err() == nil; _ = pause.For(ctx, 200*time.Millisecond) {
-			within, cancel := context.WithTimeout(ctx, 3*time.Second)
-			err = do(within)
-			cancel()
-			if err == nil {
-				return nil
-			}
-		}
-		return fmt.Errorf("%s: %w", what, err)
-	}
-	if err := patiently("remove a member", func(ctx context.Context) error {
-		_, err := helper.MemberRemove(ctx, m.id)
-		return err
-	}); err != nil {
-		return err
-	}
-	if err := patiently("add a member", func(ctx context.Context) error {
-		_, err := helper.MemberAdd(ctx, []string{"http://" + m.front.Addr()})
-		return err
-	}); err != nil {
-		return err
-	}
-	was := m.id
-	if err := s.startMember(ctx, at, "existing"); err != nil {
-		return err
-	}
-	for _, x := range s.servers {
-		x.back[at].SetTarget(m.etcd.Endpoint())
-	}
-	s.truth.follow(s.ctx, m.client)
-	if m.id != was {
+	m, helper := s.followers()[0], s.leader.etcd
+	was := m.id(ctx)
+	err := m.restart(func(p *peer.Process) error {
+		return errors.Join(p.Kill(), os.RemoveAll(filepath.Join(m.dir, "data", "member")),
+			poll.For(ctx, spell, "the removal", func(ctx context.Context) error {
+				_, err := helper.MemberRemove(ctx, was)
+				return err
+			}),
+			poll.For(ctx, spell, "the new member", func(ctx context.Context) error {
+				_, err := helper.MemberAdd(ctx, []string{m.peerURL()})
+				return err
+			}),
+			s.startEtcd(m, "existing"))
+	})
+	if m.id(ctx) != was {
 		s.bit++
 	}
-	return nil
+	return err
 }
 
 // moveWhileLeasesEnd leaves sessions to their leases, by killing the server that would end them, and moves the leader,
 // which starts all leases again.
 func (s *strike) moveWhileLeasesEnd(ctx context.Context) error {
-	list := s.oneServer()
-	if err := list[0].kill(); err != nil {
-		return err
-	}
-	for _, c := range s.clients {
-		if c.home >= 0 && s.servers[c.home] == list[0] {
-			c.Abandon()
+	x := s.oneServer()
+	return x.restart(func(p *peer.Process) error {
+		err := p.Kill()
+		for _, c := range s.clients {
+			if c.home == x.index {
+				c.Abandon()
+			}
 		}
-	}
-	_ = pause.For(ctx, s.hold/2)
-	if err := s.moveLeader(ctx); err != nil {
-		return err
-	}
-	s.running.Go(func() { s.fail(list[0].restart(s.ctx)) })
-	return nil
+		time.Sleep(s.hold / 2)
+		return errors.Join(err, s.moveLeader(ctx))
+	})
 }

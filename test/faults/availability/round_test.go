@@ -1,4 +1,6 @@
-package robust
+//go:build linux
+
+package availability
 
 import (
 	"context"
@@ -18,15 +20,15 @@ import (
 
 // Options of a round.
 type Options struct {
-	Seed uint64
+	Setup setup
+	Seed  uint64
 	// Calm is how long there is traffic without faults, and Hold how long a fault lasts at most.
 	Calm, Hold time.Duration
 	// Faults are the names to choose from; none: all.
 	Faults []string
 	// Strikes is how many there are; 0: one or two, as the seed says.
 	Strikes int
-	// Turns lets no server write for others. So it is with every fourth seed, too, if
-	// the faults are all.
+	// Turns lets no server write for others. It is set for every eighth seed, if the faults are all.
 	Turns bool
 	Log   func(format string, args ...any)
 }
@@ -41,7 +43,6 @@ type Result struct {
 
 	Requests, Events, Revisions int
 	Faults                      []string      // that struck
-	Bites                       []int64       // of each of them
 	Compacted                   bool          // history was forgotten five times a second
 	Rate                        float64       // requests a second in the calm
 	Recovery                    time.Duration // from the end of the last fault until all clients were served
@@ -69,27 +70,6 @@ const (
 	served = 10*time.Second + longest
 )
 
-// Run does one round in a directory that it may fill. An error says that the harness could not do what it had to.
-func Run(ctx context.Context, o Options, dir string) (*Result, error) {
-	o.Turns = o.Turns || len(o.Faults) == 0 && o.Seed%4 == 3
-	w, err := newWorld(ctx, o, dir)
-	out := &Result{}
-	if err == nil {
-		err = w.round(o, out)
-	}
-	if e := w.close(); err == nil {
-		err = e
-	}
-	if err == nil {
-		err = w.failure()
-	}
-	if err != nil {
-		return nil, err
-	}
-	w.verdict(out)
-	return out, nil
-}
-
 // round does what is done to the world.
 func (w *world) round(o Options, out *Result) error {
 	base, err := w.baseline()
@@ -111,7 +91,7 @@ func (w *world) round(o Options, out *Result) error {
 	w.quiet.Store(false)
 	compacting, settled := context.WithCancel(w.ctx)
 	defer settled()
-	if o.Seed%10 < 3 {
+	if o.Seed%10 < 3 && w.external() {
 		out.Compacted = true
 		w.working.Go(func() { w.compactOften(compacting) })
 	}
@@ -121,7 +101,9 @@ func (w *world) round(o Options, out *Result) error {
 	settled()
 	w.heal(out)
 	w.farewell()
-	w.leftovers(base, out)
+	if w.external() {
+		w.leftovers(base, out)
+	}
 	return nil
 }
 
@@ -156,7 +138,7 @@ func (w *world) strikes(o Options, out *Result) error {
 	names := o.Faults
 	if len(names) == 0 {
 		for name := range faults {
-			if !o.Turns || !strings.HasPrefix(name, "relay-") {
+			if (w.external() || commonFaults[name] != nil) && (!o.Turns || !strings.HasPrefix(name, "relay-")) {
 				names = append(names, name)
 			}
 		}
@@ -175,13 +157,16 @@ func (w *world) strikes(o Options, out *Result) error {
 		name := strings.Join(chosen, " with ")
 		s := &strike{world: w, rng: rng, hold: o.Hold/2 + time.Duration(rng.Int64N(int64(o.Hold/2)))}
 		o.Log("seed %d: %s, %v", o.Seed, name, s.hold.Round(time.Millisecond))
+		_, err := w.findLeader()
+		if err != nil {
+			return err
+		}
 		w.rec.Begin(name)
 		var what []fault
 		for _, one := range chosen {
 			what = append(what, faults[one])
 		}
-		err := s.together(w.ctx, what)
-		w.running.Wait() // what was killed is back
+		err = errors.Join(s.together(w.ctx, what), w.awaitRestarts())
 		w.rec.End(name)
 		if errors.Is(err, errors.ErrUnsupported) {
 			o.Log("seed %d: another fault instead: %v", o.Seed, err)
@@ -191,13 +176,26 @@ func (w *world) strikes(o Options, out *Result) error {
 		if err != nil {
 			return fmt.Errorf("%s: %w", name, err)
 		}
-		out.Faults, out.Bites = append(out.Faults, name), append(out.Bites, s.bit)
+		out.Faults = append(out.Faults, name)
 		if s.bit == 0 {
 			out.Invalid = name + " did not bite"
 		}
 		_ = pause.For(w.ctx, 500*time.Millisecond)
 	}
 	return w.failure()
+}
+
+// awaitRestarts waits for the servers that were restarted, or have stepped aside. No other may have exited.
+func (w *world) awaitRestarts() error {
+	return each(w.all(), func(s *server) error {
+		switch exits := s.exits.Load(); {
+		case exits > 0 && exits == s.restarts.Load():
+			return fmt.Errorf("%s has exited by itself", s.name)
+		case s.restarts.Load() > 0, s.process.Load().Said("stepped aside"):
+			return s.ready()
+		}
+		return nil
+	})
 }
 
 // heal waits until every client was served again.
@@ -251,6 +249,7 @@ func (w *world) farewell() {
 	w.stop()
 	w.working.Wait()
 	w.await(5*time.Second, func() bool { return w.idle() == "" })
+	w.readRegisters()
 	for _, c := range w.clients {
 		ops := []wire.Op{{Code: wire.Sync, Path: "/"}, {Code: wire.GetChildren2, Path: "/"}, {Code: wire.GetData, Path: ledgerPath}}
 		for i := range subtrees {
@@ -288,10 +287,6 @@ func (w *world) farewell() {
 func (w *world) verdict(out *Result) {
 	h := w.rec.History()
 	h.Late = late
-	if !strings.Contains(strings.Join(out.Faults, " "), "shim-versions") { // the earlier build promises less
-		h.Stale = oldest
-	}
-	h.Loads = w.loads()
 	out.History, out.Notes, out.Revisions = h, w.rec.Notes(), len(h.Changes)
 	for _, c := range h.Conns {
 		for _, e := range c.Log {
@@ -312,18 +307,25 @@ func (w *world) verdict(out *Result) {
 	case out.Events < minEvents:
 		out.Invalid = fmt.Sprintf("only %d events", out.Events)
 	}
-	out.Violations = append(out.Violations, judge.Check(h)...)
-	for _, text := range w.forged {
-		out.Violations = append(out.Violations, judge.Violation{Property: "P13", Text: text})
+	out.Gap = gap(h, out.Notes)
+	out.Violations = append(out.Violations, w.judgeClients(out)...)
+	if w.truth != nil {
+		out.Violations = append(out.Violations, w.judgeHistory(h, out)...)
 	}
-	out.Violations = append(out.Violations, fences(judge.Versions(h, masterPath), judge.Versions(h, ledgerPath))...)
-	out.Violations = append(out.Violations, ages(h, judge.Records(h), out)...)
-	out.Violations = append(out.Violations, second(h, out)...)
-	out.Violations = append(out.Violations, w.crashes(h, out)...)
+}
+
+// judgeHistory compares all that the clients saw with the history of etcd.
+func (w *world) judgeHistory(h *judge.History, out *Result) []judge.Violation {
+	if !strings.Contains(strings.Join(out.Faults, " "), "shim-versions") { // the earlier build promises less
+		h.Stale = oldest
+	}
+	h.Loads = w.loads()
+	violations := slices.Concat(judge.Check(h), fences(judge.Versions(h, masterPath), judge.Versions(h, ledgerPath)),
+		ages(h, judge.Records(h), out), w.crashes(h, out))
 	if out.Noticed == 0 && out.Invalid == "" {
 		out.Invalid = "no crash could be noticed"
 	}
-	out.Gap = gap(h, out.Notes)
+	return violations
 }
 
 // Keep writes the round's report and the processes' logs into a directory of their own.

@@ -1,4 +1,6 @@
-package robust
+//go:build linux
+
+package availability
 
 import (
 	"context"
@@ -25,9 +27,9 @@ type usage struct {
 
 func (s *server) usage() (usage, error) {
 	u := usage{life: s.life()}
-	client := http.Client{Timeout: 10 * time.Second}
+	client := http.Client{Transport: &http.Transport{}, Timeout: 10 * time.Second}
 	defer client.CloseIdleConnections()
-	response, err := client.Get("http://" + s.proc.AdminAddr() + "/metrics")
+	response, err := client.Get("http://" + s.admin() + "/metrics")
 	if err != nil {
 		return u, err
 	}
@@ -114,7 +116,7 @@ func (w *world) leftovers(base []usage, out *Result) {
 func (w *world) left(base []usage) (what string, now []usage, err error) {
 	ctx, cancel := context.WithTimeout(w.ctx, 2*time.Second)
 	defer cancel()
-	client := w.members[0].client
+	client := w.voters[0].etcd
 	leases, err := client.Leases(ctx)
 	if err != nil {
 		return "", nil, err

@@ -1,4 +1,6 @@
-package robust
+//go:build linux
+
+package availability
 
 import (
 	"context"
@@ -28,7 +30,11 @@ func (w *world) newClient(name string, home int, rng *rand.Rand, timeout time.Du
 			c.Set(func() { n = rng.IntN(len(w.servers)) })
 		}
 		s := w.servers[n]
-		socket, err := net.DialTimeout("tcp", s.front.Addr(), time.Second)
+		address := s.addr
+		if w.wired {
+			address = s.front.Addr()
+		}
+		socket, err := net.DialTimeout("tcp", address, time.Second)
 		return socket, &judge.Conn{Client: name, Server: s.life()}, err
 	}
 	return c

@@ -6,7 +6,6 @@ import (
 	"bytes"
 	"context"
 	_ "embed"
-	"errors"
 	"fmt"
 	"os"
 	"strings"
@@ -24,15 +23,6 @@ type clients struct {
 	*site
 	process *peer.Process
 	read    int // how much of their output has been counted
-}
-
-// outcome is what a trouble has cost.
-type outcome struct {
-	write, read time.Duration // the longest waits
-	followers   time.Duration // the longest wait of the writers that began on a follower
-	whole       time.Duration // from the end of the trouble until each server had taken a new session's write
-
-	disconnects, expired, elections, exits int
 }
 
 // connect starts the clients, and waits until all are served.
@@ -73,13 +63,15 @@ func (c *clients) count(o *outcome, served map[string]bool) error {
 		var home int
 		var role, event string
 		var waited time.Duration
-		_, err := fmt.Sscan(line, &home, &role, &event, &waited)
+		var at int64
+		_, err := fmt.Sscan(line, &home, &role, &event, &waited, &at)
 		c.read += len(line)
 		if err != nil {
 			continue // a notice of the JVM
 		}
 		waited *= time.Millisecond
 		served[fmt.Sprint(role, home)] = true
+		o.noteWait(time.UnixMilli(at), waited)
 		switch {
 		case event == "disconnected":
 			o.disconnects++
@@ -114,38 +106,4 @@ func (c *clients) settle(o *outcome) error {
 		}
 		return err
 	})
-}
-
-// suffer causes a trouble, and waits until the quorum and the clients have recovered.
-func (c *clients) suffer(cause trouble, strength time.Duration) (o outcome, err error) {
-	const calm = 3 * time.Second // for a start to finish, and for late effects to show
-	time.Sleep(calm)
-	before, err := c.findLeader()
-	err = errors.Join(err, c.settle(new(outcome)))
-	if err != nil {
-		return o, err
-	}
-	err = cause(c.site, strength)
-	repaired := time.Now()
-	err = errors.Join(err, each(c.servers, (*server).ready))
-	o.whole = time.Since(repaired)
-	time.Sleep(calm)
-	err = errors.Join(err, c.settle(&o))
-	for _, s := range c.servers {
-		o.exits += int(s.exits.Swap(0))
-	}
-	if err != nil {
-		return o, err
-	}
-	after, err := c.findLeader()
-	o.elections = after - before
-	return o, err
-}
-
-const columns = "  write  on followers    read  disconnects  expired  elections  exits  whole after"
-
-// String returns a row under columns.
-func (o outcome) String() string {
-	return fmt.Sprintf("%7.2f %13.2f %7.2f %12d %8d %10d %6d %12.1f", o.write.Seconds(), o.followers.Seconds(),
-		o.read.Seconds(), o.disconnects, o.expired, o.elections, o.exits, o.whole.Seconds())
 }

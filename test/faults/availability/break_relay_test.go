@@ -1,4 +1,6 @@
-package robust
+//go:build linux
+
+package availability
 
 import (
 	"context"
@@ -7,16 +9,6 @@ import (
 	"github.com/hquorum/hquorum/internal/base/pause"
 	"github.com/hquorum/hquorum/test/harness/link"
 )
-
-// writer returns the server that writes for all, any if none says so.
-func (s *strike) writer() []*server {
-	for _, x := range s.servers {
-		if u, err := x.usage(); err == nil && u.writes {
-			return []*server{x}
-		}
-	}
-	return s.oneServer()
-}
 
 // forwarded counts the writes that servers have handed to another one: without them a round shows nothing of that.
 func (w *world) forwarded(out *Result) error {

@@ -1,4 +1,6 @@
-package robust
+//go:build linux
+
+package availability
 
 import (
 	"context"
@@ -175,12 +177,21 @@ func (c *client) writer(ctx context.Context, rate time.Duration) {
 			case n < 7:
 				ops = []wire.Op{{Code: wire.SetData, Path: p, Data: g.data(), Version: g.version(p)}}
 			default:
-				ops = []wire.Op{{Code: wire.Sync, Path: "/"}, {Code: wire.GetData, Path: p}}
+				ops = []wire.Op{{Code: wire.Sync, Path: "/"}, {Code: wire.GetData, Path: p, Watch: true}}
 			}
 			rest = time.Duration(c.Rand.Int64N(2 * int64(rate)))
 		})
 		c.Call(ctx, ops...)
 		_ = pause.For(ctx, rest)
+	}
+}
+
+// readRegisters has each client read the registers once more, so that the judge sees a write that was lost at the end.
+func (w *world) readRegisters() {
+	for _, c := range w.clients {
+		for i := range registers {
+			c.Call(w.ctx, wire.Op{Code: wire.Sync, Path: "/"}, wire.Op{Code: wire.GetData, Path: register(i)})
+		}
 	}
 }
 
@@ -210,9 +221,9 @@ const (
 
 // elector wants to be the master: it makes /master, and while that is its own it writes the ledger, each time in a
 // transaction that checks the master's znode. What it writes names its session. It resigns now and then.
-func (c *client) elector(ctx context.Context) {
+func (c *client) elector(ctx context.Context, rate time.Duration) {
 	number := 0
-	for ; ctx.Err() == nil; _ = pause.For(ctx, 40*time.Millisecond) {
+	for ; ctx.Err() == nil; _ = pause.For(ctx, rate) {
 		var mine int64
 		resign := false
 		c.Set(func() { mine, resign = c.Session, c.Rand.IntN(30) == 0 })

@@ -1,6 +1,9 @@
-package robust
+//go:build linux
+
+package availability
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 	"slices"
@@ -32,7 +35,7 @@ func (w *world) loads() []judge.Load {
 		return records[max(i-1, 0)].Revision
 	}
 	for _, s := range w.servers {
-		log, err := os.ReadFile(s.proc.LogFile)
+		log, err := os.ReadFile(s.process.Load().LogFile)
 		if err != nil {
 			w.fail(err)
 			continue
@@ -69,6 +72,35 @@ func (w *world) loads() []judge.Load {
 	}
 	slices.SortFunc(out, func(a, b judge.Load) int { return int(a.Seq - b.Seq) })
 	return out
+}
+
+// judgeClients needs only what the clients saw, so it works on every setup.
+func (w *world) judgeClients(out *Result) []judge.Violation {
+	h := w.rec.History()
+	var master, ledger []judge.Version
+	judge.Answered(h, func(op wire.Op, reply wire.Reply, received *judge.Entry) {
+		switch {
+		case op.Code == wire.Exists && op.Path == masterPath:
+			master = append(master, judge.Version{Zxid: reply.Stat.Czxid, Owner: reply.Stat.EphemeralOwner})
+		case op.Code == wire.Multi && op.Ops[0].Path == masterPath:
+			written := reply.Results[1].Reply.Stat.Mzxid
+			ledger = append(ledger, judge.Version{Seq: received.Seq, Zxid: written, Data: op.Ops[1].Data})
+		}
+	})
+	if len(ledger) == 0 {
+		out.Invalid = "no lock holder has written"
+	}
+	slices.SortFunc(master, func(a, b judge.Version) int { return cmp.Compare(a.Zxid, b.Zxid) })
+	violations := slices.Concat(judge.CheckClients(h), second(h, out), fences(master, ledger))
+	for _, text := range w.forged {
+		violations = append(violations, judge.Violation{Property: "P13", Text: text})
+	}
+	for _, s := range w.servers {
+		if !w.external() && s.hquorum != nil && s.hquorum.Said("checksum") {
+			violations = append(violations, judge.Violation{Property: "P19", Text: s.name + " has found damage"})
+		}
+	}
+	return violations
 }
 
 // fences checks that whoever wrote the ledger was the master.

@@ -1,4 +1,6 @@
-package robust
+//go:build linux
+
+package availability
 
 import (
 	"context"
@@ -15,6 +17,8 @@ import (
 )
 
 const (
+	// size is the number of servers in a round.
+	size = 3
 	// shortest and longest are the sessions' timeouts.
 	shortest = 3 * time.Second
 	longest  = 4000 * time.Millisecond
@@ -22,17 +26,18 @@ const (
 	pace = 50 * time.Millisecond
 )
 
-// world is a round under way.
+// world is a site with recorded clients.
 type world struct {
-	*cluster
+	*site
 	rng     *rand.Rand
 	rec     *recorded.Recorder
-	truth   *truth
+	truth   *truth // nil unless the site is wired, and has external etcds
 	clients []*client
 	quiet   atomic.Bool // no client may stand still or leave
 
 	ctx     context.Context // of the round
 	cancel  context.CancelFunc
+	work    context.Context
 	stop    context.CancelFunc // ends the clients' work
 	working sync.WaitGroup     // on requests
 	retire  context.CancelFunc // ends the region servers
@@ -66,44 +71,53 @@ func (w *world) calm() bool { return w.quiet.Load() }
 
 func (w *world) split() *rand.Rand { return rand.New(rand.NewPCG(w.rng.Uint64(), w.rng.Uint64())) }
 
-// newWorld starts all processes, and the record of the truth before anybody can write.
-func newWorld(ctx context.Context, o Options, dir string) (*world, error) {
-	w := &world{rng: rand.New(rand.NewPCG(o.Seed, 7)), rec: recorded.NewRecorder(true)}
+// newWorld begins the record, where possible with etcd's history from its first revision.
+func newWorld(q *site, seed uint64) *world {
+	strict := q.wired && q.external()
+	w := &world{site: q, rng: rand.New(rand.NewPCG(seed, 7)), rec: recorded.NewRecorder(strict)}
 	w.rec.Aftermath = aftermath
 	w.rec.History().Closed = map[int64]time.Duration{}
-	w.ctx, w.cancel = context.WithCancel(ctx)
-	w.truth = newTruth(w.rec)
+	w.ctx, w.cancel = context.WithTimeout(q.t.Context(), 10*time.Minute)
+	w.work, w.stop = context.WithCancel(w.ctx)
 	w.quiet.Store(true)
-	var err error
-	w.cluster, err = startCluster(ctx, dir, o.Turns, func(m *member) { w.truth.follow(w.ctx, m.client) })
-	return w, err
+	if strict {
+		w.truth = newTruth(w.rec, q.voters)
+		for _, e := range q.voters {
+			w.living.Go(func() { w.truth.follow(w.ctx, e.etcd) })
+		}
+		w.living.Go(func() { settle(w.ctx, w.rec, w.truth) })
+	}
+	return w
 }
 
-// begin lets the clients in.
-func (w *world) begin() {
-	ctx, stop := context.WithCancel(w.ctx)
-	w.stop = stop
-	w.living.Go(func() { settle(w.ctx, w.rec, w.truth) })
-	add := func(name string, home int, do func(c *client, ctx context.Context)) {
-		c := w.newClient(name, home, w.split(), shortest+time.Duration(w.rng.Int64N(int64(longest-shortest))))
-		w.clients = append(w.clients, c)
-		w.living.Go(func() { c.Run(w.ctx) })
-		w.working.Go(func() { do(c, ctx) })
+// add starts a client on its home, or on any server if that is -1.
+func (w *world) add(name string, home int, do func(c *client, ctx context.Context)) {
+	timeout := shortest + time.Duration(w.rng.Int64N(int64(longest-shortest)))
+	if !w.wired { // the tick is longer, and so are the troubles
+		timeout *= 4
 	}
+	c := w.newClient(name, home, w.split(), timeout)
+	w.clients = append(w.clients, c)
+	w.living.Go(func() { c.Run(w.ctx) })
+	w.working.Go(func() { do(c, w.work) })
+}
+
+// begin lets the clients of a round in.
+func (w *world) begin() {
 	mixed := func(c *client, ctx context.Context) { c.mixed(ctx, pace) }
 	for i := range size {
 		for k := range 3 {
-			add(fmt.Sprintf("p%d%c", i+1, 'a'+k), i, mixed)
+			w.add(fmt.Sprintf("p%d%c", i+1, 'a'+k), i, mixed)
 		}
-		add(fmt.Sprintf("r%d", i+1), -1, mixed)
-		add(fmt.Sprintf("w%d", i+1), i, func(c *client, ctx context.Context) { c.writer(ctx, 2*pace) })
-		add(fmt.Sprintf("o%d", i+1), i, (*client).watcher)
-		add(fmt.Sprintf("o%d", i+1+size), -1, (*client).watcher)
+		w.add(fmt.Sprintf("r%d", i+1), -1, mixed)
+		w.add(fmt.Sprintf("w%d", i+1), i, func(c *client, ctx context.Context) { c.writer(ctx, 2*pace) })
+		w.add(fmt.Sprintf("o%d", i+1), i, (*client).watcher)
+		w.add(fmt.Sprintf("o%d", i+1+size), -1, (*client).watcher)
 	}
 	for i := range 2 {
-		add(fmt.Sprintf("e%d", i+1), -1, (*client).elector)
+		w.add(fmt.Sprintf("e%d", i+1), -1, func(c *client, ctx context.Context) { c.elector(ctx, pace) })
 	}
-	w.working.Go(func() { w.intrude(ctx) })
+	w.working.Go(func() { w.intrude(w.work) })
 	serving, retire := context.WithCancel(w.ctx)
 	w.retire = retire
 	for i := range regionServers {
@@ -123,7 +137,7 @@ func (w *world) intrude(ctx context.Context) {
 		if id == 0 {
 			continue
 		}
-		conn, err := wire.Dial(pick(rng, w.servers[:]).front.Addr())
+		conn, err := wire.Dial(pick(rng, w.servers).front.Addr())
 		if err != nil {
 			continue
 		}
@@ -157,19 +171,10 @@ func (w *world) await(patience time.Duration, there func() bool) bool {
 	return there()
 }
 
-// close ends everything.
-func (w *world) close() error {
-	if w.stop != nil {
-		w.stop()
-		w.retire()
-	}
+// close ends the clients and the record. It may be called again.
+func (w *world) close() {
+	w.cancel()
 	w.working.Wait()
 	w.serving.Wait()
-	w.cancel()
 	w.living.Wait()
-	var err error
-	if w.cluster != nil {
-		err = w.cluster.stop()
-	}
-	return errors.Join(err, w.truth.close())
 }

@@ -1,4 +1,6 @@
-package robust
+//go:build linux
+
+package availability
 
 import (
 	"fmt"

@@ -1,38 +1,34 @@
-package robust
+//go:build linux
+
+package availability
 
 import (
-	"context"
+	"errors"
 	"flag"
 	"fmt"
-	"os"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/hquorum/hquorum/internal/testkit/suite"
-	"github.com/hquorum/hquorum/test/harness/lab"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
 var (
-	flagRounds = flag.Int("rounds", suite.Size(2, 13), "how many rounds TestRobust runs")
+	flagRounds = flag.Int("rounds", suite.Size(2, 26), "how many rounds TestRobust runs")
 	flagFor    = flag.Duration("for", 0, "run rounds for so long instead")
 	flagSeed   = flag.Uint64("seed", suite.Seed(), "the first round's seed")
 	flagFaults = flag.String("faults", "", "choose from these faults only, separated by commas")
 	flagCalm   = flag.Duration("calm", 2*time.Second, "traffic before the first fault of a round")
 	flagHold   = flag.Duration("hold", 3*time.Second, "how long a fault lasts at most")
-	flagKeep   = flag.String("keep", "", "directory for reports and logs of rounds that fail; empty: a temporary one")
 )
 
-func TestMain(m *testing.M) {
-	lab.EnterDisk()
-	m.Run()
-}
-
 func options(t *testing.T, seed uint64) Options {
-	o := Options{Seed: seed, Calm: *flagCalm, Hold: *flagHold, Log: t.Logf}
+	o := Options{Setup: etcds, Seed: seed, Calm: *flagCalm, Hold: *flagHold, Log: t.Logf}
 	if *flagFaults != "" {
 		o.Faults = strings.Split(*flagFaults, ",")
+	} else if seed%2 == 0 {
+		o.Setup = []setup{members, distant}[seed/2%2]
 	}
 	return o
 }
@@ -40,17 +36,15 @@ func options(t *testing.T, seed uint64) Options {
 // round runs one round; what it leaves is kept if it fails.
 func round(t *testing.T, o Options) *Result {
 	t.Helper()
-	dir, err := os.MkdirTemp(*flagKeep, fmt.Sprintf("hquorum-robust-%d-", o.Seed))
-	if err != nil {
-		t.Fatal(err)
-	}
-	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
-	defer cancel()
-	began := time.Now()
-	out, err := Run(ctx, o, dir)
-	if err != nil {
-		t.Fatalf("seed %d: %v (%s)", o.Seed, err, dir)
-	}
+	began, q, out := time.Now(), newSite(t, size), &Result{}
+	o.Turns = len(o.Faults) == 0 && o.Seed%8 == 3
+	q.wired, q.turns = true, o.Turns
+	o.Setup.start(q)
+	w := newWorld(q, o.Seed)
+	err := w.round(o, out)
+	w.close()
+	check(t, errors.Join(err, w.failure()))
+	w.verdict(out)
 	verdict := "good"
 	if out.Compacted {
 		verdict = "good, compacted all the time"
@@ -64,16 +58,15 @@ func round(t *testing.T, o Options) *Result {
 	if n := len(out.Violations); n > 0 {
 		verdict = fmt.Sprintf("%d violations", n)
 	}
-	t.Logf("seed %d: %s; %v bit %v; %d requests, %d writes handed over in the calm, %d events, %d revisions, %d judged twice; %d region servers, %d crashes, %d noticed at once, %d times one was shaken and lived; %.0f/s in the calm; longest gap %v, served again after %v, oldest reply %v, %d MB; %v in all",
-		o.Seed, verdict, out.Faults, out.Bites, out.Requests, out.Forwarded, out.Events, out.Revisions, out.Second, out.Servers, out.Crashes, out.Noticed, out.Shaken, out.Rate,
-		out.Gap.Round(time.Millisecond), out.Recovery.Round(time.Millisecond), out.Stale.Round(time.Millisecond), out.Memory>>20, time.Since(began).Round(time.Millisecond))
+	t.Logf("seed %d on %s: %s; %v in %v", o.Seed, o.Setup.name, verdict, out.Faults, time.Since(began).Round(ms))
+	t.Logf("%d requests, %d events, %d revisions, %d on registers; in the calm %.0f/s, and %d writes forwarded",
+		out.Requests, out.Events, out.Revisions, out.Second, out.Rate, out.Forwarded)
+	t.Logf("longest gap %v, served again after %v, oldest reply %v, %d MB",
+		out.Gap.Round(ms), out.Recovery.Round(ms), out.Stale.Round(ms), out.Memory>>20)
 	if len(out.Violations) == 0 {
-		if err := os.RemoveAll(dir); err != nil {
-			t.Error(err)
-		}
 		return out
 	}
-	if path, err := out.Keep(dir); err != nil {
+	if path, err := out.Keep(q.dir); err != nil {
 		t.Error(err)
 	} else {
 		t.Logf("seed %d: %s: %s; report: %s", o.Seed, out.Violations[0].Property, out.Violations[0].Text, path)

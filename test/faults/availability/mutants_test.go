@@ -1,13 +1,17 @@
-package robust
+//go:build linux
+
+package availability
 
 import (
 	"encoding/json"
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
 
+	"github.com/hquorum/hquorum/internal/testkit/sim/judge"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
 )
 
@@ -142,9 +146,10 @@ func TestMutants(t *testing.T) {
 			t.Setenv("HQUORUM_BIN", binary)
 			for i := range uint64(rounds) {
 				o := options(t, *flagSeed+i)
-				o.Faults = m.faults
-				out := round(t, o)
-				for _, v := range out.Violations {
+				o.Setup, o.Faults = etcds, m.faults
+				var violations []judge.Violation
+				t.Run(fmt.Sprint(o.Seed), func(t *testing.T) { violations = round(t, o).Violations })
+				for _, v := range violations {
 					if v.Property != "P17" && v.Property != "P18" { // too vague
 						t.Logf("found in round %d: %s: %s", i+1, v.Property, v.Text)
 						return

@@ -1,4 +1,6 @@
-package robust
+//go:build linux
+
+package availability
 
 import (
 	"context"
@@ -51,7 +53,7 @@ func (c *client) regionServer(ctx context.Context) {
 				c.w.fail(err)
 				return
 			}
-			address = fmt.Sprintf("127.0.0.1:%d", port)
+			address = fmt.Sprintf("%s:%d", c.w.lab.IP, port)
 		}
 		listener, err := net.Listen("tcp", address)
 		if err != nil {

@@ -1,4 +1,6 @@
-package robust
+//go:build linux
+
+package availability
 
 import (
 	"context"
@@ -9,6 +11,8 @@ import (
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.uber.org/zap"
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/backoff"
 
 	"github.com/hquorum/hquorum/internal/base/pause"
 	"github.com/hquorum/hquorum/internal/testkit/sim/judge"
@@ -20,36 +24,35 @@ const prefix = "/hquorum/"
 // truth watches every member of the etcd for all keys, from the first revision on. What one member tells first counts;
 // they agree.
 type truth struct {
-	rec *recorded.Recorder
+	rec   *recorded.Recorder
+	etcds []*server
 
 	mu      sync.Mutex
 	rev     int64
 	changed chan struct{} // closed, and made anew, when rev rises
-	clients []*clientv3.Client
-	running sync.WaitGroup
 }
 
-func newTruth(rec *recorded.Recorder) *truth { return &truth{rec: rec, changed: make(chan struct{})} }
+func newTruth(rec *recorded.Recorder, etcds []*server) *truth {
+	return &truth{rec: rec, etcds: etcds, changed: make(chan struct{})}
+}
 
 // dial returns a client of one member alone.
 func dial(endpoint string) (*clientv3.Client, error) {
 	return clientv3.New(clientv3.Config{
 		Endpoints: []string{endpoint}, DialTimeout: 2 * time.Second, Logger: zap.NewNop(),
 		DialKeepAliveTime: 2 * time.Second, DialKeepAliveTimeout: 2 * time.Second,
+		DialOptions: []grpc.DialOption{grpc.WithNoProxy(), grpc.WithConnectParams(grpc.ConnectParams{
+			Backoff: backoff.Config{BaseDelay: 100 * ms, MaxDelay: 100 * ms, Multiplier: 1}, MinConnectTimeout: time.Second,
+		})},
 	})
 }
 
-// follow adds a member, until ctx ends; close then waits.
+// follow watches one member until ctx ends.
 func (t *truth) follow(ctx context.Context, client *clientv3.Client) {
-	t.mu.Lock()
-	t.clients = append(t.clients, client)
-	t.mu.Unlock()
-	t.running.Go(func() {
-		for ctx.Err() == nil {
-			t.watch(ctx, client)
-			_ = pause.For(ctx, 20*time.Millisecond)
-		}
-	})
+	for ctx.Err() == nil {
+		t.watch(ctx, client)
+		_ = pause.For(ctx, 20*time.Millisecond)
+	}
 }
 
 func (t *truth) watch(ctx context.Context, client *clientv3.Client) {
@@ -100,19 +103,16 @@ func (t *truth) take(rev int64, events []*clientv3.Event) {
 	t.changed = make(chan struct{})
 }
 
-var errNoQuorum = errors.New("robust: no member answers")
+var errNoQuorum = errors.New("no member answers")
 
 // committed is the revision of a linearizable read: of the first member that answers.
 func (t *truth) committed(ctx context.Context) (int64, error) {
 	ctx, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
-	t.mu.Lock()
-	clients := t.clients
-	t.mu.Unlock()
-	answers := make(chan int64, len(clients))
-	for _, c := range clients {
+	answers := make(chan int64, len(t.etcds))
+	for _, c := range t.etcds {
 		go func() { // ends with ctx
-			resp, err := c.Get(ctx, prefix, clientv3.WithCountOnly())
+			resp, err := c.etcd.Get(ctx, prefix, clientv3.WithCountOnly())
 			if err != nil {
 				answers <- 0
 				return
@@ -120,7 +120,7 @@ func (t *truth) committed(ctx context.Context) (int64, error) {
 			answers <- resp.Header.Revision
 		}()
 	}
-	for range clients {
+	for range t.etcds {
 		if rev := <-answers; rev > 0 {
 			return rev, nil
 		}
@@ -151,14 +151,4 @@ func (t *truth) catchUp(ctx context.Context) error {
 		}
 	}
 	return ctx.Err()
-}
-
-// close waits for the watches, whose ctx has ended.
-func (t *truth) close() error {
-	t.running.Wait()
-	var err error
-	for _, c := range t.clients {
-		err = errors.Join(err, c.Close())
-	}
-	return err
 }

@@ -1,0 +1,144 @@
+//go:build linux
+
+package availability
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/hquorum/hquorum/election"
+	"github.com/hquorum/hquorum/hbasemodel/payload"
+	"github.com/hquorum/hquorum/internal/base/pause"
+	"github.com/hquorum/hquorum/internal/testkit/wire"
+	"github.com/hquorum/hquorum/quorum"
+	"github.com/hquorum/hquorum/test/harness/peer"
+)
+
+// The session timeouts of the clients in a cell of the table.
+const (
+	hungTimeout    = 20 * time.Second
+	crashedTimeout = 10 * time.Second
+	masterTimeout  = 40 * time.Second
+)
+
+// beginFew starts enough writers, watchers and lock holders for the judge, and too few to slow a quorum down.
+func (w *world) beginFew() {
+	for i := range w.servers {
+		w.add(fmt.Sprint("w", i), i, func(c *client, ctx context.Context) { c.writer(ctx, 4*pace) })
+	}
+	for i := range 2 {
+		w.add(fmt.Sprint("e", i), -1, func(c *client, ctx context.Context) { c.elector(ctx, 4*pace) })
+	}
+}
+
+// judgeFew reads the final tree on each server, ends the clients, and judges what they were told.
+func (w *world) judgeFew() error {
+	if name := w.unserved(patience); name != "" {
+		return fmt.Errorf("client %s is not served after the trouble", name)
+	}
+	w.stop()
+	w.working.Wait()
+	w.readRegisters()
+	w.close()
+	var out Result
+	for _, v := range w.judgeClients(&out) {
+		w.fail(fmt.Errorf("%s: %s", v.Property, v.Text))
+	}
+	if out.Invalid != "" {
+		w.fail(errors.New(out.Invalid))
+	}
+	return w.failure()
+}
+
+// elect makes a Go master active. It knows all servers, and tries home first.
+func (w *world) elect(home int) (*election.Term, error) {
+	port, err := net.Listen("tcp", w.lab.IP+":0") // without it, the master would seem to have crashed
+	if err != nil {
+		return nil, err
+	}
+	peer.EndWith(w.t, port.Close)
+	name, err := payload.ParseServerName(strings.Replace(port.Addr().String(), ":", ",", 1) + ",1")
+	if err != nil {
+		return nil, err
+	}
+	var attempts atomic.Int64
+	dial := func(ctx context.Context) (net.Conn, error) {
+		next := w.servers[(home+int(attempts.Add(1))-1)%len(w.servers)]
+		return new(net.Dialer).DialContext(ctx, "tcp", next.addr)
+	}
+	session, err := quorum.Connect(w.ctx, quorum.Options{Dial: dial, Timeout: masterTimeout})
+	if err != nil {
+		return nil, err
+	}
+	w.t.Cleanup(func() { session.Close() })
+	candidate, err := election.New(election.Options{Client: session, Server: name})
+	if err != nil {
+		return nil, err
+	}
+	w.t.Cleanup(func() { candidate.Close() })
+	return candidate.Campaign(w.ctx)
+}
+
+// fallSilent makes a client hang and another one crash, on each server. overdue waits until their ephemeral znodes are
+// gone, and returns the longest that one has outlived its timeout.
+func (w *world) fallSilent() (overdue func() time.Duration, err error) {
+	var due sync.Map // by the name of the znode
+	for _, s := range w.servers {
+		for _, timeout := range []time.Duration{hungTimeout, crashedTimeout} {
+			c := w.newClient(fmt.Sprint("silent-", s.name, "-", timeout), s.index, w.split(), timeout)
+			w.living.Go(func() { c.Run(w.ctx) })
+			w.await(patience, c.Idle)
+			due.Store(c.Name, time.Now().Add(timeout))
+			got, ok := c.Call(w.ctx, wire.Op{Code: wire.Create, Path: "/" + c.Name, ACL: openACL, Flags: 1})
+			if !ok || got[0].Lost || got[0].Err != wire.OK {
+				return nil, fmt.Errorf("%s cannot create its znode: %v", c.Name, got)
+			}
+			c.Set(func() { c.Frozen, c.Away = true, true })
+			if timeout == crashedTimeout {
+				c.HangUp()
+			}
+		}
+	}
+	late := make(chan time.Duration, 2*len(w.servers))
+	for _, s := range w.servers {
+		w.add("o"+s.name, s.index, func(c *client, ctx context.Context) { c.noticeEnds(ctx, &due, late) })
+	}
+	return func() (longest time.Duration) {
+		for range cap(late) {
+			select {
+			case d := <-late:
+				longest = max(longest, d)
+			case <-time.After(patience):
+				w.fail(errors.New("a silent session has not ended, even after the repair"))
+				return patience
+			}
+		}
+		return longest
+	}, nil
+}
+
+// noticeEnds takes the znodes that are gone out of due, and reports how late each has gone.
+func (c *client) noticeEnds(ctx context.Context, due *sync.Map, late chan<- time.Duration) {
+	for pause.For(ctx, 250*ms) == nil {
+		got, ok := c.Call(ctx, wire.Op{Code: wire.GetChildren, Path: "/"})
+		for name, at := range due.Range {
+			if !ok || got[0].Lost || got[0].Err != wire.OK || slices.Contains(got[0].Reply.Children, name.(string)) {
+				continue
+			}
+			first, d := due.CompareAndDelete(name, at), time.Since(at.(time.Time))
+			if first {
+				late <- d
+			}
+			if d < 0 {
+				c.w.fail(fmt.Errorf("the session of %s has ended %v early", name, -d))
+			}
+		}
+	}
+}

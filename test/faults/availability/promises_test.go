@@ -1,0 +1,107 @@
+//go:build linux
+
+package availability
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/hquorum/hquorum/test/harness/lab"
+)
+
+// promise checks hquorum's outcome. ZooKeeper's is nil without -compare.
+type promise func(t *testing.T, got, zooKeeper *outcome)
+
+func all(promises ...promise) promise {
+	return func(t *testing.T, got, zooKeeper *outcome) {
+		for _, keep := range promises {
+			keep(t, got, zooKeeper)
+		}
+	}
+}
+
+var (
+	// avoided is promised for one bad member of an external etcd.
+	avoided = all(noSessionLost, silentEnd(20*time.Second), named, drops(0), waitsAtMost(5*time.Second),
+		fastWithin(15*time.Second))
+	// leftOut is promised for one bad server that can send its clients away.
+	leftOut = all(noSessionLost, silentEnd(20*time.Second), named, drops(3), fastWithin(15*time.Second))
+	// abandoned is promised for one that cannot. ZooKeeper's client leaves it after 2/3 of 40 s, and rests up to 2 s.
+	abandoned = all(noSessionLost, silentEnd(20*time.Second), named, drops(3), fastWithin(30*time.Second))
+	// unharmed is promised if clients need not notice anything.
+	unharmed = all(noSessionLost, silentEnd(20*time.Second), drops(0))
+)
+
+func atMost[T int | time.Duration](t *testing.T, what string, got, want T) {
+	t.Helper()
+	if got > want {
+		t.Errorf("%s: got %v; want at most %v", what, got, want)
+	}
+}
+
+func drops(most int) promise {
+	return func(t *testing.T, got, _ *outcome) { atMost(t, "disconnects", got.disconnects, most) }
+}
+
+func noElection(t *testing.T, got, _ *outcome) { atMost(t, "elections", got.elections, 0) }
+
+func noSessionLost(t *testing.T, got, _ *outcome) {
+	atMost(t, "expired sessions", got.expired, 0)
+	if got.deposed != nil {
+		t.Errorf("the Go master has lost its office (%v); want it to stay", got.deposed)
+	}
+}
+
+func silentEnd(limit time.Duration) promise {
+	return func(t *testing.T, got, _ *outcome) { atMost(t, "a silent session's extra time", got.overdue, limit) }
+}
+
+func fastWithin(limit time.Duration) promise {
+	return func(t *testing.T, got, _ *outcome) { atMost(t, "time until the usual speed", got.slow, limit) }
+}
+
+func waitsAtMost(limit time.Duration) promise {
+	return func(t *testing.T, got, _ *outcome) { atMost(t, "longest wait", max(got.write, got.read), limit) }
+}
+
+func wholeWithin(limit time.Duration) promise {
+	return func(t *testing.T, got, _ *outcome) { atMost(t, "time until all serve", got.whole, limit) }
+}
+
+// waitRatio bounds the wait of the followers' writers by a multiple of ZooKeeper's.
+func waitRatio(most float64) promise {
+	return func(t *testing.T, got, zooKeeper *outcome) {
+		if zooKeeper != nil {
+			atMost(t, "longest write on a follower", got.followers, time.Duration(most*float64(zooKeeper.followers)))
+		}
+	}
+}
+
+func says(text string) promise {
+	return func(t *testing.T, got, _ *outcome) {
+		if !strings.Contains(got.status, text) {
+			t.Errorf("status: got\n%s\nwant %q", got.status, text)
+		}
+	}
+}
+
+// complaints finds the lines of status about the members, after the summary.
+var complaints = regexp.MustCompile(`(?ms)^quorum [^\n]*\n(.*?)^server `)
+
+// named wants status to name the victims, and nobody else. Without one of three voters, no other may fail.
+func named(t *testing.T, got, _ *outcome) {
+	_, lines, _ := strings.Cut(complaints.FindString(got.status), "\n")
+	voter := got.victims[0].etcd != nil || got.others[0].etcd == nil
+	for _, s := range slices.Concat(got.victims, got.others) {
+		names := regexp.MustCompile(`Q\d+ (Member )?(etcd at )?(` + s.name + `|` + s.IP + `|` + lab.Name(s.IP) + `)\b`)
+		if want := slices.Contains(got.victims, s); names.MatchString(lines) != want {
+			t.Errorf("status: got\n%s\nwant a complaint about %s (%s): %t", got.status, s.name, s.IP, want)
+		}
+	}
+	if voter {
+		says("survives no failure")(t, got, nil)
+	}
+}

@@ -1,0 +1,204 @@
+//go:build linux
+
+package availability
+
+import (
+	"fmt"
+	"maps"
+	"os"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/hquorum/hquorum/internal/testkit/suite"
+	"github.com/hquorum/hquorum/test/harness/peer"
+)
+
+// row stands for all combinations of its setups, troubles, victims and lengths.
+type row struct {
+	setups   on
+	troubles string
+	victims  who
+	lengths  string
+	promise  promise // nil if the row is only measured, with -compare
+}
+
+type (
+	on  []setup
+	who []victims
+)
+
+// lasting outlasts every limit of the promises for one bad machine. They must hold before the repair.
+const lasting = "46s"
+
+const (
+	badDisk = "fsync-400ms fsync-1s fsync-2s stalled stalling full "
+	cutOff  = "cut-off deaf mute "
+	silence = "paused pausing offline flapping "
+)
+
+var (
+	either   = who{follower, leader}
+	beside12 = on{beside("9cd8f0a", 1), beside("9cd8f0a", 2)}
+	beside13 = on{beside("ce64330", 1), beside("ce64330", 2)}
+)
+
+// table has the rows of each suite.
+var table = map[suite.Name][]row{
+	suite.BadMember: {
+		{on{members}, badDisk + cutOff + "killed stuttering", either, lasting, leftOut},
+		{on{members}, silence, either, lasting, abandoned},
+		{on{members}, "cut-from-leader", who{follower}, lasting, leftOut},
+		{on{members}, "cut-from-follower", who{follower}, lasting, all(unharmed, says("cannot reach"))},
+		{on{members}, "no-dns", either, lasting, all(unharmed, says("survives 1 failure"))},
+		{on{distant}, "killed stalled", who{leader}, lasting, leftOut},
+		{on{distant}, "paused", who{leader}, lasting, abandoned},
+		{beside13, "fsync-400ms", who{newest}, lasting, leftOut},
+		// The slow member has stepped aside when the leader dies. It must serve again before its quiet period is over.
+		{on{members}, "fsync-400ms-leader-killed", who{follower}, "30s", all(noSessionLost, waitsAtMost(spell))},
+		{on{members, single}, "fsync-1s", who{everyone}, "65s", all(noSessionLost, silentEnd(30*time.Second))},
+	},
+	suite.BadEtcd: {
+		{on{etcds}, badDisk + cutOff + silence + "killed stuttering", either, lasting, avoided},
+		{on{etcds}, "cut-from-leader", who{follower}, lasting, avoided},
+		{on{etcds}, "cut-from-follower no-dns", who{follower}, lasting, unharmed},
+		{on{etcds}, "killed stuttering cut-off", who{forwarder, writer}, lasting, leftOut},
+		{on{etcds}, silence, who{forwarder, host}, lasting, abandoned},
+		{on{etcds}, "fsync-400ms-leader-killed", who{follower}, "30s", all(noSessionLost, waitsAtMost(spell))},
+		{on{etcds}, "cut-off-server-restarted", who{follower}, "1s", all(drops(3), waitsAtMost(8*time.Second))},
+		{on{etcds}, "fsync-1s", who{everyone}, "65s", all(noSessionLost, silentEnd(30*time.Second))},
+		{on{etcds}, "paused", who{everyone}, "6s", all(noSessionLost, drops(0))},
+	},
+	suite.Availability: {
+		{on{members}, "fsync-100ms fsync-1s", who{everyone}, "20s", all(drops(0), noElection)},
+		{on{members}, "fsync-400ms", who{everyone}, "20s", all(unharmed, noElection, waitRatio(2))},
+		{on{members}, "fsync-2s", who{everyone}, "20s", nil},
+		{on{single, etcds}, "fsync-400ms", who{everyone}, "20s", unharmed},
+		{on{single, etcds}, "stalled", who{everyone}, "6s", unharmed},
+		{on{members}, "fsync-400ms fsync-1s", who{leader}, "7s", unharmed},
+		{on{members}, "stalled", who{everyone}, "2s 5s 8s", unharmed},
+		{on{members}, "stalled", who{everyone}, "12s 20s", nil},
+		{on{members}, "stalled", who{leader}, "2s 5s 8s", all(drops(3), wholeWithin(6*time.Second))},
+		// An idle client with a session of 10 s leaves by itself after 3.3 to 6.7 s of silence.
+		{on{members}, "paused", who{everyone}, "4s 8s", drops(3)},
+		{on{members}, "paused", who{everyone}, "12s", nil},
+		{on{members}, "paused", who{follower}, "5s", all(drops(1), noElection)},
+		{on{members}, "paused", who{leader}, "2s 8s", drops(1)},
+		{on{members}, "paused", who{leader}, "20s", all(drops(3), waitRatio(0.4))},
+		{on{members}, "killed", who{leader}, "5s", all(drops(3), waitRatio(0.25))},
+		{on{members}, "fsync-100ms-leader-killed", who{everyone}, "10s", drops(3)},
+		{on{members}, "offline", who{everyone}, "4s 8s 15s 30s 60s", wholeWithin(6 * time.Second)},
+		{on{members}, "offline", who{follower}, "30s", all(drops(3), noElection, wholeWithin(6*time.Second))},
+		{on{members}, "full", who{everyone}, "15s 45s", wholeWithin(10 * time.Second)},
+		{on{members}, "full", who{leader}, "20s", all(drops(3), wholeWithin(10*time.Second))},
+		{on{members}, "dns-1s-leader-killed dns-4s-leader-killed", who{everyone}, "20s", drops(3)},
+		{on{members}, "dns-down-leader-killed", who{everyone}, "5s", drops(3)},
+		{on{members}, "dns-down-offline", who{everyone}, "7s", all(drops(9), wholeWithin(3*time.Second))},
+		{beside12, "stalled restarted", who{everyone}, "5s", noSessionLost},
+		{beside12, "killed", who{leader}, "5s", noSessionLost},
+	},
+}
+
+// sample has the cells that CI runs.
+var sample = []string{"members/fsync-1s/follower/46s", "etcds/stalled/leader/46s", "members/stalled/all/5s"}
+
+// cell is one case of the table.
+type cell struct {
+	setup   setup
+	trouble string
+	victims victims
+	length  time.Duration
+	promise promise
+}
+
+func (c cell) String() string {
+	return fmt.Sprintf("%s/%s/%s/%.fs", c.setup.name, c.trouble, c.victims.name, c.length.Seconds())
+}
+
+func (r row) cells(t *testing.T) (cells []cell) {
+	for text := range strings.FieldsSeq(r.lengths) {
+		length, err := time.ParseDuration(text)
+		check(t, err)
+		for trouble := range strings.FieldsSeq(r.troubles) {
+			if troubles[trouble] == nil {
+				t.Fatalf("the table names the trouble %q; want one of the known troubles", trouble)
+			}
+			for _, setup := range r.setups {
+				for _, victims := range r.victims {
+					cells = append(cells, cell{setup, trouble, victims, length, r.promise})
+				}
+			}
+		}
+	}
+	return cells
+}
+
+// TestTroubles puts a new quorum through each cell of the table, and prints what it has measured.
+func TestTroubles(t *testing.T) {
+	suite.In(t, suite.Availability, suite.BadMember, suite.BadEtcd, suite.Sample)
+	t.Parallel()
+	var cells []cell
+	for _, name := range slices.Sorted(maps.Keys(table)) {
+		for _, r := range table[name] {
+			cells = append(cells, slices.DeleteFunc(r.cells(t), func(c cell) bool {
+				return !*compare && !suite.Size(slices.Contains(sample, c.String()), suite.Runs(name) && c.promise != nil)
+			})...)
+		}
+	}
+	if len(cells) < len(sample) {
+		t.Fatalf("got the cells %v; want at least those of the sample", cells)
+	}
+	lines := make([]string, len(cells))
+	t.Cleanup(func() { fmt.Printf("%-48s%s  load\n%s", "times are in seconds", columns, strings.Join(lines, "")) })
+	for i, c := range cells {
+		t.Run(c.String(), func(t *testing.T) {
+			t.Parallel()
+			lines[i] = c.try(t)
+			t.Logf("\n%s", lines[i])
+		})
+	}
+}
+
+// try runs a cell, with -compare on ZooKeeper at the same time, and returns its lines of figures.
+func (c cell) try(t *testing.T) string {
+	exits := 0
+	prepare := func(s setup) *clients {
+		q := s.open(t)
+		if c.trouble == "full" {
+			peer.Need(t, shrinkDisks(q.voters))
+			exits = len(q.servers)
+		}
+		return q.connect()
+	}
+	ours := prepare(c.setup)
+	var baseline *outcome
+	var theirLine string
+	var control sync.WaitGroup
+	if *compare && c.setup.name == members.name {
+		theirs := prepare(zooKeepers)
+		control.Go(func() {
+			got, err := theirs.suffer(c)
+			baseline, theirLine = got, figures("  "+zooKeepers.name, got, err)
+		})
+	}
+	got, err := ours.suffer(c)
+	control.Wait()
+	if err != nil {
+		t.Error(err)
+	} else if c.promise != nil {
+		c.promise(t, got, baseline)
+	}
+	atMost(t, "exits", got.exits, exits)
+	return figures(c.String(), got, err) + theirLine
+}
+
+func figures(name string, o *outcome, err error) string {
+	averages, _ := os.ReadFile("/proc/loadavg") // the column may stay empty
+	note, _, _ := strings.Cut(string(averages), " ")
+	if err != nil {
+		note += fmt.Sprintf("  incomplete: %q", err)
+	}
+	return fmt.Sprintf("%-48s%v  %s\n", name, o, note)
+}

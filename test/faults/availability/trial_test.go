@@ -1,0 +1,98 @@
+//go:build linux
+
+package availability
+
+import (
+	"errors"
+	"fmt"
+	"sync"
+	"time"
+
+	"github.com/hquorum/hquorum/internal/testkit/suite"
+)
+
+// outcome is what a trouble has cost.
+type outcome struct {
+	began, repaired time.Time
+
+	write, read time.Duration // the longest waits
+	followers   time.Duration // the longest wait of the writers that began on a follower
+	slow        time.Duration // from the start of the trouble until the last slow answer
+	overdue     time.Duration // the longest that a silent session has outlived its timeout
+	whole       time.Duration // from the end of the trouble until each server had taken a new session's write
+
+	disconnects, expired, elections, exits int
+	deposed                                error // why the Go master has lost its office
+
+	victims, others []*server
+	status          string // what a good server said shortly before the repair
+}
+
+// usual is the longest wait that counts as the usual speed.
+const usual = 500 * ms
+
+// noteWait takes a request into account, unless it began after the repair.
+func (o *outcome) noteWait(ended time.Time, waited time.Duration) {
+	if waited > usual && ended.Add(-waited).Before(o.repaired) {
+		o.slow = max(o.slow, ended.Sub(o.began))
+	}
+}
+
+const columns = "  write  on followers    read  slow for  overdue  disconnects  expired  elections  exits  whole after"
+
+// String returns a row under columns.
+func (o *outcome) String() string {
+	return fmt.Sprintf("%7.2f %13.2f %7.2f %9.1f %8.1f %12d %8d %10d %6d %12.1f", o.write.Seconds(),
+		o.followers.Seconds(), o.read.Seconds(), o.slow.Seconds(), o.overdue.Seconds(), o.disconnects, o.expired,
+		o.elections, o.exits, o.whole.Seconds())
+}
+
+// suffer causes the trouble of a cell, and waits until the quorum and the clients have recovered. It fails if the
+// clients have been told anything wrong.
+func (c *clients) suffer(what cell) (o *outcome, err error) {
+	const calm = 3 * time.Second // for a start to finish, and for late effects to show
+	w := newWorld(c.site, suite.Seed())
+	defer w.close()
+	w.beginFew()
+	time.Sleep(calm)
+	o = &outcome{}
+	before, err := c.findLeader()
+	if err != nil {
+		return o, err
+	}
+	o.victims = what.victims.of(c.site)
+	o.others = without(c.all(), o.victims...)
+	term, err := w.elect(o.victims[len(o.victims)-1].index)
+	overdue, silenceErr := w.fallSilent()
+	err = errors.Join(err, silenceErr, c.settle(new(outcome)))
+	if err != nil {
+		return o, err
+	}
+	var asking sync.WaitGroup
+	asking.Go(func() { o.status = c.statusAfter(what.length-calm, o.victims) })
+	o.began = time.Now()
+	err = troubles[what.trouble](c.site, o.victims, what.length)
+	o.repaired = time.Now()
+	err = errors.Join(err, each(c.all(), (*server).ready))
+	o.whole = time.Since(o.repaired)
+	time.Sleep(calm)
+	asking.Wait()
+	_, after, leaderErr := c.leading()
+	err = errors.Join(err, leaderErr, c.settle(o))
+	o.elections, o.deposed, o.overdue = after-before, term.Reason(), overdue()
+	for _, s := range c.servers {
+		o.exits += int(s.exits.Load())
+	}
+	return o, errors.Join(err, w.judgeFew())
+}
+
+// statusAfter waits, and returns the output of hquorum status on a good server: the leader, if possible.
+func (q *site) statusAfter(d time.Duration, victims []*server) string {
+	time.Sleep(d)
+	for _, s := range without(append([]*server{q.leader}, q.servers...), victims...) {
+		if s.hquorum != nil {
+			return s.ask("status")
+		}
+	}
+	return ""
+}

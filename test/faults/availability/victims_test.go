@@ -1,0 +1,41 @@
+//go:build linux
+
+package availability
+
+import "slices"
+
+// victims chooses whom a trouble strikes, after findLeader.
+type victims struct {
+	name string
+	of   func(*site) []*server
+}
+
+var (
+	// These are members, ZooKeepers or external etcds.
+	everyone = victims{"all", func(q *site) []*server { return q.voters }}
+	leader   = victims{"leader", func(q *site) []*server { return []*server{q.leader} }}
+	follower = victims{"follower", func(q *site) []*server { return q.followers()[:1] }}
+	// These serve clients.
+	writer    = victims{"writer", func(q *site) []*server { return []*server{q.writer()} }}
+	forwarder = victims{"server", func(q *site) []*server { return without(q.servers, q.writer())[:1] }}
+	newest    = victims{"last", func(q *site) []*server { return q.servers[len(q.servers)-1:] }}
+	// host is a machine that runs both the leader of the external etcds and the writer.
+	host = victims{"host", func(q *site) []*server { return []*server{q.leader, q.writer()} }}
+)
+
+func (q *site) followers() []*server { return without(q.voters, q.leader) }
+
+// writer returns the server that writes for all, or the first if none says so.
+func (q *site) writer() *server {
+	for _, s := range q.servers {
+		u, err := s.usage()
+		if err == nil && u.writes {
+			return s
+		}
+	}
+	return q.servers[0]
+}
+
+func without(servers []*server, some ...*server) []*server {
+	return slices.DeleteFunc(slices.Clone(servers), func(s *server) bool { return slices.Contains(some, s) })
+}
