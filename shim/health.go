@@ -75,6 +75,9 @@ func (s *Server) suspend(why error) {
 	s.health.set(cmp.Or(s.store.reason(), why))
 	s.hub.Suspend()
 	s.relay.Suspend()
+	if s.aside.get() != nil {
+		s.sessions.Resign()
+	}
 	s.switching.Unlock()
 	switch { // last, because the log may be on the disk that hangs
 	case errors.Is(why, errCopy):

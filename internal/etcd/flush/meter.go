@@ -63,8 +63,9 @@ func (f *Meter) Run(ctx context.Context) {
 	var file *os.File
 	defer func() { _ = file.Close() }() // its content does not matter
 	block := make([]byte, 4<<10)
-	for pause.For(ctx, flushInterval) == nil {
-		f.begin(time.Now())
+	for began := time.Now(); pause.For(ctx, flushInterval-time.Since(began)) == nil && ctx.Err() == nil; {
+		began = time.Now()
+		f.begin(began)
 		var err error
 		if file == nil {
 			if file, err = os.CreateTemp(f.dir, ".probe-"); err == nil {

@@ -66,11 +66,11 @@ func compare(own Delays, others []Delays, size int, limit time.Duration) error {
 	return nil
 }
 
-// beats reports whether one part of d is clearly better than delay. A server with trouble in an earlier part beats
-// nobody, so two servers never step aside for each other.
+// beats reports whether one part of d is clearly better than delay. A server with trouble in that part or an earlier
+// one beats nobody, so two servers never step aside for each other.
 func (d Delays) beats(part int, delay time.Duration) bool {
-	for earlier := range part {
-		if d.parts()[earlier] >= patience.Silence {
+	for i := range part + 1 {
+		if d.parts()[i] >= patience.Silence {
 			return false
 		}
 	}

@@ -58,6 +58,7 @@ type Manager struct {
 	// These need no lock, so that a goroutine that hangs cannot keep the server from noticing that it is dead.
 	leased        patience.Mark         // patience.Margin before the lease may end
 	registrations atomic.Int64          // see Registration
+	resigned      atomic.Bool           // from Resign until the next registration
 	refused       atomic.Pointer[error] // why the last renewal failed
 
 	mu       sync.RWMutex
@@ -124,7 +125,9 @@ func New(o Options) *Manager {
 // Close stops the goroutines. The sessions live on: their clients can resume them, here or on another server,
 // within their timeouts.
 func (m *Manager) Close() error {
+	m.mu.Lock() // Resign must start no goroutine afterwards
 	m.cancel()
+	m.mu.Unlock()
 	m.running.Wait()
 	return nil
 }

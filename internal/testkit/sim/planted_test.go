@@ -134,6 +134,13 @@ var planted = map[string][]plant{
 			"time.Now().Add(-m.o.Committer.JournalStall())", "time.Now()",
 		},
 	},
+	"TestLasting": {
+		{
+			"a server that comes and goes keeps its silent sessions", "internal/shim/session/orphans.go",
+			" && !o.outlasts(keeper)", ` && keeper != ""`,
+		},
+		{"every stall extends a silent session", "internal/shim/session/clock.go", "g.used += gap", ""},
+	},
 	"TestSilence": {
 		{
 			"a held connection is answered after the lease has run out", "internal/shim/conn/hold.go",

@@ -41,8 +41,13 @@ func Run(o Options) *Result {
 	if why := w.heal(); why != "" {
 		out.Violations = append(out.Violations, judge.Violation{Property: "P17", Seq: w.rec.Last(), Text: why})
 	}
-	w.farewell()
-	w.checkServers()
+	late := slack
+	if o.Lasting {
+		late = w.endure()
+	} else {
+		w.farewell()
+		w.checkServers()
+	}
 	w.close()
 	out.Violations = append(out.Violations, w.violations...)
 	synctest.Wait()
@@ -51,7 +56,7 @@ func Run(o Options) *Result {
 	}
 	out.notes = w.rec.Notes()
 	out.Forwarded = int(w.relay.forwarded)
-	w.rec.History().Late, w.rec.History().Stale = slack, 2*w.config.TickTime
+	w.rec.History().Late, w.rec.History().Stale = late, 2*w.config.TickTime
 	out.Violations = append(out.Violations, judge.Check(w.rec.History())...)
 	for _, c := range w.rec.History().Conns {
 		for _, e := range c.Log {

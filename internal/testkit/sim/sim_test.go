@@ -93,6 +93,15 @@ func TestDistant(t *testing.T) {
 	judgeSome(t, Options{Distant: true})
 }
 
+// TestLasting checks that silent sessions end, and that living ones stay, under faults that never heal.
+func TestLasting(t *testing.T) {
+	suite.In(t, suite.Quick, suite.LongRace, suite.Seeds)
+	for i := range uint64(seedCount(6, 90)) {
+		o := Options{Seed: suite.Seed() + i, Steps: 20, Lasting: true, Log: zerolog.Nop()}
+		t.Run(fmt.Sprint(o.Seed), func(t *testing.T) { judgeOne(t, o) })
+	}
+}
+
 // TestDisks checks that the guarantees hold when disks hang or flip bits, both for several servers
 // and for one with a journal.
 func TestDisks(t *testing.T) {

@@ -39,6 +39,8 @@ type Options struct {
 	Silence bool
 	// Distant has three servers and a store that is far away, so that several records are in flight.
 	Distant bool
+	// Lasting has three servers, and ends with a minute of a fault that never heals.
+	Lasting bool
 	// Mutant breaks something on purpose.
 	Mutant Mutant
 }
@@ -147,7 +149,7 @@ func newWorld(o Options) *world {
 		}
 		w.disk.Latency = func() time.Duration { return w.journalLatency(rng) }
 	}
-	if o.Contention || o.Distant {
+	if o.Contention || o.Distant || o.Lasting {
 		servers, w.relay.off = 3, false
 	}
 	for i := range servers {
