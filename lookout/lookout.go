@@ -51,6 +51,7 @@ type Lookout struct {
 	effort  atomic.Int32 // see effortOf
 	changes changes
 	checkup *checkup
+	own     ownCheckup
 	live    atomic.Bool   // the model shows the quorum as it is
 	dirty   chan struct{} // something changed since it was read last; holds one
 	woken   chan struct{} // the quorum is there, ask it; holds one
@@ -164,6 +165,7 @@ func (l *Lookout) examineOften(ctx context.Context) {
 		case <-l.dirty:
 			l.changes.add()
 		case <-tick.C:
+			l.Members() // so that their problems are dated even if nobody asks
 		case <-ctx.Done():
 			return
 		}

@@ -4,12 +4,12 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"sync"
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/doctor"
 	"github.com/hquorum/hquorum/internal/base/duration"
-	"github.com/hquorum/hquorum/internal/hbase/silence"
 )
 
 // Census knows the members of a quorum, and asks each for what it alone knows about its clients.
@@ -62,16 +62,20 @@ func (l *Lookout) Members() *Members {
 	if l.o.Census == nil {
 		return nil
 	}
-	m := l.o.Census.Membership()
-	all := &Members{Membership: *m, Summary: m.String(), Problems: []doctor.Anomaly{}}
-	for _, a := range doctor.ExamineMembers(m, l.Now()) {
-		if silence.Of(l.o.Silence, a.Rule, a.Name).Has(a.Subject) {
-			all.Silenced = append(all.Silenced, a)
-		} else {
-			all.Problems = append(all.Problems, a)
-		}
+	l.own.mu.Lock()
+	defer l.own.mu.Unlock()
+	if l.own.examiner == nil {
+		l.own.examiner = doctor.NewExaminer(*l.o.Thresholds)
 	}
-	return all
+	m := l.o.Census.Membership()
+	found := l.own.examiner.Examine(&doctor.Case{Now: l.Now(), Members: m, Silence: l.o.Silence})
+	return &Members{Membership: *m, Summary: m.String(), Problems: found.Anomalies, Silenced: found.Silenced}
+}
+
+// ownCheckup examines the quorum itself. Unlike the clusters' checkup, it never waits for the quorum.
+type ownCheckup struct {
+	mu       sync.Mutex
+	examiner *doctor.Examiner
 }
 
 // MemberEntries returns the events of the quorum itself between two times, the oldest first.

@@ -13,10 +13,12 @@ import (
 	"github.com/hquorum/hquorum/internal/hbase/silence"
 )
 
-// Case is all that is known of one cluster at one moment.
+// Case is all that is known of one cluster, or of the quorum itself, at one moment.
 type Case struct {
 	Now      time.Time
 	Snapshot *hbasemodel.Snapshot
+	// Members makes this a case of the quorum itself, to which MemberRules apply. It then needs only Now and Silence.
+	Members *hbasemodel.Membership
 	// Events are the cluster's, those that Remembers says yes to, of the last
 	// Memory.
 	Events []hbasemodel.Event
@@ -79,7 +81,7 @@ func (c *Case) missing(f fact) string {
 	case traffic:
 		known, why = c.Traffic != nil, c.Untold.Traffic
 	case probes:
-		if c.Snapshot.Probes != nil || !c.Snapshot.Cluster.HasHBase() {
+		if c.Members != nil || c.Snapshot.Probes != nil || !c.Snapshot.Cluster.HasHBase() {
 			return ""
 		}
 		return cmp.Or(c.Untold.Probes, "HBase checks are turned off")
@@ -161,6 +163,9 @@ func (f *finding) paths() []string {
 }
 
 func newExamination(c *Case, t Thresholds) *examination {
+	if c.Members != nil {
+		return &examination{Case: c, t: t}
+	}
 	x := &examination{
 		Case: c, t: t, parent: c.Snapshot.Cluster.Parent, probes: cmp.Or(c.Snapshot.Probes, &hbasemodel.Probes{}),
 		sessions: make(map[hbasemodel.SessionID]*hbasemodel.Session, len(c.Sessions)),

@@ -29,10 +29,14 @@ type look struct {
 
 // table gives all rules, by their families.
 func table(t Thresholds) []Rule {
-	all := slices.Concat(
+	return withMillis(slices.Concat(
 		masters(t), regionServers(t), assignment(t), reachability(t), faults(), metaAndTables(t), splitting(t),
 		replication(t), bounds(t), locks(t), access(t),
-	)
+	))
+}
+
+// withMillis fills in the rules' ForMs.
+func withMillis(all []Rule) []Rule {
 	for i := range all {
 		all[i].ForMs = all[i].For.Milliseconds()
 	}
@@ -65,7 +69,7 @@ func CheckSilence(entries []string) error {
 	return nil
 }
 
-// Examiner examines one cluster again and again. Make it with NewExaminer.
+// Examiner examines one cluster, or the quorum itself, again and again. Make it with NewExaminer.
 type Examiner struct {
 	thresholds Thresholds
 	table      []Rule
@@ -120,7 +124,11 @@ type Report struct {
 func (e *Examiner) Examine(c *Case) *Report {
 	x := newExamination(c, e.thresholds)
 	report := &Report{Anomalies: []Anomaly{}, Pending: []Anomaly{}, NotExamined: []NotExamined{}}
-	for _, r := range e.table {
+	rules := e.table
+	if c.Members != nil {
+		rules = memberRules
+	}
+	for _, r := range rules {
 		x.silence, x.muted = silence.Of(c.Silence, r.ID, r.Name), false
 		found, pending := e.apply(r, x)
 		report.Anomalies, report.Pending = append(report.Anomalies, found...), append(report.Pending, pending...)
@@ -148,7 +156,7 @@ func (e *Examiner) apply(r Rule, x *examination) (found, pending []Anomaly) {
 			x.lacks(f, "")
 		}
 	}
-	if len(x.skipped) == 0 && (x.runs() || !r.look.repaired) {
+	if len(x.skipped) == 0 && (!r.look.repaired || x.runs()) {
 		r.look.check(x)
 	}
 	key := run{r.ID, x.muted}
@@ -203,7 +211,7 @@ func (r Rule) anomaly(f finding, parent string) Anomaly {
 		Rule: r.ID, Name: r.Name, Severity: cmp.Or(f.severity, r.Severity), Cluster: parent, Subject: f.subject,
 		Summary: clip(f.summary), Message: f.summary + "." + f.detail, Explanation: r.Explanation,
 		Advice: strings.ReplaceAll(cmp.Or(f.advice, r.Advice), "$PARENT", parent),
-		Since:  f.since, Znodes: f.paths(), Urgent: r.look != nil && r.look.urgent, Stale: f.stale,
+		Since:  f.since, Znodes: f.paths(), Urgent: r.look.urgent, Stale: f.stale,
 	}
 }
 

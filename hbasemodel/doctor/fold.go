@@ -46,7 +46,7 @@ func (x *examination) fold(r Rule, all []Anomaly, folded bool) []Anomaly {
 	}
 	switch {
 	case len(all) == 1:
-	case len(servers) == len(all):
+	case len(servers) == len(all) && x.Members == nil:
 		one.Message += " In all, this affects " + x.describe(servers) + "."
 	default:
 		one.Message += " In all, there are " + count(len(all), "such case.", "such cases.")

@@ -23,72 +23,84 @@ const (
 	maxClockDifference = 2 * time.Second
 )
 
-// memberRule is a rule about the quorum itself.
-type memberRule struct {
-	Rule
-	find func(m *hbasemodel.Membership, now time.Time) []finding
+// ofQuorum returns how to look for a problem of the quorum itself.
+func ofQuorum(find func(m *hbasemodel.Membership, now time.Time) []finding) *look {
+	return &look{check: func(x *examination) {
+		for _, f := range find(x.Members, x.Now) {
+			x.add(f)
+		}
+	}}
 }
 
-var memberRules = []memberRule{
-	{Rule{
+var memberRules = []Rule{
+	{
 		ID: "Q1", Name: "majority-lost", Severity: Critical,
 		When: "No majority of the voting members is up.",
 		Explanation: "No client can write. Sessions do not expire meanwhile, but region servers with replication " +
 			"peers abort after about 20 s.",
 		Advice: "Start the missing members, or repair the network to them. Only if their disks are lost for good, " +
 			"run `hquorum member survive` on the last one.",
-	}, majorityLost},
-	{Rule{
+		look: ofQuorum(majorityLost),
+	},
+	{
 		ID: "Q2", Name: "member-down", Severity: Warning,
 		When:        "A member is down, and the others still have a majority.",
 		Explanation: "The quorum still has its majority, but less to spare.",
 		Advice:      "Start the member, or replace its machine. Restart no other member until it is back.",
-	}, memberDown},
-	{Rule{
+		look:        ofQuorum(memberDown),
+	},
+	{
 		ID: "Q3", Name: "settings-differ", Severity: Warning,
 		When:        "The members differ in an option that must be the same on all.",
 		Explanation: "What a client may do then depends on the member that it happens to be connected to.",
 		Advice:      "Use the same configuration file on all members, and restart them one at a time.",
-	}, settingsDiffer},
-	{Rule{
+		look:        ofQuorum(settingsDiffer),
+	},
+	{
 		ID: "Q4", Name: "versions-differ", Severity: Info,
 		When:        "The members run different versions of hquorum.",
 		Explanation: "That is normal during an upgrade.",
 		Advice:      "Upgrade the remaining members, one at a time.",
-	}, versionsDiffer},
-	{Rule{
+		look:        ofQuorum(versionsDiffer),
+	},
+	{
 		ID: "Q5", Name: "member-disk", Severity: Warning,
 		When:        figures("A member's disk is slow, or has less than %v GiB free.", minDiskFreeBytes>>30),
 		Explanation: "Every write waits for the disks of a majority, and a member whose disk is full stops.",
 		Advice:      "Free some space, and keep other programs away from the disk of --data-dir.",
-	}, eachMember(diskProblem)},
-	{Rule{
+		look:        ofQuorum(eachMember(diskProblem)),
+	},
+	{
 		ID: "Q6", Name: "certificate-ends", Severity: Warning,
 		When:        figures("A member's certificate expires within %v.", certificateWarningInterval),
 		Explanation: "Clients and other members refuse a certificate that has expired.",
 		Advice:      "Replace the certificate's file. hquorum reads it again without a restart.",
-	}, eachMember(certificateProblem)},
-	{Rule{
+		look:        ofQuorum(eachMember(certificateProblem)),
+	},
+	{
 		ID: "Q7", Name: "no-client-port", Severity: Critical,
 		When:        "A member cannot listen on its client port.",
 		Explanation: "If a ZooKeeper has taken the port, the clients that connect there see old data.",
 		Advice:      "Stop and disable the program that has the port: `ss -ltnp` names it.",
-	}, eachMember(func(m hbasemodel.Member, _ time.Time) string { return m.PortProblem })},
-	{Rule{
+		look:        ofQuorum(eachMember(func(m hbasemodel.Member, _ time.Time) string { return m.PortProblem })),
+	},
+	{
 		ID: "Q8", Name: "peer-port-open", Severity: Warning,
 		When:        "The quorum is switching to a secret, and a member's peer port still works without TLS.",
 		Explanation: "Anyone who can reach such a port can join the quorum and read everything.",
 		Advice: "Finish the switch: restart each member with --members and --secret-file. Remove a member that " +
 			"will never start with `hquorum member remove`.",
-	}, peerPortsOpen},
-	{Rule{
+		look: ofQuorum(peerPortsOpen),
+	},
+	{
 		ID: "Q9", Name: "weak-secret", Severity: Warning,
 		When:        "The quorum's secret is easy to guess, or every user can read its file.",
 		Explanation: "Anyone who knows the secret can join the quorum and read everything.",
 		Advice: "Change the secret to one that `hquorum secret` has made, and let only the server's user read the " +
 			"file (chmod o-r).",
-	}, eachMember(func(m hbasemodel.Member, _ time.Time) string { return m.SecretProblem })},
-	{Rule{
+		look: ofQuorum(eachMember(func(m hbasemodel.Member, _ time.Time) string { return m.SecretProblem })),
+	},
+	{
 		ID: "Q10", Name: "writes-lost", Severity: Critical,
 		When: "The quorum has gone on from older data, and lacks writes that it had acknowledged.",
 		Explanation: "HBase has acted on writes that the quorum no longer has. The location of hbase:meta, the " +
@@ -97,60 +109,52 @@ var memberRules = []memberRule{
 		Advice: "Restart HBase's masters, and then its region servers. Check the tables with `hbase hbck`, and " +
 			"replicated ones with VerifyReplication for that period. Repeat changes to peers and switches. This " +
 			"problem is reported for 24 hours.",
-	}, writesLost},
-	{Rule{
+		look: ofQuorum(writesLost),
+	},
+	{
 		ID: "Q11", Name: "clocks-differ", Severity: Warning,
 		When:        figures("The clocks of two members are more than %v apart.", maxClockDifference),
 		Explanation: "The times of znodes, of the history and of incidents come from the members' clocks.",
 		Advice:      "Synchronize the clocks of all members, for example with chrony.",
-	}, clocksDiffer},
-	{Rule{
+		look:        ofQuorum(clocksDiffer),
+	},
+	{
 		ID: "Q12", Name: "member-unlisted", Severity: Warning,
 		When:        "The quorum has a member that no other member lists in --members.",
 		Explanation: "It still has a vote, so the majority is larger than the lists suggest.",
 		Advice: "If it belongs to the quorum, add it to --members on all members, and restart them one at a time. " +
 			"Otherwise remove it with `hquorum member remove`.",
-	}, unlisted},
-	{Rule{
+		look: ofQuorum(unlisted),
+	},
+	{
 		ID: "Q13", Name: "quorums-mixed", Severity: Critical,
 		When: "The servers in --zk belong to different quorums.",
 		Explanation: "Clients with this list see one tree or another, depending on the server that they reach. " +
 			"HBase can then have two active masters.",
 		Advice: "List the servers of one quorum only, in --zk and in hbase.zookeeper.quorum. If they should be one " +
 			"quorum, keep the one whose data HBase uses, and let the other servers join it with empty directories.",
-	}, quorumsMixed},
-	{Rule{
+		look: ofQuorum(quorumsMixed),
+	},
+	{
 		ID: "Q14", Name: "wrong-checksum", Severity: Warning,
 		When: "A write was stored with a checksum that does not match its data.",
 		Explanation: "The writer's memory has failed, or hquorum has a bug. Usually only the checksum was wrong, " +
 			"but the data of that one write may be wrong, too.",
 		Advice: "Test the memory of the member that led at that time, and look at `hquorum history` around it. " +
 			"The problem is reported until the member that has noticed it restarts.",
-	}, eachMember(func(m hbasemodel.Member, _ time.Time) string { return m.ChecksumProblem })},
+		look: ofQuorum(eachMember(func(m hbasemodel.Member, _ time.Time) string { return m.ChecksumProblem })),
+	},
 }
 
 // MemberRules returns the rules about the quorum itself, which belong to no cluster.
-func MemberRules() []Rule {
-	rules := make([]Rule, len(memberRules))
-	for i, r := range memberRules {
-		rules[i] = r.Rule
-	}
-	return rules
-}
+func MemberRules() []Rule { return withMillis(slices.Clone(memberRules)) }
 
 // AllRules returns the rules about a cluster, followed by those about the quorum itself.
 func AllRules() []Rule { return append(Rules(), MemberRules()...) }
 
 // ExamineMembers returns the problems of the quorum itself, the worst first. Their Cluster is empty.
 func ExamineMembers(m *hbasemodel.Membership, now time.Time) []Anomaly {
-	all := []Anomaly{}
-	for _, r := range memberRules {
-		for _, f := range r.find(m, now) {
-			all = append(all, r.anomaly(f, ""))
-		}
-	}
-	slices.SortStableFunc(all, worst)
-	return all
+	return NewExaminer(DefaultThresholds()).Examine(&Case{Now: now, Members: m}).Anomalies
 }
 
 // startEtcd is the advice if members of an external etcd are down. `hquorum member` does not manage those.
@@ -287,16 +291,20 @@ func peerPortsOpen(m *hbasemodel.Membership, _ time.Time) []finding {
 		"without TLS, on " + strings.Join(names, ", ")}}
 }
 
-func writesLost(m *hbasemodel.Membership, now time.Time) (all []finding) {
+func writesLost(m *hbasemodel.Membership, now time.Time) []finding {
+	lost, periods := finding{subject: "quorum"}, []string(nil)
 	for _, e := range m.Losses {
 		if now.Sub(e.Time).Abs() < lossInterval { // the clock that noted it may have been ahead
 			const form = "2006-01-02 15:04:05 MST"
-			all = append(all, finding{subject: "quorum", since: e.Time, summary: fmt.Sprintf(
-				"The quorum went back in time: the writes between %s and %s are lost",
-				e.From.UTC().Format(form), e.To.UTC().Format(form))})
+			lost.since = cmp.Or(lost.since, e.Time)
+			periods = append(periods, "between "+e.From.UTC().Format(form)+" and "+e.To.UTC().Format(form))
 		}
 	}
-	return all
+	if periods == nil {
+		return nil
+	}
+	lost.summary = "The quorum went back in time: the writes " + strings.Join(periods, ", and ") + " are lost"
+	return []finding{lost}
 }
 
 // clocksDiffer names the members with the earliest and the latest clock, because it cannot tell which one is wrong.
