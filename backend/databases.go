@@ -2,7 +2,7 @@ package backend
 
 import (
 	"context"
-	"sync"
+	"fmt"
 	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
@@ -19,41 +19,50 @@ type Fare struct {
 	Database
 	// Alarms are those of the cluster, as the member words them.
 	Alarms []string
+	// HasLeader means that the member knows a leader. Term is raft's, and rises with each election.
+	HasLeader bool
+	Term      uint64
+	// Flush is how long the member's disk takes for a write, or 0 if that is not known.
+	Flush time.Duration
 	// Err says that the member did not tell.
 	Err error
 }
 
-// Databases asks the embedded etcd, or all endpoints of an external one, how their
-// databases fare. It waits for the slowest of them, or for ctx. A quota of 0 is
-// unknown: etcd tells it from 3.6 on.
-func (b *Backend) Databases(ctx context.Context) []Fare {
-	endpoints := []string{"embedded"}
-	if !b.Embedded {
-		endpoints = b.remote.Endpoints()
+// Databases returns the state of the embedded etcd, for which it waits until ctx ends, or that of each endpoint of an
+// external one at its last poll. If an external etcd does not report its quota, Quota is the default.
+func (b *Backend) Databases(ctx context.Context) (fares []Fare) {
+	if b.local != nil {
+		return []Fare{b.ownDatabase(ctx)}
 	}
-	fares := make([]Fare, len(endpoints))
-	var asking sync.WaitGroup
-	for i, endpoint := range endpoints {
-		asking.Go(func() {
-			fares[i].Endpoint = endpoint
-			status, err := b.status(ctx, endpoint)
-			if fares[i].Err = err; err == nil {
-				fares[i].Database = Database{Size: status.DbSize, InUse: status.DbSizeInUse, Quota: status.DbSizeQuota}
-				fares[i].Alarms = remote.Alarms((*pb.StatusResponse)(status))
-			}
-		})
+	for _, m := range b.remote.Describe().Etcd {
+		s, alarms := b.remote.Status(m.Endpoint)
+		f := Fare{
+			Endpoint: m.Endpoint, Alarms: alarms, HasLeader: s.GetLeader() != 0, Term: s.GetRaftTerm(),
+			Database: Database{Size: m.Database.Size, InUse: m.Database.InUse, Quota: m.Database.Quota},
+			Flush:    time.Duration(m.FlushMs * float64(time.Millisecond)),
+		}
+		if s == nil {
+			f.Err = fmt.Errorf("%w: etcd at %s %s", ErrUnreachable, m.Endpoint, m.Problem)
+		}
+		fares = append(fares, f)
 	}
-	asking.Wait()
 	return fares
 }
 
-// status asks one member. In this process the endpoint is ignored.
-func (b *Backend) status(ctx context.Context, endpoint string) (*clientv3.StatusResponse, error) {
-	ask := func() (*clientv3.StatusResponse, error) { return b.Client.Status(ctx, endpoint) }
-	if b.local == nil {
-		return ask()
+func (b *Backend) ownDatabase(ctx context.Context) Fare {
+	s, err := embedded.Read(ctx, b.local.Etcd, func() (*clientv3.StatusResponse, error) {
+		return b.Client.Status(ctx, "") // in this process, the endpoint is ignored
+	})
+	f := Fare{Endpoint: "embedded", Err: err}
+	if err != nil {
+		return f
 	}
-	return embedded.Read(ctx, b.local.Etcd, ask)
+	f.Database = Database{Size: s.DbSize, InUse: s.DbSizeInUse, Quota: s.DbSizeQuota}
+	f.Alarms, f.HasLeader, f.Term = remote.Alarms((*pb.StatusResponse)(s)), s.Leader != 0, s.RaftTerm
+	for _, d := range b.Disks() {
+		f.Flush = max(f.Flush, d.Flush)
+	}
+	return f
 }
 
 // Disk is the state of a disk that holds an embedded etcd or its journal.

@@ -54,7 +54,7 @@ func External(ctx context.Context, c ExternalConfig) (*Backend, error) {
 	if err != nil {
 		return nil, err
 	}
-	poller := &poll.Poller{External: client.Members, Log: c.Log}
+	poller := &poll.Poller{External: client.Describe, Log: c.Log}
 	polling, cancel := context.WithCancel(context.Background())
 	var running sync.WaitGroup
 	running.Go(func() { poller.Run(polling) })

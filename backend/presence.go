@@ -27,12 +27,14 @@ func (b *Backend) Name() string {
 	return b.local.Etcd.Name()
 }
 
-// CertificateEnds returns when the certificate in Member.TLS expires, or the zero time if there is none.
+// CertificateEnds returns when the certificate in Member.TLS or ExternalConfig.TLS expires, or the zero time if there
+// is none.
 func (b *Backend) CertificateEnds() time.Time {
-	if b.local != nil {
-		if cert := b.local.Certificate(); cert != nil {
-			return cert.NotAfter
-		}
+	if b.local == nil {
+		return b.remote.CertificateEnds()
+	}
+	if cert := b.local.Certificate(); cert != nil {
+		return cert.NotAfter
 	}
 	return time.Time{}
 }

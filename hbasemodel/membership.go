@@ -2,6 +2,7 @@ package hbasemodel
 
 import (
 	"fmt"
+	"slices"
 	"time"
 )
 
@@ -12,6 +13,9 @@ type Membership struct {
 	Members []Member `json:"members" doc:"sorted by name"`
 	// Etcd are the members of an external etcd, and empty for embedded ones.
 	Etcd []EtcdMember `json:"etcd,omitempty" doc:"the members of an external etcd or PD"`
+	// EtcdUnlisted are the addresses of the members of an external etcd that no endpoint reaches. It is empty behind
+	// a load balancer.
+	EtcdUnlisted []string `json:"etcdUnlisted,omitempty" doc:"members of etcd that --etcd-endpoints lacks"`
 	// Survives is how many more servers may fail. It is -1 if the majority is lost.
 	Survives int `json:"survives" doc:"how many more servers may fail; -1 if the majority is lost"`
 	// Losses are the known events of the kind MemberLost.
@@ -48,6 +52,14 @@ type Member struct {
 	DiskFree    int64   `json:"diskFree,omitempty"`
 	FlushMs     float64 `json:"flushMs,omitempty"`
 	DiskProblem string  `json:"diskProblem,omitempty"`
+	// Database is that of an embedded etcd.
+	Database Database `json:"database,omitzero"`
+	// Unready is the member's answer to `hquorum health` while that fails.
+	Unready string `json:"unready,omitempty" doc:"why /readyz fails"`
+	// Standby means that the member is not meant to serve, because a ZooKeeper does.
+	Standby bool `json:"standby,omitempty" doc:"a ZooKeeper serves the tree"`
+	// StorageProblem says why etcd refuses the member's requests, or how the stored data is damaged.
+	StorageProblem string `json:"storageProblem,omitempty" doc:"why etcd refuses requests, or how the data is damaged"`
 	// PortProblem says why the member has no client port.
 	PortProblem     string    `json:"portProblem,omitempty"`
 	CertificateEnds time.Time `json:"certificateEnds,omitzero" doc:"of the certificate that ends first"`
@@ -63,11 +75,47 @@ type Member struct {
 	Settings map[string]string `json:"settings,omitempty"`
 }
 
-// EtcdMember is a member of an external etcd.
+// EtcdMember is an endpoint of an external etcd. Its figures are zero if etcd does not report them.
 type EtcdMember struct {
 	Endpoint string `json:"endpoint"`
-	Up       bool   `json:"up"`
-	Problem  string `json:"problem,omitempty"`
+	// Up means that it answers linearizable reads, and is not clearly slower than the others.
+	Up      bool   `json:"up"`
+	Problem string `json:"problem,omitempty"`
+	// Refuses means that the Problem is a refused certificate, login or permission.
+	Refuses bool `json:"refuses,omitempty" doc:"a certificate, login or permission is refused"`
+	// Removed means that etcd has no member at this endpoint.
+	Removed bool `json:"removed,omitempty" doc:"etcd has no member at this endpoint"`
+
+	Role            MemberRole `json:"role,omitempty" enum:"leader,follower,learner"`
+	Version         string     `json:"version,omitempty"`
+	ReadMs          float64    `json:"readMs,omitempty" doc:"how long the last linearizable read took"`
+	FlushMs         float64    `json:"flushMs,omitempty" doc:"the mean of its recent flushes"`
+	DiskProblem     string     `json:"diskProblem,omitempty"`
+	Database        Database   `json:"database,omitzero"`
+	CertificateEnds time.Time  `json:"certificateEnds,omitzero" doc:"of the certificate that it shows"`
+}
+
+// Database describes the database of an etcd member. Sizes are in bytes.
+type Database struct {
+	Size  int64 `json:"size"`
+	InUse int64 `json:"inUse"`
+	Quota int64 `json:"quota"`
+	// QuotaAssumed means that etcd does not report its quota, and that Quota is the default.
+	QuotaAssumed bool `json:"quotaAssumed,omitempty" doc:"etcd does not report its quota"`
+	// Revisions is how many revisions etcd keeps at least. It has had the oldest of them since KeptSince or earlier.
+	// Both are missing with an embedded etcd, which hquorum compacts.
+	Revisions      int64     `json:"revisions,omitempty" doc:"how many revisions etcd keeps at least"`
+	KeptSince      time.Time `json:"keptSince,omitzero" doc:"nothing that was written since then is compacted"`
+	NeverCompacted bool      `json:"neverCompacted,omitempty"`
+}
+
+// NearlyFull reports whether the file has reached 80% of the quota.
+func (d Database) NearlyFull() bool { return d.Quota > 0 && d.Size >= d.Quota/5*4 }
+
+// Refused reports whether an external etcd runs, but lets hquorum in nowhere.
+func (m *Membership) Refused() bool {
+	return slices.ContainsFunc(m.Etcd, func(e EtcdMember) bool { return e.Refuses }) &&
+		!slices.ContainsFunc(m.Etcd, func(e EtcdMember) bool { return e.Up })
 }
 
 // Present counts the members that are up.
@@ -98,6 +146,9 @@ func (m *Membership) String() string {
 	text := fmt.Sprintf("%d of %d members", m.Present(), len(m.Members))
 	if leader := m.Leader(); leader != "" && m.Survives >= 0 {
 		text += ", " + leader + " leads"
+	}
+	if m.Refused() {
+		return text + ", but etcd refuses hquorum"
 	}
 	switch m.Survives {
 	case -1:

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/rs/zerolog"
@@ -34,7 +35,7 @@ type Config struct {
 	DialTimeout                  time.Duration
 	Log                          zerolog.Logger
 
-	monitor *memberMonitor // set by reach
+	dialer *dialer // set by reach
 }
 
 // TLS names PEM files, as backend.TLS does.
@@ -49,7 +50,11 @@ type Client struct {
 	PD      bool
 	Version string // the oldest among the members that answered
 
-	config Config
+	config  Config
+	monitor *monitor
+	polled  []*grpc.ClientConn // one for each endpoint
+	// inventory is started by the first call of Describe, so that programs without a doctor spare etcd the requests.
+	inventory sync.Once
 }
 
 // Connect connects to a cluster, finds out what it can do, and refuses one that cannot do what is needed.
@@ -68,48 +73,76 @@ func Connect(ctx context.Context, c Config) (*Client, error) {
 			c.Log.Info().Str("found", f.Found).Str("verdict", string(f.Verdict)).Str("note", f.Note).Msg(f.Subject)
 		}
 	}
-	if err := c.monitor.start(client, s.endpoints); err != nil {
-		return nil, errors.Join(err, client.Close())
+	return newClient(client, s, c)
+}
+
+// newClient starts the polls. It closes client if it fails.
+func newClient(client *clientv3.Client, s survey, config Config) (*Client, error) {
+	m := &monitor{
+		prefix: config.Prefix, endpoints: s.states(), use: client.SetEndpoints, disconnect: config.dialer.disconnect,
+		log: config.Log, members: s.members, history: s.history,
 	}
-	conn := etcd.Conn{
+	c := &Client{PD: s.pd, Version: s.oldest.String(), config: config, monitor: m, Conn: etcd.Conn{
 		Client: client, KV: pb.NewKVClient(client.ActiveConnection()),
 		Lease:     pb.NewLeaseClient(client.ActiveConnection()),
 		MaxTxnOps: cmp.Or(s.txnOps, externalTxnOps), MaxRequestBytes: cmp.Or(s.requestBytes, externalBytes),
-		ClusterID: s.cluster, ProgressTrusted: progressTrusted(*s.oldest),
-	}
-	return &Client{c.monitor.terms.Bound(conn, c.monitor.leader.Load), s.pd, s.oldest.String(), c}, nil
-}
-
-// Endpoints returns all configured endpoints, including those that are not used at present.
-func (c *Client) Endpoints() []string { return slices.Clone(c.config.Endpoints) }
-
-// Members returns the members at the endpoints, as their last polls have found them.
-func (c *Client) Members() (all []hbasemodel.EtcdMember) {
-	for _, endpoint := range c.config.Endpoints {
-		m := hbasemodel.EtcdMember{Endpoint: endpoint, Up: true}
-		if _, silent := c.config.monitor.silent.Load(endpoint); silent {
-			m.Up, m.Problem = false, "does not answer"
+		ClusterID: s.cluster, ProgressTrusted: progressTrusted(*s.oldest) && !proxied(s.members),
+	}}
+	for _, e := range m.endpoints {
+		conn, err := client.Dial(e.name)
+		if err != nil {
+			return nil, errors.Join(err, c.disconnect())
 		}
-		all = append(all, m)
+		e.conn, c.polled = conn, append(c.polled, conn)
 	}
-	return all
+	m.start()
+	c.Conn = m.terms.Bound(c.Conn, m.toLeader)
+	return c, nil
 }
 
-// Trouble returns the alarms of the cluster, or nil.
-func (c *Client) Trouble() error { return c.config.monitor.problem.Get() }
+// Describe returns etcd as the last polls have found it. It fills in Etcd and EtcdUnlisted, and Survives for etcd alone.
+func (c *Client) Describe() hbasemodel.Membership {
+	c.inventory.Do(func() { c.monitor.keepInventory(c.Client.ActiveConnection(), c.config.TLS) })
+	return c.monitor.describe(c.PD)
+}
+
+// Status returns the last status of an endpoint, which the caller must not change, and the alarms of the cluster. The
+// status is nil if the endpoint is silent.
+func (c *Client) Status(endpoint string) (s *pb.StatusResponse, alarms []string) {
+	c.monitor.mu.Lock()
+	defer c.monitor.mu.Unlock()
+	for _, e := range c.monitor.endpoints {
+		if e.name == endpoint && !e.silent {
+			s = e.status
+		}
+	}
+	return s, slices.Clone(c.monitor.alarms)
+}
+
+// CertificateEnds returns when the client's certificate or its trust expires, as the files are now, or the zero time.
+func (c *Client) CertificateEnds() time.Time { return c.config.TLS.ends() }
+
+// Trouble returns why etcd refuses hquorum's writes, or nil.
+func (c *Client) Trouble() error { return c.monitor.trouble() }
 
 // Warnings returns an error for each damaged member that the client avoids.
-func (c *Client) Warnings() []error { return c.config.monitor.warnings() }
+func (c *Client) Warnings() []error { return c.monitor.warnings() }
 
 // Verify checks hquorum's keys at every endpoint, and avoids damaged members as long as another one is intact.
-func (c *Client) Verify(ctx context.Context) error {
-	return c.config.monitor.verify(ctx, c.ClusterID, c.config.Prefix)
-}
+func (c *Client) Verify(ctx context.Context) error { return c.monitor.verify(ctx, c.ClusterID) }
 
 // Close ends the polls and the connection.
 func (c *Client) Close() error {
-	c.config.monitor.close()
-	return c.Client.Close()
+	c.inventory.Do(func() {}) // it must not start later
+	c.monitor.close()
+	return c.disconnect()
+}
+
+func (c *Client) disconnect() (err error) {
+	for _, conn := range c.polled {
+		err = errors.Join(err, conn.Close())
+	}
+	return errors.Join(err, c.Client.Close())
 }
 
 // ReadFiles returns the error that Connect would find in the files that c names.
@@ -148,11 +181,11 @@ func reach(ctx context.Context, c *Config) (*clientv3.Client, survey, error) {
 	if c.PasswordFile != "" {
 		interceptors = append(interceptors, login(func() (string, error) { return input.ReadSecret(c.PasswordFile) }))
 	}
-	c.monitor = newMemberMonitor(c.Endpoints, c.Log)
+	c.dialer = &dialer{}
 	dialing := []grpc.DialOption{
 		grpc.WithDefaultCallOptions(grpc.MaxCallSendMsgSize(sendBytes), grpc.MaxCallRecvMsgSize(recvBytes)),
 		grpc.WithChainUnaryInterceptor(interceptors...),
-		grpc.WithContextDialer(c.monitor.dial), reconnect(),
+		grpc.WithContextDialer(c.dialer.dial), reconnect(),
 	}
 	if secrets != nil && !slices.ContainsFunc(c.Endpoints, plain) {
 		dialing = append(dialing, grpc.WithTransportCredentials(renew(c.TLS, c.Endpoints, secrets, c.Log)))

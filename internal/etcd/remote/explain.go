@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net"
 	"net/url"
+	"regexp"
 	"strings"
 	"time"
 
@@ -37,11 +38,38 @@ func explain(c Config, secrets *tls.Config, err error) error {
 			break
 		}
 	}
-	if text := reason.Error(); strings.Contains(text, "x509: ") || strings.Contains(text, "tls: ") {
+	if refusalOf(reason) != nil {
 		return fmt.Errorf("%w at %s: %w; check the etcd CA and certificate", fault.ErrRefused, at, reason)
 	}
 	return fmt.Errorf("%w at %s: %w; start it or check --etcd-endpoints", fault.ErrUnreachable, at, reason)
 }
+
+// handshakeError finds the complaint of TLS in the text of an error, which is all that gRPC keeps.
+var handshakeError = regexp.MustCompile(`(tls|x509): [^"\\]*`)
+
+// refusalOf returns the refusal of a certificate, login or permission that err reports, or nil.
+func refusalOf(err error) error {
+	if err = rpctypes.Error(err); err == nil || denied(err) {
+		return err
+	}
+	if text := handshakeError.FindString(err.Error()); text != "" && !strings.Contains(text, "closed connection") {
+		return errors.New(text)
+	}
+	return nil
+}
+
+func cureOfRefusal(refusal error) string {
+	if denied(refusal) {
+		return "check --etcd-user, its password, and that its role has readwrite on the prefix"
+	}
+	return "check that --etcd-cert, --etcd-cacert and etcd's own certificate are valid, and replace the file that is not"
+}
+
+// undialed reports whether a request failed because no TCP connection could be made.
+func undialed(err error) bool { return strings.Contains(err.Error(), "Error while dialing") }
+
+// closedPort reports whether a request failed because nothing listens at the endpoint.
+func closedPort(err error) bool { return strings.Contains(err.Error(), "connection refused") }
 
 // probe connects to endpoint and, with TLS, shakes hands.
 func probe(endpoint string, secrets *tls.Config) error {

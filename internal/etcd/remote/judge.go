@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/coreos/go-semver/semver"
+	"github.com/dustin/go-humanize"
 
 	"github.com/hquorum/hquorum/internal/etcd/finding"
 )
@@ -14,7 +15,7 @@ import (
 func (s *survey) judge(c Config) []finding.Finding {
 	return []finding.Finding{
 		s.judgeKind(), s.judgeMembers(), s.judgeProgress(), s.judgeOps(), s.judgeBytes(c), s.judgeLease(),
-		s.judgeAccess(c), s.judgePrefix(c), s.judgeAlarms(), s.judgeHistory(),
+		s.judgeAccess(c), s.judgePrefix(c), s.judgeAlarms(), s.judgeSpace(), s.judgeHistory(), s.judgeRoll(),
 	}
 }
 
@@ -62,6 +63,10 @@ func (s *survey) judgeMembers() finding.Finding {
 }
 
 func (s *survey) judgeProgress() finding.Finding {
+	if proxied(s.members) {
+		return finding.Of("progress of watches", "dropped by grpc-proxy").With(finding.Around,
+			"sync writes a key of its own under the prefix instead")
+	}
 	if progressTrusted(*s.oldest) {
 		return finding.Of("progress of watches", "in order")
 	}
@@ -85,7 +90,7 @@ func (s *survey) judgeOps() finding.Finding {
 
 func (s *survey) judgeBytes(c Config) finding.Finding {
 	want := c.wantedBytes()
-	f := finding.Of("bytes in a request", fmt.Sprintf("at least %d", want))
+	f := finding.Of("bytes in a request", fmt.Sprintf("at least %d", max(want, s.requestBytes)))
 	switch {
 	case s.requestBytes == 0 && want > externalBytes:
 		f.Found, f.Verdict, f.Note = "?", finding.Unknown, fmt.Sprintf("%d are assumed", externalBytes)
@@ -95,7 +100,7 @@ func (s *survey) judgeBytes(c Config) finding.Finding {
 		f.Found, f.Verdict = fmt.Sprint(s.requestBytes), finding.Refused
 		f.Note = fmt.Sprintf("a request of --jute-maxbuffer %d does not fit; start etcd with --max-request-bytes=%d",
 			c.MaxBuffer, want)
-		if fitting := s.requestBytes/4*3 - 8<<10; c.MaxBuffer > 0 && fitting >= 64<<10 {
+		if fitting := s.requestBytes/4*3 - 8<<10; c.MaxBuffer > 0 && fitting >= leastBuffer {
 			f.Note += fmt.Sprintf(", or this with --jute-maxbuffer %d", fitting)
 		}
 	}
@@ -144,20 +149,66 @@ func (s *survey) judgePrefix(c Config) finding.Finding {
 
 func (s *survey) judgeAlarms() finding.Finding {
 	f := finding.Of("alarms", "none")
-	if len(s.alarms) > 0 {
+	switch {
+	case len(s.alarms) > 0:
 		f.Found, f.Verdict = strings.Join(s.alarms, ", "), finding.Refused
-		f.Note = "it refuses writes; as its administrator, free some space (etcdctl compact, " +
-			"defrag) and run etcdctl alarm disarm"
+		f.Note = "it refuses writes; " + cureOfAlarms(s.alarms)
+	case s.alarmsErr != nil:
+		f.Found, f.Verdict, f.Note = "?", finding.Unknown, s.alarmsErr.Error()
+	}
+	return f
+}
+
+// judgeSpace judges the database that is closest to its quota.
+func (s *survey) judgeSpace() finding.Finding {
+	f, fullest := finding.Of("database", "?").With(finding.Unknown, "etcd reports no size, or has no quota"), 0.0
+	for _, p := range s.endpoints {
+		d := p.gauges.database(p.status, s.pd)
+		share := float64(d.Size) / float64(d.Quota)
+		if share <= fullest {
+			continue
+		}
+		fullest = share
+		f = finding.Of("database", humanize.IBytes(uint64(d.Size))+" of "+humanize.IBytes(uint64(d.Quota)))
+		switch {
+		case d.QuotaAssumed:
+			f = f.With(finding.Unknown, "etcd does not report its quota, so the default is assumed")
+		case d.NearlyFull():
+			f = f.With(finding.Risky, "compact and defragment etcd, or raise its --quota-backend-bytes")
+		}
 	}
 	return f
 }
 
 func (s *survey) judgeHistory() finding.Finding {
+	advice := "hquorum does not compact an etcd that others may use: run it with --auto-compaction-retention=1h"
 	if s.pd {
-		return finding.Of("history", "kept for an hour").With(finding.Good, "PD drops it; hquorum never does")
+		advice = "by default, PD compacts what is older than an hour; hquorum never does"
 	}
-	return finding.Of("history", "up to its administrator").With(finding.Good,
-		"hquorum does not compact an etcd that others may use: run it with --auto-compaction-retention=1h")
+	switch s.history.oldest {
+	case 0:
+		return finding.Of("history", "?").With(finding.Unknown, advice)
+	case 1: // it may just be young
+		return finding.Of("history", fmt.Sprintf("never compacted, at revision %d", s.history.last)).
+			With(finding.Unknown, advice)
+	}
+	return finding.Of("history", "compacted at least once").With(finding.Good, advice)
+}
+
+func (s *survey) judgeRoll() finding.Finding {
+	r := callRoll(s.states(), s.members)
+	f := finding.Of("voting members", fmt.Sprint(r.voters))
+	switch {
+	case s.members == nil, proxied(s.members):
+		return finding.Of(f.Subject, "?").With(finding.Unknown, "the endpoint does not list etcd's members")
+	case r.unlisted != nil:
+		return f.With(finding.Risky, "add "+strings.Join(r.unlisted, ",")+" to --etcd-endpoints")
+	case r.removed != nil:
+		return f.With(finding.Risky, "remove "+strings.Join(r.removed, ",")+" from --etcd-endpoints")
+	case !r.direct && len(s.endpoints) < r.voters:
+		return f.With(finding.Unknown, "a load balancer is assumed; without one, list all members in --etcd-endpoints")
+	}
+	return f
 }
 
 // usable reports whether a server would start, and could write.

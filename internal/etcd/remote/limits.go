@@ -25,6 +25,8 @@ const (
 	mostTxnOps = 4096
 	// leastTxnOps is what a batch of one write may need.
 	leastTxnOps = 16
+	// leastBuffer is the smallest MaxBuffer that requests are sized for, so that a record and its pages fit.
+	leastBuffer = 256 << 10
 	// etcd lets gRPC take this much more than a request may have.
 	grpcOverhead = 512 << 10
 )
@@ -38,11 +40,15 @@ type bounds struct {
 // wantedBytes is how large a request has to be for values as large as MaxBuffer:
 // package store/etcd sets a quarter aside.
 func (c Config) wantedBytes() int {
-	return max(externalBytes, (c.MaxBuffer+8<<10)*4/3)
+	if c.MaxBuffer == 0 {
+		return externalBytes
+	}
+	return (max(c.MaxBuffer, leastBuffer) + 8<<10) * 4 / 3
 }
 
 func measure(ctx context.Context, kv pb.KVClient, c Config) bounds {
-	return bounds{txnOps: measureOps(ctx, kv, c.Prefix), requestBytes: measureBytes(ctx, kv, c.Prefix, c.wantedBytes())}
+	useful := max(externalBytes, c.wantedBytes())
+	return bounds{txnOps: measureOps(ctx, kv, c.Prefix), requestBytes: measureBytes(ctx, kv, c.Prefix, useful)}
 }
 
 // measureOps finds --max-txn-ops, up to mostTxnOps, with reads that are not done:

@@ -2,234 +2,229 @@ package remote
 
 import (
 	"context"
-	"fmt"
-	"net"
+	"errors"
 	"slices"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/rs/zerolog"
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
-	clientv3 "go.etcd.io/etcd/client/v3"
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	"google.golang.org/grpc"
-	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/status"
 
-	"github.com/hquorum/hquorum/internal/base/dns"
+	"github.com/hquorum/hquorum/internal/base/patience"
 	"github.com/hquorum/hquorum/internal/base/pause"
-	"github.com/hquorum/hquorum/internal/etcd/fault"
 	"github.com/hquorum/hquorum/internal/etcd/terms"
 )
 
-// Even a member that cannot write, or has no leader, answers a poll at once.
 const (
+	// Even a member that cannot write, or has no leader, answers a poll at once.
 	pollInterval = 500 * time.Millisecond
 	pollTimeout  = 2 * time.Second
-	// maxLeaderlessPolls is the number of consecutive polls without a leader after which a member is avoided, if
-	// another member has one. An election lasts one or two polls.
-	maxLeaderlessPolls = 3
+	// A read is late if it takes lateFactor times as long as those of a majority, and lateMargin more.
+	lateFactor = 3
+	lateMargin = 250 * time.Millisecond
 )
 
-// memberMonitor polls the members of an external etcd, and closes the connections to a member that stops answering.
-// Requests that wait there fail, and later ones go to another member until this one accepts connections again.
-// Without the monitor, if one of three members hung or was cut off, every third request would time out until gRPC
-// dropped the connection after 15 s.
-//
-// If there is only one member, its connections stay open.
-type memberMonitor struct {
-	endpoints []string
-	terms     *terms.Terms
-	log       zerolog.Logger
-	ctx       context.Context // ends with close
-	cancel    context.CancelFunc
-	running   sync.WaitGroup
-	conns     sync.Map                    // of *memberConn, the client's open connections
-	silent    sync.Map                    // has the endpoints that have not answered their last poll
-	polling   map[string]*grpc.ClientConn // by endpoint; constant after start
+// monitor polls the endpoints of an external etcd, and keeps the client away from the bad ones. It asks each for its
+// status, which names the leader and the alarms. A stalled member still answers that, so the endpoints also race each
+// other with linearizable reads.
+type monitor struct {
+	prefix     string
+	endpoints  []*endpoint
+	use        func(endpoints ...string) // sets the client's endpoints
+	disconnect func(endpoint string)
+	log        zerolog.Logger
 
-	leader  atomic.Pointer[grpc.ClientConn] // polls the leader; nil if no leader is known
-	problem fault.Latest                    // the alarms of the cluster
+	terms   *terms.Terms
+	ctx     context.Context // ends with close
+	cancel  context.CancelFunc
+	running sync.WaitGroup
+	leader  atomic.Pointer[endpoint] // nil if no leader is known, or it is avoided
 
-	mu           sync.Mutex
-	setEndpoints func(endpoints ...string) // the client's SetEndpoints
-	inUse        []string                  // the endpoints that the client uses
-	damaged      map[string]error          // by endpoint, as the last check found
-	leaderless   map[string]int            // answers in a row without a leader, by endpoint
+	mu      sync.Mutex
+	alarms  []string
+	members []*pb.Member // as etcd last listed them; nil if it has not
+	history history
 }
 
-// memberConn is a connection of the client.
-type memberConn struct {
-	net.Conn
-	address string
-	monitor *memberMonitor
-}
-
-func newMemberMonitor(endpoints []string, log zerolog.Logger) *memberMonitor {
-	m := &memberMonitor{
-		endpoints: endpoints, inUse: endpoints, setEndpoints: func(...string) {}, terms: terms.New(), log: log,
-		leaderless: map[string]int{},
-		polling:    map[string]*grpc.ClientConn{}, damaged: map[string]error{},
-	}
+// start begins to poll. Set the fields up to log first.
+func (m *monitor) start() {
+	m.terms = terms.New()
 	m.ctx, m.cancel = context.WithCancel(context.Background())
-	return m
-}
-
-// single reports whether there is only one endpoint.
-func (m *memberMonitor) single() bool { return len(m.endpoints) == 1 }
-
-// dial is the client's dialer. It tracks each connection, so that closeConnections can close it.
-func (m *memberMonitor) dial(ctx context.Context, address string) (net.Conn, error) {
-	network, name := "tcp", address
-	if path, ok := strings.CutPrefix(address, "unix:"); ok {
-		network, name = "unix", strings.TrimPrefix(path, "//")
+	m.update(func() {})
+	for _, e := range m.endpoints {
+		m.running.Go(func() { m.poll(e) })
 	}
-	dns.Remember(address)
-	raw, err := (&net.Dialer{}).DialContext(ctx, network, name)
-	if err != nil || m.single() {
-		return raw, err
-	}
-	c := &memberConn{Conn: raw, address: address, monitor: m}
-	m.conns.Store(c, nil)
-	return c, nil
-}
-
-// Close implements net.Conn.
-func (c *memberConn) Close() error {
-	c.monitor.conns.Delete(c)
-	return c.Conn.Close()
-}
-
-// closeConnections closes the client's connections to a member.
-func (m *memberMonitor) closeConnections(address string) {
-	m.conns.Range(func(key, _ any) bool {
-		if c := key.(*memberConn); c.address == address {
-			c.Close() // unread data is of no use
+	m.running.Go(func() {
+		for pause.For(m.ctx, pollInterval) == nil {
+			m.running.Go(m.race) // races overlap, so that a slow answer still counts
 		}
-		return true
 	})
 }
 
-// start begins polling. first holds the members' answers to an earlier status request.
-func (m *memberMonitor) start(client *clientv3.Client, first []endpointInfo) error {
-	m.mu.Lock()
-	m.setEndpoints = client.SetEndpoints
-	for _, e := range first {
-		if e.err != nil {
-			m.silent.Store(e.endpoint, nil)
-		}
-		if e.err == nil && e.status.Leader == 0 {
-			m.leaderless[e.endpoint] = maxLeaderlessPolls
-		}
-	}
-	m.chooseEndpoints()
-	m.mu.Unlock()
-	for _, endpoint := range m.endpoints {
-		conn, err := client.Dial(endpoint)
-		if err != nil {
-			m.close()
-			return err
-		}
-		m.polling[endpoint] = conn
-		m.running.Go(func() {
-			defer conn.Close()
-			m.poll(conn, endpoint, addressOf(endpoint))
-		})
+func (m *monitor) close() {
+	m.cancel()
+	m.running.Wait()
+}
+
+// toLeader returns the connection to the leader, or nil.
+func (m *monitor) toLeader() grpc.ClientConnInterface {
+	if e := m.leader.Load(); e != nil {
+		return e.conn
 	}
 	return nil
 }
 
-// addressOf returns the host and port of an endpoint.
-func addressOf(endpoint string) string {
-	return strings.TrimPrefix(strings.TrimPrefix(endpoint, "http://"), "https://")
-}
-
-// poll asks one member for its status until close is called. A member answers that without consulting the others.
-func (m *memberMonitor) poll(conn *grpc.ClientConn, endpoint, address string) {
-	member := pb.NewMaintenanceClient(conn)
-	for silent := false; pause.For(m.ctx, pollInterval) == nil; {
+// poll asks one member for its status until close is called. It disconnects a silent member if there are others,
+// because gRPC would wait for 15 s.
+func (m *monitor) poll(e *endpoint) {
+	for restricted := false; pause.For(m.ctx, pollInterval) == nil; {
 		ctx, cancel := context.WithTimeout(m.ctx, pollTimeout)
-		resp, err := member.Status(ctx, &pb.StatusRequest{})
-		late := ctx.Err() != nil && m.ctx.Err() == nil
+		s, standIn, err := askStatus(ctx, e.conn, restricted)
+		if errors.Is(ctx.Err(), context.DeadlineExceeded) && err != nil && len(m.endpoints) > 1 {
+			m.disconnect(e.name)
+		}
 		cancel()
-		if err == nil {
-			m.silent.Delete(endpoint)
-			m.handleStatus(endpoint, resp)
-		} else {
-			m.silent.Store(endpoint, nil)
-		}
-		if err == nil && resp.Leader == resp.Header.MemberId && m.usable(endpoint) {
-			m.leader.Store(conn)
-		} else {
-			m.leader.CompareAndSwap(conn, nil)
-		}
-		switch {
-		case err != nil && late && !m.single():
-			m.closeConnections(address)
-			if !silent {
-				m.log.Warn().Str("member", address).Msg("an etcd member does not answer: its connections are closed")
+		restricted = standIn
+		m.update(func() {
+			if e.silent = err != nil; err == nil {
+				e.restricted = standIn
+				m.noteStatus(e, s)
 			}
-			silent = true
-		case status.Code(err) == codes.Unavailable: // it refuses connections
-		case silent: // any other error is an answer, too
-			m.log.Info().Str("member", address).Msg("an etcd member answers again")
-			silent = false
-		}
+		})
 	}
 }
 
-func (m *memberMonitor) handleStatus(endpoint string, s *pb.StatusResponse) {
+// noteStatus records a member's answer. The caller holds m.mu.
+func (m *monitor) noteStatus(e *endpoint, s *pb.StatusResponse) {
 	m.terms.HandleStatus(s)
-	m.mu.Lock()
-	if m.leaderless[endpoint]++; s.Leader != 0 {
-		m.leaderless[endpoint] = 0
+	if e.restricted {
+		e.gauges.complete(s)
 	}
-	m.chooseEndpoints()
-	m.mu.Unlock()
-	if s.Leader == 0 {
-		return // its view of the alarms may be stale
+	e.status = s
+	if e.leaderless++; s.Leader != 0 {
+		e.leaderless = 0
 	}
-	if all := Alarms(s); len(all) > 0 {
-		m.problem.Set(fmt.Errorf("etcd refuses writes: %s; as its administrator, free some space (etcdctl compact, "+
-			"defrag) and run etcdctl alarm disarm", strings.Join(all, ", ")))
-	} else {
-		m.problem.Set(nil)
+	if s.Leader != 0 && !e.avoided && !e.restricted { // otherwise its alarms are stale, or unknown
+		m.alarms = Alarms(s)
 	}
 }
 
-// chooseEndpoints keeps the client away from members that are cut off from the others. Such a member accepts
-// connections and answers local requests, but all other requests time out there. chooseEndpoints also avoids damaged
-// members as long as an intact one is left. The caller holds m.mu.
-func (m *memberMonitor) chooseEndpoints() {
-	intact := slices.DeleteFunc(slices.Clone(m.endpoints), func(e string) bool { return m.damaged[e] != nil })
-	if len(intact) == 0 {
-		intact = m.endpoints
-	}
-	var connected, apart []string
-	for _, e := range intact {
-		if m.leaderless[e] < maxLeaderlessPolls {
-			connected = append(connected, e)
-		} else {
-			apart = append(apart, e)
+// someLeader stands for the ID of a leader that is not known.
+const someLeader = 1<<64 - 1
+
+// askStatus asks a member for its status. Early releases of etcd 3.6 tell that only to root. The answer is then a
+// stand-in with only the IDs and the term. Pass the last call's standIn as restricted, so that it is not refused again.
+func askStatus(
+	ctx context.Context, conn grpc.ClientConnInterface, restricted bool,
+) (s *pb.StatusResponse, standIn bool, err error) {
+	if !restricted {
+		s, err = pb.NewMaintenanceClient(conn).Status(ctx, &pb.StatusRequest{})
+		if err = rpctypes.Error(err); !errors.Is(err, rpctypes.ErrPermissionDenied) {
+			return s, false, err
 		}
 	}
-	if len(connected) == 0 {
-		connected = intact
+	list, err := pb.NewClusterClient(conn).MemberList(ctx, &pb.MemberListRequest{})
+	if err != nil {
+		return nil, false, rpctypes.Error(err)
 	}
-	if slices.Equal(connected, m.inUse) {
+	if list.Header == nil { // a proxy has answered
+		return nil, false, rpctypes.ErrPermissionDenied
+	}
+	s = &pb.StatusResponse{Header: list.Header, Version: "3.6.0", Leader: someLeader, RaftTerm: list.Header.RaftTerm}
+	return s, true, nil
+}
+
+// race sends a linearizable read to all endpoints at once. If a majority answers, it notes which others are late.
+func (m *monitor) race() {
+	type outcome struct {
+		at  *endpoint
+		err error
+	}
+	sent, outcomes := time.Now(), make(chan outcome, len(m.endpoints))
+	for _, e := range m.endpoints {
+		m.running.Go(func() { outcomes <- outcome{e, m.read(e)} })
+	}
+	var deadline <-chan time.Time // set once a majority has answered
+	answers, excused := 0, map[*endpoint]bool{}
+	for waiting := len(m.endpoints); waiting > 0; waiting-- {
+		select {
+		case o := <-outcomes:
+			excused[o.at] = o.err == nil || closedPort(o.err) || refusalOf(o.err) != nil // these delay nobody
+			if o.err == nil {
+				answers++
+			}
+			if deadline == nil && answers == majority(len(m.endpoints)) {
+				deadline = time.After((lateFactor-1)*time.Since(sent) + lateMargin)
+			}
+		case <-deadline:
+			waiting = 0
+		}
+	}
+	if deadline == nil {
 		return
 	}
-	m.inUse = connected
-	m.setEndpoints(connected...)
-	if len(connected) < len(intact) {
-		m.log.Warn().Strs("members", apart).Msg("etcd members are cut off from the others: they are not used")
-	} else if len(connected) == len(m.endpoints) {
-		m.log.Info().Msg("all etcd members are used again")
+	m.update(func() {
+		for _, e := range m.endpoints {
+			e.noteRace(!excused[e], time.Now())
+		}
+	})
+}
+
+// read makes one linearizable read at an endpoint, and records its outcome.
+func (m *monitor) read(e *endpoint) error {
+	ctx, cancel := context.WithTimeout(m.ctx, patience.Silence)
+	defer cancel()
+	sent := time.Now()
+	_, err := pb.NewKVClient(e.conn).Range(ctx, &pb.RangeRequest{Key: []byte(m.prefix), CountOnly: true})
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	e.noteRead(err, sent, time.Now())
+	return err
+}
+
+// update calls change under the lock, and then adapts the client to the new state.
+func (m *monitor) update(change func()) {
+	if m.ctx.Err() != nil {
+		return
+	}
+	m.mu.Lock()
+	change()
+	dropped, added := m.choose()
+	m.mu.Unlock()
+	for _, name := range dropped {
+		m.disconnect(name)
+		m.log.Warn().Str("member", addressOf(name)).Msg("an etcd member is avoided, because the others work better")
+	}
+	for _, name := range added {
+		m.log.Info().Str("member", addressOf(name)).Msg("an etcd member is used again")
 	}
 }
 
-func (m *memberMonitor) close() {
-	m.cancel()
-	m.running.Wait()
+// choose sets the client's endpoints and the leader, and returns the changes. The caller holds m.mu.
+func (m *monitor) choose() (dropped, added []string) {
+	use := usable(m.endpoints, time.Now())
+	var names []string
+	var leader *endpoint
+	for _, e := range use {
+		names = append(names, e.name)
+		if e.leads() && (leader == nil || e.status.RaftTerm > leader.status.RaftTerm) {
+			leader = e
+		}
+	}
+	m.leader.Store(leader)
+	for _, e := range m.endpoints {
+		switch avoid := !slices.Contains(use, e); {
+		case avoid && !e.avoided:
+			e.avoided, dropped = true, append(dropped, e.name)
+		case !avoid && e.avoided:
+			e.avoided, added = false, append(added, e.name)
+		}
+	}
+	if len(dropped)+len(added) > 0 {
+		m.use(names...)
+	}
+	return dropped, added
 }

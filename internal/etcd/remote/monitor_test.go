@@ -2,116 +2,241 @@ package remote
 
 import (
 	"context"
-	"net"
+	"fmt"
+	"math/rand/v2"
+	"strings"
+	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/rs/zerolog"
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
-	clientv3 "go.etcd.io/etcd/client/v3"
-	"go.uber.org/zap"
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
+	"github.com/hquorum/hquorum/internal/base/pause"
 )
 
-// standing is a member that answers what it can answer by itself until it stands
-// still, and hangs on everything else.
-type standing struct {
-	pb.UnimplementedMaintenanceServer
-	pb.UnimplementedKVServer
-	still chan struct{} // closed then
-}
+// behaviour says how long a member takes for a read or a status, and whether it fails.
+type behaviour func(read bool) (time.Duration, error)
 
-func (s *standing) Status(ctx context.Context, _ *pb.StatusRequest) (*pb.StatusResponse, error) {
-	select {
-	case <-s.still:
-		<-ctx.Done()
-		return nil, ctx.Err()
-	default:
-		return &pb.StatusResponse{Header: &pb.ResponseHeader{}, Version: "3.6.0"}, nil
+func well(bool) (time.Duration, error) { return time.Millisecond, nil }
+
+func frozen(bool) (time.Duration, error) { return time.Hour, nil }
+
+func failing(err error) behaviour { return func(bool) (time.Duration, error) { return 0, err } }
+
+var dead = failing(status.Error(codes.Unavailable, "Error while dialing: connection refused"))
+
+// slow delays only reads, as a bad disk does.
+func slow(least, most time.Duration) behaviour {
+	random := rand.New(rand.NewPCG(uint64(least), uint64(most)))
+	return func(read bool) (time.Duration, error) {
+		if !read {
+			return well(read)
+		}
+		return least + time.Duration(random.Int64N(int64(most-least)+1)), nil
 	}
 }
 
-func (s *standing) Range(ctx context.Context, _ *pb.RangeRequest) (*pb.RangeResponse, error) {
-	<-ctx.Done()
-	return nil, ctx.Err()
+// pausing stands still at the start of each period.
+func pausing(length, period time.Duration) behaviour {
+	return func(bool) (time.Duration, error) {
+		return max(length-time.Duration(time.Now().UnixNano())%period, time.Millisecond), nil
+	}
 }
 
-func (s *standing) serve(t *testing.T) (endpoint string) {
+// scene is a monitor of the members a, b and c in simulated time. a leads.
+type scene struct {
+	*monitor
+	t *testing.T
+
+	lock         sync.Mutex
+	behaviours   map[string]behaviour
+	used         string
+	changes      int
+	disconnected map[string]bool
+}
+
+type scripted struct {
+	grpc.ClientConnInterface
+	scene *scene
+	name  string
+}
+
+func (c scripted) Invoke(ctx context.Context, _ string, _, reply any, _ ...grpc.CallOption) error {
+	s, isStatus := reply.(*pb.StatusResponse)
+	if isStatus {
+		s.Header, s.Leader = &pb.ResponseHeader{MemberId: uint64(c.name[0])}, 'a'
+	}
+	c.scene.lock.Lock()
+	delay, err := c.scene.behaviours[c.name](!isStatus)
+	c.scene.lock.Unlock()
+	if err != nil {
+		return err
+	}
+	return pause.For(ctx, delay)
+}
+
+func play(t *testing.T, story func(*scene)) {
 	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	server := grpc.NewServer()
-	pb.RegisterMaintenanceServer(server, s)
-	pb.RegisterKVServer(server, s)
-	go func() { _ = server.Serve(l) }()
-	t.Cleanup(server.Stop)
-	return l.Addr().String()
-}
-
-// What waits for a member that stands still fails; what waits for one that is slow
-// does not.
-func TestMemberMonitor(t *testing.T) {
-	slow, still := &standing{still: make(chan struct{})}, &standing{still: make(chan struct{})}
-	endpoints := []string{slow.serve(t), "http://" + still.serve(t)}
-	p := newMemberMonitor(endpoints, zerolog.Nop())
-	client, err := clientv3.New(clientv3.Config{
-		Endpoints: endpoints, Logger: zap.NewNop(), DialOptions: []grpc.DialOption{grpc.WithContextDialer(p.dial), reconnect()},
+	synctest.Test(t, func(t *testing.T) {
+		s := &scene{t: t, used: "abc", behaviours: map[string]behaviour{}, disconnected: map[string]bool{}}
+		s.monitor = &monitor{log: zerolog.Nop(), use: func(names ...string) {
+			s.lock.Lock()
+			defer s.lock.Unlock()
+			s.used, s.changes = strings.Join(names, ""), s.changes+1
+		}, disconnect: func(name string) {
+			s.lock.Lock()
+			defer s.lock.Unlock()
+			s.disconnected[name] = true
+		}}
+		for _, name := range []string{"a", "b", "c"} {
+			s.endpoints = append(s.endpoints, &endpoint{name: name, conn: scripted{scene: s, name: name}})
+		}
+		s.set("abc", well)
+		s.start()
+		defer s.close()
+		s.expect(time.Minute, "uses abc, counts abc, survives 1")
+		story(s)
 	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer client.Close()
-	if err := p.start(client, nil); err != nil {
-		t.Fatal(err)
-	}
-	defer p.close()
-	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
-	defer cancel()
-	ask := func(endpoint string) <-chan error {
-		conn, err := client.Dial(endpoint)
-		if err != nil {
-			t.Fatal(err)
-		}
-		t.Cleanup(func() { conn.Close() })
-		pollTimeout := make(chan error, 1)
-		go func() {
-			_, err := pb.NewKVClient(conn).Range(ctx, &pb.RangeRequest{Key: []byte("k")})
-			pollTimeout <- err
-		}()
-		return pollTimeout
-	}
-	fromSlow, fromStill := ask(endpoints[0]), ask(endpoints[1])
-	close(still.still)
-	select {
-	case err := <-fromStill:
-		if err == nil || ctx.Err() != nil {
-			t.Errorf("from the member that stands still: %v", err)
-		}
-	case err := <-fromSlow:
-		t.Errorf("from the slow one: %v", err)
-	}
-	select {
-	case err := <-fromSlow:
-		t.Errorf("from the slow one: %v", err)
-	default:
+}
+
+func (s *scene) set(names string, b behaviour) {
+	s.lock.Lock()
+	defer s.lock.Unlock()
+	for _, name := range names {
+		s.behaviours[string(name)] = b
 	}
 }
 
-// An alarm is heard of from whichever member is asked, unless that is cut off from the others.
-func TestAlarm(t *testing.T) {
-	const leader, follower = 1, 2
-	p := newMemberMonitor([]string{"follower"}, zerolog.Nop())
-	defer p.close()
-	for _, step := range []struct {
-		leader uint64
-		errors []string
-		want   bool
-	}{{leader, nil, false}, {leader, []string{"NOSPACE"}, true}, {0, nil, true}, {leader, nil, false}} {
-		p.handleStatus("follower", &pb.StatusResponse{Header: &pb.ResponseHeader{MemberId: follower}, Leader: step.leader, Errors: step.errors})
-		if err := p.problem.Get(); (err != nil) != step.want {
-			t.Errorf("after %+v: %v", step, err)
+// expect lets some time pass, and looks for want in a summary of the state.
+func (s *scene) expect(after time.Duration, want string) {
+	s.t.Helper()
+	time.Sleep(after)
+	synctest.Wait()
+	all, up := s.describe(false), ""
+	for _, e := range all.Etcd {
+		if e.Up {
+			up += e.Endpoint
 		}
 	}
+	s.lock.Lock()
+	defer s.lock.Unlock()
+	got := fmt.Sprintf("uses %s, counts %s, survives %d, %d changes, disconnected %v",
+		s.used, up, all.Survives, s.changes, s.disconnected)
+	if !strings.Contains(got, want) {
+		s.t.Fatalf("after %v: got %q; want %q", after, got, want)
+	}
+}
+
+func TestOneBadMemberIsAvoided(t *testing.T) {
+	for name, trouble := range map[string]behaviour{
+		"stalled": slow(time.Hour, time.Hour), "slow": slow(500*time.Millisecond, 3*time.Second), "frozen": frozen,
+		"pausing": pausing(1500*time.Millisecond, 5*time.Second), "flapping": pausing(13*time.Second, 30*time.Second),
+		"off the network": failing(status.Error(codes.Unavailable, "Error while dialing: i/o timeout")),
+	} {
+		t.Run(name, func(t *testing.T) {
+			play(t, func(s *scene) {
+				s.set("a", trouble)
+				s.expect(1500*time.Millisecond, "uses bc,")
+				if s.toLeader() != nil {
+					s.t.Error("writes go to the bad leader; want them to go to the others")
+				}
+				s.expect(30*time.Second, "counts bc, survives 0")
+				s.expect(2*time.Minute, "uses bc, counts bc, survives 0, 1 changes, disconnected map[a:true]")
+				s.set("a", well)
+				s.expect(quietPeriod/3, "uses bc,")
+				s.expect(quietPeriod, "uses abc, counts abc, survives 1, 2 changes")
+			})
+		})
+	}
+}
+
+func TestNobodyIsBlamedIfAllAreSlow(t *testing.T) {
+	play(t, func(s *scene) {
+		s.set("abc", slow(time.Second, 3*time.Second))
+		for range 60 {
+			s.expect(time.Second, "uses abc, counts abc, survives 1, 0 changes, disconnected map[]")
+		}
+	})
+}
+
+func TestSlowMemberReturnsWhenNeeded(t *testing.T) {
+	play(t, func(s *scene) {
+		s.set("c", slow(time.Second, time.Second))
+		s.expect(time.Minute, "uses ab,")
+		s.set("b", dead)
+		s.expect(time.Second, "uses abc,")
+	})
+}
+
+func TestTroubleMovesOn(t *testing.T) {
+	play(t, func(s *scene) {
+		s.set("b", frozen)
+		s.expect(time.Minute, "uses ac,")
+		s.set("b", well)
+		s.set("c", slow(time.Second, time.Second))
+		s.expect(3*time.Second, "uses ab,")
+		s.expect(time.Minute, "uses ab, counts ab, survives 0, 2 changes")
+	})
+}
+
+func TestRestartsAndHiccupsLeaveNoWarning(t *testing.T) {
+	play(t, func(s *scene) {
+		s.set("b", dead)
+		s.expect(time.Minute, "counts ac, survives 0")
+		s.set("b", well)
+		s.set("c", slow(time.Second, time.Second))
+		s.expect(2*time.Second, "counts abc, survives 1")
+	})
+}
+
+func TestSilentMajorityIsDisconnected(t *testing.T) {
+	play(t, func(s *scene) {
+		s.set("bc", frozen)
+		s.expect(3*time.Second, "counts a, survives 0, 0 changes, disconnected map[b:true c:true]")
+		s.set("a", slow(time.Hour, time.Hour))
+		s.expect(11*time.Second, "counts , survives -1")
+	})
+}
+
+func TestRefusalIsNoLostMajority(t *testing.T) {
+	for want, refusal := range map[string]error{
+		"--etcd-user": rpctypes.ErrGRPCAuthFailed,
+		"tls: expired certificate; check that --etcd-cert": status.Error(codes.Unavailable,
+			`connection error: desc = "error reading server preface: remote error: tls: expired certificate"`),
+	} {
+		play(t, func(s *scene) {
+			s.set("abc", failing(refusal))
+			s.expect(time.Second, "counts , survives 0")
+			s.set("abc", failing(status.Error(codes.Unavailable, "write: broken pipe")))
+			s.expect(time.Second, "counts , survives 0")
+			if got := fmt.Sprint(s.trouble()); !strings.Contains(got, want) {
+				s.t.Errorf("trouble() = %s; want %q in it", got, want)
+			}
+			s.set("abc", dead)
+			s.expect(time.Second, "counts , survives -1")
+		})
+	}
+}
+
+// Any member reports an alarm, unless it is cut off from the others.
+func TestAlarm(t *testing.T) {
+	play(t, func(s *scene) {
+		s.close()
+		for _, step := range []struct {
+			leader uint64
+			errors []string
+			want   bool
+		}{{'a', nil, false}, {'a', []string{"NOSPACE"}, true}, {0, nil, true}, {'a', nil, false}} {
+			s.noteStatus(s.endpoints[1], &pb.StatusResponse{Leader: step.leader, Errors: step.errors})
+			if err := s.trouble(); (err != nil) != step.want {
+				s.t.Errorf("after %+v: trouble() = %v; want an error: %t", step, err, step.want)
+			}
+		}
+	})
 }

@@ -28,16 +28,7 @@ func isPD(ctx context.Context, kv pb.KVClient, secrets *tls.Config, endpoint str
 func askPD(ctx context.Context, secrets *tls.Config, endpoint string) string {
 	ctx, cancel := context.WithTimeout(ctx, pollTimeout)
 	defer cancel()
-	scheme, address := "http", strings.TrimPrefix(endpoint, "http://")
-	if secrets != nil {
-		scheme, address = "https", strings.TrimPrefix(endpoint, "https://")
-	}
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, scheme+"://"+address+"/pd/api/v1/version", nil)
-	if err != nil {
-		return ""
-	}
-	client := http.Client{Transport: &http.Transport{TLSClientConfig: secrets.Clone(), DisableKeepAlives: true}}
-	resp, err := client.Do(req)
+	resp, err := get(ctx, secrets, endpoint, "/pd/api/v1/version")
 	if err != nil {
 		return ""
 	}

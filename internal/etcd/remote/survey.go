@@ -23,6 +23,9 @@ type survey struct {
 	oldest    *semver.Version
 	cluster   uint64
 	alarms    []string
+	alarmsErr error        // why they are not known
+	members   []*pb.Member // nil: not known
+	history   history
 
 	pd        bool
 	pdVersion string // PD's version, if it is known
@@ -35,12 +38,14 @@ type survey struct {
 
 // endpointInfo is an endpoint and what it answered.
 type endpointInfo struct {
-	endpoint string
-	status   *pb.StatusResponse
-	limits   bounds
-	pd       string
-	isPD     bool
-	err      error
+	endpoint   string
+	status     *pb.StatusResponse
+	restricted bool // status is a stand-in
+	gauges     gauges
+	limits     bounds
+	pd         string
+	isPD       bool
+	err        error
 }
 
 // inspect finds out what is behind the client. The endpoints are asked side by side;
@@ -66,14 +71,37 @@ func inspect(ctx context.Context, client *clientv3.Client, secrets *tls.Config, 
 	defer conn.Close()
 	s.shortestLease = leastLease(ctx, pb.NewLeaseClient(conn))
 	s.access = access(ctx, pb.NewKVClient(conn), c.Prefix)
+	s.members, s.history = listMembers(ctx, conn), history{}.next(ctx, pb.NewKVClient(conn), c.Prefix)
+	if s.leaderEndpoint().restricted {
+		s.alarms, s.alarmsErr = listAlarms(ctx, conn)
+	}
 	return s, nil
 }
 
-// leaderEndpoint is the first endpoint that answers and has a leader, else the first that answers.
+// states returns the endpoints as the polls begin with them.
+func (s *survey) states() (all []*endpoint) {
+	for _, p := range s.endpoints {
+		e := &endpoint{name: p.endpoint, status: p.status, restricted: p.restricted, gauges: p.gauges}
+		e.silent, e.refusal = p.err != nil, refusalOf(p.err)
+		if p.err == nil && p.status.Leader == 0 {
+			e.leaderless = maxLeaderlessPolls
+		}
+		all = append(all, e)
+	}
+	return all
+}
+
+// leaderEndpoint is the endpoint that leads in the latest term, else the first that has a leader, else the first that
+// answers. A member whose disk has stalled still names a leader, but would keep the start waiting.
 func (s *survey) leaderEndpoint() endpointInfo {
 	answers := slices.IndexFunc(s.endpoints, func(p endpointInfo) bool { return p.err == nil })
 	if led := slices.IndexFunc(s.endpoints, func(p endpointInfo) bool { return p.err == nil && p.status.Leader != 0 }); led >= 0 {
 		answers = led
+	}
+	for i, e := range s.states() {
+		if e.leads() && e.status.RaftTerm >= s.endpoints[answers].status.RaftTerm {
+			answers = i
+		}
 	}
 	return s.endpoints[answers]
 }
@@ -88,13 +116,17 @@ func inspectEndpoint(ctx context.Context, client *clientv3.Client, secrets *tls.
 		return p
 	}
 	defer conn.Close()
-	if p.status, p.err = pb.NewMaintenanceClient(conn).Status(ctx, &pb.StatusRequest{}); p.err != nil {
-		p.err = rpctypes.Error(p.err)
+	p.status, p.restricted, p.err = askStatus(ctx, conn, false)
+	if p.err != nil {
 		return p
 	}
 	kv := pb.NewKVClient(conn)
 	p.limits = measure(ctx, kv, c)
 	p.pd, p.isPD = isPD(ctx, kv, secrets, endpoint)
+	p.gauges = scrape(ctx, secrets, endpoint)
+	if p.restricted {
+		p.gauges.complete(p.status)
+	}
 	return p
 }
 

@@ -3,10 +3,15 @@ package remote
 import (
 	"context"
 	"crypto/tls"
+	"crypto/x509"
+	"encoding/pem"
 	"fmt"
 	"net"
+	"os"
+	"slices"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/rs/zerolog"
 	"google.golang.org/grpc/credentials"
@@ -33,6 +38,30 @@ func (t TLS) config(endpoints []string) (*tls.Config, error) {
 		return nil, fmt.Errorf("%w: TLS files: %w", fault.ErrRefused, err)
 	}
 	return config, nil
+}
+
+// ends returns when the first certificate of Cert's chain, or the last authority of CA, expires. It returns the zero
+// time if there is neither.
+func (t TLS) ends() time.Time {
+	ends := expiries(t.Cert)
+	if authorities := expiries(t.CA); authorities != nil {
+		ends = append(ends, slices.MaxFunc(authorities, time.Time.Compare))
+	}
+	if ends == nil {
+		return time.Time{}
+	}
+	return slices.MinFunc(ends, time.Time.Compare)
+}
+
+// expiries returns when the certificates in a PEM file expire.
+func expiries(file string) (all []time.Time) {
+	text, _ := os.ReadFile(file) // the next handshake reports a file that is broken
+	for block, rest := pem.Decode(text); block != nil; block, rest = pem.Decode(rest) {
+		if cert, err := x509.ParseCertificate(block.Bytes); err == nil {
+			all = append(all, cert.NotAfter)
+		}
+	}
+	return all
 }
 
 // plain says of an endpoint that it has no TLS, whatever the files.

@@ -5,8 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
-	"slices"
 	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
@@ -17,18 +15,18 @@ import (
 )
 
 // verify reads the keys from each endpoint, and keeps the client away from those that are damaged.
-func (m *memberMonitor) verify(ctx context.Context, cluster uint64, prefix string) error {
+func (m *monitor) verify(ctx context.Context, cluster uint64) error {
 	var intact bool
 	var damage, unanswered error
-	for _, endpoint := range m.endpoints {
-		err := m.verifyEndpoint(ctx, endpoint, cluster, prefix)
+	for _, e := range m.endpoints {
+		err := e.verify(ctx, cluster, m.prefix)
 		switch {
 		case err == nil:
 			intact = true
-			m.setDamage(endpoint, nil)
+			m.setDamage(e, nil)
 		case errors.Is(err, record.ErrDamaged):
-			damage = cmp.Or(damage, fmt.Errorf("etcd at %s: %w", addressOf(endpoint), err))
-			m.setDamage(endpoint, err)
+			damage = cmp.Or(damage, fmt.Errorf("etcd at %s: %w", addressOf(e.name), err))
+			m.setDamage(e, err)
 		default:
 			unanswered = err
 		}
@@ -44,50 +42,34 @@ func (m *memberMonitor) verify(ctx context.Context, cluster uint64, prefix strin
 		damage)
 }
 
-// verifyEndpoint checks the keys at one endpoint. It gives up quickly on a member that is down or cut off.
-func (m *memberMonitor) verifyEndpoint(ctx context.Context, endpoint string, cluster uint64, prefix string) error {
-	kv := pb.NewKVClient(m.polling[endpoint])
+// verify checks the keys at one endpoint. It gives up quickly on a member that is down or cut off.
+func (e *endpoint) verify(ctx context.Context, cluster uint64, prefix string) error {
+	kv := pb.NewKVClient(e.conn)
 	brief, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
 	if _, err := kv.Range(brief, &pb.RangeRequest{Key: []byte(prefix), CountOnly: true}); err != nil {
-		return fmt.Errorf("%w: %s: %w", fault.ErrUnreachable, addressOf(endpoint), err)
+		return fmt.Errorf("%w: %s: %w", fault.ErrUnreachable, addressOf(e.name), err)
 	}
 	return keyspace.Verify(ctx, kv, cluster, prefix)
 }
 
 // setDamage records the outcome of a check of one endpoint.
-func (m *memberMonitor) setDamage(endpoint string, damage error) {
-	m.mu.Lock()
-	known := m.damaged[endpoint] != nil
-	if m.damaged[endpoint] = damage; damage == nil {
-		delete(m.damaged, endpoint)
+func (m *monitor) setDamage(e *endpoint, damage error) {
+	var known bool
+	m.update(func() { known, e.damage = e.damage != nil, damage })
+	if damage != nil && !known {
+		m.log.Error().Err(damage).Str("member", addressOf(e.name)).Msg("an etcd member has damaged data")
 	}
-	m.chooseEndpoints()
-	avoided := !slices.Contains(m.inUse, endpoint)
-	m.mu.Unlock()
-	if damage == nil || known || !avoided {
-		return
-	}
-	m.leader.CompareAndSwap(m.polling[endpoint], nil)
-	m.closeConnections(addressOf(endpoint)) // the watch moves to another member
-	m.log.Error().Err(damage).Str("member", addressOf(endpoint)).Msg("an etcd member is damaged: replace it")
-}
-
-// usable reports whether the client may talk to an endpoint.
-func (m *memberMonitor) usable(endpoint string) bool {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	return m.damaged[endpoint] == nil || slices.Contains(m.inUse, endpoint)
 }
 
 // warnings returns an error for each damaged endpoint that the client avoids.
-func (m *memberMonitor) warnings() (all []error) {
+func (m *monitor) warnings() (all []error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	for _, endpoint := range slices.Sorted(maps.Keys(m.damaged)) {
-		if !slices.Contains(m.inUse, endpoint) {
+	for _, e := range m.endpoints {
+		if e.damage != nil && e.avoided {
 			all = append(all, fmt.Errorf("etcd member %s is not used until it is replaced: %w",
-				addressOf(endpoint), m.damaged[endpoint]))
+				addressOf(e.name), e.damage))
 		}
 	}
 	return all

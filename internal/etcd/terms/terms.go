@@ -55,7 +55,7 @@ func (t *Terms) Follow(ctx context.Context, begun func() <-chan struct{}, stoppe
 }
 
 // Bound returns a copy of c whose proposals end with their term. toLeader is as type leader describes, and may be nil.
-func (t *Terms) Bound(c etcd.Conn, toLeader func() *grpc.ClientConn) etcd.Conn {
+func (t *Terms) Bound(c etcd.Conn, toLeader func() grpc.ClientConnInterface) etcd.Conn {
 	c.KV, c.Lease = boundedKV{c.KV, t, toLeader}, boundedLease{c.Lease, t, toLeader}
 	return c
 }
@@ -95,9 +95,9 @@ func (t *Terms) withTerm(ctx context.Context) (context.Context, func()) {
 
 // leader returns the connection to the leader, where every transaction goes in the end
 // and leases are renewed; nil, and what a nil leader returns: it is not known.
-type leader func() *grpc.ClientConn
+type leader func() grpc.ClientConnInterface
 
-func (l leader) conn() *grpc.ClientConn {
+func (l leader) conn() grpc.ClientConnInterface {
 	if l == nil {
 		return nil
 	}

@@ -44,8 +44,8 @@ type Poller struct {
 	// Quorum is nil if no etcd lists the members. The members are then those that the function in Attach finds.
 	Quorum Quorum
 	Local  Local // nil if Quorum is
-	// External returns the members of an external etcd, as its client last found them. It may be nil.
-	External func() []hbasemodel.EtcdMember
+	// External describes an external etcd, as its client last found it. It may be nil.
+	External func() hbasemodel.Membership
 	Log      zerolog.Logger
 
 	asking sync.Mutex // held while ask runs

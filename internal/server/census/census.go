@@ -227,10 +227,11 @@ func (c *Census) MemberName(id string) string {
 
 // Membership implements lookout.Census.
 func (c *Census) Membership() *hbasemodel.Membership {
-	m, own := &hbasemodel.Membership{Quorum: c.o.Backend.Identity()}, c.own()
+	m, own := &hbasemodel.Membership{}, c.own()
 	if c.poller.External != nil {
-		m.Etcd = c.poller.External()
+		*m = c.poller.External()
 	}
+	m.Quorum = c.o.Backend.Identity()
 	if c.poller.Quorum == nil {
 		m.Members = append(m.Members, own)
 	}
@@ -285,28 +286,22 @@ func (c *Census) view(polled poll.Member) hbasemodel.Member {
 }
 
 // survives returns how many more failures the quorum can survive, or -1. With an external etcd one server is enough,
-// but etcd needs its majority.
+// and m.Survives must hold the number for etcd alone.
 func survives(m *hbasemodel.Membership, embedded bool) int {
+	if !embedded {
+		return min(m.Survives, m.Present()-1)
+	}
 	voters, up := 0, 0
-	add := func(isUp bool) {
-		if voters++; isUp {
+	for _, member := range m.Members {
+		if member.Role == hbasemodel.MemberLearner {
+			continue
+		}
+		if voters++; member.Up {
 			up++
 		}
 	}
-	for _, member := range m.Members {
-		if embedded && member.Role != hbasemodel.MemberLearner {
-			add(member.Up)
-		}
-	}
-	for _, e := range m.Etcd {
-		add(e.Up)
-	}
-	spare := max(up-voters/2-1, -1)
 	if voters == 0 { // etcd has not been asked yet
-		spare = 0
+		return 0
 	}
-	if !embedded {
-		return min(spare, m.Present()-1)
-	}
-	return spare
+	return max(up-voters/2-1, -1)
 }

@@ -86,7 +86,7 @@ func (c *Census) record(ctx context.Context) {
 	for c.o.Backend.Kind != backend.KindEmbedded && pause.For(ctx, checkInterval) == nil {
 		now, m := time.Now(), c.Membership()
 		copied := c.o.Server.Source() != nil // a ZooKeeper takes the writes
-		seen.look(now, m.Survives >= 0 || c.o.Server.Current() == nil || copied, c.leads(), m)
+		seen.look(now, m.Survives >= 0 && !m.Refused() || c.o.Server.Current() == nil || copied, c.leads(), m)
 		seen.facts = c.factsOf(c.poller.Members())
 		state := seen.stateOf(m, now)
 		switch {

@@ -70,9 +70,7 @@ func TestSurvives(t *testing.T) {
 			}
 			m.Members = append(m.Members, member)
 		}
-		for _, r := range c.etcd {
-			m.Etcd = append(m.Etcd, hbasemodel.EtcdMember{Up: r == 'u'})
-		}
+		m.Survives = map[string]int{"uuu": 1, "u": 0, "udd": -1}[c.etcd]
 		if got := survives(m, c.etcd == ""); got != c.want {
 			t.Errorf("members %q on etcd %q survive %d failures, want %d", c.members, c.etcd, got, c.want)
 		}

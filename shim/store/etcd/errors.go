@@ -60,7 +60,7 @@ func Classify(err, unsure error) error {
 		return fmt.Errorf("%w: %w: %w", store.ErrNoSpace, unsure, err)
 	case tooLong(err):
 		return fmt.Errorf("%w: %w", store.ErrTooLarge, err)
-	case dropped(err):
+	case dropped(err), neverSent(err) && !strings.Contains(err.Error(), "connection refused"): // silence proves nothing
 		return fmt.Errorf("%w: %w", store.ErrUnavailable, err)
 	case neverSent(err):
 		return fmt.Errorf("%w: %w: %w", store.ErrUnavailable, store.ErrUnreachable, err)

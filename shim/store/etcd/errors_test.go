@@ -78,3 +78,14 @@ func TestClassifyPassword(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+// Only a closed port shows that etcd is gone. After anything else, clients are held for the whole limit of silence.
+func TestSilenceIsNoRefusal(t *testing.T) {
+	for _, reason := range []string{"i/o timeout", "connect: no route to host", "connect: network is unreachable"} {
+		err := status.Error(codes.Unavailable, `connection error: desc = "transport: Error while dialing: `+reason+`"`)
+		got := Classify(err, store.ErrUnknown)
+		if !errors.Is(got, store.ErrUnavailable) || errors.Is(got, store.ErrUnreachable) {
+			t.Errorf("Classify(%v) = %v; want only ErrUnavailable", err, got)
+		}
+	}
+}

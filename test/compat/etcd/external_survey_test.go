@@ -136,7 +136,8 @@ func TestPD(t *testing.T) {
 			t.Errorf("%d members: %+v, %v", members, report, err)
 		}
 		for _, f := range report.Findings {
-			if f.Subject == "shortest lease" && f.Found != "5s" || f.Verdict == backend.Unknown {
+			young := f.Subject == "history" // nothing shows yet that this PD compacts
+			if f.Subject == "shortest lease" && f.Found != "5s" || (f.Verdict == backend.Unknown) != young {
 				t.Errorf("%d members: %+v", members, f)
 			}
 		}

@@ -1,0 +1,101 @@
+package remote
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+	"google.golang.org/grpc"
+
+	"github.com/hquorum/hquorum/internal/base/pause"
+)
+
+const (
+	// inventoryInterval is the time between two looks at etcd's members and history.
+	inventoryInterval = 3 * time.Second
+	scrapeInterval    = 15 * time.Second
+)
+
+// history says how far back etcd's revisions go. The zero value means that nothing is known.
+type history struct {
+	oldest, last int64     // two revisions that etcd has; oldest is 1 if it was never compacted
+	since        time.Time // when oldest was first seen
+}
+
+// next asks etcd whether it still has h.oldest. If not, the history starts again at the present.
+func (h history) next(ctx context.Context, kv pb.KVClient, prefix string) history {
+	now, err := kv.Range(ctx, &pb.RangeRequest{Key: []byte(prefix), CountOnly: true})
+	if err != nil {
+		return h
+	}
+	last := now.Header.Revision
+	_, err = kv.Range(ctx, &pb.RangeRequest{Key: []byte(prefix), CountOnly: true, Revision: max(h.oldest, 1)})
+	switch err = rpctypes.Error(err); {
+	case errors.Is(err, rpctypes.ErrCompacted), errors.Is(err, rpctypes.ErrFutureRev):
+		return history{last, last, time.Now()}
+	case err != nil:
+		return h
+	case h.oldest == 0:
+		return history{1, last, time.Now()}
+	}
+	return history{h.oldest, last, h.since}
+}
+
+// listMembers returns etcd's members, or nil if it does not tell them.
+func listMembers(ctx context.Context, conn grpc.ClientConnInterface) []*pb.Member {
+	list, _ := pb.NewClusterClient(conn).MemberList(ctx, &pb.MemberListRequest{Linearizable: true})
+	return list.GetMembers()
+}
+
+// proxied reports whether a list of members comes from etcd's grpc-proxy, which lists itself without an ID.
+func proxied(members []*pb.Member) bool { return len(members) > 0 && members[0].ID == 0 }
+
+// listAlarms returns the alarms as a status has them. It costs an entry in raft's log, so prefer the status.
+func listAlarms(ctx context.Context, conn grpc.ClientConnInterface) (all []string, err error) {
+	list, err := pb.NewMaintenanceClient(conn).Alarm(ctx, &pb.AlarmRequest{Action: pb.AlarmRequest_GET})
+	for _, a := range list.GetAlarms() {
+		all = append(all, a.String())
+	}
+	return all, err
+}
+
+// keepInventory starts to refresh the facts that only operators need.
+func (m *monitor) keepInventory(conn grpc.ClientConnInterface, files TLS) {
+	m.running.Go(func() {
+		for pause.For(m.ctx, inventoryInterval) == nil {
+			m.takeInventory(conn)
+		}
+	})
+	for _, e := range m.endpoints {
+		m.running.Go(func() {
+			for pause.For(m.ctx, scrapeInterval) == nil {
+				if secrets, err := files.config([]string{e.name}); err == nil {
+					g := scrape(m.ctx, secrets, e.name)
+					m.update(func() { e.gauges = g.after(e.gauges) })
+				}
+			}
+		})
+	}
+}
+
+func (m *monitor) takeInventory(conn grpc.ClientConnInterface) {
+	ctx, cancel := context.WithTimeout(m.ctx, inventoryInterval)
+	defer cancel()
+	m.mu.Lock()
+	h, restricted := m.history, slices.ContainsFunc(m.endpoints, func(e *endpoint) bool { return e.restricted })
+	m.mu.Unlock()
+	h = h.next(ctx, pb.NewKVClient(conn), m.prefix)
+	m.update(func() { m.history = h })
+	if members := listMembers(ctx, conn); members != nil {
+		m.update(func() { m.members = members })
+	}
+	if !restricted {
+		return
+	}
+	if alarms, err := listAlarms(ctx, conn); err == nil {
+		m.update(func() { m.alarms = alarms })
+	}
+}
