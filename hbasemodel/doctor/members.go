@@ -68,14 +68,17 @@ var memberRules = []Rule{
 		When:        figures("A member's disk is slow, or has less than %v GiB free.", minDiskFreeBytes>>30),
 		Explanation: "Every write waits for the disks of a majority, and a member whose disk is full stops.",
 		Advice:      "Free some space, and keep other programs away from the disk of --data-dir.",
-		look:        ofQuorum(eachMember(diskProblem)),
+		look: ofQuorum(eachServer(diskProblem, "Keep other programs away from the disk of that etcd member, or "+
+			"replace it. If the member leads, run `etcdctl move-leader` first.")),
 	},
 	{
 		ID: "Q6", Name: "certificate-ends", Severity: Warning,
-		When:        figures("A member's certificate expires within %v.", certificateWarningInterval),
+		When: figures("A certificate of a member or of etcd, or --etcd-cert, expires within %v.",
+			certificateWarningInterval),
 		Explanation: "Clients and other members refuse a certificate that has expired.",
-		Advice:      "Replace the certificate's file. hquorum reads it again without a restart.",
-		look:        ofQuorum(eachMember(certificateProblem)),
+		Advice: "Replace the certificate's file: that of the client port, --peer-cert, --etcd-cert or " +
+			"--etcd-cacert. hquorum reads it again without a restart.",
+		look: ofQuorum(eachServer(certificateProblem, "Replace the file in --cert-file of that etcd member.")),
 	},
 	{
 		ID: "Q7", Name: "no-client-port", Severity: Critical,
@@ -144,6 +147,49 @@ var memberRules = []Rule{
 			"The problem is reported until the member that has noticed it restarts.",
 		look: ofQuorum(eachMember(func(m hbasemodel.Member, _ time.Time) string { return m.ChecksumProblem })),
 	},
+	{
+		ID: "Q15", Name: "storage-fails", Severity: Critical,
+		When: "etcd is full, has another alarm, or refuses hquorum's certificate or login; or the stored data is " +
+			"damaged.",
+		Explanation: "Clients cannot write, or the only intact tree is in the memory of the running servers.",
+		Advice: "Do what the message says. If data is damaged, restart no server before you have run " +
+			"`hquorum snapshot save --data-dir` on one that is running.",
+		look: ofQuorum(storageFailing),
+	},
+	{
+		ID: "Q16", Name: "member-not-ready", Severity: Warning,
+		When: "`hquorum health` fails on a member, for a reason that no other rule reports. It is critical if no " +
+			"member is ready.",
+		Explanation: "The member's clients wait, or go to other members.",
+		Advice:      "Remove the cause that the message names. The member's log has the details.",
+		look:        ofQuorum(notReady),
+	},
+	{
+		ID: "Q17", Name: "database-nearly-full", Severity: Warning,
+		When:        "The database of an etcd member has reached 80% of its quota.",
+		Explanation: "At the quota, etcd refuses all writes, and no client can connect.",
+		Advice:      "For an embedded etcd, raise --etcd-quota. Your own needs more care. " + freeEtcd,
+		look:        ofQuorum(nearlyFull),
+	},
+	{
+		ID: "Q18", Name: "etcd-not-compacted", Severity: Warning,
+		When: figures("An external etcd has kept all revisions for %v, and at least %v; or it has never been "+
+			"compacted, and uses a quarter of its quota.", maxRetention, minKeptRevisions),
+		Explanation: "etcd keeps every write until somebody compacts it, and hquorum never compacts an etcd that " +
+			"others may use. Ten writes a second fill the default quota in about four days.",
+		Advice: "Run `etcdctl compact` at the current revision, and restart etcd's members one at a time with " +
+			"--auto-compaction-retention=1h.",
+		look: ofQuorum(notCompacted),
+	},
+	{
+		ID: "Q19", Name: "endpoints-stale", Severity: Warning,
+		When: "--etcd-endpoints lacks a voting member of etcd, or has one that was removed. The address of a load " +
+			"balancer does not count.",
+		Explanation: "hquorum uses only the listed endpoints. It stops when the last of them is gone, even if etcd " +
+			"is healthy.",
+		Advice: listEtcd,
+		look:   ofQuorum(endpointsStale),
+	},
 }
 
 // MemberRules returns the rules about the quorum itself, which belong to no cluster.
@@ -158,8 +204,9 @@ func ExamineMembers(m *hbasemodel.Membership, now time.Time) []Anomaly {
 }
 
 // startEtcd is the advice if members of an external etcd are down. `hquorum member` does not manage those.
-const startEtcd = "Start the missing members of your etcd or PD, or repair the network to them. hquorum " +
-	"continues by itself. If their data is lost, recover them with the tools of etcd or PD."
+const startEtcd = "Start the missing members of your etcd or PD, or repair their disks or the network to " +
+	"them. hquorum continues by itself. If they have been replaced, update --etcd-endpoints. If their data is " +
+	"lost, recover them with the tools of etcd or PD."
 
 // absentees returns a finding for each server that is down.
 func absentees(m *hbasemodel.Membership) (all []finding) {
@@ -171,10 +218,12 @@ func absentees(m *hbasemodel.Membership) (all []finding) {
 		}
 	}
 	for _, e := range m.Etcd {
-		if !e.Up {
-			all = append(all, finding{
-				subject: e.Endpoint, summary: "etcd at " + e.Endpoint + " " + e.Problem, advice: startEtcd,
-			})
+		f := finding{subject: e.Endpoint, summary: "etcd at " + e.Endpoint + " " + e.Problem, advice: startEtcd}
+		if e.Refuses {
+			f.advice = "Check that this member of etcd has a valid certificate, and trusts --etcd-cert."
+		}
+		if !e.Up && (!e.Removed || m.Survives < 0) && (!e.Refuses || !m.Refused()) { // Q19 and Q15 report those
+			all = append(all, f)
 		}
 	}
 	return all
@@ -193,7 +242,10 @@ func majorityLost(m *hbasemodel.Membership, _ time.Time) []finding {
 		}
 	}
 	lost.summary = "The quorum has lost its majority: " + strings.Join(parts, ", and ")
-	if len(m.Etcd) > 0 {
+	switch {
+	case len(m.EtcdUnlisted) > 0: // those may well have a majority
+		lost.summary, lost.advice = "No endpoint of etcd works: "+strings.Join(parts, ", and "), listEtcd
+	case len(m.Etcd) > 0:
 		lost.advice = startEtcd
 	}
 	return []finding{lost}

@@ -9,6 +9,7 @@ import (
 	"github.com/dustin/go-humanize"
 	"github.com/spf13/cobra"
 
+	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/doctor"
 	"github.com/hquorum/hquorum/lookout"
 )
@@ -81,11 +82,28 @@ func showMemberTable(p *page, m *lookout.Members) {
 		t.row(member.Name, member.Role, state, member.Version, lag, free, flush, clients)
 	}
 	p.print(t, "")
-	for _, e := range m.Etcd {
-		if e.Up {
-			p.note("etcd at %s answers.", e.Endpoint)
-		}
+	if len(m.Etcd) > 0 {
+		p.line("")
+		p.print(etcdTable(m.Etcd), "")
 	}
+}
+
+func etcdTable(all []hbasemodel.EtcdMember) *table {
+	t := newTable("ETCD", "ROLE", "STATE", "VERSION", "READ", "DATABASE")
+	for _, e := range all {
+		state, read, size := cell{"down", red}, "", ""
+		if e.Up {
+			state, read = cell{"up", green}, fmt.Sprintf("%.1f ms", e.ReadMs)
+		}
+		if d := e.Database; d.Size > 0 {
+			size = humanize.IBytes(uint64(d.Size))
+			if d.Quota > 0 && !d.QuotaAssumed {
+				size += " of " + humanize.IBytes(uint64(d.Quota))
+			}
+		}
+		t.row(e.Endpoint, e.Role, state, e.Version, read, size)
+	}
+	return t
 }
 
 // showMemberLines prints the quorum's summary and its problems.

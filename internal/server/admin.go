@@ -131,7 +131,7 @@ func (p *process) serveAdmin(ctx context.Context, group *errgroup.Group, seen *l
 		Named:   p.Config.ZnodeParents,
 		Checks:  web.Checks{On: p.Config.HBaseChecks, Networks: networks, Server: p.server.Server},
 		Past:    files,
-		NoPast:  "this hquorum keeps no history: set --keep-history and, with your own etcd, --history-dir",
+		NoPast:  "this hquorum keeps no history: set --keep-history and, with your own etcd, --data-dir",
 		Began:   began,
 		Log:     p.Log,
 	})

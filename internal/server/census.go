@@ -89,6 +89,10 @@ func (p *process) reporter() func() hbasemodel.Member {
 		}
 		if p.Config.Embedded() {
 			m.DiskFree, _ = backend.Free(p.Config.DataDir) // a disk that fails is reported below
+			ctx, cancel := context.WithTimeout(context.Background(), askTime)
+			defer cancel()
+			d := p.server.Backend.Databases(ctx)[0]
+			m.Database = hbasemodel.Database{Size: d.Size, InUse: d.InUse, Quota: d.Quota}
 		}
 		m.CertificateEnds = p.server.Backend.CertificateEnds()
 		if files := p.credentials.tls; files != nil && (m.CertificateEnds.IsZero() || files.NotAfter().Before(m.CertificateEnds)) {
@@ -102,6 +106,12 @@ func (p *process) reporter() func() hbasemodel.Member {
 		m.Clients, m.LagMs = load.Connections, milliseconds(load.Lag)
 		if err := p.server.Parts().Suspended(); err != nil {
 			m.Problem = "serves no clients: " + err.Error()
+		}
+		if ready, verdict := p.server.Parts().Words.Health(); !ready {
+			m.Unready, m.Standby = verdict, p.server.Source() != nil
+		}
+		if err := p.server.Parts().Words.StorageProblem(); err != nil {
+			m.StorageProblem = err.Error()
 		}
 		if err := p.portProblem.Load(); err != nil && p.server.Source() == nil {
 			m.PortProblem, _, _ = strings.Cut((*err).Error(), ": ")

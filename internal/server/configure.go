@@ -75,7 +75,7 @@ func historyDir(o config.Options) string {
 		return ""
 	case o.History.Dir != "":
 		return o.History.Dir
-	case o.Embedded():
+	case o.HasDataDir():
 		return filepath.Join(o.DataDir, "history")
 	}
 	return ""

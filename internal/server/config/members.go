@@ -122,6 +122,11 @@ func (o *Options) GivenMaxBuffer() int {
 	return o.MaxBuffer
 }
 
+// HasDataDir reports whether the server keeps files in --data-dir. With an external etcd, a source must set it.
+func (o *Options) HasDataDir() bool {
+	return o.Embedded() || o.DataDir != "" && o.flags != nil && o.flags.Changed("data-dir")
+}
+
 // sharedOptions must be equal on all servers of a quorum.
 var sharedOptions = []string{
 	"tick-time", "min-session-timeout", "max-session-timeout", "jute-maxbuffer", "enforce-quota", "extended-types",

@@ -135,7 +135,8 @@ func (o *Options) Register(fs *pflag.FlagSet) {
 	millisVar(fs, &o.KeepDepartures, "keep-departures", 7*24*time.Hour, 0, "how long to remember why masters and region servers left; 0: not at all")
 	millisVar(fs, &o.History.Age, "keep-history", 7*24*time.Hour, 0, "how long to keep the history, which can show any past moment; 0: keep none")
 	sizeVar(fs, &o.History.Size, "history-size", 1e9, 1<<20, "largest size of the history")
-	pathVar(fs, &o.History.Dir, "history-dir", "", "directory of the history; empty: history in --data-dir or, with --etcd-endpoints, none")
+	pathVar(fs, &o.History.Dir, "history-dir", "",
+		"directory of the history; empty: history in --data-dir (with --etcd-endpoints, only if that is set)")
 
 	millisVar(fs, &o.DrainTimeout, "drain-timeout", 10*time.Second, 0, "how long to finish the requests in progress after SIGTERM")
 	boolVar(fs, &o.RequireData, "require-data", false, "refuse to start without data, for example if a volume is not mounted, instead of starting an empty quorum")

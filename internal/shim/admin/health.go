@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"cmp"
 	"errors"
 	"net/http"
 	"strings"
@@ -18,9 +19,9 @@ type check struct {
 // Await keeps a serving server from being ready for as long as condition returns an error.
 func (w *Words) Await(condition func() error) { w.awaited.Store(&condition) }
 
-// health reports whether clients are served normally, and returns a line that says so or explains why not. It
+// Health reports whether clients are served normally, and returns a line that says so or explains why not. It
 // takes no lock, so it answers even if the rest of the server hangs.
-func (w *Words) health() (ready bool, verdict string) {
+func (w *Words) Health() (ready bool, verdict string) {
 	serving, trouble := w.source.Serving(), w.source.Trouble()
 	var awaited error
 	if condition := w.awaited.Load(); condition != nil && serving == nil {
@@ -48,6 +49,9 @@ func (w *Words) health() (ready bool, verdict string) {
 	return true, "ok"
 }
 
+// StorageProblem returns why the store refuses writes, or else how its data is damaged, or nil.
+func (w *Words) StorageProblem() error { return cmp.Or(w.source.Trouble(), w.source.Damage()) }
+
 // warnings returns all problems in one line, except for the one that keeps the server from serving.
 func (w *Words) warnings() string {
 	var all []string
@@ -60,7 +64,7 @@ func (w *Words) warnings() string {
 	return strings.Join(all, "; ")
 }
 
-// checks returns the conditions on which health bases its verdict.
+// checks returns the conditions on which Health bases its verdict.
 func (w *Words) checks() []check {
 	serving, trouble, warnings, f := w.source.Serving(), w.source.Trouble(), w.warnings(), w.source.Figures()
 	note := func(err error, well string) string {
@@ -83,7 +87,7 @@ func (w *Words) checks() []check {
 
 // serveHealth answers /healthz and /readyz. status is the HTTP status for a server that is not ready.
 func (w *Words) serveHealth(rw http.ResponseWriter, r *http.Request, status int) {
-	ready, verdict := w.health()
+	ready, verdict := w.Health()
 	if ready {
 		status = http.StatusOK
 	}

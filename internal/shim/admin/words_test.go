@@ -327,7 +327,7 @@ func TestWhileReadOnly(t *testing.T) {
 			t.Errorf("%s: %q", word, got)
 		}
 	}
-	if _, body := w.health(); body != "serving only read-only clients: no store" {
+	if _, body := w.Health(); body != "serving only read-only clients: no store" {
 		t.Errorf("health: %q", body)
 	}
 }

@@ -1,0 +1,144 @@
+package doctor
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/dustin/go-humanize"
+
+	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/internal/base/duration"
+	"github.com/hquorum/hquorum/internal/base/english"
+)
+
+const (
+	// Nobody seems to compact an etcd that has kept minKeptRevisions for maxRetention.
+	maxRetention     = 6 * time.Hour
+	minKeptRevisions = 10_000
+)
+
+// These are the cures for an external etcd, which hquorum never applies itself.
+const (
+	freeEtcd = "Run `etcdctl compact` at the current revision, and `etcdctl defrag` on one member at a time. Before " +
+		"the leader's turn, run `etcdctl move-leader`. If that frees too little, raise --quota-backend-bytes."
+	listEtcd = "Set --etcd-endpoints to the client URLs in `etcdctl member list`, and restart the hquorum servers " +
+		"one at a time."
+)
+
+// storageFailing reports each distinct problem once, because servers on one etcd usually agree.
+func storageFailing(m *hbasemodel.Membership, _ time.Time) (all []finding) {
+	var names []string
+	f := finding{subject: "quorum"}
+	for _, member := range m.Members {
+		switch problem := member.StorageProblem; {
+		case problem == "":
+		case f.summary == "", f.summary == problem:
+			f.summary, names = problem, append(names, member.Name)
+		default:
+			f.detail += " On " + member.Name + ", " + problem + "."
+		}
+	}
+	if names == nil {
+		return nil
+	}
+	f.summary, f.detail = "The storage fails: "+f.summary, " That is the report of "+strings.Join(names, ", ")+"."+f.detail
+	return []finding{f}
+}
+
+// notReady reports the failures of `hquorum health` whose cause no other rule names.
+func notReady(m *hbasemodel.Membership, _ time.Time) (all []finding) {
+	someReady := slices.ContainsFunc(m.Members, func(m hbasemodel.Member) bool { return m.Up && m.Unready == "" })
+	for _, member := range m.Members {
+		named := func(cause string) bool { return cause != "" && strings.Contains(member.Unready, cause) }
+		if member.Unready == "" || !member.Up || m.Survives < 0 || named(member.StorageProblem) ||
+			named(member.PortProblem) {
+			continue
+		}
+		f := finding{subject: member.Name, summary: member.Name + " is " + member.Unready}
+		switch {
+		case member.Standby:
+			f.severity, f.advice = Info, "That is normal until `hquorum move`, and after `hquorum leave`."
+		case !someReady:
+			f.severity = Critical
+		}
+		all = append(all, f)
+	}
+	return all
+}
+
+func nearlyFull(m *hbasemodel.Membership, _ time.Time) (all []finding) {
+	add := func(subject, name string, d hbasemodel.Database, advice string) {
+		f := finding{subject: subject, advice: advice, summary: "The database of " + name + " has " + fullness(d)}
+		if d.QuotaAssumed {
+			f.detail = " etcd does not report its quota, so the default is assumed."
+		}
+		if d.NearlyFull() && (!d.QuotaAssumed || d.Size <= d.Quota) { // otherwise the assumption is wrong
+			all = append(all, f)
+		}
+	}
+	for _, member := range m.Members {
+		add(member.Name, member.Name, member.Database, "Restart the members one at a time with a larger --etcd-quota.")
+	}
+	for _, e := range m.Etcd {
+		add(e.Endpoint, "etcd at "+e.Endpoint, e.Database, freeEtcd)
+	}
+	return all
+}
+
+func fullness(d hbasemodel.Database) string {
+	return humanize.IBytes(uint64(d.Size)) + " of its quota of " + humanize.IBytes(uint64(d.Quota))
+}
+
+func notCompacted(m *hbasemodel.Membership, now time.Time) []finding {
+	for _, e := range m.Etcd {
+		d := e.Database
+		f := finding{subject: "etcd", detail: " It keeps at least " + english.Number(int(d.Revisions)) + " revisions."}
+		switch kept := now.Sub(cmp.Or(d.KeptSince, now)); {
+		case d.NeverCompacted && d.Quota > 0 && d.InUse >= d.Quota/4:
+			f.summary = "Nobody has ever compacted etcd, whose database has " + fullness(d)
+		case kept >= maxRetention && d.Revisions >= minKeptRevisions:
+			f.summary = "Nobody has compacted what etcd has written in the last " + duration.Text(kept)
+		default:
+			continue
+		}
+		return []finding{f}
+	}
+	return nil
+}
+
+func endpointsStale(m *hbasemodel.Membership, _ time.Time) []finding {
+	var faults []string
+	for _, e := range m.Etcd {
+		if e.Removed {
+			faults = append(faults, e.Endpoint+" is not a member")
+		}
+	}
+	for _, address := range m.EtcdUnlisted {
+		faults = append(faults, address+" is not listed")
+	}
+	if faults == nil {
+		return nil
+	}
+	return []finding{{subject: "etcd",
+		summary: "--etcd-endpoints does not match etcd's members: " + strings.Join(faults, ", ")}}
+}
+
+// eachServer is eachMember for a problem that the members of an external etcd can have, too. advice is for those.
+func eachServer(
+	problem func(hbasemodel.Member, time.Time) string, advice string,
+) func(*hbasemodel.Membership, time.Time) []finding {
+	return func(m *hbasemodel.Membership, now time.Time) []finding {
+		all := eachMember(problem)(m, now)
+		for _, e := range m.Etcd {
+			text := problem(hbasemodel.Member{DiskProblem: e.DiskProblem, CertificateEnds: e.CertificateEnds}, now)
+			if text != "" {
+				all = append(all, finding{
+					subject: e.Endpoint, summary: "On etcd at " + e.Endpoint + ", " + text, advice: advice,
+				})
+			}
+		}
+		return all
+	}
+}
