@@ -7,5 +7,5 @@
 // Go cannot stop a goroutine. So a part that hangs is reported, and nobody waits for it, but it is not started a second
 // time. A part must release its locks with defer, or a panic turns into a hang.
 //
-// In a test binary, every panic except ErrPlanted ends the process. Everything is safe for concurrent use.
+// In hquorum's own tests, every panic except ErrPlanted ends the process. Everything is safe for concurrent use.
 package supervisor

@@ -8,7 +8,6 @@ import (
 	"runtime/debug"
 	"strings"
 	"sync/atomic"
-	"testing"
 )
 
 // ErrPlanted is the value with which a test panics on purpose.
@@ -39,7 +38,7 @@ func Catch(f func()) (err error) {
 			err = value.bug
 		default:
 			b := &bug{value: value, site: panicSite(), stack: debug.Stack()}
-			if cause, _ := value.(error); testing.Testing() && !errors.Is(cause, ErrPlanted) {
+			if cause, _ := value.(error); inOwnTest() && !errors.Is(cause, ErrPlanted) {
 				go panic(rethrown{b}) // where nothing recovers it
 				select {}
 			}
@@ -48,6 +47,12 @@ func Catch(f func()) (err error) {
 	}()
 	f()
 	return nil
+}
+
+// inOwnTest reports whether this program tests a package of hquorum, rather than one of a user.
+func inOwnTest() bool {
+	info, known := debug.ReadBuildInfo()
+	return known && strings.HasPrefix(info.Path, "github.com/hquorum/hquorum") && strings.HasSuffix(info.Path, ".test")
 }
 
 // panicSite returns the line that has panicked. The deferred function must call it directly.
