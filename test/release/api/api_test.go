@@ -3,6 +3,7 @@ package api
 import (
 	"flag"
 	"os/exec"
+	"slices"
 	"testing"
 
 	"github.com/hquorum/hquorum/internal/testkit/suite"
@@ -10,14 +11,38 @@ import (
 
 var write = flag.String("write", "", "write the list of the release at this commit")
 
+// latest is the commit of the last release.
+const latest = "ce64330"
+
 func TestReleasedStays(t *testing.T) {
 	suite.In(t, suite.Sample)
 	now, err := List("../../..")
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, release := range []string{"70f9f03", "4644aa5", "ca39d41", "7b9c15d", "9cd8f0a"} {
+	for _, release := range []string{"70f9f03", "4644aa5", "ca39d41", "7b9c15d", "9cd8f0a", latest} {
 		t.Run(release, func(t *testing.T) { Compare(t, "testdata/"+release+".txt", now, false) })
+	}
+}
+
+// TestNamesAreAddedOnPurpose wants each exported name in the last release, or in added.txt. A released name can never
+// be taken back.
+func TestNamesAreAddedOnPurpose(t *testing.T) {
+	suite.In(t, suite.Sample)
+	now, err := List("../../..")
+	if err != nil {
+		t.Fatal(err)
+	}
+	released, added := readLines(t, "testdata/"+latest+".txt"), readLines(t, "testdata/added.txt")
+	for _, line := range now {
+		if !slices.Contains(released, line) && !slices.Contains(added, line) {
+			t.Errorf("got a new exported name; unexport it, or add this line to testdata/added.txt:\n%s", line)
+		}
+	}
+	for _, line := range added {
+		if !slices.Contains(now, line) {
+			t.Errorf("testdata/added.txt has %q; want only names that exist", line)
+		}
 	}
 }
 

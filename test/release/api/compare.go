@@ -17,11 +17,7 @@ func Compare(t *testing.T, file string, now []string, write bool) {
 		}
 		return
 	}
-	text, err := os.ReadFile(file)
-	if err != nil {
-		t.Fatal(err)
-	}
-	before := strings.Split(strings.TrimSpace(string(text)), "\n")
+	before := readLines(t, file)
 	if len(before) < 300 {
 		t.Fatalf("%s has %d lines", file, len(before))
 	}
@@ -30,4 +26,13 @@ func Compare(t *testing.T, file string, now []string, write bool) {
 			t.Errorf("users may rely on this: %s", line)
 		}
 	}
+}
+
+func readLines(t *testing.T, file string) []string {
+	t.Helper()
+	text, err := os.ReadFile(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return strings.FieldsFunc(string(text), func(r rune) bool { return r == '\n' })
 }

@@ -25,7 +25,7 @@ import (
 	"github.com/hquorum/hquorum/test/release/former"
 )
 
-var formats = []string{"format-1", "format-2", "format-3", "format-4", "release-1.2.0"}
+var formats = []string{"format-1", "format-2", "format-3", "format-4", "release-1.2.0", "release-1.3.0"}
 
 // TestFormer opens the recorded data of each format: the directory of a killed server, and a snapshot.
 func TestFormer(t *testing.T) {
