@@ -49,7 +49,7 @@ func (s *Server) withdrawn() bool { return s.lagging() || s.excluded() != nil }
 
 // delays implements parts.Parts.Delays.
 func (s *Server) delays() (process, store time.Duration) {
-	return s.pauses.Total(), s.waits.Total() + min(s.silence(), s.limits.Stale)
+	return s.pauses.Total(), max(s.waits.Total(), min(s.silence(), s.limits.Stale))
 }
 
 // obstacle returns why the server cannot serve even if the store answers, or nil.

@@ -16,15 +16,25 @@ type Delays struct {
 	Store   time.Duration `json:"store"`
 }
 
+// OfFlush returns the Delays of a server that reports only its usual flush, as release 1.3.0 does. Its other parts
+// beat nobody's.
+func OfFlush(flush time.Duration) Delays {
+	d := Delays{Process: patience.Silence - 1, Store: patience.Memory}
+	if clearly*flush >= patience.Slow {
+		d.Disk = patience.Memory
+	}
+	return d
+}
+
 // parts puts causes before their effects: a pause also delays flushes, and a slow disk also delays the store.
 func (d Delays) parts() [len(troubles)]time.Duration {
 	return [...]time.Duration{d.Process, d.Disk, d.Store}
 }
 
 var troubles = [...]error{
-	errors.New("it has stepped aside, because its process keeps pausing (check its CPU and memory)"),
+	errors.New("it has stepped aside, because its process keeps pausing"),
 	errors.New("it has stepped aside, because its disk is much slower than the others'"),
-	errors.New("it has stepped aside, because it waits much longer for etcd than the others (check its network)"),
+	errors.New("it has stepped aside, because it waits much longer for etcd than the others"),
 }
 
 // clearly is how many times longer than another server's a server's delays must be.
@@ -39,11 +49,7 @@ type Judge struct {
 // Round returns why the server should serve no clients, or nil. others are the delays of the other servers that serve
 // now, and size is the number of all servers.
 func (j *Judge) Round(own Delays, others []Delays, size int) error {
-	limit := patience.Silence
-	if j.verdict != nil { // it returns only after a quiet period
-		limit /= clearly
-	}
-	verdict := compare(own, others, size, limit)
+	verdict := j.compare(own, others, size)
 	j.doubted = verdict == nil && j.verdict != nil && !j.doubted // its own pause can spoil one round
 	if !j.doubted {
 		j.verdict = verdict
@@ -51,9 +57,12 @@ func (j *Judge) Round(own Delays, others []Delays, size int) error {
 	return j.verdict
 }
 
-func compare(own Delays, others []Delays, size int, limit time.Duration) error {
+func (j *Judge) compare(own Delays, others []Delays, size int) error {
 	for part, delay := range own.parts() {
-		better := 0
+		better, limit := 0, patience.Silence
+		if errors.Is(j.verdict, troubles[part]) { // it returns only after a quiet period
+			limit /= clearly
+		}
 		for _, other := range others {
 			if other.beats(part, delay) {
 				better++

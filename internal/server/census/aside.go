@@ -2,13 +2,11 @@ package census
 
 import (
 	"cmp"
-	"fmt"
 	"maps"
 	"slices"
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel"
-	"github.com/hquorum/hquorum/internal/base/patience"
 	"github.com/hquorum/hquorum/internal/member/fitness"
 )
 
@@ -21,15 +19,11 @@ func (c *Census) delays() (d fitness.Delays) {
 	return d
 }
 
-// delays returns the delays in a report. Release 1.3.0 and earlier report only how slow they are now.
 func (r *report) delays() fitness.Delays {
-	switch {
-	case r.Delays != nil:
-		return *r.Delays
-	case max(r.FlushMs, r.LagMs) >= float64(patience.Slow.Milliseconds()):
-		return fitness.Delays{Disk: patience.Memory}
+	if r.Delays == nil {
+		return fitness.OfFlush(time.Duration(r.FlushMs * float64(time.Millisecond)))
 	}
-	return fitness.Delays{}
+	return *r.Delays
 }
 
 // compareDelays leaves the clients and the leadership to the other servers while this one is clearly slower.
@@ -77,7 +71,7 @@ func (c *Census) nameCuts(m *hbasemodel.Membership, now time.Time) {
 	for i, from := range m.Members {
 		for _, to := range m.Members {
 			if steady(from) && steady(to) && slices.Contains(c.others[from.Name].unreached, to.Name) {
-				m.Members[i].Problem = cmp.Or(from.Problem, fmt.Sprint("cannot reach ", to.Name))
+				m.Members[i].Problem = cmp.Or(from.Problem, "cannot reach "+to.Name)
 				m.Survives = reduced
 			}
 		}
