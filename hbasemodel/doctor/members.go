@@ -208,12 +208,22 @@ const startEtcd = "Start the missing members of your etcd or PD, or repair their
 	"them. hquorum continues by itself. If they have been replaced, update --etcd-endpoints. If their data is " +
 	"lost, recover them with the tools of etcd or PD."
 
+// adviceFor returns the advice for a member that does not count although it runs, or "".
+func adviceFor(member hbasemodel.Member) string {
+	if member.Unready == "" {
+		return ""
+	}
+	return "The member runs, and serves again by itself when the cause is gone. Check its log, disk, network, CPU " +
+		"and memory. Restart no other member until it is back."
+}
+
 // absentees returns a finding for each server that is down.
 func absentees(m *hbasemodel.Membership) (all []finding) {
 	for _, member := range m.Members {
 		if !member.Up {
 			all = append(all, finding{
 				subject: member.Name, summary: member.Name + " " + member.Problem, since: member.Since,
+				advice: adviceFor(member),
 			})
 		}
 	}
@@ -256,6 +266,14 @@ func memberDown(m *hbasemodel.Membership, _ time.Time) []finding {
 		return nil
 	}
 	all := absentees(m)
+	for _, member := range m.Members {
+		if member.CutFrom != "" {
+			all = append(all, finding{
+				subject: member.Name, summary: member.Name + " cannot reach " + member.CutFrom,
+				advice: "Repair the network between the two. Restart no member until then.",
+			})
+		}
+	}
 	for i := range all {
 		all[i].summary = "Member " + all[i].summary
 		if m.Survives == 0 {
@@ -270,7 +288,9 @@ func differences(m *hbasemodel.Membership, value func(hbasemodel.Member) (string
 	values, parts := map[string]bool{}, []string{}
 	for _, member := range m.Members {
 		if v, known := value(member); known {
-			values[v], parts = true, append(parts, fmt.Sprintf("%q on %s", v, member.Name))
+			items := slices.Compact(slices.Sorted(strings.SplitSeq(v, ","))) // the order of a list means nothing
+			values[strings.Join(items, ",")] = true
+			parts = append(parts, fmt.Sprintf("%q on %s", v, member.Name))
 		}
 	}
 	if len(values) < 2 {

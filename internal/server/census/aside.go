@@ -1,7 +1,6 @@
 package census
 
 import (
-	"cmp"
 	"maps"
 	"slices"
 	"time"
@@ -58,7 +57,7 @@ func (c *Census) unreached(now time.Time) (names []string) {
 	return names
 }
 
-// nameCuts gives a problem to each member that cannot reach another one, although both are up. Two such members cannot
+// nameCuts marks each member that cannot reach another one, although both are up. Two such members cannot
 // be part of one majority, so the quorum survives one failure less.
 func (c *Census) nameCuts(m *hbasemodel.Membership, now time.Time) {
 	c.mu.Lock()
@@ -71,7 +70,7 @@ func (c *Census) nameCuts(m *hbasemodel.Membership, now time.Time) {
 	for i, from := range m.Members {
 		for _, to := range m.Members {
 			if steady(from) && steady(to) && slices.Contains(c.others[from.Name].unreached, to.Name) {
-				m.Members[i].Problem = cmp.Or(from.Problem, "cannot reach "+to.Name)
+				m.Members[i].CutFrom = to.Name
 				m.Survives = reduced
 			}
 		}

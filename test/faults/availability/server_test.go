@@ -114,7 +114,7 @@ func (s *server) admin() string { return s.IP + ":8080" }
 
 // ask returns the output of a command that asks an hquorum.
 func (s *server) ask(command string) string {
-	said, _ := s.Command(s.hquorum.Binary(), command, "--admin", s.admin()).CombinedOutput() // findings set the exit code
+	said, _ := s.Command(s.hquorum.Binary(), command, "--admin", s.admin()).Output() // findings set the exit code
 	return string(said)
 }
 
