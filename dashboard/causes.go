@@ -3,28 +3,34 @@ package dashboard
 import (
 	"strings"
 
+	"github.com/hquorum/hquorum/atlas"
 	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/internal/hbase/condition"
 )
 
-// cause is how a page shows why a server left.
+// cause is how a page shows why a server left, or how some regions are.
 type cause struct {
 	Words string
 	// Class chooses the colour and the sign.
 	Class string
 }
 
-func causeOf(c hbasemodel.Cause, crashed bool, exit hbasemodel.Exit) cause {
-	d := hbasemodel.Departure{Cause: c, Crashed: crashed, Exit: exit}
+func causeOf(l *hbasemodel.Leaver) cause {
 	class := "warning"
 	switch {
-	case exit == hbasemodel.ExitStopped:
+	case l.Exit == hbasemodel.ExitStopped:
 		class = "info"
-	case exit == hbasemodel.ExitAborted, c == hbasemodel.CauseExpired:
+	case l.Exit == hbasemodel.ExitAborted, l.Cause == hbasemodel.CauseExpired && condition.Unplanned(l):
 		class = "critical"
-	case c == hbasemodel.CauseUnknown:
+	case l.Cause == hbasemodel.CauseUnknown:
 		class = "unknown"
 	}
-	return cause{d.Words(), class}
+	return cause{l.Words(), class}
+}
+
+// leaverOf returns how the server of a region left.
+func leaverOf(l *atlas.Left) *hbasemodel.Leaver {
+	return condition.LeaverOf(hbasemodel.Event{Cause: l.Cause, Crashed: l.Crashed, Exit: l.Exit})
 }
 
 // Rest returns an explanation without a repetition of the Words.

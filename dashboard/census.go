@@ -2,8 +2,11 @@ package dashboard
 
 import (
 	"cmp"
+	"slices"
 
 	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/hbasemodel/payload"
+	"github.com/hquorum/hquorum/internal/base/english"
 	"github.com/hquorum/hquorum/internal/hbase/report"
 )
 
@@ -29,3 +32,34 @@ var faultWords = map[hbasemodel.RegionFault]string{
 
 // describeFault says why regions are unavailable.
 func describeFault(f hbasemodel.RegionFault) string { return cmp.Or(faultWords[f], string(f)) }
+
+// RegionsOf says how the regions of a table are. It returns nil for a table that is not enabled.
+func (v *pageView) RegionsOf(t *hbasemodel.Table) (all []cause) {
+	census := v.Census()
+	switch {
+	case t.State != payload.TableEnabled || t.Origin.Err != nil:
+		return nil
+	case census == nil || t.Since.After(census.At):
+		return []cause{{"not checked", "unknown"}}
+	}
+	for _, g := range census.Unavailable {
+		if g.Table != t.Name {
+			continue
+		}
+		state := cause{english.Number(g.Count) + " " + describeFault(g.Fault), "critical"}
+		if g.Fault == hbasemodel.RegionInTransition {
+			state.Class = "warning"
+		}
+		all = append(all, state)
+	}
+	unreadable := func(f hbasemodel.Fault) bool { return f.Table == t.Name && f.Kind == hbasemodel.ReadsFail }
+	switch {
+	case slices.ContainsFunc(v.Snapshot.Probes.Faults, unreadable):
+		return append(all, cause{"reads fail", "critical"})
+	case all != nil:
+		return all
+	case v.Verdict().Unchecked != "":
+		return []cause{{"not fully checked", "unknown"}}
+	}
+	return []cause{{"open", "good"}}
+}

@@ -33,11 +33,12 @@ func (r *rig) probe(change func(*hbasemodel.Probes)) {
 
 func TestOverviewSaysOnlyWhatHBaseAnswered(t *testing.T) {
 	staged(t, threeServers, func(r *rig) {
-		r.shows("/", "Not checked", "procedures are not known")
+		r.shows("/", "Not checked")
+		r.hides("/", "Procedures", "Servers that left", "Peers and queues", "balancer", "req/s")
 		r.hides("/", "0 regions", "had none", "answer good")
 
 		r.probe(func(*hbasemodel.Probes) {})
-		r.shows("/", "answer good", "<b>1,201</b> open", ">1 region<", `"tile idle"`, "The master had none")
+		r.shows("/", "answer good", "<b>1,201</b> open", ">1 region<", `"tile idle"`)
 		r.shows("/servers", `"Regions"> 1,200 <`, `"Regions"> 0 <`)
 
 		r.probe(func(p *hbasemodel.Probes) { p.FaultsOmitted = "failing calls on <rs1>" })
@@ -75,6 +76,26 @@ func TestAbortIsAlarmingAndStaysText(t *testing.T) {
 	})
 }
 
+func TestTablesShowTheirRegionsAndTilesTheirLoad(t *testing.T) {
+	staged(t, func(q *sourcetest.Quorum) { q.Cluster(3, 1) }, func(r *rig) {
+		const page, green = "/tables?q=table00000", "cause good"
+		r.shows(page, "not checked")
+		r.hides(page, green)
+		r.probe(func(p *hbasemodel.Probes) { p.Requests = map[string]int{sourcetest.Server(1).String(): 1234} })
+		r.shows(page, green)
+		r.shows("/", ">1,234 req/s<")
+		r.probe(func(p *hbasemodel.Probes) {
+			p.Census.Unavailable = hbasemodel.RegionGroups{{Table: "table00000", Fault: "closed", Count: 6}}
+		})
+		r.shows(page, "6 closed")
+		r.hides(page, green)
+		on := map[string]bool{"split": false, "merge": true}
+		r.l.Model().SetInventory("/hbase", hbasemodel.Inventory{Switches: on})
+		r.shows("/", "split:")
+		r.hides("/", "merge:")
+	})
+}
+
 func TestOutageStaysVisibleWhenItIsOver(t *testing.T) {
 	staged(t, threeServers, func(r *rig) {
 		r.q.Leave("/hbase/master", hbasemodel.Departure{Cause: hbasemodel.CauseClosed})
@@ -83,7 +104,7 @@ func TestOutageStaysVisibleWhenItIsOver(t *testing.T) {
 		r.pass(time.Second)
 		r.probe(func(*hbasemodel.Probes) {})
 		r.shows("/", "answer good")
-		r.shows("/incident", "story critical", "A critical problem lasted from", "“No master is active")
+		r.shows("/incident", `<rect class="critical"`, "Outage of 3 min", "Critical (M2): No master is active")
 		r.shows("/timeline", `<rect class="critical"`, `width="30.`) // 3 of the chart's 10 minutes
 	})
 }

@@ -55,6 +55,10 @@ func (v *pageView) render(w io.Writer) error {
 func (v *pageView) draw(ids []string) ([]drawn, error) {
 	all := make([]drawn, 0, len(ids))
 	for _, id := range ids {
+		if v.isEmpty(id) {
+			all = append(all, drawn{ID: id, Hash: hash(nil)})
+			continue
+		}
 		html, err := execute(id, v)
 		if problem := (unanswered{}); errors.As(err, &problem) {
 			html, err = execute("problem", struct{ Card, Problem string }{cmp.Or(headings[id], id), problem.Error()})

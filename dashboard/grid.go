@@ -23,6 +23,8 @@ type tile struct {
 	// Regions counts its regions in words, if they were counted. Idle means that it has none.
 	Regions string
 	Idle    bool
+	// Requests is its load in words, if the master has reported that.
+	Requests string
 	// Trouble says why a live server does not serve.
 	Trouble string
 	// Left is why it left, and Fate is the class for that: dead, exited or stopped. Both are empty for a live server.
@@ -50,6 +52,7 @@ type keptGrid struct {
 	several   bool
 	untold    string
 	census    *hbasemodel.Census
+	requests  map[string]int
 	troubles  map[string]condition.Trouble
 	meta      *hbasemodel.MetaLocation
 	html      template.HTML
@@ -58,6 +61,7 @@ type keptGrid struct {
 func (k keptGrid) same(o keptGrid) bool {
 	return slices.Equal(k.rows, o.rows) && slices.Equal(k.missing, o.missing) &&
 		k.census == o.census && k.meta == o.meta && maps.Equal(k.troubles, o.troubles) &&
+		maps.Equal(k.requests, o.requests) &&
 		k.addresses == o.addresses && k.several == o.several && k.untold == o.untold
 }
 
@@ -73,6 +77,9 @@ func (v *pageView) Grid() (template.HTML, error) {
 	now := keptGrid{
 		rows: v.Snapshot.RegionServers.Rows, missing: condition.Missing(v.Snapshot, v.now), several: v.Several(),
 		untold: v.untold(), census: v.Census(), troubles: v.Troubles(), meta: condition.Meta(v.Snapshot),
+	}
+	if now.census != nil { // otherwise the figures may be old
+		now.requests = v.Snapshot.Probes.Requests
 	}
 	var servers []kinship.Server
 	for _, r := range now.rows {
@@ -173,11 +180,14 @@ func (k keptGrid) tiles() []tile {
 		} else {
 			t.Trouble = string(k.troubles[r.Name])
 			t.Meta = k.meta != nil && k.meta.Server == r.Server
+			if n, known := k.requests[r.Name]; known && t.Trouble == "" {
+				t.Requests = english.Number(n) + " req/s"
+			}
 			if n := r.Counted(k.census).Regions; n != nil {
 				t.Regions, t.Idle = english.Count(*n, "region", "regions"), *n == 0
 			}
 		}
-		words := []string{address(r), t.Left, t.Trouble, t.Regions}
+		words := []string{address(r), t.Left, t.Trouble, t.Regions, t.Requests}
 		if t.Meta {
 			words = append(words, "hosts hbase:meta")
 		}

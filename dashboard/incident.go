@@ -4,6 +4,7 @@ import (
 	"errors"
 	"time"
 
+	"github.com/hquorum/hquorum/internal/base/duration"
 	"github.com/hquorum/hquorum/internal/hbase/report"
 	"github.com/hquorum/hquorum/lookout"
 )
@@ -48,4 +49,30 @@ func (v *pageView) Incident() (incidentView, error) {
 	}
 	n.Report = report.New(i, time.UTC, n.All)
 	return n, nil
+}
+
+// stripe is a part of the bar of the verdict. The bar is barWidth wide.
+type stripe struct {
+	X, Width     float64
+	Level, Title string
+}
+
+const barWidth = 1000
+
+// Marks returns the legend of the bar.
+func (incidentView) Marks() []report.Mark { return report.Marks }
+
+// Stripes returns the bar, the most important verdicts last, so that a short outage is drawn over its neighbours.
+func (n incidentView) Stripes() (all []stripe) {
+	scale := barWidth / n.To.Sub(n.From).Seconds()
+	for _, m := range report.Marks {
+		for _, p := range n.Verdicts {
+			if lasted := p.Until.Sub(p.From); p.State == string(m.State) {
+				width := max(lasted.Seconds()*scale, minProblemWidth)
+				x := min(p.From.Sub(n.From).Seconds()*scale, barWidth-width)
+				all = append(all, stripe{x, width, m.Level, m.Name + " for " + duration.Text(lasted)})
+			}
+		}
+	}
+	return all
 }

@@ -127,26 +127,31 @@ func (v *pageView) Unclaimed() (n int) {
 	return n
 }
 
-// switches are the master's switches, by whether ZooKeeper has them.
-type switches struct {
-	Kept            []*hbasemodel.Switch
-	Absent, NotKept []string
-	Reason          string // why those are not kept
+// Switches returns the master's switches that are unreadable, or not at their defaults. Only the normalizer is off by
+// default.
+func (v *pageView) Switches() []*hbasemodel.Switch {
+	return slices.DeleteFunc(slices.Clone(v.Snapshot.Switches.Rows), func(s *hbasemodel.Switch) bool {
+		readable := s.Origin == nil || s.Origin.Err == nil
+		return s.Keeping.Availability != hbasemodel.Kept || readable && s.On == (s.Name != "normalizer")
+	})
 }
 
-// Switches sorts the switches for the card with the facts of the cluster.
-func (v *pageView) Switches() (s switches) {
-	for _, w := range v.Snapshot.Switches.Rows {
-		switch w.Keeping.Availability {
-		case hbasemodel.Kept:
-			s.Kept = append(s.Kept, w)
-		case hbasemodel.Absent:
-			s.Absent = append(s.Absent, w.Name)
-		default:
-			s.NotKept, s.Reason = append(s.NotKept, w.Name), w.Keeping.Reason
-		}
+// isEmpty reports whether a card has nothing to show. It keeps its element, so that an update can fill it.
+func (v *pageView) isEmpty(card string) bool {
+	switch s := v.Snapshot; card {
+	case "departures":
+		return len(s.Departures.Rows) == 0
+	case "draining":
+		return len(s.Draining.Rows) == 0
+	case "replication-brief", "queues":
+		return len(s.Replication.Peers.Rows)+len(s.Replication.Queues.Rows) == 0
+	case "work":
+		running := s.MasterProcedures()
+		return (running == nil || running.Count == 0) && len(s.Procedures.Rows)+len(s.SplitTasks.Rows)+
+			len(s.Draining.Rows)+len(s.Transitions.Rows)+len(s.RecoveringRegions.Rows)+len(s.TableLocks.Rows)+
+			len(s.Maintenance.Rows) == 0
 	}
-	return s
+	return false
 }
 
 // SinceLoss gives the shortest period of the incident page that includes the latest departure, as far as one does.

@@ -38,8 +38,7 @@ func TestOverviewShowsTheLoss(t *testing.T) {
 
 func TestProse(t *testing.T) {
 	got := prose("Run `a <b>` at 2026-03-01T03:12:00Z.")
-	const want = `Run <code>a &lt;b&gt;</code> at <time datetime="2026-03-01T03:12:00.000Z" data-as="at">` +
-		`2026-03-01 03:12:00 UTC</time>.`
+	const want = `Run <code>a &lt;b&gt;</code> at 2026-03-01T03:12:00Z.`
 	if got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}

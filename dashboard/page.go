@@ -31,7 +31,7 @@ const (
 var pages = []*page{
 	{path: "", title: "Overview", short: "Overview", key: "o", beat: lively, cards: []string{
 		"verdict", "census", "meta", "anomalies", "grid", "departures", "master", "work", "replication-brief",
-		"tables-brief", "roles", "facts",
+		"tables-brief", "facts",
 	}},
 	{path: "servers", title: "Region servers", short: "Servers", key: "r", beat: lively, cards: []string{"grid", "departures", "draining", "servers"}},
 	{path: "incident", title: "Incident", short: "Incident", key: "i", beat: calm, cards: []string{"period", "incident"}},

@@ -59,7 +59,7 @@ func TestPagesOfRecordedClusters(t *testing.T) {
 		"2.2.3":  {"/": {"2.2.3", "draining"}, "/tables": {"A mirror"}, "/replication": {"peer2", "DISABLED"}},
 		"2.4.18": {"/": {"2.4.18"}, "/tables": {"hbase:labels"}},
 		"2.6.4": {
-			"/":       {"2.6.4", "Not kept in ZooKeeper: balancer"},
+			"/":       {"2.6.4"},
 			"/tables": {"hbase:namespace"}, "/doctor": {"master-znode-deleted-by-other"},
 		},
 		"3.0.0-alpha-4": {"/": {"3.0.0-alpha-4"}, "/tables": {"table states are only in hbase:meta"}},

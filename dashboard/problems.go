@@ -6,7 +6,6 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel/doctor"
 	"github.com/hquorum/hquorum/internal/base/english"
-	"github.com/hquorum/hquorum/internal/hbase/report"
 	"github.com/hquorum/hquorum/lookout"
 )
 
@@ -30,8 +29,7 @@ func (c *chart) addProblems(found *lookout.Anomalies, latest bool) {
 		if a.Severity == doctor.Info || outside || slices.ContainsFunc(c.Problems, same) {
 			return
 		}
-		message := report.ReplaceTimes(a.Message, func(t time.Time) string { return t.Format("15:04:05 MST") })
-		s := c.stretch(a.Since, until, english.Capital(string(a.Severity))+": "+message)
+		s := c.stretch(a.Since, until, english.Capital(string(a.Severity))+": "+a.Message)
 		s.Width = max(s.Width, minProblemWidth)
 		s.X = min(s.X, laneWidth-s.Width)
 		c.Problems = append(c.Problems, problemSpan{s, a.Severity, id})

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/internal/hbase/condition"
 	"github.com/hquorum/hquorum/lookout"
 )
 
@@ -21,7 +22,7 @@ func newHappening(h lookout.Happening) happening {
 		return happening{h, h.New}
 	}
 	if elected := h.Kind == hbasemodel.BackupLeft && h.Cause == hbasemodel.CauseWithdrawn; h.Cause != "" && !elected {
-		return happening{h, causeOf(h.Cause, h.Crashed, h.Exit).Class}
+		return happening{h, causeOf(condition.LeaverOf(h.Event)).Class}
 	}
 	return happening{h, string(h.Tone)}
 }

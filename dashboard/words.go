@@ -14,7 +14,10 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/internal/base/duration"
 	"github.com/hquorum/hquorum/internal/base/english"
+	"github.com/hquorum/hquorum/internal/hbase/condition"
+	"github.com/hquorum/hquorum/internal/hbase/incident"
 	"github.com/hquorum/hquorum/internal/hbase/report"
+	"github.com/hquorum/hquorum/lookout"
 )
 
 // words are the functions of the templates.
@@ -25,6 +28,9 @@ var words = template.FuncMap{
 	"message": report.Message,
 	"sign":    sign,
 	"cause":   causeOf,
+	"endOf":   condition.EndOf,
+	"leaver":  leaverOf,
+	"when":    whenLost,
 	"fault":   describeFault,
 	"number":  english.Number,
 	"times":   english.Times,
@@ -78,10 +84,14 @@ func short(name string) string {
 // quoted matches a command or an option between backticks.
 var quoted = regexp.MustCompile("`([^`]+)`")
 
-// prose gives a sentence as HTML, with its commands as code and its times in the reader's zone.
+// prose gives a sentence as HTML, with its commands as code.
 func prose(text string) template.HTML {
-	html := quoted.ReplaceAllString(template.HTMLEscapeString(text), "<code>$1</code>")
-	return template.HTML(report.ReplaceTimes(html, func(t time.Time) string { return string(timeTag("at", t)) }))
+	return template.HTML(quoted.ReplaceAllString(template.HTMLEscapeString(text), "<code>$1</code>"))
+}
+
+// whenLost says when servers left, in the reader's zone. All its words are ours, so there is nothing to escape.
+func whenLost(l *lookout.Loss) template.HTML {
+	return template.HTML(incident.When(l, func(t time.Time) string { return string(timeTag("at", t)) }))
 }
 
 // count writes a number with commas between thousands.

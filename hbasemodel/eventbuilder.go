@@ -39,10 +39,10 @@ func (b *eventBuilder) change(old, now *node) {
 	}
 }
 
-// unwritten reports whether a znode has not received its data yet. HBase creates the znodes of tables and namespaces
-// empty, and writes them in a second step.
+// unwritten reports whether a znode has not received its data yet. HBase creates many znodes empty, and writes them in
+// a second step (ZKUtil.createAndFailSilent). It never does that with the znode of a server.
 func unwritten(n *node) bool {
-	return (n.kind == payload.KindTable || n.kind == payload.KindNamespace) && n.origin.Form == payload.FormEmpty && n.origin.Version == 0
+	return roleAt(n.rel) == "" && n.origin.Form == payload.FormEmpty && n.origin.Version == 0
 }
 
 // add completes an event from its znode, and appends it. The event of a departure already has a Time.
@@ -102,7 +102,9 @@ func (b *eventBuilder) event(old, now *node) Event {
 	case payload.KindProcedure:
 		return existence(old, now, ProcedureStarted, ProcedureEnded, Event{Name: procedureName(n)})
 	case payload.KindProcedureAbort:
-		return existence(old, now, ProcedureAborted, "", Event{Name: procedureName(n), New: as[payload.ForeignException](now).Summary()})
+		if aborts(now) && !aborts(old) {
+			return Event{Kind: ProcedureAborted, Name: procedureName(n), New: as[payload.ForeignException](n).Summary()}
+		}
 	case payload.KindTable:
 		return value(old, now, Event{Kind: TableState, Name: n.name})
 	case payload.KindSwitch:

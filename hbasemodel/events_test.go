@@ -157,9 +157,11 @@ func TestEvents(t *testing.T) {
 		{"a snapshot that is aborted, a flush", func(q *quorum) {
 			q.put(p+"/online-snapshot/acquired/s1", []byte("PBUF\x0a\x02s1"))
 			q.put(p+"/online-snapshot/acquired/s1/"+a1.String(), []byte{})
-			q.put(p+"/online-snapshot/abort/s1", []byte{})
+			q.put(p+"/online-snapshot/abort/s1", []byte("PBUF"))
 			q.deleteAll(p + "/online-snapshot/acquired/s1")
 			q.put(p+"/flush-table-proc/acquired/t1", []byte("PBUF"))
+			q.put(p+"/flush-table-proc/abort/t1", []byte{}) // the clean-up after a success
+			q.put(p+"/rsgroup/new", []byte{})
 		}, []string{
 			"procedure-started /hbase snapshot s1", "procedure-aborted /hbase snapshot s1 >no reason given",
 			"procedure-ended /hbase snapshot s1", "procedure-started /hbase flush t1",

@@ -30,8 +30,8 @@ func (l *Leaver) explain(by payload.ServerName) string {
 				duration.Text(l.Left.Sub(l.Heard)) + " of silence"
 		}
 		if l.Crashed {
-			return "crashed: its connection ended and its port refuses new ones; noticed after " + duration.Text(l.Left.Sub(l.Heard)) +
-				", the timeout is " + duration.Text(millis(l.TimeoutMs))
+			return l.Words() + ": its connection ended and its port refuses new ones; noticed after " +
+				duration.Text(l.Left.Sub(l.Heard)) + ", the timeout is " + duration.Text(millis(l.TimeoutMs))
 		}
 		return l.machine() + l.silence()
 	case CauseWithdrawn:

@@ -25,13 +25,15 @@ const (
 	ScansWait FaultKind = "scans-wait"
 	// CallsFail means that the server keeps counting exceptions, which may be its clients' own mistakes.
 	CallsFail FaultKind = "calls-fail"
+	// CallsSlow means that hquorum's empty calls keep taking more than a second. The server may be a master.
+	CallsSlow FaultKind = "slow"
 )
 
 // Fault is a way in which a region server fails its clients although it answers.
 type Fault struct {
 	Server payload.ServerName `json:"server"`
 
-	Kind FaultKind `json:"kind" enum:"reads-fail,scans-break,bad-file,too-busy,over-quota,scans-wait,calls-fail"`
+	Kind FaultKind `json:"kind" enum:"reads-fail,scans-break,bad-file,too-busy,over-quota,scans-wait,calls-fail,slow"`
 	// Table is set for ReadsFail and OverQuota. Region, an encoded name, and Exception are set for ReadsFail.
 	Table     string    `json:"table,omitempty"`
 	Region    string    `json:"region,omitempty"`

@@ -31,6 +31,14 @@ type Leaver struct {
 	elected bool
 }
 
+// Words is like Departure.Words, but allows for a master that exits on SIGTERM without closing its session.
+func (l *Leaver) Words() string {
+	if l.Crashed && l.Exit == "" && (l.Role == RoleMaster || l.Role == RoleBackupMaster) {
+		return "stopped or crashed"
+	}
+	return l.Departure.Words()
+}
+
 func (c *cluster) departures(o Observed) *View[Leaver] {
 	rows := c.history.view()
 	keeping := c.keeping(len(rows), support{absent: "no master or region server is known to have left"})

@@ -27,6 +27,8 @@ type Probes struct {
 	// Faults are sorted by server. FaultsOmitted says which could not be looked for, and why.
 	Faults        []Fault `json:"faults,omitempty"`
 	FaultsOmitted string  `json:"faultsOmitted,omitempty"`
+	// Requests has the requests a second that each region server has reported to the master, by its full name.
+	Requests map[string]int `json:"requests,omitempty"`
 }
 
 // HungWrites are calls that a region server has begun, and does not finish.
@@ -116,6 +118,8 @@ type MasterProbe struct {
 	// although they have no znode.
 	Unlisted []payload.ServerName `json:"unlisted,omitempty"`
 	Ghosts   []payload.ServerName `json:"ghosts,omitempty"`
+	// Cleared are dead region servers that an operator has removed from the master's list (clear_deadservers).
+	Cleared []payload.ServerName `json:"cleared,omitempty"`
 	// Version is HBase's version on the master, if it has reported it.
 	Version string `json:"version,omitempty"`
 	// Procedures is nil if the master has not listed them.

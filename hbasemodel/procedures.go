@@ -78,13 +78,19 @@ func (c *cluster) procedure(key string) *Procedure {
 	if n := c.nodes[acquired]; n != nil {
 		p.Since = n.origin.Ctime
 	}
-	if n := c.nodes[abort]; n != nil {
+	if n := c.nodes[abort]; aborts(n) {
 		p.Aborted, p.Reason = true, as[payload.ForeignException](n).Summary()
 		if n.origin.Err != nil {
 			p.Reason = n.origin.Problem
 		}
 	}
 	return p
+}
+
+// aborts reports whether a znode below abort, which may be nil, aborts its procedure. HBase also creates an empty one
+// when it cleans up after a success, and its servers ignore that (ZKProcedureMemberRpcs.abort).
+func aborts(n *node) bool {
+	return n != nil && n.origin.Form != payload.FormEmpty && n.origin.Form != payload.FormNull
 }
 
 func (c *cluster) members(rel string) []string {

@@ -181,7 +181,8 @@ func TestProcedures(t *testing.T) {
 	q.put(at+"acquired/s/"+b1.String(), []byte{})
 	q.put(at+"acquired/s/"+a1.String(), []byte{})
 	q.put(at+"reached/s/"+a1.String(), []byte("PBUF"))
-	q.put("/hbase/rolllog-proc/abort/r", []byte{})
+	q.put("/hbase/rolllog-proc/abort/r", []byte("PBUF"))
+	q.put(at+"abort/s", []byte{}) // aborts nothing
 	v, err := q.m.Procedures("/hbase")
 	if err != nil || len(v.Rows) != 2 || v.Keeping.Availability != Kept {
 		t.Fatalf("%+v %v", v, err)
@@ -195,6 +196,7 @@ func TestProcedures(t *testing.T) {
 		t.Errorf("%+v", aborted)
 	}
 	q.deleteAll(at + "acquired/s")
+	q.delete(at + "abort/s")
 	q.deleteAll(at + "reached/s")
 	if v, _ = q.m.Procedures("/hbase"); len(v.Rows) != 1 {
 		t.Errorf("then %+v", v.Rows)

@@ -32,6 +32,7 @@ type Anomalies struct {
 
 	evidence Verdict   // the result of gather
 	steady   time.Time // since when the evidence and the list of problems have been as they are
+	course   course
 }
 
 // unexamined returns the assessment of a cluster that the doctor has not seen yet.

@@ -1,6 +1,7 @@
 package lookout
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"sync"
@@ -127,6 +128,8 @@ func (l *Lookout) examineOne(parent string, parents []string, known facts) (chan
 	known.add(x)
 	if l.IsPast() {
 		x.Untold.Probes = "the history does not record what HBase answered"
+	} else if l.hasProber() {
+		x.Untold.Probes = "HBase's servers have not been called yet"
 	}
 	if c.examiners[parent] == nil {
 		c.examiners[parent] = doctor.NewExaminer(*l.o.Thresholds)
@@ -136,8 +139,12 @@ func (l *Lookout) examineOne(parent string, parents []string, known facts) (chan
 		Cluster: parent, Rows: report.Anomalies, Pending: report.Pending, NotExamined: report.NotExamined, Examined: now,
 		Silenced: report.Silenced, evidence: gather(x), steady: now,
 	}
+	verdict, watched := decide(l.aged(found.evidence), found.Rows), l.State().Since
 	c.mu.Lock()
 	before := c.anomalies[parent]
+	if !l.IsPast() {
+		found.course = cmp.Or(before, found).course.extended(verdict.State, now, watched)
+	}
 	if found.agrees(before) {
 		found.steady = before.steady
 	}

@@ -68,9 +68,8 @@ func TestResolvedProblemsSayThatTheyAreCut(t *testing.T) {
 	if len(found.Ended) != MaxEnded || !found.EndedCut.Equal(start) {
 		t.Errorf("got %d problems, cut at %v; want %d, cut at %v", len(found.Ended), found.EndedCut, MaxEnded, start)
 	}
-	i := &Incident{From: start, To: found.Examined}
-	i.addAnomalies(found)
-	if got, want := strings.Join(i.Untold, " "), "only the latest 200 are kept"; !strings.Contains(got, want) {
+	untold := New(Options{}).forgotten(start, found.Examined, found)
+	if got, want := strings.Join(untold, " "), "only the latest 200 are kept"; !strings.Contains(got, want) {
 		t.Errorf("got %q as not known, want %q in it", got, want)
 	}
 	if examine(maxEndedAge + time.Second); !found.EndedCut.IsZero() {

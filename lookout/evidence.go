@@ -8,7 +8,6 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/doctor"
-	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/internal/base/english"
 	"github.com/hquorum/hquorum/internal/hbase/condition"
 )
@@ -37,7 +36,7 @@ func gather(c *doctor.Case) Verdict {
 		v.Headline += "; regions not fully checked"
 		return v
 	}
-	v.Headline += ", " + count(v.Regions.Open, "region", "regions") + " open"
+	v.Headline += ", " + english.Count(v.Regions.Open, "region", "regions") + " open"
 	if n := v.Regions.InTransition; n > 0 {
 		v.Headline += fmt.Sprintf(", %d in transition", n)
 	}
@@ -49,7 +48,7 @@ func gather(c *doctor.Case) Verdict {
 
 // describeServers returns the verdict's Text.
 func describeServers(s *hbasemodel.Snapshot, v Verdict, silent int) string {
-	text := count(v.Expected, "region server", "region servers") + " up"
+	text := english.Count(v.Expected, "region server", "region servers") + " up"
 	if v.Up < v.Expected {
 		text = english.Number(v.Up) + " of " + text
 	}
@@ -72,13 +71,11 @@ func describeServers(s *hbasemodel.Snapshot, v Verdict, silent int) string {
 	case master.Readiness != nil && master.Readiness.State != hbasemodel.MasterReady:
 		text += ", master not ready"
 	}
-	if meta := condition.Meta(s); meta != nil && !serves(meta) {
+	if meta := condition.Meta(s); meta != nil && !condition.Serves(meta) {
 		text += ", hbase:meta unavailable"
 	}
 	return text
 }
-
-func serves(m *hbasemodel.MetaLocation) bool { return m.ServerLives && m.State == payload.RegionOpen }
 
 // uncounted says why there is no current count of the regions. It returns "" if there is one.
 func uncounted(c *doctor.Case, silent map[string]condition.Trouble) string {
@@ -94,7 +91,7 @@ func uncounted(c *doctor.Case, silent map[string]condition.Trouble) string {
 		return p.Unread
 	case p.Census == nil:
 		return "hbase:meta has not been read yet"
-	case meta == nil, !serves(meta):
+	case meta == nil, !condition.Serves(meta):
 		return "hbase:meta is not open"
 	case silent[meta.Server.String()] != "":
 		return "the server of hbase:meta does not answer"
@@ -110,7 +107,7 @@ func unconfirmed(s *hbasemodel.Snapshot, silent int, now time.Time) string {
 		return "the active master has not answered yet"
 	}
 	if silent > 0 {
-		return count(silent, "region server does", "region servers do") + " not answer"
+		return english.Count(silent, "region server does", "region servers do") + " not answer"
 	}
 	young := map[string]bool{}
 	for _, r := range s.RegionServers.Rows {

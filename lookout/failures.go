@@ -2,6 +2,7 @@ package lookout
 
 import (
 	"context"
+	"slices"
 	"strings"
 	"time"
 
@@ -45,4 +46,9 @@ func (l *Lookout) examineNow() {
 		l.examine(context.Background())
 		return nil
 	})
+}
+
+// hasProber reports whether a part of this process calls HBase's servers.
+func (l *Lookout) hasProber() bool {
+	return slices.ContainsFunc(l.parts.Load().States(), func(s supervisor.State) bool { return s.Name == "prober" })
 }

@@ -14,6 +14,7 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
+	"github.com/hquorum/hquorum/internal/hbase/condition"
 )
 
 // History lists the changes to a znode, or to its subtree.
@@ -93,7 +94,8 @@ func (c *Change) Meaning() string {
 		parts = append(parts, brief(c.Summary))
 	}
 	if c.Cause != "" {
-		parts = append(parts, "("+c.Cause.Words(c.Crashed)+")")
+		left := hbasemodel.Event{Cause: c.Cause, Crashed: c.Crashed, Origin: hbasemodel.Origin{Path: c.Path}}
+		parts = append(parts, "("+condition.LeaverOf(left).Words()+")")
 	}
 	return strings.Join(parts, ", ")
 }
@@ -242,7 +244,9 @@ func (l *Lookout) attribute(ctx context.Context, historian hbasemodel.Historian,
 			return err
 		}
 		h.Time = c.Time
-		h.setAuthor(change)
+		if by := change.By(); by != h.Subject {
+			h.By = by
+		}
 	}
 	slices.SortStableFunc(d.Rows, func(a, b Happening) int { return a.Time.Compare(b.Time) })
 	return nil

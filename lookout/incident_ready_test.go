@@ -17,8 +17,8 @@ func TestIncidentSaysWhenANewMasterWasReady(t *testing.T) {
 		known *readiness
 		want  string
 	}{
-		{&readiness{State: ready, AfterMs: 24_000}, "ready at 2000-01-01T00:10:26Z, 24 s later"},
-		{&readiness{State: ready, AfterMs: 46_000, AtMost: true}, "ready by 2000-01-01T00:10:48Z, at most 46 s later"},
+		{&readiness{State: ready, AfterMs: 24_000}, "ready after 24 s"},
+		{&readiness{State: ready, AfterMs: 46_000, AtMost: true}, "ready within 46 s"},
 		{&readiness{State: hbasemodel.MasterInitializing}, "not ready when it last answered"},
 		{&readiness{State: ready}, ""},
 		{nil, ""},
@@ -43,10 +43,6 @@ func TestIncidentSaysWhenANewMasterWasReady(t *testing.T) {
 			history.parts.Store(l.parts.Load())
 			i, _ := incidentSince(t, history, from)
 
-			want := "took over at 2000-01-01T00:10:02Z" + strings.TrimSuffix(" and was "+c.want, " and was ") + "."
-			if got := strings.Join(i.Summary, " "); !strings.Contains(got, want) {
-				t.Errorf("got the summary %q, want %q in it", got, want)
-			}
 			got := "no entry"
 			for _, e := range i.Entries {
 				if strings.HasPrefix(e.Text, "Master became active") {
@@ -57,14 +53,5 @@ func TestIncidentSaysWhenANewMasterWasReady(t *testing.T) {
 				t.Errorf("got %q below the election, want %q", got, c.want)
 			}
 		})
-	}
-}
-
-func TestStartSaysWhenTheMasterWasReady(t *testing.T) {
-	elected := Happening{Readiness: &hbasemodel.Readiness{State: hbasemodel.MasterReady, AfterMs: 24_000}}
-	elected.Kind, elected.Origin.Ctime = hbasemodel.MasterElected, time.Unix(0, 0)
-	const want = "the master was active at 1970-01-01T00:00:00Z and ready at 1970-01-01T00:00:24Z, 24 s later"
-	if got := strings.Join(startOf([]Happening{elected}).Details, "; "); got != want {
-		t.Errorf("got %q, want %q", got, want)
 	}
 }

@@ -22,14 +22,18 @@ func silentFor(d time.Duration) hbasemodel.Departure {
 	return hbasemodel.Departure{Cause: hbasemodel.CauseExpired, Heard: time.Now().Add(-d), TimeoutMs: d.Milliseconds()}
 }
 
-// incidentSince returns the incident, and its summary with times of day.
+// incidentSince returns the incident, and its summary and entries with times of day.
 func incidentSince(t *testing.T, l *Lookout, from time.Time) (*Incident, string) {
 	t.Helper()
 	i, err := l.Incident(t.Context(), "/hbase", from)
 	if err != nil {
 		t.Fatal(err)
 	}
-	return i, regexp.MustCompile(`2000-01-01T([\d:]+)Z`).ReplaceAllString(strings.Join(i.Summary, "\n"), "$1")
+	lines := i.Summary
+	for _, e := range i.Entries {
+		lines = append(lines, e.Time.UTC().Format("15:04:05 ")+e.Text)
+	}
+	return i, regexp.MustCompile(`2000-01-01T([\d:]+)Z`).ReplaceAllString(strings.Join(lines, "\n"), "$1")
 }
 
 func TestSummaryDatesACrashToTheDeath(t *testing.T) {
@@ -67,13 +71,13 @@ func TestSummaryOfABadNight(t *testing.T) {
 
 		_, got := incidentSince(t, l, from)
 		for _, want := range []string{
-			"Between 00:09:30 and 00:12:04 the cluster lost 2 of its 3 region servers and its active master.",
-			"2 servers are still down:", "Region server rs0000.dc1.example:16020 fell silent at 00:09:30.",
-			"Master m1.dc1.example:16000 crashed at 00:12:04.",
+			" s, from 00:09:30; cause: Region server rs0000.dc1.example:16020: session expired; cure: ",
+			"Outage of 8 s so far, from 00:12:04", "Region server rs0000.dc1.example:16020 fell silent at 00:09:30.",
+			"Master m1.dc1.example:16000 stopped or crashed at 00:12:04.",
 			"10.0.0.77 deleted the znode of region server rs0001.dc1.example:16020 at 00:12:04.",
-			"There was no active master for 2 s, from 00:12:04. Master m2.dc1.example:16000 took over at 00:12:06.",
-			"hbase:meta was unavailable twice, for 34 s and 8 s, the last time since 00:12:04.",
-			"Table table00001 was dropped.", "At the end: 2 of 3 region servers up, hbase:meta unavailable",
+			"00:12:04 No master was active for 2 s", "00:12:06 Master became active: m2.dc1.example:16000",
+			"00:09:30 hbase:meta was unavailable for 34 s", "00:12:04 hbase:meta was unavailable for 8 s so far",
+			"Table dropped: table00001", "At the end: The znode of rs0001.dc1.example:16020 was deleted",
 			"What to do: ",
 		} {
 			if !strings.Contains(got, want) {
@@ -109,38 +113,6 @@ func TestStartIsOneEntryAndARackAnother(t *testing.T) {
 				len(i.Rows), i.Entries, start)
 		}
 	})
-}
-
-func TestChangeBeforeAFailureIsNotMerged(t *testing.T) {
-	at := func(minute int64, kind hbasemodel.EventKind, name string) Happening {
-		return NewHappening(hbasemodel.Event{Time: time.Unix(minute*60, 0), Kind: kind, Name: name, New: "ENABLED"})
-	}
-	got := foldRows([]Happening{
-		at(1, hbasemodel.TableState, "a"), at(2, hbasemodel.TableState, "b"), at(9, hbasemodel.TableState, "bad"),
-		at(10, hbasemodel.MetaLost, ""),
-	}, time.Hour)
-	if len(got) != 3 || got[1].Text != "Table created: bad" {
-		t.Errorf("got %+v; want an entry of its own for the table bad", got)
-	}
-}
-
-func TestEntriesFitWhateverHappened(t *testing.T) {
-	var i Incident
-	for n := range 3000 {
-		i.Rows = append(i.Rows, Happening{
-			Words: fmt.Sprint("Kind ", n%200), Tone: Plain, Event: hbasemodel.Event{Time: time.Unix(int64(n)*20, 0)},
-		})
-	}
-	i.Rows[2000].Words, i.Rows[2000].Tone = "The worst", Bad
-	i.condense(func(time.Duration) []*Loss { return nil })
-	events, lines, kept := i.Omitted, 0, false
-	for _, e := range i.Entries {
-		events, lines, kept = events+e.Count, lines+e.lines(), kept || e.Tone == Bad
-	}
-	if events != len(i.Rows) || lines > maxLines || !kept {
-		t.Errorf("got %d events in %d lines, the worst kept: %v; want %d in at most %d, with the worst",
-			events, lines, kept, len(i.Rows), maxLines)
-	}
 }
 
 func TestJudgeMissesServersUntilTheyAreBackOrOld(t *testing.T) {

@@ -104,7 +104,7 @@ func TestOverHquorum(t *testing.T) {
 			t.Fatal(err)
 		}
 		found(2*time.Second, "R2", "R13", "Z1", "R8", "T1")
-		found(40*time.Second, "R2", "R8", "R13", "T1", "Z1")
-		found(20*time.Minute, "R13", "R8", "T1")
+		found(40*time.Second, "R2", "R8", "R13", "T1", "M9", "Z1")
+		found(20*time.Minute, "R13", "R8", "T1", "M9")
 	})
 }

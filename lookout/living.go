@@ -50,11 +50,3 @@ func Living(s *hbasemodel.Snapshot, from time.Time) []Number {
 	}
 	return numbers
 }
-
-// peak returns the highest count.
-func peak(numbers []Number) (most int) {
-	for _, n := range numbers {
-		most = max(most, n.Count)
-	}
-	return most
-}

@@ -45,7 +45,7 @@ func TestLossesOfAServerThatKeepsAborting(t *testing.T) {
 		pass(time.Second)
 		_, summary := incidentSince(t, l, from)
 		for _, want := range []string{
-			"It is back.", "left at 00:10:10: no coprocessor.",
+			"Region server restarted", "left at 00:10:10: no coprocessor.",
 			"left twice between 00:10:20 and 00:10:30: cannot",
 		} {
 			if !strings.Contains(summary, want) {

@@ -3,13 +3,12 @@ package lookout
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"sync"
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/doctor"
-	"github.com/hquorum/hquorum/internal/base/duration"
+	"github.com/hquorum/hquorum/internal/hbase/incident"
 )
 
 // Census knows the members of a quorum, and asks each for what it alone knows about its clients.
@@ -80,54 +79,21 @@ type ownCheckup struct {
 
 // MemberEntries returns the events of the quorum itself between two times, the oldest first.
 func (l *Lookout) MemberEntries(from, to time.Time) (entries []Entry) {
+	for _, e := range l.memberEvents(from, to) {
+		entries = append(entries, incident.MemberEntry(e))
+	}
+	return entries
+}
+
+func (l *Lookout) memberEvents(from, to time.Time) (events []hbasemodel.MemberEvent) {
 	census := l.Latest().o.Census
 	if census == nil {
 		return nil
 	}
 	for _, e := range census.Events() {
 		if !e.Time.Before(from) && !e.Time.After(to) {
-			entries = append(entries, memberEntry(e))
+			events = append(events, e)
 		}
 	}
-	return entries
-}
-
-func memberEntry(e hbasemodel.MemberEvent) Entry {
-	lasted := duration.Text(time.Duration(e.LastedMs) * time.Millisecond)
-	entry := Entry{Time: e.Time, Tone: Bad, Count: 1, weight: 3}
-	switch e.Kind {
-	case hbasemodel.MemberDown:
-		entry.Text = "Quorum member " + e.Member + " went down"
-		if e.Stopped {
-			entry.Tone, entry.Text = Plain, "Quorum member "+e.Member+" was stopped cleanly"
-		}
-	case hbasemodel.MemberUp:
-		entry.Tone, entry.Text = Good, "Quorum member "+e.Member+" joined"
-		if e.LastedMs > 0 {
-			entry.Text = fmt.Sprintf("Quorum member %s came back after %s", e.Member, lasted)
-		}
-		if e.Replaced {
-			entry.Tone, entry.weight = Bad, 5
-			entry.Text += ", and was replaced with a new copy of the data"
-		}
-	case hbasemodel.MemberLost:
-		entry.weight, entry.Text = 5, "The quorum went back in time"
-		if !e.To.IsZero() {
-			entry.Text += ", and lost the writes between " + stamp(e.From) + " and " + stamp(e.To)
-		}
-	case hbasemodel.MemberLeads:
-		entry.Tone, entry.Text = Plain, "Quorum member "+e.Member+" became the leader"
-		if e.LastedMs > 0 {
-			entry.Text += "; the election took " + lasted
-		}
-	case hbasemodel.MemberOutage:
-		entry.weight, entry.Text = 5, "The quorum took no writes for "+lasted
-	}
-	if e.Reason != "" {
-		entry.Text += ": " + e.Reason
-	}
-	if entry.move = describeMove(e); entry.move != "" {
-		entry.Tone, entry.Text = Plain, "The quorum "+entry.move
-	}
-	return entry
+	return events
 }

@@ -24,7 +24,7 @@ func (twoMembers) Membership() *hbasemodel.Membership {
 }
 
 func (twoMembers) Loads(context.Context, time.Time) (map[string][]hbasemodel.Load, []string) {
-	return loaded{"zk1": nil, "zk2": nil}, nil
+	return map[string][]hbasemodel.Load{"zk1": nil, "zk2": nil}, nil
 }
 
 func TestLossesNameTheirMember(t *testing.T) {

@@ -230,10 +230,10 @@ groups:
           description: "`hquorum status` names the cause, and says what to do."
           runbook_url: https://github.com/hquorum/hquorum/blob/main/docs/observability.md#hquorumhbasewarning
       - alert: HquorumRegionsUnavailable
-        # HquorumHBaseCritical covers this. It is for routes that go by its name.
+        # HquorumHBaseCritical pages for this. It is for routes that go by its name.
         expr: max by (job, namespace, cluster) (hquorum_doctor_problem_subjects{rule=~"A3|A5|A6"}) > 0
         labels:
-          severity: critical
+          severity: info
         annotations:
           summary: "clients cannot use some regions of the HBase cluster {{ $labels.cluster }}"
           description: "`hquorum doctor` names the regions, and says what to do."

@@ -128,6 +128,9 @@ func masterNotReady(x *examination) {
 	switch {
 	case m.Readiness.State == hbasemodel.MasterNotRunning:
 		f.summary += "not running yet"
+		if f.hold != 0 { // every start passes through this state
+			break
+		}
 		f.detail = " It probably waits for HDFS, which may be in safe mode."
 		f.advice = "Run `hdfs dfsadmin -safemode get`. If safe mode is on, `hdfs dfsadmin -report` shows missing " +
 			"DataNodes and blocks. The master continues by itself when HDFS leaves safe mode. If HDFS is well, " +
@@ -193,7 +196,7 @@ func stuckRegions(x *examination) {
 		if m.At.Sub(r.Since) < x.t.Transition {
 			break
 		}
-		if !x.wants(r.Table, r.Server.String()) {
+		if r.State == payload.RegionOpen.String() || !x.wants(r.Table, r.Server.String()) { // an open one still serves
 			continue
 		}
 		stuck = append(stuck, r)

@@ -18,9 +18,9 @@ func bounds(t Thresholds) []Rule {
 				"critical.", t.ListingWarning, t.ListingCritical),
 			Explanation: "The names of a znode's children come in one reply, which must not be longer than jute.maxbuffer: 1 MiB in a client by default. If it is longer, the " +
 				"client drops the connection, tries again, and fails again. HMasters have failed to start because of a long list of regions in transition.",
-			Advice: "Find out what piles up there and clean it up (queues of dead peers, tasks, tokens). Until then, raise jute.maxbuffer in the quorum and in every " +
-				"client: `-Djute.maxbuffer=4194304` in HBASE_OPTS. A ZooKeeper does not report its setting, so " +
-				"there, add --silence B1.",
+			Advice: "Raise jute.maxbuffer in the quorum and in every client: `-Djute.maxbuffer=4194304` in " +
+				"HBASE_OPTS. A ZooKeeper does not report its setting, so there, add --silence B1. Then find out why " +
+				"the znodes pile up. Do not delete replication queues or WAL tasks by hand: that can lose edits.",
 			look: &look{check: longListings},
 		},
 		{

@@ -129,6 +129,8 @@ type examination struct {
 	// silence is that of the rule at work. muted means that it now looks for what is silenced.
 	silence silence.Names
 	muted   bool
+	// unmatched are the names of silence that have matched nothing so far.
+	unmatched silence.Names
 }
 
 // finding is what a rule says of one subject.
@@ -195,6 +197,9 @@ func (x *examination) add(f finding) {
 // wants reports whether something with these names belongs to this run of the rule. A rule with a silence runs twice:
 // for what counts, and for what is silenced.
 func (x *examination) wants(names ...string) bool {
+	for _, subject := range names {
+		x.unmatched = slices.DeleteFunc(x.unmatched, func(name string) bool { return silence.Matches(name, subject) })
+	}
 	return slices.ContainsFunc(names, x.silence.Has) == x.muted
 }
 

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/internal/hbase/condition"
 )
 
 // link says that the findings of one rule explain those of others.
@@ -23,8 +24,9 @@ var links = []link{
 	{"R5", []string{"R13"}, func(x *examination, _, _ Anomaly) bool { return len(x.together(x.down)) == len(x.down) }},
 	{"R13", []string{"R8"}, nil},
 	{"R8", []string{"A1", "A2", "A3", "A4", "A5", "A7", "T1", "T2", "T3", "T4", "S1", "S2", "P1"}, nil},
+	{"R13", []string{"A5", "A7", "T1", "T2"}, followsAbort},
 	{"M2", []string{"A2", "A3", "A4", "A5", "A7", "T1", "T2", "T3", "T4", "S1", "P1"}, nil},
-	// Once a recovery takes too long, it has a cause of its own.
+	// Without an abort, a recovery that takes too long has a cause of its own.
 	{"R13", []string{"A5", "T1", "T2"}, func(x *examination, _, effect Anomaly) bool {
 		return effect.Early && effect.Since.Sub(x.down[0].Left) < maxProcedureStep
 	}},
@@ -33,6 +35,10 @@ var links = []link{
 	}},
 	{"R11", []string{"C1", "C2"}, sameServers},
 	{"R6", []string{"C1", "C2"}, sameServers},
+	{"C1", []string{"A5"}, carriesMeta},
+	{"C2", []string{"A5"}, carriesMeta},
+	{"R6", []string{"A5"}, carriesMeta},
+	{"R11", []string{"A5"}, carriesMeta},
 	{"C5", []string{"C1"}, func(x *examination, _, effect Anomaly) bool {
 		hung := func(h hbasemodel.HungWrites) bool { return effect.names(h.Server.String()) }
 		return slices.ContainsFunc(x.probes.Hung, hung)
@@ -54,6 +60,18 @@ func (a Anomaly) names(subject string) bool {
 func sameServers(_ *examination, cause, effect Anomaly) bool {
 	other := func(i Instance) bool { return !cause.names(i.Subject) }
 	return cause.names(effect.Subject) && !slices.ContainsFunc(effect.Instances, other)
+}
+
+// followsAbort reports whether a problem began when a server aborted. What made it abort often blocks its recovery.
+func followsAbort(x *examination, _, effect Anomaly) bool {
+	return slices.ContainsFunc(x.down, func(l *hbasemodel.Leaver) bool {
+		return l.AbortReason != "" && effect.Since.Sub(l.Left).Abs() < maxProcedureStep
+	})
+}
+
+func carriesMeta(x *examination, cause, effect Anomaly) bool {
+	meta := condition.Meta(x.Snapshot)
+	return effect.Subject == metaTable && meta != nil && cause.names(meta.Server.String())
 }
 
 func coversAllDown(x *examination, cause, _ Anomaly) bool {

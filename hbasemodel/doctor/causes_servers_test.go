@@ -36,7 +36,7 @@ var masterAilments = []ailment{
 	{
 		rule: "M3", how: "its session is on another host",
 		cause:    func(p *cluster) { p.addresses[activeSession] = "10.0.0.77:1" },
-		severity: Warning, subject: "/hbase/master", says: []string{"comes from 10.0.0.77:1"},
+		severity: Info, subject: "/hbase/master", says: []string{"comes from 10.0.0.77:1"},
 	},
 	{
 		rule: "M4", how: "null data",
@@ -130,7 +130,7 @@ var serverAilments = []ailment{
 			p.serve(payload.ServerName{Host: "10.0.0.50", Port: 1, StartCode: 1}, 50, version)
 			p.addresses[50] = "10.0.0.51:1"
 		},
-		subject: "10.0.0.50,1,1", says: []string{"10.0.0.51:1"},
+		severity: Info, subject: "10.0.0.50,1,1", says: []string{"10.0.0.51:1"},
 	},
 	{
 		rule: "R5", how: "three expire together",

@@ -73,6 +73,8 @@ type Anomaly struct {
 	// Cause and CauseSubject are the Rule and Subject of the anomaly that explains this one, and whose Advice it has.
 	Cause        string `json:"cause,omitempty" doc:"the rule of the problem that explains this one"`
 	CauseSubject string `json:"causeSubject,omitempty" doc:"the subject of that problem"`
+	// Unmatched are the entries of the silence for this rule that match nothing now.
+	Unmatched []string `json:"unmatched,omitempty" doc:"entries of --silence for this rule that match nothing now"`
 	// Znodes are the paths that tell it.
 	Znodes []string `json:"znodes,omitempty"`
 	// Instances are all its subjects, the worst and oldest first, if a rule has found more than three. Subject is

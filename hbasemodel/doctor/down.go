@@ -11,7 +11,9 @@ import (
 
 // wantedDown returns the failed region servers for this run of a rule, the latest first.
 func (x *examination) wantedDown() []*hbasemodel.Leaver {
-	return slices.DeleteFunc(slices.Clone(x.down), func(l *hbasemodel.Leaver) bool { return !x.wants(l.Name) })
+	return slices.DeleteFunc(slices.Clone(x.down), func(l *hbasemodel.Leaver) bool {
+		return !x.wants(l.Name, hostOf(l.Address))
+	})
 }
 
 // serversDown reports all failed region servers as one finding. An abort has a reason, so the first one leads.
@@ -39,9 +41,9 @@ func serversDown(x *examination) {
 			who = "All " + who
 		}
 	}
-	f.summary = who + " " + departureVerb(lead.Departure)
+	f.summary = who + " " + departureVerb(lead)
 	if !alike {
-		f.summary = who + " are down; " + short(lead.Name) + " " + departureVerb(lead.Departure)
+		f.summary = who + " are down; " + short(lead.Name) + " " + departureVerb(lead)
 	}
 	if lead.AbortReason != "" {
 		f.summary += ": " + lead.AbortReason
@@ -49,6 +51,36 @@ func serversDown(x *examination) {
 			"the servers that are down."
 	}
 	x.add(f)
+}
+
+// lastMaster reports a master that is down while no backup is left.
+func lastMaster(x *examination) {
+	active := x.Snapshot.Masters.Active
+	if active == nil || len(x.masters) > 1 || !x.Snapshot.Cluster.HasHBase() {
+		return
+	}
+	down := condition.MissingMasters(x.Snapshot, x.Now)
+	restarted := slices.ContainsFunc(x.Snapshot.Departures.Rows, func(l *hbasemodel.Leaver) bool {
+		return l.Server.SameAddress(active.Server)
+	})
+	if len(down) == 0 || !restarted && active.Server.StartTime().After(down[0].Left) { // a newcomer has replaced it
+		return
+	}
+	l := down[0]
+	f := finding{subject: l.Name, since: l.Left, znodes: []string{x.path("backup-masters")}}
+	f.summary = "No backup master is left: " + short(l.Name) + " " + departureVerb(l)
+	if !l.Failed() {
+		f.severity = Info
+	}
+	x.add(f)
+}
+
+// wayOut completes the advice for a cluster without any server, if the quorum has other clusters.
+func (x *examination) wayOut() string {
+	if len(x.masters)+len(x.servers) > 0 || len(x.Parents) < 2 {
+		return ""
+	}
+	return " If you have given this cluster up, name only the others in hquorum's --znode-parent."
 }
 
 func clusterDeleted(x *examination) {
@@ -80,10 +112,7 @@ func shutDown(x *examination) {
 
 // deletion says when, and by whom, the znode was deleted whose loss has ended the cluster.
 func (x *examination) deletion(path string) finding {
-	e, when := x.Snapshot.Cluster.Ended, "At "
-	if e.Late {
-		when = "Before "
-	}
-	summary := when + stamp(e.Time) + ", " + path + " was " + cmp.Or(e.Note, "deleted")
+	e := x.Snapshot.Cluster.Ended
+	summary := path + " was " + cmp.Or(e.Note, "deleted")
 	return finding{subject: path, since: e.Time, summary: summary}
 }

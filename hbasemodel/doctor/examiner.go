@@ -57,10 +57,10 @@ func NeedsProbes(id string) bool {
 }
 
 // CheckSilence returns an error unless each entry is RULE or RULE=NAME. RULE is a rule's ID or name. NAME is a host, a
-// host:port, a table, or the Subject of an anomaly.
+// host:port, a table, a cluster's parent, or the Subject of an anomaly.
 func CheckSilence(entries []string) error {
-	for i, entry := range entries {
-		named := func(r Rule) bool { return silence.Of(entries[i:i+1], r.ID, r.Name) != nil }
+	for _, entry := range silence.Entries(entries) {
+		named := func(r Rule) bool { return silence.Of([]string{entry}, r.ID, r.Name) != nil }
 		if !slices.ContainsFunc(AllRules(), named) || strings.HasSuffix(entry, "=") {
 			return fmt.Errorf("%q is not RULE, RULE=HOST, RULE=HOST:PORT or RULE=TABLE: "+
 				"hquorum doctor --rules lists the rules", entry)
@@ -130,22 +130,43 @@ func (e *Examiner) Examine(c *Case) *Report {
 	}
 	for _, r := range rules {
 		x.silence, x.muted = silence.Of(c.Silence, r.ID, r.Name), false
+		x.unmatched = slices.Clone(x.silence)
 		found, pending := e.apply(r, x)
-		report.Anomalies, report.Pending = append(report.Anomalies, found...), append(report.Pending, pending...)
 		for _, n := range x.skipped {
 			n.Rule, n.Name = r.ID, r.Name
 			report.NotExamined = append(report.NotExamined, n)
 		}
 		if x.silence != nil {
-			x.muted = true
-			found, _ = e.apply(r, x)
-			report.Silenced = append(report.Silenced, found...)
+			var silenced []Anomaly
+			found, silenced = e.mute(r, x, found)
+			report.Silenced = append(report.Silenced, silenced...)
 		}
+		report.Anomalies, report.Pending = append(report.Anomalies, found...), append(report.Pending, pending...)
 	}
 	x.link(report.Anomalies)
 	slices.SortStableFunc(report.Pending, worst)
 	e.compare(report)
 	return report
+}
+
+// mute runs a rule again for what is silenced. It also silences whole anomalies by their subject or their cluster, and
+// lets the others name the entries that have matched nothing.
+func (e *Examiner) mute(r Rule, x *examination, found []Anomaly) (counted, silenced []Anomaly) {
+	x.muted = true
+	silenced, _ = e.apply(r, x)
+	for _, a := range found {
+		if x.wants(a.Subject, a.Cluster) {
+			silenced = append(silenced, a)
+		} else {
+			counted = append(counted, a)
+		}
+	}
+	for i := range counted {
+		for _, name := range x.unmatched {
+			counted[i].Unmatched = append(counted[i].Unmatched, r.ID+"="+name)
+		}
+	}
+	return counted, silenced
 }
 
 // apply runs a rule, and returns the anomalies that count and those that do not yet.
@@ -163,6 +184,7 @@ func (e *Examiner) apply(r Rule, x *examination) (found, pending []Anomaly) {
 	e.seen[key] = x.sightings(r, e.seen[key])
 	for _, s := range e.seen[key] {
 		a := r.anomaly(s.finding, x.parent)
+		a.Advice += x.wayOut()
 		switch {
 		case s.held:
 			found = append(found, a)

@@ -11,6 +11,7 @@ import (
 
 // faults returns the rules for region servers that answer, but fail their clients.
 func faults() []Rule {
+	const needsCounters = " This needs --hbase-counters."
 	check := func(kinds ...hbasemodel.FaultKind) *look {
 		return &look{needs: probes, repaired: true, check: func(x *examination) { x.reportFaults(kinds) }}
 	}
@@ -18,7 +19,7 @@ func faults() []Rule {
 		{
 			ID: "C6", Name: "reads-fail", Severity: Critical,
 			When: "hquorum's own reads of a region fail for 10 s. It is a warning if a server only counts broken " +
-				"scans or wrong checksums, in three readings.",
+				"scans or wrong checksums, in three readings." + needsCounters,
 			Explanation: "A region is open, but answers reads with an error. HBase does not repair that by itself.",
 			Advice: "Search the server's log for the exception. `hdfs fsck` on hbase.rootdir finds lost and corrupt " +
 				"blocks. If the files are intact, check the table's coprocessors.",
@@ -26,7 +27,8 @@ func faults() []Rule {
 		},
 		{
 			ID: "C7", Name: "writes-rejected", Severity: Warning,
-			When: "A server enforces a space quota, or counts new RegionTooBusyExceptions in three readings.",
+			When: "A server enforces a space quota, or counts new RegionTooBusyExceptions in three readings. " +
+				"The latter needs --hbase-counters.",
 			Explanation: "HBase rejects writes to a region whose memstore is full, and to a table that exceeds its " +
 				"space quota.",
 			Advice: "Search the server's log for \"Over memstore limit\" and \"too many store files\", which name " +
@@ -35,7 +37,7 @@ func faults() []Rule {
 		},
 		{
 			ID: "C8", Name: "scans-wait", Severity: Warning,
-			When:        "A server answers other calls, but has no handler for a scan within 10 s.",
+			When:        "A server answers other calls, but has no handler for a scan within 10 s." + needsCounters,
 			Explanation: "The handlers that the server reserves for scans are all busy. Gets and puts have their own.",
 			Advice: "Find the job among the RPC tasks in the server's web UI, and let it run fewer scans at once. " +
 				"Or raise hbase.ipc.server.callqueue.scan.ratio.",
@@ -43,12 +45,22 @@ func faults() []Rule {
 		},
 		{
 			ID: "C9", Name: "calls-fail", Severity: Info,
-			When: "A server counts new exceptions in three readings, and hquorum finds no cause.",
+			When: "A server counts new exceptions in three readings, and hquorum finds no cause." + needsCounters,
 			Explanation: "Usually a client makes a mistake, such as naming a wrong column family. But a coprocessor " +
 				"that fails writes, or a lost block in the middle of a file, can look the same from outside.",
 			Advice: "Look in your clients' logs. The server logs each failed call if you set " +
 				"org.apache.hadoop.hbase.ipc.RpcServer to DEBUG.",
 			look: check(hbasemodel.CallsFail),
+		},
+		{
+			ID: "C10", Name: "server-slow", Severity: Warning,
+			When: "A region server or the active master has taken more than 1 s for three of hquorum's empty calls. " +
+				"Three fast answers in a row reset the count.",
+			Explanation: "An empty call takes milliseconds, unless the server pauses or has no free handler. " +
+				"Clients probably wait just as long.",
+			Advice: "Search the server's log for \"Detected pause\" and \"responseTooSlow\", and check its heap and " +
+				"swap. If all servers are slow, check HDFS, and hquorum's own machine and network.",
+			look: check(hbasemodel.CallsSlow),
 		},
 	}
 }
@@ -62,7 +74,7 @@ func (x *examination) reportFaults(kinds []hbasemodel.FaultKind) {
 	for _, f := range x.probes.Faults {
 		subject := cmp.Or(f.Table, string(f.Kind))
 		explained := f.Kind == hbasemodel.CallsFail && perServer[f.Server] > 1
-		if slices.Contains(kinds, f.Kind) && !explained && x.servers[f.Server] != nil &&
+		if slices.Contains(kinds, f.Kind) && !explained && x.lives(f.Server) &&
 			x.wants(f.Server.String(), subject) {
 			groups[subject] = append(groups[subject], f)
 		}
@@ -83,7 +95,7 @@ func describeFaults(group []hbasemodel.Fault) finding {
 		for _, fault := range group {
 			servers = append(servers, fault.Server.Address())
 		}
-		where, f.detail = count(len(group), "region server", "region servers"), " They are "+some(servers)+"."
+		where, f.detail = count(len(group), "server", "servers"), " They are "+some(servers)+"."
 	}
 	switch first.Kind {
 	case hbasemodel.ReadsFail:
@@ -102,6 +114,8 @@ func describeFaults(group []hbasemodel.Fault) finding {
 		f.advice = "Run `list_quota_snapshots` in the HBase shell. Raise the limit with `set_quota`, or free space."
 	case hbasemodel.ScansWait:
 		f.summary = "Scans wait for a handler on " + where
+	case hbasemodel.CallsSlow:
+		f.summary = "Calls keep taking more than a second on " + where
 	case hbasemodel.CallsFail:
 		f.summary = "Some calls keep failing on " + where
 	}

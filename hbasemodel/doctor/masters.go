@@ -8,6 +8,7 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/internal/base/duration"
+	"github.com/hquorum/hquorum/internal/hbase/condition"
 )
 
 // masters are the rules about the election (ActiveMasterManager).
@@ -24,7 +25,7 @@ func masters(t Thresholds) []Rule {
 		},
 		{
 			ID: "M2", Name: "no-master", Severity: Critical, For: t.NoMaster,
-			When: figures("HBase was not shut down, and no master is active. After an orderly exit, while a "+
+			When: figures("HBase was not shut down, and no master is active. If it may have been stopped, and a "+
 				"backup is waiting, this is a warning for the first %v.", t.NoMaster),
 			Explanation: "The cluster is up, because the znode `running` exists, but no master is active. Clients can still read and write, but nothing repairs the cluster: " +
 				"regions of crashed servers stay offline, and nobody can create or change tables.",
@@ -35,12 +36,11 @@ func masters(t Thresholds) []Rule {
 		{
 			ID: "M3", Name: "master-without-session", Severity: Critical,
 			When: "The znode `master` has no live session. If its session comes from another host, this is a " +
-				"warning.",
+				"notice, unless the master answers.",
 			Explanation: "The znode `master` is the lock of the election. HBase makes it ephemeral, so that it disappears with its owner's session. Without a session it stays " +
 				"forever: no master can be elected, and all clients talk to a master that may not exist.",
 			Advice: "Make sure that no master process runs at the address in the znode. Then delete it: `hbase zkcli delete $PARENT/master`. Find the tool that wrote it, " +
-				"because masters never make it persistent. If it has a session that comes from another host, do not delete it: that master has registered a wrong " +
-				"address. Correct it with hbase.master.hostname.",
+				"because masters never make it persistent.",
 			look: &look{check: masterUnowned},
 		},
 		{
@@ -49,7 +49,8 @@ func masters(t Thresholds) []Rule {
 			Explanation: "All clients read the master's address from this znode. If its data is malformed, a backup master retries without a pause and floods its log with stack " +
 				"traces. If its data is null, a starting master dies of a stack overflow. If only HBase's header is missing, Java clients can still read it, but " +
 				"gohbase and asynchbase cannot.",
-			Advice: "To see the data, run `hquorum znode $PARENT/master`. Delete the znode, so that the next master writes it again: `hbase zkcli delete $PARENT/master`. " +
+			Advice: "To see the data, run `hquorum znode $PARENT/master`. Stop the process that owns it, or there " +
+				"may be two active masters. If the znode stays, delete it: `hbase zkcli delete $PARENT/master`. " +
 				"If a program of your own wrote it, let it write the header as well (payload.Encode). `hquorum serve --guard` refuses such writes.",
 			look: &look{check: masterMalformed},
 		},
@@ -93,6 +94,14 @@ func masters(t Thresholds) []Rule {
 			Advice: "Stop the job, and make sure that one of HBase's masters runs. Then start the job with a parent " +
 				"znode of its own: `hquorum elect campaign --cluster /my-job`, or Options.Parent in Go.",
 			look: &look{check: jobsInElection},
+		},
+		{
+			ID: "M9", Name: "no-backup-master", Severity: Warning, For: 30 * time.Second,
+			When: "A master has been down for 30 s, and no backup is left. If it closed its session, this is a notice.",
+			Explanation: "If the active master fails too, nothing takes over. The warning lasts for 24 hours, and " +
+				"the notice for one.",
+			Advice: "Check the log of the master that is down, and start it again: `hbase-daemon.sh start master`.",
+			look:   &look{repaired: true, check: lastMaster},
 		},
 	}
 }
@@ -160,12 +169,12 @@ func noMaster(x *examination) {
 	}
 	if terms := x.Snapshot.Terms.Rows; len(terms) > 0 {
 		last := terms[0]
-		left := hbasemodel.Departure{Left: last.Until, Cause: last.Cause, Crashed: last.Crashed}
-		if !left.Failed() && len(m.Backups) > 0 { // every planned failover passes through this state
+		left := condition.EndOf(last)
+		if !condition.Unplanned(left) && len(m.Backups) > 0 { // every planned failover passes through this state
 			f.early = Warning
 		}
 		f.since = later(last.Until, x.Snapshot.Cluster.UpSince)
-		f.detail += departed(last.Server, left)
+		f.detail += departed(left)
 	}
 	x.add(f)
 }
@@ -194,10 +203,10 @@ func masterUnowned(x *examination) {
 		x.add(f)
 		return
 	}
-	if elsewhere(owner, a.Server) {
+	if elsewhere(owner, a.Server) && !x.answers(a.Server) {
 		f.summary = fmt.Sprintf("%s names %s, but the session that owns it comes from %s",
 			a.Origin.Path, a.Server.Address(), owner.Address)
-		f.severity = Warning
+		f.severity, f.advice = Info, checkAddress
 		x.add(f)
 	}
 }

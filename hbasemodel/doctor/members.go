@@ -135,7 +135,8 @@ var memberRules = []Rule{
 		Explanation: "Clients with this list see one tree or another, depending on the server that they reach. " +
 			"HBase can then have two active masters.",
 		Advice: "List the servers of one quorum only, in --zk and in hbase.zookeeper.quorum. If they should be one " +
-			"quorum, keep the one whose data HBase uses, and let the other servers join it with empty directories.",
+			"quorum, keep the one whose data HBase uses. Save a snapshot of the others, and then let their " +
+			"servers join it with empty directories.",
 		look: ofQuorum(quorumsMixed),
 	},
 	{

@@ -43,17 +43,18 @@ func (x *examination) procedureNear(g hbasemodel.RegionGroup) *hbasemodel.Master
 // waitAdvice says how to find what holds up a procedure.
 func waitAdvice(p *hbasemodel.MasterProcedure) string {
 	last := cmp.Or(p.WaitsFor, p)
-	advice := fmt.Sprintf("HBase is still working on this, and continues by itself when the cause is gone. Search "+
-		"the master's log for \"pid=%d\"", last.ID)
+	advice := fmt.Sprintf("HBase is still working on this, and continues by itself when the cause is gone. Check "+
+		"HDFS: `hdfs dfsadmin -report` shows free space, safe mode and missing DataNodes. Then search the master's "+
+		"log for \"pid=%d\"", last.ID)
 	switch {
 	case last.WAL != "":
-		return advice + ", and the region servers' logs for the WAL's name. If the file is damaged, move it out of " +
-			"the WALs folder and keep it. The edits in it are then lost."
+		return advice + ", and the region servers' logs for the WAL's name. Leave the WAL in place unless they " +
+			"show that it is corrupt: it may have the only copy of its edits."
 	case last.Region != "":
-		return advice + ", and the region servers' logs for " + last.Region + ". The usual causes are a damaged " +
-			"HFile, a missing class or codec, and a server that hangs."
+		return advice + ", and the region servers' logs for that region. The usual causes are a server that " +
+			"hangs, a missing class or codec, and a damaged HFile."
 	}
-	return advice + ", and check HDFS: `hdfs dfsadmin -report` shows safe mode and missing DataNodes."
+	return advice + "."
 }
 
 func stuckProcedures(x *examination) {

@@ -68,6 +68,17 @@ func reachability(Thresholds) []Rule {
 const setHostname = "hbase.unsafe.regionserver.hostname (before 2.4: hbase.regionserver.hostname) or " +
 	"hbase.master.hostname."
 
+// checkAddress is the advice for a server that connects from another address than it has registered.
+const checkAddress = "Behind NAT or a NodePort, this is normal: add that network to --crash-detection-networks, so " +
+	"that hquorum can call the server. If the address is wrong, set " + setHostname
+
+// answers reports whether a server answers hquorum's calls as the active master, or for its regions.
+func (x *examination) answers(s payload.ServerName) bool {
+	p := x.probes
+	called := p.Master != nil && p.Master.Server == s || p.Census != nil && p.Census.Servers[s.String()] > 0
+	return called && !slices.ContainsFunc(p.Failures, func(f hbasemodel.ProbeFailure) bool { return f.Server == s })
+}
+
 // failures returns the probe failures of one kind whose servers are still live.
 func (x *examination) failures(kind hbasemodel.FailureKind) (live []hbasemodel.ProbeFailure) {
 	for _, f := range x.probes.Failures {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/hbasemodel/payload"
 )
 
 // maxUnavailable is how long a region may be unavailable while HBase may still be moving or recovering it.
@@ -66,10 +67,40 @@ func (x *examination) reportRegions(subject string, groups hbasemodel.RegionGrou
 	for _, g := range groups {
 		f.extent += g.Count
 	}
-	if p := x.procedureNear(g); p != nil {
-		f.detail += fmt.Sprintf(" The master is running %s.", p)
+	if group := x.desertedGroup(g.Table); group != "" && g.Fault != hbasemodel.RegionMissing {
+		f.detail += " The table's rsgroup, " + group + ", has no live server."
+		f.advice = "Start a server of that group, or add one to it: `move_servers_rsgroup` in `hbase shell`."
+	} else if p := x.procedureNear(g); p != nil {
+		f.detail += fmt.Sprintf(" The master is running %s.", withoutRegion(*p, firstName(g)))
 	}
 	x.add(f)
+}
+
+// withoutRegion returns a procedure without the name of a region that the reader already knows.
+func withoutRegion(p hbasemodel.MasterProcedure, region string) hbasemodel.MasterProcedure {
+	if p.Region == region {
+		p.Region = ""
+	}
+	if p.WaitsFor != nil {
+		p.WaitsFor = new(withoutRegion(*p.WaitsFor, region))
+	}
+	return p
+}
+
+// desertedGroup returns the name of a table's rsgroup if none of its servers is live, and otherwise "".
+func (x *examination) desertedGroup(table string) string {
+	for _, g := range x.Snapshot.Groups.Rows {
+		member := func(s payload.ServerName) bool { return slices.Contains(g.Servers, s.Address()) }
+		// The znode of the default group does not list the servers that have joined since it was written.
+		if g.Name != "default" && slices.Contains(g.Tables, table) && !slices.ContainsFunc(x.listed(), member) {
+			return g.Name
+		}
+	}
+	return ""
+}
+
+func firstName(g hbasemodel.RegionGroup) string {
+	return strings.Join(g.Names[:min(len(g.Names), 1)], "")
 }
 
 func offlineRegions(x *examination) {
@@ -91,7 +122,7 @@ func brokenChains(x *examination) {
 
 // faultText says what is wrong with the first region of a group.
 func faultText(g hbasemodel.RegionGroup) string {
-	name := strings.Join(g.Names[:min(len(g.Names), 1)], "")
+	name := firstName(g)
 	switch g.Fault {
 	case hbasemodel.RegionMissing:
 		return name + " have no region"
@@ -112,6 +143,8 @@ func (x *examination) regionAdvice(g hbasemodel.RegionGroup) string {
 	switch p := x.procedureNear(g); {
 	case p != nil:
 		return waitAdvice(p)
+	case g.Fault == hbasemodel.RegionNotServed && g.Table == metaTable:
+		return "Look in the log of " + g.Server.Address() + " for a long pause, or for trouble with HDFS."
 	case !g.Abandoned || x.Snapshot.MasterProcedures() == nil:
 		return ""
 	case g.Fault == hbasemodel.RegionNotServed:

@@ -46,8 +46,8 @@ func regionServers(t Thresholds) []Rule {
 		},
 		{
 			ID: "R4", Name: "rs-znode-unseen-by-master", Severity: Warning, For: 5 * time.Second,
-			When: "For 5 s, a znode below `rs` has belonged to another kind of program, or to a session from another " +
-				"host.",
+			When: "For 5 s, a znode below `rs` has belonged to another kind of program. A session from another " +
+				"host is a notice, unless the server answers.",
 			Explanation: "The master knows a region server by its reports over RPC, and only logs a new znode. But a new master takes every znode below `rs` for a server, so it " +
 				"would assign regions to this one.",
 			Advice: "If the program that wrote the znode is not a region server, let it delete the znode. If it is one, let it register with the master first " +
@@ -140,8 +140,9 @@ func regionServers(t Thresholds) []Rule {
 			When: "A region server has crashed, aborted or lost its session. If no other is left, this is critical.",
 			Explanation: "A region server has failed, and is neither back nor replaced. Its regions need another " +
 				"server. This is reported for 24 hours, unless the server was decommissioned before it left.",
-			Advice: "Check the logs of the servers that are down, and start them again.",
-			look:   &look{repaired: true, check: serversDown},
+			Advice: "Check the logs of the servers that are down, and start them again. If one is gone for " +
+				"good, run `clear_deadservers` in `hbase shell`.",
+			look: &look{repaired: true, check: serversDown},
 		},
 	}
 }
@@ -213,7 +214,8 @@ func serverUnseen(x *examination) {
 			continue
 		}
 		s := x.sessions[r.Session]
-		if elsewhere(s, r.Server) {
+		if elsewhere(s, r.Server) && !x.answers(r.Server) {
+			f.severity, f.advice = Info, checkAddress
 			f.summary = fmt.Sprintf("%s names %s, but the session that owns it comes from %s",
 				r.Origin.Path, r.Server.Host, s.Address)
 			x.add(f)
@@ -255,7 +257,7 @@ func nearExpiry(x *examination) {
 		}
 		x.add(f)
 	}
-	if !heard && len(x.Sessions) > 0 {
+	if !heard && len(x.Sessions) > 0 && x.Traffic == nil { // a running member also knows who is silent at the others
 		x.skip("", "the quorum does not report when it last heard from its clients")
 	}
 }
@@ -322,7 +324,7 @@ func noServers(x *examination) {
 		for _, d := range x.Snapshot.Departures.Rows { // the newest first
 			if d.Role == hbasemodel.RoleRegionServer {
 				f.since = later(d.Left, x.Snapshot.Cluster.UpSince)
-				f.detail += departed(d.Server, d.Departure)
+				f.detail += departed(d)
 				break
 			}
 		}

@@ -15,6 +15,7 @@ import (
 // replication are the rules about peers and their queues
 // (ZKReplicationQueueStorage).
 func replication(t Thresholds) []Rule {
+	const removePeer = " Run `remove_peer` only if the other cluster is given up: that drops the edits that it lacks."
 	return []Rule{
 		{
 			ID: "P1", Name: "queue-unclaimed", Severity: Warning, For: t.Unclaimed,
@@ -30,8 +31,9 @@ func replication(t Thresholds) []Rule {
 			ID: "P2", Name: "queue-orphaned", Severity: Warning, For: t.Orphaned,
 			When:        figures("A queue has outlived its peer by %v.", t.Orphaned),
 			Explanation: "Queues belong to a peer that does not exist. Nothing ships or deletes them, and the WALs that they list are never cleaned up, so HDFS fills up.",
-			Advice: "To see them, run `hquorum replication --orphans`. To remove them, run `hbase hbck -j hbase-hbck2.jar replication --fix` (1.x: `hbase hbck " +
-				"-fixReplication`).",
+			Advice: "To see them, run `hquorum replication --orphans`. Make sure that the peer was removed on " +
+				"purpose, because their edits are never shipped once you delete them. Then run `hbase hbck -j " +
+				"hbase-hbck2.jar replication --fix` (1.x: `hbase hbck -fixReplication`).",
 			look: &look{check: orphans},
 		},
 		{
@@ -40,8 +42,9 @@ func replication(t Thresholds) []Rule {
 				"shipped nothing for %v.", t.DisabledWALs, t.StalePosition),
 			Explanation: "WALs pile up in a queue, because its peer is disabled, or because nothing was shipped from the oldest WAL for a long time. They stay in HDFS, and the " +
 				"other cluster falls behind.",
-			Advice: "If the peer was disabled by mistake, run `enable_peer` in `hbase shell`. If it is not needed, run `remove_peer`. Otherwise look for ReplicationSource " +
-				"in the log of a region server: is the other cluster up, and do the tables exist there?",
+			Advice: "If the peer was disabled by mistake, run `enable_peer` in `hbase shell`. Otherwise look for " +
+				"ReplicationSource in the log of a region server: is the other cluster up, and do the tables exist " +
+				"there?" + removePeer,
 			look: &look{check: stalled},
 		},
 		{
@@ -77,10 +80,10 @@ func replication(t Thresholds) []Rule {
 			Explanation: "When a region server of HBase 1 or 2 stops, another one claims each of its queues with a " +
 				"single request. If that is too long for the quorum, all region servers abort in turn. The doctor " +
 				"assumes that HBase has the quorum's jute.maxbuffer.",
-			Advice: "Do not stop the queue's server. Let the peer catch up (`enable_peer` in `hbase shell`), or " +
-				"run `remove_peer`. Otherwise raise jute.maxbuffer to more than twice the claim's size, first in " +
+			Advice: "Do not stop the queue's server. Let the peer catch up (`enable_peer` in `hbase shell`). " +
+				"Otherwise raise jute.maxbuffer to more than twice the claim's size, first in " +
 				"the quorum (--jute-maxbuffer) and then in HBASE_OPTS (`-Djute.maxbuffer=16777216`). A ZooKeeper " +
-				"does not report its setting, so there, add --silence P7 afterwards.",
+				"does not report its setting, so there, add --silence P7 afterwards." + removePeer,
 			look: &look{check: longQueues},
 		},
 	}

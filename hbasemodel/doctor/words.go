@@ -41,16 +41,16 @@ func clip(text string) string {
 	return text
 }
 
-// departed returns a sentence such as "m1:16000 exited at 2026-11-21T11:33:58Z.", or "" if the server is not known.
-func departed(server payload.ServerName, d hbasemodel.Departure) string {
-	if server.Host == "" || d.Left.IsZero() {
+// departed returns a sentence such as "m1:16000 exited.", or "" if the server is not known.
+func departed(d *hbasemodel.Leaver) string {
+	if d.Server.Host == "" || d.Left.IsZero() {
 		return ""
 	}
-	return " " + server.Address() + " " + departureVerb(d) + " at " + stamp(d.Left) + "."
+	return " " + d.Server.Address() + " " + departureVerb(d) + "."
 }
 
 // departureVerb says how one or more servers left.
-func departureVerb(d hbasemodel.Departure) string {
+func departureVerb(d *hbasemodel.Leaver) string {
 	switch {
 	case d.Crashed, d.Exit != "", !d.Failed():
 		return d.Words()
@@ -64,9 +64,6 @@ func departureVerb(d hbasemodel.Departure) string {
 func endsAfter(d time.Duration) string {
 	return " The problem is reported until this has not happened for " + duration.Text(d) + "."
 }
-
-// stamp formats a time for a message. Commands and the dashboard convert it to the user's time zone.
-func stamp(t time.Time) string { return t.UTC().Format(time.RFC3339) }
 
 // few bounds a list of paths.
 func few(paths []string) []string { return paths[:min(len(paths), 20)] }

@@ -181,7 +181,7 @@ func showProblem(p *page, a report.Problem, all bool) {
 		where += ", for " + p.lasted(a.Since)
 	}
 	label, indent := p.paint(s)+"  "+p.paint(cell{Clean(a.Rule), bold})+"  ", len(s.text)+len(a.Rule)+4
-	for _, line := range wrap(Clean(p.local(report.Message(a.Anomaly))+" ("+where+")"), width-indent) {
+	for _, line := range wrap(Clean(report.Message(a.Anomaly)+" ("+where+")"), width-indent) {
 		p.line("%s%s", label, line)
 		label = strings.Repeat(" ", indent)
 	}
@@ -228,6 +228,7 @@ func showAnomalies(p *page, found *findings, blind, all bool) {
 			p.paragraph("", cell{text: "The regions of " + cluster + " are not fully checked: " + v.Unchecked + "."})
 		}
 	}
+	showUnmatched(p, found.Rows)
 	showBriefly(p, "Silenced", found.Silenced, all)
 	showEnded(p, slices.DeleteFunc(found.Ended, func(e lookout.Ended) bool { return e.Cause != "" && !all }))
 	if !found.EndedCut.IsZero() {
@@ -236,6 +237,21 @@ func showAnomalies(p *page, found *findings, blind, all bool) {
 	showBriefly(p, "Not a problem yet", found.Pending, all)
 	for _, g := range doctor.Gaps(found.NotExamined) {
 		p.note("Skipped %s: %s", g, g.Reason)
+	}
+}
+
+// showUnmatched names each entry of the silence whose rule fires although the entry matches nothing.
+func showUnmatched(p *page, found []doctor.Anomaly) {
+	named := map[string]bool{}
+	for _, a := range found {
+		for _, entry := range a.Unmatched {
+			if !named[entry] {
+				text := fmt.Sprintf("The silence %s matches nothing in %s. The subject of %s there is %q.",
+					entry, cmp.Or(a.Cluster, "the quorum"), a.Rule, a.Subject)
+				p.paragraph("", cell{text, amber})
+			}
+			named[entry] = true
+		}
 	}
 }
 
@@ -261,7 +277,7 @@ func showEnded(p *page, all []lookout.Ended) {
 	p.heading("Resolved in the last 24 hours")
 	t := newTable("SEVERITY", "RULE", "BEGAN", "RESOLVED", "PROBLEM")
 	for _, e := range all {
-		t.row(severity(e.Severity), e.Rule, p.clock(e.Since), p.clock(e.Over), p.local(e.Message))
+		t.row(severity(e.Severity), e.Rule, p.clock(e.Since), p.clock(e.Over), e.Message)
 	}
 	p.print(t, "")
 }
@@ -281,4 +297,4 @@ func severity(s doctor.Severity) cell {
 const width = 100
 
 // wrapped prints an indented paragraph.
-func (p *page) wrapped(label, text string) { p.paragraph("    "+label, cell{text: p.local(text)}) }
+func (p *page) wrapped(label, text string) { p.paragraph("    "+label, cell{text: text}) }

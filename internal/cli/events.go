@@ -117,7 +117,6 @@ func (j *job) event(raw []byte) error {
 		return err
 	}
 	text, look := describe(e)
-	text = j.local(text)
 	when := j.clock(e.Time)
 	if e.Late {
 		// The event was found by comparing two states, so it may have happened earlier.

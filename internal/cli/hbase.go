@@ -12,6 +12,7 @@ import (
 	"github.com/hquorum/hquorum/certs"
 	"github.com/hquorum/hquorum/hbaserpc"
 	"github.com/hquorum/hquorum/internal/base/input"
+	"github.com/hquorum/hquorum/internal/server/config"
 	"github.com/hquorum/hquorum/kerberos"
 )
 
@@ -22,8 +23,8 @@ type HBaseCredentials struct {
 	plain   *pflag.FlagSet // the flags of plainFlags
 	servers string         // the principal of HBase's servers
 	own     kerberos.Options
-	// checks allows calls that check the health of HBase's servers.
-	checks bool
+	// checks allows calls that check the health of HBase's servers, and counters allows reading their /jmx.
+	checks, counters bool
 
 	encrypted bool
 	files     certs.Client
@@ -45,6 +46,7 @@ func (c *HBaseCredentials) Register(flags *pflag.FlagSet) {
 func (c *HBaseCredentials) plainFlags() *pflag.FlagSet {
 	flags := pflag.NewFlagSet("", pflag.ContinueOnError)
 	flags.BoolVar(&c.checks, "hbase-checks", true, "call HBase's servers, to find what their znodes do not show")
+	flags.BoolVar(&c.counters, "hbase-counters", false, config.CountersUsage)
 	flags.BoolVar(&c.encrypted, "hbase-tls", false, "connect to HBase with TLS (environment: HQUORUM_HBASE_TLS)")
 	flags.StringVar(&c.files.CA, "hbase-cacert", "", "PEM file with the CAs of HBase's certificates; default: the "+
 		"system's (environment: HQUORUM_HBASE_CACERT)")

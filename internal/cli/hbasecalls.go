@@ -33,7 +33,7 @@ func (o *options) call(ctx context.Context, l *lookout.Lookout, wanted probe.Wan
 	}
 	probe.New(probe.Options{
 		Model: l.Model(), Parent: o.cluster, Named: o.named(), RPC: o.hbase.Options(zerolog.Nop()),
-		Changed: l.Reexamine,
+		Counters: o.hbase.counters, Changed: l.Reexamine,
 	}).Once(ctx, o.timeout, wanted)
 }
 
@@ -54,7 +54,7 @@ func (o *options) caller(l *lookout.Lookout) func(context.Context, []payload.Ser
 
 // dashboardChecks returns the settings with which hquorum dashboard calls HBase's servers.
 func dashboardChecks(c *HBaseCredentials, networks []string) (web.Checks, error) {
-	checks := web.Checks{On: c.checks}
+	checks := web.Checks{On: c.checks, Counters: c.counters}
 	for _, text := range networks {
 		network, err := netip.ParsePrefix(text)
 		if err != nil {

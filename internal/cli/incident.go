@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -27,9 +28,9 @@ func incidentCommand(e environment) *cobra.Command {
 	var all bool
 	cmd := &cobra.Command{
 		Use: "incident", Short: "Show on one page what happened last night",
-		Long: `Begins with a summary for a ticket: what was lost, what is still down, and for how long there was no
-master and no hbase:meta. Then it lists the events in order of time. Events that belong together
-are one entry, so that the page fits on two screens. --all lists every event.
+		Long: `Begins with a bar of the verdict over time, and with what is wrong at the end. Then it lists each
+outage with its start, length, cause and cure, and then routine work. Events that belong together,
+such as a rolling restart, are one line. --all lists every event.
 
 An hquorum server keeps the last week. --zk-data goes back to a ZooKeeper's oldest snapshot.`,
 		Example: `  hquorum incident                                # the last hour
@@ -87,36 +88,49 @@ var toneHues = map[lookout.Tone]hue{lookout.Bad: red, lookout.Good: green}
 
 func showIncident(p *page, r *report.Report) {
 	p.heading(Clean(r.Title()))
-	for _, paragraph := range r.Summary {
+	if bar := r.Bar(); bar != nil {
+		var signs strings.Builder
+		for _, m := range bar {
+			signs.WriteString(p.paint(cell{m.Sign, cmp.Or(levelHues[m.Level], faint)}))
+		}
+		p.line("%s", signs.String())
+		p.line("%s", p.paint(cell{report.Legend(), faint}))
+	}
+	for _, s := range r.Sections {
 		p.line("")
-		p.paragraph("", cell{r.Local(paragraph), plain})
-	}
-	p.line("")
-	p.heading("Events")
-	for _, e := range r.Shown {
-		at := r.Clock(e.Time) + "  "
-		look := toneHues[e.Tone]
-		if e.Severity != "" {
-			look = severity(e.Severity).hue
+		p.heading(s.Title)
+		for _, paragraph := range s.Paragraphs {
+			p.paragraph("", cell{paragraph, levelHues[s.Level]})
 		}
-		p.paragraph(at, cell{r.Local(e.Text), look})
-		for _, detail := range e.Details {
-			p.paragraph(strings.Repeat(" ", len(at)+2), cell{r.Local(detail), faint})
+		for _, item := range s.Items {
+			showEntry(p, r.Clock(item.Time)+"  ", item.Entry)
+			for _, e := range item.Entries {
+				showEntry(p, "  "+r.Clock(e.Time)+"  ", e)
+			}
 		}
 	}
-	switch {
-	case len(r.Shown) == 0:
-		p.line("None.")
-	case r.Hidden > 0:
-		p.note("Not shown: %s. --all lists every event.", count(r.Hidden, "less important event"))
-	case len(r.Shown) < len(r.Rows)+len(r.Members):
-		p.note("--all lists all %s.", count(len(r.Rows)+len(r.Members), "event"))
+	if r.Hidden > 0 {
+		p.note("Not shown: %s outside the outages.", count(r.Hidden, "earlier event"))
+	}
+	if r.Events > 1 {
+		p.note("--all lists all %s.", count(r.Events, "event"))
 	}
 	for _, remark := range r.Remarks {
 		p.line("")
 		p.heading(remark.Title)
 		for _, text := range remark.Lines {
-			p.paragraph("  - ", cell{r.Local(text), plain})
+			p.paragraph("  - ", cell{text, plain})
 		}
+	}
+}
+
+func showEntry(p *page, label string, e lookout.Entry) {
+	look := toneHues[e.Tone]
+	if e.Severity != "" {
+		look = severity(e.Severity).hue
+	}
+	p.paragraph(label, cell{e.Text, look})
+	for _, detail := range e.Details {
+		p.paragraph(strings.Repeat(" ", len(label)+2), cell{detail, plain})
 	}
 }

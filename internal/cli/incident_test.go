@@ -25,8 +25,18 @@ func night() *api.Incident {
 	changed.By = "0xc1 from 10.0.0.9:40000 as digest:joe"
 	return &api.Incident{Incident: &lookout.Incident{
 		Cluster: "/hbase", From: at(0, 0), To: at(40, 0), Known: at(5, 0), Rows: []lookout.Happening{left, wrong, changed},
-		Summary: []string{"At 2026-03-01T03:11:52Z the cluster lost 1 of its 3 region servers. Run `hquorum doctor`."},
-		Untold:  []string{"Splits of regions."}, Normal: []string{"3 tables at the end, all enabled."},
+		Summary: []string{"The cluster lost a region server."},
+		Verdict: lookout.Verdict{State: lookout.Healthy, Headline: "2 region servers up"},
+		Verdicts: []lookout.Period{
+			{From: at(0, 0), Until: at(12, 3), State: "unchecked"},
+			{From: at(12, 3), Until: at(12, 4), State: "critical"},
+			{From: at(12, 4), Until: at(40, 0), State: "healthy"},
+		},
+		Outages: []lookout.Episode{{
+			Entry:   lookout.Entry{Time: at(11, 52), Text: "Outage", Details: []string{"Run `hquorum doctor`."}},
+			Entries: []lookout.Entry{changed.Entry()},
+		}},
+		Untold: []string{"Splits of regions."}, Normal: []string{"3 tables at the end, all enabled."},
 	}}
 }
 
@@ -36,6 +46,15 @@ func TestIncident(t *testing.T) {
 	showIncident(newPage(&text), r)
 	golden(t, "incident", text.String())
 	golden(t, "incident-markdown", r.Markdown())
+}
+
+func TestIncidentOfAnOlderServer(t *testing.T) {
+	i := night().Incident
+	i.Verdicts, i.Outages = nil, nil
+	got := report.New(i, time.UTC, false).Markdown()
+	if !strings.Contains(got, i.Summary[0]) || !strings.Contains(got, "(M2)") || strings.Contains(got, "Outages") {
+		t.Errorf("got\n%s\nwant its summary and its events, and no claim about outages", got)
+	}
 }
 
 // TestSpans checks which time span is requested for each way to write one.

@@ -9,6 +9,7 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/internal/base/duration"
+	"github.com/hquorum/hquorum/internal/hbase/condition"
 )
 
 // serverName names a server, by its znode where the data do not tell.
@@ -74,7 +75,7 @@ func showTerms(p *page, terms *hbasemodel.View[hbasemodel.Term]) {
 	names := newServerNames(terms.Rows, func(term *hbasemodel.Term) payload.ServerName { return term.Server })
 	for _, term := range terms.Rows {
 		lasted := duration.Text(term.Until.Sub(term.Since))
-		end, why := causeCells(&hbasemodel.Departure{Cause: term.Cause, Crashed: term.Crashed}, term.Explanation)
+		end, why := causeCells(condition.EndOf(term))
 		switch {
 		case term.Until.IsZero():
 			lasted, end = p.lasted(term.Since), cell{"active", green}
@@ -96,12 +97,12 @@ func epoch(czxid int64) string {
 }
 
 // causeCells returns why a server left, and the explanation without a repetition of those words.
-func causeCells(d *hbasemodel.Departure, explanation string) (cause cell, why string) {
-	why = strings.TrimPrefix(explanation, d.Words()+": ")
+func causeCells(d *hbasemodel.Leaver) (cause cell, why string) {
+	why = strings.TrimPrefix(d.Explanation, d.Words()+": ")
 	switch {
 	case d.Cause == hbasemodel.CauseUnknown, d.Cause == "":
 		return cell{"unknown", faint}, why
-	case d.Failed():
+	case condition.Unplanned(d):
 		return cell{d.Words(), red}, why
 	}
 	return cell{d.Words(), plain}, why

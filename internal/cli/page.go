@@ -12,7 +12,6 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/base/duration"
-	"github.com/hquorum/hquorum/internal/hbase/report"
 )
 
 // page writes the human-readable output of a command.
@@ -228,9 +227,6 @@ func (p *page) timeOfDay(t time.Time) string {
 	}
 	return t.Format(time.DateTime)
 }
-
-// local rewrites the RFC 3339 times in a server's sentence as times of day.
-func (p *page) local(text string) string { return report.ReplaceTimes(text, p.timeOfDay) }
 
 // lasted returns the time that has passed since a moment, or "" if that moment is unknown.
 func (p *page) lasted(since time.Time) string {

@@ -35,6 +35,7 @@ creates the same table in HBase's shell. --all shows all tables except HBase's o
 	flags.BoolVar(&defaults, "defaults", false, "also show attributes that have HBase's default")
 	o := &options{hbase: &HBaseCredentials{}, formats: []string{string(asShell)}}
 	cmd.ValidArgsFunction = e.completeTables(o)
+	defer func() { flags.Lookup("hbase-counters").Hidden = true }()
 	defer func() { flags.Lookup("hbase-checks").Hidden = true }() // it calls the master in any case
 	return e.apiCommand(cmd, o, func(ctx context.Context, j *job, args []string) error {
 		switch {

@@ -43,7 +43,7 @@ func showDead(p *page, v *api.List[hbasemodel.Leaver]) {
 		if !d.Since.IsZero() && !d.Left.IsZero() {
 			lived = duration.Text(d.Left.Sub(d.Since))
 		}
-		cause, why := causeCells(&d.Departure, d.Explanation)
+		cause, why := causeCells(d)
 		t.row(name, d.Role, p.when(d.Left), lived, cause, d.Address, why)
 	}
 	p.rows(t, v.Keeping)

@@ -18,10 +18,12 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 	"go.yaml.in/yaml/v3"
+	"google.golang.org/protobuf/proto"
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/doctor"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
+	"github.com/hquorum/hquorum/internal/hbase/pb"
 	"github.com/hquorum/hquorum/internal/hbase/salt"
 	"github.com/hquorum/hquorum/internal/server/web"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
@@ -280,6 +282,14 @@ func (s *stage) changeZnodes(verb string, args []string) bool {
 		s.must(m.State.UnmarshalText([]byte(args[1])))
 		s.Put("/hbase/replication/peers/"+args[0], []byte("zk:2181:/hbase"), 0)
 		s.Write("/hbase/replication/peers/"+args[0]+"/peer-state", m, 0)
+	case "rsgroup": // HBase writes the data in a second step
+		s.Put("/hbase/rsgroup/"+args[0], []byte{}, 0)
+		body, err := proto.Marshal(&pb.RSGroupInfo{
+			Name: &args[0], Servers: []*pb.ServerName{{HostName: &args[1], Port: new(uint32(16020))}},
+			Tables: []*pb.TableName{{Namespace: []byte("default"), Qualifier: []byte(args[2])}},
+		})
+		s.must(err)
+		s.Put("/hbase/rsgroup/"+args[0], append([]byte("PBUF"), body...), 0)
 	case "balancer":
 		s.l.Model().SetInventory("/hbase", hbasemodel.Inventory{Switches: map[string]bool{verb: args[0] == "on"}})
 	default:

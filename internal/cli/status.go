@@ -18,6 +18,7 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel/doctor"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/internal/base/english"
+	"github.com/hquorum/hquorum/internal/hbase/incident"
 	"github.com/hquorum/hquorum/internal/hbase/report"
 	"github.com/hquorum/hquorum/lookout"
 )
@@ -161,7 +162,7 @@ func copied(c *hbasemodel.Copy) cell {
 
 // labelled prints a text next to a label in the left column.
 func (p *page) labelled(name string, c cell) {
-	p.paragraph(fmt.Sprintf("%-11s", name), cell{p.local(c.text), c.hue})
+	p.paragraph(fmt.Sprintf("%-11s", name), c)
 }
 
 // showCluster prints the verdict, the problems, the servers that left, and the rest. If no region server is left, it
@@ -218,7 +219,7 @@ var levelHues = map[string]hue{"good": green, "warning": amber, "critical": red}
 func showHeadline(p *page, o *api.ClusterStatus) {
 	word, level := report.Word(o.Verdict, o.Cluster)
 	if headline := cmp.Or(o.Verdict.Headline, o.Verdict.Text); headline != "" { // older servers send less
-		text := strings.ToUpper(word) + ": " + p.local(headline) + " (" + o.Cluster.Parent + ")"
+		text := strings.ToUpper(word) + ": " + headline + " (" + o.Cluster.Parent + ")"
 		p.paragraph("", cell{text, levelHues[level]})
 		p.line("")
 	}
@@ -285,7 +286,7 @@ func showLosses(p *page, o *api.ClusterStatus, brief bool) {
 		losses = losses[:min(len(losses), 1)]
 	}
 	for _, l := range losses {
-		line := cell{text: fmt.Sprintf("%s: %s %s, %s", l.Who, l.Why, l.When(), p.ago(l.Until))}
+		line := cell{text: fmt.Sprintf("%s: %s %s, %s", l.Who, l.Why, incident.When(l, p.timeOfDay), p.ago(l.Until))}
 		if l.Status != "" {
 			line.text += "; " + l.Status
 		}

@@ -125,11 +125,14 @@ func (p *process) serveAdmin(ctx context.Context, group *errgroup.Group, seen *l
 	files := past.Options{Dir: historyDir(p.Config), Roots: p.Config.ZnodeParents, Kind: "hquorum", Log: p.Log}
 	files.Corrected = shimsource.Corrector(p.server.Server)
 	networks, _ := p.Config.Networks() // validated at the start
+	checks := web.Checks{
+		On: p.Config.HBaseChecks, Counters: p.Config.HBaseCounters, Networks: networks, Server: p.server.Server,
+	}
 	site := web.New(ctx, web.Options{
 		Lookout: seen,
 		HBase:   p.HBase,
 		Named:   p.Config.ZnodeParents,
-		Checks:  web.Checks{On: p.Config.HBaseChecks, Networks: networks, Server: p.server.Server},
+		Checks:  checks,
 		Past:    files,
 		NoPast:  "this hquorum keeps no history: set --keep-history and, with your own etcd, --data-dir",
 		Began:   began,

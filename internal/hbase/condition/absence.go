@@ -3,6 +3,7 @@ package condition
 import (
 	"fmt"
 	"maps"
+	"path"
 	"regexp"
 	"slices"
 	"strings"
@@ -12,7 +13,7 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 )
 
-// A region server is missed for this long after a failure, and after a normal stop.
+// A server is missed for this long after a failure, and after a normal stop.
 const maxFailedAge, maxStoppedAge = 24 * time.Hour, time.Hour
 
 // place is where a server runs, whichever process that is.
@@ -93,21 +94,63 @@ func unreplaced(
 	return rest
 }
 
-// Missing returns the region servers that are down and still expected, the latest first. A server is not expected if it
-// was drained, or left long ago or before HBase's last start, or if HBase is shut down.
-func Missing(s *hbasemodel.Snapshot, now time.Time) (all []*hbasemodel.Leaver) {
+// Missing returns the region servers that are down and still expected, the latest first.
+func Missing(s *hbasemodel.Snapshot, now time.Time) []*hbasemodel.Leaver {
+	return slices.DeleteFunc(expected(s, now), isMaster)
+}
+
+// MissingMasters is like Missing, for active and backup masters.
+func MissingMasters(s *hbasemodel.Snapshot, now time.Time) []*hbasemodel.Leaver {
+	return slices.DeleteFunc(expected(s, now), func(l *hbasemodel.Leaver) bool { return !isMaster(l) })
+}
+
+func isMaster(l *hbasemodel.Leaver) bool {
+	return l.Role == hbasemodel.RoleMaster || l.Role == hbasemodel.RoleBackupMaster
+}
+
+// expected returns the servers that are down, and should come back. A server is not expected if it was drained or
+// cleared, or left long ago or before HBase's last start, or if HBase is shut down.
+func expected(s *hbasemodel.Snapshot, now time.Time) (all []*hbasemodel.Leaver) {
 	if s.Cluster.HasHBase() && !s.Cluster.Up {
 		return nil
+	}
+	var cleared []payload.ServerName
+	if s.Probes != nil && s.Probes.Master != nil {
+		cleared = s.Probes.Master.Cleared
 	}
 	down := Down(s)
 	for _, l := range s.Departures.Rows {
 		age := now.Sub(l.Left)
 		recent := (age < maxStoppedAge || age < maxFailedAge && l.Failed()) && !l.Left.Before(s.Cluster.UpSince)
-		if l.Role == hbasemodel.RoleRegionServer && down[l] && recent && !l.Drained {
+		if down[l] && recent && !l.Drained && !slices.Contains(cleared, l.Server) {
 			all = append(all, l)
 		}
 	}
 	return all
+}
+
+// Unplanned reports whether a departure cannot have been a normal stop. A master's normal stop can look like a crash.
+func Unplanned(l *hbasemodel.Leaver) bool { return l.Failed() && (!l.Crashed || !isMaster(l)) }
+
+// EndOf returns how a master left at the end of its term.
+func EndOf(t *hbasemodel.Term) *hbasemodel.Leaver {
+	return &hbasemodel.Leaver{
+		Role: hbasemodel.RoleMaster, Server: t.Server, Explanation: t.Explanation,
+		Departure: hbasemodel.Departure{Left: t.Until, Cause: t.Cause, Crashed: t.Crashed},
+	}
+}
+
+// LeaverOf returns how a server left, from the event of its departure.
+func LeaverOf(e hbasemodel.Event) *hbasemodel.Leaver {
+	l := &hbasemodel.Leaver{Role: hbasemodel.RoleRegionServer}
+	l.Cause, l.Crashed, l.Exit = e.Cause, e.Crashed, e.Exit
+	switch at := e.Origin.Path; {
+	case e.Kind == hbasemodel.MasterLost, path.Base(at) == "master":
+		l.Role = hbasemodel.RoleMaster
+	case e.Kind == hbasemodel.BackupLeft, path.Base(path.Dir(at)) == "backup-masters":
+		l.Role = hbasemodel.RoleBackupMaster
+	}
+	return l
 }
 
 // particulars matches the words that differ between servers that abort for one reason, such as names of regions.

@@ -63,3 +63,6 @@ func Meta(s *hbasemodel.Snapshot) *hbasemodel.MetaLocation {
 	}
 	return nil
 }
+
+// Serves reports whether hbase:meta is open on a live server.
+func Serves(m *hbasemodel.MetaLocation) bool { return m.ServerLives && m.State == payload.RegionOpen }

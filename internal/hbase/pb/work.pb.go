@@ -391,12 +391,13 @@ func (x *ClusterWork_Server) GetServerLoad() *ClusterWork_Load {
 }
 
 type ClusterWork_Load struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	RegionLoads   []*ClusterWork_Region  `protobuf:"bytes,5,rep,name=region_loads,json=regionLoads" json:"region_loads,omitempty"`
-	ReportEndTime *uint64                `protobuf:"varint,8,opt,name=report_end_time,json=reportEndTime" json:"report_end_time,omitempty"`
-	Tasks         []*ServerTask          `protobuf:"bytes,15,rep,name=tasks" json:"tasks,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state            protoimpl.MessageState `protogen:"open.v1"`
+	NumberOfRequests *uint64                `protobuf:"varint,1,opt,name=number_of_requests,json=numberOfRequests" json:"number_of_requests,omitempty"` // a second
+	RegionLoads      []*ClusterWork_Region  `protobuf:"bytes,5,rep,name=region_loads,json=regionLoads" json:"region_loads,omitempty"`
+	ReportEndTime    *uint64                `protobuf:"varint,8,opt,name=report_end_time,json=reportEndTime" json:"report_end_time,omitempty"`
+	Tasks            []*ServerTask          `protobuf:"bytes,15,rep,name=tasks" json:"tasks,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *ClusterWork_Load) Reset() {
@@ -427,6 +428,13 @@ func (x *ClusterWork_Load) ProtoReflect() protoreflect.Message {
 // Deprecated: Use ClusterWork_Load.ProtoReflect.Descriptor instead.
 func (*ClusterWork_Load) Descriptor() ([]byte, []int) {
 	return file_hquorum_hbase_work_proto_rawDescGZIP(), []int{3, 2}
+}
+
+func (x *ClusterWork_Load) GetNumberOfRequests() uint64 {
+	if x != nil && x.NumberOfRequests != nil {
+		return *x.NumberOfRequests
+	}
+	return 0
 }
 
 func (x *ClusterWork_Load) GetRegionLoads() []*ClusterWork_Region {
@@ -703,7 +711,7 @@ const file_hquorum_hbase_work_proto_rawDesc = "" +
 	"\rstate_message\x18\x0f \x03(\v2\x1c.hquorum.hbase.ProcedureDataR\fstateMessage\"@\n" +
 	"\rProcedureData\x12\x19\n" +
 	"\btype_url\x18\x01 \x01(\tR\atypeUrl\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\fR\x05value\"\xf5\x04\n" +
+	"\x05value\x18\x02 \x01(\fR\x05value\"\xa3\x05\n" +
 	"\vClusterWork\x12H\n" +
 	"\x0ecluster_status\x18\x01 \x01(\v2!.hquorum.hbase.ClusterWork.StatusR\rclusterStatus\x1aN\n" +
 	"\x06Status\x12D\n" +
@@ -711,8 +719,9 @@ const file_hquorum_hbase_work_proto_rawDesc = "" +
 	"\x06Server\x121\n" +
 	"\x06server\x18\x01 \x01(\v2\x19.hquorum.hbase.ServerNameR\x06server\x12@\n" +
 	"\vserver_load\x18\x02 \x01(\v2\x1f.hquorum.hbase.ClusterWork.LoadR\n" +
-	"serverLoad\x1a\xa5\x01\n" +
-	"\x04Load\x12D\n" +
+	"serverLoad\x1a\xd3\x01\n" +
+	"\x04Load\x12,\n" +
+	"\x12number_of_requests\x18\x01 \x01(\x04R\x10numberOfRequests\x12D\n" +
 	"\fregion_loads\x18\x05 \x03(\v2!.hquorum.hbase.ClusterWork.RegionR\vregionLoads\x12&\n" +
 	"\x0freport_end_time\x18\b \x01(\x04R\rreportEndTime\x12/\n" +
 	"\x05tasks\x18\x0f \x03(\v2\x19.hquorum.hbase.ServerTaskR\x05tasks\x1a\x1c\n" +

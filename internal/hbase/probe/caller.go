@@ -25,7 +25,7 @@ type caller struct {
 	rpc *hbaserpc.Client
 	// patient reads the users' regions. It has its own connections, because a call that times out can close one.
 	patient    *hbaserpc.Client
-	web        *webui.Client
+	web        *webui.Client // nil without Options.Counters
 	webTimeout time.Duration
 	routes     sync.Map // by host:port
 	budget     budget
@@ -40,7 +40,9 @@ type route struct {
 // newCaller returns a caller for the cluster under parent. It must be closed.
 func (p *Prober) newCaller(parent string) *caller {
 	c, o := &caller{}, lookup.Trust{Model: p.o.Model, Named: p.o.Named}.Options(p.o.RPC, parent)
-	c.web, c.webTimeout = webui.New(o), p.deadline/3
+	if p.o.Counters {
+		c.web, c.webTimeout = webui.New(o), p.deadline/3
+	}
 	o.ConnectTimeout, o.CallTimeout = p.deadline, p.deadline
 	o.Indirect = func(name string) bool { return c.routeTo(name).guessed }
 	// It connects to the address that reach has found, whatever the name resolves to by now.

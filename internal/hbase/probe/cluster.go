@@ -55,6 +55,10 @@ type target struct {
 	refused time.Time
 	// denied holds the methods that the master does not allow hquorum to call. Only the goroutine of a visit uses it.
 	denied map[string]bool
+	// delays follows the slow answers. delayFaults is immutable.
+	delays      trend
+	timed       survey
+	delayFaults []hbasemodel.Fault
 
 	// The rest is for region servers. counters are from the last full visit, and suspected is what they have shown.
 	fullyVisited time.Time
@@ -105,6 +109,7 @@ func (p *Prober) findServers(c *cluster) {
 		t := c.targets[name]
 		if live[name] = true; t == nil {
 			t = &target{name: name, denied: map[string]bool{}, failure: c.inherited(name)}
+			t.inherit(c.probes)
 			c.targets[name] = t
 		}
 		t.session, t.since, t.epoch, t.backup = o.Session, o.Ctime, o.Czxid, backup
@@ -120,7 +125,6 @@ func (p *Prober) findServers(c *cluster) {
 		t := add(r.Server, r.Origin, false)
 		if t != nil && t.web == nil {
 			t.web = &webPort{server: t.name, number: r.InfoPort, hidden: r.Origin.Hidden}
-			t.inherit(c.probes)
 		}
 	}
 	for name, t := range c.targets {
@@ -198,6 +202,9 @@ func (c *cluster) compile() {
 	p := &hbasemodel.Probes{
 		Master: c.master, Census: c.census.result, Strays: c.census.strays, Unread: c.census.unread,
 		Hung: c.writes.hung, HungUnknown: c.writes.unknown,
+	}
+	if c.masterAnswers() {
+		p.Requests = c.writes.requests
 	}
 	if c.overdue != "" && p.Census != nil {
 		p.Census = new(*p.Census)

@@ -28,6 +28,7 @@ const (
 )
 
 var (
+	errNotAllowed = errors.New("--hbase-counters is off")
 	errNoWebPort  = errors.New("the web port is turned off")
 	errHiddenPort = errors.New("an ACL hides the number of the web port")
 	errNoCounters = errors.New("the web port shows no counters")
@@ -86,6 +87,9 @@ func (r *refusal) holds() bool { return r != nil && time.Now().Before(r.until) }
 
 // page reads a bean that has an attribute, at the address where the server has accepted a connection.
 func (c *caller) page(ctx context.Context, w *webPort, path, attribute string) (page, error) {
+	if c.web == nil {
+		return nil, errNotAllowed
+	}
 	if w.hidden {
 		return nil, errHiddenPort
 	}
@@ -125,12 +129,16 @@ func (c *caller) counters(ctx context.Context, w *webPort) (counters, error) {
 	if err != nil {
 		return counters{}, err
 	}
+	active := "numActiveGeneralHandler"
+	if !bytes.Contains(p, []byte(active)) { // before HBase 2.2
+		active = "numActiveHandler"
+	}
 	n := counters{
 		at: time.Now(), finished: p.number(finished), failed: p.number("exceptions"),
 		tooBusy:      p.number("exceptions.RegionTooBusyException"),
 		scansBroken:  p.number("exceptions.ScannerResetException"),
 		badChecksums: p.number("fsChecksumFailureCount"),
-		active:       p.number("numActiveGeneralHandler"),
+		active:       p.number(active),
 		writeQueue:   p.number("numCallsInWriteQueue"), scanQueue: p.number("numCallsInScanQueue"),
 	}
 	for _, name := range harmless {

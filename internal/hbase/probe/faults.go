@@ -27,13 +27,18 @@ type trend struct {
 }
 
 func (t *trend) follow(value int64) {
+	t.note(t.known && value > t.value)
+	t.known, t.value = true, value
+}
+
+// note takes in one reading.
+func (t *trend) note(risen bool) {
 	t.calm++
-	if t.known && value > t.value {
+	if risen {
 		t.rises, t.calm = t.rises+1, 0
 	} else if t.calm >= trendReadings {
 		t.rises = 0
 	}
-	t.known, t.value = true, value
 }
 
 // trends returns the counters by the fault that they show.
@@ -72,6 +77,8 @@ func (t *target) inherit(probes *hbasemodel.Probes) {
 	for _, f := range cmp.Or(probes, &hbasemodel.Probes{}).Faults {
 		switch {
 		case f.Server != t.name:
+		case f.Kind == hbasemodel.CallsSlow:
+			t.delays.rises, t.delayFaults = trendReadings, append(t.delayFaults, f)
 		case f.Kind == hbasemodel.ScansWait:
 			t.visitFaults = append(t.visitFaults, f)
 		default:
@@ -107,12 +114,15 @@ func (c *cluster) setFaults(t *target, list *[]hbasemodel.Fault, found []hbasemo
 func (c *cluster) faults() (all []hbasemodel.Fault, omitted string) {
 	var unchecked []*target
 	for _, t := range c.targets {
-		all = append(append(all, t.visitFaults...), t.inspectionFaults...)
+		all = append(all, slices.Concat(t.visitFaults, t.inspectionFaults, t.delayFaults)...)
 		if t.inspection.omitted != "" {
 			unchecked = append(unchecked, t)
 		}
 	}
 	slices.SortFunc(all, compareFaults)
+	if c.web == nil {
+		return all, "failing reads and rejected writes: " + errNotAllowed.Error()
+	}
 	if len(unchecked) == 0 {
 		return all, ""
 	}

@@ -24,17 +24,20 @@ const (
 	inspectionInterval = 20 * time.Second
 	// readTimeout is long because a read that has timed out may keep its handler, and the next one takes another.
 	readTimeout = 5 * time.Minute
+	// sweepInterval is how often all regions of a server are read while a suspicion lasts, unless it grows.
+	sweepInterval = 5 * time.Minute
 
 	throttled hbaserpc.Class = "org.apache.hadoop.hbase.quotas.RpcThrottlingException"
 )
 
 // inspection finds the errors with which the open regions of one server answer. Counters raise a suspicion, but include
-// the clients' own mistakes. So a few reads have to confirm it.
+// the clients' own mistakes. So reads have to confirm it.
 type inspection struct {
 	counters                                   counters
 	failed, tooBusy, scansBroken, badChecksums trend
 	// round selects the regions to read.
 	round int
+	sweep sweep
 	// slow is the region whose read has timed out in the last round.
 	slow string
 	// These are by table. spared are not read for a while.
@@ -43,6 +46,25 @@ type inspection struct {
 	overQuota []string
 	// omitted says what could not be checked.
 	omitted string
+}
+
+// sweep is one read of each region of a server. It can take several inspections.
+type sweep struct {
+	began time.Time
+	// rate is how many calls failed in a second when it began.
+	rate float64
+	left map[regionKey]bool
+}
+
+// renew begins a sweep, unless a recent one has answered a similar suspicion. A client can repeat a mistake for months.
+func (s *sweep) renew(regions []openRegion, rate float64) {
+	if len(s.left) > 0 || time.Since(s.began) < sweepInterval && rate <= 2*s.rate {
+		return
+	}
+	*s = sweep{time.Now(), rate, make(map[regionKey]bool, len(regions))}
+	for _, r := range regions {
+		s.left[r.key] = true
+	}
 }
 
 // brokenRead is a region whose last read has failed.
@@ -97,31 +119,41 @@ func (p *Prober) inspectionReading(c *cluster, t *target) reading {
 		timeout = p.deadline / 2
 	}
 	return func(ctx context.Context) func() {
-		suspicious := i.count(ctx, c.caller, t.web)
-		i.askQuotas(ctx, c.caller, t.name)
+		took := i.askQuotas(ctx, c.caller, t.name)
 		i.keepOnly(regions)
-		if suspicious || len(i.broken) > 0 || i.slow != "" {
+		suspicious, rate := i.count(ctx, c.caller, t.web)
+		if suspicious {
+			i.sweep.renew(regions, rate)
+		}
+		if suspicious || len(i.broken)+len(i.sweep.left) > 0 || i.slow != "" {
 			i.read(c.reader(ctx, t.name, timeout), regions, p.deadline)
 		}
 		return func() {
 			c.changed = c.changed || i.omitted != t.inspection.omitted
 			t.inspection = i
-			t.inspected.doubtful = len(i.broken)+i.tooBusy.rises+i.scansBroken.rises+i.badChecksums.rises > 0
+			t.answeredAfter(took)
+			t.inspected.doubtful = len(i.broken)+len(i.sweep.left) > 0 ||
+				i.tooBusy.rises+i.scansBroken.rises+i.badChecksums.rises > 0
 			c.setFaults(t, &t.inspectionFaults, i.faults())
 		}
 	}
 }
 
-// count reads the counters, and reports whether they raise a suspicion.
-func (i *inspection) count(ctx context.Context, c *caller, web *webPort) bool {
+// count reads the counters, and reports whether they raise a suspicion, and how many calls fail in a second.
+func (i *inspection) count(ctx context.Context, c *caller, web *webPort) (suspicious bool, rate float64) {
 	now, err := c.counters(ctx, web)
 	var blocked int64
 	if err == nil {
 		blocked, err = c.blocked(ctx, web)
 	}
+	if errors.Is(err, errNotAllowed) { // nothing else would end what a member with counters has found
+		for _, t := range i.trends() {
+			t.note(false)
+		}
+	}
 	if err != nil {
 		i.omitted = fmt.Sprintf("%.300s", err)
-		return false
+		return false, 0
 	}
 	i.failed.follow(now.failed)
 	i.tooBusy.follow(now.tooBusy + blocked)
@@ -129,16 +161,18 @@ func (i *inspection) count(ctx context.Context, c *caller, web *webPort) bool {
 	i.badChecksums.follow(i.badChecksums.value + now.badChecksums)
 	before := i.counters
 	i.counters, i.omitted = now, ""
-	return now.suspicious(before)
+	return now.suspicious(before), float64(now.failed-before.failed) / now.at.Sub(before.at).Seconds()
 }
 
 // askQuotas asks on which tables the server enforces a space quota. No counter shows the batches that it rejects.
-func (i *inspection) askQuotas(ctx context.Context, c *caller, server payload.ServerName) {
+// It returns how long the answer took, or 0 if there was none.
+func (i *inspection) askQuotas(ctx context.Context, c *caller, server payload.ServerName) time.Duration {
+	began := time.Now()
 	var out pb.SpaceQuotas
 	_, err := c.rpc.Call(ctx, server.Address(), hbaserpc.AdminService, "GetSpaceQuotaSnapshots", &hbaserpc.Empty{}, nil,
 		generated{&out})
 	if err != nil {
-		return
+		return 0
 	}
 	i.overQuota = nil
 	for _, s := range out.Snapshots {
@@ -147,10 +181,18 @@ func (i *inspection) askQuotas(ctx context.Context, c *caller, server payload.Se
 			i.overQuota = append(i.overQuota, table.String())
 		}
 	}
+	return time.Since(began)
 }
 
-// keepOnly forgets the tables that the server does not have.
+// keepOnly forgets the regions and tables that the server does not have.
 func (i *inspection) keepOnly(regions []openRegion) {
+	left := map[regionKey]bool{}
+	for _, r := range regions {
+		if i.sweep.left[r.key] {
+			left[r.key] = true
+		}
+	}
+	i.sweep.left = left
 	gone := func(table string) bool {
 		return !slices.ContainsFunc(regions, func(r openRegion) bool { return r.key.table == table })
 	}
@@ -159,7 +201,7 @@ func (i *inspection) keepOnly(regions []openRegion) {
 	maps.DeleteFunc(i.spared, func(_ string, r *refusal) bool { return !r.holds() })
 }
 
-// choose returns the regions that have failed, and then a sample that covers all regions in a few rounds.
+// choose returns the regions that have failed, and then the rest of the sweep. Between sweeps it takes a sample.
 func (i *inspection) choose(regions []openRegion) (chosen []openRegion) {
 	slices.SortFunc(regions, func(a, b openRegion) int { return bytes.Compare(a.full, b.full) })
 	i.round++
@@ -167,20 +209,25 @@ func (i *inspection) choose(regions []openRegion) (chosen []openRegion) {
 	for n, r := range regions {
 		if r.key.name == i.broken[r.key.table].region || r.key.name == i.slow {
 			chosen = slices.Insert(chosen, 0, r)
-		} else if n%stride == i.round%stride {
+		} else if i.sweep.left[r.key] || len(i.sweep.left) == 0 && n%stride == i.round%stride {
 			chosen = append(chosen, r)
 		}
 	}
 	return chosen
 }
 
-// read tries some regions one after the other, so that it holds at most one handler. It starts no read after limit.
+// read tries some regions one after the other, so that it holds at most one handler. It starts no read after half
+// of limit.
 func (i *inspection) read(r reader, regions []openRegion, limit time.Duration) {
 	start, failed, chosen := time.Now(), map[string]bool{}, i.choose(regions)
 	i.slow = ""
 	for _, region := range chosen {
 		table, began := region.key.table, time.Now()
-		if failed[table] || i.spared[table] != nil || began.Sub(start) >= limit {
+		if began.Sub(start) >= limit/2 {
+			break
+		}
+		delete(i.sweep.left, region.key)
+		if failed[table] || i.spared[table] != nil {
 			continue
 		}
 		var remote *hbaserpc.RemoteError
@@ -192,11 +239,12 @@ func (i *inspection) read(r reader, regions []openRegion, limit time.Duration) {
 		case timedOut(err):
 			i.slow = region.key.name
 			return
+		case errors.Is(err, errLongSearch):
+			i.spare(table, err)
 		case !errors.As(err, &remote), errors.Is(err, hbaserpc.ErrAuthentication): // the next visit judges that
 			return
 		case hbaserpc.HasClass(err, hbaserpc.AccessDenied, throttled):
-			i.spared[table] = &refusal{errors.New(exceptionName(remote)), time.Now().Add(loginRetryDelay)}
-			delete(i.broken, table)
+			i.spare(table, errors.New(exceptionName(remote)))
 		default:
 			since := cmp.Or(i.broken[table].since, began)
 			i.broken[table] = brokenRead{region.key.name, exceptionName(remote), since, time.Since(since) >= limit}
@@ -207,4 +255,10 @@ func (i *inspection) read(r reader, regions []openRegion, limit time.Duration) {
 		table := slices.Min(slices.Collect(maps.Keys(i.spared)))
 		i.omitted = fmt.Sprintf("hquorum's own read of table %s got %s", table, i.spared[table].err)
 	}
+}
+
+// spare leaves a table alone for a while.
+func (i *inspection) spare(table string, why error) {
+	i.spared[table] = &refusal{why, time.Now().Add(loginRetryDelay)}
+	delete(i.broken, table)
 }

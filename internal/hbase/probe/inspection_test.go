@@ -54,14 +54,15 @@ func TestFaults(t *testing.T) {
 		cause   func(*world)
 		want    string
 	}{
-		"scans fail":       {"exceptions", answer("Scan", errLostBlock), lostBlocks},
-		"only gets fail":   {"exceptions", answer("Get", errLostBlock), lostBlocks},
-		"calls are slow":   {"numActiveGeneralHandler", answer("Get", errLostBlock), lostBlocks},
-		"scans break":      {"exceptions.ScannerResetException", func(*world) {}, "warning: Scans keep failing"},
-		"a damaged file":   {"fsChecksumFailureCount", func(*world) {}, "warning: Reads keep finding"},
-		"puts rejected":    {"exceptions.RegionTooBusyException", func(*world) {}, "warning: Writes are rejected"},
-		"batches rejected": {"blockedRequestCount", func(*world) {}, "warning: Writes are rejected"},
-		"a scan job":       {"numCallsInScanQueue", answer("Scan", errHang), "warning: Scans wait"},
+		"scans fail":        {"exceptions", answer("Scan", errLostBlock), lostBlocks},
+		"only gets fail":    {"exceptions", answer("Get", errLostBlock), lostBlocks},
+		"calls are slow":    {"numActiveGeneralHandler", answer("Get", errLostBlock), lostBlocks},
+		"slow on HBase 2.1": {"numActiveHandler", answer("Get", errLostBlock), lostBlocks},
+		"scans break":       {"exceptions.ScannerResetException", func(*world) {}, "warning: Scans keep failing"},
+		"a damaged file":    {"fsChecksumFailureCount", func(*world) {}, "warning: Reads keep finding"},
+		"puts rejected":     {"exceptions.RegionTooBusyException", func(*world) {}, "warning: Writes are rejected"},
+		"batches rejected":  {"blockedRequestCount", func(*world) {}, "warning: Writes are rejected"},
+		"a scan job":        {"numCallsInScanQueue", answer("Scan", errHang), "warning: Scans wait"},
 		"a space quota": {"none", func(w *world) {
 			w.quotas = []*pb.SpaceQuotas_Table{{
 				TableName: &pb.TableName{Namespace: []byte("default"), Qualifier: []byte("orders")},
@@ -186,9 +187,8 @@ func TestUnreadableWebPort(t *testing.T) {
 			if why == "status 403" {
 				w.expectCalls("rs1 web", 1, 1)
 			}
-			w.set(func() { w.answers["rs1 Mutate"] = errHang })
-			time.Sleep(time.Minute)
-			w.expect(0, "C1 Region server rs1:1")
+			w.expectCalls("rs1 Mutate", 0, 0)
+			w.blockWriteHandlers()
 		})
 	}
 }

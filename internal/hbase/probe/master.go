@@ -12,6 +12,7 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/hbaserpc"
+	"github.com/hquorum/hquorum/internal/hbase/condition"
 )
 
 const (
@@ -59,6 +60,7 @@ func (p *Prober) masterVisit(c *cluster, t *target) visit {
 		if m.Readiness.State = i.stateOf(err); m.Readiness.State == "" {
 			return nil, err
 		}
+		took := time.Since(m.At)
 		status := i.status(ctx, m)
 		if status != nil {
 			m.Version, m.Procedures = status.Version, i.procedures(ctx)
@@ -69,6 +71,8 @@ func (p *Prober) masterVisit(c *cluster, t *target) visit {
 		}
 		return func() {
 			c.inventory = inventory
+			t.answeredAfter(took)
+			m.Cleared = p.cleared(c, m, status)
 			c.recordMaster(m, status)
 		}, nil
 	}
@@ -145,7 +149,9 @@ func (i *interview) transitions(now time.Time, reported []hbaserpc.Transition) (
 	began := map[string]time.Time{}
 	if i.before != nil {
 		for _, r := range i.before.Transitions {
-			began[r.Encoded] = r.Since
+			if r.State != payload.RegionOpen.String() { // it only waited for its turn
+				began[r.Encoded] = r.Since
+			}
 		}
 	}
 	for _, t := range reported {
@@ -201,6 +207,31 @@ func (i *interview) compare(
 	}
 	slices.SortFunc(m.Ghosts, compareNames)
 	slices.SortFunc(m.Unlisted, compareNames)
+}
+
+// cleared returns the departed region servers that an operator has removed from the master's list of dead ones. A
+// master may never list those that left before its term, so for them the earlier answer stands. status may be nil.
+func (p *Prober) cleared(
+	c *cluster, m *hbasemodel.MasterProbe, status *hbaserpc.ClusterStatus,
+) (all []payload.ServerName) {
+	s, err := p.o.Model.Snapshot(c.parent)
+	if err != nil {
+		return nil
+	}
+	active := s.Masters.Active
+	lists := status != nil && len(status.Servers) > 0 && m.Readiness.State == hbasemodel.MasterReady &&
+		active != nil && active.Epoch == m.Epoch && !active.Go
+	for l := range condition.Down(s) {
+		gone := c.master != nil && slices.Contains(c.master.Cleared, l.Server)
+		if lists && l.Left.After(active.Since) && m.At.Sub(l.Left) > reportDelay {
+			gone = !slices.Contains(status.Dead, l.Server) && !slices.Contains(status.Servers, l.Server)
+		}
+		if gone && l.Role == hbasemodel.RoleRegionServer {
+			all = append(all, l.Server)
+		}
+	}
+	slices.SortFunc(all, compareNames)
+	return all
 }
 
 // recordMaster records the answer of the active master. status may be nil.

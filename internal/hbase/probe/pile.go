@@ -71,3 +71,10 @@ func (p *pile) grown(now calls) bool {
 	}
 	return p.lasts() && now.count >= p.base+gain && p.readings >= 4
 }
+
+// holdsWriteHandlers reports whether the pile lasts on handlers that the server reserves for writes. It cannot grow
+// when these have run out.
+func (p *pile) holdsWriteHandlers() bool {
+	reserved := func(name string) bool { return strings.Contains(name, ".write.handler=") }
+	return p.lasts() && slices.ContainsFunc(p.left.names, reserved)
+}

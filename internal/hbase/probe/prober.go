@@ -3,7 +3,6 @@ package probe
 import (
 	"cmp"
 	"context"
-	"errors"
 	"maps"
 	"net"
 	"net/netip"
@@ -57,6 +56,8 @@ type Options struct {
 	Named []string
 	// RPC has the credentials. Its Dial is given IP addresses.
 	RPC hbaserpc.Options
+	// Counters allows reading /jmx, which resets a region server's histograms.
+	Counters bool
 	// Changed, if set, is called after the Prober has updated the Model.
 	Changed func()
 	Log     zerolog.Logger
@@ -177,6 +178,7 @@ func (p *Prober) step(ctx context.Context, now time.Time, members *sharing) {
 			age := now.Sub(s.began)
 			return age >= inspectionInterval || s.doubtful && age >= counterDelay
 		})
+		p.timeSuspects(ctx, c)
 		c.findOverdue(p.deadline)
 		c.compile()
 	}
@@ -294,7 +296,7 @@ func (p *Prober) launch(ctx context.Context, c *cluster, t *target, turns chan s
 			if f = p.failureOf(err, answered); found != nil {
 				record = found
 			}
-			if brief && errors.Is(err, hbaserpc.ErrUnreachable) {
+			if brief && f != nil { // a firewall also silences the open connection
 				f = cmp.Or(p.reach(ctx, c.caller, name, origin), f)
 			}
 		}
@@ -342,6 +344,10 @@ func (p *Prober) finish(c *cluster, t *target, began time.Time, f *failure, reco
 		t.answered, t.refusal = true, nil
 	} else if f.pause > 0 {
 		t.refusal, t.refused = f.after(t.refusal), began
+	}
+	if f != nil { // that says more than a delay
+		t.delays = trend{}
+		c.setFaults(t, &t.delayFaults, nil)
 	}
 	if t != c.active {
 		return

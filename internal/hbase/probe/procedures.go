@@ -131,7 +131,28 @@ func (i *interview) procedures(ctx context.Context) *hbasemodel.MasterProcedures
 		return nil
 	}
 	roots := unfinished(&out)
-	return &hbasemodel.MasterProcedures{Count: len(roots), Rows: slices.Clone(roots[:min(len(roots), maxProcedures)])}
+	rows := slices.Clone(roots[:min(len(roots), maxProcedures)])
+	if i.before != nil && i.before.Procedures != nil {
+		dateSteps(rows, i.before)
+	}
+	return &hbasemodel.MasterProcedures{Count: len(roots), Rows: rows}
+}
+
+// dateSteps counts each awaited step from when its turn came. A procedure submits the steps for all regions at once.
+func dateSteps(rows []hbasemodel.MasterProcedure, before *hbasemodel.MasterProbe) {
+	awaited := map[uint64]*hbasemodel.MasterProcedure{}
+	for _, p := range before.Procedures.Rows {
+		awaited[p.ID] = p.WaitsFor
+	}
+	for _, p := range rows {
+		switch was, step := awaited[p.ID], p.WaitsFor; {
+		case was == nil, step == nil:
+		case was.ID == step.ID:
+			step.Since = was.Since
+		case was.Region != step.Region && step.Since.Before(before.At):
+			step.Since = before.At
+		}
+	}
 }
 
 // workload is what a master works on.

@@ -165,8 +165,8 @@ func (p *progress) verify(r reader, mayFail bool) error {
 		return nil
 	}
 	for _, region := range p.written {
-		row, err := r.firstKey(region, p.before.Add(-reportDelay).UnixMilli())
-		if row != nil {
+		cell, err := r.firstKey(region, p.before.Add(-reportDelay).UnixMilli())
+		if cell != nil {
 			p.troubled, p.failing = time.Time{}, false
 			return nil
 		} else if err != nil && !hbaserpc.Elsewhere(err) {
@@ -174,8 +174,8 @@ func (p *progress) verify(r reader, mayFail bool) error {
 		}
 	}
 	if mayFail && !p.failing && len(p.written) > 0 { // unless access control hides all cells
-		row, err := r.firstKey(p.written[0], 0)
-		p.failing = p.hasHung || row != nil || timedOut(err)
+		cell, err := r.firstKey(p.written[0], 0)
+		p.failing = p.hasHung || cell != nil || timedOut(err)
 	}
 	if p.failing {
 		return nil

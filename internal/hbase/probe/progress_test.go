@@ -60,7 +60,8 @@ func (w *world) write(version string, f traffic) {
 			tasks := []*pb.ServerTask{{Description: new("idle"), Status: new("Waiting"), State: new(int32(1))}}
 			for _, n := range f.busy(second(3)) {
 				tasks = append(tasks, &pb.ServerTask{
-					Description: new(fmt.Sprint("handler=", n)), Status: new("c: Multi"), State: new(int32),
+					Description: new(fmt.Sprint(w.pool, ".handler=", n)), Status: new("c: Multi"),
+					State: new(int32),
 				})
 			}
 			if !isAtLeast(version, 2, 5) {
@@ -71,6 +72,7 @@ func (w *world) write(version string, f traffic) {
 				WriteRequestsCount: new(uint64(f.begun(second(3)))),
 			}
 			load := &pb.ClusterWork_Load{Tasks: tasks, RegionLoads: []*pb.ClusterWork_Region{region}}
+			load.NumberOfRequests = new(uint64(f.begun(1)))
 			load.ReportEndTime = new(uint64(second(3)))
 			return []*pb.ClusterWork_Server{{Server: wireName(w.servers[1]), ServerLoad: load}}
 		}

@@ -2,6 +2,7 @@ package probe
 
 import (
 	"context"
+	"errors"
 	"math"
 	"time"
 
@@ -42,19 +43,26 @@ func (r reader) readPoint(region string) (uint64, error) {
 
 var (
 	// keyOnly is a KeyOnlyFilter whose len_as_val is false.
-	keyOnly      = hbaserpc.Object{Class: "org.apache.hadoop.hbase.filter.KeyOnlyFilter", Serialized: []byte{8, 0}}
-	firstKeyOnly = hbaserpc.Object{Class: "org.apache.hadoop.hbase.filter.FirstKeyOnlyFilter"}
+	keyOnly = hbaserpc.Object{Class: "org.apache.hadoop.hbase.filter.KeyOnlyFilter", Serialized: []byte{8, 0}}
 	// raw makes a scan stop at a tombstone, instead of searching through any number of them.
 	raw = []hbaserpc.NamedBytes{{Name: "_raw_", Value: []byte{0xff}}}
 )
 
-// firstKey returns the row of a region's first cell with a timestamp from since on, or nil if hquorum sees none.
-func (r reader) firstKey(region string, since int64) ([]byte, error) {
+// errLongSearch means that a server has searched for long, and found no cell. Access control, visibility labels and
+// time ranges skip cells before a filter could end the scan, so only the server's time limit bounds it.
+var errLongSearch = errors.New("no cell after a long search")
+
+// firstKey returns a region's first cell with a timestamp from since on, or nil if hquorum sees none.
+func (r reader) firstKey(region string, since int64) (*hbaserpc.Cell, error) {
 	scan := &hbaserpc.Scan{
 		TimeRange: &hbaserpc.TimeRange{From: since, To: math.MaxInt64}, BatchSize: 1, BypassCache: true,
 		Filter: &keyOnly, Attributes: raw,
 	}
-	block, err := r("Scan", scanOnce(region, scan, 1), &hbaserpc.ScanResponse{})
+	var out hbaserpc.ScanResponse
+	block, err := r("Scan", scanOnce(region, scan, 1), &out)
+	if err == nil && len(block) == 0 && out.Heartbeat {
+		return nil, errLongSearch
+	}
 	if err != nil || len(block) == 0 {
 		return nil, err
 	}
@@ -62,19 +70,29 @@ func (r reader) firstKey(region string, since int64) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	return cells[0].Row, nil
+	return &cells[0], nil
 }
 
 // try reads a region in both ways that clients do: the scan opens each file, and the get passes other coprocessors. It
-// invents no row key, because a coprocessor that stumbles over one can abort the server.
+// invents no row key, because a coprocessor that stumbles over one can abort the server. The get names one version of
+// one column, or it would walk through all deleted cells of the row.
 func (r reader) try(region string) error {
-	row, err := r.firstKey(region, 0)
-	if row == nil {
+	cell, err := r.firstKey(region, 0)
+	if cell == nil {
 		return err
 	}
 	_, err = r("Get", &hbaserpc.GetRequest{
 		Region: hbaserpc.RegionSpecifier{Name: []byte(region)},
-		Get:    hbaserpc.Get{Row: row, ExistenceOnly: true, BypassCache: true, Filter: &firstKeyOnly},
+		Get: hbaserpc.Get{
+			Row: cell.Row, Columns: []hbaserpc.Column{{Family: cell.Family, Qualifiers: [][]byte{cell.Qualifier}}},
+			TimeRange: onlyAt(cell.Timestamp), ExistenceOnly: true, BypassCache: true,
+		},
 	}, &hbaserpc.Empty{})
 	return err
+}
+
+// onlyAt returns the nearest range of one timestamp that HBase accepts.
+func onlyAt(timestamp int64) *hbaserpc.TimeRange {
+	from := min(max(timestamp, 0), math.MaxInt64-1)
+	return &hbaserpc.TimeRange{From: from, To: from + 1}
 }

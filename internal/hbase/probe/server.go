@@ -15,7 +15,7 @@ const fullVisitsPerSecond = 7
 var noRegion = hbaserpc.RegionSpecifier{Name: []byte("hquorum-check")}
 
 // These calls do nothing, but wait for the handlers that a server can reserve for writes and for scans
-// (RWQueueRpcExecutor). The server counts each as an exception.
+// (RWQueueRpcExecutor). The server counts each as an exception, so they need a sign that such calls are waiting.
 var (
 	idlePut  = &hbaserpc.MutateRequest{Region: noRegion, Mutation: hbaserpc.Mutation{Type: hbaserpc.Put}}
 	idleScan = &hbaserpc.ScanRequest{Region: &noRegion, Scan: &hbaserpc.Scan{}}
@@ -32,31 +32,34 @@ func (c *cluster) brief(t *target) bool {
 func (p *Prober) serverVisit(c *cluster, t *target) visit {
 	if t.backup {
 		return func(ctx context.Context) (func(), error) {
-			return nil, c.callMaster(ctx, t.name, "IsMasterRunning", &hbaserpc.Empty{}, &hbaserpc.Empty{})
+			_, err := c.ping(ctx, t.name, true)
+			return nil, err
 		}
 	}
-	brief := c.brief(t)
+	brief, writes := c.brief(t), c.writes.servers[t.name].pile
 	return func(ctx context.Context) (func(), error) {
 		call := func(method string, in hbaserpc.Message) error {
 			return c.callServer(ctx, t.name, method, in, &hbaserpc.Empty{})
 		}
-		if err := call("Multi", &hbaserpc.MultiRequest{}); err != nil || brief {
-			return nil, err
+		took, err := c.ping(ctx, t.name, false)
+		if err != nil || brief {
+			return func() { t.answeredAfter(took) }, err
 		}
 		now, unread := c.counters(ctx, t.web)
-		if unread != nil || now.writeQueue > 0 {
+		if now.writeQueue > 0 || writes.holdsWriteHandlers() {
 			if err := call("Mutate", idlePut); p.failureOf(err, true) != nil {
 				return nil, err
 			}
 		}
 		var found []hbasemodel.Fault
-		if unread != nil || now.scanQueue > 0 {
+		if now.scanQueue > 0 {
 			err := call("Scan", idleScan)
 			if timedOut(err) || hbaserpc.HasClass(err, hbaserpc.CallQueueTooBig, hbaserpc.CallDropped) {
 				found = append(found, hbasemodel.Fault{Kind: hbasemodel.ScansWait})
 			}
 		}
 		return func() {
+			t.answeredAfter(took)
 			t.fullyVisited = t.visited
 			if unread == nil {
 				t.suspected, t.counters = now.suspicious(t.counters), now

@@ -41,6 +41,8 @@ type world struct {
 	master  payload.ServerName
 	servers []payload.ServerName
 	maySkip string // a rule that cannot have evidence in this test
+	// uncounted means that the members started from now on may not read /jmx.
+	uncounted bool
 
 	sync.Mutex
 	addresses map[string]netip.Addr // by host name
@@ -54,6 +56,8 @@ type world struct {
 	regions   []atlastest.Region
 	states    map[string]payload.TableState
 	denied    string // a region that no server has
+	damaged   string // a region whose scans fail
+	pool      string // the name of the handlers that work on writes
 	work      pb.GetProceduresResponse
 	loads     func() []*pb.ClusterWork_Server
 	readPoint func() uint64 // nil denies it
@@ -141,6 +145,7 @@ func (w *world) serve() {
 	}
 	answer("Mutate", func() hbaserpc.Message { return &hbaserpc.Empty{} })
 	answer("Get", func() hbaserpc.Message { return &hbaserpc.Empty{} })
+	answer("IsMasterRunning", func() hbaserpc.Message { return &hbaserpc.Empty{} })
 	answer("GetSpaceQuotaSnapshots", func() hbaserpc.Message { return generated{&pb.SpaceQuotas{Snapshots: w.quotas}} })
 	answer("GetProcedures", func() hbaserpc.Message {
 		return generated{&pb.GetProceduresResponse{Procedure: w.work.Procedure}}
@@ -162,6 +167,9 @@ func (w *world) serve() {
 		func(_ context.Context, c *hbaserpc.Call, in *hbaserpc.ScanRequest) (hbaserpc.Message, []hbaserpc.Cell, error) {
 			if in.Scan.TimeRange != nil && in.Scan.Filter == nil && w.deniesReadPoint() {
 				return nil, nil, exception(hbaserpc.AccessDenied)
+			}
+			if w.isDamaged(in.Region) {
+				return nil, nil, errLostBlock
 			}
 			return w.answer(c, func() (hbaserpc.Message, []hbaserpc.Cell) { return w.scan(in.Scan) })
 		})
@@ -205,6 +213,12 @@ func (w *world) clusterStatus(
 		}
 		return &hbaserpc.GetClusterStatusResponse{Status: w.status}, nil
 	})
+}
+
+func (w *world) isDamaged(region *hbaserpc.RegionSpecifier) bool {
+	w.Lock()
+	defer w.Unlock()
+	return w.damaged != "" && region.EncodedName() == w.damaged
 }
 
 func (w *world) deniesReadPoint() (denies bool) {
@@ -352,7 +366,7 @@ func (w *world) showCounters(c net.Conn, host string) {
 
 func (w *world) prober(member int) *Prober {
 	return New(Options{
-		Model: w.models[member], RPC: hbaserpc.Options{Dial: w.dial, User: "test"},
+		Model: w.models[member], RPC: hbaserpc.Options{Dial: w.dial, User: "test"}, Counters: !w.uncounted,
 		Resolve: func(_ context.Context, host string) ([]netip.Addr, error) {
 			w.Lock()
 			defer w.Unlock()

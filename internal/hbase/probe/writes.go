@@ -25,6 +25,8 @@ type writes struct {
 	servers map[payload.ServerName]progress
 	hung    []hbasemodel.HungWrites
 	unknown string
+	// requests are shared with the next other change, because they differ in every reading.
+	requests map[string]int
 }
 
 // writer is a region server during a reading.
@@ -127,10 +129,13 @@ func (p *Prober) writesReading(c *cluster) reading {
 	return func(ctx context.Context) func() {
 		var out pb.ClusterWork
 		if err := c.callMaster(ctx, master.Server, "GetClusterStatus", in, generated{&out}); err != nil {
-			return func() { c.setHung(nil, fmt.Sprintf("the master does not report the servers' writes: %.200s", err)) }
+			return func() {
+				c.writes.requests = nil
+				c.setHung(nil, fmt.Sprintf("the master does not report the servers' writes: %.200s", err))
+			}
 		}
 		var reported, suspects []*writer
-		regions := 0
+		regions, requests := 0, map[string]int{}
 		for _, report := range out.GetClusterStatus().GetLiveServers() {
 			load, s := report.ServerLoad, all[serverName(report.Server)]
 			regions += len(load.GetRegionLoads())
@@ -138,6 +143,7 @@ func (p *Prober) writesReading(c *cluster) reading {
 				continue
 			}
 			delete(all, s.name)
+			requests[s.name.String()] = int(load.GetNumberOfRequests())
 			reported = append(reported, s)
 			s.read(load, silent[s.name])
 			if s.suspect() {
@@ -151,7 +157,7 @@ func (p *Prober) writesReading(c *cluster) reading {
 			}
 		}
 		return func() {
-			c.writes.regions = regions
+			c.writes.regions, c.writes.requests = regions, requests
 			c.recordWrites(reported)
 		}
 	}

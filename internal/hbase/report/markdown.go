@@ -4,28 +4,45 @@ import (
 	"fmt"
 	"strings"
 	"unicode"
+
+	"github.com/hquorum/hquorum/lookout"
 )
 
 // Markdown returns the report for a ticket.
 func (r *Report) Markdown() string {
 	var b strings.Builder
-	line := func(before, text string) { b.WriteString(before + markdown(r.Local(text)) + "\n") }
+	line := func(before, text string) { b.WriteString(before + markdown(text) + "\n") }
 	line("## ", r.Title())
-	for _, paragraph := range r.Summary {
-		line("\n", paragraph)
+	if bar := r.Bar(); bar != nil {
+		b.WriteString("\n```\n")
+		for _, m := range bar {
+			b.WriteString(m.Sign)
+		}
+		b.WriteString("\n" + Legend() + "\n```\n")
 	}
-	b.WriteString("\n### Events\n\n")
-	for _, e := range r.Shown {
-		line("- **"+r.Clock(e.Time)+"** ", e.Text)
+	entry := func(indent string, e lookout.Entry) {
+		line(indent+"- **"+r.Clock(e.Time)+"** ", e.Text)
 		for _, detail := range e.Details {
-			line("  - ", detail)
+			line(indent+"  - ", detail)
 		}
 	}
-	if len(r.Shown) == 0 {
-		b.WriteString("None.\n")
+	for _, s := range r.Sections {
+		line("\n### ", s.Title)
+		for _, paragraph := range s.Paragraphs {
+			line("\n", paragraph)
+		}
+		if len(s.Items) > 0 {
+			b.WriteString("\n")
+		}
+		for _, item := range s.Items {
+			entry("", item.Entry)
+			for _, e := range item.Entries {
+				entry("  ", e)
+			}
+		}
 	}
 	if r.Hidden > 0 {
-		fmt.Fprintf(&b, "\nLess important events that are not listed: %d.\n", r.Hidden)
+		fmt.Fprintf(&b, "\nEarlier events outside the outages that are not listed: %d.\n", r.Hidden)
 	}
 	for _, remark := range r.Remarks {
 		b.WriteString("\n### " + remark.Title + "\n\n")

@@ -43,7 +43,7 @@ func Message(a doctor.Anomaly) string {
 	return a.Message
 }
 
-// Word returns a verdict as screens name it, and its level: good, unknown, warning or critical.
+// Word returns a verdict as screens name it, and its level: good, unknown, warning or critical. c may be nil.
 func Word(v lookout.Verdict, c *hbasemodel.Cluster) (word, level string) {
 	switch {
 	case v.Stale:
@@ -52,7 +52,7 @@ func Word(v lookout.Verdict, c *hbasemodel.Cluster) (word, level string) {
 		return english.Capital(string(v.Severity)), string(v.Severity)
 	case v.State == lookout.Healthy:
 		return "Healthy", "good"
-	case !c.HasHBase():
+	case c != nil && !c.HasHBase():
 		return "No HBase", "unknown"
 	}
 	return "Unchecked", "unknown"

@@ -2,22 +2,30 @@ package report
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/hquorum/hquorum/lookout"
 )
 
-// Report is an incident as a page shows it. The times in its texts are in RFC 3339 until Local replaces them.
+// Report is an incident as a page shows it.
 type Report struct {
 	*lookout.Incident
-	// Shown are the entries to print: the incident's condensed entries, or one for each event.
-	Shown []lookout.Entry
-	// Hidden counts the events that Shown has no room for.
-	Hidden  int
-	Remarks []Remark
-	zone    *time.Location
+	Sections []Section
+	// Hidden counts the events for which the sections have no room. Events counts all, unless each has its own line.
+	Hidden, Events int
+	Remarks        []Remark
+	zone           *time.Location
+}
+
+// Section is a heading, with paragraphs and entries below it.
+type Section struct {
+	Title      string
+	Paragraphs []string
+	// Level is set if the paragraphs state the verdict. See Word.
+	Level string
+	Items []lookout.Episode
 }
 
 // Remark is a list below the entries.
@@ -28,18 +36,28 @@ type Remark struct {
 
 // New lays out an incident. With all, each event has its own entry.
 func New(i *lookout.Incident, zone *time.Location, all bool) *Report {
-	r := &Report{Incident: i, Shown: i.Entries, Hidden: i.Omitted, zone: zone}
-	if all || i.Entries == nil { // an older server sends only rows
-		r.Shown, r.Hidden = nil, 0
-		for _, h := range i.Rows {
-			r.Shown = append(r.Shown, h.Entry())
+	r := &Report{Incident: i, Sections: leadingSections(i), zone: zone}
+	list := func(title string, entries []lookout.Entry) {
+		if len(entries) > 0 {
+			r.Sections = append(r.Sections, Section{Title: title, Items: items(entries)})
 		}
-		r.Shown = append(r.Shown, i.Members...)
-		slices.SortStableFunc(r.Shown, func(a, b lookout.Entry) int { return a.Time.Compare(b.Time) })
+	}
+	if all || len(i.Verdicts) == 0 { // an older server does not tell outages from routine work
+		var entries []lookout.Entry
+		for _, h := range i.Rows {
+			entries = append(entries, h.Entry())
+		}
+		entries = append(entries, i.Members...)
+		slices.SortStableFunc(entries, func(a, b lookout.Entry) int { return a.Time.Compare(b.Time) })
+		list("Events", entries)
+	} else {
+		list("Unusual events", i.Unusual)
+		list("Routine work", i.Routine)
+		r.Hidden, r.Events = i.Omitted, len(i.Rows)+len(i.Members)
 	}
 	unknown := i.Untold
 	if !i.Known.IsZero() {
-		unknown = append([]string{"What happened before " + i.Known.UTC().Format(time.RFC3339) + "."}, unknown...)
+		unknown = append([]string{"What happened before " + r.Clock(i.Known) + i.Known.In(zone).Format(" MST") + "."}, unknown...)
 	}
 	for _, remark := range []Remark{{"Normal", i.Normal}, {"Not known", unknown}} {
 		if len(remark.Lines) > 0 {
@@ -47,6 +65,35 @@ func New(i *lookout.Incident, zone *time.Location, all bool) *Report {
 		}
 	}
 	return r
+}
+
+// leadingSections returns what is wrong at the end, and the outages.
+func leadingSections(i *lookout.Incident) []Section {
+	if len(i.Verdicts) == 0 {
+		return []Section{{Title: "Summary", Paragraphs: i.Summary}}
+	}
+	word, level := Word(i.Verdict, nil)
+	end := Section{Title: "At the end", Level: level, Items: items(i.Open)}
+	state := i.Verdict.Headline
+	if i.Verdict.Severity != "" { // the first item has the headline in full
+		state = i.Verdict.Text
+	}
+	end.Paragraphs = []string{strings.ToUpper(word) + ": " + state}
+	outages := Section{Title: "Outages", Items: i.Outages}
+	if len(i.Outages) == 0 {
+		outages.Paragraphs = []string{"None."}
+		if len(i.Verdicts) > 1 || i.Verdicts[0].State != string(lookout.Healthy) {
+			outages.Paragraphs = []string{"None is on record here."}
+		}
+	}
+	return []Section{end, outages}
+}
+
+func items(entries []lookout.Entry) (all []lookout.Episode) {
+	for _, e := range entries {
+		all = append(all, lookout.Episode{Entry: e})
+	}
+	return all
 }
 
 // Title says what the page is about.
@@ -62,19 +109,3 @@ func (r *Report) Clock(t time.Time) string {
 	}
 	return t.Format(time.DateTime)
 }
-
-var stamp = regexp.MustCompile(`\b\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ`)
-
-// ReplaceTimes replaces each RFC 3339 time in a text from package lookout with the result of write.
-func ReplaceTimes(text string, write func(time.Time) string) string {
-	return stamp.ReplaceAllStringFunc(text, func(found string) string {
-		t, err := time.Parse(time.RFC3339, found)
-		if err != nil {
-			return found
-		}
-		return write(t)
-	})
-}
-
-// Local rewrites the times in a text in the format of Clock.
-func (r *Report) Local(text string) string { return ReplaceTimes(text, r.Clock) }

@@ -15,6 +15,7 @@ type Group struct {
 var Groups = []Group{
 	{"HBase", "", []string{
 		"znode-parent", "guard", "hbase-checks", "hbase-networks", "crash-detection*", "unreachable-timeout", "silence",
+		"hbase-counters",
 	}},
 	{"Members, and older ways to form a quorum", "peers", []string{
 		"name", "join", "listen-peer", "initial-cluster*", "discovery-*", "peer-*", "relay-*",

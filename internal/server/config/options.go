@@ -54,6 +54,8 @@ type Options struct {
 	UnreachableTimeout time.Duration
 	// HBaseChecks lets the doctor call HBase's servers.
 	HBaseChecks bool
+	// HBaseCounters also lets it read the region servers' /jmx.
+	HBaseCounters bool
 	// Silence lists the findings of the doctor that do not count.
 	Silence []string
 
@@ -126,6 +128,7 @@ func (o *Options) Register(fs *pflag.FlagSet) {
 	listVar(fs, &o.Silence, "silence", nil, silence.Usage)
 	boolVar(fs, &o.HBaseChecks, "hbase-checks", true, "call HBase's servers every 30 s, to find problems that their "+
 		"znodes do not show")
+	boolVar(fs, &o.HBaseCounters, "hbase-counters", false, CountersUsage)
 	boolVar(fs, &o.CrashDetection, "crash-detection", true, "end the session of a master or region server as soon as its process has crashed, not after its timeout (needs --keep-departures)")
 	listVar(fs, &o.CrashNetworks, "crash-detection-networks", nil, "networks such as 10.2.0.0/16 in which hquorum may "+
 		"connect to the port of a server whose own connection comes from another address")
@@ -208,3 +211,7 @@ func (o *Options) registerThrottle(fs *pflag.FlagSet) {
 	shareVar(fs, &t.Connections.DropDecrease, "connection-throttle-drop-decrease", 0.002, "how much the probability falls when the bucket is full")
 	shareVar(fs, &t.Connections.DecreaseRatio, "connection-throttle-decrease-ratio", 0, "share of the tokens that may be missing from a bucket that counts as full: 0 to 1")
 }
+
+// CountersUsage is the help of --hbase-counters.
+const CountersUsage = "read the region servers' /jmx, to find failing reads and rejected writes; each reading " +
+	"resets HBase's latency histograms"

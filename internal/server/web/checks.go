@@ -14,6 +14,8 @@ import (
 type Checks struct {
 	// On enables the checks.
 	On bool
+	// Counters is that of probe.Options.
+	Counters bool
 	// Networks lists the networks in which a server may be called even though its connection to the quorum comes from
 	// another address.
 	Networks []netip.Prefix
@@ -34,7 +36,9 @@ func check(ctx context.Context, o Options) {
 	}
 	log := o.Log.With().Str("part", "checks").Logger()
 	o.HBase.Log = log
-	probe.New(probe.Options{Model: l.Model(), Named: o.Named, RPC: o.HBase, Changed: l.Reexamine, Log: log}).Run(ctx, q)
+	probe.New(probe.Options{
+		Model: l.Model(), Named: o.Named, RPC: o.HBase, Counters: c.Counters, Changed: l.Reexamine, Log: log,
+	}).Run(ctx, q)
 }
 
 // origins returns the client address of each session. server may be nil. If it is not, the result includes the

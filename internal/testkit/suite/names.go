@@ -23,6 +23,7 @@ const (
 	HBase          Name = "hbase"           // the life and the crashes of each version of HBase
 	Views          Name = "views"           // the model, look-ups, the past and the dashboard
 	Doctor         Name = "doctor"          // the doctor's calls to HBase, and its logins
+	Routine        Name = "routine"         // what the checks do to a healthy HBase, and say about it
 	StorageOutages Name = "storage-outages" // the verdict when HDFS or its files fail
 	RegionOutages  Name = "region-outages"  // the verdict when regions or hbase:meta are broken
 	ServerOutages  Name = "server-outages"  // the verdict when servers hang or die

@@ -204,15 +204,15 @@ await check('the chart has axes, and zooms', async () => {
   await page.locator('#zoom-out').click();
   await page.waitForFunction(start => Number(document.querySelector('[data-chart]').dataset.from) < start, zoomed[0]);
 });
-await check('an incident begins with its summary, and is copied as Markdown', async () => {
+await check('an incident begins with the verdict, and is copied as Markdown', async () => {
   const reader = await open({ permissions: ['clipboard-read', 'clipboard-write'], viewport: { width: 390, height: 844 } });
   await go(reader, '');
   await reader.locator('#nav a', { hasText: 'Incident' }).click();
-  await shows(reader, 'the cluster lost', 3000, '#incident .story');
+  await shows(reader, 'cause: ', 3000, '#incident');
   await reader.locator('[data-copy]').click();
   await shows(reader, 'Copied', 1000, '[data-copy]');
   const text = await reader.evaluate(() => navigator.clipboard.readText());
-  holds(/^## \/hbase from .*\n\nBetween /.test(text), 'it copied ' + text);
+  holds(/^## \/hbase from .*\n\n```\n[_?!#]+\n/.test(text), 'it copied ' + text);
   for (const media of ['screen', 'print']) {
     await reader.emulateMedia({ media });
     const entry = reader.locator('#incident .events > li').first();

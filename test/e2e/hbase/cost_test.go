@@ -22,7 +22,7 @@ func BenchmarkChecks(b *testing.B) {
 	var servers []*peer.Hquorum
 	for _, on := range []string{"true", "false"} {
 		h, err := peer.StartHquorum(b.Context(), peer.HquorumOptions{
-			Args: []string{"--hbase-checks=" + on, "--max-client-cnxns=0"}, Admin: true,
+			Args: []string{"--hbase-checks=" + on, "--hbase-counters", "--max-client-cnxns=0"}, Admin: true,
 		})
 		if err != nil {
 			b.Fatal(err)

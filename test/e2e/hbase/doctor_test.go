@@ -27,6 +27,8 @@ import (
 
 var healthyFor = flag.Duration("healthy-for", time.Hour, "how long TestDoctorStaysQuiet runs")
 
+var counters = flag.Bool("counters", true, "run hquorum with --hbase-counters; without it, some outages are missed")
+
 // unknownHost resolves for HBase only. It is too long for DNS, so Go's resolver does not ask the network for it.
 var unknownHost = strings.Repeat("x", 64)
 
@@ -46,13 +48,14 @@ func startWard(t *testing.T, options peer.HBaseOptions) *ward {
 	hosts := filepath.Join(t.TempDir(), "hosts")
 	w.must(os.WriteFile(hosts, []byte("127.0.0.1 localhost "+machine+" "+unknownHost+"\n"), 0o644))
 	t.Setenv("JAVA_TOOL_OPTIONS", "-Djdk.net.hosts.file="+hosts)
+	t.Setenv("HQUORUM_HBASE_COUNTERS", fmt.Sprint(*counters))
 	t.Setenv("GODEBUG", "netdns=go")
 	w.hdfsDir = peer.Folder(t)
 	w.hdfs, err = peer.StartHDFS(w.ctx, w.hdfsDir, nil)
 	w.must(err)
 	peer.EndWith(t, w.hdfs.Kill)
 	w.members, err = peer.StartHquorumCluster(w.ctx, 3, peer.HquorumOptions{
-		Admin: true, Args: []string{"--max-session-timeout", "10m"},
+		Admin: true, Args: []string{"--max-session-timeout", "10m", fmt.Sprint("--hbase-counters=", *counters)},
 	})
 	w.must(err)
 	var addresses []string
@@ -357,25 +360,12 @@ func TestDoctorStaysQuiet(t *testing.T) {
 	w.startClients(judged, mixedLoad)
 	w.startClients(table, "250 get batch")
 	h := w.hear()
-	restart := func(name string) {
-		server, err := w.cluster.ByName(name)
-		w.must(err)
-		w.terminate(server)
-		_, err = w.cluster.StartAt(server.Role, server.Port)
-		w.must(err)
-		w.must(w.cluster.AwaitStatus(w.ctx, 2*spare, "all servers", func(s peer.Status) bool {
-			return s.Active != "" && s.Active != name && len(s.Backups) == 1 && len(s.RegionServers) == 2 &&
-				!slices.Contains(s.RegionServers, name)
-		}))
-		w.must(w.client.AwaitInitialised(w.ctx))
-		w.log("restarted the %s %s", server.Role, name)
-	}
 	for round, began := 0, time.Now(); time.Since(began) < *healthyFor; round++ {
 		status, err := w.client.Status(w.ctx)
 		w.must(err)
 		switch round % 8 {
 		case 0, 4:
-			restart(slices.Sorted(slices.Values(status.RegionServers))[round/4%2])
+			w.restart(slices.Sorted(slices.Values(status.RegionServers))[round/4%2])
 		case 2, 6:
 			w.log("balance: %v", w.tryStage("balance")) // it waits for all moves, which may take long
 			w.stage("compact", table)
@@ -387,7 +377,7 @@ func TestDoctorStaysQuiet(t *testing.T) {
 			// A daughter region that still has references to its parent refuses to split. A later round tries again.
 			w.log("split: %v", w.client.Split(w.ctx, table, fmt.Sprintf("row%05d", 1+round*7%rows)))
 		case 3:
-			restart(status.Active)
+			w.restart(status.Active)
 		}
 		time.Sleep(time.Duration(30+round*11%30) * time.Second) // so that calls meet every phase
 		for _, view := range w.views() {

@@ -169,9 +169,11 @@ var serverOutages = []outage{
 		s.must(err)
 		cure := damageHFile(s)
 		time.Sleep(time.Minute)
-		s.kill(s.master)
+		former := s.master
+		s.kill(former)
 		s.master = backup
 		s.revive()
+		s.supervise(&former) // as the new backup
 		return cure
 	}},
 	{name: "server-dies-without-master", says: says("A5", "Start a master"), cause: func(s *set) func() {

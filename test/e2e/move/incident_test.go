@@ -35,7 +35,7 @@ func incident(t *testing.T, m *peer.Hquorum) string {
 	return strings.Join(strings.Fields(string(out)), " ")
 }
 
-var movedPattern = regexp.MustCompile(`the quorum moved from ZooKeeper to hquorum, and clients waited (.+?) for it`)
+var movedPattern = regexp.MustCompile(`The quorum moved from ZooKeeper to hquorum, and clients waited (.+?) for it`)
 
 // tellsTheMove checks that hquorum incident reports the move, and no outage. The move was ordered at began.
 func tellsTheMove(t *testing.T, m *peer.Hquorum, began time.Time) {

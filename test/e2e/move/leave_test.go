@@ -60,7 +60,7 @@ func TestLeave(t *testing.T) {
 		}
 		return err == nil
 	})
-	const paused = "the quorum stopped to go back to ZooKeeper, and served again after"
+	const paused = "The quorum stopped to go back to ZooKeeper, and served again after"
 	if got := incident(t, m); !strings.Contains(got, paused) {
 		t.Errorf("incident = %s; want %q", got, paused)
 	}

@@ -175,14 +175,14 @@ func TestOneNight(t *testing.T) {
 	until := time.Now().UTC().Format(time.RFC3339)
 	story := func(m *peer.Hquorum) (lines []string) {
 		var page struct {
-			Entries         []struct{ Time, Text string }
-			Summary, Normal any
+			Entries, Members []struct{ Time, Text string }
+			Summary, Normal  any
 		}
 		said, _ := look(t, m, "incident", "--since", since, "--until", until, "-o", "json")
 		if err := json.Unmarshal([]byte(said[max(strings.Index(said, "{"), 0):]), &page); err != nil {
 			t.Fatalf("incident: %v: %s", err, said)
 		}
-		for _, e := range page.Entries {
+		for _, e := range append(page.Entries, page.Members...) {
 			lines = append(lines, e.Time+" "+e.Text)
 		}
 		return append(lines, fmt.Sprint(page.Summary), fmt.Sprint(page.Normal))
@@ -190,6 +190,7 @@ func TestOneNight(t *testing.T) {
 	want := strings.Join(story(leader), "\n")
 	t.Log(want)
 	for _, part := range []string{
+		"Rolling restart of 3 quorum members",
 		"rs1", "n0 was stopped cleanly", "n1 came back after", "n2 was stopped cleanly", "became the leader",
 		leader.Option("--name") + " went down: it crashed",
 		"replaced with a new copy of the data: it came back without",

@@ -41,6 +41,7 @@ func List(dir string) ([]string, error) {
 		for _, name := range pkg.Scope().Names() {
 			if o := pkg.Scope().Lookup(name); o.Exported() {
 				for _, line := range describe(o) {
+					line = strings.ReplaceAll(line, "/internal/hbase/incident.", "/lookout.") // which has aliases
 					lines = append(lines, strings.ReplaceAll(p+": "+line, module+"/", ""))
 				}
 			}

@@ -1,12 +1,12 @@
-package lookout
+package incident
 
 import (
-	"cmp"
 	"strings"
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/doctor"
+	"github.com/hquorum/hquorum/internal/hbase/condition"
 )
 
 // Topic is a group of event kinds by which users can filter.
@@ -27,7 +27,8 @@ const (
 
 // Topics lists all topics.
 var Topics = []Topic{
-	TopicMaster, TopicServer, TopicMeta, TopicTable, TopicReplication, TopicWork, TopicAnomaly, TopicCluster, TopicQuorum,
+	TopicMaster, TopicServer, TopicMeta, TopicTable, TopicReplication, TopicWork, TopicAnomaly, TopicCluster,
+	TopicQuorum,
 }
 
 // Tone says whether an event is good news.
@@ -135,7 +136,7 @@ func NewHappening(e hbasemodel.Event) Happening {
 	switch {
 	case e.Kind == hbasemodel.AnomalyRaised, e.Kind == hbasemodel.AnomalyCleared, e.Kind == hbasemodel.AnomalyDoubtful:
 		h.Subject = ruleName(e.Name)
-	case e.Kind == hbasemodel.MasterElected || e.Kind == hbasemodel.RegionServerRestarted || e.Kind == hbasemodel.MetaMoved:
+	case replaces(e.Kind):
 		if e.Old != "" && e.Old != h.Subject {
 			h.Change = "before: " + e.Old
 		}
@@ -149,8 +150,8 @@ func NewHappening(e hbasemodel.Event) Happening {
 	if h.Subject == "" && h.Topic != TopicQuorum {
 		h.Subject = e.Cluster
 	}
-	if e.Exit == hbasemodel.ExitAborted {
-		h.Tone = Bad
+	if e.Cause != "" {
+		h.Tone = toneOf(condition.LeaverOf(e))
 	}
 	if e.Kind == hbasemodel.TableState {
 		h.Words = tableWords(e)
@@ -158,11 +159,22 @@ func NewHappening(e hbasemodel.Event) Happening {
 	return h
 }
 
-// setAuthor sets By to the client that made the change, unless that is the event's own subject.
-func (h *Happening) setAuthor(c *Change) {
-	if by := c.By(); by != h.Subject {
-		h.By = by
+// elected reports whether a backup master has left because it became active.
+func elected(e hbasemodel.Event) bool {
+	return e.Kind == hbasemodel.BackupLeft && e.Cause == hbasemodel.CauseWithdrawn
+}
+
+// replaces reports whether an event's Old is the server that was there before.
+func replaces(kind hbasemodel.EventKind) bool {
+	return kind == hbasemodel.MasterElected || kind == hbasemodel.RegionServerRestarted || kind == hbasemodel.MetaMoved
+}
+
+// toneOf returns Bad unless the departure may have been a normal stop.
+func toneOf(l *hbasemodel.Leaver) Tone {
+	if condition.Unplanned(l) {
+		return Bad
 	}
+	return Plain
 }
 
 // ruleName returns a rule's ID and name.
@@ -183,10 +195,10 @@ func (h *Happening) Why() string {
 	switch {
 	case h.Cause == "":
 		return ""
-	case h.Kind == hbasemodel.BackupLeft && h.Cause == hbasemodel.CauseWithdrawn:
+	case elected(h.Event):
 		return "elected"
 	}
-	return cmp.Or(string(h.Exit), h.Cause.Words(h.Crashed))
+	return condition.LeaverOf(h.Event).Words()
 }
 
 // Remark returns Note, without the words that Why already says.
@@ -194,12 +206,11 @@ func (h *Happening) Remark() string { return strings.TrimPrefix(h.Note, h.Why()+
 
 // Detail returns Change, without the parts that Words already says.
 func (h *Happening) Detail() string {
-	before, replaced := strings.CutPrefix(h.Change, "before: ")
 	switch {
 	case h.Kind == hbasemodel.RegionServerRestarted, h.Kind == hbasemodel.TableState && h.Words != "Table":
 		return ""
-	case replaced:
-		return "was " + short(before)
+	case replaces(h.Kind) && h.Change != "":
+		return "was " + short(h.Old)
 	}
 	return h.Change
 }

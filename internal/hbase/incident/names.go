@@ -1,4 +1,4 @@
-package lookout
+package incident
 
 import (
 	"fmt"
@@ -46,5 +46,5 @@ func list(names []string) string {
 // count returns "1 table" or "3 tables".
 func count(n int, one, many string) string { return english.Count(n, one, many) }
 
-// stamp formats a time for a sentence. Commands and the dashboard convert it to the user's time zone.
+// stamp formats a time for the sentences of the API.
 func stamp(t time.Time) string { return t.UTC().Format(time.RFC3339) }

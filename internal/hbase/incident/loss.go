@@ -1,4 +1,4 @@
-package lookout
+package incident
 
 import (
 	"fmt"
@@ -44,17 +44,11 @@ const burstInterval = time.Minute
 // Losses groups departures. Both leavers and the result have the latest first. sessions give the addresses and members
 // of the live servers, and may be nil.
 func Losses(s *hbasemodel.Snapshot, leavers []*hbasemodel.Leaver, sessions []*hbasemodel.Session) []*Loss {
-	return losses(s, leavers, sessions, burstInterval)
-}
-
-func losses(
-	s *hbasemodel.Snapshot, leavers []*hbasemodel.Leaver, sessions []*hbasemodel.Session, gap time.Duration,
-) []*Loss {
 	all, open, down := []*Loss{}, map[string]*Loss{}, condition.Down(s)
 	for _, l := range leavers {
 		why, key := l.Words(), condition.Fate(l)
 		loss := open[key]
-		if loss == nil || loss.Time.Sub(l.Left) > gap {
+		if loss == nil || loss.Time.Sub(l.Left) > burstInterval {
 			loss = &Loss{Until: l.Left, Role: l.Role, Why: why}
 			loss.Explanation = strings.TrimPrefix(l.Explanation, why+": ")
 			open[key], all = loss, append(all, loss)
@@ -103,7 +97,10 @@ func (l *Loss) setStatus(absent map[string]bool) {
 }
 
 // When says when the servers left. It ends with the time of the last departure. Its times are in RFC 3339.
-func (l *Loss) When() string {
+func (l *Loss) When() string { return When(l, stamp) }
+
+// When is like Loss.When, with a format for the times.
+func When(l *Loss, stamp func(time.Time) string) string {
 	switch {
 	case l.Repeated:
 		return english.Times(l.Count) + ", last at " + stamp(l.Until)
@@ -178,7 +175,7 @@ func (l *Loss) Sentence() string {
 	case first.Exit == hbasemodel.ExitAborted: // an abort can take minutes, and only its end is known
 		return who + " aborted, and left " + left + ": " + strings.TrimSuffix(l.Explanation, ".") + "."
 	case first.Crashed:
-		return who + " crashed " + when(lastSign(first), lastSign(l.Leavers[0])) + "."
+		return who + " " + l.Why + " " + when(lastSign(first), lastSign(l.Leavers[0])) + "."
 	case !first.Failed():
 		return who + " " + l.Why + " " + left + "."
 	case !first.MachineLost.IsZero():

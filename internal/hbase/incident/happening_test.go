@@ -1,4 +1,4 @@
-package lookout
+package incident
 
 import (
 	"go/ast"
@@ -13,7 +13,7 @@ import (
 
 // Every kind of event has words, and a topic that a filter offers.
 func TestEveryEventIsTold(t *testing.T) {
-	file, err := parser.ParseFile(token.NewFileSet(), "../hbasemodel/event.go", nil, 0)
+	file, err := parser.ParseFile(token.NewFileSet(), "../../../hbasemodel/event.go", nil, 0)
 	if err != nil {
 		t.Fatal(err)
 	}

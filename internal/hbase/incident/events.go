@@ -1,0 +1,152 @@
+package incident
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/hbasemodel/doctor"
+)
+
+// forever is the end of what is not over.
+var forever = time.Date(9999, 1, 1, 0, 0, 0, 0, time.UTC)
+
+// event is anything that has a place in the story. It has exactly one of the fields after until.
+type event struct {
+	from, until time.Time
+
+	row    *Happening
+	left   *hbasemodel.Leaver
+	member *hbasemodel.MemberEvent
+	gap    gap
+	// start has the steps by which a cluster started, and restart those by which several servers restarted.
+	start, restart []event
+}
+
+// events returns the events in chronological order.
+func (f *Facts) events(rows []Happening) (all []event) {
+	for _, l := range slices.Backward(f.leavers()) {
+		all = append(all, event{from: lastSign(l), until: l.Left, left: l})
+	}
+	for n := range rows {
+		switch h := &rows[n]; {
+		case h.Cause != "", h.Kind == hbasemodel.MetaOpening, h.Kind == hbasemodel.MetaState,
+			h.Kind == hbasemodel.ProcedureEnded: // a departure, a gap or a procedure's start stands for these
+		case h.problem != nil:
+			all = append(all, event{from: h.Time, until: cmp.Or(h.Over, forever), row: h})
+		default:
+			all = append(all, event{from: h.Time, until: h.Time, row: h})
+		}
+	}
+	for n, m := range f.Members {
+		all = append(all, event{from: m.Time, until: endOf(m, f.Members[n+1:]), member: &m})
+	}
+	for _, g := range append(masterGaps(f.Snapshot), metaGaps(f.Snapshot, rows)...) {
+		if !g.until.Before(f.From) {
+			all = append(all, g)
+		}
+	}
+	return sorted(all)
+}
+
+// leavers returns the servers that left during the incident, the latest first.
+func (f *Facts) leavers() []*hbasemodel.Leaver {
+	before := func(l *hbasemodel.Leaver) bool { return l.Left.Before(f.From) }
+	return slices.DeleteFunc(slices.Clone(f.Snapshot.Departures.Rows), before)
+}
+
+// endOf returns when the quorum took writes again, or when a member that failed was back.
+func endOf(m hbasemodel.MemberEvent, next []hbasemodel.MemberEvent) time.Time {
+	if m.Kind == hbasemodel.MemberOutage {
+		return m.Time.Add(time.Duration(m.LastedMs) * time.Millisecond)
+	}
+	if m.Kind != hbasemodel.MemberDown || m.Stopped {
+		return m.Time
+	}
+	for _, e := range next {
+		if e.Kind == hbasemodel.MemberUp && e.Member == m.Member {
+			return e.Time
+		}
+	}
+	return forever
+}
+
+func sorted(events []event) []event {
+	slices.SortStableFunc(events, func(a, b event) int { return a.from.Compare(b.from) })
+	return events
+}
+
+// split separates the events that have a property from the others.
+func split(events []event, has func(event) bool) (with, without []event) {
+	for _, e := range events {
+		if has(e) {
+			with = append(with, e)
+		} else {
+			without = append(without, e)
+		}
+	}
+	return with, without
+}
+
+func within(t, from, until time.Time) bool { return !t.Before(from) && !t.After(until) }
+
+func later(a, b time.Time) time.Time { return slices.MaxFunc([]time.Time{a, b}, time.Time.Compare) }
+
+func earlier(a, b time.Time) time.Time { return slices.MinFunc([]time.Time{a, b}, time.Time.Compare) }
+
+func worse(a, b doctor.Severity) doctor.Severity {
+	if b.Rank() < a.Rank() {
+		return b
+	}
+	return a
+}
+
+func (e event) is(kinds ...hbasemodel.EventKind) bool {
+	return e.row != nil && slices.Contains(kinds, e.row.Kind)
+}
+
+// problem returns the doctor's finding, or nil if the event is something else.
+func (e event) problem() *doctor.Anomaly {
+	if e.row == nil {
+		return nil
+	}
+	return e.row.problem
+}
+
+func (e event) consequence() bool { return e.problem() != nil && e.problem().Cause != "" }
+
+// severity returns "" unless the event is a failure.
+func (e event) severity() doctor.Severity {
+	switch m := e.member; {
+	case e.problem() != nil:
+		return e.problem().Severity
+	case e.left != nil && e.left.Failed(): // outside a rolling restart, a master may well have crashed
+		return doctor.Warning
+	case m == nil || memberTone(*m) != Bad:
+		return ""
+	case m.Kind == hbasemodel.MemberOutage, m.Kind == hbasemodel.MemberLost:
+		return doctor.Critical
+	}
+	return doctor.Warning
+}
+
+func (e event) failure() bool { return e.severity() != "" }
+
+// unusual reports whether the event is bad news, although it is no failure.
+func (e event) unusual() bool { return e.row != nil && e.row.Tone == Bad && !e.failure() }
+
+// recovery reports whether a server has taken up work.
+func (e event) recovery() bool {
+	if e.member != nil {
+		return e.member.Kind == hbasemodel.MemberUp || e.member.Kind == hbasemodel.MemberLeads
+	}
+	return e.start != nil || e.is(hbasemodel.MasterElected, hbasemodel.BackupJoined, hbasemodel.RegionServerOnline,
+		hbasemodel.RegionServerRestarted, hbasemodel.MetaMoved)
+}
+
+// change reports whether somebody has altered the cluster.
+func (e event) change() bool {
+	return e.restart != nil || e.is(hbasemodel.TableState, hbasemodel.SwitchFlip, hbasemodel.PeerAdded,
+		hbasemodel.PeerRemoved, hbasemodel.PeerState, hbasemodel.ClusterDown)
+}

@@ -1,0 +1,110 @@
+package incident
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/hbasemodel/doctor"
+	"github.com/hquorum/hquorum/hbasemodel/payload"
+	"github.com/hquorum/hquorum/internal/hbase/condition"
+)
+
+// maxLossSentences is how many losses get a sentence of their own in the summary.
+const maxLossSentences = 5
+
+// summary returns the story in paragraphs, for readers of the API.
+func (f *Facts) summary(outages []Episode) []string {
+	all := []string{"At the end: " + f.Headline + "."}
+	if open := f.open(); len(open) > 0 {
+		all = append(all, "What to do: "+open[0].Advice)
+	}
+	for _, o := range outages {
+		all = append(all, o.Text+", from "+stamp(o.Time)+"; "+strings.Join(o.Details, "; ")+".")
+	}
+	failed := slices.DeleteFunc(f.leavers(), func(l *hbasemodel.Leaver) bool { return !l.Failed() })
+	switch {
+	case len(failed) > 0:
+		return append(all, strings.Join(describeLosses(Losses(f.Snapshot, failed, f.Sessions)), " "))
+	case f.Unwatched:
+		return append(all, "It is not known whether a server was lost.")
+	case len(f.leavers()) == 0:
+		return append(all, "No server was lost.")
+	}
+	return all
+}
+
+// describeLosses describes the largest losses, in chronological order.
+func describeLosses(lost []*Loss) (sentences []string) {
+	worst := slices.SortedStableFunc(slices.Values(lost), func(a, b *Loss) int { return b.Count - a.Count })
+	rest := 0
+	for _, l := range worst[min(len(worst), maxLossSentences):] {
+		rest += l.Count
+	}
+	worst = worst[:min(len(worst), maxLossSentences)]
+	slices.SortFunc(worst, func(a, b *Loss) int { return a.Time.Compare(b.Time) })
+	for _, l := range worst {
+		sentences = append(sentences, l.Sentence())
+	}
+	if rest > 0 {
+		sentences = append(sentences, count(rest, "more departure", "more departures")+" happened at other times.")
+	}
+	return sentences
+}
+
+// normal lists what was not affected.
+func (f *Facts) normal(story *Story) []string {
+	all, s := []string{}, f.Snapshot
+	if f.Unwatched {
+		return all
+	}
+	happened := func(kinds ...hbasemodel.EventKind) bool {
+		return slices.ContainsFunc(story.Rows, func(h Happening) bool { return slices.Contains(kinds, h.Kind) })
+	}
+	lost := func(role hbasemodel.Role) bool {
+		return slices.ContainsFunc(f.leavers(), func(l *hbasemodel.Leaver) bool { return l.Role == role })
+	}
+	alarmed := slices.ContainsFunc(story.Verdicts, func(p Period) bool {
+		return worse("", doctor.Severity(p.State)) != ""
+	})
+	if !f.Forgotten && !alarmed && len(story.Open)+len(story.Outages) == 0 {
+		all = append(all, "The doctor found no problems.")
+	}
+	if load := f.describeLoad(); load != "" && !happened(hbasemodel.QuorumTrouble, hbasemodel.OutageSeen) {
+		all = append(all, load)
+	}
+	up := len(s.RegionServers.Rows)
+	if up > 0 && len(condition.Missing(s, f.To)) == 0 && !lost(hbasemodel.RoleRegionServer) {
+		all = append(all, "No region server was lost; "+count(up, "was", "were")+" up at the end.")
+	}
+	if m := s.Masters.Active; m != nil && !lost(hbasemodel.RoleMaster) {
+		all = append(all, "The active master did not change: "+cmp.Or(short(m.Server.String()), m.Origin.Path)+".")
+	}
+	idle := func(t *hbasemodel.Table) bool { return t.State != payload.TableEnabled }
+	if tables := len(s.Tables.Rows); tables > 0 && !slices.ContainsFunc(s.Tables.Rows, idle) {
+		all = append(all, count(tables, "table", "tables")+" at the end, all enabled.")
+	}
+	return all
+}
+
+// untold lists what the quorum cannot know.
+func (f *Facts) untold() (all []string) {
+	estimated := func(l *hbasemodel.Leaver) bool { return l.Heard.IsZero() && lastSign(l).Before(l.Left) }
+	if slices.ContainsFunc(f.leavers(), estimated) {
+		all = append(all, "The exact last heartbeats: ZooKeeper records only when a session expired."+
+			" The times above are one session timeout earlier.")
+	}
+	switch loads := slices.Concat(slices.Collect(maps.Values(f.Loads))...); {
+	case len(loads) == 0:
+		all = append(all, "Load, slow disks and leader changes of the quorum: see its own logs.")
+	case !slices.ContainsFunc(loads, func(l hbasemodel.Load) bool { return l.Leaders >= 0 }):
+		all = append(all, "Changes of etcd's leader: see the logs of your etcd.")
+	}
+	all = append(all, "Region splits, merges and moves, and who changed a table: see the master's log (Client=…).")
+	if tables := f.Snapshot.Tables.Keeping; tables.Availability == hbasemodel.NotKept {
+		all = append(all, "Tables: "+tables.Reason+".")
+	}
+	return all
+}

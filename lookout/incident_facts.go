@@ -1,0 +1,196 @@
+package lookout
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/internal/base/duration"
+	"github.com/hquorum/hquorum/internal/base/english"
+	"github.com/hquorum/hquorum/internal/hbase/incident"
+)
+
+// maxStrangers bounds the changes by clients other than HBase's servers ("strangers") that an incident lists.
+const maxStrangers = 500
+
+// collectProblems adds the assessment to f, and notes in i what that lacks.
+func (l *Lookout) collectProblems(f *incident.Facts, i *Incident, found *Anomalies) {
+	for _, a := range found.Rows {
+		f.Problems = append(f.Problems, incident.Problem{Anomaly: a})
+	}
+	for _, e := range found.Ended {
+		if !e.Over.Before(f.From) {
+			f.Problems = append(f.Problems, incident.Problem(e))
+		}
+	}
+	present := l.Latest()
+	if m := present.Members(); m != nil && present.Now().Sub(f.To) < maxReplayTime {
+		f.MemberProblems = m.Problems
+	}
+	latest := cmp.Or(present.checkup.latest(i.Cluster), found)
+	f.Verdicts = latest.course.periods()
+	forgotten := present.forgotten(f.From, f.To, found)
+	f.Forgotten, i.Untold = len(forgotten) > 0 || found.Examined.IsZero(), append(i.Untold, forgotten...)
+	skipped := map[string]bool{}
+	for _, n := range latest.NotExamined {
+		skipped[n.Rule] = true
+	}
+	if len(skipped) > 0 {
+		checks := english.Count(len(skipped), "check was", "checks were")
+		i.Untold = append(i.Untold, checks+" skipped or incomplete: `hquorum doctor` says why.")
+	}
+}
+
+// forgotten says which problems between two times this Lookout may not know.
+func (l *Lookout) forgotten(from, to time.Time, found *Anomalies) (all []string) {
+	first := func(until time.Time) string { return "the first " + duration.Text(min(until.Sub(from), to.Sub(from))) }
+	const called = "Outages that only calls to HBase show, such as offline regions"
+	switch dayAgo := l.Now().Add(-maxEndedAge - maxReplayTime); {
+	case l.IsPast():
+		all = append(all, called+": the files do not record them.")
+	case l.began.After(later(from, dayAgo)):
+		all = append(all, called+", in "+first(l.began)+": this process started later. Another member may know.")
+	case dayAgo.After(from):
+		all = append(all, called+", in "+first(dayAgo)+": they are kept for a day.")
+	}
+	if cut := found.EndedCut; !cut.IsZero() && !cut.Before(from) {
+		all = append(all, fmt.Sprintf("Some problems of %s: only the latest %d are kept.", first(cut), MaxEnded))
+	}
+	return all
+}
+
+// collectEvents adds the events and their authors to f, and notes in i what they lack.
+func (l *Lookout) collectEvents(ctx context.Context, f *incident.Facts, i *Incident) error {
+	events := l.model.Events(0, maxDifferences).Events
+	if limit, _ := l.model.EventLimit(); len(events) >= limit && events[0].Time.After(f.From) {
+		i.Known = events[0].Time
+	}
+	for _, e := range events {
+		if e.Cluster == i.Cluster && !e.Time.Before(f.From) && !e.Time.After(f.To) {
+			f.Events = append(f.Events, e)
+		}
+	}
+	if historian, is := l.o.Quorum.(hbasemodel.Historian); is {
+		return l.collectChanges(ctx, f, i, historian)
+	}
+	i.Untold = append(i.Untold, "Who changed which znode: "+noHistoryReason+".")
+	if l.began.After(f.From) {
+		f.Unwatched, i.Known = true, later(i.Known, l.began)
+	}
+	return nil
+}
+
+func (l *Lookout) collectChanges(ctx context.Context, f *incident.Facts, i *Incident, h hbasemodel.Historian) error {
+	listed, servers := map[int64]bool{}, sessionsOf(f.Snapshot)
+	for _, e := range f.Events {
+		listed[e.Zxid] = true
+	}
+	var strangers []*Change
+	f.Authors = map[int64]string{}
+	cluster := hbasemodel.Changed{Path: i.Cluster, Below: true, Since: f.From}
+	known, err := h.Changes(ctx, cluster, func(c hbasemodel.Change) {
+		if c.Owned != nil {
+			servers[c.Session] = true
+		}
+		if !listed[c.Zxid] && (c.Owned != nil || c.Session == 0 || len(strangers) > maxStrangers) {
+			return
+		}
+		switch change, err := l.change(&c); {
+		case err != nil: // there is nothing to show
+		case listed[c.Zxid]:
+			f.Authors[c.Zxid] = change.By()
+		default:
+			strangers = append(strangers, change)
+		}
+	})
+	if known.After(f.From) {
+		i.Known = later(i.Known, known)
+	}
+	strangers = slices.DeleteFunc(strangers, func(c *Change) bool { return servers[c.Session] })
+	if len(strangers) > maxStrangers {
+		i.Untold = append(i.Untold, fmt.Sprintf(
+			"More than %d changes by clients other than HBase: `hquorum history %s -R` lists all.",
+			maxStrangers, i.Cluster))
+	}
+	for _, c := range strangers[:min(len(strangers), maxStrangers)] {
+		f.Strangers = append(f.Strangers, incident.Change{
+			Time: c.Time, Zxid: c.Zxid, Kind: c.Kind, Path: c.Path, By: c.By(), Meaning: c.Meaning(),
+		})
+	}
+	return err
+}
+
+// sessionsOf returns the sessions of all live and departed servers.
+func sessionsOf(s *hbasemodel.Snapshot) map[hbasemodel.SessionID]bool {
+	all := map[hbasemodel.SessionID]bool{}
+	if s.Masters.Active != nil {
+		all[s.Masters.Active.Session] = true
+	}
+	for _, b := range s.Masters.Backups {
+		all[b.Session] = true
+	}
+	for _, r := range s.RegionServers.Rows {
+		all[r.Session] = true
+	}
+	for _, d := range s.Departures.Rows {
+		all[d.Session] = true
+	}
+	return all
+}
+
+// knownSessions returns the sessions, or nil if the quorum does not list them. The history does not record which member
+// kept a session, so a view of the past takes that from the sessions that still exist.
+func (l *Lookout) knownSessions(ctx context.Context) []*hbasemodel.Session {
+	all, _ := l.namedSessions(ctx) // without sessions, servers are grouped by their names alone
+	if l.o.Present == nil {
+		return all
+	}
+	present := map[hbasemodel.SessionID]hbasemodel.Session{}
+	for _, s := range l.o.Present.knownSessions(ctx) {
+		present[s.ID] = *s
+	}
+	for _, s := range all {
+		s.Shim, s.Member = present[s.ID].Shim, present[s.ID].Member
+	}
+	return all
+}
+
+// readiness returns what the cluster's masters last reported about their initialization, by epoch. The history does
+// not record calls to HBase, so this always comes from the Lookout of the present.
+func (l *Lookout) readiness(parent string) map[int64]*hbasemodel.Readiness {
+	terms, err := l.Latest().model.Terms(parent)
+	if err != nil { // the cluster has been removed since
+		return nil
+	}
+	byEpoch := map[int64]*hbasemodel.Readiness{}
+	for _, t := range terms.Rows {
+		byEpoch[t.Epoch] = t.Readiness
+	}
+	return byEpoch
+}
+
+// loads returns how busy each member was during an incident. A server that runs alone has the empty name.
+func (l *Lookout) loads(ctx context.Context, i *Incident) (map[string][]hbasemodel.Load, error) {
+	teller, tells := l.o.Quorum.(hbasemodel.Loads)
+	if !tells {
+		return map[string][]hbasemodel.Load{}, nil
+	}
+	since := i.From.Add(-time.Minute)
+	census := l.Latest().o.Census
+	if census == nil || len(census.Membership().Members) < 2 {
+		own, err := teller.Loads(since)
+		return map[string][]hbasemodel.Load{"": own}, err
+	}
+	all, missing := census.Loads(ctx, since)
+	for name, loads := range all {
+		all[name] = slices.DeleteFunc(loads, func(l hbasemodel.Load) bool { return !l.At.Before(i.To) })
+	}
+	if len(missing) > 0 {
+		i.Untold = append(i.Untold, "The load of "+strings.Join(missing, ", ")+", which did not answer.")
+	}
+	return all, nil
+}
