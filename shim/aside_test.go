@@ -14,7 +14,7 @@ func TestExcludedServerLeavesItsSessionsToTheOthers(t *testing.T) {
 		exclude func(*Server, error)
 		noticed time.Duration
 	}{
-		"stepped aside": {func(s *Server, why error) { s.Parts().StepAside(why) }, 3 * time.Second},
+		"stepped aside": {func(s *Server, why error) { s.Parts().StepAside(why) }, time.Second},
 		"withheld":      {func(s *Server, why error) { s.Parts().Withhold(why) }, 7 * time.Second},
 	} {
 		synctest.Test(t, func(t *testing.T) {
@@ -54,7 +54,7 @@ func TestExcludedServerLeavesItsSessionsToTheOthers(t *testing.T) {
 	}
 }
 
-// The lease that a server has given up is revoked later, so it must not serve on that one again.
+// The lease that a server has given up is revoked, so it must not serve on that one again.
 func TestQuickReturnTakesANewLease(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ann, bob := neighbours(t)

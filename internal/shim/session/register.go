@@ -103,7 +103,6 @@ func (m *Manager) Resign() {
 	m.running.Go(func() {
 		ctx, cancel := context.WithTimeout(m.ctx, m.o.StoreTimeout)
 		defer cancel()
-		_ = pause.For(ctx, m.o.Lease/3)  // clients with short timeouts need a head start
 		_ = m.o.Store.Revoke(ctx, lease) // otherwise it expires
 	})
 }

@@ -34,9 +34,10 @@ type (
 const lasting = "46s"
 
 const (
-	badDisk = "fsync-400ms fsync-1s fsync-2s stalled stalling full "
-	cutOff  = "cut-off deaf mute "
-	silence = "paused pausing offline flapping "
+	slowDisks = "fsync-400ms fsync-1s fsync-2s "
+	badDisk   = "stalled stalling full "
+	cutOff    = "cut-off deaf mute "
+	silence   = "paused pausing offline flapping "
 )
 
 var (
@@ -48,7 +49,7 @@ var (
 // table has the rows of each suite.
 var table = map[suite.Name][]row{
 	suite.BadMember: {
-		{on{members}, badDisk + cutOff + "killed stuttering", either, lasting, leftOut},
+		{on{members}, slowDisks + badDisk + cutOff + "killed stuttering", either, lasting, leftOut},
 		{on{members}, silence, either, lasting, abandoned},
 		{on{members}, "cut-from-leader", who{follower}, lasting, leftOut},
 		{on{members}, "cut-from-follower", who{follower}, lasting,
@@ -62,7 +63,11 @@ var table = map[suite.Name][]row{
 		{on{members, single}, "fsync-1s", who{everyone}, "65s", all(noSessionLost, silentEnd(30*time.Second))},
 	},
 	suite.BadEtcd: {
-		{on{etcds}, badDisk + cutOff + silence + "killed stuttering", either, lasting, avoided},
+		{on{etcds}, badDisk + cutOff + silence + "killed", either, lasting, avoided},
+		{on{etcds}, slowDisks + "stuttering", who{follower}, lasting, avoided},
+		// etcd keeps such a leader, so its other members are slow, too.
+		{on{etcds}, slowDisks, who{leader}, lasting, all(unharmed, named)},
+		{on{etcds}, "stuttering", who{leader}, lasting, all(unharmed, waitsAtMost(5*time.Second))},
 		{on{etcds}, "cut-from-leader", who{follower}, lasting, avoided},
 		{on{etcds}, "cut-from-follower no-dns", who{follower}, lasting, unharmed},
 		{on{etcds}, "killed stuttering cut-off", who{forwarder, writer}, lasting, leftOut},
