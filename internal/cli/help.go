@@ -56,7 +56,7 @@ func flagGroups(cmd *cobra.Command) string {
 	if flags.Lookup("zk") != nil && flags.Lookup("cluster") != nil {
 		all = append(all, sourceFlags)
 	}
-	all = append(slices.Concat(all, config.Groups), ensembleFlags, loginFlags)
+	all = append(slices.Concat(all, config.Groups()), ensembleFlags, loginFlags)
 	members := sortFlags(flags, all)
 	serves := flags.Lookup("print-config") != nil // other commands have few of the server's flags
 	var parts []string
@@ -127,8 +127,9 @@ func explainFlags(flags []*pflag.Flag) string {
 // serverTopics returns the help topics that explain the rarer flags of serve.
 func serverTopics(serve *cobra.Command) (topics []*cobra.Command) {
 	shortenDefaults(serve)
-	for i, flags := range sortFlags(serve.Flags(), config.Groups) {
-		if group := config.Groups[i]; group.Topic != "" {
+	groups := config.Groups()
+	for i, flags := range sortFlags(serve.Flags(), groups) {
+		if group := groups[i]; group.Topic != "" {
 			topics = append(topics, &cobra.Command{
 				Use: group.Topic, Short: group.Title,
 				Long: group.Title + ". These are flags of hquorum serve:" + explainFlags(flags),

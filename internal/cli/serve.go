@@ -100,6 +100,11 @@ func (s *serving) run(cmd *cobra.Command) error {
 	if err := refuseAlone(s.zooCfg, found, &s.options); err != nil {
 		return err
 	}
+	image, err := s.options.CheckImage(input.LookupEnv)
+	if err != nil {
+		return err
+	}
+	found.Warnings = append(found.Warnings, image...)
 	if s.printConfig {
 		return printEffective(cmd, s.options, s.settings(cmd), found.Warnings)
 	}

@@ -10,6 +10,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/spf13/pflag"
+
 	"github.com/hquorum/hquorum/hbasemodel/doctor"
 	"github.com/hquorum/hquorum/shim/store/etcd"
 )
@@ -19,6 +21,16 @@ const sessionTimeoutLimit = 24 * time.Hour
 
 // Check validates the options as a whole. The error is one line that names the option. Check opens nothing.
 func (o *Options) Check() error {
+	err := o.check()
+	o.flags.VisitAll(func(f *pflag.Flag) {
+		if err != nil && strings.HasPrefix(err.Error(), "--"+f.Name+" ") && missingUnit(f) != "" {
+			err = fmt.Errorf("%w; %s", err, missingUnit(f))
+		}
+	})
+	return err
+}
+
+func (o *Options) check() error {
 	if len(o.Listen) == 0 && len(o.TLS.Listen) == 0 {
 		return fmt.Errorf("--listen is empty: give an address such as :2181")
 	}

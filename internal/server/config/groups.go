@@ -10,35 +10,27 @@ type Group struct {
 	Flags []string
 }
 
+var (
+	hbaseGroup      = Group{Title: "HBase", Flags: []string{"hbase-networks"}} // a flag of other commands
+	peersGroup      = Group{Title: "Members, and older ways to form a quorum", Topic: "peers"}
+	etcdGroup       = Group{Title: "Your own etcd", Topic: "etcd"}
+	storageGroup    = Group{Title: "Storage, history, start and stop", Topic: "storage"}
+	monitoringGroup = Group{Title: "Logs and monitoring", Topic: "monitoring"}
+	zooKeeperGroup  = Group{Title: "ZooKeeper's settings", Topic: "zookeeper"}
+	tlsGroup        = Group{Title: "TLS for clients", Topic: "tls"}
+	authGroup       = Group{Title: "Authentication of clients", Topic: "authentication"}
+	throttlingGroup = Group{Title: "Throttling", Topic: "throttling"}
+)
+
 // Groups arranges the server's options for --help. Options that are in no group come first: they are the few that
 // most people need.
-var Groups = []Group{
-	{"HBase", "", []string{
-		"znode-parent", "guard", "hbase-checks", "hbase-networks", "crash-detection*", "unreachable-timeout", "silence",
-		"hbase-counters",
-	}},
-	{"Members, and older ways to form a quorum", "peers", []string{
-		"name", "join", "listen-peer", "initial-cluster*", "discovery-*", "peer-*", "relay-*",
-	}},
-	{"Your own etcd", "etcd", []string{
-		"etcd-endpoints", "prefix", "etcd-c*", "etcd-key", "etcd-user", "etcd-password*",
-	}},
-	{"Storage, history, start and stop", "storage", []string{
-		"journal-dir", "etcd-quota", "keep-history", "history-*", "keep-departures", "require-data", "restored",
-		"alone", "drain-timeout",
-	}},
-	{"Logs and monitoring", "monitoring", []string{
-		"log-*", "audit-log", "trace-*", "admin-hosts", "pprof", "4lw-whitelist",
-	}},
-	{"ZooKeeper's settings", "zookeeper", []string{
-		"tick-time", "m??-session-timeout", "max-client-cnxns", "enforce-quota", "extended-types", "read-only-mode",
-		"container-check-interval", "jute-maxbuffer",
-	}},
-	{"TLS for clients", "tls", []string{"listen-tls", "port-unification", "tls-*", "x509-*"}},
-	{"Authentication of clients", "authentication", []string{
-		"digest-auth", "super-digest", "jaas-*", "sasl-*", "kerberos-*", "require-auth",
-	}},
-	{"Throttling", "throttling", []string{
-		"max-cnxns", "request-*", "throttled-*", "large-request-*", "connection-throttle-*",
-	}},
+func Groups() []Group {
+	all := []Group{
+		hbaseGroup, peersGroup, etcdGroup, storageGroup, monitoringGroup, zooKeeperGroup, tlsGroup, authGroup,
+		throttlingGroup,
+	}
+	for i, g := range all {
+		all[i].Flags = append(declared(groupTrait, g.Title), g.Flags...)
+	}
+	return all
 }

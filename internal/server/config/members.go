@@ -127,17 +127,10 @@ func (o *Options) HasDataDir() bool {
 	return o.Embedded() || o.DataDir != "" && o.flags != nil && o.flags.Changed("data-dir")
 }
 
-// sharedOptions must be equal on all servers of a quorum.
-var sharedOptions = []string{
-	"tick-time", "min-session-timeout", "max-session-timeout", "jute-maxbuffer", "enforce-quota", "extended-types",
-	"digest-auth", "require-auth", "znode-parent", "guard", "crash-detection", "crash-detection-networks",
-	"unreachable-timeout", "keep-departures", "etcd-quota", "silence",
-}
-
 // Shared returns the values of the options that must be equal on all servers of a quorum.
 func (o *Options) Shared() map[string]string {
 	values := map[string]string{}
-	for _, name := range sharedOptions {
+	for _, name := range declared(sharedTrait, yes) {
 		values[name] = text(o.flags.Lookup(name).Value)
 	}
 	return values

@@ -69,18 +69,23 @@ type Options struct {
 	TraceSample   float64
 }
 
-// secrets are the options whose values are never printed.
-var secrets = map[string]bool{"super-digest": true, "etcd-password": true, "tls-cert-password": true, "tls-client-ca-password": true, "sasl-users": true, "sasl-super-password": true}
-
 // Register declares every option as a flag of fs, with its default.
 func (o *Options) Register(fs *pflag.FlagSet) {
 	o.flags = fs
 	listVar(fs, &o.Listen, "listen", []string{":2181"}, "addresses that ZooKeeper clients connect to")
 	textVar(fs, &o.AdminListen, "admin-listen", "", "address of the dashboard, the HTTP API and the metrics, such as 127.0.0.1:8080; without a host 127.0.0.1; empty: off")
-	listVar(fs, &o.AdminHosts, "admin-hosts", nil, "host names that the admin server accepts, besides localhost and IP addresses; *: any; empty: any, unless it listens on loopback")
-	boolVar(fs, &o.Pprof, "pprof", false, "serve Go's profiles under /debug/pprof/ of --admin-listen")
-	pathVar(fs, &o.DataDir, "data-dir", "./hquorum-data", "directory for the data and the history")
-	pathVar(fs, &o.Journal, "journal-dir", "", "directory of a single server's journal, best on its own disk; empty: journal in --data-dir; off: writes wait for etcd")
+	listVar(fs, &o.AdminHosts, "admin-hosts", nil,
+		"host names that the admin server accepts, besides localhost and IP addresses; *: any; empty: any, unless "+
+			"it listens on loopback").
+		in(monitoringGroup)
+	boolVar(fs, &o.Pprof, "pprof", false, "serve Go's profiles under /debug/pprof/ of --admin-listen").
+		in(monitoringGroup)
+	pathVar(fs, &o.DataDir, "data-dir", "./hquorum-data", "directory for the data and the history").
+		zooKey("dataDir")
+	pathVar(fs, &o.Journal, "journal-dir", "",
+		"directory of a single server's journal, best on its own disk; empty: journal in --data-dir; off: writes "+
+			"wait for etcd").
+		in(storageGroup).zooKey("dataLogDir")
 
 	RegisterEtcd(fs, &o.External)
 	o.registerTLS(fs)
@@ -89,80 +94,161 @@ func (o *Options) Register(fs *pflag.FlagSet) {
 	listVar(fs, &o.Member.List, "members", nil, "all servers of the quorum, the same list on each: zk1,zk2,zk3; "+
 		"as host, host:port or name=host:port; the port is 2380 by default")
 	pathVar(fs, &o.Member.SecretFile, "secret-file", "", "file with the secret that all --members share, from hquorum secret")
-	listVar(fs, &o.Join, "join", nil, "ZooKeeper to copy until hquorum move replaces it, host:port,…; "+
-		"this makes serve work like hquorum join")
-	textVar(fs, &o.Member.Name, "name", defaultName, "name of this member of the quorum; with --members, only needed "+
-		"if several are on one machine")
-	textVar(fs, &o.Member.Listen, "listen-peer", "", "URL where the other members connect, such as http://10.0.0.1:2380; empty: this member's address in --members or --initial-cluster, or none")
-	listVar(fs, &o.InitialCluster, "initial-cluster", nil, "older form of --members: name=http://host:2380,…")
-	wordVar(fs, &o.InitialClusterState, "initial-cluster-state", stateNew, "new, or existing to join a quorum after hquorum member add", stateNew, stateExisting)
+	listVar(fs, &o.Join, "join", nil,
+		"ZooKeeper to copy until hquorum move replaces it, host:port,…; this makes serve work like hquorum join").
+		in(peersGroup)
+	textVar(fs, &o.Member.Name, "name", defaultName,
+		"name of this member of the quorum; with --members, only needed if several are on one machine").
+		in(peersGroup)
+	textVar(fs, &o.Member.Listen, "listen-peer", "",
+		"URL where the other members connect, such as http://10.0.0.1:2380; empty: this member's address in "+
+			"--members or --initial-cluster, or none").
+		in(peersGroup)
+	listVar(fs, &o.InitialCluster, "initial-cluster", nil, "older form of --members: name=http://host:2380,…").
+		in(peersGroup)
+	wordVar(fs, &o.InitialClusterState, "initial-cluster-state", stateNew,
+		"new, or existing to join a quorum after hquorum member add", stateNew, stateExisting).
+		in(peersGroup)
 	textVar(fs, &o.Member.Token, "initial-cluster-token", "hquorum",
-		"name of the quorum, the same for all its members; distinguishes quorums with the same members")
-	textVar(fs, &o.Member.Discovery.Token, "discovery-token", "", "token of etcd's v3 discovery, instead of --initial-cluster")
-	listVar(fs, &o.Member.Discovery.Endpoints, "discovery-endpoints", nil, "the etcd where the members discover each other, host:port,…")
-	pathVar(fs, &o.Member.TLS.CA, "peer-cacert", "", "file with the CA certificates for the other members")
-	pathVar(fs, &o.Member.TLS.Cert, "peer-cert", "", "file with this member's certificate, for the peer port (https) and for connections to other members")
-	pathVar(fs, &o.Member.TLS.Key, "peer-key", "", "file with the key of --peer-cert")
-	wordVar(fs, &o.RelayListen, "relay-listen", RelayAuto, "address where this server accepts writes forwarded by others: host:port, off, or auto: a member's peer port or, with --etcd-endpoints, any port at the host of --listen")
-	textVar(fs, &o.RelayAdvertise, "relay-advertise", "", "host:port where other servers reach --relay-listen; empty: found automatically")
-	sizeVar(fs, &o.EtcdQuota, "etcd-quota", 8<<30, minQuotaBytes, "largest database file of the embedded etcd")
+		"name of the quorum, the same for all its members; distinguishes quorums with the same members").
+		in(peersGroup)
+	textVar(fs, &o.Member.Discovery.Token, "discovery-token", "",
+		"token of etcd's v3 discovery, instead of --initial-cluster").
+		in(peersGroup)
+	listVar(fs, &o.Member.Discovery.Endpoints, "discovery-endpoints", nil,
+		"the etcd where the members discover each other, host:port,…").
+		in(peersGroup)
+	pathVar(fs, &o.Member.TLS.CA, "peer-cacert", "", "file with the CA certificates for the other members").
+		in(peersGroup)
+	pathVar(fs, &o.Member.TLS.Cert, "peer-cert", "",
+		"file with this member's certificate, for the peer port (https) and for connections to other members").
+		in(peersGroup)
+	pathVar(fs, &o.Member.TLS.Key, "peer-key", "", "file with the key of --peer-cert").in(peersGroup)
+	wordVar(fs, &o.RelayListen, "relay-listen", RelayAuto,
+		"address where this server accepts writes forwarded by others: host:port, off, or auto: a member's peer "+
+			"port or, with --etcd-endpoints, any port at the host of --listen").
+		in(peersGroup)
+	textVar(fs, &o.RelayAdvertise, "relay-advertise", "",
+		"host:port where other servers reach --relay-listen; empty: found automatically").
+		in(peersGroup)
+	sizeVar(fs, &o.EtcdQuota, "etcd-quota", 8<<30, minQuotaBytes, "largest database file of the embedded etcd").
+		in(storageGroup).shared().bareFrom(minQuotaBytes)
 
-	millisVar(fs, &o.TickTime, "tick-time", 2*time.Second, time.Millisecond, "ZooKeeper's tickTime: the default lower bound of session timeouts is two ticks")
-	millisVar(fs, &o.MinSessionTimeout, "min-session-timeout", 0, 0, "shortest session timeout granted; 0: two ticks")
-	millisVar(fs, &o.MaxSessionTimeout, "max-session-timeout", 3*time.Minute, 0, "longest session timeout granted (HBase asks for 90s)")
-	intVar(fs, &o.MaxClientCnxns, "max-client-cnxns", 60, 0, "connections allowed from one address; 0: no limit")
+	millisVar(fs, &o.TickTime, "tick-time", 2*time.Second, time.Millisecond,
+		"ZooKeeper's tickTime: the default lower bound of session timeouts is two ticks").
+		in(zooKeeperGroup).zooKey("tickTime").shared().bareFrom(50)
+	millisVar(fs, &o.MinSessionTimeout, "min-session-timeout", 0, 0, "shortest session timeout granted; 0: two ticks").
+		in(zooKeeperGroup).zooKey("minSessionTimeout").shared().bareFrom(1000)
+	millisVar(fs, &o.MaxSessionTimeout, "max-session-timeout", 3*time.Minute, 0,
+		"longest session timeout granted (HBase asks for 90s)").
+		in(zooKeeperGroup).zooKey("maxSessionTimeout").shared().bareFrom(1000)
+	intVar(fs, &o.MaxClientCnxns, "max-client-cnxns", 60, 0, "connections allowed from one address; 0: no limit").
+		in(zooKeeperGroup).zooKey("maxClientCnxns")
 	o.registerThrottle(fs)
-	boolVar(fs, &o.EnforceQuota, "enforce-quota", false, "refuse writes beyond the hard limits of quotas (ZooKeeper's enforceQuota); if false, quotas only count")
-	listVar(fs, &o.Whitelist, "4lw-whitelist", []string{"srvr", "stat", "ruok"}, "four-letter words that are answered; *: all of them")
-	boolVar(fs, &o.ExtendedTypes, "extended-types", true, "allow TTL znodes (ZooKeeper's extendedTypesEnabled)")
-	boolVar(fs, &o.ReadOnlyMode, "read-only-mode", true, "while etcd is unreachable, serve reads to clients that accept a read-only server (ZooKeeper's readonlymode.enabled)")
-	boolVar(fs, &o.DigestAuth, "digest-auth", true, "let clients log in with a name and a password (DigestAuthenticationProvider.enabled)")
-	secretVar(fs, &o.SuperDigest, "super-digest", "digest of a super user, as ZooKeeper writes it: "+
-		"super:<base64 of the SHA-1 of super:password>, where super may be any name")
-	millisVar(fs, &o.ContainerCheckInterval, "container-check-interval", time.Minute, time.Millisecond, "how often to delete empty containers and expired TTL znodes")
-	sizeVar(fs, &o.MaxBuffer, "jute-maxbuffer", 0xfffff, 1<<10, "largest request in bytes (ZooKeeper's "+
-		"jute.maxbuffer); unless you set it, HBase's servers may send a multi of up to 4 MiB")
+	boolVar(fs, &o.EnforceQuota, "enforce-quota", false,
+		"refuse writes beyond the hard limits of quotas (ZooKeeper's enforceQuota); if false, quotas only count").
+		in(zooKeeperGroup).zooKey("enforceQuota").shared()
+	listVar(fs, &o.Whitelist, "4lw-whitelist", []string{"srvr", "stat", "ruok"},
+		"four-letter words that are answered; *: all of them").
+		in(monitoringGroup).zooKey("4lw.commands.whitelist")
+	boolVar(fs, &o.ExtendedTypes, "extended-types", true, "allow TTL znodes (ZooKeeper's extendedTypesEnabled)").
+		in(zooKeeperGroup).zooKey("extendedTypesEnabled").shared()
+	boolVar(fs, &o.ReadOnlyMode, "read-only-mode", true,
+		"while etcd is unreachable, serve reads to clients that accept a read-only server (ZooKeeper's "+
+			"readonlymode.enabled)").
+		in(zooKeeperGroup).zooKey("readonlymode.enabled")
+	boolVar(fs, &o.DigestAuth, "digest-auth", true,
+		"let clients log in with a name and a password (DigestAuthenticationProvider.enabled)").
+		in(authGroup).zooKey("DigestAuthenticationProvider.enabled").shared()
+	secretVar(fs, &o.SuperDigest, "super-digest",
+		"digest of a super user, as ZooKeeper writes it: super:<base64 of the SHA-1 of super:password>, where super "+
+			"may be any name").
+		in(authGroup).zooKey("DigestAuthenticationProvider.superDigest")
+	millisVar(fs, &o.ContainerCheckInterval, "container-check-interval", time.Minute, time.Millisecond,
+		"how often to delete empty containers and expired TTL znodes").
+		in(zooKeeperGroup).zooKey("znode.container.checkIntervalMs").bareFrom(200)
+	sizeVar(fs, &o.MaxBuffer, "jute-maxbuffer", 0xfffff, 1<<10,
+		"largest request in bytes (ZooKeeper's jute.maxbuffer); unless you set it, HBase's servers may send a multi "+
+			"of up to 4 MiB").
+		in(zooKeeperGroup).zooKey("jute.maxbuffer").shared().bareFrom(10 << 10)
 
-	listVar(fs, &o.ZnodeParents, "znode-parent", nil, "parent znodes of the HBase clusters (zookeeper.znode.parent), such as /hbase,/hbase-secure; empty: find them")
-	boolVar(fs, &o.Guard, "guard", false, "refuse writes that would break an HBase cluster: deleting a live server's znode, a malformed master")
-	listVar(fs, &o.Silence, "silence", nil, silence.Usage)
-	boolVar(fs, &o.HBaseChecks, "hbase-checks", true, "call HBase's servers every 30 s, to find problems that their "+
-		"znodes do not show")
-	boolVar(fs, &o.HBaseCounters, "hbase-counters", false, CountersUsage)
-	boolVar(fs, &o.CrashDetection, "crash-detection", true, "end the session of a master or region server as soon as its process has crashed, not after its timeout (needs --keep-departures)")
-	listVar(fs, &o.CrashNetworks, "crash-detection-networks", nil, "networks such as 10.2.0.0/16 in which hquorum may "+
-		"connect to the port of a server whose own connection comes from another address")
-	millisVar(fs, &o.UnreachableTimeout, "unreachable-timeout", 0, 0, "end the session of a master or region server "+
-		"whose machine answers no member for this long, such as 10s, which also stops a server that is only cut off; "+
-		"0: wait for the session's timeout")
-	millisVar(fs, &o.KeepDepartures, "keep-departures", 7*24*time.Hour, 0, "how long to remember why masters and region servers left; 0: not at all")
-	millisVar(fs, &o.History.Age, "keep-history", 7*24*time.Hour, 0, "how long to keep the history, which can show any past moment; 0: keep none")
-	sizeVar(fs, &o.History.Size, "history-size", 1e9, 1<<20, "largest size of the history")
+	listVar(fs, &o.ZnodeParents, "znode-parent", nil,
+		"parent znodes of the HBase clusters (zookeeper.znode.parent), such as /hbase,/hbase-secure; empty: find them").
+		in(hbaseGroup).shared()
+	boolVar(fs, &o.Guard, "guard", false,
+		"refuse writes that would break an HBase cluster: deleting a live server's znode, a malformed master").
+		in(hbaseGroup).shared()
+	listVar(fs, &o.Silence, "silence", nil, silence.Usage).in(hbaseGroup).shared()
+	boolVar(fs, &o.HBaseChecks, "hbase-checks", true,
+		"call HBase's servers every 30 s, to find problems that their znodes do not show").
+		in(hbaseGroup).shared()
+	boolVar(fs, &o.HBaseCounters, "hbase-counters", false, CountersUsage).in(hbaseGroup).shared()
+	boolVar(fs, &o.CrashDetection, "crash-detection", true,
+		"end the session of a master or region server as soon as its process has crashed, not after its timeout "+
+			"(needs --keep-departures)").
+		in(hbaseGroup).shared()
+	listVar(fs, &o.CrashNetworks, "crash-detection-networks", nil,
+		"networks such as 10.2.0.0/16 in which hquorum may connect to the port of a server whose own connection "+
+			"comes from another address").
+		in(hbaseGroup).shared()
+	millisVar(fs, &o.UnreachableTimeout, "unreachable-timeout", 0, 0,
+		"end the session of a master or region server whose machine answers no member for this long, such as 10s, "+
+			"which also stops a server that is only cut off; 0: wait for the session's timeout").
+		in(hbaseGroup).shared().bareFrom(1000)
+	millisVar(fs, &o.KeepDepartures, "keep-departures", 7*24*time.Hour, 0,
+		"how long to remember why masters and region servers left; 0: not at all").
+		in(storageGroup).shared().retention()
+	millisVar(fs, &o.History.Age, "keep-history", 7*24*time.Hour, 0,
+		"how long to keep the history, which can show any past moment; 0: keep none").
+		in(storageGroup).retention()
+	sizeVar(fs, &o.History.Size, "history-size", 1e9, 1<<20, "largest size of the history").
+		in(storageGroup).bareFrom(1 << 20)
 	pathVar(fs, &o.History.Dir, "history-dir", "",
-		"directory of the history; empty: history in --data-dir (with --etcd-endpoints, only if that is set)")
+		"directory of the history; empty: history in --data-dir (with --etcd-endpoints, only if that is set)").
+		in(storageGroup)
 
-	millisVar(fs, &o.DrainTimeout, "drain-timeout", 10*time.Second, 0, "how long to finish the requests in progress after SIGTERM")
-	boolVar(fs, &o.RequireData, "require-data", false, "refuse to start without data, for example if a volume is not mounted, instead of starting an empty quorum")
-	boolVar(fs, &o.Restored, "restored", false, "after restoring a backup or replacing a quorum, if clocks may be wrong or the journal is lost: raise zxids by a day, and start without a lost journal (use once)")
-	boolVar(fs, &o.ConvertAtOnce, "alone", false, "if no server of build 70f9f03 runs any more: convert its data "+
-		"at once, instead of waiting 90s for such a server")
-	pathVar(fs, &o.AuditLog, "audit-log", "", "file for ZooKeeper's audit log (audit.enable): who changed what; -: standard output; empty: none")
-	wordVar(fs, &o.LogLevel, "log-level", "info", "debug, info, warn or error", "debug", "info", "warn", "error")
-	textVar(fs, &o.TraceEndpoint, "trace-endpoint", "", "URL that OpenTelemetry traces are sent to by OTLP/gRPC, such as http://127.0.0.1:4317; empty: that of OTEL_EXPORTER_OTLP_ENDPOINT, or none")
-	shareVar(fs, &o.TraceSample, "trace-sample", 0.01, "fraction of traces to send: 0 to 1")
-	wordVar(fs, &o.LogFormat, "log-format", "console", "console or json", "console", "json")
+	millisVar(fs, &o.DrainTimeout, "drain-timeout", 10*time.Second, 0,
+		"how long to finish the requests in progress after SIGTERM").
+		in(storageGroup).bareFrom(1000)
+	boolVar(fs, &o.RequireData, "require-data", false,
+		"refuse to start without data, for example if a volume is not mounted, instead of starting an empty quorum").
+		in(storageGroup)
+	boolVar(fs, &o.Restored, "restored", false,
+		"after restoring a backup or replacing a quorum, if clocks may be wrong or the journal is lost: raise zxids "+
+			"by a day, and start without a lost journal (use once)").
+		in(storageGroup)
+	boolVar(fs, &o.ConvertAtOnce, "alone", false,
+		"if no server of build 70f9f03 runs any more: convert its data at once, instead of waiting 90s for such a "+
+			"server").
+		in(storageGroup)
+	pathVar(fs, &o.AuditLog, "audit-log", "",
+		"file for ZooKeeper's audit log (audit.enable): who changed what; -: standard output; empty: none").
+		in(monitoringGroup)
+	wordVar(fs, &o.LogLevel, "log-level", "info", "debug, info, warn or error", "debug", "info", "warn", "error").
+		in(monitoringGroup)
+	textVar(fs, &o.TraceEndpoint, "trace-endpoint", "",
+		"URL that OpenTelemetry traces are sent to by OTLP/gRPC, such as http://127.0.0.1:4317; empty: that of "+
+			"OTEL_EXPORTER_OTLP_ENDPOINT, or none").
+		in(monitoringGroup)
+	shareVar(fs, &o.TraceSample, "trace-sample", 0.01, "fraction of traces to send: 0 to 1").in(monitoringGroup)
+	wordVar(fs, &o.LogFormat, "log-format", "console", "console or json", "console", "json").in(monitoringGroup)
 }
 
 // RegisterEtcd declares the flags for an external etcd.
 func RegisterEtcd(fs *pflag.FlagSet, c *backend.ExternalConfig) {
-	listVar(fs, &c.Endpoints, "etcd-endpoints", nil, "keep the data in this etcd (host:port,…) instead of the embedded one")
-	textVar(fs, &c.Prefix, "prefix", "/hquorum/", "prefix of every key in etcd")
-	pathVar(fs, &c.TLS.CA, "etcd-cacert", "", "file with the CA certificates for etcd (turns TLS on)")
-	pathVar(fs, &c.TLS.Cert, "etcd-cert", "", "file with the client certificate for etcd")
-	pathVar(fs, &c.TLS.Key, "etcd-key", "", "file with the key of --etcd-cert")
-	textVar(fs, &c.User, "etcd-user", "", "user name for etcd")
-	secretVar(fs, &c.Password, "etcd-password", "password for etcd (better in the environment: HQUORUM_ETCD_PASSWORD)")
-	pathVar(fs, &c.PasswordFile, "etcd-password-file", "", "file whose first line is the password for etcd; read at every login, so a change needs no restart")
+	listVar(fs, &c.Endpoints, "etcd-endpoints", nil,
+		"keep the data in this etcd (host:port,…) instead of the embedded one").
+		in(etcdGroup)
+	textVar(fs, &c.Prefix, "prefix", "/hquorum/", "prefix of every key in etcd").in(etcdGroup)
+	pathVar(fs, &c.TLS.CA, "etcd-cacert", "", "file with the CA certificates for etcd (turns TLS on)").in(etcdGroup)
+	pathVar(fs, &c.TLS.Cert, "etcd-cert", "", "file with the client certificate for etcd").in(etcdGroup)
+	pathVar(fs, &c.TLS.Key, "etcd-key", "", "file with the key of --etcd-cert").in(etcdGroup)
+	textVar(fs, &c.User, "etcd-user", "", "user name for etcd").in(etcdGroup)
+	secretVar(fs, &c.Password, "etcd-password", "password for etcd (better in the environment: HQUORUM_ETCD_PASSWORD)").
+		in(etcdGroup)
+	pathVar(fs, &c.PasswordFile, "etcd-password-file", "",
+		"file whose first line is the password for etcd; read at every login, so a change needs no restart").
+		in(etcdGroup)
 }
 
 const (
@@ -194,22 +280,53 @@ func (o *Options) Embedded() bool { return len(o.External.Endpoints) == 0 }
 // registerThrottle declares the flags that limit clients. As in ZooKeeper, all limits are off by default.
 func (o *Options) registerThrottle(fs *pflag.FlagSet) {
 	t := &o.Throttle
-	intVar(fs, &o.MaxCnxns, "max-cnxns", 0, 0, "connections allowed from all addresses together (maxCnxns); 0: no limit")
+	intVar(fs, &o.MaxCnxns, "max-cnxns", 0, 0,
+		"connections allowed from all addresses together (maxCnxns); 0: no limit").
+		in(throttlingGroup).zooKey("maxCnxns")
 	intVar(fs, &t.Requests, "request-throttle-max-requests", 0, 0,
-		"most writes in progress from all clients; further writes wait; 0: no limit")
-	millisVar(fs, &t.Stall, "request-throttle-stall-time", 100*time.Millisecond, time.Millisecond, "how long a throttled write waits before the next try")
-	boolVar(fs, &o.DropStale, "request-throttle-drop-stale", true, "close connections whose writes waited too long (see --request-stale-latency-check)")
-	boolVar(fs, &t.StaleAfterTimeout, "request-stale-latency-check", false, "close connections whose writes wait longer than the session timeout; if false, a write can wait forever")
-	millisVar(fs, &t.OpWait, "throttled-op-wait-time", 0, 0, "refuse writes with THROTTLEDOP that waited longer than this because of --request-throttle-max-requests; 0: never")
-	sizeVar(fs, &t.Large, "large-request-threshold", 0, 0, "requests with more bytes than this count as large (largeRequestThreshold); 0: none")
-	sizeVar(fs, &t.MaxLarge, "large-request-max-bytes", 100<<20, 1, "largest sum of large requests in progress, in bytes; a connection that would exceed it is closed")
-	intVar(fs, &t.Connections.Tokens, "connection-throttle-tokens", 0, 0, "size of the token bucket for new connections: each one takes a token, and is refused if there is none; 0: no limit")
-	intVar(fs, &t.Connections.FillCount, "connection-throttle-fill-count", 1, 1, "tokens added to the bucket every --connection-throttle-fill-time")
-	millisVar(fs, &t.Connections.FillTime, "connection-throttle-fill-time", time.Millisecond, time.Millisecond, "how often --connection-throttle-fill-count tokens are added")
-	millisVar(fs, &t.Connections.Freeze, "connection-throttle-freeze-time", 0, 0, "how often the probability of refusing a connection at random is adjusted; 0: none is refused at random")
-	shareVar(fs, &t.Connections.DropIncrease, "connection-throttle-drop-increase", 0.02, "how much the probability rises when the bucket is empty")
-	shareVar(fs, &t.Connections.DropDecrease, "connection-throttle-drop-decrease", 0.002, "how much the probability falls when the bucket is full")
-	shareVar(fs, &t.Connections.DecreaseRatio, "connection-throttle-decrease-ratio", 0, "share of the tokens that may be missing from a bucket that counts as full: 0 to 1")
+		"most writes in progress from all clients; further writes wait; 0: no limit").
+		in(throttlingGroup).zooKey("request_throttle_max_requests")
+	millisVar(fs, &t.Stall, "request-throttle-stall-time", 100*time.Millisecond, time.Millisecond,
+		"how long a throttled write waits before the next try").
+		in(throttlingGroup).zooKey("request_throttle_stall_time")
+	boolVar(fs, &o.DropStale, "request-throttle-drop-stale", true,
+		"close connections whose writes waited too long (see --request-stale-latency-check)").
+		in(throttlingGroup).zooKey("request_throttle_drop_stale")
+	boolVar(fs, &t.StaleAfterTimeout, "request-stale-latency-check", false,
+		"close connections whose writes wait longer than the session timeout; if false, a write can wait forever").
+		in(throttlingGroup).zooKey("request_stale_latency_check")
+	millisVar(fs, &t.OpWait, "throttled-op-wait-time", 0, 0,
+		"refuse writes with THROTTLEDOP that waited longer than this because of --request-throttle-max-requests; 0: "+
+			"never").
+		in(throttlingGroup).zooKey("throttled_op_wait_time")
+	sizeVar(fs, &t.Large, "large-request-threshold", 0, 0,
+		"requests with more bytes than this count as large (largeRequestThreshold); 0: none").
+		in(throttlingGroup).zooKey("largeRequestThreshold")
+	sizeVar(fs, &t.MaxLarge, "large-request-max-bytes", 100<<20, 1,
+		"largest sum of large requests in progress, in bytes; a connection that would exceed it is closed").
+		in(throttlingGroup).zooKey("largeRequestMaxBytes").bareFrom(10 << 10)
+	intVar(fs, &t.Connections.Tokens, "connection-throttle-tokens", 0, 0,
+		"size of the token bucket for new connections: each one takes a token, and is refused if there is none; 0: "+
+			"no limit").
+		in(throttlingGroup).zooKey("connection_throttle_tokens")
+	intVar(fs, &t.Connections.FillCount, "connection-throttle-fill-count", 1, 1,
+		"tokens added to the bucket every --connection-throttle-fill-time").
+		in(throttlingGroup).zooKey("connection_throttle_fill_count")
+	millisVar(fs, &t.Connections.FillTime, "connection-throttle-fill-time", time.Millisecond, time.Millisecond,
+		"how often --connection-throttle-fill-count tokens are added").
+		in(throttlingGroup).zooKey("connection_throttle_fill_time")
+	millisVar(fs, &t.Connections.Freeze, "connection-throttle-freeze-time", 0, 0,
+		"how often the probability of refusing a connection at random is adjusted; 0: none is refused at random").
+		in(throttlingGroup).zooKey("connection_throttle_freeze_time")
+	shareVar(fs, &t.Connections.DropIncrease, "connection-throttle-drop-increase", 0.02,
+		"how much the probability rises when the bucket is empty").
+		in(throttlingGroup).zooKey("connection_throttle_drop_increase")
+	shareVar(fs, &t.Connections.DropDecrease, "connection-throttle-drop-decrease", 0.002,
+		"how much the probability falls when the bucket is full").
+		in(throttlingGroup).zooKey("connection_throttle_drop_decrease")
+	shareVar(fs, &t.Connections.DecreaseRatio, "connection-throttle-decrease-ratio", 0,
+		"share of the tokens that may be missing from a bucket that counts as full: 0 to 1").
+		in(throttlingGroup).zooKey("connection_throttle_decrease_ratio")
 }
 
 // CountersUsage is the help of --hbase-counters.

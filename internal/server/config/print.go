@@ -1,6 +1,7 @@
 package config
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -17,19 +18,16 @@ type Setting struct {
 // Effective returns the settings of the flags that Register has declared, in the order of declaration. It hides
 // secrets.
 func Effective(set *pflag.FlagSet) []Setting {
-	own := pflag.NewFlagSet("", pflag.ContinueOnError)
-	new(Options).Register(own)
-	own.SortFlags = false
 	var settings []Setting
-	own.VisitAll(func(f *pflag.Flag) {
+	for _, f := range declarations() {
 		s := Setting{Name: f.Name, Value: text(set.Lookup(f.Name).Value)}
 		same := s.Value == text(f.Value) && s.Name != "jute-maxbuffer" // setting that one also limits HBase's multis
 		s.Default = same || !set.Lookup(f.Name).Changed                // a default may depend on another option
-		if secrets[s.Name] && s.Value != "" {
+		if slices.Contains(declared(secretTrait, yes), s.Name) && s.Value != "" {
 			s.Value = "(hidden)"
 		}
 		settings = append(settings, s)
-	})
+	}
 	return settings
 }
 
@@ -46,7 +44,7 @@ func text(v pflag.Value) string {
 func YAML(settings []Setting) (text []byte, left []string, err error) {
 	defaults := []byte("\n# The other options have their defaults:\n")
 	for _, s := range settings {
-		if secrets[s.Name] {
+		if slices.Contains(declared(secretTrait, yes), s.Name) {
 			if s.Value != "" {
 				left = append(left, s.Name)
 			}

@@ -21,18 +21,40 @@ func (s *SASL) Wanted() bool { return s.JAAS != "" || len(s.UserList) > 0 || s.K
 
 func (o *Options) registerSASL(fs *pflag.FlagSet) {
 	s := &o.SASL
-	pathVar(fs, &s.JAAS, "jaas-conf", "", "JAAS file of a ZooKeeper (java.security.auth.login.config), with DIGEST-MD5 users or a keytab")
-	textVar(fs, &s.Section, "jaas-section", "Server", "section of --jaas-conf (zookeeper.sasl.serverconfig)")
-	listVar(fs, &s.UserList, "sasl-users", nil, "DIGEST-MD5 users, name=password,…, instead of --jaas-conf (better in the --config file)")
-	pathVar(fs, &s.Keytab, "kerberos-keytab", "", "keytab of --kerberos-principal, instead of --jaas-conf")
-	textVar(fs, &s.Principal, "kerberos-principal", "", "this server's principal, such as zookeeper/zk1.example.org@EXAMPLE.ORG")
-	boolVar(fs, &s.RemoveHost, "kerberos-remove-host", false, "remove the host from clients' principals (kerberos.removeHostFromPrincipal)")
-	boolVar(fs, &s.RemoveRealm, "kerberos-remove-realm", false, "remove the realm from clients' principals (kerberos.removeRealmFromPrincipal)")
-	textVar(fs, &s.Rules, "kerberos-auth-to-local", "DEFAULT", "rules that turn principals into short names (security.auth_to_local)")
-	listVar(fs, &o.SASLSupers, "sasl-super-users", nil, "SASL names that make a client the super user (superUser, superUser.N)")
-	secretVar(fs, &s.SuperPassword, "sasl-super-password", "password of the DIGEST-MD5 user super (SASLAuthenticationProvider.superPassword)")
-	boolVar(fs, &o.AllowFailedSASL, "sasl-allow-failed", false, "keep clients whose SASL login failed, as unauthenticated ones (allowSaslFailedClients)")
-	listVar(fs, &o.RequireAuth, "require-auth", nil, "refuse clients until they have logged in with one of these schemes, such as sasl,x509 (enforce.auth.schemes)")
+	pathVar(fs, &s.JAAS, "jaas-conf", "",
+		"JAAS file of a ZooKeeper (java.security.auth.login.config), with DIGEST-MD5 users or a keytab").
+		in(authGroup).zooKey("java.security.auth.login.config")
+	textVar(fs, &s.Section, "jaas-section", "Server", "section of --jaas-conf (zookeeper.sasl.serverconfig)").
+		in(authGroup).zooKey("sasl.serverconfig")
+	listVar(fs, &s.UserList, "sasl-users", nil,
+		"DIGEST-MD5 users, name=password,…, instead of --jaas-conf (better in the --config file)").
+		in(authGroup).secret()
+	pathVar(fs, &s.Keytab, "kerberos-keytab", "", "keytab of --kerberos-principal, instead of --jaas-conf").
+		in(authGroup)
+	textVar(fs, &s.Principal, "kerberos-principal", "",
+		"this server's principal, such as zookeeper/zk1.example.org@EXAMPLE.ORG").
+		in(authGroup)
+	boolVar(fs, &s.RemoveHost, "kerberos-remove-host", false,
+		"remove the host from clients' principals (kerberos.removeHostFromPrincipal)").
+		in(authGroup).zooKey("kerberos.removeHostFromPrincipal").shared()
+	boolVar(fs, &s.RemoveRealm, "kerberos-remove-realm", false,
+		"remove the realm from clients' principals (kerberos.removeRealmFromPrincipal)").
+		in(authGroup).zooKey("kerberos.removeRealmFromPrincipal").shared()
+	textVar(fs, &s.Rules, "kerberos-auth-to-local", "DEFAULT",
+		"rules that turn principals into short names (security.auth_to_local)").
+		in(authGroup).zooKey("security.auth_to_local").shared()
+	listVar(fs, &o.SASLSupers, "sasl-super-users", nil,
+		"SASL names that make a client the super user (superUser, superUser.N)").
+		in(authGroup)
+	secretVar(fs, &s.SuperPassword, "sasl-super-password",
+		"password of the DIGEST-MD5 user super (SASLAuthenticationProvider.superPassword)").
+		in(authGroup).zooKey("SASLAuthenticationProvider.superPassword")
+	boolVar(fs, &o.AllowFailedSASL, "sasl-allow-failed", false,
+		"keep clients whose SASL login failed, as unauthenticated ones (allowSaslFailedClients)").
+		in(authGroup).zooKey("allowSaslFailedClients").shared()
+	listVar(fs, &o.RequireAuth, "require-auth", nil,
+		"refuse clients until they have logged in with one of these schemes, such as sasl,x509 (enforce.auth.schemes)").
+		in(authGroup).shared()
 }
 
 func (o *Options) checkSASL() error {

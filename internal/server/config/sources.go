@@ -13,7 +13,6 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/hquorum/hquorum/internal/base/input"
-	"github.com/hquorum/hquorum/internal/hbase/silence"
 )
 
 // Sources names the sources of options other than the command line.
@@ -115,10 +114,7 @@ func (s Sources) Fill(set *pflag.FlagSet) (Found, error) {
 	if zoo.sasl != "" && !hasSASL(set) {
 		zoo.Warnings = append(zoo.Warnings, fmt.Sprintf("%s: %s: clients cannot log in by SASL without --jaas-conf: ZooKeeper takes that file from the JVM property java.security.auth.login.config", s.ZooCfg, zoo.sasl))
 	}
-	if flag := set.Lookup("silence"); flag != nil {
-		warnings = append(warnings, silence.Warnings(*flag.Value.(*list).to)...)
-	}
-	zoo.Warnings, zoo.Origins = append(warnings, zoo.Warnings...), origins
+	zoo.Warnings, zoo.Origins = slices.Concat(warnings, zoo.Warnings, settleDoubts(set, origins)), origins
 	return zoo.Found, nil
 }
 

@@ -26,25 +26,55 @@ func (t *TLS) Wanted() bool { return len(t.Listen) > 0 || t.Both }
 
 func (o *Options) registerTLS(fs *pflag.FlagSet) {
 	t := &o.TLS
-	listVar(fs, &t.Listen, "listen-tls", nil, "addresses that ZooKeeper clients connect to with TLS (secureClientPort), such as :2281")
-	boolVar(fs, &t.Both, "port-unification", false, "accept clients with and without TLS at --listen (client.portUnification)")
-	pathVar(fs, &t.Identity.Path, "tls-cert-file", "", "file with the server certificate and its chain: PEM, PKCS12 or JKS")
-	pathVar(fs, &t.Key, "tls-key-file", "", "file with the key of --tls-cert-file in PEM; empty: the key is in the same file")
-	textVar(fs, &t.Identity.Type, "tls-cert-type", "", "PEM, PKCS12 or JKS; empty: by the file name, .p12, .pfx or .jks")
-	secretVar(fs, &t.Identity.Password, "tls-cert-password", "password of a PKCS12 or JKS (better: --tls-cert-password-file)")
-	pathVar(fs, &t.CertPasswordFile, "tls-cert-password-file", "", "file whose first line is the password")
-	pathVar(fs, &t.Trust.Path, "tls-client-ca-file", "", "file with the CA certificates for clients: PEM, PKCS12 or JKS")
-	textVar(fs, &t.Trust.Type, "tls-client-ca-type", "", "as --tls-cert-type")
-	secretVar(fs, &t.Trust.Password, "tls-client-ca-password", "as --tls-cert-password")
-	pathVar(fs, &t.CAPasswordFile, "tls-client-ca-password-file", "", "as --tls-cert-password-file")
-	wordVar(fs, (*string)(&t.ClientAuth), "tls-client-auth", "need", "whether clients must have a certificate (need), can have one (want) or are not asked (none) (ssl.clientAuth)", "need", "want", "none")
-	textVar(fs, &t.MinVersion, "tls-min-version", "TLS1.2", "lowest TLS version: TLS1.2 or TLS1.3")
-	textVar(fs, &t.MaxVersion, "tls-max-version", "", "highest TLS version; empty: the newest")
-	listVar(fs, &t.CipherSuites, "tls-cipher-suites", nil, "cipher suites of TLS 1.2 by their IANA names; empty: Go's choice")
-	boolVar(fs, &t.ClientAddress, "tls-client-address-verification", false, "a client's certificate must name its IP address (ssl.clientHostnameVerification)")
-	intVar(fs, &o.MaxHandshakes, "tls-max-handshakes", 1000, 1, "most TLS handshakes at the same time")
-	millisVar(fs, &o.DetectTLS, "tls-detection-timeout", 5*time.Second, time.Millisecond, "with --port-unification: how long to wait for a client's first bytes")
-	textVar(fs, &o.X509Super, "x509-super-user", "", "subject of the certificate that makes a client the super user (X509AuthenticationProvider.superUser)")
+	listVar(fs, &t.Listen, "listen-tls", nil,
+		"addresses that ZooKeeper clients connect to with TLS (secureClientPort), such as :2281").
+		in(tlsGroup)
+	boolVar(fs, &t.Both, "port-unification", false,
+		"accept clients with and without TLS at --listen (client.portUnification)").
+		in(tlsGroup).zooKey("client.portUnification")
+	pathVar(fs, &t.Identity.Path, "tls-cert-file", "",
+		"file with the server certificate and its chain: PEM, PKCS12 or JKS").
+		in(tlsGroup).zooKey("ssl.keyStore.location")
+	pathVar(fs, &t.Key, "tls-key-file", "",
+		"file with the key of --tls-cert-file in PEM; empty: the key is in the same file").
+		in(tlsGroup)
+	textVar(fs, &t.Identity.Type, "tls-cert-type", "",
+		"PEM, PKCS12 or JKS; empty: by the file name, .p12, .pfx or .jks").
+		in(tlsGroup).zooKey("ssl.keyStore.type")
+	secretVar(fs, &t.Identity.Password, "tls-cert-password",
+		"password of a PKCS12 or JKS (better: --tls-cert-password-file)").
+		in(tlsGroup).zooKey("ssl.keyStore.password")
+	pathVar(fs, &t.CertPasswordFile, "tls-cert-password-file", "", "file whose first line is the password").
+		in(tlsGroup).zooKey("ssl.keyStore.passwordPath")
+	pathVar(fs, &t.Trust.Path, "tls-client-ca-file", "",
+		"file with the CA certificates for clients: PEM, PKCS12 or JKS").
+		in(tlsGroup).zooKey("ssl.trustStore.location")
+	textVar(fs, &t.Trust.Type, "tls-client-ca-type", "", "as --tls-cert-type").
+		in(tlsGroup).zooKey("ssl.trustStore.type")
+	secretVar(fs, &t.Trust.Password, "tls-client-ca-password", "as --tls-cert-password").
+		in(tlsGroup).zooKey("ssl.trustStore.password")
+	pathVar(fs, &t.CAPasswordFile, "tls-client-ca-password-file", "", "as --tls-cert-password-file").
+		in(tlsGroup).zooKey("ssl.trustStore.passwordPath")
+	wordVar(fs, (*string)(&t.ClientAuth), "tls-client-auth", "need",
+		"whether clients must have a certificate (need), can have one (want) or are not asked (none) "+
+			"(ssl.clientAuth)", "need", "want", "none").
+		in(tlsGroup).zooKey("ssl.clientAuth")
+	textVar(fs, &t.MinVersion, "tls-min-version", "TLS1.2", "lowest TLS version: TLS1.2 or TLS1.3").in(tlsGroup)
+	textVar(fs, &t.MaxVersion, "tls-max-version", "", "highest TLS version; empty: the newest").in(tlsGroup)
+	listVar(fs, &t.CipherSuites, "tls-cipher-suites", nil,
+		"cipher suites of TLS 1.2 by their IANA names; empty: Go's choice").
+		in(tlsGroup).zooKey("ssl.ciphersuites")
+	boolVar(fs, &t.ClientAddress, "tls-client-address-verification", false,
+		"a client's certificate must name its IP address (ssl.clientHostnameVerification)").
+		in(tlsGroup)
+	intVar(fs, &o.MaxHandshakes, "tls-max-handshakes", 1000, 1, "most TLS handshakes at the same time").
+		in(tlsGroup).zooKey("netty.server.outstandingHandshake.limit")
+	millisVar(fs, &o.DetectTLS, "tls-detection-timeout", 5*time.Second, time.Millisecond,
+		"with --port-unification: how long to wait for a client's first bytes").
+		in(tlsGroup).zooKey("ssl.handshakeDetectionTimeoutMillis").bareFrom(200)
+	textVar(fs, &o.X509Super, "x509-super-user", "",
+		"subject of the certificate that makes a client the super user (X509AuthenticationProvider.superUser)").
+		in(tlsGroup).zooKey("X509AuthenticationProvider.superUser")
 }
 
 func (o *Options) checkTLS() error {

@@ -23,11 +23,14 @@ type value[T any] struct {
 	read func(text string) (T, error)
 	// wrong returns the reason why a parsed value is invalid, or "". It may be nil.
 	wrong func(T) string
+	given string // the text that it was last set to
 }
 
-func define[T any](fs *pflag.FlagSet, to *T, name string, initial T, usage, kind string, read func(string) (T, error), wrong func(T) string) *pflag.Flag {
+func define[T any](fs *pflag.FlagSet, to *T, name string, initial T, usage, kind string,
+	read func(string) (T, error), wrong func(T) string,
+) option {
 	*to = initial
-	return fs.VarPF(&value[T]{to, kind, read, wrong}, name, "", usage)
+	return option{fs.VarPF(&value[T]{to: to, kind: kind, read: read, wrong: wrong}, name, "", usage)}
 }
 
 // checkValues returns an error for the first option in fs that has an invalid value.
@@ -63,10 +66,12 @@ func atLeast[T int | int64 | time.Duration](least T) func(T) string {
 func (v *value[T]) Set(text string) error {
 	read, err := v.read(text)
 	if err == nil {
-		*v.to = read
+		*v.to, v.given = read, text
 	}
 	return err
 }
+
+func (v *value[T]) text() string { return v.given }
 
 // String implements pflag.Value.
 func (v *value[T]) String() string { return fmt.Sprint(*v.to) }
@@ -75,13 +80,15 @@ func (v *value[T]) String() string { return fmt.Sprint(*v.to) }
 func (v *value[T]) Type() string { return v.kind }
 
 // textVar declares a string. Surrounding spaces are ignored, and so are quotes, which environment files may leave in.
-func textVar(fs *pflag.FlagSet, to *string, name, initial, usage string) {
-	define(fs, to, name, initial, usage, "string", func(text string) (string, error) { return bare(text), nil }, nil)
+func textVar(fs *pflag.FlagSet, to *string, name, initial, usage string) option {
+	read := func(text string) (string, error) { return bare(text), nil }
+	return define(fs, to, name, initial, usage, "string", read, nil)
 }
 
 // wordVar declares a case-insensitive word. If there are choices, it must be one of them.
-func wordVar(fs *pflag.FlagSet, to *string, name, initial, usage string, choices ...string) {
-	define(fs, to, name, initial, usage, "string", func(text string) (string, error) { return strings.ToLower(bare(text)), nil }, func(word string) string {
+func wordVar(fs *pflag.FlagSet, to *string, name, initial, usage string, choices ...string) option {
+	read := func(text string) (string, error) { return strings.ToLower(bare(text)), nil }
+	return define(fs, to, name, initial, usage, "string", read, func(word string) string {
 		if len(choices) == 0 || slices.Contains(choices, word) {
 			return ""
 		}
@@ -91,29 +98,32 @@ func wordVar(fs *pflag.FlagSet, to *string, name, initial, usage string, choices
 }
 
 // secretVar declares a password or another secret. Only a trailing newline is removed.
-func secretVar(fs *pflag.FlagSet, to *string, name, usage string) {
-	define(fs, to, name, "", usage, "string", func(text string) (string, error) { return strings.TrimRight(text, "\r\n"), nil }, nil)
+func secretVar(fs *pflag.FlagSet, to *string, name, usage string) option {
+	read := func(text string) (string, error) { return strings.TrimRight(text, "\r\n"), nil }
+	return define(fs, to, name, "", usage, "string", read, nil).secret()
 }
 
 // pathVar declares the name of a file or directory.
-func pathVar(fs *pflag.FlagSet, to *string, name, initial, usage string) {
-	define(fs, to, name, initial, usage, "string", Path, nil)
+func pathVar(fs *pflag.FlagSet, to *string, name, initial, usage string) option {
+	return define(fs, to, name, initial, usage, "string", Path, nil)
 }
 
-func boolVar(fs *pflag.FlagSet, to *bool, name string, initial bool, usage string) {
-	define(fs, to, name, initial, usage, "bool", readBool, nil).NoOptDefVal = "true"
+func boolVar(fs *pflag.FlagSet, to *bool, name string, initial bool, usage string) option {
+	o := define(fs, to, name, initial, usage, "bool", readBool, nil)
+	o.NoOptDefVal = "true"
+	return o
 }
 
-func intVar(fs *pflag.FlagSet, to *int, name string, initial, least int, usage string) {
-	define(fs, to, name, initial, usage, "int", readInt, atLeast(least))
+func intVar(fs *pflag.FlagSet, to *int, name string, initial, least int, usage string) option {
+	return define(fs, to, name, initial, usage, "int", readInt, atLeast(least))
 }
 
 // sizeVar declares a number of bytes.
-func sizeVar[T int | int64](fs *pflag.FlagSet, to *T, name string, initial, least T, usage string) {
-	define(fs, to, name, initial, usage, fmt.Sprintf("%T", initial), func(text string) (T, error) {
+func sizeVar[T int | int64](fs *pflag.FlagSet, to *T, name string, initial, least T, usage string) option {
+	return define(fs, to, name, initial, usage, fmt.Sprintf("%T", initial), func(text string) (T, error) {
 		n, err := readSize(text)
 		return T(n), err
-	}, atLeast(least)).DefValue = size(int64(initial))
+	}, atLeast(least)).shownAs(size(int64(initial)))
 }
 
 // size formats a number of bytes in the largest unit that divides it.
@@ -140,8 +150,8 @@ func Duration(d time.Duration) string {
 }
 
 // shareVar declares a fraction between 0 and 1.
-func shareVar(fs *pflag.FlagSet, to *float64, name string, initial float64, usage string) {
-	define(fs, to, name, initial, usage, "float64", readShare, func(part float64) string {
+func shareVar(fs *pflag.FlagSet, to *float64, name string, initial float64, usage string) option {
+	return define(fs, to, name, initial, usage, "float64", readShare, func(part float64) string {
 		if part < 0 || part > 1 {
 			return "must be between 0 and 1"
 		}
@@ -150,8 +160,8 @@ func shareVar(fs *pflag.FlagSet, to *float64, name string, initial float64, usag
 }
 
 // millisVar declares a duration that may also be a bare number of milliseconds.
-func millisVar(fs *pflag.FlagSet, to *time.Duration, name string, initial, least time.Duration, usage string) {
-	define(fs, to, name, initial, usage, "duration", readMillis, atLeast(least)).DefValue = Duration(initial)
+func millisVar(fs *pflag.FlagSet, to *time.Duration, name string, initial, least time.Duration, usage string) option {
+	return define(fs, to, name, initial, usage, "duration", readMillis, atLeast(least)).shownAs(Duration(initial))
 }
 
 // bare removes surrounding spaces and one pair of quotes.
@@ -281,14 +291,27 @@ type list struct {
 	given  bool
 }
 
-func listVar(fs *pflag.FlagSet, to *[]string, name string, initial []string, usage string) {
+func listVar(fs *pflag.FlagSet, to *[]string, name string, initial []string, usage string) option {
 	*to = initial
-	flag := fs.VarPF(&list{to: to, secret: secrets[name]}, name, "", usage)
-	flag.DefValue = strings.Join(initial, ",")
+	return option{fs.VarPF(&list{to: to}, name, "", usage)}.shownAs(strings.Join(initial, ","))
+}
+
+// onePath matches a znode's path that contains a comma, rather than a list of paths.
+var onePath = regexp.MustCompile(`^/.*,\s*[^/\s]`)
+
+// unquoteList removes the quotes around a whole list, which Compose and environment files leave in.
+func unquoteList(text string) string {
+	if inner := bare(text); !strings.ContainsAny(inner, `"'`) && !onePath.MatchString(inner) {
+		return inner
+	}
+	return text
 }
 
 // Set implements pflag.Value. Its error never quotes the values, which may be secret.
 func (l *list) Set(text string) error {
+	if !l.secret {
+		text = unquoteList(text)
+	}
 	reader := csv.NewReader(strings.NewReader(text))
 	reader.FieldsPerRecord, reader.TrimLeadingSpace = -1, true
 	lines, err := reader.ReadAll()
@@ -306,7 +329,7 @@ func (l *list) Set(text string) error {
 			case l.secret:
 				*l.to = append(*l.to, item)
 			default:
-				*l.to = append(*l.to, plain)
+				*l.to = append(*l.to, bare(plain))
 			}
 		}
 	}

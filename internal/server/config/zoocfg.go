@@ -108,7 +108,7 @@ func (z *zooCfg) read() (*properties.Properties, error) {
 // take handles one key, and reports whether it is known. Some keys set an option directly, and others are combined
 // later.
 func (z *zooCfg) take(key, name, value string) (known bool, err error) {
-	option := zooOptions[name]
+	option := optionOf(name)
 	differs, refused := zooDiffers[name], zooRefused[name]
 	switch {
 	case refused.how != "" && refused.matters(value):

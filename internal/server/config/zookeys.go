@@ -5,60 +5,6 @@ import (
 	"strings"
 )
 
-// zooOptions maps keys of zoo.cfg to the options that mean the same.
-var zooOptions = map[string]string{
-	"dataDir":                                  "data-dir",
-	"dataLogDir":                               "journal-dir",
-	"tickTime":                                 "tick-time",
-	"minSessionTimeout":                        "min-session-timeout",
-	"maxSessionTimeout":                        "max-session-timeout",
-	"maxClientCnxns":                           "max-client-cnxns",
-	"enforceQuota":                             "enforce-quota",
-	"4lw.commands.whitelist":                   "4lw-whitelist",
-	"extendedTypesEnabled":                     "extended-types",
-	"znode.container.checkIntervalMs":          "container-check-interval",
-	"jute.maxbuffer":                           "jute-maxbuffer",
-	"DigestAuthenticationProvider.enabled":     "digest-auth",
-	"DigestAuthenticationProvider.superDigest": "super-digest",
-	"readonlymode.enabled":                     "read-only-mode",
-	"maxCnxns":                                 "max-cnxns",
-	"request_throttle_max_requests":            "request-throttle-max-requests",
-	"request_throttle_stall_time":              "request-throttle-stall-time",
-	"request_throttle_drop_stale":              "request-throttle-drop-stale",
-	"request_stale_latency_check":              "request-stale-latency-check",
-	"throttled_op_wait_time":                   "throttled-op-wait-time",
-	"largeRequestThreshold":                    "large-request-threshold",
-	"largeRequestMaxBytes":                     "large-request-max-bytes",
-	"connection_throttle_tokens":               "connection-throttle-tokens",
-	"connection_throttle_fill_count":           "connection-throttle-fill-count",
-	"connection_throttle_fill_time":            "connection-throttle-fill-time",
-	"connection_throttle_freeze_time":          "connection-throttle-freeze-time",
-	"connection_throttle_drop_increase":        "connection-throttle-drop-increase",
-	"connection_throttle_drop_decrease":        "connection-throttle-drop-decrease",
-	"connection_throttle_decrease_ratio":       "connection-throttle-decrease-ratio",
-	"client.portUnification":                   "port-unification",
-	"ssl.keyStore.location":                    "tls-cert-file",
-	"ssl.keyStore.type":                        "tls-cert-type",
-	"ssl.keyStore.password":                    "tls-cert-password",
-	"ssl.keyStore.passwordPath":                "tls-cert-password-file",
-	"ssl.trustStore.location":                  "tls-client-ca-file",
-	"ssl.trustStore.type":                      "tls-client-ca-type",
-	"ssl.trustStore.password":                  "tls-client-ca-password",
-	"ssl.trustStore.passwordPath":              "tls-client-ca-password-file",
-	"ssl.ciphersuites":                         "tls-cipher-suites",
-	"ssl.handshakeDetectionTimeoutMillis":      "tls-detection-timeout",
-	"X509AuthenticationProvider.superUser":     "x509-super-user",
-	"netty.server.outstandingHandshake.limit":  "tls-max-handshakes",
-	"java.security.auth.login.config":          "jaas-conf", // a system property of the JVM
-	"sasl.serverconfig":                        "jaas-section",
-	"security.auth_to_local":                   "kerberos-auth-to-local",
-	"SASLAuthenticationProvider.superPassword": "sasl-super-password",
-	"ssl.clientAuth":                           "tls-client-auth",
-	"kerberos.removeHostFromPrincipal":         "kerberos-remove-host",
-	"kerberos.removeRealmFromPrincipal":        "kerberos-remove-realm",
-	"allowSaslFailedClients":                   "sasl-allow-failed",
-}
-
 // zooRead lists the keys that do not map to a single option. readZooCfg combines several of them into an option's
 // value.
 var zooRead = []string{

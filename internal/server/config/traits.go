@@ -1,0 +1,87 @@
+package config
+
+import (
+	"cmp"
+	"slices"
+	"strconv"
+	"sync"
+	"time"
+
+	"github.com/spf13/pflag"
+)
+
+// option is a declared option. Its methods add traits, so that one declaration says everything about it.
+type option struct{ *pflag.Flag }
+
+// The traits are annotations of the flag.
+const (
+	groupTrait     = "group"
+	zooKeyTrait    = "zoo.cfg"
+	sharedTrait    = "shared"
+	secretTrait    = "secret"
+	bareTrait      = "bare from"
+	retentionTrait = "retention"
+
+	yes = "yes"
+)
+
+func (o option) with(trait, value string) option {
+	if o.Annotations == nil {
+		o.Annotations = map[string][]string{}
+	}
+	o.Annotations[trait] = []string{value}
+	return o
+}
+
+// in lists the option under a heading of --help.
+func (o option) in(g Group) option { return o.with(groupTrait, g.Title) }
+
+// zooKey names the key of a zoo.cfg that means the same.
+func (o option) zooKey(key string) option { return o.with(zooKeyTrait, key) }
+
+// shared says that the option must be the same on all members. It must not be secret, because members exchange it.
+func (o option) shared() option { return o.with(sharedTrait, yes) }
+
+// secret says that the value is never printed.
+func (o option) secret() option {
+	if l, is := o.Value.(*list); is {
+		l.secret = true
+	}
+	return o.with(secretTrait, yes)
+}
+
+// bareFrom gives the least number that is plausible without a unit.
+func (o option) bareFrom(least int64) option { return o.with(bareTrait, strconv.FormatInt(least, 10)) }
+
+// retention says that data is deleted after this time, so that an implausible value must not take effect.
+func (o option) retention() option {
+	return o.bareFrom(time.Hour.Milliseconds()).with(retentionTrait, yes)
+}
+
+// shownAs sets how --help writes the default.
+func (o option) shownAs(initial string) option {
+	o.DefValue = initial
+	return o
+}
+
+// declarations returns all options of a server, in the order of their declaration.
+var declarations = sync.OnceValue(func() (all []*pflag.Flag) {
+	set := pflag.NewFlagSet("", pflag.ContinueOnError)
+	set.SortFlags = false
+	new(Options).Register(set)
+	set.VisitAll(func(f *pflag.Flag) { all = append(all, f) })
+	return all
+})
+
+// declared returns the names of the options in which a trait has a value.
+func declared(trait, value string) (names []string) {
+	for _, f := range declarations() {
+		if slices.Contains(f.Annotations[trait], value) {
+			names = append(names, f.Name)
+		}
+	}
+	return names
+}
+
+// optionOf returns the option that means the same as a key of zoo.cfg, or "".
+func optionOf(key string) string { return cmp.Or(declared(zooKeyTrait, key)...) }
