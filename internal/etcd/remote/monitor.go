@@ -25,6 +25,8 @@ const (
 	// A read is late if it takes lateFactor times as long as those of a majority, and lateMargin more.
 	lateFactor = 3
 	lateMargin = 250 * time.Millisecond
+	// paceRaces is twice the number of races that an election delays, and one more.
+	paceRaces = 9
 )
 
 // monitor polls the endpoints of an external etcd, and keeps the client away from the bad ones. It asks each for its
@@ -47,6 +49,7 @@ type monitor struct {
 	alarms  []string
 	members []*pb.Member // as etcd last listed them; nil if it has not
 	history history
+	paces   []time.Duration // how long a majority took in the last races
 }
 
 // start begins to poll. Set the fields up to log first.
@@ -157,7 +160,7 @@ func (m *monitor) race() {
 				answers++
 			}
 			if deadline == nil && answers == majority(len(m.endpoints)) {
-				deadline = time.After((lateFactor-1)*time.Since(sent) + lateMargin)
+				deadline = time.After(lateFactor*m.pace(time.Since(sent)) + lateMargin - time.Since(sent))
 			}
 		case <-deadline:
 			waiting = 0
@@ -171,6 +174,15 @@ func (m *monitor) race() {
 			e.noteRace(!excused[e], time.Now())
 		}
 	})
+}
+
+// pace records how long a majority has taken, and returns that or its usual time, whichever is longer. If all disks
+// are slow, a majority is sometimes fast by chance, which is not the fault of the others.
+func (m *monitor) pace(took time.Duration) time.Duration {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.paces = append(m.paces[max(len(m.paces)-paceRaces+1, 0):], took)
+	return max(took, slices.Sorted(slices.Values(m.paces))[len(m.paces)/2])
 }
 
 // read makes one linearizable read at an endpoint, and records its outcome.

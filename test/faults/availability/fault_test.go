@@ -85,7 +85,7 @@ var externalFaults = map[string]fault{
 	"etcd-move-leader": func(ctx context.Context, s *strike) error { return s.moveLeader(ctx) },
 	"etcd-delay":       func(ctx context.Context, s *strike) error { return s.delayMembers(ctx) },
 	"etcd-replace":     func(ctx context.Context, s *strike) error { return s.replaceMember(ctx) },
-	"etcd-full-disk":   strikes(shrunkAndFull, 0, leader, follower, everyone),
+	"etcd-full-disk":   strikes(shrunkAndFull, longest, leader, follower, everyone),
 	"etcd-no-space":    func(ctx context.Context, s *strike) error { return s.noSpace(ctx) },
 	"etcd-defragment":  func(ctx context.Context, s *strike) error { return s.defragment(ctx) },
 	"etcd-owner":       func(ctx context.Context, s *strike) error { return s.ownerAtWork(ctx) },

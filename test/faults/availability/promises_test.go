@@ -31,6 +31,8 @@ var (
 	leftOut = all(noSessionLost, silentEnd(20*time.Second), named, drops(3), fastWithin(15*time.Second))
 	// abandoned is promised for one that cannot. ZooKeeper's client leaves it after 2/3 of 40 s, and rests up to 2 s.
 	abandoned = all(noSessionLost, silentEnd(20*time.Second), named, drops(3), fastWithin(30*time.Second))
+	// endured is promised if all are slow.
+	endured = all(noSessionLost, silentEnd(crashedTimeout+20*time.Second), drops(0))
 	// unharmed is promised if clients need not notice anything.
 	unharmed = all(noSessionLost, silentEnd(20*time.Second), drops(0))
 )

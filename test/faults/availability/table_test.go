@@ -60,7 +60,7 @@ var table = map[suite.Name][]row{
 		{beside13, "fsync-400ms", who{newest}, lasting, leftOut},
 		// The slow member has stepped aside when the leader dies. It must serve again before its quiet period is over.
 		{on{members}, "fsync-400ms-leader-killed", who{follower}, "30s", all(noSessionLost, waitsAtMost(spell))},
-		{on{members, single}, "fsync-1s", who{everyone}, "65s", all(noSessionLost, silentEnd(30*time.Second))},
+		{on{members, single}, "fsync-1s", who{everyone}, "65s", endured},
 	},
 	suite.BadEtcd: {
 		{on{etcds}, badDisk + cutOff + silence + "killed", either, lasting, avoided},
@@ -74,7 +74,7 @@ var table = map[suite.Name][]row{
 		{on{etcds}, silence, who{forwarder, host}, lasting, abandoned},
 		{on{etcds}, "fsync-400ms-leader-killed", who{follower}, "30s", all(noSessionLost, waitsAtMost(spell))},
 		{on{etcds}, "cut-off-server-restarted", who{follower}, "1s", all(drops(3), waitsAtMost(8*time.Second))},
-		{on{etcds}, "fsync-1s", who{everyone}, "65s", all(noSessionLost, silentEnd(30*time.Second))},
+		{on{etcds}, "fsync-1s", who{everyone}, "65s", endured},
 		{on{etcds}, "paused", who{everyone}, "6s", all(noSessionLost, drops(0))},
 	},
 	suite.Availability: {
