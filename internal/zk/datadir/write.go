@@ -10,6 +10,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -22,33 +23,52 @@ import (
 // ErrNewerData means that the directory holds newer data, which ZooKeeper would load instead of the tree to be written.
 var ErrNewerData = errors.New("there is later data already")
 
-// Write makes dir the data directory of a ZooKeeper server that starts with t. The directory may hold older
-// data. logDir, if not empty, is the server's dataLogDir, which is also checked for newer data.
+// Write makes dir the data directory of a ZooKeeper server that starts with t. logDir, if not empty, is the server's
+// dataLogDir. Write refuses newer data in either, and moves older data to version-2.before-ZXID.
 func Write(dir, logDir string, t *datatree.Tree) error {
-	return writeTree(dir, logDir, t, (*disk.File).Keep)
+	if err := CheckNothingNewer(dir, logDir, t.Zxid); err != nil {
+		return err
+	}
+	for _, where := range places(dir, logDir) {
+		if !blocked(where) {
+			continue
+		}
+		if err := os.Remove(where); err != nil {
+			return err
+		}
+	}
+	if err := writeTree(versionOf(dir), t, (*disk.File).Keep); err != nil {
+		return err
+	}
+	for _, where := range places(dir, logDir) {
+		if err := setAside(where, t.Zxid); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // Try writes the same files as Write and deletes them again, to check permissions and free space.
 func Try(dir, logDir string, t *datatree.Tree) error {
-	return writeTree(dir, logDir, t, (*disk.File).Sync)
+	if err := CheckNothingNewer(dir, logDir, t.Zxid); err != nil {
+		return err
+	}
+	where := versionOf(dir)
+	if blocked(where) {
+		where = filepath.Dir(where)
+	}
+	return writeTree(where, t, (*disk.File).Sync)
 }
 
 // finish completes a written file: it either keeps the file or only syncs it.
 type finish func(*disk.File) error
 
-func writeTree(dir, logDir string, t *datatree.Tree, finish finish) error {
-	where := dir
-	if filepath.Base(filepath.Clean(dir)) != versionDir {
-		where = filepath.Join(dir, versionDir)
-	}
+func writeTree(where string, t *datatree.Tree, finish finish) error {
 	if _, err := os.Stat(where); errors.Is(err, fs.ErrNotExist) && foreign(filepath.Dir(where)) {
 		return fmt.Errorf("%s belongs to another user, whose ZooKeeper could not write to a directory that this user "+
 			"makes there: run this as that user, or as root", filepath.Dir(where))
 	}
 	if err := makeDir(where); err != nil {
-		return err
-	}
-	if err := checkNothingNewer(where, logDir, t.Zxid); err != nil {
 		return err
 	}
 	name := fmt.Sprintf("%s%x", snapshotPrefix, uint64(t.Zxid))
@@ -77,13 +97,9 @@ func makeDir(dir string) error {
 	return err
 }
 
-// checkNothingNewer returns ErrNewerData if a snapshot or a log has anything after zxid.
-func checkNothingNewer(where, logDir string, zxid znode.Zxid) error {
-	places := []string{where}
-	if logDir != "" {
-		places = append(places, filepath.Join(logDir, versionDir))
-	}
-	for _, dir := range places {
+// CheckNothingNewer returns ErrNewerData if a snapshot or a log has anything after zxid.
+func CheckNothingNewer(dataDir, logDir string, zxid znode.Zxid) error {
+	for _, dir := range slices.DeleteFunc(places(dataDir, logDir), blocked) {
 		for _, kind := range []string{snapshotPrefix, logPrefix} {
 			all, err := list(dir, kind)
 			if err != nil {
@@ -101,7 +117,7 @@ func checkNothingNewer(where, logDir string, zxid znode.Zxid) error {
 				return err
 			}
 			if last > zxid {
-				return fmt.Errorf("%w: %s goes to 0x%x, and the tree to 0x%x; give an empty directory",
+				return fmt.Errorf("%w: %s goes to 0x%x, and the tree to 0x%x",
 					ErrNewerData, f.path, int64(last), int64(zxid))
 			}
 		}
