@@ -57,6 +57,8 @@ type Totals struct {
 	// Format is that of the store from 2 on, where zxids tell the time. The first
 	// release does not know it.
 	Format int `json:"format,omitempty"`
+	// CanReturn means that the way back to a ZooKeeper was open, so zxids may have jumped after the snapshot.
+	CanReturn bool `json:"canReturn,omitempty"`
 	// Records counts all keys, Znodes, Ephemerals among them and Sessions some.
 	Records    int `json:"records"`
 	Znodes     int `json:"znodes"`

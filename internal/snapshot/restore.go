@@ -8,12 +8,13 @@ import (
 	"math"
 	"time"
 
+	"github.com/rs/zerolog"
+
 	"github.com/hquorum/hquorum/internal/shim/checksum"
 	"github.com/hquorum/hquorum/internal/shim/record"
 	"github.com/hquorum/hquorum/internal/shim/replica"
 	"github.com/hquorum/hquorum/shim/store"
 	"github.com/hquorum/hquorum/shim/znode"
-	"github.com/rs/zerolog"
 )
 
 // RestoreOptions configures Restore and RestoreTree.
@@ -137,6 +138,10 @@ func (r *restore) setFloor() {
 	}
 	last := r.last + min(lost, (math.MaxInt64-r.last)/2)
 	r.floor = replica.NextZxid(max(last, r.target.last), time.Now().Add(maxClockSkew))
+	if r.info.CanReturn {
+		const maxJumps = 10 // each rehearsal of the way back makes one
+		r.floor += maxJumps * replica.ZxidJump
+	}
 }
 
 func (r *restore) write(ctx context.Context) error {

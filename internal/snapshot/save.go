@@ -95,7 +95,7 @@ func save(ctx context.Context, st store.Store, w *Writer, o Options) (Info, erro
 	if err := w.merge(ctx, tree, c.others, o); err != nil {
 		return Info{}, err
 	}
-	w.totals.Format = record.Format
+	w.totals.Format, w.totals.CanReturn = record.Format, c.tree.CanReturn()
 	return w.Close(rev, base, last)
 }
 

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/hquorum/hquorum/internal/base/pause"
@@ -49,7 +50,7 @@ func inspectTarget(ctx context.Context, st store.Store, keepServers bool) (*targ
 			return nil
 		}
 		t.noteKey(kv)
-		if kind, _, _ := record.ParseKey(string(kv.Key)); keepServers && (kind == record.KindServer || kind == record.KindRelay) {
+		if keepServers && belongsToServers(string(kv.Key)) {
 			return nil
 		}
 		t.keys = append(t.keys, kv.Key)
@@ -63,6 +64,12 @@ func inspectTarget(ctx context.Context, st store.Store, keepServers bool) (*targ
 		err = t.identify(meta, rev)
 	}
 	return t, err
+}
+
+// belongsToServers reports whether running servers need a key to find and trust each other.
+func belongsToServers(key string) bool {
+	kind, _, _ := record.ParseKey(key)
+	return kind == record.KindServer || kind == record.KindRelay || strings.HasPrefix(key, "m/note/shared-census/")
 }
 
 // noteKey records what a key reveals about the servers and their zxids.

@@ -70,6 +70,7 @@ func RestoreTree(ctx context.Context, st store.Store, t *datatree.Tree, o Restor
 			}
 		}
 		r.setFloor()
+		r.floor = max(r.floor, t.Zxid+replica.ZxidJump)
 		return nil
 	})
 }

@@ -142,3 +142,8 @@ const ZxidTimeShift = 20
 
 // ZxidsPerDay is by how much the clock raises zxids in a day.
 const ZxidsPerDay znode.Zxid = 24 * 60 * 60 << ZxidTimeShift
+
+// ZxidJump is by how much zxids rise at least when hquorum replaces a ZooKeeper. Each election adds an epoch to that
+// ZooKeeper's zxids, and it refuses hquorum's clients until it has caught up. The jump is less than ZxidsPerDay, so
+// whatever raises zxids by a day also covers a jump that it has missed.
+const ZxidJump znode.Zxid = 20 << 32
