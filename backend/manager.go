@@ -81,7 +81,8 @@ func (m *Manager) ask(ctx context.Context, method, path string, body any) (io.Re
 	}
 	defer resp.Body.Close()
 	if resp.StatusCode == http.StatusNotFound {
-		return nil, fmt.Errorf("%s: the server there is older than this command, or still starting, or its etcd runs elsewhere", m.dir)
+		return nil, fmt.Errorf("%s: the server there is older than this command, or still starting, "+
+			"or its etcd runs elsewhere%.0w", m.dir, errors.ErrUnsupported) // wrapped without its text
 	}
 	return nil, m.refusal(resp)
 }

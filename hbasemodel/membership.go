@@ -20,8 +20,19 @@ type Membership struct {
 	Survives int `json:"survives" doc:"how many more servers may fail; -1 if the majority is lost"`
 	// Losses are the known events of the kind MemberLost.
 	Losses []MemberEvent `json:"losses,omitempty" doc:"when the quorum went back in time"`
+	// Move is nil unless the quorum is moving from a ZooKeeper, or can go back to one.
+	Move *Move `json:"move,omitempty" doc:"the state of the move from ZooKeeper, or of the way back"`
 	// Apart groups the servers of a client's list by their quorums. Only that client can know it.
 	Apart [][]string `json:"-"`
+}
+
+// Move is the state of the move from ZooKeeper, or of the way back.
+type Move struct {
+	State  string `json:"state" example:"copying"`
+	Serves string `json:"serves" doc:"who serves the clients now"`
+	Next   string `json:"next" doc:"what to do next"`
+	// Rivals names the former ZooKeepers that run although hquorum is the quorum.
+	Rivals []string `json:"rivals,omitempty" doc:"the former ZooKeepers that run although hquorum is the quorum"`
 }
 
 // MemberRole is what a member does in its quorum.
@@ -73,6 +84,8 @@ type Member struct {
 	// ClockAheadMs is how far the member's clock is at least ahead of the clock of the server that was asked.
 	ClockAheadMs int64 `json:"clockAheadMs,omitempty" doc:"of the clock of the server that answers; negative if behind"`
 	Unlisted     bool  `json:"unlisted,omitempty" doc:"no other member has it in --members"`
+	// Move is "copying" while the member follows a ZooKeeper, and "moving" while hquorum move waits there.
+	Move string `json:"move,omitempty" doc:"copying or moving, if the member does that now"`
 	// Settings are the options that must be equal on all members.
 	Settings map[string]string `json:"settings,omitempty"`
 }

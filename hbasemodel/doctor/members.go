@@ -191,6 +191,15 @@ var memberRules = []Rule{
 		Advice: listEtcd,
 		look:   ofQuorum(endpointsStale),
 	},
+	{
+		ID: "Q20", Name: "old-zookeeper-runs", Severity: Critical,
+		When: "A ZooKeeper that hquorum has replaced runs again.",
+		Explanation: "With a majority, the old ZooKeepers are a second quorum. Their clients see old data, hquorum " +
+			"never gets their writes, and HBase can have two active masters.",
+		Advice: "Unless you went back to them on purpose, stop these ZooKeepers and whatever has started them. Then " +
+			"restart the programs that connected to them. `hquorum status` has the steps for either case.",
+		look: ofQuorum(oldZooKeeperRuns),
+	},
 }
 
 // MemberRules returns the rules about the quorum itself, which belong to no cluster.
@@ -417,4 +426,13 @@ func quorumsMixed(m *hbasemodel.Membership, _ time.Time) []finding {
 	}
 	return []finding{{subject: "quorum", summary: fmt.Sprintf("The servers belong to %d different quorums: %s",
 		len(groups), strings.Join(groups, "; "))}}
+}
+
+func oldZooKeeperRuns(m *hbasemodel.Membership, _ time.Time) []finding {
+	if m.Move == nil || len(m.Move.Rivals) == 0 {
+		return nil
+	}
+	return []finding{{
+		subject: "quorum", summary: "The old ZooKeeper runs again at " + strings.Join(m.Move.Rivals, ", "),
+	}}
 }

@@ -55,7 +55,7 @@ func serve(t *testing.T, q *sourcetest.Quorum) (string, *lookout.Lookout) {
 }
 
 // bare is a machine on which no server runs.
-var bare = machine{func() []nearby.Server { return nil }, defaultZK}
+var bare = machine{func() []nearby.Server { return nil }, func() []nearby.Server { return nil }, defaultZK}
 
 func newTestRoot(env map[string]string) *cobra.Command {
 	given := env

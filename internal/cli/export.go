@@ -2,9 +2,11 @@ package cli
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"os"
+	"path/filepath"
 	"sync"
 	"syscall"
 
@@ -24,6 +26,8 @@ type exported struct {
 	Ending     int          `json:"endingSessions"`
 	Persistent int          `json:"madePersistent"`
 	Zxid       snapshot.Hex `json:"zxid"`
+	// Steps are the shell commands that finish a leave.
+	Steps []string `json:"steps,omitempty"`
 }
 
 func exportCommand() *cobra.Command {
@@ -32,7 +36,8 @@ func exportCommand() *cobra.Command {
 		Use:   "export DIR",
 		Short: "Export the data as a ZooKeeper's data directory",
 		Long: `Writes the quorum's data as the data directory of a ZooKeeper (3.4 to 3.9). DIR can be empty, or
-the ZooKeeper's former data directory. Give all members of an ensemble the same files.
+the ZooKeeper's former data directory, whose files then move to version-2.before-ZXID. Give all
+members of an ensemble the same files.
 
 The data comes from the server that runs on --data-dir, from the directory itself if none runs, or
 from --etcd-endpoints. Changes made meanwhile may be missing: stop the writers first.
@@ -41,7 +46,7 @@ Sessions and their ephemeral znodes continue on the ZooKeeper. There are two exc
 that never came from a ZooKeeper, and sessions that began after the way back was given up
 (hquorum stay --for-good). Those sessions expire.
 
-If the quorum is in use, run hquorum leave instead.`,
+To go back to ZooKeeper, run hquorum leave instead: after an export, hquorum is still the quorum.`,
 		Example: `  hquorum export --data-dir /var/lib/hquorum /var/lib/zookeeper
   hquorum export --etcd-endpoints etcd1:2379 --prefix /hquorum/ /var/lib/zookeeper`,
 		Args: cobra.ExactArgs(1),
@@ -51,6 +56,10 @@ If the quorum is in use, run hquorum leave instead.`,
 			done, err := w.run(ctx, cmd, args[0], datadir.Write)
 			if err != nil {
 				return err
+			}
+			if _, err := os.Stat(filepath.Join(args[0], "myid")); err == nil {
+				cmd.PrintErrln("hquorum: warning: hquorum is still the quorum, and serves whenever it runs. " +
+					"To go back to ZooKeeper, run hquorum leave, which also works on a stopped server")
 			}
 			return w.out.print(cmd.OutOrStdout(), done, done.show)
 		},
@@ -101,6 +110,9 @@ func (w *writing) run(ctx context.Context, cmd *cobra.Command, dir string, write
 	}
 	_, missing := os.Stat(dir)
 	err = write(dir, w.logs, t.Tree)
+	if errors.Is(err, datadir.ErrNewerData) {
+		err = fmt.Errorf("%w; if you do not need that data, rename its directory", err)
+	}
 	if info, there := os.Stat(dir); missing != nil && there == nil && info.Sys().(*syscall.Stat_t).Uid == 0 {
 		cmd.PrintErrf("hquorum: %s is new and belongs to root: "+
 			"if the ZooKeeper runs as another user, change the owner (chown -R)\n", dir)

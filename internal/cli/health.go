@@ -45,7 +45,11 @@ Exit code: 0 yes; 1 no, or no answer.`,
 			if admin = cmp.Or(admin, adminOf(input.LookupEnv)); admin == "" {
 				admin = usualAdmin
 				// If there are several, the usual admin port decides.
-				if local, _, err := thisMachine.find(); local != nil {
+				local, _, err := thisMachine.find()
+				if local == nil && err == nil {
+					local = thisMachine.waiting()
+				}
+				if local != nil {
 					admin, transport = nearby.URL, local.Transport()
 				} else if errors.Is(err, nearby.ErrStranger) {
 					return err

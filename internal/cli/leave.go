@@ -1,19 +1,26 @@
 package cli
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
+	"strings"
 
 	"github.com/spf13/cobra"
 
+	"github.com/hquorum/hquorum/backend"
+	"github.com/hquorum/hquorum/internal/base/shell"
 	"github.com/hquorum/hquorum/internal/base/signals"
+	"github.com/hquorum/hquorum/internal/migrate/wayback"
 	"github.com/hquorum/hquorum/internal/server"
 	"github.com/hquorum/hquorum/internal/snapshot"
 	"github.com/hquorum/hquorum/internal/zk/datadir"
+	"github.com/hquorum/hquorum/shim/znode"
 )
 
 func leaveCommand() *cobra.Command {
-	w := writing{saving: saving{packing: string(snapshot.Plain)}}
+	w := leaving{writing: writing{saving: saving{packing: string(snapshot.Plain)}}}
 	cmd := &cobra.Command{
 		Use:   "leave DIR",
 		Short: "Go back to ZooKeeper while clients run",
@@ -22,44 +29,128 @@ clients and accept no more changes. Then DIR is written: the data directory of a
 all znodes and sessions. A trial run comes first: if DIR cannot be written, nothing changes.
 
 Clients wait until a ZooKeeper runs, and then reconnect by themselves. Have everything ready:
-  1. Run this command on one machine.
-  2. For the other members, copy DIR/version-2, or run hquorum export there.
-  3. Stop hquorum on all machines, and start the ZooKeepers on the same addresses.
+  1. Run this command on one machine. DIR is the dataDir of zoo.cfg. Its old files are set aside.
+  2. Run the commands that it prints. They copy the data to the other machines, stop hquorum, and
+     start the ZooKeepers. To see them again, repeat this command.
 
-To cancel before a ZooKeeper has started, run hquorum stay.`,
+To cancel before a ZooKeeper has started, run hquorum stay.
+
+Without a majority, first stop hquorum on all machines, and run hquorum member survive.`,
 		Example: `  hquorum leave --data-dir /var/lib/hquorum /var/lib/zookeeper
-  systemctl disable --now hquorum && systemctl enable --now zookeeper`,
+  hquorum leave --data-dir /var/lib/hquorum --log-dir /log/zookeeper /data/zookeeper`,
 		Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			ctx, stop := signals.Working(cmd.Context())
 			defer stop()
-			tried, err := w.run(ctx, cmd, args[0], datadir.Try)
-			if err != nil {
-				return fmt.Errorf("nothing has changed, and clients are served as before: %w", err)
-			}
-			if tried.Ending > 0 {
-				cmd.PrintErrf("hquorum: warning: %d of %d sessions will expire: a ZooKeeper does not accept their passwords\n",
-					tried.Ending, tried.Sessions)
-			}
-			before, err := server.Leave(ctx, w.options.DataDir)
-			if err != nil {
-				return fmt.Errorf("%w; if clients are disconnected, run hquorum stay", err)
-			}
-			cmd.PrintErrln("hquorum: clients are disconnected; to cancel, run hquorum stay")
-			done, err := w.run(ctx, cmd, args[0], datadir.Write)
-			if err != nil && !before { // after an earlier leave, a ZooKeeper may have started
-				if _, failed := server.Stay(context.WithoutCancel(ctx), w.options.DataDir); failed != nil {
-					return fmt.Errorf("%w; clients stay disconnected until you run hquorum stay: %w", err, failed)
-				}
-				return fmt.Errorf("clients are served again: %w", err)
-			}
-			if err != nil {
-				return err
-			}
-			cmd.PrintErrln("hquorum: now stop hquorum on all machines (systemctl disable --now), and start the ZooKeepers")
-			return w.out.print(cmd.OutOrStdout(), done, done.show)
+			return w.leave(ctx, cmd, args[0])
 		},
 	}
 	w.register(cmd)
 	return cmd
+}
+
+// leaving holds the flags and the state of leave.
+type leaving struct {
+	writing
+	stopped bool // this process stands in for the server
+}
+
+// leave goes back through the server that runs in the data directory, or stands in for a stopped one.
+func (l *leaving) leave(ctx context.Context, cmd *cobra.Command, dir string) error {
+	if l.holds() || !l.options.Embedded() {
+		_ = server.NoteLeave(l.options.DataDir) // a user who cannot write there cannot give orders either
+	}
+	route, err := server.FindRoute(ctx, l.options.DataDir)
+	switch {
+	case errors.Is(err, backend.ErrNotRunning) && l.holds() && l.options.Embedded() && !l.stopped && ctx.Err() == nil:
+		return l.leaveStopped(ctx, cmd, dir)
+	case err != nil:
+		return fmt.Errorf("nothing has changed: %w", err)
+	case route != nil && route.Refusal != "":
+		return errors.New(route.Refusal)
+	}
+	target, err := datadir.Inspect(dir, l.logs)
+	if err := cmp.Or(err, route.Served()); err != nil {
+		return err
+	}
+	if err := l.rehearse(ctx, cmd, target, route); err != nil {
+		return err
+	}
+	if route == nil { // the server was still starting, or is an earlier release
+		route, _ = server.FindRoute(ctx, l.options.DataDir) // without a route, the plan has placeholders
+		route = cmp.Or(route, &server.Route{})
+	}
+	plan := wayback.New(target, route.Servers, route.Members)
+	warn := func() {
+		for _, text := range plan.Warnings() {
+			cmd.PrintErrln("hquorum: warning:", text)
+		}
+	}
+	warn()
+	done, err := l.handBack(ctx, cmd, target)
+	if err != nil {
+		return err
+	}
+	done.Steps = plan.Steps(znode.Zxid(done.Zxid))
+	err = l.out.print(cmd.OutOrStdout(), done, done.show)
+	cmd.PrintErrf("hquorum: now run these commands as root on this machine:\n\n%s\n\n", strings.Join(done.Steps, "\n"))
+	warn()
+	return err
+}
+
+func (l *leaving) leaveStopped(ctx context.Context, cmd *cobra.Command, dir string) error {
+	l.alone()
+	end, err := server.StandIn(ctx, l.options)
+	if errors.Is(err, backend.ErrCluster) {
+		err = errors.New("a stopped member may lack the quorum's latest data")
+	}
+	if err != nil {
+		return fmt.Errorf("nothing has changed: no server answers in %s, and %w. Start a majority of the members. If "+
+			"you cannot, stop them all, run `hquorum member survive --data-dir %s`, and repeat this command",
+			l.options.DataDir, err, shell.Quote(l.options.DataDir))
+	}
+	l.stopped = true
+	return errors.Join(l.leave(ctx, cmd, dir), end())
+}
+
+// rehearse checks that the directory can be written.
+func (l *leaving) rehearse(ctx context.Context, cmd *cobra.Command, to datadir.Target, route *server.Route) error {
+	tried, err := l.run(ctx, cmd, to.Dir, datadir.Try)
+	switch {
+	case err != nil && (route == nil || route.Left || l.stopped):
+		return fmt.Errorf("nothing has changed: %w", err)
+	case err != nil:
+		return fmt.Errorf("nothing has changed, and clients are served as before: %w", err)
+	case tried.Ending > 0:
+		cmd.PrintErrf("hquorum: warning: %d of %d sessions will expire: a ZooKeeper does not accept their passwords\n",
+			tried.Ending, tried.Sessions)
+	}
+	return nil
+}
+
+// handBack disconnects the clients, and writes the directory. If that fails, it cancels its own leave.
+func (l *leaving) handBack(ctx context.Context, cmd *cobra.Command, to datadir.Target) (exported, error) {
+	dir, regardless := l.options.DataDir, context.WithoutCancel(ctx)
+	before, err := server.Leave(regardless, dir, to.Member)
+	if err != nil {
+		return exported{}, fmt.Errorf("%w; hquorum status says who serves now", err)
+	}
+	cmd.PrintErrln("hquorum: clients are disconnected; to cancel, run hquorum stay")
+	done, err := l.run(ctx, cmd, to.Dir, datadir.Write)
+	if err == nil {
+		route, _ := server.FindRoute(regardless, dir) // the files are complete, even if the server has stopped
+		if route != nil && route.Refusal == "" && (!route.Left || route.Zxid != znode.Zxid(done.Zxid)) {
+			return done, errors.New("somebody has run hquorum stay meanwhile: do not start the ZooKeepers")
+		}
+	}
+	if err == nil || before { // after an earlier leave, a ZooKeeper may have started
+		return done, err
+	}
+	if _, failed := server.Stay(regardless, dir); failed != nil {
+		return done, fmt.Errorf("%w; clients stay disconnected until you run hquorum stay: %w", err, failed)
+	}
+	if l.stopped {
+		return done, fmt.Errorf("hquorum is still the quorum: %w", err)
+	}
+	return done, fmt.Errorf("clients are served again: %w", err)
 }

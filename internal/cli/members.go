@@ -22,7 +22,7 @@ them, also without a majority. LAG is how long a server's tree takes to show wha
 FLUSH is how long its disk takes for a write. hquorum member changes the members.`,
 		Example: `  hquorum quorum
   hquorum quorum -o json | jq -r '.members[] | select(.up | not) | .name'`,
-	}, &options{anyCluster: true}, func(ctx context.Context, j *job, _ []string) error {
+	}, &options{anyCluster: true, members: true}, func(ctx context.Context, j *job, _ []string) error {
 		members, err := j.members(ctx)
 		if err != nil {
 			return err

@@ -41,8 +41,10 @@ the command: the message says which.`,
 			return join.Move(ctx, dir, o, func(e *move.Event) error {
 				return out.print(cmd.OutOrStdout(), e, func(row func(...any)) {
 					row(e.State, e.Text)
-					if e.Remedy != "" {
-						row("", e.Remedy)
+					for _, more := range []string{e.Remedy, e.Command} {
+						if more != "" {
+							row("", more)
+						}
 					}
 				})
 			})

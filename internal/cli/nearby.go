@@ -25,10 +25,11 @@ type localServer struct {
 // machine is the machine that a command runs on.
 type machine struct {
 	servers func() []nearby.Server // nearby.All
+	waiters func() []nearby.Server // nearby.Waiting
 	usual   string                 // the default of --zk
 }
 
-var thisMachine = machine{nearby.All, defaultZK}
+var thisMachine = machine{nearby.All, nearby.Waiting, defaultZK}
 
 // answering returns the servers that match and answer.
 func (m machine) answering(match func(nearby.Server) bool) (all []*localServer) {
@@ -43,6 +44,19 @@ func (m machine) answering(match func(nearby.Server) bool) (all []*localServer) 
 		cancel()
 	}
 	return all
+}
+
+// waiting returns the server on this machine that waits for the usual port, or nil.
+func (m machine) waiting() *localServer {
+	for _, s := range (machine{servers: m.waiters}).answering(m.hasUsualPort) {
+		return s
+	}
+	return nil
+}
+
+func (m machine) hasUsualPort(s nearby.Server) bool {
+	_, port, _ := net.SplitHostPort(m.usual) // it is a constant
+	return strings.HasSuffix(s.Address(), ":"+port)
 }
 
 // at returns the server on this machine that has one of these client addresses, or nil.
@@ -128,8 +142,7 @@ func (m machine) dataDir() string {
 	if s, address, _ := m.find(); s != nil && (address == m.usual || len(m.servers()) == 1) {
 		return s.DataDir
 	}
-	_, port, _ := net.SplitHostPort(m.usual) // it is a constant
-	for _, s := range m.answering(func(s nearby.Server) bool { return strings.HasSuffix(s.Address(), ":"+port) }) {
+	for _, s := range m.answering(m.hasUsualPort) {
 		return s.DataDir
 	}
 	return ""

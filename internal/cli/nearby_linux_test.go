@@ -29,14 +29,15 @@ func localQuorums(t *testing.T, quorums ...string) (m machine, addresses []strin
 		if err != nil {
 			t.Fatal(err)
 		}
-		about := nearby.About{Quorum: quorum, DataDir: "/data/" + port.Addr().String()}
+		about := func() nearby.About { return nearby.About{Quorum: quorum, DataDir: "/data/" + port.Addr().String()} }
 		server := nearby.NewHTTPServer(t.Context(), about, httputil.NewSingleHostReverseProxy(api))
 		go func() { _ = server.Serve(l) }()
 		t.Cleanup(func() { server.Close(); port.Close() })
 		addresses = append(addresses, port.Addr().String())
 	}
 	foreign := func(s nearby.Server) bool { return !slices.Contains(addresses, s.Address()) }
-	return machine{func() []nearby.Server { return slices.DeleteFunc(nearby.All(), foreign) }, "127.0.0.1:0"}, addresses
+	own := func() []nearby.Server { return slices.DeleteFunc(nearby.All(), foreign) }
+	return machine{own, bare.waiters, "127.0.0.1:0"}, addresses
 }
 
 func runOn(t *testing.T, m machine, args ...string) (string, error) {

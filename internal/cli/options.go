@@ -28,6 +28,7 @@ type options struct {
 	calls       probe.Wanted      // which of them it calls before it answers, nil if none
 	admin       string
 	socket      *nearby.Server // the way to admin, if that is a server on this machine
+	waiting     *localServer   // the server on this machine, if it waits for the port of zk
 	parent      string         // the path of a cluster key in --zk
 	unusual     bool           // zk was found on this machine, but not at the default address
 	flags       *pflag.FlagSet
@@ -48,6 +49,7 @@ type options struct {
 	anyCluster bool     // --cluster may name a parent that HBase has never used
 	historic   bool     // the command needs the history, even without --at
 	judges     bool     // the command gives a verdict, so it has --silence
+	members    bool     // the command is about hquorum's own servers
 	lasting    bool     // the session lasts until the user stops the command
 }
 
@@ -211,6 +213,12 @@ func (o *options) resolveZK(e environment) (err error) {
 			return err
 		}
 		o.unusual = o.zk[0] != e.usual
+		if local == nil {
+			o.waiting = e.waiting()
+		}
+		if o.waiting != nil && (o.waiting.Displaced || o.members) {
+			local = o.waiting
+		}
 	}
 	if err := o.resolveCluster(); err != nil {
 		return err
@@ -235,6 +243,9 @@ func (o *options) resolveZK(e environment) (err error) {
 // remark prints what the user may not expect: insecure TLS, or a server at an unusual address.
 func (o *options) remark(w io.Writer) {
 	o.credentials.Warn(w)
+	if o.waiting != nil && o.waiting.Displaced && o.admin == "" {
+		_, _ = fmt.Fprintln(w, "hquorum: warning: another program has hquorum's port, so this may be old data")
+	}
 	if o.unusual {
 		_, _ = fmt.Fprintln(w, "hquorum: using the server at", o.zk[0])
 	}

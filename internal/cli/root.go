@@ -3,13 +3,17 @@ package cli
 import (
 	"errors"
 	"fmt"
+	"io/fs"
 	"os"
+	"slices"
 	"strings"
+	"syscall"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/hquorum/hquorum/internal/base/input"
+	"github.com/hquorum/hquorum/internal/base/signals"
 )
 
 // Main runs the command that os.Args names, and returns the exit code. commit is the revision that the program was
@@ -28,10 +32,24 @@ func Main(commit string) int {
 		return 0
 	case errors.As(err, &verdict): // the command has printed its result
 		return int(verdict)
+	case closedOutput(err):
+		return 128 + int(syscall.SIGPIPE) // as if the signal had ended the command
 	}
 	// Print the error on one line, even if it contains line breaks.
 	fmt.Fprintln(os.Stderr, "hquorum: "+strings.Join(strings.Fields(err.Error()), " "))
 	return 1
+}
+
+// closedOutput reports whether err only says that the reader of the command's output has gone.
+func closedOutput(err error) bool {
+	failed, ok := errors.AsType[*fs.PathError](err)
+	return ok && failed.Path == os.Stdout.Name() && errors.Is(failed, syscall.EPIPE)
+}
+
+// administers reports whether cmd belongs to a group whose commands change servers or files. A closed pipe must not
+// end those halfway.
+func administers(cmd *cobra.Command) bool {
+	return cmd != nil && (slices.Contains([]string{"serve", "move", "backup"}, cmd.GroupID) || administers(cmd.Parent()))
 }
 
 // Command returns hquorum with all its commands. commit is as for Main. An error may be an ExitCode.
@@ -49,6 +67,9 @@ HBase and its clients run on it unchanged.`,
 		SilenceErrors: true,
 		SilenceUsage:  true,
 		PersistentPreRun: func(cmd *cobra.Command, _ []string) {
+			if administers(cmd) {
+				signals.OutliveReaders()
+			}
 			for _, w := range misspelt(os.Environ()) {
 				cmd.PrintErrln("hquorum: warning:", w)
 			}

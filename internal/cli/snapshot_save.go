@@ -189,6 +189,9 @@ func (s *saving) stream(ctx context.Context, out io.Writer) (info snapshot.Info,
 				return nil
 			})
 		}
+		if ctx.Err() != nil {
+			return info, errors.New("interrupted")
+		}
 		if !errors.Is(err, backend.ErrNotRunning) || !s.holds() {
 			return info, err
 		}

@@ -27,7 +27,8 @@ import (
 const maxProblems = 5
 
 func statusCommand(e environment) *cobra.Command {
-	return e.apiCommand(&cobra.Command{
+	flags := &options{judges: true}
+	cmd := e.apiCommand(&cobra.Command{
 		Use: "status", Short: "Show whether HBase is healthy, and if not, what is wrong",
 		Long: `Gives the verdict first, then the problems and what to do next, which servers left and why, and the
 active master. Without --cluster it shows all HBase clusters.`,
@@ -36,13 +37,24 @@ active master. Without --cluster it shows all HBase clusters.`,
   hquorum status --zk zk1:2181,zk2:2181,zk3:2181
   hquorum status --admin http://10.0.0.1:8080 -o json | jq '.clusters[].verdict'
   watch -c hquorum status`,
-	}, &options{judges: true}, func(ctx context.Context, j *job, _ []string) error {
+	}, flags, func(ctx context.Context, j *job, _ []string) error {
 		o, err := j.overview(ctx)
 		if err != nil {
 			return err
 		}
 		return printResult(j, o, showOverview)
 	})
+	status := cmd.RunE
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		err := status(cmd, args)
+		// The answer, if any, came from a ZooKeeper, which knows nothing of the move.
+		if s := flags.waiting; s != nil && flags.admin == "" && flags.output == asTable {
+			move := &hbasemodel.Move{Serves: s.About.Serves, Next: s.Next}
+			showMove(&page{w: cmd.OutOrStdout(), zone: e.zone}, move)
+		}
+		return err
+	}
+	return cmd
 }
 
 // overview fetches the data that status shows.
@@ -139,11 +151,19 @@ func showQuorum(p *page, o *api.Status) {
 	if o.About != nil && o.About.Copy != nil {
 		p.labelled("copy", copied(o.About.Copy))
 	}
-	if o.About != nil && len(o.About.Former) > 0 {
+	if o.Members != nil && o.Members.Move != nil {
+		showMove(p, o.Members.Move)
+	} else if o.About != nil && len(o.About.Former) > 0 {
 		p.labelled("zookeeper", cell{
 			"runs again at " + strings.Join(o.About.Former, ",") + ": stop it, its clients see old data", red,
 		})
 	}
+}
+
+// showMove prints who serves the clients, and what to do next.
+func showMove(p *page, m *hbasemodel.Move) {
+	p.labelled("move", cell{text: m.Serves})
+	p.labelled("next step", cell{text: m.Next})
 }
 
 // copied describes the state of a quorum that is a copy of a ZooKeeper, or that is going back to one.

@@ -1,6 +1,8 @@
 package cli
 
 import (
+	"cmp"
+
 	"github.com/spf13/cobra"
 
 	"github.com/hquorum/hquorum/internal/base/signals"
@@ -12,15 +14,15 @@ func stayCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "stay",
 		Short: "Cancel hquorum leave; with --for-good, give up the way back to ZooKeeper",
-		Long: `Cancels hquorum leave. Run it before any ZooKeeper has started. Clients are served again, and you
-can still leave later. If you repeat the command within an hour, nothing changes.
+		Long: `Cancels hquorum leave. Clients are served again, and you can still leave later. The command refuses
+if a ZooKeeper runs, or if its files show that it has served since. You can safely repeat it.
 
 --for-good gives up the way back to ZooKeeper, and cancels hquorum leave too. Until then, new
 sessions get passwords that a ZooKeeper would accept, so anyone who sees a session's id can derive
 its password. Afterwards they get random passwords, and they expire if you go back.
 
-WARNING: if there is no hquorum leave to cancel, and there was none in the last hour, the command
-gives up the way back even without --for-good. Scripts for hquorum 1.0.0 rely on that.`,
+WARNING: if nobody has run hquorum leave since the move, the command gives up the way back even
+without --for-good. Scripts for hquorum 1.0.0 rely on that.`,
 		Example: `  hquorum stay --data-dir /var/lib/hquorum              # cancel hquorum leave
   hquorum stay --data-dir /var/lib/hquorum --for-good   # finish the move from ZooKeeper`,
 		Args: cobra.NoArgs,
@@ -29,6 +31,10 @@ gives up the way back even without --for-good. Scripts for hquorum 1.0.0 rely on
 			defer stop()
 			dir, err := runningDir(dir)
 			if err != nil {
+				return err
+			}
+			route, err := server.FindRoute(ctx, dir)
+			if err := cmp.Or(err, route.Served()); err != nil { // this user may read files that the server cannot
 				return err
 			}
 			stay := server.Stay

@@ -7,7 +7,9 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 
+	"github.com/hquorum/hquorum/internal/migrate/stage"
 	"github.com/hquorum/hquorum/internal/server/config"
 	"github.com/hquorum/hquorum/internal/server/nearby"
 )
@@ -27,9 +29,39 @@ func (p *process) announce(ctx context.Context, listeners []net.Listener) {
 		p.Log.Warn().Err(err).Msg("commands on this machine will need --admin or --zk to find this server")
 		return
 	}
+	p.admin.serve(nearby.NewHTTPServer(ctx, p.about, p.admin), l)
+}
+
+// announceWaiting lets commands find a server that does not have its client ports yet, until end is called.
+func (p *process) announceWaiting(ctx context.Context) (end func()) {
+	_, port, _ := net.SplitHostPort(slices.Concat(p.Config.Listen, p.Config.TLS.Listen)[0]) // validated at the start
+	l, err := nearby.ListenWaiting(port)
+	if err != nil { // commands need --admin
+		return func() {}
+	}
+	server := nearby.NewHTTPServer(ctx, p.aboutWaiting, p.admin)
+	var serving sync.WaitGroup
+	serving.Go(func() { _ = server.Serve(l) }) // it ends with Close
+	return func() {
+		_ = server.Close() // nothing depends on it
+		serving.Wait()
+	}
+}
+
+func (p *process) about() nearby.About {
 	about := nearby.About{Admin: p.adminURL(), Quorum: quorumName(p.Config)}
 	about.DataDir, _ = filepath.Abs(p.Config.DataDir) // without it, commands need --data-dir
-	p.admin.serve(nearby.NewHTTPServer(ctx, about, p.admin), l)
+	return about
+}
+
+func (p *process) aboutWaiting() nearby.About {
+	about, now := p.about(), stage.Of(stage.Facts{})
+	about.Displaced = p.missingPort() != nil
+	if p.loaded.Load() {
+		now, about.Displaced = p.progress.stage(p.progress.members()), p.server.Source() == nil
+	}
+	about.Serves, about.Next = now.Serves, now.Next
+	return about
 }
 
 // adminURL returns the URL at which this machine reaches the admin port, or "" if there is none.

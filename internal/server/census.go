@@ -31,14 +31,15 @@ import (
 const historyPath = "/history"
 
 // startCensus starts tracking the other members, and filling the gaps in this server's history from theirs.
-func (p *process) startCensus(ctx context.Context, group *errgroup.Group) (*census.Census, error) {
+func (p *process) startCensus(ctx context.Context, group *errgroup.Group, back *wayBack) (*census.Census, error) {
 	own, err := shimsource.New(p.server.Server)
 	if err != nil {
 		return nil, err
 	}
 	o := census.Options{
 		Server: p.server.Server, Backend: p.server.Backend, Keys: p.server.Store, Own: own,
-		Name: p.name(), Report: p.reporter(),
+		Name: p.name(), Report: p.reporter(), Move: p.progress.describe,
+		Routes: map[string]http.Handler{servedPath: orderHandler(back.servedHere)},
 	}
 	if p.ports.questions != nil {
 		o.Listener, o.Address = p.ports.questions.Relay, p.ports.relay.Address
@@ -48,9 +49,10 @@ func (p *process) startCensus(ctx context.Context, group *errgroup.Group) (*cens
 	o.Loads = func(time.Time) ([]hbasemodel.Load, error) { return nil, nil }
 	if dir != "" {
 		o.Loads = func(since time.Time) ([]hbasemodel.Load, error) { return past.Loads(dir, since) }
-		o.Routes = map[string]http.Handler{historyPath: shareHistory(dir)}
+		o.Routes[historyPath] = shareHistory(dir)
 	}
 	c := census.New(o)
+	back.members, back.ask = c.Membership, c.Each
 	group.Go(func() error { c.Run(ctx); return nil })
 	if dir != "" && o.Listener != nil {
 		filler := history.Filler{Dir: dir, Began: began, Ask: askForHistory(c), Log: p.Log}
@@ -104,6 +106,7 @@ func (p *process) reporter() func() hbasemodel.Member {
 		m, load := slow.get(), p.server.Load()
 		m.Since, m.Version, m.Settings = began, version.Number, settings
 		m.Clients, m.LagMs = load.Connections, milliseconds(load.Lag)
+		m.Move = string(p.Join.Activity())
 		if err := p.server.Parts().Suspended(); err != nil {
 			m.Problem = "serves no clients: " + err.Error()
 		}

@@ -4,13 +4,12 @@ import (
 	"context"
 	"os"
 	"path/filepath"
-	"time"
 
 	"github.com/rs/zerolog"
 
 	"github.com/hquorum/hquorum/internal/base/disk"
-	"github.com/hquorum/hquorum/internal/base/pause"
 	"github.com/hquorum/hquorum/internal/migrate/join"
+	"github.com/hquorum/hquorum/internal/migrate/stage"
 	"github.com/hquorum/hquorum/internal/server/config"
 	"github.com/hquorum/hquorum/shim"
 )
@@ -32,7 +31,7 @@ func (f leftFile) exists() bool {
 	return f != "" && err == nil
 }
 
-const leftText = "This quorum has gone back to a ZooKeeper (hquorum leave). To cancel that, run hquorum stay.\n"
+const leftText = "This quorum has gone back to a ZooKeeper (hquorum leave). hquorum status says what to do.\n"
 
 // follow keeps the file up to date until ctx ends.
 func (f leftFile) follow(ctx context.Context, server *shim.Server) error {
@@ -55,18 +54,10 @@ func (f leftFile) set(left bool) {
 }
 
 // serveLater waits until no ZooKeeper serves the tree any more, and then opens the client ports.
-func serveLater(ctx context.Context, server *shim.Server, open join.Open, log zerolog.Logger) error {
-	switch {
-	case server.Left():
-		log.Warn().Msg("this quorum has gone back to a ZooKeeper, and leaves the client ports to it; " +
-			"to cancel that, run `hquorum stay`")
-	case server.Source() != nil:
-		log.Warn().Msg("this server holds a copy of ZooKeeper's data, and ZooKeeper still serves the clients: " +
-			"run `hquorum join` to update the copy, and then `hquorum move` to replace ZooKeeper")
+func serveLater(ctx context.Context, h join.Host, log zerolog.Logger) error {
+	if s := h.Stage(ctx); s.State != stage.Settled && s.State != stage.Moved {
+		log.Warn().Msg(s.String())
 	}
-	for server.Source() != nil && ctx.Err() == nil {
-		_ = pause.For(ctx, 200*time.Millisecond) // the loop ends with ctx
-	}
-	open(ctx, func(err error) { log.Warn().Err(err).Msg("waiting for the address") })
+	h.Open(ctx, func(err error) { log.Warn().Err(err).Msg("waiting for the address") })
 	return nil
 }

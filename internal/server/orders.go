@@ -17,12 +17,14 @@ import (
 	"github.com/hquorum/hquorum/internal/server/config"
 	"github.com/hquorum/hquorum/internal/server/instance"
 	"github.com/hquorum/hquorum/internal/snapshot"
+	"github.com/hquorum/hquorum/internal/zk/datadir"
 	"github.com/hquorum/hquorum/shim"
 )
 
 // The paths of the orders that a server accepts on the socket in its data directory.
 const (
 	leavePath    = "/leave"
+	routePath    = leavePath + "/route"
 	stayPath     = "/stay"
 	forGoodPath  = stayPath + "/for-good" // also gives up the way back
 	snapshotPath = "/snapshot"
@@ -32,14 +34,25 @@ const (
 // leftBefore is the answer of a server that has already left.
 const leftBefore = "it has left before"
 
+// FindRoute asks the server running in dir about the way back. The route is nil if the server is starting, or older
+// than release 1.4.0.
+func FindRoute(ctx context.Context, dir string) (*Route, error) {
+	r, err := order[*Route](ctx, backend.Manage(dir), routePath)
+	if errors.Is(err, errors.ErrUnsupported) {
+		return nil, nil
+	}
+	return r, err
+}
+
 // Leave orders the server running in dir to hand the tree back to a ZooKeeper. After that, no server of its quorum
-// serves clients. before is true if the quorum had already left.
-func Leave(ctx context.Context, dir string) (before bool, err error) {
-	said, err := order[string](ctx, backend.Manage(dir), leavePath)
+// serves clients. to names that ZooKeeper's directories. before is true if the quorum had already left.
+func Leave(ctx context.Context, dir string, to datadir.Member) (before bool, err error) {
+	query := url.Values{"dir": {to.Dir}, "logs": {to.Logs}}
+	said, err := order[string](ctx, backend.Manage(dir), leavePath+"?"+query.Encode())
 	return said == leftBefore, err
 }
 
-// Stay orders the server running in dir to cancel Leave. If the quorum has not left within repeatWindow, the server
+// Stay orders the server running in dir to cancel Leave. If nobody has tried to leave since the move, the server
 // gives up the way back to ZooKeeper instead. Stay returns the server's description of what it did.
 func Stay(ctx context.Context, dir string) (string, error) {
 	return order[string](ctx, backend.Manage(dir), stayPath)
@@ -57,9 +70,15 @@ func Snapshot(ctx context.Context, dir string, packing snapshot.Packing) (io.Rea
 
 // takeOrders registers the handlers for all orders on the socket of s.
 func takeOrders(s *instance.Instance, back *wayBack, o config.Options, log zerolog.Logger) {
-	s.Backend.Handle(http.MethodPost+" "+leavePath, orderHandler(back.leave))
-	s.Backend.Handle(http.MethodPost+" "+stayPath, orderHandler(back.stay))
-	s.Backend.Handle(http.MethodPost+" "+forGoodPath, orderHandler(back.stayForGood))
+	s.Backend.Handle(http.MethodPost+" "+routePath, orderHandler(back.route))
+	s.Backend.Handle(http.MethodPost+" "+leavePath, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		to := datadir.Member{Dir: r.FormValue("dir"), Logs: r.FormValue("logs")}
+		orderHandler(func(ctx context.Context) (string, error) { return back.leave(ctx, to) }).ServeHTTP(w, r)
+	}))
+	for _, path := range []string{stayPath, forGoodPath} {
+		stay := func(ctx context.Context) (string, error) { return back.stay(ctx, path == forGoodPath) }
+		s.Backend.Handle(http.MethodPost+" "+path, orderHandler(stay))
+	}
 	s.Backend.Handle(verifyPath, verifyHandler(s, o))
 	takeCrashOrders(s, o)
 	s.Backend.Handle(snapshotPath, snapshotHandler(s, o, log.With().Str("part", "snapshot").Logger()))

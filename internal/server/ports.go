@@ -14,7 +14,9 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/hquorum/hquorum/internal/base/pause"
+	"github.com/hquorum/hquorum/internal/etcd/datadir"
 	"github.com/hquorum/hquorum/internal/member/peerport"
+	"github.com/hquorum/hquorum/internal/migrate/ensemble"
 	"github.com/hquorum/hquorum/internal/server/config"
 	"github.com/hquorum/hquorum/shim"
 )
@@ -22,6 +24,7 @@ import (
 // ports holds a server's listeners.
 type ports struct {
 	clients []net.Listener // in the order of listenAll
+	taken   error          // why clients is nil, if another program has one of these ports
 	admin   net.Listener   // nil without --admin-listen
 	relay   *shim.Relay    // nil if no other server forwards writes
 	// questions separates the census requests on the relay's port. It is set once the backend is open.
@@ -29,7 +32,7 @@ type ports struct {
 }
 
 // openPorts opens all ports. It opens the client ports only if clients is true.
-func openPorts(o config.Options, log zerolog.Logger, clients bool) (_ *ports, err error) {
+func openPorts(ctx context.Context, o config.Options, log zerolog.Logger, clients bool) (_ *ports, err error) {
 	p := &ports{}
 	defer func() {
 		if err != nil {
@@ -37,9 +40,10 @@ func openPorts(o config.Options, log zerolog.Logger, clients bool) (_ *ports, er
 		}
 	}()
 	if clients {
-		if p.clients, err = listenAll(o); err != nil {
-			return nil, err
-		}
+		p.clients, p.taken = listenAll(o)
+	}
+	if p.taken != nil && (!errors.Is(p.taken, errInUse) || !waitsForPort(ctx, o)) {
+		return nil, p.taken
 	}
 	if o.AdminListen != "" {
 		if p.admin, err = Listen("--admin-listen", o.AdminAddress()); err != nil {
@@ -48,6 +52,27 @@ func openPorts(o config.Options, log zerolog.Logger, clients bool) (_ *ports, er
 	}
 	p.relay, err = openRelay(o, log)
 	return p, err
+}
+
+// waitsForPort reports whether a server starts although its client port is in use. A member with data has a vote, and
+// any server has to report a ZooKeeper that has returned.
+func waitsForPort(ctx context.Context, o config.Options) bool {
+	if o.Embedded() && !(datadir.Dir{Path: o.DataDir}).HasEtcd() {
+		return false
+	}
+	return o.Embedded() && !o.Alone() || ensemble.Former(ctx, plainAddress(o)).Majority
+}
+
+// plainAddress returns where this machine reaches the first client port without TLS, or "" if there is none.
+func plainAddress(o config.Options) string {
+	if len(o.Listen) == 0 {
+		return ""
+	}
+	host, port, _ := net.SplitHostPort(o.Listen[0]) // validated at the start
+	if host == "" || net.ParseIP(host).IsUnspecified() {
+		host = "127.0.0.1"
+	}
+	return net.JoinHostPort(host, port)
 }
 
 // close closes the listeners that are still open.
@@ -102,22 +127,26 @@ func takeClients(group *errgroup.Group, server *shim.Server, o config.Options, l
 	}
 }
 
-// openWhenFree opens the client ports as soon as they are free, and passes the listeners to serve.
-func openWhenFree(ctx context.Context, o config.Options, serve func([]net.Listener), report func(error)) {
+// openWhenFree opens the client ports as soon as they are free and it is hquorum's turn. It returns nil if ctx ends.
+func (p *process) openWhenFree(ctx context.Context, report func(error)) []net.Listener {
 	var reported time.Time
-	for ctx.Err() == nil {
-		listeners, err := listenAll(o)
+	for p.progress.awaitTurn(ctx); ctx.Err() == nil; p.progress.awaitTurn(ctx) {
+		listeners, err := listenAll(p.Config)
 		if err == nil {
-			serve(listeners)
-			return
+			p.portProblem.Store(nil)
+			return listeners
 		}
+		p.portProblem.Store(&err)
 		if time.Since(reported) > 5*time.Second {
 			report(err)
 			reported = time.Now()
 		}
 		_ = pause.For(ctx, 20*time.Millisecond) // the loop ends with ctx
 	}
+	return nil
 }
+
+var errInUse = errors.New("is in use")
 
 // Listen listens on the address that flag has set. The error tells the operator what to do.
 func Listen(flag, address string) (net.Listener, error) {
@@ -126,7 +155,8 @@ func Listen(flag, address string) (net.Listener, error) {
 	case err == nil:
 		return l, nil
 	case errors.Is(err, syscall.EADDRINUSE):
-		return nil, fmt.Errorf("%s %s is in use: stop what listens there (a ZooKeeper? another hquorum?) or choose another address", flag, address)
+		return nil, fmt.Errorf("%s %s %w: stop what listens there (a ZooKeeper? another hquorum?) "+
+			"or choose another address", flag, address, errInUse)
 	case errors.Is(err, syscall.EACCES):
 		return nil, fmt.Errorf("%s %s: not allowed: choose a port above 1023 or run with the privilege to bind it", flag, address)
 	case errors.Is(err, syscall.EADDRNOTAVAIL):

@@ -62,6 +62,9 @@ type process struct {
 	admin       *adminPort
 	zxidFile    *zxidFile
 	server      *instance.Instance
+	progress    progress
+	loaded      atomic.Bool                      // server and progress are ready
+	endWaiting  func()                           // see announceWaiting
 	model       atomic.Pointer[hbasemodel.Model] // an empty one until the lookout exists
 	portProblem atomic.Pointer[error]            // why the client ports are not open yet
 }
@@ -132,7 +135,7 @@ func (p *process) prepare(ctx context.Context) (err error) {
 		return err
 	}
 	p.leftFile = leftFileOf(p.Config)
-	if p.ports, err = openPorts(p.Config, p.Log, p.Join == nil && !p.leftFile.exists()); err != nil {
+	if p.ports, err = openPorts(ctx, p.Config, p.Log, p.Join == nil && !p.leftFile.exists()); err != nil {
 		return err
 	}
 	p.whenClosed(p.ports.close)
@@ -151,6 +154,11 @@ func (p *process) prepare(ctx context.Context) (err error) {
 	p.whenClosed(endTraces)
 	p.starting = newStarting(p.Config, p.credentials, p.ports.clients)
 	p.whenClosed(p.starting.end)
+	if p.ports.taken != nil {
+		p.Log.Error().Err(p.ports.taken).Msg("starting without the client port")
+		p.portProblem.Store(&p.ports.taken)
+		p.starting.portProblem = p.ports.taken
+	}
 	p.admin = newAdminPort(p.starting)
 	p.whenClosed(p.admin.close)
 	if l := p.ports.admin; l != nil {
@@ -158,6 +166,9 @@ func (p *process) prepare(ctx context.Context) (err error) {
 	}
 	if p.ports.clients != nil {
 		p.announce(ctx, p.ports.clients)
+	} else {
+		p.endWaiting = p.announceWaiting(ctx)
+		p.whenClosed(p.endWaiting)
 	}
 	return nil
 }
@@ -181,6 +192,9 @@ func (p *process) load(ctx context.Context) (err error) {
 	}
 	p.server, err = instance.Open(ctx, o)
 	p.starting.end()
+	if errors.Is(err, shim.ErrNoData) && p.ports.taken != nil {
+		return p.ports.taken
+	}
 	if errors.Is(err, shim.ErrNoData) && restoreBegun(p.Config) {
 		return fmt.Errorf("a restore was started here but not finished: run it again, "+
 			"or empty %s to start without data", p.Config.DataDir)
@@ -231,7 +245,8 @@ func (p *process) configure(s *instance.Instance) (c shim.Config, err error) {
 	}
 	c, err = shimConfig(p.Config, p.credentials, p.observers, p.Log)
 	c.ZxidFloor = p.zxidFile.zxid
-	c.RequireData = c.RequireData || restoreBegun(p.Config)
+	c.RequireData = c.RequireData || restoreBegun(p.Config) || p.ports.taken != nil
+	c.FormerRunning = func(context.Context, string) []string { return p.progress.last().Running }
 	c.Relay = p.ports.relay
 	c.AwaitListener, c.PortProblem = true, p.missingPort
 	c.Reports = instance.LastReport(p.hbaseOptions)
@@ -257,16 +272,19 @@ func (p *process) hbaseOptions(parent string) hbaserpc.Options {
 
 // serve starts all long-running goroutines in group. running is the group's context.
 func (p *process) serve(running context.Context, group *errgroup.Group) error {
-	members, err := p.startCensus(running, group)
+	p.progress.server, p.progress.address = p.server.Server, plainAddress(p.Config)
+	p.progress.waits = func() bool { return p.missingPort() != nil }
+	back := &wayBack{progress: &p.progress, keys: p.server.Store, name: p.name(), dir: p.Config.DataDir}
+	members, err := p.startCensus(running, group, back)
 	if err != nil {
 		return err
 	}
-	paused := func(command string, from, until time.Time) {
+	back.paused = func(command string, from, until time.Time) {
 		if err := members.RecordPause(running, command, from, until); err != nil {
 			p.Log.Warn().Err(err).Msg("cannot record the " + command + ", so hquorum incident will not show it")
 		}
 	}
-	back := &wayBack{server: p.server.Server, paused: paused}
+	p.loaded.Store(true)
 	takeOrders(p.server, back, p.Config, p.Log)
 	embedded := p.server.Backend.Embedded
 	p.server.Parts().Words.Include(func() admin.Ensemble { return ensembleOf(members.Membership(), embedded) })
@@ -278,37 +296,41 @@ func (p *process) serve(running context.Context, group *errgroup.Group) error {
 	p.server.Parts().Words.Await(poll.Of(p.server.Backend).Unreached())
 	p.admin.pause() // clients are served a moment before the admin handlers are ready
 	p.trail.Started()
-	p.serveClients(running, group, func(from, until time.Time) { paused("move", from, until) })
+	p.serveClients(running, group, func(from, until time.Time) { back.paused("move", from, until) })
 	p.serveAdmin(running, group, seen, memberMetrics{members, p.name()})
 	group.Go(func() error { return p.zxidFile.follow(running, p.server.Server) })
 	group.Go(func() error { return p.leftFile.follow(running, p.server.Server) })
-	group.Go(func() error { return back.follow(running) })
+	group.Go(func() error { return p.progress.follow(running) })
+	group.Go(func() error {
+		eachSecond(running, func() { _ = back.share(running) }) // the next second tries again
+		return nil
+	})
 	notify(daemon.SdNotifyReady, p.Log)
 	return nil
 }
 
 // serveClients starts serving clients: at once, or as soon as ZooKeeper has released their ports. For moved,
-// see join.Copy.Run.
+// see join.Host.
 func (p *process) serveClients(running context.Context, group *errgroup.Group, moved func(from, until time.Time)) {
 	take := func(listeners []net.Listener) { takeClients(group, p.server.Server, p.Config, listeners, p.Log) }
-	open := func(ctx context.Context, report func(error)) {
-		openWhenFree(ctx, p.Config, func(listeners []net.Listener) {
-			p.portProblem.Store(nil)
-			take(listeners)
-			if p.ports.clients == nil {
-				p.announce(running, listeners)
-			}
-		}, func(err error) {
-			p.portProblem.Store(&err)
-			report(err)
-		})
+	host := join.Host{Moved: moved, Members: p.progress.members, Stage: p.progress.now}
+	host.Open = func(ctx context.Context, report func(error)) {
+		listeners := p.openWhenFree(ctx, report)
+		take(listeners)
+		if listeners != nil && p.ports.clients == nil {
+			p.announce(running, listeners)
+			p.endWaiting()
+		}
+	}
+	if p.Join == nil {
+		join.Refuse(p.server.Backend, host)
 	}
 	switch {
 	case p.Join != nil:
-		group.Go(func() error { return p.Join.Run(running, p.server, p.Config, open, moved, p.Log) })
+		group.Go(func() error { return p.Join.Run(running, p.server, p.Config, host, p.Log) })
 	case p.server.Source() != nil, p.ports.clients == nil:
 		closeAll(p.ports.clients)
-		group.Go(func() error { return serveLater(running, p.server.Server, open, p.Log) })
+		group.Go(func() error { return serveLater(running, host, p.Log) })
 	default:
 		take(p.ports.clients)
 	}

@@ -26,9 +26,10 @@ import (
 // converts data. Meanwhile a doorman takes the client connections. As the admin port's handler, starting reports what
 // the server is waiting for.
 type starting struct {
-	reason   atomic.Pointer[string]
-	commands http.Handler // answers below /commands
-	end      func()       // releases the listeners to the server
+	reason      atomic.Pointer[string]
+	commands    http.Handler // answers below /commands
+	portProblem error        // why the server lacks its client port
+	end         func()       // releases the listeners to the server
 }
 
 // newStarting takes the connections on the listeners until end is called.
@@ -67,6 +68,9 @@ func (s *starting) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	reason := *s.reason.Load()
 	text, status := api.Starting+reason, http.StatusServiceUnavailable
+	if s.portProblem != nil {
+		text += "; " + s.portProblem.Error()
+	}
 	switch r.URL.Path {
 	case "/healthz":
 		status = http.StatusOK
@@ -75,7 +79,8 @@ func (s *starting) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Content-Type", "application/problem+json")
 		w.WriteHeader(status)
 		_ = json.NewEncoder(w).Encode(map[string]any{ // the caller may have gone
-			"title": http.StatusText(status), "status": status, "detail": text, "problems": startProblems(reason),
+			"title": http.StatusText(status), "status": status, "detail": text,
+			"problems": append(portProblems(s.portProblem), startProblems(reason)...),
 		})
 		return
 	}
@@ -93,4 +98,13 @@ func startProblems(reason string) []doctor.Anomaly {
 	lost.Summary = "This member cannot start"
 	lost.Message = lost.Summary + ": " + reason + "."
 	return []doctor.Anomaly{lost}
+}
+
+// portProblems returns the doctor's problem if a client port is in use.
+func portProblems(taken error) []doctor.Anomaly {
+	own := hbasemodel.Member{Name: "this member", Up: true}
+	if taken != nil {
+		own.PortProblem, _, _ = strings.Cut(taken.Error(), ": ")
+	}
+	return doctor.ExamineMembers(&hbasemodel.Membership{Members: []hbasemodel.Member{own}}, time.Now())
 }

@@ -1,74 +1,217 @@
 package server
 
 import (
+	"cmp"
 	"context"
-	"sync/atomic"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"net"
+	"os"
+	"path/filepath"
 	"time"
 
-	"github.com/hquorum/hquorum/shim"
+	"github.com/hquorum/hquorum/internal/migrate/handover"
+	"github.com/hquorum/hquorum/internal/migrate/stage"
+	"github.com/hquorum/hquorum/internal/server/census"
+	"github.com/hquorum/hquorum/internal/shim/replica"
+	"github.com/hquorum/hquorum/internal/zk/datadir"
+	"github.com/hquorum/hquorum/shim/store"
+	"github.com/hquorum/hquorum/shim/znode"
 )
 
 // wayBack carries out the orders to go back to a ZooKeeper, or to stay.
 type wayBack struct {
-	server *shim.Server
+	*progress
+	keys   census.Keys
+	name   string                                      // of this member
+	dir    string                                      // its data directory
 	paused func(command string, from, until time.Time) // records a period in which no client was served
-	left   atomic.Pointer[time.Time]                   // the last time that the quorum was seen to have left
+	// ask requests a path from the other members, as census.Census.Each does.
+	ask func(ctx context.Context, path string, read func(io.Reader) error) error
 }
 
-// repeatWindow is how long after `hquorum leave` a second order to stay counts as a repetition. A repetition must not
-// give up the way back: the operator only wants to be sure that clients are served.
-const repeatWindow = time.Hour
+const (
+	// leaveKey exists once somebody has tried to leave. It holds the directories of the last leave, if any, as JSON.
+	leaveKey store.Key = "m/note/move/leave"
+	// triedFile, in the data directory, stands in for leaveKey until the server can write that.
+	triedFile = "LEAVE-TRIED"
+	// servedPath is the endpoint at which a member reports whether the ZooKeeper on its machine has served.
+	servedPath = "/served"
+)
 
-// follow polls the quorum's state until ctx ends, because the order to leave or stay may go to another server.
-func (w *wayBack) follow(ctx context.Context) error {
-	eachSecond(ctx, func() {
-		if w.server.Left() {
-			w.note()
-		}
-	})
+// NoteLeave records in a server's data directory that somebody tries to leave. If the attempt fails, a Stay after it
+// must not give up the way back. This needs neither a running server nor a majority.
+func NoteLeave(dir string) error { return os.WriteFile(filepath.Join(dir, triedFile), nil, 0o600) }
+
+// share tells the other servers what NoteLeave has recorded.
+func (w *wayBack) share(ctx context.Context) error {
+	file := filepath.Join(w.dir, triedFile)
+	if _, err := os.Stat(file); errors.Is(err, fs.ErrNotExist) || errors.Is(err, fs.ErrPermission) {
+		return nil
+	}
+	if err := w.noteAttempt(ctx); err != nil {
+		return err
+	}
+	_ = os.Remove(file) // if it stays, it is shared again
 	return nil
 }
 
-func (w *wayBack) note() {
-	now := time.Now()
-	w.left.Store(&now)
+func (w *wayBack) noteAttempt(ctx context.Context) error {
+	_, err := replica.CommitOnce(ctx, w.server.Parts().Store, store.Txn{
+		Compares: []store.Compare{{Key: leaveKey}}, Ops: []store.Op{{Key: leaveKey, Value: []byte("{}")}},
+	})
+	return err
+}
+
+// Route is what a server knows about the way back.
+type Route struct {
+	// Refusal says why the quorum cannot leave now. If it is set, the other fields are not.
+	Refusal string
+	// Servers describes the former ZooKeeper, as for ensemble.Former. Members names hquorum's other members.
+	Servers string
+	Members []string
+	// Tried means that somebody has tried to leave, and Left that the quorum has left.
+	Tried, Left bool
+	// Written holds the directories of the last leave, and Zxid is the tree's last zxid.
+	Written datadir.Member
+	Zxid    znode.Zxid
+}
+
+// Served returns an error if the files on this machine show that a ZooKeeper has served since the quorum left.
+// r may be nil.
+func (r *Route) Served() error {
+	if r == nil || !r.Left || r.Written.Dir == "" {
+		return nil
+	}
+	err := datadir.CheckNothingNewer(r.Written.Dir, r.Written.Logs, r.Zxid)
+	if !errors.Is(err, datadir.ErrNewerData) { // files that cannot be read are no evidence
+		return nil
+	}
+	host, _ := os.Hostname() // only for the message
+	return fmt.Errorf("ZooKeeper has served since hquorum leave, and hquorum lacks its writes: on %s, %w. Start the "+
+		"ZooKeepers, and move in again with the line `join` in hquorum.yaml. To give up those writes instead, "+
+		"rename version-2 in the dataDir and dataLogDir of each ZooKeeper, and repeat this command", host, err)
+}
+
+// route carries out FindRoute.
+func (w *wayBack) route(ctx context.Context) (Route, error) {
+	if _, refusal := w.now(ctx).After(stage.Leave); refusal != nil {
+		return Route{Refusal: refusal.Error()}, nil //nolint:nilerr // the refusal is the answer
+	}
+	return w.read(ctx)
+}
+
+func (w *wayBack) read(ctx context.Context) (Route, error) {
+	own := w.server.Parts()
+	err := cmp.Or(w.share(ctx), own.Replica.CatchUp(ctx, own.Store))
+	note, failed := w.keys.Get(ctx, leaveKey)
+	if err := cmp.Or(err, failed); err != nil {
+		return Route{}, fmt.Errorf("the quorum does not answer (%w), and may have lost its majority. %s", err,
+			stage.WithoutMajority)
+	}
+	r := Route{Servers: own.Replica.Former(), Tried: len(note.Value) > 0, Left: w.server.Left(), Zxid: w.server.Zxid()}
+	_ = json.Unmarshal(note.Value, &r.Written) // without the note, the directories are unknown
+	for _, member := range w.members().Members {
+		if member.Name != w.name {
+			host, _, _ := net.SplitHostPort(member.Name) // only names on an external etcd have a port
+			r.Members = append(r.Members, cmp.Or(host, member.Name))
+		}
+	}
+	return r, nil
+}
+
+// permit returns the route, and the state to which a command leads. It fails if a ZooKeeper runs, or if the files on
+// any member's machine show that one has served since the quorum left.
+func (w *wayBack) permit(ctx context.Context, c stage.Command) (Route, stage.State, error) {
+	r, err := w.read(ctx)
+	if err == nil && r.Left {
+		err = cmp.Or(r.Served(), w.servedElsewhere(ctx))
+	}
+	next, refusal := w.now(context.WithoutCancel(ctx)).After(c) // last, because the other steps can wait
+	return r, next, cmp.Or(refusal, err)
+}
+
+// servedElsewhere returns what Route.Served returns on another member. A member that does not answer has no evidence.
+func (w *wayBack) servedElsewhere(ctx context.Context) (served error) {
+	ctx, cancel := context.WithTimeout(ctx, formerInterval)
+	defer cancel()
+	_ = w.ask(ctx, servedPath, func(answer io.Reader) error {
+		var line orderLine[string]
+		if err := json.NewDecoder(answer).Decode(&line); err != nil || line.Said == "" {
+			return io.EOF // ask the next one
+		}
+		served = errors.New(line.Said)
+		return nil
+	})
+	return served
+}
+
+// servedHere answers another member's servedElsewhere.
+func (w *wayBack) servedHere(ctx context.Context) (evidence string, err error) {
+	r, err := w.read(ctx)
+	if served := r.Served(); served != nil {
+		evidence = served.Error()
+	}
+	return evidence, err
 }
 
 // leave carries out Leave. It returns leftBefore if the quorum had already left.
-func (w *wayBack) leave(ctx context.Context) (string, error) {
-	if w.server.Left() {
+func (w *wayBack) leave(ctx context.Context, to datadir.Member) (string, error) {
+	r, _, err := w.permit(ctx, stage.Leave)
+	if err != nil {
+		return "", err
+	}
+	note, _ := json.Marshal(to) // cannot fail
+	if _, err := w.keys.Commit(ctx, store.Txn{Ops: []store.Op{{Key: leaveKey, Value: note}}}); err != nil {
+		return "", err
+	}
+	if r.Left {
 		return leftBefore, nil
 	}
 	return "", w.server.Leave(ctx)
 }
 
-// stay carries out Stay, and returns a description of what it did.
-func (w *wayBack) stay(ctx context.Context) (string, error) {
-	if w.server.Left() {
-		w.note()
-		const said = "hquorum leave is cancelled: clients are served again, and you can still go back to ZooKeeper"
-		return said, w.cancel(ctx, w.server.Stay)
+// stay carries out Stay or StayForGood, and returns a description of what it did.
+func (w *wayBack) stay(ctx context.Context, forGood bool) (string, error) {
+	r, next, err := w.permit(ctx, stage.Stay)
+	if err == nil && next == stage.Moved {
+		err = w.cancel(ctx)
 	}
-	if left := w.left.Load(); left != nil && time.Since(*left) < repeatWindow {
-		return "nothing to do: hquorum leave was cancelled before, and clients are served. " +
+	switch {
+	case err != nil:
+		return "", err
+	case !forGood && next == stage.Moved:
+		return "hquorum leave is cancelled: clients are served again, and you can still go back to ZooKeeper. " +
+			"Do not run the steps that it printed: their data is out of date. To keep the ZooKeepers from starting, " +
+			stage.Block, nil
+	case !forGood && r.Tried:
+		return "nothing to do: hquorum leave was cancelled before or has failed, and clients are served. " +
 			"To give up the way back to ZooKeeper, add --for-good", nil
 	}
-	return w.stayForGood(ctx)
-}
-
-// stayForGood carries out StayForGood.
-func (w *wayBack) stayForGood(ctx context.Context) (string, error) {
 	const said = "the way back to ZooKeeper is given up: sessions opened from now on would not survive a move back"
-	w.left.Store(nil)
-	return said, w.cancel(ctx, w.server.StayForGood)
+	return said, w.server.StayForGood(ctx)
 }
 
-// cancel calls stay. If that cancels a leave, it records how long the quorum has not served.
-func (w *wayBack) cancel(ctx context.Context, stay func(context.Context) error) error {
-	source := w.server.Source()
-	err := stay(ctx)
-	if err == nil && source != nil {
-		w.paused("stay", time.UnixMilli(source.Since), time.Now())
+// cancel makes hquorum the quorum again, and records how long it has not served.
+func (w *wayBack) cancel(ctx context.Context) error {
+	at, source := handover.At(w.server.Parts()), w.server.Source()
+	if source == nil { // another order was faster
+		return nil
 	}
-	return err
+	err := cmp.Or(w.noteAttempt(ctx), at.Commit(ctx, at.Begin()))
+	if err == nil {
+		at = handover.At(w.server.Parts())
+		err = at.Settle(ctx, w.look(ctx, formerInterval).Majority)
+	}
+	if err != nil {
+		return fmt.Errorf("hquorum stay may still take effect, so see hquorum status before you go on: %w", err)
+	}
+	if w.server.Source() != nil || w.last().Majority {
+		return errors.New(w.stage(w.members()).String())
+	}
+	w.paused("stay", time.UnixMilli(source.Since), time.Now())
+	return nil
 }

@@ -38,6 +38,10 @@ const lookTimeout = 100 * time.Millisecond
 func (e *Ensemble) Look(ctx context.Context) []Sight {
 	ctx, cancel := context.WithTimeout(ctx, lookTimeout)
 	defer cancel()
+	return e.look(ctx)
+}
+
+func (e *Ensemble) look(ctx context.Context) []Sight {
 	servers := e.Voters().Servers
 	all := make([]Sight, len(servers))
 	var running sync.WaitGroup
@@ -52,17 +56,6 @@ func (e *Ensemble) Look(ctx context.Context) []Sight {
 	}
 	running.Wait()
 	return all
-}
-
-// Running returns the names of the servers in config that accept connections now. See Parse for the format.
-func Running(ctx context.Context, config string) []string {
-	var names []string
-	for _, s := range New(Parse(config), nil).Look(ctx) {
-		if s.State == Runs {
-			names = append(names, s.Name())
-		}
-	}
-	return names
 }
 
 // stateOf derives a server's state from the result of connecting to its election port.

@@ -46,6 +46,8 @@ func (s Server) At(host string) Server {
 // Voters are the servers that elect a leader and acknowledge changes.
 type Voters struct {
 	Servers []Server
+	// Observers lists the ensemble's other servers, which have no vote.
+	Observers []Server
 	// Groups describes a hierarchical quorum (group.N and weight.N), if there is one. Each group maps the IDs
 	// of its servers to their weights.
 	Groups []map[string]int
@@ -97,9 +99,7 @@ func Parse(config string) Voters {
 		value = strings.TrimSpace(value)
 		switch kind {
 		case "server":
-			if s := (Server{ID: id}); s.parse(value) {
-				v.Servers = append(v.Servers, s)
-			}
+			v.add(id, value)
 		case "group":
 			groups = append(groups, value)
 		case "weight":
@@ -123,14 +123,29 @@ func Parse(config string) Voters {
 	return v
 }
 
-// parse parses host:quorum:election and any suffix. It returns false for an observer or a malformed value. An
-// IPv6 address is in brackets.
+// add adds the server of one line, unless its value is malformed.
+func (v *Voters) add(id, value string) {
+	value, _, _ = strings.Cut(value, ";") // drop the address for clients
+	s := Server{ID: id}
+	valid := s.parse(value)
+	switch {
+	case !valid:
+	case strings.HasSuffix(strings.ToLower(strings.TrimSpace(value)), observerSuffix):
+		v.Observers = append(v.Observers, s)
+	default:
+		v.Servers = append(v.Servers, s)
+	}
+}
+
+const observerSuffix = ":observer"
+
+// parse parses host:quorum:election and any suffix. It returns false for a malformed value. An IPv6 address is in
+// brackets.
 func (s *Server) parse(value string) bool {
-	value, _, _ = strings.Cut(value, ";")  // drop the address for clients
 	first, _, _ := strings.Cut(value, "|") // a server may have several addresses
 	end := strings.IndexByte(first, ']') + 1
 	colon := strings.IndexByte(first[end:], ':')
-	if colon < 0 || strings.HasSuffix(strings.ToLower(strings.TrimSpace(value)), ":observer") {
+	if colon < 0 {
 		return false
 	}
 	host := strings.Trim(first[:end+colon], "[]")
@@ -145,10 +160,14 @@ func (s *Server) parse(value string) bool {
 // String formats v so that Parse can read it.
 func (v Voters) String() string {
 	var text strings.Builder
-	for _, s := range v.Servers {
-		_, election, _ := net.SplitHostPort(s.Election) // both addresses have the same host
-		fmt.Fprintf(&text, "server.%s=%s:%s\n", s.ID, s.Quorum, election)
+	write := func(servers []Server, suffix string) {
+		for _, s := range servers {
+			_, election, _ := net.SplitHostPort(s.Election) // both addresses have the same host
+			fmt.Fprintf(&text, "server.%s=%s:%s%s\n", s.ID, s.Quorum, election, suffix)
+		}
 	}
+	write(v.Servers, "")
+	write(v.Observers, observerSuffix)
 	for i, weights := range v.Groups {
 		var members []string
 		for _, s := range v.Servers {

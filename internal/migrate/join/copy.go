@@ -16,6 +16,7 @@ import (
 	"github.com/hquorum/hquorum/internal/migrate/ensemble/conf"
 	"github.com/hquorum/hquorum/internal/migrate/mirror"
 	"github.com/hquorum/hquorum/internal/migrate/observer"
+	"github.com/hquorum/hquorum/internal/migrate/stage"
 	"github.com/hquorum/hquorum/internal/server/config"
 	"github.com/hquorum/hquorum/internal/snapshot"
 	"github.com/hquorum/hquorum/internal/zk/client"
@@ -50,6 +51,24 @@ type Copy struct {
 	follow   mirror.Join
 	store    store.Store
 	turn     *mirror.Turn // nil while another server copies
+
+	following atomic.Pointer[mirror.Mirror] // the last one
+	moving    atomic.Bool
+}
+
+// Activity returns stage.Moving or stage.Copying if this server does that now, and otherwise "". It is safe for
+// concurrent use, and c may be nil.
+func (c *Copy) Activity() stage.State {
+	if c == nil {
+		return ""
+	}
+	switch m := c.following.Load(); {
+	case c.moving.Load():
+		return stage.Moving
+	case m != nil && m.Status().Connected:
+		return stage.Copying
+	}
+	return ""
 }
 
 // New returns a Copy that has not started yet.
@@ -85,7 +104,7 @@ func (c *Copy) discover(ctx context.Context) error {
 		err = fmt.Errorf("%w: name its data directory with --zk-data-dir", err)
 	}
 	if err != nil {
-		return fmt.Errorf("--zk %s: %w", c.servers(), err)
+		return fmt.Errorf("--zk: %w", err)
 	}
 	return c.setSource(voters)
 }
@@ -131,7 +150,8 @@ func (c *Copy) ensureCopy(ctx context.Context, o config.Options, log zerolog.Log
 	case errors.Is(err, mirror.ErrOwn): // the move has already happened
 		return nil
 	case errors.Is(err, mirror.ErrNewer):
-		return fmt.Errorf("%w: to delete it and copy the ZooKeeper anyway, add --anew", err)
+		return fmt.Errorf("%w: the ZooKeepers may run on old data. To keep this tree, stop them, and run hquorum "+
+			"stay or hquorum leave. To delete it and copy the ZooKeeper anyway, add --anew, or %s", err, stage.StartOver)
 	case errors.Is(err, observer.ErrNoGreeting):
 		return fmt.Errorf("%w: if its servers use TLS among themselves (sslQuorum), add --quorum-cacert; "+
 			"if they use SASL (quorum.auth.enableSasl), add --quorum-jaas", err)

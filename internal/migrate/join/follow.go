@@ -5,17 +5,22 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/http"
+	"sync"
 	"time"
 
 	"github.com/rs/zerolog"
 
 	"github.com/hquorum/hquorum/backend"
+	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/internal/base/patience"
+	"github.com/hquorum/hquorum/internal/base/pause"
 	"github.com/hquorum/hquorum/internal/migrate/ensemble"
 	"github.com/hquorum/hquorum/internal/migrate/mirror"
 	"github.com/hquorum/hquorum/internal/migrate/move"
+	"github.com/hquorum/hquorum/internal/migrate/stage"
 	"github.com/hquorum/hquorum/internal/server/config"
 	"github.com/hquorum/hquorum/internal/server/instance"
+	"github.com/hquorum/hquorum/internal/zk/client"
 	"github.com/hquorum/hquorum/internal/zk/datatree"
 	"github.com/hquorum/hquorum/shim"
 	"github.com/hquorum/hquorum/shim/store"
@@ -26,23 +31,30 @@ import (
 // copies and the others stand by.
 type follower struct {
 	*Copy
+	Host
 	server *shim.Server
 	config config.Options        // the server's configuration
 	free   func() (int64, error) // see move.Move
-	open   Open
-	moved  func(from, until time.Time) // see move.Move
 	log    zerolog.Logger
 
-	opened  bool // open was called
+	opened  bool // Open was called
 	moves   chan *moveRequest
 	pending *moveRequest  // a request that waits until this server copies
 	ended   chan struct{} // closed when run returns
 	why     error         // why run returned; valid once ended is closed
 }
 
-// Open starts serving clients as soon as the local ZooKeeper has released its ports. It calls report with the
-// reason if it has to wait.
-type Open func(ctx context.Context, report func(error))
+// Host is the server that holds a Copy.
+type Host struct {
+	// Open starts serving clients as soon as the tree is hquorum's, and the local ZooKeeper has released its ports.
+	// It calls report with the reason if it has to wait for a port.
+	Open func(ctx context.Context, report func(error))
+	// Moved and Members are as in move.Move.
+	Moved   func(from, until time.Time)
+	Members func() *hbasemodel.Membership
+	// Stage returns the state of the move.
+	Stage func(context.Context) stage.Stage
+}
 
 // moveRequest asks for a move. Only the server that copies can perform one.
 type moveRequest struct {
@@ -53,18 +65,13 @@ type moveRequest struct {
 }
 
 // Run keeps the copy in s up to date. It returns when the copy has replaced the ZooKeeper and serves clients,
-// when ctx ends, or when copying fails for good. o is the configuration of s. If this server makes the move, Run calls
-// moved with the period in which clients had to wait.
-func (c *Copy) Run(
-	ctx context.Context, s *instance.Instance, o config.Options, open Open, moved func(from, until time.Time),
-	log zerolog.Logger,
-) error {
+// when ctx ends, or when copying fails for good. o is the configuration of s.
+func (c *Copy) Run(ctx context.Context, s *instance.Instance, o config.Options, h Host, log zerolog.Logger) error {
 	f := &follower{
 		Copy:   c,
 		server: s.Server,
 		config: o,
-		open:   open,
-		moved:  moved,
+		Host:   h,
 		log:    log,
 		moves:  make(chan *moveRequest),
 		ended:  make(chan struct{}),
@@ -72,7 +79,7 @@ func (c *Copy) Run(
 	if o.Embedded() {
 		f.free = func() (int64, error) { return backend.Free(o.DataDir) }
 	}
-	s.Backend.Handle(http.MethodPost+" "+movePath, moveHandler(f))
+	takeOrders(s.Backend, f.move)
 	err := f.run(ctx)
 	if ctx.Err() != nil {
 		err = nil // a requested stop is not an error
@@ -101,6 +108,10 @@ func (f *follower) leaveTurn() {
 
 func (f *follower) run(ctx context.Context) error {
 	for f.server.Source() != nil && ctx.Err() == nil {
+		f.awaitZooKeeper(ctx)
+		if f.server.Source() == nil {
+			break
+		}
 		if f.turn == nil {
 			f.log.Info().Msg("another server is copying the ZooKeeper; this one is on standby")
 			if !f.standBy(ctx) {
@@ -120,31 +131,80 @@ func (f *follower) run(ctx context.Context) error {
 		f.leaveTurn()
 	}
 	if !f.opened { // another server has made the move
-		f.open(ctx, func(err error) { f.log.Warn().Err(err).Msg("waiting for the address") })
+		f.leaveTurn()
+		f.Open(ctx, func(err error) { f.log.Warn().Err(err).Msg("waiting for the address") })
 	}
 	return nil
 }
 
-// standBy waits until this server has the turn to copy. If a move is requested, it takes the turn by force. It
+// awaitZooKeeper waits while the quorum has left and no ZooKeeper serves, so that the operator can still cancel.
+func (f *follower) awaitZooKeeper(ctx context.Context) {
+	if !f.server.Left() {
+		return
+	}
+	f.log.Info().Msgf("this quorum has gone back to a ZooKeeper, and copies it as soon as it serves at %s", f.servers())
+	ctx, stop := context.WithCancel(ctx)
+	var connecting sync.WaitGroup
+	defer connecting.Wait()
+	defer stop()
+	connecting.Go(func() {
+		defer stop()
+		session, err := client.Connect(ctx, f.Client)
+		if err == nil { // otherwise the copy reports why it cannot connect
+			session.Close()
+		}
+	})
+	for f.server.Left() && pause.For(ctx, 100*time.Millisecond) == nil {
+	}
+}
+
+// standBy waits until this server has the turn to copy. If a move is requested, it seizes the turn. It
 // returns false if there is nothing left to copy.
 func (f *follower) standBy(ctx context.Context) bool {
 	for f.server.Source() != nil && ctx.Err() == nil {
 		select {
 		case <-time.After(200 * time.Millisecond):
-		case f.pending = <-f.moves:
+		case f.pending = <-f.requests():
 		case <-ctx.Done():
 			return false
 		}
-		if r := f.pending; r != nil && r.ctx.Err() != nil { // the requester has gone
-			f.pending = nil
-			r.err <- r.ctx.Err()
-		}
-		if turn, err := mirror.Take(ctx, f.store, f.pending != nil); err == nil { // on an error, try again
+		turn, err := f.takeTurn(ctx)
+		if err == nil {
 			f.turn = turn
 			return true
 		}
+		if r := f.pending; r != nil {
+			f.pending = nil
+			r.err <- err
+		}
 	}
 	return false
+}
+
+func (f *follower) takeTurn(ctx context.Context) (*mirror.Turn, error) {
+	if f.pending == nil {
+		return mirror.Take(ctx, f.store, false)
+	}
+	turn, err := mirror.Seize(ctx, f.store)
+	if errors.Is(err, mirror.ErrTaken) {
+		err = fmt.Errorf("%w on the member that hquorum status names, or has died a few seconds ago", errMoving)
+	}
+	return turn, err
+}
+
+// perform answers a request. During a real move, no other server can seize the turn.
+func (f *follower) perform(ctx context.Context, mover *move.Move, r *moveRequest) {
+	if !r.options.DryRun {
+		release, err := mover.Mirror.Hold(ctx)
+		if err != nil {
+			r.err <- fmt.Errorf("%w; try again: %w", move.ErrProblems, err)
+			return
+		}
+		defer release() // after the answer, because it waits for etcd
+		f.moving.Store(true)
+		defer f.moving.Store(false)
+	}
+	r.err <- mover.Run(r.ctx, r.options, r.report)
 }
 
 // copy copies until the move has happened or this server has to stop copying.
@@ -160,6 +220,7 @@ func (f *follower) copy(ctx context.Context) error {
 		return err
 	}
 	f.log.Info().Strs("zk", f.Client.Servers).Msg("following the ZooKeeper; to replace it with this copy, run hquorum move")
+	f.following.Store(m)
 	halted := make(chan struct{})
 	var ended error
 	go func() {
@@ -173,24 +234,31 @@ func (f *follower) copy(ctx context.Context) error {
 		// Give the mirror time to connect, or the move's checks would report a problem.
 		ready := m.Status().Connected || time.Since(began) > 3*time.Second
 		if r := f.pending; r != nil && ready {
+			if !m.HasTurn(ctx) { // an idle copier does not notice that it has lost it
+				return mirror.ErrTaken
+			}
 			f.pending = nil
-			r.err <- mover.Run(r.ctx, r.options, r.report)
+			f.perform(ctx, mover, r)
 			if copying.Err() != nil { // the move has halted the copying, even if it then failed
 				return nil
 			}
 		}
-		moves := f.moves
-		if f.pending != nil {
-			moves = nil
-		}
 		select {
-		case f.pending = <-moves:
+		case f.pending = <-f.requests():
 		case <-halted:
 			return ended
 		case <-time.After(100 * time.Millisecond):
 		}
 	}
 	return nil // another server has made the move
+}
+
+// requests returns the channel of new requests, or nil while one is pending.
+func (f *follower) requests() <-chan *moveRequest {
+	if f.pending != nil {
+		return nil
+	}
+	return f.moves
 }
 
 // mirror returns a Mirror that is valid until ctx ends, or nil if the tree is no longer a copy.
@@ -224,10 +292,12 @@ func (f *follower) mover(ctx context.Context, m *mirror.Mirror, halt func()) *mo
 		Client:   f.Client,
 		Free:     f.free,
 		Halt:     halt,
-		Moved:    f.moved,
+		Moved:    f.Moved,
+		Members:  f.Members,
 		Open: func(report func(error)) {
 			f.opened = true
-			f.open(ctx, report)
+			f.moving.Store(false)
+			f.Open(ctx, report)
 		},
 	}
 	if f.Dir != "" {
@@ -240,6 +310,9 @@ var errMoved = errors.New("this is no longer a copy: hquorum has replaced the Zo
 
 // move passes a request to the run loop and waits for the result. This server becomes the one that copies.
 func (f *follower) move(ctx context.Context, o move.Options, report func(move.Event)) error {
+	if _, err := f.Stage(ctx).After(stage.Move); err != nil {
+		return err
+	}
 	if err := f.server.Current(); err != nil {
 		return fmt.Errorf("try again later: %w", err)
 	}
@@ -247,6 +320,8 @@ func (f *follower) move(ctx context.Context, o move.Options, report func(move.Ev
 	select {
 	case f.moves <- r:
 		return <-r.err
+	case <-time.After(patience.Silence):
+		return errors.New("try again later: the server is waiting for ZooKeeper or etcd, and its log says why")
 	case <-f.ended:
 		return f.why
 	case <-ctx.Done():

@@ -9,6 +9,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/hquorum/hquorum/internal/migrate/move"
+	"github.com/hquorum/hquorum/internal/migrate/stage"
 	"github.com/hquorum/hquorum/internal/shim/record"
 	"github.com/hquorum/hquorum/shim"
 	"github.com/hquorum/hquorum/shim/store"
@@ -32,7 +33,7 @@ func TestCopyOfWhatHasMoved(t *testing.T) {
 	}
 	opened := 0
 	open := func(context.Context, func(error)) { opened++ }
-	f := &follower{Copy: &Copy{store: st}, server: server, open: open, log: zerolog.Nop()}
+	f := &follower{Copy: &Copy{store: st}, server: server, Host: Host{Open: open}, log: zerolog.Nop()}
 	if err := f.copy(t.Context()); err != nil {
 		t.Error(err)
 	}
@@ -60,6 +61,7 @@ func TestMoveWhileCopied(t *testing.T) {
 			synctest.Wait()
 		}
 		f := &follower{Copy: &Copy{store: st}, server: server, moves: make(chan *moveRequest)}
+		f.Stage = func(context.Context) stage.Stage { return stage.Of(stage.Facts{Loaded: true, Copy: true}) }
 		if err := f.move(t.Context(), move.Options{}, nil); err == nil || !strings.Contains(err.Error(), "copied again") {
 			t.Errorf("%v", err)
 		}

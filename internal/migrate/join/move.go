@@ -1,6 +1,7 @@
 package join
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -8,13 +9,23 @@ import (
 	"net/http"
 	"net/url"
 	"sync/atomic"
+	"time"
 
 	"github.com/hquorum/hquorum/backend"
 	"github.com/hquorum/hquorum/internal/migrate/move"
+	"github.com/hquorum/hquorum/internal/migrate/stage"
 )
 
-// movePath is the URL path that starts a move, on the socket in the server's data directory.
-const movePath = "/move"
+// The URL paths that start and cancel a move, on the socket in the server's data directory.
+const (
+	movePath   = "/move"
+	cancelPath = movePath + "/cancel"
+)
+
+// cancelTimeout is how long an interrupted command waits for the server to say how the move has ended.
+const cancelTimeout = 5 * time.Second
+
+var errMoving = errors.New("another hquorum move is already running")
 
 // moveLine is one line of the server's answer: an event, or the final result.
 type moveLine struct {
@@ -24,27 +35,46 @@ type moveLine struct {
 	Error string `json:"error,omitempty"`
 }
 
-// Move orders the server that runs on dir to replace the ZooKeeper, and calls tell with each event. If tell
-// returns an error, Move stops waiting and returns it.
+// Move orders the server that runs on dir to replace the ZooKeeper, and calls tell with each event. An error
+// from tell cancels the move, unless the operator has already been told to stop the ZooKeepers.
 func Move(ctx context.Context, dir string, o move.Options, tell func(*move.Event) error) error {
 	query := url.Values{"logs": o.Logs, "stopped": o.Stopped}
 	if o.DryRun {
 		query.Set("dry-run", "true")
 	}
-	answer, err := backend.Manage(dir).Order(ctx, movePath+"?"+query.Encode())
+	reading, hangUp := context.WithCancel(context.WithoutCancel(ctx))
+	defer hangUp()
+	defer context.AfterFunc(ctx, func() { // only the server knows whether it is too late to cancel
+		time.AfterFunc(cancelTimeout, hangUp)
+		answer, err := backend.Manage(dir).Order(reading, cancelPath)
+		if err != nil {
+			hangUp()
+			return
+		}
+		answer.Close()
+	})()
+	answer, err := backend.Manage(dir).Order(reading, movePath+"?"+query.Encode())
 	if err != nil {
 		return err
 	}
 	defer answer.Close()
-	taken := false
+	return follow(ctx, answer, tell)
+}
+
+// follow reads the server's answer. ctx ends if the operator interrupts the command.
+func follow(ctx context.Context, answer io.Reader, tell func(*move.Event) error) error {
+	taken, told := false, false
 	for lines := json.NewDecoder(answer); ; {
 		var line moveLine
 		err := lines.Decode(&line)
 		taken = taken || line.Taken
 		switch {
-		case ctx.Err() != nil && !taken:
-			return errors.New("cancelled before hquorum took over: nothing has changed; start the ZooKeepers that you stopped")
-		case ctx.Err() != nil:
+		case line.Error != "":
+			return errors.New(line.Error)
+		case ctx.Err() != nil && err != nil && !taken:
+			return errors.New("interrupted, and the server has not confirmed that: " +
+				"start the ZooKeepers that you stopped only if hquorum status still shows a copy")
+		case ctx.Err() != nil && taken:
 			return errors.New("hquorum is taking over: do not start any ZooKeeper again; " +
 				"hquorum sessions shows which clients are back")
 		case err != nil && taken:
@@ -54,20 +84,40 @@ func Move(ctx context.Context, dir string, o move.Options, tell func(*move.Event
 		case err != nil:
 			return errors.New("the hquorum server stopped before it took over, so nothing has changed; its log says why. " +
 				"Start it and the ZooKeepers that you stopped, and run hquorum move again")
-		case line.Error != "":
-			return errors.New(line.Error)
 		case line.End:
 			return nil
 		}
-		if err := tell(line.Event); err != nil {
+		if err := tell(line.Event); err != nil && !told {
 			return err
 		}
+		told = told || line.State == move.Do
 	}
 }
 
-// moveHandler performs the move, and answers with lines of JSON.
-func moveHandler(f *follower) http.Handler {
-	var moving atomic.Bool
+// mover performs a move.
+type mover func(context.Context, move.Options, func(move.Event)) error
+
+// Refuse answers the orders to move on a server that has no Copy.
+func Refuse(b *backend.Backend, h Host) {
+	takeOrders(b, func(ctx context.Context, _ move.Options, _ func(move.Event)) error {
+		_, err := h.Stage(ctx).After(stage.Move)
+		return cmp.Or(err, errors.New("this server copies nothing: restart it with the line `join` in hquorum.yaml"))
+	})
+}
+
+// takeOrders registers the handlers that start and cancel a move.
+func takeOrders(b *backend.Backend, perform mover) {
+	var moving atomic.Pointer[context.CancelFunc]
+	b.Handle(http.MethodPost+" "+movePath, moveHandler(perform, &moving))
+	b.Handle(http.MethodPost+" "+cancelPath, http.HandlerFunc(func(http.ResponseWriter, *http.Request) {
+		if cancel := moving.Load(); cancel != nil {
+			(*cancel)()
+		}
+	}))
+}
+
+// moveHandler performs the move, and answers with lines of JSON. Meanwhile, moving holds the function that cancels it.
+func moveHandler(perform mover, moving *atomic.Pointer[context.CancelFunc]) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		// net/http notices that the client has gone only after the body has been read.
 		if _, err := io.Copy(io.Discard, r.Body); err != nil {
@@ -77,12 +127,14 @@ func moveHandler(f *follower) http.Handler {
 		answer := func(line moveLine) {
 			_ = errors.Join(lines.Encode(line), flush.Flush()) // the client may have gone
 		}
-		err := errors.New("another hquorum move is already running")
-		if moving.CompareAndSwap(false, true) {
-			defer moving.Store(false)
+		ctx, cancel := context.WithCancel(r.Context())
+		defer cancel()
+		err, first := errMoving, moving.CompareAndSwap(nil, &cancel)
+		if first {
+			defer moving.Store(nil)
 			query := r.URL.Query()
 			o := move.Options{DryRun: query.Has("dry-run"), Stopped: query["stopped"], Logs: query["logs"]}
-			err = f.move(r.Context(), o, func(e move.Event) {
+			err = perform(ctx, o, func(e move.Event) {
 				answer(moveLine{Event: &e, Taken: e.State == move.Taken})
 			})
 		}

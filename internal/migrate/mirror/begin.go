@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/internal/base/pause"
+	"github.com/hquorum/hquorum/internal/migrate/handover"
 	"github.com/hquorum/hquorum/internal/shim/record"
 	"github.com/hquorum/hquorum/internal/snapshot"
 	"github.com/hquorum/hquorum/shim/store"
@@ -182,7 +183,7 @@ func lastZxid(ctx context.Context, st store.Store) (znode.Zxid, error) {
 	if errors.Is(err, errFound) {
 		err = nil
 	}
-	return head.Zxid, err
+	return handover.LastChange(head), err
 }
 
 func keyExists(ctx context.Context, st store.Store, key store.Key) (bool, error) {
@@ -216,6 +217,32 @@ func (t *Turn) End() {
 	t.release()
 }
 
+// movingKey exists while a move waits.
+const movingKey store.Key = "m/note/move/waiting"
+
+// Hold keeps other servers from seizing the Turn until release is called, or this server dies.
+func (m *Mirror) Hold(ctx context.Context) (release func(), err error) {
+	_, release, err = store.Claim(ctx, m.server.Store, turnTimeout, []store.Compare{m.turn.holds()}, movingKey,
+		[]byte("{}"))
+	if errors.Is(err, store.ErrConflict) {
+		err = ErrTaken
+	}
+	return release, err
+}
+
+// HasTurn returns false if the store says that the Mirror has lost its Turn.
+func (m *Mirror) HasTurn(ctx context.Context) bool {
+	ctx, cancel := context.WithTimeout(ctx, turnTimeout)
+	defer cancel()
+	_, err := m.server.Store.Commit(ctx, store.Txn{Compares: []store.Compare{m.turn.holds()}})
+	return !errors.Is(err, store.ErrConflict)
+}
+
+// Seize takes the Turn from the server that has it. It returns ErrTaken if that server holds it for a move.
+func Seize(ctx context.Context, st store.Store) (*Turn, error) {
+	return claimTurn(ctx, st, []store.Compare{{Key: movingKey}})
+}
+
 // Take acquires the Turn, or returns ErrTaken if another server has it. With force it takes the Turn from that server.
 func Take(ctx context.Context, st store.Store, force bool) (*Turn, error) {
 	var compares []store.Compare
@@ -226,6 +253,10 @@ func Take(ctx context.Context, st store.Store, force bool) (*Turn, error) {
 			return nil, cmp.Or(err, ErrTaken)
 		}
 	}
+	return claimTurn(ctx, st, compares)
+}
+
+func claimTurn(ctx context.Context, st store.Store, compares []store.Compare) (*Turn, error) {
 	rev, release, err := store.Claim(ctx, st, turnTimeout, compares, record.CopierKey, []byte{})
 	if errors.Is(err, store.ErrConflict) {
 		return nil, fmt.Errorf("%w: %w", ErrTaken, err)

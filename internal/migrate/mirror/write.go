@@ -9,6 +9,7 @@ import (
 
 	"github.com/hquorum/hquorum/internal/base/patience"
 	"github.com/hquorum/hquorum/internal/base/pause"
+	"github.com/hquorum/hquorum/internal/migrate/handover"
 	"github.com/hquorum/hquorum/internal/shim/record"
 	"github.com/hquorum/hquorum/internal/shim/replica"
 	"github.com/hquorum/hquorum/internal/zk/datatree"
@@ -71,7 +72,10 @@ func (m *Mirror) Finish(ctx context.Context, rest []*datatree.Txn) error {
 		}
 	}
 	m.mu.Unlock()
-	return m.drain(ctx)
+	if err := m.drain(ctx); err != nil {
+		return err
+	}
+	return m.server.Replica.CatchUp(ctx, m.server.Store) // fails without a majority, even if nothing was left to write
 }
 
 // next builds a record from the queued transactions. It returns nil if there are none.
@@ -167,7 +171,7 @@ func (m *Mirror) commit(ctx context.Context, txn store.Txn, done func() bool) er
 }
 
 // Release turns the copy into an independent tree, which the servers on the store then serve. Call it after
-// Finish, when the ensemble has stopped.
+// Finish, when the ensemble has stopped. The handover is then pending.
 func (m *Mirror) Release(ctx context.Context) error {
 	var ops []store.Op
 	if err := m.server.Replica.WaitZxid(ctx, m.head.Zxid); err != nil {
@@ -182,10 +186,11 @@ func (m *Mirror) Release(ctx context.Context) error {
 		}
 		ops = ops[room:]
 	}
-	ops = append(ops, store.Op{Key: record.SourceKey, Delete: true}, store.Op{Key: record.CopierKey, Delete: true})
+	ops = append(ops, store.Op{Key: record.CopierKey, Delete: true})
 	if source := m.server.Replica.Source(); source != nil {
 		ops = append(ops, store.Op{Key: record.ReturnKey, Value: []byte(source.Servers)})
 	}
+	ops = append(handover.At(m.server).Begin().Ops, ops...)
 	released := func() bool { return m.server.Replica.Source() == nil }
 	err := m.commit(ctx, store.Txn{Compares: m.guards(), Ops: ops}, released)
 	if err != nil {

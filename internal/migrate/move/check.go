@@ -28,7 +28,7 @@ const minFreeBytes = 1 << 30
 func (m *Move) check(ctx context.Context, k known) []Event {
 	m.awaitCopy(ctx)
 	events := []Event{m.checkCopy(k), m.checkSessions(), m.checkSchemes()}
-	events = append(events, m.checkPeers()...)
+	events = slices.Concat(events, m.checkMembers(), m.checkPeers())
 	if m.Mirror.Status().Connected {
 		events = slices.Concat(events, m.checkRunning(ctx), m.checkProvable(ctx, k))
 	}
@@ -36,7 +36,11 @@ func (m *Move) check(ctx context.Context, k known) []Event {
 	if m.Free != nil {
 		events = append(events, m.checkDisk())
 	}
-	return append(events, note(
+	for _, s := range m.Ensemble.Voters().Observers {
+		events = append(events, note("the observer on "+s.Name()+" serves nobody after the move",
+			"stop it then, and make sure that its clients also know an address of hquorum"))
+	}
+	return append(events, otherMonitoring, note(
 		"local sessions (localSessionsEnabled) are not moved",
 		"they expire, and their clients open new ones",
 	))
@@ -48,7 +52,8 @@ func (m *Move) checkRunning(ctx context.Context) []Event {
 	for began := time.Now(); err == nil && m.Mirror.Status().Compared == 0 && time.Since(began) < maxLag; {
 		err = pause.For(ctx, pollInterval)
 	}
-	return slices.Concat([]Event{m.checkDigests()}, m.checkSettings(said), m.checkAddresses(), m.checkLeader(ctx))
+	return slices.Concat([]Event{m.checkDigests(), m.checkWords(ctx)}, m.checkSettings(said),
+		m.checkAddresses(), m.checkLeader(ctx))
 }
 
 // checkProvable checks that the move can see the followers stop. The leader proves that the copy is complete,
@@ -219,12 +224,15 @@ func (m *Move) checkAddresses() []Event {
 // checkSettings compares the settings that the ZooKeeper has reported with hquorum's.
 func (m *Move) checkSettings(said map[string]string) []Event {
 	if len(said) == 0 {
-		return []Event{note(
-			"cannot compare the settings: the ZooKeeper does not show them (4lw.commands.whitelist lacks conf)",
-			"unless you have done so, take them over with hquorum join --zoo-cfg",
-		)}
+		return []Event{warning("cannot compare the settings: the ZooKeeper did not answer in time", "try again")}
 	}
 	events := []Event{m.checkLimits(said)}
+	if said["tickTime"] == "" {
+		return append(events, note(
+			"cannot compare the settings other than maxSessionTimeout: 4lw.commands.whitelist lacks conf",
+			"unless you have done so, take them over with hquorum join --zoo-cfg",
+		))
+	}
 	port, _ := strconv.Atoi(said["secureClientPort"]) // 0 if there is none
 	if port > 0 && !slices.Contains(schemes(m.Config), "x509") {
 		events = append(events, problem(
@@ -262,7 +270,11 @@ func (m *Move) checkLimits(said map[string]string) Event {
 	if len(differ) == 0 {
 		return fine("hquorum has the ZooKeeper's settings for clients")
 	}
-	return warning(strings.Join(differ, ", "), "to keep ZooKeeper's values: hquorum join "+strings.Join(flags, " "))
+	text := strings.Join(differ, ", ")
+	if longest, _ := strconv.ParseInt(said["maxSessionTimeout"], 10, 64); longest < c.MaxSessionTimeout.Milliseconds() {
+		text += "; programs that ask for long sessions, such as Hive, will stay registered longer after a crash"
+	}
+	return warning(text, "to keep ZooKeeper's values: hquorum join "+strings.Join(flags, " "))
 }
 
 // checkSchemes looks for ACLs with an authentication scheme that is not enabled in hquorum.

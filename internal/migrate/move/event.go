@@ -21,6 +21,8 @@ type Event struct {
 	// Text describes a finding or a required action. Remedy suggests what to do about it.
 	Text   string `json:"text"`
 	Remedy string `json:"remedy,omitempty"`
+	// Command is a shell command that performs the action, if systemd runs the ZooKeepers.
+	Command string `json:"command,omitempty"`
 }
 
 func fine(format string, args ...any) Event {

@@ -6,11 +6,15 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
+	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/base/pause"
+	"github.com/hquorum/hquorum/internal/base/shell"
 	"github.com/hquorum/hquorum/internal/migrate/ensemble"
 	"github.com/hquorum/hquorum/internal/migrate/mirror"
+	"github.com/hquorum/hquorum/internal/migrate/stage"
 	"github.com/hquorum/hquorum/internal/server/config"
 	"github.com/hquorum/hquorum/internal/zk/client"
 	"github.com/hquorum/hquorum/internal/zk/datadir"
@@ -30,6 +34,8 @@ type Move struct {
 	Free func() (int64, error)
 	// Logs has the log directory of a standalone ZooKeeper that is copied from its files. It is empty for an ensemble.
 	Logs []string
+	// Members returns the state of hquorum's own servers.
+	Members func() *hbasemodel.Membership
 	// Halt stops Mirror.Run, and waits until it has returned.
 	Halt func()
 	// Open starts listening for clients. It calls report with the reason if it has to wait for an address.
@@ -72,9 +78,9 @@ func (m *Move) Run(ctx context.Context, o Options, report func(Event)) error {
 	if problems > 0 {
 		return fmt.Errorf("%w: solve %s first", ErrProblems, count(problems))
 	}
-	const apart = "make sure that nothing starts them again (systemctl disable --now)"
 	if o.DryRun {
-		report(note("in the move itself, you would now "+m.stopOrder(), apart))
+		order := m.stopOrder(m.Ensemble.Leader())
+		report(note("in the move itself, you would now "+order.Text, order.Remedy))
 		report(note("this was a dry run: do not stop anything yet", ""))
 		return nil
 	}
@@ -83,23 +89,22 @@ func (m *Move) Run(ctx context.Context, o Options, report func(Event)) error {
 		return err
 	}
 	defer claim.release(ctx)
-	report(do(m.stopOrder(), apart))
-	stopped, err := m.awaitStop(ctx, k, report)
+	s := m.newStopping(k, report)
+	err = s.await(ctx)
 	switch {
 	case errors.Is(err, ErrUnproven):
 		return fmt.Errorf("hquorum has not taken over, and nothing has changed: %w. "+
 			"Start the ZooKeepers again, run hquorum move again and stop the leader last, "+
 			"or name the data directories of a majority with --logs", err)
 	case err != nil:
-		return fmt.Errorf("cancelled, nothing has changed; start the ZooKeepers that you stopped: %w", err)
+		return notTaken(err)
 	}
 	began := time.Now()
-	m.Halt()
 	logs := k.rest(m.Ensemble.Voters())
 	for _, dir := range m.Logs {
 		logs = append(logs, datadir.Member{Dir: dir})
 	}
-	if err := m.take(ctx, logs, report); err != nil {
+	if err := s.take(ctx, logs); err != nil {
 		return err
 	}
 	var served time.Time
@@ -112,7 +117,9 @@ func (m *Move) Run(ctx context.Context, o Options, report func(Event)) error {
 	for m.Server.Health() != nil && pause.For(ctx, time.Millisecond) == nil {
 	}
 	report(fine("hquorum has taken over, %v after the ensemble stopped", time.Since(began).Round(time.Millisecond)))
-	m.Moved(stopped, cmp.Or(served, time.Now()))
+	m.Moved(s.gone, cmp.Or(served, time.Now()))
+	report(note("a reboot or a cluster manager may start the ZooKeepers on their old data",
+		"to make that impossible, "+stage.Block))
 	m.reportClients(ctx, report)
 	return nil
 }
@@ -125,40 +132,27 @@ func count(problems int) string {
 }
 
 // stopOrder returns the instruction that tells the operator in which order to stop the servers.
-func (m *Move) stopOrder() string {
-	servers, leader := m.Ensemble.Voters().Servers, m.Ensemble.Leader()
-	if len(servers) == 1 {
-		return "stop the ZooKeeper: " + label(servers[0])
+func (m *Move) stopOrder(leader ensemble.Server) Event {
+	const apart = "make sure that nothing starts them again (systemctl disable --now)"
+	voters := m.Ensemble.Voters()
+	if len(voters.Servers) == 1 {
+		return do("stop the ZooKeeper: "+label(voters.Servers[0]), apart)
 	}
-	others := slices.DeleteFunc(slices.Clone(servers), func(s ensemble.Server) bool { return s == leader })
-	if len(others) == len(servers) { // the leader is unknown: it has already stopped
-		return "stop the ZooKeepers that still run: " + labels(servers)
+	order := slices.DeleteFunc(slices.Clone(voters.Servers), func(s ensemble.Server) bool { return s == leader })
+	if len(order) == len(voters.Servers) { // the leader is unknown: it has already stopped
+		return do("stop the ZooKeepers that still run: "+labels(order), apart)
 	}
-	return "stop the ZooKeepers, the leader last: " + labels(append(others, leader))
-}
-
-// take makes the copy the quorum, unless ctx ends before it reports Taken.
-func (m *Move) take(ctx context.Context, logs []datadir.Member, report func(Event)) error {
-	rest, err := datadir.Rest(logs, m.Mirror.Status().Known)
-	if err != nil {
-		return fmt.Errorf("hquorum has not taken over, and nothing has changed; start the ZooKeepers again: %w", err)
+	order = append(order, leader)
+	var hosts []string
+	var decisive ensemble.Server
+	for i, s := range order {
+		hosts = append(hosts, shell.Quote(s.Name()))
+		if voters.Quorum(func(s ensemble.Server) bool { return slices.Contains(order[i:], s) }) {
+			decisive = s
+		}
 	}
-	if len(logs) > 0 {
-		report(fine("read %d more transactions from the logs of the servers", len(rest)))
-	}
-	err = m.Mirror.Finish(ctx, rest)
-	if ctx.Err() != nil {
-		return fmt.Errorf("cancelled, nothing has changed; start the ZooKeepers that you stopped: %w", ctx.Err())
-	}
-	if err != nil {
-		return fmt.Errorf("hquorum has not taken over, and nothing has changed; start the ZooKeepers again: %w", err)
-	}
-	switch rivalled, err := m.hasRival(ctx); {
-	case err != nil:
-		return fmt.Errorf("hquorum has not taken over, and nothing has changed; start the ZooKeepers again: %w", err)
-	case rivalled:
-		return errors.New("this hquorum has not taken over: " + rivalText + ". Stop this one, and empty its data directory")
-	}
-	report(Event{State: Taken, Text: "hquorum is taking over now: do not start any ZooKeeper again"})
-	return m.Mirror.Release(context.WithoutCancel(ctx))
+	e := do("stop the ZooKeepers, the leader last: "+labels(order),
+		"clients wait as soon as "+decisive.Name()+" stops; "+apart)
+	e.Command = "for host in " + strings.Join(hosts, " ") + "; do ssh $host systemctl disable --now zookeeper; done"
+	return e
 }

@@ -22,15 +22,18 @@ type proof struct {
 	// needed is the time since which the running servers have no majority without the leader. gone is the time
 	// since which they have no majority at all. Each is zero while there is such a majority.
 	needed, gone time.Time
+	looked       time.Time // when they were last confirmed
 }
 
 // update records which servers have certainly stopped at the time now.
 func (p *proof) update(now time.Time, v ensemble.Voters, leader ensemble.Server, stopped func(ensemble.Server) bool) {
+	blind := now.Sub(p.looked) > maxBlindTime
+	p.looked = now
 	since := func(at *time.Time, quorum bool) {
 		switch {
 		case quorum:
 			*at = time.Time{}
-		case at.IsZero():
+		case at.IsZero(), blind:
 			*at = now
 		}
 	}

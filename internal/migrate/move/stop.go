@@ -1,6 +1,7 @@
 package move
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -25,28 +26,42 @@ type stopping struct {
 	answered map[ensemble.Server]time.Time      // when each server's state was last known
 	reported map[ensemble.Server]ensemble.State // the state last reported for each server
 	report   func(Event)
-	asked    bool // the operator has been asked to stop the leader, too
+	last     ensemble.Server // the leader in the order that was printed last
+	asked    bool            // the operator has been asked to stop the leader, too
 }
 
-// awaitStop waits until a majority has stopped and the copy has every change that any majority can have
-// acknowledged, or will get it from the logs. It returns when the majority was first seen to have stopped, or an
-// error if the copy can no longer become complete.
-func (m *Move) awaitStop(ctx context.Context, k known, report func(Event)) (time.Time, error) {
-	s := &stopping{
-		Move: m, known: k, report: report,
+func (m *Move) newStopping(k known, report func(Event)) *stopping {
+	return &stopping{
+		Move: m, known: k, report: report, last: m.Ensemble.Leader(),
 		answered: map[ensemble.Server]time.Time{}, reported: map[ensemble.Server]ensemble.State{},
 	}
+}
+
+// await tells the operator to stop the servers. It waits until a majority has stopped and the copy has every change
+// that any majority can have acknowledged, or will get it from the logs. It fails if that can no longer happen.
+func (s *stopping) await(ctx context.Context) error {
+	s.report(s.stopOrder(s.last))
 	for {
+		s.followLeader()
 		s.probe(ctx)
-		if err := ctx.Err(); err != nil {
-			return s.gone, err
+		if err := cmp.Or(ctx.Err(), s.storeProblem()); err != nil {
+			return err
 		}
-		if done, err := s.done(m.Mirror.Ask()); done || err != nil {
-			return s.gone, err
+		if done, err := s.done(s.Mirror.Ask()); done || err != nil {
+			return err
 		}
 		if err := pause.For(ctx, pollInterval); err != nil {
-			return s.gone, err
+			return err
 		}
+	}
+}
+
+// followLeader prints the order again if the ensemble has a new leader.
+func (s *stopping) followLeader() {
+	if leader := s.Ensemble.Leader(); leader != s.last && s.Mirror.Status().Connected {
+		s.last, s.asked = leader, false
+		s.report(warning("the leader has changed, so the order above is out of date", ""))
+		s.report(s.stopOrder(leader))
 	}
 }
 
@@ -79,7 +94,7 @@ func (s *stopping) reportState(is ensemble.Sight) {
 	switch {
 	case told && was == is.State || !told && is.State == ensemble.Runs:
 	case is.State == ensemble.Runs:
-		s.report(warning(label(is.Server)+" runs again", "stop it, and whatever started it"))
+		s.report(warning(label(is.Server)+" runs again", "stop it in its turn, and whatever started it"))
 	case s.stopped(is.Server):
 		s.report(fine("%s has stopped", label(is.Server)))
 	default:

@@ -28,3 +28,25 @@ func TestLeaderConfirmsAndDisconnects(t *testing.T) {
 		}
 	}
 }
+
+func TestOrderOfFive(t *testing.T) {
+	voters := ensemble.Parse("server.1=a:1:2\nserver.2=b:1:2\nserver.3=c:1:2\nserver.4=d:1:2\nserver.5=e:1:2\n" +
+		"server.6=f:1:2:observer")
+	got := (&Move{Ensemble: ensemble.New(voters, nil)}).stopOrder(voters.Servers[1])
+	if !strings.Contains(got.Command, "in a c d e b;") || !strings.Contains(got.Remedy, "as soon as d stops") {
+		t.Errorf("stopOrder = %+v; want b last, and the outage to begin with d", got)
+	}
+}
+
+func TestProofStartsOverAfterAPause(t *testing.T) {
+	voters, began := ensemble.Parse("server.1=a:1:2"), time.Now()
+	for gap, want := range map[time.Duration]time.Duration{time.Second: 0, time.Minute: time.Minute} {
+		var p proof
+		for _, now := range []time.Time{began, began.Add(gap)} {
+			p.update(now, voters, voters.Servers[0], func(ensemble.Server) bool { return true })
+		}
+		if got := p.gone.Sub(began); got != want {
+			t.Errorf("after a gap of %v, the majority is gone since %v; want %v", gap, got, want)
+		}
+	}
+}

@@ -43,6 +43,8 @@ type Options struct {
 	Members *relay.Members
 	// Report returns this server's state. It need not fill in Name, Role and Up.
 	Report func() hbasemodel.Member
+	// Move, if set, returns the state of the move from ZooKeeper.
+	Move func(*hbasemodel.Membership) *hbasemodel.Move
 	// Loads returns this server's load since the given time.
 	Loads func(since time.Time) ([]hbasemodel.Load, error)
 	// Routes holds extra handlers, which other members call with Each.
@@ -259,6 +261,9 @@ func (c *Census) Membership() *hbasemodel.Membership {
 	// has no evidence to the contrary.
 	if c.o.Server.Health() == nil || present && c.o.Server.Parts().Suspended() == nil {
 		m.Survives = max(m.Survives, 0)
+	}
+	if c.o.Move != nil {
+		m.Move = c.o.Move(m)
 	}
 	return m
 }

@@ -13,9 +13,10 @@ import (
 )
 
 const (
-	prefix       = "@hquorum/"
-	maxNameBytes = 107 // of a Unix socket
-	aboutPath    = "/nearby"
+	prefix        = "@hquorum/"
+	waitingPrefix = "@hquorum-waiting/"
+	maxNameBytes  = 107 // of a Unix socket
+	aboutPath     = "/nearby"
 )
 
 // About is a server's description of itself for local users.
@@ -27,6 +28,12 @@ type About struct {
 	Quorum string `json:"quorum,omitempty"`
 	// Allowed reports whether the requesting user may use all paths of the socket.
 	Allowed bool `json:"allowed"`
+
+	// Only a server that waits for its client port sets these fields. Displaced means that it should have the port.
+	// Serves and Next describe the state of the move.
+	Displaced bool   `json:"displaced,omitempty"`
+	Serves    string `json:"serves,omitempty"`
+	Next      string `json:"next,omitempty"`
 }
 
 // Listen announces a server whose clients connect to these addresses. The error matches errors.ErrUnsupported on
@@ -45,11 +52,16 @@ func Listen(clients []net.Addr) (net.Listener, error) {
 	return l, err
 }
 
+// ListenWaiting is like Listen for a server that waits for a client port.
+func ListenWaiting(port string) (net.Listener, error) {
+	return listen(waitingPrefix + "0.0.0.0:" + port + "," + rand.Text()[:10])
+}
+
 // allowedKey is the key of a request's context that holds About.Allowed.
 type allowedKey struct{}
 
 // NewHTTPServer returns the server for a listener from Listen. It passes permitted requests on to next.
-func NewHTTPServer(ctx context.Context, about About, next http.Handler) *http.Server {
+func NewHTTPServer(ctx context.Context, about func() About, next http.Handler) *http.Server {
 	return &http.Server{
 		Handler:     guard(about, next),
 		BaseContext: func(net.Listener) context.Context { return ctx },
@@ -63,9 +75,9 @@ func NewHTTPServer(ctx context.Context, about About, next http.Handler) *http.Se
 	}
 }
 
-func guard(about About, next http.Handler) http.Handler {
+func guard(about func() About, next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		about := about
+		about := about()
 		about.Allowed, _ = r.Context().Value(allowedKey{}).(bool)
 		switch path := r.URL.Path; {
 		case path == aboutPath:

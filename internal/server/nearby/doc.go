@@ -4,6 +4,8 @@
 // socket belongs to a network namespace and disappears with its process. It speaks HTTP. Any local user may ask for
 // the server's description and health. Only root and the server's own user may ask for anything else.
 //
+// A server that waits for its client port, as during a move, has a name of another form.
+//
 // Any user can bind any such name. So a command talks only to the sockets of root, of its own user and of the
 // service's user, and a server whose name is taken chooses another one.
 //

@@ -48,7 +48,12 @@ type Server struct {
 }
 
 // All returns the servers on this machine, sorted by their client addresses. It connects to none of them.
-func All() []Server {
+func All() []Server { return named(prefix) }
+
+// Waiting is like All for the servers that wait for their client ports.
+func Waiting() []Server { return named(waitingPrefix) }
+
+func named(prefix string) []Server {
 	var all []Server
 	for _, name := range slices.Compact(slices.Sorted(slices.Values(sockets()))) {
 		addresses, ours := strings.CutPrefix(name, prefix)
@@ -96,7 +101,8 @@ func (s Server) Transport() *http.Transport {
 	return &http.Transport{DialContext: s.dial, DisableKeepAlives: true}
 }
 
-// dial connects to the socket. It fails unless the socket's owner is trusted, and also owns the client ports.
+// dial connects to the socket. It fails unless the socket's owner is trusted, and also owns the client ports
+// that it claims to have.
 func (s Server) dial(ctx context.Context, _, _ string) (net.Conn, error) {
 	c, err := new(net.Dialer).DialContext(ctx, "unix", s.socket)
 	if err != nil {
@@ -108,7 +114,7 @@ func (s Server) dial(ctx context.Context, _, _ string) (net.Conn, error) {
 		return nil, fmt.Errorf("the socket %s %w", s.socket, ErrStranger)
 	}
 	foreign := func(a netip.AddrPort) bool { return !slices.Contains(listeners(a.Port()), user) }
-	if slices.ContainsFunc(s.clients, foreign) {
+	if strings.HasPrefix(s.socket, prefix) && slices.ContainsFunc(s.clients, foreign) {
 		c.Close()
 		return nil, fmt.Errorf("the owner of the socket %s does not listen at %s", s.socket, s.Address())
 	}

@@ -23,7 +23,7 @@ func announce(t *testing.T, about About) (Server, net.Listener) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	server := NewHTTPServer(t.Context(), about, http.NotFoundHandler())
+	server := NewHTTPServer(t.Context(), func() About { return about }, http.NotFoundHandler())
 	go func() { _ = server.Serve(l) }()
 	t.Cleanup(func() { server.Close() })
 	all := All()
@@ -54,7 +54,7 @@ func TestSocketWithoutItsPortIsRefused(t *testing.T) {
 }
 
 func TestOtherUsersGetOnlyHealth(t *testing.T) {
-	handler := guard(About{}, http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
+	handler := guard(func() About { return About{} }, http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
 	stranger := context.WithValue(t.Context(), allowedKey{}, false)
 	for path, want := range map[string]int{
 		"/readyz": 200, "/healthz": 200, aboutPath: 200, "/v1/state": 403, "/": 403,

@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"net"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -29,6 +30,9 @@ func Voters(ctx context.Context, o client.Options) (ensemble.Voters, error) {
 	var failed error
 	for _, address := range o.Servers { // one at a time, because each query needs a session
 		a, err := ask(ctx, o, address)
+		if errors.Is(err, proto.NoNode) { // ZooKeeper 3.4
+			return askEachServer(ctx, o)
+		}
 		if err != nil {
 			failed = errors.Join(failed, fmt.Errorf("%s: %w", address, err))
 			continue
@@ -40,8 +44,7 @@ func Voters(ctx context.Context, o client.Options) (ensemble.Voters, error) {
 	switch {
 	case len(known.Servers) > 0:
 		return known.voters(), nil
-	// ZooKeeper 3.4 has no /zookeeper/config, or keeps an empty one that hquorum has left there.
-	case errors.Is(failed, proto.NoNode), errors.Is(failed, ErrStandalone):
+	case errors.Is(failed, ErrStandalone): // ZooKeeper 3.4 keeps the empty list that hquorum has left there
 		return askEachServer(ctx, o)
 	}
 	return ensemble.Voters{}, failed
@@ -65,6 +68,8 @@ func ask(ctx context.Context, o client.Options, address string) (answer, error) 
 	if err != nil {
 		return answer{}, err
 	}
+	ctx, cancel := context.WithTimeout(ctx, answerTimeout)
+	defer cancel()
 	s, err := client.Connect(ctx, o)
 	if err != nil {
 		return answer{}, err
@@ -114,7 +119,8 @@ func askEachServer(ctx context.Context, o client.Options) (ensemble.Voters, erro
 		one.Servers = []string{address}
 		said, err := Settings(ctx, one)
 		if err != nil {
-			return all, fmt.Errorf("%s: %w", address, err)
+			return all, fmt.Errorf("start the ZooKeeper at %s, because with ZooKeeper 3.4 each server has to "+
+				"report its own ports: %w", address, err)
 		}
 		host, _, err := net.SplitHostPort(address)
 		if err != nil {
@@ -123,10 +129,11 @@ func askEachServer(ctx context.Context, o client.Options) (ensemble.Voters, erro
 		if said["quorumPort"] == "" {
 			return all, fmt.Errorf("%s: %w", address, ErrStandalone)
 		}
+		list := &all.Servers
 		if said["peerType"] == observerPeerType {
-			continue
+			list = &all.Observers
 		}
-		all.Servers = append(all.Servers, ensemble.Server{
+		*list = append(*list, ensemble.Server{
 			ID: said["serverId"], Quorum: net.JoinHostPort(host, said["quorumPort"]), Election: net.JoinHostPort(host, said["electionPort"]),
 		})
 	}
@@ -136,9 +143,12 @@ func askEachServer(ctx context.Context, o client.Options) (ensemble.Voters, erro
 // observerPeerType is the peerType that an observer reports (QuorumPeer.LearnerType).
 const observerPeerType = "1"
 
-// Settings asks a server for its settings in a temporary session. The keys are those of zoo.cfg. The map is
-// empty if the server does not allow conf (4lw.commands.whitelist).
+// Settings asks a server for its settings in a temporary session. The keys are those of zoo.cfg. If the server does
+// not allow conf (4lw.commands.whitelist), the map has only maxSessionTimeout, which the session itself reveals.
 func Settings(ctx context.Context, o client.Options) (map[string]string, error) {
+	ctx, cancel := context.WithTimeout(ctx, answerTimeout)
+	defer cancel()
+	o.Timeout = 24 * time.Hour // the server grants its maximum
 	s, err := client.Connect(ctx, o)
 	if err != nil {
 		return nil, err
@@ -148,11 +158,29 @@ func Settings(ctx context.Context, o client.Options) (map[string]string, error) 
 	if err != nil {
 		return nil, err
 	}
-	said := map[string]string{}
+	said := map[string]string{"maxSessionTimeout": strconv.FormatInt(s.Timeout().Milliseconds(), 10)}
 	for line := range strings.Lines(text) {
 		if key, value, is := strings.Cut(strings.TrimSpace(line), "="); is {
 			said[key] = value
 		}
 	}
 	return said, nil
+}
+
+// Answered returns those of the four-letter words that a server answers.
+func Answered(ctx context.Context, o client.Options, words []string) (answered []string, err error) {
+	ctx, cancel := context.WithTimeout(ctx, answerTimeout)
+	defer cancel()
+	s, err := client.Connect(ctx, o)
+	if err != nil {
+		return nil, err
+	}
+	defer s.Close()
+	for _, word := range words {
+		text, _ := s.Word(ctx, word) // a server that does not know the word closes the connection
+		if text != "" && !strings.Contains(text, "not in the whitelist") {
+			answered = append(answered, word)
+		}
+	}
+	return answered, ctx.Err()
 }

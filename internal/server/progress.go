@@ -1,0 +1,116 @@
+package server
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"sync/atomic"
+	"time"
+
+	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/internal/base/pause"
+	"github.com/hquorum/hquorum/internal/migrate/ensemble"
+	"github.com/hquorum/hquorum/internal/migrate/handover"
+	"github.com/hquorum/hquorum/internal/migrate/stage"
+	"github.com/hquorum/hquorum/shim"
+)
+
+// progress tracks the state of the move from ZooKeeper, and of the way back.
+type progress struct {
+	server  *shim.Server
+	address string // of the client port; empty without a plain one
+	members func() *hbasemodel.Membership
+	waits   func() bool // for the client port
+	seen    atomic.Pointer[ensemble.Sighting]
+}
+
+// formerInterval is the time between two looks for the former ZooKeeper.
+const formerInterval = 2 * time.Second
+
+// follow looks for the former ZooKeeper until ctx ends. That needs no majority.
+func (p *progress) follow(ctx context.Context) error {
+	for ctx.Err() == nil {
+		p.look(ctx, formerInterval)
+		_ = pause.For(ctx, formerInterval) // the loop ends with ctx
+	}
+	return nil
+}
+
+// look looks for the former ZooKeeper now. If that has a majority, look withdraws a handover that is still pending.
+func (p *progress) look(ctx context.Context, timeout time.Duration) ensemble.Sighting {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	at, servers := handover.At(p.server.Parts()), p.server.Parts().Replica.Former()
+	if servers == "" && (p.server.Left() || p.waits()) { // its hosts are unknown, but it may have this server's port
+		servers = p.address
+	}
+	seen := ensemble.Former(ctx, servers)
+	if !errors.Is(ctx.Err(), context.Canceled) {
+		p.seen.Store(&seen)
+	}
+	if seen.Majority {
+		_ = at.Settle(ctx, true) // the next look tries again
+	}
+	return seen
+}
+
+// last returns the result of the last look.
+func (p *progress) last() ensemble.Sighting { return *cmp.Or(p.seen.Load(), &ensemble.Sighting{}) }
+
+func (p *progress) stage(m *hbasemodel.Membership) stage.Stage {
+	left := p.server.Left()
+	f := stage.Facts{
+		Loaded: true, Left: left, Copy: !left && p.server.Source() != nil,
+		Withdrawn: left && handover.At(p.server.Parts()).Withdrawn(), CanReturn: p.server.Parts().Replica.CanReturn(),
+		Majority: m.Survives >= 0, Running: p.last().Running,
+	}
+	for _, member := range m.Members {
+		if member.Move == string(stage.Copying) {
+			f.Copier = member.Name
+		}
+		if member.Move == string(stage.Moving) {
+			f.Mover = member.Name
+		}
+	}
+	return stage.Of(f)
+}
+
+// now looks for the former ZooKeeper, and returns the stage.
+func (p *progress) now(ctx context.Context) stage.Stage {
+	p.look(ctx, formerInterval)
+	return p.stage(p.members())
+}
+
+// describe returns the stage for the API, or nil if no move is under way.
+func (p *progress) describe(m *hbasemodel.Membership) *hbasemodel.Move {
+	s := p.stage(m)
+	if s.State == stage.Settled {
+		return nil
+	}
+	move := &hbasemodel.Move{State: string(s.State), Serves: s.Serves, Next: s.Next}
+	if s.State == stage.Contested {
+		move.Rivals = p.last().Running
+	}
+	return move
+}
+
+// awaitTurn waits until this server may try to open its client ports, or ctx ends.
+//
+// A server that has found its port taken leaves it alone while the ZooKeepers have a majority. Otherwise the restart
+// of one of them would put two quorums behind the addresses of one.
+func (p *progress) awaitTurn(ctx context.Context) {
+	const settleTimeout, lookTimeout = time.Second, 200 * time.Millisecond
+	for began := time.Now(); ctx.Err() == nil; _ = pause.For(ctx, 10*time.Millisecond) {
+		switch {
+		case p.server.Source() != nil, p.waits() && p.last().Majority:
+			began = time.Now()
+		case !handover.At(p.server.Parts()).Pending():
+			return
+		case time.Since(began) > settleTimeout: // the server that began the handover may have died
+			seen := p.look(ctx, lookTimeout)
+			if !seen.Majority {
+				return
+			}
+		}
+	}
+}
