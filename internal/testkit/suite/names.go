@@ -29,6 +29,7 @@ const (
 	ServerOutages  Name = "server-outages"  // the verdict when servers hang or die
 	OldOutages     Name = "old-outages"     // the main outages on HBase 2.2
 	Move           Name = "move"            // the move from ZooKeeper, and the way back
+	MoveDrill      Name = "move-drill"      // the move and the way back by the screens, with random faults
 	Upgrade        Name = "upgrade"         // from each release and back, also under HBase
 	Faults         Name = "faults"          // crashes, cut links and lost stores
 	Availability   Name = "availability"    // passing troubles: disks, pauses, outages, failing DNS

@@ -16,13 +16,20 @@ func FirstAndCurrent(t testing.TB) (first, current string) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	return first, Current(t)
+}
+
+// Current returns the binary of this checkout, or the one that HQUORUM_BIN names.
+func Current(t testing.TB) (current string) {
+	t.Helper()
+	say := func(line string) { t.Log(line) }
 	built := filepath.Join(t.TempDir(), "hquorum")
 	if current = cmp.Or(os.Getenv("HQUORUM_BIN"), built); current == built {
 		if err := buildHquorum(t.Context(), built, HquorumOptions{Progress: say}); err != nil {
 			t.Fatal(err)
 		}
 	}
-	return first, current
+	return current
 }
 
 // SetEnv sets the variables (KEY=value) that later restarts add to this process's environment.

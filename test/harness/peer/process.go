@@ -28,6 +28,11 @@ type Process struct {
 	err   error // set before done closes
 }
 
+// Start runs a command, and appends its output to logFile.
+func Start(logFile string, command ...string) (*Process, error) {
+	return startProcess(filepath.Base(logFile), logFile, "", nil, command...)
+}
+
 // startProcess runs command in dir with its output appended to logFile.
 func startProcess(name, logFile, dir string, env []string, command ...string) (*Process, error) {
 	cmd := exec.Command(command[0], command[1:]...)
