@@ -32,9 +32,9 @@ func (d Delays) parts() [len(troubles)]time.Duration {
 }
 
 var troubles = [...]error{
-	errors.New("it has stepped aside, because its process keeps pausing"),
-	errors.New("it has stepped aside, because its disk is much slower than the others'"),
-	errors.New("it has stepped aside, because it waits much longer for etcd than the others"),
+	errors.New("the server has stepped aside, because its process keeps pausing"),
+	errors.New("the server has stepped aside, because its disk is much slower than the others'"),
+	errors.New("the server has stepped aside, because it waits much longer for etcd than the others"),
 }
 
 // clearly is how many times longer than another server's a server's delays must be.

@@ -127,7 +127,7 @@ func TestHungRegionServer(t *testing.T) {
 		t.Errorf("got %d rows, %v, and %d processes; want %d rows, and all", len(got), err, len(hbase.Alive()), rows)
 	}
 	check(t, expectDelays([]*server{bad}, 0))
-	t.Logf("expired after %v, readable after %v\n%s%s", expired, time.Since(began), good.ask("doctor"), bad.ask("status"))
+	t.Logf("expired after %v, readable after %v", expired, time.Since(began))
 }
 
 // lastChange returns the zxid of the latest write in a subtree.

@@ -35,7 +35,7 @@ const lasting = "46s"
 
 const (
 	slowDisks = "fsync-400ms fsync-1s fsync-2s "
-	badDisk   = "stalled stalling full "
+	badDisk   = "stalled log-stalled stalling full "
 	cutOff    = "cut-off deaf mute "
 	silence   = "paused pausing offline flapping "
 )
@@ -108,7 +108,7 @@ var table = map[suite.Name][]row{
 }
 
 // sample has the cells that CI runs.
-var sample = []string{"members/fsync-1s/follower/46s", "etcds/stalled/leader/46s", "members/stalled/all/5s"}
+var sample = []string{"members/fsync-1s/follower/46s", "etcds/log-stalled/leader/46s", "members/stalled/all/5s"}
 
 // cell is one case of the table.
 type cell struct {

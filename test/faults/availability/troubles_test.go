@@ -43,6 +43,7 @@ var troubles = map[string]trouble{
 	"fsync-1s":          slowDisk(500*ms, 1500*ms),
 	"fsync-2s":          slowDisk(1000*ms, 3000*ms),
 	"stalled":           stalled,
+	"log-stalled":       logStalled,
 	"stalling":          repeated(stalled, 6*time.Second, 2*time.Second),
 	"full":              fullDisk,
 	"offline":           offline,
@@ -129,6 +130,15 @@ func stalled(_ *site, who []*server, d time.Duration) error {
 		defer s.disk.Heal()
 	}
 	return expectDelays(who, d)
+}
+
+// logStalled spares the database, so that etcd keeps answering questions about its status.
+func logStalled(q *site, who []*server, d time.Duration) error {
+	for _, s := range who {
+		s.disk.LogOnly.Store(true)
+		defer s.disk.LogOnly.Store(false)
+	}
+	return stalled(q, who, d)
 }
 
 // expectDelays waits, and fails if no disk has delayed a sync. While the leader's disk stalls, a follower may get

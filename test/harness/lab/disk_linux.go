@@ -10,6 +10,7 @@ import (
 	"os/exec"
 	"runtime"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -25,6 +26,7 @@ type Disk struct {
 	least   atomic.Int64 // the shortest delay of a sync
 	spread  atomic.Int64 // the most that chance adds to it
 	Stalled atomic.Bool  // no sync returns
+	LogOnly atomic.Bool  // only the syncs of a write-ahead log wait
 	Delayed atomic.Int64 // how many syncs had to wait
 
 	heals   atomic.Int64  // counts the calls of Heal
@@ -117,7 +119,7 @@ func (d *Disk) serve(listener int) {
 			continue
 		}
 		syncs.Go(func() {
-			if call.syncs() {
+			if call.syncs() && (!d.LogOnly.Load() || call.onLog()) {
 				d.wait()
 			}
 			response := struct {
@@ -145,6 +147,12 @@ func (c systemCall) syncs() bool {
 	var position, flags int
 	_, err := fmt.Sscanf(string(info), "pos: %d\nflags: %o", &position, &flags)
 	return err == nil && flags&unix.O_DSYNC != 0
+}
+
+// onLog reports whether the call's file is a WAL of etcd, or a transaction log of ZooKeeper.
+func (c systemCall) onLog() bool {
+	path, _ := os.Readlink(fmt.Sprintf("/proc/%d/fd/%d", c.thread, c.args[0])) // the process may have ended
+	return strings.HasSuffix(path, ".wal") || strings.Contains(path, "/log.")
 }
 
 func (d *Disk) wait() {
