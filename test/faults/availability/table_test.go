@@ -143,7 +143,7 @@ func (r row) cells(t *testing.T) (cells []cell) {
 
 // TestTroubles puts a new quorum through each cell of the table, and prints what it has measured.
 func TestTroubles(t *testing.T) {
-	suite.In(t, suite.Availability, suite.BadMember, suite.BadEtcd, suite.Sample)
+	suite.In(t, suite.Availability, suite.BadMember, suite.BadEtcd, suite.Alone)
 	t.Parallel()
 	var cells []cell
 	for _, name := range slices.Sorted(maps.Keys(table)) {
