@@ -146,10 +146,13 @@ func (l *leaving) handBack(ctx context.Context, cmd *cobra.Command, to datadir.T
 	if err == nil || before { // after an earlier leave, a ZooKeeper may have started
 		return done, err
 	}
-	if _, failed := server.Stay(regardless, dir); failed != nil {
+	switch _, failed := server.Stay(regardless, dir); {
+	case errors.Is(failed, backend.ErrNotRunning):
+		return done, errors.New("the server has stopped, and clients stay disconnected: " +
+			"start it, and repeat this command or run hquorum stay")
+	case failed != nil:
 		return done, fmt.Errorf("%w; clients stay disconnected until you run hquorum stay: %w", err, failed)
-	}
-	if l.stopped {
+	case l.stopped:
 		return done, fmt.Errorf("hquorum is still the quorum: %w", err)
 	}
 	return done, fmt.Errorf("clients are served again: %w", err)

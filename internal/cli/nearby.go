@@ -98,7 +98,7 @@ func (m machine) find() (*localServer, string, error) {
 	}
 	for _, usual := range resolve(m.usual) { // a ZooKeeper may belong to any user, but it has no socket
 		announced := slices.ContainsFunc(m.servers(), func(s nearby.Server) bool { return s.Serves(usual) })
-		if err := nearby.CheckPort(usual.Port()); announced && err != nil {
+		if err := nearby.CheckPort(usual.Port()); announced && err != nil && m.waiting() == nil {
 			return nil, "", fmt.Errorf("%w; to use it, name it with --zk or --admin", err)
 		}
 	}

@@ -32,20 +32,22 @@ func (p *process) announce(ctx context.Context, listeners []net.Listener) {
 	p.admin.serve(nearby.NewHTTPServer(ctx, p.about, p.admin), l)
 }
 
-// announceWaiting lets commands find a server that does not have its client ports yet, until end is called.
-func (p *process) announceWaiting(ctx context.Context) (end func()) {
+// announceWaiting lets commands find a server that does not have its client ports yet, until endWaiting is called.
+func (p *process) announceWaiting(ctx context.Context) {
+	p.endWaiting = func() {}
 	_, port, _ := net.SplitHostPort(slices.Concat(p.Config.Listen, p.Config.TLS.Listen)[0]) // validated at the start
 	l, err := nearby.ListenWaiting(port)
 	if err != nil { // commands need --admin
-		return func() {}
+		return
 	}
 	server := nearby.NewHTTPServer(ctx, p.aboutWaiting, p.admin)
 	var serving sync.WaitGroup
 	serving.Go(func() { _ = server.Serve(l) }) // it ends with Close
-	return func() {
+	p.endWaiting = func() {
 		_ = server.Close() // nothing depends on it
 		serving.Wait()
 	}
+	p.whenClosed(p.endWaiting)
 }
 
 func (p *process) about() nearby.About {

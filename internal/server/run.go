@@ -167,8 +167,7 @@ func (p *process) prepare(ctx context.Context) (err error) {
 	if p.ports.clients != nil {
 		p.announce(ctx, p.ports.clients)
 	} else {
-		p.endWaiting = p.announceWaiting(ctx)
-		p.whenClosed(p.endWaiting)
+		p.announceWaiting(ctx)
 	}
 	return nil
 }
@@ -319,8 +318,8 @@ func (p *process) serveClients(running context.Context, group *errgroup.Group, m
 		take(listeners)
 		if listeners != nil && p.ports.clients == nil {
 			p.announce(running, listeners)
-			p.endWaiting()
 		}
+		p.endWaiting()
 	}
 	if p.Join == nil {
 		join.Refuse(p.server.Backend, host)
@@ -329,7 +328,10 @@ func (p *process) serveClients(running context.Context, group *errgroup.Group, m
 	case p.Join != nil:
 		group.Go(func() error { return p.Join.Run(running, p.server, p.Config, host, p.Log) })
 	case p.server.Source() != nil, p.ports.clients == nil:
-		closeAll(p.ports.clients)
+		if p.ports.clients != nil { // the quorum has left while this server was down
+			closeAll(p.ports.clients)
+			p.announceWaiting(running)
+		}
 		group.Go(func() error { return serveLater(running, host, p.Log) })
 	default:
 		take(p.ports.clients)

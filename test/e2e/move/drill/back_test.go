@@ -21,8 +21,8 @@ func (d *drill) goBack() {
 		d.status("go back with `hquorum leave`")
 	}
 	var left screen
-	survives := d.oneIn(5) && !d.external
-	if survives {
+	d.survived = d.oneIn(5) && !d.external
+	if d.survived {
 		left = d.leaveAlone()
 	} else {
 		left = d.leaveTogether()
@@ -35,7 +35,7 @@ func (d *drill) goBack() {
 		d.run(d.here, steps)
 		d.check()
 	}
-	if survives {
+	if d.survived {
 		d.must("mv hquorum-data hquorum-data.lost", d.others...)
 	}
 }
@@ -78,7 +78,7 @@ func (d *drill) leaveAlone() screen {
 
 // afterReturn may start hquorum without the line join, and try the commands that would lose ZooKeeper's writes.
 func (d *drill) afterReturn() {
-	if !d.oneIn(3) {
+	if !d.oneIn(3) || d.survived { // without data and without the line join, a member refuses to start
 		return
 	}
 	d.must("sed -i /^join/d hquorum.yaml", d.hosts...)

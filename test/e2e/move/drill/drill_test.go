@@ -22,6 +22,7 @@ type drill struct {
 	*clients
 	random   *rand.Rand
 	external bool     // the servers use an external etcd
+	survived bool     // only one member still has its data
 	here     string   // where the operator works
 	others   []string // the other hosts
 }
@@ -54,7 +55,10 @@ func TestOwnEtcd(t *testing.T) {
 func TestLateTakeover(t *testing.T) {
 	suite.In(t, suite.MoveDrill)
 	d := newDrill(newSite(t, peer.Current(t), peer.LeanZooKeeper(t, "")), suite.Seed(), "--secret-file secret")
-	d.moveIn(trouble{unit: hquorum, signal: syscall.SIGSTOP, hosts: d.others})
+	d.join()
+	d.until(d.here, "hquorum move --dry-run", "success", screen.succeeded)
+	d.attempt(trouble{unit: hquorum, signal: syscall.SIGTERM, hosts: d.others}, "")
+	d.check()
 }
 
 // newDrill starts the ZooKeepers and their clients, and configures hquorum as the manual says.

@@ -68,7 +68,10 @@ func (d *drill) newLeader() {
 func (d *drill) wrongDirectories() {
 	d.shows(d.run(d.here, "hquorum leave zoo.cfg"), 1, "clients are served as before")
 	d.shows(d.run(d.others[0], "hquorum stay"), 1, "nothing to do")
-	d.shows(d.run(d.here, "hquorum leave staging"), 2, "is not the dataDir")
+	d.stop(hquorum, d.here) // it misses the leave
+	d.shows(d.until(d.others[1], "hquorum leave staging", "success", screen.succeeded), 2, "is not the dataDir")
+	d.start(hquorum, d.here)
+	d.status("to see the steps again")
 	d.shows(d.run(d.others[0], "hquorum stay"), 1, "leave is cancelled")
 	d.check()
 }
