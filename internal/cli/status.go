@@ -202,6 +202,11 @@ func showCluster(p *page, o *api.ClusterStatus, failed bool) {
 	}
 	p.labelled("what to do", cell{text: v.Advice})
 	if c.Deleted() {
+		when := p.when(c.Ended.Time)
+		if c.Ended.Late {
+			when = "before " + when
+		}
+		p.labelled("deleted", cell{text: when})
 		return
 	}
 	showLosses(p, o, outage)

@@ -157,7 +157,7 @@ func (f *Facts) lossEntry(group []event) Entry {
 	if last.Failed() {
 		e.Details = []string{strings.TrimPrefix(last.Explanation, last.Words()+": ")}
 	}
-	if !last.Crashed && first.from.Before(first.until) {
+	if !last.Crashed && first.from.Before(first.left.Left) {
 		e.Details = append(e.Details, "this is the time of the last heartbeat: check the log there")
 	}
 	return e

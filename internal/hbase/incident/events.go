@@ -7,6 +7,7 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/doctor"
+	"github.com/hquorum/hquorum/internal/hbase/condition"
 )
 
 // forever is the end of what is not over.
@@ -26,9 +27,7 @@ type event struct {
 
 // events returns the events in chronological order.
 func (f *Facts) events(rows []Happening) (all []event) {
-	for _, l := range slices.Backward(f.leavers()) {
-		all = append(all, event{from: lastSign(l), until: l.Left, left: l})
-	}
+	all = f.departures(rows)
 	for n := range rows {
 		switch h := &rows[n]; {
 		case h.Cause != "", h.Kind == hbasemodel.MetaOpening, h.Kind == hbasemodel.MetaState,
@@ -48,6 +47,26 @@ func (f *Facts) events(rows []Happening) (all []event) {
 		}
 	}
 	return sorted(all)
+}
+
+// departures returns an event for each server that left. That of a region server lasts while the server is missed.
+func (f *Facts) departures(rows []Happening) (all []event) {
+	missing, joined := condition.Missing(f.Snapshot, f.To), map[string][]time.Time{}
+	for _, h := range rows {
+		if h.Kind == hbasemodel.RegionServerOnline || h.Kind == hbasemodel.RegionServerRestarted {
+			joined[h.Server.Address()] = append(joined[h.Server.Address()], h.Time)
+		}
+	}
+	for _, l := range slices.Backward(f.leavers()) {
+		e := event{from: earlier(lastSign(l), l.Left), until: l.Left, left: l}
+		if back := slices.IndexFunc(joined[address(l)], e.from.Before); back >= 0 {
+			e.until = later(l.Left, joined[address(l)][back])
+		} else if slices.Contains(missing, l) {
+			e.until = forever
+		}
+		all = append(all, e)
+	}
+	return all
 }
 
 // leavers returns the servers that left during the incident, the latest first.

@@ -90,7 +90,8 @@ func troubleOf(l hbasemodel.Load) string {
 		parts = append(parts, count(int(l.SlowWrites), "write", "writes")+" took etcd half a second or longer")
 	}
 	if l.Refused > 0 {
-		parts = append(parts, count(int(l.Refused), "connection was", "connections were")+" refused by a connection limit")
+		parts = append(parts,
+			count(int(l.Refused), "connection was", "connections were")+" refused by a connection limit")
 	}
 	return strings.Join(parts, "; ")
 }

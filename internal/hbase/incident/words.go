@@ -120,6 +120,8 @@ func (f *Facts) episode(o *outage) Episode {
 
 func (f *Facts) title(o *outage) string {
 	switch worst := o.worstUntil(); {
+	case !o.until.After(o.from):
+		return "Trouble of unknown length"
 	case o.severity != doctor.Critical:
 		return "Trouble for " + f.length(o.from, o.until)
 	case o.until.Sub(worst) > burstInterval:

@@ -1,7 +1,7 @@
 // Package probe calls the servers of HBase clusters, and stores their answers in an hbasemodel.Model. The calls find
 // problems that znodes do not show: a master that is not ready, a server that does not answer, regions that are stuck.
 // A visit is one round of calls to one server. A survey reads the state of all regions, or of all writes in progress.
-// An inspection reads the counters of one region server, if that is allowed, and its regions if those raise a suspicion.
+// An inspection reads the counters of one region server, if allowed, and its regions if those raise a suspicion.
 //
 // Run visits the servers periodically. It promises that
 //   - it only reads, asks for no value of a user's table, and keeps no row key of one;

@@ -57,7 +57,8 @@ func New(i *lookout.Incident, zone *time.Location, all bool) *Report {
 	}
 	unknown := i.Untold
 	if !i.Known.IsZero() {
-		unknown = append([]string{"What happened before " + r.Clock(i.Known) + i.Known.In(zone).Format(" MST") + "."}, unknown...)
+		known := r.Clock(i.Known) + i.Known.In(zone).Format(" MST")
+		unknown = append([]string{"What happened before " + known + "."}, unknown...)
 	}
 	for _, remark := range []Remark{{"Normal", i.Normal}, {"Not known", unknown}} {
 		if len(remark.Lines) > 0 {
@@ -74,11 +75,7 @@ func leadingSections(i *lookout.Incident) []Section {
 	}
 	word, level := Word(i.Verdict, nil)
 	end := Section{Title: "At the end", Level: level, Items: items(i.Open)}
-	state := i.Verdict.Headline
-	if i.Verdict.Severity != "" { // the first item has the headline in full
-		state = i.Verdict.Text
-	}
-	end.Paragraphs = []string{strings.ToUpper(word) + ": " + state}
+	end.Paragraphs = []string{strings.ToUpper(word) + ": " + i.Verdict.Headline}
 	outages := Section{Title: "Outages", Items: i.Outages}
 	if len(i.Outages) == 0 {
 		outages.Paragraphs = []string{"None."}

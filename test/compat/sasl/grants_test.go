@@ -61,7 +61,8 @@ func TestDoctorWithGrants(t *testing.T) {
 	t.Setenv("SSL_CERT_FILE", ca)
 	ops := keytab(t, k, "ops", "ops")
 	members, err := peer.StartHquorumCluster(ctx, 3, peer.HquorumOptions{
-		Admin: true, Env: []string{"HQUORUM_KEYTAB=" + ops}, Args: []string{"--znode-parent", "/hbase"},
+		Admin: true, Env: []string{"HQUORUM_KEYTAB=" + ops},
+		Args: []string{"--znode-parent", "/hbase", "--hbase-counters"},
 	})
 	must(err)
 	for _, m := range members {
@@ -72,7 +73,7 @@ func TestDoctorWithGrants(t *testing.T) {
 	driver, err := h.Driver(ctx)
 	must(err)
 	direct := func(command, keytab string) []string {
-		return []string{command, "--zk", members[0].Addr(), "--cluster", "/hbase", "--keytab", keytab}
+		return []string{command, "--zk", members[0].Addr(), "--cluster", "/hbase", "--keytab", keytab, "--hbase-counters"}
 	}
 	const noProcedures = "needs admin rights"
 	says(t, time.Minute, binary, direct("status", keytab(t, k, "ann", "ann")), "HEALTHY", "status 403")

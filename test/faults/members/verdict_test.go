@@ -40,7 +40,7 @@ func TestMembersShareOneVerdict(t *testing.T) {
 	restart()
 	expect("^WARNING: Region server rs3:1 left", 2, servers[2])
 
-	const deletion = `^CRITICAL: At .*/hbase was deleted by session 0x`
+	const deletion = `^CRITICAL: /hbase was deleted by session 0x`
 	expect(deletion, 3, servers[3], "/hbase/rs", "/hbase/draining", "/hbase/running", "/hbase/hbaseid", "/hbase")
 	restart()
 	expect(deletion, 3)
