@@ -48,6 +48,8 @@ type EmbeddedConfig struct {
 	Log zerolog.Logger
 	// Waiting, if set, is told why a member does not serve yet and what to do about it, whenever that changes.
 	Waiting func(reason string)
+	// NoMajority, if set, is then told the same reason, again and again, while too many members are missing.
+	NoMajority func(reason string)
 
 	turn time.Duration // a member's, to defragment; 0 means the default
 }
@@ -61,7 +63,7 @@ func (c EmbeddedConfig) life() life.Config {
 			Existing: m.Existing, RequireData: c.RequireData, Replace: c.Replace, Log: c.Log,
 		},
 		Member: m, Journal: m.Alone() && c.Journal != NoJournal, Quota: c.Quota, MaxBuffer: c.MaxBuffer,
-		UnsafeNoSync: c.UnsafeNoSync, Turn: c.turn, Waiting: c.Waiting, Log: c.Log,
+		UnsafeNoSync: c.UnsafeNoSync, Turn: c.turn, Waiting: c.Waiting, NoMajority: c.NoMajority, Log: c.Log,
 	}
 	if config.Journal {
 		config.JournalDir = c.Journal

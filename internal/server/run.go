@@ -221,7 +221,7 @@ func (p *process) backend() backend.Options {
 		place.External.Dir = p.Config.DataDir
 	}
 	place.Embedded.Replace = place.Embedded.Replace || p.Join != nil
-	place.Embedded.Waiting = p.starting.setReason
+	place.Embedded.Waiting, place.Embedded.NoMajority = p.starting.setReason, p.starting.setNoMajority
 	return place
 }
 

@@ -17,7 +17,6 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/doctor"
 	"github.com/hquorum/hquorum/internal/base/version"
-	"github.com/hquorum/hquorum/internal/member/founding"
 	"github.com/hquorum/hquorum/internal/server/config"
 	"github.com/hquorum/hquorum/internal/shim/admin"
 )
@@ -26,7 +25,7 @@ import (
 // converts data. Meanwhile a doorman takes the client connections. As the admin port's handler, starting reports what
 // the server is waiting for.
 type starting struct {
-	reason      atomic.Pointer[string]
+	reason      atomic.Pointer[waitReason]
 	commands    http.Handler // answers below /commands
 	portProblem error        // why the server lacks its client port
 	end         func()       // releases the listeners to the server
@@ -55,7 +54,15 @@ func newStarting(o config.Options, own *credentials, listeners []net.Listener) *
 	return s
 }
 
-func (s *starting) setReason(text string) { s.reason.Store(&text) }
+// waitReason is why a server does not serve yet.
+type waitReason struct {
+	text       string
+	noMajority bool
+}
+
+func (s *starting) setReason(text string) { s.reason.Store(&waitReason{text: text}) }
+
+func (s *starting) setNoMajority(text string) { s.reason.Store(&waitReason{text, true}) }
 
 // Run implements zerolog.Hook. The last logged message becomes the reason.
 func (s *starting) Run(_ *zerolog.Event, _ zerolog.Level, text string) { s.setReason(text) }
@@ -67,7 +74,7 @@ func (s *starting) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	reason := *s.reason.Load()
-	text, status := api.Starting+reason, http.StatusServiceUnavailable
+	text, status := api.Starting+reason.text, http.StatusServiceUnavailable
 	if s.portProblem != nil {
 		text += "; " + s.portProblem.Error()
 	}
@@ -90,13 +97,13 @@ func (s *starting) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 }
 
 // startProblems returns the doctor's problem if the reason why a member waits is that the majority is lost.
-func startProblems(reason string) []doctor.Anomaly {
-	if !founding.LacksMajority(reason) {
+func startProblems(reason waitReason) []doctor.Anomaly {
+	if !reason.noMajority {
 		return []doctor.Anomaly{}
 	}
 	lost := doctor.ExamineMembers(&hbasemodel.Membership{Survives: -1}, time.Now())[0]
 	lost.Summary = "This member cannot start"
-	lost.Message = lost.Summary + ": " + reason + "."
+	lost.Message = lost.Summary + ": " + reason.text + "."
 	return []doctor.Anomaly{lost}
 }
 

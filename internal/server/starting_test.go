@@ -122,11 +122,12 @@ func get(t *testing.T, l net.Listener, path string) (code int, said string) {
 }
 
 func TestStartingNamesALostMajority(t *testing.T) {
-	for reason, want := range map[string]string{
-		"opening the database": `"problems":[]`, "the quorum needs 2 of its 3 members": `"rule":"Q1"`,
+	const reason = "the quorum needs 2 of its 3 members"
+	for want, set := range map[string]func(*starting, string){
+		`"problems":[]`: (*starting).setReason, `"rule":"Q1"`: (*starting).setNoMajority,
 	} {
 		s, w := newStarting(config.Options{}, &credentials{}, nil), httptest.NewRecorder()
-		s.setReason(reason)
+		set(s, reason)
 		s.ServeHTTP(w, httptest.NewRequest(http.MethodGet, "/v1/members", nil))
 		if got := w.Body.String(); w.Code != http.StatusServiceUnavailable || !strings.Contains(got, want) {
 			t.Errorf("%s: got %d %s; want 503 and %s", reason, w.Code, got, want)

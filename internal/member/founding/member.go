@@ -46,10 +46,10 @@ func Foreign(self *Greeting, others []Reply) string {
 	return ""
 }
 
-// Leaderless returns the reason why a member with data has no leader.
-func Leaderless(self *Greeting, others []Reply) string {
+// Leaderless returns the reason why a member with data has no leader, and whether too many members are missing.
+func Leaderless(self *Greeting, others []Reply) (reason string, noMajority bool) {
 	if foreign := Foreign(self, others); foreign != "" {
-		return foreign
+		return foreign, false
 	}
 	moved := filter(others, func(r Reply) bool {
 		return r.HasData() && r.Quorum == self.Quorum && self.hasMember(r.ID) && self.memberAt(r.Address) == nil
@@ -58,36 +58,30 @@ func Leaderless(self *Greeting, others []Reply) string {
 		return fmt.Sprintf("the addresses in %s have changed, and the data directory knows %s at the old ones. "+
 			"Change one address at a time. If the old ones are gone, stop all members, run `hquorum member "+
 			"survive` on the one that stopped last, and empty the data directories of the others",
-			self.option(), names(moved))
+			self.option(), names(moved)), false
 	}
 	if forked := filter(kin(self, others), func(r Reply) bool { return self.Past.Forks(r.Past) }); len(forked) > 0 {
-		return fmt.Sprintf(needsMajority+"%d members with the same past, but the data of %s contradicts this "+
+		return fmt.Sprintf("the quorum needs %d members with the same past, but the data of %s contradicts this "+
 			"member's, because a disk was rolled back; start the other members, or stop all of them and run `hquorum "+
-			"member survive` on the one whose data you want", self.Voters()/2+1, names(forked))
+			"member survive` on the one whose data you want", self.Voters()/2+1, names(forked)), true
 	}
 	if self.Serves && self.Votes() {
-		return "the quorum has a leader, and this member is catching up; if that takes long, check the disks"
+		return "the quorum has a leader, and this member is catching up; if that takes long, check the disks", false
 	}
 	missing := filter(others, func(r Reply) bool {
 		m := self.memberAt(r.Address)
 		return m != nil && m.ID != self.ID && !m.Learner && (!r.HasData() || r.Quorum != self.Quorum)
 	})
 	if len(missing) == 0 || 2*len(missing) < self.Voters() {
-		return "the members are electing a leader"
+		return "the members are electing a leader", false
 	}
 	advice := "start the other members"
 	if slices.ContainsFunc(missing, func(r Reply) bool { return r.Greeting != nil }) {
 		advice = "if most members have lost their data, stop this one and run `hquorum member survive`"
 	}
-	return fmt.Sprintf(needsMajority+"%d of its %d members, but %s; %s",
-		self.Voters()/2+1, self.Voters(), describe(missing), advice)
+	return fmt.Sprintf("the quorum needs %d of its %d members, but %s; %s",
+		self.Voters()/2+1, self.Voters(), describe(missing), advice), true
 }
-
-// needsMajority begins the reason why a member waits for members that are missing.
-const needsMajority = "the quorum needs "
-
-// LacksMajority reports whether a reason from Leaderless says that too many members are missing.
-func LacksMajority(reason string) bool { return strings.HasPrefix(reason, needsMajority) }
 
 // quorums returns the distinct quorum identities of holders, in order of appearance.
 func quorums(holders []Reply) (all []string) {

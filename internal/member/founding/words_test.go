@@ -69,10 +69,10 @@ func TestMemberSaysWhy(t *testing.T) {
 		self, b, c *Greeting
 		want       string // "": no reason
 	}{
-		{Leaderless, whole(0), nil, nil, "needs 2 of its 3 members, but b:1 does not answer, and c:1"},
-		{Leaderless, whole(0), server(1, ""), server(2, ""), "hquorum member survive"},
-		{Leaderless, whole(0).with(renumbered), whole(1), nil, "the addresses in --members have changed"},
-		{Leaderless, whole(0), server(1, "r", 0, 1, 2), server(2, "r", 0, 1, 2), "separate quorums (a; b and c)"},
+		{whyLeaderless, whole(0), nil, nil, "needs 2 of its 3 members, but b:1 does not answer, and c:1"},
+		{whyLeaderless, whole(0), server(1, ""), server(2, ""), "hquorum member survive"},
+		{whyLeaderless, whole(0).with(renumbered), whole(1), nil, "the addresses in --members have changed"},
+		{whyLeaderless, whole(0), server(1, "r", 0, 1, 2), server(2, "r", 0, 1, 2), "separate quorums (a; b and c)"},
 		{Yield, server(0, "r", 0), whole(1), nil, "separate quorums"},
 		{Yield, server(0, "r", 0), server(1, "s", 1).with(serves), nil, ""},
 		{Yield, whole(0), server(1, "s", 1).with(serves), nil, ""},
@@ -102,8 +102,13 @@ func TestLearnerIsNoWitness(t *testing.T) {
 func TestStartingMemberCountsBeforeItMissesAMajority(t *testing.T) {
 	self, b := server(0, "q", 0, 1, 2), server(1, "q", 0, 1, 2)
 	for other, want := range map[*Greeting]bool{b: false, nil: true} {
-		if got := Leaderless(self, replies(other, nil)); LacksMajority(got) != want {
+		if got, noMajority := Leaderless(self, replies(other, nil)); noMajority != want {
 			t.Errorf("got %q; want a lost majority only if two of three are missing", got)
 		}
 	}
+}
+
+func whyLeaderless(self *Greeting, others []Reply) string {
+	reason, _ := Leaderless(self, others)
+	return reason
 }

@@ -23,6 +23,7 @@ type Config struct {
 	UnsafeNoSync bool
 	Turn         time.Duration // a member's, to defragment; 0 means the default
 	Waiting      func(reason string)
+	NoMajority   func(reason string)
 	Log          zerolog.Logger
 }
 

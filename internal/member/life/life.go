@@ -164,7 +164,11 @@ func (m *member) awaitLeader(ctx context.Context) (state, error) {
 				return true
 			}
 		}
-		m.waiting.report(founding.Leaderless(self, others))
+		reason, noMajority := founding.Leaderless(self, others)
+		m.waiting.report(reason)
+		if noMajority && m.NoMajority != nil {
+			m.NoMajority(reason)
+		}
 		return self.Token != "" && len(self.List) > 1 && time.Since(began) > foundingTimeout
 	})
 	switch {
