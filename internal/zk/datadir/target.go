@@ -68,7 +68,7 @@ func blocked(where string) bool {
 func setAside(where string, zxid znode.Zxid) error {
 	snapshots, err := list(where, snapshotPrefix)
 	logs, failed := list(where, logPrefix)
-	old := append(logs, slices.DeleteFunc(snapshots, func(f file) bool { return f.zxid == zxid })...)
+	old := slices.Concat(logs, slices.DeleteFunc(snapshots, func(f file) bool { return f.zxid == zxid }))
 	if err := cmp.Or(err, failed); err != nil || len(old) == 0 {
 		return err
 	}
