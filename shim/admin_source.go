@@ -19,7 +19,7 @@ var _ admin.Source = adminSource{}
 
 func (x adminSource) Trouble() error { return x.s.cfg.Trouble() }
 
-func (x adminSource) Damage() error { return x.s.checks.damage.get() }
+func (x adminSource) Damage() error { return cmp.Or(x.s.checks.lost.get(), x.s.checks.damage.get()) }
 
 func (x adminSource) Warnings() []error { return x.s.cfg.Warnings() }
 

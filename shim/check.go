@@ -13,6 +13,7 @@ import (
 	"github.com/hquorum/hquorum/internal/shim/checksum"
 	"github.com/hquorum/hquorum/internal/shim/record"
 	"github.com/hquorum/hquorum/internal/shim/replica"
+	"github.com/hquorum/hquorum/internal/shim/rollback"
 	"github.com/hquorum/hquorum/shim/store"
 	"github.com/hquorum/hquorum/shim/znode"
 )
@@ -42,6 +43,10 @@ type checks struct {
 	disputed atomic.Bool   // another server has written a digest that is not ours
 	damage   health        // found by the last check
 	building sync.Mutex    // allows only one extra copy of the tree at a time
+
+	headless   atomic.Bool                   // a probe has found that the store's head is not the known one
+	lost       health                        // what the store has lost of the tree in memory; never cleared
+	rolledBack atomic.Pointer[rollback.Loss] // set if that is because it went back in time
 }
 
 // Checked describes data that was found intact.
@@ -128,6 +133,9 @@ func (s *Server) diverged(why error) {
 // verify reads the stored data, and records whether it is damaged. The tree in memory was verified
 // when it was read, so it is served either way.
 func (s *Server) verify(ctx context.Context) (err error) {
+	if lost := s.checks.lost.get(); lost != nil {
+		return lost
+	}
 	if s.cfg.Verify != nil {
 		err = s.cfg.Verify(ctx)
 	} else {
@@ -139,6 +147,16 @@ func (s *Server) verify(ctx context.Context) (err error) {
 	known := s.checks.damage.get() != nil
 	if s.checks.damage.set(err); err != nil && !known {
 		s.log.Error().Err(err).Msg("the check of the stored data has failed")
+	}
+	return err
+}
+
+// verifyHead compares the store's head with the known one, and has a difference looked into.
+func (s *Server) verifyHead(ctx context.Context) error {
+	err := s.checksums.VerifyHead(ctx, s.replica.Wait)
+	if errors.Is(err, ErrDamaged) {
+		s.checks.headless.Store(true)
+		s.checkSoon()
 	}
 	return err
 }
@@ -168,6 +186,9 @@ func (s *Server) checkInBackground() {
 		}
 		began := time.Now()
 		ctx, cancel := context.WithTimeout(s.ctx, loadTimeout)
+		if s.checks.headless.Swap(false) {
+			_ = s.checkContinuity(ctx) // the next probe asks again
+		}
 		var err error
 		if s.checks.disputed.Swap(false) {
 			err = s.settleDispute(ctx)

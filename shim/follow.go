@@ -1,6 +1,7 @@
 package shim
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"time"
@@ -24,7 +25,7 @@ func (s *Server) follow() {
 		began := time.Now()
 		var foreign error
 		err := s.store.Watch(s.ctx, s.replica.Seen()+1, func(c store.Change) error {
-			if foreign = s.readable(c); foreign != nil {
+			if foreign = cmp.Or(s.store.reason(), s.readable(c)); foreign != nil {
 				return foreign
 			}
 			return s.committer.Apply(c)
@@ -40,6 +41,8 @@ func (s *Server) follow() {
 				s.checkSoon()
 			}
 			switch err = s.reload(); {
+			case s.store.retired() != nil:
+				return
 			case errors.Is(err, record.ErrVersion), errors.Is(err, record.ErrRestoring):
 				foreign = err
 			case errors.Is(err, ErrDamaged):
@@ -68,6 +71,10 @@ func (s *Server) follow() {
 func (s *Server) reload() error {
 	ctx, cancel := context.WithTimeout(s.ctx, loadTimeout)
 	defer cancel()
+	if err := s.checkContinuity(ctx); err != nil {
+		s.log.Error().Err(err).Msg("the tree is not loaded again")
+		return err
+	}
 	all, err := s.load(ctx)
 	if err != nil {
 		if !errors.Is(err, record.ErrRestoring) { // which is expected, or the reason to retire
@@ -90,7 +97,7 @@ func (s *Server) awaitCopy() error {
 		case err == nil:
 			s.health.set(errCopy) // until the store has been asked
 			return nil
-		case errors.Is(err, record.ErrVersion):
+		case errors.Is(err, record.ErrVersion), s.store.retired() != nil:
 			return err
 		}
 	}

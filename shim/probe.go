@@ -92,15 +92,12 @@ func (s *Server) probe(timeout time.Duration) error {
 	ctx, cancel := context.WithTimeout(s.ctx, timeout)
 	defer cancel()
 	verified := make(chan error, 1) // side by side, because each takes a round trip
-	go func() { verified <- s.checksums.VerifyHead(ctx, s.replica.Wait) }()
+	go func() { verified <- s.verifyHead(ctx) }()
 	err := s.catchUpWithStore(ctx)
 	err = cmp.Or(err, <-verified)
-	switch {
-	case err == nil:
+	if err == nil {
 		s.confirmed.Advance(asked)
 		s.waits.Observe(time.Since(asked))
-	case errors.Is(err, ErrDamaged):
-		s.checkSoon()
 	}
 	return err
 }

@@ -107,6 +107,7 @@ func New(ctx context.Context, c Config, st store.Store) (*Server, error) {
 		Event: s.onEvent, Session: s.onSession, Applied: s.onApplied, Departed: s.onDeparted, Replaced: s.onReplaced,
 	})
 	s.checksums.Digest, s.checksums.Compare = s.replica.Digest, s.compareDigest
+	s.checksums.Deleted = s.onLost
 	if err := s.createTree(ctx); err != nil {
 		return nil, fmt.Errorf("shim: make the tree: %w", err)
 	}
@@ -156,6 +157,9 @@ func (s *Server) start(ctx context.Context) error {
 	case err == nil && s.replica.Zxid() < s.cfg.ZxidFloor: // clients that have seen more come at once
 		err = s.committer.AppendNoOp(ctx)
 	}
+	if err == nil {
+		err = replica.Retry(ctx, func() error { return s.settleLosses(ctx) })
+	}
 	if err != nil {
 		return errors.Join(err, s.Close())
 	}
@@ -174,6 +178,7 @@ func (s *Server) run() {
 		s.watchdog,
 		s.pulse,
 		s.checkInBackground,
+		s.watchLosses,
 		s.deleteContainers,
 		s.pruneDepartures,
 		func() { s.observers.hooks.Run(s.ctx, s.announceExits) },

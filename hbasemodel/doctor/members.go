@@ -210,7 +210,13 @@ func AllRules() []Rule { return append(Rules(), MemberRules()...) }
 
 // ExamineMembers returns the problems of the quorum itself, the worst first. Their Cluster is empty.
 func ExamineMembers(m *hbasemodel.Membership, now time.Time) []Anomaly {
-	return NewExaminer(DefaultThresholds()).Examine(&Case{Now: now, Members: m}).Anomalies
+	all := NewExaminer(DefaultThresholds()).Examine(&Case{Now: now, Members: m}).Anomalies
+	for i := range all {
+		if all[i].Since.Equal(now) { // a single look cannot tell when it began
+			all[i].Since = time.Time{}
+		}
+	}
+	return all
 }
 
 // startEtcd is the advice if members of an external etcd are down. `hquorum member` does not manage those.

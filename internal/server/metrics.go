@@ -53,7 +53,13 @@ var (
 	databaseInUse = prometheus.NewDesc("hquorum_database_in_use_bytes", "Bytes of the database file that are in use.",
 		[]string{"endpoint"}, nil)
 	databaseQuota = prometheus.NewDesc("hquorum_database_quota_bytes",
-		"Maximum size of the file; not reported by etcd before 3.6.", []string{"endpoint"}, nil)
+		"Maximum size of the file; the default if etcd does not report it.", []string{"endpoint"}, nil)
+	backendLeader = prometheus.NewDesc("hquorum_backend_has_leader", "1 if this member knows a leader.",
+		[]string{"endpoint"}, nil)
+	backendTerm = prometheus.NewDesc("hquorum_backend_raft_term", "This member's term, which rises with each election.",
+		[]string{"endpoint"}, nil)
+	backendFlush = prometheus.NewDesc("hquorum_backend_flush_seconds",
+		"How long this member's recent flushes took, if that is known.", []string{"endpoint"}, nil)
 
 	diskFlush = prometheus.NewDesc("hquorum_disk_flush_seconds",
 		"The median of the last flushes in this directory, or how long one has been hanging.", []string{"dir"}, nil)
@@ -68,6 +74,9 @@ func (d databases) Describe(out chan<- *prometheus.Desc) {
 	for _, desc := range []*prometheus.Desc{backendInfo, backendUp, backendAlarms, databaseSize, databaseInUse, databaseQuota} {
 		out <- desc
 	}
+	out <- backendLeader
+	out <- backendTerm
+	out <- backendFlush
 	out <- diskFlush
 	out <- diskTrouble
 	out <- damagedMembers
@@ -104,6 +113,15 @@ func (d databases) Collect(out chan<- prometheus.Metric) {
 		gauge(backendAlarms, float64(len(f.Alarms)), endpoint)
 		gauge(databaseSize, float64(f.Size), endpoint)
 		gauge(databaseInUse, float64(f.InUse), endpoint)
+		led := 0.0
+		if f.HasLeader {
+			led = 1
+		}
+		gauge(backendLeader, led, endpoint)
+		gauge(backendTerm, float64(f.Term), endpoint)
+		if f.Flush > 0 {
+			gauge(backendFlush, f.Flush.Seconds(), endpoint)
+		}
 		if f.Quota > 0 {
 			gauge(databaseQuota, float64(f.Quota), endpoint)
 		}

@@ -32,7 +32,8 @@ type somewhere struct{}
 
 func (somewhere) Databases(context.Context) []backend.Fare {
 	return []backend.Fare{
-		{Endpoint: "https://user:secret@e1:2379", Database: backend.Database{Size: 300, InUse: 200, Quota: 1000}, Alarms: []string{"NOSPACE"}},
+		{Endpoint: "https://user:secret@e1:2379", Database: backend.Database{Size: 300, InUse: 200, Quota: 1000},
+			Alarms: []string{"NOSPACE"}, HasLeader: true, Term: 7, Flush: 2 * time.Millisecond},
 		{Endpoint: "e2:2379", Err: errors.New("away")},
 	}
 }
@@ -57,7 +58,10 @@ func TestDatabases(t *testing.T) {
 	want := []string{
 		`hquorum_backend_alarms{endpoint="e1:2379"} 1`,
 		`hquorum_backend_damaged_members 1`,
+		`hquorum_backend_flush_seconds{endpoint="e1:2379"} 0.002`,
+		`hquorum_backend_has_leader{endpoint="e1:2379"} 1`,
 		`hquorum_backend_info{kind="etcd",version="3.6.5"} 1`,
+		`hquorum_backend_raft_term{endpoint="e1:2379"} 7`,
 		`hquorum_backend_up{endpoint="e1:2379"} 1`,
 		`hquorum_backend_up{endpoint="e2:2379"} 0`,
 		`hquorum_database_in_use_bytes{endpoint="e1:2379"} 200`,

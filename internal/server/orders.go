@@ -125,8 +125,6 @@ func orderHandler[T any](do func(context.Context) (T, error)) http.Handler {
 // snapshotHandler returns a handler that waits until the store has all acknowledged writes, and then sends a
 // snapshot.
 func snapshotHandler(s *instance.Instance, o config.Options, log zerolog.Logger) http.Handler {
-	options := snapshot.Options{Prefix: o.External.Prefix, Version: version.Number, Served: s.Parts().Replica}
-	saves := snapshot.Handler(s.Store, options, log)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		resume, err := s.AwaitStore(r.Context())
 		defer resume()
@@ -136,6 +134,9 @@ func snapshotHandler(s *instance.Instance, o config.Options, log zerolog.Logger)
 			snapshot.Refuse(w, fmt.Sprintf("%s: %v", why, err))
 			return
 		}
-		saves.ServeHTTP(w, r)
+		snapshot.Handler(s.Store, snapshot.Options{
+			Prefix: o.External.Prefix, Version: version.Number,
+			Served: s.Parts().Replica, Rescue: s.Parts().Lost() != nil,
+		}, log).ServeHTTP(w, r)
 	})
 }

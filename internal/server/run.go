@@ -61,6 +61,7 @@ type process struct {
 	starting    *starting
 	admin       *adminPort
 	zxidFile    *zxidFile
+	externalDir string // see makeExternalDir
 	server      *instance.Instance
 	progress    progress
 	loaded      atomic.Bool                      // server and progress are ready
@@ -177,11 +178,12 @@ const loadingData = "loading the data"
 
 // load opens the data and creates the server.
 func (p *process) load(ctx context.Context) (err error) {
+	p.externalDir = p.makeExternalDir()
 	o := instance.Options{
 		Backend:   p.backend(),
 		Prefix:    p.Config.External.Prefix,
 		ID:        strconv.Itoa(os.Getpid()),
-		Configure: p.configure,
+		Configure: func(s *instance.Instance) (shim.Config, error) { return p.configure(ctx, s) },
 	}
 	if p.Join != nil {
 		o.Prepare = func(s *instance.Instance) error {
@@ -213,20 +215,17 @@ func (p *process) load(ctx context.Context) (err error) {
 	return nil
 }
 
-// backend returns the backend's options. With an external etcd, the server accepts orders in its data directory if
-// that directory exists, or if the server joins a ZooKeeper and so needs the order to move.
+// backend returns the backend's options.
 func (p *process) backend() backend.Options {
 	place := p.Config.Backend(p.Log.With().Str("part", "etcd").Logger())
-	if _, err := os.Stat(p.Config.DataDir); err == nil || p.Join != nil {
-		place.External.Dir = p.Config.DataDir
-	}
+	place.External.Dir = p.externalDir
 	place.Embedded.Replace = place.Embedded.Replace || p.Join != nil
 	place.Embedded.Waiting, place.Embedded.NoMajority = p.starting.setReason, p.starting.setNoMajority
 	return place
 }
 
 // configure returns the shim's configuration for s, whose backend is already open.
-func (p *process) configure(s *instance.Instance) (c shim.Config, err error) {
+func (p *process) configure(ctx context.Context, s *instance.Instance) (c shim.Config, err error) {
 	p.Log.Info().Str("backend", string(s.Backend.Kind)).Str("etcd", s.Backend.Version).Msg("backend is ready")
 	if p.zxidFile, err = readZxidFile(p.Config); err != nil {
 		return c, err
@@ -244,6 +243,9 @@ func (p *process) configure(s *instance.Instance) (c shim.Config, err error) {
 	}
 	c, err = shimConfig(p.Config, p.credentials, p.observers, p.Log)
 	c.ZxidFloor = p.zxidFile.zxid
+	if err == nil && p.externalDir != "" {
+		c.ZxidFloor, err = p.compareWithSeen(ctx, s.Store)
+	}
 	c.RequireData = c.RequireData || restoreBegun(p.Config) || p.ports.taken != nil
 	c.FormerRunning = func(context.Context, string) []string { return p.progress.last().Running }
 	c.Relay = p.ports.relay
@@ -297,6 +299,7 @@ func (p *process) serve(running context.Context, group *errgroup.Group) error {
 	p.trail.Started()
 	p.serveClients(running, group, func(from, until time.Time) { back.paused("move", from, until) })
 	p.serveAdmin(running, group, seen, memberMetrics{members, p.name()})
+	group.Go(func() error { p.guardExternal(running); return nil })
 	group.Go(func() error { return p.zxidFile.follow(running, p.server.Server) })
 	group.Go(func() error { return p.leftFile.follow(running, p.server.Server) })
 	group.Go(func() error { return p.progress.follow(running) })

@@ -96,10 +96,11 @@ func (s *starting) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	_, _ = io.WriteString(w, text+"\n") // the caller may have gone
 }
 
-// startProblems returns the doctor's problem if the reason why a member waits is that the majority is lost.
+// startProblems returns the doctor's problem for the reason why a server does not serve yet.
 func startProblems(reason waitReason) []doctor.Anomaly {
 	if !reason.noMajority {
-		return []doctor.Anomaly{}
+		own := hbasemodel.Member{Name: "This server", Up: true, Unready: "starting: " + reason.text}
+		return doctor.ExamineMembers(&hbasemodel.Membership{Members: []hbasemodel.Member{own}}, time.Now())
 	}
 	lost := doctor.ExamineMembers(&hbasemodel.Membership{Survives: -1}, time.Now())[0]
 	lost.Summary = "This member cannot start"

@@ -124,7 +124,7 @@ func get(t *testing.T, l net.Listener, path string) (code int, said string) {
 func TestStartingNamesALostMajority(t *testing.T) {
 	const reason = "the quorum needs 2 of its 3 members"
 	for want, set := range map[string]func(*starting, string){
-		`"problems":[]`: (*starting).setReason, `"rule":"Q1"`: (*starting).setNoMajority,
+		`"problems":[{"rule":"Q16"`: (*starting).setReason, `"rule":"Q1"`: (*starting).setNoMajority,
 	} {
 		s, w := newStarting(config.Options{}, &credentials{}, nil), httptest.NewRecorder()
 		set(s, reason)

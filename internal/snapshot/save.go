@@ -28,8 +28,10 @@ type Options struct {
 	Progress func(records int)
 	// Made is the time of the snapshot. The zero value means now.
 	Made time.Time
-	// Served, if set, is the tree of a running server. It is saved instead if the stored one is damaged.
+	// Served, if set, is the tree of a running server. It is saved instead if the stored one is damaged or gone,
+	// or if Rescue is set.
 	Served *replica.Replica
+	Rescue bool
 }
 
 // made returns Made in the form that the header stores.
@@ -74,7 +76,7 @@ func Retryable(err error) bool {
 
 func save(ctx context.Context, st store.Store, w *Writer, o Options) (Info, error) {
 	c, err := load(ctx, st)
-	if errors.Is(err, record.ErrDamaged) && o.Served != nil {
+	if o.Served != nil && (o.Rescue || errors.Is(err, record.ErrDamaged) || err == nil && !c.exists) {
 		c, err = rescue(ctx, st, o.Served)
 	}
 	switch {

@@ -240,3 +240,21 @@ func TestAlarm(t *testing.T) {
 		}
 	})
 }
+
+// A slow leader delays all reads alike, so only its metrics reveal it.
+func TestSlowDiskIsNamed(t *testing.T) {
+	play(t, func(s *scene) {
+		flushing := func(seconds ...float64) {
+			const name = "etcd_disk_wal_fsync_duration_seconds"
+			for i, e := range s.endpoints {
+				text := fmt.Sprintf("%s_sum %g\n%s_count 1010\n", name, 1+10*seconds[i], name)
+				g := parseGauges(strings.NewReader(text)).after(gauges{flushes: 1000, flushSeconds: 1})
+				s.update(func() { e.gauges = g })
+			}
+		}
+		flushing(0.7, 0.002, 0.004)
+		s.expect(0, "counts bc, survives 0")
+		flushing(0.7, 0.5, 0.4)
+		s.expect(0, "counts abc, survives 1")
+	})
+}

@@ -105,6 +105,18 @@ func losses(story []hbasemodel.MemberEvent, polled []poll.Member, now time.Time)
 	return all
 }
 
+// withRestores adds the losses that servers have found in an external etcd.
+func (c *Census) withRestores(all []hbasemodel.MemberEvent) []hbasemodel.MemberEvent {
+	for _, l := range c.o.Server.Parts().Losses() {
+		if !tells(all, founding.Loss{From: l.From, To: l.To}) {
+			all = append(all, hbasemodel.MemberEvent{
+				Time: l.Noticed, Kind: hbasemodel.MemberLost, From: l.From, To: l.To, Reason: "etcd was restored",
+			})
+		}
+	}
+	return all
+}
+
 // tells reports whether one of the events is about a loss.
 func tells(events []hbasemodel.MemberEvent, l founding.Loss) bool {
 	return slices.ContainsFunc(events, func(e hbasemodel.MemberEvent) bool {

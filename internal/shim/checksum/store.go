@@ -18,6 +18,8 @@ type Store struct {
 	Digest func() record.Digest
 	// Compare, if set, is called with the digest of each seal after Watch has delivered its change.
 	Compare func(record.Digest)
+	// Deleted, if set, is called when Watch finds that a stranger has deleted covered keys.
+	Deleted func(error)
 
 	mu     sync.Mutex
 	ledger *ledger // nil until the first Load
@@ -66,6 +68,9 @@ func (s *Store) Load(ctx context.Context, each func(store.KV) error) (store.Revi
 // returns record.ErrDamaged instead of delivering a damaged change.
 func (s *Store) Watch(ctx context.Context, from store.Revision, emit func(store.Change) error) error {
 	return s.Store.Watch(ctx, from, func(c store.Change) (err error) {
+		if s.strangerDeletes(c) {
+			return s.withholdDeletion(c, emit)
+		}
 		var found *seal
 		if i := slices.IndexFunc(c.Events, func(e store.Event) bool { return e.Key == record.SumKey }); i >= 0 {
 			if !c.Events[i].Delete {
@@ -87,6 +92,34 @@ func (s *Store) Watch(ctx context.Context, from store.Revision, emit func(store.
 		}
 		return err
 	})
+}
+
+// strangerDeletes reports whether c deletes covered keys of a whole tree, and puts none. hquorum never does that: it
+// deletes them together with a new record, or after a restore has replaced the head with its marker.
+func (s *Store) strangerDeletes(c store.Change) bool {
+	if slices.ContainsFunc(c.Events, func(e store.Event) bool { return !e.Delete && covered(e.Key) }) {
+		return false
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.ledger != nil && s.ledger.headRev != 0 && slices.ContainsFunc(c.Events, func(e store.Event) bool {
+		_, counted := s.ledger.sums[e.Key]
+		return counted
+	})
+}
+
+// withholdDeletion delivers c without the covered keys. The ledger keeps counting them, so that later seals reveal the
+// loss instead of approving it. Without its head, the log cannot continue.
+func (s *Store) withholdDeletion(c store.Change, emit func(store.Change) error) error {
+	what := fmt.Errorf("somebody deleted hquorum's keys in etcd at revision %d", c.Revision)
+	if s.Deleted != nil {
+		s.Deleted(what)
+	}
+	if slices.ContainsFunc(c.Events, func(e store.Event) bool { return e.Key == record.HeadKey }) {
+		return fmt.Errorf("%w: %w", record.ErrDamaged, what)
+	}
+	c.Events = slices.DeleteFunc(c.Events, func(e store.Event) bool { return covered(e.Key) || e.Key == record.SumKey })
+	return emit(c)
 }
 
 // recount replaces the ledger after a wrong seal was withdrawn, because this ledger may have produced that seal.

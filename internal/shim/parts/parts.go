@@ -9,6 +9,7 @@ import (
 
 	"github.com/hquorum/hquorum/internal/shim/admin"
 	"github.com/hquorum/hquorum/internal/shim/replica"
+	"github.com/hquorum/hquorum/internal/shim/rollback"
 	"github.com/hquorum/hquorum/shim/store"
 	"github.com/hquorum/hquorum/shim/znode"
 )
@@ -22,6 +23,10 @@ type Parts struct {
 	Replica *replica.Replica
 	// Noted selects the ephemeral znodes for which the server records why they were deleted. Nil selects none.
 	Noted func(znode.Path) bool
+	// Lost returns an error if the Store has lost data that the Replica still has.
+	Lost func() error
+	// Losses returns the times at which the Store is known to have gone back.
+	Losses func() []rollback.Loss
 	// Words answers the four-letter words.
 	Words *admin.Words
 	// Withhold keeps clients away for a reason, until it is called with nil.

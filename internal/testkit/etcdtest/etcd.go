@@ -20,7 +20,7 @@ type Etcd struct {
 }
 
 // Start starts an etcd that serves until the test ends. It skips the test under -short.
-func Start(t *testing.T) *Etcd {
+func Start(t *testing.T, options ...grpc.ServerOption) *Etcd {
 	t.Helper()
 	if testing.Short() {
 		t.Skip("starts an etcd")
@@ -39,7 +39,7 @@ func Start(t *testing.T) *Etcd {
 	if err != nil {
 		t.Fatal(err)
 	}
-	e := &Etcd{listener: listener, front: v3rpc.Server(etcd.Server, nil, nil)}
+	e := &Etcd{listener: listener, front: v3rpc.Server(etcd.Server, nil, nil, options...)}
 	go func() { _ = e.front.Serve(listener) }() // Kill ends it
 	t.Cleanup(e.Kill)
 	return e

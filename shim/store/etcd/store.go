@@ -170,7 +170,8 @@ func (s *Store) Sync(ctx context.Context) (store.Revision, error) {
 	}
 	rev := store.Revision(resp.Header.Revision)
 	if int64(rev) < before {
-		return 0, fmt.Errorf("%w: etcd's revision went back from %d to %d: was it restored?", store.ErrUnavailable, before, rev)
+		return 0, fmt.Errorf("%w: etcd's revision went back from %d to %d: was it restored? "+
+			"Then restart this server", store.ErrUnavailable, before, rev)
 	}
 	s.want(rev)
 	return rev, nil

@@ -3,9 +3,11 @@ package crash
 import (
 	"path/filepath"
 	"testing"
+	"time"
 
 	"github.com/go-zookeeper/zk"
 
+	"github.com/hquorum/hquorum/internal/testkit/poll"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
@@ -42,7 +44,8 @@ func TestRestoredBackupRaisesZxids(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	if err := quorum.Kill(); err != nil {
+	session := client.SessionID()
+	if err := quorum.Terminate(time.Minute); err != nil {
 		t.Fatal(err)
 	}
 	if err := etcd.Restore(ctx, snapshot); err != nil {
@@ -55,7 +58,10 @@ func TestRestoredBackupRaisesZxids(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	// The same client, which has seen a zxid that the restored etcd never had.
+	// The same client, which has seen a zxid that the restored etcd never had. It gets a new session.
+	poll.Until(t, time.Minute, "a new session", func() bool {
+		return client.State() == zk.StateHasSession && client.SessionID() != session
+	})
 	ok, _, err := client.Exists("/after")
 	if err != nil || ok {
 		t.Errorf("/after is in the restored tree: %v, %v", ok, err)

@@ -22,6 +22,7 @@ type EtcdOptions struct {
 	Args     []string // further arguments, for example --max-txn-ops=1024
 	Addr     string   // host:port for clients; "" is a free port of 127.0.0.1
 	Enter    []string // a prefix of the command, such as that of a lab.Machine
+	OfPD     bool     // run the version of etcd that PD has, with etcd's defaults
 	Progress Progress
 }
 
@@ -39,6 +40,9 @@ type Etcd struct {
 // healthy. ctx bounds the build and the start only.
 func StartEtcd(ctx context.Context, options EtcdOptions) (*Etcd, error) {
 	binary, err := EtcdTool(ctx, "etcd", options.Progress)
+	if options.OfPD && err == nil {
+		binary, err = PDEtcd(ctx, options.Progress)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -91,6 +95,9 @@ func EtcdTool(ctx context.Context, name string, progress Progress) (string, erro
 // Endpoint is host:port of the client port; it stays the same over restarts.
 func (e *Etcd) Endpoint() string { return e.client }
 
+// PeerURL is where other members reach this one.
+func (e *Etcd) PeerURL() string { return e.member }
+
 // DataDir is the member's --data-dir.
 func (e *Etcd) DataDir() string { return filepath.Join(e.Dir, "data") }
 
@@ -137,4 +144,19 @@ func (e *Etcd) healthy() bool {
 	defer response.Body.Close()
 	body, err := io.ReadAll(io.LimitReader(response.Body, 1<<10))
 	return err == nil && strings.Contains(string(body), `"true"`)
+}
+
+// StartProxy starts etcd's grpc-proxy in front of a member that runs without EtcdOptions.Enter.
+func (e *Etcd) StartProxy(ctx context.Context) (proxy *Process, address string, err error) {
+	port, err := FreePort()
+	if err != nil {
+		return nil, "", err
+	}
+	address = loopback(port)
+	front := &Etcd{Dir: e.Dir, client: address, command: []string{
+		e.command[0], "grpc-proxy", "start", "--endpoints", e.client, "--listen-addr", address,
+		"--advertise-client-url", address,
+	}}
+	err = front.start(ctx)
+	return front.Process, address, err
 }

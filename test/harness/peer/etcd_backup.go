@@ -15,14 +15,15 @@ func (e *Etcd) Snapshot(ctx context.Context, file string) error {
 }
 
 // Restore replaces the member's data with a backup, as an operator does who keeps the member's name and URLs. It ends
-// the member first if it still runs; Restart starts it.
-func (e *Etcd) Restore(ctx context.Context, file string) error {
+// the member first if it still runs; Restart starts it. flags are further ones of etcdutl.
+func (e *Etcd) Restore(ctx context.Context, file string, flags ...string) error {
 	data := filepath.Join(e.Dir, "data")
 	if err := errors.Join(e.Kill(), os.RemoveAll(data)); err != nil {
 		return err
 	}
-	return etcdTool(ctx, "etcdutl", "snapshot", "restore", file, "--data-dir", data,
-		"--name", "test", "--initial-cluster", "test="+e.member, "--initial-advertise-peer-urls", e.member)
+	return etcdTool(ctx, "etcdutl", append([]string{"snapshot", "restore", file, "--data-dir", data,
+		"--name", "test", "--initial-cluster", "test=" + e.member, "--initial-advertise-peer-urls", e.member,
+	}, flags...)...)
 }
 
 func etcdTool(ctx context.Context, name string, args ...string) error {

@@ -1,0 +1,117 @@
+package shim
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/hquorum/hquorum/internal/shim/replica"
+	"github.com/hquorum/hquorum/internal/shim/rollback"
+	"github.com/hquorum/hquorum/shim/store"
+	"github.com/hquorum/hquorum/shim/znode"
+)
+
+// rescueAdvice says how to bring the tree from a server's memory back into the store.
+const rescueAdvice = "run hquorum snapshot save on the machine of a running server before you restart it, then stop " +
+	"all servers, and run hquorum snapshot restore --force"
+
+// onLost records that the store has lost data, of which the tree in memory may be the last copy.
+func (s *Server) onLost(what error) {
+	s.setLost(fmt.Errorf("%w: %w; %s", ErrDamaged, what, rescueAdvice))
+}
+
+func (s *Server) setLost(why error) {
+	s.checks.lost.set(why)
+	s.log.Error().Err(why).Msg("the store has lost data")
+}
+
+// checkContinuity returns nil if the store still has the tree that is in memory, or a later state of it. If not, the
+// server retires, and keeps its tree.
+func (s *Server) checkContinuity(ctx context.Context) error {
+	if s.checks.lost.get() == nil && s.cfg.Journal == nil { // with a journal, the tree is ahead by design
+		switch loss, err := rollback.Check(ctx, s.checksums.Store, rollback.MarkOf(s.replica, s.confirmed.Time())); {
+		case errors.Is(err, rollback.ErrEmpty), errors.Is(err, rollback.ErrForeign):
+			s.onLost(err)
+		case err != nil:
+			return err
+		case loss != nil:
+			s.checks.rolledBack.Store(loss)
+			s.setLost(errors.New("etcd went back in time, as if it was restored from a backup; restart the hquorum " +
+				"servers to continue from the older data, which ends all sessions; to keep the newer data, " +
+				rescueAdvice))
+		}
+	}
+	lost := s.checks.lost.get()
+	if lost != nil {
+		s.retire(lost)
+	}
+	return lost
+}
+
+// losses returns the times at which the store is known to have gone back, the oldest first.
+func (s *Server) losses() []rollback.Loss {
+	all := slices.Collect(maps.Values(rollback.Losses.All(s.notes)))
+	if own := s.checks.rolledBack.Load(); own != nil { // a server that has retired gets no more notes
+		all = append(all, *own)
+	}
+	slices.SortFunc(all, func(a, b rollback.Loss) int { return a.Noticed.Compare(b.Noticed) })
+	return all
+}
+
+// watchLosses settles the losses that other servers report, until Close.
+func (s *Server) watchLosses() {
+	s.every(time.Second, func() {
+		if err := s.settleLosses(s.ctx); err != nil && s.ctx.Err() == nil {
+			s.log.Warn().Err(err).Msg("the sessions from before the restore could not be ended yet")
+		}
+	})
+}
+
+// settleLosses ends the sessions whose clients may have seen writes that the store has lost.
+func (s *Server) settleLosses(ctx context.Context) error {
+	for _, loss := range rollback.Losses.All(s.notes) {
+		if loss.Settled {
+			continue
+		}
+		if err := s.settle(ctx, loss); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (s *Server) settle(ctx context.Context, loss rollback.Loss) error {
+	// This record separates the loss from any later one, which must get a note of its own.
+	if err := s.committer.AppendNoOp(ctx); err != nil {
+		return err
+	}
+	var all []znode.SessionID
+	s.replica.View(func(v *replica.View) {
+		for id := range v.Sessions() {
+			all = append(all, id)
+		}
+	})
+	outdated, err := loss.Outdated(ctx, s.checksums.Store, all)
+	if err != nil {
+		return err
+	}
+	s.log.Error().Time("from", loss.From).Time("to", loss.To).Int("sessions", len(outdated)).
+		Msg("etcd was restored, and has lost writes: the sessions from before end; restart HBase")
+	const atOnce = 256
+	var ending errgroup.Group
+	ending.SetLimit(atOnce)
+	for _, id := range outdated {
+		ending.Go(func() error { return s.sessions.EndOutdated(ctx, id) })
+	}
+	if err := ending.Wait(); err != nil {
+		return err
+	}
+	loss.Settled = true
+	_, err = s.store.Commit(ctx, store.Txn{Ops: []store.Op{loss.Put()}})
+	return err
+}

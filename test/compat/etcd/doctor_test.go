@@ -1,0 +1,191 @@
+package etcd_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	clientv3 "go.etcd.io/etcd/client/v3"
+
+	"github.com/hquorum/hquorum/internal/testkit/certstest"
+	"github.com/hquorum/hquorum/internal/testkit/poll"
+	"github.com/hquorum/hquorum/internal/testkit/suite"
+	"github.com/hquorum/hquorum/test/harness/link"
+	"github.com/hquorum/hquorum/test/harness/peer"
+)
+
+func TestEtcdFillsUp(t *testing.T) {
+	suite.In(t, suite.Compat)
+	onBothVersions(t, func(s *site) {
+		const quota = 16 << 20
+		ctx := s.Context()
+		s.startEtcd(peer.EtcdOptions{Args: []string{fmt.Sprint("--quota-backend-bytes=", quota)}})
+		endpoint := s.etcd.Endpoint()
+		s.serve(endpoint)
+		fill := func(size int64) (revision int64) {
+			poll.Until(s, patience, "a larger database", func() bool {
+				_, full := s.admin.Put(ctx, "/neighbour", strings.Repeat("x", 200<<10))
+				s.must(pb.NewMaintenanceClient(s.admin.ActiveConnection()).Hash(ctx, &pb.HashRequest{})) // commits
+				status, err := s.admin.Status(ctx, endpoint)
+				peer.Need(s, err)
+				revision = status.Header.Revision
+				return full != nil || status.DbSize >= size
+			})
+			return revision
+		}
+		s.finds("", "")
+		s.says("history +never compacted.* not known", "check-backend", "--etcd-endpoints", endpoint)
+		fill(quota / 2)
+		s.finds("Q18", "--auto-compaction-retention")
+		fill(quota / 100 * 81)
+		s.finds("Q17 Q18", "of its quota of 16 MiB")
+		s.says("database .* of 16 MiB +risky", "check-backend", "--etcd-endpoints", endpoint)
+		revision := fill(2 * quota)
+		s.finds("Q15 Q17 Q18", "alarm disarm")
+		s.says("NOSPACE", "health")
+		s.says("NOSPACE", "doctor")
+
+		s.must(s.admin.Compact(ctx, revision, clientv3.WithCompactPhysical()))
+		s.must(s.admin.Defragment(ctx, endpoint))
+		s.must(s.admin.AlarmDisarm(ctx, &clientv3.AlarmMember{}))
+		s.finds("", "")
+		s.says("history +compacted at least once +ok", "check-backend", "--etcd-endpoints", endpoint)
+		s.create("/after", 0)
+	})
+}
+
+func TestCertificateForEtcdEnds(t *testing.T) {
+	suite.In(t, suite.Compat)
+	onBothVersions(t, func(s *site) {
+		dir, authority := s.TempDir(), certstest.NewAuthority(s, "ca")
+		issue := func(name string, days int) string {
+			spec := certstest.Spec{Name: name, NotAfter: time.Now().AddDate(0, 0, days)}
+			return authority.Issue(s, spec).Write(s, dir, name)
+		}
+		ca, theirs, ours := authority.Write(s, dir, "ca"), issue("etcd", 2), issue("hquorum", 99)
+		plain, secure := peer.FreeAddress(s), "https://"+peer.FreeAddress(s)
+		s.startEtcd(peer.EtcdOptions{Addr: plain, Args: []string{
+			"--listen-client-urls", "http://" + plain + "," + secure,
+			"--client-cert-auth", "--trusted-ca-file", ca, "--cert-file", theirs, "--key-file", theirs,
+		}})
+		s.serve(secure, "--etcd-cacert", ca, "--etcd-cert", ours, "--etcd-key", ours)
+		s.finds("Q6", "--cert-file")
+		issue("etcd", 99)
+		issue("hquorum", 2)
+		s.finds("Q6", "--etcd-cert")
+		issue("hquorum", -1)
+		peer.Need(s, s.etcd.Restart())
+		s.finds("Q15 Q6", "but etcd refuses hquorum")
+		s.says("tls: .*certificate", "health")
+		issue("hquorum", 99)
+		s.finds("", "")
+		s.create("/after", 0)
+	})
+}
+
+func TestLoginIsRefused(t *testing.T) {
+	suite.In(t, suite.Compat)
+	onBothVersions(t, func(s *site) {
+		ctx := s.Context()
+		s.startEtcd(peer.EtcdOptions{Args: []string{"--bcrypt-cost=4"}})
+		add := func(user string) {
+			s.must(s.admin.UserAdd(ctx, user, user))
+			s.must(s.admin.UserGrantRole(ctx, user, user))
+		}
+		s.must(s.admin.RoleAdd(ctx, "hq"))
+		s.must(s.admin.RoleGrantPermission(ctx, "hq", "/hquorum/", "/hquorum0",
+			clientv3.PermissionType(clientv3.PermReadWrite)))
+		add("root")
+		add("hq")
+		s.must(s.admin.AuthEnable(ctx))
+		s.login("root")
+		s.serve(s.etcd.Endpoint(), "--etcd-user", "hq", "--etcd-password", "hq")
+		s.finds("", "")
+		s.must(s.admin.UserRevokeRole(ctx, "hq", "hq"))
+		s.finds("Q15", "permission denied")
+		s.must(s.admin.UserDelete(ctx, "hq"))
+		s.finds("Q15", "authentication failed")
+		add("hq")
+		s.finds("", "")
+		s.create("/after", 0)
+	})
+}
+
+// grow adds a member to etcd. cluster lists the present ones, and the result includes the new one.
+func (s *site) grow(name, cluster string) string {
+	url := "http://" + peer.FreeAddress(s)
+	poll.UntilNil(s, patience, "etcd to accept a member", func() error {
+		_, err := s.admin.MemberAdd(s.Context(), []string{url})
+		return err
+	})
+	cluster += "," + name + "=" + url
+	s.startEtcd(peer.EtcdOptions{Args: []string{
+		"--name", name, "--listen-peer-urls", url, "--initial-advertise-peer-urls", url,
+		"--initial-cluster", cluster, "--initial-cluster-state=existing",
+	}})
+	return cluster
+}
+
+func TestEtcdMembersChange(t *testing.T) {
+	suite.In(t, suite.Compat)
+	onBothVersions(t, func(s *site) {
+		use := func(endpoints ...string) {
+			for _, h := range s.servers {
+				h.Drop("--etcd-endpoints")
+				h.Replace(h.Binary(), "--etcd-endpoints", strings.Join(endpoints, ","))
+			}
+			s.restartServers()
+		}
+		s.startEtcd(peer.EtcdOptions{})
+		a := s.etcd.Endpoint()
+		s.serve(a)
+		cluster := s.grow("b", "test="+s.etcd.PeerURL())
+		b := s.etcd.Endpoint()
+		s.grow("c", cluster)
+		c := s.etcd.Endpoint()
+		s.finds("Q19", c+" is not listed")
+
+		balancer, err := link.New(b, link.Options{})
+		peer.Need(s, err)
+		peer.EndWith(s, balancer.Close)
+		use(balancer.Addr())
+		s.finds("", "survives 1 failure")
+		use(a, b, c)
+		s.finds("", "survives 1 failure")
+
+		first, err := s.admin.Status(s.Context(), a)
+		peer.Need(s, err)
+		poll.UntilNil(s, patience, "etcd to remove a member", func() error {
+			_, err := s.admin.MemberRemove(s.Context(), first.Header.MemberId)
+			return err
+		})
+		s.finds("Q19", a+" is not a member")
+		use(b, c)
+		s.finds("", "survives no failure")
+	})
+}
+
+// Behind grpc-proxy, the advised limit works, a sync passes a neighbour's write, and there is a history.
+func TestBehindProxy(t *testing.T) {
+	suite.In(t, suite.Compat)
+	onBothVersions(t, func(s *site) {
+		s.startEtcd(peer.EtcdOptions{})
+		proxy, address, err := s.etcd.StartProxy(s.Context())
+		peer.Need(s, err)
+		peer.EndWith(s, proxy.Kill)
+		const advised = 778240
+		s.serve(address, "--jute-maxbuffer", fmt.Sprint(advised))
+		s.says(fmt.Sprint("this with --jute-maxbuffer ", advised), "check-backend", "--etcd-endpoints", address)
+		c := s.create("/large", 0)
+		s.must(c.Set("/large", make([]byte, advised-100), -1))
+		s.must(s.admin.Put(s.Context(), "/neighbour", ""))
+		s.must(c.Sync("/"))
+		s.finds("", "survives 1 failure")
+		poll.UntilNil(s, patience, "the history", func() error {
+			_, err := s.run("znode", "/large", "--at", time.Now().Add(-time.Second).Format(time.RFC3339))
+			return err
+		})
+	})
+}

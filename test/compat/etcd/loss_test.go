@@ -1,0 +1,120 @@
+package etcd_test
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/go-zookeeper/zk"
+	clientv3 "go.etcd.io/etcd/client/v3"
+
+	"github.com/hquorum/hquorum/internal/testkit/poll"
+	"github.com/hquorum/hquorum/internal/testkit/suite"
+	"github.com/hquorum/hquorum/test/harness/peer"
+)
+
+// backUp saves etcd, and returns a function that restores it. flags are for etcdutl, which we have only in the newest
+// version. For PD's version, the backup is a copy of the directory.
+func (s *site) backUp(flags ...string) (restore func()) {
+	backup := filepath.Join(s.TempDir(), "backup")
+	if !s.ofPD {
+		peer.Need(s, s.etcd.Snapshot(s.Context(), backup))
+		return func() { peer.Need(s, errors.Join(s.etcd.Restore(s.Context(), backup, flags...), s.etcd.Restart())) }
+	}
+	data := s.etcd.DataDir()
+	peer.Need(s, errors.Join(s.etcd.Kill(), os.CopyFS(backup, os.DirFS(data)), s.etcd.Restart()))
+	s.finds("", "")
+	return func() {
+		peer.Need(s, errors.Join(s.etcd.Kill(), os.RemoveAll(data), os.Rename(backup, data), s.etcd.Restart()))
+	}
+}
+
+// writeBack restores the file that `snapshot save` has written.
+func (s *site) writeBack() {
+	s.Helper()
+	s.stopServers()
+	s.must(s.run("snapshot", "restore", "--etcd-endpoints", s.etcd.Endpoint(), "--force", "/hquorum/", "tree.snap"))
+}
+
+func TestRestoreEndsSessions(t *testing.T) {
+	suite.In(t, suite.Compat)
+	for name, c := range map[string]struct {
+		running, directory bool
+		flags              []string
+	}{
+		"stopped":                     {directory: true},
+		"stopped without a directory": {},
+		"running without a directory": {running: true},
+		"running":                     {true, true, []string{"--bump-revision", "1000000", "--mark-compacted"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			onBothVersions(t, func(s *site) {
+				s.startEtcd(peer.EtcdOptions{})
+				s.serve(s.etcd.Endpoint())
+				if !c.directory {
+					s.dropDirectories()
+				}
+				old := s.create("/lock", zk.FlagEphemeral)
+				session, restore, want := old.SessionID(), s.backUp(c.flags...), "Q10"
+				s.create("/lost", 0)
+				if !c.running {
+					s.stopServers()
+				}
+				restore()
+				if c.running {
+					s.finds("Q10 Q15", "restart the hquorum servers")
+					s.says("503.*went back in time", "health")
+				} else if !c.directory { // no server can know, so the manual's procedure ends the sessions
+					s.must(s.run("snapshot", "save", "--etcd-endpoints", s.etcd.Endpoint(), "tree.snap"))
+					s.writeBack()
+					want = ""
+				}
+				s.restartServers()
+				s.create("/lock", zk.FlagEphemeral)
+				poll.Until(s, patience, "the old session's end", func() bool { return old.SessionID() != session })
+				s.finds(want, "")
+
+				s.restartServers() // the new session has lost nothing
+				s.must(s.create("/lost", 0).Set("/lock", nil, -1))
+			})
+		})
+	}
+}
+
+func TestDeletedKeysAreRescued(t *testing.T) {
+	suite.In(t, suite.Compat)
+	for prefix, dir := range map[string]string{"": "data", "l/": "data", "m/": "hquorum-data"} {
+		t.Run("below "+prefix, func(t *testing.T) {
+			onBothVersions(t, func(s *site) {
+				s.startEtcd(peer.EtcdOptions{})
+				s.serve(s.etcd.Endpoint())
+				if dir != "data" {
+					s.dropDirectories()
+				}
+				s.create("/precious", 0)
+				s.must(s.admin.Delete(s.Context(), "/hquorum/"+prefix, clientv3.WithPrefix()))
+				s.finds("Q15", "somebody deleted")
+				s.says("somebody deleted", "health")
+				if prefix == "l/" {
+					s.create("/later", 0)
+				}
+				if err := s.servers[1].Restart(); err == nil {
+					s.Error("a server has started on the remains; want it to refuse")
+				}
+				if _, err := s.run("snapshot", "save", "--etcd-endpoints", s.etcd.Endpoint(), "bad.snap"); err == nil {
+					s.Error("a backup of the remains has succeeded; want an error")
+				}
+				poll.UntilNil(s, patience, "the socket", func() error {
+					_, err := os.Stat(filepath.Join(s.servers[0].Dir, dir, "MEMBERS"))
+					return err
+				})
+				s.must(s.run("snapshot", "save", "--data-dir", dir, "tree.snap"))
+				s.writeBack()
+				s.restartServers()
+				s.create("/precious/child", 0)
+				s.finds("", "")
+			})
+		})
+	}
+}

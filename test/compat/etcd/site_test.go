@@ -1,0 +1,152 @@
+package etcd_test
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/go-zookeeper/zk"
+	clientv3 "go.etcd.io/etcd/client/v3"
+	"go.uber.org/zap"
+
+	"github.com/hquorum/hquorum/internal/testkit/poll"
+	"github.com/hquorum/hquorum/lookout"
+	"github.com/hquorum/hquorum/test/harness/peer"
+)
+
+// patience bounds each wait of an operator.
+const patience = 90 * time.Second
+
+// site is an etcd with hquorum servers on it, as their operator sees them.
+type site struct {
+	*testing.T
+	ofPD    bool
+	etcd    *peer.Etcd
+	admin   *clientv3.Client
+	servers []*peer.Hquorum
+}
+
+// onBothVersions runs a test on PD's version of etcd, and on the newest.
+func onBothVersions(t *testing.T, test func(*site)) {
+	t.Helper()
+	for _, version := range []string{peer.PDEtcdVersion, peer.EtcdVersion} {
+		t.Run(version, func(t *testing.T) {
+			t.Parallel()
+			test(&site{T: t, ofPD: version == peer.PDEtcdVersion})
+		})
+	}
+}
+
+func (s *site) must(_ any, err error) {
+	s.Helper()
+	peer.Need(s, err)
+}
+
+// startEtcd starts a member, which becomes the one that the administrator talks to.
+func (s *site) startEtcd(o peer.EtcdOptions) {
+	s.Helper()
+	var err error
+	o.OfPD = s.ofPD
+	s.etcd, err = peer.StartEtcd(s.Context(), o)
+	peer.Need(s, err)
+	peer.EndWith(s, s.etcd.Stop)
+	s.login("")
+}
+
+func (s *site) login(user string) {
+	s.Helper()
+	var err error
+	s.admin, err = clientv3.New(clientv3.Config{
+		Endpoints: []string{s.etcd.Endpoint()}, Username: user, Password: user, Logger: zap.NewNop(),
+	})
+	peer.Need(s, err)
+	peer.EndWith(s, s.admin.Close)
+}
+
+// serve starts two servers.
+func (s *site) serve(endpoint string, args ...string) {
+	s.Helper()
+	s.servers = peer.Serve(s, 2, peer.HquorumOptions{EtcdEndpoints: []string{endpoint}, Admin: true, Args: args})
+}
+
+func (s *site) stopServers() {
+	s.Helper()
+	for _, h := range s.servers {
+		if h.Alive() {
+			peer.Need(s, h.Terminate(patience))
+		}
+	}
+}
+
+func (s *site) restartServers() {
+	s.Helper()
+	s.stopServers()
+	for _, h := range s.servers {
+		peer.Need(s, h.Restart())
+	}
+}
+
+// dropDirectories restarts the servers without --data-dir.
+func (s *site) dropDirectories() {
+	s.Helper()
+	for _, h := range s.servers {
+		h.Drop("--data-dir")
+	}
+	s.restartServers()
+}
+
+// run runs a command beside the first server.
+func (s *site) run(args ...string) (string, error) {
+	h := s.servers[0]
+	cmd := exec.CommandContext(s.Context(), h.Binary(), args...)
+	cmd.Dir, cmd.Env = h.Dir, append(os.Environ(), "HQUORUM_ADMIN="+h.AdminAddr())
+	out, err := cmd.CombinedOutput()
+	if err != nil {
+		err = fmt.Errorf("hquorum %s: %w: %s", args, err, out)
+	}
+	return string(out), err
+}
+
+// says checks that the output of a command matches a pattern.
+func (s *site) says(pattern string, args ...string) {
+	s.Helper()
+	out, _ := s.run(args...)
+	if !regexp.MustCompile(pattern).MatchString(out) {
+		s.Fatalf("hquorum %s: got %s; want %q", args, out, pattern)
+	}
+}
+
+// finds waits until exactly these rules fire, and the text is in a message, an advice or the summary.
+func (s *site) finds(rules, text string) {
+	s.Helper()
+	poll.UntilNil(s, patience, "the doctor", func() error {
+		var m lookout.Members
+		out, err := s.run("quorum", "-o", "json")
+		if err = errors.Join(err, json.Unmarshal([]byte(out), &m)); err != nil {
+			return err
+		}
+		ids, said := []string{}, m.Summary
+		for _, a := range m.Problems {
+			ids, said = append(ids, a.Rule), said+"\n"+a.Message+" "+a.Advice
+		}
+		if got := strings.Join(slices.Compact(ids), " "); got != rules || !strings.Contains(said, text) {
+			return fmt.Errorf("got %q: %s; want %q with %q", got, said, rules, text)
+		}
+		return nil
+	})
+}
+
+// create creates a znode in a new session, which it returns.
+func (s *site) create(path string, flags int32) *zk.Conn {
+	s.Helper()
+	c := peer.Client(s, s.servers[0].Addr(), patience)
+	s.must(c.Create(path, nil, flags, zk.WorldACL(zk.PermAll)))
+	return c
+}
