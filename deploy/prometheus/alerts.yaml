@@ -127,6 +127,16 @@ groups:
           summary: "the database of hquorum on {{ $labels.instance }} is at {{ $value | humanizePercentage }} of its quota"
           description: "When it reaches the quota, etcd refuses all writes."
           runbook_url: https://github.com/hquorum/hquorum/blob/main/docs/observability.md#hquorumdatabasenearlyfull
+      - alert: HquorumQuorumNeedsCare
+        # The findings that no other alert covers: certificates, lost writes, compaction and endpoints.
+        expr: max by (job, namespace, rule, name) (hquorum_quorum_problems{rule=~"Q6|Q10|Q18|Q19"}) > 0
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "the doctor reports {{ $labels.rule }} {{ $labels.name }} for {{ $labels.job }}{{ with $labels.namespace }} in {{ . }}{{ end }}"
+          description: "`hquorum doctor` says what to do."
+          runbook_url: https://github.com/hquorum/hquorum/blob/main/docs/observability.md#hquorumquorumneedscare
       - alert: HquorumStoreSilent
         expr: hquorum_store_silence_seconds > 3
         for: 10s
@@ -257,20 +267,22 @@ groups:
           description: "At the limit, it cannot accept connections."
           runbook_url: https://github.com/hquorum/hquorum/blob/main/docs/observability.md#hquorumfiledescriptors
       - alert: HquorumEtcdNoLeader
-        expr: etcd_server_has_leader == 0
+        expr: etcd_server_has_leader == 0 or hquorum_backend_has_leader{endpoint!="embedded"} == 0
         for: 30s
         labels:
           severity: critical
         annotations:
-          summary: "the etcd in hquorum on {{ $labels.instance }} has no leader"
+          summary: "the etcd{{ with $labels.endpoint }} at {{ . }}{{ end }} of hquorum on {{ $labels.instance }} has no leader"
           description: "Most of its members are down or cut off."
           runbook_url: https://github.com/hquorum/hquorum/blob/main/docs/observability.md#hquorumetcdnoleader
       - alert: HquorumEtcdLeaderChanges
-        expr: increase(etcd_server_leader_changes_seen_total[1h]) > 4
+        expr: |
+          increase(etcd_server_leader_changes_seen_total[1h]) > 4
+          or max without (endpoint) (changes(hquorum_backend_raft_term{endpoint!="embedded"}[1h])) > 4
         labels:
           severity: warning
         annotations:
-          summary: "the etcd in hquorum on {{ $labels.instance }} changed its leader {{ $value | humanize }} times in an hour"
+          summary: "the etcd of hquorum on {{ $labels.instance }} changed its leader {{ $value | humanize }} times in an hour"
           description: "Members miss each other's heartbeats if a disk or the network is slow."
           runbook_url: https://github.com/hquorum/hquorum/blob/main/docs/observability.md#hquorumetcdleaderchanges
       - alert: HquorumObserverFailed

@@ -142,7 +142,7 @@ func (p *process) serveAdmin(ctx context.Context, group *errgroup.Group, seen *l
 	b := p.server.Backend
 	metrics := gatherer(p.server.Server, b, b.Kind, b.Version, b.Embedded)
 	observed := prometheus.NewRegistry()
-	observed.MustRegister(members, web.Supervised(p.observers, web.Metrics(seen)))
+	observed.MustRegister(members, web.Supervised(p.observers, web.Metrics(seen), web.QuorumMetrics(seen)))
 	addAdmin(site.Present, p.server.Server, prometheus.Gatherers{metrics, observed}, p.Config.Pprof)
 	p.admin.resume(site)
 	if p.ports.admin == nil {

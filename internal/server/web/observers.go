@@ -21,20 +21,22 @@ var (
 
 // Supervised returns a collector for the state of the parts, and for the metrics of c. If c panics or hangs, only its
 // own metrics are missing.
-func Supervised(parts *supervisor.Supervisor, c prometheus.Collector) prometheus.Collector {
+func Supervised(parts *supervisor.Supervisor, c ...prometheus.Collector) prometheus.Collector {
 	return supervisedCollector{parts, c}
 }
 
 type supervisedCollector struct {
 	parts *supervisor.Supervisor
-	inner prometheus.Collector
+	inner []prometheus.Collector
 }
 
 // Describe implements prometheus.Collector.
 func (c supervisedCollector) Describe(out chan<- *prometheus.Desc) {
 	out <- observerFailed
 	out <- observerPanics
-	c.inner.Describe(out)
+	for _, inner := range c.inner {
+		inner.Describe(out)
+	}
 }
 
 // Collect implements prometheus.Collector.
@@ -58,7 +60,9 @@ func (c supervisedCollector) collectInner() (all []prometheus.Metric) {
 	var collecting supervisor.Group
 	collecting.Go(context.Background(), func() {
 		defer close(metrics)
-		c.inner.Collect(metrics)
+		for _, inner := range c.inner {
+			inner.Collect(metrics)
+		}
 	})
 	for m := range metrics {
 		all = append(all, m)
