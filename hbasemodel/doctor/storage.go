@@ -27,8 +27,8 @@ const (
 		"one at a time."
 )
 
-// storageFailing reports each distinct problem once, because servers on one etcd usually agree.
-func storageFailing(m *hbasemodel.Membership, _ time.Time) (all []finding) {
+// storageFailing makes one finding, because servers on one etcd usually agree.
+func storageFailing(m *hbasemodel.Membership, _ time.Time) []finding {
 	var names []string
 	f := finding{subject: "quorum"}
 	for _, member := range m.Members {
@@ -43,7 +43,11 @@ func storageFailing(m *hbasemodel.Membership, _ time.Time) (all []finding) {
 	if names == nil {
 		return nil
 	}
-	f.summary, f.detail = "The storage fails: "+f.summary, " That is the report of "+strings.Join(names, ", ")+"."+f.detail
+	cause, cure, has := strings.Cut(f.summary, "; ")
+	if has {
+		f.detail = " What to do: " + cure + "." + f.detail
+	}
+	f.summary = "On " + strings.Join(names, ", ") + ", " + cause
 	return []finding{f}
 }
 
@@ -74,7 +78,7 @@ func nearlyFull(m *hbasemodel.Membership, _ time.Time) (all []finding) {
 		if d.QuotaAssumed {
 			f.detail = " etcd does not report its quota, so the default is assumed."
 		}
-		if d.NearlyFull() && (!d.QuotaAssumed || d.Size <= d.Quota) { // otherwise the assumption is wrong
+		if d.NearlyFull() {
 			all = append(all, f)
 		}
 	}

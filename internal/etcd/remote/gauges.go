@@ -111,12 +111,12 @@ func (g gauges) complete(s *pb.StatusResponse) {
 // database describes a member's database. A negative quota means that etcd has none.
 func (g gauges) database(s *pb.StatusResponse, pd bool) hbasemodel.Database {
 	d := hbasemodel.Database{Size: s.GetDbSize(), InUse: s.GetDbSizeInUse(), Quota: cmp.Or(s.GetDbSizeQuota(), g.quota)}
-	switch {
-	case d.Quota != 0:
-	case pd:
-		d.Quota, d.QuotaAssumed = pdQuota, true
-	default:
-		d.Quota, d.QuotaAssumed = defaultQuota, true
+	usual := int64(defaultQuota)
+	if pd {
+		usual = pdQuota
+	}
+	if d.Quota == 0 && d.Size <= usual { // a larger database disproves the assumption
+		d.Quota, d.QuotaAssumed = usual, true
 	}
 	return d
 }

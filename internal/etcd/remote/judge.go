@@ -161,11 +161,11 @@ func (s *survey) judgeAlarms() finding.Finding {
 
 // judgeSpace judges the database that is closest to its quota.
 func (s *survey) judgeSpace() finding.Finding {
-	f, fullest := finding.Of("database", "?").With(finding.Unknown, "etcd reports no size, or has no quota"), 0.0
+	f, fullest := finding.Of("database", "?").With(finding.Unknown, "etcd reports no size, or no quota"), 0.0
 	for _, p := range s.endpoints {
 		d := p.gauges.database(p.status, s.pd)
 		share := float64(d.Size) / float64(d.Quota)
-		if share <= fullest {
+		if d.Quota <= 0 || share <= fullest {
 			continue
 		}
 		fullest = share

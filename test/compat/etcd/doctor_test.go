@@ -39,6 +39,8 @@ func TestEtcdFillsUp(t *testing.T) {
 		s.says("history +never compacted.* not known", "check-backend", "--etcd-endpoints", endpoint)
 		fill(quota / 2)
 		s.finds("Q18", "--auto-compaction-retention")
+		s.exports(`hquorum_quorum_problems{name="etcd-not-compacted",rule="Q18"} 1`)
+		s.exports(fmt.Sprintf("hquorum_database_quota_bytes{endpoint=%q} %g", endpoint, float64(quota)))
 		fill(quota / 100 * 81)
 		s.finds("Q17 Q18", "of its quota of 16 MiB")
 		s.says("database .* of 16 MiB +risky", "check-backend", "--etcd-endpoints", endpoint)

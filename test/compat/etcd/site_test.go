@@ -4,7 +4,8 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"os"
+	"io"
+	"net/http"
 	"os/exec"
 	"regexp"
 	"slices"
@@ -106,7 +107,7 @@ func (s *site) dropDirectories() {
 func (s *site) run(args ...string) (string, error) {
 	h := s.servers[0]
 	cmd := exec.CommandContext(s.Context(), h.Binary(), args...)
-	cmd.Dir, cmd.Env = h.Dir, append(os.Environ(), "HQUORUM_ADMIN="+h.AdminAddr())
+	cmd.Dir, cmd.Env = h.Dir, []string{"HQUORUM_ADMIN=http://" + h.AdminAddr()}
 	out, err := cmd.CombinedOutput()
 	if err != nil {
 		err = fmt.Errorf("hquorum %s: %w: %s", args, err, out)
@@ -120,6 +121,17 @@ func (s *site) says(pattern string, args ...string) {
 	out, _ := s.run(args...)
 	if !regexp.MustCompile(pattern).MatchString(out) {
 		s.Fatalf("hquorum %s: got %s; want %q", args, out, pattern)
+	}
+}
+
+// exports checks that the first server's metrics have a line.
+func (s *site) exports(line string) {
+	s.Helper()
+	answer, err := http.Get("http://" + s.servers[0].AdminAddr() + "/metrics")
+	peer.Need(s, err)
+	defer answer.Body.Close()
+	if text, err := io.ReadAll(answer.Body); !strings.Contains(string(text), line) {
+		s.Errorf("got the metrics %s, %v; want %s", text, err, line)
 	}
 }
 
