@@ -107,7 +107,8 @@ func usable(all []*endpoint, now time.Time) []*endpoint {
 			use = rest
 		}
 	}
-	laggards := without(use, func(e *endpoint) bool { return !e.lags(now) })
+	// An endpoint that was needed stays until it is late again.
+	laggards := without(use, func(e *endpoint) bool { return !e.lags(now) || !e.avoided && e.stuck == 0 })
 	slices.SortStableFunc(laggards, func(a, b *endpoint) int { return cmp.Compare(b.badness(), a.badness()) })
 	for _, laggard := range laggards {
 		working := without(use, func(e *endpoint) bool { return e == laggard || !e.works(now) })

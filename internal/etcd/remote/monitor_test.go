@@ -171,6 +171,10 @@ func TestSlowMemberReturnsWhenNeeded(t *testing.T) {
 		s.expect(time.Minute, "uses ab,")
 		s.set("b", dead)
 		s.expect(time.Second, "uses abc,")
+		s.set("c", well)
+		s.expect(2*time.Second, "uses abc,")
+		s.set("b", well)
+		s.expect(2*time.Second, "uses abc,")
 	})
 }
 
