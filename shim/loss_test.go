@@ -61,7 +61,8 @@ func TestDeletedKeysAreDamage(t *testing.T) {
 		unseen, damaged, serves bool
 	}{
 		{prefix: "", damaged: true}, {prefix: "", unseen: true, damaged: true}, {prefix: record.HeadKey, damaged: true},
-		{prefix: record.LogPrefix, damaged: true, serves: true}, {prefix: record.PagePrefix, damaged: true, serves: true},
+		{prefix: record.LogPrefix, damaged: true, serves: true},
+		{prefix: record.PagePrefix, damaged: true, serves: true},
 		{prefix: record.ServerPrefix, serves: true},
 	} {
 		synctest.Test(t, func(t *testing.T) {
@@ -84,7 +85,8 @@ func TestDeletedKeysAreDamage(t *testing.T) {
 			}
 			damage, health := s.words.StorageProblem(), s.Health()
 			_, stored := CheckStore(t.Context(), stranger)
-			if errors.Is(damage, ErrDamaged) != c.damaged || (stored != nil) != c.damaged || (health == nil) != c.serves {
+			if errors.Is(damage, ErrDamaged) != c.damaged || (stored != nil) != c.damaged ||
+				(health == nil) != c.serves {
 				t.Errorf("got damage %v, a store with %v, and health %v; want %+v", damage, stored, health, c)
 			}
 			if node(s, "/precious") == nil {

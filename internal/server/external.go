@@ -47,8 +47,8 @@ func (p *process) makeExternalDir() string {
 	return p.Config.DataDir
 }
 
-// compareWithSeen leaves a note in st if it has lost writes that this server has seen, and then returns their last zxid.
-// It refuses a store that has lost everything.
+// compareWithSeen leaves a note in st if it has lost writes that this server has seen, and then returns their last
+// zxid. It refuses a store that has lost everything.
 func (p *process) compareWithSeen(ctx context.Context, st store.Store) (floor znode.Zxid, err error) {
 	var seen lastSeen
 	name := filepath.Join(p.externalDir, seenFile)

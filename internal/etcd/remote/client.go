@@ -100,7 +100,7 @@ func newClient(client *clientv3.Client, s survey, config Config) (*Client, error
 	return c, nil
 }
 
-// Describe returns etcd as the last polls have found it. It fills in Etcd and EtcdUnlisted, and Survives for etcd alone.
+// Describe returns etcd as the last polls found it. It fills in Etcd and EtcdUnlisted, and Survives for etcd alone.
 func (c *Client) Describe() hbasemodel.Membership {
 	c.inventory.Do(func() { c.monitor.keepInventory(c.Client.ActiveConnection(), c.config.TLS) })
 	return c.monitor.describe(c.PD)

@@ -62,7 +62,7 @@ func cureOfRefusal(refusal error) string {
 	if denied(refusal) {
 		return "check --etcd-user, its password, and that its role has readwrite on the prefix"
 	}
-	return "check that --etcd-cert, --etcd-cacert and etcd's own certificate are valid, and replace the file that is not"
+	return "check that --etcd-cert, --etcd-cacert and etcd's own certificate are valid, and replace any that is not"
 }
 
 // undialed reports whether a request failed because no TCP connection could be made.

@@ -45,8 +45,8 @@ func (h history) next(ctx context.Context, kv pb.KVClient, prefix string) histor
 }
 
 // listMembers returns etcd's members, or nil if it does not tell them.
-func listMembers(ctx context.Context, conn grpc.ClientConnInterface) []*pb.Member {
-	list, _ := pb.NewClusterClient(conn).MemberList(ctx, &pb.MemberListRequest{Linearizable: true})
+func listMembers(ctx context.Context, conn grpc.ClientConnInterface, linearizable bool) []*pb.Member {
+	list, _ := pb.NewClusterClient(conn).MemberList(ctx, &pb.MemberListRequest{Linearizable: linearizable})
 	return list.GetMembers()
 }
 
@@ -89,7 +89,7 @@ func (m *monitor) takeInventory(conn grpc.ClientConnInterface) {
 	m.mu.Unlock()
 	h = h.next(ctx, pb.NewKVClient(conn), m.prefix)
 	m.update(func() { m.history = h })
-	if members := listMembers(ctx, conn); members != nil {
+	if members := listMembers(ctx, conn, true); members != nil {
 		m.update(func() { m.members = members })
 	}
 	if !restricted {

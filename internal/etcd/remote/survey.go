@@ -42,6 +42,7 @@ type endpointInfo struct {
 	status     *pb.StatusResponse
 	restricted bool // status is a stand-in
 	gauges     gauges
+	members    []*pb.Member
 	limits     bounds
 	pd         string
 	isPD       bool
@@ -71,7 +72,7 @@ func inspect(ctx context.Context, client *clientv3.Client, secrets *tls.Config, 
 	defer conn.Close()
 	s.shortestLease = leastLease(ctx, pb.NewLeaseClient(conn))
 	s.access = access(ctx, pb.NewKVClient(conn), c.Prefix)
-	s.members, s.history = listMembers(ctx, conn), history{}.next(ctx, pb.NewKVClient(conn), c.Prefix)
+	s.members, s.history = s.leaderEndpoint().members, history{}.next(ctx, pb.NewKVClient(conn), c.Prefix)
 	if s.leaderEndpoint().restricted {
 		s.alarms, s.alarmsErr = listAlarms(ctx, conn)
 	}
@@ -120,6 +121,7 @@ func inspectEndpoint(ctx context.Context, client *clientv3.Client, secrets *tls.
 	if p.err != nil {
 		return p
 	}
+	p.members = listMembers(ctx, conn, false) // before the slow questions, because it reveals a proxy
 	kv := pb.NewKVClient(conn)
 	p.limits = measure(ctx, kv, c)
 	p.pd, p.isPD = isPD(ctx, kv, secrets, endpoint)
