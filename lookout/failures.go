@@ -14,9 +14,10 @@ const examineTimeout = 3 * time.Second
 
 // viewParts are the supervised parts on which the view of HBase depends, with what each of them provides.
 var viewParts = map[string]string{
-	"model":  "its view of HBase is",
-	"doctor": "its findings are",
-	"prober": "its checks of HBase's servers are",
+	"model":   "its view of HBase is",
+	"doctor":  "its findings are",
+	"members": "its findings about the quorum are",
+	"prober":  "its checks of HBase's servers are",
 }
 
 // failed says which parts have failed on which the view depends. It returns "" if all work.

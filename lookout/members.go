@@ -8,6 +8,7 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/doctor"
+	"github.com/hquorum/hquorum/internal/base/supervisor"
 	"github.com/hquorum/hquorum/internal/hbase/incident"
 )
 
@@ -61,14 +62,26 @@ func (l *Lookout) Members() *Members {
 	if l.o.Census == nil {
 		return nil
 	}
+	m := l.o.Census.Membership()
+	all := &Members{Membership: *m, Summary: m.String(), Problems: []doctor.Anomaly{}}
+	found, _ := supervisor.Call(l.parts.Load().Part("members"), examineTimeout, func() *doctor.Report {
+		return l.examineMembers(m)
+	})
+	if found == nil {
+		all.Summary += " (not examined: the doctor has failed)"
+		return all
+	}
+	all.Problems, all.Silenced = found.Anomalies, found.Silenced
+	return all
+}
+
+func (l *Lookout) examineMembers(m *hbasemodel.Membership) *doctor.Report {
 	l.own.mu.Lock()
 	defer l.own.mu.Unlock()
 	if l.own.examiner == nil {
 		l.own.examiner = doctor.NewExaminer(*l.o.Thresholds)
 	}
-	m := l.o.Census.Membership()
-	found := l.own.examiner.Examine(&doctor.Case{Now: l.Now(), Members: m, Silence: l.o.Silence})
-	return &Members{Membership: *m, Summary: m.String(), Problems: found.Anomalies, Silenced: found.Silenced}
+	return l.own.examiner.Examine(&doctor.Case{Now: l.Now(), Members: m, Silence: l.o.Silence})
 }
 
 // ownCheckup examines the quorum itself. Unlike the clusters' checkup, it never waits for the quorum.

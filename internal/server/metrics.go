@@ -59,7 +59,7 @@ var (
 	backendTerm = prometheus.NewDesc("hquorum_backend_raft_term", "This member's term, which rises with each election.",
 		[]string{"endpoint"}, nil)
 	backendFlush = prometheus.NewDesc("hquorum_backend_flush_seconds",
-		"How long this member's recent flushes took, if that is known.", []string{"endpoint"}, nil)
+		"How long this member's recent flushes took; 0 if that is not known.", []string{"endpoint"}, nil)
 
 	diskFlush = prometheus.NewDesc("hquorum_disk_flush_seconds",
 		"The median of the last flushes in this directory, or how long one has been hanging.", []string{"dir"}, nil)
@@ -119,9 +119,7 @@ func (d databases) Collect(out chan<- prometheus.Metric) {
 		}
 		gauge(backendLeader, led, endpoint)
 		gauge(backendTerm, float64(f.Term), endpoint)
-		if f.Flush > 0 {
-			gauge(backendFlush, f.Flush.Seconds(), endpoint)
-		}
+		gauge(backendFlush, f.Flush.Seconds(), endpoint)
 		if f.Quota > 0 {
 			gauge(databaseQuota, float64(f.Quota), endpoint)
 		}
