@@ -35,9 +35,9 @@ func In(t testing.TB, suites ...Name) {
 	}
 }
 
-// Size returns small in make test and in CI, and full in the suites of the third tier.
+// Size returns small in make test, in CI and under the race detector, and full in the other suites.
 func Size[T any](small, full T) T {
-	if cmp.Or(selected(), Quick).inCI() {
+	if cmp.Or(selected(), Quick).inCI() || selected() == LongRace {
 		return small
 	}
 	return full

@@ -35,7 +35,7 @@ const lasting = "46s"
 
 const (
 	slowDisks = "fsync-400ms fsync-1s fsync-2s "
-	badDisk   = "stalled log-stalled stalling full "
+	badDisk   = "stalled log-stalled stalling "
 	cutOff    = "cut-off deaf mute "
 	silence   = "paused pausing offline flapping "
 )
@@ -50,6 +50,8 @@ var (
 var table = map[suite.Name][]row{
 	suite.BadMember: {
 		{on{members}, slowDisks + badDisk + cutOff + "killed stuttering", either, lasting, leftOut},
+		// A full disk strikes only when a file has to grow.
+		{on{members}, "full", either, lasting, all(noSessionLost, drops(3), named, waitsAtMost(15*time.Second))},
 		{on{members}, silence, either, lasting, abandoned},
 		{on{members}, "cut-from-leader", who{follower}, lasting, leftOut},
 		{on{members}, "cut-from-follower", who{follower}, lasting,
@@ -63,7 +65,7 @@ var table = map[suite.Name][]row{
 		{on{members, single}, "fsync-1s", who{everyone}, "65s", endured},
 	},
 	suite.BadEtcd: {
-		{on{etcds}, badDisk + cutOff + silence + "killed", either, lasting, avoided},
+		{on{etcds}, badDisk + cutOff + silence + "killed full", either, lasting, avoided},
 		{on{etcds}, slowDisks + "stuttering", who{follower}, lasting, avoided},
 		// etcd keeps such a leader, so its other members are slow, too.
 		{on{etcds}, slowDisks, who{leader}, lasting, all(unharmed, named)},
