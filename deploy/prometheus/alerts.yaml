@@ -243,7 +243,7 @@ groups:
         # HquorumHBaseCritical pages for this. It is for routes that go by its name.
         expr: max by (job, namespace, cluster) (hquorum_doctor_problem_subjects{rule=~"A3|A5|A6"}) > 0
         labels:
-          severity: info
+          severity: warning
         annotations:
           summary: "clients cannot use some regions of the HBase cluster {{ $labels.cluster }}"
           description: "`hquorum doctor` names the regions, and says what to do."

@@ -49,7 +49,8 @@ func closedOutput(err error) bool {
 // administers reports whether cmd belongs to a group whose commands change servers or files. A closed pipe must not
 // end those halfway.
 func administers(cmd *cobra.Command) bool {
-	return cmd != nil && (slices.Contains([]string{"serve", "move", "backup"}, cmd.GroupID) || administers(cmd.Parent()))
+	return cmd != nil && (slices.Contains([]string{"serve", "move", "backup"}, cmd.GroupID) ||
+		administers(cmd.Parent()))
 }
 
 // Command returns hquorum with all its commands. commit is as for Main. An error may be an ExitCode.

@@ -53,7 +53,8 @@ func (p *process) compareWithSeen(ctx context.Context, st store.Store) (floor zn
 	var seen lastSeen
 	name := filepath.Join(p.externalDir, seenFile)
 	text, _ := os.ReadFile(name) // a file that cannot be read is no evidence
-	if json.Unmarshal(text, &seen) != nil || seen.Prefix != p.Config.External.Prefix {
+	readable := json.Unmarshal(text, &seen) == nil
+	if !readable || seen.Prefix != p.Config.External.Prefix {
 		return 0, nil
 	}
 	var loss *rollback.Loss

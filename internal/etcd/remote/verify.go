@@ -37,9 +37,9 @@ func (m *monitor) verify(ctx context.Context, cluster uint64) error {
 	case damage == nil:
 		return unanswered
 	}
-	return fmt.Errorf("%w. No endpoint has an intact copy: name another member of etcd in --etcd-endpoints, or restore "+
-		"a snapshot (hquorum snapshot restore). If this server is running, save one first: it takes the tree from memory",
-		damage)
+	return fmt.Errorf("%w. No endpoint has an intact copy: name another member of etcd in --etcd-endpoints, or "+
+		"restore a snapshot (hquorum snapshot restore). If this server is running, save one first: "+
+		"it takes the tree from memory", damage)
 }
 
 // verify checks the keys at one endpoint. It gives up quickly on a member that is down or cut off.

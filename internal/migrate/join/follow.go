@@ -219,7 +219,8 @@ func (f *follower) copy(ctx context.Context) error {
 	if err != nil || m == nil {
 		return err
 	}
-	f.log.Info().Strs("zk", f.Client.Servers).Msg("following the ZooKeeper; to replace it with this copy, run hquorum move")
+	f.log.Info().Strs("zk", f.Client.Servers).
+		Msg("following the ZooKeeper; to replace it with this copy, run hquorum move")
 	f.following.Store(m)
 	halted := make(chan struct{})
 	var ended error
@@ -263,7 +264,8 @@ func (f *follower) requests() <-chan *moveRequest {
 
 // mirror returns a Mirror that is valid until ctx ends, or nil if the tree is no longer a copy.
 func (f *follower) mirror(ctx context.Context) (*mirror.Mirror, error) {
-	m, err := mirror.New(ctx, f.server, func(ctx context.Context, last znode.Zxid) (mirror.Stream, *datatree.Tree, error) {
+	m, err := mirror.New(ctx, f.server, func(ctx context.Context, last znode.Zxid,
+	) (mirror.Stream, *datatree.Tree, error) {
 		return f.follow(ctx, last)
 	}, f.turn)
 	if err != nil {

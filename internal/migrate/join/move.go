@@ -82,7 +82,8 @@ func follow(ctx context.Context, answer io.Reader, tell func(*move.Event) error)
 				"and do not start any ZooKeeper. If hquorum status then still shows a copy, " +
 				"run hquorum move again with --logs")
 		case err != nil:
-			return errors.New("the hquorum server stopped before it took over, so nothing has changed; its log says why. " +
+			return errors.New("the hquorum server stopped before it took over, so nothing has changed; " +
+				"its log says why. " +
 				"Start it and the ZooKeepers that you stopped, and run hquorum move again")
 		case line.End:
 			return nil

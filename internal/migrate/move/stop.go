@@ -134,7 +134,8 @@ func (s *stopping) done(e mirror.Evidence) (bool, error) {
 		s.askToStop(leader) // it may have stepped down by itself
 		return true, nil
 	case !e.Ended.IsZero() && s.stopped(leader):
-		return false, fmt.Errorf("%w: %s was the leader, and stopped before the others or lost its connection to hquorum",
+		return false, fmt.Errorf("%w: %s was the leader, and stopped before the others or lost its connection "+
+			"to hquorum",
 			ErrUnproven, label(leader))
 	case !e.Ended.IsZero():
 		return false, fmt.Errorf("%w: %s was the leader, and its connection to hquorum ended before it had confirmed "+

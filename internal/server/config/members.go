@@ -41,7 +41,7 @@ func (o *Options) ownName(m roster.Machine) string {
 	if len(list) == 0 || name != defaultName {
 		return name
 	}
-	if i := slices.IndexFunc(list, func(e roster.Entry) bool { return e.Name == name }); i >= 0 && o.flags.Changed("name") {
+	if slices.ContainsFunc(list, func(e roster.Entry) bool { return e.Name == name }) && o.flags.Changed("name") {
 		return name
 	}
 	// Members on one machine differ in their client addresses.

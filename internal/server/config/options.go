@@ -73,7 +73,8 @@ type Options struct {
 func (o *Options) Register(fs *pflag.FlagSet) {
 	o.flags = fs
 	listVar(fs, &o.Listen, "listen", []string{":2181"}, "addresses that ZooKeeper clients connect to")
-	textVar(fs, &o.AdminListen, "admin-listen", "", "address of the dashboard, the HTTP API and the metrics, such as 127.0.0.1:8080; without a host 127.0.0.1; empty: off")
+	textVar(fs, &o.AdminListen, "admin-listen", "", "address of the dashboard, the HTTP API and the metrics, "+
+		"such as 127.0.0.1:8080; without a host 127.0.0.1; empty: off")
 	listVar(fs, &o.AdminHosts, "admin-hosts", nil,
 		"host names that the admin server accepts, besides localhost and IP addresses; *: any; empty: any, unless "+
 			"it listens on loopback").
@@ -93,7 +94,8 @@ func (o *Options) Register(fs *pflag.FlagSet) {
 
 	listVar(fs, &o.Member.List, "members", nil, "all servers of the quorum, the same list on each: zk1,zk2,zk3; "+
 		"as host, host:port or name=host:port; the port is 2380 by default")
-	pathVar(fs, &o.Member.SecretFile, "secret-file", "", "file with the secret that all --members share, from hquorum secret")
+	pathVar(fs, &o.Member.SecretFile, "secret-file", "",
+		"file with the secret that all --members share, from hquorum secret")
 	listVar(fs, &o.Join, "join", nil,
 		"ZooKeeper to copy until hquorum move replaces it, host:port,…; this makes serve work like hquorum join").
 		in(peersGroup)

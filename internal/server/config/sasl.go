@@ -66,7 +66,8 @@ func (o *Options) checkSASL() error {
 		}
 	}
 	for _, user := range s.UserList {
-		if name, password, ok := strings.Cut(user, "="); !ok || name == "" || password == "" || strings.HasSuffix(name, " ") {
+		if name, password, ok := strings.Cut(user, "="); !ok || name == "" || password == "" ||
+			strings.HasSuffix(name, " ") {
 			return fmt.Errorf("--sasl-users: an entry is not name=password, without a space before the =; " +
 				"a password with a comma needs quotes around the whole entry, or a JAAS file")
 		}
@@ -87,7 +88,8 @@ func (o *Options) checkSASL() error {
 	case (s.Keytab == "") != (s.Principal == ""):
 		return fmt.Errorf("--kerberos-keytab and --kerberos-principal go together: give both or neither")
 	case ways == 0 && (len(o.SASLSupers) > 0 || s.SuperPassword != "" || o.AllowFailedSASL):
-		return fmt.Errorf("--sasl-super-users, --sasl-super-password and --sasl-allow-failed need --jaas-conf, --sasl-users or --kerberos-keytab")
+		return fmt.Errorf("--sasl-super-users, --sasl-super-password and --sasl-allow-failed need --jaas-conf, " +
+			"--sasl-users or --kerberos-keytab")
 	}
 	return nil
 }

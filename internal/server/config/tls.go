@@ -92,9 +92,11 @@ func (o *Options) checkTLS() error {
 	case t.Wanted() && t.Identity.Path == "":
 		return fmt.Errorf("--listen-tls and --port-unification need --tls-cert-file (ssl.keyStore.location)")
 	case !t.Wanted() && (t.Identity.Path != "" || t.Trust.Path != ""):
-		return fmt.Errorf("--tls-cert-file and --tls-client-ca-file are for --listen-tls or --port-unification: give one of these")
+		return fmt.Errorf("--tls-cert-file and --tls-client-ca-file are for --listen-tls or --port-unification: " +
+			"give one of these")
 	case t.Wanted() && t.ClientAuth != certs.None && t.Trust.Path == "":
-		return fmt.Errorf("--tls-client-auth %s needs --tls-client-ca-file (ssl.trustStore.location); or use --tls-client-auth none", t.ClientAuth)
+		return fmt.Errorf("--tls-client-auth %s needs --tls-client-ca-file (ssl.trustStore.location); or use "+
+			"--tls-client-auth none", t.ClientAuth)
 	}
 	return nil
 }

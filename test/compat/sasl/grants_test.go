@@ -73,7 +73,8 @@ func TestDoctorWithGrants(t *testing.T) {
 	driver, err := h.Driver(ctx)
 	must(err)
 	direct := func(command, keytab string) []string {
-		return []string{command, "--zk", members[0].Addr(), "--cluster", "/hbase", "--keytab", keytab, "--hbase-counters"}
+		return []string{command, "--zk", members[0].Addr(), "--cluster", "/hbase", "--keytab", keytab,
+			"--hbase-counters"}
 	}
 	const noProcedures = "needs admin rights"
 	says(t, time.Minute, binary, direct("status", keytab(t, k, "ann", "ann")), "HEALTHY", "status 403")

@@ -69,8 +69,10 @@ var commonFaults = map[string]fault{
 	"etcd-leader-deaf":    strikes(troubles["deaf"], 0, leader),
 	"etcd-leader-dumb":    strikes(troubles["mute"], 0, leader),
 
-	"client-cut":    func(ctx context.Context, s *strike) error { return s.cutFront(ctx, both(link.Way{Cut: true})) },
-	"client-cut-up": func(ctx context.Context, s *strike) error { return s.cutFront(ctx, link.Rule{Up: link.Way{Cut: true}}) },
+	"client-cut": func(ctx context.Context, s *strike) error { return s.cutFront(ctx, both(link.Way{Cut: true})) },
+	"client-cut-up": func(ctx context.Context, s *strike) error {
+		return s.cutFront(ctx, link.Rule{Up: link.Way{Cut: true}})
+	},
 	"client-cut-down": func(ctx context.Context, s *strike) error {
 		return s.cutFront(ctx, link.Rule{Down: link.Way{Cut: true}})
 	},
@@ -99,8 +101,12 @@ var externalFaults = map[string]fault{
 	"shim-kill-mid-write": strikes(killedMidWrite, 0, writer, forwarder),
 	"shim-kill-all":       strikes(killed, 0, victims{of: func(q *site) []*server { return q.servers }}),
 	"shim-stop":           strikes(paused, longest, writer, forwarder),
-	"shim-cut":            func(ctx context.Context, s *strike) error { return s.cutBack(ctx, size, both(link.Way{Cut: true})) },
-	"shim-cut-one":        func(ctx context.Context, s *strike) error { return s.cutBack(ctx, 1, both(link.Way{Cut: true})) },
+	"shim-cut": func(ctx context.Context, s *strike) error {
+		return s.cutBack(ctx, size, both(link.Way{Cut: true}))
+	},
+	"shim-cut-one": func(ctx context.Context, s *strike) error {
+		return s.cutBack(ctx, 1, both(link.Way{Cut: true}))
+	},
 	"shim-cut-up": func(ctx context.Context, s *strike) error {
 		return s.cutBack(ctx, size, link.Rule{Up: link.Way{Cut: true}})
 	},

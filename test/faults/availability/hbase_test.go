@@ -24,8 +24,8 @@ func TestHBase(t *testing.T) {
 	const table, family, column = "orders", "f", "f:c"
 	q, ctx := members.open(t), t.Context()
 	hbase, err := peer.StartHBase(ctx, peer.HBaseOptions{
-		Version: peer.HBase26, Quorum: list(q.servers, "%[2]s:2181"), RegionServers: 2, SessionTimeout: 90 * time.Second,
-		Dir: filepath.Join(q.dir, "hbase"), Enter: q.outside.Enter,
+		Version: peer.HBase26, Quorum: list(q.servers, "%[2]s:2181"), RegionServers: 2,
+		SessionTimeout: 90 * time.Second, Dir: filepath.Join(q.dir, "hbase"), Enter: q.outside.Enter,
 	})
 	check(t, err)
 	peer.EndWith(t, hbase.KillAll)

@@ -98,7 +98,8 @@ func named(t *testing.T, got, _ *outcome) {
 	_, lines, _ := strings.Cut(complaints.FindString(got.status), "\n")
 	voter := got.victims[0].etcd != nil || got.others[0].etcd == nil
 	for _, s := range slices.Concat(got.victims, got.others) {
-		names := regexp.MustCompile(`Q\d+ (Member |On )?(etcd at )?(` + s.name + `|` + s.IP + `|` + lab.Name(s.IP) + `)\b`)
+		forms := s.name + "|" + s.IP + "|" + lab.Name(s.IP)
+		names := regexp.MustCompile(`Q\d+ (Member |On )?(etcd at )?(` + forms + `)\b`)
 		if want := slices.Contains(got.victims, s); names.MatchString(lines) != want {
 			t.Errorf("status: got\n%s\nwant a complaint about %s (%s): %t", got.status, s.name, s.IP, want)
 		}

@@ -151,7 +151,8 @@ func TestTroubles(t *testing.T) {
 	for _, name := range slices.Sorted(maps.Keys(table)) {
 		for _, r := range table[name] {
 			cells = append(cells, slices.DeleteFunc(r.cells(t), func(c cell) bool {
-				return !*compare && !suite.Size(slices.Contains(sample, c.String()), suite.Runs(name) && c.promise != nil)
+				promised := suite.Runs(name) && c.promise != nil
+				return !*compare && !suite.Size(slices.Contains(sample, c.String()), promised)
 			})...)
 		}
 	}

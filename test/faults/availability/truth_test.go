@@ -42,7 +42,8 @@ func dial(endpoint string) (*clientv3.Client, error) {
 		Endpoints: []string{endpoint}, DialTimeout: 2 * time.Second, Logger: zap.NewNop(),
 		DialKeepAliveTime: 2 * time.Second, DialKeepAliveTimeout: 2 * time.Second,
 		DialOptions: []grpc.DialOption{grpc.WithNoProxy(), grpc.WithConnectParams(grpc.ConnectParams{
-			Backoff: backoff.Config{BaseDelay: 100 * ms, MaxDelay: 100 * ms, Multiplier: 1}, MinConnectTimeout: time.Second,
+			Backoff:           backoff.Config{BaseDelay: 100 * ms, MaxDelay: 100 * ms, Multiplier: 1},
+			MinConnectTimeout: time.Second,
 		})},
 	})
 }

@@ -134,7 +134,8 @@ func askEachServer(ctx context.Context, o client.Options) (ensemble.Voters, erro
 			list = &all.Observers
 		}
 		*list = append(*list, ensemble.Server{
-			ID: said["serverId"], Quorum: net.JoinHostPort(host, said["quorumPort"]), Election: net.JoinHostPort(host, said["electionPort"]),
+			ID: said["serverId"], Quorum: net.JoinHostPort(host, said["quorumPort"]),
+			Election: net.JoinHostPort(host, said["electionPort"]),
 		})
 	}
 	return all, nil
