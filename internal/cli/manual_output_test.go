@@ -68,11 +68,13 @@ func newScene(t *testing.T, name string) *stage {
 	}
 	s := newStage(t, nil)
 	s.step(`settings {version: "` + version.Number + `", servers: ["zk1:2181"]}`)
-	for i := range s.members.Members {
-		m := &s.members.Members[i]
-		m.Role, m.Version, m.Since = hbasemodel.MemberFollower, version.Number, noon.Add(-9*24*time.Hour)
-		m.LagMs, m.FlushMs, m.DiskFree, m.Clients = 0.4, 0.9, 18<<30, 4+i
-	}
+	s.census.change(func(all *hbasemodel.Membership) {
+		for i := range all.Members {
+			m := &all.Members[i]
+			m.Role, m.Version, m.Since = hbasemodel.MemberFollower, version.Number, noon.Add(-9*24*time.Hour)
+			m.LagMs, m.FlushMs, m.DiskFree, m.Clients = 0.4, 0.9, 18<<30, 4+i
+		}
+	})
 	s.step("zk2 {role: leader}")
 	for _, line := range steps {
 		s.step(line)

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -38,7 +39,7 @@ type stage struct {
 	client   *apiClient
 	metrics  *prometheus.Registry
 	alerts   []*alert
-	members  hbasemodel.Membership
+	census   census
 	skipped  atomic.Int64 // how far the clock is ahead of synctest's
 	stranger atomic.Bool  // the current change is not made by one of HBase's servers
 	servers  map[string]*process
@@ -54,16 +55,31 @@ type process struct {
 }
 
 // census is a lookout.Census whose members have no clients.
-type census struct{ m *hbasemodel.Membership }
+type census struct {
+	mu sync.Mutex
+	m  hbasemodel.Membership
+}
 
-func (c census) Membership() *hbasemodel.Membership                        { return c.m }
-func (census) Events() []hbasemodel.MemberEvent                            { return nil }
-func (census) AddSessions(context.Context, []*hbasemodel.Session) []string { return nil }
-func (census) AddWatches(context.Context, *hbasemodel.Watches) []string    { return nil }
-func (census) AddTraffic(*hbasemodel.Traffic)                              {}
-func (census) MemberName(string) string                                    { return "" }
+// change edits the members between two examinations.
+func (c *census) change(edit func(*hbasemodel.Membership)) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	edit(&c.m)
+}
 
-func (census) Loads(context.Context, time.Time) (map[string][]hbasemodel.Load, []string) {
+func (c *census) Membership() *hbasemodel.Membership {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return &c.m
+}
+
+func (*census) Events() []hbasemodel.MemberEvent                            { return nil }
+func (*census) AddSessions(context.Context, []*hbasemodel.Session) []string { return nil }
+func (*census) AddWatches(context.Context, *hbasemodel.Watches) []string    { return nil }
+func (*census) AddTraffic(*hbasemodel.Traffic)                              {}
+func (*census) MemberName(string) string                                    { return "" }
+
+func (*census) Loads(context.Context, time.Time) (map[string][]hbasemodel.Load, []string) {
 	return nil, nil
 }
 
@@ -80,7 +96,7 @@ func newStage(t *testing.T, silence []string) *stage {
 	} {
 		s.step(line)
 	}
-	s.l = lookout.New(lookout.Options{Quorum: s, Census: census{&s.members}, Now: s.now, Silence: silence})
+	s.l = lookout.New(lookout.Options{Quorum: s, Census: &s.census, Now: s.now, Silence: silence})
 	s.client = serveAPI(t.Context(), s.l, nil)
 	s.client.patience = time.Second
 	t.Cleanup(s.client.close)
@@ -325,17 +341,18 @@ func (s *stage) changeFacts(verb, text string) bool {
 		s.fill(&about, text)
 		s.SetAbout(about)
 	case "members":
-		s.members = hbasemodel.Membership{Survives: 1}
+		m := hbasemodel.Membership{Survives: 1}
 		for _, name := range []string{"zk1", "zk2", "zk3"} {
-			s.members.Members = append(s.members.Members, hbasemodel.Member{
+			m.Members = append(m.Members, hbasemodel.Member{
 				Name: name, Up: true, Version: "1", Settings: map[string]string{"guard": "true"},
 			})
 		}
-		s.fill(&s.members, text)
+		s.fill(&m, text)
+		s.census.change(func(old *hbasemodel.Membership) { *old = m })
 	case "zk2", "zk3":
-		s.fill(&s.members.Members[verb[2]-'1'], text)
+		s.census.change(func(m *hbasemodel.Membership) { s.fill(&m.Members[verb[2]-'1'], text) })
 	case "quorums":
-		s.fill(&s.members.Apart, text)
+		s.census.change(func(m *hbasemodel.Membership) { s.fill(&m.Apart, text) })
 	case "away":
 		s.Go(errors.New(text))
 	case "back":

@@ -40,9 +40,9 @@ func TestRunsAgain(t *testing.T) {
 		t.Fatal(err)
 	}
 	poll.Until(t, time.Minute, "status to name them", func() bool { return strings.Contains(status(), named) })
-	if !m.Said("the ZooKeeper that hquorum replaced is running again at 127.0.0.1") {
-		t.Error("the log does not say so")
-	}
+	poll.Until(t, 10*time.Second, "the log to name them", func() bool {
+		return m.Said("the ZooKeeper that hquorum replaced is running again at 127.0.0.1")
+	})
 	for _, s := range z.servers[1:] {
 		if err := s.Kill(); err != nil {
 			t.Fatal(err)
