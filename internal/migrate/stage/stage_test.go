@@ -31,7 +31,8 @@ func TestStates(t *testing.T) {
 			return err != nil
 		})
 		if got.State != c.state || !slices.Equal(accepted, c.accepted) {
-			t.Errorf("Of(%+v) = %s, which accepts %v; want %s and %v", c.facts, got.State, accepted, c.state, c.accepted)
+			t.Errorf("Of(%+v) = %s, which accepts %v; want %s and %v",
+				c.facts, got.State, accepted, c.state, c.accepted)
 		}
 	}
 	if len(reached) != len(table) {

@@ -26,7 +26,8 @@ func TestDoubts(t *testing.T) {
 		"4lw-whitelist: '*'":        "",
 	} {
 		_, warnings, err := fill(t, nil, nil, yaml, "")
-		if got := fmt.Sprint(warnings, err); !strings.Contains(got, want) || want == "" && (warnings != nil || err != nil) {
+		got := fmt.Sprint(warnings, err)
+		if !strings.Contains(got, want) || want == "" && (warnings != nil || err != nil) {
 			t.Errorf("%s: got %s; want %q", yaml, got, want)
 		}
 	}
@@ -35,7 +36,8 @@ func TestDoubts(t *testing.T) {
 func TestMissingUnitDeletesNothing(t *testing.T) {
 	const day = 24 * time.Hour
 	for text, want := range map[string]time.Duration{"30": 3650 * day, "30d": 30 * day, "86400000": day, "0": 0} {
-		o, _, err := fill(t, []string{"--keep-history", text}, map[string]string{"HQUORUM_KEEP_DEPARTURES": text}, "", "")
+		env := map[string]string{"HQUORUM_KEEP_DEPARTURES": text}
+		o, _, err := fill(t, []string{"--keep-history", text}, env, "", "")
 		if err != nil || o.History.Age != want || o.KeepDepartures != want {
 			t.Errorf("%s: got %v and %v, %v; want %v", text, o.History.Age, o.KeepDepartures, err, want)
 		}

@@ -27,7 +27,8 @@ func (o *Options) CheckImage(getenv func(string) (string, bool)) (warnings []str
 		if len(hosts) < 2 || !o.Alone() {
 			continue
 		}
-		problem := fmt.Errorf("%s names %d servers, but hquorum does not use it, so each of them is a separate quorum: "+
+		problem := fmt.Errorf("%s names %d servers, but hquorum does not use it, "+
+			"so each of them is a separate quorum: "+
 			"set HQUORUM_MEMBERS=%s and HQUORUM_SECRET_FILE=/run/secrets/hquorum on all, and mount the same file "+
 			"from `hquorum secret FILE` there; for a single server, remove %[1]s",
 			variable, len(hosts), strings.Join(hosts, ","))
