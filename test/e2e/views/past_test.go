@@ -47,6 +47,12 @@ func (d *day) explained(from, to time.Time, master string, left map[string]hbase
 	if !reflect.DeepEqual(got, left) {
 		d.t.Errorf("left: %v, want %v", got, left)
 	}
+	var found struct{ Rows, Pending []doctor.Anomaly }
+	d.read(&found, append(slices.Clone(d.past), "doctor", "--at", at)...)
+	noBackup := func(a doctor.Anomaly) bool { return a.Rule == "M9" && a.Subject == master }
+	if !slices.ContainsFunc(slices.Concat(found.Rows, found.Pending), noBackup) {
+		d.t.Errorf("got the findings %v; want M9 for %s", found, master)
+	}
 	var difference lookout.Difference
 	d.read(&difference, append(slices.Clone(d.past), "diff", "--from", from.Format(time.RFC3339Nano), "--to", at)...)
 	kinds := map[hbasemodel.EventKind]bool{}
@@ -116,7 +122,7 @@ func (d *day) wrong(args []string) any {
 	for _, a := range slices.Concat(found.Rows, found.Pending) {
 		// The files do not record how long a client was silent, and a new connection does not know who has left.
 		// Only the server sees that this test's commands may open more sessions a minute than B3 allows.
-		if a.Rule != "R6" && a.Rule != "R13" && a.Subject != "openings from 127.0.0.1" {
+		if a.Rule != "R6" && a.Rule != "R13" && a.Rule != "M9" && a.Subject != "openings from 127.0.0.1" {
 			all = append(all, a.Rule+" "+a.Subject)
 		}
 	}
