@@ -79,7 +79,11 @@ func change(
 	if down == nil || down.Stopped && (down.Started.Equal(m.Since) || m.Since.IsZero() && f.announces) {
 		return e, e.Replaced
 	}
-	e.LastedMs = max(now.Sub(down.Time).Milliseconds(), 0) // the clocks may differ
+	// The leader can notice a quick restart only after the next member has stopped, as if both had been down at once.
+	if down.Stopped && !e.Replaced && m.Since.After(down.Time) && now.Sub(m.Since) < evidenceTimeout {
+		e.Time = m.Since
+	}
+	e.LastedMs = max(e.Time.Sub(down.Time).Milliseconds(), 0) // the clocks may differ
 	return e, true
 }
 

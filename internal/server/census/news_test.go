@@ -64,3 +64,13 @@ func TestMemberThatDoesNotServe(t *testing.T) {
 		}
 	}
 }
+
+func TestReturnAfterStop(t *testing.T) {
+	down := &hbasemodel.MemberEvent{Time: at(10), Kind: hbasemodel.MemberDown, Stopped: true, Started: at(1)}
+	for noticed, want := range map[int64]int64{14: 11, 60: 60} { // a long start counts as time away
+		got, _ := change(hbasemodel.Member{Up: true, Since: at(11)}, facts{}, down, "", at(noticed))
+		if !got.Time.Equal(at(want)) || got.LastedMs != (want-10)*1000 {
+			t.Errorf("noticed at second %d: got %+v; want a return at second %d", noticed, got, want)
+		}
+	}
+}
