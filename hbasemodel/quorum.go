@@ -182,9 +182,10 @@ type Traffic struct {
 // Rejection is a request that a limit or a setting of the quorum has refused.
 type Rejection struct {
 	Session SessionID `json:"session"`
-	Why     string    `json:"why"`
-	Remedy  string    `json:"remedy"`
-	Last    time.Time `json:"last"`
+	// Why names the limit or the setting. Any figures follow after a colon.
+	Why    string    `json:"why"`
+	Remedy string    `json:"remedy"`
+	Last   time.Time `json:"last"`
 }
 
 // Mistake is a server that was taken for crashed and came back.

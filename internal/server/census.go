@@ -117,7 +117,7 @@ func (p *process) reporter() func() hbasemodel.Member {
 			m.StorageProblem = err.Error()
 		}
 		if err := p.portProblem.Load(); err != nil && p.server.Source() == nil {
-			m.PortProblem, _, _ = strings.Cut((*err).Error(), ": ")
+			m.PortProblem = portCause(*err)
 		}
 		for _, d := range p.server.Backend.Disks() {
 			if m.FlushMs = max(m.FlushMs, milliseconds(d.Flush)); d.Problem != nil {

@@ -42,7 +42,7 @@ func openPorts(ctx context.Context, o config.Options, log zerolog.Logger, client
 	if clients {
 		p.clients, p.taken = listenAll(o)
 	}
-	if p.taken != nil && (!errors.Is(p.taken, errInUse) || !waitsForPort(ctx, o)) {
+	if p.taken != nil && (!errors.As(p.taken, new(inUseError)) || !waitsForPort(ctx, o)) {
 		return nil, p.taken
 	}
 	if o.AdminListen != "" {
@@ -146,7 +146,20 @@ func (p *process) openWhenFree(ctx context.Context, report func(error)) []net.Li
 	return nil
 }
 
-var errInUse = errors.New("is in use")
+// inUseError names a flag and its address, on which another program listens.
+type inUseError string
+
+func (e inUseError) Error() string {
+	return portCause(e) + ": stop what listens there (a ZooKeeper? another hquorum?) or choose another address"
+}
+
+// portCause says why a port is not open. It leaves out the advice that the doctor has, too.
+func portCause(err error) string {
+	if inUse, is := errors.AsType[inUseError](err); is {
+		return string(inUse) + " is in use"
+	}
+	return err.Error()
+}
 
 // Listen listens on the address that flag has set. The error tells the operator what to do.
 func Listen(flag, address string) (net.Listener, error) {
@@ -155,8 +168,7 @@ func Listen(flag, address string) (net.Listener, error) {
 	case err == nil:
 		return l, nil
 	case errors.Is(err, syscall.EADDRINUSE):
-		return nil, fmt.Errorf("%s %s %w: stop what listens there (a ZooKeeper? another hquorum?) "+
-			"or choose another address", flag, address, errInUse)
+		return nil, inUseError(flag + " " + address)
 	case errors.Is(err, syscall.EACCES):
 		return nil, fmt.Errorf("%s %s: not allowed: choose a port above 1023 or run with the privilege to bind it", flag, address)
 	case errors.Is(err, syscall.EADDRNOTAVAIL):

@@ -112,7 +112,7 @@ func startProblems(reason waitReason) []doctor.Anomaly {
 func portProblems(taken error) []doctor.Anomaly {
 	own := hbasemodel.Member{Name: "this member", Up: true}
 	if taken != nil {
-		own.PortProblem, _, _ = strings.Cut(taken.Error(), ": ")
+		own.PortProblem = portCause(taken)
 	}
 	return doctor.ExamineMembers(&hbasemodel.Membership{Members: []hbasemodel.Member{own}}, time.Now())
 }
