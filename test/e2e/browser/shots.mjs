@@ -15,7 +15,10 @@ for (const { name, path, scheme, whole = false, width = 1280, height = 1120 } of
   await page.goto(process.env.PAGE + path);
   await shows(page, 'live', 10000, '#live[data-state=live]');
   await hides(page, 'master not ready', 60000);
-  if (!path) await hides(page, 'checked', 120000, '#census'); // until the regions are counted
+  if (!path) {
+    await shows(page, 'counted', 120000, '#census');
+    await hides(page, 'Not fully checked', 120000, '#census');
+  }
   await page.waitForTimeout(2500); // the bars' figures come every two seconds
   const file = process.env.OUT + '/' + name + '.png';
   await page.screenshot({ path: file, fullPage: whole });
