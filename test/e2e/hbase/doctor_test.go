@@ -27,8 +27,6 @@ import (
 
 var healthyFor = flag.Duration("healthy-for", time.Hour, "how long TestDoctorStaysQuiet runs")
 
-var counters = flag.Bool("counters", true, "run hquorum with --hbase-counters; without it, some outages are missed")
-
 // unknownHost resolves for HBase only. It is too long for DNS, so Go's resolver does not ask the network for it.
 var unknownHost = strings.Repeat("x", 64)
 
@@ -48,14 +46,14 @@ func startWard(t *testing.T, options peer.HBaseOptions) *ward {
 	hosts := filepath.Join(t.TempDir(), "hosts")
 	w.must(os.WriteFile(hosts, []byte("127.0.0.1 localhost "+machine+" "+unknownHost+"\n"), 0o644))
 	t.Setenv("JAVA_TOOL_OPTIONS", "-Djdk.net.hosts.file="+hosts)
-	t.Setenv("HQUORUM_HBASE_COUNTERS", fmt.Sprint(*counters))
+	t.Setenv("HQUORUM_HBASE_COUNTERS", "true")
 	t.Setenv("GODEBUG", "netdns=go")
 	w.hdfsDir = peer.Folder(t)
 	w.hdfs, err = peer.StartHDFS(w.ctx, w.hdfsDir, nil)
 	w.must(err)
 	peer.EndWith(t, w.hdfs.Kill)
 	w.members, err = peer.StartHquorumCluster(w.ctx, 3, peer.HquorumOptions{
-		Admin: true, Args: []string{"--max-session-timeout", "10m", fmt.Sprint("--hbase-counters=", *counters)},
+		Admin: true, Args: []string{"--max-session-timeout", "10m", "--hbase-counters"},
 	})
 	w.must(err)
 	var addresses []string

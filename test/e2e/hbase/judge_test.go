@@ -6,11 +6,13 @@ import (
 	"fmt"
 	"maps"
 	"net/http"
+	"path/filepath"
 	"slices"
 	"sync"
 	"testing"
 	"time"
 
+	"github.com/hquorum/hquorum/internal/testkit/poll"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
@@ -23,20 +25,48 @@ func (v verdict) healthy() bool { return v.State == "healthy" }
 // verdicts asks all members. It also returns the advice for all problems.
 func (w *ward) verdicts() (all []verdict, advice string) {
 	for _, m := range w.members {
-		var status struct {
-			Clusters [1]struct {
-				Verdict   verdict
-				Anomalies []struct{ Advice string }
-			}
-		}
-		client := http.Client{Timeout: 5 * time.Second}
-		if answer, err := client.Get("http://" + m.AdminAddr() + "/v1/status"); err == nil {
-			_ = json.NewDecoder(answer.Body).Decode(&status) // an error is no verdict
-			answer.Body.Close()
-		}
-		all, advice = append(all, status.Clusters[0].Verdict), advice+fmt.Sprint(status.Clusters[0].Anomalies)
+		v, more := verdictAt(m.AdminAddr())
+		all, advice = append(all, v), advice+more
 	}
 	return all, advice
+}
+
+func verdictAt(address string) (v verdict, advice string) {
+	var status struct {
+		Clusters [1]struct {
+			Verdict   verdict
+			Anomalies []struct{ Advice string }
+		}
+	}
+	client := http.Client{Timeout: 5 * time.Second}
+	if answer, err := client.Get("http://" + address + "/v1/status"); err == nil {
+		_ = json.NewDecoder(answer.Body).Decode(&status) // an error is no verdict
+		answer.Body.Close()
+	}
+	return status.Clusters[0].Verdict, fmt.Sprint(status.Clusters[0].Anomalies)
+}
+
+// startDashboard starts a second doctor, which reads no counters, and returns its address.
+func (w *ward) startDashboard() string {
+	address := peer.FreeAddress(w.t)
+	p, err := peer.Start(filepath.Join(w.t.TempDir(), "dashboard.log"), w.members[0].Binary(), "dashboard",
+		"--zk", w.quorum.Addr(), "--listen", address, "--hbase-counters=false", "--hbase-networks", "127.0.0.0/8")
+	w.must(err)
+	peer.EndWith(w.t, p.Kill)
+	return address
+}
+
+// awaitAlarm logs the dashboard's verdict. If an alarm is promised, it first waits for one.
+func (w *ward) awaitAlarm(dashboard string, promised bool) {
+	w.t.Helper()
+	poll.UntilNil(w.t, time.Minute, "an alarm without counters", func() error {
+		got, _ := verdictAt(dashboard)
+		if promised && got.State != "warning" && got.State != "critical" {
+			return fmt.Errorf("got %q", got)
+		}
+		w.log("without counters: %q", got)
+		return nil
+	})
 }
 
 // hearing compares the members' verdicts with the experience of testdata/Judge.java.
@@ -133,7 +163,7 @@ func (o outage) try(t *testing.T, version peer.HBaseVersion) {
 	})
 	w.stage("create")
 	w.must(w.client.Do(w.ctx, nil, "balancer-off"))
-	s := w.setStage()
+	s, dashboard := w.setStage(), w.startDashboard()
 	w.startClients(judged, mixedLoad)
 	defer w.stopClients()
 	w.awaitHealthy()
@@ -146,6 +176,7 @@ func (o outage) try(t *testing.T, version peer.HBaseVersion) {
 	}))
 	w.log("%s", w.diagnosed(o.says...))
 	w.log("with --zk: %.200q", w.ask(w.views()[3], "status"))
+	w.awaitAlarm(dashboard, !slices.Contains(missedByDefault[version], o.name))
 	wrong := h.now().wrong
 	cure()
 	cured := time.Now()

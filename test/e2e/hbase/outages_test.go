@@ -27,6 +27,12 @@ type outage struct {
 
 func says(parts ...string) []string { return parts }
 
+// missedByDefault has the outages that need --hbase-counters. docs/doctor.md lists them, too.
+var missedByDefault = map[peer.HBaseVersion][]string{
+	peer.HBase26: {"blocks-lost", "files-deleted", "file-damaged-halfway", "gets-fail", "memstore-full"},
+	peer.HBase22: {"blocks-lost", "gets-fail", "memstore-full", "datanode-hangs", "datanode-hangs-under-load"},
+}
+
 var storageOutages = []outage{
 	{name: "blocks-lost", main: true, says: says("C6 Reads of table judged", "BlockMissing"),
 		cause: func(s *set) func() { return s.damageBlocks(os.Remove) }},
