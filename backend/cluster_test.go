@@ -389,6 +389,7 @@ func TestClusterFull(t *testing.T) {
 
 // TestFullForGood: a database that is full of what is no history says what to do.
 func TestFullForGood(t *testing.T) {
+	suite.In(t, suite.Quick, suite.LongRace)
 	config := EmbeddedConfig{Dir: t.TempDir(), Quota: 16 * mib, UnsafeNoSync: true, Log: zerolog.Nop()}
 	b := mustEmbed(t, config)
 	n := 0

@@ -256,6 +256,7 @@ func TestEmbeddedFull(t *testing.T) {
 
 // TestEmbeddedSizes: requests as large as jute.maxbuffer allows are taken.
 func TestEmbeddedSizes(t *testing.T) {
+	suite.In(t, suite.Quick, suite.LongRace)
 	b := mustEmbed(t, EmbeddedConfig{Dir: t.TempDir(), MaxBuffer: 12 << 20, UnsafeNoSync: true, Log: zerolog.Nop()})
 	defer b.Close()
 	if err := put(t.Context(), b, "k", strings.Repeat("x", 20<<20)); err != nil {

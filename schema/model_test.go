@@ -9,6 +9,7 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/hbaserpc"
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/schema"
 )
 
@@ -21,6 +22,7 @@ type toy struct {
 // TestModel does what comes to mind, right and wrong, in and out of office, and
 // compares each answer with a map's.
 func TestModel(t *testing.T) {
+	suite.In(t, suite.Quick, suite.LongRace)
 	db := startEtcd(t).Client
 	s := open(t, db, func(o *schema.Options) { o.Versions = 3 })
 	ctx := t.Context()

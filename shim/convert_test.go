@@ -17,6 +17,7 @@ import (
 
 	"github.com/hquorum/hquorum/internal/shim/record"
 	"github.com/hquorum/hquorum/internal/shim/replica"
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/internal/zk/proto"
 	"github.com/hquorum/hquorum/shim/store"
 	"github.com/hquorum/hquorum/shim/store/mem"
@@ -132,6 +133,7 @@ func dies(commits int, last mem.Outcome, then func()) mem.Hook {
 // A server may die at any step of a conversion, whether or not that step was committed. The next server
 // completes the conversion.
 func TestConvertInterrupted(t *testing.T) {
+	suite.In(t, suite.Quick, suite.LongRace)
 	for _, last := range []mem.Outcome{mem.LostRequest, mem.LostAnswer} {
 		for steps, died := 0, true; died; steps++ {
 			synctest.Test(t, func(t *testing.T) {

@@ -212,6 +212,7 @@ func TestDepartures(t *testing.T) {
 // TestShimDied: the znode of a session whose server has died, and whose client did not come back,
 // goes and is told once: by another server, or by one that starts later.
 func TestShimDied(t *testing.T) {
+	suite.In(t, suite.Quick, suite.LongRace)
 	for _, test := range []struct {
 		name      string
 		survivors int
@@ -377,6 +378,7 @@ func stored(t *testing.T, server *mem.Server) (arrivals, departures int) {
 // TestPruning: departures are forgotten with their arrivals when they are old; a
 // znode that lives keeps its arrival.
 func TestPruning(t *testing.T) {
+	suite.In(t, suite.Quick, suite.LongRace)
 	synctest.Test(t, func(t *testing.T) {
 		server := mem.NewServer(mem.Options{})
 		s := open(t, Config{Noted: underRS, KeepDepartures: time.Hour}, server.Open("/x/", nil))

@@ -11,6 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/shim/store"
 	"github.com/hquorum/hquorum/shim/store/mem"
 	"github.com/hquorum/hquorum/shim/znode"
@@ -172,6 +173,7 @@ func (o outdated) Commit(ctx context.Context, txn store.Txn) (store.Revision, er
 }
 
 func TestUnreachableTimeout(t *testing.T) {
+	suite.In(t, suite.Quick, suite.LongRace)
 	const s = time.Second
 	endsAfter := func(q *plant, p *process, least, most time.Duration) {
 		q.t.Helper()

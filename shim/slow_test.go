@@ -8,6 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/internal/zk/proto"
 	"github.com/hquorum/hquorum/shim/store/mem"
 	"github.com/hquorum/hquorum/shim/znode"
@@ -50,6 +51,7 @@ func creates(prefix string, n int) func([]byte) []byte {
 // Transactions that together take the store far longer than it may be silent are slow but succeed, whichever
 // server writes them. A client that connects in the meantime gets a session.
 func TestSlowImport(t *testing.T) {
+	suite.In(t, suite.Quick, suite.LongRace)
 	const transactions, each, perByte = 60, 500, 20 * time.Microsecond
 	for name, pick := range map[string]func(ann, bob *neighbour) *neighbour{
 		"by itself":        func(ann, _ *neighbour) *neighbour { return ann },

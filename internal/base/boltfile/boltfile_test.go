@@ -63,6 +63,7 @@ func walk(file []byte) (all []string, err error) {
 
 // TestHealthy checks that Walk finds the same keys as bbolt while buckets grow and shrink to nothing.
 func TestHealthy(t *testing.T) {
+	suite.In(t, suite.Quick, suite.LongRace)
 	for _, freelist := range []bool{false, true} {
 		db, random := open(t, freelist), rand.New(rand.NewPCG(1, 1))
 		for round := range 60 {

@@ -8,10 +8,12 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/hquorum/hquorum/internal/etcd/files"
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 )
 
 // TestHealthyFiles checks that no mix of puts, deletions, leases and compactions is mistaken for damage.
 func TestHealthyFiles(t *testing.T) {
+	suite.In(t, suite.Quick, suite.LongRace)
 	t.Parallel()
 	e, random := bareEtcd(t), rand.New(rand.NewPCG(1, 1))
 	must := func(err error) {

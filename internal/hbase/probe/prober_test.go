@@ -13,6 +13,7 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/hbaserpc"
 	"github.com/hquorum/hquorum/internal/testkit/atlastest"
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 )
 
 // inWorld runs a test in virtual time. It begins half a tick after the members' first step.
@@ -114,6 +115,7 @@ func TestOutages(t *testing.T) {
 
 // The normal life of a healthy cluster raises no problem.
 func TestNoFalseAlarms(t *testing.T) {
+	suite.In(t, suite.Quick, suite.LongRace)
 	for name, happens := range map[string]func(*world){
 		"a server stops while it is visited": func(w *world) {
 			w.staysQuiet(0, 13*time.Second)

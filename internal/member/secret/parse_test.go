@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 )
 
 const (
@@ -77,6 +79,7 @@ func TestReleasedFilesKeepTheirSecret(t *testing.T) {
 
 // TestEverySecretCanBeChanged appends a new secret as the manual says, and then keeps only that.
 func TestEverySecretCanBeChanged(t *testing.T) {
+	suite.In(t, suite.Quick, suite.LongRace)
 	files := []string{
 		first + "\n", first, hashed + "\n", ansible + "\n" + first + "\n", "größer als alle Wörter, die wir kennen\n",
 		"\xff\xfe" + strings.Join(strings.Split(first+"\n", ""), "\x00") + "\x00",

@@ -143,6 +143,7 @@ func TestHang(t *testing.T) {
 
 // The unwritten sectors of a torn record may still hold parts of earlier records.
 func TestTornOverOldRecords(t *testing.T) {
+	suite.In(t, suite.Quick, suite.LongRace)
 	for seed := range uint64(30) {
 		r := written(t)
 		if _, err := r.recover(); err != nil {

@@ -13,6 +13,7 @@ import (
 	"github.com/hquorum/hquorum/internal/shim/record"
 	"github.com/hquorum/hquorum/internal/shim/replica"
 	"github.com/hquorum/hquorum/internal/shim/tree"
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/shim/store"
 	"github.com/hquorum/hquorum/shim/znode"
 )
@@ -206,6 +207,7 @@ func perZnode(tb testing.TB, n int) float64 {
 }
 
 func TestMemoryPerZnode(t *testing.T) {
+	suite.In(t, suite.Quick, suite.LongRace)
 	if per := perZnode(t, 100_000); per > 400 {
 		t.Errorf("a znode with 100 bytes of data takes %.0f bytes", per)
 	}

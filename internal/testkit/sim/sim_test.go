@@ -52,7 +52,7 @@ func run(t *testing.T, o Options) (out *Result) {
 }
 
 func TestSimulation(t *testing.T) {
-	suite.In(t, suite.Quick, suite.Race, suite.Seeds)
+	suite.In(t, suite.Quick, suite.LongRace, suite.Seeds)
 	o := Options{Steps: *flagSteps, Log: zerolog.Nop()}
 	if *flagSeed != 0 {
 		o.Seed, o.Journal, o.Contention, o.Disks = *flagSeed, *flagJournal, *flagContention, *flagDisks
@@ -112,7 +112,7 @@ func TestDisks(t *testing.T) {
 
 // TestSilence checks that the guarantees hold for the connections that a server keeps while the store is silent.
 func TestSilence(t *testing.T) {
-	suite.In(t, suite.Quick, suite.Race, suite.Seeds)
+	suite.In(t, suite.Quick, suite.LongRace, suite.Seeds)
 	held := 0
 	for _, out := range judgeSome(t, Options{Silence: true}) {
 		for _, c := range out.History.Conns {

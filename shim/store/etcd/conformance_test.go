@@ -12,6 +12,7 @@ import (
 
 	"github.com/hquorum/hquorum/backend"
 	"github.com/hquorum/hquorum/internal/testkit/porttest"
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/shim/store"
 	"github.com/hquorum/hquorum/shim/store/etcd"
 	"github.com/hquorum/hquorum/shim/store/storetest"
@@ -25,6 +26,7 @@ func TestEmbedded(t *testing.T) {
 // TestUntrusted runs without progress notifications, as with an etcd whose
 // notifications overtake events.
 func TestUntrusted(t *testing.T) {
+	suite.In(t, suite.Quick, suite.LongRace)
 	t.Parallel()
 	conn := small(embedded(t).Conn)
 	conn.ProgressTrusted = false

@@ -11,7 +11,7 @@ import (
 
 // TestSignsOfLife checks that every request except SASL keeps a session alive.
 func TestSignsOfLife(t *testing.T) {
-	suite.In(t, suite.Compare, suite.Race)
+	suite.In(t, suite.Compare, suite.LongRace)
 	onEachKind(t, compareSignsOfLife)
 }
 

@@ -75,7 +75,7 @@ func onEachKind(t *testing.T, test func(*testing.T, peer.QuorumKind)) {
 			test(t, kind)
 		})
 	}
-	on(peer.KindFromEnv(peer.KindCluster), suite.Quick, suite.Race, suite.Compare)
+	on(peer.KindFromEnv(peer.KindCluster), suite.Quick, suite.LongRace, suite.Compare)
 	on(peer.KindHquorum, suite.Sample, suite.Compare)
 	on(peer.KindEtcd, suite.Sample, suite.Compare)
 }

@@ -85,7 +85,7 @@ func repeatCommand(t *testing.T, seed int64) string {
 
 // TestRandom runs seeded random programs, each in a subtree of its own, several at a time.
 func TestRandom(t *testing.T) {
-	suite.In(t, suite.Quick, suite.Compare, suite.Sample, suite.Race)
+	suite.In(t, suite.Quick, suite.Compare, suite.Sample, suite.LongRace)
 	onEachKind(t, compareRandom)
 }
 

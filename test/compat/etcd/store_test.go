@@ -26,7 +26,7 @@ func TestStoreOnEtcd(t *testing.T) {
 // TestStoreOnPD runs on PD, or what stands in for it: other tenants write, leases live
 // for 5 s at least.
 func TestStoreOnPD(t *testing.T) {
-	suite.In(t, suite.Compat, suite.Sample)
+	suite.In(t, suite.Compat)
 	t.Parallel()
 	for _, members := range []int{1, 3} {
 		t.Run(fmt.Sprint(members), func(t *testing.T) {

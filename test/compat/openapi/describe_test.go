@@ -55,7 +55,7 @@ func document(t *testing.T, h http.Handler, path string) *openapi3.T {
 }
 
 func TestDescription(t *testing.T) {
-	suite.In(t, suite.Quick, suite.Race)
+	suite.In(t, suite.Quick, suite.LongRace)
 	h := api.Handler(apitest.Watched(t, apitest.Furnished()), api.Options{Version: "1.2.3"})
 	doc := document(t, h, "/v1/openapi.json")
 	if doc.OpenAPI != "3.1.0" || doc.Info.Version != "1.2.3" {
@@ -83,7 +83,7 @@ func TestDescription(t *testing.T) {
 // TestAnswersFitTheirSchemas asks for everything, of a cluster that has some of
 // everything, of one that has nothing, and of a quorum that is away.
 func TestAnswersFitTheirSchemas(t *testing.T) {
-	suite.In(t, suite.Quick, suite.Race)
+	suite.In(t, suite.Quick, suite.LongRace)
 	for _, c := range []struct {
 		name    string
 		cluster string
@@ -118,7 +118,7 @@ func TestAnswersFitTheirSchemas(t *testing.T) {
 }
 
 func TestLookupsFitTheirSchemas(t *testing.T) {
-	suite.In(t, suite.Quick, suite.Race)
+	suite.In(t, suite.Quick, suite.LongRace)
 	hbase := atlastest.Start(t)
 	hbase.Stock(apitest.RS1, apitest.Dead)
 	l, a := apitest.Looking(t, hbase.Meta, hbase.Master)
@@ -207,7 +207,7 @@ var (
 
 // A schema that says nothing fits everything: what is in an answer is named in it.
 func TestSchemasSayWhatThereIs(t *testing.T) {
-	suite.In(t, suite.Quick, suite.Race)
+	suite.In(t, suite.Quick, suite.LongRace)
 	doc := document(t, api.Handler(apitest.Watched(t, apitest.Furnished()), api.Options{}), "/v1/openapi.json")
 	schema := doc.Components.Schemas["ListRegionServer"].Value
 	rows := schema.Properties["rows"].Value.Items.Value

@@ -2,6 +2,7 @@ package sasl
 
 import (
 	"context"
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -12,6 +13,7 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/internal/testkit/certstest"
+	"github.com/hquorum/hquorum/internal/testkit/poll"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
@@ -19,18 +21,14 @@ import (
 // says runs a command repeatedly, at least once, and fails unless it prints all of want in time.
 func says(t *testing.T, within time.Duration, binary string, args []string, want ...string) {
 	t.Helper()
-	for deadline := time.Now().Add(within); ; time.Sleep(time.Second) {
+	poll.UntilNil(t, within, fmt.Sprint(args), func() error {
 		out, _ := exec.CommandContext(t.Context(), binary, args...).CombinedOutput() // only the output matters
 		got := strings.Join(strings.Fields(string(out)), " ")
-		if !slices.ContainsFunc(want, func(part string) bool { return !strings.Contains(got, part) }) {
-			t.Logf("%s:\n%s", args[0], out)
-			return
+		if slices.ContainsFunc(want, func(part string) bool { return !strings.Contains(got, part) }) {
+			return fmt.Errorf("got\n%s\nwant %q", out, want)
 		}
-		if time.Now().After(deadline) {
-			t.Errorf("%s: got\n%s\nwant %q", args, out, want)
-			return
-		}
-	}
+		return nil
+	})
 }
 
 // callsAll runs commands that call the master and the region server of an HBase with the table "t".

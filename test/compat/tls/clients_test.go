@@ -19,6 +19,7 @@ import (
 	"github.com/go-zookeeper/zk"
 
 	"github.com/hquorum/hquorum/internal/testkit/certstest"
+	"github.com/hquorum/hquorum/internal/testkit/poll"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
@@ -285,19 +286,14 @@ func TestReloadUnderLoad(t *testing.T) {
 		t.Errorf("only %d clients came", came.Load())
 	}
 	next.Write(t, p.dir, "ca.pem")
-	for deadline := time.Now().Add(patience); ; time.Sleep(20 * time.Millisecond) {
+	poll.Until(t, patience, "a refusal of the old authority's clients", func() bool {
 		nc, err := tls.Dial("tcp", at(secure), both)
 		if err == nil {
-			_, err = nc.Read(make([]byte, 1)) // the refusal comes behind the handshake
+			_, err = nc.Read(make([]byte, 1)) // the refusal comes after the handshake
 			nc.Close()
 		}
-		if err != nil && strings.Contains(err.Error(), "unknown certificate authority") {
-			break
-		}
-		if time.Now().After(deadline) {
-			t.Fatalf("the old authority's clients are still let in: %v", err)
-		}
-	}
+		return err != nil && strings.Contains(err.Error(), "unknown certificate authority")
+	})
 	// Who is in stays in.
 	if ok, _, err := established.Exists("/before"); !ok || err != nil {
 		t.Errorf("the established client: %v, %v", ok, err)
@@ -321,13 +317,10 @@ func TestHalfOpenHandshakes(t *testing.T) {
 		}
 	}
 	client := gozk(t, at(secure), p.config(p.client))
-	for deadline := time.Now().Add(patience); ; time.Sleep(50 * time.Millisecond) { // it tries again by itself, but says so
-		if _, err := client.Create("/a", nil, 0, zk.WorldACL(zk.PermAll)); err == nil {
-			break
-		} else if time.Now().After(deadline) {
-			t.Fatal(err)
-		}
-	}
+	poll.UntilNil(t, patience, "a write", func() error {
+		_, err := client.Create("/a", nil, 0, zk.WorldACL(zk.PermAll))
+		return err
+	})
 	if _, err := gozk(t, h.Addr(), nil).Create("/b", nil, 0, zk.WorldACL(zk.PermAll)); err != nil {
 		t.Error(err)
 	}

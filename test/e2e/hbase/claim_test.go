@@ -12,6 +12,7 @@ import (
 
 	"github.com/go-zookeeper/zk"
 
+	"github.com/hquorum/hquorum/internal/testkit/poll"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
@@ -100,15 +101,13 @@ func (c claims) wantWALs(address, queue string, want int) {
 // says repeats a command until it prints all of want.
 func (c claims) says(m *peer.Hquorum, args []string, want ...string) {
 	c.Helper()
-	for deadline := time.Now().Add(90 * time.Second); ; time.Sleep(time.Second) {
+	poll.UntilNil(c, 90*time.Second, fmt.Sprint(args), func() error {
 		out, _ := exec.CommandContext(c.Context(), m.Binary(), args...).CombinedOutput() // only the output matters
-		if hasAll(strings.Join(strings.Fields(string(out)), " "), want...) {
-			return
+		if !hasAll(strings.Join(strings.Fields(string(out)), " "), want...) {
+			return fmt.Errorf("got\n%s\nwant %q", out, want)
 		}
-		if time.Now().After(deadline) {
-			c.Fatalf("%s: got\n%s\nwant %q", args, out, want)
-		}
-	}
+		return nil
+	})
 }
 
 // TestDoctorAndLongClaims sends claims of nearly 4 MiB to each kind of quorum.

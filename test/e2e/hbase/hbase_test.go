@@ -18,14 +18,15 @@ func TestHBase(t *testing.T) {
 		suite                  suite.Name
 	}{
 		{peer.HBase26, peer.KindCluster, 2, 2, wholeLife, suite.Quick},
-		{peer.HBase22, peer.KindHquorum, 2, 2, wholeLife, suite.Sample},
+		{peer.HBase22, peer.KindHquorum, 1, 1, crashOfQuorum, suite.Sample},
 		{peer.HBase26, peer.KindEtcd, 1, 1, crashOfQuorum, suite.Sample},
 		{peer.HBase26, peer.KindHquorum, 2, 2, wholeLife, suite.HBase},
+		{peer.HBase22, peer.KindHquorum, 2, 2, wholeLife, suite.HBase},
 		{peer.HBase25, peer.KindCluster, 2, 2, wholeLife, suite.HBase},
 		{peer.HBase22, peer.KindEtcd, 1, 1, crashOfQuorum, suite.HBase},
 		{peer.HBase30, peer.KindCluster, 1, 1, version3, suite.HBase},
 	} {
-		t.Run(fmt.Sprint(row.version, "-", row.kind), func(t *testing.T) {
+		t.Run(fmt.Sprint(row.version, "-", row.kind, "-", row.regionServers), func(t *testing.T) {
 			suite.In(t, row.suite)
 			s := start(t, peer.KindFromEnv(row.kind), peer.HBaseOptions{
 				Version: row.version, Masters: row.masters, RegionServers: row.regionServers,

@@ -14,6 +14,7 @@ import (
 
 	"github.com/hquorum/hquorum/backend"
 	"github.com/hquorum/hquorum/internal/testkit/wire"
+	"github.com/hquorum/hquorum/test/harness/acked"
 	"github.com/hquorum/hquorum/test/harness/peer"
 	"github.com/hquorum/hquorum/test/release/former"
 )
@@ -26,9 +27,7 @@ func (u *upgrade) beginning(addresses []string) step {
 		if u.tree, u.queues, err = u.znodes(); err != nil {
 			return err
 		}
-		if u.counter, err = former.StartCounter("/counter", addresses...); err != nil {
-			return err
-		}
+		u.counter = acked.Count(u.t, 1, addresses...)
 		return u.begin()
 	}}
 }
@@ -202,7 +201,8 @@ func (u *upgrade) ending() step {
 		}); err != nil {
 			return err
 		}
-		return errors.Join(u.unharmed(), u.kept(), u.counter.Stop(), u.readBack())
+		u.counter.Check(u.servers[0].Addr())
+		return errors.Join(u.unharmed(), u.kept(), u.readBack())
 	}}
 }
 

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/hquorum/hquorum/internal/testkit/suite"
+	"github.com/hquorum/hquorum/test/harness/acked"
 	"github.com/hquorum/hquorum/test/harness/peer"
 	"github.com/hquorum/hquorum/test/release/former"
 )
@@ -124,7 +125,7 @@ type upgrade struct {
 	first, current string // the binaries
 	servers        []*peer.Hquorum
 	etcd           *peer.Etcd // nil if etcd is embedded
-	counter        *former.Counter
+	counter        *acked.Load
 	tree, queues   []former.Znode // HBase's, before the first upgrade
 }
 

@@ -135,11 +135,9 @@ func TestThreeMembers(t *testing.T) {
 		if err := copier.Kill(); err != nil {
 			t.Fatal(err)
 		}
-		for deadline := time.Now().Add(time.Minute); !others[0].Said("following the ZooKeeper") && !others[1].Said("following the ZooKeeper"); time.Sleep(10 * time.Millisecond) {
-			if time.Now().After(deadline) {
-				t.Fatal("nobody copies any more")
-			}
-		}
+		poll.Until(t, time.Minute, "another member to copy", func() bool {
+			return others[0].Said("following the ZooKeeper") || others[1].Said("following the ZooKeeper")
+		})
 		if err := copier.Restart(); err != nil {
 			t.Fatal(err)
 		}

@@ -15,6 +15,7 @@ import (
 	"github.com/hquorum/hquorum/internal/migrate/ensemble"
 	"github.com/hquorum/hquorum/internal/migrate/ensemble/conf"
 	"github.com/hquorum/hquorum/internal/migrate/mirror"
+	"github.com/hquorum/hquorum/internal/testkit/poll"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/internal/testkit/wire"
 	"github.com/hquorum/hquorum/internal/zk/client"
@@ -75,12 +76,7 @@ func TestMirror(t *testing.T) {
 		t.Fatal(err)
 	}
 	released := time.Now()
-	for c.server.Health() != nil {
-		if time.Since(released) > 10*time.Second {
-			t.Fatal(c.server.Health())
-		}
-		time.Sleep(time.Millisecond)
-	}
+	poll.UntilNil(t, 10*time.Second, "the server to be healthy", c.server.Health)
 	t.Logf("it serves %v after it was released", time.Since(released))
 	got, _ := tree(t, l.Addr().String())
 	delete(before, string(znode.Config)) // it names the ensemble

@@ -2,6 +2,7 @@ package readme
 
 import (
 	"encoding/xml"
+	"fmt"
 	"net"
 	"os"
 	"os/exec"
@@ -10,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/hquorum/hquorum/internal/testkit/poll"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
@@ -46,16 +48,14 @@ func TestHBaseOnOneMachine(t *testing.T) {
 	peer.EndWith(t, cluster.KillAll)
 
 	healthy := regexp.MustCompile(`(?m)^HEALTHY`)
-	for deadline := time.Now().Add(time.Minute); ; time.Sleep(500 * time.Millisecond) {
+	poll.UntilNil(t, time.Minute, "HEALTHY", func() error {
 		status := exec.CommandContext(t.Context(), server.Binary(), "status", "--admin", "http://"+server.AdminAddr())
 		said, err := status.CombinedOutput()
-		if err == nil && healthy.Match(said) {
-			break
+		if !healthy.Match(said) {
+			return fmt.Errorf("got %s", said)
 		}
-		if time.Now().After(deadline) {
-			t.Fatalf("hquorum status = %s, %v; want HEALTHY", said, err)
-		}
-	}
+		return err
+	})
 	putAndGet(t, cluster)
 }
 

@@ -15,6 +15,7 @@ import (
 
 	"github.com/hquorum/hquorum/election"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
+	"github.com/hquorum/hquorum/internal/testkit/poll"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/quorum"
 	"github.com/hquorum/hquorum/test/harness/peer"
@@ -198,12 +199,7 @@ func (s *stage) pause(what, which string, over func(name string) bool) {
 	s.must(err)
 	s.must(server.Signal(syscall.SIGSTOP))
 	begun := time.Now()
-	for !over(name[0]) {
-		if time.Since(begun) > patience {
-			s.t.Fatalf("%s is never given up", name[0])
-		}
-		time.Sleep(20 * time.Millisecond)
-	}
+	poll.Until(s.t, patience, name[0]+" to be given up", func() bool { return over(name[0]) })
 	s.t.Logf("%s, stopped, was given up after %v", what, time.Since(begun).Round(10*time.Millisecond))
 	s.must(server.Signal(syscall.SIGCONT))
 	s.goesOn("a pause of " + what)

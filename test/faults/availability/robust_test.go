@@ -15,7 +15,7 @@ import (
 )
 
 var (
-	flagRounds = flag.Int("rounds", suite.Size(2, 26), "how many rounds TestRobust runs")
+	flagRounds = flag.Int("rounds", suite.Size(1, 26), "how many rounds TestRobust runs")
 	flagFor    = flag.Duration("for", 0, "run rounds for so long instead")
 	flagSeed   = flag.Uint64("seed", suite.Seed(), "the first round's seed")
 	flagFaults = flag.String("faults", "", "choose from these faults only, separated by commas")

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/hquorum/hquorum/internal/testkit/poll"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/internal/testkit/wire"
 	"github.com/hquorum/hquorum/test/harness/peer"
@@ -88,7 +89,9 @@ func (s *story) goesAway() {
 	if s.fault.refused {
 		limit = knowingRefused
 	}
-	within(s.T, limit, "hquorum knows that its store is gone", func() bool { return s.status("/readyz") == http.StatusServiceUnavailable })
+	poll.Until(s.T, limit, "hquorum knows that its store is gone", func() bool {
+		return s.status("/readyz") == http.StatusServiceUnavailable
+	})
 	knows := time.Now()
 	due := knows.Add(telling)
 	if !s.fault.refused {
@@ -176,7 +179,7 @@ func (s *story) comesBack(reader *client) {
 	sent := reader.pings()
 	s.backend.back()
 	start := time.Now()
-	within(s.T, recovering, "a new client is served again", func() bool {
+	poll.Until(s.T, recovering, "a new client is served again", func() bool {
 		_, err := connect(s.T, s.shim.Addr(), wire.ConnectRequest{Timeout: 30_000})
 		return err == nil
 	})
@@ -221,7 +224,9 @@ func (s *story) sessionsLive() {
 
 func (s *story) deadExpire() {
 	s.Helper()
-	within(s.T, short+5*time.Second, "the session of the client that died ends", func() bool { return !s.alive.exists("/dead") })
+	poll.Until(s.T, short+5*time.Second, "the session of the client that died ends", func() bool {
+		return !s.alive.exists("/dead")
+	})
 	if !s.alive.exists("/alive") {
 		s.Error("so has that of one that lives")
 	}

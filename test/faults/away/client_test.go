@@ -183,17 +183,3 @@ func (c *client) pings() <-chan time.Time {
 	}()
 	return ended
 }
-
-// within measures how long it takes until is returns true, and fails after limit. Package poll is too coarse for the
-// bounds that these tests put on a time.
-func within(t *testing.T, limit time.Duration, what string, is func() bool) time.Duration {
-	t.Helper()
-	start := time.Now()
-	for !is() {
-		if time.Since(start) > limit {
-			t.Fatalf("%s: not within %v", what, limit)
-		}
-		time.Sleep(10 * time.Millisecond)
-	}
-	return time.Since(start)
-}

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/hquorum/hquorum/internal/testkit/poll"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
@@ -39,7 +40,7 @@ func TestClock(t *testing.T) {
 			t.Errorf("zxid %#x after %#x", c.zxid, before)
 		}
 	}
-	within(t, short+2*time.Second, "the session of the client that died ends", func() bool { return !c.exists("/dead") })
+	poll.Until(t, short+2*time.Second, "the dead client's session to end", func() bool { return !c.exists("/dead") })
 	if took := time.Since(died); took < short {
 		t.Errorf("a session has ended after %v", took)
 	}
@@ -51,7 +52,7 @@ func TestClock(t *testing.T) {
 	if !c.exists("/alive") {
 		t.Error("the session of a client that lives has ended")
 	}
-	within(t, 5*time.Second, "the history has all", func() bool {
+	poll.Until(t, 5*time.Second, "the history has all", func() bool {
 		said, err := exec.CommandContext(t.Context(), shim.Binary(), "zk", "get", "/data", "--zk-data", filepath.Join(shim.DataDir(), "history")).CombinedOutput()
 		return err == nil && strings.Contains(string(said), "0s")
 	})

@@ -7,6 +7,7 @@ import (
 
 	"github.com/go-zookeeper/zk"
 
+	"github.com/hquorum/hquorum/internal/testkit/poll"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
@@ -24,7 +25,7 @@ func lookUp(t *testing.T, addr string) (took time.Duration, err error) {
 // The test that this project began with: with its store closed, a look-up hung for
 // 30 s. It fails at once, and says that there is no server.
 func TestLookUpWithoutStore(t *testing.T) {
-	suite.In(t, suite.Faults, suite.Sample)
+	suite.In(t, suite.Faults)
 	for _, f := range faults {
 		if f.name != "killed" && f.name != "hangs" {
 			continue
@@ -48,7 +49,7 @@ func TestLookUpWithoutStore(t *testing.T) {
 			if !f.refused {
 				time.Sleep(time.Second)
 			}
-			within(t, knowing, "hquorum knows", func() bool {
+			poll.Until(t, knowing, "hquorum knows", func() bool {
 				got, _ := peer.FourLetters(h.Addr(), "ruok")
 				return got != "imok"
 			})

@@ -9,6 +9,7 @@ import (
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
 
+	"github.com/hquorum/hquorum/internal/testkit/poll"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/internal/testkit/wire"
 	"github.com/hquorum/hquorum/test/harness/peer"
@@ -46,9 +47,8 @@ func TestFullStore(t *testing.T) {
 	_, err = etcd.AlarmDisarm(t.Context(), &clientv3.AlarmMember{})
 	check(t, err)
 
-	took := within(t, recovering, "the client has its session again", func() bool {
+	poll.Until(t, recovering, "the client has its session again", func() bool {
 		back, err := connect(t, shim.Addr(), c.again())
 		return err == nil && back.session.SessionID == c.session.SessionID && back.exists("/mine")
 	})
-	t.Logf("back after %v", took)
 }

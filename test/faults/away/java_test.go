@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/hquorum/hquorum/internal/testkit/poll"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
@@ -104,9 +105,9 @@ func (j *java) must(command string) string {
 }
 
 // await waits until the client has heard something, and forgets all before it.
-func (j *java) await(line string, limit time.Duration) time.Duration {
+func (j *java) await(line string, limit time.Duration) {
 	j.t.Helper()
-	return within(j.t, limit, "the Java client hears "+line, func() bool {
+	poll.Until(j.t, limit, "the Java client hears "+line, func() bool {
 		j.mu.Lock()
 		defer j.mu.Unlock()
 		at := slices.Index(j.heard, line)

@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/hquorum/hquorum/internal/testkit/poll"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
 )
 
@@ -25,8 +26,9 @@ func TestAllServersGone(t *testing.T) {
 	if c.session.SessionID != back.session.SessionID {
 		t.Errorf("session %x has become %x", back.session.SessionID, c.session.SessionID)
 	}
-	took := within(t, patience, "who does not come back is given up", func() bool { return !c.exists("/late") })
-	if took < 3*time.Second || !c.exists("/back") {
+	began := time.Now()
+	poll.Until(t, patience, "who does not come back is given up", func() bool { return !c.exists("/late") })
+	if took := time.Since(began); took < 3*time.Second || !c.exists("/back") {
 		t.Errorf("given up after %v; who came back has its znode: %v", took, c.exists("/back"))
 	}
 }

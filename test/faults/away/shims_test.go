@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/hquorum/hquorum/internal/testkit/poll"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/internal/testkit/wire"
 	"github.com/hquorum/hquorum/test/harness/link"
@@ -198,7 +199,7 @@ func TestCutOffServers(t *testing.T) {
 			l.Heal()
 		}
 		for _, addr := range addrs {
-			within(t, knowing, "a server that was cut off serves again", func() bool {
+			poll.Until(t, knowing, "a server that was cut off serves again", func() bool {
 				got, _ := peer.FourLetters(addr, "isro")
 				return got == "rw"
 			})

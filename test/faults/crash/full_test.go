@@ -35,7 +35,7 @@ func TestFullDisk(t *testing.T) {
 		if err := disk.Fill(); err != nil {
 			t.Fatal(err)
 		}
-		_, _ = reader.Set(acked.Parent, much, -1) // uses up the space that etcd has preallocated
+		_, _ = reader.Set(load.Parent, much, -1) // uses up the space that etcd has preallocated
 	}
 	if last := quorum.LogTail(1); !strings.Contains(last, "is full: free at least") {
 		t.Errorf("the server ends with %s", last)

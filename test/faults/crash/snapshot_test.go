@@ -34,7 +34,7 @@ func TestSnapshotInPlace(t *testing.T) {
 		load.Await(1000)
 		file := filepath.Join(t.TempDir(), "busy.snap")
 		run(t, quorum, "snapshot", "save", "--data-dir", quorum.DataDir(), file)
-		halves(t, quorum, file, load.Writers)
+		halves(t, quorum, file, load)
 	}
 	load.Stop()
 	want := tree(t, reader, "/")
@@ -43,7 +43,7 @@ func TestSnapshotInPlace(t *testing.T) {
 	// What comes after it is lost with the data.
 	var last int64
 	for i := range 500 {
-		stat, err := reader.Set(acked.Parent, []byte(strconv.Itoa(i)), -1)
+		stat, err := reader.Set(load.Parent, []byte(strconv.Itoa(i)), -1)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -64,21 +64,21 @@ func TestSnapshotInPlace(t *testing.T) {
 		t.Errorf("the tree is another: %s", firstDifference(got, want))
 	}
 	load.Check(quorum.Addr())
-	stat, err := reader.Set(acked.Parent, []byte("since"), -1)
+	stat, err := reader.Set(load.Parent, []byte("since"), -1)
 	if err != nil || stat.Mzxid <= last {
 		t.Errorf("zxid %#x after %#x: %v", stat.Mzxid, last, err)
 	}
 }
 
 // halves checks that a snapshot has both or neither part of each writer's multi.
-func halves(t *testing.T, quorum *peer.Hquorum, file string, writers []*acked.Writer) {
+func halves(t *testing.T, quorum *peer.Hquorum, file string, load *acked.Load) {
 	t.Helper()
-	listed := run(t, quorum, "snapshot", "inspect", "-R", file, acked.Parent)
+	listed := run(t, quorum, "snapshot", "inspect", "-R", file, load.Parent)
 	has := map[string]bool{}
 	for line := range strings.Lines(listed) {
 		has[strings.TrimSpace(line)] = true
 	}
-	for _, w := range writers {
+	for _, w := range load.Writers {
 		shown := run(t, quorum, "snapshot", "inspect", file, w.Root+"/counter")
 		_, text, _ := strings.Cut(shown, "  text")
 		text, _, _ = strings.Cut(text, "\n")
@@ -94,7 +94,7 @@ func halves(t *testing.T, quorum *peer.Hquorum, file string, writers []*acked.Wr
 // TestSnapshotRestoreKilled kills a restore into an etcd at several points: no server
 // starts on what is there, and the next restore makes it whole.
 func TestSnapshotRestoreKilled(t *testing.T) {
-	suite.In(t, suite.Faults, suite.Sample)
+	suite.In(t, suite.Faults)
 	from := peer.Serve(t, 1, peer.HquorumOptions{})[0]
 	conn := connect(t, from.Addr())
 	for _, p := range []string{"/big", "/small"} {

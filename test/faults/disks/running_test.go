@@ -256,7 +256,7 @@ func TestSlowLeaderHandsOver(t *testing.T) {
 }
 
 func TestHungMemberStopsServing(t *testing.T) {
-	suite.In(t, suite.Disks, suite.Sample)
+	suite.In(t, suite.Disks)
 	t.Parallel()
 	hung, other, _ := slowLeader(t, 2*patience)
 	writeBalance(t, other) // opening a session is a write

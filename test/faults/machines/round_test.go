@@ -33,7 +33,7 @@ const (
 )
 
 func TestMachines(t *testing.T) {
-	suite.In(t, suite.Robust, suite.Sample)
+	suite.In(t, suite.Robust)
 	for n, began := 0, time.Now(); time.Since(began) < *flagFor || *flagFor == 0 && n < *flagRounds; n++ {
 		seed := *flagSeed + uint64(n)
 		f, skipped := faults[seed%uint64(len(faults))], false

@@ -17,7 +17,7 @@ import (
 
 // TestDamagedMemberReplacesItself flips a bit under a running member, which has no supervisor.
 func TestDamagedMemberReplacesItself(t *testing.T) {
-	suite.In(t, suite.Faults, suite.Sample, suite.Race)
+	suite.In(t, suite.Faults, suite.Sample, suite.LongRace)
 	members := peer.Serve(t, 3, peer.HquorumOptions{})
 	leader, followers := leaderOf(t, members)
 	victim, want := followers[0], []byte("a value that is easy to find")
@@ -42,7 +42,8 @@ func TestDamagedMemberReplacesItself(t *testing.T) {
 	})
 	check(t, victim.Ready(t.Context(), time.Minute))
 	leaderOf(t, members)
-	counter.Pause()
+	counter.Await(0)
+	counter.Check(victim.Addr())
 	if got, _, err := peer.Client(t, victim.Addr(), 10*time.Second).Get("/precious"); err != nil || !bytes.Equal(got, want) {
 		t.Errorf("the member serves %q, %v; want %q", got, err, want)
 	}

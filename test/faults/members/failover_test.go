@@ -4,7 +4,6 @@ import (
 	"flag"
 	"fmt"
 	"io"
-	"maps"
 	"net/http"
 	"os"
 	"os/exec"
@@ -16,8 +15,8 @@ import (
 
 	"github.com/hquorum/hquorum/internal/testkit/poll"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
+	"github.com/hquorum/hquorum/test/harness/acked"
 	"github.com/hquorum/hquorum/test/harness/peer"
-	"github.com/hquorum/hquorum/test/release/former"
 )
 
 var kills = flag.Int("kills", suite.Size(1, 3), "how often TestLeaderCrashes kills the leader of three")
@@ -27,39 +26,40 @@ const hastened = "has crashed, so this member has started an election"
 // TestLeaderCrashes kills one leader after the other: of three members, which restart, and as many of five as the
 // quorum can lose. No write and no session may be lost.
 func TestLeaderCrashes(t *testing.T) {
-	suite.In(t, suite.Faults, suite.Sample, suite.Race)
+	suite.In(t, suite.Faults, suite.Race)
 	t.Run("3 members", func(t *testing.T) {
 		members := peer.Serve(t, 3, peer.HquorumOptions{Admin: true})
-		written := map[string]int{}
+		var loads []*acked.Load
 		for range *kills {
 			leader, survivors := leaderOf(t, members)
-			maps.Copy(written, writeThrough(t, survivors, func() {
-				time.Sleep(time.Second)
-				outage := time.After(6 * time.Second) // longer than the shortest session
-				killLeader(t, leader, survivors)
-				<-outage
-			}))
-			check(t, leader.Restart())
-			reader := peer.Client(t, leader.Addr(), 30*time.Second)
-			for path, want := range written {
-				_, got, err := reader.Get(path)
-				if err != nil || int(got.Version) != want {
-					t.Errorf("%s on the former leader: got %+v, %v; want version %d", path, got, err, want)
-				}
+			load := count(t, survivors...)
+			time.Sleep(time.Second)
+			outage := time.After(6 * time.Second) // longer than the shortest session
+			killLeader(t, leader, survivors)
+			<-outage
+			t.Logf("no write for %v", load.Pause())
+			load.Stop()
+			if got := load.Unanswered.Load(); got > 0 {
+				t.Errorf("got %d writes without an answer; want the survivors to keep their clients", got)
 			}
-			reader.Close()
+			check(t, leader.Restart())
+			loads = append(loads, load)
+			for _, l := range loads {
+				l.Check(leader.Addr())
+			}
 		}
 	})
 	t.Run("5 members", func(t *testing.T) {
-		suite.In(t, suite.Faults, suite.Sample)
+		suite.In(t, suite.Faults)
 		leader, survivors := leaderOf(t, peer.Serve(t, 5, peer.HquorumOptions{Admin: true}))
 		counter := count(t, survivors...)
 		for range 2 {
 			at := killLeader(t, leader, survivors)
-			t.Logf("no write for %v", max(counter.Pause(), counter.Pause()))
+			t.Logf("no write for %v", counter.Pause())
 			leader = survivors[at]
 			survivors = slices.Delete(survivors, at, at+1)
 		}
+		counter.Check(leader.Addr())
 	})
 }
 
@@ -76,27 +76,6 @@ func killLeader(t *testing.T, leader *peer.Hquorum, survivors []*peer.Hquorum) (
 		return at >= 0
 	})
 	return at
-}
-
-// writeThrough has a client of each member write during a fault. They must keep their connections, and every write
-// must succeed. It returns how often each znode was written.
-func writeThrough(t *testing.T, members []*peer.Hquorum, fault func()) map[string]int {
-	t.Helper()
-	counters, written := map[string]*former.Counter{}, map[string]int{}
-	for _, m := range members {
-		path := fmt.Sprint("/counter-", time.Now().UnixNano())
-		c, err := former.StartCounter(path, m.Addr())
-		check(t, err)
-		counters[path] = c
-	}
-	fault()
-	for path, c := range counters {
-		t.Logf("no write for %v", max(c.Pause(), c.Pause()))
-		err := c.Stop()
-		check(t, err, c.Failure)
-		written[path] = c.Writes
-	}
-	return written
 }
 
 // leads returns a function that reports whether a member leads, by both its list and its metrics.
@@ -141,6 +120,7 @@ func TestCutOffFollower(t *testing.T) {
 	own, leaders := port[cut.Option("--name")], port[leader.Option("--name")]
 	others := port[followers[1].Option("--name")]
 	counter := count(t, leader)
+	defer counter.Check(leader.Addr())
 	for _, rules := range [][]string{
 		{"meta skgid " + group + " tcp dport " + leaders + " reject with tcp reset"},
 		{"meta skgid " + group + " tcp dport {" + leaders + "," + others + "} reject", "tcp dport " + own + " reject"},
@@ -150,7 +130,7 @@ func TestCutOffFollower(t *testing.T) {
 			"add rule inet cut out "+strings.Join(rules, "; add rule inet cut out "))
 		time.Sleep(6 * time.Second) // until the follower has lost its idle connection, and raft's timeout has passed
 		nft(t, "delete table inet cut")
-		counter.Pause()
+		counter.Await(0)
 		leaderOf(t, members)
 		after, err := leader.Members(t.Context())
 		if err != nil || after.Term != before.Term || cut.Said(hastened) {

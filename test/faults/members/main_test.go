@@ -6,12 +6,11 @@ import (
 	"fmt"
 	"os"
 	"testing"
-	"time"
 
 	"github.com/hquorum/hquorum/internal/testkit/suite"
+	"github.com/hquorum/hquorum/test/harness/acked"
 	"github.com/hquorum/hquorum/test/harness/lab"
 	"github.com/hquorum/hquorum/test/harness/peer"
-	"github.com/hquorum/hquorum/test/release/former"
 )
 
 const addressVariable = "MEMBERS_TEST_ADDRESS"
@@ -71,16 +70,12 @@ func leaderOf(t *testing.T, members []*peer.Hquorum) (*peer.Hquorum, []*peer.Hqu
 	return leader, followers
 }
 
-// count starts a client that writes all the time. At the end of the test it checks that no write
-// and no session was lost.
-func count(t *testing.T, at ...*peer.Hquorum) *former.Counter {
+// count starts a client on each member that writes all the time. They know each other's members.
+func count(t *testing.T, at ...*peer.Hquorum) *acked.Load {
 	t.Helper()
 	var addresses []string
 	for _, m := range at {
 		addresses = append(addresses, m.Addr())
 	}
-	c, err := former.StartCounter(fmt.Sprint("/counter-", time.Now().UnixNano()), addresses...)
-	check(t, err)
-	t.Cleanup(func() { check(t, c.Stop()) })
-	return c
+	return acked.Count(t, len(at), addresses...)
 }

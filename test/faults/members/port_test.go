@@ -24,7 +24,7 @@ func TestOnePort(t *testing.T) {
 				Static: static, Host: ownAddress, Env: []string{"http_proxy=" + proxy, "https_proxy=" + proxy},
 			})
 			_, followers := leaderOf(t, members)
-			count(t, followers[0])
+			defer count(t, followers[0]).Check(followers[0].Addr())
 			poll.Until(t, time.Minute, "a follower forwards its writes",
 				func() bool { return followers[0].Said("another server is now the writer") })
 			listening, err := exec.Command("ss", "-Hltnp").Output()

@@ -17,7 +17,7 @@ import (
 
 // TestRoster follows a cluster that starts after the program, while the quorum loses its majority and gets it back.
 func TestRoster(t *testing.T) {
-	suite.In(t, suite.Faults, suite.Sample)
+	suite.In(t, suite.Faults)
 	members := peer.Serve(t, 3, peer.HquorumOptions{Admin: true})
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 	defer cancel()

@@ -104,7 +104,7 @@ func TestWrongParentOnAnotherMember(t *testing.T) {
 
 // TestListOfTwoQuorums lets one member survive alone, and gives the doctor a list with it and the other two.
 func TestListOfTwoQuorums(t *testing.T) {
-	suite.In(t, suite.Faults, suite.Sample)
+	suite.In(t, suite.Faults)
 	members := peer.Serve(t, 3, peer.HquorumOptions{Admin: true})
 	create(t, peer.Client(t, members[0].Addr(), 30*time.Second), 0, "/hbase", "/hbase/rs", "/hbase/hbaseid")
 	run := func(args ...string) string {

@@ -5,6 +5,7 @@ package acked
 import (
 	"errors"
 	"fmt"
+	"net"
 	"strconv"
 	"strings"
 	"sync"
@@ -18,9 +19,6 @@ import (
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
-// Parent is the znode below which the clients write.
-const Parent = "/acked"
-
 const (
 	sessionTimeout = 30 * time.Second // long enough for a kill and a restart
 	patience       = 2 * time.Minute
@@ -30,6 +28,7 @@ var everybody = zk.WorldACL(zk.PermAll)
 
 // Load is a group of writing clients.
 type Load struct {
+	Parent                   string // the znode below which they write
 	Writers                  []*Writer
 	Acknowledged, Unanswered atomic.Int64
 
@@ -44,21 +43,38 @@ type Writer struct {
 	Root string
 
 	conn    *zk.Conn
+	servers *rotation
 	session int64
-	last    atomic.Int64 // the number of the last acknowledged write
+	writes  atomic.Int64 // that were acknowledged
+	pause   atomic.Int64 // the longest time between two of them
+	unsure  bool         // the last request got no answer
 	created sync.Map     // the data of the acknowledged znodes, by their paths
 	counter int          // the last acknowledged value
 	stat    zk.Stat      // of the counter at that value
 	tries   int32        // writes of the counter since then
 }
 
-// Start starts n writers, which take turns at the addresses.
+// Start starts n writers. Each knows all addresses, and begins with the next one.
 func Start(t testing.TB, n int, addresses ...string) *Load {
 	t.Helper()
-	l := &Load{t: t}
+	return start(t, n, 1, addresses)
+}
+
+// Count starts writers that only set their counters, so the tree does not grow.
+func Count(t testing.TB, n int, addresses ...string) *Load {
+	t.Helper()
+	return start(t, n, 3, addresses)
+}
+
+func start(t testing.TB, n, step int, addresses []string) *Load {
+	t.Helper()
+	l := &Load{t: t, Parent: fmt.Sprint("/acked-", time.Now().UnixNano())}
 	for i := range n {
-		w := &Writer{Root: fmt.Sprint(Parent, "/w", i)}
-		w.conn = peer.Client(t, addresses[i%len(addresses)], sessionTimeout)
+		servers := &rotation{addresses: addresses, next: i}
+		conn, _, err := zk.Connect(addresses, sessionTimeout, zk.WithHostProvider(servers), peer.Silent)
+		peer.Need(t, err)
+		t.Cleanup(conn.Close)
+		w := &Writer{Root: fmt.Sprint(l.Parent, "/w", i), conn: conn, servers: servers}
 		create := func(path string, flags int32) {
 			_, err := w.conn.Create(path, nil, flags, everybody)
 			if err != nil {
@@ -66,7 +82,7 @@ func Start(t testing.TB, n int, addresses ...string) *Load {
 			}
 		}
 		if i == 0 {
-			create(Parent, 0)
+			create(l.Parent, 0)
 		}
 		create(w.Root, 0)
 		create(w.Root+"/counter", 0)
@@ -75,7 +91,7 @@ func Start(t testing.TB, n int, addresses ...string) *Load {
 		l.Writers = append(l.Writers, w)
 	}
 	for _, w := range l.Writers {
-		l.running.Go(func() { l.run(w) })
+		l.running.Go(func() { l.run(w, step) })
 	}
 	t.Cleanup(l.Stop)
 	return l
@@ -86,11 +102,24 @@ func (l *Load) Await(n int64) {
 	l.t.Helper()
 	n += l.Acknowledged.Load()
 	for _, w := range l.Writers {
-		underWay := w.last.Load() + 1
-		poll.Until(l.t, patience, "a write of "+w.Root, func() bool { return w.last.Load() > underWay })
+		underWay := w.writes.Load() + 1
+		poll.Until(l.t, patience, "a write of "+w.Root, func() bool { return w.writes.Load() > underWay })
 	}
 	poll.Until(l.t, patience, fmt.Sprint(n, " acknowledged writes"), func() bool { return l.Acknowledged.Load() >= n })
 }
+
+// Pause waits for a new write of each writer, and returns the longest time between two writes since the last call.
+func (l *Load) Pause() (longest time.Duration) {
+	l.t.Helper()
+	l.Await(0)
+	for _, w := range l.Writers {
+		longest = max(longest, time.Duration(w.pause.Swap(0)))
+	}
+	return longest
+}
+
+// Connections returns how often the writer has connected.
+func (w *Writer) Connections() int64 { return w.servers.connections.Load() }
 
 // Stop ends the writing. The sessions stay.
 func (l *Load) Stop() {
@@ -99,14 +128,17 @@ func (l *Load) Stop() {
 }
 
 // run tries each write once. One without an answer may or may not have happened.
-func (l *Load) run(w *Writer) {
-	for i := 1; !l.stopped.Load(); i++ {
+func (l *Load) run(w *Writer, step int) {
+	for i, last := 1, time.Now(); !l.stopped.Load(); i += step {
 		err := w.write(i)
+		w.unsure = err != nil
 		switch {
 		case err == nil:
-			w.last.Store(int64(i))
+			w.pause.Store(max(w.pause.Load(), int64(time.Since(last))))
+			last = time.Now()
+			w.writes.Add(1)
 			l.Acknowledged.Add(1)
-		case errors.Is(err, zk.ErrConnectionClosed), errors.Is(err, zk.ErrNoServer):
+		case errors.Is(err, zk.ErrConnectionClosed), errors.Is(err, zk.ErrNoServer), errors.As(err, new(*net.OpError)):
 			l.Unanswered.Add(1)
 		default:
 			l.t.Errorf("%s, write %d: %v", w.Root, i, err)
@@ -116,6 +148,11 @@ func (l *Load) run(w *Writer) {
 }
 
 func (w *Writer) write(i int) error {
+	if w.unsure {
+		if err := w.checkCounter(w.conn); err != nil {
+			return err
+		}
+	}
 	number, data := strconv.Itoa(i), fmt.Sprint(w.Root, ":", i)
 	switch i % 3 {
 	case 1:

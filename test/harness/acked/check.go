@@ -76,10 +76,21 @@ func (w *Writer) checkData(reader *zk.Conn) error {
 			return errors.Join(err, fmt.Errorf("%s: got %.40q (%d bytes); want %.40q", path, got, len(got), want))
 		}
 	}
-	data, _, err := reader.Get(w.Root + "/counter")
-	counter, _ := strconv.Atoi(string(data)) // 0 is too little
-	if want := max(w.counter, 1); err != nil || counter < want {
-		return errors.Join(err, fmt.Errorf("got the counter %q; want at least %d", data, want))
+	if w.counter == 0 {
+		return errors.New("got no answer to any write of the counter; want one")
+	}
+	return w.checkCounter(reader)
+}
+
+func (w *Writer) checkCounter(reader *zk.Conn) error {
+	data, stat, err := reader.Get(w.Root + "/counter")
+	if err != nil {
+		return err
+	}
+	counter, _ := strconv.Atoi(string(data)) // 0 until the first write
+	if counter < w.counter || stat.Version < w.stat.Version || stat.Version > w.stat.Version+w.tries {
+		return fmt.Errorf("got the counter %q at version %d; want %d at version %d, and at most %d more writes",
+			data, stat.Version, w.counter, w.stat.Version, w.tries)
 	}
 	there, _, err := reader.Exists(fmt.Sprint(w.Root, "/m", counter))
 	if err == nil && counter%3 == 2 && !there {

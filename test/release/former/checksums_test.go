@@ -32,12 +32,10 @@ func TestUpgradeToChecksums(t *testing.T) {
 				if s.Replace(binary); s.Restart() != nil {
 					t.Fatalf("the server does not start; want it to serve:\n%s", s.LogTail(10))
 				}
-				for _, c := range counters {
-					c.Pause()
-				}
+				counters.Await(0)
 			}
 		}
-		stopCounters(t, counters)
+		stopCounters(t, counters, servers[0])
 	}
 	t.Run("embedded members", func(t *testing.T) {
 		t.Parallel()

@@ -35,7 +35,7 @@ const firstWithSecret = "7b9c15d"
 // TestOldDiskOpensNothing upgrades three members of 1.1.0, and changes their secret of raw bytes, one member at a
 // time while clients write. Afterwards nothing on a member's old disk may open a peer port.
 func TestOldDiskOpensNothing(t *testing.T) {
-	suite.In(t, suite.Upgrade, suite.Sample)
+	suite.In(t, suite.Upgrade)
 	_, current := peer.FirstAndCurrent(t)
 	old, err := peer.ReleasedHquorum(t.Context(), firstWithSecret, func(line string) { t.Log(line) })
 	if err != nil {
@@ -53,9 +53,7 @@ func TestOldDiskOpensNothing(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		for _, c := range counters {
-			c.Pause()
-		}
+		counters.Await(0)
 	}
 	disk := copyCredentials(t, servers[0])
 	disk.opens(t, "release 1.1.0", servers[1], "key", "raft")
@@ -79,7 +77,7 @@ func TestOldDiskOpensNothing(t *testing.T) {
 	for _, s := range servers {
 		disk.opens(t, "a new secret", s)
 	}
-	stopCounters(t, counters)
+	stopCounters(t, counters, servers[0])
 }
 
 // credentials are what a member's disk holds.

@@ -12,7 +12,7 @@ import (
 // TestUpgradeStraightToSecret changes the release and the configuration of three members in one rolling restart, as
 // the new manifests for Kubernetes do.
 func TestUpgradeStraightToSecret(t *testing.T) {
-	suite.In(t, suite.Upgrade, suite.Sample)
+	suite.In(t, suite.Upgrade)
 	_, current := peer.FirstAndCurrent(t)
 	old, err := peer.ReleasedHquorum(t.Context(), lastWithoutChecksums, func(line string) { t.Log(line) })
 	if err != nil {
@@ -27,14 +27,12 @@ func TestUpgradeStraightToSecret(t *testing.T) {
 			if err := errors.Join(s.Terminate(20*time.Second), s.Restart()); err != nil {
 				return err
 			}
-			for _, c := range counters {
-				c.Pause()
-			}
+			counters.Await(0)
 		}
 		return nil
 	})
 	if err != nil {
 		t.Error(err)
 	}
-	stopCounters(t, counters)
+	stopCounters(t, counters, servers[0])
 }

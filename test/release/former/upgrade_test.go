@@ -1,7 +1,6 @@
 package former_test
 
 import (
-	"fmt"
 	"io"
 	"net/http"
 	"os/exec"
@@ -11,8 +10,8 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/internal/testkit/suite"
+	"github.com/hquorum/hquorum/test/harness/acked"
 	"github.com/hquorum/hquorum/test/harness/peer"
-	"github.com/hquorum/hquorum/test/release/former"
 )
 
 // upgradeTime is how long an upgrade may take. On a shared etcd, it waits until build 70f9f03's
@@ -118,37 +117,24 @@ func replace(t *testing.T, servers []*peer.Hquorum, current string, last ...stri
 	}
 	took := time.Since(began)
 	t.Logf("all serve %v after the last one was stopped", took.Round(100*time.Millisecond))
-	stopCounters(t, counters)
+	stopCounters(t, counters, servers[0])
 	return took
 }
 
 // startCounters starts one client on each of three servers.
-func startCounters(t *testing.T, servers []*peer.Hquorum) []*former.Counter {
+func startCounters(t *testing.T, servers []*peer.Hquorum) *acked.Load {
 	t.Helper()
-	counters := make([]*former.Counter, len(servers))
-	for i := range servers {
-		var err error
-		addresses := []string{servers[i].Addr(), servers[(i+1)%3].Addr(), servers[(i+2)%3].Addr()}
-		if counters[i], err = former.StartCounter(fmt.Sprintf("/counter-%d", i), addresses...); err != nil {
-			t.Fatal(err)
-		}
-	}
-	return counters
+	return acked.Count(t, 3, servers[0].Addr(), servers[1].Addr(), servers[2].Addr())
 }
 
 // stopCounters checks that the clients still write and have lost no write and no session, and stops them.
-func stopCounters(t *testing.T, counters []*former.Counter) {
+func stopCounters(t *testing.T, counters *acked.Load, at *peer.Hquorum) {
 	t.Helper()
-	for _, c := range counters {
-		for range 100 { // it still writes
-			c.Pause()
-		}
-		if err := c.Stop(); err != nil {
-			t.Error(err)
-		}
-		t.Logf("%d writes over %d connections", c.Writes, c.Connections)
-		if c.Connections == 1 {
-			t.Error("its server was not replaced")
+	counters.Await(300)
+	counters.Check(at.Addr())
+	for _, w := range counters.Writers {
+		if w.Connections() == 1 {
+			t.Errorf("%s has kept its connection; want its server to be replaced", w.Root)
 		}
 	}
 }
