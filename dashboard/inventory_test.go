@@ -27,8 +27,9 @@ func TestInventory(t *testing.T) {
 		}, Failures: []hbasemodel.ProbeFailure{{Server: sourcetest.Server(0), Kind: hbasemodel.FailureSilent}}})
 		r.l.Model().SetInventory("/hbase", hbasemodel.Inventory{
 			Tables:     []*hbasemodel.Table{{Name: "orders"}, {Name: "users", State: payload.TableDisabled}},
-			Namespaces: []*hbasemodel.Namespace{{Name: "default"}}, Switches: map[string]bool{"balancer": false},
-			Peers: []*hbasemodel.Peer{{ID: "dr", StateOrigin: &hbasemodel.Origin{}}},
+			Namespaces: []*hbasemodel.Namespace{{Name: "default"}},
+			Switches:   map[string]bool{"balancer": false, "normalizer": true},
+			Peers:      []*hbasemodel.Peer{{ID: "dr", StateOrigin: &hbasemodel.Origin{}}},
 			Queues: []*hbasemodel.Queue{{
 				Name: "dr", Owner: sourcetest.Server(0).String(), OwnerLives: true,
 				Backlog: &hbasemodel.Backlog{WALs: 7, LagMs: 9000},
@@ -36,6 +37,7 @@ func TestInventory(t *testing.T) {
 		})
 		r.l.Reexamine()
 		r.shows("/", "<b>2</b> tables", "ready after 24 s", "7 WALs", "</span>off</span>")
+		r.hides("/", "normalizer")
 		r.shows("/", "1 region server up, 1 not answering")
 		r.shows("/timeline", "ready after 24 s")
 		r.shows("/tables", "orders", "DISABLED", "default")

@@ -127,12 +127,11 @@ func (v *pageView) Unclaimed() (n int) {
 	return n
 }
 
-// Switches returns the master's switches that are unreadable, or not at their defaults. Only the normalizer is off by
-// default.
+// Switches returns the master's switches that are unreadable or off. All are on by default.
 func (v *pageView) Switches() []*hbasemodel.Switch {
 	return slices.DeleteFunc(slices.Clone(v.Snapshot.Switches.Rows), func(s *hbasemodel.Switch) bool {
 		readable := s.Origin == nil || s.Origin.Err == nil
-		return s.Keeping.Availability != hbasemodel.Kept || readable && s.On == (s.Name != "normalizer")
+		return s.Keeping.Availability != hbasemodel.Kept || readable && s.On
 	})
 }
 
