@@ -14,7 +14,7 @@ func TestSlowServer(t *testing.T) {
 				w.set(func() { clear(w.answers) })
 				time.Sleep(time.Second)
 			}
-			time.Sleep(43 * time.Second)
+			time.Sleep(42500 * time.Millisecond) // calls begin and end on whole seconds, and must not tie with a pause
 			pause(9 * time.Second) // during a visit
 			w.staysQuiet(0, 40*time.Second)
 			for range 15 {
