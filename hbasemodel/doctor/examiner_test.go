@@ -24,7 +24,7 @@ func TestRules(t *testing.T) {
 		}
 		seen[r.ID], seen[r.Name] = true, true
 		if !name.MatchString(r.Name) || len(r.Explanation) < 80 || len(r.Advice) < 40 || r.Severity.Rank() == 2 && r.Severity != Info {
-			t.Errorf("%+v", r)
+			t.Errorf("got %+v; want a name like no-master, a severity, 80 bytes of explanation and 40 of advice", r)
 		}
 		if r.ForMs != r.For.Milliseconds() {
 			t.Errorf("%s holds for %s and %d ms", r.ID, r.For, r.ForMs)
