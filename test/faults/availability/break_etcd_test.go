@@ -28,7 +28,7 @@ func (s *strike) hungDisks() error {
 }
 
 func shrunkAndFull(q *site, who []*server, d time.Duration) error {
-	err := shrinkDisks(who)
+	err := shrinkDisks(who, smallDisk)
 	if err != nil {
 		return err
 	}

@@ -28,14 +28,18 @@ var (
 	avoided = all(noSessionLost, silentEnd(20*time.Second), named, drops(0), waitsAtMost(5*time.Second),
 		fastWithin(15*time.Second))
 	// leftOut is promised for one bad server that can send its clients away.
-	leftOut = all(noSessionLost, silentEnd(20*time.Second), named, drops(3), fastWithin(15*time.Second))
+	leftOut = leftWithin(15 * time.Second)
 	// abandoned is promised for one that cannot. ZooKeeper's client leaves it after 2/3 of 40 s, and rests up to 2 s.
-	abandoned = all(noSessionLost, silentEnd(20*time.Second), named, drops(3), fastWithin(30*time.Second))
+	abandoned = leftWithin(30 * time.Second)
 	// endured is promised if all are slow.
 	endured = all(noSessionLost, silentEnd(crashedTimeout+20*time.Second), drops(0))
 	// unharmed is promised if clients need not notice anything.
 	unharmed = all(noSessionLost, silentEnd(20*time.Second), drops(0))
 )
+
+func leftWithin(limit time.Duration) promise {
+	return all(noSessionLost, silentEnd(20*time.Second), named, drops(3), fastWithin(limit))
+}
 
 func atMost[T int | time.Duration](t *testing.T, what string, got, want T) {
 	t.Helper()

@@ -79,7 +79,7 @@ func TestStopOnFullDisk(t *testing.T) {
 		t.Run(s.name, func(t *testing.T) {
 			t.Parallel()
 			q := s.open(t)
-			peer.Need(t, shrinkDisks(q.servers))
+			peer.Need(t, shrinkDisks(q.servers, smallDisk))
 			c := q.connect()
 			check(t, keepFull(q, q.servers, spell))
 			q.stopAndRepair((*server).free)

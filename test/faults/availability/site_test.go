@@ -93,15 +93,18 @@ func (q *site) machine() *lab.Machine {
 	return m
 }
 
+// The sizes of disks, in MiB. A small one fills quickly, but status warns about it even while it is empty.
+const smallDisk, roomyDisk = 400, 1280
+
 // shrinkDisks restarts some servers on disks that can be filled.
-func shrinkDisks(servers []*server) error {
+func shrinkDisks(servers []*server, size int) error {
 	return each(servers, func(s *server) error {
 		if s.space != nil {
 			return nil
 		}
 		return errors.Join(s.restart(func(p *peer.Process) (err error) {
 			killed := p.Kill()
-			s.space, err = peer.NewSmallDisk(filepath.Join(s.dir, "data"), 400)
+			s.space, err = peer.NewSmallDisk(filepath.Join(s.dir, "data"), size)
 			return errors.Join(killed, err)
 		}), s.ready())
 	})

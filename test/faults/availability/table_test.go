@@ -35,7 +35,7 @@ const lasting = "46s"
 
 const (
 	slowDisks = "fsync-400ms fsync-1s fsync-2s "
-	badDisk   = "stalled log-stalled stalling "
+	badDisk   = "stalled log-stalled "
 	cutOff    = "cut-off deaf mute "
 	silence   = "paused pausing offline flapping "
 )
@@ -50,6 +50,8 @@ var (
 var table = map[suite.Name][]row{
 	suite.BadMember: {
 		{on{members}, slowDisks + badDisk + cutOff + "killed stuttering", either, lasting, leftOut},
+		// The member steps aside when its second stall ends, after 14 s. Its clients rest up to 2 s.
+		{on{members}, "stalling", either, lasting, leftWithin(17 * time.Second)},
 		// A full disk strikes only when a file has to grow.
 		{on{members}, "full", either, lasting, all(noSessionLost, drops(3), named, waitsAtMost(15*time.Second))},
 		{on{members}, silence, either, lasting, abandoned},
@@ -65,7 +67,7 @@ var table = map[suite.Name][]row{
 		{on{members, single}, "fsync-1s", who{everyone}, "65s", endured},
 	},
 	suite.BadEtcd: {
-		{on{etcds}, badDisk + cutOff + silence + "killed full", either, lasting, avoided},
+		{on{etcds}, badDisk + cutOff + silence + "stalling killed full", either, lasting, avoided},
 		{on{etcds}, slowDisks + "stuttering", who{follower}, lasting, avoided},
 		// etcd keeps such a leader, so its other members are slow, too.
 		{on{etcds}, slowDisks, who{leader}, lasting, all(unharmed, named)},
@@ -176,7 +178,11 @@ func (c cell) try(t *testing.T) string {
 	prepare := func(s setup) *clients {
 		q := s.open(t)
 		if c.trouble == "full" {
-			peer.Need(t, shrinkDisks(q.voters))
+			size := roomyDisk
+			if c.victims.name == everyone.name {
+				size = smallDisk
+			}
+			peer.Need(t, shrinkDisks(q.voters, size))
 			exits = len(q.servers)
 		}
 		return q.connect()
