@@ -2,12 +2,14 @@ package terms
 
 import (
 	"context"
+	"errors"
 	"sync"
 	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"google.golang.org/grpc"
 
+	"github.com/hquorum/hquorum/shim/store"
 	"github.com/hquorum/hquorum/shim/store/etcd"
 )
 
@@ -111,12 +113,16 @@ type boundedKV struct {
 	leader leader
 }
 
-// Txn implements pb.KVClient.
+// Txn implements pb.KVClient. If the leader refuses the connection, it asks the other members, because a server
+// disconnects its clients when the store refuses.
 func (w boundedKV) Txn(ctx context.Context, r *pb.TxnRequest, options ...grpc.CallOption) (*pb.TxnResponse, error) {
 	ctx, done := w.terms.withTerm(ctx)
 	defer done()
 	if conn := w.leader.conn(); conn != nil {
-		return pb.NewKVClient(conn).Txn(ctx, r, options...)
+		response, err := pb.NewKVClient(conn).Txn(ctx, r, options...)
+		if !errors.Is(etcd.Classify(err, store.ErrUnknown), store.ErrUnreachable) {
+			return response, err
+		}
 	}
 	return w.KVClient.Txn(ctx, r, options...)
 }

@@ -8,6 +8,11 @@ import (
 	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
+	"github.com/hquorum/hquorum/shim/store/etcd"
 )
 
 // TestTerms: what was proposed in a term ends a moment after the next one has begun,
@@ -52,4 +57,30 @@ func TestTerms(t *testing.T) {
 			t.Error("not ended when it was done")
 		}
 	})
+}
+
+// answering ends each call with err.
+type answering struct {
+	grpc.ClientConnInterface
+	err error
+}
+
+func (a answering) Invoke(context.Context, string, any, any, ...grpc.CallOption) error { return a.err }
+
+func TestDeadLeaderIsNotTheStore(t *testing.T) {
+	refused := status.Error(codes.Unavailable, "connection error: dial tcp: connect: connection refused")
+	lost := status.Error(codes.Unavailable, "error reading from server: EOF")
+	for name, c := range map[string]struct{ leader, others, want error }{
+		"the leader answers":             {nil, refused, nil},
+		"the leader is dead":             {refused, nil, nil},
+		"all are dead":                   {refused, refused, refused},
+		"the leader may have applied it": {lost, nil, lost},
+	} {
+		conn := New().Bound(etcd.Conn{KV: pb.NewKVClient(answering{err: c.others})},
+			func() grpc.ClientConnInterface { return answering{err: c.leader} })
+		_, err := conn.KV.Txn(t.Context(), &pb.TxnRequest{})
+		if !errors.Is(err, c.want) {
+			t.Errorf("%s: got %v; want %v", name, err, c.want)
+		}
+	}
 }
