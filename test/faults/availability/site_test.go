@@ -68,6 +68,8 @@ func (q *site) newServer(kind string, index int) *server {
 	check(q.t, os.MkdirAll(filepath.Join(s.dir, "data"), 0o700))
 	q.t.Cleanup(func() {
 		if s.space != nil {
+			// Copying the data back would delay the fsyncs of other sites. The mount point cannot be removed.
+			_ = os.RemoveAll(filepath.Join(s.dir, "data"))
 			check(q.t, s.space.Close())
 		}
 	})

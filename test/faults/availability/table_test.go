@@ -49,7 +49,11 @@ var (
 // table has the rows of each suite.
 var table = map[suite.Name][]row{
 	suite.BadMember: {
-		{on{members}, slowDisks + badDisk + cutOff + "killed stuttering", either, lasting, leftOut},
+		{on{members}, badDisk + cutOff + "fsync-400ms fsync-1s killed stuttering", either, lasting, leftOut},
+		{on{members}, "fsync-2s", who{follower}, lasting, leftOut},
+		// Handing over takes several fsyncs. Meanwhile, the other members' idle clients may leave by themselves.
+		{on{members}, "fsync-2s", who{leader}, lasting,
+			all(noSessionLost, silentEnd(20*time.Second), named, drops(5), fastWithin(25*time.Second))},
 		// The member steps aside when its second stall ends, after 14 s. Its clients rest up to 2 s.
 		{on{members}, "stalling", either, lasting, leftWithin(17 * time.Second)},
 		// A full disk strikes only when a file has to grow.
@@ -67,7 +71,8 @@ var table = map[suite.Name][]row{
 		{on{members, single}, "fsync-1s", who{everyone}, "65s", endured},
 	},
 	suite.BadEtcd: {
-		{on{etcds}, badDisk + cutOff + silence + "stalling killed full", either, lasting, avoided},
+		{on{etcds}, badDisk + cutOff + silence + "stalling killed", either, lasting, avoided},
+		{on{etcds}, "full", either, lasting, all(unharmed, named, waitsAtMost(5*time.Second))},
 		{on{etcds}, slowDisks + "stuttering", who{follower}, lasting, avoided},
 		// etcd keeps such a leader, so its other members are slow, too.
 		{on{etcds}, slowDisks, who{leader}, lasting, all(unharmed, named)},

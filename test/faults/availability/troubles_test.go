@@ -170,7 +170,7 @@ func keepFull(q *site, who []*server, d time.Duration) error {
 			return err
 		}
 		if time.Since(began) < 10*time.Second && !q.wired {
-			go func() { _ = q.servers[0].write(make([]byte, 200<<10)) }() // it may fail, or wait until there is room
+			go func() { _ = q.servers[0].write(make([]byte, 950<<10)) }() // it may fail, or wait until there is room
 		}
 	}
 	for _, s := range who {
