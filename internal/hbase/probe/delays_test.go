@@ -15,7 +15,7 @@ func TestSlowServer(t *testing.T) {
 				time.Sleep(time.Second)
 			}
 			time.Sleep(42500 * time.Millisecond) // calls begin and end on whole seconds, and must not tie with a pause
-			pause(9 * time.Second) // during a visit
+			pause(9 * time.Second)               // during a visit
 			w.staysQuiet(0, 40*time.Second)
 			for range 15 {
 				pause(6 * time.Second)

@@ -31,6 +31,9 @@ func TestRestartOnSlowDisk(t *testing.T) {
 			defer s.disk.Slow(1100*time.Millisecond, 1300*time.Millisecond)
 			return terminate(p)
 		}))
+		if len(q.servers) > 1 && !q.external() { // beside two fast members, it would step aside
+			q.servers[1].disk.Slow(1100*time.Millisecond, 1300*time.Millisecond)
+		}
 		began := time.Now()
 		check(t, errors.Join(s.ready(), expectDelays(q.servers, 0)))
 		t.Logf("it serves after %v", time.Since(began))
