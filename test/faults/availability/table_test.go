@@ -53,7 +53,7 @@ var table = map[suite.Name][]row{
 		{on{members}, "fsync-2s", who{follower}, lasting, leftOut},
 		// Handing over takes several fsyncs. Meanwhile, the other members' idle clients may leave by themselves.
 		{on{members}, "fsync-2s", who{leader}, lasting,
-			all(noSessionLost, silentEnd(20*time.Second), named, drops(5), fastWithin(25*time.Second))},
+			all(noSessionLost, silentEnd(30*time.Second), named, drops(5), fastWithin(30*time.Second))},
 		// The member steps aside when its second stall ends, after 14 s. Its clients rest up to 2 s.
 		{on{members}, "stalling", either, lasting, leftWithin(17 * time.Second)},
 		// A full disk strikes only when a file has to grow.

@@ -164,12 +164,14 @@ func (s *server) free() error { return s.space.Free() }
 
 // keepFull fills disks again and again, while large writes use up the room in the servers' files.
 func keepFull(q *site, who []*server, d time.Duration) error {
+	writes := 24 // bbolt grows its file by 16 MiB
 	for began := time.Now(); time.Since(began) < d; time.Sleep(500 * ms) {
 		err := each(who, func(s *server) error { return s.space.Fill() })
 		if err != nil {
 			return err
 		}
-		if time.Since(began) < 10*time.Second && !q.wired {
+		if writes > 0 && !q.wired {
+			writes--
 			go func() { _ = q.servers[0].write(make([]byte, 950<<10)) }() // it may fail, or wait until there is room
 		}
 	}
