@@ -15,6 +15,9 @@ import (
 const (
 	// resendInterval is how long to wait for the store before sending a transaction again.
 	resendInterval = 2 * time.Second
+	// takeOverInterval replaces it for the first record of a term. What has broken the link to the last writer has
+	// often broken raft's links, too, and raft then drops proposals.
+	takeOverInterval = resendInterval / 4
 	// minRetryDelay and maxRetryDelay bound the delay between two attempts.
 	minRetryDelay = 10 * time.Millisecond
 	maxRetryDelay = 200 * time.Millisecond
@@ -25,13 +28,17 @@ type proposal struct {
 	txn     store.Txn
 	after   []store.Txn // the transactions in flight on which txn builds
 	replied chan reply  // capacity 1
-	wake    bool        // run does not wait for the reply
+	resend  time.Duration
+	wake    bool // run does not wait for the reply
 }
 
 // propose passes the transaction of b to commitAll. The reply arrives in b.replied.
 func (c *Committer) propose(b *batch, after []*batch) {
 	b.sent, b.replied = time.Now(), make(chan reply, 1)
-	p := proposal{txn: b.txn, replied: b.replied, wake: b.transfer}
+	p := proposal{txn: b.txn, replied: b.replied, resend: resendInterval, wake: b.transfer}
+	if b.beginsTerm {
+		p.resend = takeOverInterval
+	}
 	for _, earlier := range after {
 		p.after = append(p.after, earlier.txn)
 	}
@@ -42,7 +49,7 @@ func (c *Committer) propose(b *batch, after []*batch) {
 func (c *Committer) commitAll() {
 	for p := range c.outbox {
 		began := time.Now()
-		r := c.commit(checksum.After(c.ctx, p.after), p.txn)
+		r := c.commit(checksum.After(c.ctx, p.after), p.txn, p.resend)
 		r.took = time.Since(began)
 		p.replied <- r
 		if p.wake {
@@ -53,7 +60,7 @@ func (c *Committer) commitAll() {
 
 // commit sends txn until the store reports its outcome. That is safe because the same transaction cannot succeed twice.
 // A conflict may mean that an earlier attempt succeeded.
-func (c *Committer) commit(ctx context.Context, txn store.Txn) reply {
+func (c *Committer) commit(ctx context.Context, txn store.Txn, resend time.Duration) reply {
 	var sent atomic.Bool
 	send := func(ctx context.Context) (store.Revision, error) {
 		again := sent.Swap(true)
@@ -64,7 +71,7 @@ func (c *Committer) commit(ctx context.Context, txn store.Txn) reply {
 	}
 	for delay := minRetryDelay; ; delay = min(2*delay, maxRetryDelay) {
 		limited, cancel := context.WithTimeout(ctx, patience.Silence)
-		rev, err := patience.Ask(limited, resendInterval, undecided, send)
+		rev, err := patience.Ask(limited, resend, undecided, send)
 		cancel()
 		if !undecided(err) || ctx.Err() != nil {
 			return reply{rev: rev, err: err}

@@ -203,6 +203,24 @@ func TestLostConfirmationIsAskedForAgain(t *testing.T) {
 	})
 }
 
+func TestOnlyATakeOverIsSentAgainSoon(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		server := mem.NewServer(mem.Options{})
+		seed(t, server)
+		f := &faults{}
+		s := start(t, server.Open("", f.hook), commit.Options{})
+		for i, want := range []time.Duration{500 * time.Millisecond, 2 * time.Second} {
+			f.commit.Store(&mem.Fault{Outcome: mem.LostRequest, After: time.Minute})
+			time.AfterFunc(time.Millisecond, func() { f.commit.Store(nil) })
+			began := time.Now()
+			s.open(znode.SessionID(i + 1))
+			if got := time.Since(began); got != want {
+				t.Errorf("record %d of the term was stored after %v; want %v", i+1, got, want)
+			}
+		}
+	})
+}
+
 // Who is slower than another one that writes all the time gets its turn.
 func TestSlowWriterGetsItsTurn(t *testing.T) {
 	slowWriterGetsItsTurn(t, time.Millisecond, 20*time.Millisecond, time.Second)
