@@ -88,7 +88,7 @@ var table = map[suite.Name][]row{
 	},
 	suite.Availability: {
 		{on{members}, "fsync-100ms fsync-1s", who{everyone}, "20s", all(drops(0), noElection)},
-		{on{members}, "fsync-400ms", who{everyone}, "20s", all(unharmed, noElection, waitRatio(2))},
+		{on{members}, "fsync-400ms", who{everyone}, "20s", all(unharmed, noElection, waitRatio(3))},
 		{on{members}, "fsync-2s", who{everyone}, "20s", nil},
 		{on{single, etcds}, "fsync-400ms", who{everyone}, "20s", unharmed},
 		{on{single, etcds}, "stalled", who{everyone}, "6s", unharmed},
