@@ -188,10 +188,7 @@ func TestStandstillIsSaid(t *testing.T) {
 // The loss of an answer that only confirms an error leaves nothing in doubt.
 func TestLostConfirmationIsAskedForAgain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		server := mem.NewServer(mem.Options{})
-		seed(t, server)
-		f := &faults{}
-		s := start(t, server.Open("", f.hook), commit.Options{})
+		s, f := startFaulty(t)
 		f.commit.Store(&mem.Fault{Outcome: mem.LostAnswer})
 		r := s.submit("", tree.Delete{Path: "/none", Version: -1})
 		synctest.Wait()
@@ -205,10 +202,7 @@ func TestLostConfirmationIsAskedForAgain(t *testing.T) {
 
 func TestOnlyATakeOverIsSentAgainSoon(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		server := mem.NewServer(mem.Options{})
-		seed(t, server)
-		f := &faults{}
-		s := start(t, server.Open("", f.hook), commit.Options{})
+		s, f := startFaulty(t)
 		for i, want := range []time.Duration{500 * time.Millisecond, 2 * time.Second} {
 			f.commit.Store(&mem.Fault{Outcome: mem.LostRequest, After: time.Minute})
 			time.AfterFunc(time.Millisecond, func() { f.commit.Store(nil) })
@@ -379,4 +373,12 @@ func TestWriteOutlastsAChangeOfWriterOnASlowStore(t *testing.T) {
 			t.Errorf("got %v and %v after %d conflicts, want success after one", r.Err, r.Result.Err, conflicts)
 		}
 	})
+}
+
+// startFaulty starts a shim on a store of its own, and returns that store's faults.
+func startFaulty(t *testing.T) (*shim, *faults) {
+	t.Helper()
+	server, f := mem.NewServer(mem.Options{}), &faults{}
+	seed(t, server)
+	return start(t, server.Open("", f.hook), commit.Options{}), f
 }
