@@ -77,20 +77,20 @@ func TestDoctorWithGrants(t *testing.T) {
 			"--hbase-counters"}
 	}
 	const noProcedures = "needs admin rights"
-	says(t, time.Minute, binary, direct("status", keytab(t, k, "ann", "ann")), "HEALTHY", "status 403")
-	says(t, 0, binary, direct("doctor", ops), noProcedures)
-	says(t, 0, binary, append(direct("locate", ops), "t", "row"), "status up")
+	peer.Prints(t, time.Minute, binary, direct("status", keytab(t, k, "ann", "ann")), "HEALTHY", "status 403")
+	peer.Prints(t, 0, binary, direct("doctor", ops), noProcedures)
+	peer.Prints(t, 0, binary, append(direct("locate", ops), "t", "row"), "status up")
 
 	must(driver.Do(ctx, nil, "run", "Grants", "break"))
 	must(driver.Put(ctx, "broken", "row", "f:q", "value"))
 	_, _ = driver.Get(ctx, "broken", "row", "f:q") // it fails, and the server counts that
-	says(t, time.Minute, binary, direct("status", ops), "HEALTHY", "AccessDeniedException")
+	peer.Prints(t, time.Minute, binary, direct("status", ops), "HEALTHY", "AccessDeniedException")
 
 	must(driver.Do(ctx, nil, "run", "Grants", "grant", "ops", "R"))
-	says(t, time.Minute, binary, direct("doctor", ops), "Reads of table broken fail", noProcedures)
+	peer.Prints(t, time.Minute, binary, direct("doctor", ops), "Reads of table broken fail", noProcedures)
 
 	must(driver.Do(ctx, nil, "run", "Grants", "grant", "ops", "RA"))
-	says(t, time.Minute, binary, append(direct("schema", ops), "t"), "ENABLED")
+	peer.Prints(t, time.Minute, binary, append(direct("schema", ops), "t"), "ENABLED")
 	out, _ := exec.CommandContext(ctx, binary, direct("doctor", ops)...).Output() // it finds the broken table
 	if got := strings.Join(strings.Fields(string(out)), " "); !strings.Contains(got, "C6") ||
 		strings.Contains(got, noProcedures) {
@@ -101,10 +101,11 @@ func TestDoctorWithGrants(t *testing.T) {
 		must(m.Terminate(time.Minute))
 		must(m.Restart())
 	}
-	says(t, 2*time.Minute, binary, []string{"doctor", "--admin", members[1].AdminAddr()}, "Reads of table broken fail")
+	peer.Prints(t, 2*time.Minute, binary, []string{"doctor", "--admin", members[1].AdminAddr()},
+		"Reads of table broken fail")
 
 	brief, cancel := context.WithTimeout(ctx, 10*time.Second)
 	defer cancel()
 	_, _ = driver.Get(brief, "broken", "abort", "f:q") // its server aborts
-	says(t, time.Minute, binary, []string{"rs", "--dead", "--admin", members[2].AdminAddr()}, "a staged abort")
+	peer.Prints(t, time.Minute, binary, []string{"rs", "--dead", "--admin", members[2].AdminAddr()}, "a staged abort")
 }

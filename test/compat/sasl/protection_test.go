@@ -2,7 +2,6 @@ package sasl
 
 import (
 	"context"
-	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -13,31 +12,17 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/internal/testkit/certstest"
-	"github.com/hquorum/hquorum/internal/testkit/poll"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
-
-// says runs a command repeatedly, at least once, and fails unless it prints all of want in time.
-func says(t *testing.T, within time.Duration, binary string, args []string, want ...string) {
-	t.Helper()
-	poll.UntilNil(t, within, fmt.Sprint(args), func() error {
-		out, _ := exec.CommandContext(t.Context(), binary, args...).CombinedOutput() // only the output matters
-		got := strings.Join(strings.Fields(string(out)), " ")
-		if slices.ContainsFunc(want, func(part string) bool { return !strings.Contains(got, part) }) {
-			return fmt.Errorf("got\n%s\nwant %q", out, want)
-		}
-		return nil
-	})
-}
 
 // callsAll runs commands that call the master and the region server of an HBase with the table "t".
 func callsAll(t *testing.T, binary, quorum string, login ...string) {
 	t.Helper()
 	login = append(login, "--zk", quorum)
-	says(t, 0, binary, append([]string{"locate", "t", "row"}, login...), "t,,", "status up")
-	says(t, 0, binary, append([]string{"schema", "t"}, login...), "ENABLED")
-	says(t, 0, binary, append([]string{"masters"}, login...), "ago ready")
+	peer.Prints(t, 0, binary, append([]string{"locate", "t", "row"}, login...), "t,,", "status up")
+	peer.Prints(t, 0, binary, append([]string{"schema", "t"}, login...), "ENABLED")
+	peer.Prints(t, 0, binary, append([]string{"masters"}, login...), "ago ready")
 	out, err := exec.CommandContext(t.Context(), binary, append([]string{"doctor"}, login...)...).Output()
 	if err != nil || strings.Contains(string(out), "not called") {
 		t.Errorf("doctor: got %v and\n%s\nwant no problem, and all servers called", err, out)
@@ -88,8 +73,9 @@ func protected(t *testing.T, properties map[string]string, env, flags []string, 
 	peer.Own(t, server)
 	h := startSecure(t, server.Addr(), properties)
 	callsAll(t, server.Binary(), server.Addr(), flags...)
-	says(t, time.Minute, server.Binary(), []string{"switches", "--admin", server.AdminAddr()}, "reported by the master")
-	says(t, 0, server.Binary(), []string{"doctor", "--zk", server.Addr()}, "Skipped A1", refusal)
+	peer.Prints(t, time.Minute, server.Binary(), []string{"switches", "--admin", server.AdminAddr()},
+		"reported by the master")
+	peer.Prints(t, 0, server.Binary(), []string{"doctor", "--zk", server.Addr()}, "Skipped A1", refusal)
 
 	complaint := regexp.MustCompile(`.* (WARN|ERROR) .*`)
 	logged := func() (lines []string) {

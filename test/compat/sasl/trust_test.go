@@ -111,7 +111,7 @@ func TestMadeUpCluster(t *testing.T) {
 			ask := func(args ...string) {
 				t.Helper()
 				before := logins.Load()
-				says(t, 0, m.Binary(), args, want)
+				peer.Prints(t, 0, m.Binary(), args, want)
 				if got := logins.Load() - before; (got > 0) != named {
 					t.Errorf("%s: the port got %d logins; want logins: %v", args[:3], got, named)
 				}
@@ -120,12 +120,12 @@ func TestMadeUpCluster(t *testing.T) {
 				ask(slices.Concat(command, []string{"--zk", m.Addr()}, login, cluster)...)
 			}
 			for _, admin := range []string{m.AdminAddr(), page} { // naming it in a request is not enough
-				says(t, time.Minute, m.Binary(), []string{"masters", "--admin", admin}, "localhost")
+				peer.Prints(t, time.Minute, m.Binary(), []string{"masters", "--admin", admin}, "localhost")
 				ask("locate", "t", "row", "--admin", admin, "--cluster", "/x")
 				ask("schema", "t", "--admin", admin, "--cluster", "/x")
 			}
 			for _, admin := range []string{members[2].AdminAddr(), page} { // the checks in the background
-				says(t, time.Minute, m.Binary(), []string{"doctor", "--admin", admin}, "is not called", want)
+				peer.Prints(t, time.Minute, m.Binary(), []string{"doctor", "--admin", admin}, "is not called", want)
 			}
 			if got := logins.Load(); !named && got > 0 {
 				t.Errorf("the port got %d logins in all; want none", got)

@@ -12,7 +12,6 @@ import (
 
 	"github.com/go-zookeeper/zk"
 
-	"github.com/hquorum/hquorum/internal/testkit/poll"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
@@ -101,13 +100,7 @@ func (c claims) wantWALs(address, queue string, want int) {
 // says repeats a command until it prints all of want.
 func (c claims) says(m *peer.Hquorum, args []string, want ...string) {
 	c.Helper()
-	poll.UntilNil(c, 90*time.Second, fmt.Sprint(args), func() error {
-		out, _ := exec.CommandContext(c.Context(), m.Binary(), args...).CombinedOutput() // only the output matters
-		if !hasAll(strings.Join(strings.Fields(string(out)), " "), want...) {
-			return fmt.Errorf("got\n%s\nwant %q", out, want)
-		}
-		return nil
-	})
+	peer.Prints(c, 90*time.Second, m.Binary(), args, want...)
 }
 
 // TestDoctorAndLongClaims sends claims of nearly 4 MiB to each kind of quorum.

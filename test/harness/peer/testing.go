@@ -4,10 +4,12 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"log"
 	"net"
 	"os"
+	"os/exec"
 	"slices"
 	"strings"
 	"testing"
@@ -116,6 +118,19 @@ func ClientThrough(t testing.TB, dial zk.Dialer, addr string, session time.Durat
 	}
 	t.Cleanup(client.Close)
 	return client
+}
+
+// Prints runs a command repeatedly, at least once, and fails unless it prints all of want in time.
+func Prints(t testing.TB, within time.Duration, binary string, args []string, want ...string) {
+	t.Helper()
+	poll.UntilNil(t, within, fmt.Sprint(args), func() error {
+		out, _ := exec.CommandContext(t.Context(), binary, args...).CombinedOutput() // only the output matters
+		got := strings.Join(strings.Fields(string(out)), " ")
+		if slices.ContainsFunc(want, func(part string) bool { return !strings.Contains(got, part) }) {
+			return fmt.Errorf("got\n%s\nwant %q", out, want)
+		}
+		return nil
+	})
 }
 
 // Logged returns a line of h's log that has all of parts, for which it waits a minute at the most; t fails if there is
