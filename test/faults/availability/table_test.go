@@ -72,7 +72,9 @@ var table = map[suite.Name][]row{
 	},
 	suite.BadEtcd: {
 		{on{etcds}, badDisk + cutOff + silence + "stalling killed", either, lasting, avoided},
-		{on{etcds}, "full", either, lasting, all(unharmed, named, waitsAtMost(5*time.Second))},
+		// The disk strikes after up to 12 s of large writes.
+		{on{etcds}, "full", either, lasting,
+			all(unharmed, named, waitsAtMost(5*time.Second), fastWithin((12+15)*time.Second))},
 		{on{etcds}, slowDisks + "stuttering", who{follower}, lasting, avoided},
 		// etcd keeps such a leader, so its other members are slow, too.
 		{on{etcds}, slowDisks, who{leader}, lasting, all(unharmed, named)},

@@ -170,9 +170,9 @@ func keepFull(q *site, who []*server, d time.Duration) error {
 		if err != nil {
 			return err
 		}
-		if writes > 0 && !q.wired {
+		if writes > 0 {
 			writes--
-			go func() { _ = q.servers[0].write(make([]byte, 950<<10)) }() // it may fail, or wait until there is room
+			go q.writeBallast()
 		}
 	}
 	for _, s := range who {
@@ -182,6 +182,19 @@ func keepFull(q *site, who []*server, d time.Duration) error {
 		}
 	}
 	return errMissed
+}
+
+// writeBallast makes the voters' files grow. It may fail, or wait until there is room.
+func (q *site) writeBallast() {
+	data := make([]byte, 950<<10)
+	if !q.wired {
+		_ = q.servers[0].write(data)
+		return
+	}
+	// The judge must know every znode, so these writes bypass hquorum. A round is short, so there are more of them.
+	for _, s := range q.voters {
+		_, _ = s.etcd.Put(q.t.Context(), "ballast", string(data))
+	}
 }
 
 // losses holds the packets that each machine drops when they arrive, in the words of nftables. A sender would notice.

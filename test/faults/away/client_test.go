@@ -144,6 +144,20 @@ func (c *client) exists(path string) bool {
 	return f.Err == wire.OK
 }
 
+// awaitDeletion returns as soon as a znode is gone.
+func (c *client) awaitDeletion(path string) {
+	c.t.Helper()
+	f, err := c.ask(wire.Op{Code: wire.GetData, Path: path, Watch: true})
+	check(c.t, err)
+	if f.Err == wire.NoNode {
+		return
+	}
+	e := c.event()
+	if e.Type != wire.EventDeleted || e.Path != path {
+		c.t.Fatalf("got the event %+v; want the deletion of %s", e, path)
+	}
+}
+
 // event waits for the next event.
 func (c *client) event() wire.Event {
 	c.t.Helper()

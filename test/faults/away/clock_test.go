@@ -40,9 +40,10 @@ func TestClock(t *testing.T) {
 			t.Errorf("zxid %#x after %#x", c.zxid, before)
 		}
 	}
-	poll.Until(t, short+2*time.Second, "the dead client's session to end", func() bool { return !c.exists("/dead") })
-	if took := time.Since(died); took < short {
-		t.Errorf("a session has ended after %v", took)
+	latest := time.Since(died) + short + 2*time.Second
+	c.awaitDeletion("/dead")
+	if took := time.Since(died); took < short || took > latest {
+		t.Errorf("the dead client's session ended after %v; want %v to %v", took, short, latest)
 	}
 	select {
 	case <-ended:

@@ -4,7 +4,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/testkit/poll"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
 )
 
@@ -27,8 +26,10 @@ func TestAllServersGone(t *testing.T) {
 		t.Errorf("session %x has become %x", back.session.SessionID, c.session.SessionID)
 	}
 	began := time.Now()
-	poll.Until(t, patience, "who does not come back is given up", func() bool { return !c.exists("/late") })
-	if took := time.Since(began); took < 3*time.Second || !c.exists("/back") {
-		t.Errorf("given up after %v; who came back has its znode: %v", took, c.exists("/back"))
+	c.pings()
+	observer := open(t, shims[1].Addr(), long)
+	observer.awaitDeletion("/late")
+	if took := time.Since(began); took < 3*time.Second || !observer.exists("/back") {
+		t.Errorf("given up after %v; who came back has its znode: %v", took, observer.exists("/back"))
 	}
 }

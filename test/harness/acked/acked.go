@@ -97,15 +97,16 @@ func start(t testing.TB, n, step int, addresses []string) *Load {
 	return l
 }
 
-// Await waits until n more writes are acknowledged, and each writer has had an answer to a new one.
+// Await waits until n more writes are acknowledged. Each writer must have its share, and at least one new write.
 func (l *Load) Await(n int64) {
 	l.t.Helper()
-	n += l.Acknowledged.Load()
+	goals := map[*Writer]int64{}
 	for _, w := range l.Writers {
-		underWay := w.writes.Load() + 1
-		poll.Until(l.t, patience, "a write of "+w.Root, func() bool { return w.writes.Load() > underWay })
+		goals[w] = w.writes.Load() + n/int64(len(l.Writers)) + 2 // one may be under way
 	}
-	poll.Until(l.t, patience, fmt.Sprint(n, " acknowledged writes"), func() bool { return l.Acknowledged.Load() >= n })
+	for w, goal := range goals {
+		poll.Until(l.t, patience, "the writes of "+w.Root, func() bool { return w.writes.Load() >= goal })
+	}
 }
 
 // Pause waits for a new write of each writer, and returns the longest time between two writes since the last call.
