@@ -3,6 +3,7 @@ package etcd
 import (
 	"errors"
 	"fmt"
+	"regexp"
 	"strings"
 
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
@@ -39,6 +40,10 @@ var refusals = []struct{ etcd, store error }{
 	{rpctypes.ErrAuthOldRevision, store.ErrUnavailable},
 }
 
+// turnedAway matches a failed attempt to connect that the other side has ended: the port is closed, or a proxy has no
+// etcd to forward to. Silence proves nothing.
+var turnedAway = regexp.MustCompile(`connection (refused|reset)|broken pipe|\bEOF\b`)
+
 // Classify returns what etcd's client said as an error of store; unsure is what to
 // call an err that leaves open whether the request took effect.
 func Classify(err, unsure error) error {
@@ -60,7 +65,7 @@ func Classify(err, unsure error) error {
 		return fmt.Errorf("%w: %w: %w", store.ErrNoSpace, unsure, err)
 	case tooLong(err):
 		return fmt.Errorf("%w: %w", store.ErrTooLarge, err)
-	case dropped(err), neverSent(err) && !strings.Contains(err.Error(), "connection refused"): // silence proves nothing
+	case dropped(err), neverSent(err) && !turnedAway.MatchString(err.Error()):
 		return fmt.Errorf("%w: %w", store.ErrUnavailable, err)
 	case neverSent(err):
 		return fmt.Errorf("%w: %w: %w", store.ErrUnavailable, store.ErrUnreachable, err)

@@ -89,3 +89,20 @@ func TestSilenceIsNoRefusal(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyRejectionsAreUnreachable(t *testing.T) {
+	for cause, want := range map[string]bool{
+		"error reading server preface: read: connection reset by peer":   true,
+		"error reading server preface: EOF":                              true,
+		"failed to write client preface: write: broken pipe":             true,
+		"error reading server preface: use of closed network connection": false,
+		"authentication handshake failed: context deadline exceeded":     false,
+		"Error while dialing: i/o timeout":                               false,
+		"Error while dialing: connect: no route to host":                 false,
+	} {
+		err := Classify(status.Error(codes.Unavailable, "connection error: "+cause), store.ErrUnavailable)
+		if got := errors.Is(err, store.ErrUnreachable); got != want {
+			t.Errorf("%s: got unreachable: %t; want %t", cause, got, want)
+		}
+	}
+}
