@@ -115,6 +115,24 @@ func begun(t *testing.T) *writer {
 	return w
 }
 
+// A Filler looks up the log of a run as soon as it sees the run. With an older log, it would find nothing to fill.
+func TestLogIsReadableWhenItsRunBegins(t *testing.T) {
+	w := begun(t)
+	w.kept, w.k.first = nil, newScan(w.k.r)
+	w.k.first.begun = 7
+	if err := w.startSnapshot(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	files, err := datadir.Open(w.k.o.Dir, datadir.Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	got, err := files.LogAt(w.kept.Since)
+	if got != 7 || err != nil {
+		t.Errorf("LogAt(the start of the run) = %d, %v; want 7", got, err)
+	}
+}
+
 // The larger the tree is, the longer a log may grow before the next snapshot.
 func TestLogLimit(t *testing.T) {
 	const mb = 1 << 20

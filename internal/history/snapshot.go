@@ -78,6 +78,10 @@ func (w *writer) startSnapshot(ctx context.Context) error {
 	if err := w.log.Write((&datatree.Txn{Zxid: tree.begun, Time: tree.at.UnixMilli(), Clients: tree.clients}).Append(nil)); err != nil {
 		return err
 	}
+	err = w.log.Flush() // a Filler that sees the new run must find its log
+	if err != nil {
+		return err
+	}
 	w.begun, w.last = tree.begun, tree.begun
 	oldest := time.Now().Add(-k.o.Age)
 	if w.kept == nil {
