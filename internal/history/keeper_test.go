@@ -119,7 +119,7 @@ func begun(t *testing.T) *writer {
 func TestLogIsReadableWhenItsRunBegins(t *testing.T) {
 	w := begun(t)
 	w.kept, w.k.first = nil, newScan(w.k.r)
-	w.k.first.begun = 7
+	w.k.first.begun, w.k.first.at = 7, time.Now().Add(-time.Second) // the snapshot takes a second
 	if err := w.startSnapshot(t.Context()); err != nil {
 		t.Fatal(err)
 	}
