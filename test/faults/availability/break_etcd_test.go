@@ -5,6 +5,7 @@ package availability
 import (
 	"context"
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -32,7 +33,23 @@ func shrunkAndFull(q *site, who []*server, d time.Duration) error {
 	if err != nil {
 		return err
 	}
+	err = each(who, func(s *server) error { return s.space.Fill() })
+	if err != nil {
+		return err
+	}
+	who[0].growDatabase(q.t.Context())
 	return fullDisk(q, who, d)
+}
+
+// growDatabase writes to an etcd until it fails, or its file must have grown. It bypasses hquorum, because the judge
+// has to know every znode.
+func (s *server) growDatabase(ctx context.Context) {
+	var err error
+	for i := 0; i < largeWrites && err == nil; i++ {
+		within, cancel := context.WithTimeout(ctx, 3*time.Second)
+		_, err = s.etcd.Put(within, fmt.Sprint("ballast-", i), string(make([]byte, largeBytes)))
+		cancel()
+	}
 }
 
 func (s *strike) moveLeader(ctx context.Context) error {

@@ -162,17 +162,20 @@ func fullDisk(q *site, who []*server, d time.Duration) error {
 
 func (s *server) free() error { return s.space.Free() }
 
+// So many large writes make bbolt grow its file, which it does in steps of 16 MiB.
+const largeWrites, largeBytes = 24, 950 << 10
+
 // keepFull fills disks again and again, while large writes use up the room in the servers' files.
 func keepFull(q *site, who []*server, d time.Duration) error {
-	writes := 24 // bbolt grows its file by 16 MiB
+	writes := largeWrites
 	for began := time.Now(); time.Since(began) < d; time.Sleep(500 * ms) {
 		err := each(who, func(s *server) error { return s.space.Fill() })
 		if err != nil {
 			return err
 		}
-		if writes > 0 {
+		if writes > 0 && !q.wired {
 			writes--
-			go q.writeBallast()
+			go func() { _ = q.servers[0].write(make([]byte, largeBytes)) }() // it may fail, or wait until there is room
 		}
 	}
 	for _, s := range who {
@@ -182,19 +185,6 @@ func keepFull(q *site, who []*server, d time.Duration) error {
 		}
 	}
 	return errMissed
-}
-
-// writeBallast makes the voters' files grow. It may fail, or wait until there is room.
-func (q *site) writeBallast() {
-	data := make([]byte, 950<<10)
-	if !q.wired {
-		_ = q.servers[0].write(data)
-		return
-	}
-	// The judge must know every znode, so these writes bypass hquorum. A round is short, so there are more of them.
-	for _, s := range q.voters {
-		_, _ = s.etcd.Put(q.t.Context(), "ballast", string(data))
-	}
 }
 
 // losses holds the packets that each machine drops when they arrive, in the words of nftables. A sender would notice.
