@@ -53,6 +53,8 @@ func (j *job) followEvents(ctx context.Context, path, afterID string) error {
 			}
 			lost, wait = true, min(2*wait, maxRetryDelay)
 			continue
+		case lost && events.State.Phase == lookout.Starting:
+			continue // the server reports no change until it has read the tree
 		case lost:
 			j.logf("reconnected, after event %s", query.Get("after"))
 		case !following:

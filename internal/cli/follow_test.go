@@ -1,0 +1,43 @@
+package cli
+
+import (
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"sync/atomic"
+	"testing"
+
+	"github.com/hquorum/hquorum/api"
+	"github.com/hquorum/hquorum/lookout"
+)
+
+func TestFollowReconnectsOnceTheServerHasReadTheTree(t *testing.T) {
+	for phase, want := range map[lookout.Phase]bool{lookout.Starting: false, lookout.Watching: true, lookout.Gone: true} {
+		t.Run(string(phase), func(t *testing.T) {
+			t.Parallel()
+			var polls atomic.Int32
+			server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+				if r.URL.Query().Has("after") {
+					polls.Add(1)
+				}
+				w.Header().Set("Content-Type", "application/json")
+				switch polls.Load() {
+				case 0:
+					_, _ = fmt.Fprint(w, `{"state":{"phase":"watching"}}`)
+				case 1:
+					w.WriteHeader(http.StatusBadGateway)
+				case 2:
+					_, _ = fmt.Fprintf(w, `{"state":{"phase":%q}}`, phase)
+				default:
+					api.Refuse(w, http.StatusForbidden, "enough") // ends the command
+				}
+			}))
+			defer server.Close()
+			_, said, err := run(t, nil, "events", "--follow", "--admin", server.URL)
+			if !strings.Contains(said, "lost the connection") || strings.Contains(said, "reconnected") != want {
+				t.Errorf("got %q and %v; want a lost connection, and a reconnect: %t", said, err, want)
+			}
+		})
+	}
+}
