@@ -79,17 +79,7 @@ func TestClassifyPassword(t *testing.T) {
 	}
 }
 
-// Only a closed port shows that etcd is gone. After anything else, clients are held for the whole limit of silence.
-func TestSilenceIsNoRefusal(t *testing.T) {
-	for _, reason := range []string{"i/o timeout", "connect: no route to host", "connect: network is unreachable"} {
-		err := status.Error(codes.Unavailable, `connection error: desc = "transport: Error while dialing: `+reason+`"`)
-		got := Classify(err, store.ErrUnknown)
-		if !errors.Is(got, store.ErrUnavailable) || errors.Is(got, store.ErrUnreachable) {
-			t.Errorf("Classify(%v) = %v; want only ErrUnavailable", err, got)
-		}
-	}
-}
-
+// Only a rejection shows that etcd is gone. After anything else, clients are held for the whole limit of silence.
 func TestOnlyRejectionsAreUnreachable(t *testing.T) {
 	for cause, want := range map[string]bool{
 		"error reading server preface: read: connection reset by peer":   true,
@@ -99,10 +89,11 @@ func TestOnlyRejectionsAreUnreachable(t *testing.T) {
 		"authentication handshake failed: context deadline exceeded":     false,
 		"Error while dialing: i/o timeout":                               false,
 		"Error while dialing: connect: no route to host":                 false,
+		"Error while dialing: connect: network is unreachable":           false,
 	} {
-		err := Classify(status.Error(codes.Unavailable, "connection error: "+cause), store.ErrUnavailable)
-		if got := errors.Is(err, store.ErrUnreachable); got != want {
-			t.Errorf("%s: got unreachable: %t; want %t", cause, got, want)
+		err := Classify(status.Error(codes.Unavailable, "connection error: transport: "+cause), store.ErrUnknown)
+		if !errors.Is(err, store.ErrUnavailable) || errors.Is(err, store.ErrUnreachable) != want {
+			t.Errorf("got %v; want ErrUnavailable, and ErrUnreachable: %t", err, want)
 		}
 	}
 }

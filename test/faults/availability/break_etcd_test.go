@@ -33,7 +33,7 @@ func shrunkAndFull(q *site, who []*server, d time.Duration) error {
 	if err != nil {
 		return err
 	}
-	err = each(who, func(s *server) error { return s.space.Fill() })
+	err = fillDisks(who)
 	if err != nil {
 		return err
 	}
