@@ -16,8 +16,8 @@ import (
 // TestWhoFollowsTheEventsKnows: whatever happens to the tree, its source and the
 // reader, nobody is told to come or go twice, and the events add up to what is.
 func TestWhoFollowsTheEventsKnows(t *testing.T) {
-	suite.In(t, suite.Quick, suite.LongRace)
-	for seed := range uint64(200) {
+	suite.In(t, suite.Quick, suite.LongRace, suite.Seeds)
+	for seed := range suite.Size[uint64](50, 200) {
 		synctest.Test(t, func(t *testing.T) {
 			rnd := rand.New(rand.NewPCG(seed, 6))
 			q := &sham{rnd: rnd, tree: map[string]hbasemodel.Znode{}, model: hbasemodel.New(hbasemodel.Options{Parents: []string{"/hbase"}, Events: 16})}

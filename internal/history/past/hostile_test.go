@@ -23,8 +23,8 @@ import (
 // TestNoFilesEndAServer runs every query on files that were deleted, truncated or overwritten, or that hold
 // data that ZooKeeper never writes. Each query must return an answer or an error, without a panic.
 func TestNoFilesEndAServer(t *testing.T) {
-	suite.In(t, suite.Quick, suite.LongRace)
-	for seed := range uint64(40) {
+	suite.In(t, suite.Quick, suite.LongRace, suite.Seeds)
+	for seed := range suite.Size[uint64](10, 40) {
 		random := rand.New(rand.NewPCG(seed, 8))
 		dir := hostile(t, random)
 		var log strings.Builder

@@ -32,9 +32,9 @@ func TestAllOrders(t *testing.T) {
 // TestRandomOrders adds five servers, more faults, and rounds of greetings between which the others act. When the
 // faults end, all servers must become voters of one quorum, unless most of its voters have lost their disks.
 func TestRandomOrders(t *testing.T) {
-	suite.In(t, suite.Quick, suite.LongRace)
+	suite.In(t, suite.Quick, suite.LongRace, suite.Seeds)
 	healed := 0
-	const seeds = 400
+	seeds := suite.Size(100, 400)
 	for seed := range uint64(seeds) {
 		random := rand.New(rand.NewPCG(seed, 0))
 		r := actual(3+2*random.IntN(2), random.IntN(2))

@@ -75,9 +75,9 @@ func recalled(t *testing.T, server *shim.Server, dir string, began time.Time) (s
 	}
 }
 
-// TestRecalledAnomaly checks that a restarted server knows about a problem that lasted for a minute, hours earlier.
+// TestRecalledAnomaly checks that a restarted server knows about a problem that lasted for a minute, long ago.
 func TestRecalledAnomaly(t *testing.T) {
-	suite.In(t, suite.Quick, suite.LongRace)
+	suite.In(t, suite.Quick, suite.LongRace, suite.Seeds)
 	synctest.Test(t, func(t *testing.T) {
 		dir, store := t.TempDir(), mem.New()
 		server, err := shim.New(t.Context(), shim.Config{History: shim.History{Dir: dir}}, store)
@@ -104,7 +104,7 @@ func TestRecalledAnomaly(t *testing.T) {
 		}
 		time.Sleep(time.Minute)
 		master()
-		time.Sleep(5 * time.Hour)
+		time.Sleep(suite.Size(time.Hour, 5*time.Hour))
 		hand.Close()
 		if err := server.Close(); err != nil {
 			t.Fatal(err)

@@ -53,9 +53,9 @@ func (r *rig) recoverTwice() error {
 
 // No flipped bit causes a record to be lost silently.
 func TestFlippedBits(t *testing.T) {
-	suite.In(t, suite.Quick, suite.LongRace)
+	suite.In(t, suite.Quick, suite.LongRace, suite.Seeds)
 	random := rand.New(rand.NewPCG(1, 1))
-	for i := range 240 {
+	for i := range suite.Size(48, 240) {
 		file, at := i%2, int64(i/2%4*block+random.IntN([]int{24, 512, block}[i/8%3]))
 		r := written(t)
 		r.disk.Flip(file, at, 1<<random.IntN(8))

@@ -1,15 +1,20 @@
-package rules
+package generated
 
 import (
 	"os"
 	"os/exec"
 	"path/filepath"
 	"testing"
+
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 )
+
+const root = "../../.."
 
 // TestGeneratedCodeIsFresh writes the code of the protobuf messages once more, elsewhere,
 // and compares.
 func TestGeneratedCodeIsFresh(t *testing.T) {
+	suite.In(t, suite.Sample)
 	protos, err := filepath.Abs(root + "/internal/hbase/pb")
 	if err != nil {
 		t.Fatal(err)

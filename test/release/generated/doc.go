@@ -1,0 +1,2 @@
+// Package generated tests that the generated code matches its sources.
+package generated
