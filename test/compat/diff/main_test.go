@@ -56,14 +56,26 @@ var pairs = struct {
 func TestMain(m *testing.M) {
 	flag.Parse()
 	code := m.Run()
-	for _, p := range pairs.of {
-		err := errors.Join(p.oracle.Stop(), p.test.Stop())
-		if err != nil {
-			fmt.Fprintln(os.Stderr, "stopping a server:", err)
-			code = max(code, 1)
-		}
+	err := stopPairsExcept("")
+	if err != nil {
+		fmt.Fprintln(os.Stderr, "stopping a server:", err)
+		code = max(code, 1)
 	}
 	os.Exit(code)
+}
+
+// stopPairsExcept stops the pairs of all other kinds. Even idle, dozens of servers would slow a small machine down.
+func stopPairsExcept(kind peer.QuorumKind) error {
+	pairs.Lock()
+	defer pairs.Unlock()
+	var err error
+	for s, p := range pairs.of {
+		if s.kind != kind {
+			err = errors.Join(err, p.oracle.Stop(), p.test.Stop())
+			delete(pairs.of, s)
+		}
+	}
+	return err
 }
 
 // onEachKind runs a subtest on each kind of quorum: on three members in make test, and on the others in CI.
@@ -72,6 +84,10 @@ func onEachKind(t *testing.T, test func(*testing.T, peer.QuorumKind)) {
 	on := func(kind peer.QuorumKind, suites ...suite.Name) {
 		t.Run(string(kind), func(t *testing.T) {
 			suite.In(t, suites...)
+			err := stopPairsExcept(kind)
+			if err != nil {
+				t.Fatal(err)
+			}
 			test(t, kind)
 		})
 	}
