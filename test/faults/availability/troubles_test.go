@@ -165,7 +165,9 @@ func (s *server) free() error { return s.space.Free() }
 // So many large writes make bbolt grow its file, which it does in steps of 16 MiB.
 const largeWrites, largeBytes = 24, 950 << 10
 
-func fillDisks(who []*server) error { return each(who, func(s *server) error { return s.space.Fill() }) }
+func fillDisks(who []*server) error {
+	return each(who, func(s *server) error { return s.space.Fill() })
+}
 
 // keepFull fills disks again and again, while large writes use up the room in the servers' files.
 func keepFull(q *site, who []*server, d time.Duration) error {
