@@ -13,7 +13,8 @@ import (
 )
 
 func TestFollowReconnectsOnceTheServerHasReadTheTree(t *testing.T) {
-	for phase, want := range map[lookout.Phase]bool{lookout.Starting: false, lookout.Watching: true, lookout.Gone: true} {
+	reconnects := map[lookout.Phase]bool{lookout.Starting: false, lookout.Watching: true, lookout.Gone: true}
+	for phase, want := range reconnects {
 		t.Run(string(phase), func(t *testing.T) {
 			t.Parallel()
 			var polls atomic.Int32
