@@ -21,9 +21,9 @@ func TestClock(t *testing.T) {
 	c, alive, dead := open(t, shim.Addr(), long), open(t, shim.Addr(), short), open(t, shim.Addr(), short)
 	c.create("/data", 0)
 	alive.create("/alive", 1)
-	dead.create("/dead", 1)
 	ended := alive.pings()
-	died := time.Now()
+	lastRequest := time.Now() // the timeout runs from the request, not from its answer
+	dead.create("/dead", 1)
 	dead.Close()
 	for _, by := range []time.Duration{time.Hour, -time.Hour, 0} {
 		err := shim.ShiftClock(by)
@@ -40,9 +40,9 @@ func TestClock(t *testing.T) {
 			t.Errorf("zxid %#x after %#x", c.zxid, before)
 		}
 	}
-	latest := time.Since(died) + short + 2*time.Second
+	latest := time.Since(lastRequest) + short + 2*time.Second
 	c.awaitDeletion("/dead")
-	if took := time.Since(died); took < short || took > latest {
+	if took := time.Since(lastRequest); took < short || took > latest {
 		t.Errorf("the dead client's session ended after %v; want %v to %v", took, short, latest)
 	}
 	select {
