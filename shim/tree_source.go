@@ -21,8 +21,8 @@ type TreeSink interface {
 	// be.
 	Put(path znode.Path, n *tree.Node)
 	// Delete says that a znode is gone since the transaction zxid, children before
-	// parents. It may be one that was never told, if it came and went while the
-	// tree was.
+	// parents. Between Reset and Ready, it may name a znode that the sink never
+	// got, or one that a later Put restores.
 	Delete(path znode.Path, zxid znode.Zxid)
 	// Departed says why a znode that Config.Noted chose is gone: before the Delete
 	// if it is known by then, else after it. Those of the past that are still known

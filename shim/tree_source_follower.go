@@ -189,6 +189,23 @@ func (f *treeFollower) follows(p znode.Path) bool {
 	return false
 }
 
+// deletedDuringWalk returns the znodes that the sink must drop after the first walk, with the zxids of their deletions.
+// The walk may have seen a znode that replaced a deleted one, so the result includes that znode's descendants.
+func (f *treeFollower) deletedDuringWalk(v *replica.View, events []treeEvent) map[znode.Path]znode.Zxid {
+	gone := map[znode.Path]znode.Zxid{}
+	for _, e := range events {
+		_, listed := gone[e.path]
+		if listed || e.typ != znode.EventDeleted || !f.follows(e.path) {
+			continue
+		}
+		gone[e.path] = e.zxid
+		for p := range replica.NewWalk(e.path).Next(v, v.NodeCount()) {
+			gone[p] = e.zxid
+		}
+	}
+	return gone
+}
+
 // steps makes of what happened what the sink is told: what went, in the order in which it did, and
 // then the present state of all that was touched and is there, parents before children.
 func (f *treeFollower) steps(v *replica.View, events []treeEvent) []treeStep {
@@ -198,10 +215,15 @@ func (f *treeFollower) steps(v *replica.View, events []treeEvent) []treeStep {
 			steps = append(steps, treeStep{path: d.Path, departure: &d})
 		}
 	}
+	touched := map[znode.Path]bool{}
 	if f.fresh {
 		past(f.follows)
+		gone := f.deletedDuringWalk(v, events)
+		for _, p := range slices.Backward(slices.Sorted(maps.Keys(gone))) {
+			steps = append(steps, treeStep{path: p, zxid: gone[p]})
+			touched[p] = true
+		}
 	}
-	touched := map[znode.Path]bool{}
 	untold := map[znode.Path]bool{} // the sink does not know of them, and need not hear that they go
 	open := map[znode.Path]bool{}   // znodes that are not followed, to be looked at
 	for _, e := range events {
@@ -217,12 +239,11 @@ func (f *treeFollower) steps(v *replica.View, events []treeEvent) []treeStep {
 			}
 			continue
 		}
-		if e.typ == znode.EventDeleted && !untold[e.path] {
+		if e.typ == znode.EventDeleted && !untold[e.path] && !f.fresh {
 			steps = append(steps, treeStep{path: e.path, zxid: e.zxid})
 		}
 		if e.typ == znode.EventCreated || e.typ == znode.EventDeleted {
-			// While the tree was told, a new one may have been told, too.
-			untold[e.path] = untold[e.path] || e.typ == znode.EventDeleted || !f.fresh
+			untold[e.path] = true
 			touched[e.path.Parent()] = true // it has one child more, or less
 		}
 		touched[e.path] = true

@@ -203,6 +203,48 @@ func TestChangesWhileTheTreeIsTold(t *testing.T) {
 	})
 }
 
+// TestReplacedDuringFirstWalk replaces a znode before the walk reaches it. So the sink already has the new znode's
+// children when it learns that the old znode was deleted.
+func TestReplacedDuringFirstWalk(t *testing.T) {
+	for _, roots := range [][]string{{"/a", "/b"}, nil} {
+		synctest.Test(t, func(t *testing.T) {
+			server := start(t, mem.New())
+			defer server.Close()
+			c := client(t, server)
+			defer c.Close()
+			sourcetest.Create(t, c, "/a", "/a/rs", "/b", "/b/rs")
+			for i := range 600 { // more than one batch
+				sourcetest.Create(t, c, fmt.Sprintf("/a/%d", i))
+			}
+			remove := func(path string) {
+				err := c.Delete(path, -1)
+				if err != nil {
+					t.Errorf("Delete(%q) = %v; want nil", path, err)
+				}
+			}
+			m := &sourcetest.Mirror{Roots: roots}
+			sink := onPut{m, map[string]func(){
+				"/a": func() {
+					remove("/b/rs")
+					remove("/b")
+					sourcetest.Create(t, c, "/b", "/b/rs", "/b/rs/stays", "/b/rs/leaves")
+				},
+				"/b/rs/leaves": func() { remove("/b/rs/leaves") },
+			}}
+			source, err := New(server, roots...)
+			if err != nil {
+				t.Fatal(err)
+			}
+			go func() { _ = source.Follow(t.Context(), sink) }()
+			synctest.Wait()
+			sourcetest.Same(t, m, c, "/a", "/b")
+			if len(sink.do) > 0 || m.Resets() != 1 {
+				t.Errorf("got %d changes that did not run, and %d resets; want 0 and 1", len(sink.do), m.Resets())
+			}
+		})
+	}
+}
+
 // onPut does something when a znode is told first.
 type onPut struct {
 	*sourcetest.Mirror
