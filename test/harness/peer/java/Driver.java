@@ -378,11 +378,15 @@ public final class Driver {
             gets.add(new Get(bytes(name(i))).addColumn(family(of), qualifier(of)));
           }
         }
-        Result[] results = open.get(gets);
-        for (int i = 0; i < results.length; i++) {
-          String row = text(gets.get(i).getRow());
-          if (!("load" + Integer.parseInt(row.substring(4))).equals(value(results[i]))) {
-            lost.add(row);
+        final int batchSize = 1000; // a single call for all rows of a long test would time out
+        for (int first = 0; first < gets.size(); first += batchSize) {
+          List<Get> batch = gets.subList(first, Math.min(first + batchSize, gets.size()));
+          Result[] results = open.get(batch);
+          for (int i = 0; i < results.length; i++) {
+            String row = text(batch.get(i).getRow());
+            if (!("load" + Integer.parseInt(row.substring(4))).equals(value(results[i]))) {
+              lost.add(row);
+            }
           }
         }
       }
