@@ -23,7 +23,13 @@ const (
 // it may reach another member of the store, and they may only be slow.
 func (s *Server) monitorStore() {
 	outcomes, pending := make(chan error, maxProbes), 0
-	var confirmed, asked time.Time
+	start := func(timeout time.Duration) {
+		if pending < maxProbes {
+			pending++
+			s.running.Go(func() { outcomes <- s.probe(timeout) })
+		}
+	}
+	var confirmed, asked, diagnosed time.Time
 	next := time.NewTimer(0)
 	defer next.Stop()
 	for {
@@ -47,12 +53,15 @@ func (s *Server) monitorStore() {
 				s.endSilence()
 			}
 			due := pending == 0 || time.Since(asked) >= probeInterval // a short tick must not flood a slow store
-			if due && !copying && pending < maxProbes {
-				pending, asked = pending+1, time.Now()
+			if due && !copying {
+				asked = time.Now()
 				s.silentSince.CompareAndSwap(nil, new(asked))
-				// The first probe soon yields an error that names the store. The later ones wait for a late answer.
-				timeout := min(time.Duration(pending)*patience.Tick, 2*s.limits.Request)
-				s.running.Go(func() { outcomes <- s.probe(timeout) })
+				start(2 * s.limits.Request)
+				// While answers are late, an extra probe gives up early, because its error names the cause.
+				if pending > 1 && asked.Sub(diagnosed) >= patience.Tick {
+					diagnosed = asked
+					start(patience.Tick)
+				}
 			}
 			next.Reset(min(probeInterval, s.cfg.TickTime/4))
 		}

@@ -38,6 +38,42 @@ func TestSlowTransaction(t *testing.T) {
 	})
 }
 
+// etcd confirms reads in batches, one batch at a time. Two batches may take longer than the limit for silence, as long
+// as neither does.
+func TestLateAnswerCounts(t *testing.T) {
+	for _, tc := range []struct {
+		first, second time.Duration
+		served        bool
+	}{
+		{4 * time.Second, 8 * time.Second, true},
+		{9 * time.Second, 9 * time.Second, true},
+		{4 * time.Second, 12 * time.Second, false},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			var slow atomic.Bool
+			var end atomic.Pointer[time.Time] // of the second batch
+			st := mem.NewServer(mem.Options{}).Open("/x/", func(c mem.Call) mem.Fault {
+				if c.Method != mem.Sync || !slow.Load() {
+					return mem.Fault{}
+				}
+				first := end.CompareAndSwap(nil, new(time.Now().Add(tc.first+tc.second)))
+				if first {
+					return mem.Fault{Before: tc.first}
+				}
+				return mem.Fault{Before: max(0, time.Until(*end.Load()))}
+			})
+			s := open(t, Config{}, st)
+			defer s.Close()
+			time.Sleep(time.Second + probeInterval/2)
+			slow.Store(true)
+			time.Sleep(tc.first + tc.second)
+			if err := s.health.get(); (err == nil) != tc.served {
+				t.Errorf("batches of %v and %v: got %v; want served = %v", tc.first, tc.second, err, tc.served)
+			}
+		})
+	}
+}
+
 // creates returns a multi that creates n znodes.
 func creates(prefix string, n int) func([]byte) []byte {
 	var r proto.MultiRequest
