@@ -35,14 +35,14 @@ func client(t *testing.T, server *shim.Server) *zk.Conn {
 }
 
 // follow starts a Follow that ends with ctx.
-func follow(ctx context.Context, t *testing.T, server *shim.Server, m *sourcetest.Mirror) (ended <-chan error) {
+func follow(ctx context.Context, t *testing.T, server *shim.Server, to hbasemodel.Sink, roots ...string) <-chan error {
 	t.Helper()
-	source, err := New(server, m.Roots...)
+	source, err := New(server, roots...)
 	if err != nil {
 		t.Fatal(err)
 	}
 	result := make(chan error, 1)
-	go func() { result <- source.Follow(ctx, m) }()
+	go func() { result <- source.Follow(ctx, to) }()
 	return result
 }
 
@@ -62,7 +62,7 @@ func TestChangesAreTold(t *testing.T) {
 		sourcetest.Create(t, c, "/a", "/a/b", "/other")
 		ctx, cancel := context.WithCancel(t.Context())
 		m := &sourcetest.Mirror{Roots: []string{"/a", "/late"}}
-		ended := follow(ctx, t, server, m)
+		ended := follow(ctx, t, server, m, m.Roots...)
 		expect(t, m, "reset", "put /a", "put /a/b", "ready")
 
 		if _, err := c.Set("/a/b", nil, -1); err != nil {
@@ -101,7 +101,7 @@ func TestClustersAreFound(t *testing.T) {
 		sourcetest.Create(t, c, "/hbase", "/hbase/hbaseid", "/app", "/app/config")
 		m := &sourcetest.Mirror{}
 		ctx, cancel := context.WithCancel(t.Context())
-		ended := follow(ctx, t, server, m)
+		ended := follow(ctx, t, server, m, m.Roots...)
 		expect(t, m, "reset", "put /hbase", "put /hbase/hbaseid", "ready")
 		sourcetest.Create(t, c, "/new", "/new/table")
 		expect(t, m)
@@ -136,13 +136,8 @@ func TestSlowSink(t *testing.T) {
 		sourcetest.Create(t, c, "/a")
 		m := &sourcetest.Mirror{Roots: []string{"/a"}}
 		slow := &slowSink{Mirror: m, gate: make(chan struct{})}
-		source, err := New(server, "/a")
-		if err != nil {
-			t.Fatal(err)
-		}
 		ctx, cancel := context.WithCancel(t.Context())
-		ended := make(chan error, 1)
-		go func() { ended <- source.Follow(ctx, slow) }()
+		ended := follow(ctx, t, server, slow, "/a")
 		synctest.Wait() // it stands at the gate, at its first Ready
 		rnd := rand.New(rand.NewPCG(1, 2))
 		if err := sourcetest.Churn(c, rnd, "/a", 25000); err != nil {
@@ -182,18 +177,11 @@ func TestChangesWhileTheTreeIsTold(t *testing.T) {
 			sourcetest.Create(t, c, fmt.Sprintf("/a/%d", i))
 		}
 		m := &sourcetest.Mirror{Roots: []string{"/a", "/b"}}
-		source, err := New(server, m.Roots...)
-		if err != nil {
-			t.Fatal(err)
-		}
 		ctx, cancel := context.WithCancel(t.Context())
-		ended := make(chan error, 1)
-		go func() {
-			ended <- source.Follow(ctx, onPut{m, map[string]func(){
-				"/a":      func() { sourcetest.Create(t, c, "/b/late") },
-				"/b/late": func() { _ = c.Delete("/b/late", -1) },
-			}})
-		}()
+		ended := follow(ctx, t, server, onPut{m, map[string]func(){
+			"/a":      func() { sourcetest.Create(t, c, "/b/late") },
+			"/b/late": func() { _ = c.Delete("/b/late", -1) },
+		}}, m.Roots...)
 		sourcetest.Same(t, m, c, m.Roots...)
 		if log := m.Log(); !slices.Contains(log, "delete /b/late") {
 			t.Error("/b/late was not told")
@@ -231,11 +219,7 @@ func TestReplacedDuringFirstWalk(t *testing.T) {
 				},
 				"/b/rs/leaves": func() { remove("/b/rs/leaves") },
 			}}
-			source, err := New(server, roots...)
-			if err != nil {
-				t.Fatal(err)
-			}
-			go func() { _ = source.Follow(t.Context(), sink) }()
+			follow(t.Context(), t, server, sink, roots...)
 			synctest.Wait()
 			sourcetest.Same(t, m, c, "/a", "/b")
 			if len(sink.do) > 0 || m.Resets() != 1 {
@@ -276,7 +260,7 @@ func TestRandom(t *testing.T) {
 			roots := [][]string{{"/r"}, {"/r/s", "/r/a"}, {"/"}}[seed%3]
 			m := &sourcetest.Mirror{Roots: roots}
 			ctx, cancel := context.WithCancel(t.Context())
-			ended := follow(ctx, t, server, m)
+			ended := follow(ctx, t, server, m, m.Roots...)
 			for round := range 12 {
 				for range 5 {
 					if err := errors.Join(sourcetest.Churn(near, rnd, "/r", 20), sourcetest.Churn(far, rnd, "/r", 20)); err != nil {
@@ -309,7 +293,7 @@ func TestTheServerEnds(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		server := start(t, mem.New())
 		m := &sourcetest.Mirror{}
-		ended := follow(t.Context(), t, server, m)
+		ended := follow(t.Context(), t, server, m, m.Roots...)
 		synctest.Wait()
 		if err := server.Close(); err != nil {
 			t.Fatal(err)
@@ -336,11 +320,7 @@ func TestDeepClustersAreFound(t *testing.T) {
 		defer c.Close()
 		sourcetest.Create(t, c, "/z", "/z/hbase", "/z/hbase/hbaseid", "/z/app", "/z/app/master", "/z/app/rs")
 		m := &sourcetest.Mirror{Roots: []string{"/z/hbase", "/a/b/c"}}
-		source, err := New(server)
-		if err != nil {
-			t.Fatal(err)
-		}
-		go func() { _ = source.Follow(t.Context(), m) }()
+		follow(t.Context(), t, server, m)
 		same := func(roots ...string) {
 			t.Helper()
 			time.Sleep(5 * time.Second)
