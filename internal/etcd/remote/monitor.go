@@ -12,6 +12,9 @@ import (
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
+	health "google.golang.org/grpc/health/grpc_health_v1"
+	"google.golang.org/grpc/status"
 
 	"github.com/hquorum/hquorum/internal/base/patience"
 	"github.com/hquorum/hquorum/internal/base/pause"
@@ -19,7 +22,7 @@ import (
 )
 
 const (
-	// Even a member that cannot write, or has no leader, answers a poll at once.
+	// Even a member without a leader answers a poll at once, unless it is committing to a slow disk.
 	pollInterval = 500 * time.Millisecond
 	pollTimeout  = 2 * time.Second
 	// A read is late if it takes lateFactor times as long as those of a majority, and lateMargin more.
@@ -80,14 +83,14 @@ func (m *monitor) toLeader() grpc.ClientConnInterface {
 	return nil
 }
 
-// poll asks one member for its status until close is called. It disconnects a silent member if there are others,
-// because gRPC would wait for 15 s.
+// poll asks one member for its status until close is called. It disconnects an unreachable member if there are
+// others, because gRPC would wait for 15 s.
 func (m *monitor) poll(e *endpoint) {
 	for restricted := false; pause.For(m.ctx, pollInterval) == nil; {
 		ctx, cancel := context.WithTimeout(m.ctx, pollTimeout)
 		s, standIn, err := askStatus(ctx, e.conn, restricted)
 		if errors.Is(ctx.Err(), context.DeadlineExceeded) && err != nil && len(m.endpoints) > 1 {
-			m.disconnect(e.name)
+			m.disconnectIfUnreachable(e)
 		}
 		cancel()
 		restricted = standIn
@@ -97,6 +100,16 @@ func (m *monitor) poll(e *endpoint) {
 				m.noteStatus(e, s)
 			}
 		})
+	}
+}
+
+// disconnectIfUnreachable makes a call that needs no disk. Any answer, even an error, shows that the connection works.
+func (m *monitor) disconnectIfUnreachable(e *endpoint) {
+	ctx, cancel := context.WithTimeout(m.ctx, lateMargin)
+	defer cancel()
+	_, err := health.NewHealthClient(e.conn).Check(ctx, &health.HealthCheckRequest{})
+	if ctx.Err() != nil || status.Code(err) == codes.DeadlineExceeded {
+		m.disconnect(e.name)
 	}
 }
 

@@ -15,6 +15,7 @@ import (
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
+	health "google.golang.org/grpc/health/grpc_health_v1"
 	"google.golang.org/grpc/status"
 
 	"github.com/hquorum/hquorum/internal/base/pause"
@@ -56,6 +57,7 @@ type scene struct {
 
 	lock         sync.Mutex
 	behaviours   map[string]behaviour
+	statusDelay  time.Duration
 	used         string
 	changes      int
 	disconnected map[string]bool
@@ -72,8 +74,12 @@ func (c scripted) Invoke(ctx context.Context, _ string, _, reply any, _ ...grpc.
 	if isStatus {
 		s.Header, s.Leader = &pb.ResponseHeader{MemberId: uint64(c.name[0])}, 'a'
 	}
+	_, isPing := reply.(*health.HealthCheckResponse)
 	c.scene.lock.Lock()
-	delay, err := c.scene.behaviours[c.name](!isStatus)
+	delay, err := c.scene.behaviours[c.name](!isStatus && !isPing)
+	if isStatus {
+		delay += c.scene.statusDelay
+	}
 	c.scene.lock.Unlock()
 	if err != nil {
 		return err
@@ -205,6 +211,17 @@ func TestSilentMajorityIsDisconnected(t *testing.T) {
 		s.expect(3*time.Second, "counts a, survives 0, 0 changes, disconnected map[b:true c:true]")
 		s.set("a", slow(time.Hour, time.Hour))
 		s.expect(11*time.Second, "counts , survives -1")
+	})
+}
+
+func TestLateStatusCostsNoConnection(t *testing.T) {
+	play(t, func(s *scene) {
+		s.lock.Lock()
+		s.statusDelay = 2 * pollTimeout
+		s.lock.Unlock()
+		s.expect(time.Minute, "0 changes, disconnected map[]")
+		s.set("c", frozen)
+		s.expect(6*time.Second, "disconnected map[c:true]")
 	})
 }
 
