@@ -37,7 +37,9 @@ var planted = []mutant{
 		{"internal/shim/session/open.go", "return m.move(ctx, s, from)", "m.add(s, m.Registration())\nreturn s, nil"},
 	}},
 	{name: "the store's watch is opened without a revision", faults: []string{"shim-reset", "etcd-kill-follower", "shim-kill"}, edits: []edit{{
-		"shim/store/etcd/watch.go", "clientv3.WithRev(max(int64(from)-1, 1))", "clientv3.WithRev(0)",
+		// The first start is spared: servers that miss each other's registration fail before the round begins.
+		"shim/store/etcd/watch.go", "s.delivered.Store(int64(from) - 1)",
+		"if from > 50 {\noptions = append(options, clientv3.WithRev(0))\n}\ns.delivered.Store(int64(from) - 1)",
 	}}},
 	{name: "watches do not fire for what was compacted away", faults: []string{"compaction"}, edits: []edit{
 		{"internal/shim/replica/load.go", "missed, ok := l.recordsAfter(old.head)", "missed, ok := l.recordsAfter(old.head)\nok = false"},
