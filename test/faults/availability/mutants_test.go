@@ -36,10 +36,15 @@ var planted = []mutant{
 		{"internal/shim/conn/handshake.go", "if seen <= shown.Zxid() {", "if seen <= shown.Zxid() || true {"},
 		{"internal/shim/session/open.go", "return m.move(ctx, s, from)", "m.add(s, m.Registration())\nreturn s, nil"},
 	}},
-	{name: "the store's watch is opened without a revision", faults: []string{"shim-reset", "etcd-kill-follower", "shim-kill"}, edits: []edit{{
+	{name: "the store's watch is opened without a revision", faults: []string{"shim-kill"}, edits: []edit{{
 		// The first start is spared: servers that miss each other's registration fail before the round begins.
+		// Later, a delay makes sure that there are changes to miss.
 		"shim/store/etcd/watch.go", "s.delivered.Store(int64(from) - 1)",
-		"if from > 50 {\noptions = append(options, clientv3.WithRev(0))\n}\ns.delivered.Store(int64(from) - 1)",
+		"if from > 50 {\ntime.Sleep(time.Second)\noptions = append(options, clientv3.WithRev(0))\n}\n" +
+			"s.delivered.Store(int64(from) - 1)",
+	}, { // otherwise the replica notices the gap, and loads the tree again
+		"internal/shim/replica/apply.go", "if rec != nil && rec.Before != v.head.Zxid {",
+		"if rec != nil && rec.Before != v.head.Zxid && false {",
 	}}},
 	{name: "watches do not fire for what was compacted away", faults: []string{"compaction"}, edits: []edit{
 		{"internal/shim/replica/load.go", "missed, ok := l.recordsAfter(old.head)", "missed, ok := l.recordsAfter(old.head)\nok = false"},
