@@ -74,6 +74,8 @@ var planted = []mutant{
 		"internal/shim/crash/judge.go", "return refuse && unprompted && !p.shared", "return true || refuse && unprompted",
 	}, {
 		"internal/shim/crash/judge.go", "if t.Lives {", "if t.Lives && false {",
+	}, { // this wait outlasts the absences of the test's region servers
+		"internal/shim/crash/judge.go", "time.Since(s.since) < s.report.patience():", "false:",
 	}}},
 	{name: "a tree is loaded without its checksum", faults: []string{"flipped-bits"}, edits: []edit{
 		{"internal/shim/checksum/verify.go", "s.sealed && s.total != s.seal.total", "false"},
