@@ -48,7 +48,7 @@ func TestDepartures(t *testing.T) {
 		}
 		ctx, cancel := context.WithCancel(t.Context())
 		m := &sourcetest.Mirror{}
-		ended := follow(ctx, t, server, m, m.Roots...)
+		ended := follow(ctx, t, server, m)
 		synctest.Wait()
 		m.Log()
 		if err := c.Delete("/hbase/rs/a,1,2", -1); err != nil {
@@ -74,7 +74,7 @@ func TestDepartures(t *testing.T) {
 			t.Errorf("%+v", deleted)
 		}
 		later := &sourcetest.Mirror{}
-		again := follow(ctx, t, server, later, later.Roots...)
+		again := follow(ctx, t, server, later)
 		synctest.Wait()
 		if got := later.Departures(); !reflect.DeepEqual(got, all) {
 			t.Errorf("told later: %+v\nwant %+v", got, all)
@@ -119,7 +119,7 @@ func TestTheStoreIsAway(t *testing.T) {
 		time.Sleep(10 * time.Second)
 		ctx, cancel := context.WithCancel(t.Context())
 		m.Log()
-		again := follow(ctx, t, server, m, m.Roots...)
+		again := follow(ctx, t, server, m)
 		expect(t, m, "reset", "ready")
 		cancel()
 		if err := <-again; !errors.Is(err, context.Canceled) {

@@ -101,7 +101,7 @@ func TestClustersAreFound(t *testing.T) {
 		sourcetest.Create(t, c, "/hbase", "/hbase/hbaseid", "/app", "/app/config")
 		m := &sourcetest.Mirror{}
 		ctx, cancel := context.WithCancel(t.Context())
-		ended := follow(ctx, t, server, m, m.Roots...)
+		ended := follow(ctx, t, server, m)
 		expect(t, m, "reset", "put /hbase", "put /hbase/hbaseid", "ready")
 		sourcetest.Create(t, c, "/new", "/new/table")
 		expect(t, m)
@@ -293,7 +293,7 @@ func TestTheServerEnds(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		server := start(t, mem.New())
 		m := &sourcetest.Mirror{}
-		ended := follow(t.Context(), t, server, m, m.Roots...)
+		ended := follow(t.Context(), t, server, m)
 		synctest.Wait()
 		if err := server.Close(); err != nil {
 			t.Fatal(err)
