@@ -30,7 +30,7 @@ type endpoint struct {
 
 	status     *pb.StatusResponse // the last answer; nil before the first
 	restricted bool               // only root may ask for the status
-	silent     bool               // it has not answered the last poll
+	silent     bool               // the last poll has failed, and not merely waited for the disk
 	leaderless int                // answers in a row without a leader
 	refusal    error              // of a certificate, login or permission
 	gauges     gauges

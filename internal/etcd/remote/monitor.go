@@ -89,10 +89,14 @@ func (m *monitor) poll(e *endpoint) {
 	for restricted := false; pause.For(m.ctx, pollInterval) == nil; {
 		ctx, cancel := context.WithTimeout(m.ctx, pollTimeout)
 		s, standIn, err := askStatus(ctx, e.conn, restricted)
-		if errors.Is(ctx.Err(), context.DeadlineExceeded) && err != nil && len(m.endpoints) > 1 {
-			m.disconnectIfUnreachable(e)
-		}
+		late := timedOut(ctx, err)
 		cancel()
+		if late && m.answersPing(e) {
+			continue // the member waits for its disk, so only its reads can tell whether it works
+		}
+		if late && len(m.endpoints) > 1 {
+			m.disconnect(e.name)
+		}
 		restricted = standIn
 		m.update(func() {
 			if e.silent = err != nil; err == nil {
@@ -103,14 +107,17 @@ func (m *monitor) poll(e *endpoint) {
 	}
 }
 
-// disconnectIfUnreachable makes a call that needs no disk. Any answer, even an error, shows that the connection works.
-func (m *monitor) disconnectIfUnreachable(e *endpoint) {
+// answersPing makes a call that needs no disk. Any answer, even an error, shows that the connection works.
+func (m *monitor) answersPing(e *endpoint) bool {
 	ctx, cancel := context.WithTimeout(m.ctx, lateMargin)
 	defer cancel()
 	_, err := health.NewHealthClient(e.conn).Check(ctx, &health.HealthCheckRequest{})
-	if ctx.Err() != nil || status.Code(err) == codes.DeadlineExceeded {
-		m.disconnect(e.name)
-	}
+	return !timedOut(ctx, err)
+}
+
+// timedOut reports whether a call has failed for lack of time. gRPC can notice that before ctx does.
+func timedOut(ctx context.Context, err error) bool {
+	return err != nil && errors.Is(ctx.Err(), context.DeadlineExceeded) || status.Code(err) == codes.DeadlineExceeded
 }
 
 // noteStatus records a member's answer. The caller holds m.mu.

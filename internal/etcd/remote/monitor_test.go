@@ -214,14 +214,16 @@ func TestSilentMajorityIsDisconnected(t *testing.T) {
 	})
 }
 
-func TestLateStatusCostsNoConnection(t *testing.T) {
+func TestLateStatusIsNoSilence(t *testing.T) {
 	play(t, func(s *scene) {
 		s.lock.Lock()
 		s.statusDelay = 2 * pollTimeout
 		s.lock.Unlock()
-		s.expect(time.Minute, "0 changes, disconnected map[]")
+		s.expect(time.Minute, "counts abc, survives 1, 0 changes, disconnected map[]")
 		s.set("c", frozen)
-		s.expect(6*time.Second, "disconnected map[c:true]")
+		s.expect(3*time.Second, "counts ab, survives 0, 1 changes, disconnected map[c:true]")
+		s.set("ab", slow(time.Hour, time.Hour))
+		s.expect(11*time.Second, "counts , survives -1")
 	})
 }
 
