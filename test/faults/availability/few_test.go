@@ -86,16 +86,23 @@ func (w *world) elect(home int) (*election.Term, error) {
 	return candidate.Campaign(w.ctx)
 }
 
-// fallSilent makes a client hang and another one crash, on each server. overdue waits until their ephemeral znodes are
-// gone, and returns the longest that one has outlived its timeout.
-func (w *world) fallSilent() (overdue func() time.Duration, err error) {
-	var due sync.Map // by the name of the znode
+// silentSession is the session of a client that has hung or crashed.
+type silentSession struct {
+	timeout time.Duration
+	since   time.Time
+	overdue time.Duration // how long it has outlived its timeout
+}
+
+// fallSilent makes a client hang and another one crash, on each server. ended waits until their ephemeral znodes are
+// gone.
+func (w *world) fallSilent() (ended func() []silentSession, err error) {
+	var due sync.Map // of silentSession, by the name of the znode
 	for _, s := range w.servers {
 		for _, timeout := range []time.Duration{hungTimeout, crashedTimeout} {
 			c := w.newClient(fmt.Sprint("silent-", s.name, "-", timeout), s.index, w.split(), timeout)
 			w.living.Go(func() { c.Run(w.ctx) })
 			w.await(patience, c.Idle)
-			due.Store(c.Name, time.Now().Add(timeout))
+			due.Store(c.Name, silentSession{timeout: timeout, since: time.Now()})
 			got, ok := c.Call(w.ctx, wire.Op{Code: wire.Create, Path: "/" + c.Name, ACL: openACL, Flags: 1})
 			if !ok || got[0].Lost || got[0].Err != wire.OK {
 				return nil, fmt.Errorf("%s cannot create its znode: %v", c.Name, got)
@@ -106,38 +113,39 @@ func (w *world) fallSilent() (overdue func() time.Duration, err error) {
 			}
 		}
 	}
-	late := make(chan time.Duration, 2*len(w.servers))
+	late := make(chan silentSession, 2*len(w.servers))
 	for _, s := range w.servers {
 		w.add("o"+s.name, s.index, func(c *client, ctx context.Context) { c.noticeEnds(ctx, &due, late) })
 	}
-	return func() (longest time.Duration) {
+	return func() (all []silentSession) {
 		for range cap(late) {
 			select {
-			case d := <-late:
-				longest = max(longest, d)
+			case s := <-late:
+				all = append(all, s)
 			case <-time.After(patience):
 				w.fail(errors.New("a silent session has not ended, even after the repair"))
-				return patience
+				return append(all, silentSession{overdue: patience})
 			}
 		}
-		return longest
+		return all
 	}, nil
 }
 
 // noticeEnds takes the znodes that are gone out of due, and reports how late each has gone.
-func (c *client) noticeEnds(ctx context.Context, due *sync.Map, late chan<- time.Duration) {
+func (c *client) noticeEnds(ctx context.Context, due *sync.Map, late chan<- silentSession) {
 	for pause.For(ctx, 250*ms) == nil {
 		got, ok := c.Call(ctx, wire.Op{Code: wire.GetChildren, Path: "/"})
-		for name, at := range due.Range {
+		for name, entry := range due.Range {
 			if !ok || got[0].Lost || got[0].Err != wire.OK || slices.Contains(got[0].Reply.Children, name.(string)) {
 				continue
 			}
-			first, d := due.CompareAndDelete(name, at), time.Since(at.(time.Time))
+			first, s := due.CompareAndDelete(name, entry), entry.(silentSession)
+			s.overdue = time.Since(s.since) - s.timeout
 			if first {
-				late <- d
+				late <- s
 			}
-			if d < 0 {
-				c.w.fail(fmt.Errorf("the session of %s has ended %v early", name, -d))
+			if s.overdue < 0 {
+				c.w.fail(fmt.Errorf("the session of %s has ended %v early", name, -s.overdue))
 			}
 		}
 	}

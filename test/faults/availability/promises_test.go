@@ -32,7 +32,7 @@ var (
 	// abandoned is promised for one that cannot. ZooKeeper's client leaves it after 2/3 of 40 s, and rests up to 2 s.
 	abandoned = leftWithin(30 * time.Second)
 	// endured is promised if all are slow.
-	endured = all(noSessionLost, silentEnd(crashedTimeout+20*time.Second), drops(0))
+	endured = all(noSessionLost, silentEndByTwiceTheTimeout, drops(0), nobodyIsDown)
 	// unharmed is promised if clients need not notice anything.
 	unharmed = all(noSessionLost, silentEnd(20*time.Second), drops(0))
 )
@@ -62,7 +62,17 @@ func noSessionLost(t *testing.T, got, _ *outcome) {
 }
 
 func silentEnd(limit time.Duration) promise {
-	return func(t *testing.T, got, _ *outcome) { atMost(t, "a silent session's extra time", got.overdue, limit) }
+	return func(t *testing.T, got, _ *outcome) {
+		for _, s := range got.silent {
+			atMost(t, "a silent session's extra time", s.overdue, limit)
+		}
+	}
+}
+
+func silentEndByTwiceTheTimeout(t *testing.T, got, _ *outcome) {
+	for _, s := range got.silent {
+		atMost(t, "the extra time of a silent session of "+s.timeout.String(), s.overdue, s.timeout+20*time.Second)
+	}
 }
 
 func fastWithin(limit time.Duration) promise {
@@ -91,6 +101,15 @@ func says(text string) promise {
 		if !strings.Contains(got.status, text) {
 			t.Errorf("status: got\n%s\nwant %q", got.status, text)
 		}
+	}
+}
+
+// absence finds the rules of status that report a lost majority, or a member that is down.
+var absence = regexp.MustCompile(`\bQ[12]\b`)
+
+func nobodyIsDown(t *testing.T, got, _ *outcome) {
+	if !complaints.MatchString(got.status) || absence.MatchString(got.status) {
+		t.Errorf("status: got\n%s\nwant a quorum in which no member is down", got.status)
 	}
 }
 

@@ -18,12 +18,12 @@ type outcome struct {
 	write, read time.Duration // the longest waits
 	followers   time.Duration // the longest wait of the writers that began on a follower
 	slow        time.Duration // from the start of the trouble until the last slow answer
-	overdue     time.Duration // the longest that a silent session has outlived its timeout
 	whole       time.Duration // from the end of the trouble until each server had taken a new session's write
 
 	disconnects, expired, elections, exits int
 	deposed                                error // why the Go master has lost its office
 
+	silent          []silentSession
 	victims, others []*server
 	status          string // what a good server said shortly before the repair
 }
@@ -42,8 +42,12 @@ const columns = "  write  on followers    read  slow for  overdue  disconnects  
 
 // String returns a row under columns.
 func (o *outcome) String() string {
+	var overdue time.Duration
+	for _, s := range o.silent {
+		overdue = max(overdue, s.overdue)
+	}
 	return fmt.Sprintf("%7.2f %13.2f %7.2f %9.1f %8.1f %12d %8d %10d %6d %12.1f", o.write.Seconds(),
-		o.followers.Seconds(), o.read.Seconds(), o.slow.Seconds(), o.overdue.Seconds(), o.disconnects, o.expired,
+		o.followers.Seconds(), o.read.Seconds(), o.slow.Seconds(), overdue.Seconds(), o.disconnects, o.expired,
 		o.elections, o.exits, o.whole.Seconds())
 }
 
@@ -63,7 +67,7 @@ func (c *clients) suffer(what cell) (o *outcome, err error) {
 	o.victims = what.victims.of(c.site)
 	o.others = without(c.all(), o.victims...)
 	term, err := w.elect(o.victims[len(o.victims)-1].index)
-	overdue, silenceErr := w.fallSilent()
+	ended, silenceErr := w.fallSilent()
 	err = errors.Join(err, silenceErr, c.settle(new(outcome)))
 	if err != nil {
 		return o, err
@@ -79,7 +83,7 @@ func (c *clients) suffer(what cell) (o *outcome, err error) {
 	asking.Wait()
 	_, after, leaderErr := c.leading()
 	err = errors.Join(err, leaderErr, c.settle(o))
-	o.elections, o.deposed, o.overdue = after-before, term.Reason(), overdue()
+	o.elections, o.deposed, o.silent = after-before, term.Reason(), ended()
 	for _, s := range c.servers {
 		o.exits += int(s.exits.Load())
 	}
