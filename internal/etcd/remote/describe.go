@@ -72,7 +72,9 @@ func (m *monitor) problemOf(e *endpoint, now time.Time) string {
 	minority := func(bad func(*endpoint) bool) bool {
 		return len(without(m.endpoints, bad)) >= majority(len(m.endpoints))
 	}
-	asLate := func(o *endpoint) bool { return o.lags(now) && lateFactor*o.late > e.late }
+	asLate := func(o *endpoint) bool {
+		return o.lags(now) && lateFactor*o.late > e.late || o.gauges.flush >= minSlowFlush
+	}
 	asSlow := func(o *endpoint) bool { return o.gauges.flush == 0 || lateFactor*o.gauges.flush > e.gauges.flush }
 	switch {
 	case e.refusal != nil:

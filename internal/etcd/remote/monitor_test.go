@@ -119,6 +119,16 @@ func (s *scene) set(names string, b behaviour) {
 	}
 }
 
+// flushing makes the members' metrics report these mean flushes.
+func (s *scene) flushing(seconds ...float64) {
+	const name = "etcd_disk_wal_fsync_duration_seconds"
+	for i, e := range s.endpoints {
+		text := fmt.Sprintf("%s_sum %g\n%s_count 1010\n", name, 1+10*seconds[i], name)
+		g := parseGauges(strings.NewReader(text)).after(gauges{flushes: 1000, flushSeconds: 1})
+		s.update(func() { e.gauges = g })
+	}
+}
+
 // expect lets some time pass, and looks for want in a summary of the state.
 func (s *scene) expect(after time.Duration, want string) {
 	s.t.Helper()
@@ -267,17 +277,20 @@ func TestAlarm(t *testing.T) {
 // A slow leader delays all reads alike, so only its metrics reveal it.
 func TestSlowDiskIsNamed(t *testing.T) {
 	play(t, func(s *scene) {
-		flushing := func(seconds ...float64) {
-			const name = "etcd_disk_wal_fsync_duration_seconds"
-			for i, e := range s.endpoints {
-				text := fmt.Sprintf("%s_sum %g\n%s_count 1010\n", name, 1+10*seconds[i], name)
-				g := parseGauges(strings.NewReader(text)).after(gauges{flushes: 1000, flushSeconds: 1})
-				s.update(func() { e.gauges = g })
-			}
-		}
-		flushing(0.7, 0.002, 0.004)
+		s.flushing(0.7, 0.002, 0.004)
 		s.expect(0, "counts bc, survives 0")
-		flushing(0.7, 0.5, 0.4)
+		s.flushing(0.7, 0.5, 0.4)
 		s.expect(0, "counts abc, survives 1")
+	})
+}
+
+// Among slow disks, a member can lose many races by chance.
+func TestLateReadsCountOnlyBesideFastDisks(t *testing.T) {
+	play(t, func(s *scene) {
+		s.flushing(1, 1, 1)
+		s.set("c", slow(time.Second, time.Second))
+		s.expect(time.Minute, "counts abc, survives 1")
+		s.flushing(0.002, 0.002, 0.002)
+		s.expect(0, "counts ab, survives 0")
 	})
 }
