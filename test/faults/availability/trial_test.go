@@ -90,10 +90,11 @@ func (c *clients) suffer(what cell) (o *outcome, err error) {
 	return o, errors.Join(err, w.judgeFew())
 }
 
-// statusAfter waits, and returns the output of hquorum status on a good server: the leader, if possible.
+// statusAfter waits, and returns the output of hquorum status. It prefers a good server, and among those the leader.
 func (q *site) statusAfter(d time.Duration, victims []*server) string {
 	time.Sleep(d)
-	for _, s := range without(append([]*server{q.leader}, q.servers...), victims...) {
+	good := without(append([]*server{q.leader}, q.servers...), victims...)
+	for _, s := range append(good, victims...) {
 		if s.hquorum != nil {
 			return s.ask("status")
 		}
