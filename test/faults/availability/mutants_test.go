@@ -42,9 +42,6 @@ var planted = []mutant{
 		"shim/store/etcd/watch.go", "s.delivered.Store(int64(from) - 1)",
 		"if from > 50 {\ntime.Sleep(time.Second)\noptions = append(options, clientv3.WithRev(0))\n}\n" +
 			"s.delivered.Store(int64(from) - 1)",
-	}, { // otherwise the replica notices the gap, and loads the tree again
-		"internal/shim/replica/apply.go", "if rec != nil && rec.Before != v.head.Zxid {",
-		"if rec != nil && rec.Before != v.head.Zxid && false {",
 	}}},
 	{name: "watches do not fire for what was compacted away", faults: []string{"compaction"}, edits: []edit{
 		{"internal/shim/replica/load.go", "missed, ok := l.recordsAfter(old.head)", "missed, ok := l.recordsAfter(old.head)\nok = false"},
