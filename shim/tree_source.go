@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/internal/shim/replica"
+	"github.com/hquorum/hquorum/internal/shim/serving"
 	"github.com/hquorum/hquorum/shim/tree"
 	"github.com/hquorum/hquorum/shim/znode"
 )
@@ -84,7 +85,7 @@ func (s *Server) FollowTree(ctx context.Context, scope TreeScope, sink TreeSink)
 			case <-ctx.Done():
 				return ctx.Err()
 			case <-s.ctx.Done():
-				return errClosed
+				return serving.ErrClosed
 			}
 		}
 	}
@@ -109,7 +110,7 @@ func (s *Server) tellTree(ctx context.Context, f *treeFollower, sink TreeSink) e
 		case ctx.Err() != nil:
 			return ctx.Err()
 		case s.ctx.Err() != nil:
-			return errClosed
+			return serving.ErrClosed
 		}
 	}
 	return nil

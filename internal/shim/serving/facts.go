@@ -1,0 +1,76 @@
+package serving
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/hquorum/hquorum/internal/base/duration"
+	"github.com/hquorum/hquorum/internal/base/patience"
+	"github.com/hquorum/hquorum/shim/store"
+)
+
+// Facts are all that a decision depends on.
+type Facts struct {
+	Tick        time.Duration // tickTime
+	Silence     time.Duration // since the oldest unanswered probe
+	Unconfirmed time.Duration // since the replica was last known to be current
+	Journal     time.Duration // for which the journal's disk has not answered
+	Unleased    time.Duration // since the lease ended
+
+	Probe    error // why the last probe failed
+	Lease    error // why the server has no lease
+	Withheld error // why its tree must not be shown for now
+	Retired  error // why its tree must never be shown again
+	Aside    error // why the other servers seem to be clearly faster
+
+	Copy      bool // the tree belongs to a ZooKeeper
+	Listening bool // clients have a way to connect
+	Stopping  bool
+}
+
+// refused reports whether the store has refused connections for half a tick. Unlike silence, that is evidence.
+func (f Facts) refused() bool {
+	return f.Silence >= f.Tick/2 && errors.Is(f.Probe, store.ErrUnreachable)
+}
+
+func (f Facts) excluded() error { return cmp.Or(f.Withheld, f.Aside) }
+
+// obstacle returns why the server cannot serve even if the store answers, or nil.
+func (f Facts) obstacle() error {
+	if f.Journal >= patience.For(f.Tick).Stale {
+		return fmt.Errorf("the disk of the journal has not answered for %v", f.Journal.Round(time.Second))
+	}
+	return cmp.Or(f.excluded(), f.Lease)
+}
+
+// doubt returns why the server cannot vouch for its answers, or nil.
+func (f Facts) doubt() error {
+	if f.Unconfirmed > patience.For(f.Tick).Stale {
+		return f.silent()
+	}
+	return f.obstacle()
+}
+
+func (f Facts) silent() error {
+	return &awayError{f.Unconfirmed.Truncate(time.Second), cmp.Or(f.Probe, errSilent)}
+}
+
+var errSilent = errors.New("it is slow, or does not answer")
+
+// awayError says for how long the store has been out of reach, and why.
+type awayError struct {
+	lasted time.Duration
+	cause  error
+}
+
+func (e *awayError) Error() string {
+	var worded interface{ Lasting(time.Duration) string }
+	if errors.As(e.cause, &worded) {
+		return worded.Lasting(e.lasted)
+	}
+	return fmt.Sprintf("the store has been out of reach for %s: %v", duration.Text(e.lasted), e.cause)
+}
+
+func (e *awayError) Unwrap() error { return e.cause }

@@ -1,0 +1,77 @@
+package shim
+
+import (
+	"time"
+
+	"github.com/hquorum/hquorum/internal/shim/serving"
+)
+
+// facts takes no lock, so it works even if the rest of the server hangs.
+func (s *Server) facts() serving.Facts {
+	return serving.Facts{
+		Tick: s.cfg.TickTime, Silence: s.silence(), Unconfirmed: time.Since(s.confirmed.Time()),
+		Journal: s.committer.JournalStall(), Unleased: time.Duration(s.unleased.Load()),
+		Probe: s.probed.get(), Lease: s.sessions.Alive(),
+		Withheld: s.withheld.get(), Aside: s.aside.get(), Retired: s.store.reason(),
+		Copy: s.replica.Source() != nil, Listening: s.listening.Load() || !s.cfg.AwaitListener, Stopping: s.stopped(),
+	}
+}
+
+func (s *Server) duties() serving.Duties { return s.state.Load().Duties(s.facts()) }
+
+// suspended implements parts.Parts.Suspended.
+func (s *Server) suspended() error { return s.state.Load().Why }
+
+// step is the only function that changes whether clients are served.
+func (s *Server) step(e serving.Event) {
+	s.switching.Lock()
+	old, f := *s.state.Load(), s.facts()
+	next := old.Next(e, f)
+	s.countOutage(next.Mode, max(f.Journal, f.Silence))
+	if next.Mode == serving.Open && old.Mode != serving.Open {
+		s.sessions.Refresh() // before they age again
+	}
+	s.state.Store(&next)
+	s.perform(next.Duties(f))
+	s.switching.Unlock()
+	s.logStep(old, next) // last, because the log may be on the disk that hangs
+}
+
+// perform brings the parts in line with their duties. Repeating it changes nothing.
+func (s *Server) perform(d serving.Duties) {
+	if d.Admits {
+		s.relay.Resume()
+		s.hub.Resume()
+	} else {
+		s.hub.Suspend()
+		s.relay.Suspend()
+	}
+	if d.Resigns {
+		s.sessions.Resign()
+	}
+}
+
+// countOutage keeps the record of outages. A long stall is one, too, although the clients stay connected.
+func (s *Server) countOutage(mode serving.Mode, stall time.Duration) {
+	switch now := time.Now(); {
+	case mode == serving.Copy, mode == serving.Copying:
+		s.gauges.away.standBy(now)
+	case mode != serving.Open, stall >= s.limits.Stale:
+		s.gauges.away.begin(now.Add(-stall), now)
+	default:
+		s.gauges.away.end(now)
+	}
+}
+
+func (s *Server) logStep(old, next serving.State) {
+	switch {
+	case next.Mode == old.Mode, next.Mode == serving.Closed:
+	case next.Mode == serving.Open:
+		s.log.Info().Msg("clients are served again")
+	case old.Mode != serving.Open:
+	case next.Mode == serving.Copy:
+		s.log.Info().Msg("this is a copy of a ZooKeeper's tree: no client is served")
+	default:
+		s.log.Error().Err(next.Why).Msg("clients are sent away")
+	}
+}
