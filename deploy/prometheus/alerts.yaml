@@ -38,10 +38,11 @@ groups:
           description: "`hquorum doctor` names the members that are missing."
           runbook_url: https://github.com/hquorum/hquorum/blob/main/docs/observability.md#hquorumsurvivesnofailure
       - alert: HquorumNotServing
+        # This alert and the next are about one server. HquorumNobodyServes pages for an outage.
         expr: hquorum_serving == 0 and hquorum_read_only == 0
         for: 30s
         labels:
-          severity: critical
+          severity: warning
         annotations:
           summary: "hquorum on {{ $labels.instance }} does not serve clients"
           description: "It sends its clients to other servers. /readyz says why."
@@ -50,7 +51,7 @@ groups:
         expr: hquorum_read_only == 1
         for: 30s
         labels:
-          severity: critical
+          severity: warning
         annotations:
           summary: "hquorum on {{ $labels.instance }} is read-only"
           description: "It cannot reach etcd, and accepts no writes. /readyz says for how long."
@@ -128,8 +129,8 @@ groups:
           description: "When it reaches the quota, etcd refuses all writes."
           runbook_url: https://github.com/hquorum/hquorum/blob/main/docs/observability.md#hquorumdatabasenearlyfull
       - alert: HquorumQuorumNeedsCare
-        # The findings that no other alert covers: certificates, lost writes, compaction and endpoints.
-        expr: max by (job, namespace, rule, name) (hquorum_quorum_problems{rule=~"Q6|Q10|Q18|Q19"}) > 0
+        # The findings that no other alert covers: a slow member, certificates, lost writes, compaction and endpoints.
+        expr: max by (job, namespace, rule, name) (hquorum_quorum_problems{rule=~"Q2|Q6|Q10|Q18|Q19"}) > 0
         for: 10m
         labels:
           severity: warning

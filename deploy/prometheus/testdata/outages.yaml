@@ -167,3 +167,44 @@ tests:
         exp_samples:
           - {labels: '{part="model"}', value: 1}
           - {labels: '{part="guard"}', value: 1}
+  - name: a member that has stepped aside pages nobody
+    interval: 1m
+    input_series:
+      - {series: 'hquorum_serving{job="hquorum",instance="m0"}', values: 1+0x30}
+      - {series: 'hquorum_serving{job="hquorum",instance="m1"}', values: 1+0x30}
+      - {series: 'hquorum_read_only{job="hquorum",instance="m1"}', values: 0+0x30}
+      - {series: 'hquorum_disk_trouble{job="hquorum",instance="m1"}', values: 0+0x9 1+0x20}
+      - {series: 'hquorum_quorum_problems{job="hquorum",instance="m0",rule="Q2",name="member-down"}', values: 0+0x9 1+0x20}
+    promql_expr_test:
+      - expr: &severities count by (alertname, severity) (ALERTS{alertstate="firing"})
+        eval_time: 25m
+        exp_samples:
+          - {labels: '{alertname="HquorumDiskTrouble",severity="warning"}', value: 1}
+          - {labels: '{alertname="HquorumQuorumNeedsCare",severity="warning"}', value: 1}
+  - name: members that do not serve page nobody while another does
+    interval: 1m
+    input_series:
+      - {series: 'hquorum_serving{job="hquorum",instance="m0"}', values: 1+0x30}
+      - {series: 'hquorum_serving{job="hquorum",instance="m1"}', values: 1+0x9 0+0x20}
+      - {series: 'hquorum_read_only{job="hquorum",instance="m1"}', values: 0+0x9 1+0x20}
+      - {series: 'hquorum_serving{job="hquorum",instance="m2"}', values: 1+0x9 0+0x20}
+      - {series: 'hquorum_read_only{job="hquorum",instance="m2"}', values: 0+0x30}
+    promql_expr_test:
+      - expr: *severities
+        eval_time: 25m
+        exp_samples:
+          - {labels: '{alertname="HquorumNotServing",severity="warning"}', value: 1}
+          - {labels: '{alertname="HquorumReadOnly",severity="warning"}', value: 1}
+  - name: a quorum that is read-only pages
+    interval: 1m
+    input_series:
+      - {series: 'hquorum_serving{job="hquorum",instance="m0"}', values: 1+0x9 0+0x20}
+      - {series: 'hquorum_read_only{job="hquorum",instance="m0"}', values: 0+0x9 1+0x20}
+      - {series: 'hquorum_serving{job="hquorum",instance="m1"}', values: 1+0x9 0+0x20}
+      - {series: 'hquorum_read_only{job="hquorum",instance="m1"}', values: 0+0x9 1+0x20}
+    promql_expr_test:
+      - expr: *severities
+        eval_time: 25m
+        exp_samples:
+          - {labels: '{alertname="HquorumNobodyServes",severity="critical"}', value: 1}
+          - {labels: '{alertname="HquorumReadOnly",severity="warning"}', value: 2}
