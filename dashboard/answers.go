@@ -85,7 +85,7 @@ func (v *pageView) Session(id hbasemodel.SessionID) *hbasemodel.Session {
 // untold gives why the times of sessions are not known, "" if they are.
 func (v *pageView) untold() string {
 	if v.Gone() {
-		return "the quorum is unreachable."
+		return "no current data is arriving."
 	}
 	s, err := v.sessions()
 	switch {

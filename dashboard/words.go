@@ -17,11 +17,13 @@ import (
 	"github.com/hquorum/hquorum/internal/hbase/condition"
 	"github.com/hquorum/hquorum/internal/hbase/incident"
 	"github.com/hquorum/hquorum/internal/hbase/report"
+	"github.com/hquorum/hquorum/internal/member/fitness"
 	"github.com/hquorum/hquorum/lookout"
 )
 
 // words are the functions of the templates.
 var words = template.FuncMap{
+	"aside":   fitness.SaysAside,
 	"asset":   asset,
 	"time":    timeTag,
 	"prose":   prose,

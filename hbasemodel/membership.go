@@ -49,7 +49,8 @@ const (
 type Member struct {
 	Name string     `json:"name"`
 	Role MemberRole `json:"role" enum:"leader,follower,learner"`
-	// Up means that the member counts. With an embedded etcd, it must serve, and have the quorum's tree.
+	// Up means that the member counts. With an embedded etcd, it must serve, have the quorum's tree, and
+	// not have stepped aside.
 	Up bool `json:"up"`
 	// Since is when the member started or, if it is down, when it was first missed.
 	Since   time.Time `json:"since,omitzero" doc:"when it started, or when it was first missed"`

@@ -34,21 +34,22 @@ func (s *Server) step(e serving.Event) {
 	s.state.Store(&next)
 	s.perform(next.Duties(f))
 	s.switching.Unlock()
-	s.logStep(old, next) // last, because the log may be on the disk that hangs
+	s.logStep(old, next, f) // last, because the log may be on the disk that hangs
 }
 
 // perform brings the parts in line with their duties. Repeating it changes nothing.
 func (s *Server) perform(d serving.Duties) {
-	if d.Admits {
+	if d.Relays {
 		s.relay.Resume()
+	} else {
+		s.relay.Suspend()
+	}
+	if d.Admits {
 		s.hub.Resume()
 	} else {
 		s.hub.Suspend()
-		s.relay.Suspend()
 	}
-	if d.Resigns {
-		s.sessions.Resign()
-	}
+	s.sessions.StandAside(d.Sheds)
 }
 
 // countOutage keeps the record of outages. A long stall is one, too, although the clients stay connected.
@@ -63,7 +64,13 @@ func (s *Server) countOutage(mode serving.Mode, stall time.Duration) {
 	}
 }
 
-func (s *Server) logStep(old, next serving.State) {
+func (s *Server) logStep(old, next serving.State, f serving.Facts) {
+	switch {
+	case next.Aside && !old.Aside:
+		s.log.Warn().Err(f.Aside).Msg("clients are asked to move to the other servers")
+	case old.Aside && !next.Aside:
+		s.log.Info().Msg("clients are no longer asked to move")
+	}
 	switch {
 	case next.Mode == old.Mode, next.Mode == serving.Closed:
 	case next.Mode == serving.Open:

@@ -32,3 +32,24 @@ func TestWithheldTreeIsNotServed(t *testing.T) {
 		}
 	})
 }
+
+func TestWithheldServerLeavesItsSessionsToTheOthers(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		ann, bob := neighbours(t)
+		defer ann.Close()
+		defer bob.Close()
+		silent := holder(t, bob.Server, 10*time.Second)
+		bob.Parts().Withhold(errors.New("its tree differs"))
+		silent.Closed()
+		time.Sleep(7 * time.Second)
+		if got := ann.replica.Servers(); len(got) != 1 {
+			t.Errorf("got the servers %v; want only ann", got)
+		}
+		wantLock(t, ann.Server, "while its client may move", true)
+		time.Sleep(10 * time.Second)
+		wantLock(t, ann.Server, "after its timeout", false)
+		bob.Parts().Withhold(nil)
+		time.Sleep(time.Second)
+		mustCreate(client(t, bob.Server), "/back", 0)
+	})
+}

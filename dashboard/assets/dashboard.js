@@ -214,8 +214,9 @@
   let title = "";
   function tell() {
     const away = gone(), critical = $("#nav .badge.critical")?.textContent.trim();
-    status(away ? "gone" : "live", away ? "quorum unreachable" : "live");
-    const worst = away ? "quorum unreachable" : critical;
+    const why = $("#state .banner.gone")?.dataset.status ?? "quorum unreachable";
+    status(away ? "gone" : "live", away ? why : "live");
+    const worst = away ? why : critical;
     document.title = worst ? "(" + worst + ") " + title : title;
   }
   const tellLost = () => { if (lostSince !== null) $("[data-offline]").textContent = span(Date.now() - lostSince) + " ago"; };

@@ -10,6 +10,7 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/base/duration"
+	"github.com/hquorum/hquorum/internal/member/fitness"
 )
 
 const (
@@ -44,7 +45,7 @@ var memberRules = []Rule{
 	},
 	{
 		ID: "Q2", Name: "member-down", Severity: Warning,
-		When:        "A member is down, and the others still have a majority.",
+		When:        "A member is down or has stepped aside, and the others still have a majority.",
 		Explanation: "The quorum still has its majority, but less to spare.",
 		Advice:      "Start the member, or replace its machine. Restart no other member until it is back.",
 		look:        ofQuorum(memberDown),
@@ -67,9 +68,8 @@ var memberRules = []Rule{
 		ID: "Q5", Name: "member-disk", Severity: Warning,
 		When:        figures("A member's disk is slow, or has less than %v GiB free.", minDiskFreeBytes>>30),
 		Explanation: "Every write waits for the disks of a majority, and a member whose disk is full stops.",
-		Advice:      "Free some space, and keep other programs away from the disk of --data-dir.",
-		look: ofQuorum(eachServer(diskProblem, "Keep other programs away from the disk of that etcd member, or "+
-			"replace it. If the member leads, run `etcdctl move-leader` first.")),
+		Advice:      "Keep other programs away from the disk of --data-dir, or give hquorum a better disk.",
+		look:        ofQuorum(badDisks),
 	},
 	{
 		ID: "Q6", Name: "certificate-ends", Severity: Warning,
@@ -226,6 +226,10 @@ const startEtcd = "Start the missing members of your etcd or PD, or repair their
 
 // adviceFor returns the advice for a member that does not count although it runs, or "".
 func adviceFor(member hbasemodel.Member) string {
+	if fitness.SaysAside(member.Problem) {
+		return "The other members serve, so this is not urgent. Check this machine's disk, network, CPU and memory. " +
+			"It returns by itself when it is fast again, or is needed. Restart no other member until then."
+	}
 	if member.Unready == "" {
 		return ""
 	}
@@ -233,10 +237,10 @@ func adviceFor(member hbasemodel.Member) string {
 		"and memory. Restart no other member until it is back."
 }
 
-// absentees returns a finding for each server that is down.
+// absentees returns a finding for each server that is down, or has stepped aside.
 func absentees(m *hbasemodel.Membership) (all []finding) {
 	for _, member := range m.Members {
-		if !member.Up {
+		if !member.Up || fitness.SaysAside(member.Problem) {
 			all = append(all, finding{
 				subject: member.Name, summary: member.Name + " " + member.Problem, since: member.Since,
 				advice: adviceFor(member),
@@ -349,13 +353,6 @@ func eachMember(problem func(hbasemodel.Member, time.Time) string) func(*hbasemo
 		}
 		return all
 	}
-}
-
-func diskProblem(m hbasemodel.Member, _ time.Time) string {
-	if m.DiskProblem == "" && m.DiskFree > 0 && m.DiskFree < minDiskFreeBytes {
-		return fmt.Sprintf("the disk has only %d MiB free", m.DiskFree>>20)
-	}
-	return m.DiskProblem
 }
 
 func certificateProblem(m hbasemodel.Member, now time.Time) string {

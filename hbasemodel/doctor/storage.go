@@ -2,6 +2,7 @@ package doctor
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -11,6 +12,7 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/base/duration"
 	"github.com/hquorum/hquorum/internal/base/english"
+	"github.com/hquorum/hquorum/internal/member/fitness"
 )
 
 const (
@@ -57,7 +59,7 @@ func notReady(m *hbasemodel.Membership, _ time.Time) (all []finding) {
 	for _, member := range m.Members {
 		named := func(cause string) bool { return cause != "" && strings.Contains(member.Unready, cause) }
 		if member.Unready == "" || !member.Up || m.Survives < 0 || named(member.StorageProblem) ||
-			named(member.PortProblem) {
+			named(member.PortProblem) || fitness.SaysAside(member.Problem) {
 			continue
 		}
 		f := finding{subject: member.Name, summary: member.Name + " is " + member.Unready}
@@ -70,6 +72,30 @@ func notReady(m *hbasemodel.Membership, _ time.Time) (all []finding) {
 		all = append(all, f)
 	}
 	return all
+}
+
+// badDisks advises freeing space only where it is short.
+func badDisks(m *hbasemodel.Membership, now time.Time) []finding {
+	all := eachServer(diskProblem, "Keep other programs away from the disk of that etcd member, or replace it. If "+
+		"the member leads, run `etcdctl move-leader` first.")(m, now)
+	for i, f := range all {
+		if slices.ContainsFunc(m.Members, func(m hbasemodel.Member) bool { return m.Name == f.subject && cramped(m) }) {
+			all[i].advice = "Free some space on the disk of --data-dir, but delete nothing below etcd/."
+		}
+	}
+	return all
+}
+
+// cramped reports whether a member is short of space. A DiskFree of 0 may also mean that it is not known.
+func cramped(m hbasemodel.Member) bool {
+	return m.DiskFree > 0 && m.DiskFree < minDiskFreeBytes || strings.Contains(m.DiskProblem, "no space left")
+}
+
+func diskProblem(m hbasemodel.Member, _ time.Time) string {
+	if m.DiskProblem == "" && cramped(m) {
+		return fmt.Sprintf("the disk has only %d MiB free", m.DiskFree>>20)
+	}
+	return m.DiskProblem
 }
 
 func nearlyFull(m *hbasemodel.Membership, _ time.Time) (all []finding) {

@@ -21,6 +21,7 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/base/pause"
 	"github.com/hquorum/hquorum/internal/base/signals"
+	"github.com/hquorum/hquorum/internal/member/fitness"
 	"github.com/hquorum/hquorum/lookout"
 )
 
@@ -207,8 +208,19 @@ func (j *job) warn(body []byte) error {
 	if err != nil || of.State.Phase != lookout.Gone {
 		return err
 	}
-	j.line("%s", j.paint(cell{Clean(fmt.Sprintf("The quorum has been unreachable for %s (%s). This is the last known state.", j.lasted(of.State.Since), of.State.Problem)), red}))
+	who, how := j.absence(of.State.Problem, of.State.Since)
+	warning := fmt.Sprintf("The %s has been %s (%s). This is the last known state.", who, how, of.State.Problem)
+	j.line("%s", j.paint(cell{Clean(warning), red}))
 	return nil
+}
+
+// absence says what is at fault in the phase lookout.Gone, and for how long. A server that has stepped aside has just
+// heard that the others serve.
+func (p *page) absence(problem string, since time.Time) (who, how string) {
+	if fitness.SaysAside(problem) {
+		return "server", "behind the others for " + p.lasted(since)
+	}
+	return "quorum", "unreachable for " + p.lasted(since)
 }
 
 // view sets up a command that prints the API's answer for one path, which is relative to the cluster.

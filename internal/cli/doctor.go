@@ -130,8 +130,8 @@ func examine(ctx context.Context, j *job, all bool) error {
 	var blind error
 	switch {
 	case found.State.Phase == lookout.Gone:
-		blind = fmt.Errorf("cannot check %s, because its quorum has been unreachable for %s: %s",
-			j.source, j.lasted(found.State.Since), found.State.Problem)
+		who, how := j.absence(found.State.Problem, found.State.Since)
+		blind = fmt.Errorf("cannot check %s, because its %s has been %s: %s", j.source, who, how, found.State.Problem)
 	case found.State.Stale:
 		blind = fmt.Errorf("cannot check %s: %s", j.source, found.State.Problem)
 	}

@@ -115,7 +115,7 @@ func TestSlowWord(t *testing.T) {
 			io.WriteString(first, "This ZooKeeper instance is not currently serving requests\n")
 		}
 	})
-	if _, _, err := run(t, nil, "rs", "--zk", slow); err == nil || !strings.Contains(err.Error(), "has no majority") {
+	if _, _, err := run(t, nil, "rs", "--zk", slow); err == nil || !strings.Contains(err.Error(), "serves no clients") {
 		t.Error(err)
 	}
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/doctor"
+	"github.com/hquorum/hquorum/internal/member/fitness"
 	"github.com/hquorum/hquorum/lookout"
 )
 
@@ -66,7 +67,11 @@ func showMemberTable(p *page, m *lookout.Members) {
 	t := newTable("NAME", "ROLE", "STATE", "VERSION", "LAG", "DISK FREE", "FLUSH", "CLIENTS")
 	for _, member := range m.Members {
 		state := cell{"up", green}
-		if !member.Up {
+		switch {
+		case member.Up:
+		case fitness.SaysAside(member.Problem):
+			state = cell{"slow", amber}
+		default:
 			state, member.Role = cell{"down", red}, ""
 		}
 		if !member.Since.IsZero() {

@@ -46,7 +46,7 @@ func (c *Credentials) Probe(ctx context.Context, servers []string, timeout time.
 var errNoListener = errors.New("nothing listens")
 
 // probe returns an error if a quick check shows that a server cannot serve: nothing listens, it does not answer, or it
-// has no majority.
+// says that it does not serve.
 func (c *Credentials) probe(ctx context.Context, server string, timeout time.Duration) error {
 	address := server
 	if _, _, err := net.SplitHostPort(server); err != nil {
@@ -75,7 +75,7 @@ func (c *Credentials) probe(ctx context.Context, server string, timeout time.Dur
 	case refused != nil:
 		return fmt.Errorf("--zk %s: %w", server, refused)
 	case strings.Contains(answer, "not currently serving"), strings.Contains(answer, "Mode: read-only"):
-		return fmt.Errorf("%s is running, but has no majority: most of the other members are down, or its etcd is (see hquorum health)", server)
+		return fmt.Errorf("%s is running, but serves no clients: hquorum health, or its log, says why", server)
 	case answer == "" && errors.As(err, &late) && late.Timeout():
 		return fmt.Errorf("%s accepts connections but did not answer within %v: is it a ZooKeeper, and does its process hang?", server, limit)
 	}

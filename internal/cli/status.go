@@ -136,7 +136,8 @@ func showQuorum(p *page, o *api.Status) {
 	case lookout.Starting:
 		about = cell{"starting for " + p.lasted(o.State.Since), amber}
 	case lookout.Gone:
-		about = cell{"unreachable for " + p.lasted(o.State.Since) + ": " + o.State.Problem, red}
+		_, how := p.absence(o.State.Problem, o.State.Since)
+		about = cell{how + ": " + o.State.Problem, red}
 	case lookout.Watching:
 		if o.State.Observed != nil {
 			about.text += ", zxid " + zxid(o.State.Observed.Zxid)

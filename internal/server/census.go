@@ -107,8 +107,11 @@ func (p *process) reporter() func() hbasemodel.Member {
 		m.Since, m.Version, m.Settings = began, version.Number, settings
 		m.Clients, m.LagMs = load.Connections, milliseconds(load.Lag)
 		m.Move = string(p.Join.Activity())
-		if err := p.server.Parts().Suspended(); err != nil {
-			m.Problem = "serves no clients: " + err.Error()
+		switch suspended, aside := p.server.Parts().Suspended(), p.server.Parts().Aside(); {
+		case suspended != nil:
+			m.Problem = "serves no clients: " + cmp.Or(p.server.Health(), suspended).Error()
+		case aside != nil:
+			m.Problem = "is slow: " + aside.Error()
 		}
 		if ready, verdict := p.server.Parts().Words.Health(); !ready {
 			m.Unready, m.Standby = verdict, p.server.Source() != nil

@@ -23,7 +23,7 @@ var words = map[proto.Code][2]string{
 	proto.BadVersion:                   {"version No is not valid : ", "it was changed by somebody else; `stat` shows its version"},
 	proto.InvalidACL:                   {"Acl is not valid : ", "an ACL is scheme:id:perms,… such as world:anyone:r, and auth: needs an addauth before"},
 	proto.BadArguments:                 {"Arguments are not valid : ", "the server does not allow this for such a znode"},
-	proto.NotReadOnly:                  {"Not a read-only call: ", "this server has no majority, and is read-only"},
+	proto.NotReadOnly:                  {"Not a read-only call: ", "this server takes no writes at the moment"},
 	proto.QuotaExceeded:                {"Quota has exceeded : ", "`listquota` shows the limit, `setquota` changes it"},
 	proto.NoWatcher:                    {"No such watcher for ", "it has fired, or was never set in this session"},
 	proto.Unimplemented:                {"Unimplemented for ", "this server does not support it, or only with extendedTypesEnabled"},

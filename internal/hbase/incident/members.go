@@ -6,6 +6,7 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/base/duration"
+	"github.com/hquorum/hquorum/internal/member/fitness"
 )
 
 // describeMove describes an outage that the operator has planned, as a clause about the quorum. It returns "" for
@@ -40,8 +41,11 @@ func MemberEntry(e hbasemodel.MemberEvent) Entry {
 	switch e.Kind {
 	case hbasemodel.MemberDown:
 		entry.Text = "Quorum member " + e.Member + " went down"
-		if e.Stopped {
+		switch {
+		case e.Stopped:
 			entry.Text = "Quorum member " + e.Member + " was stopped cleanly"
+		case fitness.SaysAside(e.Reason):
+			entry.Text = "Quorum member " + e.Member + " left its clients to the others"
 		}
 	case hbasemodel.MemberUp:
 		entry.Text = "Quorum member " + e.Member + " joined"

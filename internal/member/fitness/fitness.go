@@ -4,6 +4,7 @@ package fitness
 
 import (
 	"errors"
+	"strings"
 	"time"
 
 	"github.com/hquorum/hquorum/internal/base/patience"
@@ -16,26 +17,22 @@ type Delays struct {
 	Store   time.Duration `json:"store"`
 }
 
-// OfFlush returns the Delays of a server that reports only its usual flush, as release 1.3.0 does. Its other parts
-// beat nobody's.
-func OfFlush(flush time.Duration) Delays {
-	d := Delays{Process: patience.Silence - 1, Store: patience.Memory}
-	if clearly*flush >= patience.Slow {
-		d.Disk = patience.Memory
-	}
-	return d
-}
-
 // parts puts causes before their effects: a pause also delays flushes, and a slow disk also delays the store.
 func (d Delays) parts() [len(troubles)]time.Duration {
 	return [...]time.Duration{d.Process, d.Disk, d.Store}
 }
 
 var troubles = [...]error{
-	errors.New("the server has stepped aside, because its process keeps pausing"),
-	errors.New("the server has stepped aside, because its disk is much slower than the others'"),
-	errors.New("the server has stepped aside, because it waits much longer for etcd than the others"),
+	errors.New(steppedAside + ", because its process keeps pausing"),
+	errors.New(steppedAside + ", because its disk is much slower than the others'"),
+	errors.New(steppedAside + ", because it waits much longer for etcd than the others"),
 }
+
+const steppedAside = "the server has stepped aside"
+
+// SaysAside reports whether the text of a problem includes a Judge's verdict. Verdicts reach the other members and the
+// screens only as text, which is the same in release 1.4.0.
+func SaysAside(problem string) bool { return strings.Contains(problem, steppedAside) }
 
 // clearly is how many times longer than another server's a server's delays must be.
 const clearly = 4
@@ -46,7 +43,7 @@ type Judge struct {
 	doubted bool // the last round did not confirm the verdict
 }
 
-// Round returns why the server should serve no clients, or nil. others are the delays of the other servers that serve
+// Round returns why the server should ask its clients to leave, or nil. others are the delays of the other servers that serve
 // now, and size is the number of all servers.
 func (j *Judge) Round(own Delays, others []Delays, size int) error {
 	verdict := j.compare(own, others, size)

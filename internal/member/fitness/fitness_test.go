@@ -33,9 +33,6 @@ func TestRounds(t *testing.T) {
 		{"and returns", slow, good, disk},
 		{"it has been quiet", Delays{Disk: 2 * s}, good, disk},
 		{"and stays so, but for a hiccup elsewhere", Delays{Disk: 2 * s, Store: 3 * s}, good, nil},
-		{"older servers may be as busy", Delays{Process: 20 * s, Store: 40 * s}, []Delays{OfFlush(0), {}}, nil},
-		{"their disks are slow", slow, []Delays{OfFlush(s), {}}, nil},
-		{"their disks are fast", slow, []Delays{OfFlush(0), {}}, disk},
 	} {
 		got := j.Round(round.own, round.others, 3)
 		if !errors.Is(got, round.want) {

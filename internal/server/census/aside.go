@@ -18,13 +18,6 @@ func (c *Census) delays() (d fitness.Delays) {
 	return d
 }
 
-func (r *report) delays() fitness.Delays {
-	if r.Delays == nil {
-		return fitness.OfFlush(time.Duration(r.FlushMs * float64(time.Millisecond)))
-	}
-	return *r.Delays
-}
-
 // compareDelays leaves the clients and the leadership to the other servers while this one is clearly slower.
 func (c *Census) compareDelays(reports map[string]report) {
 	var serving []fitness.Delays
@@ -34,8 +27,8 @@ func (c *Census) compareDelays(reports map[string]report) {
 			continue
 		}
 		size++
-		if r, answered := reports[m.Name]; answered && r.Problem == "" && r.PortProblem == "" {
-			serving = append(serving, r.delays())
+		if r := reports[m.Name]; r.Delays != nil && r.Problem == "" && r.PortProblem == "" {
+			serving = append(serving, *r.Delays)
 		}
 	}
 	why := c.fitness.Round(c.delays(), serving, size)

@@ -257,9 +257,9 @@ func (c *Census) Membership() *hbasemodel.Membership {
 	if c.poller.Quorum != nil {
 		c.nameCuts(m, now)
 	}
-	// A server that serves has a majority, whatever the polls say. One that only waits for members that are all there
-	// has no evidence to the contrary.
-	if c.o.Server.Health() == nil || present && c.o.Server.Parts().Suspended() == nil {
+	// A server that serves has a majority, whatever the polls say. If enough members are there, another one that serves
+	// proves it, too, and a server that only waits for them has no evidence to the contrary.
+	if c.o.Server.Health() == nil || present && (m.Present() > 0 || c.o.Server.Parts().Suspended() == nil) {
 		m.Survives = max(m.Survives, 0)
 	}
 	if c.o.Move != nil {

@@ -23,8 +23,8 @@ func (w *Words) Await(condition func() error) { w.awaited.Store(&condition) }
 // takes no lock, so it answers even if the rest of the server hangs.
 func (w *Words) Health() (ready bool, verdict string) {
 	serving, trouble := w.source.Serving(), w.source.Trouble()
-	var awaited error
-	if condition := w.awaited.Load(); condition != nil && serving == nil {
+	awaited := w.source.Aside()
+	if condition := w.awaited.Load(); condition != nil && serving == nil && awaited == nil {
 		awaited = (*condition)()
 	}
 	switch {
@@ -73,8 +73,9 @@ func (w *Words) checks() []check {
 		}
 		return well
 	}
+	clients := cmp.Or(serving, w.source.Aside())
 	checks := []check{
-		{"clients", serving == nil, note(serving, "all are served")},
+		{"clients", clients == nil, note(clients, "all are served")},
 		{"storage", trouble == nil, note(trouble, "no trouble is known")},
 		{"store", serving == nil, "answered " + f.Silence.Round(time.Millisecond).String() + " ago"},
 		{"replica", serving == nil, "took " + f.Lag.String() + " to show what the store had"},

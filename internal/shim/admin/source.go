@@ -20,6 +20,8 @@ type Source interface {
 	// ReadOnly reports whether clients that allow it are served all the same, for
 	// reading only. It is false while Serving is nil.
 	ReadOnly() bool
+	// Aside is why clients should prefer the other servers, or nil.
+	Aside() error
 	// Trouble is what an operator has to know of where the data is kept, such as that
 	// it takes no writes for want of space; nil is the ordinary answer.
 	Trouble() error

@@ -107,6 +107,9 @@ func (w *Words) ruok() string {
 	if w.source.Serving() != nil {
 		return notServing
 	}
+	if w.source.Aside() != nil { // load balancers ask this
+		return "This server has stepped aside\n"
+	}
 	return "imok"
 }
 

@@ -52,6 +52,7 @@ type watcher struct{ id znode.SessionID }
 func (w *watcher) Notify(*watch.Event)        {}
 func (w *watcher) Allowed([]znode.ACL) bool   { return true }
 func (w *watcher) SessionID() znode.SessionID { return w.id }
+func (f *fake) Aside() error                  { return nil }
 func (f *fake) Serving() error                { return f.down }
 func (f *fake) ReadOnly() bool                { return f.reads }
 func (f *fake) Damage() error                 { return f.damage }

@@ -31,8 +31,9 @@ type Parts struct {
 	Words *admin.Words
 	// Withhold keeps clients away for a reason, until it is called with nil.
 	Withhold func(error)
-	// StepAside is like Withhold, for a server that leaves its clients to faster ones.
+	// StepAside asks the clients to move to faster servers, until it is called with nil. Aside returns its reason.
 	StepAside func(error)
+	Aside     func() error
 	// Delays returns for how long the process has paused lately, and for how long the store has been slow.
 	Delays func() (process, store time.Duration)
 	// Posted reports whether the server has a note on a topic.

@@ -2,6 +2,7 @@ package serving
 
 import (
 	"cmp"
+	"fmt"
 
 	"github.com/hquorum/hquorum/internal/base/patience"
 )
@@ -13,19 +14,33 @@ type Duties struct {
 	ReadOnly bool  // only clients that allow read-only mode get in
 	Ages     bool  // the silence of a client counts
 	Renews   bool  // the lease is renewed
-	Resigns  bool  // the lease is revoked
+	Relays   bool  // the other servers may hand it their writes
+	Sheds    bool  // each client is asked to leave, once
 }
 
 // Duties returns what follows from s.
 func (s State) Duties(f Facts) Duties {
 	open := s.Mode == Open
 	return Duties{
-		Health:   cmp.Or(s.Why, f.doubt()),
+		Health:   s.health(f),
 		Admits:   open,
-		ReadOnly: !open && s.Mode < Retired && f.excluded() == nil && !f.Stopping,
+		ReadOnly: !open && s.Mode < Retired && f.Withheld == nil && !f.Stopping,
 		// A silent store admits nobody, although it may still renew leases: that needs no disk.
-		Ages:    open && f.Silence < f.Tick && f.Listening && !f.Stopping,
-		Renews:  f.Silence < patience.For(f.Tick).Silence && f.excluded() == nil,
-		Resigns: !open && f.Aside != nil,
+		Ages:   open && f.Silence < f.Tick && f.Listening && !f.Stopping,
+		Renews: f.Silence < patience.For(f.Tick).Silence && f.Withheld == nil,
+		Relays: open && !s.Aside,
+		Sheds:  s.Aside,
 	}
+}
+
+// health returns Duties.Health. A server that has stepped aside says that it is slow, so late answers are no news. If
+// it cannot answer at all, the fault is its own and not the quorum's.
+func (s State) health(f Facts) error {
+	if f.Aside == nil {
+		return cmp.Or(s.Why, f.doubt())
+	}
+	if why := cmp.Or(s.Why, f.obstacle()); why != nil {
+		return fmt.Errorf("%w, and %w", f.Aside, why)
+	}
+	return nil
 }

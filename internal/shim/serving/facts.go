@@ -35,14 +35,12 @@ func (f Facts) refused() bool {
 	return f.Silence >= f.Tick/2 && errors.Is(f.Probe, store.ErrUnreachable)
 }
 
-func (f Facts) excluded() error { return cmp.Or(f.Withheld, f.Aside) }
-
 // obstacle returns why the server cannot serve even if the store answers, or nil.
 func (f Facts) obstacle() error {
 	if f.Journal >= patience.For(f.Tick).Stale {
 		return fmt.Errorf("the disk of the journal has not answered for %v", f.Journal.Round(time.Second))
 	}
-	return cmp.Or(f.excluded(), f.Lease)
+	return cmp.Or(f.Withheld, f.Lease)
 }
 
 // doubt returns why the server cannot vouch for its answers, or nil.

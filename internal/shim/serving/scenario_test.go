@@ -97,7 +97,8 @@ func describe(s State, d Duties) string {
 	note("read-only", d.ReadOnly)
 	note("ages", d.Ages)
 	note("renews", d.Renews)
-	note("resigns", d.Resigns)
+	note("relays", d.Relays)
+	note("sheds", d.Sheds)
 	text := strings.Join(words, " ")
 	if d.Health != nil {
 		text += fmt.Sprint("\nhealth: ", d.Health)

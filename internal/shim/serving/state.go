@@ -28,6 +28,8 @@ const (
 type State struct {
 	Mode Mode
 	Why  error
+	// Aside means that the server asks its clients to leave. That rests on a guess, so it never affects the Mode.
+	Aside bool
 }
 
 // The reasons of Copy, Copying and Closed.
@@ -51,25 +53,33 @@ const (
 	Close
 )
 
-// Next returns the state after an event. The first case that applies wins.
+// Next returns the state after an event. Only an open server steps aside, so the end of an outage of the whole quorum
+// always restarts the sessions' timeouts first.
 func (s State) Next(e Event, f Facts) State {
+	next := s.nextMode(e, f)
+	next.Aside = f.Aside != nil && (s.Aside || s.Mode == Open)
+	return next
+}
+
+// nextMode returns the next Mode and its reason. The first case that applies wins.
+func (s State) nextMode(e Event, f Facts) State {
 	limit := patience.For(f.Tick).Silence
 	switch {
 	case e == Close, s.Mode == Closed:
-		return State{Closed, ErrClosed}
+		return State{Mode: Closed, Why: ErrClosed}
 	case f.Retired != nil:
-		return State{Retired, f.Retired}
+		return State{Mode: Retired, Why: f.Retired}
 	case s.Mode == Retired:
 		return s
 	case e == CopyBegins, s.Mode == Copying && e != CopyEnds:
-		return State{Copying, ErrCopying}
+		return State{Mode: Copying, Why: ErrCopying}
 
 	case e == Failed && (f.Silence >= limit || f.refused()):
 		return away(f.silent())
 	case e == Answered && s.Mode != Open && f.obstacle() != nil:
 		return away(f.obstacle())
 	case e == Left, e == CopyEnds, e == Answered && f.Copy:
-		return State{Copy, ErrCopy}
+		return State{Mode: Copy, Why: ErrCopy}
 	case e == Answered:
 		return State{}
 	case e != Tick, s.Mode != Open:
@@ -82,7 +92,7 @@ func (s State) Next(e Event, f Facts) State {
 	case f.Stopping: // its clients have to move anyway
 		return away(f.doubt())
 	}
-	return away(f.excluded())
+	return away(f.Withheld)
 }
 
 // away returns Away, or Open if there is no reason.
@@ -90,5 +100,5 @@ func away(why error) State {
 	if why == nil {
 		return State{}
 	}
-	return State{Away, why}
+	return State{Mode: Away, Why: why}
 }

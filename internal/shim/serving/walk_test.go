@@ -50,7 +50,8 @@ func TestWalk(t *testing.T) {
 				if fault := faultOf(reached[i], e, f, next); fault != "" {
 					t.Fatalf("%+v becomes %+v after %s with %+v: %s", reached[i], next, name, f, fault)
 				}
-				if !slices.ContainsFunc(reached, func(s State) bool { return s.Mode == next.Mode }) {
+				same := func(s State) bool { return s.Mode == next.Mode && s.Aside == next.Aside }
+				if !slices.ContainsFunc(reached, same) {
 					reached = append(reached, next)
 				}
 			}
@@ -65,7 +66,13 @@ func TestWalk(t *testing.T) {
 
 // faultOf returns the rule that a step breaks, or "".
 func faultOf(old State, e Event, f Facts, next State) string {
-	switch d := next.Duties(f); {
+	unjudged := f
+	unjudged.Aside = nil
+	switch d, plain := next.Duties(f), old.Next(e, unjudged).Duties(unjudged); {
+	case d.Admits != plain.Admits, d.ReadOnly != plain.ReadOnly, d.Renews != plain.Renews:
+		return "a guess decides who is admitted, or ends the lease"
+	case plain.Sheds:
+		return "it asks clients to leave although no server is better"
 	case d.Health == nil && !d.Admits:
 		return "it advertises health, and admits nobody"
 	case d.ReadOnly && (d.Admits || d.Health == nil):

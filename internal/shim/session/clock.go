@@ -10,6 +10,15 @@ import (
 type grace struct {
 	heard int64 // identifies the silence
 	used  time.Duration
+	final bool // it was excused while the server stood aside
+}
+
+// currentGrace returns the grace of the session's current silence. The caller holds Manager.mu.
+func (o *owned) currentGrace() *grace {
+	if heard := o.heard.Load(); heard != o.grace.heard {
+		o.grace = grace{heard: heard}
+	}
+	return &o.grace
 }
 
 // extend returns how much of a gap in the service does not count against a session. Together, short gaps extend it
@@ -42,10 +51,7 @@ func (m *Manager) storeAnswered(at time.Time) (recent bool) {
 	if long {
 		m.unserved += silence
 		for _, o := range m.owned {
-			if heard := o.heard.Load(); heard != o.grace.heard {
-				o.grace = grace{heard: heard}
-			}
-			o.excused = min(o.silentSince()+o.grace.extend(silence, o.Timeout), m.now())
+			m.excuse(o, min(o.silentSince()+o.currentGrace().extend(silence, o.Timeout), m.now()))
 		}
 		for _, o := range m.orphans {
 			o.since = o.since.Add(o.grace.extend(silence, o.timeout))
@@ -78,6 +84,7 @@ func (m *Manager) Refresh() {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	for _, o := range m.owned {
-		o.excused = m.now()
+		m.excuse(o, m.now())
 	}
+	m.wakeExpiry()
 }

@@ -6,7 +6,7 @@
 //   - Session ids are unique and positive.
 //   - A session expires within milliseconds after its client has been silent for the timeout, and never
 //     earlier unless package crash ends it. An outage does not count, and short stalls count only once they add up
-//     to the timeout.
+//     to the timeout. A server that stands aside forgives less (StandAside).
 //   - All ephemeral znodes of a session are deleted in one step, unless they do not fit into one record.
 //   - A session that has ended, or was resumed on another server, loses its connection here.
 //

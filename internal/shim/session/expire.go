@@ -104,11 +104,12 @@ func (m *Manager) dueSessions() ([]expiry, time.Duration) {
 	defer m.mu.Unlock()
 	now := m.now()
 	m.next = now + idleInterval
-	if m.paused = !m.storeAnswers(); m.paused {
-		return nil, idleInterval // keepAlive wakes expireAll
-	}
+	m.paused = !m.storeAnswers()
 	var silent []expiry
 	for _, o := range m.owned {
+		if m.paused && m.excusable(o) {
+			continue // keepAlive wakes expireAll
+		}
 		due := max(o.silentSince()+o.Timeout, o.again)
 		switch {
 		case due > now:

@@ -39,8 +39,8 @@ type Options struct {
 	Ended func(znode.SessionID, *commit.Outcome)
 	// Serving, if set, reports whether clients can connect. While they cannot, no session ages.
 	Serving func() bool
-	// Lagging, if set, reports whether the server has fallen behind the store or the others. It then lets its
-	// lease expire, so that the others take care of its sessions.
+	// Lagging, if set, reports whether the server has fallen behind the store, or must not show its tree. It then
+	// lets its lease expire, so that the others take care of its sessions.
 	Lagging func() bool
 }
 
@@ -58,7 +58,7 @@ type Manager struct {
 	// These need no lock, so that a goroutine that hangs cannot keep the server from noticing that it is dead.
 	leased        patience.Mark         // patience.Margin before the lease may end
 	registrations atomic.Int64          // see Registration
-	resigned      atomic.Bool           // from Resign until the next registration
+	aside         atomic.Bool           // see StandAside
 	refused       atomic.Pointer[error] // why the last renewal failed
 
 	mu       sync.RWMutex
@@ -74,6 +74,8 @@ type Manager struct {
 	// tooMany holds the sessions that had too many ephemeral znodes to end in one step, and how many each may
 	// keep for its final step.
 	tooMany map[znode.SessionID]int
+	// asked has the IDs of the living sessions that were asked to leave since the server stepped aside.
+	asked sync.Map
 
 	wake        chan struct{} // makes expireAll scan again
 	renewNow    chan struct{} // makes keepAlive renew before its next tick
@@ -92,6 +94,7 @@ type owned struct {
 	silence        silence
 	address        string        // of the last connection
 	conn           Conn          // nil if there is none
+	bound          time.Duration // when it got that connection
 	registration   int64         // the Registration at which this server got the session
 	ending         bool          // its expiry is in progress
 	closing        bool          // its client's closeSession is in progress
@@ -125,9 +128,7 @@ func New(o Options) *Manager {
 // Close stops the goroutines. The sessions live on: their clients can resume them, here or on another server,
 // within their timeouts.
 func (m *Manager) Close() error {
-	m.mu.Lock() // Resign must start no goroutine afterwards
 	m.cancel()
-	m.mu.Unlock()
 	m.running.Wait()
 	return nil
 }
@@ -155,7 +156,7 @@ func (m *Manager) Bind(s Session, c Conn) error {
 		return ErrMoved
 	}
 	before := o.conn
-	o.conn, o.address = c, c.Address()
+	o.conn, o.address, o.bound = c, c.Address(), m.now()
 	m.mu.Unlock()
 	if before != nil && before != c {
 		before.Kick(ErrMoved)
@@ -227,6 +228,9 @@ func (o *owned) info(now time.Duration) Info {
 // OnSession handles a change to a session's record. s is the new record, or nil if it was removed. OnSession
 // may be called while the replica is locked, or afterwards.
 func (m *Manager) OnSession(id znode.SessionID, s *record.Session) {
+	if s == nil {
+		m.asked.Delete(id)
+	}
 	m.mu.RLock()
 	o := m.owned[id]
 	epoch := int64(0)

@@ -82,6 +82,7 @@ func (m *Manager) Resume(ctx context.Context, id znode.SessionID, password []byt
 			return Session{}, err
 		}
 		if now, ok := m.record(id); ok && now == rec && m.has(s) {
+			m.Touch(id) // the client has been waiting
 			return s, nil
 		}
 	}

@@ -84,27 +84,8 @@ func (m *Manager) register(ctx context.Context) (err error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.registrations.Store(r.number)
-	m.resigned.Store(false)
 	m.setRegistered(r)
 	return nil
-}
-
-// Resign revokes the lease, so that the others take care of this server's sessions. Late renewals and a new leader
-// could otherwise keep it for many seconds. The caller must admit no client from before the call until Alive returns
-// nil again.
-func (m *Manager) Resign() {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	if m.resigned.Load() || m.ctx.Err() != nil {
-		return
-	}
-	lease := m.registered.lease
-	m.resigned.Store(true)
-	m.running.Go(func() {
-		ctx, cancel := context.WithTimeout(m.ctx, m.o.StoreTimeout)
-		defer cancel()
-		_ = m.o.Store.Revoke(ctx, lease) // otherwise it expires
-	})
 }
 
 // grant creates a lease. Raft may drop the request, so it is repeated.
@@ -137,7 +118,7 @@ func (m *Manager) announce(ctx context.Context, r registration) (store.Revision,
 // Alive returns nil as long as the others consider this server alive. Requests to a server that is considered
 // dead do not keep a session alive.
 func (m *Manager) Alive() error {
-	if !m.resigned.Load() && m.leased.Covers(time.Now()) {
+	if m.leased.Covers(time.Now()) {
 		return nil
 	}
 	if why := m.refused.Load(); why != nil && *why != nil {

@@ -69,7 +69,7 @@ func (m *Manager) renew(ctx context.Context) error {
 	current := m.o.Replica.Seen() >= r.rev
 	servers := m.o.Replica.Servers()
 	shown := servers[m.o.Server]
-	if current && shown == "" || m.resigned.Load() {
+	if current && shown == "" {
 		return m.replace(ctx, r)
 	}
 	gone, err := m.renewLease(ctx, r.lease)

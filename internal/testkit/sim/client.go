@@ -16,6 +16,10 @@ func (w *world) newClient(i int) *recorded.Client {
 		Name: fmt.Sprintf("c%d", i+1), Rec: w.rec.Recorder, Rand: w.split(), Meddle: w.meddle,
 		Timeout: time.Duration(2000+w.rng.IntN(4000)) * time.Millisecond,
 	}
+	pinned := w.o.Aside && i == 1
+	if pinned { // it must outlast the stalls of its server
+		c.Timeout = 6 * time.Second
+	}
 	digest := ""
 	if i == 0 || w.rng.IntN(3) == 0 {
 		c.Auth, digest = user, digestOf(user)
@@ -26,6 +30,9 @@ func (w *world) newClient(i int) *recorded.Client {
 		var l *link
 		c.Set(func() {
 			s := w.servers[c.Rand.IntN(len(w.servers))]
+			if pinned {
+				s = w.servers[0]
+			}
 			l = newLink(c.Rand, &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1), Port: 1024 + c.Rand.IntN(60000)})
 			log = &judge.Conn{Client: c.Name, Digest: digest}
 			log.Server, err = s.connect(l)

@@ -24,12 +24,17 @@ func (w *world) beginLasting() (late time.Duration) {
 	victims, late := w.servers[:1], oneBadLate
 	off, on := time.Duration(0), 500*time.Millisecond+latency(w.rng, time.Second)
 	strike := func(f *faults) { f.leave(off) }
-	switch w.o.Seed % 3 {
-	case 0: // for good
+	switch kind := w.o.Seed % 3; {
+	case w.o.Aside && kind == 0: // the guess is wrong, again and again
+		return w.keepAside(time.Second + latency(w.rng, 4*time.Second))
+	case w.o.Aside: // it is right
+		late, off, on = w.keepAside(time.Hour), 1200*time.Millisecond, 100*time.Millisecond
+		strike = func(f *faults) { f.silence(off, false) }
+	case kind == 0: // for good
 		off, on = time.Hour, 0
-	case 1: // its lease ends each time
+	case kind == 1: // its lease ends each time
 		off = 5*time.Second + latency(w.rng, time.Second)
-	case 2: // all stall again and again
+	case kind == 2: // all stall again and again
 		victims, late, off, on = w.servers, allSlowLate, 1200*time.Millisecond, 100*time.Millisecond
 		strike = func(f *faults) { f.silence(off, false) }
 	}

@@ -109,6 +109,8 @@ func (w *world) step() {
 		w.breakDisk()
 	case w.o.Disks && n >= 500 && n < 515:
 		w.diskFault(s)
+	case w.o.Aside && !w.o.Lasting && n >= 500 && n < 515:
+		w.stepAside(s, latency(w.rng, 8*time.Second))
 	case w.o.Silence && n < 900:
 		w.silentStep(c, s, n)
 	case w.o.Contention && n < 40:

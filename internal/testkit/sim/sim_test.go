@@ -102,6 +102,18 @@ func TestLasting(t *testing.T) {
 	}
 }
 
+// TestAside checks that the guarantees hold when servers step aside among other faults. If one keeps doing so, silent
+// sessions must end, and living ones must stay, even that of a client that knows no other server.
+func TestAside(t *testing.T) {
+	suite.In(t, suite.Quick, suite.LongRace, suite.Seeds)
+	for i := range uint64(seedCount(3, 60)) {
+		o := Options{Seed: suite.Seed() + i, Steps: 300, Aside: true, Log: zerolog.Nop()}
+		t.Run(fmt.Sprint("passing/", o.Seed), func(t *testing.T) { judgeOne(t, o) })
+		o.Steps, o.Lasting = 20, true
+		t.Run(fmt.Sprint("lasting/", o.Seed), func(t *testing.T) { judgeOne(t, o) })
+	}
+}
+
 // TestDisks checks that the guarantees hold when disks hang or flip bits, both for several servers
 // and for one with a journal.
 func TestDisks(t *testing.T) {

@@ -41,6 +41,8 @@ type Options struct {
 	Distant bool
 	// Lasting has three servers, and ends with a minute of a fault that never heals.
 	Lasting bool
+	// Aside has servers that step aside, rightly or not, and a client that knows only the first server.
+	Aside bool
 	// Mutant breaks something on purpose.
 	Mutant Mutant
 }

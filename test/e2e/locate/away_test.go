@@ -75,7 +75,7 @@ func TestEtcdGone(t *testing.T) {
 	}
 	for range 2 {
 		out, err := ask("locate", "orders", "x", "--zk", server.Addr())
-		if err == nil || !strings.Contains(out, server.Addr()+" is running, but has no majority") {
+		if err == nil || !strings.Contains(out, server.Addr()+" is running, but serves no clients") {
 			t.Errorf("%s %v", out, err)
 		}
 		t.Log(out)

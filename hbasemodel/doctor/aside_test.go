@@ -1,0 +1,32 @@
+package doctor
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/hquorum/hquorum/hbasemodel"
+)
+
+func TestAdviceForOneBadMember(t *testing.T) {
+	const aside = "the server has stepped aside, because its process keeps pausing"
+	for name, c := range map[string]struct {
+		member       hbasemodel.Member
+		rule, advice string
+	}{
+		"aside":                {hbasemodel.Member{Problem: aside, Unready: aside}, "Q2", "The other members serve"},
+		"aside, external etcd": {hbasemodel.Member{Up: true, Problem: aside, Unready: aside}, "Q2", "The other"},
+		"dead":                 {hbasemodel.Member{Problem: "does not answer"}, "Q2", "Start the member"},
+		"slow disk":            {hbasemodel.Member{Up: true, DiskProblem: "slow", DiskFree: 70 << 30}, "Q5", "Keep"},
+		"nearly full disk":     {hbasemodel.Member{Up: true, DiskFree: 1 << 20}, "Q5", "Free some space"},
+		"full disk":            {hbasemodel.Member{Up: true, DiskProblem: "no space left on device"}, "Q5", "Free"},
+	} {
+		c.member.Name = "zk3"
+		all := []hbasemodel.Member{{Name: "zk1", Up: true}, {Name: "zk2", Up: true}, c.member}
+		got := ExamineMembers(&hbasemodel.Membership{Members: all}, time.Now())
+		if len(got) != 1 || got[0].Rule != c.rule || got[0].Severity != Warning ||
+			!strings.HasPrefix(got[0].Advice, c.advice) {
+			t.Errorf("%s: got %+v; want one warning of %s, whose advice begins with %q", name, got, c.rule, c.advice)
+		}
+	}
+}
