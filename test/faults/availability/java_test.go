@@ -18,7 +18,10 @@ import (
 //go:embed java/Sessions.java
 var sessionsSource []byte
 
-// clients are three of ZooKeeper's Java clients for each server of a site.
+// clientsPerServer is the number of roles in Sessions.java.
+const clientsPerServer = 5
+
+// clients are ZooKeeper's Java clients on each server of a site.
 type clients struct {
 	*site
 	process *peer.Process
@@ -71,14 +74,19 @@ func (c *clients) count(o *outcome, served map[string]bool) error {
 		}
 		waited *= time.Millisecond
 		served[fmt.Sprint(role, home)] = true
+		if event != "served" {
+			clear(served)
+		}
+		if strings.HasPrefix(role, "pinned") {
+			o.pinned.note(role, event)
+			continue
+		}
 		o.noteWait(time.UnixMilli(at), waited)
 		switch {
 		case event == "disconnected":
 			o.disconnects++
-			clear(served)
 		case event == "expired":
 			o.expired++
-			clear(served)
 		case role == "reader":
 			o.read = max(o.read, waited)
 		case role == "writer":
@@ -101,7 +109,7 @@ func (c *clients) settle(o *outcome) error {
 	clear(served)
 	return poll.For(c.t.Context(), patience, "the clients", func(context.Context) error {
 		err := c.count(o, served)
-		if err == nil && len(served) < 3*len(c.servers) {
+		if err == nil && len(served) < clientsPerServer*len(c.servers) {
 			return fmt.Errorf("only these clients are served: %v", served)
 		}
 		return err

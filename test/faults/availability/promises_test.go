@@ -12,13 +12,13 @@ import (
 	"github.com/hquorum/hquorum/test/harness/lab"
 )
 
-// promise checks hquorum's outcome. ZooKeeper's is nil without -compare.
-type promise func(t *testing.T, got, zooKeeper *outcome)
+// promise checks hquorum's outcome.
+type promise func(t *testing.T, got *outcome)
 
 func all(promises ...promise) promise {
-	return func(t *testing.T, got, zooKeeper *outcome) {
+	return func(t *testing.T, got *outcome) {
 		for _, keep := range promises {
-			keep(t, got, zooKeeper)
+			keep(t, got)
 		}
 	}
 }
@@ -31,6 +31,10 @@ var (
 	leftOut = leftWithin(15 * time.Second)
 	// abandoned is promised for one that cannot. ZooKeeper's client leaves it after 2/3 of 40 s, and rests up to 2 s.
 	abandoned = leftWithin(30 * time.Second)
+	// outrun is promised for one that is slow, but still answers within seconds.
+	outrun = all(leftOut, noAlarm)
+	// tolerated is promised for mild trouble, whether or not the server steps aside for it. It may do so late.
+	tolerated = all(noSessionLost, silentEndByTwiceTheTimeout, drops(3), askedOnce, noAlarm)
 	// endured is promised if all are slow.
 	endured = all(noSessionLost, silentEndByTwiceTheTimeout, drops(0), nobodyIsDown)
 	// unharmed is promised if clients need not notice anything.
@@ -49,12 +53,12 @@ func atMost[T int | time.Duration](t *testing.T, what string, got, want T) {
 }
 
 func drops(most int) promise {
-	return func(t *testing.T, got, _ *outcome) { atMost(t, "disconnects", got.disconnects, most) }
+	return func(t *testing.T, got *outcome) { atMost(t, "disconnects", got.disconnects, most) }
 }
 
-func noElection(t *testing.T, got, _ *outcome) { atMost(t, "elections", got.elections, 0) }
+func noElection(t *testing.T, got *outcome) { atMost(t, "elections", got.elections, 0) }
 
-func noSessionLost(t *testing.T, got, _ *outcome) {
+func noSessionLost(t *testing.T, got *outcome) {
 	atMost(t, "expired sessions", got.expired, 0)
 	if got.deposed != nil {
 		t.Errorf("the Go master has lost its office (%v); want it to stay", got.deposed)
@@ -62,42 +66,51 @@ func noSessionLost(t *testing.T, got, _ *outcome) {
 }
 
 func silentEnd(limit time.Duration) promise {
-	return func(t *testing.T, got, _ *outcome) {
+	return func(t *testing.T, got *outcome) {
 		for _, s := range got.silent {
 			atMost(t, "a silent session's extra time", s.overdue, limit)
 		}
 	}
 }
 
-func silentEndByTwiceTheTimeout(t *testing.T, got, _ *outcome) {
+func silentEndByTwiceTheTimeout(t *testing.T, got *outcome) {
 	for _, s := range got.silent {
 		atMost(t, "the extra time of a silent session of "+s.timeout.String(), s.overdue, s.timeout+20*time.Second)
 	}
 }
 
 func fastWithin(limit time.Duration) promise {
-	return func(t *testing.T, got, _ *outcome) { atMost(t, "time until the usual speed", got.slow, limit) }
+	return func(t *testing.T, got *outcome) { atMost(t, "time until the usual speed", got.slow, limit) }
 }
 
 func waitsAtMost(limit time.Duration) promise {
-	return func(t *testing.T, got, _ *outcome) { atMost(t, "longest wait", max(got.write, got.read), limit) }
+	return func(t *testing.T, got *outcome) { atMost(t, "longest wait", max(got.write, got.read), limit) }
 }
 
 func wholeWithin(limit time.Duration) promise {
-	return func(t *testing.T, got, _ *outcome) { atMost(t, "time until all serve", got.whole, limit) }
+	return func(t *testing.T, got *outcome) { atMost(t, "time until all serve", got.whole, limit) }
 }
 
-// waitRatio bounds the wait of the followers' writers by a multiple of ZooKeeper's.
-func waitRatio(most float64) promise {
-	return func(t *testing.T, got, zooKeeper *outcome) {
-		if zooKeeper != nil {
-			atMost(t, "longest write on a follower", got.followers, time.Duration(most*float64(zooKeeper.followers)))
+// followersWait bounds the wait of the writers that began on a follower.
+func followersWait(limit time.Duration) promise {
+	return func(t *testing.T, got *outcome) { atMost(t, "longest write on a follower", got.followers, limit) }
+}
+
+// alarms finds what a server must not say while the quorum serves.
+var alarms = regexp.MustCompile(`CRITICAL|read-only|no majority|unreachable|Free some space`)
+
+// noAlarm wants status to raise no alarm, either on a good server or on a victim.
+func noAlarm(t *testing.T, got *outcome) {
+	for _, status := range []string{got.status, got.ownStatus} {
+		_, quorum, found := strings.Cut("\n"+status, "\nquorum ")
+		if !found || alarms.MatchString(quorum) {
+			t.Errorf("status: got\n%s\nwant a quorum without any of %s", status, alarms)
 		}
 	}
 }
 
 func says(text string) promise {
-	return func(t *testing.T, got, _ *outcome) {
+	return func(t *testing.T, got *outcome) {
 		if !strings.Contains(got.status, text) {
 			t.Errorf("status: got\n%s\nwant %q", got.status, text)
 		}
@@ -107,7 +120,7 @@ func says(text string) promise {
 // absence finds the rules of status that report a lost majority, or a member that is down.
 var absence = regexp.MustCompile(`\bQ[12]\b`)
 
-func nobodyIsDown(t *testing.T, got, _ *outcome) {
+func nobodyIsDown(t *testing.T, got *outcome) {
 	if !complaints.MatchString(got.status) || absence.MatchString(got.status) {
 		t.Errorf("status: got\n%s\nwant a quorum in which no member is down", got.status)
 	}
@@ -116,8 +129,8 @@ func nobodyIsDown(t *testing.T, got, _ *outcome) {
 // complaints finds the lines of status about the members, after the summary.
 var complaints = regexp.MustCompile(`(?ms)^quorum [^\n]*\n(.*?)^server `)
 
-// named wants status to name the victims, and nobody else. Without one of three voters, no other may fail.
-func named(t *testing.T, got, _ *outcome) {
+// named wants status to name the victims, and nobody else. Without them, no other voter may fail.
+func named(t *testing.T, got *outcome) {
 	_, lines, _ := strings.Cut(complaints.FindString(got.status), "\n")
 	voter := got.victims[0].etcd != nil || got.others[0].etcd == nil
 	for _, s := range slices.Concat(got.victims, got.others) {
@@ -128,6 +141,6 @@ func named(t *testing.T, got, _ *outcome) {
 		}
 	}
 	if voter {
-		says("survives no failure")(t, got, nil)
+		says("survives no failure")(t, got)
 	}
 }

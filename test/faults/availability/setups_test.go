@@ -25,6 +25,7 @@ type setup struct {
 var (
 	single     = setup{"single", 1, (*site).startHquorums}
 	members    = setup{"members", 3, (*site).startHquorums}
+	five       = setup{"five", 5, (*site).startHquorums}
 	etcds      = setup{"etcds", 3, (*site).startOnEtcds}
 	zooKeepers = setup{"ZooKeeper", 3, func(q *site) { q.run(q.servers, q.startZooKeeper) }}
 	// Distant members have several records in flight.

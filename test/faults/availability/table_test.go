@@ -43,13 +43,20 @@ const (
 var (
 	either   = who{follower, leader}
 	beside12 = on{beside("9cd8f0a", 1), beside("9cd8f0a", 2)}
-	beside13 = on{beside("ce64330", 1), beside("ce64330", 2)}
+	beside13 = on{beside("ce64330", 2)}
+	beside14 = on{beside("5acc029", 1), beside("5acc029", 2)}
 )
 
 // table has the rows of each suite.
 var table = map[suite.Name][]row{
 	suite.BadMember: {
-		{on{members}, badDisk + cutOff + "fsync-400ms fsync-1s killed stuttering", either, lasting, leftOut},
+		{on{members}, badDisk + cutOff + "killed", either, lasting, leftOut},
+		{on{members}, "fsync-400ms stuttering", either, lasting, all(outrun, askedOnce)},
+		{on{members}, "fsync-1s", either, lasting, outrun},
+		{on{members}, "hiccups blinking far", who{follower}, lasting, tolerated},
+		{on{members}, "hiccups", who{leader}, lasting, tolerated},
+		{on{five}, "fsync-400ms", who{twoFollowers}, lasting,
+			all(noSessionLost, silentEnd(20*time.Second), named, drops(9), askedOnce, noAlarm)},
 		{on{members}, "fsync-2s", who{follower}, lasting, leftOut},
 		// Handing over takes several fsyncs. Meanwhile, the other members' idle clients may leave by themselves.
 		{on{members}, "fsync-2s", who{leader}, lasting,
@@ -65,7 +72,8 @@ var table = map[suite.Name][]row{
 		{on{members}, "no-dns", either, lasting, all(unharmed, says("survives 1 failure"))},
 		{on{distant}, "killed stalled", who{leader}, lasting, leftOut},
 		{on{distant}, "paused", who{leader}, lasting, abandoned},
-		{beside13, "fsync-400ms", who{newest}, lasting, leftOut},
+		{beside14, "fsync-400ms", who{newest}, lasting, all(outrun, askedOnce)},
+		{beside13, "hiccups", who{everyone}, lasting, unharmed},
 		// The slow member has stepped aside when the leader dies. It must serve again before its quiet period is over.
 		{on{members}, "fsync-400ms-leader-killed", who{follower}, "30s", all(noSessionLost, waitsAtMost(spell))},
 		{on{members, single}, "fsync-1s", who{everyone}, "65s", endured},
@@ -82,6 +90,8 @@ var table = map[suite.Name][]row{
 		{on{etcds}, "cut-from-leader", who{follower}, lasting, avoided},
 		{on{etcds}, "cut-from-follower no-dns", who{follower}, lasting, unharmed},
 		{on{etcds}, "killed stuttering cut-off", who{forwarder, writer}, lasting, leftOut},
+		{on{etcds}, "blinking", who{forwarder}, lasting, tolerated},
+		{on{etcds}, "hiccups", who{follower}, lasting, tolerated},
 		{on{etcds}, silence, who{forwarder, host}, lasting, abandoned},
 		{on{etcds}, "fsync-400ms-leader-killed", who{follower}, "30s", all(noSessionLost, waitsAtMost(spell))},
 		{on{etcds}, "cut-off-server-restarted", who{follower}, "1s", all(drops(3), waitsAtMost(8*time.Second))},
@@ -90,7 +100,7 @@ var table = map[suite.Name][]row{
 	},
 	suite.Availability: {
 		{on{members}, "fsync-100ms fsync-1s", who{everyone}, "20s", all(drops(0), noElection)},
-		{on{members}, "fsync-400ms", who{everyone}, "20s", all(unharmed, noElection, waitRatio(3))},
+		{on{members}, "fsync-400ms", who{everyone}, "20s", all(unharmed, noElection, followersWait(6*time.Second))},
 		{on{members}, "fsync-2s", who{everyone}, "20s", nil},
 		{on{single, etcds}, "fsync-400ms", who{everyone}, "20s", unharmed},
 		{on{single, etcds}, "stalled", who{everyone}, "6s", unharmed},
@@ -103,8 +113,8 @@ var table = map[suite.Name][]row{
 		{on{members}, "paused", who{everyone}, "12s", nil},
 		{on{members}, "paused", who{follower}, "5s", all(drops(1), noElection)},
 		{on{members}, "paused", who{leader}, "2s 8s", drops(1)},
-		{on{members}, "paused", who{leader}, "20s", all(drops(3), waitRatio(0.4))},
-		{on{members}, "killed", who{leader}, "5s", all(drops(3), waitRatio(0.25))},
+		{on{members}, "paused", who{leader}, "20s", all(drops(3), followersWait(7*time.Second))},
+		{on{members}, "killed", who{leader}, "5s", all(drops(3), followersWait(1500*ms))},
 		{on{members}, "fsync-100ms-leader-killed", who{everyone}, "10s", drops(3)},
 		{on{members}, "offline", who{everyone}, "4s 8s 15s 30s 60s", wholeWithin(6 * time.Second)},
 		{on{members}, "offline", who{follower}, "30s", all(drops(3), noElection, wholeWithin(6*time.Second))},
@@ -210,7 +220,8 @@ func (c cell) try(t *testing.T) string {
 	if err != nil {
 		t.Error(err)
 	} else if c.promise != nil {
-		c.promise(t, got, baseline)
+		c.promise(t, got)
+		c.keepsPinned(t, got, baseline)
 	}
 	atMost(t, "exits", got.exits, exits)
 	return figures(c.String(), got, err) + theirLine

@@ -23,9 +23,11 @@ type outcome struct {
 	disconnects, expired, elections, exits int
 	deposed                                error // why the Go master has lost its office
 
+	pinned          pinned
 	silent          []silentSession
 	victims, others []*server
-	status          string // what a good server said shortly before the repair
+	status          string // what a server said shortly before the repair; a good one, if there is one
+	ownStatus       string // what a victim said then
 }
 
 // usual is the longest wait that counts as the usual speed.
@@ -38,7 +40,8 @@ func (o *outcome) noteWait(ended time.Time, waited time.Duration) {
 	}
 }
 
-const columns = "  write  on followers    read  slow for  overdue  disconnects  expired  elections  exits  whole after"
+const columns = "  write  on followers    read  slow for  overdue  disconnects  expired  elections  exits  whole after" +
+	"  pinned lost"
 
 // String returns a row under columns.
 func (o *outcome) String() string {
@@ -46,9 +49,9 @@ func (o *outcome) String() string {
 	for _, s := range o.silent {
 		overdue = max(overdue, s.overdue)
 	}
-	return fmt.Sprintf("%7.2f %13.2f %7.2f %9.1f %8.1f %12d %8d %10d %6d %12.1f", o.write.Seconds(),
+	return fmt.Sprintf("%7.2f %13.2f %7.2f %9.1f %8.1f %12d %8d %10d %6d %12.1f %10d+%d", o.write.Seconds(),
 		o.followers.Seconds(), o.read.Seconds(), o.slow.Seconds(), overdue.Seconds(), o.disconnects, o.expired,
-		o.elections, o.exits, o.whole.Seconds())
+		o.elections, o.exits, o.whole.Seconds(), o.pinned.writers, o.pinned.idlers)
 }
 
 // suffer causes the trouble of a cell, and waits until the quorum and the clients have recovered. It fails if the
@@ -74,6 +77,7 @@ func (c *clients) suffer(what cell) (o *outcome, err error) {
 	}
 	var asking sync.WaitGroup
 	asking.Go(func() { o.status = c.statusAfter(what.length-calm, o.victims) })
+	asking.Go(func() { o.ownStatus = c.statusAfter(what.length-calm, o.others) })
 	o.began = time.Now()
 	err = troubles[what.trouble](c.site, o.victims, what.length)
 	o.repaired = time.Now()
@@ -90,11 +94,12 @@ func (c *clients) suffer(what cell) (o *outcome, err error) {
 	return o, errors.Join(err, w.judgeFew())
 }
 
-// statusAfter waits, and returns the output of hquorum status. It prefers a good server, and among those the leader.
-func (q *site) statusAfter(d time.Duration, victims []*server) string {
+// statusAfter waits, and returns the output of hquorum status. It prefers the leader, and asks a server in avoid
+// only if there is no other.
+func (q *site) statusAfter(d time.Duration, avoid []*server) string {
 	time.Sleep(d)
-	good := without(append([]*server{q.leader}, q.servers...), victims...)
-	for _, s := range append(good, victims...) {
+	good := without(append([]*server{q.leader}, q.servers...), avoid...)
+	for _, s := range append(good, avoid...) {
 		if s.hquorum != nil {
 			return s.ask("status")
 		}

@@ -38,6 +38,9 @@ var troubles = map[string]trouble{
 	"paused":            paused,
 	"pausing":           repeated(paused, 4*time.Second, time.Second),
 	"stuttering":        repeated(paused, 700*ms, 300*ms),
+	"blinking":          repeated(paused, 600*ms, 2400*ms),
+	"hiccups":           repeated(slowDisk(300*ms, 310*ms), time.Second, 3*time.Second),
+	"far":               far,
 	"fsync-100ms":       slowDisk(50*ms, 150*ms),
 	"fsync-400ms":       slowDisk(200*ms, 600*ms),
 	"fsync-1s":          slowDisk(500*ms, 1500*ms),
@@ -112,6 +115,20 @@ func paused(_ *site, who []*server, d time.Duration) error {
 		time.Sleep(d)
 		return errors.Join(err, p.Signal(syscall.SIGCONT))
 	})
+}
+
+// far moves some machines to another continent.
+func far(q *site, who []*server, d time.Duration) error {
+	var machines []*lab.Machine
+	for _, s := range who {
+		machines = append(machines, s.Machine)
+	}
+	stop, err := q.lab.Delay(160*ms, machines...)
+	if err != nil {
+		return err
+	}
+	time.Sleep(d)
+	return stop()
 }
 
 func slowDisk(least, most time.Duration) trouble {

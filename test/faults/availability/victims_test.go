@@ -12,9 +12,10 @@ type victims struct {
 
 var (
 	// These are members, ZooKeepers or external etcds.
-	everyone = victims{"all", func(q *site) []*server { return q.voters }}
-	leader   = victims{"leader", func(q *site) []*server { return []*server{q.leader} }}
-	follower = victims{"follower", func(q *site) []*server { return q.followers()[:1] }}
+	everyone     = victims{"all", func(q *site) []*server { return q.voters }}
+	leader       = victims{"leader", func(q *site) []*server { return []*server{q.leader} }}
+	follower     = victims{"follower", func(q *site) []*server { return q.followers()[:1] }}
+	twoFollowers = victims{"followers", func(q *site) []*server { return q.followers()[:2] }}
 	// These serve clients.
 	writer    = victims{"writer", func(q *site) []*server { return []*server{q.writer()} }}
 	forwarder = victims{"server", func(q *site) []*server { return without(q.servers, q.writer())[:1] }}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/netip"
 	"runtime"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -17,10 +18,15 @@ const mtu = 9000
 
 // Delay adds roundTrip to the traffic between the machines, until stop is called. Their traffic with this process's
 // machine is not delayed. The packets pass through TUN devices and this process, because not every kernel has netem.
-func (l *Lab) Delay(roundTrip time.Duration) (stop func() error, err error) {
+// If far names some machines, only the traffic from and to those is delayed.
+func (l *Lab) Delay(roundTrip time.Duration, far ...*Machine) (stop func() error, err error) {
 	r := &router{delay: roundTrip / 2, exits: map[netip.Addr]int{}}
 	for _, m := range l.machines {
-		err = r.connect(m, l.machines)
+		others := l.machines
+		if len(far) > 0 && !slices.Contains(far, m) {
+			others = far
+		}
+		err = r.connect(m, others)
 		if err != nil {
 			return nil, errors.Join(err, r.close())
 		}

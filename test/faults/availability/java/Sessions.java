@@ -10,8 +10,9 @@ import org.apache.zookeeper.client.HostProvider;
 
 /**
  * Starts a writer, a reader and an idle client on each server whose ip:port is an argument. A client that loses its
- * connection moves to the next server. Each line of output has a client's first server, its role, an event, the
- * milliseconds that the client has waited, and the time.
+ * connection moves to the next server. Each server also has a pinned writer and a pinned idler, which know no other.
+ * Each line of output has a client's first server, its role, an event, the milliseconds that the client has waited,
+ * and the time.
  */
 public class Sessions extends Thread implements HostProvider {
   private final String[] servers;
@@ -24,14 +25,14 @@ public class Sessions extends Thread implements HostProvider {
   private int version;
 
   Sessions(String[] servers, int home, String role) {
-    this.servers = servers;
+    this.servers = role.startsWith("pinned") ? new String[] {servers[home]} : servers;
     this.home = this.next = home;
     this.role = role;
   }
 
   public static void main(String[] servers) {
     for (int home = 0; home < servers.length; home++) {
-      for (String role : new String[] {"writer", "reader", "idler"}) {
+      for (String role : new String[] {"writer", "reader", "idler", "pinned-writer", "pinned-idler"}) {
         new Sessions(servers, home, role).start();
       }
     }
@@ -45,7 +46,7 @@ public class Sessions extends Thread implements HostProvider {
         try {
           ask(session);
           say("served", (System.nanoTime() - began) / 1_000_000);
-          sleep(100);
+          sleep(role.startsWith("pinned") ? 1000 : 100);
           began = System.nanoTime();
         } catch (KeeperException.SessionExpiredException e) {
           say("expired", 0);
@@ -61,13 +62,13 @@ public class Sessions extends Thread implements HostProvider {
   }
 
   private ZooKeeper open() throws Exception {
-    return new ZooKeeper(servers[home], role.equals("idler") ? 10_000 : 40_000, this::changed, false, this);
+    return new ZooKeeper(servers[0], role.endsWith("idler") ? 10_000 : 40_000, this::changed, false, this);
   }
 
   private void ask(ZooKeeper session) throws Exception {
     if (path == null) {
       path = session.create("/client-", null, ZooDefs.Ids.OPEN_ACL_UNSAFE, CreateMode.PERSISTENT_SEQUENTIAL);
-    } else if (role.equals("writer")) {
+    } else if (role.endsWith("writer")) {
       int before = version;
       version = session.setData(path, new byte[100], -1).getVersion();
       if (version <= before) {
