@@ -10,7 +10,7 @@ import (
 func (s *Server) facts() serving.Facts {
 	return serving.Facts{
 		Tick: s.cfg.TickTime, Silence: s.silence(), Unconfirmed: time.Since(s.confirmed.Time()),
-		Journal: s.committer.JournalStall(), Unleased: time.Duration(s.unleased.Load()),
+		Unanswered: s.gauges.silence(), Journal: s.committer.JournalStall(), Unleased: time.Duration(s.unleased.Load()),
 		Probe: s.probed.get(), Lease: s.sessions.Alive(),
 		Withheld: s.withheld.get(), Aside: s.aside.get(), Retired: s.store.reason(),
 		Copy: s.replica.Source() != nil, Listening: s.listening.Load() || !s.cfg.AwaitListener, Stopping: s.stopped(),

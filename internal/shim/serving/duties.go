@@ -10,6 +10,7 @@ import (
 // Duties are what the other parts of a server do in a State.
 type Duties struct {
 	Health   error // why clients get no answers now
+	Serving  error // the same for operators and load balancers, to whom a late answer is an answer
 	Admits   bool  // clients get sessions
 	ReadOnly bool  // only clients that allow read-only mode get in
 	Ages     bool  // the silence of a client counts
@@ -20,9 +21,13 @@ type Duties struct {
 
 // Duties returns what follows from s.
 func (s State) Duties(f Facts) Duties {
-	open := s.Mode == Open
+	open, patient := s.Mode == Open, f
+	if f.Unanswered <= patience.For(f.Tick).Stale {
+		patient.Unconfirmed = 0
+	}
 	return Duties{
 		Health:   s.health(f),
+		Serving:  s.health(patient),
 		Admits:   open,
 		ReadOnly: !open && s.Mode < Retired && f.Withheld == nil && !f.Stopping,
 		// A silent store admits nobody, although it may still renew leases: that needs no disk.

@@ -16,6 +16,7 @@ type Facts struct {
 	Tick        time.Duration // tickTime
 	Silence     time.Duration // since the oldest unanswered probe
 	Unconfirmed time.Duration // since the replica was last known to be current
+	Unanswered  time.Duration // since the last answer to a probe, however late that came
 	Journal     time.Duration // for which the journal's disk has not answered
 	Unleased    time.Duration // since the lease ended
 

@@ -74,7 +74,7 @@ func parseFacts(t *testing.T, args []datadriven.CmdArg) (f Facts, disks []fitnes
 			}
 		}
 	}
-	f.Unconfirmed = max(f.Unconfirmed, f.Silence)
+	f.Unconfirmed, f.Unanswered = max(f.Unconfirmed, f.Silence), f.Silence
 	return f, disks
 }
 
@@ -93,6 +93,7 @@ func describe(s State, d Duties) string {
 			words = append(words, word)
 		}
 	}
+	note("serving", d.Serving == nil)
 	note("admits", d.Admits)
 	note("read-only", d.ReadOnly)
 	note("ages", d.Ages)

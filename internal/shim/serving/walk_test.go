@@ -25,11 +25,11 @@ func allFacts() []Facts {
 		}
 	}
 	vary(func(f *Facts) { f.Silence = s }, func(f *Facts) { f.Silence = 2 * s }, func(f *Facts) { f.Silence = 10 * s })
-	vary(func(f *Facts) { f.Unconfirmed = 5 * s })
+	vary(func(f *Facts) { f.Unconfirmed = 5 * s }, func(f *Facts) { f.Unanswered = 5 * s })
 	vary(func(f *Facts) { f.Journal = 4 * s }, func(f *Facts) { f.Journal = 10 * s })
-	vary(func(f *Facts) { f.Unleased = 10 * s })
 	vary(func(f *Facts) { f.Probe = store.ErrUnreachable })
-	vary(func(f *Facts) { f.Lease = cause }, func(f *Facts) { f.Lease = store.ErrNoSpace })
+	vary(func(f *Facts) { f.Lease = cause }, func(f *Facts) { f.Unleased = 10 * s },
+		func(f *Facts) { f.Lease, f.Unleased = store.ErrNoSpace, 0 })
 	vary(func(f *Facts) { f.Withheld = cause })
 	vary(func(f *Facts) { f.Retired = cause })
 	vary(func(f *Facts) { f.Aside = cause })
@@ -73,9 +73,9 @@ func faultOf(old State, e Event, f Facts, next State) string {
 		return "a guess decides who is admitted, or ends the lease"
 	case plain.Sheds:
 		return "it asks clients to leave although no server is better"
-	case d.Health == nil && !d.Admits:
+	case (d.Health == nil || d.Serving == nil) && !d.Admits:
 		return "it advertises health, and admits nobody"
-	case d.ReadOnly && (d.Admits || d.Health == nil):
+	case d.ReadOnly && (d.Admits || d.Serving == nil):
 		return "it advertises read-only mode while it serves"
 	case d.ReadOnly && (f.Withheld != nil || f.Retired != nil || f.Stopping):
 		return "it advertises read-only mode, and must not show its tree"

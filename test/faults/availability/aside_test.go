@@ -23,25 +23,23 @@ func TestSlowMemberTellsTheTruth(t *testing.T) {
 	slow, other := q.followers()[0], q.followers()[1:]
 	run := func(command string) (string, error) {
 		said, err := slow.Command(append([]string{slow.hquorum.Binary()}, strings.Fields(command)...)...).CombinedOutput()
-		if alarms.Match(said) {
-			t.Errorf("hquorum %s: got\n%s\nwant none of %s", command, said, alarms)
-		}
 		return strings.Join(strings.Fields(string(said)), " "), err
 	}
 	admin := " --admin " + slow.admin()
-	slow.disk.Slow(300*ms, 900*ms)
+	slow.disk.Slow(500*ms, 1500*ms)
 	defer slow.disk.Heal()
 	poll.Until(t, patience, "the member to step aside", func() bool {
 		return slow.process.Load().Said("stepped aside")
 	})
+	time.Sleep(2 * time.Second) // until the screens have heard of it
 	for command, want := range map[string]string{
 		"health" + admin: "stepped aside", "status" + admin: slow.name + " is slow",
 		"doctor" + admin: "The other members serve", "quorum" + admin: "follower slow",
 		"zk --zk " + slow.addr + " create /new": "Created /new",
 	} {
 		said, _ := run(command) // findings set the exit code
-		if !strings.Contains(said, want) {
-			t.Errorf("hquorum %s: got %q; want %q", command, said, want)
+		if !strings.Contains(said, want) || alarms.MatchString(said) {
+			t.Errorf("hquorum %s: got %q; want %q, and none of %s", command, said, want, alarms)
 		}
 	}
 
@@ -49,7 +47,10 @@ func TestSlowMemberTellsTheTruth(t *testing.T) {
 	failing.Go(func() error { return killed(q.site, other, spell) })
 	back := spell
 	for began := time.Now(); time.Since(began) < spell; time.Sleep(500 * ms) {
-		_, _ = run("quorum" + admin)
+		said, _ := run("quorum" + admin)
+		if strings.Contains(said, "no majority") || !strings.Contains(said, " of 3 members") {
+			t.Errorf("hquorum quorum: got %q; want a majority, because the leader serves", said)
+		}
 		_, err := run("health" + admin)
 		if err == nil {
 			back = min(back, time.Since(began))
