@@ -77,13 +77,15 @@ func decode(text string) *pem.Block {
 func notPEM(text []byte) error {
 	switch {
 	case bytes.HasPrefix(text, magic):
-		return errors.New("it is a JKS, not PEM: set its type, or end its name in .jks")
+		return errors.New("it is a JKS, not PEM: keytool -list -rfc -keystore FILE prints its certificates as PEM; " +
+			"only the client port takes a JKS, if you set its type or end its name in .jks")
 	case len(text) > 1 && text[0] == 0x30 && text[1]&0x80 != 0: // an ASN.1 SEQUENCE with a long-form length
 		if _, err := x509.ParseCertificate(text); err == nil {
 			return errors.New("it is a certificate in DER, not PEM: openssl x509 -inform der -in FILE -out " +
 				"FILE.pem converts it")
 		}
-		return errors.New("it is in DER, not PEM: for a PKCS12, set its type or end its name in .p12; " +
+		return errors.New("it is in DER, not PEM: openssl pkcs12 -nodes converts a PKCS12, which only the client " +
+			"port takes, if you set its type or end its name in .p12; " +
 			"openssl pkey -inform der converts a key to PEM")
 	}
 	return nil

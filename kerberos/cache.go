@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
-	"strings"
 	"time"
 
 	"github.com/jcmturner/gokrb5/v8/types"
@@ -15,10 +14,9 @@ import (
 // cached reads the credentials cache: whose it is, and the tickets in it.
 func (c *Client) cached() (principal, []*ticket, error) {
 	none := principal{}
-	path, ofFile := strings.CutPrefix(c.o.Cache, "FILE:")
-	if kind, _, ok := strings.Cut(path, ":"); ok && !ofFile && !strings.Contains(kind, "/") {
-		return none, nil, fmt.Errorf("%w: the credentials cache %s is not a file: run kinit -c FILE:/tmp/krb5cc_me, "+
-			"and KRB5CCNAME=FILE:/tmp/krb5cc_me", ErrNoCredentials, c.o.Cache)
+	path, err := cacheFile(c.o.Cache)
+	if err != nil {
+		return none, nil, err
 	}
 	b, err := os.ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -33,7 +31,7 @@ func (c *Client) cached() (principal, []*ticket, error) {
 		return none, nil, fmt.Errorf("%w: %s is not a credentials cache", ErrNoCredentials, path)
 	}
 	if c.o.Principal != "" {
-		wanted, err := parsePrincipal(c.o.Principal, c.conf.LibDefaults.DefaultRealm)
+		wanted, err := c.parseOwn(c.o.Principal, []string{who.String()})
 		if err != nil {
 			return none, nil, err
 		}

@@ -1,6 +1,7 @@
 package kerberos
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -8,17 +9,15 @@ import (
 	"maps"
 	"net"
 	"os"
-	"strconv"
 	"strings"
 	"time"
 
-	"github.com/jcmturner/gokrb5/v8/config"
 	"github.com/jcmturner/gokrb5/v8/iana/nametype"
 	"github.com/jcmturner/gokrb5/v8/types"
 
 	"github.com/hquorum/hquorum/access"
 	"github.com/hquorum/hquorum/internal/base/gss"
-	"github.com/hquorum/hquorum/internal/base/input"
+	"github.com/hquorum/hquorum/internal/base/krb5conf"
 )
 
 // spare is how long a ticket must be good for to be used once more.
@@ -28,10 +27,10 @@ const spare = time.Minute
 type Options struct {
 	// Keytab is a file with keys of Principal, name@REALM or name/host@REALM; without
 	// a realm it is krb5.conf's default_realm. Without a Principal it is the first in
-	// the file.
+	// the file. The host _HOST stands for this machine's name.
 	Keytab, Principal string
 	// Cache is a credentials cache, with or without FILE: in front; it counts where
-	// there is no Keytab. If it is empty it is KRB5CCNAME, else /tmp/krb5cc_UID.
+	// there is no Keytab. If it is empty it is KRB5CCNAME, else default_ccache_name, else /tmp/krb5cc_UID.
 	// Principal, if it is said, must be the cache's.
 	Cache string
 	// Config is krb5.conf: KRB5_CONFIG if it is empty, else /etc/krb5.conf.
@@ -43,11 +42,11 @@ type Options struct {
 // Client gets tickets for one principal. Make it with Open.
 type Client struct {
 	o     Options
-	conf  *config.Config
+	conf  *krb5conf.Config
 	who   principal // of the keytab; of the cache as it was last read
 	now   func() time.Time
 	turn  chan struct{} // holds one token; who has it may ask, and touch what is below
-	tgt   *ticket       // of the keytab's principal
+	tgt   *ticket       // from a login with the keytab, or from the cache
 	known map[string]*ticket
 }
 
@@ -57,16 +56,16 @@ func Open(o Options) (*Client, error) {
 	if o.Dial == nil {
 		o.Dial = new(net.Dialer).DialContext
 	}
-	o.Config = cmp.Or(o.Config, os.Getenv("KRB5_CONFIG"), "/etc/krb5.conf")
+	conf, err := krb5conf.Read(o.Config)
+	if err != nil {
+		return nil, fmt.Errorf("%w: krb5.conf: %w", ErrOptions, err)
+	}
+	conf.LibDefaults.DefaultTGSEnctypeIDs = gss.Preferred()
 	if o.Keytab == "" {
-		o.Cache = cmp.Or(o.Cache, os.Getenv("KRB5CCNAME"), "/tmp/krb5cc_"+strconv.Itoa(os.Getuid()))
+		o.Cache = cmp.Or(o.Cache, os.Getenv("KRB5CCNAME"), defaultCache(conf.Cache, javaCache()))
 	}
-	c := &Client{o: o, now: time.Now, turn: make(chan struct{}, 1), known: map[string]*ticket{}}
+	c := &Client{o: o, conf: conf, now: time.Now, turn: make(chan struct{}, 1), known: map[string]*ticket{}}
 	c.turn <- struct{}{}
-	var err error
-	if c.conf, err = readConfig(o.Config); err != nil {
-		return nil, err
-	}
 	if o.Keytab != "" {
 		c.who, _, err = c.keys()
 	} else {
@@ -76,25 +75,6 @@ func Open(o Options) (*Client, error) {
 		return nil, err
 	}
 	return c, nil
-}
-
-// readConfig reads krb5.conf, and keeps of it where realms and their KDCs are.
-func readConfig(path string) (*config.Config, error) {
-	text, err := os.ReadFile(path)
-	if err == nil {
-		text, err = input.Decode(text)
-	}
-	if err != nil {
-		return nil, fmt.Errorf("%w: krb5.conf: %w", ErrOptions, err)
-	}
-	conf, err := config.NewFromString(string(text))
-	if err != nil && !errors.As(err, new(config.UnsupportedDirective)) {
-		return nil, fmt.Errorf("%w: krb5.conf: %w", ErrOptions, err)
-	}
-	d := &conf.LibDefaults
-	d.DefaultTGSEnctypeIDs = gss.Preferred()
-	d.NoAddresses, d.Canonicalize, d.Forwardable, d.Proxiable, d.RenewLifetime = true, false, false, false, 0
-	return conf, nil
 }
 
 // Principal is whose credentials the client has, name@REALM or name/host@REALM; of a
@@ -144,40 +124,70 @@ func (c *Client) For(service string) func(ctx context.Context, host string) (acc
 
 // ticket gives a ticket for a service.
 func (c *Client) ticket(ctx context.Context, to principal) (*ticket, error) {
-	tgt := c.tgt
+	var cached []*ticket
 	if c.o.Keytab == "" {
 		who, all, err := c.cached()
 		if err != nil {
 			return nil, err
 		}
 		c.become(who)
-		to.realm = cmp.Or(to.realm, who.realm)
-		if t := find(all, to, c.now()); t != nil {
-			return t, nil
-		}
-		tgt = find(all, grantor(who.realm, who.realm), c.now())
+		cached, c.tgt = all, find(all, grantor(who.realm, who.realm), c.now())
 	}
 	to.realm = cmp.Or(to.realm, c.who.realm)
-	if t := c.known[to.String()]; t != nil && t.good(c.now()) {
-		return t, nil
+	var inCache []byte
+	t := find(cached, to, c.now())
+	if t != nil {
+		inCache = t.ticket.EncPart.Cipher
 	}
-	if tgt == nil || !tgt.good(c.now()) {
+	if known := c.known[to.String()]; known != nil && known.good(c.now()) && bytes.Equal(known.inCache, inCache) {
+		t = known
+	}
+	var err error
+	switch {
+	case t == nil:
+		t, err = c.fetch(ctx, to)
+	case t.unproven.Load() && t.replaceable(c.now()):
+		t = c.replace(ctx, t)
+	}
+	if err != nil {
+		return nil, err
+	}
+	t.inCache, c.known[to.String()] = inCache, t
+	return t, nil
+}
+
+// replace returns a new ticket in place of one that a server did not accept, because that server may have a new key.
+// The connection may also just have broken, so it returns the old ticket if the KDC gives none in half the time.
+func (c *Client) replace(ctx context.Context, old *ticket) *ticket {
+	if deadline, ok := ctx.Deadline(); ok {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, time.Until(deadline)/2)
+		defer cancel()
+	}
+	t, _ := c.fetch(ctx, old.service)
+	old.asked = c.now()
+	return cmp.Or(t, old)
+}
+
+// fetch asks the KDC for a ticket, and logs in first if necessary.
+func (c *Client) fetch(ctx context.Context, to principal) (*ticket, error) {
+	maps.DeleteFunc(c.known, func(_ string, old *ticket) bool { return !old.good(c.now()) })
+	if c.tgt == nil || !c.tgt.good(c.now()) {
 		if c.o.Keytab == "" {
-			return nil, fmt.Errorf("%w: the ticket of %s in %s has expired, or there is none: kinit again", ErrNoCredentials, c.who, c.o.Cache)
+			return nil, fmt.Errorf("%w: the ticket of %s in %s has expired, or there is none: kinit again",
+				ErrNoCredentials, c.who, c.o.Cache)
 		}
-		var err error
-		if tgt, err = c.login(ctx); err != nil {
+		tgt, err := c.login(ctx)
+		if err != nil {
 			return nil, err
 		}
 		c.tgt = tgt
 	}
-	t, err := c.granted(ctx, tgt, to)
-	if err != nil {
-		return nil, err
+	t, err := c.granted(ctx, c.tgt, to)
+	if errors.Is(err, ErrRefused) && c.tgt.replaceable(c.now()) {
+		c.tgt = nil // the KDC itself may have a new key
 	}
-	maps.DeleteFunc(c.known, func(_ string, old *ticket) bool { return !old.good(c.now()) })
-	c.known[to.String()] = t
-	return t, nil
+	return t, err
 }
 
 // become forgets the tickets of who was there before, if that is somebody else.

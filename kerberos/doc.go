@@ -13,11 +13,12 @@
 // service, expired ticket), and hold no keys; that nothing waits longer than its
 // context, but for the look-up of dns_lookup_kdc; that there are no goroutines of its own; that no bytes make it panic; that a
 // cache or keytab that changes counts from the next ticket on. Tickets are kept until a
-// minute before they end.
+// minute before they end, or until a server does not accept them. If the KDC refuses a keytab's key, no Client of the
+// process tries that key again for a minute, then for 15, and then for an hour at a time.
 //
-// It asks for a krb5.conf with default_realm and the realms' KDCs, or dns_lookup_kdc;
-// include and includedir are not followed. KDCs are asked over TCP. Credentials caches
-// are files (FILE:), not those of keyrings, daemons or directories. Of the encryption
+// It asks for a krb5.conf with default_realm, and for the realms' KDCs there or in the DNS.
+// It follows include and includedir. KDCs are asked over TCP. Credentials caches
+// are files (FILE: or DIR:), not those of keyrings or daemons. Of the encryption
 // types there is AES alone. A service of another realm is reached where the two realms
 // trust each other directly.
 //

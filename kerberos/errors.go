@@ -7,6 +7,8 @@ import (
 
 	"github.com/jcmturner/gokrb5/v8/iana/errorcode"
 	"github.com/jcmturner/gokrb5/v8/messages"
+
+	"github.com/hquorum/hquorum/internal/base/lockout"
 )
 
 // The errors, found by errors.Is. The text behind them says what to check.
@@ -40,7 +42,8 @@ func refusal(e *messages.KRBError, client, service string, now time.Time) error 
 	case errorcode.KDC_ERR_CLIENT_REVOKED, errorcode.KDC_ERR_NAME_EXP, errorcode.KDC_ERR_KEY_EXPIRED:
 		what = fmt.Sprintf("%q is locked or has expired", client)
 	case errorcode.KDC_ERR_PREAUTH_FAILED:
-		what = fmt.Sprintf("the key of %q is not the one that the KDC has: was its password or key changed since the keytab was written?", client)
+		return fmt.Errorf("%w: the key of %q is not the one that the KDC has: %w (%s)",
+			ErrRefused, client, lockout.ErrWrongKey, errorcode.Lookup(e.ErrorCode))
 	case errorcode.KDC_ERR_ETYPE_NOSUPP:
 		what = fmt.Sprintf("it has no common AES key for %q and %q: RC4, 3DES and DES are not supported",
 			client, service)

@@ -18,6 +18,7 @@ import (
 // the server has proved itself, and the choice of a security layer.
 type Exchange struct {
 	stage    stage
+	ticket   *ticket
 	client   string
 	service  string
 	who      types.Authenticator
@@ -70,7 +71,7 @@ func begin(t *ticket, now time.Time) (*Exchange, error) {
 	}
 	return &Exchange{
 		client: t.client.String(), service: t.service.String(), who: who, first: gss.Frame(gss.Request, body),
-		session: session, key: own, sequence: uint64(number), layers: noLayer,
+		session: session, key: own, sequence: uint64(number), layers: noLayer, ticket: t,
 	}, nil
 }
 
@@ -93,12 +94,14 @@ func (e *Exchange) Step(token []byte) (answer []byte, done bool, err error) {
 			return nil, false, fmt.Errorf("%w sent %d bytes before the client began", ErrServer, len(token))
 		}
 		e.stage = awaitsProof
+		e.ticket.unproven.Store(true)
 		return e.first, false, nil
 	case awaitsProof:
 		if err := e.prove(token); err != nil {
 			return nil, false, err
 		}
 		e.stage = awaitsOffer
+		e.Accepted()
 		return []byte{}, false, nil
 	case awaitsOffer:
 		answer, err := e.choose(token)
@@ -106,6 +109,10 @@ func (e *Exchange) Step(token []byte) (answer []byte, done bool, err error) {
 	}
 	return nil, false, fmt.Errorf("%w sent more data after the exchange had ended", ErrServer)
 }
+
+// Accepted records that the server has accepted the ticket, so that the Client keeps it. Only callers that do not pass
+// the server's answer to Step need it, such as those that use SPNEGO.
+func (e *Exchange) Accepted() { e.ticket.unproven.Store(false) }
 
 // prove looks whether the server could read the ticket (AP-REP).
 func (e *Exchange) prove(token []byte) error {

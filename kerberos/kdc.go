@@ -1,6 +1,7 @@
 package kerberos
 
 import (
+	"cmp"
 	"context"
 	"encoding/binary"
 	"errors"
@@ -18,6 +19,7 @@ import (
 	"github.com/jcmturner/gokrb5/v8/types"
 
 	"github.com/hquorum/hquorum/internal/base/gss"
+	"github.com/hquorum/hquorum/internal/base/lockout"
 )
 
 const (
@@ -34,13 +36,26 @@ func (c *Client) login(ctx context.Context) (*ticket, error) {
 		return nil, err
 	}
 	c.become(who)
-	request, err := messages.NewASReqForTGT(who.realm, c.conf, who.name)
+	var tgt *ticket
+	err = lockout.Of(who.String(), c.o.Keytab).Try(ctx, c.now(), func() (answered bool, err error) {
+		tgt, err = c.loginWith(ctx, who, keys)
+		return !errors.Is(err, ErrKDC), err
+	})
+	if err != nil && errors.Is(err, ctx.Err()) && !errors.Is(err, ErrKDC) {
+		err = fmt.Errorf("%w: another login of %s is still waiting: %w", ErrKDC, who, err)
+	}
+	return tgt, err
+}
+
+// loginWith makes one attempt to log in.
+func (c *Client) loginWith(ctx context.Context, who principal, keys *keytab.Keytab) (*ticket, error) {
+	request, err := messages.NewASReqForTGT(who.realm, c.conf.Config, who.name)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrOptions, err)
 	}
 	request.ReqBody.EType = nil
 	for _, kind := range gss.Preferred() {
-		if _, err := c.keyOf(keys, 0, kind); err == nil {
+		if len(gss.KeysOf(keys, who.String(), kind)) > 0 {
 			request.ReqBody.EType = append(request.ReqBody.EType, kind)
 		}
 	}
@@ -60,10 +75,7 @@ func (c *Client) login(ctx context.Context) (*ticket, error) {
 	if reply.Unmarshal(b) != nil {
 		return nil, nonsense(who.realm)
 	}
-	own, err := c.keyOf(keys, reply.EncPart.KVNO, reply.EncPart.EType)
-	if err != nil {
-		return nil, err
-	}
+	own := gss.KeysOf(keys, who.String(), reply.EncPart.EType)
 	return c.took(&reply.KDCRepFields, &request.ReqBody, own, keyusage.AS_REP_ENCPART, to)
 }
 
@@ -73,15 +85,12 @@ func (c *Client) proof(keys *keytab.Keytab, kinds []int32, told []byte) (types.P
 	if err != nil {
 		return nil, fmt.Errorf("%w for %s", err, c.who)
 	}
-	key, version, err := keys.GetEncryptionKey(c.who.name, c.who.realm, 0, kind)
-	if err != nil {
-		return nil, fmt.Errorf("%w: the keytab has no key of %s", ErrNoCredentials, c.who)
-	}
+	newest := gss.KeysOf(keys, c.who.String(), kind)[0] // trying the others could lock the account
 	stamp, err := types.GetPAEncTSEncAsnMarshalled()
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrOptions, err)
 	}
-	sealed, err := crypto.GetEncryptedData(stamp, key, keyusage.AS_REQ_PA_ENC_TIMESTAMP, version)
+	sealed, err := crypto.GetEncryptedData(stamp, newest.EncryptionKey, keyusage.AS_REQ_PA_ENC_TIMESTAMP, 0)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrOptions, err)
 	}
@@ -123,7 +132,7 @@ func (c *Client) grant(ctx context.Context, tgt *ticket, realm string, to princi
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrNoCredentials, err)
 	}
-	request, err := messages.NewTGSReq(c.who.name, realm, c.conf, tgt.ticket, tgt.key, to.name, false)
+	request, err := messages.NewTGSReq(c.who.name, realm, c.conf.Config, tgt.ticket, tgt.key, to.name, false)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrOptions, err)
 	}
@@ -135,16 +144,18 @@ func (c *Client) grant(ctx context.Context, tgt *ticket, realm string, to princi
 	if reply.Unmarshal(b) != nil {
 		return nil, nonsense(realm)
 	}
-	return c.took(&reply.KDCRepFields, &request.ReqBody, session, keyusage.TGS_REP_ENCPART_SESSION_KEY, to)
+	return c.took(&reply.KDCRepFields, &request.ReqBody, gss.Keys{session}, keyusage.TGS_REP_ENCPART_SESSION_KEY, to)
 }
 
 // took looks whether an answer is the one to a request (RFC 4120, 3.1.5 and 3.3.4).
-func (c *Client) took(reply *messages.KDCRepFields, request *messages.KDCReqBody, key gss.Key, usage uint32, to principal) (*ticket, error) {
-	text, ok := key.Open(reply.EncPart, usage)
+func (c *Client) took(
+	reply *messages.KDCRepFields, request *messages.KDCReqBody, keys gss.Keys, usage uint32, to principal,
+) (*ticket, error) {
+	text, ok := keys.Open(reply.EncPart, usage)
 	in := &reply.DecryptedEncPart
 	if !ok || in.Unmarshal(text) != nil {
-		return nil, fmt.Errorf("%w: the KDC's reply was not encrypted with the local key of %s: "+
-			"was its password or key changed since the keytab was written?", ErrNoCredentials, c.who)
+		return nil, fmt.Errorf("%w: the KDC's reply was not encrypted with the local key of %s: %w",
+			ErrNoCredentials, c.who, lockout.ErrWrongKey)
 	}
 	client, service := principal{reply.CName, reply.CRealm}, principal{in.SName, in.SRealm}
 	switch off := c.now().Sub(in.AuthTime); {
@@ -157,7 +168,9 @@ func (c *Client) took(reply *messages.KDCRepFields, request *messages.KDCReqBody
 	case usage == keyusage.AS_REP_ENCPART && off.Abs() > c.conf.LibDefaults.Clockskew:
 		return nil, fmt.Errorf("%w: clocks are too far apart: this machine's is %s off the KDC's", ErrRefused, off.Abs().Round(time.Second))
 	}
-	return &ticket{client: client, service: service, ticket: reply.Ticket, key: in.Key, end: in.EndTime}, nil
+	return &ticket{
+		client: client, service: service, ticket: reply.Ticket, key: in.Key, end: in.EndTime, asked: c.now(),
+	}, nil
 }
 
 func nonsense(realm string) error {
@@ -182,15 +195,15 @@ func (c *Client) ask(ctx context.Context, request interface{ Marshal() ([]byte, 
 	}
 	count, kdcs, err := c.conf.GetKDCs(realm, true)
 	if err != nil {
-		return nil, fmt.Errorf("%w: %s has no kdc for the realm %s, and neither does DNS (dns_lookup_kdc; "+
-			"includedir is not followed): %w", ErrKDC, c.o.Config, realm, err)
+		return nil, fmt.Errorf("%w: %s has no kdc for the realm %s, and neither does DNS (dns_lookup_kdc): %w",
+			ErrKDC, c.conf.Path, realm, cmp.Or(c.conf.Unread, err))
 	}
 	var why error
 	for i := 1; i <= count; i++ {
 		b, err := c.tell(ctx, kdcs[i], count-i+1, question)
 		if err != nil {
 			why = fmt.Errorf("%w in the realm %s: %s: %w: is it running, and is its address in %s right?",
-				ErrKDC, realm, kdcs[i], err, c.o.Config)
+				ErrKDC, realm, kdcs[i], err, c.conf.Path)
 			continue
 		}
 		var e messages.KRBError

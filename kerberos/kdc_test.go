@@ -113,7 +113,8 @@ func TestNoKDC(t *testing.T) {
 	if _, err := c.Begin(t.Context(), "hbase", "h"); !errors.Is(err, ErrKDC) || !strings.Contains(err.Error(), "127.0.0.1:1: connect: connection refused") {
 		t.Errorf("refused: %v", err)
 	}
-	if c, err = Open(Options{Keytab: r.Keytab, Config: r.Keytab, Principal: "ops/h@TEST.REALM"}); err != nil {
+	writeFile(t, r.Config, "[libdefaults]\ndns_lookup_kdc = false")
+	if c, err = Open(Options{Keytab: r.Keytab, Config: r.Config, Principal: "ops/h@TEST.REALM"}); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := c.Begin(t.Context(), "hbase", "h"); !errors.Is(err, ErrKDC) || !strings.Contains(err.Error(), "has no kdc for the realm TEST.REALM") {

@@ -1,6 +1,7 @@
 package kerberos
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"os"
@@ -8,7 +9,6 @@ import (
 	"strings"
 
 	"github.com/jcmturner/gokrb5/v8/keytab"
-	"github.com/jcmturner/gokrb5/v8/types"
 
 	"github.com/hquorum/hquorum/internal/base/gss"
 )
@@ -25,12 +25,8 @@ func (c *Client) keys() (principal, *keytab.Keytab, error) {
 	if keys.Unmarshal(text) != nil || len(keys.Entries) == 0 {
 		return none, nil, fmt.Errorf("%w: %s is not a keytab", ErrNoCredentials, c.o.Keytab)
 	}
-	wanted := c.o.Principal
-	if wanted == "" {
-		p := keys.Entries[0].Principal
-		wanted = strings.Join(p.Components, "/") + "@" + p.Realm
-	}
-	who, err := parsePrincipal(wanted, c.conf.LibDefaults.DefaultRealm)
+	known := gss.Principals(keys)
+	who, err := c.parseOwn(cmp.Or(c.o.Principal, known[0]), known)
 	if err != nil {
 		return none, nil, err
 	}
@@ -45,19 +41,4 @@ func (c *Client) keys() (principal, *keytab.Keytab, error) {
 	}
 	return none, nil, fmt.Errorf("%w: %s has no AES key for %s; other names in it: %s", ErrNoCredentials,
 		c.o.Keytab, who, strings.Join(slices.Sorted(maps.Keys(others)), ", "))
-}
-
-// keyOf gives the client's own key of a kind; version 0 is the newest.
-func (c *Client) keyOf(keys *keytab.Keytab, version int, kind int32) (gss.Key, error) {
-	var k types.EncryptionKey
-	k, _, err := keys.GetEncryptionKey(c.who.name, c.who.realm, version, kind)
-	if err != nil {
-		return gss.Key{}, fmt.Errorf("%w: %s has no key of %s of version %d and encryption type %d, which the KDC has: was the key changed since the keytab was written?",
-			ErrNoCredentials, c.o.Keytab, c.who, version, kind)
-	}
-	own, err := gss.NewKey(k, "the key in the keytab")
-	if err != nil {
-		return own, fmt.Errorf("%w: %w", ErrNoCredentials, err)
-	}
-	return own, nil
 }

@@ -2,10 +2,13 @@ package kerberos
 
 import (
 	"fmt"
+	"os"
 	"strings"
 
 	"github.com/jcmturner/gokrb5/v8/iana/nametype"
 	"github.com/jcmturner/gokrb5/v8/types"
+
+	"github.com/hquorum/hquorum/internal/base/gss"
 )
 
 // principal is a name in a realm.
@@ -33,6 +36,12 @@ func parsePrincipal(text, realm string) (principal, error) {
 		}
 	}
 	return principal{types.PrincipalName{NameType: nametype.KRB_NT_PRINCIPAL, NameString: parts}, realm}, nil
+}
+
+// parseOwn reads the client's own name, which may contain _HOST. known are the principals that it has credentials for.
+func (c *Client) parseOwn(text string, known []string) (principal, error) {
+	host, _ := os.Hostname() // without one, the principal is malformed
+	return parsePrincipal(gss.ExpandHost(text, host, known), c.conf.LibDefaults.DefaultRealm)
 }
 
 // grantor is the service by which the KDC of one realm gives tickets for another, or

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -29,12 +30,15 @@ const (
 	testKey     = "password of the service"
 )
 
+// passwordOf returns the password from which the service's keys of a version are derived.
+func passwordOf(version int) string { return testKey + strconv.Itoa(version) }
+
 // writeKeytab writes keys of one version.
 func writeKeytab(t testing.TB, path, principal string, version uint8, kinds ...int32) {
 	t.Helper()
-	kt := keytab.New()
+	kt, password := keytab.New(), passwordOf(int(version))
 	for _, kind := range kinds {
-		if err := kt.AddEntry(principal, testRealm, testKey, time.Unix(1, 0), version, kind); err != nil {
+		if err := kt.AddEntry(principal, testRealm, password, time.Unix(1, 0), version, kind); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -80,7 +84,8 @@ type visit struct {
 func newVisit() *visit {
 	now := time.Now()
 	return &visit{
-		kind: 18, service: testService, realm: testRealm, version: 2, name: []string{"hbase", "h"}, clientRealm: testRealm, key: testKey,
+		kind: 18, service: testService, realm: testRealm, version: 2, name: []string{"hbase", "h"}, clientRealm: testRealm,
+		key:  passwordOf(2),
 		from: now.Add(-time.Hour), until: now.Add(time.Hour), authenticator: func(*types.Authenticator) {},
 	}
 }
@@ -237,7 +242,7 @@ func TestTickets(t *testing.T) {
 			`the ticket is for "hdfs/h@R", but this server is zookeeper/h@R`},
 		"another host":  {func(v *visit) { v.service = "zookeeper/i" }, "the ticket is for"},
 		"another realm": {func(v *visit) { v.realm = "S" }, "in another realm"},
-		"an old key":    {func(v *visit) { v.version = 1 }, "no key of version 1"},
+		"an old key":    {func(v *visit) { v.version, v.key = 1, passwordOf(1) }, "no key of version 1"},
 		"a guessed key": {func(v *visit) { v.key = "guess" }, "not made with the key of version 2"},
 		"RC4":           {func(v *visit) { v.kind = 23 }, "encryption type 23"},
 		"not valid yet": {func(v *visit) { v.from = time.Now().Add(10 * time.Minute) }, "is not valid before"},
@@ -401,7 +406,7 @@ func TestNewKeys(t *testing.T) {
 	f := s.kerberos.keys
 	come := func(version int) error {
 		v := newVisit()
-		v.version = version
+		v.version, v.key = version, passwordOf(version)
 		f.looked = time.Time{} // as if a second had passed
 		_, err := s.Begin().Step(v.token(t))
 		return err

@@ -2,6 +2,8 @@ package sasl
 
 import (
 	"fmt"
+	"os"
+	"path/filepath"
 	"regexp"
 	"strings"
 	"unicode/utf8"
@@ -52,11 +54,28 @@ func readSection(path, section string, take func(jaasModule) error) error {
 		return fmt.Errorf("%s: there is no section %s", path, section)
 	}
 	for _, m := range modules {
+		if name := m.options["keyTab"]; name != "" {
+			m.options["keyTab"] = findKeytab(name, filepath.Dir(path))
+		}
 		if err := take(m); err != nil {
 			return fmt.Errorf("%s:%d: %w", path, m.line, err)
 		}
 	}
 	return nil
+}
+
+// findKeytab returns the path for the option keyTab. Java resolves a relative name in ZooKeeper's working directory,
+// which is not hquorum's, so the directory of the JAAS file is the second choice.
+func findKeytab(name, dir string) string {
+	if len(name) > 5 && strings.EqualFold(name[:5], "FILE:") {
+		name = name[5:]
+	}
+	for _, path := range []string{name, filepath.Join(dir, name)} {
+		if _, err := os.Stat(path); err == nil || filepath.IsAbs(name) {
+			return path
+		}
+	}
+	return name
 }
 
 func (j *JAAS) take(m jaasModule) error {
@@ -81,9 +100,6 @@ func (j *JAAS) take(m jaasModule) error {
 		return fmt.Errorf("Krb5LoginModule without useKeyTab=true: keys come from a keytab here")
 	}
 	j.Keytab, j.Principal = m.options["keyTab"], m.options["principal"]
-	if len(j.Keytab) > 5 && strings.EqualFold(j.Keytab[:5], "FILE:") {
-		j.Keytab = j.Keytab[5:]
-	}
 	if j.Keytab == "" || j.Principal == "" {
 		return fmt.Errorf("Krb5LoginModule needs keyTab and principal")
 	}

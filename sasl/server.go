@@ -31,7 +31,7 @@ type Options struct {
 	// (zookeeper.SASLAuthenticationProvider.superPassword).
 	SuperPassword string
 	// Keytab is the file with the keys of Principal, service/host@REALM. Without a
-	// realm it is that of the keytab's only entry with such a name.
+	// realm it is that of the keytab's only entry with such a name. The host _HOST stands for this machine's name.
 	Keytab, Principal string
 	// RemoveHost and RemoveRealm are kerberos.removeHostFromPrincipal and
 	// removeRealmFromPrincipal; Rules is security.auth_to_local, empty for DEFAULT.

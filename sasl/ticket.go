@@ -43,11 +43,13 @@ func newAcceptor(keytab, principal string, now func() time.Time, log zerolog.Log
 	if a, b, ok := strings.Cut(service, "/"); !ok || a == "" || b == "" || strings.Contains(b, "/") || strings.Contains(realm, "/") {
 		return nil, fmt.Errorf("sasl: the principal %q is not of the form service/host@REALM, such as zookeeper/zk1.example.org@EXAMPLE.ORG", principal)
 	}
-	keys, realm, err := openKeytab(keytab, service, realm, log)
+	keys, err := openKeytab(keytab, service, realm, log)
 	if err != nil {
 		return nil, err
 	}
-	return &acceptor{service: service, realm: realm, keys: keys, seen: newReplays(now, 2*maxSkew), now: now}, nil
+	return &acceptor{
+		service: keys.service, realm: keys.realm, keys: keys, seen: newReplays(now, 2*maxSkew), now: now,
+	}, nil
 }
 
 func (a *acceptor) principal() string { return a.service + "@" + a.realm }
@@ -88,13 +90,12 @@ func (a *acceptor) ticket(request *messages.APReq) (gss.Key, error) {
 		return gss.Key{}, refuse("the ticket has encryption type %d: only AES (17 to 20) is supported, "+
 			"not RC4, 3DES or DES", t.EncPart.EType)
 	}
-	own, err := a.keys.key(t.SName, t.Realm, t.EncPart.KVNO, t.EncPart.EType)
+	text, err := a.keys.open(asked, t.EncPart)
 	if err != nil {
 		return gss.Key{}, err
 	}
-	text, ok := own.Open(t.EncPart, keyusage.KDC_REP_TICKET)
-	if !ok || t.DecryptedEncPart.Unmarshal(text) != nil {
-		return gss.Key{}, refuse("the ticket for %q was not made with the key of version %d in the keytab", asked, t.EncPart.KVNO)
+	if t.DecryptedEncPart.Unmarshal(text) != nil {
+		return gss.Key{}, refuse("the ticket for %q is malformed", asked)
 	}
 	in, now := &t.DecryptedEncPart, a.now()
 	start := in.StartTime

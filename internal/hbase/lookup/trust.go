@@ -17,7 +17,7 @@ func (e *UntrustedError) Error() string {
 }
 
 // TrustAdvice says what to do about an UntrustedError.
-const TrustAdvice = "if the cluster is yours, name it: with --cluster for a command with --zk, and with " +
+const TrustAdvice = "if the cluster is yours, name it: with --cluster for a command without --admin, and with " +
 	"--znode-parent for hquorum serve and hquorum dashboard"
 
 // defaultParent is HBase's default for zookeeper.znode.parent.

@@ -103,13 +103,7 @@ func (p *Prober) failureOf(err error, answered bool) *failure {
 		return &failure{hbasemodel.FailureSkipped, untrusted.Error() + "; " + lookup.TrustAdvice, loginRetryDelay}
 	case hbaserpc.HasClass(err, hbaserpc.AccessDenied, hbaserpc.FatalConnection),
 		errors.Is(err, hbaserpc.ErrAuthentication):
-		const advice = "; for Kerberos, run kinit or set HQUORUM_KEYTAB; for TLS, set HQUORUM_HBASE_CACERT"
-		detail := "hquorum cannot log in (" + err.Error() + ")" + advice
-		f := &failure{hbasemodel.FailureSkipped, detail, loginRetryDelay}
-		if errors.Is(err, kerberos.ErrKDC) {
-			f.pause = visitInterval // a KDC outage is temporary, and HBase has not seen the attempt
-		}
-		return f
+		return p.loginFailure(err)
 	case hbaserpc.HasClass(err, hbaserpc.CallQueueTooBig):
 		return silent("rejects calls, because its call queue is full")
 	case hbaserpc.HasClass(err, hbaserpc.ServerAborted):
@@ -129,6 +123,23 @@ func (p *Prober) failureOf(err error, answered bool) *failure {
 	}
 	const detail = "it closes the connection, so it may require TLS; see HQUORUM_HBASE_CACERT and HQUORUM_HBASE_CERT"
 	return &failure{hbasemodel.FailureSkipped, detail, loginRetryDelay}
+}
+
+// loginFailure returns the failure for a refused login. What a new ticket or a repaired keytab can cure is tried again
+// at the next visit. Package kerberos limits how often that reaches the KDC.
+func (p *Prober) loginFailure(err error) *failure {
+	f := &failure{hbasemodel.FailureSkipped, "hquorum cannot log in (" + err.Error() + ")", visitInterval}
+	unreadable := errors.Is(err, kerberos.ErrNoCredentials) || errors.Is(err, kerberos.ErrOptions)
+	switch {
+	case errors.Is(err, kerberos.ErrKDC), errors.Is(err, kerberos.ErrRefused):
+	case unreadable && p.o.RPC.Authentication == hbaserpc.Kerberos:
+	case errors.Is(err, kerberos.ErrServer), strings.Contains(err.Error(), "GSS initiate failed"):
+		f.detail += "; if a new ticket does not help, check that server's keytab and clock"
+	default:
+		f.detail += "; for Kerberos, run kinit or set HQUORUM_KEYTAB; for TLS, set HQUORUM_HBASE_CACERT"
+		f.pause = loginRetryDelay
+	}
+	return f
 }
 
 const closedDetail = "it has closed a TLS connection; if that persists, check HQUORUM_HBASE_CERT"

@@ -103,9 +103,10 @@ func (c *Client) send(ctx context.Context, r request) error {
 		return fmt.Errorf("%q is not a host name", r.at.Host)
 	}
 	get.Close = true
+	var login *kerberos.Exchange
 	var noLogin error // matters only if this port needs a login too
 	if r.spnego {
-		noLogin = c.logIn(get, r.at, r.https)
+		login, noLogin = c.logIn(get, r.at, r.https)
 	}
 	connecting, cancel := context.WithTimeout(ctx, connectTimeout)
 	defer cancel()
@@ -125,6 +126,10 @@ func (c *Client) send(ctx context.Context, r request) error {
 	if err != nil {
 		return explain(err)
 	}
+	refused := response.StatusCode == http.StatusUnauthorized || response.StatusCode == http.StatusForbidden
+	if login != nil && !refused {
+		login.Accepted()
+	}
 	challenged := response.StatusCode == http.StatusUnauthorized &&
 		slices.Contains(response.Header.Values("WWW-Authenticate"), negotiate)
 	switch {
@@ -132,7 +137,7 @@ func (c *Client) send(ctx context.Context, r request) error {
 		return errChallenge
 	case challenged && noLogin != nil:
 		return fmt.Errorf("%w: the web port asks for Kerberos: %w", hbaserpc.ErrAuthentication, noLogin)
-	case response.StatusCode == http.StatusUnauthorized, response.StatusCode == http.StatusForbidden:
+	case refused:
 		return fmt.Errorf("%w: the web port refuses hquorum with status %d; with SPNEGO, add hquorum's user to "+
 			"hbase.security.authentication.spnego.admin.users", hbaserpc.ErrAuthentication, response.StatusCode)
 	case response.StatusCode != http.StatusOK:

@@ -25,18 +25,18 @@ type offer struct {
 
 // logIn adds a ticket for HTTP/host to a request. Its receiver could pass it on to any web port of that host, so the
 // certificate or the address must show that the receiver is that host.
-func (c *Client) logIn(get *http.Request, at Port, https bool) error {
+func (c *Client) logIn(get *http.Request, at Port, https bool) (*kerberos.Exchange, error) {
 	if at.Guessed && !https {
-		return errors.New("the server's name does not resolve to its address, so a login needs hbase.ssl.enabled")
+		return nil, errors.New("the server's name does not resolve to its address, so a login needs hbase.ssl.enabled")
 	}
 	if c.o.MayLogIn != nil {
 		if err := c.o.MayLogIn(https); err != nil {
-			return err
+			return nil, err
 		}
 	}
 	own, err := c.openCredentials()
 	if err != nil {
-		return err
+		return nil, err
 	}
 	host := strings.ToLower(at.Host)
 	if _, realm, found := strings.Cut(c.o.Principal, "@"); found {
@@ -44,20 +44,20 @@ func (c *Client) logIn(get *http.Request, at Port, https bool) error {
 	}
 	login, err := own.Begin(get.Context(), "HTTP", host)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	o := offer{SPNEGO: asn1.ObjectIdentifier(gssapi.OIDSPNEGO.OID())}
 	o.Init.Mechanisms = []asn1.ObjectIdentifier{asn1.ObjectIdentifier(gssapi.OIDKRB5.OID())}
 	o.Init.Token, _, err = login.Step(nil)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	token, err := asn1.MarshalWithParams(o, "application,tag:0")
 	if err != nil {
-		return err
+		return nil, err
 	}
 	get.Header.Set("Authorization", negotiate+" "+base64.StdEncoding.EncodeToString(token))
-	return nil
+	return login, nil
 }
 
 // openCredentials keeps the credentials open, because they cache the tickets.

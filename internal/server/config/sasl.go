@@ -32,7 +32,7 @@ func (o *Options) registerSASL(fs *pflag.FlagSet) {
 	pathVar(fs, &s.Keytab, "kerberos-keytab", "", "keytab of --kerberos-principal, instead of --jaas-conf").
 		in(authGroup)
 	textVar(fs, &s.Principal, "kerberos-principal", "",
-		"this server's principal, such as zookeeper/zk1.example.org@EXAMPLE.ORG").
+		"this server's principal, such as zookeeper/_HOST@EXAMPLE.ORG; _HOST is this machine's name").
 		in(authGroup)
 	boolVar(fs, &s.RemoveHost, "kerberos-remove-host", false,
 		"remove the host from clients' principals (kerberos.removeHostFromPrincipal)").

@@ -40,7 +40,8 @@ func New(t testing.TB, service, client string) *Realm {
 	dir := t.TempDir()
 	at := func(name string) string { return filepath.Join(dir, name) }
 	r := &Realm{Config: at("krb5.conf"), Keytab: at("keytab"), Cache: at("cache"), t: t, client: client, service: service}
-	r.write(r.Config, []byte("[libdefaults]\n default_realm = "+Name+"\n[realms]\n "+Name+" = {\n  kdc = 127.0.0.1:1\n }\n"))
+	r.write(r.Config, []byte("[libdefaults]\n default_realm = "+Name+"\n dns_lookup_kdc = false\n"+
+		"[realms]\n "+Name+" = {\n  kdc = 127.0.0.1:1\n }\n"))
 	b, err := r.keys().Marshal()
 	if err != nil {
 		t.Fatal(err)
