@@ -115,7 +115,11 @@ func (c *caller) page(ctx context.Context, w *webPort, path, attribute string) (
 	})
 	switch {
 	case errors.Is(err, hbaserpc.ErrAuthentication):
-		w.refusal.Store(&refusal{err, time.Now().Add(webLoginDelay)})
+		pause, last := webLoginDelay, w.refusal.Load()
+		if errors.Is(err, webui.ErrTicket) && (last == nil || time.Since(last.until) > webLoginDelay) {
+			pause = visitInterval // a new ticket may help
+		}
+		w.refusal.Store(&refusal{err, time.Now().Add(pause)})
 	case err == nil && !bytes.Contains(text.Bytes(), []byte(attribute)):
 		err = errNoCounters
 	}

@@ -46,6 +46,9 @@ type Port struct {
 	Guessed bool
 }
 
+// ErrTicket is an hbaserpc.ErrAuthentication for a request that had a ticket.
+var ErrTicket = fmt.Errorf("%w", hbaserpc.ErrAuthentication)
+
 // Client reads the web ports of one cluster.
 type Client struct {
 	o hbaserpc.Options
@@ -127,7 +130,10 @@ func (c *Client) send(ctx context.Context, r request) error {
 		return explain(err)
 	}
 	refused := response.StatusCode == http.StatusUnauthorized || response.StatusCode == http.StatusForbidden
-	if login != nil && !refused {
+	kind := hbaserpc.ErrAuthentication
+	if login != nil && refused {
+		kind = ErrTicket
+	} else if login != nil {
 		login.Accepted()
 	}
 	challenged := response.StatusCode == http.StatusUnauthorized &&
@@ -139,7 +145,7 @@ func (c *Client) send(ctx context.Context, r request) error {
 		return fmt.Errorf("%w: the web port asks for Kerberos: %w", hbaserpc.ErrAuthentication, noLogin)
 	case refused:
 		return fmt.Errorf("%w: the web port refuses hquorum with status %d; with SPNEGO, add hquorum's user to "+
-			"hbase.security.authentication.spnego.admin.users", hbaserpc.ErrAuthentication, response.StatusCode)
+			"hbase.security.authentication.spnego.admin.users", kind, response.StatusCode)
 	case response.StatusCode != http.StatusOK:
 		return fmt.Errorf("the web port answers with status %d", response.StatusCode)
 	}
