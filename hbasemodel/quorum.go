@@ -177,6 +177,22 @@ type Traffic struct {
 	Mistakes []Mistake `json:"mistakes,omitempty"`
 	// Rejections are the requests that a limit or a setting has refused: each session's latest one at each member.
 	Rejections []Rejection `json:"rejections,omitempty"`
+	// Logins are the logins by SASL or TLS that each member has refused.
+	Logins []RefusedLogin `json:"logins,omitempty"`
+}
+
+// RefusedLogin counts the refused logins of one session, or of a host's clients that had none.
+type RefusedLogin struct {
+	// Address is the client's host.
+	Address string    `json:"address"`
+	Session SessionID `json:"session,omitzero"`
+	// Anonymous means that the client has shown no credentials.
+	Anonymous bool `json:"anonymous,omitempty"`
+	Count     int  `json:"count"`
+	// Why is the last reason. It can quote the client.
+	Why   string    `json:"why"`
+	First time.Time `json:"first"`
+	Last  time.Time `json:"last"`
 }
 
 // Rejection is a request that a limit or a setting of the quorum has refused.

@@ -125,6 +125,12 @@ func (s *Source) Traffic(ctx context.Context) (*hbasemodel.Traffic, error) {
 			Session: hbasemodel.SessionID(r.Session), Why: r.Why, Remedy: r.Remedy, Last: r.Last,
 		})
 	}
+	for _, r := range seen.Logins {
+		t.Logins = append(t.Logins, hbasemodel.RefusedLogin{
+			Address: r.Address, Session: hbasemodel.SessionID(r.Session), Anonymous: r.Anonymous,
+			Count: r.Count, Why: r.Why, First: r.First, Last: r.Last,
+		})
+	}
 	t.Mistakes = Mistakes(s.server.Mistakes())
 	return t, nil
 }

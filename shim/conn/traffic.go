@@ -17,6 +17,18 @@ type Traffic struct {
 	Openings []Opening
 	// Rejections are the requests that a limit or a setting has refused, the latest one of each session.
 	Rejections []Rejection
+	// Logins are the logins by SASL or TLS that were refused.
+	Logins []RefusedLogin
+}
+
+// RefusedLogin counts the refused logins of one session, or of a host's clients that had none.
+type RefusedLogin struct {
+	Address     string          // the host
+	Session     znode.SessionID // the one that the client has resumed, or 0
+	Anonymous   bool            // the client has shown no credentials
+	Count       int             // how many were refused
+	Why         string          // the last reason, which can quote the client
+	First, Last time.Time       // when the first and the last one were refused
 }
 
 // Rejection is a request that a limit or a setting has refused.

@@ -81,6 +81,7 @@ type Conn struct {
 
 	identity atomic.Pointer[auth.Identity]
 	bound    atomic.Pointer[session.Session] // set by the handshake
+	resumed  znode.SessionID                 // the session that the client has asked for; 0 for a new one
 	readOnly atomic.Bool                     // set by the handshake, before bound
 
 	waits atomic.Bool // it is, or is about to be, in the Outbox

@@ -41,7 +41,7 @@ func (c *Conn) handshake() error {
 	if r.Decode(&cur); cur.Err() != nil {
 		return errMalformed
 	}
-	c.burst.start = time.Now()
+	c.burst.start, c.resumed = time.Now(), r.SessionID
 	c.burst.count(proto.RequestHeader{Type: proto.OpCreateSession})
 	server, err := c.claimReserve(r)
 	if err != nil {

@@ -45,6 +45,7 @@ func (c *Conn) sasl(h proto.RequestHeader, body []byte) error {
 func (c *Conn) refuseSASL(h proto.RequestHeader, why error) error {
 	c.hub.stats.count(func(s *Stats) { s.AuthFailed++ })
 	c.hub.refusals.Warn().Err(why).Str("scheme", "sasl").Stringer("client", c.addr).Msg("credentials refused")
+	c.noteRefusedLogin(why.Error(), false)
 	code := proto.AuthFailed
 	switch {
 	case slices.Contains(c.o.RequireAuth, "sasl"):
@@ -73,6 +74,7 @@ func (c *Conn) rejectUnauthenticated(h proto.RequestHeader) error {
 	c.hub.refusals.Warn().Strs("required", c.o.RequireAuth).Stringer("client", c.addr).Stringer("request", h.Type).
 		Str("hint", "give the client credentials for one of these schemes").
 		Msg("a client without an identity of a required scheme is refused (enforce.auth.schemes)")
+	c.noteRefusedLogin("the client has not logged in, which --require-auth demands", true)
 	c.reply(h.Xid, 0, proto.SessionClosedRequireSASLAuth, nil)
 	return errDone
 }

@@ -117,6 +117,7 @@ func (c *Conn) handshakeTLS() error {
 			return errNotServing
 		}
 		c.hub.stats.count(func(s *Stats) { s.FailedHandshakes, s.AuthFailed = s.FailedHandshakes+1, s.AuthFailed+1 })
+		c.noteFailedHandshake(err)
 		return fmt.Errorf("%w: %w", errHandshake, err)
 	}
 	if err := c.nc.SetDeadline(time.Time{}); err != nil {

@@ -281,6 +281,13 @@ func TestRefusedForTLS(t *testing.T) {
 			x.log.await(t, append(c.want, "connection refused", `"client":"/127.0.0.1:`)...)
 		})
 	}
+	anonymous := map[bool]int{}
+	for _, r := range x.Traffic().Logins {
+		anonymous[r.Anonymous] += r.Count
+	}
+	if anonymous[false] != 3 || anonymous[true] != 2 {
+		t.Errorf("got the refused logins %+v; want 3 with a certificate, and 2 without", x.Traffic().Logins)
+	}
 	text := conntest.Text(t, connect(t, x.plain), "mntr")
 	for _, figure := range []string{"zk_unsuccessful_handshake\t7\n", "zk_outstanding_tls_handshake\t0\n", "zk_tls_handshake_exceeded\t0\n", "zk_auth_failed_count\t7\n"} {
 		if !strings.Contains(text, figure) {

@@ -29,6 +29,7 @@ type traffic struct {
 	refused  recent[znode.SessionID, conn.Refusal]
 	openings recent[netip.Addr, minute]
 	rejected recent[znode.SessionID, conn.Rejection]
+	logins   recent[applicant, conn.RefusedLogin]
 }
 
 func (t *traffic) miss(p znode.Path, from netip.Addr, now time.Time) {
@@ -83,6 +84,9 @@ func (t *traffic) get(now time.Time) conn.Traffic {
 	}
 	for _, e := range t.rejected.latest() {
 		out.Rejections = append(out.Rejections, e.value)
+	}
+	for _, e := range t.logins.latest() {
+		out.Logins = append(out.Logins, e.value)
 	}
 	return out
 }
