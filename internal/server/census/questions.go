@@ -148,7 +148,12 @@ func (c *Census) Each(ctx context.Context, path string, read func(io.Reader) err
 
 // askAll requests path from all other servers in parallel. It returns the answers by server name.
 func askAll[A any](ctx context.Context, c *Census, path string) map[string]A {
-	ctx, cancel := context.WithTimeout(ctx, answerTimeout)
+	return AskAll[A](ctx, c, path, 0)
+}
+
+// AskAll is like askAll, for a path of Options.Routes whose handler needs up to extra time.
+func AskAll[A any](ctx context.Context, c *Census, path string, extra time.Duration) map[string]A {
+	ctx, cancel := context.WithTimeout(ctx, answerTimeout+extra)
 	defer cancel()
 	answers := map[string]A{}
 	var mu sync.Mutex

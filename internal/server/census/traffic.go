@@ -26,6 +26,7 @@ func (c *Census) AddTraffic(t *hbasemodel.Traffic) {
 		other := c.traffic[name]
 		t.Misses, t.Refused = append(t.Misses, other.Misses...), append(t.Refused, other.Refused...)
 		t.Rejections = append(t.Rejections, other.Rejections...)
+		t.Logins = append(t.Logins, other.Logins...)
 		for _, o := range other.Openings {
 			same := func(known hbasemodel.AddressCount) bool { return known.Address == o.Address }
 			if i := slices.IndexFunc(t.Openings, same); i >= 0 {
