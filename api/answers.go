@@ -56,6 +56,8 @@ type Masters struct {
 	Active   *hbasemodel.Master                `json:"active,omitempty" doc:"missing if no master is active"`
 	Backups  []*hbasemodel.Master              `json:"backups"`
 	Terms    *hbasemodel.View[hbasemodel.Term] `json:"terms"`
+	// BackupsHidden is as in hbasemodel.Masters.
+	BackupsHidden bool `json:"backupsHidden,omitempty" doc:"ACLs hide the list of backups"`
 }
 
 // Backups is the answer to …/backup-masters.
@@ -63,6 +65,7 @@ type Backups struct {
 	State    lookout.State        `json:"state"`
 	Observed hbasemodel.Observed  `json:"observed"`
 	Rows     []*hbasemodel.Master `json:"rows"`
+	Hidden   bool                 `json:"hidden,omitempty" doc:"ACLs hide the list"`
 }
 
 // Tables is the answer to …/tables.

@@ -76,10 +76,13 @@ func (s *service) views(api huma.API) {
 func (s *service) masters(api huma.API) {
 	plain(s, api, "/master", "The active master, its backups, and earlier masters", (*hbasemodel.Model).Snapshot, func(v *hbasemodel.Snapshot) *Masters {
 		m := v.Masters
-		return &Masters{State: s.l.State(), Observed: m.Observed, Active: m.Active, Backups: full(m.Backups), Terms: v.Terms}
+		return &Masters{
+			State: s.l.State(), Observed: m.Observed, Active: m.Active, Backups: full(m.Backups), Terms: v.Terms,
+			BackupsHidden: m.BackupsHidden,
+		}
 	})
 	plain(s, api, "/backup-masters", "The masters that wait to be elected", (*hbasemodel.Model).Masters, func(v *hbasemodel.Masters) *Backups {
-		return &Backups{State: s.l.State(), Observed: v.Observed, Rows: full(v.Backups)}
+		return &Backups{State: s.l.State(), Observed: v.Observed, Rows: full(v.Backups), Hidden: v.BackupsHidden}
 	})
 }
 

@@ -89,6 +89,9 @@ func (d *dump) cluster() {
 		d.write("%s", active.Server)
 	}
 	d.write("\nBackup master addresses:")
+	if d.of.Masters.BackupsHidden {
+		d.write("\n <<FAILED LOOKUP: ACLs hide them>>")
+	}
 	for _, m := range d.of.Masters.Backups {
 		d.write("\n %s", m.Origin.Path[strings.LastIndexByte(m.Origin.Path, '/')+1:])
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/doctor"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
+	"github.com/hquorum/hquorum/internal/hbase/condition"
 	"github.com/hquorum/hquorum/internal/hbase/report"
 	"github.com/hquorum/hquorum/lookout"
 )
@@ -115,6 +116,14 @@ func (v *pageView) IdleTables() (idle []*hbasemodel.Table) {
 		}
 	}
 	return idle
+}
+
+// Unread says which znodes of the cluster ACLs hide, or returns "".
+func (v *pageView) Unread() string {
+	if c := v.Headline(); c != nil {
+		return condition.Unread(c)
+	}
+	return ""
 }
 
 // Unclaimed counts the replication queues of dead servers.

@@ -35,6 +35,8 @@ type Keeping struct {
 	Reason string `json:"reason,omitempty"`
 	// Reported says that the rows are the master's answer (Inventory), not znodes.
 	Reported bool `json:"reported,omitempty" doc:"the rows are the master's answer, not znodes"`
+	// Hidden says that rows may be missing, because ACLs hide their znodes.
+	Hidden bool `json:"hidden,omitempty" doc:"rows may be missing, because ACLs hide their znodes"`
 }
 
 // View is the rows of one kind, sorted by name.
@@ -93,6 +95,8 @@ type support struct {
 	before, after string
 	// absent says why there may be nothing.
 	absent string
+	// homes are the znodes that the view is read from.
+	homes []string
 }
 
 // keeping says why a view has so many rows.
@@ -100,6 +104,8 @@ func (c *cluster) keeping(rows int, s support) Keeping {
 	low, high, known := c.releases()
 	moved := known && s.until != (release{}) && !low.before(s.until)
 	switch {
+	case c.hides(s.homes...):
+		return hiddenKeeping(rows)
 	case rows > 0 && moved:
 		reason := "HBase " + low.String() + ": " + s.after + "; these znodes are leftovers"
 		return Keeping{Availability: Kept, Reason: reason}

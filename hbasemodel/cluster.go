@@ -24,7 +24,8 @@ type cluster struct {
 	owned    paths[SessionID]           // that give their owner a role
 	listings map[string]listing         // by path
 	accesses map[Access]int
-	largest  largest // the zero value: to be looked for anew
+	hidden   map[string]int // by the entry of Cluster.Hidden
+	largest  largest        // the zero value: to be looked for anew
 
 	backups     *rowCache[Master]
 	servers     *rowCache[RegionServer]
@@ -56,6 +57,7 @@ func newCluster(parent string, chosen bool) *cluster {
 		nodes: map[string]*node{}, backlog: map[string]briefNode{}, children: paths[string]{},
 		counts: map[payload.Kind]int{}, serving: map[payload.ServerName]int{}, versions: map[string]int{},
 		owned: paths[SessionID]{}, listings: map[string]listing{}, accesses: map[Access]int{},
+		hidden:  map[string]int{},
 		history: newHistory(), byKind: map[payload.Kind]interface{ invalidate(rel string) }{},
 	}
 	c.backups = znodeRows(c, payload.KindBackupMaster, support{}, c.backup)
@@ -86,7 +88,7 @@ func newCluster(parent string, chosen bool) *cluster {
 	c.byKind[payload.KindSplitRescan] = c.splits
 	c.procedures = newRowCache(c, support{
 		until: release{2, 6}, after: "snapshots and flushes are procedures of the master",
-		absent: "no snapshot or flush is in progress",
+		absent: "no snapshot or flush is in progress", homes: homes[payload.KindProcedure],
 	}, c.procedure)
 	c.maintenance = znodeRows(c, payload.KindMaintenance, support{absent: "no maintenance tool is running"}, c.maintaining)
 	c.acl = znodeRows(c, payload.KindACL, support{absent: "the AccessController is not in use"}, c.accessEntry)
@@ -150,6 +152,9 @@ func (c *cluster) index(n *node, by int) {
 	}
 	count(c.counts, n.kind, by)
 	count(c.accesses, n.access, by)
+	if n.origin.Hidden {
+		count(c.hidden, n.hiddenAs(), by)
+	}
 	if n.origin.Session != 0 && roles[n.kind].role != "" {
 		c.owned.update(n.origin.Session, n.rel, by)
 	}

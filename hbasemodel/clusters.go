@@ -2,6 +2,7 @@ package hbasemodel
 
 import (
 	"maps"
+	"slices"
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel/payload"
@@ -36,7 +37,7 @@ type Cluster struct {
 	// Java says that HBase's own servers use this parent, or have used it. Each of them creates the znode splitWAL when
 	// it starts (ZKWatcher.createBaseZNodes), and Go programs do not.
 	Java bool `json:"java,omitempty" doc:"HBase's own servers use this parent, or have used it"`
-	// UpSince is when the master made running, zero if the cluster is down.
+	// UpSince is when the master made running, zero if the cluster is down or ACLs hide that znode.
 	UpSince time.Time `json:"upSince,omitzero"`
 	// Ended is how HBase stopped running, if the model saw it: a ClusterDown, or a ClusterLost if its znodes were
 	// deleted. Unplanned means that HBase had not shut down by itself. Both need Options.Endings.
@@ -56,6 +57,9 @@ type Cluster struct {
 	// that differ from most of them, at most 20, sorted by path.
 	Access        Access   `json:"access" enum:"open,secured,mixed,unknown"`
 	AccessOrigins []Origin `json:"accessOrigins,omitempty"`
+	// Hidden are the paths below Parent that ACLs keep the source from reading, sorted. These znodes exist, and nothing
+	// is known of their data or children. An entry such as rs/* stands for servers whose names are known.
+	Hidden []string `json:"hidden,omitempty" doc:"the znodes below parent whose data and children ACLs hide"`
 	// IDOrigin and RunningOrigin are nil where there is no such znode.
 	IDOrigin      *Origin `json:"idOrigin,omitempty"`
 	RunningOrigin *Origin `json:"runningOrigin,omitempty"`
@@ -76,12 +80,14 @@ type Counts struct {
 	SplitTasks    int `json:"splitTasks"`
 	// Znodes counts all that this package knows the meaning of.
 	Znodes int `json:"znodes"`
-	// These say that a count means nothing: HBase may keep such things elsewhere, and no master has reported them.
-	// QueuesUnknown is for QueueWALs, too.
+	// These say that a count means nothing: HBase may keep such things elsewhere, or ACLs hide them, and no master has
+	// reported them. QueuesUnknown is for QueueWALs, too.
 	TablesUnknown     bool `json:"tablesUnknown,omitempty"`
 	NamespacesUnknown bool `json:"namespacesUnknown,omitempty"`
 	PeersUnknown      bool `json:"peersUnknown,omitempty"`
 	QueuesUnknown     bool `json:"queuesUnknown,omitempty"`
+	// BackupMastersUnknown says that ACLs hide their list.
+	BackupMastersUnknown bool `json:"backupMastersUnknown,omitempty"`
 }
 
 // HasHBase says whether an active master of HBase has ever been here: it leaves an id. Other
@@ -98,7 +104,7 @@ func (c *cluster) view(o Observed) *Cluster {
 		Parent:   c.parent, ID: as[payload.ClusterID](id).ID, Up: running != nil,
 		Versions: maps.Clone(c.versions), Counts: c.countInventory(c.kinds()),
 		IDOrigin: originOf(id), RunningOrigin: originOf(running),
-		Ended: c.ending.event, Unplanned: c.ending.unplanned,
+		Ended: c.ending.event, Unplanned: c.ending.unplanned, Hidden: slices.Sorted(maps.Keys(c.hidden)),
 	}
 	if p := c.history.probes; p != nil && p.Master != nil {
 		v.MasterVersion = p.Master.Version

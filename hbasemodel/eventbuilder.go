@@ -50,7 +50,10 @@ func (b *eventBuilder) add(e Event, old, now *node) {
 	e.Cluster, e.Late, e.Origin = b.cluster.parent, b.late, cmp.Or(now, old).origin
 	if now != nil {
 		e.Time, e.Zxid = dated(old, now)
-	} else if e.Zxid = b.zxid; e.Time.IsZero() {
+	} else {
+		e.Zxid = b.zxid
+	}
+	if e.Time.IsZero() && (now == nil || now.origin.Hidden) {
 		e.Time = b.at
 	}
 	if e.Cause == "" && e.Note == "" {

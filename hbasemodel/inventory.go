@@ -122,7 +122,7 @@ func (c *cluster) peerRows(o Observed) *View[Peer] {
 }
 
 func (c *cluster) hasPeer(id string) bool {
-	return c.nodes["replication/peers/"+id] != nil ||
+	return c.nodes["replication/peers/"+id] != nil || c.hides("replication/peers/"+id) ||
 		slices.ContainsFunc(c.history.inventory.Peers, func(p *Peer) bool { return p.ID == id })
 }
 
@@ -133,21 +133,24 @@ func (c *cluster) countInventory(n Counts) Counts {
 	flavour, _ := c.flavour()
 	version3 := known && low.major >= 3 || !known && flavour == FlavourUnknown && c.nodes["hbaseid"] != nil &&
 		n.Tables == 0
-	settle := func(count *int, reported bool, rows int, elsewhere bool) (unknown bool) {
+	settle := func(count *int, kind payload.Kind, reported bool, rows int, elsewhere bool) (unknown bool) {
 		if reported {
 			*count = rows
 		}
-		return elsewhere && !reported
+		return (elsewhere || c.hides(homes[kind]...)) && !reported
 	}
-	n.TablesUnknown = settle(&n.Tables, inventory.Tables != nil, len(inventory.Tables), version3)
-	n.NamespacesUnknown = settle(&n.Namespaces, inventory.Namespaces != nil, len(inventory.Namespaces), version3)
-	n.QueuesUnknown = settle(&n.Queues, inventory.Queues != nil, n.Queues+len(inventory.Queues), version3)
+	n.TablesUnknown = settle(&n.Tables, payload.KindTable, inventory.Tables != nil, len(inventory.Tables), version3)
+	n.NamespacesUnknown = settle(&n.Namespaces, payload.KindNamespace,
+		inventory.Namespaces != nil, len(inventory.Namespaces), version3)
+	n.QueuesUnknown = settle(&n.Queues, payload.KindQueue,
+		inventory.Queues != nil, n.Queues+len(inventory.Queues), version3)
 	for _, q := range inventory.Queues {
 		n.QueueWALs += q.Size()
 	}
+	n.BackupMastersUnknown = c.hides(homes[payload.KindBackupMaster]...)
 	if n.Peers == 0 {
 		inFiles := version3 || known && !low.before(release{2, 6})
-		n.PeersUnknown = settle(&n.Peers, inventory.Peers != nil, len(inventory.Peers), inFiles)
+		n.PeersUnknown = settle(&n.Peers, payload.KindPeer, inventory.Peers != nil, len(inventory.Peers), inFiles)
 	}
 	return n
 }

@@ -13,6 +13,8 @@ type Masters struct {
 	Active *Master `json:"active"`
 	// Backups wait to be elected, sorted by name.
 	Backups []*Master `json:"backups"`
+	// BackupsHidden says that Backups means nothing, because ACLs hide their list.
+	BackupsHidden bool `json:"backupsHidden,omitempty"`
 }
 
 // Master is a master: the znode master (MasterAddressTracker), or one of
@@ -40,7 +42,8 @@ type Master struct {
 }
 
 func (c *cluster) masters(o Observed) *Masters {
-	v := &Masters{Observed: o, Backups: c.backups.read()}
+	backups := c.backups.view(o)
+	v := &Masters{Observed: o, Backups: backups.Rows, BackupsHidden: backups.Keeping.Hidden}
 	if n := c.nodes["master"]; n != nil {
 		v.Active = masterOf(n)
 		v.Active.Readiness = c.history.readiness[v.Active.Epoch]

@@ -80,6 +80,8 @@ type Member struct {
 	// PeerPortOpen means that a switch to the secret has begun, and that the member's peer port needs no TLS yet.
 	PeerPortOpen  bool   `json:"peerPortOpen,omitempty" doc:"its switch to the secret is unfinished"`
 	SecretProblem string `json:"secretProblem,omitempty" doc:"why strangers might know the members' secret"`
+	// CredentialsProblem says what is wrong with the keytab or the certificates with which the member calls HBase.
+	CredentialsProblem string `json:"credentialsProblem,omitempty" doc:"why it cannot log in to HBase"`
 	// ChecksumProblem is set from the moment at which the member withdraws a wrong checksum until it restarts.
 	ChecksumProblem string `json:"checksumProblem,omitempty" doc:"when the member has withdrawn a wrong checksum"`
 	// ClockAheadMs is how far the member's clock is at least ahead of the clock of the server that was asked.

@@ -70,6 +70,9 @@ func newNode(rel string, z Znode) *node {
 		Czxid: z.Stat.Czxid, Mzxid: z.Stat.Mzxid, Ctime: payload.Moment(z.Stat.Ctime.UnixMilli()), Mtime: payload.Moment(z.Stat.Mtime.UnixMilli()),
 		Version: z.Stat.Version, Form: v.Form, Length: v.Length, Hidden: z.Hidden,
 	}
+	if z.Hidden && z.Stat.Czxid == 0 {
+		n.origin.Ctime, n.origin.Mtime = time.Time{}, time.Time{}
+	}
 	n.since = n.origin.Mtime
 	n.candidate = (n.kind == payload.KindMaster || n.kind == payload.KindBackupMaster) && salt.IsCandidate(z.Data)
 	if z.Hidden {

@@ -57,8 +57,8 @@ func (c *cluster) regionServer(n *node) *RegionServer {
 	return r
 }
 
-// lives says whether a server is up.
-func (c *cluster) lives(s payload.ServerName) bool { return c.serving[s] > 0 }
+// lives says whether a server is up, or may be because ACLs hide the list.
+func (c *cluster) lives(s payload.ServerName) bool { return c.serving[s] > 0 || c.hidden["rs"] > 0 }
 
 // DrainingServer is a region server that takes no more regions: one of draining
 // (1.x: bin/draining_servers.rb; 2.x: HMaster.decommissionRegionServers).

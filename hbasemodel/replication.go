@@ -86,7 +86,7 @@ func (c *cluster) peer(n *node) *Peer {
 	if old := as[payload.PeerTables](c.nodes[n.rel+"/tableCFs"]).Text; old != "" && row.Tables == nil {
 		row.Tables = strings.FieldsFunc(old, func(r rune) bool { return r == ';' || r == '\n' })
 	}
-	if state := c.nodes[n.rel+"/peer-state"]; state != nil {
+	if state := c.nodes[n.rel+"/peer-state"]; state != nil && !state.origin.Hidden {
 		row.State, row.StateOrigin = as[payload.ReplicationState](state).State, originOf(state)
 	}
 	return row
@@ -94,7 +94,7 @@ func (c *cluster) peer(n *node) *Peer {
 
 func (c *cluster) syncState(rel string) *payload.SyncState {
 	n := c.nodes[rel]
-	if n == nil || n.origin.Err != nil {
+	if n == nil || n.origin.Err != nil || n.origin.Hidden {
 		return nil
 	}
 	state := as[payload.SyncReplicationState](n).State

@@ -29,8 +29,9 @@ func newRowCache[R any](c *cluster, s support, build func(key string) *R) *rowCa
 
 // znodeRows returns a cache with a row for each znode of a kind, keyed by path.
 func znodeRows[R any](c *cluster, kind payload.Kind, s support, build func(*node) *R) *rowCache[R] {
+	s.homes = homes[kind]
 	r := newRowCache(c, s, func(rel string) *R {
-		if n := c.nodes[rel]; n != nil {
+		if n := c.nodes[rel]; n != nil && (!n.origin.Hidden || n.byName() || kind == payload.KindMeta) {
 			return build(n)
 		}
 		return nil

@@ -49,7 +49,8 @@ func (c *cluster) switchRows(o Observed) *Switches {
 			continue
 		}
 		n, rows := c.nodes[s.rel], 0
-		if n != nil {
+		s.support.homes = []string{s.rel}
+		if n != nil && !n.origin.Hidden {
 			rows = 1
 		}
 		v.Rows = append(v.Rows, &Switch{

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"maps"
+	"slices"
 	"sync"
 
 	"github.com/hquorum/hquorum/hbasemodel"
@@ -53,6 +54,18 @@ func (c *checkup) latest(parent string) *Anomalies {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.anomalies[parent]
+}
+
+// finds reports whether a rule has a current finding in any cluster.
+func (c *checkup) finds(rule string) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, found := range c.anomalies {
+		if slices.ContainsFunc(found.Rows, func(a doctor.Anomaly) bool { return a.Rule == rule }) {
+			return true
+		}
+	}
+	return false
 }
 
 // Reexamine looks for problems now. Call it after you have given the Model facts that do not come from the quorum.

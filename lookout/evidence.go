@@ -52,6 +52,9 @@ func describeServers(s *hbasemodel.Snapshot, v Verdict, silent int) string {
 	if v.Up < v.Expected {
 		text = english.Number(v.Up) + " of " + text
 	}
+	if s.RegionServers.Keeping.Hidden {
+		text = "region servers unknown"
+	}
 	if silent > 0 {
 		text += fmt.Sprintf(", %d not answering", silent)
 	}
@@ -85,6 +88,8 @@ func uncounted(c *doctor.Case, silent map[string]condition.Trouble) string {
 		return "HBase's servers use another quorum"
 	case !s.Cluster.Up:
 		return "HBase is not running"
+	case s.RegionServers.Keeping.Hidden, s.Meta.Keeping.Hidden:
+		return "ACLs hide where they are"
 	case p == nil:
 		return cmp.Or(c.Untold.Probes, "HBase checks are turned off")
 	case p.Unread != "":

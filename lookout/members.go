@@ -81,7 +81,11 @@ func (l *Lookout) examineMembers(m *hbasemodel.Membership) *doctor.Report {
 	if l.own.examiner == nil {
 		l.own.examiner = doctor.NewExaminer(*l.o.Thresholds)
 	}
-	return l.own.examiner.Examine(&doctor.Case{Now: l.Now(), Members: m, Silence: l.o.Silence})
+	c := &doctor.Case{Now: l.Now(), Members: m, Silence: l.o.Silence}
+	if l.o.Quorum != nil && !l.checkup.finds("Z3") { // which reports all refused logins
+		c.Traffic, _ = l.allTraffic(context.Background()) // a member has that in memory
+	}
+	return l.own.examiner.Examine(c)
 }
 
 // ownCheckup examines the quorum itself. Unlike the clusters' checkup, it never waits for the quorum.

@@ -8,6 +8,7 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/base/english"
+	"github.com/hquorum/hquorum/internal/hbase/condition"
 )
 
 // access are the rules about who may and who wants to reach the cluster.
@@ -32,6 +33,14 @@ func access(t Thresholds) []Rule {
 				"(1.x: ZkAclReset) as the servers' user, with their JAAS file in HBASE_OPTS. Without -set-acls it opens the znodes to everybody. A master does this " +
 				"when it starts, but only while everybody can write $PARENT itself.",
 			look: &look{check: mixedAccess},
+		},
+		{
+			ID: "Z3", Name: "servers-locked-out", Severity: Warning,
+			When: "hquorum has refused the login of a master or region server, by SASL or TLS.",
+			Explanation: "A server that cannot log in loses its session and its znode, even if its process runs " +
+				"on. A new process is refused for the same reason, and exits.",
+			Advice: loginAdvice,
+			look:   &look{needs: traffic, check: refusedServers},
 		},
 	}
 }
@@ -87,6 +96,7 @@ func mixedAccess(x *examination) {
 	if x.Snapshot.Cluster.Deleted() {
 		return
 	}
+	x.skip("the ACLs of hidden znodes", condition.Unread(x.Snapshot.Cluster))
 	switch x.Snapshot.Cluster.Access {
 	case hbasemodel.AccessMixed:
 		var paths []string

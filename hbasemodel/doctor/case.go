@@ -17,7 +17,8 @@ import (
 type Case struct {
 	Now      time.Time
 	Snapshot *hbasemodel.Snapshot
-	// Members makes this a case of the quorum itself, to which MemberRules apply. It then needs only Now and Silence.
+	// Members makes this a case of the quorum itself, to which MemberRules apply. It then uses only Now, Silence and
+	// Traffic.
 	Members *hbasemodel.Membership
 	// Events are the cluster's, those that Remembers says yes to, of the last
 	// Memory.
@@ -65,6 +66,8 @@ const (
 	census
 	metaRows
 	writeProgress
+	// readable stands for the znodes that ACLs can hide.
+	readable
 )
 
 var facts = []fact{sessions, watches, traffic, departures, probes}
@@ -299,7 +302,13 @@ func (x *examination) runs() bool {
 }
 
 // starts says that the cluster came up a short while ago, and may not be ready yet.
-func (x *examination) starts() bool { return x.recent(x.Snapshot.Cluster.UpSince, x.t.Starting) }
+func (x *examination) starts() bool {
+	since := x.Snapshot.Cluster.UpSince
+	if a := x.Snapshot.Masters.Active; a != nil && x.Snapshot.Cluster.Up && since.IsZero() { // ACLs hide the time
+		since = a.Since
+	}
+	return x.recent(since, x.t.Starting)
+}
 
 // lives says whether a process of that name is in office, waits for it or serves.
 func (x *examination) lives(s payload.ServerName) bool {

@@ -18,6 +18,8 @@ type link struct {
 
 // links are tried in order. They form no cycle.
 var links = []link{
+	{"Z3", []string{"R5", "R13", "M2", "M9"}, loginsExplainLoss},
+	{"Z3", []string{"R6"}, loginsExplainSilence},
 	{"B4", []string{"R5", "R13"}, refusalsExplainExits},
 	{"R2", []string{"R13"}, coversAllDown},
 	{"R12", []string{"R13"}, coversAllDown},

@@ -177,6 +177,7 @@ func (e *Examiner) apply(r Rule, x *examination) (found, pending []Anomaly) {
 			x.lacks(f, "")
 		}
 	}
+	x.skipHidden(r.ID)
 	if len(x.skipped) == 0 && (!r.look.repaired || x.runs()) {
 		r.look.check(x)
 	}

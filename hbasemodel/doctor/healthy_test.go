@@ -66,7 +66,7 @@ func TestHealthy(t *testing.T) {
 					var want []string
 					if untold {
 						want = []string{"M1", "M3", "M5", "R2", "R4", "R5", "R6", "R7", "R9", "R10", "R11",
-							"B2", "B3", "B4", "Z1"}
+							"B2", "B3", "B4", "Z1", "Z3"}
 					}
 					if skipped = slices.Compact(skipped); !slices.Equal(skipped, want) {
 						t.Errorf("not examined %v, want %v", skipped, want)

@@ -160,10 +160,13 @@ func noMaster(x *examination) {
 		return
 	}
 	f := finding{subject: x.path("master"), early: Critical, znodes: []string{x.path("master"), x.path("running")}}
-	if n := len(m.Backups); n == 0 {
+	switch n := len(m.Backups); {
+	case m.BackupsHidden:
+		f.summary = "HBase was not shut down, but no master is active"
+	case n == 0:
 		f.summary = "HBase was not shut down, but no master is running"
 		f.extent = 2 // the active master and its backup
-	} else {
+	default:
 		f.summary = fmt.Sprintf("No master is active, although %s",
 			count(n, "backup master is waiting", "backup masters are waiting"))
 	}

@@ -33,7 +33,7 @@ func ofQuorum(find func(m *hbasemodel.Membership, now time.Time) []finding) *loo
 	}}
 }
 
-var memberRules = []Rule{
+var memberRules = append([]Rule{
 	{
 		ID: "Q1", Name: "majority-lost", Severity: Critical,
 		When: "No majority of the voting members is up.",
@@ -200,7 +200,7 @@ var memberRules = []Rule{
 			"restart the programs that connected to them. `hquorum status` has the steps for either case.",
 		look: ofQuorum(oldZooKeeperRuns),
 	},
-}
+}, loginRules...)
 
 // MemberRules returns the rules about the quorum itself, which belong to no cluster.
 func MemberRules() []Rule { return withMillis(slices.Clone(memberRules)) }

@@ -9,9 +9,9 @@
 // changes that never pause it is told every other second all the same, and some
 // znodes may then be newer than others. Its zxid is the highest that the znodes told
 // show. The zxid of a deletion is known if the parent shows that nothing else
-// happened to its children. A znode that the session may not read is not told, and
+// happened to its children. A znode that the session may not read is told as Hidden, and
 // nothing below it; whether it may is asked again when a sibling comes or goes.
-// Children that it may not list are taken for none. A root that may not be read
+// A root that may not be read
 // is an error.
 //
 // ACLs are read with the data of znodes at most two levels below a root, and not

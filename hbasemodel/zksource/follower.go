@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel"
-	"github.com/hquorum/hquorum/hbasemodel/root"
 	"github.com/hquorum/hquorum/internal/base/supervisor"
 	"github.com/hquorum/hquorum/shim/znode"
 )
@@ -155,7 +154,7 @@ func (f *follower) next() (visit, chan<- visit) {
 		return visit{}, nil
 	}
 	n := (*queue)[0]
-	v := visit{n: n, want: n.need, wait: n.parent == nil, named: n.depth == 2 && n.parent.name() == root.RegionServers}
+	v := visit{n: n, want: n.need, wait: n.parent == nil}
 	v.rights = n.depth <= deepestACL && !f.namesOnly
 	if n.kind != shown {
 		v.want = needChildren

@@ -24,11 +24,8 @@ type visit struct {
 	// lists is how many lists of the parent's children had been read before.
 	lists int
 
-	// named says that the znode's name alone tells something, if its data may not be read.
-	named bool
-
 	missing bool
-	denied  bool // err says that the data may not be read
+	denied  bool // the data or the children may not be read
 	torn    bool // it was created anew between two reads
 	data    []byte
 	stat    *znode.Stat // with data; nil if that was not read
@@ -63,7 +60,7 @@ func (l *link) read(ctx context.Context, v visit) visit {
 		if v.names, stat, v.err = l.Children(ctx, p, true); v.err == nil {
 			v.list = &stat
 		} else if v.n.parent != nil && errors.Is(v.err, proto.NoAuth) {
-			v.err = nil
+			v.err, v.denied = nil, true
 		}
 		v.torn = v.stat != nil && v.list != nil && v.stat.Czxid != v.list.Czxid
 	}

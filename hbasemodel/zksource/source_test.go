@@ -293,7 +293,7 @@ func TestAuth(t *testing.T) {
 		m := &sourcetest.Mirror{Roots: []string{"/a"}}
 		stop := r.follow(Options{Roots: m.Roots}, m)
 		synctest.Wait()
-		if tree, ready := m.Tree(); len(tree) != 1 || !ready {
+		if tree, ready := m.Tree(); len(tree) != 2 || !tree["/a/secret"].Hidden || !ready {
 			t.Errorf("without credentials: %v, ready %v", tree, ready)
 		}
 		// It is asked again.
@@ -302,7 +302,7 @@ func TestAuth(t *testing.T) {
 		}
 		sourcetest.Create(t, c, "/a/sibling")
 		synctest.Wait()
-		if tree, ready := m.Tree(); len(tree) != 3 || tree["/a/secret"].Data == nil || !ready {
+		if tree, ready := m.Tree(); len(tree) != 4 || tree["/a/secret"].Data == nil || !ready {
 			t.Errorf("after a sibling came: %v, ready %v", tree, ready)
 		}
 		stop()

@@ -106,17 +106,15 @@ func (f *follower) received(v visit) error {
 		return readError(n.path, v.err)
 	case n.dropped:
 		return nil
-	case v.denied && v.named:
-		f.show(v) // until its parent's next list lacks it
-	case v.denied:
-		f.drop(n, 0) // until its parent's next list
+	case v.denied && n.kind == shown:
+		f.show(visit{n: n, denied: true, listed: true}) // until its parent's next list
 	case v.missing:
 		f.missing(v)
 	case n.kind != shown:
 		f.looked(v)
 	case v.torn:
 		f.want(n, needAll)
-	case n.told && v.reborn():
+	case n.told && !n.hidden && v.reborn():
 		f.replant(n)
 	default:
 		f.show(v)
@@ -179,13 +177,13 @@ func (f *follower) looked(v visit) {
 // show tells what a visit has found.
 func (f *follower) show(v visit) {
 	n := v.n
-	before := n.znode().Stat
+	before := n.znode()
 	n.absorb(v)
 	f.lastZxid = max(f.lastZxid, n.last())
 	if v.listed {
 		f.shrink(v)
 	}
-	if !n.told || n.znode().Stat != before {
+	if !n.told || n.znode().Stat != before.Stat || n.hidden != before.Hidden {
 		f.arrived(n)
 		n.told, f.news = true, true
 		f.sink.Put(n.znode())
@@ -231,6 +229,8 @@ func (f *follower) extend(v visit) {
 			f.grow(v.n, name)
 		case child.gone:
 			f.replant(child)
+		case child.hidden && !f.namesOnly && v.n.name() != root.RegionServers: // of which there can be thousands
+			f.want(child, needAll) // no watch reports a new ACL
 		}
 	}
 }

@@ -91,6 +91,7 @@ func showCandidates(p *page, m *api.Masters) {
 		}
 	}
 	p.print(t, "")
+	noteHiddenBackups(p, m)
 	if m.Terms != nil && m.Active != nil && len(m.Terms.Rows) > 0 {
 		if latest := m.Terms.Rows[0]; latest.Epoch == m.Active.Epoch && latest.TakeoverMs > 0 {
 			p.note("Last change of master: %s.", takeover(latest))

@@ -54,7 +54,14 @@ func showMasters(p *page, m *api.Masters) {
 		add(cell{text: role}, b)
 	}
 	p.print(t, "")
+	noteHiddenBackups(p, m)
 	showTerms(p, m.Terms)
+}
+
+func noteHiddenBackups(p *page, m *api.Masters) {
+	if m.BackupsHidden {
+		p.note("ACLs hide the backup masters; log in as HBase's user, for example with --zk-sasl-keytab.")
+	}
 }
 
 // readiness says when an active master was ready. The cell is empty if that is not known.

@@ -66,7 +66,7 @@ func (p *page) rows(t *table, k hbasemodel.Keeping) {
 		p.print(t, "")
 	}
 	switch {
-	case k.Availability == hbasemodel.NotKept:
+	case k.Availability == hbasemodel.NotKept && !k.Hidden:
 		p.note("not kept in ZooKeeper by %s", k.Reason)
 	case k.Reason != "":
 		p.note("%s", k.Reason)

@@ -198,6 +198,7 @@ func (s *stage) step(line string) {
 var departures = map[string]hbasemodel.Departure{
 	"crash":  {Cause: hbasemodel.CauseExpired, Crashed: true, Connection: hbasemodel.ConnectionEnded},
 	"expire": {Cause: hbasemodel.CauseExpired, Connection: hbasemodel.ConnectionOpen},
+	"lose":   {Cause: hbasemodel.CauseExpired, Connection: hbasemodel.ConnectionEnded},
 	"stop":   {Cause: hbasemodel.CauseClosed, Exit: hbasemodel.ExitStopped},
 	"abort":  {Cause: hbasemodel.CauseClosed},
 	"evict":  {Cause: hbasemodel.CauseDeleted, By: 0x77, ByAddress: "10.0.0.77:4000"},
@@ -221,6 +222,7 @@ func (s *stage) changeServers(verb, rest string) bool {
 			s.connect(p, text)
 		default:
 			d.Heard, d.TimeoutMs = s.now(), p.session.TimeoutMs
+			d.Address = p.session.Address
 			if text != "" {
 				d.Exit, d.AbortReason = hbasemodel.ExitAborted, text
 			}

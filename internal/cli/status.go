@@ -18,6 +18,7 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel/doctor"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/internal/base/english"
+	"github.com/hquorum/hquorum/internal/hbase/condition"
 	"github.com/hquorum/hquorum/internal/hbase/incident"
 	"github.com/hquorum/hquorum/internal/hbase/report"
 	"github.com/hquorum/hquorum/lookout"
@@ -202,6 +203,7 @@ func showCluster(p *page, o *api.ClusterStatus, failed bool) {
 		showTroubles(p, o)
 	}
 	p.labelled("what to do", cell{text: v.Advice})
+	p.labelled("unread", cell{text: condition.Unread(c)})
 	if c.Deleted() {
 		when := p.when(c.Ended.Time)
 		if c.Ended.Late {
@@ -219,7 +221,7 @@ func showCluster(p *page, o *api.ClusterStatus, failed bool) {
 		}
 	}
 	about := []string{c.Parent}
-	if c.Up {
+	if !c.UpSince.IsZero() {
 		about = append(about, "up for "+p.lasted(c.UpSince))
 	}
 	switch versions := slices.Sorted(maps.Keys(c.Versions)); {
@@ -234,6 +236,9 @@ func showCluster(p *page, o *api.ClusterStatus, failed bool) {
 	}
 	n := c.Counts
 	servers := count(n.RegionServers, "region server")
+	if slices.Contains(c.Hidden, "rs") {
+		servers = "region servers unknown"
+	}
 	if n.Draining > 0 {
 		servers += fmt.Sprintf(" (%d draining)", n.Draining)
 	}
@@ -286,6 +291,8 @@ func showMasterProcedures(p *page, all *hbasemodel.MasterProcedures) {
 func showMetaLine(p *page, m *hbasemodel.MetaLocation) {
 	line := cell{text: fmt.Sprintf("%s on %s since %s", m.State, serverName(m.Server, m.Origin), p.when(m.Since))}
 	switch {
+	case m.Origin.Hidden:
+		line = cell{text: "unknown"}
 	case m.Origin.Problem != "":
 		line = cell{m.Origin.Problem, red}
 	case !m.ServerLives:
@@ -361,6 +368,9 @@ func showMaster(p *page, o *api.ClusterStatus) {
 	var names []string
 	for _, b := range o.Backups {
 		names = append(names, serverName(b.Server, b.Origin))
+	}
+	if o.Cluster.Counts.BackupMastersUnknown {
+		names = []string{"unknown"}
 	}
 	p.labelled("backups", cell{text: cmp.Or(strings.Join(names, ", "), "none")})
 }

@@ -56,9 +56,10 @@ func Troubles(s *hbasemodel.Snapshot, sessions []*hbasemodel.Session) map[string
 	return all
 }
 
-// Meta returns the location of hbase:meta itself, not of a replica, or nil.
+// Meta returns the location of hbase:meta itself, not of a replica, or nil if that is not known.
 func Meta(s *hbasemodel.Snapshot) *hbasemodel.MetaLocation {
-	if i := slices.IndexFunc(s.Meta.Rows, func(m *hbasemodel.MetaLocation) bool { return m.Replica == 0 }); i >= 0 {
+	known := func(m *hbasemodel.MetaLocation) bool { return m.Replica == 0 && !m.Origin.Hidden }
+	if i := slices.IndexFunc(s.Meta.Rows, known); i >= 0 {
 		return s.Meta.Rows[i]
 	}
 	return nil

@@ -1,0 +1,28 @@
+package condition
+
+import (
+	"strings"
+	"time"
+
+	"github.com/hquorum/hquorum/hbasemodel"
+)
+
+// Casual reports whether a refusal may be that of a port scanner: the client has shown neither credentials nor a
+// session, and has not kept trying.
+func Casual(r hbasemodel.RefusedLogin) bool {
+	const minAttempts, minTime = 10, 30 * time.Second
+	return r.Anonymous && r.Session == 0 && (r.Count < minAttempts || r.Last.Sub(r.First) < minTime)
+}
+
+// Unread says which znodes of a cluster could not be read, and which login would help. It returns "" if all were read.
+func Unread(c *hbasemodel.Cluster) string {
+	if len(c.Hidden) == 0 {
+		return ""
+	}
+	const most = 20
+	names := strings.Join(c.Hidden[:min(len(c.Hidden), most)], ", ")
+	if len(c.Hidden) > most {
+		names += " and more"
+	}
+	return "ACLs hide " + names + " in " + c.Parent + "; log in as HBase's user, for example with --zk-sasl-keytab"
+}
