@@ -76,6 +76,19 @@ func (c *HBaseCredentials) Given() string { return input.Given(c.flags) }
 
 // Load fills unset flags from the environment, and reads the keytab and the TLS files. Its errors say what to do.
 func (c *HBaseCredentials) Load(lookup func(string) (string, bool)) error {
+	if err := c.loadKerberos(lookup); err != nil {
+		return err
+	}
+	if c.own.Keytab != "" {
+		if _, err := kerberos.Open(c.own); err != nil {
+			return fmt.Errorf("--keytab, --krb5-conf: %w", err)
+		}
+	}
+	return c.loadTLS(lookup)
+}
+
+// loadKerberos fills unset flags for Kerberos from the environment.
+func (c *HBaseCredentials) loadKerberos(lookup func(string) (string, bool)) error {
 	variable := func(name string) string {
 		text, _ := lookup(name)
 		return text
@@ -87,12 +100,7 @@ func (c *HBaseCredentials) Load(lookup func(string) (string, bool)) error {
 	if service, host, ok := strings.Cut(c.servers, "/"); c.servers != "" && (!ok || service == "" || host == "") {
 		return fmt.Errorf("--hbase-principal %s: write it as hbase/_HOST@REALM", c.servers)
 	}
-	if c.own.Keytab != "" {
-		if _, err := kerberos.Open(c.own); err != nil {
-			return fmt.Errorf("--keytab, --krb5-conf: %w", err)
-		}
-	}
-	return c.loadTLS(lookup)
+	return nil
 }
 
 // Options returns the options for calls to HBase's servers. Without Kerberos settings, the client tries simple

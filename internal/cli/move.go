@@ -1,6 +1,8 @@
 package cli
 
 import (
+	"cmp"
+
 	"github.com/spf13/cobra"
 
 	"github.com/hquorum/hquorum/internal/base/signals"
@@ -25,7 +27,7 @@ that they acknowledged. If it cannot be sure, it tells you what it needs.
 --dry-run only checks. You do not have to stop any ZooKeeper for it.
 
 Exit code: 0 hquorum has taken over (with --dry-run: it could); 1 it has not, or you interrupted
-the command: the message says which.`,
+the command: the message says which; 2 it has taken over, but has refused the logins of clients.`,
 		Example: `  hquorum move --data-dir /var/lib/hquorum --dry-run
   hquorum move --data-dir /var/lib/hquorum
   hquorum move --data-dir /var/lib/hquorum --stopped zk3
@@ -38,7 +40,11 @@ the command: the message says which.`,
 			if err != nil {
 				return err
 			}
-			return join.Move(ctx, dir, o, func(e *move.Event) error {
+			var outcome error
+			err = join.Move(ctx, dir, o, func(e *move.Event) error {
+				if e.State == move.Problem { // before the takeover, Move fails too
+					outcome = Warnings
+				}
 				return out.print(cmd.OutOrStdout(), e, func(row func(...any)) {
 					row(e.State, e.Text)
 					for _, more := range []string{e.Remedy, e.Command} {
@@ -48,6 +54,7 @@ the command: the message says which.`,
 					}
 				})
 			})
+			return cmp.Or(err, outcome)
 		},
 	}
 	flags := cmd.Flags()

@@ -15,7 +15,6 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/hquorum/hquorum/backend"
-	"github.com/hquorum/hquorum/hbaserpc"
 	"github.com/hquorum/hquorum/internal/base/input"
 	"github.com/hquorum/hquorum/internal/base/version"
 	"github.com/hquorum/hquorum/internal/member/roster"
@@ -138,10 +137,8 @@ func (s *serving) serve(cmd *cobra.Command, warnings []string) error {
 		runtime.MemProfileRate = 0 // nobody can read the heap profile, and sampling for it costs CPU
 	}
 	o := server.Options{Config: s.options, Log: log}
+	o.HBase, o.HBaseProblem = serverHBaseOptions(input.LookupEnv, log)
 	var err error
-	if o.HBase, err = hbaseOptions(s.options, log); err != nil {
-		return err
-	}
 	if s.joins {
 		if o.Join, err = s.join.copy(); err != nil {
 			return err
@@ -245,9 +242,7 @@ func checkStart(cmd *cobra.Command, o config.Options, found config.Found) error 
 	if err := server.Check(o, log); err != nil {
 		return err
 	}
-	if _, err := hbaseOptions(o, log); err != nil {
-		return err
-	}
+	serverHBaseOptions(input.LookupEnv, log) // for its warning
 	err := printRows(cmd.OutOrStdout(), func(row func(...any)) {
 		row("OPTION", "VALUE", "FROM")
 		for _, s := range config.Effective(cmd.Flags()) {
@@ -258,15 +253,4 @@ func checkStart(cmd *cobra.Command, o config.Options, found config.Found) error 
 	})
 	cmd.PrintErrln("hquorum: the configuration can be used. Nothing was started; to check the disk or the etcd too, run hquorum check-backend")
 	return err
-}
-
-// hbaseOptions returns how a server logs in to HBase. These settings come only from variables.
-func hbaseOptions(o config.Options, log zerolog.Logger) (hbaserpc.Options, error) {
-	var credentials HBaseCredentials
-	err := credentials.Load(input.LookupEnv)
-	if err != nil && o.AdminListen == "" { // such a server has never needed credentials to start
-		log.Warn().Err(err).Msg("cannot log in to HBase")
-		return hbaserpc.Options{}, nil
-	}
-	return credentials.Options(log), err
 }

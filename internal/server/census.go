@@ -39,7 +39,7 @@ func (p *process) startCensus(ctx context.Context, group *errgroup.Group, back *
 	o := census.Options{
 		Server: p.server.Server, Backend: p.server.Backend, Keys: p.server.Store, Own: own,
 		Name: p.name(), Report: p.reporter(), Move: p.progress.describe,
-		Routes: map[string]http.Handler{servedPath: orderHandler(back.servedHere)},
+		Routes: map[string]http.Handler{servedPath: orderHandler(back.servedHere), trialPath: &p.logins},
 	}
 	if p.ports.questions != nil {
 		o.Listener, o.Address = p.ports.questions.Relay, p.ports.relay.Address
@@ -52,6 +52,7 @@ func (p *process) startCensus(ctx context.Context, group *errgroup.Group, back *
 		o.Routes[historyPath] = shareHistory(dir)
 	}
 	c := census.New(o)
+	p.logins = logins{name: o.Name, sasl: p.credentials.kerberos, own: own, census: c}
 	back.members, back.ask = c.Membership, c.Each
 	group.Go(func() error { c.Run(ctx); return nil })
 	if dir != "" && o.Listener != nil {
@@ -84,6 +85,11 @@ func (p *process) reporter() func() hbasemodel.Member {
 	weaknesses := secretWeaknesses(p.Config)
 	slow := newSample(10*time.Second, func() (m hbasemodel.Member) {
 		m.SecretProblem = weaknesses()
+		if p.HBaseProblem != nil {
+			if err := p.HBaseProblem(); err != nil {
+				m.CredentialsProblem = "the doctor cannot log in to HBase: " + err.Error()
+			}
+		}
 		for _, warning := range p.server.Backend.Warnings() {
 			if errors.Is(warning, integrity.ErrWithdrawn) {
 				m.ChecksumProblem = warning.Error()

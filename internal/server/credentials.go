@@ -16,6 +16,8 @@ import (
 type credentials struct {
 	tls  *certs.Files // nil if TLS is off
 	sasl *sasl.Server // nil if SASL is off
+	// kerberos holds the keytab, the complete principal and the rules of sasl.
+	kerberos sasl.Options
 }
 
 func readCredentials(o config.Options, log zerolog.Logger) (*credentials, error) {
@@ -24,8 +26,7 @@ func readCredentials(o config.Options, log zerolog.Logger) (*credentials, error)
 	if c.tls, err = openCerts(o.TLS, log); err != nil {
 		return nil, err
 	}
-	c.sasl, err = openSASL(o.SASL, log)
-	return c, err
+	return c, c.openSASL(o.SASL, log)
 }
 
 // openCerts reads the TLS files. It returns nil if TLS is off.
@@ -65,10 +66,10 @@ func readPassword(s *certs.Store, file string) (err error) {
 	return err
 }
 
-// openSASL reads the users or the keytab. It returns nil if SASL is off.
-func openSASL(s config.SASL, log zerolog.Logger) (*sasl.Server, error) {
+// openSASL reads the users or the keytab, unless SASL is off.
+func (c *credentials) openSASL(s config.SASL, log zerolog.Logger) error {
 	if !s.Wanted() {
-		return nil, nil
+		return nil
 	}
 	log = log.With().Str("part", "sasl").Logger()
 	o := s.Options
@@ -80,7 +81,7 @@ func openSASL(s config.SASL, log zerolog.Logger) (*sasl.Server, error) {
 	if s.JAAS != "" {
 		j, err := sasl.ReadJAAS(s.JAAS, s.Section)
 		if err != nil {
-			return nil, err
+			return err
 		}
 		if j.Keytab != "" && len(j.Users) > 0 {
 			log.Warn().Msg("the JAAS section has a keytab, so its DIGEST-MD5 users cannot log in, as in ZooKeeper")
@@ -92,12 +93,13 @@ func openSASL(s config.SASL, log zerolog.Logger) (*sasl.Server, error) {
 	}
 	server, err := sasl.Open(o)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	event := log.Info().Str("mechanism", server.Mechanism())
 	if p := server.Principal(); p != "" {
 		event = event.Str("principal", p)
 	}
 	event.Msg("SASL authentication is enabled")
-	return server, nil
+	c.sasl, c.kerberos = server, sasl.Options{Keytab: o.Keytab, Principal: server.Principal(), Rules: o.Rules}
+	return nil
 }

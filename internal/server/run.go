@@ -41,6 +41,8 @@ type Options struct {
 	Config config.Options
 	// HBase configures the dashboard's calls to HBase's servers.
 	HBase hbaserpc.Options
+	// HBaseProblem, if set, returns what is wrong with the credentials in HBase.
+	HBaseProblem func() error
 	// Join makes the server start as a copy of a ZooKeeper. If it is nil, the server serves its own data at once.
 	Join *join.Copy
 	Log  zerolog.Logger
@@ -56,6 +58,7 @@ type process struct {
 	leftFile    leftFile
 	ports       *ports
 	credentials *credentials
+	logins      logins
 	trail       *audit.Log   // nil without an audit log
 	tracer      trace.Tracer // nil without tracing
 	starting    *starting
@@ -315,7 +318,7 @@ func (p *process) serve(running context.Context, group *errgroup.Group) error {
 // see join.Host.
 func (p *process) serveClients(running context.Context, group *errgroup.Group, moved func(from, until time.Time)) {
 	take := func(listeners []net.Listener) { takeClients(group, p.server.Server, p.Config, listeners, p.Log) }
-	host := join.Host{Moved: moved, Members: p.progress.members, Stage: p.progress.now}
+	host := join.Host{Moved: moved, Members: p.progress.members, Stage: p.progress.now, Logins: &p.logins}
 	host.Open = func(ctx context.Context, report func(error)) {
 		listeners := p.openWhenFree(ctx, report)
 		take(listeners)

@@ -49,9 +49,10 @@ type Host struct {
 	// Open starts serving clients as soon as the tree is hquorum's, and the local ZooKeeper has released its ports.
 	// It calls report with the reason if it has to wait for a port.
 	Open func(ctx context.Context, report func(error))
-	// Moved and Members are as in move.Move.
+	// Moved, Members and Logins are as in move.Move.
 	Moved   func(from, until time.Time)
 	Members func() *hbasemodel.Membership
+	Logins  move.Logins
 	// Stage returns the state of the move.
 	Stage func(context.Context) stage.Stage
 }
@@ -296,6 +297,7 @@ func (f *follower) mover(ctx context.Context, m *mirror.Mirror, halt func()) *mo
 		Halt:     halt,
 		Moved:    f.Moved,
 		Members:  f.Members,
+		Logins:   f.Logins,
 		Open: func(report func(error)) {
 			f.opened = true
 			f.moving.Store(false)

@@ -30,7 +30,7 @@ func (m *Move) check(ctx context.Context, k known) []Event {
 	events := []Event{m.checkCopy(k), m.checkSessions(), m.checkSchemes()}
 	events = slices.Concat(events, m.checkMembers(), m.checkPeers())
 	if m.Mirror.Status().Connected {
-		events = slices.Concat(events, m.checkRunning(ctx), m.checkProvable(ctx, k))
+		events = slices.Concat(events, m.checkLogins(ctx), m.checkRunning(ctx), m.checkProvable(ctx, k))
 	}
 	events = append(events, m.checkRivals(ctx)...)
 	if m.Free != nil {

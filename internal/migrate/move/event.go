@@ -11,7 +11,7 @@ const (
 	Note    State = "note"    // for the operator's information
 	Do      State = "do"      // the operator must act now
 	Warning State = "warning" // may cause trouble
-	Problem State = "problem" // prevents the move from starting
+	Problem State = "problem" // prevents the move from starting; after Taken, it keeps clients out
 	Taken   State = "taken"   // hquorum takes over now; the move can no longer be cancelled
 )
 

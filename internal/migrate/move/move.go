@@ -36,6 +36,7 @@ type Move struct {
 	Logs []string
 	// Members returns the state of hquorum's own servers.
 	Members func() *hbasemodel.Membership
+	Logins  Logins
 	// Halt stops Mirror.Run, and waits until it has returned.
 	Halt func()
 	// Open starts listening for clients. It calls report with the reason if it has to wait for an address.

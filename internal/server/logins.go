@@ -1,0 +1,51 @@
+package server
+
+import (
+	"context"
+	"encoding/json"
+	"maps"
+	"net/http"
+	"slices"
+
+	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/internal/migrate/trial"
+	"github.com/hquorum/hquorum/internal/server/census"
+	"github.com/hquorum/hquorum/sasl"
+)
+
+// trialPath is the endpoint at which a member asks another one to try its keytab.
+const trialPath = "/trial"
+
+// logins implements move.Logins, and serves trialPath.
+type logins struct {
+	name   string
+	sasl   sasl.Options
+	own    hbasemodel.Quorum
+	census *census.Census
+}
+
+// ServeHTTP implements http.Handler.
+func (l *logins) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	_ = json.NewEncoder(w).Encode(trial.Run(r.Context(), l.name, l.sasl)) // the caller may have gone
+}
+
+// Trials implements move.Logins.
+func (l *logins) Trials(ctx context.Context) []trial.Result {
+	if l.sasl.Keytab == "" {
+		return nil
+	}
+	others := census.AskAll[trial.Result](ctx, l.census, trialPath, trial.Timeout)
+	return append(slices.Collect(maps.Values(others)), trial.Run(ctx, l.name, l.sasl))
+}
+
+// Clients implements move.Logins. What it cannot find out now is missing, because the move asks again.
+func (l *logins) Clients(ctx context.Context) ([]*hbasemodel.Session, []hbasemodel.RefusedLogin) {
+	sessions, _ := l.own.Sessions(ctx)
+	l.census.AddSessions(ctx, sessions)
+	traffic, err := l.own.Traffic(ctx)
+	if err != nil {
+		return nil, nil
+	}
+	l.census.AddTraffic(traffic)
+	return sessions, traffic.Logins
+}
