@@ -17,6 +17,8 @@ type sized struct {
 	members int
 }
 
+func (sized) AddTraffic(*hbasemodel.Traffic) {}
+
 func (s sized) Membership() *hbasemodel.Membership {
 	return &hbasemodel.Membership{Members: make([]hbasemodel.Member, s.members)}
 }

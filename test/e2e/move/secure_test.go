@@ -103,6 +103,15 @@ func TestKerberizedHBase(t *testing.T) {
 	}
 	fromOutside(healthy)
 	says(t, members[0], "status", healthy)
+
+	// The members restart with a wrong key, and lock HBase out.
+	kerberostest.WriteKeytab(t, r.keytab(r.service), r.service+"@"+ownRealm, kerberostest.Key{Password: "wrong"})
+	for _, step := range []func(*peer.Hquorum) error{(*peer.Hquorum).Kill, (*peer.Hquorum).Launch} {
+		for _, m := range members {
+			must(t, step(m))
+		}
+	}
+	says(t, members[1], "doctor", "CRITICAL Z3 hquorum refused", "no other key fits", "so: M2", "so: R13")
 }
 
 // connect opens a session that logs in with a keytab.
