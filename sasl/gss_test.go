@@ -85,7 +85,7 @@ func newVisit() *visit {
 	now := time.Now()
 	return &visit{
 		kind: 18, service: testService, realm: testRealm, version: 2, name: []string{"hbase", "h"},
-		clientRealm: testRealm, key:  passwordOf(2),
+		clientRealm: testRealm, key: passwordOf(2),
 		from: now.Add(-time.Hour), until: now.Add(time.Hour), authenticator: func(*types.Authenticator) {},
 	}
 }
