@@ -26,10 +26,16 @@ func (w *world) newClient(i int) *recorded.Client {
 	}
 	c.Rest = func() time.Duration { return latency(c.Rand, 200*time.Millisecond) }
 	c.Beat = func() time.Duration { return c.Timeout/3 - latency(c.Rand, 50*time.Millisecond) }
+	last := -1
 	c.Dial = func(context.Context) (_ net.Conn, log *judge.Conn, err error) {
 		var l *link
 		c.Set(func() {
-			s := w.servers[c.Rand.IntN(len(w.servers))]
+			next := c.Rand.IntN(len(w.servers))
+			if w.o.Lasting && next == last { // like ZooKeeper's client, it does not retry a server that has just failed
+				next = (next + 1) % len(w.servers)
+			}
+			last = next
+			s := w.servers[next]
 			if pinned {
 				s = w.servers[0]
 			}

@@ -195,6 +195,9 @@ func (w *world) relayFault() {
 
 // separateWriter has the server that writes for all lose the store, for as long as its clients wait for an answer.
 func (w *world) separateWriter() {
+	if time.Since(w.revoked) < w.config.TickTime { // docs/guarantees.md excludes this: it may not have noticed yet
+		return
+	}
 	for _, s := range w.servers {
 		if g := s.gate(); g != nil && s.writes() {
 			trouble, d := s.name+" does not reach the store", 3*time.Second+latency(w.rng, 3*time.Second)

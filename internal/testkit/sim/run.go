@@ -299,6 +299,7 @@ func (w *world) loseLease() {
 	id := pick(w.rng, ids)
 	w.rec.Note(fmt.Sprintf("lease %#x is lost", int64(id)))
 	w.server.Expire(id)
+	w.revoked = time.Now()
 }
 
 // heal ends all faults and waits until every client has what it asked for.

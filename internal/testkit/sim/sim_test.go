@@ -26,6 +26,8 @@ var (
 	flagDisks      = flag.Bool("disks", false, "with -seed: as TestDisks does")
 	flagSilence    = flag.Bool("silence", false, "with -seed: as TestSilence does")
 	flagDistant    = flag.Bool("distant", false, "with -seed: as TestDistant does")
+	flagLasting    = flag.Bool("lasting", false, "with -seed: as TestLasting does")
+	flagAside      = flag.Bool("aside", false, "with -seed: as TestAside does")
 	flagProcs      = flag.Int("procs", 1, "processors to use: with more, seeds repeat less often")
 )
 
@@ -56,7 +58,7 @@ func TestSimulation(t *testing.T) {
 	o := Options{Steps: *flagSteps, Log: zerolog.Nop()}
 	if *flagSeed != 0 {
 		o.Seed, o.Journal, o.Contention, o.Disks = *flagSeed, *flagJournal, *flagContention, *flagDisks
-		o.Silence, o.Distant = *flagSilence, *flagDistant
+		o.Silence, o.Distant, o.Lasting, o.Aside = *flagSilence, *flagDistant, *flagLasting, *flagAside
 		if testing.Verbose() {
 			o.Log = zerolog.New(zerolog.ConsoleWriter{Out: os.Stderr, NoColor: true, TimeFormat: "15:04:05.000000"}).With().Timestamp().Logger()
 		}

@@ -69,6 +69,7 @@ type world struct {
 	servers []*server
 	clients []*recorded.Client
 	last    *recorded.Client // that was picked
+	revoked time.Time        // when a server last lost its lease
 	load    *workload
 	rough   rough
 	relay   *relays
