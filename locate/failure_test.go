@@ -82,11 +82,11 @@ func TestFailuresNameWhatIsAway(t *testing.T) {
 			func(s *stage, _ payload.ServerName) {
 				s.set(atlastest.Region{Table: t1, ID: 1, Split: true, Server: rs1})
 			}, Options{},
-			[]error{ErrNoRegion}, "was split, and its daughters are not there yet", 5,
+			[]error{ErrNoRegion}, "was split, and its daughters are not there yet", 10,
 		},
 		"a broken row": {
 			func(s *stage, _ payload.ServerName) { s.set(atlastest.Region{Table: t1, ID: 1, Broken: true}) }, Options{},
-			[]error{ErrMeta, hbaserpc.ErrMalformed}, "regioninfo", 1,
+			[]error{ErrMeta, hbaserpc.ErrMalformed}, "regioninfo", 2,
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

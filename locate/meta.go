@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/binary"
+	"errors"
 	"fmt"
 
 	"github.com/hquorum/hquorum/hbasemodel/payload"
@@ -39,6 +40,14 @@ func regionBefore(table payload.TableName, row []byte) *hbaserpc.ScanRequest {
 	}
 }
 
+// regionsBefore opens a scanner that begins like regionBefore, and continues to the table's first row.
+func regionsBefore(table payload.TableName, row []byte) *hbaserpc.ScanRequest {
+	const atOnce = 16
+	in := regionBefore(table, row)
+	in.Scan.Caching, *in.NumberOfRows, in.LimitOfRows, in.CloseScanner = atOnce, atOnce, 0, false
+	return in
+}
+
 // regionsFrom opens a scanner over the regions of a table. A blank sorts before all
 // that a table's name may go on with.
 // With from, only of those that start there or behind it.
@@ -61,52 +70,85 @@ type asker struct {
 	server payload.ServerName
 }
 
-// one gives the region of a row.
+// one returns the region of a row. The nearest row of hbase:meta is usually enough. If that is a split parent or a
+// leftover, a merged region that starts before it may have the row.
 func (ask asker) one(ctx context.Context, table payload.TableName, row []byte) (*Region, error) {
 	_, rows, err := lookup.Scan(ctx, ask.rpc, ask.server, regionBefore(table, row))
 	if err != nil {
 		return nil, err
 	}
-	if len(rows) == 0 {
-		return nil, ErrNoTable
+	s := search{table: table, row: row}
+	if len(rows) > 0 && s.skips(rows[0]) {
+		if err := lookup.EachRow(ctx, ask.rpc, ask.server, regionsBefore(table, row), s.skips); err != nil {
+			return nil, err
+		}
 	}
-	r, gone, err := parse(rows[0])
 	switch {
-	case err != nil:
-		return nil, err
-	case r.Table != table:
-		return nil, ErrNoTable
-	case gone:
-		return nil, fmt.Errorf("%w: %s was split, and its daughters are not there yet", ErrNoRegion, r.Encoded)
-	case !r.Contains(row):
-		return nil, fmt.Errorf("%w: %s ends at %q", ErrNoRegion, r.Encoded, r.End)
+	case s.nearest == nil:
+		return nil, cmp.Or(s.skipped, ErrNoTable)
+	case !s.nearest.Contains(row):
+		return nil, cmp.Or(s.skipped, fmt.Errorf("%w: %s ends at %q", ErrNoRegion, s.nearest.Encoded, s.nearest.End))
 	}
-	r.Source = ask.server
-	return r, nil
+	s.nearest.Source = ask.server
+	return s.nearest, nil
+}
+
+// search reads hbase:meta backwards, up to the first row that is a region.
+type search struct {
+	table payload.TableName
+	row   []byte
+
+	nearest *Region
+	skipped error // the first skipped row that would explain why no region has the row
+}
+
+// skips examines a row of hbase:meta, and reports whether the search must continue.
+func (s *search) skips(cells []hbaserpc.Cell) bool {
+	r, gone, err := parse(cells)
+	switch {
+	case errors.Is(err, errLeftover):
+	case err != nil:
+		s.skipped = cmp.Or(s.skipped, err)
+	case r.Table != s.table:
+		return false
+	case !gone:
+		s.nearest = r
+		return false
+	case s.skipped == nil:
+		s.skipped = fmt.Errorf("%w: %s was split, and its daughters are not there yet", ErrNoRegion, r.Encoded)
+	}
+	return true
 }
 
 // part gives so many of the regions that start at from or behind it, or all that
 // there are, in the order of their rows, without those that were split. Only from the
-// beginning on none is ErrNoTable.
+// beginning on none is ErrNoTable. It skips rows that it cannot parse.
 func (ask asker) part(ctx context.Context, table payload.TableName, from []byte, most int) ([]*Region, error) {
 	var regions []*Region
 	var broken error
 	err := lookup.EachRow(ctx, ask.rpc, ask.server, regionsFrom(table, from, most), func(cells []hbaserpc.Cell) bool {
 		r, gone, err := parse(cells)
-		if broken = err; err == nil && !gone && r.Table == table {
+		switch {
+		case errors.Is(err, errLeftover):
+		case err != nil:
+			broken = err
+		case !gone && r.Table == table:
 			r.Source = ask.server
 			regions = append(regions, r)
 		}
-		return err == nil && len(regions) < most
+		return len(regions) < most
 	})
-	if err = cmp.Or(err, broken); err != nil {
+	if err != nil {
 		return nil, err
 	}
 	if len(regions) == 0 && len(from) == 0 {
-		return nil, ErrNoTable
+		return nil, cmp.Or(broken, ErrNoTable)
 	}
 	return regions, nil
 }
+
+// errLeftover is parse's error for a row that describes no region. A late write to a deleted row leaves one.
+var errLeftover = fmt.Errorf("%w: a row of hbase:meta has no regioninfo", hbaserpc.ErrMalformed)
 
 // parse reads a row of hbase:meta. gone says that the region is one no more: it was
 // split, and its daughters have its rows.
@@ -149,7 +191,7 @@ func parse(cells []hbaserpc.Cell) (r *Region, gone bool, err error) {
 		}
 	}
 	if !told {
-		return broken("regioninfo", nil)
+		return nil, false, errLeftover
 	}
 	if r.Server.Host != "" {
 		r.Server.StartCode = start

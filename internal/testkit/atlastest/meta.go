@@ -23,6 +23,7 @@ type Region struct {
 	State      string             // empty means no state, as before HBase 2.0
 	Split      bool               // the region was split, and its daughters have its rows
 	Broken     bool               // the row's regioninfo cannot be decoded
+	Leftover   bool               // the row has no regioninfo
 }
 
 const someTime = 1772359200000
@@ -45,6 +46,9 @@ func (r Region) Cells() []hbaserpc.Cell {
 		value = value[1:]
 	}
 	cells := []hbaserpc.Cell{cell("info", "regioninfo", value)}
+	if r.Leftover {
+		cells = nil
+	}
 	if r.Server.Host != "" {
 		cells = append(cells,
 			cell("info", "server", []byte(r.Server.Address())),
@@ -112,14 +116,16 @@ func (h *HBase) scan(_ context.Context, call *hbaserpc.Call, in *hbaserpc.ScanRe
 		}
 		return end, nil, nil
 	}
-	if !in.CloseScanner || !in.Scan.IncludeStopRow || string(in.Scan.StopRow) != table+",," || id != strings.Repeat("9", 14) {
+	if in.CloseScanner != (in.LimitOfRows == 1) {
+		return nil, nil, fmt.Errorf("asked for %+v", in)
+	}
+	if !in.Scan.IncludeStopRow || string(in.Scan.StopRow) != table+",," || id != strings.Repeat("9", 14) {
 		return nil, nil, fmt.Errorf("from %q to %q", from, in.Scan.StopRow)
 	}
 	for _, r := range slices.Backward(h.regions) {
 		// Put the cells inside the message, which is the other form that servers use.
-		if r.Table.String() == table && r.Start <= start {
-			end.Results = []hbaserpc.Result{{Cells: r.Cells()}}
-			break
+		if r.Table.String() == table && r.Start <= start && (in.LimitOfRows == 0 || end.Results == nil) {
+			end.Results = append(end.Results, hbaserpc.Result{Cells: r.Cells()})
 		}
 	}
 	return end, nil, nil
