@@ -6,6 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"net"
+
+	"github.com/hquorum/hquorum/internal/zk/hosts"
 )
 
 // Access is what a client brings. The zero value is plaintext without SASL.
@@ -32,9 +34,9 @@ func Fixed(c *tls.Config) func() (*tls.Config, error) {
 }
 
 // Dial connects to a server, and shakes hands if that is wanted. The error is
-// net.Dialer's, an *Error, or TLS's and SASL's own.
+// net.Dialer's, an *Error, or TLS's and SASL's own. It tries all addresses of a name, in a random order.
 func (a Access) Dial(ctx context.Context, network, address string) (net.Conn, error) {
-	raw, err := new(net.Dialer).DialContext(ctx, network, address)
+	raw, err := hosts.Dial(ctx, network, address)
 	if err != nil || a.TLS == nil && a.SASL == nil {
 		return raw, err
 	}
@@ -89,7 +91,7 @@ func (a Access) shake(ctx context.Context, c *conn, host string) error {
 // Secure says whether a server speaks TLS, whoever it is: for hints to those who
 // came without.
 func Secure(ctx context.Context, address string) bool {
-	raw, err := new(net.Dialer).DialContext(ctx, "tcp", address)
+	raw, err := hosts.Dial(ctx, "tcp", address)
 	if err != nil {
 		return false
 	}

@@ -20,7 +20,7 @@ func Example() {
 	if err != nil {
 		log.Fatal(err)
 	}
-	quorum := lookout.New(lookout.Options{Quorum: source, Parents: []string{"/hbase"}})
+	quorum := lookout.New(lookout.Options{Quorum: source.WithoutQueues(), Parents: []string{"/hbase"}})
 	go func() { _ = quorum.Run(ctx) }() // its error is that ctx has ended
 	for seen := quorum.Changes(); err == nil && quorum.State().Phase == lookout.Starting; {
 		err = seen.Next(ctx) // until the first look; the error is ctx's

@@ -7,6 +7,7 @@ import (
 
 	"github.com/hquorum/hquorum/internal/base/pause"
 	"github.com/hquorum/hquorum/internal/base/supervisor"
+	"github.com/hquorum/hquorum/internal/zk/hosts"
 )
 
 // followRetryDelay is the pause between two attempts to follow an unreachable source.
@@ -14,6 +15,8 @@ const followRetryDelay = 500 * time.Millisecond
 
 // Follow feeds sink from source until ctx ends, and retries after every failure. It calls away with the error that
 // ended each attempt. began is true for the first failure of an outage.
+//
+// One lost connection (zksource.ErrLost) is no outage: Follow tries again at once, and calls away only if that fails.
 func Follow(ctx context.Context, source Source, sink Sink, away func(why error, began bool)) {
 	f := &follower{Sink: sink, ctx: ctx}
 	for {
@@ -23,6 +26,10 @@ func Follow(ctx context.Context, source Source, sink Sink, away func(why error, 
 		}
 		if err == nil {
 			err = errors.New("the stream of changes ended")
+		}
+		if errors.Is(err, hosts.ErrLost) && !f.away && !f.lost {
+			f.lost = true
+			continue
 		}
 		began := !f.away
 		f.away = true
@@ -47,6 +54,7 @@ type follower struct {
 	Sink
 	ctx  context.Context
 	away bool
+	lost bool // a connection was lost since the last Ready
 }
 
 // Outage implements OutageSink.
@@ -78,5 +86,5 @@ func (f *follower) Departed(d Departure) {
 func (f *follower) Ready(zxid int64, at time.Time) {
 	defer supervisor.Step(f.ctx)()
 	f.Sink.Ready(zxid, at)
-	f.away = false
+	f.away, f.lost = false, false
 }

@@ -61,7 +61,7 @@ func Watch(m *hbasemodel.Model, o WatchOptions) *Watcher {
 }
 
 // WatchSource is Watch for a model that follows a source, again and again, until
-// Close.
+// Close. Of a zksource, pass WithoutQueues, unless you need the queues in Model.
 func WatchSource(source hbasemodel.Source, o WatchOptions) *Watcher {
 	w := Watch(hbasemodel.New(hbasemodel.Options{Parents: []string{root.Parent(o.Parent)}}), o)
 	ctx, cancel := context.WithCancel(context.Background())

@@ -32,7 +32,7 @@ const (
 
 // Options are what a Locator is told. One of Model and Source must be there.
 type Options struct {
-	// Source is a quorum that the Locator follows until Close.
+	// Source is a quorum that the Locator follows until Close. Of a zksource, it leaves out the replication queues.
 	Source hbasemodel.Source
 	// Model is a model that somebody else keeps up to date, and Away says why it is
 	// not for the moment; nil: it always is.

@@ -19,8 +19,8 @@
 // ephemeral znodes are gone at once.
 //
 // A Session is safe for concurrent use. It owns one goroutine that connects and reads,
-// two beside it while there is a connection, and one that waits for the end; Close
-// waits for all of them.
+// two beside it while there is a connection or for each server that it tries, and one that
+// waits for the end; Close waits for all of them.
 //
 // Hosts and Steady are for programs that use go-zookeeper's own client.
 //

@@ -4,6 +4,8 @@ import (
 	"sync"
 
 	"github.com/go-zookeeper/zk"
+
+	"github.com/hquorum/hquorum/internal/zk/hosts"
 )
 
 // Hosts is a zk.HostProvider that hands out the servers in turn, as they were given:
@@ -23,7 +25,7 @@ var _ zk.HostProvider = (*Hosts)(nil)
 
 // Init implements zk.HostProvider.
 func (h *Hosts) Init(servers []string) error {
-	h.servers = servers
+	h.servers = hosts.Parse(servers)
 	return nil
 }
 

@@ -11,6 +11,7 @@ import (
 
 	"github.com/hquorum/hquorum/access"
 	"github.com/hquorum/hquorum/internal/zk/client"
+	"github.com/hquorum/hquorum/internal/zk/hosts"
 )
 
 // The errors of a Session, as errors.Is finds them. What the quorum answers is
@@ -35,11 +36,11 @@ const DefaultTimeout = 90 * time.Second
 
 // Options says where the quorum is. One of Servers and Dial must be set.
 type Options struct {
-	// Servers are the quorum's, host:port; without a port it is 2181. Names are
-	// looked up at each attempt.
+	// Servers are the quorum's, host:port; without a port it is 2181. An entry may be a list with commas.
+	// Names are looked up at each attempt, and all their addresses are tried, in a random order.
 	Servers []string
-	// Access is TLS and SASL with Servers. A login in vain (access.Final) ends Connect;
-	// later on the other servers are tried.
+	// Access is TLS and SASL with Servers. A login in vain (access.Final) ends Connect, unless another
+	// server accepts the login. An established session keeps trying.
 	Access access.Access
 	// Dial makes the connections, if it is set, and nobody connects to Servers. It may be the Dial of a
 	// shim.Server in this process.
@@ -65,6 +66,7 @@ func (o Options) withDefaults() (Options, error) {
 	if o.Timeout == 0 {
 		o.Timeout = DefaultTimeout
 	}
+	o.Servers = hosts.Parse(o.Servers)
 	switch {
 	case o.Dial == nil && len(o.Servers) == 0:
 		return o, fmt.Errorf("quorum: %w: neither servers nor a way to dial", ErrOptions)

@@ -18,13 +18,11 @@ type Session struct {
 	watches map[string]chan struct{} // by path, of those that have not fired
 }
 
-// dialTimeout is how long a server may take to accept a connection, before the next one
-// is tried.
+// dialTimeout is how long a server may take to accept a connection.
 const dialTimeout = time.Second
 
 // Connect returns when there is a session. It tries all servers again and again
-// until ctx ends, which bounds the start only; the error tells then why the last server
-// was not entered.
+// until ctx ends, which bounds the start only; the error then says what each server did.
 func Connect(ctx context.Context, o Options) (*Session, error) {
 	o, err := o.withDefaults()
 	if err != nil {
@@ -38,7 +36,7 @@ func Connect(ctx context.Context, o Options) (*Session, error) {
 		},
 	})
 	if err != nil {
-		return nil, fmt.Errorf("quorum: no session at %q: %w", o.Servers, err)
+		return nil, fmt.Errorf("quorum: no session: %w", err)
 	}
 	s.running.Go(func() {
 		<-s.Context().Done()

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"iter"
-	"math/rand/v2"
 	"slices"
 	"time"
 
@@ -19,7 +18,7 @@ import (
 // Options names the cluster to follow.
 type Options struct {
 	// Servers are the quorum's servers, each as host:port. The default port is 2181. Each loop tries them in its own
-	// random order.
+	// random order, with all their addresses. An entry may be a list with commas.
 	Servers []string
 	// Parent is HBase's zookeeper.znode.parent, "/hbase" if empty.
 	Parent string
@@ -50,11 +49,9 @@ const sessionTimeout = 10 * time.Second
 func Follow(ctx context.Context, o Options) iter.Seq2[Roster, error] {
 	return func(yield func(Roster, error) bool) {
 		parent := root.Parent(o.Parent)
-		servers := slices.Clone(o.Servers)
-		rand.Shuffle(len(servers), func(i, j int) { servers[i], servers[j] = servers[j], servers[i] })
 		source, err := zksource.New(zksource.Options{
-			Servers: servers, Roots: []string{parent + "/master", parent + "/" + root.RegionServers}, NamesOnly: true,
-			SessionTimeout: sessionTimeout, Dial: o.Access.Dial,
+			Servers: o.Servers, Roots: []string{parent + "/master", parent + "/" + root.RegionServers},
+			NamesOnly: true, SessionTimeout: sessionTimeout, Dial: o.Access.Dial,
 		})
 		if parent == "/" {
 			err = errors.New("the parent must be a znode below /, such as /hbase")
@@ -72,7 +69,7 @@ func Follow(ctx context.Context, o Options) iter.Seq2[Roster, error] {
 				stop()
 			}
 		}}
-		hbasemodel.Follow(ctx, source, f, f.failed)
+		hbasemodel.Pursue(ctx, source, f, f.failed)
 	}
 }
 
@@ -84,7 +81,6 @@ type follower struct {
 
 	last    Roster
 	current bool // last was yielded without an error
-	away    bool // last was yielded with an error
 }
 
 // Ready implements hbasemodel.Sink.
@@ -92,17 +88,15 @@ func (f *follower) Ready(zxid int64, at time.Time) {
 	f.Model.Ready(zxid, at)
 	now := f.roster()
 	if !f.current || now.Master != f.last.Master || !slices.Equal(now.RegionServers, f.last.RegionServers) {
-		f.last, f.current, f.away = now, true, false
+		f.last, f.current = now, true
 		f.yield(now, nil)
 	}
 }
 
-// failed handles the end of an attempt to follow the quorum. first is false if the previous attempt had failed too.
-func (f *follower) failed(why error, first bool) {
-	if reconnecting := first && f.current && errors.Is(why, zksource.ErrLost); !reconnecting && !f.away {
-		f.current, f.away = false, true
-		f.yield(f.last, why)
-	}
+// failed yields the start of an outage.
+func (f *follower) failed(why error) {
+	f.current = false
+	f.yield(f.last, why)
 }
 
 // roster reads the model. The only error of its views is that the cluster does not exist yet.

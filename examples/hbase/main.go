@@ -52,7 +52,7 @@ func run(ctx context.Context, servers []string, parent string, out io.Writer) er
 	if err != nil {
 		return err
 	}
-	quorum := lookout.New(lookout.Options{Quorum: source, Parents: []string{parent}})
+	quorum := lookout.New(lookout.Options{Quorum: source.WithoutQueues(), Parents: []string{parent}})
 	following, stop := context.WithCancel(ctx)
 	var running sync.WaitGroup
 	defer running.Wait()

@@ -24,8 +24,12 @@ func locate(ctx context.Context, o options) (p place, err error) {
 		return within(ctx, o, p)
 	}
 	p.quorum.Servers = strings.Split(o.quorum, ",")
-	p.source, err = zksource.New(zksource.Options{Servers: p.quorum.Servers, Roots: []string{o.parent}})
-	return p, err
+	source, err := zksource.New(zksource.Options{Servers: p.quorum.Servers, Roots: []string{o.parent}})
+	if err != nil {
+		return p, err
+	}
+	p.source = source.WithoutQueues()
+	return p, nil
 }
 
 // within makes this process a server of the quorum, without a port.

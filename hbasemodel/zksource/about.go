@@ -3,10 +3,9 @@ package zksource
 import (
 	"context"
 	"errors"
+	"slices"
 	"strconv"
 	"strings"
-
-	"github.com/go-zookeeper/zk"
 
 	"github.com/hquorum/hquorum/hbasemodel"
 )
@@ -15,7 +14,7 @@ import (
 // far as the first server that answers allows them. It takes three seconds at
 // most; the error matches ErrUnreachable.
 func (s *Source) About(ctx context.Context) (hbasemodel.About, error) {
-	about := hbasemodel.About{Kind: "zookeeper", Servers: zk.FormatServers(s.o.Servers)}
+	about := hbasemodel.About{Kind: "zookeeper", Servers: slices.Clone(s.o.Servers)}
 	srvr, err := s.ask(ctx, "srvr")
 	if errors.Is(err, hbasemodel.ErrNotTold) {
 		return about, nil

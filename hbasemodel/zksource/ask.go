@@ -1,6 +1,7 @@
 package zksource
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -33,12 +34,9 @@ func (s *Source) Read(ctx context.Context, path string) (hbasemodel.Znode, []str
 			return z, children, err
 		}
 	}
-	l, err := connect(ctx, s.o)
-	if errors.Is(err, context.DeadlineExceeded) && caller.Err() == nil {
-		err = fmt.Errorf("%w: %q: no session within %v", ErrUnreachable, s.o.Servers, askTimeout)
-	}
+	l, err := s.connect(ctx)
 	if err != nil {
-		return hbasemodel.Znode{}, nil, err
+		return hbasemodel.Znode{}, nil, cmp.Or(caller.Err(), err)
 	}
 	defer l.Close()
 	return l.look(ctx, path)

@@ -20,9 +20,10 @@
 // One Follow is one session. It ends when the connection is lost, since
 // everything must be read again after that: then call it again. Follow itself
 // waits before it connects, longer with each failure, up to ten seconds, or two where
-// no server gave a session, so a caller may call it in a loop. Where none gives one it
-// ends at once, or after a few seconds if a server takes connections and is silent, and
-// says of each server why.
+// no server gave a session, so a caller may call it in a loop. If all servers refuse, it ends
+// at once. If some are silent or hang up, it ends after a few seconds. It waits for two thirds
+// of the session timeout if a server says that it serves, or if the call before has met silence
+// too. Its error says what each server did.
 //
 // ZooKeeper before 3.6 has no persistent watches, so there is a one-shot data
 // watch and child watch for each znode (data alone for an ephemeral one). A

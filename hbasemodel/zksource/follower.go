@@ -40,6 +40,7 @@ type follower struct {
 	lastZxid znode.Zxid
 
 	namesOnly bool // see Options
+	noQueues  bool // see Source.WithoutQueues
 }
 
 func newFollower(l *link, sink hbasemodel.Sink, roots []string) *follower {
@@ -87,7 +88,7 @@ func (f *follower) run(ctx context.Context) error {
 		case <-clock.C:
 			f.tick()
 		case <-f.link.Context().Done():
-			return fmt.Errorf("%w: %s", ErrLost, f.link.server)
+			return fmt.Errorf("%w: %s", ErrLost, f.link.Server())
 		case <-ctx.Done():
 			return ctx.Err()
 		}

@@ -18,7 +18,7 @@ type desk struct {
 func newDesk(t *testing.T) *desk {
 	m := &sourcetest.Mirror{Roots: []string{"/a"}}
 	m.Reset()
-	return &desk{newFollower(newLink(""), m, m.Roots), t, m}
+	return &desk{newFollower(newLink(), m, m.Roots), t, m}
 }
 
 // send takes the next visit out, which must be of path.

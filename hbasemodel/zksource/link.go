@@ -4,25 +4,20 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net"
-	"strings"
 	"sync"
 	"time"
 
-	"github.com/go-zookeeper/zk"
-
-	"github.com/hquorum/hquorum/access"
 	"github.com/hquorum/hquorum/internal/base/dns"
 	"github.com/hquorum/hquorum/internal/zk/client"
 	"github.com/hquorum/hquorum/internal/zk/gozk"
+	"github.com/hquorum/hquorum/internal/zk/hosts"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
 // link is one session over one connection, and the events that it has brought.
 type link struct {
 	*client.Session
-	server string
-	wake   chan struct{} // holds a token if there are marks; 1
+	wake chan struct{} // holds a token if there are marks; 1
 
 	mu    sync.Mutex
 	marks map[string]need
@@ -44,59 +39,51 @@ var needs = map[znode.EventType]need{
 	znode.EventDataChanged: needData, znode.EventChildrenChanged: needChildren, znode.EventCreated: needAll, znode.EventDeleted: needGone,
 }
 
-func newLink(server string) *link {
-	return &link{server: server, wake: make(chan struct{}, 1), marks: map[string]need{}}
+func newLink() *link {
+	return &link{wake: make(chan struct{}, 1), marks: map[string]need{}}
 }
 
-// connect gives a session at the first server that has one to give. It tries each once,
-// for connectTimeout in all. What it returns must be closed.
-func connect(ctx context.Context, o Options) (*link, error) {
-	trying, cancel := dns.WithTimeout(ctx, connectTimeout)
-	defer cancel()
-	var all faults
-	for _, server := range zk.FormatServers(o.Servers) {
-		l := newLink(server)
-		err := l.open(trying, o)
-		o.Log.Debug().Str("server", server).Err(err).Msg("asked for a session")
-		switch {
-		case err == nil:
-			return l, l.authenticate(ctx, o.Auth)
-		case ctx.Err() != nil:
-			return nil, ctx.Err()
-		}
-		all = append(all, fmt.Errorf("%s: %w", server, err))
-		if trying.Err() != nil {
-			break
-		}
+// connect opens a session, which the caller must close. It gives up after connectTimeout, so that an outage is reported
+// soon. It waits longer if a server says that it serves, or if the last attempt has met a silent server too.
+func (s *Source) connect(ctx context.Context) (*link, error) {
+	long := max(s.o.SessionTimeout*2/3, connectTimeout)
+	if s.silent.Load() {
+		return s.open(ctx, long)
 	}
-	return nil, fmt.Errorf("%w: %w", ErrUnreachable, all)
+	l, err := s.open(ctx, connectTimeout)
+	if errors.Is(err, hosts.ErrSilent) && s.serves(ctx) {
+		return s.open(ctx, long)
+	}
+	return l, err
 }
 
-// open begins the session.
-func (l *link) open(ctx context.Context, o Options) error {
-	ctx, cancel := dns.WithTimeout(ctx, max(connectTimeout/time.Duration(len(o.Servers)), leastPatience))
+// serves reports whether any server says that it serves. One with a slow disk says so at once.
+func (s *Source) serves(ctx context.Context) bool {
+	ctx, cancel := context.WithTimeout(ctx, dialTimeout)
 	defer cancel()
-	accepted := false
-	dial := func(ctx context.Context) (net.Conn, error) {
-		nc, err := o.Dial(ctx, "tcp", l.server)
-		accepted = err == nil
-		return nc, err
-	}
+	_, err := s.ask(ctx, "srvr")
+	return err == nil
+}
+
+// open tries to open a session within a limit.
+func (s *Source) open(ctx context.Context, limit time.Duration) (*link, error) {
+	trying, cancel := dns.WithTimeout(ctx, limit)
+	defer cancel()
+	l := newLink()
 	var err error
-	l.Session, err = client.Connect(ctx, client.Options{Dial: dial, DialTimeout: dialTimeout, Timeout: o.SessionTimeout, NoReconnect: true, OnEvent: l.hear})
-	var fault *access.Error
-	var op *net.OpError
+	l.Session, err = client.Connect(trying, client.Options{
+		Hosts: s.hosts, DialTimeout: dialTimeout, Timeout: s.o.SessionTimeout, NoReconnect: true, OnEvent: l.hear,
+	})
+	s.o.Log.Debug().Err(err).Msg("asked for a session")
+	s.silent.Store(errors.Is(err, hosts.ErrSilent))
+	var faults hosts.Faults
 	switch {
 	case err == nil:
-		return nil
-	case errors.As(err, &fault):
-		return fault
-	case accepted:
-		return errNoSession
-	case errors.As(err, &op) && op.Op == "dial":
-		return op.Err // the address is said already
+		return l, l.authenticate(ctx, s.o.Auth)
+	case errors.As(err, &faults):
+		return nil, fmt.Errorf("%w: %w", ErrUnreachable, faults)
 	}
-	return err
+	return nil, fmt.Errorf("%w: %w", ErrLost, err)
 }
 
 // authenticate shows the server who the client is, and closes the link if it refuses.
@@ -109,21 +96,6 @@ func (l *link) authenticate(ctx context.Context, all []Auth) error {
 	}
 	return nil
 }
-
-var errNoSession = errors.New("it accepts connections, but opens no session")
-
-// faults are what is wrong with each server, in one line.
-type faults []error
-
-func (f faults) Error() string {
-	texts := make([]string, len(f))
-	for i, err := range f {
-		texts[i] = err.Error()
-	}
-	return strings.Join(texts, "; ")
-}
-
-func (f faults) Unwrap() []error { return f }
 
 // hear is called for each event, before anything that the server sent later is seen.
 func (l *link) hear(e client.Event) {

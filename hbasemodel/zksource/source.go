@@ -1,6 +1,7 @@
 package zksource
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -15,12 +16,13 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/root"
 	"github.com/hquorum/hquorum/internal/base/pause"
+	"github.com/hquorum/hquorum/internal/zk/hosts"
 )
 
 // Options of a Source.
 type Options struct {
-	// Servers are host:port, at least one; without :port it is 2181. Names are
-	// looked up anew for each connection.
+	// Servers are host:port, at least one; without :port it is 2181. An entry may be a list with commas.
+	// Names are looked up again for each connection, and all their addresses are tried, in a random order.
 	Servers []string
 	// Roots are told with all that is below them, also when they come to exist
 	// later. Without roots every znode that is the root of a cluster
@@ -34,8 +36,8 @@ type Options struct {
 	SessionTimeout time.Duration
 	// Auth is added to the session before anything is read.
 	Auth []Auth
-	// Dial makes connections; nil is net.Dialer's. An access.Access has one with TLS
-	// and SASL.
+	// Dial makes connections; nil is plain TCP. An access.Access has one with TLS and SASL. Any other function
+	// has to choose among the addresses of a name by itself. Calls may overlap.
 	Dial func(ctx context.Context, network, address string) (net.Conn, error)
 	Log  zerolog.Logger
 }
@@ -53,15 +55,13 @@ var (
 	// ErrUnreachable: no server gave a session.
 	ErrUnreachable = errors.New("no server of the quorum answers")
 	// ErrLost: the connection or the session ended.
-	ErrLost = errors.New("the connection to the quorum was lost")
+	ErrLost = hosts.ErrLost
 )
 
 const (
 	defaultSession = 30 * time.Second
-	// connectTimeout bounds the time until there is a session, and is for all servers;
-	// each has leastPatience at least.
+	// connectTimeout bounds the time until there is a session, and is for all servers.
 	connectTimeout = 3500 * time.Millisecond
-	leastPatience  = 1300 * time.Millisecond
 	// dialTimeout is how long a server may take to accept a connection.
 	dialTimeout = time.Second
 	// leastPause and mostPause bound the time between two sessions.
@@ -72,8 +72,11 @@ const (
 
 // Source is an hbasemodel.Quorum.
 type Source struct {
-	o Options
+	o        Options
+	hosts    *hosts.List
+	noQueues bool
 
+	silent  atomic.Bool          // the last attempt to connect has failed, and has met a silent server
 	session atomic.Pointer[link] // the latest Follow's, nil if there is none
 
 	mu    sync.Mutex
@@ -85,6 +88,7 @@ var _ hbasemodel.Quorum = (*Source)(nil)
 // New returns a source; it connects when Follow is called. The error says what
 // is wrong with the options.
 func New(o Options) (*Source, error) {
+	o.Servers = hosts.Parse(o.Servers)
 	clean, err := root.Clean(o.Roots)
 	switch {
 	case err != nil:
@@ -99,9 +103,9 @@ func New(o Options) (*Source, error) {
 		o.SessionTimeout = defaultSession
 	}
 	if o.Dial == nil {
-		o.Dial = new(net.Dialer).DialContext
+		o.Dial = hosts.Dial
 	}
-	return &Source{o: o}, nil
+	return &Source{o: o, hosts: hosts.New(o.Servers, o.Dial)}, nil
 }
 
 // Follow implements hbasemodel.Source. It returns ctx's error, one that matches
@@ -111,19 +115,21 @@ func (s *Source) Follow(ctx context.Context, sink hbasemodel.Sink) error {
 	if err := s.wait(ctx); err != nil {
 		return err
 	}
-	l, err := connect(ctx, s.o)
+	l, err := s.connect(ctx)
 	if err != nil {
 		s.atMost(mostWait)
-		return err
+		return cmp.Or(ctx.Err(), err)
 	}
 	began := time.Now()
 	s.session.Store(l)
 	f := newFollower(l, sink, s.o.Roots)
-	f.namesOnly = s.o.NamesOnly
+	f.namesOnly, f.noQueues = s.o.NamesOnly, s.noQueues
 	err = f.run(ctx)
 	s.session.Store(nil)
 	if time.Since(began) > mostPause {
 		s.atMost(leastPause)
+	} else if f.ready {
+		s.atMost(mostWait) // the sink counts as current until the next attempt fails
 	}
 	if ctx.Err() != nil {
 		return ctx.Err()

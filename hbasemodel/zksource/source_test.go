@@ -17,6 +17,7 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel/root"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
+	"github.com/hquorum/hquorum/internal/zk/hosts"
 )
 
 func TestChangesAreTold(t *testing.T) {
@@ -237,7 +238,7 @@ func TestOtherServers(t *testing.T) {
 			t.Fatal(err)
 		}
 		began := time.Now()
-		if n, _, err := source.Read(t.Context(), "/"); err != nil || n.Path != "/" || time.Since(began) != leastPatience {
+		if n, _, err := source.Read(t.Context(), "/"); err != nil || n.Path != "/" || time.Since(began) > time.Second {
 			t.Errorf("%+v %v after %v", n, err, time.Since(began))
 		}
 	})
@@ -260,7 +261,8 @@ func silent(t *testing.T) *Source {
 func TestSilentServer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		source := silent(t)
-		if err := source.Follow(t.Context(), &sourcetest.Mirror{}); !errors.Is(err, errNoSession) || !strings.Contains(err.Error(), "127.0.0.1:2181: it accepts connections") {
+		err := source.Follow(t.Context(), &sourcetest.Mirror{})
+		if !errors.Is(err, hosts.ErrSilent) || !strings.Contains(err.Error(), "127.0.0.1:2181: it accepts connections") {
 			t.Error(err)
 		}
 		ctx, cancel := context.WithTimeout(t.Context(), 2*time.Second)

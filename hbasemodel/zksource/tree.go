@@ -40,6 +40,7 @@ func (f *follower) plant(parent *node, path string, k kind, need need) {
 // grow adds a child.
 func (f *follower) grow(parent *node, name string) {
 	switch {
+	case f.noQueues && isQueues(parent, name):
 	case parent.kind == shown && f.namesOnly:
 		f.plant(parent, parent.child(name), shown, 0)
 		f.show(visit{n: parent.children[name], denied: true})

@@ -8,11 +8,10 @@ import (
 	"strings"
 	"time"
 
-	"github.com/go-zookeeper/zk"
-
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/base/supervisor"
 	"github.com/hquorum/hquorum/internal/zk/client"
+	"github.com/hquorum/hquorum/internal/zk/hosts"
 )
 
 // wordTimeout bounds one server's answer to a four-letter word, so that one that hangs
@@ -23,28 +22,38 @@ const wordTimeout = 3 * time.Second
 var errRefused = errors.New("not in the server's 4lw.commands.whitelist")
 
 // said is what one server answers.
-type said struct{ server, text string }
+type said struct {
+	server, text string
+	err          error
+}
 
 // ask sends a word to all servers at once, and gives the answers in their order, as long as
 // there is one. The error matches hbasemodel.ErrNotTold if a server refused it, else
 // ErrUnreachable.
 func (s *Source) ask(ctx context.Context, word string) ([]said, error) {
-	servers := zk.FormatServers(s.o.Servers)
-	answers, problems := make([]said, len(servers)), make([]error, len(servers))
+	byName := make([][]said, len(s.o.Servers))
 	var group supervisor.Group
-	for i, server := range servers {
+	for i, server := range s.o.Servers {
 		group.Go(ctx, func() {
-			answers[i].server = server
-			answers[i].text, problems[i] = s.word(ctx, server, word)
+			byName[i] = hosts.Each(ctx, server, func(ctx context.Context) said {
+				text, err := s.word(ctx, server, word)
+				return said{server, text, err}
+			})
 		})
 	}
 	group.Wait()
-	for _, err := range problems {
-		if errors.Is(err, errRefused) {
-			return nil, fmt.Errorf("%w: %w", hbasemodel.ErrNotTold, err)
+	var answers []said
+	var problems []error
+	for _, a := range slices.Concat(byName...) {
+		switch {
+		case errors.Is(a.err, errRefused):
+			return nil, fmt.Errorf("%w: %w", hbasemodel.ErrNotTold, a.err)
+		case a.err != nil:
+			problems = append(problems, a.err)
+		case !slices.Contains(answers, a): // a server may have several addresses
+			answers = append(answers, a)
 		}
 	}
-	answers = slices.DeleteFunc(answers, func(a said) bool { return a.text == "" })
 	if len(answers) == 0 {
 		return nil, fmt.Errorf("%w: %w", ErrUnreachable, errors.Join(problems...))
 	}

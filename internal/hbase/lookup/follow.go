@@ -8,6 +8,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/hbasemodel/zksource"
 	"github.com/hquorum/hquorum/internal/base/supervisor"
 )
 
@@ -15,6 +16,9 @@ import (
 func Follow(
 	ctx context.Context, group *supervisor.Group, source hbasemodel.Source, parent string, log zerolog.Logger,
 ) *Quorum {
+	if remote, is := source.(*zksource.Source); is {
+		source = remote.WithoutQueues()
+	}
 	first, done := context.WithCancel(ctx)
 	f := &follower{Model: hbasemodel.New(hbasemodel.Options{Parents: []string{parent}}), tried: done}
 	f.fault.Store(&errUnseen)

@@ -13,7 +13,6 @@ import (
 // connection is one connection of a session. A session has at most one at a time.
 type connection struct {
 	socket      net.Conn
-	address     string        // the server's host:port; empty if Options.Dial chooses the server
 	readTimeout time.Duration // the connection counts as broken if the server is silent for this long
 	frames      chan []byte   // frames for writeRequests to write
 
@@ -21,6 +20,13 @@ type connection struct {
 	lastXid proto.Xid
 	pending map[proto.Xid]pendingCall
 	closed  chan struct{} // closed when the reader has stopped
+}
+
+func newConnection(socket net.Conn, readTimeout time.Duration) *connection {
+	return &connection{
+		socket: socket, readTimeout: readTimeout, frames: make(chan []byte), pending: map[proto.Xid]pendingCall{},
+		closed: make(chan struct{}),
+	}
 }
 
 // pendingCall is a request that waits for its reply.

@@ -3,102 +3,70 @@ package client
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"net"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/base/dns"
-	"github.com/hquorum/hquorum/internal/zk/jute"
-	"github.com/hquorum/hquorum/internal/zk/proto"
+	"github.com/hquorum/hquorum/access"
+	"github.com/hquorum/hquorum/internal/zk/hosts"
 )
 
-// maxReplyBytes limits the size of a server's reply.
-const maxReplyBytes = 64 << 20
+// maxHeadStart is what a hung or dead server costs a new session.
+const maxHeadStart = time.Second
 
-// connect connects to the next server, and creates or resumes the session there.
-func (s *Session) connect() (*connection, error) {
-	ctx, cancel := s.withTimeout(s.ctx)
-	defer cancel()
-	address := s.nextServer()
-	socket, err := s.dial(ctx, address)
-	if err != nil {
-		return nil, err
+// list returns the servers that the options name.
+func (o Options) list() *hosts.List {
+	switch {
+	case o.Hosts != nil:
+		return o.Hosts
+	case o.Dial != nil:
+		return hosts.New([]string{"the server"}, func(ctx context.Context, _, _ string) (net.Conn, error) {
+			return o.Dial(ctx)
+		})
 	}
-	c, err := s.handshake(ctx, socket)
-	if err != nil {
-		socket.Close()
-		return nil, fmt.Errorf("greeting the server: %w", err)
-	}
-	c.address = address
-	return c, nil
+	return hosts.New(hosts.Parse(o.Servers), o.Access.Dial)
 }
 
-// nextServer returns the address to try next, or "" if Options.Dial chooses the server.
-func (s *Session) nextServer() string {
-	if len(s.o.Servers) == 0 {
-		return ""
-	}
+// connect searches for a server that creates or resumes the session. An error ends the session.
+func (s *Session) connect() (*connection, error) {
+	s.mu.Lock()
+	h, established := s.newHandshake(), s.established
+	search := s.hosts.Search(hosts.Options{
+		// After a silent server, only a third of the timeout is left to find another one.
+		HeadStart:   cmp.Or(s.o.HeadStart, min(h.timeout/10, maxHeadStart)),
+		DialTimeout: cmp.Or(s.o.DialTimeout, s.o.CallTimeout),
+		Greet:       h.greet,
+		GiveUp: func(faults hosts.Faults) bool {
+			return !established && access.Final(faults) || s.o.NoReconnect && faults.Conclusive()
+		},
+	})
+	s.search = search
+	s.mu.Unlock()
+	found := search.Run(s.ctx)
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	address := s.o.Servers[s.next%len(s.o.Servers)]
-	s.next++
-	return address
-}
-
-func (s *Session) dial(ctx context.Context, address string) (net.Conn, error) {
-	if s.o.DialTimeout > 0 {
-		var cancel context.CancelFunc
-		ctx, cancel = dns.WithTimeout(ctx, s.o.DialTimeout)
-		defer cancel()
+	if !found {
+		return nil, search.Faults()
 	}
-	if s.o.Dial != nil {
-		return s.o.Dial(ctx)
+	s.search = nil
+	w := h.winner.Load()
+	if w.SessionID == 0 || w.Timeout <= 0 {
+		_ = w.socket.Close()
+		return nil, ErrExpired
 	}
-	if _, _, err := net.SplitHostPort(address); err != nil {
-		address = net.JoinHostPort(address, "2181")
-	}
-	return s.o.Access.Dial(ctx, "tcp", address)
+	s.id, s.password, s.granted = w.SessionID, w.Password, time.Duration(w.Timeout)*time.Millisecond
+	s.server = w.server
+	return newConnection(w.socket, readTimeout(s.granted)), nil
 }
 
 // readTimeout returns how long a server may be silent in a session with the given timeout.
 func readTimeout(session time.Duration) time.Duration { return session * 2 / 3 }
 
-// handshake creates the session, or resumes it.
-func (s *Session) handshake(ctx context.Context, socket net.Conn) (*connection, error) {
-	s.mu.Lock()
-	ctx, cancel := context.WithTimeout(ctx, readTimeout(cmp.Or(s.granted, s.o.Timeout)))
-	defer cancel()
-	defer context.AfterFunc(ctx, func() { socket.Close() })()
-	if deadline, ok := ctx.Deadline(); ok {
-		_ = socket.SetDeadline(deadline) // a timeout is a clearer error than a closed connection
+// whyDisconnected returns what each server has done since the last connection, or else why that ended. s.mu is held.
+func (s *Session) whyDisconnected() error {
+	if s.search != nil {
+		if faults := s.search.Faults(); len(faults) > 0 {
+			return faults
+		}
 	}
-	request := proto.ConnectRequest{
-		LastZxidSeen: s.lastZxid, Timeout: int32(s.o.Timeout.Milliseconds()), SessionID: s.id, Password: s.password, HasReadOnly: true,
-	}
-	s.mu.Unlock()
-	if request.Password == nil {
-		request.Password = make([]byte, 16)
-	}
-	frame, mark := proto.BeginFrame(nil)
-	if _, err := socket.Write(proto.EndFrame(request.Append(frame), mark)); err != nil {
-		return nil, err
-	}
-	body, err := proto.ReadFrame(socket, maxReplyBytes)
-	if err != nil {
-		return nil, err
-	}
-	var response proto.ConnectResponse
-	cursor := jute.NewCursor(body)
-	if response.Decode(&cursor); cursor.Err() != nil {
-		return nil, cursor.Err()
-	}
-	if response.SessionID == 0 || response.Timeout <= 0 {
-		return nil, ErrExpired
-	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.id, s.password, s.granted = response.SessionID, append([]byte(nil), response.Password...), time.Duration(response.Timeout)*time.Millisecond
-	return &connection{
-		socket: socket, readTimeout: readTimeout(s.granted), frames: make(chan []byte), pending: map[proto.Xid]pendingCall{}, closed: make(chan struct{}),
-	}, nil
+	return s.lastErr
 }

@@ -15,7 +15,7 @@
 // Options.OnEvent and Options.OnConnection must not block or call the Session.
 //
 // A Session is safe for concurrent use. It owns one goroutine that connects and reads, and two more while it is
-// connected. Close waits for them.
+// connected or for each server that it tries. Close waits for them.
 //
 // The sources of truth are ZooKeeper's Programmer's Guide ("ZooKeeper Sessions", "ZooKeeper Watches") and its
 // class ClientCnxn.

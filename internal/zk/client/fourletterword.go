@@ -11,11 +11,10 @@ import (
 func (s *Session) Word(ctx context.Context, word string) (string, error) {
 	ctx, cancel := s.withTimeout(ctx)
 	defer cancel()
-	c, err := s.waitForConnection(ctx)
-	if err != nil {
+	if _, err := s.waitForConnection(ctx); err != nil {
 		return "", err
 	}
-	socket, err := s.dial(ctx, c.address)
+	socket, err := s.hosts.Dial(ctx, s.Server())
 	if err != nil {
 		return "", err
 	}

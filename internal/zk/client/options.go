@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/access"
+	"github.com/hquorum/hquorum/internal/zk/hosts"
 	"github.com/hquorum/hquorum/internal/zk/proto"
 	"github.com/hquorum/hquorum/shim/znode"
 )
@@ -47,15 +48,20 @@ type Identity struct {
 	Credentials []byte
 }
 
-// Options say where the quorum is. Servers or Dial must be set.
+// Options say where the quorum is. Servers, Dial or Hosts must be set.
 type Options struct {
-	// Servers are host:port, tried in turn.
+	// Servers are host:port. Package hosts chooses among them.
 	Servers []string
 	// Access is TLS and SASL with Servers. A login in vain (access.Final), or an
 	// identity that is refused, ends a Session that has not begun.
 	Access access.Access
 	// Dial makes connections instead, for example that of a shim.Server.
 	Dial func(ctx context.Context) (net.Conn, error)
+	// Hosts replaces Servers, Access and Dial. It lets a session learn from the one before it.
+	Hosts *hosts.List
+	// HeadStart is how long a server may be silent before the next one is asked too, which can open a second session
+	// for a moment. The default is a second, or less for a short session.
+	HeadStart time.Duration
 	// Timeout is the session timeout to ask for; more than nothing.
 	Timeout time.Duration
 	// CallTimeout is how long to wait for an answer; 0: as long as the context of a call
@@ -63,7 +69,7 @@ type Options struct {
 	CallTimeout time.Duration
 	// DialTimeout is how long a server may take to accept a connection; 0: CallTimeout.
 	DialTimeout time.Duration
-	// NoReconnect has the session end with its first connection, also if that comes to nothing.
+	// NoReconnect ends the session with its first connection, or when all servers have refused one.
 	NoReconnect bool
 	// Identities are shown at each connection.
 	Identities []Identity

@@ -9,8 +9,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/hquorum/hquorum/access"
 	"github.com/hquorum/hquorum/internal/base/pause"
+	"github.com/hquorum/hquorum/internal/zk/hosts"
 	"github.com/hquorum/hquorum/internal/zk/proto"
 	"github.com/hquorum/hquorum/shim/znode"
 )
@@ -18,6 +18,7 @@ import (
 // Session is one session with a quorum.
 type Session struct {
 	o       Options
+	hosts   *hosts.List
 	ctx     context.Context // ends with the session
 	end     context.CancelCauseFunc
 	running sync.WaitGroup
@@ -34,12 +35,16 @@ type Session struct {
 	established bool          // the session has connected at least once, and all identities were accepted
 	identities  []Identity
 	watches     watches
-	next        int // index of the next server to try, modulo len(Servers)
+	server      hosts.Server  // of the last connection
+	search      *hosts.Search // nil unless the session is looking for a server
 }
 
-// Connect creates a session. It tries the servers in turn until one grants a session or ctx ends.
+// Connect creates a session. It tries the servers until one grants a session or ctx ends.
 func Connect(ctx context.Context, o Options) (*Session, error) {
-	s := &Session{o: o, changed: make(chan struct{}), identities: o.Identities, watches: watches{}}
+	s := &Session{
+		o: o, hosts: o.list(), password: make([]byte, 16), changed: make(chan struct{}), identities: o.Identities,
+		watches: watches{},
+	}
 	s.ctx, s.end = context.WithCancelCause(context.WithoutCancel(ctx))
 	s.running.Go(s.run)
 	if _, err := s.waitForConnection(ctx); err != nil {
@@ -54,6 +59,13 @@ func (s *Session) ID() znode.SessionID {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.id
+}
+
+// Server returns the server to which the session is connected, or was connected last.
+func (s *Session) Server() hosts.Server {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.server
 }
 
 // LastZxid returns the highest zxid that the session has seen in a reply or an event.
@@ -88,12 +100,8 @@ func (s *Session) Close() {
 	s.running.Wait()
 }
 
-const (
-	// closeTimeout is how long the server may take to close a session.
-	closeTimeout = 2 * time.Second
-	// The delay between two attempts to connect grows from minPause to maxPause.
-	minPause, maxPause = 100 * time.Millisecond, 750 * time.Millisecond
-)
+// closeTimeout is how long the server may take to close a session.
+const closeTimeout = 2 * time.Second
 
 // run connects and reconnects until the session ends.
 func (s *Session) run() {
@@ -101,19 +109,19 @@ func (s *Session) run() {
 	for pause.For(s.ctx, wait) == nil {
 		start := time.Now()
 		c, err := s.connect()
-		if err == nil {
-			err = s.serve(c)
+		if err != nil {
+			s.end(err)
+			return
 		}
+		err = s.serve(c)
 		s.mu.Lock()
-		refused := !s.established && (access.Final(err) || errors.Is(err, proto.AuthFailed))
+		refused := !s.established && errors.Is(err, proto.AuthFailed)
 		s.mu.Unlock()
-		switch {
-		case errors.Is(err, ErrExpired):
-			s.end(ErrExpired)
-		case s.o.NoReconnect, refused:
+		if s.o.NoReconnect || refused {
 			s.end(err)
 		}
-		if wait = min(wait+minPause, maxPause); time.Since(start) > maxPause {
+		wait = min(wait+hosts.MinPause, hosts.MaxPause)
+		if time.Since(start) > hosts.MaxPause {
 			wait = 0 // the attempt or the connection lasted a while: retry at once
 		}
 		s.setConnection(nil, err)
@@ -161,12 +169,12 @@ func (s *Session) setConnection(c *connection, why error) {
 	}
 }
 
-// waitForConnection waits until the session is connected. If ctx ends first, the error includes the reason why
-// the last attempt failed.
+// waitForConnection waits until the session is connected. If ctx ends first, the error says what each
+// server did.
 func (s *Session) waitForConnection(ctx context.Context) (*connection, error) {
 	for {
 		s.mu.Lock()
-		c, changed, lastErr := s.conn, s.changed, s.lastErr
+		c, changed, lastErr := s.conn, s.changed, s.whyDisconnected()
 		s.mu.Unlock()
 		switch {
 		case s.ctx.Err() != nil:

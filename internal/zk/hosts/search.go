@@ -1,0 +1,222 @@
+package hosts
+
+import (
+	"cmp"
+	"context"
+	"net"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/hquorum/hquorum/internal/base/dns"
+)
+
+const (
+	// MinPause and MaxPause bound the growing delay between two attempts at one server.
+	MinPause, MaxPause = 100 * time.Millisecond, 750 * time.Millisecond
+	// refreshWait is how long an attempt waits for the name servers if it already knows addresses.
+	refreshWait = 100 * time.Millisecond
+)
+
+// Options configure a Search.
+type Options struct {
+	// HeadStart is how long a server may be silent before the next one is tried, too.
+	HeadStart time.Duration
+	// DialTimeout is how long a server may take to accept a connection. 0 means no limit.
+	DialTimeout time.Duration
+	// Greet takes over a connection, and returns nil if the server accepts the client. Calls may overlap. Their
+	// context ends with the search.
+	Greet func(context.Context, Server, net.Conn) error
+	// GiveUp reports whether to end the search. It is called only after each server has had its head start.
+	GiveUp func(Faults) bool
+}
+
+// Search looks for a server that accepts the client.
+type Search struct {
+	list    *List
+	o       Options
+	left    Server        // is tried last
+	changed chan struct{} // holds a token after a candidate has changed
+	running sync.WaitGroup
+
+	mu         sync.Mutex
+	candidates []*candidate
+	latest     *candidate // the one whose attempt began last
+	found      bool
+}
+
+// candidate is a server with the state of its attempts.
+type candidate struct {
+	Fault
+	busy  bool
+	began time.Time // of the last attempt
+	pause time.Duration
+}
+
+// Search prepares a search.
+func (l *List) Search(o Options) *Search {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	s := &Search{list: l, o: o, left: l.last, changed: make(chan struct{}, 1)}
+	for _, name := range endingWith(shuffled(l.names), s.left.Name) {
+		s.add(Server{Name: name})
+	}
+	return s
+}
+
+func (s *Search) add(server Server) {
+	s.candidates = append(s.candidates, &candidate{Fault: Fault{Server: server}})
+}
+
+// Run tries the servers repeatedly, until one accepts, ctx ends, or Options.GiveUp says so. It reports whether one has
+// accepted. Call it only once.
+func (s *Search) Run(ctx context.Context) bool {
+	ctx, stop := context.WithCancel(ctx)
+	for ctx.Err() == nil {
+		again, over := s.advance(ctx)
+		if over {
+			break
+		}
+		select {
+		case <-again:
+		case <-s.changed:
+		case <-ctx.Done():
+		}
+	}
+	stop()
+	s.running.Wait()
+	if !s.found {
+		s.list.forget()
+	}
+	return s.found
+}
+
+// advance begins the next attempt if that is due. The channel says when to call it again, at the latest.
+func (s *Search) advance(ctx context.Context) (again <-chan time.Time, over bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.found {
+		return nil, true
+	}
+	if c := s.latest; c != nil && c.busy && time.Since(c.began) < s.o.HeadStart {
+		return time.After(s.o.HeadStart - time.Since(c.began)), false
+	}
+	if faults := s.faults(); len(faults) == len(s.candidates) && s.o.GiveUp(faults) {
+		return nil, true
+	}
+	idle := slices.DeleteFunc(slices.Clone(s.candidates), func(c *candidate) bool { return c.busy })
+	if len(idle) == 0 {
+		return nil, false
+	}
+	c := slices.MinFunc(idle, func(a, b *candidate) int { return a.began.Compare(b.began) })
+	if wait := time.Until(c.began.Add(c.pause)); wait > 0 {
+		return time.After(wait), false
+	}
+	c.busy, c.began, c.pause, c.Err = true, time.Now(), min(c.pause+MinPause, MaxPause), cmp.Or(c.Err, errDialing)
+	s.latest = c
+	s.running.Go(func() { s.finish(ctx, c, s.try(ctx, c)) })
+	return time.After(s.o.HeadStart), false
+}
+
+// try dials and greets a server.
+func (s *Search) try(ctx context.Context, c *candidate) error {
+	dialing := withChoice(ctx, c.Server.Name, func(dialing context.Context, host string) (string, error) {
+		ips, err := s.resolve(ctx, dialing, host)
+		if err == nil {
+			s.update(func() { s.assign(c, ips) })
+		}
+		return c.Server.IP, err
+	})
+	if s.o.DialTimeout > 0 {
+		var cancel context.CancelFunc
+		dialing, cancel = dns.WithTimeout(dialing, s.o.DialTimeout)
+		defer cancel()
+	}
+	conn, err := s.list.dial(dialing, "tcp", c.Server.Name)
+	if err != nil {
+		return err
+	}
+	s.update(func() { c.Err = ErrSilent })
+	return s.o.Greet(ctx, c.Server, conn)
+}
+
+// finish records the result of an attempt. The end of the search is not the server's fault.
+func (s *Search) finish(ctx context.Context, c *candidate, err error) {
+	if err == nil {
+		s.list.mu.Lock()
+		s.list.last = c.Server
+		s.list.mu.Unlock()
+	}
+	s.update(func() {
+		c.busy, s.found = false, s.found || err == nil
+		if ctx.Err() == nil {
+			c.Err = err
+		}
+	})
+}
+
+// resolve looks a host up. If the name servers are slow or down, it returns the addresses that it knew before, and
+// leaves their answer for a later attempt.
+func (s *Search) resolve(search, dialing context.Context, host string) ([]string, error) {
+	if len(s.list.addresses(host)) > 0 {
+		refreshing, done := context.WithCancel(context.Background()) // it must not stop the clock of dns.WithTimeout
+		s.running.Go(func() {
+			defer done()
+			defer context.AfterFunc(search, done)()
+			_, _ = s.list.refresh(refreshing, host) // the list keeps the result
+		})
+		select {
+		case <-refreshing.Done():
+		case <-time.After(refreshWait):
+		}
+	}
+	if ips := s.list.addresses(host); len(ips) > 0 {
+		return ips, nil
+	}
+	return s.list.refresh(dialing, host)
+}
+
+// assign gives c one of its name's addresses, and adds a candidate for each address that has none. s.mu is held.
+func (s *Search) assign(c *candidate, ips []string) {
+	name := c.Server.Name
+	for _, ip := range endingWith(ips, s.left.IP) {
+		switch {
+		case slices.ContainsFunc(s.candidates, func(other *candidate) bool { return other.Server == Server{name, ip} }):
+		case slices.Contains(ips, c.Server.IP):
+			s.add(Server{name, ip})
+		default:
+			c.Server.IP = ip
+		}
+	}
+	if !slices.Contains(ips, c.Server.IP) { // the name has fewer addresses than before
+		c.Server.IP = ips[0]
+	}
+}
+
+// update makes a change under the lock, and wakes Run.
+func (s *Search) update(change func()) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	change()
+	select {
+	case s.changed <- struct{}{}:
+	default:
+	}
+}
+
+// Faults returns what the servers have done so far, sorted by server.
+func (s *Search) Faults() Faults {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.faults()
+}
+
+func (s *Search) faults() (all Faults) {
+	for _, c := range s.candidates {
+		if c.Err != nil {
+			all = append(all, c.Fault)
+		}
+	}
+	slices.SortFunc(all, func(a, b Fault) int { return cmp.Compare(a.Server.String(), b.Server.String()) })
+	return all
+}
