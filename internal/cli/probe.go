@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/access"
+	"github.com/hquorum/hquorum/internal/zk/hosts"
 )
 
 // Probe returns nil as soon as one of the servers can serve clients. Otherwise its error says what is wrong with each
@@ -22,7 +23,8 @@ func (c *Credentials) Probe(ctx context.Context, servers []string, timeout time.
 	defer cancel()
 	results := make(chan error, len(servers))
 	for _, s := range servers {
-		go func() { results <- c.probe(ctx, s, timeout) }()
+		probe := func(ctx context.Context) error { return c.probe(ctx, s, timeout) }
+		go func() { results <- hosts.Any(ctx, s, probe) }()
 	}
 	var problems []string
 	hint := ""
