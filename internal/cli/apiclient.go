@@ -84,7 +84,7 @@ func (o *options) connect(ctx context.Context, now time.Time, errOut io.Writer) 
 		return o.files.connect(ctx, parents, o.silence, now, o.timeout, errOut)
 	}
 	if o.admin == "" {
-		return o.connectZK(ctx, parents)
+		return o.connectZK(ctx, parents, errOut)
 	}
 	if len(o.silence) > 0 {
 		return nil, errors.New("here, the hquorum server gives the verdict: add --silence to its options, or use --zk")

@@ -62,6 +62,7 @@ func (e environment) apiCommand(cmd *cobra.Command, o *options, run func(context
 	if o.calls = calledBy(cmd.Name()); o.calls != nil {
 		o.hbase = &HBaseCredentials{}
 	}
+	o.queues = o.judges || showsQueues(cmd.Name())
 	o.registerAPI(cmd.Flags())
 	_ = cmd.RegisterFlagCompletionFunc("cluster", e.completeClusters(o)) // fails only for an unknown flag
 	if cmd.Flags().Lookup("until") != nil && cmd.Flags().Lookup("at") != nil {

@@ -73,7 +73,7 @@ func completeFlags(cmd *cobra.Command) {
 
 // complete returns the names that find gets from the API within completionTimeout.
 func (e environment) complete(ctx context.Context, o *options, find func(context.Context, *job) ([]string, error)) ([]string, cobra.ShellCompDirective) {
-	o.timeout = min(o.timeout, completionTimeout)
+	o.timeout, o.queues = min(o.timeout, completionTimeout), false
 	ctx, cancel := context.WithTimeout(ctx, completionTimeout)
 	defer cancel()
 	if err := o.resolve(e); err != nil {

@@ -80,12 +80,12 @@ There is no login: keep it on a loopback address, or behind a proxy with a login
 				return err
 			}
 			by.Warn(cmd.ErrOrStderr())
-			l, err := watch(servers, parents, &by, lookout.Options{Silence: silenced, Log: log})
+			source, err := zkSource(servers, parents, &by)
 			if err != nil {
 				return err
 			}
 			return serveDashboard(cmd.Context(), address, hosts, web.Options{
-				Lookout: l,
+				Lookout: lookout.New(lookout.Options{Quorum: source, Parents: parents, Silence: silenced, Log: log}),
 				HBase:   hbase.Options(log),
 				Named:   parents,
 				Checks:  checks,

@@ -21,19 +21,14 @@ import (
 	"github.com/hquorum/hquorum/lookout"
 )
 
-// watch returns a lookout that follows any servers of ZooKeeper's protocol once it runs. Without parents it finds the
-// clusters by itself. An error means that the arguments are invalid.
-func watch(servers, parents []string, c *Credentials, l lookout.Options) (*lookout.Lookout, error) {
+// zkSource returns a source for any servers of ZooKeeper's protocol. Without parents it finds the clusters by itself.
+// An error means that the arguments are invalid.
+func zkSource(servers, parents []string, c *Credentials) (*zksource.Source, error) {
 	o := zksource.Options{Servers: servers, Roots: parents, Dial: c.Access().Dial, Log: zerolog.Nop()}
 	for _, i := range c.identities {
 		o.Auth = append(o.Auth, zksource.Auth(i))
 	}
-	quorum, err := zksource.New(o)
-	if err != nil {
-		return nil, err
-	}
-	l.Quorum, l.Parents = quorum, parents
-	return lookout.New(l), nil
+	return zksource.New(o)
 }
 
 // lookupTimeout is how long a lookup in HBase may take.
@@ -41,13 +36,18 @@ const lookupTimeout = 5 * time.Second
 
 // connectZK returns a client of an API that this process serves from its own lookout. It waits until the lookout has
 // loaded the tree.
-func (o *options) connectZK(ctx context.Context, parents []string) (*apiClient, error) {
-	l, err := watch(o.zk, parents, &o.credentials, lookout.Options{
-		OwnSession: true, Silence: o.silence, Log: zerolog.Nop(),
-	})
+func (o *options) connectZK(ctx context.Context, parents []string, errOut io.Writer) (*apiClient, error) {
+	source, err := zkSource(o.zk, parents, &o.credentials)
 	if err != nil {
 		return nil, err
 	}
+	if !o.queues {
+		source = source.WithoutQueues()
+	}
+	quorum := &loading{Quorum: source}
+	l := lookout.New(lookout.Options{
+		Quorum: quorum, Parents: parents, OwnSession: true, Silence: o.silence, Log: zerolog.Nop(),
+	})
 	connecting, cancel := context.WithTimeout(ctx, o.timeout)
 	defer cancel()
 	if err := o.credentials.Probe(connecting, o.zk, o.timeout); err != nil {
@@ -63,7 +63,13 @@ func (o *options) connectZK(ctx context.Context, parents []string) (*apiClient, 
 	}
 	a := serveAPI(ctx, l, atlas.New(asking))
 	a.source, a.identity, a.patience = strings.Join(o.zk, ","), o.credentials.String(), o.timeout
-	if err := a.await(connecting, l, o.timeout); err != nil {
+	loaded := quorum.showProgress(errOut)
+	err = a.await(connecting, l)
+	loaded()
+	if errors.Is(err, context.DeadlineExceeded) {
+		err = quorum.timedOut(a.source, o.timeout)
+	}
+	if err != nil {
 		a.close()
 		return nil, err
 	}
@@ -122,8 +128,8 @@ func (r *recorder) Write(b []byte) (int, error) { return r.body.Write(b) }
 // WriteHeader implements http.ResponseWriter.
 func (r *recorder) WriteHeader(status int) { r.status = status }
 
-// await waits until the lookout has loaded the tree, or until ctx ends. timeout is used only in the error message.
-func (a *apiClient) await(ctx context.Context, l *lookout.Lookout, timeout time.Duration) error {
+// await waits until the lookout has loaded the tree, or until ctx ends.
+func (a *apiClient) await(ctx context.Context, l *lookout.Lookout) error {
 	changes := l.Changes()
 	for {
 		if l.State().Phase == lookout.Watching {
@@ -140,10 +146,7 @@ func (a *apiClient) await(ctx context.Context, l *lookout.Lookout, timeout time.
 			}
 			return fmt.Errorf("%s: %s", a.source, text)
 		}
-		if err := changes.Next(ctx); errors.Is(err, context.DeadlineExceeded) {
-			return fmt.Errorf("%s accepts connections but did not send its znodes within %v (--timeout): "+
-				"is it a ZooKeeper, and does it have a majority?", a.source, timeout)
-		} else if err != nil {
+		if err := changes.Next(ctx); err != nil {
 			return err
 		}
 	}

@@ -26,6 +26,7 @@ type options struct {
 	credentials Credentials
 	hbase       *HBaseCredentials // nil unless the command calls HBase's servers
 	calls       probe.Wanted      // which of them it calls before it answers, nil if none
+	queues      bool              // the command needs the queues of replication
 	admin       string
 	socket      *nearby.Server // the way to admin, if that is a server on this machine
 	waiting     *localServer   // the server on this machine, if it waits for the port of zk

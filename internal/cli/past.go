@@ -117,7 +117,7 @@ func (f *Files) connect(
 	read := everyTwoSeconds(func() {
 		log.Info().Msgf("reading %s, at %s", f.dir, past.Format(l.Now().In(now.Location())))
 	})
-	err = a.await(ctx, l, 0)
+	err = a.await(ctx, l)
 	read()
 	if err != nil {
 		a.close()

@@ -29,7 +29,9 @@ func registerCommand(e environment) *cobra.Command {
 		Use: "register --server host,port[,startcode] [flags] [-- COMMAND ARG...]", Short: "Register as a region server",
 		Long: `Registers this process as a region server (znode rs/<server>) until you stop it. It prints a line
 when it is registered, and whenever that changes: suspect (the quorum is silent), connected, lost.
-A Java master learns of region servers by RPC, so the znode alone is not enough for it.
+
+Warning: do not register in an HBase that you depend on. The next Java master that becomes active
+counts this server, and tries to give it regions. They are closed, and cannot open there.
 
 With a COMMAND: hquorum runs it while the registration lasts, with HQUORUM_SERVER and
 HQUORUM_ZNODE in its environment. stdout is the command's; hquorum's own lines go to stderr. If

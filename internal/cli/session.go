@@ -13,6 +13,7 @@ import (
 
 	"github.com/hquorum/hquorum/backend"
 	"github.com/hquorum/hquorum/internal/server/instance"
+	"github.com/hquorum/hquorum/internal/zk/hosts"
 	"github.com/hquorum/hquorum/quorum"
 	"github.com/hquorum/hquorum/shim"
 	"github.com/hquorum/hquorum/shim/znode"
@@ -75,8 +76,7 @@ func (o *options) openSession(ctx context.Context, t *target, first bool) (*quor
 	}
 	session, err := quorum.Connect(starting, s)
 	if err != nil && ctx.Err() == nil && errors.Is(starting.Err(), context.DeadlineExceeded) {
-		return nil, fmt.Errorf("%s accepts connections but opened no session within %v (--timeout): "+
-			"does it have a majority? For an hquorum server, see `hquorum health`: %w", t.name, o.timeout, err)
+		return nil, fmt.Errorf("%s opened no session within %v (--timeout): %w", t.name, o.timeout, hosts.Cause(err))
 	}
 	return session, err
 }

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/internal/zk/client"
+	"github.com/hquorum/hquorum/internal/zk/hosts"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
@@ -127,7 +128,8 @@ func (s *shell) connect(ctx context.Context) (*client.Session, error) {
 	}
 	session, err := client.Connect(starting, o)
 	if errors.Is(err, context.DeadlineExceeded) && ctx.Err() == nil {
-		return nil, fmt.Errorf("%s accepts connections but opened no session within %v (--timeout): does it have a majority, and are the credentials right? See `hquorum health`: %w", s.host, o.CallTimeout, err)
+		return nil, fmt.Errorf("%s opened no session within %v (--timeout): %w",
+			s.host, o.CallTimeout, hosts.Cause(err))
 	}
 	if err != nil {
 		return nil, explain(err)

@@ -1,0 +1,56 @@
+package cli
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/hquorum/hquorum/hbasemodel"
+)
+
+// showsQueues reports whether a command that gives no verdict needs the queues of replication in its model.
+func showsQueues(command string) bool {
+	return slices.Contains([]string{"replication", "events", "incident", "zkdump"}, command)
+}
+
+// loading is a quorum that counts the znodes that a command has read.
+type loading struct {
+	hbasemodel.Quorum
+	znodes atomic.Int64
+}
+
+// Follow implements hbasemodel.Source.
+func (l *loading) Follow(ctx context.Context, sink hbasemodel.Sink) error {
+	l.znodes.Store(0)
+	return l.Quorum.Follow(ctx, countingSink{sink, &l.znodes})
+}
+
+// showProgress reports on a long load until end is called.
+func (l *loading) showProgress(errOut io.Writer) (end func()) {
+	log := Log(errOut)
+	return everyTwoSeconds(func() {
+		if n := l.znodes.Load(); n > 0 {
+			log.Info().Msgf("still reading: %s so far", count(int(n), "znode"))
+		}
+	})
+}
+
+// timedOut returns the error for a load that has not finished in time.
+func (l *loading) timedOut(servers string, timeout time.Duration) error {
+	return fmt.Errorf("%s did not send all znodes within %v (%d so far): give a longer --timeout, "+
+		"or ask an hquorum server with --admin", servers, timeout, l.znodes.Load())
+}
+
+type countingSink struct {
+	hbasemodel.Sink
+	znodes *atomic.Int64
+}
+
+// Put implements hbasemodel.Sink.
+func (s countingSink) Put(z hbasemodel.Znode) {
+	s.znodes.Add(1)
+	s.Sink.Put(z)
+}
