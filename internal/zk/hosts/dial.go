@@ -19,7 +19,7 @@ type choiceKey string
 type choice func(ctx context.Context, host string) (ip string, err error)
 
 func withChoice(ctx context.Context, name string, c choice) context.Context {
-	return context.WithValue(ctx, choiceKey(name), c)
+	return context.WithValue(ctx, choiceKey(withPort(name)), c)
 }
 
 func pin(ctx context.Context, s Server) context.Context {

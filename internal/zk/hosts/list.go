@@ -13,16 +13,19 @@ import (
 
 // Parse returns the servers that entries name, each as host:port. An entry may be a list with commas and blanks.
 func Parse(entries []string) (names []string) {
-	for name := range strings.SplitSeq(strings.Join(entries, ","), ",") {
-		if name = strings.TrimSpace(name); name == "" {
-			continue
+	for entry := range strings.SplitSeq(strings.Join(entries, ","), ",") {
+		if name := strings.TrimSpace(entry); name != "" {
+			names = append(names, withPort(name))
 		}
-		if _, _, err := net.SplitHostPort(name); err != nil {
-			name = net.JoinHostPort(strings.Trim(name, "[]"), "2181")
-		}
-		names = append(names, name)
 	}
 	return names
+}
+
+func withPort(name string) string {
+	if _, _, err := net.SplitHostPort(name); err != nil {
+		return net.JoinHostPort(strings.Trim(name, "[]"), "2181")
+	}
+	return name
 }
 
 // Server is one address of a name.
