@@ -61,6 +61,11 @@ func (c *clients) suffer(what cell) (o *outcome, err error) {
 	w := newWorld(c.site, suite.Seed())
 	defer w.close()
 	w.beginFew()
+	programs, err := c.startGo()
+	defer programs.close()
+	if err != nil {
+		return new(outcome), err
+	}
 	time.Sleep(calm)
 	o = &outcome{}
 	before, err := c.findLeader()
@@ -78,6 +83,7 @@ func (c *clients) suffer(what cell) (o *outcome, err error) {
 	var asking sync.WaitGroup
 	asking.Go(func() { o.status = c.statusAfter(what.length-calm, o.victims) })
 	asking.Go(func() { o.ownStatus = c.statusAfter(what.length-calm, o.others) })
+	programs.start("late", what.length/2)
 	o.began = time.Now()
 	err = troubles[what.trouble](c.site, o.victims, what.length)
 	o.repaired = time.Now()
@@ -91,7 +97,7 @@ func (c *clients) suffer(what cell) (o *outcome, err error) {
 	for _, s := range c.servers {
 		o.exits += int(s.exits.Load())
 	}
-	return o, errors.Join(err, w.judgeFew())
+	return o, errors.Join(err, programs.judge(o), w.judgeFew())
 }
 
 // statusAfter waits, and returns the output of hquorum status. It prefers the leader, and asks a server in avoid

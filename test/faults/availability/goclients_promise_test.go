@@ -1,0 +1,92 @@
+//go:build linux
+
+package availability
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"slices"
+	"strings"
+	"time"
+)
+
+const (
+	// goGrace is how much longer than the best-placed Java client a Go client may wait, because it has to find a server.
+	goGrace = 5 * time.Second
+	// startWrites is how many writes a start is worth: a session, a znode or its end, and a sync.
+	startWrites = 3
+	// registrationLasts is the least silence that a registration survives: its timeout, less its margin and the time
+	// between two looks.
+	registrationLasts = masterTimeout - masterTimeout/10 - masterTimeout/6
+)
+
+// goWait is a time in which a Go client was not served.
+type goWait struct {
+	who         string
+	from, until time.Time
+	failure     error // nil if the client has only waited
+}
+
+// judge ends the Go clients, and fails if one has fared worse than the Java clients, whose outcome is o.
+func (g *goClients) judge(o *outcome) error {
+	g.unready.Wait()
+	g.close()
+	writes, err := g.java.writes()
+	if longest := max(o.write, o.read); g.lost != nil && longest < registrationLasts {
+		err = errors.Join(err, fmt.Errorf("no Java client has waited over %v, but a Go server says: %w", longest, g.lost))
+	}
+	var figures []string
+	for _, w := range g.waits {
+		took, java := w.until.Sub(w.from).Round(100*ms), writes.take(w.from, startWrites).Round(100*ms)
+		figures = append(figures, fmt.Sprintf("%s %v (%v)", w.who, took, java))
+		if took > java+goGrace {
+			err = errors.Join(err, fmt.Errorf("the %s has waited %v; want about Java's %v", w.who, took, java))
+		}
+		if w.failure != nil && !writes.stall(w.from.Add(-goGrace), w.until) {
+			err = errors.Join(err, fmt.Errorf("the %s has failed while Java was served: %w", w.who, w.failure))
+		}
+	}
+	g.java.t.Logf("the waits of Go clients (and of Java's): %s", strings.Join(figures, ", "))
+	return err
+}
+
+// javaWrites has the times at which each Java writer was answered.
+type javaWrites map[int][]time.Time
+
+func (c *clients) writes() (javaWrites, error) {
+	text, err := os.ReadFile(c.process.LogFile)
+	writes := javaWrites{}
+	for line := range strings.Lines(string(text[:min(c.read, len(text))])) {
+		var home int
+		var waited, at int64
+		if n, _ := fmt.Sscanf(line, "%d writer served %d %d", &home, &waited, &at); n == 3 {
+			writes[home] = append(writes[home], time.UnixMilli(at))
+		}
+	}
+	return writes, err
+}
+
+// take returns how long the fastest writer needed to finish its current write, and n more. It is 0 if none did.
+func (w javaWrites) take(from time.Time, n int) (least time.Duration) {
+	for _, times := range w {
+		i, _ := slices.BinarySearchFunc(times, from, time.Time.Compare)
+		if i+n < len(times) && (least == 0 || times[i+n].Sub(from) < least) {
+			least = times[i+n].Sub(from)
+		}
+	}
+	return least
+}
+
+// stall reports whether a second without any write overlaps a period.
+func (w javaWrites) stall(from, until time.Time) bool {
+	times := slices.Concat(slices.Collect(maps.Values(w))...)
+	slices.SortFunc(times, time.Time.Compare)
+	for i := 1; i < len(times); i++ {
+		if times[i].After(from) && times[i-1].Before(until) && times[i].Sub(times[i-1]) > time.Second {
+			return true
+		}
+	}
+	return false
+}
