@@ -4,10 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
+	"strings"
 	"sync"
-	"time"
 
 	"github.com/hquorum/hquorum/internal/base/dns"
+	"github.com/hquorum/hquorum/internal/base/supervisor"
 	"github.com/hquorum/hquorum/internal/zk/client"
 	"github.com/hquorum/hquorum/internal/zk/gozk"
 	"github.com/hquorum/hquorum/internal/zk/hosts"
@@ -43,31 +45,39 @@ func newLink() *link {
 	return &link{wake: make(chan struct{}, 1), marks: map[string]need{}}
 }
 
-// connect opens a session, which the caller must close. It gives up after connectTimeout, so that an outage is reported
-// soon. It waits longer if a server says that it serves, or if the last attempt has met a silent server too.
-func (s *Source) connect(ctx context.Context) (*link, error) {
-	long := max(s.o.SessionTimeout*2/3, connectTimeout)
-	if s.silent.Load() {
-		return s.open(ctx, long)
+// patience returns a context for connecting. It ends after connectTimeout, so that an outage is reported soon. It lasts
+// longer if a server says that it serves, or if the last attempt has met a silent server too.
+func (s *Source) patience(ctx context.Context) (context.Context, context.CancelFunc) {
+	short, endShort := dns.WithTimeout(ctx, connectTimeout)
+	// Look-ups stop both clocks, because long inherits the values of short.
+	long, endLong := dns.WithTimeout(context.WithoutCancel(short), max(s.o.SessionTimeout*2/3, connectTimeout))
+	release := context.AfterFunc(ctx, endLong)
+	var deciding supervisor.Group
+	deciding.Go(ctx, func() {
+		<-short.Done()
+		if long.Err() == nil && !s.silent.Load() && !s.serves(long) {
+			endLong()
+		}
+	})
+	return long, func() {
+		release()
+		endLong()
+		endShort()
+		deciding.Wait()
 	}
-	l, err := s.open(ctx, connectTimeout)
-	if errors.Is(err, hosts.ErrSilent) && s.serves(ctx) {
-		return s.open(ctx, long)
-	}
-	return l, err
 }
 
 // serves reports whether any server says that it serves. One with a slow disk says so at once.
 func (s *Source) serves(ctx context.Context) bool {
 	ctx, cancel := context.WithTimeout(ctx, dialTimeout)
 	defer cancel()
-	_, err := s.ask(ctx, "srvr")
-	return err == nil
+	answers, _ := s.ask(ctx, "srvr") // there are none after an error
+	return slices.ContainsFunc(answers, func(a said) bool { return !strings.Contains(a.text, "Mode: read-only") })
 }
 
-// open tries to open a session within a limit.
-func (s *Source) open(ctx context.Context, limit time.Duration) (*link, error) {
-	trying, cancel := dns.WithTimeout(ctx, limit)
+// connect opens a session, which the caller must close.
+func (s *Source) connect(ctx context.Context) (*link, error) {
+	trying, cancel := s.patience(ctx)
 	defer cancel()
 	l := newLink()
 	var err error

@@ -79,7 +79,7 @@ func TestSlowDisksAreNoOutage(t *testing.T) {
 			c, err := r.dial(ctx, "", "")
 			return &slowDisk{Conn: c}, err
 		})
-		time.Sleep(10 * time.Second)
+		time.Sleep(6 * time.Second)
 		if _, ready := m.Tree(); !ready || outages.Load() != 0 {
 			t.Errorf("ready = %t after %d outages; want true after none", ready, outages.Load())
 		}

@@ -262,7 +262,8 @@ func TestSilentServer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		source := silent(t)
 		err := source.Follow(t.Context(), &sourcetest.Mirror{})
-		if !errors.Is(err, hosts.ErrSilent) || !strings.Contains(err.Error(), "127.0.0.1:2181: it accepts connections") {
+		if !errors.Is(err, hosts.ErrSilent) ||
+			!strings.Contains(err.Error(), "127.0.0.1:2181: it accepts connections") {
 			t.Error(err)
 		}
 		ctx, cancel := context.WithTimeout(t.Context(), 2*time.Second)

@@ -40,6 +40,9 @@ func (l *loading) showProgress(errOut io.Writer) (end func()) {
 
 // timedOut returns the error for a load that has not finished in time.
 func (l *loading) timedOut(servers string, timeout time.Duration) error {
+	if l.znodes.Load() == 0 {
+		return fmt.Errorf("%s accepts connections but sent no znode within %v (--timeout)", servers, timeout)
+	}
 	return fmt.Errorf("%s did not send all znodes within %v (%d so far): give a longer --timeout, "+
 		"or ask an hquorum server with --admin", servers, timeout, l.znodes.Load())
 }

@@ -13,7 +13,7 @@ import (
 )
 
 const (
-	// goGrace is how much longer than the best-placed Java client a Go client may wait, because it has to find a server.
+	// goGrace is how much longer than the best-placed Java client a Go client may wait, to find a server.
 	goGrace = 5 * time.Second
 	// startWrites is how many writes a start is worth: a session, a znode or its end, and a sync.
 	startWrites = 3
@@ -35,7 +35,7 @@ func (g *goClients) judge(o *outcome) error {
 	g.close()
 	writes, err := g.java.writes()
 	if longest := max(o.write, o.read); g.lost != nil && longest < registrationLasts {
-		err = errors.Join(err, fmt.Errorf("no Java client has waited over %v, but a Go server says: %w", longest, g.lost))
+		err = errors.Join(err, fmt.Errorf("Java has waited at most %v, but a Go server says: %w", longest, g.lost))
 	}
 	var figures []string
 	for _, w := range g.waits {
