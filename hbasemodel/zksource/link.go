@@ -48,20 +48,20 @@ func newLink() *link {
 // patience returns a context for connecting. It ends after connectTimeout, so that an outage is reported soon. It lasts
 // longer if a server says that it serves, or if the last attempt has met a silent server too.
 func (s *Source) patience(ctx context.Context) (context.Context, context.CancelFunc) {
+	ctx, end := context.WithCancel(ctx)
 	short, endShort := dns.WithTimeout(ctx, connectTimeout)
 	// Look-ups stop both clocks, because long inherits the values of short.
 	long, endLong := dns.WithTimeout(context.WithoutCancel(short), max(s.o.SessionTimeout*2/3, connectTimeout))
-	release := context.AfterFunc(ctx, endLong)
 	var deciding supervisor.Group
 	deciding.Go(ctx, func() {
+		defer endLong()
 		<-short.Done()
-		if long.Err() == nil && !s.silent.Load() && !s.serves(long) {
-			endLong()
+		if ctx.Err() == nil && (s.silent.Load() || s.serves(ctx)) {
+			<-ctx.Done()
 		}
 	})
 	return long, func() {
-		release()
-		endLong()
+		end()
 		endShort()
 		deciding.Wait()
 	}
