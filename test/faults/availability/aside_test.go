@@ -22,7 +22,8 @@ func TestSlowMemberTellsTheTruth(t *testing.T) {
 	check(t, err)
 	slow, other := q.followers()[0], q.followers()[1:]
 	run := func(command string) (string, error) {
-		said, err := slow.Command(append([]string{slow.hquorum.Binary()}, strings.Fields(command)...)...).CombinedOutput()
+		words := append([]string{slow.hquorum.Binary()}, strings.Fields(command)...)
+		said, err := slow.Command(words...).CombinedOutput()
 		return strings.Join(strings.Fields(string(said)), " "), err
 	}
 	admin := " --admin " + slow.admin()

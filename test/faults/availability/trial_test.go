@@ -40,8 +40,8 @@ func (o *outcome) noteWait(ended time.Time, waited time.Duration) {
 	}
 }
 
-const columns = "  write  on followers    read  slow for  overdue  disconnects  expired  elections  exits  whole after" +
-	"  pinned lost"
+const columns = "  write  on followers    read  slow for  overdue  disconnects  expired  elections  exits" +
+	"  whole after  pinned lost"
 
 // String returns a row under columns.
 func (o *outcome) String() string {
