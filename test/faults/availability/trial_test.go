@@ -75,8 +75,9 @@ func (c *clients) suffer(what cell) (o *outcome, err error) {
 	o.victims = what.victims.of(c.site)
 	o.others = without(c.all(), o.victims...)
 	term, err := w.elect(o.victims[len(o.victims)-1].index)
-	ended, silenceErr := w.fallSilent()
-	err = errors.Join(err, silenceErr, c.settle(new(outcome)))
+	err = errors.Join(err, c.settle(new(outcome)))
+	ended, silenceErr := w.fallSilent() // last, because the promise counts from the start of the trouble
+	err = errors.Join(err, silenceErr)
 	if err != nil {
 		return o, err
 	}
