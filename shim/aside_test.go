@@ -46,7 +46,8 @@ func comeBack(t *testing.T, s *Server, c *conntest.Client, rest time.Duration) *
 	c.Closed()
 	time.Sleep(rest)
 	old, next := c.Session, dial(t, s)
-	got, _ := next.Handshake(proto.ConnectRequest{Timeout: old.Timeout, SessionID: old.SessionID, Password: old.Password})
+	request := proto.ConnectRequest{Timeout: old.Timeout, SessionID: old.SessionID, Password: old.Password}
+	got, _ := next.Handshake(request)
 	if got.SessionID != old.SessionID {
 		t.Fatalf("the client came back, and got %+v; want its session", got)
 	}

@@ -43,8 +43,8 @@ type Judge struct {
 	doubted bool // the last round did not confirm the verdict
 }
 
-// Round returns why the server should ask its clients to leave, or nil. others are the delays of the other servers that serve
-// now, and size is the number of all servers.
+// Round returns why the server should ask its clients to leave, or nil. others are the delays of the other servers
+// that serve now, and size is the number of all servers.
 func (j *Judge) Round(own Delays, others []Delays, size int) error {
 	verdict := j.compare(own, others, size)
 	j.doubted = verdict == nil && j.verdict != nil && !j.doubted // its own pause can spoil one round

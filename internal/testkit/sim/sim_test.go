@@ -60,7 +60,8 @@ func TestSimulation(t *testing.T) {
 		o.Seed, o.Journal, o.Contention, o.Disks = *flagSeed, *flagJournal, *flagContention, *flagDisks
 		o.Silence, o.Distant, o.Lasting, o.Aside = *flagSilence, *flagDistant, *flagLasting, *flagAside
 		if testing.Verbose() {
-			o.Log = zerolog.New(zerolog.ConsoleWriter{Out: os.Stderr, NoColor: true, TimeFormat: "15:04:05.000000"}).With().Timestamp().Logger()
+			console := zerolog.ConsoleWriter{Out: os.Stderr, NoColor: true, TimeFormat: "15:04:05.000000"}
+			o.Log = zerolog.New(console).With().Timestamp().Logger()
 		}
 		judgeOne(t, o)
 		return
@@ -76,7 +77,8 @@ func TestSimulation(t *testing.T) {
 			forwarded += out.Forwarded
 		})
 	}
-	t.Logf("%d seeds in %v: %d requests, %d events, %d writes handed over", seeds, time.Since(began).Round(time.Millisecond), requests, events, forwarded)
+	t.Logf("%d seeds in %v: %d requests, %d events, %d writes handed over",
+		seeds, time.Since(began).Round(time.Millisecond), requests, events, forwarded)
 	if seeds >= 20 && forwarded < requests/20 {
 		t.Errorf("only %d writes of %d requests were handed over to another server", forwarded, requests)
 	}
