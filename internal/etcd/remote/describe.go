@@ -8,6 +8,7 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/base/duration"
+	"github.com/hquorum/hquorum/internal/base/patience"
 )
 
 const (
@@ -87,7 +88,7 @@ func (m *monitor) problemOf(e *endpoint, now time.Time) string {
 		return "has no leader"
 	case e.damage != nil && e.avoided:
 		return "has damaged data"
-	case e.failed && !e.works(now), e.stuck >= minReportedReads && !e.works(now):
+	case (e.failed || e.stuck >= minReportedReads) && now.Sub(e.read) >= patience.Silence:
 		return "answers, but completes no read"
 	case e.gauges.flush >= minSlowFlush && minority(asSlow): // reads do not reveal a slow leader, who delays them all
 		return "has a much slower disk than the others"

@@ -294,3 +294,18 @@ func TestLateReadsCountOnlyBesideFastDisks(t *testing.T) {
 		s.expect(0, "counts ab, survives 0")
 	})
 }
+
+// Among slow disks, a member can lose races for some seconds. Avoiding it then also fails its pending reads.
+func TestFailedReadCountsOnlyAfterTheLimitOfSilence(t *testing.T) {
+	e, read := &endpoint{stuck: minReportedReads}, time.Now()
+	m := &monitor{endpoints: []*endpoint{e}}
+	e.noteRead(nil, read, read)
+	e.noteRead(context.DeadlineExceeded, read, read.Add(time.Second))
+	for after, want := range map[time.Duration]string{
+		8 * time.Second: "", 10 * time.Second: "answers, but completes no read",
+	} {
+		if got := m.problemOf(e, read.Add(after)); got != want {
+			t.Errorf("%v after the last read: got %q; want %q", after, got, want)
+		}
+	}
+}
