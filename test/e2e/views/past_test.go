@@ -97,7 +97,7 @@ func (d *day) last() int64 {
 	var at struct {
 		Observed hbasemodel.Observed `json:"observed"`
 	}
-	d.read(&at, append([]string{"masters"}, d.present...)...)
+	d.read(&at, append([]string{"replication"}, d.present...)...) // unlike most commands, it reads the queues, too
 	return at.Observed.Zxid
 }
 
