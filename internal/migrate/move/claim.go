@@ -91,7 +91,8 @@ func (m *Move) claim(ctx context.Context, report func(Event)) (*claim, error) {
 
 func (m *Move) openClaim(ctx context.Context) (*client.Session, error) {
 	o := m.Client
-	o.HeadStart = o.CallTimeout // a second session would look like a rival's claim
+	// A second session would look like a rival's claim, so this is long. It still gets past two hung servers.
+	o.HeadStart = o.CallTimeout / 3
 	for _, o.Timeout = range claimTimeouts {
 		session, err := client.Connect(ctx, o)
 		if err != nil || session.Timeout() == o.Timeout {
