@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/internal/zk/hosts"
 )
 
 // showsQueues reports whether a command that gives no verdict needs the queues of replication in its model.
@@ -20,11 +21,14 @@ func showsQueues(command string) bool {
 type loading struct {
 	hbasemodel.Quorum
 	znodes atomic.Int64
+	faults atomic.Pointer[func() hosts.Faults] // of the current attempt to connect
 }
 
 // Follow implements hbasemodel.Source.
 func (l *loading) Follow(ctx context.Context, sink hbasemodel.Sink) error {
 	l.znodes.Store(0)
+	ctx, faults := hosts.Observe(ctx)
+	l.faults.Store(&faults)
 	return l.Quorum.Follow(ctx, countingSink{sink, &l.znodes})
 }
 
@@ -40,8 +44,15 @@ func (l *loading) showProgress(errOut io.Writer) (end func()) {
 
 // timedOut returns the error for a load that has not finished in time.
 func (l *loading) timedOut(servers string, timeout time.Duration) error {
+	var faults hosts.Faults
+	if pending := l.faults.Load(); pending != nil {
+		faults = (*pending)()
+	}
+	if faults != nil {
+		return fmt.Errorf("no server opened a session within %v (--timeout): %w", timeout, faults)
+	}
 	if l.znodes.Load() == 0 {
-		return fmt.Errorf("%s accepts connections but sent no znode within %v (--timeout)", servers, timeout)
+		return fmt.Errorf("%s sent no znode within %v (--timeout)", servers, timeout)
 	}
 	return fmt.Errorf("%s did not send all znodes within %v (%d so far): give a longer --timeout, "+
 		"or ask an hquorum server with --admin", servers, timeout, l.znodes.Load())

@@ -71,6 +71,7 @@ func (s *Search) add(server Server) {
 // Run tries the servers repeatedly, until one accepts, ctx ends, or Options.GiveUp says so. It reports whether one has
 // accepted. Call it only once.
 func (s *Search) Run(ctx context.Context) bool {
+	s.announce(ctx)
 	ctx, stop := context.WithCancel(ctx)
 	for ctx.Err() == nil {
 		again, over := s.advance(ctx)

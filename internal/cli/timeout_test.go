@@ -1,0 +1,39 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"io"
+	"net"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/hquorum/hquorum/hbasemodel/zksource"
+)
+
+func TestTimeoutSaysWhatEachServerDid(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		dial := func(_ context.Context, _, address string) (net.Conn, error) {
+			if address == "dead:2181" {
+				return nil, errors.New("no route to host")
+			}
+			ours, theirs := net.Pipe()
+			go func() { _, _ = io.Copy(io.Discard, theirs) }()
+			return ours, nil
+		}
+		source, err := zksource.New(zksource.Options{Servers: []string{"dead,hung"}, Dial: dial})
+		if err != nil {
+			t.Fatal(err)
+		}
+		const timeout = 2 * time.Second
+		l := &loading{Quorum: source}
+		go func() { _ = l.Follow(t.Context(), nil) }()
+		time.Sleep(timeout)
+		const want = "dead:2181: no route to host; hung:2181: it accepts connections, but opens no session"
+		if got := l.timedOut("dead,hung", timeout); !strings.HasSuffix(got.Error(), want) {
+			t.Errorf("got the error %q; want %q", got, want)
+		}
+	})
+}
