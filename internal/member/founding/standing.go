@@ -46,7 +46,8 @@ func isServing(r Reply) bool { return r.Serves && r.Votes() }
 // too, one rule decides for both of them, so that they never both give way.
 func Judge(self *Greeting, others []Reply) Standing {
 	all := kin(self, others)
-	return cmp.Or(judgeRemoval(self, all), judgeTwins(self, all), judgeAddress(self, all), judgePast(self, all))
+	return cmp.Or(judgeRemoval(self, all), judgeSurvival(self, all), judgeTwins(self, all), judgeAddress(self, all),
+		judgePast(self, all))
 }
 
 func retire(self *Greeting, by Reply, why Retirement) Standing {
@@ -77,6 +78,19 @@ func judgeRemoval(self *Greeting, kin []Reply) Standing {
 			return retire(self, r, Removal)
 		case !self.Serves && !slices.ContainsFunc(kin, isServing):
 			return Standing{Wait: r.label() + " says that this member was removed: start the other members"}
+		}
+	}
+	return Standing{}
+}
+
+// judgeSurvival holds back the first start after `member survive` while the former members serve, because it would
+// make them retire. A survivor that has served has a past of its own, and they give way to it.
+func judgeSurvival(self *Greeting, kin []Reply) Standing {
+	for _, r := range witnesses(self, kin) {
+		if !self.Serves && self.Voters() == 1 && slices.Contains(self.Removed, r.ID) && !self.Past.Forks(r.Past) {
+			return Standing{Wait: "this member has run `member survive`, but " + r.label() + " still serves without " +
+				"it: if that was a rehearsal or a mistake, stop this member, empty its data directory, and start it " +
+				"again; otherwise stop the other members"}
 		}
 	}
 	return Standing{}

@@ -76,3 +76,27 @@ func TestSurvivorMoves(t *testing.T) {
 		q.has("/precious", true)
 	})
 }
+
+// TestRehearsedSurvival runs `member survive` on one member while the others serve, and follows both ways out.
+func TestRehearsedSurvival(t *testing.T) {
+	suite.In(t, suite.Copies)
+	t.Parallel()
+	q := start(t)
+	a, b, c := q.members[0], q.members[1], q.members[2]
+	rehearse := func(m *peer.Hquorum, later string) {
+		q.check(m.Terminate(20*time.Second), m.Command(t.Context(), "member", "survive", "--data-dir", m.DataDir()))
+		q.create(a, later)
+		q.each(launch, m)
+		q.says(m, "still serves without it")
+		q.create(a, later+"/child")
+	}
+	rehearse(c, "/kept")
+	q.check(kill(c), wipe(c), launch(c))
+	q.whole()
+	q.has("/kept/child", true)
+
+	rehearse(b, "/abandoned")
+	q.each(kill, a, c)
+	q.ready(b)
+	q.create(b, "/abandoned")
+}
