@@ -104,17 +104,8 @@ func (q *Quorum) start(ctx context.Context) (err error) {
 	if q.locator, err = locate.New(l); err != nil {
 		return err
 	}
-	q.running.Go(q.guard)
+	q.running.Go(func() { q.fail(q.server.AwaitEnd(q.ctx)) })
 	return q.show(ctx, 0)
-}
-
-// guard waits for the end of an etcd in this process.
-func (q *Quorum) guard() {
-	select {
-	case <-q.server.Backend.Done():
-		q.fail(q.server.Backend.Err())
-	case <-q.ctx.Done():
-	}
 }
 
 func (q *Quorum) fail(err error) {
@@ -158,8 +149,9 @@ func (q *Quorum) Close() error {
 	return err
 }
 
-// Done is closed when nothing can be served any more: the etcd in this process has
-// stopped, or the port was lost, or Close was called. Err says why.
+// Done is closed when this Quorum cannot serve again: the etcd in this process has stopped, an external one was
+// restored, emptied or replaced, the port was lost, or Close was called. Err says why. Close the Quorum then, and
+// open a new one. A passing outage does not close Done, however long it lasts.
 func (q *Quorum) Done() <-chan struct{} { return q.failed }
 
 // Err is nil until Done is closed; ErrClosed after Close.
@@ -169,8 +161,8 @@ func (q *Quorum) Err() error {
 	return q.why
 }
 
-// Health is nil while requests are answered, else why they are not: an etcd that is
-// out of reach, which passes by itself.
+// Health is nil while requests are answered, and otherwise says why they are not. That can pass by itself, unless Done
+// is closed.
 func (q *Quorum) Health() error { return q.server.Health() }
 
 // Addr is where ZooKeeper's clients connect, nil without Options.Listen.

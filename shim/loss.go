@@ -33,17 +33,17 @@ func (s *Server) setLost(why error) {
 // checkContinuity returns nil if the store still has the tree that is in memory, or a later state of it. If not, the
 // server retires, and keeps its tree.
 func (s *Server) checkContinuity(ctx context.Context) error {
+	s.checks.judging.Lock()
+	defer s.checks.judging.Unlock()
 	if s.checks.lost.get() == nil && s.cfg.Journal == nil { // with a journal, the tree is ahead by design
-		switch loss, err := rollback.Check(ctx, s.checksums.Store, rollback.MarkOf(s.replica, s.confirmed.Time())); {
+		claim, err := rollback.Check(ctx, s.checksums.Store, rollback.MarkOf(s.replica, s.confirmed.Time()))
+		switch {
 		case errors.Is(err, rollback.ErrEmpty), errors.Is(err, rollback.ErrForeign):
 			s.onLost(err)
 		case err != nil:
 			return err
-		case loss != nil:
-			s.checks.rolledBack.Store(loss)
-			s.setLost(errors.New("etcd went back in time, as if it was restored from a backup; restart the hquorum " +
-				"servers to continue from the older data, which ends all sessions; to keep the newer data, " +
-				rescueAdvice))
+		case claim != nil:
+			s.setLost(s.report(claim))
 		}
 	}
 	lost := s.checks.lost.get()
@@ -51,6 +51,32 @@ func (s *Server) checkContinuity(ctx context.Context) error {
 		s.retire(lost)
 	}
 	return lost
+}
+
+// report retires the server, and tries to make its claim known. It returns what the operator must be told.
+func (s *Server) report(claim *rollback.Claim) error {
+	s.setLost(errors.New("this server has seen writes that etcd lacks; do not restart it yet, because it needs some " +
+		"seconds to find out whether other servers still serve that etcd"))
+	s.retire(s.checks.lost.get())
+	err := claim.Report(s.ctx, s.limits)
+	for store.Unanswered(err) && wait(s.ctx, time.Second) {
+		err = claim.Report(s.ctx, s.limits)
+	}
+	if err != nil {
+		return fmt.Errorf("%w; if it has used a copy of etcd, restart it; if etcd was restored, %s", err, rescueAdvice)
+	}
+	s.checks.rolledBack.Store(&claim.Loss)
+	return errors.New("etcd went back in time, as if it was restored from a backup; restart the hquorum servers to " +
+		"continue from the older data, which ends all sessions; to keep the newer data, " + rescueAdvice)
+}
+
+// retired implements parts.Parts.Retired.
+func (s *Server) retired() error {
+	if !s.checks.judging.TryLock() {
+		return nil
+	}
+	defer s.checks.judging.Unlock()
+	return s.store.reason()
 }
 
 // losses returns the times at which the store is known to have gone back, the oldest first.

@@ -39,12 +39,15 @@ func TestLossEndsOnlyOlderSessions(t *testing.T) {
 			want string
 		}{
 			{kept, "0 losses, /old true, /new true, <nil>"},
-			{rollback.Mark{Zxid: 1}, "0 losses, /old true, /new true, <nil>"}, // older than the log
+			{rollback.Mark{Zxid: 1}, "0 losses, /old true, /new true, another tree"}, // older than the founding
 			{rollback.Mark{Tree: "other", Zxid: lost.Zxid}, "0 losses, /old true, /new true, another tree"},
 			{lost, "1 losses, /old false, /new true, <nil>"},
 			{lost, "1 losses, /old false, /new true, <nil>"},
 		} {
-			_, err := rollback.Check(t.Context(), restored.Open("/x/", nil), step.mark)
+			claim, err := rollback.Check(t.Context(), restored.Open("/x/", nil), step.mark)
+			if claim != nil {
+				err = claim.Note(t.Context())
+			}
 			time.Sleep(2 * time.Second)
 			got := fmt.Sprintf("%d losses, /old %t, /new %t, %v",
 				len(s.losses()), node(s, "/old") != nil, node(s, "/new") != nil, err)
@@ -53,6 +56,32 @@ func TestLossEndsOnlyOlderSessions(t *testing.T) {
 			}
 		}
 	})
+}
+
+// A server that has seen more than the store has may end the old sessions only if nobody else serves them.
+func TestClaimNeedsAnUnservedStore(t *testing.T) {
+	for served, want := range map[bool]error{true: rollback.ErrDisputed, false: nil} {
+		synctest.Test(t, func(t *testing.T) {
+			server := mem.NewServer(mem.Options{})
+			s := open(t, Config{}, server.Open("/x/", nil))
+			defer s.Close()
+			mustCreate(client(t, s), "/old", znode.ModeEphemeral)
+			mark := rollback.MarkOf(s.replica, time.Now())
+			mark.Zxid += 1000
+			if !served {
+				s.Close()
+			}
+			claim, err := rollback.Check(t.Context(), server.Open("/x/", nil), mark)
+			if err == nil {
+				err = claim.Report(t.Context(), s.limits)
+			}
+			next := open(t, Config{ID: "next"}, server.Open("/x/", nil))
+			defer next.Close()
+			if noted := len(next.losses()) > 0; !errors.Is(err, want) || noted == served {
+				t.Errorf("served: %t: got %v, and a note: %t; want %v", served, err, noted, want)
+			}
+		})
+	}
 }
 
 func TestDeletedKeysAreDamage(t *testing.T) {

@@ -78,7 +78,7 @@ var memberRules = append([]Rule{
 		Explanation: "Clients and other members refuse a certificate that has expired.",
 		Advice: "Replace the certificate's file: that of the client port, --peer-cert, --etcd-cert or " +
 			"--etcd-cacert. hquorum reads it again without a restart.",
-		look: ofQuorum(eachServer(certificateProblem, "Replace the file in --cert-file of that etcd member.")),
+		look: ofQuorum(eachServer(certificateProblem, "Replace the certificate's file of that etcd member.")),
 	},
 	{
 		ID: "Q7", Name: "no-client-port", Severity: Critical,
@@ -179,7 +179,7 @@ var memberRules = append([]Rule{
 		Explanation: "etcd keeps every write until somebody compacts it, and hquorum never compacts an etcd that " +
 			"others may use. Ten writes a second fill the default quota in about four days.",
 		Advice: "Run `etcdctl compact` at the current revision, and restart etcd's members one at a time with " +
-			"--auto-compaction-retention=1h.",
+			"auto-compaction-retention set to 1h" + etcdSetting,
 		look: ofQuorum(notCompacted),
 	},
 	{
@@ -222,7 +222,8 @@ func ExamineMembers(m *hbasemodel.Membership, now time.Time) []Anomaly {
 // startEtcd is the advice if members of an external etcd are down. `hquorum member` does not manage those.
 const startEtcd = "Start the missing members of your etcd or PD, or repair their disks or the network to " +
 	"them. hquorum continues by itself. If they have been replaced, update --etcd-endpoints. If their data is " +
-	"lost, recover them with the tools of etcd or PD."
+	"lost, save the tree with `hquorum snapshot save --zk-data /var/lib/hquorum/history tree.snap` (the folder is in " +
+	"--data-dir), rebuild etcd, and restore that file: see docs/etcd.md."
 
 // adviceFor returns the advice for a member that does not count although it runs, or "".
 func adviceFor(member hbasemodel.Member) string {

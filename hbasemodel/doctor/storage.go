@@ -24,8 +24,9 @@ const (
 // These are the cures for an external etcd, which hquorum never applies itself.
 const (
 	freeEtcd = "Run `etcdctl compact` at the current revision, and `etcdctl defrag` on one member at a time. Before " +
-		"the leader's turn, run `etcdctl move-leader`. If that frees too little, raise --quota-backend-bytes."
-	listEtcd = "Set --etcd-endpoints to the client URLs in `etcdctl member list`, and restart the hquorum servers " +
+		"the leader's turn, run `etcdctl move-leader`. If that frees too little, raise quota-backend-bytes" + etcdSetting
+	etcdSetting = " (a flag of etcd, and a key in PD's TOML file)."
+	listEtcd    = "Set --etcd-endpoints to the client URLs in `etcdctl member list`, and restart the hquorum servers " +
 		"one at a time."
 )
 
@@ -142,7 +143,7 @@ func endpointsStale(m *hbasemodel.Membership, _ time.Time) []finding {
 	var faults []string
 	for _, e := range m.Etcd {
 		if e.Removed {
-			faults = append(faults, e.Endpoint+" is not a member")
+			faults = append(faults, e.Endpoint+" "+cmp.Or(e.Problem, "is not a member"))
 		}
 	}
 	for _, address := range m.EtcdUnlisted {

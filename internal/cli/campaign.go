@@ -101,7 +101,14 @@ func (c *campaign) run(ctx context.Context, j *job, args []string) (err error) {
 
 // inSession campaigns in one session. elected reports whether the candidate became the active master.
 func (c *campaign) inSession(ctx context.Context, j *job, t *target, me payload.ServerName, first bool, args []string) (elected bool, err error) {
-	session, err := j.openSession(ctx, t, first)
+	waiting, release := t.whileUsable(ctx) // a term ends by its own deadline
+	defer release()
+	defer func() {
+		if why := context.Cause(waiting); !elected && errors.Is(why, errOut) {
+			err = why
+		}
+	}()
+	session, err := j.openSession(waiting, t, first)
 	if err != nil {
 		return false, err
 	}
@@ -114,12 +121,12 @@ func (c *campaign) inSession(ctx context.Context, j *job, t *target, me payload.
 		Client: session, Parent: j.cluster, Server: me, InfoPort: c.infoPort, Prefix: j.etcd.Prefix,
 		Margin: stop, WaitForPredecessor: c.wait,
 	}
-	if t.etcd != nil {
-		o.Etcd = t.etcd.Client
+	if t.own != nil {
+		o.Etcd = t.own.Backend.Client
 	} else if first {
 		j.logf("with --zk there is neither a queue nor a fence: candidates compete, as Java masters do; --etcd-endpoints has both")
 	}
-	if _, _, err := session.Get(ctx, string(znode.Path(j.cluster).Child("hbaseid"))); err == nil && first {
+	if _, _, err := session.Get(waiting, string(znode.Path(j.cluster).Child("hbaseid"))); err == nil && first {
 		j.logf("warning: %s belongs to an HBase cluster, and this process competes with its masters; "+
 			"a job needs a parent znode of its own, such as --cluster /my-job", j.cluster)
 	}
@@ -128,20 +135,20 @@ func (c *campaign) inSession(ctx context.Context, j *job, t *target, me payload.
 		return false, err
 	}
 	defer candidate.Close()
-	if leader, err := candidate.Leader(ctx); err == nil {
+	if leader, err := candidate.Leader(waiting); err == nil {
 		name := "a server whose name cannot be read"
 		if leader.Server != (payload.ServerName{}) {
 			name = leader.Server.String()
 		}
 		j.logf("waiting as %s; the active master is %s", me, name)
 	}
-	term, err := candidate.Campaign(ctx)
+	term, err := candidate.Campaign(waiting)
 	if err != nil {
 		return false, err
 	}
 	return true, serveTerm(ctx, j, candidate, term, stop, electedEvent{
 		Event: "elected", Server: me, Epoch: term.Epoch(), Session: hbasemodel.SessionID(session.ID()),
-		Znode: string(znode.Path(j.cluster).Child("master")), Queued: t.etcd != nil,
+		Znode: string(znode.Path(j.cluster).Child("master")), Queued: t.own != nil,
 	}, args)
 }
 

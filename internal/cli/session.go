@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"strings"
+	"sync"
 
 	"github.com/go-zookeeper/zk"
 	"github.com/rs/zerolog"
@@ -21,9 +22,9 @@ import (
 
 // target is a quorum to open sessions with.
 type target struct {
-	options quorum.Options   // without the session timeout
-	name    string           // for messages
-	etcd    *backend.Backend // the quorum's etcd; nil with --zk
+	options quorum.Options     // without the session timeout
+	name    string             // for messages
+	own     *instance.Instance // the server in this process; nil with --zk
 	close   func() error
 }
 
@@ -59,7 +60,26 @@ func (o *options) serveEtcd(ctx context.Context) (*target, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &target{options: quorum.Options{Dial: own.Dial}, name: strings.Join(o.etcd.Endpoints, ","), etcd: own.Backend, close: own.Close}, nil
+	return &target{
+		options: quorum.Options{Dial: own.Dial}, name: strings.Join(o.etcd.Endpoints, ","), own: own, close: own.Close,
+	}, nil
+}
+
+// errOut means that waiting for the quorum is pointless.
+var errOut = errors.New("this process cannot use the quorum again")
+
+// whileUsable returns a context that ends with the cause errOut when the server in this process needs a restart.
+func (t *target) whileUsable(ctx context.Context) (_ context.Context, release func()) {
+	ctx, cancel := context.WithCancelCause(ctx)
+	var watching sync.WaitGroup
+	if t.own != nil {
+		watching.Go(func() {
+			if why := t.own.AwaitEnd(ctx); why != nil {
+				cancel(fmt.Errorf("%w: %w", errOut, why))
+			}
+		})
+	}
+	return ctx, func() { cancel(nil); watching.Wait() }
 }
 
 // openSession opens a session. --timeout applies only to the first one: later ones wait for the quorum to return.

@@ -183,11 +183,16 @@ func (s *saving) stream(ctx context.Context, out io.Writer) (info snapshot.Info,
 		if err == nil {
 			defer body.Close()
 			progress, records := o.Progress, 0
-			return snapshot.Read(io.TeeReader(body, out), func(snapshot.Record) error {
+			info, err = snapshot.Read(io.TeeReader(body, out), func(snapshot.Record) error {
 				records++
 				progress(records)
 				return nil
 			})
+			if info.FromMemory {
+				_, _ = fmt.Fprintln(s.errOut, "hquorum: warning: etcd lacks this server's tree, so the snapshot comes "+
+					"from the server's memory, and may be out of date: run hquorum doctor")
+			}
+			return info, err
 		}
 		if ctx.Err() != nil {
 			return info, errors.New("interrupted")
@@ -214,6 +219,7 @@ func (s *saving) fromFiles(ctx context.Context, out io.Writer, o snapshot.Option
 		return snapshot.Info{}, err
 	}
 	o.Made = at
+	_, _ = fmt.Fprintln(s.errOut, "hquorum: saving", asItWas(s.files.dir, at, time.Now()))
 	return snapshot.SaveTree(tree, out, o)
 }
 

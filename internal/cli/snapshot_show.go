@@ -44,6 +44,9 @@ func summarise(t *snapshot.Tree) summary {
 
 func showInfo(i snapshot.Info, row func(...any)) {
 	row("made", i.Made.Format(time.RFC3339), "of "+string(i.Origin), "by hquorum "+i.Hquorum)
+	if i.FromMemory {
+		row("source", "a server's memory", "may be out of date")
+	}
 	row("znodes", i.Znodes, fmt.Sprintf("%d ephemeral", i.Ephemerals), fmt.Sprintf("%d bytes of data", i.DataBytes))
 	row("sessions", i.Sessions)
 	if i.Origin == snapshot.FromHquorum {

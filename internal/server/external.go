@@ -2,33 +2,20 @@ package server
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
-	"fmt"
 	"net/http"
 	"os"
 	"path/filepath"
+	"strings"
 	"time"
 
 	"github.com/hquorum/hquorum/internal/base/control"
 	"github.com/hquorum/hquorum/internal/base/disk"
 	"github.com/hquorum/hquorum/internal/base/pause"
-	"github.com/hquorum/hquorum/internal/shim/replica"
-	"github.com/hquorum/hquorum/internal/shim/rollback"
+	"github.com/hquorum/hquorum/internal/base/shell"
+	"github.com/hquorum/hquorum/internal/server/config"
 	"github.com/hquorum/hquorum/shim"
-	"github.com/hquorum/hquorum/shim/store"
-	"github.com/hquorum/hquorum/shim/znode"
 )
-
-// seenFile is the file in the data directory in which a server on an external etcd remembers the last state of the
-// tree, so that it recognises a restored or emptied etcd at its next start.
-const seenFile = "SEEN"
-
-// lastSeen is the content of seenFile.
-type lastSeen struct {
-	Prefix string `json:"prefix"`
-	rollback.Mark
-}
 
 // makeExternalDir returns the data directory of a server on an external etcd, or "" if it has none. A server that joins
 // a ZooKeeper needs one for the order to move. Any other can do without.
@@ -47,33 +34,6 @@ func (p *process) makeExternalDir() string {
 	return p.Config.DataDir
 }
 
-// compareWithSeen leaves a note in st if it has lost writes that this server has seen, and then returns their last
-// zxid. It refuses a store that has lost everything.
-func (p *process) compareWithSeen(ctx context.Context, st store.Store) (floor znode.Zxid, err error) {
-	var seen lastSeen
-	name := filepath.Join(p.externalDir, seenFile)
-	text, _ := os.ReadFile(name) // a file that cannot be read is no evidence
-	readable := json.Unmarshal(text, &seen) == nil
-	if !readable || seen.Prefix != p.Config.External.Prefix {
-		return 0, nil
-	}
-	var loss *rollback.Loss
-	err = replica.Retry(ctx, func() (err error) { loss, err = rollback.Check(ctx, st, seen.Mark); return err })
-	switch {
-	case errors.Is(err, rollback.ErrEmpty) && p.Join == nil:
-		return 0, fmt.Errorf("there is no tree in %s, but this server had one: run hquorum snapshot save on a server "+
-			"that is still running, or take a backup, and restore it; to start an empty quorum, remove %s",
-			p.Config.Location(), name)
-	case errors.Is(err, rollback.ErrEmpty), errors.Is(err, rollback.ErrForeign): // a new tree has new sessions
-		return 0, nil
-	case errors.Is(err, shim.ErrDamaged): // loading looks for an intact copy, and says what to do
-		return 0, nil
-	case loss != nil:
-		return seen.Zxid, err
-	}
-	return 0, err
-}
-
 // guardExternal protects the tree against mistakes with an external etcd, until ctx ends.
 func (p *process) guardExternal(ctx context.Context) {
 	switch {
@@ -84,26 +44,11 @@ func (p *process) guardExternal(ctx context.Context) {
 	}
 }
 
-// keepSeen updates seenFile every second. It ignores errors, because a stale file only weakens the check.
-func (p *process) keepSeen(ctx context.Context) {
-	written := znode.Zxid(-1)
-	eachSecond(ctx, func() {
-		now := time.Now().Truncate(time.Second).Add(time.Second) // without a fraction, the file keeps its length
-		seen := lastSeen{p.Config.External.Prefix, rollback.MarkOf(p.server.Parts().Replica, now)}
-		if seen.Zxid == written {
-			return
-		}
-		text, _ := json.Marshal(seen) // plain data
-		if err := overwrite(filepath.Join(p.externalDir, seenFile), text); err == nil {
-			written = seen.Zxid
-		}
-	})
-}
-
 // offerRescue makes a data directory as soon as the tree in memory may be the last copy, because `snapshot save` needs
 // the socket there.
 func (p *process) offerRescue(ctx context.Context) {
-	for parts := p.server.Parts(); parts.Lost() == nil && !errors.Is(parts.Words.StorageProblem(), shim.ErrDamaged); {
+	parts := p.server.Parts()
+	for parts.Lost() == nil && !p.server.Replaced() && !errors.Is(parts.Words.StorageProblem(), shim.ErrDamaged) {
 		if pause.For(ctx, time.Second) != nil {
 			return
 		}
@@ -118,4 +63,18 @@ func (p *process) offerRescue(ctx context.Context) {
 	}
 	defer socket.Close()
 	<-ctx.Done()
+}
+
+// rescueAdvice says how to get the tree back into an external etcd that has lost it.
+func rescueAdvice(o config.Options) string {
+	save := "run `hquorum snapshot save tree.snap` on a server that is still running, or use a backup"
+	if dir := historyDir(o); dir != "" {
+		dir, _ = filepath.Abs(dir) // the server could not have used it otherwise
+		save = "run `hquorum snapshot save --zk-data " + shell.Quote(dir) +
+			" tree.snap` on a server that served until then"
+	}
+	endpoints, prefix := shell.Quote(strings.Join(o.External.Endpoints, ",")), shell.Quote(o.External.Prefix)
+	return save + ", stop all servers, jobs and Go programs on that etcd, and run `hquorum snapshot restore " +
+		"--etcd-endpoints " + endpoints + " --prefix " + prefix + " --force " + prefix + " tree.snap` with the " +
+		"server's other --etcd options"
 }

@@ -134,9 +134,13 @@ func snapshotHandler(s *instance.Instance, o config.Options, log zerolog.Logger)
 			snapshot.Refuse(w, fmt.Sprintf("%s: %v", why, err))
 			return
 		}
-		snapshot.Handler(s.Store, snapshot.Options{
+		save := snapshot.Options{
 			Prefix: o.External.Prefix, Version: version.Number,
-			Served: s.Parts().Replica, Rescue: s.Parts().Lost() != nil,
-		}, log).ServeHTTP(w, r)
+			Served: s.Parts().Replica, Rescue: s.Parts().Lost() != nil, Replaced: s.Replaced(),
+		}
+		if !o.Embedded() && historyDir(o) != "" {
+			save.Advice = "; if etcd is lost for good, rebuild it, " + rescueAdvice(o)
+		}
+		snapshot.Handler(s.Store, save, log).ServeHTTP(w, r)
 	})
 }

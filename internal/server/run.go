@@ -32,6 +32,7 @@ import (
 	"github.com/hquorum/hquorum/internal/server/web"
 	"github.com/hquorum/hquorum/internal/shim/admin"
 	"github.com/hquorum/hquorum/internal/shim/relay"
+	"github.com/hquorum/hquorum/internal/shim/replica"
 	"github.com/hquorum/hquorum/shim"
 	"github.com/hquorum/hquorum/shim/audit"
 )
@@ -246,8 +247,8 @@ func (p *process) configure(ctx context.Context, s *instance.Instance) (c shim.C
 	}
 	c, err = shimConfig(p.Config, p.credentials, p.observers, p.Log)
 	c.ZxidFloor = p.zxidFile.zxid
-	if err == nil && p.externalDir != "" {
-		c.ZxidFloor, err = p.compareWithSeen(ctx, s.Store)
+	if err == nil && !s.Backend.Embedded {
+		err = replica.Retry(ctx, func() (err error) { c.ZxidFloor, err = p.compareWithSeen(ctx, s); return err })
 	}
 	c.RequireData = c.RequireData || restoreBegun(p.Config) || p.ports.taken != nil
 	c.FormerRunning = func(context.Context, string) []string { return p.progress.last().Running }

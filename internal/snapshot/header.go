@@ -66,6 +66,8 @@ type Totals struct {
 	Sessions   int `json:"sessions"`
 	// DataBytes are those of all znodes.
 	DataBytes int64 `json:"dataBytes"`
+	// FromMemory means that etcd did not have the tree, which may be older than the snapshot.
+	FromMemory bool `json:"fromMemory,omitempty"`
 }
 
 // Info is all that a snapshot says about itself.

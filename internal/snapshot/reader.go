@@ -184,6 +184,7 @@ func (r *reader) end(body []byte) error {
 	want := r.info.Totals
 	r.counts.Revision, r.counts.Base, r.counts.LastZxid, r.counts.Format = want.Revision, want.Base, want.LastZxid, want.Format
 	r.counts.CanReturn = want.CanReturn
+	r.counts.FromMemory = want.FromMemory
 	if r.counts != want {
 		return r.damaged("totals", fmt.Sprintf("%d records were saved, and %d are here", want.Records, r.counts.Records))
 	}

@@ -32,6 +32,10 @@ type Options struct {
 	// or if Rescue is set.
 	Served *replica.Replica
 	Rescue bool
+	// Replaced says that the store's answers are worthless. Only Served is saved then.
+	Replaced bool
+	// Advice is added to the error if the store cannot be read.
+	Advice string
 }
 
 // made returns Made in the form that the header stores.
@@ -75,18 +79,16 @@ func Retryable(err error) bool {
 }
 
 func save(ctx context.Context, st store.Store, w *Writer, o Options) (Info, error) {
-	c, err := load(ctx, st)
-	if o.Served != nil && (o.Rescue || errors.Is(err, record.ErrDamaged) || err == nil && !c.exists) {
-		c, err = rescue(ctx, st, o.Served)
-	}
+	c, err := o.choose(ctx, st)
 	switch {
 	case errors.Is(err, replica.ErrFormat):
 		return saveFormer(ctx, st, w, o)
 	case err != nil:
-		return Info{}, err
+		return Info{}, fmt.Errorf("%w%s", err, o.Advice)
 	case !c.exists:
 		return Info{}, fmt.Errorf("%w: below %s", ErrNothing, o.Prefix)
 	}
+	w.totals.FromMemory = c.tree == o.Served
 	var rev int64
 	var last znode.Zxid
 	var tree []replica.Format1Record
@@ -166,6 +168,18 @@ func load(ctx context.Context, st store.Store) (*loaded, error) {
 			return nil
 		})
 	})
+}
+
+// choose returns the stored tree, or the served one if there is proof that the store has lost it.
+func (o Options) choose(ctx context.Context, st store.Store) (*loaded, error) {
+	if o.Replaced {
+		return &loaded{tree: o.Served, exists: true}, nil
+	}
+	c, err := load(ctx, st)
+	if o.Served != nil && (o.Rescue || errors.Is(err, record.ErrDamaged) || err == nil && !c.exists) {
+		return rescue(ctx, st, o.Served)
+	}
+	return c, err
 }
 
 // rescue takes the tree from a server's memory, and the intact tables from st.

@@ -9,6 +9,7 @@ import (
 
 	"github.com/hquorum/hquorum/internal/base/pause"
 	"github.com/hquorum/hquorum/internal/shim/record"
+	"github.com/hquorum/hquorum/internal/shim/replica"
 	"github.com/hquorum/hquorum/shim/store"
 	"github.com/hquorum/hquorum/shim/znode"
 )
@@ -141,7 +142,7 @@ const serverGoneTimeout = 20 * time.Second
 func (t *target) awaitServers(ctx context.Context, st store.Store, o RestoreOptions) error {
 	end := time.Now().Add(serverGoneTimeout)
 	for logged := false; ; logged = true {
-		held, err := holds(ctx, st, t.servers)
+		held, err := replica.Holds(ctx, st, t.servers...)
 		switch {
 		case err != nil || held:
 			return err
@@ -165,7 +166,7 @@ func (t *target) awaitFormer(ctx context.Context, st store.Store) error {
 	if err := pause.For(ctx, formerHeartbeatTimeout); err != nil {
 		return err
 	}
-	held, err := holds(ctx, st, []store.Compare{{Key: record.ClockKey, ModRevision: t.clockRev}})
+	held, err := replica.Holds(ctx, st, store.Compare{Key: record.ClockKey, ModRevision: t.clockRev})
 	if err == nil && !held {
 		err = errServed
 	}
@@ -173,12 +174,3 @@ func (t *target) awaitFormer(ctx context.Context, st store.Store) error {
 }
 
 var errServed = fmt.Errorf("%w: stop every hquorum that uses this prefix first", ErrServed)
-
-// holds reports whether all compares hold.
-func holds(ctx context.Context, st store.Store, compares []store.Compare) (bool, error) {
-	_, err := st.Commit(ctx, store.Txn{Compares: compares}) // without ops it only compares
-	if errors.Is(err, store.ErrConflict) {
-		return false, nil
-	}
-	return err == nil, err
-}

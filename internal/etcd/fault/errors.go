@@ -26,6 +26,9 @@ var (
 	ErrQuorum      = errors.New("the cluster is not healthy enough")
 )
 
+// ErrReplaced means that an external etcd has been rebuilt, or restored with a new cluster ID.
+var ErrReplaced = errors.New("an etcd with another cluster ID has replaced the one that hquorum started on")
+
 // LeastRoom is the space that a new data directory needs: for two files of etcd's WAL, of 64 MB each, the journal, the
 // database and what is written at the start.
 const LeastRoom = 192 << 20

@@ -80,7 +80,7 @@ func Connect(ctx context.Context, c Config) (*Client, error) {
 func newClient(client *clientv3.Client, s survey, config Config) (*Client, error) {
 	m := &monitor{
 		prefix: config.Prefix, endpoints: s.states(), use: client.SetEndpoints, disconnect: config.dialer.disconnect,
-		log: config.Log, members: s.members, history: s.history,
+		log: config.Log, members: s.members, history: s.history, cluster: s.cluster,
 	}
 	c := &Client{PD: s.pd, Version: s.oldest.String(), config: config, monitor: m, Conn: etcd.Conn{
 		Client: client, KV: pb.NewKVClient(client.ActiveConnection()),
@@ -129,7 +129,7 @@ func (c *Client) Trouble() error { return c.monitor.trouble() }
 func (c *Client) Warnings() []error { return c.monitor.warnings() }
 
 // Verify checks hquorum's keys at every endpoint, and avoids damaged members as long as another one is intact.
-func (c *Client) Verify(ctx context.Context) error { return c.monitor.verify(ctx, c.ClusterID) }
+func (c *Client) Verify(ctx context.Context) error { return c.monitor.verify(ctx) }
 
 // Close ends the polls and the connection.
 func (c *Client) Close() error {

@@ -9,6 +9,7 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/base/duration"
 	"github.com/hquorum/hquorum/internal/base/patience"
+	"github.com/hquorum/hquorum/internal/etcd/fault"
 )
 
 const (
@@ -16,7 +17,12 @@ const (
 	minReportedReads = 10
 	// minSlowFlush is the mean flush from which a disk is slow, as for an embedded etcd.
 	minSlowFlush = 250 * time.Millisecond
+	// minForeignPolls is how often another etcd must answer at most endpoints before ours counts as replaced.
+	minForeignPolls = int(patience.Silence / pollInterval)
 )
+
+const cureOfReplacement = "to keep the tree, run `hquorum snapshot save tree.snap` before you stop this server, and " +
+	"restore that file (docs/etcd.md); to continue from a restored etcd's older data, restart the servers"
 
 // describe returns a Membership with only the fields that are about etcd.
 func (m *monitor) describe(pd bool) (all hbasemodel.Membership) {
@@ -31,6 +37,7 @@ func (m *monitor) describe(pd bool) (all hbasemodel.Membership) {
 		switch {
 		case d.Up:
 			up++
+		case d.Removed && e.foreign > 0: // it has a better description
 		case d.Removed:
 			d.Problem = "is not a member of etcd"
 		case !e.status.GetIsLearner():
@@ -78,6 +85,8 @@ func (m *monitor) problemOf(e *endpoint, now time.Time) string {
 	}
 	asSlow := func(o *endpoint) bool { return o.gauges.flush == 0 || lateFactor*o.gauges.flush > e.gauges.flush }
 	switch {
+	case e.foreign > 0:
+		return "belongs to another etcd"
 	case e.refusal != nil:
 		return "refuses hquorum: " + e.refusal.Error()
 	case e.silent:
@@ -104,7 +113,10 @@ func (m *monitor) trouble() error {
 	defer m.mu.Unlock()
 	refusing := slices.IndexFunc(m.endpoints, func(e *endpoint) bool { return e.refusal != nil })
 	works := slices.ContainsFunc(m.endpoints, func(e *endpoint) bool { return e.refusal == nil && !e.silent })
+	foreign := without(m.endpoints, func(e *endpoint) bool { return e.foreign < minForeignPolls })
 	switch {
+	case 2*len(foreign) > len(m.endpoints) && !works:
+		return fmt.Errorf("%w; %s", fault.ErrReplaced, cureOfReplacement)
 	case refusing >= 0 && !works:
 		return fmt.Errorf("etcd refuses hquorum: %w; %s", m.endpoints[refusing].refusal,
 			cureOfRefusal(m.endpoints[refusing].refusal))

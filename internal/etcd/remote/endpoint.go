@@ -31,6 +31,7 @@ type endpoint struct {
 	status     *pb.StatusResponse // the last answer; nil before the first
 	restricted bool               // only root may ask for the status
 	silent     bool               // the last poll has failed, and not merely waited for the disk
+	foreign    int                // answers in a row from a member of another etcd
 	leaderless int                // answers in a row without a leader
 	refusal    error              // of a certificate, login or permission
 	gauges     gauges
@@ -100,6 +101,7 @@ func majority(n int) int { return (n + 1) / 2 }
 func usable(all []*endpoint, now time.Time) []*endpoint {
 	use := all
 	for _, useless := range []func(*endpoint) bool{
+		func(e *endpoint) bool { return e.foreign > 0 },
 		func(e *endpoint) bool { return e.damage != nil },
 		func(e *endpoint) bool { return e.leaderless >= maxLeaderlessPolls },
 	} {

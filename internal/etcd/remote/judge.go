@@ -98,8 +98,12 @@ func (s *survey) judgeBytes(c Config) finding.Finding {
 		f.Found, f.Verdict, f.Note = "?", finding.Unknown, "the default is assumed"
 	case s.requestBytes < want:
 		f.Found, f.Verdict = fmt.Sprint(s.requestBytes), finding.Refused
-		f.Note = fmt.Sprintf("a request of --jute-maxbuffer %d does not fit; start etcd with --max-request-bytes=%d",
-			c.MaxBuffer, want)
+		f.Note = fmt.Sprintf("a request of --jute-maxbuffer %d does not fit; ", c.MaxBuffer)
+		if s.pd {
+			f.Note += fmt.Sprintf("start a PD newer than 4.0 with max-request-bytes = %d in its TOML file", want)
+		} else {
+			f.Note += fmt.Sprintf("start etcd with --max-request-bytes=%d", want)
+		}
 		if fitting := s.requestBytes/4*3 - 8<<10; c.MaxBuffer > 0 && fitting >= leastBuffer {
 			f.Note += fmt.Sprintf(", or this with --jute-maxbuffer %d", fitting)
 		}
@@ -174,7 +178,7 @@ func (s *survey) judgeSpace() finding.Finding {
 		case d.QuotaAssumed:
 			f = f.With(finding.Unknown, "etcd does not report its quota, so the default is assumed")
 		case d.NearlyFull():
-			f = f.With(finding.Risky, "compact and defragment etcd, or raise its --quota-backend-bytes")
+			f = f.With(finding.Risky, "compact and defragment etcd, or raise its setting quota-backend-bytes")
 		}
 	}
 	return f

@@ -18,6 +18,7 @@ import (
 
 	"github.com/hquorum/hquorum/internal/base/patience"
 	"github.com/hquorum/hquorum/internal/base/pause"
+	"github.com/hquorum/hquorum/internal/etcd/fault"
 	"github.com/hquorum/hquorum/internal/etcd/terms"
 )
 
@@ -37,6 +38,7 @@ const (
 // other with linearizable reads.
 type monitor struct {
 	prefix     string
+	cluster    uint64 // the ID of the etcd that the client started on
 	endpoints  []*endpoint
 	use        func(endpoints ...string) // sets the client's endpoints
 	disconnect func(endpoint string)
@@ -122,6 +124,12 @@ func timedOut(ctx context.Context, err error) bool {
 
 // noteStatus records a member's answer. The caller holds m.mu.
 func (m *monitor) noteStatus(e *endpoint, s *pb.StatusResponse) {
+	if s.Header.GetClusterId() != m.cluster {
+		e.silent = true // as far as our etcd is concerned
+		e.foreign++
+		return
+	}
+	e.foreign = 0
 	m.terms.HandleStatus(s)
 	if e.restricted {
 		e.gauges.complete(s)
@@ -210,7 +218,10 @@ func (m *monitor) read(e *endpoint) error {
 	ctx, cancel := context.WithTimeout(m.ctx, patience.Silence)
 	defer cancel()
 	sent := time.Now()
-	_, err := pb.NewKVClient(e.conn).Range(ctx, &pb.RangeRequest{Key: []byte(m.prefix), CountOnly: true})
+	answer, err := pb.NewKVClient(e.conn).Range(ctx, &pb.RangeRequest{Key: []byte(m.prefix), CountOnly: true})
+	if err == nil && answer.Header.GetClusterId() != m.cluster {
+		err = fault.ErrReplaced
+	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	e.noteRead(err, sent, time.Now())

@@ -2,6 +2,7 @@ package remote
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"strings"
@@ -19,6 +20,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/hquorum/hquorum/internal/base/pause"
+	"github.com/hquorum/hquorum/internal/etcd/fault"
 )
 
 // behaviour says how long a member takes for a read or a status, and whether it fails.
@@ -58,6 +60,7 @@ type scene struct {
 	lock         sync.Mutex
 	behaviours   map[string]behaviour
 	statusDelay  time.Duration
+	foreign      string // the endpoints at which another etcd answers
 	used         string
 	changes      int
 	disconnected map[string]bool
@@ -79,6 +82,7 @@ func (c scripted) Invoke(ctx context.Context, _ string, _, reply any, _ ...grpc.
 	delay, err := c.scene.behaviours[c.name](!isStatus && !isPing)
 	if isStatus {
 		delay += c.scene.statusDelay
+		s.Header.ClusterId = uint64(strings.Count(c.scene.foreign, c.name))
 	}
 	c.scene.lock.Unlock()
 	if err != nil {
@@ -308,4 +312,29 @@ func TestFailedReadCountsOnlyAfterTheLimitOfSilence(t *testing.T) {
 			t.Errorf("%v after the last read: got %q; want %q", after, got, want)
 		}
 	}
+}
+
+// A stranger at one address is only avoided, even while our own etcd is down. Strangers at most addresses replace it.
+func TestAnotherEtcd(t *testing.T) {
+	play(t, func(s *scene) {
+		for _, step := range []struct {
+			foreign, down, want string
+			replaced            bool
+		}{
+			{"a", "", "uses bc, counts bc, survives 0", false},
+			{"a", "bc", "uses bc, counts , survives -1", false},
+			{"ab", "c", "uses c, counts , survives -1", true},
+			{"", "", "uses abc, counts abc, survives 1", false},
+		} {
+			s.lock.Lock()
+			s.foreign = step.foreign
+			s.lock.Unlock()
+			s.set("abc", well)
+			s.set(step.down, dead)
+			s.expect(time.Minute, step.want)
+			if err := s.trouble(); errors.Is(err, fault.ErrReplaced) != step.replaced {
+				s.t.Errorf("got the trouble %v; want %+v", err, step)
+			}
+		}
+	})
 }

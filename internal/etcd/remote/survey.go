@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -147,8 +148,8 @@ func (s *survey) combine() error {
 		if id := p.status.Header.ClusterId; s.cluster == 0 {
 			s.cluster = id
 		} else if s.cluster != id {
-			return fmt.Errorf("%w: the endpoints belong to different clusters, %x and %x", fault.ErrRefused,
-				s.cluster, id)
+			return fmt.Errorf("%w: the endpoints belong to different clusters (%s): remove the wrong ones from "+
+				"--etcd-endpoints", fault.ErrRefused, s.clusters())
 		}
 		if s.oldest == nil || v.LessThan(*s.oldest) {
 			s.oldest = v
@@ -168,6 +169,17 @@ func (s *survey) combine() error {
 		return failure
 	}
 	return nil
+}
+
+// clusters names the cluster of each endpoint that has answered.
+func (s *survey) clusters() string {
+	var all []string
+	for _, p := range s.endpoints {
+		if p.err == nil {
+			all = append(all, fmt.Sprintf("%s to %x", addressOf(p.endpoint), p.status.Header.ClusterId))
+		}
+	}
+	return strings.Join(all, ", ")
 }
 
 // Alarms are those of the cluster that a member tells. Its errors also say that it has no

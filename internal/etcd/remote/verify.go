@@ -15,11 +15,11 @@ import (
 )
 
 // verify reads the keys from each endpoint, and keeps the client away from those that are damaged.
-func (m *monitor) verify(ctx context.Context, cluster uint64) error {
+func (m *monitor) verify(ctx context.Context) error {
 	var intact bool
 	var damage, unanswered error
 	for _, e := range m.endpoints {
-		err := e.verify(ctx, cluster, m.prefix)
+		err := e.verify(ctx, m.cluster, m.prefix)
 		switch {
 		case err == nil:
 			intact = true

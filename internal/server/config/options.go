@@ -216,8 +216,8 @@ func (o *Options) Register(fs *pflag.FlagSet) {
 		"refuse to start without data, for example if a volume is not mounted, instead of starting an empty quorum").
 		in(storageGroup)
 	boolVar(fs, &o.Restored, "restored", false,
-		"after restoring a backup or replacing a quorum, if clocks may be wrong or the journal is lost: raise zxids "+
-			"by a day, and start without a lost journal (use once)").
+		"after restoring a backup or replacing a quorum: raise zxids by a day, start without a lost journal, and "+
+			"end the sessions from before a restore of your etcd although others serve it (use once)").
 		in(storageGroup)
 	boolVar(fs, &o.ConvertAtOnce, "alone", false,
 		"if no server of build 70f9f03 runs any more: convert its data at once, instead of waiting 90s for such a "+

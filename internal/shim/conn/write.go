@@ -16,7 +16,7 @@ import (
 
 // errTransaction: a write, which is answered with BADARGUMENTS.
 var errTransaction = refuse("the request changes more than etcd accepts at once",
-	"split it; an etcd of your own accepts more with --max-request-bytes")
+	"split it; an etcd of your own accepts more with a larger max-request-bytes")
 
 var errQuota = refuse("the write exceeds a quota", "raise or delete the quota")
 

@@ -27,6 +27,8 @@ type Parts struct {
 	Lost func() error
 	// Losses returns the times at which the Store is known to have gone back.
 	Losses func() []rollback.Loss
+	// Retired returns why the server will never serve again. It is nil while the server still has a loss to report.
+	Retired func() error
 	// Words answers the four-letter words.
 	Words *admin.Words
 	// Withhold keeps clients away for a reason, until it is called with nil.

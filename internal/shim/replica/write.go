@@ -64,3 +64,12 @@ func CommitOnce(ctx context.Context, st store.Store, txn store.Txn) (committed b
 		return err == nil, err
 	}
 }
+
+// Holds reports whether all compares hold.
+func Holds(ctx context.Context, st store.Store, compares ...store.Compare) (bool, error) {
+	_, err := st.Commit(ctx, store.Txn{Compares: compares}) // without ops it only compares
+	if errors.Is(err, store.ErrConflict) {
+		return false, nil
+	}
+	return err == nil, err
+}

@@ -1,8 +1,9 @@
 // Package rollback finds out whether a store has gone back in time, as an etcd does that is restored from a backup.
 //
 // A server keeps a Mark of the last record that it has seen. Records leave the log oldest first, so a log that has an
-// earlier record, but not that one, has lost it. The server that finds this leaves a note in the store, and any server
-// that serves the older tree then ends the sessions that have lived through the loss.
+// earlier record, but not that one, has either lost it or never had it: the server may have seen it in a copy of the
+// store. So the server has only a Claim. If nobody else serves the store, it leaves a note there, and any server that
+// serves the older tree then ends the sessions that have lived through the loss.
 //
 // The package has no state, and starts no goroutines.
 package rollback
@@ -14,6 +15,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/hquorum/hquorum/internal/shim/board"
@@ -70,17 +72,15 @@ type Loss struct {
 // Put returns the op that writes the note of l.
 func (l Loss) Put() store.Op { return Losses.Put(fmt.Sprintf("%x", int64(l.After)), l) }
 
-// Check returns what st has lost of the state at m, and makes sure that st has a note about it. The result is nil if
-// nothing is lost, or if the log is too short to tell. st must not hide the checksums.
-func Check(ctx context.Context, st store.Store, m Mark) (*Loss, error) {
+// Check returns what st lacks of the state at m. The result is nil if it lacks nothing, or if the log is too short to
+// tell. Check writes nothing. st must not hide the checksums.
+func Check(ctx context.Context, st store.Store, m Mark) (*Claim, error) {
 	if m.Zxid == 0 {
 		return nil, nil
 	}
 	missing := store.Compare{Key: store.Key(record.LogKey(m.Zxid))}
-	switch _, err := st.Commit(ctx, store.Txn{Compares: []store.Compare{missing}}); {
-	case errors.Is(err, store.ErrConflict):
-		return nil, nil
-	case err != nil:
+	lacks, err := replica.Holds(ctx, st, missing)
+	if !lacks {
 		return nil, err
 	}
 	c, err := read(ctx, st)
@@ -95,21 +95,23 @@ func Check(ctx context.Context, st store.Store, m Mark) (*Loss, error) {
 	if err != nil {
 		return nil, err
 	}
-	loss := &Loss{After: r.Zxid, To: m.Time, Noticed: time.Now()}
+	claim := &Claim{
+		Loss: Loss{After: r.Zxid, To: m.Time, Noticed: time.Now()},
+		st:   st, gap: []store.Compare{missing, {Key: last.Key, ModRevision: last.ModRevision}},
+	}
 	for _, t := range r.Txns {
-		loss.From = time.UnixMilli(t.Time)
+		claim.From = time.UnixMilli(t.Time)
 	}
-	put := loss.Put()
-	if note, known := c.others[put.Key]; known {
-		return loss, json.Unmarshal(note, loss)
+	for key := range c.others {
+		if strings.HasPrefix(string(key), record.ServerPrefix) {
+			claim.alone = append(claim.alone, store.Compare{Key: key})
+		}
 	}
-	// Every member of etcd evaluates the compares, so one member with a faulty copy cannot end the others' sessions.
-	compares := []store.Compare{missing, {Key: last.Key, ModRevision: last.ModRevision}, {Key: put.Key}}
-	_, err = st.Commit(ctx, store.Txn{Compares: compares, Ops: []store.Op{put}})
-	if errors.Is(err, store.ErrConflict) {
-		err = fmt.Errorf("%w: it changed while a restore was looked for", store.ErrUnavailable)
+	if note, known := c.others[claim.Put().Key]; known {
+		claim.Noted = true
+		err = json.Unmarshal(note, &claim.Loss)
 	}
-	return loss, err
+	return claim, err
 }
 
 // Outdated returns those of sessions that were opened before the loss.
@@ -162,6 +164,15 @@ func (c contents) upTo(zxid znode.Zxid) (n int) {
 	return n
 }
 
+// complete reports whether the log still begins with the founding of its tree.
+func (c contents) complete() bool {
+	if len(c.log) == 0 {
+		return false
+	}
+	first, err := record.DecodeRecord(c.log[0].Value)
+	return err == nil && first.Before == 0
+}
+
 // lastBefore returns the last record that the log shares with the tree at m, if the log lacks m itself.
 func (c contents) lastBefore(m Mark) (*store.KV, error) {
 	switch n := c.upTo(m.Zxid); {
@@ -169,7 +180,7 @@ func (c contents) lastBefore(m Mark) (*store.KV, error) {
 		return nil, ErrEmpty
 	case c.others[record.HeadKey] == nil, c.others[record.SourceKey] != nil: // hquorum is restoring or copying a tree
 		return nil, nil
-	case m.Tree != "" && m.Tree != fingerprint(c.others[record.RelayKey]):
+	case m.Tree != "" && m.Tree != fingerprint(c.others[record.RelayKey]), m.Tree == "" && n == 0 && c.complete():
 		return nil, ErrForeign
 	case n > 0 && record.ZxidOf(string(c.log[n-1].Key)) < m.Zxid:
 		return &c.log[n-1], nil

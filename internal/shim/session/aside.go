@@ -55,4 +55,6 @@ func (m *Manager) excuse(o *owned, until time.Duration) {
 
 // excusable reports whether a stall may extend a session. A server that stands aside stalls all the time, so it
 // excuses each silence only once. That once covers a stall of the whole quorum. The caller holds m.mu.
-func (m *Manager) excusable(o *owned) bool { return !m.aside.Load() || !o.currentGrace().final }
+func (m *Manager) excusable(o *owned) bool {
+	return !m.aside.Load() || !o.grace.final || o.grace.heard != o.heard.Load()
+}

@@ -45,7 +45,9 @@ func (o *orphan) outlasts(back string) bool {
 func (m *Manager) endOrphans() {
 	now, seen := time.Now(), m.o.Replica.Seen()
 	alive := m.o.Replica.Servers()
-	writes := m.writes(alive)
+	head, me := m.o.Committer.Head()
+	vacant := !registered(alive, head.Writer)
+	writes := me || vacant
 	due := map[znode.SessionID]*orphan{}
 	m.o.Replica.View(func(v *replica.View) {
 		m.mu.Lock()
@@ -83,6 +85,11 @@ func (m *Manager) endOrphans() {
 	})
 	if len(due) > 0 {
 		m.running.Go(func() { // lease renewals must not wait for this
+			// The store may be a copy, whose writer lives on with the original and would end the real sessions. This
+			// harmless write returns only when this server's writes reach its own store.
+			if vacant && !me && head.Writer.Address != "" {
+				_ = m.o.Committer.AppendNoOp(m.ctx) // the writes below report a store that fails
+			}
 			for _, id := range slices.Sorted(maps.Keys(due)) {
 				m.endOrphan(Session{ID: id, Epoch: due[id].epoch}, due[id])
 			}
@@ -90,15 +97,14 @@ func (m *Manager) endOrphans() {
 	}
 }
 
-// writes reports whether this server is the writer, or no live server is.
-func (m *Manager) writes(alive map[string]string) bool {
-	head, me := m.o.Committer.Head()
+// registered reports whether a writer is one of the live servers.
+func registered(alive map[string]string, w record.Writer) bool {
 	for _, value := range alive {
-		if parseAnnouncement(value).writer == head.Writer.ID {
-			return me
+		if parseAnnouncement(value).writer == w.ID {
+			return true
 		}
 	}
-	return true
+	return false
 }
 
 // silentSince returns the time from which the timeout of a new orphan counts. An in-process client died with

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/go-zookeeper/zk"
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	clientv3 "go.etcd.io/etcd/client/v3"
 
@@ -38,7 +39,7 @@ func TestEtcdFillsUp(t *testing.T) {
 		s.finds("", "")
 		s.says("history +never compacted.* not known", "check-backend", "--etcd-endpoints", endpoint)
 		fill(quota / 2)
-		s.finds("Q18", "--auto-compaction-retention")
+		s.finds("Q18", "with auto-compaction-retention")
 		s.exports(`hquorum_quorum_problems{name="etcd-not-compacted",rule="Q18"} 1`)
 		s.exports(fmt.Sprintf("hquorum_database_quota_bytes{endpoint=%q} %g", endpoint, float64(quota)))
 		fill(quota / 100 * 81)
@@ -73,7 +74,7 @@ func TestCertificateForEtcdEnds(t *testing.T) {
 			"--client-cert-auth", "--trusted-ca-file", ca, "--cert-file", theirs, "--key-file", theirs,
 		}})
 		s.serve(secure, "--etcd-cacert", ca, "--etcd-cert", ours, "--etcd-key", ours)
-		s.finds("Q6", "--cert-file")
+		s.finds("Q6", "file of that etcd member")
 		issue("etcd", 99)
 		issue("hquorum", 2)
 		s.finds("Q6", "--etcd-cert")
@@ -135,13 +136,12 @@ func TestEtcdMembersChange(t *testing.T) {
 	onBothVersions(t, func(s *site) {
 		use := func(endpoints ...string) {
 			for _, h := range s.servers {
-				h.Drop("--etcd-endpoints")
-				h.Replace(h.Binary(), "--etcd-endpoints", strings.Join(endpoints, ","))
+				point(h, endpoints...)
 			}
 			s.restartServers()
 		}
 		s.startEtcd(peer.EtcdOptions{})
-		a := s.etcd.Endpoint()
+		removed, a := s.etcd, s.etcd.Endpoint()
 		s.serve(a)
 		cluster := s.grow("b", "test="+s.etcd.PeerURL())
 		b := s.etcd.Endpoint()
@@ -164,6 +164,17 @@ func TestEtcdMembersChange(t *testing.T) {
 			return err
 		})
 		s.finds("Q19", a+" is not a member")
+
+		peer.Need(s, removed.Kill())
+		s.startEtcd(peer.EtcdOptions{Addr: a})
+		for range 4 { // each start is an election, so the stranger leads in a later term
+			peer.Need(s, s.etcd.Restart())
+		}
+		s.finds("Q19", a+" belongs to another etcd")
+		for range 10 {
+			s.create("/beside-a-stranger", zk.FlagSequence)
+		}
+		s.refuses(s.servers[1], "different clusters ("+a+" to ")
 		use(b, c)
 		s.finds("", "survives no failure")
 	})

@@ -162,3 +162,32 @@ func (s *site) create(path string, flags int32) *zk.Conn {
 	s.must(c.Create(path, nil, flags, zk.WorldACL(zk.PermAll)))
 	return c
 }
+
+// point gives a server other endpoints from its next start on.
+func point(h *peer.Hquorum, endpoints ...string) {
+	h.Drop("--etcd-endpoints")
+	h.Replace(h.Binary(), "--etcd-endpoints", strings.Join(endpoints, ","))
+}
+
+// refuses checks that a server does not start, and returns its last words, which must contain a text.
+func (s *site) refuses(h *peer.Hquorum, text string) string {
+	s.Helper()
+	err := h.Restart()
+	said := h.LogTail(1)
+	if err == nil || !strings.Contains(said, text) {
+		s.Fatalf("the start has ended with %v, and the log with %s; want a refusal with %q", err, said, text)
+	}
+	return said
+}
+
+// printed returns the arguments of the commands in a message.
+func (s *site) printed(message string) (commands [][]string) {
+	s.Helper()
+	for _, found := range regexp.MustCompile("`hquorum ([^`]+)`").FindAllStringSubmatch(message, -1) {
+		commands = append(commands, strings.Fields(found[1]))
+	}
+	if commands == nil {
+		s.Fatalf("got the message %s; want one with a command", message)
+	}
+	return commands
+}

@@ -1,0 +1,134 @@
+package server
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"time"
+
+	"github.com/hquorum/hquorum/internal/base/patience"
+	"github.com/hquorum/hquorum/internal/server/instance"
+	"github.com/hquorum/hquorum/internal/shim/record"
+	"github.com/hquorum/hquorum/internal/shim/replica"
+	"github.com/hquorum/hquorum/internal/shim/rollback"
+	"github.com/hquorum/hquorum/shim"
+	"github.com/hquorum/hquorum/shim/store"
+	"github.com/hquorum/hquorum/shim/store/etcd"
+	"github.com/hquorum/hquorum/shim/znode"
+)
+
+// lastSeen is the content of the file SEEN, in which a server on an external etcd remembers the last state of the
+// tree, so that it recognises a restored or emptied etcd at its next start.
+type lastSeen struct {
+	Prefix string `json:"prefix"`
+	rollback.Mark
+	// Disputed means that other servers have served without that state. Only the operator can decide then. Otherwise
+	// a supervisor would keep starting this server until it happens to find the others away.
+	Disputed bool `json:"disputed,omitempty"`
+}
+
+func (p *process) seenFile() string { return filepath.Join(p.externalDir, "SEEN") }
+
+// readSeen returns the zero value if the server remembers nothing about its prefix.
+func (p *process) readSeen() (seen lastSeen) {
+	if p.externalDir == "" {
+		return seen
+	}
+	text, _ := os.ReadFile(p.seenFile()) // a file that cannot be read is no evidence
+	err := json.Unmarshal(text, &seen)
+	if err != nil || seen.Prefix != p.Config.External.Prefix {
+		return lastSeen{}
+	}
+	return seen
+}
+
+func (p *process) writeSeen(seen lastSeen) error {
+	text, _ := json.Marshal(seen) // plain data
+	return overwrite(p.seenFile(), text)
+}
+
+// keepSeen updates the file every second. It ignores errors, because a stale file only weakens the check.
+func (p *process) keepSeen(ctx context.Context) {
+	written := znode.Zxid(-1)
+	eachSecond(ctx, func() {
+		now := time.Now().Truncate(time.Second).Add(time.Second) // without a fraction, the file keeps its length
+		seen := lastSeen{Prefix: p.Config.External.Prefix, Mark: rollback.MarkOf(p.server.Parts().Replica, now)}
+		if seen.Zxid == written {
+			return
+		}
+		if err := p.writeSeen(seen); err == nil {
+			written = seen.Zxid
+		}
+	})
+}
+
+// compareWithSeen refuses an external etcd that has lost the whole tree. If etcd lacks only the last writes that this
+// server has seen, it reports the loss, and returns their last zxid.
+func (p *process) compareWithSeen(ctx context.Context, s *instance.Instance) (floor znode.Zxid, err error) {
+	seen := p.readSeen()
+	claim, err := rollback.Check(ctx, s.Store, seen.Mark)
+	gone := errors.Is(err, rollback.ErrEmpty) || errors.Is(err, rollback.ErrForeign)
+	switch {
+	case errors.Is(err, shim.ErrDamaged): // loading looks for an intact copy, and says what to do
+		return 0, nil
+	case err != nil && !gone:
+		return 0, err
+	case claim != nil:
+		return seen.Zxid, p.reportLoss(ctx, claim, seen)
+	case p.Join != nil: // it copies a tree
+		return 0, nil
+	case gone:
+		return 0, p.requireRestored(ctx, s, "this server had a tree before", "remove "+p.seenFile())
+	case seen.Zxid == 0 && p.Config.RequireData && p.ports.relay != nil:
+		// Every server with a relay stores this key. Jobs do not.
+		unserved, err := replica.Holds(ctx, s.Store, store.Compare{Key: record.RelayKey})
+		if !unserved {
+			return 0, err
+		}
+		return 0, p.requireRestored(ctx, s, "--require-data is set", "start once without that option")
+	}
+	return 0, nil
+}
+
+// requireRestored refuses a prefix whose tree does not come from a snapshot or from a ZooKeeper. Every release writes
+// the meta key once when it founds an empty tree, and at least twice when it restores one.
+func (p *process) requireRestored(ctx context.Context, s *instance.Instance, why, accept string) error {
+	ctx, cancel := context.WithTimeout(ctx, patience.Silence)
+	defer cancel()
+	meta, err := s.Backend.Client.Get(ctx, p.Config.External.Prefix+record.MetaKey)
+	found := "there is no data"
+	switch {
+	case err != nil:
+		return etcd.Classify(err, store.ErrUnavailable)
+	case len(meta.Kvs) == 0:
+	case meta.Kvs[0].Version > 1:
+		return nil
+	default:
+		found = "another program has founded a new tree"
+	}
+	return fmt.Errorf("%s in %s, but %s: if etcd has lost the tree, %s; to continue with what is there, %s",
+		found, p.Config.Location(), why, rescueAdvice(p.Config), accept)
+}
+
+// reportLoss lets the quorum end its old sessions, unless other servers dispute the claim.
+func (p *process) reportLoss(ctx context.Context, claim *rollback.Claim, seen lastSeen) error {
+	if claim.Noted || p.Config.Restored {
+		return claim.Note(ctx)
+	}
+	if !seen.Disputed {
+		const why = "etcd lacks writes that this server has seen: finding out whether other servers serve it"
+		p.Log.Warn().Msg(why)
+		p.starting.setReason(why)
+		err := claim.Report(ctx, patience.For(p.Config.TickTime))
+		if !errors.Is(err, rollback.ErrDisputed) {
+			return err
+		}
+		seen.Disputed = true
+		_ = p.writeSeen(seen) // without the file, the next start asks again
+	}
+	return fmt.Errorf("%w: if it has used a copy of etcd, as in a rehearsal, remove %s; if this etcd was restored "+
+		"from a backup, start once with --restored, which ends all older sessions", rollback.ErrDisputed, p.seenFile())
+}
