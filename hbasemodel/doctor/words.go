@@ -62,7 +62,7 @@ func departureVerb(d *hbasemodel.Leaver) string {
 
 // endsAfter completes the advice of a rule about an event, which nobody can undo.
 func endsAfter(d time.Duration) string {
-	return " The problem is reported until this has not happened for " + duration.Text(d) + "."
+	return " The problem clears " + duration.Text(d) + " after it last occurred."
 }
 
 // few bounds a list of paths.

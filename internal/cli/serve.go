@@ -105,6 +105,7 @@ func (s *serving) run(cmd *cobra.Command) error {
 	}
 	found.Warnings = append(found.Warnings, image...)
 	if s.printConfig {
+		found.Warnings = append(found.Warnings, found.CompareSessions(s.options)...)
 		return printEffective(cmd, s.options, s.settings(cmd), found.Warnings)
 	}
 	if err := s.options.CheckDir(); err != nil {

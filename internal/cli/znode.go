@@ -29,7 +29,7 @@ shows other data only if everybody may read it. Use hquorum zk get for data that
 		Example: `  hquorum znode /hbase/master
   hquorum znode /hbase/meta-region-server -o json | jq .decoded.message
   hquorum znode /hbase/running --hex
-  hquorum znode /hbase/hbaseid --raw | protoc --decode_raw`,
+  hquorum znode /hbase/hbaseid --raw > hbaseid.bin`,
 		Args: cobra.ExactArgs(1),
 	}
 	flags := cmd.Flags()

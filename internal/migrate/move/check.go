@@ -272,7 +272,7 @@ func (m *Move) checkLimits(said map[string]string) Event {
 	}
 	text := strings.Join(differ, ", ")
 	if longest, _ := strconv.ParseInt(said["maxSessionTimeout"], 10, 64); longest < c.MaxSessionTimeout.Milliseconds() {
-		text += "; programs that ask for long sessions, such as Hive, will stay registered longer after a crash"
+		text += "; " + config.LongerSessions
 	}
 	return warning(text, "to keep ZooKeeper's values: hquorum join "+strings.Join(flags, " "))
 }

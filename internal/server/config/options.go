@@ -137,7 +137,8 @@ func (o *Options) Register(fs *pflag.FlagSet) {
 		in(storageGroup).shared().bareFrom(minQuotaBytes)
 
 	millisVar(fs, &o.TickTime, "tick-time", 2*time.Second, time.Millisecond,
-		"ZooKeeper's tickTime: the default lower bound of session timeouts is two ticks").
+		"ZooKeeper's tickTime. It sets the default shortest session (2 ticks), how stale a read may be (2), how long "+
+			"etcd may be silent (5), and when a server counts as dead (2 ticks and 2s)").
 		in(zooKeeperGroup).zooKey("tickTime").shared().bareFrom(50)
 	millisVar(fs, &o.MinSessionTimeout, "min-session-timeout", 0, 0, "shortest session timeout granted; 0: two ticks").
 		in(zooKeeperGroup).zooKey("minSessionTimeout").shared().bareFrom(1000)

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/spf13/pflag"
 	"go.yaml.in/yaml/v3"
@@ -25,6 +26,8 @@ type Sources struct {
 
 // Found holds what Fill has learned from the sources, apart from the options' values.
 type Found struct {
+	// maxSession is the longest session that a ZooKeeper with this zoo.cfg grants, or 0 if that is not known.
+	maxSession time.Duration
 	// Warnings lists the settings that were read, but have no effect in hquorum.
 	Warnings []string
 	// Servers is the number of servers in the zoo.cfg, or 0.

@@ -77,6 +77,7 @@ func readZooCfg(path string) (*zooCfg, error) {
 			return nil, fmt.Errorf("%s: %w", path, err)
 		}
 	}
+	z.maxSession = z.longestSession()
 	z.ignored = slices.Sorted(slices.Values(ignored))
 	z.Servers, z.ServersKey = len(z.servers), z.written(serverLines)
 	z.Ensemble = z.servers.clientAddresses(cmp.Or(bare(z.said["clientPort"]), bare(z.said["secureClientPort"]), "2181"))
