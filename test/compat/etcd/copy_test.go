@@ -12,6 +12,7 @@ import (
 
 	"github.com/hquorum/hquorum/internal/testkit/poll"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
+	"github.com/hquorum/hquorum/test/harness/link"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
@@ -65,6 +66,28 @@ func TestVisitorOfACopyStopsOnlyItself(t *testing.T) {
 	s.restartServers()
 	s.finds("", "")
 	poll.UntilNil(s, patience, "the lock", func() error { _, err := holder.Set("/lock", nil, -1); return err })
+}
+
+// A load balancer or a DNS name takes a running server from the copy to the real etcd.
+func TestRunningVisitorStopsOnlyItself(t *testing.T) {
+	suite.In(t, suite.Compat)
+	s := newSite(t)
+	holder := s.create("/lock", zk.FlagEphemeral)
+	rehearsal := s.clone()
+	balancer, err := link.New(rehearsal.etcd.Endpoint(), link.Options{})
+	peer.Need(s, err)
+	rehearsal.serve(balancer.Addr())
+	rehearsal.create("/trial", 0).Close()
+
+	peer.Need(s, balancer.Close())
+	balancer, err = link.New(s.etcd.Endpoint(), link.Options{Listen: balancer.Addr()})
+	peer.Need(s, err)
+	peer.EndWith(s, balancer.Close)
+	for _, visitor := range rehearsal.servers {
+		poll.Until(s, patience, "the visitor's verdict", func() bool { return visitor.Said("other servers serve") })
+	}
+	s.must(holder.Set("/lock", nil, -1))
+	s.create("/after", 0)
 }
 
 // The copy names the real quorum's writer, and has the secret that this writer accepts.
