@@ -14,7 +14,7 @@ import (
 // someIncident holds the parameters of …/incident.
 type someIncident struct {
 	ClusterInput
-	Since time.Time `query:"since" doc:"the start, at most 24 hours before the end; default: one hour before"`
+	Since time.Time `query:"since" doc:"the start, at most 8 days before the end; default: one hour before"`
 }
 
 // incident registers …/incident.
@@ -27,7 +27,8 @@ func (s *service) incident(api huma.API) {
 			return nil, err
 		}
 		if s.l.Now().Sub(in.Since) > lookout.LongestIncident {
-			return nil, huma.Error422UnprocessableEntity("an incident covers 24 hours at most: give an earlier end (at) or a later start (since)")
+			return nil, huma.Error422UnprocessableEntity(
+				"an incident covers 8 days at most: give an earlier end (at) or a later start (since)")
 		}
 		i, err := s.l.Incident(ctx, in.parent(), in.Since)
 		if errors.Is(err, hbasemodel.ErrNoCluster) {

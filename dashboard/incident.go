@@ -2,8 +2,10 @@ package dashboard
 
 import (
 	"errors"
+	"sort"
 	"time"
 
+	"github.com/hquorum/hquorum/hbasemodel/doctor"
 	"github.com/hquorum/hquorum/internal/base/duration"
 	"github.com/hquorum/hquorum/internal/hbase/report"
 	"github.com/hquorum/hquorum/lookout"
@@ -34,7 +36,7 @@ func (v *pageView) Incident() (incidentView, error) {
 	case since.After(v.now):
 		return incidentView{}, unanswered{errors.New("the start is after the end")}
 	case v.now.Sub(since) > lookout.LongestIncident:
-		return incidentView{}, unanswered{errors.New("an incident covers 24 hours at most: choose a shorter time")}
+		return incidentView{}, unanswered{errors.New("an incident covers 8 days at most: choose a shorter time")}
 	}
 	i, err := answered(v.board.l.Incident(v.ctx, v.Cluster, since))
 	if err != nil {
@@ -55,6 +57,8 @@ func (v *pageView) Incident() (incidentView, error) {
 type stripe struct {
 	X, Width     float64
 	Level, Title string
+	// Outage is the index of the outage to which it leads, or -1.
+	Outage int
 }
 
 const barWidth = 1000
@@ -64,15 +68,36 @@ func (incidentView) Marks() []report.Mark { return report.Marks }
 
 // Stripes returns the bar, the most important verdicts last, so that a short outage is drawn over its neighbours.
 func (n incidentView) Stripes() (all []stripe) {
-	scale := barWidth / n.To.Sub(n.From).Seconds()
+	from := n.BarFrom()
+	scale := barWidth / n.To.Sub(from).Seconds()
 	for _, m := range report.Marks {
 		for _, p := range n.Verdicts {
-			if lasted := p.Until.Sub(p.From); p.State == string(m.State) {
+			if lasted := p.Until.Sub(p.From); p.State == string(m.State) && !p.From.Before(from) {
 				width := max(lasted.Seconds()*scale, minProblemWidth)
-				x := min(p.From.Sub(n.From).Seconds()*scale, barWidth-width)
-				all = append(all, stripe{x, width, m.Level, m.Name + " for " + duration.Text(lasted)})
+				x := min(p.From.Sub(from).Seconds()*scale, barWidth-width)
+				all = append(all, stripe{x, width, m.Level, m.Name + " for " + duration.Text(lasted), n.outageIn(p)})
 			}
 		}
 	}
 	return all
+}
+
+// outageIn returns the index of the outage that explains a period, or -1. Of those that are severe enough, that is the
+// last one under way at its start, or else the first one within it.
+func (n incidentView) outageIn(p lookout.Period) int {
+	found := -1
+	if p.State != string(lookout.Warning) && p.State != string(lookout.Critical) {
+		return found
+	}
+	end := sort.Search(len(n.Outages), func(i int) bool { return !n.Outages[i].Time.Before(p.Until) })
+	for i := end - 1; i >= 0; i-- {
+		o := &n.Outages[i]
+		if o.Severity.Rank() <= doctor.Severity(p.State).Rank() && (o.Until.IsZero() || o.Until.After(p.From)) {
+			found = i
+		}
+		if found >= 0 && !o.Time.After(p.From) {
+			break
+		}
+	}
+	return found
 }

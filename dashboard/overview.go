@@ -167,5 +167,8 @@ func (v *pageView) SinceLoss() string {
 	if v.now.Sub(v.Snapshot.Departures.Rows[0].Left) < 30*time.Minute {
 		return "1h"
 	}
+	if v.now.Sub(v.Snapshot.Departures.Rows[0].Left) > 23*time.Hour {
+		return "168h"
+	}
 	return "24h"
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/doctor"
+	"github.com/hquorum/hquorum/internal/hbase/incident"
 )
 
 // Anomalies is the assessment of a cluster: what is wrong with it, and the verdict.
@@ -30,9 +31,14 @@ type Anomalies struct {
 	// Examined is when, the zero time where it was not yet.
 	Examined time.Time `json:"examined,omitzero"`
 
-	evidence Verdict   // the result of gather
-	steady   time.Time // since when the evidence and the list of problems have been as they are
-	course   course
+	evidence  Verdict // the result of gather
+	course    course
+	announced []doctor.Anomaly // see Lookout.announce
+
+	// Only a view of the past has these.
+	outline   outline
+	replayed  []incident.Problem // all that the replay has seen end
+	undecided []doctor.Anomaly   // they have just gone out of sight
 }
 
 // unexamined returns the assessment of a cluster that the doctor has not seen yet.
@@ -62,8 +68,11 @@ func (l *Lookout) Anomalies(parent string) (*Anomalies, error) {
 	if l.checkup.latest(parent) == nil {
 		l.examineNow()
 	}
-	a := *l.withProbed(cmp.Or(l.checkup.latest(parent), unexamined(parent)))
+	a := *cmp.Or(l.checkup.latest(parent), unexamined(parent))
 	a.Verdict = decide(l.aged(a.evidence), a.Rows)
+	if r, recorded := l.records(l.Now())[parent]; recorded {
+		a.addRecord(r)
+	}
 	return &a, nil
 }
 

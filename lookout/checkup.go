@@ -10,6 +10,7 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/doctor"
 	"github.com/hquorum/hquorum/internal/base/supervisor"
+	"github.com/hquorum/hquorum/internal/hbase/incident"
 )
 
 // checkup looks for anomalies in all clusters.
@@ -150,17 +151,11 @@ func (l *Lookout) examineOne(parent string, parents []string, known facts) (chan
 	report := c.examiners[parent].Examine(x)
 	found := &Anomalies{
 		Cluster: parent, Rows: report.Anomalies, Pending: report.Pending, NotExamined: report.NotExamined, Examined: now,
-		Silenced: report.Silenced, evidence: gather(x), steady: now,
+		Silenced: report.Silenced, evidence: gather(x),
 	}
-	verdict, watched := decide(l.aged(found.evidence), found.Rows), l.State().Since
+	before := c.latest(parent)
+	l.carryOn(found, cmp.Or(before, found), x, report)
 	c.mu.Lock()
-	before := c.anomalies[parent]
-	if !l.IsPast() {
-		found.course = cmp.Or(before, found).course.extended(verdict.State, now, watched)
-	}
-	if found.agrees(before) {
-		found.steady = before.steady
-	}
 	c.remember(found, before, report.Cleared)
 	c.anomalies[parent] = found
 	c.mu.Unlock()
@@ -168,4 +163,19 @@ func (l *Lookout) examineOne(parent string, parents []string, known facts) (chan
 	l.report(hbasemodel.AnomalyDoubtful, report.Doubtful, now)
 	l.report(hbasemodel.AnomalyRaised, report.Raised, now)
 	return !found.same(before)
+}
+
+// carryOn adds an examination to what is known about the time before it.
+func (l *Lookout) carryOn(found, before *Anomalies, x *doctor.Case, report *doctor.Report) {
+	if l.IsPast() {
+		found.outline, found.replayed = outlineOf(x.Snapshot), before.replayed
+		for _, a := range report.Cleared {
+			found.replayed = append(found.replayed, incident.Problem{Anomaly: a, Over: x.Now})
+		}
+		return
+	}
+	verdict := decide(l.aged(found.evidence), found.Rows)
+	found.course = before.course.extended(verdict.State, x.Now, l.State().Since)
+	found.announced = l.announce(before.announced, found.Rows, x.Now)
+	l.recordCluster(x, verdict, report)
 }

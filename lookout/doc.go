@@ -17,6 +17,9 @@
 // remembered for a day, and Recall takes it over from an earlier process. Changes tells
 // whoever shows all this when to look again.
 //
+// In a server with a history, each examination is also recorded there. A view of the past shows that record, and
+// judges the replayed znodes only where nobody watched.
+//
 // Each examination stores one assessment of a cluster, its Anomalies. Function decide makes its Verdict, and every
 // screen, exit code and metric only shows that.
 //

@@ -35,13 +35,18 @@ func (c *checkup) remember(found, before *Anomalies, cleared []doctor.Anomaly) {
 	if before != nil {
 		found.Ended, found.EndedCut = append(found.Ended, before.Ended...), before.EndedCut
 	}
-	tooOld := func(resolved time.Time) bool { return found.Examined.Sub(resolved) > maxEndedAge }
-	found.Ended = slices.DeleteFunc(found.Ended, func(e Ended) bool { return tooOld(e.Over) })
-	if len(found.Ended) > MaxEnded {
-		found.Ended, found.EndedCut = found.Ended[:MaxEnded], later(found.EndedCut, found.Ended[MaxEnded].Over)
+	found.trimEnded()
+}
+
+// trimEnded drops the resolved anomalies that are too old or too many.
+func (a *Anomalies) trimEnded() {
+	tooOld := func(resolved time.Time) bool { return a.Examined.Sub(resolved) > maxEndedAge }
+	a.Ended = slices.DeleteFunc(a.Ended, func(e Ended) bool { return tooOld(e.Over) })
+	if len(a.Ended) > MaxEnded {
+		a.Ended, a.EndedCut = a.Ended[:MaxEnded], later(a.EndedCut, a.Ended[MaxEnded].Over)
 	}
-	if tooOld(found.EndedCut) {
-		found.EndedCut = time.Time{}
+	if tooOld(a.EndedCut) {
+		a.EndedCut = time.Time{}
 	}
 }
 
@@ -82,12 +87,13 @@ func (l *Lookout) Recall(earlier *Lookout) {
 	c.running.Lock()
 	defer c.running.Unlock()
 	for _, cluster := range earlier.model.Clusters() {
-		known := earlier.checkup.latest(cluster.Parent)
-		if known == nil {
+		known, err := earlier.Anomalies(cluster.Parent)
+		if err != nil {
 			continue
 		}
+		open := append(without(known.undecided, known.Rows), known.Rows...)
 		c.mu.Lock()
-		c.recalled[cluster.Parent] = slices.DeleteFunc(slices.Clone(known.Rows), func(a doctor.Anomaly) bool {
+		c.recalled[cluster.Parent] = slices.DeleteFunc(open, func(a doctor.Anomaly) bool {
 			return a.Early
 		})
 		next := *cmp.Or(c.anomalies[cluster.Parent], unexamined(cluster.Parent))

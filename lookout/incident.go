@@ -18,6 +18,8 @@ type Incident struct {
 	To      time.Time `json:"to"`
 	// Known is the time from which the account is complete. It is zero if the account is complete from From on.
 	Known time.Time `json:"known,omitzero"`
+	// Overview sums the period up, such as "2 outages, 3 min 7 s in all; watched for 17 of 60 min".
+	Overview string `json:"overview,omitempty" doc:"the period in one line"`
 	// Verdict is the cluster's state at To.
 	Verdict Verdict `json:"verdict" doc:"the state at the end"`
 	// Severity is that of the worst that happened, even if it is over. It is empty if nothing bad happened.
@@ -45,8 +47,8 @@ type Incident struct {
 	Normal []string `json:"normal"`
 }
 
-// LongestIncident is the longest span of an Incident. A view of the past replays that much history before its moment.
-const LongestIncident = 24 * time.Hour
+// LongestIncident is the longest span of an Incident: a week, from any time of its first day.
+const LongestIncident = 8 * 24 * time.Hour
 
 // Incident returns what happened to the cluster under parent between from and Now. An error is hbasemodel.ErrNoCluster,
 // or says why the quorum could not answer.
@@ -61,7 +63,7 @@ func (l *Lookout) Incident(ctx context.Context, parent string, from time.Time) (
 	}
 	i := &Incident{Cluster: parent, From: from, To: l.Now(), Verdict: wrong.Verdict}
 	f := &incident.Facts{
-		From: from, To: i.To, Snapshot: s, Sessions: l.knownSessions(ctx), Readiness: l.readiness(parent),
+		From: from, To: i.To, Snapshot: s, Sessions: l.knownSessions(ctx),
 		Headline: wrong.Verdict.Headline, Members: l.memberEvents(from, i.To),
 	}
 	l.collectProblems(f, i, wrong)
@@ -77,6 +79,7 @@ func (l *Lookout) Incident(ctx context.Context, parent string, from time.Time) (
 	i.Verdicts, i.Open, i.Outages, i.Unusual, i.Routine = t.Verdicts, t.Open, t.Outages, t.Unusual, t.Routine
 	i.Severity, i.Summary, i.Entries, i.Omitted, i.Rows = t.Severity, t.Summary, t.Entries, t.Omitted, t.Rows
 	i.Members, i.Normal, i.Untold = l.MemberEntries(from, i.To), t.Normal, append(i.Untold, t.Untold...)
+	i.Overview = t.Overview
 	return i, nil
 }
 

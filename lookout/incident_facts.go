@@ -1,7 +1,6 @@
 package lookout
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -22,21 +21,17 @@ func (l *Lookout) collectProblems(f *incident.Facts, i *Incident, found *Anomali
 	for _, a := range found.Rows {
 		f.Problems = append(f.Problems, incident.Problem{Anomaly: a})
 	}
-	for _, e := range found.Ended {
-		if !e.Over.Before(f.From) {
-			f.Problems = append(f.Problems, incident.Problem(e))
-		}
+	collect := l.collectRemembered
+	if l.IsPast() {
+		collect = l.collectRecorded
 	}
-	present := l.Latest()
-	if m := present.Members(); m != nil && present.Now().Sub(f.To) < maxReplayTime {
-		f.MemberProblems = m.Problems
-	}
-	latest := cmp.Or(present.checkup.latest(i.Cluster), found)
-	f.Verdicts = latest.course.periods()
-	forgotten := present.forgotten(f.From, f.To, found)
+	forgotten := collect(f, found)
+	f.Problems = slices.DeleteFunc(f.Problems, func(p incident.Problem) bool {
+		return !p.Over.IsZero() && p.Over.Before(f.From)
+	})
 	f.Forgotten, i.Untold = len(forgotten) > 0 || found.Examined.IsZero(), append(i.Untold, forgotten...)
 	skipped := map[string]bool{}
-	for _, n := range latest.NotExamined {
+	for _, n := range found.NotExamined {
 		skipped[n.Rule] = true
 	}
 	if len(skipped) > 0 {
@@ -45,17 +40,46 @@ func (l *Lookout) collectProblems(f *incident.Facts, i *Incident, found *Anomali
 	}
 }
 
+const onlyCalls = "Outages that only calls to HBase show, such as offline regions"
+
+// collectRecorded adds what the history has of the doctor's work, and says what that lacks.
+func (l *Lookout) collectRecorded(f *incident.Facts, found *Anomalies) (lacks []string) {
+	records := l.records(f.From)
+	r := records[found.Cluster]
+	f.Problems, f.MemberProblems = append(f.Problems, found.over(r)...), records[""].Found
+	f.Verdicts, f.Readiness = r.Verdicts, r.Masters
+	switch {
+	case r.Watched(f.From, f.To):
+		return nil
+	case len(records) == 0 && l.Latest().IsPast():
+		return []string{onlyCalls + ": the files do not record them."}
+	}
+	return []string{onlyCalls + ", while this server did not watch. Another member may know."}
+}
+
+// collectRemembered is collectRecorded for a Lookout without a history.
+func (l *Lookout) collectRemembered(f *incident.Facts, found *Anomalies) (lacks []string) {
+	for _, e := range found.Ended {
+		f.Problems = append(f.Problems, incident.Problem{Anomaly: e.Anomaly, Over: e.Over})
+	}
+	if m := l.Members(); m != nil {
+		f.MemberProblems = m.Problems
+	}
+	f.Verdicts, f.Readiness = found.course.periods(), map[int64]*hbasemodel.Readiness{}
+	for _, t := range f.Snapshot.Terms.Rows {
+		f.Readiness[t.Epoch] = t.Readiness
+	}
+	return l.forgotten(f.From, f.To, found)
+}
+
 // forgotten says which problems between two times this Lookout may not know.
 func (l *Lookout) forgotten(from, to time.Time, found *Anomalies) (all []string) {
 	first := func(until time.Time) string { return "the first " + duration.Text(min(until.Sub(from), to.Sub(from))) }
-	const called = "Outages that only calls to HBase show, such as offline regions"
-	switch dayAgo := l.Now().Add(-maxEndedAge - maxReplayTime); {
-	case l.IsPast():
-		all = append(all, called+": the files do not record them.")
+	switch dayAgo := l.Now().Add(-maxEndedAge - time.Minute); {
 	case l.began.After(later(from, dayAgo)):
-		all = append(all, called+", in "+first(l.began)+": this process started later. Another member may know.")
+		all = append(all, onlyCalls+", in "+first(l.began)+": this process started later. Another member may know.")
 	case dayAgo.After(from):
-		all = append(all, called+", in "+first(dayAgo)+": they are kept for a day.")
+		all = append(all, onlyCalls+", in "+first(dayAgo)+": they are kept for a day.")
 	}
 	if cut := found.EndedCut; !cut.IsZero() && !cut.Before(from) {
 		all = append(all, fmt.Sprintf("Some problems of %s: only the latest %d are kept.", first(cut), MaxEnded))
@@ -159,20 +183,6 @@ func (l *Lookout) knownSessions(ctx context.Context) []*hbasemodel.Session {
 	return all
 }
 
-// readiness returns what the cluster's masters last reported about their initialization, by epoch. The history does
-// not record calls to HBase, so this always comes from the Lookout of the present.
-func (l *Lookout) readiness(parent string) map[int64]*hbasemodel.Readiness {
-	terms, err := l.Latest().model.Terms(parent)
-	if err != nil { // the cluster has been removed since
-		return nil
-	}
-	byEpoch := map[int64]*hbasemodel.Readiness{}
-	for _, t := range terms.Rows {
-		byEpoch[t.Epoch] = t.Readiness
-	}
-	return byEpoch
-}
-
 // loads returns how busy each member was during an incident. A server that runs alone has the empty name.
 func (l *Lookout) loads(ctx context.Context, i *Incident) (map[string][]hbasemodel.Load, error) {
 	teller, tells := l.o.Quorum.(hbasemodel.Loads)
@@ -180,14 +190,18 @@ func (l *Lookout) loads(ctx context.Context, i *Incident) (map[string][]hbasemod
 		return map[string][]hbasemodel.Load{}, nil
 	}
 	since := i.From.Add(-time.Minute)
+	// A minute is recorded only when it is over, and may then have trouble from after the incident.
+	unfinished := func(l hbasemodel.Load) bool {
+		return !l.At.Before(i.To) || l.Away == 0 && l.At.Add(time.Minute).After(i.To)
+	}
 	census := l.Latest().o.Census
 	if census == nil || len(census.Membership().Members) < 2 {
 		own, err := teller.Loads(since)
-		return map[string][]hbasemodel.Load{"": own}, err
+		return map[string][]hbasemodel.Load{"": slices.DeleteFunc(own, unfinished)}, err
 	}
 	all, missing := census.Loads(ctx, since)
 	for name, loads := range all {
-		all[name] = slices.DeleteFunc(loads, func(l hbasemodel.Load) bool { return !l.At.Before(i.To) })
+		all[name] = slices.DeleteFunc(loads, unfinished)
 	}
 	if len(missing) > 0 {
 		i.Untold = append(i.Untold, "The load of "+strings.Join(missing, ", ")+", which did not answer.")

@@ -13,6 +13,7 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel/doctor"
 	"github.com/hquorum/hquorum/internal/base/pause"
 	"github.com/hquorum/hquorum/internal/base/supervisor"
+	"github.com/hquorum/hquorum/internal/hbase/logbook"
 )
 
 // Options of a Lookout. Quorum is required.
@@ -46,6 +47,9 @@ type Lookout struct {
 	o     Options
 	model *hbasemodel.Model
 	began time.Time
+	// book may be nil. lastDay reads from it, once, the day before a moment of the past.
+	book    *logbook.Book
+	lastDay func() map[string]logbook.Record
 
 	parts   atomic.Pointer[supervisor.Supervisor]
 	effort  atomic.Int32 // see effortOf
@@ -121,6 +125,10 @@ func New(o Options) *Lookout {
 		checkup: newCheckup(), changes: changes{next: make(chan struct{})}, dirty: make(chan struct{}, 1), woken: make(chan struct{}, 1),
 		state: State{Phase: Starting, Since: o.Now()},
 	}
+	l.book = logbookOf(o)
+	l.lastDay = sync.OnceValue(func() map[string]logbook.Record {
+		return l.book.Read(l.Now().Add(-maxEndedAge), l.Now())
+	})
 	l.parts.Store(supervisor.New(o.Log))
 	return l
 }
@@ -140,6 +148,9 @@ func (l *Lookout) Run(ctx context.Context) error {
 	var group supervisor.Group
 	group.Go(ctx, func() { parts.Part("doctor").Run(ctx, l.examineOften) })
 	group.Go(ctx, func() { parts.Part("doctor").Run(ctx, l.askOften) })
+	if l.book != nil {
+		group.Go(ctx, func() { parts.Part("history").Run(ctx, l.book.Run) })
+	}
 	parts.Part("model").Run(ctx, l.follow)
 	group.Wait()
 	return ctx.Err()
@@ -150,6 +161,9 @@ func (l *Lookout) follow(ctx context.Context) {
 	hbasemodel.Follow(ctx, l.o.Quorum, l.sink(ctx), func(why error, began bool) {
 		l.live.Store(false)
 		l.enter(Gone, why.Error(), why)
+		if l.book != nil {
+			l.book.Interrupt(l.Now())
+		}
 		if began {
 			l.o.Log.Warn().Err(why).Msg("the quorum is away")
 		}

@@ -10,6 +10,7 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel/doctor"
 	"github.com/hquorum/hquorum/internal/base/supervisor"
 	"github.com/hquorum/hquorum/internal/hbase/incident"
+	"github.com/hquorum/hquorum/internal/hbase/logbook"
 )
 
 // Census knows the members of a quorum, and asks each for what it alone knows about its clients.
@@ -85,13 +86,17 @@ func (l *Lookout) examineMembers(m *hbasemodel.Membership) *doctor.Report {
 	if l.o.Quorum != nil && !l.checkup.finds("Z3") { // which reports all refused logins
 		c.Traffic, _ = l.allTraffic(context.Background()) // a member has that in memory
 	}
-	return l.own.examiner.Examine(c)
+	report := l.own.examiner.Examine(c)
+	l.own.announced = l.announce(l.own.announced, report.Anomalies, c.Now)
+	l.record(logbook.Examination{At: c.Now}, report)
+	return report
 }
 
 // ownCheckup examines the quorum itself. Unlike the clusters' checkup, it never waits for the quorum.
 type ownCheckup struct {
-	mu       sync.Mutex
-	examiner *doctor.Examiner
+	mu        sync.Mutex
+	examiner  *doctor.Examiner
+	announced []doctor.Anomaly // see Lookout.announce
 }
 
 // MemberEntries returns the events of the quorum itself between two times, the oldest first.

@@ -54,6 +54,8 @@ func departureVerb(d *hbasemodel.Leaver) string {
 	switch {
 	case d.Crashed, d.Exit != "", !d.Failed():
 		return d.Words()
+	case d.Paused:
+		return "timed out in a pause"
 	case d.Cause == hbasemodel.CauseExpired, d.Cause == hbasemodel.CauseShimDied:
 		return "timed out"
 	}

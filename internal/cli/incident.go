@@ -28,12 +28,13 @@ func incidentCommand(e environment) *cobra.Command {
 	var all bool
 	cmd := &cobra.Command{
 		Use: "incident", Short: "Show on one page what happened last night",
-		Long: `Begins with a bar of the verdict over time, and with what is wrong at the end. Then it lists each
-outage with its start, length, cause and cure, and then routine work. Events that belong together,
-such as a rolling restart, are one line. --all lists every event.
+		Long: `Sums the period up, and shows a bar of the verdict over time and what is wrong at the end. Then it
+lists each outage with its start, length, cause and cure, and then routine work. Events that belong
+together, such as a rolling restart, are one line. --all lists every event.
 
 An hquorum server keeps the last week. --zk-data goes back to a ZooKeeper's oldest snapshot.`,
 		Example: `  hquorum incident                                # the last hour
+  hquorum incident --since "1 week ago"
   hquorum incident --since 03:00 --until 03:40 -o markdown
   hquorum incident --around "yesterday 03:12" --all --zk-data /var/lib/zookeeper
   hquorum incident -o json | jq -r '.rows[] | [.time, .words, .subject] | @tsv'`,
@@ -67,10 +68,11 @@ An hquorum server keeps the last week. --zk-data goes back to a ZooKeeper's olde
 	cmd.MarkFlagsMutuallyExclusive("around", "since")
 	cmd.MarkFlagsMutuallyExclusive("around", "until")
 	cmd.PreRunE = func(*cobra.Command, []string) error {
+		now := e.now().In(e.zone)
 		if around == "" {
+			o.files.since, _ = past.ParseSince(o.since, now, now) // addSince reports a mistake
 			return nil
 		}
-		now := e.now().In(e.zone)
 		at, err := past.ParseSince(around, now, now)
 		if err != nil {
 			return fmt.Errorf("--around: %w", err)
@@ -87,14 +89,17 @@ An hquorum server keeps the last week. --zk-data goes back to a ZooKeeper's olde
 var toneHues = map[lookout.Tone]hue{lookout.Bad: red, lookout.Good: green}
 
 func showIncident(p *page, r *report.Report) {
-	p.heading(Clean(r.Title()))
+	if r.Overview != "" {
+		p.heading(Clean(r.Overview))
+	}
+	p.line("%s", Clean(r.Title()))
 	if bar := r.Bar(); bar != nil {
 		var signs strings.Builder
 		for _, m := range bar {
 			signs.WriteString(p.paint(cell{m.Sign, cmp.Or(levelHues[m.Level], faint)}))
 		}
 		p.line("%s", signs.String())
-		p.line("%s", p.paint(cell{report.Legend(), faint}))
+		p.line("%s", p.paint(cell{r.Legend(), faint}))
 	}
 	for _, s := range r.Sections {
 		p.line("")

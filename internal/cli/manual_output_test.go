@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -25,15 +26,21 @@ import (
 // transcript matches a block of the manual that names a scene, and shows a command with its output.
 var transcript = regexp.MustCompile("(?s)(```console (\\S+)\n\\$ hquorum ([^\n]+)\n).*?```")
 
-const rs3Aborts = "abort rs3: Failed log close in log roller"
+// outage has the steps to a region server's abort, after which its regions stay offline.
+var outage = []string{
+	"wait 50m", "abort rs3: Failed log close in log roller",
+	`answers {census: {unavailable: [{table: orders, fault: on-dead-server, count: 17,
+		names: [6ec2a1e2a9ad3a2c1f6c2b7f6d4a1c55], since: $now, server: "$rs3"}]}, master: {procedures: {count: 1,
+		rows: [{id: 88, class: ServerCrashProcedure, state: RUNNABLE, server: "$rs3", since: $now}]}}}`, "wait 60s",
+}
 
 // scenes has the steps that lead to each situation in the manual. testdata/scenarios/README.md explains them.
 var scenes = map[string][]string{
 	"healthy": {},
-	"outage": {rs3Aborts, `answers {census: {unavailable: [{table: orders, fault: on-dead-server, count: 17,
-		names: [6ec2a1e2a9ad3a2c1f6c2b7f6d4a1c55], since: $now, server: "$rs3"}]}, master: {procedures: {count: 1,
-		rows: [{id: 88, class: ServerCrashProcedure, state: RUNNABLE, server: "$rs3", since: $now}]}}}`, "wait 60s"},
-	"recovered": {rs3Aborts, "wait 3m", "start rs3", "wait 2m", "abort m1", "wait 2s", "elect m2", "wait 10m"},
+	"outage":  outage,
+	"recovered": slices.Concat(outage, []string{
+		"wait 2m", "start rs3", "answers", "wait 2m", "abort m1", "wait 2s", "elect m2", "wait 10m",
+	}),
 }
 
 func TestManualShowsRealOutput(t *testing.T) {

@@ -27,6 +27,7 @@ const readFilesTimeout = time.Hour
 // Files holds the flags that select a ZooKeeper's files and a moment in them.
 type Files struct {
 	dir, logs, at string
+	since         time.Time // see past.Options
 }
 
 // Register adds the flags. at is the name of the flag for the moment.
@@ -53,7 +54,7 @@ func (f *Files) Check(other bool) error {
 
 // Options returns the options for reading the clusters at parents. log receives warnings about unreadable data.
 func (f *Files) Options(parents []string, now time.Time, log zerolog.Logger) (past.Options, error) {
-	o := past.Options{Dir: f.dir, Logs: f.logs, Roots: parents, Log: log}
+	o := past.Options{Dir: f.dir, Logs: f.logs, Since: f.since, Roots: parents, Log: log}
 	if f.logs == "" && datadir.OnlySnapshot(f.dir) {
 		o.Logs = f.dir
 		log.Warn().Msgf("%s has one snapshot and no transaction logs, as after hquorum export; "+

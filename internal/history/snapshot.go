@@ -26,6 +26,10 @@ const (
 	znodeOverheadBytes = 76
 )
 
+// FindingsSize returns the part of a history's size that is set aside for the doctor's findings. It is bounded, because
+// a report may read all of them.
+func FindingsSize(size int64) int64 { return min(size/16, 64<<20) }
+
 // logLimit returns the size of the log at which a snapshot is due. It is at most a quarter of Options.Size.
 func (k *Keeper) logLimit() int64 {
 	return min(max(minLogBytes, logPerSnapshot*k.snapshotBytes()), k.o.Size/4)
@@ -89,7 +93,8 @@ func (w *writer) startSnapshot(ctx context.Context) error {
 			return err
 		}
 	}
-	return errors.Join(datadir.Purge(k.o.Dir, k.o.Age, k.o.Size), w.load.purge(k.o.Age), purgeDepartures(k.o.Dir, oldest))
+	size := k.o.Size - FindingsSize(k.o.Size)
+	return errors.Join(datadir.Purge(k.o.Dir, k.o.Age, size), w.load.purge(k.o.Age), purgeDepartures(k.o.Dir, oldest))
 }
 
 // finishLog writes the waiting transactions up to last, and closes the log. The rest go into the next log.

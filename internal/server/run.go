@@ -292,7 +292,9 @@ func (p *process) serve(running context.Context, group *errgroup.Group) error {
 	takeOrders(p.server, back, p.Config, p.Log)
 	embedded := p.server.Backend.Embedded
 	p.server.Parts().Words.Include(func() admin.Ensemble { return ensembleOf(members.Membership(), embedded) })
-	seen, err := web.Watch(p.server.Server, p.Config.ZnodeParents, p.Config.Silence, members, p.Log)
+	kept := p.Config.History
+	kept.Dir = historyDir(p.Config)
+	seen, err := web.Watch(p.server.Server, kept, p.Config.ZnodeParents, p.Config.Silence, members, p.Log)
 	if err != nil {
 		return err
 	}

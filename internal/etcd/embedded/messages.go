@@ -11,7 +11,7 @@ import (
 
 // logFilter keeps etcd's log to what an operator needs.
 var logFilter = zaplog.Filter{
-	Quiet: quiet, Debug: explained,
+	Quiet: quiet, Debug: explained, Summed: "took too long",
 	Errors: []string{etcderrors.ErrCanceled.Error(), etcderrors.ErrStopped.Error(), tooEarly},
 }
 

@@ -16,7 +16,11 @@ import (
 // is at least as severe as least: of the same words at most 10 lines in 10 s, since one
 // member with a wrong certificate is refused dozens of times a second.
 func New(log zerolog.Logger, least zapcore.Level, f Filter) *zap.Logger {
-	return zap.New(zapcore.NewSamplerWithOptions(bridge{least, f, log}, 10*time.Second, 10, 0))
+	core := zapcore.NewSamplerWithOptions(bridge{least, f, log}, 10*time.Second, 10, 0)
+	if f.Summed != "" {
+		core = summing{core, &sum{words: f.Summed, log: log}}
+	}
+	return zap.New(core)
 }
 
 // Filter lists what is not worth a line. Errors of a canceled context or a closed connection never are.
@@ -24,6 +28,7 @@ type Filter struct {
 	Quiet  map[string]bool // messages that are dropped
 	Debug  map[string]bool // messages that are logged at debug level
 	Errors []string        // messages are dropped if their error ends with one of these
+	Summed string          // warnings that contain these words are summed up
 }
 
 func (f Filter) drops(err string) bool {

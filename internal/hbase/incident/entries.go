@@ -24,6 +24,8 @@ type Entry struct {
 	Details []string `json:"details,omitempty"`
 	// Count is how many events it stands for.
 	Count int `json:"count" doc:"how many events it stands for"`
+	// Told means that the entry belongs to an Episode whose heading or details already say the same.
+	Told bool `json:"told,omitempty" doc:"its outage's text or details already say this"`
 }
 
 // Entry returns an entry for this event alone.
@@ -34,7 +36,9 @@ func (h *Happening) Entry() Entry {
 		e.Text, note = english.Capital(h.New)+" ("+h.Name+"): "+h.Note, ""
 		e.Severity = doctor.Severity(h.New)
 	}
-	if !h.Over.IsZero() {
+	if h.unseen {
+		e.Text += " (last seen after " + duration.Text(h.Over.Sub(h.Time)) + ")"
+	} else if !h.Over.IsZero() {
 		e.Text += " (resolved after " + duration.Text(h.Over.Sub(h.Time)) + ")"
 	}
 	if note != "" {
@@ -146,13 +150,13 @@ func rowsEntry(group []event) Entry {
 }
 
 func (f *Facts) lossEntry(group []event) Entry {
-	var leavers []*hbasemodel.Leaver
-	for _, e := range slices.Backward(group) {
-		leavers = append(leavers, e.left)
+	first, last := group[0], group[len(group)-1].left
+	why := last.Words()
+	if last.Paused && last.Exit == "" {
+		why = "paused"
 	}
-	first, last := group[0], leavers[0]
 	e := Entry{Time: first.from, Tone: toneOf(last), Count: len(group)}
-	e.Text = english.Capital(who(f.Snapshot, leavers, f.Sessions)) + ": " + last.Words() +
+	e.Text = f.who(group) + ": " + why +
 		repeats(group, len(distinct(group, func(e event) string { return address(e.left) })))
 	if last.Failed() {
 		e.Details = []string{strings.TrimPrefix(last.Explanation, last.Words()+": ")}

@@ -133,6 +133,20 @@ func (e event) problem() *doctor.Anomaly {
 	return e.row.problem
 }
 
+// rule returns the rule of the doctor's finding, or "" if the event is something else.
+func (e event) rule() string {
+	if a := e.problem(); a != nil {
+		return a.Rule
+	}
+	return ""
+}
+
+// same reports whether both are copies of one event.
+func (e event) same(other event) bool {
+	return e.row == other.row && e.left == other.left && e.member == other.member && e.gap == other.gap &&
+		e.from.Equal(other.from)
+}
+
 func (e event) consequence() bool { return e.problem() != nil && e.problem().Cause != "" }
 
 // severity returns "" unless the event is a failure.

@@ -121,6 +121,7 @@ type Happening struct {
 	// Only an Incident sets these. problem is the doctor's finding, and created means that a client created the table.
 	problem *doctor.Anomaly
 	created bool
+	unseen  bool // see Problem
 }
 
 // NewHappening puts an event into words.

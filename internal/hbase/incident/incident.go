@@ -25,7 +25,7 @@ type Facts struct {
 	// Headline is that of the verdict at To. Problems are open at To, the worst first, or were resolved after From.
 	Headline string
 	Problems []Problem
-	// Verdicts are in chronological order, and may have gaps.
+	// Verdicts cover the time that was watched, in chronological order.
 	Verdicts []Period
 	// Forgotten means that Problems may lack some.
 	Forgotten bool
@@ -41,6 +41,8 @@ type Facts struct {
 type Problem struct {
 	doctor.Anomaly
 	Over time.Time
+	// Unseen means that nobody saw it end. Over is then when it was last seen.
+	Unseen bool
 }
 
 // Change is what a client did to a znode.
@@ -53,6 +55,7 @@ type Change struct {
 
 // Story has the fields of a lookout.Incident that Tell derives.
 type Story struct {
+	Overview                        string
 	Severity                        doctor.Severity
 	Verdicts                        []Period
 	Outages                         []Episode
@@ -62,7 +65,7 @@ type Story struct {
 	Summary, Normal, Untold         []string
 }
 
-// Episode is an outage. Its Entry says how long it lasted, and has its cause and its cure as details.
+// Episode is an outage. Its Entry says what happened and for how long, and has its cause and its cure as details.
 type Episode struct {
 	Entry
 	// Until is zero if it is not over.

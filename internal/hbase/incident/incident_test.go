@@ -26,7 +26,7 @@ func quietFacts(t *testing.T) *Facts {
 
 func problem(rule string, severity doctor.Severity, from, until int) Problem {
 	a := doctor.Anomaly{Rule: rule, Severity: severity, Summary: "it broke", Message: "It broke.", Since: minute(from)}
-	return Problem{a, minute(until)}
+	return Problem{Anomaly: a, Over: minute(until)}
 }
 
 func created(at int, table string) hbasemodel.Event {

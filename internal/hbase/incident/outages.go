@@ -1,6 +1,7 @@
 package incident
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -28,37 +29,75 @@ type outage struct {
 // findOutages returns the outages in chronological order, and the events that belong to none.
 func findOutages(events []event) (all []*outage, rest []event) {
 	failures, others := split(events, event.failure)
-	for _, e := range failures {
-		at := slices.IndexFunc(all, func(o *outage) bool { return o.includes(e) })
-		if at < 0 {
-			at, all = len(all), append(all, &outage{from: e.from})
+	all = groupFailures(failures)
+	var longest time.Duration
+	for _, e := range others {
+		if e.recovery() || e.change() {
+			longest = max(longest, e.until.Sub(e.from))
 		}
-		o := all[at]
-		o.until, o.spread, o.severity = later(o.until, e.until), e.from, worse(o.severity, e.severity())
-		o.events = append(o.events, e)
 	}
-	rest = others
+	taken := make([]bool, len(others))
 	for _, o := range slices.Backward(all) {
-		var around []event
-		around, rest = split(rest, o.surrounds)
-		for _, e := range around {
-			if e.gap != "" && !e.until.Equal(forever) { // the doctor reports only gaps that last
-				o.until = later(o.until, e.until)
-			}
+		first, end := indexAt(others, o.from.Add(-longest-maxEffectDelay)), indexAt(others, o.until.Add(2*slack))
+		o.take(others[first:end], taken[first:end], o.surrounds)
+		end = indexAt(others, o.until.Add(2*slack)) // a gap may have made it longer
+		o.findEnds(others[first:end])
+		if o.cure != nil {
+			o.take(others[first:end], taken[first:end], o.cure.same)
 		}
-		o.events = sorted(append(around, o.events...))
-		o.findEnds(events)
+	}
+	for n, e := range others {
+		if !taken[n] {
+			rest = append(rest, e)
+		}
 	}
 	return all, rest
 }
 
-// includes reports whether a later failure belongs to the outage: it begins with it, takes over at its end, or is a
-// consequence. Mere overlap is not enough, because a warning can last for days.
+// indexAt returns the index of the first of some sorted events that does not begin before t.
+func indexAt(events []event, t time.Time) int {
+	at, _ := slices.BinarySearchFunc(events, t, func(e event, t time.Time) int { return e.from.Compare(t) })
+	return at
+}
+
+func groupFailures(failures []event) (all []*outage) {
+	var recent []*outage
+	for _, e := range failures {
+		recent = slices.DeleteFunc(recent, func(o *outage) bool { return e.from.Sub(o.until) > slack })
+		at := slices.IndexFunc(recent, func(o *outage) bool { return o.includes(e) })
+		if at < 0 {
+			at, recent = len(recent), append(recent, &outage{from: e.from, until: e.from})
+			all = append(all, recent[at])
+		}
+		o := recent[at]
+		o.until, o.spread, o.severity = later(o.until, e.until), e.from, worse(o.severity, e.severity())
+		o.events = append(o.events, e)
+	}
+	return all
+}
+
+// take adds the events that belong to the outage, unless another one has taken them.
+func (o *outage) take(events []event, taken []bool, belongs func(event) bool) {
+	var around []event
+	for n, e := range events {
+		if !taken[n] && belongs(e) {
+			taken[n], around = true, append(around, e)
+		}
+	}
+	for _, e := range around {
+		if e.gap != "" && !e.until.Equal(forever) { // the doctor reports only gaps that last
+			o.until = later(o.until, e.until)
+		}
+	}
+	o.events = sorted(append(around, o.events...))
+}
+
+// includes reports whether a later failure belongs to a recent outage: it begins with it, takes over at its end, or is
+// a consequence. Mere overlap is not enough, because a warning can last for days.
 func (o *outage) includes(e event) bool {
 	explains := func(c event) bool { return c.problem() != nil && c.problem().Rule == e.problem().Cause }
-	sinceEnd := e.from.Sub(o.until)
-	return sinceEnd <= slack && (sinceEnd >= -slack || e.from.Sub(o.spread) <= maxEffectDelay ||
-		e.consequence() && slices.ContainsFunc(o.events, explains))
+	return e.from.Sub(o.until) >= -slack || e.from.Sub(o.spread) <= maxEffectDelay ||
+		e.consequence() && slices.ContainsFunc(o.events, explains)
 }
 
 // concerns reports whether the outage has a failure of the event's own side, which is HBase or the quorum.
@@ -91,17 +130,17 @@ func (o *outage) findEnds(events []event) {
 			o.prelude = &events[n]
 		}
 		likelier := e.recovery() || e.change() && (o.cure == nil || o.cure.change())
-		if likelier && o.endsWith(e) && o.concerns(e) {
+		if likelier && o.endsWith(e) && o.concerns(e) && !o.unseen() {
 			o.cure = &events[n]
 		}
 	}
 }
 
-// cause returns an abort, because that has a reason. Otherwise it returns the first failure that nothing explains.
+// cause returns a departure that has a reason, or else the first failure that nothing explains.
 func (o *outage) cause() event {
 	rank := func(e event) int {
 		switch {
-		case e.left != nil && e.left.AbortReason != "":
+		case e.left != nil && (e.left.AbortReason != "" || e.left.Paused || !e.left.MachineLost.IsZero()):
 			return 0
 		case e.failure() && !e.consequence():
 			return 1
@@ -113,12 +152,47 @@ func (o *outage) cause() event {
 	return slices.MinFunc(o.events, func(a, b event) int { return rank(a) - rank(b) })
 }
 
-// worstUntil returns when the last of its worst failures ended.
+// effect returns the failure that clients noticed most: offline regions, or else the first of the worst failures.
+func (o *outage) effect() event {
+	worst, cause := o.worst(), o.cause()
+	regions, _ := split(worst, func(e event) bool { return e.rule() == "A5" })
+	switch {
+	case len(regions) > 0:
+		return slices.MaxFunc(regions, func(a, b event) int {
+			return cmp.Compare(a.until.Sub(a.from), b.until.Sub(b.from))
+		})
+	case cause.severity() == o.severity, worst[0].restates(cause):
+		return cause
+	}
+	return worst[0]
+}
+
+// worst returns the most severe failures. That servers are down is critical only while its consequences are.
+func (o *outage) worst() []event {
+	all, _ := split(o.events, func(e event) bool { return e.severity() == o.severity })
+	_, others := split(all, func(e event) bool { return e.rule() == "R13" && !e.until.Equal(forever) })
+	if o.severity == doctor.Critical && slices.ContainsFunc(others, event.consequence) {
+		return others
+	}
+	return all
+}
+
+// worstUntil returns when the last of its worst failures ended, or the gap for clients that went with them.
 func (o *outage) worstUntil() (until time.Time) {
-	for _, e := range o.events {
-		if e.severity() == o.severity {
-			until = later(until, e.until)
-		}
+	if o.severity != doctor.Critical {
+		return o.until
+	}
+	gaps, _ := split(o.events, func(e event) bool { return e.gap != "" && !e.until.Equal(forever) })
+	for _, e := range append(gaps, o.worst()...) {
+		until = later(until, e.until)
 	}
 	return until
+}
+
+// unseen reports whether the outage went out of sight before it ended.
+func (o *outage) unseen() bool {
+	until := o.worstUntil()
+	return slices.ContainsFunc(o.events, func(e event) bool {
+		return e.row != nil && e.row.unseen && e.until.Equal(until)
+	})
 }

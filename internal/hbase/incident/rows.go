@@ -82,6 +82,7 @@ func (p Problem) row() *Happening {
 		Kind: hbasemodel.AnomalyRaised, Time: p.Since, Name: p.Rule, New: string(p.Severity), Note: p.Message,
 	})
 	h.Words, h.Over, h.problem = "Doctor: "+string(p.Severity), p.Over, &p.Anomaly
+	h.unseen = p.Unseen
 	return &h
 }
 

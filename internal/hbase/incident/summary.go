@@ -22,7 +22,8 @@ func (f *Facts) summary(outages []Episode) []string {
 		all = append(all, "What to do: "+open[0].Advice)
 	}
 	for _, o := range outages {
-		all = append(all, o.Text+", from "+stamp(o.Time)+"; "+strings.Join(o.Details, "; ")+".")
+		text := strings.Join(append([]string{o.Text + ", from " + stamp(o.Time)}, o.Details...), "; ")
+		all = append(all, strings.TrimSuffix(strings.ReplaceAll(text, ".; ", "; "), ".")+".")
 	}
 	failed := slices.DeleteFunc(f.leavers(), func(l *hbasemodel.Leaver) bool { return !l.Failed() })
 	switch {

@@ -1,10 +1,8 @@
 package incident
 
 import (
-	"cmp"
 	"math"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel/doctor"
@@ -40,15 +38,18 @@ func (f *Facts) story(rows []Happening, outages []*outage, rest []event) *Story 
 		s.Entries, s.Severity = append(s.Entries, p.row().Entry()), worse(s.Severity, p.Severity)
 	}
 	slices.SortStableFunc(s.Entries, func(a, b Entry) int { return a.Time.Compare(b.Time) })
-	s.Summary, s.Normal = f.summary(s.Outages), f.normal(s)
+	s.Overview, s.Summary, s.Normal = f.overview(outages), f.summary(s.Outages), f.normal(s)
 	return s
 }
 
 // open returns the cluster's problems at the end, without notices and consequences.
-func (f *Facts) open() []Problem {
-	return slices.DeleteFunc(slices.Clone(f.Problems), func(p Problem) bool {
-		return !p.Over.IsZero() || p.Severity == doctor.Info || p.Cause != ""
-	})
+func (f *Facts) open() (all []Problem) {
+	for _, p := range f.Problems {
+		if p.Over.IsZero() && p.Severity != doctor.Info && p.Cause == "" {
+			all = append(all, p)
+		}
+	}
+	return all
 }
 
 // openEntries words what is wrong with the cluster or the quorum at the end, the worst first.
@@ -91,54 +92,4 @@ func (f *Facts) fit(events []event, omitted *int) (all []Entry) {
 		}
 	}
 	return all
-}
-
-func (f *Facts) episode(o *outage) Episode {
-	p := Episode{Entry: Entry{Time: o.from, Tone: Bad, Severity: o.severity, Text: f.title(o), Count: len(o.events)}}
-	if o.prelude != nil {
-		p.Details = append(p.Details, "just before: "+f.entry(*o.prelude).Text)
-	}
-	p.Details = append(p.Details, "cause: "+f.describeCause(o))
-	if !o.until.Equal(forever) {
-		cure := "not recorded by the quorum"
-		if o.cure != nil {
-			cure = "probably “" + f.entry(*o.cure).Text + "”"
-		}
-		p.Until, p.Details = o.until, append(p.Details, "cure: "+cure)
-	}
-	lost := slices.ContainsFunc(o.events, func(e event) bool { return e.left != nil })
-	_, shown := split(o.events, func(e event) bool { // these are among the open problems, or other entries cover them
-		a := e.problem()
-		return a != nil &&
-			(e.until.Equal(forever) || a.Severity != doctor.Critical && (a.Cause != "" || a.Rule == "R13" && lost))
-	})
-	for _, group := range fold(shown, anyPause) {
-		p.Entries = append(p.Entries, f.entry(group...))
-	}
-	return p
-}
-
-func (f *Facts) title(o *outage) string {
-	switch worst := o.worstUntil(); {
-	case !o.until.After(o.from):
-		return "Trouble of unknown length"
-	case o.severity != doctor.Critical:
-		return "Trouble for " + f.length(o.from, o.until)
-	case o.until.Sub(worst) > burstInterval:
-		return "Outage of " + f.length(o.from, worst) + ", then a warning for " + f.length(worst, o.until)
-	}
-	return "Outage of " + f.length(o.from, o.until)
-}
-
-func (f *Facts) describeCause(o *outage) string {
-	switch cause := o.cause(); {
-	case cause.problem() != nil:
-		return cmp.Or(cause.problem().Summary, cause.problem().Message)
-	case cause.left != nil:
-		key := cause.likeness()
-		alike, _ := split(o.events, func(e event) bool { return e.likeness() == key })
-		return strings.TrimSuffix(f.entry(alike...).Text+": "+cause.left.AbortReason, ": ")
-	default:
-		return f.entry(cause).Text
-	}
 }

@@ -25,13 +25,24 @@ var Marks = []Mark{
 	{lookout.Critical, "#", "critical", "critical"},
 }
 
-// Bar returns the verdict over time, or nil if the server has not sent it. Each character shows the most important
-// verdict of its time, so that a short outage stays visible.
+// BarFrom returns the start of the bar, which is that of the first known verdict. It is To if there is none.
+func (r *Report) BarFrom() time.Time {
+	for _, p := range r.Verdicts {
+		if p.State != string(lookout.Unchecked) {
+			return p.From
+		}
+	}
+	return r.To
+}
+
+// Bar returns the verdict over time, or nil if none is known. Each character shows the most important verdict of its
+// time, so that a short outage stays visible.
 func (r *Report) Bar() (bar []Mark) {
-	if len(r.Verdicts) == 0 {
+	from := r.BarFrom()
+	if !from.Before(r.To) {
 		return nil
 	}
-	at := func(n int) time.Time { return r.From.Add(r.To.Sub(r.From) * time.Duration(n) / barWidth) }
+	at := func(n int) time.Time { return from.Add(r.To.Sub(from) * time.Duration(n) / barWidth) }
 	for n := range barWidth {
 		worst := 0
 		for _, p := range r.Verdicts {
@@ -44,9 +55,9 @@ func (r *Report) Bar() (bar []Mark) {
 	return bar
 }
 
-// Legend explains the characters of the bar.
-func Legend() string {
-	var parts []string
+// Legend says where the bar starts, and explains its characters.
+func (r *Report) Legend() string {
+	parts := []string{"from " + r.Clock(r.BarFrom())}
 	for _, m := range Marks {
 		parts = append(parts, m.Sign+" "+m.Name)
 	}

@@ -12,13 +12,18 @@ import (
 func (r *Report) Markdown() string {
 	var b strings.Builder
 	line := func(before, text string) { b.WriteString(before + markdown(text) + "\n") }
-	line("## ", r.Title())
+	if r.Overview == "" { // from an older server
+		line("## ", r.Title())
+	} else {
+		line("## ", r.Overview)
+		line("\n", r.Title())
+	}
 	if bar := r.Bar(); bar != nil {
 		b.WriteString("\n```\n")
 		for _, m := range bar {
 			b.WriteString(m.Sign)
 		}
-		b.WriteString("\n" + Legend() + "\n```\n")
+		b.WriteString("\n" + r.Legend() + "\n```\n")
 	}
 	entry := func(indent string, e lookout.Entry) {
 		line(indent+"- **"+r.Clock(e.Time)+"** ", e.Text)

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/hquorum/hquorum/hbasemodel/doctor"
 	"github.com/hquorum/hquorum/lookout"
 )
 
@@ -25,7 +26,9 @@ type Section struct {
 	Paragraphs []string
 	// Level is set if the paragraphs state the verdict. See Word.
 	Level string
-	Items []lookout.Episode
+	// Outages means that the Items are those of the incident's Outages.
+	Outages bool
+	Items   []lookout.Episode
 }
 
 // Remark is a list below the entries.
@@ -73,17 +76,37 @@ func leadingSections(i *lookout.Incident) []Section {
 	if len(i.Verdicts) == 0 {
 		return []Section{{Title: "Summary", Paragraphs: i.Summary}}
 	}
-	word, level := Word(i.Verdict, nil)
-	end := Section{Title: "At the end", Level: level, Items: items(i.Open)}
-	end.Paragraphs = []string{strings.ToUpper(word) + ": " + i.Verdict.Headline}
-	outages := Section{Title: "Outages", Items: i.Outages}
+	outages := Section{Title: "Outages", Outages: true}
+	for _, o := range i.Outages {
+		o.Entries = slices.DeleteFunc(slices.Clone(o.Entries), func(e lookout.Entry) bool { return e.Told })
+		outages.Items = append(outages.Items, o)
+		if o.Severity == doctor.Warning {
+			outages.Title = "Outages and warnings"
+		}
+	}
 	if len(i.Outages) == 0 {
 		outages.Paragraphs = []string{"None."}
 		if len(i.Verdicts) > 1 || i.Verdicts[0].State != string(lookout.Healthy) {
 			outages.Paragraphs = []string{"None is on record here."}
 		}
 	}
-	return []Section{end, outages}
+	return []Section{endSection(i), outages}
+}
+
+// endSection returns the verdict at the end, and the open problems without the words of its headline.
+func endSection(i *lookout.Incident) Section {
+	word, level := Word(i.Verdict, nil)
+	end, headline := Section{Title: "At the end", Level: level, Items: items(i.Open)}, i.Verdict.Headline
+	for n, item := range end.Items {
+		label, message, _ := strings.Cut(item.Text, ": ")
+		if start, clipped := strings.CutSuffix(headline, "…"); clipped && strings.HasPrefix(message, start) {
+			headline, _, _ = strings.Cut(headline, ": ")
+		} else if rest, repeated := strings.CutPrefix(message, headline+"."); repeated {
+			end.Items[n].Text = strings.TrimSuffix(label+":"+rest, ":")
+		}
+	}
+	end.Paragraphs = []string{strings.ToUpper(word) + ": " + headline}
+	return end
 }
 
 func items(entries []lookout.Entry) (all []lookout.Episode) {

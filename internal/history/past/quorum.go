@@ -10,6 +10,7 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/root"
+	"github.com/hquorum/hquorum/internal/hbase/logbook"
 	"github.com/hquorum/hquorum/internal/zk/datadir"
 	"github.com/hquorum/hquorum/internal/zk/datatree"
 	"github.com/hquorum/hquorum/shim/znode"
@@ -21,6 +22,8 @@ type Options struct {
 	// Dir is the data directory. Logs is the directory of the logs (dataLogDir), if that is a different one.
 	Dir, Logs string
 	At        Point
+	// Since, if set, makes the replay begin no later than that. It always covers the day before At.
+	Since time.Time
 	// Roots are the parent znodes of the clusters. If it is empty, the clusters are discovered.
 	Roots []string
 	// Kind names the program that wrote the files: "zookeeper" (the default) or "hquorum".
@@ -72,6 +75,9 @@ func (q *Quorum) There() bool {
 	defer q.mu.Unlock()
 	return q.there
 }
+
+// Logbook implements logbook.Holder.
+func (q *Quorum) Logbook() *logbook.Book { return logbook.New(logbook.Options{Dir: q.o.historyDir()}) }
 
 // About implements hbasemodel.Quorum.
 func (q *Quorum) About(context.Context) (hbasemodel.About, error) {

@@ -10,8 +10,8 @@ import (
 )
 
 const (
-	// lookBack is the period before the point that is replayed, to find departures and events.
-	lookBack = 24 * time.Hour
+	// LookBack is the period before the point that is replayed, to find departures and events.
+	LookBack = 24 * time.Hour
 	// maxReplayBytes limits how much log is replayed, so that Follow reaches the point within two seconds.
 	maxReplayBytes = 64 << 20
 )
@@ -27,7 +27,11 @@ func (q *Quorum) Follow(ctx context.Context, sink hbasemodel.Sink) error {
 			return err
 		}
 		q.set(func() { q.end, q.last, q.there = r.end, r.last, false })
-		from, err := r.files.LogAt(r.end.Add(-lookBack))
+		since := r.end.Add(-LookBack)
+		if !q.o.Since.IsZero() && q.o.Since.Before(since) {
+			since = q.o.Since
+		}
+		from, err := r.files.LogAt(since)
 		if err != nil {
 			return err
 		}

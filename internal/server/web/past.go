@@ -108,7 +108,7 @@ func (m *pastViews) beside(next http.Handler) http.Handler {
 		if isAPI && said == "now" {
 			at.Time = m.shareNow(at.Time)
 		}
-		shown, err := m.show(r.Context(), at)
+		shown, err := m.show(r.Context(), moment{at, earlyStart(r.URL.Path, query, at)})
 		if !needsHistory(r.URL.Path) { // the answer reads no more files, and may be a stream
 			end()
 		}
@@ -123,6 +123,26 @@ func (m *pastViews) beside(next http.Handler) http.Handler {
 		}
 		shown.handler.ServeHTTP(w, r)
 	})
+}
+
+// moment is what a view shows. See past.Options for since.
+type moment struct {
+	past.Point
+	since time.Time
+}
+
+// earlyStart returns the start of a requested incident if a usual view does not go back that far, or else zero.
+func earlyStart(path string, query url.Values, at past.Point) time.Time {
+	end := cmp.Or(at.Time, time.Now())
+	since, err := time.Parse(time.RFC3339, query.Get("since"))
+	if err != nil {
+		last, _ := time.ParseDuration(query.Get("last")) // the default is short
+		since = end.Add(-last)
+	}
+	if !strings.HasSuffix(path, incidentPage) || end.Sub(since) <= past.LookBack {
+		return time.Time{}
+	}
+	return since
 }
 
 // canonical parses the requested moment. For a dashboard request, it also rewrites at and since in query as absolute
@@ -237,7 +257,7 @@ func (m *pastViews) shareNow(asked time.Time) time.Time {
 }
 
 // show returns the view of a moment. For a very recent moment, it first waits for the history to be written.
-func (m *pastViews) show(ctx context.Context, at past.Point) (*pastView, error) {
+func (m *pastViews) show(ctx context.Context, at moment) (*pastView, error) {
 	ctx, cancel := context.WithTimeout(ctx, readTimeout)
 	defer cancel()
 	if !at.Time.After(time.Now()) { // a change may not have reached the files yet
@@ -249,7 +269,7 @@ func (m *pastViews) show(ctx context.Context, at past.Point) (*pastView, error) 
 }
 
 // read returns the view of a moment as soon as it is loaded.
-func (m *pastViews) read(ctx context.Context, at past.Point) (*pastView, error) {
+func (m *pastViews) read(ctx context.Context, at moment) (*pastView, error) {
 	if m.inServer && largestFile(filepath.Join(m.o.Dir, "version-2", "snapshot.*")) > maxSnapshotBytes {
 		return nil, errors.New("the tree is too large to be in a server's memory twice: " +
 			"read its past with --zk-data " + m.o.Dir)
@@ -279,13 +299,13 @@ func (m *pastViews) read(ctx context.Context, at past.Point) (*pastView, error) 
 }
 
 // hold returns the cached view of a moment, or starts loading a new one.
-func (m *pastViews) hold(at past.Point) (*pastView, error) {
+func (m *pastViews) hold(at moment) (*pastView, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if err := m.life.Err(); err != nil {
 		return nil, err
 	}
-	name := at.String()
+	name := at.String() + " " + at.since.String()
 	i := slices.IndexFunc(m.held, func(h *pastView) bool {
 		return h.at == name && h.Err() == nil && h.unused.Reset(idleTimeout)
 	})
@@ -295,7 +315,7 @@ func (m *pastViews) hold(at past.Point) (*pastView, error) {
 		return shown, nil
 	}
 	o := m.o
-	o.At = at
+	o.At, o.Since = at.Point, at.since
 	quorum, err := past.New(o)
 	if err != nil {
 		return nil, err

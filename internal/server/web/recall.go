@@ -21,7 +21,7 @@ func (m *pastViews) recall(ctx context.Context, began time.Time) {
 		if _, seen := m.present.Model().Observed(); err != nil || !seen || len(runs) == 0 {
 			continue
 		}
-		if before, err := m.read(ctx, past.Point{Time: runs[0].Since}); err == nil {
+		if before, err := m.read(ctx, moment{Point: past.Point{Time: runs[0].Since}}); err == nil {
 			m.present.Recall(before.lookout)
 			before.end()
 		}

@@ -17,7 +17,9 @@ import (
 	"github.com/hquorum/hquorum/hbaserpc"
 	"github.com/hquorum/hquorum/internal/base/supervisor"
 	"github.com/hquorum/hquorum/internal/base/version"
+	"github.com/hquorum/hquorum/internal/hbase/logbook"
 	"github.com/hquorum/hquorum/internal/hbase/lookup"
+	"github.com/hquorum/hquorum/internal/history"
 	"github.com/hquorum/hquorum/internal/history/past"
 	"github.com/hquorum/hquorum/internal/shim/admin"
 	"github.com/hquorum/hquorum/lookout"
@@ -25,18 +27,31 @@ import (
 )
 
 // Watch returns a lookout for a server in this process. The lookout looks for HBase clusters at parents, or discovers
-// them if parents is empty.
+// them if parents is empty. Its findings become part of the history h, if that has a directory.
 func Watch(
-	server *shim.Server, parents, silence []string, census lookout.Census, log zerolog.Logger,
+	server *shim.Server, h shim.History, parents, silence []string, census lookout.Census, log zerolog.Logger,
 ) (*lookout.Lookout, error) {
 	source, err := shimsource.New(server, parents...)
 	if err != nil {
 		return nil, err
 	}
 	log = log.With().Str("part", "lookout").Logger()
-	o := lookout.Options{Quorum: source, Census: census, Parents: parents, Silence: silence, Log: log}
+	quorum := recorded{Source: source}
+	if h.Dir != "" {
+		quorum.book = logbook.New(logbook.Options{Dir: h.Dir, Age: h.Age, Size: history.FindingsSize(h.Size), Log: log})
+	}
+	o := lookout.Options{Quorum: quorum, Census: census, Parents: parents, Silence: silence, Log: log}
 	return lookout.New(o), nil
 }
+
+// recorded is a server, with the logbook of its doctor.
+type recorded struct {
+	*shimsource.Source
+	book *logbook.Book
+}
+
+// Logbook implements logbook.Holder.
+func (r recorded) Logbook() *logbook.Book { return r.book }
 
 // Options configures a Site.
 type Options struct {

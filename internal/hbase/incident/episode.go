@@ -1,0 +1,195 @@
+package incident
+
+import (
+	"cmp"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/hbasemodel/doctor"
+	"github.com/hquorum/hquorum/internal/base/english"
+)
+
+// episode words an outage. Its heading says what happened, and its details add the cause and the cure.
+func (f *Facts) episode(o *outage) Episode {
+	p := Episode{Entry: Entry{Time: o.from, Tone: Bad, Severity: o.severity, Count: len(o.events)}}
+	effect, cause := o.effect(), o.cause()
+	told := []event{effect, cause}
+	p.Text, p.Details = f.heading(o, effect)
+	if o.prelude != nil {
+		p.Details = append(p.Details, "just before: "+f.entry(*o.prelude).Text)
+	}
+	p.Details = append(p.Details, f.describeCause(o.group(cause), cause.same(effect))...)
+	if !o.until.Equal(forever) {
+		p.Until, p.Details = o.until, append(p.Details, f.describeCure(o)...)
+	}
+	if o.cure != nil {
+		told = append(told, *o.cure)
+	}
+	lost := slices.ContainsFunc(o.events, func(e event) bool { return e.left != nil })
+	_, shown := split(o.events, func(e event) bool { // these are among the open problems, or other entries cover them
+		a := e.problem()
+		return a != nil &&
+			(e.until.Equal(forever) || a.Severity != doctor.Critical && (a.Cause != "" || a.Rule == "R13" && lost))
+	})
+	for _, group := range fold(shown, anyPause) {
+		e := f.entry(group...)
+		e.Told = slices.ContainsFunc(told, func(t event) bool {
+			return slices.ContainsFunc(group, t.same) || group[0].restates(t)
+		})
+		p.Entries = append(p.Entries, e)
+	}
+	return p
+}
+
+// restates reports whether the event says the same as another one, from another source.
+func (e event) restates(other event) bool {
+	switch e.rule() {
+	case "R13":
+		return other.left != nil
+	case "R6", "R11":
+		return other.left != nil && other.left.Server.String() == e.problem().Subject
+	}
+	return e.gap == noMaster && other.rule() == "M2"
+}
+
+// group returns the outage's events that share an entry with e.
+func (o *outage) group(e event) []event {
+	key := e.likeness()
+	alike, _ := split(o.events, func(other event) bool { return key != "" && other.likeness() == key })
+	if len(alike) == 0 {
+		return []event{e}
+	}
+	return alike
+}
+
+// heading says what happened and for how long. The details have what else the doctor said about it.
+func (f *Facts) heading(o *outage, effect event) (text string, details []string) {
+	group, until := o.group(effect), o.worstUntil()
+	text, isState := f.happened(group)
+	length := f.length(o.from, until)
+	if o.unseen() {
+		length = "at least " + length
+	}
+	whole := ", with effects for " + length
+	switch {
+	case !until.After(o.from):
+	case !isState && effect.member != nil && until.Sub(o.from)-effect.until.Sub(effect.from) <= slack:
+	case !isState:
+		text += whole
+	case effect.from.Sub(o.from) <= slack && until.Sub(effect.until) <= slack:
+		text += " for " + length
+	case len(group) > 1:
+		text += whole
+	default:
+		text += " for " + f.length(effect.from, effect.until) + whole
+	}
+	if o.until.Sub(until) > burstInterval {
+		text += ", then a warning for " + f.length(until, o.until)
+	}
+	if o.severity != doctor.Critical {
+		text = "Warning: " + text
+	}
+	if a := effect.problem(); a != nil && !effect.until.Equal(forever) {
+		rest := strings.TrimLeft(strings.TrimPrefix(a.Message, clause(a)), ".: ")
+		details = []string{strings.TrimSuffix("found by "+a.Rule+repeats(group, 1)+": "+rest, ": ")}
+	}
+	return text, details
+}
+
+// state matches a clause of the doctor that can take a length, and pastTense has the forms of its verb.
+var (
+	state = regexp.MustCompile(
+		`^((?:[^,]*, but )?[^,]*?) (is|are|hang|fail|keep|does|has no)( [^,]*|.*initializing)$`)
+	pastTense = map[string]string{
+		"is": "was", "are": "were", "hang": "hung", "fail": "failed", "keep": "kept", "does": "did", "has no": "had no",
+	}
+)
+
+// clause returns the first statement of a finding, which has no quotation from HBase.
+func clause(a *doctor.Anomaly) string {
+	text := cmp.Or(a.Summary, a.Message)
+	for _, end := range []string{": ", " (one of "} {
+		text, _, _ = strings.Cut(text, end)
+	}
+	return text
+}
+
+// happened words a group of failures. isState means that the words describe a state, and not an event.
+func (f *Facts) happened(group []event) (text string, isState bool) {
+	switch e := group[0]; {
+	case e.problem() != nil:
+		text = strings.Replace(clause(e.problem()), " of table ", " of ", 1)
+		if m := state.FindStringSubmatch(text); m != nil && !strings.Contains(text, " and ") {
+			return m[1] + " " + pastTense[m[2]] + m[3], true
+		}
+		return text, false
+	case e.left != nil:
+		names, verb := distinct(group, func(e event) string { return address(e.left) }), " was"
+		if len(names) > 1 {
+			verb = " were"
+		}
+		if e.until.Equal(e.left.Left) || len(names) < len(group) { // there is no one absence to measure
+			return f.who(group) + verb + " lost" + repeats(group, len(names)), false
+		}
+		return f.who(group) + verb + " down", true
+	case e.member.Kind == hbasemodel.MemberDown:
+		return "Quorum member " + e.member.Member + " was out of service", true
+	default:
+		return f.entry(e).Text, false
+	}
+}
+
+// who names the servers of a group of departures, for the start of a line.
+func (f *Facts) who(group []event) string {
+	var leavers []*hbasemodel.Leaver
+	for _, e := range slices.Backward(group) {
+		leavers = append(leavers, e.left)
+	}
+	return english.Capital(who(f.Snapshot, leavers, f.Sessions))
+}
+
+// describeCause words the cause of an outage. named means that the heading has its subject.
+func (f *Facts) describeCause(group []event, named bool) []string {
+	switch e := group[0]; {
+	case e.left != nil:
+		return f.describeLoss(group, named)
+	case named && e.member != nil && e.member.Kind == hbasemodel.MemberDown && e.member.Reason != "":
+		return []string{"cause: " + e.member.Reason}
+	case named:
+		return nil
+	case e.problem() != nil:
+		return []string{"cause: " + e.problem().Message + " (" + e.rule() + ")"}
+	default:
+		return []string{"cause: " + f.entry(e).Text}
+	}
+}
+
+func (f *Facts) describeLoss(group []event, named bool) []string {
+	first := group[0]
+	why := first.left.Explanation
+	if reason := first.left.AbortReason; reason != "" &&
+		slices.ContainsFunc(f.open(), func(p Problem) bool { return strings.Contains(p.Message, reason) }) {
+		why = "aborted, for the reason above"
+	}
+	if !named {
+		why = f.who(group) + ": " + why
+	}
+	lines := []string{"cause: " + why}
+	if !first.left.Crashed && first.from.Before(first.left.Left) {
+		lines = append(lines, "the time is that of the last heartbeat: check the log there")
+	}
+	return lines
+}
+
+func (f *Facts) describeCure(o *outage) []string {
+	switch {
+	case o.unseen():
+		return []string{"cure: not known, because this server did not see the end"}
+	case o.cure == nil:
+		return []string{"cure: not recorded by the quorum"}
+	}
+	cure := f.entry(o.group(*o.cure)...)
+	return append([]string{"cure: probably “" + cure.Text + "”"}, cure.Details...)
+}

@@ -1,0 +1,67 @@
+package incident
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/hquorum/hquorum/hbasemodel/doctor"
+	"github.com/hquorum/hquorum/internal/base/duration"
+)
+
+// overview sums the period up: "2 outages, 3 min 7 s in all; watched for 17 of 60 min".
+func (f *Facts) overview(outages []*outage) string {
+	var critical []Period
+	atLeast := ""
+	for _, o := range outages {
+		if o.severity != doctor.Critical {
+			continue
+		}
+		critical = append(critical, Period{From: o.from, Until: o.worstUntil()})
+		if o.unseen() {
+			atLeast = "at least "
+		}
+	}
+	text := "No outage on record"
+	if len(critical) > 0 {
+		text = count(len(critical), "outage", "outages") + ", " + atLeast + duration.Text(f.total(critical)) + " in all"
+	}
+	if warnings := len(outages) - len(critical); warnings > 0 {
+		text += "; " + count(warnings, "warning", "warnings")
+	}
+	return text + "; " + describeWatch(f.total(f.Verdicts), f.To.Sub(f.From))
+}
+
+// total returns how much of the incident some periods cover. They are in the order of their starts, and may overlap.
+func (f *Facts) total(periods []Period) (sum time.Duration) {
+	reached := f.From
+	for _, p := range periods {
+		if from, until := later(p.From, reached), earlier(p.Until, f.To); until.After(from) {
+			sum, reached = sum+until.Sub(from), until
+		}
+	}
+	return sum
+}
+
+// describeWatch says how much of a period the doctor watched. Rounding never hides a break.
+func describeWatch(watched, whole time.Duration) string {
+	if watched == 0 {
+		return "not watched, so only the znodes tell"
+	}
+	unit, name := time.Second, "s"
+	switch {
+	case whole > 3*time.Hour:
+		unit, name = time.Hour, "h"
+	case whole > 3*time.Minute:
+		unit, name = time.Minute, "min"
+	}
+	all := whole.Round(unit) / unit
+	switch {
+	case watched >= whole:
+		return fmt.Sprintf("watched for all %d %s", all, name)
+	case watched < unit:
+		return fmt.Sprintf("watched for %s of %d %s", duration.Text(watched), all, name)
+	case whole-watched < unit:
+		return fmt.Sprintf("watched for all but %s of %d %s", duration.Text(whole-watched), all, name)
+	}
+	return fmt.Sprintf("watched for %d of %d %s", watched/unit, all, name)
+}
