@@ -104,7 +104,9 @@ func TestOutageStaysVisibleWhenItIsOver(t *testing.T) {
 		r.pass(time.Second)
 		r.probe(func(*hbasemodel.Probes) {})
 		r.shows("/", "answer good")
-		r.shows("/incident", `<rect class="critical"`, "Outage of 3 min", "Critical (M2): No master is active")
+		r.shows("/incident", `<rect class="critical"`, "1 outage, 3 min", "No master was active for 3 min",
+			"found by M2", `<a href="#outage-0"`, `id="outage-0"`)
+		r.shows("/incident?last=168h", `aria-current="true">1 week`, "1 outage, 3 min", " of 168 h")
 		r.shows("/timeline", `<rect class="critical"`, `width="30.`) // 3 of the chart's 10 minutes
 	})
 }

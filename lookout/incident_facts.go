@@ -65,10 +65,7 @@ func (l *Lookout) collectRemembered(f *incident.Facts, found *Anomalies) (lacks 
 	if m := l.Members(); m != nil {
 		f.MemberProblems = m.Problems
 	}
-	f.Verdicts, f.Readiness = found.course.periods(), map[int64]*hbasemodel.Readiness{}
-	for _, t := range f.Snapshot.Terms.Rows {
-		f.Readiness[t.Epoch] = t.Readiness
-	}
+	f.Verdicts, f.Readiness = found.course.periods(), l.readiness(found.Cluster)
 	return l.forgotten(f.From, f.To, found)
 }
 
@@ -181,6 +178,19 @@ func (l *Lookout) knownSessions(ctx context.Context) []*hbasemodel.Session {
 		s.Shim, s.Member = present[s.ID].Shim, present[s.ID].Member
 	}
 	return all
+}
+
+// readiness returns what the cluster's masters last told this process about their initialization, by epoch.
+func (l *Lookout) readiness(parent string) map[int64]*hbasemodel.Readiness {
+	terms, err := l.Latest().model.Terms(parent)
+	if err != nil { // the cluster has been removed since
+		return nil
+	}
+	byEpoch := map[int64]*hbasemodel.Readiness{}
+	for _, t := range terms.Rows {
+		byEpoch[t.Epoch] = t.Readiness
+	}
+	return byEpoch
 }
 
 // loads returns how busy each member was during an incident. A server that runs alone has the empty name.

@@ -71,8 +71,8 @@ func TestSummaryOfABadNight(t *testing.T) {
 
 		_, got := incidentSince(t, l, from)
 		for _, want := range []string{
-			" s, from 00:09:30; cause: Region server rs0000.dc1.example:16020: session expired; cure: ",
-			"Outage of 8 s so far, from 00:12:04", "Region server rs0000.dc1.example:16020 fell silent at 00:09:30.",
+			"rs0000.dc1.example:16020 was down for 34", " s, from 00:09:30; cause: it fell silent (", "; cure: ",
+			"effects for 8 s so far, from 00:12:04", "Region server rs0000.dc1.example:16020 fell silent at 00:09:30.",
 			"Master m1.dc1.example:16000 stopped or crashed at 00:12:04.",
 			"10.0.0.77 deleted the znode of region server rs0001.dc1.example:16020 at 00:12:04.",
 			"00:12:04 No master was active for 2 s", "00:12:06 Master became active: m2.dc1.example:16000",

@@ -4,6 +4,8 @@ import (
 	"context"
 	"strings"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/rs/zerolog"
 	"go.uber.org/zap"
@@ -37,4 +39,31 @@ func TestLogOfTheSame(t *testing.T) {
 	if n := strings.Count(out.String(), "\n"); n == 0 || n > 500 {
 		t.Errorf("1000 times the same are %d lines", n)
 	}
+}
+
+func TestSlowWorkIsSummedUp(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var out strings.Builder
+		log := New(zerolog.New(zerolog.SyncWriter(&out)), zapcore.WarnLevel, Filter{Summed: "took too long"})
+		expect := func(lines int, part string) {
+			t.Helper()
+			synctest.Wait()
+			if got := out.String(); strings.Count(got, "\n") != lines || !strings.Contains(got, part) {
+				t.Errorf("got\n%swant %d lines with %s", got, lines, part)
+			}
+			out.Reset()
+		}
+		for n := range 42 {
+			log.With(zap.Int("n", n)).Warn("apply took too long", zap.Duration("took", time.Duration(n%9)*time.Second))
+		}
+		log.Warn("something else")
+		expect(2, "apply took too long")
+		log.Warn("a read took too long, retrying")
+		time.Sleep(2 * sumInterval)
+		expect(1, `"times":42,"longest":"8s"`)
+		log.Warn("a new series took too long")
+		log.Warn("a new series took too long")
+		_ = log.Sync()
+		expect(2, `"times":1,`)
+	})
 }

@@ -157,7 +157,7 @@ func (f *Facts) lossEntry(group []event) Entry {
 	}
 	e := Entry{Time: first.from, Tone: toneOf(last), Count: len(group)}
 	e.Text = f.who(group) + ": " + why +
-		repeats(group, len(distinct(group, func(e event) string { return address(e.left) })))
+		repeats(group, len(addresses(group)))
 	if last.Failed() {
 		e.Details = []string{strings.TrimPrefix(last.Explanation, last.Words()+": ")}
 	}

@@ -5,9 +5,11 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/doctor"
+	"github.com/hquorum/hquorum/internal/base/duration"
 	"github.com/hquorum/hquorum/internal/base/english"
 )
 
@@ -20,7 +22,7 @@ func (f *Facts) episode(o *outage) Episode {
 	if o.prelude != nil {
 		p.Details = append(p.Details, "just before: "+f.entry(*o.prelude).Text)
 	}
-	p.Details = append(p.Details, f.describeCause(o.group(cause), cause.same(effect))...)
+	p.Details = append(p.Details, f.describeCause(o, cause, cause.same(effect))...)
 	if !o.until.Equal(forever) {
 		p.Until, p.Details = o.until, append(p.Details, f.describeCure(o)...)
 	}
@@ -72,18 +74,19 @@ func (f *Facts) heading(o *outage, effect event) (text string, details []string)
 	if o.unseen() {
 		length = "at least " + length
 	}
+	throughout := effect.from.Sub(o.from) < time.Second && until.Sub(effect.until) < time.Second
 	whole := ", with effects for " + length
 	switch {
 	case !until.After(o.from):
-	case !isState && effect.member != nil && until.Sub(o.from)-effect.until.Sub(effect.from) <= slack:
+	case !isState && effect.member != nil && throughout: // its words have the length
 	case !isState:
 		text += whole
-	case effect.from.Sub(o.from) <= slack && until.Sub(effect.until) <= slack:
+	case throughout:
 		text += " for " + length
 	case len(group) > 1:
 		text += whole
 	default:
-		text += " for " + f.length(effect.from, effect.until) + whole
+		text += " for " + f.length(effect.from, earlier(effect.until, f.To)) + whole
 	}
 	if o.until.Sub(until) > burstInterval {
 		text += ", then a warning for " + f.length(until, o.until)
@@ -92,7 +95,8 @@ func (f *Facts) heading(o *outage, effect event) (text string, details []string)
 		text = "Warning: " + text
 	}
 	if a := effect.problem(); a != nil && !effect.until.Equal(forever) {
-		rest := strings.TrimLeft(strings.TrimPrefix(a.Message, clause(a)), ".: ")
+		rest := strings.TrimLeft(strings.TrimPrefix(a.Message, clause(a)), ".:, ")
+		rest = strings.TrimPrefix(rest, "although ")
 		details = []string{strings.TrimSuffix("found by "+a.Rule+repeats(group, 1)+": "+rest, ": ")}
 	}
 	return text, details
@@ -101,7 +105,7 @@ func (f *Facts) heading(o *outage, effect event) (text string, details []string)
 // state matches a clause of the doctor that can take a length, and pastTense has the forms of its verb.
 var (
 	state = regexp.MustCompile(
-		`^((?:[^,]*, but )?[^,]*?) (is|are|hang|fail|keep|does|has no)( [^,]*|.*initializing)$`)
+		`^((?:[^,]*, but )?[^,]*?) (is|are|hang|fail|keep|does|has no)( [^,]*|.*initializing)?$`)
 	pastTense = map[string]string{
 		"is": "was", "are": "were", "hang": "hung", "fail": "failed", "keep": "kept", "does": "did", "has no": "had no",
 	}
@@ -110,7 +114,7 @@ var (
 // clause returns the first statement of a finding, which has no quotation from HBase.
 func clause(a *doctor.Anomaly) string {
 	text := cmp.Or(a.Summary, a.Message)
-	for _, end := range []string{": ", " (one of "} {
+	for _, end := range []string{": ", " (one of ", ", although "} {
 		text, _, _ = strings.Cut(text, end)
 	}
 	return text
@@ -126,7 +130,7 @@ func (f *Facts) happened(group []event) (text string, isState bool) {
 		}
 		return text, false
 	case e.left != nil:
-		names, verb := distinct(group, func(e event) string { return address(e.left) }), " was"
+		names, verb := addresses(group), " was"
 		if len(names) > 1 {
 			verb = " were"
 		}
@@ -151,10 +155,10 @@ func (f *Facts) who(group []event) string {
 }
 
 // describeCause words the cause of an outage. named means that the heading has its subject.
-func (f *Facts) describeCause(group []event, named bool) []string {
-	switch e := group[0]; {
+func (f *Facts) describeCause(o *outage, cause event, named bool) []string {
+	switch e, group := cause, o.group(cause); {
 	case e.left != nil:
-		return f.describeLoss(group, named)
+		return f.describeLoss(group, o.from, named)
 	case named && e.member != nil && e.member.Kind == hbasemodel.MemberDown && e.member.Reason != "":
 		return []string{"cause: " + e.member.Reason}
 	case named:
@@ -166,21 +170,48 @@ func (f *Facts) describeCause(group []event, named bool) []string {
 	}
 }
 
-func (f *Facts) describeLoss(group []event, named bool) []string {
-	first := group[0]
-	why := first.left.Explanation
-	if reason := first.left.AbortReason; reason != "" &&
-		slices.ContainsFunc(f.open(), func(p Problem) bool { return strings.Contains(p.Message, reason) }) {
-		why = "aborted, for the reason above"
+func (f *Facts) describeLoss(group []event, start time.Time, named bool) []string {
+	first, subject := group[0], "it"
+	switch {
+	case !named:
+		subject = f.who(group)
+	case len(addresses(group)) > 1:
+		subject = "they"
 	}
-	if !named {
-		why = f.who(group) + ": " + why
-	}
-	lines := []string{"cause: " + why}
+	lines := []string{"cause: " + subject + " " + f.fate(group[len(group)-1].left)}
 	if !first.left.Crashed && first.from.Before(first.left.Left) {
-		lines = append(lines, "the time is that of the last heartbeat: check the log there")
+		lines = append(lines, "check the log at the last heartbeat"+after(first.from.Sub(start)))
 	}
 	return lines
+}
+
+// after places a moment in an outage.
+func after(start time.Duration) string {
+	if start < time.Second {
+		return ", when this began"
+	}
+	return ", " + duration.Text(start) + " after this began"
+}
+
+// fate says what a server did, as the predicate of a sentence.
+func (f *Facts) fate(l *hbasemodel.Leaver) string {
+	quotes := func(p Problem) bool { return strings.Contains(p.Message, l.AbortReason) }
+	verb := "left"
+	switch {
+	case l.AbortReason != "" && slices.ContainsFunc(f.open(), quotes):
+		return "aborted, for the reason above"
+	case l.Exit == hbasemodel.ExitAborted, strings.HasPrefix(l.Explanation, "paused"):
+		return l.Explanation
+	case l.Crashed:
+		verb = l.Words()
+	case l.Cause == hbasemodel.CauseExpired && l.Returned.IsZero():
+		verb = "fell silent"
+	}
+	return verb + " (" + strings.TrimPrefix(l.Explanation, l.Words()+": ") + ")"
+}
+
+func addresses(departures []event) []string {
+	return distinct(departures, func(e event) string { return address(e.left) })
 }
 
 func (f *Facts) describeCure(o *outage) []string {

@@ -1,7 +1,9 @@
 package incident
 
 import (
+	"cmp"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel"
@@ -180,13 +182,16 @@ func toneOf(l *hbasemodel.Leaver) Tone {
 
 // ruleName returns a rule's ID and name.
 func ruleName(id string) string {
-	for _, rule := range doctor.Rules() {
-		if rule.ID == id {
-			return id + " " + rule.Name
-		}
-	}
-	return id
+	return cmp.Or(ruleNames()[id], id)
 }
+
+var ruleNames = sync.OnceValue(func() map[string]string {
+	names := map[string]string{}
+	for _, rule := range doctor.Rules() {
+		names[rule.ID] = rule.ID + " " + rule.Name
+	}
+	return names
+})
 
 // Who returns the subject, with a server's name shortened to host:port.
 func (h *Happening) Who() string { return short(h.Subject) }

@@ -25,7 +25,7 @@ func quietFacts(t *testing.T) *Facts {
 }
 
 func problem(rule string, severity doctor.Severity, from, until int) Problem {
-	a := doctor.Anomaly{Rule: rule, Severity: severity, Summary: "it broke", Message: "It broke.", Since: minute(from)}
+	a := doctor.Anomaly{Rule: rule, Severity: severity, Summary: "It broke", Message: "It broke.", Since: minute(from)}
 	return Problem{Anomaly: a, Over: minute(until)}
 }
 
@@ -50,7 +50,7 @@ func TestEveryOutageStays(t *testing.T) {
 		events += e.Count
 	}
 	for _, o := range story.Outages {
-		if o.Text == "Outage of 4 min" && len(o.Entries) == 1 {
+		if o.Text == "It broke, with effects for 4 min" && len(o.Entries) == 1 {
 			outages++
 		}
 	}
@@ -62,8 +62,8 @@ func TestEveryOutageStays(t *testing.T) {
 
 func TestOutageNamesOnlyWhatWasCloseToIt(t *testing.T) {
 	for distance, want := range map[int][]string{
-		1: {"just before: Table created: bad", "cause: it broke", "cure: probably “Region server joined: rs9”"},
-		5: {"cause: it broke", "cure: not recorded by the quorum"},
+		1: {"found by A5", "just before: Table created: bad", "cure: probably “Region server joined: rs9”"},
+		5: {"found by A5", "cure: not recorded by the quorum"},
 	} {
 		f := quietFacts(t)
 		f.Problems = []Problem{problem("A5", doctor.Critical, 10, 20)}
@@ -102,6 +102,7 @@ func TestVerdictsAreKnownOnlyFromEvidence(t *testing.T) {
 	f := quietFacts(t)
 	f.Verdicts = []Period{{minute(30), minute(40), "healthy"}, {minute(50), minute(700), "healthy"}}
 	f.Problems = []Problem{problem("R13", doctor.Warning, -5, 20), problem("M2", doctor.Critical, 5, 10)}
+	f.Problems = append(f.Problems, problem("A5", doctor.Critical, 40, 50)) // nobody watched
 	var got string
 	for _, p := range Tell(f).Verdicts {
 		got += fmt.Sprint(p.State, " ", p.Until.Sub(p.From).Minutes(), "; ")

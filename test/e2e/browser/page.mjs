@@ -212,7 +212,7 @@ await check('an incident begins with the verdict, and is copied as Markdown', as
   await reader.locator('[data-copy]').click();
   await shows(reader, 'Copied', 1000, '[data-copy]');
   const text = await reader.evaluate(() => navigator.clipboard.readText());
-  holds(/^## \/hbase from .*\n\n```\n[_?!#]+\n/.test(text), 'it copied ' + text);
+  holds(/^## .*outage.*; watched for .*\n\n\/hbase from .*\n\n```\n[_?!#]+\n/.test(text), 'it copied ' + text);
   for (const media of ['screen', 'print']) {
     await reader.emulateMedia({ media });
     const entry = reader.locator('#incident .events > li').first();
@@ -220,6 +220,16 @@ await check('an incident begins with the verdict, and is copied as Markdown', as
     near(when.y, what.y, media + ': the top of the time');
     holds(when.x + when.width <= what.x, media + ': the time is not left of its entry');
   }
+  await reader.context().close();
+});
+await check('a click on the bar of a week leads to its outage', async () => {
+  const reader = await open({ viewport: { width: 1280, height: 400 } });
+  await go(reader, 'incident');
+  await reader.getByRole('link', { name: '1 week' }).click();
+  await shows(reader, 'of 168 h', 3000, '#incident');
+  await reader.locator('.verdicts a rect').last().click();
+  const { y } = await reader.locator('#incident li.lead:target').boundingBox();
+  holds(y >= 0 && y < 400, 'the outage is out of sight, at ' + y);
   await reader.context().close();
 });
 await check('the page follows the slider while it is dragged', async () => {

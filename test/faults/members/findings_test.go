@@ -1,0 +1,96 @@
+package members
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/go-zookeeper/zk"
+
+	"github.com/hquorum/hquorum/internal/testkit/suite"
+	"github.com/hquorum/hquorum/test/harness/peer"
+)
+
+// TestFindingsOutliveRestarts asks each server about an outage, before and after all that may happen to that server.
+func TestFindingsOutliveRestarts(t *testing.T) {
+	suite.In(t, suite.Faults)
+	released, err := peer.ReleasedHquorum(t.Context(), "5acc029", func(line string) { t.Log(line) })
+	check(t, err)
+	options := peer.HquorumOptions{Admin: true, Args: []string{"--hbase-checks=false"}}
+	t.Run("three members", func(t *testing.T) { outlive(t, peer.Serve(t, 3, options), released) })
+	t.Run("your own etcd", func(t *testing.T) {
+		etcd, err := peer.StartEtcd(t.Context(), peer.EtcdOptions{})
+		check(t, err)
+		t.Cleanup(func() { check(t, etcd.Stop()) })
+		options.EtcdEndpoints = []string{etcd.Endpoint()}
+		outlive(t, peer.Serve(t, 1, options), released)
+	})
+}
+
+func outlive(t *testing.T, servers []*peer.Hquorum, released string) {
+	// reach waits until the doctor of each server has a verdict, and returns that time.
+	reach := func(verdict string) string {
+		for _, s := range servers {
+			shows(t, s, verdict, 0, "status")
+		}
+		return time.Now().Add(time.Millisecond).Format(time.RFC3339Nano)
+	}
+	client := peer.Client(t, servers[0].Addr(), 30*time.Second)
+	create(t, client, 0, "/hbase", "/hbase/rs", "/hbase/hbaseid")
+	since := reach("^(UNCHECKED|NO HBASE)")
+	create(t, client, zk.FlagEphemeral, "/hbase/rs/whatever")
+	during := reach("^CRITICAL")
+	shows(t, servers[0], "1 outage, .* so far", 0, "incident")
+	client.Close()
+	until := reach("^(UNCHECKED|NO HBASE)")
+	story := func(s *peer.Hquorum) string {
+		incident, _ := look(t, s, "incident", "--since", since, "--until", until)
+		doctor, _ := look(t, s, "doctor", "--at", during)
+		return incident + "\n" + doctor
+	}
+	var want []string
+	for n, s := range servers {
+		want = append(want, story(s))
+		for _, part := range []string{"1 outage", "watched for all", "CRITICAL R3"} {
+			if !strings.Contains(want[n], part) || !s.Said("a problem has ended") {
+				t.Fatalf("got %s; want %q in it, and its end in the log", want[n], part)
+			}
+		}
+	}
+	after := func(what string, stop func(*peer.Hquorum) error) {
+		for n, s := range servers {
+			check(t, errors.Join(stop(s), s.Restart()))
+			if got := story(s); got != want[n] {
+				t.Errorf("after %s: got\n%s\nwant\n%s", what, got, want[n])
+			}
+		}
+	}
+	after("kill -9 and a torn line", func(s *peer.Hquorum) error { return errors.Join(s.Kill(), tearFindings(s)) })
+	after("a restart", func(s *peer.Hquorum) error { return s.Terminate(time.Minute) })
+	after("a run of 1.4.0", func(s *peer.Hquorum) error {
+		defer s.Replace(s.Binary())
+		check(t, s.Terminate(time.Minute))
+		s.Replace(released)
+		check(t, s.Restart())
+		shows(t, s, "whatever", 0, "incident", "--since", since, "--until", until)
+		return s.Terminate(time.Minute)
+	})
+}
+
+// tearFindings ends a server's first file of findings with half a line.
+func tearFindings(s *peer.Hquorum) error {
+	dir := filepath.Join(s.DataDir(), "history", "findings")
+	files, err := os.ReadDir(dir)
+	if err != nil {
+		return err
+	}
+	path := filepath.Join(dir, files[0].Name())
+	text, err := os.ReadFile(path)
+	if err != nil {
+		return err
+	}
+	return os.WriteFile(path, append(text, text[:50]...), 0o600)
+}
