@@ -69,14 +69,21 @@ func (incidentView) Marks() []report.Mark { return report.Marks }
 // Stripes returns the bar, the most important verdicts last, so that a short outage is drawn over its neighbours.
 func (n incidentView) Stripes() (all []stripe) {
 	from := n.BarFrom()
+	if !from.Before(n.To) {
+		return nil
+	}
 	scale := barWidth / n.To.Sub(from).Seconds()
 	for _, m := range report.Marks {
+		drawn := 0.0 // where the last stripe of this verdict ends
 		for _, p := range n.Verdicts {
-			if lasted := p.Until.Sub(p.From); p.State == string(m.State) && !p.From.Before(from) {
-				width := max(lasted.Seconds()*scale, minProblemWidth)
-				x := min(p.From.Sub(from).Seconds()*scale, barWidth-width)
-				all = append(all, stripe{x, width, m.Level, m.Name + " for " + duration.Text(lasted), n.outageIn(p)})
+			if p.State != string(m.State) || p.Until.Sub(from).Seconds()*scale <= drawn {
+				continue
 			}
+			lasted := p.Until.Sub(p.From)
+			width := max(lasted.Seconds()*scale, minProblemWidth)
+			x := min(p.From.Sub(from).Seconds()*scale, barWidth-width)
+			all = append(all, stripe{x, width, m.Level, m.Name + " for " + duration.Text(lasted), n.outageIn(p)})
+			drawn = x + width
 		}
 	}
 	return all

@@ -1,6 +1,7 @@
 package logbook
 
 import (
+	"bytes"
 	"encoding/json"
 	"fmt"
 	"hash/crc32"
@@ -28,6 +29,15 @@ type entry struct {
 func (e entry) encode() string {
 	text, _ := json.Marshal(e) // readers skip the empty result of a failure
 	return string(text)
+}
+
+// decode returns an entry. It may overwrite text. Details are last and long, and most verdicts are read without them.
+func decode(text []byte, details bool) (e entry, err error) {
+	if at := bytes.Index(text, []byte(`,"details":`)); at >= 0 && !details {
+		text = append(text[:at], '}')
+	}
+	err = json.Unmarshal(text, &e)
+	return e, err
 }
 
 // line is an encoded entry, with the time in which it was true.

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"cmp"
 	"context"
-	"encoding/json"
 	"maps"
 	"os"
 	"path/filepath"
@@ -44,9 +43,12 @@ func (b *Book) Read(from, to time.Time) map[string]Record {
 		}
 		content, _ := os.ReadFile(f.path)
 		for text := range bytes.Lines(content) {
-			var e entry
 			began, until, intact := timesOf(text)
-			if !intact || until.Before(from) || began.After(to) || json.Unmarshal(text[textColumn:], &e) != nil {
+			if !intact || until.Before(from) || began.After(to) {
+				continue
+			}
+			e, err := decode(text[textColumn:], until.After(to))
+			if err != nil {
 				continue
 			}
 			r := records[e.Cluster]

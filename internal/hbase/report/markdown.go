@@ -69,21 +69,29 @@ func printable(r rune) rune {
 // markdown escapes a text, so that it is rendered literally. A word that would become a link or an @mention is set as
 // code.
 func markdown(text string) string {
-	before, rest, _ := strings.Cut(strings.Map(printable, text), "`hquorum ")
+	text = strings.Map(printable, text)
+	if !needsCode(text) {
+		return special.Replace(text)
+	}
+	before, rest, _ := strings.Cut(text, "`hquorum ")
 	command, after, closed := strings.Cut(rest, "`")
 	if closed && !strings.Contains(after, "`") && strings.HasSuffix(" "+before, " ") {
 		// An hquorum command stays a code span.
 		return markdown(before) + "`hquorum " + command + "`" + markdown(after)
 	}
-	words := strings.Split(strings.Map(printable, text), " ")
+	words := strings.Split(text, " ")
 	for i, word := range words {
-		if strings.ContainsAny(word, "@`") || strings.Contains(word, "://") || strings.Contains(word, "www.") {
+		if needsCode(word) {
 			words[i] = code(word)
 		} else {
 			words[i] = special.Replace(word)
 		}
 	}
 	return strings.Join(words, " ")
+}
+
+func needsCode(text string) bool {
+	return strings.ContainsAny(text, "@`") || strings.Contains(text, "://") || strings.Contains(text, "www.")
 }
 
 // code returns a word as a code span, fenced by more backticks than the word has in a row.
