@@ -30,7 +30,7 @@ func (v *pageView) Incident() (incidentView, error) {
 		if err != nil {
 			last = time.Hour
 		}
-		since = v.now.Truncate(time.Minute).Add(time.Minute - last)
+		since = v.now.Truncate(time.Second).Add(-last)
 	}
 	switch {
 	case since.After(v.now):

@@ -2,7 +2,6 @@ package incident
 
 import (
 	"cmp"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -102,14 +101,24 @@ func (f *Facts) heading(o *outage, effect event) (text string, details []string)
 	return text, details
 }
 
-// state matches a clause of the doctor that can take a length, and pastTense has the forms of its verb.
-var (
-	state = regexp.MustCompile(
-		`^((?:[^,]*, but )?[^,]*?) (is|are|hang|fail|keep|does|has no)( [^,]*|.*initializing)?$`)
-	pastTense = map[string]string{
-		"is": "was", "are": "were", "hang": "hung", "fail": "failed", "keep": "kept", "does": "did", "has no": "had no",
+// pastTense has the verbs with which the doctor describes a state.
+var pastTense = [][2]string{
+	{" is ", " was "}, {" are ", " were "}, {" hang ", " hung "}, {" keep ", " kept "}, {" does ", " did "},
+	{" fail ", " failed "}, {" has no ", " had no "},
+}
+
+// inPast puts a clause into the past tense if it describes one state, which a length can follow.
+func inPast(clause string) (text string, isState bool) {
+	if strings.Contains(clause, " and ") || strings.Count(clause, ", ") > strings.Count(clause, ", but ") {
+		return clause, false
 	}
-)
+	for _, verb := range pastTense {
+		if subject, rest, found := strings.Cut(clause+" ", verb[0]); found {
+			return strings.TrimSpace(subject + verb[1] + rest), true
+		}
+	}
+	return clause, false
+}
 
 // clause returns the first statement of a finding, which has no quotation from HBase.
 func clause(a *doctor.Anomaly) string {
@@ -124,11 +133,7 @@ func clause(a *doctor.Anomaly) string {
 func (f *Facts) happened(group []event) (text string, isState bool) {
 	switch e := group[0]; {
 	case e.problem() != nil:
-		text = strings.Replace(clause(e.problem()), " of table ", " of ", 1)
-		if m := state.FindStringSubmatch(text); m != nil && !strings.Contains(text, " and ") {
-			return m[1] + " " + pastTense[m[2]] + m[3], true
-		}
-		return text, false
+		return inPast(strings.Replace(clause(e.problem()), " of table ", " of ", 1))
 	case e.left != nil:
 		names, verb := addresses(group), " was"
 		if len(names) > 1 {

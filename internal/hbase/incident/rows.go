@@ -68,7 +68,8 @@ func (h *Happening) explain(left []*hbasemodel.Leaver) {
 }
 
 // problemRows returns the doctor's findings, except notices and early ones.
-func (f *Facts) problemRows() (rows []Happening) {
+func (f *Facts) problemRows() []Happening {
+	rows := make([]Happening, 0, len(f.Problems))
 	for _, p := range f.Problems {
 		if p.Severity != doctor.Info && !p.Early && !p.Since.After(f.To) {
 			rows = append(rows, *p.row())

@@ -31,12 +31,21 @@ func (e entry) encode() string {
 	return string(text)
 }
 
-// decode returns an entry. It may overwrite text. Details are last and long, and most verdicts are read without them.
-func decode(text []byte, details bool) (e entry, err error) {
-	if at := bytes.Index(text, []byte(`,"details":`)); at >= 0 && !details {
-		text = append(text[:at], '}')
+// decoder remembers verdicts without their details, which are few, and make up half of all lines.
+type decoder map[string]entry
+
+// decode returns an entry. It reads the details of a verdict only on request.
+func (d decoder) decode(text []byte, details bool) (e entry, err error) {
+	start, _, isVerdict := bytes.Cut(text, []byte(`,"details":`))
+	if details || !isVerdict {
+		err = json.Unmarshal(text, &e)
+		return e, err
 	}
-	err = json.Unmarshal(text, &e)
+	e, known := d[string(start)]
+	if !known {
+		err = json.Unmarshal([]byte(string(start)+"}"), &e)
+		d[string(start)] = e
+	}
 	return e, err
 }
 

@@ -35,7 +35,7 @@ type Record struct {
 // Read returns the records between two times, by cluster. It leaves out whatever it cannot read.
 func (b *Book) Read(from, to time.Time) map[string]Record {
 	_ = b.flush(context.Background()) // Run reports failures
-	records := map[string]Record{}
+	records, entries := map[string]Record{}, decoder{}
 	all, _ := files(filepath.Join(b.o.Dir, folder))
 	for n, f := range all {
 		if n+1 < len(all) && all[n+1].began.Before(from) {
@@ -47,7 +47,7 @@ func (b *Book) Read(from, to time.Time) map[string]Record {
 			if !intact || until.Before(from) || began.After(to) {
 				continue
 			}
-			e, err := decode(text[textColumn:], until.After(to))
+			e, err := entries.decode(text[textColumn:], until.After(to))
 			if err != nil {
 				continue
 			}

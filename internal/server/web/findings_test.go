@@ -123,7 +123,8 @@ func TestOutageOutlivesTheServer(t *testing.T) {
 		w := startWatcher(t, dir, store)
 		hbase := w.startHBase(t)
 		w.answer(t, 10*time.Second, "[]")
-		w.answer(t, 95*time.Second, `[{"table":"orders","fault":"closed","count":1,"names":["a"],"since":"`+ago(0)+`"}]`)
+		offline := `[{"table":"orders","fault":"closed","count":1,"names":["a"],"since":"` + ago(0) + `"}]`
+		w.answer(t, 95*time.Second, offline)
 		w.answer(t, 10*time.Second, "[]")
 		period, during := "incident?at="+ago(0)+"&since="+ago(time.Hour), "anomalies?at="+ago(15*time.Second)
 		story := func() string {
