@@ -68,7 +68,8 @@ func (h *Happening) explain(left []*hbasemodel.Leaver) {
 }
 
 // problemRows returns the doctor's findings, except notices and early ones.
-func (f *Facts) problemRows() (rows []Happening) {
+func (f *Facts) problemRows() []Happening {
+	rows := make([]Happening, 0, len(f.Problems))
 	for _, p := range f.Problems {
 		if p.Severity != doctor.Info && !p.Early && !p.Since.After(f.To) {
 			rows = append(rows, *p.row())
@@ -82,6 +83,7 @@ func (p Problem) row() *Happening {
 		Kind: hbasemodel.AnomalyRaised, Time: p.Since, Name: p.Rule, New: string(p.Severity), Note: p.Message,
 	})
 	h.Words, h.Over, h.problem = "Doctor: "+string(p.Severity), p.Over, &p.Anomaly
+	h.unseen = p.Unseen
 	return &h
 }
 
