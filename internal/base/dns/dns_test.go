@@ -66,11 +66,11 @@ func (n *network) connect(ctx context.Context, _, server string) (net.Conn, erro
 	return theirs, nil
 }
 
-// expect looks name up for 2 s at most. last is 0 if it must fail.
+// expect looks name up for 5 s at most. last is 0 if it must fail.
 func (n *network) expect(t *testing.T, name string, last byte, after time.Duration) {
 	t.Helper()
 	time.Sleep(time.Second)
-	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Second)
+	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
 	defer cancel()
 	query, _ := (&dnsmessage.Message{Questions: []dnsmessage.Question{{
 		Name: dnsmessage.MustNewName(name), Type: dnsmessage.TypeA, Class: dnsmessage.ClassINET,
@@ -115,6 +115,40 @@ func TestFallbackDoesNotOverrule(t *testing.T) {
 	})
 }
 
+// A search list works by denials, so a dead server must not delay each of them.
+func TestDeadServerDelaysOneDenial(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		unknown, slow := behaviour{code: dnsmessage.RCodeNameError}, behaviour{delay: time.Second, last: 1}
+		n := newNetwork(dead, unknown)
+		n.expect(t, "a.first.", 0, denialWait)
+		for range 30 {
+			n.expect(t, "a.next.", 0, headStart/10)
+		}
+		n.set(slow, unknown)
+		time.Sleep(time.Minute)
+		n.expect(t, "a.", 1, slow.delay)
+	})
+}
+
+func TestSlowServerIsBelieved(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		unknown, slow := behaviour{code: dnsmessage.RCodeNameError}, behaviour{delay: 3 * headStart, last: 1}
+		n := newNetwork(slow, unknown)
+		for range 20 { // the questions overlap
+			go n.expect(t, "a.", 1, slow.delay)
+			time.Sleep(400 * time.Millisecond)
+		}
+		time.Sleep(time.Minute)
+
+		n = newNetwork(dead, slow)
+		n.servers.list = func() []string { return []string{"first", "second", "third"} }
+		(*n.behaviours.Load())["third"] = unknown
+		n.expect(t, "a.", 1, headStart+slow.delay)
+		n.expect(t, "a.", 1, headStart/10+slow.delay)
+		time.Sleep(time.Minute) // the last exchange ends
+	})
+}
+
 func TestLastGoodAddress(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const member, other = "zk1.example.org.", "zk10.example.org."
@@ -127,7 +161,7 @@ func TestLastGoodAddress(t *testing.T) {
 		n.expect(t, other, 1, 0)
 		n.set(dead, dead)
 		n.expect(t, member, 1, refreshWait)
-		n.expect(t, other, 0, 2*time.Second)
+		n.expect(t, other, 0, 5*time.Second)
 		n.set(unknown, unknown)
 		n.expect(t, member, 1, 0)
 		n.set(behaviour{delay: 5 * time.Second, last: 7}, dead) // it has moved

@@ -8,7 +8,6 @@ import (
 	"os"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/hquorum/hquorum/internal/base/patience"
@@ -17,6 +16,8 @@ import (
 const (
 	// headStart is how long a name server may be silent before the next one is asked, too.
 	headStart = 500 * time.Millisecond
+	// denialWait is how long a name server may be silent before a later one's denial counts.
+	denialWait = 2 * time.Second
 	// maxServers is how many name servers the system's resolver uses.
 	maxServers = 3
 	// maxPacketBytes exceeds the size that Go's resolver asks for.
@@ -28,7 +29,7 @@ type servers struct {
 	list func() []string // their addresses, in order
 	dial func(ctx context.Context, network, address string) (net.Conn, error)
 
-	silent sync.Map // has the servers that have not answered since they used up a head start
+	silences silences
 }
 
 // configured returns the system's name servers.
@@ -46,33 +47,40 @@ func configured() (all []string) {
 
 // ask sends query to first, and then to each other server for as long as none has given a conclusive answer. It keeps
 // listening to all that it has asked. A denial waits for the earlier servers, which may know names that a fallback
-// does not. ask returns nil if there is no answer when ctx ends.
+// does not, unless they have been silent for denialWait. ask returns nil if there is no answer when ctx ends.
 func (s *servers) ask(ctx context.Context, first string, query *message) (answer *message) {
 	order := append([]string{first}, slices.DeleteFunc(s.list(), func(name string) bool { return name == first })...)
 	answers, ended := make([]*message, len(order)), make([]bool, len(order))
-	arrivals := make(chan int, len(order))
+	type arrival struct {
+		from   int
+		answer *message
+	}
+	arrivals := make(chan arrival, len(order))
 	for asked, heard := 0, 0; heard < len(order) && !answer.conclusive(); {
-		var late <-chan time.Time
+		var late, overdue <-chan time.Time
 		if i := asked; i < len(order) {
 			asked++
-			go func() {
-				answers[i] = s.exchange(order[i], query)
-				arrivals <- i
-			}()
 			late = time.After(s.headStart(order[i]))
+			s.silences.asked(order[i])
+			go func() { arrivals <- arrival{i, s.exchange(order[i], query)} }()
+		}
+		if slices.ContainsFunc(answers, (*message).conclusive) {
+			overdue = time.After(denialWait - s.silences.length(order[heard]))
 		}
 		select {
-		case i := <-arrivals:
-			if answers[i].positive() {
-				return answers[i]
+		case a := <-arrivals:
+			if a.answer.positive() {
+				return a.answer
 			}
-			for ended[i] = true; heard < len(order) && ended[heard] && !answer.conclusive(); heard++ {
-				answer = cmp.Or(answers[heard], answer)
-			}
+			answers[a.from], ended[a.from] = a.answer, true
+		case <-overdue:
+			ended[heard] = s.silences.length(order[heard]) >= denialWait // it may have answered another question
 		case <-late:
-			s.silent.Store(order[asked-1], nil)
 		case <-ctx.Done():
 			return answer
+		}
+		for ; heard < len(order) && ended[heard] && !answer.conclusive(); heard++ {
+			answer = cmp.Or(answers[heard], answer)
 		}
 	}
 	return answer
@@ -80,7 +88,7 @@ func (s *servers) ask(ctx context.Context, first string, query *message) (answer
 
 // headStart returns how long to wait for a server alone. One that was silent gets just enough to show that it is back.
 func (s *servers) headStart(server string) time.Duration {
-	if _, silent := s.silent.Load(server); silent {
+	if s.silences.length(server) >= headStart {
 		return headStart / 10
 	}
 	return headStart
@@ -107,7 +115,7 @@ func (s *servers) exchange(server string, query *message) *message {
 		}
 		// Anybody can send a packet, so one that does not match the query is ignored.
 		if m := parse(packet[:n]); m != nil && m.Response && m.ID == query.ID && m.question == query.question {
-			s.silent.Delete(server)
+			s.silences.answered(server)
 			return m
 		}
 	}
