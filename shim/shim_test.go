@@ -216,7 +216,7 @@ func seenBy(t *testing.T, s *Server, seen znode.Zxid) (session znode.SessionID, 
 
 // A client that has seen what a backup lacks is let in, and so is one of a ZooKeeper that an empty
 // store took the place of; both are told that their sessions have ended. One that has seen zxids
-// of a time to come is let in with Restored only.
+// of a time to come is told so too, but keeps that zxid for a new session with Restored only.
 func TestRestoredBackup(t *testing.T) {
 	for name, test := range map[string]struct {
 		restored, old, ok bool
@@ -243,8 +243,12 @@ func TestRestoredBackup(t *testing.T) {
 				time.Sleep(time.Hour)
 				s := open(t, Config{Restored: test.restored}, restored.Open("/x/", nil))
 				defer s.Close()
-				if id, ok := seenBy(t, s, began+test.later); ok != test.ok || id != 0 {
-					t.Errorf("let in: %v, session %d", ok, id)
+				if id, ok := seenBy(t, s, began+test.later); !ok || id != 0 {
+					t.Errorf("answered: %v, with session %d; want it to be expired", ok, id)
+				}
+				fresh := proto.ConnectRequest{Timeout: 10000, LastZxidSeen: began + test.later}
+				if _, ok := dial(t, s).Handshake(fresh); ok != test.ok {
+					t.Errorf("a new session is let in: %v; want %v", ok, test.ok)
 				}
 				if test.old && node(s, "/a") == nil {
 					t.Error("/a is not there")

@@ -19,8 +19,8 @@ var (
 	errNotServing = errors.New("conn: not serving")
 	// errZxidAhead: the client has seen a zxid that this server has not.
 	errZxidAhead = refuse("the client has seen a later zxid",
-		"if this quorum was restored, or replaced another one, start hquorum once with --restored; "+
-			"otherwise this server lags behind the others")
+		"this server may lag behind the others; if the quorum was restored, or replaced another one, "+
+			"restart the client, or start hquorum once with --restored")
 )
 
 // handshake answers the connection's first frame, which asks for a session, or
@@ -59,19 +59,20 @@ func (c *Conn) handshake() error {
 		c.hub.stats.count(func(s *Stats) { s.Refused++ })
 		return errNotServing
 	}
-	if err := c.catchUpWith(r.LastZxidSeen, time.Duration(r.Timeout)*time.Millisecond); err != nil {
-		return err
+	err = c.catchUpWith(r)
+	if err == nil {
+		err = c.openSession(r)
 	}
-	if err := c.openSession(r); err != nil {
-		if errors.Is(err, session.ErrExpired) {
-			if r.SessionID != 0 {
-				c.hub.traffic.refuse(r.SessionID, c.address, c.burst.start)
-				if c.o.Returned != nil {
-					c.o.Returned(r.SessionID, r.Password)
-				}
+	switch {
+	case errors.Is(err, session.ErrExpired):
+		if r.SessionID != 0 {
+			c.hub.traffic.refuse(r.SessionID, c.address, c.burst.start)
+			if c.o.Returned != nil {
+				c.o.Returned(r.SessionID, r.Password)
 			}
-			return c.expired(r)
 		}
+		return c.expired(r)
+	case err != nil:
 		return fmt.Errorf("session not established: %w", err)
 	}
 	if err := c.nc.SetReadDeadline(time.Time{}); err != nil {
@@ -127,23 +128,36 @@ func (c *Conn) answerWord(reply string) error {
 // catchUpWith holds a client that has seen more than this server until that has caught up. If
 // the store has not seen it either, it was restored, or has taken the place of another quorum:
 // then a writer begins anew, whose zxids tell the time, so that they are above those of before.
-// A client that has seen more even so gets no answer and tries another server, as it does with
-// ZooKeeper.
-func (c *Conn) catchUpWith(seen znode.Zxid, timeout time.Duration) error {
-	shown := c.o.Replica
+//
+// If the client is still ahead, and its session is gone, the error is session.ErrExpired. Any other client that is
+// ahead gets no answer and tries another server, as it does with ZooKeeper.
+func (c *Conn) catchUpWith(r proto.ConnectRequest) error {
+	shown, seen, timeout := c.o.Replica, r.LastZxidSeen, time.Duration(r.Timeout)*time.Millisecond
 	if seen <= shown.Zxid() {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(c.ctx, max(min(timeout/3, c.o.Limits.Request), 0))
 	defer cancel()
-	err := shown.CatchUp(ctx, c.o.Store)
-	if err == nil && seen > shown.Zxid() && seen <= replica.NextZxid(0, time.Now()) {
-		_ = c.o.Committer.AppendNoOp(ctx) // what it has done is seen below
-	}
-	if err != nil || seen > shown.Zxid() {
+	if err := shown.CatchUp(ctx, c.o.Store); err != nil {
 		return c.zxidAhead(seen)
 	}
-	return nil
+	if seen > shown.Zxid() && seen <= replica.NextZxid(0, time.Now()) {
+		_ = c.o.Committer.AppendNoOp(ctx) // what it has done is seen below
+	}
+	switch {
+	case seen <= shown.Zxid():
+		return nil
+	case r.SessionID != 0 && c.sessionGone(r.SessionID):
+		return session.ErrExpired
+	}
+	return c.zxidAhead(seen)
+}
+
+// sessionGone reports whether a session has ended. The server must have caught up. That may have revealed that it
+// should not serve, for example because a ZooKeeper has the sessions now.
+func (c *Conn) sessionGone(id znode.SessionID) (gone bool) {
+	c.o.Replica.View(func(v *replica.View) { gone = v.Session(id) == nil })
+	return gone && c.o.Replica.Source() == nil && c.hub.serving()
 }
 
 func (c *Conn) zxidAhead(seen znode.Zxid) error {
