@@ -33,7 +33,8 @@ func newTerm(c *candidacy, s gozk.Observation) *Term {
 }
 
 // Epoch is the transaction that made the znode, its czxid. It is higher than that
-// of any term before, those of Java masters included.
+// of any term before, those of Java masters included, except after some restores
+// (see the package's promises).
 func (t *Term) Epoch() int64 { return t.epoch }
 
 // Lost is closed when the term has ended; Reason says why.

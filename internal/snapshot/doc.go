@@ -8,9 +8,8 @@
 //   - a restore fills an empty prefix only, unless it is told to clear it; until it
 //     is complete no server serves from there (record.ErrRestoring), and it can be
 //     run again;
-//   - after a restore zxids go on above all that the tree of the snapshot, and the
-//     one that was there before, can have handed out since: no client sees time go
-//     back;
+//   - after a restore, zxids continue above those of the snapshot, of the tree that
+//     it replaces, and of the clock (docs/keyspace.md says when that is not enough);
 //   - build 70f9f03 restores any snapshot, which is the way back from an upgrade;
 //     and this build saves a store of build 70f9f03, and restores over one;
 //   - sessions are void after it, unless they are asked for: a client that has seen

@@ -120,28 +120,14 @@ func (r *restore) run(ctx context.Context, load func() error) (_ Report, err err
 	return r.report, err
 }
 
-// setFloor chooses a zxid above all that the restored tree, or the tree that it replaces, may have handed
-// out. The floor exceeds the known zxids, those that could have been used since the snapshot was made, and
-// those that encode the current time.
+// setFloor chooses the zxid above which the restored tree continues. It is the highest of the clock's zxid, the last
+// one of the tree that is replaced, and the snapshot's last one as if that had risen with the clock ever since.
 func (r *restore) setFloor() {
-	const (
-		maxClockSkew = time.Minute
-		// Upper bounds on the zxids that a server uses per second. Build 70f9f03 stays below 100,000
-		// revisions of its store.
-		rate, formerRate = 1 << 20, 100_000 << 12
-	)
-	lost := znode.Zxid((max(time.Since(r.info.Made), 0) + maxClockSkew) / time.Second)
-	if r.info.Format == record.Format {
-		lost *= rate
-	} else {
-		lost *= formerRate
-	}
+	const maxClockSkew = time.Minute
+	age := max(time.Since(r.info.Made), 0) + maxClockSkew
+	lost := znode.Zxid(age/time.Second) << replica.ZxidTimeShift
 	last := r.last + min(lost, (math.MaxInt64-r.last)/2)
 	r.floor = replica.NextZxid(max(last, r.target.last), time.Now().Add(maxClockSkew))
-	if r.info.CanReturn {
-		const maxJumps = 10 // each rehearsal of the way back makes one
-		r.floor += maxJumps * replica.ZxidJump
-	}
 }
 
 func (r *restore) write(ctx context.Context) error {
