@@ -102,7 +102,9 @@ func (p *Plan) unpack(dir string, zxid znode.Zxid) string {
 	setAside := "mkdir " + aside + " && touch version-2 && mv version-2 " + aside
 	all := []string{"cd " + dir, "mkdir -p incoming", "tar -C incoming -xf -", "chown -R --reference=. incoming"}
 	if p.target.Logs != "" && p.target.Logs != p.target.Dir {
-		all = append(all, "(cd "+shell.Quote(p.target.Logs)+" && "+setAside+")")
+		// ZooKeeper may lack the permission to create the directory, or have zookeeper.datadir.autocreate=false.
+		create := "mkdir version-2 && chown --reference=" + dir + " version-2"
+		all = append(all, "(cd "+shell.Quote(p.target.Logs)+" && "+setAside+" && "+create+")")
 	}
 	return strings.Join(append(all, setAside, "mv incoming version-2"), " && ")
 }

@@ -2,6 +2,7 @@ package datadir
 
 import (
 	"errors"
+	"os"
 	"path/filepath"
 	"testing"
 
@@ -33,5 +34,17 @@ func TestOnlyWriteUnblocksZooKeeper(t *testing.T) {
 	}
 	if err := Write(dir, "", tree); err != nil || blocked(versionOf(dir)) {
 		t.Errorf("Write = %v; want success, and version-2 to be a directory", err)
+	}
+}
+
+func TestWriteLeavesALogDirectory(t *testing.T) {
+	empty, closed, elsewhere := t.TempDir(), t.TempDir(), filepath.Join(t.TempDir(), "none")
+	write(t, versionOf(closed), nil)
+	for logDir, want := range map[string]bool{empty: true, closed: true, elsewhere: false} {
+		err := Write(t.TempDir(), logDir, datatree.New())
+		_, missing := os.ReadDir(versionOf(logDir))
+		if err != nil || (missing == nil) != want {
+			t.Errorf("Write = %v, and reading its logs gives %v; want a directory: %v", err, missing, want)
+		}
 	}
 }

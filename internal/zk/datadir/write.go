@@ -45,7 +45,23 @@ func Write(dir, logDir string, t *datatree.Tree) error {
 			return err
 		}
 	}
-	return nil
+	return makeLogDir(dir, logDir)
+}
+
+// makeLogDir creates a missing version-2 in logDir, with the owner of the one in dir, because ZooKeeper may be unable
+// to. It does nothing if logDir is not on this machine, or if this user cannot act for its owner.
+func makeLogDir(dir, logDir string) error {
+	where := versionOf(logDir)
+	if logDir == "" || foreign(filepath.Dir(where)) {
+		return nil
+	}
+	switch err := os.Mkdir(where, 0o755); {
+	case errors.Is(err, fs.ErrExist), errors.Is(err, fs.ErrNotExist):
+		return nil
+	case err != nil:
+		return err
+	}
+	return errors.Join(own(versionOf(dir), where), disk.SyncDir(filepath.Dir(where)))
 }
 
 // Try writes the same files as Write and deletes them again, to check permissions and free space.
