@@ -4,11 +4,15 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net"
 	"slices"
 	"time"
 
+	"github.com/hquorum/hquorum/access"
+	"github.com/hquorum/hquorum/internal/base/dns"
 	"github.com/hquorum/hquorum/internal/base/pause"
 	"github.com/hquorum/hquorum/internal/zk/client"
+	"github.com/hquorum/hquorum/internal/zk/hosts"
 	"github.com/hquorum/hquorum/shim"
 	"github.com/hquorum/hquorum/shim/store"
 	"github.com/hquorum/hquorum/shim/znode"
@@ -24,6 +28,8 @@ type claim struct{ session *client.Session }
 var claimTimeouts = []time.Duration{30_011 * time.Millisecond, 7_919 * time.Millisecond}
 
 const (
+	// wordTimeout is how long a server may take to show that it does not hang.
+	wordTimeout = 2 * time.Second
 	// releaseTimeout is how long the claim's session may take to reconnect to hquorum. Otherwise it expires.
 	releaseTimeout = 3 * time.Second
 	rivalText      = "another hquorum, which is not in the same quorum as this one, is about to replace this ZooKeeper"
@@ -91,8 +97,8 @@ func (m *Move) claim(ctx context.Context, report func(Event)) (*claim, error) {
 
 func (m *Move) openClaim(ctx context.Context) (*client.Session, error) {
 	o := m.Client
-	// A second session would look like a rival's claim, so this is long. It still gets past two hung servers.
-	o.HeadStart = o.CallTimeout / 3
+	// A second session would look like a rival's claim, and a hung server would still open one when it wakes up.
+	o.HeadStart, o.Hosts = o.CallTimeout/3, hosts.New(hosts.Parse(o.Servers), skipHung(o.Access))
 	for _, o.Timeout = range claimTimeouts {
 		session, err := client.Connect(ctx, o)
 		if err != nil || session.Timeout() == o.Timeout {
@@ -101,6 +107,22 @@ func (m *Move) openClaim(ctx context.Context) (*client.Session, error) {
 		session.Close()
 	}
 	return nil, fmt.Errorf("the ZooKeeper grants no session timeout of %v", claimTimeouts)
+}
+
+// skipHung returns a function that connects only to a server that has just answered a four-letter word.
+func skipHung(via access.Access) hosts.DialFunc {
+	return func(ctx context.Context, network, address string) (net.Conn, error) {
+		asking, cancel := dns.WithTimeout(ctx, wordTimeout)
+		defer cancel()
+		socket, err := access.Access{TLS: via.TLS}.Dial(asking, network, address) // a word needs no login
+		if err != nil {
+			return nil, err
+		}
+		if _, err := client.Ask(asking, socket, "srvr"); err != nil {
+			return nil, fmt.Errorf("it does not answer srvr: %w", err)
+		}
+		return via.Dial(ctx, network, address)
+	}
 }
 
 // confirm waits until the copy contains the claim, and therefore all earlier ones, and fails if one is a

@@ -91,6 +91,9 @@ func (m *Move) Run(ctx context.Context, o Options, report func(Event)) error {
 	}
 	defer claim.release(ctx)
 	s := m.newStopping(k, report)
+	if err := s.beginProof(ctx); err != nil {
+		return err
+	}
 	err = s.await(ctx)
 	switch {
 	case errors.Is(err, ErrUnproven):

@@ -37,6 +37,23 @@ func (m *Move) newStopping(k known, report func(Event)) *stopping {
 	}
 }
 
+// beginProof lets the leader show that it has a majority. The operator's first stop may end that majority, and the
+// answer from the checks may be too old by now. So nothing that can wait may come between this and await.
+func (s *stopping) beginProof(ctx context.Context) error {
+	if !s.Mirror.Status().Connected { // only the logs can complete the copy
+		return nil
+	}
+	s.probe(ctx)
+	problems := s.checkLeader(ctx)
+	for _, e := range problems {
+		s.report(e)
+	}
+	if len(problems) > 0 {
+		return fmt.Errorf("%w: solve %s first", ErrProblems, count(len(problems)))
+	}
+	return nil
+}
+
 // await tells the operator to stop the servers. It waits until a majority has stopped and the copy has every change
 // that any majority can have acknowledged, or will get it from the logs. It fails if that can no longer happen.
 func (s *stopping) await(ctx context.Context) error {
