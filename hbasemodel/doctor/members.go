@@ -197,7 +197,8 @@ var memberRules = append([]Rule{
 		Explanation: "With a majority, the old ZooKeepers are a second quorum. Their clients see old data, hquorum " +
 			"never gets their writes, and HBase can have two active masters.",
 		Advice: "Unless you went back to them on purpose, stop these ZooKeepers and whatever has started them. Then " +
-			"restart the programs that connected to them. `hquorum status` has the steps for either case.",
+			"restart the programs that connected to them. `hquorum status` has the steps. If another ensemble has " +
+			"their ports, run `hquorum stay --for-good` instead.",
 		look: ofQuorum(oldZooKeeperRuns),
 	},
 }, loginRules...)

@@ -11,6 +11,7 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"strings"
 	"time"
 
 	"github.com/hquorum/hquorum/internal/migrate/handover"
@@ -123,7 +124,7 @@ func (w *wayBack) read(ctx context.Context) (Route, error) {
 	return r, nil
 }
 
-// permit returns the route, and the state to which a command leads. It fails if a ZooKeeper runs, or if the files on
+// permit returns the route, and the state to which a command leads. It fails if the stage refuses, or if the files on
 // any member's machine show that one has served since the quorum left.
 func (w *wayBack) permit(ctx context.Context, c stage.Command) (Route, stage.State, error) {
 	r, err := w.read(ctx)
@@ -180,6 +181,7 @@ func (w *wayBack) stay(ctx context.Context, forGood bool) (string, error) {
 	if err == nil && next == stage.Moved {
 		err = w.cancel(ctx)
 	}
+	running := strings.Join(w.last().Running, ", ")
 	switch {
 	case err != nil:
 		return "", err
@@ -187,12 +189,23 @@ func (w *wayBack) stay(ctx context.Context, forGood bool) (string, error) {
 		return "hquorum leave is cancelled: clients are served again, and you can still go back to ZooKeeper. " +
 			"Do not run the steps that it printed: their data is out of date. To keep the ZooKeepers from starting, " +
 			stage.Block, nil
+	case running != "" && (!forGood || !w.handedOver()):
+		return "", fmt.Errorf("cannot stay now: %v", w.stage(w.members()))
 	case !forGood && r.Tried:
 		return "nothing to do: hquorum leave was cancelled before or has failed, and clients are served. " +
 			"To give up the way back to ZooKeeper, add --for-good", nil
 	}
-	const said = "the way back to ZooKeeper is given up: sessions opened from now on would not survive a move back"
+	said := "the way back to ZooKeeper is given up: sessions opened from now on would not survive a move back"
+	if running != "" {
+		said += ". A ZooKeeper runs at " + running + ", and hquorum no longer looks for it: " +
+			"stop it if it is the old one"
+	}
 	return said, w.server.StayForGood(ctx)
+}
+
+// handedOver reports whether hquorum is the quorum, and running ZooKeepers can no longer make it step back.
+func (w *wayBack) handedOver() bool {
+	return !handover.At(w.server.Parts()).Pending() && !w.server.Left()
 }
 
 // cancel makes hquorum the quorum again, and records how long it has not served.

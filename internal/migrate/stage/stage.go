@@ -95,7 +95,8 @@ var table = []row{
 	}, {
 		Detached, func(f Facts) bool { return f.Copy },
 		"only ZooKeeper can serve the clients, and no member reports that it receives its changes",
-		"Start the ZooKeepers if they have stopped. hquorum needs its majority, and the line `join` in hquorum.yaml.",
+		"Start the ZooKeepers if they have stopped. hquorum needs its majority, and the line `join` in " +
+			"hquorum.yaml. A member older than 1.4.0 does not report that it copies, so run `hquorum status` there.",
 		leads{Move: Moved}, // with --logs
 	}, {
 		Withdrawn, func(f Facts) bool { return f.Left && f.Withdrawn },
@@ -106,7 +107,8 @@ var table = []row{
 		Returned, func(f Facts) bool { return f.Left && len(f.Running) > 0 },
 		"this quorum has gone back to a ZooKeeper, which runs at ZOOKEEPERS, and hquorum serves no clients",
 		"Finish the steps that hquorum leave printed. If the ZooKeepers have started without its snapshot, stop " +
-			"them, and run `hquorum leave` again. " + rejoin,
+			"them, and run `hquorum leave` again. If another ensemble has their ports, stop it while you run " +
+			"`hquorum stay --for-good`. " + rejoin,
 		nil,
 	}, {
 		Leaving, func(f Facts) bool { return f.Left },
@@ -118,8 +120,8 @@ var table = []row{
 		Contested, func(f Facts) bool { return len(f.Running) > 0 },
 		"hquorum is the quorum, but ZooKeeper runs again at ZOOKEEPERS, and its clients may see old data",
 		"Stop these ZooKeepers. Then, " + Block + ". Only if you went back to them on purpose, keep them: " +
-			StartOver + ".",
-		nil,
+			StartOver + ". If another ensemble has their ports now, leave it alone, and run `hquorum stay --for-good`.",
+		leads{Stay: Settled}, // with --for-good
 	}, {
 		Stranded, func(f Facts) bool { return f.CanReturn && !f.Majority },
 		"nobody serves the clients: hquorum is the quorum, and has no majority",

@@ -17,7 +17,7 @@ func TestStates(t *testing.T) {
 		{Facts{Copy: true}, Detached, []Command{Move}},
 		{Facts{CanReturn: true, Majority: true}, Moved, []Command{Leave, Stay}},
 		{Facts{CanReturn: true}, Stranded, nil},
-		{Facts{CanReturn: true, Running: running}, Contested, nil},
+		{Facts{CanReturn: true, Running: running}, Contested, []Command{Stay}},
 		{Facts{Left: true}, Leaving, []Command{Leave, Stay}},
 		{Facts{Left: true, Running: running}, Returned, nil},
 		{Facts{Left: true, Withdrawn: true}, Withdrawn, nil},
