@@ -74,7 +74,8 @@ func (j *joining) settle(flags *pflag.FlagSet, o *config.Options, ensemble []str
 		servers = ensemble
 	}
 	if len(servers) == 0 && j.always {
-		return false, errors.New("name the ZooKeeper with --zk, such as --zk zk1:2181,zk2:2181,zk3:2181, or give its --zoo-cfg")
+		return false, errors.New("name the ZooKeeper with --zk, such as --zk zk1:2181,zk2:2181,zk3:2181, " +
+			"or give a --zoo-cfg with server.N lines; a single ZooKeeper needs --zk and --zk-data-dir")
 	}
 	if len(servers) == 0 {
 		return false, nil

@@ -21,6 +21,7 @@ import (
 	"github.com/hquorum/hquorum/internal/hbase/condition"
 	"github.com/hquorum/hquorum/internal/hbase/incident"
 	"github.com/hquorum/hquorum/internal/hbase/report"
+	movestage "github.com/hquorum/hquorum/internal/migrate/stage"
 	"github.com/hquorum/hquorum/lookout"
 )
 
@@ -151,7 +152,8 @@ func showQuorum(p *page, o *api.Status) {
 	}
 	p.labelled(label, about)
 	if o.About != nil && o.About.Copy != nil {
-		p.labelled("copy", copied(o.About.Copy))
+		detached := o.Members != nil && o.Members.Move != nil && o.Members.Move.State == string(movestage.Detached)
+		p.labelled("copy", copied(o.About.Copy, detached))
 	}
 	if o.Members != nil && o.Members.Move != nil {
 		showMove(p, o.Members.Move)
@@ -169,13 +171,15 @@ func showMove(p *page, m *hbasemodel.Move) {
 }
 
 // copied describes the state of a quorum that is a copy of a ZooKeeper, or that is going back to one.
-func copied(c *hbasemodel.Copy) cell {
+func copied(c *hbasemodel.Copy, detached bool) cell {
 	of := "of the ZooKeeper at " + strings.Join(c.Of, ",")
 	switch {
 	case len(c.Of) == 0:
 		return cell{"going back to a ZooKeeper: no client is served", amber}
 	case !c.Connected:
 		return cell{of + "; not connected", red}
+	case detached:
+		return cell{of + "; it may be behind", amber}
 	case c.BehindMs > 1000:
 		return cell{fmt.Sprintf("%s, %s and %s behind", of, millis(c.BehindMs), count(c.Waiting, "change")), amber}
 	}

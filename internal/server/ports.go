@@ -60,7 +60,7 @@ func waitsForPort(ctx context.Context, o config.Options) bool {
 	if o.Embedded() && !(datadir.Dir{Path: o.DataDir}).HasEtcd() {
 		return false
 	}
-	return o.Embedded() && !o.Alone() || ensemble.Former(ctx, plainAddress(o)).Majority
+	return o.Embedded() && !o.Alone() || len(ensemble.Running(ctx, plainAddress(o))) > 0
 }
 
 // plainAddress returns where this machine reaches the first client port without TLS, or "" if there is none.

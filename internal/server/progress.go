@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/hquorum/hquorum/access"
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/base/pause"
 	"github.com/hquorum/hquorum/internal/migrate/ensemble"
@@ -18,7 +19,8 @@ import (
 // progress tracks the state of the move from ZooKeeper, and of the way back.
 type progress struct {
 	server  *shim.Server
-	address string // of the client port; empty without a plain one
+	address string        // of the client port; empty without a plain one
+	via     access.Access // how the copy reached the ZooKeeper; zero without the option join
 	members func() *hbasemodel.Membership
 	waits   func() bool // for the client port
 	seen    atomic.Pointer[ensemble.Sighting]
@@ -40,11 +42,11 @@ func (p *progress) follow(ctx context.Context) error {
 func (p *progress) look(ctx context.Context, timeout time.Duration) ensemble.Sighting {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	at, servers := handover.At(p.server.Parts()), p.server.Parts().Replica.Former()
+	at, servers, via := handover.At(p.server.Parts()), p.server.Parts().Replica.Former(), p.via
 	if servers == "" && (p.server.Left() || p.waits()) { // its hosts are unknown, but it may have this server's port
-		servers = p.address
+		servers, via = p.address, access.Access{}
 	}
-	seen := ensemble.Former(ctx, servers)
+	seen := ensemble.Former(ctx, servers, via)
 	if !errors.Is(ctx.Err(), context.Canceled) {
 		p.seen.Store(&seen)
 	}

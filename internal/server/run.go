@@ -277,6 +277,9 @@ func (p *process) hbaseOptions(parent string) hbaserpc.Options {
 // serve starts all long-running goroutines in group. running is the group's context.
 func (p *process) serve(running context.Context, group *errgroup.Group) error {
 	p.progress.server, p.progress.address = p.server.Server, plainAddress(p.Config)
+	if p.Join != nil {
+		p.progress.via = p.Join.Client.Access
+	}
 	p.progress.waits = func() bool { return p.missingPort() != nil }
 	back := &wayBack{progress: &p.progress, keys: p.server.Store, name: p.name(), dir: p.Config.DataDir}
 	members, err := p.startCensus(running, group, back)

@@ -2,10 +2,10 @@ package ensemble
 
 import (
 	"context"
-	"net"
 	"strings"
 	"time"
 
+	"github.com/hquorum/hquorum/access"
 	"github.com/hquorum/hquorum/internal/zk/client"
 )
 
@@ -21,22 +21,24 @@ type Sighting struct {
 const formerTimeout = time.Second
 
 // Former looks for the ZooKeeper that hquorum replaces. servers is a configuration for Parse, or the address of a
-// standalone server. A server that does not answer in time is not seen.
-func Former(ctx context.Context, servers string) Sighting {
+// standalone server, which is asked with the TLS of via. A server that does not answer in time is not seen.
+func Former(ctx context.Context, servers string, via access.Access) Sighting {
 	ctx, cancel := context.WithTimeout(ctx, formerTimeout)
 	defer cancel()
 	voters := Parse(servers)
 	if len(voters.Servers) > 0 {
 		return voters.Sighting(New(voters, nil).look(ctx))
 	}
-	if servers != "" && servesAt(ctx, servers) {
+	if servers != "" && servesAt(ctx, servers, via) {
 		return Sighting{[]string{servers}, true}
 	}
 	return Sighting{}
 }
 
-// Running returns the names of the servers that Former sees.
-func Running(ctx context.Context, servers string) []string { return Former(ctx, servers).Running }
+// Running returns the names of the servers that Former sees without TLS.
+func Running(ctx context.Context, servers string) []string {
+	return Former(ctx, servers, access.Access{}).Running
+}
 
 // Sighting summarizes the result of a Look.
 func (v Voters) Sighting(all []Sight) (seen Sighting) {
@@ -51,8 +53,8 @@ func (v Voters) Sighting(all []Sight) (seen Sighting) {
 }
 
 // servesAt reports whether a ZooKeeper, and not an hquorum, serves clients at an address.
-func servesAt(ctx context.Context, address string) bool {
-	socket, err := new(net.Dialer).DialContext(ctx, "tcp", address)
+func servesAt(ctx context.Context, address string, via access.Access) bool {
+	socket, err := access.Access{TLS: via.TLS}.Dial(ctx, "tcp", address)
 	if err != nil {
 		return false
 	}

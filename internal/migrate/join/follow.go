@@ -125,6 +125,8 @@ func (f *follower) run(ctx context.Context) error {
 			f.log.Info().Err(err).Msg("copying the whole tree again")
 			f.replace = mirror.ReplaceOlder
 			continue
+		case errors.Is(err, mirror.ErrDiffers):
+			return fmt.Errorf("%w. The ZooKeeper is not affected. To copy it again, %s", err, stage.StartOver)
 		case errors.Is(err, mirror.ErrTaken), store.Unanswered(err):
 		case err != nil:
 			return err

@@ -82,6 +82,34 @@ func TestCopyMadeAnew(t *testing.T) {
 	})
 }
 
+// A ZooKeeper that was restored from a backup looks like one that runs on old data by mistake.
+func TestOlderZooKeeperIsCopiedOnlyOnRequest(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		st := mem.New()
+		defer st.Close()
+		for _, step := range []struct {
+			zxid    znode.Zxid
+			replace mirror.Replace
+			want    error
+		}{{9, mirror.ReplaceNone, nil}, {5, mirror.ReplaceOlder, mirror.ErrNewer}, {5, mirror.ReplaceAny, nil}} {
+			turn, err := mirror.Begin(t.Context(), st, nil, mirror.Copying{
+				Join: func(ctx context.Context, _ znode.Zxid) (mirror.Stream, *datatree.Tree, error) {
+					tree := datatree.New()
+					tree.Zxid = step.zxid
+					return unwritten{ctx}, tree, nil
+				},
+				Servers: func() string { return "a:1" }, Replace: step.replace,
+			})
+			if !errors.Is(err, step.want) {
+				t.Errorf("Begin(%+v) = %v; want %v", step, err, step.want)
+			}
+			if turn != nil {
+				turn.End()
+			}
+		}
+	})
+}
+
 // Exists tells a quorum that has been used from one that was only started. The latter is no sign that the
 // ZooKeeper was replaced.
 func TestTreeThatIsNoCopy(t *testing.T) {

@@ -106,7 +106,7 @@ func (s *stopping) complete(ctx context.Context, logs []datadir.Member) error {
 		return notTaken(err)
 	case rivalled:
 		return errors.New("this hquorum has not taken over: " + rivalText +
-			". Stop this one, and empty its data directory")
+			". Stop this one, and empty its data directory. If no other one takes over, start the ZooKeepers again")
 	}
 	return nil
 }
@@ -143,7 +143,7 @@ func (s *stopping) release(ctx context.Context) error {
 // returned reports whether a majority of the ZooKeepers runs. By now an hquorum may have a standalone one's address.
 func (s *stopping) returned(ctx context.Context) bool {
 	if len(s.Logs) > 0 {
-		return ensemble.Former(ctx, s.Client.Servers[0]).Majority
+		return ensemble.Former(ctx, s.Client.Servers[0], s.Client.Access).Majority
 	}
 	return errors.Is(s.stillDown(ctx), errReturned)
 }
