@@ -25,7 +25,7 @@ const OldZooKeeper = "3.4.14"
 // ZooKeeperOptions configure StartZooKeeper. The zero value is a server with ZooKeeper's defaults in a temporary
 // directory, with extended types (container and TTL znodes) on, every four-letter word allowed and fsync off.
 type ZooKeeperOptions struct {
-	Version                string            // "" is ZooKeeperVersion, and OldZooKeeper the other one there is
+	Version                string            // "" is ZooKeeperVersion, and the folder maven has the others
 	Dir                    string            // kept by Stop; "" is a temporary directory that Stop removes
 	TickTime               time.Duration     // 0 is 2 s; session expiry is rounded up to it
 	MinSessionTimeout      time.Duration     // 0 is 2 ticks

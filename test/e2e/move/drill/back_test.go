@@ -6,15 +6,21 @@ import (
 	"github.com/hquorum/hquorum/internal/testkit/poll"
 )
 
-const (
-	leave        = "hquorum leave --config hquorum.yaml zk"
-	stepsPattern = `(?s)on this machine:\n\n(.*?)\n\n`
-)
+const stepsPattern = `(?s)on this machine:\n\n(.*?)\n\n`
+
+// leave returns the command that begins the way back.
+func (d *drill) leave() string {
+	const command = "hquorum leave --config hquorum.yaml zk"
+	if d.logDir {
+		return command + " --log-dir logs"
+	}
+	return command
+}
 
 // goBack goes back to ZooKeeper, perhaps after a cancelled attempt.
 func (d *drill) goBack() {
 	if d.oneIn(3) {
-		d.despite(d.briefTrouble(), leave)
+		d.despite(d.briefTrouble(), d.leave())
 		d.despite(d.briefTrouble(), "hquorum stay")
 		d.until(d.here, "hquorum stay", "success", screen.succeeded)
 		d.check()
@@ -50,16 +56,16 @@ func (d *drill) briefTrouble() trouble {
 func (d *drill) leaveTogether() screen {
 	if d.oneIn(3) {
 		d.status(moved)
-		d.run(d.here, "touch before; "+leave+" 2>&1 | true")
+		d.run(d.here, "touch before; "+d.leave()+" 2>&1 | true")
 		d.must("find zk/version-2 -name 'snapshot.*' -newer before | grep .", d.here)
 		d.status("to see the steps again")
 	}
-	first := d.despite(d.briefTrouble(), leave)
+	first := d.despite(d.briefTrouble(), d.leave())
 	if first.succeeded() {
 		return first
 	}
 	d.status("`hquorum leave`")
-	return d.until(d.here, leave, "success", screen.succeeded)
+	return d.until(d.here, d.leave(), "success", screen.succeeded)
 }
 
 // leaveAlone goes back without a majority. A survivor may lack the very last writes, so it catches up first.
@@ -72,8 +78,8 @@ func (d *drill) leaveAlone() screen {
 	d.status("`hquorum member survive`")
 	d.stop(hquorum, d.hosts...)
 	d.heal(lost)
-	d.must(d.printed(d.run(d.here, leave), "`(hquorum member survive.*)`"), d.here)
-	return d.run(d.here, leave)
+	d.must(d.printed(d.run(d.here, d.leave()), "`(hquorum member survive.*)`"), d.here)
+	return d.run(d.here, d.leave())
 }
 
 // afterReturn may start hquorum without the line join, and try the commands that would lose ZooKeeper's writes.
@@ -94,7 +100,7 @@ func (d *drill) afterReturn() {
 }
 
 func (d *drill) refused(advice string) {
-	for _, command := range []string{"hquorum stay", "hquorum stay --for-good", leave, "hquorum move"} {
+	for _, command := range []string{"hquorum stay", "hquorum stay --for-good", d.leave(), "hquorum move"} {
 		c := d.run(d.here, command)
 		if c.succeeded() || !c.says(advice) {
 			d.Fatalf("%s: got %s; want a refusal with %s", command, c.text(), advice)

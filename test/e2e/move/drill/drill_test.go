@@ -30,25 +30,34 @@ type drill struct {
 func TestDrill(t *testing.T) {
 	suite.In(t, suite.MoveDrill)
 	binary := peer.Current(t)
-	versions := [][]string{peer.LeanZooKeeper(t, ""), peer.LeanZooKeeper(t, peer.OldZooKeeper)}
+	versions := [][]string{
+		peer.LeanZooKeeper(t, ""), peer.LeanZooKeeper(t, peer.OldZooKeeper), peer.LeanZooKeeper(t, "3.5.10"),
+	}
 	for seed := suite.Seed(); seed < suite.Seed()+*seeds; seed++ {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			t.Parallel()
 			t.Logf("to repeat it: make test-all SUITE=move-drill TEST=TestDrill/^%d$ SEED=%[1]d", seed)
-			newDrill(newSite(t, binary, versions[seed%2]), seed, "--secret-file secret").day()
+			s := newSite(t, binary, versions[seed%3])
+			s.logDir = seed%2 == 0
+			newDrill(s, seed, "--secret-file secret").day()
 		})
 	}
 }
 
 func TestOwnEtcd(t *testing.T) {
 	suite.In(t, suite.MoveDrill)
+	onOwnEtcd(t).day()
+}
+
+func onOwnEtcd(t *testing.T) *drill {
 	s := newSite(t, peer.Current(t), peer.LeanZooKeeper(t, ""))
+	s.logDir = true
 	etcd, err := peer.StartEtcd(t.Context(), peer.EtcdOptions{Addr: s.gateway + ":2379"})
 	peer.Need(t, err)
 	peer.Own(t, etcd)
 	d := newDrill(s, suite.Seed(), "--etcd-endpoints "+etcd.Endpoint())
 	d.external = true
-	d.day()
+	return d
 }
 
 // TestLateTakeover always stages the trouble with which release 1.3.0 loses writes.
@@ -66,6 +75,9 @@ func newDrill(s *site, seed uint64, storage string) *drill {
 	d := &drill{random: rand.New(rand.NewPCG(seed, 0))}
 	cfg := "tickTime=2000\ninitLimit=10\nsyncLimit=5\nclientPort=2181\nadmin.enableServer=false\n" +
 		"dataDir=" + s.disk + "/zk\n"
+	if s.logDir {
+		cfg += "dataLogDir=" + s.disk + "/logs\n"
+	}
 	for i, host := range s.hosts {
 		cfg += fmt.Sprintf("server.%d=%s:2888:3888\n", i+1, host)
 	}
@@ -73,6 +85,7 @@ func newDrill(s *site, seed uint64, storage string) *drill {
 		s.write(host+"/zoo.cfg", cfg)
 		s.write(host+"/zk/myid", fmt.Sprint(i+1))
 	}
+	s.must("mkdir -p zk/version-2 logs/version-2", s.hosts...)
 	s.start(zookeeper, s.hosts...)
 	d.clients = startClients(s)
 	d.changeSeat()

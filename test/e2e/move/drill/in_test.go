@@ -67,6 +67,9 @@ func (d *drill) attempt(t trouble, intruder string) bool {
 	if next.says(moved) {
 		return true
 	}
+	if next.says("no member reports") {
+		d.shows(next, 0, "up to date")
+	}
 	d.start(zookeeper, d.hosts...)
 	d.check()
 	if next.says("restart hquorum") {

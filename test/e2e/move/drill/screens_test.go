@@ -81,8 +81,8 @@ func (d *drill) logDirectory() {
 	const logs = `"it's logs"`
 	d.must("mkdir -p "+logs+"/version-2 && mv zk/version-2/log.* "+logs+"/version-2 && "+
 		"echo dataLogDir=$PWD/"+logs+" >> zoo.cfg", d.hosts...)
-	d.shows(d.run(d.here, leave), 2, "with --log-dir")
-	left := d.run(d.here, leave+" --log-dir "+logs)
+	d.shows(d.run(d.here, d.leave()), 2, "with --log-dir")
+	left := d.run(d.here, d.leave()+" --log-dir "+logs)
 	d.shows(left, 0, "warning")
 	d.must(d.printed(left, stepsPattern), d.here)
 	d.check()

@@ -33,6 +33,7 @@ type site struct {
 	hosts      []string
 	gateway    string           // the test's own address
 	units      map[string]*unit // by host and name
+	logDir     bool             // the ZooKeepers have a dataLogDir
 }
 
 const (
@@ -61,6 +62,7 @@ func newSite(t *testing.T, binary string, java []string) *site {
 	s.write("bin/ssh", fmt.Sprintf(sshScript, root))
 	s.write("bin/systemctl", systemctlScript)
 	peer.Need(t, errors.Join(os.Symlink(binary, root+"/bin/hquorum"), os.Mkdir(s.disk, 0o755)))
+	java = slices.Insert(slices.Clone(java), 1, "-Dzookeeper.datadir.autocreate=false")
 	var supervising sync.WaitGroup
 	t.Cleanup(supervising.Wait)
 	for range 3 {
