@@ -12,7 +12,7 @@ import (
 var write = flag.String("write", "", "write the list of the release at this commit")
 
 // latest is the commit of the last release.
-const latest = "ce64330"
+const latest = "5acc029"
 
 func TestReleasedStays(t *testing.T) {
 	suite.In(t, suite.Sample)
@@ -20,7 +20,7 @@ func TestReleasedStays(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, release := range []string{"70f9f03", "4644aa5", "ca39d41", "7b9c15d", "9cd8f0a", latest} {
+	for _, release := range []string{"70f9f03", "4644aa5", "ca39d41", "7b9c15d", "9cd8f0a", "ce64330", latest} {
 		t.Run(release, func(t *testing.T) { Compare(t, "testdata/"+release+".txt", now, false) })
 	}
 }

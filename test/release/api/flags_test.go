@@ -30,7 +30,7 @@ func TestReleasedFlagsStay(t *testing.T) {
 	if *write != "" {
 		Compare(t, "testdata/"+*write+"-flags.txt", now, true)
 	}
-	for _, release := range []string{"70f9f03", "7b9c15d", "9cd8f0a", latest} {
+	for _, release := range []string{"70f9f03", "7b9c15d", "9cd8f0a", "ce64330", latest} {
 		t.Run(release, func(t *testing.T) { Compare(t, "testdata/"+release+"-flags.txt", now, false) })
 	}
 }

@@ -25,13 +25,18 @@ import (
 	"github.com/hquorum/hquorum/test/release/former"
 )
 
-var formats = []string{"format-1", "format-2", "format-3", "format-4", "release-1.2.0", "release-1.3.0"}
+var formats = []string{
+	"format-1", "format-2", "format-3", "format-4", "release-1.2.0", "release-1.3.0", "release-1.4.0",
+}
 
 // TestFormer opens the recorded data of each format: the directory of a killed server, and a snapshot.
 func TestFormer(t *testing.T) {
 	suite.In(t, suite.Upgrade, suite.Sample)
 	for _, format := range formats {
 		t.Run(format, func(t *testing.T) {
+			if strings.HasPrefix(format, "release-") && !slices.Contains(formats[len(formats)-2:], format) {
+				suite.In(t, suite.Upgrade) // CI opens each format, and the last two releases
+			}
 			want, dir := expected(t, format), t.TempDir()
 			unpack(t, filepath.Join("testdata", format, "data.tar.gz"), filepath.Join(dir, "data"))
 			server := serve(t, dir)
