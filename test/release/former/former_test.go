@@ -34,9 +34,6 @@ func TestFormer(t *testing.T) {
 	suite.In(t, suite.Upgrade, suite.Sample)
 	for _, format := range formats {
 		t.Run(format, func(t *testing.T) {
-			if strings.HasPrefix(format, "release-") && !slices.Contains(formats[len(formats)-2:], format) {
-				suite.In(t, suite.Upgrade) // CI opens each format, and the last two releases
-			}
 			want, dir := expected(t, format), t.TempDir()
 			unpack(t, filepath.Join("testdata", format, "data.tar.gz"), filepath.Join(dir, "data"))
 			server := serve(t, dir)
