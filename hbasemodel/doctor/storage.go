@@ -24,7 +24,8 @@ const (
 // These are the cures for an external etcd, which hquorum never applies itself.
 const (
 	freeEtcd = "Run `etcdctl compact` at the current revision, and `etcdctl defrag` on one member at a time. Before " +
-		"the leader's turn, run `etcdctl move-leader`. If that frees too little, raise quota-backend-bytes" + etcdSetting
+		"the leader's turn, run `etcdctl move-leader`. If that frees too little, raise quota-backend-bytes" +
+		etcdSetting
 	etcdSetting = " (a flag of etcd, and a key in PD's TOML file)."
 	listEtcd    = "Set --etcd-endpoints to the client URLs in `etcdctl member list`, and restart the hquorum servers " +
 		"one at a time."

@@ -21,11 +21,12 @@ func TestLog(t *testing.T) {
 	log.Warn("closing", zap.Error(context.Canceled))
 	log.Warn("slow", zap.Int("took", 7), zap.String("request", strings.Repeat("x", 1<<20)))
 	log.Error("bad")
-	want := `{"level":"warn","member":"one","request":"` + strings.Repeat("x", longest) + `...","took":7,"message":"slow"}
+	want := `{"level":"warn","member":"one","request":"` + strings.Repeat("x", longest) +
+		`...","took":7,"message":"slow"}
 {"level":"error","member":"one","message":"bad"}
 `
 	if out.String() != want {
-		t.Errorf("%s", out.String())
+		t.Errorf("got the log %s; want %s", out.String(), want)
 	}
 }
 

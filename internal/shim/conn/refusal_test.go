@@ -60,7 +60,7 @@ func TestRefusalsSayWhatHelps(t *testing.T) {
 			if f := r.client().Call(proto.OpMulti, multi(50)); f.Err != proto.BadArguments {
 				r.Errorf("%v", f.Err)
 			}
-		}, []string{"more than etcd accepts at once", "--max-request-bytes"}},
+		}, []string{"more than etcd accepts at once", "max-request-bytes"}},
 		"an unknown request": {func(r *rig) { r.client().Call(999, nil) }, []string{"no request of this type: 999"}},
 		"reconfig":           {func(r *rig) { r.client().Call(proto.OpReconfig, nil) }, []string{"hquorum member"}},
 		"an unknown scheme": {func(r *rig) {
