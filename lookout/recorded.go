@@ -30,7 +30,8 @@ func (a *Anomalies) addRecord(r logbook.Record) {
 		a.Verdict, a.Rows, a.Silenced = d.Verdict, append([]doctor.Anomaly{}, r.Found...), r.Silenced
 		a.NotExamined = append([]doctor.NotExamined{}, r.Skipped...)
 	} else { // nobody watched, or the doctor had yet to see the latest change
-		a.Rows = append(without(a.Rows, r.Found), r.Found...)
+		standing := slices.DeleteFunc(slices.Clone(r.Found), a.refutes)
+		a.Rows = append(without(a.Rows, standing), standing...)
 		slices.SortStableFunc(a.Rows, worstFirst)
 		a.Verdict = decide(a.evidence, a.Rows)
 	}
@@ -43,6 +44,12 @@ func (a *Anomalies) addRecord(r logbook.Record) {
 		}
 	}
 	a.trimEnded()
+}
+
+// refutes reports whether the replay has applied the whole rule of a recorded finding, and has not found it.
+func (a *Anomalies) refutes(found doctor.Anomaly) bool {
+	skipped := slices.ContainsFunc(a.NotExamined, func(n doctor.NotExamined) bool { return n.Rule == found.Rule })
+	return !skipped && !has(a.Rows, found) && !has(a.Pending, found)
 }
 
 func without(all, some []doctor.Anomaly) []doctor.Anomaly {

@@ -121,8 +121,9 @@ func (d *day) wrong(args []string) any {
 	all := []string{}
 	for _, a := range slices.Concat(found.Rows, found.Pending) {
 		// The files do not record how long a client was silent, and a new connection does not know who has left.
-		// Only the server sees that this test's commands may open more sessions a minute than B3 allows.
-		if a.Rule != "R6" && a.Rule != "R13" && a.Rule != "M9" && a.Subject != "openings from 127.0.0.1" {
+		// Only the server sees that this test's commands may open more sessions a minute than B3 allows, and who
+		// looks for the peer's parent znode (Z1). Its history has those findings, but a client never gets them.
+		if !slices.Contains([]string{"R6", "R13", "M9", "Z1"}, a.Rule) && a.Subject != "openings from 127.0.0.1" {
 			all = append(all, a.Rule+" "+a.Subject)
 		}
 	}
