@@ -44,7 +44,7 @@ type checks struct {
 	damage   health        // found by the last check
 	building sync.Mutex    // allows only one extra copy of the tree at a time
 
-	judging    sync.Mutex                    // held during checkContinuity
+	judging    chan struct{}                 // full during checkContinuity; a mutex would stop simulated time
 	headless   atomic.Bool                   // a probe has found that the store's head is not the known one
 	lost       health                        // what the store has lost of the tree in memory; never cleared
 	rolledBack atomic.Pointer[rollback.Loss] // set if that is because it went back in time

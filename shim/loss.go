@@ -33,8 +33,8 @@ func (s *Server) setLost(why error) {
 // checkContinuity returns nil if the store still has the tree that is in memory, or a later state of it. If not, the
 // server retires, and keeps its tree.
 func (s *Server) checkContinuity(ctx context.Context) error {
-	s.checks.judging.Lock()
-	defer s.checks.judging.Unlock()
+	s.checks.judging <- struct{}{}
+	defer func() { <-s.checks.judging }()
 	if s.checks.lost.get() == nil && s.cfg.Journal == nil { // with a journal, the tree is ahead by design
 		claim, err := rollback.Check(ctx, s.checksums.Store, rollback.MarkOf(s.replica, s.confirmed.Time()))
 		switch {
@@ -72,11 +72,10 @@ func (s *Server) report(claim *rollback.Claim) error {
 
 // retired implements parts.Parts.Retired.
 func (s *Server) retired() error {
-	if !s.checks.judging.TryLock() {
+	if s.store.reason() == nil || len(s.checks.judging) > 0 {
 		return nil
 	}
-	defer s.checks.judging.Unlock()
-	return s.store.reason()
+	return s.store.reason() // the report may have just replaced it
 }
 
 // losses returns the times at which the store is known to have gone back, the oldest first.
