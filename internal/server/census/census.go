@@ -54,6 +54,7 @@ type Options struct {
 // Census is one server's view of all servers of the quorum.
 type Census struct {
 	o        Options
+	began    time.Time
 	poller   *poll.Poller
 	client   *http.Client
 	story    story
@@ -70,13 +71,6 @@ type Census struct {
 	doubted map[string]time.Time // since when each member is present, and does not count
 	// traffic holds the other servers' last answers, by name.
 	traffic map[string]hbasemodel.Traffic
-}
-
-// card is the note that a server posts about itself.
-type card struct {
-	Name, Address string
-	// Testifies means that the server compares its tree with the others', and records its clean stop.
-	Testifies bool
 }
 
 // report is a server's answer to the poll.
@@ -111,7 +105,7 @@ type other struct {
 // New returns a Census. It knows only this server until Run is called.
 func New(o Options) *Census {
 	c := &Census{o: o, others: map[string]*other{}, names: map[string]string{o.Server.Notes().ID(): o.Name}}
-	c.poller, c.client = poll.Of(o.Backend), newClient(c.dial)
+	c.began, c.poller, c.client = time.Now(), poll.Of(o.Backend), newClient(c.dial)
 	return c
 }
 
@@ -138,10 +132,10 @@ func (c *Census) count(ctx context.Context) (all []poll.Member) {
 	// A server that starts deletes the notes of those that have no lease at that moment.
 	c.posted = c.posted && (c.o.Server.Parts().Posted(topic) || c.o.Server.Health() != nil)
 	if !c.posted && c.o.Backend.Kind != backend.KindEmbedded {
-		note, _ := json.Marshal(card{c.o.Name, c.o.Address, true}) // cannot fail
+		note, _ := json.Marshal(card{c.o.Name, c.o.Address, true, c.began}) // cannot fail
 		c.posted = c.o.Server.Notes().Post(ctx, topic, note) == nil
 	}
-	live, began := c.readCards(), time.Now()
+	live, began := c.readCards(c.o.Server.Notes().Peers(topic)), time.Now()
 	asking.Go(func() { c.countTraffic(ctx) })
 	if c.o.Backend.Kind == backend.KindMember {
 		asking.Go(func() { c.compareTrees(ctx) })
@@ -177,25 +171,6 @@ func (c *Census) count(ctx context.Context) (all []poll.Member) {
 		all = append(all, m)
 	}
 	return all
-}
-
-// readCards reads the notes of the live servers, and returns their IDs. A killed server counts as alive for a few
-// seconds, so if two servers have the same name, the new one wins.
-func (c *Census) readCards() (live map[string]bool) {
-	notes := c.o.Server.Notes().Peers(topic)
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	live = map[string]bool{}
-	for id, note := range notes {
-		var from card
-		if live[id] = true; json.Unmarshal(note, &from) != nil || c.names[id] != "" {
-			continue
-		}
-		if c.names[id] = from.Name; from.Name != c.o.Name {
-			c.others[from.Name] = &other{card: from, id: id, silent: time.Now()}
-		}
-	}
-	return live
 }
 
 // own returns this server's report.

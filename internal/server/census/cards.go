@@ -1,0 +1,42 @@
+package census
+
+import (
+	"encoding/json"
+	"slices"
+	"time"
+)
+
+// card is the note that a server posts about itself.
+type card struct {
+	Name, Address string
+	// Testifies means that the server compares its tree with the others', and records its clean stop.
+	Testifies bool
+	// Began is when the server started. It is zero up to release 1.4.0.
+	Began time.Time
+}
+
+// readCards reads the notes of the live servers, and returns their IDs. A server that has restarted has two notes for
+// a few seconds, and the new one wins. If their order is not known, the one that remains wins in the end.
+func (c *Census) readCards(notes map[string][]byte) (live map[string]bool) {
+	live = map[string]bool{}
+	var all []*other
+	for id, note := range notes {
+		live[id] = true
+		o := &other{id: id, silent: time.Now()}
+		err := json.Unmarshal(note, &o.card)
+		if err == nil {
+			all = append(all, o)
+		}
+	}
+	slices.SortFunc(all, func(a, b *other) int { return a.Began.Compare(b.Began) })
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, o := range all {
+		known := c.others[o.Name]
+		if o.Name != c.o.Name && (known == nil || c.names[o.id] == "" || !live[known.id]) {
+			c.others[o.Name] = o
+		}
+		c.names[o.id] = o.Name
+	}
+	return live
+}
