@@ -78,7 +78,7 @@ func (l *Lookout) Incident(ctx context.Context, parent string, from time.Time) (
 	t := incident.Tell(f)
 	i.Verdicts, i.Open, i.Outages, i.Unusual, i.Routine = t.Verdicts, t.Open, t.Outages, t.Unusual, t.Routine
 	i.Severity, i.Summary, i.Entries, i.Omitted, i.Rows = t.Severity, t.Summary, t.Entries, t.Omitted, t.Rows
-	i.Members, i.Normal, i.Untold = l.MemberEntries(from, i.To), t.Normal, append(i.Untold, t.Untold...)
+	i.Members, i.Normal, i.Untold = t.Members, t.Normal, append(i.Untold, t.Untold...)
 	i.Overview = t.Overview
 	return i, nil
 }

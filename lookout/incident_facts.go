@@ -45,8 +45,8 @@ const onlyCalls = "Outages that only calls to HBase show, such as offline region
 // collectRecorded adds what the history has of the doctor's work, and says what that lacks.
 func (l *Lookout) collectRecorded(f *incident.Facts, found *Anomalies) (lacks []string) {
 	records := l.records(f.From)
-	r := records[found.Cluster]
-	f.Problems, f.MemberProblems = append(f.Problems, found.over(r)...), records[""].Found
+	r, own := records[found.Cluster], records[""]
+	f.Problems, f.MemberProblems, f.MemberPast = append(f.Problems, found.over(r)...), own.Found, own.Ended
 	f.Verdicts, f.Readiness = r.Verdicts, r.Masters
 	switch {
 	case r.Watched(f.From, f.To):

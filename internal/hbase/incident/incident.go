@@ -30,9 +30,10 @@ type Facts struct {
 	// Forgotten means that Problems may lack some.
 	Forgotten bool
 
-	// Members are the quorum's own events, and MemberProblems its problems at To.
+	// Members are the quorum's own events, and MemberProblems its problems at To. MemberPast ended before To.
 	Members        []hbasemodel.MemberEvent
 	MemberProblems []doctor.Anomaly
+	MemberPast     []Problem
 	// Loads are by member. A server that runs alone has the empty name.
 	Loads map[string][]hbasemodel.Load
 }
@@ -60,6 +61,7 @@ type Story struct {
 	Verdicts                        []Period
 	Outages                         []Episode
 	Open, Unusual, Routine, Entries []Entry
+	Members                         []Entry
 	Omitted                         int
 	Rows                            []Happening
 	Summary, Normal, Untold         []string

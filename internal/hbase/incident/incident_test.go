@@ -98,6 +98,27 @@ func TestRestartsOfMembers(t *testing.T) {
 	}
 }
 
+func TestEndedProblemsOfTheQuorum(t *testing.T) {
+	for name, c := range map[string]struct {
+		Problem
+		want int
+	}{
+		"refused logins":    {problem("Q21", doctor.Warning, 5, 15), 1},
+		"an old ZooKeeper":  {problem("Q20", doctor.Critical, -5, 15), 1},
+		"before the period": {problem("Q21", doctor.Warning, -15, -5), 0},
+		"a stopped member":  {problem("Q2", doctor.Warning, 5, 15), 0},
+		"an upgrade":        {problem("Q4", doctor.Info, 5, 15), 0},
+	} {
+		f := quietFacts(t)
+		f.MemberPast = []Problem{c.Problem}
+		got := Tell(f)
+		denied := slices.Contains(got.Normal, "The doctor found no problems.")
+		if len(got.Unusual) != c.want || len(got.Members) != c.want || len(got.Outages) > 0 || denied != (c.want == 0) {
+			t.Errorf("%s: got %+v; want no outage, and %d unusual events that it does not deny", name, got, c.want)
+		}
+	}
+}
+
 func TestVerdictsAreKnownOnlyFromEvidence(t *testing.T) {
 	f := quietFacts(t)
 	f.Verdicts = []Period{{minute(30), minute(40), "healthy"}, {minute(50), minute(700), "healthy"}}

@@ -2,12 +2,40 @@ package incident
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/hbasemodel/doctor"
 	"github.com/hquorum/hquorum/internal/base/duration"
 	"github.com/hquorum/hquorum/internal/member/fitness"
 )
+
+// toldByEvents are the rules about lost majorities, members and writes. The quorum's events say the same, and can tell
+// a planned stop from a failure.
+var toldByEvents = []string{"Q1", "Q2", "Q10"}
+
+// memberFindings returns the quorum's own problems that have ended. They form no outage, because most harm no client.
+func (f *Facts) memberFindings() (all []event) {
+	for _, p := range f.MemberPast {
+		if p.Severity != doctor.Info && !p.Over.Before(f.From) && !slices.Contains(toldByEvents, p.Rule) {
+			all = append(all, event{from: p.Since, until: p.Over, row: p.row()})
+		}
+	}
+	return all
+}
+
+// memberEntries words each of the quorum's events and ended problems, in chronological order.
+func (f *Facts) memberEntries() (all []Entry) {
+	events := f.memberFindings()
+	for _, m := range f.Members {
+		events = append(events, event{from: m.Time, member: &m})
+	}
+	for _, e := range sorted(events) {
+		all = append(all, f.entry(e))
+	}
+	return all
+}
 
 // describeMove describes an outage that the operator has planned, as a clause about the quorum. It returns "" for
 // other events.

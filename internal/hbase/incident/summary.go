@@ -70,7 +70,7 @@ func (f *Facts) normal(story *Story) []string {
 	alarmed := slices.ContainsFunc(story.Verdicts, func(p Period) bool {
 		return worse("", doctor.Severity(p.State)) != ""
 	})
-	if !f.Forgotten && !alarmed && len(story.Open)+len(story.Outages) == 0 {
+	if !f.Forgotten && !alarmed && len(story.Open)+len(story.Outages)+len(f.memberFindings()) == 0 {
 		all = append(all, "The doctor found no problems.")
 	}
 	if load := f.describeLoad(); load != "" && !happened(hbasemodel.QuorumTrouble, hbasemodel.OutageSeen) {

@@ -21,7 +21,8 @@ const (
 func (f *Facts) story(rows []Happening, outages []*outage, rest []event) *Story {
 	s := &Story{Rows: rows, Verdicts: f.verdicts(outages), Open: f.openEntries(), Untold: f.untold()}
 	unusual, routine := split(rest, event.unusual)
-	s.Unusual, s.Routine = f.fit(unusual, &s.Omitted), f.fit(routine, &s.Omitted)
+	s.Unusual = f.fit(sorted(append(f.memberFindings(), unusual...)), &s.Omitted)
+	s.Routine, s.Members = f.fit(routine, &s.Omitted), f.memberEntries()
 	s.Entries = append([]Entry{}, slices.Concat(s.Unusual, s.Routine)...)
 	if len(unusual) > 0 {
 		s.Severity = doctor.Warning

@@ -14,19 +14,48 @@ import (
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
+// ignoreSlowDisk keeps the test machine's disk out of the reports. Each member would date that finding differently.
+const ignoreSlowDisk = "--silence=Q5"
+
 // TestFindingsOutliveRestarts asks each server about an outage, before and after all that may happen to that server.
 func TestFindingsOutliveRestarts(t *testing.T) {
 	suite.In(t, suite.Faults)
 	released, err := peer.ReleasedHquorum(t.Context(), "5acc029", func(line string) { t.Log(line) })
 	check(t, err)
-	options := peer.HquorumOptions{Admin: true, Args: []string{"--hbase-checks=false"}}
-	t.Run("three members", func(t *testing.T) { outlive(t, peer.Serve(t, 3, options), released) })
+	onBothSetups(t, func(t *testing.T, servers []*peer.Hquorum) { outlive(t, servers, released) })
+}
+
+// TestQuorumsProblemOutlivesRestarts gives one server another setting for a while. The restarts are no problem.
+func TestQuorumsProblemOutlivesRestarts(t *testing.T) {
+	suite.In(t, suite.Faults)
+	onBothSetups(t, func(t *testing.T, servers []*peer.Hquorum) {
+		create(t, peer.Client(t, servers[0].Addr(), 30*time.Second), 0, "/hbase", "/hbase/rs", "/hbase/hbaseid")
+		restart := func(s *peer.Hquorum) { check(t, errors.Join(s.Terminate(time.Minute), s.Restart())) }
+		odd, witness := servers[0], servers[1]
+		odd.Replace(odd.Binary(), "--max-session-timeout", "77s")
+		restart(odd)
+		shows(t, witness, `At the end .*\(Q3\)`, 0, "incident")
+		odd.Drop("--max-session-timeout")
+		for _, s := range servers {
+			restart(s)
+			shows(t, witness, `Unusual events .*\(Q3\).*resolved after`, 0, "incident")
+		}
+		if got, _ := look(t, witness, "incident", "--all"); strings.Count(got, "(Q") != 1 {
+			t.Errorf("got %s; want one problem of the quorum", got)
+		}
+	})
+}
+
+// onBothSetups runs a test on three members, and on three servers of one etcd.
+func onBothSetups(t *testing.T, test func(*testing.T, []*peer.Hquorum)) {
+	options := peer.HquorumOptions{Admin: true, Args: []string{"--hbase-checks=false", ignoreSlowDisk}}
+	t.Run("three members", func(t *testing.T) { test(t, peer.Serve(t, 3, options)) })
 	t.Run("your own etcd", func(t *testing.T) {
 		etcd, err := peer.StartEtcd(t.Context(), peer.EtcdOptions{})
 		check(t, err)
 		t.Cleanup(func() { check(t, etcd.Stop()) })
 		options.EtcdEndpoints = []string{etcd.Endpoint()}
-		outlive(t, peer.Serve(t, 1, options), released)
+		test(t, peer.Serve(t, 3, options))
 	})
 }
 
@@ -63,6 +92,7 @@ func outlive(t *testing.T, servers []*peer.Hquorum, released string) {
 	after := func(what string, stop func(*peer.Hquorum) error) {
 		for n, s := range servers {
 			check(t, errors.Join(stop(s), s.Restart()))
+			shows(t, s, "3 of 3", 0, "status") // the report names those that do not answer
 			if got := story(s); got != want[n] {
 				t.Errorf("after %s: got\n%s\nwant\n%s", what, got, want[n])
 			}

@@ -140,7 +140,7 @@ func TestListOfTwoQuorums(t *testing.T) {
 // come and go. Afterwards each member must know the whole story.
 func TestOneNight(t *testing.T) {
 	suite.In(t, suite.Faults)
-	members := peer.Serve(t, 3, peer.HquorumOptions{Admin: true})
+	members := peer.Serve(t, 3, peer.HquorumOptions{Admin: true, Args: []string{ignoreSlowDisk}})
 	create(t, peer.Client(t, members[0].Addr(), 30*time.Second), 0, "/hbase", "/hbase/rs", "/hbase/hbaseid")
 	since, servers := time.Now().Add(time.Second).UTC().Format(time.RFC3339), 0
 	time.Sleep(time.Second)
