@@ -75,7 +75,6 @@ func protected(t *testing.T, properties map[string]string, env, flags []string, 
 	callsAll(t, server.Binary(), server.Addr(), flags...)
 	peer.Prints(t, time.Minute, server.Binary(), []string{"switches", "--admin", server.AdminAddr()},
 		"reported by the master")
-	peer.Prints(t, 0, server.Binary(), []string{"doctor", "--zk", server.Addr()}, "Skipped A1", refusal)
 
 	complaint := regexp.MustCompile(`.* (WARN|ERROR) .*`)
 	logged := func() (lines []string) {
@@ -102,4 +101,6 @@ func protected(t *testing.T, properties map[string]string, env, flags []string, 
 		t.Errorf("without credentials got %d lines in hquorum's log and %q in HBase's, want 1 and at most 1:\n%s",
 			said, complaints, out)
 	}
+	// This comes last, because HBase may log its complaint after the command has ended.
+	peer.Prints(t, 0, server.Binary(), []string{"doctor", "--zk", server.Addr()}, "Skipped A1", refusal)
 }

@@ -11,13 +11,18 @@ import (
 func restartLoop(s *set) (cure func()) {
 	stopKeeper, stopVictim := s.tell(s.keeper, "abort"), s.tell(s.victim, "abort")
 	before := len(s.cluster.Servers)
-	s.must(s.await(5*spare, "nine restarts", func(context.Context) (bool, error) {
+	stalled := before
+	s.must(s.await(5*spare, "nine restarts in a row", func(context.Context) (bool, error) {
 		time.Sleep(time.Second)
 		if verdicts, _ := s.verdicts(); len(s.cluster.Servers) > before && verdicts[0].healthy() {
 			s.t.Errorf("got %q between two deaths, want another verdict", verdicts[0])
 		}
-		s.supervise(&s.master, &s.keeper, &s.victim) // a master aborts if it cannot write to hbase:meta
-		return len(s.cluster.Servers) >= before+9, nil
+		// A master aborts after two minutes without hbase:meta. No server has died meanwhile, which ends R12.
+		if !s.master.Alive() {
+			stalled = len(s.cluster.Servers)
+		}
+		s.supervise(&s.master, &s.keeper, &s.victim)
+		return len(s.cluster.Servers) >= stalled+9, nil
 	}))
 	return func() {
 		stopKeeper()
