@@ -152,7 +152,7 @@ func (w *world) later(d time.Duration, f func()) {
 func (w *world) freeze(c *recorded.Client, d time.Duration) {
 	w.rec.Note(fmt.Sprintf("%s stands still for %v", c.Name, d))
 	c.Set(func() { c.Frozen = true })
-	w.later(d, func() { c.Set(func() { c.Frozen = false }) })
+	w.later(d, func() { c.Set(func() { c.Frozen = c.Frozen && c.Away }) }) // see endure
 }
 
 func (w *world) restart(s *server) {

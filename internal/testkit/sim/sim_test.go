@@ -183,7 +183,7 @@ func judgeOne(t *testing.T, o Options) *Result {
 	t.Helper()
 	out := run(t, o)
 	if len(out.Violations) > 0 {
-		t.Error(out.Report(o.Seed, o.Steps))
+		t.Error(out.Report(o))
 	}
 	return out
 }
