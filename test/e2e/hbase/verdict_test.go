@@ -14,6 +14,7 @@ import (
 	"github.com/hquorum/hquorum/internal/server/instance"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/shim/znode"
+	"github.com/hquorum/hquorum/test/harness/lab"
 	"github.com/hquorum/hquorum/test/harness/link"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
@@ -22,14 +23,18 @@ import (
 // server keeps accepting puts, and learns only later that it was declared dead. No acknowledged row may be lost.
 func TestWrongVerdict(t *testing.T) {
 	suite.In(t, suite.HBase)
-	hdfs, err := peer.StartHDFS(t.Context(), peer.Folder(t), func(line string) { t.Log(line) })
+	// The recovery of a lease interrupts the WAL's writer, which can ruin a replica. So one DataNode is not enough.
+	here := &lab.Machine{IP: "127.0.0.1"}
+	hdfs, _, err := peer.StartHDFSOn(t.Context(), peer.Folder(t), here.IP, []*lab.Machine{here, here, here}, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
 	peer.EndWith(t, hdfs.Kill)
+	properties := hdfs.HBaseProperties("hbase")
+	properties["dfs.replication"] = "3"
 	s := start(t, peer.KindCluster, peer.HBaseOptions{
 		Version: peer.HBase26, Masters: 1, RegionServers: 1,
-		SessionTimeout: usualTimeout, Properties: hdfs.HBaseProperties("hbase"),
+		SessionTimeout: usualTimeout, Properties: properties,
 	})
 	for _, step := range []step{masterHears, createTable, wrongVerdict} {
 		s.run(step)

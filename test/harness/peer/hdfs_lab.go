@@ -42,9 +42,10 @@ func StartHDFSOn(
 		err = p.Wait(2 * time.Minute)
 	}
 	start("namenode", nil, "namenode.NameNode")
-	for _, m := range machines {
-		dataNodes = append(dataNodes, start("datanode-"+m.IP, m.Enter, "datanode.DataNode",
-			"-Dhadoop.tmp.dir="+filepath.Join(dir, m.IP), "-Ddfs.datanode.hostname="+m.IP,
+	for n, m := range machines {
+		name := "datanode-" + strconv.Itoa(n)
+		dataNodes = append(dataNodes, start(name, m.Enter, "datanode.DataNode",
+			"-Dhadoop.tmp.dir="+filepath.Join(dir, name), "-Ddfs.datanode.hostname="+m.IP,
 			"-Ddfs.datanode.address="+m.IP+":0", "-Ddfs.datanode.ipc.address="+m.IP+":0"))
 	}
 	for _, p := range dataNodes {
