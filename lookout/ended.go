@@ -68,7 +68,7 @@ func (c *checkup) settle(found *Anomalies) (over []doctor.Anomaly) {
 			}
 			return false
 		}
-		if slices.ContainsFunc(found.Pending, same) || slices.ContainsFunc(found.NotExamined, func(n doctor.NotExamined) bool { return n.Rule == a.Rule }) {
+		if !found.refutes(a) {
 			return false
 		}
 		over = append(over, a)

@@ -46,7 +46,7 @@ func (a *Anomalies) addRecord(r logbook.Record) {
 	a.trimEnded()
 }
 
-// refutes reports whether the replay has applied the whole rule of a recorded finding, and has not found it.
+// refutes reports whether the assessment has applied the whole rule of an earlier finding, and has not found it.
 func (a *Anomalies) refutes(found doctor.Anomaly) bool {
 	skipped := slices.ContainsFunc(a.NotExamined, func(n doctor.NotExamined) bool { return n.Rule == found.Rule })
 	return !skipped && !has(a.Rows, found) && !has(a.Pending, found)
