@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
 	"github.com/hquorum/hquorum/lookout"
 )
@@ -136,7 +137,7 @@ func TestLongLists(t *testing.T) {
 func TestSeveralClusters(t *testing.T) {
 	staged(t, func(q *sourcetest.Quorum) {
 		q.Cluster(2, 1)
-		q.Put("/other/hbaseid", []byte("other-id"), 0)
+		q.Put("/other/hbaseid", payload.Encode("master:16000", payload.ClusterID{ID: "other-id"}), 0)
 	}, func(r *rig) {
 		r.shows("/", `href="./?cluster=%2Fother"`, "m1.dc1.example")
 		r.shows("/?cluster=/other", "other-id", `href="servers?cluster=%2Fother"`, "The cluster is down")

@@ -33,3 +33,12 @@ func (b *eventBuilder) stranger(zxid int64, deleted bool) string {
 	}
 	return text + ", which is not a server of this HBase"
 }
+
+// mayBeStranger is like stranger, but also true if a source that names authors has forgotten this one.
+func (b *eventBuilder) mayBeStranger(zxid int64) bool {
+	if b.author == nil || zxid == 0 {
+		return false
+	}
+	by, _ := b.author(zxid)
+	return b.cluster.ownerOf(by.Session) == (payload.ServerName{})
+}

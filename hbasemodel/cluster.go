@@ -14,6 +14,8 @@ type cluster struct {
 	chosen bool
 	// found: this is an HBase cluster.
 	found bool
+	// deletion is the latest one.
+	deletion deletion
 
 	nodes    map[string]*node     // by path below the parent
 	backlog  map[string]briefNode // the same for those beyond maxFullZnodes

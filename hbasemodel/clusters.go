@@ -43,6 +43,9 @@ type Cluster struct {
 	// deleted. Unplanned means that HBase had not shut down by itself. Both need Options.Endings.
 	Ended     *Event `json:"ended,omitempty" doc:"the shutdown or the deletion, if hquorum saw it"`
 	Unplanned bool   `json:"unplanned,omitempty" doc:"it was ended by a deletion while it was running"`
+	// IntactZxid is the last zxid before the deletion began that has ended the cluster. It is 0 if that is not known,
+	// or if only the znode running was deleted.
+	IntactZxid int64 `json:"intactZxid,omitempty" doc:"the last zxid before its znodes were deleted"`
 	// MasterVersion is the version of HBase that a master reported last.
 	MasterVersion string `json:"masterVersion,omitempty" doc:"the version that a master reported last"`
 	// Flavour is what the region servers say they run, all together. Where none
@@ -92,7 +95,15 @@ type Counts struct {
 
 // HasHBase says whether an active master of HBase has ever been here: it leaves an id. Other
 // programs have masters and region servers too, and then there is nothing that is up or down.
-func (c *Cluster) HasHBase() bool { return c.Up || c.IDOrigin != nil }
+func (c *Cluster) HasHBase() bool {
+	return c.Up || c.IDOrigin != nil && !isConsumer(c.IDOrigin, c.Counts)
+}
+
+// isConsumer reports whether a program only poses as a peer cluster, as the Lily HBase Indexer and HBase's Kafka proxy
+// do. They write hbaseid as plain text, which no master does, and have no hbase:meta. id may be nil.
+func isConsumer(id *Origin, n Counts) bool {
+	return id != nil && id.Form == payload.FormLegacy && n.MetaReplicas == 0
+}
 
 // Deleted reports whether the cluster is shown only to say that its znodes were deleted.
 func (c *Cluster) Deleted() bool { return ending{event: c.Ended}.deleted() }
@@ -104,7 +115,8 @@ func (c *cluster) view(o Observed) *Cluster {
 		Parent:   c.parent, ID: as[payload.ClusterID](id).ID, Up: running != nil,
 		Versions: maps.Clone(c.versions), Counts: c.countInventory(c.kinds()),
 		IDOrigin: originOf(id), RunningOrigin: originOf(running),
-		Ended: c.ending.event, Unplanned: c.ending.unplanned, Hidden: slices.Sorted(maps.Keys(c.hidden)),
+		Ended: c.ending.event, Unplanned: c.ending.unplanned, IntactZxid: c.ending.intact,
+		Hidden: slices.Sorted(maps.Keys(c.hidden)),
 	}
 	if p := c.history.probes; p != nil && p.Master != nil {
 		v.MasterVersion = p.Master.Version

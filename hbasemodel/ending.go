@@ -10,12 +10,15 @@ const (
 	maxDeletedAge, maxDeleted = 24 * time.Hour, 100
 	// deletionTime is how long a recursive deletion may take to get from the znode running to hbaseid.
 	deletionTime = 2 * time.Second
+	// maxDeletionPause is the longest pause within one deletion. It leaves time to repeat a command that has failed.
+	maxDeletionPause = time.Minute
 )
 
 // ending is how an HBase stopped running. See Cluster.Ended.
 type ending struct {
 	event     *Event
 	unplanned bool
+	intact    int64
 }
 
 func (e ending) deleted() bool { return e.event != nil && e.event.Kind == ClusterLost }
@@ -36,7 +39,7 @@ func (c *cluster) stage() stage {
 		return noHBase
 	case c.nodes["running"] != nil:
 		return running
-	case c.nodes["hbaseid"] != nil:
+	case c.nodes["hbaseid"] != nil && !isConsumer(&c.nodes["hbaseid"].origin, c.kinds()):
 		return shutDown
 	}
 	return noHBase
@@ -55,11 +58,31 @@ func (m *Model) noteEnding(from, to stage, e Event) {
 	case to > from, len(m.endings) >= maxDeleted+len(m.clusters):
 	case to == shutDown:
 		e.Kind = ClusterDown
-		m.endings[e.Cluster] = ending{&e, e.Note != ""}
+		m.endings[e.Cluster] = ending{event: &e, unplanned: e.Note != ""}
 	default:
 		e.Kind = ClusterLost
 		justRan := before.event != nil && e.Time.Sub(before.event.Time) < deletionTime
-		m.endings[e.Cluster] = ending{&e, from == running || before.unplanned || justRan}
+		m.endings[e.Cluster] = ending{&e, from == running || before.unplanned || justRan, before.intact}
+	}
+}
+
+// deletion is a series of persistent znodes that other clients than HBase's servers have deleted.
+type deletion struct {
+	firstZxid int64
+	last      time.Time
+}
+
+// noteDeletion adds a znode to the cluster's deletion, and tells an ending when that began. A recursive deletion takes
+// the replication queues long before the znodes whose loss ends the cluster. m.mu is held.
+func (m *Model) noteDeletion(c *cluster, zxid int64, at time.Time) {
+	if at.Sub(c.deletion.last) > maxDeletionPause {
+		c.deletion = deletion{zxid, at}
+		return
+	}
+	c.deletion.last = at
+	if e := m.endings[c.parent]; e.intact == 0 && (e.unplanned || e.deleted()) {
+		e.intact = c.deletion.firstZxid - 1
+		m.endings[c.parent] = e
 	}
 }
 
@@ -96,7 +119,7 @@ func (m *Model) recallEnds(earlier *Model) {
 func (m *Model) recallEnd(was *Cluster, left []*Leaver) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	c, e := m.clusters[was.Parent], ending{was.Ended, was.Unplanned}
+	c, e := m.clusters[was.Parent], ending{was.Ended, was.Unplanned, was.IntactZxid}
 	unchanged := c.stage() != running && e.deleted() == (c.stage() == noHBase)
 	if m.endings != nil && e.event != nil && unchanged {
 		m.endings[was.Parent] = e

@@ -110,7 +110,11 @@ func (c *cluster) queueRows(o Observed) *View[Queue] {
 	if reported != nil {
 		reported = append(slices.Clip(reported), c.queues.read()...)
 	}
-	return viewOf(c.queues, reported, "queues", o)
+	v := viewOf(c.queues, reported, "queues", o)
+	if c.countInventory(c.kinds()).PeersUnknown {
+		v.Rows = amended(v.Rows, func(q *Queue) { q.Orphan = false })
+	}
+	return v
 }
 
 // peerRows prefers znodes to the inventory, because they are always up to date.
@@ -149,7 +153,7 @@ func (c *cluster) countInventory(n Counts) Counts {
 	}
 	n.BackupMastersUnknown = c.hides(homes[payload.KindBackupMaster]...)
 	if n.Peers == 0 {
-		inFiles := version3 || known && !low.before(release{2, 6})
+		inFiles := version3 || known && !low.before(release{2, 6}) || !known && n.Queues > 0
 		n.PeersUnknown = settle(&n.Peers, payload.KindPeer, inventory.Peers != nil, len(inventory.Peers), inFiles)
 	}
 	return n

@@ -7,7 +7,8 @@ import (
 )
 
 // WithoutJobs returns the clusters that a user means who names none. A job that elects a leader or registers workers
-// under a parent of its own also has a Cluster, but it counts only in a quorum that has no HBase.
+// under a parent of its own also has a Cluster, but it counts only in a quorum that has no HBase. The same goes
+// for a consumer that poses as a replication peer.
 func WithoutJobs(all []*Cluster) []*Cluster {
 	if len(all) == 0 {
 		return all
@@ -21,7 +22,7 @@ func hbaseFirst(a, b *Cluster) int { return a.rank() - b.rank() }
 
 func (c *Cluster) rank() int {
 	switch {
-	case c.HasHBase() || c.Java || c.Unplanned:
+	case c.HasHBase() || c.Java && !isConsumer(c.IDOrigin, c.Counts) || c.Unplanned:
 		return 0
 	case c.Parent == root.Parent(""):
 		return 1

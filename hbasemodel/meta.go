@@ -20,6 +20,8 @@ type MetaLocation struct {
 	State   payload.RegionState `json:"state"`
 	// ServerLives: that very incarnation of the server is up.
 	ServerLives bool `json:"serverLives"`
+	// ServerUnknown says that ServerLives means nothing: the servers use another quorum, or ACLs hide their list.
+	ServerUnknown bool `json:"serverUnknown,omitempty" doc:"this quorum does not show which servers live"`
 	// Since is when the location or its state changed last, as far as that is known: a new master writes
 	// the same again.
 	Since  time.Time `json:"since,omitzero"`
@@ -35,6 +37,14 @@ func (c *cluster) metaLocation(n *node) *MetaLocation {
 		Replica: replica, Server: m.Server, State: m.State, ServerLives: c.lives(m.Server),
 		Since: n.since, Origin: n.origin,
 	}
+}
+
+func (c *cluster) metaRows(o Observed) *View[MetaLocation] {
+	v := c.metas.view(o)
+	if c.isClientCopy() || c.hidden["rs"] > 0 {
+		v.Rows = amended(v.Rows, func(m *MetaLocation) { m.ServerUnknown = true })
+	}
+	return v
 }
 
 // replicaOf reads the number of a replica off its znode's name.

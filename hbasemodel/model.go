@@ -206,6 +206,9 @@ func (m *Model) set(parent, rel string, n *node, zxid int64) {
 	if to := c.stage(); to != from {
 		m.noteEnding(from, to, Event{Cluster: parent, Time: b.at, Zxid: zxid, Note: b.stranger(zxid, true)})
 	}
+	if n == nil && old != nil && old.origin.Session == 0 && b.mayBeStranger(zxid) {
+		m.noteDeletion(c, zxid, b.at)
+	}
 	switch {
 	case old == nil && n == nil:
 	case was:

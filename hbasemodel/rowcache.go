@@ -105,3 +105,13 @@ func (r *rowCache[R]) merge() {
 	}
 	r.keys, r.rows = append(keys, r.keys[from:]...), slices.Clip(append(rows, r.rows[from:]...))
 }
+
+// amended returns changed copies of rows, which all readers share.
+func amended[R any](rows []*R, change func(*R)) []*R {
+	copies := make([]*R, len(rows))
+	for i, row := range rows {
+		copies[i] = new(*row)
+		change(copies[i])
+	}
+	return copies
+}

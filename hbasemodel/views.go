@@ -56,7 +56,7 @@ func (m *Model) Snapshot(parent string) (*Snapshot, error) {
 	return read(m, parent, func(c *cluster, o Observed) *Snapshot {
 		return &Snapshot{
 			Cluster: c.view(o), Masters: c.masters(o), RegionServers: c.servers.view(o), Draining: c.draining.view(o),
-			Meta: c.metas.view(o), Tables: c.tableStates(o), Namespaces: c.namespaceRows(o), Replication: c.replication(o),
+			Meta: c.metaRows(o), Tables: c.tableStates(o), Namespaces: c.namespaceRows(o), Replication: c.replication(o),
 			Switches: c.switchRows(o), SplitTasks: c.splits.view(o), Procedures: c.procedures.view(o),
 			Maintenance: c.maintenance.view(o), Security: c.security(o), Groups: c.groups.view(o),
 			Transitions: c.transitions.view(o), TableLocks: c.locks.view(o), RecoveringRegions: c.recovering.view(o),
@@ -87,7 +87,7 @@ func (m *Model) Draining(parent string) (*View[DrainingServer], error) {
 
 // MetaLocations gives the replicas of hbase:meta, sorted by number.
 func (m *Model) MetaLocations(parent string) (*View[MetaLocation], error) {
-	return rows(m, parent, func(c *cluster) *rowCache[MetaLocation] { return c.metas })
+	return read(m, parent, (*cluster).metaRows)
 }
 
 // Tables gives the states of tables.

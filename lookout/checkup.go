@@ -133,7 +133,7 @@ func (l *Lookout) examineOne(parent string, parents []string, known facts) (chan
 		return false
 	}
 	c, now := l.checkup, l.o.Now()
-	x := &doctor.Case{Now: now, Snapshot: snapshot, Parents: parents, Silence: l.o.Silence}
+	x := &doctor.Case{Now: now, Snapshot: snapshot, Parents: parents, Silence: l.o.Silence, Restore: l.o.Restore}
 	for _, e := range c.events {
 		if e.Cluster == parent && now.Sub(e.Time) <= doctor.Memory {
 			x.Events = append(x.Events, e)

@@ -32,6 +32,8 @@ type Options struct {
 	Thresholds *doctor.Thresholds
 	// Silence lists the findings that do not count: see doctor.CheckSilence. A view of the past takes that of Present.
 	Silence []string
+	// Restore is that of doctor.Case.
+	Restore func(zxid int64) string
 	Log     zerolog.Logger
 	// Now is the clock, time.Now if nil.
 	Now func() time.Time

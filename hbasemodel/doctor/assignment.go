@@ -14,6 +14,9 @@ import (
 const askMaster = "HBase may still be recovering by itself, so repair nothing yet. Make sure that a master is " +
 	"ready, and see what it works on: `list_procedures` in `hbase shell`, or its log."
 
+// replaysWALs says why a dead server must be recovered, although assigning its regions would open them too.
+const replaysWALs = " That replays the server's WALs. Do not assign its regions by hand: they would lose those edits."
+
 // assignment returns the rules that check what the active master reports about itself, the servers and the regions.
 func assignment(t Thresholds) []Rule {
 	return []Rule{
@@ -41,8 +44,9 @@ func assignment(t Thresholds) []Rule {
 		{
 			ID: "A3", Name: "regions-on-dead-server", Severity: Critical,
 			When: "hbase:meta records regions on a dead server, and the master has no procedure for that server.",
-			Explanation: "hbase:meta records regions as open on a dead server, and the master does not recover " +
-				"that server. The regions stay offline. This happens after WALs or the master's data were deleted.",
+			Explanation: "hbase:meta records regions as open or closing on a dead server, and the master does not " +
+				"recover that server. The regions stay offline. This happens after WALs or the master's data were " +
+				"deleted.",
 			Advice: askMaster,
 			look:   &look{needs: probes, repaired: true, check: strayRegions},
 		},
@@ -141,8 +145,8 @@ func masterNotReady(x *examination) {
 		f.detail = fmt.Sprintf(" It waits for %s (region %s), which is recorded on the "+
 			"dead server %s.", r.Table, r.Encoded, r.Server)
 		f.advice = "The master has no procedure for it. Check that its log says \"is NOT online\". Then " +
-			x.hbck2("-s assigns -o", r.Encoded) + ". The master looks again at growing intervals, so restart it if " +
-			"it has waited for long."
+			x.hbck2("-s scheduleRecoveries", r.Server.String()) + "." + replaysWALs + " The master looks again at " +
+			"growing intervals, so restart it if it has waited for long."
 	default:
 		if m.At.Sub(active.Since) < x.t.Starting { // a large cluster may take this long
 			f.severity = Warning
@@ -229,7 +233,7 @@ func strayRegions(x *examination) {
 			count(len(regions), "region is", "regions are"), server, regionNames(regions, false))
 		if x.Snapshot.MasterProcedures() != nil { // members of 1.1.0 report strays without asking
 			f.advice = "The master has no procedure for this server, so " +
-				x.hbck2("scheduleRecoveries", server.String()) + "."
+				x.hbck2("scheduleRecoveries", server.String()) + "." + replaysWALs
 		}
 		x.add(f)
 	}

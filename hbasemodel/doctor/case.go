@@ -36,6 +36,8 @@ type Case struct {
 	Untold   Untold
 	// Silence lists the findings that do not count. See CheckSilence.
 	Silence []string
+	// Restore returns the steps that take the quorum back to a zxid of its history. It is nil if there is no history.
+	Restore func(zxid int64) string
 }
 
 // Untold says why something is not known.

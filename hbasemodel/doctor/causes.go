@@ -83,6 +83,10 @@ func coversAllDown(x *examination, cause, _ Anomaly) bool {
 
 // rootCause follows the links from one of the anomalies to their end. It returns effect if nothing explains that.
 func (x *examination) rootCause(all []Anomaly, effect *Anomaly) *Anomaly {
+	// After a deletion, the advice of any other rule could start a master too early.
+	if i := slices.IndexFunc(all, x.needsRestore); i >= 0 {
+		return &all[i]
+	}
 	for _, l := range links {
 		if !slices.Contains(l.effects, effect.Rule) {
 			continue

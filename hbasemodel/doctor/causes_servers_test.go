@@ -41,13 +41,13 @@ var masterAilments = []ailment{
 	{
 		rule: "M4", how: "null data",
 		cause:   func(p *cluster) { p.put("master", nil) },
-		subject: "/hbase/master", says: []string{"HBase cannot read the data"},
+		subject: "/hbase/master", says: []string{"HBase finds no server"},
 		cure: func(p *cluster) { p.join("master", active, activeSession) },
 	},
 	{
 		rule: "M4", how: "a broken protobuf",
 		cause:   func(p *cluster) { p.put("master", payload.Seal("x", []byte("PBUF\x0a\xff"))) },
-		subject: "/hbase/master", says: []string{"HBase cannot read the data of /hbase/master: Master field 1"},
+		subject: "/hbase/master", says: []string{"HBase finds no server in /hbase/master: Master field 1"},
 	},
 	{
 		rule: "M4", how: "no frame",
@@ -110,9 +110,9 @@ var serverAilments = []ailment{
 		cure: func(p *cluster) { p.again(rs[2], 61) },
 	},
 	{
-		rule: "R3", how: "no protobuf",
-		cause:   func(p *cluster) { p.put("rs/"+rs[1].String(), []byte("hello")) },
-		subject: rs[1].String(), says: []string{`"PBUF" is missing`},
+		rule: "R3", how: "a broken protobuf",
+		cause:   func(p *cluster) { p.put("rs/"+rs[1].String(), []byte("PBUF\x0a")) },
+		subject: rs[1].String(), says: []string{"RegionServerInfo field 1"},
 	},
 	{
 		rule: "R4", how: "a Go program writes it",

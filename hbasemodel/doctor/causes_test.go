@@ -47,7 +47,7 @@ var metaAilments = []ailment{
 	{
 		rule: "T2", how: "a broken location",
 		cause:   func(p *cluster) { p.put("meta-region-server", []byte{}) },
-		subject: "/hbase/meta-region-server", says: []string{"HBase cannot read"},
+		subject: "/hbase/meta-region-server", says: []string{"HBase finds no server"},
 	},
 	{
 		rule: "T4", how: "disabling for ever",

@@ -1,7 +1,6 @@
 package doctor
 
 import (
-	"cmp"
 	"slices"
 
 	"github.com/hquorum/hquorum/hbasemodel"
@@ -81,38 +80,4 @@ func (x *examination) wayOut() string {
 		return ""
 	}
 	return " If you have given this cluster up, name only the others in hquorum's --znode-parent."
-}
-
-func clusterDeleted(x *examination) {
-	c := x.Snapshot.Cluster
-	if !c.Deleted() {
-		return
-	}
-	f := x.deletion(x.parent)
-	if !c.Unplanned {
-		f.severity, f.detail = Info, " HBase had been shut down before."
-	}
-	x.add(f)
-}
-
-func shutDown(x *examination) {
-	c := x.Snapshot.Cluster
-	switch {
-	case c.Up, !c.HasHBase(), c.ClientCopy:
-	case c.Unplanned:
-		f := x.deletion(x.path("running"))
-		f.severity, f.detail = Warning, " That makes all region servers stop."
-		x.add(f)
-	case c.Ended != nil:
-		x.add(finding{subject: x.path("running"), since: c.Ended.Time, summary: "HBase was shut down"})
-	case len(x.masters) == 0: // otherwise it may be starting
-		x.add(finding{subject: x.path("running"), summary: "HBase was shut down"})
-	}
-}
-
-// deletion says when, and by whom, the znode was deleted whose loss has ended the cluster.
-func (x *examination) deletion(path string) finding {
-	e := x.Snapshot.Cluster.Ended
-	summary := path + " was " + cmp.Or(e.Note, "deleted")
-	return finding{subject: path, since: e.Time, summary: summary}
 }

@@ -143,6 +143,7 @@ func (e *Examiner) Examine(c *Case) *Report {
 		}
 		report.Anomalies, report.Pending = append(report.Anomalies, found...), append(report.Pending, pending...)
 	}
+	warnOfClaims(report.Anomalies)
 	x.link(report.Anomalies)
 	slices.SortStableFunc(report.Pending, worst)
 	e.compare(report)

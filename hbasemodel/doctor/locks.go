@@ -22,8 +22,8 @@ func locks(t Thresholds) []Rule {
 			When: figures("A live server has held a table's lock for %v, or a dead one for %v.",
 				t.TableLock, t.DeadWorker),
 			Explanation: "A table of an HBase 1 cluster has been locked for a long time, or by a dead server. Until the lock is released, nobody can change the table.",
-			Advice: "If the owner is alive, look in its log for what it does with the table. If not, the lock disappears with the owner's session. You may delete a lock " +
-				"that stays: `hbase hbck -fixTableLocks`.",
+			Advice: "If the owner is alive, look in its log for what it does with the table. If not, the lock " +
+				"disappears with the owner's session. `hbase hbck` reports locks that have expired.",
 			look: &look{repaired: true, check: heldLocks},
 		},
 		{

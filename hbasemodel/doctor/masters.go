@@ -45,7 +45,7 @@ func masters(t Thresholds) []Rule {
 		},
 		{
 			ID: "M4", Name: "master-data-malformed", Severity: Critical,
-			When: "HBase cannot read the znode `master`. If only HBase's header is missing, this is a warning.",
+			When: "The znode `master` names no server process. If only HBase's header is missing, this is a warning.",
 			Explanation: "All clients read the master's address from this znode. If its data is malformed, a backup master retries without a pause and floods its log with stack " +
 				"traces. If its data is null, a starting master dies of a stack overflow. If only HBase's header is missing, Java clients can still read it, but " +
 				"gohbase and asynchbase cannot.",
@@ -222,7 +222,7 @@ func masterMalformed(x *examination) {
 	f := finding{subject: a.Origin.Path, since: a.Origin.Mtime, znodes: []string{a.Origin.Path}}
 	switch o := a.Origin; {
 	case o.Err != nil || o.Form == payload.FormNull || o.Form == payload.FormEmpty:
-		f.summary = fmt.Sprintf("HBase cannot read the data of %s: %s",
+		f.summary = fmt.Sprintf("HBase finds no server in %s: %s",
 			o.Path, strings.TrimPrefix(o.Problem, "payload: "))
 	case o.Form == payload.FormLegacy:
 		f.summary = fmt.Sprintf("%s holds %s as plain text, without the start code that tells one process from another",

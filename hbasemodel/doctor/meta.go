@@ -36,9 +36,9 @@ func metaAndTables(t Thresholds) []Rule {
 			When: figures("A replica of hbase:meta has had no location for %v.", t.ReplicaGap),
 			Explanation: "A replica of hbase:meta has no location, although one with a higher number has. So it is not assigned, and clients that read from replicas have one " +
 				"less to ask.",
-			Advice: "To see the replicas, run `hquorum meta`. The master writes the missing location when it assigns the replica: look in its log. The number of replicas " +
-				"is hbase.meta.replica.count in the master's hbase-site.xml. From HBase 2.4 on, set it with `alter 'hbase:meta', {REGION_REPLICATION => N}` in `hbase " +
-				"shell`.",
+			Advice: "To see the replicas, run `hquorum meta`. The master writes the missing location when it assigns " +
+				"the replica: look in its log. The number of replicas is hbase.meta.replica.count in the master's " +
+				"hbase-site.xml. From HBase 2.4 on, it is REGION_REPLICATION in `describe 'hbase:meta'`.",
 			look: &look{repaired: true, check: metaGaps},
 		},
 		{
@@ -55,37 +55,39 @@ func metaAndTables(t Thresholds) []Rule {
 			When: figures("The cluster's id changed in the last %v.", t.IDChanged),
 			Explanation: "The cluster under this parent has another id than before. Either a cluster with other data has replaced it, or two clusters share the parent. Clients " +
 				"and peers still use the old id, and the masters of two clusters would fight for one lock.",
-			Advice: "If you have just installed HBase here again, all is well. If not, compare `hdfs dfs -cat ROOTDIR/hbase.id` of both clusters, and give each its own " +
-				"zookeeper.znode.parent." + endsAfter(t.IDChanged),
+			Advice: "If you have just installed HBase here again, all is well. If not, compare `hdfs dfs -cat " +
+				"ROOTDIR/hbase.id` of both clusters, and stop the one that came later. Leave the earlier one's " +
+				"zookeeper.znode.parent alone: under a new parent it would start without its znodes, as after T6." +
+				endsAfter(t.IDChanged),
 			look: &look{check: idChanged},
 		},
 		{
 			ID: "T6", Name: "cluster-deleted", Severity: Critical,
 			When: "HBase's znodes were deleted. If HBase had been shut down before, this is a notice.",
-			Explanation: "Without its znodes, clients cannot find HBase, and its servers stop. The tables in HDFS " +
-				"are not affected, but replication peers and queues that were kept in the quorum are lost.",
-			Advice: "Restart the masters and the region servers, which create the znodes again. Then check the " +
-				"replication peers: `hquorum replication --at TIME` shows the earlier ones. If the cluster is gone " +
-				"for good, this is reported for 24 hours.",
-			look: &look{check: clusterDeleted},
+			Explanation: "Without its znodes, clients cannot find HBase, and its region servers stop. The " +
+				"replication peers and queues, and up to HBase 2.4 the location of hbase:meta, may be recorded " +
+				"nowhere else. This is reported for 24 hours, or until HBase starts.",
+			Advice: stopMasters + withoutHistory,
+			look:   &look{check: clusterDeleted},
 		},
 		{
 			ID: "T7", Name: "shut-down", Severity: Info,
-			When: "HBase was shut down. If a client other than the master deleted the znode `running`, this is a " +
-				"warning.",
+			When: "HBase was shut down. If a client other than the master deleted the znode `running`, this is " +
+				"critical.",
 			Explanation: "The master deletes the znode `running` when it is told to shut the cluster down, and the " +
-				"region servers stop when it is gone.",
-			Advice: "To start HBase again, run `start-hbase.sh` when all of its servers have stopped.",
-			look:   &look{check: shutDown},
+				"region servers stop when it is gone. Only a master that starts creates it again.",
+			Advice: "To start HBase again, wait until the region servers have stopped. Then stop any master that " +
+				"still runs, and run `start-hbase.sh`.",
+			look: &look{check: shutDown},
 		},
 		{
 			ID: "D1", Name: "draining-dead-server", Severity: Info, For: t.DrainingDead,
 			When: figures("A dead server has been marked as draining for %v.", t.DrainingDead),
 			Explanation: "A dead server is marked as draining. The mark is for one process, identified by its start code. It does not apply to a process that was " +
 				"started later at the same address.",
-			Advice: "If the server was restarted and should stay empty, decommission it again. In any case, " +
-				"remove the old mark: `recommission_regionserver` in `hbase shell`, or " +
-				"`hbase zkcli delete $PARENT/draining/SERVER`.",
+			Advice: "If the server was restarted and should stay empty, decommission it again. Keep the mark if " +
+				"hbase.master.reject.decommissioned.hosts should keep that host out. Otherwise remove it: `hbase " +
+				"zkcli delete $PARENT/draining/SERVER`.",
 			look: &look{repaired: true, check: drainingDead},
 		},
 	}
@@ -133,7 +135,7 @@ func metaNotOpen(x *examination) {
 		case m.Origin.Hidden:
 			continue
 		case m.Origin.Err != nil:
-			f.summary = fmt.Sprintf("HBase cannot read %s: %s",
+			f.summary = fmt.Sprintf("HBase finds no server in %s: %s",
 				m.Origin.Path, strings.TrimPrefix(m.Origin.Problem, "payload: "))
 		case m.State != payload.RegionOpen:
 			f.summary = fmt.Sprintf("%s is %s on %s", replica(m), m.State, short(m.Server.String()))
@@ -184,7 +186,8 @@ func turningTables(x *examination) {
 		switch {
 		case x.isHBase1():
 			f.advice = "Look for regions in transition: `hquorum tree $PARENT/region-in-transition`. If there are " +
-				"none, run `hbase hbck -fixAssignments`."
+				"none, `hbase hbck -details` reports what is inconsistent. Read \"hbck In Depth\" in HBase's manual " +
+				"before you repair it."
 		case x.idleSince(t.Since, t.Name):
 			f.hold = time.Second // waiting will not help
 			f.advice = "The master has no procedure for this table, so " + x.hbck2("setTableState", t.Name, "ENABLED") +

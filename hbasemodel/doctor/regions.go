@@ -147,6 +147,8 @@ func (x *examination) regionAdvice(g hbasemodel.RegionGroup) string {
 		return "Look in the log of " + g.Server.Address() + " for a long pause, or for trouble with HDFS."
 	case !g.Abandoned || x.Snapshot.MasterProcedures() == nil:
 		return ""
+	case x.awaitsRecovery():
+		return recoverFirst
 	case g.Fault == hbasemodel.RegionNotServed:
 		return "If another region server's web UI lists the region, run `move 'REGION'` in `hbase shell`, which " +
 			"corrects hbase:meta. Otherwise look in the log of " + g.Server.Address() + ". Unless it is stopping or " +
@@ -159,9 +161,16 @@ func (x *examination) regionAdvice(g hbasemodel.RegionGroup) string {
 			g.Table = "default:" + g.Table
 		}
 		return "If a region server's web UI still lists the region, run `move 'REGION'` in `hbase shell`, which " +
-			"writes its row again. Otherwise " + x.hbck2("addFsRegionsMissingInMeta", g.Table) + ". Then restart " +
-			"the master, and ask the doctor again. Do not begin with fixMeta: it fills the hole with an empty region."
+			"writes its row again. Otherwise " + x.hbck2("reportMissingRegionsInMeta", g.Table) + ", which changes " +
+			"nothing. It also lists folders that splits and merges have left, so compare them with the hole before " +
+			"you follow \"Missing Regions in hbase:meta\" in HBCK2's README. Do not begin with fixMeta: it fills " +
+			"the hole with an empty region."
+	case g.Fault == hbasemodel.RegionInTransition:
+		return "The master has no procedure for this table. Search its log for the region, to find the server that " +
+			"was opening or closing it. If that server runs, restart it. Otherwise see scheduleRecoveries in " +
+			"HBCK2's README. Do not assign the region by hand: that server may have edits that are only in its WAL."
 	}
-	return "The master has no procedure for this table. Check that nobody has closed the regions on purpose, and " +
-		"that no region server's web UI lists them. Then " + x.hbck2("assigns -o", g.Names...) + "."
+	return "The master has no procedure for this table. Check that nobody has closed the regions on purpose, that " +
+		"no region server's web UI lists them, and that HBase's folder WALs has none of a dead server. Then " +
+		x.hbck2("assigns", g.Names...) + ". If the master refuses, its log says why. Do not override that."
 }

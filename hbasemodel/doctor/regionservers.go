@@ -2,6 +2,7 @@ package doctor
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -9,7 +10,9 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/internal/base/duration"
+	"github.com/hquorum/hquorum/internal/hbase/servername"
 )
 
 // regionServers are the rules about region servers' lives (RegionServerTracker,
@@ -38,10 +41,12 @@ func regionServers(t Thresholds) []Rule {
 		{
 			ID: "R3", Name: "rs-znode-malformed", Severity: Critical,
 			When: "A znode below `rs` has a name or data that HBase cannot read.",
-			Explanation: "The master parses the names of all znodes below `rs` when one of them changes. If one is not a server name, the master throws an exception, and then " +
-				"no longer notices when servers come and go.",
-			Advice: "To see the data, run `hquorum znode PATH`. Then delete the znode: `hbase zkcli delete PATH`. Find the tool that wrote it, because region servers never " +
-				"do.",
+			Explanation: "The master parses the names of all znodes below `rs` when one of them changes. If one is " +
+				"not a server name, the master no longer notices when servers come and go. A starting master also " +
+				"fails on data that begins like a protobuf message and is damaged.",
+			Advice: "To see its data and owner, run `hquorum znode PATH`. Stop the process that owns it. If the " +
+				"znode stays, delete it: `hbase zkcli delete PATH`. Find the tool that wrote it, because region " +
+				"servers never do.",
 			look: &look{check: serverMalformed},
 		},
 		{
@@ -140,8 +145,9 @@ func regionServers(t Thresholds) []Rule {
 			When: "A region server has crashed, aborted or lost its session. If no other is left, this is critical.",
 			Explanation: "A region server has failed, and is neither back nor replaced. Its regions need another " +
 				"server. This is reported for 24 hours, unless the server was decommissioned before it left.",
-			Advice: "Check the logs of the servers that are down, and start them again. If one is gone for " +
-				"good, run `clear_deadservers` in `hbase shell`.",
+			Advice: "Check the logs of the servers that are down, and start them again. If one is gone for good, run " +
+				"`clear_deadservers` in `hbase shell`. If the master has changed since, add --silence R13=HOST " +
+				"instead.",
 			look: &look{repaired: true, check: serversDown},
 		},
 	}
@@ -182,9 +188,17 @@ func serverDeleted(x *examination) {
 	}
 }
 
+// unreadable reports whether HBase's master fails on a region server's znode.
+func unreadable(r *hbasemodel.RegionServer) bool {
+	if errors.Is(r.Origin.Err, payload.ErrServerName) {
+		return !servername.Readable(r.Name)
+	}
+	return r.Origin.Err != nil
+}
+
 func serverMalformed(x *examination) {
 	for _, r := range x.Snapshot.RegionServers.Rows {
-		if r.Origin.Err != nil {
+		if unreadable(r) {
 			x.add(finding{
 				subject: r.Name, since: r.Origin.Mtime, znodes: []string{r.Origin.Path},
 				summary: fmt.Sprintf("HBase cannot read %s: %s",
@@ -198,13 +212,13 @@ func serverMalformed(x *examination) {
 func serverUnseen(x *examination) {
 	x.lacks(sessions, "whether servers run where they say")
 	for _, r := range x.Snapshot.RegionServers.Rows {
-		if r.Origin.Err != nil || r.Origin.Hidden {
+		if unreadable(r) || r.Origin.Hidden || x.answers(r.Server) {
 			continue
 		}
 		f := finding{subject: r.Name, since: r.Since, znodes: []string{r.Origin.Path}}
 		// A master that carries regions writes one too.
 		process, _, _ := strings.Cut(r.Origin.Writer, ":")
-		if process != "regionserver" && process != "master" {
+		if process != "regionserver" && process != "master" || r.Origin.Err != nil {
 			if !x.Snapshot.Cluster.HasHBase() { // no master will take it for one of its servers
 				continue
 			}
@@ -214,7 +228,7 @@ func serverUnseen(x *examination) {
 			continue
 		}
 		s := x.sessions[r.Session]
-		if elsewhere(s, r.Server) && !x.answers(r.Server) {
+		if elsewhere(s, r.Server) {
 			f.severity, f.advice = Info, checkAddress
 			f.summary = fmt.Sprintf("%s names %s, but the session that owns it comes from %s",
 				r.Origin.Path, r.Server.Host, s.Address)

@@ -15,7 +15,7 @@ import (
 // replication are the rules about peers and their queues
 // (ZKReplicationQueueStorage).
 func replication(t Thresholds) []Rule {
-	const removePeer = " Run `remove_peer` only if the other cluster is given up: that drops the edits that it lacks."
+	const keepPeer = " Keep the peer while the other cluster needs these edits: removing it drops them."
 	return []Rule{
 		{
 			ID: "P1", Name: "queue-unclaimed", Severity: Warning, For: t.Unclaimed,
@@ -31,20 +31,20 @@ func replication(t Thresholds) []Rule {
 			ID: "P2", Name: "queue-orphaned", Severity: Warning, For: t.Orphaned,
 			When:        figures("A queue has outlived its peer by %v.", t.Orphaned),
 			Explanation: "Queues belong to a peer that does not exist. Nothing ships or deletes them, and the WALs that they list are never cleaned up, so HDFS fills up.",
-			Advice: "To see them, run `hquorum replication --orphans`. Make sure that the peer was removed on " +
-				"purpose, because their edits are never shipped once you delete them. Then run `hbase hbck -j " +
-				"hbase-hbck2.jar replication --fix` (1.x: `hbase hbck -fixReplication`).",
+			Advice: "To see them, run `hquorum replication --orphans`. Compare that with `list_peers` in `hbase " +
+				"shell`, and find out whether the peer was removed on purpose: only these queues say which edits it " +
+				"lacks. If it was, HBCK2's README describes the cleanup under \"replication\".",
 			look: &look{check: orphans},
 		},
 		{
 			ID: "P3", Name: "replication-stalled", Severity: Warning,
-			When: figures("A queue of a disabled peer has more than %v WALs, or a queue with several WALs has "+
-				"shipped nothing for %v.", t.DisabledWALs, t.StalePosition),
+			When: figures("A queue of a disabled peer has more than %v WALs, or nothing was shipped from a "+
+				"closed WAL for %v.", t.DisabledWALs, t.StalePosition),
 			Explanation: "WALs pile up in a queue, because its peer is disabled, or because nothing was shipped from the oldest WAL for a long time. They stay in HDFS, and the " +
 				"other cluster falls behind.",
 			Advice: "If the peer was disabled by mistake, run `enable_peer` in `hbase shell`. Otherwise look for " +
 				"ReplicationSource in the log of a region server: is the other cluster up, and do the tables exist " +
-				"there?" + removePeer,
+				"there?" + keepPeer,
 			look: &look{check: stalled},
 		},
 		{
@@ -83,7 +83,7 @@ func replication(t Thresholds) []Rule {
 			Advice: "Do not stop the queue's server. Let the peer catch up (`enable_peer` in `hbase shell`). " +
 				"Otherwise raise jute.maxbuffer to more than twice the claim's size, first in " +
 				"the quorum (--jute-maxbuffer) and then in HBASE_OPTS (`-Djute.maxbuffer=16777216`). A ZooKeeper " +
-				"does not report its setting, so there, add --silence P7 afterwards." + removePeer,
+				"does not report its setting, so there, add --silence P7 afterwards." + keepPeer,
 			look: &look{check: longQueues},
 		},
 	}
@@ -148,6 +148,9 @@ func unclaimed(x *examination) {
 }
 
 func orphans(x *examination) {
+	if n := x.Snapshot.Cluster.Counts; n.PeersUnknown && n.Queues > 0 {
+		x.skip("", "HBase may keep its peers in files, and no master has listed them")
+	}
 	pick := func(q *hbasemodel.Queue) (string, bool) { return "peer " + q.Peer, q.Orphan && !x.version3() }
 	x.addBacklogs(pick, func(peer string, b *backlog) string {
 		wait := "wait"
@@ -159,10 +162,11 @@ func orphans(x *examination) {
 }
 
 func stalled(x *examination) {
-	disabled, exists := map[string]bool{}, map[string]bool{}
+	disabled, shipping := map[string]bool{}, map[string]bool{}
 	for _, p := range x.Snapshot.Replication.Peers.Rows {
-		exists[p.ID] = true
 		disabled[p.ID] = p.StateOrigin != nil && p.StateOrigin.Err == nil && p.State == payload.PeerDisabled
+		justEnabled := p.StateOrigin != nil && x.recent(p.StateOrigin.Mtime, x.t.StalePosition)
+		shipping[p.ID] = !disabled[p.ID] && !justEnabled
 	}
 	grown := func(q *hbasemodel.Queue) (string, bool) {
 		return "peer " + q.Peer, disabled[q.Peer] && q.Size() > x.t.DisabledWALs
@@ -171,15 +175,33 @@ func stalled(x *examination) {
 		return fmt.Sprintf("%s is disabled and has %s", peer, b)
 	})
 	still := func(q *hbasemodel.Queue) (string, bool) {
-		// The last WAL may be idle, since nothing is written. An earlier one has an
-		// end, and goes when that is shipped.
-		stale := len(q.WALs) > 0 && q.Size() > 1 && !x.recent(q.WALs[0].Origin.Mtime, x.t.StalePosition) ||
-			q.Backlog != nil && q.Size() > 1 && millis(q.Backlog.LagMs) >= x.t.StalePosition
-		return "peer " + q.Peer, exists[q.Peer] && !disabled[q.Peer] && q.OwnerLives && stale
+		return "peer " + q.Peer, shipping[q.Peer] && q.OwnerLives && x.standsStill(q)
 	}
 	x.addBacklogs(still, func(peer string, b *backlog) string {
 		return fmt.Sprintf("Nothing was shipped to %s for %s from %s", peer, duration.Text(x.t.StalePosition), b)
 	})
+}
+
+// standsStill reports whether a queue has a WAL that was closed long ago, and from which nothing is being shipped. An
+// open WAL proves nothing, because it may have no new edits. With MultiWAL, each group has an open one.
+func (x *examination) standsStill(q *hbasemodel.Queue) bool {
+	claimed := len(q.RecoveredFrom) > 0 // then all its WALs are closed
+	if q.Backlog != nil {
+		return (claimed || q.Size() > 1) && millis(q.Backlog.LagMs) >= x.t.StalePosition
+	}
+	groups := map[string][]hbasemodel.WAL{}
+	for _, w := range q.WALs {
+		name, _ := payload.ParseWAL(w.Name) // names that do not parse share a group
+		groups[name.Group] = append(groups[name.Group], w)
+	}
+	for _, wals := range groups {
+		rolled := len(wals) > 1 && !x.recent(wals[1].Origin.Ctime, x.t.StalePosition) ||
+			len(wals) == 1 && q.Unlisted > 0
+		if (claimed || rolled) && !x.recent(wals[0].Origin.Mtime, x.t.StalePosition) {
+			return true
+		}
+	}
+	return false
 }
 
 func claimedOften(x *examination) {

@@ -19,8 +19,9 @@ func splitting(t Thresholds) []Rule {
 				"RESCAN znodes are left over.", t.SplitTask, t.DeadWorker, t.Rescans),
 			Explanation: "The WAL of a dead server waits to be split, and until then the server's regions stay offline. A worker renews its task while it works, and the master " +
 				"gives the task of a dead worker to another one. HBase 2.4 and later split by procedures by default, so tasks there were left behind.",
-			Advice: "To see the tasks and their workers, run `hquorum tree $PARENT/splitWAL`. If the master is active and does not reassign anything, look for " +
-				"SplitLogManager in its log. You may delete tasks of an earlier version once their WAL is gone from HDFS.",
+			Advice: "To see the tasks and their workers, run `hquorum tree $PARENT/splitWAL`. If the master is " +
+				"active and does not reassign anything, look for SplitLogManager in its log. Leave a task in place " +
+				"while its WAL is in HDFS. If the WALs are gone, the tasks are harmless: add --silence S1=TASK.",
 			look: &look{repaired: true, check: stuckSplits},
 		},
 		{
@@ -29,8 +30,8 @@ func splitting(t Thresholds) []Rule {
 				t.Barrier, t.DeadWorker),
 			Explanation: "A snapshot or flush waits for servers that have joined it and have not reported. The coordinator waits for all of them, up to " +
 				"hbase.snapshot.master.timeout.millis, but a dead server never reports.",
-			Advice: "To see which servers are missing, run `hquorum procedures`. Look in the logs of those servers. If the master that began it is gone, you may delete the " +
-				"znodes, and have to take the snapshot again.",
+			Advice: "To see which servers are missing, run `hquorum procedures`. Look in the logs of those servers. " +
+				"A master clears these znodes when it becomes active. Take the snapshot again after that.",
 			look: &look{repaired: true, check: stuckBarriers},
 		},
 	}

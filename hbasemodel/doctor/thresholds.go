@@ -61,7 +61,7 @@ type Thresholds struct {
 	// Orphaned how long queues may outlive their peer (P2).
 	Unclaimed, Orphaned time.Duration
 	// DisabledWALs is how many WALs a queue of a disabled peer may hold,
-	// StalePosition how long a queue with more than one WAL may stand still (P3).
+	// StalePosition how long a closed WAL of a queue may stand still (P3).
 	DisabledWALs  int
 	StalePosition time.Duration
 	// Claims is how often a queue may have been handed on (P4).

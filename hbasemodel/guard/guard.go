@@ -8,6 +8,7 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/hbasemodel/root"
+	"github.com/hquorum/hquorum/internal/hbase/servername"
 )
 
 // What the errors of Check match with errors.Is; their text says more.
@@ -15,7 +16,7 @@ var (
 	// ErrAlive: the znode is that of a server that lives.
 	ErrAlive = errors.New("its server lives")
 	// ErrMalformed: HBase could not make sense of the znode.
-	ErrMalformed = errors.New("HBase cannot read it")
+	ErrMalformed = errors.New("HBase cannot use it")
 )
 
 // Op is what a client wants to do to a znode.
@@ -148,7 +149,8 @@ func succeeds(data []byte, t Tree, parent string) bool {
 func checkContent(w Write, k payload.Kind, rel string, copied bool) error {
 	switch k {
 	case payload.KindRegionServer:
-		if _, err := payload.ParseServerName(strings.TrimPrefix(rel, "rs/")); w.Op == Create && err != nil {
+		name := strings.TrimPrefix(rel, "rs/")
+		if _, err := payload.ParseServerName(name); w.Op == Create && err != nil && !servername.Readable(name) {
 			return malformed(w, k, err)
 		}
 	case payload.KindMeta:

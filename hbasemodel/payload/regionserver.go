@@ -31,8 +31,12 @@ type VersionInfo struct {
 	Unknown Bytes  `json:"unknown,omitempty"`
 }
 
-// DecodeRegionServerInfo reads a body.
+// DecodeRegionServerInfo reads a body. Like HBase's RegionServerTracker, it ignores one that does not begin with
+// "PBUF". Programs that pose as a replication peer register without data.
 func DecodeRegionServerInfo(body []byte) (RegionServerInfo, Form, error) {
+	if form := formOf(body); form != FormPBUF {
+		return RegionServerInfo{}, form, nil
+	}
 	return decodePBUF(body, func(p *pb.RegionServerInfo) RegionServerInfo {
 		return RegionServerInfo{p.GetInfoPort(), versionInfo(p.VersionInfo), unknown(p)}
 	})

@@ -214,3 +214,22 @@ func TestDeadSaysWhatItCannotKnow(t *testing.T) {
 		}
 	}
 }
+
+// A quorum for clients has no list of servers. One that has the list knows that the server is down.
+func TestMetaOfAClientQuorum(t *testing.T) {
+	for _, listsServers := range []bool{false, true} {
+		q := newQuorum()
+		q.Put("/hbase/hbaseid", nil, 0)
+		q.Put("/hbase/meta-region-server", []byte("rs3:16020"), 0)
+		if listsServers {
+			q.Put("/hbase/rs", nil, 0)
+		}
+		url, _ := serve(t, q)
+		for _, command := range []string{"status", "meta"} {
+			got, _, _ := run(t, nil, command, "--admin", url)
+			if !strings.Contains(got, "rs3:16020") || strings.Contains(got, " down") != listsServers {
+				t.Errorf("%s: got\n%s\nwant rs3:16020, and called down: %t", command, got, listsServers)
+			}
+		}
+	}
+}

@@ -293,7 +293,8 @@ func parentsOf(clusters []*hbasemodel.Cluster) (parents []string) {
 var errNoCluster = errors.New("no HBase yet")
 
 // noHBaseHint explains how a cluster comes to appear in an empty quorum.
-const noHBaseHint = "it appears when a master starts whose hbase.zookeeper.quorum (hbase-site.xml) is this quorum"
+const noHBaseHint = "it appears when a master starts whose hbase.zookeeper.quorum (hbase-site.xml) is this quorum " +
+	"(but if its znodes were deleted, stop the masters, start none, and see docs/backups.md)"
 
 // chosen returns the cluster of --cluster, or all clusters that are not jobs.
 func (j *job) chosen(ctx context.Context) ([]string, error) {

@@ -252,8 +252,8 @@ func (p *page) clock(t time.Time) string {
 	return t.In(p.zone).Format("2006-01-02 15:04:05.000")
 }
 
-// unbroken matches a word, or a short command between backticks, which somebody may want to copy.
-var unbroken = regexp.MustCompile("`[^`]{1,70}`\\S*|\\S+")
+// unbroken matches a word, or a command between backticks, which somebody may want to copy.
+var unbroken = regexp.MustCompile("`[^`]+`\\S*|\\S+")
 
 // wrap breaks a text between words into lines of at most width characters. A longer word gets a line of its own.
 func wrap(text string, width int) (lines []string) {

@@ -53,7 +53,9 @@ func showMeta(p *page, v *api.List[hbasemodel.MetaLocation]) {
 	t := newTable("REPLICA", "SERVER", "STATE", "SERVER STATUS", "SINCE", "WRITTEN BY", "PROBLEM")
 	for _, m := range v.Rows {
 		up := cell{"up", green}
-		if !m.ServerLives {
+		if m.ServerUnknown {
+			up = cell{text: "unknown"}
+		} else if !m.ServerLives {
 			up = cell{"down", red}
 		}
 		state := cell{text: m.State.String()}

@@ -299,7 +299,7 @@ func showMetaLine(p *page, m *hbasemodel.MetaLocation) {
 		line = cell{text: "unknown"}
 	case m.Origin.Problem != "":
 		line = cell{m.Origin.Problem, red}
-	case !m.ServerLives:
+	case !m.ServerLives && !m.ServerUnknown:
 		line = cell{"unavailable: its server " + serverName(m.Server, m.Origin) + " is down", red}
 	case m.State != payload.RegionOpen:
 		line.hue = amber

@@ -33,6 +33,7 @@ import (
 	"github.com/hquorum/hquorum/internal/shim/admin"
 	"github.com/hquorum/hquorum/internal/shim/relay"
 	"github.com/hquorum/hquorum/internal/shim/replica"
+	"github.com/hquorum/hquorum/lookout"
 	"github.com/hquorum/hquorum/shim"
 	"github.com/hquorum/hquorum/shim/audit"
 )
@@ -298,7 +299,10 @@ func (p *process) serve(running context.Context, group *errgroup.Group) error {
 	p.server.Parts().Words.Include(func() admin.Ensemble { return ensembleOf(members.Membership(), embedded) })
 	kept := p.Config.History
 	kept.Dir = historyDir(p.Config)
-	seen, err := web.Watch(p.server.Server, kept, p.Config.ZnodeParents, p.Config.Silence, members, p.Log)
+	seen, err := web.Watch(p.server.Server, kept, lookout.Options{
+		Census: members, Parents: p.Config.ZnodeParents, Silence: p.Config.Silence, Restore: restoreSteps(p.Config),
+		Log: p.Log,
+	})
 	if err != nil {
 		return err
 	}

@@ -66,4 +66,6 @@ func Meta(s *hbasemodel.Snapshot) *hbasemodel.MetaLocation {
 }
 
 // Serves reports whether hbase:meta is open on a live server.
-func Serves(m *hbasemodel.MetaLocation) bool { return m.ServerLives && m.State == payload.RegionOpen }
+func Serves(m *hbasemodel.MetaLocation) bool {
+	return (m.ServerLives || m.ServerUnknown) && m.State == payload.RegionOpen
+}

@@ -37,6 +37,7 @@ type regionKey struct{ table, name string }
 type suspect struct {
 	fault  hbasemodel.RegionFault
 	server payload.ServerName
+	state  string // of a region on a dead server
 	since  time.Time
 }
 
@@ -119,7 +120,7 @@ func (c *cluster) recordCensus(r *roll, work *workload) {
 		// While HDFS hangs, a master cannot store the procedure for a dead server, and so does not list it.
 		now := r.suspects[key]
 		noticed := now.fault == hbasemodel.RegionOnDeadServer && (c.known == nil || c.known[now.server])
-		return s.suspects[key] == now && !noticed && work.abandons(key)
+		return s.suspects[key] == now && !noticed && work.abandons(key, now)
 	})
 	s.result, s.suspects, s.unread, c.changed = result, r.suspects, r.unread, true
 }
@@ -177,7 +178,7 @@ func group(
 		}
 		if k.abandoned && k.fault == hbasemodel.RegionOnDeadServer && len(strays) < maxStrays {
 			strays = append(strays, hbasemodel.Region{
-				Table: key.table, Encoded: key.name, State: payload.RegionOpen.String(), Server: s.server,
+				Table: key.table, Encoded: key.name, State: s.state, Server: s.server,
 			})
 		}
 	}

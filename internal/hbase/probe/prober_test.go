@@ -51,11 +51,21 @@ func TestOutages(t *testing.T) {
 				w.answers["m getProcedureResult"] = exception(hbaserpc.PleaseHold)
 				w.regions = []atlastest.Region{{Table: namespace, ID: 7, Server: dead, State: "OPEN"}}
 			},
-			[]string{"A1", "waits for hbase:namespace", "dead server gone,1,1", fmt.Sprintf("assigns -o %032x", 7)},
+			[]string{"A1", "waits for hbase:namespace", "dead server gone,1,1", "-s scheduleRecoveries gone,1,1"},
 		},
 		"a region on a dead server": {
 			func(w *world) { w.regions = []atlastest.Region{{Table: orders, Server: dead, State: "OPEN"}} },
 			[]string{"A3 1 region is recorded on the dead server gone,1,1", "scheduleRecoveries gone,1,1"},
+		},
+		"a closing region on a dead server": {
+			func(w *world) { w.regions = []atlastest.Region{{Table: orders, Server: dead, State: "CLOSING"}} },
+			[]string{"A3", "scheduleRecoveries gone,1,1"},
+		},
+		"a closing region on a live server": {
+			func(w *world) {
+				w.regions = []atlastest.Region{{Table: orders, Server: w.servers[1], State: "CLOSING"}}
+			},
+			[]string{"A5", "Do not assign the region by hand"},
 		},
 		"a region in transition": {
 			func(w *world) {

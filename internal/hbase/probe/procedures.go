@@ -160,6 +160,8 @@ type workload struct {
 	ready bool
 	// tables has the tables of its procedures. It has "" if a procedure may affect any table.
 	tables map[string]bool
+	// recovering has the servers that it recovers. Those procedures are not in tables.
+	recovering []payload.ServerName
 }
 
 // workload asks a master what it works on. It returns nil if the master does not say.
@@ -171,14 +173,23 @@ func (r *roll) workload(ctx context.Context, m *hbasemodel.MasterProbe) *workloa
 	}
 	w := &workload{ready: m.Readiness.State == hbasemodel.MasterReady, tables: map[string]bool{}}
 	for _, p := range unfinished(&out) {
-		w.tables[p.Table] = true
+		if p.Table == "" && p.Server.Host != "" {
+			w.recovering = append(w.recovering, p.Server)
+		} else {
+			w.tables[p.Table] = true
+		}
 	}
 	return w
 }
 
 // abandons reports whether the master does nothing for a region. A master that is not ready gets to most regions
 // later. w may be nil.
-func (w *workload) abandons(key regionKey) bool {
-	return w != nil && !w.tables[""] && !w.tables[key.table] &&
-		(w.ready || key == metaKey || key.table == "hbase:namespace")
+func (w *workload) abandons(key regionKey, s suspect) bool {
+	switch {
+	case w == nil, w.tables[""], w.tables[key.table]:
+		return false
+	case key == metaKey && s.fault == hbasemodel.RegionOnDeadServer: // all other recoveries wait for this one
+		return !slices.Contains(w.recovering, s.server)
+	}
+	return len(w.recovering) == 0 && (w.ready || key == metaKey || key.table == "hbase:namespace")
 }

@@ -183,7 +183,9 @@ func (r *roll) place(key regionKey, full []byte, state string, server payload.Se
 	case open && server.StartCode == payload.NoStartCode:
 		r.incomplete = max(r.incomplete, key.table)
 	case open && server.Host != "":
-		r.suspects[key] = suspect{fault: hbasemodel.RegionOnDeadServer, server: server}
+		r.suspects[key] = suspect{fault: hbasemodel.RegionOnDeadServer, server: server, state: "OPEN"}
+	case (state == "CLOSING" || state == "FAILED_CLOSE") && !lives && server.StartCode > 0: // it may not have flushed
+		r.suspects[key] = suspect{fault: hbasemodel.RegionOnDeadServer, server: server, state: state}
 	case state == "OPENING" || state == "CLOSING":
 		r.suspects[key] = suspect{fault: hbasemodel.RegionInTransition}
 	default:

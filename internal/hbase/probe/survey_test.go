@@ -56,7 +56,7 @@ func TestCensus(t *testing.T) {
 		headline, says string
 		repair         bool
 	}{
-		"closed":     {func(w *world) { w.regions[1].State = "CLOSED" }, offline, "assigns -o " + second, true},
+		"closed":     {func(w *world) { w.regions[1].State = "CLOSED" }, offline, "assigns " + second, true},
 		"first gone": {func(w *world) { w.regions = w.regions[1:] }, missing, `the rows before "a"`, true},
 		"last gone":  {func(w *world) { w.regions = w.regions[:2] }, missing, `the rows from "b" on`, true},
 		"broken row": {func(w *world) { w.regions[1].Broken = true }, missing, `from "a" to "b"`, true},

@@ -55,7 +55,7 @@ func startWatcher(t *testing.T, dir string, store *mem.Store) *watcher {
 	var err error
 	w.server, err = shim.New(t.Context(), shim.Config{History: kept}, store)
 	noError(t, err)
-	w.seen, err = Watch(w.server, kept, nil, nil, nil, zerolog.New(zerolog.SyncWriter(&w.log)))
+	w.seen, err = Watch(w.server, kept, lookout.Options{Log: zerolog.New(zerolog.SyncWriter(&w.log))})
 	noError(t, err)
 	ctx, cancel := context.WithCancel(t.Context())
 	var running sync.WaitGroup

@@ -40,7 +40,7 @@ func visit(t *testing.T, store *mem.Store, history string) visitor {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { server.Close() })
-	seen, err := Watch(server, shim.History{Dir: history}, nil, nil, nil, zerolog.Nop())
+	seen, err := Watch(server, shim.History{Dir: history}, lookout.Options{Log: zerolog.Nop()})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -63,7 +63,8 @@ func TestRecall(t *testing.T) {
 func recalled(t *testing.T, server *shim.Server, dir string, began time.Time) (seen *lookout.Lookout, stop func()) {
 	t.Helper()
 	ctx, cancel := context.WithCancel(t.Context())
-	seen, err := Watch(server, shim.History{Dir: dir, Age: 168 * time.Hour, Size: 1e9}, nil, nil, nil, zerolog.Nop())
+	seen, err := Watch(server, shim.History{Dir: dir, Age: 168 * time.Hour, Size: 1e9},
+		lookout.Options{Log: zerolog.Nop()})
 	if err != nil {
 		t.Fatal(err)
 	}

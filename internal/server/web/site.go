@@ -26,21 +26,19 @@ import (
 	"github.com/hquorum/hquorum/shim"
 )
 
-// Watch returns a lookout for a server in this process. The lookout looks for HBase clusters at parents, or discovers
-// them if parents is empty. Its findings become part of the history h, if that has a directory.
-func Watch(
-	server *shim.Server, h shim.History, parents, silence []string, census lookout.Census, log zerolog.Logger,
-) (*lookout.Lookout, error) {
-	source, err := shimsource.New(server, parents...)
+// Watch returns a lookout with the options o for a server in this process. Its findings become part of the history h,
+// if that has a directory.
+func Watch(server *shim.Server, h shim.History, o lookout.Options) (*lookout.Lookout, error) {
+	source, err := shimsource.New(server, o.Parents...)
 	if err != nil {
 		return nil, err
 	}
-	log = log.With().Str("part", "lookout").Logger()
+	log := o.Log.With().Str("part", "lookout").Logger()
 	quorum := recorded{Source: source}
 	if h.Dir != "" {
 		quorum.book = logbook.New(logbook.Options{Dir: h.Dir, Age: h.Age, Size: history.FindingsSize(h.Size), Log: log})
 	}
-	o := lookout.Options{Quorum: quorum, Census: census, Parents: parents, Silence: silence, Log: log}
+	o.Quorum, o.Log = quorum, log
 	return lookout.New(o), nil
 }
 

@@ -28,6 +28,7 @@ const (
 	StorageOutages Name = "storage-outages" // the verdict when HDFS or its files fail
 	RegionOutages  Name = "region-outages"  // the verdict when regions or hbase:meta are broken
 	ServerOutages  Name = "server-outages"  // the verdict when servers hang or die
+	RepairOutages  Name = "repair-outages"  // the rows after the advice for lost recoveries and znodes
 	OldOutages     Name = "old-outages"     // the main outages on HBase 2.2
 	Move           Name = "move"            // the move from ZooKeeper, and the way back
 	MoveDrill      Name = "move-drill"      // the move and the way back by the screens, with random faults

@@ -38,7 +38,8 @@ type ward struct {
 	members []*peer.Hquorum
 }
 
-func startWard(t *testing.T, options peer.HBaseOptions) *ward {
+// startWard starts three members or, with the endpoints of an etcd, three servers on that.
+func startWard(t *testing.T, options peer.HBaseOptions, etcd ...string) *ward {
 	t.Helper()
 	w := &ward{scenario: &scenario{t: t, ctx: t.Context(), begun: time.Now()}}
 	machine, err := os.Hostname()
@@ -52,8 +53,12 @@ func startWard(t *testing.T, options peer.HBaseOptions) *ward {
 	w.hdfs, err = peer.StartHDFS(w.ctx, w.hdfsDir, nil)
 	w.must(err)
 	peer.EndWith(t, w.hdfs.Kill)
-	w.members, err = peer.StartHquorumCluster(w.ctx, 3, peer.HquorumOptions{
-		Admin: true, Args: []string{"--max-session-timeout", "10m", "--hbase-counters"},
+	startQuorum := peer.StartHquorumCluster
+	if len(etcd) > 0 {
+		startQuorum = peer.StartHquorums
+	}
+	w.members, err = startQuorum(w.ctx, 3, peer.HquorumOptions{
+		Admin: true, Args: []string{"--max-session-timeout", "10m", "--hbase-counters"}, EtcdEndpoints: etcd,
 	})
 	w.must(err)
 	var addresses []string
@@ -71,7 +76,7 @@ func startWard(t *testing.T, options peer.HBaseOptions) *ward {
 	options.Properties["hbase.regionserver.info.bindAddress"] = "127.0.0.1"
 	maps.Copy(options.Properties, own)
 	w.startCluster(options)
-	for _, class := range []string{"Stage", "Judge", "Repair", "Mixed"} {
+	for _, class := range []string{"Stage", "Judge", "Repair", "Mixed", "Ledger"} {
 		w.must(w.cluster.AddClass(w.ctx, "testdata/"+class+".java"))
 	}
 	w.run(createTable)
@@ -192,7 +197,7 @@ func (w *ward) activated() time.Time {
 	return time.Now()
 }
 
-// region returns the only region of a table, and its server.
+// region returns the first region of a table, and its server.
 func (w *ward) region(table string) (peer.Region, *peer.HBaseServer) {
 	w.t.Helper()
 	regions, err := w.client.Regions(w.ctx, table)
@@ -211,12 +216,17 @@ func TestDoctorNamesOutages(t *testing.T) {
 	options := peer.HBaseOptions{Masters: 1, RegionServers: 2, SessionTimeout: 10 * time.Minute}
 	t.Run("master", func(t *testing.T) {
 		w := startWard(t, options)
+		w.stage("create")
 		w.losesNamespace()
 		w.waitsForHDFS()
+		w.countRows(table + " unflushed")
 	})
 	t.Run("region-servers", func(t *testing.T) {
 		w := startWard(t, options)
+		w.stage("create")
+		w.writeRows()
 		w.hangs()
+		w.countRows()
 		w.hides()
 	})
 }
@@ -230,7 +240,8 @@ func (w *ward) killMaster() {
 	}
 }
 
-// losesNamespace leaves hbase:namespace on a dead server, whose WALs are deleted with the master's data.
+// losesNamespace leaves hbase:namespace on a dead server, whose WALs are deleted with the master's data. That
+// destroys the unflushed rows of the table.
 func (w *ward) losesNamespace() {
 	meta, _ := w.region("hbase:meta")
 	status, err := w.client.Status(w.ctx)
@@ -238,25 +249,27 @@ func (w *ward) losesNamespace() {
 	otherName := status.RegionServers[1-slices.Index(status.RegionServers, meta.Server)]
 	other, err := w.cluster.ByName(otherName)
 	w.must(err)
+	w.writeFlushedRows()
+	w.stage("drain", otherName, meta.Server)
 	namespace, _ := w.region("hbase:namespace")
-	rows, _ := w.region(table)
-	w.must(w.client.Move(w.ctx, namespace.Encoded, otherName))
-	w.must(w.client.Move(w.ctx, rows.Encoded, otherName))
+	halves, err := w.client.Regions(w.ctx, table)
+	w.must(err)
+	for _, r := range append(halves, namespace) {
+		w.must(w.client.Move(w.ctx, r.Encoded, otherName))
+	}
+	w.writeUnflushedRows()
 	w.expectNone()
 
 	w.killMaster()
 	w.must(other.Kill())
 	w.must(w.hdfs.Run(w.ctx, peer.FsShell, "-rm", "-r", "/hbase/WALs/"+otherName, "/hbase/MasterData"))
 	w.expect(w.activated(), time.Minute, "A1", "still initializing", "hbase:namespace", otherName,
-		"assigns -o "+namespace.Encoded)
+		"-s scheduleRecoveries "+otherName)
 	w.shows([]string{"status"}, "A1", "not ready")
 	w.shows([]string{"masters"}, "not ready")
 	w.alsoShows("A1", "master-not-ready", "still initializing")
-	w.followAdvice("-s assigns")
+	w.followAdvice("-s scheduleRecoveries")
 	w.must(w.client.AwaitInitialised(w.ctx))
-	w.expect(time.Now(), 70*time.Second, "A3", rows.Encoded, "scheduleRecoveries "+otherName)
-	w.followAdvice("scheduleRecoveries")
-	w.run(putGetScan) // the earlier rows were in the deleted WALs
 	w.diagnosed("R13", "start them again")
 	_, err = w.cluster.StartAt(other.Role, other.Port)
 	w.must(err)

@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"maps"
 	"net/http"
 	"path/filepath"
 	"slices"
@@ -153,17 +152,10 @@ func (w *ward) awaitHealthy() {
 	}))
 }
 
-// try stages an outage on a new cluster, lets it last for more than a minute, and cures it.
+// try stages an outage on a new cluster, lets it last for more than a minute, cures it, and counts the rows.
 func (o outage) try(t *testing.T, version peer.HBaseVersion) {
-	properties := maps.Clone(quickQuotas)
-	// A periodic flush while HDFS is in safe mode would abort its server, which is another outage.
-	properties["hbase.regionserver.flush.check.period"] = "86400000"
-	w := startWard(t, peer.HBaseOptions{
-		Version: version, Masters: 1, RegionServers: 2, SessionTimeout: 10 * time.Minute, Properties: properties,
-	})
-	w.stage("create")
-	w.must(w.client.Do(w.ctx, nil, "balancer-off"))
-	s, dashboard := w.setStage(), w.startDashboard()
+	s := startSet(t, version)
+	w, dashboard := s.ward, s.startDashboard()
 	w.startClients(judged, mixedLoad)
 	defer w.stopClients()
 	w.awaitHealthy()
@@ -186,10 +178,12 @@ func (o outage) try(t *testing.T, version peer.HBaseVersion) {
 	}))
 	w.awaitHealthy()
 	found := h.now()
+	var gone []string
 	if s.truncated { // the judge fails while its table is disabled, but that is no outage
-		found.wrong = wrong
+		found.wrong, gone = wrong, []string{judged}
 	}
 	late := min(time.Since(cured), time.Since(found.served))
+	w.countRows(gone...)
 	w.log("%s: HEALTHY until %.0f s into the failure, and %.0f s after the cure", o.name, found.wrong.Seconds(),
 		late.Seconds())
 	if found.wrong >= time.Minute || late >= time.Minute {

@@ -94,7 +94,7 @@ var regionOutages = []outage{
 	{name: "hole-in-meta", main: true, needsRepair: true, says: says("A6", `from "3" to "4"`, "`move 'REGION'`"),
 		cause: func(s *set) func() {
 			s.stage("delete-row", s.target.Name)
-			return s.moveTarget
+			return s.moveAsAdvised
 		}},
 	{name: "server-forgets-regions", says: says("A5 3 regions", "restart it"), cause: func(s *set) func() {
 		stop := s.tell(s.victim, "forget")
@@ -106,13 +106,14 @@ var regionOutages = []outage{
 	}},
 	{name: "meta-names-wrong-server", says: says("A5", "does not serve it", "`move"), cause: func(s *set) func() {
 		s.stage("misplace", s.target.Name, s.keeperName)
-		return s.moveTarget
+		return s.moveAsAdvised
 	}},
 	{name: "region-lost", needsRepair: true, says: says("A6", "missing"), cause: func(s *set) func() {
 		s.closeTarget()
 		s.stage("delete-row", s.target.Name)
 		return func() {
-			s.followAdvice("addFsRegionsMissingInMeta")
+			s.diagnosed("reportMissingRegionsInMeta default:judged")
+			s.repair("addFsRegionsMissingInMeta default:judged")
 			s.terminate(s.master)
 			s.revive()
 			s.assign()
@@ -122,7 +123,7 @@ var regionOutages = []outage{
 		s.stage("add-stale-row")
 		return func() { s.stage("delete-stale-row") }
 	}},
-	{name: "table-left-disabling", needsRepair: true, says: says("T4"), cause: func(s *set) func() {
+	{name: "table-left-disabling", main: true, needsRepair: true, says: says("T4"), cause: func(s *set) func() {
 		s.closeTarget()
 		s.repair("setTableState judged DISABLING")
 		return func() {

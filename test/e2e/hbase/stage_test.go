@@ -3,11 +3,13 @@ package hbase
 import (
 	"context"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
+	"testing"
 	"time"
 
 	"github.com/hquorum/hquorum/test/harness/peer"
@@ -72,6 +74,21 @@ type set struct {
 	truncated bool
 }
 
+// startSet starts a cluster as startWard does, and writes the rows that an outage must not lose.
+func startSet(t *testing.T, version peer.HBaseVersion, etcd ...string) *set {
+	properties := maps.Clone(quickQuotas)
+	// A periodic flush while HDFS is in safe mode would abort its server, which is another outage.
+	properties["hbase.regionserver.flush.check.period"] = "86400000"
+	w := startWard(t, peer.HBaseOptions{
+		Version: version, Masters: 1, RegionServers: 2, SessionTimeout: 10 * time.Minute, Properties: properties,
+	}, etcd...)
+	w.stage("create")
+	w.must(w.client.Do(w.ctx, nil, "balancer-off"))
+	s := w.setStage()
+	w.writeRows()
+	return s
+}
+
 func (w *ward) setStage() *set {
 	status, err := w.client.Status(w.ctx)
 	w.must(err)
@@ -129,7 +146,9 @@ func (s *set) kill(servers ...*peer.HBaseServer) {
 	}
 }
 
+// truncate ends an outage that has destroyed the target's files, and so its rows. It first counts all others.
 func (s *set) truncate() {
+	s.countRows(judged+" flushed 3", judged+" unflushed 3")
 	s.truncated = true
 	s.stage("truncate")
 }
@@ -139,3 +158,6 @@ func (s *set) closeTarget() { s.stage("unassign", s.target.Name) }
 func (s *set) moveTarget() { s.stage("begin-move", s.target.Encoded, s.keeperName) }
 
 func (s *set) assign() { s.followAdvice("assigns") }
+
+// moveAsAdvised makes the call of the shell's `move 'REGION'`.
+func (s *set) moveAsAdvised() { s.stage("move", s.target.Encoded) }

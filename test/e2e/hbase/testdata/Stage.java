@@ -66,6 +66,20 @@ public final class Stage implements RegionCoprocessor, RegionObserver {
         return names.toString();
       }
       case "unassign" -> admin.unassign(a[1].getBytes(), false);
+      case "move" -> admin.move(a[1].getBytes());
+      case "drain" -> { // FROM TO [EXCEPT]
+        for (RegionInfo region : admin.getRegions(ServerName.valueOf(a[1]))) {
+          if (!List.of(a).contains(region.getEncodedName())) {
+            admin.move(region.getEncodedNameAsBytes(), ServerName.valueOf(a[2]));
+          }
+        }
+      }
+      case "clear-dead" -> admin.clearDeadServers(admin.listDeadServers());
+      case "rename" -> {
+        if (!files.rename(new Path(a[1]), new Path(a[2]))) {
+          throw new IOException("cannot rename " + a[1]);
+        }
+      }
       case "begin-move" -> begin(() -> {
         admin.move(a[1].getBytes(), ServerName.valueOf(a[2]));
         return null;

@@ -1,0 +1,69 @@
+package doctor
+
+import (
+	"cmp"
+
+	"github.com/hquorum/hquorum/hbasemodel"
+)
+
+// The advice after a deletion begins with stopMasters.
+const (
+	stopMasters = "Stop the masters now, and start none: a master without these znodes deletes the WALs that " +
+		"replication peers still need, and HBase 2.4 can be damaged for good. Stop the region servers, too. "
+	withoutHistory = "Copy the folders WALs, oldWALs and data/hbase of hbase.rootdir to a safe place. Then look for " +
+		"a member's history, ZooKeeper's data directory or a snapshot from before the deletion: docs/backups.md says " +
+		"how to restore each, and what you lose without one."
+)
+
+func clusterDeleted(x *examination) {
+	c := x.Snapshot.Cluster
+	if !c.Deleted() {
+		return
+	}
+	f := x.deletion(x.parent)
+	f.advice = x.restoreAdvice()
+	if !c.Unplanned {
+		f.severity, f.detail = Info, " HBase had been shut down before."
+	}
+	x.add(f)
+}
+
+func shutDown(x *examination) {
+	c, active := x.Snapshot.Cluster, x.Snapshot.Masters.Active
+	ready := active != nil && active.Readiness != nil && active.Readiness.State == hbasemodel.MasterReady
+	switch {
+	case c.Up, !c.HasHBase(), c.ClientCopy:
+	case c.Unplanned:
+		f := x.deletion(x.path("running"))
+		f.severity, f.detail = Critical, " That makes all region servers stop."
+		if c.IntactZxid != 0 {
+			f.detail, f.advice = f.detail+" Other znodes were deleted with it.", x.restoreAdvice()
+		}
+		x.add(f)
+	case c.Ended != nil:
+		x.add(finding{subject: x.path("running"), since: c.Ended.Time, summary: "HBase was shut down"})
+	case len(x.masters) == 0, ready: // otherwise it may be starting
+		x.add(finding{subject: x.path("running"), summary: "HBase was shut down"})
+	}
+}
+
+// deletion says when, and by whom, the znode was deleted whose loss has ended the cluster.
+func (x *examination) deletion(path string) finding {
+	e := x.Snapshot.Cluster.Ended
+	summary := path + " was " + cmp.Or(e.Note, "deleted")
+	return finding{subject: path, since: e.Time, summary: summary}
+}
+
+// restoreAdvice says how to undo the deletion that has ended the cluster.
+func (x *examination) restoreAdvice() string {
+	zxid := x.Snapshot.Cluster.IntactZxid
+	if x.Restore == nil || zxid == 0 {
+		return stopMasters + withoutHistory
+	}
+	return stopMasters + x.Restore(zxid) + " Then start HBase. Other programs on the quorum go back in time, too."
+}
+
+// needsRestore reports whether an anomaly is the deletion of more than the znode running.
+func (x *examination) needsRestore(a Anomaly) bool {
+	return a.Rule == "T6" || a.Rule == "T7" && x.Snapshot.Cluster.IntactZxid != 0
+}

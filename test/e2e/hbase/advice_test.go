@@ -1,0 +1,123 @@
+package hbase
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/go-zookeeper/zk"
+
+	"github.com/hquorum/hquorum/internal/testkit/suite"
+	"github.com/hquorum/hquorum/test/harness/peer"
+)
+
+// TestAdviceKeepsRows stages what HBase cannot mend by itself, does what the doctor prints, and counts the rows.
+func TestAdviceKeepsRows(t *testing.T) {
+	suite.In(t, suite.RepairOutages)
+	for _, c := range []struct {
+		name  string
+		older peer.HBaseVersion
+		play  func(*set)
+	}{
+		{"all-recoveries-lost", peer.HBase22, loseAllRecoveries},
+		{"meta-recovery-lost", peer.HBase22, loseMetaRecovery},
+		{"closing-region", peer.HBase22, loseClosingRegion},
+		{"running-deleted", peer.HBase22, deleteRunning},
+		{"cluster-deleted", peer.HBase24, deleteCluster},
+		{"foreign-znodes", peer.HBase24, writeForeignZnodes},
+	} {
+		for _, version := range []peer.HBaseVersion{peer.HBase26, c.older} {
+			t.Run(fmt.Sprint(version, "/", c.name), func(t *testing.T) {
+				s := startSet(t, version)
+				c.play(s)
+				s.countRows()
+			})
+		}
+	}
+	t.Run("etcd/cluster-deleted", func(t *testing.T) {
+		etcd, err := peer.StartEtcd(t.Context(), peer.EtcdOptions{})
+		peer.Need(t, err)
+		peer.Own(t, etcd)
+		s := startSet(t, peer.HBase25, etcd.Endpoint())
+		deleteCluster(s)
+		s.countRows()
+	})
+}
+
+// screen returns the current problems as the first member's doctor prints them.
+func (w *ward) screen() string {
+	current, _, _ := strings.Cut(w.ask(w.views()[0], "doctor"), "\nResolved")
+	return current
+}
+
+// obey runs each command of HBCK2 on the screen once, from top to bottom, until the verdict is HEALTHY.
+func (s *set) obey() {
+	done := map[string]bool{}
+	s.must(s.await(5*spare, "HEALTHY after the advice", func(context.Context) (bool, error) {
+		time.Sleep(3 * time.Second)
+		if verdicts, _ := s.verdicts(); verdicts[0].healthy() {
+			return true, nil
+		}
+		screen := s.screen()
+		for _, command := range hbck2Command.FindAllStringSubmatch(strings.Join(strings.Fields(screen), " "), -1) {
+			if !done[command[1]] {
+				done[command[1]] = true
+				s.log("%s", screen)
+				s.repair(command[1])
+			}
+		}
+		return false, fmt.Errorf("got\n%s", screen)
+	}))
+	if len(done) == 0 {
+		s.t.Error("HBase has recovered by itself; want an outage that needs a repair")
+	}
+}
+
+// loseRecoveries leaves HBase as if the recoveries of some servers had stuck, and an operator had then killed all
+// servers, removed the master's procedures, and started them again.
+func (s *set) loseRecoveries(names ...string) {
+	s.kill(s.master, s.keeper, s.victim)
+	script := peer.Client(s.t, s.quorum.Addr(), time.Minute) // hbase-daemon.sh removes the znodes of dead servers
+	for _, znode := range []string{"master", "rs/" + s.keeperName, "rs/" + s.victimName} {
+		err := script.Delete("/hbase/"+znode, -1)
+		if !errors.Is(err, zk.ErrNoNode) {
+			s.must(err)
+		}
+	}
+	for _, name := range names {
+		s.stage("rename", "/hbase/WALs/"+name, "/hbase/WALs/"+name+"-splitting")
+	}
+	s.stage("move-aside", "/hbase/MasterData")
+	s.stage("move-aside", "/hbase/MasterProcWALs") // up to HBase 2.2
+	s.supervise(&s.master, &s.keeper, &s.victim)
+}
+
+// loseAllRecoveries leads to A1, and then to A3 and A5 together.
+func loseAllRecoveries(s *set) {
+	s.closeTarget()
+	s.loseRecoveries(s.keeperName, s.victimName)
+	s.obey()
+}
+
+// loseMetaRecovery leaves the master busy with the victim's recovery, which waits for hbase:meta for ever.
+func loseMetaRecovery(s *set) {
+	s.loseRecoveries(s.keeperName)
+	s.obey()
+}
+
+// loseClosingRegion lets the victim hang while its last region is being moved away.
+func loseClosingRegion(s *set) {
+	s.stage("drain", s.victimName, s.keeperName, s.target.Encoded)
+	s.must(s.victim.Signal(syscall.SIGSTOP))
+	s.moveTarget()
+	s.must(s.await(spare, "the target to be closing", func(context.Context) (bool, error) {
+		return s.master.Said(s.target.Encoded + ", regionState=CLOSING, regionLocation=" + s.victimName), nil
+	}))
+	time.Sleep(2 * time.Second) // the master logs that before it writes it
+	s.loseRecoveries(s.victimName)
+	s.obey()
+}

@@ -1,0 +1,147 @@
+package hbase
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"time"
+
+	"github.com/go-zookeeper/zk"
+
+	"github.com/hquorum/hquorum/hbasemodel/payload"
+	"github.com/hquorum/hquorum/lookout"
+	"github.com/hquorum/hquorum/test/harness/peer"
+)
+
+// zkcli runs the class of `hbase zkcli`.
+func (w *ward) zkcli(args ...string) error {
+	command := w.cluster.Java(128, "org.apache.hadoop.hbase.zookeeper.ZKMainServer", args...)
+	if out, err := exec.CommandContext(w.ctx, command[0], command[1:]...).CombinedOutput(); err != nil {
+		return fmt.Errorf("zkcli %s: %w: %s", args, err, out[max(len(out)-500, 0):])
+	}
+	return nil
+}
+
+func deleteRunning(s *set) {
+	s.must(s.zkcli("delete", "/hbase/running"))
+	advice := s.diagnosed("T7")
+	if verdicts, _ := s.verdicts(); verdicts[0].State != string(lookout.Critical) {
+		s.t.Errorf("got %q, want a critical verdict", verdicts[0])
+	}
+	s.must(errors.Join(s.keeper.Wait(spare), s.victim.Wait(spare)))
+	if strings.Contains(advice, "stop any master that still runs") {
+		s.terminate(s.master)
+	}
+	s.revive()
+	s.awaitHealthy()
+}
+
+// deleteCluster deletes /hbase while a peer has a backlog, of which the only copy is in oldWALs.
+func deleteCluster(s *set) {
+	s.must(s.cluster.AddClass(s.ctx, "testdata/Sink.java"))
+	s.must(s.client.Create(s.ctx, "copied", family))
+	s.must(s.client.Do(s.ctx, nil, "replicate", "copied", family))
+	s.java("Sink", "add")
+	s.java("Ledger", "write", "copied", "unshipped")
+	s.java("Sink", "roll")
+	s.must(s.await(spare, "the deletion", func(context.Context) (bool, error) {
+		return true, s.zkcli("deleteall", "/hbase") // fails if HBase creates a znode meanwhile
+	}))
+	s.diagnosed("T6")
+	screen := s.screen()
+	s.log("%s", screen)
+	s.kill(s.master, s.keeper, s.victim)
+	s.restoreAsPrinted(screen)
+
+	var err error
+	s.master, err = s.cluster.StartAt(peer.Master, s.master.Port,
+		"hbase.master.cleaner.interval=1000", "hbase.master.logcleaner.ttl=1")
+	s.must(err)
+	s.revive()
+	time.Sleep(5 * time.Second) // for the cleaner
+	s.java("Sink", "enable")
+	s.must(s.await(2*spare, "the peer to catch up", func(context.Context) (bool, error) {
+		shipped, err := filepath.Glob(filepath.Join(s.cluster.Dir, "shipped", "*-unshipped*"))
+		if len(shipped) != 6*batchRows {
+			err = fmt.Errorf("got %d rows, want %d", len(shipped), 6*batchRows)
+		}
+		return true, err
+	}))
+	s.awaitHealthy()
+}
+
+var snapshotCommand = regexp.MustCompile("`hquorum (snapshot [^`]+)`")
+
+// restoreAsPrinted pastes the first member's commands into a shell, and restarts the quorum around the restore.
+func (w *ward) restoreAsPrinted(screen string) {
+	dir := w.t.TempDir()
+	for _, command := range snapshotCommand.FindAllStringSubmatch(screen, -1) {
+		if strings.HasPrefix(command[1], "snapshot restore") {
+			w.stopQuorum(strings.Contains(command[1], "--data-dir"))
+		}
+		shell := exec.CommandContext(w.ctx, "sh", "-ec", w.members[0].Binary()+" "+command[1])
+		shell.Dir = dir
+		out, err := shell.CombinedOutput()
+		w.log("%s\n%s", command[0], out)
+		w.must(err)
+	}
+	for _, m := range w.members {
+		if !m.Alive() {
+			w.must(m.Launch())
+		}
+	}
+	for _, m := range w.members {
+		w.must(m.Ready(w.ctx, spare))
+	}
+}
+
+func (w *ward) stopQuorum(moveAside bool) {
+	for _, m := range w.members {
+		w.must(m.Terminate(spare))
+		if moveAside {
+			w.must(os.Rename(m.DataDir(), m.DataDir()+".aside"))
+		}
+	}
+}
+
+// writeForeignZnodes raises each rule that advises deleting a znode, and then R13 for a server that is gone for good.
+func writeForeignZnodes(s *set) {
+	tool := peer.Client(s.t, s.quorum.Addr(), time.Minute)
+	create := func(path string, data []byte) {
+		_, err := tool.Create(path, data, 0, zk.WorldACL(zk.PermAll))
+		s.must(err)
+	}
+	gone := payload.ServerName{Host: "localhost", Port: 1, StartCode: 1}
+	create("/hbase/draining/"+gone.String(), nil)
+	create("/hbase/rs/notes", nil)
+	s.deleteAsPrinted("R3", "PATH", "/hbase/rs/notes")
+	s.terminate(s.master)
+	create("/hbase/master", payload.Encode("tool", payload.Master{Server: gone}))
+	s.deleteAsPrinted("M3")
+	create("/hbase/master", []byte("down for maintenance"))
+	s.deleteAsPrinted("M4")
+	s.revive()
+	s.deleteAsPrinted("D1", "SERVER", gone.String())
+	s.kill(s.victim)
+	s.diagnosed("R13", "`clear_deadservers`")
+	s.must(s.cluster.AwaitRecovery(s.ctx, spare))
+	s.stage("clear-dead")
+	s.awaitHealthy()
+}
+
+// deleteAsPrinted waits for a rule's finding, and runs its `hbase zkcli`. fill has placeholders and their values.
+func (w *ward) deleteAsPrinted(rule string, fill ...string) {
+	advice := regexp.MustCompile("  " + rule + "  (?:.+\n)+?.*`hbase zkcli ([^`]+)`")
+	var found []string
+	w.must(w.await(2*spare, rule, func(context.Context) (bool, error) {
+		time.Sleep(time.Second)
+		found = advice.FindStringSubmatch(w.ask(w.views()[0], "doctor", "--all"))
+		return found != nil, nil
+	}))
+	w.must(w.zkcli(strings.Fields(strings.NewReplacer(fill...).Replace(found[1]))...))
+}
