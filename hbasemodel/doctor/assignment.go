@@ -145,8 +145,7 @@ func masterNotReady(x *examination) {
 		f.detail = fmt.Sprintf(" It waits for %s (region %s), which is recorded on the "+
 			"dead server %s.", r.Table, r.Encoded, r.Server)
 		f.advice = "The master has no procedure for it. Check that its log says \"is NOT online\". Then " +
-			x.hbck2("-s scheduleRecoveries", r.Server.String()) + "." + replaysWALs + " The master looks again at " +
-			"growing intervals, so restart it if it has waited for long."
+			x.recoverForMaster(r.Server)
 	default:
 		if m.At.Sub(active.Since) < x.t.Starting { // a large cluster may take this long
 			f.severity = Warning
@@ -163,9 +162,32 @@ func masterNotReady(x *examination) {
 		}
 		if p := x.procedure(recoversServer); p != nil {
 			f.detail, f.advice = fmt.Sprintf("%s It is running %s.", f.detail, p), waitAdvice(p)
+		} else if f.hold == 0 && x.Snapshot.MasterProcedures() == nil { // HBase 2.2 tells nothing until it is ready
+			f.advice = x.adviceByLog()
 		}
 	}
 	x.add(f)
+}
+
+// recoverForMaster advises the recovery of a dead server that keeps the master from becoming ready.
+func (x *examination) recoverForMaster(dead payload.ServerName) string {
+	return x.hbck2("-s scheduleRecoveries", dead.String()) + "." + replaysWALs + " The master looks again at " +
+		"growing intervals, so restart it if it has waited for long."
+}
+
+// adviceByLog has the operator find out whether the master recovers the dead server of a region that it needs. It
+// returns "" if there is no such region.
+func (x *examination) adviceByLog() string {
+	if x.probes.Census == nil || x.isHBase1() {
+		return ""
+	}
+	for _, g := range x.probes.Census.Unavailable {
+		if g.Fault == hbasemodel.RegionOnDeadServer && awaitedByMaster(hbasemodel.Region{Table: g.Table}) {
+			return fmt.Sprintf("The master may still be recovering the server of %s, so look in its log. Only if that "+
+				"says \"%s has no matching ServerCrashProcedure\", %s", g.Table, g.Server, x.recoverForMaster(g.Server))
+		}
+	}
+	return ""
 }
 
 // regionNames names up to two regions, such as "a1b2 of orders", optionally with their states. It counts more by table.

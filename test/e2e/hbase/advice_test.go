@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"regexp"
 	"strings"
 	"syscall"
 	"testing"
@@ -54,6 +55,8 @@ func (w *ward) screen() string {
 	return current
 }
 
+var loggedCondition = regexp.MustCompile(`says "([^"]+)"`)
+
 // obey runs each command of HBCK2 on the screen once, from top to bottom, until the verdict is HEALTHY.
 func (s *set) obey() {
 	done := map[string]bool{}
@@ -63,7 +66,11 @@ func (s *set) obey() {
 			return true, nil
 		}
 		screen := s.screen()
-		for _, command := range hbck2Command.FindAllStringSubmatch(strings.Join(strings.Fields(screen), " "), -1) {
+		text := strings.Join(strings.Fields(screen), " ")
+		if line := loggedCondition.FindStringSubmatch(text); line != nil && !s.master.Said(line[1]) {
+			return false, fmt.Errorf("the master has not logged %q", line[1])
+		}
+		for _, command := range hbck2Command.FindAllStringSubmatch(text, -1) {
 			if !done[command[1]] {
 				done[command[1]] = true
 				s.log("%s", screen)
