@@ -131,7 +131,7 @@ func writeForeignZnodes(s *set) {
 	s.diagnosed("R13", "`clear_deadservers`")
 	s.must(s.cluster.AwaitRecovery(s.ctx, spare))
 	s.stage("clear-dead")
-	s.awaitHealthy()
+	s.expectNone()
 }
 
 // deleteAsPrinted waits for a rule's finding, and runs its `hbase zkcli`. fill has placeholders and their values.

@@ -214,7 +214,14 @@ func (s *set) killHDFS(daemon peer.HDFSDaemon) (cure func()) {
 	}
 }
 
+// hangDataNode first waits until hquorum has read hbase:meta after its flush, which puts it into the block cache.
+// Otherwise hbase:meta hangs too, and the doctor reports that in place of the writes.
 func hangDataNode(s *set) (cure func()) {
+	s.must(s.await(spare, "a count of the new regions", func(context.Context) (bool, error) {
+		time.Sleep(time.Second)
+		verdicts, _ := s.verdicts()
+		return strings.Contains(verdicts[0].Headline, "12 regions open"), nil
+	}))
 	s.must(s.hdfs.Daemon(peer.DataNode).Signal(syscall.SIGSTOP))
 	return func() {
 		time.Sleep(40 * time.Second) // after a minute, writes no longer hang, but fail at once
