@@ -53,6 +53,7 @@ func (a Access) Dial(ctx context.Context, network, address string) (net.Conn, er
 		}
 	}
 	if a.SASL != nil {
+		hosts.AwaitsCredentials(ctx)
 		if c.sasl, err = a.SASL(ctx, host); err != nil {
 			c.Close()
 			return nil, err

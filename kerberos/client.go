@@ -35,7 +35,7 @@ type Options struct {
 	Cache string
 	// Config is krb5.conf: KRB5_CONFIG if it is empty, else /etc/krb5.conf.
 	Config string
-	// Dial makes connections to KDCs; nil is net.Dialer's.
+	// Dial makes connections to KDCs; nil is net.Dialer's. Calls for different KDCs may overlap.
 	Dial func(ctx context.Context, network, address string) (net.Conn, error)
 }
 
@@ -48,6 +48,8 @@ type Client struct {
 	turn  chan struct{} // holds one token; who has it may ask, and touch what is below
 	tgt   *ticket       // from a login with the keytab, or from the cache
 	known map[string]*ticket
+	// answered has the KDC that answered last, by realm.
+	answered map[string]string
 }
 
 // Open reads the files that options name, and does not ask the KDC yet. The error
@@ -65,6 +67,7 @@ func Open(o Options) (*Client, error) {
 		o.Cache = cmp.Or(o.Cache, os.Getenv("KRB5CCNAME"), defaultCache(conf.Cache, javaCache()))
 	}
 	c := &Client{o: o, conf: conf, now: time.Now, turn: make(chan struct{}, 1), known: map[string]*ticket{}}
+	c.answered = map[string]string{}
 	c.turn <- struct{}{}
 	if o.Keytab != "" {
 		c.who, _, err = c.keys()

@@ -1,13 +1,9 @@
 package kerberos
 
 import (
-	"cmp"
 	"context"
-	"encoding/binary"
 	"errors"
 	"fmt"
-	"io"
-	"net"
 	"time"
 
 	"github.com/jcmturner/gokrb5/v8/crypto"
@@ -22,13 +18,6 @@ import (
 	"github.com/hquorum/hquorum/internal/base/lockout"
 )
 
-const (
-	// mostReply bounds what a KDC answers, in bytes.
-	mostReply = 1 << 20
-	// kdcPatience is how long one KDC is waited for, if ctx has no less for each.
-	kdcPatience = 5 * time.Second
-)
-
 // login gets the ticket with which all others are got, with the keytab's keys.
 func (c *Client) login(ctx context.Context) (*ticket, error) {
 	who, keys, err := c.keys() // they may have changed
@@ -38,7 +27,7 @@ func (c *Client) login(ctx context.Context) (*ticket, error) {
 	c.become(who)
 	var tgt *ticket
 	err = lockout.Of(who.String(), c.o.Keytab).Try(ctx, c.now(), func() (answered bool, err error) {
-		tgt, err = c.loginWith(ctx, who, keys)
+		tgt, err = c.loginAtAny(ctx, keys)
 		return !errors.Is(err, ErrKDC), err
 	})
 	if err != nil && errors.Is(err, ctx.Err()) && !errors.Is(err, ErrKDC) {
@@ -47,8 +36,27 @@ func (c *Client) login(ctx context.Context) (*ticket, error) {
 	return tgt, err
 }
 
-// loginWith makes one attempt to log in.
-func (c *Client) loginWith(ctx context.Context, who principal, keys *keytab.Keytab) (*ticket, error) {
+// loginAtAny logs in at the KDC that answers first. If that refuses, it may lack a new key, so the primary decides.
+func (c *Client) loginAtAny(ctx context.Context, keys *keytab.Keytab) (*ticket, error) {
+	kdcs, err := c.kdcs(c.who.realm)
+	if err != nil {
+		return nil, err
+	}
+	tgt, refusal := c.loginAt(ctx, kdcs, keys)
+	primary := c.conf.Primary(c.who.realm)
+	if refusal == nil || errors.Is(refusal, ErrKDC) || primary == "" || primary == c.answered[c.who.realm] {
+		return tgt, refusal
+	}
+	tgt, err = c.loginAt(ctx, []string{primary}, keys)
+	if errors.Is(err, ErrKDC) { // the refusal still counts towards a lockout
+		return nil, fmt.Errorf("%w; the primary KDC has not confirmed that: %w", refusal, err)
+	}
+	return tgt, err
+}
+
+// loginAt makes one attempt to log in. Only one of the KDCs gets the proof of the key, since each counts a wrong one.
+func (c *Client) loginAt(ctx context.Context, kdcs []string, keys *keytab.Keytab) (*ticket, error) {
+	who := c.who
 	request, err := messages.NewASReqForTGT(who.realm, c.conf.Config, who.name)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrOptions, err)
@@ -60,13 +68,13 @@ func (c *Client) loginWith(ctx context.Context, who principal, keys *keytab.Keyt
 		}
 	}
 	to := grantor(who.realm, who.realm)
-	b, err := c.ask(ctx, &request, who.realm, to)
+	b, err := c.ask(ctx, kdcs, &request, who.realm, to)
 	var refused *refusedError
 	if errors.As(err, &refused) && refused.code == errorcode.KDC_ERR_PREAUTH_REQUIRED {
 		if request.PAData, err = c.proof(keys, request.ReqBody.EType, refused.data); err != nil {
 			return nil, err
 		}
-		b, err = c.ask(ctx, &request, who.realm, to)
+		b, err = c.ask(ctx, []string{c.answered[who.realm]}, &request, who.realm, to)
 	}
 	if err != nil {
 		return nil, err
@@ -136,7 +144,11 @@ func (c *Client) grant(ctx context.Context, tgt *ticket, realm string, to princi
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrOptions, err)
 	}
-	b, err := c.ask(ctx, &request, realm, to)
+	kdcs, err := c.kdcs(realm)
+	if err != nil {
+		return nil, err
+	}
+	b, err := c.ask(ctx, kdcs, &request, realm, to)
 	if err != nil {
 		return nil, err
 	}
@@ -186,75 +198,3 @@ type refusedError struct {
 
 func (e *refusedError) Error() string { return e.err.Error() }
 func (e *refusedError) Unwrap() error { return e.err }
-
-// ask asks the KDCs of a realm, one after the other, until one answers.
-func (c *Client) ask(ctx context.Context, request interface{ Marshal() ([]byte, error) }, realm string, to principal) ([]byte, error) {
-	question, err := request.Marshal()
-	if err != nil {
-		return nil, fmt.Errorf("%w: %w", ErrOptions, err)
-	}
-	count, kdcs, err := c.conf.GetKDCs(realm, true)
-	if err != nil {
-		return nil, fmt.Errorf("%w: %s has no kdc for the realm %s, and neither does DNS (dns_lookup_kdc): %w",
-			ErrKDC, c.conf.Path, realm, cmp.Or(c.conf.Unread, err))
-	}
-	var why error
-	for i := 1; i <= count; i++ {
-		b, err := c.tell(ctx, kdcs[i], count-i+1, question)
-		if err != nil {
-			why = fmt.Errorf("%w in the realm %s: %s: %w: is it running, and is its address in %s right?",
-				ErrKDC, realm, kdcs[i], err, c.conf.Path)
-			continue
-		}
-		var e messages.KRBError
-		if e.Unmarshal(b) == nil {
-			return nil, &refusedError{e.ErrorCode, e.EData, refusal(&e, c.who.String(), to.String(), c.now())}
-		}
-		return b, nil
-	}
-	return nil, why
-}
-
-// tell asks one of the KDCs, of which so many are left.
-func (c *Client) tell(ctx context.Context, kdc string, left int, question []byte) ([]byte, error) {
-	patience := kdcPatience
-	if deadline, ok := ctx.Deadline(); ok {
-		patience = min(patience, time.Until(deadline)/time.Duration(left))
-	}
-	ctx, cancel := context.WithTimeout(ctx, patience)
-	defer cancel()
-	n, err := c.o.Dial(ctx, "tcp", kdc)
-	if err != nil {
-		var op *net.OpError
-		if errors.As(err, &op) && op.Op == "dial" {
-			err = op.Err // the address is said already
-		}
-		return nil, err
-	}
-	defer n.Close()
-	defer context.AfterFunc(ctx, func() { _ = n.Close() })()
-	if _, err := n.Write(append(binary.BigEndian.AppendUint32(nil, uint32(len(question))), question...)); err != nil {
-		return nil, reasonOf(ctx, err)
-	}
-	var head [4]byte
-	if _, err := io.ReadFull(n, head[:]); err != nil {
-		return nil, reasonOf(ctx, err)
-	}
-	size := binary.BigEndian.Uint32(head[:])
-	if size > mostReply {
-		return nil, fmt.Errorf("an answer of %d bytes", size)
-	}
-	b := make([]byte, size)
-	if _, err := io.ReadFull(n, b); err != nil {
-		return nil, reasonOf(ctx, err)
-	}
-	return b, nil
-}
-
-// reasonOf is ctx's error where its end is why the connection broke.
-func reasonOf(ctx context.Context, err error) error {
-	if ctx.Err() != nil {
-		return ctx.Err()
-	}
-	return err
-}

@@ -14,6 +14,7 @@ import (
 
 	"github.com/hquorum/hquorum/access"
 	"github.com/hquorum/hquorum/internal/zk/hosts"
+	"github.com/hquorum/hquorum/kerberos"
 )
 
 // Probe returns nil as soon as one of the servers can serve clients. Otherwise its error says what is wrong with each
@@ -42,7 +43,7 @@ func (c *Credentials) Probe(ctx context.Context, servers []string, timeout time.
 		return err
 	}
 	slices.Sort(problems)
-	return errors.New(strings.Join(problems, "; ") + hint)
+	return errors.New(strings.Join(slices.Compact(problems), "; ") + hint)
 }
 
 var errNoListener = errors.New("nothing listens")
@@ -68,6 +69,8 @@ func (c *Credentials) probe(ctx context.Context, server string, timeout time.Dur
 	switch {
 	case errors.As(errors.Join(refused, err), &fault):
 		return fmt.Errorf("%s: %w", server, Advise(fault))
+	case errors.Is(refused, kerberos.ErrKDC):
+		return refused
 	case errors.As(refused, &name):
 		return fmt.Errorf("--zk %s: no such host %q", server, name.Name)
 	case errors.Is(refused, syscall.ECONNREFUSED):

@@ -24,6 +24,8 @@ type Config struct {
 	Cache string
 	// Unread says why a file was skipped. It is nil if all were read.
 	Unread error
+	// primaries has primary_kdc, or its older name master_kdc, by realm.
+	primaries map[string][]string
 }
 
 // Read reads a list of files, separated by colons, of which one must be readable. The default is KRB5_CONFIG, or else
@@ -38,6 +40,7 @@ func Read(paths string) (*Config, error) {
 		return nil, p.unread
 	}
 	c := &Config{Config: p.durations(), Path: paths, Cache: p.libDefault("default_ccache_name"), Unread: p.unread}
+	c.primaries = map[string][]string{}
 	c.LibDefaults.DefaultRealm = p.libDefault("default_realm")
 	lookup := strings.ToLower(cmp.Or(p.libDefault("dns_lookup_kdc"), p.libDefault("dns_fallback")))
 	c.LibDefaults.DNSLookupKDC = !slices.Contains([]string{"false", "f", "no", "n", "nil", "off", "0"}, lookup)
@@ -47,9 +50,38 @@ func Read(paths string) (*Config, error) {
 			c.DomainRealm[r.key] = cmp.Or(c.DomainRealm[r.key], r.value)
 		case inRealm && r.key == "kdc":
 			c.addKDCs(realm, r.value)
+		case inRealm && (r.key == "primary_kdc" || r.key == "master_kdc"):
+			c.primaries[realm] = append(c.primaries[realm], kdcAddresses(r.value)...)
 		}
 	}
 	return c, nil
+}
+
+// KDCs returns a realm's KDCs in the order of the file, or else in that of the DNS.
+func (c *Config) KDCs(realm string) ([]string, error) {
+	kdcs := c.listed(realm)
+	if len(kdcs) > 0 {
+		return kdcs, nil
+	}
+	count, found, err := c.GetKDCs(realm, true)
+	for i := range count {
+		kdcs = append(kdcs, found[i+1])
+	}
+	return kdcs, err
+}
+
+// Primary returns the KDC that gets new keys first: primary_kdc, or else the first in the file, or else "".
+func (c *Config) Primary(realm string) string {
+	return cmp.Or(slices.Concat(c.primaries[realm], c.listed(realm))...)
+}
+
+func (c *Config) listed(realm string) []string {
+	for _, r := range c.Realms {
+		if r.Realm == realm {
+			return slices.Clone(r.KDC)
+		}
+	}
+	return nil
 }
 
 // durations returns gokrb5's defaults, with those of the profile's durations that it can parse.
@@ -64,19 +96,25 @@ func (p *profile) durations() *config.Config {
 	return conf
 }
 
-// addKDCs adds the addresses in a line "kdc = …" to a realm, except those of HTTPS proxies.
+// addKDCs adds the addresses in a line "kdc = …" to a realm.
 func (c *Config) addKDCs(realm, addresses string) {
 	i := slices.IndexFunc(c.Realms, func(r config.Realm) bool { return r.Realm == realm })
 	if i < 0 {
 		i, c.Realms = len(c.Realms), append(c.Realms, config.Realm{Realm: realm})
 	}
-	for address := range strings.FieldsSeq(addresses) {
+	c.Realms[i].KDC = append(c.Realms[i].KDC, kdcAddresses(addresses)...)
+}
+
+// kdcAddresses returns the addresses in a value, each with a port. It leaves out those of HTTPS proxies.
+func kdcAddresses(value string) (all []string) {
+	for address := range strings.FieldsSeq(value) {
 		if strings.Contains(address, "://") {
 			continue
 		}
 		if _, _, err := net.SplitHostPort(address); err != nil {
 			address = net.JoinHostPort(strings.Trim(address, "[]"), "88")
 		}
-		c.Realms[i].KDC = append(c.Realms[i].KDC, address)
+		all = append(all, address)
 	}
+	return all
 }

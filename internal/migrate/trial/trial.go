@@ -44,7 +44,8 @@ func Run(ctx context.Context, member string, o sasl.Options) Result {
 	defer cancel()
 	if err := logIn(ctx, o); err != nil {
 		r.Failure = err.Error()
-		r.Proven = errors.Is(err, sasl.ErrRefused) || errors.Is(err, lockout.ErrWrongKey) && !hasOtherKeys(o)
+		confirmed := errors.Is(err, lockout.ErrWrongKey) && !errors.Is(err, kerberos.ErrKDC)
+		r.Proven = errors.Is(err, sasl.ErrRefused) || confirmed && !hasOtherKeys(o)
 	}
 	r.Unmapped = unmapped(o)
 	return r

@@ -16,7 +16,8 @@ var (
 	// ErrLost means that an established connection has ended.
 	ErrLost = errors.New("the connection to the quorum was lost")
 
-	errDialing = errors.New("it has not accepted the connection")
+	errDialing     = errors.New("it has not accepted the connection")
+	errCredentials = errors.New("it accepts connections, but the client is still waiting for its KDC")
 )
 
 // Fault is what a server did in its last attempt.
@@ -52,7 +53,8 @@ func (all Faults) Unwrap() (errs []error) {
 
 // Conclusive reports whether no server is likely to accept the client in a moment.
 func (all Faults) Conclusive() bool {
-	return !errors.Is(all, ErrSilent) && !errors.Is(all, ErrHungUp) && !errors.Is(all, errDialing)
+	return !errors.Is(all, ErrSilent) && !errors.Is(all, ErrHungUp) && !errors.Is(all, errDialing) &&
+		!errors.Is(all, errCredentials)
 }
 
 // Cause returns the Faults in err, or else err.

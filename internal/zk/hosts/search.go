@@ -3,6 +3,7 @@ package hosts
 import (
 	"cmp"
 	"context"
+	"errors"
 	"net"
 	"slices"
 	"sync"
@@ -128,6 +129,7 @@ func (s *Search) try(ctx context.Context, c *candidate) error {
 		}
 		return c.Server.IP, err
 	})
+	dialing = context.WithValue(dialing, credentialsKey{}, func() { s.update(func() { c.Err = errCredentials }) })
 	if s.o.DialTimeout > 0 {
 		var cancel context.CancelFunc
 		dialing, cancel = dns.WithTimeout(dialing, s.o.DialTimeout)
@@ -141,6 +143,15 @@ func (s *Search) try(ctx context.Context, c *candidate) error {
 	return s.o.Greet(ctx, c.Server, conn)
 }
 
+type credentialsKey struct{}
+
+// AwaitsCredentials tells the search that has called a DialFunc with ctx that any further delay is not the server's.
+func AwaitsCredentials(ctx context.Context) {
+	if note, searching := ctx.Value(credentialsKey{}).(func()); searching {
+		note()
+	}
+}
+
 // finish records the result of an attempt. The end of the search is not the server's fault.
 func (s *Search) finish(ctx context.Context, c *candidate, err error) {
 	if err == nil {
@@ -150,7 +161,7 @@ func (s *Search) finish(ctx context.Context, c *candidate, err error) {
 	}
 	s.update(func() {
 		c.busy, s.found = false, s.found || err == nil
-		if ctx.Err() == nil {
+		if ctx.Err() == nil || errors.Is(c.Err, errCredentials) { // that error names the KDC
 			c.Err = err
 		}
 	})
