@@ -21,12 +21,14 @@ const maxBlindTime = 2 * time.Second
 var (
 	errReturned = errors.New("a majority of the ZooKeepers was started again")
 	errBlind    = fmt.Errorf("for more than %v, hquorum could not see that the ZooKeepers stayed down", maxBlindTime)
+
+	errCancelled = errors.New("cancelled, nothing has changed; start the ZooKeepers that you stopped")
 )
 
 // notTaken explains a move that has ended before the takeover.
 func notTaken(why error) error {
 	if errors.Is(why, context.Canceled) {
-		return fmt.Errorf("cancelled, nothing has changed; start the ZooKeepers that you stopped: %w", why)
+		return errCancelled
 	}
 	return fmt.Errorf("hquorum has not taken over, and nothing has changed; start the ZooKeepers again: %w", why)
 }

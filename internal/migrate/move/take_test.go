@@ -89,7 +89,7 @@ func TestGivenUp(t *testing.T) {
 	ctx, giveUp := context.WithCancel(t.Context())
 	giveUp()
 	s.report = func(e Event) { t.Errorf("got %+v; want no event after a cancellation", e) }
-	if err := s.take(ctx, nil); !errors.Is(err, context.Canceled) || s.Server.Source() == nil {
+	if err := s.take(ctx, nil); !errors.Is(err, errCancelled) || s.Server.Source() == nil {
 		t.Errorf("cancelled before: got %v and the source %+v; want a copy", err, s.Server.Source())
 	}
 
