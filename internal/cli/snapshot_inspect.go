@@ -2,10 +2,13 @@ package cli
 
 import (
 	"bufio"
+	"errors"
 	"fmt"
+	"io"
 	"os"
 	"strings"
 
+	"github.com/mattn/go-isatty"
 	"github.com/spf13/cobra"
 
 	"github.com/hquorum/hquorum/internal/snapshot"
@@ -23,6 +26,7 @@ func snapshotInspectCommand() *cobra.Command {
 		Long: `Checks a snapshot and shows when and from what it was made, how much it contains, the largest
 znodes and the HBase clusters. With PATH it shows that znode and its children; -R lists everything
 below it. --diff shows what has changed since an earlier snapshot. Secrets are not shown.
+The FILE - stands for standard input.
 
 Exit code: 0 the file is complete; 1 it is not, or the znode does not exist.`,
 		Example: `  hquorum snapshot inspect hquorum.snap
@@ -37,6 +41,9 @@ Exit code: 0 the file is complete; 1 it is not, or the znode does not exist.`,
 			return completeZnode(args[0], last)
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
+			if args[0] == "-" && other == "-" {
+				return errors.New("only one of the two snapshots can come from standard input")
+			}
 			t, err := openSnapshot(args[0])
 			if err != nil {
 				return err
@@ -84,17 +91,34 @@ Exit code: 0 the file is complete; 1 it is not, or the znode does not exist.`,
 	return cmd
 }
 
-func openSnapshot(name string) (*snapshot.Tree, error) {
-	file, err := os.Open(name)
-	if err != nil {
-		return nil, err
+func openSnapshot(name string) (t *snapshot.Tree, err error) {
+	err = readSnapshot(name, func(in io.Reader) (err error) {
+		t, err = snapshot.Open(in)
+		return err
+	})
+	return t, err
+}
+
+// readSnapshot passes a file to read, or standard input if name is "-".
+func readSnapshot(name string, read func(io.Reader) error) (err error) {
+	file := os.Stdin
+	if name == "-" {
+		name = "standard input"
+	} else {
+		file, err = os.Open(name)
+		if err != nil {
+			return err
+		}
+		defer file.Close()
 	}
-	defer file.Close()
-	t, err := snapshot.Open(bufio.NewReaderSize(file, 1<<20))
-	if err != nil {
-		return nil, fmt.Errorf("%s: %w", name, err)
+	if isatty.IsTerminal(file.Fd()) {
+		return errTerminal
 	}
-	return t, nil
+	err = read(bufio.NewReaderSize(file, 1<<20))
+	if err != nil {
+		return fmt.Errorf("%s: %w", name, err)
+	}
+	return nil
 }
 
 // completeZnode completes paths in a snapshot.

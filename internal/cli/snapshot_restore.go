@@ -1,11 +1,11 @@
 package cli
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -84,8 +84,8 @@ func snapshotRestoreCommand() *cobra.Command {
 servers there first, and start them afterwards with the same options. For a quorum with embedded
 etcd, restore one member, and start the others with empty data directories.
 
-The whole file is checked first. New zxids are higher than all that clients have seen, in the
-saved quorum and in the one that is replaced.
+The whole file is checked first; - stands for standard input. New zxids are higher than all that
+clients have seen, in the saved quorum and in the one that is replaced.
 
 Sessions and ephemeral znodes are NOT restored. Every client's session expires, so HBase's servers
 stop: start them again. Use --keep-sessions only if nothing was written after the snapshot, for
@@ -103,16 +103,8 @@ If a restore is interrupted, no server starts on the incomplete data. Run it aga
 			if err := r.load(); err != nil {
 				return err
 			}
-			file, err := os.Open(args[0])
+			file, err := verifiedSnapshot(args[0]) // before a data directory is created
 			if err != nil {
-				return err
-			}
-			defer file.Close()
-			// Verify the file before creating a data directory.
-			if _, err := snapshot.Read(file, nil); err != nil {
-				return fmt.Errorf("%s: %w", args[0], err)
-			}
-			if _, err := file.Seek(0, io.SeekStart); err != nil {
 				return err
 			}
 			ctx, stop := signals.Working(cmd.Context())
@@ -123,6 +115,16 @@ If a restore is interrupted, no server starts on the incomplete data. Run it aga
 	cmd.Flags().BoolVar(&r.o.KeepSessions, "keep-sessions", false, "restore sessions and their ephemeral znodes too; only if nothing was written after the snapshot")
 	r.register(cmd)
 	return cmd
+}
+
+// verifiedSnapshot checks a whole snapshot, and returns a copy of it, because a pipe can be read only once.
+func verifiedSnapshot(name string) (io.Reader, error) {
+	var whole bytes.Buffer
+	err := readSnapshot(name, func(in io.Reader) error {
+		_, err := snapshot.Read(io.TeeReader(in, &whole), nil)
+		return err
+	})
+	return &whole, err
 }
 
 func showReportOfRestore(r snapshot.Report, dry bool, row func(...any)) {

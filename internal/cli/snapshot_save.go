@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/mattn/go-isatty"
 	"github.com/spf13/cobra"
 
 	"github.com/hquorum/hquorum/backend"
@@ -68,6 +69,9 @@ What is saved:
 			to, err := openTarget(args[0]) // a signal ends the wait for a pipe's reader
 			if err != nil {
 				return err
+			}
+			if to.stream != nil && isatty.IsTerminal(to.stream.Fd()) {
+				return errTerminal
 			}
 			ctx, stop := signals.Working(cmd.Context())
 			defer stop()
@@ -237,6 +241,9 @@ func (s *saving) fromZK(ctx context.Context, out io.Writer, o snapshot.Options) 
 	defer session.Close()
 	return fromzk.Save(ctx, session, out, o)
 }
+
+var errTerminal = errors.New("a terminal would damage the snapshot: use a file or a pipe, and run kubectl, docker " +
+	"or ssh without -t")
 
 // destination is where a snapshot goes.
 type destination struct {
