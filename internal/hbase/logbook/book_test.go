@@ -160,6 +160,24 @@ func TestFloodsStayWithinTheSize(t *testing.T) {
 	}
 }
 
+func TestManyOpenFindingsAreWrittenOnce(t *testing.T) {
+	const size = 256 << 10
+	atDesk(t, size, func(d *desk) {
+		d.outage(finding("earlier"))
+		var found []doctor.Anomaly
+		for n := range size / 3 / 1200 {
+			found = append(found, finding(fmt.Sprint(n))...)
+			found[n].Message = strings.Repeat("x", 1000)
+		}
+		for range 30 {
+			d.see(time.Second, found, nil)
+		}
+		if r := d.record(); len(r.Ended) == 0 || r.Ended[0].Subject != "earlier" || len(d.files()) != 2 {
+			d.Errorf("got the files %v; want two, which still have the earlier finding", d.files())
+		}
+	})
+}
+
 func TestCountingMessageIsRarelyWritten(t *testing.T) {
 	atDesk(t, 1<<20, func(d *desk) {
 		found := finding("a")

@@ -34,6 +34,7 @@ func (b *Book) flush(ctx context.Context) error {
 	done := map[*span]bool{}
 	defer b.forget(done)
 	b.writer.checkFile()
+	b.writer.expect(states)
 	for n, s := range spans {
 		err := b.writer.write(s, states[n])
 		if err != nil {

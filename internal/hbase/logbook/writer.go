@@ -13,7 +13,8 @@ import (
 const (
 	// folder holds the files. Each is named after the time at which it was begun, in milliseconds.
 	folder = "findings"
-	// A file holds at most a quarter of the age and the size in Options, and at most maxFileBytes.
+	// A file holds at most a quarter of the age and the size in Options, and at most maxFileBytes. It has more
+	// room if the open spans, which each file repeats, would take over half of that.
 	fileShare, maxFileBytes = 4, 4 << 20
 	// minFileBytes is the space that even the shortest file takes.
 	minFileBytes = 4096
@@ -27,6 +28,8 @@ type writer struct {
 	out    *os.File
 	began  time.Time
 	size   int64
+	limit  int64 // of the current file, in bytes
+	open   int64 // the bytes of the spans that are not over
 	places map[*span]place
 }
 
@@ -35,6 +38,16 @@ type place struct {
 	file        *os.File
 	offset      int64
 	from, until time.Time
+}
+
+// expect notes the spans of a flush.
+func (w *writer) expect(states []span) {
+	w.open = 0
+	for _, s := range states {
+		if !s.over {
+			w.open += int64(textColumn + len(s.text) + len("\n"))
+		}
+	}
 }
 
 // write records the state of a span. If its line is in an earlier file, a new line continues it.
@@ -62,9 +75,11 @@ func (w *writer) write(s *span, state span) error {
 
 // append adds a line. After a failure, the next attempt overwrites what this one has left.
 func (w *writer) append(l line) (place, error) {
-	text, limit := l.encode(), min(w.o.Size/fileShare, maxFileBytes)
-	if w.out == nil || w.size+int64(len(text)) > limit {
-		err := w.begin(max(limit, int64(len(text))))
+	text := l.encode()
+	if w.out == nil || w.size+int64(len(text)) > w.limit {
+		usual := min(w.o.Size/fileShare, maxFileBytes)
+		w.limit = max(usual, min(w.open+usual/2, w.o.Size), int64(len(text)))
+		err := w.begin(w.limit)
 		if err != nil {
 			return place{}, err
 		}
