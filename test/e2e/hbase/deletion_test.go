@@ -121,6 +121,10 @@ func writeForeignZnodes(s *set) {
 	create("/hbase/rs/notes", nil)
 	s.deleteAsPrinted("R3", "PATH", "/hbase/rs/notes")
 	s.terminate(s.master)
+	s.must(s.await(spare, "the master's session to end", func(context.Context) (bool, error) {
+		held, _, err := tool.Exists("/hbase/master")
+		return !held, err
+	}))
 	create("/hbase/master", payload.Encode("tool", payload.Master{Server: gone}))
 	s.deleteAsPrinted("M3")
 	create("/hbase/master", []byte("down for maintenance"))
