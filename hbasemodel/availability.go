@@ -106,6 +106,8 @@ func (c *cluster) keeping(rows int, s support) Keeping {
 	switch {
 	case c.hides(s.homes...):
 		return hiddenKeeping(rows)
+	case rows == 0 && c.isClientCopy():
+		return Keeping{Availability: NotKept, Reason: "unknown here: HBase's servers use another quorum"}
 	case rows > 0 && moved:
 		reason := "HBase " + low.String() + ": " + s.after + "; these znodes are leftovers"
 		return Keeping{Availability: Kept, Reason: reason}

@@ -10,6 +10,8 @@ import (
 const (
 	stopMasters = "Stop the masters now, and start none: a master without these znodes deletes the WALs that " +
 		"replication peers still need, and HBase 2.4 can be damaged for good. Stop the region servers, too. "
+	rewindsAll = "The following restore also ends the sessions of all other programs on the quorum, and undoes " +
+		"their writes since the deletion. "
 	withoutHistory = "Copy the folders WALs, oldWALs and data/hbase of hbase.rootdir to a safe place. Then look for " +
 		"a member's history, ZooKeeper's data directory or a snapshot from before the deletion: docs/backups.md says " +
 		"how to restore each, and what you lose without one."
@@ -24,6 +26,7 @@ func clusterDeleted(x *examination) {
 	f.advice = x.restoreAdvice()
 	if !c.Unplanned {
 		f.severity, f.detail = Info, " HBase had been shut down before."
+		f.advice = "If that was intended, there is nothing to do. Otherwise: " + f.advice
 	}
 	x.add(f)
 }
@@ -60,7 +63,7 @@ func (x *examination) restoreAdvice() string {
 	if x.Restore == nil || zxid == 0 {
 		return stopMasters + withoutHistory
 	}
-	return stopMasters + x.Restore(zxid) + " Then start HBase. Other programs on the quorum go back in time, too."
+	return stopMasters + rewindsAll + x.Restore(zxid) + " Then start HBase."
 }
 
 // needsRestore reports whether an anomaly is the deletion of more than the znode running.

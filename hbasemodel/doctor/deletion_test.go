@@ -31,7 +31,7 @@ func TestRestoreGoesBackToTheFirstDeletion(t *testing.T) {
 	by.Session = activeSession
 	p.vanish("table/t")
 	by.Session = stranger
-	want := fmt.Sprintf("%sRestore %d.", stopMasters, p.zxid)
+	want := fmt.Sprintf("%sRestore %d.", stopMasters+rewindsAll, p.zxid)
 	p.vanish("replication/peers/1/peer-state")
 	p.vanish("replication/peers/1")
 	p.put("rs/notes", nil) // raises another finding

@@ -240,7 +240,7 @@ func showCluster(p *page, o *api.ClusterStatus, failed bool) {
 	}
 	n := c.Counts
 	servers := count(n.RegionServers, "region server")
-	if slices.Contains(c.Hidden, "rs") {
+	if slices.Contains(c.Hidden, "rs") || c.ClientCopy {
 		servers = "region servers unknown"
 	}
 	if n.Draining > 0 {
