@@ -227,10 +227,11 @@ func memberSurviveCommand() *cobra.Command {
 		Long: `Turns the last member into a quorum of its own, when the disks of most members are lost for good.
 Writes that the others had acknowledged without it are gone.
 
-  1. Stop every member that still runs, this one too. Otherwise there would be two quorums.
+  1. Stop every member that still runs, this one too. If this one finds the others serving, it gives
+     up, and joins them again. If it cannot reach them, it wins, and their later writes are lost.
   2. Keep a copy of the directory, and run this command.
-  3. Start the server as usual. Then start the others with empty data directories. Without --members,
-     add them first with hquorum member add.`,
+  3. Start the server as usual. Then move the others' data directories aside, and start them.
+     Without --members, add them first with hquorum member add.`,
 		Example: `  hquorum member survive --data-dir /var/lib/hquorum`,
 		Args:    cobra.NoArgs, ValidArgsFunction: cobra.NoFileCompletions,
 		RunE: func(cmd *cobra.Command, _ []string) error {

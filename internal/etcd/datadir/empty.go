@@ -38,7 +38,7 @@ func (d Dir) checkEmpty() error {
 		return fmt.Errorf("%w: etcd's data is missing from %s, although a server has left %s there: put etcd/ back, "+
 			"or restore a snapshot (hquorum snapshot restore), or, if there are other members, "+
 			"remove this one and add "+
-			"it again (hquorum member remove, hquorum member add); to start an empty quorum, empty the directory",
+			"it again (hquorum member remove, hquorum member add); to start an empty quorum, move the directory aside",
 			fault.ErrDir, d.Path, strings.Join(found, ", "))
 	case d.RequireData:
 		return fmt.Errorf("%w: there is no hquorum data in %s: is the volume mounted, "+

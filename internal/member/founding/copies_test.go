@@ -312,3 +312,29 @@ func TestAdmit(t *testing.T) {
 		}
 	}
 }
+
+func TestSurvivorMeetsFormerMembers(t *testing.T) {
+	root := (&Past{Revision: 1}).after("shared")
+	written := &Past{Generations: root.Generations, Revision: root.Revision + 100}
+	for name, c := range map[string]struct {
+		survivor, former *Past
+		givesUp, loses   bool // if the survivor starts, and if it already serves
+	}{
+		"first start":                {root, written, true, true},
+		"first start, nothing new":   {root, root, true, false},
+		"only its leases expired":    {written, root.after("election"), true, true},
+		"it has served":              {root.after("own"), written, false, true},
+		"it has served, they waited": {root.after("own"), root, false, false},
+	} {
+		survivor, former := server(0, "q", 0), server(1, "q", 0, 1, 2).with(serves)
+		survivor.Removed, survivor.Past, former.Past = addresses[1:], c.survivor, c.former
+		got := Judge(survivor, []Reply{{Address: addresses[1], Greeting: former}})
+		if got.Wait != "" || (got.Retire != nil) != c.givesUp {
+			t.Errorf("%s: the survivor got %+v; want it to give up: %t", name, got, c.givesUp)
+		}
+		why := Judge(former, []Reply{{Address: addresses[0], Greeting: survivor.with(serves)}}).Retire
+		if why == nil || (why.Lost != nil) != c.loses {
+			t.Errorf("%s: the former member got %+v; want it to retire, with a loss: %t", name, why, c.loses)
+		}
+	}
+}

@@ -63,7 +63,7 @@ func ForEmpty(self *Greeting, others []Reply) Step {
 	}
 	if former := filter(others, func(r Reply) bool { return r.Greeting != nil && r.Former }); len(former) > 0 {
 		return wait("%s had data, which no server has now: restore a snapshot there (hquorum snapshot restore), "+
-			"or empty its data directory to found a new quorum", names(former))
+			"or move its data directory aside to found a new quorum", names(former))
 	}
 	if callers := filter(others, func(r Reply) bool { return !slices.Contains(self.List, r.Address) }); len(callers) > 0 {
 		return wait("%s contacted this server as a member, so it founds no quorum of its own: "+

@@ -34,7 +34,7 @@ func Strayed(self *Greeting, among Among) string {
 	return fmt.Sprintf("the addresses in --members have changed: this server's data belongs to a quorum with %s, "+
 		"which it does not list, and so does not call. Change one address at a time. To make a quorum of its own from "+
 		"this data, stop all servers of the new list, run `hquorum member survive` on the one with the newest data, "+
-		"and empty the data directories of the others", strings.Join(addresses, " and "))
+		"and move the data directories of the others aside", strings.Join(addresses, " and "))
 }
 
 // Admit decides whether the member self adds an empty server. others are the replies of its quorum's members. The

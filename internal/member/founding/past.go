@@ -66,20 +66,28 @@ func (p *Past) since(other *Past) (shared Generation, later []Generation) {
 	return Generation{}, p.Generations
 }
 
+// apart returns the generations that p has begun, and that other has never had. Either may be nil.
+func (p *Past) apart(other *Past) []Generation {
+	if p == nil || other == nil {
+		return nil
+	}
+	_, later := p.since(other)
+	if len(later) > 0 && other.Cut && len(other.Generations) > 0 && other.Generations[0].Begin > later[0].Begin {
+		return nil // other may have forgotten them
+	}
+	return later
+}
+
 // leaves reports whether p has begun a generation that other lacks, although other has reached its revision.
 func (p *Past) leaves(other *Past) bool {
-	_, later := p.since(other)
-	if len(later) == 0 || other.Revision < later[0].Begin {
-		return false
-	}
-	forgotten := other.Cut && len(other.Generations) > 0 && other.Generations[0].Begin > later[0].Begin
-	return !forgotten
+	later := p.apart(other)
+	return len(later) > 0 && other.Revision >= later[0].Begin
 }
 
 // Forks reports whether two pasts are known to contradict each other. Raft must never bring such data together.
 // Otherwise one has led to the other, or one is too old to tell, or is nil.
 func (p *Past) Forks(other *Past) bool {
-	return p != nil && other != nil && (p.leaves(other) || other.leaves(p))
+	return p.leaves(other) || other.leaves(p)
 }
 
 // lostTo returns the writes of p that a quorum's past lacks, or nil. written is when p's data was last written.

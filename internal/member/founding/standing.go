@@ -75,7 +75,12 @@ func judgeRemoval(self *Greeting, kin []Reply) Standing {
 		switch {
 		case !slices.Contains(r.Removed, self.ID), mutual && precedes(self, r.Greeting, nil):
 		case isServing(r):
-			return retire(self, r, Removal)
+			why := Removal
+			why.Lost = lostByRemoval(self, r.Greeting)
+			if why.Lost != nil {
+				why.Reason += " by `member survive`, and may have the only copy of writes that " + r.label() + " lacks"
+			}
+			return Standing{Retire: &why}
 		case !self.Serves && !slices.ContainsFunc(kin, isServing):
 			return Standing{Wait: r.label() + " says that this member was removed: start the other members"}
 		}
@@ -83,14 +88,26 @@ func judgeRemoval(self *Greeting, kin []Reply) Standing {
 	return Standing{}
 }
 
-// judgeSurvival holds back the first start after `member survive` while the former members serve, because it would
-// make them retire. A survivor that has served has a past of its own, and they give way to it.
+// lostByRemoval returns the writes of a removed member that its quorum lacks after `member survive`, or nil. That
+// command writes to the data, so Generation.Idle does not tell when the loss began.
+func lostByRemoval(self, quorum *Greeting) *Loss {
+	// A survivor serves for a moment before it begins its first generation.
+	ahead := quorum.Past != nil && quorum.Voters() == 1 && self.Voters() > 2 && self.revision() > quorum.revision()
+	if !ahead && !self.Past.Forks(quorum.Past) {
+		return nil
+	}
+	shared, _ := quorum.Past.since(self.Past)
+	return &Loss{From: shared.Time, To: self.Written}
+}
+
+// judgeSurvival undoes `member survive` if the former members serve at the survivor's first start. If it only waited,
+// it would take over at their next silence. A survivor that has served has its own generation, and they give way to it.
 func judgeSurvival(self *Greeting, kin []Reply) Standing {
 	for _, r := range witnesses(self, kin) {
-		if !self.Serves && self.Voters() == 1 && slices.Contains(self.Removed, r.ID) && !self.Past.Forks(r.Past) {
-			return Standing{Wait: "this member has run `member survive`, but " + r.label() + " still serves without " +
-				"it: if that was a rehearsal or a mistake, stop this member, empty its data directory, and start it " +
-				"again; otherwise stop the other members"}
+		if !self.Serves && self.Voters() == 1 && slices.Contains(self.Removed, r.ID) &&
+			len(self.Past.apart(r.Past)) == 0 {
+			return Standing{Retire: &Retirement{Reason: "this member has run `member survive`, but gave up when it " +
+				"found that " + r.label() + " still serves without it"}}
 		}
 	}
 	return Standing{}
@@ -189,13 +206,13 @@ func Replaceable(self *Greeting, others []Reply, why Retirement) string {
 	healthy := len(quorums(serving)) == 1 && 2*len(serving) > serving[0].Voters()
 	switch {
 	case self.Static && why.Removed:
-		return "to add it again, run `hquorum member add` where another member runs, empty its data directory, " +
-			"and start it with --initial-cluster-state existing"
+		return "to add it again, run `hquorum member add` where another member runs, move its data directory " +
+			"aside, and start it with --initial-cluster-state existing"
 	case self.Static:
 		return fmt.Sprintf("to add it again, run `hquorum member remove %s` and `hquorum member add` where another "+
-			"member runs, empty its data directory, and start it with --initial-cluster-state existing", self.Name)
+			"member runs, move its data directory aside, and start it with --initial-cluster-state existing", self.Name)
 	case why.Removed && (!healthy || serving[0].memberAt(self.Own()) == nil):
-		return "its data can no longer be used; to add it again, empty its data directory, and start it again"
+		return "its data can no longer be used; to add it again, move its data directory aside, and start it again"
 	case !healthy, why.Lost != nil && !serving[0].HasMajorityOf(self.List):
 		return fmt.Sprintf("%s will replace itself as soon as the other members are a healthy majority, but %s",
 			self.Name, describe(others))

@@ -248,7 +248,7 @@ func (s *Server) awaitVote(ctx context.Context) error {
 	return nil
 }
 
-// Err says why etcd has stopped. It may ask other members, for 2 s at most.
+// Err says why etcd has stopped. It may ask other members, for 3 s at most.
 func (s *Server) Err() error {
 	if m := s.member; m != nil && s.checker.Fatal() == nil {
 		if err := m.yielded.Get(); err != nil {

@@ -207,10 +207,10 @@ func (m *member) reportForeign(text string) {
 }
 
 func (m *member) removedError() error {
-	cure := "run `hquorum member add` where another member runs, remove %s, " +
+	cure := "run `hquorum member add` where another member runs, move %s aside, " +
 		"and start with --initial-cluster-state existing"
 	if m.own.Listed {
-		cure = "empty %s, and start again"
+		cure = "move %s aside, and start again"
 	}
 	return fmt.Errorf("%w: its data can no longer be used; to add it again, "+cure, fault.ErrRemoved, m.Dir.Path)
 }

@@ -2,6 +2,7 @@ package life
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"time"
 
@@ -31,14 +32,14 @@ func (m *member) standing(self *founding.Greeting, others []founding.Reply) foun
 // retire records that the data must not be served again. It returns the error with which a running member ends.
 func (m *member) retire(why founding.Retirement) error {
 	end := fmt.Errorf("%s; %w", why.Reason, fault.ErrRestart)
-	if why.Removed {
+	if why.Removed && why.Lost == nil { // otherwise it must stay up, so that the quorum learns of the loss
 		end = m.removedError()
 	}
 	return cmp.Or(m.Dir.Retire(why), end)
 }
 
 // retireIfRefused returns the error with which the member ends if the others have refused its etcd, and otherwise nil.
-// It may ask them, for 2 s at most.
+// It may ask them, for 3 s at most.
 func (m *member) retireIfRefused(e *embedded.Server) error {
 	switch {
 	case e.Contradicted():
@@ -46,7 +47,11 @@ func (m *member) retireIfRefused(e *embedded.Server) error {
 			Reason: "this member's disk was rolled back: it lacks writes that it had acknowledged", Unsure: true,
 		})
 	case e.Crash() == nil && m.changes.Removed():
-		return m.retire(founding.Removal)
+		ctx, cancel := context.WithTimeout(context.Background(), time.Second)
+		defer cancel()
+		self := m.Greeting()
+		s := founding.Judge(self, m.peers.GreetAll(ctx, m.othersOf(self))) // raft does not say what is lost
+		return m.retire(*cmp.Or(s.Retire, &founding.Removal))
 	}
 	return nil
 }

@@ -55,6 +55,7 @@ type Poller struct {
 	seen      map[string]Member // by address: Problem, Since and Greeting
 	switching bool              // see founding.Switching
 	reports   []Member
+	greeted   []founding.Reply
 }
 
 // Run polls until ctx ends.
@@ -119,7 +120,19 @@ func (p *Poller) Greet(ctx context.Context) {
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.switching = founding.Switching(self, others)
+	p.switching, p.greeted = founding.Switching(self, others), others
+}
+
+// Retired returns the servers of the last round that have given up their data, and have not joined again.
+func (p *Poller) Retired() (all []Member) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for _, r := range p.greeted {
+		if r.Greeting != nil && r.Former {
+			all = append(all, Member{Member: founding.Member{Name: r.Name}, Greeting: r.Greeting})
+		}
+	}
+	return all
 }
 
 // note records the state of the member at an address, and logs any change.

@@ -108,7 +108,8 @@ func (s *stopping) complete(ctx context.Context, logs []datadir.Member) error {
 		return notTaken(err)
 	case rivalled:
 		return errors.New("this hquorum has not taken over: " + rivalText +
-			". Stop this one, and empty its data directory. If no other one takes over, start the ZooKeepers again")
+			". Stop this one, and move its data directory aside. If no other one takes over, " +
+			"start the ZooKeepers again")
 	}
 	return nil
 }

@@ -226,7 +226,7 @@ func (c *Census) Membership() *hbasemodel.Membership {
 	if c.comparesTrees() && len(all) > 1 && present {
 		c.discount(m.Members, all, now)
 	}
-	m.Losses = c.withRestores(losses(c.story.last(), all, now))
+	m.Losses = c.withRestores(losses(c.story.last(), append(all, c.poller.Retired()...), now))
 	slices.SortFunc(m.Members, func(a, b hbasemodel.Member) int { return strings.Compare(a.Name, b.Name) })
 	m.Survives = survives(m, c.o.Backend.Embedded)
 	if c.poller.Quorum != nil {

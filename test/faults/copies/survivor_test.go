@@ -1,6 +1,8 @@
 package copies
 
 import (
+	"path/filepath"
+	"syscall"
 	"testing"
 	"time"
 
@@ -77,26 +79,50 @@ func TestSurvivorMoves(t *testing.T) {
 	})
 }
 
-// TestRehearsedSurvival runs `member survive` on one member while the others serve, and follows both ways out.
+// TestRehearsedSurvival runs `member survive` on one member while the others serve. It must not take over when they
+// fall silent later.
 func TestRehearsedSurvival(t *testing.T) {
 	suite.In(t, suite.Copies)
 	t.Parallel()
 	q := start(t)
 	a, b, c := q.members[0], q.members[1], q.members[2]
-	rehearse := func(m *peer.Hquorum, later string) {
-		q.check(m.Terminate(20*time.Second), m.Command(t.Context(), "member", "survive", "--data-dir", m.DataDir()))
-		q.create(a, later)
-		q.each(launch, m)
-		q.says(m, "still serves without it")
-		q.create(a, later+"/child")
+	q.check(c.Terminate(20*time.Second), c.Command(t.Context(), "member", "survive", "--data-dir", c.DataDir()))
+	q.create(a, "/kept")
+	q.each(launch, c)
+	q.says(c, "still serves without it")
+	q.each(kill, a, b)
+	q.each(launch, c)
+	if err := c.Ready(t.Context(), 5*time.Second); err == nil {
+		t.Fatal("the survivor serves alone; want it to wait for the others")
 	}
-	rehearse(c, "/kept")
-	q.check(kill(c), wipe(c), launch(c))
+	q.each(launch, a, b)
 	q.whole()
-	q.has("/kept/child", true)
+	q.has("/kept", true)
+	if aside, _ := filepath.Glob(filepath.Join(c.DataDir(), "damaged-*", "member")); len(aside) == 0 {
+		t.Error("the survivor's data is gone; want it in damaged-*")
+	}
+}
 
-	rehearse(b, "/abandoned")
-	q.each(kill, a, c)
-	q.ready(b)
-	q.create(b, "/abandoned")
+// TestUnseenSurvivorWins starts a survivor while the others are frozen. Their later writes must be reported as lost,
+// and must still be on their disks.
+func TestUnseenSurvivorWins(t *testing.T) {
+	suite.In(t, suite.Copies)
+	t.Parallel()
+	q := start(t)
+	a, b, c := q.members[0], q.members[1], q.members[2]
+	q.create(a, "/old")
+	q.check(c.Terminate(20*time.Second), c.Command(t.Context(), "member", "survive", "--data-dir", c.DataDir()))
+	q.create(a, "/new")
+	q.check(a.Signal(syscall.SIGSTOP), b.Signal(syscall.SIGSTOP), c.Restart())
+	q.check(a.Signal(syscall.SIGCONT), b.Signal(syscall.SIGCONT))
+	for _, m := range []*peer.Hquorum{a, b} {
+		peer.Prints(t, time.Minute, m.Binary(), []string{"health", "--admin", m.AdminAddr()}, "only copy", "aside")
+	}
+	peer.Prints(t, time.Minute, c.Binary(), []string{"doctor", "--admin", c.AdminAddr()}, "CRITICAL Q10")
+
+	q.survive(a)
+	q.each(wipe, b, c)
+	q.each(launch, a, b, c)
+	q.whole()
+	q.has("/new", true)
 }
