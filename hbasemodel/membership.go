@@ -72,6 +72,8 @@ type Member struct {
 	Standby bool `json:"standby,omitempty" doc:"a ZooKeeper serves the tree"`
 	// StorageProblem says why etcd refuses the member's requests, or how the stored data is damaged.
 	StorageProblem string `json:"storageProblem,omitempty" doc:"why etcd refuses requests, or how the data is damaged"`
+	// HistoryProblem says why the member cannot write its history.
+	HistoryProblem string `json:"historyProblem,omitempty" doc:"why it cannot write its history"`
 	// CutFrom names a member that this one cannot reach, although both are up.
 	CutFrom string `json:"cutFrom,omitempty" doc:"a member that is up, and that it cannot reach"`
 	// PortProblem says why the member has no client port.

@@ -18,6 +18,7 @@ type recorder interface {
 	Replaced(known time.Time)
 	Begin(r *replica.Replica)
 	Run(ctx context.Context) error
+	Problem() error
 }
 
 // noRecorder discards all changes.
@@ -28,6 +29,7 @@ func (noRecorder) Departed(record.Ephemeral, *record.Departure) {}
 func (noRecorder) Replaced(time.Time)                           {}
 func (noRecorder) Begin(*replica.Replica)                       {}
 func (noRecorder) Run(context.Context) error                    { return nil }
+func (noRecorder) Problem() error                               { return nil }
 
 // newRecorder returns the recorder that Config.History configures.
 func (s *Server) newRecorder() recorder {

@@ -33,7 +33,7 @@ func ofQuorum(find func(m *hbasemodel.Membership, now time.Time) []finding) *loo
 	}}
 }
 
-var memberRules = append([]Rule{
+var memberRules = slices.Concat([]Rule{
 	{
 		ID: "Q1", Name: "majority-lost", Severity: Critical,
 		When: "No majority of the voting members is up.",
@@ -201,7 +201,15 @@ var memberRules = append([]Rule{
 			"their ports, run `hquorum stay --for-good` instead.",
 		look: ofQuorum(oldZooKeeperRuns),
 	},
-}, loginRules...)
+}, loginRules, []Rule{
+	{
+		ID: "Q23", Name: "history-unwritten", Severity: Warning,
+		When:        "A member cannot write its history.",
+		Explanation: "Clients are served, but a tree that you save from that history lacks the latest writes.",
+		Advice:      "Repair or free the directory that the message names. The member tries again every 10 s.",
+		look:        ofQuorum(eachMember(func(m hbasemodel.Member, _ time.Time) string { return m.HistoryProblem })),
+	},
+})
 
 // MemberRules returns the rules about the quorum itself, which belong to no cluster.
 func MemberRules() []Rule { return withMillis(slices.Clone(memberRules)) }

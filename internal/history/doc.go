@@ -5,6 +5,7 @@
 //   - a write to the tree never waits for the history's disk. Changes that cannot be written in time are
 //     dropped, and a new snapshot is started after them;
 //   - its memory is bounded, however large the tree is and however long the history is;
+//   - if the tree goes back, as in a restore, the earlier files move to a directory of their own;
 //   - files are deleted, oldest first, when they exceed the age or the size in Options. The last snapshot and
 //     its logs are always kept.
 //

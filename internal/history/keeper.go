@@ -61,6 +61,7 @@ type Keeper struct {
 	dropped bool         // transactions were dropped since the last snapshot began
 	known   time.Time    // after Replaced, the time up to which the Keeper saw all changes
 	bug     error        // a panic in Applied
+	problem error        // see Problem
 	txn     datatree.Txn // reused for each transaction
 }
 
@@ -170,11 +171,25 @@ func (k *Keeper) Run(ctx context.Context) error {
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
+		k.setProblem(err)
 		k.o.Log.Warn().Err(err).Str("dir", k.o.Dir).Msg("the history cannot be written; clients are still served")
 		if err := pause.For(ctx, retryDelay); err != nil {
 			return err
 		}
 	}
+}
+
+// Problem returns why the history cannot be written now, or nil.
+func (k *Keeper) Problem() error {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	return k.problem
+}
+
+func (k *Keeper) setProblem(err error) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	k.problem = err
 }
 
 // writer writes the files until an error occurs. It is not safe for concurrent use.
@@ -206,6 +221,7 @@ func (w *writer) run(ctx context.Context) (err error) {
 		if err := w.round(ctx); err != nil {
 			return err
 		}
+		w.k.setProblem(nil)
 	}
 	if err := w.load.sample(time.Second); err != nil { // the last, partial minute
 		return err

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"syscall"
 	"testing"
 	"testing/synctest"
@@ -255,4 +256,27 @@ func TestFullDisk(t *testing.T) {
 	if all, err := Departures(dir, time.Time{}); err != nil || len(all) != 1 {
 		t.Errorf("%d are left, %v", len(all), err)
 	}
+}
+
+func TestProblemLastsUntilTheHistoryIsWritten(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		dir := filepath.Join(t.TempDir(), "history")
+		if err := os.WriteFile(dir, nil, 0o600); err != nil {
+			t.Fatal(err)
+		}
+		k := New(Options{Dir: dir, Age: time.Hour, Size: 1 << 30, Count: func() Counts { return Counts{} }})
+		k.Begin(replica.New(zerolog.Nop(), replica.Hooks{}))
+		var running sync.WaitGroup
+		t.Cleanup(running.Wait)
+		running.Go(func() { _ = k.Run(t.Context()) })
+		synctest.Wait()
+		before := k.Problem()
+		if err := os.Remove(dir); err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(2 * retryDelay)
+		if after := k.Problem(); before == nil || after != nil {
+			t.Errorf("Problem() = %v, and %v after the repair; want an error, and then nil", before, after)
+		}
+	})
 }

@@ -58,6 +58,11 @@ func (w *writer) startSnapshot(ctx context.Context) error {
 		}
 		tree = newScan(k.r)
 	}
+	if w.kept == nil { // a tree is loaded by a linearizable read, so it is behind its history only if it has gone back
+		if err := datadir.AbandonAfter(k.o.Dir, tree.begun); err != nil {
+			return err
+		}
+	}
 	err := datadir.Keep(k.o.Dir, tree.begun, func(out io.Writer) (znode.Zxid, error) {
 		err := tree.write(ctx, out)
 		return tree.seen, err

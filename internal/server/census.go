@@ -125,6 +125,9 @@ func (p *process) reporter() func() hbasemodel.Member {
 		if err := p.server.Parts().Words.StorageProblem(); err != nil {
 			m.StorageProblem = err.Error()
 		}
+		if err := p.server.Parts().HistoryProblem(); err != nil {
+			m.HistoryProblem = "the history cannot be written: " + err.Error()
+		}
 		if err := p.portProblem.Load(); err != nil && p.server.Source() == nil {
 			m.PortProblem = portCause(*err)
 		}

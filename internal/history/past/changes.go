@@ -27,43 +27,55 @@ func (q *Quorum) Changes(ctx context.Context, of hbasemodel.Changed, each func(h
 	h := &historian{of: of, roots: q.o.Roots, each: each}
 	err = q.o.read(ctx, func(r *reading) error {
 		q.set(func() { r.end, r.last = q.end, q.last })
-		from, err := r.files.LogAt(of.Since)
-		if err != nil {
-			return err
-		}
 		if r.runs, err = history.Covered(q.o.historyDir()); err != nil {
 			return err
 		}
-		h.left = r.left
-		var gap *datadir.Gap // the gap that precedes the tree, if any
-		return r.fromSnapshot(from, func(tree *datatree.Tree) error {
-			h.tree = tree
-			if gap == nil || gap.Next.Zxid != tree.Zxid || !r.explains(gap) {
-				since = time.Time{} // changes are missing, and no outage explains it
+		h.left, h.since = r.left, time.Time{}
+		r.eachEarlier(of.Since, func(earlier *reading) error {
+			err := h.read(ctx, earlier)
+			h.reported = 0 // the next branch has lower zxids
+			if err != nil {
+				h.since = time.Time{}
 			}
-			if tree.Whole() && since.IsZero() {
-				since = madeAt(r.files, tree)
-			}
-			err := r.apply(ctx, tree, func(txn *datatree.Txn) {
-				at := time.UnixMilli(txn.Time)
-				if !tree.Whole() || at.Before(of.Since) || txn.Zxid <= h.reported {
-					tree.Apply(txn)
-					return
-				}
-				if since.IsZero() {
-					since = at
-				}
-				h.apply(txn)
-			})
-			gap = nil
-			errors.As(err, &gap)
 			return err
 		})
+		return h.read(ctx, r)
 	})
-	if since.Before(of.Since) {
-		since = of.Since
+	if h.since.Before(of.Since) {
+		return of.Since, err
 	}
-	return since, err
+	return h.since, err
+}
+
+// read reports the changes of one branch.
+func (h *historian) read(ctx context.Context, r *reading) error {
+	from, err := r.files.LogAt(h.of.Since)
+	if err != nil {
+		return err
+	}
+	var failed error // with the previous tree
+	return r.fromSnapshot(from, func(tree *datatree.Tree) error {
+		h.tree = tree
+		gap, isGap := errors.AsType[*datadir.Gap](failed)
+		if failed != nil && (!isGap || gap.Next.Zxid != tree.Zxid || !r.explains(gap)) {
+			h.since = time.Time{} // changes are missing, and no outage explains it
+		}
+		if tree.Whole() && h.since.IsZero() {
+			h.since = madeAt(r.files, tree)
+		}
+		failed = r.apply(ctx, tree, func(txn *datatree.Txn) {
+			at := time.UnixMilli(txn.Time)
+			if !tree.Whole() || at.Before(h.of.Since) || txn.Zxid <= h.reported {
+				tree.Apply(txn)
+				return
+			}
+			if h.since.IsZero() {
+				h.since = at
+			}
+			h.apply(txn)
+		})
+		return failed
+	})
 }
 
 // historian reports how transactions change the selected znodes.
@@ -71,6 +83,7 @@ type historian struct {
 	tree     *datatree.Tree
 	left     map[record.Ephemeral]*record.Departure
 	reported znode.Zxid // the last transaction reported, so that none is reported twice
+	since    time.Time  // from when the reports are complete
 	of       hbasemodel.Changed
 	roots    []string
 	each     func(hbasemodel.Change)

@@ -109,9 +109,9 @@ func outagesOf(runs []history.Run) (all []hbasemodel.Outage) {
 
 // Oldest returns the earliest moment that the files in dir can show, or the zero time if that is unknown.
 func Oldest(dir string) time.Time {
-	files, err := datadir.Open(dir, datadir.Options{})
+	all, err := Options{Dir: dir}.branches()
 	if err != nil {
 		return time.Time{}
 	}
-	return firstFrom(files, files.Oldest())
+	return firstFrom(all[0], all[0].Oldest())
 }

@@ -28,6 +28,9 @@ type reading struct {
 	o     Options
 	files *datadir.Archive
 	runs  []history.Run
+	// earlier has the branches before files. abandoned means that another one follows.
+	earlier   []*datadir.Archive
+	abandoned bool
 	// left holds the reasons why ephemeral znodes are gone, where hquorum knew more than its transactions show.
 	left map[record.Ephemeral]*record.Departure
 	end  time.Time
@@ -57,10 +60,12 @@ func (o Options) read(ctx context.Context, answer func(*reading) error) (err err
 
 func (o Options) readFiles(answer func(*reading) error) (err error) {
 	for range maxAttempts {
-		r := &reading{o: o}
-		if r.files, err = datadir.Open(o.Dir, datadir.Options{Logs: o.Logs, Log: o.Log}); err != nil {
+		var all []*datadir.Archive
+		if all, err = o.branches(); err != nil {
 			return err
 		}
+		i := branchOf(all, o.At)
+		r := &reading{o: o, files: all[i], earlier: all[:i], abandoned: i < len(all)-1}
 		if r.left, err = history.Departures(o.historyDir(), time.Time{}); err != nil { // they only add detail
 			o.Log.Debug().Err(err).Msg("cannot read why some servers left")
 		}
@@ -79,6 +84,8 @@ func (r *reading) resolve(ctx context.Context, at Point) error {
 	}
 	var txn *datatree.Txn
 	switch {
+	case r.abandoned && r.inOutage(at.Time):
+		return fmt.Errorf("%w: this server recorded nothing at %s", ErrNotRecorded, Format(at.Time))
 	case !at.Time.IsZero():
 		if len(r.runs) == 0 {
 			err = r.checkNotFuture(at.Time)

@@ -31,15 +31,15 @@ func (q *Quorum) Follow(ctx context.Context, sink hbasemodel.Sink) error {
 		if !q.o.Since.IsZero() && q.o.Since.Before(since) {
 			since = q.o.Since
 		}
-		from, err := r.files.LogAt(since)
-		if err != nil {
+		r.eachEarlier(since, func(earlier *reading) error {
+			_, err := q.replaySince(ctx, earlier, since, sink)
 			return err
+		})
+		played, err := q.replaySince(ctx, r, since, sink)
+		if err == nil {
+			played.arrive()
 		}
-		if within := r.files.Within(r.last, maxReplayBytes); within > from {
-			r.skipped = firstFrom(r.files, max(from, r.files.Oldest()))
-			from = within
-		}
-		return r.fromSnapshot(from, func(tree *datatree.Tree) error { return q.replay(ctx, r, tree, sink) })
+		return err
 	})
 	if err != nil {
 		return err
@@ -48,12 +48,31 @@ func (q *Quorum) Follow(ctx context.Context, sink hbasemodel.Sink) error {
 	return ctx.Err()
 }
 
-// replay publishes tree, and the changes from there up to the point in time.
-func (q *Quorum) replay(ctx context.Context, files *reading, tree *datatree.Tree, sink hbasemodel.Sink) error {
-	r := replay{q: q, publisher: newPublisher(tree, q.o, sink), outages: outagesOf(files.runs), skipped: files.skipped}
+// replaySince publishes the changes of one branch from since on, unless they are too many.
+func (q *Quorum) replaySince(
+	ctx context.Context, r *reading, since time.Time, sink hbasemodel.Sink,
+) (played *replay, err error) {
+	from, err := r.files.LogAt(since)
+	if err != nil {
+		return nil, err
+	}
+	if within := r.files.Within(r.last, maxReplayBytes); within > from {
+		r.skipped = firstFrom(r.files, max(from, r.files.Oldest()))
+		from = within
+	}
+	err = r.fromSnapshot(from, func(tree *datatree.Tree) error {
+		played = &replay{q: q, publisher: newPublisher(tree, q.o, sink), outages: outagesOf(r.runs), skipped: r.skipped}
+		return played.play(ctx, r)
+	})
+	return played, err
+}
+
+// play publishes the tree, and the changes from there up to files.last.
+func (r *replay) play(ctx context.Context, files *reading) error {
+	q, tree := r.q, r.tree
 	r.left = files.left
 	q.set(func() { q.tree, q.children = tree, nil })
-	sink.Reset()
+	r.sink.Reset()
 	if tree.Whole() {
 		made, err := files.treeTime(tree)
 		if err != nil {
@@ -64,14 +83,15 @@ func (q *Quorum) replay(ctx context.Context, files *reading, tree *datatree.Tree
 		}
 		r.begin(made)
 	}
-	if err := files.apply(ctx, tree, r.apply); err != nil {
-		return err
-	}
-	r.advance(q.end)
-	r.publishOutages(q.end)
-	q.set(func() { q.there = true })
-	r.ready(q.end)
-	return nil
+	return files.apply(ctx, tree, r.apply)
+}
+
+// arrive moves on from the last change to the point in time.
+func (r *replay) arrive() {
+	r.advance(r.q.end)
+	r.publishOutages(r.q.end)
+	r.q.set(func() { r.q.there = true })
+	r.ready(r.q.end)
 }
 
 // replay advances a Quorum's clock and publishes its changes.

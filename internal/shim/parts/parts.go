@@ -29,6 +29,8 @@ type Parts struct {
 	Losses func() []rollback.Loss
 	// Retired returns why the server will never serve again. It is nil while the server still has a loss to report.
 	Retired func() error
+	// HistoryProblem returns why the history cannot be written now, or nil.
+	HistoryProblem func() error
 	// Words answers the four-letter words.
 	Words *admin.Words
 	// Withhold keeps clients away for a reason, until it is called with nil.
