@@ -10,6 +10,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/hquorum/hquorum/internal/etcd/rescue"
 	"github.com/hquorum/hquorum/internal/shim/replica"
 	"github.com/hquorum/hquorum/internal/shim/rollback"
 	"github.com/hquorum/hquorum/shim/store"
@@ -17,8 +18,7 @@ import (
 )
 
 // rescueAdvice says how to bring the tree from a server's memory back into the store.
-const rescueAdvice = "run hquorum snapshot save on the machine of a running server before you restart it, then stop " +
-	"all servers, and run hquorum snapshot restore --force"
+var rescueAdvice = rescue.Steps(rescue.Server{})
 
 // onLost records that the store has lost data, of which the tree in memory may be the last copy.
 func (s *Server) onLost(what error) {
@@ -66,8 +66,8 @@ func (s *Server) report(claim *rollback.Claim) error {
 		return fmt.Errorf("%w; if it has used a copy of etcd, restart it; if etcd was restored, %s", err, rescueAdvice)
 	}
 	s.checks.rolledBack.Store(&claim.Loss)
-	return errors.New("etcd went back in time, as if it was restored from a backup; restart the hquorum servers to " +
-		"continue from the older data, which ends all sessions; to keep the newer data, " + rescueAdvice)
+	return errors.New("etcd went back in time, as if it was restored from a backup; " + rescue.AcceptRestore +
+		"; to keep the newer data, " + rescueAdvice)
 }
 
 // retired implements parts.Parts.Retired.

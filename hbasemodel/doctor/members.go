@@ -10,6 +10,7 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/base/duration"
+	"github.com/hquorum/hquorum/internal/etcd/rescue"
 	"github.com/hquorum/hquorum/internal/member/fitness"
 )
 
@@ -229,10 +230,10 @@ func ExamineMembers(m *hbasemodel.Membership, now time.Time) []Anomaly {
 }
 
 // startEtcd is the advice if members of an external etcd are down. `hquorum member` does not manage those.
-const startEtcd = "Start the missing members of your etcd or PD, or repair their disks or the network to " +
+var startEtcd = "Start the missing members of your etcd or PD, or repair their disks or the network to " +
 	"them. hquorum continues by itself. If they have been replaced, update --etcd-endpoints. If their data is " +
-	"lost, save the tree with `hquorum snapshot save --zk-data /var/lib/hquorum/history tree.snap` (the folder is in " +
-	"--data-dir), rebuild etcd, and restore that file: see docs/etcd.md."
+	"lost, rebuild etcd, " + rescue.Steps(rescue.Server{History: "/var/lib/hquorum/history"}) +
+	". That folder is in --data-dir. If the servers have none, do not stop them: Q15 will say what to do."
 
 // adviceFor returns the advice for a member that does not count although it runs, or "".
 func adviceFor(member hbasemodel.Member) string {

@@ -6,13 +6,12 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
-	"strings"
 	"time"
 
 	"github.com/hquorum/hquorum/internal/base/control"
 	"github.com/hquorum/hquorum/internal/base/disk"
 	"github.com/hquorum/hquorum/internal/base/pause"
-	"github.com/hquorum/hquorum/internal/base/shell"
+	"github.com/hquorum/hquorum/internal/etcd/rescue"
 	"github.com/hquorum/hquorum/internal/server/config"
 	"github.com/hquorum/hquorum/shim"
 )
@@ -67,14 +66,9 @@ func (p *process) offerRescue(ctx context.Context) {
 
 // rescueAdvice says how to get the tree back into an external etcd that has lost it.
 func rescueAdvice(o config.Options) string {
-	save := "run `hquorum snapshot save tree.snap` on a server that is still running, or use a backup"
+	s := rescue.Server{Endpoints: o.External.Endpoints, Prefix: o.External.Prefix}
 	if dir := historyDir(o); dir != "" {
-		dir, _ = filepath.Abs(dir) // the server could not have used it otherwise
-		save = "run `hquorum snapshot save --zk-data " + shell.Quote(dir) +
-			" tree.snap` on a server that served until then"
+		s.History, _ = filepath.Abs(dir) // the server could not have used it otherwise
 	}
-	endpoints, prefix := shell.Quote(strings.Join(o.External.Endpoints, ",")), shell.Quote(o.External.Prefix)
-	return save + ", stop all servers, jobs and Go programs on that etcd, and run `hquorum snapshot restore " +
-		"--etcd-endpoints " + endpoints + " --prefix " + prefix + " --force " + prefix + " tree.snap` with the " +
-		"server's other --etcd options"
+	return rescue.Steps(s)
 }

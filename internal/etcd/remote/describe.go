@@ -10,6 +10,7 @@ import (
 	"github.com/hquorum/hquorum/internal/base/duration"
 	"github.com/hquorum/hquorum/internal/base/patience"
 	"github.com/hquorum/hquorum/internal/etcd/fault"
+	"github.com/hquorum/hquorum/internal/etcd/rescue"
 )
 
 const (
@@ -20,9 +21,6 @@ const (
 	// minForeignPolls is how often another etcd must answer at most endpoints before ours counts as replaced.
 	minForeignPolls = int(patience.Silence / pollInterval)
 )
-
-const cureOfReplacement = "to keep the tree, run `hquorum snapshot save tree.snap` before you stop this server, and " +
-	"restore that file (docs/etcd.md); to continue from a restored etcd's older data, restart the servers"
 
 // describe returns a Membership with only the fields that are about etcd.
 func (m *monitor) describe(pd bool) (all hbasemodel.Membership) {
@@ -116,7 +114,8 @@ func (m *monitor) trouble() error {
 	foreign := without(m.endpoints, func(e *endpoint) bool { return e.foreign < minForeignPolls })
 	switch {
 	case 2*len(foreign) > len(m.endpoints) && !works:
-		return fmt.Errorf("%w; %s", fault.ErrReplaced, cureOfReplacement)
+		return fmt.Errorf("%w; to keep the tree, %s; %s", fault.ErrReplaced, rescue.Steps(rescue.Server{}),
+			rescue.AcceptRestore)
 	case refusing >= 0 && !works:
 		return fmt.Errorf("etcd refuses hquorum: %w; %s", m.endpoints[refusing].refusal,
 			cureOfRefusal(m.endpoints[refusing].refusal))

@@ -63,7 +63,7 @@ func TestRestoreEndsSessions(t *testing.T) {
 				}
 				restore()
 				if c.running {
-					s.finds("Q10 Q15", "restart the hquorum servers")
+					s.finds("Q10 Q15", "start each once with --restored")
 					s.says("503.*went back in time", "health")
 				} else if !c.directory { // no server can know, so the manual's procedure ends the sessions
 					s.must(s.run("snapshot", "save", "--etcd-endpoints", s.etcd.Endpoint(), "tree.snap"))

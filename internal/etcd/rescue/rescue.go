@@ -1,0 +1,37 @@
+// Package rescue words what an operator must do when an external etcd has lost data. The source of truth is
+// docs/etcd.md. The package has no state.
+package rescue
+
+import (
+	"strings"
+
+	"github.com/hquorum/hquorum/internal/base/shell"
+)
+
+// AcceptRestore says how to continue from a restored etcd.
+const AcceptRestore = "to continue from a restored etcd's older data, stop all servers, and start each once with " +
+	"--restored, which ends all sessions"
+
+// Server is what the caller knows about a server that has had the tree. Every field is optional.
+type Server struct {
+	// History is the directory of its history. Without one, the tree comes from its memory.
+	History   string
+	Endpoints []string
+	Prefix    string
+}
+
+// Steps says how to get the tree from s back into etcd.
+func Steps(s Server) string {
+	const stop = "stop all servers, jobs and Go programs on that etcd"
+	save := "run `hquorum snapshot save tree.snap` on a server that is still running, only then " + stop
+	if s.History != "" {
+		save = stop + ", run `hquorum snapshot save --zk-data " + shell.Quote(s.History) +
+			" tree.snap` on a server that served until then"
+	}
+	if len(s.Endpoints) == 0 {
+		return save + ", and restore that file (docs/etcd.md, A lost tree)"
+	}
+	prefix := shell.Quote(s.Prefix)
+	return save + ", and run `hquorum snapshot restore --etcd-endpoints " + shell.Quote(strings.Join(s.Endpoints, ",")) +
+		" --prefix " + prefix + " --force " + prefix + " tree.snap` with the server's other --etcd options"
+}
