@@ -63,7 +63,7 @@ func (s *Server) report(claim *rollback.Claim) error {
 		err = claim.Report(s.ctx, s.limits)
 	}
 	if err != nil {
-		return fmt.Errorf("%w; if it has used a copy of etcd, restart it; if etcd was restored, %s", err, rescueAdvice)
+		return fmt.Errorf("%w; %s; to keep its newer data, %s", err, rescue.Decide("this server"), rescueAdvice)
 	}
 	s.checks.rolledBack.Store(&claim.Loss)
 	return errors.New("etcd went back in time, as if it was restored from a backup; " + rescue.AcceptRestore +
@@ -86,6 +86,11 @@ func (s *Server) losses() []rollback.Loss {
 	}
 	slices.SortFunc(all, func(a, b rollback.Loss) int { return a.Noticed.Compare(b.Noticed) })
 	return all
+}
+
+// disputants implements parts.Parts.Disputants.
+func (s *Server) disputants() []string {
+	return rollback.Disputants(rollback.Disputes.All(s.notes), s.losses(), time.Now())
 }
 
 // watchLosses settles the losses that other servers report, until Close.

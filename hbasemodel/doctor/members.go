@@ -152,8 +152,8 @@ var memberRules = slices.Concat([]Rule{
 	{
 		ID: "Q15", Name: "storage-fails", Severity: Critical,
 		When: "etcd is full, has another alarm, or refuses hquorum's certificate or login; or the stored data is " +
-			"damaged.",
-		Explanation: "Clients cannot write, or the only intact tree is in the memory of the running servers.",
+			"damaged; or one server has seen writes that the others' etcd lacks.",
+		Explanation: "Clients cannot write, or a lock may have two holders, or only the servers still have the tree.",
 		Advice: "Do what the message says. If data is damaged, restart no server before you have run " +
 			"`hquorum snapshot save --data-dir` on one that is running.",
 		look: ofQuorum(storageFailing),

@@ -63,8 +63,11 @@ func (p *process) startCensus(ctx context.Context, group *errgroup.Group, back *
 }
 
 // name returns this server's display name.
-func (p *process) name() string {
-	if name := cmp.Or(p.server.Backend.Name(), p.Config.GivenName()); name != "" {
+func (p *process) name() string { return cmp.Or(p.server.Backend.Name(), p.configuredName()) }
+
+// configuredName returns the name of a server that is not a member of etcd.
+func (p *process) configuredName() string {
+	if name := p.Config.GivenName(); name != "" {
 		return name
 	}
 	host, _ := os.Hostname() // on failure the name is just the port
@@ -122,7 +125,7 @@ func (p *process) reporter() func() hbasemodel.Member {
 		if ready, verdict := p.server.Parts().Words.Health(); !ready {
 			m.Unready, m.Standby = verdict, p.server.Source() != nil
 		}
-		if err := p.server.Parts().Words.StorageProblem(); err != nil {
+		if err := cmp.Or(p.server.Parts().Words.StorageProblem(), p.disputeProblem()); err != nil {
 			m.StorageProblem = err.Error()
 		}
 		if err := p.server.Parts().HistoryProblem(); err != nil {

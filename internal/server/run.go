@@ -249,7 +249,7 @@ func (p *process) configure(ctx context.Context, s *instance.Instance) (c shim.C
 	c, err = shimConfig(p.Config, p.credentials, p.observers, p.Log)
 	c.ZxidFloor = p.zxidFile.zxid
 	if err == nil && !s.Backend.Embedded {
-		err = replica.Retry(ctx, func() (err error) { c.ZxidFloor, err = p.compareWithSeen(ctx, s); return err })
+		err = replica.Retry(ctx, func() (err error) { c.ZxidFloor, err = p.judgeRestore(ctx, s); return err })
 	}
 	c.RequireData = c.RequireData || restoreBegun(p.Config) || p.ports.taken != nil
 	c.FormerRunning = func(context.Context, string) []string { return p.progress.last().Running }
@@ -313,6 +313,7 @@ func (p *process) serve(running context.Context, group *errgroup.Group) error {
 	p.serveClients(running, group, func(from, until time.Time) { back.paused("move", from, until) })
 	p.serveAdmin(running, group, seen, memberMetrics{members, p.name()})
 	group.Go(func() error { p.guardExternal(running); return nil })
+	group.Go(func() error { p.watchForDispute(running); return nil })
 	group.Go(func() error { return p.zxidFile.follow(running, p.server.Server) })
 	group.Go(func() error { return p.leftFile.follow(running, p.server.Server) })
 	group.Go(func() error { return p.progress.follow(running) })

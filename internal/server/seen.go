@@ -77,7 +77,7 @@ func (p *process) compareWithSeen(ctx context.Context, s *instance.Instance) (fl
 	case err != nil && !gone:
 		return 0, err
 	case claim != nil:
-		return seen.Zxid, p.reportLoss(ctx, claim, seen)
+		return seen.Zxid, p.reportLoss(ctx, s, claim, seen)
 	case p.Join != nil: // it copies a tree
 		return 0, nil
 	case gone:
@@ -111,24 +111,4 @@ func (p *process) requireRestored(ctx context.Context, s *instance.Instance, why
 	}
 	return fmt.Errorf("%s in %s, but %s: if etcd has lost the tree, %s; to continue with what is there, %s",
 		found, p.Config.Location(), why, rescueAdvice(p.Config), accept)
-}
-
-// reportLoss lets the quorum end its old sessions, unless other servers dispute the claim.
-func (p *process) reportLoss(ctx context.Context, claim *rollback.Claim, seen lastSeen) error {
-	if claim.Noted || p.Config.Restored {
-		return claim.Note(ctx)
-	}
-	if !seen.Disputed {
-		const why = "etcd lacks writes that this server has seen: finding out whether other servers serve it"
-		p.Log.Warn().Msg(why)
-		p.starting.setReason(why)
-		err := claim.Report(ctx, patience.For(p.Config.TickTime))
-		if !errors.Is(err, rollback.ErrDisputed) {
-			return err
-		}
-		seen.Disputed = true
-		_ = p.writeSeen(seen) // without the file, the next start asks again
-	}
-	return fmt.Errorf("%w: if it has used a copy of etcd, as in a rehearsal, remove %s; if this etcd was restored "+
-		"from a backup, start once with --restored, which ends all older sessions", rollback.ErrDisputed, p.seenFile())
 }

@@ -12,6 +12,12 @@ import (
 const AcceptRestore = "to continue from a restored etcd's older data, stop all servers, and start each once with " +
 	"--restored, which ends all sessions"
 
+// Decide gives both ways out for a server that has seen writes that etcd lacks, while others serve that etcd.
+func Decide(server string) string {
+	return "if etcd was restored from a backup, start " + server + " once with --restored, which ends all older " +
+		"sessions; if it has used a copy of etcd, as in a rehearsal, remove SEEN from its --data-dir, and restart it"
+}
+
 // Server is what the caller knows about a server that has had the tree. Every field is optional.
 type Server struct {
 	// History is the directory of its history. Without one, the tree comes from its memory.

@@ -218,7 +218,7 @@ func (o *Options) Register(fs *pflag.FlagSet) {
 		in(storageGroup)
 	boolVar(fs, &o.Restored, "restored", false,
 		"after restoring a backup or replacing a quorum: raise zxids by a day, start without a lost journal, and "+
-			"end the sessions from before a restore of your etcd although others serve it (use once)").
+			"end the sessions from before a restore of your etcd (use once)").
 		in(storageGroup)
 	boolVar(fs, &o.ConvertAtOnce, "alone", false,
 		"if no server of build 70f9f03 runs any more: convert its data at once, instead of waiting 90s for such a "+

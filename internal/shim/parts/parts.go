@@ -27,6 +27,8 @@ type Parts struct {
 	Lost func() error
 	// Losses returns the times at which the Store is known to have gone back.
 	Losses func() []rollback.Loss
+	// Disputants names the servers that have seen writes that the Store lacks, and wait for the operator.
+	Disputants func() []string
 	// Retired returns why the server will never serve again. It is nil while the server still has a loss to report.
 	Retired func() error
 	// HistoryProblem returns why the history cannot be written now, or nil.

@@ -12,9 +12,6 @@ import (
 	"github.com/hquorum/hquorum/shim/store"
 )
 
-// ErrDisputed means that other servers keep serving a store that one server takes for a restored one.
-var ErrDisputed = errors.New("this server has seen writes that etcd lacks, but other servers serve that etcd")
-
 // Claim is a Loss in which one server believes.
 type Claim struct {
 	Loss
@@ -27,7 +24,7 @@ type Claim struct {
 }
 
 // Report leaves a note in the store as soon as the servers that were registered there are gone. A backup contains
-// their registrations, so that takes one lease. If somebody keeps renewing one, the error is ErrDisputed.
+// their registrations, so that takes one lease. If somebody keeps renewing one, the error is a Dispute.
 func (c *Claim) Report(ctx context.Context, limits patience.Limits) error {
 	const interval = 250 * time.Millisecond
 	// A server that has not understood the restore stops renewing after limits.Silence.
@@ -43,7 +40,7 @@ func (c *Claim) Report(ctx context.Context, limits patience.Limits) error {
 			return err
 		}
 	}
-	return ErrDisputed
+	return Dispute{c.Loss}
 }
 
 // disputed reports whether the store has no note about the loss, and one of its servers is still registered.

@@ -91,14 +91,26 @@ func Check(ctx context.Context, st store.Store, m Mark) (*Claim, error) {
 	if last == nil {
 		return nil, err
 	}
+	return c.claim(st, *last, m.Time, missing, store.Compare{Key: last.Key, ModRevision: last.ModRevision})
+}
+
+// Assume returns the Claim of an operator who says that st was restored: anything after its last record may be lost.
+// The result is nil if st has no record, or only a copy of a ZooKeeper.
+func Assume(ctx context.Context, st store.Store) (*Claim, error) {
+	c, err := read(ctx, st)
+	if err != nil || len(c.log) == 0 || c.unfinished() {
+		return nil, err
+	}
+	return c.claim(st, c.log[len(c.log)-1], time.Now())
+}
+
+// claim returns the Claim that the writes between the record last and a time are lost, for as long as gap holds.
+func (c contents) claim(st store.Store, last store.KV, until time.Time, gap ...store.Compare) (*Claim, error) {
 	r, err := record.DecodeRecord(last.Value)
 	if err != nil {
 		return nil, err
 	}
-	claim := &Claim{
-		Loss: Loss{After: r.Zxid, To: m.Time, Noticed: time.Now()},
-		st:   st, gap: []store.Compare{missing, {Key: last.Key, ModRevision: last.ModRevision}},
-	}
+	claim := &Claim{Loss: Loss{After: r.Zxid, To: until, Noticed: time.Now()}, st: st, gap: gap}
 	for _, t := range r.Txns {
 		claim.From = time.UnixMilli(t.Time)
 	}
@@ -173,12 +185,17 @@ func (c contents) complete() bool {
 	return err == nil && first.Before == 0
 }
 
+// unfinished reports whether hquorum is restoring or copying a tree.
+func (c contents) unfinished() bool {
+	return c.others[record.HeadKey] == nil || c.others[record.SourceKey] != nil
+}
+
 // lastBefore returns the last record that the log shares with the tree at m, if the log lacks m itself.
 func (c contents) lastBefore(m Mark) (*store.KV, error) {
 	switch n := c.upTo(m.Zxid); {
 	case c.others[record.MetaKey] == nil:
 		return nil, ErrEmpty
-	case c.others[record.HeadKey] == nil, c.others[record.SourceKey] != nil: // hquorum is restoring or copying a tree
+	case c.unfinished():
 		return nil, nil
 	case m.Tree != "" && m.Tree != fingerprint(c.others[record.RelayKey]), m.Tree == "" && n == 0 && c.complete():
 		return nil, ErrForeign

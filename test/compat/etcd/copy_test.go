@@ -58,6 +58,7 @@ func TestVisitorOfACopyStopsOnlyItself(t *testing.T) {
 	point(visitor, s.etcd.Endpoint())
 	seen := filepath.Join(visitor.DataDir(), "SEEN")
 	s.refuses(visitor, "remove "+seen)
+	s.finds("Q15 Q2", "remove SEEN")
 	s.stopServers()
 	s.awaitUnserved()
 	s.refuses(visitor, "--restored") // the others' absence is no new evidence
@@ -88,6 +89,11 @@ func TestRunningVisitorStopsOnlyItself(t *testing.T) {
 	}
 	s.must(holder.Set("/lock", nil, -1))
 	s.create("/after", 0)
+	s.finds("Q15", "a lock may have two holders")
+
+	s.stopServers()
+	s.awaitUnserved()
+	s.refuses(rehearsal.servers[0], "--restored") // it remembers that the others have served
 }
 
 // The copy names the real quorum's writer, and has the secret that this writer accepts.
@@ -116,10 +122,21 @@ func TestRestoreBesideAnUnawareServer(t *testing.T) {
 	restore()
 	peer.Need(s, s.servers[0].Restart())
 	s.refuses(s.servers[1], "start once with --restored")
+	s.says(`(?s)CRITICAL +Q15 .*two\s+holders.*--restored.*SEEN`, "doctor")
 	s.servers[1].SetEnv("HQUORUM_RESTORED=true")
 	peer.Need(s, s.servers[1].Restart())
 	s.create("/lock", zk.FlagEphemeral)
 	s.finds("Q10", "")
+}
+
+func TestLeftOverRestoredEndsNoSession(t *testing.T) {
+	suite.In(t, suite.Compat)
+	s := newSite(t)
+	holder := s.create("/lock", zk.FlagEphemeral)
+	s.servers[1].SetEnv("HQUORUM_RESTORED=true")
+	peer.Need(s, s.servers[1].Restart())
+	s.finds("", "")
+	s.must(holder.Set("/lock", nil, -1))
 }
 
 // The steps are those of "Moving to another etcd" in docs/etcd.md.

@@ -56,7 +56,7 @@ func TestRestoreEndsSessions(t *testing.T) {
 					s.dropDirectories()
 				}
 				old := s.create("/lock", zk.FlagEphemeral)
-				session, restore, want := old.SessionID(), s.backUp(c.flags...), "Q10"
+				session, restore := old.SessionID(), s.backUp(c.flags...)
 				s.create("/lost", 0)
 				if !c.running {
 					s.stopServers()
@@ -65,15 +65,14 @@ func TestRestoreEndsSessions(t *testing.T) {
 				if c.running {
 					s.finds("Q10 Q15", "start each once with --restored")
 					s.says("503.*went back in time", "health")
-				} else if !c.directory { // no server can know, so the manual's procedure ends the sessions
-					s.must(s.run("snapshot", "save", "--etcd-endpoints", s.etcd.Endpoint(), "tree.snap"))
-					s.writeBack()
-					want = ""
+				} else if !c.directory { // no server can know, so the operator says it
+					s.servers[0].SetEnv("HQUORUM_RESTORED=true")
 				}
 				s.restartServers()
+				s.servers[0].SetEnv()
 				s.create("/lock", zk.FlagEphemeral)
 				poll.Until(s, patience, "the old session's end", func() bool { return old.SessionID() != session })
-				s.finds(want, "")
+				s.finds("Q10", "")
 
 				s.restartServers() // the new session has lost nothing
 				s.must(s.create("/lost", 0).Set("/lock", nil, -1))
