@@ -49,14 +49,16 @@ const (
 type Member struct {
 	Name string     `json:"name"`
 	Role MemberRole `json:"role" enum:"leader,follower,learner"`
-	// Up means that the member counts. With an embedded etcd, it must serve, have the quorum's tree, and
-	// not have stepped aside.
+	// Up means that the member counts. It must serve, have the quorum's tree, and not have stepped aside.
+	// While etcd lets no member serve, it only has to answer.
 	Up bool `json:"up"`
 	// Since is when the member started or, if it is down, when it was first missed.
 	Since   time.Time `json:"since,omitzero" doc:"when it started, or when it was first missed"`
 	Problem string    `json:"problem,omitempty" doc:"why it is down, or serves no clients"`
 
 	Version string `json:"version,omitempty"`
+	// Aside means that the member leaves its clients to faster ones. It serves them again if it is needed.
+	Aside bool `json:"aside,omitempty" doc:"it has stepped aside"`
 	// LagMs is how far the member's tree lags behind etcd.
 	LagMs   float64 `json:"lagMs"`
 	Clients int     `json:"clients"`

@@ -14,12 +14,12 @@ func TestAdviceForOneBadMember(t *testing.T) {
 		member       hbasemodel.Member
 		rule, advice string
 	}{
-		"aside":                {hbasemodel.Member{Problem: aside, Unready: aside}, "Q2", "The other members serve"},
-		"aside, external etcd": {hbasemodel.Member{Up: true, Problem: aside, Unready: aside}, "Q2", "The other"},
-		"dead":                 {hbasemodel.Member{Problem: "does not answer"}, "Q2", "Start the member"},
-		"slow disk":            {hbasemodel.Member{Up: true, DiskProblem: "slow", DiskFree: 70 << 30}, "Q5", "Keep"},
-		"nearly full disk":     {hbasemodel.Member{Up: true, DiskFree: 1 << 20}, "Q5", "Free some space"},
-		"full disk":            {hbasemodel.Member{Up: true, DiskProblem: "no space left on device"}, "Q5", "Free"},
+		"aside":            {hbasemodel.Member{Aside: true, Problem: aside, Unready: aside}, "Q2", "The other members serve"},
+		"cut off":          {hbasemodel.Member{Problem: "serves no clients", Unready: "no"}, "Q2", "The member runs"},
+		"dead":             {hbasemodel.Member{Problem: "does not answer"}, "Q2", "Start the member"},
+		"slow disk":        {hbasemodel.Member{Up: true, DiskProblem: "slow", DiskFree: 70 << 30}, "Q5", "Keep"},
+		"nearly full disk": {hbasemodel.Member{Up: true, DiskFree: 1 << 20}, "Q5", "Free some space"},
+		"full disk":        {hbasemodel.Member{Up: true, DiskProblem: "no space left on device"}, "Q5", "Free"},
 	} {
 		c.member.Name = "zk3"
 		all := []hbasemodel.Member{{Name: "zk1", Up: true}, {Name: "zk2", Up: true}, c.member}

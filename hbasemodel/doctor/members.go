@@ -11,7 +11,6 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/base/duration"
 	"github.com/hquorum/hquorum/internal/etcd/rescue"
-	"github.com/hquorum/hquorum/internal/member/fitness"
 )
 
 const (
@@ -237,9 +236,10 @@ var startEtcd = "Start the missing members of your etcd or PD, or repair their d
 
 // adviceFor returns the advice for a member that does not count although it runs, or "".
 func adviceFor(member hbasemodel.Member) string {
-	if fitness.SaysAside(member.Problem) {
+	if member.Aside {
 		return "The other members serve, so this is not urgent. Check this machine's disk, network, CPU and memory. " +
-			"It returns by itself when it is fast again, or is needed. Restart no other member until then."
+			"It returns by itself when it is fast again, or is needed. If you restart another member " +
+			"meanwhile, writes may become as slow as this one."
 	}
 	if member.Unready == "" {
 		return ""
@@ -251,7 +251,7 @@ func adviceFor(member hbasemodel.Member) string {
 // absentees returns a finding for each server that is down, or has stepped aside.
 func absentees(m *hbasemodel.Membership) (all []finding) {
 	for _, member := range m.Members {
-		if !member.Up || fitness.SaysAside(member.Problem) {
+		if !member.Up {
 			all = append(all, finding{
 				subject: member.Name, summary: member.Name + " " + member.Problem, since: member.Since,
 				advice: adviceFor(member),

@@ -12,7 +12,6 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/base/duration"
 	"github.com/hquorum/hquorum/internal/base/english"
-	"github.com/hquorum/hquorum/internal/member/fitness"
 )
 
 const (
@@ -61,7 +60,7 @@ func notReady(m *hbasemodel.Membership, _ time.Time) (all []finding) {
 	for _, member := range m.Members {
 		named := func(cause string) bool { return cause != "" && strings.Contains(member.Unready, cause) }
 		if member.Unready == "" || !member.Up || m.Survives < 0 || named(member.StorageProblem) ||
-			named(member.PortProblem) || fitness.SaysAside(member.Problem) {
+			named(member.PortProblem) {
 			continue
 		}
 		f := finding{subject: member.Name, summary: member.Name + " is " + member.Unready}

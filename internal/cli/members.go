@@ -69,7 +69,7 @@ func showMemberTable(p *page, m *lookout.Members) {
 		state := cell{"up", green}
 		switch {
 		case member.Up:
-		case fitness.SaysAside(member.Problem):
+		case member.Aside, fitness.SaysAside(member.Problem): // up to release 1.5.0, a server has only the text
 			state = cell{"slow", amber}
 		default:
 			state, member.Role = cell{"down", red}, ""

@@ -116,7 +116,9 @@ func (p *process) reporter() func() hbasemodel.Member {
 		m.Since, m.Version, m.Settings = began, version.Number, settings
 		m.Clients, m.LagMs = load.Connections, milliseconds(load.Lag)
 		m.Move = string(p.Join.Activity())
-		switch suspended, aside := p.server.Parts().Suspended(), p.server.Parts().Aside(); {
+		suspended, aside := p.server.Parts().Suspended(), p.server.Parts().Aside()
+		m.Aside = aside != nil
+		switch {
 		case suspended != nil:
 			m.Problem = "serves no clients: " + cmp.Or(p.server.Health(), suspended).Error()
 		case aside != nil:

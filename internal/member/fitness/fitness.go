@@ -30,8 +30,8 @@ var troubles = [...]error{
 
 const steppedAside = "the server has stepped aside"
 
-// SaysAside reports whether the text of a problem includes a Judge's verdict. Verdicts reach the other members and the
-// screens only as text, which is the same in release 1.4.0.
+// SaysAside reports whether the text of a problem includes a Judge's verdict. Releases 1.4.0 and 1.5.0 report
+// and store a verdict only as this text.
 func SaysAside(problem string) bool { return strings.Contains(problem, steppedAside) }
 
 // clearly is how many times longer than another server's a server's delays must be.

@@ -150,6 +150,7 @@ func (c *Census) count(ctx context.Context) (all []poll.Member) {
 		o.report = nil
 		if r, answered := reports[name]; answered {
 			r.ClockAheadMs = r.ahead(began, ended).Milliseconds()
+			r.Aside = r.Aside || fitness.SaysAside(r.Problem) // up to release 1.5.0
 			o.report, o.last, o.heard, o.unreached = &r.Member, r.Member, ended, r.Unreached
 		} else {
 			o.silent = ended
@@ -217,25 +218,20 @@ func (c *Census) Membership() *hbasemodel.Membership {
 		if polled.Self {
 			polled.Report = &own
 		}
-		member := c.view(polled)
+		member := c.view(polled, now)
 		member.Unlisted = polled.Unlisted(all)
 		m.Members = append(m.Members, member)
 	}
-	// Without a majority nobody can serve, and it is more useful to know who is present.
-	present := survives(m, c.o.Backend.Embedded) >= 0
-	if c.comparesTrees() && len(all) > 1 && present {
-		c.discount(m.Members, all, now)
-	}
+	counted := tally(*m, viewpoint{
+		embedded: c.o.Backend.Embedded, standby: c.o.Server.Source() != nil,
+		healthy: c.o.Server.Health() == nil, suspended: c.o.Server.Parts().Suspended() != nil,
+	})
+	c.explainDoubts(counted.Members, m.Members, now)
+	m = &counted
 	m.Losses = c.withRestores(losses(c.story.last(), append(all, c.poller.Retired()...), now))
 	slices.SortFunc(m.Members, func(a, b hbasemodel.Member) int { return strings.Compare(a.Name, b.Name) })
-	m.Survives = survives(m, c.o.Backend.Embedded)
 	if c.poller.Quorum != nil {
 		c.nameCuts(m, now)
-	}
-	// A server that serves has a majority, whatever the polls say. If enough members are there, another one that serves
-	// proves it, too, and a server that only waits for them has no evidence to the contrary.
-	if c.o.Server.Health() == nil || present && (m.Present() > 0 || c.o.Server.Parts().Suspended() == nil) {
-		m.Survives = max(m.Survives, 0)
 	}
 	if c.o.Move != nil {
 		m.Move = c.o.Move(m)
@@ -243,8 +239,38 @@ func (c *Census) Membership() *hbasemodel.Membership {
 	return m
 }
 
+// explainDoubts sets why, and since when, a member that answers does not count.
+func (c *Census) explainDoubts(counted, answering []hbasemodel.Member, now time.Time) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	doubted := map[string]time.Time{}
+	for i := range counted {
+		if m := &counted[i]; answering[i].Up && !m.Up {
+			m.Problem, m.Since = cmp.Or(m.Problem, "has no client port"), cmp.Or(c.doubted[m.Name], now)
+			doubted[m.Name] = m.Since
+		}
+	}
+	c.doubted = doubted
+}
+
+// lastProblem returns why another member that answers does not serve normally, or "".
+func (c *Census) lastProblem(name string, now time.Time) (problem string, aside bool) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	switch o := c.others[name]; {
+	case o == nil:
+		return "serves no clients yet", false
+	case o.Address == "" && o.missed.IsZero(): // it cannot be asked, and it renews its lease
+		return "", false
+	case now.Sub(o.heard) > evidenceTimeout:
+		return "does not report that it serves clients", false
+	default:
+		return o.last.Problem, o.last.Aside
+	}
+}
+
 // view converts a member to the form in which the API shows it.
-func (c *Census) view(polled poll.Member) hbasemodel.Member {
+func (c *Census) view(polled poll.Member, now time.Time) hbasemodel.Member {
 	m := hbasemodel.Member{Role: hbasemodel.MemberFollower, Since: polled.Since, Problem: polled.Problem}
 	if polled.Report != nil {
 		m = *polled.Report
@@ -252,6 +278,8 @@ func (c *Census) view(polled poll.Member) hbasemodel.Member {
 	m.Name, m.Up, m.PeerPortOpen = polled.Label(), polled.Problem == "", polled.Open
 	if polled.Old() {
 		m.Version = cmp.Or(m.Version, "1.0.0 or earlier")
+	} else if m.Up && !polled.Self {
+		m.Problem, m.Aside = c.lastProblem(m.Name, now)
 	}
 	switch {
 	case c.poller.Quorum == nil: // the server that writes for all says so itself
@@ -263,25 +291,4 @@ func (c *Census) view(polled poll.Member) hbasemodel.Member {
 		m.Role = hbasemodel.MemberFollower
 	}
 	return m
-}
-
-// survives returns how many more failures the quorum can survive, or -1. With an external etcd one server is enough,
-// and m.Survives must hold the number for etcd alone.
-func survives(m *hbasemodel.Membership, embedded bool) int {
-	if !embedded {
-		return min(m.Survives, m.Present()-1)
-	}
-	voters, up := 0, 0
-	for _, member := range m.Members {
-		if member.Role == hbasemodel.MemberLearner {
-			continue
-		}
-		if voters++; member.Up {
-			up++
-		}
-	}
-	if voters == 0 { // etcd has not been asked yet
-		return 0
-	}
-	return max(up-voters/2-1, -1)
 }

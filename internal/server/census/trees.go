@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/backend"
-	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/member/poll"
 	"github.com/hquorum/hquorum/internal/shim/record"
 	"github.com/hquorum/hquorum/shim/znode"
@@ -159,40 +158,4 @@ func (s *standing) proven(now time.Time) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return now.Sub(s.confirmed) <= evidenceTimeout
-}
-
-// discount marks the members that are present, but have not shown that they serve the quorum's tree, as down.
-func (c *Census) discount(members []hbasemodel.Member, polled []poll.Member, now time.Time) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	doubted := map[string]time.Time{}
-	for i, p := range polled {
-		m := &members[i]
-		if !m.Up {
-			continue
-		}
-		if !p.Self && !p.Old() {
-			m.Problem = c.others[m.Name].doubt(now)
-		}
-		if m.Problem != "" {
-			if m.Up, m.Since = false, c.doubted[m.Name]; m.Since.IsZero() {
-				m.Since = now
-			}
-			doubted[m.Name] = m.Since
-		}
-	}
-	c.doubted = doubted
-}
-
-// doubt says why a member that is present does not count, or returns "". o is nil if it has never served.
-func (o *other) doubt(now time.Time) string {
-	switch {
-	case o == nil:
-		return "serves no clients yet"
-	case o.Address == "" && o.missed.IsZero(): // it cannot be asked, and it renews its lease
-		return ""
-	case now.Sub(o.heard) > evidenceTimeout:
-		return "does not report that it serves clients"
-	}
-	return o.last.Problem
 }

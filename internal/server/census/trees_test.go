@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel"
-	"github.com/hquorum/hquorum/internal/member/poll"
 	"github.com/hquorum/hquorum/internal/shim/record"
 )
 
@@ -59,7 +58,7 @@ func TestStanding(t *testing.T) {
 	}
 }
 
-func TestDiscount(t *testing.T) {
+func TestLastProblem(t *testing.T) {
 	now, asked := at(100), card{Address: "b:2380"}
 	for _, c := range []struct {
 		b    *other
@@ -71,9 +70,9 @@ func TestDiscount(t *testing.T) {
 		{&other{}, true}, // it has no port for questions
 		{nil, false},
 	} {
-		census, members := &Census{others: map[string]*other{"b": c.b}}, []hbasemodel.Member{{Name: "b", Up: true}}
-		if census.discount(members, make([]poll.Member, 1), now); members[0].Up != c.want {
-			t.Errorf("with %+v: got %+v; want up to be %t", c.b, members[0], c.want)
+		census := &Census{others: map[string]*other{"b": c.b}}
+		if got, _ := census.lastProblem("b", now); (got == "") != c.want {
+			t.Errorf("with %+v: got the problem %q; want none: %t", c.b, got, c.want)
 		}
 	}
 }

@@ -90,6 +90,7 @@ var table = map[suite.Name][]row{
 		{on{etcds}, "cut-from-leader", who{follower}, lasting, avoided},
 		{on{etcds}, "cut-from-follower no-dns", who{follower}, lasting, unharmed},
 		{on{etcds}, "killed stuttering cut-off", who{forwarder, writer}, lasting, leftOut},
+		{on{etcds}, "cut-off", who{twoServers}, lasting, all(noSessionLost, named, says("survives no failure"))},
 		{on{etcds}, "blinking", who{forwarder}, lasting, tolerated},
 		{on{etcds}, "hiccups", who{follower}, lasting, tolerated},
 		{on{etcds}, silence, who{forwarder, host}, lasting, abandoned},
@@ -222,6 +223,9 @@ func (c cell) try(t *testing.T) string {
 	} else if c.promise != nil {
 		c.promise(t, got)
 		c.keepsPinned(t, got, baseline)
+		if c.length >= settled && got.writable > 0 { // otherwise the count only says who answers
+			honestCount(t, got)
+		}
 	}
 	atMost(t, "exits", got.exits, exits)
 	return figures(c.String(), got, err) + theirLine

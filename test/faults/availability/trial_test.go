@@ -28,6 +28,7 @@ type outcome struct {
 	victims, others []*server
 	status          string // what a server said shortly before the repair; a good one, if there is one
 	ownStatus       string // what a victim said then
+	writable        int    // how many servers took a write once the trouble had settled
 }
 
 // usual is the longest wait that counts as the usual speed.
@@ -84,6 +85,9 @@ func (c *clients) suffer(what cell) (o *outcome, err error) {
 	var asking sync.WaitGroup
 	asking.Go(func() { o.status = c.statusAfter(what.length-calm, o.victims) })
 	asking.Go(func() { o.ownStatus = c.statusAfter(what.length-calm, o.others) })
+	if what.length >= settled {
+		asking.Go(func() { o.writable = c.countWritable(what.length) })
+	}
 	programs.start("late", what.length/2)
 	o.began = time.Now()
 	err = troubles[what.trouble](c.site, o.victims, what.length)

@@ -17,9 +17,10 @@ var (
 	follower     = victims{"follower", func(q *site) []*server { return q.followers()[:1] }}
 	twoFollowers = victims{"followers", func(q *site) []*server { return q.followers()[:2] }}
 	// These serve clients.
-	writer    = victims{"writer", func(q *site) []*server { return []*server{q.writer()} }}
-	forwarder = victims{"server", func(q *site) []*server { return without(q.servers, q.writer())[:1] }}
-	newest    = victims{"last", func(q *site) []*server { return q.servers[len(q.servers)-1:] }}
+	writer     = victims{"writer", func(q *site) []*server { return []*server{q.writer()} }}
+	forwarder  = victims{"server", func(q *site) []*server { return without(q.servers, q.writer())[:1] }}
+	twoServers = victims{"servers", func(q *site) []*server { return q.servers[1:] }}
+	newest     = victims{"last", func(q *site) []*server { return q.servers[len(q.servers)-1:] }}
 	// host is a machine that runs both the leader of the external etcds and the writer.
 	host = victims{"host", func(q *site) []*server { return []*server{q.leader, q.writer()} }}
 )

@@ -1,0 +1,44 @@
+//go:build linux
+
+package availability
+
+import (
+	"regexp"
+	"strconv"
+	"sync/atomic"
+	"testing"
+	"time"
+)
+
+// settled is the length of a trouble from which the count of members must be right in its second half.
+const settled = 40 * time.Second
+
+// countWritable returns how many servers take a write in the second half of a trouble that begins now.
+func (q *site) countWritable(length time.Duration) int {
+	end := time.Now().Add(length)
+	time.Sleep(length / 2)
+	var writable atomic.Int32
+	_ = each(q.servers, func(s *server) error { // a failure only lowers the count
+		for ; time.Now().Before(end); time.Sleep(time.Second) {
+			err := s.write(nil)
+			if err == nil && time.Now().Before(end) {
+				writable.Add(1)
+				break
+			}
+		}
+		return nil
+	})
+	return int(writable.Load())
+}
+
+var memberCount = regexp.MustCompile(`(?m)^quorum +(\d+) of \d+ members`)
+
+// honestCount wants neither a good server nor a victim to count more members than take writes.
+func honestCount(t *testing.T, got *outcome) {
+	for _, status := range []string{got.status, got.ownStatus} {
+		if found := memberCount.FindStringSubmatch(status); found != nil {
+			counted, _ := strconv.Atoi(found[1]) // it has only digits
+			atMost(t, "members that count", counted, got.writable)
+		}
+	}
+}
