@@ -64,7 +64,7 @@ func (l *Lookout) Incident(ctx context.Context, parent string, from time.Time) (
 	i := &Incident{Cluster: parent, From: from, To: l.Now(), Verdict: wrong.Verdict}
 	f := &incident.Facts{
 		From: from, To: i.To, Snapshot: s, Sessions: l.knownSessions(ctx),
-		Headline: wrong.Verdict.Headline, Members: l.memberEvents(from, i.To),
+		Headline: wrong.Verdict.Headline, Members: l.memberEvents(from, i.To), Attendance: l.attendance(ctx, from),
 	}
 	l.collectProblems(f, i, wrong)
 	err = l.collectEvents(ctx, f, i)

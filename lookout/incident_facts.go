@@ -218,3 +218,20 @@ func (l *Lookout) loads(ctx context.Context, i *Incident) (map[string][]hbasemod
 	}
 	return all, nil
 }
+
+// attendance returns when the quorum's servers served no client. The files of one server tell only of that server.
+func (l *Lookout) attendance(ctx context.Context, since time.Time) (a incident.Attendance) {
+	type quorum interface {
+		Attendance(ctx context.Context, since time.Time) incident.Attendance
+	}
+	type files interface {
+		Absences(since time.Time) []incident.Absence
+	}
+	if q, is := l.Latest().o.Census.(quorum); is {
+		return q.Attendance(ctx, since)
+	}
+	if f, is := l.o.Quorum.(files); is {
+		a.Absences = map[string][]incident.Absence{a.Self: f.Absences(since)}
+	}
+	return a
+}

@@ -20,6 +20,7 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/shimsource"
 	"github.com/hquorum/hquorum/internal/base/version"
+	"github.com/hquorum/hquorum/internal/hbase/incident"
 	"github.com/hquorum/hquorum/internal/history"
 	"github.com/hquorum/hquorum/internal/history/past"
 	"github.com/hquorum/hquorum/internal/member/integrity"
@@ -47,7 +48,9 @@ func (p *process) startCensus(ctx context.Context, group *errgroup.Group, back *
 	}
 	dir := historyDir(p.Config)
 	o.Loads = func(time.Time) ([]hbasemodel.Load, error) { return nil, nil }
+	o.Absences = func(time.Time) []incident.Absence { return nil }
 	if dir != "" {
+		o.Absences = func(since time.Time) []incident.Absence { return past.Absences(dir, since) }
 		o.Loads = func(since time.Time) ([]hbasemodel.Load, error) { return past.Loads(dir, since) }
 		o.Routes[historyPath] = shareHistory(dir)
 	}

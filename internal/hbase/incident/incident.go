@@ -34,6 +34,7 @@ type Facts struct {
 	Members        []hbasemodel.MemberEvent
 	MemberProblems []doctor.Anomaly
 	MemberPast     []Problem
+	Attendance     Attendance
 	// Loads are by member. A server that runs alone has the empty name.
 	Loads map[string][]hbasemodel.Load
 }
@@ -77,6 +78,8 @@ type Episode struct {
 
 // Tell returns the story of the facts.
 func Tell(f *Facts) *Story {
+	f = new(*f)
+	f.Members = f.membersWithOutages()
 	rows := f.rows()
 	outages, rest := findOutages(foldRestarts(foldStarts(f.events(rows))))
 	return f.story(rows, outages, rest)

@@ -2,10 +2,12 @@ package incident
 
 import (
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel/doctor"
 	"github.com/hquorum/hquorum/internal/base/duration"
+	"github.com/hquorum/hquorum/internal/base/english"
 )
 
 // overview sums the period up: "2 outages, 3 min 7 s in all; watched for 17 of 60 min".
@@ -21,14 +23,23 @@ func (f *Facts) overview(outages []*outage) string {
 			atLeast = "at least "
 		}
 	}
-	text := "No outage on record"
-	if len(critical) > 0 {
-		text = count(len(critical), "outage", "outages") + ", " + atLeast + duration.Text(f.total(critical)) + " in all"
+	var parts []string
+	absence, alone := f.ownAbsence()
+	switch {
+	case len(critical) > 0:
+		length := atLeast + duration.Text(f.total(critical))
+		parts = append(parts, count(len(critical), "outage", "outages")+", "+length+" in all")
+	case alone:
+		parts = append(parts, "no outage on record")
+	}
+	if absence != "" {
+		parts = append(parts, absence)
 	}
 	if warnings := len(outages) - len(critical); warnings > 0 {
-		text += "; " + count(warnings, "warning", "warnings")
+		parts = append(parts, count(warnings, "warning", "warnings"))
 	}
-	return text + "; " + describeWatch(f.total(f.Verdicts), f.To.Sub(f.From))
+	parts = append(parts, describeWatch(f.total(f.Verdicts), f.To.Sub(f.From)))
+	return english.Capital(strings.Join(parts, "; "))
 }
 
 // total returns how much of the incident some periods cover. They are in the order of their starts, and may overlap.

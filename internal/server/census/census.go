@@ -13,6 +13,7 @@ import (
 
 	"github.com/hquorum/hquorum/backend"
 	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/internal/hbase/incident"
 	"github.com/hquorum/hquorum/internal/member/fitness"
 	"github.com/hquorum/hquorum/internal/member/founding"
 	"github.com/hquorum/hquorum/internal/member/poll"
@@ -47,6 +48,8 @@ type Options struct {
 	Move func(*hbasemodel.Membership) *hbasemodel.Move
 	// Loads returns this server's load since the given time.
 	Loads func(since time.Time) ([]hbasemodel.Load, error)
+	// Absences returns when this server served no client since the given time.
+	Absences func(since time.Time) []incident.Absence
 	// Routes holds extra handlers, which other members call with Each.
 	Routes map[string]http.Handler
 }

@@ -70,6 +70,7 @@ func (c *Census) serve(ctx context.Context) {
 		return report{c.own(), time.Now(), new(c.delays()), c.unreached(time.Now())}, nil
 	}))
 	mux.HandleFunc(treePath, c.testify)
+	mux.HandleFunc(absencesPath, c.serveAbsences)
 	mux.Handle(trafficPath, answering(c.o.Own.Traffic))
 	mux.Handle(watchesPath, answering(c.o.Own.Watches))
 	mux.Handle(sessionsPath, answering(func(ctx context.Context) ([]*hbasemodel.Session, error) {
