@@ -53,6 +53,7 @@ func TestVisitorOfACopyStopsOnlyItself(t *testing.T) {
 	point(visitor, rehearsal.etcd.Endpoint())
 	rehearsal.restartServers()
 	rehearsal.create("/trial", 0).Close()
+	rehearsal.restartServers()
 	rehearsal.stopServers()
 
 	point(visitor, s.etcd.Endpoint())
@@ -67,6 +68,12 @@ func TestVisitorOfACopyStopsOnlyItself(t *testing.T) {
 	s.restartServers()
 	s.finds("", "")
 	poll.UntilNil(s, patience, "the lock", func() error { _, err := holder.Set("/lock", nil, -1); return err })
+
+	s.must(peer.Client(s, visitor.Addr(), patience).Create("/precious", nil, 0, zk.WorldACL(zk.PermAll)))
+	s.stopServers()
+	s.rebuild()
+	s.obey(s.refuses(visitor, "there is no data")) // from a history that also has the rehearsal
+	s.create("/trial", 0)
 }
 
 // A load balancer or a DNS name takes a running server from the copy to the real etcd.

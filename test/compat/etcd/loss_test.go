@@ -57,7 +57,8 @@ func TestRestoreEndsSessions(t *testing.T) {
 				}
 				old := s.create("/lock", zk.FlagEphemeral)
 				session, restore := old.SessionID(), s.backUp(c.flags...)
-				s.create("/lost", 0)
+				lost, err := s.create("/lost", 0).Set("/lost", nil, -1)
+				peer.Need(s, err)
 				if !c.running {
 					s.stopServers()
 				}
@@ -70,7 +71,10 @@ func TestRestoreEndsSessions(t *testing.T) {
 				}
 				s.restartServers()
 				s.servers[0].SetEnv()
-				s.create("/lock", zk.FlagEphemeral)
+				_, lock, err := s.create("/lock", zk.FlagEphemeral).Exists("/lock")
+				if err != nil || lock.Czxid <= lost.Mzxid {
+					s.Errorf("got the lock %+v, %v; want a zxid above the lost %d", lock, err, lost.Mzxid)
+				}
 				poll.Until(s, patience, "the old session's end", func() bool { return old.SessionID() != session })
 				s.finds("Q10", "")
 

@@ -1,0 +1,209 @@
+package recovery
+
+import (
+	"errors"
+	"flag"
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/go-zookeeper/zk"
+
+	"github.com/hquorum/hquorum/internal/testkit/poll"
+	"github.com/hquorum/hquorum/internal/testkit/suite"
+	"github.com/hquorum/hquorum/test/harness/peer"
+)
+
+var (
+	seed   = flag.Uint64("seed", suite.Seed(), "the first drill's seed")
+	drills = flag.Uint64("drills", 20, "how many seeds to run on each setup")
+)
+
+// TestDrill chains three of the manual's recoveries, with restarts and writes in between. One may come up twice.
+func TestDrill(t *testing.T) {
+	suite.In(t, suite.Recovery)
+	t.Parallel()
+	for n := *seed; n < *seed+*drills; n++ {
+		onBothSetups(t, fmt.Sprint(n), func(s *site) {
+			s.Logf("to repeat: TEST_SUITE=recovery go -C test test ./faults/recovery -run Drill -drills 1 -seed %d", n)
+			d, recipes := &drill{site: s, random: rand.New(rand.NewPCG(n, 0)), tree: tree{}}, forMembers
+			if s.etcd != nil {
+				recipes = forEtcd
+			}
+			s.plantHBase()
+			for range 3 {
+				d.step(recipes[d.random.IntN(len(recipes))])
+			}
+		})
+	}
+}
+
+// parent has the drill's znodes.
+const parent = "/hbase/drill"
+
+// tree has the data of parent's children, by name. It is never changed in place.
+type tree map[string]string
+
+type drill struct {
+	*site
+	random *rand.Rand
+	writes int
+	tree   tree // what the quorum must have
+
+	holder      *zk.Conn // has taken lock in session; nil if nobody has
+	session     int64
+	lock        string
+	sessionsEnd bool // the last recipe promises that
+
+	witness *peer.Hquorum // its history must show was at the moment then; nil if all were moved aside
+	then    string
+	was     tree
+}
+
+func (d *drill) step(r recipe) {
+	d.Log(r.name)
+	d.shuffle()
+	d.each([]func(*peer.Hquorum) error{kill, stop}[d.random.IntN(2)], d.servers[0])
+	d.each(launch, d.servers[0])
+	d.whole()
+	d.shuffle()
+	d.work()
+	d.remember()
+
+	d.sessionsEnd = false
+	r.follow(d)
+	d.whole()
+	d.checkLock()
+	d.checkTree()
+	d.work()
+	d.checkRecords()
+}
+
+func (d *drill) shuffle() {
+	d.random.Shuffle(len(d.servers), func(i, j int) { d.servers[i], d.servers[j] = d.servers[j], d.servers[i] })
+}
+
+// plantHBase creates enough znodes for `incident` to find a cluster.
+func (s *site) plantHBase() {
+	for _, path := range []string{"/hbase", "/hbase/rs", "/hbase/hbaseid", parent} {
+		s.run(s.servers[0], "hquorum zk --zk "+s.servers[0].Addr()+" create "+path)
+	}
+}
+
+// connect returns a client of a server that has caught up with the quorum.
+func (d *drill) connect(h *peer.Hquorum) *zk.Conn {
+	c := peer.Client(d, h.Addr(), patience)
+	d.sync(c)
+	return c
+}
+
+func (d *drill) sync(c *zk.Conn) {
+	poll.UntilNil(d, patience, "a sync", func() error { _, err := c.Sync("/"); return err })
+}
+
+// work creates two znodes, deletes one, and takes a new lock, in a session that outlasts the calls.
+func (d *drill) work() {
+	if d.holder == nil {
+		c, _, err := zk.Connect([]string{d.servers[0].Addr(), d.servers[1].Addr(), d.servers[2].Addr()}, patience,
+			peer.Silent)
+		d.must(err)
+		d.Cleanup(c.Close)
+		d.holder = c
+	}
+	d.sync(d.holder)
+	create := func(path, data string, flags int32) {
+		_, err := d.holder.Create(path, []byte(data), flags, zk.WorldACL(zk.PermAll))
+		d.must(err)
+	}
+	d.tree = maps.Clone(d.tree)
+	for range 2 {
+		d.writes++
+		name := fmt.Sprintf("write-%03d", d.writes)
+		d.tree[name] = fmt.Sprint(d.random.Int())
+		create(parent+"/"+name, d.tree[name], 0)
+	}
+	gone := slices.Sorted(maps.Keys(d.tree))[d.random.IntN(len(d.tree))]
+	delete(d.tree, gone)
+	d.must(d.holder.Delete(parent+"/"+gone, -1))
+	d.session, d.lock = d.holder.SessionID(), fmt.Sprint("/lock-", d.writes)
+	create(d.lock, "", zk.FlagEphemeral)
+}
+
+// moment returns a time, in whole seconds, between the last write and the next.
+func (d *drill) moment() string {
+	at := time.Now().Truncate(time.Second).Add(time.Second)
+	time.Sleep(time.Until(at) + 10*time.Millisecond)
+	return at.UTC().Format(time.RFC3339)
+}
+
+// remember notes a moment that the first server must still show after the recipe.
+func (d *drill) remember() {
+	d.connect(d.servers[0]).Close()
+	d.witness, d.then, d.was = d.servers[0], d.moment(), d.tree
+}
+
+// checkLock wants a rival to get the lock if the recipe ends the holder's session, and only then.
+func (d *drill) checkLock() {
+	rival := d.connect(d.servers[0])
+	defer rival.Close()
+	_, err := rival.Create(d.lock, nil, zk.FlagEphemeral, zk.WorldACL(zk.PermAll))
+	if !errors.Is(err, zk.ErrNodeExists) {
+		d.must(err)
+	}
+	d.sync(d.holder)
+	if taken, ended := err == nil, d.holder.SessionID() != d.session; taken != d.sessionsEnd || ended != d.sessionsEnd {
+		d.Errorf("a rival got the lock: %t, and its holder's session has ended: %t; want %t", taken, ended, d.sessionsEnd)
+	}
+}
+
+func (d *drill) checkTree() {
+	for _, h := range d.servers {
+		c, got := d.connect(h), tree{}
+		names, _, err := c.Children(parent)
+		d.must(err)
+		for _, name := range names {
+			data, _, err := c.Get(parent + "/" + name)
+			d.must(err)
+			got[name] = string(data)
+		}
+		c.Close()
+		if !maps.Equal(got, d.tree) {
+			d.Fatalf("%s serves %v; want %v", h.Addr(), got, d.tree)
+		}
+	}
+}
+
+// checkRecords checks the next backup, and the history from before and after the recipe.
+func (d *drill) checkRecords() {
+	d.backUp()
+	d.lists(d.servers[0], "hquorum snapshot inspect last.snap "+parent, d.tree)
+	now := d.moment()
+	for _, h := range d.servers {
+		d.lists(h, "hquorum tree "+parent+" --at "+now, d.tree)
+		d.lists(h, "hquorum snapshot save --zk-data /var/lib/hquorum/history past.snap\n"+
+			"hquorum snapshot inspect past.snap "+parent, d.tree)
+		page, err := d.shell(h, "hquorum incident")
+		if !strings.Contains(page, "At the end") || strings.Contains(page, "Cluster removed") {
+			d.Errorf("hquorum incident: got %s, %v; want a page about a cluster that has stayed", page, err)
+		}
+	}
+	if d.witness != nil {
+		d.lists(d.witness, "hquorum tree "+parent+" --at "+d.then, d.was)
+	}
+}
+
+// lists checks that a script prints exactly the names in a tree.
+func (d *drill) lists(h *peer.Hquorum, script string, want tree) {
+	d.Helper()
+	out := d.run(h, script)
+	got := regexp.MustCompile(`write-\d+`).FindAllString(out, -1)
+	slices.Sort(got)
+	if !slices.Equal(got, slices.Sorted(maps.Keys(want))) {
+		d.Fatalf("%s on %s: got %s; want the names in %v", script, h.Addr(), out, want)
+	}
+}

@@ -1,0 +1,128 @@
+package recovery
+
+import (
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/hquorum/hquorum/test/harness/peer"
+)
+
+// patience bounds each wait of the operator.
+const patience = 90 * time.Second
+
+// site is three servers, as their operator sees them.
+type site struct {
+	*testing.T
+	servers []*peer.Hquorum
+	etcd    *peer.Etcd // nil for members
+	dir     string     // the operator's working directory, and /backup
+}
+
+func newSite(t *testing.T, external bool) *site {
+	s := &site{T: t, dir: t.TempDir()}
+	o := peer.HquorumOptions{Admin: true, Args: []string{"--hbase-checks=false"}}
+	if external {
+		s.startEtcd("")
+		o.EtcdEndpoints = []string{s.etcd.Endpoint()}
+	}
+	s.servers = peer.Serve(t, 3, o)
+	s.must(os.Symlink(s.servers[0].Binary(), filepath.Join(s.dir, "hquorum")))
+	s.whole()
+	return s
+}
+
+// onBothSetups runs a test on members, and on an external etcd.
+func onBothSetups(t *testing.T, name string, test func(*site)) {
+	for _, setup := range []string{"members", "etcd"} {
+		t.Run(setup+"/"+name, func(t *testing.T) {
+			t.Parallel()
+			test(newSite(t, setup == "etcd"))
+		})
+	}
+}
+
+func (s *site) must(err error) {
+	s.Helper()
+	peer.Need(s, err)
+}
+
+func (s *site) startEtcd(addr string) {
+	var err error
+	s.etcd, err = peer.StartEtcd(s.Context(), peer.EtcdOptions{Addr: addr})
+	s.must(err)
+	peer.EndWith(s, s.etcd.Stop)
+}
+
+func (s *site) each(do func(*peer.Hquorum) error, servers ...*peer.Hquorum) {
+	s.Helper()
+	for _, h := range servers {
+		s.must(do(h))
+	}
+}
+
+func kill(h *peer.Hquorum) error   { return h.Kill() }
+func stop(h *peer.Hquorum) error   { return h.Terminate(patience) }
+func launch(h *peer.Hquorum) error { return h.Launch() }
+func start(h *peer.Hquorum) error  { return h.Restart() }
+func wipe(h *peer.Hquorum) error   { return os.RemoveAll(h.DataDir()) }
+
+// whole waits until each server serves, and counts all three.
+func (s *site) whole() {
+	s.Helper()
+	for _, h := range s.servers {
+		s.must(h.Ready(s.Context(), patience))
+		s.prints(h, "quorum", "3 of 3", "survives")
+	}
+}
+
+// prints waits until the output of a command has some texts.
+func (s *site) prints(h *peer.Hquorum, command string, want ...string) {
+	s.Helper()
+	peer.Prints(s, patience, h.Binary(), slices.Concat(strings.Fields(command), []string{"--admin", h.AdminAddr()}),
+		want...)
+}
+
+// shell runs a script of the manual on a server's machine. Only the paths and addresses are changed.
+func (s *site) shell(h *peer.Hquorum, script string) (string, error) {
+	script = strings.NewReplacer("/var/lib/hquorum", h.DataDir(), "/backup", s.dir,
+		"etcd1:2379", h.Option("--etcd-endpoints")).Replace(script)
+	cmd := exec.CommandContext(s.Context(), "sh", "-ec", script)
+	cmd.Dir, cmd.Env = s.dir, []string{"PATH=" + s.dir + ":" + os.Getenv("PATH"), "HQUORUM_ADMIN=" + h.AdminAddr()}
+	out, err := cmd.CombinedOutput()
+	if err != nil {
+		err = fmt.Errorf("%s: %w: %s", script, err, out)
+	}
+	return string(out), err
+}
+
+// run is shell for a script that must succeed.
+func (s *site) run(h *peer.Hquorum, script string) string {
+	s.Helper()
+	out, err := s.shell(h, script)
+	s.must(err)
+	return out
+}
+
+// paste runs one command after the other, and plays systemd.
+func (s *site) paste(h *peer.Hquorum, commands string) {
+	s.Helper()
+	for line := range strings.Lines(commands) {
+		switch strings.TrimSpace(line) {
+		case "systemctl stop hquorum":
+			s.each(stop, h)
+		case "systemctl start hquorum":
+			s.each(start, h)
+		default:
+			if strings.Contains(line, "systemctl") {
+				s.Fatalf("got the command %q; want one that stops or starts hquorum", line)
+			}
+			s.run(h, line)
+		}
+	}
+}
