@@ -40,7 +40,7 @@ func (p *process) reportLoss(ctx context.Context, s *instance.Instance, claim *r
 	if err != nil {
 		return err
 	}
-	if !seen.Disputed && earlier.After != claim.After {
+	if !seen.Disputed && earlier.After == 0 {
 		err := p.report(ctx, claim, "etcd lacks writes that this server has seen")
 		if !errors.Is(err, rollback.ErrDisputed) {
 			return err
