@@ -47,7 +47,7 @@ func TestIncidentTellsTheQuorumsOutages(t *testing.T) {
 	} {
 		onBothSetups(t, name, func(s *site) {
 			s.plantHBase()
-			command := fmt.Sprint("incident --since ", time.Now().Unix())
+			since := fmt.Sprint(time.Now().Unix())
 			time.Sleep(3 * time.Second) // until the history has the cluster
 			c.trouble(s, s.servers[:c.victims])
 			s.whole()
@@ -56,7 +56,8 @@ func TestIncidentTellsTheQuorumsOutages(t *testing.T) {
 				want = c.onEtcd
 			}
 			for _, h := range s.servers {
-				s.prints(h, command, strings.Split(want, "|")...)
+				command := []string{"incident", "--since", since, "--admin", h.AdminAddr()}
+				peer.Prints(s, patience, h.Binary(), command, strings.Split(want, "|")...)
 			}
 		})
 	}

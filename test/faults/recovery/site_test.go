@@ -1,15 +1,18 @@
 package recovery
 
 import (
+	"encoding/json"
 	"fmt"
+	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/internal/testkit/poll"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
@@ -77,15 +80,20 @@ func (s *site) whole() {
 	s.Helper()
 	for _, h := range s.servers {
 		s.must(h.Ready(s.Context(), patience))
-		s.prints(h, "quorum", "3 of 3", "survives")
+		poll.UntilNil(s, patience, "3 of 3 members", func() error {
+			answer, err := http.Get("http://" + h.AdminAddr() + "/v1/members")
+			if err != nil {
+				return err
+			}
+			defer answer.Body.Close()
+			var m hbasemodel.Membership
+			err = json.NewDecoder(answer.Body).Decode(&m)
+			if err == nil && (m.Present() != len(s.servers) || m.Survives < 0) {
+				return fmt.Errorf("got %s", &m)
+			}
+			return err
+		})
 	}
-}
-
-// prints waits until the output of a command has some texts.
-func (s *site) prints(h *peer.Hquorum, command string, want ...string) {
-	s.Helper()
-	peer.Prints(s, patience, h.Binary(), slices.Concat(strings.Fields(command), []string{"--admin", h.AdminAddr()}),
-		want...)
 }
 
 // shell runs a script of the manual on a server's machine. Only the paths and addresses are changed.
