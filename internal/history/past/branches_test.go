@@ -1,6 +1,7 @@
 package past
 
 import (
+	"context"
 	"errors"
 	"io"
 	"slices"
@@ -9,6 +10,7 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/history"
+	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
 	"github.com/hquorum/hquorum/internal/zk/datadir"
 	"github.com/hquorum/hquorum/internal/zk/datatree"
 	"github.com/hquorum/hquorum/shim/znode"
@@ -56,6 +58,17 @@ func TestEveryBranchIsReadable(t *testing.T) {
 		func(c hbasemodel.Change) { got = append(got, c.After.Path) })
 	if want := []string{"/5", "/11", "/12", "/4", "/3"}; !slices.Equal(got, want) || !since.Equal(second(5)) {
 		t.Errorf("Changes = %q since %v, %v; want %q since %v", got, since, err, want, second(5))
+	}
+}
+
+func TestReplayBeginsInEarlierBranches(t *testing.T) {
+	q, err := New(Options{Dir: restoredTwice(t)})
+	must(t, err)
+	ctx, stop := context.WithCancel(t.Context())
+	sink := &outages{ready: ready{&sourcetest.Mirror{}, q, stop}}
+	err = q.Follow(ctx, sink)
+	if !q.There() || len(sink.all) != 3 {
+		t.Errorf("got the outages %v, %v; want one before the restores, and one for each", sink.all, err)
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"math/rand/v2"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -16,6 +17,7 @@ import (
 
 	"github.com/hquorum/hquorum/internal/testkit/poll"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
+	"github.com/hquorum/hquorum/internal/zk/datadir"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
@@ -68,9 +70,7 @@ type drill struct {
 func (d *drill) step(r recipe) {
 	d.Log(r.name)
 	d.shuffle()
-	d.each([]func(*peer.Hquorum) error{kill, stop}[d.random.IntN(2)], d.servers[0])
-	d.each(launch, d.servers[0])
-	d.whole()
+	d.restart()
 	d.shuffle()
 	d.work()
 	d.remember()
@@ -82,6 +82,20 @@ func (d *drill) step(r recipe) {
 	d.checkTree()
 	d.work()
 	d.checkRecords()
+}
+
+// restart stops or kills a server, which misses some writes. It must not take that for a restore.
+func (d *drill) restart() {
+	h := d.servers[0]
+	branches := func() []string { return datadir.Abandoned(filepath.Join(h.DataDir(), "history")) }
+	before := branches()
+	d.each([]func(*peer.Hquorum) error{kill, stop}[d.random.IntN(2)], h)
+	d.connect(d.servers[1]).Close()
+	d.each(launch, h)
+	d.whole()
+	if got := branches(); !slices.Equal(got, before) {
+		d.Errorf("after a restart, the history has abandoned %q; want %q", got, before)
+	}
 }
 
 func (d *drill) shuffle() {
