@@ -116,7 +116,7 @@ func (f Filler) fill(ctx context.Context, gap Request) error {
 	if err != nil {
 		return err
 	}
-	if gap.Last, err = files.LogAt(gap.Until); err != nil || gap.Last == 0 {
+	if gap.Last, err = files.SnapshotAt(gap.Until); err != nil || gap.Last == 0 {
 		return errors.Join(err, errors.New("the log after it is gone"))
 	}
 	w := gapWriter{dir: f.Dir, gap: gap}

@@ -1,6 +1,8 @@
 package history
 
 import (
+	"context"
+	"io"
 	"os"
 	"os/signal"
 	"path/filepath"
@@ -131,6 +133,29 @@ func TestLogIsReadableWhenItsRunBegins(t *testing.T) {
 	got, err := files.LogAt(w.kept.Since)
 	if got != 7 || err != nil {
 		t.Errorf("LogAt(the start of the run) = %d, %v; want 7", got, err)
+	}
+}
+
+// Beyond the snapshot that ends a gap, another member may have writes that a restore has undone.
+func TestGapEndsAtItsSnapshot(t *testing.T) {
+	w := begun(t)
+	w.kept, w.k.first = nil, newScan(w.k.r)
+	w.k.first.begun = 7
+	w.k.Applied(100, &record.Txn{Time: w.k.first.at.UnixMilli()}, nil)
+	if err := w.startSnapshot(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := w.flush(); err != nil {
+		t.Fatal(err)
+	}
+	var got Request
+	f := Filler{Dir: w.k.o.Dir, Ask: func(_ context.Context, r Request, _ func(io.Reader) error) error {
+		got = r
+		return nil
+	}}
+	err := f.fill(t.Context(), Request{Until: w.kept.Since})
+	if got.Last != 7 || err != nil {
+		t.Errorf("fill has asked for %+v, %v; want the transactions up to 7", got, err)
 	}
 }
 

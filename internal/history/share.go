@@ -79,7 +79,7 @@ func shareSnapshot(dir string, files *datadir.Archive, runs []Run, r Request, ou
 	if i < 0 {
 		return r, errors.New("this history did not run then")
 	}
-	zxid, err := files.LogAt(runs[i].Since)
+	zxid, err := files.SnapshotAt(runs[i].Since)
 	if err != nil {
 		return r, err
 	}

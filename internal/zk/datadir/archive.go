@@ -113,6 +113,18 @@ func (a *Archive) LogAt(by time.Time) (znode.Zxid, error) {
 	return 0, nil
 }
 
+// SnapshotAt returns the zxid of the newest snapshot that precedes the log of LogAt, or 0. That log itself may follow
+// a jump of the zxids, because a transaction gets its time before it is applied, and from another server's clock.
+func (a *Archive) SnapshotAt(by time.Time) (znode.Zxid, error) {
+	log, err := a.LogAt(by)
+	for _, f := range slices.Backward(a.snapshots) {
+		if f.zxid <= log {
+			return f.zxid, err
+		}
+	}
+	return 0, err
+}
+
 // firstOf returns the first transaction of the first log that has one, or nil. It skips empty and damaged logs,
 // which a power failure can leave. The damage is reported when their transactions are read.
 func firstOf(logs []file) (first *datatree.Txn, err error) {
