@@ -198,16 +198,16 @@ func (d *drill) checkRecords() {
 	d.lists(d.servers[0], "hquorum snapshot inspect last.snap "+parent, d.tree)
 	now := d.moment()
 	for _, h := range d.servers {
-		d.lists(h, "hquorum tree "+parent+" --at "+now, d.tree)
+		d.lists(h, "hquorum tree --timeout 1m "+parent+" --at "+now, d.tree)
 		d.lists(h, "hquorum snapshot save --zk-data /var/lib/hquorum/history past.snap\n"+
 			"hquorum snapshot inspect past.snap "+parent, d.tree)
-		page, err := d.shell(h, "hquorum incident")
+		page, err := d.shell(h, "hquorum incident --timeout 1m")
 		if !strings.Contains(page, "At the end") || strings.Contains(page, "Cluster removed") {
 			d.Errorf("hquorum incident: got %s, %v; want a page about a cluster that has stayed", page, err)
 		}
 	}
 	if d.witness != nil {
-		d.lists(d.witness, "hquorum tree "+parent+" --at "+d.then, d.was)
+		d.lists(d.witness, "hquorum tree --timeout 1m "+parent+" --at "+d.then, d.was)
 	}
 }
 
