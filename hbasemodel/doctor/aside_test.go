@@ -14,7 +14,8 @@ func TestAdviceForOneBadMember(t *testing.T) {
 		member       hbasemodel.Member
 		rule, advice string
 	}{
-		"aside":            {hbasemodel.Member{Aside: true, Problem: aside, Unready: aside}, "Q2", "The other members serve"},
+		"aside": {hbasemodel.Member{Aside: true, Problem: aside, Unready: aside}, "Q2",
+			"The other members serve"},
 		"cut off":          {hbasemodel.Member{Problem: "serves no clients", Unready: "no"}, "Q2", "The member runs"},
 		"dead":             {hbasemodel.Member{Problem: "does not answer"}, "Q2", "Start the member"},
 		"slow disk":        {hbasemodel.Member{Up: true, DiskProblem: "slow", DiskFree: 70 << 30}, "Q5", "Keep"},

@@ -37,7 +37,7 @@ func Steps(s Server) string {
 	if len(s.Endpoints) == 0 {
 		return save + ", and restore that file (docs/etcd.md, A lost tree)"
 	}
-	prefix := shell.Quote(s.Prefix)
-	return save + ", and run `hquorum snapshot restore --etcd-endpoints " + shell.Quote(strings.Join(s.Endpoints, ",")) +
+	endpoints, prefix := shell.Quote(strings.Join(s.Endpoints, ",")), shell.Quote(s.Prefix)
+	return save + ", and run `hquorum snapshot restore --etcd-endpoints " + endpoints +
 		" --prefix " + prefix + " --force " + prefix + " tree.snap` with the server's other --etcd options"
 }

@@ -111,7 +111,8 @@ func (f *Facts) membersWithOutages() (all []hbasemodel.MemberEvent) {
 	}
 	for _, p := range f.merged(outages) {
 		all = append(all, hbasemodel.MemberEvent{
-			Time: p.From, Kind: hbasemodel.MemberOutage, LastedMs: p.Until.Sub(p.From).Milliseconds(), Reason: f.blame(p),
+			Time: p.From, Kind: hbasemodel.MemberOutage, LastedMs: p.Until.Sub(p.From).Milliseconds(),
+			Reason: f.blame(p),
 		})
 	}
 	return all

@@ -20,7 +20,8 @@ func TestAbsences(t *testing.T) {
 			{Time: minute(at + 5), Kind: hbasemodel.MemberUp, Member: name},
 		}
 	}
-	const outage, none, own = "1 outage, 5 min in all; not", "No outage on record; not", "This server served no client for 5"
+	const outage, none = "1 outage, 5 min in all; not", "No outage on record; not"
+	const own = "This server served no client for 5"
 	for name, c := range map[string]struct {
 		absences       servers
 		external       bool
@@ -34,10 +35,11 @@ func TestAbsences(t *testing.T) {
 		"cut off": {servers{"a": away, "b": nil, "c": nil}, false, missed("a", 10, false),
 			"No outage on record; this server served no client for 5 min", ""},
 		"nobody answers": {servers{"a": away}, false, nil, own, ""},
-		"rolling":        {servers{"a": down(10), "b": down(15), "c": down(20)}, false, missed("a", 10, true), none, ""},
-		"one is enough":  {servers{"a": nil, "b": down(10), "c": down(10)}, true, nil, none, ""},
-		"etcd is away":   {servers{"a": away, "b": away, "c": away}, true, nil, outage, "no writes"},
-		"a fourth one":   {servers{"a": away, "b": away, "c": away}, true, missed("d", 30, true), own, ""},
+		"rolling": {servers{"a": down(10), "b": down(15), "c": down(20)}, false,
+			missed("a", 10, true), none, ""},
+		"one is enough": {servers{"a": nil, "b": down(10), "c": down(10)}, true, nil, none, ""},
+		"etcd is away":  {servers{"a": away, "b": away, "c": away}, true, nil, outage, "no writes"},
+		"a fourth one":  {servers{"a": away, "b": away, "c": away}, true, missed("d", 30, true), own, ""},
 		"before a move": {servers{"a": down(10), "b": down(10)}, false,
 			events{{Time: minute(30), Kind: hbasemodel.MemberOutage, Command: "move"}}, none, ""},
 	} {

@@ -171,7 +171,8 @@ func (d *drill) checkLock() {
 	}
 	d.sync(d.holder)
 	if taken, ended := err == nil, d.holder.SessionID() != d.session; taken != d.sessionsEnd || ended != d.sessionsEnd {
-		d.Errorf("a rival got the lock: %t, and its holder's session has ended: %t; want %t", taken, ended, d.sessionsEnd)
+		d.Errorf("a rival got the lock: %t, and its holder's session has ended: %t; want %t",
+			taken, ended, d.sessionsEnd)
 	}
 }
 
