@@ -133,8 +133,11 @@ func writeForeignZnodes(s *set) {
 	s.deleteAsPrinted("D1", "SERVER", gone.String())
 	s.kill(s.victim)
 	s.diagnosed("R13", "`clear_deadservers`")
-	s.must(s.cluster.AwaitRecovery(s.ctx, spare))
-	s.stage("clear-dead")
+	s.must(s.await(spare, "the master to forget the server", func(context.Context) (bool, error) {
+		time.Sleep(3 * time.Second)
+		s.stage("clear-dead") // the master declines until it has recovered the server
+		return !strings.Contains(s.screen(), " R13 "), nil
+	}))
 	s.expectNone()
 }
 

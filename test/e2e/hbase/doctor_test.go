@@ -240,17 +240,32 @@ func (w *ward) killMaster() {
 	}
 }
 
+// restartAllBut restarts the other one of two region servers, and returns its new name.
+func (w *ward) restartAllBut(kept *peer.HBaseServer, keptName string) (name string) {
+	for _, s := range w.cluster.Alive() {
+		if s.Role == peer.RegionServer && s != kept {
+			w.terminate(s)
+			w.must(w.cluster.AwaitRecovery(w.ctx, spare))
+			_, err := w.cluster.StartAt(s.Role, s.Port)
+			w.must(err)
+		}
+	}
+	w.must(w.cluster.AwaitStatus(w.ctx, spare, "two region servers", func(s peer.Status) bool {
+		name = cmp.Or(slices.DeleteFunc(s.RegionServers, func(n string) bool { return n == keptName })...)
+		return name != ""
+	}))
+	return name
+}
+
 // losesNamespace leaves hbase:namespace on a dead server, whose WALs are deleted with the master's data. That
 // destroys the unflushed rows of the table.
 func (w *ward) losesNamespace() {
-	meta, _ := w.region("hbase:meta")
-	status, err := w.client.Status(w.ctx)
-	w.must(err)
-	otherName := status.RegionServers[1-slices.Index(status.RegionServers, meta.Server)]
-	other, err := w.cluster.ByName(otherName)
-	w.must(err)
+	meta, other := w.region("hbase:meta")
+	otherName := meta.Server
+	keeperName := w.restartAllBut(other, otherName) // so that it knows none of the first procedure IDs
+	w.stage("drain", otherName, keeperName)
 	w.writeFlushedRows()
-	w.stage("drain", otherName, meta.Server)
+	w.stage("drain", otherName, keeperName)
 	namespace, _ := w.region("hbase:namespace")
 	halves, err := w.client.Regions(w.ctx, table)
 	w.must(err)
@@ -324,7 +339,7 @@ func (w *ward) hangs() {
 	w.must(server.Signal(syscall.SIGSTOP))
 	address := fmt.Sprint("localhost:", server.Port)
 	w.expect(time.Now(), time.Minute, "C1", address+" holds its session")
-	w.shows([]string{"locate", table, "row"}, "not answering")
+	w.shows([]string{"locate", table, "0"}, "not answering")
 	moving, cancel := context.WithTimeout(w.ctx, time.Second)
 	defer cancel()
 	_ = w.client.Move(moving, rows.Encoded, meta.Server) // it cannot finish
