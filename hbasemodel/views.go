@@ -56,8 +56,9 @@ func (m *Model) Snapshot(parent string) (*Snapshot, error) {
 	return read(m, parent, func(c *cluster, o Observed) *Snapshot {
 		return &Snapshot{
 			Cluster: c.view(o), Masters: c.masters(o), RegionServers: c.servers.view(o), Draining: c.draining.view(o),
-			Meta: c.metaRows(o), Tables: c.tableStates(o), Namespaces: c.namespaceRows(o), Replication: c.replication(o),
-			Switches: c.switchRows(o), SplitTasks: c.splits.view(o), Procedures: c.procedures.view(o),
+			Meta: c.metaRows(o), Tables: c.tableStates(o), Namespaces: c.namespaceRows(o),
+			Replication: c.replication(o),
+			Switches:    c.switchRows(o), SplitTasks: c.splits.view(o), Procedures: c.procedures.view(o),
 			Maintenance: c.maintenance.view(o), Security: c.security(o), Groups: c.groups.view(o),
 			Transitions: c.transitions.view(o), TableLocks: c.locks.view(o), RecoveringRegions: c.recovering.view(o),
 			Departures: c.departures(o), Terms: c.terms(o), Sizes: c.sizes(o), Probes: c.history.probes,

@@ -26,7 +26,8 @@ func (s *Server) Parts() parts.Parts {
 		Store: s.store, Replica: s.replica, Noted: s.cfg.Noted, Words: s.words, Withhold: s.withheld.set, Log: s.log,
 		Lost: s.checks.lost.get, Losses: s.losses, Disputants: s.disputants, Retired: s.retired,
 		HistoryProblem: s.history.Problem,
-		Suspended: s.suspended, StepAside: s.aside.set, Aside: s.aside.get, Delays: s.delays, Posted: s.Notes().posted,
+		Suspended:      s.suspended, StepAside: s.aside.set, Aside: s.aside.get,
+		Delays: s.delays, Posted: s.Notes().posted,
 	}
 }
 

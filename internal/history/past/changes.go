@@ -20,7 +20,9 @@ var _ hbasemodel.Historian = (*Quorum)(nil)
 
 // Changes implements hbasemodel.Historian. It reports changes up to the point that q shows, and reads the files
 // again to do so. Call it only after Follow has reached that point.
-func (q *Quorum) Changes(ctx context.Context, of hbasemodel.Changed, each func(hbasemodel.Change)) (since time.Time, err error) {
+func (q *Quorum) Changes(
+	ctx context.Context, of hbasemodel.Changed, each func(hbasemodel.Change),
+) (since time.Time, err error) {
 	if err := znode.Path(of.Path).Validate(); err != nil {
 		return since, fmt.Errorf("%q: %w: %w", of.Path, hbasemodel.ErrBadPath, err)
 	}
@@ -112,7 +114,10 @@ func (h *historian) apply(txn *datatree.Txn) {
 		if !is || !h.wants(c.Path) {
 			continue
 		}
-		change := hbasemodel.Change{Kind: kind, Time: time.UnixMilli(txn.Time), Zxid: int64(txn.Zxid), Session: hbasemodel.SessionID(txn.Session), Address: client.Address, User: client.User, Owned: owned}
+		change := hbasemodel.Change{
+			Kind: kind, Time: time.UnixMilli(txn.Time), Zxid: int64(txn.Zxid),
+			Session: hbasemodel.SessionID(txn.Session), Address: client.Address, User: client.User, Owned: owned,
+		}
 		if c.Old != nil {
 			change.Before = withoutChildren(c.Path, c.Old)
 		}

@@ -111,7 +111,9 @@ func (r *replay) begin(at time.Time) {
 	r.publishAll()
 	r.publishLeft(at)
 	r.begun, r.pace = true, pace{began: at, end: r.q.end, readyAt: at, changed: at}
-	r.outages = slices.DeleteFunc(r.outages, func(o hbasemodel.Outage) bool { return !o.Until.IsZero() && o.Until.Before(at) })
+	r.outages = slices.DeleteFunc(r.outages, func(o hbasemodel.Outage) bool {
+		return !o.Until.IsZero() && o.Until.Before(at)
+	})
 	r.ready(at)
 	if sink, wants := r.sink.(hbasemodel.OutageSink); wants && r.skipped.Before(at) && !r.skipped.IsZero() {
 		sink.Outage(hbasemodel.Outage{From: r.skipped, Until: at, Skipped: true})

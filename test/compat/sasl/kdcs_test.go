@@ -79,7 +79,8 @@ func TestTwoKDCs(t *testing.T) {
 	}
 
 	err = logIn(confOfTwo(t, silent, lagging, ""), write(t, t.TempDir(), "copy", string(content)))
-	if !errors.Is(err, krb.ErrKDC) || !strings.Contains(err.Error(), silent) || !strings.Contains(err.Error(), lagging) {
+	if !errors.Is(err, krb.ErrKDC) || !strings.Contains(err.Error(), silent) ||
+		!strings.Contains(err.Error(), lagging) {
 		t.Errorf("with a silent primary: got %v, want an unconfirmed refusal that names both KDCs", err)
 	}
 
