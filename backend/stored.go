@@ -11,8 +11,8 @@ import (
 	"github.com/hquorum/hquorum/shim/store"
 )
 
-// Stored reads the database of a stopped embedded etcd. It does not see writes that are only in etcd's WAL or in the
-// journal.
+// Stored reads the database of a stopped embedded etcd. It does not see writes that are only in the journal, and after
+// a crash it may miss the last ones in etcd's WAL.
 type Stored struct {
 	Dir    string // EmbeddedConfig.Dir
 	Prefix string

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"crypto/rand"
 	"net/url"
+	"time"
 
 	"github.com/rs/zerolog"
 	"go.etcd.io/etcd/client/pkg/v3/transport"
@@ -44,6 +45,8 @@ type Config struct {
 	Journal bool
 	// Cluster is nil for an etcd that is alone, and has no port.
 	Cluster *Cluster
+	// Flush, if set, returns how long a flush of Dir's disk takes now. It decides how often the database is committed.
+	Flush func() time.Duration
 	// Survive makes this member the only one of its cluster.
 	Survive bool
 	// MaySend, if set, is asked before a raft snapshot is completed. If it says no, the receiver installs nothing.
@@ -77,6 +80,9 @@ func (c Config) etcdConfig() *embed.Config {
 	cfg.MaxRequestBytes = uint(max(embeddedBytes, 2*c.MaxBuffer))
 	cfg.UnsafeNoFsync = c.UnsafeNoSync
 	cfg.ForceNewCluster = c.Survive
+	if c.Flush != nil {
+		cfg.BackendBatchInterval = maxCommitInterval
+	}
 	if c.Cluster == nil {
 		configureAlone(cfg)
 	} else {

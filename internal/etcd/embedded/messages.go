@@ -11,7 +11,8 @@ import (
 
 // logFilter keeps etcd's log to what an operator needs.
 var logFilter = zaplog.Filter{
-	Quiet: quiet, Debug: explained, Summed: "took too long",
+	Quiet: quiet, Debug: explained,
+	Summed: []string{"took too long", "slow fdatasync", "read index"},
 	Errors: []string{etcderrors.ErrCanceled.Error(), etcderrors.ErrStopped.Error(), tooEarly},
 }
 
@@ -58,6 +59,9 @@ const closingFailed = "failed to close Raft storage"
 // snapshotSent is the message that etcd logs after it has streamed its database to a lagging member, and before
 // it ends the stream. The receiver installs nothing until the stream ends.
 const snapshotSent = "sent database snapshot to writer"
+
+// closingReplaced is the message that etcd logs before it closes a database that the leader's has replaced.
+const closingReplaced = "closing old backend file"
 
 // discoveryFailed is in the errors of a start at which etcd's discovery protocol has failed.
 const discoveryFailed = "discovery"

@@ -39,7 +39,8 @@ func TestMessagesAreEtcds(t *testing.T) {
 		t.Fatalf("found %d texts in messages.go; want all of them", len(ours))
 	}
 	for _, text := range ours {
-		whole := quiet[text] || explained[text] || text == closingFailed || text == snapshotSent
+		whole := quiet[text] || explained[text] ||
+			slices.Contains([]string{closingFailed, snapshotSent, closingReplaced}, text)
 		if !slices.ContainsFunc(theirs, func(s string) bool {
 			return s == text || !whole &&
 				strings.Contains(s, text)

@@ -32,6 +32,7 @@ type Server struct {
 	etcd    *embed.Etcd
 	server  *etcdserver.EtcdServer
 	crashes *crashes
+	commits *commits
 	kv      *direct
 	stopped chan struct{} // closed when it has stopped or crashed
 }
@@ -50,9 +51,10 @@ const handoverTimeout = time.Second
 func Start(ctx context.Context, config Config) (*Server, error) {
 	c, cfg := &crashes{happened: make(chan struct{})}, config.etcdConfig()
 	gate := &snapshotGate{Core: zapcore.NewNopCore(), maySend: config.MaySend}
+	database := &commits{Core: zapcore.NewNopCore(), flush: config.Flush}
 	zapped := zaplog.New(config.Log, zapcore.WarnLevel, logFilter).WithOptions(zap.WithPanicHook(c),
 		zap.WithFatalHook(c),
-		zap.WrapCore(func(own zapcore.Core) zapcore.Core { return zapcore.NewTee(gate, own) }))
+		zap.WrapCore(func(own zapcore.Core) zapcore.Core { return zapcore.NewTee(gate, database, own) }))
 	cfg.ZapLoggerBuilder = embed.NewZapLoggerBuilder(zapped)
 	type outcome struct {
 		etcd *embed.Etcd
@@ -93,9 +95,13 @@ func Start(ctx context.Context, config Config) (*Server, error) {
 	}
 	s := &Server{
 		etcd: o.etcd, server: o.etcd.Server, crashes: c, kv: newDirect(o.etcd.Server, c), stopped: make(chan struct{}),
+		commits: database,
 	}
 	gate.server.Store(s)
 	go s.awaitStop()
+	if config.Flush != nil {
+		s.server.GoAttach(s.commitRegularly)
+	}
 	return s, nil
 }
 

@@ -89,15 +89,21 @@ func (e raftEntry) decode() *pb.InternalRaftRequest {
 	return r
 }
 
-// mayWrite reports whether the entry may put a key or change the members. etcd's own entries, such as the one that sets
+// mayWrite reports whether the entry may change a key or the members. etcd's own entries, such as the one that sets
 // the cluster's version, do neither.
 func (e raftEntry) mayWrite() bool { return e.kind != raftpb.EntryNormal || asTxn(e.decode()) != nil }
 
 func asTxn(r *pb.InternalRaftRequest) *pb.TxnRequest {
-	if r.Put != nil {
-		return &pb.TxnRequest{Success: []*pb.RequestOp{{Request: &pb.RequestOp_RequestPut{RequestPut: r.Put}}}}
+	var op pb.RequestOp
+	switch {
+	case r.Put != nil:
+		op.Request = &pb.RequestOp_RequestPut{RequestPut: r.Put}
+	case r.DeleteRange != nil:
+		op.Request = &pb.RequestOp_RequestDeleteRange{RequestDeleteRange: r.DeleteRange}
+	default:
+		return r.Txn
 	}
-	return r.Txn
+	return &pb.TxnRequest{Success: []*pb.RequestOp{&op}}
 }
 
 // hasPlainPuts reports whether lastPut can recognise all puts of a transaction.
@@ -139,11 +145,10 @@ func (d *database) lacks(r *pb.InternalRaftRequest) bool {
 	}
 	puts := false
 	for _, op := range txn.GetSuccess() {
-		put := op.GetRequestPut()
-		if op.GetRequestRange() != nil || put.GetLease() != 0 && !d.leases[uint64(put.Lease)] {
+		if op.GetRequestRange() != nil || d.lacksLease(op) {
 			return false // it may have failed
 		}
-		puts = puts || put != nil
+		puts = puts || op.GetRequestPut() != nil
 	}
 	return puts
 }

@@ -48,7 +48,7 @@ func (f *Files) Key(name string) Key {
 	return Key{}
 }
 
-// Keys returns the keys that exist, sorted by name. It does not see writes that are only in the WAL.
+// Keys returns the keys that exist, sorted by name. It includes the writes that the WAL knows to be committed.
 func (f *Files) Keys() []Key {
 	keys := make([]Key, 0, len(f.db.keys))
 	for name := range f.db.keys {
@@ -114,13 +114,8 @@ func (e raftEntry) removes(id uint64) bool {
 		change.GetType() == raftpb.ConfChangeRemoveNode && change.GetNodeId() == id
 }
 
-// Revision returns the revision of the database.
-func (f *Files) Revision() int64 {
-	if len(f.db.revisions) == 0 {
-		return 1
-	}
-	return int64(f.db.revisions[len(f.db.revisions)-1].main)
-}
+// Revision returns the revision of Keys.
+func (f *Files) Revision() int64 { return int64(f.db.revision) }
 
 // Committed returns the index up to which etcd will replay its WAL without asking another member. It is 0 if the
 // database has all these entries.

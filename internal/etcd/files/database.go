@@ -27,9 +27,10 @@ type database struct {
 	removed   map[uint64]bool
 	leases    map[uint64]bool
 	alarmed   bool
-	compacted uint64 // history may be missing up to this revision
-	finished  uint64 // the compaction is complete up to this revision
-	revisions []revision
+	compacted uint64               // history may be missing up to this revision
+	finished  uint64               // the compaction is complete up to this revision
+	revisions []revision           // those in the file
+	revision  uint64               // the current one
 	keys      map[string]*revision // the keys that exist now
 	buckets   map[string]bool
 }
@@ -38,7 +39,7 @@ type database struct {
 func readDatabase(m *mappedFiles, name string) (*database, error) {
 	d := &database{
 		members: map[uint64]*membership.Member{}, removed: map[uint64]bool{}, leases: map[uint64]bool{},
-		keys: map[string]*revision{}, buckets: map[string]bool{},
+		keys: map[string]*revision{}, buckets: map[string]bool{}, revision: 1,
 	}
 	file, _, err := m.open(name)
 	if errors.Is(err, fs.ErrNotExist) || err == nil && len(file) == 0 {

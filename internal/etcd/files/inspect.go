@@ -59,7 +59,11 @@ func (f *Files) read(m *mappedFiles) (err error) {
 			return err
 		}
 	}
-	return f.compare()
+	if err := f.compare(); err != nil {
+		return err
+	}
+	f.replay()
+	return nil
 }
 
 // databaseIsTiny reports whether the database has no more than the four pages of a new bbolt file.

@@ -81,10 +81,7 @@ func (f *Files) advanceWAL() error {
 	if applied.term > f.log.term { // that term already has a leader, so vote for nobody else in it
 		state.Term, state.Vote = new(applied.term), new(f.log.member)
 	}
-	w, err := f.openWAL()
-	if errors.Is(err, io.ErrUnexpectedEOF) && wal.Repair(zap.NewNop(), walDir(f.dir)) {
-		w, err = f.openWAL()
-	}
+	w, err := f.mendWAL()
 	if err != nil {
 		return err
 	}
@@ -93,6 +90,26 @@ func (f *Files) advanceWAL() error {
 		err = w.Save(state, nil)
 	}
 	return errors.Join(err, w.Close())
+}
+
+// CommitAll marks all entries of the WAL as committed, for a member that will go on alone. etcd would drop the last
+// ones, although they may have been acknowledged: the WAL records a commit only together with the next entry.
+func (f *Files) CommitAll() error {
+	w, err := f.mendWAL()
+	if err != nil {
+		return err
+	}
+	state := &raftpb.HardState{Term: new(f.log.term), Vote: new(f.log.vote), Commit: new(f.log.lastIndex())}
+	return errors.Join(w.Save(state, nil), w.Close(), f.log.restoreLength())
+}
+
+// mendWAL is openWAL for a WAL whose last record may be torn.
+func (f *Files) mendWAL() (*wal.WAL, error) {
+	w, err := f.openWAL()
+	if errors.Is(err, io.ErrUnexpectedEOF) && wal.Repair(zap.NewNop(), walDir(f.dir)) {
+		return f.openWAL()
+	}
+	return w, err
 }
 
 // openWAL opens the WAL for writing.

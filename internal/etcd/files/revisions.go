@@ -56,6 +56,7 @@ func (d *database) checkRevisions() error {
 			d.keys[string(r.key)] = r
 		}
 	}
+	d.revision = last.main
 	if d.finished > d.compacted || d.compacted > last.main {
 		return fmt.Errorf("it is compacted up to revision %d, and ends with %d", max(d.finished, d.compacted), last.main)
 	}

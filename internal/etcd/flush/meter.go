@@ -18,8 +18,8 @@ import (
 
 const (
 	flushInterval = time.Second
-	// A disk is slow if most of the last flushSamples flushes took minSlowFlush or longer. A healthy disk takes
-	// milliseconds, and etcd's leader should send a heartbeat every 250 ms.
+	// A disk is slow if most of the last flushSamples flushes took minSlowFlush or longer, and until they take half
+	// of that. A healthy disk takes milliseconds, and etcd's leader should send a heartbeat every 250 ms.
 	flushSamples = 5
 	minSlowFlush = patience.Slow
 	// flushTimeout is how long a single flush may take before the disk counts as hung.
@@ -56,6 +56,8 @@ type Meter struct {
 	took   []time.Duration // the last flushSamples flushes
 	began  time.Time       // start of the current flush, or zero
 	failed error
+	usual  time.Duration // the median of took
+	slow   bool
 }
 
 // Run measures until ctx ends.
@@ -92,15 +94,14 @@ func (f *Meter) end(now time.Time, err error) {
 	f.took = append(f.took[max(len(f.took)-flushSamples+1, 0):], now.Sub(f.began))
 	f.delays.Observe(now.Sub(f.began))
 	f.began, f.failed = time.Time{}, err
+	f.usual = slices.Sorted(slices.Values(f.took))[len(f.took)/2]
+	f.slow = len(f.took) == flushSamples && f.usual >= minSlowFlush || f.slow && f.usual >= minSlowFlush/2
 }
 
 func (f *Meter) state(now time.Time) Disk {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	d := Disk{Dir: f.dir}
-	if len(f.took) > 0 {
-		d.Flush = slices.Sorted(slices.Values(f.took))[len(f.took)/2]
-	}
+	d := Disk{Dir: f.dir, Flush: f.usual}
 	switch pending := now.Sub(f.began); {
 	case !f.began.IsZero() && pending >= flushTimeout:
 		d.Flush = pending
@@ -108,7 +109,7 @@ func (f *Meter) state(now time.Time) Disk {
 			pending.Round(time.Second))
 	case f.failed != nil:
 		d.Problem = fmt.Errorf("the disk of %s cannot be written: %w", f.dir, f.failed)
-	case len(f.took) == flushSamples && d.Flush >= minSlowFlush:
+	case f.slow:
 		d.Problem = fmt.Errorf("the disk of %s is slow: a flush takes %v", f.dir, d.Flush.Round(time.Millisecond))
 	}
 	return d
@@ -126,6 +127,19 @@ func (f *Meter) Slowest() time.Duration {
 		return slices.Max(f.took)
 	}
 	return max(slices.Max(f.took), time.Since(f.began))
+}
+
+// Latest returns the duration of the last flush, or of the current one if that is longer. It rises and falls at once.
+func (f *Meter) Latest() (took time.Duration) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if len(f.took) > 0 {
+		took = f.took[len(f.took)-1]
+	}
+	if f.began.IsZero() {
+		return took
+	}
+	return max(took, time.Since(f.began))
 }
 
 // Delays returns for how long the disk has been slow lately. A flush that is still waiting counts in full.

@@ -7,7 +7,7 @@ import (
 )
 
 func TestFlushMeter(t *testing.T) {
-	const fast, slow = time.Millisecond, 600 * time.Millisecond
+	const fast, fair, slow = time.Millisecond, 200 * time.Millisecond, 600 * time.Millisecond
 	for _, test := range []struct {
 		flushes []time.Duration
 		pending time.Duration
@@ -17,6 +17,8 @@ func TestFlushMeter(t *testing.T) {
 		{[]time.Duration{fast, slow, fast, slow, fast}, time.Second, ""},
 		{[]time.Duration{fast, fast, slow, slow, slow}, 0, "the disk of /d is slow: a flush takes 600ms"},
 		{[]time.Duration{slow, slow, slow, slow, slow, fast, fast, fast}, 0, ""},
+		{[]time.Duration{slow, slow, fair, fair, fair}, 0, ""},
+		{[]time.Duration{slow, slow, slow, fair, fair, fair}, 0, "the disk of /d is slow: a flush takes 200ms"},
 		{nil, 5 * time.Second, "the disk of /d hangs: a flush has been waiting for 5s"},
 	} {
 		f, now := &Meter{dir: "/d"}, time.Now()

@@ -1,6 +1,7 @@
 package zaplog
 
 import (
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -23,7 +24,8 @@ func (s summing) With(fields []zapcore.Field) zapcore.Core {
 }
 
 func (s summing) Check(entry zapcore.Entry, checked *zapcore.CheckedEntry) *zapcore.CheckedEntry {
-	if entry.Level == zapcore.WarnLevel && strings.Contains(entry.Message, s.sum.words) {
+	has := func(words string) bool { return strings.Contains(entry.Message, words) }
+	if entry.Level == zapcore.WarnLevel && slices.ContainsFunc(s.sum.words, has) {
 		return checked.AddCore(entry, s)
 	}
 	return s.Core.Check(entry, checked)
@@ -46,7 +48,7 @@ func (s summing) Sync() error {
 
 // sum counts the warnings that contain some words. A series ends with an interval that has none.
 type sum struct {
-	words string
+	words []string
 	log   zerolog.Logger
 
 	mu      sync.Mutex
@@ -75,7 +77,7 @@ func (s *sum) report() {
 		if s.longest > 0 {
 			line = line.Stringer("longest", s.longest.Round(time.Millisecond))
 		}
-		line.Msgf("more of etcd's work %s in the last %.0f min", s.words, sumInterval.Minutes())
+		line.Msgf("more of etcd's work took too long in the last %.0f min", sumInterval.Minutes())
 		s.count, s.longest = 0, 0
 		s.timer.Reset(sumInterval)
 	case s.timer != nil:

@@ -17,7 +17,7 @@ import (
 // member with a wrong certificate is refused dozens of times a second.
 func New(log zerolog.Logger, least zapcore.Level, f Filter) *zap.Logger {
 	core := zapcore.NewSamplerWithOptions(bridge{least, f, log}, 10*time.Second, 10, 0)
-	if f.Summed != "" {
+	if len(f.Summed) > 0 {
 		core = summing{core, &sum{words: f.Summed, log: log}}
 	}
 	return zap.New(core)
@@ -28,7 +28,7 @@ type Filter struct {
 	Quiet  map[string]bool // messages that are dropped
 	Debug  map[string]bool // messages that are logged at debug level
 	Errors []string        // messages are dropped if their error ends with one of these
-	Summed string          // warnings that contain these words are summed up
+	Summed []string        // warnings about slow work, which contain one of these, are summed up
 }
 
 func (f Filter) drops(err string) bool {

@@ -45,7 +45,8 @@ func TestLogOfTheSame(t *testing.T) {
 func TestSlowWorkIsSummedUp(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var out strings.Builder
-		log := New(zerolog.New(zerolog.SyncWriter(&out)), zapcore.WarnLevel, Filter{Summed: "took too long"})
+		filter := Filter{Summed: []string{"slow fdatasync", "took too long"}}
+		log := New(zerolog.New(zerolog.SyncWriter(&out)), zapcore.WarnLevel, filter)
 		expect := func(lines int, part string) {
 			t.Helper()
 			synctest.Wait()

@@ -58,6 +58,9 @@ func Survive(ctx context.Context, c Config) (err error) {
 	if _, err := c.Dir.Prepare(); err != nil {
 		return err
 	}
+	if err := c.Dir.Inspect((*files.Files).CommitAll); err != nil {
+		return err
+	}
 	if err := c.Dir.Reinstate(); err != nil {
 		return err
 	}

@@ -137,7 +137,9 @@ func (m *member) prove(ctx context.Context) (state, error) {
 
 // start starts etcd, and lets the other members' etcds reach it.
 func (m *member) start(ctx context.Context) (state, error) {
-	e, err := embedded.Start(ctx, m.etcdConfig(m.cluster, m.checker))
+	config := m.etcdConfig(m.cluster, m.checker)
+	config.Flush = m.disk.Latest
+	e, err := embedded.Start(ctx, config)
 	if err != nil {
 		if m.data != nil || m.discovers() || errors.As(err, new(fault.Crash)) {
 			return nil, embedded.StartError(m.Dir.Etcd(), err)

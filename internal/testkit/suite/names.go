@@ -40,6 +40,7 @@ const (
 	Disks          Name = "disks"           // power cuts, and damage while servers run
 	Flips          Name = "flips"           // flipped bits and truncated files
 	Copies         Name = "copies"          // copied, restored and wiped disks
+	RareCommits    Name = "rare-commits"    // copies and power cuts, with databases as old as on slow disks
 	Recovery       Name = "recovery"        // the manual's backups and recoveries, as its pages print them
 	Robust         Name = "robust"          // random faults under load, with a judge
 	Seeds          Name = "seeds"           // many seeds of the simulation and the elections

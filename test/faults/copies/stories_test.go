@@ -22,7 +22,7 @@ const (
 // TestTwoRestored restores two members twice. The third one's writes survive if it starts with them. If it starts
 // later, it reports them as lost.
 func TestTwoRestored(t *testing.T) {
-	suite.In(t, suite.Copies, suite.Sample)
+	suite.In(t, suite.Copies, suite.RareCommits, suite.Sample)
 	t.Parallel()
 	q := start(t)
 	a, b, c := q.members[0], q.members[1], q.members[2]
@@ -32,8 +32,7 @@ func TestTwoRestored(t *testing.T) {
 	q.whole()
 	q.create(a, "/today")
 	goBack := func() {
-		q.check(a.Terminate(20 * time.Second))
-		q.each(kill, b, c)
+		q.each(kill, a, b, c)
 		q.restore(b, oldB)
 		q.restore(c, oldC)
 	}
@@ -62,7 +61,7 @@ func TestTwoRestored(t *testing.T) {
 
 // TestRestoredBesideRunning restores two members so quickly that the third still believes in its leader.
 func TestRestoredBesideRunning(t *testing.T) {
-	suite.In(t, suite.Copies)
+	suite.In(t, suite.Copies, suite.RareCommits)
 	t.Parallel()
 	q := start(t)
 	old := map[*peer.Hquorum]string{}
@@ -86,7 +85,7 @@ func TestRestoredBesideRunning(t *testing.T) {
 // TestOneMemberHeals gives a follower an old disk, the disk of another member, and a disk that it has missed for one
 // start. It must replace itself each time, without a supervisor.
 func TestOneMemberHeals(t *testing.T) {
-	suite.In(t, suite.Copies, suite.Sample)
+	suite.In(t, suite.Copies, suite.RareCommits, suite.Sample)
 	t.Parallel()
 	q := start(t)
 	leader, followers := q.whole()
@@ -120,7 +119,7 @@ func TestOneMemberHeals(t *testing.T) {
 // TestRefusedDataWaitsForAnswers starts a member whose data raft has refused, while the others are too slow to answer.
 // If it tried that data again, the same leader would end its process again.
 func TestRefusedDataWaitsForAnswers(t *testing.T) {
-	suite.In(t, suite.Copies)
+	suite.In(t, suite.Copies, suite.RareCommits)
 	t.Parallel()
 	q := start(t)
 	leader, followers := q.whole()
@@ -138,7 +137,7 @@ func TestRefusedDataWaitsForAnswers(t *testing.T) {
 // TestSurvivorAndClones follows one member's disk: it survives alone, its former peers return, and it is then cloned
 // to make three again.
 func TestSurvivorAndClones(t *testing.T) {
-	suite.In(t, suite.Copies)
+	suite.In(t, suite.Copies, suite.RareCommits)
 	t.Parallel()
 	q := start(t)
 	a, b, c := q.members[0], q.members[1], q.members[2]
@@ -173,7 +172,7 @@ func TestSurvivorAndClones(t *testing.T) {
 // TestOtherLists runs a clone with a list of its own, an empty server in nobody's list, and then that server in place
 // of a lost member.
 func TestOtherLists(t *testing.T) {
-	suite.In(t, suite.Copies)
+	suite.In(t, suite.Copies, suite.RareCommits)
 	t.Parallel()
 	q := start(t)
 	a, b, c := q.members[0], q.members[1], q.members[2]

@@ -6,6 +6,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/go-zookeeper/zk"
+
 	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
@@ -32,7 +34,7 @@ func (q quorum) survive(m *peer.Hquorum) {
 
 // TestCloneStartsFirst starts a survivor while a clone of its disk is starting.
 func TestCloneStartsFirst(t *testing.T) {
-	suite.In(t, suite.Copies)
+	suite.In(t, suite.Copies, suite.RareCommits)
 	t.Parallel()
 	race(t, func(q quorum, delay time.Duration) {
 		a, b, c := q.members[0], q.members[1], q.members[2]
@@ -56,7 +58,7 @@ func TestCloneStartsFirst(t *testing.T) {
 // TestSurvivorMoves starts an empty server at a survivor's former address, while another new member is replaying the
 // part of the log in which the survivor still had that address.
 func TestSurvivorMoves(t *testing.T) {
-	suite.In(t, suite.Copies)
+	suite.In(t, suite.Copies, suite.RareCommits)
 	t.Parallel()
 	race(t, func(q quorum, delay time.Duration) {
 		a, b, c := q.members[0], q.members[1], q.members[2]
@@ -82,7 +84,7 @@ func TestSurvivorMoves(t *testing.T) {
 // TestRehearsedSurvival runs `member survive` on one member while the others serve. It must not take over when they
 // fall silent later.
 func TestRehearsedSurvival(t *testing.T) {
-	suite.In(t, suite.Copies)
+	suite.In(t, suite.Copies, suite.RareCommits)
 	t.Parallel()
 	q := start(t)
 	a, b, c := q.members[0], q.members[1], q.members[2]
@@ -106,7 +108,7 @@ func TestRehearsedSurvival(t *testing.T) {
 // TestUnseenSurvivorWins starts a survivor while the others are frozen. Their later writes must be reported as lost,
 // and must still be on their disks.
 func TestUnseenSurvivorWins(t *testing.T) {
-	suite.In(t, suite.Copies)
+	suite.In(t, suite.Copies, suite.RareCommits)
 	t.Parallel()
 	q := start(t)
 	a, b, c := q.members[0], q.members[1], q.members[2]
@@ -125,4 +127,19 @@ func TestUnseenSurvivorWins(t *testing.T) {
 	q.each(launch, a, b, c)
 	q.whole()
 	q.has("/new", true)
+}
+
+// TestSurvivorKeepsLastWrite kills all members right after a write, whose commit no WAL has recorded yet.
+func TestSurvivorKeepsLastWrite(t *testing.T) {
+	suite.In(t, suite.Copies, suite.RareCommits)
+	t.Parallel()
+	q := start(t)
+	leader, followers := q.whole()
+	_, err := peer.Client(q, leader.Addr(), time.Minute).Create("/last", nil, 0, zk.WorldACL(zk.PermAll))
+	q.check(err, leader.Kill(), leader.Command(t.Context(), "check", "--data-dir", leader.DataDir()))
+	q.survive(leader)
+	q.each(wipe, followers...)
+	q.each(launch, q.members...)
+	q.whole()
+	q.has("/last", true)
 }

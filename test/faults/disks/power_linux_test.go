@@ -64,7 +64,7 @@ func TestCacheIsLost(t *testing.T) {
 // TestPowerCuts cuts the power of all servers while clients write, while the servers recover, and during their
 // very first start. They must start without help, have every acknowledged write, and answer from their history.
 func TestPowerCuts(t *testing.T) {
-	suite.In(t, suite.Disks)
+	suite.In(t, suite.Disks, suite.RareCommits)
 	needLoopDevices(t)
 	if err := peer.EnsureProgram(t.Context(), nil, "mkfs.xfs", "xfsprogs"); err != nil {
 		t.Fatal(err)

@@ -1,0 +1,70 @@
+package embedded
+
+import (
+	"reflect"
+	"sync"
+	"time"
+
+	"go.uber.org/zap/zapcore"
+
+	"github.com/hquorum/hquorum/internal/member/founding"
+)
+
+// Raft's log makes a write durable. A commit of the database takes two more flushes, during which etcd applies nothing.
+// So the slower a member's disk is, the less often it commits.
+const (
+	flushesPerCommit  = 100
+	minCommitInterval = 100 * time.Millisecond // etcd's default
+	maxCommitInterval = time.Minute            // etcd's own timer keeps this
+)
+
+// commits is the state of commitRegularly. It is a zapcore.Core, because only etcd's log tells when it closes a
+// database that the leader's snapshot has replaced. A commit after that would be fatal.
+type commits struct {
+	zapcore.Core
+	flush func() time.Duration
+	mu    sync.Mutex // held during a commit
+}
+
+// commitRegularly runs until s stops. A change of the members does not wait, because package files does not replay it.
+func (s *Server) commitRegularly() {
+	var (
+		index   uint64
+		members []founding.Member
+		last    time.Time
+	)
+	for timer := time.NewTimer(minCommitInterval); ; timer.Reset(minCommitInterval) {
+		select {
+		case <-s.server.StoppingNotify():
+			return
+		case <-timer.C:
+		}
+		due := time.Since(last) >= flushesPerCommit*s.commits.flush()
+		if s.Applied() != index && (due || !reflect.DeepEqual(s.Members(), members)) {
+			index, members = s.Applied(), s.Members()
+			s.commit()
+			last = time.Now()
+		}
+	}
+}
+
+func (s *Server) commit() {
+	s.commits.mu.Lock()
+	defer s.commits.mu.Unlock()
+	s.server.Backend().ForceCommit()
+}
+
+// With implements zapcore.Core.
+func (c *commits) With([]zapcore.Field) zapcore.Core { return c }
+
+// Enabled implements zapcore.Core.
+func (c *commits) Enabled(level zapcore.Level) bool { return level == zapcore.InfoLevel }
+
+// Check implements zapcore.Core. It keeps a replaced database open until the current commit has ended.
+func (c *commits) Check(entry zapcore.Entry, checked *zapcore.CheckedEntry) *zapcore.CheckedEntry {
+	if entry.Message == closingReplaced {
+		c.mu.Lock()
+		defer c.mu.Unlock()
+	}
+	return checked
+}
