@@ -83,6 +83,7 @@ bench.machines = $(MEASURE) ./faults/machines -run '^$$' -bench Cost -benchtime 
 bench.observers = $(MEASURE) ./faults/observers -run '^$$' -bench Cost -benchtime 1x
 bench.availability = TEST_SUITE=availability $(MEASURE) ./faults/availability -parallel 2 -compare \
   -run 'TestTroubles/$(CASES)'
+bench.disks = TEST_SUITE=availability $(MEASURE) ./faults/availability -compare -run 'TestSlowDisks/$(CASES)'
 bench.parts = go test ./shim/... ./internal/shim/... ./hbasemodel/... ./lookout ./api ./dashboard \
   -run '^$$' -bench . -benchmem
 NAME := one

@@ -57,10 +57,13 @@ func storageFailing(m *hbasemodel.Membership, _ time.Time) []finding {
 // notReady reports the failures of `hquorum health` whose cause no other rule names.
 func notReady(m *hbasemodel.Membership, _ time.Time) (all []finding) {
 	someReady := slices.ContainsFunc(m.Members, func(m hbasemodel.Member) bool { return m.Up && m.Unready == "" })
+	slowEtcd := slices.ContainsFunc(m.Etcd, func(e hbasemodel.EtcdMember) bool { return e.DiskProblem != "" })
 	for _, member := range m.Members {
+		// On slow disks, late answers come and go. They are no news until the member disconnects its clients.
+		onlySlow := (slowEtcd || member.DiskProblem != "") && member.Problem == "" && !member.Standby
 		named := func(cause string) bool { return cause != "" && strings.Contains(member.Unready, cause) }
 		if member.Unready == "" || !member.Up || m.Survives < 0 || named(member.StorageProblem) ||
-			named(member.PortProblem) {
+			named(member.PortProblem) || onlySlow {
 			continue
 		}
 		f := finding{subject: member.Name, summary: member.Name + " is " + member.Unready}

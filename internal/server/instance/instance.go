@@ -5,6 +5,7 @@ package instance
 import (
 	"context"
 	"errors"
+	"time"
 
 	"github.com/hquorum/hquorum/backend"
 	"github.com/hquorum/hquorum/hbasemodel/root"
@@ -104,6 +105,7 @@ func (s *Instance) start(ctx context.Context, c shim.Config) (err error) {
 		}
 	}()
 	if s.Server, err = shim.New(ctx, c, s.Store); err == nil {
+		s.Parts().FollowDisk(s.flushTime)
 		return nil
 	}
 	select {
@@ -112,6 +114,14 @@ func (s *Instance) start(ctx context.Context, c shim.Config) (err error) {
 	default:
 		return err
 	}
+}
+
+// flushTime returns the usual duration of a flush of the embedded etcd's disk, or 0.
+func (s *Instance) flushTime() time.Duration {
+	if disks := s.Backend.Disks(); len(disks) > 0 {
+		return disks[0].Flush
+	}
+	return 0
 }
 
 // Close closes the shim, the store, and then the backend.

@@ -94,6 +94,8 @@ type Committer struct {
 	bypasses       atomic.Int32 // while it is above 0, writes bypass the journal
 	appendingSince atomic.Int64 // when the running Journal.Append began, in Unix nanoseconds, or 0
 
+	disk atomic.Pointer[func() time.Duration] // see FollowDisk
+
 	ctx     context.Context
 	cancel  context.CancelFunc
 	running sync.WaitGroup

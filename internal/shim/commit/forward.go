@@ -205,7 +205,8 @@ type stall struct {
 }
 
 // stalled reports whether the writer has made no progress for a second, and then for another second in which the store
-// answered. Until then, both servers may just be waiting for etcd to elect a leader.
+// answered. Until then, both servers may just be waiting for etcd to elect a leader. If this server's disk is slow, the
+// writer's may be, too, so it gets longer.
 func (c *Committer) stalled(forwarded, completed int) bool {
 	s := &c.stall
 	if forwarded == 0 || completed != s.completed {
@@ -223,5 +224,5 @@ func (c *Committer) stalled(forwarded, completed int) bool {
 	case s.storeUpSince.IsZero():
 		s.storeUpSince = s.probed
 	}
-	return !s.storeUpSince.IsZero() && time.Since(s.storeUpSince) >= stallTimeout
+	return !s.storeUpSince.IsZero() && time.Since(s.storeUpSince) >= c.stretch(stallTimeout)
 }

@@ -139,18 +139,25 @@ func (c *Committer) handleUnchanged(b *batch, r reply) {
 	c.completeBatch(b, r)
 }
 
-// handleStored answers the writes of b. If b was the only batch in flight, it first sends the next one.
+// handleStored answers the writes of b. If b was the only batch in flight, it first sends the next one, unless that
+// should wait for the clients of b.
 func (c *Committer) handleStored(b *batch, r reply) {
 	c.pace.observe(r.took)
+	c.pace.flush = c.flushTime()
 	c.journal.registered = b.journal // the next batch builds on this
 	c.takeWaiting(planChunkWrites)
-	ready := c.planNext()
+	ready, writes := c.planNext(), len(c.waiting)
 	c.removeOldest()
-	if ready && len(c.flights) == 0 {
+	lingers := len(c.flights) == 0 && c.pace.diskBound() && !b.full
+	if ready && len(c.flights) == 0 && !lingers {
 		c.sendNext(r.rev, []*batch{b})
 	}
 	c.applier.applyCommitted(b, r.rev)
 	c.completeBatch(b, r)
+	if lingers {
+		c.o.Flush()
+		c.linger(min(writes, c.batchLimit))
+	}
 }
 
 func (c *Committer) removeOldest() {

@@ -13,7 +13,7 @@ import (
 )
 
 const (
-	// resendInterval is how long to wait for the store before sending a transaction again.
+	// resendInterval is the least time to wait for the store before sending a transaction again.
 	resendInterval = 2 * time.Second
 	// takeOverInterval replaces it for the first record of a term. What has broken the link to the last writer has
 	// often broken raft's links, too, and raft then drops proposals.
@@ -35,10 +35,11 @@ type proposal struct {
 // propose passes the transaction of b to commitAll. The reply arrives in b.replied.
 func (c *Committer) propose(b *batch, after []*batch) {
 	b.sent, b.replied = time.Now(), make(chan reply, 1)
-	p := proposal{txn: b.txn, replied: b.replied, resend: resendInterval, wake: b.transfer}
+	p := proposal{txn: b.txn, replied: b.replied, resend: max(resendInterval, 2*c.lastCommit), wake: b.transfer}
 	if b.beginsTerm {
 		p.resend = takeOverInterval
 	}
+	p.resend = c.stretch(p.resend)
 	for _, earlier := range after {
 		p.after = append(p.after, earlier.txn)
 	}

@@ -62,7 +62,11 @@ func (m *Manager) storeAnswered(at time.Time) (recent bool) {
 	}
 	m.mu.Unlock()
 	if long {
-		m.o.Log.Warn().Dur("silence", silence.Round(time.Millisecond)).Int("sessions", sessions).
+		log := m.o.Log
+		if silence < patience.Silence { // a slow store stalls all the time
+			log = log.Sample(&m.stalls)
+		}
+		log.Warn().Dur("silence", silence.Round(time.Millisecond)).Int("sessions", sessions).
 			Msg("no client could be served for a while: sessions are extended by that time")
 	}
 	return recent

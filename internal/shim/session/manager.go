@@ -54,6 +54,7 @@ type Manager struct {
 	periodStart time.Duration
 
 	opened, expired, crashed, closed atomic.Int64
+	stalls                           zerolog.BurstSampler // limits the log lines about short gaps in the service
 
 	// These need no lock, so that a goroutine that hangs cannot keep the server from noticing that it is dead.
 	leased        patience.Mark         // patience.Margin before the lease may end
@@ -116,7 +117,8 @@ func New(o Options) *Manager {
 		o.Lagging = func() bool { return false }
 	}
 	m := &Manager{
-		o: o, tick: max(min(o.Min/6, maxTick), time.Millisecond), start: time.Now(), answered: time.Now(),
+		stalls: zerolog.BurstSampler{Burst: 1, Period: 5 * time.Minute},
+		o:      o, tick: max(min(o.Min/6, maxTick), time.Millisecond), start: time.Now(), answered: time.Now(),
 		owned: map[znode.SessionID]*owned{}, tooMany: map[znode.SessionID]int{},
 		wake: make(chan struct{}, 1), renewNow: make(chan struct{}, 1), registering: make(chan struct{}, 1),
 	}

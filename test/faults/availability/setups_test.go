@@ -28,6 +28,10 @@ var (
 	five       = setup{"five", 5, (*site).startHquorums}
 	etcds      = setup{"etcds", 3, (*site).startOnEtcds}
 	zooKeepers = setup{"ZooKeeper", 3, func(q *site) { q.run(q.servers, q.startZooKeeper) }}
+	tunedEtcds = setup{"tuned-etcds", 3, func(q *site) {
+		q.etcdArgs = []string{"--backend-batch-interval", "10s"}
+		q.startOnEtcds()
+	}}
 	// Distant members have several records in flight.
 	distant = setup{"distant", 3, func(q *site) {
 		stop, err := q.lab.Delay(10 * time.Millisecond)
@@ -126,6 +130,7 @@ func (q *site) startEtcd(e *server, state string) error {
 		"--listen-peer-urls", "http://" + e.IP + ":2380", "--initial-advertise-peer-urls", e.peerURL(),
 		"--log-level", "warn",
 	}}
+	o.Args = append(o.Args, q.etcdArgs...)
 	if q.wired {
 		o.Args = append(o.Args, "--snapshot-count", "100", "--quota-backend-bytes", strconv.Itoa(64<<20))
 	}

@@ -27,6 +27,7 @@ type site struct {
 	lab         *lab.Lab
 	names       []*lab.NameServer
 	resolver    []string
+	etcdArgs    []string
 	servers     []*server    // where clients connect
 	voters      []*server    // the same, or their external etcds
 	wired       bool         // see links

@@ -45,6 +45,7 @@ var (
 	beside12 = on{beside("9cd8f0a", 1), beside("9cd8f0a", 2)}
 	beside13 = on{beside("ce64330", 2)}
 	beside14 = on{beside("5acc029", 1), beside("5acc029", 2)}
+	beside15 = on{beside("fe05ebc", 2)}
 )
 
 // table has the rows of each suite.
@@ -73,6 +74,7 @@ var table = map[suite.Name][]row{
 		{on{distant}, "killed stalled", who{leader}, lasting, leftOut},
 		{on{distant}, "paused", who{leader}, lasting, abandoned},
 		{beside14, "fsync-400ms", who{newest}, lasting, all(outrun, askedOnce)},
+		{beside15, "fsync-400ms", who{follower}, lasting, all(outrun, askedOnce)},
 		{beside13, "hiccups", who{everyone}, lasting, unharmed},
 		// The slow member has stepped aside when the leader dies. It must serve again before its quiet period is over.
 		{on{members}, "fsync-400ms-leader-killed", who{follower}, "30s", all(noSessionLost, waitsAtMost(spell))},
@@ -102,7 +104,7 @@ var table = map[suite.Name][]row{
 	suite.Availability: {
 		{on{members}, "fsync-100ms fsync-1s", who{everyone}, "20s", all(drops(0), noElection)},
 		{on{members}, "fsync-400ms", who{everyone}, "20s", all(unharmed, noElection, followersWait(6*time.Second))},
-		{on{members}, "fsync-2s", who{everyone}, "20s", nil},
+		{on{members}, "fsync-2s", who{everyone}, "20s", all(drops(3), noSessionLost)},
 		{on{single, etcds}, "fsync-400ms", who{everyone}, "20s", unharmed},
 		{on{single, etcds}, "stalled", who{everyone}, "6s", unharmed},
 		{on{members}, "fsync-400ms fsync-1s", who{leader}, "7s", unharmed},

@@ -1,0 +1,30 @@
+package doctor
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/hquorum/hquorum/hbasemodel"
+)
+
+func TestSlowDiskIsOneFinding(t *testing.T) {
+	const slow = "the disk is slow"
+	for _, c := range []struct {
+		member hbasemodel.Member
+		want   []string
+	}{
+		{hbasemodel.Member{DiskProblem: slow}, []string{"Q5"}},
+		{hbasemodel.Member{DiskProblem: slow, Problem: "serves no clients"}, []string{"Q16", "Q5"}},
+		{hbasemodel.Member{}, []string{"Q16"}},
+	} {
+		c.member.Name, c.member.Up, c.member.Unready = "zk1", true, "not serving: etcd is slow"
+		var got []string
+		for _, a := range ExamineMembers(&hbasemodel.Membership{Members: []hbasemodel.Member{c.member}}, time.Now()) {
+			got = append(got, a.Rule)
+		}
+		if !slices.Equal(got, c.want) {
+			t.Errorf("%+v: got the rules %q; want %q", c.member, got, c.want)
+		}
+	}
+}
