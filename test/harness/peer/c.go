@@ -16,7 +16,8 @@ func CompileC(ctx context.Context, file string, source []byte, progress Progress
 			return "", fmt.Errorf("ZooKeeper's C client is needed: %w", err)
 		}
 	}
-	dir, err := cached(ctx, "c-"+file, source, func(dir string) error {
+	key := append(toolVersion(ctx, "gcc", "--version"), source...)
+	dir, err := cached(ctx, "c-"+file, key, func(dir string) error {
 		path := filepath.Join(dir, file)
 		if err := os.WriteFile(path, source, 0o644); err != nil {
 			return err

@@ -1,15 +1,9 @@
 package peer
 
 import (
-	"context"
-	"errors"
 	"fmt"
 	"os/exec"
-	"strings"
 )
-
-// ErrNoJava says that java, javac or mvn is missing and could not be installed; the message has the command to run.
-var ErrNoJava = errors.New("a JDK 17 and Maven are needed")
 
 // Progress receives one line for each step that may take long, for people who wait. nil is allowed.
 type Progress func(line string)
@@ -18,22 +12,6 @@ func (p Progress) say(format string, args ...any) {
 	if p != nil {
 		p(fmt.Sprintf(format, args...))
 	}
-}
-
-// EnsureJava makes sure that java, javac and mvn are on the PATH. On Debian and Ubuntu, as root, what is missing is
-// installed with apt-get; elsewhere the error says what to run.
-func EnsureJava(ctx context.Context, progress Progress) error {
-	missing := missingPrograms("java", "javac", "mvn")
-	if len(missing) == 0 {
-		return nil
-	}
-	if err := aptInstall(ctx, progress, "openjdk-17-jdk-headless", "maven"); err != nil {
-		return fmt.Errorf("%w (%s not found): %w", ErrNoJava, strings.Join(missing, ", "), err)
-	}
-	if missing = missingPrograms("java", "javac", "mvn"); len(missing) > 0 {
-		return fmt.Errorf("%w: %s still not found after the installation", ErrNoJava, strings.Join(missing, ", "))
-	}
-	return nil
 }
 
 func missingPrograms(names ...string) (missing []string) {

@@ -7,13 +7,14 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 )
 
 // CompileJava compiles one source file, called file (for example "Driver.java"), against classpath and returns the
-// directory of its classes. The same source and class path are compiled once and kept.
+// directory of its classes. The same source and class path are compiled once for each JDK.
 func CompileJava(ctx context.Context, file string, source []byte, classpath string) (string, error) {
 	sum := sha256.Sum256([]byte(classpath))
-	key := append(sum[:], source...)
+	key := slices.Concat(sum[:], source, toolVersion(ctx, "java", "-fullversion"))
 	return cached(ctx, "classes-"+file, key, func(dir string) error {
 		path := filepath.Join(dir, file)
 		if err := os.WriteFile(path, source, 0o644); err != nil {

@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -73,7 +74,7 @@ func resolve(ctx context.Context, name, dir string, pom []byte, progress Progres
 	progress.say("resolving the jars of %s with Maven (first time only)", name)
 	cmd := exec.CommandContext(ctx, "mvn", "-B", "-f", filepath.Join(dir, "pom.xml"), dependencyPlugin+":build-classpath",
 		"-Dmdep.includeScope=runtime", "-Dmdep.outputFile="+filepath.Join(dir, "classpath"), "-Dstyle.color=never")
-	cmd.Env = mavenEnv
+	cmd.Env = slices.Concat(mavenEnv, []string{"JAVA_HOME=", "PATH=" + os.Getenv("PATH")}) // as EnsureJava has chosen
 	cmd.WaitDelay = 5 * time.Second
 	output, err := cmd.StdoutPipe()
 	if err != nil {

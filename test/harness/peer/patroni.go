@@ -32,7 +32,8 @@ func InstallPatroni(ctx context.Context, dir string, progress Progress) (*Patron
 	if p.Programs, err = postgreSQL(ctx, progress); err != nil {
 		return nil, err
 	}
-	installed, err := cached(ctx, "patroni", []byte(PatroniVersion), func(dir string) error {
+	key := append(toolVersion(ctx, "python3", "-VV"), PatroniVersion...)
+	installed, err := cached(ctx, "patroni", key, func(dir string) error {
 		progress.say("fetching Patroni %s (first time only)", PatroniVersion)
 		venv := func() error { return exec.CommandContext(ctx, debianPython, "-m", "venv", dir).Run() }
 		if venv() != nil {

@@ -21,7 +21,8 @@ var ErrNoPython = errors.New("python3 with venv is needed")
 
 // KazooPython returns a Python interpreter that can import kazoo and puresasl: a virtual environment, made on first use.
 func KazooPython(ctx context.Context, progress Progress) (string, error) {
-	dir, err := cached(ctx, "kazoo", []byte(KazooVersion+pureSASL), func(dir string) error {
+	key := append(toolVersion(ctx, "python3", "-VV"), KazooVersion+pureSASL...)
+	dir, err := cached(ctx, "kazoo", key, func(dir string) error {
 		progress.say("fetching kazoo %s (first time only)", KazooVersion)
 		if err := makeVenv(ctx, dir, progress); err != nil {
 			return err
