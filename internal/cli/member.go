@@ -225,7 +225,8 @@ func memberSurviveCommand() *cobra.Command {
 		Use:   "survive --data-dir DIR",
 		Short: "Continue with the last member when most are lost for good",
 		Long: `Turns the last member into a quorum of its own, when the disks of most members are lost for good.
-Writes that the others had acknowledged without it are gone.
+Writes that the others had acknowledged without it are gone. Sessions continue, so first stop HBase
+and all other clients: one of them may hold a lock that this member has never heard of.
 
   1. Stop every member that still runs, this one too. If this one finds the others serving, it gives
      up, and joins them again. If it cannot reach them, it wins, and their later writes are lost.

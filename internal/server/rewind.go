@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"strings"
 
 	"github.com/hquorum/hquorum/internal/base/shell"
+	"github.com/hquorum/hquorum/internal/etcd/rescue"
 	"github.com/hquorum/hquorum/internal/server/config"
 )
 
@@ -23,10 +23,9 @@ func restoreSteps(o config.Options) func(zxid int64) string {
 		"snapshot restore --data-dir %s before.snap`. Start that member, and then the others.",
 		host, pathArgument(o.DataDir))
 	if !o.Embedded() {
-		rest = fmt.Sprintf("Stop all hquorum servers, and the programs that use their prefix in etcd. Run `hquorum "+
-			"snapshot restore --etcd-endpoints %s --prefix %s --force %[2]s before.snap`, with the servers' "+
-			"credentials for etcd. Start the servers.",
-			shell.Quote(strings.Join(o.External.Endpoints, ",")), shell.Quote(o.External.Prefix))
+		own := rescue.Server{Endpoints: o.External.Endpoints, Prefix: o.External.Prefix}
+		rest = "Stop all hquorum servers, and the programs that use their prefix in etcd. Then " +
+			rescue.Restore(own, "before.snap") + ". Start the servers."
 	}
 	return func(zxid int64) string {
 		return fmt.Sprintf("On %s, save the moment before the deletion: `hquorum snapshot save --zk-data %s --at %#x "+

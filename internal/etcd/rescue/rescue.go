@@ -37,7 +37,12 @@ func Steps(s Server) string {
 	if len(s.Endpoints) == 0 {
 		return save + ", and restore that file (docs/etcd.md, A lost tree)"
 	}
+	return save + ", and " + Restore(s, "tree.snap")
+}
+
+// Restore says how to replace the tree in the etcd of s with a snapshot.
+func Restore(s Server, file string) string {
 	endpoints, prefix := shell.Quote(strings.Join(s.Endpoints, ",")), shell.Quote(s.Prefix)
-	return save + ", and run `hquorum snapshot restore --etcd-endpoints " + endpoints +
-		" --prefix " + prefix + " --force " + prefix + " tree.snap` with the server's other --etcd options"
+	return "run `hquorum snapshot restore --etcd-endpoints " + endpoints + " --prefix " + prefix +
+		" --force " + prefix + " " + file + "` with the server's other --etcd options"
 }

@@ -120,14 +120,18 @@ func (d *drill) sync(c *zk.Conn) {
 	poll.UntilNil(d, patience, "a sync", func() error { _, err := c.Sync("/"); return err })
 }
 
+func (d *drill) startHolder() {
+	addresses := []string{d.servers[0].Addr(), d.servers[1].Addr(), d.servers[2].Addr()}
+	c, _, err := zk.Connect(addresses, patience, peer.Silent)
+	d.must(err)
+	d.Cleanup(c.Close)
+	d.holder = c
+}
+
 // work creates two znodes, deletes one, and takes a new lock, in a session that outlasts the calls.
 func (d *drill) work() {
 	if d.holder == nil {
-		c, _, err := zk.Connect([]string{d.servers[0].Addr(), d.servers[1].Addr(), d.servers[2].Addr()}, patience,
-			peer.Silent)
-		d.must(err)
-		d.Cleanup(c.Close)
-		d.holder = c
+		d.startHolder()
 	}
 	d.sync(d.holder)
 	create := func(path, data string, flags int32) {

@@ -63,10 +63,22 @@ func (d *drill) restore(saved tree) {
 	d.tree, d.sessionsEnd, d.witness = saved, true, nil
 }
 
+// twoLostDisks may have a survivor that has missed the last writes, and the lock among them.
 func (d *drill) twoLostDisks() {
+	saved, lags := d.tree, d.random.IntN(2) == 0
+	if lags {
+		d.each(stop, d.servers[0])
+		d.work()
+	}
 	d.each(kill, d.servers[1:]...)
 	d.each(wipe, d.servers[1:]...)
 	page := read(d.T, "backups.md", "Two of three disks are lost")
+	if lags { // otherwise the holder shows that sessions continue
+		page.says("stop all clients first")
+		d.holder.Close()
+		d.startHolder()
+		d.tree, d.sessionsEnd = saved, true
+	}
 	page.says("start the others empty")
 	d.paste(d.servers[0], page.block())
 	d.each(launch, d.servers[1:]...)
