@@ -8,15 +8,9 @@ import (
 )
 
 // Compare reports each line of file that is missing from now, which must be sorted. If write is
-// true, it writes the file instead.
+// true and none is missing, now replaces the file. So a file can only grow.
 func Compare(t *testing.T, file string, now []string, write bool) {
 	t.Helper()
-	if write {
-		if err := os.WriteFile(file, []byte(strings.Join(now, "\n")+"\n"), 0o644); err != nil {
-			t.Fatal(err)
-		}
-		return
-	}
 	before := readLines(t, file)
 	if len(before) < 300 {
 		t.Fatalf("%s has %d lines", file, len(before))
@@ -24,6 +18,11 @@ func Compare(t *testing.T, file string, now []string, write bool) {
 	for _, line := range before {
 		if _, found := slices.BinarySearch(now, line); !found {
 			t.Errorf("users may rely on this: %s", line)
+		}
+	}
+	if write && !t.Failed() {
+		if err := os.WriteFile(file, []byte(strings.Join(now, "\n")+"\n"), 0o644); err != nil {
+			t.Fatal(err)
 		}
 	}
 }

@@ -12,7 +12,7 @@ import (
 )
 
 // TestReleasedFlagsStay checks that the released commands and flags still exist, and with them their variables and
-// YAML keys. With -write it lists those of this checkout, which must be at that commit.
+// YAML keys.
 func TestReleasedFlagsStay(t *testing.T) {
 	suite.In(t, suite.Sample)
 	var now []string
@@ -27,10 +27,5 @@ func TestReleasedFlagsStay(t *testing.T) {
 	}
 	list(cli.Command(""))
 	slices.Sort(now)
-	if *write != "" {
-		Compare(t, "testdata/"+*write+"-flags.txt", now, true)
-	}
-	for _, release := range []string{"70f9f03", "7b9c15d", "9cd8f0a", "ce64330", latest} {
-		t.Run(release, func(t *testing.T) { Compare(t, "testdata/"+release+"-flags.txt", now, false) })
-	}
+	Compare(t, "testdata/flags.txt", now, *write)
 }

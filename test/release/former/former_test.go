@@ -15,6 +15,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/hquorum/hquorum"
 	"github.com/hquorum/hquorum/internal/shim/record"
@@ -26,7 +27,7 @@ import (
 )
 
 var formats = []string{
-	"format-1", "format-2", "format-3", "format-4", "release-1.2.0", "release-1.3.0", "release-1.4.0",
+	"format-1", "format-2", "format-3", "format-4", "release-1.2.0", "release-1.3.0", "release-1.4.0", "release-1.5.0",
 }
 
 // TestFormer opens the recorded data of each format: the directory of a killed server, and a snapshot.
@@ -39,6 +40,7 @@ func TestFormer(t *testing.T) {
 			server := serve(t, dir)
 			resume(t, server.Addr(), former.Expected{Sessions: want.Late})
 			checkHistory(t, server, format)
+			checkFindings(t, server, format)
 			check(t, server, format, want)
 
 			other := t.TempDir()
@@ -81,6 +83,17 @@ func checkHistory(t *testing.T, server *peer.Hquorum, format string) {
 		CombinedOutput()
 	if err != nil || !strings.Contains(string(said), "data: 1 → 2") {
 		t.Errorf("hquorum history = %s, %v; want the change from 1 to 2", said, err)
+	}
+}
+
+// checkFindings looks for a finding that rested on a call to HBase, so that the znodes cannot give it again.
+func checkFindings(t *testing.T, server *peer.Hquorum, format string) {
+	t.Helper()
+	if format == "release-1.5.0" {
+		peer.Prints(t, time.Minute, server.Binary(), []string{
+			"doctor", "--zk-data", filepath.Join(server.DataDir(), "history"), "--cluster", "/hbase",
+			"--at", "2027-01-02T16:30:05Z",
+		}, "A1", "still initializing")
 	}
 }
 
