@@ -74,8 +74,8 @@ func TestZooKeepersOwn(t *testing.T) {
 				// ZooKeeper's build sets this for its tests.
 				"-Dzookeeper.DigestAuthenticationProvider.superDigest=super:D/InIHSb7yEEbrWz8b9l71RjZJU=",
 				"-Dzookeeper.serverCnxnFactory=HquorumFactory", "-Dhquorum="+server.Binary(),
-				// The thread id gives each class its own range of ports.
-				fmt.Sprint("-Dtest.junit.threads=", len(classes)), fmt.Sprint("-Dzookeeper.junit.threadid=", i+1),
+				// The thread id gives each class its own range of ports. The first third is below those of porttest.
+				fmt.Sprint("-Dtest.junit.threads=", 3*len(classes)), fmt.Sprint("-Dzookeeper.junit.threadid=", i+1),
 				"-cp", classpath, "org.junit.platform.console.ConsoleLauncher", "--details=none", "--reports-dir="+dir,
 				"--select-class=org.apache.zookeeper."+class)
 			judge(t, filepath.Join(dir, "TEST-junit-jupiter.xml"))

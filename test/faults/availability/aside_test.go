@@ -3,6 +3,7 @@
 package availability
 
 import (
+	"errors"
 	"strings"
 	"testing"
 	"time"
@@ -11,6 +12,7 @@ import (
 
 	"github.com/hquorum/hquorum/internal/testkit/poll"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
+	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
 // TestSlowMemberTellsTheTruth runs an operator's commands on a member that has stepped aside, and then needs it.
@@ -60,4 +62,32 @@ func TestSlowMemberTellsTheTruth(t *testing.T) {
 	check(t, failing.Wait())
 	atMost(t, "time until the slow member is ready", back, 10*time.Second)
 	t.Logf("the slow member was ready after %v", back)
+}
+
+// TestRestartsBesideDistantMember follows docs/operations.md in a quorum that never says "3 of 3".
+func TestRestartsBesideDistantMember(t *testing.T) {
+	suite.In(t, suite.BadMember)
+	t.Parallel()
+	q := members.open(t).connect()
+	_, err := q.findLeader()
+	check(t, err)
+	remote, near := q.followers()[0], q.followers()[1]
+	stop, err := q.lab.Delay(400*ms, remote.Machine)
+	check(t, err)
+	peer.EndWith(t, stop)
+	poll.Until(t, patience, "a slow member", func() bool { return strings.Contains(near.ask("quorum"), " slow for ") })
+	w := newWorld(q.site, suite.Seed())
+	defer w.close()
+	w.beginFew()
+	for _, s := range []*server{remote, near, q.leader} {
+		check(t, s.restart(terminate))
+		poll.Until(t, patience, "no member to be down", func() bool {
+			_, table, found := strings.Cut(s.ask("quorum"), "\nNAME ")
+			return found && !strings.Contains(table, " down")
+		})
+	}
+	var got outcome
+	check(t, errors.Join(q.settle(&got), w.judgeFew()))
+	all(noSessionLost, waitsAtMost(spell))(t, &got)
+	t.Logf("the longest write took %v", got.write)
 }
