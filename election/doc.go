@@ -1,14 +1,12 @@
-// Package election lets a Go program stand for the office of an HBase cluster's
-// active master, beside other Go programs, Java masters, or alone.
+// Package election elects one leader among several programs: the one running copy of a job, or an HBase cluster's
+// active master. It works on hquorum and on ZooKeeper.
 //
-//	session, err := quorum.Connect(ctx, quorum.Options{Dial: server.Dial}) // or Servers
-//	candidate, err := election.New(election.Options{
-//		Client: session, Server: me, Etcd: backend.Client, Prefix: "/hquorum/",
-//	})
-//	term, err := candidate.Campaign(ctx) // waits until in office
-//	fence, err := term.Fence()
-//	backend.Client.Txn(ctx).If(fence...).Then(...) // lands during the term only
-//	<-term.Lost() // stop; term.Reason() says why
+//	session, err := quorum.Connect(ctx, quorum.Options{Servers: []string{"zk1:2181", "zk2:2181", "zk3:2181"}})
+//	candidate, err := election.New(election.Options{Client: session, Parent: "/my-job", Server: me})
+//	term, err := candidate.Campaign(ctx) // waits until this program leads
+//	<-term.Lost()                        // stop working; term.Reason() says why
+//
+// With Options.Etcd, candidates also queue, and Term.Fence guards their writes to that etcd.
 //
 // Warning: with the default Options.Parent, the program becomes HBase's active master
 // at the next failover. Unless it does a master's work, HBase then has no working master.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net"
 	"os"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
@@ -20,7 +21,7 @@ import (
 // A program stands for the office, writes under the fence while it has it, and
 // resigns. Its quorum is in the same process here; where an etcd or PD runs,
 // backend.External takes the place of backend.Embedded.
-func Example() {
+func ExampleTerm_Fence() {
 	if err := example(context.Background()); err != nil {
 		fmt.Println(err)
 	}
@@ -132,4 +133,15 @@ func ExampleElection_Observe() {
 // newServer is a quorum in this process, over a store in memory.
 func newServer(ctx context.Context) (*shim.Server, error) {
 	return shim.New(ctx, shim.Config{}, mem.New())
+}
+
+// startQuorum starts a server on a free port.
+func startQuorum(ctx context.Context) (servers []string, stop func()) {
+	server, err := newServer(ctx)
+	port, listenErr := net.Listen("tcp", "127.0.0.1:0")
+	if err := errors.Join(err, listenErr); err != nil {
+		panic(err)
+	}
+	go func() { _ = server.Serve(port) }() // it ends with stop
+	return []string{port.Addr().String()}, func() { server.Close() }
 }

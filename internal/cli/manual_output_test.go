@@ -62,7 +62,8 @@ func TestManualShowsRealOutput(t *testing.T) {
 			if scene == "regions" {
 				return head + outputOfLookup(t, args) + "```"
 			}
-			return head + strings.TrimSpace(outputIn(t, scene, args)) + "\n```"
+			output, _, _ := strings.Cut(outputIn(t, scene, args), "\nNot known\n") // a stage knows less than a server
+			return head + strings.TrimSpace(output) + "\n```"
 		}))
 	}
 }
@@ -82,6 +83,7 @@ func newScene(t *testing.T, name string) *stage {
 			m.LagMs, m.FlushMs, m.DiskFree, m.Clients = 0.4, 0.9, 18<<30, 4+i
 		}
 	})
+	s.omitted = "failing reads and rejected writes: --hbase-counters is off" // as on a default server
 	s.step("zk2 {role: leader}")
 	for _, line := range steps {
 		s.step(line)

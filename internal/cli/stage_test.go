@@ -45,6 +45,7 @@ type stage struct {
 	servers  map[string]*process
 	answers  string // how HBase's answers differ from healthy ones
 	started  int    // processes
+	omitted  string // what the checks leave out
 }
 
 // process is the latest master or region server on a host.
@@ -158,6 +159,7 @@ func (s *stage) answer() {
 			Readiness:  hbasemodel.Readiness{State: hbasemodel.MasterReady},
 		}
 	}
+	p.FaultsOmitted = s.omitted
 	s.fill(&p, s.answers)
 	if p != nil && p.Census != nil {
 		for _, g := range p.Census.Unavailable {
