@@ -34,7 +34,7 @@ func (q quorum) survive(m *peer.Hquorum) {
 
 // TestCloneStartsFirst starts a survivor while a clone of its disk is starting.
 func TestCloneStartsFirst(t *testing.T) {
-	suite.In(t, suite.Copies, suite.RareCommits)
+	suite.In(t, suite.Copies)
 	t.Parallel()
 	race(t, func(q quorum, delay time.Duration) {
 		a, b, c := q.members[0], q.members[1], q.members[2]
@@ -58,7 +58,7 @@ func TestCloneStartsFirst(t *testing.T) {
 // TestSurvivorMoves starts an empty server at a survivor's former address, while another new member is replaying the
 // part of the log in which the survivor still had that address.
 func TestSurvivorMoves(t *testing.T) {
-	suite.In(t, suite.Copies, suite.RareCommits)
+	suite.In(t, suite.Copies)
 	t.Parallel()
 	race(t, func(q quorum, delay time.Duration) {
 		a, b, c := q.members[0], q.members[1], q.members[2]
