@@ -63,23 +63,24 @@ func (t *Tracker) Past() (past *founding.Past, replays bool) {
 	return t.past.Load(), replays
 }
 
+// follow leaves the Past from the files alone while etcd replays its WAL. It would seem to go back meanwhile.
 func (t *Tracker) follow(ctx context.Context) {
-	var seen int64
-	for wait := time.Duration(0); pause.For(ctx, wait) == nil; {
-		replayed := t.server.Applied() >= t.data.Committed
-		if wait = replayInterval; replayed {
-			wait = interval
+	for t.server.Applied() < t.data.Committed {
+		if err := pause.For(ctx, replayInterval); err != nil {
+			return
 		}
+	}
+	var seen int64
+	for wait := time.Duration(0); pause.For(ctx, wait) == nil; wait = interval {
 		if revision := t.server.Revision(); revision != seen {
 			past, _, err := t.read(ctx)
 			if err != nil {
-				wait = interval
 				continue
 			}
 			seen = revision
 			t.past.Store(past)
 		}
-		t.replayed.Store(replayed)
+		t.replayed.Store(true)
 	}
 }
 
