@@ -31,3 +31,14 @@ func TestAdviceForOneBadMember(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyVotersAreAdvisedToBeRemoved(t *testing.T) {
+	m := hbasemodel.Membership{Members: []hbasemodel.Member{{Name: "zk1", Up: true}, {Name: "zk2"}}}
+	for _, want := range []bool{true, false} {
+		got := ExamineMembers(&m, time.Now())
+		if len(got) != 1 || strings.Contains(got[0].Advice, "`hquorum member remove`") != want {
+			t.Errorf("with etcd %v: got %+v; want one problem, which names `member remove`: %t", m.Etcd, got, want)
+		}
+		m.Etcd = []hbasemodel.EtcdMember{{Up: true}}
+	}
+}

@@ -47,8 +47,9 @@ var memberRules = slices.Concat([]Rule{
 		ID: "Q2", Name: "member-down", Severity: Warning,
 		When:        "A member is down or has stepped aside, and the others still have a majority.",
 		Explanation: "The quorum still has its majority, but less to spare.",
-		Advice:      "Start the member, or replace its machine. Restart no other member until it is back.",
-		look:        ofQuorum(memberDown),
+		Advice: "Start the member, or replace its machine. If it has left for good, run `hquorum member remove`: " +
+			"until then it counts as a voter. Restart no other member meanwhile.",
+		look: ofQuorum(memberDown),
 	},
 	{
 		ID: "Q3", Name: "settings-differ", Severity: Warning,
@@ -234,12 +235,15 @@ var startEtcd = "Start the missing members of your etcd or PD, or repair their d
 	"lost, rebuild etcd, " + rescue.Steps(rescue.Server{History: "/var/lib/hquorum/history"}) +
 	". That folder is in --data-dir. If the servers have none, do not stop them: Q15 will say what to do."
 
-// adviceFor returns the advice for a member that does not count although it runs, or "".
-func adviceFor(member hbasemodel.Member) string {
+// adviceFor returns the advice for a member of m that does not count, or "" if that of the rule applies.
+func adviceFor(m *hbasemodel.Membership, member hbasemodel.Member) string {
 	if member.Aside {
 		return "The other members serve, so this is not urgent. Check this machine's disk, network, CPU and memory. " +
 			"It returns by itself when it is fast again, or is needed. If you restart another member " +
 			"meanwhile, writes may become as slow as this one."
+	}
+	if member.Unready == "" && len(m.Etcd) > 0 { // it has no vote to remove
+		return "Start the member, or replace its machine. Restart no other member until it is back."
 	}
 	if member.Unready == "" {
 		return ""
@@ -254,7 +258,7 @@ func absentees(m *hbasemodel.Membership) (all []finding) {
 		if !member.Up {
 			all = append(all, finding{
 				subject: member.Name, summary: member.Name + " " + member.Problem, since: member.Since,
-				advice: adviceFor(member),
+				advice: adviceFor(m, member),
 			})
 		}
 	}
