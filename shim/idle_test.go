@@ -52,6 +52,18 @@ func TestProcessThatClosesIdleConnections(t *testing.T) {
 			p.kill()
 			q.wantListed(p, 5*time.Second, false)
 		},
+		"it is killed with its pod": func(q *plant, p *process) {
+			p.killPod(0)
+			q.wantListed(p, 5*time.Second, false)
+		},
+		"new connections are dropped, and it keeps disconnecting": func(q *plant, p *process) {
+			q.ports.set(p.address, silent)
+			for range 12 {
+				p.client.Close()
+				q.wantListed(p, 6*time.Second, true)
+				p.resume(q.a)
+			}
+		},
 		"it disconnects while a firewall rejects all members": func(q *plant, p *process) {
 			q.ports.set(p.address, refuses)
 			p.client.Close()

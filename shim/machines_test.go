@@ -3,6 +3,7 @@ package shim
 import (
 	"context"
 	"errors"
+	"io"
 	"net"
 	"strings"
 	"sync"
@@ -33,6 +34,15 @@ type probed struct {
 	net.Conn
 	plant *plant
 	route route
+}
+
+// Read lets a test close this end in the name of the process.
+func (c probed) Read(b []byte) (int, error) {
+	n, err := c.Conn.Read(b)
+	if errors.Is(err, io.ErrClosedPipe) {
+		err = io.EOF
+	}
+	return n, err
 }
 
 func (c probed) SinceLastPacket() time.Duration {

@@ -90,6 +90,7 @@ type process struct {
 	shared     bool         // guessed, and another process has had the same port
 	failure    portFailure
 	line       lineState
+	closure    closure
 	lastAlive  time.Time  // when its line last ended, or when its keeper heard from it after that
 	client     string     // the host:port from which it connects
 	absent     time.Time  // when it lost its connection; zero if it has one, or another server keeps it

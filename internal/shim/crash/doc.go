@@ -18,6 +18,10 @@
 // must refuse them for longer than the interval at which the process reports to its master, and the master must not
 // have received a report in that time.
 //
+// A container's address may vanish with its process, so that nothing refuses. A port that does not answer counts only
+// if the process has closed the line cleanly and ended the session's connection with it (see closure), and no other
+// server's line is still open. The longer wait always applies.
+//
 // The server that keeps a session, its keeper, decides whether the process has crashed. If the keeper dies together
 // with the process, the other servers do not wait for its lease to expire. Their lines are broken, so they ask the
 // keeper every second, and its silence during the longer wait replaces the first condition. A keeper that runs version

@@ -25,13 +25,22 @@ const (
 	maxNetworkProbes = 16
 )
 
-// suspicion is an unbroken series of refused connections. The zero value means that there is none.
+// suspicion is an unbroken series of failed connections. The zero value means that there is none.
 type suspicion struct {
 	custody
 	since     time.Time
 	report    report   // the last report that the master had at that time; zero if unknown
 	questions []string // the names of the questions that were put to the keeper
+	vanished  bool     // a connection has failed without being refused
 }
+
+// continues reports whether s has begun, and the session has not moved since.
+func (s *suspicion) continues(held custody) bool {
+	return !s.since.IsZero() && s.epoch == held.epoch && (held.keeper == "" || held.keeper == s.keeper)
+}
+
+// needsMaster reports whether the verdict must wait until p has missed a report to its master.
+func (s *suspicion) needsMaster(p *process) bool { return s.vanished || !p.disconnect.orderly }
 
 // report is the last report of a process to its master. The zero value means that it is unknown.
 type report struct {
@@ -68,13 +77,17 @@ func (d *Detector) judge(ctx context.Context, p *process) {
 			return
 		}
 		now, held, suspect := d.stillSuspect(p)
-		if s.epoch != held.epoch || held.keeper != "" && held.keeper != s.keeper || s.since.IsZero() {
+		if !suspect {
+			return
+		}
+		dead, vanished := d.looksDead(ctx, p)
+		// If the address vanishes during a short wait, the long one starts with a question to the master.
+		if !s.continues(held) || vanished && !s.needsMaster(&now) {
 			s = suspicion{custody: held}
 		}
+		s.vanished = s.vanished || vanished
 		switch {
-		case !suspect:
-			return
-		case !d.looksDead(ctx, p):
+		case !dead:
 			next, s = min(2*next, maxProbeInterval), suspicion{}
 		case d.keeperObjects(p, &s):
 			next, s = maxProbeInterval, suspicion{}
@@ -82,14 +95,15 @@ func (d *Detector) judge(ctx context.Context, p *process) {
 			next, s = probeInterval, suspicion{}
 		case s.since.IsZero():
 			next, s.since = probeInterval, time.Now()
-			if !now.disconnect.orderly {
+			if s.needsMaster(&now) {
 				s.report = d.lastReport(ctx, &now)
 			}
-		case !now.disconnect.orderly && time.Since(s.since) < s.report.patience():
+		case s.needsMaster(&now) && time.Since(s.since) < s.report.patience():
 			next = min(retryDelay, s.report.patience()-time.Since(s.since))
 		case s.keeper != "" && len(s.questions) < minQuestions, !d.othersAnswer(ctx, &now):
 			next = retryDelay
 		case !s.report.at.IsZero() && d.lastReport(ctx, &now).at.After(s.report.at):
+			d.setClosure(p, closure{}) // the process has outlived it
 			next, s = maxProbeInterval, suspicion{}
 		default:
 			next = d.convict(ctx, &now, &s)
@@ -120,24 +134,27 @@ func (d *Detector) stillSuspect(p *process) (now process, held custody, suspect 
 	return now, held, suspect && current
 }
 
-// looksDead reports whether all ports of p refuse connections, and a connection has ended in a way that a firewall
-// cannot explain.
-func (d *Detector) looksDead(ctx context.Context, p *process) bool {
+// looksDead reports whether no port of p accepts a connection, and its connections have ended in a way that a firewall
+// cannot explain. vanished means that a port did not even refuse, which calls for stronger evidence.
+func (d *Detector) looksDead(ctx context.Context, p *process) (dead, vanished bool) {
 	d.mu.Lock()
-	ports := p.ports
+	ports, limit := p.ports, p.probeTimeout()
 	d.mu.Unlock()
-	var err error
-	refuse := !slices.ContainsFunc(ports, func(to port) bool {
-		err = d.probe(ctx, to)
-		return !refused(err)
+	accepts := slices.ContainsFunc(ports, func(to port) bool {
+		err := d.probeWithin(ctx, limit, to)
+		vanished = vanished || err != nil && !refused(err)
+		return err == nil
 	})
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if err == nil { // the process outlived its connection, so that disconnect is no longer evidence
+	if accepts { // the process outlived its connection, so that disconnect is no longer evidence
 		p.disconnect = disconnect{}
 	}
 	unprompted := p.line == lineBroken || p.line == noLine && !p.disconnect.at.IsZero()
-	return refuse && unprompted && !p.shared
+	if vanished {
+		unprompted = p.closure.covers(p.disconnect)
+	}
+	return !accepts && unprompted && !p.shared, vanished
 }
 
 // othersAnswer reports whether this machine's network still works, that is, whether another connected process accepts a
@@ -230,7 +247,7 @@ func (d *Detector) convict(ctx context.Context, p *process, s *suspicion) (next 
 		return retryDelay
 	}
 	for server, t := range heard {
-		if t.Lives {
+		if t.Lives || s.vanished && t.LineOpen {
 			d.o.Log.Info().Str("session", p.id.Hex()).Str("witness", server).Strs("ports", p.names).
 				Msg("a server looks crashed from here, but another member still reaches it")
 			return maxProbeInterval

@@ -47,6 +47,7 @@ func (d *Detector) holdLine(ctx context.Context, p *process, to port) {
 	for dropped, justEnded := 0, false; ctx.Err() == nil; {
 		next, err := d.dial(ctx, to)
 		d.setFailure(p, err)
+		d.updateClosure(p, err)
 		switch {
 		case err == nil && dropped == maxDroppedLines && lasted < minIdleLimit:
 			hangUp(next)
@@ -64,7 +65,8 @@ func (d *Detector) holdLine(ctx context.Context, p *process, to port) {
 			signal(p.broken)
 			signal(d.wake)
 		}
-		justEnded = line != nil && awaitLineEnd(ctx, line, cmp.Or(idleLimit*2/3, lineRenewInterval))
+		var orderly bool
+		justEnded, orderly = awaitLineEnd(ctx, line, cmp.Or(idleLimit*2/3, lineRenewInterval))
 		if justEnded {
 			d.markAlive(p.id, time.Now())
 			hangUp(line)
@@ -74,21 +76,33 @@ func (d *Detector) holdLine(ctx context.Context, p *process, to port) {
 			if justEnded || !refused(err) {
 				d.setLine(p, noLine)
 			}
+			if justEnded && orderly {
+				d.setClosure(p, closure{from: time.Now(), until: time.Now()})
+			}
 			_ = pause.For(ctx, socketCloseDelay)
 			continue
 		}
-		if dropped = 0; line == nil {
+		switch {
+		case line != nil:
+		case dropped > 0: // the line has only just ended, and the address may be about to vanish
+			_ = pause.For(ctx, retryDelay)
+		default:
 			_ = pause.For(ctx, maxProbeInterval)
 		}
+		dropped = 0
 	}
 }
 
-// awaitLineEnd waits for at most limit, and reports whether the other side ended the line.
-func awaitLineEnd(ctx context.Context, line net.Conn, limit time.Duration) bool {
+// awaitLineEnd waits for at most limit, and reports whether the other side ended the line, which may be nil.
+// orderly means that it was closed cleanly, not reset.
+func awaitLineEnd(ctx context.Context, line net.Conn, limit time.Duration) (ended, orderly bool) {
+	if line == nil {
+		return false, false
+	}
 	defer context.AfterFunc(ctx, func() { hangUp(line) })()
 	_ = line.SetReadDeadline(time.Now().Add(limit)) // if this fails, so does the read
 	_, err := io.Copy(io.Discard, line)
-	return ctx.Err() == nil && !errors.Is(err, os.ErrDeadlineExceeded)
+	return ctx.Err() == nil && !errors.Is(err, os.ErrDeadlineExceeded), err == nil
 }
 
 func hangUp(line net.Conn) {

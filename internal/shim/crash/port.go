@@ -52,6 +52,12 @@ func (d *Detector) probe(ctx context.Context, to port) error {
 	return err
 }
 
+func (d *Detector) probeWithin(ctx context.Context, limit time.Duration, to port) error {
+	ctx, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	return d.probe(ctx, to)
+}
+
 func refused(err error) bool { return errors.Is(err, syscall.ECONNREFUSED) }
 
 const (

@@ -39,6 +39,8 @@ type testimony struct {
 	// Lives means that the port accepts a connection, or refuses one while the line is open, as a firewall would,
 	// or ignores one while the pulse is answered.
 	Lives bool `json:"lives,omitempty"`
+	// LineOpen means that the process has not ended this server's line. Version 1.5 and older never set it.
+	LineOpen bool `json:"lineOpen,omitempty"`
 	// Knows means that the port has accepted a connection from this server before.
 	Knows bool `json:"knows,omitempty"`
 	// Keeps means that this server keeps the session, and therefore judges the process itself.
@@ -137,8 +139,9 @@ func (d *Detector) testify(ctx context.Context, id znode.SessionID) (t testimony
 	}
 	p, _ := d.process(id)
 	if t.Knows = p.ports != nil; t.Knows {
-		err := d.probe(ctx, p.ports[0])
+		err := d.probeWithin(ctx, p.probeTimeout(), p.ports[0])
 		t.Lives = err == nil || refused(err) && d.lineStaysOpen(ctx, id) || !refused(err) && d.beats(id)
+		t.LineOpen = p.line == lineOpen
 	}
 	_, t.Keeps = d.o.Sessions.Info(id)
 	if quiet, silent, known := d.quiet(id, p.absent); known {

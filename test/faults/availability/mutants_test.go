@@ -68,9 +68,9 @@ var planted = []mutant{
 		"	for _, p := range r.Data {\n		switch n := lookup(v, p); {\n		case n == nil:\n			c.o.Watches.AddData(p, c)",
 	}}},
 	{name: "a region server is taken for dead when it loses its connection", faults: []string{"client-reset"}, edits: []edit{{
-		"internal/shim/crash/judge.go", "return refuse && unprompted && !p.shared", "return true || refuse && unprompted",
+		"internal/shim/crash/judge.go", "return !accepts && unprompted && !p.shared,", "return true || unprompted,",
 	}, {
-		"internal/shim/crash/judge.go", "if t.Lives {", "if t.Lives && false {",
+		"internal/shim/crash/judge.go", "if t.Lives || s.vanished && t.LineOpen {", "if t.Lives && false {",
 	}, { // this wait outlasts the absences of the test's region servers
 		"internal/shim/crash/judge.go", "time.Since(s.since) < s.report.patience():", "false:",
 	}}},

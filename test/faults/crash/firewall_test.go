@@ -9,6 +9,7 @@ import (
 
 	"github.com/hquorum/hquorum/internal/testkit/poll"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
+	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
 // outage is how long firewalls reject packets and proxies are down. It is longer than any verdict takes.
@@ -19,7 +20,7 @@ const outage = 7 * time.Second
 // a server's connections is indistinguishable from the server, and hquorum must admit that mistake.
 func TestFirewallsAndProxies(t *testing.T) {
 	suite.In(t, suite.Faults)
-	s := newSite(t)
+	s := newSite(t, peer.HquorumOptions{Admin: true})
 	healthy, off := s.regionServer("keeps"), s.regionServer("keeps")
 	lives, rules, impatient := s.behindFirewalls()
 	rules = append(rules, "add rule inet site input ip daddr "+off.host()+" drop",

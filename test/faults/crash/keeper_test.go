@@ -14,9 +14,14 @@ import (
 // TestCrashWithItsMember kills a region server together with the member that keeps its session.
 func TestCrashWithItsMember(t *testing.T) {
 	suite.In(t, suite.Faults, suite.Sample)
+	onBothStores(t, func(t *testing.T, o peer.HquorumOptions) { killWithMember(t, peer.Serve(t, 3, o)) })
+}
+
+// onBothStores runs a test with the options of members, and with those of servers on an external etcd.
+func onBothStores(t *testing.T, test func(*testing.T, peer.HquorumOptions)) {
 	t.Run("embedded etcd", func(t *testing.T) {
 		t.Parallel()
-		killWithMember(t, peer.Serve(t, 3, peer.HquorumOptions{Admin: true}))
+		test(t, peer.HquorumOptions{Admin: true})
 	})
 	t.Run("external etcd", func(t *testing.T) {
 		t.Parallel()
@@ -25,8 +30,7 @@ func TestCrashWithItsMember(t *testing.T) {
 			t.Fatal(err)
 		}
 		peer.Own(t, etcd)
-		options := peer.HquorumOptions{Admin: true, EtcdEndpoints: []string{etcd.Endpoint()}}
-		killWithMember(t, peer.Serve(t, 3, options))
+		test(t, peer.HquorumOptions{Admin: true, EtcdEndpoints: []string{etcd.Endpoint()}})
 	})
 }
 

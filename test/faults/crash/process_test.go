@@ -27,7 +27,10 @@ const (
 	// asProcess is the environment variable that makes this program look like a region server to the
 	// quorum. Its words are the quorum's address, the address in the server's znode, and the address
 	// to listen on. With a fourth word, the process keeps connections to its port open, as HBase does.
+	// If that word is a duration, it closes them after that time, as HBase does where it requires TLS.
 	asProcess = "HQUORUM_TEST_PROCESS"
+	// resets is a fourth word with which SIGUSR1 resets those connections, as a device in between may do.
+	resets = "resets"
 	// processTimeout is a session timeout much longer than it takes to detect a crash.
 	processTimeout = time.Minute
 )
@@ -35,7 +38,7 @@ const (
 // TestMain acts as a region server instead of running the tests if asProcess is set.
 func TestMain(m *testing.M) {
 	if what := strings.Fields(os.Getenv(asProcess)); len(what) >= 3 {
-		if err := beProcess(what[0], what[1], what[2], len(what) > 3); err != nil {
+		if err := beProcess(what[0], what[1], what[2], strings.Join(what[3:], "")); err != nil {
 			fmt.Println(err)
 			os.Exit(1)
 		}
@@ -43,7 +46,7 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-func beProcess(quorum, name, listen string, keeps bool) error {
+func beProcess(quorum, name, listen, keeps string) error {
 	l, err := (&net.ListenConfig{KeepAlive: -1}).Listen(context.Background(), "tcp", listen)
 	if err != nil {
 		return err
@@ -70,12 +73,24 @@ func beProcess(quorum, name, listen string, keeps bool) error {
 			return err
 		}
 		fmt.Println("connected")
-		go func() {
-			if keeps {
-				_, _ = io.Copy(io.Discard, c)
-			}
-			c.Close()
-		}()
+		go hold(c.(*net.TCPConn), keeps)
+	}
+}
+
+// hold keeps a connection to the port for as long as the fourth word of asProcess says.
+func hold(c *net.TCPConn, keeps string) {
+	defer c.Close()
+	limit, err := time.ParseDuration(keeps)
+	switch {
+	case err == nil:
+		time.Sleep(limit)
+	case keeps == resets:
+		reset := make(chan os.Signal, 1)
+		signal.Notify(reset, syscall.SIGUSR1)
+		<-reset
+		_ = c.SetLinger(0)
+	case keeps != "":
+		_, _ = io.Copy(io.Discard, c)
 	}
 }
 

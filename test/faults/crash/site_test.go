@@ -27,7 +27,7 @@ type site struct {
 	starting []func() // each waits for a region server
 }
 
-func newSite(t *testing.T) *site {
+func newSite(t *testing.T, o peer.HquorumOptions) *site {
 	network := lab.For(t)
 	machine, err := network.Add()
 	check(t, err)
@@ -37,7 +37,8 @@ func newSite(t *testing.T) *site {
 			t.Fatal(err)
 		}
 	}
-	s.members = peer.Serve(t, 3, peer.HquorumOptions{Host: network.IP, Admin: true})
+	o.Host = network.IP
+	s.members = peer.Serve(t, 3, o)
 	s.client = connect(t, s.members[0].Addr())
 	s.create("/hbase", "/hbase/rs", "/hbase/hbaseid")
 	s.inside("nft", `add table inet site; add chain inet site input { type filter hook input priority 0; }; `+
