@@ -7,6 +7,8 @@ import (
 	"time"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
+
+	"github.com/hquorum/hquorum/test/harness/manual"
 )
 
 // recipe stages a disaster, follows the manual, and notes in the drill what the page promises.
@@ -28,7 +30,7 @@ var (
 
 // backUp runs the hourly script, and copies its newest file to last.snap.
 func (d *drill) backUp() {
-	d.run(d.servers[0], read(d.T, "backups.md", "# Backups").block())
+	d.run(d.servers[0], manual.Read(d.T, "backups.md", "# Backups").Block())
 	d.run(d.servers[0], `cp "$(ls -t /backup/hquorum-*.snap | head -n 1)" last.snap`)
 }
 
@@ -42,33 +44,33 @@ func (d *drill) lostQuorum() {
 func (d *drill) deletedHBase() {
 	saved, at := d.tree, d.moment()
 	d.run(d.servers[0], "hquorum zk --zk "+d.servers[0].Addr()+" deleteall --force /hbase")
-	save := read(d.T, "backups.md", "`/hbase` was deleted").block()
+	save := manual.Read(d.T, "backups.md", "`/hbase` was deleted").Block()
 	d.paste(d.servers[0], strings.Replace(save, "03:11", at, 1))
 	d.restore(saved)
 }
 
 // restore restores last.snap, which must have the tree saved.
 func (d *drill) restore(saved tree) {
-	page := read(d.T, "backups.md", "## Restoring")
-	page.says("Stop all members, and move what is left of `/var/lib/hquorum` aside")
+	page := manual.Read(d.T, "backups.md", "## Restoring")
+	page.Says("Stop all members, and move what is left of `/var/lib/hquorum` aside")
 	d.each(stop, d.servers...)
 	for _, h := range d.servers {
 		d.must(os.Rename(h.DataDir(), filepath.Join(d.TempDir(), "aside")))
 	}
-	d.run(d.servers[0], page.code("hquorum "))
-	page.says("Start that member, and then the empty ones")
+	d.run(d.servers[0], page.Code("hquorum "))
+	page.Says("Start that member, and then the empty ones")
 	d.each(start, d.servers[0])
 	d.each(launch, d.servers[1:]...)
-	page.says("A restore ends all sessions")
+	page.Says("A restore ends all sessions")
 	d.tree, d.sessionsEnd, d.witness = saved, true, nil
 }
 
 func (d *drill) twoLostDisks() {
 	d.each(kill, d.servers[1:]...)
 	d.each(wipe, d.servers[1:]...)
-	page := read(d.T, "backups.md", "Two of three disks are lost")
-	page.says("start the others empty")
-	d.paste(d.servers[0], page.block())
+	page := manual.Read(d.T, "backups.md", "Two of three disks are lost")
+	page.Says("start the others empty")
+	d.paste(d.servers[0], page.Block())
 	d.each(launch, d.servers[1:]...)
 }
 
@@ -76,7 +78,7 @@ func (d *drill) replacedMachine() {
 	lost := d.servers[2]
 	d.each(kill, lost)
 	d.work()
-	read(d.T, "operations.md", "## Replacing a lost machine").says("start it with an empty data directory")
+	manual.Read(d.T, "operations.md", "## Replacing a lost machine").Says("start it with an empty data directory")
 	d.each(wipe, lost)
 	d.each(launch, lost)
 }
@@ -95,14 +97,14 @@ func (d *drill) restoredEtcd() {
 		d.each(wipe, unaware)
 	}
 
-	page := read(d.T, "etcd.md", "## Restoring etcd")
-	page.says("Stop all servers")
+	page := manual.Read(d.T, "etcd.md", "## Restoring etcd")
+	page.Says("Stop all servers")
 	d.each(stop, d.servers[:2]...)
 	d.must(d.etcd.Restore(d.Context(), backup))
 	d.must(d.etcd.Restart())
-	page.says("Start each server")
-	option := strings.TrimPrefix(page.code("--"), "--")
-	page.says("in any order")
+	page.Says("Start each server")
+	option := strings.TrimPrefix(page.Code("--"), "--")
+	page.Says("in any order")
 	d.tree, d.sessionsEnd = saved, true
 	d.shuffle()
 	for i, h := range d.servers {
@@ -127,11 +129,11 @@ func (d *drill) lostTree() {
 		_, err = admin.Delete(d.Context(), "/hquorum/", clientv3.WithPrefix())
 		d.must(err)
 	}
-	page := read(d.T, "etcd.md", "## A lost tree")
-	page.says("Stop all servers")
+	page := manual.Read(d.T, "etcd.md", "## A lost tree")
+	page.Says("Stop all servers")
 	d.each(stop, d.servers...)
-	d.paste(d.servers[0], page.block())
-	page.says("This ends all sessions")
+	d.paste(d.servers[0], page.Block())
+	page.Says("This ends all sessions")
 	d.each(launch, d.servers...)
 	d.sessionsEnd = true
 }
