@@ -1,4 +1,4 @@
-# A base for Kustomize: three servers on an etcd or PD that exists. docs/etcd.md has your own file.
+# A base for Kustomize: three servers on an etcd or PD that exists. docs/kubernetes.md has your own file.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:

@@ -94,7 +94,7 @@ spec:
             - {name: data, mountPath: /var/lib/hquorum}
             - {name: secret, mountPath: /etc/hquorum, readOnly: true}
       volumes:
-        # You make it once: docs/install.md has the command.
+        # You make it once: docs/kubernetes.md has the command.
         - name: secret
           secret: {secretName: hquorum, defaultMode: 288}  # 0440
   volumeClaimTemplates:
