@@ -42,4 +42,7 @@ jobs:
             ~/.cache
           key: ${{ env.KIND }}-${{ hashFiles('**/go.sum', '**/pom.xml') }}
           restore-keys: ${{ env.KIND }}-
+      - if: matrix.suite == 'kubernetes'
+        uses: mamba-org/setup-micromamba@v2
+        with: {init-shell: none}
       - run: make test-all SUITE=${{ matrix.suite }} SEED=${{ inputs.seed }}

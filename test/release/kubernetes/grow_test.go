@@ -31,10 +31,14 @@ patches:
                   - {name: HQUORUM_MEMBERS, value: "%s"}
 `
 
+// one is what a user adds to run a single member.
+var one = fmt.Sprintf(count+list, 1, "hquorum-0.hquorum-peers")
+
 // TestGrow grows one member into three, and then into four. Its client must keep its session.
 func TestGrow(t *testing.T) {
 	suite.In(t, suite.Kubernetes)
-	q := deploy(t, fmt.Sprintf(count+list, 1, "hquorum-0.hquorum-peers"), members...)
+	t.Parallel()
+	q := deploy(t, one, members...)
 	q.ready()
 	q.write()
 	q.provide("hquorum-3")

@@ -5,7 +5,9 @@ package kubernetes
 import (
 	"encoding/json"
 	"fmt"
+	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"syscall"
@@ -15,6 +17,9 @@ import (
 	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
+
+// hbase names the class path of the servers.
+const hbase = "hbase-" + string(peer.HBase26)
 
 // server is the manifest of an HBase pod, which uses this machine's Java and jars.
 const server = `
@@ -58,6 +63,7 @@ func (q *quorum) serve(name, class, jars string) {
 	q.Helper()
 	command := (&peer.HBase{}).Java(384, class)
 	command[slices.Index(command, "-cp")+1] = jars
+	command = slices.Insert(command, 1, "-Xrs") // it ignores SIGTERM, and so outlasts its grace period
 	for _, setting := range settings {
 		command = append(command, "-D"+setting)
 	}
@@ -71,7 +77,7 @@ func (q *quorum) serve(name, class, jars string) {
 
 // live returns the region servers that the quorum knows.
 func (q *quorum) live() (names []string) {
-	table, err := kubectl("", "exec", members[0], "--namespace", q.namespace, "--", "hquorum", "rs")
+	table, err := q.hquorum(members[0], "rs")
 	if err != nil {
 		return nil // there is no HBase yet
 	}
@@ -87,7 +93,7 @@ func TestHBase(t *testing.T) {
 	suite.In(t, suite.Kubernetes)
 	q := deploy(t, "", members...)
 	q.ready()
-	jars, err := peer.Classpath(t.Context(), "hbase-"+string(peer.HBase26), nil)
+	jars, err := peer.Classpath(t.Context(), hbase, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -104,15 +110,28 @@ func TestHBase(t *testing.T) {
 		t.Errorf("there were %s, now there are %s", before, now)
 	}
 
-	address := q.of("rs-1", ".status.podIP")
-	q.signal("rs-1", syscall.SIGKILL)
-	crashed := time.Now()
-	q.until("the crash is noticed", func() bool {
-		return !slices.ContainsFunc(q.live(), func(name string) bool { return slices.Contains(before, name) && strings.HasPrefix(name, address+",") })
+	q.wantCrash("rs-1", func() { q.signal("rs-1", syscall.SIGKILL) })
+
+	// A slow node removes the address late. This rule keeps the port from refusing connections until then.
+	peer.Need(t, run(exec.Command("ip", "netns", "exec", q.of("rs-0", ".spec.nodeName"), "iptables", "--insert=FORWARD",
+		"--protocol=tcp", "--syn", "--dport=16020", "--destination", q.of("rs-0", ".status.podIP"), "--jump=DROP")))
+	q.wantCrash("rs-0", func() { q.kubectl("delete", "pod", "rs-0", "--force") })
+}
+
+// wantCrash kills a region server, and checks that the quorum notices long before the session's timeout.
+func (q *quorum) wantCrash(pod string, kill func()) {
+	q.Helper()
+	row := regexp.MustCompile(regexp.QuoteMeta(q.of(pod, ".status.podIP")) + `[:,]16020.*`)
+	kill()
+	killed, got := time.Now(), ""
+	q.until("the departure of "+pod, func() bool {
+		table, _ := q.hquorum(members[0], "rs", "--dead") // an error has no row
+		got = row.FindString(table)
+		return got != ""
 	})
-	took := time.Since(crashed)
-	t.Logf("the crash was noticed within %s", took)
-	if took > 45*time.Second {
-		t.Error("that may have been the session's timeout")
+	took := time.Since(killed)
+	q.Logf("after %v: %s", took, got)
+	if took > 45*time.Second || !strings.Contains(got, "crashed") {
+		q.Errorf("got %q after %v; want a crash within half of the session's timeout", got, took)
 	}
 }

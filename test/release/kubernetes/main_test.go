@@ -15,13 +15,15 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/hquorum/hquorum/internal/testkit/cachetest"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
 // folder holds the whole cluster: programs, images, logs, and the data of nodes and volumes.
 var folder = os.Getenv(inside)
+
+// checkout is the top of the repository.
+const checkout = "../../.."
 
 // lacking says why this machine cannot run a cluster.
 var lacking error
@@ -42,7 +44,7 @@ func TestMain(m *testing.M) {
 		}
 		return
 	}
-	var err error
+	_, err := kubectl("", "apply", "--filename", checkout+"/deploy/kubernetes/rollout.yaml")
 	for number := 1; number <= nodes; number++ {
 		err = errors.Join(err, startNode(number))
 	}
@@ -65,8 +67,7 @@ func beside() error {
 	if err != nil {
 		return err
 	}
-	containerd := func() error { return peer.EnsureContainerd(context.Background(), say) }
-	for _, step := range []func() error{containerd, programs, images} {
+	for _, step := range []func() error{programs, images} {
 		if err := step(); err != nil {
 			return errors.Join(err, os.RemoveAll(folder))
 		}
@@ -96,28 +97,22 @@ func machine() error {
 	return nil
 }
 
-// programs builds the programs of programs/go.mod, and etcd, unless they are cached. The first
-// build takes half an hour.
+// programs fetches what the tests run, because the cluster has no route to the outside. Only etcd and the program that
+// enforces network policies are compiled.
 func programs() error {
-	cache, err := cachetest.Dir()
+	ctx := context.Background()
+	bin, err := peer.CondaPrograms(ctx, say, "kubernetes-server=1.34.3", "kubernetes-client=1.34.3", "coredns=1.8.4")
 	if err != nil {
 		return err
 	}
-	bin := filepath.Join(cache, "kubernetes")
-	say("building Kubernetes, which takes long the first time")
-	const quickly = "-gcflags=k8s.io/...=-N -l -dwarf=false"
-	build := exec.Command("go", "build", quickly, "-ldflags=-s -w", "-o", bin+"/", "./dns",
-		"k8s.io/kubernetes/cmd/kube-apiserver", "k8s.io/kubernetes/cmd/kube-controller-manager", "k8s.io/kubernetes/cmd/kube-scheduler",
-		"k8s.io/kubernetes/cmd/kubectl", "k8s.io/kubernetes/cmd/kubelet")
-	build.Dir, build.Env = "programs", append(os.Environ(), "CGO_ENABLED=0")
-	policies := exec.Command("go", "build", quickly, "-ldflags=-s -w", "-o", filepath.Join(bin, "policies"),
-		"sigs.k8s.io/kube-network-policies/cmd")
-	policies.Dir, policies.Env = build.Dir, build.Env
-	if err := errors.Join(os.MkdirAll(bin, 0o755), run(build), run(policies)); err != nil {
-		return err
-	}
-	etcd, err := peer.EtcdTool(context.Background(), "etcd", say)
-	return errors.Join(err, os.Symlink(bin, filepath.Join(folder, "bin")), os.Symlink(etcd, filepath.Join(folder, "etcd")))
+	etcd, etcdErr := peer.EtcdTool(ctx, "etcd", say)
+	_, hbaseErr := peer.Classpath(ctx, hbase, say)
+	say("building the program for network policies")
+	policies := exec.Command("go", "build", "-gcflags=k8s.io/...=-N -l -dwarf=false", "-ldflags=-s -w",
+		"-o", filepath.Join(folder, "policies"), "sigs.k8s.io/kube-network-policies/cmd")
+	policies.Dir, policies.Env = "policies", append(os.Environ(), "CGO_ENABLED=0")
+	return errors.Join(etcdErr, hbaseErr, run(policies), peer.EnsureContainerd(ctx, say),
+		os.Symlink(bin, filepath.Join(folder, "bin")), os.Symlink(etcd, filepath.Join(folder, "etcd")))
 }
 
 // run runs a command. If the command fails, the error includes its output.

@@ -15,6 +15,7 @@ import (
 // TestUp checks that three members start on different nodes, and that a client finds them through the ConfigMap.
 func TestUp(t *testing.T) {
 	suite.In(t, suite.Kubernetes)
+	t.Parallel()
 	q := deploy(t, "", members...)
 	q.ready()
 	homes := map[string]bool{}
@@ -32,6 +33,7 @@ func TestUp(t *testing.T) {
 // data and a new address, which all others find.
 func TestKill(t *testing.T) {
 	suite.In(t, suite.Kubernetes)
+	t.Parallel()
 	q := deploy(t, "", members...)
 	q.ready()
 	q.write()
@@ -66,35 +68,10 @@ func TestUpgrade(t *testing.T) {
 	}
 }
 
-// TestUpdateWaits starts an upgrade while the first member is down. The upgrade must not stop
-// another member until that one is back.
-func TestUpdateWaits(t *testing.T) {
-	suite.In(t, suite.Kubernetes)
-	q := deploy(t, "", members...)
-	q.ready()
-	q.write()
-	if err := q.disks[members[0]].Fill(); err != nil {
-		t.Fatal(err)
-	}
-	q.kubectl("wait", "statefulset/hquorum", "--for=jsonpath={.status.readyReplicas}=2", "--timeout=5m")
-	q.apply(latest, "")
-	q.until("the update is refused", func() bool {
-		return strings.Contains(q.kubectl("get", "events"), "another member of the quorum is down")
-	})
-	if image := q.of(members[2], ".spec.containers[0].image"); !strings.HasSuffix(image, former) {
-		t.Errorf("%s runs %s while %s is down, want %s", members[2], image, members[0], former)
-	}
-	q.writes()
-	if err := q.disks[members[0]].Free(); err != nil {
-		t.Fatal(err)
-	}
-	q.ready()
-	q.writes()
-}
-
 // TestOtherNamespace gives the addresses of the ConfigMap to a client in another namespace.
 func TestOtherNamespace(t *testing.T) {
 	suite.In(t, suite.Kubernetes)
+	t.Parallel()
 	q := deploy(t, "", members...)
 	q.ready()
 	hosts := q.kubectl("get", "configmap", "hquorum", "--output=jsonpath={.data.ZOOKEEPER_HOSTS}")

@@ -13,6 +13,7 @@ import (
 // TestPolicy checks that a pod can reach the quorum only once it has the client label.
 func TestPolicy(t *testing.T) {
 	suite.In(t, suite.Kubernetes)
+	t.Parallel()
 	q := deploy(t, "", members...)
 	q.ready()
 	q.create(strings.Replace(writer, "hquorum-client", "stranger", 1))

@@ -15,6 +15,7 @@ import (
 // member that hangs is restarted.
 func TestProbes(t *testing.T) {
 	suite.In(t, suite.Kubernetes)
+	t.Parallel()
 	q := deploy(t, "", members...)
 	q.ready()
 	restarts := func(member string) string { return q.of(member, ".status.containerStatuses[0].restartCount") }

@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -22,15 +23,23 @@ import (
 type quorum struct {
 	*testing.T
 	namespace string
-	disks     map[string]*peer.SmallDisk // of its members
+	home      string          // the user's folder, with kustomization.yaml and a copy of the manifests
+	base      string          // the folder of deploy/ that kustomization.yaml names
+	disks     map[string]disk // the latest of each member
+}
+
+type disk struct {
+	*peer.SmallDisk
+	dir string
 }
 
 // volume is the manifest of a volume for a member's claim, which every node can reach.
 const volume = `
 apiVersion: v1
 kind: PersistentVolume
-metadata: {name: %[1]s-%[2]s}
+metadata: {generateName: %[1]s-%[2]s-}
 spec:
+  persistentVolumeReclaimPolicy: Delete
   capacity: {storage: 20Gi}
   accessModes: [ReadWriteOnce]
   claimRef: {namespace: %[1]s, name: data-%[2]s}
@@ -38,11 +47,11 @@ spec:
   nodeAffinity: {required: {nodeSelectorTerms: [{matchExpressions: [{key: kubernetes.io/hostname, operator: Exists}]}]}}
 `
 
-// kustomization is the user's own kustomization.yaml, as in docs/install.md.
+// kustomization is the user's own kustomization.yaml, as in docs/kubernetes.md.
 const kustomization = `
 namespace: %s
 resources:
-  - %s
+  - hquorum/deploy/%s
 images:
   - {name: hquorum, newName: localhost/hquorum, newTag: %s}
 `
@@ -65,10 +74,21 @@ spec:
 // deploy applies the manifests with patches, and gives a volume to each member named in with. It does not wait.
 func deploy(t *testing.T, patches string, with ...string) *quorum {
 	t.Helper()
+	q := prepare(t)
+	q.provide(with...)
+	q.apply(former, patches)
+	return q
+}
+
+// prepare creates a namespace that is named after the test, the Secret, and the user's folder.
+func prepare(t *testing.T) *quorum {
+	t.Helper()
 	if lacking != nil {
 		suite.Lacks(t, lacking)
 	}
-	q := &quorum{t, strings.ToLower(strings.TrimPrefix(t.Name(), "Test")), map[string]*peer.SmallDisk{}}
+	namespace := strings.ToLower(strings.NewReplacer("Test", "", "/", "-").Replace(t.Name()))
+	q := &quorum{T: t, namespace: namespace, home: t.TempDir(), base: "kubernetes", disks: map[string]disk{}}
+	peer.Need(t, os.CopyFS(filepath.Join(q.home, "hquorum", "deploy"), os.DirFS(checkout+"/deploy")))
 	q.kubectl("create", "namespace", q.namespace)
 	peer.EndWith(t, func() error {
 		if t.Failed() {
@@ -78,53 +98,38 @@ func deploy(t *testing.T, patches string, with ...string) *quorum {
 		return err
 	})
 	q.kubectl("create", "secret", "generic", "hquorum", "--from-literal=secret="+rand.Text()+rand.Text())
-	for _, member := range with {
-		q.provide(member)
-	}
-	q.apply(former, patches)
 	return q
 }
 
 // members are the pods of a quorum.
 var members = []string{"hquorum-0", "hquorum-1", "hquorum-2"}
 
-// provide gives a member its volume, a small in-memory file system.
-func (q *quorum) provide(member string) {
+// provide adds an empty volume, a small in-memory file system, for the next claim of each member.
+func (q *quorum) provide(members ...string) {
 	q.Helper()
-	dir := q.volume(member)
-	if err := os.MkdirAll(dir, 0o755); err != nil {
-		q.Fatal(err)
+	for _, member := range members {
+		dir, err := os.MkdirTemp(folder, "volume-")
+		peer.Need(q, err)
+		small, err := peer.NewSmallDisk(dir, 400)
+		peer.Need(q, err)
+		peer.EndWith(q, func() error { return syscall.Unmount(dir, syscall.MNT_DETACH) })
+		q.disks[member] = disk{small, dir}
+		q.create(fmt.Sprintf(volume, q.namespace, member, dir))
 	}
-	disk, err := peer.NewSmallDisk(dir, 400)
-	if err != nil {
-		q.Fatal(err)
-	}
-	q.disks[member] = disk
-	q.create(fmt.Sprintf(volume, q.namespace, member, dir))
 }
 
-func (q *quorum) volume(member string) string {
-	return filepath.Join(folder, "volumes", q.namespace, member)
+// edit writes the user's kustomization.yaml.
+func (q *quorum) edit(version, patches string) {
+	q.Helper()
+	text := fmt.Appendf(nil, kustomization+patches, q.namespace, q.base, version)
+	peer.Need(q, os.WriteFile(filepath.Join(q.home, "kustomization.yaml"), text, 0o600))
 }
 
 // apply deploys a version as the guide describes.
 func (q *quorum) apply(version, patches string) {
 	q.Helper()
-	own := filepath.Join(folder, "users", q.namespace)
-	base, err := filepath.Abs("../../../deploy/kubernetes")
-	if err != nil {
-		q.Fatal(err)
-	}
-	if base, err = filepath.Rel(own, base); err != nil {
-		q.Fatal(err)
-	}
-	if err := os.MkdirAll(own, 0o755); err != nil {
-		q.Fatal(err)
-	}
-	if err := os.WriteFile(filepath.Join(own, "kustomization.yaml"), fmt.Appendf(nil, kustomization+patches, q.namespace, base, version), 0o600); err != nil {
-		q.Fatal(err)
-	}
-	q.kubectl("apply", "--kustomize", own)
+	q.edit(version, patches)
+	q.kubectl("apply", "--kustomize", q.home)
 }
 
 // ready waits until all expected members are ready and run the version that was applied last.
@@ -151,6 +156,11 @@ func (q *quorum) kubectl(args ...string) string {
 	return out
 }
 
+// hquorum runs a command in a member's pod.
+func (q *quorum) hquorum(member string, args ...string) (string, error) {
+	return kubectl("", append([]string{"--namespace", q.namespace, "exec", member, "--", "hquorum"}, args...)...)
+}
+
 // of returns a field of a pod.
 func (q *quorum) of(pod, field string) string {
 	q.Helper()
@@ -158,13 +168,13 @@ func (q *quorum) of(pod, field string) string {
 }
 
 func kubectl(input string, args ...string) (string, error) {
-	command := exec.Command(filepath.Join(folder, "bin", "kubectl"), append([]string{"--kubeconfig", filepath.Join(folder, "kubeconfig")}, args...)...)
+	command := exec.Command("kubectl", args...)
 	command.Stdin = strings.NewReader(input)
 	var said strings.Builder
 	command.Stderr = &said
 	out, err := command.Output()
 	if err != nil {
-		return "", fmt.Errorf("kubectl %s: %w: %s", strings.Join(args, " "), err, said.String())
+		return string(out), fmt.Errorf("kubectl %s: %w: %s", strings.Join(args, " "), err, said.String())
 	}
 	return strings.TrimSpace(string(out)), nil
 }
@@ -185,7 +195,13 @@ func (q *quorum) tell() string {
 // until waits up to five minutes for ask to return true.
 func (q *quorum) until(what string, ask func() bool) {
 	q.Helper()
-	poll.Until(q.T, 5*time.Minute, what, ask)
+	poll.Until(q.T, 5*time.Minute, what, func() bool {
+		if ask() {
+			return true
+		}
+		time.Sleep(time.Second) // each question starts kubectl, which takes CPU from the cluster
+		return false
+	})
 }
 
 // write starts a client that writes all the time, and waits for its first writes.

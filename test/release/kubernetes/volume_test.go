@@ -15,6 +15,7 @@ import (
 // volume, and that they say so.
 func TestVolumeMissing(t *testing.T) {
 	suite.In(t, suite.Kubernetes)
+	t.Parallel()
 	q := deploy(t, "", members[:2]...)
 	q.until("a member says for whom it waits", func() bool {
 		said, _ := kubectl("", "logs", members[0], "--namespace", q.namespace)
@@ -33,6 +34,7 @@ func TestVolumeMissing(t *testing.T) {
 // and must recover once there is space.
 func TestVolumeFull(t *testing.T) {
 	suite.In(t, suite.Kubernetes)
+	t.Parallel()
 	q := deploy(t, "", members...)
 	q.ready()
 	q.write()
@@ -51,13 +53,14 @@ func TestVolumeFull(t *testing.T) {
 // TestVolumeLost checks that a member whose volume was wiped gets the data from the others.
 func TestVolumeLost(t *testing.T) {
 	suite.In(t, suite.Kubernetes)
+	t.Parallel()
 	q := deploy(t, "", members...)
 	q.ready()
 	q.write()
 	lost := members[2]
 	q.kubectl("scale", "statefulset/hquorum", "--replicas=2")
 	q.kubectl("wait", "pod/"+lost, "--for=delete", "--timeout=5m")
-	files, err := filepath.Glob(filepath.Join(q.volume(lost), "*"))
+	files, err := filepath.Glob(filepath.Join(q.disks[lost].dir, "*"))
 	if err != nil || len(files) == 0 {
 		t.Fatalf("%s has %v, %v", lost, files, err)
 	}

@@ -1,0 +1,80 @@
+//go:build linux
+
+package kubernetes
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/hquorum/hquorum/internal/testkit/suite"
+)
+
+// deployFive starts five members with data. They may share a node.
+func deployFive(t *testing.T) *quorum {
+	five := append([]string{"hquorum-3", "hquorum-4"}, members...)
+	names := strings.Join(five, ".hquorum-peers,") + ".hquorum-peers"
+	q := deploy(t, fmt.Sprintf(count+list, 5, names)+"            affinity: null\n", five...)
+	q.fill()
+	q.wantQuorum("5 of 5")
+	return q
+}
+
+// shrinkToThree follows the manual from five members.
+func (q *quorum) shrinkToThree() {
+	q.Helper()
+	q.edit(former, "")
+	q.paste(q.page("**To shrink**").Block())
+	q.wantFilled(members...)
+	q.wantQuorum("3 of 3")
+}
+
+// wantQuorum waits until `hquorum quorum` prints a text.
+func (q *quorum) wantQuorum(text string) {
+	q.Helper()
+	q.until("`hquorum quorum` to say "+text, func() bool {
+		said, _ := q.hquorum(members[0], "quorum") // it fails while a member is down
+		return strings.Contains(strings.Join(strings.Fields(said), " "), text)
+	})
+}
+
+// TestShrink goes from five members to three. A client must keep its session.
+func TestShrink(t *testing.T) {
+	suite.In(t, suite.Kubernetes)
+	t.Parallel()
+	q := deployFive(t)
+	q.write()
+	q.shrinkToThree()
+	q.writes()
+}
+
+// TestShrinkSkipped applies smaller sizes without removing the members, and takes the manual's ways out: with a
+// majority from five to three, and without one from three to one. The quorum must then be able to grow again.
+func TestShrinkSkipped(t *testing.T) {
+	suite.In(t, suite.Kubernetes)
+	t.Parallel()
+	q := deployFive(t)
+	page := q.page("**To shrink**")
+	toOne := strings.NewReplacer("hquorum-4", "hquorum-2", "hquorum-3", "hquorum-1").Replace(page.Block())
+
+	q.apply(former, "")
+	q.ready()
+	q.wantQuorum("3 of 5")
+	q.wantQuorum("hquorum member remove")
+	page.Says("run this anyway")
+	q.shrinkToThree()
+
+	q.apply(former, one)
+	q.kubectl("wait", "pod", members[1], members[2], "--for=delete", "--timeout=5m")
+	q.wantQuorum("lost its majority")
+	page.Says("first return to the former size")
+	q.apply(former, "")
+	q.ready()
+	q.edit(former, one)
+	q.paste(toOne)
+	q.wantFilled(members[0])
+
+	q.provide(members[1:]...)
+	q.apply(former, "")
+	q.wantFilled(members...)
+}
