@@ -63,7 +63,7 @@ func (q *quorum) serve(name, class, jars string) {
 	q.Helper()
 	command := (&peer.HBase{}).Java(384, class)
 	command[slices.Index(command, "-cp")+1] = jars
-	command = slices.Insert(command, 1, "-Xrs") // it ignores SIGTERM, and so outlasts its grace period
+	command = slices.Insert(command, 0, "env", "--ignore-signal=TERM") // so that it outlasts its grace period
 	for _, setting := range settings {
 		command = append(command, "-D"+setting)
 	}

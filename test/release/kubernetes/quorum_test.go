@@ -185,6 +185,7 @@ func (q *quorum) tell() string {
 	for _, args := range [][]string{
 		{"get", "pods", "--output=wide"}, {"get", "events", "--sort-by=.lastTimestamp"},
 		{"logs", "--selector=app.kubernetes.io/name=hquorum", "--prefix", "--tail=20"}, {"logs", "writer", "--tail=5"},
+		{"logs", "--selector=app.kubernetes.io/name=hbase", "--prefix", "--tail=20"},
 	} {
 		out, err := kubectl("", append([]string{"--namespace", q.namespace}, args...)...)
 		fmt.Fprintf(&all, "%s\n%v\n", out, err)

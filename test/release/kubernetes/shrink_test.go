@@ -66,7 +66,7 @@ func TestShrinkSkipped(t *testing.T) {
 
 	q.apply(former, one)
 	q.kubectl("wait", "pod", members[1], members[2], "--for=delete", "--timeout=5m")
-	q.wantQuorum("lost its majority")
+	q.kubectl("wait", "statefulset/hquorum", "--for=jsonpath={.status.availableReplicas}=0", "--timeout=5m")
 	page.Says("first return to the former size")
 	q.apply(former, "")
 	q.ready()
