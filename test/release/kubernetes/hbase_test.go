@@ -5,7 +5,6 @@ package kubernetes
 import (
 	"encoding/json"
 	"fmt"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -113,8 +112,8 @@ func TestHBase(t *testing.T) {
 	q.wantCrash("rs-1", func() { q.signal("rs-1", syscall.SIGKILL) })
 
 	// A slow node removes the address late. This rule keeps the port from refusing connections until then.
-	peer.Need(t, run(exec.Command("ip", "netns", "exec", q.of("rs-0", ".spec.nodeName"), "iptables", "--insert=FORWARD",
-		"--protocol=tcp", "--syn", "--dport=16020", "--destination", q.of("rs-0", ".status.podIP"), "--jump=DROP")))
+	q.paste(fmt.Sprintf("ip netns exec %s iptables -I FORWARD -d %s -p tcp --syn --dport 16020 -j DROP",
+		q.of("rs-0", ".spec.nodeName"), q.of("rs-0", ".status.podIP")))
 	q.wantCrash("rs-0", func() { q.kubectl("delete", "pod", "rs-0", "--force") })
 }
 
