@@ -69,6 +69,8 @@ func TestShrinkSkipped(t *testing.T) {
 	q.kubectl("wait", "statefulset/hquorum", "--for=jsonpath={.status.availableReplicas}=0", "--timeout=5m")
 	page.Says("first return to the former size")
 	q.apply(former, "")
+	// A return to an earlier revision counts as rolled out before the last pod has been replaced.
+	q.kubectl("wait", "statefulset/hquorum", "--for=jsonpath={.status.updatedReplicas}=3", "--timeout=5m")
 	q.ready()
 	q.edit(former, one)
 	q.paste(toOne)
