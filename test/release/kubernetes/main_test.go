@@ -73,7 +73,8 @@ func beside() error {
 		}
 	}
 	runtime.LockOSThread() // the child dies with the thread that started it
-	tests := exec.Command("unshare", append([]string{"--mount", "--net", "--pid", "--fork", "--kill-child", "--mount-proc", "./cluster", folder, self}, os.Args[1:]...)...)
+	tests := exec.Command("unshare", append([]string{"--mount", "--net", "--pid", "--fork", "--kill-child",
+		"--mount-proc", "./cluster", folder, self}, os.Args[1:]...)...)
 	tests.Env = append(os.Environ(), inside+"="+folder)
 	tests.Stdout, tests.Stderr = os.Stdout, os.Stderr
 	tests.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
