@@ -81,8 +81,11 @@ func (q *site) writeRate(clients int, d time.Duration) (rate float64, err error)
 		defer session.Close()
 		path, err := session.Create("/rate-", nil, zk.FlagSequence, zk.WorldACL(zk.PermAll))
 		began, sets := time.Now(), 0.0
-		for ; err == nil && time.Since(began) < d; sets++ {
-			_, err = session.Set(path, make([]byte, 100), -1)
+		for err == nil && time.Since(began) < d {
+			_, lost := session.Set(path, make([]byte, 100), -1)
+			if lost == nil {
+				sets++
+			}
 		}
 		mu.Lock()
 		defer mu.Unlock()
