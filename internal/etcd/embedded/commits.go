@@ -5,8 +5,6 @@ import (
 	"sync"
 	"time"
 
-	"go.uber.org/zap/zapcore"
-
 	"github.com/hquorum/hquorum/internal/member/founding"
 )
 
@@ -18,10 +16,8 @@ const (
 	maxCommitInterval = time.Minute            // etcd's own timer keeps this
 )
 
-// commits is the state of commitRegularly. It is a zapcore.Core, because only etcd's log tells when it closes a
-// database that the leader's snapshot has replaced. A commit after that would be fatal.
+// commits is the state of commitRegularly.
 type commits struct {
-	zapcore.Core
 	flush func() time.Duration
 	mu    sync.Mutex // held during a commit
 }
@@ -54,17 +50,10 @@ func (s *Server) commit() {
 	s.server.Backend().ForceCommit()
 }
 
-// With implements zapcore.Core.
-func (c *commits) With([]zapcore.Field) zapcore.Core { return c }
-
-// Enabled implements zapcore.Core.
-func (c *commits) Enabled(level zapcore.Level) bool { return level == zapcore.InfoLevel }
-
-// Check implements zapcore.Core. It keeps a replaced database open until the current commit has ended.
-func (c *commits) Check(entry zapcore.Entry, checked *zapcore.CheckedEntry) *zapcore.CheckedEntry {
-	if entry.Message == closingReplaced {
-		c.mu.Lock()
-		defer c.mu.Unlock()
-	}
-	return checked
+// await keeps a database that the leader's has replaced open until the current commit has ended. A commit after it is
+// closed would be fatal.
+func (c *commits) await() bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return true
 }

@@ -24,11 +24,12 @@ type slowMember struct {
 	port   *httptest.Server // not started
 	client *clientv3.Client
 	flush  atomic.Int64
+	check  func() // runs before a snapshot is completed
 }
 
 // startSlowMember founds a cluster, or joins that of leader as a learner.
 func startSlowMember(t *testing.T, leader *slowMember) *slowMember {
-	m := &slowMember{t: t, port: httptest.NewUnstartedServer(nil)}
+	m := &slowMember{t: t, port: httptest.NewUnstartedServer(nil), check: func() {}}
 	t.Cleanup(m.port.Close)
 	m.flush.Store(int64(time.Hour))
 	name := m.port.Listener.Addr().String()
@@ -40,7 +41,8 @@ func startSlowMember(t *testing.T, leader *slowMember) *slowMember {
 	}
 	var err error
 	m.Server, err = Start(t.Context(), Config{Dir: t.TempDir(), Cluster: c, UnsafeNoSync: true,
-		Flush: func() time.Duration { return time.Duration(m.flush.Load()) }})
+		MaySend: func(*Server) bool { m.check(); return true },
+		Flush:   func() time.Duration { return time.Duration(m.flush.Load()) }})
 	m.must(err)
 	m.port.Config.Handler, m.client = m.PeerHandler(), m.Conn().Client
 	t.Cleanup(func() { m.client.Close(); m.Close() })

@@ -50,6 +50,7 @@ type Config struct {
 	// Survive makes this member the only one of its cluster.
 	Survive bool
 	// MaySend, if set, is asked before a raft snapshot is completed. If it says no, the receiver installs nothing.
+	// The database then stays locked against closing and defragmenting, so only a server that stops may say no.
 	MaySend func(*Server) bool
 	Log     zerolog.Logger
 }

@@ -50,11 +50,11 @@ const handoverTimeout = time.Second
 // background.
 func Start(ctx context.Context, config Config) (*Server, error) {
 	c, cfg := &crashes{happened: make(chan struct{})}, config.etcdConfig()
-	gate := &snapshotGate{Core: zapcore.NewNopCore(), maySend: config.MaySend}
-	database := &commits{Core: zapcore.NewNopCore(), flush: config.Flush}
+	gate, database := &snapshotGate{maySend: config.MaySend}, &commits{flush: config.Flush}
+	hooks := zapcore.NewTee(onMessage(snapshotSent, gate.opens), onMessage(closingReplaced, database.await))
 	zapped := zaplog.New(config.Log, zapcore.WarnLevel, logFilter).WithOptions(zap.WithPanicHook(c),
 		zap.WithFatalHook(c),
-		zap.WrapCore(func(own zapcore.Core) zapcore.Core { return zapcore.NewTee(gate, database, own) }))
+		zap.WrapCore(func(own zapcore.Core) zapcore.Core { return zapcore.NewTee(hooks, own) }))
 	cfg.ZapLoggerBuilder = embed.NewZapLoggerBuilder(zapped)
 	type outcome struct {
 		etcd *embed.Etcd

@@ -1,9 +1,12 @@
 package embedded
 
 import (
+	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/hquorum/hquorum/internal/etcd/fault"
+	"github.com/hquorum/hquorum/internal/testkit/poll"
 )
 
 // A member may crash while it sends its database, because another check has just found damage. Its data can then no
@@ -31,4 +34,26 @@ func TestCrashedMemberCompletesNoSnapshot(t *testing.T) {
 	if completes() {
 		t.Error("a crashed member completed its snapshot; want it held back")
 	}
+}
+
+// A check may outlast the receiver's patience. The leader must then release the snapshot, or it could neither reuse
+// pages nor defragment.
+func TestLateSnapshotIsReleased(t *testing.T) {
+	t.Parallel()
+	leader := startSlowMember(t, nil)
+	var attempts atomic.Int32
+	again := make(chan struct{})
+	leader.check = func() {
+		if attempts.Add(1) == 2 {
+			close(again)
+		}
+		<-again
+	}
+	leader.port.Start()
+	leader.put(clusterEntries + 200)
+	m := startSlowMember(t, leader)
+	m.port.Config.ReadTimeout = 2 * time.Second
+	m.port.Start()
+	poll.Until(t, time.Minute, "the second snapshot", func() bool { return m.Revision() == leader.Revision() })
+	leader.must(leader.server.Defragment())
 }
