@@ -110,6 +110,8 @@ func TestSingleServerFindsDamage(t *testing.T) {
 	s := startQuorum(t, 1)[0]
 	writeBalance(t, s)
 	wantCheck(t, s, 0, "has the same tree in memory")
+	flipBalance(t, s.Process, filepath.Join(s.DataDir(), "etcd"))
+	wantBalance(t, s) // its session is a write, before which etcd may read the balance from its buffer
 	poll.Until(t, patience, "the background check to find the damage", func() bool {
 		// The flip is repeated, because etcd may just have copied the page.
 		flipBalance(t, s.Process, filepath.Join(s.DataDir(), "etcd"))
