@@ -25,8 +25,8 @@ jobs:
       fail-fast: false
       matrix:
         suite: ${{ fromJSON(needs.list.outputs.suites) }}
-    # The tests install Debian packages as root, and create network namespaces.
-    container: {image: "golang:1.26", options: --privileged --init}
+    # The tests install Debian packages as root, and create network namespaces and control groups.
+    container: {image: "golang:1.26", options: --privileged --init --cgroupns=host}
     steps:
       - uses: actions/checkout@v5
         with: {fetch-depth: 0, persist-credentials: false} # the tests build earlier releases

@@ -25,17 +25,13 @@ var folder = os.Getenv(inside)
 // checkout is the top of the repository.
 const checkout = "../../.."
 
-// lacking says why this machine cannot run a cluster.
-var lacking error
-
 // inside is the environment variable that passes the folder to the process that runs the tests.
 const inside = "HQUORUM_TEST_KUBERNETES"
 
 // TestMain runs the tests in a second process, inside the cluster's namespaces. Their processes,
 // mounts and networks disappear when it exits.
 func TestMain(m *testing.M) {
-	lacking = machine()
-	if lacking != nil || !suite.Runs(suite.Kubernetes) {
+	if os.Geteuid() != 0 || !suite.Runs(suite.Kubernetes) {
 		os.Exit(m.Run()) // each test says why it does not run
 	}
 	if folder == "" {
@@ -87,17 +83,6 @@ func beside() error {
 // say logs progress.
 func say(line string) { log.Print(line) }
 
-// machine checks that this machine can run nodes.
-func machine() error {
-	if os.Geteuid() != 0 {
-		return errors.New("a node needs root")
-	}
-	if _, err := os.Stat("/sys/fs/cgroup/cgroup.controllers"); err == nil {
-		return errors.New("./node makes control groups of version 1, and this machine has version 2")
-	}
-	return nil
-}
-
 // programs fetches what the tests run, because the cluster has no route to the outside. Only etcd and the program that
 // enforces network policies are compiled.
 func programs() error {
@@ -108,11 +93,12 @@ func programs() error {
 	}
 	etcd, etcdErr := peer.EtcdTool(ctx, "etcd", say)
 	_, hbaseErr := peer.Classpath(ctx, hbase, say)
+	_, zooKeeperErr := peer.Classpath(ctx, "zookeeper", say)
 	say("building the program for network policies")
 	policies := exec.Command("go", "build", "-gcflags=k8s.io/...=-N -l -dwarf=false", "-ldflags=-s -w",
 		"-o", filepath.Join(folder, "policies"), "sigs.k8s.io/kube-network-policies/cmd")
 	policies.Dir, policies.Env = "policies", append(os.Environ(), "CGO_ENABLED=0")
-	return errors.Join(etcdErr, hbaseErr, run(policies), peer.EnsureContainerd(ctx, say),
+	return errors.Join(etcdErr, hbaseErr, zooKeeperErr, run(policies), peer.EnsureContainerd(ctx, say),
 		os.Symlink(bin, filepath.Join(folder, "bin")), os.Symlink(etcd, filepath.Join(folder, "etcd")))
 }
 

@@ -21,6 +21,14 @@ const nodes = 4
 // group returns the control group that holds all containers.
 func group() string { return "hquorum-" + filepath.Base(folder) }
 
+// groupDir returns the directory of that group for a controller. In version 2 of cgroups, all controllers share one.
+func groupDir(controller string) string {
+	if _, err := os.Stat("/sys/fs/cgroup/cgroup.controllers"); err == nil {
+		controller = ""
+	}
+	return filepath.Join("/sys/fs/cgroup", controller, group())
+}
+
 // machines holds the running nodes, by number.
 var machines = map[int]*exec.Cmd{}
 
@@ -62,7 +70,7 @@ func crashNode(number int) error {
 func (q *quorum) signal(member string, signal syscall.Signal) {
 	q.Helper()
 	id := strings.TrimPrefix(q.of(member, ".status.containerStatuses[0].containerID"), "containerd://")
-	lists, err := filepath.Glob("/sys/fs/cgroup/pids/" + group() + "/*/kubepods/*/*/" + id + "/cgroup.procs")
+	lists, err := filepath.Glob(groupDir("pids") + "/*/kubepods/*/*/" + id + "/cgroup.procs")
 	if err != nil || len(lists) != 1 {
 		q.Fatalf("%s is %s, whose processes are in %v, %v", member, id, lists, err)
 	}
@@ -81,7 +89,7 @@ func (q *quorum) signal(member string, signal syscall.Signal) {
 
 // removeGroups removes the containers' control groups. Their last processes may still be exiting.
 func removeGroups() error {
-	tops, err := filepath.Glob("/sys/fs/cgroup/*/" + group())
+	tops, err := filepath.Glob(groupDir("*"))
 	if err != nil {
 		return err
 	}

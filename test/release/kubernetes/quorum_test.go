@@ -4,6 +4,7 @@ package kubernetes
 
 import (
 	"crypto/rand"
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -83,8 +84,8 @@ func deploy(t *testing.T, patches string, with ...string) *quorum {
 // prepare creates a namespace that is named after the test, the Secret, and the user's folder.
 func prepare(t *testing.T) *quorum {
 	t.Helper()
-	if lacking != nil {
-		suite.Lacks(t, lacking)
+	if os.Geteuid() != 0 {
+		suite.Lacks(t, errors.New("a node needs root"))
 	}
 	namespace := strings.ToLower(strings.NewReplacer("Test", "", "/", "-").Replace(t.Name()))
 	q := &quorum{T: t, namespace: namespace, home: t.TempDir(), base: "kubernetes", disks: map[string]disk{}}

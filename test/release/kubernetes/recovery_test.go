@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
@@ -63,6 +64,26 @@ func TestRestoreToEtcd(t *testing.T) {
 	differences.Says("keep the claims")
 	_, restore, _ := strings.Cut(page.Block(), "\n")
 	q.paste(strings.Replace(restore, "restore", "restore "+differences.Code("--"), 1))
+	q.wantFilled(members...)
+}
+
+// TestFromZooKeeper brings the znodes of a ZooKeeper into a new installation.
+func TestFromZooKeeper(t *testing.T) {
+	suite.In(t, suite.Kubernetes)
+	t.Parallel()
+	q := deploy(t, "", members...)
+	source, err := peer.StartZooKeeper(t.Context(),
+		peer.ZooKeeperOptions{Config: map[string]string{"clientPortAddress": "10.0.0.1"}})
+	peer.Need(t, err)
+	peer.Own(t, source)
+	q.fillThrough(peer.Client(t, source.Addr(), time.Minute))
+	q.create(admitTests)
+	q.ready()
+	q.paste(strings.Replace(q.page("**Never point").Code("kubectl"), "ZOOKEEPER", source.Addr(), 1))
+	page := q.page("## Recovery")
+	q.paste(page.Block())
+	q.provide(members...)
+	q.paste(page.Block())
 	q.wantFilled(members...)
 }
 

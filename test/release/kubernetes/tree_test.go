@@ -50,6 +50,11 @@ func (q *quorum) fill() {
 	q.ready()
 	client := q.connect(members[0])
 	defer client.Close()
+	q.fillThrough(client)
+}
+
+func (q *quorum) fillThrough(client *zk.Conn) {
+	q.Helper()
 	_, err := client.Create("/kept", nil, 0, zk.WorldACL(zk.PermAll))
 	peer.Need(q, err)
 	for n := range znodes {
