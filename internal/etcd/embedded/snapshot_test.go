@@ -7,6 +7,7 @@ import (
 
 	"github.com/hquorum/hquorum/internal/etcd/fault"
 	"github.com/hquorum/hquorum/internal/testkit/poll"
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 )
 
 // A member may crash while it sends its database, because another check has just found damage. Its data can then no
@@ -39,6 +40,7 @@ func TestCrashedMemberCompletesNoSnapshot(t *testing.T) {
 // A check may outlast the receiver's patience. The leader must then release the snapshot, or it could neither reuse
 // pages nor defragment.
 func TestLateSnapshotIsReleased(t *testing.T) {
+	suite.In(t, suite.Quick) // not Race: when a transfer breaks, etcd's exactReadCloser races on its count of bytes
 	t.Parallel()
 	leader := startSlowMember(t, nil)
 	var attempts atomic.Int32
