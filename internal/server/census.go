@@ -102,7 +102,11 @@ func (p *process) reporter() func() hbasemodel.Member {
 			}
 		}
 		if p.Config.Embedded() {
-			m.DiskFree, _ = backend.Free(p.Config.DataDir) // a disk that fails is reported below
+			free, err := backend.Free(p.Config.DataDir) // a disk that fails is reported below
+			m.DiskFree = free
+			if err == nil && free == 0 { // DiskFree cannot say so, because 0 also means unknown
+				m.DiskProblem = "the disk has no space left"
+			}
 			ctx, cancel := context.WithTimeout(context.Background(), askTime)
 			defer cancel()
 			d := p.server.Backend.Databases(ctx)[0]

@@ -7,16 +7,15 @@ import (
 	"testing"
 	"time"
 
+	"github.com/hquorum/hquorum/internal/testkit/poll"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/acked"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
-// TestFullDisk fills a server's data disk while clients write. The server must exit and say why.
-// Once there is space again, it must start with every acknowledged write and every session.
-func TestFullDisk(t *testing.T) {
-	suite.In(t, suite.Faults)
-	quorum := peer.Serve(t, 1, peer.HquorumOptions{})[0]
+func serveOnSmallDisk(t *testing.T) (*peer.Hquorum, *peer.SmallDisk) {
+	t.Helper()
+	quorum := peer.Serve(t, 1, peer.HquorumOptions{Admin: true})[0]
 	if err := quorum.Terminate(20 * time.Second); err != nil {
 		t.Fatal(err)
 	}
@@ -26,6 +25,39 @@ func TestFullDisk(t *testing.T) {
 	if err := quorum.Restart(); err != nil {
 		t.Fatal(err)
 	}
+	return quorum, disk
+}
+
+// TestFullDiskIsReported fills the disk of an idle server, which lives on in the space that it has preallocated.
+func TestFullDiskIsReported(t *testing.T) {
+	suite.In(t, suite.Faults)
+	quorum, disk := serveOnSmallDisk(t)
+	s := &site{members: []*peer.Hquorum{quorum}}
+	await := func(finding string) {
+		t.Helper()
+		poll.UntilNil(t, 30*time.Second, finding, func() error {
+			said := s.look(0, "doctor")
+			if !strings.Contains(said, finding) || !strings.Contains(said, "Free some space on the disk") {
+				return errors.New(said)
+			}
+			return nil
+		})
+	}
+	// Once the server's probe file exists, its writes succeed even on a full disk.
+	poll.Until(t, 30*time.Second, "the first flush of the probe", func() bool {
+		return strings.Contains(s.look(0, "quorum", "-o", "json"), `"flushMs"`)
+	})
+	check(t, disk.Fill())
+	await("the disk has no space left")
+	check(t, disk.Free())
+	await("the disk has only")
+}
+
+// TestFullDisk fills a server's data disk while clients write. The server must exit and say why.
+// Once there is space again, it must start with every acknowledged write and every session.
+func TestFullDisk(t *testing.T) {
+	suite.In(t, suite.Faults)
+	quorum, disk := serveOnSmallDisk(t)
 	reader := connect(t, quorum.Addr())
 	load := acked.Start(t, 6, quorum.Addr())
 	load.Await(1000)
