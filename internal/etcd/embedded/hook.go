@@ -22,7 +22,11 @@ func (h *hook) Enabled(level zapcore.Level) bool { return level == zapcore.InfoL
 
 // Check implements zapcore.Core.
 func (h *hook) Check(entry zapcore.Entry, checked *zapcore.CheckedEntry) *zapcore.CheckedEntry {
-	if entry.Message != h.message || h.proceed() {
+	if entry.Message != h.message {
+		return checked
+	}
+	proceeds := h.proceed()
+	if proceeds {
 		return checked
 	}
 	return checked.After(entry, zapcore.WriteThenGoexit)

@@ -11,6 +11,8 @@ import (
 const (
 	// slowSendCheck is less than the 5 s that the receiver of a raft snapshot waits.
 	slowSendCheck = 3 * time.Second
+	// sendCheckDelay is the pause after a check that has failed.
+	sendCheckDelay = 3 * time.Second
 	// sendCheckLife bounds a check, and the use of a slow one's result.
 	sendCheckLife = 15 * time.Minute
 )
@@ -47,7 +49,7 @@ func (c *sendCheck) await(stopped <-chan struct{}, check func() error) bool {
 		select {
 		case <-stopped:
 			return false
-		case <-time.After(slowSendCheck):
+		case <-time.After(sendCheckDelay):
 		}
 	}
 	return true
