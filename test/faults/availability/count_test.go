@@ -33,12 +33,20 @@ func (q *site) countWritable(length time.Duration) int {
 
 var memberCount = regexp.MustCompile(`(?m)^quorum +(\d+) of \d+ members`)
 
-// honestCount wants neither a good server nor a victim to count more members than take writes.
+// honestCount wants neither a good server nor a victim to count more members than take writes during the trouble.
 func honestCount(t *testing.T, got *outcome) {
-	for _, status := range []string{got.status, got.ownStatus} {
+	check := func(status string) {
 		if found := memberCount.FindStringSubmatch(status); found != nil {
 			counted, _ := strconv.Atoi(found[1]) // it has only digits
-			atMost(t, "members that count", counted, got.writable)
+			if counted > got.writable {
+				t.Errorf("status: got\n%s\nwant a count of at most %d members", status, got.writable)
+			}
 		}
 	}
+	check(got.status)
+	if got.ownStatusLate {
+		t.Logf("the victim answered only after the repair: %q", memberCount.FindString(got.ownStatus))
+		return
+	}
+	check(got.ownStatus)
 }

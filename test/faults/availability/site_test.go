@@ -28,6 +28,7 @@ type site struct {
 	names       []*lab.NameServer
 	resolver    []string
 	etcdArgs    []string
+	diskSize    int          // in MiB; 0 if the servers share the real disk
 	servers     []*server    // where clients connect
 	voters      []*server    // the same, or their external etcds
 	wired       bool         // see links
@@ -97,7 +98,13 @@ func (q *site) machine() *lab.Machine {
 }
 
 // The sizes of disks, in MiB. A small one fills quickly, but status warns about it even while it is empty.
-const smallDisk, roomyDisk = 400, 1280
+const smallDisk, roomyDisk, largeDisk = 400, 1280, 4096
+
+// mountDisk moves the data of a stopped server into memory.
+func (s *server) mountDisk(size int) (err error) {
+	s.space, err = peer.NewSmallDisk(filepath.Join(s.dir, "data"), size)
+	return err
+}
 
 // shrinkDisks restarts some servers on disks that can be filled.
 func shrinkDisks(servers []*server, size int) error {
@@ -105,10 +112,8 @@ func shrinkDisks(servers []*server, size int) error {
 		if s.space != nil {
 			return nil
 		}
-		return errors.Join(s.restart(func(p *peer.Process) (err error) {
-			killed := p.Kill()
-			s.space, err = peer.NewSmallDisk(filepath.Join(s.dir, "data"), size)
-			return errors.Join(killed, err)
+		return errors.Join(s.restart(func(p *peer.Process) error {
+			return errors.Join(p.Kill(), s.mountDisk(size))
 		}), s.ready())
 	})
 }
@@ -125,6 +130,9 @@ func list(servers []*server, format string) string {
 // run starts some servers, and keeps them running.
 func (q *site) run(servers []*server, start func(*server) error) {
 	q.t.Helper()
+	if q.diskSize > 0 {
+		peer.Need(q.t, each(servers, func(s *server) error { return s.mountDisk(q.diskSize) }))
+	}
 	check(q.t, each(servers, func(s *server) error {
 		err := start(s)
 		if err != nil {

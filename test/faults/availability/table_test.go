@@ -13,7 +13,6 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/internal/testkit/suite"
-	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
 // row stands for all combinations of its setups, troubles, victims and lengths.
@@ -192,19 +191,31 @@ func TestTroubles(t *testing.T) {
 	}
 }
 
+// diskSize returns the size of the cell's disks in memory, or 0 for the real disk. That one may stall when another cell
+// ends, so it does not suit cells in which some servers must stay fast.
+func (c cell) diskSize() int {
+	switch all := c.victims.name == everyone.name; {
+	case c.trouble == "full" && all:
+		return smallDisk
+	case c.trouble == "full":
+		return roomyDisk
+	case all, *compare:
+		return 0
+	default:
+		return largeDisk
+	}
+}
+
 // try runs a cell, with -compare on ZooKeeper at the same time, and returns its lines of figures.
 func (c cell) try(t *testing.T) string {
 	exits := 0
+	if c.trouble == "full" {
+		exits = c.setup.size
+	}
 	prepare := func(s setup) *clients {
-		q := s.open(t)
-		if c.trouble == "full" {
-			size := roomyDisk
-			if c.victims.name == everyone.name {
-				size = smallDisk
-			}
-			peer.Need(t, shrinkDisks(q.voters, size))
-			exits = len(q.servers)
-		}
+		q := newSite(t, s.size)
+		q.diskSize = c.diskSize()
+		s.start(q)
 		return q.connect()
 	}
 	ours := prepare(c.setup)

@@ -28,6 +28,7 @@ type outcome struct {
 	victims, others []*server
 	status          string // what a server said shortly before the repair; a good one, if there is one
 	ownStatus       string // what a victim said then
+	ownStatusLate   bool   // it answered only after the trouble: status waits for a server that is starting
 	writable        int    // how many servers took a write once the trouble had settled
 }
 
@@ -84,7 +85,11 @@ func (c *clients) suffer(what cell) (o *outcome, err error) {
 	}
 	var asking sync.WaitGroup
 	asking.Go(func() { o.status = c.statusAfter(what.length-calm, o.victims) })
-	asking.Go(func() { o.ownStatus = c.statusAfter(what.length-calm, o.others) })
+	var answered time.Time
+	asking.Go(func() {
+		o.ownStatus = c.statusAfter(what.length-calm, o.others)
+		answered = time.Now()
+	})
 	if what.length >= settled {
 		asking.Go(func() { o.writable = c.countWritable(what.length) })
 	}
@@ -96,6 +101,7 @@ func (c *clients) suffer(what cell) (o *outcome, err error) {
 	o.whole = time.Since(o.repaired)
 	time.Sleep(calm)
 	asking.Wait()
+	o.ownStatusLate = answered.After(o.repaired)
 	_, after, leaderErr := c.leading()
 	err = errors.Join(err, leaderErr, c.settle(o))
 	o.elections, o.deposed, o.silent = after-before, term.Reason(), ended()

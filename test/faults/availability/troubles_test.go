@@ -172,7 +172,7 @@ func expectDelays(who []*server, d time.Duration) error {
 	return nil
 }
 
-// fullDisk needs shrinkDisks.
+// fullDisk needs disks in memory.
 func fullDisk(q *site, who []*server, d time.Duration) error {
 	return errors.Join(keepFull(q, who, d), each(who, (*server).free))
 }
