@@ -15,7 +15,7 @@ import (
 func access(t Thresholds) []Rule {
 	return []Rule{
 		{
-			ID: "Z1", Name: "znode-parent-mismatch", Severity: Warning,
+			ID: "Z1", Name: "znode-parent-mismatch", Severity: Warning, outage: cannotCause,
 			When: figures("In the last %v, a client asked for HBase's znodes under a parent that has no cluster.",
 				t.Recent),
 			Explanation: "A client looks for a cluster under a parent znode that does not exist. Its zookeeper.znode.parent differs from the cluster's, such as /hbase-unsecure " +
@@ -26,7 +26,7 @@ func access(t Thresholds) []Rule {
 			look: &look{needs: traffic, check: mismatches},
 		},
 		{
-			ID: "Z2", Name: "access-mixed", Severity: Warning,
+			ID: "Z2", Name: "access-mixed", Severity: Warning, outage: canCause,
 			When: "Some znodes of the cluster are open to everybody, and others are protected.",
 			Explanation: "Everybody can write some znodes of the cluster, but not the others. This happens when security was turned on or off. Servers fail at znodes that they " +
 				"may not write, and znodes that everybody may write are not protected.",
@@ -36,7 +36,7 @@ func access(t Thresholds) []Rule {
 			look: &look{check: mixedAccess},
 		},
 		{
-			ID: "Z3", Name: "servers-locked-out", Severity: Warning,
+			ID: "Z3", Name: "servers-locked-out", Severity: Warning, outage: canCause,
 			When: "hquorum has refused the login of a master or region server, by SASL or TLS.",
 			Explanation: "A server that cannot log in loses its session and its znode, even if its process runs " +
 				"on. A new process is refused for the same reason, and exits.",

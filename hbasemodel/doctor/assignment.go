@@ -21,7 +21,7 @@ const replaysWALs = " That replays the server's WALs. Do not assign its regions 
 func assignment(t Thresholds) []Rule {
 	return []Rule{
 		{
-			ID: "A1", Name: "master-not-ready", Severity: Critical,
+			ID: "A1", Name: "master-not-ready", Severity: Critical, outage: canCause,
 			When: figures("The active master is not ready. This is a warning at first, and critical after %v, or "+
 				"after %v if it waits for HDFS or for a dead server.", t.Starting, t.NotReady),
 			Explanation: "A master becomes active first, and then initializes. Until it is ready, nobody can create " +
@@ -32,7 +32,7 @@ func assignment(t Thresholds) []Rule {
 			look: &look{needs: probes, check: masterNotReady},
 		},
 		{
-			ID: "A2", Name: "regions-stuck-in-transition", Severity: Warning,
+			ID: "A2", Name: "regions-stuck-in-transition", Severity: Warning, outage: canCause,
 			When: figures("A region has been in transition for %v. For a system table, this is critical.",
 				t.Transition),
 			Explanation: "A region does not serve while it opens or closes, which normally takes seconds. The " +
@@ -42,7 +42,7 @@ func assignment(t Thresholds) []Rule {
 			look: &look{needs: probes, repaired: true, check: stuckRegions},
 		},
 		{
-			ID: "A3", Name: "regions-on-dead-server", Severity: Critical,
+			ID: "A3", Name: "regions-on-dead-server", Severity: Critical, outage: canCause,
 			When: "hbase:meta records regions on a dead server, and the master has no procedure for that server.",
 			Explanation: "hbase:meta records regions as open or closing on a dead server, and the master does not " +
 				"recover that server. The regions stay offline. This happens after WALs or the master's data were " +
@@ -51,7 +51,7 @@ func assignment(t Thresholds) []Rule {
 			look:   &look{needs: probes, repaired: true, check: strayRegions},
 		},
 		{
-			ID: "A4", Name: "master-disagrees", Severity: Warning,
+			ID: "A4", Name: "master-disagrees", Severity: Warning, outage: canCause,
 			When: "The master's list of live region servers has differed from the znodes for 15 s.",
 			Explanation: "The master and the quorum disagree about which region servers are live. The master " +
 				"assigns no regions to a server that it does not count. If it counts a dead one, it does not " +
@@ -61,7 +61,7 @@ func assignment(t Thresholds) []Rule {
 			look: &look{needs: probes, repaired: true, check: disagreements},
 		},
 		{
-			ID: "A5", Name: "regions-offline", Severity: Critical,
+			ID: "A5", Name: "regions-offline", Severity: Critical, outage: canCause,
 			When: figures("A region of an enabled table is not open in two readings in a row. This is a warning at "+
 				"first, and critical after %v, or as soon as the master has no procedure for it.", maxUnavailable),
 			Explanation: "Regions of an enabled table are not open on a live server. Clients can neither read nor " +
@@ -70,7 +70,7 @@ func assignment(t Thresholds) []Rule {
 			look:   &look{needs: probes, repaired: true, check: offlineRegions},
 		},
 		{
-			ID: "A6", Name: "meta-hole-or-overlap", Severity: Critical,
+			ID: "A6", Name: "meta-hole-or-overlap", Severity: Critical, outage: canCause,
 			When: "hbase:meta has a hole or an overlap in two readings in a row. It becomes critical like A5.",
 			Explanation: "Each row of a table must belong to exactly one region in hbase:meta. Clients cannot find " +
 				"the rows in a hole. Where regions overlap, clients may use the wrong one.",
@@ -78,7 +78,7 @@ func assignment(t Thresholds) []Rule {
 			look:   &look{needs: probes, repaired: true, check: brokenChains},
 		},
 		{
-			ID: "A7", Name: "procedure-stuck", Severity: Warning,
+			ID: "A7", Name: "procedure-stuck", Severity: Warning, outage: canCause,
 			When: figures("One step of a master's procedure has taken %v.", maxProcedureStep),
 			Explanation: "The master creates tables, moves regions and recovers servers in procedures. It retries a " +
 				"step until it succeeds, and other work on the same table or server waits meanwhile.",

@@ -13,7 +13,7 @@ import (
 func bounds(t Thresholds) []Rule {
 	return []Rule{
 		{
-			ID: "B1", Name: "long-listing", Severity: Warning,
+			ID: "B1", Name: "long-listing", Severity: Warning, outage: canCause,
 			When: figures("The names of a znode's children take more than %v of jute.maxbuffer. Above %v, this is "+
 				"critical.", t.ListingWarning, t.ListingCritical),
 			Explanation: "The names of a znode's children come in one reply, which must not be longer than jute.maxbuffer: 1 MiB in a client by default. If it is longer, the " +
@@ -24,7 +24,7 @@ func bounds(t Thresholds) []Rule {
 			look: &look{check: longListings},
 		},
 		{
-			ID: "B2", Name: "large-znode", Severity: Warning,
+			ID: "B2", Name: "large-znode", Severity: Warning, outage: cannotCause,
 			When: figures("A znode holds more than %v KiB, or the paths of a session's ephemeral znodes take more "+
 				"than %v of jute.maxbuffer.", t.ZnodeBytes>>10, t.EphemeralsShare),
 			Explanation: "A quorum holds all its data in memory and sends each change to every server. Clients cannot read or write data that is larger than jute.maxbuffer. The " +
@@ -35,7 +35,7 @@ func bounds(t Thresholds) []Rule {
 			look: &look{check: largeZnodes},
 		},
 		{
-			ID: "B3", Name: "many-watches-or-connections", Severity: Warning,
+			ID: "B3", Name: "many-watches-or-connections", Severity: Warning, outage: cannotCause,
 			When: figures("A session has more than %v watches, or the quorum more than %v. Or one host uses more "+
 				"than %v of maxClientCnxns, or opens more than %v sessions a minute.",
 				t.SessionWatches, t.Watches, t.ConnectionShare, t.Openings),
@@ -47,7 +47,7 @@ func bounds(t Thresholds) []Rule {
 			look: &look{check: manyWatches},
 		},
 		{
-			ID: "B4", Name: "request-refused", Severity: Warning,
+			ID: "B4", Name: "request-refused", Severity: Warning, outage: canCause,
 			When: figures("A limit or a setting of hquorum has refused a request of a master or region server "+
 				"within %v, or just before a server left that is still down.", rejectionAge),
 			Explanation: "HBase retries a refused request a few times at most, and then its server usually aborts. " +

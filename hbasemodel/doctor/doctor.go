@@ -43,8 +43,19 @@ type Rule struct {
 	For   time.Duration `json:"-"`
 	ForMs int64         `json:"forMs"`
 
-	look *look
+	outage causality
+	look   *look
 }
+
+// causality says whether what a rule finds can cause an outage. Every rule must set it.
+type causality int
+
+const (
+	// canCause means that it can make servers fail, or keep regions from serving.
+	canCause causality = iota + 1
+	// cannotCause means that it is a risk, a symptom, or the trouble of one client or feature.
+	cannotCause
+)
 
 // Anomaly is a rule that found something.
 type Anomaly struct {

@@ -56,6 +56,13 @@ func NeedsProbes(id string) bool {
 	})
 }
 
+// CanCauseOutage reports whether what the rule with that ID finds can make servers fail, or keep regions from serving.
+// It is true for an unknown ID, which a later release may have recorded.
+func CanCauseOutage(id string) bool {
+	cannot := func(r Rule) bool { return r.ID == id && r.outage == cannotCause }
+	return !slices.ContainsFunc(defaultRules(), cannot) && !slices.ContainsFunc(memberRules, cannot)
+}
+
 // CheckSilence returns an error unless each entry is RULE or RULE=NAME. RULE is a rule's ID or name. NAME is a host, a
 // host:port, a table, a cluster's parent, or the Subject of an anomaly.
 func CheckSilence(entries []string) error {

@@ -38,6 +38,18 @@ func TestRules(t *testing.T) {
 	}
 }
 
+func TestRulesSayWhetherTheyCauseOutages(t *testing.T) {
+	for _, r := range AllRules() {
+		explains := slices.ContainsFunc(links, func(l link) bool { return l.cause == r.ID })
+		switch {
+		case r.outage == 0:
+			t.Errorf("%s does not say whether it can cause an outage; want canCause or cannotCause", r.ID)
+		case (explains || r.Severity == Critical) && !CanCauseOutage(r.ID):
+			t.Errorf("%s is critical or explains other findings, but has cannotCause; want canCause", r.ID)
+		}
+	}
+}
+
 // An anomaly is pending until it has held, and begins anew after a pause.
 func TestHolding(t *testing.T) {
 	p := healthy(t)

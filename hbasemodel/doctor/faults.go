@@ -17,7 +17,7 @@ func faults() []Rule {
 	}
 	return []Rule{
 		{
-			ID: "C6", Name: "reads-fail", Severity: Critical,
+			ID: "C6", Name: "reads-fail", Severity: Critical, outage: canCause,
 			When: "hquorum's own reads of a region fail for 10 s. It is a warning if a server only counts broken " +
 				"scans or wrong checksums, in three readings." + needsCounters,
 			Explanation: "A region is open, but answers reads with an error. HBase does not repair that by itself.",
@@ -26,7 +26,7 @@ func faults() []Rule {
 			look: check(hbasemodel.ReadsFail, hbasemodel.ScansBreak, hbasemodel.BadFile),
 		},
 		{
-			ID: "C7", Name: "writes-rejected", Severity: Warning,
+			ID: "C7", Name: "writes-rejected", Severity: Warning, outage: cannotCause,
 			When: "A server enforces a space quota, or counts new RegionTooBusyExceptions in three readings. " +
 				"The latter needs --hbase-counters.",
 			Explanation: "HBase rejects writes to a region whose memstore is full, and to a table that exceeds its " +
@@ -36,7 +36,7 @@ func faults() []Rule {
 			look: check(hbasemodel.TooBusy, hbasemodel.OverQuota),
 		},
 		{
-			ID: "C8", Name: "scans-wait", Severity: Warning,
+			ID: "C8", Name: "scans-wait", Severity: Warning, outage: cannotCause,
 			When:        "A server answers other calls, but has no handler for a scan within 10 s." + needsCounters,
 			Explanation: "The handlers that the server reserves for scans are all busy. Gets and puts have their own.",
 			Advice: "Find the job among the RPC tasks in the server's web UI, and let it run fewer scans at once. " +
@@ -44,7 +44,7 @@ func faults() []Rule {
 			look: check(hbasemodel.ScansWait),
 		},
 		{
-			ID: "C9", Name: "calls-fail", Severity: Info,
+			ID: "C9", Name: "calls-fail", Severity: Info, outage: cannotCause,
 			When: "A server counts new exceptions in three readings, and hquorum finds no cause." + needsCounters,
 			Explanation: "Usually a client makes a mistake, such as naming a wrong column family. But a coprocessor " +
 				"that fails writes, or a lost block in the middle of a file, can look the same from outside.",
@@ -53,7 +53,7 @@ func faults() []Rule {
 			look: check(hbasemodel.CallsFail),
 		},
 		{
-			ID: "C10", Name: "server-slow", Severity: Warning,
+			ID: "C10", Name: "server-slow", Severity: Warning, outage: canCause,
 			When: "A region server or the active master has taken more than 1 s for three of hquorum's empty calls. " +
 				"Three fast answers in a row reset the count.",
 			Explanation: "An empty call takes milliseconds, unless the server pauses or has no free handler. " +

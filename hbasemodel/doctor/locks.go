@@ -10,7 +10,7 @@ import (
 func locks(t Thresholds) []Rule {
 	return []Rule{
 		{
-			ID: "L1", Name: "hbck-lock", Severity: Info,
+			ID: "L1", Name: "hbck-lock", Severity: Info, outage: cannotCause,
 			When: "A tool has a znode below `master-maintenance`.",
 			Explanation: "A tool, usually hbck of HBase 1, has asked the master to leave the regions alone. Until it ends, the master does not balance, normalize or clean up " +
 				"anything.",
@@ -18,7 +18,7 @@ func locks(t Thresholds) []Rule {
 			look:   &look{check: maintained},
 		},
 		{
-			ID: "L2", Name: "table-lock-held", Severity: Warning, For: t.TableLock,
+			ID: "L2", Name: "table-lock-held", Severity: Warning, For: t.TableLock, outage: cannotCause,
 			When: figures("A live server has held a table's lock for %v, or a dead one for %v.",
 				t.TableLock, t.DeadWorker),
 			Explanation: "A table of an HBase 1 cluster has been locked for a long time, or by a dead server. Until the lock is released, nobody can change the table.",
@@ -27,7 +27,7 @@ func locks(t Thresholds) []Rule {
 			look: &look{repaired: true, check: heldLocks},
 		},
 		{
-			ID: "L3", Name: "balancer-off", Severity: Info,
+			ID: "L3", Name: "balancer-off", Severity: Info, outage: cannotCause,
 			When: "The balancer is switched off.",
 			Explanation: "Without the balancer, a region server that starts gets no regions, and the others carry " +
 				"its load. graceful_stop.sh turns the balancer off, and may leave it so.",

@@ -17,7 +17,7 @@ const loginAdvice = "Remove the cause that the message names before you start an
 // loginRules are the rules about logins that concern the quorum itself.
 var loginRules = []Rule{
 	{
-		ID: "Q21", Name: "logins-refused", Severity: Warning,
+		ID: "Q21", Name: "logins-refused", Severity: Warning, outage: canCause,
 		When: figures("hquorum has refused a login by SASL or TLS within %v, and Z3 does not report it. A client "+
 			"without credentials counts only if it had a session, or keeps trying.", rejectionAge),
 		Explanation: "A refused client cannot use the quorum, and Java's client does not repeat a login by SASL.",
@@ -25,7 +25,7 @@ var loginRules = []Rule{
 		look:        &look{check: refusedClients},
 	},
 	{
-		ID: "Q22", Name: "doctor-credentials", Severity: Warning,
+		ID: "Q22", Name: "doctor-credentials", Severity: Warning, outage: cannotCause,
 		When:        "A member cannot read its keytab or certificates for HBase, or the KDC refuses its key.",
 		Explanation: "The member serves its clients, but cannot check HBase's servers and regions.",
 		Advice: "Repair the file that the message names. hquorum reads a keytab again by itself. After any other " +

@@ -15,7 +15,7 @@ import (
 func masters(t Thresholds) []Rule {
 	return []Rule{
 		{
-			ID: "M1", Name: "master-znode-deleted-by-other", Severity: Critical, For: time.Second,
+			ID: "M1", Name: "master-znode-deleted-by-other", Severity: Critical, For: time.Second, outage: canCause,
 			When: "Another client has deleted the active master's znode, and that master is still connected.",
 			Explanation: "The active master sees that its znode is gone, but stays active: HBase only wakes up the waiting masters (ActiveMasterManager.handleMasterNodeChange). " +
 				"The next one takes the lock, and then there are two active masters.",
@@ -24,7 +24,7 @@ func masters(t Thresholds) []Rule {
 			look: &look{needs: departures | sessions, check: masterDeleted},
 		},
 		{
-			ID: "M2", Name: "no-master", Severity: Critical, For: t.NoMaster,
+			ID: "M2", Name: "no-master", Severity: Critical, For: t.NoMaster, outage: canCause,
 			When: figures("HBase was not shut down, and no master is active. If it may have been stopped, and a "+
 				"backup is waiting, this is a warning for the first %v.", t.NoMaster),
 			Explanation: "The cluster is up, because the znode `running` exists, but no master is active. Clients can still read and write, but nothing repairs the cluster: " +
@@ -34,7 +34,7 @@ func masters(t Thresholds) []Rule {
 			look: &look{check: noMaster},
 		},
 		{
-			ID: "M3", Name: "master-without-session", Severity: Critical,
+			ID: "M3", Name: "master-without-session", Severity: Critical, outage: canCause,
 			When: "The znode `master` has no live session. If its session comes from another host, this is a " +
 				"notice, unless the master answers.",
 			Explanation: "The znode `master` is the lock of the election. HBase makes it ephemeral, so that it disappears with its owner's session. Without a session it stays " +
@@ -44,7 +44,7 @@ func masters(t Thresholds) []Rule {
 			look: &look{check: masterUnowned},
 		},
 		{
-			ID: "M4", Name: "master-data-malformed", Severity: Critical,
+			ID: "M4", Name: "master-data-malformed", Severity: Critical, outage: canCause,
 			When: "The znode `master` names no server process. If only HBase's header is missing, this is a warning.",
 			Explanation: "All clients read the master's address from this znode. If its data is malformed, a backup master retries without a pause and floods its log with stack " +
 				"traces. If its data is null, a starting master dies of a stack overflow. If only HBase's header is missing, Java clients can still read it, but " +
@@ -55,7 +55,7 @@ func masters(t Thresholds) []Rule {
 			look: &look{check: masterMalformed},
 		},
 		{
-			ID: "M5", Name: "old-master-zombie", Severity: Warning,
+			ID: "M5", Name: "old-master-zombie", Severity: Warning, outage: canCause,
 			When: figures("A master reconnected with an expired session in the last %v, or is still connected "+
 				"although a newer process has its address.", t.Recent),
 			Explanation: "A master that has lost its session does not notice before it reaches the quorum again. Until then it acts as the active master. HBase's fencing on " +
@@ -65,7 +65,7 @@ func masters(t Thresholds) []Rule {
 			look: &look{check: zombies},
 		},
 		{
-			ID: "M6", Name: "master-flapping", Severity: Warning,
+			ID: "M6", Name: "master-flapping", Severity: Warning, outage: cannotCause,
 			When: figures("%v masters were elected within %v, none of them after an orderly exit.",
 				t.Elections, t.ElectionsWithin),
 			Explanation: "Several masters were elected within a few minutes. Each new one reads the state of the cluster again and restarts unfinished work. Often the same " +
@@ -75,7 +75,7 @@ func masters(t Thresholds) []Rule {
 			look: &look{check: flapping},
 		},
 		{
-			ID: "M7", Name: "stale-backup-master", Severity: Info, For: t.StaleBackup,
+			ID: "M7", Name: "stale-backup-master", Severity: Info, For: t.StaleBackup, outage: cannotCause,
 			When: figures("The active master, or an earlier process, has been listed as a backup master for %v.",
 				t.StaleBackup),
 			Explanation: "A master deletes its backup znode right after it has won the election. If the znode stays, or belongs to an earlier process at the same address, it " +
@@ -85,7 +85,7 @@ func masters(t Thresholds) []Rule {
 			look: &look{check: staleBackups},
 		},
 		{
-			ID: "M8", Name: "job-in-master-election", Severity: Critical,
+			ID: "M8", Name: "job-in-master-election", Severity: Critical, outage: canCause,
 			When: "A Go program is the active master among Java servers. While it waits as a backup, this is a " +
 				"warning.",
 			Explanation: "A job that campaigns under HBase's parent znode competes with HBase's masters. While it is " +
@@ -96,7 +96,7 @@ func masters(t Thresholds) []Rule {
 			look: &look{check: jobsInElection},
 		},
 		{
-			ID: "M9", Name: "no-backup-master", Severity: Warning, For: 30 * time.Second,
+			ID: "M9", Name: "no-backup-master", Severity: Warning, For: 30 * time.Second, outage: cannotCause,
 			When: "A master has been down for 30 s, and no backup is left. If it closed its session, this is a notice.",
 			Explanation: "If the active master fails too, nothing takes over. The warning lasts for 24 hours, and " +
 				"the notice for one.",

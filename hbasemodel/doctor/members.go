@@ -35,7 +35,7 @@ func ofQuorum(find func(m *hbasemodel.Membership, now time.Time) []finding) *loo
 
 var memberRules = slices.Concat([]Rule{
 	{
-		ID: "Q1", Name: "majority-lost", Severity: Critical,
+		ID: "Q1", Name: "majority-lost", Severity: Critical, outage: canCause,
 		When: "No majority of the voting members is up.",
 		Explanation: "No client can write. Sessions do not expire meanwhile, but region servers with replication " +
 			"peers abort after about 20 s.",
@@ -44,7 +44,7 @@ var memberRules = slices.Concat([]Rule{
 		look: ofQuorum(majorityLost),
 	},
 	{
-		ID: "Q2", Name: "member-down", Severity: Warning,
+		ID: "Q2", Name: "member-down", Severity: Warning, outage: canCause,
 		When:        "A member is down or has stepped aside, and the others still have a majority.",
 		Explanation: "The quorum still has its majority, but less to spare.",
 		Advice: "Start the member, or replace its machine. If it has left for good, run `hquorum member remove`: " +
@@ -52,28 +52,28 @@ var memberRules = slices.Concat([]Rule{
 		look: ofQuorum(memberDown),
 	},
 	{
-		ID: "Q3", Name: "settings-differ", Severity: Warning,
+		ID: "Q3", Name: "settings-differ", Severity: Warning, outage: cannotCause,
 		When:        "The members differ in an option that must be the same on all.",
 		Explanation: "What a client may do then depends on the member that it happens to be connected to.",
 		Advice:      "Use the same configuration file on all members, and restart them one at a time.",
 		look:        ofQuorum(settingsDiffer),
 	},
 	{
-		ID: "Q4", Name: "versions-differ", Severity: Info,
+		ID: "Q4", Name: "versions-differ", Severity: Info, outage: cannotCause,
 		When:        "The members run different versions of hquorum.",
 		Explanation: "That is normal during an upgrade.",
 		Advice:      "Upgrade the remaining members, one at a time.",
 		look:        ofQuorum(versionsDiffer),
 	},
 	{
-		ID: "Q5", Name: "member-disk", Severity: Warning,
+		ID: "Q5", Name: "member-disk", Severity: Warning, outage: canCause,
 		When:        figures("A member's disk is slow, or has less than %v GiB free.", minDiskFreeBytes>>30),
 		Explanation: "Every write waits for the disks of a majority, and a member whose disk is full stops.",
 		Advice:      "Keep other programs away from the disk of --data-dir, or give hquorum a better disk.",
 		look:        ofQuorum(badDisks),
 	},
 	{
-		ID: "Q6", Name: "certificate-ends", Severity: Warning,
+		ID: "Q6", Name: "certificate-ends", Severity: Warning, outage: canCause,
 		When: figures("A certificate of a member or of etcd, or --etcd-cert, expires within %v.",
 			certificateWarningInterval),
 		Explanation: "Clients and other members refuse a certificate that has expired.",
@@ -82,14 +82,14 @@ var memberRules = slices.Concat([]Rule{
 		look: ofQuorum(eachServer(certificateProblem, "Replace the certificate's file of that etcd member.")),
 	},
 	{
-		ID: "Q7", Name: "no-client-port", Severity: Critical,
+		ID: "Q7", Name: "no-client-port", Severity: Critical, outage: canCause,
 		When:        "A member cannot listen on its client port.",
 		Explanation: "If a ZooKeeper has taken the port, the clients that connect there see old data.",
 		Advice:      "Stop and disable the program that has the port: `ss -ltnp` names it.",
 		look:        ofQuorum(eachMember(func(m hbasemodel.Member, _ time.Time) string { return m.PortProblem })),
 	},
 	{
-		ID: "Q8", Name: "peer-port-open", Severity: Warning,
+		ID: "Q8", Name: "peer-port-open", Severity: Warning, outage: cannotCause,
 		When:        "The quorum is switching to a secret, and a member's peer port still works without TLS.",
 		Explanation: "Anyone who can reach such a port can join the quorum and read everything.",
 		Advice: "Finish the switch: restart each member with --members and --secret-file. Remove a member that " +
@@ -97,7 +97,7 @@ var memberRules = slices.Concat([]Rule{
 		look: ofQuorum(peerPortsOpen),
 	},
 	{
-		ID: "Q9", Name: "weak-secret", Severity: Warning,
+		ID: "Q9", Name: "weak-secret", Severity: Warning, outage: cannotCause,
 		When:        "The quorum's secret is easy to guess, or every user can read its file.",
 		Explanation: "Anyone who knows the secret can join the quorum and read everything.",
 		Advice: "Change the secret to one that `hquorum secret` has made, and let only the server's user read the " +
@@ -105,7 +105,7 @@ var memberRules = slices.Concat([]Rule{
 		look: ofQuorum(eachMember(func(m hbasemodel.Member, _ time.Time) string { return m.SecretProblem })),
 	},
 	{
-		ID: "Q10", Name: "writes-lost", Severity: Critical,
+		ID: "Q10", Name: "writes-lost", Severity: Critical, outage: canCause,
 		When: "The quorum has gone on from older data, and lacks writes that it had acknowledged.",
 		Explanation: "HBase has acted on writes that the quorum no longer has. The location of hbase:meta, the " +
 			"states of tables and the list of servers may be stale. Replication queues may lack WALs, whose edits " +
@@ -116,14 +116,14 @@ var memberRules = slices.Concat([]Rule{
 		look: ofQuorum(writesLost),
 	},
 	{
-		ID: "Q11", Name: "clocks-differ", Severity: Warning,
+		ID: "Q11", Name: "clocks-differ", Severity: Warning, outage: cannotCause,
 		When:        figures("The clocks of two members are more than %v apart.", maxClockDifference),
 		Explanation: "The times of znodes, of the history and of incidents come from the members' clocks.",
 		Advice:      "Synchronize the clocks of all members, for example with chrony.",
 		look:        ofQuorum(clocksDiffer),
 	},
 	{
-		ID: "Q12", Name: "member-unlisted", Severity: Warning,
+		ID: "Q12", Name: "member-unlisted", Severity: Warning, outage: cannotCause,
 		When:        "The quorum has a member that no other member lists in --members.",
 		Explanation: "It still has a vote, so the majority is larger than the lists suggest.",
 		Advice: "If it belongs to the quorum, add it to --members on all members, and restart them one at a time. " +
@@ -131,7 +131,7 @@ var memberRules = slices.Concat([]Rule{
 		look: ofQuorum(unlisted),
 	},
 	{
-		ID: "Q13", Name: "quorums-mixed", Severity: Critical,
+		ID: "Q13", Name: "quorums-mixed", Severity: Critical, outage: canCause,
 		When: "The servers in --zk belong to different quorums.",
 		Explanation: "Clients with this list see one tree or another, depending on the server that they reach. " +
 			"HBase can then have two active masters.",
@@ -141,7 +141,7 @@ var memberRules = slices.Concat([]Rule{
 		look: ofQuorum(quorumsMixed),
 	},
 	{
-		ID: "Q14", Name: "wrong-checksum", Severity: Warning,
+		ID: "Q14", Name: "wrong-checksum", Severity: Warning, outage: cannotCause,
 		When: "A write was stored with a checksum that does not match its data.",
 		Explanation: "The writer's memory has failed, or hquorum has a bug. Usually only the checksum was wrong, " +
 			"but the data of that one write may be wrong, too.",
@@ -150,7 +150,7 @@ var memberRules = slices.Concat([]Rule{
 		look: ofQuorum(eachMember(func(m hbasemodel.Member, _ time.Time) string { return m.ChecksumProblem })),
 	},
 	{
-		ID: "Q15", Name: "storage-fails", Severity: Critical,
+		ID: "Q15", Name: "storage-fails", Severity: Critical, outage: canCause,
 		When: "etcd is full, has another alarm, or refuses hquorum's certificate or login; or the stored data is " +
 			"damaged; or one server has seen writes that the others' etcd lacks.",
 		Explanation: "Clients cannot write, or a lock may have two holders, or only the servers still have the tree.",
@@ -159,7 +159,7 @@ var memberRules = slices.Concat([]Rule{
 		look: ofQuorum(storageFailing),
 	},
 	{
-		ID: "Q16", Name: "member-not-ready", Severity: Warning,
+		ID: "Q16", Name: "member-not-ready", Severity: Warning, outage: canCause,
 		When: "`hquorum health` fails on a member, for a reason that no other rule reports. It is critical if no " +
 			"member is ready.",
 		Explanation: "The member's clients wait, or go to other members.",
@@ -167,14 +167,14 @@ var memberRules = slices.Concat([]Rule{
 		look:        ofQuorum(notReady),
 	},
 	{
-		ID: "Q17", Name: "database-nearly-full", Severity: Warning,
+		ID: "Q17", Name: "database-nearly-full", Severity: Warning, outage: canCause,
 		When:        "The database of an etcd member has reached 80% of its quota.",
 		Explanation: "At the quota, etcd refuses all writes, and no client can connect.",
 		Advice:      "For an embedded etcd, raise --etcd-quota. Your own needs more care. " + freeEtcd,
 		look:        ofQuorum(nearlyFull),
 	},
 	{
-		ID: "Q18", Name: "etcd-not-compacted", Severity: Warning,
+		ID: "Q18", Name: "etcd-not-compacted", Severity: Warning, outage: cannotCause,
 		When: figures("An external etcd has kept all revisions for %v, and at least %v; or it has never been "+
 			"compacted, and uses a quarter of its quota.", maxRetention, minKeptRevisions),
 		Explanation: "etcd keeps every write until somebody compacts it, and hquorum never compacts an etcd that " +
@@ -184,7 +184,7 @@ var memberRules = slices.Concat([]Rule{
 		look: ofQuorum(notCompacted),
 	},
 	{
-		ID: "Q19", Name: "endpoints-stale", Severity: Warning,
+		ID: "Q19", Name: "endpoints-stale", Severity: Warning, outage: canCause,
 		When: "--etcd-endpoints lacks a voting member of etcd, or has one that was removed. The address of a load " +
 			"balancer does not count.",
 		Explanation: "hquorum uses only the listed endpoints. It stops when the last of them is gone, even if etcd " +
@@ -193,7 +193,7 @@ var memberRules = slices.Concat([]Rule{
 		look:   ofQuorum(endpointsStale),
 	},
 	{
-		ID: "Q20", Name: "old-zookeeper-runs", Severity: Critical,
+		ID: "Q20", Name: "old-zookeeper-runs", Severity: Critical, outage: canCause,
 		When: "A ZooKeeper that hquorum has replaced runs again.",
 		Explanation: "With a majority, the old ZooKeepers are a second quorum. Their clients see old data, hquorum " +
 			"never gets their writes, and HBase can have two active masters.",
@@ -204,7 +204,7 @@ var memberRules = slices.Concat([]Rule{
 	},
 }, loginRules, []Rule{
 	{
-		ID: "Q23", Name: "history-unwritten", Severity: Warning,
+		ID: "Q23", Name: "history-unwritten", Severity: Warning, outage: cannotCause,
 		When:        "A member cannot write its history.",
 		Explanation: "Clients are served, but a tree that you save from that history lacks the latest writes.",
 		Advice:      "Repair or free the directory that the message names. The member tries again every 10 s.",

@@ -14,7 +14,7 @@ import (
 func metaAndTables(t Thresholds) []Rule {
 	return []Rule{
 		{
-			ID: "T1", Name: "meta-on-dead-server", Severity: Critical, For: t.MetaOnDead,
+			ID: "T1", Name: "meta-on-dead-server", Severity: Critical, For: t.MetaOnDead, outage: canCause,
 			When: figures("The location of hbase:meta names a dead server. For the first %v, this is a warning.",
 				t.MetaOnDead),
 			Explanation: "The location of hbase:meta names a dead server. The znode stays when that server is gone, until the master has assigned hbase:meta again and " +
@@ -23,7 +23,7 @@ func metaAndTables(t Thresholds) []Rule {
 			look:   &look{repaired: true, check: metaOnDead},
 		},
 		{
-			ID: "T2", Name: "meta-not-open", Severity: Critical, For: t.MetaNotOpen,
+			ID: "T2", Name: "meta-not-open", Severity: Critical, For: t.MetaNotOpen, outage: canCause,
 			When: figures("hbase:meta is not open. For the first %v, this is a warning.", t.MetaNotOpen),
 			Explanation: "hbase:meta is not open, so clients cannot find regions. Normally it opens within seconds. If it takes longer, the server cannot open it, or no server " +
 				"tries.",
@@ -32,7 +32,7 @@ func metaAndTables(t Thresholds) []Rule {
 			look: &look{repaired: true, check: metaNotOpen},
 		},
 		{
-			ID: "T3", Name: "meta-replica-gap", Severity: Warning, For: t.ReplicaGap,
+			ID: "T3", Name: "meta-replica-gap", Severity: Warning, For: t.ReplicaGap, outage: cannotCause,
 			When: figures("A replica of hbase:meta has had no location for %v.", t.ReplicaGap),
 			Explanation: "A replica of hbase:meta has no location, although one with a higher number has. So it is not assigned, and clients that read from replicas have one " +
 				"less to ask.",
@@ -42,7 +42,7 @@ func metaAndTables(t Thresholds) []Rule {
 			look: &look{repaired: true, check: metaGaps},
 		},
 		{
-			ID: "T4", Name: "table-turning", Severity: Warning, For: t.TableTurning,
+			ID: "T4", Name: "table-turning", Severity: Warning, For: t.TableTurning, outage: cannotCause,
 			When: figures("A table has been ENABLING or DISABLING for %v, or is so without a procedure of the "+
 				"master.", t.TableTurning),
 			Explanation: "A table is being enabled or disabled, and this does not finish. Until it does, nobody can change the table, and only some of its regions serve. Up to " +
@@ -51,7 +51,7 @@ func metaAndTables(t Thresholds) []Rule {
 			look:   &look{repaired: true, check: turningTables},
 		},
 		{
-			ID: "T5", Name: "cluster-id-changed", Severity: Critical,
+			ID: "T5", Name: "cluster-id-changed", Severity: Critical, outage: canCause,
 			When: figures("The cluster's id changed in the last %v.", t.IDChanged),
 			Explanation: "The cluster under this parent has another id than before. Either a cluster with other data has replaced it, or two clusters share the parent. Clients " +
 				"and peers still use the old id, and the masters of two clusters would fight for one lock.",
@@ -62,7 +62,7 @@ func metaAndTables(t Thresholds) []Rule {
 			look: &look{check: idChanged},
 		},
 		{
-			ID: "T6", Name: "cluster-deleted", Severity: Critical,
+			ID: "T6", Name: "cluster-deleted", Severity: Critical, outage: canCause,
 			When: "HBase's znodes were deleted. If HBase had been shut down before, this is a notice.",
 			Explanation: "Without its znodes, clients cannot find HBase, and its region servers stop. The " +
 				"replication peers and queues, and up to HBase 2.4 the location of hbase:meta, may be recorded " +
@@ -71,7 +71,7 @@ func metaAndTables(t Thresholds) []Rule {
 			look:   &look{check: clusterDeleted},
 		},
 		{
-			ID: "T7", Name: "shut-down", Severity: Info,
+			ID: "T7", Name: "shut-down", Severity: Info, outage: canCause,
 			When: "HBase was shut down. If a client other than the master deleted the znode `running`, this is " +
 				"critical.",
 			Explanation: "The master deletes the znode `running` when it is told to shut the cluster down, and the " +
@@ -81,7 +81,7 @@ func metaAndTables(t Thresholds) []Rule {
 			look: &look{check: shutDown},
 		},
 		{
-			ID: "D1", Name: "draining-dead-server", Severity: Info, For: t.DrainingDead,
+			ID: "D1", Name: "draining-dead-server", Severity: Info, For: t.DrainingDead, outage: cannotCause,
 			When: figures("A dead server has been marked as draining for %v.", t.DrainingDead),
 			Explanation: "A dead server is marked as draining. The mark is for one process, identified by its start code. It does not apply to a process that was " +
 				"started later at the same address.",

@@ -15,7 +15,7 @@ import (
 func reachability(Thresholds) []Rule {
 	return []Rule{
 		{
-			ID: "C1", Name: "server-not-answering", Severity: Critical,
+			ID: "C1", Name: "server-not-answering", Severity: Critical, outage: canCause,
 			When: "A server holds its session, but has not answered a call. For a backup master, this is a warning.",
 			Explanation: "The server keeps its session, so HBase counts it as live and does not move its regions. " +
 				"But requests to it time out or are rejected.",
@@ -25,7 +25,7 @@ func reachability(Thresholds) []Rule {
 			look: &look{needs: probes, repaired: true, cautious: true, check: silentServers, together: "do not answer"},
 		},
 		{
-			ID: "C2", Name: "port-unreachable", Severity: Warning,
+			ID: "C2", Name: "port-unreachable", Severity: Warning, outage: canCause,
 			When: "A server's RPC port refuses hquorum's connection, or does not respond.",
 			Explanation: "Clients connect to the host and port under which a server has registered. hquorum cannot " +
 				"connect there, so clients probably cannot either.",
@@ -34,7 +34,7 @@ func reachability(Thresholds) []Rule {
 			look: &look{needs: probes, repaired: true, check: closedPorts, together: "accept no connection"},
 		},
 		{
-			ID: "C3", Name: "name-unresolved", Severity: Warning,
+			ID: "C3", Name: "name-unresolved", Severity: Warning, outage: cannotCause,
 			When: "A server's host name does not resolve on hquorum's machine.",
 			Explanation: "Clients look up the host name under which a server has registered. If it does not resolve " +
 				"for them either, they fail with UnknownHostException, or retry until they time out.",
@@ -43,7 +43,7 @@ func reachability(Thresholds) []Rule {
 			look: &look{needs: probes, repaired: true, check: unresolvedNames, together: "have unknown names"},
 		},
 		{
-			ID: "C4", Name: "registered-as-localhost", Severity: Warning,
+			ID: "C4", Name: "registered-as-localhost", Severity: Warning, outage: canCause,
 			When: "A server has registered under a loopback name, and the cluster spans several machines.",
 			Explanation: "A server has registered under a loopback address. Clients and servers on other machines " +
 				"look for it on their own machine, and get \"connection refused\".",
@@ -52,7 +52,7 @@ func reachability(Thresholds) []Rule {
 			look: &look{repaired: true, check: localhosts},
 		},
 		{
-			ID: "C5", Name: "writes-hang", Severity: Critical,
+			ID: "C5", Name: "writes-hang", Severity: Critical, outage: canCause,
 			When: figures("Writes hang on a region server, or fail after a hang. For the first %v, this is a "+
 				"warning.", maxWriteStall),
 			Explanation: "A region server has begun writes, and does not finish them. A write waits until HDFS has " +

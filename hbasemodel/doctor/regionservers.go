@@ -20,7 +20,7 @@ import (
 func regionServers(t Thresholds) []Rule {
 	return []Rule{
 		{
-			ID: "R1", Name: "two-incarnations", Severity: Warning,
+			ID: "R1", Name: "two-incarnations", Severity: Warning, outage: canCause,
 			When: "Two region servers with the same host and port are listed, and the older one is still connected " +
 				"or has outlived its session timeout.",
 			Explanation: "A region server restarted before the session of its earlier process had expired, so both are listed. The master declares the old one dead when the new " +
@@ -29,7 +29,7 @@ func regionServers(t Thresholds) []Rule {
 			look:   &look{check: twoIncarnations},
 		},
 		{
-			ID: "R2", Name: "rs-znode-deleted-by-other", Severity: Critical,
+			ID: "R2", Name: "rs-znode-deleted-by-other", Severity: Critical, outage: canCause,
 			When: figures("Another client deleted the znode of a live region server in the last %v, and the server "+
 				"is not back.", t.Recent),
 			Explanation: "The master considers a region server dead within milliseconds after its znode is gone, and starts to recover its regions. If the server is still " +
@@ -39,7 +39,7 @@ func regionServers(t Thresholds) []Rule {
 			look: &look{needs: departures, repaired: true, check: serverDeleted},
 		},
 		{
-			ID: "R3", Name: "rs-znode-malformed", Severity: Critical,
+			ID: "R3", Name: "rs-znode-malformed", Severity: Critical, outage: canCause,
 			When: "A znode below `rs` has a name or data that HBase cannot read.",
 			Explanation: "The master parses the names of all znodes below `rs` when one of them changes. If one is " +
 				"not a server name, the master no longer notices when servers come and go. A starting master also " +
@@ -50,7 +50,7 @@ func regionServers(t Thresholds) []Rule {
 			look: &look{check: serverMalformed},
 		},
 		{
-			ID: "R4", Name: "rs-znode-unseen-by-master", Severity: Warning, For: 5 * time.Second,
+			ID: "R4", Name: "rs-znode-unseen-by-master", Severity: Warning, For: 5 * time.Second, outage: canCause,
 			When: "For 5 s, a znode below `rs` has belonged to another kind of program. A session from another " +
 				"host is a notice, unless the server answers.",
 			Explanation: "The master knows a region server by its reports over RPC, and only logs a new znode. But a new master takes every znode below `rs` for a server, so it " +
@@ -60,7 +60,7 @@ func regionServers(t Thresholds) []Rule {
 			look: &look{check: serverUnseen},
 		},
 		{
-			ID: "R5", Name: "mass-expiry", Severity: Critical,
+			ID: "R5", Name: "mass-expiry", Severity: Critical, outage: canCause,
 			When: figures("%v region servers have lost their sessions within one session timeout. Two are enough if "+
 				"they are %v of all.", t.MassCount, t.MassShare),
 			Explanation: "When many servers are lost together, the cause is usually something that they share: " +
@@ -71,7 +71,7 @@ func regionServers(t Thresholds) []Rule {
 			look: &look{needs: departures, repaired: true, check: massExpiry},
 		},
 		{
-			ID: "R6", Name: "session-near-expiry", Severity: Warning,
+			ID: "R6", Name: "session-near-expiry", Severity: Warning, outage: canCause,
 			When: figures("A server has been silent for %v of its session timeout. A shorter silence is a notice at "+
 				"most.", t.NearExpiry),
 			Explanation: "HBase's client pings the quorum after a third of the session's timeout. If it has been silent for two thirds, it is paused, usually by garbage " +
@@ -81,7 +81,7 @@ func regionServers(t Thresholds) []Rule {
 			look: &look{needs: sessions, urgent: true, check: nearExpiry, together: "are silent"},
 		},
 		{
-			ID: "R7", Name: "short-session-timeout", Severity: Info,
+			ID: "R7", Name: "short-session-timeout", Severity: Info, outage: cannotCause,
 			When: figures("A server's session timeout is below %v.", t.ShortTimeout),
 			Explanation: "HBase asks for a session timeout of 90 s by default, and accepts what the quorum grants. ZooKeeper grants 20 ticks at most, which is 40 s by default. " +
 				"With a short timeout, a pause can kill a server. It helps only when a machine hangs or loses power: " +
@@ -91,7 +91,7 @@ func regionServers(t Thresholds) []Rule {
 			look: &look{needs: sessions, check: shortTimeouts},
 		},
 		{
-			ID: "R8", Name: "no-region-servers", Severity: Critical, For: t.NoServers,
+			ID: "R8", Name: "no-region-servers", Severity: Critical, For: t.NoServers, outage: canCause,
 			When: figures("HBase was not shut down, and has no region server. For the first %v, this is a warning.",
 				t.NoServers),
 			Explanation: "The cluster is up, because the znode `running` exists, but it has no region server. Clients cannot read or write anything.",
@@ -100,7 +100,7 @@ func regionServers(t Thresholds) []Rule {
 			look: &look{check: noServers},
 		},
 		{
-			ID: "R9", Name: "crash-unseen", Severity: Info,
+			ID: "R9", Name: "crash-unseen", Severity: Info, outage: cannotCause,
 			When: "hquorum cannot or may not connect to a server's RPC port, or cannot keep the connection " +
 				"that --unreachable-timeout needs.",
 			Explanation: "To notice that a server has crashed, hquorum connects to the RPC port that the server's " +
@@ -110,7 +110,7 @@ func regionServers(t Thresholds) []Rule {
 			look:   &look{needs: sessions, check: unseenCrashes},
 		},
 		{
-			ID: "R10", Name: "wrong-crash-verdict", Severity: Critical,
+			ID: "R10", Name: "wrong-crash-verdict", Severity: Critical, outage: canCause,
 			When: "A server has come back after hquorum declared it crashed.",
 			Explanation: "hquorum ended the session of a living server, because something between them made it " +
 				"look crashed. The server aborts. Until then clients may have read stale rows from it, " +
@@ -122,7 +122,7 @@ func regionServers(t Thresholds) []Rule {
 			look: &look{needs: traffic, check: wrongVerdicts},
 		},
 		{
-			ID: "R11", Name: "machine-unreachable", Severity: Warning,
+			ID: "R11", Name: "machine-unreachable", Severity: Warning, outage: canCause,
 			When: "No member of the quorum can reach the machine of a server that still has its session.",
 			Explanation: "The machine has lost power or its network. This is not a pause, during which the kernel " +
 				"would still answer. HBase replaces the server only when its session has ended.",
@@ -131,7 +131,7 @@ func regionServers(t Thresholds) []Rule {
 			look: &look{needs: sessions, urgent: true, check: unreachableMachines, together: "are unreachable"},
 		},
 		{
-			ID: "R12", Name: "restart-loop", Severity: Critical,
+			ID: "R12", Name: "restart-loop", Severity: Critical, outage: canCause,
 			When: "A server has died 3 times in a row, each time within 2 min of its start. 5 failures in a row, " +
 				"each within 10 min of a start, are a warning.",
 			Explanation: "A server dies soon after each start, and a supervisor starts it again. It looks well in " +
@@ -141,7 +141,7 @@ func regionServers(t Thresholds) []Rule {
 			look: &look{repaired: true, check: restartLoops, together: "restart again and again"},
 		},
 		{
-			ID: "R13", Name: "server-down", Severity: Warning,
+			ID: "R13", Name: "server-down", Severity: Warning, outage: canCause,
 			When: "A region server has crashed, aborted or lost its session. If no other is left, this is critical.",
 			Explanation: "A region server has failed, and is neither back nor replaced. Its regions need another " +
 				"server. This is reported for 24 hours, unless the server was decommissioned before it left.",

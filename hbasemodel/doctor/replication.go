@@ -18,7 +18,7 @@ func replication(t Thresholds) []Rule {
 	const keepPeer = " Keep the peer while the other cluster needs these edits: removing it drops them."
 	return []Rule{
 		{
-			ID: "P1", Name: "queue-unclaimed", Severity: Warning, For: t.Unclaimed,
+			ID: "P1", Name: "queue-unclaimed", Severity: Warning, For: t.Unclaimed, outage: cannotCause,
 			When: figures("No server has claimed the queues of a dead server for %v.", t.Unclaimed),
 			Explanation: "The replication queues of a dead region server wait until another server claims them. Until then, their edits are not shipped, and their WALs stay in " +
 				"HDFS.",
@@ -28,7 +28,7 @@ func replication(t Thresholds) []Rule {
 			look: &look{repaired: true, check: unclaimed},
 		},
 		{
-			ID: "P2", Name: "queue-orphaned", Severity: Warning, For: t.Orphaned,
+			ID: "P2", Name: "queue-orphaned", Severity: Warning, For: t.Orphaned, outage: cannotCause,
 			When:        figures("A queue has outlived its peer by %v.", t.Orphaned),
 			Explanation: "Queues belong to a peer that does not exist. Nothing ships or deletes them, and the WALs that they list are never cleaned up, so HDFS fills up.",
 			Advice: "To see them, run `hquorum replication --orphans`. Compare that with `list_peers` in `hbase " +
@@ -37,7 +37,7 @@ func replication(t Thresholds) []Rule {
 			look: &look{check: orphans},
 		},
 		{
-			ID: "P3", Name: "replication-stalled", Severity: Warning,
+			ID: "P3", Name: "replication-stalled", Severity: Warning, outage: cannotCause,
 			When: figures("A queue of a disabled peer has more than %v WALs, or nothing was shipped from a "+
 				"closed WAL for %v.", t.DisabledWALs, t.StalePosition),
 			Explanation: "WALs pile up in a queue, because its peer is disabled, or because nothing was shipped from the oldest WAL for a long time. They stay in HDFS, and the " +
@@ -48,14 +48,14 @@ func replication(t Thresholds) []Rule {
 			look: &look{check: stalled},
 		},
 		{
-			ID: "P4", Name: "queue-claimed-often", Severity: Info,
+			ID: "P4", Name: "queue-claimed-often", Severity: Info, outage: cannotCause,
 			When:        figures("A queue has passed through more than %v servers.", t.Claims),
 			Explanation: "A queue has passed from one dead server to the next several times, and its name grows each time. Servers die faster than they ship their edits.",
 			Advice:      "To find out why region servers die, run `hquorum rs --dead`. The queue itself is shipped like any other.",
 			look:        &look{check: claimedOften},
 		},
 		{
-			ID: "P5", Name: "queues-left-behind", Severity: Info,
+			ID: "P5", Name: "queues-left-behind", Severity: Info, outage: cannotCause,
 			When: "HBase 3 runs, and the quorum still has replication queues.",
 			Explanation: "HBase 3 keeps replication queues in its table hbase:replication, and moves those that it finds in ZooKeeper there. These were left behind, and nothing " +
 				"ships them.",
@@ -64,7 +64,7 @@ func replication(t Thresholds) []Rule {
 			look: &look{check: leftBehind},
 		},
 		{
-			ID: "P6", Name: "peers-need-quorum", Severity: Info,
+			ID: "P6", Name: "peers-need-quorum", Severity: Info, outage: cannotCause,
 			When: "An HBase before version 3 has a replication peer.",
 			Explanation: "Up to HBase 2.x, a region server with replication peers writes to the quorum how far it has shipped, and aborts when that fails four times " +
 				"(ReplicationSourceManager). This is about 20 s after the quorum has gone. Without peers, it waits for its session's timeout.",
@@ -74,7 +74,7 @@ func replication(t Thresholds) []Rule {
 			look: &look{check: needQuorum},
 		},
 		{
-			ID: "P7", Name: "queue-too-long-to-claim", Severity: Warning,
+			ID: "P7", Name: "queue-too-long-to-claim", Severity: Warning, outage: canCause,
 			When: figures("A queue has more than %v of the WALs that a server can claim. It is critical once the "+
 				"quorum would refuse the claim.", t.ListingWarning),
 			Explanation: "When a region server of HBase 1 or 2 stops, another one claims each of its queues with a " +

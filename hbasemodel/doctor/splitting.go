@@ -14,7 +14,7 @@ import (
 func splitting(t Thresholds) []Rule {
 	return []Rule{
 		{
-			ID: "S1", Name: "split-task-stuck", Severity: Warning, For: t.SplitTask,
+			ID: "S1", Name: "split-task-stuck", Severity: Warning, For: t.SplitTask, outage: canCause,
 			When: figures("A task has made no progress for %v, or has waited %v for a dead server, or more than %v "+
 				"RESCAN znodes are left over.", t.SplitTask, t.DeadWorker, t.Rescans),
 			Explanation: "The WAL of a dead server waits to be split, and until then the server's regions stay offline. A worker renews its task while it works, and the master " +
@@ -25,7 +25,7 @@ func splitting(t Thresholds) []Rule {
 			look: &look{repaired: true, check: stuckSplits},
 		},
 		{
-			ID: "S2", Name: "procedure-barrier-stuck", Severity: Warning, For: t.Barrier,
+			ID: "S2", Name: "procedure-barrier-stuck", Severity: Warning, For: t.Barrier, outage: cannotCause,
 			When: figures("A snapshot or flush has waited %v for a live server, or %v for a dead one.",
 				t.Barrier, t.DeadWorker),
 			Explanation: "A snapshot or flush waits for servers that have joined it and have not reported. The coordinator waits for all of them, up to " +

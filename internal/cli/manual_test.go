@@ -55,8 +55,12 @@ func TestManualListsRules(t *testing.T) {
 			fmt.Fprintf(&body, "\n## %s\n", family)
 		}
 		fmt.Fprintf(&body, "\n### %s %s\n\n", r.ID, r.Name)
+		severity := string(r.Severity)
+		if doctor.CanCauseOutage(r.ID) {
+			severity += "; can cause an outage"
+		}
 		for _, item := range []string{
-			"**Severity:** " + string(r.Severity), "**When:** " + r.When, "**Meaning:** " + r.Explanation,
+			"**Severity:** " + severity, "**When:** " + r.When, "**Meaning:** " + r.Explanation,
 			"**What to do:** " + strings.ReplaceAll(r.Advice, "$PARENT", "/hbase"),
 		} {
 			fmt.Fprintf(&body, "- %s\n", strings.Join(wrap(item, width-2), "\n  "))

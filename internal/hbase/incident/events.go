@@ -149,6 +149,24 @@ func (e event) same(other event) bool {
 
 func (e event) consequence() bool { return e.problem() != nil && e.problem().Cause != "" }
 
+// bystander reports whether the event is a warning that cannot cause an outage, and that no other finding explains.
+func (e event) bystander() bool {
+	a := e.problem()
+	return a != nil && a.Severity != doctor.Critical && a.Cause == "" && !doctor.CanCauseOutage(a.Rule)
+}
+
+// killed reports whether the event is the death of a process that gave no reason.
+func (e event) killed() bool { return e.left != nil && e.left.Crashed && e.left.Exit == "" }
+
+// foreshadowedBy reports whether a departure follows a finding about the same server, or the loss of one like it.
+func (e event) foreshadowedBy(before event) bool {
+	if a := before.problem(); a != nil {
+		return slices.Contains(a.Znodes, e.left.Path)
+	}
+	return before.left != nil && (before.left.Role == hbasemodel.RoleRegionServer) ==
+		(e.left.Role == hbasemodel.RoleRegionServer)
+}
+
 // severity returns "" unless the event is a failure.
 func (e event) severity() doctor.Severity {
 	switch m := e.member; {

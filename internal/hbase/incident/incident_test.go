@@ -151,3 +151,58 @@ func TestStartSaysWhenTheMasterWasReady(t *testing.T) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
+
+// outagesOf returns the minute at which each outage began and ended, and the rule that is named as its cause.
+func outagesOf(f *Facts) string {
+	var all []string
+	for _, o := range Tell(f).Outages {
+		text := o.Time.Format("4-") + o.Until.Format("4")
+		if at := slices.IndexFunc(o.Details, func(d string) bool { return strings.HasPrefix(d, "cause:") }); at >= 0 {
+			text += strings.TrimPrefix(o.Details[at], "cause: It broke.")
+		}
+		all = append(all, text)
+	}
+	return strings.Join(all, ", ")
+}
+
+func TestOnlySomeWarningsCauseOutages(t *testing.T) {
+	warning := func(rule string, from, until int) Problem { return problem(rule, doctor.Warning, from, until) }
+	for name, c := range map[string]struct {
+		warnings []Problem
+		want     string
+	}{
+		"it came first":         {[]Problem{warning("Z1", 9, 19)}, "9-19, 10-12"},
+		"it ended at the start": {[]Problem{warning("P3", 1, 10)}, "1-10, 10-12"},
+		"it began meanwhile":    {[]Problem{warning("C7", 11, 30)}, "10-12, 11-30"},
+		"it ties two together":  {[]Problem{warning("C10", 1, 3), warning("C3", 2, 10)}, "1-3, 2-10, 10-12"},
+		"two of them":           {[]Problem{warning("Z1", 1, 5), warning("B2", 2, 6)}, "1-5, 2-6, 10-12"},
+		"a pause":               {[]Problem{warning("R6", 9, 10)}, "9-12 (R6)"},
+		"a pause after it":      {[]Problem{warning("Z1", 8, 18), warning("R6", 9, 10)}, "8-18, 9-12 (R6)"},
+	} {
+		f := quietFacts(t)
+		f.Problems = append(c.warnings, problem("M2", doctor.Critical, 10, 12))
+		if got := outagesOf(f); got != c.want {
+			t.Errorf("%s: got the outages %q; want %q", name, got, c.want)
+		}
+	}
+}
+
+// A process that is killed has no earlier cause, unless the doctor has warned of that very server.
+func TestCrashIsItsOwnCause(t *testing.T) {
+	for znode, want := range map[string]int{"/hbase/rs/other": 2, "/hbase/master": 1} {
+		f, model := quietFacts(t), hbasemodel.New(hbasemodel.Options{})
+		q := sourcetest.NewQuorum(func() time.Time { return minute(0) })
+		q.Cluster(3, 0)
+		q.Leave("/hbase/master", hbasemodel.Departure{
+			Cause: hbasemodel.CauseExpired, Crashed: true, Heard: minute(10), Left: minute(10),
+		})
+		q.Tell(model)
+		f.Snapshot, _ = model.Snapshot("/hbase")
+		f.Problems = []Problem{problem("C10", doctor.Warning, 9, 20), problem("M2", doctor.Critical, 10, 12)}
+		f.Problems[0].Znodes = []string{znode}
+		all := Tell(f).Outages
+		if len(all) != want || !all[want-1].Time.Equal(minute(8+want)) || all[want-1].Severity != doctor.Critical {
+			t.Errorf("a warning about %s: got %+v; want %d, with the critical one last", znode, all, want)
+		}
+	}
+}

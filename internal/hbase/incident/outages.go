@@ -18,7 +18,7 @@ const (
 // outage is a number of failures that belong together, with what happened around them.
 type outage struct {
 	from, until time.Time
-	// spread is when the last of its failures began.
+	// spread is when the last of its failures began, apart from its aftermath.
 	spread   time.Time
 	severity doctor.Severity
 	events   []event
@@ -60,20 +60,52 @@ func indexAt(events []event, t time.Time) int {
 	return at
 }
 
-func groupFailures(failures []event) (all []*outage) {
-	var recent []*outage
+// groupFailures returns the outages in chronological order. Findings that cannot cause one never tie others together.
+func groupFailures(failures []event) []*outage {
+	bystanders, harmful := split(failures, event.bystander)
+	all := chain(harmful)
+	var alone []event
+	for _, e := range bystanders {
+		if at := slices.IndexFunc(all, func(o *outage) bool { return o.leaves(e) }); at >= 0 {
+			all[at].add(e)
+		} else {
+			alone = append(alone, e)
+		}
+	}
+	for _, ofOneRule := range byRule(alone) {
+		all = append(all, chain(ofOneRule)...)
+	}
+	slices.SortStableFunc(all, func(a, b *outage) int { return a.from.Compare(b.from) })
+	return all
+}
+
+func byRule(findings []event) (groups [][]event) {
+	for _, rule := range distinct(findings, event.rule) {
+		group, _ := split(findings, func(e event) bool { return e.rule() == rule })
+		groups = append(groups, group)
+	}
+	return groups
+}
+
+// chain adds each failure to the latest outage that includes it, or else begins a new one.
+func chain(failures []event) (all []*outage) {
+	var recent []*outage // the latest first
 	for _, e := range failures {
 		recent = slices.DeleteFunc(recent, func(o *outage) bool { return e.from.Sub(o.until) > slack })
 		at := slices.IndexFunc(recent, func(o *outage) bool { return o.includes(e) })
 		if at < 0 {
-			at, recent = len(recent), append(recent, &outage{from: e.from, until: e.from})
-			all = append(all, recent[at])
+			at, recent = 0, slices.Insert(recent, 0, &outage{from: e.from, until: e.from})
+			all = append(all, recent[0])
 		}
-		o := recent[at]
-		o.until, o.spread, o.severity = later(o.until, e.until), e.from, worse(o.severity, e.severity())
-		o.events = append(o.events, e)
+		recent[at].spread = e.from
+		recent[at].add(e)
 	}
 	return all
+}
+
+func (o *outage) add(failure event) {
+	o.until, o.severity = later(o.until, failure.until), worse(o.severity, failure.severity())
+	o.events = append(o.events, failure)
 }
 
 // take adds the events that belong to the outage, unless another one has taken them.
@@ -96,8 +128,18 @@ func (o *outage) take(events []event, taken []bool, belongs func(event) bool) {
 // a consequence. Mere overlap is not enough, because a warning can last for days.
 func (o *outage) includes(e event) bool {
 	explains := func(c event) bool { return c.problem() != nil && c.problem().Rule == e.problem().Cause }
+	if e.killed() && o.severity != doctor.Critical && !slices.ContainsFunc(o.events, e.foreshadowedBy) {
+		return e.from.Sub(o.spread) <= slack
+	}
 	return e.from.Sub(o.until) >= -slack || e.from.Sub(o.spread) <= maxEffectDelay ||
 		e.consequence() && slices.ContainsFunc(o.events, explains)
+}
+
+// leaves reports whether a bystander is the aftermath of the outage, because it began as one of its servers left.
+func (o *outage) leaves(bystander event) bool {
+	return slices.ContainsFunc(o.events, func(e event) bool {
+		return e.left != nil && within(bystander.from, e.left.Left, e.left.Left.Add(slack))
+	})
 }
 
 // concerns reports whether the outage has a failure of the event's own side, which is HBase or the quorum.
@@ -110,6 +152,9 @@ func (o *outage) concerns(e event) bool {
 
 // surrounds reports whether an event that is no failure is part of the outage's beginning, or of its end.
 func (o *outage) surrounds(e event) bool {
+	if o.events[0].bystander() {
+		return false
+	}
 	end := earlier(o.until.Add(slack), o.spread.Add(maxEffectDelay))
 	if e.recovery() {
 		return (within(e.from, o.from, end) || o.endsWith(e)) && o.concerns(e)
@@ -142,7 +187,7 @@ func (o *outage) cause() event {
 		switch {
 		case e.left != nil && (e.left.AbortReason != "" || e.left.Paused || !e.left.MachineLost.IsZero()):
 			return 0
-		case e.failure() && !e.consequence():
+		case e.failure() && !e.consequence() && !e.bystander():
 			return 1
 		case e.failure():
 			return 2
