@@ -71,6 +71,7 @@ func TestUpgradeWithSecret(t *testing.T) {
 	suite.In(t, suite.Upgrade)
 	for _, release := range []struct{ name, commit string }{
 		{"1.1.0", "7b9c15d"}, {"1.2.0", "9cd8f0a"}, {"1.3.0", "ce64330"}, {"1.4.0", "5acc029"}, {"1.5.0", "fe05ebc"},
+		{"1.6.0", "a251294"},
 	} {
 		t.Run(release.name, func(t *testing.T) {
 			u, addresses := startRelease(t, release.commit, []byte(rand.Text()+rand.Text()))

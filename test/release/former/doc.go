@@ -27,7 +27,17 @@ type Expected struct {
 	// Late are sessions that were opened after the snapshot. In format 3 the last one is only in the journal.
 	Late   []Session
 	Tables []string // of the Go cluster below GoParent
+	// Lost is the zxid at which LostPath was created. It is 0 before release 1.6.0.
+	Lost int64
 }
+
+// From release 1.6.0 on, the data directory has the traces of a restore of etcd.
+const (
+	// LostPath is a znode that only history/abandoned.1 has. Its data is its path.
+	LostPath = "/lost-in-a-restore"
+	// Disputant is the server that has left the note of a dispute.
+	Disputant = "zk9"
+)
 
 // GoParent is the parent znode of the cluster whose master was a Go program.
 const GoParent = "/go"

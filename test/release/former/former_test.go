@@ -28,6 +28,7 @@ import (
 
 var formats = []string{
 	"format-1", "format-2", "format-3", "format-4", "release-1.2.0", "release-1.3.0", "release-1.4.0", "release-1.5.0",
+	"release-1.6.0",
 }
 
 // TestFormer opens the recorded data of each format: the directory of a killed server, and a snapshot.
@@ -41,6 +42,7 @@ func TestFormer(t *testing.T) {
 			resume(t, server.Addr(), former.Expected{Sessions: want.Late})
 			checkHistory(t, server, format)
 			checkFindings(t, server, format)
+			checkRestore(t, server, want)
 			check(t, server, format, want)
 
 			other := t.TempDir()
@@ -95,6 +97,20 @@ func checkFindings(t *testing.T, server *peer.Hquorum, format string) {
 			"--at", "2027-01-02T16:30:05Z",
 		}, "A1", "still initializing")
 	}
+}
+
+// checkRestore looks for the write that a restore has undone, and for the dispute.
+func checkRestore(t *testing.T, server *peer.Hquorum, want former.Expected) {
+	t.Helper()
+	if want.Lost == 0 {
+		return
+	}
+	peer.Prints(t, time.Minute, server.Binary(), []string{
+		"tree", former.LostPath, "--zk-data", filepath.Join(server.DataDir(), "history"),
+		"--at", fmt.Sprintf("0x%x", want.Lost),
+	}, fmt.Sprint(former.LostPath, " ", len(former.LostPath)))
+	peer.Prints(t, time.Minute, server.Binary(), []string{"doctor", "--admin", "http://" + server.AdminAddr()},
+		"Q15", "seen by "+former.Disputant)
 }
 
 // checkQuota checks the usage counts of the quota on /kinds.
@@ -210,8 +226,8 @@ func serve(t *testing.T, dir string) *peer.Hquorum {
 func serveWith(t *testing.T, dir, binary string) *peer.Hquorum {
 	t.Helper()
 	server, err := peer.StartHquorum(t.Context(), peer.HquorumOptions{
-		Binary: binary,
-		Dir:    dir, Progress: func(line string) { t.Log(line) }, Args: []string{"--super-digest", former.SuperDigest, "--max-session-timeout", "1h", "--keep-departures", "876000h"},
+		Binary: binary, Admin: true,
+		Dir: dir, Progress: func(line string) { t.Log(line) }, Args: []string{"--super-digest", former.SuperDigest, "--max-session-timeout", "1h", "--keep-departures", "876000h"},
 		Env: []string{"HQUORUM_KEEP_HISTORY=876000h"}, // build 70f9f03 has no such flag
 	})
 	if err != nil {

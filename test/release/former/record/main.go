@@ -1,5 +1,6 @@
 // Command record writes the test data that package former keeps for a build: a quorum under a real
-// HBase, with every kind of znode and session, and a Go cluster. It runs for about a minute.
+// HBase, with every kind of znode and session, a Go cluster, and the traces of a restore. It runs for
+// about a minute.
 //
 //	git worktree add --detach /tmp/released COMMIT     # and copy test/release/former there
 //	go -C test run ./release/former/record -commit COMMIT -out release/former/testdata/release-VERSION
@@ -56,6 +57,9 @@ func run(ctx context.Context, commit, out string) (err error) {
 	if want.Tables, err = goCluster(ctx, filepath.Join(dir, "data")); err != nil {
 		return err
 	}
+	if want.Lost, err = loseWrite(ctx, dir); err != nil {
+		return err
+	}
 	server, err := peer.StartHquorum(ctx, peer.HquorumOptions{
 		Dir: dir, Progress: progress,
 		Args: []string{"--super-digest", former.SuperDigest, "--max-session-timeout", "1h", "--etcd-quota", "67108864"},
@@ -104,7 +108,7 @@ func run(ctx context.Context, commit, out string) (err error) {
 
 func progress(line string) { fmt.Fprintln(os.Stderr, line) }
 
-// goCluster creates the schema of a cluster whose master is a Go program.
+// goCluster creates the schema of a cluster whose master is a Go program, and leaves the note of a dispute.
 func goCluster(ctx context.Context, dir string) (tables []string, err error) {
 	q, err := hquorum.Open(ctx, hquorum.Options{Dir: dir, Parent: former.GoParent})
 	if err != nil {
@@ -138,7 +142,7 @@ func goCluster(ctx context.Context, dir string) (tables []string, err error) {
 		}
 		tables = append(tables, fmt.Sprintf("%s %s", t.Name(), t.State))
 	}
-	return tables, term.Resign(ctx)
+	return tables, errors.Join(term.Resign(ctx), dispute(ctx, q))
 }
 
 // useHBase starts a real HBase, which writes its znodes. Its servers keep running.
