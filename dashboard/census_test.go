@@ -54,7 +54,8 @@ func TestOverviewSaysOnlyWhatHBaseAnswered(t *testing.T) {
 				Count: 1, Rows: []hbasemodel.MasterProcedure{{ID: 7, Class: "<Stuck>", State: "WAITING"}},
 			}
 		})
-		r.shows("/", "<b>6</b> offline", "6 regions of table <b>k</b>", `"tile troubled"`, "&lt;Stuck&gt; 7")
+		r.shows("/", "<b>6</b> offline", "6 regions of table <b>k</b>", `"tile troubled"`, "&lt;Stuck&gt; 7",
+			"The master had 1 unfinished procedure")
 
 		r.pass(time.Minute)
 		r.hides("/", "<b>1,201</b>", "1,200 regions")

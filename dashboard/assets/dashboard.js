@@ -47,11 +47,16 @@
     const s = Math.max(0, Math.floor(ms / 1000)), d = Math.floor(s / 86400);
     return (d ? d + " d " : "") + two(Math.floor(s / 3600) % 24) + ":" + two(Math.floor(s / 60) % 60) + ":" + two(s % 60);
   }
-  // While the quorum is gone nobody knows who is still in office: what is shown of it
-  // stands still.
+  // A time of day, with its date unless that is today's.
+  function timeOfDay(at, today) {
+    const date = new Date(at), sameDay = date.toDateString() === new Date(today).toDateString();
+    return (sameDay ? "" : dayOf.format(date) + " ") + clockOf.format(date);
+  }
+  // Without the quorum or the page's server, nobody knows who is still active. So durations stand still.
   function reference(el) {
+    if (el.closest("#state") || el.dataset.as === "ago") return now();
     const since = $("#state time");
-    return since && !el.closest("#state") && el.dataset.as !== "ago" ? Date.parse(since.dateTime) : now();
+    return since ? Date.parse(since.dateTime) : offline() ? heard + skew : now();
   }
   function tellTime(el) {
     const at = Date.parse(el.dateTime), t = reference(el);
@@ -61,10 +66,7 @@
       case "for": words = span(t - at); break;
       case "clock": words = clock(t - at); break;
       case "moment": words = momentOf.format(at); break;
-      default: {
-        const date = new Date(at), today = new Date(t);
-        words = (date.toDateString() === today.toDateString() ? "" : dayOf.format(date) + " ") + clockOf.format(date);
-      }
+      default: words = timeOfDay(at, t);
     }
     if (!el.title) el.title = new Date(at).toLocaleString() + " (" + el.dateTime + ")";
     if (el.textContent !== words) el.textContent = words;
@@ -77,7 +79,7 @@
     for (const [id, f] of figures) {
       const card = document.getElementById(id);
       if (!card || card.dataset.hash !== f.hash) continue;
-      const passed = gone() ? 0 : now() - f.at;
+      const passed = gone() || lostSince !== null ? 0 : now() - f.at;
       const rows = id === "grid" ? $$("[data-n]", card).concat($$("#servers [data-n]")) : $$("[data-n]", card);
       for (const el of rows) drawBar(el, f, passed);
     }
@@ -176,7 +178,11 @@
   }
 
   // --- the stream ----------------------------------------------------------------------
-  let source = null, heard = 0, lostSince = null, retry = 0;
+  // The server sends something at least every 10 s. All times are in ms.
+  const silenceLimit = 15000, reconnectAfter = 30000, hiddenInterval = 30000;
+  const grace = 1500; // a shorter break is not shown
+  let source = null, retry = 0, heard = Date.now(), waitingSince = 0, lostSince = null;
+  const offline = () => lostSince !== null && Date.now() - lostSince >= grace;
   const have = () => $$("[data-hash]").map(e => e.id + "." + e.dataset.hash).join("~");
   function status(state, words) {
     const el = $("#live");
@@ -189,26 +195,31 @@
     if (past()) { status("past", "the past"); return; } // nothing changes there
     const address = new URL(document.body.dataset.live, document.baseURI);
     address.searchParams.set("have", have());
-    heard = Date.now();
+    waitingSince = Date.now();
     source = new EventSource(address);
-    source.onmessage = e => { heard = Date.now(); found(); apply(JSON.parse(e.data)); tell(); };
+    source.onmessage = e => {
+      found();
+      apply(JSON.parse(e.data));
+      tell();
+      if (document.hidden) rest();
+    };
     source.onerror = () => {
       lost();
-      if (source && source.readyState === EventSource.CLOSED) again();
+      if (source && source.readyState === EventSource.CLOSED) connectIn(2000);
     };
   }
   function disconnect() { clearTimeout(retry); if (source) { source.close(); source = null; } }
-  function again() { disconnect(); retry = setTimeout(connect, 2000); }
+  function connectIn(ms) { disconnect(); retry = setTimeout(connect, ms); }
+  // Browsers allow only a few streams. So a hidden page keeps none, and connects now and then for its title.
+  const rest = () => connectIn(hiddenInterval);
   function lost() {
     status("lost", "not connected, retrying");
-    if (lostSince !== null) return;
-    lostSince = Date.now();
-    // A moment's break is nobody's business.
-    setTimeout(() => { if (lostSince !== null && !document.hidden) { $("#offline").hidden = false; tellLost(); } }, 1500);
+    lostSince ??= Date.now();
   }
   function found() {
+    heard = waitingSince = Date.now();
     lostSince = null;
-    $("#offline").hidden = true;
+    tellOffline();
   }
   // The worst is told beside the menu, and in the title for who looks at another page.
   let title = "";
@@ -219,7 +230,17 @@
     const worst = away ? why : critical;
     document.title = worst ? "(" + worst + ") " + title : title;
   }
-  const tellLost = () => { if (lostSince !== null) $("[data-offline]").textContent = span(Date.now() - lostSince) + " ago"; };
+  // A page that has lost its server shows that in place of its verdict.
+  function tellOffline() {
+    const is = offline();
+    $("#offline").hidden = !is;
+    root.classList.toggle("offline", is);
+    if (!is) return;
+    const since = timeOfDay(heard + skew, now());
+    $("#offline-since").textContent = since;
+    $("#offline-for").textContent = span(Date.now() - heard);
+    document.title = "(no contact since " + since + ") " + title;
+  }
   function apply(update) {
     skew = update.now - Date.now();
     if (update.whole) rebuild(update.cards);
@@ -227,10 +248,12 @@
     for (const f of update.figures || []) figures.set(f.card, { hash: f.hash, left: f.left, total: f.total, at: now() });
     if (update.figures || update.cards) drawBars();
   }
+  // A server that hangs, or a connection that dies, raises no error.
   function watch() {
-    // A connection may die without a word; the server says something every 10 s.
-    if (source && Date.now() - heard > 30000) { lost(); connect(); }
-    tellLost();
+    const silence = source ? Date.now() - waitingSince : 0;
+    if (silence > silenceLimit) lost();
+    if (silence > reconnectAfter) connect();
+    tellOffline();
   }
 
   // --- going on within a page without loading it anew -------------------------------------
@@ -248,6 +271,7 @@
     const next = new DOMParser().parseFromString(text, "text/html");
     const cards = $$("[data-hash]", next);
     disconnect();
+    found();
     if (push) history.pushState(null, "", address); else history.replaceState(null, "", address);
     place = location.pathname + location.search;
     for (const name of ["live", "now", "past"]) {
@@ -469,7 +493,7 @@
     title = document.title;
     status("connecting", "connecting");
     connect();
-    setInterval(() => { if (!document.hidden) { tellTimes(document); drawBars(); watch(); } }, 1000);
+    setInterval(() => { watch(); if (!document.hidden) { tellTimes(document); drawBars(); } }, 1000);
 
     document.addEventListener("keydown", onKey);
     document.addEventListener("focusin", e => { const t = e.target.closest?.("[data-grid] .tile"); if (t) readOut(t); });
@@ -514,8 +538,7 @@
     onChart("pointerout", (chart, e) => { if (!chart.contains(e.relatedTarget)) { $(".pointer", chart).hidden = true; if (!drawing) tellUnder(chart, ""); } });
     window.addEventListener("resize", () => $$("[data-chart]").forEach(drawAxis));
     window.addEventListener("popstate", () => { if (location.pathname + location.search !== place) go(location.href, false, false); });
-    // A hidden page needs no stream; browsers allow only a few of them.
-    document.addEventListener("visibilitychange", () => { if (document.hidden) disconnect(); else connect(); });
+    document.addEventListener("visibilitychange", () => { if (document.hidden) rest(); else connect(); });
     window.addEventListener("pageshow", e => { if (e.persisted) connect(); });
     window.addEventListener("pagehide", disconnect);
   });

@@ -112,9 +112,10 @@ await check('the quorum goes and comes back', async () => {
 await check('the page loses its server and finds it again', async () => {
   quiet = true;
   await cue('cut');
-  await shows(page, 'This page lost its server, retrying', 6000);
+  await shows(page, 'No contact with this page', 6000);
+  await accessible(page);
   await cue('mend');
-  await hides(page, 'This page lost its server, retrying', 8000);
+  await hides(page, 'No contact with this page', 8000);
   await shows(page, 'live', 2000, '#live');
   quiet = false;
   await cue('disable');
