@@ -39,6 +39,9 @@ type ClusterStatus struct {
 
 	Procedures *hbasemodel.MasterProcedures `json:"procedures,omitempty" doc:"missing unless the master listed them"`
 	Silenced   []doctor.Anomaly             `json:"silenced,omitempty" doc:"findings that do not count"`
+
+	RegionsCounted   time.Time `json:"regionsCounted,omitzero" doc:"when the verdict's regions were counted"`
+	ProceduresListed time.Time `json:"proceduresListed,omitzero" doc:"when the master listed the procedures"`
 }
 
 // status registers /v1/status.
@@ -89,6 +92,12 @@ func (s *service) clusterStatus(parent string, sessions []*hbasemodel.Session) (
 		Dead:      dead[:min(len(dead), maxStatusDepartures)],
 	}
 	c.Procedures = now.MasterProcedures()
+	if c.Procedures != nil {
+		c.ProceduresListed = now.Probes.Master.At
+	}
+	if c.Verdict.Regions != nil && now.Probes != nil && now.Probes.Census != nil {
+		c.RegionsCounted = now.Probes.Census.At
+	}
 	if c.Active != nil && len(now.Terms.Rows) > 0 {
 		c.Term = now.Terms.Rows[0]
 	}

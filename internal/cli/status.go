@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -198,7 +199,7 @@ func showCluster(p *page, o *api.ClusterStatus, failed bool) {
 	outage := c.Up && v.Up == 0 && v.Severity != ""
 	showHeadline(p, o)
 	if c.Up && !outage {
-		showRegionCounts(p, &v)
+		showRegionCounts(p, &v, o.RegionsCounted)
 	}
 	if v.Severity != "" && !c.Deleted() { // otherwise the headline says it
 		p.labelled("servers", cell{text: v.Text})
@@ -219,7 +220,7 @@ func showCluster(p *page, o *api.ClusterStatus, failed bool) {
 	showLosses(p, o, outage)
 	showMaster(p, o)
 	if !outage {
-		showMasterProcedures(p, o.Procedures)
+		showMasterProcedures(p, o.Procedures, o.ProceduresListed)
 		for _, m := range o.Meta {
 			showMetaLine(p, m)
 		}
@@ -261,14 +262,14 @@ func showHeadline(p *page, o *api.ClusterStatus) {
 }
 
 // showRegionCounts counts the regions by state, or says why they were not checked.
-func showRegionCounts(p *page, v *lookout.Verdict) {
+func showRegionCounts(p *page, v *lookout.Verdict, counted time.Time) {
 	var parts []string
 	for _, s := range report.RegionStates(v.Regions) {
 		if s.Count > 0 {
 			parts = append(parts, english.Number(s.Count)+" "+s.Name)
 		}
 	}
-	text := strings.Join(parts, ", ")
+	text := p.aged(strings.Join(parts, ", "), "counted", counted)
 	switch {
 	case v.Unchecked == "":
 	case text == "":
@@ -281,7 +282,7 @@ func showRegionCounts(p *page, v *lookout.Verdict) {
 }
 
 // showMasterProcedures prints nothing unless the master has listed an unfinished procedure.
-func showMasterProcedures(p *page, all *hbasemodel.MasterProcedures) {
+func showMasterProcedures(p *page, all *hbasemodel.MasterProcedures, listed time.Time) {
 	if all == nil || len(all.Rows) == 0 {
 		return
 	}
@@ -289,7 +290,15 @@ func showMasterProcedures(p *page, all *hbasemodel.MasterProcedures) {
 	if all.Count > 1 {
 		text = english.Number(all.Count) + " unfinished; the oldest is " + text
 	}
-	p.labelled("procedures", cell{text: text})
+	p.labelled("procedures", cell{text: p.aged(text, "listed", listed)})
+}
+
+// aged adds to figures that lag how old they are. Older servers do not say that.
+func (p *page) aged(figures, verb string, at time.Time) string {
+	if figures == "" || at.IsZero() {
+		return figures
+	}
+	return figures + " (" + verb + " " + p.ago(at) + ")"
 }
 
 func showMetaLine(p *page, m *hbasemodel.MetaLocation) {
