@@ -80,7 +80,7 @@ directory cannot be used again.`, `  hquorum member remove n3`,
 		c.RunE = func(cmd *cobra.Command, args []string) error { return explainEmbeddedOnly(do(cmd, args)) }
 		cmd.AddCommand(c)
 	}
-	cmd.SetFlagErrorFunc(func(_ *cobra.Command, err error) error { return explainEmbeddedOnly(err) })
+	cmd.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error { return explainEmbeddedOnly(hintFlag(cmd, err)) })
 	return cmd
 }
 

@@ -25,7 +25,7 @@ func Main(commit string) int {
 	} else if zone != nil {
 		time.Local = zone
 	}
-	err := Command(commit).Execute()
+	err := hintCommand(os.Args[1:], Command(commit).Execute())
 	var verdict ExitCode
 	switch {
 	case err == nil:
@@ -102,7 +102,9 @@ HBase and its clients run on it unchanged.`,
 	cmd.SetVersionTemplate("{{.Version}}\n")
 	cmd.AddGroup(groups...)
 	cmd.AddCommand(environment{input.LookupEnv, time.Now, time.Local, thisMachine}.commands()...)
+	cmd.SetFlagErrorFunc(hintFlag)
 	addUsageToErrors(cmd)
+	refuseUnknownSubcommands(cmd)
 	completeFlags(cmd)
 	groupFlags(cmd)
 	return cmd

@@ -52,13 +52,13 @@ Exit code: 0 done; 1 an error; 127 there is no such command.`,
 			return runZK(cmd, e, o, keepGoing, words)
 		},
 	}
-	cmd.SetFlagErrorFunc(func(_ *cobra.Command, err error) error {
+	cmd.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error {
 		for theirs, ours := range map[string]string{"-server": "--zk host:port,…", "-timeout": "--session-timeout 30s"} {
 			if strings.HasSuffix(err.Error(), " in "+theirs) {
 				return fmt.Errorf("%s is an option of zkCli: here, use %s", theirs, ours)
 			}
 		}
-		return err
+		return hintFlag(cmd, err)
 	})
 	flags := cmd.Flags()
 	flags.SetInterspersed(false)
