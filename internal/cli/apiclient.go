@@ -89,13 +89,13 @@ func (o *options) connect(ctx context.Context, now time.Time, errOut io.Writer) 
 	if len(o.silence) > 0 {
 		return nil, errors.New("here, the hquorum server gives the verdict: add --silence to its options, or use --zk")
 	}
-	where, err := AdminURL(o.admin)
+	where, err := chooseAdmin(ctx, http.DefaultTransport, o.admin)
 	if err != nil {
 		return nil, err
 	}
 	client := &http.Client{}
 	a := &apiClient{
-		base: strings.TrimSuffix(strings.TrimRight(where.String(), "/"), "/v1"), source: where.Host,
+		base: adminBase(where), source: where.Host,
 		client: client, patience: o.timeout, close: client.CloseIdleConnections,
 	}
 	if o.socket != nil {
@@ -111,19 +111,6 @@ func (o *options) connect(ctx context.Context, now time.Time, errOut io.Writer) 
 		log.Info().Msg(asItWas(a.source, a.past, now))
 	}
 	return a, nil
-}
-
-// AdminURL parses the value of --admin, in which http:// is optional.
-func AdminURL(text string) (*url.URL, error) {
-	full := text
-	if !strings.Contains(text, "://") {
-		full = "http://" + text
-	}
-	where, err := url.Parse(full)
-	if err != nil || where.Host == "" || where.Scheme != "http" && where.Scheme != "https" {
-		return nil, fmt.Errorf("--admin %q is not the URL of an admin port, such as http://127.0.0.1:8080", text)
-	}
-	return where, nil
 }
 
 // goBack makes all further requests ask about a moment in the past.

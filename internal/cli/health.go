@@ -9,6 +9,7 @@ import (
 	"net"
 	"net/http"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -31,7 +32,8 @@ func healthCommand() *cobra.Command {
 		Use:   "health",
 		Short: "Check whether a server accepts clients (for supervisors and scripts)",
 		Long: `Asks a server whether it serves clients and accepts writes (/readyz), and prints the answer.
-With --alive it only checks that the process answers (/healthz).
+With --alive it only checks that the process answers (/healthz). If --admin lists several servers,
+all must pass.
 
 Exit code: 0 yes; 1 no, or no answer.`,
 		Example: `  hquorum health
@@ -61,7 +63,7 @@ Exit code: 0 yes; 1 no, or no answer.`,
 			if alive {
 				path = "/healthz"
 			}
-			said, err := health(ctx, transport, admin, path)
+			said, err := healthOfAll(ctx, transport, splitAdmins(admin), path)
 			if err != nil {
 				return err
 			}
@@ -95,6 +97,31 @@ func adminOf(lookup func(string) (string, bool)) string {
 		host = "::1"
 	}
 	return "http://" + net.JoinHostPort(host, port)
+}
+
+// healthOfAll is like health for servers that it asks concurrently. If there are several, it names each.
+func healthOfAll(ctx context.Context, transport http.RoundTripper, admins []string, path string) (string, error) {
+	if len(admins) == 1 {
+		return health(ctx, transport, admins[0], path)
+	}
+	lines, failures := make([]string, len(admins)), make([]error, len(admins))
+	var asking sync.WaitGroup
+	for i, admin := range admins {
+		where, err := AdminURL(admin)
+		if err != nil {
+			failures[i] = err
+			continue
+		}
+		asking.Go(func() {
+			said, err := health(ctx, transport, admin, path)
+			lines[i] = where.Host + ": " + said
+			if err != nil {
+				failures[i] = fmt.Errorf("%s: %w", where.Host, err)
+			}
+		})
+	}
+	asking.Wait()
+	return strings.Join(lines, "\n"), errors.Join(failures...)
 }
 
 // health returns the response body for path. It returns an error unless the status is 200.

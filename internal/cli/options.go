@@ -63,7 +63,8 @@ func (o *options) registerAPI(flags *pflag.FlagSet) {
 	if o.hbase != nil {
 		o.hbase.Register(flags)
 	}
-	flags.StringVar(&o.admin, "admin", "", "URL of an hquorum server's --admin-listen, which gives fuller answers than --zk (environment: HQUORUM_ADMIN)")
+	flags.StringVar(&o.admin, "admin", "", "URL of an hquorum server's --admin-listen, which gives fuller answers than"+
+		" --zk; of several, separated by commas, the first that serves (environment: HQUORUM_ADMIN)")
 	if o.hbase == nil || o.calls != nil {
 		o.files.Register(flags, cmp.Or(o.at, "at"))
 	}

@@ -1,0 +1,77 @@
+package cli
+
+import (
+	"net/http"
+	"net/http/httptest"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+)
+
+func TestSplitAdmins(t *testing.T) {
+	for list, want := range map[string][]string{
+		"a:8080":                              {"a:8080"},
+		"a:8080, http://b:8080,":              {"a:8080", "http://b:8080"},
+		"https://ann:x,y@a/hq":                {"https://ann:x,y@a/hq"},
+		"https://ann:x@a/hq,https://ann:x@b/": {"https://ann:x@a/hq", "https://ann:x@b/"},
+		",":                                   {","},
+	} {
+		if got := splitAdmins(list); !slices.Equal(got, want) {
+			t.Errorf("splitAdmins(%q) = %q; want %q", list, got, want)
+		}
+	}
+}
+
+// namedServers is a network whose servers behave as their names say.
+type namedServers struct{}
+
+func (namedServers) RoundTrip(r *http.Request) (*http.Response, error) {
+	answer := httptest.NewRecorder()
+	switch strings.TrimRight(r.URL.Host, "12") {
+	case "dead":
+		return nil, http.ErrServerClosed
+	case "hung":
+		<-r.Context().Done()
+		return nil, r.Context().Err()
+	case "starting":
+		answer.WriteHeader(http.StatusServiceUnavailable)
+	}
+	_, err := answer.WriteString("words")
+	return answer.Result(), err
+}
+
+func TestChooseAdmin(t *testing.T) {
+	for list, want := range map[string]string{
+		"ready1,ready2":       "ready1",
+		"dead,ready":          "ready",
+		"hung,starting,ready": "ready",
+		"dead,hung,starting":  "starting", // it can say why the quorum does not serve
+		"dead,hung1,hung2":    "hung1",    // all may only be slow
+		"dead":                "dead",     // the command explains its own error
+		"dead1,dead2":         "cannot connect to any of dead1, dead2: is hquorum running there, with --admin-listen?",
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			var got string
+			if where, err := chooseAdmin(t.Context(), namedServers{}, list); err != nil {
+				got = err.Error()
+			} else {
+				got = where.Host
+			}
+			if got != want {
+				t.Errorf("chooseAdmin(%q) = %q; want %q", list, got, want)
+			}
+		})
+	}
+}
+
+func TestHealthOfAll(t *testing.T) {
+	got, err := healthOfAll(t.Context(), namedServers{}, []string{"ready1", "ready2"}, "/readyz")
+	if want := "ready1: words\nready2: words"; got != want || err != nil {
+		t.Errorf("got %q, %v; want %q", got, err, want)
+	}
+	_, err = healthOfAll(t.Context(), namedServers{}, []string{"ready", "starting"}, "/readyz")
+	if want := "starting: /readyz says 503"; err == nil || !strings.HasPrefix(err.Error(), want) {
+		t.Errorf("got %v; want an error that begins with %q", err, want)
+	}
+}
