@@ -1,7 +1,7 @@
 // Command hbase is a client of HBase in Go: it creates a table unless there is one, puts
 // a value, reads it back, and says where the row is.
 //
-//	go run ./examples/hbase -zk 127.0.0.1:2181
+//	go run ./examples/hbase -quorum 127.0.0.1:2181
 //
 // It finds its way as HBase's own clients do: from the quorum, be it hquorum or ZooKeeper,
 // to the active master and to hbase:meta, and from there to the region server.
@@ -35,14 +35,15 @@ const (
 var table = payload.TableName{Namespace: "default", Qualifier: "myTable2"}
 
 func main() {
-	zk := flag.String("zk", "127.0.0.1:2181", "host:port of the quorum's servers, separated by commas")
+	quorum := flag.String("quorum", "127.0.0.1:2181", "host:port of the quorum's servers, separated by commas")
+	flag.StringVar(quorum, "zk", *quorum, "deprecated: the same as -quorum")
 	parent := flag.String("parent", "/hbase", "the cluster's zookeeper.znode.parent")
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
 	defer stop()
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
-	if err := run(ctx, strings.Split(*zk, ","), *parent, os.Stdout); err != nil {
+	if err := run(ctx, strings.Split(*quorum, ","), *parent, os.Stdout); err != nil {
 		log.Fatal(err)
 	}
 }

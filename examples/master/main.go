@@ -9,6 +9,8 @@
 // Its work is one write a second under the fence: a counter in etcd. Start two of
 // them on one etcd (-port tells them apart), stop one with SIGSTOP, and continue it
 // when the other has taken over: its next write is refused.
+//
+// It campaigns under the znode /example, and so leaves an HBase on the same quorum alone.
 package main
 
 import (
@@ -43,7 +45,7 @@ func main() {
 	flag.StringVar(&o.quorum, "quorum", "", "a quorum that speaks ZooKeeper's protocol, host:port,…")
 	flag.StringVar(&o.data, "data", "master-data", "directory of the etcd that is started if neither is given")
 	flag.StringVar(&o.prefix, "prefix", "/hquorum/", "hquorum's prefix in etcd")
-	flag.StringVar(&o.parent, "parent", "/hbase", "zookeeper.znode.parent")
+	flag.StringVar(&o.parent, "parent", "/example", "the parent znode; with /hbase, this program joins that HBase")
 	flag.StringVar(&o.host, "host", "localhost", "the master's host, as others know it")
 	flag.UintVar(&o.port, "port", 16000, "the master's port")
 	flag.DurationVar(&o.timeout, "timeout", 10*time.Second, "session timeout: how long after a crash another takes over")

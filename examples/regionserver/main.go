@@ -8,7 +8,7 @@
 //
 //	go run ./examples/regionserver -etcd 127.0.0.1:2379
 //
-// What it does not do is serve regions, and tell the master so by RPC.
+// It serves no regions. So it registers under the znode /example, and leaves an HBase on the same quorum alone.
 package main
 
 import (
@@ -41,7 +41,7 @@ func main() {
 	flag.StringVar(&o.quorum, "quorum", "127.0.0.1:2181", "host:port of the quorum's servers, separated by commas")
 	flag.StringVar(&o.etcd, "etcd", "", "instead: host:port of the etcd or PD that hquorum keeps its state in")
 	flag.StringVar(&o.prefix, "prefix", "/hquorum/", "with -etcd: hquorum's prefix")
-	flag.StringVar(&o.parent, "parent", "/hbase", "the cluster's zookeeper.znode.parent")
+	flag.StringVar(&o.parent, "parent", "/example", "the parent znode; with /hbase, this program joins that HBase")
 	flag.StringVar(&o.host, "host", "localhost", "this server's name")
 	flag.UintVar(&o.port, "port", 16020, "the port of its RPC")
 	flag.UintVar(&o.infoPort, "info-port", 16030, "the port of its web UI")

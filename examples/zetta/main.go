@@ -74,6 +74,12 @@ func command() *cobra.Command {
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			o.listen = clients
+			err := o.serve(cmd.Context())
+			if !errors.Is(err, syscall.EADDRINUSE) || cmd.Flags().Changed("listen") {
+				return err
+			}
+			cmd.PrintErrf("%s is taken, so zetta uses a free port. Give its clients the address below.\n", clients)
+			o.listen = "127.0.0.1:0"
 			return o.serve(cmd.Context())
 		},
 	}

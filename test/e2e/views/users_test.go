@@ -27,8 +27,9 @@ func (s *scene) command(name string, args ...string) string {
 func (s *scene) example() {
 	binary := filepath.Join(s.t.TempDir(), "example")
 	s.command("go", "build", "-o", binary, "github.com/hquorum/hquorum/examples/hbase")
-	for _, created := range []bool{true, false} {
-		out := s.command(binary, "-zk", peer.ConnectString(s.quorum))
+	for i, flag := range []string{"-quorum", "-zk"} { // the second is the old spelling
+		created := i == 0
+		out := s.command(binary, flag, peer.ConnectString(s.quorum))
 		s.t.Log("\n" + out)
 		at, err := s.java.Locate(s.t.Context(), "myTable2", "15")
 		s.must(err)
