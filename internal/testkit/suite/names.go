@@ -22,6 +22,7 @@ const (
 	Stack          Name = "stack"           // Kafka, Solr, HDFS, YARN, BookKeeper, Flink, Patroni, C
 	HBase          Name = "hbase"           // the life and the crashes of each version of HBase
 	Views          Name = "views"           // the model, look-ups, the past and the dashboard
+	Demo           Name = "demo"            // make demo, its tour and the examples, on the usual ports
 	Lookups        Name = "lookups"         // look-ups against Java's, while tables change at random
 	Doctor         Name = "doctor"          // the doctor's calls to HBase, and its logins
 	Routine        Name = "routine"         // what the checks do to a healthy HBase, and say about it

@@ -1,11 +1,6 @@
 package peer
 
-import (
-	"cmp"
-	"os"
-	"path/filepath"
-	"testing"
-)
+import "testing"
 
 // FirstAndCurrent returns the binaries of build 70f9f03 and of this checkout. If HQUORUM_BIN is
 // set, it names the current one.
@@ -20,14 +15,11 @@ func FirstAndCurrent(t testing.TB) (first, current string) {
 }
 
 // Current returns the binary of this checkout, or the one that HQUORUM_BIN names.
-func Current(t testing.TB) (current string) {
+func Current(t testing.TB) string {
 	t.Helper()
-	say := func(line string) { t.Log(line) }
-	built := filepath.Join(t.TempDir(), "hquorum")
-	if current = cmp.Or(os.Getenv("HQUORUM_BIN"), built); current == built {
-		if err := buildHquorum(t.Context(), built, HquorumOptions{Progress: say}); err != nil {
-			t.Fatal(err)
-		}
+	current, err := CurrentHquorum(t.Context(), t.TempDir(), func(line string) { t.Log(line) })
+	if err != nil {
+		t.Fatal(err)
 	}
 	return current
 }

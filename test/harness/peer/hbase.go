@@ -44,6 +44,8 @@ type HBaseOptions struct {
 	OnlyProperties bool
 	// Machines says where the servers run, in the order of their start. The default is loopback.
 	Machines []*lab.Machine
+	// Ports are those of the servers, in the order of their start. The default is free ones.
+	Ports []int
 	// Enter is a prefix of the commands of all servers and of the Driver, such as that of a lab.Machine.
 	Enter []string
 }
@@ -92,7 +94,7 @@ func StartHBase(ctx context.Context, options HBaseOptions) (*HBase, error) {
 	if h.classes, err = openClassArchive(ctx, classpath, h.Dir); err != nil {
 		return nil, err
 	}
-	firstMaster, err := FreePort()
+	firstMaster, err := h.nextPort()
 	if err != nil {
 		return nil, err
 	}
@@ -144,13 +146,20 @@ func (h *HBase) startAll(ctx context.Context, firstMaster int) error {
 	return h.classes.write(ctx, h.options.Progress)
 }
 
-// Start starts one more server on a free port and does not wait for it to join.
+// Start starts one more server and does not wait for it to join.
 func (h *HBase) Start(role Role) (*HBaseServer, error) {
-	port, err := FreePort()
+	port, err := h.nextPort()
 	if err != nil {
 		return nil, err
 	}
 	return h.StartAt(role, port)
+}
+
+func (h *HBase) nextPort() (int, error) {
+	if n := len(h.Servers); n < len(h.options.Ports) {
+		return h.options.Ports[n], nil
+	}
+	return FreePort()
 }
 
 // StartAt is Start on a port, with some properties of its own, name=value.

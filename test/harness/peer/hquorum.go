@@ -24,7 +24,8 @@ type HquorumOptions struct {
 	Join          []string // host:port of a ZooKeeper's servers: it copies them, and serves at Addr after a Move
 	Copies        bool     // Args make it copy a ZooKeeper, as Join does
 	EtcdEndpoints []string // host:port of an etcd to use instead of the embedded one
-	Admin         bool     // also serve the admin address on a free port
+	Admin         bool     // also serve the admin address, on a free port unless AdminAddr is set
+	AdminAddr     string   // host:port
 	ZooCfg        string   // text of a zoo.cfg to hand over with --zoo-cfg; "" is none
 	Secret        []byte   // content of a file to hand over with --secret-file; nil is none
 	Static        bool     // a cluster has --initial-cluster and no TLS, as it always has with Binary
@@ -34,6 +35,8 @@ type HquorumOptions struct {
 	Places        []Place  // of a cluster's members; nil is Host and Enter for all
 	Binary        string   // run this one, such as a ReleasedHquorum, instead of building
 	Progress      Progress
+	// Each changes the options of the i-th server of several.
+	Each func(i int, own *HquorumOptions)
 }
 
 // Hquorum is a running "hquorum serve", built from this checkout or taken from the environment variable HQUORUM_BIN.
@@ -69,10 +72,9 @@ func StartHquorum(ctx context.Context, options HquorumOptions) (*Hquorum, error)
 			return nil, err
 		}
 	}
-	binary := cmp.Or(options.Binary, os.Getenv("HQUORUM_BIN"))
+	binary := options.Binary
 	if binary == "" {
-		binary = filepath.Join(h.Dir, "bin", "hquorum")
-		if err := buildHquorum(ctx, binary, options); err != nil {
+		if binary, err = CurrentHquorum(ctx, filepath.Join(h.Dir, "bin"), options.Progress); err != nil {
 			return nil, err
 		}
 	}
@@ -89,7 +91,7 @@ func StartHquorum(ctx context.Context, options HquorumOptions) (*Hquorum, error)
 		if err != nil {
 			return nil, err
 		}
-		h.admin = loopback(adminPort)
+		h.admin = cmp.Or(options.AdminAddr, loopback(adminPort))
 		h.command = append(h.command, "--admin-listen", h.admin)
 	}
 	if options.ZooCfg != "" {
@@ -113,15 +115,21 @@ func StartHquorum(ctx context.Context, options HquorumOptions) (*Hquorum, error)
 	return h, nil
 }
 
-func buildHquorum(ctx context.Context, target string, options HquorumOptions) error {
+// CurrentHquorum builds this checkout's binary in a folder, and returns it. HQUORUM_BIN names one to use instead.
+func CurrentHquorum(ctx context.Context, dir string, progress Progress) (string, error) {
+	if named := os.Getenv("HQUORUM_BIN"); named != "" {
+		return named, nil
+	}
+	target := filepath.Join(dir, "hquorum")
 	if err := os.Remove(target); err != nil && !errors.Is(err, os.ErrNotExist) {
-		return err
+		return "", err
 	}
-	options.Progress.say("building hquorum")
+	progress.say("building hquorum")
+	var flags []string
 	if racing() {
-		return buildTool(ctx, options.Progress, "", "github.com/hquorum/hquorum/cmd/hquorum", target, "-race")
+		flags = []string{"-race"}
 	}
-	return buildTool(ctx, options.Progress, "", "github.com/hquorum/hquorum/cmd/hquorum", target)
+	return target, buildTool(ctx, progress, "", "github.com/hquorum/hquorum/cmd/hquorum", target, flags...)
 }
 
 // racing reports whether this program runs under the race detector. Its servers then do so, too.

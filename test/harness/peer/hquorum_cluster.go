@@ -56,6 +56,9 @@ func startHquorums(ctx context.Context, servers int, options HquorumOptions, arg
 		if i < len(options.Join) { // it replaces one of the ZooKeeper servers
 			own.Addr = options.Join[i]
 		}
+		if options.Each != nil {
+			options.Each(i, &own)
+		}
 		starting.Go(func() { all[i], failed[i] = StartHquorum(ctx, own) })
 	}
 	starting.Wait()

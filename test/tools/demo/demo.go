@@ -6,9 +6,9 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/hquorum/hquorum/test/harness/peer"
@@ -16,23 +16,20 @@ import (
 
 var versions = []peer.HBaseVersion{peer.HBase26, peer.HBase22, peer.HBase30}
 
-// sessionTimeout is HBase's default, so that the demo shows what a real cluster does.
-const sessionTimeout = 90 * time.Second
-
-var errInterrupted = errors.New("interrupted before the tour was over")
+var errInterrupted = errors.New("interrupted before the demo had started")
 
 type demo struct {
 	out    io.Writer
-	quorum string // host:port, "" until hquorum has been started
+	quorum string // host:port,…; empty until hquorum has been started
 	stay   bool
 	moves  bool // from a ZooKeeper
 	three  bool // members
 
 	begun   time.Time
-	parent  string // HBase's znode in the quorum
-	dir     string // holds everything that the demo writes
-	server  *peer.Hquorum
-	others  []*peer.Hquorum // the other members of its quorum
+	parent  string          // HBase's znode in the quorum
+	dir     string          // holds everything that the demo writes
+	binary  string          // of hquorum
+	servers []*peer.Hquorum // none on somebody else's quorum
 	cluster *peer.HBase
 	// zookeepers are those that are moved from.
 	zookeepers []*peer.ZooKeeper
@@ -60,12 +57,14 @@ func (d *demo) run(ctx context.Context) (err error) {
 	if err := peer.EnsureJava(ctx, d.progress); err != nil {
 		return err
 	}
+	// Compiling can take minutes, so it comes before the choice of ports.
+	if d.binary, err = peer.CurrentHquorum(ctx, filepath.Join(d.dir, "build"), d.progress); err != nil {
+		return err
+	}
 	switch {
 	case d.moves:
 		err = d.startZooKeeper(ctx)
-	case d.three:
-		err = d.startMembers(ctx)
-	case d.quorum == "":
+	case d.three || d.quorum == "":
 		err = d.startQuorum(ctx)
 	default:
 		err = d.checkQuorum()
@@ -73,16 +72,7 @@ func (d *demo) run(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	d.say("starting HBase %s: one master, two region servers, hbase.zookeeper.quorum=%s", version, d.quorum)
-	d.cluster, err = peer.StartHBase(ctx, peer.HBaseOptions{
-		Version: version, Quorum: d.quorum, RegionServers: 2, Dir: filepath.Join(d.dir, "hbase"),
-		SessionTimeout: sessionTimeout,
-		Properties:     map[string]string{"zookeeper.znode.parent": d.parent}, Progress: d.progress,
-	})
-	if err != nil {
-		return err
-	}
-	if err := d.tour(ctx); err != nil {
+	if err := d.startHBase(ctx, version); err != nil {
 		return err
 	}
 	if d.moves {
@@ -90,76 +80,47 @@ func (d *demo) run(ctx context.Context) (err error) {
 			return err
 		}
 	}
-	if err := d.goTour(ctx); err != nil {
+	if !d.stay {
+		return nil
+	}
+	return d.play(ctx)
+}
+
+// play prints the tour, and restarts whatever the user kills until ctx ends.
+func (d *demo) play(ctx context.Context) error {
+	if len(d.servers) > 0 { // only the shutdown on somebody else's quorum still needs that JVM
+		if err := d.closeClient(ctx); err != nil {
+			return err
+		}
+	}
+	if err := d.installCommands(ctx); err != nil {
 		return err
 	}
-	if err := d.lookAround(ctx); err != nil {
+	children := d.children()
+	for _, c := range children {
+		if err := c.register(); err != nil {
+			return err
+		}
+	}
+	if err := d.printTour(); err != nil {
 		return err
 	}
-	if err := d.whereToLook(ctx); err != nil || !d.stay {
-		return err
+	var supervising sync.WaitGroup
+	for _, c := range children {
+		supervising.Go(func() { d.supervise(ctx, c) })
 	}
-	_, _ = fmt.Fprintln(d.out, "\nEverything stays up until you press Ctrl-C (twice: stop at once).")
-	if d.three {
-		d.superviseMembers(ctx)
-	}
+	supervising.Wait()
 	<-ctx.Done()
 	return nil
 }
 
-// tour does what an application does, through HBase's own client.
-func (d *demo) tour(ctx context.Context) error {
-	client, err := d.cluster.Driver(ctx)
-	if err != nil {
-		return err
-	}
-	const table, family, row, column, value = "myTable2", "cf1", "15", "cf1:a", "Hello Word"
-	if err := client.Create(ctx, table, family); err != nil {
-		return err
-	}
-	d.say("created table %s with column family %s", table, family)
-	if err := client.Put(ctx, table, row, column, value); err != nil {
-		return err
-	}
-	d.say("put row %q: %s = %q", row, column, value)
-	got, err := client.Get(ctx, table, row, column)
-	if err != nil {
-		return err
-	}
-	d.say("get row %q: %s = %q", row, column, got)
-	rows, err := client.Scan(ctx, table)
-	if err != nil {
-		return err
-	}
-	d.say("scan: %d row, %q: %s = %q", len(rows), row, column, rows[row])
-	if got != value || len(rows) != 1 || rows[row] != value {
-		return fmt.Errorf("HBase read %q and %q, want %q", got, rows, value)
-	}
-	if err := client.Drop(ctx, table); err != nil {
-		return err
-	}
-	d.say("dropped table %s", table)
-	return nil
-}
-
-// goTour does the same in Go, without Java: examples/hbase, which leaves its table.
-func (d *demo) goTour(ctx context.Context) error {
-	args := []string{"run", "github.com/hquorum/hquorum/examples/hbase", "-zk", d.quorum, "-parent", d.parent}
-	d.say("the same in Go: go run ./examples/hbase -zk %s -parent %s", d.quorum, d.parent)
-	said, err := exec.CommandContext(ctx, "go", args...).CombinedOutput()
-	if err != nil {
-		return fmt.Errorf("examples/hbase: %w\n%s", err, said)
-	}
-	_, _ = fmt.Fprintf(d.out, "\n%s\n", said)
-	return nil
-}
-
-// stop ends everything in order and removes what it wrote, unless the demo failed by itself: then the logs stay.
+// stop ends everything and removes what it wrote, unless the demo failed by itself: then the logs stay.
 func (d *demo) stop(failure error) error {
 	var problems []error
+	guest := len(d.servers) == 0 && d.parent != "" && !d.moves // on somebody else's quorum
 	if d.cluster != nil {
 		d.say("stopping HBase")
-		if failure == nil && len(d.cluster.Alive()) == len(d.cluster.Servers) { // otherwise nobody may be there to ask
+		if guest && failure == nil && len(d.cluster.Alive()) == len(d.cluster.Servers) { // a crash would raise alarms
 			problems = append(problems, d.cluster.Shutdown(context.Background(), time.Minute))
 		}
 		problems = append(problems, d.cluster.KillAll())
@@ -167,14 +128,10 @@ func (d *demo) stop(failure error) error {
 	for _, z := range d.zookeepers {
 		problems = append(problems, z.Stop())
 	}
-	for _, m := range d.others {
-		problems = append(problems, m.Stop())
+	for _, s := range d.servers {
+		problems = append(problems, s.Kill())
 	}
-	switch {
-	case d.server != nil:
-		d.say("stopping hquorum")
-		problems = append(problems, d.server.Stop())
-	case d.parent != "" && !d.moves:
+	if guest {
 		d.say("removing %s from the quorum", d.parent)
 		problems = append(problems, d.removeZnodes())
 	}

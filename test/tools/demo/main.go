@@ -1,5 +1,5 @@
-// Command demo shows hquorum at work: it starts hquorum and a real HBase that has it as its only quorum, does what an
-// application does through HBase's own Java client, says what it did and where to look, and stays until Ctrl-C.
+// Command demo starts hquorum and a real HBase on it, and prints a tour for the user to paste. Until Ctrl-C, it
+// restarts whatever the user kills. It takes the usual ports if they are free.
 //
 //	make demo
 //	HBASE=2.2.3 make demo
@@ -20,7 +20,7 @@ import (
 )
 
 func main() {
-	once := flag.Bool("once", false, "exit after the tour instead of staying until Ctrl-C")
+	once := flag.Bool("once", false, "exit when HBase has served a row, instead of staying until Ctrl-C")
 	quorum := flag.String("quorum", "", "host:port of a running hquorum or ZooKeeper to use; default: start hquorum")
 	moves := flag.Bool("move", false, "start with a ZooKeeper, and have hquorum take its place under the running HBase")
 	three := flag.Bool("three", false, "run a quorum of three members, of which any one may be killed")
@@ -37,7 +37,7 @@ func main() {
 }
 
 func untilInterrupted(run func(context.Context) error) error {
-	ctx, cancel := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	ctx, cancel := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
 	defer cancel()
 	context.AfterFunc(ctx, cancel) // a second Ctrl-C ends the demo at once, and on Linux its processes with it
 	return run(ctx)

@@ -21,20 +21,22 @@ func (d *demo) startZooKeeper(ctx context.Context) (err error) {
 }
 
 // move replaces the ZooKeeper with hquorum while HBase runs.
-func (d *demo) move(ctx context.Context) (err error) {
+func (d *demo) move(ctx context.Context) error {
 	d.say("hquorum join --zk %s: it copies the ZooKeeper, and follows it", d.quorum)
-	d.server, err = peer.StartHquorum(ctx, peer.HquorumOptions{
-		Dir: filepath.Join(d.dir, "hquorum"), Addr: d.quorum, Join: []string{d.quorum}, Admin: true, Progress: d.progress,
+	server, err := peer.StartHquorum(ctx, peer.HquorumOptions{
+		Binary: d.binary, Dir: filepath.Join(d.dir, "n0"), Addr: d.quorum, Join: []string{d.quorum},
+		Admin: true, AdminAddr: addressIfFree(adminPort),
 	})
 	if err != nil {
 		return err
 	}
-	d.say("its dashboard shows HBase already: %s", d.dashboard())
-	openInBrowser(ctx, d.dashboard())
+	d.servers = []*peer.Hquorum{server}
+	d.showDashboard(ctx)
 	d.say("hquorum move, and kill -9 of the ZooKeeper when it says so:")
-	if err := d.server.Move(ctx, d.zookeepers, d.progress, "--logs", filepath.Join(d.zookeepers[0].Dir, "data")); err != nil {
+	logs := filepath.Join(d.zookeepers[0].Dir, "data")
+	if err := server.Move(ctx, d.zookeepers, d.progress, "--logs", logs); err != nil {
 		return err
 	}
-	d.say("HBase goes on, and none of its processes was started again:")
-	return d.tour(ctx)
+	d.say("HBase and its Java client carry on, and none of their processes was restarted")
+	return d.putAndGet(ctx, "moved", "Hello after the move")
 }

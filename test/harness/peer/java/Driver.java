@@ -73,9 +73,7 @@ public final class Driver {
   public static void main(String[] args) throws Exception {
     Driver driver = new Driver();
     if (args.length > 0) {
-      String answer = driver.answer("1", args);
-      System.out.println(answer);
-      System.exit(answer.contains("\"error\":") ? 1 : 0);
+      System.exit(driver.runByHand(args));
     }
     ExecutorService commands = Executors.newCachedThreadPool();
     BufferedReader input = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
@@ -86,6 +84,19 @@ public final class Driver {
       commands.execute(() -> System.out.println(driver.answer(words[0], command)));
     }
     Runtime.getRuntime().halt(0); // the client's own threads may be in the middle of retries
+  }
+
+  /** Prints the result of one command for a person, and returns the exit code. */
+  private int runByHand(String[] command) {
+    try {
+      Object result = run(command);
+      System.out.println(result == null ? "done" : result);
+      return 0;
+    } catch (Throwable problem) {
+      problem.printStackTrace();
+      System.out.println(problem instanceof ArrayIndexOutOfBoundsException ? "too few arguments" : problem);
+      return 1;
+    }
   }
 
   private String answer(String id, String[] command) {

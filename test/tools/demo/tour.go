@@ -1,0 +1,76 @@
+package main
+
+import (
+	"fmt"
+	"os"
+	"strings"
+
+	"github.com/hquorum/hquorum/internal/base/shell"
+)
+
+// step is a step of the tour. The words in quotation marks are what its command prints.
+type step struct{ text, command string }
+
+// steps returns the tour.
+func (d *demo) steps() []step {
+	example := "go run ./examples/hbase"
+	if d.quorum != usualQuorum {
+		example += " -quorum " + d.quorum
+	}
+	if len(d.servers) == 0 {
+		example += " -parent " + d.parent
+	}
+	steps := []step{{`Put and get a row from Go. You will see "Hello Word", and the server that has the row.`, example}}
+	rows := step{`Read all rows with HBase's Java client. You will see "Hello Word" and "Hello from Java".`,
+		"client scan " + table}
+	if len(d.servers) == 0 { // a ZooKeeper notices a crash much later, and keeps no history
+		return append(steps, rows)
+	}
+	steps = append(steps,
+		step{`Kill the active master. You will see that the backup has "failed over", and how fast.`,
+			"kill -9 $(pid master); sleep 5; hquorum status"},
+		step{`Kill the server of hbase:meta. You will see "1 of 2 region servers up", and meta on the other.`,
+			"kill -9 $(pid meta); sleep 10; hquorum status"})
+	if d.three {
+		steps = append(steps, step{`Kill the quorum's leader. You will see "2 of 3 members", and HBase carries on.`,
+			"kill -9 $(pid leader); sleep 5; hquorum status"})
+	}
+	return append(steps,
+		step{`Read what happened. You will see which servers "crashed", and what followed.`, "hquorum incident"},
+		step{fmt.Sprintf(`What you kill starts again after %v. Within a minute, you will see "HEALTHY".`, downtime),
+			"hquorum status"},
+		rows)
+}
+
+// printTour prints the closing screen.
+func (d *demo) printTour() error {
+	checkout, err := os.Getwd()
+	if err != nil {
+		return err
+	}
+	var screen strings.Builder
+	line := func(format string, args ...any) { fmt.Fprintf(&screen, format+"\n", args...) }
+	var admins, dashboards []string
+	for _, s := range d.servers {
+		admins, dashboards = append(admins, s.AdminAddr()), append(dashboards, dashboard(s))
+	}
+	line("")
+	target := "HQUORUM_ZK=" + d.quorum + d.parent
+	if len(d.servers) > 0 {
+		target = "HQUORUM_ADMIN=" + strings.Join(admins, ",")
+		line("The dashboard: %s", strings.Join(dashboards, " or "))
+	}
+	if d.displaced() {
+		line("Port %d is taken. Where the README or an example names it, use %s.", clientPort, d.servers[0].Addr())
+	}
+	line("\nPaste this tour into another terminal, one step at a time. Begin with:")
+	line("     cd %s; export PATH=%s:$PATH", shell.Quote(strings.TrimSuffix(checkout, "/test")), shell.Quote(d.commands()))
+	line("     unset HQUORUM_ZK HQUORUM_ADMIN; export %s", target)
+	for i, s := range d.steps() {
+		line("%d. %s\n     %s", i+1, s.text, s.command)
+	}
+	line("\nAlso try: client put %s row1 %s:a hello, and examples/README.md. pid lists all processes.", table, family)
+	line("The logs are in %s. Ctrl-C stops everything, and deletes that folder.", d.dir)
+	_, err = fmt.Fprint(d.out, screen.String())
+	return err
+}
