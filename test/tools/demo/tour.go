@@ -37,7 +37,7 @@ func (d *demo) steps() []step {
 	}
 	return append(steps,
 		step{`Read what happened. You will see which servers "crashed", and what followed.`, "hquorum incident"},
-		step{fmt.Sprintf(`What you kill starts again after %v. Within a minute, you will see "HEALTHY".`, downtime),
+		step{fmt.Sprintf(`What you kill starts again after %v. Repeat this until you see "HEALTHY".`, downtime),
 			"hquorum status"},
 		rows)
 }
@@ -70,7 +70,7 @@ func (d *demo) printTour() error {
 		line("%d. %s\n     %s", i+1, s.text, s.command)
 	}
 	line("\nAlso try: client put %s row1 %s:a hello, and examples/README.md. pid lists all processes.", table, family)
-	line("The logs are in %s. Ctrl-C stops everything, and deletes that folder.", d.dir)
+	line("Ctrl-C stops everything, and deletes the data and the logs in %s.", d.dir)
 	_, err = fmt.Fprint(d.out, screen.String())
 	return err
 }
