@@ -81,7 +81,7 @@ func (c *Credentials) probe(ctx context.Context, server string, timeout time.Dur
 		return fmt.Errorf("--zk %s: %w", server, refused)
 	case strings.Contains(answer, "not currently serving"), strings.Contains(answer, "Mode: read-only"):
 		return fmt.Errorf("%s is running, but serves no clients: hquorum health, or its log, says why", server)
-	case answer == "" && errors.As(err, &late) && late.Timeout():
+	case answer == "" && (ctx.Err() != nil || errors.As(err, &late) && late.Timeout()): // a pause can end both at once
 		return fmt.Errorf("%s accepts connections but did not answer within %v: is it a ZooKeeper, and does its process hang?", server, limit)
 	}
 	return nil // a server that refuses srvr may still accept a session
