@@ -16,7 +16,7 @@ func TestSignsOfLife(t *testing.T) {
 }
 
 func compareSignsOfLife(t *testing.T, kind peer.QuorumKind) {
-	const timeout = 2 * time.Second
+	const timeout = 4 * time.Second
 	both := servers(t, kind, quick)
 	for _, test := range []struct {
 		name  string

@@ -33,10 +33,11 @@ type settings struct {
 	quotas bool
 }
 
-// calm servers expire no session and reap no znode while a test runs; quick ones do both soon.
+// calm servers reap no znode while a test runs, and quick ones do so soon. Both have the default tick: with a shorter
+// one, a busy machine would end sessions.
 var (
 	calm  = settings{tick: 2 * time.Second, max: 40 * time.Second, reap: 24 * time.Hour}
-	quick = settings{tick: 200 * time.Millisecond, max: time.Minute, reap: 300 * time.Millisecond}
+	quick = settings{tick: 2 * time.Second, max: time.Minute, reap: 300 * time.Millisecond}
 )
 
 // pair is real ZooKeeper and the server under test.
@@ -123,6 +124,7 @@ func startKind(ctx context.Context, kind peer.QuorumKind, with settings, say pee
 	if kind == peer.KindZooKeeper {
 		return peer.StartZooKeeper(ctx, peer.ZooKeeperOptions{
 			TickTime: with.tick, MaxSessionTimeout: with.max, SuperDigest: super, ContainerCheckInterval: with.reap, Progress: say,
+			Fsync:      true, // as hquorum does
 			Properties: map[string]string{"zookeeper.enforceQuota": fmt.Sprint(with.quotas)},
 		})
 	}

@@ -40,7 +40,14 @@ type client struct {
 	xid      int32
 	watching bool
 	pending  []request
+	// pingAfter is when a client needs a ping to keep its session. It is zero for a session that may expire.
+	pingAfter time.Time
 }
+
+// A session with at least lastingTimeout gets a ping after each pingInterval, however slowly a program runs.
+const lastingTimeout, pingInterval = 30 * time.Second, 5 * time.Second
+
+func (c *client) needsPing() bool { return !c.pingAfter.IsZero() && time.Now().After(c.pingAfter) }
 
 // request is a request whose reply has not come.
 type request struct {
@@ -163,12 +170,15 @@ func (r *run) others(c *client, step int) []string {
 	return r.report(step, order, arrivals)
 }
 
-// barrier pings every client but one that may have events on their way, and gives them in a fixed order.
+// barrier pings the other clients that may have events on their way or need a ping, and returns them in a fixed order.
 func (r *run) barrier(but *client) (pinged []*client) {
 	for _, name := range slices.Sorted(maps.Keys(r.clients)) {
 		c := r.clients[name]
-		if c == but || c.conn == nil || !c.watching || r.racing {
+		if c == but || c.conn == nil || !c.watching && !c.needsPing() || r.racing {
 			continue
+		}
+		if c.needsPing() {
+			c.pingAfter = time.Now().Add(pingInterval)
 		}
 		_, _ = c.conn.Write(ping) // trouble is seen when reading
 		pinged = append(pinged, c)

@@ -61,7 +61,10 @@ func (r *run) connect(c *client, how Connect) []string {
 	}
 	c.conn, c.watching, c.pending, c.xid = nil, false, nil, 0
 	if err == nil && resp.SessionID != 0 {
-		c.conn = conn
+		c.conn, c.pingAfter = conn, time.Time{}
+		if time.Duration(resp.Timeout)*time.Millisecond >= lastingTimeout {
+			c.pingAfter = time.Now().Add(pingInterval)
+		}
 		return lines
 	}
 	if err == nil {

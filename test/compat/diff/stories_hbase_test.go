@@ -35,7 +35,8 @@ func hbaseStories() []story {
 			each("r2", del("~/rs/h2,16020,1", -1), create("~/rs/h2,16020,2", "y", ephemeral)), do("m", watched(children2("~/rs"))),
 		)},
 		{name: "a master dies and its session expires", with: quick, steps: steps(
-			connect("m1", Connect{Timeout: 1000, Zxid: ZxidZero}), join("m2", "rs"), do("m1", create("~/master", "m1", ephemeral)),
+			join("m2", "rs"), connect("m1", Connect{Timeout: 6000, Zxid: ZxidZero}),
+			do("m1", create("~/master", "m1", ephemeral)),
 			do("m2", watched(exists("~/master"))), do("rs", watched(get("~/master"))), hangUp("m1"), gone("rs", "~/master"),
 			each("m2", create("~/master", "m2", ephemeral)), do("rs", watched(get("~/master"))),
 		)},

@@ -20,7 +20,7 @@ func sessionStories() []story {
 	}
 	watching := each("bob", watched(exists("~/e1")), watched(get("~/e2")), watched(children("~")), watched(children("~/p")), addWatch("~",
 		recursiveWatch), addWatch("~/p", persistentWatch))
-	short := func(client string) []Step { return connect(client, Connect{Timeout: 1000, Zxid: ZxidZero}) }
+	short := func(client string) []Step { return connect(client, Connect{Timeout: 6000, Zxid: ZxidZero}) }
 	return []story{
 		{name: "timeouts and the readOnly byte", steps: negotiations},
 		{name: "readOnly clients and protocol versions", steps: steps(
@@ -72,9 +72,9 @@ func sessionStories() []story {
 			join("ann"), short("eve"), do("eve", create("~/e", "", ephemeral)), gone("ann", "~/e"), do("eve", exists("~/e")), resume("eve"),
 		)},
 		{name: "a session that is resumed in time lives on", with: quick, steps: steps(
-			join("ann"), connect("eve", Connect{Timeout: 10000, Zxid: ZxidZero}), short("fay"), each("eve", create("~/e", "", ephemeral)),
-			each("fay", create("~/f", "", ephemeral)), hangUp("fay"), hangUp("eve"),
-			connect("eve", Connect{Session: Resume, Timeout: 10000, Zxid: ZxidSeen}), gone("ann", "~/f"), do("ann", exists("~/e")),
+			join("ann", "eve"), each("eve", create("~/e", "", ephemeral)),
+			short("fay"), each("fay", create("~/f", "", ephemeral)), hangUp("fay"), hangUp("eve"),
+			resume("eve"), gone("ann", "~/f"), do("ann", exists("~/e")),
 			do("eve", exists("~/e")), leave("eve"), do("ann", exists("~/e")),
 		)},
 		{name: "resume with another timeout", steps: steps(
@@ -107,14 +107,14 @@ func reapStories() []story {
 		)},
 		{name: "a TTL node goes when nobody changes it", with: quick, steps: steps(
 			join("ann", "bob"), do("bob", addWatch("~/t", recursiveWatch)),
-			each("ann", createTTL("~/t", 2000, withTTL), createTTL("~/keep", 1<<40-1, withTTL)), gone("ann", "~/t"),
+			each("ann", createTTL("~/keep", 1<<40-1, withTTL), createTTL("~/t", 2000, withTTL)), gone("ann", "~/t"),
 			each("bob", children2("~"), exists("~/keep")),
 		)},
 		{name: "a sequential TTL node goes too", with: quick, steps: steps(
 			join("ann"), do("ann", createTTL("~/s-", 300, sequentialWithTTL)), gone("ann", "~/s-0000000000"), do("ann", children2("~")),
 		)},
 		{name: "a TTL node with children stays", with: quick, steps: steps(
-			join("ann", "bob"), each("ann", createTTL("~/t", 2000, withTTL), create("~/t/k", ""),
+			join("ann", "bob"), each("ann", multi(createTTL("~/t", 2000, withTTL), create("~/t/k", "")),
 				createTTL("~/u", 2000, withTTL)),
 			gone("ann", "~/u"), do("bob", exists("~/t")), do("ann", del("~/t/k", -1)), gone("ann", "~/t"), do("bob", exists("~")),
 		)},

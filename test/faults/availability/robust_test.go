@@ -76,7 +76,7 @@ func round(t *testing.T, o Options) *Result {
 
 // TestRobust runs rounds. More than one invalid of twenty is a failure of the harness.
 func TestRobust(t *testing.T) {
-	suite.In(t, suite.Robust, suite.Sample)
+	suite.In(t, suite.Robust, suite.Alone)
 	if _, err := peer.ReleasedHquorum(t.Context(), earlier, func(line string) { t.Log(line) }); err != nil {
 		t.Fatal(err)
 	}
