@@ -28,13 +28,15 @@ func TestHBase(t *testing.T) {
 	} {
 		t.Run(fmt.Sprint(row.version, "-", row.kind, "-", row.regionServers), func(t *testing.T) {
 			suite.In(t, row.suite)
-			s := start(t, peer.KindFromEnv(row.kind), peer.HBaseOptions{
-				Version: row.version, Masters: row.masters, RegionServers: row.regionServers,
-				DefaultRegistry: true,
+			peer.SideBySide(t, func(t *testing.T) {
+				s := start(t, peer.KindFromEnv(row.kind), peer.HBaseOptions{
+					Version: row.version, Masters: row.masters, RegionServers: row.regionServers,
+					DefaultRegistry: true,
+				})
+				for _, step := range append(row.steps, shutDown) {
+					s.run(step)
+				}
 			})
-			for _, step := range append(row.steps, shutDown) {
-				s.run(step)
-			}
 		})
 	}
 }

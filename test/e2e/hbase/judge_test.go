@@ -201,7 +201,7 @@ func TestDoctorAgreesWithClients(t *testing.T) {
 		for _, o := range outages {
 			t.Run(fmt.Sprint(version, "/", o.name), func(t *testing.T) {
 				suite.In(t, suites...)
-				o.try(t, version)
+				peer.SideBySide(t, func(t *testing.T) { o.try(t, version) })
 			})
 		}
 	}

@@ -29,7 +29,7 @@ func TestDay(t *testing.T) {
 	} {
 		t.Run(fmt.Sprintf("HBase %s on %s", row.hbase, row.quorum), func(t *testing.T) {
 			suite.In(t, row.suite)
-			newDay(t, row.quorum).live(row.hbase, row.suite == suite.Alone)
+			peer.SideBySide(t, func(t *testing.T) { newDay(t, row.quorum).live(row.hbase, row.suite == suite.Alone) })
 		})
 	}
 }

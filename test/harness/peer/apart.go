@@ -1,0 +1,51 @@
+package peer
+
+import (
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+)
+
+// apartVariable has the name of the case for which a process was started.
+const apartVariable = "TEST_APART"
+
+// SideBySide runs a case in a process of its own, beside as many others as go test -parallel allows. So the case may
+// set variables, and has its own range of ports. Its parent test must do nothing but start cases.
+func SideBySide(t *testing.T, run func(*testing.T)) {
+	t.Helper()
+	if os.Getenv(apartVariable) == t.Name() {
+		run(t)
+		return
+	}
+	t.Parallel()
+	only := "^" + strings.ReplaceAll(regexp.QuoteMeta(t.Name()), "/", "$/^") + "$"
+	command := []string{os.Args[0], "-test.v", "-test.run=" + only}
+	deadline, limited := t.Deadline()
+	if limited { // a little earlier, so that its output is not lost
+		command = append(command, "-test.timeout="+(time.Until(deadline)*99/100).String())
+	}
+	for _, arg := range os.Args[1:] {
+		if !strings.HasPrefix(arg, "-test.") {
+			command = append(command, arg)
+		}
+	}
+	log := filepath.Join(t.TempDir(), "log")
+	p, err := startProcess(t.Name(), log, "", []string{apartVariable + "=" + t.Name()}, command...)
+	Need(t, err)
+	<-p.Done()
+	output, err := os.ReadFile(log)
+	Need(t, err)
+	_, err = t.Output().Write(output)
+	Need(t, err)
+	switch {
+	case p.err != nil:
+		t.Errorf("the process of this case ended with %v", p.err)
+	case p.Said("--- SKIP: " + t.Name() + " "):
+		t.SkipNow()
+	case !p.Said("--- PASS: " + t.Name() + " "):
+		t.Error("the process of this case did not run it")
+	}
+}
