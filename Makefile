@@ -36,9 +36,18 @@ test-ci: ## what CI runs after make test: check, lint, races, a sample of each s
 	@test/tools/suites ci
 
 SUITE := all
+SEEDED = SEED=$${SEED:-$$((RANDOM * 32768 + RANDOM + 1))}
 .PHONY: test-all
 test-all: ## every suite, for hours, with a fresh seed; or SUITE=move TEST=TestLive SEED=7
-	@SEED=$${SEED:-$$((RANDOM * 32768 + RANDOM + 1))} test/tools/suites $(SUITE)
+	@$(SEEDED) test/tools/suites $(SUITE)
+
+.PHONY: test-missing
+test-missing: ## the same, but only what has not passed on this commit; it continues a run
+	@$(SEEDED) test/tools/suites --missing $(SUITE)
+
+.PHONY: test-status
+test-status: ## shows which suites have passed on this commit, or on which earlier one
+	@test/tools/suites --status $(SUITE)
 
 .PHONY: suites
 suites: ## lists the suites

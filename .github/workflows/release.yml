@@ -3,7 +3,11 @@ on:
   push: {tags: ["v*"]}
 permissions: {contents: read}
 jobs:
+  test:
+    uses: ./.github/workflows/suites.yml
+    with: {suites: all}
   dist:
+    needs: test
     runs-on: ubuntu-latest
     steps:
       - uses: actions/checkout@v5

@@ -25,8 +25,12 @@ jobs:
       fail-fast: false
       matrix:
         suite: ${{ fromJSON(needs.list.outputs.suites) }}
-    # The tests install Debian packages as root, and create network namespaces and control groups.
-    container: {image: "golang:1.26", options: --privileged --init --cgroupns=host}
+    # test/tools/suites and the tests install Debian packages as root, and create network namespaces and control
+    # groups. Nested containers need volumes, because their overlays cannot lie on this container's own.
+    container:
+      image: golang:1.26
+      options: >-
+        --privileged --init --cgroupns=host --tmpfs /dev/shm:exec,size=8g -v /tmp -v /var/lib/containers
     steps:
       - uses: actions/checkout@v5
         with: {fetch-depth: 0, persist-credentials: false} # the tests build earlier releases

@@ -15,9 +15,11 @@ const (
 	Race   Name = "race"   // CI: the libraries and three members under the race detector
 )
 
-// The third tier. Each of these suites but Soak has to finish within an hour on two cores.
+// The third tier, in the order of a run. Each suite has to finish within an hour on two cores, except Soak, which runs
+// beside those after it.
 const (
 	Compare        Name = "compare"         // long comparisons with ZooKeeper, on each setup
+	Soak           Name = "soak"            // an hour of routine work, in which the doctor stays quiet
 	Compat         Name = "compat"          // clients, logins, TLS, monitoring, etcd and PD
 	Stack          Name = "stack"           // Kafka, Solr, HDFS, YARN, BookKeeper, Flink, Patroni, C
 	HBase          Name = "hbase"           // the life and the crashes of each version of HBase
@@ -49,5 +51,4 @@ const (
 	Planted        Name = "planted"         // planted bugs, which the judges have to find
 	Packages       Name = "packages"        // go install, the image, the .deb, the .rpm and the archive
 	Kubernetes     Name = "kubernetes"      // deploy/kubernetes on four nodes
-	Soak           Name = "soak"            // an hour of routine work, in which the doctor stays quiet
 )
