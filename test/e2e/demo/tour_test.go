@@ -44,7 +44,8 @@ func firstHour(t *testing.T, target string, taken bool) {
 	peer.Need(t, err)
 	u := &user{T: t, machine: machine, dir: peer.Folder(t)}
 	if taken {
-		u.occupy(usualQuorum, "127.0.0.1:8080", "127.0.0.1:16000")
+		// Not 16000: the example of a master announces that port, so crash detection would connect to it.
+		u.occupy(usualQuorum, "127.0.0.1:8080", "127.0.0.1:16001")
 	}
 	u.demo = u.start("TMPDIR=" + u.dir + " make " + target + " HBASE=" + string(peer.HBase26))
 	u.reads(u.demo, "Ctrl-C stops everything")
@@ -183,11 +184,13 @@ func (u *user) takeTour() {
 				u.dashboardShows(shown...)
 			}
 		}
+		if strings.Contains(command, "pid meta") { // the examples know only one member, which may die next
+			for _, example := range u.lasting {
+				u.interrupt(example)
+			}
+		}
 	}
 	u.reads(u.demo, "has started again")
-	for _, example := range u.lasting {
-		u.interrupt(example)
-	}
 }
 
 // loseEachMember checks that the tour's commands work without any one member, and that the demo brings it back.
