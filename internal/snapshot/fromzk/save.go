@@ -87,9 +87,14 @@ func (w *walk) read(ctx context.Context, p znode.Path) ([]string, error) {
 			Data: data, ACL: acl, Czxid: stat.Czxid, Mzxid: stat.Mzxid, Ctime: stat.Ctime, Mtime: stat.Mtime,
 			Version: stat.Version, Aversion: stat.Aversion, Owner: stat.EphemeralOwner,
 		},
-		// A Stat's cversion is 2 * creates - children.
-		Creates: int32((int64(listed.Cversion) + int64(len(names))) / 2), Pzxid: listed.Pzxid,
+		Creates: creates(listed.Cversion, len(names)), Pzxid: listed.Pzxid,
 	})
 	w.tree.Zxid = max(w.tree.Zxid, stat.Czxid, stat.Mzxid, listed.Pzxid)
 	return names, nil
+}
+
+// creates returns how many children a znode has ever had. A Stat's cversion is 2 * creates - children, which overflows
+// from 2^30 creates on.
+func creates(cversion int32, children int) int32 {
+	return int32((uint32(cversion) + uint32(children)) / 2)
 }
