@@ -3,12 +3,14 @@ package schema
 import (
 	"cmp"
 	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"slices"
 	"time"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
+	"google.golang.org/grpc/metadata"
 
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/internal/base/pause"
@@ -84,6 +86,9 @@ func (w *watch) once(ctx context.Context) error {
 		}
 	}
 	w.known = now.over(w.known)
+	// The client puts watches with the same metadata on one stream, which keeps the token that it began with. Once that
+	// has expired, etcd refuses further watches there.
+	ctx = metadata.AppendToOutgoingContext(ctx, "hquorum-watch", rand.Text())
 	ctx, cancel := context.WithCancel(clientv3.WithRequireLeader(ctx))
 	defer cancel()
 	// From the revision that we have: of one that was dropped just now etcd would

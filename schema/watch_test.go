@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
+	"google.golang.org/grpc/metadata"
 
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/hbaserpc"
@@ -209,5 +210,30 @@ func TestWatchCompacted(t *testing.T) {
 	w.end()
 	if watcher.begins < 2 {
 		t.Errorf("etcd did not mind: %d watches", watcher.begins)
+	}
+}
+
+// streamsOf is a Watcher that reports the metadata of each watch, by which the client chooses its stream.
+type streamsOf struct {
+	clientv3.Watcher
+	keys chan string
+}
+
+func (s streamsOf) Watch(ctx context.Context, key string, options ...clientv3.OpOption) clientv3.WatchChan {
+	all, _ := metadata.FromOutgoingContext(ctx)
+	s.keys <- fmt.Sprint(map[string][]string(all))
+	return s.Watcher.Watch(ctx, key, options...)
+}
+
+// A stream keeps the token that it began with, so a later watch on it would be refused once that has expired.
+func TestEachWatchHasItsOwnStream(t *testing.T) {
+	db := startEtcd(t).Client
+	streams := streamsOf{db.Watcher, make(chan string, 64)}
+	db.Watcher = streams
+	s := open(t, db)
+	watch(t, s, schema.Catalog{})
+	watch(t, s, schema.Catalog{})
+	if first, second := <-streams.keys, <-streams.keys; first == second {
+		t.Errorf("both watches have the metadata %s; want it to differ", first)
 	}
 }
