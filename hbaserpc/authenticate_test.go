@@ -154,7 +154,7 @@ func TestKerberos(t *testing.T) {
 				t.Fatalf("%d: %v %v", as, cells, err)
 			}
 		}
-		c.Forget(addr) // from now on IfAsked knows
+		c.Forget(addr) // IfAsked must be asked again
 		if _, err := ask(c, addr, "a"); err != nil && !errors.Is(err, ErrLost) {
 			t.Error(err)
 		}

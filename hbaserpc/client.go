@@ -95,6 +95,7 @@ type line struct {
 	proof  bool  // the server wants to know by Kerberos who calls; under the lock
 	failed error // the last attempt's, under the lock
 	until  time.Time
+	ended  bool // it is no longer in use; under the lock
 }
 
 // NewClient makes a client that has no connections yet.
@@ -161,24 +162,11 @@ func refusal(err error) error {
 // connect gives the connection to a target, and makes it where there is none; with
 // proof one by which the server knows who calls.
 func (c *Client) connect(ctx context.Context, to target, proof bool) (*conn, error) {
-	c.mu.Lock()
-	if c.closed {
-		c.mu.Unlock()
-		return nil, ErrClosed
+	l, err := c.lockLine(ctx, to)
+	if err != nil {
+		return nil, err
 	}
-	l := c.lines[to]
-	if l == nil {
-		l = &line{lock: make(chan struct{}, 1)}
-		l.lock <- struct{}{}
-		c.lines[to] = l
-	}
-	c.mu.Unlock()
-	select {
-	case <-l.lock:
-		defer func() { l.lock <- struct{}{} }()
-	case <-ctx.Done():
-		return nil, unreachable(to.addr, ctx.Err())
-	}
+	defer func() { l.lock <- struct{}{} }()
 	l.proof = l.proof || proof
 	if l.conn != nil && l.conn.over() == nil {
 		return l.conn, nil
@@ -196,6 +184,33 @@ func (c *Client) connect(ctx context.Context, to target, proof bool) (*conn, err
 		return nil, err
 	}
 	return conn, c.start(conn)
+}
+
+// lockLine returns the line to a target, with its lock taken.
+func (c *Client) lockLine(ctx context.Context, to target) (*line, error) {
+	for {
+		c.mu.Lock()
+		if c.closed {
+			c.mu.Unlock()
+			return nil, ErrClosed
+		}
+		l := c.lines[to]
+		if l == nil {
+			l = &line{lock: make(chan struct{}, 1)}
+			l.lock <- struct{}{}
+			c.lines[to] = l
+		}
+		c.mu.Unlock()
+		select {
+		case <-l.lock:
+		case <-ctx.Done():
+			return nil, unreachable(to.addr, ctx.Err())
+		}
+		if !l.ended {
+			return l, nil
+		}
+		l.lock <- struct{}{}
+	}
 }
 
 func (c *Client) dial(ctx context.Context, to target, proof bool) (*conn, error) {
@@ -266,6 +281,7 @@ func (c *Client) Forget(addr string) {
 	for to, l := range c.lines {
 		if to.addr == addr {
 			lines = append(lines, l)
+			delete(c.lines, to)
 		}
 	}
 	c.group.Go(func() { end(lines, errForgotten) })
@@ -273,14 +289,14 @@ func (c *Client) Forget(addr string) {
 
 var errForgotten = errors.New("the server is given up")
 
-// end ends connections and forgets failures. It waits for those that are being made.
+// end ends lines and their connections. It waits for those that are being made.
 func end(lines []*line, why error) {
 	for _, l := range lines {
 		<-l.lock
 		if l.conn != nil {
 			l.conn.end(why)
 		}
-		l.failed = nil
+		l.ended = true
 		l.lock <- struct{}{}
 	}
 }

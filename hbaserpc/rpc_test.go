@@ -342,6 +342,26 @@ func TestTroubleWithServers(t *testing.T) {
 			t.Error(err)
 		}
 	})
+	t.Run("nothing is left of what is forgotten", func(t *testing.T) {
+		c := client(t, Options{})
+		var callers sync.WaitGroup
+		for range 8 {
+			callers.Go(func() {
+				if _, err := ask(c, addr, "x"); err != nil && !errors.Is(err, ErrLost) {
+					t.Errorf("ask() = %v; want an answer, or ErrLost", err)
+				}
+				c.Forget(addr)
+			})
+		}
+		callers.Wait()
+		if got := len(c.lines); got != 0 {
+			t.Errorf("the client remembers %d targets; want none", got)
+		}
+		if _, err := ask(c, addr, "x"); err != nil {
+			t.Errorf("ask() after Forget = %v; want an answer", err)
+		}
+		c.Close() // it would wait for a connection that no line knows
+	})
 	t.Run("too large", func(t *testing.T) {
 		c := client(t, Options{MaxFrame: 100})
 		if _, err := ask(c, addr, strings.Repeat("x", 100)); !errors.Is(err, ErrTooLarge) {
