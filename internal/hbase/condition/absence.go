@@ -2,7 +2,6 @@ package condition
 
 import (
 	"fmt"
-	"maps"
 	"path"
 	"regexp"
 	"slices"
@@ -16,82 +15,12 @@ import (
 // A server is missed for this long after a failure, and after a normal stop.
 const maxFailedAge, maxStoppedAge = 24 * time.Hour, time.Hour
 
-// place is where a server runs, whichever process that is.
-type place struct {
-	host   string
-	port   int
-	master bool
-}
-
-func placeOf(s payload.ServerName, role hbasemodel.Role) place {
-	return place{strings.ToLower(s.Host), int(s.Port), role != hbasemodel.RoleRegionServer}
-}
-
-// Down returns the last departure of each server that is neither back nor replaced. A server at a new address replaces
-// one that left before it started, preferably one on its own host. A master replaces only one on its own host.
-func Down(s *hbasemodel.Snapshot) map[*hbasemodel.Leaver]bool {
-	if len(s.Departures.Rows) == 0 {
-		return nil
+// missedFor returns for how long a server is expected back.
+func missedFor(l *hbasemodel.Leaver) time.Duration {
+	if l.Failed() {
+		return maxFailedAge
 	}
-	arrived := map[place]time.Time{} // when the first process started there
-	for _, r := range s.RegionServers.Rows {
-		arrived[placeOf(r.Server, hbasemodel.RoleRegionServer)] = r.Since
-	}
-	for _, m := range append([]*hbasemodel.Master{s.Masters.Active}, s.Masters.Backups...) {
-		if m != nil {
-			arrived[placeOf(m.Server, hbasemodel.RoleMaster)] = m.Server.StartTime()
-		}
-	}
-	var absent []*hbasemodel.Leaver
-	for _, l := range s.Departures.Rows { // the latest first
-		if l.Server.Host == "" || l.Session == 0 && l.Cause == hbasemodel.CauseDeleted { // not a server's znode
-			continue
-		}
-		at := placeOf(l.Server, l.Role)
-		if _, back := arrived[at]; !back {
-			absent = append(absent, l)
-		}
-		// A master may have waited as a backup. Whatever the clocks say, no server arrives after it has left.
-		arrived[at] = slices.MinFunc([]time.Time{l.Since, l.Left}, time.Time.Compare)
-		if at.master && l.Server.StartTime().Before(arrived[at]) {
-			arrived[at] = l.Server.StartTime()
-		}
-	}
-	absent = unreplaced(absent, arrived, func(p place) place { return place{host: p.host, master: p.master} })
-	maps.DeleteFunc(arrived, func(p place, _ time.Time) bool { return p.master })
-	absent = unreplaced(absent, arrived, func(p place) place { return place{master: p.master} })
-	down := make(map[*hbasemodel.Leaver]bool, len(absent))
-	for _, l := range absent {
-		down[l] = true
-	}
-	return down
-}
-
-// unreplaced pairs absent servers, the latest first, with later arrivals in the same area. It deletes those arrivals,
-// and returns the servers for which there is none.
-func unreplaced(
-	absent []*hbasemodel.Leaver, arrived map[place]time.Time, area func(place) place,
-) (rest []*hbasemodel.Leaver) {
-	latestFirst := func(a, b place) int { return arrived[b].Compare(arrived[a]) }
-	areas := map[place][]place{}
-	for at, since := range arrived {
-		if at.host != "" && len(absent) > 0 && since.After(absent[len(absent)-1].Left) {
-			areas[area(at)] = append(areas[area(at)], at)
-		}
-	}
-	for _, newcomers := range areas {
-		slices.SortFunc(newcomers, latestFirst)
-	}
-	for _, l := range absent {
-		in := area(placeOf(l.Server, l.Role))
-		if newcomers := areas[in]; len(newcomers) > 0 && arrived[newcomers[0]].After(l.Left) {
-			delete(arrived, newcomers[0])
-			areas[in] = newcomers[1:]
-		} else {
-			rest = append(rest, l)
-		}
-	}
-	return rest
+	return maxStoppedAge
 }
 
 // Missing returns the region servers that are down and still expected, the latest first.
@@ -120,8 +49,7 @@ func expected(s *hbasemodel.Snapshot, now time.Time) (all []*hbasemodel.Leaver) 
 	}
 	down := Down(s)
 	for _, l := range s.Departures.Rows {
-		age := now.Sub(l.Left)
-		recent := (age < maxStoppedAge || age < maxFailedAge && l.Failed()) && !l.Left.Before(s.Cluster.UpSince)
+		recent := now.Sub(l.Left) < missedFor(l) && !l.Left.Before(s.Cluster.UpSince)
 		if down[l] && recent && !l.Drained && !slices.Contains(cleared, l.Server) {
 			all = append(all, l)
 		}
