@@ -236,3 +236,22 @@ func TestFindingsWaitForTheDisk(t *testing.T) {
 		d.expect("a 1s, b 1s")
 	})
 }
+
+// Findings expire even if nothing is written after them.
+func TestIdleBookExpires(t *testing.T) {
+	atDesk(t, 1<<20, func(d *desk) {
+		d.outage(finding("orders"))
+		d.Interrupt(time.Now())
+		for _, step := range []struct {
+			days  time.Duration
+			files int
+		}{{0, 1}, {7, 1}, {4, 0}} {
+			time.Sleep(step.days * 24 * time.Hour)
+			d.must(d.flush(d.Context()))
+			d.must(d.writer.expire())
+			if all, _ := files(filepath.Join(d.o.Dir, folder)); len(all) != step.files {
+				d.Errorf("after %v there are %d files; want %d", time.Since(d.began), len(all), step.files)
+			}
+		}
+	})
+}

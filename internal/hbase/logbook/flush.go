@@ -1,6 +1,7 @@
 package logbook
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"time"
@@ -17,7 +18,7 @@ func (b *Book) Run(ctx context.Context) {
 	defer b.writer.close()
 	for failed := false; ctx.Err() == nil; {
 		_ = pause.For(ctx, flushInterval) // a last flush follows the end of ctx
-		err := b.flush(ctx)
+		err := cmp.Or(b.flush(ctx), b.writer.expire())
 		if err != nil && !failed {
 			b.o.Log.Warn().Err(err).Msg("the doctor's findings cannot be written; clients are still served")
 		}

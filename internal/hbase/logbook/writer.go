@@ -1,6 +1,7 @@
 package logbook
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -24,13 +25,14 @@ const (
 type writer struct {
 	o Options
 
-	mu     sync.Mutex // held during a flush
-	out    *os.File
-	began  time.Time
-	size   int64
-	limit  int64 // of the current file, in bytes
-	open   int64 // the bytes of the spans that are not over
-	places map[*span]place
+	mu      sync.Mutex // held during a flush
+	out     *os.File
+	began   time.Time
+	expired time.Time // when expire last looked
+	size    int64
+	limit   int64 // of the current file, in bytes
+	open    int64 // the bytes of the spans that are not over
+	places  map[*span]place
 }
 
 // place is where a span's latest line is, and what that covers.
@@ -114,6 +116,24 @@ func (w *writer) begin(room int64) error {
 		return err
 	}
 	w.out, err = os.OpenFile(filepath.Join(dir, fmt.Sprintf("%013d", number)), os.O_CREATE|os.O_WRONLY, 0o600)
+	return err
+}
+
+// expire deletes old files while nothing is written, as after the last cluster is gone. Otherwise begin does that.
+func (w *writer) expire() error {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.out != nil || time.Since(w.expired) < w.o.Age/fileShare {
+		return nil
+	}
+	w.expired = time.Now()
+	all, _ := files(filepath.Join(w.o.Dir, folder)) // there may be none yet
+	var err error
+	for _, f := range all {
+		if time.Since(f.began) > w.o.Age+w.o.Age/fileShare { // a file is written for a share of the age
+			err = errors.Join(err, os.Remove(f.path))
+		}
+	}
 	return err
 }
 
