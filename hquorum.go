@@ -1,6 +1,7 @@
 package hquorum
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -13,6 +14,7 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/shimsource"
 	"github.com/hquorum/hquorum/internal/server/instance"
+	"github.com/hquorum/hquorum/internal/shim/record"
 	"github.com/hquorum/hquorum/locate"
 	"github.com/hquorum/hquorum/quorum"
 	"github.com/hquorum/hquorum/schema"
@@ -97,7 +99,9 @@ func (q *Quorum) start(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	q.model = hbasemodel.New(hbasemodel.Options{Parents: []string{q.o.Parent}})
+	q.model = hbasemodel.New(hbasemodel.Options{
+		Parents: []string{q.o.Parent}, KeepDepartures: cmp.Or(q.o.Server.KeepDepartures, record.KeepDepartures),
+	})
 	q.running.Go(func() { q.follow(source) })
 	l := q.o.Locate
 	l.Model, l.Source, l.Away, l.Parent, l.Log = q.model, nil, q.server.Health, q.o.Parent, q.o.Log

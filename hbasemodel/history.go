@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"maps"
 	"slices"
+	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 )
@@ -24,6 +25,7 @@ type history struct {
 	departures map[departureKey]*Leaver // shared with readers: replaced, never changed
 	sorted     []*Leaver                // the same, the latest first; nil if it must be sorted again
 	rows       []*Leaver                // the view's rows; nil if they must be rebuilt
+	oldest     time.Time                // no departure is earlier; zero if there is none
 	// expected holds departures that were reported before their znodes were deleted, by path below the parent.
 	expected map[string]Departure
 
@@ -63,8 +65,41 @@ func (n *node) key() departureKey {
 func (h *history) put(l *Leaver) {
 	h.departures[l.key()] = l
 	h.sorted, h.rows = nil, nil
+	h.dateBack(l)
 	if len(h.departures) >= 2*maxLeavers {
 		h.latest()
+	}
+}
+
+func (h *history) dateBack(l *Leaver) {
+	if h.oldest.IsZero() || l.Left.Before(h.oldest) {
+		h.oldest = l.Left
+	}
+}
+
+// forgetDepartures applies Options.KeepDepartures to a cluster. m.mu is held.
+func (m *Model) forgetDepartures(c *cluster) {
+	if m.keep > 0 && !c.history.oldest.IsZero() {
+		c.history.forget(m.now().Add(-m.keep))
+	}
+}
+
+// forget drops all that is known of the servers that left before a time.
+func (h *history) forget(before time.Time) {
+	if !h.oldest.Before(before) {
+		return
+	}
+	h.sorted, h.rows, h.oldest = nil, nil, time.Time{}
+	for key, l := range h.departures {
+		if !l.Left.Before(before) {
+			h.dateBack(l)
+			continue
+		}
+		delete(h.departures, key)
+		delete(h.readiness, l.Czxid)
+		if address := l.Server.Address(); h.servers[address] == l.Server {
+			delete(h.servers, address)
+		}
 	}
 }
 

@@ -24,6 +24,9 @@ type Options struct {
 	Parents []string
 	// Events is how many events are held, 4096 if it is 0.
 	Events int
+	// KeepDepartures is for how long the servers that have left are remembered. If it is 0, only their number is
+	// limited.
+	KeepDepartures time.Duration
 	// Author, if set, knows who asked for the quorum's last transactions.
 	Author func(zxid int64) (Author, bool)
 	// MemberName, if set, returns the name of the hquorum server with an ID, or "" if it is not known.
@@ -43,6 +46,7 @@ type Model struct {
 	author  func(zxid int64) (Author, bool)
 	member  func(id string) string
 	states  bool
+	keep    time.Duration // Options.KeepDepartures
 	log     *log
 
 	mu       sync.Mutex
@@ -60,6 +64,7 @@ var _ Sink = (*Model)(nil)
 // New makes a model that knows nothing yet.
 func New(o Options) *Model {
 	m := &Model{now: o.Now, author: o.Author, states: o.States, clusters: map[string]*cluster{}, coming: map[string]*cluster{}}
+	m.keep = o.KeepDepartures
 	if m.member = o.MemberName; m.member == nil {
 		m.member = func(string) string { return "" }
 	}
@@ -194,6 +199,7 @@ func (m *Model) set(parent, rel string, n *node, zxid int64) {
 		return
 	}
 	m.observed.Zxid = max(m.observed.Zxid, zxid)
+	m.forgetDepartures(c)
 	b := &eventBuilder{cluster: c, author: m.author}
 	if n != nil {
 		b.at = n.origin.Mtime

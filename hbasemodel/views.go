@@ -175,6 +175,7 @@ func read[V any](m *Model, parent string, take func(*cluster, Observed) V) (view
 	if c == nil {
 		return view, fmt.Errorf("%w: %s", ErrNoCluster, parent)
 	}
+	m.forgetDepartures(c)
 	return take(c, m.observed), nil
 }
 

@@ -28,6 +28,8 @@ type Options struct {
 	Parents []string
 	// Events is how many events are held, 4096 if it is 0.
 	Events int
+	// KeepDepartures is that of hbasemodel.Options.
+	KeepDepartures time.Duration
 	// Thresholds say when something is an anomaly, doctor.DefaultThresholds if nil.
 	Thresholds *doctor.Thresholds
 	// Silence lists the findings that do not count: see doctor.CheckSilence. A view of the past takes that of Present.
@@ -111,7 +113,9 @@ func New(o Options) *Lookout {
 		t := doctor.DefaultThresholds()
 		o.Thresholds = &t
 	}
-	model := hbasemodel.Options{Parents: o.Parents, Events: o.Events, Now: o.Now, Endings: true}
+	model := hbasemodel.Options{
+		Parents: o.Parents, Events: o.Events, KeepDepartures: o.KeepDepartures, Now: o.Now, Endings: true,
+	}
 	census := o.Census
 	if o.Present != nil {
 		census, o.Silence = o.Present.o.Census, o.Present.o.Silence

@@ -15,6 +15,7 @@ import (
 
 	"github.com/hquorum/hquorum/internal/base/patience"
 	"github.com/hquorum/hquorum/internal/base/version"
+	"github.com/hquorum/hquorum/internal/shim/record"
 	"github.com/hquorum/hquorum/shim/audit"
 	"github.com/hquorum/hquorum/shim/auth"
 	"github.com/hquorum/hquorum/shim/conn"
@@ -283,7 +284,7 @@ func (c Config) withDefaults() (Config, error) {
 	def(&c.ContainerCheckInterval, time.Minute)
 	def(&c.ContainerMaxPerMinute, 10000)
 	def(&c.MaxClientCnxns, 60)
-	def(&c.KeepDepartures, 168*time.Hour)
+	def(&c.KeepDepartures, record.KeepDepartures)
 	def(&c.History.Age, 168*time.Hour)
 	def(&c.History.Size, 1e9)
 	if c.Trouble == nil {

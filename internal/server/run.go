@@ -31,6 +31,7 @@ import (
 	"github.com/hquorum/hquorum/internal/server/instance"
 	"github.com/hquorum/hquorum/internal/server/web"
 	"github.com/hquorum/hquorum/internal/shim/admin"
+	"github.com/hquorum/hquorum/internal/shim/record"
 	"github.com/hquorum/hquorum/internal/shim/relay"
 	"github.com/hquorum/hquorum/internal/shim/replica"
 	"github.com/hquorum/hquorum/lookout"
@@ -301,7 +302,7 @@ func (p *process) serve(running context.Context, group *errgroup.Group) error {
 	kept.Dir = historyDir(p.Config)
 	seen, err := web.Watch(p.server.Server, kept, lookout.Options{
 		Census: members, Parents: p.Config.ZnodeParents, Silence: p.Config.Silence, Restore: restoreSteps(p.Config),
-		Log: p.Log,
+		KeepDepartures: cmp.Or(p.Config.KeepDepartures, record.KeepDepartures), Log: p.Log,
 	})
 	if err != nil {
 		return err

@@ -2,9 +2,13 @@ package record
 
 import (
 	"encoding/binary"
+	"time"
 
 	"github.com/hquorum/hquorum/shim/znode"
 )
+
+// KeepDepartures is for how long departures are remembered by default.
+const KeepDepartures = 7 * 24 * time.Hour
 
 // Cause says why a noted ephemeral znode is gone.
 type Cause byte
