@@ -2,6 +2,7 @@ package lookout
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -96,11 +97,15 @@ func (l *Lookout) collectEvents(ctx context.Context, f *incident.Facts, i *Incid
 		}
 	}
 	if historian, is := l.o.Quorum.(hbasemodel.Historian); is {
-		return l.collectChanges(ctx, f, i, historian)
+		return errors.Join(l.collectChanges(ctx, f, i, historian), l.collectGaps(f, i))
 	}
 	i.Untold = append(i.Untold, "Who changed which znode: "+noHistoryReason+".")
-	if l.began.After(f.From) {
-		f.Unwatched, i.Known = true, later(i.Known, l.began)
+	known := l.began
+	if l.o.KeepDepartures > 0 {
+		known = later(known, f.To.Add(-l.o.KeepDepartures))
+	}
+	if known.After(f.From) {
+		f.Unwatched, i.Known = true, later(i.Known, known)
 	}
 	return nil
 }

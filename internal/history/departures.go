@@ -1,8 +1,11 @@
 package history
 
 import (
+	"bytes"
+	"cmp"
 	"encoding/json"
-	"os"
+	"maps"
+	"slices"
 	"time"
 
 	"github.com/hquorum/hquorum/internal/shim/record"
@@ -14,14 +17,24 @@ const departuresFile = "departures"
 
 // departure is one line of departuresFile.
 type departure struct {
+	// Left is the time in Departure. It comes first, so that readers can skip lines. Releases up to 1.6.0 omit it, and
+	// keep the lines in no order.
+	Left int64
 	record.Ephemeral
 	Departure []byte
 }
 
-// Departures returns the departures at or after since.
-func Departures(dir string, since time.Time) (map[record.Ephemeral]*record.Departure, error) {
+func timeOfDeparture(line []byte) time.Time {
+	if left, ok := leadingNumber(bytes.TrimPrefix(line, []byte(`{"Left":`)), ","); ok {
+		return time.UnixMilli(left)
+	}
+	return time.Time{}
+}
+
+// Departures returns the departures at or after since. Unless until is zero, it may leave out those after that.
+func Departures(dir string, since, until time.Time) (map[record.Ephemeral]*record.Departure, error) {
 	all := map[record.Ephemeral]*record.Departure{}
-	err := readLines(dir, departuresFile, func(line string) {
+	err := readPeriod(dir, departuresFile, timeOfDeparture, since, until, func(line string) {
 		var l departure
 		if json.Unmarshal([]byte(line), &l) != nil {
 			return
@@ -43,19 +56,25 @@ func (k *Keeper) Departed(s record.Ephemeral, d *record.Departure) {
 }
 
 func appendDeparture(text []byte, s record.Ephemeral, d *record.Departure) []byte {
-	line, _ := json.Marshal(departure{s, d.Append(nil)}) // cannot fail for this type
+	line, _ := json.Marshal(departure{d.Left, s, d.Append(nil)}) // cannot fail for this type
 	return append(append(text, line...), '\n')
 }
 
-// purgeDepartures deletes the departures that are older than before.
-func purgeDepartures(dir string, before time.Time) error {
-	kept, err := Departures(dir, before)
+// departuresSince returns the lines of the departures at or after since, in chronological order.
+func departuresSince(dir string, since time.Time) (text []byte, err error) {
+	all, err := Departures(dir, since, time.Time{})
+	earlier := func(a, b record.Ephemeral) int { return cmp.Or(cmp.Compare(all[a].Left, all[b].Left), a.Compare(b)) }
+	for _, s := range slices.SortedFunc(maps.Keys(all), earlier) {
+		text = appendDeparture(text, s, all[s])
+	}
+	return text, err
+}
+
+// purgeDepartures deletes the departures before oldest, and the oldest of those that exceed size bytes.
+func purgeDepartures(dir string, oldest time.Time, size int64) error {
+	text, err := departuresSince(dir, oldest)
 	if err != nil {
 		return err
 	}
-	var text []byte
-	for s, d := range kept {
-		text = appendDeparture(text, s, d)
-	}
-	return writeLines(dir, departuresFile, os.O_TRUNC, text)
+	return keepLines(dir, departuresFile, text, size)
 }

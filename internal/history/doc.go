@@ -6,8 +6,9 @@
 //     dropped, and a new snapshot is started after them;
 //   - its memory is bounded, however large the tree is and however long the history is;
 //   - if the tree goes back, as in a restore, the earlier files move to a directory of their own;
-//   - files are deleted, oldest first, when they exceed the age or the size in Options. The last snapshot and
-//     its logs are always kept.
+//   - files are deleted, oldest first, when they exceed the age or the size in Options. That happens with
+//     each snapshot, which is due after some time however little is written. The last snapshot and its logs are
+//     always kept.
 //
 // A Keeper is safe for concurrent use.
 package history

@@ -4,8 +4,8 @@ import (
 	"context"
 	"encoding/gob"
 	"errors"
-	"fmt"
 	"io"
+	"math"
 	"os"
 	"slices"
 	"time"
@@ -112,6 +112,10 @@ func (f Filler) beginsHistory(r Run) bool {
 
 // fill fetches the transactions of a gap, and writes them between the existing logs.
 func (f Filler) fill(ctx context.Context, gap Request) error {
+	if !olderLogs.TryRLock() {
+		return errors.New("the logs are being divided")
+	}
+	defer olderLogs.RUnlock()
 	files, err := datadir.Open(f.Dir, datadir.Options{})
 	if err != nil {
 		return err
@@ -225,9 +229,14 @@ func (w *gapWriter) finish(p part) error {
 	if err := writeLines(w.dir, departuresFile, os.O_APPEND, p.Departures); err != nil {
 		return err
 	}
-	var text []byte
-	for _, r := range p.Runs {
-		text = fmt.Appendf(text, runFormat, r.Since.UnixMilli(), r.Until.UnixMilli(), r.End)
+	return writeLines(w.dir, filledFile, os.O_APPEND, runLines(p.Runs))
+}
+
+// purgeFilled forgets the filled periods that ended before oldest.
+func purgeFilled(dir string, oldest time.Time) error {
+	kept, err := readRuns(dir, filledFile, oldest)
+	if err != nil {
+		return err
 	}
-	return writeLines(w.dir, filledFile, os.O_APPEND, text)
+	return keepLines(dir, filledFile, runLines(kept), math.MaxInt64)
 }

@@ -166,8 +166,7 @@ func (k *Keeper) takeEntries(emptied entries) (waiting entries, left []byte, who
 // Run writes the history until ctx ends.
 func (k *Keeper) Run(ctx context.Context) error {
 	for {
-		w := writer{k: k, load: newMeter(k.o.Dir, k.o.Count)}
-		err := w.run(ctx)
+		err := newWriter(k).run(ctx)
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
@@ -199,9 +198,16 @@ type writer struct {
 	load    *meter
 	kept    *run       // the current run; if nil, the next snapshot starts one
 	begun   znode.Zxid // zxid of the last snapshot
+	begunAt time.Time  // its time
+	rolled  int64      // bytes in the closed logs since then
+	adopted int64      // the size of filledFile after the last call of adopt; -1 before the first
 	last    znode.Zxid // the last transaction written
 	aliveAt time.Time  // when writeAlive was last called
 	spare   entries    // the buffer that was written last, for reuse
+}
+
+func newWriter(k *Keeper) *writer {
+	return &writer{k: k, load: newMeter(k.o.Dir, k.o.Count), adopted: -1}
 }
 
 func (w *writer) run(ctx context.Context) (err error) {
@@ -218,6 +224,9 @@ func (w *writer) run(ctx context.Context) (err error) {
 		return err
 	}
 	for ctx.Err() == nil {
+		if err := w.adopt(ctx); err != nil {
+			return err
+		}
 		if err := w.round(ctx); err != nil {
 			return err
 		}
@@ -259,7 +268,7 @@ func (w *writer) round(ctx context.Context) error {
 			return err
 		}
 	}
-	if !whole || w.kept == nil || w.log.Size() > w.k.logLimit() {
+	if !whole || w.kept == nil || w.snapshotDue() {
 		if err := w.startSnapshot(ctx); err != nil && ctx.Err() == nil {
 			return err
 		}
@@ -267,13 +276,14 @@ func (w *writer) round(ctx context.Context) error {
 	return w.wait(ctx)
 }
 
-// wait returns after flushInterval, or when ctx ends. Meanwhile it flushes whenever flushBytes are waiting.
+// wait returns after flushInterval, or when the logs are full or ctx ends. Meanwhile it flushes whenever flushBytes are
+// waiting.
 func (w *writer) wait(ctx context.Context) error {
 	over := time.After(flushInterval)
 	for ctx.Err() == nil {
 		select {
 		case <-w.k.due:
-			if _, err := w.flush(); err != nil {
+			if _, err := w.flush(); err != nil || w.logsFull() {
 				return err
 			}
 		case <-over:
@@ -322,13 +332,10 @@ func (w *writer) fail(known time.Time) error {
 	return w.end(Failed)
 }
 
-// snapshotDeleted reports whether someone has deleted the last snapshot, without which the log is useless.
+// snapshotDeleted reports whether someone has deleted the last snapshot or the log. Each needs the other.
 func (w *writer) snapshotDeleted() bool {
-	files, err := datadir.Open(w.k.o.Dir, datadir.Options{})
-	if err != nil { // other errors, such as too many open files, prove nothing
-		return errors.Is(err, fs.ErrNotExist) || errors.Is(err, datadir.ErrNoData) || errors.Is(err, datadir.ErrNoLogs)
-	}
-	return !files.HasSnapshot(w.begun)
+	_, err := os.Stat(snapshotFile(w.k.o.Dir, w.begun))
+	return errors.Is(err, fs.ErrNotExist) || w.log.Deleted() // other errors prove nothing
 }
 
 // writeAlive logs that the last transaction was still the last one at the time then. Readers need this, because
@@ -364,7 +371,7 @@ func (w *writer) roll(first znode.Zxid) error {
 	}
 	log, err := datadir.NewLog(w.k.o.Dir, w.last, first)
 	if err == nil {
-		w.log = log
+		w.log, w.rolled = log, w.rolled+w.log.Size()
 	}
 	return err
 }

@@ -46,7 +46,7 @@ func TestLoads(t *testing.T) {
 	})
 	m.began, m.before = now.Add(-time.Minute), Counts{Leaders: 1}
 	old := Load{At: now.Add(-time.Hour), Requests: 5, Slow: 1, Leaders: -1}
-	if err := m.write(os.O_TRUNC, old); err != nil {
+	if err := writeLines(dir, loadsFile, os.O_TRUNC, old.line()); err != nil {
 		t.Fatal(err)
 	}
 	if err := m.sample(time.Minute); err != nil {
@@ -60,15 +60,15 @@ func TestLoads(t *testing.T) {
 	if err := os.WriteFile(file, append(text, "17"...), 0o600); err != nil { // a line torn by a power failure
 		t.Fatal(err)
 	}
-	all, err := Loads(dir, now.Add(-2*time.Hour))
+	all, err := Loads(dir, now.Add(-2*time.Hour), time.Time{})
 	if err != nil || len(all) != 2 || all[0] != old || all[1].Requests < 1.9 || all[1].Requests > 2 ||
 		all[1].SlowWrites != 3 || all[1].Leaders != 1 || all[1].Refused != 1 || all[1].Away != 1500*time.Millisecond {
 		t.Errorf("%+v, %v", all, err)
 	}
-	if err := m.purge(30 * time.Minute); err != nil {
+	if err := purgeLoads(dir, now.Add(-30*time.Minute), 1<<20); err != nil {
 		t.Fatal(err)
 	}
-	if left, err := Loads(dir, time.Time{}); err != nil || !slices.Equal(left, all[1:]) {
+	if left, err := Loads(dir, time.Time{}, time.Time{}); err != nil || !slices.Equal(left, all[1:]) {
 		t.Errorf("%+v, %v", left, err)
 	}
 }
@@ -110,7 +110,7 @@ func begun(t *testing.T) *writer {
 	t.Helper()
 	k := New(Options{Dir: t.TempDir(), Age: time.Hour, Size: 1 << 30, Count: func() Counts { return Counts{} }})
 	k.Begin(replica.New(zerolog.Nop(), replica.Hooks{}))
-	w := &writer{k: k, load: newMeter(k.o.Dir, k.o.Count)}
+	w := newWriter(k)
 	if err := w.startSnapshot(t.Context()); err != nil {
 		t.Fatal(err)
 	}
@@ -258,7 +258,7 @@ func TestFullDisk(t *testing.T) {
 	dir := t.TempDir()
 	stay := record.Ephemeral{Session: 1, Since: 5, Path: znode.Path("/" + strings.Repeat("a", 100<<10))}
 	line := appendDeparture(nil, stay, &record.Departure{Cause: record.CauseClosed, Left: 10})
-	if err := writeLines(dir, departuresFile, os.O_APPEND, line); err != nil {
+	if err := writeLines(dir, departuresFile, os.O_APPEND, slices.Concat(line, line)); err != nil {
 		t.Fatal(err)
 	}
 	var limit syscall.Rlimit
@@ -275,10 +275,10 @@ func TestFullDisk(t *testing.T) {
 			t.Error(err)
 		}
 	}()
-	if err := purgeDepartures(dir, time.Time{}); err == nil {
+	if err := purgeDepartures(dir, time.Time{}, 1<<20); err == nil {
 		t.Error("the disk is full")
 	}
-	if all, err := Departures(dir, time.Time{}); err != nil || len(all) != 1 {
+	if all, err := Departures(dir, time.Time{}, time.Time{}); err != nil || len(all) != 1 {
 		t.Errorf("%d are left, %v", len(all), err)
 	}
 }

@@ -1,9 +1,10 @@
 package history
 
 import (
-	"bytes"
 	"fmt"
 	"os"
+	"strconv"
+	"strings"
 	"time"
 )
 
@@ -36,18 +37,38 @@ const (
 )
 
 // Loads returns the loads from since on, oldest first. It includes an earlier one whose outage lasted until since.
-func Loads(dir string, since time.Time) (all []Load, err error) {
-	err = readLines(dir, loadsFile, func(line string) {
-		l := Load{Leaders: -1}
-		var at, away int64
-		if n, _ := fmt.Sscan(line, &at, &l.Requests, &l.Slow, &l.SlowWrites, &l.Leaders, &l.Refused, &away); n < 3 {
-			return
-		}
-		if l.At, l.Away = time.Unix(at, 0), time.Duration(away)*time.Millisecond; !l.At.Add(l.Away).Before(since) {
+// Unless until is zero, it leaves out those that begin then or later.
+func Loads(dir string, since, until time.Time) (all []Load, err error) {
+	err = readPeriod(dir, loadsFile, timeOfLoad, since, until, func(line string) {
+		l, ok := parseLoad(line)
+		if ok && !l.At.Add(l.Away).Before(since) && (until.IsZero() || l.At.Before(until)) {
 			all = append(all, l)
 		}
 	})
 	return all, err
+}
+
+// parseLoad reads a line as far as it is intact. It needs at least the fields up to Slow.
+func parseLoad(line string) (l Load, ok bool) {
+	fields, count := [7]float64{4: -1}, 0
+	for field := range strings.FieldsSeq(line) {
+		number, err := strconv.ParseFloat(field, 64)
+		if err != nil || count == len(fields) {
+			break
+		}
+		fields[count], count = number, count+1
+	}
+	return Load{
+		At: time.Unix(int64(fields[0]), 0), Requests: fields[1], Slow: fields[2], SlowWrites: int64(fields[3]),
+		Leaders: int64(fields[4]), Refused: int64(fields[5]), Away: time.Duration(fields[6]) * time.Millisecond,
+	}, count >= 3
+}
+
+func timeOfLoad(line []byte) time.Time {
+	if at, ok := leadingNumber(line, " "); ok {
+		return time.Unix(at, 0)
+	}
+	return time.Time{}
 }
 
 // meter writes one line of load per minute. It also starts a new line when an outage begins or ends, so that
@@ -97,23 +118,24 @@ func (m *meter) cut(at time.Time, counts Counts) error {
 		l.Leaders = counts.Leaders - m.before.Leaders
 	}
 	m.began, m.before = at, counts
-	return m.write(os.O_APPEND, l)
+	return writeLines(m.dir, loadsFile, os.O_APPEND, l.line())
 }
 
-func (m *meter) write(how int, all ...Load) error {
-	var text bytes.Buffer
-	for _, l := range all {
-		fmt.Fprintf(&text, loadFormat,
-			l.At.Unix(), l.Requests, l.Slow, l.SlowWrites, l.Leaders, l.Refused, l.Away.Milliseconds())
-	}
-	return writeLines(m.dir, loadsFile, how, text.Bytes())
+func (l Load) line() []byte {
+	return fmt.Appendf(nil, loadFormat,
+		l.At.Unix(), l.Requests, l.Slow, l.SlowWrites, l.Leaders, l.Refused, l.Away.Milliseconds())
 }
 
-// purge deletes the lines that are older than age.
-func (m *meter) purge(age time.Duration) error {
-	all, err := Loads(m.dir, time.Now().Add(-age))
+// purgeLoads deletes the loads before oldest, and the oldest of those that exceed size bytes.
+func purgeLoads(dir string, oldest time.Time, size int64) error {
+	var text []byte
+	err := readPeriod(dir, loadsFile, timeOfLoad, oldest, time.Time{}, func(line string) {
+		if !timeOfLoad([]byte(line)).Before(oldest) {
+			text = append(append(text, line...), '\n')
+		}
+	})
 	if err != nil {
 		return err
 	}
-	return m.write(os.O_TRUNC, all...)
+	return keepLines(dir, loadsFile, text, size)
 }

@@ -25,7 +25,8 @@ func TestOutageIsDated(t *testing.T) {
 			want := []Load{{At: time.Unix(time.Now().Unix(), 0), Away: length}}
 			pass(length, length)
 			pass(time.Second, 0)
-			if got, err := Loads(dir, time.Now().Add(-5*time.Second)); err != nil || !slices.Equal(got, want) {
+			got, err := Loads(dir, time.Now().Add(-5*time.Second), time.Time{})
+			if err != nil || !slices.Equal(got, want) {
 				t.Errorf("got %+v, %v, want %+v", got, err, want)
 			}
 		})

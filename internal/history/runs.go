@@ -56,6 +56,13 @@ func readRuns(dir, name string, since time.Time) (all []Run, err error) {
 	return all, err
 }
 
+func runLines(all []Run) (text []byte) {
+	for _, r := range all {
+		text = fmt.Appendf(text, runFormat, r.Since.UnixMilli(), r.Until.UnixMilli(), r.End)
+	}
+	return text
+}
+
 // run is the current Run. It keeps the last line of runsFile up to date.
 type run struct {
 	Run
@@ -70,11 +77,7 @@ func beginRun(dir string, began, forget time.Time) (*run, error) {
 		return nil, err
 	}
 	r := &run{Run: Run{Since: began, Until: began, End: Running}, at: int64(len(before)) * runLineBytes}
-	var text []byte
-	for _, old := range append(before, r.Run) {
-		text = fmt.Appendf(text, runFormat, old.Since.UnixMilli(), old.Until.UnixMilli(), old.End)
-	}
-	if err := writeLines(dir, runsFile, os.O_TRUNC, text); err != nil {
+	if err := writeLines(dir, runsFile, os.O_TRUNC, runLines(append(before, r.Run))); err != nil {
 		return nil, err
 	}
 	r.out, err = os.OpenFile(filepath.Join(dir, runsFile), os.O_WRONLY, 0)
@@ -86,7 +89,7 @@ func (r *run) extend(until time.Time) error {
 	if r.Until = until; until.Before(r.Since) { // the clock was set back
 		r.Since = until
 	}
-	_, err := r.out.WriteAt(fmt.Appendf(nil, runFormat, r.Since.UnixMilli(), r.Until.UnixMilli(), r.End), r.at)
+	_, err := r.out.WriteAt(runLines([]Run{r.Run}), r.at)
 	return err
 }
 

@@ -53,13 +53,13 @@ func TestDepartures(t *testing.T) {
 	if err := writeLines(dir, departuresFile, os.O_APPEND, lines); err != nil {
 		t.Fatal(err)
 	}
-	if all, err := Departures(dir, time.Time{}); err != nil || len(all) != 2 {
+	if all, err := Departures(dir, time.Time{}, time.Time{}); err != nil || len(all) != 2 {
 		t.Errorf("%v, %v", all, err)
 	}
-	if err := purgeDepartures(dir, time.UnixMilli(11)); err != nil {
+	if err := purgeDepartures(dir, time.UnixMilli(11), 1<<20); err != nil {
 		t.Fatal(err)
 	}
-	if all, err := Departures(dir, time.Time{}); err != nil || len(all) != 1 || *all[left] != why {
+	if all, err := Departures(dir, time.Time{}, time.Time{}); err != nil || len(all) != 1 || *all[left] != why {
 		t.Errorf("%v, %v", all, err)
 	}
 }

@@ -53,20 +53,21 @@ func Share(dir string, r Request, to io.Writer) error {
 		return err
 	}
 	out := gob.NewEncoder(to)
+	from := r.After
+	if files.HasSnapshot(r.After + 1) { // its log begins with an empty transaction in place of the first one needed
+		from--
+	}
 	if r.Since.IsZero() {
 		if r, err = shareSnapshot(dir, files, runs, r, out); err != nil {
 			return err
 		}
+		from = r.After
 	}
-	if err := shareTxns(files, r, out); err != nil {
+	if err := shareTxns(files, from, r, out); err != nil {
 		return err
 	}
 	end := part{Runs: clip(runs, r)}
-	left, err := Departures(dir, r.Since)
-	for ephemeral, d := range left {
-		end.Departures = appendDeparture(end.Departures, ephemeral, d)
-	}
-	if err != nil {
+	if end.Departures, err = departuresSince(dir, r.Since); err != nil {
 		return err
 	}
 	return out.Encode(end)
@@ -105,14 +106,15 @@ func shareSnapshot(dir string, files *datadir.Archive, runs []Run, r Request, ou
 	}
 }
 
-func shareTxns(files *datadir.Archive, r Request, out *gob.Encoder) error {
+// shareTxns sends the requested transactions, and reads the logs for that from the one after from.
+func shareTxns(files *datadir.Archive, from znode.Zxid, r Request, out *gob.Encoder) error {
 	if r.After >= r.Last {
 		return nil
 	}
 	var failed error
-	err := files.ReadAfter(r.After, func(txn *datatree.Txn) bool {
-		if txn.Zxid > r.Last {
-			return false
+	err := files.ReadAfter(from, func(txn *datatree.Txn) bool {
+		if txn.Zxid <= r.After || txn.Zxid > r.Last {
+			return txn.Zxid < r.Last
 		}
 		r.After, failed = txn.Zxid, out.Encode(part{Zxid: txn.Zxid, Txn: txn.Append(nil)})
 		return failed == nil && txn.Zxid < r.Last

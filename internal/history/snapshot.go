@@ -15,36 +15,8 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
-const (
-	// maxScanBatch is how many znodes a scan reads at a time. No change can be applied meanwhile.
-	maxScanBatch = 256
-	// A new snapshot is due when the log has at least minLogBytes and is logPerSnapshot times as large as a
-	// snapshot. A snapshot costs several times as much CPU as a log of the same size, and delays writes.
-	minLogBytes    = 64 << 20
-	logPerSnapshot = 4
-	// znodeOverheadBytes is the size of a znode in a snapshot, without its path and data.
-	znodeOverheadBytes = 76
-)
-
-// FindingsSize returns the part of a history's size that is set aside for the doctor's findings. It is bounded, because
-// a report may read all of them.
-func FindingsSize(size int64) int64 { return min(size/16, 64<<20) }
-
-// logLimit returns the size of the log at which a snapshot is due. It is at most a quarter of Options.Size.
-func (k *Keeper) logLimit() int64 {
-	return min(max(minLogBytes, logPerSnapshot*k.snapshotBytes()), k.o.Size/4)
-}
-
-// snapshotBytes estimates the size of a snapshot.
-func (k *Keeper) snapshotBytes() (size int64) {
-	k.r.View(func(v *replica.View) { size = v.DataSize() + znodeOverheadBytes*int64(v.NodeCount()) })
-	return size
-}
-
-// snapshotTime returns how long a snapshot takes on a very slow disk, which writes one megabyte a second.
-func (k *Keeper) snapshotTime() time.Duration {
-	return time.Duration(k.snapshotBytes()) * time.Microsecond
-}
+// maxScanBatch is how many znodes a scan reads at a time. No change can be applied meanwhile.
+const maxScanBatch = 256
 
 // startSnapshot writes a snapshot, starts a new log after it, and purges old files.
 func (w *writer) startSnapshot(ctx context.Context) error {
@@ -63,6 +35,7 @@ func (w *writer) startSnapshot(ctx context.Context) error {
 			return err
 		}
 	}
+	lead := w.lead(tree)
 	err := datadir.Keep(k.o.Dir, tree.begun, func(out io.Writer) (znode.Zxid, error) {
 		err := tree.write(ctx, out)
 		return tree.seen, err
@@ -80,26 +53,56 @@ func (w *writer) startSnapshot(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	// An empty transaction records the snapshot's time and the clients of its sessions.
-	if w.log, err = datadir.NewLog(k.o.Dir, 0, tree.begun); err != nil {
+	if err := w.beginLog(tree, lead); err != nil {
 		return err
 	}
-	if err := w.log.Write((&datatree.Txn{Zxid: tree.begun, Time: tree.at.UnixMilli(), Clients: tree.clients}).Append(nil)); err != nil {
-		return err
-	}
-	err = w.log.Flush() // a Filler that sees the new run must find its log
-	if err != nil {
-		return err
-	}
-	w.begun, w.last = tree.begun, tree.begun
-	oldest := time.Now().Add(-k.o.Age)
+	w.begun, w.begunAt, w.last, w.rolled = tree.begun, tree.at, tree.begun, 0
 	if w.kept == nil {
-		if w.kept, err = beginRun(k.o.Dir, tree.at, oldest); err != nil {
+		if w.kept, err = beginRun(k.o.Dir, tree.at, time.Now().Add(-k.o.Age)); err != nil {
 			return err
 		}
 	}
-	size := k.o.Size - FindingsSize(k.o.Size)
-	return errors.Join(datadir.Purge(k.o.Dir, k.o.Age, size), w.load.purge(k.o.Age), purgeDepartures(k.o.Dir, oldest))
+	return w.purge()
+}
+
+// lead returns the last transaction of a new snapshot if its log should begin with that, or else nil.
+//   - When a run begins, it dates the snapshot back to the last change, so that the earlier files expire in time.
+//   - Releases up to 1.6.0 skip a log that has no other transaction.
+func (w *writer) lead(tree *scan) (lead *datatree.Txn) {
+	if w.kept != nil && tree.begun != w.begun+1 {
+		return nil
+	}
+	files, err := datadir.Open(w.k.o.Dir, datadir.Options{})
+	if err != nil {
+		return nil
+	}
+	_ = files.ReadAfter(tree.begun-1, func(txn *datatree.Txn) bool { // the files need not have it
+		if txn.Zxid == tree.begun {
+			lead, txn.Clients = txn, tree.clients
+		}
+		return false
+	})
+	return lead
+}
+
+// beginLog opens the log of a new snapshot. If the tree has not changed, that log exists, and only its first entry
+// matters.
+func (w *writer) beginLog(tree *scan, lead *datatree.Txn) error {
+	log, err := datadir.NewLog(w.k.o.Dir, 0, tree.begun)
+	if err != nil {
+		return err
+	}
+	w.log = log
+	led, err := log.Rewind()
+	if err == nil && !led && lead != nil {
+		err = log.Write(lead.Append(nil))
+	}
+	if err != nil {
+		return err
+	}
+	// An empty transaction records the snapshot's time and the clients of its sessions.
+	empty := datatree.Txn{Zxid: tree.begun, Time: tree.at.UnixMilli(), Clients: tree.clients}
+	return errors.Join(log.Write(empty.Append(nil)), log.Flush()) // a Filler that sees the new run must find its log
 }
 
 // finishLog writes the waiting transactions up to last, and closes the log. The rest go into the next log.

@@ -123,7 +123,7 @@ var began = time.Now()
 // serveAdmin makes the admin port serve health, metrics, and the lookout's view of the quorum.
 func (p *process) serveAdmin(ctx context.Context, group *errgroup.Group, seen *lookout.Lookout, members memberMetrics) {
 	files := past.Options{Dir: historyDir(p.Config), Roots: p.Config.ZnodeParents, Kind: "hquorum", Log: p.Log}
-	files.Corrected = shimsource.Corrector(p.server.Server)
+	files.Corrected, files.KeepDepartures = shimsource.Corrector(p.server.Server), p.Config.KeepDepartures
 	networks, _ := p.Config.Networks() // validated at the start
 	checks := web.Checks{
 		On: p.Config.HBaseChecks, Counters: p.Config.HBaseCounters, Networks: networks, Server: p.server.Server,

@@ -20,7 +20,7 @@ func Absences(dir string, since time.Time) (all []incident.Absence) {
 			all = append(all, incident.Absence{From: o.From, Until: o.Until, Down: true})
 		}
 	}
-	loads, _ := history.Loads(dir, since)
+	loads, _ := history.Loads(dir, since, time.Time{})
 	for _, l := range loads {
 		if l.Away > 0 {
 			all = append(all, incident.Absence{From: l.At, Until: l.At.Add(l.Away)})

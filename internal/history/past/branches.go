@@ -56,7 +56,7 @@ func (r *reading) eachEarlier(since time.Time, use func(*reading) error) {
 	for _, files := range r.earlier {
 		last, err := files.Last()
 		if last != nil && last.Time >= since.UnixMilli() {
-			err = use(&reading{o: r.o, files: files, runs: r.runs, left: r.left, end: r.end, last: last.Zxid})
+			err = use(&reading{o: r.o, files: files, runs: r.runs, end: r.end, last: last.Zxid})
 		}
 		if err != nil {
 			r.o.Log.Debug().Err(err).Msg("some of the time before a restore is left out")

@@ -83,11 +83,12 @@ func TestOnlyATreeThatWentBackAbandonsFiles(t *testing.T) {
 }
 
 func TestBranchesArePurged(t *testing.T) {
+	always := time.Since(second(0)) + time.Hour
 	for _, c := range []struct {
 		age    time.Duration
 		size   int64
 		oldest int
-	}{{time.Hour, 1 << 20, 1}, {time.Hour, 1, 200}, {-time.Hour, 1 << 20, 200}} {
+	}{{always, 1 << 20, 1}, {always, 1, 200}, {-time.Hour, 1 << 20, 200}} {
 		dir := restoredTwice(t)
 		must(t, datadir.Purge(dir, c.age, c.size))
 		if got := Oldest(dir); !got.Equal(second(c.oldest)) {

@@ -2,7 +2,6 @@ package past
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -11,7 +10,6 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel/root"
 	"github.com/hquorum/hquorum/internal/history"
 	"github.com/hquorum/hquorum/internal/shim/record"
-	"github.com/hquorum/hquorum/internal/zk/datadir"
 	"github.com/hquorum/hquorum/internal/zk/datatree"
 	"github.com/hquorum/hquorum/shim/znode"
 )
@@ -32,7 +30,7 @@ func (q *Quorum) Changes(
 		if r.runs, err = history.Covered(q.o.historyDir()); err != nil {
 			return err
 		}
-		h.left, h.since = r.left, time.Time{}
+		h.left, h.since = r.departures(of.Since), time.Time{}
 		r.eachEarlier(of.Since, func(earlier *reading) error {
 			err := h.read(ctx, earlier)
 			h.reported = 0 // the next branch has lower zxids
@@ -58,9 +56,8 @@ func (h *historian) read(ctx context.Context, r *reading) error {
 	var failed error // with the previous tree
 	return r.fromSnapshot(from, func(tree *datatree.Tree) error {
 		h.tree = tree
-		gap, isGap := errors.AsType[*datadir.Gap](failed)
-		if failed != nil && (!isGap || gap.Next.Zxid != tree.Zxid || !r.explains(gap)) {
-			h.since = time.Time{} // changes are missing, and no outage explains it
+		if r.unexplained(failed, tree) {
+			h.since = time.Time{}
 		}
 		if tree.Whole() && h.since.IsZero() {
 			h.since = madeAt(r.files, tree)

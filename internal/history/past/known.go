@@ -2,6 +2,7 @@ package past
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"path/filepath"
 	"slices"
@@ -11,6 +12,7 @@ import (
 	"github.com/hquorum/hquorum/internal/base/pause"
 	"github.com/hquorum/hquorum/internal/history"
 	"github.com/hquorum/hquorum/internal/zk/datadir"
+	"github.com/hquorum/hquorum/internal/zk/datatree"
 )
 
 const (
@@ -86,10 +88,15 @@ func (r *reading) inOutage(at time.Time) bool {
 	})
 }
 
-// explains reports whether an outage accounts for a gap: the outage ends at the time of the next transaction.
-func (r *reading) explains(gap *datadir.Gap) bool {
+// unexplained reports whether changes are missing before tree, with which a reading goes on after it has failed, and
+// no outage accounts for them. An outage does if it ends at the time of the next transaction.
+func (r *reading) unexplained(failed error, tree *datatree.Tree) bool {
+	gap, isGap := errors.AsType[*datadir.Gap](failed)
+	if !isGap || gap.Next.Zxid != tree.Zxid {
+		return failed != nil
+	}
 	next := time.UnixMilli(gap.Next.Time)
-	return slices.ContainsFunc(outagesOf(r.runs), func(o hbasemodel.Outage) bool { return o.Until.Equal(next) })
+	return !slices.ContainsFunc(outagesOf(r.runs), func(o hbasemodel.Outage) bool { return o.Until.Equal(next) })
 }
 
 // outagesOf returns the periods between the runs, and the one after the last run if the server has stopped.

@@ -1,7 +1,6 @@
 package past
 
 import (
-	"slices"
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel"
@@ -12,15 +11,17 @@ var _ hbasemodel.Loads = (*Quorum)(nil)
 
 // Loads implements hbasemodel.Loads. ZooKeeper's files contain no loads.
 func (q *Quorum) Loads(since time.Time) ([]hbasemodel.Load, error) {
-	all, err := Loads(q.o.historyDir(), since)
-	end := q.Now()
-	return slices.DeleteFunc(all, func(l hbasemodel.Load) bool { return !l.At.Before(end) }), err
+	return loads(q.o.historyDir(), since, q.Now())
 }
 
 // Loads returns the loads that the history in dir has recorded from since until now.
-func Loads(dir string, since time.Time) (all []hbasemodel.Load, err error) {
-	loads, err := history.Loads(dir, since)
-	for _, l := range loads {
+func Loads(dir string, since time.Time) ([]hbasemodel.Load, error) {
+	return loads(dir, since, time.Time{})
+}
+
+func loads(dir string, since, until time.Time) (all []hbasemodel.Load, err error) {
+	recorded, err := history.Loads(dir, since, until)
+	for _, l := range recorded {
 		all = append(all, hbasemodel.Load(l))
 	}
 	return all, err

@@ -23,7 +23,7 @@ type publisher struct {
 	chosen map[string]bool
 	// children holds the number of children of each znode.
 	children map[znode.Path]int
-	// left is reading.left.
+	// left is the result of reading.departures.
 	left map[record.Ephemeral]*record.Departure
 }
 
@@ -151,11 +151,11 @@ func departure(life record.Ephemeral, why *record.Departure) hbasemodel.Departur
 	return d
 }
 
-// publishLeft sends the departures that hquorum recorded before the given time.
-func (p *publisher) publishLeft(before time.Time) {
+// publishLeft sends the departures that hquorum recorded from since on, and before the given time.
+func (p *publisher) publishLeft(since, before time.Time) {
 	var all []hbasemodel.Departure
 	for life, why := range p.left {
-		if why.Left < before.UnixMilli() && p.follows(life.Path) {
+		if why.Left >= since.UnixMilli() && why.Left < before.UnixMilli() && p.follows(life.Path) {
 			all = append(all, departure(life, why))
 		}
 	}

@@ -24,6 +24,8 @@ type Options struct {
 	At        Point
 	// Since, if set, makes the replay begin no later than that. It always covers the day before At.
 	Since time.Time
+	// KeepDepartures is for how long before At the departures are listed that precede the replay: a week if it is 0.
+	KeepDepartures time.Duration
 	// Roots are the parent znodes of the clusters. If it is empty, the clusters are discovered.
 	Roots []string
 	// Kind names the program that wrote the files: "zookeeper" (the default) or "hquorum".
@@ -43,6 +45,8 @@ type Quorum struct {
 	now  time.Time      // the replay's clock
 	end  time.Time      // the point in time, as soon as it is known
 	last znode.Zxid     // the last transaction at or before end; 0 if the logs have none
+	// complete is when the replay began, if it had to leave out earlier changes.
+	complete time.Time
 	// children holds the names below each znode. It is nil until the first Read after the replay.
 	children map[znode.Path][]string
 	there    bool
@@ -74,6 +78,14 @@ func (q *Quorum) There() bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	return q.there
+}
+
+// CompleteSince returns the time before which Follow has left out changes, because they were too many or damaged. It is
+// zero if there are none.
+func (q *Quorum) CompleteSince() time.Time {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	return q.complete
 }
 
 // Logbook implements logbook.Holder.

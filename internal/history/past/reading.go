@@ -31,10 +31,8 @@ type reading struct {
 	// earlier has the branches before files. abandoned means that another one follows.
 	earlier   []*datadir.Archive
 	abandoned bool
-	// left holds the reasons why ephemeral znodes are gone, where hquorum knew more than its transactions show.
-	left map[record.Ephemeral]*record.Departure
-	end  time.Time
-	last znode.Zxid // the last transaction at or before end; 0 if the logs have none
+	end       time.Time
+	last      znode.Zxid // the last transaction at or before end; 0 if the logs have none
 	// skipped is the time from which transactions are skipped because there are too many. It is zero if none are.
 	skipped time.Time
 }
@@ -66,14 +64,21 @@ func (o Options) readFiles(answer func(*reading) error) (err error) {
 		}
 		i := branchOf(all, o.At)
 		r := &reading{o: o, files: all[i], earlier: all[:i], abandoned: i < len(all)-1}
-		if r.left, err = history.Departures(o.historyDir(), time.Time{}); err != nil { // they only add detail
-			o.Log.Debug().Err(err).Msg("cannot read why some servers left")
-		}
 		if err = answer(r); !errors.Is(err, fs.ErrNotExist) {
 			return err
 		}
 	}
 	return err
+}
+
+// departures returns why ephemeral znodes are gone, where hquorum knew more than its transactions show. It covers the
+// time from since to the point, and a margin for servers whose clocks differ.
+func (r *reading) departures(since time.Time) map[record.Ephemeral]*record.Departure {
+	left, err := history.Departures(r.o.historyDir(), since.Add(-LookBack), r.end.Add(LookBack))
+	if err != nil { // they only add detail
+		r.o.Log.Debug().Err(err).Msg("cannot read why some servers left")
+	}
+	return left
 }
 
 // resolve sets r.runs, and sets r.end and r.last from the point at.

@@ -1,18 +1,21 @@
 package past
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/internal/shim/record"
 	"github.com/hquorum/hquorum/internal/zk/datatree"
 )
 
 const (
 	// LookBack is the period before the point that is replayed, to find departures and events.
 	LookBack = 24 * time.Hour
-	// maxReplayBytes limits how much log is replayed, so that Follow reaches the point within two seconds.
+	// maxReplayBytes limits how much is replayed, so that Follow reaches the point within seconds. The log that exceeds
+	// the limit is the oldest one that is read.
 	maxReplayBytes = 64 << 20
 )
 
@@ -26,7 +29,7 @@ func (q *Quorum) Follow(ctx context.Context, sink hbasemodel.Sink) error {
 		if err := r.resolve(ctx, q.o.At); err != nil {
 			return err
 		}
-		q.set(func() { q.end, q.last, q.there = r.end, r.last, false })
+		q.set(func() { q.end, q.last, q.there, q.complete = r.end, r.last, false, time.Time{} })
 		since := r.end.Add(-LookBack)
 		if !q.o.Since.IsZero() && q.o.Since.Before(since) {
 			since = q.o.Since
@@ -56,13 +59,26 @@ func (q *Quorum) replaySince(
 	if err != nil {
 		return nil, err
 	}
-	if within := r.files.Within(r.last, maxReplayBytes); within > from {
-		r.skipped = firstFrom(r.files, max(from, r.files.Oldest()))
+	if within := r.files.Within(from, r.last, maxReplayBytes); within > from {
+		if r.skipped = firstFrom(r.files, max(from, r.files.Oldest())); r.skipped.Before(since) {
+			r.skipped = since
+		}
 		from = within
 	}
+	keptSince := slices.MinFunc([]time.Time{since, r.end.Add(-cmp.Or(q.o.KeepDepartures, record.KeepDepartures))},
+		time.Time.Compare)
+	left := r.departures(keptSince)
+	var failed error // with the previous tree
 	err = r.fromSnapshot(from, func(tree *datatree.Tree) error {
-		played = &replay{q: q, publisher: newPublisher(tree, q.o, sink), outages: outagesOf(r.runs), skipped: r.skipped}
-		return played.play(ctx, r)
+		played = &replay{
+			q: q, publisher: newPublisher(tree, q.o, sink), outages: outagesOf(r.runs), keptSince: keptSince,
+			skipped: r.skipped, partial: r.unexplained(failed, tree) || failed == nil && !r.skipped.IsZero(),
+		}
+		if played.left = left; len(r.runs) > 0 { // in ZooKeeper's files, only the logs tell of earlier departures
+			played.since = since
+		}
+		failed = played.play(ctx, r)
+		return failed
 	})
 	return played, err
 }
@@ -70,7 +86,6 @@ func (q *Quorum) replaySince(
 // play publishes the tree, and the changes from there up to files.last.
 func (r *replay) play(ctx context.Context, files *reading) error {
 	q, tree := r.q, r.tree
-	r.left = files.left
 	q.set(func() { q.tree, q.children = tree, nil })
 	r.sink.Reset()
 	if tree.Whole() {
@@ -81,9 +96,15 @@ func (r *replay) play(ctx context.Context, files *reading) error {
 		if !made.Before(files.end) { // the clock may have been ahead
 			made = files.firstBy(tree.Zxid)
 		}
-		r.begin(made)
+		if !made.Before(r.since) {
+			r.begin(made)
+		}
 	}
-	return files.apply(ctx, tree, r.apply)
+	err := files.apply(ctx, tree, r.apply)
+	if !r.begun && tree.Whole() { // nothing has changed since then
+		r.begin(r.since)
+	}
+	return err
 }
 
 // arrive moves on from the last change to the point in time.
@@ -100,16 +121,25 @@ type replay struct {
 	q       *Quorum
 	outages []hbasemodel.Outage // not published yet
 	skipped time.Time           // reading.skipped
-	begun   bool                // the tree was published
-	pace    pace
+	partial bool                // changes before the tree are left out
+	// The changes before since are applied without being published. Of their departures, those before keptSince are
+	// forgotten.
+	since, keptSince time.Time
+
+	begun bool // the tree was published
+	pace  pace
 }
 
 // begin publishes the tree.
 func (r *replay) begin(at time.Time) {
 	at = r.clamp(at)
-	r.q.set(func() { r.q.now = at })
+	r.q.set(func() {
+		if r.q.now = at; r.partial {
+			r.q.complete = at
+		}
+	})
 	r.publishAll()
-	r.publishLeft(at)
+	r.publishLeft(r.keptSince, at)
 	r.begun, r.pace = true, pace{began: at, end: r.q.end, readyAt: at, changed: at}
 	r.outages = slices.DeleteFunc(r.outages, func(o hbasemodel.Outage) bool {
 		return !o.Until.IsZero() && o.Until.Before(at)
@@ -168,6 +198,9 @@ func (r *replay) advance(until time.Time) {
 // apply applies a transaction, and publishes what it has changed.
 func (r *replay) apply(txn *datatree.Txn) {
 	at := time.UnixMilli(txn.Time)
+	if !r.begun && r.tree.Whole() && !at.Before(r.since) {
+		r.begin(r.since)
+	}
 	if r.begun && at.After(r.q.end) { // its clock was ahead; going to the end would skip the time of all that follows
 		at = r.q.Now()
 	}
@@ -184,7 +217,7 @@ func (r *replay) apply(txn *datatree.Txn) {
 		if r.publish(changes); len(changes) > 0 {
 			r.pace.changed = at
 		}
-	case r.tree.Whole():
+	case r.tree.Whole() && !at.Before(r.since):
 		r.begin(at)
 	}
 }

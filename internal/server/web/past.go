@@ -214,7 +214,22 @@ func historyOptions(dir string) dashboard.Options {
 			all, _ := past.Loads(dir, since) // leave out what cannot be read
 			return all
 		},
-		Oldest: func() time.Time { return past.Oldest(dir) },
+		Oldest: oldestIn(dir),
+	}
+}
+
+// oldestIn returns past.Oldest for dir. The longer the history is, the more files that lists, and the longer its result
+// is reused.
+func oldestIn(dir string) func() time.Time {
+	var mu sync.Mutex
+	var oldest, asked time.Time
+	return func() time.Time {
+		mu.Lock()
+		defer mu.Unlock()
+		if oldest.IsZero() || time.Since(asked) > min(asked.Sub(oldest)/1000, time.Minute) {
+			oldest, asked = past.Oldest(dir), time.Now()
+		}
+		return oldest
 	}
 }
 

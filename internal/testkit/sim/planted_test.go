@@ -210,7 +210,7 @@ var unsimulated = map[[2]string][]plant{
 	{"internal/zk/datadir", "TestPurge"}: {
 		{
 			"the history drops a snapshot as soon as there is a newer one", "internal/zk/datadir/purge.go",
-			"time.Since(all[0].until) > age", "true",
+			"all[0].endsBefore(oldest)", "!oldest.IsZero()",
 		},
 	},
 	{"shim", "TestHeldSyncKeepsItsPromise"}: {

@@ -3,9 +3,13 @@ package datadir
 import (
 	"cmp"
 	"errors"
+	"fmt"
+	"io/fs"
 	"maps"
 	"os"
+	"path/filepath"
 	"slices"
+	"sort"
 	"time"
 
 	"github.com/hquorum/hquorum/internal/zk/datatree"
@@ -75,7 +79,17 @@ func (a *Archive) ReadAfter(last znode.Zxid, each func(*datatree.Txn) bool) erro
 	if errors.Is(err, errStop) {
 		return nil
 	}
+	if gap, is := errors.AsType[*Gap](err); is && a.dividedAt(gap.Last) {
+		return fmt.Errorf("%w: a log was divided while it was read", fs.ErrNotExist)
+	}
 	return err
+}
+
+// dividedAt reports whether a log has appeared at zxid since the archive was opened. See Division.
+func (a *Archive) dividedAt(zxid znode.Zxid) bool {
+	path := filepath.Join(filepath.Dir(a.logs[0].path), fmt.Sprintf("%s%x", logPrefix, uint64(zxid)))
+	_, err := os.Stat(path)
+	return err == nil && !slices.ContainsFunc(a.logs, func(f file) bool { return f.zxid == zxid })
 }
 
 // Last returns the last transaction, or nil if there is none.
@@ -140,24 +154,21 @@ func firstOf(logs []file) (first *datatree.Txn, err error) {
 	return nil, nil
 }
 
-// Within returns the first zxid of the oldest log such that the logs from there to the one with last hold at
-// most size bytes. The log with last is always included, even if it is larger. Within returns 0 if no log has
-// to be left out.
-func (a *Archive) Within(last znode.Zxid, size int64) znode.Zxid {
-	first := znode.Zxid(0)
-	for _, f := range slices.Backward(a.logs) {
-		if f.zxid > last {
-			continue
+// Within returns the first zxid of the newest log such that the logs from there to the one with last hold more than
+// size bytes. It returns first if that log does not begin after first, or is the oldest one.
+func (a *Archive) Within(first, last znode.Zxid, size int64) znode.Zxid {
+	for i, f := range slices.Backward(a.logs) {
+		if f.zxid <= first || i == 0 {
+			break
 		}
-		if f.moment.IsZero() {
+		if f.zxid <= last && f.moment.IsZero() {
 			size -= dataSize(f.path)
 		}
-		if size < 0 && first != 0 {
-			return first
+		if size < 0 {
+			return f.zxid
 		}
-		first = f.zxid
 	}
-	return 0
+	return first
 }
 
 // HasSnapshot reports whether a snapshot was started right after the transaction zxid.
@@ -187,16 +198,34 @@ func (a *Archive) Tree(zxid znode.Zxid) (*datatree.Tree, error) {
 	return nil, damaged
 }
 
-// addClients adds the clients of the sessions to a snapshot's tree. hquorum stores them at the start of the log
-// that has the snapshot's zxid, in a transaction that is never applied.
+// addClients adds the clients of the sessions to a snapshot's tree. hquorum stores them in one of the first two entries
+// of the log that has the snapshot's zxid, which are never applied.
 func (a *Archive) addClients(t *datatree.Tree, snapshot znode.Zxid) {
 	i := slices.IndexFunc(a.logs, func(f file) bool { return f.zxid == snapshot })
 	if i < 0 {
 		return
 	}
-	if first, _ := firstOf(a.logs[i : i+1]); first != nil { // a later read of this log reports the error
-		maps.Copy(t.Clients, first.Clients)
+	entries := 0
+	_ = readLog(a.logs[i], func(txn *datatree.Txn, _ znode.Zxid) error { // a later read of this log reports the error
+		if entries++; entries > 2 || txn.Zxid > snapshot {
+			return errStop
+		}
+		maps.Copy(t.Clients, txn.Clients)
+		return nil
+	})
+}
+
+// logFrom returns the index of the first log that begins at or after zxid.
+func logFrom(logs []file, zxid znode.Zxid) int {
+	return sort.Search(len(logs), func(i int) bool { return logs[i].zxid >= zxid })
+}
+
+// timeOf returns from when on a snapshot and its logs show the tree. Copying the files does not change that time.
+func timeOf(logs []file, snapshot file) time.Time {
+	if first, _ := firstOf(logs[logFrom(logs, snapshot.zxid):]); first != nil {
+		return time.UnixMilli(first.Time)
 	}
+	return modTime(snapshot.path)
 }
 
 // logsFromStart reports whether the logs go back to the first transaction. ZooKeeper 3.4 starts without a snapshot.

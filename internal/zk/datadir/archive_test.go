@@ -32,7 +32,7 @@ func TestArchive(t *testing.T) {
 		}
 	}
 	for size, want := range map[int64]znode.Zxid{0: 13, 1 << 20: 0} {
-		if got := a.Within(14, size); got != want {
+		if got := a.Within(0, 14, size); got != want {
 			t.Errorf("within %d bytes: %d, want %d", size, got, want)
 		}
 	}

@@ -133,24 +133,37 @@ func filesDir(dir string) (string, error) {
 
 // list returns the files in dir whose names have the prefix kind, sorted by zxid.
 func list(dir, kind string) ([]file, error) {
-	entries, err := os.ReadDir(dir)
-	if err != nil && !errors.Is(err, fs.ErrNotExist) { // Write may not have created dir yet
+	in, err := os.Open(dir)
+	if errors.Is(err, fs.ErrNotExist) { // Write may not have created dir yet
+		return nil, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	defer in.Close()
+	names, err := in.Readdirnames(0) // a history of a year has thousands, for which os.ReadDir is slow
+	if err != nil {
 		return nil, err
 	}
 	var files []file
-	for _, e := range entries {
-		if zxid, ok := zxidOf(e.Name(), kind); ok {
-			files = append(files, file{path: filepath.Join(dir, e.Name()), zxid: zxid})
+	for _, name := range names {
+		if zxid, ok := zxidOf(name, kind); ok {
+			files = append(files, file{path: filepath.Join(dir, name), zxid: zxid})
 		}
 	}
-	slices.SortFunc(files, func(a, b file) int { return cmp.Compare(a.zxid, b.zxid) })
+	slices.SortFunc(files, func(a, b file) int {
+		return cmp.Or(cmp.Compare(a.zxid, b.zxid), cmp.Compare(a.path, b.path))
+	})
 	return files, nil
 }
 
 // zxidOf returns the zxid in a file's name, and whether the name consists of the prefix kind and a zxid.
 func zxidOf(name, kind string) (znode.Zxid, bool) {
 	digits, is := strings.CutPrefix(name, kind)
+	if !is {
+		return 0, false
+	}
 	digits, _, _ = strings.Cut(digits, ".") // drop the extension of a compressed file
 	zxid, err := strconv.ParseUint(digits, 16, 64)
-	return znode.Zxid(zxid), is && err == nil
+	return znode.Zxid(zxid), err == nil
 }

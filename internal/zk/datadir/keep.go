@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"hash/adler32"
 	"io"
+	"io/fs"
 	"os"
 	"path/filepath"
 
@@ -69,8 +70,29 @@ func (l *Log) Write(entry []byte) error {
 	return err
 }
 
+// Rewind deletes all entries but the first, and reports whether there is one. Call it before Write.
+func (l *Log) Rewind() (kept bool, err error) {
+	old := logFile{file: file{path: l.out.Name()}, in: l.out}
+	err = old.read(func(*datatree.Txn) error {
+		if old.count > 0 {
+			return errStop
+		}
+		return nil
+	})
+	if errors.Is(err, errStop) {
+		err = l.out.Truncate(old.at)
+	}
+	return old.count > 0, err
+}
+
 // Size returns the number of bytes that were passed to Write, plus their framing.
 func (l *Log) Size() int64 { return l.size }
+
+// Deleted reports whether the log's file is certainly gone.
+func (l *Log) Deleted() bool {
+	_, err := os.Stat(l.out.Name())
+	return errors.Is(err, fs.ErrNotExist)
+}
 
 // Flush makes the written transactions visible to readers.
 func (l *Log) Flush() error { return l.buffer.Flush() }

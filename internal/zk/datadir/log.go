@@ -14,9 +14,10 @@ import (
 )
 
 const (
-	logMagic    = 0x5a4b4c47 // ZKLG
-	endOfEntry  = 'B'
-	bufferBytes = 1 << 20
+	logMagic   = 0x5a4b4c47 // ZKLG
+	endOfEntry = 'B'
+	// bufferBytes is small, because a search by time reads only the first transaction of many logs.
+	bufferBytes = 64 << 10
 )
 
 // logFile is a log that may still grow.

@@ -230,7 +230,7 @@ func TestZerosAreNoData(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got := a.Within(39, int64(4*len(zeros))); got != 0 {
+	if got := a.Within(0, 39, int64(4*len(zeros))); got != 0 {
 		t.Errorf("within what three logs have: from %d on", got)
 	}
 }

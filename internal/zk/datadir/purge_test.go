@@ -29,6 +29,9 @@ func TestPurge(t *testing.T) {
 			path := filepath.Join(dir, versionDir, name)
 			write(t, path, make([]byte, 100))
 			made := time.Now().Add(-time.Duration('5'-name[len(name)-2]) * time.Hour)
+			if strings.HasPrefix(name, logPrefix) { // it was written until the next snapshot
+				made = made.Add(time.Hour)
+			}
 			if err := os.Chtimes(path, made, made); err != nil {
 				t.Fatal(err)
 			}

@@ -168,7 +168,8 @@ func (g *Gap) Unwrap() error { return datatree.ErrDamaged }
 func readAfter(all []file, last znode.Zxid, each func(*datatree.Txn) error) error {
 	var until int64
 	for i, f := range all {
-		if i+1 < len(all) && all[i+1].zxid <= last+1 {
+		// The log of a snapshot may have one transaction, whose zxid the next log only repeats.
+		if i+1 < len(all) && all[i+1].zxid <= last+1 && f.zxid != last {
 			continue // this log has nothing after last
 		}
 		err := readLog(f, func(txn *datatree.Txn, before znode.Zxid) error {
