@@ -36,10 +36,14 @@ func (h *Happening) Entry() Entry {
 		e.Text, note = english.Capital(h.New)+" ("+h.Name+"): "+h.Note, ""
 		e.Severity = doctor.Severity(h.New)
 	}
-	if h.unseen {
-		e.Text += " (last seen after " + duration.Text(h.Over.Sub(h.Time)) + ")"
-	} else if !h.Over.IsZero() {
-		e.Text += " (resolved after " + duration.Text(h.Over.Sub(h.Time)) + ")"
+	switch length := duration.Text(h.Over.Sub(h.Time)); {
+	case h.Over.IsZero():
+	case h.unseen:
+		e.Text += " (last seen after " + length + ")"
+	case h.Kind == hbasemodel.QuorumTrouble: // the counters say neither when it began nor how long it took
+		e.Text += " (at some point in the next " + length + ")"
+	default:
+		e.Text += " (resolved after " + length + ")"
 	}
 	if note != "" {
 		e.Details = append(e.Details, note)

@@ -45,7 +45,7 @@ func (f *Facts) troubleRows() (rows []Happening) {
 	for _, member := range slices.Sorted(maps.Keys(f.Loads)) {
 		open := -1 // the row of the current trouble
 		for _, l := range f.Loads[member] {
-			note := troubleOf(f.withoutRestarts(member, l))
+			note := troubleOf(f.unexplained(member, l))
 			if note != "" && member != "" {
 				note = "at " + member + ", " + note
 			}
@@ -62,13 +62,17 @@ func (f *Facts) troubleRows() (rows []Happening) {
 	return rows
 }
 
-// withoutRestarts removes what is normal when a member stops cleanly or starts: a new leader, and its own absence.
-func (f *Facts) withoutRestarts(member string, l hbasemodel.Load) hbasemodel.Load {
+// unexplained removes the elections that have rows of their own, and what is normal when a member stops cleanly or
+// starts: a new leader, and its own absence.
+func (f *Facts) unexplained(member string, l hbasemodel.Load) hbasemodel.Load {
 	for _, e := range f.Members {
 		during := within(e.Time, l.At.Add(-slack), l.At.Add(time.Minute+slack))
 		own := e.Member == member && (e.Stopped || e.Kind == hbasemodel.MemberUp)
 		if during && (own || e.Stopped) {
 			l.Leaders = 0
+		}
+		if during && e.Kind == hbasemodel.MemberLeads && l.Leaders > 0 {
+			l.Leaders--
 		}
 		if during && own {
 			l.Away = 0

@@ -51,3 +51,24 @@ func TestLoadsOfMembers(t *testing.T) {
 		}
 	}
 }
+
+func TestElectionIsOneRow(t *testing.T) {
+	for changes, want := range map[int64][]string{
+		1: nil,
+		3: {"The quorum had trouble (at some point in the next 60 s)", "at b, etcd changed its leader twice"},
+	} {
+		f := quietFacts(t)
+		f.Members = []hbasemodel.MemberEvent{
+			{Time: minute(1).Add(30 * time.Second), Kind: hbasemodel.MemberLeads, Member: "b", LastedMs: 21},
+		}
+		f.Loads = loaded{"b": {{At: minute(1), Leaders: changes}, {At: minute(2)}}}
+		story := Tell(f)
+		var got []string
+		for _, e := range story.Unusual {
+			got = append(append(got, e.Text), e.Details...)
+		}
+		if !slices.Equal(got, want) || len(story.Members) != 1 {
+			t.Errorf("%d new leaders: got %q and %+v; want %q and the election", changes, got, story.Members, want)
+		}
+	}
+}
