@@ -1,6 +1,7 @@
 package dns
 
 import (
+	"cmp"
 	"context"
 	"encoding/binary"
 	"io"
@@ -47,7 +48,11 @@ func (m *memory) serve(ctx context.Context, c net.Conn, server string) {
 	if query == nil {
 		return
 	}
-	if answer := m.answer(ctx, server, query); answer != nil {
+	answer := m.answer(ctx, server, query)
+	if !answer.found() {
+		answer = cmp.Or(thisMachine().answer(query), answer)
+	}
+	if answer != nil {
 		frame := binary.BigEndian.AppendUint16(nil, uint16(len(answer.packet)))
 		frame = binary.BigEndian.AppendUint16(frame, query.ID) // a remembered answer has another ID
 		_, _ = c.Write(append(frame, answer.packet[2:]...))    // the resolver may have given up
