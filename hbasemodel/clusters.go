@@ -37,6 +37,8 @@ type Cluster struct {
 	// Java says that HBase's own servers use this parent, or have used it. Each of them creates the znode splitWAL when
 	// it starts (ZKWatcher.createBaseZNodes), and Go programs do not.
 	Java bool `json:"java,omitempty" doc:"HBase's own servers use this parent, or have used it"`
+	// JavaSince is when the first of them did. It is zero if none has, or if ACLs hide that znode.
+	JavaSince time.Time `json:"javaSince,omitzero" doc:"when the first of HBase's own servers used this parent"`
 	// UpSince is when the master made running, zero if the cluster is down or ACLs hide that znode.
 	UpSince time.Time `json:"upSince,omitzero"`
 	// Ended is how HBase stopped running, if the model saw it: a ClusterDown, or a ClusterLost if its znodes were
@@ -124,7 +126,10 @@ func (c *cluster) view(o Observed) *Cluster {
 	if running != nil {
 		v.UpSince = running.origin.Ctime
 	}
-	v.ClientCopy, v.Java = c.isClientCopy(), c.nodes["splitWAL"] != nil
+	if first := c.nodes["splitWAL"]; first != nil {
+		v.Java, v.JavaSince = true, first.origin.Ctime
+	}
+	v.ClientCopy = c.isClientCopy()
 	v.Flavour, v.FlavourGuessed = c.flavour()
 	v.Access, v.AccessOrigins = c.access()
 	return v

@@ -19,7 +19,7 @@ func (l *Leaver) explain(by payload.ServerName) string {
 		return l.exit("it closed its session")
 	case CauseExpired:
 		if !l.Returned.IsZero() {
-			return "taken for crashed by mistake: its connection ended and its port refused new ones, " +
+			return "taken for crashed by mistake: its connection ended and its port accepted no new ones, " +
 				"but it came back " + duration.Text(max(l.Returned.Sub(l.Left), 0)) + " later"
 		}
 		if l.EndedBy == "--unreachable-timeout" {
@@ -30,7 +30,7 @@ func (l *Leaver) explain(by payload.ServerName) string {
 				duration.Text(l.Left.Sub(l.Heard)) + " of silence"
 		}
 		if l.Crashed {
-			return l.Words() + ": its connection ended and its port refuses new ones; noticed after " +
+			return l.Words() + ": its connection ended and its port accepts no new ones; noticed after " +
 				duration.Text(l.Left.Sub(l.Heard)) + ", the timeout is " + duration.Text(millis(l.TimeoutMs))
 		}
 		return l.machine() + l.silence()

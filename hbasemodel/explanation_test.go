@@ -58,7 +58,8 @@ func TestExplanations(t *testing.T) {
 		{
 			"crashed", aliveA,
 			Departure{Cause: CauseExpired, Crashed: true, TimeoutMs: 90_000, Heard: start.Add(-400 * time.Millisecond), Connection: ConnectionEnded},
-			"crashed: its connection ended and its port refuses new ones; noticed after 400 ms, the timeout is 90 s",
+			"crashed: its connection ended and its port accepts no new ones; noticed after 400 ms, " +
+				"the timeout is 90 s",
 		},
 		{"expired, the last word is not known", aliveA, Departure{Cause: CauseExpired, TimeoutMs: 10_000}, "silent for longer than its timeout of 10 s"},
 		{"expired, nothing told", aliveA, Departure{Cause: CauseExpired}, "silent for longer than its timeout"},

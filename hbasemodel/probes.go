@@ -120,6 +120,9 @@ type MasterProbe struct {
 	Ghosts   []payload.ServerName `json:"ghosts,omitempty"`
 	// Cleared are dead region servers that an operator has removed from the master's list (clear_deadservers).
 	Cleared []payload.ServerName `json:"cleared,omitempty"`
+	// RefusesAt is set if the master runs on hquorum's machine, where its name stands for loopback. It has the
+	// machine's other addresses, if its port refuses connections at all of them.
+	RefusesAt []string `json:"refusesAt,omitempty"`
 	// Version is HBase's version on the master, if it has reported it.
 	Version string `json:"version,omitempty"`
 	// Procedures is nil if the master has not listed them.

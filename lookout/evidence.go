@@ -22,7 +22,7 @@ func gather(c *doctor.Case) Verdict {
 	v.Expected = v.Up + len(v.Missing)
 	silent := condition.Troubles(s, c.Sessions)
 	maps.DeleteFunc(silent, func(_ string, t condition.Trouble) bool { return t.Answers() })
-	v.Text = describeServers(s, v, len(silent))
+	v.Text = describeServers(s, v, silent)
 	v.Unchecked, v.Headline = uncounted(c, silent), v.Text
 	if v.Unchecked != "" {
 		if s.Cluster.Up {
@@ -47,15 +47,24 @@ func gather(c *doctor.Case) Verdict {
 }
 
 // describeServers returns the verdict's Text.
-func describeServers(s *hbasemodel.Snapshot, v Verdict, silent int) string {
+func describeServers(s *hbasemodel.Snapshot, v Verdict, troubles map[string]condition.Trouble) string {
+	dead := 0
+	for _, t := range troubles {
+		if t == condition.Dead {
+			dead++
+		}
+	}
 	text := english.Count(v.Expected, "region server", "region servers") + " up"
-	if v.Up < v.Expected {
-		text = english.Number(v.Up) + " of " + text
+	if up := v.Up - dead; up < v.Expected {
+		text = english.Number(up) + " of " + text
 	}
 	if s.RegionServers.Keeping.Hidden {
 		text = "region servers unknown"
 	}
-	if silent > 0 {
+	if dead > 0 {
+		text += fmt.Sprintf(", %d %s", dead, condition.Dead)
+	}
+	if silent := len(troubles) - dead; silent > 0 {
 		text += fmt.Sprintf(", %d not answering", silent)
 	}
 	switch c, master := s.Cluster, s.Masters.Active; {
@@ -110,6 +119,8 @@ func uncounted(c *doctor.Case, silent map[string]condition.Trouble) string {
 func unconfirmed(s *hbasemodel.Snapshot, silent int, now time.Time) string {
 	if master := s.Masters.Active; master != nil && master.Readiness == nil {
 		return "the active master has not answered yet"
+	} else if master != nil && master.Readiness.State != hbasemodel.MasterReady {
+		return "the active master is not ready yet"
 	}
 	if silent > 0 {
 		return english.Count(silent, "region server does", "region servers do") + " not answer"

@@ -3,6 +3,7 @@ package lookout
 import (
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel"
@@ -100,11 +101,30 @@ func (f *facts) ask(ctx context.Context, l *Lookout) {
 		if err == nil && rows == nil {
 			rows = []*hbasemodel.Session{}
 		}
+		l.completeSuspects(ctx, rows)
 		l.model.Roles(rows)
 		return rows, err
 	})
 	f.watches.ask(ctx, now, every, l.o.Quorum.Watches)
 	f.traffic.ask(ctx, now, every, l.allTraffic)
+}
+
+// completeSuspects asks the other members about those of their sessions on which a finding depends: that of a silent
+// server, or all while a master listens only on loopback. Asking about all of them every second would cost too much.
+func (l *Lookout) completeSuspects(ctx context.Context, sessions []*hbasemodel.Session) {
+	if l.o.Census == nil {
+		return
+	}
+	loopback := slices.ContainsFunc(l.model.Clusters(), func(c *hbasemodel.Cluster) bool {
+		p, _ := l.model.Probes(c.Parent) // nil if the cluster has just gone
+		return p != nil && p.Master != nil && len(p.Master.RefusesAt) > 0
+	})
+	suspects := slices.DeleteFunc(slices.Clone(sessions), func(s *hbasemodel.Session) bool {
+		return s.Told() || !loopback && s.SilentSince.IsZero()
+	})
+	if len(suspects) > 0 {
+		l.o.Census.AddSessions(ctx, suspects) // those of a member that does not answer stay as they are
+	}
 }
 
 // add puts the answers into a case.

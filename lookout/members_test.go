@@ -59,6 +59,27 @@ func TestSessionsNameTheirMember(t *testing.T) {
 	}
 }
 
+// keeper is a Census whose other member keeps all sessions.
+type keeper struct{ twoMembers }
+
+func (keeper) AddSessions(_ context.Context, all []*hbasemodel.Session) []string {
+	for _, s := range all {
+		s.Heard = time.Unix(1, 0)
+	}
+	return nil
+}
+
+func TestDoctorAsksOnlyAboutSilentSessions(t *testing.T) {
+	q := quiet()
+	q.Meet(hbasemodel.Session{ID: 1, Shim: zk2ID})
+	q.Meet(hbasemodel.Session{ID: 2, Shim: zk2ID, SilentSince: time.Unix(1, 0)})
+	var f facts
+	f.ask(t.Context(), New(Options{Quorum: q, Census: keeper{}}))
+	if got := f.sessions.value; got[0].Told() || !got[1].Told() {
+		t.Errorf("the doctor got %+v and %+v; want the keeper's answer only for the second", got[0], got[1])
+	}
+}
+
 // loadFile is a Quorum that counts how often its loads are read.
 type loadFile struct {
 	hbasemodel.Quorum

@@ -359,6 +359,29 @@ func TestUnreachable(t *testing.T) {
 	})
 }
 
+// If all processes die, no crash is proved. They keep their sessions, and are reported as unreachable.
+func TestAllProcessesDie(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		all := &ports{}
+		s := open(t, crashConfig("a", all), mem.NewServer(mem.Options{}).Open("/x/", nil))
+		defer s.Close()
+		createRS(t, s)
+		one, other := startProcess(t, s, all, 1, accepts, time.Hour), startProcess(t, s, all, 2, accepts, time.Hour)
+		one.kill()
+		other.kill()
+		time.Sleep(15 * time.Second)
+		dead := 0
+		for _, x := range s.Sessions() {
+			if len(x.Unreachable) == 1 && !x.Connected && x.Unseen == "" {
+				dead++
+			}
+		}
+		if dead != 2 {
+			t.Errorf("got the sessions %+v; want two without a connection, whose ports are unreachable", s.Sessions())
+		}
+	})
+}
+
 // Sessions are extended by the time for which the store was unreachable, except the session of a process that
 // died in that time.
 func TestCrashWhileStoreIsAway(t *testing.T) {

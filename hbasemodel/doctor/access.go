@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/base/english"
@@ -55,8 +56,8 @@ func mismatches(x *examination) {
 	}
 	roots := map[string]*lost{}
 	for _, m := range x.Traffic.Misses {
-		root, name := m.Path[:max(strings.LastIndexByte(m.Path, '/'), 0)], m.Path[strings.LastIndexByte(m.Path, '/')+1:]
-		if root == "" || slices.Contains(x.Parents, root) || root == x.parent || !x.recent(m.Last, x.t.Recent) {
+		root, name := x.wrongParent(m)
+		if root == "" || !x.recent(m.Last, x.t.Recent) {
 			continue
 		}
 		l := roots[root]
@@ -91,6 +92,30 @@ func mismatches(x *examination) {
 		}
 		x.add(f)
 	}
+}
+
+// wrongParent splits the path that a client has missed. root is empty unless it is a parent without a cluster.
+func (x *examination) wrongParent(m hbasemodel.Miss) (root, name string) {
+	at := strings.LastIndexByte(m.Path, '/')
+	root, name = m.Path[:max(at, 0)], m.Path[at+1:]
+	if slices.Contains(x.Parents, root) || root == x.parent {
+		return "", name
+	}
+	return root, name
+}
+
+// strayServer returns a client that has looked for a master under a wrong parent, from about a time on, or nil. That is
+// all that the quorum sees of a region server with that parent.
+func (x *examination) strayServer(since time.Time) *hbasemodel.Miss {
+	if x.Traffic == nil {
+		return nil
+	}
+	for _, m := range x.Traffic.Misses {
+		if root, name := x.wrongParent(m); root != "" && name == "master" && since.Sub(m.Last) < x.t.Recent {
+			return &m
+		}
+	}
+	return nil
 }
 
 func mixedAccess(x *examination) {

@@ -17,13 +17,18 @@ const askMaster = "HBase may still be recovering by itself, so repair nothing ye
 // replaysWALs says why a dead server must be recovered, although assigning its regions would open them too.
 const replaysWALs = " That replays the server's WALs. Do not assign its regions by hand: they would lose those edits."
 
+// reusedIDs goes with a repair that makes the master start procedures on region servers.
+const reusedIDs = " If the master's data was removed, first restart each region server that has run since before " +
+	"that: it would ignore procedures whose IDs it has seen."
+
 // assignment returns the rules that check what the active master reports about itself, the servers and the regions.
 func assignment(t Thresholds) []Rule {
 	return []Rule{
 		{
 			ID: "A1", Name: "master-not-ready", Severity: Critical, outage: canCause,
 			When: figures("The active master is not ready. This is a warning at first, and critical after %v, or "+
-				"after %v if it waits for HDFS or for a dead server.", t.Starting, t.NotReady),
+				"after %v if it waits for HDFS or for a dead server. When all of HBase starts, the warning waits "+
+				"that long too, and for as long as the master makes progress.", t.Starting, t.NotReady),
 			Explanation: "A master becomes active first, and then initializes. Until it is ready, nobody can create " +
 				"or change tables, and regions may stay offline. Clients get \"Master is initializing\" or " +
 				"\"Server is not running yet\".",
@@ -141,11 +146,20 @@ func masterNotReady(x *examination) {
 			"look in the master's log."
 	case awaited >= 0 && x.Snapshot.MasterProcedures() != nil:
 		r := x.probes.Strays[awaited]
+		f.extent = 1 // the history keeps these words, and not vaguer ones that follow
 		f.summary += "still initializing"
 		f.detail = fmt.Sprintf(" It waits for %s (region %s), which is recorded on the "+
 			"dead server %s.", r.Table, r.Encoded, r.Server)
-		f.advice = "The master has no procedure for it. Check that its log says \"is NOT online\". Then " +
-			x.recoverForMaster(r.Server)
+		f.advice = "The master has no procedure for it. Check that its log says \"is NOT online\". "
+		switch {
+		case r.Table != metaTable:
+			f.advice += "Then " + x.recoverForMaster(r.Server)
+		case x.metaOfFormerRoot():
+			f.detail += " The cluster's id has changed since, so hbase.rootdir is empty or not the earlier one."
+			f.advice = fixRoot
+		default:
+			f.advice += checkRoot + x.recoverForMaster(r.Server)
+		}
 	default:
 		if m.At.Sub(active.Since) < x.t.Starting { // a large cluster may take this long
 			f.severity = Warning
@@ -164,6 +178,9 @@ func masterNotReady(x *examination) {
 			f.detail, f.advice = fmt.Sprintf("%s It is running %s.", f.detail, p), waitAdvice(p)
 		} else if f.hold == 0 && x.Snapshot.MasterProcedures() == nil { // HBase 2.2 tells nothing until it is ready
 			f.advice = x.adviceByLog()
+			if x.metaOfFormerRoot() {
+				f.advice = "If its log keeps saying \"is NOT online\", hbase.rootdir is empty or wrong. " + fixRoot
+			}
 		}
 	}
 	x.add(f)
@@ -171,8 +188,8 @@ func masterNotReady(x *examination) {
 
 // recoverForMaster advises the recovery of a dead server that keeps the master from becoming ready.
 func (x *examination) recoverForMaster(dead payload.ServerName) string {
-	return x.hbck2("-s scheduleRecoveries", dead.String()) + "." + replaysWALs + " The master looks again at " +
-		"growing intervals, so restart it if it has waited for long."
+	return x.hbck2("-s scheduleRecoveries", dead.String()) + "." + replaysWALs + reusedIDs +
+		" The master looks again at growing intervals, so restart it if it has waited for long."
 }
 
 // adviceByLog has the operator find out whether the master recovers the dead server of a region that it needs. It
@@ -255,7 +272,7 @@ func strayRegions(x *examination) {
 			count(len(regions), "region is", "regions are"), server, regionNames(regions, false))
 		if x.Snapshot.MasterProcedures() != nil { // members of 1.1.0 report strays without asking
 			f.advice = "The master has no procedure for this server, so " +
-				x.hbck2("scheduleRecoveries", server.String()) + "." + replaysWALs
+				x.hbck2("scheduleRecoveries", server.String()) + "." + replaysWALs + reusedIDs
 		}
 		x.add(f)
 	}

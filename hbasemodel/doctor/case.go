@@ -150,6 +150,8 @@ type finding struct {
 	merged bool
 	// summary is the first sentence, without its period. Each sentence of detail begins with a space.
 	summary, detail string
+	// together replaces the rule's, if all its findings have the same.
+	together string
 	// since is when it began, the zero time for when it is first seen.
 	since time.Time
 	// severity and hold are the rule's if they are zero.

@@ -25,6 +25,7 @@ var links = []link{
 	{"R12", []string{"R13"}, coversAllDown},
 	{"R5", []string{"R13"}, func(x *examination, _, _ Anomaly) bool { return len(x.together(x.down)) == len(x.down) }},
 	{"R13", []string{"R8"}, nil},
+	{"C4", []string{"R8"}, func(x *examination, _, _ Anomaly) bool { return x.shutOut() != "" }},
 	{"R8", []string{"A1", "A2", "A3", "A4", "A5", "A7", "T1", "T2", "T3", "T4", "S1", "S2", "P1"}, nil},
 	{"R13", []string{"A5", "A7", "T1", "T2"}, followsAbort},
 	{"M2", []string{"A2", "A3", "A4", "A5", "A7", "T1", "T2", "T3", "T4", "S1", "P1"}, nil},
@@ -34,6 +35,9 @@ var links = []link{
 	}},
 	{"A1", []string{"A5", "T1", "T2"}, func(_ *examination, cause, effect Anomaly) bool {
 		return !cause.Early || effect.Early
+	}},
+	{"A1", []string{"T5"}, func(x *examination, _, _ Anomaly) bool {
+		return len(x.servers) > 0 && x.metaOfFormerRoot()
 	}},
 	{"R11", []string{"C1", "C2"}, sameServers},
 	{"R6", []string{"C1", "C2"}, sameServers},
@@ -83,8 +87,10 @@ func coversAllDown(x *examination, cause, _ Anomaly) bool {
 
 // rootCause follows the links from one of the anomalies to their end. It returns effect if nothing explains that.
 func (x *examination) rootCause(all []Anomaly, effect *Anomaly) *Anomaly {
-	// After a deletion, the advice of any other rule could start a master too early.
-	if i := slices.IndexFunc(all, x.needsRestore); i >= 0 {
+	// After a deletion, the advice of any other rule could start a master too early. One that follows a shutdown does
+	// not explain why the next start fails.
+	startsOver := (effect.Rule == "M2" || effect.Rule == "A1") && !x.Snapshot.Cluster.Unplanned
+	if i := slices.IndexFunc(all, x.needsRestore); i >= 0 && !startsOver {
 		return &all[i]
 	}
 	for _, l := range links {

@@ -1,9 +1,12 @@
 package doctor
 
-import (
-	"cmp"
+import "cmp"
 
-	"github.com/hquorum/hquorum/hbasemodel"
+// The advice after a shutdown. startOrSearch is for one that nobody has watched, so that a start may have failed since.
+const (
+	startHBase = "To start HBase again, wait until the region servers have stopped. Then stop any master that " +
+		"still runs, and run `start-hbase.sh`."
+	startOrSearch = startHBase + " Has a master been started since, and exited? " + fixStart
 )
 
 // The advice after a deletion begins with stopMasters.
@@ -33,7 +36,8 @@ func clusterDeleted(x *examination) {
 
 func shutDown(x *examination) {
 	c, active := x.Snapshot.Cluster, x.Snapshot.Masters.Active
-	ready := active != nil && active.Readiness != nil && active.Readiness.State == hbasemodel.MasterReady
+	ready := active != nil && wasReady(active.Readiness)
+	_, failed := x.failedStart()
 	switch {
 	case c.Up, !c.HasHBase(), c.ClientCopy:
 	case c.Unplanned:
@@ -43,10 +47,11 @@ func shutDown(x *examination) {
 			f.detail, f.advice = f.detail+" Other znodes were deleted with it.", x.restoreAdvice()
 		}
 		x.add(f)
+	case failed: // M2 has the advice
 	case c.Ended != nil:
 		x.add(finding{subject: x.path("running"), since: c.Ended.Time, summary: "HBase was shut down"})
 	case len(x.masters) == 0, ready: // otherwise it may be starting
-		x.add(finding{subject: x.path("running"), summary: "HBase was shut down"})
+		x.add(finding{subject: x.path("running"), summary: "HBase was shut down", advice: startOrSearch})
 	}
 }
 

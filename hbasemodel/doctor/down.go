@@ -2,6 +2,7 @@ package doctor
 
 import (
 	"slices"
+	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/base/english"
@@ -62,7 +63,7 @@ func lastMaster(x *examination) {
 	restarted := slices.ContainsFunc(x.Snapshot.Departures.Rows, func(l *hbasemodel.Leaver) bool {
 		return l.Server.SameAddress(active.Server)
 	})
-	if len(down) == 0 || !restarted && active.Server.StartTime().After(down[0].Left) { // a newcomer has replaced it
+	if len(down) == 0 || !restarted && active.Server.StartTime().After(earliestDeath(down[0])) { // it is a replacement
 		return
 	}
 	l := down[0]
@@ -72,6 +73,18 @@ func lastMaster(x *examination) {
 		f.severity = Info
 	}
 	x.add(f)
+}
+
+// earliestDeath returns from when on a server may have been dead. Its session can outlive it by minutes.
+func earliestDeath(l *hbasemodel.Leaver) time.Time {
+	const restart = time.Minute // a quorum that restarts counts each timeout anew, and may start after the new master
+	switch {
+	case l.Cause != hbasemodel.CauseExpired && l.Cause != hbasemodel.CauseShimDied:
+		return l.Left
+	case l.Cause == hbasemodel.CauseExpired && !l.Heard.IsZero():
+		return l.Heard
+	}
+	return later(l.Left.Add(-millis(l.TimeoutMs)-restart), l.Since)
 }
 
 // wayOut completes the advice for a cluster without any server, if the quorum has other clusters.

@@ -197,7 +197,7 @@ func (e *Examiner) apply(r Rule, x *examination) (found, pending []Anomaly) {
 		switch {
 		case s.held:
 			found = append(found, a)
-		case s.early != "":
+		case s.early != "" && !x.comingUp():
 			a.Severity, a.Early = s.early, true
 			found = append(found, a)
 		default:

@@ -23,10 +23,10 @@ func (x *examination) fold(r Rule, all []Anomaly, folded bool) []Anomaly {
 	slices.SortFunc(all, func(a, b Anomaly) int {
 		return cmp.Or(worst(a, b), a.Since.Compare(b.Since), cmp.Compare(a.Subject, b.Subject))
 	})
-	switch { // the first one may become the headline
+	switch together := x.togetherOf(r); { // the first one may become the headline
 	case len(all) < 2:
-	case r.look.together != "":
-		all[0].Summary = english.Number(len(all)) + " servers " + r.look.together
+	case together != "":
+		all[0].Summary = english.Number(len(all)) + " servers " + together
 	default:
 		all[0].Summary += " (one of " + english.Number(len(all)) + " such cases)"
 	}
@@ -52,6 +52,15 @@ func (x *examination) fold(r Rule, all []Anomaly, folded bool) []Anomaly {
 		one.Message += " In all, there are " + count(len(all), "such case.", "such cases.")
 	}
 	return []Anomaly{one}
+}
+
+// togetherOf returns the words for all findings of the rule at work.
+func (x *examination) togetherOf(r Rule) string {
+	differs := func(f finding) bool { return f.together != x.found[0].together }
+	if len(x.found) == 0 || slices.ContainsFunc(x.found, differs) {
+		return r.look.together
+	}
+	return cmp.Or(x.found[0].together, r.look.together)
 }
 
 // describe counts some live servers, and says what sets them apart from the other region servers.

@@ -26,9 +26,11 @@ func masters(t Thresholds) []Rule {
 		{
 			ID: "M2", Name: "no-master", Severity: Critical, For: t.NoMaster, outage: canCause,
 			When: figures("HBase was not shut down, and no master is active. If it may have been stopped, and a "+
-				"backup is waiting, this is a warning for the first %v.", t.NoMaster),
-			Explanation: "The cluster is up, because the znode `running` exists, but no master is active. Clients can still read and write, but nothing repairs the cluster: " +
-				"regions of crashed servers stay offline, and nobody can create or change tables.",
+				"backup is waiting, this is a warning for the first %v. Or a master has left before it had "+
+				"started HBase.", t.NoMaster),
+			Explanation: "Without an active master, HBase cannot start, regions of crashed servers stay offline, and " +
+				"nobody can create or change tables. Clients can still use the regions that are open. A failed " +
+				"start is reported until a master is active, and for 24 hours at most.",
 			Advice: "Start a master: `hbase-daemon.sh start master`. If backup masters wait and none takes over, look for a stale lock (`hquorum znode $PARENT/master`), " +
 				"and in the logs of the backup masters.",
 			look: &look{check: noMaster},
@@ -155,6 +157,9 @@ func from(address string) string {
 }
 
 func noMaster(x *examination) {
+	if f, failed := x.failedStart(); failed {
+		x.add(f)
+	}
 	m := x.Snapshot.Masters
 	if !x.Snapshot.Cluster.Up || m.Active != nil {
 		return
@@ -178,6 +183,10 @@ func noMaster(x *examination) {
 		}
 		f.since = later(last.Until, x.Snapshot.Cluster.UpSince)
 		f.detail += departed(left)
+		if x.gaveUp(last) {
+			f.detail += " It was active for only " + duration.Text(last.Until.Sub(last.Since)) + "."
+			f.advice = fixStart
+		}
 	}
 	x.add(f)
 }

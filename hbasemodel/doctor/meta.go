@@ -2,7 +2,6 @@ package doctor
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
@@ -52,10 +51,11 @@ func metaAndTables(t Thresholds) []Rule {
 		},
 		{
 			ID: "T5", Name: "cluster-id-changed", Severity: Critical, outage: canCause,
-			When: figures("The cluster's id changed in the last %v.", t.IDChanged),
+			When: figures("The cluster's id changed in the last %v, and has not changed back.", t.IDChanged),
 			Explanation: "The cluster under this parent has another id than before. Either a cluster with other data has replaced it, or two clusters share the parent. Clients " +
 				"and peers still use the old id, and the masters of two clusters would fight for one lock.",
-			Advice: "If you have just installed HBase here again, all is well. If not, compare `hdfs dfs -cat " +
+			Advice: "If the master does not become ready, hbase.rootdir is empty or wrong: follow A1. If a new " +
+				"installation works, there is nothing to do. If two clusters run, compare `hdfs dfs -cat " +
 				"ROOTDIR/hbase.id` of both clusters, and stop the one that came later. Leave the earlier one's " +
 				"zookeeper.znode.parent alone: under a new parent it would start without its znodes, as after T6." +
 				endsAfter(t.IDChanged),
@@ -76,9 +76,8 @@ func metaAndTables(t Thresholds) []Rule {
 				"critical.",
 			Explanation: "The master deletes the znode `running` when it is told to shut the cluster down, and the " +
 				"region servers stop when it is gone. Only a master that starts creates it again.",
-			Advice: "To start HBase again, wait until the region servers have stopped. Then stop any master that " +
-				"still runs, and run `start-hbase.sh`.",
-			look: &look{check: shutDown},
+			Advice: startHBase,
+			look:   &look{check: shutDown},
 		},
 		{
 			ID: "D1", Name: "draining-dead-server", Severity: Info, For: t.DrainingDead, outage: cannotCause,
@@ -194,17 +193,6 @@ func turningTables(x *examination) {
 				". Then ask the doctor again, because some regions may be closed."
 		}
 		x.add(f)
-	}
-}
-
-func idChanged(x *examination) {
-	for _, e := range slices.Backward(x.Events) {
-		if e.Kind == hbasemodel.ClusterIDChanged && x.recent(e.Time, x.t.IDChanged) && !x.Snapshot.Cluster.Deleted() {
-			x.add(finding{
-				subject: x.path("hbaseid"), since: e.Time, znodes: []string{x.path("hbaseid")},
-				summary: fmt.Sprintf("The id of the cluster was %s and is now %s", e.Old, e.New),
-			})
-		}
 	}
 }
 

@@ -29,7 +29,8 @@ func reachability(Thresholds) []Rule {
 			When: "A server's RPC port refuses hquorum's connection, or does not respond.",
 			Explanation: "Clients connect to the host and port under which a server has registered. hquorum cannot " +
 				"connect there, so clients probably cannot either.",
-			Advice: "Check that the process runs and where it listens (`ss -ltnp`), and check the firewalls. To " +
+			Advice: "Check that the process runs and where it listens (`ss -ltnp`), and check the firewalls. If it " +
+				"listens on 127.0.1.1, give its machine's name the real address in /etc/hosts there. To " +
 				"listen on all addresses, set hbase.regionserver.ipc.address and hbase.master.ipc.address to 0.0.0.0.",
 			look: &look{needs: probes, repaired: true, check: closedPorts, together: "accept no connection"},
 		},
@@ -44,11 +45,12 @@ func reachability(Thresholds) []Rule {
 		},
 		{
 			ID: "C4", Name: "registered-as-localhost", Severity: Warning, outage: canCause,
-			When: "A server has registered under a loopback name, and the cluster spans several machines.",
-			Explanation: "A server has registered under a loopback address. Clients and servers on other machines " +
-				"look for it on their own machine, and get \"connection refused\".",
-			Advice: "In the server's /etc/hosts, remove its host name from the lines for 127.0.0.1 and 127.0.1.1, " +
-				"and restart it. Or set " + setHostname,
+			When: "A server has registered under a loopback name, and the cluster spans several machines. Or the " +
+				"master listens only on loopback, and other machines use the quorum.",
+			Explanation: "A server registers under its machine's name, and listens at the address of that name. If " +
+				"either stands for loopback, clients and servers on other machines get \"connection refused\".",
+			Advice: "In /etc/hosts on each machine of HBase, move the machine's name from the lines for 127.0.0.1 " +
+				"and 127.0.1.1 to one with its real address, and restart its servers. Or set " + setHostname,
 			look: &look{repaired: true, check: localhosts},
 		},
 		{
@@ -159,6 +161,15 @@ func localhosts(x *examination) {
 	if !x.Snapshot.Cluster.HasHBase() {
 		return
 	}
+	if client := x.shutOut(); client != "" {
+		m := x.probes.Master
+		title, znode := x.title(m.Server)
+		x.add(finding{
+			subject: m.Server.String(), znodes: []string{znode},
+			summary: title + " listens only on loopback, so other machines cannot reach it",
+			detail:  fmt.Sprintf(" Its port is closed at %s, and %s uses the quorum.", some(m.RefusesAt), client),
+		})
+	}
 	for _, s := range x.listed() {
 		if isLoopback(s.Host) && x.spansMachines() {
 			title, znode := x.title(s)
@@ -170,13 +181,33 @@ func localhosts(x *examination) {
 	}
 }
 
+// shutOut returns the address of another machine with a session, if the active master listens only on loopback.
+func (x *examination) shutOut() string {
+	m, active := x.probes.Master, x.Snapshot.Masters.Active
+	if m == nil || len(m.RefusesAt) == 0 || active == nil || active.Epoch != m.Epoch {
+		return ""
+	}
+	for _, s := range x.Sessions { // a region server that waits has no role yet, but it has watches
+		if host := hostOf(s.Address); s.Watches > 0 && overNetwork(s) && !slices.Contains(m.RefusesAt, host) {
+			return host
+		}
+	}
+	return ""
+}
+
+// overNetwork reports whether a session comes neither from loopback nor from the quorum's own process.
+func overNetwork(s *hbasemodel.Session) bool {
+	ip, err := netip.ParseAddr(hostOf(s.Address))
+	return err == nil && !ip.Unmap().IsLoopback()
+}
+
 // spansMachines reports whether the cluster is meant for more than one machine, because a server has another name or
 // connects over the network.
 func (x *examination) spansMachines() bool {
 	if x.spans == nil {
 		spans := slices.ContainsFunc(x.listed(), func(s payload.ServerName) bool { return !isLoopback(s.Host) }) ||
 			slices.ContainsFunc(x.Sessions, func(s *hbasemodel.Session) bool {
-				return s.Cluster == x.parent && len(s.Servers) > 0 && s.Address != "" && !isLoopback(hostOf(s.Address))
+				return s.Cluster == x.parent && len(s.Servers) > 0 && overNetwork(s)
 			})
 		x.spans = &spans
 	}

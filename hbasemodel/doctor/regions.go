@@ -172,5 +172,6 @@ func (x *examination) regionAdvice(g hbasemodel.RegionGroup) string {
 	}
 	return "The master has no procedure for this table. Check that nobody has closed the regions on purpose, that " +
 		"no region server's web UI lists them, and that HBase's folder WALs has none of a dead server. Then " +
-		x.hbck2("assigns", g.Names...) + ". If the master refuses, its log says why. Do not override that."
+		x.hbck2("assigns", g.Names...) + ". If the master refuses, its log says why. Do not override that." +
+		reusedIDs
 }

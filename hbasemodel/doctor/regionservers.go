@@ -73,9 +73,11 @@ func regionServers(t Thresholds) []Rule {
 		{
 			ID: "R6", Name: "session-near-expiry", Severity: Warning, outage: canCause,
 			When: figures("A server has been silent for %v of its session timeout. A shorter silence is a notice at "+
-				"most.", t.NearExpiry),
-			Explanation: "HBase's client pings the quorum after a third of the session's timeout. If it has been silent for two thirds, it is paused, usually by garbage " +
-				"collection, or cut off. When the session expires, the master considers the server dead, and the server aborts.",
+				"most. It is critical at once if the server has lost its connection, and its port accepts none.",
+				t.NearExpiry),
+			Explanation: "HBase's client pings the quorum after a third of the session's timeout. A server that " +
+				"does not is dead, paused or cut off. HBase replaces it only when its session has ended, and a " +
+				"server that still runs then aborts.",
 			Advice: "Look at the process (`jstat -gcutil PID 1000`), the machine's swap, and its network. If " +
 				"it does not recover, kill the process. If such pauses are normal, raise zookeeper.session.timeout.",
 			look: &look{needs: sessions, urgent: true, check: nearExpiry, together: "are silent"},
@@ -92,12 +94,11 @@ func regionServers(t Thresholds) []Rule {
 		},
 		{
 			ID: "R8", Name: "no-region-servers", Severity: Critical, For: t.NoServers, outage: canCause,
-			When: figures("HBase was not shut down, and has no region server. For the first %v, this is a warning.",
-				t.NoServers),
+			When: figures("HBase was not shut down, and has no region server. For the first %v, this is a warning, "+
+				"or nothing if HBase is starting.", t.NoServers),
 			Explanation: "The cluster is up, because the znode `running` exists, but it has no region server. Clients cannot read or write anything.",
-			Advice: "Start the region servers: `start-hbase.sh` or `hbase-daemon.sh start regionserver`. If they run, their logs say what they wait for: $PARENT/master, " +
-				"$PARENT/running, or another zookeeper.znode.parent.",
-			look: &look{check: noServers},
+			Advice:      findServers,
+			look:        &look{check: noServers},
 		},
 		{
 			ID: "R9", Name: "crash-unseen", Severity: Info, outage: cannotCause,
@@ -237,45 +238,6 @@ func serverUnseen(x *examination) {
 	}
 }
 
-func nearExpiry(x *examination) {
-	heard := false
-	for _, s := range x.Sessions {
-		heard = heard || !s.Heard.IsZero()
-		last := cmp.Or(s.Heard, s.SilentSince)
-		if s.Cluster != x.parent || last.IsZero() || s.Role == hbasemodel.RoleTool || s.Role == hbasemodel.RoleClient {
-			continue
-		}
-		silent, timeout := x.Asked.Sub(last), millis(s.TimeoutMs)
-		near := float64(silent) > x.t.NearExpiry*float64(timeout)
-		if timeout == 0 || !near && s.SilentSince.IsZero() {
-			continue
-		}
-		if !s.MachineLost.IsZero() || !s.Connected && x.replaced(s.Servers) {
-			continue
-		}
-		f := finding{subject: s.ID.String(), since: last, znodes: few(s.Ephemerals)}
-		if !near {
-			f.severity = Info
-		}
-		who := "A " + string(s.Role)
-		if len(s.Servers) > 0 {
-			f.subject, who = s.Servers[0], short(s.Servers[0])
-		}
-		if s.Paused {
-			who += " is paused: its machine answers, but the process"
-		}
-		f.summary = fmt.Sprintf("%s has been silent for %s, and its session timeout is %s",
-			who, duration.Text(silent), duration.Text(timeout))
-		if s.Told() && !s.Connected {
-			f.detail += " It has no connection."
-		}
-		x.add(f)
-	}
-	if !heard && len(x.Sessions) > 0 && x.Traffic == nil { // a running member also knows who is silent at the others
-		x.skip("", "the quorum does not report when it last heard from its clients")
-	}
-}
-
 func shortTimeouts(x *examination) {
 	byTimeout := map[int64][]string{}
 	for _, s := range x.Sessions {
@@ -305,7 +267,8 @@ func unseenCrashes(x *examination) {
 		}
 		f := finding{subject: s.Servers[0]}
 		switch {
-		case s.Paused, !s.MachineLost.IsZero(): // that explains why its port does not answer
+		case s.Paused, !s.MachineLost.IsZero(), !s.Connected && (s.Told() || !s.SilentSince.IsZero()):
+			// That explains why its port does not answer.
 			continue
 		case s.Unseen != "":
 			f.summary = fmt.Sprintf("A crash of %s would not be noticed: %s", short(s.Servers[0]), s.Unseen)
@@ -328,20 +291,5 @@ func wrongVerdicts(x *examination) {
 				detail:  " Crash detection is paused.", about: []string{m.Server, hostOf(m.Server)},
 			})
 		}
-	}
-}
-
-func noServers(x *examination) {
-	if x.Snapshot.Cluster.Up && len(x.Snapshot.RegionServers.Rows) == 0 {
-		f := finding{subject: x.path("rs"), early: Warning, znodes: []string{x.path("rs"), x.path("running")}}
-		f.summary = "HBase was not shut down, but no region server is running"
-		for _, d := range x.Snapshot.Departures.Rows { // the newest first
-			if d.Role == hbasemodel.RoleRegionServer {
-				f.since = later(d.Left, x.Snapshot.Cluster.UpSince)
-				f.detail += departed(d)
-				break
-			}
-		}
-		x.add(f)
 	}
 }

@@ -52,7 +52,7 @@ func (x *examination) awaitsRecovery() bool {
 }
 
 // stoppingRules may advise stopping a region server.
-var stoppingRules = []string{"R6", "R11", "A4", "A5", "C1", "C4", "P1"}
+var stoppingRules = []string{"R6", "R11", "A1", "A3", "A4", "A5", "C1", "C4", "P1"}
 
 // warnOfClaims keeps a reader who begins at the top from stopping a server whose queue nobody could claim.
 func warnOfClaims(all []Anomaly) {

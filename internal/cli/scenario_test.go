@@ -53,6 +53,8 @@ func play(t *testing.T, file string, cleared map[string]bool) {
 		for line := range strings.Lines(d.Input) {
 			if options, fresh := strings.CutPrefix(line, "three servers"); fresh {
 				s, before = newStage(t, strings.Fields(strings.TrimPrefix(options, ", silence"))), nil
+			} else if strings.TrimSpace(line) == "no hbase" {
+				s, before = stageAfter(t, nil, nil), nil
 			} else {
 				s.step(strings.TrimSpace(line))
 			}

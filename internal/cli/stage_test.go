@@ -84,17 +84,23 @@ func (*census) Loads(context.Context, time.Time) (map[string][]hbasemodel.Load, 
 	return nil, nil
 }
 
+// threeServers are the steps that start a healthy HBase.
+var threeServers = []string{
+	"cluster-id a", "cluster up", "create splitWAL", "start m1 m2 rs1 rs2 rs3", "elect m1", "meta rs1 OPEN",
+	"table orders ENABLED",
+}
+
 // newStage returns a healthy HBase that has run for two hours.
-func newStage(t *testing.T, silence []string) *stage {
+func newStage(t *testing.T, silence []string) *stage { return stageAfter(t, threeServers, silence) }
+
+// stageAfter returns a quorum on which some steps were taken two hours ago.
+func stageAfter(t *testing.T, steps, silence []string) *stage {
 	s := &stage{t: t, servers: map[string]*process{}, metrics: prometheus.NewRegistry()}
 	s.skipped.Store(int64(time.Until(noon.Add(-2 * time.Hour))))
 	s.Quorum = sourcetest.NewQuorum(s.now)
 	s.must(doctor.CheckSilence(silence))
 	s.loadAlerts()
-	for _, line := range []string{
-		"members", "cluster-id a", "cluster up", "create splitWAL", "start m1 m2 rs1 rs2 rs3", "elect m1",
-		"meta rs1 OPEN", "table orders ENABLED",
-	} {
+	for _, line := range append([]string{"members"}, steps...) {
 		s.step(line)
 	}
 	s.l = lookout.New(lookout.Options{Quorum: s, Census: &s.census, Now: s.now, Silence: silence})
@@ -223,7 +229,7 @@ func (s *stage) changeServers(verb, rest string) bool {
 		case "session":
 			s.connect(p, text)
 		default:
-			d.Heard, d.TimeoutMs = s.now(), p.session.TimeoutMs
+			d.Heard, d.TimeoutMs = cmp.Or(p.session.SilentSince, s.now()), p.session.TimeoutMs
 			d.Address = p.session.Address
 			if text != "" {
 				d.Exit, d.AbortReason = hbasemodel.ExitAborted, text

@@ -20,6 +20,7 @@ const (
 	Hung        Trouble = "writes hang"
 	Silent      Trouble = "does not answer"
 	Paused      Trouble = "paused"
+	Dead        Trouble = "probably dead"
 	Unreachable Trouble = "machine unreachable"
 )
 
@@ -43,6 +44,8 @@ func Troubles(s *hbasemodel.Snapshot, sessions []*hbasemodel.Session) map[string
 		switch {
 		case !session.MachineLost.IsZero():
 			heard[session.ID] = Unreachable
+		case SeemsDead(s, session):
+			heard[session.ID] = Dead
 		case session.Paused:
 			heard[session.ID] = Paused
 		}
@@ -54,6 +57,19 @@ func Troubles(s *hbasemodel.Snapshot, sessions []*hbasemodel.Session) map[string
 		}
 	}
 	return all
+}
+
+// SeemsDead reports whether a server has lost its connection to the quorum, and its port has accepted none since. A
+// paused process would still accept them. That is no proof, so the session stays until it expires.
+func SeemsDead(s *hbasemodel.Snapshot, session *hbasemodel.Session) bool {
+	if session.Connected || !session.Told() || !session.MachineLost.IsZero() || len(session.Servers) == 0 {
+		return false
+	}
+	closed := func(f hbasemodel.ProbeFailure) bool {
+		return f.Kind == hbasemodel.FailureUnreachable && f.Since.After(session.Heard) &&
+			slices.Contains(session.Servers, f.Server.String())
+	}
+	return len(session.Unreachable) > 0 || s.Probes != nil && slices.ContainsFunc(s.Probes.Failures, closed)
 }
 
 // Meta returns the location of hbase:meta itself, not of a replica, or nil if that is not known.

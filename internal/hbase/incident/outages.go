@@ -156,6 +156,10 @@ func (o *outage) surrounds(e event) bool {
 		return false
 	}
 	end := earlier(o.until.Add(slack), o.spread.Add(maxEffectDelay))
+	masterless := func(own event) bool { return own.rule() == "M2" }
+	if e.belongsToStart() && within(e.from, o.from.Add(-slack), o.from) && slices.ContainsFunc(o.events, masterless) {
+		return true // that start has failed
+	}
 	if e.recovery() {
 		return (within(e.from, o.from, end) || o.endsWith(e)) && o.concerns(e)
 	}

@@ -61,6 +61,7 @@ func (p *Prober) masterVisit(c *cluster, t *target) visit {
 			return nil, err
 		}
 		took := time.Since(m.At)
+		m.RefusesAt = i.refusesAt(ctx)
 		status := i.status(ctx, m)
 		if status != nil {
 			m.Version, m.Procedures = status.Version, i.procedures(ctx)

@@ -83,6 +83,7 @@ type Quorum struct {
 type Prober struct {
 	o        Options
 	clusters map[string]*cluster // by parent
+	own      func() []netip.Addr // ownAddresses, unless a test replaces it
 
 	// These are set while Run or Once runs.
 	pace
@@ -104,7 +105,7 @@ func New(o Options) *Prober {
 		o.RPC.Dial = new(net.Dialer).DialContext
 	}
 	return &Prober{
-		o: o, clusters: map[string]*cluster{}, results: make(chan func()),
+		o: o, own: ownAddresses, clusters: map[string]*cluster{}, results: make(chan func()),
 		masters: make(chan struct{}, maxMasterVisits), servers: make(chan struct{}, maxServerVisits),
 	}
 }
@@ -228,12 +229,12 @@ func (p *Prober) Once(ctx context.Context, timeout time.Duration, wanted Wanted)
 	p.publish()
 }
 
-// findClusters updates the Prober's clusters from the Model. It skips those without an HBase, which have no servers to
-// call.
+// findClusters updates the Prober's clusters from the Model. It skips those that no server of HBase has used, which
+// have none to call.
 func (p *Prober) findClusters() {
 	var parents []string
 	for _, found := range p.o.Model.Clusters() {
-		if found.HasHBase() && (p.o.Parent == "" || p.o.Parent == found.Parent) {
+		if (found.HasHBase() || found.Java) && (p.o.Parent == "" || p.o.Parent == found.Parent) {
 			parents = append(parents, found.Parent)
 		}
 	}

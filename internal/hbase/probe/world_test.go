@@ -364,8 +364,11 @@ func (w *world) showCounters(c net.Conn, host string) {
 	_, _ = io.Copy(io.Discard, c) // until the client closes
 }
 
+// ownAddress is that of hquorum's machine.
+var ownAddress = netip.MustParseAddr("198.19.0.1")
+
 func (w *world) prober(member int) *Prober {
-	return New(Options{
+	p := New(Options{
 		Model: w.models[member], RPC: hbaserpc.Options{Dial: w.dial, User: "test"}, Counters: !w.uncounted,
 		Resolve: func(_ context.Context, host string) ([]netip.Addr, error) {
 			w.Lock()
@@ -376,6 +379,8 @@ func (w *world) prober(member int) *Prober {
 			return nil, &net.DNSError{IsNotFound: true}
 		},
 	})
+	p.own = func() []netip.Addr { return []netip.Addr{ownAddress} }
+	return p
 }
 
 // run starts a member's Prober, and returns a function that stops that member.

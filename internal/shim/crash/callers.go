@@ -55,7 +55,7 @@ func (d *Detector) TurnedAway(from netip.Addr, option string) {
 	d.inform(func() { d.turnedAway(from, option) })
 }
 
-// Unseen returns, by session, the connected processes whose crash this server could not detect.
+// Unseen returns, by session, the processes whose crash this server could not detect.
 func (d *Detector) Unseen() map[znode.SessionID]Unseen { return consult(d, d.unseen) }
 
 // Silent returns, by session, when each overdue process was last heard from.

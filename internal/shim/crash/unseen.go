@@ -23,9 +23,10 @@ const (
 
 // Unseen explains why this server could not detect the crash of a process.
 type Unseen struct {
+	// Why is empty if the process has no connection. It has then probably crashed, but that is not proved.
 	Why string
-	// Unreachable lists the process's ports, as its znodes name them, if they are unreachable. A port that refuses
-	// connections counts as reachable.
+	// Unreachable lists the process's ports, as its znodes name them, if they are unreachable. While the process has a
+	// connection, a port that refuses connections counts as reachable.
 	Unreachable []string
 }
 
@@ -46,6 +47,9 @@ func (d *Detector) unseen() map[znode.SessionID]Unseen {
 	for id, p := range d.processes {
 		switch err, lasted := p.failure.err, time.Since(p.failure.since); {
 		case !p.absent.IsZero():
+			if err != nil && lasted >= refusedReportDelay && p.ports != nil {
+				unseen[id] = Unseen{Unreachable: p.names}
+			}
 		case p.shared:
 			unseen[id] = Unseen{Why: fmt.Sprintf("other servers connect from the same address and name the same port, "+
 				"so %s may not be its own; a proxy or NAT is in between", p.ports[0])}
