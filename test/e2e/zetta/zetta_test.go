@@ -80,7 +80,22 @@ func (s *stage) must(err error) {
 	}
 }
 
+// raise starts the cluster and its clients.
 func raise(t *testing.T) *stage {
+	s := raiseServers(t)
+	for i, version := range []peer.HBaseVersion{peer.HBase26, peer.HBase22} {
+		c, err := peer.Converse(t.Context(), version, s.zetta.Dir, "Zetta", source, func(line string) { t.Log(line) },
+			s.quorum.Addr(), fmt.Sprintf("table%d", i))
+		s.must(err)
+		c.Said = func(line string) { t.Logf("%s: %s", version, line) }
+		s.clients = append(s.clients, c)
+		peer.EndWith(t, c.Close)
+	}
+	return s
+}
+
+// raiseServers follows the README's second recipe.
+func raiseServers(t *testing.T) *stage {
 	progress := func(line string) { t.Log(line) }
 	s := &stage{t: t}
 	dir := peer.Folder(t)
@@ -90,7 +105,10 @@ func raise(t *testing.T) *stage {
 	s.etcd, err = peer.StartEtcd(t.Context(), peer.EtcdOptions{Progress: progress})
 	s.must(err)
 	peer.Own(t, s.etcd)
-	s.quorum, err = peer.StartHquorum(t.Context(), peer.HquorumOptions{EtcdEndpoints: []string{s.etcd.Endpoint()}, Admin: true, Progress: progress})
+	s.quorum, err = peer.StartHquorum(t.Context(), peer.HquorumOptions{
+		EtcdEndpoints: []string{s.etcd.Endpoint()}, Admin: true, Progress: progress,
+		Args: []string{"--crash-detection-networks", "127.0.0.0/8"},
+	})
 	s.must(err)
 	peer.Own(t, s.quorum)
 	peer.EndWith(t, s.zetta.KillAll)
@@ -101,13 +119,6 @@ func raise(t *testing.T) *stage {
 	s.must(err)
 	t.Cleanup(s.office.Close)
 	s.all()
-	for i, version := range []peer.HBaseVersion{peer.HBase26, peer.HBase22} {
-		c, err := peer.Converse(t.Context(), version, dir, "Zetta", source, progress, s.quorum.Addr(), fmt.Sprintf("table%d", i))
-		s.must(err)
-		c.Said = func(line string) { t.Logf("%s: %s", version, line) }
-		s.clients = append(s.clients, c)
-		peer.EndWith(t, c.Close)
-	}
 	return s
 }
 
@@ -239,7 +250,7 @@ func (s *stage) healthy() {
 		}
 		out, err := exec.CommandContext(s.t.Context(), s.quorum.Binary(), args...).CombinedOutput()
 		s.t.Logf("hquorum %s:\n%s", command, out)
-		if err != nil && command != "doctor" { // which may rightly say that servers died
+		if err != nil && command != "doctor" { // servers have died here; TestRecipesAreHealthy judges the doctor
 			s.t.Errorf("hquorum %s: %v", command, err)
 		}
 	}
