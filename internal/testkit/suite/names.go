@@ -32,6 +32,7 @@ const (
 	RegionOutages  Name = "region-outages"  // the verdict when regions or hbase:meta are broken
 	ServerOutages  Name = "server-outages"  // the verdict when servers hang or die
 	RepairOutages  Name = "repair-outages"  // the rows after the advice for lost recoveries and znodes
+	StartOutages   Name = "start-outages"   // the advice when HBase does not come up
 	OldOutages     Name = "old-outages"     // the main outages on HBase 2.2
 	Move           Name = "move"            // the move from ZooKeeper, and the way back
 	MoveDrill      Name = "move-drill"      // the move and the way back by the screens, with random faults

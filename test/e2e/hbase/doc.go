@@ -6,6 +6,7 @@
 // back.
 // TestCrashes kills each kind of server with HBase's own session timeout, and TestCrashesOfVersions does so to
 // HBase 1.7 and 3.0.
+// TestDoctorNamesMistakes starts HBase with the mistakes of a first day, and follows the doctor's advice.
 // TestOverThree kills each process of a quorum of three.
 //
 // HQUORUM_TEST_QUORUM=zookeeper runs TestHBase on Apache ZooKeeper, which shows that the scenario itself is right.

@@ -38,6 +38,8 @@ type HBaseOptions struct {
 	Properties     map[string]string // further properties of hbase-site.xml
 	Unawaited      bool              // return when the processes run, without asking HBase's client, which must be 2.x or 3.x
 	Progress       Progress
+	// Unstarted means that only the configuration is written. The caller starts the servers.
+	Unstarted bool
 	// DefaultRegistry has clients of HBase 3 ask the first master instead of the quorum, as they do by default.
 	DefaultRegistry bool
 	// OnlyProperties leaves every property that is not in Properties at HBase's default.
@@ -100,6 +102,9 @@ func StartHBase(ctx context.Context, options HBaseOptions) (*HBase, error) {
 	}
 	if err := options.writeConfig(h.Dir, firstMaster); err != nil {
 		return nil, err
+	}
+	if options.Unstarted {
+		return h, nil
 	}
 	if err := h.startAll(ctx, firstMaster); err != nil {
 		return nil, errors.Join(err, h.KillAll())
