@@ -70,7 +70,8 @@ func spansIn(where string) (all []span, err error) {
 	for ; len(snapshots) > 1; snapshots = snapshots[1:] {
 		files, next := []file{snapshots[0]}, snapshots[1]
 		later := logs
-		for len(logs) > 1 && logs[1].zxid <= next.zxid+1 { // the oldest log ends before the next snapshot
+		// The oldest log goes if it ends before the next snapshot, and is not that snapshot's own.
+		for len(logs) > 1 && logs[1].zxid <= next.zxid+1 && logs[0].zxid < next.zxid {
 			files, logs = append(files, logs[0]), logs[1:]
 		}
 		s := spanOf(files)

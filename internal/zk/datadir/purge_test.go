@@ -48,3 +48,17 @@ func TestPurge(t *testing.T) {
 		}
 	}
 }
+
+// A snapshot keeps its log, even if that has a single transaction.
+func TestPurgeKeepsShortLog(t *testing.T) {
+	dir := t.TempDir()
+	for name := range strings.FieldsSeq("log.10 log.20 log.21 snapshot.10 snapshot.20 snapshot.21") {
+		write(t, filepath.Join(dir, versionDir, name), make([]byte, 100))
+	}
+	if err := Purge(dir, time.Hour, 400); err != nil {
+		t.Fatal(err)
+	}
+	if got, _ := filepath.Glob(filepath.Join(dir, versionDir, "*.2?")); len(got) != 4 {
+		t.Errorf("Purge has left %q; want two snapshots with their logs", got)
+	}
+}
