@@ -25,6 +25,7 @@ type slowMember struct {
 	client *clientv3.Client
 	flush  atomic.Int64
 	check  func() // runs before a snapshot is completed
+	mute   bool   // it exchanges no raft messages with a learner until MendPeer
 }
 
 // startSlowMember founds a cluster, or joins that of leader as a learner.
@@ -38,6 +39,9 @@ func startSlowMember(t *testing.T, leader *slowMember) *slowMember {
 	if c.Join {
 		c.Members[leader.Name()] = leader.server.Cfg.PeerURLs
 		m.must(leader.AddLearner(t.Context(), "1", urls.String()))
+		if leader.mute {
+			leader.server.CutPeer(1)
+		}
 	}
 	var err error
 	m.Server, err = Start(t.Context(), Config{Dir: t.TempDir(), Cluster: c, UnsafeNoSync: true,

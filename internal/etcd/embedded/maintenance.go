@@ -9,14 +9,11 @@ import (
 
 	"github.com/rs/zerolog"
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
-	"go.etcd.io/etcd/client/pkg/v3/types"
 	"go.etcd.io/etcd/server/v3/etcdserver"
 	"go.etcd.io/etcd/server/v3/etcdserver/api/membership"
 	"go.etcd.io/etcd/server/v3/storage/mvcc"
 
-	"github.com/hquorum/hquorum/internal/base/patience"
 	"github.com/hquorum/hquorum/internal/etcd/fault"
-	"github.com/hquorum/hquorum/internal/etcd/files"
 	"github.com/hquorum/hquorum/internal/member/founding"
 )
 
@@ -43,8 +40,9 @@ func compactionKeys(c Config) int {
 // keys, defragments the file to free disk space, and clears the alarm of a database that has reached its quota. In a
 // cluster only the leader compacts, for all members. An idle server does no work.
 type Maintenance struct {
-	server *etcdserver.EtcdServer
-	reach  func(context.Context, founding.Member) error
+	etcd   *Server
+	server *etcdserver.EtcdServer // etcd's
+	others Others
 	quota  int64 // of the database file, in bytes
 	turn   time.Duration
 	log    zerolog.Logger
@@ -56,31 +54,24 @@ type Maintenance struct {
 	problem        fault.Latest
 }
 
-// NewMaintenance returns the Maintenance of s. reach returns an error unless another member answers. turn is how long
-// each member may defragment; 0 means the default.
-func NewMaintenance(s *Server, reach func(context.Context, founding.Member) error, turn time.Duration,
-	log zerolog.Logger,
-) *Maintenance {
+// Others is how a member learns about the other members. It is not used while there are none.
+type Others struct {
+	// Present passes if a member answers, and does not hang.
+	Present Check
+	// Works passes if a member could lead now.
+	Works Check
+}
+
+// NewMaintenance returns the Maintenance of s. turn is how long each member may defragment; 0 means the default.
+func NewMaintenance(s *Server, others Others, turn time.Duration, log zerolog.Logger) *Maintenance {
 	return &Maintenance{
-		server: s.server, reach: reach, quota: s.kv.quota, turn: cmp.Or(turn, turnInterval), log: log,
+		etcd: s, server: s.server, others: others, quota: s.kv.quota, turn: cmp.Or(turn, turnInterval), log: log,
 		growth: newGrowth(s.kv.quota), lastTidied: time.Now(),
 	}
 }
 
 // Trouble returns the reason why the database refuses writes, or nil.
 func (m *Maintenance) Trouble() error { return m.problem.Get() }
-
-// HandOver hands leadership to a member that suits, if this one has it, and reports whether it has done so.
-func (m *Maintenance) HandOver(ctx context.Context, suits func(context.Context, founding.Member) error) bool {
-	return m.leads() && len(m.voters()) > 1 && m.moveLeader(ctx, suits)
-}
-
-// answering reports whether each of the members answers that is another voter.
-func (m *Maintenance) answering(ctx context.Context, members ...*membership.Member) bool {
-	return !slices.ContainsFunc(files.Describe(members), func(other founding.Member) bool {
-		return other.ID != m.server.MemberID().String() && !other.Learner && m.reach(ctx, other) != nil
-	})
-}
 
 // Run does the housekeeping until ctx ends. The caller must end ctx before it closes the server.
 func (m *Maintenance) Run(ctx context.Context) {
@@ -123,14 +114,12 @@ func (m *Maintenance) compact(ctx context.Context, rev int64, physical bool) boo
 
 func (m *Maintenance) leads() bool { return m.server.Leader() == m.server.MemberID() }
 
-// voters returns the members that count towards a majority, sorted by ID.
-func (m *Maintenance) voters() []*membership.Member {
-	return slices.DeleteFunc(m.server.Cluster().Members(),
-		func(member *membership.Member) bool { return member.IsLearner })
+// mayPause reports whether the quorum can do without this member for a while. A leader hands over first.
+func (m *Maintenance) mayPause(ctx context.Context) bool {
+	others := m.otherVoters()
+	fails := func(other founding.Member) bool { return m.others.Works(ctx, other) != nil }
+	return len(m.etcd.Members()) == 1 || !slices.ContainsFunc(others, fails) && m.HandOver(ctx, m.others.Works)
 }
-
-// hasOthers reports whether the cluster has other members, learners included.
-func (m *Maintenance) hasOthers() bool { return len(m.server.Cluster().Members()) > 1 }
 
 // myTurn reports whether this member may defragment now. The members take turns, so that a majority serves at all
 // times.
@@ -146,24 +135,4 @@ func inTurn(now time.Time, turn time.Duration, rank, members int) bool {
 	}
 	at := now.UnixNano()
 	return rank >= 0 && at/int64(turn)%int64(members) == int64(rank) && at%int64(turn) < int64(turn)/3
-}
-
-// moveLeader hands leadership to a member that suits. It reports whether another member is the leader afterwards.
-func (m *Maintenance) moveLeader(ctx context.Context, suits func(context.Context, founding.Member) error) bool {
-	own := m.server.MemberID()
-	voters := m.voters()
-	at := slices.IndexFunc(voters, func(member *membership.Member) bool { return member.ID == own })
-	for i := 1; m.leads() && i < len(voters); i++ {
-		next := voters[(at+i)%len(voters)]
-		if err := suits(ctx, files.Describe([]*membership.Member{next})[0]); err != nil {
-			continue
-		}
-		limited, cancel := context.WithTimeout(ctx, patience.Silence)
-		err := m.server.MoveLeader(limited, uint64(own), uint64(next.ID))
-		cancel()
-		if err != nil {
-			m.log.Warn().Err(err).Stringer("to", next.ID).Msg("cannot hand over leadership; will retry")
-		}
-	}
-	return m.server.Leader() != own && m.server.Leader() != types.ID(0)
 }

@@ -69,7 +69,7 @@ func bareEtcd(t *testing.T) *Server {
 // samples.
 func TestKeeperCompacts(t *testing.T) {
 	e := bareEtcd(t)
-	c := NewMaintenance(e, nil, 0, zerolog.Nop())
+	c := NewMaintenance(e, Others{}, 0, zerolog.Nop())
 
 	var revisions []int64 // at each sample
 	for range 2 + 2*history {

@@ -23,6 +23,7 @@ var quiet = map[string]bool{
 	"Running http and grpc server on single port. This is not recommended for production.": true,
 	"simple token is not cryptographically signed":                                         true,
 	"server has stopped; skipping GoAttach":                                                true, // while it is being closed
+	"leadership transfer failed":                                                           true, // see Server.Close
 	"failed to apply request":                                                              true,
 	"failed to publish local member to cluster through raft":                               true, // it spins until it has one entry
 }
@@ -62,6 +63,10 @@ const snapshotSent = "sent database snapshot to writer"
 
 // closingReplaced is the message that etcd logs before it closes a database that the leader's has replaced.
 const closingReplaced = "closing old backend file"
+
+// defragmenting is the message that etcd logs when it has locked the database for a defragmentation, and has created
+// an empty file for the copy. That file's name begins with copyPrefix.
+const defragmenting, copyPrefix = "defragmenting", "db.tmp."
 
 // discoveryFailed is in the errors of a start at which etcd's discovery protocol has failed.
 const discoveryFailed = "discovery"

@@ -1,10 +1,13 @@
 package embedded
 
 import (
+	"bytes"
+	"errors"
 	"go/ast"
 	"go/parser"
 	"go/token"
 	"io/fs"
+	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
@@ -12,6 +15,26 @@ import (
 	"strings"
 	"testing"
 )
+
+// hooks are the messages at which hquorum runs code of its own inside etcd.
+var hooks = []string{closingFailed, snapshotSent, closingReplaced, defragmenting}
+
+// TestHooksAreListed keeps docs/etcd-upgrade.md and the list above complete.
+func TestHooksAreListed(t *testing.T) {
+	page, err := os.ReadFile("../../../docs/etcd-upgrade.md")
+	source, sourceErr := os.ReadFile("server.go")
+	if err := errors.Join(err, sourceErr); err != nil {
+		t.Fatal(err)
+	}
+	if got := bytes.Count(source, []byte("onMessage(")) + 1; got != len(hooks) { // crashes.go has the other one
+		t.Errorf("the server has %d hooks; want the %d that this test knows", got, len(hooks))
+	}
+	for _, message := range hooks {
+		if !bytes.Contains(page, []byte("| `"+message+"` |")) {
+			t.Errorf("docs/etcd-upgrade.md lacks %q; want a row for each hook", message)
+		}
+	}
+}
 
 // TestMessagesAreEtcds looks each text that hquorum matches up in the source of the etcd that it is built with. After
 // an upgrade of etcd it fails for every message that was reworded.
@@ -40,7 +63,7 @@ func TestMessagesAreEtcds(t *testing.T) {
 	}
 	for _, text := range ours {
 		whole := quiet[text] || explained[text] ||
-			slices.Contains([]string{closingFailed, snapshotSent, closingReplaced}, text)
+			slices.Contains(hooks, text)
 		if !slices.ContainsFunc(theirs, func(s string) bool {
 			return s == text || !whole &&
 				strings.Contains(s, text)

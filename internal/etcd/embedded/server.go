@@ -35,15 +35,13 @@ type Server struct {
 	commits *commits
 	kv      *direct
 	stopped chan struct{} // closed when it has stopped or crashed
+
+	defragmentation *defragmentation
 }
 
 // crashedCloseTimeout is how long a crashed etcd may take to close. Usually it cannot close at all, because the locks
 // that it held when it crashed stay locked.
 const crashedCloseTimeout = time.Second
-
-// handoverTimeout is how long a stopping leader tries to hand leadership over. etcd would try for 7 s, even when the
-// other members are stopping, too.
-const handoverTimeout = time.Second
 
 // Start starts etcd. If etcd panics, the error is a fault.Crash, and anything that etcd has started keeps running until
 // the process ends. etcd ignores contexts during discovery, so if ctx ends then, etcd is closed later in the
@@ -51,7 +49,9 @@ const handoverTimeout = time.Second
 func Start(ctx context.Context, config Config) (*Server, error) {
 	c, cfg := &crashes{happened: make(chan struct{})}, config.etcdConfig()
 	gate, database := &snapshotGate{maySend: config.MaySend}, &commits{flush: config.Flush}
-	hooks := zapcore.NewTee(onMessage(snapshotSent, gate.opens), onMessage(closingReplaced, database.await))
+	defrag := &defragmentation{}
+	hooks := zapcore.NewTee(onMessage(snapshotSent, gate.opens), onMessage(closingReplaced, database.await),
+		onMessage(defragmenting, defrag.proceeds))
 	zapped := zaplog.New(config.Log, zapcore.WarnLevel, logFilter).WithOptions(zap.WithPanicHook(c),
 		zap.WithFatalHook(c),
 		zap.WrapCore(func(own zapcore.Core) zapcore.Core { return zapcore.NewTee(hooks, own) }))
@@ -95,7 +95,7 @@ func Start(ctx context.Context, config Config) (*Server, error) {
 	}
 	s := &Server{
 		etcd: o.etcd, server: o.etcd.Server, crashes: c, kv: newDirect(o.etcd.Server, c), stopped: make(chan struct{}),
-		commits: database,
+		commits: database, defragmentation: defrag,
 	}
 	gate.server.Store(s)
 	go s.awaitStop()
@@ -113,11 +113,12 @@ func (s *Server) awaitStop() {
 	}
 }
 
-// Close stops the server and waits until it has closed its files. The error is ErrStillOpen if it never will.
+// Close stops the server and waits until it has closed its files. The error is ErrStillOpen if it never will. A leader
+// does not hand over: see Maintenance.HandOver.
 func (s *Server) Close() error {
 	return s.crashes.wait(func() error {
 		s.kv.abandoned.Wait()
-		defer time.AfterFunc(handoverTimeout, s.server.HardStop).Stop()
+		s.Stop() // or etcd would hand leadership to the member that it has known for longest, even if that hangs
 		s.etcd.Close()
 		return nil
 	})
@@ -141,7 +142,7 @@ func StartError(dir string, err error) error {
 // Stopped is closed when the server has stopped or crashed.
 func (s *Server) Stopped() <-chan struct{} { return s.stopped }
 
-// Stop stops the server at once, without handing leadership over. Close must still be called.
+// Stop stops the server at once. Close must still be called.
 func (s *Server) Stop() { s.server.HardStop() }
 
 // Fail treats the server as crashed, unless it has crashed already.

@@ -57,5 +57,5 @@ func TestLateSnapshotIsReleased(t *testing.T) {
 	m.port.Config.ReadTimeout = 2 * time.Second
 	m.port.Start()
 	poll.Until(t, time.Minute, "the second snapshot", func() bool { return m.Revision() == leader.Revision() })
-	leader.must(leader.server.Defragment())
+	leader.must(leader.defragment(t.Context()))
 }

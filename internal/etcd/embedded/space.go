@@ -10,6 +10,7 @@ import (
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/client/pkg/v3/types"
 
+	"github.com/hquorum/hquorum/internal/base/patience"
 	"github.com/hquorum/hquorum/internal/base/pause"
 	"github.com/hquorum/hquorum/internal/etcd/fault"
 )
@@ -51,11 +52,14 @@ func (m *Maintenance) checkSpace(ctx context.Context) {
 	if !worth || !soon && (!m.growth.quiet || time.Since(m.lastTidied) < tidyInterval) || !m.myTurn(time.Now()) {
 		return
 	}
-	if m.hasOthers() && (!m.answering(ctx, m.voters()...) || !m.moveLeader(ctx, m.reach)) {
+	if !m.mayPause(ctx) {
 		return
 	}
-	m.lastTidied = time.Now()
-	m.defragment()
+	ctx, cancel := context.WithTimeout(ctx, sampleInterval) // after that, the others must be asked again
+	defer cancel()
+	if tried := m.defragment(ctx); tried {
+		m.lastTidied = time.Now()
+	}
 }
 
 // nospace are the alarms of members that are at their quota. While there is one,
@@ -65,7 +69,7 @@ func (m *Maintenance) nospace() []*pb.AlarmMember {
 }
 
 // relieveFullDatabase makes room and disarms this member's alarm when there is some. Writes
-// are refused meanwhile, so it does not wait for members that are away.
+// are refused meanwhile, so it does not wait for members that are away or hang.
 func (m *Maintenance) relieveFullDatabase(ctx context.Context, alarms []*pb.AlarmMember) {
 	be := m.server.Backend()
 	if m.alarmSince.IsZero() {
@@ -76,7 +80,7 @@ func (m *Maintenance) relieveFullDatabase(ctx context.Context, alarms []*pb.Alar
 	if m.leads() && m.server.KV().FirstRev() < rev {
 		m.compact(ctx, rev, true)
 	}
-	be.ForceCommit() // which counts the bytes in use
+	m.etcd.commit() // which counts the bytes in use
 	// A file that is made smaller before the history is dropped has room for a few
 	// writes only. It is copied at least once thereafter: what is deleted counts as in
 	// use for a while.
@@ -85,10 +89,8 @@ func (m *Maintenance) relieveFullDatabase(ctx context.Context, alarms []*pb.Alar
 	worth := m.defragmentedAt != rev || be.Size()-be.SizeInUse() >= m.quota/10
 	if (dropped || time.Since(m.alarmSince) > time.Duration(members)*m.turn) && worth && !m.hasRoom() && m.myTurn(time.Now()) {
 		m.defragmentedAt = rev
-		if m.hasOthers() {
-			m.moveLeader(ctx, m.reach)
-		}
-		m.defragment()
+		m.HandOver(ctx, m.others.Works) // then it opens no further snapshot
+		m.defragment(ctx)               // it may outwait its turn, or a lagging member could keep it from ever starting
 	}
 	if !m.hasRoom() {
 		if members == 1 && dropped && m.defragmentedAt == rev || time.Since(m.alarmSince) > time.Duration(maxAlarmRounds*members)*m.turn {
@@ -111,13 +113,13 @@ func (m *Maintenance) relieveFullDatabase(ctx context.Context, alarms []*pb.Alar
 func (m *Maintenance) hasRoom() bool { return m.server.Backend().Size() < m.quota/10*9 }
 
 // mayDisarm reports whether this member disarms the alarm of one: its own, and the leader
-// also those of members that are away.
+// also those of members that are away or hang.
 func (m *Maintenance) mayDisarm(ctx context.Context, id types.ID) bool {
 	if id == m.server.MemberID() || !m.leads() {
 		return id == m.server.MemberID()
 	}
-	member := m.server.Cluster().Member(id)
-	return member == nil || !m.answering(ctx, member)
+	member := m.etcd.Member(id.String())
+	return member == nil || !member.Learner && m.others.Present(ctx, *member) != nil
 }
 
 // report publishes what is wrong, and logs it once.
@@ -128,15 +130,26 @@ func (m *Maintenance) report(err error) {
 	m.problem.Set(err)
 }
 
-// defragment copies the file without its free pages. The member answers nothing meanwhile.
-func (m *Maintenance) defragment() {
+// defragment copies the file without its free pages. The member answers nothing meanwhile. The result is false if ctx
+// has ended while a snapshot was open.
+func (m *Maintenance) defragment(ctx context.Context) (tried bool) {
 	be, start := m.server.Backend(), time.Now()
 	before := be.Size()
-	if err := m.server.Defragment(); err != nil { // the client in process cannot
+	slow := time.AfterFunc(patience.Silence, func() {
+		m.log.Warn().Int64("mib", before>>20).
+			Msg("still defragmenting the database file, or waiting until it has been sent to another member")
+	})
+	defer slow.Stop()
+	switch err := m.etcd.defragment(ctx); {
+	case err == nil:
+		m.log.Info().Int64("before_mib", before>>20).Int64("after_mib", be.Size()>>20).Dur("took", time.Since(start)).
+			Msg("database file defragmented")
+	case errors.Is(err, ctx.Err()):
+		return false
+	default:
 		m.log.Error().Err(err).Msg("the database file was not defragmented")
-		return
 	}
-	m.log.Info().Int64("before_mib", before>>20).Int64("after_mib", be.Size()>>20).Dur("took", time.Since(start)).Msg("database file defragmented")
+	return true
 }
 
 // MakeRoom waits at the start until the database takes writes.

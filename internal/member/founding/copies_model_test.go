@@ -39,6 +39,9 @@ type host struct {
 	leader          *host // nil unless it serves
 	waited          int   // rounds out of turn
 	deluded         int   // for so many more steps, it believes in a leader that is gone
+	flush           time.Duration
+	hung            *Greeting // what it keeps saying while it hangs; it then takes no step, and no part in raft
+	old             bool      // it runs release 1.6.0, which tells of its disk, but takes nobody for hung
 }
 
 // decisions are those of package founding, or planted bugs.
@@ -56,6 +59,7 @@ type site struct {
 	snapshots []disk
 	ids       int
 	violation string
+	hangs     bool // a fault may be a hang
 }
 
 // newSite returns a quorum of three, or a single server whose disk was cloned twice.
@@ -73,9 +77,12 @@ func newSite(d decisions, seed uint64, single bool) *site {
 
 func (s *site) greeting(i int) *Greeting {
 	h := &s.hosts[i]
+	if h.hung != nil {
+		return new(*h.hung)
+	}
 	g := &Greeting{
 		Name: addresses[i], URL: urls[i], List: addresses[:3], Process: addresses[i], Runs: h.runs,
-		Serves: h.leader != nil || h.deluded > 0, Written: time.Unix(1, 0),
+		Serves: h.leader != nil || h.deluded > 0, Written: time.Unix(1, 0), Flush: h.flush,
 	}
 	if i >= 3 {
 		g.List = addresses[3:]
@@ -97,7 +104,51 @@ func (s *site) greet(self *Greeting) (others []Reply) {
 			}
 		}
 	}
+	if s.hosts[slices.Index(addresses, self.Own())].old {
+		for _, r := range filter(others, hangs) {
+			r.Flush, r.Locked = 0, 0
+		}
+	}
 	return others
+}
+
+// hang lets a running host wait for its disk or its database until it is stopped.
+func (s *site) hang(i int) {
+	h, g := &s.hosts[i], s.greeting(i)
+	if h.old || s.random.IntN(2) == 0 {
+		g.Flush = time.Minute
+	} else {
+		g.Locked = time.Minute
+	}
+	s.stop(h)
+	h.hung = g
+}
+
+// survive runs `member survive` on a host, and starts it.
+func (s *site) survive(i int) {
+	h := &s.hosts[i]
+	s.stop(h)
+	e := h.last()
+	s.ids++
+	e.id, e.write, e.members, e.removed = s.ids, false, nil, slices.Clone(e.removed)
+	for _, m := range h.last().members {
+		if m.ID == h.id {
+			e.members = append(e.members, m)
+		} else {
+			e.removed = append(e.removed, m.ID)
+		}
+	}
+	h.log = append(slices.Clip(h.log), e)
+}
+
+// works reports whether a host other than h serves, or believes so without hanging.
+func (s *site) works(h *host) bool {
+	for i := range s.hosts {
+		if other := &s.hosts[i]; other != h && (other.leader != nil || other.deluded > 0) {
+			return true
+		}
+	}
+	return false
 }
 
 // commit appends an entry to a leader's log and to those of its followers.
@@ -145,20 +196,22 @@ func (s *site) votes(h *host, yes func(int) bool) bool {
 func (s *site) talk(i, j int) bool {
 	a, b := s.greeting(i), s.greeting(j)
 	known := a.hasMember(b.ID) && !slices.Contains(b.Removed, a.ID) && (a.seats(b) || b.seats(a))
-	return i == j || a.Runs && b.Runs && a.ID != b.ID && known && s.mayTalk(a, b)
+	return i == j || s.hosts[i].runs && s.hosts[j].runs && a.ID != b.ID && known && s.mayTalk(a, b)
 }
 
 // step lets host i take its next step.
 func (s *site) step(i int) {
 	h := &s.hosts[i]
-	if h.deluded = max(0, h.deluded-1); !h.up || h.deluded > 0 {
+	if h.deluded = max(0, h.deluded-1); !h.up || h.deluded > 0 || h.hung != nil {
 		return
 	}
 	self := s.greeting(i)
 	switch others := s.greet(self); {
 	case h.retired != nil:
 		if Replaceable(self, others, *h.retired) == "" {
-			h.disk = disk{}
+			if h.disk = (disk{}); !h.old && !s.works(h) {
+				s.violation = "data is set aside while nobody serves"
+			}
 		}
 	case h.id == "":
 		s.join(i, self, others)
@@ -185,6 +238,9 @@ func (s *site) stands(h *host, self *Greeting, others []Reply) bool {
 				s.violation = "a lost write goes unreported"
 			}
 		}
+	}
+	if h.retired != nil && !h.old && !s.works(h) {
+		s.violation = "a hung member is a witness"
 	}
 	const patience = 40
 	if standing == (Standing{}) && s.turn(self, others) != "" && h.waited < patience {
@@ -279,8 +335,10 @@ func (s *site) fault() {
 	switch h, kind := &s.hosts[i], s.random.IntN(8); {
 	case kind == 0 && i < 3 && h.id != "":
 		s.snapshots = append(s.snapshots, h.disk)
+	case s.hangs && h.runs && kind <= 3:
+		s.hang(i)
 	case h.up:
-		h.up, h.waited = false, 0
+		h.up, h.waited, h.hung = false, 0, nil
 		s.stop(h)
 	case kind == 1:
 		h.disk = disk{}

@@ -12,8 +12,13 @@ var actualDecisions = decisions{judge: Judge, turn: Turn, mayTalk: MayTalk, stra
 
 // tryCopies returns the first promise that a run of the model breaks, or "".
 func tryCopies(d decisions, seeds uint64) string {
-	stories := []func(decisions, uint64) string{randomFaults, clonedServer, twoRestored, runningThird, lateThird}
 	for seed := range seeds {
+		stories := []func(decisions, uint64) string{
+			randomFaults, clonedServer, twoRestored, runningThird, lateThird, randomHangs,
+		}
+		if seed < 8 { // once for each mix of releases
+			stories = append(stories, twoHang, twoAreSlow)
+		}
 		for _, story := range stories {
 			if violation := story(d, seed); violation != "" {
 				return fmt.Sprintf("seed %d: %s", seed, violation)
@@ -25,10 +30,65 @@ func tryCopies(d decisions, seeds uint64) string {
 
 // randomFaults copies, restores and wipes disks. If two members then have usable data, all three must serve again.
 func randomFaults(d decisions, seed uint64) string {
+	return recovers(newSite(d, seed, false))
+}
+
+// randomHangs adds hangs to those faults. The bits of the seed say which members run release 1.6.0.
+func randomHangs(d decisions, seed uint64) string {
+	s := newMixedSite(d, seed)
+	s.hangs = true
+	return recovers(s)
+}
+
+func newMixedSite(d decisions, seed uint64) *site {
 	s := newSite(d, seed, false)
-	s.run(250, 4)
 	for i := range 3 {
-		s.hosts[i].up = true
+		s.hosts[i].old = seed>>i&1 == 1
+	}
+	return s
+}
+
+// twoHang has a survivor beside two members that hang. It must wait for them to be stopped, and then serve its data.
+func twoHang(d decisions, seed uint64) string {
+	s := newMixedSite(d, seed&^1)
+	s.run(150, 0)
+	survivor, data := &s.hosts[0], s.hosts[0].disk
+	first, second := s.greeting(1), s.greeting(2)
+	s.hang(1)
+	s.hang(2)
+	s.hosts[1].hung.Serves, s.hosts[2].hung.Serves = first.Serves, second.Serves // they began to hang together
+	s.survive(0)
+	for i := 1; i < 3; i++ {
+		if s.run(400, 0); s.violation == "" && survivor.runs {
+			return "the survivor does not wait for a member that hangs"
+		}
+		s.hosts[i].up = false
+	}
+	if s.run(80, 0); s.violation == "" && (!survivor.begun || !data.within(survivor.disk)) {
+		return "the survivor does not serve its data"
+	}
+	return s.violation
+}
+
+// twoAreSlow has a survivor beside two members that serve on slow disks. It must give up.
+func twoAreSlow(d decisions, seed uint64) string {
+	s := newMixedSite(d, seed)
+	s.run(150, 0)
+	s.hosts[0].up, s.hosts[1].flush, s.hosts[2].flush = false, 9*time.Second, 9*time.Second
+	s.survive(0)
+	s.run(100, 0)
+	data := s.hosts[1].disk
+	s.hosts[0].up = true
+	if s.run(200, 0); s.violation == "" && (!s.whole() || !data.within(s.hosts[0].disk)) {
+		return "the survivor does not give up"
+	}
+	return s.violation
+}
+
+func recovers(s *site) string {
+	s.run(250, 4)
+	for i := range s.hosts {
+		s.hosts[i].up, s.hosts[i].hung = s.hosts[i].up || i < 3, nil
 	}
 	usable := func(a, b int) bool {
 		x, y := s.greeting(a), s.greeting(b)
@@ -162,6 +222,15 @@ func TestPlantedBugsWithCopies(t *testing.T) {
 		},
 		"two trees are served": judging(func(self *Greeting, others []Reply, s *Standing) {
 			*s = Judge(self, filter(others, func(r Reply) bool { return r.Greeting == nil || r.ID != self.ID }))
+		}),
+		"a hung member is a witness": judging(func(self *Greeting, others []Reply, s *Standing) {
+			for _, r := range filter(others, hangs) {
+				r.Flush, r.Locked = 0, 0
+			}
+			*s = Judge(self, others)
+		}),
+		"does not wait for a member that hangs": judging(func(self *Greeting, others []Reply, s *Standing) {
+			*s = Judge(self, filter(others, func(r Reply) bool { return !hangs(r) }))
 		}),
 		"goes unreported": judging(func(_ *Greeting, _ []Reply, s *Standing) {
 			if s.Retire != nil {

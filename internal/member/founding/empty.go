@@ -134,7 +134,7 @@ func (g *Greeting) hasMembersOf(list []string) bool {
 
 // enter decides how to join an existing quorum.
 func enter(self *Greeting, holders []Reply) Step {
-	serving := filter(holders, isServing)
+	serving, claiming := filter(holders, isServing), filter(holders, mayServe)
 	if len(serving) == 0 {
 		if len(quorums(holders)) > 1 {
 			return wait("%s", split(holders))
@@ -142,13 +142,16 @@ func enter(self *Greeting, holders []Reply) Step {
 		if self.Static && expects(holders, self.Own()) { // they may need its vote to elect a leader
 			return Step{Action: Join, From: holders[0]}
 		}
+		if hung := filter(holders, hangs); len(hung) > 0 {
+			return wait("no member can admit this server, because %s; %s", describe(holders), hangAdvice(hung))
+		}
 		return wait("the quorum of %s has no leader, so it cannot admit this server: start its other members. If "+
 			"their data is lost, run `hquorum member survive` on %s", names(holders), holders[0].label())
 	}
-	if len(quorums(serving)) > 1 {
-		return wait("%s", split(serving))
+	if len(quorums(claiming)) > 1 {
+		return wait("%s", split(claiming))
 	}
-	if twins := filter(serving, func(r Reply) bool { return disputed(r, serving) }); len(twins) > 0 {
+	if twins := filter(claiming, func(r Reply) bool { return disputed(r, claiming) }); len(twins) > 0 {
 		return wait("%s serve copies of the same member's data, and only one can stay; if this persists, let them "+
 			"reach each other", names(twins))
 	}

@@ -52,10 +52,12 @@ type Greeting struct {
 	Replays bool `json:"replays,omitempty"`
 	// Token is set until the quorum has elected its first leader, because the other founders need it.
 	Token string `json:"token,omitempty"`
-	// Serves means that the server's etcd is running and has a leader.
+	// Serves means that the server's etcd is running and names a leader. One that Hangs may name it for ever.
 	Serves bool `json:"serves,omitempty"`
 	// Flush is the longest recent flush of the server's disk. It is 0 if that is unknown, or if the disk fails.
 	Flush time.Duration `json:"flush,omitempty"`
+	// Locked is how long a read of its database has been waiting. Releases up to 1.6.0 do not tell.
+	Locked time.Duration `json:"locked,omitempty"`
 	// Old means that the server runs release 1.0.0 or earlier, which does not admit new members automatically.
 	Old bool `json:"old,omitempty"`
 }

@@ -70,13 +70,15 @@ func Leaderless(self *Greeting, others []Reply) (reason string, noMajority bool)
 	}
 	missing := filter(others, func(r Reply) bool {
 		m := self.memberAt(r.Address)
-		return m != nil && m.ID != self.ID && !m.Learner && (!r.HasData() || r.Quorum != self.Quorum)
+		return m != nil && m.ID != self.ID && !m.Learner && (r.NotIn(self.Quorum) != "" || r.Hangs())
 	})
 	if len(missing) == 0 || 2*len(missing) < self.Voters() {
 		return "the members are electing a leader", false
 	}
 	advice := "start the other members"
-	if slices.ContainsFunc(missing, func(r Reply) bool { return r.Greeting != nil }) {
+	if hung := filter(missing, hangs); len(hung) > 0 {
+		advice = hangAdvice(hung)
+	} else if slices.ContainsFunc(missing, func(r Reply) bool { return r.Greeting != nil }) {
 		advice = "if most members have lost their data, stop this one and run `hquorum member survive`"
 	}
 	return fmt.Sprintf("the quorum needs %d of its %d members, but %s; %s",

@@ -39,9 +39,6 @@ func kin(self *Greeting, others []Reply) (all []Reply) {
 	return all
 }
 
-// isServing reports whether r is evidence that its quorum works. A learner is not: it never times its leader out.
-func isServing(r Reply) bool { return r.Serves && r.Votes() }
-
 // Judge returns the standing of a member with data. Only a server that serves can make it retire. If the member serves,
 // too, one rule decides for both of them, so that they never both give way.
 func Judge(self *Greeting, others []Reply) Standing {
@@ -64,7 +61,7 @@ func witnesses(self *Greeting, kin []Reply) []Reply {
 // until then neither speaks for the quorum.
 func disputed(r Reply, servers []Reply) bool {
 	return slices.ContainsFunc(servers, func(other Reply) bool {
-		return isServing(other) && other.ID == r.ID && other.Process != r.Process
+		return mayServe(other) && other.ID == r.ID && other.Process != r.Process
 	})
 }
 
@@ -102,13 +99,21 @@ func lostByRemoval(self, quorum *Greeting) *Loss {
 
 // judgeSurvival undoes `member survive` if the former members serve at the survivor's first start. If it only waited,
 // it would take over at their next silence. A survivor that has served has its own generation, and they give way to it.
+// While a former member hangs, neither is proved, and the operator must decide.
 func judgeSurvival(self *Greeting, kin []Reply) Standing {
-	for _, r := range witnesses(self, kin) {
-		if !self.Serves && self.Voters() == 1 && slices.Contains(self.Removed, r.ID) &&
-			len(self.Past.apart(r.Past)) == 0 {
-			return Standing{Retire: &Retirement{Reason: "this member has run `member survive`, but gave up when it " +
-				"found that " + r.label() + " still serves without it"}}
-		}
+	if self.Serves || self.Voters() != 1 {
+		return Standing{}
+	}
+	former := filter(kin, func(r Reply) bool {
+		return slices.Contains(self.Removed, r.ID) && len(self.Past.apart(r.Past)) == 0
+	})
+	if serving := witnesses(self, former); len(serving) > 0 {
+		return Standing{Retire: &Retirement{Reason: "this member has run `member survive`, but gave up when it " +
+			"found that " + serving[0].label() + " still serves without it"}}
+	}
+	if hung := filter(former, hangs); len(hung) > 0 {
+		return Standing{Wait: fmt.Sprintf("this member has run `member survive`, but %s: stop hquorum on %s, or switch "+
+			"the power off there. This member then serves", describe(hung), names(hung))}
 	}
 	return Standing{}
 }
@@ -119,6 +124,8 @@ func judgeTwins(self *Greeting, kin []Reply) Standing {
 	for _, twin := range filter(kin, func(r Reply) bool { return r.ID == self.ID }) {
 		copied := "this server's data is a copy of that of the member at " + twin.Address
 		switch first := precedes(twin.Greeting, self, witnesses(self, kin)); {
+		case first && twin.Hangs():
+			return Standing{Wait: copied + ", which hangs: stop one of the two"}
 		case first && twin.Serves:
 			return retire(self, twin, Retirement{Reason: copied})
 		case first, twin.Runs && !self.Serves && (!self.Seated() || self.Voters() == 1):
@@ -220,8 +227,9 @@ func Replaceable(self *Greeting, others []Reply, why Retirement) string {
 	return ""
 }
 
-// Needed reports whether other servers of self's quorum answer, and none of them has a leader. Silence is no evidence.
+// Needed reports whether other servers of self's quorum answer, and none of them has a leader. Silence is no evidence,
+// and neither is a hang.
 func Needed(self *Greeting, others []Reply) bool {
 	answering := kin(self, others)
-	return len(answering) > 0 && !slices.ContainsFunc(answering, isServing)
+	return len(answering) > 0 && !slices.ContainsFunc(answering, mayServe)
 }

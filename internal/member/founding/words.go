@@ -29,6 +29,8 @@ func (r Reply) state() string {
 	switch {
 	case r.Greeting == nil:
 		return r.Failure
+	case r.Hangs():
+		return "hangs"
 	case r.Serves:
 		return "serves"
 	case r.Quorum != "" && r.Token == "":

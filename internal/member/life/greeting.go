@@ -45,6 +45,7 @@ func (m *member) Greeting() *founding.Greeting {
 		return &g
 	}
 	g.ID, g.Quorum, g.Runs, g.Flush = e.ID(), e.Quorum(), true, m.disk.Slowest()
+	g.Locked = m.past.Load().Locked()
 	if g.Past, g.Replays = m.past.Load().Past(); m.served.Load() {
 		g.Written = time.Now().UTC().Truncate(time.Second)
 	}

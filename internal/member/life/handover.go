@@ -3,12 +3,22 @@ package life
 import (
 	"context"
 	"errors"
+	"time"
 
-	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
-
-	"github.com/hquorum/hquorum/internal/base/patience"
+	"github.com/hquorum/hquorum/internal/base/pause"
+	"github.com/hquorum/hquorum/internal/etcd/embedded"
 	"github.com/hquorum/hquorum/internal/etcd/flush"
 	"github.com/hquorum/hquorum/internal/member/founding"
+	"github.com/hquorum/hquorum/internal/member/peerclient"
+)
+
+const (
+	// stopTimeout is how long a stopping leader tries to hand leadership over. The others may be stopping, too.
+	stopTimeout = time.Second
+	// lockInterval is the time between two looks of a leader at its own database.
+	lockInterval = 500 * time.Millisecond
+	// lagInterval is the time between two greetings of a member that has yet to apply the latest writes.
+	lagInterval = 25 * time.Millisecond
 )
 
 // Resign implements poll.Local.
@@ -19,12 +29,20 @@ func (s *Server) Resign() {
 	}
 }
 
-// resignOnRequest does the work of Resign, until ctx ends.
-func (s *Server) resignOnRequest(ctx context.Context) {
+// resignWhenUnfit hands leadership over after Resign, and while the database is locked, until ctx ends. Raft does not
+// notice such a lock, but under that leader no member can renew its lease.
+func (s *Server) resignWhenUnfit(ctx context.Context) {
 	for {
 		select {
 		case <-s.resigning:
-			s.handOver(ctx, s.reach)
+			s.handOver(ctx, s.works)
+		case <-time.After(lockInterval):
+			if !s.Etcd.Leads() || !s.member.Greeting().DatabaseLocked() {
+				continue
+			}
+			if handedOver := s.handOver(ctx, s.works); handedOver {
+				s.member.Log.Warn().Msg("this member has handed over leadership, because its database is locked")
+			}
 		case <-ctx.Done():
 			return
 		}
@@ -35,27 +53,70 @@ func (s *Server) resignOnRequest(ctx context.Context) {
 func (s *Server) handOverToFaster(ctx context.Context, own flush.Disk) bool {
 	return s.handOver(ctx, func(ctx context.Context, other founding.Member) error {
 		g, err := s.member.peers.Reach(ctx, s.Etcd.Quorum(), other)
-		if err == nil && !own.SlowerThan(g.Flush) {
+		if err != nil {
+			return err
+		}
+		if !own.SlowerThan(g.Flush) {
 			return errors.New("its disk is not clearly faster")
 		}
-		return err
+		return s.works(ctx, other)
 	})
 }
 
 // handOver hands leadership to a member that suits, and reports whether it has done so.
-func (s *Server) handOver(ctx context.Context, suits func(context.Context, founding.Member) error) bool {
-	// While raft waits for the disk, this member cannot know whether it still leads. Its request would be delivered
-	// later, and depose its successor.
-	if s.member == nil || !s.Etcd.Leads() || !s.confirmsReads(ctx) {
+func (s *Server) handOver(ctx context.Context, suits embedded.Check) bool {
+	if s.member == nil || !s.Etcd.Leads() {
 		return false
 	}
-	return s.maintenance.HandOver(ctx, suits)
+	return s.maintenance.HandOver(ctx, func(ctx context.Context, other founding.Member) error {
+		if err := suits(ctx, other); err != nil {
+			return err
+		}
+		// While raft waits for the disk, this member cannot know whether it still leads. Its request would be
+		// delivered later, and depose its successor.
+		return s.Etcd.ConfirmLead(ctx)
+	})
 }
 
-// confirmsReads reports whether a linearizable read succeeds.
-func (s *Server) confirmsReads(ctx context.Context) bool {
-	ctx, cancel := context.WithTimeout(ctx, patience.Silence)
+// handOverAtStop spares the others an election, if one of them works.
+func (s *Server) handOverAtStop() {
+	select {
+	case <-s.Etcd.Stopped():
+		if s.Etcd.Crash() == nil { // after a crash, raft usually still runs
+			return
+		}
+	default:
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), stopTimeout)
 	defer cancel()
-	_, err := s.Etcd.KV().Range(ctx, &pb.RangeRequest{Key: []byte("/"), CountOnly: true})
-	return err == nil
+	s.maintenance.HandOver(ctx, s.works)
+}
+
+// present returns an error unless another member answers, and does not hang.
+func (s *Server) present(ctx context.Context, other founding.Member) error {
+	g, err := s.member.peers.Reach(ctx, s.Etcd.Quorum(), other)
+	if err == nil && g.Hangs() {
+		return errors.New("it hangs")
+	}
+	return err
+}
+
+// works returns an error unless another member could lead now. It must catch up with this one, and read its database.
+// That also reveals a hang that has only just begun, and one in a release whose greeting does not tell.
+func (s *Server) works(ctx context.Context, other founding.Member) error {
+	ctx, cancel := context.WithTimeout(ctx, peerclient.Timeout)
+	defer cancel()
+	for self := s.member.Greeting(); ; {
+		switch g, err := s.member.peers.Reach(ctx, self.Quorum, other); {
+		case err != nil:
+			return err
+		case !g.CouldLead():
+			return errors.New("it has no leader, or waits for its disk or its database")
+		case !g.Lags(self):
+			return s.member.peers.ReadDatabase(ctx, other)
+		}
+		if err := pause.For(ctx, lagInterval); err != nil {
+			return err
+		}
+	}
 }

@@ -62,7 +62,7 @@ func Start(ctx context.Context, c Config) (_ *Server, err error) {
 		return nil, err
 	}
 	s.Conn = s.Etcd.Conn()
-	s.maintenance = embedded.NewMaintenance(s.Etcd, s.reach, c.Turn, c.Log)
+	s.maintenance = embedded.NewMaintenance(s.Etcd, embedded.Others{Present: s.present, Works: s.works}, c.Turn, c.Log)
 	if err = s.checker.Compare(ctx, s.Etcd); err == nil {
 		if err = s.Etcd.Guard(func() error { return s.maintenance.MakeRoom(ctx) }); err != nil {
 			err = cmp.Or(s.Etcd.Crash(), err)
@@ -88,11 +88,6 @@ func (s *Server) startMember(ctx context.Context, c Config, disk *flush.Meter) e
 	s.member, s.Etcd, s.Changes, s.Poller.Quorum = m, m.etcd.Load(), m.changes, m
 	s.resigning, s.Poller.Local = make(chan struct{}), s
 	return nil
-}
-
-func (s *Server) reach(ctx context.Context, other founding.Member) error {
-	_, err := s.member.peers.Reach(ctx, s.Etcd.Quorum(), other)
-	return err
 }
 
 // startTasks starts what goes on beside etcd, until Close.
@@ -121,7 +116,7 @@ func (s *Server) startTasks(c Config, disk *flush.Meter) {
 	s.running.Go(func() { leaders.Follow(ctx, s.Etcd.TermBegun, s.Etcd.Stopped()) })
 	s.running.Go(func() { s.Changes.Settle(ctx) })
 	s.running.Go(func() { s.succession.Run(ctx) })
-	s.running.Go(func() { s.resignOnRequest(ctx) })
+	s.running.Go(func() { s.resignWhenUnfit(ctx) })
 }
 
 // Members returns the members as of the last poll. A server that is alone is its only member.
@@ -186,6 +181,7 @@ func (s *Server) Verify(ctx context.Context) error { return s.checker.Verify(ctx
 // Close stops etcd and all that goes on beside it. It may never return after a crash, so call it through Etcd.Guard.
 func (s *Server) Close() error {
 	s.cancel()
+	s.handOverAtStop()
 	s.running.Wait()
 	if s.member != nil {
 		s.member.past.Load().Stop()

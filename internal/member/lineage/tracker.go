@@ -33,6 +33,7 @@ type Tracker struct {
 	data     datadir.Summary
 	past     atomic.Pointer[founding.Past]
 	replayed atomic.Bool
+	asked    atomic.Pointer[time.Time] // when the current look at the database began; nil between two
 	cancel   context.CancelFunc
 	running  sync.WaitGroup
 }
@@ -63,6 +64,14 @@ func (t *Tracker) Past() (past *founding.Past, replays bool) {
 	return t.past.Load(), replays
 }
 
+// Locked returns for how long the database has kept the Tracker waiting. The Past is at least that old.
+func (t *Tracker) Locked() time.Duration {
+	if asked := t.asked.Load(); asked != nil {
+		return time.Since(*asked)
+	}
+	return 0
+}
+
 // follow leaves the Past from the files alone while etcd replays its WAL. It would seem to go back meanwhile.
 func (t *Tracker) follow(ctx context.Context) {
 	for t.server.Applied() < t.data.Committed {
@@ -72,16 +81,24 @@ func (t *Tracker) follow(ctx context.Context) {
 	}
 	var seen int64
 	for wait := time.Duration(0); pause.For(ctx, wait) == nil; wait = interval {
-		if revision := t.server.Revision(); revision != seen {
-			past, _, err := t.read(ctx)
-			if err != nil {
-				continue
-			}
-			seen = revision
-			t.past.Store(past)
-		}
-		t.replayed.Store(true)
+		t.asked.Store(new(time.Now()))
+		seen = t.look(ctx, seen)
+		t.asked.Store(nil)
 	}
+}
+
+// look reads the past again, unless the revision is still seen. It returns the revision that the past now covers.
+func (t *Tracker) look(ctx context.Context, seen int64) int64 {
+	revision := t.server.Revision()
+	if revision != seen {
+		past, _, err := t.read(ctx)
+		if err != nil {
+			return seen
+		}
+		t.past.Store(past)
+	}
+	t.replayed.Store(true)
+	return revision
 }
 
 // read returns the member's own past, and the revision at which its generations were written.

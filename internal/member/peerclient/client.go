@@ -172,3 +172,14 @@ func (p *Client) Reach(ctx context.Context, quorum string, m founding.Member) (*
 	}
 	return r.Greeting, nil
 }
+
+// ReadDatabase returns an error unless a member can read its database now. In every release, etcd looks its storage
+// version up there.
+func (p *Client) ReadDatabase(ctx context.Context, m founding.Member) (err error) {
+	for _, url := range m.URLs {
+		if _, err = p.Call(ctx, http.MethodGet, url+"/version", nil, &version.Versions{}); err == nil {
+			break
+		}
+	}
+	return err
+}

@@ -50,6 +50,9 @@ func (m Member) Unlisted(all []Member) (unlisted bool) {
 // Old reports whether the member runs release 1.0.0 or earlier.
 func (m Member) Old() bool { return m.Greeting != nil && m.Greeting.Old }
 
+// Hangs reports whether the member answers, and hangs.
+func (m Member) Hangs() bool { return m.Greeting != nil && m.Greeting.Hangs() }
+
 // Holder gives the packages of this module a backend's Poller, without adding a name to the backend's interface.
 type Holder struct{ p *Poller }
 

@@ -125,12 +125,12 @@ func (c *Changes) Remove(ctx context.Context, m founding.Member, now []poll.Memb
 	return nil
 }
 
-// checkRemains refuses to remove a member without which the voters that answer would be no majority.
+// checkRemains refuses to remove a member without which the voters that work would be no majority.
 func checkRemains(leaving founding.Member, all []poll.Member) error {
 	voters, answering := 0, 0
 	for _, m := range all {
 		if !m.Learner && m.ID != leaving.ID {
-			if voters++; m.Problem == "" {
+			if voters++; m.Problem == "" && !m.Hangs() {
 				answering++
 			}
 		}
@@ -177,7 +177,7 @@ func (c *Changes) Removed() bool {
 	defer cancel()
 	own := func(m founding.Member) bool { return m.ID == c.Server.ID() }
 	for _, m := range slices.DeleteFunc(c.Server.Members(), own) {
-		if g, err := c.Peers.Reach(ctx, c.Server.Quorum(), m); err == nil {
+		if g, err := c.Peers.Reach(ctx, c.Server.Quorum(), m); err == nil && !g.Hangs() {
 			return !slices.ContainsFunc(g.Members, own)
 		}
 	}

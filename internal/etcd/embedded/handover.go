@@ -1,0 +1,90 @@
+package embedded
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"sync"
+
+	"github.com/hquorum/hquorum/internal/base/patience"
+	"github.com/hquorum/hquorum/internal/base/pause"
+	"github.com/hquorum/hquorum/internal/member/founding"
+)
+
+// Check asks another member something, and returns an error unless the answer is yes. It returns when ctx ends.
+type Check func(context.Context, founding.Member) error
+
+// HandOver hands leadership to a voter that suits, if this member has it. It asks all at once, so that a silent one
+// delays nothing. It reports whether another member is the leader afterwards.
+func (m *Maintenance) HandOver(ctx context.Context, suits Check) bool {
+	if m.leads() {
+		m.moveLeader(ctx, suits)
+	}
+	return !m.leads() && m.etcd.Leader() != ""
+}
+
+func (m *Maintenance) moveLeader(ctx context.Context, suits Check) {
+	ctx, cancel := context.WithCancel(ctx)
+	var asking sync.WaitGroup
+	defer asking.Wait()
+	defer cancel()
+	others := m.otherVoters()
+	heirs := make(chan string, len(others)) // "" for a member that does not suit
+	for _, other := range others {
+		asking.Go(func() {
+			if err := suits(ctx, other); err != nil {
+				other.ID = ""
+			}
+			heirs <- other.ID
+		})
+	}
+	for i := 0; i < len(others) && m.leads(); i++ {
+		if heir := <-heirs; heir != "" && m.leads() {
+			m.transfer(ctx, heir)
+		}
+	}
+}
+
+// transfer returns when there is a new leader, whoever that is. etcd would keep waiting for heir.
+func (m *Maintenance) transfer(ctx context.Context, heir string) {
+	limited, cancel := context.WithTimeout(ctx, patience.Silence)
+	defer cancel()
+	changed, ended := m.etcd.LeaderChanged(), make(chan error, 1)
+	go func() { ended <- m.server.MoveLeader(limited, uint64(m.server.MemberID()), parseID(heir)) }()
+	select {
+	case <-changed:
+		cancel()
+		<-ended
+	case err := <-ended:
+		if err != nil && ctx.Err() == nil {
+			m.log.Warn().Err(err).Str("to", heir).Msg("cannot hand over leadership; will retry")
+		}
+	}
+}
+
+// otherVoters returns the other members that count towards a majority.
+func (m *Maintenance) otherVoters() []founding.Member {
+	return slices.DeleteFunc(m.etcd.Members(), func(other founding.Member) bool {
+		return other.Learner || other.ID == m.etcd.ID()
+	})
+}
+
+// ConfirmLead returns nil as soon as raft has committed another entry with this member as the leader. While raft waits
+// for the disk, Leads cannot be trusted. Unlike a read, this needs no database.
+func (s *Server) ConfirmLead(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, patience.Silence)
+	var proposing sync.WaitGroup
+	defer proposing.Wait()
+	defer cancel()
+	before := s.Committed()
+	proposing.Go(func() { _ = s.proposeNothing(ctx) }) // any other entry proves as much
+	for s.Committed() == before {
+		if err := pause.For(ctx, pollInterval); err != nil {
+			return err
+		}
+	}
+	if !s.Leads() {
+		return errors.New("this member no longer leads")
+	}
+	return nil
+}
