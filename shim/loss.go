@@ -97,7 +97,7 @@ func (s *Server) disputants() []string {
 func (s *Server) watchLosses() {
 	s.every(time.Second, func() {
 		if err := s.settleLosses(s.ctx); err != nil && s.ctx.Err() == nil {
-			s.log.Warn().Err(err).Msg("the sessions from before the restore could not be ended yet")
+			s.log.Warn().Err(err).Msg("the sessions from before the lost writes could not be ended yet")
 		}
 	})
 }
@@ -131,7 +131,7 @@ func (s *Server) settle(ctx context.Context, loss rollback.Loss) error {
 		return err
 	}
 	s.log.Error().Time("from", loss.From).Time("to", loss.To).Int("sessions", len(outdated)).
-		Msg("etcd was restored, and has lost writes: the sessions from before end; restart HBase")
+		Msg(loss.Cause() + ", and writes may be lost: the sessions from before end; restart HBase")
 	const atOnce = 256
 	var ending errgroup.Group
 	ending.SetLimit(atOnce)

@@ -35,7 +35,8 @@ Clients wait until a ZooKeeper runs, and then reconnect by themselves. Have ever
 
 To cancel before a ZooKeeper has started, run hquorum stay.
 
-Without a majority, first stop hquorum on all machines, and run hquorum member survive.`,
+Without a majority, first stop hquorum on all machines, and run hquorum member survive. That ends
+all sessions.`,
 		Example: `  hquorum leave --data-dir /var/lib/hquorum /var/lib/zookeeper
   hquorum leave --data-dir /var/lib/hquorum --log-dir /log/zookeeper /data/zookeeper`,
 		Args: cobra.ExactArgs(1),

@@ -225,11 +225,12 @@ func memberSurviveCommand() *cobra.Command {
 		Use:   "survive --data-dir DIR",
 		Short: "Continue with the last member when most are lost for good",
 		Long: `Turns the last member into a quorum of its own, when the disks of most members are lost for good.
-Writes that the others had acknowledged without it are gone. Sessions continue, so first stop HBase
-and all other clients: one of them may hold a lock that this member has never heard of.
+Writes that the others had acknowledged without it are gone. So all sessions end at its first start,
+as after a restore, and HBase must be restarted. The doctor reports the possible loss as Q10.
 
   1. Stop every member that still runs, this one too. If this one finds the others serving, it gives
-     up, and joins them again. If it cannot reach them, it wins, and their later writes are lost.
+     up, and joins them again. If they hang, it waits until you have stopped them. If it cannot
+     reach them, it wins, and their later writes are lost.
   2. Keep a copy of the directory, and run this command.
   3. Start the server as usual. Then move the others' data directories aside, and start them.
      Without --members, add them first with hquorum member add.`,
@@ -243,8 +244,8 @@ and all other clients: one of them may hold a lock that this member has never he
 			if err := server.Survive(cmd.Context(), dir); err != nil {
 				return err
 			}
-			_, err = fmt.Fprintf(cmd.OutOrStdout(), "%s is a quorum of one. Start it as usual. "+
-				"Then start the others with empty data directories.\n", dir)
+			_, err = fmt.Fprintf(cmd.OutOrStdout(), "%s is a quorum of one. Start it as usual, which ends all "+
+				"sessions. Then start the others with empty data directories, and restart HBase.\n", dir)
 			return err
 		},
 	}

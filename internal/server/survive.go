@@ -15,7 +15,7 @@ import (
 )
 
 // Survive makes the stopped member in dir a quorum of its own. Clients may have seen zxids of the lost members, so
-// it also makes the next start raise the zxids by a day, as --restored does.
+// the next start ends their sessions and raises the zxids by a day, as with --restored.
 func Survive(ctx context.Context, dir string) (err error) {
 	if err := backend.Survive(ctx, backend.EmbeddedConfig{Dir: dir, Log: zerolog.Nop()}); err != nil {
 		return err

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"github.com/hquorum/hquorum/internal/base/shell"
 	"github.com/hquorum/hquorum/internal/etcd/fault"
 	"github.com/hquorum/hquorum/internal/shim/journal/journalfile"
 )
@@ -44,8 +45,8 @@ const maxDamagedDirs = 3
 // WornOut returns the reason why a damaged member should not trust its disk with another copy, or "".
 func (d Dir) WornOut() string {
 	if n := len(DamagedDirs(d.Path)); n >= maxDamagedDirs {
-		return fmt.Sprintf("this member has replaced itself %d times before: replace the disk of %s, or delete the "+
-			"directories damaged-* there", n, d.Path)
+		return fmt.Sprintf("this member has replaced itself %d times before: replace the disk of %s, or move the "+
+			"directories damaged-* out of it", n, d.Path)
 	}
 	return ""
 }
@@ -60,4 +61,12 @@ func DamagedDirs(dataDir string) []string {
 func SetAside(dataDir string) (string, error) {
 	aside := filepath.Join(dataDir, "damaged-"+time.Now().UTC().Format("20060102T150405.000Z"))
 	return aside, moveEtcd(dataDir, aside)
+}
+
+// PutBack says how to continue from the data that SetAside has moved to aside.
+func (d Dir) PutBack(aside string) string {
+	etcd := shell.Quote(d.Etcd())
+	return fmt.Sprintf("if the other members are lost, stop all members, and put it back with `mv %s %s.$(date +%%s) "+
+		"&& mv %s %s && hquorum member survive --data-dir %s`", etcd, etcd, shell.Quote(aside), etcd,
+		shell.Quote(d.Path))
 }

@@ -95,14 +95,23 @@ func (d Dir) Inspect(use func(*files.Files) error) error {
 func (d Dir) CheckFiles() error {
 	var journalErr error
 	err := d.Inspect(func(f *files.Files) error {
-		for _, k := range f.Keys() {
-			if prefix, found := strings.CutSuffix(k.Name, record.MetaKey); found && journalErr == nil {
-				journalErr = journalfile.Check(d.Path, f.NextValue(k.Name), f.NextValue(prefix+record.HeadKey))
-			}
+		for _, prefix := range Prefixes(f) {
+			meta, head := f.NextValue(prefix+record.MetaKey), f.NextValue(prefix+record.HeadKey)
+			journalErr = cmp.Or(journalErr, journalfile.Check(d.Path, meta, head))
 		}
 		return nil
 	})
 	return cmp.Or(err, journalErr)
+}
+
+// Prefixes returns the prefixes under which etcd's files have a tree.
+func Prefixes(f *files.Files) (all []string) {
+	for _, k := range f.Keys() {
+		if prefix, found := strings.CutSuffix(k.Name, record.MetaKey); found && strings.HasSuffix(prefix, "/") {
+			all = append(all, prefix)
+		}
+	}
+	return all
 }
 
 // Examine calls Prepare for a member of a quorum. If the member may replace itself, examine returns a description of

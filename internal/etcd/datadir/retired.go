@@ -3,9 +3,11 @@ package datadir
 import (
 	"encoding/json"
 	"errors"
+	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
+	"time"
 
 	"github.com/hquorum/hquorum/internal/base/disk"
 	"github.com/hquorum/hquorum/internal/etcd/fault"
@@ -54,6 +56,25 @@ func (d Dir) Gather() error {
 	for _, name := range derived {
 		err := os.Rename(filepath.Join(d.Path, name), filepath.Join(d.Etcd(), name))
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return fault.Dir(d.Path, err)
+		}
+	}
+	return nil
+}
+
+// Scatter undoes Gather for data that was put back. What the member has derived from other data meanwhile is renamed.
+func (d Dir) Scatter() error {
+	suffix := fmt.Sprint(".", time.Now().Unix())
+	for _, name := range derived {
+		gathered, place := filepath.Join(d.Etcd(), name), filepath.Join(d.Path, name)
+		if _, err := os.Lstat(gathered); err != nil {
+			continue
+		}
+		err := os.Rename(place, place+suffix)
+		if err == nil || errors.Is(err, fs.ErrNotExist) {
+			err = os.Rename(gathered, place)
+		}
+		if err != nil {
 			return fault.Dir(d.Path, err)
 		}
 	}

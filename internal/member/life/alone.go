@@ -5,10 +5,8 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/hquorum/hquorum/internal/etcd/datadir"
 	"github.com/hquorum/hquorum/internal/etcd/embedded"
 	"github.com/hquorum/hquorum/internal/etcd/fault"
-	"github.com/hquorum/hquorum/internal/etcd/files"
 	"github.com/hquorum/hquorum/internal/member/integrity"
 )
 
@@ -32,44 +30,4 @@ func startAlone(ctx context.Context, c Config, checker *integrity.Checker) (*emb
 		return nil, errors.Join(err, e.Close())
 	}
 	return e, nil
-}
-
-// Survive makes a stopped member the only one of its quorum. ctx bounds it.
-func Survive(ctx context.Context, c Config) (err error) {
-	if c.Dir.IsNew() {
-		return fmt.Errorf("%w: there is no member's data in %s", fault.ErrDir, c.Dir.Path)
-	}
-	release, err := datadir.Lock(c.Dir.Path)
-	if err != nil {
-		return err
-	}
-	defer func() { err = errors.Join(err, release()) }()
-	if err := datadir.Writable(c.Dir.Etcd()); err != nil {
-		return err
-	}
-	var why string
-	if err := c.Dir.Inspect(func(f *files.Files) error { why = f.Voteless(); return nil }); err != nil {
-		return err
-	}
-	if why != "" {
-		return fmt.Errorf("%w: the member in %s %s and may lack some of the data: choose one that had a vote, or "+
-			"restore a snapshot (hquorum snapshot restore)", fault.ErrCluster, c.Dir.Path, why)
-	}
-	if _, err := c.Dir.Prepare(); err != nil {
-		return err
-	}
-	if err := c.Dir.Inspect((*files.Files).CommitAll); err != nil {
-		return err
-	}
-	if err := c.Dir.Reinstate(); err != nil {
-		return err
-	}
-	config := c.etcdConfig(nil, nil)
-	config.Survive = true
-	e, err := embedded.Start(ctx, config)
-	if err != nil {
-		return embedded.StartError(c.Dir.Etcd(), err)
-	}
-	defer func() { err = errors.Join(err, e.Close()) }()
-	return e.AwaitReady(ctx)
 }

@@ -92,17 +92,17 @@ func (m *member) examine() (err error) {
 
 // setAside moves data that cannot be used out of the way.
 func (m *member) setAside() error {
-	advice := "check the disk, and then delete that directory"
+	advice := "Check the disk. "
 	if !m.damaged {
 		if err := m.Dir.Gather(); err != nil {
 			return err
 		}
-		advice = "delete that directory when you no longer need it"
+		advice = ""
 	}
 	aside, err := datadir.SetAside(m.Dir.Path)
 	if err == nil {
 		m.Log.Warn().Msgf("%s. This member replaces itself with a copy from the others, and keeps its old data "+
-			"in %s: %s", m.retired.Reason, aside, advice)
+			"in %s. %sKeep that directory for now: %s", m.retired.Reason, aside, advice, m.Dir.PutBack(aside))
 	}
 	return err
 }

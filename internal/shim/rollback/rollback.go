@@ -67,6 +67,16 @@ type Loss struct {
 	Noticed time.Time  `json:"noticed"`
 	// Settled means that the sessions from before the loss have ended.
 	Settled bool `json:"settled"`
+	// Survived means that the store continues from one member of its quorum, and not from a backup.
+	Survived bool `json:"survived,omitempty"`
+}
+
+// Cause says how the store came to lose the writes.
+func (l Loss) Cause() string {
+	if l.Survived {
+		return "`member survive` has left only one member's data"
+	}
+	return "etcd was restored"
 }
 
 // Put returns the op that writes the note of l.
@@ -94,7 +104,7 @@ func Check(ctx context.Context, st store.Store, m Mark) (*Claim, error) {
 	return c.claim(st, *last, m.Time, missing, store.Compare{Key: last.Key, ModRevision: last.ModRevision})
 }
 
-// Assume returns the Claim of an operator who says that st was restored: anything after its last record may be lost.
+// Assume returns the Claim of an operator who says that st has older data: anything after its last record may be lost.
 // The result is nil if st has no record, or only a copy of a ZooKeeper.
 func Assume(ctx context.Context, st store.Store) (*Claim, error) {
 	c, err := read(ctx, st)
