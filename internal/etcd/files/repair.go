@@ -4,11 +4,13 @@ import (
 	"encoding/binary"
 	"errors"
 	"io"
+	"io/fs"
 	"os"
 	"path/filepath"
 
 	"github.com/rs/zerolog"
 	"go.etcd.io/bbolt"
+	"go.etcd.io/etcd/server/v3/storage/datadir"
 	"go.etcd.io/etcd/server/v3/storage/schema"
 	"go.etcd.io/etcd/server/v3/storage/wal"
 	"go.etcd.io/etcd/server/v3/storage/wal/walpb"
@@ -27,7 +29,25 @@ func (f *Files) Repair(log zerolog.Logger) error {
 			return err
 		}
 	}
-	return f.log.restoreLength()
+	return errors.Join(f.log.restoreLength(), removeForeignSpares(f.dir))
+}
+
+// removeForeignSpares deletes the files that a killed etcd has prepared for its WAL, unless this user can write them.
+// etcd would start, and fail only when it needs the WAL's next file.
+func removeForeignSpares(dir string) error {
+	for _, name := range []string{"0.tmp", "1.tmp"} {
+		name = filepath.Join(datadir.ToWALDir(dir), name)
+		spare, err := os.OpenFile(name, os.O_WRONLY, 0)
+		if err == nil {
+			err = spare.Close()
+		} else if errors.Is(err, fs.ErrPermission) {
+			err = os.Remove(name)
+		}
+		if err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return err
+		}
+	}
+	return nil
 }
 
 // Forget deletes the files of an etcd that has never stored anything.
