@@ -28,6 +28,8 @@ type namedServers struct{}
 
 func (namedServers) RoundTrip(r *http.Request) (*http.Response, error) {
 	answer := httptest.NewRecorder()
+	answer.Header().Set("Content-Type", "text/plain")
+	answer.Header().Set("Cache-Control", "no-store")
 	switch strings.TrimRight(r.URL.Host, "12") {
 	case "dead":
 		return nil, http.ErrServerClosed

@@ -14,6 +14,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/hquorum/hquorum/api"
 	"github.com/hquorum/hquorum/internal/base/input"
 	"github.com/hquorum/hquorum/internal/server/config"
 	"github.com/hquorum/hquorum/internal/server/nearby"
@@ -144,8 +145,25 @@ func health(ctx context.Context, transport http.RoundTripper, admin, path string
 		return "", err
 	}
 	said := strings.TrimSpace(string(body))
+	if !isHealthAnswer(response, said) {
+		return "", fmt.Errorf("another program than hquorum answers at %s (%s): `ss -ltnp` names it. Stop it, or give "+
+			"hquorum another --admin-listen", where.Host, response.Status)
+	}
 	if response.StatusCode != http.StatusOK {
 		return "", fmt.Errorf("%s says %d: %s", path, response.StatusCode, said)
 	}
 	return said, nil
+}
+
+// isHealthAnswer reports whether a response may come from hquorum. Every release answers in plain text.
+func isHealthAnswer(response *http.Response, said string) bool {
+	plain := strings.HasPrefix(response.Header.Get("Content-Type"), "text/plain")
+	switch response.StatusCode {
+	case http.StatusOK:
+		return plain && (said == "ok" || strings.HasPrefix(said, api.Starting) ||
+			response.Header.Get("Cache-Control") == "no-store")
+	case http.StatusForbidden, http.StatusServiceUnavailable:
+		return plain
+	}
+	return false
 }

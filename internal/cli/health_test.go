@@ -44,3 +44,33 @@ func TestHealthAsksItsServer(t *testing.T) {
 		}
 	}
 }
+
+func TestHealthRecognisesAnotherProgram(t *testing.T) {
+	for _, c := range []struct {
+		status        int
+		body, caching string
+		foreign       bool
+	}{
+		{http.StatusNotFound, "<html><body>Not found</body></html>", "", true},
+		{http.StatusOK, "<html><body>Ambari</body></html>", "no-store", true},
+		{http.StatusNotFound, "404 page not found", "", true},
+		{http.StatusOK, "mytable", "", true},
+		{http.StatusOK, "serving, but the disk is slow", "no-store", false},
+		{http.StatusOK, "starting: loading the data", "", false},
+		{http.StatusForbidden, "refused: this server is not called zk1", "", false},
+	} {
+		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+			w.Header().Set("Cache-Control", c.caching)
+			w.WriteHeader(c.status)
+			_, _ = w.Write([]byte(c.body))
+		}))
+		said, err := health(t.Context(), http.DefaultTransport, server.URL, "/healthz")
+		server.Close()
+		if err != nil {
+			said = err.Error()
+		}
+		if strings.Contains(said, "another program") != c.foreign || strings.Contains(said, c.body) == c.foreign {
+			t.Errorf("for %d %q: got %q; want it to blame another program: %t", c.status, c.body, said, c.foreign)
+		}
+	}
+}
