@@ -45,6 +45,12 @@ const (
 	MemberLearner  MemberRole = "learner"
 )
 
+// The values of Member.Hangs.
+const (
+	HangsOnDisk     = "disk"
+	HangsOnDatabase = "database"
+)
+
 // Member is one hquorum server. The fields after Problem are zero if the member has not reported them.
 type Member struct {
 	Name string     `json:"name"`
@@ -59,6 +65,8 @@ type Member struct {
 	Version string `json:"version,omitempty"`
 	// Aside means that the member leaves its clients to faster ones. It serves them again if it is needed.
 	Aside bool `json:"aside,omitempty" doc:"it has stepped aside"`
+	// Hangs is set if the member answers, but has been waiting for its disk or its database for 10 s.
+	Hangs string `json:"hangs,omitempty" enum:"disk,database" doc:"what it has been waiting for, for 10 s or more"`
 	// LagMs is how far the member's tree lags behind etcd.
 	LagMs   float64 `json:"lagMs"`
 	Clients int     `json:"clients"`
@@ -81,6 +89,10 @@ type Member struct {
 	// PortProblem says why the member has no client port.
 	PortProblem     string    `json:"portProblem,omitempty"`
 	CertificateEnds time.Time `json:"certificateEnds,omitzero" doc:"of the certificate that ends first"`
+	// AdminProblem says why the member has no admin port.
+	AdminProblem string `json:"adminProblem,omitempty" doc:"why its admin port is not open"`
+	// RestoredProblem says why the member's option --restored should be removed.
+	RestoredProblem string `json:"restoredProblem,omitempty" doc:"why --restored should be removed"`
 	// PeerPortOpen means that a switch to the secret has begun, and that the member's peer port needs no TLS yet.
 	PeerPortOpen  bool   `json:"peerPortOpen,omitempty" doc:"its switch to the secret is unfinished"`
 	SecretProblem string `json:"secretProblem,omitempty" doc:"why strangers might know the members' secret"`
@@ -195,7 +207,8 @@ type MemberEvent struct {
 	// LastedMs is how long the member was down, or no client could write; 0 if that is not known.
 	LastedMs int64 `json:"lastedMs,omitempty"`
 	// Command is set if an outage was part of a move. It is "move" for the move from ZooKeeper, "leave" for the way
-	// back, and "stay" for a way back that was cancelled.
+	// back, and "stay" for a way back that was cancelled. It is "survive" for writes that `member survive` may have
+	// lost.
 	Command string `json:"command,omitempty"`
 	// Stopped means that the member went down in a clean stop. Started is when that process had started.
 	Stopped bool      `json:"stopped,omitempty"`

@@ -16,7 +16,10 @@ func TestAdviceForOneBadMember(t *testing.T) {
 	}{
 		"aside": {hbasemodel.Member{Aside: true, Problem: aside, Unready: aside}, "Q2",
 			"The other members serve"},
-		"cut off":          {hbasemodel.Member{Problem: "serves no clients", Unready: "no"}, "Q2", "The member runs"},
+		"cut off": {hbasemodel.Member{Problem: "serves no clients", Unready: "no"}, "Q2", "The member runs"},
+		"locked":  {hbasemodel.Member{Problem: "hangs", Unready: "no", Hangs: "database"}, "Q2", "Restart this member"},
+		"hung disk": {hbasemodel.Member{Problem: "serves no clients", Unready: "no", Hangs: "disk"}, "Q2",
+			"The member runs"},
 		"dead":             {hbasemodel.Member{Problem: "does not answer"}, "Q2", "Start the member"},
 		"slow disk":        {hbasemodel.Member{Up: true, DiskProblem: "slow", DiskFree: 70 << 30}, "Q5", "Keep"},
 		"nearly full disk": {hbasemodel.Member{Up: true, DiskFree: 1 << 20}, "Q5", "Free some space"},
@@ -40,5 +43,20 @@ func TestOnlyVotersAreAdvisedToBeRemoved(t *testing.T) {
 			t.Errorf("with etcd %v: got %+v; want one problem, which names `member remove`: %t", m.Etcd, got, want)
 		}
 		m.Etcd = []hbasemodel.EtcdMember{{Up: true}}
+	}
+}
+
+func TestAdviceWithoutMajority(t *testing.T) {
+	for hangs, want := range map[string]string{
+		"": "Start the missing members", "disk": "Repair the disks that hang, on zk2 and zk3",
+		"database": "Restart zk2 and zk3",
+	} {
+		all := []hbasemodel.Member{{Name: "zk1", Up: true}, {Name: "zk2", Hangs: hangs}, {Name: "zk3", Hangs: hangs}}
+		got := ExamineMembers(&hbasemodel.Membership{Members: all, Survives: -1}, time.Now())
+		survive := hangs != "database" // their data is intact
+		if len(got) != 1 || !strings.HasPrefix(got[0].Advice, want) ||
+			strings.Contains(got[0].Advice, "member survive") != survive {
+			t.Errorf("hung on %q: got %+v; want the advice %q, with `member survive`: %t", hangs, got, want, survive)
+		}
 	}
 }

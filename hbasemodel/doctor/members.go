@@ -39,9 +39,8 @@ var memberRules = slices.Concat([]Rule{
 		When: "No majority of the voting members is up.",
 		Explanation: "No client can write. Sessions do not expire meanwhile, but region servers with replication " +
 			"peers abort after about 20 s.",
-		Advice: "Start the missing members, or repair the network to them. Only if their disks are lost for good, " +
-			"run `hquorum member survive` on the last one.",
-		look: ofQuorum(majorityLost),
+		Advice: "Start the missing members, or repair the network to them. " + lastResort,
+		look:   ofQuorum(majorityLost),
 	},
 	{
 		ID: "Q2", Name: "member-down", Severity: Warning, outage: canCause,
@@ -106,7 +105,8 @@ var memberRules = slices.Concat([]Rule{
 	},
 	{
 		ID: "Q10", Name: "writes-lost", Severity: Critical, outage: canCause,
-		When: "The quorum has gone on from older data, and lacks writes that it had acknowledged.",
+		When: "The quorum has gone on from older data, and lacks writes that it had acknowledged. After " +
+			"`hquorum member survive`, it may lack some.",
 		Explanation: "HBase has acted on writes that the quorum no longer has. The location of hbase:meta, the " +
 			"states of tables and the list of servers may be stale. Replication queues may lack WALs, whose edits " +
 			"then never reach the peers.",
@@ -210,6 +210,23 @@ var memberRules = slices.Concat([]Rule{
 		Advice:      "Repair or free the directory that the message names. The member tries again every 10 s.",
 		look:        ofQuorum(eachMember(func(m hbasemodel.Member, _ time.Time) string { return m.HistoryProblem })),
 	},
+	{
+		ID: "Q24", Name: "no-admin-port", Severity: Warning, outage: cannotCause,
+		When:        "Another program has a member's admin port.",
+		Explanation: "Clients are served, but the member's dashboard, metrics and health checks are out of reach.",
+		Advice: "Move or stop the program that has the port: `ss -ltnp` names it. The member then takes the port by " +
+			"itself. Or restart it with another --admin-listen.",
+		look: ofQuorum(eachMember(func(m hbasemodel.Member, _ time.Time) string { return m.AdminProblem })),
+	},
+	{
+		ID: "Q25", Name: "restored-left-over", Severity: Warning, outage: cannotCause,
+		When: "A member was started with --restored twice in a row, or has no data directory to remember that.",
+		Explanation: "That option is for one start. While it stays, a server may end all sessions without need, " +
+			"or accept a loss of data that it would otherwise refuse.",
+		Advice: "Remove --restored from the member's options, or HQUORUM_RESTORED from /etc/hquorum/hquorum.env. " +
+			"The problem is reported until the member has restarted without it.",
+		look: ofQuorum(eachMember(func(m hbasemodel.Member, _ time.Time) string { return m.RestoredProblem })),
+	},
 })
 
 // MemberRules returns the rules about the quorum itself, which belong to no cluster.
@@ -229,6 +246,10 @@ func ExamineMembers(m *hbasemodel.Membership, now time.Time) []Anomaly {
 	return all
 }
 
+// lastResort ends the advice for members that have lost their majority.
+const lastResort = "Only if their disks are lost for good, stop all members, and run `hquorum member survive` on the " +
+	"last one. That ends all sessions, so HBase must be restarted (docs/backups.md)."
+
 // startEtcd is the advice if members of an external etcd are down. `hquorum member` does not manage those.
 var startEtcd = "Start the missing members of your etcd or PD, or repair their disks or the network to " +
 	"them. hquorum continues by itself. If they have been replaced, update --etcd-endpoints. If their data is " +
@@ -237,6 +258,10 @@ var startEtcd = "Start the missing members of your etcd or PD, or repair their d
 
 // adviceFor returns the advice for a member of m that does not count, or "" if that of the rule applies.
 func adviceFor(m *hbasemodel.Membership, member hbasemodel.Member) string {
+	if member.Hangs == hbasemodel.HangsOnDatabase {
+		return "Restart this member, and no other. Wait only if its log says that it is still defragmenting, or if " +
+			"it is catching up on a database of several GiB."
+	}
 	if member.Aside {
 		return "The other members serve, so this is not urgent. Check this machine's disk, network, CPU and memory. " +
 			"It returns by itself when it is fast again, or is needed. If you restart another member " +
@@ -287,13 +312,29 @@ func majorityLost(m *hbasemodel.Membership, _ time.Time) []finding {
 		}
 	}
 	lost.summary = "The quorum has lost its majority: " + strings.Join(parts, ", and ")
-	switch {
+	switch locked, stalled := hungOn(m, hbasemodel.HangsOnDatabase), hungOn(m, hbasemodel.HangsOnDisk); {
+	case locked != "":
+		lost.advice = "Restart " + locked + ", and start any member that is missing."
+	case stalled != "":
+		lost.advice = "Repair the disks that hang, on " + stalled + ", and start any member that is missing. " +
+			lastResort
 	case len(m.EtcdUnlisted) > 0: // those may well have a majority
 		lost.summary, lost.advice = "No endpoint of etcd works: "+strings.Join(parts, ", and "), listEtcd
 	case len(m.Etcd) > 0:
 		lost.advice = startEtcd
 	}
 	return []finding{lost}
+}
+
+// hungOn names the members that hang for one cause.
+func hungOn(m *hbasemodel.Membership, cause string) string {
+	var names []string
+	for _, member := range m.Members {
+		if member.Hangs == cause {
+			names = append(names, member.Name)
+		}
+	}
+	return strings.Join(names, " and ")
 }
 
 func memberDown(m *hbasemodel.Membership, _ time.Time) []finding {
@@ -392,11 +433,11 @@ func peerPortsOpen(m *hbasemodel.Membership, _ time.Time) []finding {
 }
 
 func writesLost(m *hbasemodel.Membership, now time.Time) []finding {
-	lost, periods := finding{subject: "quorum"}, []string(nil)
+	lost, periods, proved := finding{subject: "quorum"}, []string(nil), false
 	for _, e := range m.Losses {
 		if now.Sub(e.Time).Abs() < lossInterval { // the clock that noted it may have been ahead
 			const form = "2006-01-02 15:04:05 MST"
-			lost.since = cmp.Or(lost.since, e.Time)
+			lost.since, proved = cmp.Or(lost.since, e.Time), proved || e.Command == ""
 			periods = append(periods, "between "+e.From.UTC().Format(form)+" and "+e.To.UTC().Format(form))
 		}
 	}
@@ -404,6 +445,10 @@ func writesLost(m *hbasemodel.Membership, now time.Time) []finding {
 		return nil
 	}
 	lost.summary = "The quorum went back in time: the writes " + strings.Join(periods, ", and ") + " are lost"
+	if !proved {
+		lost.summary = "The quorum has gone on from one member: writes " + strings.Join(periods, ", and ") +
+			" may be lost"
+	}
 	return []finding{lost}
 }
 

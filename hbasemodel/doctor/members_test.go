@@ -27,6 +27,10 @@ func TestMemberRules(t *testing.T) {
 		{hbasemodel.Member{Name: "c", Up: true, DiskFree: 1 << 20}, 1, "Q5 warning On c, the disk has only 1 MiB free."},
 		{hbasemodel.Member{Name: "c", Up: true, DiskProblem: "the disk is slow"}, 1, "Q5 warning On c, the disk is slow."},
 		{
+			hbasemodel.Member{Name: "c", Up: true, DiskFree: 1 << 20, DiskProblem: "the disk is slow"}, 1,
+			"Q5 warning On c, the disk has only 1 MiB free, and the disk is slow.",
+		},
+		{
 			hbasemodel.Member{Name: "c", Up: true, CertificateEnds: now.AddDate(0, 0, 9)}, 1,
 			"Q6 warning On c, a certificate is valid only until 2026-01-10.",
 		},
@@ -74,6 +78,11 @@ func TestRulesOfTheWholeQuorum(t *testing.T) {
 		{lost(23 * time.Hour), "Q10 critical The quorum went back in time: the writes between " +
 			"2025-12-31 06:00:00 UTC and 2025-12-31 07:00:00 UTC are lost."},
 		{lost(25 * time.Hour), ""},
+		{
+			hbasemodel.Membership{Losses: []hbasemodel.MemberEvent{{Time: now, From: now, To: now, Command: "survive"}}},
+			"Q10 critical The quorum has gone on from one member: writes between 2026-01-01 12:00:00 UTC and " +
+				"2026-01-01 12:00:00 UTC may be lost.",
+		},
 		{with(hbasemodel.Member{ClockAheadMs: 1500}), ""},
 		{with(hbasemodel.Member{ClockAheadMs: -40_000}), "Q11 warning The clock of a is 40 s ahead of the clock of b."},
 		{with(hbasemodel.Member{Unlisted: true}), "Q12 warning b is a member, but no other member has it in its list."},

@@ -96,8 +96,9 @@ func cramped(m hbasemodel.Member) bool {
 }
 
 func diskProblem(m hbasemodel.Member, _ time.Time) string {
-	if m.DiskProblem == "" && cramped(m) {
-		return fmt.Sprintf("the disk has only %d MiB free", m.DiskFree>>20)
+	if m.DiskFree > 0 && m.DiskFree < minDiskFreeBytes {
+		short := fmt.Sprintf("the disk has only %d MiB free", m.DiskFree>>20)
+		return strings.TrimSuffix(short+", and "+m.DiskProblem, ", and ")
 	}
 	return m.DiskProblem
 }

@@ -16,6 +16,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/hquorum/hquorum/hbasemodel/shimsource"
+	"github.com/hquorum/hquorum/internal/base/pause"
 	"github.com/hquorum/hquorum/internal/history/past"
 	"github.com/hquorum/hquorum/internal/server/web"
 	"github.com/hquorum/hquorum/internal/shim/admin"
@@ -117,6 +118,50 @@ func (p *adminPort) close() {
 	p.end(nil)
 }
 
+// openAdmin serves --admin-listen: at once, or as soon as another program has released that port.
+func (p *process) openAdmin(ctx context.Context) {
+	take := func(l net.Listener) {
+		hosts := AdminHosts(p.Config.AdminHosts, p.Config.AdminAddress(), l)
+		p.admin.serve(web.NewHTTPServer(ctx, p.admin, l, hosts), l)
+		p.adminAt.Store(l.Addr().(*net.TCPAddr))
+	}
+	if p.ports.admin != nil {
+		take(p.ports.admin)
+	}
+	if p.adminProblem() == "" {
+		return
+	}
+	p.Log.Error().Msg(p.adminProblem() + ": starting without the dashboard, metrics and health checks, until it is free")
+	waits, cancel := context.WithCancel(ctx)
+	var waiting sync.WaitGroup
+	p.whenClosed(func() { cancel(); waiting.Wait() })
+	waiting.Go(func() {
+		for pause.For(waits, time.Second) == nil {
+			if l, err := net.Listen("tcp", p.Config.AdminAddress()); err == nil {
+				take(l)
+				p.logAdmin()
+				return
+			}
+		}
+	})
+}
+
+// adminProblem says why the admin port is not open although it should be, or returns "".
+func (p *process) adminProblem() string {
+	if p.Config.AdminListen == "" || p.adminAt.Load() != nil {
+		return ""
+	}
+	return portCause(inUseError("--admin-listen " + p.Config.AdminAddress()))
+}
+
+func (p *process) logAdmin() {
+	if p.Config.AdminListen == "" {
+		p.Log.Info().Msg("the dashboard and metrics are off: enable them with --admin-listen 127.0.0.1:8080")
+	} else if at := p.adminAt.Load(); at != nil {
+		p.Log.Info().Stringer("address", at).Str("dashboard", p.adminURL()).Msg("serving admin HTTP")
+	}
+}
+
 // began is the start time of this process.
 var began = time.Now()
 
@@ -145,11 +190,7 @@ func (p *process) serveAdmin(ctx context.Context, group *errgroup.Group, seen *l
 	observed.MustRegister(members, web.Supervised(p.observers, web.Metrics(seen), web.QuorumMetrics(seen)))
 	addAdmin(site.Present, p.server.Server, prometheus.Gatherers{metrics, observed}, p.Config.Pprof)
 	p.admin.resume(site)
-	if p.ports.admin == nil {
-		p.Log.Info().Msg("the dashboard and metrics are off: enable them with --admin-listen 127.0.0.1:8080")
-	} else {
-		p.Log.Info().Stringer("address", p.ports.admin.Addr()).Str("dashboard", p.adminURL()).Msg("serving admin HTTP")
-	}
+	p.logAdmin()
 	group.Go(func() error {
 		_ = seen.Run(ctx) // it returns only ctx's error
 		return nil

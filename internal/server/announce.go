@@ -68,10 +68,11 @@ func (p *process) aboutWaiting() nearby.About {
 
 // adminURL returns the URL at which this machine reaches the admin port, or "" if there is none.
 func (p *process) adminURL() string {
-	if p.ports.admin == nil {
+	at := p.adminAt.Load()
+	if at == nil {
 		return ""
 	}
-	return "http://" + nearby.Reachable(p.ports.admin.Addr().(*net.TCPAddr).AddrPort())
+	return "http://" + nearby.Reachable(at.AddrPort())
 }
 
 // quorumName returns a string that is the same on all servers of a quorum, or "" for a single server.

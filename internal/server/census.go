@@ -143,9 +143,10 @@ func (p *process) reporter() func() hbasemodel.Member {
 		if err := p.portProblem.Load(); err != nil && p.server.Source() == nil {
 			m.PortProblem = portCause(*err)
 		}
+		m.AdminProblem, m.RestoredProblem = p.adminProblem(), p.leftover
 		for _, d := range p.server.Backend.Disks() {
 			if m.FlushMs = max(m.FlushMs, milliseconds(d.Flush)); d.Problem != nil {
-				m.DiskProblem = d.Problem.Error()
+				m.DiskProblem = strings.TrimPrefix(m.DiskProblem+", and "+d.Problem.Error(), ", and ")
 			}
 		}
 		return m

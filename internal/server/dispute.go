@@ -33,6 +33,7 @@ func (p *process) judgeRestore(ctx context.Context, s *instance.Instance) (floor
 
 // reportLoss lets the quorum end its old sessions, unless other servers dispute the claim.
 func (p *process) reportLoss(ctx context.Context, s *instance.Instance, claim *rollback.Claim, seen lastSeen) error {
+	p.foundLoss = true
 	if claim.Noted || p.Config.Restored {
 		return claim.Note(ctx)
 	}
@@ -57,11 +58,24 @@ func (p *process) reportLoss(ctx context.Context, s *instance.Instance, claim *r
 }
 
 // assumeLoss lets the first server with --restored end all sessions, even if it remembers no lost write. Beside
-// servers that serve, the option proves nothing: they have had it, too, or it is left over.
+// servers that serve, the option proves nothing: they have had it, too, or it is left over. Nor does it if the last
+// start had it, too. A second restore then shows in the writes that the server remembers.
 func (p *process) assumeLoss(ctx context.Context, s *instance.Instance) error {
+	if p.restoredAgain() && p.readSeen().Zxid != 0 {
+		if !p.foundLoss {
+			p.Log.Warn().Msg("--restored ends no session, because the last start had it, too, and etcd has all that " +
+				"this server has seen. It cannot tell whether writes were lost that it has missed: if etcd was " +
+				"restored again, start a server that ran until then, or stop all servers and remove " + p.restoredFile())
+		}
+		return nil
+	}
 	claim, err := rollback.Assume(ctx, s.Store)
 	if err == nil && claim != nil {
-		err = p.report(ctx, claim, "--restored says that etcd was restored")
+		why := "--restored says that etcd was restored"
+		if p.readSeen().Zxid == 0 {
+			why += ", and without an earlier start in its --data-dir, this server cannot tell if that is a leftover"
+		}
+		err = p.report(ctx, claim, why)
 	}
 	switch {
 	case errors.Is(err, rollback.ErrDisputed):
@@ -105,6 +119,7 @@ func (p *process) endDispute(ctx context.Context, s *instance.Instance) error {
 		return err
 	}
 	if p.Config.Restored {
+		p.foundLoss = true
 		once := store.Txn{Compares: []store.Compare{{Key: d.Put().Key}}, Ops: []store.Op{d.Put()}}
 		if _, err := replica.CommitOnce(ctx, s.Store, once); err != nil {
 			return err

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"syscall"
@@ -25,7 +27,7 @@ import (
 type ports struct {
 	clients []net.Listener // in the order of listenAll
 	taken   error          // why clients is nil, if another program has one of these ports
-	admin   net.Listener   // nil without --admin-listen
+	admin   net.Listener   // nil without --admin-listen, and if another program has that port
 	relay   *shim.Relay    // nil if no other server forwards writes
 	// questions separates the census requests on the relay's port. It is set once the backend is open.
 	questions *peerport.Port
@@ -46,7 +48,8 @@ func openPorts(ctx context.Context, o config.Options, log zerolog.Logger, client
 		return nil, p.taken
 	}
 	if o.AdminListen != "" {
-		if p.admin, err = Listen("--admin-listen", o.AdminAddress()); err != nil {
+		p.admin, err = Listen("--admin-listen", o.AdminAddress())
+		if err != nil && (!errors.As(err, new(inUseError)) || !hasRunBefore(o)) {
 			return nil, err
 		}
 	}
@@ -54,10 +57,20 @@ func openPorts(ctx context.Context, o config.Options, log zerolog.Logger, client
 	return p, err
 }
 
+// hasRunBefore reports whether the data directory shows an earlier start. At a first start somebody is watching, and a
+// port that is in use is a mistake in the options.
+func hasRunBefore(o config.Options) bool {
+	if o.Embedded() {
+		return datadir.Dir{Path: o.DataDir}.HasEtcd()
+	}
+	_, err := os.Stat(filepath.Join(o.DataDir, seenName))
+	return err == nil
+}
+
 // waitsForPort reports whether a server starts although its client port is in use. A member with data has a vote, and
 // any server has to report a ZooKeeper that has returned.
 func waitsForPort(ctx context.Context, o config.Options) bool {
-	if o.Embedded() && !(datadir.Dir{Path: o.DataDir}).HasEtcd() {
+	if o.Embedded() && !hasRunBefore(o) {
 		return false
 	}
 	return o.Embedded() && !o.Alone() || len(ensemble.Running(ctx, plainAddress(o))) > 0

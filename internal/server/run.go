@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net"
 	"os"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"sync/atomic"
@@ -23,6 +24,7 @@ import (
 	"github.com/hquorum/hquorum/internal/base/patience"
 	"github.com/hquorum/hquorum/internal/base/signals"
 	"github.com/hquorum/hquorum/internal/base/supervisor"
+	"github.com/hquorum/hquorum/internal/etcd/datadir"
 	"github.com/hquorum/hquorum/internal/hbase/lookup"
 	"github.com/hquorum/hquorum/internal/member/peerport"
 	"github.com/hquorum/hquorum/internal/member/poll"
@@ -68,12 +70,15 @@ type process struct {
 	admin       *adminPort
 	zxidFile    *zxidFile
 	externalDir string // see makeExternalDir
+	foundLoss   bool   // at its start, the server knew of writes that an external etcd lacks
+	leftover    string // why --restored should be removed
 	server      *instance.Instance
 	progress    progress
 	loaded      atomic.Bool                      // server and progress are ready
 	endWaiting  func()                           // see announceWaiting
 	model       atomic.Pointer[hbasemodel.Model] // an empty one until the lookout exists
 	portProblem atomic.Pointer[error]            // why the client ports are not open yet
+	adminAt     atomic.Pointer[net.TCPAddr]      // nil while the admin port is not open
 }
 
 // Run serves until a signal arrives, ctx ends, or the server fails. It then returns in bounded time, even if parts of
@@ -168,9 +173,7 @@ func (p *process) prepare(ctx context.Context) (err error) {
 	}
 	p.admin = newAdminPort(p.starting)
 	p.whenClosed(p.admin.close)
-	if l := p.ports.admin; l != nil {
-		p.admin.serve(web.NewHTTPServer(ctx, p.admin, l, AdminHosts(p.Config.AdminHosts, p.Config.AdminAddress(), l)), l)
-	}
+	p.openAdmin(ctx)
 	if p.ports.clients != nil {
 		p.announce(ctx, p.ports.clients)
 	} else {
@@ -213,6 +216,7 @@ func (p *process) load(ctx context.Context) (err error) {
 		return err
 	}
 	p.whenClosed(func() { p.failed = errors.Join(p.failed, p.server.Close()) })
+	p.rememberRestored()
 	warnOfMemory(p.Config, p.Log)
 	warnOfSecret(p.Config, p.Log)
 	if p.server.Founded() {
@@ -323,7 +327,19 @@ func (p *process) serve(running context.Context, group *errgroup.Group) error {
 		return nil
 	})
 	notify(daemon.SdNotifyReady, p.Log)
+	p.mentionOldData()
 	return nil
+}
+
+// mentionOldData tells a member that serves of the data that it has set aside. Until then that may be the only copy.
+func (p *process) mentionOldData() {
+	if !p.Config.Embedded() {
+		return
+	}
+	for _, name := range datadir.DamagedDirs(p.Config.DataDir) {
+		p.Log.Info().Msgf("this member serves again: delete %s when you no longer need its old data",
+			filepath.Join(p.Config.DataDir, name))
+	}
 }
 
 // serveClients starts serving clients: at once, or as soon as ZooKeeper has released their ports. For moved,

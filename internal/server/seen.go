@@ -30,7 +30,9 @@ type lastSeen struct {
 	Disputed bool `json:"disputed,omitempty"`
 }
 
-func (p *process) seenFile() string { return filepath.Join(p.externalDir, "SEEN") }
+const seenName = "SEEN"
+
+func (p *process) seenFile() string { return filepath.Join(p.externalDir, seenName) }
 
 // readSeen returns the zero value if the server remembers nothing about its prefix.
 func (p *process) readSeen() (seen lastSeen) {

@@ -54,7 +54,7 @@ func describeMove(e hbasemodel.MemberEvent) string {
 
 func memberTone(e hbasemodel.MemberEvent) Tone {
 	switch {
-	case e.Command != "", e.Stopped, e.Kind == hbasemodel.MemberLeads:
+	case describeMove(e) != "", e.Stopped, e.Kind == hbasemodel.MemberLeads:
 		return Plain
 	case e.Kind == hbasemodel.MemberUp && !e.Replaced:
 		return Good
@@ -85,7 +85,9 @@ func MemberEntry(e hbasemodel.MemberEvent) Entry {
 		}
 	case hbasemodel.MemberLost:
 		entry.Text = "The quorum went back in time"
-		if !e.To.IsZero() {
+		if e.Command == "survive" {
+			entry.Text = "The quorum may have lost writes between " + stamp(e.From) + " and " + stamp(e.To)
+		} else if !e.To.IsZero() {
 			entry.Text += ", and lost the writes between " + stamp(e.From) + " and " + stamp(e.To)
 		}
 	case hbasemodel.MemberLeads:

@@ -284,6 +284,12 @@ func (c *Census) view(polled poll.Member, now time.Time) hbasemodel.Member {
 	} else if m.Up && !polled.Self {
 		m.Problem, m.Aside = c.lastProblem(m.Name, now)
 	}
+	if polled.Hangs() {
+		m.Hangs = hbasemodel.HangsOnDisk
+		if polled.Greeting.DatabaseLocked() {
+			m.Hangs, m.Aside, m.Problem = hbasemodel.HangsOnDatabase, false, "hangs, because its database is locked"
+		}
+	}
 	switch {
 	case c.poller.Quorum == nil: // the server that writes for all says so itself
 	case polled.Leader:

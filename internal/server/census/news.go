@@ -109,13 +109,17 @@ func losses(story []hbasemodel.MemberEvent, polled []poll.Member, now time.Time)
 	return all
 }
 
-// withRestores adds the losses that servers have found in an external etcd.
+// withRestores adds the losses that are noted in the store: restores of an external etcd, and `member survive`.
 func (c *Census) withRestores(all []hbasemodel.MemberEvent) []hbasemodel.MemberEvent {
 	for _, l := range c.o.Server.Parts().Losses() {
+		e := hbasemodel.MemberEvent{
+			Time: l.Noticed, Kind: hbasemodel.MemberLost, From: l.From, To: l.To, Reason: l.Cause(),
+		}
+		if l.Survived {
+			e.Command = "survive"
+		}
 		if !tells(all, founding.Loss{From: l.From, To: l.To}) {
-			all = append(all, hbasemodel.MemberEvent{
-				Time: l.Noticed, Kind: hbasemodel.MemberLost, From: l.From, To: l.To, Reason: "etcd was restored",
-			})
+			all = append(all, e)
 		}
 	}
 	return all
