@@ -30,7 +30,7 @@ func (p *pinned) note(role, event string) {
 
 // absences are the troubles during which a server cannot serve. Neither can a ZooKeeper, except for a leader whose
 // disk stalls. docs/guarantees.md lists that miss.
-var absences = strings.Fields(badDisk + cutOff + "killed paused offline full cut-from-leader")
+var absences = strings.Fields(badDisk + cutOff + "locked killed paused offline full cut-from-leader")
 
 // keepsPinned is promised in every cell: a writer that knows only one server keeps its session wherever it does on
 // ZooKeeper. There it is lost only if that server is absent for about the whole timeout, which -compare verifies.

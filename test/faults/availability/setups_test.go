@@ -86,7 +86,7 @@ func (q *site) startHquorum(s *server, binary string) (err error) {
 	s.addr = s.IP + ":2181"
 	o := peer.HquorumOptions{
 		Binary: binary, Dir: s.dir, Addr: s.addr, Enter: slices.Concat(s.Enter, s.disk.Enter),
-		Args: []string{"--admin-listen", s.admin()},
+		Args: append([]string{"--admin-listen", s.admin()}, q.args...),
 	}
 	switch {
 	case q.external():

@@ -22,19 +22,19 @@ import (
 
 // site is a quorum on a network of its own.
 type site struct {
-	t           *testing.T
-	dir, secret string
-	lab         *lab.Lab
-	names       []*lab.NameServer
-	resolver    []string
-	etcdArgs    []string
-	diskSize    int          // in MiB; 0 if the servers share the real disk
-	servers     []*server    // where clients connect
-	voters      []*server    // the same, or their external etcds
-	wired       bool         // see links
-	turns       bool         // no server of a wired site writes for the others
-	outside     *lab.Machine // where clients and commands run
-	leader      *server      // of the voters, when findLeader last looked
+	t              *testing.T
+	dir, secret    string
+	lab            *lab.Lab
+	names          []*lab.NameServer
+	resolver       []string
+	args, etcdArgs []string     // further ones, of hquorum and of etcd
+	diskSize       int          // in MiB; 0 if the servers share the real disk
+	servers        []*server    // where clients connect
+	voters         []*server    // the same, or their external etcds
+	wired          bool         // see links
+	turns          bool         // no server of a wired site writes for the others
+	outside        *lab.Machine // where clients and commands run
+	leader         *server      // of the voters, when findLeader last looked
 }
 
 // newSite prepares the machines for some servers.

@@ -51,6 +51,7 @@ var (
 var table = map[suite.Name][]row{
 	suite.BadMember: {
 		{on{members}, badDisk + cutOff + "killed", either, lasting, leftOut},
+		{on{members}, "locked", either, lasting, all(leftOut, says("its database is locked"))},
 		{on{members}, "fsync-400ms stuttering", either, lasting, all(outrun, askedOnce)},
 		{on{members}, "fsync-1s", either, lasting, outrun},
 		{on{members}, "hiccups blinking far", who{follower}, lasting, tolerated},

@@ -47,6 +47,7 @@ var troubles = map[string]trouble{
 	"fsync-2s":          slowDisk(1000*ms, 3000*ms),
 	"stalled":           stalled,
 	"log-stalled":       logStalled,
+	"locked":            locked,
 	"stalling":          repeated(stalled, 6*time.Second, 2*time.Second),
 	"full":              fullDisk,
 	"offline":           offline,
@@ -154,6 +155,16 @@ func logStalled(q *site, who []*server, d time.Duration) error {
 	for _, s := range who {
 		s.disk.LogOnly.Store(true)
 		defer s.disk.LogOnly.Store(false)
+	}
+	return stalled(q, who, d)
+}
+
+// locked holds a commit of the database up, with all of etcd's locks. The process, the WAL and the rest of the disk
+// keep answering.
+func locked(q *site, who []*server, d time.Duration) error {
+	for _, s := range who {
+		s.disk.DatabaseOnly.Store(true)
+		defer s.disk.DatabaseOnly.Store(false)
 	}
 	return stalled(q, who, d)
 }

@@ -33,16 +33,33 @@ func TestDrill(t *testing.T) {
 	for n := *seed; n < *seed+*drills; n++ {
 		onBothSetups(t, fmt.Sprint(n), func(s *site) {
 			s.Logf("to repeat: TEST_SUITE=recovery go -C test test ./faults/recovery -run Drill -drills 1 -seed %d", n)
-			d, recipes := &drill{site: s, random: rand.New(rand.NewPCG(n, 0)), tree: tree{}}, forMembers
-			if s.etcd != nil {
-				recipes = forEtcd
-			}
-			s.plantHBase()
+			d, recipes := newDrill(s, n), s.recipes()
 			for range 3 {
 				d.step(recipes[d.random.IntN(len(recipes))])
 			}
 		})
 	}
+}
+
+// TestEachRecipe follows each recipe once, because chance may skip one.
+func TestEachRecipe(t *testing.T) {
+	suite.In(t, suite.Recovery)
+	t.Parallel()
+	for setup, recipes := range map[string][]recipe{"members": forMembers, "etcd": forEtcd} {
+		for _, r := range recipes {
+			t.Run(setup+"/"+r.name, func(t *testing.T) {
+				t.Parallel()
+				newDrill(newSite(t, setup == "etcd"), *seed).step(r)
+			})
+		}
+	}
+}
+
+func (s *site) recipes() []recipe {
+	if s.etcd != nil {
+		return forEtcd
+	}
+	return forMembers
 }
 
 // parent has the drill's znodes.
@@ -65,6 +82,11 @@ type drill struct {
 	witness *peer.Hquorum // its history must show was at the moment then; nil if all were moved aside
 	then    string
 	was     tree
+}
+
+func newDrill(s *site, seed uint64) *drill {
+	s.plantHBase()
+	return &drill{site: s, random: rand.New(rand.NewPCG(seed, 0)), tree: tree{}}
 }
 
 func (d *drill) step(r recipe) {

@@ -21,10 +21,13 @@ var (
 	forMembers = []recipe{
 		{"a restore", (*drill).lostQuorum}, {"two lost disks", (*drill).twoLostDisks},
 		{"a replaced machine", (*drill).replacedMachine}, {"a deleted /hbase", (*drill).deletedHBase},
+		{"two hung disks", (*drill).twoHungDisks}, {"a needless survivor", (*drill).needlessSurvivor},
+		{"data put back", (*drill).dataPutBack},
 	}
 	forEtcd = []recipe{
 		{"a restored etcd", (*drill).restoredEtcd}, {"a lost tree", (*drill).lostTree},
-		{"a replaced machine", (*drill).replacedMachine},
+		{"a replaced machine", (*drill).replacedMachine}, {"a leftover option", (*drill).leftoverOption},
+		{"two restores", (*drill).twoRestores},
 	}
 )
 
@@ -65,27 +68,6 @@ func (d *drill) restore(saved tree) {
 	d.tree, d.sessionsEnd, d.witness = saved, true, nil
 }
 
-// twoLostDisks may have a survivor that has missed the last writes, and the lock among them.
-func (d *drill) twoLostDisks() {
-	saved, lags := d.tree, d.random.IntN(2) == 0
-	if lags {
-		d.each(stop, d.servers[0])
-		d.work()
-	}
-	d.each(kill, d.servers[1:]...)
-	d.each(wipe, d.servers[1:]...)
-	page := manual.Read(d.T, "backups.md", "Two of three disks are lost")
-	if lags { // otherwise the holder shows that sessions continue
-		page.Says("stop all clients first")
-		d.holder.Close()
-		d.startHolder()
-		d.tree, d.sessionsEnd = saved, true
-	}
-	page.Says("start the others empty")
-	d.paste(d.servers[0], page.Block())
-	d.each(launch, d.servers[1:]...)
-}
-
 func (d *drill) replacedMachine() {
 	lost := d.servers[2]
 	d.each(kill, lost)
@@ -93,41 +75,6 @@ func (d *drill) replacedMachine() {
 	manual.Read(d.T, "operations.md", "## Replacing a lost machine").Says("start it with an empty data directory")
 	d.each(wipe, lost)
 	d.each(launch, lost)
-}
-
-// restoredEtcd has one server that knows nothing of the lost writes, and one that has restarted among them.
-func (d *drill) restoredEtcd() {
-	unaware, backup, saved := d.servers[2], filepath.Join(d.TempDir(), "backup"), d.tree
-	d.each(stop, unaware)
-	d.must(d.etcd.Snapshot(d.Context(), backup))
-	d.work()
-	d.each(stop, d.servers[0])
-	d.each(start, d.servers[0])
-	d.work()
-	d.remember()
-	if d.random.IntN(2) == 0 {
-		d.each(wipe, unaware)
-	}
-
-	page := manual.Read(d.T, "etcd.md", "## Restoring etcd")
-	page.Says("Stop all servers")
-	d.each(stop, d.servers[:2]...)
-	d.must(d.etcd.Restore(d.Context(), backup))
-	d.must(d.etcd.Restart())
-	page.Says("Start each server")
-	option := strings.TrimPrefix(page.Code("--"), "--")
-	page.Says("in any order")
-	d.tree, d.sessionsEnd = saved, true
-	d.shuffle()
-	for i, h := range d.servers {
-		h.SetEnv("HQUORUM_" + strings.ToUpper(option) + "=true")
-		d.each(launch, h)
-		h.SetEnv()
-		if i == 0 {
-			d.must(h.Ready(d.Context(), patience))
-			d.checkLock()
-		}
-	}
 }
 
 func (d *drill) lostTree() {

@@ -96,6 +96,22 @@ func (s *site) whole() {
 	}
 }
 
+// prints waits until a command that asks a server prints all of want.
+func (s *site) prints(h *peer.Hquorum, command string, want ...string) {
+	s.Helper()
+	peer.Prints(s, patience, h.Binary(), []string{command, "--admin", h.AdminAddr()}, want...)
+}
+
+// lacks waits until the doctor no longer reports a rule.
+func (s *site) lacks(h *peer.Hquorum, rule string) {
+	s.Helper()
+	poll.Until(s, patience, "the end of "+rule, func() bool {
+		said, _ := s.shell(h, "hquorum doctor") // findings set the exit code
+		current, _, _ := strings.Cut(said, "\nResolved")
+		return strings.Contains(said, "/hbase") && !strings.Contains(current, rule)
+	})
+}
+
 // shell runs a script of the manual on a server's machine. Only the paths and addresses are changed.
 func (s *site) shell(h *peer.Hquorum, script string) (string, error) {
 	script = strings.NewReplacer("/var/lib/hquorum", h.DataDir(), "/backup", s.dir,

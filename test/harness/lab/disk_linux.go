@@ -28,6 +28,8 @@ type Disk struct {
 	Stalled atomic.Bool  // no sync returns
 	LogOnly atomic.Bool  // only the syncs of a write-ahead log wait
 	Delayed atomic.Int64 // how many syncs had to wait
+	// DatabaseOnly means that only the syncs of etcd's database wait. etcd holds all its locks meanwhile.
+	DatabaseOnly atomic.Bool
 
 	heals   atomic.Int64  // counts the calls of Heal
 	socket  *net.UnixConn // receives the seccomp listener of each new process
@@ -119,7 +121,8 @@ func (d *Disk) serve(listener int) {
 			continue
 		}
 		syncs.Go(func() {
-			if call.syncs() && (!d.LogOnly.Load() || call.onLog()) {
+			spared := d.LogOnly.Load() && !call.onLog() || d.DatabaseOnly.Load() && !call.onDatabase()
+			if call.syncs() && !spared {
 				d.wait()
 			}
 			response := struct {
@@ -151,8 +154,15 @@ func (c systemCall) syncs() bool {
 
 // onLog reports whether the call's file is a WAL of etcd, or a transaction log of ZooKeeper.
 func (c systemCall) onLog() bool {
-	path, _ := os.Readlink(fmt.Sprintf("/proc/%d/fd/%d", c.thread, c.args[0])) // the process may have ended
+	path := c.path()
 	return strings.HasSuffix(path, ".wal") || strings.Contains(path, "/log.")
+}
+
+func (c systemCall) onDatabase() bool { return strings.HasSuffix(c.path(), "/snap/db") }
+
+func (c systemCall) path() string {
+	path, _ := os.Readlink(fmt.Sprintf("/proc/%d/fd/%d", c.thread, c.args[0])) // the process may have ended
+	return path
 }
 
 func (d *Disk) wait() {

@@ -12,6 +12,7 @@ import (
 // Disk is a slow disk, which only Linux has.
 type Disk struct {
 	Enter   []string
+	Stalled atomic.Bool
 	Delayed atomic.Int64
 }
 

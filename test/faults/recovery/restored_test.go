@@ -1,0 +1,88 @@
+package recovery
+
+import (
+	"os"
+	"path/filepath"
+
+	"github.com/hquorum/hquorum/test/harness/manual"
+	"github.com/hquorum/hquorum/test/harness/peer"
+)
+
+// restoredEtcd has one server that knows nothing of the lost writes, and one that has restarted among them.
+func (d *drill) restoredEtcd() {
+	unaware, backup, saved := d.servers[2], filepath.Join(d.TempDir(), "backup"), d.tree
+	d.each(stop, unaware)
+	d.must(d.etcd.Snapshot(d.Context(), backup))
+	d.work()
+	d.each(stop, d.servers[0])
+	d.each(start, d.servers[0])
+	d.work()
+	d.remember()
+	if d.random.IntN(2) == 0 {
+		d.each(wipe, unaware)
+	}
+
+	page := manual.Read(d.T, "etcd.md", "## Restoring etcd")
+	page.Says("Stop all servers")
+	d.each(stop, d.servers[:2]...)
+	d.must(d.etcd.Restore(d.Context(), backup))
+	d.must(d.etcd.Restart())
+	page.Says("Start each server")
+	page.Says("`--restored`")
+	page.Says("in any order")
+	d.tree, d.sessionsEnd = saved, true
+	d.shuffle()
+	for i, h := range d.servers {
+		cannotTell := h == unaware && hadOption(h)
+		d.each(launchRestored, h)
+		if i > 0 {
+			continue
+		}
+		d.must(h.Ready(d.Context(), patience))
+		if !cannotTell {
+			d.checkLock()
+		} else if !h.Said("It cannot tell") { // the next server ends the sessions
+			d.Errorf("the server has logged\n%s\nwant it to say that it cannot tell", h.LogTail(20))
+		}
+	}
+}
+
+// launchRestored starts a server with --restored. Its next start is without.
+func launchRestored(h *peer.Hquorum) error {
+	h.SetEnv("HQUORUM_RESTORED=true")
+	defer h.SetEnv()
+	return h.Launch()
+}
+
+// hadOption reports whether the server remembers that its last start had --restored.
+func hadOption(h *peer.Hquorum) bool {
+	_, err := os.Stat(filepath.Join(h.DataDir(), "RESTORED"))
+	return err == nil
+}
+
+// twoRestores has no start without the option in between.
+func (d *drill) twoRestores() {
+	d.restoredEtcd()
+	d.whole()
+	d.work()
+	d.restoredEtcd()
+}
+
+// leftoverOption restarts all servers with the option of an earlier restore, and then removes it.
+func (d *drill) leftoverOption() {
+	d.restoredEtcd()
+	d.whole()
+	d.work()
+	d.each([]func(*peer.Hquorum) error{kill, stop}[d.random.IntN(2)], d.servers...)
+	d.each(launchRestored, d.servers...)
+	d.whole()
+	d.sessionsEnd = false
+	d.checkLock()
+	d.prints(d.servers[0], "doctor", "Q25", "Remove --restored")
+	for _, h := range d.servers {
+		d.each(stop, h)
+		d.each(start, h)
+	}
+	d.whole()
+	d.lacks(d.servers[0], "Q25")
+}

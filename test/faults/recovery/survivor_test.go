@@ -1,0 +1,150 @@
+package recovery
+
+import (
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/hquorum/hquorum/internal/testkit/poll"
+	"github.com/hquorum/hquorum/internal/testkit/suite"
+	"github.com/hquorum/hquorum/test/harness/lab"
+	"github.com/hquorum/hquorum/test/harness/manual"
+	"github.com/hquorum/hquorum/test/harness/peer"
+)
+
+func TestMain(m *testing.M) {
+	lab.EnterDisk()
+	m.Run()
+}
+
+// survival returns the manual's commands for the last member, apart from the one that starts it.
+func (d *drill) survival() string {
+	page := manual.Read(d.T, "backups.md", "Two of three disks are lost")
+	page.Says("it ends all sessions")
+	page.Says("start the others empty")
+	commands, starts := strings.CutSuffix(page.Block(), "systemctl start hquorum\n")
+	if !starts {
+		d.Fatalf("got the commands %q; want the last one to start hquorum", commands)
+	}
+	return commands
+}
+
+// loseTwo destroys all members but the first.
+func (d *drill) loseTwo() {
+	d.each(kill, d.servers[1:]...)
+	d.each(wipe, d.servers[1:]...)
+}
+
+// survived waits for the survivor, and starts the others. Nobody has stopped the lock's holder.
+func (d *drill) survived() {
+	d.must(d.servers[0].Ready(d.Context(), patience))
+	d.each(launch, d.servers[1:]...)
+	d.sessionsEnd = true
+	d.prints(d.servers[0], "doctor", "Q10", "may be lost")
+}
+
+// twoLostDisks may have a survivor that has missed the last writes, and the lock among them.
+func (d *drill) twoLostDisks() {
+	if saved, lags := d.tree, d.random.IntN(2) == 0; lags {
+		d.each(stop, d.servers[0])
+		d.work()
+		d.tree = saved
+	}
+	d.loseTwo()
+	d.paste(d.servers[0], d.survival())
+	d.each(launch, d.servers[0])
+	d.survived()
+}
+
+// twoHungDisks has an operator who does not stop the members whose disks hang, until the survivor names them.
+func (d *drill) twoHungDisks() {
+	disk, err := lab.NewDisk(filepath.Join(peer.Folder(d), "disk"), false)
+	d.must(err)
+	survivor, hung := d.servers[0], slices.Clone(d.servers[1:])
+	defer func() { d.each(kill, hung...); d.must(disk.Close()); d.each(launch, hung...) }()
+	for _, h := range hung {
+		h.SetEnter(disk.Enter...)
+		d.each(stop, h)
+		d.each(start, h)
+		h.SetEnter()
+		d.whole()
+	}
+	d.connect(survivor).Close()
+	disk.Stalled.Store(true)
+	names := []string{hung[0].Option("--name"), hung[1].Option("--name")}
+	slices.Sort(names)
+	d.prints(survivor, "doctor", "Q1", "disks that hang, on "+strings.Join(names, " and "), "member survive")
+
+	d.paste(survivor, d.survival())
+	d.each(launch, survivor)
+	for i, h := range hung {
+		for _, left := range hung[i:] {
+			d.prints(survivor, "health", left.Option("--name")+" hangs", "stop hquorum on")
+		}
+		d.each(kill, h)
+	}
+	d.loseTwo()
+	d.survived()
+}
+
+// needlessSurvivor runs the recipe while the others serve. It must neither lose a write nor end a session.
+func (d *drill) needlessSurvivor() {
+	d.paste(d.servers[0], d.survival())
+	d.work()
+	d.rejoin()
+}
+
+// rejoin starts the first server, which must give up its data, and returns the command that puts that back.
+func (d *drill) rejoin() (putBack string) {
+	h := d.servers[0]
+	d.each(launch, h)
+	d.whole()
+	poll.Until(d, patience, "the advice to delete the old data", func() bool { return h.Said("no longer need") })
+	log, err := os.ReadFile(h.LogFile)
+	d.must(err)
+	commands := regexp.MustCompile("put it back with `(.*?)`").FindAllSubmatch(log, -1)
+	if !h.Said("gave up") || commands == nil {
+		d.Fatalf("the survivor has logged\n%s\nwant it to give up, and to say how to put its data back", log)
+	}
+	d.witness = nil // its history has gone aside, too
+	return string(commands[len(commands)-1][1])
+}
+
+// dataPutBack loses the others after a survivor has given up.
+func (d *drill) dataPutBack() {
+	h, saved := d.servers[0], d.tree
+	d.paste(h, d.survival())
+	d.work()
+	putBack := d.rejoin()
+	d.loseTwo()
+	d.each(stop, h)
+	d.run(h, putBack)
+	d.each(launch, h)
+	d.tree, d.witness = saved, h
+	d.survived()
+}
+
+// TestLeaveAfterSurvival goes back to ZooKeeper from a member that has missed a lock. Its holder must not find its
+// session there.
+func TestLeaveAfterSurvival(t *testing.T) {
+	suite.In(t, suite.Recovery)
+	t.Parallel()
+	d := newDrill(newSite(t, false), 0)
+	d.work()
+	h, saved := d.servers[0], d.tree
+	d.connect(h).Close()
+	d.each(stop, h)
+	d.work()
+	d.loseTwo()
+	commands := manual.Read(t, "moving.md", "### Without a majority").Block()
+	d.run(h, strings.ReplaceAll(commands, "/var/lib/zookeeper", "zookeeper"))
+	d.run(h, "hquorum snapshot save --zk-data zookeeper left.snap")
+	d.lists(h, "hquorum snapshot inspect left.snap "+parent, saved)
+	got := d.run(h, "hquorum snapshot inspect -o json left.snap")
+	if !regexp.MustCompile(`"sessions": 0\b`).MatchString(got) {
+		t.Errorf("ZooKeeper gets %s; want no session", got)
+	}
+}
