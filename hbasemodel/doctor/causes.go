@@ -21,6 +21,7 @@ var links = []link{
 	{"Z3", []string{"R5", "R13", "M2", "M9"}, loginsExplainLoss},
 	{"Z3", []string{"R6"}, loginsExplainSilence},
 	{"B4", []string{"R5", "R13"}, refusalsExplainExits},
+	{"M2", []string{"R5", "R8", "R13"}, blocksServers},
 	{"R2", []string{"R13"}, coversAllDown},
 	{"R12", []string{"R13"}, coversAllDown},
 	{"R5", []string{"R13"}, func(x *examination, _, _ Anomaly) bool { return len(x.together(x.down)) == len(x.down) }},

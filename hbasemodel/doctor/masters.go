@@ -31,8 +31,9 @@ func masters(t Thresholds) []Rule {
 			Explanation: "Without an active master, HBase cannot start, regions of crashed servers stay offline, and " +
 				"nobody can create or change tables. Clients can still use the regions that are open. A failed " +
 				"start is reported until a master is active, and for 24 hours at most.",
-			Advice: "Start a master: `hbase-daemon.sh start master`. If backup masters wait and none takes over, look for a stale lock (`hquorum znode $PARENT/master`), " +
-				"and in the logs of the backup masters.",
+			Advice: "Start a master: `hbase-daemon.sh start master`. If it exits, search its log for \"ABORTING\". " +
+				"If backup masters wait and none takes over, look for a stale lock (`hquorum znode " +
+				"$PARENT/master`), and in their logs.",
 			look: &look{check: noMaster},
 		},
 		{

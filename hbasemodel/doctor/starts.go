@@ -81,3 +81,9 @@ func (x *examination) gaveUp(t *hbasemodel.Term) bool {
 	unready := t.Readiness != nil || t.Until.Sub(t.Since) < x.t.NotReady
 	return unready && !wasReady(t.Readiness) && !condition.EndOf(t).Failed()
 }
+
+// blocksServers reports whether the last master gave up after all region servers had left. None can join without one.
+func blocksServers(x *examination, _, _ Anomaly) bool {
+	terms := x.Snapshot.Terms.Rows
+	return len(x.servers) == 0 && len(terms) > 0 && x.gaveUp(terms[0]) && terms[0].Since.After(x.lastServerLeft())
+}
