@@ -1,6 +1,7 @@
 package recovery
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
 	"strings"
@@ -31,9 +32,14 @@ var (
 	}
 )
 
-// backUp runs the hourly script, and copies its newest file to last.snap.
+// backUp installs the hourly job, lets run-parts run it as cron does, and copies its newest file to last.snap.
 func (d *drill) backUp() {
-	d.run(d.servers[0], manual.Read(d.T, "backups.md", "# Backups").Block())
+	h, page := d.servers[0], manual.Read(d.T, "backups.md", "## The hourly job")
+	job := d.localize(h, page.Code("/etc/cron.hourly/"))
+	d.must(errors.Join(os.RemoveAll(job), os.MkdirAll(filepath.Dir(job), 0o755)))
+	d.must(os.WriteFile(job, []byte(d.localize(h, page.Block())), 0o644)) // as an editor saves it
+	d.run(h, page.Code("chmod "))
+	d.run(h, page.Code("run-parts "))
 	d.run(d.servers[0], `cp "$(ls -t /backup/hquorum-*.snap | head -n 1)" last.snap`)
 }
 
@@ -55,6 +61,7 @@ func (d *drill) deletedHBase() {
 // restore restores last.snap, which must have the tree saved.
 func (d *drill) restore(saved tree) {
 	page := manual.Read(d.T, "backups.md", "## Restoring")
+	page.Says("A restore ends all sessions")
 	page.Says("Stop all members, and move what is left of `/var/lib/hquorum` aside")
 	d.each(stop, d.servers...)
 	for _, h := range d.servers {
@@ -64,7 +71,6 @@ func (d *drill) restore(saved tree) {
 	page.Says("Start that member, and then the empty ones")
 	d.each(start, d.servers[0])
 	d.each(launch, d.servers[1:]...)
-	page.Says("A restore ends all sessions")
 	d.tree, d.sessionsEnd, d.witness = saved, true, nil
 }
 
@@ -72,7 +78,7 @@ func (d *drill) replacedMachine() {
 	lost := d.servers[2]
 	d.each(kill, lost)
 	d.work()
-	manual.Read(d.T, "operations.md", "## Replacing a lost machine").Says("start it with an empty data directory")
+	manual.Read(d.T, "operations.md", "## Replacing a lost machine").Says("Start it with an empty data directory")
 	d.each(wipe, lost)
 	d.each(launch, lost)
 }
@@ -89,10 +95,13 @@ func (d *drill) lostTree() {
 		d.must(err)
 	}
 	page := manual.Read(d.T, "etcd.md", "## A lost tree")
+	page.Says("**Loses:** all sessions")
+	page.Says("If the servers keep no history, stop none yet")
 	page.Says("Stop all servers")
 	d.each(stop, d.servers...)
 	d.paste(d.servers[0], page.Block())
-	page.Says("This ends all sessions")
+	d.paste(d.servers[0], page.Block())
+	page.Says("Start the servers")
 	d.each(launch, d.servers...)
 	d.sessionsEnd = true
 }

@@ -112,10 +112,15 @@ func (s *site) lacks(h *peer.Hquorum, rule string) {
 	})
 }
 
-// shell runs a script of the manual on a server's machine. Only the paths and addresses are changed.
+// localize changes the manual's paths and addresses to those of a server's machine.
+func (s *site) localize(h *peer.Hquorum, text string) string {
+	return strings.NewReplacer("/var/lib/hquorum", h.DataDir(), "/backup", s.dir, "/etc/", s.dir+"/etc/",
+		"etcd1:2379", h.Option("--etcd-endpoints")).Replace(text)
+}
+
+// shell runs a script of the manual on a server's machine.
 func (s *site) shell(h *peer.Hquorum, script string) (string, error) {
-	script = strings.NewReplacer("/var/lib/hquorum", h.DataDir(), "/backup", s.dir,
-		"etcd1:2379", h.Option("--etcd-endpoints")).Replace(script)
+	script = s.localize(h, script)
 	cmd := exec.CommandContext(s.Context(), "sh", "-ec", script)
 	cmd.Dir, cmd.Env = s.dir, []string{"PATH=" + s.dir + ":" + os.Getenv("PATH"), "HQUORUM_ADMIN=" + h.AdminAddr()}
 	out, err := cmd.CombinedOutput()

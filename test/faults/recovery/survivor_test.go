@@ -24,11 +24,11 @@ func TestMain(m *testing.M) {
 func (d *drill) survival() string {
 	page := manual.Read(d.T, "backups.md", "Two of three disks are lost")
 	page.Says("it ends all sessions")
-	page.Says("start the others empty")
 	commands, starts := strings.CutSuffix(page.Block(), "systemctl start hquorum\n")
 	if !starts {
 		d.Fatalf("got the commands %q; want the last one to start hquorum", commands)
 	}
+	page.Says("start them empty")
 	return commands
 }
 

@@ -24,7 +24,7 @@ func deployFive(t *testing.T) *quorum {
 func (q *quorum) shrinkToThree() {
 	q.Helper()
 	q.edit(former, "")
-	q.paste(q.page("**To shrink**").Block())
+	q.paste(q.page("### Shrinking").Block())
 	q.wantFilled(members...)
 	q.wantQuorum("3 of 3")
 }
@@ -54,20 +54,20 @@ func TestShrinkSkipped(t *testing.T) {
 	suite.In(t, suite.Kubernetes)
 	t.Parallel()
 	q := deployFive(t)
-	page := q.page("**To shrink**")
+	page := q.page("### Shrinking")
+	page.Says("first return to the former size")
+	page.Says("run this anyway")
 	toOne := strings.NewReplacer("hquorum-4", "hquorum-2", "hquorum-3", "hquorum-1").Replace(page.Block())
 
 	q.apply(former, "")
 	q.ready()
 	q.wantQuorum("3 of 5")
 	q.wantQuorum("hquorum member remove")
-	page.Says("run this anyway")
 	q.shrinkToThree()
 
 	q.apply(former, one)
 	q.kubectl("wait", "pod", members[1], members[2], "--for=delete", "--timeout=5m")
 	q.kubectl("wait", "statefulset/hquorum", "--for=jsonpath={.status.availableReplicas}=0", "--timeout=5m")
-	page.Says("first return to the former size")
 	q.apply(former, "")
 	// A return to an earlier revision counts as rolled out before the last pod has been replaced.
 	q.kubectl("wait", "statefulset/hquorum", "--for=jsonpath={.status.updatedReplicas}=3", "--timeout=5m")
