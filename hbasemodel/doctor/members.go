@@ -253,8 +253,8 @@ const lastResort = "Only if their disks are lost for good, stop all members, and
 // startEtcd is the advice if members of an external etcd are down. `hquorum member` does not manage those.
 var startEtcd = "Start the missing members of your etcd or PD, or repair their disks or the network to " +
 	"them. hquorum continues by itself. If they have been replaced, update --etcd-endpoints. If their data is " +
-	"lost, rebuild etcd, " + rescue.Steps(rescue.Server{History: "/var/lib/hquorum/history"}) +
-	". That folder is in --data-dir. If the servers have none, do not stop them: Q15 will say what to do."
+	"lost, rebuild etcd. If hquorum's servers keep no history in a --data-dir, stop none of them: Q15 will say " +
+	"what to do. Otherwise " + rescue.Steps(rescue.Server{History: "/var/lib/hquorum/history"}) + "."
 
 // adviceFor returns the advice for a member of m that does not count, or "" if that of the rule applies.
 func adviceFor(m *hbasemodel.Membership, member hbasemodel.Member) string {
