@@ -121,6 +121,8 @@ func (f *Meter) Slowest() time.Duration {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	switch {
+	case f.failed == nil && !f.began.IsZero() && time.Since(f.began) >= flushTimeout: // even the first may hang
+		return slices.Max(append(slices.Clip(f.took), time.Since(f.began)))
 	case f.failed != nil, len(f.took) == 0:
 		return 0
 	case f.began.IsZero():

@@ -55,3 +55,12 @@ func TestOnlyAClearlyFasterDiskTakesOver(t *testing.T) {
 		}
 	}
 }
+
+// A disk that hangs in a member's first flush must not pass for a locked database.
+func TestFirstFlush(t *testing.T) {
+	for pending, known := range map[time.Duration]bool{-time.Hour: false, time.Minute: true} {
+		if got := (&Meter{began: time.Now().Add(-pending)}).Slowest(); (got >= time.Minute) != known || got < 0 {
+			t.Errorf("Slowest() = %v after %v; want it to be known: %v", got, pending, known)
+		}
+	}
+}
