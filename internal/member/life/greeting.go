@@ -78,7 +78,7 @@ func (m *member) CalledBy(url string) bool { return m.port.CalledBy(url) }
 func (m *member) GreetOthers(ctx context.Context, self *founding.Greeting) []founding.Reply {
 	others := m.peers.GreetAll(ctx, m.othersOf(self, m.port.CallersSince(time.Now().Add(-callerTimeout))...))
 	if ctx.Err() == nil {
-		m.serving(self, others)
+		m.serving(m.Greeting(), others) // after a pause, self may lack the very writes that the others have lost
 	}
 	return others
 }

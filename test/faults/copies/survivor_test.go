@@ -120,7 +120,8 @@ func TestUnseenSurvivorWins(t *testing.T) {
 	for _, m := range []*peer.Hquorum{a, b} {
 		peer.Prints(t, time.Minute, m.Binary(), []string{"health", "--admin", m.AdminAddr()}, "only copy", "aside")
 	}
-	peer.Prints(t, time.Minute, c.Binary(), []string{"doctor", "--admin", c.AdminAddr()}, "CRITICAL Q10")
+	peer.Prints(t, time.Minute, c.Binary(), []string{"doctor", "--admin", c.AdminAddr()}, "CRITICAL Q10",
+		"went back in time")
 
 	q.survive(a)
 	q.each(wipe, b, c)
