@@ -79,7 +79,9 @@ func TestRulesOfTheWholeQuorum(t *testing.T) {
 			"2025-12-31 06:00:00 UTC and 2025-12-31 07:00:00 UTC are lost."},
 		{lost(25 * time.Hour), ""},
 		{
-			hbasemodel.Membership{Losses: []hbasemodel.MemberEvent{{Time: now, From: now, To: now, Command: "survive"}}},
+			hbasemodel.Membership{
+				Losses: []hbasemodel.MemberEvent{{Time: now, From: now, To: now, Command: "survive"}},
+			},
 			"Q10 critical The quorum has gone on from one member: writes between 2026-01-01 12:00:00 UTC and " +
 				"2026-01-01 12:00:00 UTC may be lost.",
 		},

@@ -49,17 +49,21 @@ func (m *Maintenance) moveLeader(ctx context.Context, suits Check) {
 func (m *Maintenance) transfer(ctx context.Context, heir string) {
 	limited, cancel := context.WithTimeout(ctx, patience.Silence)
 	defer cancel()
-	changed, ended := m.etcd.LeaderChanged(), make(chan error, 1)
-	go func() { ended <- m.server.MoveLeader(limited, uint64(m.server.MemberID()), parseID(heir)) }()
-	select {
-	case <-changed:
-		cancel()
-		<-ended
-	case err := <-ended:
-		if err != nil && ctx.Err() == nil {
-			m.log.Warn().Err(err).Str("to", heir).Msg("cannot hand over leadership; will retry")
+	changed := m.etcd.LeaderChanged()
+	var watching sync.WaitGroup
+	watching.Go(func() {
+		select {
+		case <-changed:
+			cancel()
+		case <-limited.Done():
 		}
+	})
+	err := m.server.MoveLeader(limited, uint64(m.server.MemberID()), parseID(heir))
+	if err != nil && !errors.Is(limited.Err(), context.Canceled) && ctx.Err() == nil {
+		m.log.Warn().Err(err).Str("to", heir).Msg("cannot hand over leadership; will retry")
 	}
+	cancel()
+	watching.Wait()
 }
 
 // otherVoters returns the other members that count towards a majority.

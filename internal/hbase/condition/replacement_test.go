@@ -27,7 +27,8 @@ func after(story string) (s *hbasemodel.Snapshot, now time.Time) {
 		host, live := word[1:], s.RegionServers.Rows
 		if word[0] == '+' {
 			name := payload.ServerName{Host: host, Port: 16020, StartCode: now.UnixMilli()}
-			s.RegionServers.Rows = append(live, &hbasemodel.RegionServer{Server: name, Since: now})
+			joined := &hbasemodel.RegionServer{Server: name, Since: now}
+			s.RegionServers.Rows = append(s.RegionServers.Rows, joined)
 			continue
 		}
 		i := slices.IndexFunc(live, func(r *hbasemodel.RegionServer) bool { return r.Server.Host == host })

@@ -180,7 +180,7 @@ func TestOnlySomeWarningsCauseOutages(t *testing.T) {
 		"a pause after it":      {[]Problem{warning("Z1", 8, 18), warning("R6", 9, 10)}, "8-18, 9-12 (R6)"},
 	} {
 		f := quietFacts(t)
-		f.Problems = append(c.warnings, problem("M2", doctor.Critical, 10, 12))
+		f.Problems = append(slices.Clone(c.warnings), problem("M2", doctor.Critical, 10, 12))
 		if got := outagesOf(f); got != c.want {
 			t.Errorf("%s: got the outages %q; want %q", name, got, c.want)
 		}

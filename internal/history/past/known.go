@@ -106,7 +106,8 @@ func outagesOf(runs []history.Run) (all []hbasemodel.Outage) {
 		if until.Since.Before(from.Until) { // the clock was set back
 			continue
 		}
-		all = append(all, hbasemodel.Outage{From: from.Until, Until: until.Since, Unwritten: from.End == history.Failed})
+		unwritten := from.End == history.Failed
+		all = append(all, hbasemodel.Outage{From: from.Until, Until: until.Since, Unwritten: unwritten})
 	}
 	if last := len(runs) - 1; last >= 0 && runs[last].End == history.Stopped {
 		all = append(all, hbasemodel.Outage{From: runs[last].Until})

@@ -112,8 +112,8 @@ func judgeSurvival(self *Greeting, kin []Reply) Standing {
 			"found that " + serving[0].label() + " still serves without it"}}
 	}
 	if hung := filter(former, hangs); len(hung) > 0 {
-		return Standing{Wait: fmt.Sprintf("this member has run `member survive`, but %s: stop hquorum on %s, or switch "+
-			"the power off there. This member then serves", describe(hung), names(hung))}
+		return Standing{Wait: fmt.Sprintf("this member has run `member survive`, but %s: stop hquorum on %s, or "+
+			"switch the power off there. This member then serves", describe(hung), names(hung))}
 	}
 	return Standing{}
 }

@@ -19,7 +19,7 @@ var (
 	flagOps     = flag.Int("ops", suite.Size(4_000, 200_000), "operations of a random run")
 	flagWorkers = flag.Int("workers", 4, "random programs at a time")
 	flagRecord  = flag.Bool("record", false, "write the golden captures anew, from real ZooKeeper")
-	flagSurvey  = flag.Bool("survey", false, "random runs go on after a difference and list every kind with its seeds, unshrunk")
+	flagSurvey  = flag.Bool("survey", false, "go on after a difference, and list every kind with its seeds, unshrunk")
 	flagShow    = flag.Bool("show", false, "print what real ZooKeeper answers in every story")
 	flagKnown   = flag.Bool("known", false, "show the known differences too, as failures")
 )
@@ -123,13 +123,16 @@ func startKind(ctx context.Context, kind peer.QuorumKind, with settings, say pee
 	super := digest(SuperUser, SuperPassword)
 	if kind == peer.KindZooKeeper {
 		return peer.StartZooKeeper(ctx, peer.ZooKeeperOptions{
-			TickTime: with.tick, MaxSessionTimeout: with.max, SuperDigest: super, ContainerCheckInterval: with.reap, Progress: say,
-			Fsync:      true, // as hquorum does
-			Properties: map[string]string{"zookeeper.enforceQuota": fmt.Sprint(with.quotas)},
+			TickTime: with.tick, MaxSessionTimeout: with.max, SuperDigest: super, Progress: say,
+			ContainerCheckInterval: with.reap,
+			Fsync:                  true, // as hquorum does
+			Properties:             map[string]string{"zookeeper.enforceQuota": fmt.Sprint(with.quotas)},
 		})
 	}
-	text := fmt.Sprintf("tickTime=%d\nminSessionTimeout=%d\nmaxSessionTimeout=%d\nmaxClientCnxns=0\nextendedTypesEnabled=true\n"+
-		"znode.container.checkIntervalMs=%d\nDigestAuthenticationProvider.superDigest=%s\nenforceQuota=%v\n",
-		with.tick.Milliseconds(), 2*with.tick.Milliseconds(), with.max.Milliseconds(), with.reap.Milliseconds(), super, with.quotas)
+	text := fmt.Sprintf("tickTime=%d\nminSessionTimeout=%d\nmaxSessionTimeout=%d\nmaxClientCnxns=0\n"+
+		"extendedTypesEnabled=true\nznode.container.checkIntervalMs=%d\n"+
+		"DigestAuthenticationProvider.superDigest=%s\nenforceQuota=%v\n",
+		with.tick.Milliseconds(), 2*with.tick.Milliseconds(), with.max.Milliseconds(), with.reap.Milliseconds(),
+		super, with.quotas)
 	return peer.StartQuorum(ctx, kind, peer.QuorumOptions{ZooCfg: text, Progress: say})
 }

@@ -226,8 +226,10 @@ func serve(t *testing.T, dir string) *peer.Hquorum {
 func serveWith(t *testing.T, dir, binary string) *peer.Hquorum {
 	t.Helper()
 	server, err := peer.StartHquorum(t.Context(), peer.HquorumOptions{
-		Binary: binary, Admin: true,
-		Dir: dir, Progress: func(line string) { t.Log(line) }, Args: []string{"--super-digest", former.SuperDigest, "--max-session-timeout", "1h", "--keep-departures", "876000h"},
+		Binary: binary, Admin: true, Dir: dir, Progress: func(line string) { t.Log(line) },
+		Args: []string{
+			"--super-digest", former.SuperDigest, "--max-session-timeout", "1h", "--keep-departures", "876000h",
+		},
 		Env: []string{"HQUORUM_KEEP_HISTORY=876000h"}, // build 70f9f03 has no such flag
 	})
 	if err != nil {

@@ -27,7 +27,7 @@ func (d *demo) checkQuorum() error {
 
 // removeZnodes leaves somebody else's quorum as it was.
 func (d *demo) removeZnodes() error {
-	client, _, err := zk.Connect([]string{d.quorum}, 10*time.Second, zk.WithLogInfo(false), zk.WithEventCallback(func(zk.Event) {}))
+	client, _, err := zk.Connect([]string{d.quorum}, 10*time.Second, zk.WithLogInfo(false))
 	if err != nil {
 		return err
 	}

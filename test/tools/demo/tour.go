@@ -64,7 +64,8 @@ func (d *demo) printTour() error {
 		line("Port %d is taken. Where the README or an example names it, use %s.", clientPort, d.servers[0].Addr())
 	}
 	line("\nPaste this tour into another terminal, one step at a time. Begin with:")
-	line("     cd %s; export PATH=%s:$PATH", shell.Quote(strings.TrimSuffix(checkout, "/test")), shell.Quote(d.commands()))
+	checkout = strings.TrimSuffix(checkout, "/test") // after go -C test run
+	line("     cd %s; export PATH=%s:$PATH", shell.Quote(checkout), shell.Quote(d.commands()))
 	line("     unset HQUORUM_ZK HQUORUM_ADMIN; export %s", target)
 	for i, s := range d.steps() {
 		line("%d. %s\n     %s", i+1, s.text, s.command)
