@@ -131,7 +131,8 @@ func (p *process) openAdmin(ctx context.Context) {
 	if p.adminProblem() == "" {
 		return
 	}
-	p.Log.Error().Msg(p.adminProblem() + ": starting without the dashboard, metrics and health checks, until it is free")
+	p.Log.Error().Msg(p.adminProblem() +
+		": starting without the dashboard, metrics and health checks, until it is free")
 	waits, cancel := context.WithCancel(ctx)
 	var waiting sync.WaitGroup
 	p.whenClosed(func() { cancel(); waiting.Wait() })

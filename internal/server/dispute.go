@@ -65,7 +65,8 @@ func (p *process) assumeLoss(ctx context.Context, s *instance.Instance) error {
 		if !p.foundLoss {
 			p.Log.Warn().Msg("--restored ends no session, because the last start had it, too, and etcd has all that " +
 				"this server has seen. It cannot tell whether writes were lost that it has missed: if etcd was " +
-				"restored again, start a server that ran until then, or stop all servers and remove " + p.restoredFile())
+				"restored again, start a server that ran until then, or stop all servers and remove " +
+				p.restoredFile())
 		}
 		return nil
 	}
