@@ -113,7 +113,7 @@ func (s *sight) showsCrash(server string, kill func()) {
 		return
 	}
 	ended := deletion(s.t, s.client, "/hbase/rs/"+server)
-	why := []string{s.address(server), "region server", "crashed", "its port refuses", "the timeout is 10 s"}
+	why := []string{s.address(server), "region server", "crashed", "port accepts no", "the timeout is 10 s"}
 	s.expect("region-server", want{"#departures li", why},
 		want{"#verdict", []string{"1 of 2 region servers up"}}, want{"#grid h2", []string{"1"}})
 	kill()
@@ -127,7 +127,7 @@ func (s *sight) showsFailover(master, successor string, kill func()) {
 		return
 	}
 	ended := deletion(s.t, s.client, "/hbase/master")
-	s.expect("master", want{"#departures li", []string{s.address(master), "crashed", "its port refuses"}})
+	s.expect("master", want{"#departures li", []string{s.address(master), "crashed", "port accepts no"}})
 	kill()
 	judge(s.t, "the master's death", <-ended, s.shown("master"))
 	s.expect("successor", want{"#master .big", []string{s.address(successor)}})
