@@ -2,6 +2,7 @@ package backend
 
 import (
 	"bytes"
+	"crypto/rand"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -19,6 +20,7 @@ import (
 	"github.com/hquorum/hquorum/internal/member/integrity"
 	"github.com/hquorum/hquorum/internal/shim/checksum"
 	"github.com/hquorum/hquorum/internal/shim/record"
+	"github.com/hquorum/hquorum/internal/testkit/poll"
 	"github.com/hquorum/hquorum/shim/store"
 	"github.com/hquorum/hquorum/shim/store/etcd"
 )
@@ -80,6 +82,22 @@ func (c *trio) edit(name, from, to string) {
 	}
 }
 
+// editRunning is edit for a member that runs. A commit in progress may write the old bytes again, so the edit has held
+// only if a later write has reached the file without them.
+func (c *trio) editRunning(name, from, to string) {
+	c.t.Helper()
+	has := func(text string) bool {
+		db, err := os.ReadFile(files.DatabaseFile(filepath.Join(c.configs[name].Dir, "etcd")))
+		return err == nil && bytes.Contains(db, []byte(text))
+	}
+	for again := true; again; again = has(from) {
+		c.edit(name, from, to)
+		later := rand.Text()
+		c.write(name, later)
+		poll.Until(c.t, together, "a commit of "+name, func() bool { return has(later) })
+	}
+}
+
 func (c *trio) restartAll(meanwhile func(name string)) {
 	c.t.Helper()
 	names := []string{"n1", "n2", "n3"}
@@ -118,8 +136,8 @@ func TestWrongChecksumStopsNobody(t *testing.T) {
 func TestDamagedPairDoesNotOutvote(t *testing.T) {
 	c := sealedTrio(t)
 	c.restartAll(func(string) {}) // the value is now in the files
-	c.edit("n2", "amount=1000", "amount=9000")
-	c.edit("n3", "amount=1000", "amount=9000")
+	c.editRunning("n2", "amount=1000", "amount=9000")
+	c.editRunning("n3", "amount=1000", "amount=9000")
 	c.wantIntact("n1")
 	if err := c.running["n2"].Verify(t.Context()); !errors.Is(err, ErrRestart) {
 		t.Errorf("Verify of a damaged member = %v, with warnings %v; want ErrRestart", err, c.running["n2"].Warnings())
