@@ -60,7 +60,7 @@ func TestSnapshotOfZooKeeper(t *testing.T) {
 		t.Fatal(err)
 	}
 	if info.Ephemerals != 0 || info.Origin != snapshot.FromZooKeeper {
-		t.Errorf("%+v", info)
+		t.Errorf("got %+v; want a snapshot from ZooKeeper without ephemerals", info)
 	}
 
 	store := mem.New()
