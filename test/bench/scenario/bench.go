@@ -46,6 +46,7 @@ func (b *Bench) say(format string, args ...any) { b.Say(fmt.Sprintf(format, args
 
 func (b *Bench) start(ctx context.Context, name server.Name) (*server.Server, error) {
 	options := server.Options{Profiled: b.Profiles != "", Against: b.Against, Zones: b.Zones, Progress: b.Say}
+	options.AgainstOverEtcds = !slices.Contains(b.quorums(), server.Members)
 	return server.Start(ctx, name, options)
 }
 

@@ -48,7 +48,7 @@ func three(ctx context.Context, b *Bench) error {
 					return err
 				}
 			}
-			return nil
+			return b.mixes(ctx, servers, record)
 		}, servers...)
 	})
 }

@@ -73,6 +73,8 @@ type Options struct {
 	Against  string // a commit whose hquorum takes ZooKeeper's place
 	Zones    Zones  // only for Members and Ensemble
 	Progress peer.Progress
+	// AgainstOverEtcds runs three of Against over etcd processes, and not as members.
+	AgainstOverEtcds bool
 }
 
 // Start starts a server, or a quorum, in new temporary directories.
@@ -81,10 +83,10 @@ func Start(ctx context.Context, name Name, o Options) (*Server, error) {
 }
 
 func start(ctx context.Context, name Name, places []peer.Place, o Options) (*Server, error) {
-	options := peer.HquorumOptions{Args: hquorumArgs, Places: places, Progress: o.Progress}
 	if o.Against != "" && name.Side() == ZooKeeper {
-		return startEarlier(ctx, name, o.Against, options)
+		return startEarlier(ctx, name, places, o)
 	}
+	options := peer.HquorumOptions{Args: hquorumArgs, Places: places, Progress: o.Progress}
 	if o.Profiled {
 		options.Args, options.Admin = append(slices.Clip(hquorumArgs), "--pprof"), true
 	}
@@ -129,22 +131,24 @@ func ofHquorums(name Name, options peer.HquorumOptions, all ...*peer.Hquorum) *S
 }
 
 // startEarlier starts the hquorum of a commit under the name of ZooKeeper or Ensemble.
-func startEarlier(ctx context.Context, name Name, commit string, options peer.HquorumOptions) (*Server, error) {
-	binary, err := peer.ReleasedHquorum(ctx, commit, options.Progress)
+func startEarlier(ctx context.Context, name Name, places []peer.Place, o Options) (*Server, error) {
+	binary, err := peer.ReleasedHquorum(ctx, o.Against, o.Progress)
 	if err != nil {
 		return nil, err
 	}
-	options.Binary = binary
-	all := make([]*peer.Hquorum, 1)
-	if name == Ensemble {
-		all, err = peer.StartHquorumCluster(ctx, quorumSize, options)
-	} else {
-		all[0], err = peer.StartHquorum(ctx, options)
+	options := peer.HquorumOptions{Binary: binary, Args: hquorumArgs, Places: places, Progress: o.Progress}
+	start := startMembers
+	switch {
+	case name == ZooKeeper:
+		start = startHquorum
+	case o.AgainstOverEtcds:
+		start = startOverEtcds
 	}
-	if err != nil {
-		return nil, err
+	s, err := start(ctx, options)
+	if err == nil {
+		s.Name = name
 	}
-	return of(name, all...), nil
+	return s, err
 }
 
 // of is the server that fronts are, behind which further processes may stand.
