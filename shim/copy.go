@@ -27,7 +27,7 @@ func (s *Server) Parts() parts.Parts {
 		Lost: s.checks.lost.get, Losses: s.losses, Disputants: s.disputants, Retired: s.retired,
 		HistoryProblem: s.history.Problem,
 		Suspended:      s.suspended, StepAside: s.aside.set, Aside: s.aside.get,
-		Delays: s.delays, Posted: s.Notes().posted, FollowDisk: s.committer.FollowDisk,
+		Delays: s.delays, Posted: s.Notes().posted, FollowEtcd: s.committer.FollowEtcd,
 	}
 }
 

@@ -86,6 +86,8 @@ type Reply struct {
 	Failure string
 	// Absent means that the address refused the connection or does not exist.
 	Absent bool
+	// Took is how long the Greeting took to arrive.
+	Took time.Duration
 }
 
 // Address returns host:port of a peer URL, in the form in which addresses are compared.

@@ -101,7 +101,7 @@ func (p *Client) Call(ctx context.Context, method, url string, body io.Reader, i
 
 // Greet asks the server at a peer URL who it is.
 func (p *Client) Greet(ctx context.Context, url string) founding.Reply {
-	g := &founding.Greeting{}
+	g, began := &founding.Greeting{}, time.Now()
 	_, err := p.Call(ctx, http.MethodGet, url+GreetingPath, nil, g)
 	if status := (StatusError{}); errors.As(err, &status) && status.code == http.StatusNotFound {
 		g, err = p.greetOld(ctx, url)
@@ -109,7 +109,7 @@ func (p *Client) Greet(ctx context.Context, url string) founding.Reply {
 	if err != nil {
 		return founding.Reply{Address: founding.Address(url), Failure: p.Explain(err), Absent: absent(err)}
 	}
-	return founding.Reply{Address: founding.Address(url), Greeting: g}
+	return founding.Reply{Address: founding.Address(url), Greeting: g, Took: time.Since(began)}
 }
 
 // GreetAll greets several servers at once.

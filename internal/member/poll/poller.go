@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/rs/zerolog"
@@ -47,6 +48,8 @@ type Poller struct {
 	// External describes an external etcd, as its client last found it. It may be nil.
 	External func() hbasemodel.Membership
 	Log      zerolog.Logger
+
+	distance atomic.Int64 // see Distance
 
 	asking sync.Mutex // held while ask runs
 	ask    func(context.Context) []Member
@@ -103,6 +106,7 @@ func (p *Poller) Greet(ctx context.Context) {
 	if ctx.Err() != nil {
 		return
 	}
+	p.measure(self, others)
 	for _, r := range others {
 		i := slices.IndexFunc(self.Members, func(m founding.Member) bool { return m.At(r.Address) })
 		switch {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/hquorum/hquorum/backend"
 	"github.com/hquorum/hquorum/hbasemodel/root"
+	"github.com/hquorum/hquorum/internal/member/poll"
 	"github.com/hquorum/hquorum/internal/migrate/ensemble"
 	"github.com/hquorum/hquorum/internal/shim/record"
 	"github.com/hquorum/hquorum/internal/zk/programs"
@@ -105,7 +106,7 @@ func (s *Instance) start(ctx context.Context, c shim.Config) (err error) {
 		}
 	}()
 	if s.Server, err = shim.New(ctx, c, s.Store); err == nil {
-		s.Parts().FollowDisk(s.flushTime)
+		s.Parts().FollowEtcd(s.flushTime, poll.Of(s.Backend).Distance)
 		return nil
 	}
 	select {

@@ -94,28 +94,28 @@ type Committer struct {
 	bypasses       atomic.Int32 // while it is above 0, writes bypass the journal
 	appendingSince atomic.Int64 // when the running Journal.Append began, in Unix nanoseconds, or 0
 
-	disk atomic.Pointer[func() time.Duration] // see FollowDisk
+	etcd atomic.Pointer[gauges] // see FollowEtcd
 
 	ctx     context.Context
 	cancel  context.CancelFunc
 	running sync.WaitGroup
 
 	// Only the run goroutine uses the remaining fields.
-	waiting        []*Write      // taken from the queue and not yet answered; those in flight come first
-	inFlight       int           // how many of the waiting writes are in flight
-	flights        []*batch      // the batches in flight, oldest first
-	next           *batch        // is being planned on top of them, or nil
-	proposed       int           // how many of them have been proposed since the last early failure
-	batchLimit     int           // the maximum number of writes in the next batch
-	number         uint64        // the number of the last record that this Committer built
-	conflicts      int           // consecutive conflicts
-	lastCommit     time.Duration // how long the last batch took to commit
-	servedTurns    []string      // servers that have had their turn; the next record deletes their keys
+	waiting        []*Write // taken from the queue and not yet answered; those in flight come first
+	inFlight       int      // how many of the waiting writes are in flight
+	flights        []*batch // the batches in flight, oldest first
+	next           *batch   // is being planned on top of them, or nil
+	proposed       int      // how many of them have been proposed since the last early failure
+	batchLimit     int      // the maximum number of writes in the next batch
+	number         uint64   // the number of the last record that this Committer built
+	conflicts      int      // consecutive conflicts
+	servedTurns    []string // servers that have had their turn; the next record deletes their keys
 	avoided        avoided
 	sameAddress    bool      // another server has this server's address, and that was logged
 	endsTerm       bool      // a relayed write failed, which its sender can only learn from a new term
 	preferredSince time.Time // since when Options.ShouldWrite has been true, or zero
 	pace           pace
+	regulars       regulars
 	stall          stall
 	journal        journal
 	progress       progress
@@ -134,7 +134,8 @@ func New(o Options) *Committer {
 	if o.Diverged == nil {
 		o.Diverged = func(error) {}
 	}
-	c := &Committer{o: o, id: rand.Text(), queue: newQueue(), batchLimit: o.MaxBatch}
+	c := &Committer{o: o, id: rand.Text(), queue: newQueue(), batchLimit: o.MaxBatch, regulars: regulars{}}
+	c.FollowEtcd(unknown, unknown)
 	c.outbox = make(chan proposal, 2*maxFlights) // batches that were given up may still be in it
 	var seed [32]byte
 	_, _ = rand.Read(seed[:]) // never fails, and is deterministic in the simulation

@@ -19,10 +19,9 @@
 // planned, or not at all, and the same transaction can safely be sent again until the store reports its outcome. A
 // batch that changes nothing sends only the compare, which proves that its errors are still valid.
 //
-// The next batch is planned on top of those in flight. It is sent as soon as they are stored, or earlier if this server
-// is next to the store's leader and commits mostly wait for the network (see pace). An early batch may overtake its
-// predecessor, so its failure proves nothing: it is sent again, unchanged, once its predecessor is stored. The table
-// applies to that attempt. If a batch can no longer be stored, neither can the later ones.
+// The next batch is planned on top of those in flight, and pace.next decides when it is sent. An early batch may
+// overtake its predecessor, so its failure proves nothing: it is sent again, unchanged, once its predecessor is stored.
+// The table applies to that attempt. If a batch can no longer be stored, neither can the later ones.
 //
 // From time to time a record also carries a page of the tree, and deletes the keys that the pages replace
 // (replica.View.Checkpoint).

@@ -45,6 +45,9 @@ const (
 // usesRelay reports whether the Committer can forward writes to other servers, and they to it.
 func (c *Committer) usesRelay() bool { return c.o.Relay != nil && c.o.Address != "" }
 
+// leads reports whether this server is better placed to be the writer than any other.
+func (c *Committer) leads() bool { return c.o.ShouldWrite != nil && c.o.ShouldWrite() }
+
 // Head returns the head of the last record, and whether this server wrote it.
 func (c *Committer) Head() (h record.Head, me bool) {
 	c.o.Replica.View(func(v *replica.View) { h, _ = v.Head() })
@@ -58,7 +61,7 @@ func (c *Committer) Announce() (placed bool) {
 	if _, me := c.Head(); me {
 		return true
 	}
-	if !c.linked.Load() || c.o.ShouldWrite != nil && c.o.ShouldWrite() {
+	if !c.linked.Load() || c.leads() {
 		return false
 	}
 	c.announcing.Store(true)
@@ -183,7 +186,7 @@ func (c *Committer) shouldTakeOver() bool {
 	switch {
 	case c.leaving.Load(), c.takingOver.Load():
 		return true
-	case c.o.ShouldWrite == nil || !c.o.ShouldWrite():
+	case !c.leads():
 		c.preferredSince = time.Time{}
 	case c.preferredSince.IsZero():
 		c.preferredSince = time.Now()

@@ -5,35 +5,58 @@ import (
 	"time"
 )
 
-// minOverlap is the shortest commit that is worth overlapping. A shorter one mostly uses the CPU.
-const minOverlap = 2 * time.Millisecond
+const (
+	// minDistance is the shortest round trip at which records overlap. Below it, a commit mostly uses the CPU.
+	minDistance = 1500 * time.Microsecond
+	// minSlowFlush is the shortest flush that is worth saving.
+	minSlowFlush = 5 * time.Millisecond
+	// minTurnaround is the least time that clients get to write again, unless a commit takes less. It grows to one
+	// turnaroundShare of a long commit, because the members then learn of it at different times.
+	minTurnaround   = 5 * time.Millisecond
+	turnaroundShare = 8
+)
 
-// minSlowFlush is the shortest flush that is worth saving.
-const minSlowFlush = 5 * time.Millisecond
-
-// pace decides how soon a record may follow one that is still in flight.
-//
-// The fastest recent commit shows how long the network and the disk take. Records can spend that time side by side.
-// Whatever a commit takes beyond that, it has spent in queues, and more records would only make those longer.
+// pace holds the times that decide when the next record is sent.
 type pace struct {
-	fastest, usual time.Duration
-	flush          time.Duration // of the store's disk, or 0
+	fastest, usual, last time.Duration // of the recent commits
+	flush                time.Duration // of the store's disk, or 0 if it is unknown
+	distance             time.Duration // the round trip to a majority of the members, or 0 if it is unknown
 }
 
-// diskBound reports whether commits mostly wait for a disk. Records then gain nothing by overlapping, because etcd
-// flushes one after the other.
-func (p *pace) diskBound() bool { return p.flush >= max(minSlowFlush, p.fastest/2) }
+// step says when the next record is sent. The zero value means as soon as its predecessor is stored.
+type step struct {
+	// overlap, if it is not 0, lets the record follow that long after its predecessor was sent.
+	overlap time.Duration
+	// wait is how long the record may wait for the clients that its predecessor has answered.
+	wait time.Duration
+}
+
+// next is the rule. leads says that this server is next to the store's leader, and hurry that more writes must not
+// join the record.
+//
+// Where commits mostly wait for the network, records spend that time side by side. They keep a gap, which grows with
+// the time that commits spend in queues. The gap also makes it rare for a record to overtake its predecessor.
+//
+// Everywhere else a record costs CPU and a flush, however few writes it has. So it waits for the clients that are
+// about to write again. Without that, they form two groups, and each waits for the other's commit and then for its own.
+func (p pace) next(leads, hurry bool) step {
+	far := cmp.Or(p.distance, p.fastest) >= minDistance
+	slowDisk := p.flush >= max(minSlowFlush, p.fastest/2) // etcd flushes one record after the other
+	gap := max((p.usual-p.fastest)*3/2, p.usual/maxFlights)
+	switch {
+	case hurry:
+		return step{}
+	case !leads || !far || slowDisk:
+		return step{wait: min(p.usual, max(minTurnaround, min(p.usual, p.last, time.Second)/turnaroundShare))}
+	case gap < p.usual:
+		return step{overlap: gap}
+	}
+	return step{}
+}
 
 // observe takes the duration of a commit into account.
 func (p *pace) observe(took time.Duration) {
-	p.usual, p.fastest = cmp.Or(p.usual, took), cmp.Or(p.fastest, took)
+	p.usual, p.fastest, p.last = cmp.Or(p.usual, took), cmp.Or(p.fastest, took), took
 	p.usual += (took - p.usual) / 8
 	p.fastest = min(took, p.fastest+(took-p.fastest)/1024)
-}
-
-// gap returns the least time between two records, and whether they should overlap at all. The gap also makes it rare
-// for a record to overtake its predecessor on the way into raft.
-func (p *pace) gap() (gap time.Duration, overlap bool) {
-	gap = max((p.usual-p.fastest)*3/2, p.usual/maxFlights)
-	return gap, p.fastest >= minOverlap && gap < p.usual && !p.diskBound()
 }

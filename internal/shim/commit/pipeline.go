@@ -62,8 +62,8 @@ func (c *Committer) awaitFlights() {
 // sendEarly sends batches whose predecessors are still in flight, as fast as the pace allows. If one has to wait, the
 // returned channel says when it is due. Full batches do not overlap, because bandwidth limits them.
 func (c *Committer) sendEarly() (due <-chan time.Time) {
-	gap, overlap := c.pace.gap()
-	for overlap && c.proposed < maxFlights && c.o.ShouldWrite != nil && c.o.ShouldWrite() {
+	gap := c.pace.next(c.leads(), false).overlap
+	for gap > 0 && c.proposed < maxFlights {
 		c.gather()
 		last, again := c.flights[c.proposed-1], c.proposed < len(c.flights)
 		fresh := c.planNext() && len(c.next.tree.Txns()) > 0 && !c.next.full && !last.full
@@ -142,21 +142,41 @@ func (c *Committer) handleUnchanged(b *batch, r reply) {
 // handleStored answers the writes of b. If b was the only batch in flight, it first sends the next one, unless that
 // should wait for the clients of b.
 func (c *Committer) handleStored(b *batch, r reply) {
+	etcd := c.etcd.Load()
 	c.pace.observe(r.took)
-	c.pace.flush = c.flushTime()
+	c.pace.flush, c.pace.distance = etcd.flush(), etcd.distance()
 	c.journal.registered = b.journal // the next batch builds on this
 	c.takeWaiting(planChunkWrites)
-	ready, writes := c.planNext(), len(c.waiting)
+	ready := c.planNext()
 	c.removeOldest()
-	lingers := len(c.flights) == 0 && c.pace.diskBound() && !b.full
-	if ready && len(c.flights) == 0 && !lingers {
+	expected, wait := 0, c.pace.next(c.leads(), b.full || c.leaving.Load() || c.takingOver.Load()).wait
+	if len(c.flights) == 0 && wait > 0 {
+		expected = c.regulars.answer(b.writes, time.Now(), wait)
+	}
+	if ready && len(c.flights) == 0 && expected == 0 {
 		c.sendNext(r.rev, []*batch{b})
 	}
 	c.applier.applyCommitted(b, r.rev)
 	c.completeBatch(b, r)
-	if lingers {
+	if expected > 0 {
 		c.o.Flush()
-		c.linger(min(writes, c.batchLimit))
+		c.linger(min(len(c.waiting)+expected, c.batchLimit), wait)
+	}
+}
+
+// linger returns once n writes are waiting, or after limit.
+func (c *Committer) linger(n int, limit time.Duration) {
+	timeout := time.After(limit)
+	for {
+		open := c.takeWaiting(n - len(c.waiting))
+		if !open || len(c.waiting) >= n {
+			return
+		}
+		select {
+		case <-c.queue.awake:
+		case <-timeout:
+			return
+		}
 	}
 }
 

@@ -103,7 +103,7 @@ func (c *Committer) writeWaiting() {
 // completeBatch counts a batch whose writes are answered, and removes them from c.waiting.
 func (c *Committer) completeBatch(b *batch, r reply) {
 	c.inFlight -= len(b.writes)
-	c.conflicts, c.batchLimit, c.lastCommit = 0, c.o.MaxBatch, r.took
+	c.conflicts, c.batchLimit, c.pace.last = 0, c.o.MaxBatch, r.took
 	c.journal.registered = b.journal
 	c.endsTerm = c.endsTerm && (!b.beginsTerm || len(b.record.Txns) == 0)
 	c.counts.batches.Add(1)

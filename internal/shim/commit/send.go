@@ -35,7 +35,7 @@ type proposal struct {
 // propose passes the transaction of b to commitAll. The reply arrives in b.replied.
 func (c *Committer) propose(b *batch, after []*batch) {
 	b.sent, b.replied = time.Now(), make(chan reply, 1)
-	p := proposal{txn: b.txn, replied: b.replied, resend: max(resendInterval, 2*c.lastCommit), wake: b.transfer}
+	p := proposal{txn: b.txn, replied: b.replied, resend: max(resendInterval, 2*c.pace.last), wake: b.transfer}
 	if b.beginsTerm {
 		p.resend = takeOverInterval
 	}

@@ -37,7 +37,7 @@ func (c *Committer) awaitTurns() {
 		return
 	}
 	h, _ := c.Head()
-	ctx, cancel := context.WithTimeout(c.ctx, min(max(turnTimeout, turnCommits*c.lastCommit), resendInterval))
+	ctx, cancel := context.WithTimeout(c.ctx, min(max(turnTimeout, turnCommits*c.pace.last), resendInterval))
 	defer cancel()
 	_ = c.o.Replica.WaitZxid(ctx, h.Zxid+1)
 	c.servedTurns = turns // the next record ends these turns

@@ -42,8 +42,8 @@ type Parts struct {
 	Aside     func() error
 	// Delays returns for how long the process has paused lately, and for how long the store has been slow.
 	Delays func() (process, store time.Duration)
-	// FollowDisk gives the server the usual duration of a flush of its embedded etcd.
-	FollowDisk func(flush func() time.Duration)
+	// FollowEtcd tells the server how long its embedded etcd needs for a flush, and for a round trip to a majority.
+	FollowEtcd func(flush, distance func() time.Duration)
 	// Posted reports whether the server has a note on a topic.
 	Posted func(topic string) bool
 	// Suspended returns why the server has disconnected its clients. It is nil while they only have to wait.

@@ -1,0 +1,145 @@
+package commit_test
+
+import (
+	"sync"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/hquorum/hquorum/internal/shim/commit"
+	"github.com/hquorum/hquorum/shim/store/mem"
+	"github.com/hquorum/hquorum/shim/znode"
+)
+
+// Clients that wait for their answers share one flush, even if they began at different times. Nothing is sent twice.
+func TestWriteCostsOneFlush(t *testing.T) {
+	const flush, writes, think = 3 * time.Second, 10, time.Millisecond
+	for clients, want := range map[int]int64{1: writes, 3: writes + 1} {
+		synctest.Test(t, func(t *testing.T) {
+			server := mem.NewServer(mem.Options{})
+			seed(t, server)
+			var flushes atomic.Int64
+			s := start(t, server.Open("", func(call mem.Call) mem.Fault {
+				if call.Method != mem.Commit {
+					return mem.Fault{}
+				}
+				flushes.Add(1)
+				return mem.Fault{Before: flush}
+			}), commit.Options{ShouldWrite: func() bool { return true }})
+			s.FollowEtcd(always(flush), always(0))
+			began := time.Now()
+			var writing sync.WaitGroup
+			for i := range clients {
+				writing.Go(func() {
+					time.Sleep(time.Duration(i) * flush / 3)
+					for range writes {
+						s.do(sequential("/a"))
+						time.Sleep(think)
+					}
+				})
+			}
+			writing.Wait()
+			limit := time.Duration(want)*flush + flush/10
+			if took := time.Since(began); flushes.Load() != want || took > limit {
+				t.Errorf("%d clients: got %d flushes in %v; want %d in %v", clients, flushes.Load(), took, want, limit)
+			}
+		})
+	}
+}
+
+func always(d time.Duration) commit.Gauge { return func() time.Duration { return d } }
+
+// fastCommit is how long the store of startNearby takes.
+const fastCommit = 2 * time.Millisecond
+
+// startNearby starts the leader of members that have fast disks and are next to each other.
+func startNearby(t *testing.T) *shim {
+	t.Helper()
+	server := mem.NewServer(mem.Options{})
+	seed(t, server)
+	s := start(t, server.Open("", func(call mem.Call) mem.Fault {
+		if call.Method != mem.Commit {
+			return mem.Fault{}
+		}
+		return mem.Fault{Before: fastCommit}
+	}), commit.Options{ShouldWrite: func() bool { return true }})
+	s.FollowEtcd(always(fastCommit/10), always(fastCommit/10))
+	return s
+}
+
+// write returns how long one write of a session takes.
+func (s *shim) write(who session) time.Duration {
+	began := time.Now()
+	if err := s.Do(s.t.Context(), who.request(sequential("/a"))).Failure(); err != nil {
+		s.t.Errorf("the write failed: %v", err)
+	}
+	return time.Since(began)
+}
+
+// Three clients begin at different times. In two groups, they would need two records for each round.
+func TestFewWritersShareRecords(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const clients, rounds = 3, 20
+		s := startNearby(t)
+		var all []session
+		for i := range clients {
+			all = append(all, s.open(znode.SessionID(i+1)))
+		}
+		var writing sync.WaitGroup
+		for i, who := range all {
+			writing.Go(func() {
+				time.Sleep(time.Duration(i) * fastCommit / clients)
+				for range rounds {
+					time.Sleep(fastCommit / 4)
+					s.write(who)
+				}
+			})
+		}
+		writing.Wait()
+		if got := s.Stats().Batches - clients; got > rounds+2 {
+			t.Errorf("got %d records; want at most %d", got, rounds+2)
+		}
+	})
+}
+
+// The write of a stranger arrives at some time after the last record of other clients was sent.
+func TestWaitForOthersIsLimited(t *testing.T) {
+	const moment = fastCommit / 10
+	for name, c := range map[string]struct {
+		pause, arrives time.Duration
+		want           time.Duration // beyond the commit in flight and its own
+	}{
+		"in an idle quorum":                      {moment, 2*fastCommit + moment, 0},
+		"beside a client that has just finished": {moment, moment, fastCommit},
+		"beside a client that pauses":            {2 * fastCommit, moment, 0},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			s := startNearby(t)
+			ann, stranger := s.open(1), s.open(2)
+			for range 10 {
+				s.write(ann)
+				time.Sleep(c.pause)
+			}
+			s.submitFor(ann, "", sequential("/a"))
+			time.Sleep(c.arrives)
+			if got := s.write(stranger) - fastCommit - max(fastCommit-c.arrives, 0); got != c.want {
+				t.Errorf("%s: the write waited for %v; want %v", name, got, c.want)
+			}
+		})
+	}
+}
+
+func TestLeaveDoesNotWaitForClients(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := startNearby(t)
+		ann := s.open(1)
+		s.write(ann)
+		s.submitFor(ann, "", sequential("/a"))
+		synctest.Wait()
+		began := time.Now()
+		if err := s.Leave(t.Context()); err != nil || time.Since(began) != 2*fastCommit {
+			t.Errorf("Leave = %v after %v; want nil after %v", err, time.Since(began), 2*fastCommit)
+		}
+	})
+}
