@@ -15,8 +15,9 @@ import (
 // TestDoctorTellsAbortFromStop ends region servers in ways that look the same to the quorum: each deletes its znode.
 func TestDoctorTellsAbortFromStop(t *testing.T) {
 	suite.In(t, suite.Doctor)
+	peer.ShareCores(t)
 	for _, version := range []peer.HBaseVersion{peer.HBase26, peer.HBase22} {
-		t.Run(string(version), func(t *testing.T) {
+		peer.RunSideBySide(t, string(version), func(t *testing.T) {
 			options := peer.HBaseOptions{Version: version, Masters: 1, RegionServers: 1, SessionTimeout: usualTimeout}
 			startWard(t, options).exits()
 		})

@@ -32,24 +32,20 @@ func TestAdviceKeepsRows(t *testing.T) {
 		{"foreign-znodes", peer.HBase24, writeForeignZnodes},
 	} {
 		for _, version := range []peer.HBaseVersion{peer.HBase26, c.older} {
-			t.Run(fmt.Sprint(version, "/", c.name), func(t *testing.T) {
-				peer.SideBySide(t, func(t *testing.T) {
-					s := startSet(t, version)
-					c.play(s)
-					s.countRows()
-				})
+			peer.RunSideBySide(t, fmt.Sprint(version, "/", c.name), func(t *testing.T) {
+				s := startSet(t, version)
+				c.play(s)
+				s.countRows()
 			})
 		}
 	}
-	t.Run("etcd/cluster-deleted", func(t *testing.T) {
-		peer.SideBySide(t, func(t *testing.T) {
-			etcd, err := peer.StartEtcd(t.Context(), peer.EtcdOptions{})
-			peer.Need(t, err)
-			peer.Own(t, etcd)
-			s := startSet(t, peer.HBase25, etcd.Endpoint())
-			deleteCluster(s)
-			s.countRows()
-		})
+	peer.RunSideBySide(t, "etcd/cluster-deleted", func(t *testing.T) {
+		etcd, err := peer.StartEtcd(t.Context(), peer.EtcdOptions{})
+		peer.Need(t, err)
+		peer.Own(t, etcd)
+		s := startSet(t, peer.HBase25, etcd.Endpoint())
+		deleteCluster(s)
+		s.countRows()
 	})
 }
 

@@ -213,15 +213,16 @@ func (w *ward) region(table string) (peer.Region, *peer.HBaseServer) {
 // and a region server ignores a procedure with an ID that it has seen.
 func TestDoctorNamesOutages(t *testing.T) {
 	suite.In(t, suite.Doctor)
+	peer.ShareCores(t)
 	options := peer.HBaseOptions{Masters: 1, RegionServers: 2, SessionTimeout: 10 * time.Minute}
-	t.Run("master", func(t *testing.T) {
+	peer.RunSideBySide(t, "master", func(t *testing.T) {
 		w := startWard(t, options)
 		w.stage("create")
 		w.losesNamespace()
 		w.waitsForHDFS()
 		w.countRows(table + " unflushed")
 	})
-	t.Run("region-servers", func(t *testing.T) {
+	peer.RunSideBySide(t, "region-servers", func(t *testing.T) {
 		w := startWard(t, options)
 		w.stage("create")
 		w.writeRows()

@@ -32,8 +32,9 @@ type footprint struct {
 // writes. It logs each counter that differs, for the list in docs/doctor.md.
 func TestDefaultChecksDoNoHarm(t *testing.T) {
 	suite.In(t, suite.Routine)
+	peer.ShareCores(t)
 	for _, version := range []peer.HBaseVersion{peer.HBase22, peer.HBase26} {
-		t.Run(string(version), func(t *testing.T) {
+		peer.RunSideBySide(t, string(version), func(t *testing.T) {
 			w := startWard(t, peer.HBaseOptions{
 				Version: version, Masters: 1, RegionServers: 1, SessionTimeout: usualTimeout,
 			})

@@ -143,7 +143,7 @@ var mistakes = []mistake{
 func TestDoctorNamesMistakes(t *testing.T) {
 	suite.In(t, suite.StartOutages)
 	for _, m := range mistakes {
-		t.Run(m.name, func(t *testing.T) { peer.SideBySide(t, m.try) })
+		peer.RunSideBySide(t, m.name, m.try)
 	}
 }
 

@@ -38,8 +38,9 @@ func (w *ward) stopClients() (counts string) {
 // TestDoctorIgnoresMistakes runs clients whose calls fail or store nothing, although HBase works as intended.
 func TestDoctorIgnoresMistakes(t *testing.T) {
 	suite.In(t, suite.Doctor)
+	peer.ShareCores(t)
 	for _, version := range []peer.HBaseVersion{peer.HBase26, peer.HBase22} {
-		t.Run(string(version), func(t *testing.T) {
+		peer.RunSideBySide(t, string(version), func(t *testing.T) {
 			w := startWard(t, peer.HBaseOptions{
 				Version: version, SessionTimeout: usualTimeout, Properties: quickQuotas,
 			})

@@ -41,8 +41,9 @@ func (w *ward) byDefault(checks bool) {
 // TestRoutineShowsNothingRed does a day's work in a few minutes, and reads the incident report.
 func TestRoutineShowsNothingRed(t *testing.T) {
 	suite.In(t, suite.Routine)
+	peer.ShareCores(t)
 	for _, version := range []peer.HBaseVersion{peer.HBase22, peer.HBase25, peer.HBase26} {
-		t.Run(string(version), func(t *testing.T) {
+		peer.RunSideBySide(t, string(version), func(t *testing.T) {
 			w := startWard(t, peer.HBaseOptions{
 				Version: version, Masters: 2, RegionServers: 2, SessionTimeout: usualTimeout,
 			})

@@ -12,6 +12,20 @@ import (
 // apartVariable has the name of the case for which a process was started.
 const apartVariable = "TEST_APART"
 
+// ShareCores lets the cases of t run beside those of other tests. Unlike t.Parallel, it allows them to set variables.
+func ShareCores(t *testing.T) {
+	t.Helper()
+	if os.Getenv(apartVariable) == "" {
+		t.Parallel()
+	}
+}
+
+// RunSideBySide is t.Run for a case that only calls SideBySide.
+func RunSideBySide(t *testing.T, name string, run func(*testing.T)) {
+	t.Helper()
+	t.Run(name, func(t *testing.T) { SideBySide(t, run) })
+}
+
 // SideBySide runs a case in a process of its own, beside as many others as go test -parallel allows. So the case may
 // set variables, and has its own range of ports. Its parent test must do nothing but start cases.
 func SideBySide(t *testing.T, run func(*testing.T)) {
