@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"regexp"
 	"strings"
 	"time"
 )
@@ -22,9 +23,13 @@ func AdminURL(text string) (*url.URL, error) {
 	return where, nil
 }
 
+// hostThenComma matches the end of a URL with a user and a port, if another URL follows.
+var hostThenComma = regexp.MustCompile(`@[^@,]+:\d+/?,`)
+
 // splitAdmins returns the URLs in the value of --admin. A comma in a password separates nothing.
 func splitAdmins(text string) []string {
-	if one, err := AdminURL(text); err == nil && one.User != nil && !strings.Contains(one.Host+one.Path, ",") {
+	one, err := AdminURL(text)
+	if err == nil && one.User != nil && !strings.Contains(one.Host+one.Path, ",") && !hostThenComma.MatchString(text) {
 		return []string{text}
 	}
 	all := strings.FieldsFunc(text, func(r rune) bool { return r == ',' || r == ' ' })

@@ -15,6 +15,7 @@ func TestSplitAdmins(t *testing.T) {
 		"a:8080, http://b:8080,":              {"a:8080", "http://b:8080"},
 		"https://ann:x,y@a/hq":                {"https://ann:x,y@a/hq"},
 		"https://ann:x@a/hq,https://ann:x@b/": {"https://ann:x@a/hq", "https://ann:x@b/"},
+		"ann:x@a:1,ann:x@b:2":                 {"ann:x@a:1", "ann:x@b:2"},
 		",":                                   {","},
 	} {
 		if got := splitAdmins(list); !slices.Equal(got, want) {

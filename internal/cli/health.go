@@ -131,7 +131,7 @@ func health(ctx context.Context, transport http.RoundTripper, admin, path string
 	if err != nil {
 		return "", err
 	}
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, where.JoinPath(path).String(), nil)
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, adminBase(where)+path, nil)
 	if err != nil {
 		return "", err
 	}

@@ -21,6 +21,9 @@ func TestHealthSaysWhyNot(t *testing.T) {
 	if _, err := health(t.Context(), http.DefaultTransport, server.URL, "/readyz"); err == nil || !strings.Contains(err.Error(), "503: the database is full") {
 		t.Errorf("not ready: %v", err)
 	}
+	if _, err := health(t.Context(), http.DefaultTransport, server.URL+"/v1/", "/readyz"); err == nil {
+		t.Error("with /v1/ in the URL, got no error; want the answer of /readyz")
+	}
 	if said, err := health(t.Context(), http.DefaultTransport, server.URL, "/healthz"); err != nil || said != "ok" {
 		t.Errorf("alive: %q, %v", said, err)
 	}
