@@ -14,6 +14,8 @@ const (
 	// turnaroundShare of a long commit, because the members then learn of it at different times.
 	minTurnaround   = 5 * time.Millisecond
 	turnaroundShare = 8
+	// crowd is the number of writes that cost much more CPU than their record.
+	crowd = 256
 )
 
 // pace holds the times that decide when the next record is sent.
@@ -31,27 +33,27 @@ type step struct {
 	wait time.Duration
 }
 
-// next is the rule. leads says that this server is next to the store's leader, and hurry that more writes must not
-// join the record.
+// next is the rule. writes counts those in flight and those that wait. leads says that this server is next to the
+// store's leader, and hurry that more writes cannot or must not join the record.
 //
 // Where commits mostly wait for the network, records spend that time side by side. They keep a gap, which grows with
 // the time that commits spend in queues. The gap also makes it rare for a record to overtake its predecessor.
 //
 // Everywhere else a record costs CPU and a flush, however few writes it has. So it waits for the clients that are
 // about to write again. Without that, they form two groups, and each waits for the other's commit and then for its own.
-func (p pace) next(leads, hurry bool) step {
+// A crowd is better off in two groups, because one is answered while the other is committed.
+func (p pace) next(writes int, leads, hurry bool) step {
 	far := cmp.Or(p.distance, p.fastest) >= minDistance
 	slowDisk := p.flush >= max(minSlowFlush, p.fastest/2) // etcd flushes one record after the other
 	gap := max((p.usual-p.fastest)*3/2, p.usual/maxFlights)
+	overlaps := leads && far && !slowDisk
 	switch {
-	case hurry:
-		return step{}
-	case !leads || !far || slowDisk:
-		return step{wait: min(p.usual, max(minTurnaround, min(p.usual, p.last, time.Second)/turnaroundShare))}
-	case gap < p.usual:
+	case overlaps && gap < p.usual:
 		return step{overlap: gap}
+	case overlaps, hurry, writes > crowd && !slowDisk:
+		return step{}
 	}
-	return step{}
+	return step{wait: min(p.usual, max(minTurnaround, min(p.usual, p.last, time.Second)/turnaroundShare))}
 }
 
 // observe takes the duration of a commit into account.

@@ -7,47 +7,56 @@ import (
 
 func TestPace(t *testing.T) {
 	const ms, near = time.Millisecond, time.Millisecond / 2
+	steady := func(commit, flush, distance time.Duration) pace { return pace{commit, commit, commit, flush, distance} }
+	loopback, slowDisks, zones := steady(ms, 0, near), steady(400*ms, 400*ms, near), steady(8*ms, ms, 6*ms)
 	for name, c := range map[string]struct {
-		first, then, last time.Duration // commits: one, a thousand, and one
-		flush, distance   time.Duration
-		follows, hurry    bool
-		want              step
+		pace           pace
+		writes         int
+		follows, hurry bool
+		want           step
 	}{
-		"on loopback":                 {ms, ms, ms, 0, near, false, false, step{wait: ms}},
-		"on a slow CPU":               {3 * ms, 3 * ms, 3 * ms, 0, near, false, false, step{wait: 3 * ms}},
-		"under load":                  {ms, 20 * ms, 20 * ms, 0, near, false, false, step{wait: 5 * ms}},
-		"in a hurry":                  {ms, ms, ms, 0, near, false, true, step{}},
-		"on slow disks":               {400 * ms, 400 * ms, 400 * ms, 400 * ms, near, false, false, step{wait: 50 * ms}},
-		"on slow disks, across zones": {80 * ms, 80 * ms, 80 * ms, 60 * ms, 10 * ms, false, false, step{wait: 10 * ms}},
-		"on disks that have stalled":  {time.Minute, time.Minute, time.Minute, 0, near, false, false, step{wait: 125 * ms}},
-		"after a stall":               {time.Minute, time.Minute, ms, 0, near, false, false, step{wait: 5 * ms}},
-		"across zones":                {8 * ms, 8 * ms, 8 * ms, ms, 6 * ms, false, false, step{overlap: ms}},
-		"across zones, on a follower": {8 * ms, 8 * ms, 8 * ms, ms, 6 * ms, true, false, step{wait: 5 * ms}},
-		"across zones, overloaded":    {3 * ms, 3 * ms, 100 * ms, ms, 2 * ms, false, false, step{}},
-		"at an unknown distance":      {8 * ms, 8 * ms, 8 * ms, 0, 0, false, false, step{overlap: ms}},
-		"after a slow start":          {time.Second, 8 * ms, 8 * ms, 0, 0, false, false, step{overlap: ms}},
+		"on loopback":            {pace: loopback, want: step{wait: ms}},
+		"on a slow CPU":          {pace: steady(3*ms, 0, near), want: step{wait: 3 * ms}},
+		"under load":             {pace: pace{ms, 20 * ms, 20 * ms, 0, near}, want: step{wait: 5 * ms}},
+		"in a hurry":             {pace: loopback, hurry: true},
+		"a crowd":                {pace: loopback, writes: 1000},
+		"on slow disks":          {pace: slowDisks, want: step{wait: 50 * ms}},
+		"a crowd on slow disks":  {pace: slowDisks, writes: 1000, want: step{wait: 50 * ms}},
+		"slow disks in zones":    {pace: steady(80*ms, 60*ms, 10*ms), want: step{wait: 10 * ms}},
+		"during stalls":          {pace: steady(time.Minute, 0, near), want: step{wait: 125 * ms}},
+		"after a stall":          {pace: pace{ms, time.Second, ms, 0, near}, want: step{wait: 5 * ms}},
+		"across zones":           {pace: zones, want: step{overlap: ms}},
+		"a follower in zones":    {pace: zones, follows: true, want: step{wait: 5 * ms}},
+		"overloaded in zones":    {pace: pace{3 * ms, 30 * ms, 30 * ms, ms, 2 * ms}},
+		"at an unknown distance": {pace: steady(8*ms, 0, 0), want: step{overlap: ms}},
 	} {
-		p := pace{flush: c.flush, distance: c.distance}
-		p.observe(c.first)
-		for range 1000 {
-			p.observe(c.then)
-		}
-		p.observe(c.last)
-		got := p.next(!c.follows, c.hurry)
-		if got = (step{got.overlap.Round(time.Microsecond), got.wait.Round(time.Microsecond)}); got != c.want {
+		if got := c.pace.next(c.writes, !c.follows, c.hurry); got != c.want {
 			t.Errorf("%s: got %+v; want %+v", name, got, c.want)
 		}
 	}
 }
 
-// Without a measured distance, the commits show that a network has become slow.
-func TestPaceFollowsSlowerNetwork(t *testing.T) {
-	var p pace
-	p.observe(time.Millisecond)
-	for range 1000 {
-		p.observe(30 * time.Millisecond)
-	}
-	if got := p.next(true, false); got.overlap == 0 {
-		t.Errorf("got %+v; want an overlap", got)
+// Without a measured distance, the commits decide whether records overlap.
+func TestPaceFollowsCommits(t *testing.T) {
+	const ms = time.Millisecond
+	for name, c := range map[string]struct {
+		first, then time.Duration
+		commits     int
+		want        bool
+	}{
+		"on loopback":                {ms, ms, 100, false},
+		"across zones":               {3 * ms, 4 * ms, 100, true},
+		"overloaded":                 {3 * ms, 30 * ms, 100, false},
+		"after a slow start":         {time.Second, 3 * ms, 100, true},
+		"on a network that got slow": {ms, 30 * ms, 1000, true},
+	} {
+		var p pace
+		p.observe(c.first)
+		for range c.commits {
+			p.observe(c.then)
+		}
+		if got := p.next(1, true, false).overlap > 0; got != c.want {
+			t.Errorf("%s: got overlap %v, want %v", name, got, c.want)
+		}
 	}
 }

@@ -62,7 +62,7 @@ func (c *Committer) awaitFlights() {
 // sendEarly sends batches whose predecessors are still in flight, as fast as the pace allows. If one has to wait, the
 // returned channel says when it is due. Full batches do not overlap, because bandwidth limits them.
 func (c *Committer) sendEarly() (due <-chan time.Time) {
-	gap := c.pace.next(c.leads(), false).overlap
+	gap := c.pace.next(len(c.waiting), c.leads(), false).overlap
 	for gap > 0 && c.proposed < maxFlights {
 		c.gather()
 		last, again := c.flights[c.proposed-1], c.proposed < len(c.flights)
@@ -147,13 +147,14 @@ func (c *Committer) handleStored(b *batch, r reply) {
 	c.pace.flush, c.pace.distance = etcd.flush(), etcd.distance()
 	c.journal.registered = b.journal // the next batch builds on this
 	c.takeWaiting(planChunkWrites)
-	ready := c.planNext()
-	c.removeOldest()
-	expected, wait := 0, c.pace.next(c.leads(), b.full || c.leaving.Load() || c.takingOver.Load()).wait
-	if len(c.flights) == 0 && wait > 0 {
+	hurry := b.full || c.leaving.Load() || c.takingOver.Load()
+	expected, wait := 0, c.pace.next(len(c.waiting), c.leads(), hurry).wait
+	if len(c.flights) == 1 && wait > 0 {
 		expected = c.regulars.answer(b.writes, time.Now(), wait)
 	}
-	if ready && len(c.flights) == 0 && expected == 0 {
+	ready := expected == 0 && c.planNext()
+	c.removeOldest()
+	if ready && len(c.flights) == 0 {
 		c.sendNext(r.rev, []*batch{b})
 	}
 	c.applier.applyCommitted(b, r.rev)
