@@ -134,3 +134,14 @@ func TestTilesTellAPauseFromALostMachine(t *testing.T) {
 		r.shows("/", "rs0001.dc1.example:16020, paused", "rs0002.dc1.example:16020, machine unreachable")
 	})
 }
+
+func TestProbablyDeadServerIsNotUp(t *testing.T) {
+	staged(t, threeServers, func(r *rig) {
+		r.shows("/", "3 up<")
+		r.q.Meet(hbasemodel.Session{
+			ID: sourcetest.ServerSession + 1, Heard: time.Now(), Unreachable: []string{"10.0.0.1:16020"},
+		})
+		r.pass(5 * time.Second)
+		r.shows("/", "2 of 3 region servers up", "2 up, 1 probably dead<")
+	})
+}

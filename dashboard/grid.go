@@ -100,17 +100,19 @@ func (v *pageView) Grid() (template.HTML, error) {
 	if last, ok := grids.kept[key]; ok && last.same(now) {
 		return last.html, nil
 	}
+	dead := condition.CountDead(now.troubles)
 	d := struct {
 		*pageView
 		Keeping hbasemodel.Keeping
 		Racks   []rack
 		Up      int
+		Dead    int // probably
 		Down    int
 		Density string
 		Untold  string
 	}{
 		v, v.Snapshot.RegionServers.Keeping, racks(now.tiles(), servers),
-		len(now.rows), len(now.missing), "roomy", now.untold,
+		len(now.rows) - dead, dead, len(now.missing), "roomy", now.untold,
 	}
 	switch {
 	case len(servers) > maxDenseTiles:
@@ -145,7 +147,7 @@ func racks(tiles []tile, servers []kinship.Server) (all []rack) {
 		r := rack{Name: name, Tiles: tiles}
 		slices.SortFunc(tiles, func(a, b tile) int { return strings.Compare(a.Name, b.Name) })
 		for _, t := range tiles {
-			if t.Left == "" {
+			if t.Left == "" && t.Trouble != string(condition.Dead) {
 				r.Up++
 			}
 		}

@@ -48,12 +48,7 @@ func gather(c *doctor.Case) Verdict {
 
 // describeServers returns the verdict's Text.
 func describeServers(s *hbasemodel.Snapshot, v Verdict, troubles map[string]condition.Trouble) string {
-	dead := 0
-	for _, t := range troubles {
-		if t == condition.Dead {
-			dead++
-		}
-	}
+	dead := condition.CountDead(troubles)
 	text := english.Count(v.Expected, "region server", "region servers") + " up"
 	if up := v.Up - dead; up < v.Expected {
 		text = english.Number(up) + " of " + text

@@ -59,6 +59,16 @@ func Troubles(s *hbasemodel.Snapshot, sessions []*hbasemodel.Session) map[string
 	return all
 }
 
+// CountDead returns how many of the servers in troubles are probably dead. They do not count as up.
+func CountDead(troubles map[string]Trouble) (dead int) {
+	for _, t := range troubles {
+		if t == Dead {
+			dead++
+		}
+	}
+	return dead
+}
+
 // SeemsDead reports whether a server has lost its connection to the quorum, and its port has accepted none since. A
 // paused process would still accept them. That is no proof, so the session stays until it expires.
 func SeemsDead(s *hbasemodel.Snapshot, session *hbasemodel.Session) bool {
