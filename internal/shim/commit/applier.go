@@ -7,6 +7,7 @@ import (
 	"maps"
 	"slices"
 	"sync"
+	"time"
 
 	"github.com/hquorum/hquorum/internal/shim/record"
 	"github.com/hquorum/hquorum/internal/shim/replica"
@@ -238,6 +239,7 @@ func (a *applier) answer(rec *record.Record) replica.Answer {
 // answerFunc returns a function that answers the writes of b. Each write is answered after its transaction, and a write
 // that changed nothing after the preceding transaction. zxid is the last zxid before b.
 func (a *applier) answerFunc(b *batch, zxid znode.Zxid) replica.Answer {
+	b.answered = time.Now()
 	next := 0
 	return func(i int, nodes []*tree.Node) {
 		if i >= 0 {

@@ -34,7 +34,9 @@ type batch struct {
 	sent       time.Time
 	replied    chan reply // capacity 1
 
-	applied bool // the replica has the record, and the writes are answered; guarded by applier.mu
+	// These are guarded by applier.mu.
+	applied  bool      // the replica has the record, and the writes are answered
+	answered time.Time // when the answers began
 }
 
 // planned holds writes and the results of planning them.

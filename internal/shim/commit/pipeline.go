@@ -2,6 +2,7 @@ package commit
 
 import (
 	"slices"
+	"sort"
 	"time"
 
 	"github.com/hquorum/hquorum/internal/shim/record"
@@ -161,13 +162,15 @@ func (c *Committer) handleStored(b *batch, r reply) {
 	c.completeBatch(b, r)
 	if expected > 0 {
 		c.o.Flush()
-		c.linger(min(len(c.waiting)+expected, c.batchLimit), wait)
+		c.linger(expected, b.answered, wait)
 	}
 }
 
-// linger returns once n writes are waiting, or after limit.
-func (c *Committer) linger(n int, limit time.Duration) {
-	timeout := time.After(limit)
+// linger returns once the expected number of writes have arrived since some clients were answered, or after limit.
+// If the store's watch has answered them, their next writes may already be waiting.
+func (c *Committer) linger(expected int, answered time.Time, limit time.Duration) {
+	older := sort.Search(len(c.waiting), func(i int) bool { return !c.waiting[i].since.Before(answered) })
+	n, timeout := min(older+expected, c.batchLimit), time.After(limit)
 	for {
 		open := c.takeWaiting(n - len(c.waiting))
 		if !open || len(c.waiting) >= n {

@@ -12,22 +12,31 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
+// startLeader starts the leader of members that are next to each other. Each commit suffers what delay returns.
+func startLeader(t *testing.T, flush time.Duration, delay func() mem.Fault) *shim {
+	t.Helper()
+	server := mem.NewServer(mem.Options{})
+	seed(t, server)
+	s := start(t, server.Open("", func(call mem.Call) mem.Fault {
+		if call.Method != mem.Commit {
+			return mem.Fault{}
+		}
+		return delay()
+	}), commit.Options{ShouldWrite: func() bool { return true }})
+	s.FollowEtcd(always(flush), always(fastCommit/10))
+	return s
+}
+
 // Clients that wait for their answers share one flush, even if they began at different times. Nothing is sent twice.
 func TestWriteCostsOneFlush(t *testing.T) {
 	const flush, writes, think = 3 * time.Second, 10, time.Millisecond
 	for clients, want := range map[int]int64{1: writes, 3: writes + 1} {
 		synctest.Test(t, func(t *testing.T) {
-			server := mem.NewServer(mem.Options{})
-			seed(t, server)
 			var flushes atomic.Int64
-			s := start(t, server.Open("", func(call mem.Call) mem.Fault {
-				if call.Method != mem.Commit {
-					return mem.Fault{}
-				}
+			s := startLeader(t, flush, func() mem.Fault {
 				flushes.Add(1)
 				return mem.Fault{Before: flush}
-			}), commit.Options{ShouldWrite: func() bool { return true }})
-			s.FollowEtcd(always(flush), always(0))
+			})
 			began := time.Now()
 			var writing sync.WaitGroup
 			for i := range clients {
@@ -53,19 +62,10 @@ func always(d time.Duration) commit.Gauge { return func() time.Duration { return
 // fastCommit is how long the store of startNearby takes.
 const fastCommit = 2 * time.Millisecond
 
-// startNearby starts the leader of members that have fast disks and are next to each other.
+// startNearby starts a leader with a fast disk.
 func startNearby(t *testing.T) *shim {
 	t.Helper()
-	server := mem.NewServer(mem.Options{})
-	seed(t, server)
-	s := start(t, server.Open("", func(call mem.Call) mem.Fault {
-		if call.Method != mem.Commit {
-			return mem.Fault{}
-		}
-		return mem.Fault{Before: fastCommit}
-	}), commit.Options{ShouldWrite: func() bool { return true }})
-	s.FollowEtcd(always(fastCommit/10), always(fastCommit/10))
-	return s
+	return startLeader(t, fastCommit/10, func() mem.Fault { return mem.Fault{Before: fastCommit} })
 }
 
 // write returns how long one write of a session takes.
@@ -128,6 +128,20 @@ func TestWaitForOthersIsLimited(t *testing.T) {
 			}
 		})
 	}
+}
+
+// The store's watch may answer a client before the commit returns. The client's next write is then already waiting.
+func TestNoWaitForClientThatIsBack(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const late = fastCommit / 4
+		s := startLeader(t, fastCommit/10, func() mem.Fault { return mem.Fault{Before: fastCommit, After: late} })
+		ann := s.open(1)
+		for i := range 10 {
+			if took := s.write(ann); took > fastCommit+late {
+				t.Errorf("write %d took %v; want at most %v", i, took, fastCommit+late)
+			}
+		}
+	})
 }
 
 func TestLeaveDoesNotWaitForClients(t *testing.T) {
