@@ -40,16 +40,19 @@ func newSite(t testing.TB, configure func(n int, o *peer.HquorumOptions)) *site 
 		list = append(list, fmt.Sprintf("n%d=%s:2380", n, s.hosts[n].IP))
 	}
 	secret := []byte(rand.Text() + rand.Text())
-	var starting sync.WaitGroup
-	failed := make([]error, len(s.members))
+	options := make([]peer.HquorumOptions, len(s.members))
 	for n, m := range s.hosts {
-		o := peer.HquorumOptions{
+		options[n] = peer.HquorumOptions{
 			Enter: m.Enter, Addr: m.IP + ":2181", Dir: t.TempDir(), Secret: secret,
 			Args: []string{
 				"--name", fmt.Sprint("n", n), "--members", strings.Join(list, ","), "--admin-listen", m.IP + ":8080",
 			},
 		}
-		configure(n, &o)
+		configure(n, &options[n]) // may build a release, which takes longer than a started member would wait
+	}
+	var starting sync.WaitGroup
+	failed := make([]error, len(s.members))
+	for n, o := range options {
 		starting.Go(func() { s.members[n], failed[n] = peer.StartHquorum(t.Context(), o) })
 	}
 	starting.Wait()
