@@ -31,6 +31,8 @@ func TestHBase(t *testing.T) {
 	peer.EndWith(t, hbase.KillAll)
 	client, err := hbase.Driver(ctx)
 	check(t, err)
+	// A server that has long had nothing to replicate is slow to begin, so the region must stay where it is.
+	check(t, client.Do(ctx, nil, "balancer-off"))
 	check(t, client.Create(ctx, table, family))
 	check(t, client.Do(ctx, nil, "replicate", table, family))
 	check(t, client.Do(ctx, nil, "add-local-peer", "local"))
