@@ -2,6 +2,7 @@ package shim
 
 import (
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/hquorum/hquorum/shim/store/mem"
@@ -13,21 +14,26 @@ func TestCounts(t *testing.T) {
 		leaders func() int64
 		want    int64
 	}{{nil, -1}, {func() int64 { return 3 }, 3}} {
-		s, err := New(t.Context(), Config{History: History{Leaders: c.leaders}}, mem.New())
-		if err != nil {
-			t.Fatal(err)
-		}
-		if got := s.counts(); got.Leaders != c.want || got.Away != 0 {
-			t.Errorf("%+v", got)
-		}
-		s.gauges.away.begin(time.Now(), time.Now())
-		lasting := s.counts().Away
-		s.gauges.away.end(time.Now())
-		if after := s.counts().Away; lasting <= 0 || after < lasting {
-			t.Errorf("away for %v, then for %v", lasting, after)
-		}
-		if err := s.Close(); err != nil {
-			t.Error(err)
-		}
+		synctest.Test(t, func(t *testing.T) {
+			s, err := New(t.Context(), Config{History: History{Leaders: c.leaders}}, mem.New())
+			if err != nil {
+				t.Fatal(err)
+			}
+			synctest.Wait() // a server that serves would end the outage at its next step
+			if got := s.counts(); got.Leaders != c.want || got.Away != 0 {
+				t.Errorf("counts() = %+v; want %d leaders and no time away", got, c.want)
+			}
+			s.gauges.away.begin(time.Now(), time.Now())
+			time.Sleep(time.Millisecond)
+			during := s.counts().Away
+			s.gauges.away.end(time.Now())
+			time.Sleep(time.Millisecond)
+			if after := s.counts().Away; during != time.Millisecond || after != during {
+				t.Errorf("away for %v during the outage, and for %v after it; want 1ms both times", during, after)
+			}
+			if err := s.Close(); err != nil {
+				t.Error(err)
+			}
+		})
 	}
 }
