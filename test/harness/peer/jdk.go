@@ -36,7 +36,10 @@ func EnsureJava(ctx context.Context, progress Progress) error {
 	if bin == "" {
 		return fmt.Errorf("%w: install openjdk-21-jdk-headless, or set JAVA_HOME", ErrNoJava)
 	}
-	return os.Setenv("PATH", bin+":"+strings.TrimPrefix(os.Getenv("PATH"), bin+":"))
+	return errors.Join(
+		os.Setenv("PATH", bin+":"+strings.TrimPrefix(os.Getenv("PATH"), bin+":")),
+		os.Setenv("LC_ALL", "C.UTF-8"), // without a locale, Java's arguments, file names and output are ASCII
+	)
 }
 
 // jdkPlaces returns patterns for the directories that may have javac, in the order of preference.
