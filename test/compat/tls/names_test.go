@@ -2,6 +2,7 @@ package tls
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	_ "embed"
 	"encoding/asn1"
@@ -143,8 +144,11 @@ func TestSubjectsAsJava(t *testing.T) {
 		ids := registry.Certified(registry.Connect(netip.IPv6Loopback()), leaf.Cert).IDs()
 		ours = append(ours, ids[len(ids)-1].ID)
 	}
+	// Recent updates of Java decode a BMPString. hquorum keeps the earlier form, which stored ACLs may have.
+	earlier := map[string]string{`CN=bmp\,`: `CN=\00b\00m\00p\00\,`, "CN=山田": `CN=\\qu0`}
 	for i, answer := range ask(t, lines) {
-		if want := decode(t, answer); ours[i] != want {
+		name := decode(t, answer)
+		if want := cmp.Or(earlier[name], name); ours[i] != want {
 			t.Errorf("%v:\n%q, and in Java\n%q", subjects[i], ours[i], want)
 		}
 	}
