@@ -1,12 +1,10 @@
 package diff
 
 import (
-	"context"
 	"fmt"
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/internal/testkit/wire"
@@ -19,8 +17,7 @@ func limited(t *testing.T, kind peer.QuorumKind, properties map[string]string) (
 	if kind == peer.KindZooKeeper {
 		t.Skip("the test checks ZooKeeper anyway")
 	}
-	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
-	defer cancel()
+	ctx := t.Context()
 	say := peer.Progress(func(line string) { t.Log(line) })
 	var cfg strings.Builder
 	for key, value := range properties {

@@ -18,12 +18,12 @@ import (
 // Renewals go to the member that leads an external etcd, and follow the leadership.
 func TestRenewalsGoToTheLeader(t *testing.T) {
 	suite.In(t, suite.Compat, suite.Sample)
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-	defer cancel()
-	members, err := peer.StartEtcdCluster(ctx, 3, func(line string) { t.Log(line) })
+	members, err := peer.StartEtcdCluster(t.Context(), 3, func(line string) { t.Log(line) })
 	if err != nil {
 		t.Fatal(err)
 	}
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
 	var endpoints []string
 	for _, m := range members {
 		endpoints = append(endpoints, m.Endpoint())

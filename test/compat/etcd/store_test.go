@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"testing"
-	"time"
 
 	"github.com/rs/zerolog"
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
@@ -39,9 +38,7 @@ func TestStoreOnPD(t *testing.T) {
 // placed is PD with so many members.
 func placed(t *testing.T, members int) *backend.Backend {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
-	defer cancel()
-	pd, err := peer.StartPD(ctx, peer.PDOptions{Members: members})
+	pd, err := peer.StartPD(t.Context(), peer.PDOptions{Members: members})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -59,9 +56,7 @@ func external(t *testing.T, e *peer.Etcd) *backend.Backend {
 // etcdProcess runs an etcd process.
 func etcdProcess(t *testing.T, args ...string) *peer.Etcd {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
-	defer cancel()
-	e, err := peer.StartEtcd(ctx, peer.EtcdOptions{Args: args})
+	e, err := peer.StartEtcd(t.Context(), peer.EtcdOptions{Args: args})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -21,12 +21,12 @@ import (
 // on either side.
 func TestSnapshotOfZooKeeper(t *testing.T) {
 	suite.In(t, suite.Compat, suite.Sample)
-	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
-	defer cancel()
-	zookeeper, err := peer.StartQuorum(ctx, peer.KindZooKeeper, peer.QuorumOptions{})
+	zookeeper, err := peer.StartQuorum(t.Context(), peer.KindZooKeeper, peer.QuorumOptions{})
 	if err != nil {
 		t.Fatal(err)
 	}
+	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
+	defer cancel()
 	peer.Own(t, zookeeper)
 	from := client.Options{Servers: []string{zookeeper.Addr()}, Timeout: 10 * time.Second,
 		CallTimeout: 20 * time.Second}

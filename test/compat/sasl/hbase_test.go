@@ -54,15 +54,17 @@ func startSecure(t *testing.T, quorum string, properties map[string]string) *pee
 	// Hadoop's own classes look here alone.
 	write(t, filepath.Join(dir, "conf"), "core-site.xml", "<configuration><property><name>hadoop.security.authentication"+
 		"</name><value>"+cmp.Or(properties["hadoop.security.authentication"], "simple")+"</value></property></configuration>\n")
-	ctx, cancel := context.WithTimeout(context.Background(), 3*time.Minute)
-	defer cancel()
-	h, err := peer.StartHBase(ctx, peer.HBaseOptions{Version: peer.HBase26, Quorum: "localhost:" + port, Dir: dir, Properties: properties, Progress: progress(t)})
+	h, err := peer.StartHBase(t.Context(), peer.HBaseOptions{
+		Version: peer.HBase26, Quorum: "localhost:" + port, Dir: dir, Properties: properties, Progress: progress(t),
+	})
 	if h != nil {
 		peer.EndWith(t, h.KillAll)
 	}
 	if err != nil {
 		t.Fatal(err)
 	}
+	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
+	defer cancel()
 	driver, err := h.Driver(ctx)
 	if err != nil {
 		t.Fatal(err)

@@ -93,16 +93,16 @@ func both(t *testing.T, jaas, krb5 string, with settings) pair {
 func client(t *testing.T, address, path, jaas string, flags ...string) string {
 	t.Helper()
 	slow(t)
-	ctx, cancel := context.WithTimeout(context.Background(), 2*time.Minute)
+	classpath, err := peer.Classpath(t.Context(), "clients", progress(t))
+	if err != nil {
+		t.Fatal(err)
+	}
+	classes, err := peer.CompileJava(t.Context(), "Sasl.java", javaSource, classpath)
+	if err != nil {
+		t.Fatal(err)
+	}
+	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 	defer cancel()
-	classpath, err := peer.Classpath(ctx, "clients", progress(t))
-	if err != nil {
-		t.Fatal(err)
-	}
-	classes, err := peer.CompileJava(ctx, "Sasl.java", javaSource, classpath)
-	if err != nil {
-		t.Fatal(err)
-	}
 	_, port, _ := strings.Cut(address, ":")
 	command := append([]string{"-Xmx128m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn",
 		"-Dzookeeper.fips-mode=false", "-Djava.security.auth.login.config=" + jaas}, flags...)

@@ -20,12 +20,14 @@ func TestHBase(t *testing.T) {
 		"-Dzookeeper.client.secure=true", "-Dzookeeper.clientCnxnSocket=org.apache.zookeeper.ClientCnxnSocketNetty",
 		"-Dzookeeper.ssl.trustStore.location=" + p.caPEM, "-Dzookeeper.ssl.keyStore.location=" + p.client.Write(t, p.dir, "client.pem"),
 	}, " "))
-	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Minute)
-	defer cancel()
-	h, err := peer.StartHBase(ctx, peer.HBaseOptions{Version: peer.HBase26, Quorum: at(secure), Progress: func(line string) { t.Log(line) }})
+	h, err := peer.StartHBase(t.Context(), peer.HBaseOptions{
+		Version: peer.HBase26, Quorum: at(secure), Progress: func(line string) { t.Log(line) },
+	})
 	if err != nil {
 		t.Fatal(err)
 	}
+	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
+	defer cancel()
 	peer.EndWith(t, h.KillAll)
 	driver, err := h.Driver(ctx)
 	if err != nil {

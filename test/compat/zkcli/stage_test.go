@@ -25,8 +25,7 @@ type stage struct {
 
 func set(t *testing.T) *stage {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), 5*patience)
-	defer cancel()
+	ctx := t.Context()
 	progress := func(line string) { t.Log(line) }
 	s := &stage{}
 	var err error

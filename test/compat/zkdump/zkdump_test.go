@@ -32,12 +32,12 @@ func TestAgainstHBase(t *testing.T) {
 	suite.In(t, suite.Compat)
 	for _, c := range []struct{ version, class string }{{"2.2.3", "ZKUtil"}, {"2.4.18", "ZKUtil"}, {"2.6.4", "ZKDump"}} {
 		t.Run(c.version, func(t *testing.T) {
-			ctx, cancel := context.WithTimeout(t.Context(), 5*patience)
-			defer cancel()
-			server, err := peer.StartZooKeeper(ctx, peer.ZooKeeperOptions{})
+			server, err := peer.StartZooKeeper(t.Context(), peer.ZooKeeperOptions{})
 			if err != nil {
 				t.Fatal(err)
 			}
+			ctx, cancel := context.WithTimeout(t.Context(), 5*patience)
+			defer cancel()
 			peer.Own(t, server)
 			client := peer.Client(t, server.Addr(), patience)
 			furnish(t, client, c.version)

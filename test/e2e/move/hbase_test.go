@@ -17,11 +17,9 @@ var release = flag.String("hbase", string(peer.HBase26), "the HBase that TestHBa
 // puts. No HBase process may exit, no put may fail, and the master must still create tables.
 func TestHBase(t *testing.T) {
 	suite.In(t, suite.Move)
-	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Minute)
-	defer cancel()
 	const table, family, column = "orders", "cf", "cf:a"
 	z := startEnsemble(t)
-	cluster, err := peer.StartHBase(ctx, peer.HBaseOptions{
+	cluster, err := peer.StartHBase(t.Context(), peer.HBaseOptions{
 		Version: peer.HBaseVersion(*release), Quorum: strings.Join(z.addresses(), ","), RegionServers: 2, SessionTimeout: timeout * time.Millisecond,
 		Progress: func(line string) { t.Log(line) },
 	})
@@ -31,6 +29,8 @@ func TestHBase(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Minute)
+	defer cancel()
 	client, err := cluster.Driver(ctx)
 	if err != nil {
 		t.Fatal(err)
