@@ -15,11 +15,12 @@ func Podman(ctx context.Context, progress Progress, args ...string) (string, err
 			return "", err
 		}
 	}
-	command := append([]string{"--cgroup-manager=cgroupfs", "--runtime=runc"}, args...)
+	// Podman's own warnings, such as that about version 1 of cgroups, would be mixed into the container's output.
+	command := []string{"--log-level=error", "--cgroup-manager=cgroupfs", "--runtime=runc", args[0]}
 	if args[0] == "run" { // a container's limits cannot exceed those of this process
-		command = append(command[:3:3], append([]string{"--ulimit=nofile=10000:10000", "--ulimit=nproc=1000:1000", "--network=host"}, args[1:]...)...)
+		command = append(command, "--ulimit=nofile=10000:10000", "--ulimit=nproc=1000:1000", "--network=host")
 	}
-	out, err := exec.CommandContext(ctx, "podman", command...).CombinedOutput()
+	out, err := exec.CommandContext(ctx, "podman", append(command, args[1:]...)...).CombinedOutput()
 	if err != nil {
 		return "", fmt.Errorf("podman %s: %w: %s", strings.Join(args, " "), err, lastLines(out, 15))
 	}
