@@ -15,6 +15,7 @@ import (
 	"github.com/hquorum/hquorum/internal/shim/checksum"
 	"github.com/hquorum/hquorum/internal/shim/record"
 	"github.com/hquorum/hquorum/internal/shim/replica"
+	"github.com/hquorum/hquorum/internal/shim/rollback"
 	"github.com/hquorum/hquorum/shim/store"
 	"github.com/hquorum/hquorum/shim/znode"
 )
@@ -162,12 +163,20 @@ func load(ctx context.Context, st store.Store) (*loaded, error) {
 				return ctx.Err()
 			case kind != record.KindOther:
 				return each(kv)
-			case kv.Lease == 0:
+			case kv.Lease == 0 && !awaitsSurvivor(kv):
 				l.others = append(l.others, recordOf(kv))
 			}
 			return nil
 		})
 	})
+}
+
+// awaitsSurvivor reports whether kv is the note with which `member survive` ends all sessions at the next start.
+// A snapshot leaves that decision to its restore. Otherwise, a build that ignores the note would keep it, and the
+// sessions would end at some later upgrade.
+func awaitsSurvivor(kv store.KV) bool {
+	loss, ok := rollback.Losses.Decode(kv)
+	return ok && loss.Survived && !loss.Settled
 }
 
 // choose returns the stored tree, or the served one if there is proof that the store has lost it.

@@ -2,6 +2,7 @@ package board
 
 import (
 	"encoding/json"
+	"strings"
 
 	"github.com/hquorum/hquorum/shim/store"
 )
@@ -19,6 +20,12 @@ func (t Topic[T]) Put(name string, note T) store.Op {
 func (t Topic[T]) Delete(name string) store.Op { return store.Op{Key: t.key(name), Delete: true} }
 
 func (t Topic[T]) key(name string) store.Key { return store.Key(prefix + string(t) + "/" + name) }
+
+// Decode returns the note in kv. ok is false if kv is not a note of this topic, or cannot be decoded.
+func (t Topic[T]) Decode(kv store.KV) (note T, ok bool) {
+	ok = strings.HasPrefix(string(kv.Key), string(t.key(""))) && json.Unmarshal(kv.Value, &note) == nil
+	return note, ok
+}
 
 // Get returns a note. ok is false if the note does not exist or cannot be decoded.
 func (t Topic[T]) Get(b *Board, name string) (note T, ok bool) {
