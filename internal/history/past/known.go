@@ -61,6 +61,12 @@ func (o Options) waitForRuns(ctx context.Context, at time.Time) ([]history.Run, 
 	}
 }
 
+// recording reports whether a running hquorum has recently written to the history.
+func (o Options) recording() bool {
+	runs, _ := history.Runs(o.historyDir(), time.Now().Add(-writeTimeout)) // waitForRuns reports the errors
+	return len(runs) > 0 && runs[len(runs)-1].End == history.Running
+}
+
 // endReasons explains why the history stops after a run.
 var endReasons = map[history.End]string{
 	history.Running: "hquorum crashed, or could no longer write",

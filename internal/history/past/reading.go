@@ -23,6 +23,9 @@ const maxAhead = 10_000
 // ErrNotRecorded means that the files have no data for the requested time.
 var ErrNotRecorded = errors.New("no data for that time")
 
+// errNoTransaction means that the files end before the requested zxid.
+var errNoTransaction = errors.New("there is no transaction")
+
 // reading is one pass over the files, up to a point in time.
 type reading struct {
 	o     Options
@@ -42,6 +45,28 @@ const maxAttempts = 3
 
 // readSlots limits the number of concurrent reads, because each has its own tree.
 var readSlots = make(chan struct{}, 2)
+
+// readPoint calls answer with a reading that ends at o.At. It waits if a running hquorum has yet to write that point.
+func (o Options) readPoint(ctx context.Context, answer func(*reading) error) error {
+	readWritten := func(by time.Time) error {
+		runs, unrecorded := o.waitForRuns(ctx, by) // before the files are listed, because a new log may begin
+		return o.read(ctx, func(r *reading) error {
+			if unrecorded != nil {
+				return unrecorded
+			}
+			r.runs = runs
+			if err := r.resolve(o.At); err != nil {
+				return err
+			}
+			return answer(r)
+		})
+	}
+	err := readWritten(o.At.Time)
+	if errors.Is(err, errNoTransaction) && o.recording() {
+		return readWritten(time.Now())
+	}
+	return err
+}
 
 // read calls answer with the files that exist now. It retries if one disappears, because ZooKeeper deletes old
 // files while it runs (autopurge). It turns a panic into an error, so that no content can crash the process.
@@ -81,12 +106,8 @@ func (r *reading) departures(since time.Time) map[record.Ephemeral]*record.Depar
 	return left
 }
 
-// resolve sets r.runs, and sets r.end and r.last from the point at.
-func (r *reading) resolve(ctx context.Context, at Point) error {
-	var err error
-	if r.runs, err = r.o.waitForRuns(ctx, at.Time); err != nil {
-		return err
-	}
+// resolve sets r.end and r.last from the point at.
+func (r *reading) resolve(at Point) (err error) {
 	var txn *datatree.Txn
 	switch {
 	case r.abandoned && r.inOutage(at.Time):
@@ -105,7 +126,7 @@ func (r *reading) resolve(ctx context.Context, at Point) error {
 	case at.Zxid != 0:
 		err = r.files.ReadAfter(at.Zxid-1, func(next *datatree.Txn) bool { txn = next; return false })
 		if err == nil && txn == nil {
-			err = fmt.Errorf("there is no transaction %v yet in %s", at.Zxid, r.o.Dir)
+			err = fmt.Errorf("%w %s yet in %s", errNoTransaction, at, r.o.Dir)
 		}
 	default:
 		txn, err = r.files.Last()

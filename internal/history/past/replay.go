@@ -25,10 +25,7 @@ const Events = 1 << 15
 // Follow implements hbasemodel.Source. It replays the changes that led to the point in time, and then waits
 // until ctx ends. The sink can call Now to learn when each change happened.
 func (q *Quorum) Follow(ctx context.Context, sink hbasemodel.Sink) error {
-	err := q.o.read(ctx, func(r *reading) error {
-		if err := r.resolve(ctx, q.o.At); err != nil {
-			return err
-		}
+	err := q.o.readPoint(ctx, func(r *reading) error {
 		q.set(func() { q.end, q.last, q.there, q.complete = r.end, r.last, false, time.Time{} })
 		since := r.end.Add(-LookBack)
 		if !q.o.Since.IsZero() && q.o.Since.Before(since) {

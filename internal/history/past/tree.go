@@ -24,10 +24,7 @@ func (q *Quorum) Was(ctx context.Context, at time.Time, sink hbasemodel.Sink) er
 
 // Tree returns the whole tree at the point o.At, and the time of that point.
 func Tree(ctx context.Context, o Options) (all *datatree.Tree, end time.Time, err error) {
-	err = o.read(ctx, func(r *reading) error {
-		if err := r.resolve(ctx, o.At); err != nil {
-			return err
-		}
+	err = o.readPoint(ctx, func(r *reading) error {
 		end = r.end
 		return r.fromSnapshot(r.last, func(tree *datatree.Tree) error {
 			if tree.Whole() {
