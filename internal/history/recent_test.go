@@ -9,6 +9,16 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
+// writeSoon runs the Keeper's next round in the background, a second from now, and delivers its error.
+func (w *world) writeSoon() <-chan error {
+	written := make(chan error)
+	go func() {
+		time.Sleep(time.Second)
+		written <- w.stepper.Step(w.Context())
+	}()
+	return written
+}
+
 // The doctor's advice names a zxid before the Keeper has written it. A new writer's transactions start a new log.
 func TestReaderWaitsForRecentChange(t *testing.T) {
 	byZxid := func(w *world) past.Point { return past.Point{Zxid: w.tree.Zxid()} }
@@ -25,11 +35,7 @@ func TestReaderWaitsForRecentChange(t *testing.T) {
 				w.pass(time.Minute)
 				w.jump = c.jump
 				w.write([]byte("recent"))
-				written := make(chan error)
-				go func() {
-					time.Sleep(time.Second)
-					written <- w.stepper.Step(w.Context())
-				}()
+				written := w.writeSoon()
 				tree, _, err := past.Tree(w.Context(), past.Options{Dir: w.o.Dir, At: c.point(w)})
 				w.must(<-written)
 				w.must(err)
@@ -53,11 +59,7 @@ func TestUnknownZxidIsRefused(t *testing.T) {
 	}
 	inWorld(t, week, 1<<30, func(w *world) {
 		w.pass(time.Minute)
-		written := make(chan error)
-		go func() {
-			time.Sleep(time.Second)
-			written <- w.stepper.Step(w.Context())
-		}()
+		written := w.writeSoon()
 		refused(w, 2*time.Second)
 		w.must(<-written)
 
