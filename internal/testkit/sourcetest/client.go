@@ -40,13 +40,13 @@ func Create(t *testing.T, c *zk.Conn, paths ...string) {
 // bubble.
 func Same(t *testing.T, m *Mirror, c *zk.Conn, roots ...string) {
 	t.Helper()
+	synctest.Wait() // a sink may still be changing the tree, and a walk is not atomic
 	want := map[string]hbasemodel.Znode{}
 	for _, r := range roots {
 		if err := Walk(c, r, want); err != nil {
 			t.Fatal(err)
 		}
 	}
-	synctest.Wait()
 	got, ready := m.Tree()
 	if diff := Differences(got, want); diff != "" || !ready {
 		t.Errorf("ready %v: %s", ready, diff)
