@@ -63,11 +63,13 @@ func TestRestoreEndsSessions(t *testing.T) {
 					s.stopServers()
 				}
 				restore()
+				rules, advice := "Q10", ""
 				if c.running {
 					s.finds("Q10 Q15", "start each once with --restored")
 					s.says("503.*went back in time", "health")
 				} else if !c.directory { // no server can know, so the operator says it
 					s.servers[0].SetEnv("HQUORUM_RESTORED=true")
+					rules, advice = "Q10 Q25", "Remove --restored"
 				}
 				s.restartServers()
 				s.servers[0].SetEnv()
@@ -76,10 +78,11 @@ func TestRestoreEndsSessions(t *testing.T) {
 					s.Errorf("got the lock %+v, %v; want a zxid above the lost %d", lock, err, lost.Mzxid)
 				}
 				poll.Until(s, patience, "the old session's end", func() bool { return old.SessionID() != session })
-				s.finds("Q10", "")
+				s.finds(rules, advice)
 
 				s.restartServers() // the new session has lost nothing
 				s.must(s.create("/lost", 0).Set("/lock", nil, -1))
+				s.finds("Q10", "")
 			})
 		})
 	}
