@@ -116,7 +116,6 @@ func TestClustersAreFound(t *testing.T) {
 		synctest.Wait()
 		m.Log()
 		sourcetest.Create(t, c, "/new", "/new/x")
-		synctest.Wait()
 		sourcetest.Same(t, m, c, "/hbase")
 		sourcetest.Create(t, c, "/new/master")
 		sourcetest.Same(t, m, c, "/hbase", "/new")
@@ -220,7 +219,6 @@ func TestReplacedDuringFirstWalk(t *testing.T) {
 				"/b/rs/leaves": func() { remove("/b/rs/leaves") },
 			}}
 			follow(t.Context(), t, server, sink, roots...)
-			synctest.Wait()
 			sourcetest.Same(t, m, c, "/a", "/b")
 			if len(sink.do) > 0 || m.Resets() != 1 {
 				t.Errorf("got %d changes that did not run, and %d resets; want 0 and 1", len(sink.do), m.Resets())

@@ -109,7 +109,6 @@ func TestClustersAreFound(t *testing.T) {
 		sourcetest.Create(t, c, "/hbase", "/hbase/hbaseid", "/app", "/app/config")
 		m := &sourcetest.Mirror{}
 		defer r.follow(Options{}, m)()
-		synctest.Wait()
 		sourcetest.Same(t, m, c, "/hbase")
 		sourcetest.Create(t, c, "/new", "/new/table")
 		time.Sleep(2 * tick)
@@ -128,8 +127,7 @@ func TestClustersAreFound(t *testing.T) {
 		if err := c.Delete("/new", -1); err != nil {
 			t.Fatal(err)
 		}
-		synctest.Wait() // at once
-		sourcetest.Same(t, m, c, "/hbase")
+		sourcetest.Same(t, m, c, "/hbase") // at once
 		sourcetest.Create(t, c, "/new", "/new/x")
 		time.Sleep(2 * tick)
 		sourcetest.Same(t, m, c, "/hbase")
