@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/hquorum/hquorum/internal/testkit/poll"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
@@ -59,20 +60,30 @@ func (d *drill) twoLostDisks() {
 	d.survived()
 }
 
-// twoHungDisks has an operator who does not stop the members whose disks hang, until the survivor names them.
-func (d *drill) twoHungDisks() {
+// moveToDisk restarts members on a disk that can hang. end starts them on a sound disk again.
+func (d *drill) moveToDisk(members ...*peer.Hquorum) (disk *lab.Disk, end func()) {
 	disk, err := lab.NewDisk(filepath.Join(peer.Folder(d), "disk"), false)
 	d.must(err)
-	survivor, hung := d.servers[0], slices.Clone(d.servers[1:])
-	defer func() { d.each(kill, hung...); d.must(disk.Close()); d.each(launch, hung...) }()
-	for _, h := range hung {
+	for _, h := range members {
 		h.SetEnter(disk.Enter...)
 		d.each(stop, h)
 		d.each(start, h)
 		h.SetEnter()
 		d.whole()
 	}
-	d.connect(survivor).Close()
+	return disk, func() { d.each(kill, members...); d.must(disk.Close()); d.each(launch, members...) }
+}
+
+// twoHungDisks has an operator who does not stop the members whose disks hang, until the survivor names them.
+func (d *drill) twoHungDisks() {
+	survivor, hung := d.servers[0], slices.Clone(d.servers[1:])
+	disk, end := d.moveToDisk(hung...)
+	defer end()
+	for _, h := range d.servers {
+		d.connect(h).Close()
+	}
+	// Greetings show the last restart's generation up to 100 ms late. For a hang before that, see TestStaleHungMember.
+	time.Sleep(time.Second)
 	disk.Stalled.Store(true)
 	names := []string{hung[0].Option("--name"), hung[1].Option("--name")}
 	slices.Sort(names)
@@ -88,6 +99,32 @@ func (d *drill) twoHungDisks() {
 	}
 	d.loseTwo()
 	d.survived()
+}
+
+// TestStaleHungMember has a member that has hung since before the quorum's last generation. The survivor does not wait
+// for it, so it must give way when it wakes up.
+func TestStaleHungMember(t *testing.T) {
+	suite.In(t, suite.Recovery)
+	t.Parallel()
+	newDrill(newSite(t, false), *seed).step(recipe{"a stale hung member", func(d *drill) {
+		survivor, hung := d.servers[0], d.servers[1]
+		disk, end := d.moveToDisk(hung)
+		defer end()
+		disk.Stalled.Store(true)
+		d.prints(survivor, "doctor", "Member "+hung.Option("--name")+" serves no clients")
+		d.each(stop, survivor)
+		d.each(start, survivor)
+		d.work()
+		d.connect(survivor).Close()
+		d.each(kill, d.servers[2])
+
+		d.paste(survivor, d.survival())
+		d.each(start, survivor)
+		disk.Heal()
+		poll.Until(d, patience, "the woken member to give way", func() bool { return hung.Said("was removed") })
+		d.loseTwo()
+		d.survived()
+	}})
 }
 
 // needlessSurvivor runs the recipe while the others serve. It must neither lose a write nor end a session.
