@@ -74,17 +74,24 @@ func (d *drill) moveToDisk(members ...*peer.Hquorum) (disk *lab.Disk, end func()
 	return disk, func() { d.each(kill, members...); d.must(disk.Close()); d.each(launch, members...) }
 }
 
+// stall makes a disk hang, and ends a session of the first server. Without that write, the quorum would go on serving.
+func (d *drill) stall(disk *lab.Disk) {
+	c := d.connect(d.servers[0])
+	defer c.Close()
+	// Greetings show the last restart's generation up to 100 ms late. For a hang before that, see TestStaleHungMember.
+	time.Sleep(time.Second)
+	disk.Stalled.Store(true)
+}
+
 // twoHungDisks has an operator who does not stop the members whose disks hang, until the survivor names them.
 func (d *drill) twoHungDisks() {
 	survivor, hung := d.servers[0], slices.Clone(d.servers[1:])
 	disk, end := d.moveToDisk(hung...)
 	defer end()
-	for _, h := range d.servers {
+	for _, h := range hung {
 		d.connect(h).Close()
 	}
-	// Greetings show the last restart's generation up to 100 ms late. For a hang before that, see TestStaleHungMember.
-	time.Sleep(time.Second)
-	disk.Stalled.Store(true)
+	d.stall(disk)
 	names := []string{hung[0].Option("--name"), hung[1].Option("--name")}
 	slices.Sort(names)
 	d.prints(survivor, "doctor", "Q1", "disks that hang, on "+strings.Join(names, " and "), "member survive")
@@ -110,7 +117,7 @@ func TestStaleHungMember(t *testing.T) {
 		survivor, hung := d.servers[0], d.servers[1]
 		disk, end := d.moveToDisk(hung)
 		defer end()
-		disk.Stalled.Store(true)
+		d.stall(disk)
 		d.prints(survivor, "doctor", "Member "+hung.Option("--name")+" serves no clients")
 		d.each(stop, survivor)
 		d.each(start, survivor)
