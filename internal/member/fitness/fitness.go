@@ -34,8 +34,12 @@ const steppedAside = "the server has stepped aside"
 // and store a verdict only as this text.
 func SaysAside(problem string) bool { return strings.Contains(problem, steppedAside) }
 
-// clearly is how many times longer than another server's a server's delays must be.
-const clearly = 4
+const (
+	// clearly is how many times longer than another server's a server's delays must be.
+	clearly = 4
+	// still replaces it once the server has stepped aside, so that one more wait elsewhere does not bring it back.
+	still = 2
+)
 
 // Judge judges one server. The zero value has not stepped aside. It is not safe for concurrent use.
 type Judge struct {
@@ -56,12 +60,12 @@ func (j *Judge) Round(own Delays, others []Delays, size int) error {
 
 func (j *Judge) compare(own Delays, others []Delays, size int) error {
 	for part, delay := range own.parts() {
-		better, limit := 0, patience.Silence
+		better, limit, fast := 0, patience.Silence, delay/clearly
 		if errors.Is(j.verdict, troubles[part]) { // it returns only after a quiet period
-			limit /= clearly
+			limit, fast = limit/clearly, delay/still
 		}
 		for _, other := range others {
-			if other.beats(part, delay) {
+			if other.within(part, fast) {
 				better++
 			}
 		}
@@ -72,13 +76,13 @@ func (j *Judge) compare(own Delays, others []Delays, size int) error {
 	return nil
 }
 
-// beats reports whether one part of d is clearly better than delay. A server with trouble in that part or an earlier
-// one beats nobody, so two servers never step aside for each other.
-func (d Delays) beats(part int, delay time.Duration) bool {
+// within reports whether one part of d is at most limit. A server with trouble in that part or an earlier one never
+// qualifies, so two servers never step aside for each other.
+func (d Delays) within(part int, limit time.Duration) bool {
 	for i := range part + 1 {
 		if d.parts()[i] >= patience.Silence {
 			return false
 		}
 	}
-	return clearly*d.parts()[part] <= delay
+	return d.parts()[part] <= limit
 }

@@ -12,7 +12,8 @@ const s = time.Second
 
 func TestRounds(t *testing.T) {
 	good, slow := []Delays{{}, {}}, Delays{Disk: 10 * s, Store: 10 * s}
-	process, disk := troubles[0], troubles[1]
+	process, disk, store := troubles[0], troubles[1], troubles[2]
+	waiting := func(d time.Duration) []Delays { return []Delays{{Store: d}, {Store: d}} }
 	var j Judge
 	for _, round := range []struct {
 		name   string
@@ -33,6 +34,12 @@ func TestRounds(t *testing.T) {
 		{"and returns", slow, good, disk},
 		{"it has been quiet", Delays{Disk: 2 * s}, good, disk},
 		{"and stays so, but for a hiccup elsewhere", Delays{Disk: 2 * s, Store: 3 * s}, good, nil},
+		{"it waits three times as long", Delays{Store: 12 * s}, waiting(4 * s), nil},
+		{"it waits four times as long", Delays{Store: 10 * s}, waiting(2500 * time.Millisecond), store},
+		{"the others wait once more", Delays{Store: 10 * s}, waiting(5 * s), store},
+		{"and no more than that", Delays{Store: 10 * s}, waiting(5 * s), store},
+		{"they slow down", Delays{Store: 10 * s}, waiting(6 * s), store},
+		{"and stay slow", Delays{Store: 10 * s}, waiting(6 * s), nil},
 	} {
 		got := j.Round(round.own, round.others, 3)
 		if !errors.Is(got, round.want) {
