@@ -87,7 +87,9 @@ var table = map[suite.Name][]row{
 			all(unharmed, named, waitsAtMost(5*time.Second), fastWithin((12+15)*time.Second))},
 		{on{etcds}, slowDisks + "stuttering", who{follower}, lasting, avoided},
 		// etcd keeps such a leader, so its other members are slow, too.
-		{on{etcds}, slowDisks, who{leader}, lasting, all(unharmed, named)},
+		{on{etcds}, "fsync-400ms", who{leader}, lasting, all(unharmed, named)},
+		{on{etcds}, "fsync-1s fsync-2s", who{leader}, lasting,
+			all(noSessionLost, silentEndByTwiceTheTimeout, drops(0), named)},
 		{on{etcds}, "stuttering", who{leader}, lasting, all(unharmed, waitsAtMost(5*time.Second))},
 		{on{etcds}, "cut-from-leader", who{follower}, lasting, avoided},
 		{on{etcds}, "cut-from-follower no-dns", who{follower}, lasting, unharmed},
