@@ -36,7 +36,7 @@ func exportCommand() *cobra.Command {
 		Use:   "export DIR",
 		Short: "Export the data as a ZooKeeper's data directory",
 		Long: `Writes the quorum's data as the data directory of a ZooKeeper (3.4 to 3.9). DIR can be empty, or
-the ZooKeeper's former data directory, whose files then move to version-2.before-ZXID. Give all
+the data directory of a stopped ZooKeeper, whose files then move to version-2.before-ZXID. Give all
 members of an ensemble the same files.
 
 The data comes from the server that runs on --data-dir, from the directory itself if none runs, or

@@ -24,9 +24,9 @@ import (
 var ErrNewerData = errors.New("there is later data already")
 
 // Write makes dir the data directory of a ZooKeeper server that starts with t. logDir, if not empty, is the server's
-// dataLogDir. Write refuses newer data in either, and moves older data to version-2.before-ZXID.
+// dataLogDir. Write refuses a running server or newer data in either, and moves older data to version-2.before-ZXID.
 func Write(dir, logDir string, t *datatree.Tree) error {
-	if err := CheckNothingNewer(dir, logDir, t.Zxid); err != nil {
+	if err := checkTarget(dir, logDir, t.Zxid); err != nil {
 		return err
 	}
 	for _, where := range places(dir, logDir) {
@@ -48,6 +48,13 @@ func Write(dir, logDir string, t *datatree.Tree) error {
 	return makeLogDir(dir, logDir)
 }
 
+func checkTarget(dir, logDir string, zxid znode.Zxid) error {
+	if err := checkStopped(places(dir, logDir)); err != nil {
+		return err
+	}
+	return CheckNothingNewer(dir, logDir, zxid)
+}
+
 // makeLogDir creates a missing version-2 in logDir, with the owner of the one in dir, because ZooKeeper may be unable
 // to. It does nothing if logDir is not on this machine, or if this user cannot act for its owner.
 func makeLogDir(dir, logDir string) error {
@@ -66,7 +73,7 @@ func makeLogDir(dir, logDir string) error {
 
 // Try writes the same files as Write and deletes them again, to check permissions and free space.
 func Try(dir, logDir string, t *datatree.Tree) error {
-	if err := CheckNothingNewer(dir, logDir, t.Zxid); err != nil {
+	if err := checkTarget(dir, logDir, t.Zxid); err != nil {
 		return err
 	}
 	where := versionOf(dir)
