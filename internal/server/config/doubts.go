@@ -1,6 +1,7 @@
 package config
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -12,22 +13,24 @@ import (
 	"github.com/hquorum/hquorum/internal/shim/admin"
 )
 
-// longRetention takes the place of an implausible time after which data is deleted. The limits on size still apply.
-const longRetention = "3650d"
-
-// settleDoubts returns a warning for each value that is valid, but probably not what was meant. It replaces those that
-// would delete data.
-func settleDoubts(set *pflag.FlagSet, origins map[string]string) (warnings []string) {
+// checkUnits refuses a time that is implausible without a unit, and warns of such a size. It leaves alone the values of
+// a zoo.cfg, which has no units.
+func checkUnits(set *pflag.FlagSet, origins map[string]string, zoo *zooCfg) (warnings []string, err error) {
 	set.VisitAll(func(f *pflag.Flag) {
-		doubt := missingUnit(f)
-		if doubt != "" && f.Annotations[retentionTrait] != nil {
-			doubt += "; until then, nothing is deleted because of its age"
-			_ = f.Value.Set(longRetention) // it is valid
-		}
-		if doubt != "" {
-			warnings = append(warnings, origins[f.Name]+": "+doubt)
+		doubt, origin := missingUnit(f), origins[f.Name]
+		switch {
+		case doubt == "", slices.ContainsFunc(zoo.settings, func(s setting) bool { return s.origin == origin }):
+		case f.Value.Type() == "duration":
+			err = errors.Join(err, fmt.Errorf("%s: %s", origin, doubt))
+		default:
+			warnings = append(warnings, origin+": "+doubt)
 		}
 	})
+	return warnings, err
+}
+
+// doubts returns a warning for each item of a list that is valid, but probably not what was meant.
+func doubts(set *pflag.FlagSet, origins map[string]string) (warnings []string) {
 	items := func(name string) []string { return set.Lookup(name).Value.(*list).GetSlice() }
 	words := admin.NewWords(nil, nil).All()
 	for _, word := range items("4lw-whitelist") {
@@ -49,12 +52,12 @@ func missingUnit(f *pflag.Flag) string {
 	if err != nil || n <= 0 || n >= least {
 		return ""
 	}
-	unit, example := "bytes", "MiB"
-	switch {
-	case f.Annotations[retentionTrait] != nil:
-		unit, example = "milliseconds", "d"
-	case f.Value.Type() == "duration":
-		unit, example = "milliseconds", "s"
+	if f.Value.Type() != "duration" {
+		return fmt.Sprintf("%d has no unit, so it means %[1]d bytes: add a unit, as in %[1]dMiB", n)
 	}
-	return fmt.Sprintf("%d has no unit, so it means %[1]d %s: add a unit, as in %[1]d%[3]s", n, unit, example)
+	unit := "s"
+	if strings.HasSuffix(f.DefValue, "d") && n < 1000 { // a larger number is more likely to be seconds
+		unit = "d"
+	}
+	return fmt.Sprintf("%d has no unit, and is implausible as milliseconds: add a unit, as in %[1]d%s", n, unit)
 }

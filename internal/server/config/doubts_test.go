@@ -9,21 +9,18 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/hquorum/hquorum/internal/base/input"
 )
 
 func TestDoubts(t *testing.T) {
 	for yaml, want := range map[string]string{
-		"keep-history: 30":          "30 milliseconds: add a unit, as in 30d",
-		"keep-departures: '604800'": "nothing is deleted",
-		"drain-timeout: 30":         "as in 30s",
-		"tick-time: 2":              "as in 2s",
-		"max-session-timeout: 90":   "minimum of 4s; 90 has no unit",
-		"history-size: 500":         "500 bytes",
-		"4lw-whitelist: srvr mntr":  `no four-letter word "srvr mntr"`,
-		"keep-history: 0":           "",
-		"keep-history: 30ms":        "",
-		"tick-time: 2000":           "",
-		"4lw-whitelist: '*'":        "",
+		"history-size: 500":        "500 bytes",
+		"4lw-whitelist: srvr mntr": `no four-letter word "srvr mntr"`,
+		"keep-history: 0":          "",
+		"keep-history: 30ms":       "",
+		"tick-time: 2000":          "",
+		"4lw-whitelist: '*'":       "",
 	} {
 		_, warnings, err := fill(t, nil, nil, yaml, "")
 		got := fmt.Sprint(warnings, err)
@@ -33,14 +30,28 @@ func TestDoubts(t *testing.T) {
 	}
 }
 
-func TestMissingUnitDeletesNothing(t *testing.T) {
-	const day = 24 * time.Hour
-	for text, want := range map[string]time.Duration{"30": 3650 * day, "30d": 30 * day, "86400000": day, "0": 0} {
-		env := map[string]string{"HQUORUM_KEEP_DEPARTURES": text}
-		o, _, err := fill(t, []string{"--keep-history", text}, env, "", "")
-		if err != nil || o.History.Age != want || o.KeepDepartures != want {
-			t.Errorf("%s: got %v and %v, %v; want %v", text, o.History.Age, o.KeepDepartures, err, want)
+func TestImplausibleTimesAreRefused(t *testing.T) {
+	for setting, want := range map[string]string{
+		"keep-history=30": "30d", "keep-departures=604800": "604800s", "drain-timeout=30": "30s", "tick-time=2": "2s",
+		"min-session-timeout=4": "4s", "max-session-timeout=40": "40s", "unreachable-timeout=10": "10s",
+		"container-check-interval=60": "60s", "tls-detection-timeout=5": "5s", "throttled-op-wait-time=5": "5s",
+	} {
+		name, value, _ := strings.Cut(setting, "=")
+		_, _, flag := fill(t, []string{"--" + setting}, nil, "", "tickTime=2000")
+		_, _, variable := fill(t, nil, map[string]string{input.EnvName(name): value}, "", "")
+		_, _, file := fill(t, nil, nil, name+": "+value, "")
+		for origin, err := range map[string]error{"--" + name: flag, input.EnvName(name): variable, "h.yaml:1": file} {
+			if got := fmt.Sprint(err); !strings.Contains(got, origin) || !strings.HasSuffix(got, "as in "+want) {
+				t.Errorf("%s from %s: got %v; want a refusal that suggests %s", setting, origin, err, want)
+			}
 		}
+	}
+}
+
+func TestZooCfgHasMilliseconds(t *testing.T) {
+	o, warnings, err := fill(t, nil, nil, "", "tickTime=20\nminSessionTimeout=400")
+	if err != nil || warnings != nil || o.TickTime != 20*time.Millisecond || o.MinSession() != 400*time.Millisecond {
+		t.Errorf("got %v and %v, %q, %v; want 20ms and 400ms", o.TickTime, o.MinSession(), warnings, err)
 	}
 }
 

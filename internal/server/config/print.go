@@ -21,8 +21,10 @@ func Effective(set *pflag.FlagSet) []Setting {
 	var settings []Setting
 	for _, f := range declarations() {
 		s := Setting{Name: f.Name, Value: text(set.Lookup(f.Name).Value)}
-		same := s.Value == text(f.Value) && s.Name != "jute-maxbuffer" // setting that one also limits HBase's multis
-		s.Default = same || !set.Lookup(f.Name).Changed                // a default may depend on another option
+		// Naming the default of these two has an effect: it limits HBase's multis, or keeps the plain port open.
+		matters := s.Name == "jute-maxbuffer" || s.Name == "listen" && set.Changed("listen-tls")
+		same := s.Value == text(f.Value) && !matters
+		s.Default = same || !set.Lookup(f.Name).Changed // a default may depend on another option
 		if slices.Contains(declared(secretTrait, yes), s.Name) && s.Value != "" {
 			s.Value = "(hidden)"
 		}

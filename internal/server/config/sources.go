@@ -92,6 +92,13 @@ func (s Sources) Fill(set *pflag.FlagSet) (Found, error) {
 			return Found{}, fmt.Errorf("%s: %w", v.origin, unwrapFlag(err))
 		}
 	}
+	sizes, err := checkUnits(set, origins, zoo)
+	if err != nil {
+		return Found{}, err
+	}
+	if err := closePlainPort(set, origins); err != nil {
+		return Found{}, err
+	}
 	if err := zoo.followQuorumPort(set, origins); err != nil {
 		return Found{}, err
 	}
@@ -117,7 +124,7 @@ func (s Sources) Fill(set *pflag.FlagSet) (Found, error) {
 	if zoo.sasl != "" && !hasSASL(set) {
 		zoo.Warnings = append(zoo.Warnings, fmt.Sprintf("%s: %s: clients cannot log in by SASL without --jaas-conf: ZooKeeper takes that file from the JVM property java.security.auth.login.config", s.ZooCfg, zoo.sasl))
 	}
-	zoo.Warnings, zoo.Origins = slices.Concat(warnings, zoo.Warnings, settleDoubts(set, origins)), origins
+	zoo.Warnings, zoo.Origins = slices.Concat(warnings, zoo.Warnings, sizes, doubts(set, origins)), origins
 	return zoo.Found, nil
 }
 

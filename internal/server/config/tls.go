@@ -2,6 +2,7 @@ package config
 
 import (
 	"crypto/tls"
+	"errors"
 	"fmt"
 	"strings"
 	"time"
@@ -27,7 +28,8 @@ func (t *TLS) Wanted() bool { return len(t.Listen) > 0 || t.Both }
 func (o *Options) registerTLS(fs *pflag.FlagSet) {
 	t := &o.TLS
 	listVar(fs, &t.Listen, "listen-tls", nil,
-		"addresses that ZooKeeper clients connect to with TLS (secureClientPort), such as :2281").
+		"addresses that ZooKeeper clients connect to with TLS (secureClientPort), such as :2281; a plain port then "+
+			"opens only if --listen names it").
 		in(tlsGroup)
 	boolVar(fs, &t.Both, "port-unification", false,
 		"accept clients with and without TLS at --listen (client.portUnification)").
@@ -75,6 +77,20 @@ func (o *Options) registerTLS(fs *pflag.FlagSet) {
 	textVar(fs, &o.X509Super, "x509-super-user", "",
 		"subject of the certificate that makes a client the super user (X509AuthenticationProvider.superUser)").
 		in(tlsGroup).zooKey("X509AuthenticationProvider.superUser")
+}
+
+// closePlainPort takes away the default of --listen if there is a TLS port. Like ZooKeeper, a server then opens a plain
+// port only if a source names it.
+func closePlainPort(set *pflag.FlagSet, origins map[string]string) error {
+	if set.Changed("listen") || text(set.Lookup("listen-tls").Value) == "" {
+		return nil
+	}
+	if text(set.Lookup("port-unification").Value) == "true" {
+		return errors.New("--port-unification is for a plain port, and beside --listen-tls there is none " +
+			"unless you name it: add --listen :2181")
+	}
+	origins["listen"] = origins["listen-tls"]
+	return set.Set("listen", "")
 }
 
 func (o *Options) checkTLS() error {

@@ -125,3 +125,34 @@ func TestBadTLS(t *testing.T) {
 		}
 	}
 }
+
+func TestPlainPortBesideTLS(t *testing.T) {
+	files := map[string]string{"HQUORUM_TLS_CERT_FILE": "c", "HQUORUM_TLS_CLIENT_AUTH": "none"}
+	for _, c := range []struct{ args, variable, yaml, zoo, want string }{
+		{args: "--listen-tls=:2281"},
+		{variable: ":2281"},
+		{yaml: "listen-tls: :2281"},
+		{zoo: "secureClientPort=2281"},
+		{args: "--listen-tls=:2281", zoo: "tickTime=2000"},
+		{args: "--listen-tls=:2281 --listen=:2181", want: ":2181"},
+		{variable: ":2281", yaml: "listen: :2181", want: ":2181"},
+		{args: "--listen-tls=:2281", zoo: "clientPort=2181", want: ":2181"},
+		{args: "--port-unification", want: ":2181"},
+		{args: "--port-unification --listen-tls=", want: ":2181"},
+	} {
+		files["HQUORUM_LISTEN_TLS"] = c.variable
+		o, _, err := fill(t, strings.Fields(c.args), files, c.yaml, c.zoo)
+		if got := strings.Join(o.Listen, ","); err != nil || got != c.want {
+			t.Fatalf("%+v: got the plain port %q, %v; want %q", c, got, err, c.want)
+		}
+		printed, _, err := YAML(Effective(o.flags))
+		again, _, failed := fill(t, nil, nil, string(printed), "")
+		if got := strings.Join(again.Listen, ","); err != nil || failed != nil || got != c.want {
+			t.Errorf("%+v, printed and read again: got %q, %v, %v; want %q", c, got, err, failed, c.want)
+		}
+	}
+	_, _, err := fill(t, []string{"--listen-tls=:2281", "--port-unification"}, files, "", "")
+	if err == nil || !strings.Contains(err.Error(), "add --listen") {
+		t.Errorf("port unification without a plain port: got %v; want a refusal", err)
+	}
+}

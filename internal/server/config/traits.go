@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strconv"
 	"sync"
-	"time"
 
 	"github.com/spf13/pflag"
 )
@@ -15,12 +14,11 @@ type option struct{ *pflag.Flag }
 
 // The traits are annotations of the flag.
 const (
-	groupTrait     = "group"
-	zooKeyTrait    = "zoo.cfg"
-	sharedTrait    = "shared"
-	secretTrait    = "secret"
-	bareTrait      = "bare from"
-	retentionTrait = "retention"
+	groupTrait  = "group"
+	zooKeyTrait = "zoo.cfg"
+	sharedTrait = "shared"
+	secretTrait = "secret"
+	bareTrait   = "bare from"
 
 	yes = "yes"
 )
@@ -52,11 +50,6 @@ func (o option) secret() option {
 
 // bareFrom gives the least number that is plausible without a unit.
 func (o option) bareFrom(least int64) option { return o.with(bareTrait, strconv.FormatInt(least, 10)) }
-
-// retention says that data is deleted after this time, so that an implausible value must not take effect.
-func (o option) retention() option {
-	return o.bareFrom(time.Hour.Milliseconds()).with(retentionTrait, yes)
-}
 
 // shownAs sets how --help writes the default.
 func (o option) shownAs(initial string) option {

@@ -92,7 +92,8 @@ func (m *machine) run(command string) string {
 // configure edits hquorum.yaml as the package asks: it sets free addresses, and appends more.
 func (m *machine) configure(more string) {
 	m.Helper()
-	m.run("sed -i 's/^listen: .*/listen: " + m.listen + "/; s/^admin-listen: .*/admin-listen: " + m.admin + "/' /etc/hquorum/hquorum.yaml")
+	m.run("sed -i 's/^[# ]*listen: .*/listen: " + m.listen + "/; " +
+		"s/^admin-listen: .*/admin-listen: " + m.admin + "/' /etc/hquorum/hquorum.yaml")
 	m.run("printf '" + more + "' >>/etc/hquorum/hquorum.yaml")
 }
 
