@@ -58,9 +58,6 @@ type leaving struct {
 
 // leave goes back through the server that runs in the data directory, or stands in for a stopped one.
 func (l *leaving) leave(ctx context.Context, cmd *cobra.Command, dir string) error {
-	if l.holds() || !l.options.Embedded() {
-		_ = server.NoteLeave(l.options.DataDir) // a user who cannot write there cannot give orders either
-	}
 	route, err := server.FindRoute(ctx, l.options.DataDir)
 	switch {
 	case errors.Is(err, backend.ErrNotRunning) && l.holds() && l.options.Embedded() && !l.stopped && ctx.Err() == nil:

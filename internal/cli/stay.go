@@ -20,10 +20,7 @@ if a ZooKeeper runs, or if its files show that it has served since. You can safe
 --for-good gives up the way back to ZooKeeper, and cancels hquorum leave too. Until then, new
 sessions get passwords that a ZooKeeper would accept, so anyone who sees a session's id can derive
 its password. Afterwards they get random passwords, and they expire if you go back. It also
-ends the search for the old ZooKeepers, so use it if another ensemble has their ports now.
-
-WARNING: if nobody has run hquorum leave since the move, the command gives up the way back even
-without --for-good. Scripts for hquorum 1.0.0 rely on that.`,
+ends the search for the old ZooKeepers, so use it if another ensemble has their ports now.`,
 		Example: `  hquorum stay --data-dir /var/lib/hquorum              # cancel hquorum leave
   hquorum stay --data-dir /var/lib/hquorum --for-good   # finish the move from ZooKeeper`,
 		Args: cobra.NoArgs,

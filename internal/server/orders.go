@@ -52,13 +52,20 @@ func Leave(ctx context.Context, dir string, to datadir.Member) (before bool, err
 	return said == leftBefore, err
 }
 
-// Stay orders the server running in dir to cancel Leave. If nobody has tried to leave since the move, the server
-// gives up the way back to ZooKeeper instead. Stay returns the server's description of what it did.
+// nothingToCancel is the answer to Stay if the quorum has not left.
+const nothingToCancel = "nothing to do: there is no hquorum leave to cancel. " +
+	"To give up the way back to ZooKeeper, add --for-good"
+
+// Stay orders the server running in dir to cancel Leave, and returns a description of what it did.
 func Stay(ctx context.Context, dir string) (string, error) {
+	r, err := FindRoute(ctx, dir)
+	if err == nil && r != nil && r.Refusal == "" && !r.Left { // release 1.7.0 would give up the way back
+		return nothingToCancel, nil
+	}
 	return order[string](ctx, backend.Manage(dir), stayPath)
 }
 
-// StayForGood is like Stay, but gives up the way back at once.
+// StayForGood is like Stay, but also gives up the way back.
 func StayForGood(ctx context.Context, dir string) (string, error) {
 	return order[string](ctx, backend.Manage(dir), forGoodPath)
 }

@@ -38,7 +38,7 @@ func StandIn(ctx context.Context, o config.Options) (end func() error, err error
 		waits:   func() bool { return false },
 	}
 	takeOrders(s, &wayBack{
-		progress: alone, keys: s.Store, dir: o.DataDir,
+		progress: alone, keys: s.Store,
 		paused: func(string, time.Time, time.Time) {},
 		ask:    func(context.Context, string, func(io.Reader) error) error { return nil },
 	}, o, log)

@@ -7,17 +7,14 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
 	"net"
 	"os"
-	"path/filepath"
 	"strings"
 	"time"
 
 	"github.com/hquorum/hquorum/internal/migrate/handover"
 	"github.com/hquorum/hquorum/internal/migrate/stage"
 	"github.com/hquorum/hquorum/internal/server/census"
-	"github.com/hquorum/hquorum/internal/shim/replica"
 	"github.com/hquorum/hquorum/internal/zk/datadir"
 	"github.com/hquorum/hquorum/shim/store"
 	"github.com/hquorum/hquorum/shim/znode"
@@ -28,44 +25,17 @@ type wayBack struct {
 	*progress
 	keys   census.Keys
 	name   string                                      // of this member
-	dir    string                                      // its data directory
 	paused func(command string, from, until time.Time) // records a period in which no client was served
 	// ask requests a path from the other members, as census.Census.Each does.
 	ask func(ctx context.Context, path string, read func(io.Reader) error) error
 }
 
 const (
-	// leaveKey exists once somebody has tried to leave. It holds the directories of the last leave, if any, as JSON.
+	// leaveKey holds the directories of the last leave, as JSON.
 	leaveKey store.Key = "m/note/move/leave"
-	// triedFile, in the data directory, stands in for leaveKey until the server can write that.
-	triedFile = "LEAVE-TRIED"
 	// servedPath is the endpoint at which a member reports whether the ZooKeeper on its machine has served.
 	servedPath = "/served"
 )
-
-// NoteLeave records in a server's data directory that somebody tries to leave. If the attempt fails, a Stay after it
-// must not give up the way back. This needs neither a running server nor a majority.
-func NoteLeave(dir string) error { return os.WriteFile(filepath.Join(dir, triedFile), nil, 0o600) }
-
-// share tells the other servers what NoteLeave has recorded.
-func (w *wayBack) share(ctx context.Context) error {
-	file := filepath.Join(w.dir, triedFile)
-	if _, err := os.Stat(file); errors.Is(err, fs.ErrNotExist) || errors.Is(err, fs.ErrPermission) {
-		return nil
-	}
-	if err := w.noteAttempt(ctx); err != nil {
-		return err
-	}
-	_ = os.Remove(file) // if it stays, it is shared again
-	return nil
-}
-
-func (w *wayBack) noteAttempt(ctx context.Context) error {
-	_, err := replica.CommitOnce(ctx, w.server.Parts().Store, store.Txn{
-		Compares: []store.Compare{{Key: leaveKey}}, Ops: []store.Op{{Key: leaveKey, Value: []byte("{}")}},
-	})
-	return err
-}
 
 // Route is what a server knows about the way back.
 type Route struct {
@@ -74,8 +44,8 @@ type Route struct {
 	// Servers describes the former ZooKeeper, as for ensemble.Former. Members names hquorum's other members.
 	Servers string
 	Members []string
-	// Tried means that somebody has tried to leave, and Left that the quorum has left.
-	Tried, Left bool
+	// Left means that the quorum has left.
+	Left bool
 	// Written holds the directories of the last leave, and Zxid is the tree's last zxid.
 	Written datadir.Member
 	Zxid    znode.Zxid
@@ -107,13 +77,13 @@ func (w *wayBack) route(ctx context.Context) (Route, error) {
 
 func (w *wayBack) read(ctx context.Context) (Route, error) {
 	own := w.server.Parts()
-	err := cmp.Or(w.share(ctx), own.Replica.CatchUp(ctx, own.Store))
+	err := own.Replica.CatchUp(ctx, own.Store)
 	note, failed := w.keys.Get(ctx, leaveKey)
 	if err := cmp.Or(err, failed); err != nil {
 		return Route{}, fmt.Errorf("the quorum does not answer (%w), and may have lost its majority. %s", err,
 			stage.WithoutMajority)
 	}
-	r := Route{Servers: own.Replica.Former(), Tried: len(note.Value) > 0, Left: w.server.Left(), Zxid: w.server.Zxid()}
+	r := Route{Servers: own.Replica.Former(), Left: w.server.Left(), Zxid: w.server.Zxid()}
 	_ = json.Unmarshal(note.Value, &r.Written) // without the note, the directories are unknown
 	for _, member := range w.members().Members {
 		if member.Name != w.name {
@@ -177,7 +147,7 @@ func (w *wayBack) leave(ctx context.Context, to datadir.Member) (string, error) 
 
 // stay carries out Stay or StayForGood, and returns a description of what it did.
 func (w *wayBack) stay(ctx context.Context, forGood bool) (string, error) {
-	r, next, err := w.permit(ctx, stage.Stay)
+	_, next, err := w.permit(ctx, stage.Stay)
 	if err == nil && next == stage.Moved {
 		err = w.cancel(ctx)
 	}
@@ -191,9 +161,8 @@ func (w *wayBack) stay(ctx context.Context, forGood bool) (string, error) {
 			stage.Block, nil
 	case running != "" && (!forGood || !w.handedOver()):
 		return "", fmt.Errorf("cannot stay now: %v", w.stage(w.members()))
-	case !forGood && r.Tried:
-		return "nothing to do: hquorum leave was cancelled before or has failed, and clients are served. " +
-			"To give up the way back to ZooKeeper, add --for-good", nil
+	case !forGood:
+		return nothingToCancel, nil
 	}
 	said := "the way back to ZooKeeper is given up: sessions opened from now on would not survive a move back"
 	if running != "" {
@@ -214,7 +183,7 @@ func (w *wayBack) cancel(ctx context.Context) error {
 	if source == nil { // another order was faster
 		return nil
 	}
-	err := cmp.Or(w.noteAttempt(ctx), at.Commit(ctx, at.Begin()))
+	err := at.Commit(ctx, at.Begin())
 	if err == nil {
 		at = handover.At(w.server.Parts())
 		err = at.Settle(ctx, w.look(ctx, formerInterval).Majority)
