@@ -136,8 +136,8 @@ func TestTables(t *testing.T) {
 		{"procedures", url, "procedures"}, {"switches", url, "switches"}, {"sessions", url, "sessions"}, {"region-servers", url, "sessions --role region-server"},
 		{"watches", url, "watches"}, {"tree", url, "tree / --depth 2"}, {"znode", url, "znode /hbase/master"}, {"foreign", url, "znode /other/note"},
 		{"torn", url, "znode /hbase/table/torn"}, {"hex", url, "znode /other/note --hex"}, {"raw", url, "znode /other/note --raw"},
-		{"three-tables", threeURL, "tables"}, {"three-replication", threeURL, "replication"}, {"three-switches", threeURL, "switches"},
-		{"programs", programsURL, "status"}, {"kept-elsewhere", programsURL, "sessions"}, {"three-sessions", threeURL, "sessions"}, {"three-watches", threeURL, "watches"},
+		{"three-replication", threeURL, "replication"}, {"three-switches", threeURL, "switches"},
+		{"programs", programsURL, "status"}, {"kept-elsewhere", programsURL, "sessions"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			out, errOut, err := run(t, nil, append(strings.Fields(c.args), "--admin", c.url)...)
@@ -209,7 +209,11 @@ func TestDeadSaysWhatItCannotKnow(t *testing.T) {
 		q.Put("/hbase/hbaseid", nil, 0)
 		q.SetAbout(*about)
 		url, _ := serve(t, q)
-		if got, _, err := run(t, nil, "rs", "--dead", "--admin", url); err != nil || !strings.HasPrefix(got, want) {
+		got, _, err := run(t, nil, "rs", "--dead", "--admin", url)
+		if err != nil {
+			got += err.Error()
+		}
+		if (err == nil) != about.KeepsDepartures || !strings.HasPrefix(got, want) {
 			t.Errorf("%+v: got %q, %v; want it to begin with %q", about, got, err, want)
 		}
 	}
@@ -229,6 +233,23 @@ func TestMetaOfAClientQuorum(t *testing.T) {
 			got, _, _ := run(t, nil, command, "--admin", url)
 			if !strings.Contains(got, "rs3:16020") || strings.Contains(got, " down") != listsServers {
 				t.Errorf("%s: got\n%s\nwant rs3:16020, and called down: %t", command, got, listsServers)
+			}
+		}
+	}
+}
+
+func TestNoAnswerIsAnError(t *testing.T) {
+	q := newQuorum()
+	stock(q, "/hbase", "3.0.0")
+	url, _ := serve(t, q)
+	for command, want := range map[string]string{
+		"sessions": "cons is not executed", "watches": "wchs is not executed", "tables": "only in hbase:meta",
+		"history /hbase": "does not show the past", "diff --from 03:00": "does not show the past",
+	} {
+		for _, format := range []string{"table", "json"} {
+			out, _, err := run(t, nil, append(strings.Fields(command), "--admin", url, "-o", format)...)
+			if err == nil || !strings.Contains(err.Error(), want) || strings.Contains(out, want) != (format == "json") {
+				t.Errorf("%s as %s: got %q, %v; want an error with %q, and only JSON", command, format, out, err, want)
 			}
 		}
 	}

@@ -231,20 +231,42 @@ func view[T any](e environment, cmd *cobra.Command, path string, show func(*page
 
 // ofCluster prints the answer for a path that is relative to the cluster.
 func ofCluster[T any](ctx context.Context, j *job, path string, query url.Values, show func(*page, *T)) error {
-	body, err := j.getOfCluster(ctx, path, query)
-	if err == nil {
-		_, err = printAnswer(j, body, show)
+	cluster, err := j.one(ctx)
+	if err != nil {
+		return err
 	}
-	return err
+	return ofQuorum(ctx, j, below(cluster, path), query, show)
 }
 
-// ofQuorum prints the answer for a path that is relative to /v1.
+// ofQuorum prints the answer for a path that is relative to /v1. If that says only that the quorum cannot tell, the
+// command fails with the reason. JSON and YAML are printed all the same.
 func ofQuorum[T any](ctx context.Context, j *job, path string, query url.Values, show func(*page, *T)) error {
 	body, err := j.get(ctx, path, query)
-	if err == nil {
+	if err != nil {
+		return err
+	}
+	untold := whyUntold(body)
+	if untold == nil || j.output != asTable {
 		_, err = printAnswer(j, body, show)
 	}
-	return err
+	return cmp.Or(err, untold)
+}
+
+// whyUntold returns an error if a response of the API is empty because the quorum does not know the answer.
+func whyUntold(body []byte) error {
+	a := struct {
+		lookout.Telling
+		Keeping hbasemodel.Keeping `json:"keeping"`
+		Rows    []struct{}         `json:"rows"`
+	}{Telling: lookout.Telling{Told: true}}
+	_ = json.Unmarshal(body, &a) // each response has only some of these fields
+	switch {
+	case !a.Told:
+		return errors.New(Clean(a.Reason))
+	case a.Keeping.Availability == hbasemodel.NotKept && a.Rows != nil && len(a.Rows) == 0:
+		return errors.New(Clean(a.Keeping.Reason))
+	}
+	return nil
 }
 
 // getOfCluster returns the answer for a path that is relative to the cluster that [job.one] selects.

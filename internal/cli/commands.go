@@ -146,10 +146,9 @@ expires if it stays silent, and its longest recent silence. A ZooKeeper shows le
 			query.Set("role", role)
 		}
 		return ofQuorum(ctx, j, "/sessions", query, func(p *page, s *api.Sessions) {
-			if p.told(s.Telling) {
-				showSessions(p, s.Rows)
-				j.noteOwn("session")
-			}
+			p.missing(s.Telling)
+			showSessions(p, s.Rows)
+			j.noteOwn("session")
 		})
 	})
 }
@@ -161,10 +160,9 @@ func watchesCommand(e environment) *cobra.Command {
   hquorum watches -o json | jq .total`,
 	}, &options{}, func(ctx context.Context, j *job, _ []string) error {
 		return ofQuorum(ctx, j, "/watches", nil, func(p *page, w *api.Watches) {
-			if p.told(w.Telling) {
-				showWatches(p, &w.Watches.Watches)
-				j.noteOwn("watches")
-			}
+			p.missing(w.Telling)
+			showWatches(p, &w.Watches.Watches)
+			j.noteOwn("watches")
 		})
 	})
 }

@@ -41,6 +41,9 @@ when the server is back. -o json prints one event per line.`,
 		if follow && j.files.Given() {
 			return errors.New("--follow waits for new events, and --zk-data shows past ones: leave out one of them")
 		}
+		if !follow && j.admin == "" && !j.files.Given() {
+			return errors.New("a client port shows only new events: add --follow, or use --admin or --zk-data")
+		}
 		path := "/events"
 		if j.cluster != "" {
 			cluster, err := j.one(ctx)
@@ -89,11 +92,7 @@ func (j *job) list(ctx context.Context, path, afterID string, limit int) error {
 			return j.page.err
 		}
 		if len(events.Rows) == 0 && !events.Missed {
-			since := "this command"
-			if j.admin != "" {
-				since = "the server"
-			}
-			j.note("nothing has happened since %s started; --follow waits for new events", since)
+			j.note("nothing has happened since the server started; --follow waits for new events")
 		}
 	}
 	for _, raw := range events.Rows {

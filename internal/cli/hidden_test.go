@@ -3,6 +3,7 @@ package cli
 import (
 	"encoding/json"
 	"errors"
+	"fmt"
 	"net"
 	"net/http"
 	"net/http/httptest"
@@ -75,7 +76,10 @@ func (g *guarded) show(screen string) string {
 	if screen[0] == '/' {
 		out = g.page(screen)
 	} else {
-		out, _, _ = run(g.t, nil, append(strings.Fields(screen), "--zk", g.address)...)
+		var err error
+		if out, _, err = run(g.t, nil, append(strings.Fields(screen), "--zk", g.address)...); out == "" {
+			out = fmt.Sprint(err)
+		}
 	}
 	return strings.Join(strings.Fields(out), " ")
 }

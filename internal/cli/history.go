@@ -127,10 +127,8 @@ running or stopped.`,
 			return err
 		}
 		defer j.reading()()
-		return ofQuorum(ctx, j, "/diff", url.Values{"from": {then}, "cluster": {j.cluster}}, func(p *page, d *api.Difference) {
-			if !p.told(d.Telling) {
-				return
-			}
+		query := url.Values{"from": {then}, "cluster": {j.cluster}}
+		return ofQuorum(ctx, j, "/diff", query, func(p *page, d *api.Difference) {
 			t := newTable("TIME", "CHANGE", "CLUSTER", "BY", "WHAT")
 			for _, h := range d.Rows {
 				text, look := describe(&h.Event)
@@ -145,9 +143,6 @@ running or stopped.`,
 }
 
 func showHistory(p *page, h *api.History) {
-	if !p.told(h.Telling) {
-		return
-	}
 	t := newTable("TIME", "CHANGE", "ZNODE", "BY", "WHAT")
 	for _, c := range h.Rows {
 		kind := cell{text: string(c.Kind)}

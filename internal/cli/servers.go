@@ -31,10 +31,6 @@ func showServers(p *page, v *api.List[hbasemodel.RegionServer]) {
 }
 
 func showDead(p *page, v *api.List[hbasemodel.Leaver]) {
-	if v.Keeping.Availability == hbasemodel.NotKept { // by the quorum, not by a version of HBase
-		p.note("%s", v.Keeping.Reason)
-		return
-	}
 	t := newTable("SERVER", "ROLE", "LEFT", "UPTIME", "CAUSE", "FROM", "WHY")
 	names := newServerNames(v.Rows, func(d *hbasemodel.Leaver) payload.ServerName { return d.Server })
 	for _, d := range v.Rows {

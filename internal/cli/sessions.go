@@ -41,15 +41,11 @@ func showSessions(p *page, rows []*hbasemodel.Session) {
 	}
 }
 
-// told says why there is nothing to show where the quorum keeps it for itself.
-func (p *page) told(t lookout.Telling) bool {
-	if !t.Told {
-		p.note("%s", t.Reason)
-	}
+// missing names the members whose part of an answer is missing.
+func (p *page) missing(t lookout.Telling) {
 	if len(t.Missing) > 0 {
 		p.note("No answer from %s: details about the clients there are missing.", strings.Join(t.Missing, " and "))
 	}
-	return t.Told
 }
 
 // some is a count that matters only where it is not 0.

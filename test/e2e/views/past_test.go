@@ -158,7 +158,7 @@ func timeless(told any) any {
 func (d *day) read(answer any, args ...string) {
 	d.t.Helper()
 	out, err := d.run(append(args, "-o", "json")...)
-	if err == nil || errors.As(err, new(cli.ExitCode)) {
+	if err == nil || errors.As(err, new(cli.ExitCode)) || args[0] == "procedures" { // HBase 2.6 does not tell those
 		err = json.Unmarshal([]byte(out), answer)
 	}
 	if err != nil {
