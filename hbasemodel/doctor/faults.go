@@ -18,8 +18,9 @@ func faults() []Rule {
 	return []Rule{
 		{
 			ID: "C6", Name: "reads-fail", Severity: Critical, outage: canCause,
-			When: "hquorum's own reads of a region fail for 10 s. It is a warning if a server only counts broken " +
-				"scans or wrong checksums, in three readings." + needsCounters,
+			When: "hquorum's own reads of a region fail for 10 s. It reads a few regions at a time, in turn. " +
+				"With --hbase-counters, it is a warning if a server only counts broken scans or wrong checksums, in " +
+				"three readings.",
 			Explanation: "A region is open, but answers reads with an error. HBase does not repair that by itself.",
 			Advice: "Search the server's log for the exception. `hdfs fsck` on hbase.rootdir finds lost and corrupt " +
 				"blocks. If the files are intact, check the table's coprocessors.",

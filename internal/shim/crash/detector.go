@@ -88,6 +88,7 @@ type process struct {
 	ports      []port       // in the order of names; nil until all have accepted a connection
 	guessed    bool         // a port is at the client's address, to which its name does not resolve
 	shared     bool         // guessed, and another process has had the same port
+	proxySeen  time.Time    // when a proxy last answered for its machine; zero if there is none
 	failure    portFailure
 	line       lineState
 	closure    closure
@@ -216,6 +217,9 @@ func (d *Detector) update(ctx context.Context) {
 		d.byHost[host] = append(d.byHost[host], p)
 		switch e, known := disconnects[id]; {
 		case found.absent.IsZero():
+			if p.ports != nil && p.client != found.client {
+				d.lookForProxy(ctx, p, p.ports[0])
+			}
 			p.absent, p.disconnect, p.client = time.Time{}, disconnect{}, found.client
 		case known:
 			p.absent, p.disconnect = e.at, e

@@ -154,7 +154,7 @@ func (d *Detector) looksDead(ctx context.Context, p *process) (dead, vanished bo
 	if vanished {
 		unprompted = p.closure.covers(p.disconnect)
 	}
-	return !accepts && unprompted && !p.shared, vanished
+	return !accepts && unprompted && !p.shared && !p.proxied(), vanished
 }
 
 // othersAnswer reports whether this machine's network still works, that is, whether another connected process accepts a
@@ -247,6 +247,11 @@ func (d *Detector) convict(ctx context.Context, p *process, s *suspicion) (next 
 		return retryDelay
 	}
 	for server, t := range heard {
+		if t.Proxied {
+			d.o.Log.Info().Str("session", p.id.Hex()).Str("witness", server).Strs("ports", p.names).
+				Msg("a server looks crashed from here, but another member has seen a proxy answer for it")
+			return maxProbeInterval
+		}
 		if t.Lives || s.vanished && t.LineOpen {
 			d.o.Log.Info().Str("session", p.id.Hex()).Str("witness", server).Strs("ports", p.names).
 				Msg("a server looks crashed from here, but another member still reaches it")

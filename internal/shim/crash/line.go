@@ -57,8 +57,12 @@ func (d *Detector) holdLine(ctx context.Context, p *process, to port) {
 			if dropped == maxDroppedLines {
 				dropped, idleLimit = 0, min(lasted, lineRenewInterval)
 			}
+			if line != nil {
+				d.forgetProxy(p, opened)
+			}
 			hangUp(line)
 			line, opened = next, time.Now()
+			d.lookForProxy(ctx, p, to)
 			d.setLine(p, lineOpen)
 		case justEnded && refused(err):
 			d.setLine(p, lineBroken)

@@ -67,12 +67,14 @@ func (d *Detector) unreachableOps(p *process, spared string) []store.Op {
 
 // answeringOps returns the ops that note which processes are paused, and delete the notes that this server knows to be
 // out of date. A process that has lost its connection is not called paused: the quorum may be keeping it out.
+// Neither is one behind a proxy, which may answer the pulse from this machine.
 func (d *Detector) answeringOps(found findings) (ops []store.Op) {
 	noted := d.Machines()
 	for id, absent := range d.absences() {
 		_, missed := found[id]
 		_, silent, known := d.quiet(id, absent)
-		switch m, paused := noted[id], silent && d.beats(id); {
+		p, _ := d.process(id)
+		switch m, paused := noted[id], silent && d.beats(id) && !p.proxied(); {
 		case paused && absent.IsZero() && !m.Paused && d.session(id) != nil:
 			ops = append(ops, machines.Put(id.Hex(), Machine{Paused: true}))
 		case m.Paused && known && !paused && !found[id].Unknown, !m.Lost.IsZero() && !missed:

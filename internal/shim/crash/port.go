@@ -73,7 +73,7 @@ func (d *Detector) discoverPorts(ctx context.Context, p *process) []port {
 		client, connected := p.client, p.absent.IsZero()
 		d.mu.Unlock()
 		if connected {
-			ports, guessed, err := d.resolveAll(ctx, p.names, hostOf(client))
+			ports, guessed, err := d.resolveAll(ctx, p, hostOf(client))
 			if d.setFailure(p, err); err == nil {
 				d.mu.Lock()
 				defer d.mu.Unlock()
@@ -92,11 +92,11 @@ func (d *Detector) discoverPorts(ctx context.Context, p *process) []port {
 	}
 }
 
-// resolveAll resolves each name. The bool result is true if any port was guessed from the client's address.
-func (d *Detector) resolveAll(ctx context.Context, names []string, client netip.Addr) ([]port, bool, error) {
-	ports, guessed := make([]port, 0, len(names)), false
-	for _, name := range names {
-		found, named, err := d.resolve(ctx, name, client)
+// resolveAll resolves each name of p. The bool result is true if any port was guessed from the client's address.
+func (d *Detector) resolveAll(ctx context.Context, p *process, client netip.Addr) ([]port, bool, error) {
+	ports, guessed := make([]port, 0, len(p.names)), false
+	for _, name := range p.names {
+		found, named, err := d.resolve(ctx, p, name, client)
 		if err != nil {
 			return nil, false, err
 		}
@@ -107,34 +107,43 @@ func (d *Detector) resolveAll(ctx context.Context, names []string, client netip.
 
 // resolve returns an address for name, a host:port, that package reach allows and that accepts a connection. named is
 // false if that is the client's own address instead of one to which the name resolves.
-func (d *Detector) resolve(ctx context.Context, name string, client netip.Addr) (found port, named bool, err error) {
+func (d *Detector) resolve(
+	ctx context.Context, p *process, name string, client netip.Addr,
+) (found port, named bool, err error) {
 	host, number, err := net.SplitHostPort(name)
 	if err != nil {
 		return "", false, err
 	}
-	addresses, err := net.DefaultResolver.LookupNetIP(ctx, "ip", host)
-	if err != nil {
-		return "", false, fmt.Errorf("its name %s does not resolve on hquorum's machine", host)
-	}
+	// The name of a new pod may not resolve for half a minute. The client's own address needs no name.
+	addresses, unresolved := net.DefaultResolver.LookupNetIP(ctx, "ip", host)
 	guess, own := reach.Addresses(addresses, client, d.o.Networks)
 	if guess.IsValid() {
-		if found, err = d.firstOpen(ctx, []netip.Addr{guess}, number); err == nil {
+		if found, err = d.firstOpen(ctx, p, []netip.Addr{guess}, number); err == nil {
 			return found, false, nil
 		}
+	}
+	if unresolved != nil {
+		return "", false, fmt.Errorf("its name %s does not resolve on hquorum's machine", host)
 	}
 	if len(own) == 0 {
 		return "", false, fmt.Errorf("it names itself %s but connects from %s, where its port cannot be reached; "+
 			"let it listen on all addresses, or add its network to --crash-detection-networks",
 			addresses[0].Unmap(), client)
 	}
-	found, err = d.firstOpen(ctx, own, number)
+	found, err = d.firstOpen(ctx, p, own, number)
 	return found, true, err
 }
 
-// firstOpen returns the first address at which the port accepts a connection. addresses must not be empty.
-func (d *Detector) firstOpen(ctx context.Context, addresses []netip.Addr, number string) (found port, err error) {
+// firstOpen returns the first address at which the port of p accepts a connection. addresses must not be empty.
+func (d *Detector) firstOpen(
+	ctx context.Context, p *process, addresses []netip.Addr, number string,
+) (found port, err error) {
 	for _, ip := range addresses {
 		found = port(net.JoinHostPort(ip.String(), number))
+		select { // look first, or a proxy that ends right after the probe would pass for the process
+		case <-d.lookForProxy(ctx, p, found):
+		case <-time.After(proxyHeadStart):
+		}
 		if err = d.probe(ctx, found); err == nil {
 			break
 		}

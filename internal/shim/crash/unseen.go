@@ -50,6 +50,9 @@ func (d *Detector) unseen() map[znode.SessionID]Unseen {
 			if err != nil && lasted >= refusedReportDelay && p.ports != nil {
 				unseen[id] = Unseen{Unreachable: p.names}
 			}
+		case p.proxied() && p.ports != nil:
+			unseen[id] = Unseen{Why: fmt.Sprintf("a proxy accepts connections to %s even at the unused port %d, and "+
+				"its restart would look like a crash", hostOf(string(p.ports[0])), unusedPort)}
 		case p.shared:
 			unseen[id] = Unseen{Why: fmt.Sprintf("other servers connect from the same address and name the same port, "+
 				"so %s may not be its own; a proxy or NAT is in between", p.ports[0])}

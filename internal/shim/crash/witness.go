@@ -41,6 +41,8 @@ type testimony struct {
 	Lives bool `json:"lives,omitempty"`
 	// LineOpen means that the process has not ended this server's line. Version 1.5 and older never set it.
 	LineOpen bool `json:"lineOpen,omitempty"`
+	// Proxied means that a proxy answers for the machine. Version 1.7 and older never set it.
+	Proxied bool `json:"proxied,omitempty"`
 	// Knows means that the port has accepted a connection from this server before.
 	Knows bool `json:"knows,omitempty"`
 	// Keeps means that this server keeps the session, and therefore judges the process itself.
@@ -141,7 +143,7 @@ func (d *Detector) testify(ctx context.Context, id znode.SessionID) (t testimony
 	if t.Knows = p.ports != nil; t.Knows {
 		err := d.probeWithin(ctx, p.probeTimeout(), p.ports[0])
 		t.Lives = err == nil || refused(err) && d.lineStaysOpen(ctx, id) || !refused(err) && d.beats(id)
-		t.LineOpen = p.line == lineOpen
+		t.LineOpen, t.Proxied = p.line == lineOpen, p.proxied()
 	}
 	_, t.Keeps = d.o.Sessions.Info(id)
 	if quiet, silent, known := d.quiet(id, p.absent); known {
