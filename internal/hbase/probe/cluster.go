@@ -28,6 +28,9 @@ type cluster struct {
 	writes writes
 	// overdue is the address of a server that is slow to answer the reads of an inspection.
 	overdue string
+	spared  spared
+	// failedOn has the regions whose reads have failed, each with its server at that time.
+	failedOn map[regionKey]payload.ServerName
 	// changed means that probes is out of date.
 	changed bool
 

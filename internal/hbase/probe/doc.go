@@ -1,10 +1,11 @@
 // Package probe calls the servers of HBase clusters, and stores their answers in an hbasemodel.Model. The calls find
 // problems that znodes do not show: a master that is not ready, a server that does not answer, regions that are stuck.
 // A visit is one round of calls to one server. A survey reads the state of all regions, or of all writes in progress.
-// An inspection reads the counters of one region server, if allowed, and its regions if those raise a suspicion.
+// An inspection reads a few regions of one region server, and its counters if that is allowed.
 //
 // Run visits the servers periodically. It promises that
 //   - it only reads, asks for no value of a user's table, and keeps no row key of one;
+//   - its reads of users' tables put nothing into the block cache, and a denied one is not repeated for an hour;
 //   - a server is visited at most once in 30 s, by one member on behalf of the whole quorum;
 //   - a server that has answered slowly also gets an empty call every 8 s;
 //   - a survey is repeated at most once in 8 s, and covers at most 2,000 regions and 40 servers a second on average;

@@ -3,8 +3,10 @@ package probe
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"regexp"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel"
@@ -73,7 +75,7 @@ func (i *inspection) faults() (all []hbasemodel.Fault) {
 // inherit continues with the faults that another member has found on a server. probes may be nil.
 func (t *target) inherit(probes *hbasemodel.Probes) {
 	i := &t.inspection
-	i.broken, i.spared = map[string]brokenRead{}, map[string]*refusal{}
+	i.broken, i.sample = map[string]brokenRead{}, newSample()
 	for _, f := range cmp.Or(probes, &hbasemodel.Probes{}).Faults {
 		switch {
 		case f.Server != t.name:
@@ -120,18 +122,29 @@ func (c *cluster) faults() (all []hbasemodel.Fault, omitted string) {
 		}
 	}
 	slices.SortFunc(all, compareFaults)
+	var gaps []string
+	if len(c.spared) > 0 {
+		first := slices.Min(slices.Collect(maps.Keys(c.spared)))
+		gaps = append(gaps, fmt.Sprintf("failing reads of table %s: hquorum's own read got %s",
+			andMore(first, len(c.spared)), c.spared[first].err))
+	}
+	if len(unchecked) > 0 {
+		first := slices.MinFunc(unchecked, func(a, b *target) int { return compareNames(a.name, b.name) })
+		gaps = append(gaps, fmt.Sprintf("failing calls on %s: %s",
+			andMore(first.name.Address(), len(unchecked)), first.inspection.omitted))
+	}
 	if c.web == nil {
-		return all, "failing reads and rejected writes: " + errNotAllowed.Error()
+		gaps = append(gaps, "rejected writes: "+errNotAllowed.Error())
 	}
-	if len(unchecked) == 0 {
-		return all, ""
+	return all, strings.Join(gaps, "; ")
+}
+
+// andMore names the first of n things.
+func andMore(first string, n int) string {
+	if n == 1 {
+		return first
 	}
-	first := slices.MinFunc(unchecked, func(a, b *target) int { return compareNames(a.name, b.name) })
-	where := first.name.Address()
-	if len(unchecked) > 1 {
-		where += fmt.Sprintf(" and %d more", len(unchecked)-1)
-	}
-	return all, fmt.Sprintf("failing calls on %s: %s", where, first.inspection.omitted)
+	return fmt.Sprintf("%s and %d more", first, n-1)
 }
 
 // thrownClass finds the classes in a stack trace. Hadoop prints a NameNode's as RemoteException(class).

@@ -2,7 +2,6 @@ package probe
 
 import (
 	"fmt"
-	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -22,16 +21,16 @@ func byDefault(t *testing.T, version string, test func(*world)) {
 	})
 }
 
-func TestDefaultChecksLeaveNoTrace(t *testing.T) {
+func TestDefaultChecksOnlyReadSamples(t *testing.T) {
 	byDefault(t, "2.6.4", func(w *world) {
 		w.write("2.6.4", traffic{begun: steadily, ended: steadily})
 		w.raise("exceptions")
 		time.Sleep(2 * time.Minute)
 		w.expectVerdict(allWell)
 		w.expectOmitted("--hbase-counters is off")
-		for _, call := range []string{"web", "Mutate", "Scan", "Get"} {
-			w.expectCalls("rs1 "+call, 0, 0)
-		}
+		w.expectCalls("rs1 web", 0, 0)
+		w.expectCalls("rs1 Mutate", 0, 0)
+		w.expectOnlySamples(2 * time.Minute)
 		if got := w.snapshot(0).Probes.Requests[w.servers[1].String()]; got != 1 {
 			t.Errorf("got %d requests a second, want the 1 that the master reports", got)
 		}
@@ -81,23 +80,16 @@ func TestMemberWithoutCountersEndsWhatItInherits(t *testing.T) {
 func TestSuspicionReadsAllRegionsOnce(t *testing.T) {
 	const regions = 120
 	inWorld(t, "2.6.4", 2, func(w *world) {
-		w.set(func() {
-			w.openOrders()
-			w.regions = slices.Repeat(w.regions[:1], regions)
-			for n := range w.regions {
-				r := &w.regions[n]
-				r.ID, r.Start, r.End = int64(n+1), fmt.Sprint(100+n), fmt.Sprint(101+n)
-			}
-			w.regions[0].Start, w.regions[regions-1].End = "", ""
-		})
+		w.set(func() { w.openTables(1, regions, w.servers[1:]) })
 		time.Sleep(time.Minute)
+		w.set(func() { clear(w.visits) })
 		began := time.Now()
 		failures := func(perSecond int) func() int {
 			return func() int { return perSecond * int(time.Since(began).Seconds()) }
 		}
 		w.set(func() { w.counters["exceptions"] = failures(1) })
 		time.Sleep(2 * time.Minute)
-		w.expectCalls("rs1 Get", regions, regions+6*maxWatched)
+		w.expectCalls("rs1 Get", regions, regions+6*sampleSize)
 		w.set(func() { w.damaged, w.counters["exceptions"] = fmt.Sprintf("%032x", regions), failures(3) })
 		time.Sleep(40 * time.Second)
 		w.expectVerdict(lostBlocks)
@@ -112,7 +104,7 @@ func TestGetNamesOnlyTheCellThatTheScanFound(t *testing.T) {
 		}
 		return hbaserpc.Block{{Row: []byte("r"), Family: []byte("f"), Qualifier: []byte("q"), Timestamp: 7}}, nil
 	}).try("region")
-	const want = "r [{f [q]}] &{7 8}"
+	const want = "r [{f [q]}] &{0 0}" // a time range that no file has
 	if text := fmt.Sprintf("%s %s %v", got.Row, got.Columns, got.TimeRange); err != nil || text != want {
 		t.Errorf("got a get of %s and %v, want %s", text, err, want)
 	}
@@ -120,13 +112,15 @@ func TestGetNamesOnlyTheCellThatTheScanFound(t *testing.T) {
 
 func TestLongSearchSparesItsTable(t *testing.T) {
 	for givesUp, want := range map[bool]int{true: 1, false: 4} {
-		scans, i := 0, &inspection{spared: map[string]*refusal{}}
+		scans, i := 0, &inspection{}
+		c, regions := &cluster{}, []openRegion{{key: regionKey{"t", "a"}}, {key: regionKey{"t", "b"}}}
 		for range 2 {
-			i.read(func(_ string, _, out hbaserpc.Message) (hbaserpc.Block, error) {
+			i.sample.due = time.Time{}
+			c.spare(i.read(func(_ string, _, out hbaserpc.Message) (hbaserpc.Block, error) {
 				scans++
 				out.(*hbaserpc.ScanResponse).Heartbeat = givesUp
 				return nil, nil
-			}, []openRegion{{key: regionKey{"t", "a"}}, {key: regionKey{"t", "b"}}}, time.Hour)
+			}, nil, i.choose(regions, sampleSize, c.spared), time.Hour))
 		}
 		if scans != want {
 			t.Errorf("if the server gives up (%t): got %d scans, want %d", givesUp, scans, want)

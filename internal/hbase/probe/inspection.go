@@ -1,7 +1,6 @@
 package probe
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -26,25 +25,21 @@ const (
 	readTimeout = 5 * time.Minute
 	// sweepInterval is how often all regions of a server are read while a suspicion lasts, unless it grows.
 	sweepInterval = 5 * time.Minute
-
-	throttled hbaserpc.Class = "org.apache.hadoop.hbase.quotas.RpcThrottlingException"
 )
 
-// inspection finds the errors with which the open regions of one server answer. Counters raise a suspicion, but include
-// the clients' own mistakes. So reads have to confirm it.
+// inspection finds the errors with which the open regions of one server answer. It reads a few regions each time,
+// and all of them if the counters raise a suspicion. Those include the clients' own mistakes, so they prove nothing.
 type inspection struct {
 	counters                                   counters
 	failed, tooBusy, scansBroken, badChecksums trend
-	// round selects the regions to read.
-	round int
-	sweep sweep
+	sample                                     sample
+	sweep                                      sweep
 	// slow is the region whose read has timed out in the last round.
 	slow string
-	// These are by table. spared are not read for a while.
+	// These are by table.
 	broken    map[string]brokenRead
-	spared    map[string]*refusal
 	overQuota []string
-	// omitted says what could not be checked.
+	// omitted says why the counters could not be read, although that is allowed, or that there was no time.
 	omitted string
 }
 
@@ -113,10 +108,10 @@ func (c *cluster) findOverdue(limit time.Duration) {
 
 func (p *Prober) inspectionReading(c *cluster, t *target) reading {
 	i, regions := t.inspection, slices.Clone(c.census.open[t.name])
-	i.broken, i.spared = maps.Clone(i.broken), maps.Clone(i.spared)
-	timeout := readTimeout
+	i.broken = maps.Clone(i.broken)
+	timeout, size, spared, moved := readTimeout, sampleSize, c.spared, c.failedElsewhere(t)
 	if p.quorum == nil {
-		timeout = p.deadline / 2
+		timeout, size = p.deadline/2, max(sampleSize, oneLookSize/len(c.census.open))
 	}
 	return func(ctx context.Context) func() {
 		took := i.askQuotas(ctx, c.caller, t.name)
@@ -125,14 +120,17 @@ func (p *Prober) inspectionReading(c *cluster, t *target) reading {
 		if suspicious {
 			i.sweep.renew(regions, rate)
 		}
-		if suspicious || len(i.broken)+len(i.sweep.left) > 0 || i.slow != "" {
-			i.read(c.reader(ctx, t.name, timeout), regions, p.deadline)
-		}
+		suspects, chosen := append(i.suspects(regions), moved...), i.choose(regions, size, spared)
+		denials := i.read(c.reader(ctx, t.name, timeout), suspects, chosen, p.deadline)
 		return func() {
+			c.spare(denials)
+			for table, b := range i.broken {
+				c.failedOn[regionKey{table, b.region}] = t.name
+			}
 			c.changed = c.changed || i.omitted != t.inspection.omitted
 			t.inspection = i
 			t.answeredAfter(took)
-			t.inspected.doubtful = len(i.broken)+len(i.sweep.left) > 0 ||
+			t.inspected.doubtful = len(i.broken)+len(i.sweep.left) > 0 || i.slow != "" ||
 				i.tooBusy.rises+i.scansBroken.rises+i.badChecksums.rises > 0
 			c.setFaults(t, &t.inspectionFaults, i.faults())
 		}
@@ -150,6 +148,7 @@ func (i *inspection) count(ctx context.Context, c *caller, web *webPort) (suspic
 		for _, t := range i.trends() {
 			t.note(false)
 		}
+		return false, 0
 	}
 	if err != nil {
 		i.omitted = fmt.Sprintf("%.300s", err)
@@ -198,67 +197,4 @@ func (i *inspection) keepOnly(regions []openRegion) {
 	}
 	i.overQuota = slices.DeleteFunc(slices.Clone(i.overQuota), gone)
 	maps.DeleteFunc(i.broken, func(table string, _ brokenRead) bool { return gone(table) })
-	maps.DeleteFunc(i.spared, func(_ string, r *refusal) bool { return !r.holds() })
-}
-
-// choose returns the regions that have failed, and then the rest of the sweep. Between sweeps it takes a sample.
-func (i *inspection) choose(regions []openRegion) (chosen []openRegion) {
-	slices.SortFunc(regions, func(a, b openRegion) int { return bytes.Compare(a.full, b.full) })
-	i.round++
-	stride := (len(regions) + maxWatched - 1) / maxWatched
-	for n, r := range regions {
-		if r.key.name == i.broken[r.key.table].region || r.key.name == i.slow {
-			chosen = slices.Insert(chosen, 0, r)
-		} else if i.sweep.left[r.key] || len(i.sweep.left) == 0 && n%stride == i.round%stride {
-			chosen = append(chosen, r)
-		}
-	}
-	return chosen
-}
-
-// read tries some regions one after the other, so that it holds at most one handler. It starts no read after half
-// of limit.
-func (i *inspection) read(r reader, regions []openRegion, limit time.Duration) {
-	start, failed, chosen := time.Now(), map[string]bool{}, i.choose(regions)
-	i.slow = ""
-	for _, region := range chosen {
-		table, began := region.key.table, time.Now()
-		if began.Sub(start) >= limit/2 {
-			break
-		}
-		delete(i.sweep.left, region.key)
-		if failed[table] || i.spared[table] != nil {
-			continue
-		}
-		var remote *hbaserpc.RemoteError
-		switch err := r.try(string(region.full)); {
-		case err == nil:
-			delete(i.broken, table)
-		case hbaserpc.Elsewhere(err),
-			hbaserpc.HasClass(err, hbaserpc.RegionOpening, hbaserpc.CallQueueTooBig, hbaserpc.CallDropped):
-		case timedOut(err):
-			i.slow = region.key.name
-			return
-		case errors.Is(err, errLongSearch):
-			i.spare(table, err)
-		case !errors.As(err, &remote), errors.Is(err, hbaserpc.ErrAuthentication): // the next visit judges that
-			return
-		case hbaserpc.HasClass(err, hbaserpc.AccessDenied, throttled):
-			i.spare(table, errors.New(exceptionName(remote)))
-		default:
-			since := cmp.Or(i.broken[table].since, began)
-			i.broken[table] = brokenRead{region.key.name, exceptionName(remote), since, time.Since(since) >= limit}
-			failed[table] = true
-		}
-	}
-	if len(i.spared) > 0 {
-		table := slices.Min(slices.Collect(maps.Keys(i.spared)))
-		i.omitted = fmt.Sprintf("hquorum's own read of table %s got %s", table, i.spared[table].err)
-	}
-}
-
-// spare leaves a table alone for a while.
-func (i *inspection) spare(table string, why error) {
-	i.spared[table] = &refusal{why, time.Now().Add(loginRetryDelay)}
-	delete(i.broken, table)
 }

@@ -1,7 +1,6 @@
 package probe
 
 import (
-	"fmt"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -123,16 +122,15 @@ func TestStaleCountersShowFaultsWithinAMinute(t *testing.T) {
 	}
 }
 
-func TestHealthyServersGetNoReadsAndNoExceptions(t *testing.T) {
+func TestHealthyServersGetOnlySamplesAndNoExceptions(t *testing.T) {
 	inWorld(t, "2.6.4", 2, func(w *world) {
 		w.set(w.openOrders)
 		w.raise("exceptions", "exceptions.rpcThrottling")
 		w.staysQuiet(0, 5*time.Minute)
 		w.expectVerdict(allWell)
 		w.expectOmitted("")
-		for _, method := range []string{"Mutate", "Scan", "Get"} {
-			w.expectCalls("rs1 "+method, 0, 0)
-		}
+		w.expectCalls("rs1 Mutate", 0, 0)
+		w.expectOnlySamples(5 * time.Minute)
 	})
 }
 
@@ -149,7 +147,7 @@ func TestMistakesAreOnlyANotice(t *testing.T) {
 			w.expect(0, "C9 Some calls keep failing on rs1:1")
 			if class != "" {
 				w.expectCalls("rs1 Scan", 1, 1)
-				w.expectOmitted("read of table orders got")
+				w.expectOmitted("failing reads of table orders: hquorum's own read got")
 			}
 		})
 	}
@@ -200,7 +198,7 @@ func TestSlowReadIsNotHealthy(t *testing.T) {
 		w.set(w.openOrders)
 		time.Sleep(time.Minute)
 		w.raise("exceptions")
-		w.set(func() { w.answers["rs1 Get"] = errHang })
+		w.set(func() { w.answers["rs1 Get"], w.visits["rs1 Get"] = errHang, nil })
 		w.staysQuiet(0, 45*time.Second)
 		w.set(func() { clear(w.counters) })
 		for range 2 * readTimeout / recheckDelay { // a timeout is no answer
@@ -230,26 +228,6 @@ func TestOneLookAtReads(t *testing.T) {
 func TestExceptionNameHasTheCauseAndNoRow(t *testing.T) {
 	if got, want := exceptionName(errLostBlock), "IOException from BlockMissingException"; got != want {
 		t.Errorf("got %q, want %q", got, want)
-	}
-}
-
-func TestSamplesAreSmallAndCoverAllRegions(t *testing.T) {
-	var regions []openRegion
-	for n := range 100 {
-		regions = append(regions, openRegion{regionKey{"t", fmt.Sprint(n)}, fmt.Append(nil, n)})
-	}
-	i, seen := &inspection{}, map[regionKey]bool{}
-	for range 13 {
-		sample := i.choose(regions)
-		if len(sample) > maxWatched {
-			t.Errorf("got a sample of %d regions, want at most %d", len(sample), maxWatched)
-		}
-		for _, r := range sample {
-			seen[r.key] = true
-		}
-	}
-	if len(seen) != len(regions) {
-		t.Errorf("got %d regions in 13 samples, want all %d", len(seen), len(regions))
 	}
 }
 

@@ -249,6 +249,7 @@ func (p *Prober) findClusters() {
 		if p.clusters[parent] == nil {
 			p.clusters[parent] = &cluster{
 				caller: p.newCaller(parent), parent: parent, targets: map[payload.ServerName]*target{}, changed: true,
+				failedOn: map[regionKey]payload.ServerName{},
 			}
 		}
 	}

@@ -12,7 +12,7 @@ import (
 )
 
 const (
-	// maxWatched bounds the regions of a server that one reading or inspection reads.
+	// maxWatched bounds the regions of a server that one reading reads.
 	maxWatched = 8
 	// reportDelay is how old the master's counts can be.
 	reportDelay = 5 * time.Second

@@ -1,6 +1,7 @@
 package probe
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"math"
@@ -52,6 +53,9 @@ var (
 // time ranges skip cells before a filter could end the scan, so only the server's time limit bounds it.
 var errLongSearch = errors.New("no cell after a long search")
 
+// errNoCell means that a region is empty, or that hquorum may see none of its cells.
+var errNoCell = errors.New("no cell")
+
 // firstKey returns a region's first cell with a timestamp from since on, or nil if hquorum sees none.
 func (r reader) firstKey(region string, since int64) (*hbaserpc.Cell, error) {
 	scan := &hbaserpc.Scan{
@@ -74,25 +78,19 @@ func (r reader) firstKey(region string, since int64) (*hbaserpc.Cell, error) {
 }
 
 // try reads a region in both ways that clients do: the scan opens each file, and the get passes other coprocessors. It
-// invents no row key, because a coprocessor that stumbles over one can abort the server. The get names one version of
-// one column, or it would walk through all deleted cells of the row.
+// invents no row key, because a coprocessor that stumbles over one can abort the server. The get's empty time range
+// excludes all files, because HBase caches the Bloom filters and the indexes that a get reads, even if told not to.
 func (r reader) try(region string) error {
 	cell, err := r.firstKey(region, 0)
 	if cell == nil {
-		return err
+		return cmp.Or(err, errNoCell)
 	}
 	_, err = r("Get", &hbaserpc.GetRequest{
 		Region: hbaserpc.RegionSpecifier{Name: []byte(region)},
 		Get: hbaserpc.Get{
 			Row: cell.Row, Columns: []hbaserpc.Column{{Family: cell.Family, Qualifiers: [][]byte{cell.Qualifier}}},
-			TimeRange: onlyAt(cell.Timestamp), ExistenceOnly: true, BypassCache: true,
+			TimeRange: &hbaserpc.TimeRange{}, ExistenceOnly: true, BypassCache: true,
 		},
 	}, &hbaserpc.Empty{})
 	return err
-}
-
-// onlyAt returns the nearest range of one timestamp that HBase accepts.
-func onlyAt(timestamp int64) *hbaserpc.TimeRange {
-	from := min(max(timestamp, 0), math.MaxInt64-1)
-	return &hbaserpc.TimeRange{From: from, To: from + 1}
 }

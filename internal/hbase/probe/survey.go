@@ -75,7 +75,7 @@ func (p *Prober) surveyOnce(ctx context.Context, clusters []*cluster) {
 // admitOneLook says what Once has had no time to find out about a server.
 func (c *cluster) admitOneLook(t *target) {
 	i := &t.inspection
-	if t.inspected.busy || t.web != nil && t.answers() && i.counters.at.IsZero() {
+	if t.inspected.busy || t.web != nil && t.answers() && c.census.open != nil && t.inspected.began.IsZero() {
 		i.omitted = cmp.Or(i.omitted, noTimeLeft)
 	} else if i.tooBusy.value+i.failed.value > 0 {
 		i.omitted = cmp.Or(i.omitted, errOneLook.Error())

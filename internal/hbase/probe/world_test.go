@@ -168,6 +168,10 @@ func (w *world) serve() {
 			if in.Scan.TimeRange != nil && in.Scan.Filter == nil && w.deniesReadPoint() {
 				return nil, nil, exception(hbaserpc.AccessDenied)
 			}
+			if in.Scan.Filter != nil {
+				key := "read " + in.Region.EncodedName()
+				w.set(func() { w.visits[key] = append(w.visits[key], time.Now()) })
+			}
 			if w.isDamaged(in.Region) {
 				return nil, nil, errLostBlock
 			}

@@ -29,8 +29,8 @@ func says(parts ...string) []string { return parts }
 
 // missedByDefault has the outages that need --hbase-counters. docs/doctor.md lists them, too.
 var missedByDefault = map[peer.HBaseVersion][]string{
-	peer.HBase26: {"blocks-lost", "files-deleted", "file-damaged-halfway", "gets-fail", "memstore-full"},
-	peer.HBase22: {"blocks-lost", "gets-fail", "memstore-full", "datanode-hangs", "datanode-hangs-under-load"},
+	peer.HBase26: {"file-damaged-halfway", "memstore-full"},
+	peer.HBase22: {"memstore-full", "datanode-hangs", "datanode-hangs-under-load"},
 }
 
 var storageOutages = []outage{

@@ -2,10 +2,10 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
 import org.apache.hadoop.hbase.Cell;
-import org.apache.hadoop.hbase.DoNotRetryIOException;
 import org.apache.hadoop.hbase.TableName;
 import org.apache.hadoop.hbase.client.*;
 import org.apache.hadoop.hbase.coprocessor.*;
+import org.apache.hadoop.hbase.io.hfile.CorruptHFileException;
 import org.apache.hadoop.hbase.security.access.*;
 import org.apache.hadoop.hbase.util.Bytes;
 
@@ -35,6 +35,6 @@ public class Grants implements RegionCoprocessor, RegionObserver {
     if (Bytes.toString(get.getRow()).equals("abort")) {
       throw new IllegalStateException("a staged abort");
     }
-    throw new DoNotRetryIOException("a staged failure");
+    throw new CorruptHFileException("a staged failure");
   }
 }

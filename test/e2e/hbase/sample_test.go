@@ -1,0 +1,119 @@
+package hbase
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/hquorum/hquorum/internal/testkit/suite"
+	"github.com/hquorum/hquorum/test/harness/peer"
+)
+
+// sampled is a table with more regions on each server than one sample takes.
+const sampled = "orders"
+
+// TestDoctorReadsASample runs the doctor with its defaults on an HBase without web ports. Its reads must fill no cache,
+// accept denials, and stay quiet during routine work. Then they must find a damaged file.
+func TestDoctorReadsASample(t *testing.T) {
+	suite.In(t, suite.Doctor)
+	w := startDefaultWard(t, "", peer.HBaseOptions{Properties: map[string]string{
+		"hbase.quota.enabled": "true", "hbase.quota.refresh.period": "5000", "hfile.index.block.max.size": "1024",
+	}})
+	w.must(w.cluster.AddClass(w.ctx, "testdata/Sampled.java"))
+	for _, command := range []string{
+		"create " + sampled + " 20", "create large 2 mob", "create private 4 denying", "create strict 4 denying",
+		"create throttled 2", "throttle throttled",
+	} {
+		w.sample(command)
+	}
+	w.run(createTable)
+	w.run(putGetScan)
+	w.fillsNoCache()
+	w.acceptsDenials()
+	w.staysQuietAboutReads()
+	w.findsEmptiedFile()
+}
+
+// sample runs a command of testdata/Sampled.java, and returns its number, if it has one.
+func (w *ward) sample(command string) (n int) {
+	w.t.Helper()
+	w.must(w.client.Do(w.ctx, &n, strings.Fields("run Sampled "+command)...))
+	return n
+}
+
+func (w *ward) fillsNoCache() {
+	w.sample("evict " + sampled)
+	before := w.sample("fewest-reads " + sampled)
+	w.must(w.await(2*spare, "a read of each region", func(context.Context) (bool, error) {
+		time.Sleep(2 * time.Second)
+		return w.sample("fewest-reads "+sampled) > before, nil
+	}))
+	byDoctor := w.sample("evict " + sampled)
+	w.sample("get " + sampled)
+	byClient := w.sample("evict " + sampled)
+	w.log("cached blocks: %d after the doctor's pass, %d after a get that asks for no caching", byDoctor, byClient)
+	if byDoctor > 0 || byClient == 0 {
+		w.t.Errorf("got %d cached blocks from the doctor and %d from a get; want none and some", byDoctor, byClient)
+	}
+}
+
+func (w *ward) acceptsDenials() {
+	const unchecked = "failing reads of table private and 2 more: hquorum's own read got AccessDeniedException"
+	w.must(w.await(2*spare, "three spared tables", func(context.Context) (bool, error) {
+		time.Sleep(2 * time.Second)
+		if got := strings.Join(strings.Fields(w.ask(w.views()[1], "status")), " "); !hasAll(got, "HEALTHY", unchecked) {
+			return false, fmt.Errorf("got %s", got)
+		}
+		return true, nil
+	}))
+}
+
+// staysQuietAboutReads splits, moves, disables and restarts, with time for the doctor's reads in between.
+func (w *ward) staysQuietAboutReads() {
+	w.must(w.client.Split(w.ctx, sampled, "0-3"))
+	w.must(w.client.Disable(w.ctx, sampled))
+	time.Sleep(25 * time.Second)
+	w.must(w.client.Enable(w.ctx, sampled))
+	status, err := w.client.Status(w.ctx)
+	w.must(err)
+	regions, err := w.client.Regions(w.ctx, sampled)
+	w.must(err)
+	for _, r := range regions {
+		w.must(w.client.Move(w.ctx, r.Encoded, status.RegionServers[1-slices.Index(status.RegionServers, r.Server)]))
+		time.Sleep(time.Second)
+	}
+	_, server := w.region(sampled)
+	w.terminate(server)
+	_, err = w.cluster.StartAt(server.Role, server.Port)
+	w.must(err)
+	w.must(w.cluster.AwaitRecovery(w.ctx, spare))
+	w.awaitHealthy()
+	for _, view := range w.views()[:len(w.members)] {
+		now, resolved := w.problems(view)
+		if all := append(now, resolved...); slices.ContainsFunc(all, func(p string) bool { return hasAll(p, "C6") }) {
+			w.t.Errorf("doctor %s: got %q; want no failing reads", view, all)
+		}
+	}
+	denials, err := os.ReadFile(filepath.Join(w.cluster.Dir, "denials"))
+	w.must(err)
+	w.log("denied reads: %q", denials)
+	if got := len(strings.Fields(string(denials))); got > 4 {
+		w.t.Errorf("got the denied reads %q; want at most one of each table on each server", denials)
+	}
+}
+
+func (w *ward) findsEmptiedFile() {
+	region, err := w.client.Locate(w.ctx, sampled, "7-1")
+	w.must(err)
+	files, err := filepath.Glob(filepath.Join(w.cluster.Dir, "root/data/default", sampled, region.Encoded, "f/*"))
+	if len(files) != 1 {
+		w.t.Fatalf("got the files %q and %v; want one", files, err)
+	}
+	w.must(os.Truncate(files[0], 0))
+	w.expect(time.Now(), 3*time.Minute, "C6 Reads of table "+sampled+" fail", region.Encoded)
+}
