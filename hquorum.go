@@ -1,7 +1,6 @@
 package hquorum
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -12,9 +11,7 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/hquorum/hquorum/hbasemodel"
-	"github.com/hquorum/hquorum/hbasemodel/shimsource"
 	"github.com/hquorum/hquorum/internal/server/instance"
-	"github.com/hquorum/hquorum/internal/shim/record"
 	"github.com/hquorum/hquorum/locate"
 	"github.com/hquorum/hquorum/quorum"
 	"github.com/hquorum/hquorum/schema"
@@ -24,6 +21,7 @@ import (
 // Quorum is a server of the quorum in this process, and what a cluster needs of it.
 type Quorum struct {
 	o       Options
+	parent  string // Options.Parent as it was given
 	server  *instance.Instance
 	address net.Addr // nil without Listen
 	model   *hbasemodel.Model
@@ -38,6 +36,7 @@ type Quorum struct {
 	mu       sync.Mutex
 	why      error // why failed is closed
 	closed   bool
+	models   map[string]*hbasemodel.Model // by parent
 	sessions map[*quorum.Session][]func() // of this process, with what is to be called before they are closed
 	ending   sync.WaitGroup               // of closeSession
 }
@@ -49,10 +48,14 @@ const drainTimeout = 5 * time.Second
 // start only. The error matches ErrOptions, or is backend's (ErrInUse, ErrUnreachable
 // and so on), shim's, or net's for a Listen that cannot be had.
 func Open(ctx context.Context, o Options) (_ *Quorum, err error) {
+	parent := o.Parent
 	if o, err = o.withDefaults(); err != nil {
 		return nil, err
 	}
-	q := &Quorum{o: o, failed: make(chan struct{}), sessions: map[*quorum.Session][]func(){}}
+	q := &Quorum{
+		o: o, parent: parent, failed: make(chan struct{}),
+		models: map[string]*hbasemodel.Model{}, sessions: map[*quorum.Session][]func(){},
+	}
 	q.ctx, q.cancel = context.WithCancel(context.Background())
 	defer func() {
 		if err != nil {
@@ -90,21 +93,20 @@ func (q *Quorum) start(ctx context.Context) (err error) {
 	}); err != nil {
 		return err
 	}
-	s := q.o.Schema
-	s.Etcd, s.Prefix, s.Parent, s.Away, s.Log = q.server.Backend.Client, q.o.Prefix, q.o.Parent, q.server.Health, q.o.Log
+	s, l := q.o.Schema, q.o.Locate
+	for _, away := range []*func() error{&s.Away, &l.Away} {
+		if *away == nil {
+			*away = q.server.Health
+		}
+	}
+	s.Etcd = q.server.Backend.Client
 	if q.schema, err = schema.New(s); err != nil {
 		return err
 	}
-	source, err := shimsource.New(q.server.Server, q.o.Parent)
-	if err != nil {
+	if q.model, err = q.modelOf(q.o.Parent); err != nil {
 		return err
 	}
-	q.model = hbasemodel.New(hbasemodel.Options{
-		Parents: []string{q.o.Parent}, KeepDepartures: cmp.Or(q.o.Server.KeepDepartures, record.KeepDepartures),
-	})
-	q.running.Go(func() { q.follow(source) })
-	l := q.o.Locate
-	l.Model, l.Source, l.Away, l.Parent, l.Log = q.model, nil, q.server.Health, q.o.Parent, q.o.Log
+	l.Model = q.model
 	if q.locator, err = locate.New(l); err != nil {
 		return err
 	}

@@ -47,9 +47,14 @@ func openMeta(data []byte) (payload.MetaRegionServer, error) {
 // once another master has written it, or this one's session or term has ended. The error
 // is the term's Reason, or matches election.ErrDeposed if the term is over without its
 // knowing, or is the session's; after quorum.ErrDisconnected it may have been written.
+// It matches ErrOptions for a term under another parent than Options.Parent. New znodes are
+// as protected as that parent.
 //
 // Source: MetaTableLocator.setMetaLocation, which does not ask whether it may.
 func (q *Quorum) SetMeta(ctx context.Context, s *quorum.Session, term *election.Term, m payload.MetaRegionServer) error {
+	if term.Parent() != q.o.Parent {
+		return fmt.Errorf("%w: the term is under %s, but Options.Parent is %s", ErrOptions, term.Parent(), q.o.Parent)
+	}
 	path := q.o.path("meta-region-server")
 	err := q.setMeta(ctx, s, term, path, m)
 	if err != nil {
@@ -95,7 +100,7 @@ func (q *Quorum) setMeta(ctx context.Context, s znodes, term *election.Term, pat
 		if there {
 			_, err = s.Set(ctx, path, value, stat.Version)
 		} else {
-			_, err = s.Create(ctx, path, value, 0, zk.WorldACL(zk.PermAll))
+			_, err = s.Create(ctx, path, value, 0, nil)
 		}
 		if !errors.Is(err, zk.ErrBadVersion) && !errors.Is(err, zk.ErrNodeExists) && (!there || !errors.Is(err, zk.ErrNoNode)) {
 			return err
@@ -113,7 +118,7 @@ func (q *Quorum) identify(ctx context.Context, s znodes, writer string) error {
 	var id [16]byte
 	_, _ = rand.Read(id[:]) // never fails
 	uuid := fmt.Sprintf("%x-%x-%x-%x-%x", id[:4], id[4:6], id[6:8], id[8:10], id[10:])
-	_, err := s.Create(ctx, path, payload.Encode(writer, payload.ClusterID{ID: uuid}), 0, zk.WorldACL(zk.PermAll))
+	_, err := s.Create(ctx, path, payload.Encode(writer, payload.ClusterID{ID: uuid}), 0, nil)
 	if errors.Is(err, zk.ErrNodeExists) {
 		return nil
 	}

@@ -1,11 +1,14 @@
 package hquorum
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"net"
 
 	"github.com/hquorum/hquorum/election"
+	"github.com/hquorum/hquorum/hbasemodel/root"
 	"github.com/hquorum/hquorum/liveness"
 	"github.com/hquorum/hquorum/quorum"
 )
@@ -47,14 +50,18 @@ func (q *Quorum) dial(ctx context.Context) (net.Conn, error) {
 
 // Election makes a candidate for the office of the active master: Campaign waits for
 // its turn. Its term's Fence guards changes of the schema, and transactions of one's
-// own on Etcd. Of o, Client, Etcd, Prefix and Parent are filled in, and Server must be
-// set. It is closed with the Quorum, but whoever closes its session first closes it
-// before. The error is election's, or matches ErrSession.
-//
-// Warning: the candidate competes with HBase's masters unless the Quorum's Options.Parent
-// differs from HBase's.
+// own on Etcd. o.Server must be set. Client, Etcd, Prefix and Parent are the Quorum's unless
+// o sets them, and only Parent and Etcd may differ. The candidate is closed with the Quorum, but
+// whoever closes its session first closes it before. The error is election's, or matches
+// ErrSession or ErrOptions.
 func (q *Quorum) Election(s *quorum.Session, o election.Options) (*election.Election, error) {
-	o.Client, o.Etcd, o.Prefix, o.Parent = s, q.server.Backend.Client, q.o.Prefix, q.o.Parent
+	if o.Client != nil && o.Client != election.Client(s) {
+		return nil, fmt.Errorf("%w: Client is not the given session: leave it empty", ErrOptions)
+	}
+	if err := fill(&o.Prefix, "the election's Prefix", q.o.Prefix, "Prefix"); err != nil {
+		return nil, err
+	}
+	o.Client, o.Etcd, o.Parent = s, cmp.Or(o.Etcd, q.Etcd()), cmp.Or(o.Parent, q.parent)
 	e, err := election.New(o)
 	if err == nil {
 		err = q.closeWith(s, e.Close)
@@ -65,14 +72,14 @@ func (q *Quorum) Election(s *quorum.Session, o election.Options) (*election.Elec
 	return e, nil
 }
 
-// Register makes this process a region server. Of o, Parent is filled in, and Server
-// must be set. The registration is closed with the Quorum. The error is liveness', or
-// matches ErrSession.
+// Register makes this process a region server. o.Server must be set, and o.Parent is the
+// Quorum's if it is empty. The registration is closed with the Quorum. The error is liveness',
+// or matches ErrSession.
 func (q *Quorum) Register(ctx context.Context, s *quorum.Session, o liveness.Options) (*liveness.Registration, error) {
 	if err := q.closeWith(s); err != nil {
 		return nil, err
 	}
-	o.Parent = q.o.Parent
+	o.Parent = cmp.Or(o.Parent, q.parent)
 	r, err := liveness.Register(ctx, s, o)
 	if err != nil {
 		return nil, err
@@ -85,7 +92,7 @@ func (q *Quorum) Register(ctx context.Context, s *quorum.Session, o liveness.Opt
 	if err := q.closeWith(s, unregister); err != nil {
 		return nil, errors.Join(err, r.Close(ctx))
 	}
-	q.written(ctx, q.o.path("rs/"+r.Server().String()))
+	q.written(ctx, r.Path())
 	return r, nil
 }
 
@@ -96,10 +103,14 @@ func (q *Quorum) Draining(s *quorum.Session) liveness.Draining {
 
 // Watch tells how region servers come and go, and why. Each call makes another
 // Watcher, for one goroutine, that begins with those that are there and needs no
-// Close. Of o, Parent is filled in.
+// Close. o.Parent is the Quorum's if it is empty.
 func (q *Quorum) Watch(o liveness.WatchOptions) *liveness.Watcher {
-	o.Parent = q.o.Parent
-	return liveness.Watch(q.model, o)
+	o.Parent = root.Parent(cmp.Or(o.Parent, q.o.Parent))
+	m, err := q.modelOf(o.Parent)
+	if err != nil {
+		q.o.Log.Error().Err(err).Msg("no region server can register under the parent to watch")
+	}
+	return liveness.Watch(m, o)
 }
 
 // closeWith has functions called before the session is closed, or when it has ended.

@@ -1,19 +1,41 @@
 package hquorum
 
 import (
+	"cmp"
 	"context"
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/hbasemodel/shimsource"
 	"github.com/hquorum/hquorum/internal/base/pause"
 	"github.com/hquorum/hquorum/internal/base/supervisor"
+	"github.com/hquorum/hquorum/internal/shim/record"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
-// follow keeps the model up to date until Close.
-func (q *Quorum) follow(source hbasemodel.Source) {
+// modelOf returns the model of the cluster under parent, which the Quorum keeps up to date from the first call until
+// Close. After an error, the model stays empty.
+func (q *Quorum) modelOf(parent string) (*hbasemodel.Model, error) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	if m := q.models[parent]; m != nil {
+		return m, nil
+	}
+	m := hbasemodel.New(hbasemodel.Options{
+		Parents: []string{parent}, KeepDepartures: cmp.Or(q.o.Server.KeepDepartures, record.KeepDepartures),
+	})
+	source, err := shimsource.New(q.server.Server, parent)
+	if err == nil && !q.closed {
+		q.models[parent] = m
+		q.running.Go(func() { q.follow(source, m) })
+	}
+	return m, err
+}
+
+// follow keeps a model up to date until Close.
+func (q *Quorum) follow(source hbasemodel.Source, m *hbasemodel.Model) {
 	supervisor.New(q.o.Log).Part("model").Run(q.ctx, func(ctx context.Context) {
-		hbasemodel.Pursue(ctx, source, q.model, func(why error) {
+		hbasemodel.Pursue(ctx, source, m, func(why error) {
 			q.o.Log.Warn().Err(why).Msg("the quorum is away: its servers are not seen")
 		})
 	})

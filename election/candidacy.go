@@ -21,6 +21,8 @@ type candidacy struct {
 	queue *queue
 	data  []byte // of its znodes, and of nobody else's
 
+	unnamed bool // Parent is only the default
+
 	registered bool // the backup's znode may be there
 	tried      bool // the master's znode may be there
 	checked    bool // the etcd is that of the quorum
@@ -196,11 +198,22 @@ func (c *candidacy) depose(ctx context.Context, s gozk.Observation) error {
 func (c *candidacy) removePredecessor(ctx context.Context) error {
 	return persist(ctx, func() error {
 		s, err := c.get(ctx, c.master())
-		if err == nil && c.predecessor(s) {
-			err = c.depose(ctx, s)
+		switch {
+		case err != nil:
+			return err
+		case c.unnamed && copied(s):
+			return ErrHBase
+		case c.predecessor(s):
+			return c.depose(ctx, s)
 		}
-		return err
+		return nil
 	})
+}
+
+// copied reports whether a master znode is the persistent copy that HBase keeps in the quorum of
+// hbase.client.zookeeper.quorum (ClientZKSyncer). Package stayout finds no splitWAL there.
+func copied(s gozk.Observation) bool {
+	return s.Stat != nil && s.Stat.EphemeralOwner == 0 && leaderOf(s.Data, s.Stat).Err == nil
 }
 
 // register makes the backup's znode. One of its name that is not the

@@ -25,6 +25,7 @@ type Client interface {
 	// ctx, and when it would be in vain to wait longer for a connection.
 	Farewell(ctx context.Context) (context.Context, context.CancelFunc)
 
+	// Create gives a znode the protection of its parent if acl is empty.
 	Create(ctx context.Context, path string, data []byte, flags int32, acl []zk.ACL) (string, error)
 	Delete(ctx context.Context, path string, version int32) error
 	Get(ctx context.Context, path string) ([]byte, *zk.Stat, error)

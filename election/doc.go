@@ -8,9 +8,8 @@
 //
 // With Options.Etcd, candidates also queue, and Term.Fence guards their writes to that etcd.
 //
-// Warning: with the default Options.Parent, the program becomes HBase's active master
-// at the next failover. Unless it does a master's work, HBase then has no working master.
-// To run only one copy of a job, give it a parent of its own, such as "/my-job".
+// A candidate without a Parent uses "/hbase", as a cluster of Go servers does, but stays out of an HBase of Java
+// servers. It does not campaign where one has run, and withdraws when one starts (ErrHBase).
 //
 // The queue elects the candidate, the znode elects the master. Candidates queue
 // in etcd (concurrency.Election, each on a lease for its session's timeout); the
@@ -70,8 +69,8 @@
 //
 // An Election and a Term are safe for concurrent use. One goroutine an Election
 // holds the term, or withdraws after it; Close waits for it. While a candidate queues
-// another one keeps its place, beside those of etcd's client. Term.Lost is closed,
-// never sent on.
+// another one keeps its place, beside those of etcd's client. Without a Parent, a third one
+// watches for HBase. Term.Lost is closed, never sent on.
 //
 // # Source of truth
 //

@@ -6,11 +6,14 @@ import (
 	"fmt"
 	"sync"
 	"time"
+
+	"github.com/hquorum/hquorum/internal/hbase/stayout"
 )
 
 // Election is a candidate for the office of a cluster's active master.
 type Election struct {
-	o Options
+	o      Options
+	parent string // Options.Parent as it was given
 
 	ctx     context.Context // until Close
 	cancel  context.CancelFunc
@@ -26,11 +29,12 @@ type Election struct {
 // New returns a candidate that does not campaign yet. It sends nothing. The error
 // matches ErrOptions.
 func New(o Options) (*Election, error) {
+	parent := o.Parent
 	o, err := o.withDefaults()
 	if err != nil {
 		return nil, err
 	}
-	e := &Election{o: o, seat: make(chan struct{}, 1)}
+	e := &Election{o: o, parent: parent, seat: make(chan struct{}, 1)}
 	e.ctx, e.cancel = context.WithCancel(context.Background())
 	return e, nil
 }
@@ -54,7 +58,7 @@ func (e *Election) Close() {
 //
 // After an error the candidate has withdrawn, or does so in the background as
 // soon as the quorum can be reached; a following Campaign waits for that. The
-// error is that of ctx, or matches ErrSession, ErrClosed, ErrBusy or
+// error is that of ctx, or matches ErrSession, ErrClosed, ErrBusy, ErrHBase or
 // ErrForeignEtcd, or is what the quorum or etcd refuses with, such as
 // zk.ErrNoAuth.
 func (e *Election) Campaign(ctx context.Context) (*Term, error) {
@@ -78,16 +82,25 @@ func (e *Election) campaign(ctx context.Context) (*Term, error) {
 		e.running.Done()
 		return nil, context.Cause(ctx)
 	}
-	c := &candidacy{Options: e.o, queue: e.o.queue(), data: e.o.data()}
-	t, err := c.run(ctx)
+	c := &candidacy{Options: e.o, queue: e.o.queue(), data: e.o.data(), unnamed: e.parent == ""}
+	var t *Term
+	hbase, stopWatching, err := stayout.Watch(ctx, e.o.Client, e.parent)
+	if err == nil {
+		var withdraw context.CancelCauseFunc
+		ctx, withdraw = context.WithCancelCause(ctx)
+		defer withdraw(nil)
+		defer context.AfterFunc(hbase, func() { withdraw(ErrHBase) })()
+		t, err = c.run(ctx)
+	}
 	if err != nil {
 		err = e.why(ctx, err)
 	}
 	go func() { // Close waits for running
 		defer e.running.Done()
 		if err == nil {
-			t.hold(e.ctx)
+			t.hold(e.ctx, hbase)
 		}
+		stopWatching()
 		left := e.cleanUp(c)
 		<-e.seat
 		if err == nil {

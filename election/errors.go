@@ -1,6 +1,10 @@
 package election
 
-import "errors"
+import (
+	"errors"
+
+	"github.com/hquorum/hquorum/internal/hbase/stayout"
+)
 
 // The reasons why a term ends, as errors.Is finds them in Term.Reason.
 var (
@@ -13,6 +17,9 @@ var (
 	// ErrDoubt: the quorum was not heard of for so long that it may soon give the
 	// office to another.
 	ErrDoubt = errors.New("the quorum is unreachable")
+	// ErrHBase means that Options.Parent is empty, and that HBase's Java servers use "/hbase", or have used it. Campaign
+	// returns it, too.
+	ErrHBase = stayout.ErrHBase
 )
 
 // The other errors, as errors.Is finds them.

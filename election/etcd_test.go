@@ -129,11 +129,11 @@ func TestQueue(t *testing.T) {
 		}
 		h.queued(i)
 	}
-	watching := func(i int) { // the first in the queue looks at the znode and waits
+	watching := func(i, watches int) { // the first in the queue looks at the znode and waits
 		t.Helper()
-		poll.Until(t, soon, "the first one to watch", func() bool { return waiting[i].counter.of("watch") == 1 })
+		poll.Until(t, soon, "the first one to watch", func() bool { return waiting[i].counter.of("watch") == watches })
 	}
-	watching(1)
+	watching(1, 2) // it has also begun to watch for HBase
 	for i := range n - 1 {
 		for _, q := range waiting {
 			q.counter.reset()
@@ -144,7 +144,7 @@ func TestQueue(t *testing.T) {
 		resign(t, campaigns[i].won(t))
 		campaigns[i+1].won(t)
 		if i+2 < n {
-			watching(i + 2)
+			watching(i+2, 1)
 			if c := waiting[i+2].counter; c.all() != 2 || c.of("create") != 1 {
 				t.Errorf("the first in the queue asked %v", c.asked)
 			}
@@ -167,7 +167,7 @@ func TestQueueMovesUp(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	dies, quits, last := h.candidate(server, "dies", time.Minute), h.candidate(server, "quits", time.Minute), h.candidate(server, "last", time.Minute)
 	gone := quits.campaign(ctx)
-	poll.Until(t, soon, "the first in the queue watches", func() bool { return quits.counter.of("watch") == 1 })
+	poll.Until(t, soon, "watches for HBase and on the master", func() bool { return quits.counter.of("watch") == 2 })
 	dead := dies.campaign(t.Context())
 	h.queued(2)
 	g := last.campaign(t.Context())

@@ -23,18 +23,16 @@ type Options struct {
 	// Client is the candidate's session. It outlives the Election, and should
 	// serve no other candidate of the same parent.
 	Client Client
-	// Parent is HBase's zookeeper.znode.parent: "/hbase" if empty.
-	//
-	// Warning: under HBase's parent the candidate becomes HBase's active master at the
-	// next failover. A job that only wants to be the one running copy needs a parent of
-	// its own, such as "/my-job".
+	// Parent is the znode under which candidates compete: a job's own, such as "/my-job", or a cluster's
+	// zookeeper.znode.parent. If it is empty, the candidate uses "/hbase", but only while no Java server has: see
+	// ErrHBase. To compete with HBase's masters, name their parent.
 	Parent string
 	// Server is the candidate: what others are told to talk to. Its StartCode
 	// tells it from earlier processes at the same address.
 	Server payload.ServerName
 	// InfoPort is the port of its web page, 0 if there is none.
 	InfoPort int32
-	// ACL of the znodes: open to all if empty, as HBase's without security.
+	// ACL is that of the new znodes. If it is empty, each is as protected as its nearest ancestor.
 	ACL []zk.ACL
 
 	// Etcd is the etcd, or PD, that the quorum keeps its state in. With it
@@ -66,9 +64,6 @@ func (o Options) withDefaults() (Options, error) {
 	o.Parent = root.Parent(o.Parent)
 	if o.Prefix == "" {
 		o.Prefix = defaultPrefix
-	}
-	if len(o.ACL) == 0 {
-		o.ACL = zk.WorldACL(zk.PermAll)
 	}
 	switch {
 	case o.Client == nil:

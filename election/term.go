@@ -37,11 +37,14 @@ func newTerm(c *candidacy, s gozk.Observation) *Term {
 // (see the package's promises).
 func (t *Term) Epoch() int64 { return t.epoch }
 
+// Parent is the znode under which the candidate has campaigned.
+func (t *Term) Parent() string { return t.c.Parent }
+
 // Lost is closed when the term has ended; Reason says why.
 func (t *Term) Lost() <-chan struct{} { return t.ctx.Done() }
 
 // Reason is nil during the term, and then matches one of ErrResigned, ErrDeposed,
-// ErrSession and ErrDoubt.
+// ErrSession, ErrDoubt and ErrHBase.
 func (t *Term) Reason() error { return context.Cause(t.ctx) }
 
 // Context ends with the term; its cause is the Reason. What the master does may
@@ -94,8 +97,9 @@ func (t *Term) Resign(ctx context.Context) error {
 	}
 }
 
-// hold returns when the term has ended. closing is the Election's life.
-func (t *Term) hold(closing context.Context) {
+// hold returns when the term has ended. closing is the Election's life, and hbase ends when HBase starts.
+func (t *Term) hold(closing, hbase context.Context) {
+	defer context.AfterFunc(hbase, func() { t.lose(ErrHBase) })()
 	session := t.c.Client.Context()
 	defer context.AfterFunc(session, func() { t.lose(sessionEnded(session)) })()
 	defer context.AfterFunc(closing, func() {

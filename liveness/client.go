@@ -26,6 +26,8 @@ type Client interface {
 
 	// A call waits for a connection. One that ends with ctx's error, or one that
 	// matches quorum.ErrDisconnected, may have been carried out or not.
+	//
+	// Create gives a znode the protection of its parent if acl is empty.
 	Create(ctx context.Context, path string, data []byte, flags int32, acl []zk.ACL) (string, error)
 	Delete(ctx context.Context, path string, version int32) error
 	Children(ctx context.Context, path string) ([]string, *zk.Stat, error)

@@ -26,7 +26,9 @@
 //
 // The znode alone makes no region server of a Java master's: that one learns of
 // servers by RPC (RegionServerStatusService.RegionServerStartup) and only logs a
-// znode that it does not know, until the next master takes it for a server.
+// znode that it does not know, until the next master takes it for a server. So a
+// program joins an HBase of Java servers only if it names the Parent. Otherwise it
+// does not register where one has run, and withdraws when one starts (ErrHBase).
 //
 // Watch promises that each event is told once and in the order of the model's, but
 // that servers whose sessions expired are held back for a moment
@@ -38,10 +40,9 @@
 // server only while Left is not zero. Deadlines live on Go's monotonic clock, which
 // stands still while a machine is suspended: after a suspend they tell too much.
 //
-// A Registration and a Draining are safe for concurrent use. A Registration has one
-// goroutine, and one more while it looks at its znode; Close waits for both. A
-// Watcher is for one goroutine at a time; only WatchSource starts one of its own,
-// which Close ends.
+// A Registration and a Draining are safe for concurrent use. A Registration has up to
+// three goroutines, and Close waits for them. A Watcher is for one goroutine at a time;
+// only WatchSource starts one of its own, which Close ends.
 //
 // The truth is HBase: HRegionServer.createMyEphemeralNode, RegionServerTracker,
 // DrainingServerTracker, HMaster.decommissionRegionServers, and 1.x's

@@ -23,19 +23,12 @@ type Draining struct {
 	Client Client
 	// Parent is the cluster's: /hbase.
 	Parent string
-	// ACL of what is made: world:anyone:cdrwa, as without security.
+	// ACL is that of the new znodes. If it is empty, each is as protected as its nearest ancestor.
 	ACL []zk.ACL
 }
 
 func (d Draining) path(below ...string) string {
 	return strings.Join(append([]string{root.Parent(d.Parent)}, below...), "/")
-}
-
-func (d Draining) acl() []zk.ACL {
-	if d.ACL != nil {
-		return d.ACL
-	}
-	return zk.WorldACL(zk.PermAll)
 }
 
 // List gives the servers on the list, those included that are gone, sorted by name.
@@ -64,7 +57,7 @@ func (d Draining) Add(ctx context.Context, s payload.ServerName) error {
 	case errors.Is(err, zk.ErrNoNode):
 		err = ErrNotRegistered
 	case err == nil:
-		err = gozk.MakeDirectories(ctx, d.Client, d.path("draining", s.String()), d.acl())
+		err = gozk.MakeDirectories(ctx, d.Client, d.path("draining", s.String()), d.ACL)
 	}
 	if err != nil {
 		return fmt.Errorf("liveness: drain %s: %w", s, err)

@@ -23,8 +23,8 @@ type looked struct {
 	err error
 }
 
-// keep keeps the registration's state until it is lost or ctx ends.
-func (r *Registration) keep(ctx context.Context) {
+// keep keeps the registration's state until it is lost or ctx ends. hbase ends when HBase starts.
+func (r *Registration) keep(ctx, hbase context.Context) {
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
 	seen, again := make(chan looked), make(chan struct{}, 1)
@@ -47,6 +47,8 @@ func (r *Registration) keep(ctx context.Context) {
 		select {
 		case <-ctx.Done():
 			return
+		case <-hbase.Done():
+			r.end(HBaseStarted, ErrHBase)
 		case <-session.Done():
 			r.ended(context.Cause(session))
 		case s, there := <-seen:

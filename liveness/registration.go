@@ -13,6 +13,8 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/hbasemodel/root"
 	"github.com/hquorum/hquorum/internal/base/pause"
+	"github.com/hquorum/hquorum/internal/hbase/stayout"
+	"github.com/hquorum/hquorum/internal/zk/gozk"
 	"github.com/hquorum/hquorum/quorum"
 )
 
@@ -23,11 +25,14 @@ var (
 	ErrRegistered = errors.New("liveness: this server is already registered")
 	// ErrNotRegistered: there is no such region server.
 	ErrNotRegistered = errors.New("liveness: no such region server is registered")
+	// ErrHBase means that Options.Parent is empty, and that HBase's Java servers use "/hbase", or have used it.
+	ErrHBase = stayout.ErrHBase
 )
 
 // Options of a Registration. Server is required.
 type Options struct {
-	// Parent is the cluster's (zookeeper.znode.parent): /hbase.
+	// Parent is the cluster's zookeeper.znode.parent. If it is empty, the server uses "/hbase", but only while no Java
+	// server has: see ErrHBase. To join an HBase, name its parent. Its masters will then assign regions to the server.
 	Parent string
 	// Server is this incarnation; its start code is when the process started.
 	Server payload.ServerName
@@ -38,16 +43,13 @@ type Options struct {
 	// of it at most. It must be long enough to stop in, and for a ZooKeeper at least
 	// half its tick, by which a follower tells the leader late whom it has heard.
 	Margin time.Duration
-	// ACL of the znode: world:anyone:cdrwa, as without security.
+	// ACL is that of the new znodes. If it is empty, each is as protected as its nearest ancestor.
 	ACL []zk.ACL
 	Log zerolog.Logger
 }
 
 func (o Options) complete() (Options, error) {
 	o.Parent = root.Parent(o.Parent)
-	if o.ACL == nil {
-		o.ACL = zk.WorldACL(zk.PermAll)
-	}
 	if o.Margin < 0 {
 		return o, fmt.Errorf("liveness: a margin of %v", o.Margin)
 	}
@@ -83,12 +85,13 @@ type Registration struct {
 
 // Register makes rs/<ServerName>, and what is above it if need be, through
 // whatever the connection suffers, until ctx ends, which bounds this only. The error is ctx's, or matches
-// ErrRegistered, payload.ErrServerName, quorum.ErrExpired, quorum.ErrClosed or one of
+// ErrRegistered, ErrHBase, payload.ErrServerName, quorum.ErrExpired, quorum.ErrClosed or one of
 // package zk's. After ctx's the znode may be there, or come to be, as long as the
 // session lives: close that, or register again, which takes a znode of the same
 // session as it is. A znode that somebody deletes at once is not made again: the
 // registration is Lost from the beginning.
 func Register(ctx context.Context, c Client, o Options) (*Registration, error) {
+	parent := o.Parent
 	o, err := o.complete()
 	if err != nil {
 		return nil, err
@@ -97,8 +100,13 @@ func Register(ctx context.Context, c Client, o Options) (*Registration, error) {
 		o: o, client: c, path: o.Parent + "/rs/" + o.Server.String(),
 		lost: make(chan struct{}), changes: make(chan State, 1),
 	}
-	made, err := r.create(ctx)
+	var made gozk.Observation
+	hbase, stopWatching, err := stayout.Watch(ctx, c, parent)
+	if err == nil {
+		made, err = r.create(ctx)
+	}
 	if err != nil {
+		stopWatching()
 		return nil, fmt.Errorf("liveness: register %s: %w", r.path, err)
 	}
 	keeping, stop := context.WithCancel(context.WithoutCancel(ctx))
@@ -108,7 +116,13 @@ func Register(ctx context.Context, c Client, o Options) (*Registration, error) {
 	if made.Stat == nil {
 		r.lose(Deleted, nil)
 	}
-	r.group.Go(func() { r.keep(keeping) })
+	r.group.Go(func() {
+		defer stopWatching()
+		r.keep(keeping, hbase)
+		// Do not wait for Close: HBase's master is about to list the region servers.
+		for r.State().Reason == HBaseStarted && r.leave(keeping) != nil && pause.For(keeping, time.Second) == nil {
+		}
+	})
 	return r, nil
 }
 
@@ -131,6 +145,11 @@ func (r *Registration) Close(ctx context.Context) error {
 	r.end(Withdrawn, nil)
 	r.stop()
 	defer r.group.Wait()
+	return r.leave(ctx)
+}
+
+// leave deletes the znode, within the limits that Close names.
+func (r *Registration) leave(ctx context.Context) error {
 	if r.client.Context().Err() != nil {
 		return nil // the znode went with it
 	}

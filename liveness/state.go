@@ -33,6 +33,9 @@ const (
 	ClientClosed Reason = "client-closed"
 	// Withdrawn: Registration.Close was called.
 	Withdrawn Reason = "withdrawn"
+	// HBaseStarted means that Options.Parent is empty, and that HBase's Java servers have started under "/hbase". The
+	// registration deletes its znode, so that they do not take it for one of them.
+	HBaseStarted Reason = "hbase-started"
 )
 
 // explanations are sentences for people.
@@ -42,6 +45,7 @@ var explanations = map[Reason]string{
 	Deleted:      "another session deleted the znode, while this one lives",
 	ClientClosed: "this program closed its session",
 	Withdrawn:    "this program withdrew its registration",
+	HBaseStarted: "HBase has started under the default parent znode",
 }
 
 // State is how a Registration stands, and for how long.

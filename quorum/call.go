@@ -45,6 +45,9 @@ func statOf(s znode.Stat) *zk.Stat {
 
 // Create makes a znode; flags are go-zookeeper's, such as zk.FlagEphemeral. It
 // returns the path, which of a sequential znode ends in its number.
+//
+// With an empty acl, the znode is as protected as its parent: it gets a copy of the parent's ACL. A quorum masks
+// digests unless the session has the permission ADMIN there. The copy then has only the session's own digests.
 func (s *Session) Create(ctx context.Context, path string, data []byte, flags int32, acl []zk.ACL) (string, error) {
 	mode, whole := znode.CreateMode(flags), path
 	if !mode.Valid() || mode.TTL() {
@@ -55,6 +58,10 @@ func (s *Session) Create(ctx context.Context, path string, data []byte, flags in
 	}
 	if _, err := checked(whole); err != nil {
 		return "", err
+	}
+	if len(acl) == 0 {
+		made, err := s.createLike(ctx, znode.Path(whole).Parent(), znode.Path(path), data, mode)
+		return string(made), explain(err)
 	}
 	rights := make([]znode.ACL, len(acl))
 	for i, a := range acl {

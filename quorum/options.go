@@ -50,7 +50,7 @@ type Options struct {
 	Timeout time.Duration
 	// Auth is shown to the quorum first, and again after each reconnect.
 	Auth []Auth
-	// Log receives, at debug level, when the connection comes and goes.
+	// Log receives, at debug level, when the connection comes and goes. It also receives warnings about ACLs.
 	Log zerolog.Logger
 }
 

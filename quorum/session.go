@@ -3,8 +3,11 @@ package quorum
 import (
 	"context"
 	"fmt"
+	"strings"
 	"sync"
 	"time"
+
+	"github.com/rs/zerolog"
 
 	"github.com/hquorum/hquorum/internal/zk/client"
 )
@@ -13,6 +16,9 @@ import (
 type Session struct {
 	client  *client.Session
 	running sync.WaitGroup
+	log     zerolog.Logger
+
+	digestUsers []string // the names in Options.Auth
 
 	mu      sync.Mutex
 	watches map[string]chan struct{} // by path, of those that have not fired
@@ -28,7 +34,7 @@ func Connect(ctx context.Context, o Options) (*Session, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &Session{watches: map[string]chan struct{}{}}
+	s := &Session{log: o.Log, watches: map[string]chan struct{}{}}
 	s.client, err = client.Connect(ctx, client.Options{
 		Servers: o.Servers, Access: o.Access, Dial: o.Dial, DialTimeout: dialTimeout, Timeout: o.Timeout, OnEvent: s.handleEvent,
 		OnConnection: func(why error) {
@@ -46,6 +52,9 @@ func Connect(ctx context.Context, o Options) (*Session, error) {
 		if err := s.client.AddIdentity(ctx, client.Identity(a)); err != nil {
 			s.Close()
 			return nil, fmt.Errorf("quorum: no session at %q: authenticate by %s: %w", o.Servers, a.Scheme, explain(err))
+		}
+		if user, _, _ := strings.Cut(string(a.Credentials), ":"); a.Scheme == "digest" {
+			s.digestUsers = append(s.digestUsers, user)
 		}
 	}
 	return s, nil

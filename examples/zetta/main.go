@@ -22,6 +22,7 @@ import (
 	"github.com/hquorum/hquorum"
 	"github.com/hquorum/hquorum/examples/zetta/master"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
+	"github.com/hquorum/hquorum/hbasemodel/root"
 	"github.com/hquorum/hquorum/hbaserpc"
 )
 
@@ -60,7 +61,7 @@ func command() *cobra.Command {
 	f.StringVar(&o.data, "data", "zetta-data", "directory of the regions, shared by all processes, as HDFS is by HBase's")
 	f.StringVar(&o.host, "host", "localhost", "this machine, as clients know it")
 	f.StringVar(&o.prefix, "prefix", "/hquorum/", "hquorum's prefix in etcd")
-	f.StringVar(&o.parent, "parent", "/hbase", "the cluster's zookeeper.znode.parent")
+	f.StringVar(&o.parent, "parent", "", "the cluster's zookeeper.znode.parent (default: /hbase, unless HBase uses that)")
 	f.DurationVar(&o.timeout, "timeout", 5*time.Second, "session timeout: how long after a crash others take over")
 	f.BoolVar(&o.verbose, "verbose", false, "log each connection too")
 
@@ -199,7 +200,7 @@ func (o *options) master(ctx context.Context, q *hquorum.Quorum) error {
 	log := o.log()
 	log.Info().Stringer("server", name).Msg("master")
 	m := master.New(master.Options{Server: name, Quorum: q, Parent: o.parent, Dir: o.regions(), Log: log})
-	hbaserpc.HandleRegistry(m.RPC(), registry{q, o.parent})
+	hbaserpc.HandleRegistry(m.RPC(), registry{q, root.Parent(o.parent)})
 	served := make(chan error, 1)
 	var serving sync.WaitGroup
 	serving.Go(func() { served <- m.Serve(l) })
@@ -207,6 +208,8 @@ func (o *options) master(ctx context.Context, q *hquorum.Quorum) error {
 	defer m.Close()
 	select {
 	case err := <-served:
+		return err
+	case err := <-m.Failed():
 		return err
 	case <-ctx.Done():
 		return nil

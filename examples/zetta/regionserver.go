@@ -79,7 +79,7 @@ func (o *options) leave(ctx context.Context, q *hquorum.Quorum, session *quorum.
 			defer cancel()
 			_ = draining.Remove(ctx, me.Server()) // an entry of one that is gone does no harm
 		}()
-		for len(server.Regions()) > 0 && o.others(ctx, q, session) && ctx.Err() == nil {
+		for len(server.Regions()) > 0 && others(ctx, draining, me) && ctx.Err() == nil {
 			select {
 			case <-time.After(20 * time.Millisecond):
 			case <-ctx.Done():
@@ -91,8 +91,8 @@ func (o *options) leave(ctx context.Context, q *hquorum.Quorum, session *quorum.
 }
 
 // others says whether somebody could take the regions.
-func (o *options) others(ctx context.Context, q *hquorum.Quorum, session *quorum.Session) bool {
-	servers, _, err := session.Children(ctx, path.Join(o.parent, "rs"))
-	drained, problem := q.Draining(session).List(ctx)
+func others(ctx context.Context, draining liveness.Draining, me *liveness.Registration) bool {
+	servers, _, err := draining.Client.Children(ctx, path.Dir(me.Path()))
+	drained, problem := draining.List(ctx)
 	return err == nil && problem == nil && len(servers) > len(drained)
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/internal/cli/child"
+	"github.com/hquorum/hquorum/liveness"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
@@ -32,9 +33,9 @@ func campaignCommand(e environment) *cobra.Command {
 master, and prints a line when it becomes the active master and when its term ends. Without a
 COMMAND it stays the active master until you stop it.
 
-WARNING: without --cluster this process competes with HBase's own masters in /hbase. It becomes the
-active master at the next failover, and HBase then has no working master. To run only one copy of a
-job, give it a parent znode of its own: --cluster /my-job.
+Give a job a parent znode of its own: --cluster /my-job. Without --cluster, the candidate uses
+/hbase, but stays out of an HBase of Java servers: it fails if one has run there, or starts later.
+To compete with HBase's masters, pass --cluster /hbase. New znodes get the ACL of their parent.
 
 With a COMMAND: hquorum runs it only while this candidate is the active master, with
 HQUORUM_EPOCH, HQUORUM_MASTER and HQUORUM_ZNODE in its environment. When it ends, hquorum resigns.
@@ -93,7 +94,7 @@ func (c *campaign) run(ctx context.Context, j *job, args []string) (err error) {
 		case ctx.Err() != nil && !elected && errors.Is(err, context.Canceled):
 			return nil // the user stopped it while it waited
 		case elected || !errors.Is(err, election.ErrSession):
-			return j.explainDenied("campaigning as "+me.String(), err)
+			return j.explainHBase(j.explainDenied("campaigning as "+me.String(), err))
 		}
 		j.logf("the session ended while waiting; starting again with a new one")
 	}
@@ -117,18 +118,18 @@ func (c *campaign) inSession(ctx context.Context, j *job, t *target, me payload.
 	if err != nil {
 		return false, err
 	}
+	parent, err := j.parentToJoin(waiting, session)
+	if err != nil {
+		return false, err
+	}
 	o := election.Options{
-		Client: session, Parent: j.cluster, Server: me, InfoPort: c.infoPort, Prefix: j.etcd.Prefix,
+		Client: session, Parent: parent, Server: me, InfoPort: c.infoPort, Prefix: j.etcd.Prefix,
 		Margin: stop, WaitForPredecessor: c.wait,
 	}
 	if t.own != nil {
 		o.Etcd = t.own.Backend.Client
 	} else if first {
 		j.logf("with --zk there is neither a queue nor a fence: candidates compete, as Java masters do; --etcd-endpoints has both")
-	}
-	if _, _, err := session.Get(waiting, string(znode.Path(j.cluster).Child("hbaseid"))); err == nil && first {
-		j.logf("warning: %s belongs to an HBase cluster, and this process competes with its masters; "+
-			"a job needs a parent znode of its own, such as --cluster /my-job", j.cluster)
 	}
 	candidate, err := election.New(o)
 	if err != nil {
@@ -200,6 +201,9 @@ func serveTerm(ctx context.Context, j *job, candidate *election.Election, term *
 		lost.Explanation += ", but the znode may remain until the session ends: " + remains.Error()
 	}
 	printed := j.printEvent(lost, "%s is no longer the active master: %s", e.Server, lost.Explanation)
+	if errors.Is(term.Reason(), election.ErrHBase) {
+		return term.Reason()
+	}
 	return exitOf(cmp.Or(err, printed), reason == resigned, code)
 }
 
@@ -214,6 +218,8 @@ func reasonOf(err error) string {
 		return "deposed"
 	case errors.Is(err, election.ErrDoubt):
 		return "in-doubt"
+	case errors.Is(err, election.ErrHBase):
+		return string(liveness.HBaseStarted)
 	}
 	return "session-ended"
 }

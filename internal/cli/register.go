@@ -30,8 +30,9 @@ func registerCommand(e environment) *cobra.Command {
 		Long: `Registers this process as a region server (znode rs/<server>) until you stop it. It prints a line
 when it is registered, and whenever that changes: suspect (the quorum is silent), connected, lost.
 
-Warning: do not register in an HBase that you depend on. The next Java master that becomes active
-counts this server, and tries to give it regions. They are closed, and cannot open there.
+Without --cluster, it uses /hbase, but stays out of an HBase of Java servers: it fails if one has
+run there, or starts later. To join HBase, whose masters then assign regions to this server, pass
+--cluster /hbase. New znodes get the ACL of their parent.
 
 With a COMMAND: hquorum runs it while the registration lasts, with HQUORUM_SERVER and
 HQUORUM_ZNODE in its environment. stdout is the command's; hquorum's own lines go to stderr. If
@@ -43,9 +44,9 @@ To stop hquorum, press Ctrl-C, send SIGTERM or close its terminal (unless it run
 
 Exit code: 0 you stopped it, or the command's own; 75 the registration was lost, run it again for
 a new start code; 1 an error.`,
-		Example: `  hquorum rs register --server $(hostname),16020
-  hquorum rs register --server $(hostname),16020 --version 2.6.4 -o json -- /opt/server 2>events.json
-  hquorum rs register --server $(hostname),16020 --etcd-endpoints e1:2379,e2:2379,e3:2379`,
+		Example: `  hquorum rs register --cluster /my-db --server $(hostname),16020
+  hquorum rs register --cluster /my-db --server $(hostname),16020 -o json -- /opt/server 2>log.json
+  hquorum rs register --cluster /my-db --server $(hostname),16020 --etcd-endpoints e1:2379,e2:2379`,
 		Args: childCommand,
 	}
 	flags := cmd.Flags()
@@ -57,6 +58,7 @@ a new start code; 1 an error.`,
 }
 
 func (r *registration) run(ctx context.Context, j *job, args []string) (err error) {
+	defer func() { err = j.explainHBase(err) }()
 	me, err := r.server.startedAt(j.env.now())
 	if err != nil {
 		return err
@@ -81,7 +83,11 @@ func (r *registration) run(ctx context.Context, j *job, args []string) (err erro
 	}
 	registering, cancel := context.WithTimeout(ctx, j.timeout)
 	defer cancel()
-	server, err := liveness.Register(registering, session, liveness.Options{Parent: j.cluster, Server: me, Info: info, Margin: stop})
+	var server *liveness.Registration
+	o := liveness.Options{Server: me, Info: info, Margin: stop}
+	if o.Parent, err = j.parentToJoin(registering, session); err == nil {
+		server, err = liveness.Register(registering, session, o)
+	}
 	switch {
 	case errors.Is(err, liveness.ErrRegistered):
 		return fmt.Errorf("%s is already registered, by another session", me)
@@ -161,5 +167,8 @@ func stayRegistered(ctx context.Context, j *job, r *liveness.Registration, stop 
 		last.Explanation += ", but the znode may remain until the session ends: " + remains.Error()
 	}
 	printed := j.printEvent(last, "%s is no longer registered: %s", r.Server(), last.Explanation)
+	if state.Reason == liveness.HBaseStarted {
+		return state.Err
+	}
 	return exitOf(cmp.Or(err, printed), state.Reason == liveness.Withdrawn, code)
 }

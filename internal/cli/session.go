@@ -3,6 +3,7 @@ package cli
 import (
 	"cmp"
 	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"os"
@@ -49,7 +50,8 @@ func (o *options) reach(ctx context.Context) (*target, error) {
 func (o *options) serveEtcd(ctx context.Context) (*target, error) {
 	o.etcd.Log = zerolog.Nop()
 	host, _ := os.Hostname() // only for display
-	id := fmt.Sprintf("%s-%d", cmp.Or(host, "hquorum"), os.Getpid())
+	// Containers can share a host name and a process id, but servers must not take each other's sessions for their own.
+	id := fmt.Sprintf("%s-%d-%.6s", cmp.Or(host, "hquorum"), os.Getpid(), rand.Text())
 	own, err := instance.Open(ctx, instance.Options{
 		Backend: backend.Options{External: o.etcd}, Prefix: o.etcd.Prefix, ID: id,
 		Configure: func(*instance.Instance) (shim.Config, error) {

@@ -22,6 +22,7 @@ import (
 	"github.com/hquorum/hquorum/internal/base/signals"
 	"github.com/hquorum/hquorum/internal/testkit/etcdtest"
 	"github.com/hquorum/hquorum/internal/zk/client"
+	"github.com/hquorum/hquorum/quorum"
 )
 
 func TestServerFlag(t *testing.T) {
@@ -203,7 +204,7 @@ func TestDirectlyOnEtcd(t *testing.T) {
 	if first.Event != "elected" || first.Server.Host != "a.example" || !first.Queued || first.Epoch == 0 {
 		t.Errorf("%+v", first)
 	}
-	b := start(t, append([]string{"elect", "campaign", "--server", "b.example,16000,1"}, where...)...)
+	b := start(t, append([]string{"elect", "campaign", "--server", "127.0.0.1,2,1"}, where...)...)
 	r := start(t, append([]string{"rs", "register", "--server", "r.example,16020,1"}, where...)...)
 	if got := decode(r.next()); got.Event != "registered" {
 		t.Errorf("%+v", got)
@@ -217,15 +218,22 @@ func TestDirectlyOnEtcd(t *testing.T) {
 		t.Errorf("%+v, %v", got, a.ended())
 	}
 	second := decode(b.next())
-	if second.Server.Host != "b.example" || second.Epoch <= first.Epoch {
+	if second.Server.Host != "127.0.0.1" || second.Epoch <= first.Epoch {
 		t.Errorf("%+v after %+v", second, first)
 	}
-	// What holds no office is not cleared; what holds it is.
-	if _, _, err := run(t, nil, "elect", "resign", "--server", "a.example,16000,1", "--etcd-endpoints", e.Endpoint()); err == nil {
-		t.Error("b's office was cleared for a")
+	// Neither a wrong name nor the right one deposes a living master, but deleting its znode does.
+	for _, name := range []string{"a.example,16000,1", "127.0.0.1,2,1"} {
+		_, _, err := run(t, nil, "elect", "resign", "--server", name, "--etcd-endpoints", e.Endpoint())
+		if err == nil || !strings.Contains(err.Error(), "nothing was deleted") {
+			t.Errorf("elect resign --server %s = %v; want a refusal", name, err)
+		}
 	}
-	if out, _, err := run(t, nil, "elect", "resign", "--server", "b.example,16000,1", "--etcd-endpoints", e.Endpoint()); err != nil || !strings.Contains(out, "is deleted") {
-		t.Errorf("%q, %v", out, err)
+	o := &options{timeout: time.Minute, session: time.Minute}
+	o.etcd.Endpoints, o.etcd.Prefix = []string{e.Endpoint()}, "/hquorum/"
+	if err := o.inSession(t.Context(), func(ctx context.Context, c *quorum.Session) error {
+		return c.Delete(ctx, "/hbase/master", -1)
+	}); err != nil {
+		t.Fatal(err)
 	}
 	var verdict ExitCode
 	if got := decode(b.next()); got.Event != "lost" || !errors.As(b.ended(), &verdict) || verdict != TempFail {

@@ -40,6 +40,7 @@ type Master struct {
 
 	stop    context.CancelFunc
 	running sync.WaitGroup
+	failed  chan error
 }
 
 // New makes a master, which stands for office from now on, again and again.
@@ -50,6 +51,7 @@ func New(o Options) *Master {
 	o.Log = o.Log.With().Stringer("master", o.Server).Logger()
 	m := &Master{
 		o:      o,
+		failed: make(chan error, 1),
 		rpc:    hbaserpc.NewClient(hbaserpc.Options{User: "zetta", CallTimeout: 10 * time.Second, Log: o.Log}),
 		server: hbaserpc.NewServer(hbaserpc.ServerOptions{Log: o.Log}),
 	}
@@ -59,6 +61,10 @@ func New(o Options) *Master {
 	m.running.Go(func() {
 		for ctx.Err() == nil {
 			err := m.stand(ctx)
+			if errors.Is(err, election.ErrHBase) {
+				m.failed <- err
+				return
+			}
 			if ctx.Err() == nil {
 				o.Log.Warn().Err(err).Msg("the session is over: standing again with another")
 				wait(ctx, pause)
@@ -67,6 +73,9 @@ func New(o Options) *Master {
 	})
 	return m
 }
+
+// Failed says why the master has stopped campaigning: HBase uses the default parent.
+func (m *Master) Failed() <-chan error { return m.failed }
 
 // RPC is where further services may be registered before Serve.
 func (m *Master) RPC() *hbaserpc.Server { return m.server }

@@ -69,7 +69,7 @@ func (r *reign) unmirror(ctx context.Context, name payload.TableName) error {
 }
 
 func (r *reign) createZnode(ctx context.Context, name string, data []byte) error {
-	_, err := r.session.Create(ctx, r.path(name), data, 0, zk.WorldACL(zk.PermAll))
+	_, err := r.session.Create(ctx, r.path(name), data, 0, nil) // as protected as its parent
 	if errors.Is(err, zk.ErrNodeExists) {
 		err = nil
 	}

@@ -60,6 +60,10 @@ func (c *Conn) readNode(v *replica.View, h proto.RequestHeader, cur *jute.Cursor
 		return
 	}
 	n, code := c.readable(v, p, znode.Read)
+	if code == proto.NoNode && h.Type == proto.OpGetData && strings.HasPrefix(string(p), proto.OwnerPrefix+"/") {
+		c.tellOwner(v, h, p[len(proto.OwnerPrefix):])
+		return
+	}
 	children := h.Type == proto.OpGetChildren || h.Type == proto.OpGetChildren2
 	if n != nil || h.Type == proto.OpExists && code == proto.NoNode {
 		switch {

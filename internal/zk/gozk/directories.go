@@ -3,6 +3,7 @@ package gozk
 import (
 	"context"
 	"errors"
+	"strings"
 
 	"github.com/go-zookeeper/zk"
 )
@@ -15,14 +16,15 @@ type Creator interface {
 // MakeDirectories creates a znode and its ancestors unless they exist, as every HBase server does when it
 // starts (ZKWatcher.createBaseZNodes).
 func MakeDirectories(ctx context.Context, c Creator, path string, acl []zk.ACL) error {
-	for i := 1; i <= len(path); i++ {
-		if i < len(path) && path[i] != '/' {
-			continue
-		}
-		_, err := c.Create(ctx, path[:i], []byte{}, 0, acl)
-		if err != nil && !errors.Is(err, zk.ErrNodeExists) {
-			return err
+	_, err := c.Create(ctx, path, []byte{}, 0, acl)
+	// From the bottom up, because creating a znode that exists needs a permission on its parent, too.
+	if slash := strings.LastIndexByte(path, '/'); slash > 0 && errors.Is(err, zk.ErrNoNode) {
+		if err = MakeDirectories(ctx, c, path[:slash], acl); err == nil {
+			_, err = c.Create(ctx, path, []byte{}, 0, acl)
 		}
 	}
-	return nil
+	if errors.Is(err, zk.ErrNodeExists) {
+		return nil
+	}
+	return err
 }

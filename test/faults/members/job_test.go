@@ -1,6 +1,7 @@
 package members
 
 import (
+	"errors"
 	"io"
 	"net/http"
 	"strings"
@@ -55,7 +56,13 @@ func TestJobBesideHBase(t *testing.T) {
 		}
 	}
 
-	intruder, elected := candidate(""), make(chan error, 1)
+	careless := candidate("")
+	defer careless.Close()
+	if _, err := careless.Campaign(t.Context()); !errors.Is(err, election.ErrHBase) {
+		t.Fatalf("Campaign() without a parent = %v; want %v", err, election.ErrHBase)
+	}
+
+	intruder, elected := candidate("/hbase"), make(chan error, 1)
 	defer intruder.Close()
 	go func() {
 		_, err := intruder.Campaign(t.Context())
