@@ -61,7 +61,8 @@ func TestZnodesInheritProtection(t *testing.T) {
 	}
 	server := name(2).String()
 	for _, below := range []string{
-		"master", "backup-masters", "rs", "rs/" + server, "draining", "draining/" + server, "meta-region-server", "hbaseid",
+		"master", "backup-masters", "rs", "rs/" + server, "draining", "draining/" + server,
+		"meta-region-server", "hbaseid",
 	} {
 		_, _, err := stranger.Get(ctx, parent+"/"+below)
 		is(t, err, nil)

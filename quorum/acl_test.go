@@ -14,7 +14,7 @@ import (
 )
 
 func TestCreateInheritsTheACL(t *testing.T) {
-	const allButAdmin = zk.PermAll &^ zk.PermAdmin
+	const noAdmin = zk.PermAll &^ zk.PermAdmin
 	ann := func(perms int32) []zk.ACL { return zk.DigestACL(perms, "ann", "secret") }
 	bob, readers := zk.DigestACL(zk.PermAll, "bob", "other"), zk.WorldACL(zk.PermRead)
 	for name, c := range map[string]struct {
@@ -23,7 +23,7 @@ func TestCreateInheritsTheACL(t *testing.T) {
 	}{
 		"open":            {parent: zk.WorldACL(zk.PermAll), want: zk.WorldACL(zk.PermAll)},
 		"with ADMIN":      {parent: slices.Concat(ann(zk.PermAll), bob), want: slices.Concat(ann(zk.PermAll), bob)},
-		"masked":          {parent: slices.Concat(ann(allButAdmin), bob, readers), want: append(ann(allButAdmin), readers...)},
+		"masked":          {parent: slices.Concat(ann(noAdmin), bob, readers), want: append(ann(noAdmin), readers...)},
 		"unreadable":      {parent: ann(zk.PermCreate), want: ann(zk.PermAll)},
 		"without a login": {parent: zk.WorldACL(zk.PermCreate), anonymous: true},
 		"another user's":  {parent: slices.Concat(bob, readers)},

@@ -61,7 +61,7 @@ func command() *cobra.Command {
 	f.StringVar(&o.data, "data", "zetta-data", "directory of the regions, shared by all processes, as HDFS is by HBase's")
 	f.StringVar(&o.host, "host", "localhost", "this machine, as clients know it")
 	f.StringVar(&o.prefix, "prefix", "/hquorum/", "hquorum's prefix in etcd")
-	f.StringVar(&o.parent, "parent", "", "the cluster's zookeeper.znode.parent (default: /hbase, unless HBase uses that)")
+	f.StringVar(&o.parent, "parent", "", "zookeeper.znode.parent (default: /hbase, unless HBase uses that)")
 	f.DurationVar(&o.timeout, "timeout", 5*time.Second, "session timeout: how long after a crash others take over")
 	f.BoolVar(&o.verbose, "verbose", false, "log each connection too")
 

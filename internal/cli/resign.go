@@ -45,7 +45,8 @@ an error.`,
 		case me.Host == "":
 			return errors.New("--server host,port,startcode is missing: the name of the dead process")
 		case me.StartCode == payload.NoStartCode:
-			return fmt.Errorf("--server %s,%d lacks the start code, which tells the dead process from a newer one: hquorum elect status shows it", me.Host, me.Port)
+			return fmt.Errorf("--server %s,%d lacks the start code, which tells the dead process from a newer one: "+
+				"hquorum elect status shows it", me.Host, me.Port)
 		}
 		return clearMaster(ctx, j, me.ServerName)
 	})
@@ -136,7 +137,7 @@ func absentMaster(ctx context.Context, c *quorum.Session, path string, me payloa
 	case !told && salt.IsCandidate(data): // a job need not listen at its port
 		return nil, mayLive(me, "this quorum does not say whether it is connected")
 	case !told && !portIsFreeHere(ctx, me):
-		return nil, mayLive(me, "its port is in use or on another machine, and this quorum does not say who is connected")
+		return nil, mayLive(me, "its port is in use or on another machine, and this quorum does not say more")
 	}
 	return stat, nil
 }
