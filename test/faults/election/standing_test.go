@@ -39,7 +39,9 @@ func (c *candidate) stand() {
 	var err error
 	c.session, err = quorum.Connect(s.ctx, quorum.Options{Servers: []string{s.quorum.Addr()}, Timeout: interopTimeout})
 	s.must(err)
-	c.election, err = election.New(election.Options{Client: c.session, Server: c.name, Etcd: s.client})
+	c.election, err = election.New(election.Options{
+		Client: c.session, Parent: "/hbase", Server: c.name, Etcd: s.client,
+	})
 	s.must(err)
 	s.note(func(h *judge.History, at time.Duration) {
 		c.life = &judge.Life{

@@ -40,7 +40,8 @@ func run(servers, etcd string, port uint16, timeout time.Duration) error {
 		return err
 	}
 	e, err := election.New(election.Options{
-		Client: session, Etcd: client, Server: payload.ServerName{Host: "holder", Port: port, StartCode: time.Now().UnixMilli()},
+		Client: session, Etcd: client, Parent: "/hbase",
+		Server: payload.ServerName{Host: "holder", Port: port, StartCode: time.Now().UnixMilli()},
 	})
 	if err != nil {
 		return err
