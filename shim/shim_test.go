@@ -171,7 +171,8 @@ func TestDeathOfAServer(t *testing.T) {
 	})
 }
 
-// Zxids rise through restarts, above a floor, and with Restored by a day at least.
+// Zxids rise through restarts, above a floor, and with Restored by a day at least. While they are ahead of the clock, a
+// start skips up to a minute of them.
 func TestZxidsNeverGoBack(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		server := mem.NewServer(mem.Options{})
@@ -185,9 +186,9 @@ func TestZxidsNeverGoBack(t *testing.T) {
 		}{
 			{"plain restart", Config{}, 10 * aSecond},
 			{"a floor that is known", Config{ZxidFloor: last}, 10 * aSecond},
-			{"a floor beyond", Config{ZxidFloor: last + 1<<40}, 1<<40 + 10*aSecond},
-			{"said to be restored", Config{Restored: true}, aDay + 10*aSecond},
-			{"plain restart after that", Config{}, 10},
+			{"a floor beyond", Config{ZxidFloor: last + 1<<40}, 1<<40 + 70*aSecond},
+			{"said to be restored", Config{Restored: true}, aDay + 70*aSecond},
+			{"plain restart after that", Config{}, 61 * aSecond},
 		} {
 			s := open(t, test.cfg, server.Open("/x/", nil))
 			made := mustCreate(client(t, s), "/n", znode.ModePersistentSequential).Czxid
@@ -207,16 +208,8 @@ func TestZxidsNeverGoBack(t *testing.T) {
 // aSecond is by how many zxids a new writer is ahead of one that began a second before.
 const aSecond znode.Zxid = 1 << 20
 
-// seenBy lets a client in that has seen a zxid.
-func seenBy(t *testing.T, s *Server, seen znode.Zxid) (session znode.SessionID, ok bool) {
-	t.Helper()
-	answer, ok := dial(t, s).Handshake(proto.ConnectRequest{Timeout: 10000, SessionID: 7, Password: make([]byte, 16), LastZxidSeen: seen})
-	return answer.SessionID, ok
-}
-
-// A client that has seen what a backup lacks is let in, and so is one of a ZooKeeper that an empty
-// store took the place of; both are told that their sessions have ended. One that has seen zxids
-// of a time to come is told so too, but keeps that zxid for a new session with Restored only.
+// A client whose session a backup lacks is told that it has expired, whatever zxid it has seen. An empty store turns it
+// away instead. A new session with a zxid of the future is let in only with Restored.
 func TestRestoredBackup(t *testing.T) {
 	for name, test := range map[string]struct {
 		restored, old, ok bool
@@ -233,19 +226,19 @@ func TestRestoredBackup(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				began := znode.Zxid(time.Now().Unix()) * aSecond
 				restored := mem.NewServer(mem.Options{ClusterID: 7})
+				lost, want := proto.ConnectRequest{Timeout: 10000, SessionID: 7, LastZxidSeen: began + test.later}, turnedAway
 				if test.old {
 					old := mem.NewServer(mem.Options{})
 					s := open(t, Config{}, old.Open("/x/", nil))
 					mustCreate(client(t, s), "/a", 0)
-					s.Close()
 					copyTo(t, old, restored)
+					lost, want = comeback(client(t, s), lost.LastZxidSeen), expired
+					s.Close()
 				}
 				time.Sleep(time.Hour)
 				s := open(t, Config{Restored: test.restored}, restored.Open("/x/", nil))
 				defer s.Close()
-				if id, ok := seenBy(t, s, began+test.later); !ok || id != 0 {
-					t.Errorf("answered: %v, with session %d; want it to be expired", ok, id)
-				}
+				expectOutcome(t, "from before", s, lost, want)
 				fresh := proto.ConnectRequest{Timeout: 10000, LastZxidSeen: began + test.later}
 				if _, ok := dial(t, s).Handshake(fresh); ok != test.ok {
 					t.Errorf("a new session is let in: %v; want %v", ok, test.ok)

@@ -115,10 +115,24 @@ func (c *Committer) setView(b *batch, v *replica.View) {
 	first := b.head.Zxid + 1
 	b.beginsTerm = b.head.Writer.ID != c.id || endsTerm
 	if b.term = b.head.Term; b.beginsTerm {
-		first = replica.NextZxid(max(b.head.Zxid, c.o.Floor), time.Now())
+		first = c.firstOfTerm(max(b.head.Zxid, c.o.Floor))
 		b.term = first
 	}
 	c.initPlan(b, view, first)
+}
+
+// firstOfTerm returns the zxid with which a term begins after last.
+//
+// If the store was restored, the term must not reuse the zxids of the lost writes, or no server could recognise the
+// clients that have seen them. Usually the clock sees to that. While zxids are ahead of it, a server's first term skips
+// a random number of them instead: at most as many as the clock adds in a minute.
+func (c *Committer) firstOfTerm(last znode.Zxid) znode.Zxid {
+	const second = 1 << replica.ZxidTimeShift
+	now := time.Now()
+	if c.number == 0 && last >= replica.NextZxid(0, now)+second {
+		last += znode.Zxid(second + c.random.Int64N(59*second))
+	}
+	return replica.NextZxid(last, now)
 }
 
 // reservedOps is the number of ops in a transaction that are not available for tree.Batch.Offices.
@@ -179,6 +193,9 @@ func (c *Committer) buildTxn(b *batch) {
 		return
 	}
 	b.txn.Ops = replica.Ops(&b.record, b.tree.Offices())
+	if gap := (record.Gap{After: b.head.Zxid, Before: b.record.First()}); gap.Before > gap.After+1 {
+		b.txn.Ops = append(b.txn.Ops, c.o.Replica.Provenance().With(gap).Put())
+	}
 	for _, id := range c.o.Replica.Turns("") {
 		if id == c.id || slices.Contains(c.servedTurns, id) {
 			b.txn.Ops = append(b.txn.Ops, store.Op{Key: store.Key(record.TurnKey(id)), Delete: true})

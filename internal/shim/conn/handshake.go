@@ -21,6 +21,10 @@ var (
 	errZxidAhead = refuse("the client has seen a later zxid",
 		"this server may lag behind the others; if the quorum was restored, or replaced another one, "+
 			"restart the client, or start hquorum once with --restored")
+	// errForeign: the session may still live in its own quorum, so the client must not hear that it has expired.
+	errForeign = refuse("the client's session belongs to another quorum",
+		"this quorum has started empty: check --data-dir, or --etcd-endpoints and --prefix; "+
+			"if it is meant to be new, restart the client")
 )
 
 // handshake answers the connection's first frame, which asks for a session, or
@@ -65,6 +69,9 @@ func (c *Conn) handshake() error {
 	}
 	switch {
 	case errors.Is(err, session.ErrExpired):
+		if c.o.Replica.Provenance().Foreign(r.Password, r.LastZxidSeen, c.o.Replica.Zxid()) {
+			return fmt.Errorf("%w: %s", errForeign, r.SessionID.Hex())
+		}
 		if r.SessionID != 0 {
 			c.hub.traffic.refuse(r.SessionID, c.address, c.burst.start)
 			if c.o.Returned != nil {
@@ -171,6 +178,8 @@ func (c *Conn) openSession(r proto.ConnectRequest) error {
 	var s session.Session
 	var err error
 	switch {
+	case r.SessionID != 0 && c.o.Replica.Provenance().Skipped(r.LastZxidSeen):
+		return c.o.Sessions.RefuseOutdated(ctx, r.SessionID, r.Password)
 	case r.SessionID != 0:
 		waiting, cancel := c.untilHangUp()
 		defer cancel()

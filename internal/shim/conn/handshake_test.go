@@ -68,10 +68,11 @@ func TestOnlyACurrentServerSaysExpired(t *testing.T) {
 			if err != nil {
 				r.Fatal(err)
 			}
+			password := r.client().Session.Password
 			synctest.Wait()
 			st.before.Store(new(func() error { return test.meanwhile(r) }))
 			s, answered := conntest.New(r, nc).Handshake(proto.ConnectRequest{
-				Timeout: 30000, SessionID: 7, LastZxidSeen: server.Zxid() + replica.ZxidsPerDay,
+				Timeout: 30000, SessionID: 7, Password: password, LastZxidSeen: server.Zxid() + replica.ZxidsPerDay,
 			})
 			if answered != test.expired || s.SessionID != 0 {
 				r.Errorf("%s: got %+v, answered: %v; want an expiry: %v", name, s, answered, test.expired)

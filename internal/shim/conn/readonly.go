@@ -15,7 +15,7 @@ import (
 // than the replica, or that names a session which only the store can know about,
 // gets no answer and tries another server.
 func (c *Conn) enterReadOnly(r proto.ConnectRequest) error {
-	if r.LastZxidSeen > c.o.Replica.Zxid() {
+	if r.LastZxidSeen > c.o.Replica.Zxid() || c.o.Replica.Provenance().Skipped(r.LastZxidSeen) {
 		return c.zxidAhead(r.LastZxidSeen)
 	}
 	s, err := c.o.Sessions.OpenReadOnly(r.SessionID, r.Password, time.Duration(r.Timeout)*time.Millisecond)

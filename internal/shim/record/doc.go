@@ -17,6 +17,7 @@
 //	l/<zxid>         Record, by its last transaction
 //	p/<zxid>         Page, by the Record with which it was written
 //	o<path>/<czxid>  Node of an active master or a region server, as it was created
+//	m/provenance     Provenance
 //	m/relay          Secret
 //	m/source         CopySource, while the tree is a copy of a ZooKeeper's
 //	m/copier         exists while a process copies a ZooKeeper into the store

@@ -20,6 +20,8 @@ const (
 	CopierKey = "m/copier"
 	// ReturnKey exists as long as the tree can be moved back to a ZooKeeper.
 	ReturnKey = "m/back"
+	// ProvenanceKey is written with the first record of an empty tree, and with each record that skips zxids.
+	ProvenanceKey = "m/provenance"
 	// Keys of build 70f9f03. The current format does not use them.
 	ClockKey   = "m/clock"
 	WriterKey  = "m/writer"
@@ -65,6 +67,7 @@ const (
 	KindTurn
 	KindOffice
 	KindSum
+	KindProvenance
 )
 
 // LogKey returns the key of the Record whose last transaction has that zxid.
@@ -126,6 +129,7 @@ func parseHex(digits string) (v uint64, ok bool) {
 var singletonKinds = map[string]Kind{
 	MetaKey: KindMeta, HeadKey: KindHead, RelayKey: KindRelay, SourceKey: KindSource, ReturnKey: KindReturn,
 	ClockKey: KindClock, WriterKey: KindWriter, JournalKey: KindJournal, SumKey: KindSum,
+	ProvenanceKey: KindProvenance,
 }
 
 // ParseKey returns the kind of key. It sets p for KindNode and KindCounter, id for KindSession, and both for

@@ -78,6 +78,8 @@ func (r *Replica) applyMetadata(e *store.Event) {
 		}
 	case record.KindRelay:
 		r.setSecret(e)
+	case record.KindProvenance:
+		r.setProvenance(e)
 	case record.KindSource:
 		r.setSource(e)
 	case record.KindReturn:

@@ -18,19 +18,22 @@ type Image struct {
 	view  *View
 	last  znode.Zxid // the last zxid that the tree has used
 	items int        // the number of items that Pages has yielded
+	empty bool       // it comes from NewTree
 	// Copy means that the tree will continue as a copy of a ZooKeeper ensemble's. Pages then omits View.Offices.
 	Copy bool
 }
 
 // NewTree returns the initial tree of a new quorum.
 func NewTree() *Image {
-	return ImageOf(func(yield func(znode.Path, tree.Node) bool) {
+	image := ImageOf(func(yield func(znode.Path, tree.Node) bool) {
 		for _, z := range record.BuiltIn() {
 			if !yield(z.Path, tree.Node{Node: z.Node}) {
 				return
 			}
 		}
 	}, map[znode.SessionID]*record.Session{}, 0)
+	image.empty = true
+	return image
 }
 
 // ImageOf returns a tree with the given znodes and sessions. last is the zxid that precedes the first record, which
@@ -94,7 +97,13 @@ func (i *Image) FirstAt(now time.Time, zxid znode.Zxid) []store.Op {
 		Head:   record.Head{Zxid: zxid, Term: zxid, Writer: record.Writer{ID: rand.Text()}},
 		Before: i.last, Txns: []record.Txn{{Time: now.UnixMilli()}},
 	}
-	return append(Ops(&r, nil), store.Op{Key: record.MetaKey, Value: record.FormatMeta()})
+	ops := append(Ops(&r, nil), store.Op{Key: record.MetaKey, Value: record.FormatMeta()})
+	if i.empty {
+		p := record.Provenance{Founded: zxid}
+		_, _ = rand.Read(p.Tag[:]) // never fails
+		ops = append(ops, p.Put())
+	}
+	return ops
 }
 
 // Offices returns a put of record.OfficeKey for each ephemeral znode of an active master or a region server

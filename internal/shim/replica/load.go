@@ -133,7 +133,8 @@ func (l *loader) each(kv store.KV) error {
 		l.log = append(l.log, kv)
 	case record.KindPage:
 		l.pageKVs = append(l.pageKVs, kv)
-	case record.KindServer, record.KindRelay, record.KindTurn, record.KindSource, record.KindReturn:
+	case record.KindServer, record.KindRelay, record.KindTurn, record.KindSource, record.KindReturn,
+		record.KindProvenance:
 		l.metadata = append(l.metadata, store.Event{Key: kv.Key, Value: kv.Value})
 	default:
 		l.format1Keys = l.format1Keys || record.IsFormat1(string(kv.Key))
@@ -339,7 +340,7 @@ func (r *Replica) loadMetadata(l *Loaded) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.MarkSeen(l.rev)
-	r.servers, r.secret = map[string]string{}, nil
+	r.servers, r.secret, r.provenance = map[string]string{}, nil, record.Provenance{}
 	r.turns.Store(nil)
 	has := func(key store.Key) bool {
 		return slices.ContainsFunc(l.metadata, func(e store.Event) bool { return e.Key == key })

@@ -55,6 +55,7 @@ type Replica struct {
 	turns       atomic.Pointer[[]string]
 	source      atomic.Pointer[record.CopySource]
 	former      atomic.Pointer[string]
+	provenance  record.Provenance
 
 	// These mirror the view's position for lock-free reads. They are written under mu.
 	rev  atomic.Int64

@@ -35,6 +35,20 @@ func (r *Replica) Secret() *record.Secret {
 	return r.secret
 }
 
+func (r *Replica) setProvenance(e *store.Event) {
+	var err error
+	if r.provenance, err = record.DecodeProvenance(e.Value); err != nil && !e.Delete {
+		r.log.Error().Err(err).Str("key", string(e.Key)).Msg("the tree's provenance cannot be read, and is ignored")
+	}
+}
+
+// Provenance returns what cannot have come from this tree.
+func (r *Replica) Provenance() record.Provenance {
+	r.mu.RLock()
+	defer r.mu.RUnlock()
+	return r.provenance
+}
+
 // setSource records that the tree has become a copy, or is no longer one.
 func (r *Replica) setSource(e *store.Event) {
 	if e.Delete {

@@ -1,12 +1,24 @@
 package session
 
 import (
+	"cmp"
 	"context"
 
 	"github.com/hquorum/hquorum/internal/shim/commit"
 	"github.com/hquorum/hquorum/internal/shim/tree"
 	"github.com/hquorum/hquorum/shim/znode"
 )
+
+// RefuseOutdated takes the place of Resume for a client that has seen writes that the tree lacks. It ends the session,
+// and returns ErrExpired. With any other error the session may live on.
+func (m *Manager) RefuseOutdated(ctx context.Context, id znode.SessionID, password []byte) error {
+	if _, err := m.authenticate(ctx, id, password); err != nil {
+		return err
+	}
+	m.o.Log.Warn().Str("session", id.Hex()).
+		Msg("a session ends, because its client has seen writes that the quorum has lost, as after a restore")
+	return cmp.Or(m.EndOutdated(ctx, id), ErrExpired)
+}
 
 // EndOutdated ends a session of any server, even if its client resumes it meanwhile. It returns nil once the replica
 // no longer has the session.

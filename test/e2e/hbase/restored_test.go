@@ -31,6 +31,38 @@ func TestRestored(t *testing.T) {
 	}
 }
 
+// TestStartedEmpty starts the server from the wrong directory, twice, and then from the right one. HBase goes on.
+func TestStartedEmpty(t *testing.T) {
+	suite.In(t, suite.HBase)
+	s := start(t, peer.KindHquorum, peer.HBaseOptions{Version: peer.HBase26, Masters: 1, RegionServers: 1})
+	quorum, ok := s.quorum.(*peer.Hquorum)
+	if !ok {
+		t.Fatalf("the quorum is a %T", s.quorum)
+	}
+	for _, step := range []step{createTable, putGetScan, stop(quorum), startingEmpty(quorum), allGoOn} {
+		s.run(step)
+	}
+}
+
+func startingEmpty(quorum *peer.Hquorum) step {
+	return step{"the quorum starts empty", func(*scenario) error {
+		dir := quorum.DataDir()
+		if err := os.Rename(dir, dir+".right"); err != nil {
+			return err
+		}
+		for range 2 {
+			if err := quorum.Restart(); err != nil {
+				return err
+			}
+			time.Sleep(3 * time.Second) // ZooKeeper's client tries again within 2 s
+		}
+		if !quorum.Said("belongs to another quorum") {
+			return errors.New("the log does not say why HBase's servers are turned away")
+		}
+		return errors.Join(quorum.Kill(), os.RemoveAll(dir), os.Rename(dir+".right", dir), quorum.Restart())
+	}}
+}
+
 func stop(quorum *peer.Hquorum) step {
 	return step{"the quorum stops", func(*scenario) error { return quorum.Terminate(20 * time.Second) }}
 }
