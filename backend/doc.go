@@ -19,8 +19,8 @@
 // Verify finds damaged data. A damaged member stops, and a leader with a slow disk hands over to a
 // member whose disk is much faster.
 //
-// An external etcd is only ever used through its client port; nothing global is
-// changed there: no compaction, no auth, no members.
+// An external etcd is only ever used through its client port. Its auth and members stay as they
+// are. Its history is compacted only once half of its quota is used.
 //
 // It asks: Close after the stores made from Conn are closed. Whoever embeds an
 // etcd watches Done: the server can stop by itself, for example on a full disk.

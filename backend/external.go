@@ -33,9 +33,12 @@ type ExternalConfig struct {
 	MaxBuffer int
 	// DialTimeout bounds the first contact; 0 means 5 s.
 	DialTimeout time.Duration
+	// NoCompaction leaves etcd's history alone, as a program that only inspects etcd should. Otherwise the older part
+	// is compacted once half of etcd's quota is used.
+	NoCompaction bool
 	// Dir, if set, is a directory where Backend.Handle takes requests; it is made.
 	Dir string
-	// Log receives what the client says at error level and above.
+	// Log receives compactions, changes of the endpoints in use, and the errors of etcd's client.
 	Log zerolog.Logger
 }
 
@@ -44,6 +47,7 @@ func (c ExternalConfig) remote() remote.Config {
 	return remote.Config{
 		Endpoints: c.Endpoints, TLS: remote.TLS(c.TLS), User: c.User, Password: c.Password,
 		PasswordFile: c.PasswordFile, Prefix: c.Prefix, MaxBuffer: c.MaxBuffer, DialTimeout: c.DialTimeout, Log: c.Log,
+		NoCompaction: c.NoCompaction,
 	}
 }
 

@@ -153,7 +153,7 @@ var memberRules = slices.Concat([]Rule{
 		ID: "Q15", Name: "storage-fails", Severity: Critical, outage: canCause,
 		When: "etcd is full, has another alarm, or refuses hquorum's certificate or login; or the stored data is " +
 			"damaged; or one server has seen writes that the others' etcd lacks.",
-		Explanation: "Clients cannot write, or a lock may have two holders, or only the servers still have the tree.",
+		Explanation: "Clients cannot write, or writes may be lost, or only the servers still have the tree.",
 		Advice: "Do what the message says. If data is damaged, restart no server before you have run " +
 			"`hquorum snapshot save --data-dir` on one that is running.",
 		look: ofQuorum(storageFailing),
@@ -175,12 +175,11 @@ var memberRules = slices.Concat([]Rule{
 	},
 	{
 		ID: "Q18", Name: "etcd-not-compacted", Severity: Warning, outage: cannotCause,
-		When: figures("An external etcd has kept all revisions for %v, and at least %v; or it has never been "+
-			"compacted, and uses a quarter of its quota.", maxRetention, minKeptRevisions),
-		Explanation: "etcd keeps every write until somebody compacts it, and hquorum never compacts an etcd that " +
-			"others may use. Ten writes a second fill the default quota in about four days.",
-		Advice: "Run `etcdctl compact` at the current revision, and restart etcd's members one at a time with " +
-			"auto-compaction-retention set to 1h" + etcdSetting,
+		When: "An external etcd has used half of its quota, and does not let hquorum compact it.",
+		Explanation: "etcd keeps every write until somebody compacts it. With authentication, recent releases allow " +
+			"that only to root. Ten writes a second fill the other half of the default quota in about two days.",
+		Advice: "As root of etcd, run `etcdctl compact` at the current revision. Then restart etcd's members one at a " +
+			"time with auto-compaction-retention set to 1h" + etcdSetting,
 		look: ofQuorum(notCompacted),
 	},
 	{

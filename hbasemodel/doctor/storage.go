@@ -10,17 +10,9 @@ import (
 	"github.com/dustin/go-humanize"
 
 	"github.com/hquorum/hquorum/hbasemodel"
-	"github.com/hquorum/hquorum/internal/base/duration"
-	"github.com/hquorum/hquorum/internal/base/english"
 )
 
-const (
-	// Nobody seems to compact an etcd that has kept minKeptRevisions for maxRetention.
-	maxRetention     = 6 * time.Hour
-	minKeptRevisions = 10_000
-)
-
-// These are the cures for an external etcd, which hquorum never applies itself.
+// These are the cures for an external etcd, which only its administrator can apply.
 const (
 	freeEtcd = "Run `etcdctl compact` at the current revision, and `etcdctl defrag` on one member at a time. Before " +
 		"the leader's turn, run `etcdctl move-leader`. If that frees too little, raise quota-backend-bytes" +
@@ -126,19 +118,12 @@ func fullness(d hbasemodel.Database) string {
 	return humanize.IBytes(uint64(d.Size)) + " of its quota of " + humanize.IBytes(uint64(d.Quota))
 }
 
-func notCompacted(m *hbasemodel.Membership, now time.Time) []finding {
+func notCompacted(m *hbasemodel.Membership, _ time.Time) []finding {
 	for _, e := range m.Etcd {
-		d := e.Database
-		f := finding{subject: "etcd", detail: " It keeps at least " + english.Number(int(d.Revisions)) + " revisions."}
-		switch kept := now.Sub(cmp.Or(d.KeptSince, now)); {
-		case d.NeverCompacted && d.Quota > 0 && d.InUse >= d.Quota/4:
-			f.summary = "Nobody has ever compacted etcd, whose database has " + fullness(d)
-		case kept >= maxRetention && d.Revisions >= minKeptRevisions:
-			f.summary = "Nobody has compacted what etcd has written in the last " + duration.Text(kept)
-		default:
-			continue
+		if d := e.Database; d.CompactionProblem != "" {
+			return []finding{{subject: "etcd", detail: " It answers: " + d.CompactionProblem + ".",
+				summary: "hquorum may not compact etcd, whose database has " + fullness(d)}}
 		}
-		return []finding{f}
 	}
 	return nil
 }

@@ -48,7 +48,7 @@ func (o *options) reach(ctx context.Context) (*target, error) {
 
 // serveEtcd makes this process a server of the quorum at --etcd-endpoints. The server has no listener.
 func (o *options) serveEtcd(ctx context.Context) (*target, error) {
-	o.etcd.Log = zerolog.Nop()
+	o.etcd.Log, o.etcd.NoCompaction = zerolog.Nop(), true
 	host, _ := os.Hostname() // only for display
 	// Containers can share a host name and a process id, but servers must not take each other's sessions for their own.
 	id := fmt.Sprintf("%s-%d-%.6s", cmp.Or(host, "hquorum"), os.Getpid(), rand.Text())

@@ -103,7 +103,7 @@ func (p *storageOptions) holds() bool {
 // with opens the store, calls do, and closes the store.
 func (p *storageOptions) with(ctx context.Context, do func(*etcd.Store) error) (err error) {
 	place := p.options.Backend(zerolog.Nop())
-	place.Embedded.Replace = p.replaces
+	place.Embedded.Replace, place.External.NoCompaction = p.replaces, true
 	b, err := backend.Open(ctx, place)
 	if err != nil {
 		return err

@@ -80,7 +80,9 @@ func verifyFiles(ctx context.Context, o config.Options) (Verdict, error) {
 func isOurs(e os.DirEntry) bool { return e.Name() == "etcd" || e.Name() == "ZXID" }
 
 func verifyEtcd(ctx context.Context, o config.Options) (_ Verdict, err error) {
-	b, err := backend.Open(ctx, o.Backend(zerolog.Nop()))
+	place := o.Backend(zerolog.Nop())
+	place.External.NoCompaction = true
+	b, err := backend.Open(ctx, place)
 	if err != nil {
 		return Verdict{}, err
 	}

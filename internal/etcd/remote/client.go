@@ -33,6 +33,7 @@ type Config struct {
 	Prefix                       string
 	MaxBuffer                    int
 	DialTimeout                  time.Duration
+	NoCompaction                 bool
 	Log                          zerolog.Logger
 
 	dialer *dialer // set by reach
@@ -53,7 +54,7 @@ type Client struct {
 	config  Config
 	monitor *monitor
 	polled  []*grpc.ClientConn // one for each endpoint
-	// inventory is started by the first call of Describe, so that programs without a doctor spare etcd the requests.
+	// inventory is started only for compaction or by Describe, so that commands spare etcd the requests.
 	inventory sync.Once
 }
 
@@ -80,7 +81,8 @@ func Connect(ctx context.Context, c Config) (*Client, error) {
 func newClient(client *clientv3.Client, s survey, config Config) (*Client, error) {
 	m := &monitor{
 		prefix: config.Prefix, endpoints: s.states(), use: client.SetEndpoints, disconnect: config.dialer.disconnect,
-		log: config.Log, members: s.members, history: s.history, cluster: s.cluster,
+		log: config.Log, members: s.members, history: s.history, cluster: s.cluster, pd: s.pd,
+		compacts: !config.NoCompaction,
 	}
 	c := &Client{PD: s.pd, Version: s.oldest.String(), config: config, monitor: m, Conn: etcd.Conn{
 		Client: client, KV: pb.NewKVClient(client.ActiveConnection()),
@@ -97,13 +99,20 @@ func newClient(client *clientv3.Client, s survey, config Config) (*Client, error
 	}
 	m.start()
 	c.Conn = m.terms.Bound(c.Conn, m.toLeader)
+	if m.compacts {
+		c.startInventory()
+	}
 	return c, nil
+}
+
+func (c *Client) startInventory() {
+	c.inventory.Do(func() { c.monitor.keepInventory(c.Client.ActiveConnection(), c.config.TLS) })
 }
 
 // Describe returns etcd as the last polls found it. It fills in Etcd and EtcdUnlisted, and Survives for etcd alone.
 func (c *Client) Describe() hbasemodel.Membership {
-	c.inventory.Do(func() { c.monitor.keepInventory(c.Client.ActiveConnection(), c.config.TLS) })
-	return c.monitor.describe(c.PD)
+	c.startInventory()
+	return c.monitor.describe()
 }
 
 // Status returns the last status of an endpoint, which the caller must not change, and the alarms of the cluster. The

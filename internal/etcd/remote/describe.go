@@ -23,13 +23,13 @@ const (
 )
 
 // describe returns a Membership with only the fields that are about etcd.
-func (m *monitor) describe(pd bool) (all hbasemodel.Membership) {
+func (m *monitor) describe() (all hbasemodel.Membership) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	now, r := time.Now(), callRoll(m.endpoints, m.members)
 	up, down := 0, 0
 	for _, e := range m.endpoints {
-		d := m.figuresOf(e, pd)
+		d := m.figuresOf(e)
 		d.Endpoint, d.Problem = e.name, m.problemOf(e, now)
 		d.Up, d.Refuses, d.Removed = d.Problem == "", e.refusal != nil, slices.Contains(r.removed, e.name)
 		switch {
@@ -51,17 +51,18 @@ func (m *monitor) describe(pd bool) (all hbasemodel.Membership) {
 }
 
 // figuresOf returns what a member has last said about itself, unless it is silent.
-func (m *monitor) figuresOf(e *endpoint, pd bool) (d hbasemodel.EtcdMember) {
+func (m *monitor) figuresOf(e *endpoint) (d hbasemodel.EtcdMember) {
 	if e.silent {
 		return d
 	}
 	d = hbasemodel.EtcdMember{
 		Role: hbasemodel.MemberFollower, Version: e.status.GetVersion(), CertificateEnds: e.gauges.certificateEnds,
 		ReadMs: float64(e.latency.Microseconds()) / 1000, FlushMs: float64(e.gauges.flush.Microseconds()) / 1000,
-		Database: e.gauges.database(e.status, pd),
+		Database: e.gauges.database(e.status, m.pd),
 	}
 	h := m.history
 	d.Database.Revisions, d.Database.KeptSince, d.Database.NeverCompacted = h.last-h.oldest, h.since, h.oldest == 1
+	d.Database.CompactionProblem = h.refusal
 	if e == m.leader.Load() {
 		d.Role = hbasemodel.MemberLeader
 	} else if e.status.GetIsLearner() {

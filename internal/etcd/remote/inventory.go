@@ -10,11 +10,12 @@ import (
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	"google.golang.org/grpc"
 
+	"github.com/hquorum/hquorum/internal/base/patience"
 	"github.com/hquorum/hquorum/internal/base/pause"
 )
 
 const (
-	// inventoryInterval is the time between two looks at etcd's members and history.
+	// inventoryInterval is the time between two looks at etcd's members.
 	inventoryInterval = 3 * time.Second
 	scrapeInterval    = 15 * time.Second
 )
@@ -23,6 +24,13 @@ const (
 type history struct {
 	oldest, last int64     // two revisions that etcd has; oldest is 1 if it was never compacted
 	since        time.Time // when oldest was first seen
+	growth       growth
+	refusal      string // why etcd refuses a compaction that is due, or ""
+}
+
+// historyFrom returns the history of an etcd that has just been compacted, and is at a revision.
+func historyFrom(revision int64) history {
+	return history{oldest: revision, last: revision, since: time.Now()}
 }
 
 // next asks etcd whether it still has h.oldest. If not, the history starts again at the present.
@@ -35,13 +43,14 @@ func (h history) next(ctx context.Context, kv pb.KVClient, prefix string) histor
 	_, err = kv.Range(ctx, &pb.RangeRequest{Key: []byte(prefix), CountOnly: true, Revision: max(h.oldest, 1)})
 	switch err = rpctypes.Error(err); {
 	case errors.Is(err, rpctypes.ErrCompacted), errors.Is(err, rpctypes.ErrFutureRev):
-		return history{last, last, time.Now()}
+		return historyFrom(last)
 	case err != nil:
 		return h
 	case h.oldest == 0:
-		return history{1, last, time.Now()}
+		h = history{oldest: 1, since: time.Now(), growth: growth{revision: 1}}
 	}
-	return history{h.oldest, last, h.since}
+	h.last = last
+	return h
 }
 
 // listMembers returns etcd's members, or nil if it does not tell them.
@@ -62,11 +71,16 @@ func listAlarms(ctx context.Context, conn grpc.ClientConnInterface) (all []strin
 	return all, err
 }
 
-// keepInventory starts to refresh the facts that only operators need.
+// keepInventory starts to refresh the facts that operators and compaction need.
 func (m *monitor) keepInventory(conn grpc.ClientConnInterface, files TLS) {
 	m.running.Go(func() {
 		for pause.For(m.ctx, inventoryInterval) == nil {
 			m.takeInventory(conn)
+		}
+	})
+	m.running.Go(func() {
+		for pause.For(m.ctx, pollInterval) == nil { // a small quota can fill in seconds
+			m.followHistory(pb.NewKVClient(conn))
 		}
 	})
 	for _, e := range m.endpoints {
@@ -81,14 +95,24 @@ func (m *monitor) keepInventory(conn grpc.ClientConnInterface, files TLS) {
 	}
 }
 
+func (m *monitor) followHistory(kv pb.KVClient) {
+	ctx, cancel := context.WithTimeout(m.ctx, patience.Silence)
+	defer cancel()
+	m.mu.Lock()
+	h := m.history
+	m.mu.Unlock()
+	if h = h.next(ctx, kv, m.prefix); m.compacts {
+		h = m.compactIfDue(ctx, kv, h)
+	}
+	m.update(func() { m.history = h })
+}
+
 func (m *monitor) takeInventory(conn grpc.ClientConnInterface) {
 	ctx, cancel := context.WithTimeout(m.ctx, inventoryInterval)
 	defer cancel()
 	m.mu.Lock()
-	h, restricted := m.history, slices.ContainsFunc(m.endpoints, func(e *endpoint) bool { return e.restricted })
+	restricted := slices.ContainsFunc(m.endpoints, func(e *endpoint) bool { return e.restricted })
 	m.mu.Unlock()
-	h = h.next(ctx, pb.NewKVClient(conn), m.prefix)
-	m.update(func() { m.history = h })
 	if members := listMembers(ctx, conn, true); members != nil {
 		m.update(func() { m.members = members })
 	}

@@ -185,18 +185,15 @@ func (s *survey) judgeSpace() finding.Finding {
 }
 
 func (s *survey) judgeHistory() finding.Finding {
-	advice := "hquorum does not compact an etcd that others may use: run it with --auto-compaction-retention=1h"
-	if s.pd {
-		advice = "by default, PD compacts what is older than an hour; hquorum never does"
-	}
+	const note = "hquorum compacts it once half of the quota is used, if its etcd user may"
 	switch s.history.oldest {
 	case 0:
-		return finding.Of("history", "?").With(finding.Unknown, advice)
-	case 1: // it may just be young
+		return finding.Of("history", "?").With(finding.Unknown, note)
+	case 1:
 		return finding.Of("history", fmt.Sprintf("never compacted, at revision %d", s.history.last)).
-			With(finding.Unknown, advice)
+			With(finding.Good, note)
 	}
-	return finding.Of("history", "compacted at least once").With(finding.Good, advice)
+	return finding.Of("history", "compacted at least once").With(finding.Good, note)
 }
 
 func (s *survey) judgeRoll() finding.Finding {

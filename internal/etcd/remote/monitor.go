@@ -39,6 +39,8 @@ const (
 type monitor struct {
 	prefix     string
 	cluster    uint64 // the ID of the etcd that the client started on
+	pd         bool
+	compacts   bool
 	endpoints  []*endpoint
 	use        func(endpoints ...string) // sets the client's endpoints
 	disconnect func(endpoint string)

@@ -138,7 +138,7 @@ func (s *scene) expect(after time.Duration, want string) {
 	s.t.Helper()
 	time.Sleep(after)
 	synctest.Wait()
-	all, up := s.describe(false), ""
+	all, up := s.describe(), ""
 	for _, e := range all.Etcd {
 		if e.Up {
 			up += e.Endpoint

@@ -2,12 +2,10 @@ package etcd_test
 
 import (
 	"fmt"
-	"strings"
 	"testing"
 	"time"
 
 	"github.com/go-zookeeper/zk"
-	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/hquorum/hquorum/internal/testkit/certstest"
@@ -20,37 +18,24 @@ import (
 func TestEtcdFillsUp(t *testing.T) {
 	suite.In(t, suite.Compat)
 	onBothVersions(t, func(s *site) {
-		const quota = 16 << 20
 		ctx := s.Context()
-		s.startEtcd(peer.EtcdOptions{Args: []string{fmt.Sprint("--quota-backend-bytes=", quota)}})
+		s.startSmallEtcd()
 		endpoint := s.etcd.Endpoint()
 		s.serve(endpoint)
-		fill := func(size int64) (revision int64) {
-			poll.Until(s, patience, "a larger database", func() bool {
-				_, full := s.admin.Put(ctx, "/neighbour", strings.Repeat("x", 200<<10))
-				s.must(pb.NewMaintenanceClient(s.admin.ActiveConnection()).Hash(ctx, &pb.HashRequest{})) // commits
-				status, err := s.admin.Status(ctx, endpoint)
-				peer.Need(s, err)
-				revision = status.Header.Revision
-				return full != nil || status.DbSize >= size
-			})
-			return revision
-		}
 		s.finds("", "")
-		s.says("history +never compacted.* not known", "check-backend", "--etcd-endpoints", endpoint)
-		fill(quota / 2)
-		s.finds("Q18", "with auto-compaction-retention")
-		s.exports(`hquorum_quorum_problems{name="etcd-not-compacted",rule="Q18"} 1`)
-		s.exports(fmt.Sprintf("hquorum_database_quota_bytes{endpoint=%q} %g", endpoint, float64(quota)))
-		fill(quota / 100 * 81)
-		s.finds("Q17 Q18", "of its quota of 16 MiB")
-		s.says("database .* of 16 MiB +risky", "check-backend", "--etcd-endpoints", endpoint)
-		revision := fill(2 * quota)
-		s.finds("Q15 Q17 Q18", "alarm disarm")
+		s.says("history +never compacted.* ok", "check-backend", "--etcd-endpoints", endpoint)
+		s.exports(fmt.Sprintf("hquorum_database_quota_bytes{endpoint=%q} %g", endpoint, float64(smallQuota)))
+		s.fill(smallQuota/100*81, newKey)
+		s.finds("Q17", "of its quota of 32 MiB")
+		s.says("database .* of 32 MiB +risky", "check-backend", "--etcd-endpoints", endpoint)
+		s.fill(2*smallQuota, newKey)
+		s.finds("Q15 Q17", "alarm disarm")
 		s.says("NOSPACE", "health")
 		s.says("NOSPACE", "doctor")
 
-		s.must(s.admin.Compact(ctx, revision, clientv3.WithCompactPhysical()))
+		deleted, err := s.admin.Delete(ctx, "/neighbour", clientv3.WithPrefix())
+		peer.Need(s, err)
+		s.must(s.admin.Compact(ctx, deleted.Header.Revision, clientv3.WithCompactPhysical()))
 		s.must(s.admin.Defragment(ctx, endpoint))
 		s.must(s.admin.AlarmDisarm(ctx, &clientv3.AlarmMember{}))
 		s.finds("", "")
@@ -88,29 +73,39 @@ func TestCertificateForEtcdEnds(t *testing.T) {
 	})
 }
 
+// addUser adds a user of etcd, whose password and role have its name.
+func (s *site) addUser(name string) {
+	s.Helper()
+	s.must(s.admin.UserAdd(s.Context(), name, name))
+	s.must(s.admin.UserGrantRole(s.Context(), name, name))
+}
+
+// requireLogins turns on etcd's authentication. The user hq may use hquorum's prefix, and the administrator is root.
+func (s *site) requireLogins() {
+	s.Helper()
+	ctx := s.Context()
+	s.must(s.admin.RoleAdd(ctx, "hq"))
+	s.must(s.admin.RoleGrantPermission(ctx, "hq", "/hquorum/", "/hquorum0",
+		clientv3.PermissionType(clientv3.PermReadWrite)))
+	s.addUser("root")
+	s.addUser("hq")
+	s.must(s.admin.AuthEnable(ctx))
+	s.login("root")
+}
+
 func TestLoginIsRefused(t *testing.T) {
 	suite.In(t, suite.Compat)
 	onBothVersions(t, func(s *site) {
 		ctx := s.Context()
 		s.startEtcd(peer.EtcdOptions{Args: []string{"--bcrypt-cost=4"}})
-		add := func(user string) {
-			s.must(s.admin.UserAdd(ctx, user, user))
-			s.must(s.admin.UserGrantRole(ctx, user, user))
-		}
-		s.must(s.admin.RoleAdd(ctx, "hq"))
-		s.must(s.admin.RoleGrantPermission(ctx, "hq", "/hquorum/", "/hquorum0",
-			clientv3.PermissionType(clientv3.PermReadWrite)))
-		add("root")
-		add("hq")
-		s.must(s.admin.AuthEnable(ctx))
-		s.login("root")
+		s.requireLogins()
 		s.serve(s.etcd.Endpoint(), "--etcd-user", "hq", "--etcd-password", "hq")
 		s.finds("", "")
 		s.must(s.admin.UserRevokeRole(ctx, "hq", "hq"))
 		s.finds("Q15", "permission denied")
 		s.must(s.admin.UserDelete(ctx, "hq"))
 		s.finds("Q15", "authentication failed")
-		add("hq")
+		s.addUser("hq")
 		s.finds("", "")
 		s.create("/after", 0)
 	})
