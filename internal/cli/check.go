@@ -35,7 +35,7 @@ Exit code: 0 the data is intact; 1 it could not be checked; 2 it is damaged.`,
 		Args:              cobra.NoArgs,
 		ValidArgsFunction: cobra.NoFileCompletions,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if err := storage.find(); err != nil {
+			if err := storage.load(cmd, byAsking); err != nil {
 				return err
 			}
 			ctx, stop := signals.Working(cmd.Context())
@@ -54,7 +54,7 @@ Exit code: 0 the data is intact; 1 it could not be checked; 2 it is damaged.`,
 			return err
 		},
 	}
-	storage.registerRunning(cmd)
+	storage.register(cmd)
 	out.Register(cmd)
 	return cmd
 }

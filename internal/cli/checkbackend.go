@@ -35,7 +35,7 @@ Exit code: 0 serve can use it; 1 the check failed; 2 serve would refuse it, or i
 		Args:              cobra.NoArgs,
 		ValidArgsFunction: cobra.NoFileCompletions,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if err := storage.load(); err != nil {
+			if err := storage.load(cmd, directly); err != nil {
 				return err
 			}
 			report, err := backend.Check(cmd.Context(), storage.options.Backend(zerolog.Nop()))

@@ -24,7 +24,7 @@ func eventsCommand(e environment) *cobra.Command {
 		Use: "events", Short: "Show what happened: elections, servers that came and went, tables, problems",
 		Long: `Shows what happened, the latest last, in all clusters or only in --cluster. With --admin:
 everything since the server started, and the day before that if it keeps a history. With --zk:
-only new events, so add --follow. With --zk-data: the day before the moment.
+only new events, with --follow. With --zk-data: the day before the moment.
 
 --follow runs until Ctrl-C or --timeout. If the connection breaks, it says so on stderr and resumes
 when the server is back. -o json prints one event per line.`,

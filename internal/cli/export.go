@@ -64,7 +64,7 @@ To go back to ZooKeeper, run hquorum leave instead: after an export, hquorum is 
 			return w.out.print(cmd.OutOrStdout(), done, done.show)
 		},
 	}
-	w.register(cmd)
+	w.register(cmd, byAsking)
 	return cmd
 }
 
@@ -75,12 +75,12 @@ type writing struct {
 	types bool
 }
 
-func (w *writing) register(cmd *cobra.Command) {
+func (w *writing) register(cmd *cobra.Command, how approach) {
 	flags := cmd.Flags()
 	flags.StringVar(&w.logs, "log-dir", "", "the ZooKeeper's dataLogDir, if it has one")
 	flags.BoolVar(&w.types, "extended-types", false, "keep containers and TTL znodes, instead of making them persistent; for a ZooKeeper 3.5 or later with extendedTypesEnabled=true")
-	w.registerRunning(cmd)
-	cmd.PreRunE = func(*cobra.Command, []string) error { return w.find() }
+	w.storageOptions.register(cmd)
+	cmd.PreRunE = func(*cobra.Command, []string) error { return w.storageOptions.load(cmd, how) }
 	w.out.Register(cmd)
 }
 

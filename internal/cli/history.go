@@ -24,7 +24,9 @@ func historyCommand(e environment) *cobra.Command {
 		Use: "history PATH", Short: "Show who changed a znode, and when",
 		Long: `Shows each change of a znode, the latest last: when, by which session, and what it means to HBase.
 --admin covers the last week, and also names the client. --zk-data reads the files of a ZooKeeper,
-running or stopped, back to its oldest snapshot (autopurge.snapRetainCount in zoo.cfg).`,
+running or stopped, back to its oldest snapshot (autopurge.snapRetainCount in zoo.cfg).
+
+Exit code: 0 the changes are shown, if there are any; 1 the server cannot tell, or an error.`,
 		Example: `  hquorum history /hbase/master --admin http://127.0.0.1:8080
   hquorum history /hbase/rs -R --follow --admin http://127.0.0.1:8080   # until Ctrl-C
   hquorum history /hbase/rs -R --zk-data /var/lib/zookeeper --since "yesterday 22:00" --at 03:30
@@ -113,7 +115,9 @@ does not show what appeared and vanished in between: use hquorum events or hquor
 that.
 
 It needs --admin, an hquorum server that keeps a history, or --zk-data, the files of a ZooKeeper,
-running or stopped.`,
+running or stopped.
+
+Exit code: 0 the differences are shown, if there are any; 1 the server cannot tell, or an error.`,
 		Example: `  hquorum diff --from 03:00 --to 03:30 --zk-data /var/lib/zookeeper
   hquorum diff --from "1d ago" --zk-data copy/ -o json | jq -r '.rows[].kind'`,
 	}

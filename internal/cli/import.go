@@ -36,7 +36,7 @@ like those of a server that lost power.`,
   hquorum import /var/lib/zookeeper --data-dir /tmp/try --dry-run`,
 		Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) (err error) {
-			if err := r.load(); err != nil {
+			if err := r.load(cmd); err != nil {
 				return err
 			}
 			if err := r.options.CheckDir(); err != nil {

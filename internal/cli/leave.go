@@ -46,7 +46,7 @@ all sessions.`,
 			return w.leave(ctx, cmd, args[0])
 		},
 	}
-	w.register(cmd)
+	w.register(cmd, byOrder)
 	return cmd
 }
 

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"slices"
 	"strings"
 
@@ -14,10 +13,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/hquorum/hquorum/backend"
-	"github.com/hquorum/hquorum/internal/base/input"
 	"github.com/hquorum/hquorum/internal/server"
-	"github.com/hquorum/hquorum/internal/server/config"
-	"github.com/hquorum/hquorum/internal/server/nearby"
 )
 
 func memberCommand() *cobra.Command {
@@ -101,12 +97,11 @@ func (a unhealthyError) Error() string { return string(a) }
 
 // memberTask returns a command that sends a request to the server of a data directory, and prints the answer.
 func memberTask(use, short, long, example string, args cobra.PositionalArgs, ask func(context.Context, *backend.Manager, []string) (any, lines, error)) *cobra.Command {
-	var dir string
 	var out output
 	cmd := &cobra.Command{
 		Use: use, Short: short, Long: long, Example: example, Args: args, ValidArgsFunction: cobra.NoFileCompletions,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			dir, err := runningDir(dir)
+			dir, err := dataDir(cmd)
 			if err != nil {
 				return err
 			}
@@ -117,45 +112,9 @@ func memberTask(use, short, long, example string, args cobra.PositionalArgs, ask
 			return errors.Join(out.print(cmd.OutOrStdout(), found, show), err)
 		},
 	}
-	registerRunningDir(cmd.Flags(), &dir, "a server on this machine")
+	registerDataDir(cmd.Flags())
 	out.Register(cmd)
 	return cmd
-}
-
-// registerRunningDir adds the flag that runningDir reads. whose says what runs in that directory.
-func registerRunningDir(flags *pflag.FlagSet, dir *string, whose string) {
-	flags.StringVar(dir, "data-dir", "", "data directory of "+whose+usualDirHelp)
-}
-
-// localDir is serve's default data directory.
-const localDir = "./hquorum-data"
-
-// usualDirHelp describes usualDir in the help for --data-dir.
-const usualDirHelp = " (default ./hquorum-data, or that of the running server, or /var/lib/hquorum)"
-
-// runningDir returns the data directory of the server on this machine: from --data-dir, from the environment, or else
-// usualDir.
-func runningDir(flag string) (string, error) {
-	own, _ := input.LookupEnv(input.EnvName("data-dir"))
-	if flag == "" && own == "" {
-		if err := nearby.CheckFile(localDir); err != nil {
-			return "", fmt.Errorf("%w: to use it all the same, name it with --data-dir", err)
-		}
-	}
-	dir, err := config.Path(cmp.Or(flag, own, usualDir()))
-	if err != nil {
-		return "", fmt.Errorf("--data-dir: %w", err)
-	}
-	return dir, nil
-}
-
-// usualDir returns the first of: serve's default directory if it exists, the directory of the running server,
-// and the directory that the systemd unit and the image use.
-func usualDir() string {
-	if _, err := os.Stat(localDir); err == nil {
-		return localDir
-	}
-	return cmp.Or(thisMachine.dataDir(), "/var/lib/hquorum")
 }
 
 func showMembers(members []backend.MemberInfo, row func(...any)) {
@@ -220,9 +179,8 @@ func quorumHealth(c backend.Cluster) error {
 }
 
 func memberSurviveCommand() *cobra.Command {
-	var dir string
 	cmd := &cobra.Command{
-		Use:   "survive --data-dir DIR",
+		Use:   "survive",
 		Short: "Continue with the last member when most are lost for good",
 		Long: `Turns the last member into a quorum of its own, when the disks of most members are lost for good.
 Writes that the others had acknowledged without it are gone. So all sessions end at its first start,
@@ -237,9 +195,9 @@ as after a restore, and HBase must be restarted. The doctor reports the possible
 		Example: `  hquorum member survive --data-dir /var/lib/hquorum`,
 		Args:    cobra.NoArgs, ValidArgsFunction: cobra.NoFileCompletions,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			dir, err := config.Path(dir)
+			dir, err := dataDir(cmd)
 			if err != nil {
-				return fmt.Errorf("--data-dir: %w", err)
+				return err
 			}
 			if err := server.Survive(cmd.Context(), dir); err != nil {
 				return err
@@ -249,7 +207,6 @@ as after a restore, and HBase must be restarted. The doctor reports the possible
 			return err
 		},
 	}
-	cmd.Flags().StringVar(&dir, "data-dir", "", "data directory of the member that is left; it must be stopped")
-	cobra.CheckErr(cmd.MarkFlagRequired("data-dir"))
+	registerDataDir(cmd.Flags())
 	return cmd
 }

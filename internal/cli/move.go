@@ -12,7 +12,6 @@ import (
 
 func moveCommand() *cobra.Command {
 	var o move.Options
-	var dir string
 	var out output
 	cmd := &cobra.Command{
 		Use:   "move",
@@ -36,7 +35,7 @@ the command: the message says which; 2 it has taken over, but has refused the lo
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			ctx, stop := signals.Working(cmd.Context())
 			defer stop()
-			dir, err := runningDir(dir)
+			dir, err := dataDir(cmd)
 			if err != nil {
 				return err
 			}
@@ -58,7 +57,7 @@ the command: the message says which; 2 it has taken over, but has refused the lo
 		},
 	}
 	flags := cmd.Flags()
-	registerRunningDir(flags, &dir, "the running hquorum join")
+	registerDataDir(flags)
 	flags.BoolVar(&o.DryRun, "dry-run", false, "only check, and change nothing")
 	flags.StringSliceVar(&o.Logs, "logs", nil, "data directories of ZooKeepers, each followed by its dataLogDir if it has one; needed from a majority if you cannot stop the leader last")
 	flags.StringSliceVar(&o.Stopped, "stopped", nil, "ZooKeepers, by name or server.N, that you know have stopped but that cannot show it: machine off, pod deleted")

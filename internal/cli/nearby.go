@@ -135,15 +135,3 @@ func (o *options) askLocally(s *localServer) {
 		o.admin = s.Admin
 	}
 }
-
-// dataDir returns the data directory of the server that find returns. Among several servers that are not at the usual
-// address, only one with the usual port will do, because they have a directory each. If there is none it returns "".
-func (m machine) dataDir() string {
-	if s, address, _ := m.find(); s != nil && (address == m.usual || len(m.servers()) == 1) {
-		return s.DataDir
-	}
-	for _, s := range m.answering(m.hasUsualPort) {
-		return s.DataDir
-	}
-	return ""
-}

@@ -35,9 +35,14 @@ func localQuorums(t *testing.T, quorums ...string) (m machine, addresses []strin
 		t.Cleanup(func() { server.Close(); port.Close() })
 		addresses = append(addresses, port.Addr().String())
 	}
+	return machineWith(addresses...), addresses
+}
+
+// machineWith returns a machine that has only the servers at these addresses.
+func machineWith(addresses ...string) machine {
 	foreign := func(s nearby.Server) bool { return !slices.Contains(addresses, s.Address()) }
 	own := func() []nearby.Server { return slices.DeleteFunc(nearby.All(), foreign) }
-	return machine{own, bare.waiters, "127.0.0.1:0"}, addresses
+	return machine{own, bare.waiters, "127.0.0.1:0"}
 }
 
 func runOn(t *testing.T, m machine, args ...string) (string, error) {
@@ -61,25 +66,12 @@ func TestCommandsFindTheirServer(t *testing.T) {
 	}
 }
 
-func TestDataDirOfTheOnlyServer(t *testing.T) {
-	m, addresses := localQuorums(t, "")
-	if got, want := m.dataDir(), "/data/"+addresses[0]; got != want {
-		t.Errorf("got the data directory %q; want %s", got, want)
-	}
-}
-
 func TestCommandsDoNotGuessTheQuorum(t *testing.T) {
 	m, addresses := localQuorums(t, "", "")
 	if _, err := runOn(t, m, "masters"); err == nil || !strings.Contains(err.Error(), "--zk "+addresses[1]) {
 		t.Errorf("got %v, want the choices", err)
 	}
-	if got := m.dataDir(); got != "" {
-		t.Errorf("got the data directory %s, want none", got)
-	}
 	m.usual = addresses[1]
-	if got, want := m.dataDir(), "/data/"+addresses[1]; got != want {
-		t.Errorf("got the data directory %q, want %s", got, want)
-	}
 	if got, err := runOn(t, m, "masters"); err != nil || strings.Contains(got, "using") {
 		t.Errorf("got %q, %v; want the masters of the usual server, without a remark", got, err)
 	}

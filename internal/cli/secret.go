@@ -5,16 +5,11 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
-	"os/user"
-	"strconv"
 
 	"github.com/spf13/cobra"
 
 	"github.com/hquorum/hquorum/internal/member/secret"
 )
-
-// serviceUser is the user that the packages run the server as.
-const serviceUser = "hquorum"
 
 func secretCommand() *cobra.Command {
 	return &cobra.Command{
@@ -49,21 +44,8 @@ func writeSecret(path string) error {
 		return err
 	}
 	_, err = file.Write(secret.New())
-	if err = errors.Join(err, giveToService(file), file.Sync(), file.Close()); err != nil {
+	if err = errors.Join(err, giveToService(file.Chown), file.Sync(), file.Close()); err != nil {
 		return errors.Join(err, os.Remove(path))
 	}
 	return nil
-}
-
-// giveToService makes the service's user the owner of a file that root has made, if there is such a user.
-func giveToService(file *os.File) error {
-	owner, _ := user.Lookup(serviceUser)
-	if owner == nil || os.Geteuid() != 0 {
-		return nil
-	}
-	uid, err := strconv.Atoi(owner.Uid)
-	if err != nil {
-		return err
-	}
-	return file.Chown(uid, -1)
 }

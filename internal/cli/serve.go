@@ -52,8 +52,8 @@ func (s *serving) command() *cobra.Command {
 A value is taken from the first of: the flag, the environment (HQUORUM_DATA_DIR for
 --data-dir, and so on), the file of --config, the file of --zoo-cfg, the default.
 
-Write times as 90s, 5m, 7d or in milliseconds, and sizes as 8GiB, 500MB or in bytes. Separate the
-items of a list with commas.
+Write times as 90s, 5m, 7d or in milliseconds, and sizes as 8GiB, 500MB or in bytes. A time that is
+implausible without a unit is refused. Separate the items of a list with commas.
 
 To stop the server, send SIGTERM or press Ctrl-C. It accepts no new connections, finishes the
 requests in progress and exits. Clients keep their sessions if the server restarts in time. A

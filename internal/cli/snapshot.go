@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -14,6 +15,7 @@ import (
 	"github.com/hquorum/hquorum/backend"
 	"github.com/hquorum/hquorum/internal/base/input"
 	"github.com/hquorum/hquorum/internal/etcd/datadir"
+	"github.com/hquorum/hquorum/internal/server"
 	"github.com/hquorum/hquorum/internal/server/config"
 	"github.com/hquorum/hquorum/internal/snapshot"
 	"github.com/hquorum/hquorum/shim/store/etcd"
@@ -51,41 +53,74 @@ func (p *storageOptions) register(cmd *cobra.Command) {
 	for _, name := range storageFlags {
 		p.own.Lookup(name).Hidden = false
 	}
+	dir := p.own.Lookup("data-dir")
+	dir.Usage, dir.DefValue = dataDirHelp, ""
 	cmd.Flags().SortFlags = false
 	cmd.Flags().AddFlagSet(p.own)
 	cmd.Flags().StringVar(&p.file, "config", "", "YAML file with the options of serve as keys")
 	cobra.CheckErr(cmd.MarkFlagFilename("config", "yaml", "yml"))
 }
 
-func (p *storageOptions) load() error {
+// approach says how a command reaches the data of a running server.
+type approach int
+
+const (
+	directly approach = iota // it opens the directory or the etcd itself
+	byAsking                 // it asks the server, unless the options name an etcd
+	byOrder                  // it needs the server even then
+)
+
+// load reads and checks the options. If they do not say where the data is, it uses the home on this machine.
+func (p *storageOptions) load(cmd *cobra.Command, how approach) error {
 	if _, err := (config.Sources{File: p.file, Getenv: input.LookupEnv}).Fill(p.own); err != nil {
 		return err
 	}
-	return p.options.Check()
-}
-
-// find is like load for a command that reads a server's data. If the options do not say where that is, it looks for
-// the server on this machine, as all commands do.
-func (p *storageOptions) find() (err error) {
-	if err := p.load(); err != nil || p.file != "" || p.own.Changed("data-dir") || !p.options.Embedded() {
+	err := p.options.Check()
+	if err != nil || p.file != "" || !p.options.Embedded() && (how != byOrder || p.options.GivenDataDir()) {
 		return err
 	}
-	if p.options.DataDir, err = runningDir(""); err != nil {
+	if p.options.GivenDataDir() {
+		if prefix := serviceIn(p.options.DataDir)["prefix"]; prefix != "" && !p.own.Changed("prefix") {
+			return cmp.Or(p.own.Set("prefix", prefix), p.options.Check()) // the service would not find another tree
+		}
+		return nil
+	}
+	h, err := findHome()
+	if err != nil {
 		return err
 	}
-	dir := p.options.DataDir
-	if _, err := os.Stat(dir); errors.Is(err, os.ErrNotExist) && dir == thisMachine.dataDir() {
-		return fmt.Errorf("the server on this machine has no data directory at %s: "+
-			"if it uses your own etcd, give its --etcd-endpoints or its --config", dir)
+	if err := p.settle(h, how); err != nil {
+		return err
 	}
+	location := h.dir
+	if how != byOrder {
+		location = p.options.Location()
+	}
+	h.announce(cmd, location)
 	return nil
 }
 
-// registerRunning is like register for a command that calls find.
-func (p *storageOptions) registerRunning(cmd *cobra.Command) {
-	p.register(cmd)
-	dir := p.own.Lookup("data-dir")
-	dir.Usage, dir.DefValue = "data directory of a server"+usualDirHelp, ""
+// settle completes the options with those of a home.
+func (p *storageOptions) settle(h home, how approach) error {
+	p.options.DataDir = h.dir
+	_, err := os.Stat(h.dir)
+	missing := errors.Is(err, os.ErrNotExist)
+	if !p.options.Embedded() || how != directly && h.running && !missing {
+		return nil
+	}
+	for name, value := range h.storage {
+		if p.own.Changed(name) {
+			continue
+		}
+		if err := p.own.Set(name, value); err != nil {
+			return fmt.Errorf("the installed service: %w", err)
+		}
+	}
+	if p.options.Embedded() && (h.running && missing || server.OnExternalEtcd(h.dir)) {
+		return fmt.Errorf("the tree is not in %s (%s): if that server uses your own etcd, give its "+
+			"--etcd-endpoints or its --config", h.dir, h.whose)
+	}
+	return p.options.Check()
 }
 
 // alone removes the other members from the options. They are added after the restore.

@@ -33,8 +33,8 @@ func (r *restoring) register(cmd *cobra.Command) {
 	r.out.Register(cmd)
 }
 
-func (r *restoring) load() error {
-	if err := r.storageOptions.load(); err != nil {
+func (r *restoring) load(cmd *cobra.Command) error {
+	if err := r.storageOptions.load(cmd, directly); err != nil {
 		return err
 	}
 	r.alone()
@@ -53,6 +53,9 @@ func (r *restoring) restore(ctx context.Context, cmd *cobra.Command, do func(shi
 	var report snapshot.Report
 	r.replaces = !r.o.DryRun && r.options.Embedded()
 	if r.replaces && !r.holds() {
+		if err := prepareServiceDir(r.options.DataDir); err != nil {
+			return err
+		}
 		server.BeginRestore(r.options)
 	}
 	if r.o.DryRun && r.options.Embedded() && !r.holds() {
@@ -94,13 +97,14 @@ example to move a quorum that you have stopped.
 If a restore is interrupted, no server starts on the incomplete data. Run it again.
 
 --force PREFIX first deletes everything below that prefix.`,
-		Example: `  hquorum snapshot restore --data-dir /var/lib/hquorum /backup/hquorum.snap
+		Example: `  hquorum snapshot restore /backup/hquorum.snap   # for the installed service
+  hquorum snapshot restore --data-dir /var/lib/hquorum /backup/hquorum.snap
   hquorum snapshot restore --etcd-endpoints etcd1:2379 --prefix /hquorum/ hquorum.snap
   hquorum snapshot restore --etcd-endpoints etcd1:2379 --keep-sessions moving.snap
   hquorum snapshot restore --etcd-endpoints etcd1:2379 --force /hquorum/ --dry-run hquorum.snap`,
 		Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if err := r.load(); err != nil {
+			if err := r.load(cmd); err != nil {
 				return err
 			}
 			file, err := verifiedSnapshot(args[0]) // before a data directory is created

@@ -10,7 +10,7 @@ import (
 )
 
 func stayCommand() *cobra.Command {
-	dir, forGood := "", false
+	var forGood bool
 	cmd := &cobra.Command{
 		Use:   "stay",
 		Short: "Cancel hquorum leave; with --for-good, give up the way back to ZooKeeper",
@@ -27,7 +27,7 @@ ends the search for the old ZooKeepers, so use it if another ensemble has their 
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			ctx, stop := signals.Working(cmd.Context())
 			defer stop()
-			dir, err := runningDir(dir)
+			dir, err := dataDir(cmd)
 			if err != nil {
 				return err
 			}
@@ -47,7 +47,7 @@ ends the search for the old ZooKeepers, so use it if another ensemble has their 
 		},
 	}
 	flags := cmd.Flags()
-	registerRunningDir(flags, &dir, "a server on this machine")
+	registerDataDir(flags)
 	flags.BoolVar(&forGood, "for-good", false, "give up the way back to ZooKeeper")
 	return cmd
 }

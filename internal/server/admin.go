@@ -180,7 +180,7 @@ func (p *process) serveAdmin(ctx context.Context, group *errgroup.Group, seen *l
 		Named:   p.Config.ZnodeParents,
 		Checks:  checks,
 		Past:    files,
-		NoPast:  "this hquorum keeps no history: set --keep-history and, with your own etcd, --data-dir",
+		NoPast:  "this hquorum keeps no history: set --keep-history",
 		Began:   began,
 		Log:     p.Log,
 	})

@@ -25,6 +25,9 @@ func Check(o config.Options, log zerolog.Logger) error {
 	if err := checkMembers(o, log); err != nil {
 		return err
 	}
+	if err := checkOwner(o); err != nil {
+		return err
+	}
 	if err := o.Backend(log).Verify(); err != nil {
 		return err
 	}

@@ -75,8 +75,6 @@ func historyDir(o config.Options) string {
 		return ""
 	case o.History.Dir != "":
 		return o.History.Dir
-	case o.HasDataDir():
-		return filepath.Join(o.DataDir, "history")
 	}
-	return ""
+	return filepath.Join(o.DataDir, "history")
 }

@@ -31,7 +31,8 @@ func (p *process) judgeRestore(ctx context.Context, s *instance.Instance) (floor
 	return floor, err
 }
 
-// reportLoss lets the quorum end its old sessions, unless other servers dispute the claim.
+// reportLoss lets the quorum end its old sessions, unless other servers dispute the claim, or the server may have seen
+// those writes in another etcd.
 func (p *process) reportLoss(ctx context.Context, s *instance.Instance, claim *rollback.Claim, seen lastSeen) error {
 	p.foundLoss = true
 	if claim.Noted || p.Config.Restored {
@@ -41,7 +42,7 @@ func (p *process) reportLoss(ctx context.Context, s *instance.Instance, claim *r
 	if err != nil {
 		return err
 	}
-	if !seen.Disputed && earlier.After == 0 {
+	if !seen.Disputed && earlier.After == 0 && !seen.elsewhere(p.Config.External.Endpoints) {
 		err := p.report(ctx, claim, "etcd lacks writes that this server has seen")
 		if !errors.Is(err, rollback.ErrDisputed) {
 			return err
@@ -53,8 +54,12 @@ func (p *process) reportLoss(ctx context.Context, s *instance.Instance, claim *r
 	if err := p.postDispute(ctx, s, dispute); err != nil {
 		return err
 	}
+	var why error = dispute
+	if seen.elsewhere(p.Config.External.Endpoints) {
+		why = fmt.Errorf("this server has seen writes that etcd lacks, at %s", strings.Join(seen.Endpoints, ","))
+	}
 	return fmt.Errorf("%w: if it has used a copy of etcd, as in a rehearsal, remove %s; if this etcd was restored "+
-		"from a backup, start once with --restored, which ends all older sessions", dispute, p.seenFile())
+		"from a backup, start once with --restored, which ends all older sessions", why, p.seenFile())
 }
 
 // assumeLoss lets the first server with --restored end all sessions, even if it remembers no lost write. Beside
@@ -113,7 +118,7 @@ func (p *process) postDispute(ctx context.Context, s *instance.Instance, d rollb
 }
 
 // endDispute removes the note of a server that may start. With --restored, it first accepts that loss, which a server
-// without a data directory knows only from there.
+// with a new data directory knows only from there.
 func (p *process) endDispute(ctx context.Context, s *instance.Instance) error {
 	d, err := p.ownDispute(ctx, s)
 	if err != nil || d.After == 0 {

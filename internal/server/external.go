@@ -1,67 +1,62 @@
 package server
 
 import (
-	"context"
 	"errors"
-	"net/http"
+	"fmt"
 	"os"
 	"path/filepath"
-	"time"
 
-	"github.com/hquorum/hquorum/internal/base/control"
-	"github.com/hquorum/hquorum/internal/base/disk"
-	"github.com/hquorum/hquorum/internal/base/pause"
+	"github.com/hquorum/hquorum/backend"
+	"github.com/hquorum/hquorum/internal/etcd/datadir"
 	"github.com/hquorum/hquorum/internal/etcd/rescue"
 	"github.com/hquorum/hquorum/internal/server/config"
-	"github.com/hquorum/hquorum/shim"
 )
 
-// makeExternalDir returns the data directory of a server on an external etcd, or "" if it has none. A server that joins
-// a ZooKeeper needs one for the order to move. Any other can do without.
-func (p *process) makeExternalDir() string {
+// lockExternalDir takes the data directory of a server on an external etcd. The tree is not there, so a server that
+// cannot write to it serves all the same, unless it needs the directory for the order to move.
+func (p *process) lockExternalDir() error {
 	if p.Config.Embedded() {
-		return ""
+		return nil
 	}
-	if p.Config.HasDataDir() {
-		if err := disk.MakeDir(p.Config.DataDir); err != nil {
-			p.Log.Warn().Err(err).Msg("--data-dir cannot be made: a restore of etcd may go unnoticed")
-		}
-	}
-	if _, err := os.Stat(p.Config.DataDir); err != nil && p.Join == nil {
-		return ""
-	}
-	return p.Config.DataDir
-}
-
-// guardExternal protects the tree against mistakes with an external etcd, until ctx ends.
-func (p *process) guardExternal(ctx context.Context) {
+	release, err := datadir.Lock(p.Config.DataDir)
 	switch {
-	case p.externalDir != "":
-		p.keepSeen(ctx)
-	case !p.Config.Embedded():
-		p.offerRescue(ctx)
+	case errors.Is(err, backend.ErrInUse):
+		return fmt.Errorf("%w: each server needs a --data-dir of its own", err)
+	case err != nil && p.Join == nil:
+		p.Log.Warn().Err(err).Msg("this server keeps no history, and cannot recognise a restored etcd: " +
+			"give it a --data-dir that it can write to")
+		return nil
+	case err != nil:
+		return err
 	}
+	p.locked = true
+	p.whenClosed(func() { p.failed = errors.Join(p.failed, release()) })
+	return nil
 }
 
-// offerRescue makes a data directory as soon as the tree in memory may be the last copy, because `snapshot save` needs
-// the socket there.
-func (p *process) offerRescue(ctx context.Context) {
-	parts := p.server.Parts()
-	for parts.Lost() == nil && !p.server.Replaced() && !errors.Is(parts.Words.StorageProblem(), shim.ErrDamaged) {
-		if pause.For(ctx, time.Second) != nil {
-			return
-		}
+// OnExternalEtcd reports whether dir is the data directory of a server whose tree is in an external etcd.
+func OnExternalEtcd(dir string) bool {
+	_, err := os.Stat(seenFile(dir))
+	return err == nil && !datadir.Dir{Path: dir}.HasEtcd()
+}
+
+// checkOwner refuses a data directory that another quorum's server has used. That server would lose what it remembers
+// of its tree, and its history would show another one. A server that joins a ZooKeeper is told to start anew.
+func checkOwner(o config.Options) error {
+	const another = "give this server another --data-dir"
+	switch seen := readSeen(o.DataDir); {
+	case len(o.Join) > 0:
+	case o.Alone() && OnExternalEtcd(o.DataDir):
+		return fmt.Errorf("%s belongs to a server on your own etcd: add its --etcd-endpoints, or %s",
+			o.DataDir, another)
+	case o.Embedded():
+	case seen.Prefix != "" && seen.Prefix != o.External.Prefix:
+		return fmt.Errorf("%s belongs to a server of the prefix %s, not of %s: %s; if you have moved the tree, "+
+			"remove %s", o.DataDir, seen.Prefix, o.External.Prefix, another, seenFile(o.DataDir))
+	case seen.Prefix == "" && !o.GivenDataDir() && datadir.Dir{Path: o.DataDir}.HasEtcd():
+		return fmt.Errorf("%s belongs to a server with an embedded etcd: %s", o.DataDir, another)
 	}
-	routes := http.NewServeMux()
-	routes.Handle(snapshotPath, snapshotHandler(p.server, p.Config, p.Log))
-	made := disk.MakeDir(p.Config.DataDir)
-	socket, err := control.Serve(p.Config.DataDir, routes)
-	if err != nil {
-		p.Log.Error().Err(errors.Join(made, err)).Msg("no snapshot can be saved from this server: it has no --data-dir")
-		return
-	}
-	defer socket.Close()
-	<-ctx.Done()
+	return nil
 }
 
 // rescueAdvice says how to get the tree back into an external etcd that has lost it.

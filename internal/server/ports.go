@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"net"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"syscall"
@@ -63,7 +62,7 @@ func hasRunBefore(o config.Options) bool {
 	if o.Embedded() {
 		return datadir.Dir{Path: o.DataDir}.HasEtcd()
 	}
-	_, err := os.Stat(filepath.Join(o.DataDir, seenName))
+	_, err := os.Stat(seenFile(o.DataDir))
 	return err == nil
 }
 

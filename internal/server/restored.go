@@ -9,14 +9,8 @@ import (
 	"github.com/hquorum/hquorum/internal/base/disk"
 )
 
-// restoredFile returns the path of a marker file, which exists if the server's last start had --restored. It returns ""
-// for a server without a data directory.
-func (p *process) restoredFile() string {
-	if !p.Config.Embedded() && p.externalDir == "" {
-		return ""
-	}
-	return filepath.Join(p.Config.DataDir, "RESTORED")
-}
+// restoredFile returns the path of a marker file, which exists if the server's last start had --restored.
+func (p *process) restoredFile() string { return filepath.Join(p.Config.DataDir, "RESTORED") }
 
 // restoredAgain reports whether both this start and the last one have --restored.
 func (p *process) restoredAgain() bool {
@@ -26,14 +20,11 @@ func (p *process) restoredAgain() bool {
 
 // rememberRestored updates the marker, and sets p.leftover. Call it once the option has had its effect.
 func (p *process) rememberRestored() {
-	const forgets = "--restored ends all sessions again at the next restart of all servers, because this one "
 	switch name := p.restoredFile(); {
 	case !p.Config.Restored:
 		if err := os.Remove(name); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			p.Log.Warn().Err(err).Msg("the next start with --restored may take that option for a leftover")
 		}
-	case name == "":
-		p.leftover = forgets + "has no --data-dir in which to remember this start"
 	case !p.restoredAgain():
 		if err := disk.Replace(name, []byte("The last start had --restored.\n")); err != nil {
 			p.leftover = "the server cannot remember its start with --restored: " + err.Error()

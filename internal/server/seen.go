@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"github.com/hquorum/hquorum/internal/base/patience"
@@ -24,27 +25,40 @@ import (
 // tree, so that it recognises a restored or emptied etcd at its next start.
 type lastSeen struct {
 	Prefix string `json:"prefix"`
+	// Endpoints is where the server has seen that state. Releases before 1.8.0 leave it out.
+	Endpoints []string `json:"endpoints,omitempty"`
 	rollback.Mark
 	// Disputed means that other servers have served without that state. Only the operator can decide then. Otherwise
 	// a supervisor would keep starting this server until it happens to find the others away.
 	Disputed bool `json:"disputed,omitempty"`
 }
 
-const seenName = "SEEN"
+// elsewhere reports whether the state was seen at none of these endpoints, and so perhaps in another etcd.
+func (s lastSeen) elsewhere(endpoints []string) bool {
+	return s.Endpoints != nil && !slices.ContainsFunc(endpoints, func(e string) bool {
+		return slices.Contains(s.Endpoints, e)
+	})
+}
 
-func (p *process) seenFile() string { return filepath.Join(p.externalDir, seenName) }
+func seenFile(dir string) string { return filepath.Join(dir, "SEEN") }
 
-// readSeen returns the zero value if the server remembers nothing about its prefix.
-func (p *process) readSeen() (seen lastSeen) {
-	if p.externalDir == "" {
-		return seen
-	}
-	text, _ := os.ReadFile(p.seenFile()) // a file that cannot be read is no evidence
-	err := json.Unmarshal(text, &seen)
-	if err != nil || seen.Prefix != p.Config.External.Prefix {
+// readSeen returns the zero value if there is no file that can be read.
+func readSeen(dir string) (seen lastSeen) {
+	text, _ := os.ReadFile(seenFile(dir))
+	if err := json.Unmarshal(text, &seen); err != nil {
 		return lastSeen{}
 	}
 	return seen
+}
+
+func (p *process) seenFile() string { return seenFile(p.Config.DataDir) }
+
+// readSeen returns the zero value if the server remembers nothing about its prefix.
+func (p *process) readSeen() lastSeen {
+	if seen := readSeen(p.Config.DataDir); seen.Prefix == p.Config.External.Prefix {
+		return seen
+	}
+	return lastSeen{}
 }
 
 func (p *process) writeSeen(seen lastSeen) error {
@@ -54,10 +68,14 @@ func (p *process) writeSeen(seen lastSeen) error {
 
 // keepSeen updates the file every second. It ignores errors, because a stale file only weakens the check.
 func (p *process) keepSeen(ctx context.Context) {
-	written := znode.Zxid(-1)
+	if p.Config.Embedded() {
+		return
+	}
+	at, written := p.Config.External, znode.Zxid(-1)
 	eachSecond(ctx, func() {
 		now := time.Now().Truncate(time.Second).Add(time.Second) // without a fraction, the file keeps its length
-		seen := lastSeen{Prefix: p.Config.External.Prefix, Mark: rollback.MarkOf(p.server.Parts().Replica, now)}
+		mark := rollback.MarkOf(p.server.Parts().Replica, now)
+		seen := lastSeen{Prefix: at.Prefix, Endpoints: at.Endpoints, Mark: mark}
 		if seen.Zxid == written {
 			return
 		}
@@ -83,7 +101,8 @@ func (p *process) compareWithSeen(ctx context.Context, s *instance.Instance) (fl
 	case p.Join != nil: // it copies a tree
 		return 0, nil
 	case gone:
-		return 0, p.requireRestored(ctx, s, "this server had a tree before", "remove "+p.seenFile())
+		return 0, p.requireRestored(ctx, s, "this server had a tree before",
+			"remove "+p.seenFile()+", or give another quorum's server another --data-dir")
 	case seen.Zxid == 0 && p.Config.RequireData && p.ports.relay != nil:
 		// Every server with a relay stores this key. Jobs do not.
 		unserved, err := replica.Holds(ctx, s.Store, store.Compare{Key: record.RelayKey})

@@ -58,8 +58,8 @@ func (o *Options) check() error {
 		return fmt.Errorf("--pprof needs --admin-listen: profiles are served there")
 	case !traceable(o.TraceEndpoint):
 		return fmt.Errorf("--trace-endpoint is not the URL of an OTLP/gRPC receiver, such as http://127.0.0.1:4317; give secrets in OTEL_EXPORTER_OTLP_HEADERS")
-	case o.Embedded() && o.DataDir == "":
-		return fmt.Errorf("--data-dir is empty: name a directory, or use an existing etcd with --etcd-endpoints")
+	case o.DataDir == "":
+		return fmt.Errorf("--data-dir is empty: name a directory")
 	case o.Embedded() && (o.External.TLS.CA != "" || o.External.TLS.Cert != "" || o.External.User != ""):
 		return fmt.Errorf("--etcd-cacert, --etcd-cert and --etcd-user need --etcd-endpoints: the embedded etcd has no client port")
 	case o.External.Password != "" && o.External.PasswordFile != "":

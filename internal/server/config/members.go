@@ -122,10 +122,8 @@ func (o *Options) GivenMaxBuffer() int {
 	return o.MaxBuffer
 }
 
-// HasDataDir reports whether the server keeps files in --data-dir. With an external etcd, a source must set it.
-func (o *Options) HasDataDir() bool {
-	return o.Embedded() || o.DataDir != "" && o.flags != nil && o.flags.Changed("data-dir")
-}
+// GivenDataDir reports whether a source sets --data-dir.
+func (o *Options) GivenDataDir() bool { return o.flags.Changed("data-dir") }
 
 // Shared returns the values of the options that must be equal on all servers of a quorum.
 func (o *Options) Shared() map[string]string {

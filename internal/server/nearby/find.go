@@ -18,6 +18,9 @@ import (
 // URL is the base of all requests that go through a Server's Transport.
 const URL = "http://localhost"
 
+// The packages run the service as ServiceUser. The image has no such user, but both give ServiceDir to the server.
+const ServiceUser, ServiceDir = "hquorum", "/var/lib/hquorum"
+
 // ErrStranger means that a socket or a port belongs to a user whom commands do not trust.
 var ErrStranger = errors.New("belongs neither to root, nor to you, nor to the service's user")
 

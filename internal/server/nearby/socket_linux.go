@@ -76,17 +76,14 @@ func peer(c net.Conn) (int, error) {
 	return int(who.Uid), nil
 }
 
-// The packages run the service as serviceUser. The image has no such user, but both give serviceDir to the server.
-const serviceUser, serviceDir = "hquorum", "/var/lib/hquorum"
-
 // trusted reports whether a user is root, the user of this process, or the service's user.
 func trusted(uid int) bool {
 	if uid == 0 || uid == os.Geteuid() {
 		return true
 	}
-	if service, err := user.Lookup(serviceUser); err == nil && service.Uid == strconv.Itoa(uid) {
+	if service, err := user.Lookup(ServiceUser); err == nil && service.Uid == strconv.Itoa(uid) {
 		return true
 	}
-	dir, err := os.Stat(serviceDir)
+	dir, err := os.Stat(ServiceDir)
 	return err == nil && int(dir.Sys().(*syscall.Stat_t).Uid) == uid
 }

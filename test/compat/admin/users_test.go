@@ -76,6 +76,13 @@ func (h *host) dataDir(user int, port string) string {
 	return filepath.Join(h.dir, fmt.Sprint(user, "-", port))
 }
 
+// rename renames a file as the host sees it.
+func (h *host) rename(from, to string) {
+	h.Helper()
+	inside := fmt.Sprintf("/proc/%d/root", h.pid)
+	peer.Need(h, os.Rename(inside+from, inside+to))
+}
+
 // expect runs a command as a user, and checks whether it succeeds and what it says.
 func (h *host) expect(user int, ok bool, want string, args ...string) {
 	h.Helper()
@@ -103,7 +110,10 @@ func TestLocalSockets(t *testing.T) {
 	if err := errors.Join(linked, os.Lchown(planted, stranger, stranger)); err != nil {
 		t.Fatal(err)
 	}
+	h.expect(root, false, "using /var/lib/hquorum", "member", "status")
+	h.rename("/var/lib/hquorum", "/var/lib/away")
 	h.expect(root, false, refusal, "member", "status")
+	h.rename("/var/lib/away", "/var/lib/hquorum")
 	if err := os.Remove(planted); err != nil {
 		t.Fatal(err)
 	}

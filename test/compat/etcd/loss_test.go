@@ -40,13 +40,14 @@ func (s *site) writeBack() {
 func TestRestoreEndsSessions(t *testing.T) {
 	suite.In(t, suite.Compat)
 	for name, c := range map[string]struct {
-		running, directory bool
-		flags              []string
+		running, directory, forgotten bool
+		flags                         []string
 	}{
-		"stopped":                     {directory: true},
-		"stopped without a directory": {},
-		"running without a directory": {running: true},
-		"running":                     {true, true, []string{"--bump-revision", "1000000", "--mark-compacted"}},
+		"stopped":                            {directory: true},
+		"stopped with new directories":       {directory: true, forgotten: true},
+		"stopped with the default directory": {},
+		"running with the default directory": {running: true},
+		"running":                            {true, true, false, []string{"--bump-revision", "1000000", "--mark-compacted"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			onBothVersions(t, func(s *site) {
@@ -63,13 +64,12 @@ func TestRestoreEndsSessions(t *testing.T) {
 					s.stopServers()
 				}
 				restore()
-				rules, advice := "Q10", ""
 				if c.running {
 					s.finds("Q10 Q15", "start each once with --restored")
 					s.says("503.*went back in time", "health")
-				} else if !c.directory { // no server can know, so the operator says it
+				} else if c.forgotten { // no server can know, so the operator says it
+					s.forget(s.servers...)
 					s.servers[0].SetEnv("HQUORUM_RESTORED=true")
-					rules, advice = "Q10 Q25", "Remove --restored"
 				}
 				s.restartServers()
 				s.servers[0].SetEnv()
@@ -78,7 +78,7 @@ func TestRestoreEndsSessions(t *testing.T) {
 					s.Errorf("got the lock %+v, %v; want a zxid above the lost %d", lock, err, lost.Mzxid)
 				}
 				poll.Until(s, patience, "the old session's end", func() bool { return old.SessionID() != session })
-				s.finds(rules, advice)
+				s.finds("Q10", "")
 
 				s.restartServers() // the new session has lost nothing
 				s.must(s.create("/lost", 0).Set("/lock", nil, -1))
@@ -111,10 +111,6 @@ func TestDeletedKeysAreRescued(t *testing.T) {
 				if _, err := s.run("snapshot", "save", "--etcd-endpoints", s.etcd.Endpoint(), "bad.snap"); err == nil {
 					s.Error("a backup of the remains has succeeded; want an error")
 				}
-				poll.UntilNil(s, patience, "the socket", func() error {
-					_, err := os.Stat(filepath.Join(s.servers[0].Dir, dir, "MEMBERS"))
-					return err
-				})
 				s.must(s.run("snapshot", "save", "--data-dir", dir, "tree.snap"))
 				s.writeBack()
 				s.restartServers()

@@ -62,15 +62,11 @@ func TestLostEtcdIsRescuedFromTheHistory(t *testing.T) {
 
 func TestRebuiltEtcdIsRescuedFromMemory(t *testing.T) {
 	suite.In(t, suite.Compat)
-	s := newSite(t)
+	s := newSite(t, "--keep-history", "0")
 	s.dropDirectories()
 	s.create("/precious", 0)
 	s.rebuild()
 	s.finds("Q1 Q15", "hquorum snapshot save tree.snap")
-	poll.UntilNil(s, patience, "the socket", func() error {
-		_, err := os.Stat(filepath.Join(s.servers[0].Dir, "hquorum-data", "MEMBERS"))
-		return err
-	})
 	s.says("warning: .* memory, and may be out of date", "snapshot", "save", "--data-dir", "hquorum-data", "tree.snap")
 	s.writeBack()
 	s.restartServers()
@@ -83,10 +79,12 @@ func TestFirstComerHidesNothing(t *testing.T) {
 		t.Run("relay "+relay, func(t *testing.T) {
 			s := newSite(t, "--relay-listen", relay)
 			s.create("/precious", 0)
-			s.servers[1].Drop("--data-dir")
+			s.stopServers()
+			s.forget(s.servers[1])
 			s.servers[1].SetEnv("HQUORUM_REQUIRE_DATA=true")
 			s.restartServers() // the tree that they have founded themselves is fine
 			s.stopServers()
+			s.forget(s.servers[1])
 			s.rebuild()
 			peer.Need(s, s.program().Close())
 			if relay == "auto" {
@@ -95,6 +93,7 @@ func TestFirstComerHidesNothing(t *testing.T) {
 			s.obey(s.refuses(s.servers[0], "another program has founded"))
 
 			s.stopServers()
+			s.forget(s.servers[1])
 			s.rebuild()
 			peer.Need(s, errors.Join(s.program().Close(), os.Remove(filepath.Join(s.servers[0].DataDir(), "SEEN"))))
 			s.restartServers() // the operator wants an empty quorum

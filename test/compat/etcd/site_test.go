@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"os"
 	"os/exec"
 	"regexp"
 	"slices"
@@ -94,13 +95,21 @@ func (s *site) restartServers() {
 	}
 }
 
-// dropDirectories restarts the servers without --data-dir.
+// dropDirectories restarts the servers with the default of --data-dir.
 func (s *site) dropDirectories() {
 	s.Helper()
 	for _, h := range s.servers {
 		h.Drop("--data-dir")
 	}
 	s.restartServers()
+}
+
+// forget empties the data directories of stopped servers.
+func (s *site) forget(servers ...*peer.Hquorum) {
+	s.Helper()
+	for _, h := range servers {
+		peer.Need(s, os.RemoveAll(h.DataDir()))
+	}
 }
 
 // run runs a command beside the first server.

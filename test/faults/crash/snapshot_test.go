@@ -164,7 +164,8 @@ func TestSnapshotRestoreKilled(t *testing.T) {
 		if err := cmd.Wait(); err == nil {
 			t.Fatalf("the restore was faster than its end at %d keys", at)
 		}
-		out, err := exec.Command(from.Binary(), "serve", "--listen", "127.0.0.1:0", "--etcd-endpoints", etcd.Endpoint()).CombinedOutput()
+		out, err := exec.Command(from.Binary(), "serve", "--listen", "127.0.0.1:0", "--etcd-endpoints", etcd.Endpoint(),
+			"--data-dir", t.TempDir()).CombinedOutput()
 		if err == nil || !strings.Contains(string(out), "run `hquorum snapshot restore` again") {
 			t.Fatalf("serve on %d keys: %v\n%s", count(), err, out)
 		}

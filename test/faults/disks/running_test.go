@@ -214,7 +214,8 @@ func damageExternal(t *testing.T, members []*peer.Etcd, endpoints []string) {
 	poll.Until(t, patience, "/readyz to name the member", func() bool {
 		return strings.Contains(get(servers[0], "/readyz"), "serving, but etcd member "+endpoints[0])
 	})
-	said, err := run(servers[0].Binary(), "serve", "--listen", peer.FreeAddress(t), "--etcd-endpoints", endpoints[0])
+	said, err := run(servers[0].Binary(), "serve", "--listen", peer.FreeAddress(t), "--etcd-endpoints", endpoints[0],
+		"--data-dir", t.TempDir())
 	if err == nil || !strings.Contains(err.Error(), "No endpoint has an intact copy") {
 		t.Errorf("serve on the damaged member alone = %s, %v; want a refusal", said, err)
 	}

@@ -96,7 +96,7 @@ func (d *drill) lostTree() {
 	}
 	page := manual.Read(d.T, "etcd.md", "## A lost tree")
 	page.Says("**Loses:** all sessions")
-	page.Says("If the servers keep no history, stop none yet")
+	page.Says("the only copy is in the servers' memory")
 	page.Says("Stop all servers")
 	d.each(stop, d.servers...)
 	d.paste(d.servers[0], page.Block())
