@@ -48,6 +48,7 @@ func TestLeave(t *testing.T) {
 	if err := m.Move(t.Context(), z.servers, func(line string) { t.Log(line) }); err != nil {
 		t.Fatal(err)
 	}
+	run(t, m.Binary(), "stay", "--data-dir", m.DataDir()) // the way back stays open for the young session
 	refuses("clients are served as before", "leave", "--data-dir", m.DataDir(), filepath.Join(server.Dir, "zoo.cfg"))
 	young := connect(t, server.Addr(), former.Session{Timeout: timeout}, 0)
 
