@@ -65,9 +65,9 @@ func (m machine) runningDirs(serviceDir string) (dirs []string) {
 	}
 	for _, unlikely := range []func(localServer) bool{
 		func(s localServer) bool { return !sameDir(s.DataDir, serviceDir) },
+		func(s localServer) bool { return !slices.ContainsFunc(resolve(m.usual), s.Server.Serves) },
 		func(s localServer) bool { return !m.hasUsualPort(s.Server) },
 		func(s localServer) bool { return !sameDir(s.DataDir, config.DefaultDataDir) },
-		func(s localServer) bool { return s.Address() != m.usual },
 	} {
 		if likely := slices.DeleteFunc(slices.Clone(all), unlikely); len(likely) > 0 {
 			all = likely
