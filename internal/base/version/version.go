@@ -3,4 +3,4 @@
 package version
 
 // Number is the release's version, as defined by https://semver.org/.
-const Number = "1.7.0"
+const Number = "1.8.0"
