@@ -80,19 +80,22 @@ func setACL(ctx context.Context, c *call) error {
 		return c.done(s)
 	}
 	set, failed := 0, 0
-	err = c.visit(ctx, c.path, false, func(p znode.Path) error {
-		_, err := c.SetACL(ctx, p, acl, c.version())
-		switch {
-		case err == nil:
-			set++
-		case errors.Is(err, proto.NoAuth), errors.Is(err, proto.BadVersion):
-			failed++
-			c.logf("not set: %v", explain(err))
-		case !errors.Is(err, proto.NoNode): // ignore znodes that were deleted in the meantime
-			return err
+	setEach := func(paths []znode.Path) error {
+		results, err := c.SetACLOfEach(ctx, paths, acl, c.version())
+		for _, r := range results {
+			switch {
+			case r.Err == nil:
+				set++
+			case errors.Is(r.Err, proto.NoAuth), errors.Is(r.Err, proto.BadVersion):
+				failed++
+				c.logf("not set: %v", explain(r.Err))
+			case !errors.Is(r.Err, proto.NoNode): // ignore znodes that were deleted in the meantime
+				return r.Err
+			}
 		}
-		return nil
-	})
+		return err
+	}
+	err = c.visit(ctx, c.path, false, setEach, func(znode.Path) error { return nil })
 	if err == nil && failed > 0 {
 		err = fmt.Errorf("could not set the ACL of %d znodes; %d others were set", failed, set)
 	}

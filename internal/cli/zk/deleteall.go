@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/hquorum/hquorum/hbasemodel/root"
+	"github.com/hquorum/hquorum/internal/zk/client"
 	"github.com/hquorum/hquorum/internal/zk/proto"
 	"github.com/hquorum/hquorum/shim/znode"
 )
@@ -73,24 +74,30 @@ func batchSize(paths []znode.Path, batch int) int {
 // tree lists a znode and all below it, parents before children, and the names of
 // the children of each.
 func (c *call) tree(ctx context.Context, p znode.Path) ([]znode.Path, map[znode.Path][]string, error) {
-	all, names := []znode.Path{p}, map[znode.Path][]string{}
-	for i := 0; i < len(all); i++ {
-		children, _, err := c.Children(ctx, all[i], false)
-		if errors.Is(err, proto.NoNode) && i > 0 {
-			all = slices.Delete(all, i, i+1) // gone meanwhile
-			i--
-			continue
-		}
+	var all []znode.Path
+	names := map[znode.Path][]string{}
+	for todo := []znode.Path{p}; len(todo) > 0; {
+		listings, err := c.ChildrenOfEach(ctx, todo[:min(len(todo), client.Window)], false)
 		if err != nil {
 			return nil, nil, err
 		}
-		if len(children) > 0 {
-			names[all[i]] = children
+		for _, l := range listings {
+			todo = todo[1:]
+			if errors.Is(l.Err, proto.NoNode) && l.Path != p {
+				continue // deleted in the meantime
+			}
+			if l.Err != nil {
+				return nil, nil, l.Err
+			}
+			all = append(all, l.Path)
+			if len(l.Response.Children) > 0 {
+				names[l.Path] = l.Response.Children
+			}
+			for _, name := range l.Response.Children {
+				todo = append(todo, l.Path.Child(name))
+			}
+			c.progress("found", len(all), len(all)+len(todo))
 		}
-		for _, name := range children {
-			all = append(all, all[i].Child(name))
-		}
-		c.progress("found", i+1, len(all))
 	}
 	return all, names, nil
 }

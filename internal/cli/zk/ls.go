@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/hquorum/hquorum/internal/zk/client"
 	"github.com/hquorum/hquorum/internal/zk/proto"
 	"github.com/hquorum/hquorum/shim/znode"
 )
@@ -33,7 +34,7 @@ func ls(ctx context.Context, c *call) error {
 // lsAll prints paths as they are found, but for Options.Format.
 func (c *call) lsAll(ctx context.Context, p znode.Path, watch bool) error {
 	paths := []znode.Path{}
-	err := c.visit(ctx, p, watch, func(p znode.Path) error {
+	err := c.visit(ctx, p, watch, nil, func(p znode.Path) error {
 		if c.o.Format != nil {
 			paths = append(paths, p)
 		} else {
@@ -48,10 +49,12 @@ func (c *call) lsAll(ctx context.Context, p znode.Path, watch bool) error {
 	return err
 }
 
-// visit calls do for a znode, then for its children by name, then for what is below
-// each, as zkCli does. What goes meanwhile is left out; what may not be read is said,
-// and is an error at the end.
-func (c *call) visit(ctx context.Context, p znode.Path, watch bool, do func(znode.Path) error) error {
+// visit calls do for a znode, then for its children by name, then for what is below each, as zkCli does. If prepare is
+// set, it gets each znode before that is listed. Znodes that are deleted meanwhile are left out. Those that may not be
+// read are logged, and cause an error at the end.
+func (c *call) visit(
+	ctx context.Context, p znode.Path, watch bool, prepare func([]znode.Path) error, do func(znode.Path) error,
+) error {
 	if _, _, err := c.Get(ctx, p, watch); err != nil {
 		return err
 	}
@@ -59,29 +62,31 @@ func (c *call) visit(ctx context.Context, p znode.Path, watch bool, do func(znod
 		return err
 	}
 	hidden := 0
-	for todo := []znode.Path{p}; len(todo) > 0; {
-		p := todo[len(todo)-1]
-		todo = todo[:len(todo)-1]
-		names, _, err := c.Children(ctx, p, watch)
-		switch {
-		case errors.Is(err, proto.NoNode):
-			continue
-		case errors.Is(err, proto.NoAuth):
-			hidden++
-			c.logf("not readable: %s", named(p))
-			continue
-		case err != nil:
-			return err
+	list := func(paths []znode.Path) ([]client.Listing, error) {
+		if prepare != nil {
+			if err := prepare(paths); err != nil {
+				return nil, err
+			}
 		}
-		slices.Sort(names)
-		for _, name := range names {
-			if err := do(p.Child(name)); err != nil {
+		return c.ChildrenOfEach(ctx, paths, watch)
+	}
+	err := client.Walk(p, list, func(l client.Listing) error {
+		switch {
+		case errors.Is(l.Err, proto.NoAuth):
+			hidden++
+			c.logf("not readable: %s", named(l.Path))
+		case l.Err != nil && !errors.Is(l.Err, proto.NoNode):
+			return l.Err
+		}
+		for _, name := range l.Response.Children {
+			if err := do(l.Path.Child(name)); err != nil {
 				return err
 			}
 		}
-		for _, name := range slices.Backward(names) {
-			todo = append(todo, p.Child(name))
-		}
+		return nil
+	})
+	if err != nil {
+		return err
 	}
 	if hidden > 0 {
 		return fmt.Errorf("%snot all that is below %s could be read (%d left out); %s", words[proto.NoAuth][0], p, hidden, words[proto.NoAuth][1])

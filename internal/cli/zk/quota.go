@@ -149,7 +149,7 @@ func (c *call) alone(ctx context.Context, p znode.Path) error {
 			return fmt.Errorf("%s has a parent %s which has a quota", p, a)
 		}
 	}
-	err := c.visit(ctx, quotaOf(p), false, func(q znode.Path) error {
+	err := c.visit(ctx, quotaOf(p), false, nil, func(q znode.Path) error {
 		if q != quotaOf(p) && q.Name() == limitsName && q.Parent() != quotaOf(p) {
 			return fmt.Errorf("%s has a child %s which has a quota", p, strings.TrimPrefix(string(q.Parent()), string(znode.Quota)))
 		}

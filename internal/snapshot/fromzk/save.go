@@ -28,7 +28,8 @@ func Save(ctx context.Context, s *client.Session, out io.Writer, o snapshot.Opti
 		return snapshot.Info{}, err
 	}
 	w := &walk{s: s, tree: datatree.New(), progress: o.Progress}
-	if err := w.visit(ctx, znode.Root); err != nil {
+	read := func(paths []znode.Path) ([]client.Listing, error) { return w.read(ctx, paths) }
+	if err := client.Walk(znode.Root, read, func(client.Listing) error { return nil }); err != nil {
 		return snapshot.Info{}, err
 	}
 	return snapshot.SaveTree(w.tree, out, o)
@@ -40,58 +41,119 @@ type walk struct {
 	progress func(int)
 }
 
-// visit reads p and its descendants. It skips znodes that are deleted in the meantime.
-func (w *walk) visit(ctx context.Context, p znode.Path) error {
-	names, err := w.read(ctx, p)
-	switch {
-	case errors.Is(err, proto.NoNode):
-		return nil
-	case errors.Is(err, proto.NoAuth):
-		return fmt.Errorf("%s %w", p, ErrHidden)
-	case err != nil:
+// maxDataInFlight bounds the data that one batch asks for, because a server keeps its replies in memory until they are
+// sent.
+const maxDataInFlight = 4 << 20
+
+// read adds znodes to the tree, and returns their children. It skips those that are ephemeral, or deleted in the
+// meantime. It begins with the ACLs, whose Stats tell how much data there is, and which znodes have children.
+func (w *walk) read(ctx context.Context, paths []znode.Path) ([]client.Listing, error) {
+	acls, err := w.s.ACLOfEach(ctx, paths)
+	if err != nil {
+		return nil, err
+	}
+	listings := make([]client.Listing, len(paths))
+	var batch []part
+	size := 0
+	for i, a := range acls {
+		listings[i].Path = a.Path
+		if err := failure(a.Path, a.Err); err != nil {
+			return nil, err
+		}
+		if a.Err == nil && a.Response.Stat.EphemeralOwner.Kind() != znode.Ephemeral {
+			if slices.ContainsFunc(a.Response.ACL, masked) {
+				return nil, fmt.Errorf("%s %w", a.Path, ErrHidden)
+			}
+			batch = append(batch, part{&listings[i], a.Response})
+			size += int(a.Response.Stat.DataLength)
+		}
+		if size >= maxDataInFlight || i == len(acls)-1 {
+			if err := w.complete(ctx, batch); err != nil {
+				return nil, err
+			}
+			batch, size = batch[:0], 0
+		}
+	}
+	return listings, nil
+}
+
+// part is a znode of which only the ACL is known.
+type part struct {
+	*client.Listing
+	first proto.GetACLResponse
+}
+
+// complete reads the data and the children of znodes, and adds them to the tree.
+func (w *walk) complete(ctx context.Context, batch []part) error {
+	var paths, parents []znode.Path
+	for _, p := range batch {
+		paths = append(paths, p.Path)
+	}
+	contents, err := w.s.GetEach(ctx, paths)
+	if err != nil {
 		return err
 	}
-	if w.progress != nil && w.tree.Len()%1000 == 0 {
-		w.progress(w.tree.Len())
+	for _, c := range contents {
+		if c.Response.Stat.NumChildren > 0 {
+			parents = append(parents, c.Path)
+		}
 	}
-	slices.Sort(names)
-	for _, name := range names {
-		if err := w.visit(ctx, p.Child(name)); err != nil {
+	listings, err := w.s.ChildrenOfEach(ctx, parents, false)
+	if err != nil {
+		return err
+	}
+	for i, c := range contents {
+		p := batch[i]
+		p.Response.Stat, p.Err = c.Response.Stat, c.Err
+		if c.Response.Stat.NumChildren > 0 {
+			*p.Listing, listings = listings[0], listings[1:]
+		}
+		if err := failure(p.Path, p.Err); err != nil {
 			return err
+		}
+		switch was, is := p.first.Stat, c.Response.Stat; {
+		case p.Err != nil:
+		case is.Czxid == was.Czxid && is.Aversion == was.Aversion:
+			w.put(p, c.Response.Data, is)
+		default: // the data must not be saved with an ACL that it no longer has
+			again, err := w.read(ctx, []znode.Path{p.Path})
+			if err != nil {
+				return err
+			}
+			*p.Listing = again[0]
 		}
 	}
 	return nil
 }
 
-// read adds p to the tree once all its parts have been read, and returns the names of its children.
-func (w *walk) read(ctx context.Context, p znode.Path) ([]string, error) {
-	data, stat, err := w.s.Get(ctx, p, false)
-	if err != nil || stat.EphemeralOwner.Kind() == znode.Ephemeral {
-		return nil, err
-	}
-	acl, _, err := w.s.ACL(ctx, p)
-	if err != nil {
-		return nil, err
-	}
-	for _, a := range acl {
-		if a.ID.Scheme == "digest" && strings.HasSuffix(a.ID.ID, ":x") { // ZooKeeper has masked the digest
-			return nil, &client.Error{Code: proto.NoAuth, Path: p}
-		}
-	}
-	names, listed, err := w.s.Children(ctx, p, false)
-	if err != nil {
-		return nil, err
-	}
-	w.tree.Put(p, datatree.Node{
+func (w *walk) put(p part, data []byte, stat znode.Stat) {
+	listed := p.Response.Stat
+	w.tree.Put(p.Path, datatree.Node{
 		Node: record.Node{
-			Data: data, ACL: acl, Czxid: stat.Czxid, Mzxid: stat.Mzxid, Ctime: stat.Ctime, Mtime: stat.Mtime,
+			Data: data, ACL: p.first.ACL, Czxid: stat.Czxid, Mzxid: stat.Mzxid, Ctime: stat.Ctime, Mtime: stat.Mtime,
 			Version: stat.Version, Aversion: stat.Aversion, Owner: stat.EphemeralOwner,
 		},
-		Creates: creates(listed.Cversion, len(names)), Pzxid: listed.Pzxid,
+		Creates: creates(listed.Cversion, len(p.Response.Children)), Pzxid: listed.Pzxid,
 	})
 	w.tree.Zxid = max(w.tree.Zxid, stat.Czxid, stat.Mzxid, listed.Pzxid)
-	return names, nil
+	if w.progress != nil && w.tree.Len()%1000 == 0 {
+		w.progress(w.tree.Len())
+	}
 }
+
+// failure returns the error with which a request about p ends the walk, or nil if it does not.
+func failure(p znode.Path, err error) error {
+	switch {
+	case errors.Is(err, proto.NoNode):
+		return nil
+	case errors.Is(err, proto.NoAuth):
+		return fmt.Errorf("%s %w", p, ErrHidden)
+	}
+	return err
+}
+
+// masked reports whether ZooKeeper has hidden the digest of an entry.
+func masked(a znode.ACL) bool { return a.ID.Scheme == "digest" && strings.HasSuffix(a.ID.ID, ":x") }
 
 // creates returns how many children a znode has ever had. A Stat's cversion is 2 * creates - children, which overflows
 // from 2^30 creates on.

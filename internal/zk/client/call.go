@@ -23,20 +23,27 @@ func (s *Session) withTimeout(ctx context.Context) (context.Context, context.Can
 func (s *Session) call(parent context.Context, op proto.OpCode, path znode.Path, request appender, response decoder) error {
 	ctx, cancel := s.withTimeout(parent)
 	defer cancel()
-	late := func(err, what error) error {
-		if errors.Is(err, context.DeadlineExceeded) && parent.Err() == nil {
-			return fmt.Errorf("%w within %v", what, s.o.CallTimeout)
-		}
-		return err
-	}
 	c, err := s.waitForConnection(ctx)
 	if err != nil {
-		return late(err, ErrNoConnection)
+		return s.late(parent, err, ErrNoConnection)
 	}
 	r, err := s.send(ctx, c, op, request)
 	if err != nil {
-		return late(err, ErrNoAnswer)
+		return s.late(parent, err, ErrNoAnswer)
 	}
+	return s.decode(r, path, response)
+}
+
+// late replaces err with what if Options.CallTimeout has passed, and not the deadline of the caller's ctx.
+func (s *Session) late(ctx context.Context, err, what error) error {
+	if errors.Is(err, context.DeadlineExceeded) && ctx.Err() == nil {
+		return fmt.Errorf("%w within %v", what, s.o.CallTimeout)
+	}
+	return err
+}
+
+// decode returns the error of a reply about path, or decodes its body into response unless that is nil.
+func (s *Session) decode(r reply, path znode.Path, response decoder) error {
 	switch r.code {
 	case proto.OK:
 	case proto.SessionExpired:

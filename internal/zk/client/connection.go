@@ -1,7 +1,9 @@
 package client
 
 import (
+	"bufio"
 	"context"
+	"maps"
 	"net"
 	"sync"
 	"time"
@@ -32,13 +34,15 @@ func newConnection(socket net.Conn, readTimeout time.Duration) *connection {
 // pendingCall is a request that waits for its reply.
 type pendingCall struct {
 	request appender     // nil if the request has no body
-	replies chan<- reply // has room for the one reply
+	replies chan<- reply // has room for the reply
+	index   int          // among the requests that share replies
 }
 
 type reply struct {
-	code proto.Code
-	body []byte
-	err  error
+	index int // that of the pendingCall
+	code  proto.Code
+	body  []byte
+	err   error
 }
 
 // The records of package proto implement appender and decoder.
@@ -47,11 +51,16 @@ type (
 	decoder  interface{ Decode(c *jute.Cursor) }
 )
 
+// Read reads from the socket, and fails if the server is silent for too long.
+func (c *connection) Read(p []byte) (int, error) {
+	_ = c.socket.SetReadDeadline(time.Now().Add(c.readTimeout)) // if the connection is closed, the read fails
+	return c.socket.Read(p)
+}
+
 // readReplies dispatches replies and events until the connection breaks.
 func (s *Session) readReplies(c *connection) error {
-	for {
-		_ = c.socket.SetReadDeadline(time.Now().Add(c.readTimeout)) // if the connection is closed, the read fails
-		body, err := proto.ReadFrame(c.socket, maxReplyBytes)
+	for in := bufio.NewReader(c); ; {
+		body, err := proto.ReadFrame(in, maxReplyBytes)
 		if err != nil {
 			return err
 		}
@@ -84,7 +93,7 @@ func (s *Session) handleFrame(c *connection, body []byte) error {
 	s.watches.update(call.request, header.Err)
 	s.mu.Unlock()
 	if waiting {
-		call.replies <- reply{code: header.Err, body: cursor.Rest()}
+		call.replies <- reply{index: call.index, code: header.Err, body: cursor.Rest()}
 	}
 	return nil
 }
@@ -125,7 +134,11 @@ func (s *Session) writeRequests(c *connection) {
 
 // encode returns a frame with the request and its header.
 func encode(xid proto.Xid, op proto.OpCode, request appender) []byte {
-	frame, mark := proto.BeginFrame(nil)
+	return appendFrame(nil, xid, op, request)
+}
+
+func appendFrame(dst []byte, xid proto.Xid, op proto.OpCode, request appender) []byte {
+	frame, mark := proto.BeginFrame(dst)
 	frame = proto.RequestHeader{Xid: xid, Type: op}.Append(frame)
 	if request != nil {
 		frame = request.Append(frame)
@@ -155,10 +168,10 @@ func (c *connection) addPending(op proto.OpCode, call pendingCall) (proto.Xid, e
 	return xid, nil
 }
 
-func (c *connection) removePending(xid proto.Xid) {
+func (c *connection) removePending(replies chan<- reply) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	delete(c.pending, xid)
+	maps.DeleteFunc(c.pending, func(_ proto.Xid, call pendingCall) bool { return call.replies == replies })
 }
 
 // failPending fails all waiting calls with ErrConnectionLoss. It is called after the reader has stopped.
@@ -172,25 +185,45 @@ func (c *connection) failPending() {
 	clear(c.pending)
 }
 
-// send writes a request and waits for its reply. If ctx or the session ends before the writer takes the
-// request, it is never sent.
+// send writes a request and waits for its reply.
 func (s *Session) send(ctx context.Context, c *connection, op proto.OpCode, request appender) (reply, error) {
-	replies := make(chan reply, 1)
-	xid, err := c.addPending(op, pendingCall{request, replies})
+	replies, err := s.post(ctx, c, op, request)
 	if err != nil {
 		return reply{}, err
 	}
-	select {
-	case c.frames <- encode(xid, op, request):
-	case r := <-replies: // the connection broke
-		return r, r.err
-	case <-s.ctx.Done():
-		c.removePending(xid)
-		return reply{}, context.Cause(s.ctx)
-	case <-ctx.Done():
-		c.removePending(xid)
-		return reply{}, ctx.Err()
+	return s.await(ctx, replies)
+}
+
+// post writes requests in one piece, and returns the channel for their replies. If ctx or the session ends before the
+// writer takes the requests, they are never sent.
+func (s *Session) post(
+	ctx context.Context, c *connection, op proto.OpCode, requests ...appender,
+) (<-chan reply, error) {
+	replies := make(chan reply, len(requests))
+	var frames []byte
+	for i, request := range requests {
+		xid, err := c.addPending(op, pendingCall{request, replies, i})
+		if err != nil {
+			return nil, err
+		}
+		frames = appendFrame(frames, xid, op, request)
 	}
+	select {
+	case c.frames <- frames:
+		return replies, nil
+	case <-c.closed:
+		return nil, ErrConnectionLoss
+	case <-s.ctx.Done():
+		c.removePending(replies)
+		return nil, context.Cause(s.ctx)
+	case <-ctx.Done():
+		c.removePending(replies)
+		return nil, ctx.Err()
+	}
+}
+
+// await waits for the next reply.
+func (s *Session) await(ctx context.Context, replies <-chan reply) (reply, error) {
 	select {
 	case r := <-replies:
 		return r, r.err

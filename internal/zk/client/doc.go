@@ -5,7 +5,7 @@
 // It promises that
 //   - a Session is exactly one session. When its connection breaks it continues on another server, with its
 //     identities and watches. Once it has ended it stays ended;
-//   - every call returns when its context ends, or after Options.CallTimeout at the latest. A request that was
+//   - every call returns when its context ends, or after Options.CallTimeout without a reply. A request that was
 //     already sent may still take effect, as after ErrConnectionLoss;
 //   - requests are sent in the order of their calls. None is sent twice, and none is sent after its caller has
 //     given up;

@@ -1,0 +1,74 @@
+package fromzk
+
+import (
+	"bytes"
+	"fmt"
+	"slices"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/hquorum/hquorum/internal/snapshot"
+	"github.com/hquorum/hquorum/internal/zk/client"
+	"github.com/hquorum/hquorum/shim"
+	"github.com/hquorum/hquorum/shim/store/mem"
+	"github.com/hquorum/hquorum/shim/znode"
+)
+
+// TestSaveWhileTheTreeChanges changes znodes whose ACLs have been read, but not yet their data.
+func TestSaveWhileTheTreeChanges(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		check := func(err error) {
+			t.Helper()
+			if err != nil {
+				t.Fatal(err)
+			}
+		}
+		store := mem.New()
+		defer store.Close()
+		server, err := shim.New(t.Context(), shim.Config{}, store)
+		check(err)
+		defer server.Close()
+		s, err := client.Connect(t.Context(), client.Options{Dial: server.Dial, Timeout: 10 * time.Second})
+		check(err)
+		defer s.Close()
+		path := func(n int) znode.Path { return znode.Path(fmt.Sprintf("/n%04d", n)) }
+		const znodes, size = 900, maxDataInFlight / 100
+		for n := range znodes {
+			_, err := s.Create(t.Context(), path(n), bytes.Repeat([]byte{byte(n)}, size), znode.OpenACL, 0, 0)
+			check(err)
+		}
+		_, err = s.Create(t.Context(), path(850).Child("child"), nil, znode.OpenACL, 0, 0)
+		check(err)
+		for n := range 400 {
+			_, err := s.Create(t.Context(), path(1).Child(fmt.Sprint(n)), nil, znode.OpenACL, 0, 0)
+			check(err)
+		}
+		_, err = s.Create(t.Context(), "/n0000/ephemeral", nil, znode.OpenACL, znode.ModeEphemeral, 0)
+		check(err)
+
+		// Progress is reported at 1,000 znodes, early in the batch that has the last 400.
+		readOnly := []znode.ACL{{Perms: znode.Read, ID: znode.OpenACL[0].ID}}
+		var file bytes.Buffer
+		_, err = Save(t.Context(), s, &file, snapshot.Options{Progress: func(int) {
+			check(s.Delete(t.Context(), path(800), -1))
+			_, err := s.SetACL(t.Context(), path(850), readOnly, -1)
+			check(err)
+		}})
+		check(err)
+		tree, err := snapshot.Open(&file)
+		check(err)
+		for n := range znodes {
+			got := tree.Node(path(n))
+			if (got == nil) != (n == 800) || got != nil && bytes.Count(got.Data, []byte{byte(n)}) != size {
+				t.Fatalf("%s is saved: %t; want all but the deleted one, each with its data", path(n), got != nil)
+			}
+		}
+		if got := tree.Node(path(850)); !slices.Equal(got.ACL, readOnly) || len(tree.Children[path(850)]) != 1 {
+			t.Errorf("the changed znode has the ACL %v; want %v, and its child", got.ACL, readOnly)
+		}
+		if got := tree.Node(path(0)).Creates; got != 1 || tree.Info.Ephemerals != 0 {
+			t.Errorf("%d creates, %d ephemeral znodes; want 1 and 0", got, tree.Info.Ephemerals)
+		}
+	})
+}
