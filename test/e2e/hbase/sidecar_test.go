@@ -113,6 +113,7 @@ func TestSidecarRestart(t *testing.T) {
 	}
 	w.must(w.readable())
 
+	time.Sleep(7 * time.Second) // a verdict waits a second for a killed member, until its lease has ended
 	w.must(direct.Kill())
 	killed := time.Now()
 	poll.Until(t, usualTimeout/9, "the verdict", func() bool { return !registered(walled) })

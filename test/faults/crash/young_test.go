@@ -17,7 +17,8 @@ func TestCrashBeforeTheNameResolves(t *testing.T) {
 	unknown := strings.Repeat("x", 64) // too long for DNS, so Go's resolver asks nobody
 	s := newSite(t, peer.HquorumOptions{Admin: true})
 	s.regionServer("keeps")
-	young := s.launch(s.members[0].Addr(), unknown+":16020", s.net.IP+":16020", "keeps")
+	young, _ := launchRegionServer(t, s.net, s.members[0].Addr(), unknown+":16020", s.net.IP+":16020", "keeps")
+	poll.Until(t, patience, "its znode", func() bool { return s.listed(young) })
 	s.settle()
 	s.signal(syscall.SIGKILL, young)
 	poll.Until(t, processTimeout/2, "the verdict", func() bool { return strings.HasPrefix(s.why(0, young), "crashed") })
