@@ -42,7 +42,8 @@ There is no login: keep it on a loopback address, or behind a proxy with a login
   hquorum dashboard --zk-data /var/lib/zookeeper --at 03:12   # as it was then`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			log := newLog(config.Options{LogLevel: "info"})
+			log, flush := startLog(cmd, config.Options{LogLevel: "info"})
+			defer flush()
 			if err := files.Check(len(servers) > 0); err != nil {
 				return err
 			}

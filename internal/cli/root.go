@@ -25,7 +25,8 @@ func Main(commit string) int {
 	} else if zone != nil {
 		time.Local = zone
 	}
-	err := hintCommand(os.Args[1:], Command(commit).Execute())
+	root := Command(commit)
+	err := hintCommand(os.Args[1:], root.Execute())
 	var verdict ExitCode
 	switch {
 	case err == nil:
@@ -36,7 +37,7 @@ func Main(commit string) int {
 		return 128 + int(syscall.SIGPIPE) // as if the signal had ended the command
 	}
 	// Print the error on one line, even if it contains line breaks.
-	fmt.Fprintln(os.Stderr, "hquorum: "+strings.Join(strings.Fields(err.Error()), " "))
+	root.PrintErrln("hquorum: " + strings.Join(strings.Fields(err.Error()), " "))
 	return 1
 }
 

@@ -119,7 +119,8 @@ func (s *serving) run(cmd *cobra.Command) error {
 
 // serve runs the server until it is stopped.
 func (s *serving) serve(cmd *cobra.Command, warnings []string) error {
-	log := newLog(s.options)
+	log, flush := startLog(cmd, s.options)
+	defer flush()
 	for _, w := range warnings {
 		log.Warn().Msg(w)
 	}
@@ -147,6 +148,7 @@ func (s *serving) serve(cmd *cobra.Command, warnings []string) error {
 	}
 	if err = server.Run(cmd.Context(), o); errors.Is(err, backend.ErrRestart) {
 		log.Error().Msg(err.Error())
+		flush()
 		return errors.Join(err, restart())
 	}
 	return err
@@ -220,26 +222,13 @@ func printEffective(cmd *cobra.Command, o config.Options, effective []config.Set
 	return err
 }
 
-func newLog(o config.Options) zerolog.Logger {
-	level, _ := zerolog.ParseLevel(o.LogLevel) // Check has validated it
-	const times = "2006-01-02T15:04:05.000Z07:00"
-	zerolog.TimeFieldFormat = times
-	if o.LogFormat == "json" {
-		zerolog.DurationFieldFormat = zerolog.DurationFormatFloat // in milliseconds
-		return zerolog.New(os.Stderr).Level(level).With().Timestamp().Logger()
-	}
-	zerolog.DurationFieldFormat = zerolog.DurationFormatString
-	w := zerolog.ConsoleWriter{Out: os.Stderr, TimeFormat: times, NoColor: !Colours(os.Stderr, os.LookupEnv)}
-	return zerolog.New(w).Level(level).With().Timestamp().Logger()
-}
-
 // checkStart reads everything that a start would read, but opens no port and writes nothing. It prints the origin of
 // each value that is not the default.
 func checkStart(cmd *cobra.Command, o config.Options, found config.Found) error {
 	for _, w := range found.Warnings {
 		cmd.PrintErrln("hquorum: warning:", w)
 	}
-	log := newLog(o).Level(zerolog.WarnLevel)
+	log := newLog(os.Stderr, o).Level(zerolog.WarnLevel)
 	if err := server.Check(o, log); err != nil {
 		return err
 	}

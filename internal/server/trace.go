@@ -3,9 +3,11 @@ package server
 import (
 	"context"
 	"fmt"
+	stdlog "log"
 	"os"
 	"time"
 
+	"github.com/go-logr/stdr"
 	"github.com/rs/zerolog"
 	"go.opentelemetry.io/otel"
 	"go.opentelemetry.io/otel/attribute"
@@ -38,6 +40,7 @@ func startTraces(ctx context.Context, o config.Options, log zerolog.Logger) (tra
 	}
 	sampled := log.Sample(&zerolog.BurstSampler{Burst: 1, Period: time.Minute})
 	otel.SetErrorHandler(otel.ErrorHandlerFunc(func(err error) { sampled.Warn().Err(err).Msg("cannot send traces") }))
+	otel.SetLogger(stdr.New(stdlog.Default())) // its own writes to stderr, which may hang
 	exporter, err := otlptracegrpc.New(ctx, options...)
 	if err != nil {
 		return nil, nil, fmt.Errorf("--trace-endpoint: %w", err)
