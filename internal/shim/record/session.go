@@ -4,7 +4,7 @@ import "encoding/binary"
 
 // Session is a client's session.
 type Session struct {
-	// Timeout is the negotiated timeout in milliseconds.
+	// Timeout is the negotiated timeout in milliseconds, or EndingTimeout.
 	Timeout int32
 	// Password must be presented by a client that resumes the session.
 	Password [16]byte
@@ -18,6 +18,13 @@ type Session struct {
 	// Client is the client that wrote last. Only records and pages store it; Append does not.
 	Client Client
 }
+
+// EndingTimeout is the Timeout of a session that is over, but whose ephemeral znodes are too many for one record and
+// are being deleted in steps. Releases that do not know this state see a session whose time is up.
+const EndingTimeout = 0
+
+// Ending reports whether the session is over, and only waits for its znodes to be deleted.
+func (s *Session) Ending() bool { return s.Timeout == EndingTimeout }
 
 // Client identifies the sender of a request.
 type Client struct {

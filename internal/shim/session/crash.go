@@ -2,11 +2,13 @@ package session
 
 import (
 	"context"
+	"fmt"
 	"net"
 	"time"
 
 	"github.com/hquorum/hquorum/internal/shim/commit"
 	"github.com/hquorum/hquorum/internal/shim/tree"
+	"github.com/hquorum/hquorum/shim/store"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
@@ -52,11 +54,20 @@ func (m *Manager) EndByOperator(ctx context.Context, s Session, heard time.Time,
 	// Without Connected, version 1.0 would report a crash.
 	request := m.request(s, tree.CloseSession{ID: s.ID, Expired: true, Connected: true, Heard: heard.UnixMilli()})
 	request.From = tree.FromOperator + by
-	return m.o.Committer.Ask(ctx, request, func(out commit.Outcome) {
-		if m.countExpired(out); m.o.Ended != nil {
-			m.o.Ended(s.ID, &out)
-		}
-	}).Failure()
+	ended := make(chan error, 1)
+	err := m.close(ctx, request, func(out commit.Outcome) {
+		m.countExpired(out)
+		ended <- out.Failure()
+	})
+	if err != nil {
+		return err
+	}
+	select {
+	case err := <-ended:
+		return err
+	case <-ctx.Done():
+		return fmt.Errorf("%w: %w", store.ErrUnknown, ctx.Err())
+	}
 }
 
 // Socket returns the network connection of a session's client, or nil if it has none to this server.

@@ -7,7 +7,9 @@
 //   - A session expires within milliseconds after its client has been silent for the timeout, and never
 //     earlier unless package crash ends it. An outage does not count, and short stalls count only once they add up
 //     to the timeout. A server that stands aside forgives less (StandAside).
-//   - All ephemeral znodes of a session are deleted in one step, unless they do not fit into one record.
+//   - All ephemeral znodes of a session are deleted in one step. If they do not fit into one record, the session is
+//     first marked as ending, which its client sees as expired. The steps follow at once. If they stall, another
+//     server continues.
 //   - A session that has ended, or was resumed on another server, loses its connection here.
 //
 // # Ownership

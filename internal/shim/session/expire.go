@@ -19,12 +19,12 @@ const (
 
 // End closes the session at its client's request. It calls done with the outcome, after everything that the
 // session's connection submitted earlier. The rules of commit.Write's Done apply to done. End does not kick
-// the connection. If Result.Err is tree.ErrTooLarge, the session ends a little later.
+// the connection.
 //
 // An error means that the request was not submitted.
 func (m *Manager) End(ctx context.Context, s Session, done func(commit.Outcome)) error {
 	m.setClosing(s, true)
-	err := m.close(ctx, s, m.closeRequest(s, false), func(out commit.Outcome) {
+	err := m.close(ctx, m.request(s, m.closeRequest(s, false)), func(out commit.Outcome) {
 		if out.Failure() != nil {
 			m.setClosing(s, false)
 		} else {
@@ -59,16 +59,15 @@ func (m *Manager) closeRequest(s Session, expired bool) tree.CloseSession {
 	return end
 }
 
-// close submits the end of s.
-func (m *Manager) close(ctx context.Context, s Session, end tree.CloseSession, done func(commit.Outcome)) error {
-	return m.o.Committer.Submit(ctx, &commit.Write{Request: m.request(s, end), Done: func(out commit.Outcome) {
-		if m.o.Ended != nil {
-			m.o.Ended(s.ID, &out)
+// close submits a CloseSession, and calls done when the session and all its znodes are gone, or the attempt has failed.
+func (m *Manager) close(ctx context.Context, end tree.Request, done func(commit.Outcome)) error {
+	return m.o.Committer.Submit(ctx, &commit.Write{Request: end, Done: func(out commit.Outcome) {
+		if errors.Is(out.Failure(), tree.ErrTooLarge) {
+			m.startDismantling(end, done)
+			return
 		}
+		m.o.Ended(end.Session, &out)
 		done(out)
-		if out.Err == nil {
-			m.setTooMany(s.ID, errors.Is(out.Result.Err, tree.ErrTooLarge))
-		}
 	}})
 }
 
@@ -174,8 +173,7 @@ func (m *Manager) expiryDone(o *owned, s Session) func(commit.Outcome) {
 
 // end ends a session without a request from its client, and calls done with the outcome.
 func (m *Manager) end(s Session, op tree.CloseSession, done func(commit.Outcome)) {
-	m.deleteSomeEphemerals(s, op)
-	if err := m.close(m.ctx, s, op, done); err != nil {
+	if err := m.close(m.ctx, m.request(s, op), done); err != nil {
 		done(commit.Outcome{Err: err})
 	}
 }

@@ -327,31 +327,3 @@ func TestEndInDoubt(t *testing.T) {
 		c.check(t, session.ErrExpired)
 	})
 }
-
-// What is too much for a record goes in several.
-func TestEndOfManyEphemerals(t *testing.T) {
-	for _, farewell := range []bool{false, true} {
-		synctest.Test(t, func(t *testing.T) {
-			server := newServer(t, mem.Options{Limits: store.Limits{Bytes: 7000}})
-			s := start(t, "here", server.Open("", nil))
-			got, c := s.open(minTimeout)
-			for i := range 300 {
-				if err := s.ephemeral(got, znode.Path(fmt.Sprintf("/e%d", i))); err != nil {
-					t.Fatal(err)
-				}
-			}
-			if farewell {
-				if err := s.End(t.Context(), got, func(commit.Outcome) {}); err != nil {
-					t.Fatal(err)
-				}
-				pass(100 * time.Millisecond)
-			} else {
-				pass(minTimeout + 100*time.Millisecond)
-			}
-			if znodes(t, server) != born || stored(t, server, got.ID) != nil || s.Len() != 0 {
-				t.Errorf("%d znodes and %d sessions are left", znodes(t, server)-born, s.Len())
-			}
-			c.check(t, session.ErrExpired)
-		})
-	}
-}

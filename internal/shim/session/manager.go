@@ -34,8 +34,8 @@ type Options struct {
 	// 10 s. The client's write may wait longer if other writes are queued before it.
 	StoreTimeout time.Duration
 	Log          zerolog.Logger
-	// Ended, if set, is called with the outcome of each attempt to end a session. The rules of commit.Write's
-	// Done apply to it.
+	// Ended, if set, is called with the outcome of each attempt to end a session, or of each of its steps. The rules of
+	// commit.Write's Done apply to it.
 	Ended func(znode.SessionID, *commit.Outcome)
 	// Serving, if set, reports whether clients can connect. While they cannot, no session ages.
 	Serving func() bool
@@ -72,9 +72,8 @@ type Manager struct {
 	registered registration
 	servers    map[string]string
 	orphans    map[znode.SessionID]*orphan
-	// tooMany holds the sessions that had too many ephemeral znodes to end in one step, and how many each may
-	// keep for its final step.
-	tooMany map[znode.SessionID]int
+	// dismantling counts the calls of dismantle that are in progress.
+	dismantling map[znode.SessionID]int
 	// asked has the IDs of the living sessions that were asked to leave since the server stepped aside.
 	asked sync.Map
 
@@ -116,10 +115,13 @@ func New(o Options) *Manager {
 	if o.Lagging == nil {
 		o.Lagging = func() bool { return false }
 	}
+	if o.Ended == nil {
+		o.Ended = func(znode.SessionID, *commit.Outcome) {}
+	}
 	m := &Manager{
 		stalls: zerolog.BurstSampler{Burst: 1, Period: 5 * time.Minute},
 		o:      o, tick: max(min(o.Min/6, maxTick), time.Millisecond), start: time.Now(), answered: time.Now(),
-		owned: map[znode.SessionID]*owned{}, tooMany: map[znode.SessionID]int{},
+		owned: map[znode.SessionID]*owned{}, dismantling: map[znode.SessionID]int{},
 		wake: make(chan struct{}, 1), renewNow: make(chan struct{}, 1), registering: make(chan struct{}, 1),
 	}
 	m.ids.Store(firstID())
@@ -130,7 +132,9 @@ func New(o Options) *Manager {
 // Close stops the goroutines. The sessions live on: their clients can resume them, here or on another server,
 // within their timeouts.
 func (m *Manager) Close() error {
+	m.mu.Lock() // startDismantling must not add a goroutine during the wait
 	m.cancel()
+	m.mu.Unlock()
 	m.running.Wait()
 	return nil
 }
@@ -249,7 +253,7 @@ func (m *Manager) OnSession(id znode.SessionID, s *record.Session) {
 // returns nil if the server still owns the session.
 func (m *Manager) lost(s *record.Session, epoch int64) error {
 	switch {
-	case s == nil:
+	case s == nil || s.Ending():
 		return ErrExpired
 	case s.Epoch > epoch && s.Server != m.o.Server:
 		return ErrMoved

@@ -1,7 +1,6 @@
 package session
 
 import (
-	"cmp"
 	"maps"
 	"slices"
 	"time"
@@ -25,6 +24,7 @@ type orphan struct {
 	ending  bool      // its end is in progress
 	timeout time.Duration
 	grace   grace
+	znodes  int // how many it had at since, if its record is ending
 
 	keeper announcement   // the last one of its server
 	rev    store.Revision // at which it had its epoch
@@ -41,7 +41,7 @@ func (o *orphan) outlasts(back string) bool {
 // endOrphans ends each session that no server keeps, one timeout after it first saw the session in that
 // state. These are the sessions of dead servers and of this server's earlier runs, whose clients no server
 // has heard from since. Every server runs endOrphans. The epoch ensures that a session ends only once, and
-// not at all if its client has come back.
+// not at all if its client has come back. endOrphans also finishes a dismantle that has stalled.
 func (m *Manager) endOrphans() {
 	now, seen := time.Now(), m.o.Replica.Seen()
 	alive := m.o.Replica.Servers()
@@ -65,7 +65,8 @@ func (m *Manager) endOrphans() {
 				o = nil
 			}
 			keeper, there := alive[s.Server]
-			if there && s.Server != m.o.Server && !o.outlasts(keeper) || m.owned[id] != nil {
+			kept := there && s.Server != m.o.Server && !o.outlasts(keeper) || m.owned[id] != nil
+			if kept && !s.Ending() || m.dismantling[id] > 0 {
 				continue
 			}
 			if o == nil {
@@ -75,6 +76,11 @@ func (m *Manager) endOrphans() {
 				}
 			}
 			o.forfeited = o.forfeited || !there && seen >= o.rev
+			if s.Ending() {
+				if n := len(v.Ephemerals(id)); n != o.znodes { // another server is at work
+					o.znodes, o.since = n, now
+				}
+			}
 			m.orphans[id] = o
 			if now.Sub(o.since) >= m.orphanTimeout(s, writes) && !o.ending {
 				o.ending = true
@@ -119,6 +125,9 @@ func (m *Manager) silentSince(s *record.Session, now time.Time) time.Time {
 // orphanTimeout returns how long an orphan lives.
 func (m *Manager) orphanTimeout(s *record.Session, writes bool) time.Duration {
 	timeout := time.Duration(s.Timeout) * time.Millisecond
+	if s.Ending() {
+		timeout = stepTimeout
+	}
 	if !writes && s.Server != m.o.Server {
 		timeout += nonWriterDelay
 	}
@@ -136,50 +145,7 @@ func (m *Manager) endOrphan(s Session, o *orphan) {
 	})
 }
 
-// deleteSomeEphemerals deletes ephemeral znodes of a session that had too many, until the rest fit into the
-// same record as end.
-func (m *Manager) deleteSomeEphemerals(s Session, end tree.CloseSession) {
-	m.mu.RLock()
-	most, crowded := m.tooMany[s.ID]
-	m.mu.RUnlock()
-	for atOnce := most; crowded && atOnce > 0 && m.ctx.Err() == nil; {
-		var left int
-		m.o.Replica.View(func(v *replica.View) { left = len(v.Ephemerals(s.ID)) })
-		if left <= most {
-			return
-		}
-		out := m.o.Committer.Do(m.ctx, m.request(s, tree.DeleteEphemerals{End: end, Most: min(atOnce, left-most)}))
-		switch {
-		case out.Err != nil:
-			return
-		case out.Result.Err != nil:
-			atOnce /= 2
-		}
-	}
-}
-
 // request returns an internal request. It is made on behalf of s, unless s is zero.
 func (m *Manager) request(s Session, op tree.Op) tree.Request {
 	return tree.Request{Internal: true, Session: s.ID, Epoch: s.Epoch, Now: time.Now().UnixMilli(), Op: op}
-}
-
-// maxFinalEphemerals is the starting value for Manager.tooMany, which every failed attempt halves.
-const maxFinalEphemerals = 1 << 14
-
-// setTooMany records whether a session had too many ephemeral znodes to end in one step. If so, it makes the
-// session expire at once.
-func (m *Manager) setTooMany(id znode.SessionID, is bool) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	if !is {
-		delete(m.tooMany, id)
-		return
-	}
-	m.tooMany[id] = max(cmp.Or(m.tooMany[id], maxFinalEphemerals)/2, 1)
-	if o := m.owned[id]; o != nil {
-		o.closing = false
-		o.again, o.excused = 0, m.now()-o.Timeout
-		o.heard.Store(int64(o.excused))
-		m.wakeExpiry()
-	}
 }

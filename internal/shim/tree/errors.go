@@ -22,7 +22,7 @@ var (
 	ErrBadArguments            = failure(-8, "bad arguments")
 	ErrInvalidACL              = failure(-114, "invalid ACL")
 	ErrNoChildrenForEphemerals = failure(-108, "an ephemeral znode cannot have children")
-	// ErrSessionExpired means that the session has no record.
+	// ErrSessionExpired means that the session has no record, or is ending.
 	ErrSessionExpired = failure(-112, "session expired")
 	// ErrSessionMoved means that the session belongs to a newer connection. The connection that sent the
 	// request must be closed without a reply.

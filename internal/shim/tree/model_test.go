@@ -193,7 +193,7 @@ func (m *model) one(r tree.Request, op tree.Op) (result tree.Result) {
 	a := attempt{model: m, r: r}
 	switch s, ok := m.sessions[r.Session]; {
 	case r.Internal:
-	case !ok:
+	case !ok || s.Timeout == 0:
 		a.sessionErr = tree.ErrSessionExpired
 	case s.Epoch != r.Epoch:
 		a.sessionErr = tree.ErrSessionMoved
@@ -230,7 +230,10 @@ func (m *model) one(r tree.Request, op tree.Op) (result tree.Result) {
 			m.changes++
 		}
 	case tree.DeleteEphemerals:
-		return a.deleteEphemerals(op.End, op.Most)
+		if result = a.deleteEphemerals(op.End, op.Most); result.Err == nil && m.sessions[op.End.ID].Timeout != 0 {
+			m.sessions[op.End.ID] = ending(m.sessions[op.End.ID])
+			m.changes++
+		}
 	case tree.SetArrival:
 		result.Err = a.setArrival(op)
 	case tree.ForgetDepartures:
@@ -437,7 +440,7 @@ func (a attempt) check(op tree.Check) error {
 // deleteEphemerals takes away what a session that ends has made, or some of it.
 func (a attempt) deleteEphemerals(op tree.CloseSession, most int) (result tree.Result) {
 	s, ok := a.sessions[op.ID]
-	if !ok {
+	if !ok || s.Timeout == 0 && !a.r.Internal {
 		return tree.Result{Err: tree.ErrSessionExpired}
 	}
 	if s.Epoch != a.r.Epoch {
@@ -468,9 +471,18 @@ func (a attempt) deleteEphemerals(op tree.CloseSession, most int) (result tree.R
 	return result
 }
 
+// ending returns s without a timeout, and with a password that its client does not have.
+func ending(s record.Session) record.Session {
+	s.Timeout = 0
+	for i, b := range s.Password[:8] {
+		s.Password[i] = ^b
+	}
+	return s
+}
+
 func (a attempt) moveSession(op tree.MoveSession) (epoch int64, err error) {
 	s, ok := a.sessions[op.ID]
-	if !ok {
+	if !ok || s.Timeout == 0 {
 		return 0, tree.ErrSessionExpired
 	}
 	if a.r.Session == op.ID && a.r.Epoch != s.Epoch {
@@ -479,6 +491,10 @@ func (a attempt) moveSession(op tree.MoveSession) (epoch int64, err error) {
 	s.Server, s.Timeout, s.Epoch = op.Shim, op.Timeout, s.Epoch+1
 	a.sessions[op.ID] = s
 	a.changes++
+	if op.Timeout == 0 {
+		a.sessions[op.ID] = ending(s)
+		return s.Epoch, nil
+	}
 	for p, n := range a.nodes {
 		if n.owner == op.ID {
 			a.arrived(tree.Request{Session: op.ID, From: a.r.From}, p)

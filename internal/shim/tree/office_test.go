@@ -73,7 +73,7 @@ func TestOfficesAreLimited(t *testing.T) {
 	if _, ok := b.Add(one); ok {
 		t.Error("another one fits")
 	}
-	if result := w.add(b, w.request(create("/x")))[0]; result.Err != nil {
+	if result := w.add(b, by(other, w.request(create("/x"))))[0]; result.Err != nil {
 		t.Errorf("what is none: %v", result.Err)
 	}
 }

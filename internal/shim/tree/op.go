@@ -75,7 +75,8 @@ type (
 	// MoveSession gives a session to a server, with a new timeout in milliseconds
 	// and its epoch raised by one. It needs an Internal request; Result.Epoch
 	// tells the new epoch.
-	// If the request is on behalf of that session, it must have the current epoch.
+	// If the request is on behalf of that session, it must have the current epoch. With
+	// record.EndingTimeout, the session is over for its client, and cannot move again.
 	MoveSession struct {
 		ID      znode.SessionID
 		Shim    string
@@ -103,7 +104,7 @@ type (
 		Silence int32
 	}
 	// DeleteEphemerals removes some of a session's ephemeral znodes, Most at most, as
-	// End, which is about to follow, would. It needs an Internal request.
+	// End, which is about to follow, would. The session is ending from then on. It needs an Internal request.
 	DeleteEphemerals struct {
 		End  CloseSession
 		Most int

@@ -5,11 +5,12 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
-// checkSession returns an error if the session has ended, or has another epoch than the current request.
+// checkSession returns an error if the session has ended, or has another epoch than the current request. For
+// clients, a session that is ending has ended.
 func (p *plan) checkSession(id znode.SessionID) error {
 	s := p.Batch.Session(id)
 	switch {
-	case s == nil:
+	case s == nil, s.Ending() && !p.Internal:
 		return ErrSessionExpired
 	case s.Epoch != p.Epoch:
 		return ErrSessionMoved
@@ -32,7 +33,7 @@ func (p *plan) setSession(id znode.SessionID, s *record.Session) {
 
 func (p *plan) moveSession(m MoveSession) error {
 	s := p.Batch.Session(m.ID)
-	if s == nil {
+	if s == nil || s.Ending() {
 		return ErrSessionExpired
 	}
 	if p.Request.Session == m.ID && s.Epoch != p.Epoch {
@@ -41,9 +42,23 @@ func (p *plan) moveSession(m MoveSession) error {
 	moved := *s
 	moved.Server, moved.Timeout = m.Shim, m.Timeout
 	moved.Epoch++
+	if moved.Ending() {
+		p.markEnding(m.ID, moved)
+		return nil
+	}
 	p.setSession(m.ID, &moved)
 	p.renewArrivals(m.ID, &moved)
 	return nil
+}
+
+// markEnding stores s as a session that is ending. It spoils half of the password, so that servers of release 1.7.0
+// refuse the client, too. The other half keeps strangers out.
+func (p *plan) markEnding(id znode.SessionID, s record.Session) {
+	s.Timeout = record.EndingTimeout
+	for i := range len(s.Password) / 2 {
+		s.Password[i] ^= 0xff
+	}
+	p.setSession(id, &s)
 }
 
 func (p *plan) closeSession(c CloseSession) error {
@@ -69,6 +84,9 @@ func (p *plan) deleteEphemerals(d DeleteEphemerals) error {
 	paths := p.Ephemerals(d.End.ID)
 	for _, path := range paths[:min(d.Most, len(paths))] {
 		p.remove(path, p.Node(path), p.Node(path.Parent()))
+	}
+	if s := p.Batch.Session(d.End.ID); !s.Ending() { // a server of release 1.7.0 does not ask for that first
+		p.markEnding(d.End.ID, *s)
 	}
 	return nil
 }

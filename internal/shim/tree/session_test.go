@@ -99,8 +99,8 @@ func TestCloseSession(t *testing.T) {
 	}
 }
 
-// TestDeleteEphemerals checks that a session with too many znodes loses them in steps, and lives until the
-// last step.
+// TestDeleteEphemerals checks that a session with too many znodes loses them in steps, and is over for its
+// client from the first step on.
 func TestDeleteEphemerals(t *testing.T) {
 	w := newWorld(t)
 	for _, p := range []znode.Path{"/c", "/a", "/d", "/b"} {
@@ -116,10 +116,19 @@ func TestDeleteEphemerals(t *testing.T) {
 	if err := w.run(some(0, 9)).Err; !errors.Is(err, tree.ErrSessionMoved) {
 		t.Errorf("of another epoch: %v", err)
 	}
-	results := w.land(w.plan(some(1, 2), w.request(createMode("/a", znode.ModeEphemeral)), some(1, 2), some(1, 2), some(1, 2), w.request(end)))
-	for i, want := range [][]znode.Path{{"/a", "/b"}, nil, {"/a", "/c"}, {"/d"}, nil, nil} {
-		if got := paths(results[i]); results[i].Err != nil || !slices.Equal(got, want) {
-			t.Errorf("request %d: %v %v, want %v", i, results[i].Err, got, want)
+	closing := internal(end)
+	closing.Epoch = 1
+	results := w.land(w.plan(some(1, 2), w.request(createMode("/a", znode.ModeEphemeral)),
+		internal(tree.MoveSession{ID: session, Timeout: 4000}), some(1, 1), some(1, 2), some(1, 2), closing))
+	for i, want := range []struct {
+		paths []znode.Path
+		err   error
+	}{
+		{paths: []znode.Path{"/a", "/b"}}, {err: tree.ErrSessionExpired}, {err: tree.ErrSessionExpired},
+		{paths: []znode.Path{"/c"}}, {paths: []znode.Path{"/d"}}, {}, {},
+	} {
+		if got := paths(results[i]); !errors.Is(results[i].Err, want.err) || !slices.Equal(got, want.paths) {
+			t.Errorf("request %d: %v %v, want %v", i, got, results[i].Err, want)
 		}
 	}
 	if n := w.view().EphemeralCount(); n != 1 {
