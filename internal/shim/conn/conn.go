@@ -108,6 +108,7 @@ func newConn(h *Hub, nc net.Conn, addr netip.Addr, transport Transport) *Conn {
 		in: input{r: readerOf(nc), limit: h.o.MaxFrame}, out: newOutput(nc, h.o.MaxQueued), transport: transport,
 	}
 	c.reads = c.readBurst
+	c.out.budget, c.out.cut = &h.budget, c.abort
 	c.Reset()
 	c.ctx, c.cancel = context.WithCancel(h.ctx)
 	identity := h.o.Auth.Connect(addr)

@@ -60,10 +60,11 @@
 //   - At maxOutstanding outstanding writes, the reader waits.
 //   - At outBurst bytes of its own replies, the reader sends them before it continues.
 //   - At Options.MaxQueued bytes of frames from other goroutines, the client is disconnected.
+//   - When the budget for all clients that do not read is used up, the one furthest behind is disconnected.
 //   - The Outbox holds each connection at most once.
 //   - At maxTraffic entries, a list of Traffic evicts its oldest.
 //
-// The lock order is replica, session.Manager, stats, outstanding. The locks of output, Outbox, Hub, traffic,
+// The lock order is replica, session.Manager, stats, outstanding, output. The locks of budget, Outbox, Hub, traffic,
 // throttle, counters, bucket and handshakes are never held while another lock is taken.
 //
 // # Differences from ZooKeeper

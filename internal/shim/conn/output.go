@@ -2,9 +2,11 @@ package conn
 
 import (
 	"net"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"syscall"
+	"time"
 
 	"github.com/hquorum/hquorum/internal/zk/proto"
 )
@@ -23,6 +25,9 @@ type output struct {
 	raw   syscall.RawConn // nil: nc cannot be written without waiting
 	once  func(fd uintptr) bool
 
+	budget *budget
+	cut    func(why error) // closes the connection
+
 	mu      sync.Mutex
 	turn    sync.Cond // writing may have ended
 	buf     []byte    // not taken by a writer yet
@@ -32,6 +37,10 @@ type output struct {
 	sizes   Sizes     // of those appended since replied
 	writing bool      // somebody has the turn to write
 	shut    bool      // nothing is taken or sent any more
+
+	taken        int       // bytes that the writer has taken
+	waitingSince time.Time // when the writer began to wait for the socket; zero if it does not
+	owed         int       // what the budget knows
 
 	// The attempt under way, of who has the turn.
 	tried []byte
@@ -66,12 +75,17 @@ func (o *output) lock() []byte {
 
 // unlock takes the buffer back from the reader, which flushes what it appends.
 func (o *output) unlock(buf []byte) {
+	o.add(buf)
+	o.mu.Unlock()
+}
+
+// add makes buf, which has one more frame, the buffer.
+func (o *output) add(buf []byte) {
 	if !o.shut {
 		o.sizes.note(len(buf) - len(o.buf) - proto.FrameHeader)
 		o.buf = buf
 		o.frames++
 	}
-	o.mu.Unlock()
 }
 
 // queue takes the buffer back from others, who see to it that push is called.
@@ -79,7 +93,12 @@ func (o *output) unlock(buf []byte) {
 func (o *output) queue(buf []byte) bool {
 	o.queued += len(buf) - len(o.buf)
 	fits := o.shut || o.queued <= o.limit
-	o.unlock(buf)
+	o.add(buf)
+	grown := o.owes() > o.owed && o.account()
+	o.mu.Unlock()
+	if grown && fits {
+		o.budget.enforce()
+	}
 	return fits
 }
 
@@ -162,6 +181,8 @@ func (o *output) write(rest []byte) error {
 		o.mu.Unlock()
 		err := o.writeAll(b)
 		o.mu.Lock()
+		o.waitingSince = time.Time{}
+		o.account()
 		if err != nil {
 			return o.fail(err)
 		}
@@ -179,8 +200,13 @@ func (o *output) writeAll(b []byte) error {
 			return err
 		}
 	}
-	_, err := o.nc.Write(b)
-	return err
+	for chunk := range slices.Chunk(b, waitChunk) {
+		o.beginWait()
+		if _, err := o.nc.Write(chunk); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // attempt writes what the socket takes at once.
@@ -200,7 +226,7 @@ func (o *output) take() []byte {
 	if o.left != nil {
 		o.left.Add(int64(len(b)))
 	}
-	o.buf, o.spare, o.queued = o.spare[:0], nil, 0
+	o.buf, o.spare, o.queued, o.taken = o.spare[:0], nil, 0, len(b)
 	return b
 }
 
@@ -228,4 +254,5 @@ func (o *output) close() {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	o.shut, o.buf, o.spare = true, nil, nil
+	o.account()
 }
