@@ -105,8 +105,18 @@ func (f *facts) ask(ctx context.Context, l *Lookout) {
 		l.model.Roles(rows)
 		return rows, err
 	})
-	f.watches.ask(ctx, now, every, l.o.Quorum.Watches)
+	f.watches.ask(ctx, now, every, l.watchTotals)
 	f.traffic.ask(ctx, now, every, l.allTraffic)
+}
+
+// watchTotals counts the watches. It leaves out their paths if the source can, because no rule looks at those.
+func (l *Lookout) watchTotals(ctx context.Context) (*hbasemodel.Watches, error) {
+	if q, can := l.o.Quorum.(interface {
+		WatchTotals(context.Context) (*hbasemodel.Watches, error)
+	}); can {
+		return q.WatchTotals(ctx)
+	}
+	return l.o.Quorum.Watches(ctx)
 }
 
 // completeSuspects asks the other members about those of their sessions on which a finding depends: that of a silent

@@ -54,14 +54,21 @@ type PathWatches struct {
 // Watches counts the watches that this server's clients have set: of data and of
 // children, each for itself; a persistent one is both.
 func (s *Server) Watches() Watches {
-	var w Watches
 	bySession, byPath := s.watches.Counts()
-	w.BySession = bySession
+	w := watchesOf(bySession)
 	w.ByPath = make([]PathWatches, len(byPath))
 	for i, c := range byPath {
 		w.ByPath[i] = PathWatches(c)
 	}
-	for _, n := range w.BySession {
+	return w
+}
+
+// WatchTotals is Watches without ByPath. Its cost grows with the connections, and not with the watches.
+func (s *Server) WatchTotals() Watches { return watchesOf(s.watches.CountBySession()) }
+
+func watchesOf(bySession map[znode.SessionID]int) Watches {
+	w := Watches{BySession: bySession}
+	for _, n := range bySession {
 		w.Total += n
 	}
 	return w

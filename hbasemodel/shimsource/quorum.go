@@ -81,10 +81,19 @@ func (s *Source) Sessions(ctx context.Context) ([]*hbasemodel.Session, error) {
 
 // Watches implements hbasemodel.Quorum, of the clients of this server.
 func (s *Source) Watches(ctx context.Context) (*hbasemodel.Watches, error) {
+	return s.watches(ctx, s.server.Watches)
+}
+
+// WatchTotals is Watches without ByPath. Its cost grows with the connections, and not with the watches.
+func (s *Source) WatchTotals(ctx context.Context) (*hbasemodel.Watches, error) {
+	return s.watches(ctx, s.server.WatchTotals)
+}
+
+func (s *Source) watches(ctx context.Context, count func() shim.Watches) (*hbasemodel.Watches, error) {
 	if err := s.health(ctx); err != nil {
 		return nil, err
 	}
-	w := s.server.Watches()
+	w := count()
 	watches := &hbasemodel.Watches{
 		Total: w.Total, BySession: make([]hbasemodel.SessionCount, 0, len(w.BySession)), ByPath: make([]hbasemodel.PathCount, 0, len(w.ByPath)),
 	}

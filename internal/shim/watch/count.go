@@ -15,13 +15,13 @@ type PathCount struct {
 
 // Counts returns the number of watches that each session has and that there are
 // at each path, sorted by path: those of both tables, so that either sums up to
-// Count.
+// Count unless watches come or go meanwhile.
 func (m *Manager) Counts() (bySession map[znode.SessionID]int, byPath []PathCount) {
 	m.mu.Lock()
 	bySession = m.bySession()
 	byPath = make([]PathCount, 0, len(m.data.paths)+len(m.child.paths))
 	for _, t := range []*table{&m.data, &m.child} {
-		for p, s := range t.paths {
+		for p, s := range paced(&m.mu, t.paths) {
 			byPath = append(byPath, PathCount{p, len(s.entries)})
 		}
 	}

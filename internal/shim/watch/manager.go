@@ -1,6 +1,8 @@
 package watch
 
 import (
+	"iter"
+	"runtime"
 	"sync"
 
 	"github.com/hquorum/hquorum/internal/shim/meter"
@@ -110,7 +112,7 @@ func (m *Manager) Remove(path znode.Path, kind Kind, w Watcher) bool {
 	return fromData || fromChild
 }
 
-// RemoveAll takes all of w's watches away.
+// RemoveAll takes all of w's watches away. If they are many, other calls go on meanwhile.
 func (m *Manager) RemoveAll(w Watcher) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -118,9 +120,33 @@ func (m *Manager) RemoveAll(w Watcher) {
 	if h == nil {
 		return
 	}
-	m.data.removeAll(h)
-	m.child.removeAll(h)
+	for _, t := range []*table{&m.data, &m.child} {
+		for p := range paced(&m.mu, h.entries[t.id]) {
+			t.remove(p, h, anyMode)
+		}
+	}
 	delete(m.holders, w)
+}
+
+// pace is how many entries a walk visits before it lets others have the lock.
+const pace = 1024
+
+// paced walks a map that mu guards. The caller holds mu, which paced releases now and then, because every write to the
+// tree needs it. Entries that come or go meanwhile may be missed.
+func paced[V any](mu *sync.Mutex, entries map[znode.Path]V) iter.Seq2[znode.Path, V] {
+	return func(yield func(znode.Path, V) bool) {
+		n := 0
+		for p, v := range entries {
+			if !yield(p, v) {
+				return
+			}
+			if n++; n%pace == 0 {
+				mu.Unlock()
+				runtime.Gosched()
+				mu.Lock()
+			}
+		}
+	}
 }
 
 // retire forgets a watcher without watches.

@@ -2,8 +2,8 @@ package watch
 
 import (
 	"cmp"
-	"maps"
 	"slices"
+	"sync"
 
 	"github.com/hquorum/hquorum/shim/znode"
 )
@@ -42,11 +42,7 @@ func (m *Manager) Count() int {
 // (DataTree.dumpWatches). The sessions are the callee's to keep. Watches that
 // come or go meanwhile may be missed; each may call the Manager.
 func (m *Manager) ByPath(each func(path znode.Path, sessions []znode.SessionID)) {
-	m.mu.Lock()
-	paths := slices.Collect(maps.Keys(m.data.paths))
-	m.mu.Unlock()
-	slices.Sort(paths)
-	for _, p := range paths {
+	for _, p := range sortedPaths(&m.mu, &m.data.paths) {
 		if ids := m.sessionsAt(p); len(ids) > 0 {
 			each(p, ids)
 		}
@@ -87,14 +83,20 @@ func (m *Manager) BySession(each func(id znode.SessionID, paths []znode.Path)) {
 	m.mu.Unlock()
 	slices.SortFunc(all, func(a, b named) int { return cmp.Compare(a.id, b.id) })
 	for _, n := range all {
-		if paths := m.pathsOf(n.h); len(paths) > 0 {
+		if paths := sortedPaths(&m.mu, &n.h.entries[dataTable]); len(paths) > 0 {
 			each(n.id, paths)
 		}
 	}
 }
 
-func (m *Manager) pathsOf(h *holder) []znode.Path {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	return slices.Sorted(maps.Keys(h.entries[dataTable]))
+// sortedPaths returns the keys of a map that mu guards.
+func sortedPaths[V any](mu *sync.Mutex, entries *map[znode.Path]V) []znode.Path {
+	mu.Lock()
+	paths := make([]znode.Path, 0, len(*entries))
+	for p := range paced(mu, *entries) {
+		paths = append(paths, p)
+	}
+	mu.Unlock()
+	slices.Sort(paths)
+	return slices.Compact(paths) // one that was removed and added again may have been seen twice
 }

@@ -93,18 +93,6 @@ func (t *table) remove(p znode.Path, h *holder, m modes) bool {
 	return true
 }
 
-// removeAll takes all watches of h away.
-func (t *table) removeAll(h *holder) {
-	for p, e := range h.entries[t.id] {
-		if e.modes&recursive != 0 {
-			t.recursive--
-		}
-		t.drop(p, e)
-		t.entries--
-	}
-	h.entries[t.id] = nil
-}
-
 // drop takes e out of its spot.
 func (t *table) drop(p znode.Path, e *entry) {
 	s := t.paths[p]

@@ -30,7 +30,7 @@ func TestCrowdedSessionEndsWhole(t *testing.T) {
 			etcd, err := peer.StartEtcdCluster(t.Context(), 1, nil)
 			peer.Need(t, err)
 			peer.Own(t, etcd[0])
-			return peer.Serve(t, 3, peer.HquorumOptions{EtcdEndpoints: []string{etcd[0].Addr()}})
+			return peer.Serve(t, 3, peer.HquorumOptions{EtcdEndpoints: []string{etcd[0].Endpoint()}})
 		},
 		"beside two members of 1.7.0": func(t *testing.T) []*peer.Hquorum {
 			return peer.Serve(t, 3, peer.HquorumOptions{Static: true, Each: func(i int, own *peer.HquorumOptions) {
