@@ -82,6 +82,8 @@ type Member struct {
 	Standby bool `json:"standby,omitempty" doc:"a ZooKeeper serves the tree"`
 	// StorageProblem says why etcd refuses the member's requests, or how the stored data is damaged.
 	StorageProblem string `json:"storageProblem,omitempty" doc:"why etcd refuses requests, or how the data is damaged"`
+	// Full means that the StorageProblem is etcd's quota, here or on another member.
+	Full bool `json:"full,omitempty" doc:"etcd refuses writes because of its quota"`
 	// HistoryProblem says why the member cannot write its history.
 	HistoryProblem string `json:"historyProblem,omitempty" doc:"why it cannot write its history"`
 	// CutFrom names a member that this one cannot reach, although both are up.
@@ -185,6 +187,9 @@ func (m *Membership) String() string {
 	}
 	if m.Refused() {
 		return text + ", but etcd refuses hquorum"
+	}
+	if m.Survives >= 0 && slices.ContainsFunc(m.Members, func(m Member) bool { return m.Up && m.Full }) {
+		return text + ", but etcd is full"
 	}
 	switch m.Survives {
 	case -1:

@@ -20,12 +20,14 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/shimsource"
 	"github.com/hquorum/hquorum/internal/base/version"
+	"github.com/hquorum/hquorum/internal/etcd/fault"
 	"github.com/hquorum/hquorum/internal/hbase/incident"
 	"github.com/hquorum/hquorum/internal/history"
 	"github.com/hquorum/hquorum/internal/history/past"
 	"github.com/hquorum/hquorum/internal/member/integrity"
 	"github.com/hquorum/hquorum/internal/server/census"
 	"github.com/hquorum/hquorum/internal/shim/relay"
+	"github.com/hquorum/hquorum/shim/store"
 )
 
 // historyPath is the endpoint at which a member asks another one for the changes that its history lacks.
@@ -125,7 +127,9 @@ func (p *process) reporter() func() hbasemodel.Member {
 		m.Move = string(p.Join.Activity())
 		suspended, aside := p.server.Parts().Suspended(), p.server.Parts().Aside()
 		m.Aside = aside != nil
+		_, m.Full = errors.AsType[fault.NoSpace](p.server.Backend.Trouble())
 		switch {
+		case m.Full && errors.Is(suspended, store.ErrNoSpace): // it has just started, and is as sound as the others
 		case suspended != nil:
 			m.Problem = "serves no clients: " + cmp.Or(p.server.Health(), suspended).Error()
 		case aside != nil:

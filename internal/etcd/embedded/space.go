@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
@@ -74,6 +75,8 @@ func (m *Maintenance) relieveFullDatabase(ctx context.Context, alarms []*pb.Alar
 	be := m.server.Backend()
 	if m.alarmSince.IsZero() {
 		m.alarmSince = time.Now()
+	}
+	if !m.hasRoom() && !errors.Is(m.problem.Get(), fault.ErrFull) {
 		m.report(fmt.Errorf("the database has reached its quota of %d MiB: writes are refused until its history is dropped", m.quota>>20))
 	}
 	rev := m.server.KV().Rev()
@@ -99,14 +102,30 @@ func (m *Maintenance) relieveFullDatabase(ctx context.Context, alarms []*pb.Alar
 		}
 		return
 	}
+	var full []string
 	for _, a := range alarms {
-		if m.mayDisarm(ctx, types.ID(a.MemberID)) {
-			_, err := m.server.Alarm(ctx, &pb.AlarmRequest{Action: pb.AlarmRequest_DEACTIVATE, MemberID: a.MemberID, Alarm: a.Alarm})
-			if err != nil && ctx.Err() == nil {
-				m.log.Warn().Err(err).Msg("the alarm was not disarmed; will retry")
-			}
+		if !m.mayDisarm(ctx, types.ID(a.MemberID)) {
+			full = append(full, m.nameOf(types.ID(a.MemberID)))
+			continue
+		}
+		disarm := &pb.AlarmRequest{Action: pb.AlarmRequest_DEACTIVATE, MemberID: a.MemberID, Alarm: a.Alarm}
+		if _, err := m.server.Alarm(ctx, disarm); err != nil && ctx.Err() == nil {
+			m.log.Warn().Err(err).Msg("the alarm was not disarmed; will retry")
 		}
 	}
+	if slices.Sort(full); len(full) > 0 {
+		names := strings.Join(full, ", ")
+		m.report(fmt.Errorf("there is room within the quota of %d MiB, but writes are refused while the database is "+
+			"full on %s; if that lasts two minutes, restart %s with a larger --etcd-quota", m.quota>>20, names, names))
+	}
+}
+
+// nameOf returns the name of a member, or its ID if it has none.
+func (m *Maintenance) nameOf(id types.ID) string {
+	if member := m.server.Cluster().Member(id); member != nil && member.Name != "" {
+		return member.Name
+	}
+	return id.String()
 }
 
 // hasRoom: the file is so far below the quota that puts may be taken again.
@@ -127,7 +146,7 @@ func (m *Maintenance) report(err error) {
 	if before := m.problem.Get(); before == nil || before.Error() != err.Error() {
 		m.log.Error().Err(err).Msg("no space")
 	}
-	m.problem.Set(err)
+	m.problem.Set(fault.NoSpace{Reason: err})
 }
 
 // defragment copies the file without its free pages. The member answers nothing meanwhile. The result is false if ctx
@@ -152,14 +171,15 @@ func (m *Maintenance) defragment(ctx context.Context) (tried bool) {
 	return true
 }
 
-// MakeRoom waits at the start until the database takes writes.
+// MakeRoom waits at the start until the database takes writes, or only other members keep it from doing so. Their
+// operator may be waiting for this member before restarting the next one with a larger quota.
 func (m *Maintenance) MakeRoom(ctx context.Context) error {
 	for len(m.nospace()) > 0 {
 		m.checkSpace(ctx)
 		if err := m.problem.Get(); errors.Is(err, fault.ErrFull) {
 			return err
 		}
-		if len(m.nospace()) == 0 {
+		if len(m.nospace()) == 0 || m.hasRoom() && len(m.server.Cluster().Members()) > 1 {
 			break
 		}
 		if err := pause.For(ctx, sampleInterval); err != nil {

@@ -47,3 +47,12 @@ func Dir(dir string, err error) error {
 	}
 	return fmt.Errorf("%w: %w", ErrDir, disk.Explain(err))
 }
+
+// NoSpace marks the reason why etcd refuses writes as its alarm NOSPACE.
+type NoSpace struct{ Reason error }
+
+// Error implements error.
+func (n NoSpace) Error() string { return n.Reason.Error() }
+
+// Unwrap returns the reason.
+func (n NoSpace) Unwrap() error { return n.Reason }

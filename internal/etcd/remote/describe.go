@@ -6,6 +6,8 @@ import (
 	"strings"
 	"time"
 
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/base/duration"
 	"github.com/hquorum/hquorum/internal/base/patience"
@@ -121,8 +123,13 @@ func (m *monitor) trouble() error {
 		return fmt.Errorf("etcd refuses hquorum: %w; %s", m.endpoints[refusing].refusal,
 			cureOfRefusal(m.endpoints[refusing].refusal))
 	case len(m.alarms) > 0:
-		return fmt.Errorf("etcd refuses writes: it has the alarm %s; %s", strings.Join(kindsOf(m.alarms), " and "),
+		kinds := kindsOf(m.alarms)
+		err := fmt.Errorf("etcd refuses writes: it has the alarm %s; %s", strings.Join(kinds, " and "),
 			cureOfAlarms(m.alarms))
+		if slices.Contains(kinds, pb.AlarmType_NOSPACE.String()) {
+			return fault.NoSpace{Reason: err}
+		}
+		return err
 	}
 	return nil
 }

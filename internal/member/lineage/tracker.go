@@ -34,6 +34,7 @@ type Tracker struct {
 	past     atomic.Pointer[founding.Past]
 	replayed atomic.Bool
 	asked    atomic.Pointer[time.Time] // when the current look at the database began; nil between two
+	owed     atomic.Bool               // a full database has refused the last generation
 	cancel   context.CancelFunc
 	running  sync.WaitGroup
 }
@@ -114,13 +115,15 @@ func (t *Tracker) read(ctx context.Context) (_ *founding.Past, written int64, _ 
 	return founding.DecodePast(value, written, got.Header.Revision), written, nil
 }
 
-// Begin begins a generation, and retries until ctx ends or etcd stops. A full database needs none: it takes no writes.
+// Begin begins a generation, and retries until ctx ends or etcd stops. If the database is full, Lead catches up
+// on that when there is room.
 func (t *Tracker) Begin(ctx context.Context) error {
 	g := founding.Generation{ID: rand.Text()[:13], Time: time.Now().UTC().Truncate(time.Second), Idle: t.data.Written}
 	write := func(ctx context.Context) (bool, error) { return t.write(ctx, g) }
 	for {
 		done, err := patience.Ask(ctx, resendInterval, func(error) bool { return true }, write)
 		if done || errors.Is(rpctypes.Error(err), rpctypes.ErrNoSpace) {
+			t.owed.Store(!done)
 			return nil
 		}
 		select {
@@ -153,15 +156,20 @@ func (t *Tracker) write(ctx context.Context, g founding.Generation) (done bool, 
 	return answer.GetSucceeded(), err
 }
 
-// Lead begins a generation whenever this member becomes the leader, until ctx ends.
+// Lead begins a generation whenever this member becomes the leader or owes one, until ctx ends.
 func (t *Tracker) Lead(ctx context.Context) {
 	for {
+		var again <-chan time.Time
+		if t.owed.Load() {
+			again = time.After(resendInterval)
+		}
 		select {
 		case <-t.server.TermBegun():
+		case <-again:
 		case <-ctx.Done():
 			return
 		}
-		if t.server.Leads() {
+		if t.server.Leads() || t.owed.Load() {
 			_ = t.Begin(ctx) // it fails only when the member is stopping
 		}
 	}

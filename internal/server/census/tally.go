@@ -41,6 +41,9 @@ func tally(m hbasemodel.Membership, from viewpoint) hbasemodel.Membership {
 		m.Survives = min(m.Survives, 0)
 	}
 	m.Survives = survives(&m, from.embedded)
+	if slices.ContainsFunc(m.Members, func(m hbasemodel.Member) bool { return m.Up && m.Full }) {
+		m.Survives = min(m.Survives, 0) // it fails already
+	}
 	// A server that serves has a majority, whatever the polls say. If enough members are there, another one that serves
 	// proves it, too, and a server that only waits for them has no evidence to the contrary.
 	if from.healthy || majority && (m.Present() > 0 || !from.suspended) {

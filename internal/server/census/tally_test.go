@@ -12,6 +12,7 @@ func TestTally(t *testing.T) {
 		'c': {Up: true, Version: "1", Problem: "is cut off", Unready: "no"},
 		'a': {Up: true, Version: "1", Problem: "is slow", Unready: "no", Aside: true},
 		'p': {Up: true, Version: "1", PortProblem: "the port is taken", Unready: "no"},
+		'f': {Up: true, Version: "1", Unready: "no", Full: true},
 		'?': {Up: true}, // it cannot be asked
 		'd': {Problem: "does not answer"},
 	}
@@ -22,6 +23,7 @@ func TestTally(t *testing.T) {
 	}{
 		{"uuu", embedded, 3, 1}, {"uuc", embedded, 2, 0}, {"uua", embedded, 2, 0}, {"cdd", embedded, 1, -1},
 		{"uuu", 1, 3, 1}, {"uuc", 1, 2, 1}, {"ucc", 1, 1, 0}, {"uap", 1, 1, 0}, {"u??", 1, 3, 1},
+		{"fff", embedded, 3, 0}, {"fdd", embedded, 1, -1}, {"fff", 1, 3, 0},
 		{"cuc", -1, 1, 0}, {"ccc", -1, 3, -1}, {"c??", -1, 3, -1}, {"ccc", 1, 3, 0},
 	} {
 		m := hbasemodel.Membership{Survives: c.etcd}
