@@ -3,7 +3,8 @@ package certs
 import (
 	"crypto/tls"
 	"fmt"
-	"os"
+
+	"github.com/hquorum/hquorum/internal/base/input"
 )
 
 // Client is the client's side of TLS as it is kept in PEM files. The zero value
@@ -25,7 +26,7 @@ type Client struct {
 func (c Client) Config() (*tls.Config, error) {
 	config := &tls.Config{MinVersion: tls.VersionTLS12, ServerName: c.ServerName, InsecureSkipVerify: c.Insecure}
 	if c.CA != "" {
-		text, err := os.ReadFile(c.CA)
+		text, err := input.ReadBytes(c.CA)
 		if err != nil {
 			return nil, fmt.Errorf("%w: %w", ErrFiles, err)
 		}
@@ -39,13 +40,13 @@ func (c Client) Config() (*tls.Config, error) {
 		}
 		return config, nil
 	}
-	text, err := os.ReadFile(c.Cert)
+	text, err := input.ReadBytes(c.Cert)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrFiles, err)
 	}
 	var key []byte
 	if c.Key != "" {
-		if key, err = os.ReadFile(c.Key); err != nil {
+		if key, err = input.ReadBytes(c.Key); err != nil {
 			return nil, fmt.Errorf("%w: %w", ErrFiles, err)
 		}
 	}

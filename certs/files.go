@@ -8,10 +8,11 @@ import (
 	"fmt"
 	"io/fs"
 	"net"
-	"os"
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/hquorum/hquorum/internal/base/input"
 )
 
 // Files are the files of a server's TLS, as they were when they were last good.
@@ -124,7 +125,7 @@ func (f *Files) read() (c contents, err error) {
 		if file.path == "" {
 			continue
 		}
-		if *file.to, err = os.ReadFile(file.path); err != nil {
+		if *file.to, err = input.ReadBytes(file.path); err != nil {
 			var pe *fs.PathError
 			if errors.As(err, &pe) {
 				err = fmt.Errorf("%s: %w", file.path, pe.Err)

@@ -6,7 +6,6 @@ import (
 	"encoding/pem"
 	"errors"
 	"fmt"
-	"os"
 	"regexp"
 	"strings"
 
@@ -127,7 +126,7 @@ func encodeBlocks(blocks []*pem.Block) []byte {
 // CheckPEM returns an error unless a strict PEM reader finds every block in the file. etcd uses such a reader for TLS
 // between its members. The error matches ErrFiles.
 func CheckPEM(path string) error {
-	text, err := os.ReadFile(path)
+	text, err := input.ReadBytes(path)
 	if err != nil {
 		return fmt.Errorf("%w: %w", ErrFiles, err)
 	}

@@ -5,10 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"time"
 
 	"github.com/jcmturner/gokrb5/v8/types"
+
+	"github.com/hquorum/hquorum/internal/base/input"
 )
 
 // cached reads the credentials cache: whose it is, and the tickets in it.
@@ -18,7 +19,7 @@ func (c *Client) cached() (principal, []*ticket, error) {
 	if err != nil {
 		return none, nil, err
 	}
-	b, err := os.ReadFile(path)
+	b, err := input.ReadBytes(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return none, nil, fmt.Errorf("%w: there is no credentials cache %s: run kinit, or name a keytab",
 			ErrNoCredentials, path)

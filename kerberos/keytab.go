@@ -4,20 +4,20 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
-	"os"
 	"slices"
 	"strings"
 
 	"github.com/jcmturner/gokrb5/v8/keytab"
 
 	"github.com/hquorum/hquorum/internal/base/gss"
+	"github.com/hquorum/hquorum/internal/base/input"
 )
 
 // keys reads the keytab, and says whose keys are used. The library's errors have keys
 // in them, so they are not told.
 func (c *Client) keys() (principal, *keytab.Keytab, error) {
 	none := principal{}
-	text, err := os.ReadFile(c.o.Keytab)
+	text, err := input.ReadBytes(c.o.Keytab)
 	if err != nil {
 		return none, nil, fmt.Errorf("%w: the keytab: %w", ErrNoCredentials, err)
 	}

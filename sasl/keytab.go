@@ -16,6 +16,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/hquorum/hquorum/internal/base/gss"
+	"github.com/hquorum/hquorum/internal/base/input"
 )
 
 // glance is how often at most the file is looked at while its keys will do.
@@ -53,7 +54,7 @@ func openKeytab(path, service, realm string, log zerolog.Logger) (*keytabFile, e
 // read reads the file. The library's errors have keys in them, so they are not
 // told.
 func (f *keytabFile) read() ([]byte, *keytab.Keytab, error) {
-	text, err := os.ReadFile(f.path)
+	text, err := input.ReadBytes(f.path)
 	if err != nil {
 		return nil, nil, fmt.Errorf("sasl: the keytab: %w", err)
 	}

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"os"
 	"strings"
 	"unicode/utf8"
@@ -53,9 +54,32 @@ func Decode(text []byte) ([]byte, error) {
 // ErrBinary means that ReadFile was given a file that is not text.
 var ErrBinary = errors.New("it is not text, or it is in UTF-32: save it as UTF-8")
 
-// ReadFile reads a text file, and converts it with Decode.
+// These limits are far above any real file. They catch a log, an archive or a device that was named by mistake.
+const (
+	maxTextBytes   = 4 << 20
+	maxBinaryBytes = 32 << 20
+)
+
+// ReadBytes is os.ReadFile for a file that a user has named, such as a certificate or a keytab. It refuses a huge one.
+func ReadBytes(path string) ([]byte, error) { return readAtMost(path, maxBinaryBytes) }
+
+func readAtMost(path string, limit int64) ([]byte, error) {
+	file, err := os.Open(path)
+	if err != nil {
+		return nil, err
+	}
+	defer file.Close()
+	content, err := io.ReadAll(io.LimitReader(file, limit+1))
+	if int64(len(content)) > limit {
+		tooLarge := fmt.Errorf("it is larger than %d MiB: check that it is the right file", limit>>20)
+		return nil, &fs.PathError{Op: "read", Path: path, Err: tooLarge}
+	}
+	return content, err
+}
+
+// ReadFile reads a text file, unless it is huge, and converts it with Decode.
 func ReadFile(path string) ([]byte, error) {
-	text, err := os.ReadFile(path)
+	text, err := readAtMost(path, maxTextBytes)
 	if err != nil {
 		return nil, err
 	}

@@ -104,3 +104,23 @@ func TestLookupEnv(t *testing.T) {
 		t.Error("a variable that is not set is found")
 	}
 }
+
+func TestHugeFilesAreRefused(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "file")
+	for limit, read := range map[int]func(string) ([]byte, error){maxTextBytes: ReadFile, maxBinaryBytes: ReadBytes} {
+		if err := os.WriteFile(path, []byte(strings.Repeat("#", limit)), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		if got, err := read(path); err != nil || len(got) != limit {
+			t.Errorf("a file at the limit gives %d bytes and %v; want %d bytes", len(got), err, limit)
+		}
+		if err := os.Truncate(path, int64(limit)+1); err != nil {
+			t.Fatal(err)
+		}
+		for _, huge := range []string{path, "/dev/zero"} {
+			if _, err := read(huge); err == nil || !strings.Contains(err.Error(), huge+": it is larger than") {
+				t.Errorf("reading %s gives %v; want an error that names the file and the limit", huge, err)
+			}
+		}
+	}
+}

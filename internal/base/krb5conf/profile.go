@@ -32,7 +32,7 @@ func (p *profile) read(path string) error {
 	if slices.Contains(p.files, path) {
 		return nil
 	}
-	text, err := os.ReadFile(path)
+	text, err := input.ReadBytes(path)
 	if err != nil {
 		return err
 	}

@@ -8,10 +8,11 @@ import (
 	"context"
 	"crypto/sha256"
 	"errors"
-	"os"
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/hquorum/hquorum/internal/base/input"
 )
 
 // ErrWrongKey is in the error of a login whose key is not the KDC's.
@@ -83,7 +84,7 @@ func (a *Account) Refusal(now time.Time) error {
 
 // current returns the refusal of the keytab's present content. Its err is nil if there is none.
 func (a *Account) current() *refusal {
-	text, _ := os.ReadFile(a.keytab) // a login reports an unreadable file
+	text, _ := input.ReadBytes(a.keytab) // a login reports an unreadable file
 	content := sha256.Sum256(text)
 	if r := a.last.Load(); r != nil && r.content == content {
 		return r

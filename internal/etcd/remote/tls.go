@@ -7,7 +7,6 @@ import (
 	"encoding/pem"
 	"fmt"
 	"net"
-	"os"
 	"slices"
 	"strings"
 	"sync"
@@ -17,6 +16,7 @@ import (
 	"google.golang.org/grpc/credentials"
 
 	"github.com/hquorum/hquorum/certs"
+	"github.com/hquorum/hquorum/internal/base/input"
 	"github.com/hquorum/hquorum/internal/etcd/fault"
 )
 
@@ -55,7 +55,7 @@ func (t TLS) ends() time.Time {
 
 // expiries returns when the certificates in a PEM file expire.
 func expiries(file string) (all []time.Time) {
-	text, _ := os.ReadFile(file) // the next handshake reports a file that is broken
+	text, _ := input.ReadBytes(file) // the next handshake reports a file that is broken
 	for block, rest := pem.Decode(text); block != nil; block, rest = pem.Decode(rest) {
 		if cert, err := x509.ParseCertificate(block.Bytes); err == nil {
 			all = append(all, cert.NotAfter)

@@ -13,6 +13,7 @@ import (
 
 	"github.com/hquorum/hquorum/certs"
 	"github.com/hquorum/hquorum/internal/base/disk"
+	"github.com/hquorum/hquorum/internal/base/input"
 	"github.com/hquorum/hquorum/internal/etcd/fault"
 	"github.com/hquorum/hquorum/internal/member/secret"
 )
@@ -66,7 +67,7 @@ func (m Member) Credentials(dataDir string, hosts []string) (transport.TLSInfo, 
 		return files, fmt.Errorf("%w: make a certificate for %v: %w", fault.ErrCluster, hosts, err)
 	}
 	if files.TrustedCAFile != "" {
-		own, err := os.ReadFile(files.TrustedCAFile)
+		own, err := input.ReadBytes(files.TrustedCAFile)
 		if err != nil {
 			return files, fmt.Errorf("%w: %w", fault.ErrCluster, err)
 		}

@@ -26,6 +26,9 @@ const (
 	seal          = "/"
 )
 
+// maxValueBytes is the largest --jute-maxbuffer. A longer path or value in a snapshot is a damaged length.
+const maxValueBytes = 1 << 28
+
 // readSnapshot reads a snapshot, and verifies its checksums and its digest.
 func readSnapshot(f file) (*datatree.Tree, error) {
 	in, err := os.Open(f.path)
@@ -39,6 +42,7 @@ func readSnapshot(f file) (*datatree.Tree, error) {
 	}
 	sum := adler32.New()
 	r := jute.NewReader(io.TeeReader(plain, sum))
+	r.MaxBuffer = maxValueBytes
 	if magic := r.Int(); r.Err() == nil && magic != snapshotMagic {
 		return nil, fmt.Errorf("%s: %w: it is not a snapshot", f.path, datatree.ErrDamaged)
 	}
@@ -124,7 +128,7 @@ func asDamage(err error) error {
 	if isEOF(err) {
 		return fmt.Errorf("%w: it ends early", datatree.ErrDamaged)
 	}
-	if errors.Is(err, jute.ErrNegative) {
+	if errors.Is(err, jute.ErrNegative) || errors.Is(err, jute.ErrImplausible) {
 		return fmt.Errorf("%w: %w", datatree.ErrDamaged, err)
 	}
 	return err
@@ -137,7 +141,7 @@ func decompress(name string, in io.Reader) (io.Reader, error) {
 	case strings.HasSuffix(name, ".gz"):
 		return gzip.NewReader(in)
 	case strings.HasSuffix(name, ".snappy"):
-		return snappyReader(in)
+		return newSnappyReader(in)
 	}
 	return in, nil
 }

@@ -2,12 +2,20 @@ package jute
 
 import (
 	"encoding/binary"
+	"errors"
+	"fmt"
 	"io"
 )
+
+// ErrImplausible means that a value claims to be longer than Reader.MaxBuffer.
+var ErrImplausible = errors.New("jute: a value claims an impossible length")
 
 // Reader reads values in order from a stream of unknown length. After the first error, every method returns
 // zero values.
 type Reader struct {
+	// MaxBuffer, unless it is 0, is the length in bytes above which a buffer or a string is ErrImplausible.
+	MaxBuffer int
+
 	in     io.Reader
 	number [8]byte
 	err    error
@@ -19,8 +27,8 @@ const maxPreallocBytes = 1 << 20
 // NewReader returns a Reader that reads from in. It does not buffer, and reads a few bytes at a time.
 func NewReader(in io.Reader) *Reader { return &Reader{in: in} }
 
-// Err returns the first error, or nil. That is an error of the stream, ErrNegative, or the error passed to
-// Fail. io.EOF means that the stream ended between two values.
+// Err returns the first error, or nil. That is an error of the stream, ErrNegative, ErrImplausible, or the
+// error passed to Fail. io.EOF means that the stream ended between two values.
 func (r *Reader) Err() error { return r.err }
 
 // Fail makes err the Reader's error unless it already has one.
@@ -59,6 +67,9 @@ func (r *Reader) Buffer() []byte {
 		return nil
 	case n < 0:
 		r.err = ErrNegative
+		return nil
+	case r.MaxBuffer > 0 && n > r.MaxBuffer:
+		r.err = fmt.Errorf("%w: %d bytes", ErrImplausible, n)
 		return nil
 	}
 	b := make([]byte, 0, min(n, maxPreallocBytes))
