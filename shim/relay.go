@@ -60,10 +60,13 @@ func (s *Server) storeSecret(ctx context.Context) error {
 	}
 	var secret record.Secret
 	_, _ = rand.Read(secret[:]) // never fails
-	_, err := replica.CommitOnce(ctx, s.store, store.Txn{
-		Compares: []store.Compare{{Key: record.RelayKey}},
-		Ops:      []store.Op{{Key: record.RelayKey, Value: secret.Append(nil)}},
-	})
+	txn := store.Txn{Compares: []store.Compare{{Key: record.RelayKey}}}
+	// A full etcd refuses a transaction with a put even if its comparison fails.
+	if missing, err := replica.CommitOnce(ctx, s.store, txn); err != nil || !missing {
+		return err
+	}
+	txn.Ops = []store.Op{{Key: record.RelayKey, Value: secret.Append(nil)}}
+	_, err := replica.CommitOnce(ctx, s.store, txn)
 	return err
 }
 

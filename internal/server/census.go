@@ -129,7 +129,7 @@ func (p *process) reporter() func() hbasemodel.Member {
 		m.Aside = aside != nil
 		_, m.Full = errors.AsType[fault.NoSpace](p.server.Backend.Trouble())
 		switch {
-		case m.Full && errors.Is(suspended, store.ErrNoSpace): // it has just started, and is as sound as the others
+		case errors.Is(suspended, store.ErrNoSpace): // it cannot get a lease, but is as sound as the others
 		case suspended != nil:
 			m.Problem = "serves no clients: " + cmp.Or(p.server.Health(), suspended).Error()
 		case aside != nil:

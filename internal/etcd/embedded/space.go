@@ -171,15 +171,15 @@ func (m *Maintenance) defragment(ctx context.Context) (tried bool) {
 	return true
 }
 
-// MakeRoom waits at the start until the database takes writes, or only other members keep it from doing so. Their
-// operator may be waiting for this member before restarting the next one with a larger quota.
+// MakeRoom waits at the start until the database takes writes. One of several members only begins with that, and leaves
+// the rest to Run: the others may be full until they are restarted with a larger quota, one at a time.
 func (m *Maintenance) MakeRoom(ctx context.Context) error {
 	for len(m.nospace()) > 0 {
 		m.checkSpace(ctx)
 		if err := m.problem.Get(); errors.Is(err, fault.ErrFull) {
 			return err
 		}
-		if len(m.nospace()) == 0 || m.hasRoom() && len(m.server.Cluster().Members()) > 1 {
+		if len(m.nospace()) == 0 || len(m.server.Cluster().Members()) > 1 {
 			break
 		}
 		if err := pause.For(ctx, sampleInterval); err != nil {

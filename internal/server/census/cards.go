@@ -4,6 +4,8 @@ import (
 	"encoding/json"
 	"slices"
 	"time"
+
+	"github.com/hquorum/hquorum/internal/member/poll"
 )
 
 // card is the note that a server posts about itself.
@@ -39,4 +41,17 @@ func (c *Census) readCards(notes map[string][]byte) (live map[string]bool) {
 		c.names[o.id] = o.Name
 	}
 	return live
+}
+
+// presumeCards stands in for the cards of members that have started while etcd is full, and so cannot post one. Unless
+// --relay-listen says otherwise, a member takes questions at its peer port.
+func (c *Census) presumeCards(members []poll.Member) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, m := range members {
+		if m.Greeting != nil && !m.Self && c.others[m.Name] == nil {
+			presumed := card{Name: m.Name, Address: m.Greeting.Own(), Testifies: true}
+			c.others[m.Name] = &other{card: presumed, silent: time.Now()}
+		}
+	}
 }

@@ -3,6 +3,9 @@ package census
 import (
 	"strings"
 	"testing"
+
+	"github.com/hquorum/hquorum/internal/member/founding"
+	"github.com/hquorum/hquorum/internal/member/poll"
 )
 
 func TestRestartedServerIsKnownByItsNewCard(t *testing.T) {
@@ -31,5 +34,20 @@ func TestRestartedServerIsKnownByItsNewCard(t *testing.T) {
 				t.Fatalf("after %q: got %+v among %d; want only %s", polls, got, len(c.others), want)
 			}
 		}
+	}
+}
+
+func TestPresumedCardYieldsToARealOne(t *testing.T) {
+	c := &Census{o: Options{Name: "a"}, others: map[string]*other{}, names: map[string]string{}}
+	members := []poll.Member{
+		{Member: founding.Member{Name: "b"}, Greeting: &founding.Greeting{URL: "https://b:2380"}},
+		{Member: founding.Member{Name: "down"}},
+	}
+	if c.presumeCards(members); len(c.others) != 1 || c.others["b"].Address != "b:2380" {
+		t.Fatalf("got the cards %+v; want only that of b, with its peer port", c.others)
+	}
+	c.readCards(map[string][]byte{"id": []byte(`{"Name":"b","Address":"b:7"}`)})
+	if c.presumeCards(members); c.others["b"].Address != "b:7" {
+		t.Errorf("b has the card %+v; want the one that it has posted", c.others["b"].card)
 	}
 }

@@ -59,7 +59,6 @@ func TestRaisingAFullQuota(t *testing.T) {
 			if !strings.Contains(got, "3 of 3 members") || len(tooSmall.FindAllString(got, -1)) != left {
 				return fmt.Errorf("hquorum quorum prints %q; want 3 members, and %d with the old quota", got, left)
 			}
-			t.Log(got)
 			return nil
 		})
 		if m.Said("reached its quota") {
