@@ -32,6 +32,9 @@ type conn struct {
 	rest  []byte // of the answer to the first frame
 }
 
+// NetConn returns the connection that c wraps. Like a tls.Conn, c so shows that it may carry a login.
+func (c *conn) NetConn() net.Conn { return c.Conn }
+
 // Write implements net.Conn.
 func (c *conn) Write(b []byte) (int, error) {
 	if !c.begun {

@@ -69,6 +69,30 @@ func TestAnotherMemberRepeatsNoEvent(t *testing.T) {
 	}
 }
 
+func TestMembersThatStartTogetherKnowTheirOwnIDs(t *testing.T) {
+	start := func(name string, at time.Time) *lookout.Lookout {
+		now := func() time.Time { return at }
+		l := lookout.New(lookout.Options{Quorum: furnished(), Census: sized{members: 3}, Instance: name, Now: now})
+		for range 100 {
+			l.Model().Report(hbasemodel.Event{Kind: hbasemodel.TableState, Cluster: "/hbase"})
+		}
+		return l
+	}
+	at := time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
+	zk1, zk2, later := start("zk1", at), start("zk2", at), start("zk1", at.Add(time.Second))
+	id := zk1.Model().LastEvent() - 10
+	target := fmt.Sprint("/v1/events?after=", id)
+	if got := read[Events](t, Handler(zk2, Options{}), target); !got.Missed || len(got.Rows) > 0 {
+		t.Errorf("another member: got %+v; want missed, and no event", got)
+	}
+	if got := read[Events](t, Handler(zk1, Options{}), target); got.Missed || len(got.Rows) != 10 {
+		t.Errorf("the same member: got %+v; want 10 events", got)
+	}
+	if next := later.Model().LastEvent(); next <= id || next >= 1<<53 {
+		t.Errorf("after a restart the id is %d; want it above %d, and exact in JavaScript", next, id)
+	}
+}
+
 func TestRestartedSingleServerSendsEventsSinceItsStart(t *testing.T) {
 	processes, happen := threeProcesses(1)
 	before := read[Events](t, processes[0], "/v1/events")

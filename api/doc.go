@@ -5,6 +5,7 @@
 //
 // Handler promises that
 //   - nothing is ever changed: every method but GET and HEAD is refused (405);
+//   - a visitor sees nothing that ACLs protect: see lookout.Lookout.Public;
 //   - views are answered from memory, also while the quorum is away. Each says in
 //     state how the Lookout stands with it;
 //   - where rows are and what tables look like is asked of HBase's own servers, within

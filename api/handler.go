@@ -35,9 +35,11 @@ type service struct {
 	atlas   *atlas.Atlas  // nil: no look-ups
 }
 
-// Handler serves /v1.
+// Handler serves /v1 from l.Public(), which hides what ACLs protect. Behind a login, pass l.Unrestricted().
 func Handler(l *lookout.Lookout, o Options) http.Handler {
-	s := &service{l: l, life: o.Context, atlas: o.Atlas, streams: make(chan struct{}, cmp.Or(max(o.Streams, 0), 256))}
+	l = l.Public()
+	s := &service{l: l, life: o.Context, streams: make(chan struct{}, cmp.Or(max(o.Streams, 0), 256))}
+	s.atlas = o.Atlas.For(l.Model())
 	if s.life == nil {
 		s.life = context.Background()
 	}

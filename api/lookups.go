@@ -158,6 +158,8 @@ func (s *service) astray(parent string, err error) error {
 		return s.unknown(parent)
 	case atlas.NoTable:
 		status = 404
+	case atlas.Protected:
+		status = 403
 	case atlas.BadQuestion:
 		status = 400
 	}

@@ -75,5 +75,8 @@ func (s *service) unknown(parent string) error {
 	if len(known) > 0 {
 		detail = "no HBase cluster has its znodes under " + parent + "; there is " + strings.Join(known, ", ")
 	}
+	if hidden := s.l.State().Hidden; hidden != "" {
+		detail += ", as far as you may see. " + hidden
+	}
 	return huma.Error404NotFound(detail, &huma.ErrorDetail{Message: "known clusters", Location: "path.cluster", Value: known})
 }

@@ -139,6 +139,9 @@ func (d *dump) replication() {
 // there.
 func (d *dump) children(path string, head bool) []string {
 	z, err := d.s.l.Znode(d.ctx, path)
+	if errors.Is(err, hbasemodel.ErrHidden) {
+		d.write("\n<<FAILED LOOKUP: %s>>", err)
+	}
 	if err != nil {
 		return nil
 	}

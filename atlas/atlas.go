@@ -55,6 +55,13 @@ type Options struct {
 
 // Atlas knows where rows are. Make it with New.
 type Atlas struct {
+	*pool
+	// seen is the model that the reader sees. If it is not Options.Model, the reader is a visitor.
+	seen *hbasemodel.Model
+}
+
+// pool is what an Atlas shares with its views.
+type pool struct {
 	o      Options
 	quorum *lookup.Quorum
 	turns  chan struct{} // holds a token for each question under way
@@ -79,10 +86,35 @@ func (c *cluster) close() {
 // New makes an Atlas. It must be closed.
 func New(o Options) *Atlas {
 	o.Timeout = cmp.Or(o.Timeout, defaultTimeout)
-	return &Atlas{
+	return &Atlas{seen: o.Model, pool: &pool{
 		o: o, quorum: lookup.New(o.Model, o.Away), clusters: map[string]*cluster{},
 		turns: make(chan struct{}, cmp.Or(o.AtOnce, defaultAtOnce)),
+	}}
+}
+
+// For returns a view of a, which may be nil, for the reader of a model. If that is a Public one, the view refuses
+// questions with hbasemodel.ErrHidden wherever HBase's answers are protected.
+func (a *Atlas) For(reader *hbasemodel.Model) *Atlas {
+	if a == nil || !reader.IsPublic() {
+		return a
 	}
+	return &Atlas{a.pool, reader}
+}
+
+var errProtected = fmt.Errorf("the regions and schemas of this cluster %w without a login", hbasemodel.ErrHidden)
+
+// refusal returns why the reader may not ask about a cluster, or nil.
+func (a *Atlas) refusal(parent string) error {
+	if !a.seen.IsPublic() {
+		return nil
+	}
+	if _, err := a.seen.Cluster(parent); err != nil {
+		return err
+	}
+	if a.seen.Secrecy(parent).Answers || a.o.Model.Secrecy(parent).Answers {
+		return errProtected
+	}
+	return nil
 }
 
 // Close ends what is under way.
@@ -121,6 +153,7 @@ func (a *Atlas) cluster(parent string) (*cluster, error) {
 	if a.o.ClusterRPC != nil {
 		rpc = a.o.ClusterRPC(rpc, parent)
 	}
+	rpc = lookup.NoteLogins(rpc, a.o.Model, parent)
 	locator, err := locate.New(locate.Options{
 		Model: a.o.Model, Away: a.o.Away, Parent: parent, TTL: a.o.TTL, MaxRegions: mostRegions, Timeout: timeout,
 		RPC: rpc, Log: a.o.Log,
@@ -149,6 +182,9 @@ func (a *Atlas) drop() {
 // ask asks a question about a cluster, if it is one of not too many.
 func ask[A any](ctx context.Context, a *Atlas, parent string, question func(context.Context, *cluster) (A, error)) (answer A, err error) {
 	c, err := a.cluster(parent)
+	if err == nil {
+		err = a.refusal(parent)
+	}
 	if err != nil {
 		return answer, err
 	}
@@ -160,7 +196,11 @@ func ask[A any](ctx context.Context, a *Atlas, parent string, question func(cont
 	}
 	ctx, cancel := context.WithTimeout(ctx, a.o.Timeout)
 	defer cancel()
-	return question(ctx, c)
+	found, err := question(ctx, c)
+	if refused := a.refusal(parent); refused != nil { // the question may have caused the first login
+		return answer, refused
+	}
+	return found, err
 }
 
 // Locate finds the region of a row, from what is known where that is not older than
@@ -192,7 +232,10 @@ func (a *Atlas) Regions(ctx context.Context, parent string, table payload.TableN
 		}
 		return a.places(ctx, parent, part...), nil
 	})
-	return places, next, err
+	if err != nil {
+		return nil, nil, err
+	}
+	return places, next, nil
 }
 
 // Table describes a table.

@@ -8,7 +8,8 @@
 //   - where a region's server is gone, the answer says since when and why, as far as the
 //     model knows;
 //   - Explain says of every error what kind it is, what is unreachable, and what a person
-//     should check.
+//     should check;
+//   - the view that For returns for a visitor tells nothing that took credentials to read.
 //
 // It asks of the caller a model that somebody keeps up to date. An Atlas is safe for
 // concurrent use; Close ends what is under way and waits for it.

@@ -10,6 +10,7 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/hbaserpc"
 	"github.com/hquorum/hquorum/internal/hbase/lookup"
+	"github.com/hquorum/hquorum/internal/hbase/visitor"
 	"github.com/hquorum/hquorum/locate"
 )
 
@@ -34,6 +35,7 @@ const (
 	BadQuestion  Kind = "bad-question"
 	Busy         Kind = "busy"
 	OutOfTime    Kind = "out-of-time"
+	Protected    Kind = "protected"
 	Other        Kind = "failed"
 )
 
@@ -53,6 +55,8 @@ func Explain(err error) Fault {
 	var meta *locate.MetaError
 	var master *catalog.MasterError
 	switch {
+	case errors.Is(err, errProtected):
+		return Fault{Kind: Protected, Check: visitor.Advice}
 	case errors.Is(err, ErrBusy):
 		return Fault{Kind: Busy, Check: "ask again in a moment; if it stays so, a program asks without a pause"}
 	case errors.Is(err, hbasemodel.ErrNoCluster) && !errors.Is(err, locate.ErrMeta) && !errors.Is(err, catalog.ErrNoMaster):

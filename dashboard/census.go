@@ -42,6 +42,10 @@ func (v *pageView) RegionsOf(t *hbasemodel.Table) (all []cause) {
 	case census == nil || t.Since.After(census.At):
 		return []cause{{"not checked", "unknown"}}
 	}
+	troubled := len(census.Unavailable)+len(v.Snapshot.Probes.Faults) > 0
+	if m := v.board.l.Model(); troubled && m.IsPublic() && m.Secrecy(v.Cluster).Answers { // it may be this table
+		return []cause{{"hidden", "unknown"}}
+	}
 	for _, g := range census.Unavailable {
 		if g.Table != t.Name {
 			continue

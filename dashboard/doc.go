@@ -5,7 +5,7 @@
 //   - it only reads: there is no request that changes anything;
 //   - it asks no other origin for anything and needs no internet: its style and its
 //     script are embedded, and the Content-Security-Policy allows nothing else;
-//   - whatever znodes hold is shown as text. Secrets are not shown;
+//   - whatever znodes hold is shown as text. Secrets are not shown, nor is what ACLs protect;
 //   - a page works without JavaScript. With it, only what changed is sent again, and
 //     the reader keeps focus, place and what was opened;
 //   - a page of a quorum that is away shows what was seen last, since when and why;
@@ -20,9 +20,8 @@
 // browser. The stream's event ids are the hashes of all cards that the browser has,
 // so a stream goes on where it broke off, at whatever server.
 //
-// It asks of the caller that whoever can reach it may see it: it asks nobody who
-// they are. All links are relative, so that it may be mounted below any prefix that
-// ends with a slash (http.StripPrefix).
+// All links are relative, so that it may be mounted below any prefix that ends with a
+// slash (http.StripPrefix).
 //
 // Everything is safe for concurrent use. A stream is its request's goroutine; those that
 // the page of a table starts end before the answer.

@@ -118,12 +118,12 @@ func (v *pageView) IdleTables() (idle []*hbasemodel.Table) {
 	return idle
 }
 
-// Unread says which znodes of the cluster ACLs hide, or returns "".
+// Unread says what ACLs hide, or returns "".
 func (v *pageView) Unread() string {
 	if c := v.Headline(); c != nil {
-		return condition.Unread(c)
+		return cmp.Or(condition.Unread(c), v.State.Hidden)
 	}
-	return ""
+	return v.State.Hidden
 }
 
 // Unclaimed counts the replication queues of dead servers.

@@ -79,7 +79,9 @@ func (v *pageView) branch(path, goal string, level int) branch {
 	}
 	z, err := v.read(path)
 	if err != nil {
-		b.Problem = err.Error()
+		if b.Problem = err.Error(); errors.Is(err, hbasemodel.ErrHidden) {
+			b.Problem = "protected by its ACL"
+		}
 		return b
 	}
 	below := strings.TrimSuffix(path, "/") + "/"
@@ -133,7 +135,9 @@ func (v *pageView) Znode() any {
 		Missing bool
 		Bad     bool
 		Problem string
-	}{Path: path, Crumbs: crumbs(path), Z: z}
+		// Protected means that the Problem is an ACL.
+		Protected bool
+	}{Protected: errors.Is(err, hbasemodel.ErrHidden), Path: path, Crumbs: crumbs(path), Z: z}
 	switch {
 	case errors.Is(err, hbasemodel.ErrNoZnode):
 		d.Missing = true

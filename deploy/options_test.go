@@ -151,10 +151,7 @@ func TestStatefulSet(t *testing.T) {
 	}
 	environment := image(t)
 	for _, e := range s.Spec.Template.Spec.Containers[0].Env {
-		switch e.Name {
-		case "HQUORUM_ADMIN": // for the commands, not the server
-			continue
-		case "HQUORUM_NAME":
+		if e.Name == "HQUORUM_NAME" {
 			e.Value = "hquorum-1"
 		}
 		environment[e.Name] = e.Value

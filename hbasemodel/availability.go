@@ -105,7 +105,7 @@ func (c *cluster) keeping(rows int, s support) Keeping {
 	moved := known && s.until != (release{}) && !low.before(s.until)
 	switch {
 	case c.hides(s.homes...):
-		return hiddenKeeping(rows)
+		return c.hiddenKeeping(rows)
 	case rows == 0 && c.isClientCopy():
 		return Keeping{Availability: NotKept, Reason: "unknown here: HBase's servers use another quorum"}
 	case rows > 0 && moved:

@@ -15,6 +15,7 @@ const maxFullZnodes = 20_000
 type briefNode struct {
 	czxid, ctime int64
 	access       Access
+	closed       bool
 }
 
 // isBacklog reports whether n is a file that waits for replication, and fits into a briefNode.
@@ -31,7 +32,7 @@ func (c *cluster) hold(rel string, n *node) {
 	switch {
 	case n == nil:
 	case len(c.nodes) >= maxFullZnodes && n.isBacklog():
-		c.backlog[rel] = briefNode{n.origin.Czxid, n.origin.Ctime.UnixMilli(), n.access}
+		c.backlog[rel] = briefNode{n.origin.Czxid, n.origin.Ctime.UnixMilli(), n.access, n.closed}
 	default:
 		c.nodes[rel] = n
 	}
@@ -46,7 +47,7 @@ func (c *cluster) held(rel string) *node {
 	at := time.UnixMilli(b.ctime)
 	stat := Stat{Czxid: b.czxid, Mzxid: b.czxid, Ctime: at, Mtime: at}
 	n := newNode(rel, Znode{Path: c.path(rel), Data: []byte{}, Stat: stat})
-	n.access = b.access
+	n.access, n.closed = b.access, b.closed
 	return n
 }
 

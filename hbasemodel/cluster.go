@@ -26,8 +26,9 @@ type cluster struct {
 	owned    paths[SessionID]           // that give their owner a role
 	listings map[string]listing         // by path
 	accesses map[Access]int
-	hidden   map[string]int // by the entry of Cluster.Hidden
-	largest  largest        // the zero value: to be looked for anew
+	hidden   map[string]int       // by the entry of Cluster.Hidden
+	closed   map[payload.Kind]int // znodes that a client without a login may not read
+	largest  largest              // the zero value: to be looked for anew
 
 	backups     *rowCache[Master]
 	servers     *rowCache[RegionServer]
@@ -51,6 +52,10 @@ type cluster struct {
 
 	history *history
 	ending  ending // set by Model.shown
+
+	// public is the latest publicCopy, or nil. Only such a copy has whole, which is its original, and secrecy.
+	public, whole *cluster
+	secrecy       Secrecy
 }
 
 func newCluster(parent string, chosen bool) *cluster {
@@ -59,7 +64,7 @@ func newCluster(parent string, chosen bool) *cluster {
 		nodes: map[string]*node{}, backlog: map[string]briefNode{}, children: paths[string]{},
 		counts: map[payload.Kind]int{}, serving: map[payload.ServerName]int{}, versions: map[string]int{},
 		owned: paths[SessionID]{}, listings: map[string]listing{}, accesses: map[Access]int{},
-		hidden:  map[string]int{},
+		hidden: map[string]int{}, closed: map[payload.Kind]int{},
 		history: newHistory(), byKind: map[payload.Kind]interface{ invalidate(rel string) }{},
 	}
 	c.backups = znodeRows(c, payload.KindBackupMaster, support{}, c.backup)
@@ -117,9 +122,11 @@ func (c *cluster) set(rel string, n *node) (old *node) {
 	switch {
 	case n != nil:
 		n.keepSince(old)
+		n.concealed = n.closed || len(c.closed) > 0 && anyUp(above(rel), c.isClosed)
 	case old == nil:
 		return nil
 	}
+	c.public = nil
 	c.hold(rel, n)
 	c.index(old, -1)
 	c.index(n, +1)
@@ -154,6 +161,9 @@ func (c *cluster) index(n *node, by int) {
 	}
 	count(c.counts, n.kind, by)
 	count(c.accesses, n.access, by)
+	if n.closed {
+		count(c.closed, n.kind, by)
+	}
 	if n.origin.Hidden {
 		count(c.hidden, n.hiddenAs(), by)
 	}

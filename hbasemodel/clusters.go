@@ -65,6 +65,8 @@ type Cluster struct {
 	// Hidden are the paths below Parent that ACLs keep the source from reading, sorted. These znodes exist, and nothing
 	// is known of their data or children. An entry such as rs/* stands for servers whose names are known.
 	Hidden []string `json:"hidden,omitempty" doc:"the znodes below parent whose data and children ACLs hide"`
+	// Withheld means that hquorum can read more than this, but hides it from a visitor.
+	Withheld bool `json:"withheld,omitempty" doc:"hquorum can read more, but hides it from visitors"`
 	// IDOrigin and RunningOrigin are nil where there is no such znode.
 	IDOrigin      *Origin `json:"idOrigin,omitempty"`
 	RunningOrigin *Origin `json:"runningOrigin,omitempty"`
@@ -132,6 +134,9 @@ func (c *cluster) view(o Observed) *Cluster {
 	v.ClientCopy = c.isClientCopy()
 	v.Flavour, v.FlavourGuessed = c.flavour()
 	v.Access, v.AccessOrigins = c.access()
+	if w := c.whole; w != nil {
+		v.Counts, v.Withheld = w.countInventory(w.kinds()), len(c.hidden) > 0 || c.secrecy.Answers
+	}
 	return v
 }
 

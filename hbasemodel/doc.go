@@ -30,7 +30,8 @@
 //     Late; the first snapshot tells nothing;
 //   - JSON of every view and event can be read again into the same types;
 //   - secrets are never shown: of token keys only the names, of access rights only
-//     how many, of a peer's configuration only the keys.
+//     how many, of a peer's configuration only the keys;
+//   - the Model that Public returns also hides all that ACLs protect.
 //
 // It asks of the caller that rows and slices that it hands out are not changed:
 // they are shared by all readers.

@@ -97,7 +97,7 @@ const (
 // Event is one thing that happened, as far as znodes tell it.
 type Event struct {
 	// ID increases by one from event to event. The ids of a later process start
-	// above those of an earlier one on the same clock.
+	// above those of an earlier one of the same Options.Instance.
 	ID   uint64    `json:"id"`
 	Kind EventKind `json:"kind"`
 	// Cluster is its parent.
@@ -129,4 +129,6 @@ type Event struct {
 	// Origin is the znode; of one that is gone, as it was last. It is the zero
 	// value for ClusterFound and ClusterLost.
 	Origin Origin `json:"origin,omitzero"`
+
+	protected bool // a visitor could not have seen it happen
 }

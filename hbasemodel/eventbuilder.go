@@ -59,6 +59,8 @@ func (b *eventBuilder) add(e Event, old, now *node) {
 	if e.Cause == "" && e.Note == "" {
 		e.Note = b.stranger(e.Zxid, now == nil)
 	}
+	concealed := old != nil && old.concealed || now != nil && now.concealed
+	e.protected = concealed && !(e.aboutServers() && b.cluster.isHBase())
 	b.events = append(b.events, e)
 }
 

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/hquorum/hquorum/hbasemodel/payload"
+	"github.com/hquorum/hquorum/internal/hbase/visitor"
 )
 
 // homes are the znodes that the rows of each kind are read from, or from whose descendants.
@@ -56,10 +57,13 @@ func (c *cluster) hides(rels ...string) bool {
 }
 
 // hiddenKeeping returns the Keeping of a view for which hides is true.
-func hiddenKeeping(rows int) Keeping {
-	const advice = "; log in as HBase's user, for example with --zk-sasl-keytab"
-	if rows > 0 {
-		return Keeping{Availability: Kept, Hidden: true, Reason: "incomplete, because ACLs hide znodes" + advice}
+func (c *cluster) hiddenKeeping(rows int) Keeping {
+	why := "ACLs hide znodes; log in as HBase's user, for example with --zk-sasl-keytab"
+	if c.whole != nil {
+		why = "protected data is " + visitor.Hidden + "; " + visitor.Advice
 	}
-	return Keeping{Availability: NotKept, Hidden: true, Reason: "unknown, because ACLs hide znodes" + advice}
+	if rows > 0 {
+		return Keeping{Availability: Kept, Hidden: true, Reason: "incomplete, because " + why}
+	}
+	return Keeping{Availability: NotKept, Hidden: true, Reason: "unknown, because " + why}
 }

@@ -47,6 +47,8 @@ type Change struct {
 	Address, User string
 	// Before and After are the znode's states. Before is nil for a creation, and After for a deletion.
 	Before, After *Znode
+	// Unlisted means that a client without a login could not list one of the znode's ancestors at that time.
+	Unlisted bool
 	// Owned is the client's ephemeral znode in HBase, such as rs/…, or nil if it had none.
 	Owned *Znode
 	// Cause says why an ephemeral znode was deleted.

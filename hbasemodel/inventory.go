@@ -27,11 +27,12 @@ func (m *Model) SetInventory(parent string, now Inventory) {
 		return
 	}
 	before := c.history.inventory
-	c.history.inventory = now
+	c.history.inventory, c.public = now, nil
 	c.queues.invalidateAll() // their peers may have changed
 	events := now.changes(before)
 	for i := range events {
 		events[i].Cluster, events[i].Time, events[i].Late = parent, m.now(), true
+		events[i].protected = m.secrecy(parent).Answers
 	}
 	m.log.append(events)
 }

@@ -26,6 +26,7 @@ func (m *Model) Recall(earlier *Model) {
 	events := earlier.Events(0, len(m.log.ring)).Events
 	known := earlier.lastingNodes()
 	m.recallEnds(earlier)
+	m.recallSecrets(earlier)
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	for parent, c := range m.clusters {

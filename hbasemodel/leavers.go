@@ -41,6 +41,9 @@ func (l *Leaver) Words() string {
 
 func (c *cluster) departures(o Observed) *View[Leaver] {
 	rows := c.history.view()
+	if c.whole != nil {
+		rows = c.publicLeavers(rows)
+	}
 	keeping := c.keeping(len(rows), support{absent: "no master or region server is known to have left"})
 	if len(c.history.latest()) >= maxLeavers {
 		keeping.Reason = "only the latest " + strconv.Itoa(maxLeavers) + " departures are listed"
@@ -83,7 +86,7 @@ func (c *cluster) explain(rel string, d Departure, at time.Time, late bool) []Ev
 	return []Event{{
 		Kind: DepartureExplained, Cluster: c.parent, Time: row.Left, Late: late,
 		Server: row.Server, Name: row.Name, Cause: row.Cause, Note: row.Explanation, Origin: row.origin,
-		Crashed: row.Crashed, Exit: row.Exit,
+		Crashed: row.Crashed, Exit: row.Exit, protected: c.hidesServers(c.isClosed),
 	}}
 }
 

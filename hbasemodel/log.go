@@ -2,8 +2,11 @@ package hbasemodel
 
 import (
 	"context"
+	"crypto/sha256"
+	"encoding/binary"
 	"slices"
 	"sync"
+	"time"
 )
 
 // log is the last events, a ring.
@@ -15,6 +18,17 @@ type log struct {
 	first, next, began uint64
 	// grown is closed when events arrive, nil while nobody waits.
 	grown chan struct{}
+}
+
+// firstID returns the id of a process's first event. The clock puts it above the ids of the instance's earlier
+// processes, and a hash of 52 bits far from those of other instances. The sum is within what JavaScript counts.
+func firstID(instance string, now time.Time) uint64 {
+	id := uint64(max(now.UnixMicro(), 1))
+	if instance == "" {
+		return id
+	}
+	hash := sha256.Sum256([]byte(instance))
+	return id + binary.BigEndian.Uint64(hash[:])>>12
 }
 
 func newLog(size int, first uint64) *log {
@@ -60,7 +74,7 @@ func (l *log) oldest() uint64 {
 	return l.first
 }
 
-// Batch is events in their order, without a gap between them.
+// Batch is events in their order. Only those that are hidden from a visitor leave gaps.
 type Batch struct {
 	Events []Event `json:"events"`
 	// Missed: there were events between the one asked for and the first of
@@ -92,10 +106,24 @@ func (l *log) after(id uint64, most int) (b Batch, last uint64) {
 // Events gives up to most events behind the one with the id, from the oldest that
 // is held for 0. It does not wait.
 func (m *Model) Events(after uint64, most int) Batch {
-	m.log.mu.Lock()
-	defer m.log.mu.Unlock()
-	b, _ := m.log.after(after, most)
-	return b
+	b, last := m.log.read(after, most)
+	for read := len(b.Events); ; {
+		fresh := len(b.Events) - read
+		b.Events = append(b.Events[:fresh], m.publicEvents(b.Events[fresh:])...)
+		if len(b.Events) == fresh+read { // none was hidden
+			return b
+		}
+		var more Batch
+		more, last = m.log.read(last, most-len(b.Events))
+		b.Events, b.Missed, read = append(b.Events, more.Events...), b.Missed || more.Missed, len(more.Events)
+	}
+}
+
+// read is like after, but takes the lock.
+func (l *log) read(id uint64, most int) (b Batch, last uint64) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.after(id, most)
 }
 
 // EventLimit returns how many events the Model can hold, and whether it holds that many.
@@ -115,12 +143,13 @@ func (m *Model) LastEvent() uint64 {
 // Subscribe gives the events behind the one with the id, from the oldest that is
 // held for 0. A subscription holds no events of its own: one that is slower than
 // the log is long learns from Batch.Missed that it lost some. It needs no closing.
-func (m *Model) Subscribe(after uint64) *Subscription { return &Subscription{log: m.log, last: after} }
+func (m *Model) Subscribe(after uint64) *Subscription { return &Subscription{m.log, m, after} }
 
 // Subscription is a place in the events. It is for one goroutine at a time.
 type Subscription struct {
-	log  *log
-	last uint64
+	log   *log
+	model *Model
+	last  uint64
 }
 
 // mostAtOnce bounds a batch.
@@ -131,7 +160,10 @@ func (s *Subscription) Next(ctx context.Context) (Batch, error) {
 	for {
 		batch, grown := s.take()
 		if grown == nil {
-			return batch, nil
+			if batch.Events = s.model.publicEvents(batch.Events); len(batch.Events) > 0 || batch.Missed {
+				return batch, nil
+			}
+			continue
 		}
 		select {
 		case <-grown:

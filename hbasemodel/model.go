@@ -35,12 +35,23 @@ type Options struct {
 	States bool
 	// Endings makes the model fill in Cluster.Ended, and show a deleted cluster for a day.
 	Endings bool
+	// RequiresLogin means that the quorum serves no client without a login, so that all znodes are protected.
+	RequiresLogin bool
+	// Instance tells this process from others that watch the same quorum, and stays the same across its restarts.
+	// Each instance has its own range of event ids.
+	Instance string
 	// Now is the clock that dates what the quorum does not, time.Now if nil.
 	Now func() time.Time
 }
 
 // Model holds what HBase's znodes mean. Make it with New.
 type Model struct {
+	*knowledge
+	visitor *Visitor // nil unless Public has made it
+}
+
+// knowledge is what a Model shares with its public views.
+type knowledge struct {
 	parents []string // the longest first; none: find them
 	now     func() time.Time
 	author  func(zxid int64) (Author, bool)
@@ -48,12 +59,14 @@ type Model struct {
 	states  bool
 	keep    time.Duration // Options.KeepDepartures
 	log     *log
+	closed  bool // Options.RequiresLogin
 
 	mu       sync.Mutex
 	observed Observed
 	ready    bool // a whole tree was told
 	clusters map[string]*cluster
-	endings  map[string]ending // by parent; nil without Options.Endings
+	endings  map[string]ending   // by parent; nil without Options.Endings
+	secrets  map[string]*secrets // by parent
 	// coming is the tree that is being told, from New or Reset to Ready, else nil.
 	coming map[string]*cluster
 	told   []Departure // since Reset
@@ -63,8 +76,10 @@ var _ Sink = (*Model)(nil)
 
 // New makes a model that knows nothing yet.
 func New(o Options) *Model {
-	m := &Model{now: o.Now, author: o.Author, states: o.States, clusters: map[string]*cluster{}, coming: map[string]*cluster{}}
-	m.keep = o.KeepDepartures
+	m := &Model{knowledge: &knowledge{
+		now: o.Now, author: o.Author, states: o.States, keep: o.KeepDepartures, closed: o.RequiresLogin,
+		clusters: map[string]*cluster{}, coming: map[string]*cluster{}, secrets: map[string]*secrets{},
+	}}
 	if m.member = o.MemberName; m.member == nil {
 		m.member = func(string) string { return "" }
 	}
@@ -78,8 +93,7 @@ func New(o Options) *Model {
 		m.parents = append(m.parents, "/"+strings.Trim(p, "/"))
 	}
 	slices.SortFunc(m.parents, func(a, b string) int { return cmp.Compare(len(b), len(a)) })
-	// Ids go on above those of an earlier process, within what JavaScript counts.
-	m.log = newLog(cmp.Or(max(o.Events, 0), 4096), uint64(max(m.now().UnixMicro(), 1)))
+	m.log = newLog(cmp.Or(max(o.Events, 0), 4096), firstID(o.Instance, m.now()))
 	return m
 }
 
@@ -138,7 +152,9 @@ func (m *Model) Put(z Znode) {
 	if !ok {
 		return
 	}
-	m.set(parent, rel, newNode(rel, z), z.Stat.Mzxid)
+	n := newNode(rel, z)
+	n.closed = m.closed || !z.Public()
+	m.set(parent, rel, n, z.Stat.Mzxid)
 }
 
 // Delete implements Sink.
@@ -189,6 +205,9 @@ func (m *Model) set(parent, rel string, n *node, zxid int64) {
 		}
 		c = newCluster(parent, len(m.parents) > 0)
 		clusters[parent] = c
+	}
+	if n != nil {
+		m.noteACL(parent, n)
 	}
 	was, from := c.found, c.stage()
 	old := c.set(rel, n)

@@ -55,6 +55,9 @@ type node struct {
 	since   time.Time // when it was written first as it means now
 	// candidate means that package election wrote this znode of a master.
 	candidate bool
+	// closed means that a client without a login may not read it. concealed means that this was true of the znode or
+	// of an ancestor when it was written.
+	closed, concealed bool
 }
 
 // newNode reads a znode. One that is not HBase's has KindUnknown: it counts for

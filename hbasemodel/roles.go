@@ -33,21 +33,23 @@ func (c *cluster) serverOf(s SessionID) payload.ServerName {
 // Roles fills in what each session's client is, going by the znodes that the model
 // was told: Role, Servers and Cluster. The sessions are the caller's.
 func (m *Model) Roles(sessions []*Session) {
+	parents := slices.DeleteFunc(m.knownParents(), func(parent string) bool { return !m.lists(parent) })
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	parents := slices.Sorted(maps.Keys(m.clusters))
+	var clusters []*cluster
+	for _, parent := range parents {
+		if c := m.visible(parent); c != nil {
+			clusters = append(clusters, c)
+		}
+	}
 	for _, s := range sessions {
 		s.Role, s.Servers, s.Cluster = RoleClient, nil, ""
 		rank := 0
-		for _, parent := range parents {
-			c := m.clusters[parent]
-			if !c.found {
-				continue
-			}
+		for _, c := range clusters {
 			for rel := range c.owned[s.ID] {
 				n := c.nodes[rel]
 				if r := roles[n.kind]; r.rank > rank {
-					rank, s.Role, s.Cluster = r.rank, r.role, parent
+					rank, s.Role, s.Cluster = r.rank, r.role, c.parent
 				}
 				if name := cmp.Or(masterServer(n).String(), n.name); n.kind != payload.KindMaintenance {
 					s.Servers = append(s.Servers, name)
@@ -57,4 +59,10 @@ func (m *Model) Roles(sessions []*Session) {
 		slices.Sort(s.Servers)
 		s.Servers = slices.Compact(s.Servers)
 	}
+}
+
+func (m *Model) knownParents() []string {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return slices.Sorted(maps.Keys(m.clusters))
 }

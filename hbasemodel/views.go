@@ -36,13 +36,17 @@ type Snapshot struct {
 // Clusters gives the clusters that are known: those of HBase before those of jobs (see WithoutJobs), and otherwise
 // sorted by parent.
 func (m *Model) Clusters() []*Cluster {
+	return slices.DeleteFunc(m.visibleClusters(), func(c *Cluster) bool { return !m.lists(c.Parent) })
+}
+
+func (m *Model) visibleClusters() []*Cluster {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	all := []*Cluster{}
 	parents := slices.AppendSeq(slices.Collect(maps.Keys(m.clusters)), maps.Keys(m.endings))
 	slices.Sort(parents)
 	for _, parent := range slices.Compact(parents) {
-		if c := m.shown(parent); c != nil {
+		if c := m.visible(parent); c != nil {
 			all = append(all, c.view(m.observed))
 		}
 	}
@@ -169,13 +173,13 @@ func (m *Model) Sizes(parent string) (*Sizes, error) {
 
 // read takes a view of one cluster.
 func read[V any](m *Model, parent string, take func(*cluster, Observed) V) (view V, err error) {
+	listed := m.lists(parent)
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	c := m.shown(parent)
-	if c == nil {
+	c := m.visible(parent)
+	if c == nil || !listed {
 		return view, fmt.Errorf("%w: %s", ErrNoCluster, parent)
 	}
-	m.forgetDepartures(c)
 	return take(c, m.observed), nil
 }
 

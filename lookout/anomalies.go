@@ -62,6 +62,15 @@ type Ended struct {
 // just now it is done at once, which takes a second at most. What is handed out is
 // shared by all readers. The error is hbasemodel.ErrNoCluster.
 func (l *Lookout) Anomalies(parent string) (*Anomalies, error) {
+	a, err := l.assess(parent)
+	if err == nil && l.visitor {
+		l.publicAssessment(a)
+	}
+	return a, err
+}
+
+// assess is Anomalies, but hides nothing of a cluster that the reader of l can see.
+func (l *Lookout) assess(parent string) (*Anomalies, error) {
 	if _, err := l.model.Cluster(parent); err != nil {
 		return nil, err
 	}

@@ -21,6 +21,9 @@ type Telling struct {
 	Reason string `json:"reason,omitempty"`
 	// Missing names the members that have not answered, so that their clients' part is missing.
 	Missing []string `json:"missing,omitempty" doc:"members that have not answered for their clients"`
+	// Hidden counts the entries that are left out for a visitor. Note says so, and how to see them.
+	Hidden int    `json:"hidden,omitempty" doc:"entries that are left out, because ACLs protect them"`
+	Note   string `json:"note,omitempty" doc:"says that entries are hidden, and how to see them"`
 }
 
 // Sessions are the quorum's sessions with the roles of their clients.
@@ -56,6 +59,10 @@ func (l *Lookout) Sessions(ctx context.Context) (*Sessions, error) {
 		told.Missing = l.o.Census.AddSessions(ctx, rows)
 	}
 	l.model.Roles(rows)
+	rights := l.survey(ctx)
+	for _, s := range rows {
+		s.Ephemerals = withhold(rights, &told, s.Ephemerals, func(at string) string { return at })
+	}
 	return &Sessions{Telling: told, Rows: rows}, nil
 }
 
@@ -72,6 +79,8 @@ func (l *Lookout) Watches(ctx context.Context) (*Watches, error) {
 	if l.o.Census != nil {
 		answer.Missing = l.o.Census.AddWatches(ctx, &answer.Watches)
 	}
+	pathOf := func(c hbasemodel.PathCount) string { return c.Path }
+	answer.ByPath = withhold(l.survey(ctx), &answer.Telling, answer.ByPath, pathOf)
 	return answer, nil
 }
 
@@ -89,6 +98,9 @@ func (l *Lookout) Traffic(ctx context.Context) (*Traffic, error) {
 			_, err := l.model.Cluster(path.Dir(m.Path))
 			return err == nil
 		})
+		rights, told := l.survey(ctx), &answer.Telling
+		answer.Misses = withhold(rights, told, answer.Misses, func(m hbasemodel.Miss) string { return m.Path })
+		answer.Mistakes = withhold(rights, told, t.Mistakes, func(m hbasemodel.Mistake) string { return m.Cluster })
 	}
 	return answer, nil
 }

@@ -93,8 +93,14 @@ func (l *Lookout) examine(ctx context.Context) {
 	exists := map[string]bool{}
 	for _, cluster := range l.model.Clusters() {
 		parents, exists[cluster.Parent] = append(parents, cluster.Parent), true
+		l.noteAncestors(cluster)
 	}
-	maps.DeleteFunc(c.examiners, func(parent string, _ *doctor.Examiner) bool { return !exists[parent] })
+	for parent := range c.examiners {
+		if !exists[parent] {
+			delete(c.examiners, parent)
+			l.forgetWords(parent)
+		}
+	}
 	c.mu.Lock()
 	maps.DeleteFunc(c.anomalies, func(parent string, _ *Anomalies) bool { return !exists[parent] })
 	facts := c.facts
@@ -157,6 +163,9 @@ func (l *Lookout) examineOne(parent string, parents []string, known facts) (chan
 	l.carryOn(found, cmp.Or(before, found), x, report)
 	c.mu.Lock()
 	c.remember(found, before, report.Cleared)
+	c.mu.Unlock()
+	l.reword(*x, report, found)
+	c.mu.Lock()
 	c.anomalies[parent] = found
 	c.mu.Unlock()
 	l.report(hbasemodel.AnomalyCleared, report.Cleared, now)

@@ -26,5 +26,7 @@
 // Secrets are not shown: of the keys of tokens and of the configuration of peers
 // neither the value nor the bytes, of a digest in an ACL only the user.
 //
+// Public returns the view for visitors, which also hides all that ACLs protect. It is the one place that decides so.
+//
 // Everything is safe for concurrent use. Run's goroutines end before it returns.
 package lookout

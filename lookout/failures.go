@@ -44,7 +44,7 @@ func (l *Lookout) examineNow() {
 		return
 	}
 	supervisor.Call(l.parts.Load().Part("doctor"), examineTimeout, func() any {
-		l.examine(context.Background())
+		l.whole.examine(context.Background())
 		return nil
 	})
 }

@@ -134,10 +134,15 @@ func (l *Lookout) History(ctx context.Context, of hbasemodel.Changed, most int) 
 	of.Below = true
 	var last []hbasemodel.Change // a ring buffer once it is full
 	count := 0
+	rights, hidden := l.survey(ctx), 0
 	var err error
 	h.Since, err = historian.Changes(ctx, of, func(c hbasemodel.Change) {
-		if own && cmp.Or(c.After, c.Before).Path != of.Path {
+		switch {
+		case own && cmp.Or(c.After, c.Before).Path != of.Path:
 			h.Below++
+			return
+		case !rights.showsChange(&c):
+			hidden++
 			return
 		}
 		if len(last) < most {
@@ -155,18 +160,24 @@ func (l *Lookout) History(ctx context.Context, of hbasemodel.Changed, most int) 
 			return nil, err
 		}
 	}
-	if count == 0 {
+	if count+hidden == 0 {
 		_, _, err := l.o.Quorum.Read(ctx, of.Path)
 		h.Absent = errors.Is(err, hbasemodel.ErrNoZnode)
 	}
 	h.Cut = count > len(last)
 	for i := range last {
-		change, err := l.change(&last[(count+i)%len(last)])
+		c := &last[(count+i)%len(last)]
+		if !rights.showsChange(c) { // it was protected later on
+			hidden++
+			continue
+		}
+		change, err := l.change(c)
 		if err != nil {
 			return nil, err
 		}
 		h.Rows = append(h.Rows, change)
 	}
+	h.hide(hidden)
 	return h, nil
 }
 
@@ -199,6 +210,7 @@ func (l *Lookout) Difference(ctx context.Context, from time.Time) (*Difference, 
 	d.Told = true
 	model := hbasemodel.New(hbasemodel.Options{
 		Parents: l.o.Parents, Events: maxDifferences, States: true, Now: func() time.Time { return d.To },
+		RequiresLogin: l.requiresLogin(),
 	})
 	if err := historian.Was(ctx, from, model); err != nil {
 		return nil, err
@@ -206,10 +218,12 @@ func (l *Lookout) Difference(ctx context.Context, from time.Time) (*Difference, 
 	if err := historian.Was(ctx, d.To, &explained{model, l.model}); err != nil {
 		return nil, err
 	}
-	for _, e := range model.Events(0, maxDifferences).Events {
+	for _, e := range l.publicView(model).Events(0, maxDifferences).Events {
 		d.Rows = append(d.Rows, NewHappening(e))
 	}
-	d.Cut = len(d.Rows) == maxDifferences
+	all := len(model.Events(0, maxDifferences).Events)
+	d.hide(all - len(d.Rows))
+	d.Cut = all == maxDifferences
 	return d, l.attribute(ctx, historian, d)
 }
 

@@ -7,6 +7,7 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/doctor"
+	"github.com/hquorum/hquorum/internal/hbase/condition"
 	"github.com/hquorum/hquorum/internal/hbase/incident"
 )
 
@@ -57,16 +58,27 @@ func (l *Lookout) Incident(ctx context.Context, parent string, from time.Time) (
 	if err != nil {
 		return nil, err
 	}
-	wrong, err := l.Anomalies(parent)
+	whole, err := l.assess(parent)
 	if err != nil {
 		return nil, err
+	}
+	wrong := *whole
+	if l.visitor {
+		l.publicAssessment(&wrong)
 	}
 	i := &Incident{Cluster: parent, From: from, To: l.Now(), Verdict: wrong.Verdict}
 	f := &incident.Facts{
 		From: from, To: i.To, Snapshot: s, Sessions: l.knownSessions(ctx),
 		Headline: wrong.Verdict.Headline, Members: l.memberEvents(from, i.To), Attendance: l.attendance(ctx, from),
 	}
-	l.collectProblems(f, i, wrong)
+	l.collectProblems(f, i, whole)
+	rights := l.survey(ctx)
+	for n, p := range f.Problems {
+		f.Problems[n].Anomaly = l.publicFinding(rights, p.Anomaly)
+	}
+	if s.Cluster.Withheld {
+		i.Untold = append(i.Untold, condition.Unread(s.Cluster)+".")
+	}
 	err = l.collectEvents(ctx, f, i)
 	if err != nil {
 		return nil, err

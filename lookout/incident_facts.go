@@ -88,7 +88,7 @@ func (l *Lookout) forgotten(from, to time.Time, found *Anomalies) (all []string)
 // collectEvents adds the events and their authors to f, and notes in i what they lack.
 func (l *Lookout) collectEvents(ctx context.Context, f *incident.Facts, i *Incident) error {
 	events := l.model.Events(0, maxDifferences).Events
-	if limit, _ := l.model.EventLimit(); len(events) >= limit && events[0].Time.After(f.From) {
+	if _, full := l.model.EventLimit(); full && len(events) > 0 && events[0].Time.After(f.From) {
 		i.Known = events[0].Time
 	}
 	for _, e := range events {
@@ -116,6 +116,7 @@ func (l *Lookout) collectChanges(ctx context.Context, f *incident.Facts, i *Inci
 		listed[e.Zxid] = true
 	}
 	var strangers []*Change
+	rights := l.survey(ctx)
 	f.Authors = map[int64]string{}
 	cluster := hbasemodel.Changed{Path: i.Cluster, Below: true, Since: f.From}
 	known, err := h.Changes(ctx, cluster, func(c hbasemodel.Change) {
@@ -129,7 +130,7 @@ func (l *Lookout) collectChanges(ctx context.Context, f *incident.Facts, i *Inci
 		case err != nil: // there is nothing to show
 		case listed[c.Zxid]:
 			f.Authors[c.Zxid] = change.By()
-		default:
+		case rights.showsChange(&c):
 			strangers = append(strangers, change)
 		}
 	})

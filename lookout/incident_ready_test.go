@@ -38,9 +38,8 @@ func TestIncidentSaysWhenANewMasterWasReady(t *testing.T) {
 				probe := &hbasemodel.MasterProbe{Epoch: masters.Active.Epoch, Readiness: *c.known}
 				present.model.SetProbes("/hbase", &hbasemodel.Probes{Master: probe})
 			}
-			history := &Lookout{o: l.o, model: l.model, checkup: l.checkup}
+			history := new(*l)
 			history.o.Present = present
-			history.parts.Store(l.parts.Load())
 			i, _ := incidentSince(t, history, from)
 
 			got := "no entry"

@@ -21,15 +21,15 @@ type Options struct {
 	Quorum hbasemodel.Quorum
 	// Census, if set, completes what the Quorum knows only of one server.
 	Census Census
-	// OwnSession: all who ask have the rights of the Quorum's session. Without it only data that everybody may read
-	// are shown.
+	// OwnSession means that all who ask have the rights of the Quorum's session, as with Lookout.Unrestricted.
 	OwnSession bool
 	// Parents are the clusters' parents; without any they are found.
 	Parents []string
 	// Events is how many events are held, 4096 if it is 0.
 	Events int
-	// KeepDepartures is that of hbasemodel.Options.
+	// KeepDepartures and Instance are those of hbasemodel.Options.
 	KeepDepartures time.Duration
+	Instance       string
 	// Thresholds say when something is an anomaly, doctor.DefaultThresholds if nil.
 	Thresholds *doctor.Thresholds
 	// Silence lists the findings that do not count: see doctor.CheckSilence. A view of the past takes that of Present.
@@ -48,8 +48,16 @@ type Options struct {
 
 // Lookout keeps watch over a quorum. Make it with New.
 type Lookout struct {
-	o     Options
-	model *hbasemodel.Model
+	*watch
+	// These differ between the views of a Lookout. visitor is set for the Public one.
+	o       Options
+	model   *hbasemodel.Model
+	visitor bool
+}
+
+// watch is what the views of a Lookout share.
+type watch struct {
+	whole *Lookout // the one that New has made
 	began time.Time
 	// book may be nil. lastDay reads from it, once, the day before a moment of the past.
 	book    *logbook.Book
@@ -63,6 +71,9 @@ type Lookout struct {
 	live    atomic.Bool   // the model shows the quorum as it is
 	dirty   chan struct{} // something changed since it was read last; holds one
 	woken   chan struct{} // the quorum is there, ask it; holds one
+
+	ancestors ancestors
+	wordings  sync.Map // *wording by parent
 
 	mu    sync.Mutex
 	state State
@@ -92,6 +103,8 @@ type State struct {
 	Problem string `json:"problem,omitempty"`
 	// Stale means that some of the view is missing or old for a reason within hquorum, such as a failed part.
 	Stale bool `json:"stale,omitempty" doc:"some of the view is missing or old, and problem says why"`
+	// Hidden tells a visitor that something about the clusters is left out, and how to see it.
+	Hidden string `json:"hidden,omitempty" doc:"says that protected names and data are left out, and how to see them"`
 }
 
 const (
@@ -115,6 +128,7 @@ func New(o Options) *Lookout {
 	}
 	model := hbasemodel.Options{
 		Parents: o.Parents, Events: o.Events, KeepDepartures: o.KeepDepartures, Now: o.Now, Endings: true,
+		Instance: o.Instance, RequiresLogin: requiresLogin(o.Quorum) || o.Present != nil && o.Present.requiresLogin(),
 	}
 	census := o.Census
 	if o.Present != nil {
@@ -126,8 +140,9 @@ func New(o Options) *Lookout {
 	if quorum, knows := o.Quorum.(hbasemodel.Attributor); knows {
 		model.Author = quorum.Author
 	}
-	l := &Lookout{
-		o: o, model: hbasemodel.New(model), began: o.Now(),
+	l := &Lookout{o: o, model: hbasemodel.New(model)}
+	l.watch = &watch{
+		whole: l, began: o.Now(),
 		checkup: newCheckup(), changes: changes{next: make(chan struct{})}, dirty: make(chan struct{}, 1), woken: make(chan struct{}, 1),
 		state: State{Phase: Starting, Since: o.Now()},
 	}
@@ -266,6 +281,12 @@ func (l *Lookout) enter(p Phase, problem string, cause error) {
 
 // State says how the Lookout stands with its quorum.
 func (l *Lookout) State() State {
+	state := l.ownState()
+	state.Hidden = l.hiddenNote()
+	return state
+}
+
+func (l *Lookout) ownState() State {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	state, failed := l.state, l.failed()
@@ -290,5 +311,10 @@ func (l *Lookout) Latest() *Lookout {
 	return l
 }
 
-// Quorum gives what is watched.
-func (l *Lookout) Quorum() hbasemodel.Quorum { return l.o.Quorum }
+// Quorum returns what is watched, or nil for a Public view.
+func (l *Lookout) Quorum() hbasemodel.Quorum {
+	if l.visitor {
+		return nil
+	}
+	return l.o.Quorum
+}

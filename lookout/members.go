@@ -66,7 +66,7 @@ func (l *Lookout) Members() *Members {
 	m := l.o.Census.Membership()
 	all := &Members{Membership: *m, Summary: m.String(), Problems: []doctor.Anomaly{}}
 	found, _ := supervisor.Call(l.parts.Load().Part("members"), examineTimeout, func() *doctor.Report {
-		return l.examineMembers(m)
+		return l.whole.examineMembers(m)
 	})
 	if found == nil {
 		all.Summary += " (not examined: the doctor has failed)"

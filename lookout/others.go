@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/internal/hbase/visitor"
 )
 
 // Others lists the programs other than HBase that keep znodes in the quorum.
@@ -15,6 +16,8 @@ type Others struct {
 	Rows []*Other `json:"rows"`
 	// Unsearched is how many znodes were not searched, because there are too many.
 	Unsearched int `json:"unsearched,omitempty" doc:"znodes that were not searched, because there are too many"`
+	// Note says that protected znodes were not searched, and how to see them.
+	Note string `json:"note,omitempty" doc:"says that protected znodes were not searched"`
 }
 
 // Other is a program other than HBase.
@@ -73,7 +76,11 @@ func (l *Lookout) Others(ctx context.Context) (*Others, error) {
 
 // searchAt adds the programs that keep their znodes at a path, and returns the children that may belong to others.
 func (l *Lookout) searchAt(r *reader, at string, found *Others) (below []string) {
+	r.hidden = false
 	names := r.children(at)
+	if r.hidden && l.visitor {
+		found.Note = "Protected znodes were not searched; " + visitor.Advice
+	}
 	own := []string{"zookeeper"}
 	for _, p := range knownPrograms {
 		if !p.is(at, names) {
@@ -117,7 +124,7 @@ func (r *reader) read(path string) (hbasemodel.Znode, []string) {
 	if r.err != nil {
 		return hbasemodel.Znode{}, nil
 	}
-	z, names, err := r.l.o.Quorum.Read(r.ctx, path)
+	z, names, err := r.l.read(r.ctx, path)
 	switch {
 	case errors.Is(err, hbasemodel.ErrHidden):
 		r.hidden = true
@@ -135,7 +142,7 @@ func (r *reader) children(path string) []string {
 // data returns a znode's data, or nil if the user may not see it.
 func (r *reader) data(path string) []byte {
 	z, _ := r.read(path)
-	if !r.l.public(z.ACL) || r.l.hiddenNow(path) {
+	if z.Path != "" && !r.l.showsData(&z) {
 		r.hidden = true
 		return nil
 	}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/hex"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -71,12 +70,12 @@ type Decoded struct {
 }
 
 // Znode asks for the znode at path. The error matches hbasemodel.ErrNoZnode,
-// hbasemodel.ErrBadPath or ErrAway, or says why the quorum could not answer.
+// hbasemodel.ErrHidden, hbasemodel.ErrBadPath or ErrAway, or says why the quorum could not answer.
 func (l *Lookout) Znode(ctx context.Context, path string) (*Znode, error) {
 	if err := l.away(); err != nil {
 		return nil, err
 	}
-	z, children, err := l.o.Quorum.Read(ctx, path)
+	z, children, err := l.read(ctx, path)
 	if err != nil {
 		return nil, err
 	}
@@ -89,7 +88,8 @@ func (l *Lookout) show(z hbasemodel.Znode, children []string) (*Znode, error) {
 		children = []string{}
 	}
 	shown := &Znode{
-		Path: z.Path, Children: children, ACL: identities(z.ACL), Null: z.Data == nil, Secret: secret(z.Path) || !l.public(z.ACL) || l.hiddenNow(z.Path),
+		Path: z.Path, Children: children, ACL: identities(z.ACL), Null: z.Data == nil,
+		Secret: secret(z.Path) || !l.showsData(&z),
 		Stat: Stat{
 			Czxid: z.Stat.Czxid, Mzxid: z.Stat.Mzxid, Ctime: z.Stat.Ctime, Mtime: z.Stat.Mtime, Version: z.Stat.Version,
 			EphemeralOwner: hbasemodel.SessionID(z.Stat.EphemeralOwner), NumChildren: z.Stat.NumChildren, DataLength: len(z.Data),
@@ -121,8 +121,8 @@ func (l *Lookout) hiddenNow(path string) bool {
 	if l.o.Present == nil {
 		return false
 	}
-	z, _, err := l.o.Present.o.Quorum.Read(context.Background(), path)
-	return err == nil && !public(z.ACL) || err != nil && !errors.Is(err, hbasemodel.ErrNoZnode)
+	r := l.o.Present.rightTo(context.Background(), path)
+	return r == denied || r == unknown
 }
 
 // clusterOf finds the cluster that a path is in.
@@ -164,15 +164,9 @@ func secret(path string) bool {
 	return false
 }
 
-// public says that whoever asks may read what has this ACL.
-func (l *Lookout) public(acl []hbasemodel.ACLEntry) bool { return l.o.OwnSession || public(acl) }
-
-// public says that everybody may read what has this ACL, which is nil where it is not
-// known.
-func public(acl []hbasemodel.ACLEntry) bool {
-	return len(acl) == 0 || slices.ContainsFunc(acl, func(e hbasemodel.ACLEntry) bool {
-		return e.Scheme == "world" && strings.Contains(e.Perms, "r")
-	})
+// showsData reports whether the reader of l may see a znode's data as it is.
+func (l *Lookout) showsData(z *hbasemodel.Znode) bool {
+	return l.o.OwnSession || z.Public() && !l.hiddenNow(z.Path)
 }
 
 // identities gives who may do what, without the hashes of passwords.

@@ -18,7 +18,7 @@ type TreeSink interface {
 	// parents before children, up to Ready.
 	Reset()
 	// Put says that a znode exists and what it holds; it is told again when its
-	// data or the number of its children change. n is never modified, and must not
+	// data, its ACL or the number of its children change. n is never modified, and must not
 	// be.
 	Put(path znode.Path, n *tree.Node)
 	// Delete says that a znode is gone since the transaction zxid, children before
@@ -150,6 +150,11 @@ func (s *Server) tellChanges(f *treeFollower, sink TreeSink) bool {
 func (s *Server) onEvent(typ znode.EventType, path znode.Path, zxid znode.Zxid, acl, parentACL []znode.ACL) {
 	s.watches.Fire(typ, path, zxid, acl, parentACL)
 	s.tellFollowers(treeEvent{typ: typ, path: path, zxid: zxid})
+}
+
+// onACL is called under the replica's lock. To a follower, a new ACL is like new data.
+func (s *Server) onACL(path znode.Path) {
+	s.tellFollowers(treeEvent{typ: znode.EventDataChanged, path: path})
 }
 
 // tellFollowers queues an event for the followers of the tree. If that fails, they get the whole tree again.

@@ -54,9 +54,6 @@ spec:
               value: /etc/hquorum/secret
             - name: HQUORUM_ADMIN_LISTEN
               value: 0.0.0.0:8080
-            # Whom commands ask that are run by `kubectl exec`.
-            - name: HQUORUM_ADMIN
-              value: http://127.0.0.1:8080
             # Connections come from nodes and proxies, many from one address.
             - name: HQUORUM_MAX_CLIENT_CNXNS
               value: "0"

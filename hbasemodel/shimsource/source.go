@@ -59,6 +59,9 @@ func (s *Source) Author(zxid int64) (hbasemodel.Author, bool) {
 	return hbasemodel.Author{Session: hbasemodel.SessionID(session), Address: address}, known
 }
 
+// RequiresLogin reports whether the server serves no client without a login.
+func (s *Source) RequiresLogin() bool { return s.server.Parts().Words.RequiresLogin() }
+
 // Corrector returns a function that adds to a departure what a server has learned since that was recorded.
 func Corrector(server *shim.Server) func(hbasemodel.Departure) hbasemodel.Departure {
 	return func(d hbasemodel.Departure) hbasemodel.Departure {

@@ -14,8 +14,9 @@
 // A root that may not be read
 // is an error.
 //
-// ACLs are read with the data of znodes at most two levels below a root, and not
-// again when they alone change. Why ephemeral znodes are gone is never told.
+// ACLs are read with the data, but without a login only at most two levels below a root. When
+// they alone change, only RecheckACLs notices.
+// Why ephemeral znodes are gone is never told.
 //
 // One Follow is one session. It ends when the connection is lost, since
 // everything must be read again after that: then call it again. Follow itself

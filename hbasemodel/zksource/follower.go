@@ -3,6 +3,7 @@ package zksource
 import (
 	"context"
 	"fmt"
+	"sync/atomic"
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel"
@@ -41,6 +42,11 @@ type follower struct {
 
 	namesOnly bool // see Options
 	noQueues  bool // see Source.WithoutQueues
+	loggedIn  bool // the session may read what others may not
+
+	// See recheckACLs.
+	recheck   *atomic.Bool
+	unchecked []*node
 }
 
 func newFollower(l *link, sink hbasemodel.Sink, roots []string) *follower {
@@ -156,7 +162,7 @@ func (f *follower) next() (visit, chan<- visit) {
 	}
 	n := (*queue)[0]
 	v := visit{n: n, want: n.need, wait: n.parent == nil}
-	v.rights = n.depth <= deepestACL && !f.namesOnly
+	v.rights = (n.depth <= deepestACL || f.loggedIn) && !f.namesOnly
 	if n.kind != shown {
 		v.want = needChildren
 	}
@@ -214,6 +220,7 @@ func (f *follower) tell() {
 func (f *follower) tick() {
 	f.looks = append(f.looks, f.later...)
 	f.later = nil
+	f.recheckACLs()
 	if f.news && f.overdue && f.awaited == 0 && f.surveyed() {
 		f.tell()
 		return

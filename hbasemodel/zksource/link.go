@@ -32,6 +32,7 @@ const (
 	needData need = 1 << iota
 	needChildren
 	needGone // nothing: it was deleted, and its parent's list tells the rest
+	needACL  // its ACL alone
 
 	needAll = needData | needChildren
 )

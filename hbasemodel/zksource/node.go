@@ -50,6 +50,9 @@ func (n *node) absorb(v visit) {
 	if v.stat != nil {
 		n.hidden, n.data, n.stat, n.acl = false, v.data, *v.stat, v.acl
 	}
+	if v.acl != nil {
+		n.acl = v.acl
+	}
 	if v.list != nil {
 		n.stat.NumChildren, n.stat.Pzxid, n.stat.Cversion = v.list.NumChildren, v.list.Pzxid, v.list.Cversion
 	}

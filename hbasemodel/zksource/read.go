@@ -54,6 +54,11 @@ func (l *link) read(ctx context.Context, v visit) visit {
 			v.acl, v.err = l.acl(ctx, p)
 		}
 	}
+	if v.want&(needACL|needData) == needACL {
+		if v.acl, v.err = l.acl(ctx, p); v.err == nil && v.acl == nil {
+			v.err, v.denied = proto.NoAuth, true
+		}
+	}
 	if v.err == nil && v.want&needChildren != 0 && (v.stat == nil || v.stat.EphemeralOwner == 0) {
 		v.listed = true
 		var stat znode.Stat

@@ -75,6 +75,7 @@ type Source struct {
 	o        Options
 	hosts    *hosts.List
 	noQueues bool
+	*rights
 
 	silent  atomic.Bool          // the last attempt to connect has failed, and has met a silent server
 	session atomic.Pointer[link] // the latest Follow's, nil if there is none
@@ -105,7 +106,10 @@ func New(o Options) (*Source, error) {
 	if o.Dial == nil {
 		o.Dial = hosts.Dial
 	}
-	return &Source{o: o, hosts: hosts.New(o.Servers, o.Dial)}, nil
+	s := &Source{o: o, rights: &rights{}}
+	s.loggedIn.Store(len(o.Auth) > 0)
+	s.hosts = hosts.New(o.Servers, s.noticeLogins(o.Dial))
+	return s, nil
 }
 
 // Follow implements hbasemodel.Source. It returns ctx's error, one that matches
@@ -124,6 +128,7 @@ func (s *Source) Follow(ctx context.Context, sink hbasemodel.Sink) error {
 	s.session.Store(l)
 	f := newFollower(l, sink, s.o.Roots)
 	f.namesOnly, f.noQueues = s.o.NamesOnly, s.noQueues
+	f.loggedIn, f.recheck = s.loggedIn.Load(), &s.recheck
 	err = f.run(ctx)
 	s.session.Store(nil)
 	if time.Since(began) > mostPause {

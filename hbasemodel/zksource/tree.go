@@ -184,7 +184,7 @@ func (f *follower) show(v visit) {
 	if v.listed {
 		f.shrink(v)
 	}
-	if !n.told || n.znode().Stat != before.Stat || n.hidden != before.Hidden {
+	if !n.told || n.znode().Stat != before.Stat || n.hidden != before.Hidden || !slices.Equal(n.acl, before.ACL) {
 		f.arrived(n)
 		n.told, f.news = true, true
 		f.sink.Put(n.znode())

@@ -300,6 +300,10 @@ func (j *job) clusters(ctx context.Context) ([]*hbasemodel.Cluster, error) {
 		return nil, fmt.Errorf("%s has not read its quorum yet: %s",
 			j.source, cmp.Or(list.State.Problem, "still loading"))
 	}
+	missing := len(list.Rows) == 0 || j.cluster != "" && !slices.Contains(parentsOf(list.Rows), j.cluster)
+	if missing && list.State.Hidden != "" {
+		return nil, fmt.Errorf("%s shows no such cluster. %s", j.source, list.State.Hidden)
+	}
 	return list.Rows, nil
 }
 

@@ -216,6 +216,9 @@ Kafka, Solr, BookKeeper, Flink, Patroni, and the NameNodes and ResourceManagers 
 				t.row(o.Program, o.Path, leader, strings.Join(o.Members, " "), cell{o.Problem, red})
 			}
 			p.printOr(t, "no znodes of a known application; hquorum sessions shows all clients")
+			if others.Note != "" {
+				p.note("%s.", others.Note)
+			}
 			if others.Unsearched > 0 {
 				p.note("There are too many znodes: %d of them were not searched.", others.Unsearched)
 			}

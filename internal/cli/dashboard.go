@@ -25,6 +25,7 @@ func dashboardCommand() *cobra.Command {
 	key := clusterKey{&servers, &parent}
 	var parents, hosts, networks, silenced []string
 	var address string
+	var protected bool
 	var by Credentials
 	var hbase HBaseCredentials
 	var files Files
@@ -35,7 +36,8 @@ func dashboardCommand() *cobra.Command {
 its own (--admin-listen), which knows more. If the quorum is down, it shows the last state. To
 stop it, press Ctrl-C or send SIGTERM. /metrics has the verdict and the doctor's findings.
 
-There is no login: keep it on a loopback address, or behind a proxy with a login.`,
+It has no login, so it hides what ACLs protect, even if it logs in to the quorum itself. Behind a
+proxy with a login, add --admin-show-protected.`,
 		Example: `  hquorum dashboard --zk zk1:2181,zk2:2181,zk3:2181
   hquorum dashboard --zk zk1:2181 --listen 127.0.0.1:9090 --znode-parent /prod/hbase
   hquorum dashboard --zk zk1:2281 --zk-cacert ca.pem --zk-cert me.pem --zk-key me.key
@@ -62,7 +64,9 @@ There is no login: keep it on a loopback address, or behind a proxy with a login
 				if err != nil {
 					return err
 				}
-				return serveDashboard(cmd.Context(), address, hosts, web.Options{Lookout: l, Past: o, Log: log})
+				return serveDashboard(cmd.Context(), address, hosts, web.Options{
+					Lookout: l, Past: o, ShowProtected: protected, Log: log,
+				})
 			}
 			if err := key.Or(input.LookupEnv); err != nil {
 				return err
@@ -86,12 +90,16 @@ There is no login: keep it on a loopback address, or behind a proxy with a login
 				return err
 			}
 			return serveDashboard(cmd.Context(), address, hosts, web.Options{
-				Lookout: lookout.New(lookout.Options{Quorum: source, Parents: parents, Silence: silenced, Log: log}),
-				HBase:   hbase.Options(log),
-				Named:   parents,
-				Checks:  checks,
-				NoPast:  "a running ZooKeeper does not show its past; hquorum dashboard --zk-data DIR reads it from its data directory",
-				Log:     log.With().Strs("quorum", servers).Logger(),
+				Lookout: lookout.New(lookout.Options{
+					Quorum: source, Parents: parents, Silence: silenced, Instance: web.Instance(address), Log: log,
+				}),
+				ShowProtected: protected,
+
+				HBase:  hbase.Options(log),
+				Named:  parents,
+				Checks: checks,
+				NoPast: "a running ZooKeeper does not show its past; hquorum dashboard --zk-data DIR reads it from its data directory",
+				Log:    log.With().Strs("quorum", servers).Logger(),
 			})
 		},
 	}
@@ -106,6 +114,8 @@ There is no login: keep it on a loopback address, or behind a proxy with a login
 	files.Register(flags, "at")
 	flags.StringVar(&address, "listen", "127.0.0.1:8080", "address to serve on")
 	flags.StringSliceVar(&hosts, "admin-hosts", nil, "host names that it accepts, besides localhost and IP addresses; *: any; empty: any, unless it listens on loopback")
+	flags.BoolVar(&protected, "admin-show-protected", false,
+		"also show what ACLs protect, as far as it may read that; only behind a proxy with a login")
 	flags.StringSliceVar(&parents, "znode-parent", nil, "parent znodes of the HBase clusters, such as /hbase,/hbase-secure; empty: find them")
 	return cmd
 }

@@ -87,6 +87,12 @@ func (j *job) list(ctx context.Context, path, afterID string, limit int) error {
 		if events.Missed && afterID != "" {
 			j.note("events were skipped: that id is too old, or another member's; --after 0 shows all that are kept")
 		}
+		if hidden := events.State.Hidden; hidden != "" {
+			j.note("%s.", hidden)
+			if len(events.Rows) == 0 {
+				return j.page.err
+			}
+		}
 		if len(events.Rows) == 0 && (j.since != "" || !j.past.IsZero()) {
 			j.note("no events were recorded in that time")
 			return j.page.err

@@ -59,6 +59,9 @@ func (j *job) followEvents(ctx context.Context, path, afterID string) error {
 			j.logf("reconnected, after event %s", query.Get("after"))
 		case !following:
 			j.logf("following %s", j.source)
+			if hidden := events.State.Hidden; hidden != "" {
+				j.logf("%s", Clean(hidden))
+			}
 			if j.flags.Changed("timeout") {
 				var stop context.CancelFunc
 				ctx, stop = context.WithTimeout(ctx, j.timeout)

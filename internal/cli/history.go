@@ -133,12 +133,17 @@ Exit code: 0 the differences are shown, if there are any; 1 the server cannot te
 		defer j.reading()()
 		query := url.Values{"from": {then}, "cluster": {j.cluster}}
 		return ofQuorum(ctx, j, "/diff", query, func(p *page, d *api.Difference) {
+			p.missing(d.Telling)
 			t := newTable("TIME", "CHANGE", "CLUSTER", "BY", "WHAT")
 			for _, h := range d.Rows {
 				text, look := describe(&h.Event)
 				t.row(p.clock(h.Time), cell{string(h.Kind), look}, h.Cluster, h.By, text)
 			}
-			p.printOr(t, "no difference")
+			if d.Hidden > 0 {
+				p.printOr(t, "no public difference")
+			} else {
+				p.printOr(t, "no difference")
+			}
 			if d.Cut {
 				p.note("the list has reached its limit, so differences may be missing")
 			}
@@ -147,6 +152,7 @@ Exit code: 0 the differences are shown, if there are any; 1 the server cannot te
 }
 
 func showHistory(p *page, h *api.History) {
+	p.missing(h.Telling)
 	t := newTable("TIME", "CHANGE", "ZNODE", "BY", "WHAT")
 	for _, c := range h.Rows {
 		kind := cell{text: string(c.Kind)}
@@ -156,7 +162,9 @@ func showHistory(p *page, h *api.History) {
 		t.row(p.clock(c.Time), kind, c.Path, c.By(), c.Meaning())
 	}
 	empty := "no changes"
-	if h.Absent {
+	if h.Hidden > 0 {
+		empty = "no public changes"
+	} else if h.Absent {
 		empty = "no such znode, now or in the history"
 	}
 	p.printOr(t, empty)

@@ -84,7 +84,7 @@ func serveAPI(ctx context.Context, l *lookout.Lookout, lookups *atlas.Atlas) *ap
 	running, stop := context.WithCancel(context.WithoutCancel(ctx))
 	var looking sync.WaitGroup
 	looking.Go(func() { _ = l.Run(running) })
-	client := &http.Client{Transport: inProcess{api.Handler(l, api.Options{Atlas: lookups})}}
+	client := &http.Client{Transport: inProcess{api.Handler(l.Unrestricted(), api.Options{Atlas: lookups})}}
 	return &apiClient{base: "http://local", client: client, close: func() {
 		stop()
 		if lookups != nil {

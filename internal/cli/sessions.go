@@ -46,6 +46,9 @@ func (p *page) missing(t lookout.Telling) {
 	if len(t.Missing) > 0 {
 		p.note("No answer from %s: details about the clients there are missing.", strings.Join(t.Missing, " and "))
 	}
+	if t.Note != "" {
+		p.note("%s.", t.Note)
+	}
 }
 
 // some is a count that matters only where it is not 0.

@@ -21,17 +21,14 @@ import (
 	"github.com/hquorum/hquorum/internal/server/web"
 	"github.com/hquorum/hquorum/internal/shim/admin"
 	"github.com/hquorum/hquorum/lookout"
-	"github.com/hquorum/hquorum/shim"
 )
 
 // addAdmin adds the routes for health, commands and metrics to mux. It adds Go's profiles only if profiles is true,
 // because they expose memory contents and cost CPU time.
-func addAdmin(mux *http.ServeMux, server *shim.Server, metrics prometheus.Gatherer, profiles bool) {
-	handler := server.Admin()
-	for _, path := range []string{"/healthz", "/readyz", "/commands", "/commands/"} {
+func addAdmin(mux *http.ServeMux, handler http.Handler, profiles bool) {
+	for _, path := range []string{"/healthz", "/readyz", "/commands", "/commands/", "GET /metrics"} {
 		mux.Handle(path, handler)
 	}
-	mux.Handle("GET /metrics", admin.MetricsHandler(metrics))
 	if !profiles {
 		return
 	}
@@ -40,6 +37,14 @@ func addAdmin(mux *http.ServeMux, server *shim.Server, metrics prometheus.Gather
 	mux.HandleFunc("GET /debug/pprof/profile", pprof.Profile)
 	mux.HandleFunc("GET /debug/pprof/symbol", pprof.Symbol)
 	mux.HandleFunc("GET /debug/pprof/trace", pprof.Trace)
+}
+
+// adminRoutes returns a server's handler with other metrics.
+func adminRoutes(server http.Handler, metrics prometheus.Gatherer) http.Handler {
+	mux := http.NewServeMux()
+	mux.Handle("/", server)
+	mux.Handle("GET /metrics", admin.MetricsHandler(metrics))
+	return mux
 }
 
 // adminPort serves --admin-listen and the socket for local commands for the whole life of the process. Its handler
@@ -122,7 +127,11 @@ func (p *adminPort) close() {
 func (p *process) openAdmin(ctx context.Context) {
 	take := func(l net.Listener) {
 		hosts := AdminHosts(p.Config.AdminHosts, p.Config.AdminAddress(), l)
-		p.admin.serve(web.NewHTTPServer(ctx, p.admin, l, hosts), l)
+		var handler http.Handler = p.admin
+		if p.Config.AdminShowProtected {
+			handler = web.Trusted(handler)
+		}
+		p.admin.serve(web.NewHTTPServer(ctx, handler, l, hosts), l)
 		p.adminAt.Store(l.Addr().(*net.TCPAddr))
 	}
 	if p.ports.admin != nil {
@@ -186,10 +195,16 @@ func (p *process) serveAdmin(ctx context.Context, group *errgroup.Group, seen *l
 	})
 	p.whenClosed(site.Close)
 	b := p.server.Backend
-	metrics := gatherer(p.server.Server, b, b.Kind, b.Version, b.Embedded)
-	observed := prometheus.NewRegistry()
-	observed.MustRegister(members, web.Supervised(p.observers, web.Metrics(seen), web.QuorumMetrics(seen)))
-	addAdmin(site.Present, p.server.Server, prometheus.Gatherers{metrics, observed}, p.Config.Pprof)
+	addAdmin(site.Present, web.ByAudience(seen, func(view *lookout.Lookout, trusted bool) http.Handler {
+		words := p.server.Parts().Words
+		if !trusted {
+			words = words.Public()
+		}
+		metrics := gatherer(admin.Collector(words), b, b.Kind, b.Version, b.Embedded)
+		observed := prometheus.NewRegistry()
+		observed.MustRegister(members, web.Supervised(p.observers, web.Metrics(view), web.QuorumMetrics(view)))
+		return adminRoutes(admin.Handler(words), prometheus.Gatherers{metrics, observed})
+	}), p.Config.Pprof)
 	p.admin.resume(site)
 	p.logAdmin()
 	group.Go(func() error {

@@ -26,7 +26,8 @@ func TestHealthTellsTrouble(t *testing.T) {
 	}
 	defer server.Close()
 	mux := http.NewServeMux()
-	addAdmin(mux, server, gatherer(server, nowhere{}, backend.KindEtcd, "3.6.0", false), false)
+	metrics := gatherer(server.Collector(), nowhere{}, backend.KindEtcd, "3.6.0", false)
+	addAdmin(mux, adminRoutes(server.Admin(), metrics), false)
 	ask := func(path string) (int, string) {
 		w := httptest.NewRecorder()
 		mux.ServeHTTP(w, httptest.NewRequest(http.MethodGet, path, nil))
@@ -57,7 +58,8 @@ func TestHealthTellsOfAMissingPort(t *testing.T) {
 	}
 	defer server.Close()
 	mux := http.NewServeMux()
-	addAdmin(mux, server, gatherer(server, nowhere{}, backend.KindEtcd, "3.6.0", false), false)
+	metrics := gatherer(server.Collector(), nowhere{}, backend.KindEtcd, "3.6.0", false)
+	addAdmin(mux, adminRoutes(server.Admin(), metrics), false)
 	expect := func(path string, code int, want string) {
 		t.Helper()
 		w := httptest.NewRecorder()

@@ -12,6 +12,7 @@ import (
 	"github.com/hquorum/hquorum/internal/migrate/stage"
 	"github.com/hquorum/hquorum/internal/server/config"
 	"github.com/hquorum/hquorum/internal/server/nearby"
+	"github.com/hquorum/hquorum/internal/server/web"
 )
 
 // announce lets commands on this machine find the server. Call it only once the server has its client ports: until
@@ -29,7 +30,7 @@ func (p *process) announce(ctx context.Context, listeners []net.Listener) {
 		p.Log.Warn().Err(err).Msg("commands on this machine will need --admin or --zk to find this server")
 		return
 	}
-	p.admin.serve(nearby.NewHTTPServer(ctx, p.about, p.admin), l)
+	p.admin.serve(nearby.NewHTTPServer(ctx, p.about, web.Trusted(p.admin)), l)
 }
 
 // announceWaiting lets commands find a server that does not have its client ports yet, until endWaiting is called.
@@ -40,7 +41,7 @@ func (p *process) announceWaiting(ctx context.Context) {
 	if err != nil { // commands need --admin
 		return
 	}
-	server := nearby.NewHTTPServer(ctx, p.aboutWaiting, p.admin)
+	server := nearby.NewHTTPServer(ctx, p.aboutWaiting, web.Trusted(p.admin))
 	var serving sync.WaitGroup
 	serving.Go(func() { _ = server.Serve(l) }) // it ends with Close
 	p.endWaiting = func() {

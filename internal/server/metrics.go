@@ -25,9 +25,11 @@ type storage interface {
 
 // gatherer has the server's metrics, those of where the data is kept, those of Go and
 // of the process and, if etcd runs in this one, etcd's own.
-func gatherer(server *shim.Server, of storage, kind backend.Kind, version string, embedded bool) prometheus.Gatherer {
+func gatherer(
+	server prometheus.Collector, of storage, kind backend.Kind, version string, embedded bool,
+) prometheus.Gatherer {
 	registry := prometheus.NewRegistry()
-	registry.MustRegister(server.Collector(), databases{of, kind, version})
+	registry.MustRegister(server, databases{of, kind, version})
 	process := etcdMetrics{prometheus.DefaultGatherer, embedded}
 	return prometheus.Gatherers{registry, process}
 }

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/internal/hbase/visitor"
 )
 
 // Casual reports whether a refusal may be that of a port scanner: the client has shown neither credentials nor a
@@ -16,13 +17,19 @@ func Casual(r hbasemodel.RefusedLogin) bool {
 
 // Unread says which znodes of a cluster could not be read, and which login would help. It returns "" if all were read.
 func Unread(c *hbasemodel.Cluster) string {
-	if len(c.Hidden) == 0 {
+	switch {
+	case len(c.Hidden) == 0 && c.Withheld:
+		return "Names from HBase's own servers are " + visitor.Hidden + "; " + visitor.Advice
+	case len(c.Hidden) == 0:
 		return ""
 	}
 	const most = 20
 	names := strings.Join(c.Hidden[:min(len(c.Hidden), most)], ", ")
 	if len(c.Hidden) > most {
 		names += " and more"
+	}
+	if c.Withheld {
+		return "Protected in " + c.Parent + ", and " + visitor.Hidden + ": " + names + "; " + visitor.Advice
 	}
 	return "ACLs hide " + names + " in " + c.Parent + "; log in as HBase's user, for example with --zk-sasl-keytab"
 }

@@ -43,7 +43,7 @@ func (t Trust) Options(o hbaserpc.Options, parent string) hbaserpc.Options {
 		}
 		return nil
 	}
-	return o
+	return NoteLogins(o, t.Model, parent)
 }
 
 // doubt returns why a cluster must not get a login, or "". For protected, see hbaserpc.Options.MayLogIn.

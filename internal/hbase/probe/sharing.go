@@ -40,6 +40,8 @@ type report struct {
 	// At makes each note differ from the last.
 	At     time.Time                     `json:"at"`
 	Probes map[string]*hbasemodel.Probes `json:"probes"`
+	// Logins are the parents of the clusters that were called with credentials.
+	Logins []string `json:"logins,omitempty"`
 }
 
 // sharing lets one member, the leader, visit the servers for all. A member takes over if no other member has a fresh
@@ -93,6 +95,9 @@ func (s *sharing) follow(p *Prober, now time.Time) bool {
 	}
 	if seen := s.notes[leader]; s.leading || seen.since.Equal(now) || s.report.Probes == nil {
 		s.report = decode[report](seen.note)
+		for _, parent := range s.report.Logins {
+			p.o.Model.NoteLogin(parent)
+		}
 	}
 	if note := s.board.Peers(inventoryTopic)[leader]; !bytes.Equal(note, s.inventory.note) {
 		s.inventory.note, s.inventory.byParent = note, decode[map[string]*hbasemodel.Inventory](note)
@@ -131,9 +136,13 @@ func (s *sharing) post(ctx context.Context, p *Prober, now time.Time) {
 		s.posted, s.postedInventory = report{}, nil
 		return
 	}
-	found, inventories := report{now, map[string]*hbasemodel.Probes{}}, map[string]*hbasemodel.Inventory{}
+	found := report{At: now, Probes: map[string]*hbasemodel.Probes{}}
+	inventories := map[string]*hbasemodel.Inventory{}
 	for parent, c := range p.clusters {
 		found.Probes[parent], inventories[parent] = c.probes, c.inventory
+		if p.o.Model.Secrecy(parent).Login {
+			found.Logins = append(found.Logins, parent)
+		}
 	}
 	age := now.Sub(s.posted.At)
 	if age < minPostInterval || age < visitInterval && maps.Equal(found.Probes, s.posted.Probes) {

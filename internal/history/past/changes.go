@@ -99,7 +99,7 @@ var kinds = map[record.ChangeKind]hbasemodel.ChangeKind{
 
 // apply applies a transaction, and reports its changes.
 func (h *historian) apply(txn *datatree.Txn) {
-	h.tree.KeepOld = h.wants
+	h.tree.KeepOld = h.needsOld
 	owned, client := h.owned(txn.Session), h.tree.Client(txn)
 	changes := h.tree.Apply(txn)
 	h.reported = txn.Zxid
@@ -114,6 +114,7 @@ func (h *historian) apply(txn *datatree.Txn) {
 		change := hbasemodel.Change{
 			Kind: kind, Time: time.UnixMilli(txn.Time), Zxid: int64(txn.Zxid),
 			Session: hbasemodel.SessionID(txn.Session), Address: client.Address, User: client.User, Owned: owned,
+			Unlisted: h.unlisted(c.Path, changes),
 		}
 		if c.Old != nil {
 			change.Before = withoutChildren(c.Path, c.Old)
@@ -127,6 +128,26 @@ func (h *historian) apply(txn *datatree.Txn) {
 		}
 		h.each(change)
 	}
+}
+
+// needsOld selects the znodes that are wanted, and their ancestors.
+func (h *historian) needsOld(p znode.Path) bool { return h.wants(p) || root.Within(h.of.Path, string(p)) }
+
+// unlisted reports whether an ancestor of p was protected during a transaction, which may have deleted it.
+func (h *historian) unlisted(p znode.Path, changes []datatree.Change) bool {
+	for p != znode.Root {
+		p = p.Parent()
+		n := h.tree.Node(p)
+		for i := 0; n == nil && i < len(changes); i++ {
+			if changes[i].Path == p {
+				n = changes[i].Old
+			}
+		}
+		if n != nil && !slices.Equal(n.ACL, znode.OpenACL) && !withoutChildren(p, n).Public() {
+			return true
+		}
+	}
+	return false
 }
 
 // withoutChildren converts a znode, and leaves its number of children at 0.

@@ -32,6 +32,13 @@ func (v visitor) get(target string) *httptest.ResponseRecorder {
 	return w
 }
 
+// trusted is like get, for a request that may see everything.
+func (v visitor) trusted(target string) *httptest.ResponseRecorder {
+	w := httptest.NewRecorder()
+	Trusted(v.site).ServeHTTP(w, httptest.NewRequest(http.MethodGet, target, nil))
+	return w
+}
+
 // visit opens a Site for the store, with the history in a directory ("" for none).
 func visit(t *testing.T, store *mem.Store, history string) visitor {
 	t.Helper()
@@ -117,8 +124,11 @@ func TestPast(t *testing.T) {
 		}
 	})
 	t.Run("what is secret by now", func(t *testing.T) {
-		if w := v.get("/v1/znode?path=/hbase/rs&at=" + at); !strings.Contains(w.Body.String(), `"secret":true`) {
-			t.Errorf("it is shown: %s", w.Body)
+		if w := v.get("/v1/znode?path=/hbase/rs&at=" + at); w.Code != http.StatusForbidden {
+			t.Errorf("a visitor got %d %s; want 403", w.Code, w.Body)
+		}
+		if w := v.trusted("/v1/znode?path=/hbase/rs&at=" + at); w.Code != http.StatusOK {
+			t.Errorf("a trusted request got %d %s; want 200", w.Code, w.Body)
 		}
 	})
 	t.Run("the changes of a znode", func(t *testing.T) {
@@ -133,7 +143,7 @@ func TestPast(t *testing.T) {
 	})
 	t.Run("an incident", func(t *testing.T) {
 		var i api.Incident
-		w := v.get("/v1/clusters/hbase/incident")
+		w := v.trusted("/v1/clusters/hbase/incident")
 		if err := json.Unmarshal(w.Body.Bytes(), &i); err != nil || i.Incident == nil {
 			t.Fatalf("%v: %d %s", err, w.Code, w.Body)
 		}
@@ -164,7 +174,7 @@ func TestLinksToThePast(t *testing.T) {
 	if incident.Code != http.StatusFound || !strings.Contains(link, "&since=20") {
 		t.Errorf("an incident: %d %s", incident.Code, link)
 	}
-	if w := v.get(link); w.Code != http.StatusOK || !strings.Contains(w.Body.String(), "Znode ACL changed") {
+	if w := v.trusted(link); w.Code != http.StatusOK || !strings.Contains(w.Body.String(), "Znode ACL changed") {
 		t.Errorf("%s: %d %s", link, w.Code, w.Body)
 	}
 	w := v.get("/servers?at=now")

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"net"
 	"net/http"
+	"os"
+	"strings"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -42,6 +44,12 @@ func Watch(server *shim.Server, h shim.History, o lookout.Options) (*lookout.Loo
 	return lookout.New(o), nil
 }
 
+// Instance returns a lookout.Options.Instance for the process on this machine that has these names or addresses.
+func Instance(names ...string) string {
+	host, _ := os.Hostname() // the names may be enough
+	return host + " " + strings.Join(names, " ")
+}
+
 // recorded is a server, with the logbook of its doctor.
 type recorded struct {
 	*shimsource.Source
@@ -67,7 +75,9 @@ type Options struct {
 	// Began is the start time of the server that writes the history in Past, or zero if there is no such server. If
 	// it is set, the Lookout receives what the history knows about the time before.
 	Began time.Time
-	Log   zerolog.Logger
+	// ShowProtected makes Serve treat every request as Trusted.
+	ShowProtected bool
+	Log           zerolog.Logger
 }
 
 // Site is the HTTP handler for a quorum's dashboard and API.
@@ -88,6 +98,9 @@ func New(ctx context.Context, o Options) *Site {
 	parts := supervisor.Of(ctx, o.Log)
 	start := func(name string, loop func(context.Context, Options)) {
 		s.checks.Go(ctx, func() { parts.Part(name).Run(ctx, func(ctx context.Context) { loop(ctx, o) }) })
+	}
+	if lookup.HasCredentials(o.HBase) { // before the first call, because the history has earlier answers
+		o.Lookout.Model().NoteLogin("")
 	}
 	if o.Checks.On {
 		start("prober", check)
@@ -137,11 +150,14 @@ func (s *Site) Close() {
 func show(
 	ctx context.Context, l *lookout.Lookout, lookups *atlas.Atlas, history string, log zerolog.Logger,
 ) *http.ServeMux {
-	mux := http.NewServeMux()
-	mux.Handle("/v1/", api.Handler(l, api.Options{Version: version.Number, Context: ctx, Atlas: lookups}))
 	o := historyOptions(history)
 	o.Atlas, o.Log = lookups, log.With().Str("part", "dashboard").Logger()
-	mux.Handle("/", dashboard.Handler(l, o))
+	mux := ByAudience(l, func(view *lookout.Lookout, _ bool) http.Handler {
+		mux := http.NewServeMux()
+		mux.Handle("/v1/", api.Handler(view, api.Options{Version: version.Number, Context: ctx, Atlas: lookups}))
+		mux.Handle("/", dashboard.Handler(view, o))
+		return mux
+	})
 	supervised := http.NewServeMux()
 	supervised.Handle("/", &pages{part: supervisor.Of(ctx, log).Part("pages"), model: l.Model(), next: mux})
 	return supervised
@@ -170,9 +186,14 @@ func Serve(ctx context.Context, l net.Listener, hosts []string, o Options) error
 	site := New(running, o)
 	defer site.Close()
 	if !o.Lookout.IsPast() {
-		metrics := prometheus.NewRegistry()
-		metrics.MustRegister(Supervised(supervisor.Of(running, o.Log), Metrics(o.Lookout)))
-		site.Present.Handle("GET /metrics", admin.MetricsHandler(metrics))
+		site.Present.Handle("GET /metrics", ByAudience(o.Lookout, func(view *lookout.Lookout, _ bool) http.Handler {
+			metrics := prometheus.NewRegistry()
+			metrics.MustRegister(Supervised(supervisor.Of(running, o.Log), Metrics(view)))
+			return admin.MetricsHandler(metrics)
+		}))
+	}
+	if o.ShowProtected {
+		site.Handler = Trusted(site.Handler)
 	}
 	server := NewHTTPServer(running, site, l, hosts)
 	o.Log.Info().Stringer("address", l.Addr()).Msg("serving the dashboard")

@@ -83,10 +83,12 @@ func (w *Words) expirations() object {
 	for _, at := range slices.Sorted(maps.Keys(byTime)) {
 		expiries = append(expiries, member{strconv.FormatInt(at, 10), byTime[at]})
 	}
+	hidden := 0
 	for _, o := range w.source.Ephemerals() {
-		owners = append(owners, member{strconv.FormatInt(int64(o.Session), 10), paths(o.Paths)})
+		owners = append(owners, member{strconv.FormatInt(int64(o.Session), 10), paths(w.listed(o.Paths, &hidden))})
 	}
-	return object{{"expiry_time_to_session_ids", expiries}, {"session_id_to_ephemeral_paths", owners}}
+	all := object{{"expiry_time_to_session_ids", expiries}, {"session_id_to_ephemeral_paths", owners}}
+	return withHidden(all, hidden)
 }
 
 func paths(all []znode.Path) list {
@@ -182,16 +184,21 @@ func (w *Words) watchSummary() object {
 	return object{{"num_connections", s.Connections}, {"num_paths", s.Paths}, {"num_total_watches", s.Watches}}
 }
 
+// watchesBySession copies the watches first, because the tree must not be read while they are locked.
 func (w *Words) watchesBySession() object {
-	o := object{}
+	var all []Owner
 	w.source.Watches().BySession(func(id znode.SessionID, watched []znode.Path) {
-		o = append(o, member{strconv.FormatInt(int64(id), 10), paths(watched)})
+		all = append(all, Owner{id, slices.Clone(watched)})
 	})
-	return object{{"session_id_to_watched_paths", o}}
+	o, hidden := object{}, 0
+	for _, s := range all {
+		o = append(o, member{strconv.FormatInt(int64(s.Session), 10), paths(w.listed(s.Paths, &hidden))})
+	}
+	return withHidden(object{{"session_id_to_watched_paths", o}}, hidden)
 }
 
 func (w *Words) watchesByPath() object {
-	o := object{}
+	o, hidden := object{}, 0
 	w.source.Watches().ByPath(func(p znode.Path, sessions []znode.SessionID) {
 		ids := list{}
 		for _, id := range sessions {
@@ -199,5 +206,6 @@ func (w *Words) watchesByPath() object {
 		}
 		o = append(o, member{string(p), ids})
 	})
-	return object{{"path_to_session_ids", o}}
+	o = slices.DeleteFunc(o, func(m member) bool { return len(w.listed([]znode.Path{znode.Path(m.key)}, &hidden)) == 0 })
+	return withHidden(object{{"path_to_session_ids", o}}, hidden)
 }

@@ -24,7 +24,7 @@ func (c collector) Describe(chan<- *prometheus.Desc) {}
 
 // Collect implements prometheus.Collector.
 func (c collector) Collect(out chan<- prometheus.Metric) {
-	f := c.words.source.Figures()
+	f := c.words.figures()
 	ensemble, _ := c.words.ensembleMetrics() // the program exports fsynctime, as a summary
 	for _, m := range append(c.words.metrics(f), ensemble...) {
 		kind := prometheus.GaugeValue

@@ -35,6 +35,8 @@ type Source interface {
 	Sessions() []session.Info
 	// Ephemerals returns the sessions that have ephemeral znodes, sorted.
 	Ephemerals() []Owner
+	// Protected reports whether a client without a login may not read the znode at p, or one of its ancestors.
+	Protected(p znode.Path) bool
 	Watches() *watch.Manager
 	ResetConnections()
 	ResetFigures()

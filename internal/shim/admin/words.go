@@ -13,6 +13,12 @@ const notServing = "This ZooKeeper instance is not currently serving requests\n"
 
 // Words answers four-letter words.
 type Words struct {
+	*answerer
+	public bool // see Public
+}
+
+// answerer is what Words share with their Public view.
+type answerer struct {
 	source  Source
 	enabled map[string]bool
 	words   map[string]func() string
@@ -21,13 +27,14 @@ type Words struct {
 
 	ensemble atomic.Pointer[func() Ensemble] // see Include
 	awaited  atomic.Pointer[func() error]    // see Await
+	closed   atomic.Bool                     // see RequireLogin
 }
 
 // NewWords returns the words about source. Those in the whitelist are answered
 // to clients, "*" stands for all, and srvr is always among them, as in
 // ZooKeeper (4lw.commands.whitelist).
 func NewWords(source Source, whitelist []string) *Words {
-	w := &Words{source: source, enabled: map[string]bool{"srvr": true}, now: time.Now}
+	w := &Words{answerer: &answerer{source: source, enabled: map[string]bool{"srvr": true}, now: time.Now}}
 	w.words = map[string]func() string{
 		"conf": w.conf, "cons": w.cons, "crst": w.crst, "dirs": w.dirs, "dump": w.dump,
 		"envi": w.envi, "isro": w.isro, "mntr": w.mntr, "ruok": w.ruok, "srst": w.srst,

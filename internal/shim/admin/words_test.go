@@ -58,6 +58,7 @@ func (f *fake) ReadOnly() bool                { return f.reads }
 func (f *fake) Damage() error                 { return f.damage }
 func (f *fake) Warnings() []error             { return f.warnings }
 func (f *fake) Trouble() error                { return f.trouble }
+func (f *fake) Protected(znode.Path) bool     { return false }
 func (f *fake) Watches() *watch.Manager       { return f.watches }
 func (f *fake) ResetConnections()             { f.resets = append(f.resets, "connections") }
 func (f *fake) ResetFigures()                 { f.resets = append(f.resets, "figures") }

@@ -171,6 +171,7 @@ func (r *Replica) applyChange(c *record.Change, zxid znode.Zxid, now int64) *tre
 		v.pages.markChanged(record.PositionOf(c.Path), zxid)
 		if c.Kind == record.ACLSet {
 			v.setACL(c.Path, n, c.ACL)
+			r.hooks.ACL(c.Path)
 			return n.Node
 		}
 		v.setData(c.Path, n, c, zxid, now)

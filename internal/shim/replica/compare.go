@@ -16,6 +16,7 @@ type difference struct {
 	deleted         []znode.Path // deepest first
 	created         []znode.Path // parents first
 	changed         []znode.Path // the data has changed
+	aclChanged      []znode.Path // only the ACL has changed
 	childrenChanged []znode.Path // children were created and deleted again
 	sessions        []sessionChange
 	departed        []record.Ephemeral
@@ -39,6 +40,8 @@ func compare(old, next *View) *difference {
 			implied[p.Parent()] = true
 		case dataChanged(was, is):
 			d.changed = append(d.changed, p)
+		case !slices.Equal(was.ACL, is.ACL):
+			d.aclChanged = append(d.aclChanged, p)
 		}
 	}
 	for p, is := range next.nodes {
@@ -50,6 +53,7 @@ func compare(old, next *View) *difference {
 	slices.SortFunc(d.deleted, func(a, b znode.Path) int { return cmp.Or(depth(b)-depth(a), cmp.Compare(a, b)) })
 	slices.Sort(d.created)
 	slices.Sort(d.changed)
+	slices.Sort(d.aclChanged)
 	slices.Sort(d.childrenChanged)
 	d.compareSessions()
 	d.compareDepartures()

@@ -366,6 +366,9 @@ func (r *Replica) fireDifference(old, next *View, first bool) {
 	for _, s := range d.departed {
 		r.hooks.Departed(s, next.departures[s])
 	}
+	for _, p := range d.aclChanged {
+		r.hooks.ACL(p)
+	}
 	d.fire(r.hooks.Event)
 	for _, s := range d.sessions {
 		r.hooks.Session(s.id, s.rec)

@@ -19,6 +19,8 @@ type Hooks struct {
 	// parent's children have changed. Only Load fires EventChildrenChanged, for a znode whose children have changed
 	// without any event for a child.
 	Event func(typ znode.EventType, path znode.Path, zxid znode.Zxid, acl, parentACL []znode.ACL)
+	// ACL reports that the znode at path has a new ACL, which fires no event.
+	ACL func(path znode.Path)
 	// Session reports the new state of a session, or that it has ended if rec is nil. It is called after all events and
 	// answers of the record.
 	Session func(id znode.SessionID, rec *record.Session)
@@ -70,6 +72,9 @@ type Replica struct {
 func New(log zerolog.Logger, hooks Hooks) *Replica {
 	if hooks.Event == nil {
 		hooks.Event = func(znode.EventType, znode.Path, znode.Zxid, []znode.ACL, []znode.ACL) {}
+	}
+	if hooks.ACL == nil {
+		hooks.ACL = func(znode.Path) {}
 	}
 	if hooks.Session == nil {
 		hooks.Session = func(znode.SessionID, *record.Session) {}

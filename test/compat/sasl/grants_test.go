@@ -62,7 +62,7 @@ func TestDoctorWithGrants(t *testing.T) {
 	ops := keytab(t, k, "ops", "ops")
 	members, err := peer.StartHquorumCluster(ctx, 3, peer.HquorumOptions{
 		Admin: true, Env: []string{"HQUORUM_KEYTAB=" + ops},
-		Args: []string{"--znode-parent", "/hbase", "--hbase-counters"},
+		Args: []string{"--znode-parent", "/hbase", "--hbase-counters", "--admin-show-protected"},
 	})
 	must(err)
 	for _, m := range members {

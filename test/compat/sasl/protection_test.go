@@ -2,6 +2,9 @@ package sasl
 
 import (
 	"context"
+	"net/http/httptest"
+	"net/http/httputil"
+	"net/url"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -11,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/hquorum/hquorum/internal/server/nearby"
 	"github.com/hquorum/hquorum/internal/testkit/certstest"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
@@ -73,8 +77,11 @@ func protected(t *testing.T, properties map[string]string, env, flags []string, 
 	peer.Own(t, server)
 	h := startSecure(t, server.Addr(), properties)
 	callsAll(t, server.Binary(), server.Addr(), flags...)
-	peer.Prints(t, time.Minute, server.Binary(), []string{"switches", "--admin", server.AdminAddr()},
-		"reported by the master")
+	switches := []string{"switches", "--admin", server.AdminAddr()}
+	peer.Prints(t, time.Minute, server.Binary(), switches, "hidden from visitors")
+	peer.Prints(t, 0, server.Binary(), []string{"schema", "t", "--admin", server.AdminAddr()}, "without a login")
+	switches[2] = throughSocket(t, server)
+	peer.Prints(t, 0, server.Binary(), switches, "reported by the master")
 
 	complaint := regexp.MustCompile(`.* (WARN|ERROR) .*`)
 	logged := func() (lines []string) {
@@ -103,4 +110,20 @@ func protected(t *testing.T, properties map[string]string, env, flags []string, 
 	}
 	// This comes last, because HBase may log its complaint after the command has ended.
 	peer.Prints(t, 0, server.Binary(), []string{"doctor", "--zk", server.Addr()}, "Skipped A1", refusal)
+}
+
+// throughSocket returns the URL of a proxy for a server's local socket.
+func throughSocket(t *testing.T, server *peer.Hquorum) string {
+	t.Helper()
+	all := nearby.All()
+	i := slices.IndexFunc(all, func(s nearby.Server) bool { return s.Address() == server.Addr() })
+	target, err := url.Parse(nearby.URL)
+	if i < 0 || err != nil {
+		t.Fatalf("found no socket for %s: %v", server.Addr(), err)
+	}
+	proxy := httputil.NewSingleHostReverseProxy(target)
+	proxy.Transport = all[i].Transport()
+	front := httptest.NewServer(proxy)
+	t.Cleanup(front.Close)
+	return front.URL
 }

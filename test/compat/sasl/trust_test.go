@@ -78,7 +78,7 @@ func TestMadeUpCluster(t *testing.T) {
 	login := []string{"--keytab", ops, "--krb5-conf", k.Conf()}
 	secured := []string{
 		"--kerberos-keytab", keytab(t, k, "server", "zookeeper/localhost"), "--kerberos-principal", service,
-		"--4lw-whitelist", "*",
+		"--4lw-whitelist", "*", "--admin-show-protected",
 	}
 	for name, named := range map[string]bool{"found": false, "named": true} {
 		t.Run(name, func(t *testing.T) {
@@ -101,7 +101,8 @@ func TestMadeUpCluster(t *testing.T) {
 			m, page := members[0], peer.FreeAddress(t)
 			logins := madeUpCluster(t, m.Addr())
 			dashboard := exec.CommandContext(t.Context(), m.Binary(),
-				slices.Concat([]string{"dashboard", "--zk", m.Addr(), "--listen", page}, login, parents)...)
+				slices.Concat([]string{"dashboard", "--zk", m.Addr(), "--listen", page, "--admin-show-protected"},
+					login, parents)...)
 			if err := dashboard.Start(); err != nil {
 				t.Fatal(err)
 			}

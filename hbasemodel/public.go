@@ -1,0 +1,251 @@
+package hbasemodel
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/hquorum/hquorum/hbasemodel/payload"
+	"github.com/hquorum/hquorum/internal/hbase/visitor"
+)
+
+// Visitor is what Model.Public has to know beyond the clusters' own znodes.
+type Visitor struct {
+	// Listed reports whether a client without a login can find the znode at path.
+	Listed func(path string) bool
+	// Note returns the note of an anomaly's event without protected names.
+	Note func(Event) string
+	// Present is set for a model of the past. What is protected there is hidden in the past, too.
+	Present *Model
+}
+
+// Public returns a live view of m that has only what a client without a login may read, and no names from HBase's
+// protected answers (Secrecy.Answers). HBase's masters and region servers, and all counts, stay. Views say what they
+// lack, and the ids of events may have gaps. A cluster in which nothing is protected looks the same, at no cost.
+func (m *Model) Public(v Visitor) *Model { return &Model{m.knowledge, &v} }
+
+// IsPublic reports whether m is a result of Public.
+func (m *Model) IsPublic() bool { return m.visitor != nil }
+
+// lists reports whether the name of a cluster may be shown. m.mu is not held, because this may ask the quorum.
+func (m *Model) lists(parent string) bool {
+	return m.visitor == nil || slices.Contains(m.parents, parent) || m.isTopHBase(parent) || m.visitor.Listed(parent)
+}
+
+func (m *Model) isTopHBase(parent string) bool {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	c := m.clusters[parent]
+	return above(parent) == "" && (c != nil && c.isHBase() || m.endings[parent].event != nil)
+}
+
+// visible is like shown, but returns only what the Model's reader may see. m.mu is held.
+func (m *Model) visible(parent string) *cluster {
+	c := m.shown(parent)
+	if c == nil {
+		return nil
+	}
+	m.forgetDepartures(c)
+	if m.visitor == nil {
+		return c
+	}
+	secrecy := m.secrecy(parent)
+	closed := func(rel string) bool { return m.closes(parent, rel) }
+	switch {
+	case secrecy.Generation == 0:
+		return c
+	case !c.ending.deleted() && c.hidesServers(closed):
+		return nil
+	case c.public == nil || c.public.secrecy != secrecy:
+		c.public = c.publicCopy(closed, secrecy)
+	}
+	p := c.public
+	p.ending, p.history = c.ending, c.history
+	if secrecy.Answers {
+		c.history.view() // so that the copy does not sort them again
+		h := *c.history
+		h.probes, h.inventory = h.probes.withoutNames(), Inventory{}
+		p.history = &h
+	}
+	return p
+}
+
+// publicCopy returns the znodes that a visitor may see. Of a protected one that it can list, only the name is left.
+func (c *cluster) publicCopy(closed func(rel string) bool, secrecy Secrecy) *cluster {
+	p := newCluster(c.parent, c.chosen)
+	p.whole, p.secrecy = c, secrecy
+	unlisted := map[string]bool{} // by directory
+	add := func(rel string) {
+		dir := above(rel)
+		if _, known := unlisted[dir]; !known {
+			unlisted[dir] = anyUp(dir, closed)
+		}
+		n := c.nodes[rel]
+		switch buried := unlisted[dir] && rel != ""; {
+		case n != nil && n.showsServers() && (buried || closed(rel)):
+			p.set(rel, n.serverOnly())
+		case buried && (n == nil || dir != "" || !n.hasFixedName()):
+		case buried || closed(rel):
+			p.set(rel, c.held(rel).nameOnly())
+		default:
+			p.set(rel, new(*c.held(rel)))
+		}
+	}
+	for rel := range c.nodes {
+		add(rel)
+	}
+	for rel := range c.backlog {
+		add(rel)
+	}
+	if secrecy.Answers {
+		for _, rel := range c.history.inventory.homes() {
+			p.hidden[rel]++
+		}
+	}
+	return p
+}
+
+// showsServers reports whether a znode is needed to tell which servers there are, and whether HBase runs.
+func (n *node) showsServers() bool {
+	switch n.kind {
+	case payload.KindRegionServer, payload.KindBackupMaster:
+		return n.server != payload.ServerName{}
+	default:
+		return slices.Contains([]string{"", "master", "rs", "backup-masters"}, n.rel)
+	}
+}
+
+// hasFixedName reports whether a child of the parent has the same name in every HBase.
+func (n *node) hasFixedName() bool {
+	return n.kind != payload.KindUnknown && (n.kind != payload.KindMeta || n.rel == metaName)
+}
+
+var releaseNumber = regexp.MustCompile(`^[0-9.]*`)
+
+// serverOnly returns a znode that tells only a server's name, ports and release.
+func (n *node) serverOnly() *node {
+	s := *n
+	s.origin = n.origin.withoutData()
+	switch m := n.message.(type) {
+	case payload.Master:
+		s.message = payload.Master{Server: m.Server, InfoPort: m.InfoPort}
+	case payload.RegionServerInfo:
+		info := payload.RegionServerInfo{InfoPort: m.InfoPort}
+		if v := m.Version; v != nil {
+			number := releaseNumber.FindString(v.Version)
+			info.Version = &payload.VersionInfo{Version: number, Major: v.Major, Minor: v.Minor}
+		}
+		s.message = info
+	default:
+		s.message = nil
+	}
+	return &s
+}
+
+// nameOnly returns a znode as a source without a login tells it.
+func (n *node) nameOnly() *node {
+	s := *n
+	s.message, s.origin = nil, n.origin.withoutData()
+	s.origin.Hidden, s.origin.Err, s.origin.Problem = true, nil, ""
+	return &s
+}
+
+// withoutData returns o without the fields that can quote the znode's data.
+func (o Origin) withoutData() Origin {
+	if o.Writer = ""; o.Err != nil {
+		o.Err, o.Problem = payload.ErrMalformed, payload.ErrMalformed.Error()
+	}
+	return o
+}
+
+// homes returns the znodes for which an inventory stands in.
+func (now Inventory) homes() (all []string) {
+	for kind, rows := range map[payload.Kind]int{
+		payload.KindTable: len(now.Tables), payload.KindNamespace: len(now.Namespaces),
+		payload.KindPeer: len(now.Peers), payload.KindQueue: len(now.Queues),
+	} {
+		if rows > 0 {
+			all = append(all, homes[kind]...)
+		}
+	}
+	for _, s := range switches {
+		if _, reported := now.Switches[s.name]; reported {
+			all = append(all, s.rel)
+		}
+	}
+	return all
+}
+
+const hiddenAbort = "aborted: the reason is " + visitor.Hidden
+
+// publicLeavers returns the departures without the reasons that HBase has given in confidence.
+func (c *cluster) publicLeavers(all []*Leaver) []*Leaver {
+	rows := make([]*Leaver, 0, len(all))
+	for _, l := range all {
+		if c.secrecy.Answers && l.AbortReason != "" {
+			l = new(*l)
+			l.AbortReason, l.Explanation = "", hiddenAbort
+		}
+		if l.Role == RoleMaster || l.Server != (payload.ServerName{}) {
+			rows = append(rows, l)
+		}
+	}
+	return rows
+}
+
+// aboutServers reports whether an event tells only that a server, or the whole cluster, has come or gone.
+func (e *Event) aboutServers() bool {
+	switch e.Kind {
+	case ClusterUp, ClusterDown, MasterElected, MasterLost:
+		return true
+	case BackupJoined, BackupLeft, RegionServerOnline, RegionServerRestarted, RegionServerOffline, DepartureExplained:
+		return e.Server != payload.ServerName{}
+	default:
+		return false
+	}
+}
+
+// publicEvents returns what the Model's reader may see of events, in their place. m.mu is not held.
+func (m *Model) publicEvents(events []Event) []Event {
+	if m.visitor == nil {
+		return events
+	}
+	listed, shown := map[string]bool{}, events[:0]
+	for _, e := range events {
+		if _, known := listed[e.Cluster]; !known {
+			listed[e.Cluster] = m.lists(e.Cluster)
+		}
+		if !listed[e.Cluster] || e.protected || !m.censor(&e) {
+			continue
+		}
+		if e.Kind == AnomalyRaised || e.Kind == AnomalyCleared || e.Kind == AnomalyDoubtful {
+			e.Note = m.visitor.Note(e)
+		}
+		shown = append(shown, e)
+	}
+	return shown
+}
+
+// censor removes from an event what is protected by now, and reports whether anything may be shown.
+func (m *Model) censor(e *Event) bool {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	secrecy := m.secrecy(e.Cluster)
+	if secrecy.Generation == 0 {
+		return true
+	}
+	c, closed := m.clusters[e.Cluster], func(rel string) bool { return m.closes(e.Cluster, rel) }
+	concealed := anyUp(strings.TrimPrefix(strings.TrimPrefix(e.Origin.Path, e.Cluster), "/"), closed)
+	switch {
+	case c != nil && c.hidesServers(closed):
+		return false
+	case e.aboutServers():
+		if e.Origin = e.Origin.withoutData(); secrecy.Answers && e.Exit == ExitAborted {
+			e.Note = hiddenAbort
+		}
+		return !concealed || c != nil
+	case e.Origin.Path != "":
+		return !concealed
+	}
+	return !secrecy.Answers || e.Kind != TableState && e.Kind != SwitchFlip // these come from the Inventory
+}

@@ -1,0 +1,48 @@
+package admin
+
+import (
+	"slices"
+
+	"github.com/hquorum/hquorum/shim/znode"
+)
+
+// RequireLogin says that the server serves no client without a login. Call it before the first answer.
+func (w *Words) RequireLogin() { w.closed.Store(true) }
+
+// RequiresLogin reports whether RequireLogin was called.
+func (w *Words) RequiresLogin() bool { return w.closed.Load() }
+
+// Public returns words that name only what a client without a login can list.
+func (w *Words) Public() *Words { return &Words{answerer: w.answerer, public: true} }
+
+// readable reports whether a client without a login may read a znode and all its ancestors, as far as they exist.
+func (w *Words) readable(p znode.Path) bool {
+	return !w.public || !w.RequiresLogin() && !w.source.Protected(p)
+}
+
+// listed returns the paths that may be named, and adds the number of the others to hidden.
+func (w *Words) listed(all []znode.Path, hidden *int) []znode.Path {
+	shown := slices.DeleteFunc(slices.Clone(all), func(p znode.Path) bool {
+		return p != znode.Root && !w.readable(p.Parent())
+	})
+	*hidden += len(all) - len(shown)
+	return shown
+}
+
+// withHidden adds to an answer how many paths it lacks, if any.
+func withHidden(o object, hidden int) object {
+	if hidden == 0 {
+		return o
+	}
+	const note = "ACLs protect these paths; hquorum serve --admin-show-protected shows them"
+	return append(o, member{"hidden_paths", hidden}, member{"hidden_note", note})
+}
+
+// figures returns the source's Figures without the quotas that ACLs protect.
+func (w *Words) figures() Figures {
+	f := w.source.Figures()
+	f.Quotas = slices.DeleteFunc(slices.Clone(f.Quotas), func(q Quota) bool {
+		return !w.readable(znode.Path("/zookeeper/quota/" + q.Namespace + "/zookeeper_limits"))
+	})
+	return f
+}
