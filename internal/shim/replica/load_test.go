@@ -93,7 +93,8 @@ func TestReloadTellsTheDifference(t *testing.T) {
 
 	for _, op := range []tree.Op{remove("/gone/x"), remove("/gone"), setData("/data", "x"), remove("/again"), create("/again"),
 		create("/stirred/x"), remove("/stirred/x"), create("/new"), create("/new/x"), create("/brief"), remove("/brief"),
-		tree.SetACL{Path: "/acl", ACL: znode.ReadACL, Version: -1}, tree.MoveSession{ID: 2, Shim: "other"}, tree.CloseSession{ID: 3}} {
+		tree.SetACL{Path: "/acl", ACL: znode.ReadACL, Version: -1}, tree.MoveSession{ID: 2, Shim: "other", Timeout: 1},
+		tree.CloseSession{ID: 3}} {
 		w.must(p, op)
 	}
 	w.outgrow(p, late)

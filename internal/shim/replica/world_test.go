@@ -176,7 +176,11 @@ type anyone struct{}
 func (anyone) Allow([]znode.ACL, znode.Perms) bool      { return true }
 func (anyone) User() string                             { return "" }
 func (anyone) Fix(acl []znode.ACL) ([]znode.ACL, error) { return acl, nil }
-func open(id znode.SessionID) tree.Op                   { return tree.OpenSession{ID: id} }
+
+func open(id znode.SessionID) tree.Op {
+	return tree.OpenSession{ID: id, Session: record.Session{Timeout: 1}}
+}
+
 func setData(p znode.Path, data string) tree.Op {
 	return tree.SetData{Path: p, Data: []byte(data), Version: -1}
 }
