@@ -47,7 +47,7 @@ func TestScripts(t *testing.T) {
 		Cmds: map[string]func(*testscript.TestScript, bool, []string){
 			"await": await, "4lw": fourLetterWord, "oneline": oneLine, "seed": seedZxid, "term": term,
 			"hbase": hbase, "until": until, "json": inJSON, "get": get, "mute": mute, "certificates": certificates(t),
-			"realm": realm(t), "needs": needs,
+			"realm": realm(t), "needs": needs, "zxid": zxidWithin,
 		},
 	})
 }
@@ -83,6 +83,19 @@ func fourLetterWord(ts *testscript.TestScript, neg bool, args []string) {
 		if strings.Contains(reply, want) == neg {
 			ts.Fatalf("%s answered %q (with %q: %v)", args[1], reply, want, !neg)
 		}
+	}
+}
+
+// zxid PORT LEAST MOST checks the server's last zxid.
+func zxidWithin(ts *testscript.TestScript, _ bool, args []string) {
+	reply, err := ask(args[0], "srvr")
+	ts.Check(err)
+	_, after, _ := strings.Cut(reply, "Zxid: ")
+	var least, most, got int64
+	_, err = fmt.Sscan(args[1]+" "+args[2]+" "+after, &least, &most, &got)
+	ts.Check(err)
+	if got < least || got > most {
+		ts.Fatalf("the zxid is %#x; want it between %#x and %#x", got, least, most)
 	}
 }
 
