@@ -24,8 +24,8 @@ func znodeCommand(e environment) *cobra.Command {
 		Use: "znode PATH", Short: "Show a znode and what it means",
 		Long: `Shows a znode: what its data means, who wrote it, and its stat.
 
-It never shows secrets. An hquorum server decodes what HBase stores, whatever the ACL says, and
-shows other data only if everybody may read it. Use hquorum zk get for data that you have access to.`,
+It never shows HBase's token keys. A znode that its ACL protects is shown only to root on a server,
+or with --zk and a login that may read it.`,
 		Example: `  hquorum znode /hbase/master
   hquorum znode /hbase/meta-region-server -o json | jq .decoded.message
   hquorum znode /hbase/running --hex
