@@ -79,6 +79,7 @@ error.`,
 // run campaigns until one term has ended, or until ctx ends. If the session ends before the candidate is elected, run
 // opens a new one.
 func (c *campaign) run(ctx context.Context, j *job, args []string) (err error) {
+	j.unblockOutput()
 	me, err := c.server.startedAt(j.env.now())
 	if err != nil {
 		return err

@@ -10,7 +10,6 @@ import (
 	"net/url"
 	"slices"
 	"strings"
-	"syscall"
 	"time"
 
 	"github.com/rs/zerolog"
@@ -52,6 +51,7 @@ type job struct {
 	env        environment
 	errOut     io.Writer
 	events     io.Writer       // for events; errOut if a child command owns stdout
+	childErr   io.Writer       // the stderr of a child command
 	kill       <-chan struct{} // closed by the second signal, to kill the child command
 	flags      *pflag.FlagSet
 }
@@ -135,8 +135,7 @@ func (j *job) logf(format string, args ...any) {
 	log.Info().Msgf(format, args...)
 }
 
-// printEvent prints an event as a line of text, or v as JSON or YAML. It ignores a closed pipe: a master must not
-// resign because the reader of its output has gone.
+// printEvent prints an event as a line of text, or v as JSON or YAML.
 func (j *job) printEvent(v any, format string, args ...any) error {
 	body, err := json.Marshal(v)
 	switch {
@@ -145,9 +144,6 @@ func (j *job) printEvent(v any, format string, args ...any) error {
 		_, err = fmt.Fprintf(j.events, "%s  %s\n", j.clock(j.env.now()), Clean(fmt.Sprintf(format, args...)))
 	default:
 		err = j.output.line(j.events, body)
-	}
-	if errors.Is(err, syscall.EPIPE) {
-		return nil
 	}
 	return err
 }

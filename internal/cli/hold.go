@@ -38,6 +38,11 @@ func childCommand(cmd *cobra.Command, args []string) error {
 	return nil
 }
 
+// unblockOutput keeps a log that is stuck, or has lost its reader, from disturbing a command that holds a lease.
+func (j *job) unblockOutput() {
+	j.childErr, j.errOut, j.events = j.errOut, unblocked(j.errOut), unblocked(j.events)
+}
+
 // hold waits until the lease or ctx ends, and runs the child command in the meantime if there is one. It returns the
 // child's exit code, which is 0 if hquorum's own SIGTERM ended it, and nil without a child.
 func (j *job) hold(ctx context.Context, l child.Lease, args, env []string) (*int, error) {
@@ -48,8 +53,13 @@ func (j *job) hold(ctx context.Context, l child.Lease, args, env []string) (*int
 		}
 		return nil, nil
 	}
+	select {
+	case <-l.Lost: // another process may already run its command
+		return nil, nil
+	default:
+	}
 	l.Kill = j.kill
-	code, end, err := child.Run(ctx, child.Options{Args: args, Env: env, Stdout: j.w, Stderr: j.errOut}, l)
+	code, end, err := child.Run(ctx, child.Options{Args: args, Env: env, Stdout: j.w, Stderr: j.childErr}, l)
 	if err != nil {
 		return nil, err
 	}

@@ -42,7 +42,7 @@ func startLog(cmd *cobra.Command, o config.Options) (log zerolog.Logger, flush f
 	})
 	stdlog.SetOutput(out)
 	grpclog.SetLoggerV2(grpcLog(out))
-	cmd.Root().SetErr(lastWords{out})
+	cmd.Root().SetErr(flushed{out})
 	_ = prometheus.Register(prometheus.NewCounterFunc(prometheus.CounterOpts{ // a process has only one such log
 		Name: "hquorum_log_lines_lost_total", Help: "Lines that were dropped because the log could not be written.",
 	}, func() float64 { return float64(out.Lost()) }))
@@ -60,11 +60,16 @@ func grpcLog(out io.Writer) grpclog.LoggerV2 {
 	return grpclog.NewLoggerV2(io.Discard, io.Discard, out)
 }
 
-// lastWords writes what a command prints just before the process ends. It waits for the log only while that works.
-type lastWords struct{ out *spool.Writer }
+// flushed waits until each line is written, but only while the output works. It suits a process's last words.
+type flushed struct{ out *spool.Writer }
+
+// unblocked returns a writer that gives up waiting for out when that hangs, and ignores its errors.
+func unblocked(out io.Writer) io.Writer {
+	return flushed{spool.New(out, func(int64) []byte { return nil })}
+}
 
 // Write implements io.Writer.
-func (l lastWords) Write(line []byte) (int, error) {
-	defer l.out.Flush()
-	return l.out.Write(line)
+func (f flushed) Write(line []byte) (int, error) {
+	defer f.out.Flush()
+	return f.out.Write(line)
 }

@@ -59,6 +59,7 @@ a new start code; 1 an error.`,
 
 func (r *registration) run(ctx context.Context, j *job, args []string) (err error) {
 	defer func() { err = j.explainHBase(err) }()
+	j.unblockOutput()
 	me, err := r.server.startedAt(j.env.now())
 	if err != nil {
 		return err

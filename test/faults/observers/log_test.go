@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -89,6 +90,23 @@ func TestNothingWaitsForTheLog(t *testing.T) {
 			peer.Logged(t, m, "INF stopped")
 		case followers[1]:
 			peer.Need(t, m.Terminate(time.Minute))
+		}
+	}
+}
+
+// A candidate or region server whose log is stuck runs its command, and then gives up its znode.
+func TestJobsDoNotWaitForTheLog(t *testing.T) {
+	suite.In(t, suite.Faults)
+	server := peer.Serve(t, 1, peer.HquorumOptions{})[0]
+	for _, command := range [][]string{{"elect", "campaign"}, {"rs", "register"}} {
+		enter, _ := stuckLog(t)
+		ran := filepath.Join(t.TempDir(), "ran")
+		p, err := peer.Start(filepath.Join(t.TempDir(), "log"), slices.Concat(enter, []string{server.Binary()}, command,
+			[]string{"--zk", server.Addr(), "--cluster", "/job", "--server", "127.0.0.1,1", "--", "touch", ran})...)
+		peer.Need(t, err)
+		peer.EndWith(t, p.Kill)
+		if err := errors.Join(p.Wait(time.Minute), os.Remove(ran)); err != nil {
+			t.Errorf("with a stuck log, %s gives %v; want it to run its command, and exit", command, err)
 		}
 	}
 }
