@@ -264,8 +264,13 @@ func TestMatchIP(t *testing.T) {
 		{"10.1.2.3", "", false},
 		{"10.1.2.3", "10.1.2.3/33", false},
 		{"", "10.1.2.3", false},
+		{"10.1.2.3", "10.1.2", false},
+		{"10.1.2.3", "10.1.2.3.", false},
+		{"10.1.2.3", "10.1.2.3.4", false},
+		{"fe80:0:0:0:0:0:0:1%eth0", "::/0", false},
 	} {
-		if got := matchIP(test.client, test.expr); got != test.want {
+		client, _ := parseIP(test.client)
+		if got := matchIP(client, test.expr); got != test.want {
 			t.Errorf("%s in %s: %v", test.client, test.expr, got)
 		}
 	}
@@ -290,7 +295,8 @@ func FuzzIP(f *testing.F) {
 		f.Add("2001:db8:0:0:0:0:0:1", s)
 	}
 	f.Fuzz(func(t *testing.T, client, expr string) {
-		matches := matchIP(client, expr)
+		parsed, _ := parseIP(client)
+		matches := matchIP(parsed, expr)
 		if matches && !validIP(expr) {
 			t.Errorf("%q matches the invalid %q", client, expr)
 		}

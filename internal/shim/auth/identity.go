@@ -1,6 +1,7 @@
 package auth
 
 import (
+	"net/netip"
 	"slices"
 	"strings"
 
@@ -64,6 +65,10 @@ func (id Identity) Allow(acl []znode.ACL, perms znode.Perms) bool {
 		if x.Scheme == schemeSuper {
 			return true
 		}
+		var client netip.Addr
+		if x.Scheme == schemeIP {
+			client, _ = parseIP(x.ID) // once, because an ACL may list thousands of addresses
+		}
 		for i := range acl {
 			a := &acl[i]
 			if a.Perms&perms == 0 || a.ID.Scheme != x.Scheme {
@@ -79,7 +84,7 @@ func (id Identity) Allow(acl []znode.ACL, perms znode.Perms) bool {
 					return true
 				}
 			case schemeIP:
-				if matchIP(x.ID, a.ID.ID) {
+				if matchIP(client, a.ID.ID) {
 					return true
 				}
 			}

@@ -31,11 +31,10 @@ func validIP(expr string) bool {
 	return ok
 }
 
-// matchIP reports whether the client's address matches an ACL's expression.
-func matchIP(client, expr string) bool {
+// matchIP reports whether the client's address matches an ACL's expression. The zero address matches none.
+func matchIP(client netip.Addr, expr string) bool {
 	want, valid := parseIPExpr(expr)
-	have, ok := parseIP(client)
-	return valid && ok && want.Contains(have)
+	return valid && want.Contains(client)
 }
 
 func parseIPExpr(expr string) (netip.Prefix, bool) {
@@ -62,16 +61,13 @@ func parseIP(s string) (netip.Addr, bool) {
 
 func parseV4(s string) (netip.Addr, bool) {
 	var a [4]byte
-	parts := strings.Split(s, ".")
-	if len(parts) != len(a) {
-		return netip.Addr{}, false
-	}
-	for i, part := range parts {
+	for i := range a {
+		part, rest, more := strings.Cut(s, ".")
 		v, err := strconv.Atoi(part)
-		if err != nil || v < 0 || v > 255 {
+		if err != nil || v < 0 || v > 255 || more != (i < len(a)-1) {
 			return netip.Addr{}, false
 		}
-		a[i] = byte(v)
+		a[i], s = byte(v), rest
 	}
 	return netip.AddrFrom4(a), true
 }
@@ -85,8 +81,10 @@ func parseV6(s string) (netip.Addr, bool) {
 		return netip.Addr{}, false
 	}
 	var a [16]byte
-	ok := put(a[:], first) && put(a[len(a)-2*len(last):], last)
-	return netip.AddrFrom16(a), ok
+	if !put(a[:], first) || !put(a[len(a)-2*len(last):], last) {
+		return netip.Addr{}, false
+	}
+	return netip.AddrFrom16(a), true
 }
 
 // split returns the segments of a part of an IPv6 address. An empty part has none.
