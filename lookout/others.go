@@ -52,30 +52,37 @@ func (l *Lookout) Others(ctx context.Context) (*Others, error) {
 	}
 	r := &reader{l: l, ctx: ctx}
 	found := &Others{Rows: []*Other{}}
-	searched := 0
+	clusters := map[string][]string{} // their names, by the znode above them
+	for _, c := range l.model.Clusters() {
+		clusters[path.Dir(c.Parent)] = append(clusters[path.Dir(c.Parent)], path.Base(c.Parent))
+	}
+	room := maxSearched - 1 // beside the root
 	deadline, bounded := ctx.Deadline()
 	enough := deadline.Add(-time.Until(deadline) / 4) // leave time to send the answer
 	for level, depth := []string{"/"}, 0; len(level) > 0 && r.err == nil; depth++ {
-		searching := level[:min(len(level), maxSearched-searched)]
-		searched += len(searching)
-		found.Unsearched += len(level) - len(searching)
-		level = nil
-		for i, at := range searching {
+		var next []string
+		for i, at := range level {
 			if bounded && time.Now().After(enough) {
-				found.Unsearched += len(searching) - i + len(level)
+				found.Unsearched += len(level) - i + len(next)
 				return found, r.err
 			}
-			below := l.searchAt(r, at, found)
-			if depth < maxSearchDepth {
-				level = append(level, below...)
+			for _, name := range l.searchAt(r, at, found) {
+				switch {
+				case depth == maxSearchDepth || slices.Contains(clusters[at], name):
+				case room == 0:
+					found.Unsearched++
+				default:
+					next, room = append(next, path.Join(at, name)), room-1
+				}
 			}
 		}
+		level = next
 	}
 	return found, r.err
 }
 
-// searchAt adds the programs that keep their znodes at a path, and returns the children that may belong to others.
-func (l *Lookout) searchAt(r *reader, at string, found *Others) (below []string) {
+// searchAt adds the programs that keep their znodes at a path, and returns the names of the other children.
+func (l *Lookout) searchAt(r *reader, at string, found *Others) []string {
 	r.hidden = false
 	names := r.children(at)
 	if r.hidden && l.visitor {
@@ -102,13 +109,10 @@ func (l *Lookout) searchAt(r *reader, at string, found *Others) (below []string)
 		}
 		own = slices.Concat(own, p.marks, p.root)
 	}
-	for _, name := range names {
-		child := path.Join(at, name)
-		if _, _, isHBase := l.clusterOf(child); !isHBase && (at != "/" || !slices.Contains(own, name)) {
-			below = append(below, child)
-		}
+	if at != "/" {
+		return names
 	}
-	return below
+	return slices.DeleteFunc(slices.Clone(names), func(name string) bool { return slices.Contains(own, name) })
 }
 
 // reader reads znodes until the first error. It treats a missing or hidden znode as empty.

@@ -138,6 +138,23 @@ func TestOthersAmongTooMany(t *testing.T) {
 	}
 }
 
+// What the search leaves out is counted on every level that it looks at.
+func TestOthersCountsWideLevels(t *testing.T) {
+	suite.In(t, suite.Quick, suite.LongRace)
+	q := sourcetest.NewQuorum(time.Now)
+	for _, path := range []string{"/a", "/a/b", "/a/b/c", "/z"} {
+		q.Put(path, nil, 0)
+	}
+	const want = 5 // /a/b/c, and one child of /z for each of /, /a, /z and /a/b
+	for i := range maxSearched {
+		q.Put(fmt.Sprintf("/z/%d", i), nil, 0)
+	}
+	others, err := New(Options{Quorum: q, Log: zerolog.Nop()}).Others(t.Context())
+	if err != nil || others.Unsearched != want {
+		t.Errorf("Others = %+v, %v; want %d unsearched", others, err, want)
+	}
+}
+
 // Running out of time is not an error: the result counts the znodes that were not searched.
 func TestOthersWithoutTime(t *testing.T) {
 	ctx, cancel := context.WithDeadline(t.Context(), time.Now().Add(-time.Second))
