@@ -9,7 +9,7 @@ import (
 // authors remembers which clients requested the most recent transactions. The replica's lock guards it.
 type authors struct {
 	addresses map[znode.SessionID]string
-	last      [treeQueue]author // a ring indexed by count; no follower of the tree lags further behind
+	last      [treeQueue]author // a ring indexed by count
 	count     int
 }
 

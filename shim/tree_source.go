@@ -54,6 +54,9 @@ const (
 	// treeQueue is how many events a follower may lag behind; one that lags
 	// further is told the whole tree again.
 	treeQueue = 4096
+	// treeChanged is how many znodes may have new data beyond that. Without it, a steady stream of writes would
+	// overflow the queue while the tree is told, and so have it told again without end.
+	treeChanged = 1 << 15
 	// treeBatch is how many znodes are looked at at once: no change is applied in
 	// the meantime.
 	treeBatch = 512

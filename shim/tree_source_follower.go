@@ -20,6 +20,8 @@ type treeFollower struct {
 	queue []treeEvent // at most treeQueue
 	spare []treeEvent // the last queue, to be used again
 	over  bool        // more happened than the queue could take
+	// changed has the znodes whose data changed while the queue was half full. Each is there once, however busy it is.
+	changed map[znode.Path]bool // at most treeChanged
 
 	// chosen are the znodes that are followed with all below them, where the scope has no roots. FollowTree's goroutine
 	// changes it under the replica's read lock; event holds the write lock.
@@ -58,8 +60,13 @@ func (f *treeFollower) enqueue(e treeEvent) {
 	switch {
 	case f.over:
 		return
+	case e.typ == znode.EventDataChanged && len(f.queue) >= treeQueue/2 && len(f.changed) < treeChanged:
+		if f.changed == nil {
+			f.changed = map[znode.Path]bool{}
+		}
+		f.changed[e.path] = true
 	case len(f.queue) == treeQueue:
-		f.over, f.queue = true, nil
+		f.over, f.queue, f.changed = true, nil, nil
 	default:
 		f.queue = append(f.queue, e)
 	}
@@ -75,7 +82,7 @@ func (f *treeFollower) mayChoose(e treeEvent) bool {
 func (f *treeFollower) retell() {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.over, f.queue = true, nil
+	f.over, f.queue, f.changed = true, nil, nil
 	f.rouse()
 }
 
@@ -126,6 +133,10 @@ func (f *treeFollower) take() (events []treeEvent, over bool) {
 	defer f.mu.Unlock()
 	events, over = f.queue, f.over
 	f.queue, f.spare, f.over = f.spare[:0], events, false
+	for p := range f.changed {
+		events = append(events, treeEvent{typ: znode.EventDataChanged, path: p})
+	}
+	f.changed = nil
 	return events, over
 }
 
@@ -133,7 +144,7 @@ func (f *treeFollower) take() (events []treeEvent, over bool) {
 func (f *treeFollower) forget() {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.queue, f.over = f.queue[:0], false
+	f.queue, f.changed, f.over = f.queue[:0], nil, false
 	f.chosen, f.fresh = map[znode.Path]bool{}, true
 }
 

@@ -49,6 +49,28 @@ func TestEventsCostNobody(t *testing.T) {
 	}
 }
 
+func TestNewDataOverwhelmsOnlyOnVeryManyZnodes(t *testing.T) {
+	for znodes, wantOver := range map[int]bool{1: false, 2 * treeQueue: false, treeChanged + treeQueue + 1: true} {
+		f := &treeFollower{scope: TreeScope{Roots: []znode.Path{"/hbase"}}, wake: make(chan struct{}, 1)}
+		for i := range 2 * treeChanged {
+			f.event(treeEvent{typ: znode.EventDataChanged, path: znode.Path(fmt.Sprint("/hbase/", i%znodes))})
+		}
+		f.event(treeEvent{typ: znode.EventCreated, path: "/hbase/new"})
+		events, over := f.take()
+		told := map[znode.Path]bool{}
+		for _, e := range events {
+			told[e.path] = true
+		}
+		if over != wantOver || !over && len(told) != znodes+1 {
+			t.Errorf("%d busy znodes and a new one: %d are told, overwhelmed = %v; want all, or overwhelmed = %v",
+				znodes, len(told), over, wantOver)
+		}
+		if events, over := f.take(); len(events) > 0 || over {
+			t.Errorf("the next take = %d events, %v; want none, false", len(events), over)
+		}
+	}
+}
+
 // TestOtherProgramsWakeNobody: below a child of / that is not chosen, only that matters which may get it chosen.
 func TestOtherProgramsWakeNobody(t *testing.T) {
 	for path, want := range map[znode.Path]bool{
