@@ -197,7 +197,7 @@ func (r *Replica) create(c *record.Change, zxid znode.Zxid, now int64) *tree.Nod
 		return r.logMismatch(c, zxid)
 	}
 	is := tree.NewNode(c, zxid, now)
-	n := v.create(c.Path, &is)
+	n := v.create(c.Path, &is, parent)
 	parent.children = parent.children.with(c.Path.Name())
 	r.changeParent(c.Path.Parent(), parent, zxid, (*tree.Node).AddChild)
 	v.pages.markChanged(record.PositionOf(c.Path), zxid)

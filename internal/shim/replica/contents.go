@@ -66,6 +66,7 @@ func (c *contents) view(r *Replica) *View {
 			delete(v.nodes, e.path)
 			continue
 		default:
+			e.parent = parent
 			parent.children = parent.children.with(e.path.Name())
 			parent.Children++ // safe: no reader has seen the node yet
 		}

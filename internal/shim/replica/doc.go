@@ -35,9 +35,8 @@
 //
 // # Quotas
 //
-// The usage of each quota is updated with each change, and always equals what a count of the subtree would find.
-// View.Node returns it as the data of zookeeper_stats, regardless of what is stored there. Without quotas this costs
-// nothing. Creating a quota costs one walk of its subtree.
+// The usage of each subtree is updated with each change, and always equals what a count would find. View.Node returns
+// that of a quota as the data of zookeeper_stats, regardless of what is stored there.
 //
 // # Damaged data
 //

@@ -10,10 +10,20 @@ import (
 // node is a znode in the tree. The tree.Node that readers get is immutable: a change replaces it.
 type node struct {
 	*tree.Node
+	parent   *node    // nil for the root
 	children *listing // nil if there are none
 	acl      *sharedACL
 	// content caches contentHash, so that adding a child does not hash the data again.
 	content uint64
+	// usage is that of the znode and its descendants, so that no question about it needs a walk under the lock.
+	usage quota.Usage
+}
+
+// count adds a change of n to its usage, and to that of its ancestors.
+func (n *node) count(change quota.Usage) {
+	for ; n != nil && change != (quota.Usage{}); n = n.parent {
+		n.usage = n.usage.Add(change)
+	}
 }
 
 // change replaces the znode n at p with a copy whose data or ACL do has modified, and updates the digest.
@@ -25,9 +35,9 @@ func (v *View) change(p znode.Path, n *node, do func(*tree.Node)) {
 	v.digest += n.hash()
 }
 
-// create adds a znode, and takes ownership of is. The caller must update its parent.
-func (v *View) create(p znode.Path, is *tree.Node) *node {
-	n := &node{Node: is}
+// create adds a znode, and takes ownership of is. The caller must add it to its parent's children.
+func (v *View) create(p znode.Path, is *tree.Node, parent *node) *node {
+	n := &node{Node: is, parent: parent}
 	v.nodes[p] = n
 	v.index(p, n)
 	return n
@@ -36,7 +46,7 @@ func (v *View) create(p znode.Path, is *tree.Node) *node {
 // index adds a new znode to the view's sums and indexes.
 func (v *View) index(p znode.Path, n *node) {
 	v.size += int64(len(p) + len(n.Data))
-	v.countUsage(p, quota.Of(n.Data))
+	n.count(quota.Of(n.Data))
 	v.shareACL(n)
 	n.content = contentHash(p, &n.Node.Node)
 	v.digest += n.hash()
@@ -53,9 +63,8 @@ func (v *View) shareACL(n *node) {
 
 // setData replaces the data of the znode n at p.
 func (v *View) setData(p znode.Path, n *node, c *record.Change, zxid znode.Zxid, now int64) {
-	change := quota.Of(c.Data).Minus(quota.Of(n.Data))
 	v.size += int64(len(c.Data) - len(n.Data))
-	v.countUsage(p, change)
+	n.count(quota.Of(c.Data).Minus(quota.Of(n.Data)))
 	v.change(p, n, func(next *tree.Node) { next.SetData(c.Data, zxid, now) })
 }
 
@@ -70,7 +79,7 @@ func (v *View) remove(p znode.Path, n *node) {
 	delete(v.nodes, p)
 	v.digest -= n.hash()
 	v.size -= int64(len(p) + len(n.Data))
-	v.countUsage(p, quota.Usage{}.Minus(quota.Of(n.Data)))
+	n.count(quota.Usage{}.Minus(quota.Of(n.Data)))
 	v.removeQuota(p)
 	v.unindexOwner(p, n.Owner)
 	v.acls.release(n.acl)

@@ -8,13 +8,12 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
-// quotaState holds the limits and the usage of a quota for which at least one znode exists. The usage is computed from
-// the tree, never read from zookeeper_stats.
+// quotaState holds the limits of a quota for which at least one znode exists. Its usage comes from the tree, and is
+// never read from zookeeper_stats.
 type quotaState struct {
 	limits    quota.Limits // Unlimited if zookeeper_limits does not exist
 	hasLimits bool         // zookeeper_limits exists
 	hasStats  bool         // zookeeper_stats exists
-	usage     quota.Usage
 }
 
 // addQuota updates the quotas if the znode at p is part of one. It returns an error if the limits cannot be parsed.
@@ -25,7 +24,7 @@ func (v *View) addQuota(p znode.Path, data []byte) (err error) {
 	}
 	b := v.quotas[of]
 	if b == nil {
-		b = &quotaState{limits: quota.Unlimited, usage: v.measure(of)}
+		b = &quotaState{limits: quota.Unlimited}
 		v.quotas[of] = b
 	}
 	if part == quota.Stats {
@@ -54,22 +53,12 @@ func (v *View) removeQuota(p znode.Path) {
 	}
 }
 
-// countUsage adds a change at p to the usage of every quota that covers p.
-func (v *View) countUsage(p znode.Path, change quota.Usage) {
-	if len(v.quotas) == 0 {
-		return
+// usage returns the usage of the znode at p and its descendants.
+func (v *View) usage(p znode.Path) quota.Usage {
+	if n := v.nodes[p]; n != nil {
+		return n.usage
 	}
-	for ; p != znode.Root; p = p.Parent() {
-		if b := v.quotas[p]; b != nil {
-			b.usage = b.usage.Add(change)
-		}
-	}
-}
-
-// measure returns the usage of the znode at p and its descendants.
-func (v *View) measure(p znode.Path) (total quota.Usage) {
-	v.below(v.nodes[p], append([]byte(nil), p...), func(n *node) { total = total.Add(quota.Of(n.Data)) })
-	return total
+	return quota.Usage{}
 }
 
 // Quota implements tree.View.
@@ -97,21 +86,19 @@ func (v *View) Quotas() iter.Seq[tree.Quota] {
 }
 
 func (b *quotaState) quota(v *View, of znode.Path) tree.Quota {
-	return tree.Quota{Of: of, Limits: b.limits, Complete: b.hasLimits && b.hasStats, Usage: b.usage, At: v.head.Zxid}
+	return tree.Quota{
+		Of: of, Limits: b.limits, Complete: b.hasLimits && b.hasStats, Usage: v.usage(of), At: v.head.Zxid,
+	}
 }
 
 // withUsage returns the znode n at p as readers see it: zookeeper_stats holds the current usage. As in
 // DataTree.updateQuotaStat, its version does not change.
 func (v *View) withUsage(p znode.Path, n *tree.Node) *tree.Node {
 	of, part := quota.Split(p)
-	if part != quota.Stats {
-		return n
-	}
-	b := v.quotas[of]
-	if b == nil {
+	if part != quota.Stats || v.quotas[of] == nil {
 		return n
 	}
 	shown := *n
-	shown.Data = b.usage.Text()
+	shown.Data = v.usage(of).Text()
 	return &shown
 }

@@ -77,28 +77,8 @@ func (v *View) AppendChildren(dst []byte, p znode.Path) []byte {
 	return l.append(dst)
 }
 
-// AllChildrenNumber returns the number of p's descendants
-// (DataTree.getAllChildrenNumber). Its time grows with that number.
-func (v *View) AllChildrenNumber(p znode.Path) int {
-	if p == znode.Root {
-		return max(len(v.nodes)-1, 0)
-	}
-	total := 0
-	v.below(v.nodes[p], append([]byte(nil), p...), func(*node) { total++ })
-	return max(total-1, 0)
-}
-
-// below calls do for the znode n, which is at path, and for all below it.
-func (v *View) below(n *node, path []byte, do func(*node)) {
-	if n == nil {
-		return
-	}
-	do(n)
-	for name := range n.children.each() {
-		child := append(append(path, '/'), name...)
-		v.below(v.nodes[znode.Path(child)], child, do)
-	}
-}
+// AllChildrenNumber returns the number of p's descendants (DataTree.getAllChildrenNumber).
+func (v *View) AllChildrenNumber(p znode.Path) int { return max(int(v.usage(p).Count)-1, 0) }
 
 // Nodes goes through all znodes, in no order.
 func (v *View) Nodes() iter.Seq2[znode.Path, *tree.Node] {
