@@ -9,12 +9,10 @@ import (
 	"fmt"
 	"io"
 	"log"
-	"maps"
 	"net"
 	"net/http"
 	"slices"
 	"strconv"
-	"strings"
 	"sync"
 	"time"
 
@@ -236,22 +234,30 @@ func (c *Census) AddSessions(ctx context.Context, sessions []*hbasemodel.Session
 // AddWatches implements lookout.Census.
 func (c *Census) AddWatches(ctx context.Context, w *hbasemodel.Watches) (missing []string) {
 	answers, missing := c.watches.ask(ctx, c, watchesPath)
-	byPath := map[string]int{}
-	for _, p := range w.ByPath {
-		byPath[p.Path] = p.Count
-	}
 	for _, answer := range answers {
 		w.Total, w.BySession = w.Total+answer.Total, append(w.BySession, answer.BySession...)
-		for _, p := range answer.ByPath {
-			byPath[p.Path] += p.Count
-		}
-	}
-	w.ByPath = w.ByPath[:0]
-	for _, path := range slices.SortedFunc(maps.Keys(byPath), strings.Compare) {
-		w.ByPath = append(w.ByPath, hbasemodel.PathCount{Path: path, Count: byPath[path]})
+		w.ByPath = addCounts(w.ByPath, answer.ByPath)
 	}
 	slices.SortFunc(w.BySession, func(a, b hbasemodel.SessionCount) int {
 		return cmp.Compare(uint64(a.Session), uint64(b.Session))
 	})
 	return missing
+}
+
+// addCounts merges two lists that are sorted by path. It changes neither, and may return the first.
+func addCounts(a, b []hbasemodel.PathCount) []hbasemodel.PathCount {
+	if len(b) == 0 {
+		return a
+	}
+	sum := make([]hbasemodel.PathCount, 0, len(a)+len(b))
+	for _, c := range b {
+		for ; len(a) > 0 && a[0].Path < c.Path; a = a[1:] {
+			sum = append(sum, a[0])
+		}
+		if len(a) > 0 && a[0].Path == c.Path {
+			c.Count, a = c.Count+a[0].Count, a[1:]
+		}
+		sum = append(sum, c)
+	}
+	return append(sum, a...)
 }

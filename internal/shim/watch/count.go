@@ -18,8 +18,11 @@ type PathCount struct {
 // Count unless watches come or go meanwhile.
 func (m *Manager) Counts() (bySession map[znode.SessionID]int, byPath []PathCount) {
 	m.mu.Lock()
+	paths := len(m.data.paths) + len(m.child.paths)
+	m.mu.Unlock()
+	byPath = make([]PathCount, 0, paths) // without the lock: a large allocation may have to help the garbage collector
+	m.mu.Lock()
 	bySession = m.bySession()
-	byPath = make([]PathCount, 0, len(m.data.paths)+len(m.child.paths))
 	for _, t := range []*table{&m.data, &m.child} {
 		for p, s := range paced(&m.mu, t.paths) {
 			byPath = append(byPath, PathCount{p, len(s.entries)})

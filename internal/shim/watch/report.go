@@ -92,7 +92,10 @@ func (m *Manager) BySession(each func(id znode.SessionID, paths []znode.Path)) {
 // sortedPaths returns the keys of a map that mu guards.
 func sortedPaths[V any](mu *sync.Mutex, entries *map[znode.Path]V) []znode.Path {
 	mu.Lock()
-	paths := make([]znode.Path, 0, len(*entries))
+	n := len(*entries)
+	mu.Unlock()
+	paths := make([]znode.Path, 0, n) // without the lock: a large allocation may have to help the garbage collector
+	mu.Lock()
 	for p := range paced(mu, *entries) {
 		paths = append(paths, p)
 	}
