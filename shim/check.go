@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -42,7 +41,6 @@ type checks struct {
 	wanted   chan struct{} // capacity 1; requests an early check
 	disputed atomic.Bool   // another server has written a digest that is not ours
 	damage   health        // found by the last check
-	building sync.Mutex    // allows only one extra copy of the tree at a time
 
 	judging    chan struct{}                 // full during checkContinuity; a mutex would stop simulated time
 	headless   atomic.Bool                   // a probe has found that the store's head is not the known one
@@ -97,8 +95,11 @@ func (s *Server) Check(ctx context.Context) (Checked, error) {
 	if err := s.verify(ctx); err != nil {
 		return Checked{}, err
 	}
-	s.checks.building.Lock()
-	defer s.checks.building.Unlock()
+	release, err := s.replica.ReserveCopy(ctx)
+	if err != nil {
+		return Checked{}, err
+	}
+	defer release()
 	c, err := CheckStore(ctx, s.checksums.Store)
 	if err == nil {
 		err = s.catchUp(ctx, c.revision)

@@ -1,7 +1,6 @@
 package server
 
 import (
-	"math"
 	"runtime"
 	"runtime/debug"
 	"runtime/metrics"
@@ -10,8 +9,12 @@ import (
 // roomyHeap is the size in bytes below which the heap may grow before garbage is
 // collected, however little of it is alive. By its own measure, twice what is
 // alive, Go would collect a heap of a few MiB a hundred times a second under
-// load, for a quarter of the CPU. Beyond, twice what is alive it is.
+// load, for a quarter of the CPU.
 const roomyHeap = 128 << 20
+
+// mostGarbage bounds the bytes of garbage that a large heap may gather, unless that is less than 30 % of it. Go
+// would let the heap double, also while a snapshot or a check holds a second tree.
+const mostGarbage = 256 << 20
 
 // settings are the variables by which an operator tells Go's collector what to
 // do.
@@ -49,11 +52,11 @@ func (p *pace) set() {
 	}
 }
 
-// pacePercent returns the pace at which a heap of live bytes grows to roomyHeap,
-// in steps of 25. Go takes it of the live heap and of the roots, which are stacks
-// and globals.
+// pacePercent returns the pace for a heap of live bytes, in steps of 10. Go takes it of the live heap and of the roots,
+// which are stacks and globals.
 func pacePercent(live, roots uint64) int {
-	const least, most, step = 100, 1000, 25
-	percent := (roomyHeap - float64(live)) / math.Max(float64(live+roots), 1) * 100
-	return int(math.Min(math.Max(percent, least), most)) / step * step
+	const least, most, step = 30, 1000, 10
+	base := max(float64(live+roots), 1)
+	garbage := min(max(roomyHeap-float64(live), base), mostGarbage)
+	return int(min(max(garbage/base*100, least), most)) / step * step
 }

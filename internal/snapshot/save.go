@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"iter"
 	"slices"
 	"strings"
 	"time"
@@ -89,10 +90,10 @@ func save(ctx context.Context, st store.Store, w *Writer, o Options) (Info, erro
 	case !c.exists:
 		return Info{}, fmt.Errorf("%w: below %s", ErrNothing, o.Prefix)
 	}
-	w.totals.FromMemory = c.tree == o.Served
+	w.totals.FromMemory, w.totals.Format, w.totals.CanReturn = c.tree == o.Served, record.Format, c.tree.CanReturn()
 	var rev int64
 	var last znode.Zxid
-	var tree []replica.Format1Record
+	var tree iter.Seq2[string, []byte]
 	c.tree.View(func(v *replica.View) { rev, last, tree = int64(v.Revision()), v.Zxid(), v.Format1Records() })
 	base := baseOf(last, rev)
 	c.others = append(c.others, format1Globals(w.header.Made.UnixMilli(), base, st.ClusterID())...)
@@ -100,7 +101,6 @@ func save(ctx context.Context, st store.Store, w *Writer, o Options) (Info, erro
 	if err := w.merge(ctx, tree, c.others, o); err != nil {
 		return Info{}, err
 	}
-	w.totals.Format, w.totals.CanReturn = record.Format, c.tree.CanReturn()
 	return w.Close(rev, base, last)
 }
 
@@ -119,19 +119,19 @@ func format1Globals(now int64, base znode.Zxid, cluster uint64) []Record {
 }
 
 // merge writes the records of tree and others in key order. Both must be sorted.
-func (w *Writer) merge(ctx context.Context, tree []replica.Format1Record, others []Record, o Options) error {
+func (w *Writer) merge(ctx context.Context, tree iter.Seq2[string, []byte], others []Record, o Options) error {
 	put := func(r Record) error {
 		o.progress(w.totals.Records)
 		return errors.Join(ctx.Err(), w.Put(r))
 	}
-	for _, r := range tree {
-		for len(others) > 0 && others[0].Key < r.Key {
+	for key, value := range tree {
+		for len(others) > 0 && others[0].Key < key {
 			if err := put(others[0]); err != nil {
 				return err
 			}
 			others = others[1:]
 		}
-		if err := put(Record{Key: r.Key, Value: r.Append(nil)}); err != nil {
+		if err := put(Record{Key: key, Value: value}); err != nil {
 			return err
 		}
 	}
@@ -184,8 +184,16 @@ func (o Options) choose(ctx context.Context, st store.Store) (*loaded, error) {
 	if o.Replaced {
 		return &loaded{tree: o.Served, exists: true}, nil
 	}
+	if o.Served == nil {
+		return load(ctx, st)
+	}
+	release, err := o.Served.ReserveCopy(ctx)
+	if err != nil {
+		return nil, err
+	}
+	defer release() // not after the writing, or a slow reader would hold up other snapshots and checks
 	c, err := load(ctx, st)
-	if o.Served != nil && (o.Rescue || errors.Is(err, record.ErrDamaged) || err == nil && !c.exists) {
+	if o.Rescue || errors.Is(err, record.ErrDamaged) || err == nil && !c.exists {
 		return rescue(ctx, st, o.Served)
 	}
 	return c, err

@@ -26,8 +26,8 @@ func SaveTree(t *datatree.Tree, out io.Writer, o Options) (Info, error) {
 	if err != nil {
 		return Info{}, err
 	}
-	for _, r := range imageOf(t).Format1Records() {
-		if err := w.Put(Record{Key: r.Key, Value: r.Append(nil)}); err != nil {
+	for key, value := range imageOf(t).Format1Records() {
+		if err := w.Put(Record{Key: key, Value: value}); err != nil {
 			return Info{}, err
 		}
 	}

@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"context"
 	"sync"
 	"sync/atomic"
 
@@ -66,6 +67,7 @@ type Replica struct {
 
 	waiters waiters
 	digests digests
+	copying chan struct{} // full during ReserveCopy; capacity 1
 }
 
 // New returns an empty Replica at revision 0.
@@ -85,7 +87,7 @@ func New(log zerolog.Logger, hooks Hooks) *Replica {
 	if hooks.Replaced == nil {
 		hooks.Replaced = func(*View) {}
 	}
-	return &Replica{log: log, hooks: hooks, view: newView(), servers: map[string]string{}}
+	return &Replica{log: log, hooks: hooks, view: newView(), servers: map[string]string{}, copying: make(chan struct{}, 1)}
 }
 
 // View calls fn with the tree, which does not change until fn returns. fn must be short, because it delays every
@@ -94,6 +96,17 @@ func (r *Replica) View(fn func(v *View)) {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
 	fn(r.view)
+}
+
+// ReserveCopy waits until no other caller is building a second tree beside this one, because each takes as much memory
+// again. The error is ctx's.
+func (r *Replica) ReserveCopy(ctx context.Context) (release func(), err error) {
+	select {
+	case r.copying <- struct{}{}:
+		return func() { <-r.copying }, nil
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	}
 }
 
 // Revision returns the store revision that the tree has reached. It does not lock.
