@@ -90,6 +90,7 @@ bench.move = $(RUN) ./e2e/move/gap
 bench.locate = $(RUN) ./e2e/locate/rates
 bench.machines = $(MEASURE) ./faults/machines -run '^$$' -bench Cost -benchtime 1x
 bench.observers = $(MEASURE) ./faults/observers -run '^$$' -bench Cost -benchtime 1x
+bench.wide = $(MEASURE) ./bench/wide -run '^$$' -bench Wide -benchtime 1x
 bench.availability = TEST_SUITE=availability $(MEASURE) ./faults/availability -parallel 2 -compare \
   -run 'TestTroubles/$(CASES)'
 bench.disks = TEST_SUITE=availability $(MEASURE) ./faults/availability -compare -run 'TestSlowDisks/$(CASES)'

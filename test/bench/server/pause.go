@@ -79,7 +79,7 @@ type Restarted struct {
 // waits for a session.
 func (s *Server) Restart(ctx context.Context, i int) (r Restarted, err error) {
 	f := s.fronts[i]
-	if r.Before, err = usage(f.Pid()); err != nil {
+	if r.Before, err = UsageOf(f.Pid()); err != nil {
 		return r, err
 	}
 	if err = f.Kill(); err != nil {
@@ -94,7 +94,7 @@ func (s *Server) Restart(ctx context.Context, i int) (r Restarted, err error) {
 		return r, err
 	}
 	r.Serves = time.Since(began)
-	if r.After, err = usage(f.Pid()); err != nil {
+	if r.After, err = UsageOf(f.Pid()); err != nil {
 		return r, err
 	}
 	return r, control.Close()

@@ -13,6 +13,8 @@ import (
 type Usage struct {
 	CPU time.Duration // since it started, user and system, in steps of 10 ms
 	RSS int64         // bytes of memory that it has now
+	// Anonymous is RSS without mapped files, which the kernel can drop.
+	Anonymous int64
 }
 
 const clockTick = 10 * time.Millisecond // USER_HZ is 100 on every Linux of today
@@ -20,20 +22,22 @@ const clockTick = 10 * time.Millisecond // USER_HZ is 100 on every Linux of toda
 // Usage returns what the server has used, with all its processes.
 func (s *Server) Usage() (all Usage, err error) {
 	for _, p := range s.processes {
-		u, err := usage(p.Pid())
+		u, err := UsageOf(p.Pid())
 		if err != nil {
 			return all, err
 		}
 		all.CPU += u.CPU
 		all.RSS += u.RSS
+		all.Anonymous += u.Anonymous
 	}
 	return all, nil
 }
 
 // Own returns what this process, the load generator, has used.
-func Own() (Usage, error) { return usage(os.Getpid()) }
+func Own() (Usage, error) { return UsageOf(os.Getpid()) }
 
-func usage(pid int) (u Usage, err error) {
+// UsageOf returns what a process has used.
+func UsageOf(pid int) (u Usage, err error) {
 	stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
 	if err != nil {
 		return u, err
@@ -54,10 +58,12 @@ func usage(pid int) (u Usage, err error) {
 	if err != nil {
 		return u, err
 	}
-	_, rest, _ := strings.Cut(string(status), "VmRSS:")
-	if _, err := fmt.Sscanf(rest, "%d kB", &u.RSS); err != nil {
-		return u, fmt.Errorf("VmRSS of %d: %w", pid, err)
+	for name, size := range map[string]*int64{"VmRSS:": &u.RSS, "RssAnon:": &u.Anonymous} {
+		_, rest, _ := strings.Cut(string(status), name)
+		if _, err := fmt.Sscanf(rest, "%d kB", size); err != nil {
+			return u, fmt.Errorf("%s of %d: %w", name, pid, err)
+		}
+		*size <<= 10
 	}
-	u.RSS <<= 10
 	return u, nil
 }
