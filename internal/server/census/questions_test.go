@@ -58,12 +58,14 @@ func TestAddCounts(t *testing.T) {
 		return all
 	}
 	for _, c := range [][3]string{
-		{"", "", ""}, {"a1", "", "a1"}, {"", "a1", "a1"}, {"a1 c2 e1", "b1 c3 d1", "a1 b1 c5 d1 e1"}, {"b1", "a2 b2", "a2 b3"},
+		{"", "", ""}, {"a1", "", "a1"}, {"", "a1", "a1"},
+		{"a1 c2 e1", "b1 c3 d1", "a1 b1 c5 d1 e1"}, {"b1", "a2 b2", "a2 b3"},
 	} {
 		a, b := counts(c[0]), counts(c[1])
 		got := addCounts(a, b)
 		if !slices.Equal(got, counts(c[2])) || !slices.Equal(a, counts(c[0])) || !slices.Equal(b, counts(c[1])) {
-			t.Errorf("addCounts(%q, %q) = %v, and left %v and %v; want %q, and both unchanged", c[0], c[1], got, a, b, c[2])
+			t.Errorf("addCounts(%q, %q) = %v, and left %v and %v; want %q, and both unchanged",
+				c[0], c[1], got, a, b, c[2])
 		}
 	}
 }

@@ -87,7 +87,9 @@ func New(log zerolog.Logger, hooks Hooks) *Replica {
 	if hooks.Replaced == nil {
 		hooks.Replaced = func(*View) {}
 	}
-	return &Replica{log: log, hooks: hooks, view: newView(), servers: map[string]string{}, copying: make(chan struct{}, 1)}
+	return &Replica{
+		log: log, hooks: hooks, view: newView(), servers: map[string]string{}, copying: make(chan struct{}, 1),
+	}
 }
 
 // View calls fn with the tree, which does not change until fn returns. fn must be short, because it delays every

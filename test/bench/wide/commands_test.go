@@ -56,7 +56,7 @@ var arguments = map[string][]string{
 // refusesZK matches the calls that a client port cannot answer.
 var refusesZK = regexp.MustCompile(`^(history|events|quorum)\b|THEN`)
 
-// uncalledVerbs are the commands of `hquorum zk` that concern one znode or the session. NAME=one measures their requests.
+// uncalledVerbs are the commands of `hquorum zk` that concern one znode or the session.
 var uncalledVerbs = strings.Fields(`stat create set delete getAcl addauth whoami watch addWatch removewatches
 	printwatches sync config version connect close history redo help quit`)
 

@@ -156,7 +156,8 @@ func (q *quorum) flood(b *testing.B) (outcome, error) {
 				var sets []any
 				for n := done; n < done+perMulti; n++ {
 					data := payload.Encode("bench", payload.Position{Position: int64(n)})
-					sets = append(sets, &zk.SetDataRequest{Path: q.positions[n%len(q.positions)], Data: data, Version: -1})
+					wal := q.positions[n%len(q.positions)]
+					sets = append(sets, &zk.SetDataRequest{Path: wal, Data: data, Version: -1})
 				}
 				if err := send(c, sets...); err != nil {
 					b.Error(err)
