@@ -8,6 +8,12 @@
 //	quorum.snap    hquorum snapshot save of the same quorum, a moment earlier
 //	expected.json  (gzipped) what that server returned over ZooKeeper's protocol, a moment earlier
 //
+// From 1.7.0 on, a release also has directories for three servers. Their archives hold n0/data, n1/data and n2/data:
+//
+//	release-VERSION-members    members of --members and a secret
+//	release-VERSION-static     members of --initial-cluster, without TLS
+//	release-VERSION-etcd       servers on an external etcd, whose own directory is etcd/data
+//
 // The command record creates such a directory. Build it from the commit whose format you want to record.
 package former
 
@@ -17,6 +23,14 @@ import "github.com/hquorum/hquorum/internal/testkit/wire"
 const (
 	SuperUser   = "super:secret"
 	SuperDigest = "super:lK75jTNcA+U9vtVEw5vB51mj/w4="
+)
+
+// The settings of the recorded quorums of three. Their data names these ports, which are below those of porttest.
+const (
+	Members        = "n0=127.0.0.1:17380,n1=127.0.0.1:17381,n2=127.0.0.1:17382"
+	Secret         = "cCp6U1lSroz1/2d/N6c8RLce+8d7TpGX8mILtAg2Ir0=\n" // it protects nothing
+	InitialCluster = "n0=http://127.0.0.1:17380,n1=http://127.0.0.1:17381,n2=http://127.0.0.1:17382"
+	Etcd           = "127.0.0.1:17379"
 )
 
 // Expected describes the contents of a recorded quorum.

@@ -1,10 +1,14 @@
-// Command record writes the test data that package former keeps for a build: a quorum under a real
-// HBase, with every kind of znode and session, a Go cluster, and the traces of a restore. It runs for
-// about a minute.
+// Command record writes the test data that package former keeps for a build: every kind of znode and session, and a
+// Go cluster. The single server also has the znodes of a real HBase, and the traces of a restore.
 //
-//	git worktree add --detach /tmp/released COMMIT     # and copy test/release/former there
-//	go -C test run ./release/former/record -commit COMMIT -out release/former/testdata/release-VERSION
-//	gzip test/release/former/testdata/release-VERSION/expected.json
+// Build it from the release's commit, with this checkout's test/release/former. Run it once for each setup, in
+// namespaces that keep the machine's name and addresses out of the data:
+//
+//	go -C test build -o /tmp/record ./release/former/record
+//	unshare --net --uts sh -c 'hostname localhost; ip link set lo up; cd test/release/former
+//		/tmp/record -commit COMMIT -out testdata/release-VERSION
+//		/tmp/record -commit COMMIT -out testdata/release-VERSION-members -setup members'
+//	gzip -n test/release/former/testdata/*/expected.json
 package main
 
 import (
@@ -37,14 +41,15 @@ const (
 func main() {
 	commit := flag.String("commit", "", "of the build that is recorded")
 	out := flag.String("out", "", "directory to make")
+	setup := flag.String("setup", "", "members, static or etcd for three servers; empty for one")
 	flag.Parse()
-	if err := run(context.Background(), *commit, *out); err != nil {
+	if err := run(context.Background(), *commit, *setup, *out); err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		os.Exit(1)
 	}
 }
 
-func run(ctx context.Context, commit, out string) (err error) {
+func run(ctx context.Context, commit, setup, out string) (err error) {
 	dir, err := os.MkdirTemp("", "hquorum-record-")
 	if err != nil {
 		return err
@@ -54,16 +59,35 @@ func run(ctx context.Context, commit, out string) (err error) {
 		return err
 	}
 	want := former.Expected{Commit: commit}
-	if want.Tables, err = goCluster(ctx, filepath.Join(dir, "data")); err != nil {
+	if setup == "" {
+		err = recordOne(ctx, dir, out, &want)
+	} else {
+		err = recordThree(ctx, setup, dir, out, &want)
+	}
+	if err != nil {
+		return err
+	}
+	text, err := json.MarshalIndent(want, "", " ")
+	if err != nil {
+		return err
+	}
+	return os.WriteFile(filepath.Join(out, "expected.json"), append(text, '\n'), 0o644)
+}
+
+var (
+	serverArgs = []string{"--super-digest", former.SuperDigest, "--max-session-timeout", "1h"}
+	memberArgs = append([]string{"--etcd-quota", "67108864"}, serverArgs...) // for an embedded etcd
+)
+
+// recordOne records a single server.
+func recordOne(ctx context.Context, dir, out string, want *former.Expected) (err error) {
+	if want.Tables, err = goCluster(ctx, hquorum.Options{Dir: filepath.Join(dir, "data")}, dispute); err != nil {
 		return err
 	}
 	if want.Lost, err = loseWrite(ctx, dir); err != nil {
 		return err
 	}
-	server, err := peer.StartHquorum(ctx, peer.HquorumOptions{
-		Dir: dir, Progress: progress,
-		Args: []string{"--super-digest", former.SuperDigest, "--max-session-timeout", "1h", "--etcd-quota", "67108864"},
-	})
+	server, err := peer.StartHquorum(ctx, peer.HquorumOptions{Dir: dir, Progress: progress, Args: memberArgs})
 	if err != nil {
 		return err
 	}
@@ -75,15 +99,31 @@ func run(ctx context.Context, commit, out string) (err error) {
 	if err != nil {
 		return err
 	}
-	if want.Sessions, err = useClients(server.Addr()); err != nil {
+	if err := fill(ctx, server, out, want); err != nil {
 		return err
 	}
+	if err := server.Kill(); err != nil {
+		return err
+	}
+	return pack(ctx, out, server.DataDir(), ".")
+}
+
+// fill adds znodes and sessions of every kind, notes the whole tree in want, and saves the snapshot.
+func fill(ctx context.Context, server *peer.Hquorum, out string, want *former.Expected) error {
+	sessions, err := useClients(server.Addr())
+	if err != nil {
+		return err
+	}
+	want.Sessions = append(want.Sessions, sessions...)
 	if want.Znodes, err = former.Read(server.Addr()); err != nil {
 		return err
 	}
-	save := exec.CommandContext(ctx, server.Binary(), "snapshot", "save", filepath.Join(out, "quorum.snap"), "--data-dir", server.DataDir())
-	if said, err := save.CombinedOutput(); err != nil {
-		return fmt.Errorf("snapshot save: %w: %s", err, said)
+	save := []string{"snapshot", "save", filepath.Join(out, "quorum.snap"), "--data-dir", server.DataDir()}
+	if endpoints := server.Option("--etcd-endpoints"); endpoints != "" {
+		save = append(save[:3], "--etcd-endpoints", endpoints)
+	}
+	if err := command(ctx, server.Binary(), save...); err != nil {
+		return err
 	}
 	for range 2 { // the first write after a snapshot waits for etcd
 		late, err := former.Connect(server.Addr(), former.Session{Timeout: int32(long.Milliseconds())}, 0)
@@ -92,25 +132,35 @@ func run(ctx context.Context, commit, out string) (err error) {
 		}
 		want.Late = append(want.Late, late.Session)
 	}
-	if err := server.Kill(); err != nil {
-		return err
-	}
-	pack := exec.CommandContext(ctx, "tar", "--sparse", "--owner=0", "--group=0", "--exclude=*.sock", "-C", server.DataDir(), "-czf", filepath.Join(out, "data.tar.gz"), ".")
-	if said, err := pack.CombinedOutput(); err != nil {
-		return fmt.Errorf("tar: %w: %s", err, said)
-	}
-	text, err := json.MarshalIndent(want, "", " ")
+	return nil
+}
+
+// pack writes data.tar.gz with these folders of dir. It stores the zeros of preallocated files as holes.
+func pack(ctx context.Context, out, dir string, folders ...string) error {
+	err := command(ctx, "find", dir, "-type", "f", "-size", "+1M", "-exec", "fallocate", "-d", "{}", ";")
 	if err != nil {
 		return err
 	}
-	return os.WriteFile(filepath.Join(out, "expected.json"), append(text, '\n'), 0o644)
+	return command(ctx, "tar", append([]string{
+		"--sparse", "--owner=0", "--group=0", "--exclude=*.sock", "-C", dir, "-czf", filepath.Join(out, "data.tar.gz"),
+	}, folders...)...)
+}
+
+func command(ctx context.Context, program string, args ...string) error {
+	if said, err := exec.CommandContext(ctx, program, args...).CombinedOutput(); err != nil {
+		return fmt.Errorf("%s %q: %w: %s", program, args, err, said)
+	}
+	return nil
 }
 
 func progress(line string) { fmt.Fprintln(os.Stderr, line) }
 
-// goCluster creates the schema of a cluster whose master is a Go program, and leaves the note of a dispute.
-func goCluster(ctx context.Context, dir string) (tables []string, err error) {
-	q, err := hquorum.Open(ctx, hquorum.Options{Dir: dir, Parent: former.GoParent})
+// goCluster creates the schema of a cluster whose master is a Go program, and then takes further steps.
+func goCluster(
+	ctx context.Context, options hquorum.Options, steps ...func(context.Context, *hquorum.Quorum) error,
+) (tables []string, err error) {
+	options.Parent = former.GoParent
+	q, err := hquorum.Open(ctx, options)
 	if err != nil {
 		return nil, err
 	}
@@ -142,7 +192,11 @@ func goCluster(ctx context.Context, dir string) (tables []string, err error) {
 		}
 		tables = append(tables, fmt.Sprintf("%s %s", t.Name(), t.State))
 	}
-	return tables, errors.Join(term.Resign(ctx), dispute(ctx, q))
+	err = term.Resign(ctx)
+	for _, step := range steps {
+		err = errors.Join(err, step(ctx, q))
+	}
+	return tables, err
 }
 
 // useHBase starts a real HBase, which writes its znodes. Its servers keep running.
