@@ -36,7 +36,7 @@ const (
 	OldOutages     Name = "old-outages"     // the main outages on HBase 2.2
 	Move           Name = "move"            // the move from ZooKeeper, and the way back
 	MoveDrill      Name = "move-drill"      // the move and the way back by the screens, with random faults
-	Upgrade        Name = "upgrade"         // from each release and back, also under HBase
+	Upgrade        Name = "upgrade"         // from each release and back, and the last one's manual
 	Faults         Name = "faults"          // crashes, cut links and lost stores
 	Availability   Name = "availability"    // passing troubles: disks, pauses, outages, failing DNS
 	BadMember      Name = "bad-member"      // lasting troubles of one member of three

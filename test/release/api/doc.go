@@ -1,6 +1,15 @@
-// Package api checks that a program written against one release compiles with every later one. In testdata, names.txt
-// lists what the public packages have exported up to 1.6.0 (a251294), and flags.txt the commands and flags. Every line
-// must still be there. added.txt has the names that were exported on purpose since then.
+// Package api checks the promise that whatever follows the last release's manual keeps working. Its tests read that
+// manual and the release's examples from git, and try them on this checkout:
 //
-// After a release, run `go -C test test ./release/api -write` on its commit, and empty added.txt.
+//   - The examples and the manual's Go snippets compile and run.
+//   - The manual's command lines are accepted, and those that only ask get their answer.
+//   - The documented flags, keys, variables, routes and metrics exist.
+//
+// CI only compiles the examples, and plays HBase. The suite upgrade runs them, and starts a real HBase.
+//
+// breaks_test.go lists what was broken on purpose. testdata/added.txt lists the names that were exported on purpose.
+//
+// Git does not have the release's --help, so testdata/flags.txt and keys.txt are recorded from it. After a release,
+// run `go -C test test ./release/api -run 'TestFlags|TestKeys' -write` on its commit. Then change the constants in
+// release_test.go, empty the list of breaks and added.txt, and fit testdata/snippets.tmpl to the new manual.
 package api

@@ -1,76 +1,125 @@
 package api
 
 import (
-	"encoding/json"
+	"fmt"
 	"os"
 	"os/exec"
-	"path"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"strings"
 	"testing"
+	"text/template"
 
 	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
-// TestReleasedExamplesCompile compiles build 70f9f03's example programs and documentation
-// examples, unchanged, against this build.
-func TestReleasedExamplesCompile(t *testing.T) {
-	suite.In(t, suite.Sample)
-	git := func(args ...string) string {
-		t.Helper()
-		out, err := exec.CommandContext(t.Context(), "git", args...).Output()
-		if err != nil {
-			t.Fatalf("git %s: %v (a clone with the whole history is needed)", strings.Join(args, " "), err)
-		}
-		return string(out)
+// A workspace is a module beside this checkout. Its path is below hquorum's, so that its tests may use the testkit.
+type workspace struct {
+	*testing.T
+	dir string
+	env []string
+}
+
+const workspaceModule = module + "/released"
+
+func newWorkspace(t *testing.T) workspace {
+	t.Helper()
+	top, err := filepath.Abs(checkout)
+	peer.Need(t, err)
+	w := workspace{T: t, dir: t.TempDir(), env: append(os.Environ(), "GOWORK=")}
+	w.run("mod", "init", workspaceModule)
+	w.run("work", "init", ".", top)
+	return w
+}
+
+func (w workspace) add(file, text string) {
+	w.Helper()
+	save(w.T, filepath.Join(w.dir, file), strings.ReplaceAll(text, module+"/examples/", workspaceModule+"/examples/"))
+}
+
+// run runs the command go.
+func (w workspace) run(args ...string) {
+	w.Helper()
+	cmd := exec.CommandContext(w.Context(), "go", args...)
+	cmd.Dir, cmd.Env = w.dir, w.env
+	if said, err := cmd.CombinedOutput(); err != nil {
+		w.Fatalf("go %s: %v\n%s\nThat worked in %s. Repair it, or list its upgrade in breaks_test.go.",
+			strings.Join(args, " "), err, said, version)
 	}
-	top := strings.TrimSpace(git("rev-parse", "--show-toplevel"))
-	program := regexp.MustCompile(`^examples/.*\.go$|example[a-z_]*_test\.go$`)
-	elsewhere := "examples/gohbase/" // a separate module
-	listed := func(text string) (files []string) {
-		for file := range strings.Lines(text) {
-			if file = strings.TrimSpace(file); program.MatchString(file) && !strings.HasPrefix(file, elsewhere) {
-				files = append(files, file)
+}
+
+// addExamples adds the programs in examples/ with the tests that run them, and the packages' examples.
+func (w workspace) addExamples() {
+	w.Helper()
+	files := released(w.T, `^examples/.*\.go$|(^|/)example\w*_test\.go$`)
+	if len(files) < 40 {
+		w.Fatalf("got %d files of examples; want at least 40", len(files))
+	}
+	// gohbase is a module that imports nothing of hquorum. The unit tests of zetta's packages run no example.
+	omitted := regexp.MustCompile(`^examples/(gohbase/|zetta/\w+/.*_test\.go$)`)
+	for file, text := range files {
+		if !omitted.MatchString(file) {
+			w.add(file, upgraded(w.T, file, text))
+		}
+	}
+}
+
+// addSnippets adds the manual's blocks of Go, with loopback addresses in place of those that they name. A whole
+// program becomes a folder in snippets/. testdata/snippets.tmpl puts each other block into a test.
+func (w workspace) addSnippets(quorum string) {
+	w.Helper()
+	local := strings.NewReplacer(`"localhost:2181"`, `"`+quorum+`"`, `":2181"`, `"127.0.0.1:0"`,
+		`"zk1:2181,zk2:2181,zk3:2181"`, "address", `"zk1:2281"`, "address")
+	blocks := map[string]string{} // by page and number, such as docs/go.md#1
+	for page, text := range released(w.T, pages) {
+		for i, block := range regexp.MustCompile("(?s)```go\n(.*?)```").FindAllStringSubmatch(text, -1) {
+			name := fmt.Sprint(page, "#", i+1)
+			switch code := local.Replace(upgraded(w.T, name, block[1])); {
+			case regexp.MustCompile(`zk\d|:2[12]81`).MatchString(code):
+				w.Fatalf("%s names an address; want one of the test's own in its place:\n%s", name, code)
+			case strings.HasPrefix(code, "package main"):
+				w.add(fmt.Sprintf("snippets/%s%d/main.go", strings.TrimSuffix(filepath.Base(page), ".md"), i+1), code)
+			case !strings.HasPrefix(code, "client := gohbase."): // which uses nothing of hquorum's module
+				blocks[name] = code
 			}
 		}
-		return files
 	}
-	then, now := listed(git("ls-tree", "-r", "--full-tree", "--name-only", peer.Released)), listed(git("-C", top, "ls-files"))
-	if len(then) < 40 {
-		t.Fatalf("%d files", len(then))
+	frame, err := template.New("").Delims("<<", ">>").Funcs(template.FuncMap{"snippet": func(name string) string {
+		defer delete(blocks, name)
+		return blocks[name]
+	}}).Parse(read(w.T, "testdata/snippets.tmpl"))
+	peer.Need(w, err)
+	var tests strings.Builder
+	peer.Need(w, frame.Execute(&tests, quorum))
+	w.add("snippets/snippets_test.go", tests.String())
+	for name := range blocks {
+		w.Errorf("testdata/snippets.tmpl lacks %s; want a test for each block", name)
 	}
-	dir, packages := t.TempDir(), []string{}
-	replaced := map[string]string{} // by the path in this build; "" hides the file
-	for _, file := range now {
-		replaced[filepath.Join(top, file)] = ""
+}
+
+// TestExamples compiles the release's examples. Outside CI, it also runs those that state their output, and the
+// programs that need no HBase.
+func TestExamples(t *testing.T) {
+	suite.In(t, suite.Upgrade, suite.Sample)
+	t.Parallel()
+	w := newWorkspace(t)
+	w.addExamples()
+	w.run("list", "-export", "-test", "-f", `{{""}}`, "./...") // compiles, but links nothing
+	if suite.Runs(suite.Upgrade) {
+		w.run("test", "-vet=off", "./...")
 	}
-	for _, file := range then {
-		old := filepath.Join(dir, strings.ReplaceAll(file, "/", "_"))
-		text := git("show", peer.Released+":"+file)
-		if strings.HasSuffix(file, "_test.go") { // the examples' tests use the harness, which is not part of the API
-			text = strings.ReplaceAll(text, "hquorum/test/peer\"", "hquorum/test/harness/peer\"")
-		}
-		if err := os.WriteFile(old, []byte(text), 0o600); err != nil {
-			t.Fatal(err)
-		}
-		replaced[filepath.Join(top, file)] = old
-		packages = append(packages, path.Join(module, path.Dir(file)))
-	}
-	overlay, err := json.Marshal(map[string]any{"Replace": replaced})
-	if err != nil {
-		t.Fatal(err)
-	}
-	file := filepath.Join(dir, "overlay.json")
-	if err := os.WriteFile(file, overlay, 0o600); err != nil {
-		t.Fatal(err)
-	}
-	slices.Sort(packages)
-	vet := exec.CommandContext(t.Context(), "go", append([]string{"vet", "-overlay", file}, slices.Compact(packages)...)...)
-	vet.Dir = filepath.Join(top, "test") // this module sees both the examples and the harness
-	if said, err := vet.CombinedOutput(); err != nil {
-		t.Errorf("%v\n%s", err, said)
+}
+
+// runSnippets runs the manual's snippets on a quorum with an HBase. If that is a real one, it also runs examples/hbase.
+func runSnippets(t *testing.T, server *peer.Hquorum, java bool) {
+	w := newWorkspace(t)
+	w.env = append(w.env, "HQUORUM_BIN="+server.Binary())
+	w.addSnippets(server.Addr())
+	w.run("build", "-o", "snippets/bin/", "./snippets/...")
+	w.run("test", "-vet=off", "./snippets")
+	if java {
+		w.addExamples()
+		w.run("run", "./examples/hbase", "-quorum", server.Addr())
 	}
 }
