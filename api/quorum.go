@@ -45,18 +45,28 @@ type someSessions struct {
 	Role hbasemodel.Role `query:"role" enum:"master,backup-master,region-server,tool,client" doc:"only these"`
 }
 
-// askQuorum is like get, for a route that has to ask the quorum. It allows requestTimeout for that.
-func askQuorum[I, A any](api huma.API, path, tag, summary string, answer func(context.Context, *I) (*A, error)) {
+// asking is an API whose routes ask the quorum.
+type asking struct {
+	huma.API
+	// past means that an answer may have to read files, which takes as long as the client waits.
+	past bool
+}
+
+// askQuorum is like get, for a route that has to ask the quorum. It allows a live one requestTimeout for that.
+func askQuorum[I, A any](api asking, path, tag, summary string, answer func(context.Context, *I) (*A, error)) {
 	get(api, path, tag, summary, func(ctx context.Context, in *I) (*A, error) {
-		ctx, cancel := context.WithTimeout(ctx, requestTimeout)
-		defer cancel()
+		if !api.past {
+			var cancel context.CancelFunc
+			ctx, cancel = context.WithTimeout(ctx, requestTimeout)
+			defer cancel()
+		}
 		a, err := answer(ctx, in)
 		return a, asked(err)
 	})
 }
 
 // questions registers the routes that have to ask the quorum.
-func (s *service) questions(api huma.API) {
+func (s *service) questions(api asking) {
 	askQuorum(api, "/v1/about", tagQuorum, "The quorum: its kind, version, servers and limits", func(ctx context.Context, _ *struct{}) (*About, error) {
 		about, err := s.l.About(ctx)
 		return &About{s.l.State(), about}, err

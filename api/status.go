@@ -5,8 +5,6 @@ import (
 	"errors"
 	"time"
 
-	"github.com/danielgtaylor/huma/v2"
-
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/doctor"
 	"github.com/hquorum/hquorum/lookout"
@@ -45,7 +43,7 @@ type ClusterStatus struct {
 }
 
 // status registers /v1/status.
-func (s *service) status(api huma.API) {
+func (s *service) status(api asking) {
 	askQuorum(api, "/v1/status", tagQuorum, "The quorum and its clusters at a glance", func(ctx context.Context, _ *struct{}) (*Status, error) {
 		answer := &Status{State: *s.now(), Members: s.l.Members(), Clusters: []ClusterStatus{}}
 		switch about, err := s.l.About(ctx); {

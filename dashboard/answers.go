@@ -2,6 +2,7 @@ package dashboard
 
 import (
 	"context"
+	"errors"
 	"sync"
 	"time"
 
@@ -32,17 +33,29 @@ type cached[A any] struct {
 	err    error
 }
 
-func (k *cached[A]) get(ctx context.Context, fresh time.Duration, ask func(context.Context) (A, error)) (A, error) {
+func (k *cached[A]) get(v *pageView, fresh time.Duration, ask func(context.Context) (A, error)) (A, error) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	if k.at.IsZero() || time.Since(k.at) >= fresh {
 		// The answer is for others too, so it does not end with this page.
-		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), answerTimeout)
+		ctx, cancel := v.asking(context.WithoutCancel(v.ctx))
 		defer cancel()
-		k.answer, k.err = ask(ctx)
-		k.at = time.Now()
+		if k.answer, k.err = ask(ctx); errors.Is(ctx.Err(), context.Canceled) {
+			k.at = time.Time{}
+		} else {
+			k.at = time.Now()
+		}
 	}
 	return k.answer, k.err
+}
+
+// asking returns ctx with the timeout for a question to the quorum. One about the past may have to read files, and
+// lasts as long as the page's request instead.
+func (v *pageView) asking(ctx context.Context) (context.Context, context.CancelFunc) {
+	if v.IsPast() {
+		return context.WithCancel(v.ctx)
+	}
+	return context.WithTimeout(ctx, answerTimeout)
 }
 
 // sessions are the quorum's, by id.
@@ -52,7 +65,7 @@ type sessions struct {
 }
 
 func (v *pageView) sessions() (*sessions, error) {
-	return answered(v.board.answers.sessions.get(v.ctx, freshSessions, func(ctx context.Context) (*sessions, error) {
+	return answered(v.board.answers.sessions.get(v, freshSessions, func(ctx context.Context) (*sessions, error) {
 		all, err := v.board.l.Sessions(ctx)
 		if err != nil {
 			return nil, err
@@ -99,6 +112,6 @@ func (v *pageView) untold() string {
 
 // About says what answers, as far as it does.
 func (v *pageView) About() hbasemodel.About {
-	about, _ := v.board.answers.about.get(v.ctx, freshAbout, v.board.l.About) // shown where it is known
+	about, _ := v.board.answers.about.get(v, freshAbout, v.board.l.About) // shown where it is known
 	return about
 }

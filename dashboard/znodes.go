@@ -2,7 +2,6 @@ package dashboard
 
 import (
 	"bytes"
-	"context"
 	"encoding/hex"
 	"encoding/json"
 	"errors"
@@ -47,7 +46,7 @@ func (v *pageView) read(path string) (*lookout.Znode, error) {
 	if r, ok := v.znodes[path]; ok {
 		return r.znode, r.err
 	}
-	ctx, cancel := context.WithTimeout(v.ctx, answerTimeout)
+	ctx, cancel := v.asking(v.ctx)
 	defer cancel()
 	z, err := v.board.l.Znode(ctx, path)
 	if v.znodes == nil {

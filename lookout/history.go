@@ -110,10 +110,6 @@ func brief(text string) string {
 	return text
 }
 
-// noHistoryReason is the explanation for a quorum that is not an hbasemodel.Historian.
-const noHistoryReason = "the client port does not show the past: use --admin URL for an hquorum server, " +
-	"or --zk-data DIR for the files of a ZooKeeper"
-
 // History returns the latest changes, up to most of them. If the quorum keeps no history, Told is false and there is no
 // error. An error matches ErrAway or hbasemodel.ErrBadPath, or says why the quorum could not answer.
 func (l *Lookout) History(ctx context.Context, of hbasemodel.Changed, most int) (*History, error) {
@@ -123,25 +119,30 @@ func (l *Lookout) History(ctx context.Context, of hbasemodel.Changed, most int) 
 	h := &History{Rows: []*Change{}}
 	historian, is := l.o.Quorum.(hbasemodel.Historian)
 	if !is {
-		h.Reason = noHistoryReason
+		h.Reason = l.whyNoHistory()
 		return h, nil
 	}
 	h.Told = true
 	if of.Path != "/" {
 		of.Path = strings.TrimRight(of.Path, "/") // shell completion leaves a trailing slash
 	}
-	own := !of.Below
-	of.Below = true
+	var own []string // nil for the whole subtree
+	if !of.Below {
+		own, of.Below = []string{of.Path}, true
+	}
+	selects := func(path string, _ *hbasemodel.Change) bool {
+		if own != nil && path != of.Path {
+			h.Below++
+			return false
+		}
+		return true
+	}
 	var last []hbasemodel.Change // a ring buffer once it is full
 	count := 0
 	rights, hidden := l.survey(ctx), 0
 	var err error
-	h.Since, err = historian.Changes(ctx, of, func(c hbasemodel.Change) {
-		switch {
-		case own && cmp.Or(c.After, c.Before).Path != of.Path:
-			h.Below++
-			return
-		case !rights.showsChange(&c):
+	h.Since, err = someChanges(ctx, historian, of, own, selects, func(c hbasemodel.Change) {
+		if !rights.showsChange(&c) {
 			hidden++
 			return
 		}
@@ -161,7 +162,7 @@ func (l *Lookout) History(ctx context.Context, of hbasemodel.Changed, most int) 
 		}
 	}
 	if count+hidden == 0 {
-		_, _, err := l.o.Quorum.Read(ctx, of.Path)
+		_, err := l.peek(ctx, of.Path)
 		h.Absent = errors.Is(err, hbasemodel.ErrNoZnode)
 	}
 	h.Cut = count > len(last)
@@ -204,7 +205,7 @@ func (l *Lookout) Difference(ctx context.Context, from time.Time) (*Difference, 
 	d := &Difference{From: from, To: l.Now(), Rows: []Happening{}}
 	historian, is := l.o.Quorum.(hbasemodel.Historian)
 	if !is {
-		d.Reason = noHistoryReason
+		d.Reason = l.whyNoHistory()
 		return d, nil
 	}
 	d.Told = true
@@ -234,11 +235,13 @@ func (l *Lookout) attribute(ctx context.Context, historian hbasemodel.Historian,
 	for _, h := range d.Rows {
 		fates[h.Origin.Path] = &fate{}
 	}
-	_, err := historian.Changes(ctx, hbasemodel.Changed{Path: "/", Below: true, Since: d.From}, func(c hbasemodel.Change) {
-		if f := fates[cmp.Or(c.After, c.Before).Path]; f != nil {
-			if f.last = &c; c.After == nil {
-				f.deleted = &c
-			}
+	all := hbasemodel.Changed{Path: "/", Below: true, Since: d.From}
+	paths := slices.AppendSeq([]string{}, maps.Keys(fates)) // nil would mean all
+	differs := func(path string, _ *hbasemodel.Change) bool { return fates[path] != nil }
+	_, err := someChanges(ctx, historian, all, paths, differs, func(c hbasemodel.Change) {
+		f := fates[cmp.Or(c.After, c.Before).Path]
+		if f.last = &c; c.After == nil {
+			f.deleted = &c
 		}
 	})
 	if err != nil {

@@ -99,7 +99,7 @@ func (l *Lookout) collectEvents(ctx context.Context, f *incident.Facts, i *Incid
 	if historian, is := l.o.Quorum.(hbasemodel.Historian); is {
 		return errors.Join(l.collectChanges(ctx, f, i, historian), l.collectGaps(f, i))
 	}
-	i.Untold = append(i.Untold, "Who changed which znode: "+noHistoryReason+".")
+	i.Untold = append(i.Untold, "Who changed which znode: "+l.whyNoHistory()+".")
 	known := l.began
 	if l.o.KeepDepartures > 0 {
 		known = later(known, f.To.Add(-l.o.KeepDepartures))
@@ -119,13 +119,13 @@ func (l *Lookout) collectChanges(ctx context.Context, f *incident.Facts, i *Inci
 	rights := l.survey(ctx)
 	f.Authors = map[int64]string{}
 	cluster := hbasemodel.Changed{Path: i.Cluster, Below: true, Since: f.From}
-	known, err := h.Changes(ctx, cluster, func(c hbasemodel.Change) {
+	selects := func(_ string, c *hbasemodel.Change) bool {
 		if c.Owned != nil {
 			servers[c.Session] = true
 		}
-		if !listed[c.Zxid] && (c.Owned != nil || c.Session == 0 || len(strangers) > maxStrangers) {
-			return
-		}
+		return listed[c.Zxid] || c.Owned == nil && c.Session != 0 && len(strangers) <= maxStrangers
+	}
+	known, err := someChanges(ctx, h, cluster, nil, selects, func(c hbasemodel.Change) {
 		switch change, err := l.change(&c); {
 		case err != nil: // there is nothing to show
 		case listed[c.Zxid]:

@@ -39,7 +39,7 @@ func (l *Lookout) rightTo(ctx context.Context, at string) right {
 	if l.Away() != nil {
 		return unknown
 	}
-	switch z, _, err := l.o.Quorum.Read(ctx, at); {
+	switch z, err := l.peek(ctx, at); {
 	case errors.Is(err, hbasemodel.ErrNoZnode), errors.Is(err, hbasemodel.ErrBadPath):
 		return absent
 	case errors.Is(err, hbasemodel.ErrHidden), err == nil && !z.Public():

@@ -46,7 +46,10 @@ func has(files *datadir.Archive, at Point) (found bool) {
 		log, _ := files.LogAt(at.Time)
 		return log != 0
 	}
-	_ = files.ReadAfter(at.Zxid-1, func(txn *datatree.Txn) bool { found = txn.Zxid == at.Zxid; return false })
+	_ = files.Scan(at.Zxid-1, datatree.Headers, func(txn *datatree.Txn) bool {
+		found = txn.Zxid == at.Zxid
+		return false
+	})
 	return found
 }
 

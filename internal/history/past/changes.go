@@ -2,13 +2,13 @@ package past
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/root"
-	"github.com/hquorum/hquorum/internal/history"
 	"github.com/hquorum/hquorum/internal/shim/record"
 	"github.com/hquorum/hquorum/internal/zk/datatree"
 	"github.com/hquorum/hquorum/shim/znode"
@@ -21,13 +21,29 @@ var _ hbasemodel.Historian = (*Quorum)(nil)
 func (q *Quorum) Changes(
 	ctx context.Context, of hbasemodel.Changed, each func(hbasemodel.Change),
 ) (since time.Time, err error) {
+	return q.SomeChanges(ctx, of, nil, func(string, *hbasemodel.Change) bool { return true }, each)
+}
+
+// SomeChanges is a cheaper Changes. It first shows each change to selects, with its kind, time and author, and reports
+// it only if that returns true. Unless paths is nil, selects may choose only changes of those znodes.
+func (q *Quorum) SomeChanges(
+	ctx context.Context, of hbasemodel.Changed, paths []string,
+	selects func(path string, c *hbasemodel.Change) bool, each func(hbasemodel.Change),
+) (since time.Time, err error) {
 	if err := znode.Path(of.Path).Validate(); err != nil {
 		return since, fmt.Errorf("%q: %w: %w", of.Path, hbasemodel.ErrBadPath, err)
 	}
-	h := &historian{of: of, roots: q.o.Roots, each: each}
+	h := &historian{budget: budget{ctx, &q.o}, of: of, selects: selects, each: each, above: map[znode.Path]bool{}}
+	addAncestors(h.above, znode.Path(of.Path))
+	if paths != nil {
+		h.only = map[znode.Path]bool{}
+	}
+	for _, p := range paths {
+		h.only[znode.Path(p)] = true
+		addAncestors(h.above, znode.Path(p))
+	}
 	err = q.o.read(ctx, func(r *reading) error {
-		q.set(func() { r.end, r.last = q.end, q.last })
-		if r.runs, err = history.Covered(q.o.historyDir()); err != nil {
+		if err := q.again(r); err != nil {
 			return err
 		}
 		h.left, h.since = r.departures(of.Since), time.Time{}
@@ -53,9 +69,31 @@ func (h *historian) read(ctx context.Context, r *reading) error {
 	if err != nil {
 		return err
 	}
+	h.changing = nil
+	if err = h.readFrom(ctx, r, from, r.loader(h)); !errors.Is(err, errCrowded) {
+		return err
+	}
+	h.tree = nil
+	return h.readFrom(ctx, r, from, func(from znode.Zxid) (*datatree.Tree, error) {
+		// Which snapshot is undamaged shows only when it is read, so try with none of the subtree's znodes.
+		h.changing = newPathSet()
+		tree, err := r.files.Tree(from, h)
+		if tree == nil {
+			return nil, err
+		}
+		if err := h.findChanging(r, tree); err != nil {
+			return nil, err
+		}
+		return r.files.Tree(from, h)
+	})
+}
+
+// readFrom reports the changes that follow the last snapshot at or before from.
+func (h *historian) readFrom(ctx context.Context, r *reading, from znode.Zxid, load loader) error {
 	var failed error // with the previous tree
-	return r.fromSnapshot(from, func(tree *datatree.Tree) error {
-		h.tree = tree
+	return r.fromSnapshot(from, load, func(tree *datatree.Tree) error {
+		h.tree, h.owners = tree, map[znode.SessionID]*hbasemodel.Znode{}
+		tree.KeepOld = h.details
 		if r.unexplained(failed, tree) {
 			h.since = time.Time{}
 		}
@@ -65,7 +103,7 @@ func (h *historian) read(ctx context.Context, r *reading) error {
 		failed = r.apply(ctx, tree, func(txn *datatree.Txn) {
 			at := time.UnixMilli(txn.Time)
 			if !tree.Whole() || at.Before(h.of.Since) || txn.Zxid <= h.reported {
-				tree.Apply(txn)
+				h.forgetOwners(tree.Apply(txn))
 				return
 			}
 			if h.since.IsZero() {
@@ -79,14 +117,24 @@ func (h *historian) read(ctx context.Context, r *reading) error {
 
 // historian reports how transactions change the selected znodes.
 type historian struct {
+	budget
 	tree     *datatree.Tree
+	owners   map[znode.SessionID]*hbasemodel.Znode // the results of owned
 	left     map[record.Ephemeral]*record.Departure
 	reported znode.Zxid // the last transaction reported, so that none is reported twice
 	since    time.Time  // from when the reports are complete
 	of       hbasemodel.Changed
-	roots    []string
+	selects  func(path string, c *hbasemodel.Change) bool
 	each     func(hbasemodel.Change)
+	change   hbasemodel.Change // the one that is being reported
+
+	// only has the znodes that may be selected, or is nil for all. above has their ancestors, and those of of.Path.
+	only, above map[znode.Path]bool
+	changing    *pathSet // see findChanging; nil unless the subtree is large
 }
+
+// details reports whether the changes of p may be selected.
+func (h *historian) details(p znode.Path) bool { return h.wants(p) && (h.only == nil || h.only[p]) }
 
 func (h *historian) wants(p znode.Path) bool {
 	return string(p) == h.of.Path || h.of.Below && root.Within(string(p), h.of.Path)
@@ -99,51 +147,53 @@ var kinds = map[record.ChangeKind]hbasemodel.ChangeKind{
 
 // apply applies a transaction, and reports its changes.
 func (h *historian) apply(txn *datatree.Txn) {
-	h.tree.KeepOld = h.needsOld
 	owned, client := h.owned(txn.Session), h.tree.Client(txn)
 	changes := h.tree.Apply(txn)
+	h.forgetOwners(changes)
 	h.reported = txn.Zxid
 	if owned == nil { // the transaction may have just created it
 		owned = h.owned(txn.Session)
 	}
-	for _, c := range changes {
+	for i := range changes {
+		c, change := &changes[i], &h.change
 		kind, is := kinds[c.Kind]
 		if !is || !h.wants(c.Path) {
 			continue
 		}
-		change := hbasemodel.Change{
+		*change = hbasemodel.Change{
 			Kind: kind, Time: time.UnixMilli(txn.Time), Zxid: int64(txn.Zxid),
 			Session: hbasemodel.SessionID(txn.Session), Address: client.Address, User: client.User, Owned: owned,
-			Unlisted: h.unlisted(c.Path, changes),
 		}
+		if !h.selects(string(c.Path), change) {
+			continue
+		}
+		change.Unlisted = h.unlisted(c.Path, changes)
 		if c.Old != nil {
 			change.Before = withoutChildren(c.Path, c.Old)
 		}
 		if c.Why != nil {
-			d := departed(c, h.left)
+			d := departed(*c, h.left)
 			change.Cause, change.Crashed = d.Cause, d.Crashed
 		}
 		if c.New != nil {
 			change.After = withoutChildren(c.Path, c.New)
 		}
-		h.each(change)
+		h.each(*change)
 	}
 }
 
-// needsOld selects the znodes that are wanted, and their ancestors.
-func (h *historian) needsOld(p znode.Path) bool { return h.wants(p) || root.Within(h.of.Path, string(p)) }
-
-// unlisted reports whether an ancestor of p was protected during a transaction, which may have deleted it.
+// unlisted reports whether an ancestor of p was protected during a transaction, which may have deleted it. One that
+// is not known counts as protected.
 func (h *historian) unlisted(p znode.Path, changes []datatree.Change) bool {
 	for p != znode.Root {
 		p = p.Parent()
 		n := h.tree.Node(p)
 		for i := 0; n == nil && i < len(changes); i++ {
-			if changes[i].Path == p {
+			if changes[i].Kind == record.ZnodeDeleted && changes[i].Path == p {
 				n = changes[i].Old
 			}
 		}
-		if n != nil && !slices.Equal(n.ACL, znode.OpenACL) && !withoutChildren(p, n).Public() {
+		if n == nil || !slices.Equal(n.ACL, znode.OpenACL) && !withoutChildren(p, n).Public() {
 			return true
 		}
 	}
@@ -158,10 +208,36 @@ func withoutChildren(p znode.Path, n *datatree.Node) *hbasemodel.Znode {
 
 // owned returns the znode that identifies a session's owner in HBase, or nil if the session has none.
 func (h *historian) owned(id znode.SessionID) *hbasemodel.Znode {
-	for _, p := range slices.Sorted(h.tree.Ephemerals(id)) {
-		if root.Noted(string(p), h.roots) {
-			return withoutChildren(p, h.tree.Node(p))
+	z, known := h.owners[id]
+	if known || !h.tree.HasEphemerals(id) {
+		return z
+	}
+	var first znode.Path
+	for p := range h.tree.Ephemerals(id) {
+		if (first == "" || p < first) && root.Noted(string(p), h.o.Roots) {
+			first = p
 		}
 	}
-	return nil
+	if first != "" {
+		z = withoutChildren(first, h.tree.Node(first))
+	}
+	h.owners[id] = z
+	return z
+}
+
+// forgetOwners makes owned look again at the sessions that the changes concern.
+func (h *historian) forgetOwners(changes []datatree.Change) {
+	for i := range changes {
+		c := &changes[i]
+		if c.Kind == record.SessionEnded {
+			delete(h.owners, c.ID)
+		}
+		n := c.Old
+		if n == nil {
+			n = h.tree.Node(c.Path)
+		}
+		if n != nil && n.Owner.Kind() == znode.Ephemeral && root.Noted(string(c.Path), h.o.Roots) {
+			delete(h.owners, n.Owner.Session())
+		}
+	}
 }

@@ -15,6 +15,7 @@ import (
 // publisher sends the clusters in a tree to a sink.
 type publisher struct {
 	tree  *datatree.Tree
+	scope *clusters // that of tree
 	sink  hbasemodel.Sink
 	roots []string
 	// corrected is Options.Corrected.
@@ -25,12 +26,15 @@ type publisher struct {
 	children map[znode.Path]int
 	// left is the result of reading.departures.
 	left map[record.Ephemeral]*record.Departure
+
+	positions positions
 }
 
-func newPublisher(tree *datatree.Tree, o Options, sink hbasemodel.Sink) *publisher {
+func newPublisher(tree *datatree.Tree, scope *clusters, sink hbasemodel.Sink) *publisher {
 	return &publisher{
-		tree: tree, sink: sink, roots: o.Roots, corrected: o.Corrected,
-		chosen: map[string]bool{}, children: map[znode.Path]int{},
+		tree: tree, scope: scope, sink: sink, roots: scope.o.Roots, corrected: scope.o.Corrected,
+		positions: positions{plain: map[znode.Path]*position{}},
+		chosen:    map[string]bool{}, children: map[znode.Path]int{},
 	}
 }
 
@@ -70,49 +74,63 @@ func (p *publisher) putAll(of func(znode.Path) bool) {
 func (p *publisher) put(path znode.Path) {
 	if n := p.tree.Node(path); n != nil && p.follows(path) {
 		p.sink.Put(Znode(path, n, p.children[path]))
+		p.notePosition(path, n)
 	}
 }
 
 // publish sends the changes of one transaction.
 func (p *publisher) publish(changes []datatree.Change) {
-	for _, c := range changes {
-		if c.Why != nil && p.follows(c.Path) && root.Noted(string(c.Path), p.roots) {
-			p.publishDeparture(departed(c, p.left))
+	p.publishDepartures(changes)
+	for i := range changes {
+		c := &changes[i]
+		if !p.scope.covers(c.Path) || c.Kind == record.DataSet && p.positions.holdBack(c.Path, p.tree.Node(c.Path)) {
+			continue
+		}
+		p.publishPositions()
+		p.publishChange(c)
+	}
+}
+
+func (p *publisher) publishDepartures(changes []datatree.Change) {
+	for i := range changes {
+		if c := &changes[i]; c.Why != nil && p.follows(c.Path) && root.Noted(string(c.Path), p.roots) {
+			p.publishDeparture(departed(*c, p.left))
 		}
 	}
-	for _, c := range changes {
-		switch c.Kind {
-		case record.ZnodeCreated:
-			p.children[c.Path.Parent()]++
-			found := p.choose(c.Path)
-			if found && p.children[c.Path.Parent()] > 1 { // finding its siblings takes a pass over the whole tree
-				p.putAll(func(path znode.Path) bool { return root.Within(string(path), string(c.Path.Parent())) })
-				continue
-			}
-			p.put(c.Path.Parent())
-			p.put(c.Path)
-		case record.ZnodeDeleted:
-			p.children[c.Path.Parent()]--
-			if p.follows(c.Path) {
-				p.sink.Delete(string(c.Path), int64(p.tree.Zxid))
-			}
-			delete(p.chosen, string(c.Path))
-			p.put(c.Path.Parent())
-		case record.DataSet, record.ACLSet:
-			p.put(c.Path)
-		default:
+}
+
+func (p *publisher) publishChange(c *datatree.Change) {
+	switch c.Kind {
+	case record.ZnodeCreated:
+		p.children[c.Path.Parent()]++
+		found := p.choose(c.Path)
+		if found && p.children[c.Path.Parent()] > 1 { // finding its siblings takes a pass over the whole tree
+			p.putAll(func(path znode.Path) bool { return root.Within(string(path), string(c.Path.Parent())) })
+			return
 		}
+		p.put(c.Path.Parent())
+		p.put(c.Path)
+	case record.ZnodeDeleted:
+		p.children[c.Path.Parent()]--
+		if p.follows(c.Path) {
+			p.sink.Delete(string(c.Path), int64(p.tree.Zxid))
+		}
+		delete(p.chosen, string(c.Path))
+		delete(p.positions.plain, c.Path)
+		p.put(c.Path.Parent())
+	case record.DataSet, record.ACLSet:
+		p.put(c.Path)
+	default:
 	}
 }
 
 // choose checks whether the existing znode at path marks its parent as a cluster, and if so follows the parent.
 // It reports whether the parent was not followed before.
 func (p *publisher) choose(path znode.Path) bool {
-	above := path.Parent()
-	marks := root.MarkedAt(string(above), func(name string) bool { return name == path.Name() })
-	if !marks || len(p.roots) > 0 || above == znode.Root || root.Within(string(above), "/"+root.Reserved) {
+	if len(p.roots) > 0 || !marksParent(path) {
 		return false
 	}
+	above := path.Parent()
 	told := p.follows(above)
 	p.chosen[string(above)] = true
 	return !told

@@ -11,6 +11,7 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/root"
 	"github.com/hquorum/hquorum/internal/hbase/logbook"
+	"github.com/hquorum/hquorum/internal/history"
 	"github.com/hquorum/hquorum/internal/zk/datadir"
 	"github.com/hquorum/hquorum/internal/zk/datatree"
 	"github.com/hquorum/hquorum/shim/znode"
@@ -32,6 +33,8 @@ type Options struct {
 	Kind string
 	// Corrected, if set, adds to a departure what has become known since the files were written.
 	Corrected func(hbasemodel.Departure) hbasemodel.Departure
+	// MaxBytes, if set, limits the memory of the znodes that one question holds. More is an error.
+	MaxBytes int64
 	// Log receives debug messages about unreadable data that did not prevent an answer.
 	Log zerolog.Logger
 }
@@ -40,11 +43,15 @@ type Options struct {
 type Quorum struct {
 	o Options
 
-	mu   sync.Mutex
-	tree *datatree.Tree // nil until the replay begins
-	now  time.Time      // the replay's clock
-	end  time.Time      // the point in time, as soon as it is known
-	last znode.Zxid     // the last transaction at or before end; 0 if the logs have none
+	excerpting chan struct{} // capacity 1
+	excerpt    *excerpt      // the last one, or nil; a writer holds both excerpting and mu
+
+	mu    sync.Mutex
+	tree  *datatree.Tree // nil until the replay begins
+	scope *clusters      // that of tree
+	now   time.Time      // the replay's clock
+	end   time.Time      // the point in time, as soon as it is known
+	last  znode.Zxid     // the last transaction at or before end; 0 if the logs have none
 	// complete is when the replay began, if it had to leave out earlier changes.
 	complete time.Time
 	// children holds the names below each znode. It is nil until the first Read after the replay.
@@ -63,7 +70,7 @@ func New(o Options) (*Quorum, error) {
 	}
 	o.Roots = clean
 	_, err = datadir.Open(o.Dir, datadir.Options{Logs: o.Logs, Log: o.Log})
-	return &Quorum{o: o}, err
+	return &Quorum{o: o, excerpting: make(chan struct{}, 1)}, err
 }
 
 // Now returns the time that Follow has reached. It stops at the point that q shows.
@@ -78,6 +85,26 @@ func (q *Quorum) There() bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	return q.there
+}
+
+// again makes r end at the point that Follow has reached.
+func (q *Quorum) again(r *reading) (err error) {
+	q.set(func() { r.end, r.last = q.end, q.last })
+	r.runs, err = history.Covered(q.o.historyDir())
+	return err
+}
+
+// Bytes estimates the memory of the znodes that q holds.
+func (q *Quorum) Bytes() (bytes int64) {
+	q.set(func() {
+		if q.tree != nil {
+			bytes = q.tree.Bytes()
+		}
+		if q.excerpt != nil {
+			bytes += q.excerpt.tree.Bytes()
+		}
+	})
+	return bytes
 }
 
 // CompleteSince returns the time before which Follow has left out changes, because they were too many or damaged. It is
@@ -103,26 +130,54 @@ func (q *Quorum) Author(zxid int64) (hbasemodel.Author, bool) {
 	return q.author, q.tree != nil && int64(q.tree.Zxid) == zxid
 }
 
-// Read implements hbasemodel.Quorum.
-func (q *Quorum) Read(_ context.Context, path string) (hbasemodel.Znode, []string, error) {
+// Read implements hbasemodel.Quorum. For a znode outside the clusters, it may read the files again.
+func (q *Quorum) Read(ctx context.Context, path string) (hbasemodel.Znode, []string, error) {
+	return q.read(ctx, path, true)
+}
+
+// Peek is like Read, without the data and the children. It seldom has to read the files again.
+func (q *Quorum) Peek(ctx context.Context, path string) (hbasemodel.Znode, error) {
+	z, _, err := q.read(ctx, path, false)
+	z.Data = nil
+	return z, err
+}
+
+// read is Read if whole is set, and otherwise Peek.
+func (q *Quorum) read(ctx context.Context, path string, whole bool) (hbasemodel.Znode, []string, error) {
 	p := znode.Path(path)
 	if err := p.Validate(); err != nil {
 		return hbasemodel.Znode{}, nil, fmt.Errorf("%q: %w: %w", path, hbasemodel.ErrBadPath, err)
 	}
-	q.mu.Lock()
-	defer q.mu.Unlock()
-	if !q.there {
+	if !q.There() {
 		return hbasemodel.Znode{}, nil, fmt.Errorf("%s: %w yet: the files are being read", path, hbasemodel.ErrNotTold)
 	}
-	n := q.tree.Node(p)
+	n, names, held := q.held(p, whole)
+	if !held {
+		e, err := q.excerptWith(ctx, p, whole)
+		if err != nil {
+			return hbasemodel.Znode{}, nil, err
+		}
+		if n = e.tree.Node(p); whole {
+			names = e.children[p]
+		}
+	}
 	if n == nil {
 		return hbasemodel.Znode{}, nil, fmt.Errorf("%s: %w", path, hbasemodel.ErrNoZnode)
+	}
+	return Znode(p, n, len(names)), names, nil
+}
+
+// held returns the znode at p, or nil, if Follow's tree can tell.
+func (q *Quorum) held(p znode.Path, whole bool) (n *datatree.Node, names []string, held bool) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	if !whole {
+		return q.tree.Node(p), nil, q.scope.covers(p) || q.scope.above[p]
 	}
 	if q.children == nil {
 		q.children = q.tree.Children()
 	}
-	names := q.children[p]
-	return Znode(p, n, len(names)), names, nil
+	return q.tree.Node(p), q.children[p], q.scope.covers(p)
 }
 
 // Sessions implements hbasemodel.Quorum. The files provide each session's timeout and ephemeral znodes, and

@@ -55,7 +55,7 @@ func (o Options) readPoint(ctx context.Context, answer func(*reading) error) err
 				return unrecorded
 			}
 			r.runs = runs
-			if err := r.resolve(o.At); err != nil {
+			if err := r.resolve(ctx, o.At); err != nil {
 				return err
 			}
 			return answer(r)
@@ -70,13 +70,18 @@ func (o Options) readPoint(ctx context.Context, answer func(*reading) error) err
 
 // read calls answer with the files that exist now. It retries if one disappears, because ZooKeeper deletes old
 // files while it runs (autopurge). It turns a panic into an error, so that no content can crash the process.
-func (o Options) read(ctx context.Context, answer func(*reading) error) (err error) {
+func (o Options) read(ctx context.Context, answer func(*reading) error) error {
 	select {
 	case readSlots <- struct{}{}:
 		defer func() { <-readSlots }()
 	case <-ctx.Done():
 		return ctx.Err()
 	}
+	return o.readAtOnce(ctx, answer)
+}
+
+// readAtOnce is like read, and does not wait for a slot.
+func (o Options) readAtOnce(ctx context.Context, answer func(*reading) error) (err error) {
 	bug := supervisor.Of(ctx, o.Log).Part("past").Do(ctx, func(context.Context) { err = o.readFiles(answer) })
 	return cmp.Or(bug, err)
 }
@@ -107,7 +112,7 @@ func (r *reading) departures(since time.Time) map[record.Ephemeral]*record.Depar
 }
 
 // resolve sets r.end and r.last from the point at.
-func (r *reading) resolve(at Point) (err error) {
+func (r *reading) resolve(ctx context.Context, at Point) (err error) {
 	var txn *datatree.Txn
 	switch {
 	case r.abandoned && r.inOutage(at.Time):
@@ -118,13 +123,13 @@ func (r *reading) resolve(at Point) (err error) {
 		}
 		if err == nil {
 			r.end = at.Time
-			r.last, err = r.lastBy(at.Time)
+			r.last, err = r.lastBy(ctx, at.Time)
 		}
 		return err
 	case at.Zxid != 0 && at.Zxid < r.files.Oldest():
 		return fmt.Errorf("%w: %s goes back to 0x%x", ErrNotRecorded, r.o.Dir, int64(r.files.Oldest()))
 	case at.Zxid != 0:
-		err = r.files.ReadAfter(at.Zxid-1, func(next *datatree.Txn) bool { txn = next; return false })
+		err = r.files.Scan(at.Zxid-1, datatree.Headers, func(next *datatree.Txn) bool { txn = next; return false })
 		if err == nil && txn == nil {
 			err = fmt.Errorf("%w %s yet in %s", errNoTransaction, at, r.o.Dir)
 		}
@@ -153,20 +158,23 @@ func (r *reading) checkNotFuture(at time.Time) error {
 
 // lastBy returns the last transaction made at or before end, or 0 if the logs have none. If a clock was set
 // back, some transactions before that one have later times.
-func (r *reading) lastBy(end time.Time) (last znode.Zxid, err error) {
+func (r *reading) lastBy(ctx context.Context, end time.Time) (last znode.Zxid, err error) {
 	from, err := r.files.LogAt(end)
 	if err != nil {
 		return 0, err
 	}
-	ahead := 0
-	err = r.files.ReadAfter(max(from-1, r.files.Oldest()), func(txn *datatree.Txn) bool {
-		if txn.Time > end.UnixMilli() {
+	ahead, by := 0, end.UnixMilli()
+	err = r.files.Scan(max(from-1, r.files.Oldest()), datatree.Headers, func(txn *datatree.Txn) bool {
+		if txn.Time > by {
 			ahead++
 		} else {
 			last = txn.Zxid
 		}
-		return ahead < maxAhead
+		return ahead < maxAhead && ctx.Err() == nil
 	})
+	if ctx.Err() != nil {
+		return 0, ctx.Err()
+	}
 	if ahead > 0 && errors.Is(err, datatree.ErrDamaged) { // the gap or the damage comes after end
 		return last, nil
 	}
@@ -180,16 +188,24 @@ func (r *reading) lastBy(end time.Time) (last znode.Zxid, err error) {
 	return last, err
 }
 
+// loader returns what a question needs of the tree of the last snapshot at or before a transaction.
+type loader func(from znode.Zxid) (*datatree.Tree, error)
+
+// loader returns the loader of the znodes in scope, or of all znodes if that is nil.
+func (r *reading) loader(scope datatree.Scope) loader {
+	return func(from znode.Zxid) (*datatree.Tree, error) { return r.files.Tree(from, scope) }
+}
+
 // fromSnapshot calls use with the tree of the last snapshot at or before from. If use fails, it tries another:
 //   - if the snapshot has changes from after the point in time, an earlier one;
 //   - if transactions are missing, as after a time in which hquorum was down, the one after the gap;
 //   - if a file is damaged, the last one before the point in time, without the changes that led to it.
-func (r *reading) fromSnapshot(from znode.Zxid, use func(*datatree.Tree) error) error {
+func (r *reading) fromSnapshot(from znode.Zxid, load loader, use func(*datatree.Tree) error) error {
 	var damaged error
 	var gap *datadir.Gap
 	crossed := znode.Zxid(0) // the last gap that was crossed
 	for {
-		tree, err := r.files.Tree(from)
+		tree, err := load(from)
 		switch {
 		case errors.Is(err, datatree.ErrDamaged) && damaged == nil:
 			damaged, from = err, r.last
@@ -210,6 +226,8 @@ func (r *reading) fromSnapshot(from znode.Zxid, use func(*datatree.Tree) error) 
 			crossed, from = gap.Last, gap.Next.Zxid
 		case errors.Is(err, datatree.ErrDamaged) && damaged == nil:
 			damaged, from = err, r.last
+		case errors.Is(err, datatree.ErrStopped):
+			return err
 		case err != nil:
 			return cmp.Or(damaged, err)
 		default:
@@ -224,16 +242,24 @@ func (r *reading) fromSnapshot(from znode.Zxid, use func(*datatree.Tree) error) 
 // errFuzzySnapshot means that a snapshot contains changes from after the point in time.
 var errFuzzySnapshot = fmt.Errorf("%w: the oldest snapshot was being written then", ErrNotRecorded)
 
-// apply calls each for the transactions after tree, up to r.last. each must apply them to tree.
+// apply calls each for the transactions after tree, up to r.last. each must apply them to tree, and not keep them.
 func (r *reading) apply(ctx context.Context, tree *datatree.Tree, each func(*datatree.Txn)) error {
-	var err error
-	if tree.Zxid < r.last {
-		err = r.files.ReadAfter(tree.Zxid, func(txn *datatree.Txn) bool {
-			each(txn)
-			return txn.Zxid < r.last && ctx.Err() == nil
-		})
+	var err, stopped error
+	step := func(txn *datatree.Txn) bool {
+		each(txn)
+		stopped = cmp.Or(ctx.Err(), tree.Check())
+		return txn.Zxid < r.last && stopped == nil
 	}
 	switch {
+	case tree.Zxid >= r.last:
+	case tree.IsPart():
+		err = r.files.Scan(tree.Zxid, datatree.Everything, step)
+	default:
+		err = r.files.ReadAfter(tree.Zxid, step)
+	}
+	switch {
+	case stopped != nil:
+		return stopped
 	case ctx.Err() != nil:
 		return ctx.Err()
 	case err == nil && !tree.Whole():
@@ -258,7 +284,7 @@ func (r *reading) treeTime(tree *datatree.Tree) (time.Time, error) {
 // firstBy returns the first time in the transactions after zxid that is not after r.end, or else r.end.
 func (r *reading) firstBy(zxid znode.Zxid) time.Time {
 	first := r.end
-	_ = r.files.ReadAfter(zxid, func(txn *datatree.Txn) bool { // the replay reports errors
+	_ = r.files.Scan(zxid, datatree.Headers, func(txn *datatree.Txn) bool { // the replay reports errors
 		if txn.Time > r.end.UnixMilli() {
 			return txn.Zxid < r.last
 		}
@@ -270,7 +296,7 @@ func (r *reading) firstBy(zxid znode.Zxid) time.Time {
 
 // firstFrom returns the time of the first transaction at or after zxid, or the zero time if the files have none.
 func firstFrom(files *datadir.Archive, zxid znode.Zxid) (at time.Time) {
-	err := files.ReadAfter(max(zxid-1, 0), func(txn *datatree.Txn) bool {
+	err := files.Scan(max(zxid-1, 0), datatree.Headers, func(txn *datatree.Txn) bool {
 		at = time.UnixMilli(txn.Time)
 		return false
 	})
@@ -282,14 +308,9 @@ func firstFrom(files *datadir.Archive, zxid znode.Zxid) (at time.Time) {
 
 // madeAt returns the time of the last transaction in a snapshot's tree. For a new tree it returns the time of
 // the first transaction after it.
-func madeAt(files *datadir.Archive, tree *datatree.Tree) (at time.Time) {
-	if at = firstFrom(files, tree.Zxid); !at.IsZero() {
+func madeAt(files *datadir.Archive, tree *datatree.Tree) time.Time {
+	if at := firstFrom(files, tree.Zxid); !at.IsZero() {
 		return at
 	}
-	for _, n := range tree.All() { // the log of that time is gone
-		if made := time.UnixMilli(max(n.Ctime, n.Mtime)); made.After(at) {
-			at = made
-		}
-	}
-	return at
+	return time.UnixMilli(tree.Written()) // the log of that time is gone
 }

@@ -66,9 +66,10 @@ func (q *Quorum) replaySince(
 		time.Time.Compare)
 	left := r.departures(keptSince)
 	var failed error // with the previous tree
-	err = r.fromSnapshot(from, func(tree *datatree.Tree) error {
+	scope := newClusters(ctx, &q.o)
+	err = r.fromSnapshot(from, scope.loader(r), func(tree *datatree.Tree) error {
 		played = &replay{
-			q: q, publisher: newPublisher(tree, q.o, sink), outages: outagesOf(r.runs), keptSince: keptSince,
+			q: q, publisher: newPublisher(tree, scope, sink), outages: outagesOf(r.runs), keptSince: keptSince,
 			skipped: r.skipped, partial: r.unexplained(failed, tree) || failed == nil && !r.skipped.IsZero(),
 		}
 		if played.left = left; len(r.runs) > 0 { // in ZooKeeper's files, only the logs tell of earlier departures
@@ -83,7 +84,7 @@ func (q *Quorum) replaySince(
 // play publishes the tree, and the changes from there up to files.last.
 func (r *replay) play(ctx context.Context, files *reading) error {
 	q, tree := r.q, r.tree
-	q.set(func() { q.tree, q.children = tree, nil })
+	q.set(func() { q.tree, q.scope, q.children = tree, r.scope, nil })
 	r.sink.Reset()
 	if tree.Whole() {
 		made, err := files.treeTime(tree)
@@ -98,6 +99,7 @@ func (r *replay) play(ctx context.Context, files *reading) error {
 		}
 	}
 	err := files.apply(ctx, tree, r.apply)
+	r.publishPositions()
 	if !r.begun && tree.Whole() { // nothing has changed since then
 		r.begin(r.since)
 	}
@@ -151,6 +153,7 @@ func (r *replay) begin(at time.Time) {
 // ready advances the clock to at, and signals to the sink that it has a consistent state.
 func (r *replay) ready(at time.Time) {
 	r.q.set(func() { r.q.now = at })
+	r.publishPositions()
 	r.sink.Ready(int64(r.tree.Zxid), at)
 	r.pace.readyAt = at
 	r.publishOutages(at)

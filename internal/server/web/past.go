@@ -6,7 +6,6 @@ import (
 	"errors"
 	"net/http"
 	"net/url"
-	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -30,8 +29,10 @@ const (
 	idleTimeout  = time.Minute
 	// readTimeout bounds the time to load a moment.
 	readTimeout = time.Minute
-	// maxSnapshotBytes limits the size of the trees whose past is loaded.
-	maxSnapshotBytes = 256 << 20
+	// maxPastBytes limits the znodes that one question holds in a process that also serves the quorum. A view with more
+	// than largeViewBytes of them makes way before another one is loaded.
+	maxPastBytes   = 128 << 20
+	largeViewBytes = maxPastBytes / 4
 )
 
 // pastViews serves the past. A request with at=TIME sees the quorum as it was at that time.
@@ -39,8 +40,6 @@ type pastViews struct {
 	o       past.Options // At is set for each view
 	present *lookout.Lookout
 	life    context.Context
-	// inServer means that this process also serves the quorum.
-	inServer bool
 	// serve returns the handler for one moment.
 	serve func(l *lookout.Lookout) http.Handler
 
@@ -64,6 +63,7 @@ func (m *pastViews) wait() {
 type pastView struct {
 	context.Context
 	at      string // the requested point, as a string
+	quorum  *past.Quorum
 	lookout *lookout.Lookout
 	handler http.Handler
 	end     context.CancelFunc
@@ -283,12 +283,8 @@ func (m *pastViews) show(ctx context.Context, at moment) (*pastView, error) {
 	return m.read(ctx, at)
 }
 
-// read returns the view of a moment as soon as it is loaded.
+// read returns the view of a moment as soon as it is loaded. If ctx ends first, so does the loading.
 func (m *pastViews) read(ctx context.Context, at moment) (*pastView, error) {
-	if m.inServer && largestFile(filepath.Join(m.o.Dir, "version-2", "snapshot.*")) > maxSnapshotBytes {
-		return nil, errors.New("the tree is too large to be in a server's memory twice: " +
-			"read its past with --zk-data " + m.o.Dir)
-	}
 	shown, err := m.hold(at)
 	if err != nil {
 		return nil, err
@@ -308,6 +304,7 @@ func (m *pastViews) read(ctx context.Context, at moment) (*pastView, error) {
 			if shown.Err() != nil {
 				return nil, errBusy
 			}
+			shown.end() // requests take turns, so nobody else awaits it
 			return nil, errors.New("the past takes too long to load here: read it with --zk-data " + m.o.Dir)
 		}
 	}
@@ -329,6 +326,11 @@ func (m *pastViews) hold(at moment) (*pastView, error) {
 		m.held = append(slices.Delete(m.held, i, i+1), shown)
 		return shown, nil
 	}
+	for _, h := range m.held {
+		if h.quorum.Bytes() > largeViewBytes {
+			h.end()
+		}
+	}
 	o := m.o
 	o.At, o.Since = at.Point, at.since
 	quorum, err := past.New(o)
@@ -338,7 +340,7 @@ func (m *pastViews) hold(at moment) (*pastView, error) {
 	l := lookout.New(lookout.Options{
 		Quorum: quorum, Past: quorum, Present: m.present, Parents: o.Roots, Events: past.Events, Log: zerolog.Nop(),
 	})
-	shown := &pastView{at: name, lookout: l, handler: m.serve(l)}
+	shown := &pastView{at: name, quorum: quorum, lookout: l, handler: m.serve(l)}
 	shown.Context, shown.end = context.WithCancel(m.life)
 	shown.unused = time.AfterFunc(idleTimeout, shown.end)
 	context.AfterFunc(shown, func() {

@@ -1,10 +1,14 @@
 package web
 
 import (
+	"context"
 	"encoding/json"
+	"fmt"
 	"net/http"
 	"net/http/httptest"
 	"net/url"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -15,6 +19,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/hquorum/hquorum/api"
+	"github.com/hquorum/hquorum/internal/history"
 	"github.com/hquorum/hquorum/internal/history/past"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
 	"github.com/hquorum/hquorum/lookout"
@@ -206,6 +211,32 @@ func TestTenIncidentsAtOnce(t *testing.T) {
 		})
 	}
 	asking.Wait()
+}
+
+func TestLoadingEndsWithItsRequest(t *testing.T) {
+	dir, store := t.TempDir(), mem.New()
+	at := moment{Point: past.Point{Zxid: masterLeft(t, dir, store)}}
+	m := visit(t, store, dir).site.past
+	loaded, err := m.read(t.Context(), at)
+	if err != nil || loaded.Err() != nil {
+		t.Fatalf("read() = %v; want a view that stays", err)
+	}
+
+	at.Point = past.Point{Time: time.Now()} // which a server that seems to run has yet to write
+	run := fmt.Sprintf("1 %d %s\n", at.Time.UnixMilli()-1, history.Running)
+	if err := os.WriteFile(filepath.Join(dir, "runs"), []byte(run), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	loading, err := m.hold(at)
+	if err != nil {
+		t.Fatal(err)
+	}
+	left, leave := context.WithCancel(t.Context())
+	leave()
+	if _, err := m.read(left, at); err == nil || loading.Err() == nil || loaded.Err() != nil {
+		t.Errorf("read() = %v, and the views ended with %v and %v; want an error, and only the first one ended",
+			err, loading.Err(), loaded.Err())
+	}
 }
 
 func TestWaitingRequestsShareTheirMoment(t *testing.T) {

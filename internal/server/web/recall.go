@@ -2,8 +2,6 @@ package web
 
 import (
 	"context"
-	"os"
-	"path/filepath"
 	"time"
 
 	"github.com/hquorum/hquorum/internal/base/pause"
@@ -27,15 +25,4 @@ func (m *pastViews) recall(ctx context.Context, began time.Time) {
 		}
 		return
 	}
-}
-
-// largestFile returns the size of the largest file that matches pattern.
-func largestFile(pattern string) (size int64) {
-	files, _ := filepath.Glob(pattern) // fails only for a bad pattern
-	for _, name := range files {
-		if info, err := os.Stat(name); err == nil { // the file may have been purged
-			size = max(size, info.Size())
-		}
-	}
-	return size
 }

@@ -126,7 +126,7 @@ func New(ctx context.Context, o Options) *Site {
 	}
 	s.past = newPastViews(ctx, o.Lookout, o.Past, o.Log)
 	if !o.Began.IsZero() {
-		s.past.inServer = true
+		s.past.o.MaxBytes = maxPastBytes
 		start("past", func(ctx context.Context, o Options) { s.past.recall(ctx, o.Began) })
 	}
 	s.Handler = s.past.beside(s.Present)

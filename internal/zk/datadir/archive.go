@@ -70,7 +70,17 @@ var errStop = errors.New("that is enough")
 // ReadAfter calls each for the transactions after last, until each returns false. If some are missing, the error
 // is a *Gap.
 func (a *Archive) ReadAfter(last znode.Zxid, each func(*datatree.Txn) bool) error {
-	err := readAfter(a.logs, last, func(txn *datatree.Txn) error {
+	return a.readAfter(last, decodeCopy, each)
+}
+
+// Scan is a faster ReadAfter. It decodes only the changes of the selected transactions, and each transaction
+// overwrites the one before, including its data.
+func (a *Archive) Scan(last znode.Zxid, selects datatree.Selector, each func(*datatree.Txn) bool) error {
+	return a.readAfter(last, decodeInPlace(selects), each)
+}
+
+func (a *Archive) readAfter(last znode.Zxid, decode decoder, each func(*datatree.Txn) bool) error {
+	err := readAfter(a.logs, last, decode, func(txn *datatree.Txn) error {
 		if !each(txn) {
 			return errStop
 		}
@@ -92,10 +102,14 @@ func (a *Archive) dividedAt(zxid znode.Zxid) bool {
 	return err == nil && !slices.ContainsFunc(a.logs, func(f file) bool { return f.zxid == zxid })
 }
 
-// Last returns the last transaction, or nil if there is none.
+// Last returns the last transaction without its changes, or nil if there is none.
 func (a *Archive) Last() (last *datatree.Txn, err error) {
+	var header datatree.Txn
 	for _, f := range slices.Backward(a.logs) {
-		err = readLog(f, func(txn *datatree.Txn, _ znode.Zxid) error { last = txn; return nil })
+		err = scanLog(f, decodeInPlace(datatree.Headers), func(txn *datatree.Txn, _ znode.Zxid) error {
+			header, last = *txn, &header
+			return nil
+		})
 		if last != nil || err != nil {
 			return last, err
 		}
@@ -178,22 +192,26 @@ func (a *Archive) HasSnapshot(zxid znode.Zxid) bool {
 
 // Tree returns the tree of the newest undamaged snapshot that is not newer than zxid. If there is none, it
 // returns the oldest tree available. The tree may contain some later changes (see datatree.Tree.Whole).
-func (a *Archive) Tree(zxid znode.Zxid) (*datatree.Tree, error) {
+// If scope is nil, it has all znodes.
+func (a *Archive) Tree(zxid znode.Zxid, scope datatree.Scope) (*datatree.Tree, error) {
 	var damaged error
 	for i, f := range slices.Backward(a.snapshots) {
 		if f.zxid > zxid && (i > 0 || a.logsFromStart()) {
 			continue
 		}
-		t, err := readSnapshot(f)
-		if err == nil {
+		t, err := readPart(f, scope)
+		switch {
+		case err == nil:
 			a.addClients(t, f.zxid)
 			return t, nil
+		case errors.Is(err, datatree.ErrStopped):
+			return nil, err
 		}
 		a.o.Log.Debug().Msg(err.Error())
 		damaged = cmp.Or(damaged, err)
 	}
 	if a.logsFromStart() {
-		return datatree.New(), nil
+		return datatree.NewPart(scope), nil
 	}
 	return nil, damaged
 }

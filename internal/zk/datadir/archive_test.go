@@ -36,7 +36,7 @@ func TestArchive(t *testing.T) {
 			t.Errorf("within %d bytes: %d, want %d", size, got, want)
 		}
 	}
-	if tree, err := a.Tree(3); err != nil || tree.Zxid != 9 {
+	if tree, err := a.Tree(3, nil); err != nil || tree.Zxid != 9 {
 		t.Errorf("the oldest snapshot: %+v, %v", tree, err)
 	}
 	count := 0
@@ -58,7 +58,7 @@ func TestArchiveFromTheBeginning(t *testing.T) {
 		t.Fatal(err)
 	}
 	for zxid, want := range map[znode.Zxid]znode.Zxid{8: 0, 9: 9, 12: 9} {
-		if tree, err := a.Tree(zxid); err != nil || tree.Zxid != want {
+		if tree, err := a.Tree(zxid, nil); err != nil || tree.Zxid != want {
 			t.Errorf("%d: %+v, %v, want %d", zxid, tree, err, want)
 		}
 	}
@@ -148,7 +148,7 @@ func TestClientsOfASnapshot(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if tree, err := a.Tree(3); err != nil || !maps.Equal(tree.Clients, want) || OnlySnapshot(dir) {
+	if tree, err := a.Tree(3, nil); err != nil || !maps.Equal(tree.Clients, want) || OnlySnapshot(dir) {
 		t.Errorf("got %+v, %v; want the clients %v, and a log", tree, err, want)
 	}
 }

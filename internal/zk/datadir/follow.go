@@ -95,7 +95,7 @@ func (t *Tail) poll() error {
 			return err
 		}
 		if t.log != nil {
-			if err := t.log.read(t.take); err != nil {
+			if err := t.log.read(decodeCopy, t.take); err != nil {
 				return err
 			}
 		}

@@ -40,7 +40,7 @@ func NewLog(dir string, before, first znode.Zxid) (*Log, error) {
 	l := &Log{out: out, buffer: bufio.NewWriterSize(out, bufferBytes)}
 	// If the log exists, append to it, after cutting off an end that a full disk left incomplete or that is damaged.
 	old := logFile{file: file{path: out.Name()}, in: out}
-	err = old.read(func(*datatree.Txn) error { return nil })
+	err = old.read(decodeCopy, func(*datatree.Txn) error { return nil })
 	if err == nil || errors.Is(err, datatree.ErrDamaged) {
 		err = out.Truncate(old.at)
 	}
@@ -73,7 +73,7 @@ func (l *Log) Write(entry []byte) error {
 // Rewind deletes all entries but the first, and reports whether there is one. Call it before Write.
 func (l *Log) Rewind() (kept bool, err error) {
 	old := logFile{file: file{path: l.out.Name()}, in: l.out}
-	err = old.read(func(*datatree.Txn) error {
+	err = old.read(decodeCopy, func(*datatree.Txn) error {
 		if old.count > 0 {
 			return errStop
 		}

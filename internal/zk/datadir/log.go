@@ -2,6 +2,8 @@ package datadir
 
 import (
 	"bufio"
+	"bytes"
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"hash/adler32"
@@ -37,6 +39,23 @@ func openLog(f file) (*logFile, error) {
 // readLog calls each for the transactions of a log. For the first one, before is its predecessor if the log
 // records it; otherwise before is 0. Only an incomplete transaction may follow the last one: more is an error.
 func readLog(f file, each func(txn *datatree.Txn, before znode.Zxid) error) error {
+	return scanLog(f, decodeCopy, each)
+}
+
+// decoder decodes an entry of a log. The next entry overwrites it.
+type decoder func(entry []byte) (*datatree.Txn, error)
+
+// decodeCopy is the decoder for transactions that may be kept.
+func decodeCopy(entry []byte) (*datatree.Txn, error) { return datatree.Decode(bytes.Clone(entry)) }
+
+// decodeInPlace returns a decoder whose result is valid until the next entry is read.
+func decodeInPlace(selects datatree.Selector) decoder {
+	txn := &datatree.Txn{}
+	return func(entry []byte) (*datatree.Txn, error) { return txn, txn.Decode(entry, selects) }
+}
+
+// scanLog is readLog with a decoder.
+func scanLog(f file, decode decoder, each func(txn *datatree.Txn, before znode.Zxid) error) error {
 	if !f.moment.IsZero() {
 		return each(&datatree.Txn{Zxid: f.zxid, Time: f.moment.UnixMilli()}, 0)
 	}
@@ -45,7 +64,7 @@ func readLog(f file, each func(txn *datatree.Txn, before znode.Zxid) error) erro
 		return err
 	}
 	defer l.in.Close()
-	err = l.read(func(txn *datatree.Txn) error {
+	err = l.read(decode, func(txn *datatree.Txn) error {
 		before := l.before
 		l.before = 0
 		return each(txn, before)
@@ -63,11 +82,12 @@ const (
 
 // read calls each for the transactions that have not been read yet. The last one may be incomplete, which is
 // not an error: the server is still writing it, or stopped while writing it and never acknowledged it.
-func (l *logFile) read(each func(*datatree.Txn) error) error {
+func (l *logFile) read(decode decoder, each func(*datatree.Txn) error) error {
 	if _, err := l.in.Seek(l.at, io.SeekStart); err != nil {
 		return err
 	}
-	r := jute.NewReader(bufio.NewReaderSize(l.in, bufferBytes))
+	buffered := bufio.NewReaderSize(l.in, bufferBytes)
+	r := jute.NewReader(buffered)
 	if l.at == 0 {
 		magic := r.Int()
 		r.Int()
@@ -81,10 +101,9 @@ func (l *logFile) read(each func(*datatree.Txn) error) error {
 		l.at = logHeaderBytes
 	}
 	for {
-		sum, entry := r.Long(), r.Buffer()
-		end := r.Byte()
+		sum, entry, end := nextEntry(buffered, r)
 		switch {
-		case errors.Is(r.Err(), io.EOF), r.Err() == nil && sum == 0 && len(entry) == 0:
+		case r.Err() == nil && sum == 0 && len(entry) == 0, errors.Is(r.Err(), io.EOF):
 			return nil
 		case r.Err() != nil && !isEOF(r.Err()) && !errors.Is(r.Err(), jute.ErrNegative):
 			return fmt.Errorf("%s: %w", l.path, r.Err())
@@ -93,7 +112,7 @@ func (l *logFile) read(each func(*datatree.Txn) error) error {
 		case sum != int64(adler32.Checksum(entry)):
 			return l.damaged()
 		}
-		txn, err := datatree.Decode(entry)
+		txn, err := decode(entry)
 		if err == nil {
 			err = each(txn)
 		}
@@ -103,6 +122,18 @@ func (l *logFile) read(each func(*datatree.Txn) error) error {
 		l.at += entryFramingBytes + int64(len(entry))
 		l.count++
 	}
+}
+
+// nextEntry reads an entry with r, which reads from in. It does not copy one that is in the buffer.
+func nextEntry(in *bufio.Reader, r *jute.Reader) (sum int64, entry []byte, end byte) {
+	if b, _ := in.Peek(in.Buffered()); len(b) >= entryFramingBytes && r.Err() == nil {
+		if size := int64(binary.BigEndian.Uint32(b[8:])); size <= int64(len(b)-entryFramingBytes) {
+			_, _ = in.Discard(entryFramingBytes + int(size)) // it is buffered
+			last := entryHeaderBytes + size
+			return int64(binary.BigEndian.Uint64(b)), b[entryHeaderBytes:last], b[last]
+		}
+	}
+	return r.Long(), r.Buffer(), r.Byte()
 }
 
 func (l *logFile) damaged() error {

@@ -250,7 +250,7 @@ func TestSnapshotsAlone(t *testing.T) {
 	if err != nil || last == nil || last.Zxid != 12 {
 		t.Fatalf("the last: %+v, %v", last, err)
 	}
-	if tree, err := a.Tree(last.Zxid); err != nil || tree.Zxid != 12 {
+	if tree, err := a.Tree(last.Zxid, nil); err != nil || tree.Zxid != 12 {
 		t.Errorf("its tree: %+v, %v", tree, err)
 	}
 	var gap *Gap

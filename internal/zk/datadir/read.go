@@ -91,7 +91,7 @@ func (a *Archive) trees() iter.Seq2[*datatree.Tree, error] {
 // replay applies the logged transactions that are newer than the tree.
 func (a *Archive) replay(t *datatree.Tree) error {
 	begun, applied, compared := t.Zxid, 0, 0
-	err := readAfter(a.logs, t.Zxid, func(txn *datatree.Txn) error {
+	err := readAfter(a.logs, t.Zxid, decodeCopy, func(txn *datatree.Txn) error {
 		// Use Fits only after an election. Before it, the zxids reveal a missing transaction, and the snapshot
 		// may lack znodes that were deleted while it was written.
 		if txn.Zxid>>32 > begun>>32 && t.Whole() && !t.Fits(txn) {
@@ -165,14 +165,14 @@ func (g *Gap) Error() string {
 func (g *Gap) Unwrap() error { return datatree.ErrDamaged }
 
 // readAfter calls each for the transactions after last. If some are missing, it returns a *Gap.
-func readAfter(all []file, last znode.Zxid, each func(*datatree.Txn) error) error {
+func readAfter(all []file, last znode.Zxid, decode decoder, each func(*datatree.Txn) error) error {
 	var until int64
 	for i, f := range all {
 		// The log of a snapshot may have one transaction, whose zxid the next log only repeats.
 		if i+1 < len(all) && all[i+1].zxid <= last+1 && f.zxid != last {
 			continue // this log has nothing after last
 		}
-		err := readLog(f, func(txn *datatree.Txn, before znode.Zxid) error {
+		err := scanLog(f, decode, func(txn *datatree.Txn, before znode.Zxid) error {
 			switch {
 			case txn.Zxid <= last:
 				if txn.Zxid == last {

@@ -20,7 +20,7 @@ func Began(dir string, o Options, id znode.SessionID) (began bool, err error) {
 		if err != nil {
 			return false, err
 		}
-		err = l.read(func(txn *datatree.Txn) error {
+		err = l.read(decodeInPlace(datatree.Headers), func(txn *datatree.Txn) error {
 			began = began || txn.Begins(id)
 			return nil
 		})

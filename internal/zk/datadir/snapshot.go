@@ -30,7 +30,10 @@ const (
 const maxValueBytes = 1 << 28
 
 // readSnapshot reads a snapshot, and verifies its checksums and its digest.
-func readSnapshot(f file) (*datatree.Tree, error) {
+func readSnapshot(f file) (*datatree.Tree, error) { return readPart(f, nil) }
+
+// readPart is like readSnapshot, and keeps only the znodes in scope.
+func readPart(f file, scope datatree.Scope) (*datatree.Tree, error) {
 	in, err := os.Open(f.path)
 	if err != nil {
 		return nil, err
@@ -48,7 +51,7 @@ func readSnapshot(f file) (*datatree.Tree, error) {
 	}
 	r.Int()
 	r.Long()
-	t, err := datatree.Read(r)
+	t, err := datatree.ReadPart(r, scope)
 	if err == nil {
 		err = checkSeal(r, sum)
 	}

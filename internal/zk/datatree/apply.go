@@ -12,7 +12,8 @@ import (
 // Change is one effect of a transaction.
 type Change struct {
 	record.Change
-	// Old is the znode before the change. It is set for a deleted znode, and for those that Tree.KeepOld selects.
+	// Old is the znode before the change. It is set for a deleted znode, and for those that Tree.KeepOld selects,
+	// unless they are outside the tree's scope.
 	Old *Node
 	// New is the znode after the change, for those that Tree.KeepOld selects. A later step may change or delete it.
 	New *Node
@@ -23,8 +24,11 @@ type Change struct {
 // Apply applies txn to the tree and returns the changes. A tree that is not Whole may already contain some of
 // them. Apply clears txn.Digested if the digests differ for a reason that may be harmless (see Agrees).
 func (t *Tree) Apply(txn *Txn) []Change {
-	done := make([]Change, 0, len(txn.steps))
-	maps.Copy(t.Clients, txn.Clients)
+	done := slices.Grow(t.done[:0], len(txn.steps))
+	t.copies = t.copies[:0]
+	if len(txn.Clients) > 0 {
+		maps.Copy(t.Clients, txn.Clients)
+	}
 	for i := range txn.steps {
 		s := &txn.steps[i]
 		if s.Kind == record.SessionEnded { // the transaction does not always list the session's ephemeral znodes
@@ -34,7 +38,9 @@ func (t *Tree) Apply(txn *Txn) []Change {
 		}
 		done = t.apply(done, s, txn)
 	}
-	t.Zxid = txn.Zxid
+	if t.Zxid = txn.Zxid; t.scope != nil {
+		t.done = done
+	}
 	txn.Digested = txn.Digested && (txn.Digest == t.digest || t.notASCII == 0)
 	return done
 }
@@ -47,6 +53,11 @@ func (t *Tree) apply(done []Change, s *step, txn *Txn) []Change {
 		if !t.create(s, txn) {
 			return done
 		}
+		if t.KeepOld != nil && t.KeepOld(s.Path) {
+			created := s.node(txn)
+			c.New = t.copyOf(&created)
+			c.New.Data = t.dataFor(c.New, s.Data)
+		}
 	case record.ZnodeDeleted:
 		return t.delete(done, s.Path, txn)
 	case record.SessionSet:
@@ -55,32 +66,53 @@ func (t *Tree) apply(done []Change, s *step, txn *Txn) []Change {
 		delete(t.Sessions, s.ID)
 		delete(t.Clients, s.ID)
 	default:
-		n := t.nodes[s.Path]
-		if n == nil {
+		switch n := t.nodes[s.Path]; {
+		case n != nil && t.KeepOld != nil && t.KeepOld(s.Path):
+			c.Old = t.copyOf(n)
+			t.set(n, s, txn)
+			c.New = t.copyOf(n)
+		case n != nil:
+			t.set(n, s, txn)
+		case !t.outside(s.Path):
 			return done
 		}
-		if t.KeepOld != nil && t.KeepOld(s.Path) {
-			old := *n
-			c.Old = &old
-		}
-		if s.Kind == record.ACLSet {
-			n.ACL, n.Aversion = s.ACL, s.number
-			delete(t.withoutACL, s.Path)
-		} else {
-			n.Data, n.Version, n.Mzxid, n.Mtime = s.Data, s.number, txn.Zxid, txn.Time
-		}
-		t.updateDigest(s.Path, n)
-	}
-	if t.KeepOld != nil && t.nodes[s.Path] != nil && t.KeepOld(s.Path) {
-		c.New = new(*t.nodes[s.Path])
 	}
 	return append(done, c)
+}
+
+// copyOf returns a copy of n for a Change.
+func (t *Tree) copyOf(n *Node) *Node {
+	if t.scope == nil {
+		return new(*n)
+	}
+	t.copies = append(t.copies, *n)
+	return &t.copies[len(t.copies)-1]
+}
+
+// set sets the data or the ACL of n.
+func (t *Tree) set(n *Node, s *step, txn *Txn) {
+	if s.Kind == record.ACLSet {
+		n.ACL, n.Aversion = s.ACL, s.number
+		delete(t.withoutACL, s.Path)
+	} else {
+		data := t.dataFor(n, s.Data)
+		t.bytes += int64(len(data) - len(n.Data))
+		n.Data, n.Version, n.Mzxid, n.Mtime = data, s.number, txn.Zxid, txn.Time
+	}
+	t.updateDigest(s.Path, n)
+}
+
+// node returns the znode that s creates.
+func (s *step) node(txn *Txn) Node {
+	return Node{Pzxid: txn.Zxid, Node: record.Node{
+		Data: s.Data, ACL: s.ACL, Czxid: txn.Zxid, Mzxid: txn.Zxid, Ctime: txn.Time, Mtime: txn.Time, Owner: s.Owner,
+	}}
 }
 
 func (t *Tree) create(s *step, txn *Txn) bool {
 	up := s.Path.Parent()
 	parent := t.nodes[up]
-	if parent == nil {
+	if parent == nil && !t.outside(up) {
 		return false
 	}
 	there := t.nodes[s.Path]
@@ -88,7 +120,7 @@ func (t *Tree) create(s *step, txn *Txn) bool {
 		there.ACL = s.ACL
 		delete(t.withoutACL, s.Path)
 	}
-	if there == nil || s.adjust {
+	if parent != nil && (there == nil || s.adjust) {
 		creates := s.number
 		if creates == oneMore {
 			creates = parent.Creates + 1
@@ -101,9 +133,8 @@ func (t *Tree) create(s *step, txn *Txn) bool {
 	if there != nil {
 		return false
 	}
-	t.put(s.Path, &Node{Pzxid: txn.Zxid, Node: record.Node{
-		Data: s.Data, ACL: s.ACL, Czxid: txn.Zxid, Mzxid: txn.Zxid, Ctime: txn.Time, Mtime: txn.Time, Owner: s.Owner,
-	}})
+	n := s.node(txn)
+	t.hold(s.Path, &n)
 	return true
 }
 
@@ -114,10 +145,13 @@ func (t *Tree) delete(done []Change, p znode.Path, txn *Txn) []Change {
 		t.updateDigest(p.Parent(), parent)
 	}
 	n := t.nodes[p]
-	if n == nil {
+	c := Change{Change: record.Change{Kind: record.ZnodeDeleted, Path: p}, Old: n}
+	switch {
+	case n == nil && t.outside(p):
+		return append(done, c)
+	case n == nil:
 		return done
 	}
-	c := Change{Change: record.Change{Kind: record.ZnodeDeleted, Path: p}, Old: n}
 	if n.Owner.Kind() == znode.Ephemeral {
 		c.Why = t.departure(n, txn)
 	}

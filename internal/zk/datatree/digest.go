@@ -28,6 +28,9 @@ func notASCII(p znode.Path) int {
 
 // updateDigest updates the tree's digest after the znode n at p has changed.
 func (t *Tree) updateDigest(p znode.Path, n *Node) {
+	if t.scope != nil {
+		return
+	}
 	t.digest -= uint64(n.digest)
 	n.digest = digestOf(p, n)
 	t.digest += uint64(n.digest)

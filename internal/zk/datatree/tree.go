@@ -24,6 +24,7 @@ type Node struct {
 	Pzxid   znode.Zxid
 
 	digest uint32
+	stub   bool
 }
 
 // Stat returns the Stat that clients see, given the znode's number of children.
@@ -51,11 +52,22 @@ type Tree struct {
 	withoutACL map[znode.Path]bool // znodes whose ACL is unknown until a transaction after Zxid sets it
 	digest     uint64
 	notASCII   int // number of non-ASCII paths, whose digest depends on the server's locale
+	bytes      int64
+	written    int64 // see Written
+
+	scope   Scope       // nil for all znodes
+	done    []Change    // the result of Apply, with a scope
+	copies  []Node      // the znodes in done
+	lastACL []znode.ACL // shared by znodes that are added in a row, with a scope
 }
 
 // New returns the tree that ZooKeeper 3.4 starts with when it has no snapshot.
-func New() *Tree {
+func New() *Tree { return NewPart(nil) }
+
+// NewPart is like New, for a tree with a scope.
+func NewPart(scope Scope) *Tree {
 	t := Empty()
+	t.scope = scope
 	t.AddBuiltIn()
 	return t
 }
@@ -72,7 +84,7 @@ func Empty() *Tree {
 func (t *Tree) AddBuiltIn() {
 	for _, b := range record.BuiltIn() {
 		if t.nodes[b.Path] == nil && b.Path != znode.Config {
-			t.put(b.Path, &Node{Node: b.Node})
+			t.hold(b.Path, &Node{Node: b.Node})
 		}
 	}
 }
@@ -116,6 +128,9 @@ func (t *Tree) Ephemerals(id znode.SessionID) iter.Seq[znode.Path] {
 	return maps.Keys(t.ephemerals[id])
 }
 
+// HasEphemerals reports whether a session has an ephemeral znode.
+func (t *Tree) HasEphemerals(id znode.SessionID) bool { return len(t.ephemerals[id]) > 0 }
+
 // Whole reports whether the tree is consistent: it shows the state at one moment. Until then it may contain
 // some of the changes of transactions after Zxid.
 func (t *Tree) Whole() bool { return t.Zxid >= t.newest && len(t.withoutACL) == 0 }
@@ -123,13 +138,21 @@ func (t *Tree) Whole() bool { return t.Zxid >= t.newest && len(t.withoutACL) == 
 // Newest returns the last transaction whose changes the tree is known to contain, at least in part.
 func (t *Tree) Newest() znode.Zxid { return t.newest }
 
+// Written returns the latest time, in milliseconds since the Unix epoch, of the znodes that were read into the tree
+// or left out of it.
+func (t *Tree) Written() int64 { return t.written }
+
 // MarkAhead records that the tree may contain changes up to zxid, even if no znode shows it.
 func (t *Tree) MarkAhead(zxid znode.Zxid) { t.newest = max(t.newest, zxid) }
 
 // Read reads a tree in the format that follows a snapshot's header, and that a leader sends. The format does
 // not include Zxid, so the caller must set it.
-func Read(in *jute.Reader) (*Tree, error) {
+func Read(in *jute.Reader) (*Tree, error) { return ReadPart(in, nil) }
+
+// ReadPart is like Read, and keeps only the znodes in scope. The tree's Digest is that of all znodes.
+func ReadPart(in *jute.Reader, scope Scope) (*Tree, error) {
 	t := Empty()
+	t.scope = scope
 	for n := in.Int(); n > 0 && in.Err() == nil; n-- {
 		id := znode.SessionID(in.Long())
 		t.Sessions[id] = in.Int()
@@ -146,12 +169,18 @@ func Read(in *jute.Reader) (*Tree, error) {
 		if n.ACL, known = lists[acl]; !known { // the ACL was set after the lists were written
 			n.ACL, t.withoutACL[p] = closedACL, true
 		}
-		if path != "" && t.nodes[p.Parent()] == nil {
+		if path != "" && t.nodes[p.Parent()] == nil && !t.outside(p.Parent()) {
 			in.Fail(fmt.Errorf("%w: %q comes before its parent", ErrDamaged, path))
 		}
-		if in.Err() == nil {
-			t.put(p, n)
-			t.newest = max(t.newest, n.Czxid, n.Mzxid, n.Pzxid)
+		if in.Err() != nil {
+			break
+		}
+		t.hold(p, &n)
+		t.newest, t.written = max(t.newest, n.Czxid, n.Mzxid, n.Pzxid), max(t.written, n.Ctime, n.Mtime)
+		if scope != nil {
+			t.digest += uint64(digestOf(p, &n))
+			t.notASCII += notASCII(p)
+			in.Fail(t.Check())
 		}
 	}
 	return nil, in.Err()
@@ -177,8 +206,7 @@ func readACLs(in *jute.Reader) map[int64][]znode.ACL {
 	return lists
 }
 
-func readNode(in *jute.Reader) (n *Node, acl int64) {
-	n = &Node{}
+func readNode(in *jute.Reader) (n Node, acl int64) {
 	n.Data, acl = in.Buffer(), in.Long()
 	n.Czxid, n.Mzxid = znode.Zxid(in.Long()), znode.Zxid(in.Long())
 	n.Ctime, n.Mtime = in.Long(), in.Long()
@@ -197,7 +225,10 @@ func pathOf(path string) znode.Path {
 
 func (t *Tree) put(p znode.Path, n *Node) {
 	t.nodes[p] = n
-	t.notASCII += notASCII(p)
+	t.bytes += n.Bytes(p)
+	if t.scope == nil {
+		t.notASCII += notASCII(p)
+	}
 	t.updateDigest(p, n)
 	if n.Owner.Kind() != znode.Ephemeral {
 		return
@@ -212,7 +243,10 @@ func (t *Tree) put(p znode.Path, n *Node) {
 func (t *Tree) remove(p znode.Path, n *Node) {
 	delete(t.nodes, p)
 	delete(t.withoutACL, p)
-	t.notASCII -= notASCII(p)
+	t.bytes -= n.Bytes(p)
+	if t.scope == nil {
+		t.notASCII -= notASCII(p)
+	}
 	t.digest -= uint64(n.digest)
 	if id := n.Owner.Session(); n.Owner.Kind() == znode.Ephemeral {
 		if delete(t.ephemerals[id], p); len(t.ephemerals[id]) == 0 {

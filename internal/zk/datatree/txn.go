@@ -2,6 +2,7 @@ package datatree
 
 import (
 	"fmt"
+	"iter"
 
 	"github.com/hquorum/hquorum/internal/shim/record"
 	"github.com/hquorum/hquorum/internal/zk/jute"
@@ -59,21 +60,59 @@ const (
 
 // Decode reads a transaction. Its data aliases b.
 func Decode(b []byte) (*Txn, error) {
-	c := jute.NewCursor(b)
-	t := &Txn{Session: znode.SessionID(c.Long()), Request: c.Int()}
-	t.Zxid, t.Time, t.Op = znode.Zxid(c.Long()), c.Long(), proto.OpCode(c.Int())
-	t.read(&c, t.Op)
-	if len(c.Rest()) >= digestBytes {
-		version := c.Int()
-		t.Digested, t.Digest = version == digestVersion, uint64(c.Long())
-		if version == noDigest && len(c.Rest()) > 0 {
-			t.Clients = decodeClients(&c)
-		}
-	}
-	if err := c.Err(); err != nil {
-		return nil, fmt.Errorf("%w: %v 0x%x: %w", ErrDamaged, t.Op, int64(t.Zxid), err)
+	t := &Txn{}
+	if err := t.Decode(b, Everything); err != nil {
+		return nil, err
 	}
 	return t, nil
+}
+
+// Selector chooses the transactions whose changes are decoded. It sees their fields from Session to Op.
+type Selector func(*Txn) bool
+
+// Everything is the Selector of all transactions.
+func Everything(*Txn) bool { return true }
+
+// Headers is the Selector of no transaction.
+func Headers(*Txn) bool { return false }
+
+// Decode reads a transaction into t, and reuses t's memory. Its data aliases b.
+func (t *Txn) Decode(b []byte, selects Selector) error {
+	c := jute.NewCursor(b)
+	t.Reset()
+	t.Session, t.Request = znode.SessionID(c.Long()), c.Int()
+	t.Zxid, t.Time, t.Op = znode.Zxid(c.Long()), c.Long(), proto.OpCode(c.Int())
+	if selects(t) {
+		t.read(&c, t.Op)
+		t.readDigest(&c)
+	}
+	if err := c.Err(); err != nil {
+		return fmt.Errorf("%w: %v 0x%x: %w", ErrDamaged, t.Op, int64(t.Zxid), err)
+	}
+	return nil
+}
+
+// readDigest reads what may follow the body.
+func (t *Txn) readDigest(c *jute.Cursor) {
+	if len(c.Rest()) < digestBytes {
+		return
+	}
+	version := c.Int()
+	t.Digested, t.Digest = version == digestVersion, uint64(c.Long())
+	if version == noDigest && len(c.Rest()) > 0 {
+		t.Clients = decodeClients(c)
+	}
+}
+
+// Paths iterates over the znodes that t names, each with the kind of its change.
+func (t *Txn) Paths() iter.Seq2[znode.Path, record.ChangeKind] {
+	return func(yield func(znode.Path, record.ChangeKind) bool) {
+		for i := range t.steps {
+			if s := &t.steps[i]; s.Path != "" && !yield(s.Path, s.Kind) {
+				return
+			}
+		}
+	}
 }
 
 // read reads the body of a transaction, or of one operation of a multi.

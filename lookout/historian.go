@@ -1,0 +1,54 @@
+package lookout
+
+import (
+	"cmp"
+	"context"
+	"time"
+
+	"github.com/hquorum/hquorum/hbasemodel"
+)
+
+// selector chooses changes by their path, kind, time and author. The other fields of c may not be set yet.
+type selector = func(path string, c *hbasemodel.Change) bool
+
+// selective is a Historian that is cheaper if it knows which changes are wanted.
+type selective interface {
+	SomeChanges(
+		ctx context.Context, of hbasemodel.Changed, paths []string, selects selector, each func(hbasemodel.Change),
+	) (since time.Time, err error)
+}
+
+// someChanges is h.Changes for the changes that selects chooses. Unless paths is nil, it has the znodes of all those.
+func someChanges(
+	ctx context.Context, h hbasemodel.Historian, of hbasemodel.Changed, paths []string,
+	selects selector, each func(hbasemodel.Change),
+) (since time.Time, err error) {
+	if s, is := h.(selective); is {
+		return s.SomeChanges(ctx, of, paths, selects, each)
+	}
+	return h.Changes(ctx, of, func(c hbasemodel.Change) {
+		if selects(cmp.Or(c.After, c.Before).Path, &c) {
+			each(c)
+		}
+	})
+}
+
+// peeker is a Quorum for which a znode's data and children cost more than the rest.
+type peeker interface {
+	Peek(ctx context.Context, path string) (hbasemodel.Znode, error)
+}
+
+// peek reads a znode for its ACL, or to see whether it exists.
+func (l *Lookout) peek(ctx context.Context, path string) (hbasemodel.Znode, error) {
+	if p, is := l.o.Quorum.(peeker); is {
+		return p.Peek(ctx, path)
+	}
+	z, _, err := l.o.Quorum.Read(ctx, path)
+	return z, err
+}
+
+// whyNoHistory explains why the quorum is not an hbasemodel.Historian.
+func (l *Lookout) whyNoHistory() string {
+	return "the client port does not show the past: use --admin URL for an hquorum server, " +
+		"or --zk-data DIR for the files of a ZooKeeper"
+}
