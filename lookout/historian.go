@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/internal/hbase/logbook"
 )
 
 // selector chooses changes by their path, kind, time and author. The other fields of c may not be set yet.
@@ -49,6 +50,9 @@ func (l *Lookout) peek(ctx context.Context, path string) (hbasemodel.Znode, erro
 
 // whyNoHistory explains why the quorum is not an hbasemodel.Historian.
 func (l *Lookout) whyNoHistory() string {
+	if server, is := l.o.Quorum.(logbook.Holder); is && server.Logbook() == nil {
+		return "this hquorum keeps no history: set --keep-history"
+	}
 	return "the client port does not show the past: use --admin URL for an hquorum server, " +
 		"or --zk-data DIR for the files of a ZooKeeper"
 }
