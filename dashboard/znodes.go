@@ -16,6 +16,10 @@ import (
 // others.
 const mostChildren = 200
 
+// maxLevels is how many levels of a path the tree and the crumbs show one by one. Each repeats the path so far, so the
+// rest is a single step.
+const maxLevels = 16
+
 // branch is a znode in the tree.
 type branch struct {
 	*pageView
@@ -67,15 +71,12 @@ func (v *pageView) Tree() (branch, error) {
 	if _, err := answered(v.read("/")); err != nil {
 		return branch{}, err
 	}
-	return v.branch("/", v.ZnodePath(), 1), nil
+	return v.branch("/", "/", v.ZnodePath(), 1), nil
 }
 
 // branch builds the tree below path, which is on the way to goal.
-func (v *pageView) branch(path, goal string, level int) branch {
-	b := branch{pageView: v, Path: path, Name: path[strings.LastIndexByte(path, '/')+1:], Level: level, Open: true, Here: path == goal}
-	if path == "/" {
-		b.Name = "/"
-	}
+func (v *pageView) branch(path, name, goal string, level int) branch {
+	b := branch{pageView: v, Path: path, Name: name, Level: level, Open: true, Here: path == goal}
 	z, err := v.read(path)
 	if err != nil {
 		if b.Problem = err.Error(); errors.Is(err, hbasemodel.ErrHidden) {
@@ -97,11 +98,14 @@ func (v *pageView) branch(path, goal string, level int) branch {
 		b.Unshown--
 	}
 	for _, name := range shown {
+		child := branch{pageView: v, Path: below + name, Name: name, Level: level + 1}
 		if onward && name == next {
-			b.Children = append(b.Children, v.branch(below+name, goal, level+1))
-		} else {
-			b.Children = append(b.Children, branch{pageView: v, Path: below + name, Name: name, Level: level + 1})
+			if level >= maxLevels {
+				name = rest
+			}
+			child = v.branch(below+name, name, goal, level+1)
 		}
+		b.Children = append(b.Children, child)
 	}
 	return b
 }
@@ -111,12 +115,12 @@ type crumb struct{ Path, Name string }
 
 func crumbs(path string) []crumb {
 	steps := []crumb{{"/", "/"}}
-	for i, name := range strings.Split(strings.Trim(path, "/"), "/") {
-		if name == "" {
-			continue
+	at := ""
+	for _, name := range strings.SplitN(strings.Trim(path, "/"), "/", maxLevels) {
+		if name != "" {
+			at += "/" + name
+			steps = append(steps, crumb{at, name})
 		}
-		at := strings.TrimSuffix(steps[i].Path, "/") + "/" + name
-		steps = append(steps, crumb{at, name})
 	}
 	return steps
 }
