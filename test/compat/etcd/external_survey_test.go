@@ -136,8 +136,7 @@ func TestPD(t *testing.T) {
 			t.Errorf("%d members: %+v, %v", members, report, err)
 		}
 		for _, f := range report.Findings {
-			young := f.Subject == "history" // nothing shows yet that this PD compacts
-			if f.Subject == "shortest lease" && f.Found != "5s" || (f.Verdict == backend.Unknown) != young {
+			if f.Subject == "shortest lease" && f.Found != "5s" || f.Verdict == backend.Unknown {
 				t.Errorf("%d members: %+v", members, f)
 			}
 		}
