@@ -17,8 +17,8 @@ var (
 	// ErrDoubt: the quorum was not heard of for so long that it may soon give the
 	// office to another.
 	ErrDoubt = errors.New("the quorum is unreachable")
-	// ErrHBase means that Options.Parent is empty, and that HBase's Java servers use "/hbase", or have used it. Campaign
-	// returns it, too.
+	// ErrHBase means that Options.Parent is empty, and that HBase's Java servers use "/hbase", or have used it.
+	// Campaign returns it, too.
 	ErrHBase = stayout.ErrHBase
 )
 

@@ -226,7 +226,8 @@ func TestRestoredBackup(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				began := znode.Zxid(time.Now().Unix()) * aSecond
 				restored := mem.NewServer(mem.Options{ClusterID: 7})
-				lost, want := proto.ConnectRequest{Timeout: 10000, SessionID: 7, LastZxidSeen: began + test.later}, turnedAway
+				lost := proto.ConnectRequest{Timeout: 10000, SessionID: 7, LastZxidSeen: began + test.later}
+				want := turnedAway
 				if test.old {
 					old := mem.NewServer(mem.Options{})
 					s := open(t, Config{}, old.Open("/x/", nil))

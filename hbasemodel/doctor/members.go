@@ -178,8 +178,8 @@ var memberRules = slices.Concat([]Rule{
 		When: "An external etcd has used half of its quota, and does not let hquorum compact it.",
 		Explanation: "etcd keeps every write until somebody compacts it. With authentication, recent releases allow " +
 			"that only to root. Ten writes a second fill the other half of the default quota in about two days.",
-		Advice: "As root of etcd, run `etcdctl compact` at the current revision. Then restart etcd's members one at a " +
-			"time with auto-compaction-retention set to 1h" + etcdSetting,
+		Advice: "As root of etcd, run `etcdctl compact` at the current revision. Then restart etcd's members one at " +
+			"a time with auto-compaction-retention set to 1h" + etcdSetting,
 		look: ofQuorum(notCompacted),
 	},
 	{

@@ -110,7 +110,7 @@ func regionServers(t Thresholds) []Rule {
 			Advice: "Remove the cause that the message names; hquorum tries again every minute. If it is a service " +
 				"mesh, exempt the RPC port and port 4 from the sidecars of that server and of hquorum. Or leave " +
 				"it, and wait for the timeout as with ZooKeeper.",
-			look:   &look{needs: sessions, check: unseenCrashes},
+			look: &look{needs: sessions, check: unseenCrashes},
 		},
 		{
 			ID: "R10", Name: "wrong-crash-verdict", Severity: Critical, outage: canCause,

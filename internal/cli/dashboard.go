@@ -98,8 +98,9 @@ proxy with a login, add --admin-show-protected.`,
 				HBase:  hbase.Options(log),
 				Named:  parents,
 				Checks: checks,
-				NoPast: "a running ZooKeeper does not show its past; hquorum dashboard --zk-data DIR reads it from its data directory",
-				Log:    log.With().Strs("quorum", servers).Logger(),
+				NoPast: "a running ZooKeeper does not show its past; " +
+					"hquorum dashboard --zk-data DIR reads it from its data directory",
+				Log: log.With().Strs("quorum", servers).Logger(),
 			})
 		},
 	}

@@ -124,7 +124,8 @@ func (m Member) CertificateEnds(now time.Time) error {
 	if cert == nil || cert.NotAfter.Sub(now) > certificateNotice {
 		return nil
 	}
-	return fmt.Errorf("--peer-cert %s is valid only until %s: renew it", m.TLS.Cert, cert.NotAfter.Format(time.DateOnly))
+	return fmt.Errorf("--peer-cert %s is valid only until %s: renew it",
+		m.TLS.Cert, cert.NotAfter.Format(time.DateOnly))
 }
 
 // RemoveCredentials deletes the files that Credentials has written.

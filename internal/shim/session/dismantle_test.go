@@ -151,7 +151,8 @@ func TestCrowdedSessionThatReturnsInTimeKeepsAll(t *testing.T) {
 		pass(minTimeout - 10*writeTime)
 		c.there.resume(c.Session)
 		// An end that was decided before the move must not begin.
-		if err := c.here.EndByOperator(t.Context(), c.Session, time.Now(), "ann"); !errors.Is(err, tree.ErrSessionMoved) {
+		err := c.here.EndByOperator(t.Context(), c.Session, time.Now(), "ann")
+		if !errors.Is(err, tree.ErrSessionMoved) {
 			t.Errorf("EndByOperator() = %v; want %v", err, tree.ErrSessionMoved)
 		}
 		if pass(minTimeout / 2); c.left() != crowd {

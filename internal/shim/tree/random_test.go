@@ -106,7 +106,9 @@ func (r *source) request() tree.Request {
 		req.Op = tree.OpenSession{ID: id, Session: record.Session{Timeout: 1, Server: "s", Epoch: r.epochs[id], InProcess: n%2 == 0}}
 	case n < 4:
 		req.Internal = true
-		req.Op = tree.MoveSession{ID: id, Shim: pick(r, "s", "t"), Timeout: pick[int32](r, 2, 2, 2, 2, 2, record.EndingTimeout)}
+		req.Op = tree.MoveSession{
+			ID: id, Shim: pick(r, "s", "t"), Timeout: pick[int32](r, 2, 2, 2, 2, 2, record.EndingTimeout),
+		}
 		r.epochs[id]++
 	case n < 7:
 		r.open[id] = false

@@ -147,7 +147,9 @@ func appendFrame(dst []byte, xid proto.Xid, op proto.OpCode, request appender) [
 }
 
 // fixedXids lists the requests that always use the same xid. The xids of all others count from 1 up to maxXid.
-var fixedXids = map[proto.OpCode]proto.Xid{proto.OpAuth: proto.XidAuth, proto.OpSetWatches: proto.XidSetWatches, proto.OpSetWatches2: proto.XidSetWatches}
+var fixedXids = map[proto.OpCode]proto.Xid{
+	proto.OpAuth: proto.XidAuth, proto.OpSetWatches: proto.XidSetWatches, proto.OpSetWatches2: proto.XidSetWatches,
+}
 
 const maxXid = 1 << 30
 

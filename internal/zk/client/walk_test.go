@@ -12,7 +12,9 @@ import (
 
 // TestWalk uses trees in which all znodes of a level have the same number of children.
 func TestWalk(t *testing.T) {
-	for _, widths := range [][]int{{}, {20000}, {400, 1, 50}, {2000, 1, 1, 1}, {30, 30, 30}, slices.Repeat([]int{2}, 14)} {
+	for _, widths := range [][]int{
+		{}, {20000}, {400, 1, 50}, {2000, 1, 1, 1}, {30, 30, 30}, slices.Repeat([]int{2}, 14),
+	} {
 		t.Run(fmt.Sprint(widths), func(t *testing.T) {
 			var want, got []znode.Path
 			children := map[znode.Path][]string{}
@@ -41,7 +43,8 @@ func TestWalk(t *testing.T) {
 				return nil
 			})
 			if err != nil || !slices.Equal(got, want) || listed != len(want) {
-				t.Errorf("Walk = %v, listed %d, visited %d; want all %d once, in order", err, listed, len(got), len(want))
+				t.Errorf("Walk = %v, listed %d, visited %d; want all %d once, in order",
+					err, listed, len(got), len(want))
 			}
 			if most := len(want)/100 + len(widths) + 1; batches > most {
 				t.Errorf("%d znodes took %d round trips; want at most %d", len(want), batches, most)
@@ -59,7 +62,8 @@ func TestBatch(t *testing.T) {
 			t.Errorf("ChildrenOfEach(%v) = %v; want no child, NoNode and one child", paths, got)
 		}
 		r.cut()
-		if _, err := s.GetEach(t.Context(), paths); !errors.Is(err, ErrConnectionLoss) && !errors.Is(err, ErrNoConnection) {
+		_, err := s.GetEach(t.Context(), paths)
+		if !errors.Is(err, ErrConnectionLoss) && !errors.Is(err, ErrNoConnection) {
 			t.Errorf("GetEach without a connection = %v; want an error that says so", err)
 		}
 	})

@@ -47,7 +47,9 @@ func TestRestoreEndsSessions(t *testing.T) {
 		"stopped with new directories":       {directory: true, forgotten: true},
 		"stopped with the default directory": {},
 		"running with the default directory": {running: true},
-		"running":                            {true, true, false, []string{"--bump-revision", "1000000", "--mark-compacted"}},
+		"running": {
+			running: true, directory: true, flags: []string{"--bump-revision", "1000000", "--mark-compacted"},
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			onBothVersions(t, func(s *site) {

@@ -24,7 +24,9 @@ func TestJobsLeaveHBaseAlone(t *testing.T) {
 	j := &jobs{scenario: s, member: members[2]}
 	s.run(step{"a job leads before HBase starts", j.lead})
 	defer j.session.Close()
-	s.startCluster(peer.HBaseOptions{Version: peer.HBase26, Quorum: members[0].Addr(), SessionTimeout: 90 * time.Second})
+	s.startCluster(peer.HBaseOptions{
+		Version: peer.HBase26, Quorum: members[0].Addr(), SessionTimeout: 90 * time.Second,
+	})
 	for _, step := range []step{
 		{"the job has left", j.haveLeft}, {"commands stay out", j.stayOut}, createTable, putGetScan,
 		{"only a dead master resigns", j.resign},

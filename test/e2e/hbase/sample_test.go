@@ -95,7 +95,8 @@ func (w *ward) staysQuietAboutReads() {
 	w.awaitHealthy()
 	for _, view := range w.views()[:len(w.members)] {
 		now, resolved := w.problems(view)
-		if all := append(now, resolved...); slices.ContainsFunc(all, func(p string) bool { return hasAll(p, "C6") }) {
+		all := slices.Concat(now, resolved)
+		if slices.ContainsFunc(all, func(p string) bool { return hasAll(p, "C6") }) {
 			w.t.Errorf("doctor %s: got %q; want no failing reads", view, all)
 		}
 	}
