@@ -1,20 +1,37 @@
 package server
 
 import (
+	"net/http"
 	"runtime"
 	"runtime/debug"
 	"runtime/metrics"
+	"sync/atomic"
 )
 
 // roomyHeap is the size in bytes below which the heap may grow before garbage is
 // collected, however little of it is alive. By its own measure, twice what is
 // alive, Go would collect a heap of a few MiB a hundred times a second under
-// load, for a quarter of the CPU.
+// load, for a quarter of the CPU. Beyond, twice what is alive it is.
 const roomyHeap = 128 << 20
 
-// mostGarbage bounds the bytes of garbage that a large heap may gather, unless that is less than 30 % of it. Go
-// would let the heap double, also while a snapshot or a check holds a second tree.
-const mostGarbage = 256 << 20
+// frugalGarbage bounds the bytes of garbage beside a second tree, unless that is less than a fifth of the heap.
+const frugalGarbage = 192 << 20
+
+// secondTrees tracks the requests that build a second tree. Like the collector, it belongs to the process.
+var secondTrees struct {
+	building atomic.Int32
+	dropped  atomic.Bool // since the last collection, which may therefore have found one alive
+}
+
+// frugally wraps a handler that builds a second tree, so that Go does not let the heap grow to twice both trees.
+func frugally(next http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		secondTrees.building.Add(1)
+		defer secondTrees.building.Add(-1)
+		defer secondTrees.dropped.Store(true)
+		next.ServeHTTP(w, r)
+	})
+}
 
 // settings are the variables by which an operator tells Go's collector what to
 // do.
@@ -45,7 +62,8 @@ func (p *pace) follow() {
 func (p *pace) set() {
 	sample := []metrics.Sample{{Name: "/gc/heap/live:bytes"}, {Name: "/gc/scan/stack:bytes"}, {Name: "/gc/scan/globals:bytes"}}
 	metrics.Read(sample)
-	percent := pacePercent(sample[0].Value.Uint64(), sample[1].Value.Uint64()+sample[2].Value.Uint64())
+	frugal := secondTrees.building.Load() > 0 || secondTrees.dropped.Swap(false)
+	percent := pacePercent(sample[0].Value.Uint64(), sample[1].Value.Uint64()+sample[2].Value.Uint64(), frugal)
 	if percent != p.percent { // setting it stops the world for a moment
 		debug.SetGCPercent(percent)
 		p.percent = percent
@@ -54,9 +72,12 @@ func (p *pace) set() {
 
 // pacePercent returns the pace for a heap of live bytes, in steps of 10. Go takes it of the live heap and of the roots,
 // which are stacks and globals.
-func pacePercent(live, roots uint64) int {
-	const least, most, step = 30, 1000, 10
+func pacePercent(live, roots uint64, frugal bool) int {
+	const least, most, step = 20, 1000, 10
 	base := max(float64(live+roots), 1)
-	garbage := min(max(roomyHeap-float64(live), base), mostGarbage)
+	garbage := max(roomyHeap-float64(live), base)
+	if frugal {
+		garbage = min(garbage, frugalGarbage)
+	}
 	return int(min(max(garbage/base*100, least), most)) / step * step
 }

@@ -1,6 +1,7 @@
 package server
 
 import (
+	"net/http"
 	"runtime"
 	"runtime/debug"
 	"runtime/metrics"
@@ -9,14 +10,17 @@ import (
 
 func TestPacePercent(t *testing.T) {
 	for _, c := range []struct {
-		live, roots uint64 // MiB
-		want        int
+		live, roots   uint64 // MiB
+		usual, frugal int
 	}{
-		{0, 0, 1000}, {5, 1, 1000}, {20, 4, 450}, {32, 0, 300}, {32, 64, 100}, {60, 2, 100}, {64, 0, 100},
-		{128, 0, 100}, {256, 0, 100}, {400, 0, 60}, {512, 0, 50}, {1024, 0, 30}, {4096, 100, 30},
+		{0, 0, 1000, 1000}, {5, 1, 1000, 1000}, {20, 4, 450, 450}, {32, 0, 300, 300}, {32, 64, 100, 100},
+		{60, 2, 100, 100}, {64, 0, 100, 100}, {128, 0, 100, 100}, {192, 0, 100, 100}, {400, 0, 100, 40},
+		{512, 0, 100, 30}, {1024, 0, 100, 20}, {4096, 100, 100, 20},
 	} {
-		if got := pacePercent(c.live<<20, c.roots<<20); got != c.want {
-			t.Errorf("%d MiB alive, %d of roots: %d, want %d", c.live, c.roots, got, c.want)
+		usual, frugal := pacePercent(c.live<<20, c.roots<<20, false), pacePercent(c.live<<20, c.roots<<20, true)
+		if usual != c.usual || frugal != c.frugal {
+			t.Errorf("%d MiB alive, %d of roots: %d, and frugally %d; want %d and %d",
+				c.live, c.roots, usual, frugal, c.usual, c.frugal)
 		}
 	}
 }
@@ -35,15 +39,20 @@ func TestTuneGC(t *testing.T) {
 	if got := gogc(); got <= 100 {
 		t.Errorf("with little alive: %d", got)
 	}
-	large := make([]byte, roomyHeap)
-	for range 1000 { // the runtime cleans up beside us
-		if runtime.GC(); gogc() == 100 {
-			break
+	large := make([]byte, frugalGarbage*3/2)
+	await := func(when string, least, most int) {
+		for range 1000 { // the runtime cleans up beside us
+			if runtime.GC(); gogc() >= least && gogc() <= most {
+				return
+			}
 		}
+		t.Errorf("the pace %s = %d; want %d to %d", when, gogc(), least, most)
 	}
-	if got := gogc(); got != 100 {
-		t.Errorf("with much alive: %d", got)
-	}
+	await("with much alive", 100, 100)
+	frugally(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {
+		await("beside a second tree", 20, 60)
+	})).ServeHTTP(nil, nil)
+	await("after that", 100, 100)
 	runtime.KeepAlive(large)
 }
 

@@ -86,9 +86,9 @@ func takeOrders(s *instance.Instance, back *wayBack, o config.Options, log zerol
 		stay := func(ctx context.Context) (string, error) { return back.stay(ctx, path == forGoodPath) }
 		s.Backend.Handle(http.MethodPost+" "+path, orderHandler(stay))
 	}
-	s.Backend.Handle(verifyPath, verifyHandler(s, o))
+	s.Backend.Handle(verifyPath, frugally(verifyHandler(s, o)))
 	takeCrashOrders(s, o)
-	s.Backend.Handle(snapshotPath, snapshotHandler(s, o, log.With().Str("part", "snapshot").Logger()))
+	s.Backend.Handle(snapshotPath, frugally(snapshotHandler(s, o, log.With().Str("part", "snapshot").Logger())))
 }
 
 // orderLine is a server's answer to an order.
