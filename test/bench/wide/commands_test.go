@@ -180,7 +180,7 @@ func (q *quorum) execute(cmd *exec.Cmd) (outcome, error) {
 	peak := followMemory(cmd.Process.Pid)
 	err := cmd.Wait()
 	o := outcome{cpu: cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime(), memory: peak()}
-	if err != nil && (complaint.Len() > 0 || out.Len() == 0) { // otherwise, the exit code is a verdict
+	if verdict := cmd.ProcessState.ExitCode() > 1 && out.Len() > 0; err != nil && !verdict {
 		return o, fmt.Errorf("%w: %s", err, complaint.Bytes())
 	}
 	return o, nil
