@@ -123,7 +123,9 @@ func (d *day) wrong(args []string) any {
 		// The files do not record how long a client was silent, and a new connection does not know who has left.
 		// Only the server sees that this test's commands may open more sessions a minute than B3 allows, and who
 		// looks for the peer's parent znode (Z1). Its history has those findings, but a client never gets them.
-		if !slices.Contains([]string{"R6", "R13", "M9", "Z1"}, a.Rule) && a.Subject != "openings from 127.0.0.1" {
+		// Nor do this test's commands call a master that is still starting (A1), as the server does.
+		unseen := slices.Contains([]string{"R6", "R13", "M9", "Z1", "A1"}, a.Rule)
+		if !unseen && a.Subject != "openings from 127.0.0.1" {
 			all = append(all, a.Rule+" "+a.Subject)
 		}
 	}
