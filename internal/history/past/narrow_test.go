@@ -208,7 +208,9 @@ func (h *randomHistory) checkChanges(t *testing.T, q *Quorum) {
 	_, err := q.SomeChanges(t.Context(), of, only, selector(&gotSeen), collect)
 	must(t, err)
 
-	whole := &historian{of: of, selects: selector(&wantSeen), each: func(c hbasemodel.Change) { want = append(want, c) }}
+	whole := &historian{
+		of: of, selects: selector(&wantSeen), each: func(c hbasemodel.Change) { want = append(want, c) },
+	}
 	whole.o = &q.o
 	h.replay(t, q.last, func(tree *datatree.Tree, txn *datatree.Txn) {
 		if txn.Time < of.Since.UnixMilli() {

@@ -158,9 +158,12 @@ func departed(c datatree.Change, known map[record.Ephemeral]*record.Departure) h
 
 func departure(life record.Ephemeral, why *record.Departure) hbasemodel.Departure {
 	d := hbasemodel.Departure{
-		Path: string(life.Path), Session: hbasemodel.SessionID(life.Session), Since: time.UnixMilli(life.Since), Left: time.UnixMilli(why.Left),
-		Czxid: int64(why.Czxid), Cause: hbasemodel.Cause(why.Cause.String()), TimeoutMs: int64(why.Timeout), SilenceMs: int64(why.Silence), Connection: hbasemodel.Connection(why.Connection.String()),
-		Crashed: why.Crashed(), By: hbasemodel.SessionID(why.By), Address: why.Address, Shim: why.Server,
+		Path: string(life.Path), Session: hbasemodel.SessionID(life.Session),
+		Since: time.UnixMilli(life.Since), Left: time.UnixMilli(why.Left),
+		Czxid: int64(why.Czxid), Cause: hbasemodel.Cause(why.Cause.String()),
+		TimeoutMs: int64(why.Timeout), SilenceMs: int64(why.Silence),
+		Connection: hbasemodel.Connection(why.Connection.String()),
+		Crashed:    why.Crashed(), By: hbasemodel.SessionID(why.By), Address: why.Address, Shim: why.Server,
 	}
 	d.ByAddress, d.EndedBy = why.Authors()
 	if why.Heard != 0 {

@@ -190,7 +190,9 @@ func (q *Quorum) Sessions(context.Context) ([]*hbasemodel.Session, error) {
 	}
 	var all []*hbasemodel.Session
 	for id, timeout := range q.tree.Sessions {
-		s := &hbasemodel.Session{ID: hbasemodel.SessionID(id), TimeoutMs: int64(timeout), Address: q.tree.Clients[id].Address}
+		s := &hbasemodel.Session{
+			ID: hbasemodel.SessionID(id), TimeoutMs: int64(timeout), Address: q.tree.Clients[id].Address,
+		}
 		for p := range q.tree.Ephemerals(id) {
 			s.Ephemerals = append(s.Ephemerals, string(p))
 		}
@@ -216,7 +218,8 @@ func Znode(p znode.Path, n *datatree.Node, children int) hbasemodel.Znode {
 	z := hbasemodel.Znode{
 		Path: string(p), Data: n.Data, ACL: make([]hbasemodel.ACLEntry, 0, len(n.ACL)),
 		Stat: hbasemodel.Stat{
-			Czxid: int64(n.Czxid), Mzxid: int64(n.Mzxid), Ctime: time.UnixMilli(n.Ctime), Mtime: time.UnixMilli(n.Mtime),
+			Czxid: int64(n.Czxid), Mzxid: int64(n.Mzxid),
+			Ctime: time.UnixMilli(n.Ctime), Mtime: time.UnixMilli(n.Mtime),
 			Version: n.Version, NumChildren: int32(children),
 		},
 	}

@@ -206,6 +206,8 @@ func (w *Words) watchesByPath() object {
 		}
 		o = append(o, member{string(p), ids})
 	})
-	o = slices.DeleteFunc(o, func(m member) bool { return len(w.listed([]znode.Path{znode.Path(m.key)}, &hidden)) == 0 })
+	o = slices.DeleteFunc(o, func(m member) bool {
+		return len(w.listed([]znode.Path{znode.Path(m.key)}, &hidden)) == 0
+	})
 	return withHidden(object{{"path_to_session_ids", o}}, hidden)
 }

@@ -22,7 +22,7 @@ import (
 
 var (
 	sizes   = flag.String("sizes", "1,10", "run at these multiples of the usual size")
-	only    = flag.String("only", "", "measure the calls whose name matches this regular expression, and print them all")
+	only    = flag.String("only", "", "measure and print each call whose name matches this regular expression")
 	skip    = flag.String("skip", "^$", "leave out the calls whose name matches this regular expression")
 	program = flag.String("program", "", "run the commands with this hquorum, and not with that of the members")
 )
