@@ -298,7 +298,7 @@ func (j *job) clusters(ctx context.Context) ([]*hbasemodel.Cluster, error) {
 	}
 	missing := len(list.Rows) == 0 || j.cluster != "" && !slices.Contains(parentsOf(list.Rows), j.cluster)
 	if missing && list.State.Hidden != "" {
-		return nil, fmt.Errorf("%s shows no such cluster. %s", j.source, list.State.Hidden)
+		return nil, fmt.Errorf("%w at %s that a visitor may see. %s", errNoCluster, j.source, list.State.Hidden)
 	}
 	return list.Rows, nil
 }
