@@ -298,7 +298,7 @@ func (j *job) clusters(ctx context.Context) ([]*hbasemodel.Cluster, error) {
 	}
 	missing := len(list.Rows) == 0 || j.cluster != "" && !slices.Contains(parentsOf(list.Rows), j.cluster)
 	if missing && list.State.Hidden != "" {
-		return nil, fmt.Errorf("%w at %s that a visitor may see. %s", errNoCluster, j.source, list.State.Hidden)
+		return nil, fmt.Errorf("%s %w. %s", j.source, errNotShown, list.State.Hidden)
 	}
 	return list.Rows, nil
 }
@@ -313,6 +313,9 @@ func parentsOf(clusters []*hbasemodel.Cluster) (parents []string) {
 
 // errNoCluster means that the quorum has no HBase cluster.
 var errNoCluster = errors.New("no HBase yet")
+
+// errNotShown means that a cluster does not exist, or is hidden from visitors.
+var errNotShown = errors.New("shows no such cluster")
 
 // noHBaseHint explains how a cluster comes to appear in an empty quorum.
 const noHBaseHint = "it appears when a master starts whose hbase.zookeeper.quorum (hbase-site.xml) is this quorum " +

@@ -99,7 +99,8 @@ func examine(ctx context.Context, j *job, all bool) error {
 	}
 	clusters, err := j.chosen(ctx)
 	// The quorum's own problems are worth showing without an HBase, and a critical one explains why none can be read.
-	if err != nil && doctor.Count(own).Critical == 0 && (len(own)+len(silenced) == 0 || !errors.Is(err, errNoCluster)) {
+	none := errors.Is(err, errNoCluster) || errors.Is(err, errNotShown)
+	if err != nil && doctor.Count(own).Critical == 0 && (len(own)+len(silenced) == 0 || !none) {
 		return err
 	}
 	found := findings{Rows: append([]doctor.Anomaly{}, own...), Pending: []doctor.Anomaly{}, NotExamined: []doctor.NotExamined{}, Ended: []lookout.Ended{}}
