@@ -52,8 +52,8 @@ var planted = []mutant{
 		"if c.number >= 100 {\nb.txn.Compares = nil\n}\nc.propose(b, c.flights[:c.proposed])",
 	}}},
 	{name: "any password resumes a session", faults: []string{"client-reset"}, edits: []edit{{
-		"internal/shim/session/open.go", "if subtle.ConstantTimeCompare(rec.Password[:], password) != 1 {",
-		"if subtle.ConstantTimeCompare(rec.Password[:], password) != 1 && len(password) == 0 {",
+		"internal/shim/session/open.go", "subtle.ConstantTimeCompare(rec.Password[:], password) != 1 {",
+		"subtle.ConstantTimeCompare(rec.Password[:], password) != 1 && len(password) == 0 {",
 	}}},
 	{name: "what may have been done is tried again", faults: []string{"shim-lost-answers"}, edits: []edit{
 		{"internal/shim/commit/applier.go", "return b.record.Head == rec.Head", "return false"},
@@ -68,7 +68,8 @@ var planted = []mutant{
 		"	for _, p := range r.Data {\n		switch n := lookup(v, p); {\n		case n == nil:\n			c.o.Watches.AddData(p, c)",
 	}}},
 	{name: "a region server is taken for dead when it loses its connection", faults: []string{"client-reset"}, edits: []edit{{
-		"internal/shim/crash/judge.go", "return !accepts && unprompted && !p.shared,", "return true || unprompted,",
+		"internal/shim/crash/judge.go", "return !accepts && unprompted && !p.shared && !p.proxied(),",
+		"return true || unprompted,",
 	}, {
 		"internal/shim/crash/judge.go", "if t.Lives || s.vanished && t.LineOpen {", "if t.Lives && false {",
 	}, { // this wait outlasts the absences of the test's region servers
