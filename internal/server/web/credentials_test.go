@@ -71,7 +71,8 @@ func abortServer(q *sourcetest.Quorum) {
 // everything returns all answers of a handler that can have names from HBase.
 func everything(h http.Handler) string {
 	var all strings.Builder
-	for target := range strings.FieldsSeq(`/ /servers /tables /doctor /timeline /incident?all=1 /v1/status /v1/events`) {
+	const targets = "/ /servers /tables /doctor /timeline /incident?all=1 /v1/status /v1/events"
+	for target := range strings.FieldsSeq(targets) {
 		all.WriteString(apitest.Ask(h, target).Body.String())
 	}
 	for view := range strings.FieldsSeq("tables namespaces anomalies dead incident") {

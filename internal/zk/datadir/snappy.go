@@ -18,7 +18,7 @@ const (
 	maxSnappyBlock = 16 << 20
 )
 
-// snappyReader decompresses the format of snappy-java block by block, so a file cannot claim more memory than one needs.
+// snappyReader decompresses snappy-java's format block by block, so a file cannot claim more memory than one needs.
 type snappyReader struct {
 	in    *jute.Reader
 	block bytes.Buffer

@@ -162,7 +162,9 @@ func (t *Tree) delete(done []Change, p znode.Path, txn *Txn) []Change {
 // departure returns the reason why txn deletes the ephemeral znode n.
 func (t *Tree) departure(n *Node, txn *Txn) *record.Departure {
 	owner := n.Owner.Session()
-	d := &record.Departure{Czxid: n.Czxid, Left: txn.Time, Timeout: t.Sessions[owner], Address: t.Clients[owner].Address}
+	d := &record.Departure{
+		Czxid: n.Czxid, Left: txn.Time, Timeout: t.Sessions[owner], Address: t.Clients[owner].Address,
+	}
 	switch {
 	case txn.Op == proto.OpCloseSession && txn.Request == 0:
 		d.Cause = record.CauseExpired

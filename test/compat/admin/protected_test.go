@@ -297,7 +297,7 @@ func startDashboard(t *testing.T, h *peer.Hquorum, args ...string) site {
 }
 
 func TestVisitorsSeeNothingProtected(t *testing.T) {
-	suite.In(t, suite.Compat, suite.Sample)
+	suite.In(t, suite.Compat)
 	h := startHquorum(t, "--4lw-whitelist", "*", "--hbase-checks=false", "--crash-detection=false")
 	port, p := portOf(t, h.AdminAddr()), newPlanter(t, h.Addr())
 	p.put("/before", nil, 0, readable)
