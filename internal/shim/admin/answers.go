@@ -184,30 +184,26 @@ func (w *Words) watchSummary() object {
 	return object{{"num_connections", s.Connections}, {"num_paths", s.Paths}, {"num_total_watches", s.Watches}}
 }
 
-// watchesBySession copies the watches first, because the tree must not be read while they are locked.
 func (w *Words) watchesBySession() object {
-	var all []Owner
-	w.source.Watches().BySession(func(id znode.SessionID, watched []znode.Path) {
-		all = append(all, Owner{id, slices.Clone(watched)})
-	})
 	o, hidden := object{}, 0
-	for _, s := range all {
-		o = append(o, member{strconv.FormatInt(int64(s.Session), 10), paths(w.listed(s.Paths, &hidden))})
-	}
+	w.source.Watches().BySession(func(id znode.SessionID, watched []znode.Path) {
+		o = append(o, member{strconv.FormatInt(int64(id), 10), paths(w.listed(watched, &hidden))})
+	})
 	return withHidden(object{{"session_id_to_watched_paths", o}}, hidden)
 }
 
 func (w *Words) watchesByPath() object {
 	o, hidden := object{}, 0
 	w.source.Watches().ByPath(func(p znode.Path, sessions []znode.SessionID) {
+		if w.hides(p) {
+			hidden++
+			return
+		}
 		ids := list{}
 		for _, id := range sessions {
 			ids = append(ids, int64(id))
 		}
 		o = append(o, member{string(p), ids})
-	})
-	o = slices.DeleteFunc(o, func(m member) bool {
-		return len(w.listed([]znode.Path{znode.Path(m.key)}, &hidden)) == 0
 	})
 	return withHidden(object{{"path_to_session_ids", o}}, hidden)
 }

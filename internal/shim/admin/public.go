@@ -20,11 +20,12 @@ func (w *Words) readable(p znode.Path) bool {
 	return !w.public || !w.RequiresLogin() && !w.source.Protected(p)
 }
 
+// hides reports whether a path must not be named.
+func (w *Words) hides(p znode.Path) bool { return p != znode.Root && !w.readable(p.Parent()) }
+
 // listed returns the paths that may be named, and adds the number of the others to hidden.
 func (w *Words) listed(all []znode.Path, hidden *int) []znode.Path {
-	shown := slices.DeleteFunc(slices.Clone(all), func(p znode.Path) bool {
-		return p != znode.Root && !w.readable(p.Parent())
-	})
+	shown := slices.DeleteFunc(slices.Clone(all), w.hides)
 	*hidden += len(all) - len(shown)
 	return shown
 }
