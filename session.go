@@ -8,7 +8,7 @@ import (
 	"net"
 
 	"github.com/hquorum/hquorum/election"
-	"github.com/hquorum/hquorum/hbasemodel/root"
+	"github.com/hquorum/hquorum/internal/hbase/root"
 	"github.com/hquorum/hquorum/liveness"
 	"github.com/hquorum/hquorum/quorum"
 )

@@ -3,7 +3,7 @@ package hbasemodel
 import (
 	"slices"
 
-	"github.com/hquorum/hquorum/hbasemodel/root"
+	"github.com/hquorum/hquorum/internal/hbase/root"
 )
 
 // WithoutJobs returns the clusters that a user means who names none. A job that elects a leader or registers workers

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/hquorum/hquorum/hbasemodel/payload"
-	"github.com/hquorum/hquorum/hbasemodel/root"
+	"github.com/hquorum/hquorum/internal/hbase/root"
 )
 
 // Public reports whether the ACL of a znode lets a client without a login read it. An unknown ACL does.

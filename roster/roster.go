@@ -11,8 +11,8 @@ import (
 	"github.com/hquorum/hquorum/access"
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
-	"github.com/hquorum/hquorum/hbasemodel/root"
 	"github.com/hquorum/hquorum/hbasemodel/zksource"
+	"github.com/hquorum/hquorum/internal/hbase/root"
 )
 
 // Options names the cluster to follow.

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/hquorum/hquorum/shim/audit"
+	"github.com/hquorum/hquorum/internal/shim/audit"
 	"github.com/hquorum/hquorum/shim/store/mem"
 )
 

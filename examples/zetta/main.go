@@ -22,7 +22,6 @@ import (
 	"github.com/hquorum/hquorum"
 	"github.com/hquorum/hquorum/examples/zetta/master"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
-	"github.com/hquorum/hquorum/hbasemodel/root"
 	"github.com/hquorum/hquorum/hbaserpc"
 )
 
@@ -200,7 +199,7 @@ func (o *options) master(ctx context.Context, q *hquorum.Quorum) error {
 	log := o.log()
 	log.Info().Stringer("server", name).Msg("master")
 	m := master.New(master.Options{Server: name, Quorum: q, Parent: o.parent, Dir: o.regions(), Log: log})
-	hbaserpc.HandleRegistry(m.RPC(), registry{q, root.Parent(o.parent)})
+	hbaserpc.HandleRegistry(m.RPC(), registry{q, o.parent})
 	served := make(chan error, 1)
 	var serving sync.WaitGroup
 	serving.Go(func() { served <- m.Serve(l) })

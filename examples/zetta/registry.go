@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 
 	"github.com/hquorum/hquorum"
@@ -15,11 +16,13 @@ type registry struct {
 	parent string
 }
 
+func (r registry) root() string { return cmp.Or(r.parent, "/hbase") }
+
 var _ hbaserpc.Registry = registry{}
 
 // ClusterID implements hbaserpc.Registry.
 func (r registry) ClusterID(context.Context) (string, error) {
-	c, err := r.Model().Cluster(r.parent)
+	c, err := r.Model().Cluster(r.root())
 	if err != nil {
 		return "", err
 	}
@@ -28,7 +31,7 @@ func (r registry) ClusterID(context.Context) (string, error) {
 
 // Masters implements hbaserpc.Registry.
 func (r registry) Masters(context.Context) (all []hbaserpc.MasterEntry, err error) {
-	v, err := r.Model().Masters(r.parent)
+	v, err := r.Model().Masters(r.root())
 	if err != nil {
 		return nil, err
 	}
@@ -44,7 +47,7 @@ func (r registry) Masters(context.Context) (all []hbaserpc.MasterEntry, err erro
 // Meta implements hbaserpc.Registry. The znode's transaction tells a later place from
 // an earlier one.
 func (r registry) Meta(context.Context) (all []hbaserpc.RegionLocation, err error) {
-	v, err := r.Model().MetaLocations(r.parent)
+	v, err := r.Model().MetaLocations(r.root())
 	if err != nil {
 		return nil, err
 	}
@@ -59,7 +62,7 @@ func (r registry) Meta(context.Context) (all []hbaserpc.RegionLocation, err erro
 
 // BootstrapNodes implements hbaserpc.Registry.
 func (r registry) BootstrapNodes(context.Context) (all []payload.ServerName, err error) {
-	v, err := r.Model().RegionServers(r.parent)
+	v, err := r.Model().RegionServers(r.root())
 	if err != nil {
 		return nil, err
 	}

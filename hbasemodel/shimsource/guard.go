@@ -4,7 +4,7 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/hquorum/hquorum/hbasemodel/guard"
+	"github.com/hquorum/hquorum/internal/hbase/guard"
 	"github.com/hquorum/hquorum/shim"
 	"github.com/hquorum/hquorum/shim/znode"
 )

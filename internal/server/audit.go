@@ -9,8 +9,8 @@ import (
 
 	"github.com/rs/zerolog"
 
+	"github.com/hquorum/hquorum/internal/shim/audit"
 	"github.com/hquorum/hquorum/sasl"
-	"github.com/hquorum/hquorum/shim/audit"
 )
 
 // openAudit opens the audit log; nil if there is to be none. Its lines name the server

@@ -5,9 +5,9 @@ import (
 	"sync"
 	"time"
 
-	"github.com/hquorum/hquorum/hbasemodel/guard"
 	"github.com/hquorum/hquorum/hbasemodel/shimsource"
 	"github.com/hquorum/hquorum/internal/base/supervisor"
+	"github.com/hquorum/hquorum/internal/hbase/guard"
 	"github.com/hquorum/hquorum/shim"
 	"github.com/hquorum/hquorum/shim/conn"
 	"github.com/hquorum/hquorum/shim/tree"

@@ -4,7 +4,7 @@
 //
 // It is etcd's model with everything removed that the server does not need.
 // Implementations are store/etcd (the product) and store/mem (tests and
-// simulation); store/storetest is the conformance suite that both pass.
+// simulation); both pass one conformance suite.
 //
 // Keys are relative to the store's own prefix; a store never touches a key
 // outside of it, and other tenants may move the revision. All methods are safe

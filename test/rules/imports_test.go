@@ -55,7 +55,7 @@ type rule struct {
 var rules = []rule{{
 	reason:   "the product behaves the same in its users' tests",
 	packages: product, never: group{"testing"},
-	but: group{"shim/store/storetest", "internal/shim/conn/conntest", "internal/shim/replica/replicatest"},
+	but: group{"internal/shim/conn/conntest", "internal/shim/replica/replicatest"},
 }, {
 	reason:   "every layer uses these helpers, so they know nothing of hquorum",
 	packages: group{"internal/base"}, never: product, except: group{"internal/base"},

@@ -9,8 +9,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/hquorum/hquorum/hbasemodel/root"
 	"github.com/hquorum/hquorum/hbaserpc"
+	"github.com/hquorum/hquorum/internal/hbase/root"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 

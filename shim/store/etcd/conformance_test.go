@@ -12,10 +12,10 @@ import (
 
 	"github.com/hquorum/hquorum/backend"
 	"github.com/hquorum/hquorum/internal/testkit/porttest"
+	"github.com/hquorum/hquorum/internal/testkit/storetest"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/shim/store"
 	"github.com/hquorum/hquorum/shim/store/etcd"
-	"github.com/hquorum/hquorum/shim/store/storetest"
 )
 
 func TestEmbedded(t *testing.T) {

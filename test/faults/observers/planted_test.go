@@ -34,7 +34,7 @@ var plants = []struct{ part, file, function, faults string }{
 	{"history", "internal/history/keeper.go", "translate", "panic"},
 	{"past", "internal/history/past/reading.go", "readFiles", "panic hang"},
 	{"crash-detection", "internal/shim/crash/unseen.go", "markShared", "panic hang"}, // under the detector's lock
-	{"guard", "hbasemodel/guard/guard.go", "Check", "panic hang"},
+	{"guard", "internal/hbase/guard/guard.go", "Check", "panic hang"},
 	{"hooks", "shim/authors.go", "applied", "panic"},
 	{"pages", "dashboard/pageview.go", "view", "panic hang"},
 	{"metrics", "internal/server/web/observers.go", "collectInner", "panic hang"},

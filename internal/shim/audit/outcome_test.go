@@ -12,7 +12,6 @@ import (
 	"github.com/hquorum/hquorum/internal/shim/auth"
 	"github.com/hquorum/hquorum/internal/shim/commit"
 	"github.com/hquorum/hquorum/internal/shim/tree"
-	"github.com/hquorum/hquorum/shim/audit"
 	"github.com/hquorum/hquorum/shim/store"
 )
 
@@ -21,8 +20,8 @@ func request(op tree.Op) *tree.Request {
 	return &tree.Request{Session: 0xab, Identity: &id, Op: op}
 }
 
-// messages returns the lines of text without times, levels and client identities.
-func messages(text string) (all []string) {
+// ownMessages returns the lines of text without times, levels and client identities.
+func ownMessages(text string) (all []string) {
 	for line := range strings.Lines(text) {
 		_, message, _ := strings.Cut(line, "Logger: ")
 		all = append(all, strings.TrimPrefix(strings.TrimSuffix(message, "\n"), "session=0xab\tuser=10.0.0.1\tip=10.0.0.1\t"))
@@ -47,20 +46,20 @@ func TestOwnLines(t *testing.T) {
 		{multi, unknown, []string{"operation=delete\tznode=/a\tresult=invoked", "operation=setData\tznode=/c\tresult=invoked"}},
 	} {
 		var to bytes.Buffer
-		log := audit.New(&to, "hq", zerolog.Nop())
+		log := New(&to, "hq", zerolog.Nop())
 		log.Started()
 		Write(log, request(c.op), c.out)
 		if err := log.Close(); err != nil {
 			t.Fatal(err)
 		}
-		if got := messages(to.String())[1:]; strings.Join(got, "\n") != strings.Join(c.want, "\n") {
+		if got := ownMessages(to.String())[1:]; strings.Join(got, "\n") != strings.Join(c.want, "\n") {
 			t.Errorf("%+v: %q, want %q", c.op, got, c.want)
 		}
 	}
 }
 
 func BenchmarkWrite(b *testing.B) {
-	log := audit.New(io.Discard, "hq", zerolog.Nop())
+	log := New(io.Discard, "hq", zerolog.Nop())
 	defer log.Close()
 	r, out := request(tree.SetData{Path: "/hbase/meta-region-server"}), &commit.Outcome{Result: tree.Result{Path: "/hbase/meta-region-server"}}
 	b.ReportAllocs()

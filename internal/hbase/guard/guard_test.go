@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/hquorum/hquorum/hbasemodel/payload"
-	"github.com/hquorum/hquorum/hbasemodel/root"
+	"github.com/hquorum/hquorum/internal/hbase/root"
 )
 
 const me, other = 1, 2

@@ -1,5 +1,3 @@
-// Package audit writes the outcomes of client requests to an audit log, in the terms of ZooKeeper's
-// AuditHelper. Its functions are safe for concurrent use, and do nothing if the log is nil.
 package audit
 
 import (
@@ -9,21 +7,20 @@ import (
 	"github.com/hquorum/hquorum/internal/shim/auth"
 	"github.com/hquorum/hquorum/internal/shim/commit"
 	"github.com/hquorum/hquorum/internal/shim/tree"
-	"github.com/hquorum/hquorum/shim/audit"
 	"github.com/hquorum/hquorum/shim/store"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
 // Write logs the outcome of a client's write. A multi gets one entry per change, or a single entry if it failed.
-func Write(log *audit.Log, r *tree.Request, out *commit.Outcome) {
+func Write(log *Log, r *tree.Request, out *commit.Outcome) {
 	if log == nil {
 		return
 	}
 	result := resultOf(out)
 	m, ok := r.Op.(tree.Multi)
-	if !ok || result == audit.Failure {
+	if !ok || result == Failure {
 		e := entryOf(r.Op)
-		if result == audit.Success {
+		if result == Success {
 			e.Path = out.Result.Path
 		}
 		emit(log, r, e, result)
@@ -31,7 +28,7 @@ func Write(log *audit.Log, r *tree.Request, out *commit.Outcome) {
 	}
 	for i, op := range m.Ops {
 		e := entryOf(op)
-		if result == audit.Success {
+		if result == Success {
 			e.Path = out.Result.Multi[i].Path
 		}
 		if create, ok := op.(tree.Create); ok && (create.Mode.Sequential() || create.Mode.TTL()) {
@@ -42,37 +39,37 @@ func Write(log *audit.Log, r *tree.Request, out *commit.Outcome) {
 }
 
 // Reconfig logs a client's attempt to reconfigure the ensemble, which is always refused.
-func Reconfig(log *audit.Log, r *tree.Request) {
+func Reconfig(log *Log, r *tree.Request) {
 	if log != nil {
-		emit(log, r, audit.Entry{Operation: "reconfig"}, audit.Failure)
+		emit(log, r, Entry{Operation: "reconfig"}, Failure)
 	}
 }
 
 // Ended logs the ephemeral znodes that were deleted when this server ended a session.
-func Ended(log *audit.Log, id znode.SessionID, out *commit.Outcome) {
+func Ended(log *Log, id znode.SessionID, out *commit.Outcome) {
 	if log == nil || out.Result.Err != nil {
 		return
 	}
-	e := audit.Entry{
+	e := Entry{
 		Session:   id,
 		User:      log.User(),
 		Operation: "ephemeralZNodeDeletionOnSessionCloseOrExpire",
 		Result:    resultOf(out),
 	}
 	switch e.Result {
-	case audit.Invoked:
+	case Invoked:
 		log.Tell(e)
-	case audit.Success:
+	case Success:
 		for i := range out.Result.Multi {
 			e.Path = out.Result.Multi[i].Path
 			log.Tell(e)
 		}
-	case audit.Failure:
+	case Failure:
 	}
 }
 
 // emit adds the client and the result to an entry, and logs it. It skips entries without an Operation.
-func emit(log *audit.Log, r *tree.Request, e audit.Entry, result audit.Result) {
+func emit(log *Log, r *tree.Request, e Entry, result Result) {
 	if e.Operation == "" {
 		return
 	}
@@ -99,14 +96,14 @@ func identify(who tree.Identity) (users, ip string) {
 	return strings.Join(names, ","), ip
 }
 
-func resultOf(out *commit.Outcome) audit.Result {
+func resultOf(out *commit.Outcome) Result {
 	switch {
 	case errors.Is(out.Err, store.ErrUnknown):
-		return audit.Invoked
+		return Invoked
 	case out.Err != nil || out.Result.Err != nil:
-		return audit.Failure
+		return Failure
 	}
-	return audit.Success
+	return Success
 }
 
 var kinds = map[znode.CreateMode]string{
@@ -120,22 +117,22 @@ var kinds = map[znode.CreateMode]string{
 }
 
 // entryOf returns the entry for op. Its Operation is empty if op is not audited.
-func entryOf(op tree.Op) audit.Entry {
+func entryOf(op tree.Op) Entry {
 	switch op := op.(type) {
 	case tree.Create:
-		return audit.Entry{Operation: "create", Path: op.Path, Kind: kinds[op.Mode]}
+		return Entry{Operation: "create", Path: op.Path, Kind: kinds[op.Mode]}
 	case tree.Delete:
-		return audit.Entry{Operation: "delete", Path: op.Path}
+		return Entry{Operation: "delete", Path: op.Path}
 	case tree.DeleteContainer:
-		return audit.Entry{Operation: "delete", Path: op.Path}
+		return Entry{Operation: "delete", Path: op.Path}
 	case tree.SetData:
-		return audit.Entry{Operation: "setData", Path: op.Path}
+		return Entry{Operation: "setData", Path: op.Path}
 	case tree.SetACL:
-		return audit.Entry{Operation: "setAcl", Path: op.Path, ACL: aclOf(op.ACL)}
+		return Entry{Operation: "setAcl", Path: op.Path, ACL: aclOf(op.ACL)}
 	case tree.Multi:
-		return audit.Entry{Operation: "multiOperation"}
+		return Entry{Operation: "multiOperation"}
 	}
-	return audit.Entry{}
+	return Entry{}
 }
 
 // aclOf formats an ACL like ZooKeeper's ZKUtil.aclToString, with no separator between entries.
