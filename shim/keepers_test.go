@@ -69,14 +69,14 @@ func TestCrashWithKeeper(t *testing.T) {
 	}
 }
 
-// A member that never answers, like one of version 1.0, counts as dead only when its lease has expired. The
-// crash still gets the time of the kill.
-func TestCrashWithOldKeeper(t *testing.T) {
+// A member that never answers counts as dead only when its lease has expired. The crash still gets the time of
+// the kill.
+func TestCrashWithSilentKeeper(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		q := openTrio(t, nil)
-		old := q.openMeddled(func(string) bool { return false })
-		p, died := q.start(old, 2), time.Now()
-		_ = old.Close()
+		silent := q.openMeddled(func(string) bool { return false })
+		p, died := q.start(silent, 2), time.Now()
+		_ = silent.Close()
 		p.kill()
 		q.wantListed(p, 8*time.Second, true)
 		q.wantListed(p, 4*time.Second, false)
@@ -89,9 +89,9 @@ func TestCrashWithOldKeeper(t *testing.T) {
 func TestKeeperProtectsItsClient(t *testing.T) {
 	var answers atomic.Int32
 	for name, keep := range map[string]func(topic string) bool{
-		"it answers":          func(string) bool { return true },
-		"it runs version 1.0": func(string) bool { return false },
-		"it answers late":     func(string) bool { time.Sleep(2500 * time.Millisecond); return true },
+		"it answers":       func(string) bool { return true },
+		"it never answers": func(string) bool { return false },
+		"it answers late":  func(string) bool { time.Sleep(2500 * time.Millisecond); return true },
 		"its first answers are lost": func(topic string) bool {
 			return topic != "answer" || answers.Add(1) > 6
 		},

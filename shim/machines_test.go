@@ -13,7 +13,6 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/internal/testkit/suite"
-	"github.com/hquorum/hquorum/shim/store"
 	"github.com/hquorum/hquorum/shim/store/mem"
 	"github.com/hquorum/hquorum/shim/znode"
 )
@@ -170,18 +169,6 @@ func TestPauseOrLostMachine(t *testing.T) {
 	})
 }
 
-// outdated is the store of a member that answers questions about machines as version 1.1 does.
-type outdated struct{ store.Store }
-
-func (o outdated) Commit(ctx context.Context, txn store.Txn) (store.Revision, error) {
-	for i, op := range txn.Ops {
-		if strings.HasPrefix(string(op.Key), "m/note/answer/") && !op.Delete {
-			txn.Ops[i].Value = []byte("{}")
-		}
-	}
-	return o.Store.Commit(ctx, txn)
-}
-
 func TestUnreachableTimeout(t *testing.T) {
 	suite.In(t, suite.Quick, suite.LongRace)
 	const s = time.Second
@@ -275,17 +262,10 @@ func TestUnreachableTimeout(t *testing.T) {
 			q.cut("abcd", p)
 			q.wantListed(p, 60*s, true)
 		},
-		"a member runs version 1.1": func(q *plant, p *process) {
-			defer open(q.t, crashConfig("d", q.ports), outdated{q.store.Open("/x/", nil)}).Close()
-			q.cut("abc", p)
-			time.Sleep(60 * s)
-			q.wantShown(p, false, true, "version 1.1")
-		},
-		"a member runs version 1.0": func(q *plant, p *process) {
+		"a member posts no notes": func(q *plant, p *process) {
 			q.openMeddled(func(string) bool { return false })
 			q.cut("abc", p)
-			time.Sleep(60 * s)
-			q.wantShown(p, false, true, "version 1.1 or older")
+			q.wantListed(p, 60*s, true)
 		},
 		"a member's answers are lost": func(q *plant, p *process) {
 			q.openMeddled(func(topic string) bool { return topic != "answer" })

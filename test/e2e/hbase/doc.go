@@ -2,8 +2,7 @@
 // operator gives them: start, tables, splits, snapshots, replication peers, crashes of every kind of server and of the
 // quorum itself under load, and an orderly shutdown.
 // TestRestored moves the quorum, and loses it, by snapshots.
-// TestUpgrade upgrades the quorum under a running HBase, from build 70f9f03 and from one server to the next, and goes
-// back.
+// TestUpgradeWithSecret upgrades the quorum under a running HBase, one server at a time, and goes back.
 // TestCrashes kills each kind of server with HBase's own session timeout, and TestCrashesOfVersions does so to
 // HBase 1.7 and 3.0.
 // TestDoctorNamesMistakes starts HBase with the mistakes of a first day, and follows the doctor's advice.

@@ -54,7 +54,7 @@ func TestOnlyOneTakesOver(t *testing.T) {
 func TestOneFileForThree(t *testing.T) {
 	suite.In(t, suite.Move)
 	z := startEnsemble(t)
-	_, binary := peer.FirstAndCurrent(t)
+	binary := peer.Current(t)
 	dir, cfg := peer.Folder(t), ""
 	hosts := []string{"127.38.0.1", "127.38.0.2", "127.38.0.3"} // for the peer ports, which are all 2380
 	for i, address := range z.addresses() {

@@ -21,7 +21,6 @@ const (
 // crashes checks that the quorum has detected each crash of a region server, unless something
 // prevented that. Package judge checks, as for all sessions, that no live server was declared dead.
 func (w *world) crashes(h *judge.History, out *Result) (violations []judge.Violation) {
-	older := slices.Contains(out.Faults, "shim-versions") // an earlier build may keep the session, and probes no ports
 	out.Servers = len(w.processes)
 	for _, p := range w.processes {
 		out.Shaken += p.shaken
@@ -38,7 +37,7 @@ func (w *world) crashes(h *judge.History, out *Result) (violations []judge.Viola
 		switch {
 		case last.Owner == 0 && last.At <= due:
 			out.Noticed++
-		case older || p.reused || !aware || due > w.retired || troubled(h, p.crashed+aftermath, due):
+		case p.reused || !aware || due > w.retired || troubled(h, p.crashed+aftermath, due):
 		default:
 			violations = append(violations, judge.Violation{
 				Property: "P20", Seq: p.closed, Path: p.path, Session: p.session,

@@ -77,9 +77,7 @@ func round(t *testing.T, o Options) *Result {
 // TestRobust runs rounds. More than one invalid of twenty is a failure of the harness.
 func TestRobust(t *testing.T) {
 	suite.In(t, suite.Robust, suite.Alone)
-	if _, err := peer.ReleasedHquorum(t.Context(), earlier, func(line string) { t.Log(line) }); err != nil {
-		t.Fatal(err)
-	}
+	peer.Release(t, peer.LastRelease)
 	rounds, invalid, began, sum := 0, 0, time.Now(), Result{}
 	for ; *flagFor > 0 && time.Since(began) < *flagFor || *flagFor == 0 && rounds < *flagRounds; rounds++ {
 		seed := *flagSeed + uint64(rounds)

@@ -316,9 +316,7 @@ func (w *world) verdict(out *Result) {
 
 // judgeHistory compares all that the clients saw with the history of etcd.
 func (w *world) judgeHistory(h *judge.History, out *Result) []judge.Violation {
-	if !strings.Contains(strings.Join(out.Faults, " "), "shim-versions") { // the earlier build promises less
-		h.Stale = oldest
-	}
+	h.Stale = oldest
 	h.Loads = w.loads()
 	violations := slices.Concat(judge.Check(h), fences(judge.Versions(h, masterPath), judge.Versions(h, ledgerPath)),
 		ages(h, judge.Records(h), out), w.crashes(h, out))

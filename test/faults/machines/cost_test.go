@@ -13,15 +13,15 @@ import (
 
 var flagCost = flag.Duration("cost", 2*time.Minute, "for how long BenchmarkCost measures")
 
-// BenchmarkCost runs a quorum of this build beside one of 1.1.0, and prints their CPU use without clients and with
-// 1,000 region servers. It then checks that a rack of 50 among those is ended.
+// BenchmarkCost runs a quorum of this build beside one of the last release, and prints their CPU use without clients
+// and with 1,000 region servers. It then checks that a rack of 50 among those is ended.
 func BenchmarkCost(b *testing.B) {
 	common := []string{"--max-client-cnxns", "0", "--hbase-checks=false"}
 	ours := newSite(b, func(_ int, o *peer.HquorumOptions) {
 		o.Args = append(append(o.Args, common...), "--unreachable-timeout", timeout.String())
 	})
 	theirs := newSite(b, func(_ int, o *peer.HquorumOptions) {
-		o.Args, o.Binary = append(o.Args, common...), releasedBinary(b)
+		o.Args, o.Binary = append(o.Args, common...), peer.Release(b, peer.LastRelease)
 	})
 	measure := func(what string) {
 		time.Sleep(15 * time.Second) // the start is over by then
@@ -29,7 +29,7 @@ func BenchmarkCost(b *testing.B) {
 		time.Sleep(*flagCost)
 		share := func(used time.Duration) float64 { return 100 * used.Seconds() / flagCost.Seconds() }
 		load, _ := os.ReadFile("/proc/loadavg")
-		b.Logf("%s: a member uses %.2f %% of a core, and one of 1.1.0 %.2f %%; load average %s",
+		b.Logf("%s: a member uses %.2f %% of a core, and one of the last release %.2f %%; load average %s",
 			what, share(ours.cpu()-our), share(theirs.cpu()-their), load)
 	}
 	measure("idle")

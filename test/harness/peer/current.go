@@ -2,16 +2,14 @@ package peer
 
 import "testing"
 
-// FirstAndCurrent returns the binaries of build 70f9f03 and of this checkout. If HQUORUM_BIN is
-// set, it names the current one.
-func FirstAndCurrent(t testing.TB) (first, current string) {
+// Release returns the binary of an earlier commit.
+func Release(t testing.TB, commit string) string {
 	t.Helper()
-	say := func(line string) { t.Log(line) }
-	first, err := ReleasedHquorum(t.Context(), Released, say)
+	binary, err := ReleasedHquorum(t.Context(), commit, func(line string) { t.Log(line) })
 	if err != nil {
 		t.Fatal(err)
 	}
-	return first, Current(t)
+	return binary
 }
 
 // Current returns the binary of this checkout, or the one that HQUORUM_BIN names.

@@ -8,8 +8,13 @@ import (
 	"path/filepath"
 )
 
-// Released is the commit of the oldest build whose data and interfaces must keep working.
-const Released = "70f9f03"
+// Commits that the tests build.
+const (
+	// FirstBuild is the only one that stores format 1.
+	FirstBuild = "70f9f03"
+	// LastRelease is 1.7.0, from which a rolling upgrade starts.
+	LastRelease = "ee1fdfc7"
+)
 
 // ReleasedHquorum returns the binary of an earlier commit. The first call builds it, which takes a
 // few minutes and needs a clone that contains the commit.

@@ -30,7 +30,7 @@ const (
 // may be lost, and the next start must finish the conversion.
 func TestKilledWhileConverting(t *testing.T) {
 	suite.In(t, suite.Upgrade)
-	old, current := peer.FirstAndCurrent(t)
+	old, current := peer.Release(t, peer.FirstBuild), peer.Current(t)
 	s := peer.Serve(t, 1, peer.HquorumOptions{Binary: old})[0]
 	fill(t, s.Addr())
 	want := digest(t, s.Addr())

@@ -29,18 +29,11 @@ import (
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
-// firstWithSecret is the commit of release 1.1.0.
-const firstWithSecret = "7b9c15d"
-
-// TestOldDiskOpensNothing upgrades three members of 1.1.0, and changes their secret of raw bytes, one member at a
-// time while clients write. Afterwards nothing on a member's old disk may open a peer port.
+// TestOldDiskOpensNothing upgrades three members of the last release, and changes their secret of raw bytes, one member
+// at a time while clients write. Afterwards nothing on a member's old disk may open a peer port.
 func TestOldDiskOpensNothing(t *testing.T) {
 	suite.In(t, suite.Upgrade)
-	_, current := peer.FirstAndCurrent(t)
-	old, err := peer.ReleasedHquorum(t.Context(), firstWithSecret, func(line string) { t.Log(line) })
-	if err != nil {
-		t.Fatal(err)
-	}
+	old, current := peer.Release(t, peer.LastRelease), peer.Current(t)
 	t.Parallel()
 	raw, next := []byte("\x00\xff\n"+rand.Text()+rand.Text()), secret.New()
 	servers := peer.Serve(t, 3, peer.HquorumOptions{Binary: old, Admin: true, Secret: raw})
@@ -56,13 +49,13 @@ func TestOldDiskOpensNothing(t *testing.T) {
 		counters.Await(0)
 	}
 	disk := copyCredentials(t, servers[0])
-	disk.opens(t, "release 1.1.0", servers[1], "key", "raft")
+	disk.opens(t, "the last release", servers[1], "certificate", "raft")
 
 	restart(servers[0], raw)
 	for _, s := range servers[:2] { // each release gets the other's report
 		poll.Until(t, time.Minute, "hquorum quorum to name both versions", func() bool {
 			said, _ := exec.CommandContext(t.Context(), current, "quorum", "--admin", "http://"+s.AdminAddr()).Output()
-			return strings.Count(string(said), " 1.1.0 ") >= 2 && strings.Contains(string(said), version.Number)
+			return strings.Count(string(said), " 1.7.0 ") >= 2 && strings.Contains(string(said), version.Number)
 		})
 	}
 	restart(servers[1], raw)

@@ -18,108 +18,6 @@ import (
 	"github.com/rs/zerolog"
 )
 
-// kindsOfTheFirstRelease lists the kinds of record in build 70f9f03's snapshots, and how it decodes and
-// encodes each. It copies records of any other kind unchanged.
-var kindsOfTheFirstRelease = map[record.Kind]func([]byte) ([]byte, []znode.Zxid, error){
-	record.KindNode: func(b []byte) ([]byte, []znode.Zxid, error) {
-		n, err := record.DecodeNode(b)
-		return record.AppendNode(nil, n), []znode.Zxid{n.Czxid, n.Mzxid}, err
-	},
-	record.KindCounter: func(b []byte) ([]byte, []znode.Zxid, error) {
-		c, err := record.DecodeCounter(b)
-		return c.Append(nil), []znode.Zxid{c.Pzxid}, err
-	},
-	record.KindSession: func(b []byte) ([]byte, []znode.Zxid, error) {
-		s, err := record.DecodeSession(b)
-		return s.Append(nil), nil, err
-	},
-	record.KindMeta: func(b []byte) ([]byte, []znode.Zxid, error) {
-		m, err := record.DecodeMeta(b)
-		return m.Append(nil), []znode.Zxid{m.Base}, err
-	},
-	record.KindClock: func(b []byte) ([]byte, []znode.Zxid, error) {
-		c, err := record.DecodeClock(b)
-		return c.Append(nil), nil, err
-	},
-	record.KindArrival: func(b []byte) ([]byte, []znode.Zxid, error) {
-		a, err := record.DecodeArrival(b)
-		return a.Append(nil), []znode.Zxid{a.Czxid}, err
-	},
-	record.KindDeparture: func(b []byte) ([]byte, []znode.Zxid, error) {
-		d, err := record.DecodeDeparture(b)
-		return d.Append(nil), []znode.Zxid{d.Czxid}, err
-	},
-	record.KindOther: func(b []byte) ([]byte, []znode.Zxid, error) { return b, nil, nil },
-}
-
-// TestWayBack checks that build 70f9f03 can build its tree from a current snapshot.
-func TestWayBack(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		q := serve(t, mem.New())
-		defer q.close(t)
-		c := connect(t, pointTo(q))
-		defer c.Close()
-		fill(t, c)
-		gone := create(t, c, "/hbase/rs/gone,16020,1", znode.ModeEphemeral)
-		if err := c.Delete(t.Context(), gone, -1); err != nil {
-			t.Fatal(err)
-		}
-		if _, err := q.store.Commit(t.Context(), store.Txn{Ops: []store.Op{{Key: "t/hbase//default:t", Value: []byte("table")}}}); err != nil {
-			t.Fatal(err)
-		}
-		want := map[znode.Path]seen{}
-		walk(t, c, znode.Root, want)
-
-		records, info := recordsOf(t, save(t, q.store))
-		last := znode.LastZxid(znode.Zxid(info.Base), info.Revision)
-		if last < znode.Zxid(info.LastZxid) {
-			t.Errorf("with the base %v, revision %d is below the last zxid %v", info.Base, info.Revision, info.LastZxid)
-		}
-		found := map[record.Kind]int{}
-		for key, r := range records {
-			kind, _, _ := record.ParseKey(key)
-			found[kind]++
-			again := kindsOfTheFirstRelease[kind]
-			if again == nil {
-				t.Errorf("build 70f9f03 does not know %s", key)
-				continue
-			}
-			value, zxids, err := again(r.Value)
-			if err != nil || !bytes.Equal(value, r.Value) {
-				t.Errorf("%s: %q is written as %q: %v", key, r.Value, value, err)
-			}
-			for _, z := range zxids {
-				if z < 0 || z > last {
-					t.Errorf("%s has the zxid %x, and the last is %x", key, z, last)
-				}
-			}
-		}
-		if len(found) != len(kindsOfTheFirstRelease) || found[record.KindNode] != len(want) {
-			t.Errorf("%d of %d kinds, %d of %d znodes", len(found), len(kindsOfTheFirstRelease), found[record.KindNode], len(want))
-		}
-		for p, w := range want {
-			checkCounter(t, records, p, w.stat)
-		}
-	})
-}
-
-// checkCounter checks the child counter of the znode at p against the wanted Stat. A znode that has never had
-// a child has no counter.
-func checkCounter(t *testing.T, records map[string]snapshot.Record, p znode.Path, want znode.Stat) {
-	t.Helper()
-	r, ok := records[record.CounterKey(p)]
-	if !ok {
-		if want.Cversion != 0 || want.Pzxid != want.Czxid {
-			t.Errorf("%s has no counter, and is %+v", p, want)
-		}
-		return
-	}
-	c, err := record.DecodeCounter(r.Value)
-	if err != nil || c.Children != want.NumChildren || 2*c.Creates-c.Children != want.Cversion || c.Pzxid != want.Pzxid || want.Cversion == 0 {
-		t.Errorf("%s has the counter %+v, and is %+v: %v", p, c, want, err)
-	}
-}
-
 func recordsOf(t *testing.T, file []byte) (map[string]snapshot.Record, snapshot.Info) {
 	t.Helper()
 	all := map[string]snapshot.Record{}
@@ -187,23 +85,11 @@ func TestSaveTheFirstRelease(t *testing.T) {
 	})
 }
 
-// TestRestoreOverTheFirstRelease checks that a restore notices servers of build 70f9f03, and removes all
-// its keys.
+// TestRestoreOverTheFirstRelease checks that a restore removes all keys of format 1.
 func TestRestoreOverTheFirstRelease(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		st := firstRelease(t)
 		before := st.Server().Revision()
-		note := func() {
-			clock := record.Clock{Time: time.Now().UnixMilli(), Age: 7}.Append(nil)
-			if _, err := st.Commit(t.Context(), store.Txn{Ops: []store.Op{{Key: record.ClockKey, Value: clock}}}); err != nil {
-				t.Fatal(err)
-			}
-		}
-		note()
-		time.AfterFunc(time.Minute, note)
-		if _, err := snapshot.Restore(t.Context(), st, bytes.NewReader(format1(t)), snapshot.RestoreOptions{Clear: true}); !errors.Is(err, snapshot.ErrServed) {
-			t.Errorf("under a server: %v", err)
-		}
 		r := restore(t, st, format1(t), snapshot.RestoreOptions{Clear: true, KeepSessions: true})
 		if znode.Zxid(r.Floor) <= znode.LastZxid(0, int64(before)) {
 			t.Errorf("the floor %v is below what was there", r.Floor)
