@@ -1,20 +1,18 @@
 package cli
 
 import (
-	"fmt"
-	"os"
-	"path/filepath"
-	"strconv"
-	"time"
+	"cmp"
+	"regexp"
+	"strings"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/cobra/doc"
+	"github.com/spf13/pflag"
 
 	"github.com/hquorum/hquorum/internal/base/version"
-	"github.com/hquorum/hquorum/internal/cli/man"
 )
 
-// manCommand is for packagers: `make dist` runs it. Its pages say when the sources are
-// from, by SOURCE_DATE_EPOCH, so that they do not change with the day.
+// manCommand is for packagers: `make dist` runs it. The pages take their date from SOURCE_DATE_EPOCH, if that is set.
 func manCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:    "man DIRECTORY",
@@ -22,20 +20,27 @@ func manCommand() *cobra.Command {
 		Args:   cobra.ExactArgs(1),
 		Hidden: true,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			source := man.Source{Version: version.Number}
-			if text := os.Getenv("SOURCE_DATE_EPOCH"); text != "" {
-				seconds, err := strconv.ParseInt(text, 10, 64)
-				if err != nil {
-					return fmt.Errorf("SOURCE_DATE_EPOCH is not a number of seconds: %w", err)
-				}
-				source.Day = time.Unix(seconds, 0)
-			}
-			for _, p := range man.Pages(cmd.Root(), source) {
-				if err := os.WriteFile(filepath.Join(args[0], p.Name), p.Text, 0o644); err != nil {
-					return err
-				}
-			}
-			return nil
+			cmd.Root().DisableAutoGenTag = true
+			helpToMarkdown(cmd.Root())
+			return doc.GenManTree(cmd.Root(), &doc.GenManHeader{Source: "hquorum " + version.Number}, args[0])
 		},
+	}
+}
+
+// markup matches what Markdown would spoil: indented lines, such as a table, and the start of a <placeholder>.
+var markup = regexp.MustCompile(`(?m)(^[ \t].*\n)+|\\?<`)
+
+// helpToMarkdown rewrites the help of cmd and its subcommands, because cobra reads it as Markdown.
+func helpToMarkdown(cmd *cobra.Command) {
+	protect := func(text string) string {
+		if strings.HasSuffix(text, "\n") {
+			return "\n```\n" + text + "```\n"
+		}
+		return `\<`
+	}
+	cmd.Long = markup.ReplaceAllStringFunc(cmp.Or(cmd.Long, cmd.Short)+"\n", protect)
+	cmd.Flags().VisitAll(func(f *pflag.Flag) { f.Usage = markup.ReplaceAllStringFunc(f.Usage, protect) })
+	for _, sub := range cmd.Commands() {
+		helpToMarkdown(sub)
 	}
 }
