@@ -3,6 +3,7 @@
 package main
 
 import (
+	"log"
 	"os"
 
 	"github.com/hquorum/hquorum/internal/base/dns"
@@ -13,6 +14,6 @@ import (
 var commit string
 
 func main() {
-	dns.Install()
+	dns.Install(func(warning string) { log.Print("hquorum: warning: ", warning) }) // a server redirects this log
 	os.Exit(cli.Main(commit))
 }

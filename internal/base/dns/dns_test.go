@@ -12,6 +12,7 @@ import (
 
 	"golang.org/x/net/dns/dnsmessage"
 
+	"github.com/hquorum/hquorum/internal/base/patience"
 	"github.com/hquorum/hquorum/internal/base/pause"
 )
 
@@ -66,17 +67,21 @@ func (n *network) connect(ctx context.Context, _, server string) (net.Conn, erro
 	return theirs, nil
 }
 
-// expect looks name up for 5 s at most. last is 0 if it must fail.
+func (n *network) resolver() *net.Resolver {
+	return &net.Resolver{PreferGo: true, Dial: func(ctx context.Context, _, _ string) (net.Conn, error) {
+		return n.dial(ctx, "udp", "first")
+	}}
+}
+
+// expect looks name up. last is 0 if it must fail.
 func (n *network) expect(t *testing.T, name string, last byte, after time.Duration) {
 	t.Helper()
 	time.Sleep(time.Second)
-	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
-	defer cancel()
 	query, _ := (&dnsmessage.Message{Questions: []dnsmessage.Question{{
 		Name: dnsmessage.MustNewName(name), Type: dnsmessage.TypeA, Class: dnsmessage.ClassINET,
 	}}}).Pack()
 	began, got := time.Now(), byte(0)
-	if answer := n.answer(ctx, "first", parse(query)); answer.found() {
+	if answer := n.answer(t.Context(), "first", parse(query)); answer.found() {
 		got = answer.packet[len(answer.packet)-1]
 	}
 	if took := time.Since(began); got != last || took != after {
@@ -87,52 +92,39 @@ func (n *network) expect(t *testing.T, name string, last byte, after time.Durati
 func TestSecondServerStandsIn(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := newNetwork(dead, behaviour{last: 2})
-		n.expect(t, "a.", 2, headStart)
-		n.expect(t, "b.", 2, headStart/10)
+		n.expect(t, "a.", 2, turn)
+		n.expect(t, "b.", 2, shortTurn)
 		n.set(behaviour{code: dnsmessage.RCodeServerFailure}, behaviour{last: 2})
 		n.expect(t, "a.", 2, 0)
-		n.set(behaviour{delay: headStart / 2, last: 1}, behaviour{last: 2})
-		n.expect(t, "a.", 1, headStart/2)
+		n.set(behaviour{delay: turn / 2, last: 1}, behaviour{last: 2})
+		n.expect(t, "a.", 1, turn/2)
 		n.set(behaviour{code: dnsmessage.RCodeNameError}, behaviour{last: 2})
 		n.expect(t, "a.", 0, 0)
-		n.set(behaviour{delay: 3 * headStart, last: 1}, dead)
-		n.expect(t, "a.", 1, 3*headStart)
+		n.set(behaviour{delay: 3 * turn, last: 1}, dead)
+		n.expect(t, "a.", 1, 3*turn)
 		time.Sleep(time.Minute) // the last exchange ends
-	})
-}
-
-func TestFallbackDoesNotOverrule(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		unknown, slow := behaviour{code: dnsmessage.RCodeNameError}, behaviour{delay: 2 * headStart, last: 1}
-		n := newNetwork(slow, unknown)
-		n.expect(t, "a.", 1, slow.delay)
-		n.set(behaviour{delay: slow.delay, code: dnsmessage.RCodeServerFailure}, unknown)
-		n.expect(t, "a.", 0, slow.delay)
-		n.set(slow, behaviour{last: 2})
-		n.expect(t, "a.", 2, headStart)
-		n.set(behaviour{delay: headStart / 2, last: 1}, behaviour{last: 2})
-		n.expect(t, "a.", 1, headStart/2) // the late answer has restored its head start
 	})
 }
 
 // A search list works by denials, so a dead server must not delay each of them.
 func TestDeadServerDelaysOneDenial(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		unknown, slow := behaviour{code: dnsmessage.RCodeNameError}, behaviour{delay: time.Second, last: 1}
+		unknown, slow := behaviour{code: dnsmessage.RCodeNameError}, behaviour{delay: turn / 4, last: 1}
 		n := newNetwork(dead, unknown)
-		n.expect(t, "a.first.", 0, denialWait)
+		n.expect(t, "a.first.", 0, turn)
 		for range 30 {
-			n.expect(t, "a.next.", 0, headStart/10)
+			n.expect(t, "a.next.", 0, shortTurn)
 		}
 		n.set(slow, unknown)
-		time.Sleep(time.Minute)
-		n.expect(t, "a.", 1, slow.delay)
+		n.expect(t, "a.", 0, shortTurn)
+		n.expect(t, "a.", 1, slow.delay) // the late answer has restored its turn
+		time.Sleep(time.Minute)          // the last exchange ends
 	})
 }
 
-func TestSlowServerIsBelieved(t *testing.T) {
+func TestFallbackDoesNotOverrule(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		unknown, slow := behaviour{code: dnsmessage.RCodeNameError}, behaviour{delay: 3 * headStart, last: 1}
+		unknown, slow := behaviour{code: dnsmessage.RCodeNameError}, behaviour{delay: turn * 3 / 4, last: 1}
 		n := newNetwork(slow, unknown)
 		for range 20 { // the questions overlap
 			go n.expect(t, "a.", 1, slow.delay)
@@ -143,8 +135,8 @@ func TestSlowServerIsBelieved(t *testing.T) {
 		n = newNetwork(dead, slow)
 		n.servers.list = func() []string { return []string{"first", "second", "third"} }
 		(*n.behaviours.Load())["third"] = unknown
-		n.expect(t, "a.", 1, headStart+slow.delay)
-		n.expect(t, "a.", 1, headStart/10+slow.delay)
+		n.expect(t, "a.", 1, turn+slow.delay)
+		n.expect(t, "a.", 1, shortTurn+slow.delay)
 		time.Sleep(time.Minute) // the last exchange ends
 	})
 }
@@ -161,7 +153,7 @@ func TestLastGoodAddress(t *testing.T) {
 		n.expect(t, other, 1, 0)
 		n.set(dead, dead)
 		n.expect(t, member, 1, refreshWait)
-		n.expect(t, other, 0, 5*time.Second)
+		n.expect(t, other, 0, turn+patience.Silence)
 		n.set(unknown, unknown)
 		n.expect(t, member, 1, 0)
 		n.set(behaviour{delay: 5 * time.Second, last: 7}, dead) // it has moved
@@ -175,11 +167,8 @@ func TestLastGoodAddress(t *testing.T) {
 func TestGoResolverTakesRememberedAnswers(t *testing.T) {
 	n := newNetwork(behaviour{last: 1}, dead)
 	n.remember("zk1.example.org")
-	r := net.Resolver{PreferGo: true, Dial: func(ctx context.Context, _, _ string) (net.Conn, error) {
-		return n.dial(ctx, "udp", "first")
-	}}
 	for range 2 {
-		got, err := r.LookupNetIP(t.Context(), "ip4", "zk1.example.org.")
+		got, err := n.resolver().LookupNetIP(t.Context(), "ip4", "zk1.example.org.")
 		if err != nil || got[0].String() != "10.0.0.1" {
 			t.Errorf("LookupNetIP() = %v, %v; want 10.0.0.1", got, err)
 		}

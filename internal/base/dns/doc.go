@@ -2,6 +2,6 @@
 //
 // WithTimeout leaves look-ups out of a time limit, in any program. Install changes how the whole process looks names
 // up, because that is the only way to reach the dialer of an embedded etcd. Go's resolver still reads the hosts file
-// and applies the search list; this package carries its questions, and answers only the one for the machine's own
-// name, where the C library would. Everything except Install is safe for concurrent use.
+// and applies the search list; this package only carries its questions. Everything except Install is safe for
+// concurrent use.
 package dns

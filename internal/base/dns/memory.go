@@ -8,13 +8,13 @@ import (
 	"time"
 
 	"golang.org/x/net/dns/dnsmessage"
-
-	"github.com/hquorum/hquorum/internal/base/patience"
 )
 
 const (
 	// refreshWait is how long after a refresh has begun a look-up still prefers to wait for it.
 	refreshWait = 20 * time.Millisecond
+	// refreshInterval is the least time between two refreshes of an answer.
+	refreshInterval = 500 * time.Millisecond
 	// maxRemembered limits the hosts and the answers. A quorum needs a few dozen.
 	maxRemembered = 1024
 )
@@ -22,6 +22,8 @@ const (
 // memory holds the last good answers about some hosts. Look-ups refresh them.
 type memory struct {
 	servers *servers
+	// unresolved, if set, is told each name for which no IPv4 address was found.
+	unresolved func(name string)
 
 	mu      sync.Mutex
 	hosts   map[string]bool // in lower case, with a final dot
@@ -65,7 +67,7 @@ func (m *memory) wanted(q question) bool {
 func (m *memory) answer(ctx context.Context, server string, query *message) *message {
 	e, remembered := m.refresh(server, query)
 	if !remembered {
-		return m.servers.ask(ctx, server, query)
+		return m.servers.ask(server, query)
 	}
 	var late <-chan time.Time
 	if e.answer.conclusive() {
@@ -93,16 +95,14 @@ func (m *memory) refresh(server string, query *message) (_ entry, remembered boo
 	case e == nil:
 		e = &entry{}
 		m.entries[query.question] = e
-	case time.Since(e.asked) < headStart: // there is no need to ask again yet
+	case time.Since(e.asked) < refreshInterval:
 		return *e, true
 	}
 	refreshed := make(chan struct{})
 	e.asked, e.refreshed = time.Now(), refreshed
 	go func() {
 		defer close(refreshed)
-		ctx, cancel := context.WithTimeout(context.Background(), patience.Silence)
-		defer cancel()
-		answer := m.servers.ask(ctx, server, query)
+		answer := m.servers.ask(server, query)
 		m.mu.Lock()
 		defer m.mu.Unlock()
 		// A name server that has lost its zone denies that the name exists.

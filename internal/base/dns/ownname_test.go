@@ -2,32 +2,33 @@ package dns
 
 import (
 	"net"
-	"net/netip"
+	"strings"
 	"testing"
 
 	"golang.org/x/net/dns/dnsmessage"
 )
 
 func TestOwnName(t *testing.T) {
-	const with = "passwd: files\nhosts:  files dns myhostname\n"
-	for _, c := range []struct{ asked, nsswitch, address, want string }{
-		{"rocky9.", with, "10.0.0.7", "10.0.0.7"},
-		{"rocky9.", with, "127.0.0.1", "127.0.0.2"},
-		{"other.", with, "10.0.0.7", ""},
-		{"rocky9.", "# hosts: myhostname\nhosts: files dns # myhostname\n", "10.0.0.7", ""},
+	unknown := behaviour{code: dnsmessage.RCodeNameError}
+	for _, c := range []struct {
+		asked, address string
+		server         behaviour
+		want           string
+	}{
+		{"rocky9.", "10.0.0.7", unknown, "`10.0.0.7 Rocky9` to /etc/hosts"},
+		{"rocky9.", "169.254.0.7", unknown, "`127.0.0.1 Rocky9` to /etc/hosts"},
+		{"rocky9.", "10.0.0.7", behaviour{last: 7}, ""},
+		{"other.", "10.0.0.7", unknown, ""},
 	} {
-		m := machine{"Rocky9", c.nsswitch, func() ([]net.Addr, error) {
-			return []net.Addr{&net.IPNet{IP: net.ParseIP(c.address), Mask: net.CIDRMask(8, 32)}}, nil
-		}}
-		query, _ := (&dnsmessage.Message{Questions: []dnsmessage.Question{{
-			Name: dnsmessage.MustNewName(c.asked), Type: dnsmessage.TypeA, Class: dnsmessage.ClassINET,
-		}}}).Pack()
-		got := ""
-		if answer := m.answer(parse(query)); answer.positive() {
-			got = netip.AddrFrom4([4]byte(answer.packet[len(answer.packet)-4:])).String()
+		n, got := newNetwork(c.server, dead), ""
+		n.unresolved = watchOwnName("Rocky9", func() ([]net.Addr, error) {
+			return []net.Addr{&net.IPNet{IP: net.ParseIP(c.address)}}, nil
+		}, func(warning string) { got += warning })
+		for range 2 {
+			_, _ = n.resolver().LookupNetIP(t.Context(), "ip4", c.asked)
 		}
-		if got != c.want {
-			t.Errorf("%s at %s with %q: got %q; want %q", c.asked, c.address, c.nsswitch, got, c.want)
+		if _, line, _ := strings.Cut(got, "such as "); line != c.want {
+			t.Errorf("looking %s up at %s warns %q; want %q, once", c.asked, c.address, got, c.want)
 		}
 	}
 }

@@ -1,11 +1,11 @@
 package dns
 
 import (
-	"cmp"
 	"context"
 	"encoding/binary"
 	"io"
 	"net"
+	"os"
 	"strings"
 
 	"golang.org/x/net/dns/dnsmessage"
@@ -14,9 +14,14 @@ import (
 // process is the memory of net.DefaultResolver.
 var process = newMemory(&servers{list: configured, dial: new(net.Dialer).DialContext})
 
-// Install makes net.DefaultResolver ask the other name servers while one is silent, and remember the answers for the
-// hosts in Remember. Only a main function may call it, before any look-up.
-func Install() { net.DefaultResolver.Dial = process.dial }
+// Install makes net.DefaultResolver ask the next name server if one is silent, and remember the answers for the hosts
+// in Remember. If a look-up of the machine's own name fails, it calls warn, once. Only a main function may call
+// Install, before any look-up.
+func Install(warn func(string)) {
+	hostname, _ := os.Hostname() // no question has an empty name
+	process.unresolved = watchOwnName(hostname, net.InterfaceAddrs, warn)
+	net.DefaultResolver.Dial = process.dial
+}
 
 // Remember makes this process keep the last good addresses of a host, or host:port, and use them while DNS is down or
 // slow. It has no effect without Install.
@@ -33,7 +38,7 @@ func (m *memory) dial(ctx context.Context, network, server string) (net.Conn, er
 	return theirs, nil
 }
 
-// serve answers the one question that the resolver sends on c. It ends when the resolver gives up, at the latest.
+// serve answers the one question that the resolver sends on c.
 func (m *memory) serve(ctx context.Context, c net.Conn, server string) {
 	defer c.Close()
 	var length uint16
@@ -49,8 +54,8 @@ func (m *memory) serve(ctx context.Context, c net.Conn, server string) {
 		return
 	}
 	answer := m.answer(ctx, server, query)
-	if !answer.found() {
-		answer = cmp.Or(thisMachine().answer(query), answer)
+	if m.unresolved != nil && !answer.found() && query.question.kind == dnsmessage.TypeA {
+		m.unresolved(query.question.name)
 	}
 	if answer != nil {
 		frame := binary.BigEndian.AppendUint16(nil, uint16(len(answer.packet)))
@@ -87,13 +92,6 @@ func parse(packet []byte) *message {
 
 // found reports whether m says that the name exists.
 func (m *message) found() bool { return m != nil && m.RCode == dnsmessage.RCodeSuccess }
-
-// positive reports whether m has what was asked for. Most hosts have no IPv6 address, so an empty answer to that
-// question is no denial.
-func (m *message) positive() bool {
-	const answerCount = 6 // its offset in the header
-	return m.found() && (binary.BigEndian.Uint16(m.packet[answerCount:]) > 0 || m.question.kind == dnsmessage.TypeAAAA)
-}
 
 // conclusive reports whether m is about the name, rather than about the name server's own trouble.
 func (m *message) conclusive() bool {

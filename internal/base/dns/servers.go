@@ -8,16 +8,17 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/hquorum/hquorum/internal/base/patience"
 )
 
 const (
-	// headStart is how long a name server may be silent before the next one is asked, too.
-	headStart = 500 * time.Millisecond
-	// denialWait is how long a name server may be silent before a later one's denial counts.
-	denialWait = 2 * time.Second
+	// turn is how long a name server may be silent before the next one is asked.
+	turn = 2 * time.Second
+	// shortTurn is the turn of a name server that was silent before. A search list needs several answers in a row.
+	shortTurn = 50 * time.Millisecond
 	// maxServers is how many name servers the system's resolver uses.
 	maxServers = 3
 	// maxPacketBytes exceeds the size that Go's resolver asks for.
@@ -29,7 +30,7 @@ type servers struct {
 	list func() []string // their addresses, in order
 	dial func(ctx context.Context, network, address string) (net.Conn, error)
 
-	silences silences
+	silent sync.Map // the addresses of those that have missed a turn, and not answered since
 }
 
 // configured returns the system's name servers.
@@ -45,53 +46,31 @@ func configured() (all []string) {
 	return all
 }
 
-// ask sends query to first, and then to each other server for as long as none has given a conclusive answer. It keeps
-// listening to all that it has asked. A denial waits for the earlier servers, which may know names that a fallback
-// does not, unless they have been silent for denialWait. ask returns nil if there is no answer when ctx ends.
-func (s *servers) ask(ctx context.Context, first string, query *message) (answer *message) {
+// ask sends query to first, and then to the other servers in turn, until one gives a conclusive answer. An answer
+// still counts after its turn. ask returns nil if there is none.
+func (s *servers) ask(first string, query *message) (answer *message) {
 	order := append([]string{first}, slices.DeleteFunc(s.list(), func(name string) bool { return name == first })...)
-	answers, ended := make([]*message, len(order)), make([]bool, len(order))
-	type arrival struct {
-		from   int
-		answer *message
-	}
-	arrivals := make(chan arrival, len(order))
-	for asked, heard := 0, 0; heard < len(order) && !answer.conclusive(); {
-		var late, overdue <-chan time.Time
-		if i := asked; i < len(order) {
-			asked++
-			late = time.After(s.headStart(order[i]))
-			s.silences.asked(order[i])
-			go func() { arrivals <- arrival{i, s.exchange(order[i], query)} }()
+	answers, late := make(chan *message, len(order)), 0
+	for _, server := range order {
+		limit := turn
+		if _, silent := s.silent.Load(server); silent {
+			limit = shortTurn
 		}
-		if slices.ContainsFunc(answers, (*message).conclusive) {
-			overdue = time.After(denialWait - s.silences.length(order[heard]))
-		}
+		go func() { answers <- s.exchange(server, query) }()
 		select {
-		case a := <-arrivals:
-			if a.answer.positive() {
-				return a.answer
+		case got := <-answers:
+			if answer = cmp.Or(got, answer); answer.conclusive() {
+				return answer
 			}
-			answers[a.from], ended[a.from] = a.answer, true
-		case <-overdue:
-			ended[heard] = s.silences.length(order[heard]) >= denialWait // it may have answered another question
-		case <-late:
-		case <-ctx.Done():
-			return answer
+		case <-time.After(limit):
+			s.silent.Store(server, true)
+			late++
 		}
-		for ; heard < len(order) && ended[heard] && !answer.conclusive(); heard++ {
-			answer = cmp.Or(answers[heard], answer)
-		}
+	}
+	for ; late > 0 && !answer.conclusive(); late-- {
+		answer = cmp.Or(<-answers, answer)
 	}
 	return answer
-}
-
-// headStart returns how long to wait for a server alone. One that was silent gets just enough to show that it is back.
-func (s *servers) headStart(server string) time.Duration {
-	if s.silences.length(server) >= headStart {
-		return headStart / 10
-	}
-	return headStart
 }
 
 // exchange returns one server's answer, or nil. It outlives the look-up, because a late answer shows that the server
@@ -115,7 +94,7 @@ func (s *servers) exchange(server string, query *message) *message {
 		}
 		// Anybody can send a packet, so one that does not match the query is ignored.
 		if m := parse(packet[:n]); m != nil && m.Response && m.ID == query.ID && m.question == query.question {
-			s.silences.answered(server)
+			s.silent.Delete(server)
 			return m
 		}
 	}
