@@ -12,64 +12,48 @@ import (
 	"github.com/hquorum/hquorum/internal/base/input"
 )
 
-// edge matches the BEGIN or END marker of a PEM block, even with too few or typographic dashes. A marker may be
-// anywhere in a line: when a file without a final newline is concatenated with another, the next block follows
-// directly.
-var edge = regexp.MustCompile(`[-–—]+[ \t]*(BEGIN|END) ([A-Z0-9 ]*[A-Z0-9])[ \t]*[-–—]{1,5}`)
+var (
+	// marker matches a line that is meant to begin or end a block, unless it is a comment.
+	marker = regexp.MustCompile(`^[^#]*[-–—][ \t]*(BEGIN|END) [A-Z0-9]`)
+	// validMarker matches such a line if pem.Decode can read it.
+	validMarker = regexp.MustCompile(`^-----(BEGIN|END) [A-Z0-9 ]+-----\s*$`)
+)
 
-// blocks reads every block of a PEM file, or fails, because a skipped block could be a CA certificate. It ignores
-// markers on lines that begin with #.
-func blocks(text []byte) ([]*pem.Block, error) {
-	if err := notPEM(text); err != nil {
-		return nil, err
+// readPEM returns a PEM file as UTF-8, and its blocks. It fails where pem.Decode would skip a block, which could be a
+// CA certificate.
+func readPEM(content []byte) (text []byte, blocks []*pem.Block, err error) {
+	if err := notPEM(content); err != nil {
+		return nil, nil, err
 	}
-	text, err := input.Decode(text)
-	if err != nil {
-		return nil, err
+	if text, err = input.Decode(content); err != nil {
+		return nil, nil, err
 	}
-	var all []*pem.Block
-	start := -1 // offset of the open block
-	for _, at := range edge.FindAllSubmatchIndex(text, -1) {
-		lineStart := 1 + bytes.LastIndexByte(text[:at[0]], '\n')
-		if bytes.HasPrefix(bytes.TrimSpace(text[lineStart:at[0]]), []byte("#")) {
-			continue
-		}
-		line, found := 1+bytes.Count(text[:lineStart], []byte("\n")), string(text[at[0]:at[1]])
-		word, label := string(text[at[2]:at[3]]), string(text[at[4]:at[5]])
+	markers := 0
+	for i, line := range strings.Split(string(text), "\n") {
 		switch {
-		case found != "-----"+word+" "+label+"-----":
-			return nil, fmt.Errorf("line %d: %s %s must have five plain dashes on each side", line, word, label)
-		case word == "BEGIN" && start >= 0:
-			return nil, fmt.Errorf("line %d: the block before this one has no END", line)
-		case word == "END" && start < 0:
-			return nil, fmt.Errorf("line %d: this END has no BEGIN", line)
-		case word == "BEGIN":
-			start = at[0]
+		case !marker.MatchString(line):
 			continue
+		case !validMarker.MatchString(line):
+			return nil, nil, fmt.Errorf("line %d: a BEGIN or END must not be indented or follow a byte order mark, "+
+				"and needs a line of its own, with five plain dashes on each side", i+1)
+		case strings.Contains(line, "X509 CERTIFICATE"):
+			return nil, nil, fmt.Errorf("line %d: write CERTIFICATE in place of X509 CERTIFICATE", i+1)
 		}
-		block := decode(string(text[start:at[1]]))
-		if block == nil {
-			return nil, fmt.Errorf("line %d: the %s that ends here is damaged", line, label)
-		}
-		all, start = append(all, block), -1
+		markers++
 	}
-	if start >= 0 {
-		return nil, errors.New("the last block has no END: is the file cut off?")
+	blocks = decodeAll(text)
+	if markers != 2*len(blocks) {
+		return nil, nil, fmt.Errorf("a block is damaged or cut off: of %d lines with BEGIN or END, only %d enclose a "+
+			"valid one", markers, 2*len(blocks))
 	}
-	return all, nil
+	return text, blocks, nil
 }
 
-// decode reads one block, whose lines may be indented. It returns nil if the block is invalid.
-func decode(text string) *pem.Block {
-	lines := strings.Split(text, "\n")
-	for i := range lines {
-		lines[i] = strings.TrimSpace(lines[i])
+func decodeAll(text []byte) (blocks []*pem.Block) {
+	for block, rest := pem.Decode(text); block != nil; block, rest = pem.Decode(rest) {
+		blocks = append(blocks, block)
 	}
-	block, _ := pem.Decode([]byte(strings.Join(lines, "\n")))
-	if block != nil && block.Type == "X509 CERTIFICATE" { // the legacy label
-		block.Type = "CERTIFICATE"
-	}
-	return block
+	return blocks
 }
 
 // notPEM returns an error that names the format if text is JKS or DER instead of PEM.
@@ -114,32 +98,20 @@ func certificates(blocks []*pem.Block) ([]*x509.Certificate, error) {
 	return all, nil
 }
 
-// encodeBlocks encodes blocks in the standard form that every PEM reader accepts.
-func encodeBlocks(blocks []*pem.Block) []byte {
-	var text []byte
-	for _, b := range blocks {
-		text = append(text, pem.EncodeToMemory(b)...)
-	}
-	return text
-}
-
-// CheckPEM returns an error unless a strict PEM reader finds every block in the file. etcd uses such a reader for TLS
-// between its members. The error matches ErrFiles.
+// CheckPEM returns an error unless etcd, which converts no encodings, finds every block in the file. etcd reads the
+// files for TLS between its members. The error matches ErrFiles.
 func CheckPEM(path string) error {
 	text, err := input.ReadBytes(path)
 	if err != nil {
 		return fmt.Errorf("%w: %w", ErrFiles, err)
 	}
-	all, err := blocks(text)
+	_, all, err := readPEM(text)
 	if err != nil {
 		return fmt.Errorf("%w: %s: %w", ErrFiles, path, err)
 	}
-	found := 0
-	for block, rest := pem.Decode(text); block != nil; block, rest = pem.Decode(rest) {
-		found++
-	}
-	if found != len(all) {
-		return fmt.Errorf("%w: %s: etcd finds only %d of the %d parts in it: save it as UTF-8 without a byte order mark, and begin each part on a line of its own", ErrFiles, path, found, len(all))
+	if found := len(decodeAll(text)); found != len(all) {
+		return fmt.Errorf("%w: %s: etcd finds only %d of the %d parts in it: save it as UTF-8 without a byte order "+
+			"mark, and with Unix line ends", ErrFiles, path, found, len(all))
 	}
 	return nil
 }

@@ -13,8 +13,7 @@ import (
 	"github.com/hquorum/hquorum/internal/testkit/certstest"
 )
 
-// TestAllAuthoritiesOrNone checks that every CA in a file is trusted, however the file was assembled, and that a
-// partly unreadable file is refused.
+// TestAllAuthoritiesOrNone checks that every CA in a file is trusted, or else the file is refused.
 func TestAllAuthoritiesOrNone(t *testing.T) {
 	r := newRoom(t)
 	old, other := certstest.NewAuthority(t, "old"), certstest.NewAuthority(t, "other")
@@ -30,24 +29,27 @@ func TestAllAuthoritiesOrNone(t *testing.T) {
 	der, _ := pem.Decode([]byte(first))
 
 	for name, test := range map[string]struct{ text, want string }{
-		"as it should be":       {all, ""},
-		"without line ends":     {first + second + third, ""},
-		"CRLF":                  {strings.ReplaceAll(all, "\n", "\r\n"), ""},
-		"CR":                    {strings.ReplaceAll(all, "\n", "\r"), ""},
-		"a byte order mark":     {"\ufeff" + all, ""},
-		"a mark in the middle":  {first + "\n\ufeff" + second + "\n\ufeff" + third, ""},
-		"UTF-16":                {wide, ""},
-		"indented":              {"  " + strings.ReplaceAll(all, "\n", "\n  "), ""},
-		"words between":         {"subject=CN=\xfc\n" + first + "\n# -----BEGIN CERTIFICATE-----\n\nissuer: x\n" + second + "\n" + third, ""},
-		"under the former name": {strings.ReplaceAll(all, " CERTIFICATE", " X509 CERTIFICATE"), ""},
+		"as it should be":   {all, ""},
+		"CRLF":              {strings.ReplaceAll(all, "\n", "\r\n"), ""},
+		"CR":                {strings.ReplaceAll(all, "\n", "\r"), ""},
+		"a byte order mark": {"\ufeff" + all, ""},
+		"UTF-16":            {wide, ""},
+		"words between": {"subject=CN=\xfc\n" + first + "\n# -----BEGIN CERTIFICATE-----\n\nissuer: x\n" +
+			second + "\n" + third, ""},
 
-		"one without its begin":      {first + "\n" + strings.Join(middle[1:], "\n") + "\n" + third, "this END has no BEGIN"},
-		"one without its end":        {first + "\n" + strings.Join(middle[:len(middle)-1], "\n") + "\n" + third, "the block before this one has no END"},
-		"cut off":                    {all[:len(all)-40], "is the file cut off?"},
+		"without line ends":     {first + second + third, "a line of its own"},
+		"a mark in the middle":  {first + "\n\ufeff" + second + "\n\ufeff" + third, "follow a byte order mark"},
+		"indented":              {"  " + strings.ReplaceAll(all, "\n", "\n  "), "must not be indented"},
+		"UTF-16 without a mark": {wide[2:], "UTF-16 without a byte order mark"},
+		"under the former name": {strings.ReplaceAll(all, " CERTIFICATE", " X509 CERTIFICATE"), "in place of"},
+		"one without its begin": {first + "\n" + strings.Join(middle[1:], "\n") + "\n" + third, "is damaged"},
+		"one without its end": {first + "\n" + strings.Join(middle[:len(middle)-1], "\n") + "\n" + third,
+			"is damaged"},
+		"cut off":                    {all[:len(all)-40], "damaged or cut off"},
 		"typographic dashes":         {first + "\n" + strings.ReplaceAll(second, "-----", "—–") + "\n" + third, "five plain dashes"},
 		"four dashes":                {first + "\n" + second[1:] + "\n" + third, "five plain dashes"},
 		"damaged":                    {first + "\n" + middle[0] + "\n!" + strings.Join(middle[1:], "\n") + "\n" + third, "is damaged"},
-		"line ends that are words":   {strings.ReplaceAll(all, "\n", `\n`), "is damaged"},
+		"line ends that are words":   {strings.ReplaceAll(all, "\n", `\n`), "a line of its own"},
 		"a certificate of OpenSSL's": {all + strings.ReplaceAll(first, " CERTIFICATE", " TRUSTED CERTIFICATE"), "only for OpenSSL"},
 		"PKCS7":                      {strings.ReplaceAll(first, " CERTIFICATE", " PKCS7"), "openssl pkcs7 -print_certs"},
 		"DER":                        {string(der.Bytes), "DER, not PEM"},
@@ -97,9 +99,9 @@ func TestCheckPEM(t *testing.T) {
 		text []byte
 		want string
 	}{
-		"two":   {two, ""},
-		"glued": {bytes.ReplaceAll(two, []byte("-----\n-----"), []byte("----------")), "of the 2 parts"},
-		"cut":   {two[:len(two)-40], "cut off"},
+		"two":    {two, ""},
+		"a mark": {append([]byte("\ufeff"), two...), "1 of the 2 parts"},
+		"cut":    {two[:len(two)-40], "cut off"},
 	} {
 		path := certstest.Write(t, r.dir, "peers.pem", test.text)
 		err := CheckPEM(path)

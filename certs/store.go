@@ -86,15 +86,15 @@ func (s Store) identity(text, key []byte) (tls.Certificate, error) {
 	if len(key) == 0 {
 		key = text
 	}
-	chain, err := blocks(text)
+	chain, _, err := readPEM(text)
 	if err != nil {
 		return tls.Certificate{}, err
 	}
-	keys, err := blocks(key)
+	key, _, err = readPEM(key)
 	if err != nil {
 		return tls.Certificate{}, fmt.Errorf("the key: %w", err)
 	}
-	cert, err := tls.X509KeyPair(encodeBlocks(chain), encodeBlocks(keys))
+	cert, err := tls.X509KeyPair(chain, key)
 	if err != nil && bytes.Contains(key, []byte("ENCRYPTED")) {
 		err = errors.New("the key is encrypted, which is not supported in PEM: decrypt it, or use a PKCS12")
 	}
@@ -227,7 +227,7 @@ func (s Store) trusted(text []byte) (*x509.CertPool, error) {
 				"count; add some with keytool -importcert")
 		}
 	default:
-		all, err := blocks(text)
+		_, all, err := readPEM(text)
 		if err == nil {
 			certs, err = certificates(all)
 		}

@@ -1,7 +1,6 @@
 package input
 
 import (
-	"bufio"
 	"bytes"
 	"errors"
 	"fmt"
@@ -18,41 +17,25 @@ import (
 // ErrEncoding means that Check has found text that is not UTF-8.
 var ErrEncoding = errors.New("not in UTF-8, but perhaps in Latin-1 or Windows-1252: save it as UTF-8 (iconv -f WINDOWS-1252 -t UTF-8)")
 
+// ErrBinary means that text has a zero byte.
+var ErrBinary = errors.New("it is not text, or it is in UTF-32, or in UTF-16 without a byte order mark: " +
+	"save it as UTF-8")
+
 // NewReader returns a reader of r's text as UTF-8 without a byte order mark. After the first three bytes, it
 // passes on the available input without waiting for more.
 func NewReader(r io.Reader) io.Reader {
-	text := bufio.NewReader(r)
-	start, _ := text.Peek(3) // shorter input is fine, and Read reports any error
-	mark := func(bytes string) bool {
-		is := strings.HasPrefix(string(start), bytes)
-		if is {
-			_, _ = text.Discard(len(bytes)) // cannot fail: they are buffered
-		}
-		return is
-	}
-	// Without a mark, assume that the text begins with an ASCII character, which UTF-16 pairs with a zero byte.
-	wide := func(zero int) bool { return len(start) > 1 && start[zero] == 0 && start[1-zero] != 0 }
-	order := unicode.LittleEndian
-	switch {
-	case mark("\xff\xfe") || wide(1):
-	case mark("\xfe\xff") || wide(0):
-		order = unicode.BigEndian
-	default:
-		mark("\ufeff")
-		return text
-	}
-	return transform.NewReader(text, unicode.UTF16(order, unicode.IgnoreBOM).NewDecoder())
+	return transform.NewReader(r, unicode.BOMOverride(transform.Nop))
 }
 
-// Decode converts text as NewReader does, and also turns every line end into "\n".
+// Decode converts text as NewReader does, and also turns every line end into "\n". Its error is ErrBinary.
 func Decode(text []byte) ([]byte, error) {
 	text, err := io.ReadAll(NewReader(bytes.NewReader(text)))
+	if err != nil || bytes.IndexByte(text, 0) >= 0 {
+		return nil, ErrBinary
+	}
 	text = bytes.ReplaceAll(text, []byte("\r\n"), []byte("\n"))
-	return bytes.ReplaceAll(text, []byte("\r"), []byte("\n")), err
+	return bytes.ReplaceAll(text, []byte("\r"), []byte("\n")), nil
 }
-
-// ErrBinary means that ReadFile was given a file that is not text.
-var ErrBinary = errors.New("it is not text, or it is in UTF-32: save it as UTF-8")
 
 // These limits are far above any real file. They catch a log, an archive or a device that was named by mistake.
 const (
@@ -83,10 +66,10 @@ func ReadFile(path string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	if text, err = Decode(text); err == nil && bytes.IndexByte(text, 0) >= 0 {
-		err = fmt.Errorf("%s: %w", path, ErrBinary)
+	if text, err = Decode(text); err != nil {
+		return nil, &fs.PathError{Op: "read", Path: path, Err: err}
 	}
-	return text, err
+	return text, nil
 }
 
 // Check returns the number of the first line that is not UTF-8, and ErrEncoding. For valid text it returns 0 and nil.

@@ -24,17 +24,20 @@ func wide(text string, high, low int) string {
 func TestDecode(t *testing.T) {
 	const text, plain = "dataDir=/srv/Zürich\r\n# 𝄞\r\n", "dataDir=/srv/Zürich\n# 𝄞\n"
 	for name, saved := range map[string]string{
-		"UTF-8":                          text,
-		"line ends of old":               strings.ReplaceAll(plain, "\n", "\r"),
-		"UTF-8 with a mark":              "\ufeff" + text,
-		"UTF-16, little":                 wide("\ufeff"+text, 1, 0),
-		"UTF-16, big":                    wide("\ufeff"+text, 0, 1),
-		"UTF-16, little, without a mark": wide(text, 1, 0),
-		"UTF-16, big, without a mark":    wide(text, 0, 1),
+		"UTF-8":             text,
+		"line ends of old":  strings.ReplaceAll(plain, "\n", "\r"),
+		"UTF-8 with a mark": "\ufeff" + text,
+		"UTF-16, little":    wide("\ufeff"+text, 1, 0),
+		"UTF-16, big":       wide("\ufeff"+text, 0, 1),
 	} {
 		got, err := Decode([]byte(saved))
 		if err != nil || string(got) != plain {
 			t.Errorf("%s: %q, %v", name, got, err)
+		}
+	}
+	for _, unmarked := range []string{wide(text, 1, 0), wide(text, 0, 1)} {
+		if got, err := Decode([]byte(unmarked)); !errors.Is(err, ErrBinary) {
+			t.Errorf("Decode(%q) = %q, %v; want ErrBinary", unmarked, got, err)
 		}
 	}
 	for _, as := range []string{"", "x", "\n", "\xfc", "Z\xfcrich\n"} { // text that is not Unicode stays unchanged

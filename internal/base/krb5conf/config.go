@@ -6,6 +6,7 @@ package krb5conf
 
 import (
 	"cmp"
+	"errors"
 	"net"
 	"os"
 	"path/filepath"
@@ -13,6 +14,8 @@ import (
 	"strings"
 
 	"github.com/jcmturner/gokrb5/v8/config"
+
+	"github.com/hquorum/hquorum/internal/base/input"
 )
 
 // Config holds the settings, mostly in the form that gokrb5 needs.
@@ -36,7 +39,7 @@ func Read(paths string) (*Config, error) {
 	for _, path := range filepath.SplitList(paths) {
 		p.include(path, false)
 	}
-	if len(p.files) == 0 {
+	if len(p.files) == 0 || errors.Is(p.unread, input.ErrBinary) {
 		return nil, p.unread
 	}
 	c := &Config{Config: p.durations(), Path: paths, Cache: p.libDefault("default_ccache_name"), Unread: p.unread}

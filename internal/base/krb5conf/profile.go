@@ -1,7 +1,7 @@
 package krb5conf
 
 import (
-	"fmt"
+	"errors"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -32,13 +32,9 @@ func (p *profile) read(path string) error {
 	if slices.Contains(p.files, path) {
 		return nil
 	}
-	text, err := input.ReadBytes(path)
+	text, err := input.ReadFile(path)
 	if err != nil {
 		return err
-	}
-	text, err = input.Decode(text)
-	if err != nil {
-		return fmt.Errorf("%s: %w", path, err)
 	}
 	p.files = append(p.files, path)
 	group, lastKey := []string{""}, ""
@@ -65,7 +61,8 @@ func (p *profile) read(path string) error {
 	return nil
 }
 
-// include reads a file or a directory. What it cannot read may hold nothing that matters, so that is no error.
+// include reads a file or a directory. What it cannot read may hold nothing that matters, so that is no error,
+// unless its encoding is wrong.
 func (p *profile) include(path string, isDir bool) {
 	var entries []os.DirEntry
 	var err error
@@ -74,7 +71,7 @@ func (p *profile) include(path string, isDir bool) {
 	} else {
 		err = p.read(path)
 	}
-	if err != nil {
+	if err != nil && !errors.Is(p.unread, input.ErrBinary) {
 		p.unread = err
 	}
 	for _, e := range entries {

@@ -2,6 +2,7 @@ package zk
 
 import (
 	"bufio"
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -33,8 +34,12 @@ func (s *shell) runLine(ctx context.Context, line string) error {
 func (s *shell) script(ctx context.Context) error {
 	lines := bufio.NewScanner(input.NewReader(s.o.In))
 	lines.Buffer(nil, 64<<20) // data may be long
+	lines.Split(scanLongLines())
 	failed := false
 	for n := 1; lines.Scan() && !s.quit && ctx.Err() == nil; n++ {
+		if zero := bytes.IndexByte(lines.Bytes(), 0); zero == 0 || zero == 1 { // later ones may be data
+			return fmt.Errorf("line %d: %w", n, input.ErrBinary)
+		}
 		if _, odd := input.Check(lines.Bytes()); odd != nil && !strings.HasPrefix(strings.TrimSpace(lines.Text()), "#") {
 			s.logf("warning: line %d: %v; its bytes are taken as they are", n, odd)
 		}
@@ -54,6 +59,19 @@ func (s *shell) script(ctx context.Context) error {
 		return ErrPrinted
 	}
 	return errors.Join(lines.Err(), ctx.Err())
+}
+
+// scanLongLines is like bufio.ScanLines, but does not search a line from its start after each small read.
+func scanLongLines() bufio.SplitFunc {
+	searched := 0
+	return func(data []byte, atEOF bool) (int, []byte, error) {
+		if !atEOF && bytes.IndexByte(data[searched:], '\n') < 0 {
+			searched = len(data)
+			return 0, nil, nil
+		}
+		searched = 0
+		return bufio.ScanLines(data, atEOF)
+	}
 }
 
 // expandRedo replaces "redo N" with line N of the history.

@@ -1,6 +1,7 @@
 package zk
 
 import (
+	"io"
 	"strings"
 	"testing"
 
@@ -22,6 +23,10 @@ func TestSavedScripts(t *testing.T) {
 		if !strings.Contains(out.String(), "0 - help quit\n1 - history\n") {
 			t.Errorf("%s: %q", name, out.String())
 		}
+	}
+	err = Run(t.Context(), Options{In: strings.NewReader(wide[2:]), Out: io.Discard, Err: io.Discard})
+	if err == nil || !strings.Contains(err.Error(), "UTF-16 without a byte order mark") {
+		t.Errorf("UTF-16 without a mark: got %v; want an error that says so", err)
 	}
 }
 

@@ -19,6 +19,8 @@ var (
 	appended = regexp.MustCompile(made + `\r?\n?$`)
 	// remark matches a comment with several words, and a secret that has been commented out.
 	remark = regexp.MustCompile(`^(#|;|//).*\s|^#+` + made + `$`)
+	// wide matches text in UTF-16, which must not be taken for random bytes.
+	wide = regexp.MustCompile(`([ -~]\x00){16}`)
 )
 
 // parse returns the secrets in the content of a file. Its error is the predicate of a sentence about the file.
@@ -26,6 +28,9 @@ func parse(content []byte) (Secrets, error) {
 	text, err := input.Decode(content)
 	if err == nil && !isRaw(text) {
 		return parseText(text)
+	}
+	if err != nil && wide.Match(content) {
+		return nil, errors.New("is in UTF-16 without a byte order mark: save it as UTF-8")
 	}
 	if len(content) < MinBytes {
 		return nil, tooShort(content)

@@ -37,12 +37,14 @@ func TestRead(t *testing.T) {
 		}
 	}
 	for content, want := range map[string]string{
-		"\n":                        "is empty",
-		"hunter2\n":                 "too short",
-		one[1:] + "\n":              "too short",
-		one + "\nhunter2":           "too short",
-		strings.Repeat(one+"\n", 3): "too long",
-		strings.Repeat(one, 200):    "too long",
+		"\n":                              "is empty",
+		"hunter2\n":                       "too short",
+		one[1:] + "\n":                    "too short",
+		one + "\nhunter2":                 "too short",
+		strings.Repeat(one+"\n", 3):       "too long",
+		strings.Repeat("1\x00", MinBytes): "UTF-16 without a byte order mark",
+		strings.Repeat("\x001", MinBytes): "UTF-16 without a byte order mark",
+		strings.Repeat(one, 200):          "too long",
 	} {
 		if _, err := read(t, content); err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "hunter2") {
 			t.Errorf("Read(%.40q) = %v, want %q and nothing of the file", content, err, want)

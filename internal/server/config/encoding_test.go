@@ -1,11 +1,15 @@
 package config
 
 import (
+	"errors"
+	"os"
 	"strings"
 	"testing"
 	"time"
 
 	"golang.org/x/text/encoding/unicode"
+
+	"github.com/hquorum/hquorum/internal/base/input"
 )
 
 // saved returns text in each form in which editors save it, by the form's name.
@@ -35,6 +39,26 @@ func TestSavedFiles(t *testing.T) {
 		if err != nil || o.DataDir != "/srv/Zürich" || len(o.Listen) != 2 || o.Listen[1] != ":2" {
 			t.Errorf("YAML %s: %q, %q, %v", name, o.DataDir, o.Listen, err)
 		}
+	}
+}
+
+func TestSavedEnvFile(t *testing.T) {
+	dir := t.TempDir()
+	s := Service{File: dir + "/none.yaml", EnvFile: dir + "/hquorum.env", Dir: dir}
+	storage := func(text string) (map[string]string, error) {
+		if err := os.WriteFile(s.EnvFile, []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		return s.Storage()
+	}
+	forms := saved(t, "HQUORUM_DATA_DIR=/srv/Zürich\n")
+	for name, text := range forms {
+		if got, err := storage(text); err != nil || got["data-dir"] != "/srv/Zürich" {
+			t.Errorf("%s: Storage() = %v, %v; want /srv/Zürich", name, got, err)
+		}
+	}
+	if got, err := storage(forms["UTF-16, big"][2:]); !errors.Is(err, input.ErrBinary) {
+		t.Errorf("UTF-16 without a mark: Storage() = %v, %v; want ErrBinary", got, err)
 	}
 }
 

@@ -30,7 +30,11 @@ func (s Service) Storage() (map[string]string, error) {
 	} else if _, err := os.Stat(s.Dir); errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	}
-	keys, variables, storage := map[string]string{}, s.variables(), map[string]string{}
+	variables, err := s.variables()
+	if err != nil {
+		return nil, err
+	}
+	keys, storage := map[string]string{}, map[string]string{}
 	for _, v := range settings {
 		keys[v.name] = v.value
 	}
@@ -43,14 +47,17 @@ func (s Service) Storage() (map[string]string, error) {
 	return storage, nil
 }
 
-// variables returns the assignments in EnvFile, or none if this user may not read it.
-func (s Service) variables() map[string]string {
-	text, _ := os.ReadFile(s.EnvFile)
+// variables returns the assignments in EnvFile, or none if it is missing or this user may not read it.
+func (s Service) variables() (map[string]string, error) {
+	text, err := input.ReadFile(s.EnvFile)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, fs.ErrPermission) {
+		return nil, err
+	}
 	all := map[string]string{}
 	for line := range strings.Lines(string(text)) {
 		if name, value, found := strings.Cut(line, "="); found { // a comment keeps its # in the name
 			all[strings.TrimSpace(name)] = bare(value)
 		}
 	}
-	return all
+	return all, nil
 }
