@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -215,16 +216,15 @@ func readYAML(path string) ([]setting, error) {
 			}
 			v.value = strings.Join(items, ",")
 		default:
-			if value.Kind == yaml.MappingNode && value.Style != yaml.FlowStyle {
-				return nil, fmt.Errorf("%s:%d: %s: %s (%s takes a plain value or a list)",
-					path, value.Line, value.Content[0].Value, indentedOption, v.name)
-			}
 			return nil, fmt.Errorf("%s: %s takes a plain value or a list", v.origin, v.name)
 		}
 		settings = append(settings, v)
 	}
 	return settings, nil
 }
+
+// anchorName matches the only part of a file that the parser's errors quote. It may be a password that begins with *.
+var anchorName = regexp.MustCompile(`'.+' referenced`)
 
 // onlyDocument returns the YAML document in text, or nil if text is empty. It returns an error if more than one
 // document (separated by ---) contains settings.
@@ -236,8 +236,8 @@ func onlyDocument(text string) (top *yaml.Node, err error) {
 		case errors.Is(err, io.EOF):
 			return top, nil
 		case err != nil:
-			return nil, locateYAMLError(text, err)
-		case isEmpty(&document):
+			return nil, errors.New(": " + anchorName.ReplaceAllString(err.Error(), "(quote a value that begins with *)"))
+		case len(document.Content) == 0 || document.Content[0].ShortTag() == "!!null":
 		case top != nil:
 			return nil, fmt.Errorf(":%d: a second document begins after ---: put all settings into one, without that line", document.Content[0].Line)
 		default:

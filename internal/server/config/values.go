@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/dustin/go-humanize"
 	"github.com/spf13/pflag"
 )
 
@@ -129,7 +130,7 @@ func sizeVar[T int | int64](fs *pflag.FlagSet, to *T, name string, initial, leas
 // size formats a number of bytes in the largest unit that divides it.
 func size(n int64) string {
 	for _, name := range []string{"GiB", "GB", "MiB", "MB", "KiB"} {
-		if unit := int64(units[strings.ToLower(name)]); n != 0 && n%unit == 0 {
+		if unit, _ := readSize("1" + name); n != 0 && n%unit == 0 {
 			return fmt.Sprint(n/unit, name)
 		}
 	}
@@ -217,26 +218,17 @@ func readInt(text string) (int, error) {
 	return int(n), nil
 }
 
-// units maps the lower-case size units to bytes: the binary ones of IEC 80000-13 and Kubernetes, and the decimal
-// ones. A bare K, M or G is not accepted, because it is binary in some programs and decimal in others.
-var units = map[string]float64{
-	"": 1, "b": 1, "kib": 1 << 10, "mib": 1 << 20, "gib": 1 << 30, "tib": 1 << 40, "ki": 1 << 10, "mi": 1 << 20, "gi": 1 << 30, "ti": 1 << 40,
-	"kb": 1e3, "mb": 1e6, "gb": 1e9, "tb": 1e12,
-}
-
-var sized = regexp.MustCompile(`^([0-9]+(?:\.[0-9]+)?)\s*([A-Za-z]+)$`)
+// sized matches a size with a binary unit of IEC 80000-13 or Kubernetes, or with a decimal one. A bare K, M or G is
+// not accepted, because it is binary in some programs and decimal in others.
+var sized = regexp.MustCompile(`(?i)^\d+(\.\d+)?\s*(b|[kmgt](b|i|ib))$`)
 
 func readSize(text string) (int64, error) {
 	plain := bare(text)
 	if n, err := readWhole(plain, 64); err == nil {
 		return n, nil
 	}
-	if parts := sized.FindStringSubmatch(plain); parts != nil {
-		n, err := strconv.ParseFloat(parts[1], 64)
-		unit, known := units[strings.ToLower(parts[2])]
-		if err == nil && known && n*unit < math.MaxInt64 {
-			return int64(n * unit), nil
-		}
+	if n, err := humanize.ParseBytes(plain); err == nil && n < math.MaxInt64 && sized.MatchString(plain) {
+		return int64(n), nil
 	}
 	return 0, fmt.Errorf("%q is not a size, such as 8589934592, 8GiB or 500MB", text)
 }
