@@ -22,7 +22,7 @@ func Main(commit string) int {
 	tz, _ := input.LookupEnv("TZ")
 	if zone, err := zoneOf(tz); err != nil {
 		fmt.Fprintln(os.Stderr, "hquorum: warning:", err)
-	} else if zone != nil {
+	} else {
 		time.Local = zone
 	}
 	root := Command(commit)
