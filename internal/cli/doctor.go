@@ -14,6 +14,7 @@ import (
 
 	"github.com/hquorum/hquorum/api"
 	"github.com/hquorum/hquorum/hbasemodel/doctor"
+	"github.com/hquorum/hquorum/internal/base/english"
 	"github.com/hquorum/hquorum/internal/base/pause"
 	"github.com/hquorum/hquorum/internal/hbase/report"
 	"github.com/hquorum/hquorum/internal/hbase/silence"
@@ -220,7 +221,7 @@ func showAnomalies(p *page, found *findings, blind, all bool) {
 	if len(found.Rows) == 0 && !blind {
 		text := "No problems found."
 		if n := doctor.Blind(found.NotExamined); n > 0 {
-			text += fmt.Sprintf(" %d %s skipped.", n, plural(n, "check was", "checks were"))
+			text += " " + english.Count(n, "check was", "checks were") + " skipped."
 		}
 		p.line("%s", p.paint(cell{text, green}))
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/hquorum/hquorum/atlas"
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
+	"github.com/hquorum/hquorum/internal/base/english"
 	"github.com/hquorum/hquorum/locate"
 )
 
@@ -136,7 +137,7 @@ func showPlaces(p *page, v *api.Regions) {
 	if len(v.Rows) > 0 {
 		note := count(len(v.Rows), "region") + ", according to " + sourceName(v.Rows[0].Source) + "."
 		if bad > 0 {
-			note += fmt.Sprintf(" %d %s not served.", bad, plural(bad, "is", "are"))
+			note += " " + english.Count(bad, "is", "are") + " not served."
 		}
 		p.note("%s", note)
 	}
@@ -148,13 +149,6 @@ func sourceName(s payload.ServerName) string {
 		return "the quorum"
 	}
 	return "hbase:meta on " + s.Address()
-}
-
-func plural(n int, one, many string) string {
-	if n == 1 {
-		return one
-	}
-	return many
 }
 
 // binary writes bytes as HBase's tools do.

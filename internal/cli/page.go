@@ -10,6 +10,8 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"github.com/mattn/go-isatty"
+
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/base/duration"
 )
@@ -38,11 +40,7 @@ func Colours(w io.Writer, lookup func(string) (string, bool)) bool {
 		return false
 	}
 	f, ok := w.(*os.File)
-	if !ok {
-		return false
-	}
-	info, err := f.Stat()
-	return err == nil && info.Mode()&os.ModeCharDevice != 0
+	return ok && isatty.IsTerminal(f.Fd())
 }
 
 // field prints a name, padded to a width of letters, and its value. It prints nothing if the value is empty.

@@ -5,11 +5,14 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/spf13/pflag"
+
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 )
 
 var noon = time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
@@ -64,9 +67,9 @@ func TestTableAlignsAndLeavesOutWhatIsEmpty(t *testing.T) {
 }
 
 func TestColoursOnlyOnTerminals(t *testing.T) {
-	device, err := os.Open(os.DevNull) // a character device, as a terminal is
-	if err != nil {
-		t.Fatal(err)
+	device, err := os.Open("/dev/ptmx")
+	if err != nil || runtime.GOOS != "linux" {
+		suite.Lacks(t, "Linux's /dev/ptmx, which is a terminal")
 	}
 	defer device.Close()
 	file, err := os.Create(filepath.Join(t.TempDir(), "file"))
