@@ -1,13 +1,13 @@
 package kerberos
 
 import (
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"io/fs"
-	"slices"
 	"time"
 
-	"github.com/jcmturner/gokrb5/v8/credentials"
+	"github.com/jcmturner/gokrb5/v8/types"
 
 	"github.com/hquorum/hquorum/internal/base/input"
 )
@@ -44,26 +44,88 @@ func (c *Client) cached() (principal, []*ticket, error) {
 	return who, all, nil
 }
 
-// readCache reads a cache of version 3 or 4, which MIT and Java write. Entries that are no tickets, such as MIT's
-// notes about itself (X-CACHECONF:), are left out.
+// reader reads what a credentials cache is made of; broken is for good.
+type reader struct {
+	rest   []byte
+	broken bool
+}
+
+func (r *reader) bytes(n uint32) []byte {
+	if uint64(n) > uint64(len(r.rest)) {
+		r.broken, r.rest = true, nil
+		return nil
+	}
+	b := r.rest[:n:n]
+	r.rest = r.rest[n:]
+	return b
+}
+
+func (r *reader) u16() uint16 {
+	if b := r.bytes(2); b != nil {
+		return binary.BigEndian.Uint16(b)
+	}
+	return 0
+}
+
+func (r *reader) u32() uint32 {
+	if b := r.bytes(4); b != nil {
+		return binary.BigEndian.Uint32(b)
+	}
+	return 0
+}
+
+func (r *reader) data() []byte    { return r.bytes(r.u32()) }
+func (r *reader) time() time.Time { return time.Unix(int64(r.u32()), 0) }
+
+func (r *reader) principal() principal {
+	p := principal{name: types.PrincipalName{NameType: int32(r.u32())}}
+	n := r.u32()
+	p.realm = string(r.data())
+	for ; n > 0 && !r.broken; n-- {
+		p.name.NameString = append(p.name.NameString, string(r.data()))
+	}
+	return p
+}
+
+// readCache reads a cache of version 3 or 4, which MIT and Java write. Entries that are
+// no tickets, such as MIT's notes about itself (X-CACHECONF:), are left out.
+//
+// Source: MIT Kerberos, formats/ccache_file_format.
 func readCache(b []byte) (who principal, all []*ticket, ok bool) {
-	defer func() { _ = recover() }() // gokrb5 panics on a file that is cut off
-	var cache credentials.CCache
-	// A keytab begins like a cache of version 2. Without Clip, gokrb5 would read beyond the end.
-	if b[1] < 3 || cache.Unmarshal(slices.Clip(b)) != nil {
+	r := &reader{rest: b}
+	version := r.u16()
+	switch version {
+	case 0x0504:
+		r.bytes(uint32(r.u16())) // the header
+	case 0x0503:
+	default:
 		return who, nil, false
 	}
-	who = principal{name: cache.GetClientPrincipalName(), realm: cache.GetClientRealm()}
-	for _, c := range cache.Credentials {
-		t := &ticket{
-			client:  principal{name: c.Client.PrincipalName, realm: c.Client.Realm},
-			service: principal{name: c.Server.PrincipalName, realm: c.Server.Realm},
-			key:     c.Key,
-			end:     time.Unix(int64(uint32(c.EndTime.Unix())), 0), // gokrb5's times end in 2038
+	who = r.principal()
+	for len(r.rest) > 0 {
+		t := &ticket{client: r.principal(), service: r.principal()}
+		t.key.KeyType = int32(r.u16())
+		if version == 0x0503 {
+			r.u16() // once more
 		}
-		if t.client.is(who) && t.ticket.Unmarshal(c.Ticket) == nil {
+		t.key.KeyValue = r.data()
+		r.u32() // when the client proved itself
+		r.u32() // from when it is good
+		t.end = r.time()
+		r.u32()               // until when it can be renewed
+		r.bytes(1)            // whether it is from user to user
+		r.u32()               // flags
+		for range [2]bool{} { // addresses, authorization data
+			for n := r.u32(); n > 0 && !r.broken; n-- {
+				r.u16()
+				r.data()
+			}
+		}
+		text := r.data()
+		r.data() // a second ticket
+		if !r.broken && t.client.is(who) && t.ticket.Unmarshal(text) == nil {
 			all = append(all, t)
 		}
 	}
-	return who, all, len(who.name.NameString) > 0 && who.realm != ""
+	return who, all, !r.broken && len(who.name.NameString) > 0 && who.realm != ""
 }

@@ -259,17 +259,15 @@ func TestCaches(t *testing.T) {
 	}
 }
 
-func TestCacheThatIsCutOff(t *testing.T) {
-	whole := readFile(t, kerberostest.New(t, atService, "ops").Cache)
-	_, all, ok := readCache(whole)
-	if !ok || len(all) == 0 {
-		t.Fatalf("readCache() = %d tickets, %v; want some", len(all), ok)
-	}
-	for n := range whole {
-		if _, got, ok := readCache(whole[:n]); ok && len(got) >= len(all) {
-			t.Errorf("readCache() finds %d tickets in %d of %d bytes; want fewer, or none", len(got), n, len(whole))
+func FuzzCache(f *testing.F) {
+	r := kerberostest.New(f, atService, "ops")
+	f.Add(readFile(f, r.Cache))
+	f.Add([]byte{5, 3, 0, 0, 0, 1, 0, 0, 0, 1, 0, 0, 0, 1, 'R', 0, 0, 0, 1, 'n'})
+	f.Fuzz(func(t *testing.T, b []byte) {
+		if who, all, ok := readCache(b); ok && who.String() == "@" {
+			t.Errorf("%v %v", who, all)
 		}
-	}
+	})
 }
 
 func FuzzReply(f *testing.F) {
