@@ -3,12 +3,12 @@ package api
 import (
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/doctor"
-	"github.com/hquorum/hquorum/lookout"
+	"github.com/hquorum/hquorum/internal/hbase/lookout"
 )
 
 // State is the answer to /v1/state.
 type State struct {
-	lookout.State
+	hbasemodel.State
 	// Observed is what the views show, nil where nothing was seen yet.
 	Observed *hbasemodel.Observed `json:"observed,omitempty" doc:"the state of the quorum that the views show; missing where nothing was seen yet"`
 	// LastEvent is the id of the last event: who reads views and then follows the
@@ -18,19 +18,19 @@ type State struct {
 
 // About is the answer to /v1/about.
 type About struct {
-	State lookout.State `json:"state"`
+	State hbasemodel.State `json:"state"`
 	hbasemodel.About
 }
 
 // Clusters is the answer to /v1/clusters.
 type Clusters struct {
-	State lookout.State         `json:"state"`
+	State hbasemodel.State      `json:"state"`
 	Rows  []*hbasemodel.Cluster `json:"rows"`
 }
 
 // Summary is the answer to /v1/clusters/{cluster}: the first things to know.
 type Summary struct {
-	State     lookout.State              `json:"state"`
+	State     hbasemodel.State           `json:"state"`
 	Cluster   *hbasemodel.Cluster        `json:"cluster"`
 	Master    *hbasemodel.Master         `json:"master,omitempty" doc:"the active one; missing where there is none"`
 	Meta      []*hbasemodel.MetaLocation `json:"meta"`
@@ -39,7 +39,7 @@ type Summary struct {
 
 // List is rows of one kind: hbasemodel's View of them, or a part of it.
 type List[R any] struct {
-	State    lookout.State       `json:"state"`
+	State    hbasemodel.State    `json:"state"`
 	Observed hbasemodel.Observed `json:"observed"`
 	Keeping  hbasemodel.Keeping  `json:"keeping"`
 	// Total counts the rows that fit, those on other pages too.
@@ -51,7 +51,7 @@ type List[R any] struct {
 
 // Masters is the answer to …/master.
 type Masters struct {
-	State    lookout.State                     `json:"state"`
+	State    hbasemodel.State                  `json:"state"`
 	Observed hbasemodel.Observed               `json:"observed"`
 	Active   *hbasemodel.Master                `json:"active,omitempty" doc:"missing if no master is active"`
 	Backups  []*hbasemodel.Master              `json:"backups"`
@@ -62,7 +62,7 @@ type Masters struct {
 
 // Backups is the answer to …/backup-masters.
 type Backups struct {
-	State    lookout.State        `json:"state"`
+	State    hbasemodel.State     `json:"state"`
 	Observed hbasemodel.Observed  `json:"observed"`
 	Rows     []*hbasemodel.Master `json:"rows"`
 	Hidden   bool                 `json:"hidden,omitempty" doc:"ACLs hide the list"`
@@ -76,32 +76,32 @@ type Tables struct {
 
 // Replication is the answer to …/replication.
 type Replication struct {
-	State lookout.State `json:"state"`
+	State hbasemodel.State `json:"state"`
 	*hbasemodel.Replication
 }
 
 // Switches is the answer to …/switches.
 type Switches struct {
-	State lookout.State `json:"state"`
+	State hbasemodel.State `json:"state"`
 	*hbasemodel.Switches
 }
 
 // Security is the answer to …/security.
 type Security struct {
-	State lookout.State `json:"state"`
+	State hbasemodel.State `json:"state"`
 	*hbasemodel.Security
 }
 
 // Sizes is the answer to …/sizes.
 type Sizes struct {
-	State lookout.State `json:"state"`
+	State hbasemodel.State `json:"state"`
 	*hbasemodel.Sizes
 }
 
 // Anomalies is the answer to …/anomalies.
 type Anomalies struct {
-	State lookout.State `json:"state"`
-	*lookout.Anomalies
+	State hbasemodel.State `json:"state"`
+	*doctor.Anomalies
 }
 
 // Rules is the answer to /v1/rules.
@@ -111,31 +111,31 @@ type Rules struct {
 
 // Sessions is the answer to /v1/sessions.
 type Sessions struct {
-	State lookout.State `json:"state"`
+	State hbasemodel.State `json:"state"`
 	*lookout.Sessions
 }
 
 // Watches is the answer to /v1/watches.
 type Watches struct {
-	State lookout.State `json:"state"`
+	State hbasemodel.State `json:"state"`
 	*lookout.Watches
 }
 
 // Others is the answer to /v1/others.
 type Others struct {
-	State lookout.State `json:"state"`
+	State hbasemodel.State `json:"state"`
 	*lookout.Others
 }
 
 // Traffic is the answer to /v1/traffic.
 type Traffic struct {
-	State lookout.State `json:"state"`
+	State hbasemodel.State `json:"state"`
 	*lookout.Traffic
 }
 
 // Events is the answer to …/events where no stream is asked for.
 type Events struct {
-	State lookout.State `json:"state"`
+	State hbasemodel.State `json:"state"`
 	// Missed: events between the one that was asked for and these are gone.
 	Missed bool `json:"missed" doc:"events after the requested one may have been skipped; read the views again"`
 	// Last is to be asked for as after, to go on.
@@ -151,25 +151,25 @@ type Missed struct {
 
 // History is the answer to /v1/history.
 type History struct {
-	State lookout.State `json:"state"`
+	State hbasemodel.State `json:"state"`
 	*lookout.History
 }
 
 // Difference is the answer to /v1/diff.
 type Difference struct {
-	State lookout.State `json:"state"`
+	State hbasemodel.State `json:"state"`
 	*lookout.Difference
 }
 
 // Incident is the answer to …/incident.
 type Incident struct {
-	State lookout.State `json:"state"`
+	State hbasemodel.State `json:"state"`
 	*lookout.Incident
 }
 
 // Tree is the answer to /v1/tree.
 type Tree struct {
-	State lookout.State `json:"state"`
+	State hbasemodel.State `json:"state"`
 	// Cut: there is more than was asked for.
 	Cut  bool     `json:"cut" doc:"there are more znodes than limit"`
 	Rows []Branch `json:"rows" doc:"parents before their children, which are sorted"`

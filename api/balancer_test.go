@@ -8,7 +8,8 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel"
-	"github.com/hquorum/hquorum/lookout"
+	"github.com/hquorum/hquorum/internal/hbase/lookout"
+	front "github.com/hquorum/hquorum/lookout"
 )
 
 // sized is a lookout.Census that knows only how many members there are.
@@ -31,7 +32,7 @@ func threeProcesses(members int) (handlers []http.Handler, happen func(name stri
 	for i := range 3 {
 		now := func() time.Time { return time.Date(2026, 3, 1, 12, i, 0, 0, time.UTC) }
 		l := lookout.New(lookout.Options{Quorum: furnished(), Census: sized{members: members}, Now: now})
-		all, handlers = append(all, l), append(handlers, Handler(l, Options{}))
+		all, handlers = append(all, l), append(handlers, Handler((*front.Lookout)(l), Options{}))
 	}
 	return handlers, func(name string) {
 		for _, l := range all {
@@ -82,10 +83,10 @@ func TestMembersThatStartTogetherKnowTheirOwnIDs(t *testing.T) {
 	zk1, zk2, later := start("zk1", at), start("zk2", at), start("zk1", at.Add(time.Second))
 	id := zk1.Model().LastEvent() - 10
 	target := fmt.Sprint("/v1/events?after=", id)
-	if got := read[Events](t, Handler(zk2, Options{}), target); !got.Missed || len(got.Rows) > 0 {
+	if got := read[Events](t, Handler((*front.Lookout)(zk2), Options{}), target); !got.Missed || len(got.Rows) > 0 {
 		t.Errorf("another member: got %+v; want missed, and no event", got)
 	}
-	if got := read[Events](t, Handler(zk1, Options{}), target); got.Missed || len(got.Rows) != 10 {
+	if got := read[Events](t, Handler((*front.Lookout)(zk1), Options{}), target); got.Missed || len(got.Rows) != 10 {
 		t.Errorf("the same member: got %+v; want 10 events", got)
 	}
 	if next := later.Model().LastEvent(); next <= id || next >= 1<<53 {

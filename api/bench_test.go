@@ -9,6 +9,7 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
+	front "github.com/hquorum/hquorum/lookout"
 )
 
 // large is a cluster of 2,000 region servers and 20,000 tables.
@@ -30,7 +31,7 @@ func large() *sourcetest.Quorum {
 
 // The cost of the big answers.
 func BenchmarkAnswers(b *testing.B) {
-	h := Handler(watched(b, large()), Options{})
+	h := Handler((*front.Lookout)(watched(b, large())), Options{})
 	for _, c := range []struct{ name, target, encoding string }{
 		{"tables", "tables", ""},
 		{"tables/gzip", "tables", "gzip"},

@@ -10,7 +10,6 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/doctor"
-	"github.com/hquorum/hquorum/lookout"
 )
 
 // clusterPath is where a cluster's operations are.
@@ -67,6 +66,6 @@ func full[R any](rows []R) []R {
 }
 
 // list makes a List of a view.
-func list[R any](state lookout.State, v *hbasemodel.View[R]) *List[R] {
+func list[R any](state hbasemodel.State, v *hbasemodel.View[R]) *List[R] {
 	return &List[R]{State: state, Observed: v.Observed, Keeping: v.Keeping, Total: len(v.Rows), Rows: full(v.Rows)}
 }

@@ -5,10 +5,14 @@ import (
 	"io"
 	"net/http"
 	"reflect"
+	"slices"
 	"strings"
 	"sync"
 
 	"github.com/danielgtaylor/huma/v2"
+
+	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/hbasemodel/doctor"
 )
 
 // The tags group the operations in the description.
@@ -63,6 +67,12 @@ func marshal(w io.Writer, v any) error {
 	return err
 }
 
+// ofLookout lists the types of other packages that only a lookout produces.
+var ofLookout = []reflect.Type{
+	reflect.TypeFor[hbasemodel.State](), reflect.TypeFor[doctor.Verdict](), reflect.TypeFor[doctor.Ended](),
+	reflect.TypeFor[doctor.Members](),
+}
+
 // schemaName names the schema of a type. Those of lookout and catalog are named after
 // these: hbasemodel has some of the same names.
 func schemaName(t reflect.Type, hint string) string {
@@ -71,7 +81,7 @@ func schemaName(t reflect.Type, hint string) string {
 		t = t.Elem()
 	}
 	switch {
-	case strings.HasSuffix(t.PkgPath(), "/lookout"):
+	case strings.HasSuffix(t.PkgPath(), "/lookout"), slices.Contains(ofLookout, t):
 		return "Lookout" + name
 	case strings.HasSuffix(t.PkgPath(), "/catalog"):
 		return "Catalog" + name

@@ -17,8 +17,9 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
+	"github.com/hquorum/hquorum/internal/hbase/lookout"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
-	"github.com/hquorum/hquorum/lookout"
+	front "github.com/hquorum/hquorum/lookout"
 )
 
 // reader reads a stream as a browser does.
@@ -91,7 +92,7 @@ func (r *reader) table() string {
 func serveEvents(t *testing.T, q *sourcetest.Quorum, o Options) (base string, l *lookout.Lookout) {
 	t.Helper()
 	l = told(q, "/hbase", "/a/b")
-	server := httptest.NewServer(Handler(l, o))
+	server := httptest.NewServer(Handler((*front.Lookout)(l), o))
 	t.Cleanup(server.Close)
 	return server.URL, l
 }
@@ -202,7 +203,7 @@ func TestStreamMissed(t *testing.T) {
 func TestStreamsEndWithTheServer(t *testing.T) {
 	life, end := context.WithCancel(t.Context())
 	l := watched(t, furnished())
-	server := httptest.NewServer(Handler(l, Options{Context: life}))
+	server := httptest.NewServer(Handler((*front.Lookout)(l), Options{Context: life}))
 	defer server.Close()
 	s := follow(t, server.URL, "/v1/events", "")
 	end()
@@ -256,7 +257,7 @@ func TestHeartbeat(t *testing.T) {
 		ended := make(chan struct{})
 		go func() {
 			defer close(ended)
-			streamTo(Handler(told(newQuorum()), Options{}), ours)
+			streamTo(Handler((*front.Lookout)(told(newQuorum())), Options{}), ours)
 		}()
 		began := time.Now()
 		lines := bufio.NewScanner(theirs)
@@ -281,7 +282,7 @@ func TestSlowReaderIsCut(t *testing.T) {
 		ended := make(chan time.Duration, 1)
 		began := time.Now()
 		go func() {
-			streamTo(Handler(told(newQuorum()), Options{}), ours)
+			streamTo(Handler((*front.Lookout)(told(newQuorum())), Options{}), ours)
 			ended <- time.Since(began)
 		}()
 		lines := bufio.NewReader(theirs)
@@ -302,7 +303,7 @@ func TestSlowReaderIsCut(t *testing.T) {
 func TestEventList(t *testing.T) {
 	q := furnished()
 	l := told(q, "/hbase", "/a/b")
-	h := Handler(l, Options{})
+	h := Handler((*front.Lookout)(l), Options{})
 	before := l.Model().LastEvent()
 	if e := read[Events](t, h, "/v1/events"); len(e.Rows) != 0 || e.Rows == nil || e.Missed || e.Last != before {
 		t.Errorf("none: %+v", e)

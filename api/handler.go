@@ -9,7 +9,8 @@ import (
 	"github.com/danielgtaylor/huma/v2/adapters/humago"
 
 	"github.com/hquorum/hquorum/atlas"
-	"github.com/hquorum/hquorum/lookout"
+	"github.com/hquorum/hquorum/internal/hbase/lookout"
+	front "github.com/hquorum/hquorum/lookout"
 )
 
 // Options of a Handler. The zero value will do.
@@ -35,9 +36,10 @@ type service struct {
 	atlas   *atlas.Atlas  // nil: no look-ups
 }
 
-// Handler serves /v1 from l.Public(), which hides what ACLs protect. Behind a login, pass l.Unrestricted().
-func Handler(l *lookout.Lookout, o Options) http.Handler {
-	l = l.Public()
+// Handler serves /v1 from a lookout. It has no login, and hides what ACLs protect. Behind a login of your own, pass
+// from.Unrestricted().
+func Handler(from *front.Lookout, o Options) http.Handler {
+	l := (*lookout.Lookout)(from).Public()
 	s := &service{l: l, life: o.Context, streams: make(chan struct{}, cmp.Or(max(o.Streams, 0), 256))}
 	s.atlas = o.Atlas.For(l.Model())
 	if s.life == nil {

@@ -9,21 +9,21 @@ import (
 
 	"github.com/hquorum/hquorum/atlas"
 	"github.com/hquorum/hquorum/catalog"
+	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/locate"
-	"github.com/hquorum/hquorum/lookout"
 )
 
 // Located is the answer to …/locate.
 type Located struct {
-	State lookout.State `json:"state"`
+	State hbasemodel.State `json:"state"`
 	// Region is where the row is, as far as hbase:meta and the quorum know.
 	Region atlas.Place `json:"region"`
 }
 
 // Regions is the answer to …/tables/{table}/regions.
 type Regions struct {
-	State lookout.State `json:"state"`
+	State hbasemodel.State `json:"state"`
 	// Next is to be asked for as from, nil where there are no more.
 	Next *payload.Bytes `json:"next,omitempty" doc:"ask for the next page with from=this; missing on the last"`
 	Rows []atlas.Place  `json:"rows" doc:"in the order of their rows"`
@@ -31,13 +31,13 @@ type Regions struct {
 
 // Schema is the answer to …/schema/{table}.
 type Schema struct {
-	State lookout.State  `json:"state"`
-	Table *catalog.Table `json:"table"`
+	State hbasemodel.State `json:"state"`
+	Table *catalog.Table   `json:"table"`
 }
 
 // Schemas is the answer to …/schema.
 type Schemas struct {
-	State lookout.State    `json:"state"`
+	State hbasemodel.State `json:"state"`
 	Total int              `json:"total" doc:"how many tables match, on all pages"`
 	Next  string           `json:"next,omitempty" doc:"ask for the next page with after=this; missing on the last"`
 	Rows  []*catalog.Table `json:"rows"`

@@ -13,13 +13,14 @@ import (
 	"github.com/hquorum/hquorum/internal/testkit/apitest"
 	"github.com/hquorum/hquorum/internal/testkit/atlastest"
 	"github.com/hquorum/hquorum/locate"
+	front "github.com/hquorum/hquorum/lookout"
 )
 
 // looking is a /v1 over a cluster whose servers answer look-ups, or do not.
 func looking(t *testing.T, meta, master payload.ServerName) http.Handler {
 	t.Helper()
 	l, a := apitest.Looking(t, meta, master)
-	return Handler(l, Options{Atlas: a})
+	return Handler((*front.Lookout)(l), Options{Atlas: a})
 }
 
 func TestLookups(t *testing.T) {
@@ -73,7 +74,7 @@ func TestProblemsOfLookups(t *testing.T) {
 	h.Stock(rs1, dead)
 	refused, silent := atlastest.Listener(t, true), atlastest.Listener(t, false)
 	well, ill, mute := looking(t, h.Meta, h.Master), looking(t, refused, refused), looking(t, silent, h.Master)
-	none := Handler(watched(t, furnished(), "/hbase"), Options{})
+	none := Handler((*front.Lookout)(watched(t, furnished(), "/hbase")), Options{})
 	for _, c := range []struct {
 		v1      http.Handler
 		target  string

@@ -13,10 +13,11 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
+	front "github.com/hquorum/hquorum/lookout"
 )
 
 func TestOnlyReading(t *testing.T) {
-	h := Handler(watched(t, furnished()), Options{})
+	h := Handler((*front.Lookout)(watched(t, furnished())), Options{})
 	for _, method := range []string{"POST", "PUT", "DELETE", "PATCH", "OPTIONS", "TRACE", "CONNECT", "MKCOL"} {
 		for _, path := range []string{"/v1/clusters", "/v1/clusters/hbase/events", "/v1/openapi.json", "/nothing"} {
 			w := httptest.NewRecorder()
@@ -29,7 +30,7 @@ func TestOnlyReading(t *testing.T) {
 }
 
 func TestHeaders(t *testing.T) {
-	h := Handler(watched(t, furnished()), Options{})
+	h := Handler((*front.Lookout)(watched(t, furnished())), Options{})
 	for _, target := range []string{"/v1/state", "/v1/clusters/nowhere", "/v1/clusters/hbase/zkdump", "/v1/nothing"} {
 		header := ask(h, target, "Origin", "http://elsewhere.example").Header()
 		for name, want := range map[string]string{
@@ -43,7 +44,7 @@ func TestHeaders(t *testing.T) {
 }
 
 func TestHead(t *testing.T) {
-	server := httptest.NewServer(Handler(watched(t, furnished()), Options{}))
+	server := httptest.NewServer(Handler((*front.Lookout)(watched(t, furnished())), Options{}))
 	defer server.Close()
 	for _, path := range []string{"/v1/clusters", "/v1/events"} {
 		answer, err := http.Head(server.URL + path)
@@ -60,7 +61,7 @@ func TestHead(t *testing.T) {
 func TestETag(t *testing.T) {
 	q := furnished()
 	l := watched(t, q, "/hbase")
-	h := Handler(l, Options{})
+	h := Handler((*front.Lookout)(l), Options{})
 	const target = "/v1/clusters/hbase/tables"
 	tag := ask(h, target).Header().Get("ETag")
 	for _, header := range []string{tag, `"other", ` + tag, tag[len("W/"):], "*"} {
@@ -82,7 +83,7 @@ func TestETag(t *testing.T) {
 }
 
 func TestCompression(t *testing.T) {
-	h := Handler(watched(t, furnished()), Options{})
+	h := Handler((*front.Lookout)(watched(t, furnished())), Options{})
 	plain := ask(h, "/v1/openapi.json")
 	for header, want := range map[string]string{
 		"gzip": "gzip", "br, GZIP;q=0.5": "gzip", "gzip;q=0": "", "gzip; q=0.000": "", "br": "", "": "",
@@ -118,7 +119,7 @@ func TestCompression(t *testing.T) {
 func TestUnspeakable(t *testing.T) {
 	q := furnished()
 	l := told(q, "/hbase")
-	h := Handler(l, Options{})
+	h := Handler((*front.Lookout)(l), Options{})
 	far := time.UnixMilli(math.MaxInt64)
 	l.Model().Report(hbasemodel.Event{Kind: hbasemodel.AnomalyRaised, Cluster: "/hbase", Time: far})
 	if w := ask(h, "/v1/clusters/hbase/tables"); w.Code != http.StatusOK {

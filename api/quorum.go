@@ -11,7 +11,8 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/doctor"
-	"github.com/hquorum/hquorum/lookout"
+	"github.com/hquorum/hquorum/internal/hbase/incident"
+	"github.com/hquorum/hquorum/internal/hbase/lookout"
 )
 
 // state registers the quorum's routes that are answered from memory.
@@ -22,7 +23,7 @@ func (s *service) state(api huma.API) {
 	get(api, "/v1/rules", tagQuorum, "The doctor's checks", func(context.Context, *struct{}) (*Rules, error) {
 		return &Rules{Rows: doctor.AllRules()}, nil
 	})
-	get(api, "/v1/members", tagQuorum, "The quorum's own servers, and their problems", func(context.Context, *struct{}) (*lookout.Members, error) {
+	get(api, "/v1/members", tagQuorum, "The quorum's own servers, and their problems", func(context.Context, *struct{}) (*doctor.Members, error) {
 		members := s.l.Members()
 		if members == nil {
 			return nil, huma.Error404NotFound("only a running hquorum knows its members, and only in the present")
@@ -118,7 +119,7 @@ func (s *service) questions(api asking) {
 		}
 		d, err := s.l.Difference(ctx, in.From)
 		if err == nil && in.Cluster != "" {
-			d.Rows = slices.DeleteFunc(d.Rows, func(h lookout.Happening) bool { return h.Cluster != in.Cluster })
+			d.Rows = slices.DeleteFunc(d.Rows, func(h incident.Happening) bool { return h.Cluster != in.Cluster })
 		}
 		return &Difference{s.l.State(), d}, asked(err)
 	})

@@ -5,9 +5,9 @@ import (
 	"net/http"
 	"testing"
 
+	"github.com/hquorum/hquorum/internal/hbase/lookout"
 	"github.com/hquorum/hquorum/internal/testkit/apitest"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
-	"github.com/hquorum/hquorum/lookout"
 )
 
 // Short names for what all tests use.

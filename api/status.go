@@ -7,7 +7,8 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/doctor"
-	"github.com/hquorum/hquorum/lookout"
+	"github.com/hquorum/hquorum/internal/hbase/incident"
+	"github.com/hquorum/hquorum/internal/hbase/lookout"
 )
 
 // maxStatusDepartures is how many departures, and how many losses, a ClusterStatus has at most.
@@ -15,17 +16,17 @@ const maxStatusDepartures = 5
 
 // Status is the answer to /v1/status: the quorum and its clusters at a glance.
 type Status struct {
-	State    State            `json:"state"`
-	About    *About           `json:"about,omitempty" doc:"missing while the quorum is unreachable"`
-	Members  *lookout.Members `json:"members,omitempty" doc:"missing for a ZooKeeper, and in the past"`
-	Clusters []ClusterStatus  `json:"clusters"`
+	State    State           `json:"state"`
+	About    *About          `json:"about,omitempty" doc:"missing while the quorum is unreachable"`
+	Members  *doctor.Members `json:"members,omitempty" doc:"missing for a ZooKeeper, and in the past"`
+	Clusters []ClusterStatus `json:"clusters"`
 }
 
 // ClusterStatus is a cluster in a Status.
 type ClusterStatus struct {
 	Cluster   *hbasemodel.Cluster        `json:"cluster"`
-	Verdict   lookout.Verdict            `json:"verdict" doc:"whether the cluster is healthy, and what is missing"`
-	Losses    []*lookout.Loss            `json:"losses" doc:"the last five groups of servers that left together, the latest first"`
+	Verdict   doctor.Verdict             `json:"verdict" doc:"whether the cluster is healthy, and what is missing"`
+	Losses    []*incident.Loss           `json:"losses" doc:"the last five groups of servers that left together, the latest first"`
 	Left      int                        `json:"left" doc:"how many departures are known"`
 	Active    *hbasemodel.Master         `json:"active,omitempty" doc:"missing if no master is active"`
 	Backups   []*hbasemodel.Master       `json:"backups"`
@@ -75,7 +76,7 @@ func (s *service) clusterStatus(parent string, sessions []*hbasemodel.Session) (
 		return nil, err
 	}
 	dead := full(now.Departures.Rows)
-	losses := lookout.Losses(now, dead, sessions)
+	losses := incident.Losses(now, dead, sessions)
 	c := &ClusterStatus{
 		Verdict:   wrong.Verdict,
 		Losses:    losses[:min(len(losses), maxStatusDepartures)],

@@ -3,13 +3,14 @@ package api
 import (
 	"testing"
 
-	"github.com/hquorum/hquorum/lookout"
+	"github.com/hquorum/hquorum/internal/hbase/lookout"
+	front "github.com/hquorum/hquorum/lookout"
 )
 
 func TestStatus(t *testing.T) {
 	q := furnished()
 	l := watched(t, q)
-	h := Handler(l, Options{})
+	h := Handler((*front.Lookout)(l), Options{})
 	all := read[Status](t, h, "/v1/status")
 	if all.State.Phase != lookout.Watching || all.About == nil || all.About.Kind != "hquorum" || len(all.Clusters) != 1 {
 		t.Fatalf("%+v", all)

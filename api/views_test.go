@@ -11,7 +11,8 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/hquorum/hquorum/hbasemodel"
-	"github.com/hquorum/hquorum/lookout"
+	"github.com/hquorum/hquorum/internal/hbase/lookout"
+	front "github.com/hquorum/hquorum/lookout"
 )
 
 // names gives what identifies the rows of an answer.
@@ -29,7 +30,7 @@ func names(t *testing.T, h http.Handler, target, field string) (found []string, 
 }
 
 func TestLongListsAreCut(t *testing.T) {
-	h := Handler(watched(t, furnished(), "/hbase"), Options{})
+	h := Handler((*front.Lookout)(watched(t, furnished(), "/hbase")), Options{})
 	for _, c := range []struct {
 		target, field string
 		want          []string
@@ -68,7 +69,7 @@ func TestLongListsAreCut(t *testing.T) {
 // The model's own rows are shared: a page must not write on them.
 func TestPagesLeaveTheModelAlone(t *testing.T) {
 	l := watched(t, furnished(), "/hbase")
-	h := Handler(l, Options{})
+	h := Handler((*front.Lookout)(l), Options{})
 	ask(h, "/v1/clusters/hbase/tables?state=DISABLED&limit=1")
 	ask(h, "/v1/clusters/hbase/replication/orphans")
 	if got, _, _ := names(t, h, "/v1/clusters/hbase/tables", "name"); len(got) != 4 {
@@ -80,7 +81,7 @@ func TestPagesLeaveTheModelAlone(t *testing.T) {
 }
 
 func TestSessions(t *testing.T) {
-	h := Handler(watched(t, furnished()), Options{})
+	h := Handler((*front.Lookout)(watched(t, furnished())), Options{})
 	for target, want := range map[string][]string{
 		"/v1/sessions":                    {"0x11", "0x13", "0x16"},
 		"/v1/sessions?role=master":        {"0x11"},
@@ -95,7 +96,7 @@ func TestSessions(t *testing.T) {
 }
 
 func TestSummary(t *testing.T) {
-	h := Handler(watched(t, furnished(), "/hbase", "/a/b"), Options{})
+	h := Handler((*front.Lookout)(watched(t, furnished(), "/hbase", "/a/b")), Options{})
 	s := read[Summary](t, h, "/v1/clusters/hbase")
 	if s.Cluster.Parent != "/hbase" || s.Master.Server != active || len(s.Meta) != 2 || s.State.Phase != lookout.Watching {
 		t.Errorf("%+v", s)
@@ -109,7 +110,7 @@ func TestSummary(t *testing.T) {
 }
 
 func TestZnodes(t *testing.T) {
-	h := Handler(watched(t, furnished()), Options{})
+	h := Handler((*front.Lookout)(watched(t, furnished())), Options{})
 	z := read[lookout.Znode](t, h, "/v1/znode?path=/hbase/master")
 	if z.Decoded == nil || !strings.Contains(z.Decoded.Summary, "m1") {
 		t.Errorf("%+v", z)
@@ -122,7 +123,7 @@ func TestZnodes(t *testing.T) {
 }
 
 func TestTree(t *testing.T) {
-	h := Handler(watched(t, furnished()), Options{})
+	h := Handler((*front.Lookout)(watched(t, furnished())), Options{})
 	for _, c := range []struct {
 		query string
 		want  string
@@ -153,7 +154,7 @@ func TestTreePassesWhatIsHidden(t *testing.T) {
 	q.Put("/a/secret", nil, 0)
 	q.Put("/a/tail", nil, 0)
 	q.Hide("/a/secret")
-	h := Handler(watched(t, q), Options{})
+	h := Handler((*front.Lookout)(watched(t, q)), Options{})
 	tree := read[Tree](t, h, "/v1/tree?path=/a&depth=9")
 	var got []string
 	for _, b := range tree.Rows {
@@ -167,7 +168,7 @@ func TestTreePassesWhatIsHidden(t *testing.T) {
 }
 
 func TestProblems(t *testing.T) {
-	h := Handler(watched(t, furnished(), "/hbase", "/a/b"), Options{})
+	h := Handler((*front.Lookout)(watched(t, furnished(), "/hbase", "/a/b")), Options{})
 	for _, c := range []struct {
 		target string
 		status int
@@ -218,7 +219,7 @@ func checkProblem(t *testing.T, h http.Handler, target string, status int, says 
 func TestQuorumGone(t *testing.T) {
 	q := furnished()
 	l := watched(t, q, "/hbase")
-	h := Handler(l, Options{})
+	h := Handler((*front.Lookout)(l), Options{})
 	q.Go(errors.New("it hung up"))
 	reach(t, l, func() bool { return l.State().Phase == lookout.Gone })
 
@@ -229,7 +230,7 @@ func TestQuorumGone(t *testing.T) {
 		}
 	}
 	for _, target := range []string{"", "/master", "/tables", "/switches", "/replication", "/anomalies"} {
-		a := read[struct{ State lookout.State }](t, h, "/v1/clusters/hbase"+target)
+		a := read[struct{ State hbasemodel.State }](t, h, "/v1/clusters/hbase"+target)
 		if a.State.Phase != lookout.Gone || a.State.Problem != "it hung up" {
 			t.Errorf("%s: %+v", target, a.State)
 		}
@@ -242,7 +243,7 @@ func TestQuorumGone(t *testing.T) {
 // Before anything was seen nobody can say that a cluster does not exist.
 func TestNothingSeenYet(t *testing.T) {
 	l := lookout.New(lookout.Options{Quorum: newQuorum()})
-	h := Handler(l, Options{})
+	h := Handler((*front.Lookout)(l), Options{})
 	checkProblem(t, h, "/v1/clusters/hbase", http.StatusServiceUnavailable, "the quorum has not been read yet")
 	checkProblem(t, h, "/v1/clusters/hbase/tables", http.StatusServiceUnavailable, "the quorum has not been read yet")
 	if s := read[State](t, h, "/v1/state"); s.Phase != lookout.Starting || s.Observed != nil {
@@ -257,7 +258,7 @@ func TestNothingSeenYet(t *testing.T) {
 func TestNotTold(t *testing.T) {
 	q := furnished()
 	q.Conceal(errSilent)
-	h := Handler(watched(t, q), Options{})
+	h := Handler((*front.Lookout)(watched(t, q)), Options{})
 	for _, target := range []string{"/v1/sessions", "/v1/watches", "/v1/traffic"} {
 		if a := read[lookout.Telling](t, h, target); a.Told || !strings.Contains(a.Reason, "whitelist") {
 			t.Errorf("%s: %+v", target, a)
@@ -268,7 +269,7 @@ func TestNotTold(t *testing.T) {
 // What the API answers can be read into the model's own types.
 func TestAnswersAreTheModels(t *testing.T) {
 	l := watched(t, furnished(), "/hbase")
-	h := Handler(l, Options{})
+	h := Handler((*front.Lookout)(l), Options{})
 	v := read[hbasemodel.View[hbasemodel.RegionServer]](t, h, "/v1/clusters/hbase/regionservers")
 	want, err := l.Model().RegionServers("/hbase")
 	if err != nil || len(v.Rows) != 2 || v.Rows[0].Server != want.Rows[0].Server || v.Rows[0].Session != want.Rows[0].Session {
@@ -281,7 +282,7 @@ func TestAnswersAreTheModels(t *testing.T) {
 
 // Nothing that huma would serve besides, and nothing that loads scripts.
 func TestNotServed(t *testing.T) {
-	h := Handler(watched(t, furnished()), Options{})
+	h := Handler((*front.Lookout)(watched(t, furnished())), Options{})
 	for _, path := range []string{
 		"/", "/v1", "/v1/", "/docs", "/v1/docs", "/openapi.json", "/v1/openapi-3.0.json",
 		"/schemas/State.json", "/v1/clusters/hbase/nothing",

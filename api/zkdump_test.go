@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/hquorum/hquorum/hbasemodel/payload"
+	front "github.com/hquorum/hquorum/lookout"
 )
 
 // answering listens as a server of a quorum does that answers stat with text.
@@ -71,7 +72,7 @@ func TestZKDump(t *testing.T) {
 	}
 	one, two := answering(t, "Zookeeper version: 3.9.5\nClients:\n\nMode: follower\n"), answering(t, "")
 	q.SetAbout(about(one, two))
-	h := Handler(watched(t, q, "/hbase"), Options{})
+	h := Handler((*front.Lookout)(watched(t, q, "/hbase")), Options{})
 	w := ask(h, "/v1/clusters/hbase/zkdump")
 	if kind := w.Header().Get("Content-Type"); w.Code != http.StatusOK || kind != "text/plain; charset=utf-8" {
 		t.Errorf("%d %s", w.Code, kind)
@@ -85,7 +86,7 @@ func TestZKDump(t *testing.T) {
 
 // Before 2.4 addresses stand behind their headings.
 func TestZKDumpOfOlderHBase(t *testing.T) {
-	w := ask(Handler(watched(t, furnished(), "/hbase"), Options{}), "/v1/clusters/hbase/zkdump")
+	w := ask(Handler((*front.Lookout)(watched(t, furnished(), "/hbase")), Options{}), "/v1/clusters/hbase/zkdump")
 	for _, line := range []string{
 		"\nActive master address: m1,16000,1700000000001\n",
 		"\nRegion server holding hbase:meta: rs1,16020,1700000000003\n",
@@ -100,7 +101,7 @@ func TestZKDumpOfOlderHBase(t *testing.T) {
 func TestZKDumpOfLittle(t *testing.T) {
 	q := furnished()
 	l := watched(t, q, "/a/b")
-	h := Handler(l, Options{})
+	h := Handler((*front.Lookout)(l), Options{})
 	const bare = `HBase is rooted at /a/b
 Active master address: 
  <<FAILED LOOKUP: Can't get master address from ZooKeeper; znode data == null>>

@@ -1,32 +1,20 @@
-// Package lookout keeps watch over a quorum: it follows the HBase clusters in it,
-// looks for anomalies as they arise, and answers what can be asked of it.
+// Package lookout follows the HBase clusters of a quorum, keeps their typed views up to date, and runs the doctor on
+// them. It works with hquorum and with ZooKeeper:
 //
-// New makes one from a Quorum, Run follows it until its context ends, through every
-// loss of the quorum. Reads are answered from memory and show what was seen last;
-// State says how old that is, and why. What is asked of the quorum itself (Znode,
-// Sessions, Watches, Traffic, About) fails at once where the quorum is away.
+//	source, err := zksource.New(zksource.Options{Servers: []string{"zk1:2181"}})
+//	l := lookout.New(lookout.Options{Quorum: source})
+//	go l.Run(ctx)
+//	for changes := l.Changes(); changes.Next(ctx) == nil; {
+//		if found, err := l.Anomalies("/hbase"); err == nil {
+//			fmt.Println(found.Verdict.State, found.Verdict.Headline)
+//		}
+//	}
 //
-// What happened from one moment to another is on one page, an Incident; and the difference between
-// two moments is a Difference. Both need a Quorum that remembers (hbasemodel.Historian) to be whole,
-// and say what they lack.
+// A Lookout answers from memory. While the quorum is away it shows what it saw last, and State says since when and
+// why. The doctor examines each cluster once a second, and up to four times a second while it changes.
 //
-// Anomalies are looked for when something changed, at most about four times a
-// second, and every second because of the time; while the quorum is away they stay
-// as they were. What comes and goes is told as events of the Model. For the rules
-// the quorum is asked about its sessions once a second at most. What is over is
-// remembered for a day, and Recall takes it over from an earlier process. Changes tells
-// whoever shows all this when to look again.
+// Packages dashboard and api serve a Lookout over HTTP. They hide what ACLs protect, unless they get its Unrestricted
+// view. They never show the keys of tokens, the configuration of replication peers, or the hash of a password.
 //
-// In a server with a history, each examination is also recorded there. A view of the past shows that record, and
-// judges the replayed znodes only where nobody watched.
-//
-// Each examination stores one assessment of a cluster, its Anomalies. Function decide makes its Verdict, and every
-// screen, exit code and metric only shows that.
-//
-// Secrets are not shown: of the keys of tokens and of the configuration of peers
-// neither the value nor the bytes, of a digest in an ACL only the user.
-//
-// Public returns the view for visitors, which also hides all that ACLs protect. It is the one place that decides so.
-//
-// Everything is safe for concurrent use. Run's goroutines end before it returns.
+// A Lookout is safe for concurrent use.
 package lookout

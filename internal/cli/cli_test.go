@@ -22,9 +22,10 @@ import (
 	"github.com/hquorum/hquorum/api"
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
+	"github.com/hquorum/hquorum/internal/hbase/lookout"
 	"github.com/hquorum/hquorum/internal/server/nearby"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
-	"github.com/hquorum/hquorum/lookout"
+	front "github.com/hquorum/hquorum/lookout"
 )
 
 var update = flag.Bool("update", false, "write testdata/*.golden")
@@ -39,7 +40,7 @@ func serve(t *testing.T, q *sourcetest.Quorum) (string, *lookout.Lookout) {
 		defer close(ended)
 		l.Run(ctx)
 	}()
-	server := httptest.NewServer(api.Handler(l, api.Options{Context: ctx}))
+	server := httptest.NewServer(api.Handler((*front.Lookout)(l), api.Options{Context: ctx}))
 	t.Cleanup(func() {
 		stop()
 		server.Close()

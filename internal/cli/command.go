@@ -20,8 +20,8 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/base/pause"
 	"github.com/hquorum/hquorum/internal/base/signals"
+	"github.com/hquorum/hquorum/internal/hbase/lookout"
 	"github.com/hquorum/hquorum/internal/member/fitness"
-	"github.com/hquorum/hquorum/lookout"
 )
 
 // environment is what commands take from the process that they run in.
@@ -197,7 +197,7 @@ func allPages[T any](ctx context.Context, j *job, path, parameter string, query 
 // warn prints a warning above an answer if its data is stale or the server reports a problem.
 func (j *job) warn(body []byte) error {
 	of, err := decode[struct {
-		State lookout.State `json:"state"`
+		State hbasemodel.State `json:"state"`
 	}](j.apiClient, body)
 	if err == nil && of.State.Phase != lookout.Gone && of.State.Problem != "" {
 		j.line("%s", j.paint(cell{Clean(of.State.Problem + "."), red}))

@@ -12,11 +12,11 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel/doctor"
 	"github.com/hquorum/hquorum/internal/base/input"
 	"github.com/hquorum/hquorum/internal/base/signals"
+	"github.com/hquorum/hquorum/internal/hbase/lookout"
 	"github.com/hquorum/hquorum/internal/hbase/silence"
 	"github.com/hquorum/hquorum/internal/server"
 	"github.com/hquorum/hquorum/internal/server/config"
 	"github.com/hquorum/hquorum/internal/server/web"
-	"github.com/hquorum/hquorum/lookout"
 )
 
 func dashboardCommand() *cobra.Command {

@@ -13,12 +13,13 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/hquorum/hquorum/api"
+	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/doctor"
 	"github.com/hquorum/hquorum/internal/base/english"
 	"github.com/hquorum/hquorum/internal/base/pause"
+	"github.com/hquorum/hquorum/internal/hbase/lookout"
 	"github.com/hquorum/hquorum/internal/hbase/report"
 	"github.com/hquorum/hquorum/internal/hbase/silence"
-	"github.com/hquorum/hquorum/lookout"
 )
 
 // ExitCode is an error that only sets the exit code: the command has already printed everything. For example, doctor
@@ -74,16 +75,16 @@ func showRules(p *page, list *api.Rules) {
 
 // findings is the output of doctor: the problems of all clusters.
 type findings struct {
-	State       lookout.State        `json:"state"`
+	State       hbasemodel.State     `json:"state"`
 	Rows        []doctor.Anomaly     `json:"rows"`
 	Pending     []doctor.Anomaly     `json:"pending"`
 	NotExamined []doctor.NotExamined `json:"notExamined"`
-	Ended       []lookout.Ended      `json:"ended"`
+	Ended       []doctor.Ended       `json:"ended"`
 	EndedCut    time.Time            `json:"endedCut,omitzero"`
 	Examined    time.Time            `json:"examined,omitzero"`
 	Silenced    []doctor.Anomaly     `json:"silenced,omitempty"`
 	// Verdicts are by cluster. Older servers send none.
-	Verdicts map[string]lookout.Verdict `json:"verdicts,omitempty"`
+	Verdicts map[string]doctor.Verdict `json:"verdicts,omitempty"`
 }
 
 func examine(ctx context.Context, j *job, all bool) error {
@@ -104,8 +105,8 @@ func examine(ctx context.Context, j *job, all bool) error {
 	if err != nil && doctor.Count(own).Critical == 0 && (len(own)+len(silenced) == 0 || !none) {
 		return err
 	}
-	found := findings{Rows: append([]doctor.Anomaly{}, own...), Pending: []doctor.Anomaly{}, NotExamined: []doctor.NotExamined{}, Ended: []lookout.Ended{}}
-	found.Silenced, found.Verdicts = silenced, map[string]lookout.Verdict{}
+	found := findings{Rows: append([]doctor.Anomaly{}, own...), Pending: []doctor.Anomaly{}, NotExamined: []doctor.NotExamined{}, Ended: []doctor.Ended{}}
+	found.Silenced, found.Verdicts = silenced, map[string]doctor.Verdict{}
 	for _, cluster := range clusters {
 		one, err := j.anomalies(ctx, cluster)
 		if err != nil {
@@ -232,7 +233,7 @@ func showAnomalies(p *page, found *findings, blind, all bool) {
 	}
 	showUnmatched(p, found.Rows)
 	showBriefly(p, "Silenced", found.Silenced, all)
-	showEnded(p, slices.DeleteFunc(found.Ended, func(e lookout.Ended) bool { return e.Cause != "" && !all }))
+	showEnded(p, slices.DeleteFunc(found.Ended, func(e doctor.Ended) bool { return e.Cause != "" && !all }))
 	if !found.EndedCut.IsZero() {
 		p.note("Only the latest %d resolved problems of a cluster are kept.", lookout.MaxEnded)
 	}
@@ -272,7 +273,7 @@ func showInstances(p *page, instances []doctor.Instance, all bool) {
 }
 
 // showEnded lists the problems that were resolved in the last 24 hours, the latest first.
-func showEnded(p *page, all []lookout.Ended) {
+func showEnded(p *page, all []doctor.Ended) {
 	if len(all) == 0 {
 		return
 	}

@@ -15,8 +15,8 @@ import (
 	"github.com/hquorum/hquorum/api"
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/doctor"
+	"github.com/hquorum/hquorum/internal/hbase/lookout"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
-	"github.com/hquorum/hquorum/lookout"
 )
 
 // These are reasons that the doctor gives for a ZooKeeper.
@@ -42,7 +42,7 @@ var (
 )
 
 // canned answers as a /v1 whose doctor has found these would.
-func canned(t *testing.T, state lookout.State, found lookout.Anomalies) string {
+func canned(t *testing.T, state hbasemodel.State, found doctor.Anomalies) string {
 	t.Helper()
 	answers := map[string]any{
 		"/v1/clusters":                 api.Clusters{State: state, Rows: []*hbasemodel.Cluster{{Parent: "/hbase"}}},
@@ -64,7 +64,7 @@ func canned(t *testing.T, state lookout.State, found lookout.Anomalies) string {
 }
 
 func TestDoctor(t *testing.T) {
-	watching := lookout.State{Phase: lookout.Watching, Since: noon.Add(-time.Hour)}
+	watching := hbasemodel.State{Phase: lookout.Watching, Since: noon.Add(-time.Hour)}
 	for _, c := range []struct {
 		name  string
 		found []doctor.Anomaly
@@ -75,10 +75,10 @@ func TestDoctor(t *testing.T) {
 		{"doctor-warning", []doctor.Anomaly{warning, hint}, Warnings},
 		{"doctor-critical", []doctor.Anomaly{critical, warning, hint}, Critical},
 	} {
-		url := canned(t, watching, lookout.Anomalies{
+		url := canned(t, watching, doctor.Anomalies{
 			Cluster: "/hbase", Rows: c.found, Examined: noon,
 			Pending: []doctor.Anomaly{{Rule: "T4", Message: "Table orders has been DISABLING for 48 s."}},
-			Ended:   []lookout.Ended{{Anomaly: critical, Over: noon.Add(-time.Minute)}},
+			Ended:   []doctor.Ended{{Anomaly: critical, Over: noon.Add(-time.Minute)}},
 			NotExamined: []doctor.NotExamined{
 				{Rule: "M1", Name: "master-deleted", Reason: noDepartures},
 				{Rule: "M5", Name: "old-master", Part: "who came back", Reason: noTraffic},
@@ -92,7 +92,7 @@ func TestDoctor(t *testing.T) {
 		}
 		golden(t, c.name, out)
 		out, _, err = run(t, nil, "doctor", "--admin", url, "-o", "json")
-		var list lookout.Anomalies
+		var list doctor.Anomalies
 		if !errors.Is(err, c.want) || json.Unmarshal([]byte(out), &list) != nil || len(list.Rows) != len(c.found) {
 			t.Errorf("%s: %v\n%s", c.name, err, out)
 		}
@@ -101,12 +101,12 @@ func TestDoctor(t *testing.T) {
 
 // TestDoctorOfWhatIsAway: that nothing was wrong is no good news then.
 func TestDoctorOfWhatIsAway(t *testing.T) {
-	gone := lookout.State{Phase: lookout.Gone, Since: noon.Add(-time.Minute), Problem: "no server answers"}
-	url := canned(t, gone, lookout.Anomalies{Cluster: "/hbase", Rows: []doctor.Anomaly{hint}})
+	gone := hbasemodel.State{Phase: lookout.Gone, Since: noon.Add(-time.Minute), Problem: "no server answers"}
+	url := canned(t, gone, doctor.Anomalies{Cluster: "/hbase", Rows: []doctor.Anomaly{hint}})
 	if _, _, err := run(t, nil, "doctor", "--admin", url); err == nil || errors.As(err, new(ExitCode)) || !strings.Contains(err.Error(), "no server answers") {
 		t.Errorf("got %v", err)
 	}
-	url = canned(t, gone, lookout.Anomalies{Cluster: "/hbase", Rows: []doctor.Anomaly{critical}})
+	url = canned(t, gone, doctor.Anomalies{Cluster: "/hbase", Rows: []doctor.Anomaly{critical}})
 	if _, _, err := run(t, nil, "doctor", "--admin", url); !errors.Is(err, Critical) {
 		t.Errorf("got %v", err)
 	}
@@ -157,7 +157,7 @@ func TestDoctorListsInstances(t *testing.T) {
 	for i := range 250 {
 		many.Instances = append(many.Instances, doctor.Instance{Message: fmt.Sprintf("Server %d.", i)})
 	}
-	url := canned(t, lookout.State{Phase: lookout.Watching}, lookout.Anomalies{Rows: []doctor.Anomaly{many}, Examined: noon})
+	url := canned(t, hbasemodel.State{Phase: lookout.Watching}, doctor.Anomalies{Rows: []doctor.Anomaly{many}, Examined: noon})
 	for all, want := range map[string]string{
 		"--all=false": "and: Server 2.\n    and: 247 more; --all lists them.\n    why:",
 		"--all":       "and: Server 249.\n    why:",
@@ -195,8 +195,8 @@ func TestAbortReasonStaysText(t *testing.T) {
 }
 
 func TestFailedDoctorIsNoGoodNews(t *testing.T) {
-	failed := lookout.State{Phase: lookout.Watching, Problem: "the doctor hangs", Stale: true}
-	url := canned(t, failed, lookout.Anomalies{})
+	failed := hbasemodel.State{Phase: lookout.Watching, Problem: "the doctor hangs", Stale: true}
+	url := canned(t, failed, doctor.Anomalies{})
 	out, _, err := run(t, nil, "doctor", "--admin", url)
 	if err == nil || !strings.Contains(err.Error(), "the doctor hangs") || strings.Contains(out, "No problems") {
 		t.Errorf("got %q, %v; want an error that names the failure", out, err)

@@ -13,7 +13,9 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/api"
-	"github.com/hquorum/hquorum/lookout"
+	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/internal/hbase/lookout"
+	front "github.com/hquorum/hquorum/lookout"
 )
 
 // listener takes connections and handles each as told.
@@ -161,7 +163,7 @@ func TestFollowSurvivesTheServer(t *testing.T) {
 	url, l := serve(t, q)
 	life, end := context.WithCancel(t.Context())
 	defer end()
-	handler := api.Handler(l, api.Options{Context: life})
+	handler := api.Handler((*front.Lookout)(l), api.Options{Context: life})
 	var away atomic.Bool
 	refused := make(chan struct{}, 1000)
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -223,7 +225,7 @@ func TestFollowSurvivesTheServer(t *testing.T) {
 }
 
 func TestWhatIsOldSaysSo(t *testing.T) {
-	state := lookout.State{Phase: lookout.Gone, Since: noon.Add(-time.Minute), Problem: "no server answers"}
+	state := hbasemodel.State{Phase: lookout.Gone, Since: noon.Add(-time.Minute), Problem: "no server answers"}
 	var out strings.Builder
 	j := &job{page: page{w: &out, now: noon, zone: time.UTC}, apiClient: &apiClient{}, options: &options{output: asTable}}
 	if _, err := printAnswer(j, []byte(`{"state":{"phase":"gone","since":"2026-03-01T11:59:00Z","problem":"no server answers"},"rows":[]}`), showTree); err != nil {

@@ -13,7 +13,7 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/doctor"
-	"github.com/hquorum/hquorum/lookout"
+	"github.com/hquorum/hquorum/internal/hbase/incident"
 )
 
 func eventsCommand(e environment) *cobra.Command {
@@ -133,7 +133,7 @@ func (j *job) event(raw []byte) error {
 
 // describe returns the text and the colour of an event.
 func describe(e *hbasemodel.Event) (text string, look hue) {
-	h := lookout.NewHappening(*e)
+	h := incident.NewHappening(*e)
 	parts := []string{h.Who(), h.Change, h.Why()}
 	if strings.HasPrefix(h.Change, "before: ") && e.Kind != hbasemodel.RegionServerRestarted {
 		parts[1] = h.Detail()

@@ -9,8 +9,9 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/base/pause"
-	"github.com/hquorum/hquorum/lookout"
+	"github.com/hquorum/hquorum/internal/hbase/lookout"
 )
 
 const (
@@ -23,7 +24,7 @@ const (
 
 // heldEvents is a list of events in the API's format.
 type heldEvents struct {
-	State  lookout.State     `json:"state"`
+	State  hbasemodel.State  `json:"state"`
 	Rows   []json.RawMessage `json:"rows"`
 	Missed bool              `json:"missed"`
 	Last   uint64            `json:"last"` // the next request continues after this event

@@ -9,11 +9,12 @@ import (
 	"testing"
 
 	"github.com/hquorum/hquorum/api"
-	"github.com/hquorum/hquorum/lookout"
+	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/internal/hbase/lookout"
 )
 
 func TestFollowReconnectsOnceTheServerHasReadTheTree(t *testing.T) {
-	reconnects := map[lookout.Phase]bool{lookout.Starting: false, lookout.Watching: true, lookout.Gone: true}
+	reconnects := map[hbasemodel.Phase]bool{lookout.Starting: false, lookout.Watching: true, lookout.Gone: true}
 	for phase, want := range reconnects {
 		t.Run(string(phase), func(t *testing.T) {
 			t.Parallel()

@@ -9,9 +9,9 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/hquorum/hquorum/hbasemodel/payload"
+	"github.com/hquorum/hquorum/internal/hbase/lookout"
 	"github.com/hquorum/hquorum/internal/hbase/probe"
 	"github.com/hquorum/hquorum/internal/server/web"
-	"github.com/hquorum/hquorum/lookout"
 )
 
 // calledBy returns which of HBase's servers a command calls before it answers, or nil if it calls none. This applies

@@ -13,8 +13,8 @@ import (
 	"github.com/hquorum/hquorum/api"
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/base/pause"
+	"github.com/hquorum/hquorum/internal/hbase/lookout"
 	"github.com/hquorum/hquorum/internal/history/past"
-	"github.com/hquorum/hquorum/lookout"
 )
 
 func historyCommand(e environment) *cobra.Command {

@@ -12,9 +12,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/hquorum/hquorum/api"
+	"github.com/hquorum/hquorum/internal/hbase/incident"
 	"github.com/hquorum/hquorum/internal/hbase/report"
 	"github.com/hquorum/hquorum/internal/history/past"
-	"github.com/hquorum/hquorum/lookout"
 )
 
 // asMarkdown prints a page for a ticket.
@@ -86,7 +86,7 @@ An hquorum server keeps the last week. --zk-data goes back to a ZooKeeper's olde
 	return cmd
 }
 
-var toneHues = map[lookout.Tone]hue{lookout.Bad: red, lookout.Good: green}
+var toneHues = map[incident.Tone]hue{incident.Bad: red, incident.Good: green}
 
 func showIncident(p *page, r *report.Report) {
 	if r.Overview != "" {
@@ -129,7 +129,7 @@ func showIncident(p *page, r *report.Report) {
 	}
 }
 
-func showEntry(p *page, label string, e lookout.Entry) {
+func showEntry(p *page, label string, e incident.Entry) {
 	look := toneHues[e.Tone]
 	if e.Severity != "" {
 		look = severity(e.Severity).hue

@@ -17,8 +17,9 @@ import (
 	"github.com/hquorum/hquorum/api"
 	"github.com/hquorum/hquorum/atlas"
 	"github.com/hquorum/hquorum/hbasemodel/zksource"
+	"github.com/hquorum/hquorum/internal/hbase/lookout"
 	"github.com/hquorum/hquorum/internal/hbase/lookup"
-	"github.com/hquorum/hquorum/lookout"
+	front "github.com/hquorum/hquorum/lookout"
 )
 
 // zkSource returns a source for any servers of ZooKeeper's protocol. Without parents it finds the clusters by itself.
@@ -84,7 +85,7 @@ func serveAPI(ctx context.Context, l *lookout.Lookout, lookups *atlas.Atlas) *ap
 	running, stop := context.WithCancel(context.WithoutCancel(ctx))
 	var looking sync.WaitGroup
 	looking.Go(func() { _ = l.Run(running) })
-	client := &http.Client{Transport: inProcess{api.Handler(l.Unrestricted(), api.Options{Atlas: lookups})}}
+	client := &http.Client{Transport: inProcess{api.Handler((*front.Lookout)(l.Unrestricted()), api.Options{Atlas: lookups})}}
 	return &apiClient{base: "http://local", client: client, close: func() {
 		stop()
 		if lookups != nil {

@@ -12,6 +12,7 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/internal/testkit/atlastest"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
+	front "github.com/hquorum/hquorum/lookout"
 )
 
 // lookups gives the URL of a /v1 over a small quorum, which answers look-ups in the
@@ -22,7 +23,7 @@ func lookups(t *testing.T, change func(*sourcetest.Quorum)) string {
 	change(q)
 	_, l := serve(t, q)
 	a := atlas.New(atlas.Options{Model: l.Model(), Away: l.Away})
-	server := httptest.NewServer(api.Handler(l, api.Options{Atlas: a}))
+	server := httptest.NewServer(api.Handler((*front.Lookout)(l), api.Options{Atlas: a}))
 	t.Cleanup(func() {
 		server.Close()
 		a.Close()

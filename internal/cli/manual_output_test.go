@@ -21,6 +21,7 @@ import (
 	"github.com/hquorum/hquorum/internal/base/version"
 	"github.com/hquorum/hquorum/internal/testkit/atlastest"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
+	front "github.com/hquorum/hquorum/lookout"
 )
 
 // transcript matches a block of the manual that names a scene, and shows a command with its output.
@@ -121,7 +122,7 @@ func outputIn(t *testing.T, scene string, args []string) string {
 	}()
 	synctest.Test(t, func(t *testing.T) {
 		s := newScene(t, scene)
-		handler := api.Handler(s.l, api.Options{})
+		handler := api.Handler((*front.Lookout)(s.l), api.Options{})
 		played <- s.now()
 		for target := range requests {
 			answer := httptest.NewRecorder()

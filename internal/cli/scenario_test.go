@@ -19,9 +19,9 @@ import (
 
 	"github.com/hquorum/hquorum/api"
 	"github.com/hquorum/hquorum/hbasemodel/doctor"
+	"github.com/hquorum/hquorum/internal/hbase/lookout"
 	"github.com/hquorum/hquorum/internal/hbase/report"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
-	"github.com/hquorum/hquorum/lookout"
 )
 
 // TestScenarios plays the files in testdata/scenarios, whose README explains them.
@@ -99,7 +99,7 @@ func (s *stage) screens(full string, all bool) (string, []doctor.Anomaly) {
 	if lines := strings.Count(status, "\n"); v.Up == 0 && lines > 24 {
 		s.t.Errorf("got %d lines without a region server; want at most 24:\n%s", lines, status)
 	}
-	want := map[lookout.Health]int{lookout.Warning: 2, lookout.Critical: 3}[v.State]
+	want := map[doctor.Health]int{lookout.Warning: 2, lookout.Critical: 3}[v.State]
 	if v.State != "" && !v.Stale && len(s.l.Members().Problems) == 0 {
 		metric := fmt.Sprintf("hquorum_hbase_verdict{state=%q} 1", v.State)
 		word := strings.HasPrefix(strings.Replace(status, "NO HBASE", "UNCHECKED", 1), strings.ToUpper(string(v.State)))

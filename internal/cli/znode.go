@@ -15,7 +15,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/hquorum/hquorum/api"
-	"github.com/hquorum/hquorum/lookout"
+	"github.com/hquorum/hquorum/internal/hbase/lookout"
 )
 
 func znodeCommand(e environment) *cobra.Command {

@@ -17,10 +17,10 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel/shimsource"
 	"github.com/hquorum/hquorum/internal/base/pause"
+	"github.com/hquorum/hquorum/internal/hbase/lookout"
 	"github.com/hquorum/hquorum/internal/history/past"
 	"github.com/hquorum/hquorum/internal/server/web"
 	"github.com/hquorum/hquorum/internal/shim/admin"
-	"github.com/hquorum/hquorum/lookout"
 )
 
 // addAdmin adds the routes for health, commands and metrics to mux. It adds Go's profiles only if profiles is true,

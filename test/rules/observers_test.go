@@ -20,7 +20,7 @@ var reviewed = map[string]int{
 	"catalog/catalog.go": 1, "locate/locator.go": 1, "hbaserpc/client.go": 2,
 	// These only set a deadline, or close or forget something.
 	"hbaserpc/authenticate.go": 1, "internal/shim/crash/line.go": 1, "internal/shim/crash/pulse.go": 1,
-	"internal/server/web/past.go": 3, "lookout/lookout.go": 1, "dashboard/crowd.go": 1,
+	"internal/server/web/past.go": 3, "internal/hbase/lookout/lookout.go": 1, "internal/hbase/dashboard/crowd.go": 1,
 	"internal/hbase/webui/client.go": 1,
 	// Only programs that play an HBase server run this.
 	"hbaserpc/server.go": 3,

@@ -5,7 +5,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/hquorum/hquorum/lookout"
+	"github.com/hquorum/hquorum/hbasemodel/doctor"
+	"github.com/hquorum/hquorum/internal/hbase/lookout"
 )
 
 // barWidth is the number of characters in a bar.
@@ -13,7 +14,7 @@ const barWidth = 72
 
 // Mark is a character of the bar, with the verdict that it stands for. See Word for Level.
 type Mark struct {
-	State             lookout.Health
+	State             doctor.Health
 	Sign, Name, Level string
 }
 

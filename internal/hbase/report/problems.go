@@ -6,7 +6,7 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/doctor"
 	"github.com/hquorum/hquorum/internal/base/english"
-	"github.com/hquorum/hquorum/lookout"
+	"github.com/hquorum/hquorum/internal/hbase/lookout"
 )
 
 // Problem is a finding with those that it explains.
@@ -44,7 +44,7 @@ func Message(a doctor.Anomaly) string {
 }
 
 // Word returns a verdict as screens name it, and its level: good, unknown, warning or critical. c may be nil.
-func Word(v lookout.Verdict, c *hbasemodel.Cluster) (word, level string) {
+func Word(v doctor.Verdict, c *hbasemodel.Cluster) (word, level string) {
 	switch {
 	case v.Stale:
 		return "Last seen", "unknown"

@@ -7,7 +7,8 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel/doctor"
-	"github.com/hquorum/hquorum/lookout"
+	"github.com/hquorum/hquorum/internal/hbase/incident"
+	"github.com/hquorum/hquorum/internal/hbase/lookout"
 )
 
 // Report is an incident as a page shows it.
@@ -28,7 +29,7 @@ type Section struct {
 	Level string
 	// Outages means that the Items are those of the incident's Outages.
 	Outages bool
-	Items   []lookout.Episode
+	Items   []incident.Episode
 }
 
 // Remark is a list below the entries.
@@ -40,18 +41,18 @@ type Remark struct {
 // New lays out an incident. With all, each event has its own entry.
 func New(i *lookout.Incident, zone *time.Location, all bool) *Report {
 	r := &Report{Incident: i, Sections: leadingSections(i), zone: zone}
-	list := func(title string, entries []lookout.Entry) {
+	list := func(title string, entries []incident.Entry) {
 		if len(entries) > 0 {
 			r.Sections = append(r.Sections, Section{Title: title, Items: items(entries)})
 		}
 	}
 	if all || len(i.Verdicts) == 0 { // an older server does not tell outages from routine work
-		var entries []lookout.Entry
+		var entries []incident.Entry
 		for _, h := range i.Rows {
 			entries = append(entries, h.Entry())
 		}
 		entries = append(entries, i.Members...)
-		slices.SortStableFunc(entries, func(a, b lookout.Entry) int { return a.Time.Compare(b.Time) })
+		slices.SortStableFunc(entries, func(a, b incident.Entry) int { return a.Time.Compare(b.Time) })
 		list("Events", entries)
 	} else {
 		list("Unusual events", i.Unusual)
@@ -78,7 +79,7 @@ func leadingSections(i *lookout.Incident) []Section {
 	}
 	outages := Section{Title: "Outages", Outages: true}
 	for _, o := range i.Outages {
-		o.Entries = slices.DeleteFunc(slices.Clone(o.Entries), func(e lookout.Entry) bool { return e.Told })
+		o.Entries = slices.DeleteFunc(slices.Clone(o.Entries), func(e incident.Entry) bool { return e.Told })
 		outages.Items = append(outages.Items, o)
 		if o.Severity == doctor.Warning {
 			outages.Title = "Outages and warnings"
@@ -109,9 +110,9 @@ func endSection(i *lookout.Incident) Section {
 	return end
 }
 
-func items(entries []lookout.Entry) (all []lookout.Episode) {
+func items(entries []incident.Entry) (all []incident.Episode) {
 	for _, e := range entries {
-		all = append(all, lookout.Episode{Entry: e})
+		all = append(all, incident.Episode{Entry: e})
 	}
 	return all
 }

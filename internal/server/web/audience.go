@@ -5,7 +5,7 @@ import (
 	"net/http"
 	"sync"
 
-	"github.com/hquorum/hquorum/lookout"
+	"github.com/hquorum/hquorum/internal/hbase/lookout"
 )
 
 type trustedKey struct{}

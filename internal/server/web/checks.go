@@ -5,8 +5,8 @@ import (
 	"net/netip"
 
 	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/internal/hbase/lookout"
 	"github.com/hquorum/hquorum/internal/hbase/probe"
-	"github.com/hquorum/hquorum/lookout"
 	"github.com/hquorum/hquorum/shim"
 )
 

@@ -11,13 +11,14 @@ import (
 
 	"github.com/hquorum/hquorum/api"
 	"github.com/hquorum/hquorum/atlas"
-	"github.com/hquorum/hquorum/dashboard"
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbaserpc"
+	"github.com/hquorum/hquorum/internal/hbase/dashboard"
+	"github.com/hquorum/hquorum/internal/hbase/lookout"
 	"github.com/hquorum/hquorum/internal/testkit/apitest"
 	"github.com/hquorum/hquorum/internal/testkit/atlastest"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
-	"github.com/hquorum/hquorum/lookout"
+	front "github.com/hquorum/hquorum/lookout"
 )
 
 // answered returns a lookout of an HBase whose servers have given answers with names that begin with "zz_".
@@ -83,7 +84,7 @@ func everything(h http.Handler) string {
 
 func mount(l *lookout.Lookout) http.Handler {
 	mux := http.NewServeMux()
-	mux.Handle("/v1/", api.Handler(l, api.Options{}))
+	mux.Handle("/v1/", api.Handler((*front.Lookout)(l), api.Options{}))
 	mux.Handle("/", dashboard.Handler(l, dashboard.Options{}))
 	return mux
 }
@@ -137,7 +138,7 @@ func TestLookupsWithCredentialsAreProtected(t *testing.T) {
 	expect := func(l *lookout.Lookout, a *atlas.Atlas, want int) {
 		t.Helper()
 		for view := range strings.FieldsSeq("schema schema/orders tables/orders/regions locate?table=orders") {
-			if w := apitest.Ask(api.Handler(l, api.Options{Atlas: a}), "/v1/clusters/hbase/"+view); w.Code != want {
+			if w := apitest.Ask(api.Handler((*front.Lookout)(l), api.Options{Atlas: a}), "/v1/clusters/hbase/"+view); w.Code != want {
 				t.Errorf("GET %s = %d %s; want %d", view, w.Code, w.Body, want)
 			}
 		}

@@ -5,7 +5,7 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/doctor"
-	"github.com/hquorum/hquorum/lookout"
+	"github.com/hquorum/hquorum/internal/hbase/lookout"
 )
 
 var (
@@ -71,7 +71,7 @@ func (p problems) Collect(out chan<- prometheus.Metric) {
 			gauge(masterReady, oneIf(m.Readiness.State == hbasemodel.MasterReady), c.Parent)
 		}
 		v := found.Verdict
-		for _, state := range []lookout.Health{lookout.Healthy, lookout.Unchecked, lookout.Warning, lookout.Critical} {
+		for _, state := range []doctor.Health{lookout.Healthy, lookout.Unchecked, lookout.Warning, lookout.Critical} {
 			gauge(verdictState, oneIf(v.State == state), c.Parent, string(state))
 		}
 		if r := v.Regions; r != nil {

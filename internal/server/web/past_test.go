@@ -19,10 +19,11 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/hquorum/hquorum/api"
+	"github.com/hquorum/hquorum/internal/hbase/incident"
+	"github.com/hquorum/hquorum/internal/hbase/lookout"
 	"github.com/hquorum/hquorum/internal/history"
 	"github.com/hquorum/hquorum/internal/history/past"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
-	"github.com/hquorum/hquorum/lookout"
 	"github.com/hquorum/hquorum/shim"
 	"github.com/hquorum/hquorum/shim/store/mem"
 	"github.com/hquorum/hquorum/shim/znode"
@@ -157,7 +158,7 @@ func TestPast(t *testing.T) {
 		if err := json.Unmarshal(w.Body.Bytes(), &i); err != nil || i.Incident == nil {
 			t.Fatalf("%v: %d %s", err, w.Code, w.Body)
 		}
-		if !slices.ContainsFunc(i.Rows, func(h lookout.Happening) bool {
+		if !slices.ContainsFunc(i.Rows, func(h incident.Happening) bool {
 			return h.Subject == "/hbase/rs" && h.Words == "Znode ACL changed" && strings.HasSuffix(h.By, "from in-process as digest:joe")
 		}) {
 			t.Errorf("not told is what a stranger did: %s", w.Body)

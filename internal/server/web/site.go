@@ -14,17 +14,18 @@ import (
 
 	"github.com/hquorum/hquorum/api"
 	"github.com/hquorum/hquorum/atlas"
-	"github.com/hquorum/hquorum/dashboard"
 	"github.com/hquorum/hquorum/hbasemodel/shimsource"
 	"github.com/hquorum/hquorum/hbaserpc"
 	"github.com/hquorum/hquorum/internal/base/supervisor"
 	"github.com/hquorum/hquorum/internal/base/version"
+	"github.com/hquorum/hquorum/internal/hbase/dashboard"
 	"github.com/hquorum/hquorum/internal/hbase/logbook"
+	"github.com/hquorum/hquorum/internal/hbase/lookout"
 	"github.com/hquorum/hquorum/internal/hbase/lookup"
 	"github.com/hquorum/hquorum/internal/history"
 	"github.com/hquorum/hquorum/internal/history/past"
 	"github.com/hquorum/hquorum/internal/shim/admin"
-	"github.com/hquorum/hquorum/lookout"
+	front "github.com/hquorum/hquorum/lookout"
 	"github.com/hquorum/hquorum/shim"
 )
 
@@ -154,7 +155,7 @@ func show(
 	o.Atlas, o.Log = lookups, log.With().Str("part", "dashboard").Logger()
 	mux := ByAudience(l, func(view *lookout.Lookout, _ bool) http.Handler {
 		mux := http.NewServeMux()
-		mux.Handle("/v1/", api.Handler(view, api.Options{Version: version.Number, Context: ctx, Atlas: lookups}))
+		mux.Handle("/v1/", api.Handler((*front.Lookout)(view), api.Options{Version: version.Number, Context: ctx, Atlas: lookups}))
 		mux.Handle("/", dashboard.Handler(view, o))
 		return mux
 	})

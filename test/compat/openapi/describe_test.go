@@ -14,12 +14,13 @@ import (
 	"github.com/hquorum/hquorum/api"
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/doctor"
+	"github.com/hquorum/hquorum/internal/hbase/lookout"
 	"github.com/hquorum/hquorum/internal/testkit/apitest"
 	"github.com/hquorum/hquorum/internal/testkit/atlastest"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/locate"
-	"github.com/hquorum/hquorum/lookout"
+	front "github.com/hquorum/hquorum/lookout"
 )
 
 const clusterPath = "/v1/clusters/{cluster}"
@@ -56,7 +57,7 @@ func document(t *testing.T, h http.Handler, path string) *openapi3.T {
 
 func TestDescription(t *testing.T) {
 	suite.In(t, suite.Quick, suite.LongRace)
-	h := api.Handler(apitest.Watched(t, apitest.Furnished()), api.Options{Version: "1.2.3"})
+	h := api.Handler((*front.Lookout)(apitest.Watched(t, apitest.Furnished())), api.Options{Version: "1.2.3"})
 	doc := document(t, h, "/v1/openapi.json")
 	if doc.OpenAPI != "3.1.0" || doc.Info.Version != "1.2.3" {
 		t.Errorf("OpenAPI %s of version %s", doc.OpenAPI, doc.Info.Version)
@@ -100,7 +101,7 @@ func TestAnswersFitTheirSchemas(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			q := c.quorum()
 			l := apitest.Watched(t, q, "/hbase", "/a/b")
-			h := api.Handler(l, api.Options{})
+			h := api.Handler((*front.Lookout)(l), api.Options{})
 			q.Delete("/hbase/rs/" + apitest.RS2.String())
 			q.Put("/hbase/table/a", []byte{}, 0)
 			apitest.Reach(t, l, func() bool { return len(l.Model().Events(0, 9).Events) > 1 })
@@ -122,7 +123,7 @@ func TestLookupsFitTheirSchemas(t *testing.T) {
 	hbase := atlastest.Start(t)
 	hbase.Stock(apitest.RS1, apitest.Dead)
 	l, a := apitest.Looking(t, hbase.Meta, hbase.Master)
-	h := api.Handler(l, api.Options{Atlas: a})
+	h := api.Handler((*front.Lookout)(l), api.Options{Atlas: a})
 	doc := document(t, h, "/v1/openapi.json")
 	for path, target := range map[string]string{
 		"/locate": "locate?table=orders&row=h", "/tables/{table}/regions": "tables/orders/regions",
@@ -208,7 +209,7 @@ var (
 // A schema that says nothing fits everything: what is in an answer is named in it.
 func TestSchemasSayWhatThereIs(t *testing.T) {
 	suite.In(t, suite.Quick, suite.LongRace)
-	doc := document(t, api.Handler(apitest.Watched(t, apitest.Furnished()), api.Options{}), "/v1/openapi.json")
+	doc := document(t, api.Handler((*front.Lookout)(apitest.Watched(t, apitest.Furnished())), api.Options{}), "/v1/openapi.json")
 	schema := doc.Components.Schemas["ListRegionServer"].Value
 	rows := schema.Properties["rows"].Value.Items.Value
 	for name, kind := range map[string]string{"server": "string", "session": "string", "draining": "boolean",

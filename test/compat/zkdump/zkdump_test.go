@@ -17,8 +17,9 @@ import (
 	"github.com/hquorum/hquorum/api"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/hbasemodel/zksource"
+	"github.com/hquorum/hquorum/internal/hbase/lookout"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
-	"github.com/hquorum/hquorum/lookout"
+	front "github.com/hquorum/hquorum/lookout"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
@@ -79,7 +80,7 @@ func compare(t *testing.T, l *lookout.Lookout, ctx context.Context, version, cla
 		t.Fatal(err)
 	}
 	w := httptest.NewRecorder()
-	api.Handler(l, api.Options{}).ServeHTTP(w, httptest.NewRequest("GET", "/v1/clusters/hbase/zkdump", nil))
+	api.Handler((*front.Lookout)(l), api.Options{}).ServeHTTP(w, httptest.NewRequest("GET", "/v1/clusters/hbase/zkdump", nil))
 	want, got := comparable(string(theirs)), comparable(w.Body.String())
 	if !slices.Equal(got, want) {
 		t.Errorf("%s: we print\n%s\nHBase prints\n%s", what, w.Body, theirs)

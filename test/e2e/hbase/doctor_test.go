@@ -21,7 +21,6 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel/doctor"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
-	"github.com/hquorum/hquorum/lookout"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
@@ -115,7 +114,7 @@ func (w *ward) ask(view []string, args ...string) string {
 // problems returns the current and the resolved problems, counting only lasting warnings and critical ones.
 func (w *ward) problems(view []string) (now, resolved []string) {
 	w.t.Helper()
-	var found lookout.Anomalies
+	var found doctor.Anomalies
 	if out := w.ask(view, "doctor", "-o", "json"); json.Unmarshal([]byte(out), &found) != nil {
 		w.t.Fatalf("doctor %s: got %s, want JSON", view, out)
 	}

@@ -9,8 +9,9 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel/doctor"
+	"github.com/hquorum/hquorum/internal/hbase/incident"
+	"github.com/hquorum/hquorum/internal/hbase/lookout"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
-	"github.com/hquorum/hquorum/lookout"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
@@ -87,7 +88,7 @@ func (w *ward) expectNothingRed(since string) {
 		page.Members = append(page.Members, h.Entry())
 	}
 	for _, e := range page.Members {
-		if e.Tone == lookout.Bad && e.Severity != doctor.Warning {
+		if e.Tone == incident.Bad && e.Severity != doctor.Warning {
 			w.t.Errorf("got %q %q in red; want nothing red", e.Text, e.Details)
 		}
 	}

@@ -13,7 +13,6 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel/doctor"
 	"github.com/hquorum/hquorum/internal/testkit/poll"
-	"github.com/hquorum/hquorum/lookout"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
@@ -127,7 +126,7 @@ func (d *trial) screenAt(view []string, args ...string) string {
 }
 
 // findings returns what the doctor has now. It is empty if the doctor knows no HBase.
-func (d *trial) findings(view []string) (found lookout.Anomalies) {
+func (d *trial) findings(view []string) (found doctor.Anomalies) {
 	_ = json.Unmarshal([]byte(d.screenAt(view, "doctor", "-o", "json")), &found) // an error has no findings
 	return found
 }

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/hquorum/hquorum/lookout"
+	"github.com/hquorum/hquorum/internal/hbase/lookout"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 

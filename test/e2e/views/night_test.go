@@ -8,8 +8,9 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/internal/hbase/incident"
+	"github.com/hquorum/hquorum/internal/hbase/lookout"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
-	"github.com/hquorum/hquorum/lookout"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
@@ -78,7 +79,7 @@ func (d *day) incident(onHquorum bool) {
 		{hbasemodel.TableState, "old", ""},
 		{hbasemodel.ZnodeChanged, "/hbase/flush-table-proc/abort", ""},
 	} {
-		at := slices.IndexFunc(page.Rows, func(h lookout.Happening) bool {
+		at := slices.IndexFunc(page.Rows, func(h incident.Happening) bool {
 			return h.Kind == want.kind && h.Subject == want.subject && (h.Cause == want.cause || h.Cause == hbasemodel.CauseWithdrawn && want.cause == hbasemodel.CauseClosed)
 		})
 		if at < 0 {
@@ -89,10 +90,10 @@ func (d *day) incident(onHquorum bool) {
 			d.t.Errorf("%s was heard last at %v, and left at %v", want.subject, h.Heard, h.Time)
 		}
 	}
-	if outage := slices.ContainsFunc(page.Rows, func(h lookout.Happening) bool { return h.Kind == hbasemodel.OutageSeen }); outage != onHquorum {
+	if outage := slices.ContainsFunc(page.Rows, func(h incident.Happening) bool { return h.Kind == hbasemodel.OutageSeen }); outage != onHquorum {
 		d.t.Errorf("an outage of the quorum is told: %v", outage)
 	}
-	if !slices.IsSortedFunc(page.Rows, func(a, b lookout.Happening) int { return a.Time.Compare(b.Time) }) || len(page.Summary) < 4 || len(page.Untold) == 0 {
+	if !slices.IsSortedFunc(page.Rows, func(a, b incident.Happening) int { return a.Time.Compare(b.Time) }) || len(page.Summary) < 4 || len(page.Untold) == 0 {
 		d.t.Errorf("got %+v; want sorted rows, four sentences, and untold events", page)
 	}
 }

@@ -36,7 +36,7 @@ var plants = []struct{ part, file, function, faults string }{
 	{"crash-detection", "internal/shim/crash/unseen.go", "markShared", "panic hang"}, // under the detector's lock
 	{"guard", "internal/hbase/guard/guard.go", "Check", "panic hang"},
 	{"hooks", "shim/authors.go", "applied", "panic"},
-	{"pages", "dashboard/pageview.go", "view", "panic hang"},
+	{"pages", "internal/hbase/dashboard/pageview.go", "view", "panic hang"},
 	{"metrics", "internal/server/web/observers.go", "collectInner", "panic hang"},
 }
 

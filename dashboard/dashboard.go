@@ -1,0 +1,35 @@
+// Package dashboard serves hquorum's web pages about the clusters that a lookout follows:
+//
+//	l := lookout.New(lookout.Options{Quorum: source})
+//	go l.Run(ctx)
+//	mux.Handle("/hq/", http.StripPrefix("/hq", dashboard.Handler(l, dashboard.Options{})))
+//
+// All links are relative, so any prefix works. The pages only read, and load nothing from other sites. They work
+// without JavaScript. With it, up to 128 open pages are updated by server-sent events. While the quorum is away, they
+// show what was seen last, and say so.
+package dashboard
+
+import (
+	"net/http"
+
+	"github.com/rs/zerolog"
+
+	"github.com/hquorum/hquorum/atlas"
+	pages "github.com/hquorum/hquorum/internal/hbase/dashboard"
+	engine "github.com/hquorum/hquorum/internal/hbase/lookout"
+	"github.com/hquorum/hquorum/lookout"
+)
+
+// Options configures a dashboard. All fields are optional.
+type Options struct {
+	// Log receives the errors of pages.
+	Log zerolog.Logger
+	// Atlas lets the dashboard show the schemas and regions of tables. The caller closes it.
+	Atlas *atlas.Atlas
+}
+
+// Handler returns the dashboard of l. It has no login, and hides what ACLs protect. Behind a login of your own, pass
+// l.Unrestricted().
+func Handler(l *lookout.Lookout, o Options) http.Handler {
+	return pages.Handler((*engine.Lookout)(l), pages.Options{Log: o.Log, Atlas: o.Atlas})
+}

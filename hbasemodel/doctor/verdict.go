@@ -1,0 +1,74 @@
+package doctor
+
+import (
+	"time"
+
+	"github.com/hquorum/hquorum/hbasemodel"
+)
+
+// Verdict answers the first question: is HBase healthy, and if not, what is missing?
+type Verdict struct {
+	// State is the verdict in one word.
+	State Health `json:"state,omitempty" enum:"healthy,unchecked,warning,critical"`
+	// Headline states the worst problem, such as "27 regions of 3 tables are offline", or else what is known to work.
+	Headline string `json:"headline,omitempty" doc:"the worst problem, or else what is known to work"`
+	// Regions is nil if the regions were not checked.
+	Regions *hbasemodel.RegionCounts `json:"regions,omitempty" doc:"missing if the regions were not checked"`
+	// Unchecked says why there is no evidence that all regions are served. It is empty if they were checked.
+	Unchecked string `json:"unchecked,omitempty" doc:"why the regions were not checked, or not all of them"`
+	// Omitted says which optional evidence is missing. The verdict can be Healthy without it.
+	Omitted string `json:"omitted,omitempty" doc:"what was not checked, although the verdict can be healthy without it"`
+	// Stale means that hquorum no longer sees the cluster, so that the verdict is about what it saw last.
+	Stale bool `json:"stale,omitempty" doc:"the verdict is about the last known state"`
+	// Severity is that of the worst problem, and empty if none is known. Notices do not count.
+	Severity Severity `json:"severity,omitempty" enum:"critical,warning" doc:"missing if no problem is known"`
+	// Text sums up the servers, such as "1 of 3 region servers up, no active master".
+	Text string `json:"text"`
+	// Advice says what to do first, and is empty if there is nothing to do.
+	Advice string `json:"advice,omitempty" doc:"what to do first"`
+	// Up counts the live region servers. Expected adds those that left recently and were not replaced.
+	Up       int `json:"up" doc:"live region servers"`
+	Expected int `json:"expected" doc:"live region servers, and those that left recently and were not replaced"`
+	// Missing are the region servers that left recently and are not back, the latest first.
+	Missing []*hbasemodel.Leaver `json:"-"`
+}
+
+// Health is a verdict in one word. Package lookout has its values.
+type Health string
+
+// Members are the quorum's own servers, and what is wrong with them.
+type Members struct {
+	hbasemodel.Membership
+	Summary  string    `json:"summary" example:"3 of 3 members, zk2 leads, survives 1 failure"`
+	Problems []Anomaly `json:"problems" doc:"the worst first"`
+	Silenced []Anomaly `json:"silenced,omitempty" doc:"findings that do not count, because of --silence"`
+}
+
+// Anomalies is the assessment of a cluster: what is wrong with it, and the verdict.
+type Anomalies struct {
+	// Cluster is its parent.
+	Cluster string  `json:"cluster"`
+	Verdict Verdict `json:"verdict"`
+	// Rows are sorted, the worst first.
+	Rows []Anomaly `json:"rows"`
+	// Pending was seen too, but not for long enough to count.
+	Pending []Anomaly `json:"pending"`
+	// Silenced do not count, because of lookout.Options.Silence.
+	Silenced []Anomaly `json:"silenced,omitempty" doc:"findings that do not count, because of --silence"`
+	// NotExamined are the rules, or parts of them, whose facts the quorum does not
+	// tell.
+	NotExamined []NotExamined `json:"notExamined"`
+	// Ended are those of the last day that are over, the latest first.
+	Ended []Ended `json:"ended"`
+	// EndedCut is set if Ended was cut to 200. Anomalies that were resolved at or before that time may be missing.
+	EndedCut time.Time `json:"endedCut,omitzero" doc:"set if ended is cut: problems resolved by then may be missing"`
+	// Examined is when, the zero time where it was not yet.
+	Examined time.Time `json:"examined,omitzero"`
+}
+
+// Ended is an anomaly that is over.
+type Ended struct {
+	Anomaly
+	// Over is since when: the doctor did not find it any more.
+	Over time.Time `json:"over"`
+}

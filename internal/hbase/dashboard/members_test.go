@@ -1,0 +1,69 @@
+package dashboard
+
+import (
+	"context"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/internal/hbase/lookout"
+	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
+)
+
+// oneDown is a Census of three members, of which one is down.
+type oneDown struct{ lookout.Census }
+
+func (oneDown) Membership() *hbasemodel.Membership {
+	members := []hbasemodel.Member{{Name: "a", Up: true}, {Name: "b", Up: true}, {Name: "c"}}
+	return &hbasemodel.Membership{Members: members}
+}
+
+func (oneDown) AddTraffic(*hbasemodel.Traffic) {}
+
+func (oneDown) MemberName(string) string { return "" }
+
+func (oneDown) Events() []hbasemodel.MemberEvent { return make([]hbasemodel.MemberEvent, 32) }
+
+func (oneDown) AddSessions(context.Context, []*hbasemodel.Session) []string { return nil }
+
+func TestRulesIncludeTheQuorums(t *testing.T) {
+	for _, census := range []lookout.Census{oneDown{}, nil} {
+		v := &pageView{board: &board{l: lookout.New(lookout.Options{Census: census})}}
+		got := v.memberRules()[1]
+		if got.ID != "Q2" || (got.Found == 1) != (census != nil) || got.Blind != (census == nil) {
+			t.Errorf("with the census %v: got %s, found %d, skipped %v; want Q2, found with a census, else skipped",
+				census, got.ID, got.Found, got.Blind)
+		}
+	}
+	staged(t, func(q *sourcetest.Quorum) { q.Cluster(1, 0) }, func(r *rig) {
+		if got, want := r.page("/doctor"), "<code>Q2</code> member-down"; !strings.Contains(got, want) {
+			t.Errorf("got\n%s\nwant %q in it", got, want)
+		}
+	})
+}
+
+func TestListsSayThatTheyAreCut(t *testing.T) {
+	q := sourcetest.NewQuorum(time.Now)
+	q.Cluster(1, 0)
+	l := lookout.New(lookout.Options{Quorum: q, Census: oneDown{}, Events: 5})
+	q.Tell(l.Model())
+	for n := range 120 {
+		at := time.Unix(int64(n), 0)
+		l.Model().Departed(hbasemodel.Departure{Path: "/hbase/master", Since: at, Left: at})
+		l.Model().Report(hbasemodel.Event{Kind: hbasemodel.OutageSeen, Cluster: "/hbase", Time: at})
+	}
+	for want, path := range map[string]string{
+		"and 2 earlier events":                   "/quorum",
+		"only the latest 100 masters are listed": "/timeline",
+		"Only the latest 5 events are kept":      "/timeline",
+	} {
+		got := httptest.NewRecorder()
+		Handler(l, Options{}).ServeHTTP(got, httptest.NewRequest(http.MethodGet, path, nil))
+		if !strings.Contains(got.Body.String(), want) {
+			t.Errorf("%s: got\n%s\nwant %q in it", path, got.Body, want)
+		}
+	}
+}

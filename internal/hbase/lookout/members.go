@@ -1,0 +1,113 @@
+package lookout
+
+import (
+	"cmp"
+	"context"
+	"sync"
+	"time"
+
+	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/hbasemodel/doctor"
+	"github.com/hquorum/hquorum/internal/base/supervisor"
+	"github.com/hquorum/hquorum/internal/hbase/incident"
+	"github.com/hquorum/hquorum/internal/hbase/logbook"
+)
+
+// Census knows the members of a quorum, and asks each for what it alone knows about its clients.
+type Census interface {
+	// Membership returns the state of the servers. It does not wait, and works without a majority.
+	Membership() *hbasemodel.Membership
+	// Events returns the events of the quorum itself, the oldest first.
+	Events() []hbasemodel.MemberEvent
+	// AddSessions completes the sessions that other members keep, and AddWatches adds their clients' watches. Both
+	// return the names of the members that have not answered.
+	AddSessions(ctx context.Context, sessions []*hbasemodel.Session) (missing []string)
+	AddWatches(ctx context.Context, watches *hbasemodel.Watches) (missing []string)
+	// Loads returns how busy each member has been since a time.
+	Loads(ctx context.Context, since time.Time) (byMember map[string][]hbasemodel.Load, missing []string)
+	// AddTraffic adds what the other members reported last. It must not block.
+	AddTraffic(traffic *hbasemodel.Traffic)
+	// MemberName returns the name of the server with an ID, or "" if it is not known. It must not block.
+	MemberName(id string) string
+}
+
+// allTraffic returns what the clients of all members did.
+func (l *Lookout) allTraffic(ctx context.Context) (*hbasemodel.Traffic, error) {
+	t, err := l.o.Quorum.Traffic(ctx)
+	if l.o.Census != nil && t != nil {
+		l.o.Census.AddTraffic(t)
+	}
+	return t, err
+}
+
+// namedSessions returns the quorum's sessions with the names of the members that keep them. It asks no other member.
+func (l *Lookout) namedSessions(ctx context.Context) ([]*hbasemodel.Session, error) {
+	all, err := l.o.Quorum.Sessions(ctx)
+	for _, s := range all {
+		s.Member = cmp.Or(s.Member, l.model.MemberName(s.Shim))
+	}
+	return all, err
+}
+
+// Members returns the quorum's members and their problems. It returns nil for a ZooKeeper, and for a moment of the
+// past.
+func (l *Lookout) Members() *doctor.Members {
+	if l.o.Census == nil {
+		return nil
+	}
+	m := l.o.Census.Membership()
+	all := &doctor.Members{Membership: *m, Summary: m.String(), Problems: []doctor.Anomaly{}}
+	found, _ := supervisor.Call(l.parts.Load().Part("members"), examineTimeout, func() *doctor.Report {
+		return l.whole.examineMembers(m)
+	})
+	if found == nil {
+		all.Summary += " (not examined: the doctor has failed)"
+		return all
+	}
+	all.Problems, all.Silenced = found.Anomalies, found.Silenced
+	return all
+}
+
+func (l *Lookout) examineMembers(m *hbasemodel.Membership) *doctor.Report {
+	l.own.mu.Lock()
+	defer l.own.mu.Unlock()
+	if l.own.examiner == nil {
+		l.own.examiner = doctor.NewExaminer(*l.o.Thresholds)
+	}
+	c := &doctor.Case{Now: l.Now(), Members: m, Silence: l.o.Silence}
+	if l.o.Quorum != nil && !l.checkup.finds("Z3") { // which reports all refused logins
+		c.Traffic, _ = l.allTraffic(context.Background()) // a member has that in memory
+	}
+	report := l.own.examiner.Examine(c)
+	l.own.announced = l.announce(l.own.announced, report.Anomalies, c.Now)
+	l.record(logbook.Examination{At: c.Now}, report)
+	return report
+}
+
+// ownCheckup examines the quorum itself. Unlike the clusters' checkup, it never waits for the quorum.
+type ownCheckup struct {
+	mu        sync.Mutex
+	examiner  *doctor.Examiner
+	announced []doctor.Anomaly // see Lookout.announce
+}
+
+// MemberEntries returns the events of the quorum itself between two times, the oldest first.
+func (l *Lookout) MemberEntries(from, to time.Time) (entries []incident.Entry) {
+	for _, e := range l.memberEvents(from, to) {
+		entries = append(entries, incident.MemberEntry(e))
+	}
+	return entries
+}
+
+func (l *Lookout) memberEvents(from, to time.Time) (events []hbasemodel.MemberEvent) {
+	census := l.Latest().o.Census
+	if census == nil {
+		return nil
+	}
+	for _, e := range census.Events() {
+		if !e.Time.Before(from) && !e.Time.After(to) {
+			events = append(events, e)
+		}
+	}
+	return events
+}
