@@ -89,7 +89,7 @@ func Open(ctx context.Context, o Options) (_ *Quorum, err error) {
 func (q *Quorum) start(ctx context.Context) (err error) {
 	if q.server, err = instance.Open(ctx, instance.Options{
 		Backend: q.o.Backend, Prefix: q.o.Prefix, ID: q.o.Server.ID,
-		Configure: func(*instance.Instance) (shim.Config, error) { return q.o.Server, nil },
+		Configure: q.o.serverConfig,
 	}); err != nil {
 		return err
 	}
@@ -175,7 +175,7 @@ func (q *Quorum) Health() error { return q.server.Health() }
 func (q *Quorum) Addr() net.Addr { return q.address }
 
 // Server is the server that this process is.
-func (q *Quorum) Server() *shim.Server { return q.server.Server }
+func (q *Quorum) Server() *shim.Server { return (*shim.Server)(q.server.Server) }
 
 // Etcd is the client of the etcd. The keys below Options.Prefix are hquorum's.
 func (q *Quorum) Etcd() *clientv3.Client { return q.server.Backend.Client }

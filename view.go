@@ -24,7 +24,7 @@ func (q *Quorum) modelOf(parent string) (*hbasemodel.Model, error) {
 	m := hbasemodel.New(hbasemodel.Options{
 		Parents: []string{parent}, KeepDepartures: cmp.Or(q.o.Server.KeepDepartures, record.KeepDepartures),
 	})
-	source, err := shimsource.New(q.server.Server, parent)
+	source, err := shimsource.New(q.Server(), parent)
 	if err == nil && !q.closed {
 		q.models[parent] = m
 		q.running.Go(func() { q.follow(source, m) })

@@ -11,8 +11,8 @@ import (
 
 	"github.com/go-zookeeper/zk"
 
+	engine "github.com/hquorum/hquorum/internal/shim"
 	"github.com/hquorum/hquorum/roster"
-	"github.com/hquorum/hquorum/shim"
 )
 
 func TestInvalidOptionsEndTheLoop(t *testing.T) {
@@ -68,7 +68,7 @@ func TestLoopsAreCheapAndSpread(t *testing.T) {
 	}
 	for range 60 { // chance leaves a port out once in ten billion runs
 		for now, away := range roster.Follow(t.Context(), o) {
-			newest := slices.MaxFunc(c.server.Sessions(), func(a, b shim.Session) int {
+			newest := slices.MaxFunc((*engine.Server)(c.server).Sessions(), func(a, b engine.Session) int {
 				return a.Established.Compare(b.Established)
 			})
 			if len(now.RegionServers) != 2 || newest.Watches != 3 {

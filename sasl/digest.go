@@ -12,7 +12,6 @@ import (
 	"unicode/utf8"
 
 	"github.com/hquorum/hquorum/internal/base/gss"
-	"github.com/hquorum/hquorum/shim/auth"
 )
 
 // What ZooKeeper calls itself, and what it takes. digestURI is compared without
@@ -33,34 +32,34 @@ type digestExchange struct {
 	spent  bool
 }
 
-// Step implements auth.Exchange.
-func (e *digestExchange) Step(token []byte) (auth.Progress, error) {
+// Step implements Exchange.
+func (e *digestExchange) Step(token []byte) (Progress, error) {
 	switch {
 	case e.spent:
-		return auth.Progress{}, refuse("this connection has already had its SASL exchange")
+		return Progress{}, refuse("this connection has already had its SASL exchange")
 	case e.nonce == "":
 		// Anything else that comes first is an answer to a challenge of long ago, which is not remembered.
 		if len(token) > 0 && token[0] == gss.First {
-			return auth.Progress{}, refuse("the client has a Kerberos ticket (GSSAPI), " +
+			return Progress{}, refuse("the client has a Kerberos ticket (GSSAPI), " +
 				"but this server has users with passwords (DIGEST-MD5)")
 		}
 		e.nonce = newNonce()
-		return auth.Progress{Answer: fmt.Appendf(nil, `realm="%s",nonce="%s",charset=utf-8,algorithm=md5-sess`, digestRealm, e.nonce)}, nil
+		return Progress{Answer: fmt.Appendf(nil, `realm="%s",nonce="%s",charset=utf-8,algorithm=md5-sess`, digestRealm, e.nonce)}, nil
 	}
 	e.spent = true
 	d, err := parseDirectives(token)
 	if err != nil {
-		return auth.Progress{}, err
+		return Progress{}, err
 	}
 	proof, err := e.check(d)
 	if err != nil {
-		return auth.Progress{}, err
+		return Progress{}, err
 	}
 	id, err := e.server.names.of(d.text("username"))
 	if err != nil {
-		return auth.Progress{}, refuse("%w", err)
+		return Progress{}, refuse("%w", err)
 	}
-	return auth.Progress{Answer: fmt.Appendf(nil, "rspauth=%s", proof), Done: true, ID: id}, nil
+	return Progress{Answer: fmt.Appendf(nil, "rspauth=%s", proof), Done: true, ID: id}, nil
 }
 
 func newNonce() string {

@@ -5,8 +5,6 @@ import (
 	"fmt"
 	"strings"
 	"testing"
-
-	"github.com/hquorum/hquorum/shim/auth"
 )
 
 func digestServer(t *testing.T) *Server {
@@ -18,7 +16,7 @@ func digestServer(t *testing.T) *Server {
 	return s
 }
 
-func challenge(t *testing.T, e auth.Exchange) (nonce string) {
+func challenge(t *testing.T, e Exchange) (nonce string) {
 	t.Helper()
 	p, err := e.Step(nil)
 	if err != nil || p.Done {

@@ -4,7 +4,6 @@ import (
 	"fmt"
 
 	"github.com/hquorum/hquorum/internal/base/gss"
-	"github.com/hquorum/hquorum/shim/auth"
 )
 
 // noLayer is the only security layer that is offered, none (RFC 4752, 3.3).
@@ -40,54 +39,54 @@ type gssContext struct {
 	proof []byte
 }
 
-// Step implements auth.Exchange.
-func (e *gssExchange) Step(token []byte) (auth.Progress, error) {
+// Step implements Exchange.
+func (e *gssExchange) Step(token []byte) (Progress, error) {
 	stage := e.stage
 	e.stage = spent
 	switch stage {
 	case awaitsTicket:
 		if len(token) == 0 {
-			return auth.Progress{}, refuse("the client wants DIGEST-MD5, but this server accepts Kerberos tickets " +
+			return Progress{}, refuse("the client wants DIGEST-MD5, but this server accepts Kerberos tickets " +
 				"(GSSAPI): is there a ticket, or a keytab, in the client's JAAS section?")
 		}
 		var err error
 		if e.context, err = e.server.kerberos.accept(token); err != nil {
-			return auth.Progress{}, err
+			return Progress{}, err
 		}
 		// At the end it would be too late: Java's client does not wait for that answer.
 		if e.id, err = e.server.names.of(e.context.client); err != nil {
-			return auth.Progress{}, refuse("%w", err)
+			return Progress{}, refuse("%w", err)
 		}
 		if e.context.proof != nil {
 			e.stage = awaitsEmpty
-			return auth.Progress{Answer: e.context.proof}, nil
+			return Progress{Answer: e.context.proof}, nil
 		}
 		return e.offer()
 	case awaitsEmpty:
 		if len(token) > 0 {
-			return auth.Progress{}, refuse("the client sent %d bytes where none were expected", len(token))
+			return Progress{}, refuse("the client sent %d bytes where none were expected", len(token))
 		}
 		return e.offer()
 	case awaitsChoice:
 		choice, err := e.context.key.Unwrap(gss.Initiator, token)
 		if err != nil {
-			return auth.Progress{}, refuse("%w", err)
+			return Progress{}, refuse("%w", err)
 		}
 		if len(choice) < 4 || choice[0] != noLayer {
-			return auth.Progress{}, refuse("the client chose a security layer that is not offered: " +
+			return Progress{}, refuse("the client chose a security layer that is not offered: " +
 				"ZooKeeper's protocol has none, use TLS")
 		}
-		return auth.Progress{Done: true, ID: e.id}, nil
+		return Progress{Done: true, ID: e.id}, nil
 	}
-	return auth.Progress{}, refuse("this connection has already had its SASL exchange")
+	return Progress{}, refuse("this connection has already had its SASL exchange")
 }
 
 // offer answers with the security layers that there are.
-func (e *gssExchange) offer() (auth.Progress, error) {
+func (e *gssExchange) offer() (Progress, error) {
 	answer, err := e.context.key.Wrap(gss.Acceptor, e.context.sequence, []byte{noLayer, 0, 0, 0})
 	if err != nil {
-		return auth.Progress{}, fmt.Errorf("%w: %w", ErrRefused, err)
+		return Progress{}, fmt.Errorf("%w: %w", ErrRefused, err)
 	}
 	e.stage = awaitsChoice
-	return auth.Progress{Answer: answer}, nil
+	return Progress{Answer: answer}, nil
 }

@@ -6,8 +6,6 @@ import (
 	"time"
 
 	"github.com/rs/zerolog"
-
-	"github.com/hquorum/hquorum/shim/auth"
 )
 
 // ErrRefused is in every error of an Exchange; the text behind it says why.
@@ -93,7 +91,7 @@ func (s *Server) Principal() string {
 }
 
 // Begin makes the Exchange of a connection.
-func (s *Server) Begin() auth.Exchange {
+func (s *Server) Begin() Exchange {
 	if s.kerberos != nil {
 		return &gssExchange{server: s}
 	}

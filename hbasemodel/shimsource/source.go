@@ -1,112 +1,28 @@
+// Package shimsource lets hbasemodel, lookout and liveness read the tree of a shim.Server in the same process. It
+// needs no connection and no session, and does not copy the data:
+//
+//	source, err := shimsource.New(server, "/hbase")
+//	l := lookout.New(lookout.Options{Quorum: source})
+//
+// A slow reader delays nobody: it skips states. While the server's store is unreachable, the source fails with the
+// error of Server.Health. It knows why a master or region server has left if shim.Config.Noted selects its znode, as
+// it does in package hquorum.
 package shimsource
 
 import (
-	"context"
-	"time"
-
 	"github.com/hquorum/hquorum/hbasemodel"
-	"github.com/hquorum/hquorum/internal/base/supervisor"
-	"github.com/hquorum/hquorum/internal/hbase/root"
+	"github.com/hquorum/hquorum/internal/hbase/shimsource"
+	engine "github.com/hquorum/hquorum/internal/shim"
 	"github.com/hquorum/hquorum/shim"
-	"github.com/hquorum/hquorum/shim/znode"
 )
 
-// Source is an hbasemodel.Quorum.
-type Source struct {
-	server *shim.Server
-	scope  shim.TreeScope
-}
-
-var _ hbasemodel.Quorum = (*Source)(nil)
-
-// New returns a source that tells all below roots, which need not exist yet.
-// Without roots it tells every znode that is the root of a cluster
-// (root.MarkedAt), from when it is until it is deleted. The error is root.Clean's.
-func New(server *shim.Server, roots ...string) (*Source, error) {
-	clean, err := root.Clean(roots)
+// New returns a source of the znodes below roots, which need not exist yet. Without roots, it finds the clusters of
+// HBase by itself. It fails only if a root is no valid path. The source is safe for concurrent use, and needs no
+// closing.
+func New(server *shim.Server, roots ...string) (hbasemodel.Quorum, error) {
+	source, err := shimsource.New((*engine.Server)(server), roots...)
 	if err != nil {
 		return nil, err
 	}
-	s := &Source{server: server, scope: shim.TreeScope{Choose: root.Marked, Marks: root.DeepMarks()}}
-	for _, r := range clean {
-		s.scope.Roots = append(s.scope.Roots, znode.Path(r))
-	}
-	return s, nil
-}
-
-// Follow implements hbasemodel.Source. It returns ctx's error, that the server
-// was closed, or Server.Health's error while the store is out of reach.
-func (s *Source) Follow(ctx context.Context, sink hbasemodel.Sink) error {
-	if err := s.health(ctx); err != nil {
-		return err
-	}
-	healthy, cancel := context.WithCancelCause(ctx)
-	defer cancel(nil)
-	var group supervisor.Group
-	group.Go(ctx, func() { s.ail(healthy, cancel) })
-	err := s.server.FollowTree(healthy, s.scope, translator{sink})
-	if ctx.Err() == nil && healthy.Err() != nil {
-		err = context.Cause(healthy)
-	}
-	cancel(nil)
-	group.Wait()
-	return err
-}
-
-// Author implements hbasemodel.Attributor.
-func (s *Source) Author(zxid int64) (hbasemodel.Author, bool) {
-	session, address, known := s.server.Author(znode.Zxid(zxid))
-	return hbasemodel.Author{Session: hbasemodel.SessionID(session), Address: address}, known
-}
-
-// RequiresLogin reports whether the server serves no client without a login.
-func (s *Source) RequiresLogin() bool { return s.server.Parts().Words.RequiresLogin() }
-
-// Corrector returns a function that adds to a departure what a server has learned since that was recorded.
-func Corrector(server *shim.Server) func(hbasemodel.Departure) hbasemodel.Departure {
-	return func(d hbasemodel.Departure) hbasemodel.Departure {
-		now := server.Corrected(shim.Departure{
-			Session: znode.SessionID(d.Session), Cause: shim.Cause(d.Cause), Crashed: d.Crashed,
-			Since: d.Since, Left: d.Left, Timeout: time.Duration(d.TimeoutMs) * time.Millisecond,
-		})
-		d.Crashed, d.Returned, d.Limit = now.Crashed, now.Returned, now.Limit
-		d.Paused, d.MachineLost = now.Paused, now.MachineLost
-		d.Exit, d.AbortReason = hbasemodel.Exit(now.Exit), now.AbortReason
-		return d
-	}
-}
-
-// translator tells an hbasemodel.Sink what a shim.TreeSink is told.
-type translator struct{ hbasemodel.Sink }
-
-func (t translator) Put(path znode.Path, n *shim.Node) { t.Sink.Put(translated(path, n)) }
-
-func (t translator) Delete(path znode.Path, zxid znode.Zxid) {
-	t.Sink.Delete(string(path), int64(zxid))
-}
-
-func (t translator) Departed(d shim.Departure) {
-	t.Sink.Departed(hbasemodel.Departure{
-		Path: string(d.Path), Session: hbasemodel.SessionID(d.Session), Czxid: int64(d.Czxid), Since: d.Since, Left: d.Left,
-		Cause: hbasemodel.Cause(d.Cause), Address: d.Address, TimeoutMs: d.Timeout.Milliseconds(),
-		Heard: d.Heard, SilenceMs: d.Silence.Milliseconds(), Connection: hbasemodel.Connection(d.Connection), Crashed: d.Crashed,
-		Returned: d.Returned, EndedBy: d.EndedBy, Limit: d.Limit, Paused: d.Paused, MachineLost: d.MachineLost,
-		By: hbasemodel.SessionID(d.By), ByAddress: d.ByAddress, Shim: d.Shim,
-		Exit: hbasemodel.Exit(d.Exit), AbortReason: d.AbortReason,
-	})
-}
-
-func (t translator) Ready(zxid znode.Zxid, at time.Time) { t.Sink.Ready(int64(zxid), at) }
-
-// translated shares the data with n.
-func translated(path znode.Path, n *shim.Node) hbasemodel.Znode {
-	stat := n.Stat()
-	return hbasemodel.Znode{
-		Path: string(path), Data: n.Data, ACL: translatedACL(n.ACL),
-		Stat: hbasemodel.Stat{
-			Czxid: int64(stat.Czxid), Mzxid: int64(stat.Mzxid),
-			Ctime: time.UnixMilli(stat.Ctime), Mtime: time.UnixMilli(stat.Mtime),
-			Version: stat.Version, EphemeralOwner: int64(stat.EphemeralOwner), NumChildren: stat.NumChildren,
-		},
-	}
+	return source, nil
 }

@@ -15,9 +15,9 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"golang.org/x/sync/errgroup"
 
-	"github.com/hquorum/hquorum/hbasemodel/shimsource"
 	"github.com/hquorum/hquorum/internal/base/pause"
 	"github.com/hquorum/hquorum/internal/hbase/lookout"
+	"github.com/hquorum/hquorum/internal/hbase/shimsource"
 	"github.com/hquorum/hquorum/internal/history/past"
 	"github.com/hquorum/hquorum/internal/server/web"
 	"github.com/hquorum/hquorum/internal/shim/admin"
@@ -196,7 +196,7 @@ func (p *process) serveAdmin(ctx context.Context, group *errgroup.Group, seen *l
 	p.whenClosed(site.Close)
 	b := p.server.Backend
 	addAdmin(site.Present, web.ByAudience(seen, func(view *lookout.Lookout, trusted bool) http.Handler {
-		words := p.server.Parts().Words
+		words := p.server.Words()
 		if !trusted {
 			words = words.Public()
 		}

@@ -18,10 +18,10 @@ import (
 
 	"github.com/hquorum/hquorum/backend"
 	"github.com/hquorum/hquorum/hbasemodel"
-	"github.com/hquorum/hquorum/hbasemodel/shimsource"
 	"github.com/hquorum/hquorum/internal/base/version"
 	"github.com/hquorum/hquorum/internal/etcd/fault"
 	"github.com/hquorum/hquorum/internal/hbase/incident"
+	"github.com/hquorum/hquorum/internal/hbase/shimsource"
 	"github.com/hquorum/hquorum/internal/history"
 	"github.com/hquorum/hquorum/internal/history/past"
 	"github.com/hquorum/hquorum/internal/member/integrity"
@@ -125,7 +125,7 @@ func (p *process) reporter() func() hbasemodel.Member {
 		m.Since, m.Version, m.Settings = began, version.Number, settings
 		m.Clients, m.LagMs = load.Connections, milliseconds(load.Lag)
 		m.Move = string(p.Join.Activity())
-		suspended, aside := p.server.Parts().Suspended(), p.server.Parts().Aside()
+		suspended, aside := p.server.Suspended(), p.server.Aside()
 		m.Aside = aside != nil
 		_, m.Full = errors.AsType[fault.NoSpace](p.server.Backend.Trouble())
 		switch {
@@ -135,13 +135,13 @@ func (p *process) reporter() func() hbasemodel.Member {
 		case aside != nil:
 			m.Problem = "is slow: " + aside.Error()
 		}
-		if ready, verdict := p.server.Parts().Words.Health(); !ready {
+		if ready, verdict := p.server.Words().Health(); !ready {
 			m.Unready, m.Standby = verdict, p.server.Source() != nil
 		}
-		if err := cmp.Or(p.server.Parts().Words.StorageProblem(), p.disputeProblem()); err != nil {
+		if err := cmp.Or(p.server.Words().StorageProblem(), p.disputeProblem()); err != nil {
 			m.StorageProblem = err.Error()
 		}
-		if err := p.server.Parts().HistoryProblem(); err != nil {
+		if err := p.server.HistoryProblem(); err != nil {
 			m.HistoryProblem = "the history cannot be written: " + err.Error()
 		}
 		if err := p.portProblem.Load(); err != nil && p.server.Source() == nil {

@@ -10,7 +10,7 @@ import (
 	"github.com/hquorum/hquorum/internal/hbase/root"
 	"github.com/hquorum/hquorum/internal/server/config"
 	"github.com/hquorum/hquorum/internal/server/instance"
-	"github.com/hquorum/hquorum/shim"
+	"github.com/hquorum/hquorum/internal/shim"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 

@@ -12,9 +12,9 @@ import (
 	"github.com/hquorum/hquorum/internal/base/pause"
 	"github.com/hquorum/hquorum/internal/etcd/rescue"
 	"github.com/hquorum/hquorum/internal/server/instance"
+	"github.com/hquorum/hquorum/internal/shim"
 	"github.com/hquorum/hquorum/internal/shim/replica"
 	"github.com/hquorum/hquorum/internal/shim/rollback"
-	"github.com/hquorum/hquorum/shim"
 	"github.com/hquorum/hquorum/shim/store"
 	"github.com/hquorum/hquorum/shim/znode"
 )
@@ -140,7 +140,7 @@ func (p *process) endDispute(ctx context.Context, s *instance.Instance) error {
 // watchForDispute leaves the note if a dispute arises while the server runs. It returns then, or when ctx ends.
 func (p *process) watchForDispute(ctx context.Context) {
 	for !p.Config.Embedded() && pause.For(ctx, time.Second) == nil {
-		d, disputed := errors.AsType[rollback.Dispute](p.server.Parts().Lost())
+		d, disputed := errors.AsType[rollback.Dispute](p.server.Lost())
 		if !disputed {
 			continue
 		}
@@ -152,7 +152,7 @@ func (p *process) watchForDispute(ctx context.Context) {
 
 // disputeProblem describes the other servers' open disputes, or returns nil.
 func (p *process) disputeProblem() error {
-	names := p.server.Parts().Disputants()
+	names := p.server.Disputants()
 	if len(names) == 0 {
 		return nil
 	}

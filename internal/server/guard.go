@@ -5,12 +5,11 @@ import (
 	"sync"
 	"time"
 
-	"github.com/hquorum/hquorum/hbasemodel/shimsource"
 	"github.com/hquorum/hquorum/internal/base/supervisor"
 	"github.com/hquorum/hquorum/internal/hbase/guard"
-	"github.com/hquorum/hquorum/shim"
-	"github.com/hquorum/hquorum/shim/conn"
-	"github.com/hquorum/hquorum/shim/tree"
+	"github.com/hquorum/hquorum/internal/hbase/shimsource"
+	"github.com/hquorum/hquorum/internal/shim/conn"
+	"github.com/hquorum/hquorum/internal/shim/tree"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
@@ -18,9 +17,9 @@ import (
 const guardTimeout = 500 * time.Millisecond
 
 // supervisedGuard returns a shim.Config.Guard that allows a write if the policy panics or hangs on it.
-func supervisedGuard(policy *guard.Policy, part *supervisor.Part) func(shim.Guarded) error {
+func supervisedGuard(policy *guard.Policy, part *supervisor.Part) func(conn.Guarded) error {
 	check := shimsource.Guard(policy)
-	return func(g shim.Guarded) error {
+	return func(g conn.Guarded) error {
 		if !policy.Concerns(string(g.Path)) {
 			return nil
 		}

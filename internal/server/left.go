@@ -11,7 +11,7 @@ import (
 	"github.com/hquorum/hquorum/internal/migrate/join"
 	"github.com/hquorum/hquorum/internal/migrate/stage"
 	"github.com/hquorum/hquorum/internal/server/config"
-	"github.com/hquorum/hquorum/shim"
+	"github.com/hquorum/hquorum/internal/shim"
 )
 
 // leftFile is the path of a marker file next to the embedded etcd's directory. The file exists while the quorum has

@@ -13,7 +13,7 @@ import (
 	dto "github.com/prometheus/client_model/go"
 
 	"github.com/hquorum/hquorum/backend"
-	"github.com/hquorum/hquorum/shim"
+	"github.com/hquorum/hquorum/internal/shim"
 )
 
 // storage is where the data is kept, as metrics tell of it. A backend.Backend is one.

@@ -15,8 +15,8 @@ import (
 	"github.com/prometheus/client_golang/prometheus/testutil/promlint"
 
 	"github.com/hquorum/hquorum/backend"
+	"github.com/hquorum/hquorum/internal/shim"
 	"github.com/hquorum/hquorum/internal/shim/admin"
-	"github.com/hquorum/hquorum/shim"
 )
 
 // nowhere is a storage without members.

@@ -16,9 +16,9 @@ import (
 	"github.com/hquorum/hquorum/internal/base/version"
 	"github.com/hquorum/hquorum/internal/server/config"
 	"github.com/hquorum/hquorum/internal/server/instance"
+	"github.com/hquorum/hquorum/internal/shim"
 	"github.com/hquorum/hquorum/internal/snapshot"
 	"github.com/hquorum/hquorum/internal/zk/datadir"
-	"github.com/hquorum/hquorum/shim"
 )
 
 // The paths of the orders that a server accepts on the socket in its data directory.
@@ -143,7 +143,7 @@ func snapshotHandler(s *instance.Instance, o config.Options, log zerolog.Logger)
 		}
 		save := snapshot.Options{
 			Prefix: o.External.Prefix, Version: version.Number,
-			Served: s.Parts().Replica, Rescue: s.Parts().Lost() != nil, Replaced: s.Replaced(),
+			Served: s.Replica(), Rescue: s.Lost() != nil, Replaced: s.Replaced(),
 		}
 		if !o.Embedded() && historyDir(o) != "" {
 			save.Advice = "; if etcd is lost for good, rebuild it, " + rescueAdvice(o)

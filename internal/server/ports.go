@@ -19,7 +19,7 @@ import (
 	"github.com/hquorum/hquorum/internal/member/peerport"
 	"github.com/hquorum/hquorum/internal/migrate/ensemble"
 	"github.com/hquorum/hquorum/internal/server/config"
-	"github.com/hquorum/hquorum/shim"
+	"github.com/hquorum/hquorum/internal/shim"
 )
 
 // ports holds a server's listeners.

@@ -13,7 +13,7 @@ import (
 	"github.com/hquorum/hquorum/internal/migrate/ensemble"
 	"github.com/hquorum/hquorum/internal/migrate/handover"
 	"github.com/hquorum/hquorum/internal/migrate/stage"
-	"github.com/hquorum/hquorum/shim"
+	"github.com/hquorum/hquorum/internal/shim"
 )
 
 // progress tracks the state of the move from ZooKeeper, and of the way back.
@@ -42,7 +42,7 @@ func (p *progress) follow(ctx context.Context) error {
 func (p *progress) look(ctx context.Context, timeout time.Duration) ensemble.Sighting {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	at, servers, via := handover.At(p.server.Parts()), p.server.Parts().Replica.Former(), p.via
+	at, servers, via := handover.At(p.server), p.server.Replica().Former(), p.via
 	if servers == "" && (p.server.Left() || p.waits()) { // its hosts are unknown, but it may have this server's port
 		servers, via = p.address, access.Access{}
 	}
@@ -63,7 +63,7 @@ func (p *progress) stage(m *hbasemodel.Membership) stage.Stage {
 	left := p.server.Left()
 	f := stage.Facts{
 		Loaded: true, Left: left, Copy: !left && p.server.Source() != nil,
-		Withdrawn: left && handover.At(p.server.Parts()).Withdrawn(), CanReturn: p.server.Parts().Replica.CanReturn(),
+		Withdrawn: left && handover.At(p.server).Withdrawn(), CanReturn: p.server.Replica().CanReturn(),
 		Majority: m.Survives >= 0, Running: p.last().Running,
 	}
 	for _, member := range m.Members {
@@ -106,7 +106,7 @@ func (p *progress) awaitTurn(ctx context.Context) {
 		switch {
 		case p.server.Source() != nil, p.waits() && p.last().Majority:
 			began = time.Now()
-		case !handover.At(p.server.Parts()).Pending():
+		case !handover.At(p.server).Pending():
 			return
 		case time.Since(began) > settleTimeout: // the server that began the handover may have died
 			seen := p.look(ctx, lookTimeout)

@@ -12,10 +12,10 @@ import (
 
 	"github.com/hquorum/hquorum/internal/base/patience"
 	"github.com/hquorum/hquorum/internal/server/instance"
+	"github.com/hquorum/hquorum/internal/shim"
 	"github.com/hquorum/hquorum/internal/shim/record"
 	"github.com/hquorum/hquorum/internal/shim/replica"
 	"github.com/hquorum/hquorum/internal/shim/rollback"
-	"github.com/hquorum/hquorum/shim"
 	"github.com/hquorum/hquorum/shim/store"
 	"github.com/hquorum/hquorum/shim/store/etcd"
 	"github.com/hquorum/hquorum/shim/znode"
@@ -74,7 +74,7 @@ func (p *process) keepSeen(ctx context.Context) {
 	at, written := p.Config.External, znode.Zxid(-1)
 	eachSecond(ctx, func() {
 		now := time.Now().Truncate(time.Second).Add(time.Second) // without a fraction, the file keeps its length
-		mark := rollback.MarkOf(p.server.Parts().Replica, now)
+		mark := rollback.MarkOf(p.server.Replica(), now)
 		seen := lastSeen{Prefix: at.Prefix, Endpoints: at.Endpoints, Mark: mark}
 		if seen.Zxid == written {
 			return

@@ -14,7 +14,7 @@ import (
 	"github.com/hquorum/hquorum/backend"
 	"github.com/hquorum/hquorum/internal/server/config"
 	"github.com/hquorum/hquorum/internal/server/instance"
-	"github.com/hquorum/hquorum/shim"
+	"github.com/hquorum/hquorum/internal/shim"
 	"github.com/hquorum/hquorum/shim/store/etcd"
 )
 

@@ -76,14 +76,14 @@ func (w *wayBack) route(ctx context.Context) (Route, error) {
 }
 
 func (w *wayBack) read(ctx context.Context) (Route, error) {
-	own := w.server.Parts()
-	err := own.Replica.CatchUp(ctx, own.Store)
+	own := w.server
+	err := own.Replica().CatchUp(ctx, own.Store())
 	note, failed := w.keys.Get(ctx, leaveKey)
 	if err := cmp.Or(err, failed); err != nil {
 		return Route{}, fmt.Errorf("the quorum does not answer (%w), and may have lost its majority. %s", err,
 			stage.WithoutMajority)
 	}
-	r := Route{Servers: own.Replica.Former(), Left: w.server.Left(), Zxid: w.server.Zxid()}
+	r := Route{Servers: own.Replica().Former(), Left: w.server.Left(), Zxid: w.server.Zxid()}
 	_ = json.Unmarshal(note.Value, &r.Written) // without the note, the directories are unknown
 	for _, member := range w.members().Members {
 		if member.Name != w.name {
@@ -174,18 +174,18 @@ func (w *wayBack) stay(ctx context.Context, forGood bool) (string, error) {
 
 // handedOver reports whether hquorum is the quorum, and running ZooKeepers can no longer make it step back.
 func (w *wayBack) handedOver() bool {
-	return !handover.At(w.server.Parts()).Pending() && !w.server.Left()
+	return !handover.At(w.server).Pending() && !w.server.Left()
 }
 
 // cancel makes hquorum the quorum again, and records how long it has not served.
 func (w *wayBack) cancel(ctx context.Context) error {
-	at, source := handover.At(w.server.Parts()), w.server.Source()
+	at, source := handover.At(w.server), w.server.Source()
 	if source == nil { // another order was faster
 		return nil
 	}
 	err := at.Commit(ctx, at.Begin())
 	if err == nil {
-		at = handover.At(w.server.Parts())
+		at = handover.At(w.server)
 		err = at.Settle(ctx, w.look(ctx, formerInterval).Majority)
 	}
 	if err != nil {

@@ -12,7 +12,7 @@ import (
 
 	"github.com/hquorum/hquorum/internal/base/disk"
 	"github.com/hquorum/hquorum/internal/server/config"
-	"github.com/hquorum/hquorum/shim"
+	"github.com/hquorum/hquorum/internal/shim"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 

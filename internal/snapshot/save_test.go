@@ -16,7 +16,7 @@ func TestOneSecondTreeAtATime(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		q := serve(t, mem.New())
 		defer q.close(t)
-		served := q.server.Parts().Replica
+		served := q.server.Replica()
 		try := func() (saved, checked error) {
 			ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 			defer cancel()

@@ -94,7 +94,8 @@ var rules = []rule{{
 	never:    group{"internal/shim/conn", "internal/shim/session", "internal/shim/watch"}, indirectly: true,
 }, {
 	reason:   "the views of HBase read a Source, so they work on a ZooKeeper, a snapshot and the past alike",
-	packages: hbase, but: group{"hbasemodel/shimsource"}, never: slices.Concat(engine, group{"backend"}),
+	packages: hbase, but: group{"hbasemodel/shimsource", "internal/hbase/shimsource"},
+	never:      slices.Concat(engine, group{"backend"}),
 	indirectly: true,
 }, {
 	reason:   "only the store, the backend, and the packages whose API takes an etcd client know etcd",

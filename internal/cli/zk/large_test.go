@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/internal/cli/zk"
+	"github.com/hquorum/hquorum/internal/shim"
 	"github.com/hquorum/hquorum/internal/zk/client"
-	"github.com/hquorum/hquorum/shim"
 	"github.com/hquorum/hquorum/shim/store/mem"
 )
 

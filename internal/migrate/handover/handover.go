@@ -13,7 +13,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/shim/parts"
+	"github.com/hquorum/hquorum/internal/shim"
 	"github.com/hquorum/hquorum/internal/shim/record"
 	"github.com/hquorum/hquorum/internal/shim/replica"
 	"github.com/hquorum/hquorum/shim/store"
@@ -31,13 +31,13 @@ const (
 type Position struct {
 	record.Head
 	rev    store.Revision
-	server parts.Parts
+	server *shim.Server
 }
 
 // At returns the end of the log, as the server sees it now.
-func At(server parts.Parts) Position {
+func At(server *shim.Server) Position {
 	p := Position{server: server}
-	server.Replica.View(func(v *replica.View) { p.Head, p.rev = v.Head() })
+	server.Replica().View(func(v *replica.View) { p.Head, p.rev = v.Head() })
 	return p
 }
 
@@ -45,7 +45,7 @@ func At(server parts.Parts) Position {
 // the zxids jump out of its reach.
 func (p Position) Begin() store.Txn {
 	last := p.Zxid
-	if p.server.Replica.CanReturn() {
+	if p.server.Replica().CanReturn() {
 		last += replica.ZxidJump
 	}
 	writer := begun + strconv.FormatInt(int64(p.Zxid), 16)
@@ -72,10 +72,10 @@ func (p Position) Settle(ctx context.Context, returned bool) error {
 
 // Commit commits txn unless the log has grown, and waits until the server shows the result.
 func (p Position) Commit(ctx context.Context, txn store.Txn) error {
-	if _, err := replica.CommitOnce(ctx, p.server.Store, txn); err != nil {
+	if _, err := replica.CommitOnce(ctx, p.server.Store(), txn); err != nil {
 		return err
 	}
-	return p.server.Replica.WaitZxid(ctx, p.Zxid+1)
+	return p.server.Replica().WaitZxid(ctx, p.Zxid+1)
 }
 
 // Withdrawn reports whether the last record withdraws a handover.

@@ -10,8 +10,8 @@ import (
 
 	"github.com/hquorum/hquorum/internal/migrate/move"
 	"github.com/hquorum/hquorum/internal/migrate/stage"
+	"github.com/hquorum/hquorum/internal/shim"
 	"github.com/hquorum/hquorum/internal/shim/record"
-	"github.com/hquorum/hquorum/shim"
 	"github.com/hquorum/hquorum/shim/store"
 	"github.com/hquorum/hquorum/shim/store/mem"
 )

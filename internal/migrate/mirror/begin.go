@@ -222,7 +222,7 @@ const movingKey store.Key = "m/note/move/waiting"
 
 // Hold keeps other servers from seizing the Turn until release is called, or this server dies.
 func (m *Mirror) Hold(ctx context.Context) (release func(), err error) {
-	_, release, err = store.Claim(ctx, m.server.Store, turnTimeout, []store.Compare{m.turn.holds()}, movingKey,
+	_, release, err = store.Claim(ctx, m.server.Store(), turnTimeout, []store.Compare{m.turn.holds()}, movingKey,
 		[]byte("{}"))
 	if errors.Is(err, store.ErrConflict) {
 		err = ErrTaken
@@ -234,7 +234,7 @@ func (m *Mirror) Hold(ctx context.Context) (release func(), err error) {
 func (m *Mirror) HasTurn(ctx context.Context) bool {
 	ctx, cancel := context.WithTimeout(ctx, turnTimeout)
 	defer cancel()
-	_, err := m.server.Store.Commit(ctx, store.Txn{Compares: []store.Compare{m.turn.holds()}})
+	_, err := m.server.Store().Commit(ctx, store.Txn{Compares: []store.Compare{m.turn.holds()}})
 	return !errors.Is(err, store.ErrConflict)
 }
 

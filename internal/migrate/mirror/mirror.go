@@ -8,11 +8,10 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/internal/base/pause"
-	"github.com/hquorum/hquorum/internal/shim/parts"
+	"github.com/hquorum/hquorum/internal/shim"
 	"github.com/hquorum/hquorum/internal/shim/record"
 	"github.com/hquorum/hquorum/internal/shim/replica"
 	"github.com/hquorum/hquorum/internal/zk/datatree"
-	"github.com/hquorum/hquorum/shim"
 	"github.com/hquorum/hquorum/shim/store"
 	"github.com/hquorum/hquorum/shim/znode"
 )
@@ -27,7 +26,7 @@ var (
 
 // Mirror keeps a copy up to date.
 type Mirror struct {
-	server parts.Parts
+	server *shim.Server
 	follow Join
 	turn   *Turn
 	id     string // the writer's ID in the records
@@ -75,11 +74,11 @@ type Status struct {
 // New returns a Mirror for the server's copy, after waiting until the server has the copy that turn belongs to.
 // Until ctx ends, the server's About reports the Mirror's progress.
 func New(ctx context.Context, server *shim.Server, follow Join, turn *Turn) (*Mirror, error) {
-	m := &Mirror{server: server.Parts(), follow: follow, turn: turn, id: rand.Text(), arrived: make(chan struct{}, 1)}
-	if err := m.server.Replica.Wait(ctx, turn.since); err != nil {
+	m := &Mirror{server: server, follow: follow, turn: turn, id: rand.Text(), arrived: make(chan struct{}, 1)}
+	if err := m.server.Replica().Wait(ctx, turn.since); err != nil {
 		return nil, err
 	}
-	m.server.Replica.View(func(v *replica.View) {
+	m.server.Replica().View(func(v *replica.View) {
 		m.head, m.rev = v.Head()
 		m.tree = treeOf(v)
 	})
@@ -127,7 +126,7 @@ func (m *Mirror) listen(ctx context.Context) error {
 		if ctx.Err() != nil || errors.Is(err, ErrBehind) {
 			return err
 		}
-		m.server.Log.Info().Err(err).Msg("receiving nothing from the ZooKeeper; trying again")
+		m.server.Log().Info().Err(err).Msg("receiving nothing from the ZooKeeper; trying again")
 		if time.Since(began) > maxPause {
 			wait = minPause
 		}

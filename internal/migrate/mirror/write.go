@@ -75,7 +75,7 @@ func (m *Mirror) Finish(ctx context.Context, rest []*datatree.Txn) error {
 	if err := m.drain(ctx); err != nil {
 		return err
 	}
-	return m.server.Replica.CatchUp(ctx, m.server.Store) // fails without a majority, even if nothing was left to write
+	return m.server.Replica().CatchUp(ctx, m.server.Store()) // fails without a majority, even if nothing was left to write
 }
 
 // next builds a record from the queued transactions. It returns nil if there are none.
@@ -117,14 +117,14 @@ func (m *Mirror) next() (*record.Record, error) {
 // append writes r after the last record.
 func (m *Mirror) append(ctx context.Context, r *record.Record) error {
 	ops := replica.Ops(r, nil)
-	if m.server.Replica.Zxid() >= m.checkpoint { // otherwise the replica has not seen the last checkpoint yet
-		m.server.Replica.View(func(v *replica.View) {
-			if more := v.Checkpoint(r.Zxid, ops, m.server.Store.Limits(), replica.Sizes{}); len(more) > 0 {
+	if m.server.Replica().Zxid() >= m.checkpoint { // otherwise the replica has not seen the last checkpoint yet
+		m.server.Replica().View(func(v *replica.View) {
+			if more := v.Checkpoint(r.Zxid, ops, m.server.Store().Limits(), replica.Sizes{}); len(more) > 0 {
 				ops, m.checkpoint = append(ops, more...), r.Zxid
 			}
 		})
 	}
-	applied := func() bool { return m.server.Replica.Zxid() >= r.Zxid }
+	applied := func() bool { return m.server.Replica().Zxid() >= r.Zxid }
 	if err := m.commit(ctx, store.Txn{Compares: m.guards(), Ops: ops}, applied); err != nil {
 		return err
 	}
@@ -140,7 +140,7 @@ func (m *Mirror) guards() []store.Compare {
 // commit commits txn, which changes record.HeadKey, and retries until the outcome is known. done must report
 // whether the Replica shows the effect of txn.
 func (m *Mirror) commit(ctx context.Context, txn store.Txn, done func() bool) error {
-	send := func(ctx context.Context) (store.Revision, error) { return m.server.Store.Commit(ctx, txn) }
+	send := func(ctx context.Context) (store.Revision, error) { return m.server.Store().Commit(ctx, txn) }
 	for {
 		limited, cancel := context.WithTimeout(ctx, patience.Silence)
 		rev, err := patience.Ask(limited, resendInterval, store.Unanswered, send)
@@ -152,13 +152,13 @@ func (m *Mirror) commit(ctx context.Context, txn store.Txn, done func() bool) er
 		case ctx.Err() != nil:
 			return ctx.Err()
 		case errors.Is(err, store.ErrConflict): // an earlier attempt may have succeeded
-			if err := m.server.Replica.Wait(ctx, rev); err != nil {
+			if err := m.server.Replica().Wait(ctx, rev); err != nil {
 				return err
 			}
 			if !done() {
 				return ErrTaken
 			}
-			m.server.Replica.View(func(v *replica.View) { _, m.rev = v.Head() })
+			m.server.Replica().View(func(v *replica.View) { _, m.rev = v.Head() })
 			return nil
 		case store.Unanswered(err):
 		default:
@@ -174,29 +174,29 @@ func (m *Mirror) commit(ctx context.Context, txn store.Txn, done func() bool) er
 // Finish, when the ensemble has stopped. The handover is then pending.
 func (m *Mirror) Release(ctx context.Context) error {
 	var ops []store.Op
-	if err := m.server.Replica.WaitZxid(ctx, m.head.Zxid); err != nil {
+	if err := m.server.Replica().WaitZxid(ctx, m.head.Zxid); err != nil {
 		return err
 	}
-	m.server.Replica.View(func(v *replica.View) { ops = v.Offices() })
-	room := m.server.Store.Limits().Ops / 2
+	m.server.Replica().View(func(v *replica.View) { ops = v.Offices() })
+	room := m.server.Store().Limits().Ops / 2
 	for len(ops) > room {
 		// It is harmless if these operations take effect twice.
-		if _, err := replica.CommitOnce(ctx, m.server.Store, store.Txn{Ops: ops[:room]}); err != nil {
+		if _, err := replica.CommitOnce(ctx, m.server.Store(), store.Txn{Ops: ops[:room]}); err != nil {
 			return err
 		}
 		ops = ops[room:]
 	}
 	ops = append(ops, store.Op{Key: record.CopierKey, Delete: true})
-	if source := m.server.Replica.Source(); source != nil {
+	if source := m.server.Replica().Source(); source != nil {
 		ops = append(ops, store.Op{Key: record.ReturnKey, Value: []byte(source.Servers)})
 	}
 	ops = append(handover.At(m.server).Begin().Ops, ops...)
-	released := func() bool { return m.server.Replica.Source() == nil }
+	released := func() bool { return m.server.Replica().Source() == nil }
 	err := m.commit(ctx, store.Txn{Compares: m.guards(), Ops: ops}, released)
 	if err != nil {
 		return err
 	}
-	return m.server.Replica.Wait(ctx, m.rev) // wait until the local server has seen the release
+	return m.server.Replica().Wait(ctx, m.rev) // wait until the local server has seen the release
 }
 
 // apply applies a transaction to the tree, checks its digest, and returns the changes for the log. The
@@ -207,7 +207,7 @@ func (m *Mirror) apply(txn *datatree.Txn) ([]record.Change, error) {
 		if c.Path == znode.Config { // it is not copied
 			continue
 		}
-		if c.Why != nil && m.server.Noted != nil && m.server.Noted(c.Path) {
+		if c.Why != nil && m.server.Noted() != nil && m.server.Noted()(c.Path) {
 			departures = append(departures, record.EphemeralOf(c.Path, c.Old.Node).About(record.Change{Kind: record.DepartureSet, Departure: c.Why}))
 		}
 		changes = append(changes, c.Change)

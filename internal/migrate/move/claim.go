@@ -11,9 +11,9 @@ import (
 	"github.com/hquorum/hquorum/access"
 	"github.com/hquorum/hquorum/internal/base/dns"
 	"github.com/hquorum/hquorum/internal/base/pause"
+	"github.com/hquorum/hquorum/internal/shim"
 	"github.com/hquorum/hquorum/internal/zk/client"
 	"github.com/hquorum/hquorum/internal/zk/hosts"
-	"github.com/hquorum/hquorum/shim"
 	"github.com/hquorum/hquorum/shim/store"
 	"github.com/hquorum/hquorum/shim/znode"
 )
@@ -49,7 +49,7 @@ func (m *Move) hasRival(ctx context.Context) (bool, error) {
 		if !isClaim(s) {
 			continue
 		}
-		_, err := m.Server.Parts().Store.Commit(ctx, store.Txn{Compares: []store.Compare{{Key: ownKey(s.ID)}}})
+		_, err := m.Server.Store().Commit(ctx, store.Txn{Compares: []store.Compare{{Key: ownKey(s.ID)}}})
 		if !errors.Is(err, store.ErrConflict) { // the key does not exist
 			return err == nil, err
 		}
@@ -129,7 +129,7 @@ func skipHung(via access.Access) hosts.DialFunc {
 // rival's. If two claims are made at once, both may fail.
 func (m *Move) confirm(ctx context.Context, id znode.SessionID) error {
 	note := store.Txn{Ops: []store.Op{{Key: ownKey(id), Value: []byte("{}")}}}
-	if _, err := m.Server.Parts().Store.Commit(ctx, note); err != nil {
+	if _, err := m.Server.Store().Commit(ctx, note); err != nil {
 		return err
 	}
 	for !slices.ContainsFunc(m.Server.Sessions(), func(s shim.Session) bool { return s.ID == id }) {

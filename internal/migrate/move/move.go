@@ -16,9 +16,9 @@ import (
 	"github.com/hquorum/hquorum/internal/migrate/mirror"
 	"github.com/hquorum/hquorum/internal/migrate/stage"
 	"github.com/hquorum/hquorum/internal/server/config"
+	"github.com/hquorum/hquorum/internal/shim"
 	"github.com/hquorum/hquorum/internal/zk/client"
 	"github.com/hquorum/hquorum/internal/zk/datadir"
-	"github.com/hquorum/hquorum/shim"
 )
 
 // Move replaces an ensemble with its copy. It can succeed only once.

@@ -128,10 +128,10 @@ func (s *stopping) release(ctx context.Context) error {
 		}
 	})
 	if err == nil {
-		err = handover.At(s.Server.Parts()).Settle(ctx, returned)
+		err = handover.At(s.Server).Settle(ctx, returned)
 	}
 	switch {
-	case handover.At(s.Server.Parts()).Withdrawn():
+	case handover.At(s.Server).Withdrawn():
 		return fmt.Errorf("hquorum has not taken over after all: %w; start the ZooKeepers that are still down, "+
 			"and see hquorum status", errReturned)
 	case errors.Is(err, mirror.ErrTaken):

@@ -14,11 +14,11 @@ import (
 	"github.com/hquorum/hquorum/internal/migrate/ensemble"
 	"github.com/hquorum/hquorum/internal/migrate/handover"
 	"github.com/hquorum/hquorum/internal/migrate/mirror"
+	"github.com/hquorum/hquorum/internal/shim"
 	"github.com/hquorum/hquorum/internal/shim/record"
 	"github.com/hquorum/hquorum/internal/snapshot"
 	"github.com/hquorum/hquorum/internal/testkit/porttest"
 	"github.com/hquorum/hquorum/internal/zk/datatree"
-	"github.com/hquorum/hquorum/shim"
 	"github.com/hquorum/hquorum/shim/store"
 	"github.com/hquorum/hquorum/shim/store/mem"
 	"github.com/hquorum/hquorum/shim/znode"
@@ -99,7 +99,7 @@ func TestGivenUp(t *testing.T) {
 	if err := s.take(ctx, nil); err != nil || !taken || s.Server.Source() != nil {
 		t.Errorf("cancelled too late: got %v, taken: %v, source %+v; want a takeover", err, taken, s.Server.Source())
 	}
-	if handover.At(s.Server.Parts()).Pending() {
+	if handover.At(s.Server).Pending() {
 		t.Error("the handover is pending; want it to be final")
 	}
 }
@@ -118,7 +118,7 @@ func TestZooKeepersReturnDuringTheLastCommit(t *testing.T) {
 	if err := s.take(t.Context(), nil); !errors.Is(err, errReturned) || !s.Server.Left() {
 		t.Errorf("take = %v, source %+v; want %v, and a withdrawal", err, s.Server.Source(), errReturned)
 	}
-	if got := handover.LastChange(handover.At(s.Server.Parts()).Head); got != 1 {
+	if got := handover.LastChange(handover.At(s.Server).Head); got != 1 {
 		t.Errorf("LastChange = %#x; want the copy's zxid 1, so that a new copy may replace it", got)
 	}
 }
@@ -134,9 +134,9 @@ func TestMoveThatStoodStill(t *testing.T) {
 func TestFinishedHandoverIsNotWithdrawn(t *testing.T) {
 	s, _, _ := stopped(t)
 	err := s.Mirror.Release(t.Context())
-	pending := handover.At(s.Server.Parts())
+	pending := handover.At(s.Server)
 	err = errors.Join(err, pending.Settle(t.Context(), false), pending.Settle(t.Context(), true),
-		handover.At(s.Server.Parts()).Settle(t.Context(), true))
+		handover.At(s.Server).Settle(t.Context(), true))
 	if err != nil || !pending.Pending() || s.Server.Source() != nil {
 		t.Errorf("got %v, source %+v after %+v; want hquorum to stay", err, s.Server.Source(), pending.Head)
 	}
@@ -150,7 +150,7 @@ func TestZxidsJumpAndRestoreAllowsForIt(t *testing.T) {
 	err := s.take(t.Context(), nil)
 	_, unsaved := snapshot.Save(t.Context(), st, &file, snapshot.Options{Packing: snapshot.Plain})
 	err = errors.Join(err, unsaved, s.Server.Leave(t.Context()))
-	left := handover.At(s.Server.Parts())
+	left := handover.At(s.Server)
 	err = errors.Join(err, left.Commit(t.Context(), left.Begin()))
 	if got := (s.Server.Zxid() - left.Zxid) >> 32; err != nil || got != 20 {
 		t.Fatalf("got a jump of %d epochs, %v; want 20", got, err)

@@ -11,7 +11,7 @@ import (
 
 // delays returns this server's recent delays.
 func (c *Census) delays() (d fitness.Delays) {
-	d.Process, d.Store = c.o.Server.Parts().Delays()
+	d.Process, d.Store = c.o.Server.Delays()
 	if c.poller.Local != nil {
 		d.Disk = c.poller.Local.DiskDelays()
 	}
@@ -32,7 +32,7 @@ func (c *Census) compareDelays(reports map[string]report) {
 		}
 	}
 	why := c.fitness.Round(c.delays(), serving, size)
-	c.o.Server.Parts().StepAside(why)
+	c.o.Server.StepAside(why)
 	if why != nil && c.poller.Local != nil {
 		c.poller.Local.Resign()
 	}

@@ -34,7 +34,7 @@ const (
 
 // tlsConfig returns the TLS configuration for either side of one connection.
 func (c *Census) tlsConfig() (*tls.Config, error) {
-	return relay.Trust{Secret: c.o.Server.Parts().Replica.Secret, Members: c.o.Members}.QuestionConfig()
+	return relay.Trust{Secret: c.o.Server.Replica().Secret, Members: c.o.Members}.QuestionConfig()
 }
 
 // dial adds TLS below net/http.

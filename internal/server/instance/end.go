@@ -24,7 +24,7 @@ func (s *Instance) AwaitEnd(ctx context.Context) error {
 			return s.Backend.Err()
 		case <-tick.C:
 		}
-		if why := s.Parts().Retired(); why != nil {
+		if why := s.Retired(); why != nil {
 			return why
 		}
 		if s.Replaced() {

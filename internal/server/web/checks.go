@@ -7,7 +7,7 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/hbase/lookout"
 	"github.com/hquorum/hquorum/internal/hbase/probe"
-	"github.com/hquorum/hquorum/shim"
+	"github.com/hquorum/hquorum/internal/shim"
 )
 
 // Checks configures the health checks that a Site runs against HBase's servers in the background.

@@ -9,7 +9,7 @@ import (
 	"github.com/hquorum/hquorum/hbaserpc"
 	"github.com/hquorum/hquorum/internal/hbase/abort"
 	"github.com/hquorum/hquorum/internal/hbase/lookup"
-	"github.com/hquorum/hquorum/shim"
+	"github.com/hquorum/hquorum/internal/shim"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 

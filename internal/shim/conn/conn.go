@@ -13,7 +13,7 @@ import (
 	"github.com/hquorum/hquorum/internal/shim/auth"
 	"github.com/hquorum/hquorum/internal/shim/replica"
 	"github.com/hquorum/hquorum/internal/shim/session"
-	login "github.com/hquorum/hquorum/shim/auth"
+	"github.com/hquorum/hquorum/sasl"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
@@ -89,7 +89,7 @@ type Conn struct {
 
 	// The rest belongs to the reader.
 	session  session.Session
-	exchange login.Exchange // of SASL, once the client has begun
+	exchange sasl.Exchange // of SASL, once the client has begun
 	// registration is the Sessions.Registration under which the session was last claimed.
 	registration int64
 	// stranger says that the client has asked for something that the Reserve is not for.

@@ -9,7 +9,6 @@ import (
 	"github.com/hquorum/hquorum/internal/shim/record"
 	"github.com/hquorum/hquorum/internal/shim/replica"
 	"github.com/hquorum/hquorum/internal/shim/tree"
-	"github.com/hquorum/hquorum/shim/conn"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
@@ -37,7 +36,7 @@ func (c *Conn) refuseByGuard(r *request) (refused bool, err error) {
 		Msg("write refused by a guard")
 	c.noteRejection(errGuarded)
 	code := tree.ErrNoAuth
-	if errors.Is(why, conn.ErrMalformed) {
+	if errors.Is(why, ErrMalformed) {
 		code = tree.ErrBadArguments
 	}
 	out := commit.Outcome{Result: tree.Refused(r.Request.Op, at, code)}
@@ -75,19 +74,19 @@ func (c *Conn) checkGuard(op tree.Op) (at int, err error) {
 }
 
 func (c *Conn) askGuard(v *replica.View, op tree.Op) error {
-	g := conn.Guarded{Session: c.session.ID, Address: c.address, Tree: v}
+	g := Guarded{Session: c.session.ID, Address: c.address, Tree: v}
 	switch op := op.(type) {
 	case tree.Create:
-		g.Op, g.Path, g.Data, g.Ephemeral = conn.GuardedCreate, op.Path, op.Data, op.Mode.Ephemeral() && op.Kind != tree.KindContainer
+		g.Op, g.Path, g.Data, g.Ephemeral = GuardedCreate, op.Path, op.Data, op.Mode.Ephemeral() && op.Kind != tree.KindContainer
 		if op.Mode.Sequential() {
 			g.Path += "0000000000"
 		}
 	case tree.SetData:
-		g.Op, g.Path, g.Data = conn.GuardedSet, op.Path, op.Data
+		g.Op, g.Path, g.Data = GuardedSet, op.Path, op.Data
 	case tree.Delete:
-		g.Op, g.Path = conn.GuardedDelete, op.Path
+		g.Op, g.Path = GuardedDelete, op.Path
 	case tree.DeleteContainer:
-		g.Op, g.Path = conn.GuardedDelete, op.Path
+		g.Op, g.Path = GuardedDelete, op.Path
 	default:
 		return nil
 	}

@@ -8,19 +8,20 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/hquorum/hquorum/internal/shim"
+	"github.com/hquorum/hquorum/internal/shim/conn"
 	"github.com/hquorum/hquorum/internal/shim/conn/conntest"
 	"github.com/hquorum/hquorum/internal/zk/proto"
-	"github.com/hquorum/hquorum/shim"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
 // asked keeps what a guard was asked, and refuses what refuse says.
 type asked struct {
 	log    []string
-	refuse func(g shim.Guarded) error
+	refuse func(g conn.Guarded) error
 }
 
-func (a *asked) guard(g shim.Guarded) error {
+func (a *asked) guard(g conn.Guarded) error {
 	line := fmt.Sprintf("%s %s %q", g.Op, g.Path, g.Data)
 	if g.Ephemeral {
 		line += " ephemeral"
@@ -64,12 +65,12 @@ func TestGuardIsAskedOfWrites(t *testing.T) {
 
 func TestGuardRefuses(t *testing.T) {
 	var a asked
-	a.refuse = func(g shim.Guarded) error {
+	a.refuse = func(g conn.Guarded) error {
 		switch g.Path {
 		case "/no":
 			return errors.New("no")
 		case "/bad":
-			return fmt.Errorf("bad: %w", shim.ErrMalformed)
+			return fmt.Errorf("bad: %w", conn.ErrMalformed)
 		}
 		return nil
 	}
@@ -109,7 +110,7 @@ func TestGuardRefuses(t *testing.T) {
 // is not refused.
 func TestGuardSeesTheSessionsWrites(t *testing.T) {
 	var a asked
-	a.refuse = func(g shim.Guarded) error {
+	a.refuse = func(g conn.Guarded) error {
 		if g.Path == "/late" && len(g.OwnEphemerals()) == 0 || g.Path == "/never" {
 			return errors.New("no")
 		}
@@ -133,8 +134,8 @@ func TestGuardSeesTheSessionsWrites(t *testing.T) {
 }
 
 func TestGuardKnowsTheOwner(t *testing.T) {
-	var seen shim.Guarded
-	a := asked{refuse: func(g shim.Guarded) error {
+	var seen conn.Guarded
+	a := asked{refuse: func(g conn.Guarded) error {
 		seen = g
 		return nil
 	}}

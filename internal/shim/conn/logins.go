@@ -11,7 +11,6 @@ import (
 	"time"
 	"unicode"
 
-	"github.com/hquorum/hquorum/shim/conn"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
@@ -41,7 +40,7 @@ func (t *traffic) refuseLogin(who applicant, why string, now time.Time) {
 	defer t.mu.Unlock()
 	r := t.logins.at(who, now)
 	if now.Sub(r.Last) > loginGap {
-		*r = conn.RefusedLogin{Address: who.host.String(), Session: who.resumed, Anonymous: who.anonymous, First: now}
+		*r = RefusedLogin{Address: who.host.String(), Session: who.resumed, Anonymous: who.anonymous, First: now}
 	}
 	r.Count, r.Why, r.Last = r.Count+1, why, now
 }

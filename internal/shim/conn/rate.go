@@ -7,15 +7,14 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/internal/shim/meter"
-	"github.com/hquorum/hquorum/shim/conn"
 )
 
 // errRate: sessions are asked for too fast.
 var errRate = refuse("too many connections at a time", "raise --connection-throttle-tokens or --connection-throttle-fill-count")
 
-// bucket is the state of a conn.Rate (class BlueThrottle).
+// bucket is the state of a Rate (class BlueThrottle).
 type bucket struct {
-	conn.Rate
+	Rate
 	deficits meter.Distribution
 
 	mu     sync.Mutex
@@ -25,7 +24,7 @@ type bucket struct {
 	drop   float64 // the chance
 }
 
-func newBucket(r conn.Rate, now time.Time) *bucket {
+func newBucket(r Rate, now time.Time) *bucket {
 	r.FillCount = cmp.Or(r.FillCount, 1)
 	r.FillTime = cmp.Or(r.FillTime, time.Millisecond)
 	r.DropIncrease = cmp.Or(r.DropIncrease, 0.02)

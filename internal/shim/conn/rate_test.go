@@ -3,13 +3,11 @@ package conn
 import (
 	"testing"
 	"time"
-
-	"github.com/hquorum/hquorum/shim/conn"
 )
 
 func TestBucket(t *testing.T) {
 	now := time.Unix(1000, 0)
-	b := newBucket(conn.Rate{Tokens: 3, FillCount: 2, FillTime: 10 * time.Millisecond}, now)
+	b := newBucket(Rate{Tokens: 3, FillCount: 2, FillTime: 10 * time.Millisecond}, now)
 	took := func(n int) (got int) {
 		for range n {
 			if b.take(now) {
@@ -33,14 +31,14 @@ func TestBucket(t *testing.T) {
 	if got := took(9); got != 3 {
 		t.Errorf("%d after an hour", got)
 	}
-	if free := newBucket(conn.Rate{}, now); !free.take(now) || free.chance() != 0 {
+	if free := newBucket(Rate{}, now); !free.take(now) || free.chance() != 0 {
 		t.Error("no bound is one")
 	}
 }
 
 func TestBucketRefusesAtRandom(t *testing.T) {
 	now := time.Unix(1000, 0)
-	b := newBucket(conn.Rate{Tokens: 1, FillTime: time.Hour, Freeze: time.Second, DropIncrease: 0.5, DropDecrease: 0.25}, now)
+	b := newBucket(Rate{Tokens: 1, FillTime: time.Hour, Freeze: time.Second, DropIncrease: 0.5, DropDecrease: 0.25}, now)
 	if !b.take(now) {
 		t.Error("the only token is refused")
 	}

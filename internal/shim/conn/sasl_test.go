@@ -10,32 +10,32 @@ import (
 
 	"github.com/rs/zerolog"
 
+	"github.com/hquorum/hquorum/internal/shim"
 	"github.com/hquorum/hquorum/internal/shim/conn/conntest"
 	"github.com/hquorum/hquorum/internal/zk/proto"
-	"github.com/hquorum/hquorum/shim"
-	"github.com/hquorum/hquorum/shim/auth"
+	"github.com/hquorum/hquorum/sasl"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
 // askedTwice is an exchange of two steps: anything, then the name.
 type askedTwice struct{ steps int }
 
-func (e *askedTwice) Step(token []byte) (auth.Progress, error) {
+func (e *askedTwice) Step(token []byte) (sasl.Progress, error) {
 	e.steps++
 	switch {
 	case string(token) == "wrong":
-		return auth.Progress{}, errors.New("wrong")
+		return sasl.Progress{}, errors.New("wrong")
 	case e.steps == 1:
-		return auth.Progress{Answer: []byte("who?")}, nil
+		return sasl.Progress{Answer: []byte("who?")}, nil
 	}
-	return auth.Progress{Done: true, ID: string(token)}, nil
+	return sasl.Progress{Done: true, ID: string(token)}, nil
 }
 
 func token(s string) func([]byte) []byte { return proto.GetSASLRequest{Token: []byte(s)}.Append }
 
 // offered makes a Config with the exchange above.
 func offered(c shim.Config) shim.Config {
-	c.SASL, c.SASLSupers = func() auth.Exchange { return &askedTwice{} }, []string{"root"}
+	c.SASL, c.SASLSupers = func() sasl.Exchange { return &askedTwice{} }, []string{"root"}
 	return c
 }
 

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/internal/shim/meter"
-	"github.com/hquorum/hquorum/shim/conn"
 )
 
 var (
@@ -23,7 +22,7 @@ var (
 		"raise --throttled-op-wait-time or --request-throttle-max-requests, or make clients send less at once")
 )
 
-// Throttled counts the effects of a conn.Throttle.
+// Throttled counts the effects of a Throttle.
 type Throttled struct {
 	Waiting                int   // writes that are waiting now
 	Waits                  int64 // waits that the first write in the queue began or continued
@@ -37,7 +36,7 @@ type Throttled struct {
 
 // throttle limits the writes and large requests of a Hub.
 type throttle struct {
-	o     conn.Throttle
+	o     Throttle
 	large atomic.Int64 // bytes of large requests in flight
 
 	times meter.Distribution // nanoseconds
@@ -49,7 +48,7 @@ type throttle struct {
 	since    time.Time       // when queue[0] became the first
 }
 
-func newThrottle(o conn.Throttle) *throttle {
+func newThrottle(o Throttle) *throttle {
 	o.Stall = cmp.Or(o.Stall, 100*time.Millisecond)
 	o.MaxLarge = cmp.Or(o.MaxLarge, 100<<20)
 	return &throttle{o: o}

@@ -2,12 +2,10 @@ package conn
 
 import (
 	"testing"
-
-	"github.com/hquorum/hquorum/shim/conn"
 )
 
 func TestTurnsAreHandedOn(t *testing.T) {
-	q := newThrottle(conn.Throttle{Requests: 2})
+	q := newThrottle(Throttle{Requests: 2})
 	for range 2 {
 		if q.enqueue() != nil {
 			t.Fatal("there is room for two")

@@ -9,15 +9,16 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/hquorum/hquorum/internal/shim"
+	"github.com/hquorum/hquorum/internal/shim/conn"
 	"github.com/hquorum/hquorum/internal/shim/conn/conntest"
 	"github.com/hquorum/hquorum/internal/zk/proto"
-	"github.com/hquorum/hquorum/shim"
 	"github.com/hquorum/hquorum/shim/store/mem"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
 // slowly is run over a store that takes a second to commit what clients write.
-func slowly(t *testing.T, throttle shim.Throttle, test func(r *rig)) {
+func slowly(t *testing.T, throttle conn.Throttle, test func(r *rig)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		r := &rig{T: t, store: mem.NewServer(mem.Options{})}
@@ -65,7 +66,7 @@ func (r *rig) figures(want map[string]int) {
 }
 
 func TestWritesWaitForEachOther(t *testing.T) {
-	slowly(t, shim.Throttle{Requests: 1}, func(r *rig) {
+	slowly(t, conn.Throttle{Requests: 1}, func(r *rig) {
 		a, b, c := r.client(), r.client(), r.client()
 		start := time.Now()
 		a.Send(proto.OpCreate, create("/a", "", znode.ModePersistent))
@@ -94,7 +95,7 @@ func TestWritesWaitForEachOther(t *testing.T) {
 
 // TestOneWaitIsCountedAtATime: ZooKeeper takes the next request when the one before it has gone on.
 func TestOneWaitIsCountedAtATime(t *testing.T) {
-	slowly(t, shim.Throttle{Requests: 1, Stall: 400 * time.Millisecond}, func(r *rig) {
+	slowly(t, conn.Throttle{Requests: 1, Stall: 400 * time.Millisecond}, func(r *rig) {
 		clients := []*conntest.Client{r.client(), r.client(), r.client(), r.client()}
 		for i, c := range clients {
 			c.Send(proto.OpCreate, create(znode.Path(fmt.Sprint("/", i)), "", znode.ModePersistent))
@@ -112,7 +113,7 @@ func TestOneWaitIsCountedAtATime(t *testing.T) {
 }
 
 func TestThrottledOps(t *testing.T) {
-	slowly(t, shim.Throttle{Requests: 1, OpWait: 500 * time.Millisecond}, func(r *rig) {
+	slowly(t, conn.Throttle{Requests: 1, OpWait: 500 * time.Millisecond}, func(r *rig) {
 		a, b := r.client(), r.client()
 		a.Send(proto.OpCreate, create("/a", "", znode.ModePersistent))
 		synctest.Wait()
@@ -143,14 +144,14 @@ func TestThrottledOps(t *testing.T) {
 
 func TestStaleRequestsAreDropped(t *testing.T) {
 	for name, c := range map[string]struct {
-		throttle shim.Throttle
+		throttle conn.Throttle
 		dropped  int
 		stale    int
 	}{
-		"dropped": {shim.Throttle{Requests: 1, StaleAfterTimeout: true}, 1, 0},
-		"in turn": {shim.Throttle{Requests: 1, StaleAfterTimeout: true, Stall: time.Minute}, 1, 0},
-		"kept":    {shim.Throttle{Requests: 1, StaleAfterTimeout: true, KeepStale: true}, 0, 1},
-		"ageless": {shim.Throttle{Requests: 1}, 0, 0},
+		"dropped": {conn.Throttle{Requests: 1, StaleAfterTimeout: true}, 1, 0},
+		"in turn": {conn.Throttle{Requests: 1, StaleAfterTimeout: true, Stall: time.Minute}, 1, 0},
+		"kept":    {conn.Throttle{Requests: 1, StaleAfterTimeout: true, KeepStale: true}, 0, 1},
+		"ageless": {conn.Throttle{Requests: 1}, 0, 0},
 	} {
 		t.Run(name, func(t *testing.T) {
 			slowly(t, c.throttle, func(r *rig) {
@@ -183,7 +184,7 @@ func TestLargeRequests(t *testing.T) {
 	big := func(p znode.Path) func([]byte) []byte {
 		return create(p, strings.Repeat("x", 3000), znode.ModePersistent)
 	}
-	slowly(t, shim.Throttle{Large: 1000, MaxLarge: 5000}, func(r *rig) {
+	slowly(t, conn.Throttle{Large: 1000, MaxLarge: 5000}, func(r *rig) {
 		a, b, c, d := r.client(), r.client(), r.client(), r.client()
 		a.Send(proto.OpCreate, big("/a"))
 		synctest.Wait()
@@ -215,7 +216,7 @@ func TestLargeRequests(t *testing.T) {
 }
 
 func TestConnectionsComeNotTooFast(t *testing.T) {
-	addr := listen(t, shim.Config{Throttle: shim.Throttle{Connections: shim.Rate{Tokens: 2, FillTime: time.Hour}}})
+	addr := listen(t, shim.Config{Throttle: conn.Throttle{Connections: conn.Rate{Tokens: 2, FillTime: time.Hour}}})
 	for i := range 3 {
 		c := conntest.New(t, connect(t, addr))
 		_, ok := c.Handshake(proto.ConnectRequest{Timeout: 10000, Password: make([]byte, 16)})

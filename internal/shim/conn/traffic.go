@@ -11,25 +11,24 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/internal/zk/proto"
-	"github.com/hquorum/hquorum/shim/conn"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
 const (
-	// maxTraffic limits each list of a conn.Traffic. The least recently seen entry is evicted.
+	// maxTraffic limits each list of a Traffic. The least recently seen entry is evicted.
 	maxTraffic = 256
-	// maxMissPathBytes is the length of the longest path that is recorded as a conn.Miss.
+	// maxMissPathBytes is the length of the longest path that is recorded as a Miss.
 	maxMissPathBytes = 1 << 10
 )
 
-// traffic collects a conn.Traffic. The zero value is empty and ready for use.
+// traffic collects a Traffic. The zero value is empty and ready for use.
 type traffic struct {
 	mu       sync.Mutex
-	misses   recent[znode.Path, conn.Miss]
-	refused  recent[znode.SessionID, conn.Refusal]
+	misses   recent[znode.Path, Miss]
+	refused  recent[znode.SessionID, Refusal]
 	openings recent[netip.Addr, minute]
-	rejected recent[znode.SessionID, conn.Rejection]
-	logins   recent[applicant, conn.RefusedLogin]
+	rejected recent[znode.SessionID, Rejection]
+	logins   recent[applicant, RefusedLogin]
 }
 
 func (t *traffic) miss(p znode.Path, from netip.Addr, now time.Time) {
@@ -51,7 +50,7 @@ func (t *traffic) refuse(id znode.SessionID, from string, now time.Time) {
 	r.Count++
 }
 
-func (t *traffic) reject(r conn.Rejection) {
+func (t *traffic) reject(r Rejection) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	*t.rejected.at(r.Session, r.Last) = r
@@ -63,10 +62,10 @@ func (t *traffic) opened(from netip.Addr, now time.Time) {
 	t.openings.at(from, now).add(now)
 }
 
-func (t *traffic) get(now time.Time) conn.Traffic {
+func (t *traffic) get(now time.Time) Traffic {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	var out conn.Traffic
+	var out Traffic
 	for p, e := range t.misses.latest() {
 		m := e.value
 		m.Path, m.Last = p, e.last
@@ -79,7 +78,7 @@ func (t *traffic) get(now time.Time) conn.Traffic {
 	}
 	for host, e := range t.openings.latest() {
 		if n := e.value.count(now); n > 0 {
-			out.Openings = append(out.Openings, conn.Opening{Address: host.String(), Count: n, Last: e.last})
+			out.Openings = append(out.Openings, Opening{Address: host.String(), Count: n, Last: e.last})
 		}
 	}
 	for _, e := range t.rejected.latest() {
@@ -170,7 +169,7 @@ func (m *minute) advance(now time.Time) {
 }
 
 // Traffic returns the client activity that may point to a problem.
-func (h *Hub) Traffic() conn.Traffic { return h.traffic.get(time.Now()) }
+func (h *Hub) Traffic() Traffic { return h.traffic.get(time.Now()) }
 
 // missing records a read of p as a miss, if code is NoNode and Options.CountsAsMissing accepts p.
 func (c *Conn) missing(p znode.Path, code proto.Code) {
@@ -184,6 +183,6 @@ func (c *Conn) noteRejection(err error) {
 	settings := []error{errLong, errLarge, errStale, errThrottledOp, errTransaction, errQuota, errGuarded}
 	if slices.ContainsFunc(settings, func(s error) bool { return errors.Is(err, s) }) {
 		why := strings.TrimPrefix(err.Error(), "conn: ")
-		c.hub.traffic.reject(conn.Rejection{Session: c.SessionID(), Why: why, Remedy: hintOf(err), Last: time.Now()})
+		c.hub.traffic.reject(Rejection{Session: c.SessionID(), Why: why, Remedy: hintOf(err), Last: time.Now()})
 	}
 }

@@ -16,7 +16,7 @@ var errSlow = errors.New("the server seems slow")
 // judgeFitness gives a server its verdict, unless it is down.
 func (s *server) judgeFitness(verdict error) {
 	if srv := s.shim(); srv != nil {
-		srv.Parts().StepAside(verdict)
+		srv.StepAside(verdict)
 	}
 }
 

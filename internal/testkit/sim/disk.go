@@ -10,8 +10,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/hquorum/hquorum/internal/shim"
 	"github.com/hquorum/hquorum/internal/testkit/sim/judge"
-	"github.com/hquorum/hquorum/shim"
 	"github.com/hquorum/hquorum/shim/store"
 )
 

@@ -9,7 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/hquorum/hquorum/shim"
+	"github.com/hquorum/hquorum/internal/shim"
 )
 
 // relays are the links between servers by which one of them writes for all.

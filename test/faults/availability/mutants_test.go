@@ -77,7 +77,7 @@ var planted = []mutant{
 	}}},
 	{name: "a tree is loaded without its checksum", faults: []string{"flipped-bits"}, edits: []edit{
 		{"internal/shim/checksum/verify.go", "s.sealed && s.total != s.seal.total", "false"},
-		{"shim/check.go", "known && theirs.Zxid != 0", "known && false"},
+		{"internal/shim/check.go", "known && theirs.Zxid != 0", "known && false"},
 	}},
 	{name: "sessions age while the disks hang", faults: []string{"etcd-hung-disks"}, edits: []edit{{
 		"internal/shim/session/expire.go", "m.paused = !m.storeAnswers()", "m.paused = false",

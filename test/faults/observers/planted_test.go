@@ -35,7 +35,7 @@ var plants = []struct{ part, file, function, faults string }{
 	{"past", "internal/history/past/reading.go", "readFiles", "panic hang"},
 	{"crash-detection", "internal/shim/crash/unseen.go", "markShared", "panic hang"}, // under the detector's lock
 	{"guard", "internal/hbase/guard/guard.go", "Check", "panic hang"},
-	{"hooks", "shim/authors.go", "applied", "panic"},
+	{"hooks", "internal/shim/authors.go", "applied", "panic"},
 	{"pages", "internal/hbase/dashboard/pageview.go", "view", "panic hang"},
 	{"metrics", "internal/server/web/observers.go", "collectInner", "panic hang"},
 }

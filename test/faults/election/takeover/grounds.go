@@ -11,8 +11,8 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/hquorum/hquorum/backend"
+	"github.com/hquorum/hquorum/internal/shim"
 	"github.com/hquorum/hquorum/quorum"
-	"github.com/hquorum/hquorum/shim"
 	"github.com/hquorum/hquorum/shim/store/etcd"
 	"github.com/hquorum/hquorum/test/bench/server"
 	"github.com/hquorum/hquorum/test/harness/peer"
