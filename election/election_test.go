@@ -13,8 +13,8 @@ import (
 
 	"github.com/hquorum/hquorum/election"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
+	"github.com/hquorum/hquorum/internal/shim/mem"
 	"github.com/hquorum/hquorum/quorum"
-	"github.com/hquorum/hquorum/shim/store/mem"
 )
 
 // In these tests there is no etcd: nobody queues, as over ZooKeeper.

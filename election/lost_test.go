@@ -10,9 +10,9 @@ import (
 
 	"github.com/hquorum/hquorum/election"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
+	"github.com/hquorum/hquorum/internal/shim/mem"
 	"github.com/hquorum/hquorum/quorum"
 	"github.com/hquorum/hquorum/shim"
-	"github.com/hquorum/hquorum/shim/store/mem"
 )
 
 func TestLost(t *testing.T) {

@@ -12,8 +12,8 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
+	"github.com/hquorum/hquorum/internal/shim/mem"
 	"github.com/hquorum/hquorum/internal/zk/gozk"
-	"github.com/hquorum/hquorum/shim/store/mem"
 )
 
 // next waits for a change of phase. Who is lost may be suspect for a moment before.

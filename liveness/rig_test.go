@@ -11,9 +11,9 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/hbasemodel/shimsource"
 	"github.com/hquorum/hquorum/internal/hbase/root"
+	"github.com/hquorum/hquorum/internal/shim/mem"
 	"github.com/hquorum/hquorum/quorum"
 	"github.com/hquorum/hquorum/shim"
-	"github.com/hquorum/hquorum/shim/store/mem"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 

@@ -15,10 +15,10 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/hbasemodel/zksource"
+	"github.com/hquorum/hquorum/internal/shim/mem"
 	"github.com/hquorum/hquorum/internal/zk/gozk"
 	"github.com/hquorum/hquorum/quorum"
 	"github.com/hquorum/hquorum/shim"
-	"github.com/hquorum/hquorum/shim/store/mem"
 )
 
 // fleet registers n servers, each in a session of its own, s000 to s199.

@@ -12,8 +12,8 @@ import (
 
 	"github.com/go-zookeeper/zk"
 
+	"github.com/hquorum/hquorum/internal/shim/mem"
 	"github.com/hquorum/hquorum/shim"
-	"github.com/hquorum/hquorum/shim/store/mem"
 )
 
 var open = zk.WorldACL(zk.PermAll)

@@ -1,25 +1,13 @@
-// Package doctor looks at an HBase cluster through its znodes and the answers of its
-// servers, and says what is wrong with it, why that matters, and what to do.
+// Package doctor has the types in which hquorum says what is wrong with an HBase cluster, why that matters, and what to
+// do. Package lookout runs the checks, and package api has their results in its answers:
 //
-// Rules lists what it looks for. A Case is all that is known of a cluster at one
-// moment; an Examiner is shown one Case after the other and answers with a Report:
-// the anomalies, those that have not held for long enough yet, what it could not
-// examine because the quorum does not tell, and what became of it since the last
-// Case.
+//	found, err := l.Anomalies("/hbase")
+//	for _, a := range found.Rows {
+//		if a.Severity == doctor.Critical {
+//			fmt.Println(a.Rule, a.Message, a.Advice)
+//		}
+//	}
 //
-// It promises that
-//   - a rule is a pure function of the Case and of the Thresholds;
-//   - an anomaly keeps its identity, rule and subject, as long as it lasts, while
-//     its message may change;
-//   - a rule that cannot be examined says so, instead of finding nothing, and what it had
-//     found before stays, as Stale;
-//   - an anomaly that another one explains names that Cause, and has no advice of its own;
-//   - what a rule finds on more than three subjects is one anomaly, which lists them all;
-//   - secrets are not shown, since it never sees any.
-//
-// An Examiner is for one cluster and for one goroutine at a time. Nothing here
-// starts a goroutine or reads a clock.
-//
-// The truth is HBase: each rule's explanation names the class or the behaviour
-// that it leans on.
+// docs/rules.md lists the rules. An Anomaly keeps its Rule and Subject while it lasts, but its Message may change. A
+// rule that lacks evidence is listed as NotExamined, and its earlier findings stay, marked as Stale.
 package doctor

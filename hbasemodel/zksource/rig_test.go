@@ -10,9 +10,9 @@ import (
 	"github.com/go-zookeeper/zk"
 
 	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/internal/shim/mem"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
 	"github.com/hquorum/hquorum/shim"
-	"github.com/hquorum/hquorum/shim/store/mem"
 )
 
 // rig is hquorum in this process, without sockets, that can be restarted.

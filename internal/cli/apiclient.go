@@ -16,8 +16,8 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/api"
-	"github.com/hquorum/hquorum/hbasemodel/doctor"
 	"github.com/hquorum/hquorum/internal/base/pause"
+	"github.com/hquorum/hquorum/internal/hbase/doctor"
 	"github.com/hquorum/hquorum/internal/history/past"
 )
 

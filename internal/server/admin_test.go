@@ -11,7 +11,7 @@ import (
 
 	"github.com/hquorum/hquorum/backend"
 	"github.com/hquorum/hquorum/internal/shim"
-	"github.com/hquorum/hquorum/shim/store/mem"
+	"github.com/hquorum/hquorum/internal/shim/mem"
 )
 
 // TestHealthTellsTrouble checks that the health endpoint reports a database problem even while the server itself is

@@ -14,8 +14,8 @@ import (
 
 	"github.com/hquorum/hquorum/internal/shim/audit"
 	"github.com/hquorum/hquorum/internal/shim/conn"
+	"github.com/hquorum/hquorum/internal/shim/mem"
 	"github.com/hquorum/hquorum/internal/zk/proto"
-	"github.com/hquorum/hquorum/shim/store/mem"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/internal/history"
-	"github.com/hquorum/hquorum/shim/store/mem"
+	"github.com/hquorum/hquorum/internal/shim/mem"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 

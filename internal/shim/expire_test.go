@@ -7,7 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/hquorum/hquorum/shim/store/mem"
+	"github.com/hquorum/hquorum/internal/shim/mem"
 )
 
 // wantSilent checks, to the second, for how long each member knows p to be silent. 0 means that p is not silent.

@@ -12,9 +12,9 @@ import (
 
 	"github.com/rs/zerolog"
 
+	"github.com/hquorum/hquorum/internal/shim/mem"
 	"github.com/hquorum/hquorum/internal/shim/record"
 	"github.com/hquorum/hquorum/shim/store"
-	"github.com/hquorum/hquorum/shim/store/mem"
 )
 
 // Servers of the former ZooKeeper that run again are reported as long as they run, and logged once.

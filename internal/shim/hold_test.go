@@ -8,10 +8,10 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/internal/shim/conn/conntest"
+	"github.com/hquorum/hquorum/internal/shim/mem"
 	"github.com/hquorum/hquorum/internal/shim/record"
 	"github.com/hquorum/hquorum/internal/shim/replica"
 	"github.com/hquorum/hquorum/internal/zk/proto"
-	"github.com/hquorum/hquorum/shim/store/mem"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 

@@ -10,7 +10,7 @@ import (
 
 	"github.com/hquorum/hquorum/internal/shim/journal"
 	"github.com/hquorum/hquorum/internal/shim/journal/journaltest"
-	"github.com/hquorum/hquorum/shim/store/mem"
+	"github.com/hquorum/hquorum/internal/shim/mem"
 )
 
 // Clients do not wait for a disk that hangs, and are served again once it answers.

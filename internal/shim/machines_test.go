@@ -12,8 +12,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/hquorum/hquorum/internal/shim/mem"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
-	"github.com/hquorum/hquorum/shim/store/mem"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 

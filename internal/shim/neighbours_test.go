@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/internal/shim/audit"
-	"github.com/hquorum/hquorum/shim/store/mem"
+	"github.com/hquorum/hquorum/internal/shim/mem"
 )
 
 // neighbour is one of several servers on a store.

@@ -5,9 +5,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/hquorum/hquorum/internal/shim/mem"
 	"github.com/hquorum/hquorum/internal/shim/timed"
 	"github.com/hquorum/hquorum/shim/store"
-	"github.com/hquorum/hquorum/shim/store/mem"
 )
 
 // Once the server has retired, writes fail and do not count as calls. Reads still work.

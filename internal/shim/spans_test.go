@@ -16,8 +16,8 @@ import (
 
 	"github.com/hquorum/hquorum/internal/shim/commit"
 	"github.com/hquorum/hquorum/internal/shim/conn"
+	"github.com/hquorum/hquorum/internal/shim/mem"
 	"github.com/hquorum/hquorum/internal/shim/timed"
-	"github.com/hquorum/hquorum/shim/store/mem"
 )
 
 func newRecorder(t *testing.T) (*spans, *tracetest.SpanRecorder) {

@@ -8,8 +8,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/hquorum/hquorum/internal/shim/mem"
 	"github.com/hquorum/hquorum/internal/zk/proto"
-	"github.com/hquorum/hquorum/shim/store/mem"
 )
 
 // TestAdvertisedIsAdmitted compares what a server says with what a client gets, under each combination of troubles.

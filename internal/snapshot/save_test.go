@@ -8,8 +8,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/hquorum/hquorum/internal/shim/mem"
 	"github.com/hquorum/hquorum/internal/snapshot"
-	"github.com/hquorum/hquorum/shim/store/mem"
 )
 
 func TestOneSecondTreeAtATime(t *testing.T) {

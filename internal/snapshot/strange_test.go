@@ -5,8 +5,8 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"github.com/hquorum/hquorum/internal/shim/mem"
 	"github.com/hquorum/hquorum/internal/snapshot"
-	"github.com/hquorum/hquorum/shim/store/mem"
 )
 
 // ZooKeeper cannot resume a session that was opened while no move back to ZooKeeper was planned.

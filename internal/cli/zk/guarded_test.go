@@ -10,9 +10,9 @@ import (
 	"github.com/hquorum/hquorum/internal/hbase/guard"
 	"github.com/hquorum/hquorum/internal/hbase/shimsource"
 	"github.com/hquorum/hquorum/internal/shim"
+	"github.com/hquorum/hquorum/internal/shim/mem"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
 	"github.com/hquorum/hquorum/internal/zk/client"
-	"github.com/hquorum/hquorum/shim/store/mem"
 
 	gozk "github.com/go-zookeeper/zk"
 )

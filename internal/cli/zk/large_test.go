@@ -7,8 +7,8 @@ import (
 
 	"github.com/hquorum/hquorum/internal/cli/zk"
 	"github.com/hquorum/hquorum/internal/shim"
+	"github.com/hquorum/hquorum/internal/shim/mem"
 	"github.com/hquorum/hquorum/internal/zk/client"
-	"github.com/hquorum/hquorum/shim/store/mem"
 )
 
 // TestTooLarge checks that the command names the likely cause when a server silently closes the connection after a

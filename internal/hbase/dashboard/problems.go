@@ -4,8 +4,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/hquorum/hquorum/hbasemodel/doctor"
 	"github.com/hquorum/hquorum/internal/base/english"
+	"github.com/hquorum/hquorum/internal/hbase/doctor"
 )
 
 // minProblemWidth keeps a short problem visible in a long chart. It is in the units of laneWidth.

@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"net/http"
 	"net/http/httptest"
-	"path/filepath"
 	"strings"
 	"sync"
 	"testing"
@@ -104,7 +103,7 @@ func (r *rig) hides(address string, texts ...string) {
 
 func recording(t testing.TB, version string) []hbasemodel.Znode {
 	t.Helper()
-	znodes, err := sourcetest.Recording(filepath.Join("..", "hbasemodel", "payload", "testdata", version+".txt"))
+	znodes, err := sourcetest.Recording("../../../hbasemodel/payload/testdata/" + version + ".txt")
 	if err != nil {
 		t.Fatal(err)
 	}

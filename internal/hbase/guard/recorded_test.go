@@ -12,7 +12,7 @@ import (
 // testdata/README.md there.
 func TestHBaseIsAllowed(t *testing.T) {
 	for _, version := range []string{"1.7.2", "2.2.3", "2.4.18", "2.6.4", "3.0.0-alpha-4"} {
-		znodes, err := sourcetest.Recording("../payload/testdata/" + version + ".txt")
+		znodes, err := sourcetest.Recording("../../../hbasemodel/payload/testdata/" + version + ".txt")
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -5,9 +5,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/hquorum/hquorum/hbasemodel/doctor"
 	"github.com/hquorum/hquorum/internal/base/duration"
 	"github.com/hquorum/hquorum/internal/base/english"
+	"github.com/hquorum/hquorum/internal/hbase/doctor"
 )
 
 // overview sums the period up: "2 outages, 3 min 7 s in all; watched for 17 of 60 min".

@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel"
-	"github.com/hquorum/hquorum/hbasemodel/doctor"
 	"github.com/hquorum/hquorum/internal/hbase/condition"
+	"github.com/hquorum/hquorum/internal/hbase/doctor"
 )
 
 // maxRestartStep is how long a server may take to come back in a rolling restart, and the next one to follow.

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel"
-	"github.com/hquorum/hquorum/hbasemodel/doctor"
+	"github.com/hquorum/hquorum/internal/hbase/doctor"
 )
 
 // maxChangeInterval is the longest pause between two changes that share a row.

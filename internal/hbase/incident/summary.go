@@ -7,9 +7,9 @@ import (
 	"strings"
 
 	"github.com/hquorum/hquorum/hbasemodel"
-	"github.com/hquorum/hquorum/hbasemodel/doctor"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/internal/hbase/condition"
+	"github.com/hquorum/hquorum/internal/hbase/doctor"
 )
 
 // maxLossSentences is how many losses get a sentence of their own in the summary.

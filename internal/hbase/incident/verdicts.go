@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/hquorum/hquorum/hbasemodel/doctor"
+	"github.com/hquorum/hquorum/internal/hbase/doctor"
 )
 
 // Period is a time in which the verdict stayed the same.

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel"
-	"github.com/hquorum/hquorum/hbasemodel/doctor"
+	"github.com/hquorum/hquorum/internal/hbase/doctor"
 )
 
 // entry is the JSON of a line. It has a verdict, which is State and Details, or one of the fields after those.

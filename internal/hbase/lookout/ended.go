@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/hquorum/hquorum/hbasemodel/doctor"
+	"github.com/hquorum/hquorum/internal/hbase/doctor"
 )
 
 const (

@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/hquorum/hquorum/hbasemodel/doctor"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
+	"github.com/hquorum/hquorum/internal/hbase/doctor"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
 )
 

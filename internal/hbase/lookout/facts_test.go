@@ -12,8 +12,8 @@ import (
 	"github.com/hquorum/hquorum/internal/hbase/lookout"
 	"github.com/hquorum/hquorum/internal/hbase/shimsource"
 	"github.com/hquorum/hquorum/internal/shim"
+	"github.com/hquorum/hquorum/internal/shim/mem"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
-	"github.com/hquorum/hquorum/shim/store/mem"
 )
 
 // watchQuestions records how a source is asked for its watches.

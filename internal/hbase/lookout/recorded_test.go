@@ -3,7 +3,7 @@ package lookout
 import (
 	"testing"
 
-	"github.com/hquorum/hquorum/hbasemodel/doctor"
+	"github.com/hquorum/hquorum/internal/hbase/doctor"
 	"github.com/hquorum/hquorum/internal/hbase/logbook"
 )
 

@@ -2,7 +2,7 @@ package report
 
 import (
 	"github.com/hquorum/hquorum/hbasemodel"
-	"github.com/hquorum/hquorum/hbasemodel/doctor"
+	"github.com/hquorum/hquorum/internal/hbase/doctor"
 )
 
 // RegionState is how many regions are in one state.

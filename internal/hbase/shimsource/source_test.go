@@ -15,9 +15,9 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/hbase/root"
 	"github.com/hquorum/hquorum/internal/shim"
+	"github.com/hquorum/hquorum/internal/shim/mem"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
-	"github.com/hquorum/hquorum/shim/store/mem"
 )
 
 func start(t *testing.T, st *mem.Store) *shim.Server {

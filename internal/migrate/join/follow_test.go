@@ -11,9 +11,9 @@ import (
 	"github.com/hquorum/hquorum/internal/migrate/move"
 	"github.com/hquorum/hquorum/internal/migrate/stage"
 	"github.com/hquorum/hquorum/internal/shim"
+	"github.com/hquorum/hquorum/internal/shim/mem"
 	"github.com/hquorum/hquorum/internal/shim/record"
 	"github.com/hquorum/hquorum/shim/store"
-	"github.com/hquorum/hquorum/shim/store/mem"
 )
 
 // moved is what a move leaves in the store.

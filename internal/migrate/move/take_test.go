@@ -15,12 +15,12 @@ import (
 	"github.com/hquorum/hquorum/internal/migrate/handover"
 	"github.com/hquorum/hquorum/internal/migrate/mirror"
 	"github.com/hquorum/hquorum/internal/shim"
+	"github.com/hquorum/hquorum/internal/shim/mem"
 	"github.com/hquorum/hquorum/internal/shim/record"
 	"github.com/hquorum/hquorum/internal/snapshot"
 	"github.com/hquorum/hquorum/internal/testkit/porttest"
 	"github.com/hquorum/hquorum/internal/zk/datatree"
 	"github.com/hquorum/hquorum/shim/store"
-	"github.com/hquorum/hquorum/shim/store/mem"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/hquorum/hquorum/internal/shim"
-	"github.com/hquorum/hquorum/shim/store/mem"
+	"github.com/hquorum/hquorum/internal/shim/mem"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 

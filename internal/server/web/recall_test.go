@@ -15,9 +15,9 @@ import (
 	"github.com/hquorum/hquorum/internal/hbase/lookout"
 	"github.com/hquorum/hquorum/internal/history/past"
 	"github.com/hquorum/hquorum/internal/shim"
+	"github.com/hquorum/hquorum/internal/shim/mem"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
-	"github.com/hquorum/hquorum/shim/store/mem"
 )
 
 // TestRecall checks that a restarted server knows what happened before, who did it, and when it was down.

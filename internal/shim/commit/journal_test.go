@@ -11,10 +11,10 @@ import (
 	"github.com/hquorum/hquorum/internal/shim/commit"
 	"github.com/hquorum/hquorum/internal/shim/journal"
 	"github.com/hquorum/hquorum/internal/shim/journal/journaltest"
+	"github.com/hquorum/hquorum/internal/shim/mem"
 	"github.com/hquorum/hquorum/internal/shim/record"
 	"github.com/hquorum/hquorum/internal/shim/tree"
 	"github.com/hquorum/hquorum/shim/store"
-	"github.com/hquorum/hquorum/shim/store/mem"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 

@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/internal/shim/commit"
+	"github.com/hquorum/hquorum/internal/shim/mem"
 	"github.com/hquorum/hquorum/internal/shim/replica"
-	"github.com/hquorum/hquorum/shim/store/mem"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 

@@ -8,7 +8,7 @@ import (
 
 	"github.com/hquorum/hquorum/internal/shim/checksum"
 	"github.com/hquorum/hquorum/internal/shim/commit"
-	"github.com/hquorum/hquorum/shim/store/mem"
+	"github.com/hquorum/hquorum/internal/shim/mem"
 )
 
 // Two writes arrive half a round trip apart.

@@ -18,10 +18,10 @@ import (
 	"github.com/hquorum/hquorum/certs"
 	"github.com/hquorum/hquorum/internal/shim"
 	"github.com/hquorum/hquorum/internal/shim/conn/conntest"
+	"github.com/hquorum/hquorum/internal/shim/mem"
 	"github.com/hquorum/hquorum/internal/testkit/certstest"
 	"github.com/hquorum/hquorum/internal/testkit/poll"
 	"github.com/hquorum/hquorum/internal/zk/proto"
-	"github.com/hquorum/hquorum/shim/store/mem"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 

@@ -13,8 +13,8 @@ import (
 
 	"github.com/hquorum/hquorum/internal/shim"
 	"github.com/hquorum/hquorum/internal/shim/conn/conntest"
+	"github.com/hquorum/hquorum/internal/shim/mem"
 	"github.com/hquorum/hquorum/internal/zk/proto"
-	"github.com/hquorum/hquorum/shim/store/mem"
 )
 
 // volley is a number of requests to send at once, and room for their replies.

@@ -4,8 +4,8 @@ import (
 	"context"
 	"testing"
 
+	"github.com/hquorum/hquorum/internal/shim/mem"
 	"github.com/hquorum/hquorum/shim/store"
-	"github.com/hquorum/hquorum/shim/store/mem"
 )
 
 // interrupted is a store that calls during in the middle of each commit.

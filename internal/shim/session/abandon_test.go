@@ -6,7 +6,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/hquorum/hquorum/shim/store/mem"
+	"github.com/hquorum/hquorum/internal/shim/mem"
 )
 
 func TestAbandonedResumeDoesNotTakeTheSession(t *testing.T) {

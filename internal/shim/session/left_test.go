@@ -8,9 +8,9 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/hquorum/hquorum/internal/shim/mem"
 	"github.com/hquorum/hquorum/internal/shim/session"
 	"github.com/hquorum/hquorum/internal/shim/tree"
-	"github.com/hquorum/hquorum/shim/store/mem"
 )
 
 // lives checks that a session lives for its timeout from now on, and no longer.

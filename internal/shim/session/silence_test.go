@@ -6,11 +6,11 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/internal/shim/commit"
+	"github.com/hquorum/hquorum/internal/shim/mem"
 	"github.com/hquorum/hquorum/internal/shim/record"
 	"github.com/hquorum/hquorum/internal/shim/replica"
 	"github.com/hquorum/hquorum/internal/shim/replica/replicatest"
 	"github.com/hquorum/hquorum/internal/shim/session"
-	"github.com/hquorum/hquorum/shim/store/mem"
 )
 
 func (s *shim) info(of session.Session) (info session.Info) {

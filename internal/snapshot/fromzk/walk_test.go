@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/internal/shim"
+	"github.com/hquorum/hquorum/internal/shim/mem"
 	"github.com/hquorum/hquorum/internal/snapshot"
 	"github.com/hquorum/hquorum/internal/zk/client"
-	"github.com/hquorum/hquorum/shim/store/mem"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 

@@ -7,10 +7,10 @@ import (
 	"sync"
 	"time"
 
+	"github.com/hquorum/hquorum/internal/shim/mem"
 	"github.com/hquorum/hquorum/internal/testkit/sim/judge"
 	"github.com/hquorum/hquorum/internal/testkit/sim/partition"
 	"github.com/hquorum/hquorum/shim/store"
-	"github.com/hquorum/hquorum/shim/store/mem"
 )
 
 var _ store.Store = (*gate)(nil)

@@ -5,10 +5,10 @@ import (
 	"sync"
 	"time"
 
+	"github.com/hquorum/hquorum/internal/shim/mem"
 	"github.com/hquorum/hquorum/internal/testkit/sim/judge"
 	"github.com/hquorum/hquorum/internal/testkit/sim/recorded"
 	"github.com/hquorum/hquorum/shim/store"
-	"github.com/hquorum/hquorum/shim/store/mem"
 )
 
 // recorder is a recorded.Recorder that also records the store's changes.

@@ -4,9 +4,9 @@ import (
 	"slices"
 	"time"
 
+	"github.com/hquorum/hquorum/internal/shim/mem"
 	"github.com/hquorum/hquorum/internal/testkit/sim/recorded"
 	"github.com/hquorum/hquorum/internal/testkit/wire"
-	"github.com/hquorum/hquorum/shim/store/mem"
 )
 
 // silentStep is a step without a fault of a client or a restart, so that connections last through a silence. Some

@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/internal/shim"
+	"github.com/hquorum/hquorum/internal/shim/mem"
 	"github.com/hquorum/hquorum/internal/zk/proto"
-	"github.com/hquorum/hquorum/shim/store/mem"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 

@@ -27,7 +27,7 @@ import (
 var plants = []struct{ part, file, function, faults string }{
 	{"model", "hbasemodel/origin.go", "newNode", "panic"},
 	{"model", "hbasemodel/cluster.go", "set", "hang"}, // under the model's lock
-	{"doctor", "hbasemodel/doctor/examiner.go", "Examine", "panic hang"},
+	{"doctor", "internal/hbase/doctor/examiner.go", "Examine", "panic hang"},
 	{"prober", "internal/hbase/probe/prober.go", "findClusters", "panic hang"},
 	{"aborts", "internal/hbase/abort/fetch.go", "hasWebUI", "panic hang"},
 	{"history", "internal/history/load.go", "sample", "panic hang"},

@@ -10,7 +10,7 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/hquorum/hquorum/internal/shim/journal"
-	"github.com/hquorum/hquorum/shim/store/mem"
+	"github.com/hquorum/hquorum/internal/shim/mem"
 	"github.com/hquorum/hquorum/test/faults/election/judge"
 	"github.com/hquorum/hquorum/test/faults/election/memetcd"
 )

@@ -47,7 +47,7 @@ var links = []link{
 	{"R6", []string{"A5"}, carriesMeta},
 	{"R11", []string{"A5"}, carriesMeta},
 	{"C5", []string{"C1"}, func(x *examination, _, effect Anomaly) bool {
-		hung := func(h hbasemodel.HungWrites) bool { return effect.names(h.Server.String()) }
+		hung := func(h hbasemodel.HungWrites) bool { return names(effect, h.Server.String()) }
 		return slices.ContainsFunc(x.probes.Hung, hung)
 	}},
 	// These see the same stuck region or recovery from other sides.
@@ -58,15 +58,15 @@ var links = []link{
 }
 
 // names reports whether the anomaly, or one of its instances, has a subject.
-func (a Anomaly) names(subject string) bool {
+func names(a Anomaly, subject string) bool {
 	return a.Subject == subject || slices.ContainsFunc(a.Instances, func(i Instance) bool {
 		return i.Subject == subject
 	})
 }
 
 func sameServers(_ *examination, cause, effect Anomaly) bool {
-	other := func(i Instance) bool { return !cause.names(i.Subject) }
-	return cause.names(effect.Subject) && !slices.ContainsFunc(effect.Instances, other)
+	other := func(i Instance) bool { return !names(cause, i.Subject) }
+	return names(cause, effect.Subject) && !slices.ContainsFunc(effect.Instances, other)
 }
 
 // followsAbort reports whether a problem began when a server aborted. What made it abort often blocks its recovery.
@@ -78,11 +78,11 @@ func followsAbort(x *examination, _, effect Anomaly) bool {
 
 func carriesMeta(x *examination, cause, effect Anomaly) bool {
 	meta := condition.Meta(x.Snapshot)
-	return effect.Subject == metaTable && meta != nil && cause.names(meta.Server.String())
+	return effect.Subject == metaTable && meta != nil && names(cause, meta.Server.String())
 }
 
 func coversAllDown(x *examination, cause, _ Anomaly) bool {
-	other := func(l *hbasemodel.Leaver) bool { return !cause.names(l.Name) && !cause.names(l.Server.Address()) }
+	other := func(l *hbasemodel.Leaver) bool { return !names(cause, l.Name) && !names(cause, l.Server.Address()) }
 	return !slices.ContainsFunc(x.down, other)
 }
 

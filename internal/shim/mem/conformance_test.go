@@ -3,9 +3,9 @@ package mem_test
 import (
 	"testing"
 
+	"github.com/hquorum/hquorum/internal/shim/mem"
 	"github.com/hquorum/hquorum/internal/testkit/storetest"
 	"github.com/hquorum/hquorum/shim/store"
-	"github.com/hquorum/hquorum/shim/store/mem"
 )
 
 func TestConformance(t *testing.T) {

@@ -131,6 +131,6 @@ func loginsExplainLoss(x *examination, _, effect Anomaly) bool {
 // loginsExplainSilence reports whether a finding names a server whose session was refused.
 func loginsExplainSilence(x *examination, _, effect Anomaly) bool {
 	return slices.ContainsFunc(x.Traffic.Logins, func(r hbasemodel.RefusedLogin) bool {
-		return len(x.victims(r, nil)) > 0 && effect.names(x.sender(r.Session))
+		return len(x.victims(r, nil)) > 0 && names(effect, x.sender(r.Session))
 	})
 }

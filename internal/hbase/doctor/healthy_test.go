@@ -15,7 +15,7 @@ import (
 // recorded is a cluster with the znodes of a real HBase.
 func recorded(t *testing.T, version string) *cluster {
 	t.Helper()
-	znodes, err := sourcetest.Recording("../payload/testdata/" + version + ".txt")
+	znodes, err := sourcetest.Recording("../../../hbasemodel/payload/testdata/" + version + ".txt")
 	if err != nil {
 		t.Fatal(err)
 	}
