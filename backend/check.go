@@ -8,7 +8,6 @@ import (
 	"github.com/hquorum/hquorum/internal/etcd/finding"
 	"github.com/hquorum/hquorum/internal/etcd/remote"
 	"github.com/hquorum/hquorum/internal/member/life"
-	"github.com/hquorum/hquorum/internal/member/setup"
 )
 
 // Verdict is what a Finding means for hquorum.
@@ -79,11 +78,7 @@ func checkDir(ctx context.Context, c life.Config) (Report, error) {
 		if err != nil {
 			return r, err
 		}
-		f := finding.Of("peer port", own.Listen.String())
-		if c.Member.Exposed(own) {
-			f.Note = setup.ExposedWarning
-		}
-		r = r.with(f)
+		r = r.with(finding.Of("peer port", own.Listen.String()))
 	}
 	if cluster, err := Manage(c.Dir.Path).Cluster(ctx); err == nil {
 		return r.running(cluster), nil

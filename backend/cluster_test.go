@@ -21,6 +21,8 @@ import (
 	"go.etcd.io/etcd/client/pkg/v3/types"
 
 	"github.com/hquorum/hquorum/internal/etcd/embedded"
+	"github.com/hquorum/hquorum/internal/member/secret"
+	"github.com/hquorum/hquorum/internal/testkit/certstest"
 	"github.com/hquorum/hquorum/internal/testkit/poll"
 	"github.com/hquorum/hquorum/internal/testkit/porttest"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
@@ -48,12 +50,13 @@ func newTrio(t *testing.T, change func(*EmbeddedConfig)) *trio {
 	suite.In(t, suite.Sample, suite.LongRace)
 	t.Parallel()
 	c := &trio{t, map[string]EmbeddedConfig{}, map[string]*Backend{}}
-	var cluster []string
+	shared := certstest.Write(t, t.TempDir(), "secret", secret.New())
+	var list []string
 	for _, name := range []string{"n1", "n2", "n3"} {
-		cluster = append(cluster, name+"=http://"+porttest.Address(t))
+		list = append(list, name+"="+porttest.Address(t))
 	}
 	for _, name := range []string{"n1", "n2", "n3"} {
-		config := c.config(Member{Name: name, Cluster: strings.Join(cluster, ",")})
+		config := c.config(Member{Name: name, List: list, SecretFile: shared})
 		if change != nil {
 			change(&config)
 		}
@@ -163,8 +166,7 @@ func voting(names ...string) func(Cluster) bool {
 	return func(c Cluster) bool { return slices.Equal(voters(c), names) && len(c.Members) == len(names) }
 }
 
-// TestCluster is the life of a cluster: it forms, loses a member for a while, loses
-// one for good and replaces it, and throws one out.
+// TestCluster is the life of a cluster: it forms, loses a member for a while, and removes one.
 func TestCluster(t *testing.T) {
 	c := newTrio(t, nil)
 	c.start("n1", "n2", "n3")
@@ -189,45 +191,8 @@ func TestCluster(t *testing.T) {
 	c.start("n2")
 	c.see("n2", "without n2")
 
-	// Its disk is lost. It does not come back as if nothing had happened.
-	c.stop("n3")
-	lost := c.configs["n3"]
-	lost.Dir = t.TempDir()
-	c.configs["n3"] = lost
-	c.write("n1", "without n3")
-	_, err := Open(t.Context(), Options{Embedded: lost})
-	if !errors.Is(err, ErrCluster) || !strings.Contains(err.Error(), "hquorum member remove n3") || strings.Contains(err.Error(), "\n") {
-		t.Errorf("a member without its data: %v", err)
-	}
-	// Nor as one that joins without having been asked.
-	manager := Manage(c.configs["n1"].Dir)
-	if _, err := manager.Remove(t.Context(), "n3"); err != nil {
-		t.Fatal(err)
-	}
-	lost.Member.Existing = true
-	_, err = Open(t.Context(), Options{Embedded: lost})
-	if !errors.Is(err, ErrCluster) || !strings.Contains(err.Error(), "hquorum member add n3 http://") {
-		t.Errorf("a member that nobody added: %v", err)
-	}
-	url := strings.TrimPrefix(strings.Split(lost.Member.Cluster, ",")[2], "n3=")
-	added, err := manager.Add(t.Context(), "n3", url)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if !added.Member.Learner || added.InitialCluster != lost.Member.Cluster {
-		t.Errorf("added %+v, want %s", added, lost.Member.Cluster)
-	}
-	if _, err := manager.Promote(t.Context(), "n1"); !errors.Is(err, ErrMember) {
-		t.Errorf("promoted a voter: %v", err)
-	}
-	c.configs["n3"] = lost
-	c.start("n3")
-	c.see("n3", "without n3")
-	c.await("n1", "whole again", voting("n1", "n2", "n3"))
-	c.stop("n3")
-	c.start("n3") // what it was started with the first time does not matter any more
-
 	// Thrown out, it stops and says so, then and later.
+	manager := Manage(c.configs["n1"].Dir)
 	if _, err := manager.Remove(t.Context(), "nobody"); !errors.Is(err, ErrMember) || !strings.Contains(err.Error(), "n1") {
 		t.Errorf("removed nobody: %v", err)
 	}
@@ -253,7 +218,7 @@ func TestCluster(t *testing.T) {
 	c.await("n3", "two", voting("n1", "n3"))
 }
 
-// TestClusterWaits: one of three waits for another until it is told not to, and lets
+// TestClusterWaits: one of three waits for the others until it is told not to, and lets
 // go of what it holds.
 func TestClusterWaits(t *testing.T) {
 	c := newTrio(t, func(config *EmbeddedConfig) { config.Log = zerolog.Nop() })
@@ -262,8 +227,9 @@ func TestClusterWaits(t *testing.T) {
 	if _, err := Open(ctx, Options{Embedded: c.configs["n1"]}); !errors.Is(err, context.DeadlineExceeded) || strings.Contains(err.Error(), "\n") {
 		t.Errorf("one of three: %v", err)
 	}
-	c.start("n1", "n2")
+	c.start("n1", "n2", "n3")
 	c.write("n2", "k")
+	c.stop("n3")
 	taken := c.configs["n3"]
 	taken.Member.Listen = c.through("n1").Members[0].PeerURLs[0]
 	if _, err := Open(t.Context(), Options{Embedded: taken}); err == nil || !strings.Contains(err.Error(), "is in use; stop what listens there") {
@@ -288,8 +254,8 @@ func TestClusterRemovedWhileDown(t *testing.T) {
 		<-b.Done()
 		err = errors.Join(b.Err(), b.Close())
 	}
-	if !errors.Is(err, ErrRemoved) || !strings.Contains(err.Error(), "hquorum member add") {
-		t.Errorf("%v", err)
+	if !errors.Is(err, ErrRemoved) || !strings.Contains(err.Error(), "aside, and start again") {
+		t.Errorf("got %v; want ErrRemoved, with advice", err)
 	}
 }
 
@@ -297,36 +263,21 @@ func TestClusterRemovedWhileDown(t *testing.T) {
 func TestClusterGrows(t *testing.T) {
 	c := newTrio(t, nil)
 	first := c.configs["n1"]
+	member := first.Member
 	first.Member = Member{}
 	c.configs["n1"] = first
 	c.start("n1")
 	c.write("n1", "alone")
-	if _, err := Manage(first.Dir).Add(t.Context(), "n2", "http://10.0.0.2:2380"); !errors.Is(err, ErrMember) || !strings.Contains(err.Error(), "--listen-peer") {
-		t.Errorf("added to one without a port: %v", err)
-	}
 	if _, err := Manage(first.Dir).Remove(t.Context(), "hquorum"); !errors.Is(err, ErrMember) {
 		t.Errorf("removed the only one: %v", err)
 	}
 	c.stop("n1")
-	first.Member = Member{Name: "n1", Listen: "http://" + porttest.Address(t)}
+	first.Member = member
 	c.configs["n1"] = first
 	c.start("n1")
-	c.await("n1", "known where it listens", func(c Cluster) bool {
-		return c.Members[0].PeerURLs[0] == first.Member.Listen && c.Members[0].Name == "n1"
-	})
 	for _, name := range []string{"n2", "n3"} {
-		listen := "http://" + porttest.Address(t)
-		c.configs[name] = c.config(Member{Name: name, Cluster: "n1=" + first.Member.Listen + "," + name + "=" + listen})
-		// With others like it, it would have the majority of a second cluster.
-		if _, err := Open(t.Context(), Options{Embedded: c.configs[name]}); !errors.Is(err, ErrCluster) || !strings.Contains(err.Error(), "hquorum member add "+name) {
-			t.Errorf("a member that nobody added: %v", err)
-		}
-		if _, err := Manage(first.Dir).Add(t.Context(), name, listen); err != nil {
-			t.Fatal(err)
-		}
 		c.start(name)
 		c.see(name, "alone")
-		c.await(name, "a voter", func(c Cluster) bool { return slices.Contains(voters(c), name) })
 	}
 	c.await("n1", "three", voting("n1", "n2", "n3"))
 
@@ -334,7 +285,8 @@ func TestClusterGrows(t *testing.T) {
 	c.stop("n3")
 	alone := c.configs["n3"]
 	alone.Member = Member{}
-	if _, err := Open(t.Context(), Options{Embedded: alone}); !errors.Is(err, ErrCluster) || !strings.Contains(err.Error(), "--listen-peer") {
+	_, err := Open(t.Context(), Options{Embedded: alone})
+	if !errors.Is(err, ErrCluster) || !strings.Contains(err.Error(), "set --members") {
 		t.Errorf("a member alone: %v", err)
 	}
 }
@@ -467,20 +419,19 @@ func TestSurvive(t *testing.T) {
 // TestSurviveLearner: a member that was still learning has not all data, and is refused.
 func TestSurviveLearner(t *testing.T) {
 	c := newTrio(t, nil)
-	first := c.config(Member{Name: "n1", Cluster: "n1=http://" + porttest.Address(t)})
-	c.configs["n1"] = first
-	c.start("n1")
-	c.write("n1", "kept")
-	url := "http://" + porttest.Address(t)
-	added, err := Manage(first.Dir).Add(t.Context(), "n2", url)
-	if err != nil {
+	first, closeFirst := c.startPlain("n1", false, "n1")
+	if err := first.AwaitReady(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	second := c.config(Member{Name: "n2", Cluster: added.InitialCluster, Existing: true})
-	learn(t, second)
-	c.stop("n1")
-	if err := Survive(t.Context(), second); !errors.Is(err, ErrCluster) {
-		t.Errorf("%v", err)
+	if err := first.AddLearner(t.Context(), "2", c.plainURLs("n2")["n2"].String()); err != nil {
+		t.Fatal(err)
+	}
+	learner, closeLearner := c.startPlain("n2", true, "n1", "n2")
+	if err := errors.Join(learner.AwaitReady(t.Context()), closeLearner(), closeFirst()); err != nil {
+		t.Fatal(err)
+	}
+	if err := Survive(t.Context(), c.configs["n2"]); !errors.Is(err, ErrCluster) {
+		t.Errorf("Survive = %v; want ErrCluster", err)
 	}
 }
 
@@ -499,28 +450,33 @@ func TestSurviveRemoved(t *testing.T) {
 	}
 }
 
-// learn runs a member for as long as it needs to hear of the others, and nobody promotes it.
-func learn(t *testing.T, c EmbeddedConfig) {
-	t.Helper()
-	members, err := types.NewURLsMap(c.Member.Cluster)
-	if err != nil {
-		t.Fatal(err)
+// plainURLs returns the peer URLs that the named members would have without TLS.
+func (c *trio) plainURLs(names ...string) types.URLsMap {
+	urls := types.URLsMap{}
+	for _, entry := range c.configs["n1"].Member.List {
+		if name, address, _ := strings.Cut(entry, "="); slices.Contains(names, name) {
+			urls[name] = types.URLs{{Scheme: "http", Host: address}}
+		}
 	}
-	own := members[c.Member.Name]
-	port, err := net.Listen("tcp", own[0].Host)
+	return urls
+}
+
+// startPlain starts a bare etcd without TLS in a member's directory. Nobody promotes it.
+func (c *trio) startPlain(name string, join bool, cluster ...string) (_ *embedded.Server, stop func() error) {
+	c.t.Helper()
+	config, members := c.configs[name], c.plainURLs(cluster...)
+	port, err := net.Listen("tcp", members[name][0].Host)
 	if err != nil {
-		t.Fatal(err)
+		c.t.Fatal(err)
 	}
-	e, err := embedded.Start(t.Context(), embedded.Config{
-		Dir: filepath.Join(c.Dir, "etcd"), Log: c.Log,
-		Cluster: &embedded.Cluster{Name: c.Member.Name, URLs: own, Members: members, Join: true},
+	e, err := embedded.Start(embedded.Config{
+		Dir: filepath.Join(config.Dir, "etcd"), UnsafeNoSync: true, Log: config.Log,
+		Cluster: &embedded.Cluster{Name: name, URLs: members[name], Members: members, Join: join},
 	})
 	if err != nil {
-		t.Fatal(err)
+		c.t.Fatal(err)
 	}
 	server := &http.Server{Handler: e.PeerHandler(), ReadHeaderTimeout: together}
 	go func() { _ = server.Serve(port) }() // until Close
-	if err := errors.Join(e.AwaitReady(t.Context()), e.Close(), server.Close()); err != nil {
-		t.Fatal(err)
-	}
+	return e, func() error { return errors.Join(e.Close(), server.Close()) }
 }

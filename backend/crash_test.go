@@ -9,6 +9,9 @@ import (
 	"testing"
 
 	"github.com/rs/zerolog"
+
+	"github.com/hquorum/hquorum/internal/member/secret"
+	"github.com/hquorum/hquorum/internal/testkit/certstest"
 )
 
 // TestDamaged checks that damaged data gives a one-line error with advice instead of a panic.
@@ -78,7 +81,10 @@ func TestEmptyDatabase(t *testing.T) {
 
 // TestPortRefused checks that an unusable port is not blamed on the data.
 func TestPortRefused(t *testing.T) {
-	c := EmbeddedConfig{Dir: t.TempDir(), Log: zerolog.Nop(), Member: Member{Listen: "http://127.0.0.1:99999"}}
+	c := EmbeddedConfig{Dir: t.TempDir(), Log: zerolog.Nop(), Member: Member{
+		List: []string{"127.0.0.1"}, Listen: "https://127.0.0.1:99999",
+		SecretFile: certstest.Write(t, t.TempDir(), "secret", secret.New()),
+	}}
 	if _, err := Embedded(t.Context(), c); err == nil || errors.Is(err, ErrDir) || !strings.Contains(err.Error(), "99999") {
 		t.Errorf("%v", err)
 	}

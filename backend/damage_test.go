@@ -28,7 +28,7 @@ import (
 // sealedTrio starts three members that hold "amount=1000" under a checksum.
 func sealedTrio(t *testing.T) *trio {
 	t.Helper()
-	c := newListedTrio(t)
+	c := newTrio(t, nil)
 	c.start("n1", "n2", "n3")
 	c.whole("n1")
 	st, err := etcd.New(c.running["n1"].Conn, etcd.Options{Prefix: keyspace.DefaultPrefix})

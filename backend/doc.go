@@ -31,6 +31,6 @@
 // This package only converts between its own types and those of the packages in
 // internal/etcd and internal/member, which do the work: see docs/flow.md.
 //
-// Source of truth: etcd's embed package, its operations guide and its v3 discovery
-// protocol; for PD, what it was measured to do (docs/etcd.md).
+// Source of truth: etcd's embed package and its operations guide;
+// for PD, what it was measured to do (docs/etcd.md).
 package backend

@@ -59,8 +59,8 @@ func (c EmbeddedConfig) life() life.Config {
 	m := c.Member.setup()
 	config := life.Config{
 		Dir: datadir.Dir{
-			Path: c.Dir, Prefix: c.Prefix, Alone: m.Alone(), Listed: len(m.List),
-			Existing: m.Existing, RequireData: c.RequireData, Replace: c.Replace, Log: c.Log,
+			Path: c.Dir, Prefix: c.Prefix, Listed: len(m.List),
+			RequireData: c.RequireData, Replace: c.Replace, Log: c.Log,
 		},
 		Member: m, Journal: m.Alone() && c.Journal != NoJournal, Quota: c.Quota, MaxBuffer: c.MaxBuffer,
 		UnsafeNoSync: c.UnsafeNoSync, Turn: c.turn, Waiting: c.Waiting, NoMajority: c.NoMajority, Log: c.Log,

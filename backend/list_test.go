@@ -5,37 +5,30 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
 
 	"github.com/rs/zerolog"
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
 	"github.com/hquorum/hquorum/internal/etcd/datadir"
+	"github.com/hquorum/hquorum/internal/etcd/embedded"
 	"github.com/hquorum/hquorum/internal/etcd/files"
 	"github.com/hquorum/hquorum/internal/member/founding"
 	"github.com/hquorum/hquorum/internal/member/secret"
 	"github.com/hquorum/hquorum/internal/testkit/certstest"
 )
 
-// listed converts a member's configuration from --initial-cluster to a member list and a secret file.
-func listed(t *testing.T, c *EmbeddedConfig, secrets ...[]byte) {
+// giveSecrets gives a member a new secret file.
+func giveSecrets(t *testing.T, c *EmbeddedConfig, secrets ...[]byte) {
 	t.Helper()
-	if c.Member.Cluster != "" {
-		list := strings.NewReplacer("http://", "", "https://", "").Replace(c.Member.Cluster)
-		c.Member.List, c.Member.Cluster = strings.Split(list, ","), ""
-	}
 	var file []byte
 	for _, s := range secrets {
 		file = append(file, s...)
 	}
 	c.Member.SecretFile = certstest.Write(t, t.TempDir(), "secret", file)
-}
-
-func newListedTrio(t *testing.T) *trio {
-	t.Helper()
-	shared := secret.New()
-	return newTrio(t, func(c *EmbeddedConfig) { listed(t, c, shared) })
 }
 
 func (c *trio) change(name string, change func(*EmbeddedConfig)) {
@@ -77,7 +70,7 @@ func (c *trio) whole(through string) {
 
 // TestListedLife founds a quorum, and then loses one disk, damages one, and loses two.
 func TestListedLife(t *testing.T) {
-	c := newListedTrio(t)
+	c := newTrio(t, nil)
 	c.waits("refuses connections", "n1", "n2")
 	c.start("n1", "n2", "n3")
 	c.write("n2", "first")
@@ -122,7 +115,7 @@ func TestListedLife(t *testing.T) {
 
 // TestListedGrowth gives a list to three servers that have run alone.
 func TestListedGrowth(t *testing.T) {
-	c := newListedTrio(t)
+	c := newTrio(t, nil)
 	for _, name := range []string{"n1", "n2", "n3"} {
 		member := c.configs[name].Member
 		c.change(name, func(config *EmbeddedConfig) { config.Member = Member{} })
@@ -142,9 +135,9 @@ func TestListedGrowth(t *testing.T) {
 }
 
 func TestListedMistakes(t *testing.T) {
-	c := newListedTrio(t)
+	c := newTrio(t, nil)
 	right := c.configs["n3"]
-	c.change("n3", func(config *EmbeddedConfig) { listed(t, config, secret.New()) })
+	c.change("n3", func(config *EmbeddedConfig) { giveSecrets(t, config, secret.New()) })
 	c.waits("has another secret", "n1", "n2", "n3")
 	c.configs["n3"] = right
 	c.change("n3", func(config *EmbeddedConfig) { config.Member.List = config.Member.List[1:] })
@@ -156,25 +149,47 @@ func TestListedMistakes(t *testing.T) {
 	c.waits(`calls itself "localhost", so the lists differ`, "n1", "n2", "n3")
 }
 
-// TestSwitchToSecret takes an unencrypted quorum to a secret, and then to another, one member at a time.
+// TestSwitchToSecret opens the data of an unencrypted quorum with a secret, and then changes that secret, one member
+// at a time.
 func TestSwitchToSecret(t *testing.T) {
-	c := newTrio(t, nil)
-	c.start("n1", "n2", "n3")
-	plain := c.through("n1").Members[0].PeerURLs[0]
-	before, old, next := c.configs["n1"], secret.New(), secret.New()
-	for _, secrets := range [][][]byte{{old}, {next, old}, {next}} {
-		for _, name := range []string{"n1", "n2", "n3"} {
+	c, names := newTrio(t, nil), []string{"n1", "n2", "n3"}
+	stops := map[*embedded.Server]func() error{}
+	for _, name := range names {
+		e, stop := c.startPlain(name, false, names...)
+		stops[e] = stop
+	}
+	for e := range stops {
+		if err := e.AwaitReady(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := e.KV().Put(t.Context(), &pb.PutRequest{Key: []byte("plain")}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for _, stop := range stops {
+		if err := stop(); err != nil {
+			t.Fatal(err)
+		}
+	}
+	old, next := secret.New(), secret.New()
+	for _, name := range names {
+		c.change(name, func(config *EmbeddedConfig) { giveSecrets(t, config, old) })
+	}
+	c.start(names...)
+	c.await("n1", "encrypted", func(c Cluster) bool {
+		return !slices.ContainsFunc(c.Members, func(m MemberInfo) bool { return founding.IsPlain(m.PeerURLs[0]) })
+	})
+	for _, secrets := range [][][]byte{{next, old}, {next}} {
+		for _, name := range names {
 			c.stop(name)
-			c.change(name, func(config *EmbeddedConfig) { listed(t, config, secrets...) })
+			c.change(name, func(config *EmbeddedConfig) { giveSecrets(t, config, secrets...) })
 			c.start(name)
 			c.write(name, "k")
+			c.see(name, "plain")
 			c.whole(name)
 		}
-		c.await("n1", "encrypted", func(c Cluster) bool {
-			return !founding.IsPlain(c.Members[0].PeerURLs[0]) && !founding.IsPlain(c.Members[1].PeerURLs[0]) &&
-				!founding.IsPlain(c.Members[2].PeerURLs[0])
-		})
 	}
+	plain := c.plainURLs("n1")["n1"].String()
 	stranger, err := peerClient(TLS{})
 	if err != nil {
 		t.Fatal(err)
@@ -182,45 +197,28 @@ func TestSwitchToSecret(t *testing.T) {
 	if r := stranger.Greet(t.Context(), plain); !strings.Contains(r.Failure, "requires TLS") {
 		t.Errorf("a greeting without TLS gets %+v, %q; want a refusal", r.Greeting, r.Failure)
 	}
-	for _, url := range []string{"http://127.0.0.1:1", "HTTP://127.0.0.1:1"} {
-		if _, err := Manage(c.configs["n1"].Dir).Add(t.Context(), "n4", url); !errors.Is(err, ErrMember) {
-			t.Errorf("Add(%s) = %v; want a refusal", url, err)
-		}
-	}
-	c.stop("n1")
-	if _, err := Embedded(t.Context(), before); !errors.Is(err, ErrCluster) ||
-		!strings.Contains(err.Error(), "requires TLS") {
-		t.Errorf("a start with the old options gives %v; want a refusal", err)
-	}
 }
 
-// TestStaticQuorumsDoNotMerge lets two empty members of --initial-cluster found a quorum while the third is down.
-func TestStaticQuorumsDoNotMerge(t *testing.T) {
-	c := newTrio(t, nil)
-	c.start("n1", "n2", "n3")
-	for _, name := range []string{"n1", "n2", "n3"} {
-		c.stop(name)
-	}
-	for _, name := range []string{"n2", "n3"} {
-		c.change(name, func(config *EmbeddedConfig) { config.Dir = t.TempDir() })
-	}
-	c.start("n2", "n3")
-	c.waits("2 separate quorums", "n1")
-}
-
-// TestFormerMemberFoundsNothing starts a member that has lost its disk with --listen-peer alone.
+// TestFormerMemberFoundsNothing starts a member that has lost its disk with a list that names only itself.
 func TestFormerMemberFoundsNothing(t *testing.T) {
 	c := newTrio(t, nil)
 	c.start("n1", "n2", "n3")
-	url := c.through("n1").Members[0].PeerURLs[0]
 	c.stop("n1")
 	c.write("n2", "k")
-	c.configs["n1"] = c.config(Member{Name: "n1", Listen: url})
-	c.waits("hquorum member remove n1", "n1")
+	c.change("n1", func(config *EmbeddedConfig) { config.Dir, config.Member.List = t.TempDir(), config.Member.List[:1] })
+	c.start("n1")
+	c.see("n1", "k")
+}
+
+func TestPeerPortNeedsAList(t *testing.T) {
+	c := EmbeddedConfig{Dir: t.TempDir(), Member: Member{Listen: "http://127.0.0.1:1"}}
+	if _, err := Embedded(t.Context(), c); !errors.Is(err, ErrCluster) {
+		t.Errorf("Embedded = %v; want ErrCluster", err)
+	}
 }
 
 func TestRemovalKeepsAMajority(t *testing.T) {
-	c := newListedTrio(t)
+	c := newTrio(t, nil)
 	c.start("n1", "n2", "n3")
 	c.stop("n3")
 	if _, err := Manage(c.configs["n1"].Dir).Remove(t.Context(), "n2"); !errors.Is(err, ErrQuorum) {

@@ -14,18 +14,13 @@ import (
 	"github.com/hquorum/hquorum/internal/member/life"
 )
 
-const (
-	// manageTimeout bounds a request.
-	manageTimeout  = 20 * time.Second
-	maxManageBytes = 4 << 10
-)
+// manageTimeout bounds a request.
+const manageTimeout = 20 * time.Second
 
 // manageRoutes returns the handler for these routes:
 //
-//	GET    /members                 Cluster
-//	POST   /members                 {"name", "peerUrl"}, Added
-//	POST   /members/<member>/promote MemberInfo
-//	DELETE /members/<member>        MemberInfo
+//	GET    /members          Cluster
+//	DELETE /members/<member> MemberInfo
 //
 // An error response is {"error", "kind"}.
 func manageRoutes(s *life.Server) *http.ServeMux {
@@ -36,18 +31,6 @@ func manageRoutes(s *life.Server) *http.ServeMux {
 	route("GET /members", func(ctx context.Context, _ *http.Request) (any, error) {
 		s.Poller.Greet(ctx)
 		return describe(s), nil
-	})
-	route("POST /members", func(ctx context.Context, r *http.Request) (any, error) {
-		var wanted addRequest
-		if err := json.NewDecoder(http.MaxBytesReader(nil, r.Body, maxManageBytes)).Decode(&wanted); err != nil {
-			return nil, err
-		}
-		m, err := s.Changes.Add(ctx, wanted.Name, wanted.PeerURL)
-		return Added{infoOf(s, m), initialCluster(s, wanted)}, err
-	})
-	route("POST /members/{member}/promote", func(ctx context.Context, r *http.Request) (any, error) {
-		m, err := s.Changes.Promote(ctx, r.PathValue("member"))
-		return infoOf(s, m), err
 	})
 	route("DELETE /members/{member}", func(ctx context.Context, r *http.Request) (any, error) {
 		m, err := s.Changes.Find(r.PathValue("member"))
@@ -85,25 +68,6 @@ func infoOf(s *life.Server, m founding.Member) MemberInfo {
 		ID: m.ID, Name: m.Name, PeerURLs: m.URLs, Learner: m.Learner,
 		Leader: m.ID == s.Etcd.Leader(), Self: m.ID == s.Etcd.ID(),
 	}
-}
-
-// initialCluster returns the value of Member.Cluster for a member that has been added.
-func initialCluster(s *life.Server, added addRequest) string {
-	cluster := []string{added.Name + "=" + added.PeerURL}
-	for _, m := range s.Etcd.Members() {
-		for _, url := range m.URLs {
-			if m.Name != "" {
-				cluster = append(cluster, m.Name+"="+url)
-			}
-		}
-	}
-	slices.Sort(cluster)
-	return strings.Join(cluster, ",")
-}
-
-type addRequest struct {
-	Name    string `json:"name"`
-	PeerURL string `json:"peerUrl"`
 }
 
 type errorResponse struct {

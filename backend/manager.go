@@ -1,7 +1,6 @@
 package backend
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
@@ -33,42 +32,28 @@ func Manage(dir string) *Manager {
 
 // Cluster tells who is in the cluster, and how the server that was asked fares.
 func (m *Manager) Cluster(ctx context.Context) (Cluster, error) {
-	return askFor[Cluster](ctx, m, http.MethodGet, "/members", nil)
-}
-
-// Add lets a member join that will be called name and listen on peerURL.
-func (m *Manager) Add(ctx context.Context, name, peerURL string) (Added, error) {
-	return askFor[Added](ctx, m, http.MethodPost, "/members", addRequest{name, peerURL})
-}
-
-// Promote makes a learner, by name or id, a voter. They do it by themselves.
-func (m *Manager) Promote(ctx context.Context, member string) (MemberInfo, error) {
-	return askFor[MemberInfo](ctx, m, http.MethodPost, "/members/"+url.PathEscape(member)+"/promote", nil)
+	return askFor[Cluster](ctx, m, http.MethodGet, "/members")
 }
 
 // Remove takes a member, by name or id, out of the cluster for good.
 func (m *Manager) Remove(ctx context.Context, member string) (MemberInfo, error) {
-	return askFor[MemberInfo](ctx, m, http.MethodDelete, "/members/"+url.PathEscape(member), nil)
+	return askFor[MemberInfo](ctx, m, http.MethodDelete, "/members/"+url.PathEscape(member))
 }
 
 // Read gives what the server's program has for path, see Backend.Handle. It takes as
 // long as ctx lets it, and the caller closes what it returns.
 func (m *Manager) Read(ctx context.Context, path string) (io.ReadCloser, error) {
-	return m.ask(ctx, http.MethodGet, path, nil)
+	return m.ask(ctx, http.MethodGet, path)
 }
 
 // Order is Read for what changes something. The order is given up when ctx ends.
 func (m *Manager) Order(ctx context.Context, path string) (io.ReadCloser, error) {
-	return m.ask(ctx, http.MethodPost, path, nil)
+	return m.ask(ctx, http.MethodPost, path)
 }
 
-// ask sends body as JSON, and returns an answer that is no refusal.
-func (m *Manager) ask(ctx context.Context, method, path string, body any) (io.ReadCloser, error) {
-	text, err := json.Marshal(body)
-	if err != nil {
-		return nil, err
-	}
-	req, err := http.NewRequestWithContext(ctx, method, "http://hquorum"+path, bytes.NewReader(text))
+// ask sends a request, and returns an answer that is no refusal.
+func (m *Manager) ask(ctx context.Context, method, path string) (io.ReadCloser, error) {
+	req, err := http.NewRequestWithContext(ctx, method, "http://hquorum"+path, nil)
 	if err != nil {
 		return nil, err
 	}
@@ -111,10 +96,10 @@ func (m *Manager) refusal(resp *http.Response) error {
 }
 
 // askFor decodes the answer to a request that is bounded by manageTimeout.
-func askFor[T any](ctx context.Context, m *Manager, method, path string, body any) (result T, err error) {
+func askFor[T any](ctx context.Context, m *Manager, method, path string) (result T, err error) {
 	ctx, cancel := context.WithTimeout(ctx, manageTimeout+5*time.Second)
 	defer cancel()
-	answer, err := m.ask(ctx, method, path, body)
+	answer, err := m.ask(ctx, method, path)
 	if err != nil {
 		return result, err
 	}
@@ -162,11 +147,4 @@ type Database struct {
 	Size  int64 `json:"size"`
 	InUse int64 `json:"inUse"`
 	Quota int64 `json:"quota"`
-}
-
-// Added is a member that may now join.
-type Added struct {
-	Member MemberInfo `json:"member"`
-	// InitialCluster is what to start it with, under the name that was given.
-	InitialCluster string `json:"initialCluster"`
 }

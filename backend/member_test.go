@@ -16,7 +16,6 @@ import (
 	"github.com/hquorum/hquorum/internal/member/setup"
 	"github.com/hquorum/hquorum/internal/member/succession"
 	"github.com/hquorum/hquorum/internal/testkit/certstest"
-	"github.com/hquorum/hquorum/internal/testkit/etcdtest"
 	"github.com/hquorum/hquorum/internal/testkit/porttest"
 )
 
@@ -26,7 +25,9 @@ func TestPeerFiles(t *testing.T) {
 	glued := bytes.TrimSpace(bytes.Repeat(ca, 2))
 	glued = bytes.ReplaceAll(glued, []byte("-----\n-----"), []byte("----------"))
 	path := certstest.Write(t, t.TempDir(), "peers.pem", glued)
-	c := EmbeddedConfig{Dir: t.TempDir(), Log: zerolog.Nop(), Member: Member{Listen: "http://127.0.0.1:2380", TLS: TLS{CA: path}}}
+	c := EmbeddedConfig{Dir: t.TempDir(), Log: zerolog.Nop(), Member: Member{
+		List: []string{porttest.Address(t)}, TLS: TLS{CA: path, Cert: path, Key: path},
+	}}
 	if e, err := Embedded(t.Context(), c); !errors.Is(err, ErrCluster) || !strings.Contains(err.Error(), "of the 2 parts") {
 		t.Errorf("%v, %v", e, err)
 	}
@@ -41,8 +42,7 @@ func TestClusterTLS(t *testing.T) {
 	ca, own := authority.Write(t, dir, "ca.pem"), authority.Issue(t, certstest.Spec{}).Write(t, dir, "own.pem")
 	stranger := certstest.NewAuthority(t, "ca").Issue(t, certstest.Spec{}).Write(t, dir, "stranger.pem")
 	c := newTrio(t, func(config *EmbeddedConfig) {
-		config.Member.Cluster = strings.ReplaceAll(config.Member.Cluster, "http://", "https://")
-		config.Member.TLS = TLS{CA: ca, Cert: own, Key: own}
+		config.Member.SecretFile, config.Member.TLS = "", TLS{CA: ca, Cert: own, Key: own}
 		config.Log = zerolog.Nop()
 	})
 	c.start("n1", "n2", "n3")
@@ -77,35 +77,6 @@ func TestClusterTLS(t *testing.T) {
 	}
 	if r := known.Greet(t.Context(), url); r.Greeting == nil {
 		t.Errorf("the port %s to a member, want a greeting", r.Failure)
-	}
-}
-
-// TestClusterDiscovery: members that know nothing of each other but a token.
-func TestClusterDiscovery(t *testing.T) {
-	e := etcdtest.Start(t)
-	registry, err := External(t.Context(), ExternalConfig{Endpoints: []string{e.Endpoint()}, Log: zerolog.Nop()})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer registry.Close()
-	if err := put(t.Context(), registry, "/_etcd/registry/token/_config/size", "3"); err != nil {
-		t.Fatal(err)
-	}
-	change := func(config *EmbeddedConfig) {
-		listen := "http://" + porttest.Address(t)
-		config.Member = Member{Name: config.Member.Name, Listen: listen, Discovery: Discovery{Token: "token", Endpoints: []string{e.Endpoint()}}}
-		config.Log = zerolog.Nop()
-	}
-	c := newTrio(t, change)
-	c.start("n1", "n2", "n3")
-	c.write("n1", "k")
-	c.see("n2", "k")
-	c.await("n3", "complete", voting("n1", "n2", "n3"))
-
-	fourth := c.config(Member{Name: "n4"})
-	change(&fourth)
-	if _, err := Open(t.Context(), Options{Embedded: fourth}); !errors.Is(err, ErrCluster) || !strings.Contains(err.Error(), "full") {
-		t.Errorf("a fourth of three: %v", err)
 	}
 }
 

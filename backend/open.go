@@ -32,5 +32,5 @@ func (o Options) Verify() error {
 	if err := c.Dir.Suits(); err != nil || c.Member.Alone() {
 		return err
 	}
-	return c.Member.Check(c.Dir.IsNew(), c.Log)
+	return c.Member.Check(c.Log)
 }

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
-	"strings"
 	"testing"
 	"time"
 
@@ -51,8 +50,8 @@ func (c *trio) wantOutvoted() {
 			err = b.Verify(t.Context())
 		}
 	}
-	if !errors.Is(err, record.ErrDamaged) || !strings.Contains(err.Error(), "member remove n3") {
-		t.Errorf("Open and Verify = %v; want ErrDamaged with advice", err)
+	if !errors.Is(err, record.ErrDamaged) || !errors.Is(err, ErrRestart) {
+		t.Errorf("Open and Verify = %v; want ErrDamaged and ErrRestart", err)
 	}
 	for _, name := range []string{"n1", "n2"} {
 		if err := c.running[name].Verify(t.Context()); err != nil {

@@ -14,7 +14,7 @@ const unusable ExitCode = 2
 // storageFlags are the options of serve that say where the data is kept.
 var storageFlags = []string{
 	"data-dir", "etcd-endpoints", "prefix", "etcd-cacert", "etcd-cert", "etcd-key", "etcd-user", "etcd-password", "etcd-password-file", "jute-maxbuffer",
-	"members", "secret-file", "name", "listen-peer", "initial-cluster", "peer-cacert", "peer-cert", "peer-key",
+	"members", "secret-file", "name", "listen-peer", "peer-cacert", "peer-cert", "peer-key",
 }
 
 func checkBackendCommand() *cobra.Command {

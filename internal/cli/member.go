@@ -19,13 +19,11 @@ import (
 func memberCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "member",
-		Short: "List, add and remove the members of a quorum",
-		Long: `Lists, adds, promotes and removes the members of a quorum with embedded etcd. Run it on a machine
-where a member runs, as a user who can open its data directory. For your own etcd
-(--etcd-endpoints), use etcdctl.
+		Short: "List and remove the members of a quorum",
+		Long: `Lists and removes the members of a quorum with embedded etcd. Run it on a machine where a member
+runs, as a user who can open its data directory. For your own etcd (--etcd-endpoints), use etcdctl.
 
-Servers that run with --members join and replace themselves. With those you need only list, status,
-remove (for a machine that is gone for good) and survive.`,
+Servers join and replace themselves. To add one, put it into --members on all members, and start it.`,
 		Example: `  hquorum member list
   hquorum member remove zk3`,
 	}
@@ -46,23 +44,6 @@ Exit code: 0 all is well; 1 there is no leader, the database is at its quota, or
 					err = quorumHealth(c)
 				}
 				return c, func(row func(...any)) { showMemberCluster(c, row) }, err
-			}),
-		memberTask("add NAME PEER-URL", "Add a member", `Adds a member, and prints the command that starts it. The member is a learner at first, and gets its
-vote as soon as it has all data. To replace a lost member, remove that one first.
-
-Only quorums with --initial-cluster need this command. A quorum that uses TLS refuses an http URL.`,
-			`  hquorum member add n3 https://10.0.0.3:2380`,
-			cobra.ExactArgs(2), func(ctx context.Context, m *backend.Manager, args []string) (any, lines, error) {
-				added, err := m.Add(ctx, args[0], args[1])
-				return added, func(row func(...any)) {
-					row(fmt.Sprintf("%s (%s) is added. Start it on its machine, on an empty data directory, with serve's usual flags and", args[0], added.Member.ID))
-					row(fmt.Sprintf("  --name %s --initial-cluster-state existing --initial-cluster %s", args[0], added.InitialCluster))
-				}, err
-			}),
-		memberTask("promote MEMBER", "Give a learner its vote", "Gives a learner, by name or id, its vote. Usually that happens by itself.", `  hquorum member promote n3`,
-			cobra.ExactArgs(1), func(ctx context.Context, m *backend.Manager, args []string) (any, lines, error) {
-				info, err := m.Promote(ctx, args[0])
-				return info, func(row func(...any)) { row(args[0] + " has its vote.") }, err
 			}),
 		memberTask("remove MEMBER", "Remove a member for good", `Removes a member, by name or id, for good. If it runs, it stops by itself and says why. Its data
 directory cannot be used again.`, `  hquorum member remove n3`,
@@ -190,8 +171,7 @@ as after a restore, and HBase must be restarted. The doctor reports the possible
      up, and joins them again. If they hang, it waits until you have stopped them. If it cannot
      reach them, it wins, and their later writes are lost.
   2. Keep a copy of the directory, and run this command.
-  3. Start the server as usual. Then move the others' data directories aside, and start them.
-     Without --members, add them first with hquorum member add.`,
+  3. Start the server as usual. Then move the others' data directories aside, and start them.`,
 		Example: `  hquorum member survive --data-dir /var/lib/hquorum`,
 		Args:    cobra.NoArgs, ValidArgsFunction: cobra.NoFileCompletions,
 		RunE: func(cmd *cobra.Command, _ []string) error {

@@ -14,6 +14,7 @@ import (
 
 	"github.com/hquorum/hquorum/internal/base/input"
 	"github.com/hquorum/hquorum/internal/base/signals"
+	"github.com/hquorum/hquorum/internal/server/config"
 )
 
 // Main runs the command that os.Args names, and returns the exit code. commit is the revision that the program was
@@ -33,6 +34,9 @@ func Main(commit string) int {
 		return 0
 	case errors.As(err, &verdict): // the command has printed its result
 		return int(verdict)
+	case errors.As(err, new(config.RewriteError)):
+		root.PrintErrln("hquorum:", err)
+		return 1
 	case closedOutput(err):
 		return 128 + int(syscall.SIGPIPE) // as if the signal had ended the command
 	}

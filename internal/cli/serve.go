@@ -182,7 +182,7 @@ func refuseAlone(zooCfg string, found config.Found, o *config.Options) error {
 		return nil
 	}
 	return fmt.Errorf("%s: %s names %d servers, but this one would run alone, without the others: give all of them "+
-		"the same --secret-file (from `hquorum secret`), or set --initial-cluster or --etcd-endpoints; "+
+		"the same --secret-file (from `hquorum secret`), or set --etcd-endpoints; "+
 		"for a single server, remove the others from the file", zooCfg, found.ServersKey, found.Servers)
 }
 

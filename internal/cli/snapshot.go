@@ -125,9 +125,8 @@ func (p *storageOptions) settle(h home, how approach) error {
 
 // alone removes the other members from the options. They are added after the restore.
 func (p *storageOptions) alone() {
-	o := &p.options
-	o.Member.Listen, o.InitialCluster, o.Member.Discovery.Token, o.Member.Discovery.Endpoints = "", nil, "", nil
-	o.InitialClusterState, o.Member.List, o.Member.SecretFile = "new", nil, ""
+	m := &p.options.Member
+	m.Listen, m.List, m.SecretFile = "", nil, ""
 }
 
 // holds reports whether the data directory contains an embedded etcd.

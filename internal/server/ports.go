@@ -209,7 +209,7 @@ func openRelay(o config.Options, log zerolog.Logger) (*shim.Relay, error) {
 
 // neighbours returns host:port addresses that are in the same part of the network as the other servers.
 func neighbours(o config.Options) (all []string) {
-	all = slices.Concat(o.Peers(), o.External.Endpoints, o.Member.Discovery.Endpoints)
+	all = slices.Concat(o.Peers(), o.External.Endpoints)
 	for i, a := range all {
 		if _, rest, is := strings.Cut(a, "://"); is {
 			a = rest

@@ -70,8 +70,8 @@ func verifyFiles(ctx context.Context, o config.Options) (Verdict, error) {
 	}
 	tree, err := shim.CheckStore(ctx, backend.Stored{Dir: o.DataDir, Prefix: o.External.Prefix})
 	if errors.Is(err, shim.ErrDamaged) {
-		err = fmt.Errorf("%w. If there are other members, replace this one (hquorum member remove, hquorum member add). "+
-			"Otherwise restore a snapshot to another directory (hquorum snapshot restore)", err)
+		err = fmt.Errorf("%w. If there are other members, move this one's data directory aside, and start it "+
+			"again. Otherwise restore a snapshot to another directory (hquorum snapshot restore)", err)
 	}
 	return judge(o, tree, err)
 }

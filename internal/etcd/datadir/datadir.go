@@ -21,12 +21,11 @@ import (
 type Dir struct {
 	Path   string
 	Prefix string // of hquorum's keys; empty means the default
-	// Alone means that the server has no peer port. Listed is the length of its member list.
-	Alone  bool
+	// Listed is the length of the server's member list. It is 0 for a server that is alone.
 	Listed int
-	// Existing, RequireData and Replace are as in package backend's Member and EmbeddedConfig.
-	Existing, RequireData, Replace bool
-	Log                            zerolog.Logger
+	// RequireData and Replace are as in package backend's EmbeddedConfig.
+	RequireData, Replace bool
+	Log                  zerolog.Logger
 }
 
 // Etcd returns etcd's own directory.
@@ -117,10 +116,6 @@ func Prefixes(f *files.Files) (all []string) {
 // Examine calls Prepare for a member of a quorum. If the member may replace itself, examine returns a description of
 // any damage instead of an error.
 func (d Dir) Examine() (data *Summary, damage string, err error) {
-	if d.Listed == 0 {
-		data, err = d.Prepare()
-		return data, "", err
-	}
 	if damage, err = d.reviewMark(); err != nil {
 		return nil, "", err
 	}

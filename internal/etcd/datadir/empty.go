@@ -34,11 +34,10 @@ func (d Dir) HadData() bool {
 func (d Dir) checkEmpty() error {
 	switch found := d.tracesFound(); {
 	case d.Listed > 0 && d.HadData():
-	case len(found) > 0 && !d.Replace && !d.Existing:
+	case len(found) > 0 && !d.Replace:
 		return fmt.Errorf("%w: etcd's data is missing from %s, although a server has left %s there: put etcd/ back, "+
-			"or restore a snapshot (hquorum snapshot restore), or, if there are other members, "+
-			"remove this one and add "+
-			"it again (hquorum member remove, hquorum member add); to start an empty quorum, move the directory aside",
+			"or restore a snapshot (hquorum snapshot restore), or, if there are other members, set --members as on "+
+			"them; to start an empty quorum, move the directory aside",
 			fault.ErrDir, d.Path, strings.Join(found, ", "))
 	case d.RequireData:
 		return fmt.Errorf("%w: there is no hquorum data in %s: is the volume mounted, "+

@@ -29,7 +29,7 @@ type Summary struct {
 }
 
 func (d Dir) summarize(f *files.Files) *Summary {
-	s := &Summary{Members: f.Members(), NeverElected: f.NeverElected(), Unused: !d.Alone && d.isUnused(f)}
+	s := &Summary{Members: f.Members(), NeverElected: f.NeverElected(), Unused: d.Listed > 0 && d.isUnused(f)}
 	s.Quorum, s.Member = f.IDs()
 	s.Removed, s.Committed, s.Written = f.Removed(), f.Committed(), f.Written()
 	generations := f.Key(keyspace.Generations)

@@ -44,7 +44,7 @@ func startSlowMember(t *testing.T, leader *slowMember) *slowMember {
 		}
 	}
 	var err error
-	m.Server, err = Start(t.Context(), Config{Dir: t.TempDir(), Cluster: c, UnsafeNoSync: true,
+	m.Server, err = Start(Config{Dir: t.TempDir(), Cluster: c, UnsafeNoSync: true,
 		MaySend: func(*Server) bool { m.check(); return true },
 		Flush:   func() time.Duration { return time.Duration(m.flush.Load()) }})
 	m.must(err)

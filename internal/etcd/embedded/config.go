@@ -55,7 +55,7 @@ type Config struct {
 	Log     zerolog.Logger
 }
 
-// Cluster is a member's place among the others. Members, Token, Join and the discovery count only if Config.Dir is new.
+// Cluster is a member's place among the others. Members, Token and Join count only if Config.Dir is new.
 type Cluster struct {
 	Name    string
 	URLs    types.URLs
@@ -64,9 +64,6 @@ type Cluster struct {
 	Token   string
 	// Join means that the cluster exists, and expects this member.
 	Join bool
-
-	DiscoveryToken     string
-	DiscoveryEndpoints []string
 }
 
 // etcdConfig returns the configuration of an etcd without listeners.
@@ -100,10 +97,6 @@ func (c *Cluster) configure(cfg *embed.Config) {
 	cfg.InitialCluster, cfg.InitialClusterToken = c.Members.String(), c.Token
 	if c.Join {
 		cfg.ClusterState = embed.ClusterStateFlagExisting
-	}
-	if len(c.DiscoveryEndpoints) > 0 {
-		cfg.InitialCluster = ""
-		cfg.DiscoveryCfg.Token, cfg.DiscoveryCfg.Endpoints = c.DiscoveryToken, c.DiscoveryEndpoints
 	}
 	// With the strict check, etcd refuses membership changes for 5 s after any member connects. The check is not
 	// needed: a learner is harmless, and package reconfig asks the others whether they would still be a majority.

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -15,7 +14,9 @@ import (
 	"github.com/hquorum/hquorum/internal/etcd/datadir"
 	"github.com/hquorum/hquorum/internal/etcd/embedded"
 	"github.com/hquorum/hquorum/internal/member/life"
+	"github.com/hquorum/hquorum/internal/member/secret"
 	"github.com/hquorum/hquorum/internal/member/setup"
+	"github.com/hquorum/hquorum/internal/testkit/certstest"
 	"github.com/hquorum/hquorum/internal/testkit/poll"
 	"github.com/hquorum/hquorum/internal/testkit/porttest"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
@@ -35,22 +36,24 @@ type member struct {
 func startThree(t *testing.T) []*member {
 	suite.In(t, suite.Sample, suite.LongRace)
 	t.Parallel()
+	shared := certstest.Write(t, t.TempDir(), "secret", secret.New())
 	var cluster []string
 	for i := range 3 {
-		cluster = append(cluster, fmt.Sprintf("n%d=http://%s", i, porttest.Address(t)))
+		cluster = append(cluster, fmt.Sprintf("n%d=%s", i, porttest.Address(t)))
 	}
 	all := make([]*member, len(cluster))
 	var starting errgroup.Group
 	for i := range all {
 		c := life.Config{
-			Dir: datadir.Dir{Path: t.TempDir()}, UnsafeNoSync: true, Quota: quota, Turn: 3 * time.Second,
-			Member: setup.Member{Name: fmt.Sprint("n", i), Cluster: strings.Join(cluster, ",")},
+			Dir: datadir.Dir{Path: t.TempDir(), Listed: 3}, UnsafeNoSync: true, Quota: quota, Turn: 3 * time.Second,
+			Member: setup.Member{Name: fmt.Sprint("n", i), List: cluster, SecretFile: shared},
 		}
 		starting.Go(func() error {
 			s, err := life.Start(t.Context(), c)
 			if err == nil {
 				all[i] = &member{s, t, sync.OnceValue(s.Close)}
 				t.Cleanup(func() { _ = all[i].close() })
+				err = s.AwaitVote(t.Context())
 			}
 			return err
 		})

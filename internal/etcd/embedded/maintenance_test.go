@@ -56,7 +56,7 @@ func TestGrowth(t *testing.T) {
 // bareEtcd starts the etcd of a single server, without its maintenance.
 func bareEtcd(t *testing.T) *Server {
 	t.Helper()
-	e, err := Start(t.Context(), Config{Dir: t.TempDir(), Quota: 128 * mib, Journal: true, UnsafeNoSync: true})
+	e, err := Start(Config{Dir: t.TempDir(), Quota: 128 * mib, Journal: true, UnsafeNoSync: true})
 	if err != nil {
 		t.Fatal(err)
 	}

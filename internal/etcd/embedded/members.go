@@ -73,19 +73,12 @@ func (s *Server) Remove(ctx context.Context, id string) error {
 	return err
 }
 
-// ExplainRefusal says what etcd's refusal means.
+// ExplainRefusal says what etcd's refusal of a removal means.
 func ExplainRefusal(err error) error {
 	switch {
 	case err == nil:
 		return nil
-	case errors.Is(err, etcderrors.ErrLearnerNotReady):
-		return fmt.Errorf("%w: the learner is not in sync with the leader; it promotes itself as soon as it is",
-			fault.ErrQuorum)
-	case errors.Is(err, membership.ErrTooManyLearners):
-		return fmt.Errorf("%w: another member is joining; wait until it votes, or remove it", fault.ErrQuorum)
-	case errors.Is(err, membership.ErrPeerURLexists):
-		return fmt.Errorf("%w: another member has that URL; remove that one first", fault.ErrMember)
-	case errors.Is(err, membership.ErrIDNotFound), errors.Is(err, membership.ErrMemberNotLearner):
+	case errors.Is(err, membership.ErrIDNotFound):
 		return fmt.Errorf("%w: %w", fault.ErrMember, err)
 	}
 	return fmt.Errorf("%w: %w", fault.ErrQuorum, err) // timeouts: there is no leader

@@ -68,9 +68,6 @@ const closingReplaced = "closing old backend file"
 // an empty file for the copy. That file's name begins with copyPrefix.
 const defragmenting, copyPrefix = "defragmenting", "db.tmp."
 
-// discoveryFailed is in the errors of a start at which etcd's discovery protocol has failed.
-const discoveryFailed = "discovery"
-
 // The headers in which an etcd names itself to another one.
 const (
 	ClusterIDHeader = "X-Etcd-Cluster-ID"

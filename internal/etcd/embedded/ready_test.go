@@ -41,7 +41,7 @@ func TestRestartIsReadyThoughItsAnnouncementIsLost(t *testing.T) {
 		}
 	}
 	start := func(p *lossyPeer) {
-		s, err := Start(ctx, p.config)
+		s, err := Start(p.config)
 		check(err)
 		p.server.Store(s)
 	}

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"net"
 	"net/http"
-	"strings"
 	"sync/atomic"
 	"time"
 
@@ -44,9 +43,8 @@ type Server struct {
 const crashedCloseTimeout = time.Second
 
 // Start starts etcd. If etcd panics, the error is a fault.Crash, and anything that etcd has started keeps running until
-// the process ends. etcd ignores contexts during discovery, so if ctx ends then, etcd is closed later in the
-// background.
-func Start(ctx context.Context, config Config) (*Server, error) {
+// the process ends.
+func Start(config Config) (*Server, error) {
 	c, cfg := &crashes{happened: make(chan struct{})}, config.etcdConfig()
 	gate, database := &snapshotGate{maySend: config.MaySend}, &commits{flush: config.Flush}
 	defrag := &defragmentation{}
@@ -70,22 +68,11 @@ func Start(ctx context.Context, config Config) (*Server, error) {
 		e, err := embed.StartEtcd(cfg)
 		started <- outcome{e, err}
 	}()
-	var canceled <-chan struct{} // nil except during discovery
-	if len(cfg.DiscoveryCfg.Endpoints) > 0 {
-		canceled = ctx.Done()
-	}
 	var o outcome
 	select {
 	case o = <-started:
 	case <-c.happened:
 		return nil, c.reason
-	case <-canceled:
-		go func() {
-			if o := <-started; o.err == nil {
-				o.etcd.Close()
-			}
-		}()
-		return nil, fmt.Errorf("the other members were not discovered: %w", ctx.Err())
 	}
 	if why := c.why(); why != nil { // one of etcd's goroutines has crashed
 		return nil, why
@@ -129,14 +116,11 @@ func StartError(dir string, err error) error {
 	if reason := (fault.Crash{}); errors.As(err, &reason) {
 		return advise(reason, dir)
 	}
-	text := err.Error()
-	switch {
-	case strings.Contains(text, discoveryFailed):
-		return fmt.Errorf("%w: %w; check --discovery-token and --discovery-endpoints", fault.ErrCluster, err)
-	case errors.Is(err, context.Canceled), errors.Is(err, context.DeadlineExceeded), errors.As(err, new(*net.OpError)):
+	ended := errors.Is(err, context.Canceled) || errors.Is(err, context.DeadlineExceeded)
+	if ended || errors.As(err, new(*net.OpError)) {
 		return fmt.Errorf("start etcd in %s: %w", dir, err)
 	}
-	return fault.Crash{Reason: text}.Advise(dir)
+	return fault.Crash{Reason: err.Error()}.Advise(dir)
 }
 
 // Stopped is closed when the server has stopped or crashed.

@@ -13,7 +13,7 @@ import (
 // A member may crash while it sends its database, because another check has just found damage. Its data can then no
 // longer be read, and the snapshot must not be completed unverified.
 func TestCrashedMemberCompletesNoSnapshot(t *testing.T) {
-	e, err := Start(t.Context(), Config{Dir: t.TempDir(), UnsafeNoSync: true,
+	e, err := Start(Config{Dir: t.TempDir(), UnsafeNoSync: true,
 		MaySend: func(*Server) bool { return true }})
 	if err != nil {
 		t.Fatal(err)

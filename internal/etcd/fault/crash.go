@@ -55,7 +55,7 @@ func (c Crash) Advise(dir string) error {
 	}
 	return DamageError{fmt.Errorf("%w: etcd cannot continue with its data in %s (%w): if the data is damaged, "+
 		"restore a snapshot to another directory (hquorum snapshot restore), or, if there are other members, "+
-		"remove this one and add it again (hquorum member remove, hquorum member add)", ErrDir, dir, c), c.Reason}
+		"move this one's data directory aside, and start it again", ErrDir, dir, c), c.Reason}
 }
 
 // DamageError means that the data is damaged, as opposed to a full disk or wrong permissions.

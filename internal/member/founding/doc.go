@@ -2,8 +2,7 @@
 // servers' replies to a greeting. It does no I/O: package life sends the greetings, and acts on the decision.
 //
 // At most one quorum serves for one list of members, whatever the order of starts, crashes, lost disks and
-// partitions. The package's test explores those orders. With --initial-cluster, a majority of empty servers still
-// founds a quorum, but it gets a new identity, so two quorums never merge.
+// partitions. The package's test explores those orders.
 //
 // A server with data must also show that it belongs: that it lists its quorum (Strayed), that it is the only one with
 // its ID, and that its past is the quorum's (Judge). See docs/adr/0023-data-must-belong-to-its-quorum.md.

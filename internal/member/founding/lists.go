@@ -16,7 +16,7 @@ func (among Among) has(list []string, m Member) bool {
 // Strayed returns the reason why a server with data must not call any member, or "". Its data belongs to a member at
 // another address, and its list leaves most of that quorum out: it may be a clone that is meant to run apart.
 func Strayed(self *Greeting, among Among) string {
-	if self.Static || self.Seated() {
+	if self.Seated() {
 		return ""
 	}
 	unlisted := filter(self.Members, func(m Member) bool {

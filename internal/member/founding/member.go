@@ -55,10 +55,10 @@ func Leaderless(self *Greeting, others []Reply) (reason string, noMajority bool)
 		return r.HasData() && r.Quorum == self.Quorum && self.hasMember(r.ID) && self.memberAt(r.Address) == nil
 	})
 	if len(moved) > 0 {
-		return fmt.Sprintf("the addresses in %s have changed, and the data directory knows %s at the old ones. "+
+		return fmt.Sprintf("the addresses in --members have changed, and the data directory knows %s at the old ones. "+
 			"Change one address at a time. If the old ones are gone, stop all members, run `hquorum member "+
 			"survive` on the one that stopped last, and move the data directories of the others aside",
-			self.option(), names(moved)), false
+			names(moved)), false
 	}
 	if forked := filter(kin(self, others), func(r Reply) bool { return self.Past.Forks(r.Past) }); len(forked) > 0 {
 		return fmt.Sprintf("the quorum needs %d members with the same past, but the data of %s contradicts this "+

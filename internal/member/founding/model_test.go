@@ -231,7 +231,7 @@ func (r rules) decide(w world, i int) []world {
 		r.admit(&w, i, from)
 	case Join:
 		return r.join(w, i, heard[from], heard)
-	case Wait, Refuse:
+	case Wait:
 	}
 	return []world{w}
 }

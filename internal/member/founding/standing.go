@@ -212,12 +212,6 @@ func Replaceable(self *Greeting, others []Reply, why Retirement) string {
 	}
 	healthy := len(quorums(serving)) == 1 && 2*len(serving) > serving[0].Voters()
 	switch {
-	case self.Static && why.Removed:
-		return "to add it again, run `hquorum member add` where another member runs, move its data directory " +
-			"aside, and start it with --initial-cluster-state existing"
-	case self.Static:
-		return fmt.Sprintf("to add it again, run `hquorum member remove %s` and `hquorum member add` where another "+
-			"member runs, move its data directory aside, and start it with --initial-cluster-state existing", self.Name)
 	case why.Removed && (!healthy || serving[0].memberAt(self.Own()) == nil):
 		return "its data can no longer be used; to add it again, move its data directory aside, and start it again"
 	case !healthy, why.Lost != nil && !serving[0].HasMajorityOf(self.List):

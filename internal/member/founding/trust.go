@@ -11,17 +11,11 @@ func IsPlain(url string) bool { return strings.HasPrefix(strings.ToLower(url), "
 // Plain reports whether the others reach m without TLS.
 func (m Member) Plain() bool { return slices.ContainsFunc(m.URLs, IsPlain) }
 
-// TakesPlain reports whether the server's peer port accepts connections without TLS. With a member list, that depends
-// on the server's own URL in the quorum, which only ever changes from http to https. No other member can open the port.
+// TakesPlain reports whether the server's peer port accepts connections without TLS. That depends on
+// the server's own URL in the quorum, which only ever changes from http to https. No other member can open the port.
 func (g *Greeting) TakesPlain() bool {
 	return len(g.Members) > 1 && slices.ContainsFunc(g.Members,
 		func(m Member) bool { return m.ID == g.ID && m.Plain() })
-}
-
-// LosesTLS reports whether the server is configured without TLS, although its quorum has required TLS of it.
-func (g *Greeting) LosesTLS() bool {
-	return IsPlain(g.URL) && len(g.Members) > 1 &&
-		slices.ContainsFunc(g.Members, func(m Member) bool { return m.ID == g.ID && !m.Plain() })
 }
 
 // KeyNeeded reports whether a member has just answered that cannot forward its writes with a member's certificate. An
@@ -31,10 +25,4 @@ func KeyNeeded(self *Greeting, others []Reply) bool {
 		m := self.memberAt(r.Address)
 		return m != nil && r.NotIn(self.Quorum) == "" && !r.Certified && (!m.Plain() || self.TakesPlain())
 	})
-}
-
-// Switching reports whether a quorum of several members has begun to switch to a member list.
-func Switching(self *Greeting, others []Reply) bool {
-	return len(self.Members) > 1 && (!self.Static ||
-		slices.ContainsFunc(others, func(r Reply) bool { return r.NotIn(self.Quorum) == "" && !r.Static }))
 }

@@ -42,13 +42,10 @@ func TestEmptyServerSaysWhy(t *testing.T) {
 		{server(0, ""), server(1, ""), nil, Wait, "all 3 members must meet to found the quorum, but c:1 does not answer"},
 		{server(0, ""), server(1, "").with(typo), server(2, ""), Wait, "b lists a:1,b:1,x:1 in --members"},
 		{server(0, ""), server(2, ""), server(2, ""), Wait, "answers at b:1, but identifies itself as c:1"},
-		{server(0, ""), server(1, "").with(static), server(2, ""), Wait, "b runs with --initial-cluster"},
+		{server(0, ""), server(1, "").with(static), server(2, ""), Wait, "b still runs with --initial-cluster"},
 		{server(0, ""), server(1, "q", 0, 1, 2), server(2, ""), Wait, "run `hquorum member survive` on b"},
 		{server(0, ""), server(1, "q", 1).with(serves), server(2, "r", 2).with(serves), Wait, "2 separate quorums (b; c)"},
 		{server(0, ""), server(1, "").with(func(g *Greeting) { g.Former = true }), server(2, ""), Wait, "b had data"},
-		{server(0, "").with(static), server(1, "").with(static), nil, Found, ""},
-		{server(0, "").with(static), server(1, "q", 0, 1, 2).with(serves), nil, Refuse, "hquorum member remove a"},
-		{server(0, "").with(static), server(1, "q", 1, 2).with(serves), nil, Refuse, "compare --initial-cluster"},
 	} {
 		if got := ForEmpty(c.self, replies(c.b, c.c)); got.Action != c.action || !strings.Contains(got.Reason, c.want) {
 			t.Errorf("ForEmpty = action %d, %q; want %d, %q", got.Action, got.Reason, c.action, c.want)

@@ -77,12 +77,11 @@ func (c *Checker) conclude(s *embedded.Server, err error) error {
 		return fmt.Errorf("%w. Check the disk of %s, and restore a snapshot to another directory (hquorum snapshot "+
 			"restore). If this server is running, save one first: it takes the tree from memory", err, c.Dir.Path)
 	}
-	if c.Dir.Listed > 0 && datadir.MarkDamaged(c.Dir.Path, err) == nil {
+	if datadir.MarkDamaged(c.Dir.Path, err) == nil {
 		err = fmt.Errorf("%w. Check the disk of %s; %w", err, c.Dir.Path, fault.ErrRestart)
 	} else {
-		err = fmt.Errorf("%w. Check the disk of %s. Then run `hquorum member remove %s` and `hquorum member "+
-			"add` where "+
-			"another member runs, and start this one with an empty directory", err, c.Dir.Path, s.Name())
+		err = fmt.Errorf("%w. Check the disk of %s. Then move that directory aside, and start this member again",
+			err, c.Dir.Path)
 	}
 	c.fatal.Set(err)
 	s.Fail(fault.Crash{Reason: err.Error()})

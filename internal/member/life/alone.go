@@ -15,13 +15,12 @@ func startAlone(ctx context.Context, c Config, checker *integrity.Checker) (*emb
 	if _, err := c.Dir.Prepare(); err != nil {
 		return nil, err
 	}
-	e, err := embedded.Start(ctx, c.etcdConfig(nil, checker))
+	e, err := embedded.Start(c.etcdConfig(nil, checker))
 	if err != nil {
 		return nil, embedded.StartError(c.Dir.Etcd(), err)
 	}
 	if n := len(e.Members()); n > 1 {
-		err = fmt.Errorf("%w: the data in %s belongs to one of %d members; "+
-			"set --members as on the others, or --listen-peer or --initial-cluster as before",
+		err = fmt.Errorf("%w: the data in %s belongs to one of %d members; set --members as on the others",
 			fault.ErrCluster, c.Dir.Etcd(), n)
 	} else {
 		err = e.AwaitReady(ctx)

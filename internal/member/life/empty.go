@@ -4,52 +4,26 @@ import (
 	"context"
 	"crypto/rand"
 	"fmt"
-	"slices"
-	"strings"
 	"time"
 
 	"go.etcd.io/etcd/client/pkg/v3/types"
 
-	"github.com/hquorum/hquorum/internal/etcd/embedded"
 	"github.com/hquorum/hquorum/internal/etcd/fault"
 	"github.com/hquorum/hquorum/internal/member/founding"
 	"github.com/hquorum/hquorum/internal/member/reconfig"
 )
 
-// discovers reports whether this server is empty, and leaves it to etcd's discovery protocol to find the others.
-func (m *member) discovers() bool { return m.data == nil && len(m.Member.Discovery.Endpoints) > 0 }
-
-// configuredCluster returns the cluster as the options describe it.
-func (m *member) configuredCluster() *embedded.Cluster {
-	return &embedded.Cluster{
-		Name: m.own.Name, URLs: m.own.Advertise, TLS: m.tls, Members: m.own.Cluster, Token: m.Member.Label(),
-		DiscoveryToken: m.Member.Discovery.Token, DiscoveryEndpoints: m.Member.Discovery.Endpoints,
-	}
-}
-
 // awaitStep greets the others until this empty server may found or join a quorum.
 func (m *member) awaitStep(ctx context.Context) (founding.Step, error) {
 	var last founding.Step
-	for began, since := time.Now(), time.Now(); ; {
-		step, others := m.nextStep(ctx)
-		if m.Member.Existing && !m.own.Listed && !slices.ContainsFunc(others, founding.Reply.HasData) {
-			if time.Since(began) > existingTimeout || len(others) == 0 {
-				return step, fmt.Errorf("%w: no member answers at %v; name at least one running member in the "+
-					"initial cluster",
-					fault.ErrCluster, m.own.Others())
-			}
-			step = founding.Step{Reason: "no member answers at " + strings.Join(m.own.Others(), ", ")}
-		}
+	for since := time.Now(); ; {
+		step := m.nextStep(ctx)
 		if !step.Equal(last) {
 			last, since = step, time.Now()
 		} else if time.Since(since) >= step.Patience {
 			switch step.Action {
 			case founding.Found, founding.Join:
 				return step, nil
-			case founding.Refuse:
-				if m.Waiting == nil { // nobody would learn why it waits
-					return step, fmt.Errorf("%w: %s", fault.ErrCluster, step.Reason)
-				}
 			case founding.Ask:
 				step.Reason = reconfig.Ask(ctx, m.peers, m.Greeting(), step.From)
 			case founding.Wait:
@@ -64,30 +38,26 @@ func (m *member) awaitStep(ctx context.Context) (founding.Step, error) {
 	}
 }
 
-func (m *member) nextStep(ctx context.Context) (founding.Step, []founding.Reply) {
+func (m *member) nextStep(ctx context.Context) founding.Step {
 	self := m.Greeting()
 	callers := m.callers(self)
 	self.Called = len(callers) > 0
 	m.stored.Store(self)
 	others := m.peers.GreetAll(ctx, m.othersOf(self, callers...))
-	return founding.ForEmpty(self, others), others
+	return founding.ForEmpty(self, others)
 }
 
 // follow sets etcd up to found or join a quorum as step says, and updates the greeting to match.
 func (m *member) follow(step founding.Step) error {
 	g := *m.stored.Load()
-	cluster := m.own.Cluster
-	switch {
-	case step.From.Greeting != nil:
+	cluster := types.URLsMap{m.own.Name: m.own.Advertise} // a founder is alone, and the others join later
+	if step.Action == founding.Join {
 		g.Quorum, g.Token, g.Members = step.From.Quorum, step.From.Token, step.From.Members
 		var err error
 		if cluster, err = m.clusterOf(g.Members); err != nil {
 			return err
 		}
-	case m.own.Listed: // the others join later
-		cluster = types.URLsMap{m.own.Name: m.own.Advertise}
-		fallthrough
-	default:
+	} else {
 		g.Token = rand.Text()
 		g.Quorum = g.Token // a placeholder until etcd derives the cluster ID from the token
 	}

@@ -16,12 +16,9 @@ import (
 func (m *member) hold() {
 	g := &founding.Greeting{
 		Name: m.own.Name, URL: m.own.Advertise[0].String(), Etcd: version.Version, ID: reconfig.NewID(),
-		List: m.own.Addresses(), Static: !m.own.Listed, Certified: m.own.Listed,
+		List: m.own.Addresses(), Certified: true,
 		Process: m.process, Former: m.data == nil && (m.retired != nil || m.Dir.HadData()),
 		Replaced: m.replaced.Reason, Lost: m.replaced.Lost,
-	}
-	if g.Static {
-		g.Label = m.Member.Label()
 	}
 	if m.data != nil {
 		g.ID, g.Quorum, g.Members = m.data.Member, m.data.Quorum, m.data.Members
@@ -97,10 +94,7 @@ func (m *member) greetAtStart(ctx context.Context, self *founding.Greeting) []fo
 // callers returns the peer URLs of the servers outside the list that have called this empty server as a member.
 func (m *member) callers(self *founding.Greeting) []string {
 	since := time.Now().Add(-callerTimeout)
-	switch {
-	case self.Static && len(self.List) > 1:
-		return nil
-	case len(self.List) == 1: // nothing else could ever reveal that it was a member
+	if len(self.List) == 1 { // nothing else could ever reveal that it was a member
 		since = time.Time{}
 	}
 	return slices.DeleteFunc(m.port.CallersSince(since), func(url string) bool {

@@ -30,8 +30,6 @@ const (
 	// foundingTimeout is how long a founder waits for its quorum's first leader. After that it greets the others
 	// again, because they may have founded another quorum at the same moment.
 	foundingTimeout = patience.Silence
-	// existingTimeout is how long a server with Member.Existing looks for the other members.
-	existingTimeout = patience.Silence
 	// maxStartAttempts limits the failed starts of an empty etcd. A start fails if the membership changes during it.
 	maxStartAttempts = 5
 )
@@ -84,12 +82,9 @@ func (m *member) replace(ctx context.Context) (state, error) {
 
 // decide greets the others until a member with data may start, or an empty server may found or join a quorum.
 func (m *member) decide(ctx context.Context) (state, error) {
-	m.cluster = m.configuredCluster()
-	switch {
-	case m.data != nil:
+	m.cluster = &embedded.Cluster{Name: m.own.Name, URLs: m.own.Advertise, TLS: m.tls, Members: m.own.Cluster}
+	if m.data != nil {
 		return m.prove, nil
-	case m.discovers(): // etcd finds the others
-		return m.start, nil
 	}
 	step, err := m.awaitStep(ctx)
 	if err != nil {
@@ -136,12 +131,12 @@ func (m *member) prove(ctx context.Context) (state, error) {
 }
 
 // start starts etcd, and lets the other members' etcds reach it.
-func (m *member) start(ctx context.Context) (state, error) {
+func (m *member) start(context.Context) (state, error) {
 	config := m.etcdConfig(m.cluster, m.checker)
 	config.Flush = m.disk.Latest
-	e, err := embedded.Start(ctx, config)
+	e, err := embedded.Start(config)
 	if err != nil {
-		if m.data != nil || m.discovers() || errors.As(err, new(fault.Crash)) {
+		if m.data != nil || errors.As(err, new(fault.Crash)) {
 			return nil, embedded.StartError(m.Dir.Etcd(), err)
 		}
 		if m.failures++; m.failures == maxStartAttempts {
@@ -149,7 +144,7 @@ func (m *member) start(ctx context.Context) (state, error) {
 		}
 		return m.check, nil
 	}
-	if m.own.Listed && m.cluster.Join && e.ID() != m.stored.Load().ID { // a lagging member sent an old ID
+	if m.cluster.Join && e.ID() != m.stored.Load().ID { // a lagging member sent an old ID
 		return m.check, cmp.Or(e.Close(), files.Forget(m.Dir.Etcd()))
 	}
 	m.attach(e)
@@ -207,9 +202,9 @@ func (m *member) serving(self *founding.Greeting, others []founding.Reply) {
 	m.reportForeign(founding.Foreign(self, others))
 }
 
-// AwaitVote waits until a member of a list is a voter. If the quorum has stored nothing yet, it also waits until a
+// AwaitVote waits until a member is a voter. If the quorum has stored nothing yet, it also waits until a
 // majority of the list are voters. So a ready member counts towards the majority, and the first write is never on one
-// disk only. Then any member begins a generation, before its first client can write.
+// disk only. Then the member begins a generation, before its first client can write.
 func (s *Server) AwaitVote(ctx context.Context) error {
 	if s.member == nil {
 		return nil
@@ -229,7 +224,7 @@ func (s *Server) AwaitVote(ctx context.Context) error {
 }
 
 func (s *Server) awaitVote(ctx context.Context) error {
-	for m := s.member; m.own.Listed; {
+	for m := s.member; ; {
 		switch self := m.Greeting(); {
 		case !self.Votes():
 			m.waiting.report("this member is receiving the quorum's data, and will then get its vote")
@@ -247,7 +242,6 @@ func (s *Server) awaitVote(ctx context.Context) error {
 			return err
 		}
 	}
-	return nil
 }
 
 // Err says why etcd has stopped. It may ask other members, for 3 s at most.

@@ -20,7 +20,6 @@ import (
 	"github.com/hquorum/hquorum/internal/member/peerclient"
 	"github.com/hquorum/hquorum/internal/member/peerserver"
 	"github.com/hquorum/hquorum/internal/member/reconfig"
-	"github.com/hquorum/hquorum/internal/member/roster"
 	"github.com/hquorum/hquorum/internal/member/setup"
 	"github.com/hquorum/hquorum/internal/member/succession"
 )
@@ -84,9 +83,6 @@ func (m *member) examine() (err error) {
 		}
 		m.data, err = nil, datadir.Discard(m.Dir.Path)
 	}
-	if m.data == nil && err == nil {
-		err = m.own.CheckNameIsUnique(roster.ThisMachine())
-	}
 	return err
 }
 
@@ -113,10 +109,6 @@ func (m *member) openPort() (err error) {
 		return nil
 	}
 	self := m.Greeting()
-	if self.LosesTLS() {
-		return fmt.Errorf("%w: this member's quorum requires TLS, and %s would open its peer port to anybody: "+
-			"start it with --members and --secret-file, or with https, as before", fault.ErrCluster, self.URL)
-	}
 	hosts := setup.HostsOf(m.own.Advertise.StringSlice())
 	for _, known := range self.Members {
 		if known.ID == self.ID { // the others use the old URLs until they learn the new ones
@@ -207,10 +199,6 @@ func (m *member) reportForeign(text string) {
 }
 
 func (m *member) removedError() error {
-	cure := "run `hquorum member add` where another member runs, move %s aside, " +
-		"and start with --initial-cluster-state existing"
-	if m.own.Listed {
-		cure = "move %s aside, and start again"
-	}
-	return fmt.Errorf("%w: its data can no longer be used; to add it again, "+cure, fault.ErrRemoved, m.Dir.Path)
+	return fmt.Errorf("%w: its data can no longer be used; to add it again, move %s aside, and start again",
+		fault.ErrRemoved, m.Dir.Path)
 }

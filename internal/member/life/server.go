@@ -6,6 +6,7 @@ import (
 	"crypto/rand"
 	"crypto/x509"
 	"errors"
+	"fmt"
 	"net"
 	"slices"
 	"sync"
@@ -15,6 +16,7 @@ import (
 
 	"github.com/hquorum/hquorum/internal/etcd/datadir"
 	"github.com/hquorum/hquorum/internal/etcd/embedded"
+	"github.com/hquorum/hquorum/internal/etcd/fault"
 	"github.com/hquorum/hquorum/internal/etcd/flush"
 	"github.com/hquorum/hquorum/internal/etcd/terms"
 	"github.com/hquorum/hquorum/internal/member/founding"
@@ -47,6 +49,9 @@ type Server struct {
 // Start starts etcd in a directory whose lock the caller holds, and waits until it serves. ctx bounds the start. If the
 // error matches embedded.ErrStillOpen, the directory stays in use until the process ends.
 func Start(ctx context.Context, c Config) (_ *Server, err error) {
+	if c.Member.Alone() && (c.Member.Listen != "" || c.Member.SecretFile != "") {
+		return nil, fmt.Errorf("%w: a member needs the list of all members", fault.ErrCluster)
+	}
 	if err := datadir.Writable(c.Dir.Etcd()); err != nil {
 		return nil, err
 	}

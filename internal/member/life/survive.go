@@ -65,7 +65,7 @@ func startAsOnlyMember(ctx context.Context, c Config, prefixes []string) (err er
 	}
 	config := c.etcdConfig(nil, nil)
 	config.Survive, config.Quota = true, 2*database.Size()+surviveRoom
-	e, err := embedded.Start(ctx, config)
+	e, err := embedded.Start(config)
 	if err != nil {
 		return embedded.StartError(c.Dir.Etcd(), err)
 	}

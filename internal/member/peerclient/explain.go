@@ -54,9 +54,9 @@ func (p *Client) Explain(err error) string {
 		}
 		return "does not share this server's TLS trust (check --peer-cacert and --peer-cert on both)"
 	case errors.Is(err, http.ErrSchemeMismatch):
-		return "does not use TLS (use the same --members and --secret-file, or the same scheme, on all)"
+		return "does not use TLS (use the same --members and --secret-file on all)"
 	case errors.As(err, &status) && status.code == http.StatusUpgradeRequired:
-		return "requires TLS (use the same --members and --secret-file, or the same scheme, on all)"
+		return "requires TLS (use the same --members and --secret-file on all)"
 	case errors.As(err, &status), errors.As(err, new(*json.SyntaxError)), errors.As(err, new(tls.RecordHeaderError)):
 		return "is not the peer port of an hquorum (check the port)"
 	case errors.Is(err, io.EOF), errors.Is(err, syscall.ECONNRESET):

@@ -46,7 +46,7 @@ type Config struct {
 type Server struct {
 	config  Config
 	port    *peerport.Port
-	members *relay.Members // nil without a member list
+	members *relay.Members
 	http    *http.Server
 	serving sync.WaitGroup
 

@@ -12,10 +12,7 @@ import (
 
 // listenTLS returns the listener for connections that begin with TLS.
 func (s *Server) listenTLS() (net.Listener, error) {
-	switch {
-	case s.config.Place.Listen.Scheme != "https":
-		return s.port.TLS, nil // a plain HTTP error tells the caller what is wrong
-	case s.config.Member.SecretFile == "": // this listener checks the caller's address against its certificate
+	if s.config.Member.SecretFile == "" { // this listener checks the caller's address against its certificate
 		return transport.NewTLSListener(s.port.TLS, &s.config.TLS)
 	}
 	config, err := s.config.TLS.ServerConfig()
@@ -26,11 +23,8 @@ func (s *Server) listenTLS() (net.Listener, error) {
 	return tls.NewListener(s.port.TLS, config), nil
 }
 
-// relayMembers returns the credentials of the peer port in the form that the relay needs, or nil without a member list.
+// relayMembers returns the credentials of the peer port in the form that the relay needs.
 func (s *Server) relayMembers() (*relay.Members, error) {
-	if !s.config.Place.Listed {
-		return nil, nil //nolint:nilnil // the relay then uses its own key
-	}
 	config, err := s.config.TLS.ServerConfig()
 	if err != nil {
 		return nil, err
@@ -41,14 +35,9 @@ func (s *Server) relayMembers() (*relay.Members, error) {
 	}, nil
 }
 
-// takesPlain reports whether the port accepts connections without TLS. With a member list, it does so only until all
-// members of an unencrypted quorum have the secret.
-func (s *Server) takesPlain() bool {
-	if !s.config.Place.Listed {
-		return s.config.Place.Listen.Scheme == "http"
-	}
-	return s.config.Greeting().TakesPlain()
-}
+// takesPlain reports whether the port accepts connections without TLS. It does so only until all members of an
+// unencrypted quorum have the secret.
+func (s *Server) takesPlain() bool { return s.config.Greeting().TakesPlain() }
 
 func (s *Server) track(c net.Conn, state http.ConnState) {
 	if _, encrypted := c.(*tls.Conn); encrypted {

@@ -16,7 +16,7 @@ import (
 	"github.com/hquorum/hquorum/internal/member/roster"
 )
 
-// AdmissionPath is the endpoint at which an empty server with a member list asks to join the quorum.
+// AdmissionPath is the endpoint at which an empty server asks to join the quorum.
 const AdmissionPath = "/hquorum/admission"
 
 // Ask asks the sponsor to add the server self. It returns "" on success, and otherwise the reason.
@@ -35,7 +35,7 @@ func Ask(ctx context.Context, peers *peerclient.Client, self *founding.Greeting,
 // ServeAdmission answers Ask.
 func (c *Changes) ServeAdmission(w http.ResponseWriter, r *http.Request) {
 	if r.Method != http.MethodPost || r.TLS == nil || len(r.TLS.VerifiedChains) == 0 {
-		http.Error(w, "its peer port does not authenticate callers: start it with --members, too", http.StatusConflict)
+		http.Error(w, "it admits only a server that has shown a member's certificate", http.StatusConflict)
 		return
 	}
 	ctx, cancel := context.WithTimeout(r.Context(), peerclient.Timeout)

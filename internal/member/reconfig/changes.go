@@ -59,54 +59,6 @@ func (c *Changes) Find(name string) (founding.Member, error) {
 	return founding.Member{}, fmt.Errorf("%w: %q; the members are %s", fault.ErrMember, name, strings.Join(known, ", "))
 }
 
-// Add lets a member join, as a learner: one that cannot vote, so that a typing error in its URL breaks nothing. It
-// promotes itself when it is in sync.
-func (c *Changes) Add(ctx context.Context, name, peerURL string) (added founding.Member, err error) {
-	urls, err := types.NewURLs([]string{peerURL})
-	if err != nil {
-		return added, fmt.Errorf("%w: %q is not a peer URL such as http://10.0.0.4:2380: %w", fault.ErrMember,
-			peerURL, err)
-	}
-	added = founding.Member{ID: NewID(), URLs: urls.StringSlice(), Learner: true}
-	if added.Plain() && len(c.Own.Advertise) > 0 && c.Own.Advertise[0].Scheme == "https" {
-		return added, fmt.Errorf("%w: this quorum requires TLS, and %s has none: "+
-			"write https://%s. With --members, just "+
-			"add the server to the list on all members, and start it with the same secret", fault.ErrMember, peerURL,
-			urls[0].Host)
-	}
-	for _, known := range c.Server.Members() {
-		if known.Name == name {
-			return added, fmt.Errorf("%w: a member named %s already exists, %s; remove it first", fault.ErrMember, name,
-				known.ID)
-		}
-		if known.ID == c.Server.ID() && unreachable(known) && !unreachable(added) {
-			return added, fmt.Errorf("%w: this member is known at %s, where no other machine can reach it; "+
-				"start it with --members, or with --name and --listen-peer, first", fault.ErrMember, known.URLs[0])
-		}
-	}
-	if err := c.retry(ctx, func() error { return c.Server.AddLearner(ctx, added.ID, added.URLs[0]) }); err != nil {
-		return added, err
-	}
-	c.Log.Info().Str("member", added.ID).Str("url", peerURL).Msg("a member may join")
-	return added, nil
-}
-
-// unreachable reports whether m has a URL that only its own machine understands.
-func unreachable(m founding.Member) bool { return m.Plain() && m.At(founding.NoAddress) }
-
-// Promote makes a learner vote. Learners do that by themselves.
-func (c *Changes) Promote(ctx context.Context, name string) (founding.Member, error) {
-	m, err := c.Find(name)
-	if err != nil {
-		return m, err
-	}
-	if !m.Learner {
-		return m, fmt.Errorf("%w: %s is already a voter", fault.ErrMember, name)
-	}
-	m.Learner = false
-	return m, c.retry(ctx, func() error { return c.Server.Promote(ctx, m.ID) })
-}
-
 // Remove takes a member out. It stops by itself, if it lives. now is the present state of all members.
 func (c *Changes) Remove(ctx context.Context, m founding.Member, now []poll.Member) error {
 	if len(now) == 1 {
@@ -142,13 +94,12 @@ func checkRemains(leaving founding.Member, all []poll.Member) error {
 	return nil
 }
 
-// retry repeats a change that etcd refuses for now, as it does until a learner is in sync.
+// retry repeats a change that etcd refuses for now, as it does while the leader changes.
 func (c *Changes) retry(ctx context.Context, change func() error) error {
 	c.awaitLeader(ctx)
 	for {
 		err := change()
-		passing := errors.Is(err, embedded.ErrLearnerNotReady) || errors.Is(err, embedded.ErrLeaderChanged)
-		if !passing || ctx.Err() != nil || pause.For(ctx, retryInterval) != nil {
+		if !errors.Is(err, embedded.ErrLeaderChanged) || ctx.Err() != nil || pause.For(ctx, retryInterval) != nil {
 			return embedded.ExplainRefusal(err)
 		}
 	}

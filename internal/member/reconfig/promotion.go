@@ -62,12 +62,9 @@ func (c *Changes) step(ctx context.Context) (done bool, err error) {
 	return true, nil
 }
 
-// othersHaveTLS returns an error until every other member can connect to an https URL. Until then, a member with a
-// member list keeps its http URL.
+// othersHaveTLS returns an error until every other member can connect to an https URL. Until then, this member
+// keeps its http URL.
 func (c *Changes) othersHaveTLS(ctx context.Context) error {
-	if !c.Own.Listed {
-		return nil
-	}
 	for _, m := range c.Server.Members() {
 		if m.ID == c.Server.ID() || !m.Plain() {
 			continue

@@ -10,14 +10,11 @@ import (
 
 // Seat is a server's place among the members.
 type Seat struct {
-	// Members may have one name several times, as etcd's initial cluster may.
 	Members Roster
 	// Own is this server's entry, or the zero Entry if that is not known.
 	Own Entry
 	// Listen is the host:port on which the server listens for the other members, if that is set.
 	Listen string
-	// Listed says that Members come from --members, where a name means that the server listens on all addresses.
-	Listed bool
 	// Ports maps the other addresses on which the server listens to the options that set them.
 	Ports map[string]string
 }
@@ -100,7 +97,7 @@ func (r *review) peerPort() (net.IP, string) {
 		host, port, _ = net.SplitHostPort(r.Listen)
 	}
 	allHere := !slices.ContainsFunc(r.Members, func(e Entry) bool { return !r.OnlyLoopback(e.Host) })
-	if isName(host) && !allHere && (r.Listed || r.OnlyLoopback(host)) {
+	if isName(host) && !allHere {
 		return nil, port
 	}
 	return r.first(host), port
@@ -127,23 +124,14 @@ func (r *review) usedPorts() {
 	}
 }
 
-// repeated finds a name or an address that is listed twice. The backend checks the server's own name.
+// repeated finds a member that is listed under two names.
 func (r *review) repeated() {
 	for i, a := range r.Members {
 		for _, b := range r.Members[:i] {
 			same := func(ip net.IP) bool { return !ip.IsLoopback() && slices.ContainsFunc(r.Resolve(b.Host), ip.Equal) }
-			overlap := slices.ContainsFunc(r.Resolve(a.Host), same)
-			switch {
-			case a.Address() == b.Address():
-				r.add(WrongList, "%s is listed twice: each member needs an address of its own", a.Address())
-			case a.Name != b.Name && a.Port == b.Port && overlap:
+			if a.Port == b.Port && slices.ContainsFunc(r.Resolve(a.Host), same) {
 				r.add(Doubtful, "%s and %s resolve to the same address, so one member is listed twice: "+
 					"each member needs an address of its own", b.Host, a.Host)
-			case a.Name == b.Name && a.Name != r.Own.Name && (a.Port != b.Port || !overlap):
-				// Two addresses of another machine may belong to one member on two networks.
-				r.add(wrongIf(a.Port != b.Port || r.Has(a.Host) != r.Has(b.Host)),
-					"the name %s is listed twice, so %s and %s count as one member: give each member a name of its own",
-					a.Name, b.Address(), a.Address())
 			}
 		}
 	}
@@ -197,14 +185,8 @@ func (r *review) loopback() {
 				e.Host, ip)
 		}
 	}
-	switch ip, _ := r.peerPort(); {
-	case !ip.IsLoopback():
-	case r.Listen != "": // a proxy may forward to it
+	if ip, _ := r.peerPort(); ip.IsLoopback() && r.Listen != "" { // a proxy may forward to it
 		r.add(Doubtful, "--listen-peer %s means the loopback address %s, where %s cannot reach this member: "+
 			"use an address of the network", r.Listen, ip, away[0].Host)
-	default:
-		r.add(wrongIf(certain), "%s resolves to the loopback address %s first, so this member would listen "+
-			"where %s cannot reach it: correct /etc/hosts, or set --listen-peer to an address of the network",
-			r.Own.Host, ip, away[0].Host)
 	}
 }

@@ -104,7 +104,7 @@ func (m Member) Certificate() (*x509.Certificate, error) {
 // checkCertificate returns an error if the other members would reject the operator's own certificate.
 func (m Member) checkCertificate(own Place, now time.Time) error {
 	cert, err := m.Certificate()
-	if cert == nil || m.TLS.Insecure || own.Advertise[0].Scheme != "https" {
+	if cert == nil || m.TLS.Insecure {
 		return err
 	}
 	if now.After(cert.NotAfter) {

@@ -14,7 +14,6 @@ import (
 func (o *Options) Backend(log zerolog.Logger) backend.Options {
 	external, member := o.External, o.Member
 	external.MaxBuffer, external.Log = o.MaxBuffer, log
-	member.Cluster, member.Existing = strings.Join(o.InitialCluster, ","), o.Joins()
 	member.Name = o.ownName(roster.ThisMachine())
 	return backend.Options{External: external, Embedded: backend.EmbeddedConfig{
 		Dir:         o.DataDir,

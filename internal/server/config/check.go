@@ -34,7 +34,10 @@ func (o *Options) check() error {
 	if len(o.Listen) == 0 && len(o.TLS.Listen) == 0 {
 		return fmt.Errorf("--listen is empty: give an address such as :2181")
 	}
-	for _, check := range []func() error{func() error { return checkValues(o.flags) }, o.checkAddresses, o.checkTLS, o.checkSASL, o.checkMembers, o.checkMember, o.checkRelay} {
+	for _, check := range []func() error{
+		func() error { return checkValues(o.flags) },
+		o.checkAddresses, o.checkTLS, o.checkSASL, o.checkPeerPort, o.checkMembers, o.checkRelay,
+	} {
 		if err := check(); err != nil {
 			return err
 		}
@@ -156,41 +159,3 @@ func checkDigest(digest string) error {
 
 // minQuotaBytes is enough for an empty database and a few batches.
 const minQuotaBytes = 16 << 20
-
-// checkMember validates the options for a member of an embedded cluster.
-func (o *Options) checkMember() error {
-	member := o.Member.Listen != "" || len(o.InitialCluster) > 0 || len(o.Member.Discovery.Endpoints) > 0 || o.Member.Discovery.Token != "" || o.Member.TLS.Cert != "" || o.Member.TLS.CA != "" || o.Joins()
-	urls := []string{}
-	if o.Member.Listen != "" {
-		urls = append(urls, o.Member.Listen)
-	}
-	for _, member := range o.InitialCluster {
-		name, url, ok := strings.Cut(member, "=")
-		if !ok || name == "" {
-			return fmt.Errorf("--initial-cluster %q is not name=http://host:2380", member)
-		}
-		urls = append(urls, url)
-	}
-	for _, url := range urls {
-		if !strings.HasPrefix(url, "http://") && !strings.HasPrefix(url, "https://") {
-			return fmt.Errorf("the peer URL %q must start with http:// or https://, such as http://10.0.0.1:2380", url)
-		}
-		if strings.HasPrefix(url, "https://") && o.Member.TLS.Cert == "" && o.Member.SecretFile == "" {
-			return fmt.Errorf("the peer URL %s needs --peer-cert and --peer-key", url)
-		}
-	}
-	switch {
-	case member && !o.Embedded():
-		return fmt.Errorf("--listen-peer, --initial-cluster, --discovery-… and --peer-… are for the embedded etcd: " +
-			"remove either them or --etcd-endpoints")
-	case o.Joins() && len(o.Peers()) == 0:
-		return fmt.Errorf("--initial-cluster-state existing needs --initial-cluster: this member and at least one running member")
-	case (o.Member.Discovery.Token == "") != (len(o.Member.Discovery.Endpoints) == 0):
-		return fmt.Errorf("--discovery-token and --discovery-endpoints go together: give both or neither")
-	case len(o.Member.Discovery.Endpoints) > 0 && (len(o.InitialCluster) > 0 || o.Member.Listen == ""):
-		return fmt.Errorf("--discovery-token replaces --initial-cluster, and needs --listen-peer")
-	case (o.Member.TLS.Cert == "") != (o.Member.TLS.Key == ""):
-		return fmt.Errorf("--peer-cert and --peer-key go together: give both or neither")
-	}
-	return nil
-}

@@ -12,7 +12,7 @@ type Group struct {
 
 var (
 	hbaseGroup      = Group{Title: "HBase", Flags: []string{"hbase-networks"}} // a flag of other commands
-	peersGroup      = Group{Title: "Members, and older ways to form a quorum", Topic: "peers"}
+	peersGroup      = Group{Title: "Members", Topic: "peers"}
 	etcdGroup       = Group{Title: "Your own etcd", Topic: "etcd"}
 	storageGroup    = Group{Title: "Storage, history, start and stop", Topic: "storage"}
 	monitoringGroup = Group{Title: "Logs and monitoring", Topic: "monitoring"}

@@ -11,6 +11,24 @@ import (
 	"github.com/hquorum/hquorum/internal/member/roster"
 )
 
+// checkPeerPort validates --listen-peer and the certificates of a member.
+func (o *Options) checkPeerPort() error {
+	m := o.Member
+	switch {
+	case !o.Embedded() && (m.Listen != "" || m.TLS.Cert != "" || m.TLS.CA != ""):
+		return errors.New("--listen-peer and --peer-… are for the embedded etcd: remove them or --etcd-endpoints")
+	case (m.TLS.Cert == "") != (m.TLS.Key == ""):
+		return errors.New("--peer-cert and --peer-key go together: give both or neither")
+	case m.Listen == "":
+	case !strings.HasPrefix(m.Listen, "http://") && !strings.HasPrefix(m.Listen, "https://"):
+		return fmt.Errorf("--listen-peer %q is not a URL such as https://10.0.0.1:2380", m.Listen)
+	case len(m.List) == 0:
+		return fmt.Errorf("--listen-peer needs a list of all members: add --members %s=%s,… and --secret-file FILE. "+
+			"Make FILE with `hquorum secret FILE`, and copy it to all members", m.Name, founding.Address(m.Listen))
+	}
+	return nil
+}
+
 // checkMembers validates --members and the options that go with it.
 func (o *Options) checkMembers() error {
 	m := o.Member
@@ -21,8 +39,6 @@ func (o *Options) checkMembers() error {
 		return nil
 	case !o.Embedded():
 		return errors.New("--members is for the embedded etcd: leave it out with --etcd-endpoints")
-	case len(o.InitialCluster) > 0 || len(m.Discovery.Endpoints) > 0:
-		return errors.New("--members replaces --initial-cluster and --discovery-…: remove them")
 	case m.SecretFile == "" && (m.TLS.CA == "" || m.TLS.Cert == ""):
 		return errors.New("--members needs --secret-file: make the file with `hquorum secret FILE`, and copy it to " +
 			"all members (or use --peer-cacert, --peer-cert and --peer-key)")
@@ -54,8 +70,11 @@ func (o *Options) ownName(m roster.Machine) string {
 	return own.Name
 }
 
-// ReviewMembers looks for the usual mistakes in --members or --initial-cluster, as seen from m.
+// ReviewMembers looks for the usual mistakes in --members, as seen from m.
 func (o *Options) ReviewMembers(m roster.Machine) []roster.Finding {
+	if len(o.Member.List) == 0 {
+		return nil
+	}
 	seat := roster.Seat{Listen: founding.Address(o.Member.Listen), Ports: map[string]string{}}
 	for option, addresses := range map[string][]string{
 		"--listen": o.Listen, "--listen-tls": o.TLS.Listen, "--admin-listen": {o.AdminAddress()},
@@ -66,29 +85,11 @@ func (o *Options) ReviewMembers(m roster.Machine) []roster.Finding {
 			}
 		}
 	}
-	option := "--initial-cluster"
-	switch {
-	case len(o.Member.List) > 0:
-		option, seat.Listed = "--members", true
-		seat.Members, _ = roster.Parse(o.Member.List)                 // Check has validated it
-		seat.Own, _ = seat.Members.Find(m, o.ownName(m), seat.Listen) // the backend reports a failure
-	case len(o.InitialCluster) == 0:
-		option = "--listen-peer"
-	}
-	for _, member := range o.InitialCluster {
-		name, url, _ := strings.Cut(member, "=")
-		host, port, err := net.SplitHostPort(founding.Address(url))
-		if err != nil {
-			return nil // the backend reports it
-		}
-		e := roster.Entry{Name: name, Host: host, Port: port}
-		if seat.Members = append(seat.Members, e); name == o.Member.Name && seat.Own.Name == "" {
-			seat.Own = e
-		}
-	}
+	seat.Members, _ = roster.Parse(o.Member.List)                 // Check has validated it
+	seat.Own, _ = seat.Members.Find(m, o.ownName(m), seat.Listen) // the backend reports a failure
 	findings := seat.Review(m)
 	for i := range findings {
-		findings[i].Message = option + ": " + findings[i].Message
+		findings[i].Message = "--members: " + findings[i].Message
 	}
 	return findings
 }
@@ -98,10 +99,6 @@ func (o *Options) Peers() (addresses []string) {
 	list, _ := roster.Parse(o.Member.List) // Check has validated it
 	for _, e := range list {
 		addresses = append(addresses, e.Address())
-	}
-	for _, member := range o.InitialCluster {
-		_, address, _ := strings.Cut(member, "://")
-		addresses = append(addresses, address)
 	}
 	return addresses
 }

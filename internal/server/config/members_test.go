@@ -34,11 +34,7 @@ func zk1() roster.Machine {
 }
 
 func TestReviewMembers(t *testing.T) {
-	const (
-		list   = "--secret-file s --members "
-		static = "--name n1 --initial-cluster n1=http://"
-		others = ",n2=http://zk2:2380,n3=http://zk3:2380"
-	)
+	const list = "--secret-file s --members "
 	severities := map[roster.Severity]string{roster.Doubtful: "doubt", roster.WrongList: "wrong",
 		roster.NoStart: "stop"}
 	for _, c := range []struct{ args, want string }{
@@ -54,23 +50,17 @@ func TestReviewMembers(t *testing.T) {
 		{list + "localhost:1,zk1:2,debian:3", ""},
 		{list + "zk1:2181,zk2:2181,zk3:2181 --listen :2182", ""},
 		{list + "10.0.0.1:2181,10.0.0.2:2181 --listen 10.1.0.1:2181", ""},
-		{static + "zk1:2380" + others, ""},
-		{static + "debian:2380" + others, ""},
-		{static + "both:2380" + others + " --listen-peer http://0.0.0.0:2380", ""},
-		{static + "both:1,n2=http://both:2,n3=http://both:3", ""},
 
 		{list + "zk1:2181,zk2:2181,zk3:2181", "stop --members: port 2181 is already the port for clients (--listen"},
 		{list + "zk1:2181,zk2:2181 --listen 127.0.0.1:2181", "stop --members: port 2181"},
 		{list + "zk1:8080,zk2:8080 --admin-listen :8080", "stop --members: port 8080"},
+		{list + "zk1,zk2 --listen-peer https://10.0.0.1:2181", "stop --members: port 2181"},
 		{list + "zk1,zk2:2181,zk3", "doubt --members: zk2:2181 has the port"},
-		{static + "zk1:2181" + others, "stop --initial-cluster: port 2181"},
-		{"--listen-peer http://10.0.0.1:2181", "stop --listen-peer: port 2181"},
 
 		{list + "all", "wrong --members: all resolves to the addresses of several machines (10.0.0.1 10.0.0.2 " +
 			"10.0.0.3)"},
 		{list + "a=all:1,b=all:2,c=all:3 --name a", "wrong --members: all resolves"},
 		{list + "all,down", "doubt --members: all resolves"},
-		{static + "all:2380", "wrong --initial-cluster: all resolves"},
 
 		{list + "localhost,zk2,zk3", "wrong --members: localhost is a loopback address, where zk2 cannot"},
 		{list + "zk1,localhost,zk3", "wrong --members: localhost is a loopback"},
@@ -78,16 +68,8 @@ func TestReviewMembers(t *testing.T) {
 		{list + "localhost,down,later", "doubt --members: localhost is a loopback"},
 		{list + "zk1,debian,zk3", "doubt --members: debian resolves to the loopback address"},
 		{list + "zk1,zk2,zk3 --listen-peer https://127.0.0.1:2380", "doubt --members: --listen-peer 127.0.0.1:2380"},
-		{static + "127.0.0.1:2380" + others, "wrong --initial-cluster: 127.0.0.1 is a loopback"},
-		{static + "both:2380" + others, "wrong --initial-cluster: " +
-			"both resolves to the loopback address 127.0.1.1 first"},
 
 		{list + "zk1,zk2,10.0.0.2", "doubt --members: zk2 and 10.0.0.2 resolve to the same address"},
-		{static + "zk1:2380,n2=http://zk2:2380,n3=http://ZK2:2380",
-			"wrong --initial-cluster: zk2:2380 is listed twice"},
-		{static + "zk1:1,n2=http://zk1:2,n2=http://zk1:3", "wrong --initial-cluster: the name n2 is listed twice"},
-		{static + "zk1:2380,n2=http://zk2:2380,n2=http://zk3:2380",
-			"doubt --initial-cluster: the name n2 is listed twice"},
 	} {
 		o, _, err := fill(t, strings.Fields(c.args), nil, "", "")
 		if err != nil {

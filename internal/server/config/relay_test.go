@@ -13,7 +13,8 @@ func TestRelays(t *testing.T) {
 		want string
 	}{
 		{"alone", Options{RelayListen: RelayAuto, Listen: []string{":2181"}}, ""},
-		{"members use their peer port", Options{RelayListen: RelayAuto, Listen: []string{":2181"}, InitialCluster: []string{"a=http://10.0.0.1:2380"}}, ""},
+		{"members use their peer port",
+			Options{RelayListen: RelayAuto, Listen: []string{":2181"}, Member: backend.Member{List: []string{"a"}}}, ""},
 		{"the first address", Options{RelayListen: RelayAuto, Listen: []string{"10.0.0.1:2181", ":2182"}, External: backend.ExternalConfig{Endpoints: []string{"e:2379"}}}, "10.0.0.1:0"},
 		{"an etcd", Options{RelayListen: RelayAuto, Listen: []string{":2181"}, External: backend.ExternalConfig{Endpoints: []string{"e:2379"}}}, ":0"},
 		{"off", Options{RelayListen: RelayOff, Listen: []string{":2181"}, External: backend.ExternalConfig{Endpoints: []string{"e:2379"}}}, ""},

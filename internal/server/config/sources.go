@@ -110,6 +110,9 @@ func (s Sources) Fill(set *pflag.FlagSet) (Found, error) {
 			return Found{}, fmt.Errorf("%s: %w", origins["members"], unwrapFlag(err))
 		}
 	}
+	if err := refuseRemoved(set, origins); err != nil {
+		return Found{}, err
+	}
 	if keys := strings.Join(zoo.ignored, ", "); keys != "" {
 		zoo.Warnings = append(zoo.Warnings, fmt.Sprintf("%s: not used by hquorum, ignored: %s", s.ZooCfg, keys))
 	}
@@ -131,9 +134,7 @@ func (s Sources) Fill(set *pflag.FlagSet) (Found, error) {
 
 // wantsMembers reports whether --secret-file is set, but no option names the members.
 func wantsMembers(set *pflag.FlagSet) bool {
-	has := func(name string) bool { return text(set.Lookup(name).Value) != "" }
-	others := []string{"members", "initial-cluster", "discovery-endpoints", "etcd-endpoints"}
-	return has("secret-file") && !slices.ContainsFunc(others, has)
+	return valueOf(set, "secret-file") != "" && valueOf(set, "members") == "" && valueOf(set, "etcd-endpoints") == ""
 }
 
 // followTick raises the maximum session timeout to 20 ticks, as in ZooKeeper, if that is more than the default.

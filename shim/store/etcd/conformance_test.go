@@ -11,6 +11,8 @@ import (
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
 	"github.com/hquorum/hquorum/backend"
+	"github.com/hquorum/hquorum/internal/member/secret"
+	"github.com/hquorum/hquorum/internal/testkit/certstest"
 	"github.com/hquorum/hquorum/internal/testkit/porttest"
 	"github.com/hquorum/hquorum/internal/testkit/storetest"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
@@ -105,16 +107,16 @@ func trio(t *testing.T) []*backend.Backend {
 	if testing.Short() {
 		t.Skip("starts a cluster")
 	}
-	cluster := make([]string, 3)
+	cluster, shared := make([]string, 3), certstest.Write(t, t.TempDir(), "secret", secret.New())
 	for i := range cluster {
-		cluster[i] = fmt.Sprintf("n%d=http://%s", i, porttest.Address(t))
+		cluster[i] = fmt.Sprintf("n%d=%s", i, porttest.Address(t))
 	}
 	members, failed := make([]*backend.Backend, 3), make([]error, 3)
 	var starting sync.WaitGroup
 	for i := range members {
 		c := backend.EmbeddedConfig{
 			Dir: t.TempDir(), UnsafeNoSync: true, Log: zerolog.Nop(),
-			Member: backend.Member{Name: fmt.Sprintf("n%d", i), Cluster: strings.Join(cluster, ",")},
+			Member: backend.Member{Name: fmt.Sprintf("n%d", i), List: cluster, SecretFile: shared},
 		}
 		starting.Go(func() { members[i], failed[i] = backend.Open(t.Context(), backend.Options{Embedded: c}) })
 	}

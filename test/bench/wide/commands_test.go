@@ -27,8 +27,6 @@ var uncalled = map[string]string{
 	"rs register":    "it runs until it is stopped",
 	"elect resign":   "it needs a dead master",
 	"expire":         "it needs a machine that is off",
-	"member add":     "it changes the quorum",
-	"member promote": "it changes the quorum",
 	"member remove":  "it changes the quorum",
 	"member survive": "it changes the quorum",
 	"join":           "NAME=move measures it",

@@ -145,24 +145,14 @@ func TestSingleServerFindsDamage(t *testing.T) {
 func TestDamageDoesNotSpread(t *testing.T) {
 	suite.In(t, suite.Disks)
 	t.Parallel()
-	t.Run("with --initial-cluster it stops", func(t *testing.T) {
-		damaged, away, third := damageLeader(t, startWith(t, 3, peer.HquorumOptions{Admin: true, Static: true}))
-		if err := judgeRefusal(damaged); err != nil {
-			t.Error(err)
-		}
-		wantBalance(t, away, third)
-		wantCheck(t, away, 0, "intact")
+	damaged, away, third := damageLeader(t, startQuorum(t, 3))
+	poll.Until(t, patience, "the damaged data to be put aside", func() bool {
+		aside, _ := filepath.Glob(filepath.Join(damaged.DataDir(), "damaged-*")) // the pattern is valid
+		return len(aside) > 0
 	})
-	t.Run("with --members it replaces itself", func(t *testing.T) {
-		damaged, away, third := damageLeader(t, startQuorum(t, 3))
-		poll.Until(t, patience, "the damaged data to be put aside", func() bool {
-			aside, _ := filepath.Glob(filepath.Join(damaged.DataDir(), "damaged-*")) // the pattern is valid
-			return len(aside) > 0
-		})
-		wantBalance(t, away, third, damaged)
-		wantCheck(t, away, 0, "intact")
-		wantCheck(t, damaged, 0, "intact")
-	})
+	wantBalance(t, away, third, damaged)
+	wantCheck(t, away, 0, "intact")
+	wantCheck(t, damaged, 0, "intact")
 }
 
 // damageLeader flips a bit in the leader's database, and starts a follower that needs a copy of that database.

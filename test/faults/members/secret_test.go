@@ -13,11 +13,13 @@ import (
 // TestDoctorFollowsSwitchToSecret asks every member about the peer ports during a switch to the secret, and about
 // the secret's file after it.
 func TestDoctorFollowsSwitchToSecret(t *testing.T) {
-	suite.In(t, suite.Faults, suite.Sample)
-	members := peer.Serve(t, 3, peer.HquorumOptions{Static: true, Admin: true})
+	suite.In(t, suite.Faults)
+	old, current := peer.Release(t, peer.LastRelease), peer.Current(t)
+	members := peer.Serve(t, 3, peer.HquorumOptions{Binary: old, Static: true, Admin: true})
 	check(t, peer.SwitchToSecret(t.Context(), members, func() (err error) {
 		check(t, os.Chmod(members[2].Option("--secret-file"), 0o644))
 		for i, m := range members {
+			m.Replace(current)
 			if err = errors.Join(err, m.Terminate(20*time.Second), m.Restart()); i == 0 {
 				shows(t, members[0], `peer port is open, without TLS, on n0, n1, n2`, 2, "doctor")
 				shows(t, members[1], `peer port is open, without TLS, on n0, n1, n2`, 2, "doctor")

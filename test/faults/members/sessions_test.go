@@ -33,7 +33,7 @@ func TestCrowdedSessionEndsWhole(t *testing.T) {
 			return peer.Serve(t, 3, peer.HquorumOptions{EtcdEndpoints: []string{etcd[0].Endpoint()}})
 		},
 		"beside two members of 1.7.0": func(t *testing.T) []*peer.Hquorum {
-			return peer.Serve(t, 3, peer.HquorumOptions{Static: true, Each: func(i int, own *peer.HquorumOptions) {
+			return peer.Serve(t, 3, peer.HquorumOptions{Each: func(i int, own *peer.HquorumOptions) {
 				if i > 0 {
 					own.Binary = old
 				}

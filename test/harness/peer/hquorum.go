@@ -28,7 +28,7 @@ type HquorumOptions struct {
 	AdminAddr     string   // host:port
 	ZooCfg        string   // text of a zoo.cfg to hand over with --zoo-cfg; "" is none
 	Secret        []byte   // content of a file to hand over with --secret-file; nil is none
-	Static        bool     // a cluster has --initial-cluster and no TLS, as it always has with Binary
+	Static        bool     // a cluster has --initial-cluster and no TLS; it needs a Binary up to 1.7.0
 	Args          []string // further arguments of "hquorum serve"
 	Env           []string // further environment, KEY=value
 	Enter         []string // a prefix of the command, such as that of a lab.Machine

@@ -30,7 +30,7 @@ func StartHquorumCluster(ctx context.Context, members int, options HquorumOption
 		cluster = append(cluster, fmt.Sprintf("n%d=%s", i, net.JoinHostPort(place.IP, strconv.Itoa(port))))
 	}
 	flag, list := "--members", strings.Join(cluster, ",")
-	if options.Static || options.Binary != "" && options.Secret == nil {
+	if options.Static {
 		flag, list = "--initial-cluster", strings.ReplaceAll(list, "=", "=http://")
 	} else if options.Secret == nil {
 		options.Secret = []byte(rand.Text() + rand.Text())

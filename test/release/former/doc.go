@@ -11,7 +11,7 @@
 // From 1.7.0 on, a release also has directories for three servers. Their archives hold n0/data, n1/data and n2/data:
 //
 //	release-VERSION-members    members of --members and a secret
-//	release-VERSION-static     members of --initial-cluster, without TLS
+//	release-1.7.0-static       members of --initial-cluster, without TLS
 //	release-VERSION-etcd       servers on an external etcd, whose own directory is etcd/data
 //
 // The command record creates such a directory. Build it from the commit whose format you want to record.

@@ -3,7 +3,10 @@ package former_test
 import (
 	"errors"
 	"fmt"
+	"os"
+	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -26,12 +29,24 @@ func TestFormerThree(t *testing.T) {
 	external.EtcdEndpoints = []string{former.Etcd}
 
 	t.Run("members", func(t *testing.T) { openThree(t, "release-1.7.0-members", members) })
-	t.Run("static as members", func(t *testing.T) { openThree(t, "release-1.7.0-static", members) })
-	t.Run("static", func(t *testing.T) {
-		suite.In(t, suite.Upgrade)
-		openThree(t, "release-1.7.0-static", serverOptions(t, "--initial-cluster", former.InitialCluster))
-	})
+	t.Run("static as members", func(t *testing.T) { openThree(t, "release-1.7.0-static", followRefusal(t)) })
 	t.Run("etcd", func(t *testing.T) { openThree(t, "release-1.7.0-etcd", external) })
+}
+
+// followRefusal starts a server with the configuration of the static members, and does what the error says.
+func followRefusal(t *testing.T) peer.HquorumOptions {
+	t.Helper()
+	binary, dir := peer.Current(t), t.TempDir()
+	config, secret := filepath.Join(dir, "hquorum.yaml"), filepath.Join(dir, "secret")
+	peer.Need(t, os.WriteFile(config, []byte("initial-cluster: "+former.InitialCluster), 0o600))
+	said, err := exec.Command(binary, "serve", "--config", config, "--name", "n0", "--data-dir", dir).CombinedOutput()
+	if err == nil || !strings.Contains(string(said), "`hquorum secret FILE`") {
+		t.Fatalf("the old configuration: got %v, %s; want a refusal that says how to make the secret", err, said)
+	}
+	peer.Need(t, exec.Command(binary, "secret", secret).Run())
+	lines := strings.Join(regexp.MustCompile(`(?m)^  [a-z-]+: .*$`).FindAllString(string(said), -1), "\n")
+	peer.Need(t, os.WriteFile(config, []byte(strings.ReplaceAll(lines, "FILE", secret)), 0o600))
+	return serverOptions(t, "--config", config)
 }
 
 // reserveRecordedPorts waits until no other run of the test uses the ports that the recorded data names.
@@ -62,7 +77,7 @@ func openThree(t *testing.T, format string, options peer.HquorumOptions) {
 	if options.EtcdEndpoints != nil {
 		where = []string{"--etcd-endpoints", former.Etcd}
 	} else {
-		checkMembers(t, servers, options.Secret != nil)
+		checkMembers(t, servers)
 	}
 	sealed(t, binary, where...)
 	saved := save(t, binary, where...)
@@ -97,18 +112,16 @@ func serveThree(t *testing.T, format string, options peer.HquorumOptions) []*pee
 	return servers
 }
 
-// checkMembers waits until all three members vote, and until they use TLS if they have a secret.
-func checkMembers(t *testing.T, servers []*peer.Hquorum, secret bool) {
+// checkMembers waits until all three members vote, and until they use TLS.
+func checkMembers(t *testing.T, servers []*peer.Hquorum) {
 	t.Helper()
 	_, _, err := peer.Leader(t.Context(), servers)
 	peer.Need(t, err)
-	if secret {
-		poll.UntilNil(t, time.Minute, "TLS between the members", func() error {
-			got, err := servers[0].Members(t.Context())
-			if err == nil && strings.Count(fmt.Sprint(got), "https://") != len(servers) {
-				err = fmt.Errorf("got %v; want only https", got)
-			}
-			return err
-		})
-	}
+	poll.UntilNil(t, time.Minute, "TLS between the members", func() error {
+		got, err := servers[0].Members(t.Context())
+		if err == nil && strings.Count(fmt.Sprint(got), "https://") != len(servers) {
+			err = fmt.Errorf("got %v; want only https", got)
+		}
+		return err
+	})
 }

@@ -2,6 +2,7 @@ package image
 
 import (
 	"context"
+	"crypto/rand"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -123,15 +124,20 @@ func TestThree(t *testing.T) {
 	suite.In(t, suite.Packages, suite.Sample)
 	i := build(t)
 	var members []string
-	addresses := map[string]string{}
 	for n := range 3 {
-		name := fmt.Sprintf("n%d", n)
-		addresses[name] = "http://" + peer.FreeAddress(t)
-		members = append(members, name+"="+addresses[name])
+		members = append(members, fmt.Sprintf("n%d=%s", n, peer.FreeAddress(t)))
 	}
+	secret := []byte(rand.Text() + rand.Text())
 	var all []*container
-	for name, address := range addresses {
-		c := i.container(name, map[string]string{"HQUORUM_NAME": name, "HQUORUM_INITIAL_CLUSTER": strings.Join(members, ","), "HQUORUM_LISTEN_PEER": address})
+	for n := range members {
+		name := fmt.Sprint("n", n)
+		c := i.container(name, map[string]string{
+			"HQUORUM_NAME": name, "HQUORUM_MEMBERS": strings.Join(members, ","),
+			"HQUORUM_SECRET_FILE": "/var/lib/hquorum/secret",
+		})
+		file := filepath.Join(c.folder, "secret")
+		peer.Need(t, os.WriteFile(file, secret, 0o600))
+		peer.Need(t, os.Chown(file, 65532, 65532))
 		c.start()
 		all = append(all, c)
 	}

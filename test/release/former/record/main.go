@@ -41,7 +41,7 @@ const (
 func main() {
 	commit := flag.String("commit", "", "of the build that is recorded")
 	out := flag.String("out", "", "directory to make")
-	setup := flag.String("setup", "", "members, static or etcd for three servers; empty for one")
+	setup := flag.String("setup", "", "members or etcd for three servers; empty for one")
 	flag.Parse()
 	if err := run(context.Background(), *commit, *setup, *out); err != nil {
 		fmt.Fprintln(os.Stderr, err)

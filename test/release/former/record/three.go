@@ -40,8 +40,6 @@ func recordThree(ctx context.Context, setup, dir, out string, want *former.Expec
 	case "members":
 		options.Args = append([]string{"--members", former.Members}, memberArgs...)
 		options.Secret = []byte(former.Secret)
-	case "static":
-		options.Args = append([]string{"--initial-cluster", former.InitialCluster}, memberArgs...)
 	case "etcd":
 		etcd, err := peer.StartEtcd(ctx, peer.EtcdOptions{Dir: filepath.Join(dir, "etcd"), Addr: former.Etcd})
 		if err != nil {
@@ -50,7 +48,7 @@ func recordThree(ctx context.Context, setup, dir, out string, want *former.Expec
 		running, folders = append(running, etcd), append(folders, "etcd/data")
 		options.Args, options.EtcdEndpoints = serverArgs, []string{former.Etcd}
 	default:
-		return fmt.Errorf("unknown setup %q: use members, static or etcd", setup)
+		return fmt.Errorf("unknown setup %q: use members or etcd", setup)
 	}
 	servers, err := peer.StartHquorums(ctx, 3, options)
 	if err != nil {
@@ -101,7 +99,7 @@ func inPlaceOf(s *peer.Hquorum) (options hquorum.Options) {
 		return hquorum.Options{Endpoints: []string{endpoint}}
 	}
 	options.Backend.Embedded = backend.EmbeddedConfig{Dir: s.DataDir(), Member: backend.Member{
-		Name: s.Option("--name"), SecretFile: s.Option("--secret-file"), Cluster: s.Option("--initial-cluster"),
+		Name: s.Option("--name"), SecretFile: s.Option("--secret-file"),
 		List: strings.FieldsFunc(s.Option("--members"), func(r rune) bool { return r == ',' }),
 	}}
 	return options
