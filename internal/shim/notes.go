@@ -19,26 +19,24 @@ func (s *Server) Notes() Notes { return Notes{s} }
 // ID returns the server's Config.ID.
 func (n Notes) ID() string { return n.s.cfg.ID }
 
-func notesOn(topic string) board.Topic[[]byte] { return board.Topic[[]byte]("shared-" + topic) }
-
 // Peers returns the notes of all other live servers on a topic, by server id. The value is nil for a server
 // without a note.
 func (n Notes) Peers(topic string) map[string][]byte {
 	notes := map[string][]byte{}
 	for id := range n.s.replica.Servers() {
 		if id != n.ID() {
-			notes[id], _ = notesOn(topic).Get(n.s.notes, id)
+			notes[id], _ = board.Shared(topic).Get(n.s.notes, id)
 		}
 	}
 	return notes
 }
 
 // Posted reports whether the server has a note on a topic.
-func (n Notes) Posted(topic string) bool { return notesOn(topic).Names(n.s.notes)[n.ID()] }
+func (n Notes) Posted(topic string) bool { return board.Shared(topic).Names(n.s.notes)[n.ID()] }
 
 // Post replaces the server's note on a topic, and removes those of servers that are gone.
 func (n Notes) Post(ctx context.Context, topic string, note []byte) error {
-	on, live := notesOn(topic), n.s.replica.Servers()
+	on, live := board.Shared(topic), n.s.replica.Servers()
 	ops := []store.Op{on.Put(n.ID(), note)}
 	for id := range on.All(n.s.notes) {
 		if _, lives := live[id]; !lives && id != n.ID() {

@@ -11,10 +11,12 @@ import (
 // card is the note that a server posts about itself.
 type card struct {
 	Name, Address string
-	// Testifies means that the server compares its tree with the others', and records its clean stop.
+	// Testifies is always true. Without it, 1.7.0 would not compare its tree with this server's.
 	Testifies bool
-	// Began is when the server started. It is zero up to release 1.4.0.
+	// Began is when the server started.
 	Began time.Time
+	// Version is empty up to release 1.7.0.
+	Version string
 }
 
 // readCards reads the notes of the live servers, and returns their IDs. A server that has restarted has two notes for
@@ -50,7 +52,7 @@ func (c *Census) presumeCards(members []poll.Member) {
 	defer c.mu.Unlock()
 	for _, m := range members {
 		if m.Greeting != nil && !m.Self && c.others[m.Name] == nil {
-			presumed := card{Name: m.Name, Address: m.Greeting.Own(), Testifies: true}
+			presumed := card{Name: m.Name, Address: m.Greeting.Own()}
 			c.others[m.Name] = &other{card: presumed, silent: time.Now()}
 		}
 	}

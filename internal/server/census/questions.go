@@ -32,24 +32,28 @@ const (
 	maxCacheAge = 500 * time.Millisecond
 )
 
-// tlsConfig returns the TLS configuration for either side of one connection.
-func (c *Census) tlsConfig() (*tls.Config, error) {
-	return relay.Trust{Secret: c.o.Server.Replica().Secret, Members: c.o.Members}.QuestionConfig()
+// trust says how the servers recognise each other.
+func (o Options) trust() relay.Trust {
+	return relay.Trust{Secret: o.Server.Replica().Secret, Members: o.Members}
 }
 
-// dial adds TLS below net/http.
-func (c *Census) dial(ctx context.Context, network, address string) (net.Conn, error) {
-	config, err := c.tlsConfig()
-	if err != nil {
-		return nil, err
+type dialFunc func(ctx context.Context, network, address string) (net.Conn, error)
+
+// dialTLS adds TLS below net/http.
+func dialTLS(trust relay.Trust) dialFunc {
+	return func(ctx context.Context, network, address string) (net.Conn, error) {
+		config, err := trust.QuestionConfig()
+		if err != nil {
+			return nil, err
+		}
+		dns.Remember(address)
+		return (&tls.Dialer{Config: config}).DialContext(ctx, network, address)
 	}
-	dns.Remember(address)
-	return (&tls.Dialer{Config: config}).DialContext(ctx, network, address)
 }
 
 // newClient returns a client that keeps a connection for each of a round's concurrent questions. With net/http's
 // default of two, every round would pay for a TLS handshake.
-func newClient(dial func(ctx context.Context, network, address string) (net.Conn, error)) *http.Client {
+func newClient(dial dialFunc) *http.Client {
 	return &http.Client{Transport: &http.Transport{DialContext: dial, MaxIdleConnsPerHost: 8}}
 }
 
@@ -84,7 +88,7 @@ func (c *Census) serve(ctx context.Context) {
 		mux.Handle(path, handler)
 	}
 	config := &tls.Config{MinVersion: tls.VersionTLS13, GetConfigForClient: func(*tls.ClientHelloInfo) (*tls.Config, error) {
-		return c.tlsConfig()
+		return c.o.trust().QuestionConfig()
 	}}
 	server := &http.Server{
 		Handler: mux, ReadHeaderTimeout: answerTimeout, IdleTimeout: time.Minute, ErrorLog: log.New(io.Discard, "", 0),

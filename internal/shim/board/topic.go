@@ -60,3 +60,6 @@ func (t Topic[T]) Names(b *Board) map[string]bool {
 	}
 	return names
 }
+
+// Shared returns a topic on which the programs that run the servers post, each under its server's ID.
+func Shared(topic string) Topic[[]byte] { return Topic[[]byte]("shared-" + topic) }

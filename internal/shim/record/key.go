@@ -38,6 +38,7 @@ const (
 	LogPrefix       = "l/"
 	PagePrefix      = "p/"
 	OfficePrefix    = "o"
+	MetaPrefix      = "m/"
 	ServerPrefix    = "m/server/"
 	TurnPrefix      = "m/turn/"
 )

@@ -1,0 +1,99 @@
+package former_test
+
+import (
+	"crypto/rand"
+	"errors"
+	"os/exec"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/hquorum/hquorum/internal/testkit/poll"
+	"github.com/hquorum/hquorum/internal/testkit/suite"
+	"github.com/hquorum/hquorum/test/harness/peer"
+)
+
+// onBothSetups runs test on three members of a release, and on three of its servers on an external etcd.
+func onBothSetups(t *testing.T, commit string, test func(*testing.T, []*peer.Hquorum)) {
+	o := peer.HquorumOptions{Binary: peer.Release(t, commit), Admin: true}
+	t.Run("members", func(t *testing.T) {
+		o := o
+		o.Secret = []byte(rand.Text() + rand.Text())
+		test(t, peer.Serve(t, 3, o))
+	})
+	t.Run("external etcd", func(t *testing.T) {
+		etcd, err := peer.StartEtcd(t.Context(), peer.EtcdOptions{})
+		peer.Need(t, err)
+		peer.Own(t, etcd)
+		o.EtcdEndpoints = []string{etcd.Endpoint()}
+		test(t, peer.Serve(t, 3, o))
+	})
+}
+
+// launchAs restarts a server with another binary, and does not wait until it serves.
+func launchAs(t *testing.T, s *peer.Hquorum, binary string) {
+	t.Helper()
+	s.Replace(binary)
+	peer.Need(t, errors.Join(s.Terminate(time.Minute), s.Launch()))
+}
+
+// awaitQuorum waits until `hquorum quorum` prints a text.
+func awaitQuorum(t *testing.T, binary string, at *peer.Hquorum, want string) {
+	t.Helper()
+	poll.Until(t, time.Minute, "hquorum quorum to say "+want, func() bool {
+		said, _ := exec.CommandContext(t.Context(), binary, "quorum", "--admin", "http://"+at.AdminAddr()).CombinedOutput()
+		return strings.Contains(strings.Join(strings.Fields(string(said)), " "), want)
+	})
+}
+
+// TestRollingUpgrade takes three servers from the last release to this build and back, while clients write.
+func TestRollingUpgrade(t *testing.T) {
+	suite.In(t, suite.Upgrade)
+	current := peer.Current(t)
+	onBothSetups(t, peer.LastRelease, func(t *testing.T, servers []*peer.Hquorum) {
+		counters := startCounters(t, servers)
+		for _, binary := range []string{current, servers[0].Binary()} {
+			for _, s := range servers {
+				launchAs(t, s, binary)
+				peer.Need(t, s.Ready(t.Context(), time.Minute))
+				for _, s := range servers {
+					awaitQuorum(t, current, s, "3 of 3")
+				}
+				counters.Await(0)
+			}
+		}
+		stopCounters(t, counters, servers[0])
+	})
+}
+
+// TestSkippedRelease upgrades servers of 1.6.0 one at a time. This build must not serve until the last of them has
+// stopped, and must name one that returns.
+func TestSkippedRelease(t *testing.T) {
+	suite.In(t, suite.Upgrade)
+	const refusal = "runs 1.6.0, which cannot run beside"
+	current := peer.Current(t)
+	onBothSetups(t, "a251294", func(t *testing.T, servers []*peer.Hquorum) {
+		old, counters := servers[0].Binary(), startCounters(t, servers)
+		awaitQuorum(t, old, servers[0], "3 of 3")
+		for _, s := range servers[:2] {
+			launchAs(t, s, current)
+			peer.Logged(t, s, refusal)
+			awaitQuorum(t, current, s, "upgrade all members to 1.7.0 first, or stop all members")
+			counters.Await(100)
+		}
+		if servers[0].Serves() || servers[1].Serves() {
+			t.Error("this build serves beside 1.6.0; want it to wait")
+		}
+		launchAs(t, servers[2], current)
+		for _, s := range servers {
+			awaitQuorum(t, current, s, "3 of 3")
+		}
+		stopCounters(t, counters, servers[0])
+
+		launchAs(t, servers[2], old)
+		awaitQuorum(t, current, servers[0], refusal)
+		if !servers[0].Serves() {
+			t.Error("a server has stopped serving; want an old server not to stop the quorum")
+		}
+	})
+}
