@@ -34,7 +34,6 @@ type ClusterStatus struct {
 	Meta      []*hbasemodel.MetaLocation `json:"meta"`
 	Anomalies []doctor.Anomaly           `json:"anomalies" doc:"the worst first"`
 	Examined  time.Time                  `json:"examined,omitzero" doc:"when the doctor last checked; missing before the first check"`
-	Dead      []*hbasemodel.Leaver       `json:"dead" doc:"the last five that left, the latest first"`
 
 	Procedures *hbasemodel.MasterProcedures `json:"procedures,omitempty" doc:"missing unless the master listed them"`
 	Silenced   []doctor.Anomaly             `json:"silenced,omitempty" doc:"findings that do not count"`
@@ -88,7 +87,6 @@ func (s *service) clusterStatus(parent string, sessions []*hbasemodel.Session) (
 		Anomalies: wrong.Rows,
 		Silenced:  wrong.Silenced,
 		Examined:  wrong.Examined,
-		Dead:      dead[:min(len(dead), maxStatusDepartures)],
 	}
 	c.Procedures = now.MasterProcedures()
 	if c.Procedures != nil {

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/hquorum/hquorum/internal/hbase/lookout"
@@ -17,7 +18,7 @@ func TestStatus(t *testing.T) {
 	}
 	c := all.Clusters[0]
 	if c.Cluster.Parent != "/hbase" || c.Active == nil || c.Active.Server != active || len(c.Backups) != 1 || c.Term == nil || c.Term.Server != active ||
-		len(c.Meta) != 2 || len(c.Dead) != 2 || c.Dead[0].Server != dead {
+		len(c.Meta) != 2 || c.Left != 2 || len(c.Losses) != 2 || !strings.Contains(c.Losses[0].Who, dead.Host) {
 		t.Errorf("%+v", c)
 	}
 

@@ -66,8 +66,8 @@ func (m *Manager) ask(ctx context.Context, method, path string) (io.ReadCloser, 
 	}
 	defer resp.Body.Close()
 	if resp.StatusCode == http.StatusNotFound {
-		return nil, fmt.Errorf("%s: the server there is older than this command, or still starting, "+
-			"or its etcd runs elsewhere%.0w", m.dir, errors.ErrUnsupported) // wrapped without its text
+		return nil, fmt.Errorf("%s: the server there is still starting, or its etcd runs elsewhere%.0w",
+			m.dir, errors.ErrUnsupported) // wrapped without its text
 	}
 	return nil, m.refusal(resp)
 }

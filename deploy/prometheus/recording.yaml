@@ -22,7 +22,7 @@ groups:
           max by (job, namespace, instance, quorum) (hquorum_quorum_info)
           or on (job, namespace, instance)
           (instance:hquorum_quorum:info and on (job, namespace, instance) up)
-      # How many servers of a quorum accept writes. It leaves out servers of version 1.0, which name no quorum.
+      # How many servers of a quorum accept writes.
       - record: quorum:hquorum_serving:sum
         expr: |
           sum by (job, namespace, quorum) (

@@ -53,8 +53,6 @@ type problem struct {
 var (
 	// errNotFound matches a 404 of the API.
 	errNotFound = errors.New("not found")
-	// errNoRoute means that a response did not come from the API, such as an earlier version's 404 for a new route.
-	errNoRoute = errors.New("without hquorum's /v1: is it the --admin-listen address of this hquorum version?")
 	// errStarting matches the answer of a server that does not serve yet.
 	errStarting = errors.New("the server is starting")
 )
@@ -207,7 +205,8 @@ func (a *apiClient) getOnce(ctx context.Context, path string, query url.Values) 
 	case answer.StatusCode >= http.StatusBadRequest && answer.StatusCode != http.StatusNotFound:
 		return nil, fmt.Errorf("%s answered %s%s", a.source, answer.Status, reason(answer))
 	}
-	return nil, fmt.Errorf("%s answered %s, but %w", a.source, answer.Status, errNoRoute)
+	return nil, fmt.Errorf("%s answered %s, but without hquorum's /v1: is it the --admin-listen address of this "+
+		"hquorum version?", a.source, answer.Status)
 }
 
 // reason returns the explanation in an error from hquorum or from a proxy, ready to follow its status.

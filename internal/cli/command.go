@@ -357,8 +357,7 @@ func (j *job) chosen(ctx context.Context) ([]string, error) {
 		j.source, j.cluster, strings.Join(all, ", "))
 }
 
-// one returns the cluster of --cluster, or the only cluster. A single child of / wins over deeper ones, which releases
-// before 1.1.0 did not see.
+// one returns the cluster of --cluster, or the only cluster. A single child of / wins over deeper ones.
 func (j *job) one(ctx context.Context) (string, error) {
 	some, err := j.chosen(ctx)
 	if err != nil {

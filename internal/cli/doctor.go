@@ -83,7 +83,7 @@ type findings struct {
 	EndedCut    time.Time            `json:"endedCut,omitzero"`
 	Examined    time.Time            `json:"examined,omitzero"`
 	Silenced    []doctor.Anomaly     `json:"silenced,omitempty"`
-	// Verdicts are by cluster. Older servers send none.
+	// Verdicts are by cluster.
 	Verdicts map[string]doctor.Verdict `json:"verdicts,omitempty"`
 }
 

@@ -74,7 +74,7 @@ func (l *leaving) leave(ctx context.Context, cmd *cobra.Command, dir string) err
 	if err := l.rehearse(ctx, cmd, target, route); err != nil {
 		return err
 	}
-	if route == nil { // the server was still starting, or is an earlier release
+	if route == nil { // the server was still starting
 		route, _ = server.FindRoute(ctx, l.options.DataDir) // without a route, the plan has placeholders
 		route = cmp.Or(route, &server.Route{})
 	}

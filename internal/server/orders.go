@@ -34,8 +34,7 @@ const (
 // leftBefore is the answer of a server that has already left.
 const leftBefore = "it has left before"
 
-// FindRoute asks the server running in dir about the way back. The route is nil if the server is starting, or older
-// than release 1.4.0.
+// FindRoute asks the server running in dir about the way back. The route is nil if the server is starting.
 func FindRoute(ctx context.Context, dir string) (*Route, error) {
 	r, err := order[*Route](ctx, backend.Manage(dir), routePath)
 	if errors.Is(err, errors.ErrUnsupported) {

@@ -10,8 +10,7 @@
 //     run again;
 //   - after a restore, zxids continue above those of the snapshot, of the tree that
 //     it replaces, and of the clock (docs/keyspace.md says when that is not enough);
-//   - build 70f9f03 restores any snapshot, which is the way back from an upgrade;
-//     and this build saves a store of build 70f9f03, and restores over one;
+//   - a store in format 1 can be saved, and restored over;
 //   - sessions are void after it, unless they are asked for: a client that has seen
 //     what is undone is told so by the expiry of its session.
 //

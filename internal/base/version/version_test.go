@@ -7,6 +7,16 @@ import (
 )
 
 // TestChangelog checks that the first section of CHANGELOG.md is for this release.
+func TestTooOld(t *testing.T) {
+	for release, want := range map[string]bool{
+		"1.1.0": true, "1.6.9": true, Oldest: false, Number: false, "1.10.0": false, "": false, "unknown": false,
+	} {
+		if got := TooOld(release); got != want {
+			t.Errorf("TooOld(%q) = %t; want %t", release, got, want)
+		}
+	}
+}
+
 func TestChangelog(t *testing.T) {
 	text, err := os.ReadFile("../../../CHANGELOG.md")
 	if err != nil {

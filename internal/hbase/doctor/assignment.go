@@ -270,7 +270,7 @@ func strayRegions(x *examination) {
 		f := finding{subject: server.String(), merged: true, extent: len(regions)}
 		f.summary = fmt.Sprintf("%s recorded on the dead server %s: %s",
 			count(len(regions), "region is", "regions are"), server, regionNames(regions, false))
-		if x.Snapshot.MasterProcedures() != nil { // members of 1.1.0 report strays without asking
+		if x.Snapshot.MasterProcedures() != nil {
 			f.advice = "The master has no procedure for this server, so " +
 				x.hbck2("scheduleRecoveries", server.String()) + "." + replaysWALs + reusedIDs
 		}

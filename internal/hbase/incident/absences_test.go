@@ -1,6 +1,7 @@
 package incident
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
@@ -46,8 +47,11 @@ func TestAbsences(t *testing.T) {
 		f := quietFacts(t)
 		f.Members, f.Attendance = c.events, Attendance{"a", c.absences, 3, c.external}
 		story := Tell(f)
-		if page := strings.Join(story.Summary, " "); !strings.HasPrefix(story.Overview, c.overview) ||
-			!strings.Contains(page, c.page) {
+		var page string
+		for _, o := range story.Outages {
+			page += fmt.Sprintln(o.Text, o.Details)
+		}
+		if !strings.HasPrefix(story.Overview, c.overview) || !strings.Contains(page, c.page) {
 			t.Errorf("%s: got %q and %q; want %q and %q", name, story.Overview, page, c.overview, c.page)
 		}
 	}

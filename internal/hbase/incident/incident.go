@@ -22,8 +22,7 @@ type Facts struct {
 	// Readiness is that of the masters, by epoch.
 	Readiness map[int64]*hbasemodel.Readiness
 
-	// Headline is that of the verdict at To. Problems are open at To, the worst first, or were resolved after From.
-	Headline string
+	// Problems are open at To, the worst first, or were resolved after From.
 	Problems []Problem
 	// Verdicts cover the time that was watched, in chronological order.
 	Verdicts []Period
@@ -57,15 +56,15 @@ type Change struct {
 
 // Story has the fields of a lookout.Incident that Tell derives.
 type Story struct {
-	Overview                        string
-	Severity                        doctor.Severity
-	Verdicts                        []Period
-	Outages                         []Episode
-	Open, Unusual, Routine, Entries []Entry
-	Members                         []Entry
-	Omitted                         int
-	Rows                            []Happening
-	Summary, Normal, Untold         []string
+	Overview               string
+	Severity               doctor.Severity
+	Verdicts               []Period
+	Outages                []Episode
+	Open, Unusual, Routine []Entry
+	Members                []Entry
+	Omitted                int
+	Rows                   []Happening
+	Normal, Untold         []string
 }
 
 // Episode is an outage. Its Entry says what happened and for how long, and has its cause and its cure as details.

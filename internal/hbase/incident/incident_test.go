@@ -46,13 +46,15 @@ func TestEveryOutageStays(t *testing.T) {
 	}
 	story := Tell(f)
 	events, outages := story.Omitted, 0
-	for _, e := range story.Entries {
-		events += e.Count
-	}
+	entries := slices.Concat(story.Open, story.Unusual, story.Routine)
 	for _, o := range story.Outages {
+		entries = append(entries, o.Entries...)
 		if o.Text == "It broke, with effects for 4 min" && len(o.Entries) == 1 {
 			outages++
 		}
+	}
+	for _, e := range entries {
+		events += e.Count
 	}
 	if events != len(story.Rows) || len(story.Routine) > maxEntries || outages != 50 {
 		t.Errorf("got %d events, %d routine entries and %d outages; want %d, at most %d and 50",
@@ -89,8 +91,8 @@ func TestRestartsOfMembers(t *testing.T) {
 		}
 		const want = "Rolling restart of 3 quorum members in 11 min (6 restarts)"
 		got := Tell(f)
-		if clean && (len(got.Entries) != 1 || got.Entries[0].Text != want || got.Severity != "") {
-			t.Errorf("clean stops: got %+v; want only %q", got.Entries, want)
+		if clean && (len(got.Routine) != 1 || got.Routine[0].Text != want || got.Severity != "") {
+			t.Errorf("clean stops: got %+v; want only %q", got.Routine, want)
 		}
 		if !clean && (len(got.Outages) != 6 || len(got.Routine) > 0) {
 			t.Errorf("crashes: got %+v and %+v; want 6 outages and no routine", got.Outages, got.Routine)

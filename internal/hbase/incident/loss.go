@@ -2,7 +2,6 @@ package incident
 
 import (
 	"fmt"
-	"net"
 	"slices"
 	"strings"
 	"time"
@@ -96,10 +95,7 @@ func (l *Loss) setStatus(absent map[string]bool) {
 	}
 }
 
-// When says when the servers left. It ends with the time of the last departure. Its times are in RFC 3339.
-func (l *Loss) When() string { return When(l, stamp) }
-
-// When is like Loss.When, with a format for the times.
+// When says when the servers left, with stamp as the format of times. It ends with the time of the last departure.
 func When(l *Loss, stamp func(time.Time) string) string {
 	switch {
 	case l.Repeated:
@@ -155,52 +151,6 @@ func who(s *hbasemodel.Snapshot, leavers []*hbasemodel.Leaver, sessions []*hbase
 
 // Failed reports whether the servers failed. See hbasemodel.Departure.Failed.
 func (l *Loss) Failed() bool { return l.Leavers[0].Failed() }
-
-// Sentence says what happened to the servers, and when. Its times are in RFC 3339.
-func (l *Loss) Sentence() string {
-	first := l.Leavers[len(l.Leavers)-1]
-	when := func(from, until time.Time) string {
-		switch {
-		case l.Repeated:
-			return english.Times(l.Count) + " between " + stamp(from) + " and " + stamp(until)
-		case until.Sub(from) > burstInterval:
-			return "between " + stamp(from) + " and " + stamp(until)
-		case l.Count > 1, first.Cause == hbasemodel.CauseExpired && first.Heard.IsZero():
-			return "at about " + stamp(from)
-		}
-		return "at " + stamp(from)
-	}
-	who, left := english.Capital(l.Who), when(l.Time, l.Until)
-	switch {
-	case first.Exit == hbasemodel.ExitAborted: // an abort can take minutes, and only its end is known
-		return who + " aborted, and left " + left + ": " + strings.TrimSuffix(l.Explanation, ".") + "."
-	case first.Crashed:
-		return who + " " + l.Why + " " + when(lastSign(first), lastSign(l.Leavers[0])) + "."
-	case !first.Failed():
-		return who + " " + l.Why + " " + left + "."
-	case !first.MachineLost.IsZero():
-		return who + " lost power or the network " + when(first.MachineLost, l.Leavers[0].MachineLost) + "."
-	case first.Paused:
-		return who + " paused " + when(lastSign(first), lastSign(l.Leavers[0])) + "."
-	case first.Cause == hbasemodel.CauseExpired && lastSign(first).Before(first.Left):
-		return who + " fell silent " + when(lastSign(first), lastSign(l.Leavers[0])) + "."
-	case first.Cause == hbasemodel.CauseExpired:
-		return who + " timed out " + left + "."
-	case first.Cause == hbasemodel.CauseDeleted:
-		by, _, err := net.SplitHostPort(first.ByAddress)
-		if err != nil {
-			by = "Another client"
-		}
-		znodes := "znode"
-		if l.Count > 1 {
-			znodes = "znodes"
-		}
-		return by + " deleted the " + znodes + " of " + l.Who + " " + left + "."
-	case first.Cause == hbasemodel.CauseShimDied:
-		return who + " timed out " + left + " after an hquorum server had stopped."
-	}
-	return who + " left " + left + " for an unknown reason."
-}
 
 // lastSign returns when a server that has left was last known to work. ZooKeeper does not record that, so it is
 // estimated from the session timeout.

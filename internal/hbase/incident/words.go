@@ -23,23 +23,21 @@ func (f *Facts) story(rows []Happening, outages []*outage, rest []event) *Story 
 	unusual, routine := split(rest, event.unusual)
 	s.Unusual = f.fit(sorted(append(f.memberFindings(), unusual...)), &s.Omitted)
 	s.Routine, s.Members = f.fit(routine, &s.Omitted), f.memberEntries()
-	s.Entries = append([]Entry{}, slices.Concat(s.Unusual, s.Routine)...)
 	if len(unusual) > 0 {
 		s.Severity = doctor.Warning
 	}
 	for _, o := range outages {
 		episode := f.episode(o)
-		s.Entries, s.Severity = append(s.Entries, episode.Entries...), worse(s.Severity, o.severity)
+		s.Severity = worse(s.Severity, o.severity)
 		if len(outages) > maxFullOutages && o.severity != doctor.Critical {
 			episode.Entries = nil
 		}
 		s.Outages = append(s.Outages, episode)
 	}
 	for _, p := range f.open() {
-		s.Entries, s.Severity = append(s.Entries, p.row().Entry()), worse(s.Severity, p.Severity)
+		s.Severity = worse(s.Severity, p.Severity)
 	}
-	slices.SortStableFunc(s.Entries, func(a, b Entry) int { return a.Time.Compare(b.Time) })
-	s.Overview, s.Summary, s.Normal = f.overview(outages), f.summary(s.Outages), f.normal(s)
+	s.Overview, s.Normal = f.overview(outages), f.normal(s)
 	return s
 }
 

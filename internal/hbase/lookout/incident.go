@@ -30,12 +30,8 @@ type Incident struct {
 	Outages []incident.Episode `json:"outages,omitempty" doc:"each outage, with its length, cause and cure"`
 	Unusual []incident.Entry   `json:"unusual,omitempty" doc:"bad news that is part of no outage"`
 	Routine []incident.Entry   `json:"routine,omitempty" doc:"routine work"`
-	// Summary has paragraphs for a ticket: the state at To, each outage, and the servers that failed. Its times are in
-	// RFC 3339.
-	Summary []string `json:"summary" doc:"paragraphs for a ticket; their times are in RFC 3339"`
-	// Entries are the Rows in condensed form, in chronological order. Omitted counts the rows that did not fit.
-	Entries []incident.Entry `json:"entries" doc:"the rows in short: events that belong together are one entry"`
-	Omitted int              `json:"omitted,omitempty" doc:"rows for which the entries have no room"`
+	// Omitted counts the rows that did not fit into Unusual and Routine.
+	Omitted int `json:"omitted,omitempty" doc:"rows for which unusual and routine have no room"`
 	// Rows are in chronological order. They include anomalies that began before From.
 	Rows []incident.Happening `json:"rows"`
 	// Members are the events of the quorum itself, which have no Rows.
@@ -67,7 +63,7 @@ func (l *Lookout) Incident(ctx context.Context, parent string, from time.Time) (
 	i := &Incident{Cluster: parent, From: from, To: l.Now(), Verdict: wrong.Verdict}
 	f := &incident.Facts{
 		From: from, To: i.To, Snapshot: s, Sessions: l.knownSessions(ctx),
-		Headline: wrong.Verdict.Headline, Members: l.memberEvents(from, i.To), Attendance: l.attendance(ctx, from),
+		Members: l.memberEvents(from, i.To), Attendance: l.attendance(ctx, from),
 	}
 	l.collectProblems(f, i, whole)
 	rights := l.survey(ctx)
@@ -87,8 +83,7 @@ func (l *Lookout) Incident(ctx context.Context, parent string, from time.Time) (
 	}
 	t := incident.Tell(f)
 	i.Verdicts, i.Open, i.Outages, i.Unusual, i.Routine = t.Verdicts, t.Open, t.Outages, t.Unusual, t.Routine
-	i.Severity, i.Summary, i.Entries, i.Omitted, i.Rows = t.Severity, t.Summary, t.Entries, t.Omitted, t.Rows
+	i.Overview, i.Severity, i.Omitted, i.Rows = t.Overview, t.Severity, t.Omitted, t.Rows
 	i.Members, i.Normal, i.Untold = t.Members, t.Normal, append(i.Untold, t.Untold...)
-	i.Overview = t.Overview
 	return i, nil
 }

@@ -43,7 +43,7 @@ func TestIncidentSaysWhenANewMasterWasReady(t *testing.T) {
 			i, _ := incidentSince(t, history, from)
 
 			got := "no entry"
-			for _, e := range i.Entries {
+			for _, e := range entries(i) {
 				if strings.HasPrefix(e.Text, "Master became active") {
 					got = strings.Join(e.Details, "; ")
 				}

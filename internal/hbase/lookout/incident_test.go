@@ -51,14 +51,14 @@ func TestIncident(t *testing.T) {
 		if normal := strings.Join(i.Normal, "\n"); strings.Contains(normal, "server") || strings.Contains(normal, "master") {
 			t.Errorf("got %q under Normal, want neither the region servers nor the master", normal)
 		}
-		if got, want := strings.Join(i.Summary, "\n"), "At the end: Region server 10.0"; !strings.Contains(got, want) {
-			t.Errorf("got the summary\n%s\nwant %q in it", got, want)
+		if got, want := i.Verdict.Headline, "Region server 10.0"; !strings.Contains(got, want) {
+			t.Errorf("got the headline\n%s\nwant %q in it", got, want)
 		}
 		if untold := strings.Join(i.Untold, "\n"); !strings.Contains(untold, "does not show the past") || !strings.Contains(untold, "Load, slow disks") {
 			t.Errorf("untold: %s", untold)
 		}
 		if later, err := l.Incident(t.Context(), "/hbase", time.Now()); err != nil ||
-			!slices.Contains(later.Summary, "No server was lost.") {
+			!slices.ContainsFunc(later.Normal, func(line string) bool { return strings.Contains(line, "master did not change") }) {
 			t.Errorf("%+v, %v", later, err)
 		}
 	})
@@ -71,8 +71,8 @@ func TestIncidentBeforeTheLookoutStarted(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if want := "It is not known whether"; !strings.HasPrefix(i.Summary[1], want) || len(i.Normal) > 0 {
-			t.Errorf("got %q, and as normal %q; want %q, and nothing as normal", i.Summary, i.Normal, want)
+		if len(i.Normal) > 0 {
+			t.Errorf("got %q as normal; want nothing", i.Normal)
 		}
 		if want := "this process started later"; !strings.Contains(i.Untold[0], want) {
 			t.Errorf("got %q as not known; want %q", i.Untold, want)

@@ -34,11 +34,12 @@ func TestLossesOfAServerThatKeepsAborting(t *testing.T) {
 		}
 		var got []string
 		for _, loss := range incident.Losses(s, s.Departures.Rows, nil) {
-			got = append(got, loss.Why+" "+loss.When()+"; "+loss.Status)
+			when := incident.When(loss, func(t time.Time) string { return t.UTC().Format(time.TimeOnly) })
+			got = append(got, loss.Why+" "+when+"; "+loss.Status)
 		}
 		if want := []string{
-			"aborted twice, last at 2000-01-01T00:10:30Z; still down",
-			"aborted at 2000-01-01T00:10:10Z; came back, and left again",
+			"aborted twice, last at 00:10:30; still down",
+			"aborted at 00:10:10; came back, and left again",
 		}; !slices.Equal(got, want) {
 			t.Errorf("Losses = %q; want %q", got, want)
 		}
@@ -46,8 +47,8 @@ func TestLossesOfAServerThatKeepsAborting(t *testing.T) {
 		pass(time.Second)
 		_, summary := incidentSince(t, l, from)
 		for _, want := range []string{
-			"Region server restarted", "left at 00:10:10: no coprocessor.",
-			"left twice between 00:10:20 and 00:10:30: cannot",
+			"Region server restarted", "00:10:10 Region server rs0001.dc1.example:16020: aborted; no coprocessor",
+			"00:10:20 Region server rs0001.dc1.example:16020: aborted (twice in 10 s); cannot",
 		} {
 			if !strings.Contains(summary, want) {
 				t.Errorf("got\n%s\nwant %q in it", summary, want)
@@ -67,8 +68,8 @@ func TestPauseAndPowerCutAreTwoLosses(t *testing.T) {
 		pass(time.Second)
 		_, summary := incidentSince(t, l, from)
 		for _, want := range []string{
-			"rs0001.dc1.example:16020 paused at 00:10:00.",
-			"rs0002.dc1.example:16020 lost power or the network at 00:10:05.",
+			"00:10:00 Region server rs0001.dc1.example:16020: paused;",
+			"rs0002.dc1.example:16020: session expired; its machine stopped answering",
 		} {
 			if !strings.Contains(summary, want) {
 				t.Errorf("got\n%s\nwant %q in it", summary, want)

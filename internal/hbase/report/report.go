@@ -46,7 +46,7 @@ func New(i *lookout.Incident, zone *time.Location, all bool) *Report {
 			r.Sections = append(r.Sections, Section{Title: title, Items: items(entries)})
 		}
 	}
-	if all || len(i.Verdicts) == 0 { // an older server does not tell outages from routine work
+	if all {
 		var entries []incident.Entry
 		for _, h := range i.Rows {
 			entries = append(entries, h.Entry())
@@ -74,9 +74,6 @@ func New(i *lookout.Incident, zone *time.Location, all bool) *Report {
 
 // leadingSections returns what is wrong at the end, and the outages.
 func leadingSections(i *lookout.Incident) []Section {
-	if len(i.Verdicts) == 0 {
-		return []Section{{Title: "Summary", Paragraphs: i.Summary}}
-	}
 	outages := Section{Title: "Outages", Outages: true}
 	for _, o := range i.Outages {
 		o.Entries = slices.DeleteFunc(slices.Clone(o.Entries), func(e incident.Entry) bool { return e.Told })
@@ -87,7 +84,7 @@ func leadingSections(i *lookout.Incident) []Section {
 	}
 	if len(i.Outages) == 0 {
 		outages.Paragraphs = []string{"None."}
-		if len(i.Verdicts) > 1 || i.Verdicts[0].State != string(lookout.Healthy) {
+		if len(i.Verdicts) != 1 || i.Verdicts[0].State != string(lookout.Healthy) {
 			outages.Paragraphs = []string{"None is on record here."}
 		}
 	}

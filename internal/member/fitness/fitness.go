@@ -30,8 +30,7 @@ var troubles = [...]error{
 
 const steppedAside = "the server has stepped aside"
 
-// SaysAside reports whether the text of a problem includes a Judge's verdict. Releases 1.4.0 and 1.5.0 report
-// and store a verdict only as this text.
+// SaysAside reports whether the text of a problem includes a Judge's verdict. Stored events have only this text.
 func SaysAside(problem string) bool { return strings.Contains(problem, steppedAside) }
 
 const (

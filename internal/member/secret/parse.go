@@ -35,7 +35,7 @@ func parse(content []byte) (Secrets, error) {
 	if len(content) < MinBytes {
 		return nil, tooShort(content)
 	}
-	// The whole file always counts, because members of release 1.1.0 know no other way to read it.
+	// The whole file always counts, because existing secret files derive their keys from it.
 	whole := Secrets{content}
 	if lines := withoutComments(text); err == nil && len(lines) > 0 && !slices.ContainsFunc(lines, isRaw) {
 		secrets, _ := parseLines(lines) // text with comments in another language; otherwise raw bytes after all

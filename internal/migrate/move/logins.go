@@ -27,7 +27,7 @@ func (m *Move) checkLogins(ctx context.Context) (events []Event) {
 	}
 	var realms []string
 	for _, member := range m.Members().Members {
-		r := trial.Result{Member: member.Name, Failure: "it does not answer, or runs an older release"}
+		r := trial.Result{Member: member.Name, Failure: "it does not answer"}
 		if i := slices.IndexFunc(trials, func(r trial.Result) bool { return r.Member == member.Name }); i >= 0 {
 			r = trials[i]
 		}

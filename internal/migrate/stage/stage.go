@@ -96,7 +96,7 @@ var table = []row{
 		Detached, func(f Facts) bool { return f.Copy },
 		"only ZooKeeper can serve the clients, and no member reports that it receives its changes",
 		"Start the ZooKeepers if they have stopped. hquorum needs its majority, and the line `join` in " +
-			"hquorum.yaml. A member older than 1.4.0 does not report that it copies, so run `hquorum status` there.",
+			"hquorum.yaml.",
 		leads{Move: Moved}, // with --logs
 	}, {
 		Withdrawn, func(f Facts) bool { return f.Left && f.Withdrawn },

@@ -12,7 +12,6 @@ import (
 	"github.com/hquorum/hquorum/internal/hbase/incident"
 )
 
-// absencesPath is unknown to releases up to 1.5.0.
 const absencesPath = "/absences"
 
 func (c *Census) serveAbsences(w http.ResponseWriter, r *http.Request) {

@@ -8,7 +8,7 @@ import (
 )
 
 // RecordPause adds to the story that clients had to wait between two moments because of a command: "move", or "stay"
-// after a leave. The event is an outage, so that release 1.1.0 can show it too.
+// after a leave. The event is an outage.
 func (c *Census) RecordPause(ctx context.Context, command string, from, until time.Time) error {
 	return c.add(ctx, hbasemodel.MemberEvent{
 		Time: from, Kind: hbasemodel.MemberOutage, LastedMs: until.Sub(from).Milliseconds(), Command: command,

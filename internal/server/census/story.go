@@ -17,7 +17,7 @@ import (
 )
 
 const (
-	// storyKey holds the events as JSON. Releases before 1.1.0 ignore it.
+	// storyKey holds the events as JSON.
 	storyKey store.Key = "m/note/quorum/story"
 	// idsKey holds the ID under which each member was last up, by name, as JSON. It changes only with storyKey.
 	idsKey store.Key = "m/note/quorum/ids"

@@ -65,6 +65,9 @@ func (s Sources) Fill(set *pflag.FlagSet) (Found, error) {
 			warnings = append(warnings, s.File+emptyFileWarning)
 		}
 		for _, v := range values {
+			if v.name == "alone" {
+				return Found{}, fmt.Errorf("%s: the option alone is no longer needed, so remove it", v.origin)
+			}
 			if _, known := open[v.name]; !known {
 				return Found{}, fmt.Errorf("%s: unknown option %q; `hquorum serve --help` lists them", v.origin, v.name)
 			}

@@ -13,8 +13,8 @@
 // The covered keys are the records, the pages, the keys under record.OfficePrefix, record.HeadKey and record.MetaKey.
 // The total therefore reveals a damaged value, a damaged key, a lost key and a deleted key that has reappeared.
 //
-// Releases before 1.1.0 ignore the seal, so they can share a store with this one. When they write, a covered key
-// becomes newer than the seal. The data is then unverified until the next seal is written.
+// Data that a release before 1.1.0 wrote last has no seal, or a covered key that is newer than the seal. It is
+// unverified until the next seal is written.
 //
 // A seal that has proved wrong is withdrawn by a transaction that only deletes it. Every Store then reads the data
 // again before it writes the next seal.

@@ -73,7 +73,7 @@ func (d *Detector) processesOn(host string) (all []process) {
 	return all
 }
 
-var errNoKeeper = errors.New("the hquorum server that keeps the session does not answer, or runs version 1.0; " +
+var errNoKeeper = errors.New("the hquorum server that keeps the session does not answer; " +
 	"if it is down, try again in ten seconds")
 
 // lastHeard asks all servers of the quorum when they last heard from p. It returns an error if p may still be alive. A

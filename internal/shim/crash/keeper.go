@@ -8,7 +8,7 @@ import (
 	"github.com/hquorum/hquorum/shim/store"
 )
 
-// witnesses lists the servers that answer questions, which servers of version 1.0 do not. Each note is named after its
+// witnesses lists the servers that have begun to answer questions. Each note is named after its
 // server and repeats that server's registration, so it does not apply to a later process with the same id.
 const witnesses board.Topic[string] = "witness"
 

@@ -16,8 +16,7 @@ const (
 	// Questions have random names. An answer's name is the question's name, a slash, and the answering server's id.
 	questions board.Topic[question]  = "question"
 	answers   board.Topic[testimony] = "answer"
-	// answerTimeout is how long a server waits for the others to answer. A server that has just died does not answer,
-	// and neither does one that runs version 1.0.
+	// answerTimeout is how long a server waits for the others to answer. A server that has just died does not answer.
 	answerTimeout = time.Second
 	// operatorTimeout is how long Expire waits when it asks a second time. The ports of a machine that is off drop
 	// connections, so an answer takes half of answerTimeout even on an idle server.

@@ -26,7 +26,7 @@ var (
 type Members struct {
 	Certificate func() (*tls.Certificate, error)
 	Authorities *x509.CertPool
-	// KeyNeeded reports whether a member runs now that can only present the key in the store, as release 1.1.0 does.
+	// KeyNeeded reports whether a member runs now that can only present the key in the store, as one without --members does.
 	KeyNeeded func() bool
 }
 

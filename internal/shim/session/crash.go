@@ -51,7 +51,6 @@ func (m *Manager) EndCrashed(id znode.SessionID, epoch int64, died time.Time) {
 // heard is when the client was last heard from. It returns tree.ErrSessionMoved if the session's epoch has
 // changed.
 func (m *Manager) EndByOperator(ctx context.Context, s Session, heard time.Time, by string) error {
-	// Without Connected, version 1.0 would report a crash.
 	request := m.request(s, tree.CloseSession{ID: s.ID, Expired: true, Connected: true, Heard: heard.UnixMilli()})
 	request.From = tree.FromOperator + by
 	ended := make(chan error, 1)

@@ -29,7 +29,7 @@ type announcement struct {
 	writer string // the record.Writer.ID of its records
 	lease  store.LeaseID
 	ttl    time.Duration
-	number int64 // of the registration; 0 up to release 1.3.0
+	number int64 // of the registration
 }
 
 func (a announcement) String() string {

@@ -12,7 +12,7 @@ import (
 const maxRenewedArrivals = 8
 
 // FromOperator is the prefix of Request.From in a CloseSession that an operator ordered. The operator's name
-// follows. This form lets a writer of version 1.0 read the request.
+// follows.
 const FromOperator = "operator "
 
 // noted reports whether the arrival and departure of the znode n at path are recorded.

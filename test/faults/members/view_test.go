@@ -9,6 +9,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -175,17 +176,22 @@ func TestOneNight(t *testing.T) {
 	until := time.Now().UTC().Format(time.RFC3339)
 	story := func(m *peer.Hquorum) (lines []string) {
 		var page struct {
-			Entries, Members []struct{ Time, Text string }
-			Summary, Normal  any
+			Unusual, Routine, Members []struct{ Time, Text string }
+			Outages                   []struct {
+				Time, Text string
+				Details    []string
+				Entries    []struct{ Time, Text string }
+			}
+			Normal any
 		}
 		said, _ := look(t, m, "incident", "--since", since, "--until", until, "-o", "json")
 		if err := json.Unmarshal([]byte(said[max(strings.Index(said, "{"), 0):]), &page); err != nil {
 			t.Fatalf("incident: %v: %s", err, said)
 		}
-		for _, e := range append(page.Entries, page.Members...) {
+		for _, e := range slices.Concat(page.Unusual, page.Routine, page.Members) {
 			lines = append(lines, e.Time+" "+e.Text)
 		}
-		return append(lines, fmt.Sprint(page.Summary), fmt.Sprint(page.Normal))
+		return append(lines, fmt.Sprint(page.Outages), fmt.Sprint(page.Normal))
 	}
 	want := strings.Join(story(leader), "\n")
 	t.Log(want)

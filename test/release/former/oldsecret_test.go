@@ -55,7 +55,8 @@ func TestOldDiskOpensNothing(t *testing.T) {
 	for _, s := range servers[:2] { // each release gets the other's report
 		poll.Until(t, time.Minute, "hquorum quorum to name both versions", func() bool {
 			said, _ := exec.CommandContext(t.Context(), current, "quorum", "--admin", "http://"+s.AdminAddr()).Output()
-			return strings.Count(string(said), " 1.7.0 ") >= 2 && strings.Contains(string(said), version.Number)
+			return strings.Count(string(said), " "+version.Oldest+" ") >= 2 &&
+				strings.Contains(string(said), version.Number)
 		})
 	}
 	restart(servers[1], raw)

@@ -4,56 +4,12 @@ import (
 	"cmp"
 	"maps"
 	"slices"
-	"strings"
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/internal/hbase/condition"
 	"github.com/hquorum/hquorum/internal/hbase/doctor"
 )
-
-// maxLossSentences is how many losses get a sentence of their own in the summary.
-const maxLossSentences = 5
-
-// summary returns the story in paragraphs, for readers of the API.
-func (f *Facts) summary(outages []Episode) []string {
-	all := []string{"At the end: " + f.Headline + "."}
-	if open := f.open(); len(open) > 0 {
-		all = append(all, "What to do: "+open[0].Advice)
-	}
-	for _, o := range outages {
-		text := strings.Join(append([]string{o.Text + ", from " + stamp(o.Time)}, o.Details...), "; ")
-		all = append(all, strings.TrimSuffix(strings.ReplaceAll(text, ".; ", "; "), ".")+".")
-	}
-	failed := slices.DeleteFunc(f.leavers(), func(l *hbasemodel.Leaver) bool { return !l.Failed() })
-	switch {
-	case len(failed) > 0:
-		return append(all, strings.Join(describeLosses(Losses(f.Snapshot, failed, f.Sessions)), " "))
-	case f.Unwatched:
-		return append(all, "It is not known whether a server was lost.")
-	case len(f.leavers()) == 0:
-		return append(all, "No server was lost.")
-	}
-	return all
-}
-
-// describeLosses describes the largest losses, in chronological order.
-func describeLosses(lost []*Loss) (sentences []string) {
-	worst := slices.SortedStableFunc(slices.Values(lost), func(a, b *Loss) int { return b.Count - a.Count })
-	rest := 0
-	for _, l := range worst[min(len(worst), maxLossSentences):] {
-		rest += l.Count
-	}
-	worst = worst[:min(len(worst), maxLossSentences)]
-	slices.SortFunc(worst, func(a, b *Loss) int { return a.Time.Compare(b.Time) })
-	for _, l := range worst {
-		sentences = append(sentences, l.Sentence())
-	}
-	if rest > 0 {
-		sentences = append(sentences, count(rest, "more departure", "more departures")+" happened at other times.")
-	}
-	return sentences
-}
 
 // normal lists what was not affected.
 func (f *Facts) normal(story *Story) []string {
