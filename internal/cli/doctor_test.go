@@ -51,7 +51,9 @@ func canned(t *testing.T, state hbasemodel.State, found doctor.Anomalies) string
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		answer, ok := answers[r.URL.Path]
 		if !ok {
-			http.NotFound(w, r)
+			w.Header().Set("Content-Type", "application/problem+json")
+			w.WriteHeader(http.StatusNotFound)
+			fmt.Fprint(w, `{"status":404,"detail":"not known"}`)
 			return
 		}
 		w.Header().Set("Content-Type", "application/json")

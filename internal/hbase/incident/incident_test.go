@@ -46,9 +46,12 @@ func TestEveryOutageStays(t *testing.T) {
 	}
 	story := Tell(f)
 	events, outages := story.Omitted, 0
-	entries := slices.Concat(story.Open, story.Unusual, story.Routine)
+	entries := slices.Concat(story.Unusual, story.Routine)
 	for _, o := range story.Outages {
 		entries = append(entries, o.Entries...)
+		if len(o.Entries) == 0 { // among so many outages, the warning has only its headline
+			events++
+		}
 		if o.Text == "It broke, with effects for 4 min" && len(o.Entries) == 1 {
 			outages++
 		}

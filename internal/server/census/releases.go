@@ -11,6 +11,7 @@ import (
 	"github.com/hquorum/hquorum/internal/shim/board"
 	"github.com/hquorum/hquorum/internal/shim/record"
 	"github.com/hquorum/hquorum/internal/shim/relay"
+	"github.com/hquorum/hquorum/internal/shim/session"
 	"github.com/hquorum/hquorum/shim/store"
 )
 
@@ -19,54 +20,49 @@ func tooOld(release string) string {
 	if !version.TooOld(release) {
 		return ""
 	}
+	return refusal(release)
+}
+
+func refusal(release string) string {
 	return fmt.Sprintf("runs %s, which cannot run beside %s (upgrade all members to %s first, or stop all members)",
 		release, version.Number, version.Oldest)
 }
 
-// TooOld says which servers run a release that is too old for this one, or returns "". Only a server's own answer
-// counts. A server calls it under its name before it loads the tree. meta has the keys below record.MetaPrefix.
+// TooOld says which live server runs a release that is too old for this one, or returns "". Only what that server has
+// said itself counts. name and members are as in Options. meta has the keys below record.MetaPrefix.
 func TooOld(ctx context.Context, meta store.Store, name string, members *relay.Members) (string, error) {
-	notes, secret, err := loadCards(ctx, meta)
-	if err != nil {
+	trust := relay.Trust{Secret: func() *record.Secret { return nil }, Members: members}
+	notes, registrations := board.New(withMetaPrefix{meta}), map[string][]byte{}
+	if _, err := notes.Load(ctx, func(kv store.KV) error {
+		if id, is := strings.CutPrefix(string(kv.Key), record.ServerPrefix); is && kv.Lease != 0 {
+			registrations[id] = kv.Value
+		} else if secret, err := record.DecodeSecret(kv.Value); kv.Key == record.RelayKey && err == nil {
+			trust.Secret = func() *record.Secret { return &secret }
+		}
+		return nil
+	}); err != nil {
 		return "", err
 	}
-	trust := relay.Trust{Secret: func() *record.Secret { return secret }, Members: members}
+	cards := map[string][]byte{}
+	for id, registration := range registrations {
+		if session.Unnumbered(registration) {
+			return "another server " + refusal("1.3.0 or older"), nil
+		}
+		cards[id], _ = board.Shared(topic).Get(notes, id)
+	}
 	c := &Census{o: Options{Name: name}, others: map[string]*other{}, names: map[string]string{}}
 	c.client = newClient(dialTLS(trust))
 	defer c.client.CloseIdleConnections()
-	c.readCards(notes)
-	// A server that has just been killed still has its card, and its successor would not answer yet.
+	c.readCards(cards)
+	// Do not wait for needless answers. After a crash of all servers, their successors would not answer yet.
 	maps.DeleteFunc(c.others, func(_ string, o *other) bool { return o.Version != "" && !version.TooOld(o.Version) })
-	var found []string
-	for name, r := range askAll[report](ctx, c, reportPath) {
-		if problem := tooOld(r.Version); problem != "" {
-			found = append(found, name+" "+problem)
+	reports := askAll[report](ctx, c, reportPath)
+	for _, name := range slices.Sorted(maps.Keys(reports)) {
+		if problem := tooOld(reports[name].Version); problem != "" {
+			return name + " " + problem, nil
 		}
 	}
-	if len(found) == 0 {
-		return "", nil
-	}
-	return slices.Min(found), nil
-}
-
-// loadCards returns the notes of the live servers by ID, and the secret in the store.
-func loadCards(ctx context.Context, meta store.Store) (notes map[string][]byte, secret *record.Secret, err error) {
-	notes = map[string][]byte{}
-	all := board.New(withMetaPrefix{meta})
-	_, err = all.Load(ctx, func(kv store.KV) error {
-		if id, is := strings.CutPrefix(string(kv.Key), record.ServerPrefix); is {
-			notes[id] = nil
-		} else if kv.Key == record.RelayKey {
-			if s, err := record.DecodeSecret(kv.Value); err == nil {
-				secret = &s
-			}
-		}
-		return nil
-	})
-	for id := range notes {
-		notes[id], _ = board.Shared(topic).Get(all, id)
-	}
-	return notes, secret, err
+	return "", nil
 }
 
 // withMetaPrefix gives the keys that it loads their full names.
