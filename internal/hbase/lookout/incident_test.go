@@ -1,7 +1,6 @@
 package lookout
 
 import (
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -58,7 +57,7 @@ func TestIncident(t *testing.T) {
 			t.Errorf("untold: %s", untold)
 		}
 		if later, err := l.Incident(t.Context(), "/hbase", time.Now()); err != nil ||
-			!slices.ContainsFunc(later.Normal, func(line string) bool { return strings.Contains(line, "master did not change") }) {
+			!strings.Contains(strings.Join(later.Normal, "\n"), "master did not change") {
 			t.Errorf("%+v, %v", later, err)
 		}
 	})

@@ -26,7 +26,8 @@ var (
 type Members struct {
 	Certificate func() (*tls.Certificate, error)
 	Authorities *x509.CertPool
-	// KeyNeeded reports whether a member runs now that can only present the key in the store, as one without --members does.
+	// KeyNeeded reports whether a member runs now that can only present the key in the store, as 1.7.0 does with
+	// --initial-cluster.
 	KeyNeeded func() bool
 }
 

@@ -41,7 +41,7 @@ func launchAs(t *testing.T, s *peer.Hquorum, binary string) {
 func awaitQuorum(t *testing.T, binary string, at *peer.Hquorum, want string) {
 	t.Helper()
 	poll.Until(t, time.Minute, "hquorum quorum to say "+want, func() bool {
-		said, _ := exec.CommandContext(t.Context(), binary, "quorum", "--admin", "http://"+at.AdminAddr()).CombinedOutput()
+		said, _ := exec.CommandContext(t.Context(), binary, "quorum", "--admin", at.AdminAddr()).CombinedOutput()
 		return strings.Contains(strings.Join(strings.Fields(string(said)), " "), want)
 	})
 }
