@@ -61,6 +61,7 @@ func TestContradictionsAreRefused(t *testing.T) {
 		{Schema: schema.Options{Parent: "/other"}},
 		{Schema: schema.Options{Prefix: "/other/"}},
 		{Locate: locate.Options{Parent: "/other"}},
+		{Locate: locate.Options{Servers: []string{"127.0.0.1:1"}}},
 		{Locate: locate.Options{Model: hbasemodel.New(hbasemodel.Options{})}},
 		{Backend: backend.Options{External: backend.ExternalConfig{Prefix: "/other/"}}},
 		{Backend: backend.Options{Embedded: backend.EmbeddedConfig{MaxBuffer: 1 << 22}}},

@@ -212,6 +212,9 @@ func (a *Atlas) Locate(ctx context.Context, parent string, table payload.TableNa
 			find = c.locator.Fresh
 		}
 		at, err := find(ctx, table, row)
+		if at.Stale { // an operator must learn that hbase:meta does not answer
+			at, err = c.locator.Fresh(ctx, table, row)
+		}
 		if err != nil {
 			return Place{}, err
 		}

@@ -218,3 +218,19 @@ func TestClientCopy(t *testing.T) {
 		t.Errorf("got %+v, %v, want a region on %s, whose liveness is unknown", at, err, live)
 	}
 }
+
+// A locator falls back on the last known place. An Atlas reports the trouble instead.
+func TestNoStalePlace(t *testing.T) {
+	h, q := atlastest.Start(t), newQuorum("/hbase")
+	h.Stock(live, dead)
+	q.up(h.Meta, h.Master)
+	a := open(t, Options{Model: q.model, TTL: time.Nanosecond})
+	if _, err := a.Locate(t.Context(), "/hbase", atlastest.Orders, []byte("a"), false); err != nil {
+		t.Fatal(err)
+	}
+	q.Delete("/hbase/rs/" + h.Meta.String())
+	at, err := a.Locate(t.Context(), "/hbase", atlastest.Orders, []byte("a"), false)
+	if !errors.Is(err, locate.ErrMeta) {
+		t.Errorf("Locate() = %+v, %v; want ErrMeta", at, err)
+	}
+}

@@ -66,7 +66,7 @@ func (l *Locator) watch(events *hbasemodel.Subscription) {
 			return
 		}
 		if batch.Missed {
-			l.cache.forget(payload.TableName{})
+			l.cache.expire()
 		}
 		l.refresh()
 		for _, e := range batch.Events {
@@ -77,12 +77,12 @@ func (l *Locator) watch(events *hbasemodel.Subscription) {
 	}
 }
 
-// invalidate forgets what an event speaks against; refresh did so for region servers.
+// invalidate expires or forgets what an event speaks against; refresh did so for region servers.
 func (l *Locator) invalidate(e hbasemodel.Event) {
 	switch e.Kind {
 	case hbasemodel.MetaMoved, hbasemodel.MetaOpening, hbasemodel.MetaState, hbasemodel.MetaLost:
 		if e.Replica == 0 {
-			l.cache.forget(payload.TableName{})
+			l.cache.expire()
 		}
 	case hbasemodel.ClusterFound, hbasemodel.ClusterLost, hbasemodel.ClusterIDChanged:
 		l.cache.forget(payload.TableName{})

@@ -10,7 +10,7 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 )
 
-// cache is what is known of regions. All that it holds is on servers that live.
+// cache is what is known of regions. It holds none on a server that is known to be gone.
 type cache struct {
 	ttl  time.Duration
 	most int // regions
@@ -26,22 +26,25 @@ type cache struct {
 type entry struct {
 	region *Region
 	read   time.Time
+	// expired means that the entry needs confirming, however young it is.
+	expired bool
 }
 
 func newCache(ttl time.Duration, most int) *cache {
 	return &cache{ttl: ttl, most: most, tables: map[payload.TableName][]entry{}}
 }
 
-// get gives the region of a row, nil if it is not known or too old.
-func (c *cache) get(table payload.TableName, row []byte, now time.Time) (*Region, time.Time) {
+// get returns the last known region of a row, or nil, and when it was read. stale means that hbase:meta should be
+// asked again.
+func (c *cache) get(table payload.TableName, row []byte, now time.Time) (r *Region, read time.Time, stale bool) {
 	c.mu.RLock()
 	defer c.mu.RUnlock()
 	t := c.tables[table]
 	i := find(t, row)
-	if i < 0 || now.Sub(t[i].read) >= c.ttl {
-		return nil, time.Time{}
+	if i < 0 || c.ttl < 0 {
+		return nil, time.Time{}, false
 	}
-	return t[i].region, t[i].read
+	return t[i].region, t[i].read, t[i].expired || now.Sub(t[i].read) >= c.ttl
 }
 
 // find gives the place of the entry that has a row, -1 if there is none.
@@ -61,7 +64,7 @@ func (c *cache) now() uint64 {
 }
 
 // put keeps regions that were asked for in an era, unless that is over. Regions that
-// are not open on a live server are not kept, nor are those that a later question has
+// are not open on a live server only displace what was known. Nor are those kept that a later question has
 // told something else of. With whole all else that was known of the table goes.
 func (c *cache) put(table payload.TableName, regions []*Region, read time.Time, era uint64, whole bool) {
 	c.mu.Lock()
@@ -77,9 +80,9 @@ func (c *cache) put(table payload.TableName, regions []*Region, read time.Time, 
 	}
 	t := c.tables[table]
 	for _, r := range regions {
-		if _, live := c.live[r.Server]; live && r.serving() {
-			t = insert(t, entry{r, read})
-		}
+		// A quorum that only has copies for clients lists no servers, and so will not tell when one is gone.
+		_, live := c.live[r.Server]
+		t = insert(t, entry{region: r, read: read, expired: !live}, r.serving() && (live || len(c.live) == 0))
 	}
 	c.set(table, t)
 }
@@ -92,9 +95,9 @@ func (c *cache) set(table payload.TableName, t []entry) {
 	}
 }
 
-// insert puts an entry in its place, instead of those that it overlaps, unless one of
+// insert removes the entries that e overlaps, and puts e in their place if keep is set. It does nothing if one of
 // them is newer.
-func insert(t []entry, e entry) []entry {
+func insert(t []entry, e entry, keep bool) []entry {
 	from := sort.Search(len(t), func(i int) bool {
 		end := t[i].region.End
 		return len(end) == 0 || bytes.Compare(end, e.region.Start) > 0
@@ -107,6 +110,9 @@ func insert(t []entry, e entry) []entry {
 		if known.read.After(e.read) {
 			return t
 		}
+	}
+	if !keep {
+		return slices.Delete(t, from, to)
 	}
 	return slices.Replace(t, from, to, e)
 }
@@ -126,6 +132,28 @@ func (c *cache) forget(table payload.TableName) {
 		c.empty()
 	} else {
 		c.set(table, nil)
+	}
+}
+
+// expire makes all entries stale, and forgets what is under way.
+func (c *cache) expire() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.era++
+	for _, t := range c.tables {
+		for i := range t {
+			t[i].expired = true
+		}
+	}
+}
+
+// expireRow makes the entry of a row stale.
+func (c *cache) expireRow(table payload.TableName, row []byte) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	t := c.tables[table]
+	if i := find(t, row); i >= 0 {
+		t[i].expired = true
 	}
 }
 

@@ -56,7 +56,7 @@ func TestCacheAgainstAList(t *testing.T) {
 					want = r
 				}
 			}
-			if got, _ := c.get(t1, row, time.Unix(0, 0)); got != want {
+			if got, _, _ := c.get(t1, row, time.Unix(0, 0)); got != want {
 				t.Fatalf("seed %d, step %d: row %s is in %+v, want %+v", seed, step, row, got, want)
 			}
 			if c.count() != len(list) {

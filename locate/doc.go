@@ -5,13 +5,15 @@
 // A Locator takes three steps. The quorum says which region server has hbase:meta;
 // that server's row of hbase:meta says which region has the row, and where it was
 // last opened; the quorum's list of region servers says whether that one lives.
-// What it finds it keeps, for TTL at most.
+// It keeps what it finds, and asks again after TTL.
 //
 // It promises that
 //   - the location of a region on a server that is gone is not kept: it is dropped
-//     when the model of the quorum tells that the server's znode went. All are
-//     dropped when hbase:meta moves, or when the model lost sight of what happened,
-//     and those of a table when its state changes;
+//     when the model of the quorum tells that the server's znode went. Those of a
+//     table are dropped when its state changes. All are asked for again when hbase:meta
+//     moves, or when the model lost sight of what happened;
+//   - while hbase:meta or the quorum cannot be asked, Locate gives the last known place
+//     within 100 ms, marked as Stale. Fresh, Regions and Part fail instead;
 //   - a region that moved between servers that live is found again after TTL, or at
 //     once after Forget or Fresh: no znode tells of it. Fresh leaves what is known of
 //     other regions;

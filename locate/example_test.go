@@ -6,17 +6,12 @@ import (
 	"log"
 
 	"github.com/hquorum/hquorum/hbasemodel/payload"
-	"github.com/hquorum/hquorum/hbasemodel/zksource"
 	"github.com/hquorum/hquorum/locate"
 )
 
 // A client of any HBase, on hquorum or ZooKeeper, that is no server of the quorum.
 func ExampleNew() {
-	source, err := zksource.New(zksource.Options{Servers: []string{"zk1:2181", "zk2:2181"}, Roots: []string{"/hbase"}})
-	if err != nil {
-		log.Fatal(err)
-	}
-	locator, err := locate.New(locate.Options{Source: source, Parent: "/hbase"})
+	locator, err := locate.New(locate.Options{Servers: []string{"zk1:2181", "zk2:2181"}})
 	if err != nil {
 		log.Fatal(err)
 	}

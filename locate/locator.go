@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"sync/atomic"
 	"time"
 
@@ -14,6 +15,7 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
+	"github.com/hquorum/hquorum/hbasemodel/zksource"
 	"github.com/hquorum/hquorum/hbaserpc"
 	"github.com/hquorum/hquorum/internal/base/supervisor"
 	"github.com/hquorum/hquorum/internal/hbase/lookup"
@@ -30,8 +32,10 @@ const (
 	atOnce = 16
 )
 
-// Options are what a Locator is told. One of Model and Source must be there.
+// Options are what a Locator is told. Exactly one of Servers, Source and Model must be set.
 type Options struct {
+	// Servers are the quorum's, as in zksource.Options. For TLS or a login, use a zksource as Source instead.
+	Servers []string
 	// Source is a quorum that the Locator follows until Close. Of a zksource, it leaves out the replication queues.
 	Source hbasemodel.Source
 	// Model is a model that somebody else keeps up to date, and Away says why it is
@@ -40,8 +44,8 @@ type Options struct {
 	Away  func() error
 	// Parent is the cluster's (zookeeper.znode.parent): /hbase if it is empty.
 	Parent string
-	// TTL is how long a location is kept that nothing speaks against: 10 s if it is
-	// 0, nothing is kept if it is negative.
+	// TTL is how long a location is used before hbase:meta is asked again: 10 s if it is 0. If it is negative,
+	// nothing is kept, and every look-up needs hbase:meta.
 	TTL time.Duration
 	// MaxRegions bounds what is kept, and the regions of one table: 1,000,000 if it
 	// is 0. One more, and all is forgotten.
@@ -72,14 +76,24 @@ type Locator struct {
 	silence hbaserpc.Silence   // of the server of hbase:meta
 	hits    atomic.Uint64
 	misses  atomic.Uint64
+
+	patience time.Duration             // how long Locate waits for hbase:meta if it knows an older answer
+	failed   atomic.Pointer[time.Time] // when that last was in vain; nil if hbase:meta has answered since
 }
 
 // New makes a Locator, which begins to follow the quorum. It must be closed.
 func New(o Options) (*Locator, error) {
-	if (o.Source == nil) == (o.Model == nil) {
-		return nil, errors.New("locate: one of Source and Model is needed")
+	if (o.Source == nil && len(o.Servers) == 0) == (o.Model == nil) || o.Source != nil && len(o.Servers) > 0 {
+		return nil, errors.New("locate: exactly one of Servers, Source and Model is needed")
 	}
 	o.Parent = root.Parent(o.Parent)
+	if len(o.Servers) > 0 {
+		source, err := zksource.New(zksource.Options{Servers: o.Servers, Roots: []string{o.Parent}, Log: o.Log})
+		if err != nil {
+			return nil, fmt.Errorf("locate: %w", err)
+		}
+		o.Source = source
+	}
 	o.TTL = cmp.Or(o.TTL, defaultTTL)
 	o.MaxRegions = cmp.Or(o.MaxRegions, defaultRegions)
 	o.Timeout = cmp.Or(o.Timeout, defaultTimeout)
@@ -89,6 +103,7 @@ func New(o Options) (*Locator, error) {
 	}
 	l := &Locator{
 		o: o, cache: newCache(o.TTL, o.MaxRegions), rpc: hbaserpc.NewClient(o.RPC), turns: make(chan struct{}, atOnce),
+		patience: defaultPatience,
 	}
 	l.ctx, l.stop = context.WithCancel(context.Background())
 	l.quorum = quorum{Quorum: lookup.New(o.Model, o.Away), parent: o.Parent}
@@ -117,46 +132,73 @@ func (l *Locator) Close() {
 // Locate finds the region of a row. The errors are those of the package, the
 // context's, and hbaserpc's inside; they name what is unreachable. That the server
 // is gone, or that the table is disabled, is no error: Location.Err tells.
+//
+// While hbase:meta or the quorum cannot be asked, Locate gives the last known place (Location.Stale), unless that
+// server is known to be gone. It waits at most 100 ms for a newer answer.
 func (l *Locator) Locate(ctx context.Context, table payload.TableName, row []byte) (Location, error) {
 	table = named(table)
 	if table == MetaTable {
 		return l.meta(ctx)
 	}
-	if at, ok := l.known(table, row, time.Time{}); ok {
+	switch at, ok := l.known(table, row); {
+	case !ok:
+		return l.find(ctx, table, row, time.Time{})
+	case at.Stale && !l.resting():
+		return l.renew(ctx, table, row)
+	default:
 		l.hits.Add(1)
 		return at, nil
 	}
-	return l.find(ctx, table, row, time.Time{})
 }
 
 // Fresh is Locate that tells what hbase:meta says from now on: when a request to the
 // region was answered with an exception that is hbaserpc.Elsewhere. What is known of the
-// table's other regions stays.
+// table's other regions stays. It fails if hbase:meta cannot be asked.
 func (l *Locator) Fresh(ctx context.Context, table payload.TableName, row []byte) (Location, error) {
 	table = named(table)
 	if table == MetaTable {
 		return l.meta(ctx)
 	}
 	since := l.o.Now()
-	l.cache.forgetRow(table, row)
+	l.cache.expireRow(table, row)
 	return l.find(ctx, table, row, since)
 }
 
-// named gives a table without a namespace the one that it is in.
+// named gives a table without a namespace the one that it is in. No legal qualifier has a colon.
 func named(table payload.TableName) payload.TableName {
-	if table.Namespace == "" {
-		table.Namespace = "default"
+	if table.Namespace != "" {
+		return table
 	}
-	return table
+	if namespace, qualifier, ok := strings.Cut(table.Qualifier, ":"); ok {
+		return payload.TableName{Namespace: namespace, Qualifier: qualifier}
+	}
+	return payload.TableName{Namespace: "default", Qualifier: table.Qualifier}
 }
 
-// known answers from what is kept, if that was asked for after a time.
-func (l *Locator) known(table payload.TableName, row []byte, since time.Time) (Location, bool) {
-	r, read := l.cache.get(table, row, l.o.Now())
-	if r == nil || !read.After(since) {
+// check refuses a table's name or a row that HBase does not allow.
+func check(table payload.TableName, row []byte) error {
+	if err := table.Check(); err != nil {
+		return fmt.Errorf("locate: %w: %w", ErrTableName, err)
+	}
+	if len(row) > maxRowLength {
+		return fmt.Errorf("locate %s: %w: %d bytes", table, ErrRow, len(row))
+	}
+	return nil
+}
+
+// known answers from what is kept, however old that is.
+func (l *Locator) known(table payload.TableName, row []byte) (Location, bool) {
+	r, read, stale := l.cache.get(table, row, l.o.Now())
+	if r == nil {
 		return Location{}, false
 	}
-	return l.location(r, Live, true, read), true
+	server := Live
+	if stale {
+		server = l.cache.lives(r.Server)
+	}
+	at := l.location(r, server, true, read)
+	at.Stale = stale
+	return at, true
 }
 
 // location is a region on a server of which nothing is known while the quorum is away, or if it
@@ -171,19 +213,20 @@ func (l *Locator) location(r *Region, server Liveness, cached bool, read time.Ti
 // find answers from hbase:meta, with one question for all who ask the same. Who wants to
 // know what is so since a time has another one begin, for those who come later too.
 func (l *Locator) find(ctx context.Context, table payload.TableName, row []byte, since time.Time) (Location, error) {
-	switch {
-	case len(row) > maxRowLength:
-		return Location{}, fmt.Errorf("locate %s: %w: %d bytes", table, ErrRow, len(row))
-	case l.ctx.Err() != nil:
+	if err := check(table, row); err != nil {
+		return Location{}, err
+	}
+	if l.ctx.Err() != nil {
 		return Location{}, ErrClosed
 	}
+	row = slices.Clone(row) // the question may outlast this call
 	// Who asks after something was forgotten wants to know anew.
 	key := fmt.Sprintf("%d %s %s", l.cache.now(), table, row)
 	if !since.IsZero() {
 		l.asking.Forget(key)
 	}
 	answer := l.asking.DoChan(key, func() (at any, err error) {
-		bug := supervisor.Catch(func() { at, err = l.ask(table, slices.Clone(row), since) })
+		bug := supervisor.Catch(func() { at, err = l.ask(table, row, since) })
 		return at, cmp.Or(bug, err)
 	})
 	l.misses.Add(1)
@@ -218,7 +261,7 @@ func (l *Locator) ask(table payload.TableName, row []byte, since time.Time) (Loc
 	case <-ctx.Done():
 		return Location{}, l.fail(table, string(row), ctx.Err())
 	}
-	if at, ok := l.known(table, row, since); ok {
+	if at, ok := l.known(table, row); ok && !at.Stale && at.Read.After(since) {
 		return at, nil // who was there before brought it
 	}
 	var r *Region
@@ -226,9 +269,13 @@ func (l *Locator) ask(table payload.TableName, row []byte, since time.Time) (Loc
 		r, err = ask.one(ctx, table, row)
 		return err
 	})
+	if refutes(err) {
+		l.cache.forgetRow(table, row)
+	}
 	if err != nil {
 		return Location{}, l.fail(table, string(row), err)
 	}
+	l.failed.Store(nil)
 	l.cache.put(table, []*Region{r}, read, era, false)
 	return l.location(r, l.cache.lives(r.Server), false, read), nil
 }
@@ -250,15 +297,15 @@ func (l *Locator) Part(ctx context.Context, table payload.TableName, from []byte
 // scan is Part for as long as ctx allows; with whole, that there are more is an error.
 func (l *Locator) scan(ctx context.Context, table payload.TableName, from []byte, most int, whole bool) (part []Location, more bool, err error) {
 	table = named(table)
-	switch {
-	case table == MetaTable:
+	if table == MetaTable {
 		at, err := l.meta(ctx)
 		if err != nil {
 			return nil, false, err
 		}
 		return []Location{at}, false, nil
-	case len(from) > maxRowLength:
-		return nil, false, fmt.Errorf("locate %s: %w: %d bytes", table, ErrRow, len(from))
+	}
+	if err := check(table, from); err != nil {
+		return nil, false, err
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -294,7 +341,7 @@ func (l *Locator) fail(table payload.TableName, row string, err error) error {
 	if row == "" {
 		return fmt.Errorf("locate %s: %w", table, err)
 	}
-	return fmt.Errorf("locate %s %q: %w", table, row, err)
+	return fmt.Errorf("locate %s %.200q: %w", table, row, err)
 }
 
 // meta finds hbase:meta itself.

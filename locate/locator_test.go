@@ -57,7 +57,7 @@ func TestWhatIsForgotten(t *testing.T) {
 		"nothing":              {func(*stage, *Locator) {}, 4},
 		"a region server gone": {func(s *stage, _ *Locator) { s.leave(rs1) }, 2},
 		"both gone":            {func(s *stage, _ *Locator) { s.leave(rs1); s.leave(rs2) }, 0},
-		"meta moved":           {func(s *stage, _ *Locator) { s.meta(rs1) }, 0},
+		"meta moved":           {func(s *stage, _ *Locator) { s.meta(rs1) }, 4},
 		"a table disabled":     {func(s *stage, _ *Locator) { s.Write("/hbase/table/t1", payload.Table{State: 1}, 0) }, 1},
 		"another table":        {func(s *stage, _ *Locator) { s.Write("/hbase/table/t3", payload.Table{State: 1}, 0) }, 4},
 		"another cluster":      {func(s *stage, _ *Locator) { s.Write("/hbase/hbaseid", payload.ClusterID{ID: "y"}, 0) }, 0},

@@ -7,6 +7,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/hbaserpc"
@@ -25,11 +26,19 @@ const (
 
 var catalogOnly = []hbaserpc.Column{{Family: []byte(catalog)}}
 
+// searchKey returns the key of hbase:meta at which a region with this start and id would be. Such a key is itself a
+// row, so the longest rows are cut. That changes no result, because the name of a region has to fit too: with its id
+// and its hash, it leaves even less room for its start.
+func searchKey(table string, start []byte, id string) []byte {
+	room := max(maxRowLength-len(table)-len(",,"+lastID), 0)
+	return slices.Concat([]byte(table+","), start[:min(len(start), room)], []byte(","+id))
+}
+
 // regionBefore asks for the last region of a table that does not start behind the
 // row: hbase:meta, read backwards from where a region that begins there would be.
 func regionBefore(table payload.TableName, row []byte) *hbaserpc.ScanRequest {
 	name, one := table.String(), uint32(1)
-	start := append(append([]byte(name+","), row...), ","+lastID...)
+	start := searchKey(name, row, lastID)
 	return &hbaserpc.ScanRequest{
 		Region: &hbaserpc.MetaRegion,
 		Scan: &hbaserpc.Scan{
@@ -53,7 +62,7 @@ func regionsBefore(table payload.TableName, row []byte) *hbaserpc.ScanRequest {
 // With from, only of those that start there or behind it.
 func regionsFrom(table payload.TableName, from []byte, atOnce int) *hbaserpc.ScanRequest {
 	name, many := table.String(), uint32(min(atOnce, rowsAtOnce))
-	start := append(append([]byte(name+","), from...), ',')
+	start := searchKey(name, from, "")
 	return &hbaserpc.ScanRequest{
 		Region: &hbaserpc.MetaRegion,
 		Scan: &hbaserpc.Scan{

@@ -78,6 +78,9 @@ type Location struct {
 	// Cached: it was known already; Read is when hbase:meta was asked.
 	Cached bool      `json:"cached"`
 	Read   time.Time `json:"read"`
+	// Stale means that this is the last known place, which hbase:meta has not confirmed in time. Its age is
+	// time.Since(Read). Only Locate gives such an answer.
+	Stale bool `json:"-"`
 }
 
 // Err says why requests to the region would be in vain: its server is gone, or it

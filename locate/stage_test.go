@@ -56,6 +56,7 @@ func (s *stage) locator(o Options) *Locator {
 	if err != nil {
 		s.t.Fatal(err)
 	}
+	l.patience = time.Hour // a busy machine must not get stale answers
 	s.t.Cleanup(l.Close)
 	return l
 }

@@ -6,6 +6,7 @@ import (
 	"context"
 	"encoding/binary"
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 
@@ -105,6 +106,9 @@ func (h *HBase) scan(_ context.Context, call *hbaserpc.Call, in *hbaserpc.ScanRe
 		return nil, nil, fmt.Errorf("asked for %+v", in)
 	}
 	from := in.Scan.StartRow
+	if len(from) > math.MaxInt16 {
+		return nil, nil, fmt.Errorf("a start row of %d bytes", len(from))
+	}
 	first, last := bytes.IndexByte(from, ','), bytes.LastIndexByte(from, ',')
 	table, start, id := string(from[:first]), string(from[first+1:max(last, first+1)]), string(from[last+1:])
 	if !in.Scan.Reversed {
