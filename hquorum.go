@@ -37,7 +37,7 @@ type Quorum struct {
 	why      error // why failed is closed
 	closed   bool
 	models   map[string]*hbasemodel.Model // by parent
-	sessions map[*quorum.Session][]func() // of this process, with what is to be called before they are closed
+	sessions map[*quorum.Session]closers  // of this process, with what is to be called before they are closed
 	ending   sync.WaitGroup               // of closeSession
 }
 
@@ -54,7 +54,7 @@ func Open(ctx context.Context, o Options) (_ *Quorum, err error) {
 	}
 	q := &Quorum{
 		o: o, parent: parent, failed: make(chan struct{}),
-		models: map[string]*hbasemodel.Model{}, sessions: map[*quorum.Session][]func(){},
+		models: map[string]*hbasemodel.Model{}, sessions: map[*quorum.Session]closers{},
 	}
 	q.ctx, q.cancel = context.WithCancel(context.Background())
 	defer func() {

@@ -6,6 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"runtime"
+	"weak"
 
 	"github.com/hquorum/hquorum/election"
 	"github.com/hquorum/hquorum/internal/hbase/root"
@@ -31,7 +33,7 @@ func (q *Quorum) Session(ctx context.Context) (*quorum.Session, error) {
 		defer s.Close()
 		return nil, ErrClosed
 	}
-	q.sessions[s] = nil // nothing hangs on it yet
+	q.sessions[s] = closers{}
 	q.ending.Add(1)
 	context.AfterFunc(s.Context(), func() {
 		defer q.ending.Done()
@@ -64,7 +66,7 @@ func (q *Quorum) Election(s *quorum.Session, o election.Options) (*election.Elec
 	o.Client, o.Etcd, o.Parent = s, cmp.Or(o.Etcd, q.Etcd()), cmp.Or(o.Parent, q.parent)
 	e, err := election.New(o)
 	if err == nil {
-		err = q.closeWith(s, e.Close)
+		err = closeWith(q, s, e, (*election.Election).Close)
 	}
 	if err != nil {
 		return nil, err
@@ -76,7 +78,7 @@ func (q *Quorum) Election(s *quorum.Session, o election.Options) (*election.Elec
 // Quorum's if it is empty. The registration is closed with the Quorum. The error is liveness',
 // or matches ErrSession.
 func (q *Quorum) Register(ctx context.Context, s *quorum.Session, o liveness.Options) (*liveness.Registration, error) {
-	if err := q.closeWith(s); err != nil {
+	if err := q.withClosers(s, func(closers) {}); err != nil {
 		return nil, err
 	}
 	o.Parent = cmp.Or(o.Parent, q.parent)
@@ -84,12 +86,12 @@ func (q *Quorum) Register(ctx context.Context, s *quorum.Session, o liveness.Opt
 	if err != nil {
 		return nil, err
 	}
-	unregister := func() {
+	unregister := func(r *liveness.Registration) {
 		ctx, cancel := context.WithTimeout(context.Background(), drainTimeout)
 		defer cancel()
 		_ = r.Close(ctx) // else its znode goes with the session
 	}
-	if err := q.closeWith(s, unregister); err != nil {
+	if err := closeWith(q, s, r, unregister); err != nil {
 		return nil, errors.Join(err, r.Close(ctx))
 	}
 	q.written(ctx, r.Path())
@@ -113,18 +115,37 @@ func (q *Quorum) Watch(o liveness.WatchOptions) *liveness.Watcher {
 	return liveness.Watch(m, o)
 }
 
-// closeWith has functions called before the session is closed, or when it has ended.
-func (q *Quorum) closeWith(s *quorum.Session, functions ...func()) error {
+// closers holds what is to be called before a session is closed, by a weak pointer to what it closes.
+type closers map[any]func()
+
+// closeWith has v closed before the session is, or when that has ended. It does not keep v alive: an election or a
+// registration that is at work has a goroutine for that.
+func closeWith[T any](q *Quorum, s *quorum.Session, v *T, closeIt func(*T)) error {
+	key := weak.Make(v)
+	return q.withClosers(s, func(all closers) {
+		all[key] = func() {
+			if v := key.Value(); v != nil {
+				closeIt(v)
+			}
+		}
+		runtime.AddCleanup(v, func(s *quorum.Session) {
+			_ = q.withClosers(s, func(all closers) { delete(all, key) }) // or they went with the session
+		}, s)
+	})
+}
+
+// withClosers lets change work on the closers of a session, unless that has ended.
+func (q *Quorum) withClosers(s *quorum.Session, change func(closers)) error {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	before, known := q.sessions[s]
+	all, known := q.sessions[s]
 	switch {
 	case q.closed:
 		return ErrClosed
 	case !known:
 		return ErrSession
 	}
-	q.sessions[s] = append(before, functions...)
+	change(all)
 	return nil
 }
 
