@@ -103,12 +103,10 @@ func (c *candidacy) contend(ctx, first context.Context) (s gozk.Observation, err
 			}
 		case passed:
 			return s, errPassed
-		case c.predecessor(s):
-			if err = c.depose(ctx, s); err != nil && !again(err) {
+		case s.Stat != nil:
+			if deposed, err := c.depose(ctx, s); !again(err) && (err != nil || !deposed) {
 				return s, err
 			}
-		case s.Stat != nil:
-			return s, nil
 		}
 	}
 	return s, ctx.Err()
@@ -174,42 +172,6 @@ func (c *candidacy) mine(s gozk.Observation) bool {
 	return s.Stat != nil && s.Stat.EphemeralOwner == c.Client.ID() && bytes.Equal(s.Data, c.data)
 }
 
-// predecessor says that the znode is that of an earlier process at the
-// candidate's address, and to be deleted (blockUntilBecomingActiveMaster in HBase's
-// ActiveMasterManager). The session's own, of an earlier campaign, would stay
-// for ever.
-func (c *candidacy) predecessor(s gozk.Observation) bool {
-	if s.Stat == nil || c.mine(s) {
-		return false
-	}
-	l := leaderOf(s.Data, s.Stat)
-	return l.Err == nil && l.Server.SameAddress(c.Server) && (!c.WaitForPredecessor || l.Session == c.Client.ID())
-}
-
-// depose deletes a predecessor's znode.
-func (c *candidacy) depose(ctx context.Context, s gozk.Observation) error {
-	c.Log.Info().Str("master", c.master()).Int64("epoch", s.Stat.Czxid).Msg(
-		"deposing a previous master at the same address")
-	return c.remove(ctx, c.master(), s.Stat.Version)
-}
-
-// removePredecessor deposes a predecessor before queueing, so that nobody has to wait for
-// its session.
-func (c *candidacy) removePredecessor(ctx context.Context) error {
-	return persist(ctx, func() error {
-		s, err := c.get(ctx, c.master())
-		switch {
-		case err != nil:
-			return err
-		case c.unnamed && copied(s):
-			return ErrHBase
-		case c.predecessor(s):
-			return c.depose(ctx, s)
-		}
-		return nil
-	})
-}
-
 // copied reports whether a master znode is the persistent copy that HBase keeps in the quorum of
 // hbase.client.zookeeper.quorum (ClientZKSyncer). Package stayout finds no splitWAL there.
 func copied(s gozk.Observation) bool {
@@ -217,10 +179,11 @@ func copied(s gozk.Observation) bool {
 }
 
 // register makes the backup's znode. One of its name that is not the
-// candidacy's is from an earlier session of the same process.
+// candidacy's is from an earlier session of the same process, or from another copy of a job. That one stays, and
+// stands for both.
 func (c *candidacy) register(ctx context.Context) error {
-	c.registered = true
 	return persist(ctx, func() error {
+		c.registered = true
 		_, err := c.Client.Create(ctx, c.backup(), c.data, zk.FlagEphemeral, c.ACL)
 		switch {
 		case errors.Is(err, zk.ErrNoNode):
@@ -232,10 +195,14 @@ func (c *candidacy) register(ctx context.Context) error {
 		if err != nil || c.mine(s) {
 			return err
 		}
-		if s.Stat != nil {
-			err = c.remove(ctx, c.backup(), s.Stat.Version)
+		if s.Stat == nil {
+			return errAgain
 		}
-		return cmp.Or(err, errAgain)
+		if may, err := c.mayReplace(ctx, s); !may {
+			c.registered = false
+			return err
+		}
+		return cmp.Or(c.remove(ctx, c.backup(), s.Stat.Version), errAgain)
 	})
 }
 

@@ -1,8 +1,13 @@
 // Package election elects one leader among several programs: the one running copy of a job, or an HBase cluster's
 // active master. It works on hquorum and on ZooKeeper.
 //
-//	session, err := quorum.Connect(ctx, quorum.Options{Servers: []string{"zk1:2181", "zk2:2181", "zk3:2181"}})
-//	candidate, err := election.New(election.Options{Client: session, Parent: "/my-job", Server: me})
+// A job needs one call, which owns the session, the candidate's name and the loop:
+//
+//	err := election.Run(ctx, quorum.Options{Servers: []string{"zk1,zk2,zk3"}}, "/my-job", 0, work)
+//
+// A cluster's master takes the steps itself:
+//
+//	candidate, err := election.New(election.Options{Client: session, Parent: "/hbase", Server: me})
 //	term, err := candidate.Campaign(ctx) // waits until this program leads
 //	<-term.Lost()                        // stop working; term.Reason() says why
 //
@@ -52,6 +57,7 @@
 //     exists from the start of Campaign until it is in office or has given up.
 //     If the cleanup takes over a tenth of the session timeout, the term begins
 //     anyway, and the new master keeps trying to delete that znode.
+//   - Two copies of a job never depose each other, whatever their names.
 //   - Data of others that are null, empty or broken hold the office like any: they
 //     neither disturb nor hasten a candidate.
 //   - No create is taken for failed that may have succeeded: after a broken
@@ -59,8 +65,10 @@
 //
 // # Asks
 //
-//   - One process an address: a candidate deletes the znode of whoever has its
-//     host and port, as HBase does (Options.WaitForPredecessor: it waits instead).
+//   - In a cluster, one process an address: a candidate deletes the znode of whoever has its
+//     host and port, as HBase does (Options.WaitForPredecessor: it waits instead). A parent is
+//     a cluster's if it has the child hbaseid, or is given as "/hbase". Without a Parent, the
+//     child rs counts too.
 //   - A session of its own for each candidate of a parent.
 //   - That a master stops when Lost says so; by Deadline if it cannot ask.
 //   - Close before the session's: then the next candidate need not wait for a lease.

@@ -99,6 +99,7 @@ func (e *Election) campaign(ctx context.Context) (*Term, error) {
 		defer e.running.Done()
 		if err == nil {
 			t.hold(e.ctx, hbase)
+			t.awaitHolder(e.ctx)
 		}
 		stopWatching()
 		left := e.cleanUp(c)
@@ -120,6 +121,8 @@ func (e *Election) begin() error {
 		return ErrClosed
 	case e.campaigning, e.term != nil && e.term.Reason() == nil:
 		return ErrBusy
+	case e.term != nil:
+		e.term.release()
 	}
 	e.campaigning, e.term = true, nil
 	e.running.Add(1)

@@ -332,7 +332,8 @@ func TestSameAddress(t *testing.T) {
 						t.Fatal(err)
 					}
 				}
-				a := r.candidate("a", 2, func(o *election.Options) { o.WaitForPredecessor = test.wait })
+				wait := func(o *election.Options) { o.WaitForPredecessor = test.wait }
+				a := r.candidate("a", 2, under("/hbase"), wait)
 				g := a.campaign(t.Context())
 				time.Sleep(timeout / 2)
 				if g.over() != test.wins {

@@ -46,9 +46,8 @@ type Options struct {
 	// it at most; on a ZooKeeper ensemble it should be a tick (2 s) at least, since a
 	// follower tells its leader late whom it heard.
 	Margin time.Duration
-	// WaitForPredecessor leaves the znode of an earlier process at the same
-	// address alone until its session expires. HBase's masters delete it at once,
-	// which is right only if two processes never share an address.
+	// WaitForPredecessor makes a cluster's master leave the znode of an earlier process at the same address alone
+	// until its session ends. HBase's masters delete it at once. A job always waits.
 	WaitForPredecessor bool
 
 	Log zerolog.Logger

@@ -2,12 +2,14 @@ package election
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"sync"
 	"time"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 
+	"github.com/hquorum/hquorum/internal/base/pause"
 	"github.com/hquorum/hquorum/internal/zk/gozk"
 )
 
@@ -22,6 +24,9 @@ type Term struct {
 	over chan struct{}           // closed when the znode is gone as well, or was given up
 	left error                   // why it was given up, set before over is closed
 
+	release func()          // says that the holder has stopped
+	busy    context.Context // ends with release
+
 	mu    sync.Mutex
 	heard time.Time // the session lives for its timeout from here on
 }
@@ -29,6 +34,7 @@ type Term struct {
 func newTerm(c *candidacy, s gozk.Observation) *Term {
 	t := &Term{c: c, epoch: s.Stat.Czxid, heard: s.Asked, over: make(chan struct{})}
 	t.ctx, t.lose = context.WithCancelCause(context.Background())
+	t.busy, t.release = context.WithCancel(context.Background())
 	return t
 }
 
@@ -89,6 +95,7 @@ func (t *Term) Fence() ([]clientv3.Cmp, error) {
 // until the session ends.
 func (t *Term) Resign(ctx context.Context) error {
 	t.lose(ErrResigned)
+	t.release()
 	select {
 	case <-t.over:
 		return t.left
@@ -126,4 +133,13 @@ func (t *Term) hold(closing, hbase context.Context) {
 		}
 	}
 	t.lose(ErrDeposed) // unless it had ended before
+}
+
+// awaitHolder gives a holder in doubt its margin to stop, even if the quorum answers again. closing is the Election's
+// life.
+func (t *Term) awaitHolder(closing context.Context) {
+	if errors.Is(t.Reason(), ErrDoubt) {
+		defer context.AfterFunc(closing, t.release)()
+		_ = pause.For(t.busy, t.c.margin()) // it is over either way
+	}
 }

@@ -53,9 +53,9 @@ To stop hquorum, press Ctrl-C, send SIGTERM or close its terminal (unless it run
 With --etcd-endpoints, candidates wait in a queue, and this process is itself a server of the
 quorum. With --zk they compete, as Java masters do.
 
-Use one address for each candidate. A candidate with the same host and port as the active master
-replaces it at once, because it takes it for its own dead process. For a second one on this
-machine, use another port or --wait-for-predecessor.
+Copies of a job never depose each other, whatever their names. In a cluster, a candidate with the
+active master's host and port replaces it at once, as HBase's masters do, unless you pass
+--wait-for-predecessor.
 
 Nothing fences the command: after a pause it may still write although another master is active.
 Send HQUORUM_EPOCH, which only grows, with each write and refuse lower ones, or use Go (package
@@ -72,7 +72,8 @@ error.`,
 	flags.Var(&c.server, "server", "this candidate's name: the address where others reach it (default start code: now)")
 	flags.Int32Var(&c.infoPort, "info-port", 0, "port of its web UI; 0: none")
 	flags.DurationVar(&c.stopWithin, "stop-within", 0, "how long the command may take to stop (default: a fifth of the session timeout)")
-	flags.BoolVar(&c.wait, "wait-for-predecessor", false, "if an earlier process with the same address is the active master, wait until its session ends")
+	flags.BoolVar(&c.wait, "wait-for-predecessor", false,
+		"in a cluster, wait for the session of an active master with the same address to end")
 	return e.sessionCommand(cmd, &options{lasting: true}, c.run)
 }
 

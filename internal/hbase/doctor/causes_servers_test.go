@@ -90,6 +90,24 @@ func TestGoClusterMayHaveAGoMaster(t *testing.T) {
 	}
 }
 
+func TestCopiesOfAJobMayShareAnAddress(t *testing.T) {
+	for _, isJob := range []bool{true, false} {
+		p := healthy(t)
+		if isJob {
+			p.vanish("hbaseid")
+			p.vanish("running")
+		}
+		p.campaign("backup-masters/" + job.String())
+		later := payload.ServerName{Host: job.Host, Port: job.Port, StartCode: 2000}
+		p.join("backup-masters/"+later.String(), later, 104)
+		p.examine()
+		p.wait(time.Hour)
+		if got := of(p.examine().Anomalies, "M7"); (len(got) == 0) != isJob {
+			t.Errorf("in a job: %v, got %v; want a finding only in a cluster", isJob, got)
+		}
+	}
+}
+
 var serverAilments = []ailment{
 	{
 		rule: "R2", how: "another session deletes the znode",

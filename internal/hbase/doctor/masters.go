@@ -286,6 +286,9 @@ func zombies(x *examination) {
 
 // newerMaster gives a later process at the address of a backup, empty for none.
 func (x *examination) newerMaster(b *hbasemodel.Master) string {
+	if b.Go && !x.Snapshot.Cluster.HasHBase() { // copies of a job may share an address
+		return ""
+	}
 	for _, m := range x.masters {
 		if m.Server.SameAddress(b.Server) && m.Server.StartCode > b.Server.StartCode {
 			return m.Server.String()

@@ -59,8 +59,7 @@ func TestGoInstall(t *testing.T) {
 	}
 }
 
-// TestGoGet checks that a program in an empty module can serve a quorum and become its master, as
-// at the start of docs/go.md.
+// TestGoGet checks that a program in an empty module can serve a quorum and become its master.
 func TestGoGet(t *testing.T) {
 	suite.In(t, suite.Packages)
 	m := fresh(t)

@@ -1,0 +1,73 @@
+package election
+
+import (
+	"context"
+	"errors"
+	"path"
+
+	"github.com/go-zookeeper/zk"
+
+	"github.com/hquorum/hquorum/internal/hbase/root"
+	"github.com/hquorum/hquorum/internal/zk/gozk"
+)
+
+// removePredecessor deposes a predecessor before queueing, so that nobody has to wait for
+// its session.
+func (c *candidacy) removePredecessor(ctx context.Context) error {
+	return persist(ctx, func() error {
+		s, err := c.get(ctx, c.master())
+		switch {
+		case err != nil:
+			return err
+		case c.unnamed && copied(s):
+			return ErrHBase
+		}
+		_, err = c.depose(ctx, s)
+		return err
+	})
+}
+
+// depose deletes the master's znode s if it is that of an earlier process at the candidate's address
+// (blockUntilBecomingActiveMaster in HBase's ActiveMasterManager).
+func (c *candidacy) depose(ctx context.Context, s gozk.Observation) (deposed bool, err error) {
+	if s.Stat == nil || c.mine(s) {
+		return false, nil
+	}
+	if l := leaderOf(s.Data, s.Stat); l.Err != nil || !l.Server.SameAddress(c.Server) {
+		return false, nil
+	}
+	if may, err := c.mayReplace(ctx, s); !may {
+		return false, err
+	}
+	c.Log.Info().Str("master", c.master()).Int64("epoch", s.Stat.Czxid).Msg(
+		"deposing a previous master at the same address")
+	return true, c.remove(ctx, c.master(), s.Stat.Version)
+}
+
+// mayReplace reports whether the candidate may delete s, a znode that has its address. The session's own, of an
+// earlier campaign, would stay for ever. Another session's may belong to a living copy of the same job: only a
+// cluster's master has its address to itself.
+func (c *candidacy) mayReplace(ctx context.Context, s gozk.Observation) (bool, error) {
+	switch {
+	case s.Stat.EphemeralOwner == c.Client.ID():
+		return true, nil
+	case c.WaitForPredecessor:
+		return false, nil
+	case c.Parent == root.Parent("") && !c.unnamed:
+		return true, nil
+	}
+	cluster, err := c.has(ctx, "hbaseid")
+	if !cluster && err == nil && c.unnamed {
+		return c.has(ctx, root.RegionServers)
+	}
+	return cluster, err
+}
+
+// has reports whether the parent has this child.
+func (c *candidacy) has(ctx context.Context, child string) (bool, error) {
+	s, err := c.get(ctx, path.Join(c.Parent, child))
+	if errors.Is(err, zk.ErrNoAuth) { // only a znode that exists has an ACL
+		return true, nil
+	}
+	return err == nil && s.Stat != nil, err
+}
