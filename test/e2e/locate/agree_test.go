@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel/payload"
-	"github.com/hquorum/hquorum/hbasemodel/zksource"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/locate"
 	"github.com/hquorum/hquorum/test/harness/peer"
@@ -45,6 +44,8 @@ func TestAgreesWithJava(t *testing.T) {
 // cluster is an HBase on three members, with its clients.
 type cluster struct {
 	binary, servers  string
+	members          []*peer.Hquorum
+	hbase            *peer.HBase
 	java             *peer.Driver
 	uncached, cached *locate.Locator
 }
@@ -52,7 +53,7 @@ type cluster struct {
 func startCluster(t *testing.T, version peer.HBaseVersion) *cluster {
 	members := peer.Serve(t, 3, peer.HquorumOptions{})
 	servers := []string{members[0].Addr(), members[1].Addr(), members[2].Addr()}
-	c := &cluster{binary: members[0].Binary(), servers: strings.Join(servers, ",")}
+	c := &cluster{binary: members[0].Binary(), servers: strings.Join(servers, ","), members: members}
 	hbase, err := peer.StartHBase(t.Context(), peer.HBaseOptions{
 		Version: version, Quorum: c.servers, RegionServers: 2, SessionTimeout: 40 * time.Second, Dir: peer.Folder(t),
 		Properties: map[string]string{
@@ -62,13 +63,12 @@ func startCluster(t *testing.T, version peer.HBaseVersion) *cluster {
 	})
 	peer.Need(t, err)
 	peer.EndWith(t, hbase.KillAll)
+	c.hbase = hbase
 	peer.Need(t, hbase.AddClass(t.Context(), "testdata/Reshape.java"))
 	c.java, err = hbase.Driver(t.Context())
 	peer.Need(t, err)
 	locator := func(ttl time.Duration) *locate.Locator {
-		source, err := zksource.New(zksource.Options{Servers: servers, Roots: []string{"/hbase"}})
-		peer.Need(t, err)
-		l, err := locate.New(locate.Options{Source: source, TTL: ttl, Timeout: time.Minute})
+		l, err := locate.New(locate.Options{Servers: servers, TTL: ttl, Timeout: time.Minute})
 		peer.Need(t, err)
 		t.Cleanup(l.Close)
 		return l

@@ -24,6 +24,8 @@ type Options struct {
 	Seed               uint64
 	Queuers, Javalikes int
 	Hosts              int
+	// Jobs is the number of copies that call election.Run. Among them, no third party deletes the master's znode.
+	Jobs int
 	// Journal has one host, which answers writes before the store has them.
 	Journal bool
 	// Terms and For end the contest, whichever comes first.
@@ -56,7 +58,8 @@ type Arena struct {
 	ctx     context.Context
 	cancel  context.CancelFunc
 	running sync.WaitGroup
-	resting atomic.Bool // who is in office stays there
+	resting atomic.Bool  // who is in office stays there
+	working atomic.Int32 // copies of the job
 
 	follow    context.CancelFunc // ends what writes down the store's changes
 	following sync.WaitGroup
@@ -126,9 +129,11 @@ func (a *Arena) open() error {
 			return err
 		}
 	}
-	for i := range a.o.Queuers + a.o.Javalikes {
+	for i := range a.o.Queuers + a.o.Javalikes + a.o.Jobs {
 		c := &candidate{a: a, host: fmt.Sprintf("go%d", i+1), live: a.queuer, port: 16000, rng: rand.New(rand.NewPCG(a.rng.Uint64(), a.rng.Uint64()))}
-		if i >= a.o.Queuers {
+		if i >= a.o.Queuers+a.o.Javalikes {
+			c.host, c.live = fmt.Sprintf("job%d", i+1), func(_ context.Context, b *body) { a.job(b, uint16(17000+i)) }
+		} else if i >= a.o.Queuers {
 			c.host, c.live = fmt.Sprintf("java%d", i+1-a.o.Queuers), a.javalike
 		}
 		a.candidates = append(a.candidates, c)

@@ -2,7 +2,7 @@
 // cluster's active master, while everything goes wrong around them, and writes down
 // what package judge judges.
 //
-// Candidates are package election's, and such as HBase's own master is one: a
+// Candidates are package election's, with or without Run, and such as HBase's own master is one: a
 // go-zookeeper client that takes HMaster's steps (blockUntilBecomingActiveMaster).
 // They are connected, by connections that can be frozen and cut, to several shims
 // in this process, whose ways to the store can be cut. The store is a Ground:

@@ -75,7 +75,7 @@ func (a *Arena) step() {
 	case n < 83: // who is parted meanwhile has to load everything
 		h.part(a.o.Timeout / 2)
 		a.later(a.o.Timeout/3, func() { a.bite("compactions", a.ground.Compact(a.ctx)) })
-	case n < 91:
+	case n < 91 && a.o.Jobs == 0:
 		a.depose(a.rng.IntN(2) == 0)
 	case n < 95:
 		a.ground.Rough(a.rng.IntN(80), a.span(a.o.Timeout/40))

@@ -1,0 +1,129 @@
+package election
+
+import (
+	"fmt"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/hquorum/hquorum/internal/testkit/poll"
+	"github.com/hquorum/hquorum/internal/testkit/suite"
+	"github.com/hquorum/hquorum/test/faults/election/judge"
+	"github.com/hquorum/hquorum/test/harness/peer"
+)
+
+// TestJobs holds election.Run against the judge. Besides, no two copies may ever work at once.
+func TestJobs(t *testing.T) {
+	suite.In(t, suite.Seeds, suite.Sample)
+	seeds, total := max(*flagSeeds/4, 1), judge.Figures{}
+	for seed := *flagFirst; seed < *flagFirst+uint64(seeds); seed++ {
+		o := memoryOptions(seed)
+		o.Jobs, o.Queuers, o.Javalikes, o.Terms = 3, 0, 0, *flagTerms/2
+		out := memory(t, o)
+		for _, v := range out.Violations {
+			t.Errorf("%s at %v: %s; want no violation\n%s", v.Property, v.At, v.Text,
+				judge.Story(out.History, v.At-*flagBefore, v.At))
+		}
+		if t.Failed() {
+			t.Fatalf("repeat with: go -C test test ./faults/election -run 'TestJobs$' -seeds 1 -first %d", seed)
+		}
+		total.Add(out.Figures)
+	}
+	t.Logf("%d contests:\n%s", seeds, figures(total))
+	for _, name := range []string{
+		"ended by a kill", "ended by a pause", "ended by resigning", "lost in doubt", "new leaders", "shims killed",
+		"shims parted from the store",
+	} {
+		if *flagSeeds >= enoughSeeds && total[name] < seeds {
+			t.Errorf("got %d %s; want at least %d", total[name], name, seeds)
+		}
+	}
+}
+
+// TestJobFailover kills and pauses real copies of a job that has the default timeout.
+func TestJobFailover(t *testing.T) {
+	suite.In(t, suite.Faults)
+	binary := filepath.Join(t.TempDir(), "job")
+	if out, err := exec.Command("go", "build", "-o", binary, "./job").CombinedOutput(); err != nil {
+		t.Fatalf("go build: %v; want the job\n%s", err, out)
+	}
+	t.Run("three members", func(t *testing.T) {
+		members := peer.Serve(t, 3, peer.HquorumOptions{})
+		j := jobs{t, binary, members}
+		j.kill()
+		leader, other := j.start("/lasting", false)
+		member, _, err := peer.Leader(t.Context(), members)
+		peer.Need(t, err)
+		peer.Need(t, member.Restart())
+		peer.Need(t, leader.Signal(syscall.SIGSTOP))
+		time.Sleep(3 * time.Second)
+		peer.Need(t, leader.Signal(syscall.SIGCONT))
+		time.Sleep(10 * time.Second)
+		if leader.Said("stops") || other.Said("leads") {
+			t.Fatalf("the copies said %q and %q; want one term", leader.LogTail(5), other.LogTail(5))
+		}
+		peer.Need(t, leader.Signal(syscall.SIGSTOP))
+		j.await(other, "leads")
+		peer.Need(t, leader.Signal(syscall.SIGCONT))
+		j.await(leader, "stops")
+	})
+	t.Run("an external etcd", func(t *testing.T) {
+		etcd, err := peer.StartEtcd(t.Context(), peer.EtcdOptions{})
+		peer.Need(t, err)
+		peer.Own(t, etcd)
+		jobs{t, binary, peer.Serve(t, 1, peer.HquorumOptions{EtcdEndpoints: []string{etcd.Endpoint()}})}.kill()
+	})
+}
+
+// jobs starts copies of ./job.
+type jobs struct {
+	t       *testing.T
+	binary  string
+	servers []*peer.Hquorum
+}
+
+// start starts two copies, and waits until the servers have found their ports.
+func (j jobs) start(parent string, listen bool) (leader, other *peer.Process) {
+	var servers []string
+	for _, s := range j.servers {
+		servers = append(servers, s.Addr())
+	}
+	start := func() *peer.Process {
+		p, err := peer.Command(j.t.TempDir(), "job", nil, j.binary,
+			"-quorum", strings.Join(servers, ","), "-parent", parent, fmt.Sprint("-listen=", listen))
+		peer.Need(j.t, err)
+		peer.EndWith(j.t, p.Kill)
+		return p
+	}
+	leader = start()
+	j.await(leader, "leads")
+	other = start()
+	time.Sleep(3 * time.Second)
+	if leader.Said("stops") || other.Said("leads") {
+		j.t.Fatalf("the copies said %q and %q; want one term", leader.LogTail(5), other.LogTail(5))
+	}
+	return leader, other
+}
+
+func (j jobs) await(p *peer.Process, text string) {
+	j.t.Helper()
+	poll.Until(j.t, time.Minute, "a copy to say "+text, func() bool { return p.Said(text) })
+}
+
+// kill measures the failover with and without a port.
+func (j jobs) kill() {
+	for listen, limit := range map[bool]time.Duration{false: 10 * time.Second, true: time.Second} {
+		leader, other := j.start(fmt.Sprint("/port-", listen), listen)
+		killed := time.Now()
+		peer.Need(j.t, leader.Kill())
+		j.await(other, "leads")
+		took := time.Since(killed)
+		j.t.Logf("port: %v, failover after %v", listen, took)
+		if took > limit {
+			j.t.Errorf("port: %v, got a failover after %v; want it within %v", listen, took, limit)
+		}
+	}
+}
