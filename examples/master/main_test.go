@@ -4,11 +4,14 @@ import (
 	"context"
 	"errors"
 	"log"
+	"net"
 	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/hquorum/hquorum/shim"
+	"github.com/hquorum/hquorum/shim/store/mem"
 )
 
 // lines waits for a line of the log.
@@ -28,13 +31,22 @@ func TestRun(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	worked := false
-	log.SetOutput(lines{"write 1: landed true", func() {
+	log.SetOutput(lines{"step 1", func() {
 		worked = true
 		cancel()
 	}})
 	defer log.SetOutput(os.Stderr)
-	err := run(ctx, options{data: filepath.Join(t.TempDir(), "data"), prefix: "/hquorum/", parent: "/hbase", host: "localhost", port: 16000, timeout: 10 * time.Second})
-	if !worked || !errors.Is(err, context.Canceled) {
-		t.Errorf("worked %v, %v", worked, err)
+	server, err := shim.New(t.Context(), shim.Config{}, mem.New())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer server.Close()
+	port, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	go func() { _ = server.Serve(port) }() // it ends with Close
+	if err := run(ctx, port.Addr().String(), "/example"); !worked || !errors.Is(err, context.Canceled) {
+		t.Errorf("run() = %v, and has worked: %v; want Canceled after some work", err, worked)
 	}
 }
