@@ -10,7 +10,9 @@ import (
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 
+	"github.com/hquorum/hquorum/backend"
 	"github.com/hquorum/hquorum/hbasemodel"
+	whole "github.com/hquorum/hquorum/internal/backend"
 	"github.com/hquorum/hquorum/internal/server/instance"
 	"github.com/hquorum/hquorum/locate"
 	"github.com/hquorum/hquorum/quorum"
@@ -87,8 +89,12 @@ func Open(ctx context.Context, o Options) (_ *Quorum, err error) {
 
 // start opens everything but the port.
 func (q *Quorum) start(ctx context.Context) (err error) {
-	if q.server, err = instance.Open(ctx, instance.Options{
-		Backend: q.o.Backend, Prefix: q.o.Prefix, ID: q.o.Server.ID,
+	db, err := backend.Open(ctx, q.o.Backend)
+	if err != nil {
+		return err
+	}
+	if q.server, err = instance.Over(ctx, whole.Of(db), instance.Options{
+		Prefix: q.o.Prefix, ID: q.o.Server.ID,
 		Configure: q.o.serverConfig,
 	}); err != nil {
 		return err

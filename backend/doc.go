@@ -1,36 +1,22 @@
-// Package backend is where an etcd comes from. Open gives one inside this process,
-// alone or as a member of a cluster of them (Embedded), or the way to a cluster
-// that somebody else runs, TiKV's PD among them (External). Check tells beforehand
-// what Open would find; Manage changes the members of an embedded cluster.
+// Package backend provides the etcd in which hquorum keeps its data. Embedded starts one in this process:
 //
-// It promises: a Backend that answers when its constructor returns, and errors
-// of one line that say what to do. What an etcd cannot do is found out at the
-// start, and worked around or refused, never met later.
+//	db, err := backend.Embedded(ctx, backend.EmbeddedConfig{Dir: "data"})
+//	defer db.Close()
+//	store, err := etcd.New(db.Conn, etcd.Options{Prefix: "/hquorum/"}) // for shim.New
 //
-// An embedded etcd alone opens no port at all, a member only its peer port. It
-// keeps everything under one directory and holds that directory's lock; it syncs
-// every write, so that kill -9 and a power cut lose nothing that was acknowledged;
-// it drops its own history (what is older than a few seconds, when the database
-// has grown by half), defragments its file and lifts the alarm of a full one by
-// itself. A member that joins promotes itself when it is in sync; one that was
-// removed stops, and Err says so. Its KV.Txn takes a key in two ops, which package
-// shim/store/etcd never sends.
+// External connects to an etcd cluster of your own, or to TiKV's PD:
 //
-// Verify finds damaged data. A damaged member stops, and a leader with a slow disk hands over to a
-// member whose disk is much faster.
+//	db, err := backend.External(ctx, backend.ExternalConfig{Endpoints: []string{"etcd1:2379"}})
 //
-// An external etcd is only ever used through its client port. Its auth and members stay as they
-// are. Its history is compacted only once half of its quota is used.
+// Both return once etcd answers, and db.Client is then an ordinary etcd client. Close the stores before the backend.
+// Package hquorum does all of this in one call.
 //
-// It asks: Close after the stores made from Conn are closed. Whoever embeds an
-// etcd watches Done: the server can stop by itself, for example on a full disk.
+// An embedded etcd has no client port. It opens a peer port only as a Member of a quorum. It locks its directory,
+// syncs every write, and compacts and defragments its database by itself. It can stop, for example when its disk is
+// full, so watch Backend.Done.
 //
-// Concurrency: a Backend's fields are constant and its methods safe for concurrent
-// use; Close may be called once, and waits for all goroutines.
+// An external etcd is used only through its client port, and its users and members are never changed. External
+// refuses one that is too old, or whose limits are too low: see docs/etcd.md.
 //
-// This package only converts between its own types and those of the packages in
-// internal/etcd and internal/member, which do the work: see docs/flow.md.
-//
-// Source of truth: etcd's embed package and its operations guide;
-// for PD, what it was measured to do (docs/etcd.md).
+// A Backend is safe for concurrent use.
 package backend

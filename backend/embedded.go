@@ -2,145 +2,66 @@ package backend
 
 import (
 	"context"
-	"errors"
-	"time"
 
 	"github.com/rs/zerolog"
-	"go.etcd.io/etcd/api/v3/version"
 
-	"github.com/hquorum/hquorum/internal/etcd/datadir"
-	"github.com/hquorum/hquorum/internal/etcd/embedded"
-	"github.com/hquorum/hquorum/internal/member/life"
-	"github.com/hquorum/hquorum/internal/member/poll"
-	"github.com/hquorum/hquorum/internal/shim/journal/journalfile"
-	"github.com/hquorum/hquorum/shim/store"
-	"github.com/hquorum/hquorum/shim/store/etcd"
+	whole "github.com/hquorum/hquorum/internal/backend"
+	"github.com/hquorum/hquorum/internal/member/setup"
 )
 
-// EmbeddedConfig says where an embedded etcd lives.
+// EmbeddedConfig describes an embedded etcd. Only Dir is required.
 type EmbeddedConfig struct {
-	// Dir is created if need be. It holds etcd/, which is etcd's own data
-	// directory and readable by etcd's tools, LOCK, and the socket of Manage.
+	// Dir is the data directory, which is created if necessary. etcd's own tools can read its subdirectory etcd.
 	Dir string
-	// Prefix is that of the keys that Backend.Verify checks. Default: /hquorum/.
+	// Prefix is the prefix of hquorum's keys, whose checksums are verified. Default: /hquorum/.
 	Prefix string
-	// MaxBuffer is the shim's jute.maxbuffer in bytes. Requests of twice that
-	// size are accepted, and of 10 MiB in any case.
+	// MaxBuffer is the server's jute.maxbuffer in bytes. etcd accepts requests of twice that size, or at least 10 MiB.
 	MaxBuffer int
-	// Quota bounds the database file in bytes; 0 means 8 GiB. A database that
-	// reaches it takes no more puts until its history was dropped, which happens
-	// by itself, in seconds.
+	// Quota limits the database file, in bytes. Default: 8 GiB.
 	Quota int64
-	// Member makes it a member of a cluster.
+	// Member makes this etcd a member of a quorum.
 	Member Member
-	// RequireData refuses a directory in which no etcd has lived, and makes nothing there.
+	// RequireData refuses a directory without data, such as the mount point of a missing volume.
 	RequireData bool
-	// Replace allows a new etcd in a directory that has lost its own, and still has other files of a server. Set it
-	// if you bring the data, for example from a snapshot.
-	Replace bool
-	// Journal is a directory for the journal, from which writes are answered before etcd has them (Backend.Journal):
-	// best on a disk of its own. Empty: it is in Dir; NoJournal: there is none.
+	// Journal is the directory of the journal, with which a single server of package hquorum answers writes before
+	// etcd has them. It is best on a disk of its own. Default: in Dir. See also NoJournal.
 	Journal string
-	// UnsafeNoSync lets a crash of the machine lose acknowledged writes and
-	// damage the data. For tests.
+	// UnsafeNoSync is for tests. With it, a crash of the machine can lose acknowledged writes, and damage the data.
 	UnsafeNoSync bool
-	// Log receives what etcd says at warn level and above.
+	// Log receives etcd's warnings and errors.
 	Log zerolog.Logger
-	// Waiting, if set, is told why a member does not serve yet and what to do about it, whenever that changes.
+	// Waiting, if set, is told why a member does not serve yet, and what to do, whenever that changes.
 	Waiting func(reason string)
-	// NoMajority, if set, is then told the same reason, again and again, while too many members are missing.
-	NoMajority func(reason string)
-
-	turn time.Duration // a member's, to defragment; 0 means the default
 }
 
-// life converts c.
-func (c EmbeddedConfig) life() life.Config {
-	m := c.Member.setup()
-	config := life.Config{
-		Dir: datadir.Dir{
-			Path: c.Dir, Prefix: c.Prefix, Listed: len(m.List),
-			RequireData: c.RequireData, Replace: c.Replace, Log: c.Log,
-		},
-		Member: m, Journal: m.Alone() && c.Journal != NoJournal, Quota: c.Quota, MaxBuffer: c.MaxBuffer,
-		UnsafeNoSync: c.UnsafeNoSync, Turn: c.turn, Waiting: c.Waiting, NoMajority: c.NoMajority, Log: c.Log,
-	}
-	if config.Journal {
-		config.JournalDir = c.Journal
-	}
-	return config
+// NoJournal is the value of EmbeddedConfig.Journal that makes every write wait for etcd.
+const NoJournal = whole.NoJournal
+
+// Member makes an embedded etcd a member of a quorum. The zero value leaves it alone, without a port.
+type Member struct {
+	// List names all members as host, host:port or name=host:port, and is the same on each. The port is 2380 by
+	// default. Empty servers found a quorum when all of them have met, join one that exists, and replace a former
+	// member at their address. List needs SecretFile or TLS.
+	List []string
+	// SecretFile has the secret from which the members derive their certificates. `hquorum secret` makes one.
+	SecretFile string
+	// Name is this member's name in List. Default: that of the entry that names this machine.
+	Name string
+	// Listen is the URL of the peer port, such as https://10.0.0.1:2380. Default: this member's address in List.
+	Listen string
+	// TLS has your own certificates for the peer port. A caller must present one that CA has signed.
+	TLS TLS
 }
 
-// Embedded starts an etcd in this process and waits until it serves, which a
-// member of a new cluster does when the others have started, too. Alone it
-// listens on nothing: the only client is the one returned. ctx bounds the start,
-// which replays the log and so takes longer after a crash.
+// Embedded starts an etcd in this process, and waits until it serves. A member may have to wait for the others. ctx
+// bounds only the start, which takes longer after a crash.
 func Embedded(ctx context.Context, c EmbeddedConfig) (*Backend, error) {
-	if err := c.life().Dir.Suits(); err != nil {
-		return nil, err
-	}
-	if err := life.AwaitRoom(ctx, c.life()); err != nil {
-		return nil, err
-	}
-	release, err := datadir.Lock(c.Dir)
-	if err != nil {
-		return nil, err
-	}
-	b, err := startEmbedded(ctx, c.life())
-	if errors.Is(err, embedded.ErrStillOpen) { // the lock stays, so that nobody opens the directory
-		return nil, err
-	}
-	if err != nil {
-		return nil, errors.Join(err, release())
-	}
-	b.release = release
-	return b, nil
-}
-
-func startEmbedded(ctx context.Context, c life.Config) (*Backend, error) {
-	s, err := life.Start(ctx, c)
-	if err != nil {
-		return nil, err
-	}
-	b := &Backend{
-		Conn: s.Conn, Kind: KindMember, Version: version.Version, Embedded: true,
-		holder: poll.Hold(s.Poller), local: s, closers: []func() error{s.Close},
-	}
-	if c.Member.Alone() {
-		b.Kind = KindEmbedded
-	}
-	if err := b.listen(c.Dir.Path, manageRoutes(s)); err != nil {
-		c.Log.Warn().Err(err).Msg("`hquorum member` cannot be used here")
-	}
-	if err = b.recoverJournal(ctx, c); err == nil {
-		err = s.AwaitVote(ctx)
-	}
-	if err != nil {
-		return nil, errors.Join(err, b.stop())
-	}
-	return b, nil
-}
-
-// recoverJournal writes to etcd what a killed server has left in its journal, whether or not this one will have one.
-func (b *Backend) recoverJournal(ctx context.Context, c life.Config) error {
-	home := &journalfile.Home{DataDir: c.Dir.Path, Place: c.JournalDir, Crashed: b.local.Etcd.Fail, Log: c.Log}
-	if c.Journal {
-		b.journal, b.closers = home, append(b.closers, func() error { home.Close(); return nil })
-	}
-	return home.Recover(ctx, func(prefix string) (journalfile.Store, error) {
-		return etcd.New(b.Conn, etcd.Options{Prefix: prefix, ID: journalfile.Link})
-	})
-}
-
-// NoJournal is the value of EmbeddedConfig.Journal that disables the journal, so that every write waits for etcd.
-const NoJournal = "off"
-
-// Journal returns the journal for the store at prefix. With it, a Server answers writes before etcd has them. Only
-// one Server may use it. It is nil if writes must wait for etcd: when other servers write to the same etcd, and with
-// NoJournal.
-func (b *Backend) Journal(prefix string) store.Journal {
-	if b.journal == nil {
-		return nil
-	}
-	return b.journal.Open(prefix)
+	m := c.Member
+	return wrap(whole.Embedded(ctx, whole.EmbeddedConfig{
+		Dir: c.Dir, Prefix: c.Prefix, MaxBuffer: c.MaxBuffer, Quota: c.Quota, RequireData: c.RequireData,
+		Journal: c.Journal, UnsafeNoSync: c.UnsafeNoSync, Log: c.Log, Waiting: c.Waiting,
+		Member: setup.Member{
+			List: m.List, SecretFile: m.SecretFile, Name: m.Name, Listen: m.Listen, TLS: setup.TLS(m.TLS),
+		},
+	}))
 }

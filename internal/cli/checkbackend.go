@@ -5,7 +5,7 @@ import (
 	"github.com/rs/zerolog"
 	"github.com/spf13/cobra"
 
-	"github.com/hquorum/hquorum/backend"
+	"github.com/hquorum/hquorum/internal/backend"
 )
 
 // unusable is the exit code for a backend on which serve would not start.

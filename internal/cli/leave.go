@@ -9,7 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/hquorum/hquorum/backend"
+	"github.com/hquorum/hquorum/internal/backend"
 	"github.com/hquorum/hquorum/internal/base/shell"
 	"github.com/hquorum/hquorum/internal/base/signals"
 	"github.com/hquorum/hquorum/internal/migrate/wayback"

@@ -10,7 +10,7 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"github.com/hquorum/hquorum/backend"
+	"github.com/hquorum/hquorum/internal/backend"
 	"github.com/hquorum/hquorum/internal/base/input"
 	"github.com/hquorum/hquorum/internal/hbase/probe"
 	"github.com/hquorum/hquorum/internal/hbase/silence"

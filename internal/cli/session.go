@@ -13,7 +13,7 @@ import (
 	"github.com/go-zookeeper/zk"
 	"github.com/rs/zerolog"
 
-	"github.com/hquorum/hquorum/backend"
+	"github.com/hquorum/hquorum/internal/backend"
 	"github.com/hquorum/hquorum/internal/server/instance"
 	"github.com/hquorum/hquorum/internal/shim"
 	"github.com/hquorum/hquorum/internal/zk/hosts"

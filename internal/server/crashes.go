@@ -7,8 +7,8 @@ import (
 	"net/url"
 	"time"
 
-	"github.com/hquorum/hquorum/backend"
 	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/internal/backend"
 	"github.com/hquorum/hquorum/internal/hbase/shimsource"
 	"github.com/hquorum/hquorum/internal/server/config"
 	"github.com/hquorum/hquorum/internal/server/instance"

@@ -6,7 +6,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/hquorum/hquorum/backend"
+	"github.com/hquorum/hquorum/internal/backend"
 	"github.com/hquorum/hquorum/internal/etcd/datadir"
 	"github.com/hquorum/hquorum/internal/etcd/rescue"
 	"github.com/hquorum/hquorum/internal/server/config"

@@ -14,7 +14,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/testutil/promlint"
 
-	"github.com/hquorum/hquorum/backend"
+	"github.com/hquorum/hquorum/internal/backend"
 	"github.com/hquorum/hquorum/internal/shim"
 	"github.com/hquorum/hquorum/internal/shim/admin"
 )

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/hquorum/hquorum/backend"
+	"github.com/hquorum/hquorum/internal/backend"
 	"github.com/hquorum/hquorum/internal/base/pause"
 	"github.com/hquorum/hquorum/internal/server/census"
 	"github.com/hquorum/hquorum/internal/shim/record"

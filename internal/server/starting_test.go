@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/hquorum/hquorum/backend"
+	"github.com/hquorum/hquorum/internal/backend"
 	"github.com/hquorum/hquorum/internal/server/config"
 )
 

@@ -7,7 +7,7 @@ import (
 
 	"github.com/rs/zerolog"
 
-	"github.com/hquorum/hquorum/backend"
+	"github.com/hquorum/hquorum/internal/backend"
 	"github.com/hquorum/hquorum/internal/base/disk"
 	"github.com/hquorum/hquorum/internal/etcd/datadir"
 	"github.com/hquorum/hquorum/internal/server/config"

@@ -32,7 +32,7 @@ var (
 	}
 	libraries = slices.Concat(hbase, group{
 		"access", "backend", "certs", "election", "kerberos", "liveness", "quorum", "sasl", "schema", "shim",
-		"internal/base", "internal/etcd", "internal/history", "internal/member",
+		"internal/backend", "internal/base", "internal/etcd", "internal/history", "internal/member",
 		"internal/shim", "internal/snapshot", "internal/zk",
 	})
 	program = group{"internal/server", "internal/migrate", "internal/cli"}
@@ -71,10 +71,10 @@ var rules = []rule{{
 	packages: group{"internal/etcd"}, never: group{"internal/member"}, except: group{"internal/member/founding"},
 }, {
 	reason:   "backend is the front of these packages, and they never call it",
-	packages: group{"internal/etcd", "internal/member"}, never: group{"backend"},
+	packages: group{"internal/etcd", "internal/member"}, never: group{"backend", "internal/backend"},
 }, {
 	reason:   "life puts a member's parts together, and only backend starts it",
-	packages: product, but: group{"backend"}, never: group{"internal/member/life"},
+	packages: product, but: group{"internal/backend"}, never: group{"internal/member/life"},
 }, {
 	reason:   "ZooKeeper's formats and its client also serve --zk, where no hquorum runs",
 	packages: group{"internal/zk"}, never: product,
@@ -95,12 +95,15 @@ var rules = []rule{{
 }, {
 	reason:   "the views of HBase read a Source, so they work on a ZooKeeper, a snapshot and the past alike",
 	packages: hbase, but: group{"hbasemodel/shimsource", "internal/hbase/shimsource"},
-	never:      slices.Concat(engine, group{"backend"}),
+	never:      slices.Concat(engine, group{"internal/backend"}),
 	indirectly: true,
 }, {
 	reason:   "only the store, the backend, and the packages whose API takes an etcd client know etcd",
 	packages: product, never: etcd,
-	but: group{"shim/store/etcd", "backend", "internal/etcd", "internal/member", ".", "election", "liveness", "schema"},
+	but: group{
+		"shim/store/etcd", "backend", "internal/backend", "internal/etcd", "internal/member", ".", "election",
+		"liveness", "schema",
+	},
 }, {
 	reason:   "a program that only follows a cluster stays small",
 	packages: group{"roster"}, never: etcd, indirectly: true,

@@ -14,7 +14,7 @@ import (
 	"go.etcd.io/etcd/server/v3/storage/schema"
 	"golang.org/x/sys/unix"
 
-	"github.com/hquorum/hquorum/backend"
+	"github.com/hquorum/hquorum/internal/backend"
 	"github.com/hquorum/hquorum/internal/etcd/embedded"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
 )

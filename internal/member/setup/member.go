@@ -6,14 +6,14 @@ import (
 	"github.com/rs/zerolog"
 )
 
-// Member has the fields of backend.Member, which describes them.
+// Member has the fields of the public backend.Member, which describes them.
 type Member struct {
 	List                     []string
 	SecretFile, Name, Listen string
 	TLS                      TLS
 }
 
-// TLS has the fields of backend.TLS.
+// TLS has the fields of the public backend.TLS.
 type TLS struct {
 	CA, Cert, Key string
 	Insecure      bool

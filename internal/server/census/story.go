@@ -9,8 +9,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/hquorum/hquorum/backend"
 	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/internal/backend"
 	"github.com/hquorum/hquorum/internal/base/pause"
 	"github.com/hquorum/hquorum/internal/member/founding"
 	"github.com/hquorum/hquorum/shim/store"

@@ -19,7 +19,8 @@ import (
 	"go.etcd.io/etcd/client/pkg/v3/transport"
 	"go.uber.org/zap"
 
-	"github.com/hquorum/hquorum/backend"
+	"github.com/hquorum/hquorum/internal/backend"
+	"github.com/hquorum/hquorum/internal/etcd/remote"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
@@ -148,17 +149,17 @@ func TestExternalTLS(t *testing.T) {
 	}
 	endpoint := "https://" + terminate(t, own, etcdProcess(t).Endpoint())
 	for name, c := range map[string]struct {
-		tls  backend.TLS
+		tls  remote.TLS
 		want error
 	}{
-		"both known":            {backend.TLS{CA: own.CertFile, Cert: own.CertFile, Key: own.KeyFile}, nil},
-		"server trusted anyway": {backend.TLS{Insecure: true, Cert: own.CertFile, Key: own.KeyFile}, nil},
-		"server unknown": {backend.TLS{CA: stranger.CertFile, Cert: own.CertFile, Key: own.KeyFile},
+		"both known":            {remote.TLS{CA: own.CertFile, Cert: own.CertFile, Key: own.KeyFile}, nil},
+		"server trusted anyway": {remote.TLS{Insecure: true, Cert: own.CertFile, Key: own.KeyFile}, nil},
+		"server unknown": {remote.TLS{CA: stranger.CertFile, Cert: own.CertFile, Key: own.KeyFile},
 			backend.ErrRefused},
-		"system CAs": {backend.TLS{}, backend.ErrRefused},
-		"client unknown": {backend.TLS{CA: own.CertFile, Cert: stranger.CertFile, Key: stranger.KeyFile},
+		"system CAs": {remote.TLS{}, backend.ErrRefused},
+		"client unknown": {remote.TLS{CA: own.CertFile, Cert: stranger.CertFile, Key: stranger.KeyFile},
 			backend.ErrRefused},
-		"client nameless": {backend.TLS{CA: own.CertFile}, backend.ErrRefused},
+		"client nameless": {remote.TLS{CA: own.CertFile}, backend.ErrRefused},
 	} {
 		b, err := backend.External(t.Context(), backend.ExternalConfig{Endpoints: []string{endpoint}, TLS: c.tls,
 			DialTimeout: time.Second, Log: zerolog.Nop()})
@@ -261,7 +262,7 @@ func TestExternalUnreachable(t *testing.T) {
 	}
 	missing := filepath.Join(t.TempDir(), "ca.pem")
 	_, err = backend.External(t.Context(), backend.ExternalConfig{Endpoints: []string{"https://127.0.0.1:1"},
-		TLS: backend.TLS{CA: missing}})
+		TLS: remote.TLS{CA: missing}})
 	if !errors.Is(err, backend.ErrRefused) || !errors.Is(err, os.ErrNotExist) ||
 		!strings.Contains(err.Error(), missing) {
 		t.Errorf("no such CA: %v", err)

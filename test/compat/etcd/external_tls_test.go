@@ -11,7 +11,8 @@ import (
 
 	"github.com/rs/zerolog"
 
-	"github.com/hquorum/hquorum/backend"
+	"github.com/hquorum/hquorum/internal/backend"
+	"github.com/hquorum/hquorum/internal/etcd/remote"
 	"github.com/hquorum/hquorum/internal/testkit/certstest"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
 )
@@ -86,7 +87,7 @@ func TestRenewedCertificates(t *testing.T) {
 	g := openGate(t, etcdProcess(t).Endpoint())
 	g.turn(t, first)
 	dir := t.TempDir()
-	files := backend.TLS{CA: first.Write(t, dir, "ca.pem")}
+	files := remote.TLS{CA: first.Write(t, dir, "ca.pem")}
 	write := func(ca *certstest.Authority) {
 		own := ca.Issue(t, certstest.Spec{Name: "shim"})
 		files.Cert, files.Key = certstest.Write(t, dir, "cert.pem", own.CertPEM()), certstest.Write(t, dir, "key.pem",

@@ -25,11 +25,12 @@ func TestPeerFiles(t *testing.T) {
 	glued := bytes.TrimSpace(bytes.Repeat(ca, 2))
 	glued = bytes.ReplaceAll(glued, []byte("-----\n-----"), []byte("----------"))
 	path := certstest.Write(t, t.TempDir(), "peers.pem", glued)
-	c := EmbeddedConfig{Dir: t.TempDir(), Log: zerolog.Nop(), Member: Member{
-		List: []string{porttest.Address(t)}, TLS: TLS{CA: path, Cert: path, Key: path},
+	c := EmbeddedConfig{Dir: t.TempDir(), Log: zerolog.Nop(), Member: setup.Member{
+		List: []string{porttest.Address(t)}, TLS: setup.TLS{CA: path, Cert: path, Key: path},
 	}}
-	if e, err := Embedded(t.Context(), c); !errors.Is(err, ErrCluster) || !strings.Contains(err.Error(), "of the 2 parts") {
-		t.Errorf("%v, %v", e, err)
+	_, err := Embedded(t.Context(), c)
+	if !errors.Is(err, ErrCluster) || !strings.Contains(err.Error(), "a BEGIN or END") {
+		t.Errorf("Embedded = %v; want ErrCluster, about the glued lines", err)
 	}
 }
 
@@ -42,7 +43,7 @@ func TestClusterTLS(t *testing.T) {
 	ca, own := authority.Write(t, dir, "ca.pem"), authority.Issue(t, certstest.Spec{}).Write(t, dir, "own.pem")
 	stranger := certstest.NewAuthority(t, "ca").Issue(t, certstest.Spec{}).Write(t, dir, "stranger.pem")
 	c := newTrio(t, func(config *EmbeddedConfig) {
-		config.Member.SecretFile, config.Member.TLS = "", TLS{CA: ca, Cert: own, Key: own}
+		config.Member.SecretFile, config.Member.TLS = "", setup.TLS{CA: ca, Cert: own, Key: own}
 		config.Log = zerolog.Nop()
 	})
 	c.start("n1", "n2", "n3")
@@ -50,7 +51,7 @@ func TestClusterTLS(t *testing.T) {
 	c.see("n3", "k")
 	c.await("n2", "complete", voting("n1", "n2", "n3"))
 	url := c.through("n1").Members[0].PeerURLs[0]
-	for name, tls := range map[string]TLS{
+	for name, tls := range map[string]setup.TLS{
 		"nameless": {CA: ca, Insecure: true},
 		"stranger": {CA: ca, Cert: stranger, Key: stranger, Insecure: true},
 	} {
@@ -123,8 +124,8 @@ func TestCheckEmbedded(t *testing.T) {
 }
 
 // peerClient returns a client of peer ports that presents the given certificate.
-func peerClient(t TLS) (*peerclient.Client, error) {
-	files, err := setup.Member{TLS: setup.TLS(t)}.Credentials("", nil)
+func peerClient(t setup.TLS) (*peerclient.Client, error) {
+	files, err := setup.Member{TLS: t}.Credentials("", nil)
 	if err != nil {
 		return nil, err
 	}

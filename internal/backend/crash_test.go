@@ -11,6 +11,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/hquorum/hquorum/internal/member/secret"
+	"github.com/hquorum/hquorum/internal/member/setup"
 	"github.com/hquorum/hquorum/internal/testkit/certstest"
 )
 
@@ -81,7 +82,7 @@ func TestEmptyDatabase(t *testing.T) {
 
 // TestPortRefused checks that an unusable port is not blamed on the data.
 func TestPortRefused(t *testing.T) {
-	c := EmbeddedConfig{Dir: t.TempDir(), Log: zerolog.Nop(), Member: Member{
+	c := EmbeddedConfig{Dir: t.TempDir(), Log: zerolog.Nop(), Member: setup.Member{
 		List: []string{"127.0.0.1"}, Listen: "https://127.0.0.1:99999",
 		SecretFile: certstest.Write(t, t.TempDir(), "secret", secret.New()),
 	}}

@@ -18,6 +18,7 @@ import (
 	"github.com/hquorum/hquorum/internal/etcd/files"
 	"github.com/hquorum/hquorum/internal/member/founding"
 	"github.com/hquorum/hquorum/internal/member/secret"
+	"github.com/hquorum/hquorum/internal/member/setup"
 	"github.com/hquorum/hquorum/internal/testkit/certstest"
 )
 
@@ -118,7 +119,7 @@ func TestListedGrowth(t *testing.T) {
 	c := newTrio(t, nil)
 	for _, name := range []string{"n1", "n2", "n3"} {
 		member := c.configs[name].Member
-		c.change(name, func(config *EmbeddedConfig) { config.Member = Member{} })
+		c.change(name, func(config *EmbeddedConfig) { config.Member = setup.Member{} })
 		if c.start(name); name != "n1" {
 			c.write(name, "of "+name)
 		}
@@ -190,7 +191,7 @@ func TestSwitchToSecret(t *testing.T) {
 		}
 	}
 	plain := c.plainURLs("n1")["n1"].String()
-	stranger, err := peerClient(TLS{})
+	stranger, err := peerClient(setup.TLS{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -211,7 +212,7 @@ func TestFormerMemberFoundsNothing(t *testing.T) {
 }
 
 func TestPeerPortNeedsAList(t *testing.T) {
-	c := EmbeddedConfig{Dir: t.TempDir(), Member: Member{Listen: "http://127.0.0.1:1"}}
+	c := EmbeddedConfig{Dir: t.TempDir(), Member: setup.Member{Listen: "http://127.0.0.1:1"}}
 	if _, err := Embedded(t.Context(), c); !errors.Is(err, ErrCluster) {
 		t.Errorf("Embedded = %v; want ErrCluster", err)
 	}

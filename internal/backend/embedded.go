@@ -1,0 +1,128 @@
+package backend
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/rs/zerolog"
+	"go.etcd.io/etcd/api/v3/version"
+
+	"github.com/hquorum/hquorum/internal/etcd/datadir"
+	"github.com/hquorum/hquorum/internal/etcd/embedded"
+	"github.com/hquorum/hquorum/internal/member/life"
+	"github.com/hquorum/hquorum/internal/member/setup"
+	"github.com/hquorum/hquorum/internal/shim/journal/journalfile"
+	"github.com/hquorum/hquorum/shim/store"
+	"github.com/hquorum/hquorum/shim/store/etcd"
+)
+
+// EmbeddedConfig describes an embedded etcd. The public EmbeddedConfig explains the first fields.
+type EmbeddedConfig struct {
+	Dir, Prefix, Journal      string
+	MaxBuffer                 int
+	Quota                     int64
+	Member                    setup.Member
+	RequireData, UnsafeNoSync bool
+	Log                       zerolog.Logger
+	Waiting                   func(reason string)
+
+	// Replace allows a new etcd in a directory that has lost its own, and still has other files of a server. Set it
+	// if you bring the data, for example from a snapshot.
+	Replace bool
+	// NoMajority, if set, is told the same reason as Waiting, again and again, while too many members are missing.
+	NoMajority func(reason string)
+
+	turn time.Duration // a member's, to defragment; 0 means the default
+}
+
+// life converts c.
+func (c EmbeddedConfig) life() life.Config {
+	m := c.Member
+	config := life.Config{
+		Dir: datadir.Dir{
+			Path: c.Dir, Prefix: c.Prefix, Listed: len(m.List),
+			RequireData: c.RequireData, Replace: c.Replace, Log: c.Log,
+		},
+		Member: m, Journal: m.Alone() && c.Journal != NoJournal, Quota: c.Quota, MaxBuffer: c.MaxBuffer,
+		UnsafeNoSync: c.UnsafeNoSync, Turn: c.turn, Waiting: c.Waiting, NoMajority: c.NoMajority, Log: c.Log,
+	}
+	if config.Journal {
+		config.JournalDir = c.Journal
+	}
+	return config
+}
+
+// Embedded starts an etcd in this process and waits until it serves, which a
+// member of a new cluster does when the others have started, too. Alone it
+// listens on nothing: the only client is the one returned. ctx bounds the start,
+// which replays the log and so takes longer after a crash.
+func Embedded(ctx context.Context, c EmbeddedConfig) (*Backend, error) {
+	if err := c.life().Dir.Suits(); err != nil {
+		return nil, err
+	}
+	if err := life.AwaitRoom(ctx, c.life()); err != nil {
+		return nil, err
+	}
+	release, err := datadir.Lock(c.Dir)
+	if err != nil {
+		return nil, err
+	}
+	b, err := startEmbedded(ctx, c.life())
+	if errors.Is(err, embedded.ErrStillOpen) { // the lock stays, so that nobody opens the directory
+		return nil, err
+	}
+	if err != nil {
+		return nil, errors.Join(err, release())
+	}
+	b.release = release
+	return b, nil
+}
+
+func startEmbedded(ctx context.Context, c life.Config) (*Backend, error) {
+	s, err := life.Start(ctx, c)
+	if err != nil {
+		return nil, err
+	}
+	b := &Backend{
+		Conn: s.Conn, Kind: KindMember, Version: version.Version, Embedded: true,
+		Poller: s.Poller, local: s, closers: []func() error{s.Close},
+	}
+	if c.Member.Alone() {
+		b.Kind = KindEmbedded
+	}
+	if err := b.listen(c.Dir.Path, manageRoutes(s)); err != nil {
+		c.Log.Warn().Err(err).Msg("`hquorum member` cannot be used here")
+	}
+	if err = b.recoverJournal(ctx, c); err == nil {
+		err = s.AwaitVote(ctx)
+	}
+	if err != nil {
+		return nil, errors.Join(err, b.stop())
+	}
+	return b, nil
+}
+
+// recoverJournal writes to etcd what a killed server has left in its journal, whether or not this one will have one.
+func (b *Backend) recoverJournal(ctx context.Context, c life.Config) error {
+	home := &journalfile.Home{DataDir: c.Dir.Path, Place: c.JournalDir, Crashed: b.local.Etcd.Fail, Log: c.Log}
+	if c.Journal {
+		b.journal, b.closers = home, append(b.closers, func() error { home.Close(); return nil })
+	}
+	return home.Recover(ctx, func(prefix string) (journalfile.Store, error) {
+		return etcd.New(b.Conn, etcd.Options{Prefix: prefix, ID: journalfile.Link})
+	})
+}
+
+// NoJournal is the value of EmbeddedConfig.Journal that disables the journal, so that every write waits for etcd.
+const NoJournal = "off"
+
+// Journal returns the journal for the store at prefix. With it, a Server answers writes before etcd has them. Only
+// one Server may use it. It is nil if writes must wait for etcd: when other servers write to the same etcd, and with
+// NoJournal.
+func (b *Backend) Journal(prefix string) store.Journal {
+	if b.journal == nil {
+		return nil
+	}
+	return b.journal.Open(prefix)
+}

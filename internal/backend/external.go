@@ -1,0 +1,74 @@
+package backend
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"os"
+	"sync"
+	"time"
+
+	"github.com/rs/zerolog"
+
+	"github.com/hquorum/hquorum/internal/etcd/remote"
+	"github.com/hquorum/hquorum/internal/member/poll"
+)
+
+// ExternalConfig describes an external etcd. The public ExternalConfig explains the first fields.
+type ExternalConfig struct {
+	Endpoints                    []string
+	TLS                          remote.TLS
+	User, Password, PasswordFile string
+	Prefix                       string
+	MaxBuffer                    int
+	DialTimeout                  time.Duration
+	NoCompaction                 bool
+	Log                          zerolog.Logger
+
+	// Dir, if set, is a directory where Backend.Handle takes requests; it is made.
+	Dir string
+}
+
+// remote converts c.
+func (c ExternalConfig) remote() remote.Config {
+	return remote.Config{
+		Endpoints: c.Endpoints, TLS: c.TLS, User: c.User, Password: c.Password,
+		PasswordFile: c.PasswordFile, Prefix: c.Prefix, MaxBuffer: c.MaxBuffer, DialTimeout: c.DialTimeout, Log: c.Log,
+		NoCompaction: c.NoCompaction,
+	}
+}
+
+// External connects to a cluster, finds out what it can do, and refuses one that
+// cannot do what is needed. At least one member must answer.
+func External(ctx context.Context, c ExternalConfig) (*Backend, error) {
+	client, err := remote.Connect(ctx, c.remote())
+	if err != nil {
+		return nil, err
+	}
+	poller := &poll.Poller{External: client.Describe, Log: c.Log}
+	polling, cancel := context.WithCancel(context.Background())
+	var running sync.WaitGroup
+	running.Go(func() { poller.Run(polling) })
+	b := &Backend{
+		Conn: client.Conn, Kind: externalKind(client.PD), Version: client.Version, Poller: poller,
+		remote:  client,
+		closers: []func() error{client.Close, func() error { cancel(); running.Wait(); return nil }},
+	}
+	if c.Dir == "" {
+		return b, nil
+	}
+	if err = os.MkdirAll(c.Dir, 0o700); err == nil {
+		err = b.listen(c.Dir, http.NewServeMux()) // etcdctl manages the members of an external etcd
+	}
+	if err != nil {
+		return nil, errors.Join(err, b.Close())
+	}
+	return b, nil
+}
+
+func externalKind(pd bool) Kind {
+	if pd {
+		return KindPD
+	}
+	return KindEtcd
+}
