@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel/payload"
+	"github.com/hquorum/hquorum/internal/hbase/inventory"
 )
 
 // Flavour is a line of HBase's versions, which differ in what they keep in
@@ -144,24 +145,24 @@ func (c *cluster) view(o Observed) *Cluster {
 // (ZKWatcher.createBaseZNodes).
 func (c *cluster) isClientCopy() bool {
 	master := c.nodes["master"]
-	copied := master != nil && master.origin.Session == 0 || master == nil && c.counts[payload.KindMeta] > 0
+	copied := master != nil && master.origin.Session == 0 || master == nil && c.counts[inventory.KindMeta] > 0
 	return copied && c.nodes["rs"] == nil && c.nodes["backup-masters"] == nil && c.nodes["running"] == nil
 }
 
 func (c *cluster) kinds() Counts {
 	return Counts{
-		ActiveMasters: c.counts[payload.KindMaster],
-		BackupMasters: c.counts[payload.KindBackupMaster],
-		RegionServers: c.counts[payload.KindRegionServer],
-		Draining:      c.counts[payload.KindDraining],
-		MetaReplicas:  c.counts[payload.KindMeta],
-		Tables:        c.counts[payload.KindTable],
-		Namespaces:    c.counts[payload.KindNamespace],
-		Peers:         c.counts[payload.KindPeer],
-		Queues:        c.counts[payload.KindQueue],
-		QueueWALs:     c.counts[payload.KindQueueWAL],
-		SplitTasks:    c.counts[payload.KindSplitTask],
-		Znodes:        len(c.nodes) + len(c.backlog) - c.counts[payload.KindUnknown],
+		ActiveMasters: c.counts[inventory.KindMaster],
+		BackupMasters: c.counts[inventory.KindBackupMaster],
+		RegionServers: c.counts[inventory.KindRegionServer],
+		Draining:      c.counts[inventory.KindDraining],
+		MetaReplicas:  c.counts[inventory.KindMeta],
+		Tables:        c.counts[inventory.KindTable],
+		Namespaces:    c.counts[inventory.KindNamespace],
+		Peers:         c.counts[inventory.KindPeer],
+		Queues:        c.counts[inventory.KindQueue],
+		QueueWALs:     c.counts[inventory.KindQueueWAL],
+		SplitTasks:    c.counts[inventory.KindSplitTask],
+		Znodes:        len(c.nodes) + len(c.backlog) - c.counts[inventory.KindUnknown],
 	}
 }
 

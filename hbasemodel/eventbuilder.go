@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel/payload"
+	"github.com/hquorum/hquorum/internal/hbase/inventory"
 )
 
 // eventBuilder turns changes of znodes into events.
@@ -31,7 +32,7 @@ func (b *eventBuilder) change(old, now *node) {
 			return
 		}
 	}
-	if now != nil && now.kind != payload.KindUnknown && now.origin.Err != nil && (old == nil || old.origin.Err == nil) && !unwritten(now) {
+	if now != nil && now.kind != inventory.KindUnknown && now.origin.Err != nil && (old == nil || old.origin.Err == nil) && !unwritten(now) {
 		b.add(Event{Kind: ZnodeBroken, Name: now.origin.Path, New: now.origin.Problem}, old, now)
 	}
 	if e := b.event(old, now); e.Kind != "" {
@@ -68,7 +69,7 @@ func (b *eventBuilder) add(e Event, old, now *node) {
 // matters, and otherwise those of its last write.
 func dated(old, now *node) (time.Time, int64) {
 	switch now.kind {
-	case payload.KindTable, payload.KindSwitch, payload.KindPeerState, payload.KindMeta, payload.KindClusterID:
+	case inventory.KindTable, inventory.KindSwitch, inventory.KindPeerState, inventory.KindMeta, inventory.KindClusterID:
 	default:
 		if old == nil {
 			return now.origin.Ctime, now.origin.Czxid
@@ -81,45 +82,45 @@ func dated(old, now *node) (time.Time, int64) {
 func (b *eventBuilder) event(old, now *node) Event {
 	n := cmp.Or(now, old)
 	switch n.kind {
-	case payload.KindMaster:
+	case inventory.KindMaster:
 		return b.master(old, now)
-	case payload.KindRegionServer:
+	case inventory.KindRegionServer:
 		return b.regionServer(old, now)
-	case payload.KindBackupMaster:
+	case inventory.KindBackupMaster:
 		if now == nil {
 			return b.departure(Event{Kind: BackupLeft}, old)
 		}
 		return existence(old, now, BackupJoined, "", Event{Server: masterServer(now)})
-	case payload.KindMeta:
+	case inventory.KindMeta:
 		return b.meta(old, now)
-	case payload.KindClusterID:
+	case inventory.KindClusterID:
 		return b.clusterID(now)
-	case payload.KindDraining:
+	case inventory.KindDraining:
 		return existence(old, now, DrainStart, DrainStop, Event{Server: n.server})
-	case payload.KindRunning:
+	case inventory.KindRunning:
 		return existence(old, now, ClusterUp, ClusterDown, Event{})
-	case payload.KindNamespace:
+	case inventory.KindNamespace:
 		return existence(old, now, NamespaceAdded, NamespaceRemoved, Event{Name: n.name})
-	case payload.KindMaintenance:
+	case inventory.KindMaintenance:
 		return existence(old, now, MaintenanceStart, MaintenanceStop, Event{Name: n.name})
-	case payload.KindPeer:
+	case inventory.KindPeer:
 		return existence(old, now, PeerAdded, PeerRemoved, Event{Name: n.name})
-	case payload.KindProcedure:
+	case inventory.KindProcedure:
 		return existence(old, now, ProcedureStarted, ProcedureEnded, Event{Name: procedureName(n)})
-	case payload.KindProcedureAbort:
+	case inventory.KindProcedureAbort:
 		if aborts(now) && !aborts(old) {
-			return Event{Kind: ProcedureAborted, Name: procedureName(n), New: as[payload.ForeignException](n).Summary()}
+			return Event{Kind: ProcedureAborted, Name: procedureName(n), New: as[inventory.ForeignException](n).Summary()}
 		}
-	case payload.KindTable:
+	case inventory.KindTable:
 		return value(old, now, Event{Kind: TableState, Name: n.name})
-	case payload.KindSwitch:
+	case inventory.KindSwitch:
 		return value(old, now, Event{Kind: SwitchFlip, Name: n.name})
-	case payload.KindPeerState:
+	case inventory.KindPeerState:
 		if now != nil { // else the peer is gone, which is an event already
 			return value(old, now, Event{Kind: PeerState, Name: base(above(n.rel))})
 		}
-	case payload.KindQueue:
-		if id, err := payload.ParseQueue(n.name); old == nil && err == nil && len(id.Dead) > 0 {
+	case inventory.KindQueue:
+		if id, err := inventory.ParseQueue(n.name); old == nil && err == nil && len(id.Dead) > 0 {
 			owner, _ := payload.ParseServerName(base(above(n.rel))) // zero if it is not a server name
 			return Event{Kind: QueueClaimed, Server: owner, Name: n.name, Old: id.Dead[len(id.Dead)-1].String(), New: n.name}
 		}
@@ -189,7 +190,7 @@ func (b *eventBuilder) regionServer(old, now *node) Event {
 	}
 	e := existence(old, now, RegionServerOnline, "", Event{Server: now.server, Name: now.name})
 	if old == nil && now.server != (payload.ServerName{}) {
-		if before, ok := b.cluster.history.restarted(now.server, b.cluster.counts[payload.KindRegionServer]); ok {
+		if before, ok := b.cluster.history.restarted(now.server, b.cluster.counts[inventory.KindRegionServer]); ok {
 			e.Kind, e.Old, e.New = RegionServerRestarted, before.String(), now.server.String()
 		}
 	}

@@ -5,34 +5,34 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/hquorum/hquorum/hbasemodel/payload"
+	"github.com/hquorum/hquorum/internal/hbase/inventory"
 	"github.com/hquorum/hquorum/internal/hbase/visitor"
 )
 
 // homes are the znodes that the rows of each kind are read from, or from whose descendants.
-var homes = map[payload.Kind][]string{
-	payload.KindRegionServer: {"rs"},
-	payload.KindBackupMaster: {"backup-masters"},
-	payload.KindDraining:     {"draining"},
-	payload.KindMeta:         {"meta-region-server"},
-	payload.KindTable:        {"table"},
-	payload.KindNamespace:    {"namespace"},
-	payload.KindPeer:         {"replication/peers"},
-	payload.KindQueue:        {"replication/rs"},
-	payload.KindSplitTask:    {"splitWAL"},
-	payload.KindProcedure:    slices.Sorted(maps.Keys(procedureKinds)),
-	payload.KindMaintenance:  {"master-maintenance"},
-	payload.KindACL:          {"acl"},
-	payload.KindTokenKey:     {"tokenauth/keys"},
-	payload.KindRSGroup:      {"rsgroup"},
-	payload.KindTransition:   {"region-in-transition"},
-	payload.KindTableLock:    {"table-lock"},
-	payload.KindRecovering:   {"recovering-regions"},
+var homes = map[inventory.Kind][]string{
+	inventory.KindRegionServer: {"rs"},
+	inventory.KindBackupMaster: {"backup-masters"},
+	inventory.KindDraining:     {"draining"},
+	inventory.KindMeta:         {"meta-region-server"},
+	inventory.KindTable:        {"table"},
+	inventory.KindNamespace:    {"namespace"},
+	inventory.KindPeer:         {"replication/peers"},
+	inventory.KindQueue:        {"replication/rs"},
+	inventory.KindSplitTask:    {"splitWAL"},
+	inventory.KindProcedure:    slices.Sorted(maps.Keys(procedureKinds)),
+	inventory.KindMaintenance:  {"master-maintenance"},
+	inventory.KindACL:          {"acl"},
+	inventory.KindTokenKey:     {"tokenauth/keys"},
+	inventory.KindRSGroup:      {"rsgroup"},
+	inventory.KindTransition:   {"region-in-transition"},
+	inventory.KindTableLock:    {"table-lock"},
+	inventory.KindRecovering:   {"recovering-regions"},
 }
 
 // byName reports whether the name of a znode is enough for its row.
 func (n *node) byName() bool {
-	return n.kind == payload.KindRegionServer || n.kind == payload.KindBackupMaster || n.kind == payload.KindDraining
+	return n.kind == inventory.KindRegionServer || n.kind == inventory.KindBackupMaster || n.kind == inventory.KindDraining
 }
 
 // hiddenAs returns the entry of Cluster.Hidden for a znode.

@@ -1,13 +1,11 @@
 package hbasemodel
 
-import (
-	"github.com/hquorum/hquorum/hbasemodel/payload"
-)
+import "github.com/hquorum/hquorum/internal/hbase/inventory"
 
 // lasting reports whether the views show how long znodes of a kind have had their current value.
-func lasting(kind payload.Kind) bool {
+func lasting(kind inventory.Kind) bool {
 	switch kind {
-	case payload.KindMeta, payload.KindTable:
+	case inventory.KindMeta, inventory.KindTable:
 		return true
 	}
 	return false

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/hquorum/hquorum/hbasemodel/payload"
+	"github.com/hquorum/hquorum/internal/hbase/inventory"
 	"github.com/hquorum/hquorum/internal/hbase/visitor"
 )
 
@@ -108,7 +109,7 @@ func (c *cluster) publicCopy(closed func(rel string) bool, secrecy Secrecy) *clu
 // showsServers reports whether a znode is needed to tell which servers there are, and whether HBase runs.
 func (n *node) showsServers() bool {
 	switch n.kind {
-	case payload.KindRegionServer, payload.KindBackupMaster:
+	case inventory.KindRegionServer, inventory.KindBackupMaster:
 		return n.server != payload.ServerName{}
 	default:
 		return slices.Contains([]string{"", "master", "rs", "backup-masters"}, n.rel)
@@ -117,7 +118,7 @@ func (n *node) showsServers() bool {
 
 // hasFixedName reports whether a child of the parent has the same name in every HBase.
 func (n *node) hasFixedName() bool {
-	return n.kind != payload.KindUnknown && (n.kind != payload.KindMeta || n.rel == metaName)
+	return n.kind != inventory.KindUnknown && (n.kind != inventory.KindMeta || n.rel == metaName)
 }
 
 var releaseNumber = regexp.MustCompile(`^[0-9.]*`)
@@ -160,9 +161,9 @@ func (o Origin) withoutData() Origin {
 
 // homes returns the znodes for which an inventory stands in.
 func (now Inventory) homes() (all []string) {
-	for kind, rows := range map[payload.Kind]int{
-		payload.KindTable: len(now.Tables), payload.KindNamespace: len(now.Namespaces),
-		payload.KindPeer: len(now.Peers), payload.KindQueue: len(now.Queues),
+	for kind, rows := range map[inventory.Kind]int{
+		inventory.KindTable: len(now.Tables), inventory.KindNamespace: len(now.Namespaces),
+		inventory.KindPeer: len(now.Peers), inventory.KindQueue: len(now.Queues),
 	} {
 		if rows > 0 {
 			all = append(all, homes[kind]...)

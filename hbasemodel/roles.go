@@ -6,18 +6,19 @@ import (
 	"slices"
 
 	"github.com/hquorum/hquorum/hbasemodel/payload"
+	"github.com/hquorum/hquorum/internal/hbase/inventory"
 )
 
 // roles are what the owner of an ephemeral znode is, by its kind; the higher rank
 // counts.
-var roles = map[payload.Kind]struct {
+var roles = map[inventory.Kind]struct {
 	role Role
 	rank int
 }{
-	payload.KindMaster:       {RoleMaster, 4},
-	payload.KindBackupMaster: {RoleBackupMaster, 3},
-	payload.KindRegionServer: {RoleRegionServer, 2},
-	payload.KindMaintenance:  {RoleTool, 1},
+	inventory.KindMaster:       {RoleMaster, 4},
+	inventory.KindBackupMaster: {RoleBackupMaster, 3},
+	inventory.KindRegionServer: {RoleRegionServer, 2},
+	inventory.KindMaintenance:  {RoleTool, 1},
 }
 
 // serverOf gives the server that has a session, the zero value if none has.
@@ -51,7 +52,7 @@ func (m *Model) Roles(sessions []*Session) {
 				if r := roles[n.kind]; r.rank > rank {
 					rank, s.Role, s.Cluster = r.rank, r.role, c.parent
 				}
-				if name := cmp.Or(masterServer(n).String(), n.name); n.kind != payload.KindMaintenance {
+				if name := cmp.Or(masterServer(n).String(), n.name); n.kind != inventory.KindMaintenance {
 					s.Servers = append(s.Servers, name)
 				}
 			}

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/hquorum/hquorum/hbasemodel/payload"
+	"github.com/hquorum/hquorum/internal/hbase/inventory"
 	"github.com/hquorum/hquorum/internal/hbase/root"
 )
 
@@ -131,8 +131,8 @@ func (m *Model) secrecy(parent string) (all Secrecy) {
 	}
 	all.Answers = all.Answers || all.Login
 	if c := m.clusters[parent]; c != nil && len(c.closed) > 0 {
-		all.Answers = all.Answers || c.closed[payload.KindTable]+c.closed[payload.KindNamespace] > 0 ||
-			c.closed[payload.KindPeer] > 0 ||
+		all.Answers = all.Answers || c.closed[inventory.KindTable]+c.closed[inventory.KindNamespace] > 0 ||
+			c.closed[inventory.KindPeer] > 0 ||
 			slices.ContainsFunc(namesInAnswers, func(rel string) bool { return anyUp(rel, c.isClosed) })
 	}
 	return all
@@ -187,5 +187,5 @@ func (c *cluster) isHBase() bool {
 func (c *cluster) hidesServers(closed func(rel string) bool) bool {
 	n := c.closed
 	return !c.isHBase() && (slices.ContainsFunc([]string{"", "master", "rs", "backup-masters"}, closed) ||
-		n[payload.KindRegionServer]+n[payload.KindBackupMaster] > 0)
+		n[inventory.KindRegionServer]+n[inventory.KindBackupMaster] > 0)
 }

@@ -3,6 +3,7 @@ package payload
 import (
 	"fmt"
 
+	"github.com/hquorum/hquorum/internal/hbase/codec"
 	"github.com/hquorum/hquorum/internal/hbase/pb"
 )
 
@@ -18,10 +19,10 @@ type ClusterID struct {
 // with FormLegacy.
 func DecodeClusterID(body []byte) (ClusterID, Form, error) {
 	c, form, err := decodePBUF(body, func(p *pb.ClusterId) ClusterID {
-		return ClusterID{p.GetClusterId(), unknown(p)}
+		return ClusterID{p.GetClusterId(), codec.Unknown(p)}
 	})
 	if form == FormUnknown {
-		if !isText(body) {
+		if !codec.IsText(body) {
 			return ClusterID{}, FormUnknown, fmt.Errorf("%w, nor is it text", err)
 		}
 		return ClusterID{ID: string(body)}, FormLegacy, nil
@@ -31,8 +32,8 @@ func DecodeClusterID(body []byte) (ClusterID, Form, error) {
 
 // AppendBody implements Encodable.
 func (c ClusterID) AppendBody(dst []byte) []byte {
-	return appendPBUF(dst, &pb.ClusterId{ClusterId: &c.ID}, c.Unknown)
+	return codec.AppendPBUF(dst, &pb.ClusterId{ClusterId: &c.ID}, c.Unknown)
 }
 
 // Summary implements Message.
-func (c ClusterID) Summary() string { return clean(c.ID) }
+func (c ClusterID) Summary() string { return codec.Clean(c.ID) }

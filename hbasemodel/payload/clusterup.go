@@ -3,6 +3,7 @@ package payload
 import (
 	"time"
 
+	"github.com/hquorum/hquorum/internal/hbase/codec"
 	"github.com/hquorum/hquorum/internal/hbase/pb"
 )
 
@@ -35,13 +36,13 @@ func (c ClusterUp) Started() (time.Time, bool) {
 
 // DecodeClusterUp reads a body.
 func DecodeClusterUp(body []byte) (ClusterUp, Form, error) {
-	return decodePBUF(body, func(p *pb.ClusterUp) ClusterUp { return ClusterUp{p.GetStartDate(), unknown(p)} })
+	return decodePBUF(body, func(p *pb.ClusterUp) ClusterUp { return ClusterUp{p.GetStartDate(), codec.Unknown(p)} })
 }
 
 // AppendBody implements Encodable.
 func (c ClusterUp) AppendBody(dst []byte) []byte {
-	return appendPBUF(dst, &pb.ClusterUp{StartDate: &c.StartDate}, c.Unknown)
+	return codec.AppendPBUF(dst, &pb.ClusterUp{StartDate: &c.StartDate}, c.Unknown)
 }
 
 // Summary implements Message.
-func (c ClusterUp) Summary() string { return clean(c.StartDate) }
+func (c ClusterUp) Summary() string { return codec.Clean(c.StartDate) }

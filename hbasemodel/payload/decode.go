@@ -2,78 +2,53 @@ package payload
 
 import "strings"
 
-// Message is what a body means: one of the structs of this package, by value.
+// Message is the decoded data of a znode: one of the structs of this package, by value.
 type Message interface {
-	// Summary says it in one line for people. It holds no control characters,
-	// whatever the znode held.
+	// Summary describes it in one line, without control characters.
 	Summary() string
 }
 
-// Value is a znode's data, decoded as far as they can be.
+// Value is the result of Decode.
 type Value struct {
-	// Kind and Name are the znode's place; Name is the last element of its
-	// path, empty for the cluster's parent.
-	Kind Kind
-	Name string
-	// Form says how the body was written.
-	Form Form
-	// Framed and Writer are those of the Frame.
-	Framed bool
-	Writer string
-	// Length is that of the data in bytes, frame and all.
-	Length int
-	// Message is nil for a znode without a payload, for one that did not
-	// decode and for one that this package does not know.
+	// Frame has the writer and the undecoded body.
+	Frame Frame
+	// Message is nil after an error, and for a znode that Decode does not know.
 	Message Message
-	// Body is what stands behind the frame, in the memory of the data. It is
-	// nil where the data are null, the frame is broken or the body is secret.
-	Body []byte
-	// Err is why the data did not decode. It matches one of this package's
-	// errors; a znode that HBase leaves without a payload has none.
+	// Err says why the data could not be decoded. It matches one of this package's errors.
 	Err error
-
-	note string
 }
 
-// Decode reads the data of the znode at rel, a path below a cluster's parent:
-// "rs/a,16020,1700000000000", or "" for the parent itself. The names are
-// HBase's default ones. Nil data are null data. It never fails: what cannot be
-// decoded is told in the Value.
-func Decode(rel string, data []byte) Value {
-	rel = strings.TrimPrefix(rel, "/")
-	r := lookup(rel)
-	v := Value{Kind: r.kind, Name: rel[strings.LastIndexByte(rel, '/')+1:], Length: len(data), note: r.note}
-	frame, err := Open(data)
-	if err != nil {
-		v.Err = err
+// Decode decodes a znode by its path below the cluster's parent, such as "rs/a,16020,1700000000000". It knows the
+// znodes of masters, region servers, hbase:meta, tables and namespaces, and "hbaseid" and "running". Package
+// hbasemodel has views of the others.
+func Decode(rel string, data []byte) (v Value) {
+	if v.Frame, v.Err = Open(data); v.Err != nil {
 		return v
 	}
-	v.Framed, v.Writer, v.Form = frame.Framed, frame.Writer, formOf(frame.Body)
-	if v.Kind != KindTokenKey {
-		v.Body = frame.Body
-	}
-	if r.decode != nil {
-		v.Message, v.Form, v.Err = r.decode(frame.Body)
+	dir, name, below := strings.Cut(strings.TrimPrefix(rel, "/"), "/")
+	switch child := name != "" && !strings.Contains(name, "/"); {
+	case !below && dir == "master", child && dir == "backup-masters":
+		return decodeAs(v, DecodeMaster)
+	case child && dir == "rs":
+		return decodeAs(v, DecodeRegionServerInfo)
+	case !below && (dir == "meta-region-server" || strings.HasPrefix(dir, "meta-region-server-")):
+		return decodeAs(v, DecodeMetaRegionServer)
+	case child && dir == "table":
+		return decodeAs(v, DecodeTable)
+	case child && dir == "namespace":
+		return decodeAs(v, DecodeNamespace)
+	case !below && dir == "hbaseid":
+		return decodeAs(v, DecodeClusterID)
+	case !below && dir == "running":
+		return decodeAs(v, DecodeClusterUp)
 	}
 	return v
 }
 
-// Summary says in one line for people what the znode means.
-func (v Value) Summary() string {
-	switch {
-	case v.Err != nil && v.Body != nil:
-		return v.Err.Error() + " (" + describe(v.Body) + ")"
-	case v.Err != nil:
-		return v.Err.Error() + " (" + countOf(v.Length, "byte", "bytes") + ")"
-	case v.Kind == KindUnknown:
-		return describe(v.Body)
+func decodeAs[M Message](v Value, decode func([]byte) (M, Form, error)) Value {
+	m, _, err := decode(v.Frame.Body)
+	if v.Err = err; err == nil {
+		v.Message = m
 	}
-	s := strings.ReplaceAll(v.note, "{}", clean(v.Name))
-	switch {
-	case v.Message != nil:
-		s += v.Message.Summary()
-	case len(v.Body) > 0 && string(v.Body) != magic:
-		s += ", with " + describe(v.Body)
-	}
-	return s
+	return v
 }

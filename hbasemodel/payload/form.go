@@ -3,7 +3,7 @@ package payload
 import (
 	"bytes"
 
-	"google.golang.org/protobuf/proto"
+	"github.com/hquorum/hquorum/internal/hbase/codec"
 )
 
 // Form says how a body was written, and so how it was decoded.
@@ -33,54 +33,37 @@ const (
 
 var formNames = []string{"unknown", "null", "empty", "pbuf", "protobuf", "writable", "raw", "text", "legacy"}
 
-func (f Form) String() string { return enumName(formNames, int32(f)) }
+func (f Form) String() string { return codec.EnumName(formNames, int32(f)) }
 
 // MarshalText gives the name.
 func (f Form) MarshalText() ([]byte, error) { return []byte(f.String()), nil }
 
-const magic = "PBUF"
+// Form returns how the body is written, as far as its bytes alone can tell.
+func (f Frame) Form() Form { return formOf(f.Body) }
 
-// protobuf cuts the magic off a body.
-func protobuf(body []byte) ([]byte, bool) { return bytes.CutPrefix(body, []byte(magic)) }
-
-// formOf tells what can be told of a body without knowing what it means.
 func formOf(body []byte) Form {
 	switch {
 	case body == nil:
 		return FormNull
 	case len(body) == 0:
 		return FormEmpty
-	case bytes.HasPrefix(body, []byte(magic)):
+	case bytes.HasPrefix(body, []byte(codec.Magic)):
 		return FormPBUF
-	case isText(body):
+	case codec.IsText(body):
 		return FormText
 	}
 	return FormUnknown
 }
 
 // decodePBUF reads a message that HBase writes behind "PBUF" only.
-func decodePBUF[M any, P message[M], T any](body []byte, convert func(P) T) (x T, form Form, err error) {
-	b, ok := protobuf(body)
+func decodePBUF[M any, P codec.Proto[M], T any](body []byte, convert func(P) T) (x T, form Form, err error) {
+	b, ok := codec.CutMagic(body)
 	switch {
 	case len(body) == 0:
 		return x, formOf(body), ErrNoPayload
 	case !ok:
 		return x, FormUnknown, ErrNoMagic
 	}
-	x, err = decode(b, convert)
+	x, err = codec.Unmarshal(b, convert)
 	return x, FormPBUF, err
-}
-
-// decodeFilled is decodePBUF for what HBase makes empty, and then fills.
-func decodeFilled[M any, P message[M], T any](body []byte, convert func(P) T) (T, Form, error) {
-	x, form, err := decodePBUF(body, convert)
-	if len(body) == 0 {
-		err = nil
-	}
-	return x, form, err
-}
-
-// appendPBUF is the way back.
-func appendPBUF(dst []byte, p proto.Message, unknown Bytes) []byte {
-	return encode(append(dst, magic...), p, unknown)
 }

@@ -63,7 +63,7 @@ func TestSeal(t *testing.T) {
 		t.Errorf("empty data became %v", e)
 	}
 	want := "\xff\x00\x00\x00\x09w\x01\x02\x03\x04\x05\x06\x07\xffx"
-	if got := SealSalted("w", []byte("x"), recordedSalt); string(got) != want {
+	if got := SealSalted("w", []byte("x"), [SaltSize]byte{1, 2, 3, 4, 5, 6, 7, 0xFF}); string(got) != want {
 		t.Errorf("%q", got)
 	}
 	f, err = Open(Seal(strings.Repeat("w", 70000), []byte("x")))

@@ -2,10 +2,11 @@ package payload
 
 import (
 	"encoding/hex"
-	"encoding/json"
 	"fmt"
 	"strconv"
 	"strings"
+
+	"github.com/hquorum/hquorum/internal/hbase/codec"
 )
 
 // Bytes are bytes that JSON shows as HBase's shell does (Bytes.toStringBinary):
@@ -13,7 +14,7 @@ import (
 type Bytes []byte
 
 // MarshalText gives all of the bytes as text.
-func (b Bytes) MarshalText() ([]byte, error) { return appendBinaryText(nil, b), nil }
+func (b Bytes) MarshalText() ([]byte, error) { return codec.AppendBinaryText(nil, b), nil }
 
 // UnmarshalText reads what MarshalText gives. The error matches ErrMalformed.
 func (b *Bytes) UnmarshalText(text []byte) error {
@@ -37,44 +38,6 @@ func (b *Bytes) UnmarshalText(text []byte) error {
 	return nil
 }
 
-// MarshalJSON shows a peer without what may be secret: of its configuration and
-// its data only the keys, and no unknown fields.
-func (p Peer) MarshalJSON() ([]byte, error) {
-	type shown Peer // the same, without this method
-	peer := struct {
-		shown
-		ConfigurationKeys []string `json:"configurationKeys,omitempty"`
-		DataKeys          []Bytes  `json:"dataKeys,omitempty"`
-	}{shown: shown(p)}
-	for _, pair := range p.Configuration {
-		peer.ConfigurationKeys = append(peer.ConfigurationKeys, pair.Name)
-	}
-	for _, pair := range p.Data {
-		peer.DataKeys = append(peer.DataKeys, pair.First)
-	}
-	return json.Marshal(peer)
-}
-
-// MarshalJSON shows all of a value but its body: kind, name, form, framed, writer,
-// length, summary, message and problem, the error's text. It shows no secrets.
-func (v Value) MarshalJSON() ([]byte, error) {
-	shown := struct {
-		Kind    Kind    `json:"kind"`
-		Name    string  `json:"name"`
-		Form    Form    `json:"form"`
-		Framed  bool    `json:"framed"`
-		Writer  string  `json:"writer,omitempty"`
-		Length  int     `json:"length"`
-		Summary string  `json:"summary"`
-		Message Message `json:"message,omitempty"`
-		Problem string  `json:"problem,omitempty"`
-	}{v.Kind, v.Name, v.Form, v.Framed, v.Writer, v.Length, v.Summary(), v.Message, ""}
-	if v.Err != nil {
-		shown.Problem = v.Err.Error()
-	}
-	return json.Marshal(shown)
-}
-
 // UnmarshalText reads what MarshalText gives. A name that is not host,port,startcode
 // with numbers has an error that matches ErrServerName; the host may be any text.
 func (s *ServerName) UnmarshalText(text []byte) error {
@@ -86,15 +49,15 @@ func (s *ServerName) UnmarshalText(text []byte) error {
 	end := strings.LastIndexByte(name, ',')
 	start := strings.LastIndexByte(name[:max(end, 0)], ',')
 	if start < 0 {
-		return fmt.Errorf("%w: %q is not host,port,startcode", ErrServerName, clean(name))
+		return fmt.Errorf("%w: %q is not host,port,startcode", ErrServerName, codec.Clean(name))
 	}
 	port, err := strconv.ParseUint(name[start+1:end], 10, 16)
 	if err != nil {
-		return fmt.Errorf("%w: %q: %w", ErrServerName, clean(name), err)
+		return fmt.Errorf("%w: %q: %w", ErrServerName, codec.Clean(name), err)
 	}
 	code, err := strconv.ParseInt(name[end+1:], 10, 64)
 	if err != nil {
-		return fmt.Errorf("%w: %q: %w", ErrServerName, clean(name), err)
+		return fmt.Errorf("%w: %q: %w", ErrServerName, codec.Clean(name), err)
 	}
 	*s = ServerName{Host: name[:start], Port: uint16(port), StartCode: code}
 	return nil

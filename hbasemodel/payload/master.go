@@ -3,6 +3,7 @@ package payload
 import (
 	"fmt"
 
+	"github.com/hquorum/hquorum/internal/hbase/codec"
 	"github.com/hquorum/hquorum/internal/hbase/pb"
 )
 
@@ -21,7 +22,7 @@ type Master struct {
 // protobuf, with FormLegacy: a server name or host:port as text.
 func DecodeMaster(body []byte) (Master, Form, error) {
 	m, form, err := decodePBUF(body, func(p *pb.Master) Master {
-		return Master{serverName(p.Master), p.GetRpcVersion(), int32(p.GetInfoPort()), unknown(p)}
+		return Master{serverName(p.Master), p.GetRpcVersion(), int32(p.GetInfoPort()), codec.Unknown(p)}
 	})
 	if form == FormUnknown {
 		if s, legacy := legacyServer(body); legacy == nil {
@@ -33,12 +34,12 @@ func DecodeMaster(body []byte) (Master, Form, error) {
 
 // AppendBody implements Encodable.
 func (m Master) AppendBody(dst []byte) []byte {
-	return appendPBUF(dst, &pb.Master{Master: m.Server.message(), RpcVersion: &m.RPCVersion, InfoPort: new(uint32(m.InfoPort))}, m.Unknown)
+	return codec.AppendPBUF(dst, &pb.Master{Master: m.Server.message(), RpcVersion: &m.RPCVersion, InfoPort: new(uint32(m.InfoPort))}, m.Unknown)
 }
 
 // Summary implements Message.
 func (m Master) Summary() string {
-	return fmt.Sprintf("%s, %s", clean(m.Server.String()), infoPort(m.InfoPort))
+	return fmt.Sprintf("%s, %s", codec.Clean(m.Server.String()), infoPort(m.InfoPort))
 }
 
 func infoPort(p int32) string {

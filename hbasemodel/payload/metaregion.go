@@ -3,6 +3,7 @@ package payload
 import (
 	"fmt"
 
+	"github.com/hquorum/hquorum/internal/hbase/codec"
 	"github.com/hquorum/hquorum/internal/hbase/pb"
 )
 
@@ -24,7 +25,7 @@ type MetaRegionServer struct {
 // before protobuf, with FormLegacy: a server name or host:port as text.
 func DecodeMetaRegionServer(body []byte) (MetaRegionServer, Form, error) {
 	m, form, err := decodePBUF(body, func(p *pb.MetaRegionServer) MetaRegionServer {
-		return MetaRegionServer{serverName(p.Server), p.GetRpcVersion(), RegionState(p.GetState()), p.State == nil, unknown(p)}
+		return MetaRegionServer{serverName(p.Server), p.GetRpcVersion(), RegionState(p.GetState()), p.State == nil, codec.Unknown(p)}
 	})
 	if form == FormUnknown {
 		if s, legacy := legacyServer(body); legacy == nil {
@@ -40,12 +41,12 @@ func (m MetaRegionServer) AppendBody(dst []byte) []byte {
 	if !m.StateAssumed {
 		p.State = new(int32(m.State))
 	}
-	return appendPBUF(dst, p, m.Unknown)
+	return codec.AppendPBUF(dst, p, m.Unknown)
 }
 
 // Summary implements Message.
 func (m MetaRegionServer) Summary() string {
-	return fmt.Sprintf("%s, %s", clean(m.Server.String()), m.State)
+	return fmt.Sprintf("%s, %s", codec.Clean(m.Server.String()), m.State)
 }
 
 // RegionState is ClusterStatus.proto's RegionState.State. Numbers that this
@@ -77,7 +78,7 @@ var regionStateNames = []string{
 	"FAILED_OPEN", "FAILED_CLOSE", "MERGING", "MERGED", "SPLITTING_NEW", "MERGING_NEW", "ABNORMALLY_CLOSED",
 }
 
-func (s RegionState) String() string { return enumName(regionStateNames, int32(s)) }
+func (s RegionState) String() string { return codec.EnumName(regionStateNames, int32(s)) }
 
 // MarshalText gives the name.
 func (s RegionState) MarshalText() ([]byte, error) { return []byte(s.String()), nil }

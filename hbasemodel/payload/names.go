@@ -8,6 +8,7 @@ import (
 
 	"google.golang.org/protobuf/reflect/protoreflect"
 
+	"github.com/hquorum/hquorum/internal/hbase/codec"
 	"github.com/hquorum/hquorum/internal/hbase/pb"
 )
 
@@ -78,7 +79,7 @@ type Pair struct {
 	Unknown Bytes  `json:"unknown,omitempty"`
 }
 
-func pair(p *pb.NameStringPair) Pair { return Pair{p.GetName(), p.GetValue(), unknown(p)} }
+func pair(p *pb.NameStringPair) Pair { return Pair{p.GetName(), p.GetValue(), codec.Unknown(p)} }
 
 func (p Pair) message() *pb.NameStringPair {
 	m := &pb.NameStringPair{Name: &p.Name, Value: &p.Value}

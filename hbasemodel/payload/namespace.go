@@ -1,6 +1,9 @@
 package payload
 
-import "github.com/hquorum/hquorum/internal/hbase/pb"
+import (
+	"github.com/hquorum/hquorum/internal/hbase/codec"
+	"github.com/hquorum/hquorum/internal/hbase/pb"
+)
 
 // Namespace is HBase.proto's NamespaceDescriptor: the data of namespace/*, 1.x
 // and 2.x, a protobuf without "PBUF" (ZKNamespaceManager).
@@ -15,8 +18,8 @@ func DecodeNamespace(body []byte) (Namespace, Form, error) {
 	if len(body) == 0 {
 		return Namespace{}, formOf(body), ErrNoPayload
 	}
-	n, err := decode(body, func(p *pb.NamespaceDescriptor) Namespace {
-		return Namespace{string(p.Name), each(p.Configuration, pair), unknown(p)}
+	n, err := codec.Unmarshal(body, func(p *pb.NamespaceDescriptor) Namespace {
+		return Namespace{string(p.Name), codec.Each(p.Configuration, pair), codec.Unknown(p)}
 	})
 	if err != nil {
 		return n, FormUnknown, err
@@ -26,13 +29,13 @@ func DecodeNamespace(body []byte) (Namespace, Form, error) {
 
 // AppendBody implements Encodable.
 func (n Namespace) AppendBody(dst []byte) []byte {
-	return encode(dst, &pb.NamespaceDescriptor{Name: []byte(n.Name), Configuration: each(n.Configuration, Pair.message)}, n.Unknown)
+	return codec.Marshal(dst, &pb.NamespaceDescriptor{Name: []byte(n.Name), Configuration: codec.Each(n.Configuration, Pair.message)}, n.Unknown)
 }
 
 // Summary implements Message.
 func (n Namespace) Summary() string {
 	if len(n.Configuration) == 0 {
-		return clean(n.Name)
+		return codec.Clean(n.Name)
 	}
-	return clean(n.Name) + ", " + list(n.Configuration, func(p Pair) string { return p.Name + "=" + p.Value })
+	return codec.Clean(n.Name) + ", " + codec.List(n.Configuration, func(p Pair) string { return p.Name + "=" + p.Value })
 }

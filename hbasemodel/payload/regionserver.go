@@ -3,6 +3,7 @@ package payload
 import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 
+	"github.com/hquorum/hquorum/internal/hbase/codec"
 	"github.com/hquorum/hquorum/internal/hbase/pb"
 )
 
@@ -38,7 +39,7 @@ func DecodeRegionServerInfo(body []byte) (RegionServerInfo, Form, error) {
 		return RegionServerInfo{}, form, nil
 	}
 	return decodePBUF(body, func(p *pb.RegionServerInfo) RegionServerInfo {
-		return RegionServerInfo{p.GetInfoPort(), versionInfo(p.VersionInfo), unknown(p)}
+		return RegionServerInfo{p.GetInfoPort(), versionInfo(p.VersionInfo), codec.Unknown(p)}
 	})
 }
 
@@ -48,7 +49,7 @@ func versionInfo(p *pb.VersionInfo) *VersionInfo {
 	}
 	return &VersionInfo{
 		p.GetVersion(), p.GetUrl(), p.GetRevision(), p.GetUser(), p.GetDate(), p.GetSrcChecksum(),
-		p.GetVersionMajor(), p.GetVersionMinor(), unknown(p),
+		p.GetVersionMajor(), p.GetVersionMinor(), codec.Unknown(p),
 	}
 }
 
@@ -58,7 +59,7 @@ func (r RegionServerInfo) AppendBody(dst []byte) []byte {
 	if r.Version != nil {
 		p.VersionInfo = r.Version.message()
 	}
-	return appendPBUF(dst, p, r.Unknown)
+	return codec.AppendPBUF(dst, p, r.Unknown)
 }
 
 func (v *VersionInfo) message() *pb.VersionInfo {
@@ -77,5 +78,5 @@ func (r RegionServerInfo) Summary() string {
 	if r.Version == nil {
 		return infoPort(r.InfoPort)
 	}
-	return infoPort(r.InfoPort) + ", HBase " + clean(r.Version.Version)
+	return infoPort(r.InfoPort) + ", HBase " + codec.Clean(r.Version.Version)
 }

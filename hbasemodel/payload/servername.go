@@ -10,6 +10,7 @@ import (
 	"time"
 	"unicode"
 
+	"github.com/hquorum/hquorum/internal/hbase/codec"
 	"github.com/hquorum/hquorum/internal/hbase/pb"
 )
 
@@ -39,18 +40,18 @@ func ParseServerName(s string) (ServerName, error) {
 	host, rest, ok1 := strings.Cut(s, ",")
 	port, start, ok2 := strings.Cut(rest, ",")
 	if !ok1 || !ok2 {
-		return ServerName{}, fmt.Errorf("%w: %q is not host,port,startcode", ErrServerName, clean(s))
+		return ServerName{}, fmt.Errorf("%w: %q is not host,port,startcode", ErrServerName, codec.Clean(s))
 	}
 	if !isHost(host) {
-		return ServerName{}, fmt.Errorf("%w: host %q", ErrServerName, clean(host))
+		return ServerName{}, fmt.Errorf("%w: host %q", ErrServerName, codec.Clean(host))
 	}
 	p, err := strconv.ParseUint(port, 10, 16)
 	if err != nil || hasLeadingZero(port) {
-		return ServerName{}, fmt.Errorf("%w: port %q", ErrServerName, clean(port))
+		return ServerName{}, fmt.Errorf("%w: port %q", ErrServerName, codec.Clean(port))
 	}
 	c, err := strconv.ParseUint(start, 10, 63)
 	if err != nil || hasLeadingZero(start) {
-		return ServerName{}, fmt.Errorf("%w: start code %q", ErrServerName, clean(start))
+		return ServerName{}, fmt.Errorf("%w: start code %q", ErrServerName, codec.Clean(start))
 	}
 	return ServerName{Host: strings.ToLower(host), Port: uint16(p), StartCode: int64(c)}, nil
 }
@@ -61,15 +62,15 @@ func ParseServerName(s string) (ServerName, error) {
 func ParseAddress(s string) (ServerName, error) {
 	colon := strings.LastIndexByte(s, ':')
 	if colon < 0 {
-		return ServerName{}, fmt.Errorf("%w: %q is not host:port", ErrServerName, clean(s))
+		return ServerName{}, fmt.Errorf("%w: %q is not host:port", ErrServerName, codec.Clean(s))
 	}
 	host, port := s[:colon], s[colon+1:]
 	if !isHost(host) {
-		return ServerName{}, fmt.Errorf("%w: host %q", ErrServerName, clean(host))
+		return ServerName{}, fmt.Errorf("%w: host %q", ErrServerName, codec.Clean(host))
 	}
 	p, err := strconv.ParseUint(port, 10, 16)
 	if err != nil {
-		return ServerName{}, fmt.Errorf("%w: port %q", ErrServerName, clean(port))
+		return ServerName{}, fmt.Errorf("%w: port %q", ErrServerName, codec.Clean(port))
 	}
 	return ServerName{Host: strings.ToLower(unbracketed(host)), Port: uint16(p), StartCode: NoStartCode}, nil
 }
@@ -84,7 +85,7 @@ func unbracketed(host string) string {
 func ParseEscapedServerName(s string) (ServerName, error) {
 	plain, err := url.PathUnescape(s)
 	if err != nil {
-		return ServerName{}, fmt.Errorf("%w: %q is not URL-escaped", ErrServerName, clean(s))
+		return ServerName{}, fmt.Errorf("%w: %q is not URL-escaped", ErrServerName, codec.Clean(s))
 	}
 	return ParseServerName(plain)
 }

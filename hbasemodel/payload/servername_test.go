@@ -3,7 +3,6 @@ package payload
 import (
 	"encoding/json"
 	"errors"
-	"reflect"
 	"testing"
 	"time"
 )
@@ -64,22 +63,6 @@ func TestParseAddress(t *testing.T) {
 	}
 }
 
-// To HBase two names that differ in letter case are one server's. It writes the host into data as
-// it was set up, and in lower case into the names of znodes.
-func TestLetterCase(t *testing.T) {
-	name, err := ParseServerName("RS1.Example,16020,7")
-	if err != nil || name.String() != "rs1.example,16020,7" {
-		t.Errorf("%+v %v", name, err)
-	}
-	data := MetaRegionServer{Server: ServerName{"RS1.Example", 16020, 7}, State: RegionOpen}
-	if meta, _, err := DecodeMetaRegionServer(data.AppendBody(nil)); err != nil || meta.Server != name {
-		t.Errorf("%+v %v", meta, err)
-	}
-	if got := (ServerName{Host: "RS1.Example", Port: 16020, StartCode: 7}).String(); got != name.String() {
-		t.Errorf("a name with capitals: %s", got)
-	}
-}
-
 func TestServerName(t *testing.T) {
 	s := ServerName{"A.example", 1, 1795257560091}
 	if got := s.StartTime().UTC(); !got.Equal(time.Date(2026, 11, 21, 10, 39, 20, 91e6, time.UTC)) {
@@ -97,62 +80,5 @@ func TestServerName(t *testing.T) {
 	b, err := json.Marshal(Master{Server: s})
 	if want := `{"server":"a.example,1,1795257560091","infoPort":0}`; err != nil || string(b) != want {
 		t.Errorf("%s %v", b, err)
-	}
-}
-
-func TestParseQueue(t *testing.T) {
-	for _, c := range []struct {
-		name string
-		want Queue
-	}{
-		{"1", Queue{Peer: "1"}},
-		{"peer_a", Queue{Peer: "peer_a"}},
-		{"1-a,16020,17", Queue{"1", []ServerName{{"a", 16020, 17}}}},
-		{"2-ip-10-46-221-101.ec2.internal,52170,1364333181125", Queue{"2", []ServerName{{"ip-10-46-221-101.ec2.internal", 52170, 1364333181125}}}},
-		{"2-a-b,1,2-c-d,3,4-e,5,6", Queue{"2", []ServerName{{"a-b", 1, 2}, {"c-d", 3, 4}, {"e", 5, 6}}}},
-		{"2-", Queue{Peer: "2"}},
-	} {
-		if got, err := ParseQueue(c.name); err != nil || !reflect.DeepEqual(got, c.want) {
-			t.Errorf("%s: %+v %v", c.name, got, err)
-		}
-	}
-	for _, bad := range []string{"1-a", "1-a,2", "1-a,2,3-b", "1--a,2,x"} {
-		if q, err := ParseQueue(bad); !errors.Is(err, ErrServerName) || q.Peer != "1" {
-			t.Errorf("%s: %+v %v", bad, q, err)
-		}
-	}
-}
-
-func TestParseWAL(t *testing.T) {
-	s := ServerName{"h.example", 31183, 1795257560091}
-	for _, c := range []struct {
-		name string
-		want WAL
-	}{
-		{"h.example%2C31183%2C1795257560091.1795257565597", WAL{s, "", 1795257565597, ""}},
-		{"h.example%2C31183%2C1795257560091.meta.1795257565597.meta", WAL{s, "meta", 1795257565597, "meta"}},
-		{"h.example%2C31183%2C1795257560091.regiongroup-0.1795257565597", WAL{s, "regiongroup-0", 1795257565597, ""}},
-		{"h.example,31183,1795257560091.1795257565597.syncrep", WAL{s, "", 1795257565597, "syncrep"}},
-	} {
-		if got, err := ParseWAL(c.name); err != nil || got != c.want {
-			t.Errorf("%s: %+v %v", c.name, got, err)
-		}
-	}
-	for _, bad := range []string{"", ".", "a", "a.1", "a,1.2", "a%2C1%2C2", "a%2C1%2C2.x.y", "%zz.1"} {
-		if w, err := ParseWAL(bad); !errors.Is(err, ErrMalformed) {
-			t.Errorf("%q: %+v %v", bad, w, err)
-		}
-	}
-}
-
-func TestSplitTaskWAL(t *testing.T) {
-	wal, ok := SplitTaskWAL("WALs%2Fa%252C1%252C2-splitting%2Fa%252C1%252C2.3")
-	if !ok || wal != "WALs/a%2C1%2C2-splitting/a%2C1%2C2.3" {
-		t.Error(wal, ok)
-	}
-	for _, name := range []string{"RESCAN0000000001", "a%"} {
-		if _, ok := SplitTaskWAL(name); ok {
-			t.Error(name)
-		}
 	}
 }

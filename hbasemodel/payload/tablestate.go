@@ -1,6 +1,9 @@
 package payload
 
-import "github.com/hquorum/hquorum/internal/hbase/pb"
+import (
+	"github.com/hquorum/hquorum/internal/hbase/codec"
+	"github.com/hquorum/hquorum/internal/hbase/pb"
+)
 
 // Table is the data of table/*: ZooKeeper.proto's Table in 1.x, where it is the
 // truth (ZKTableStateManager), DeprecatedTableState in 2.x, a mirror of
@@ -12,12 +15,12 @@ type Table struct {
 
 // DecodeTable reads a body.
 func DecodeTable(body []byte) (Table, Form, error) {
-	return decodePBUF(body, func(p *pb.Table) Table { return Table{TableState(p.GetState()), unknown(p)} })
+	return decodePBUF(body, func(p *pb.Table) Table { return Table{TableState(p.GetState()), codec.Unknown(p)} })
 }
 
 // AppendBody implements Encodable.
 func (t Table) AppendBody(dst []byte) []byte {
-	return appendPBUF(dst, &pb.Table{State: new(int32(t.State))}, t.Unknown)
+	return codec.AppendPBUF(dst, &pb.Table{State: new(int32(t.State))}, t.Unknown)
 }
 
 // Summary implements Message.
@@ -36,7 +39,7 @@ const (
 
 var tableStateNames = []string{"ENABLED", "DISABLED", "DISABLING", "ENABLING"}
 
-func (s TableState) String() string { return enumName(tableStateNames, int32(s)) }
+func (s TableState) String() string { return codec.EnumName(tableStateNames, int32(s)) }
 
 // MarshalText gives the name.
 func (s TableState) MarshalText() ([]byte, error) { return []byte(s.String()), nil }

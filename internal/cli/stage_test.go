@@ -24,6 +24,7 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/internal/hbase/doctor"
+	"github.com/hquorum/hquorum/internal/hbase/inventory"
 	"github.com/hquorum/hquorum/internal/hbase/lookout"
 	"github.com/hquorum/hquorum/internal/hbase/pb"
 	"github.com/hquorum/hquorum/internal/hbase/salt"
@@ -279,7 +280,7 @@ func (s *stage) changeZnodes(verb string, args []string) bool {
 		s.Put(at, make([]byte, n), 0)
 	case "children":
 		for i := range n {
-			s.Write(fmt.Sprintf("%s/%01000d.1", at, i), payload.Position{}, 0)
+			s.Write(fmt.Sprintf("%s/%01000d.1", at, i), inventory.Position{}, 0)
 		}
 	case "delete":
 		s.stranger.Store(true)
@@ -304,7 +305,7 @@ func (s *stage) changeZnodes(verb string, args []string) bool {
 		s.must(m.State.UnmarshalText([]byte(args[1])))
 		s.Write("/hbase/table/"+args[0], m, 0)
 	case "peer":
-		var m payload.ReplicationState
+		var m inventory.ReplicationState
 		s.must(m.State.UnmarshalText([]byte(args[1])))
 		s.Put("/hbase/replication/peers/"+args[0], []byte("zk:2181:/hbase"), 0)
 		s.Write("/hbase/replication/peers/"+args[0]+"/peer-state", m, 0)

@@ -5,20 +5,20 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/hquorum/hquorum/hbasemodel/payload"
+	"github.com/hquorum/hquorum/internal/hbase/inventory"
 	"github.com/hquorum/hquorum/internal/hbase/root"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
 // value decodes data of HBase's; nil if the znode is in no cluster or nobody knows
 // what it is.
-func (c *call) value(ctx context.Context, p znode.Path, data []byte) *payload.Value {
+func (c *call) value(ctx context.Context, p znode.Path, data []byte) *inventory.Value {
 	parent, ok := c.cluster(ctx, p)
 	if !ok {
 		return nil
 	}
-	v := payload.Decode(strings.TrimPrefix(string(p), string(parent)), data)
-	if v.Kind == payload.KindUnknown {
+	v := inventory.Decode(strings.TrimPrefix(string(p), string(parent)), data)
+	if v.Kind == inventory.KindUnknown {
 		return nil
 	}
 	return &v

@@ -9,6 +9,7 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
+	"github.com/hquorum/hquorum/internal/hbase/inventory"
 )
 
 // ailment is a way to fall ill that the scenarios in internal/cli/testdata do not play.
@@ -131,7 +132,7 @@ func tableLock(s payload.ServerName) []byte {
 // queue makes a replication queue of so many WALs.
 func (p *cluster) queue(owner payload.ServerName, name string, wals int) {
 	for i := range wals {
-		p.write(fmt.Sprintf("replication/rs/%s/%s/%s.%d", owner, name, owner.Escaped(), 1000+i), payload.Position{Position: 10})
+		p.write(fmt.Sprintf("replication/rs/%s/%s/%s.%d", owner, name, owner.Escaped(), 1000+i), inventory.Position{Position: 10})
 	}
 }
 
@@ -141,7 +142,7 @@ var replicationAilments = []ailment{
 		cause:   func(p *cluster) { p.peer(); p.queue(rs[1], "1", 2) },
 		subject: "peer 1", says: []string{"Nothing was shipped to peer 1 for 30 min"},
 		cure: func(p *cluster) {
-			p.write("replication/rs/"+rs[1].String()+"/1/"+rs[1].Escaped()+".1000", payload.Position{Position: 20})
+			p.write("replication/rs/"+rs[1].String()+"/1/"+rs[1].Escaped()+".1000", inventory.Position{Position: 20})
 		},
 	},
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
+	"github.com/hquorum/hquorum/internal/hbase/inventory"
 )
 
 var start = time.Date(2026, 11, 21, 10, 0, 0, 0, time.UTC)
@@ -85,7 +86,7 @@ func healthy(t testing.TB) *cluster {
 // peer adds a replication peer.
 func (p *cluster) peer() {
 	p.put("replication/peers/1", []byte("zk:2181:/hbase"))
-	p.write("replication/peers/1/peer-state", payload.ReplicationState{State: payload.PeerEnabled})
+	p.write("replication/peers/1/peer-state", inventory.ReplicationState{State: payload.PeerEnabled})
 }
 
 // put creates or writes a znode, with its parents. Those below the cluster are

@@ -10,6 +10,7 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/internal/base/duration"
+	"github.com/hquorum/hquorum/internal/hbase/inventory"
 )
 
 // replication are the rules about peers and their queues
@@ -191,7 +192,7 @@ func (x *examination) standsStill(q *hbasemodel.Queue) bool {
 	}
 	groups := map[string][]hbasemodel.WAL{}
 	for _, w := range q.WALs {
-		name, _ := payload.ParseWAL(w.Name) // names that do not parse share a group
+		name, _ := inventory.ParseWAL(w.Name) // names that do not parse share a group
 		groups[name.Group] = append(groups[name.Group], w)
 	}
 	for _, wals := range groups {

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel"
-	"github.com/hquorum/hquorum/hbasemodel/payload"
+	"github.com/hquorum/hquorum/internal/hbase/inventory"
 )
 
 func TestStalledNeedsAClosedWAL(t *testing.T) {
@@ -27,7 +27,7 @@ func TestStalledNeedsAClosedWAL(t *testing.T) {
 	expect(7*24*time.Hour, "two groups fell idle", 0)
 	p.put(wal("1", "b", 3), nil)
 	expect(29*time.Minute, "a roll", 0)
-	p.write(wal("1", "a", 1), payload.Position{Position: 9})
+	p.write(wal("1", "a", 1), inventory.Position{Position: 9})
 	expect(time.Minute, "only the other group shipped", 1)
 	p.vanish(wal("1", "b", 2))
 	expect(time.Hour, "the closed WAL was shipped", 0)

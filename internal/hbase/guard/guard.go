@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/hquorum/hquorum/hbasemodel/payload"
+	"github.com/hquorum/hquorum/internal/hbase/inventory"
 	"github.com/hquorum/hquorum/internal/hbase/root"
 	"github.com/hquorum/hquorum/internal/hbase/servername"
 )
@@ -79,7 +80,7 @@ func New(roots ...string) (*Policy, error) {
 // not allocate.
 func (p *Policy) Concerns(path string) bool {
 	_, rel, ok := root.Below(path, p.roots)
-	return ok && guarded[payload.KindAt(rel)] != ""
+	return ok && guarded[inventory.KindAt(rel)] != ""
 }
 
 // Check returns nil if w may go on, else why not: an error that matches ErrAlive
@@ -89,7 +90,7 @@ func (p *Policy) Check(w Write, t Tree) error {
 	if !ok {
 		return nil
 	}
-	kind := payload.KindAt(rel)
+	kind := inventory.KindAt(rel)
 	if guarded[kind] == "" || !p.cluster(parent, t) {
 		return nil
 	}
@@ -97,7 +98,7 @@ func (p *Policy) Check(w Write, t Tree) error {
 		return checkDelete(w, t, kind, parent)
 	}
 	// The quorum of hbase.client.zookeeper.quorum has no servers, and a persistent copy of master (ClientZKSyncer).
-	copied := kind == payload.KindMaster && !t.Exists(parent+"/rs") && !t.Exists(parent+"/backup-masters")
+	copied := kind == inventory.KindMaster && !t.Exists(parent+"/rs") && !t.Exists(parent+"/backup-masters")
 	return checkContent(w, kind, rel, copied)
 }
 
@@ -110,17 +111,17 @@ func (p *Policy) cluster(parent string, t Tree) bool {
 
 // guarded are the kinds of znodes whose writes are looked at, and what people call
 // them.
-var guarded = map[payload.Kind]string{
-	payload.KindMaster: "active master", payload.KindBackupMaster: "backup master",
-	payload.KindRegionServer: "region server", payload.KindMeta: "location of hbase:meta",
+var guarded = map[inventory.Kind]string{
+	inventory.KindMaster: "active master", inventory.KindBackupMaster: "backup master",
+	inventory.KindRegionServer: "region server", inventory.KindMeta: "location of hbase:meta",
 }
 
-func checkDelete(w Write, t Tree, k payload.Kind, parent string) error {
+func checkDelete(w Write, t Tree, k inventory.Kind, parent string) error {
 	f := w.Found
 	switch {
-	case k == payload.KindMeta, f == nil, f.Owner == 0, f.Owner == w.Session, !f.OwnerConnected:
+	case k == inventory.KindMeta, f == nil, f.Owner == 0, f.Owner == w.Session, !f.OwnerConnected:
 		return nil
-	case k == payload.KindMaster && succeeds(f.Data, t, parent):
+	case k == inventory.KindMaster && succeeds(f.Data, t, parent):
 		return nil
 	}
 	return fmt.Errorf("%s: the %s of session 0x%x is there: %w; stop it, or let it end its session, rather than delete its znode",
@@ -130,7 +131,7 @@ func checkDelete(w Write, t Tree, k payload.Kind, parent string) error {
 // succeeds reports whether who deletes the master's znode with these data may: it
 // is about to be master at the same address, or no HBase has written them.
 func succeeds(data []byte, t Tree, parent string) bool {
-	m, ok := payload.Decode("master", data).Message.(payload.Master)
+	m, ok := inventory.Decode("master", data).Message.(payload.Master)
 	if !ok {
 		return true
 	}
@@ -146,30 +147,30 @@ func succeeds(data []byte, t Tree, parent string) bool {
 	return false
 }
 
-func checkContent(w Write, k payload.Kind, rel string, copied bool) error {
+func checkContent(w Write, k inventory.Kind, rel string, copied bool) error {
 	switch k {
-	case payload.KindRegionServer:
+	case inventory.KindRegionServer:
 		name := strings.TrimPrefix(rel, "rs/")
 		if _, err := payload.ParseServerName(name); w.Op == Create && err != nil && !servername.Readable(name) {
 			return malformed(w, k, err)
 		}
-	case payload.KindMeta:
+	case inventory.KindMeta:
 		if n, replica := strings.CutPrefix(rel, "meta-region-server-"); replica && !isNumber(n) {
 			return malformed(w, k, fmt.Errorf("replica %q is no number", n))
 		}
-	case payload.KindBackupMaster:
+	case inventory.KindBackupMaster:
 		return nil // HBase passes over a backup master that it cannot read
 	}
-	if k != payload.KindMeta && !copied && w.Op == Create && !w.Ephemeral {
+	if k != inventory.KindMeta && !copied && w.Op == Create && !w.Ephemeral {
 		return malformed(w, k, errors.New("it would stay for ever, since it is not ephemeral"))
 	}
-	if v := payload.Decode(rel, w.Data); v.Err != nil {
+	if v := inventory.Decode(rel, w.Data); v.Err != nil {
 		return malformed(w, k, v.Err)
 	}
 	return nil
 }
 
-func malformed(w Write, k payload.Kind, why error) error {
+func malformed(w Write, k inventory.Kind, why error) error {
 	return fmt.Errorf("%s: no %s: %w: %w", w.Path, guarded[k], ErrMalformed, why)
 }
 

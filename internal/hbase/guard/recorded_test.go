@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/hquorum/hquorum/hbasemodel/payload"
+	"github.com/hquorum/hquorum/internal/hbase/inventory"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
 )
 
@@ -16,10 +16,10 @@ func TestHBaseIsAllowed(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		seen := map[payload.Kind]int{}
+		seen := map[inventory.Kind]int{}
 		for _, z := range znodes {
 			rel, ok := strings.CutPrefix(z.Path, "/hbase/")
-			if k := payload.KindAt(rel); ok && guarded[k] != "" {
+			if k := inventory.KindAt(rel); ok && guarded[k] != "" {
 				seen[k]++
 			}
 			w := Write{Op: Create, Path: z.Path, Data: z.Data, Ephemeral: z.Stat.EphemeralOwner != 0}
@@ -27,7 +27,7 @@ func TestHBaseIsAllowed(t *testing.T) {
 				t.Errorf("%s: %v", version, err)
 			}
 		}
-		if seen[payload.KindMaster] == 0 || seen[payload.KindRegionServer] == 0 || seen[payload.KindMeta] == 0 {
+		if seen[inventory.KindMaster] == 0 || seen[inventory.KindRegionServer] == 0 || seen[inventory.KindMeta] == 0 {
 			t.Errorf("%s: looked at %v only", version, seen)
 		}
 	}

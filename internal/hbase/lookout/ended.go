@@ -30,7 +30,7 @@ func (c *checkup) remember(found, before *assessment, cleared []doctor.Anomaly) 
 		}
 	}
 	for _, a := range over {
-		found.Ended = append(found.Ended, doctor.Ended{a, found.Examined})
+		found.Ended = append(found.Ended, doctor.Ended{Anomaly: a, Over: found.Examined})
 	}
 	if before != nil {
 		found.Ended, found.EndedCut = append(found.Ended, before.Ended...), before.EndedCut

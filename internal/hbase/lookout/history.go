@@ -16,6 +16,7 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/internal/hbase/condition"
 	"github.com/hquorum/hquorum/internal/hbase/incident"
+	"github.com/hquorum/hquorum/internal/hbase/inventory"
 )
 
 // History lists the changes to a znode, or to its subtree.
@@ -326,7 +327,7 @@ func (l *Lookout) change(c *hbasemodel.Change) (*Change, error) {
 // serverOf returns the name of the server that owns an ephemeral znode.
 func (l *Lookout) serverOf(z *hbasemodel.Znode) string {
 	_, rel, _ := l.clusterOf(z.Path)
-	v := payload.Decode(rel, z.Data)
+	v := inventory.Decode(rel, z.Data)
 	if m, is := v.Message.(payload.Master); is && m.Server != (payload.ServerName{}) {
 		return m.Server.String()
 	}

@@ -6,14 +6,14 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/hquorum/hquorum/hbasemodel/payload"
+	"github.com/hquorum/hquorum/internal/hbase/inventory"
 	"github.com/hquorum/hquorum/internal/zk/programs"
 )
 
 // meanings describe the znodes of other programs. end matches the end of a path, with * for any name. say returns "" if
 // the data does not look like that program's.
 var meanings = []struct {
-	program payload.Kind
+	program inventory.Kind
 	end     string
 	say     func(name string, data []byte) string
 }{

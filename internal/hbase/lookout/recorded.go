@@ -40,7 +40,7 @@ func (a *assessment) addRecord(r logbook.Record) {
 		if p.Unseen && a.Examined.Sub(p.Over) <= logbook.MaxBreak {
 			a.undecided = append(a.undecided, p.Anomaly)
 		} else {
-			a.Ended = append(a.Ended, doctor.Ended{p.Anomaly, p.Over})
+			a.Ended = append(a.Ended, doctor.Ended{Anomaly: p.Anomaly, Over: p.Over})
 		}
 	}
 	a.trimEnded()

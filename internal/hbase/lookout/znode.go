@@ -13,6 +13,7 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
+	"github.com/hquorum/hquorum/internal/hbase/inventory"
 )
 
 // Znode is one znode, and what it means.
@@ -55,8 +56,8 @@ type Stat struct {
 
 // Decoded is what the data of one of HBase's znodes mean.
 type Decoded struct {
-	Kind payload.Kind `json:"kind"`
-	Form payload.Form `json:"form"`
+	Kind inventory.Kind `json:"kind"`
+	Form payload.Form   `json:"form"`
 	// Framed and Writer say who wrote the data; gohbase and asynchbase read only
 	// what is framed.
 	Framed bool   `json:"framed"`
@@ -110,7 +111,7 @@ func (l *Lookout) show(z hbasemodel.Znode, children []string) (*Znode, error) {
 	if shown.Decoded, err = decode(rel, z.Data); err != nil {
 		return nil, fmt.Errorf("%s: %w", z.Path, err)
 	}
-	if shown.Secret && shown.Decoded.Kind == payload.KindUnknown {
+	if shown.Secret && shown.Decoded.Kind == inventory.KindUnknown {
 		shown.Decoded = nil // what is said of those are the data themselves
 	}
 	return shown, nil
@@ -137,7 +138,7 @@ func (l *Lookout) clusterOf(path string) (parent, rel string, ok bool) {
 }
 
 func decode(rel string, data []byte) (*Decoded, error) {
-	v := payload.Decode(rel, data)
+	v := inventory.Decode(rel, data)
 	d := &Decoded{Kind: v.Kind, Form: v.Form, Framed: v.Framed, Writer: v.Writer, Summary: v.Summary()}
 	if v.Err != nil {
 		d.Problem = v.Err.Error()
@@ -157,7 +158,7 @@ func decode(rel string, data []byte) (*Decoded, error) {
 func secret(path string) bool {
 	for rel := path; rel != ""; {
 		_, rel, _ = strings.Cut(rel, "/")
-		if payload.Decode(rel, nil).Kind.Secret() {
+		if inventory.Decode(rel, nil).Kind.Secret() {
 			return true
 		}
 	}

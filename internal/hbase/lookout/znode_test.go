@@ -10,6 +10,7 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/internal/hbase/doctor"
+	"github.com/hquorum/hquorum/internal/hbase/inventory"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
 )
 
@@ -39,11 +40,11 @@ func TestZnode(t *testing.T) {
 		if m.Cluster != "/hbase" || m.Stat.EphemeralOwner != 101 || m.Stat.DataLength == 0 || m.Hex == "" || m.Text != "" {
 			t.Errorf("master %+v", m)
 		}
-		if d := m.Decoded; d == nil || d.Kind != payload.KindMaster || d.Writer != "master:16000" || !d.Framed ||
+		if d := m.Decoded; d == nil || d.Kind != inventory.KindMaster || d.Writer != "master:16000" || !d.Framed ||
 			!strings.Contains(d.Summary, "10.0.0.101") || !strings.Contains(string(d.Message), "10.0.0.101,16000,1000") {
 			t.Errorf("master decoded %+v", d)
 		}
-		if rs := get("/hbase/rs"); len(rs.Children) != 1 || rs.Children[0] != server.String() || rs.Decoded.Kind != payload.KindDirectory {
+		if rs := get("/hbase/rs"); len(rs.Children) != 1 || rs.Children[0] != server.String() || rs.Decoded.Kind != inventory.KindDirectory {
 			t.Errorf("rs %+v", rs)
 		}
 		if z := get("/zoo"); z.Text != "grüße\n" || z.Decoded != nil || z.Cluster != "" || len(z.ACL) != 2 || z.ACL[0].ID != "joe" {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel/payload"
+	"github.com/hquorum/hquorum/internal/hbase/inventory"
 	"github.com/hquorum/hquorum/internal/hbase/root"
 	"github.com/hquorum/hquorum/internal/zk/programs"
 	"github.com/hquorum/hquorum/shim/znode"
@@ -24,7 +25,7 @@ func ProcessPort(path znode.Path, data []byte) string {
 	case parent == root.RegionServers, parent == "backup-masters":
 		server, _ = payload.ParseServerName(last) // an invalid name leaves the host empty
 	case last == "master":
-		if master, is := payload.Decode(last, data).Message.(payload.Master); is {
+		if master, is := inventory.Decode(last, data).Message.(payload.Master); is {
 			server = master.Server
 		}
 	}

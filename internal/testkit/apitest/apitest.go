@@ -14,6 +14,7 @@ import (
 	"github.com/hquorum/hquorum/atlas"
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
+	"github.com/hquorum/hquorum/internal/hbase/inventory"
 	"github.com/hquorum/hquorum/internal/hbase/lookout"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
 )
@@ -83,11 +84,11 @@ func Furnished() *sourcetest.Quorum {
 	}
 	q.Put("/hbase/table/broken", []byte("PBUF\x01"), 0)
 	q.Write("/hbase/namespace/ns", payload.Namespace{Name: "ns"}, 0)
-	q.Write("/hbase/balancer", payload.Switch{On: true}, 0)
+	q.Write("/hbase/balancer", inventory.Switch{On: true}, 0)
 	q.Put("/hbase/replication/peers/1", []byte("PBUF\x0a\x0dzk1:2181:/far"), 0)
-	q.Write("/hbase/replication/peers/1/peer-state", payload.ReplicationState{State: payload.PeerEnabled}, 0)
+	q.Write("/hbase/replication/peers/1/peer-state", inventory.ReplicationState{State: payload.PeerEnabled}, 0)
 	q.Write("/hbase/replication/rs/"+RS1.String()+"/1/"+RS1.Escaped()+".1700000001000",
-		payload.Position{Position: 4711}, 0)
+		inventory.Position{Position: 4711}, 0)
 	q.Put("/hbase/replication/rs/"+RS1.String()+"/1/"+RS1.Escaped()+".1700000002000", []byte{}, 0)
 	q.Put("/hbase/replication/rs/"+RS1.String()+"/2-"+Dead.String()+"/"+Dead.Escaped()+".1700000000900", []byte{}, 0)
 	q.Put("/hbase/replication/rs/"+RS2.String(), []byte{}, 0)

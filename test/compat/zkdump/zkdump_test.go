@@ -17,6 +17,7 @@ import (
 	"github.com/hquorum/hquorum/api"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/hbasemodel/zksource"
+	"github.com/hquorum/hquorum/internal/hbase/inventory"
 	"github.com/hquorum/hquorum/internal/hbase/lookout"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
 	front "github.com/hquorum/hquorum/lookout"
@@ -162,10 +163,10 @@ func furnish(t *testing.T, client *zk.Conn, version string) {
 	}
 	write("/hbase/meta-region-server", payload.MetaRegionServer{Server: rs1, State: payload.RegionOpen})
 	queues := "/hbase/replication/rs/" + rs1.String()
-	write(queues+"/1/"+rs1.Escaped()+".1700000001000", payload.Position{Position: 4711})
+	write(queues+"/1/"+rs1.Escaped()+".1700000001000", inventory.Position{Position: 4711})
 	put(queues+"/1/"+rs1.Escaped()+".1700000002000", []byte{})
 	put(queues+"/1-"+gone.String()+"/"+gone.Escaped()+".1700000000900", []byte{})
 	put("/hbase/replication/peers/1", []byte("PBUF\x0a\x0dzk1:2181:/far"))
-	write("/hbase/replication/peers/1/peer-state", payload.ReplicationState{State: payload.PeerDisabled})
+	write("/hbase/replication/peers/1/peer-state", inventory.ReplicationState{State: payload.PeerDisabled})
 	put("/hbase/replication/hfile-refs/1/f1", []byte{})
 }

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/hquorum/hquorum/hbasemodel"
-	"github.com/hquorum/hquorum/hbasemodel/payload"
+	"github.com/hquorum/hquorum/internal/hbase/inventory"
 	"github.com/hquorum/hquorum/internal/history/past"
 	"github.com/hquorum/hquorum/internal/testkit/poll"
 )
@@ -44,9 +44,9 @@ type decoder struct {
 func (d *decoder) Put(n hbasemodel.Znode) {
 	delete(d.empty, n.Path)
 	d.sawDropped = d.sawDropped || n.Path == parent+"/table/made"
-	switch v := payload.Decode(strings.TrimPrefix(n.Path, parent+"/"), n.Data); {
-	case n.Path == parent, v.Err == nil && v.Kind != payload.KindUnknown:
-	case n.Stat.Version == 0 && len(n.Data) == 0 && (v.Kind == payload.KindTable || v.Kind == payload.KindNamespace):
+	switch v := inventory.Decode(strings.TrimPrefix(n.Path, parent+"/"), n.Data); {
+	case n.Path == parent, v.Err == nil && v.Kind != inventory.KindUnknown:
+	case n.Stat.Version == 0 && len(n.Data) == 0 && (v.Kind == inventory.KindTable || v.Kind == inventory.KindNamespace):
 		d.empty[n.Path] = true
 	default:
 		d.t.Errorf("version %d of %s decodes as %s, %v; want a known kind", n.Stat.Version, n.Path, v.Kind, v.Err)

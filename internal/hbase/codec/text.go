@@ -1,0 +1,104 @@
+package codec
+
+import (
+	"fmt"
+	"strconv"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+)
+
+// LineCap is how much of one text a summary shows, in bytes.
+const LineCap = 160
+
+// Clean makes a text of unknown origin fit into a line: what does not print is
+// escaped, what is long is cut.
+func Clean(s string) string {
+	cut := len(s) > LineCap
+	if cut {
+		end := LineCap
+		for end > LineCap-utf8.UTFMax && !utf8.RuneStart(s[end]) {
+			end--
+		}
+		s = s[:end]
+	}
+	if !IsPrintable(s) {
+		q := strconv.Quote(s)
+		s = strings.ReplaceAll(q[1:len(q)-1], `\"`, `"`)
+	}
+	if cut {
+		s += "…"
+	}
+	return s
+}
+
+// IsPrintable reports whether s is valid UTF-8 without control characters.
+func IsPrintable(s string) bool {
+	for i, r := range s {
+		if !unicode.IsPrint(r) || r == utf8.RuneError && isBadRune(s[i:]) {
+			return false
+		}
+	}
+	return true
+}
+
+func isBadRune(s string) bool {
+	_, n := utf8.DecodeRuneInString(s)
+	return n == 1
+}
+
+// IsText says that bytes read as a text of one or more lines.
+func IsText(b []byte) bool {
+	if len(b) == 0 || !utf8.Valid(b) {
+		return false
+	}
+	for _, r := range string(b) {
+		if !unicode.IsPrint(r) && r != '\n' && r != '\t' && r != '\r' {
+			return false
+		}
+	}
+	return true
+}
+
+// EnumName gives the name of a protobuf enum's number, and the number itself
+// where there is no name.
+func EnumName(names []string, n int32) string {
+	if n >= 0 && int(n) < len(names) && names[n] != "" {
+		return names[n]
+	}
+	return strconv.Itoa(int(n))
+}
+
+// BinaryText shows bytes as HBase's Bytes.toStringBinary does.
+// It shows no more of them than clean does.
+func BinaryText(b []byte) string {
+	return string(AppendBinaryText(nil, b[:min(len(b), LineCap+1)]))
+}
+
+func AppendBinaryText(dst, b []byte) []byte {
+	for _, c := range b {
+		if c >= ' ' && c <= '~' && c != '\\' {
+			dst = append(dst, c)
+		} else {
+			dst = fmt.Appendf(dst, `\x%02X`, c)
+		}
+	}
+	return dst
+}
+
+// List joins the first few texts of a long list.
+func List[T any](all []T, text func(T) string) string {
+	const most = 6
+	var s strings.Builder
+	for i, x := range all {
+		if i == most {
+			fmt.Fprintf(&s, " and %d more", len(all)-most)
+			break
+		}
+		if i > 0 {
+			s.WriteString(", ")
+		}
+		s.WriteString(Clean(text(x)))
+	}
+	return s.String()
+}

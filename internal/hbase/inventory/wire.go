@@ -1,0 +1,3 @@
+package inventory
+
+func text(b []byte) string { return string(b) }
