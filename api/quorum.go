@@ -10,6 +10,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/internal/hbase/chronicle"
 	"github.com/hquorum/hquorum/internal/hbase/doctor"
 	"github.com/hquorum/hquorum/internal/hbase/incident"
 	"github.com/hquorum/hquorum/internal/hbase/lookout"
@@ -110,7 +111,7 @@ func (s *service) questions(api asking) {
 		if err := s.before("since", in.Since.Add(-maxClockSkew)); err != nil {
 			return nil, err
 		}
-		h, err := s.l.History(ctx, hbasemodel.Changed{Path: in.Path, Below: in.Below, Since: in.Since}, in.Limit)
+		h, err := s.l.History(ctx, chronicle.Changed{Path: in.Path, Below: in.Below, Since: in.Since}, in.Limit)
 		return &History{s.l.State(), h}, asked(err)
 	})
 	get(api, "/v1/diff", tagQuorum, "What has changed since a given time", func(ctx context.Context, in *someDifference) (*Difference, error) {

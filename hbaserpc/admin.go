@@ -47,12 +47,6 @@ func (m *OpenRegionRequest) Decode(b []byte) error {
 	})
 }
 
-// Append implements Message.
-func (m *OpenInfo) Append(dst []byte) []byte { return encode(dst, m.message()) }
-
-// Decode implements Message.
-func (m *OpenInfo) Decode(b []byte) error { return decode(b, m.read) }
-
 func (m *OpenInfo) message() *pb.RegionOpenInfo {
 	return &pb.RegionOpenInfo{Region: m.Region.message(), FavoredNodes: all(m.Favored, serverName), OpenProcId: unlessZero(&m.Procedure)}
 }

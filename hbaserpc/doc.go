@@ -1,38 +1,26 @@
-// Package hbaserpc speaks the part of HBase's RPC that look-ups, schemas and small
-// servers need, as client and as server, HBase 1.x to 3.x.
+// Package hbaserpc is a client and a server for the part of HBase's RPC that look-ups, schemas and small servers need.
+// It works with HBase 1.x to 3.x:
 //
-// Client calls methods of HBase's services: it keeps one connection per server and
-// service, over which calls overlap, and remembers for two seconds that a server
-// refused, as HBase's clients do. Retry repeats what passes by itself, with HBase's
-// pauses. Server answers: register methods with Handle. Cells travel inside of messages
-// or behind, in a block of HBase's KeyValueCodec.
+//	client := hbaserpc.NewClient(hbaserpc.Options{})
+//	defer client.Close()
+//	var answer hbaserpc.IsMasterRunningResponse
+//	_, err := client.Call(ctx, "m1:16000", hbaserpc.MasterService, "IsMasterRunning", &hbaserpc.Empty{}, nil, &answer)
 //
-// It promises that
-//   - a server that is away is an error at once, which matches ErrUnreachable and
-//     names the server; nothing waits longer than its context and Options allow;
-//   - with a Silence, one caller at a time waits for a server that does not answer;
-//   - a call whose outcome is unknown says so (ErrLost) and is never repeated by
-//     the package itself;
-//   - no bytes make it panic. A frame is at most as long as Options say, and the
-//     memory to decode it is bounded by a multiple of its length, about a hundred;
-//   - every goroutine ends with Close, which waits for it.
+// To put and get rows in an application, use gohbase instead.
 //
-// Messages are decoded strictly: required fields must be there. Unknown fields are
-// skipped; schemas and namespaces keep them. The cells of a block share the memory of
-// their frame. Messages hold what is used here: coprocessor calls, bulk loads, metrics
-// and the loads of regions are left out.
+// A Client keeps one connection for each server and service, and calls overlap on it. If a server cannot be reached,
+// the error matches ErrUnreachable. If a call's outcome is unknown, it matches ErrLost, and the call is never repeated
+// automatically. Retry repeats a call after passing errors, with HBase's pauses. A Client can log in with Kerberos,
+// sign or encrypt its messages (hbase.rpc.protection), and use TLS.
 //
-// A Client says who it is, or proves it by Kerberos (Options.Authentication), where
-// its server proves itself, too. It signs or encrypts messages if the server insists
-// (hbase.rpc.protection), and speaks TLS if Options say so. A Server knows simple
-// authentication alone, and refuses tokens, encryption and compressed blocks by name.
+// A Server answers the methods that you register with Handle. It supports only simple authentication, and refuses
+// tokens, encryption and compression.
 //
-// All of Client and Server may be used by several goroutines; messages may not
-// while they are changed.
+// Decoding never panics, and needs at most about a hundred times a frame's length in memory. Required fields must be
+// present. Unknown fields are skipped, except in schemas and namespaces. Cells share the memory of their frame.
 //
-// The truth is HBase: RPC.proto, Client.proto, Master.proto, Admin.proto,
-// RegionServerStatus.proto, Registry.proto, HBase.proto, Cell.proto and
-// ClusterStatus.proto of 2.2 to 2.6; the classes NettyRpcConnection,
-// ServerRpcConnection, KeyValueCodec, ConnectionUtils and HConstants. The bytes
-// under testdata were written by the message classes of HBase 2.6.4.
+// Client and Server are safe for concurrent use, and Close waits for their goroutines.
+//
+// The sources of truth are HBase's .proto files of 2.2 to 2.6, and its classes NettyRpcConnection, ServerRpcConnection
+// and KeyValueCodec. HBase 2.6.4 wrote the messages in testdata.
 package hbaserpc

@@ -70,16 +70,11 @@ var makers = map[string]func() Message{
 	"GetOnlineRegionResponse":          func() Message { return &GetOnlineRegionResponse{} },
 	"NamespaceRequest":                 func() Message { return &NamespaceRequest{} },
 	"GetNamespaceDescriptorResponse":   func() Message { return &GetNamespaceDescriptorResponse{} },
-	"TruncateTableRequest":             func() Message { return &TruncateTableRequest{} },
-	"GetClusterIdResponse":             func() Message { return &GetClusterIDResponse{} },
-	"GetActiveMasterResponse":          func() Message { return &GetActiveMasterResponse{} },
-	"GetMastersResponse":               func() Message { return &GetMastersResponse{} },
-	"GetMetaRegionLocationsResponse":   func() Message { return &GetMetaRegionLocationsResponse{} },
-	"GetBootstrapNodesResponse":        func() Message { return &GetBootstrapNodesResponse{} },
-	"RegionServerStartupRequest":       func() Message { return &RegionServerStartupRequest{} },
-	"RegionServerStartupResponse":      func() Message { return &RegionServerStartupResponse{} },
-	"RegionServerReportRequest":        func() Message { return &RegionServerReportRequest{} },
-	"ReportRSFatalErrorRequest":        func() Message { return &ReportRSFatalErrorRequest{} },
+	"GetClusterIdResponse":             func() Message { return &getClusterIDResponse{} },
+	"GetActiveMasterResponse":          func() Message { return &getActiveMasterResponse{} },
+	"GetMastersResponse":               func() Message { return &getMastersResponse{} },
+	"GetMetaRegionLocationsResponse":   func() Message { return &getMetaRegionLocationsResponse{} },
+	"GetBootstrapNodesResponse":        func() Message { return &getBootstrapNodesResponse{} },
 }
 
 // dropped are fields that this package does not keep, as they stand in the bytes.
@@ -150,7 +145,7 @@ func TestBrokenMessages(t *testing.T) {
 		"table without a namespace": {&TableRequest{}, "0a03120161"},
 		"field 0":                   {&Empty{}, "00"},
 		"length beyond the end":     {&GetResponse{}, "0a05"},
-		"port 65536":                {&GetActiveMasterResponse{}, "0a07" + "0a016810808004"},
+		"port 65536":                {&getActiveMasterResponse{}, "0a07" + "0a016810808004"},
 	} {
 		raw, err := hex.DecodeString(b.bytes)
 		if err != nil {

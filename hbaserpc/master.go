@@ -138,12 +138,6 @@ type ForeignException struct {
 	Info    []byte
 }
 
-// Append implements Message.
-func (m *ForeignException) Append(dst []byte) []byte { return encode(dst, m.message()) }
-
-// Decode implements Message.
-func (m *ForeignException) Decode(b []byte) error { return decode(b, m.read) }
-
 func (m *ForeignException) message() *pb.ForeignExceptionMessage {
 	return &pb.ForeignExceptionMessage{Source: unlessZero(&m.Source), GenericException: &pb.GenericExceptionMessage{
 		ClassName: unlessZero(new(string(m.Class))), Message: unlessZero(&m.Message), ErrorInfo: m.Info,

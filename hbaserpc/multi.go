@@ -13,12 +13,6 @@ type Action struct {
 	Get      *Get
 }
 
-// Append implements Message.
-func (m *Action) Append(dst []byte) []byte { return encode(dst, m.message()) }
-
-// Decode implements Message.
-func (m *Action) Decode(b []byte) error { return decode(b, m.read) }
-
 func (m *Action) message() *pb.Action {
 	return &pb.Action{Index: &m.Index, Mutation: optional(m.Mutation, (*Mutation).message), Get: optional(m.Get, (*Get).message)}
 }
@@ -35,12 +29,6 @@ type RegionAction struct {
 	Actions   []Action
 	Condition *Condition // 2.4 and later
 }
-
-// Append implements Message.
-func (m *RegionAction) Append(dst []byte) []byte { return encode(dst, m.message()) }
-
-// Decode implements Message.
-func (m *RegionAction) Decode(b []byte) error { return decode(b, m.read) }
 
 func (m *RegionAction) message() *pb.RegionAction {
 	return &pb.RegionAction{
@@ -86,12 +74,6 @@ type ResultOrException struct {
 	Exception *NamedBytes // the class, and the trace as bytes
 }
 
-// Append implements Message.
-func (m *ResultOrException) Append(dst []byte) []byte { return encode(dst, m.message()) }
-
-// Decode implements Message.
-func (m *ResultOrException) Decode(b []byte) error { return decode(b, m.read) }
-
 func (m *ResultOrException) message() *pb.ResultOrException {
 	return &pb.ResultOrException{
 		Index: &m.Index, Result: optional(m.Result, (*Result).message), Exception: optional(m.Exception, (*NamedBytes).message),
@@ -109,12 +91,6 @@ type RegionActionResult struct {
 	Exception *NamedBytes // of the region as a whole
 	Processed *bool       // whether the region's Condition held (2.4 and later)
 }
-
-// Append implements Message.
-func (m *RegionActionResult) Append(dst []byte) []byte { return encode(dst, m.message()) }
-
-// Decode implements Message.
-func (m *RegionActionResult) Decode(b []byte) error { return decode(b, m.read) }
 
 func (m *RegionActionResult) message() *pb.RegionActionResult {
 	return &pb.RegionActionResult{

@@ -124,12 +124,6 @@ func (m *Mutation) read(p *pb.MutationProto) error {
 	)
 }
 
-// Append implements Message.
-func (m *ColumnValues) Append(dst []byte) []byte { return encode(dst, m.message()) }
-
-// Decode implements Message.
-func (m *ColumnValues) Decode(b []byte) error { return decode(b, m.read) }
-
 func (m *ColumnValues) message() *pb.ColumnValue {
 	return &pb.ColumnValue{Family: present(m.Family), QualifierValue: all(m.Values, (*QualifierValue).message)}
 }
@@ -138,9 +132,6 @@ func (m *ColumnValues) read(p *pb.ColumnValue) error {
 	m.Family = p.Family
 	return readAll(&m.Values, p.QualifierValue, (*QualifierValue).read)
 }
-
-// Append implements Message.
-func (m *QualifierValue) Append(dst []byte) []byte { return encode(dst, m.message()) }
 
 // Decode implements Message. Tags are dropped.
 func (m *QualifierValue) Decode(b []byte) error { return decode(b, m.read) }
@@ -180,12 +171,6 @@ type Condition struct {
 	TimeRange  *TimeRange
 	Filter     *Object // 2.4 and later
 }
-
-// Append implements Message.
-func (m *Condition) Append(dst []byte) []byte { return encode(dst, m.message()) }
-
-// Decode implements Message.
-func (m *Condition) Decode(b []byte) error { return decode(b, m.read) }
 
 func (m *Condition) message() *pb.Condition {
 	p := &pb.Condition{

@@ -51,12 +51,6 @@ type NamedBytes struct {
 	Value []byte // nil where there is none
 }
 
-// Append implements Message.
-func (m *NamedBytes) Append(dst []byte) []byte { return encode(dst, m.message()) }
-
-// Decode implements Message.
-func (m *NamedBytes) Decode(b []byte) error { return decode(b, m.read) }
-
 func (m *NamedBytes) message() *pb.NameBytesPair {
 	return &pb.NameBytesPair{Name: &m.Name, Value: m.Value}
 }
@@ -108,12 +102,6 @@ func (m *RegionSpecifier) read(p *pb.RegionSpecifier) error {
 // epoch; without an end To is the greatest int64.
 type TimeRange struct{ From, To int64 }
 
-// Append implements Message.
-func (m *TimeRange) Append(dst []byte) []byte { return encode(dst, m.message()) }
-
-// Decode implements Message.
-func (m *TimeRange) Decode(b []byte) error { return decode(b, m.read) }
-
 func (m *TimeRange) message() *pb.TimeRange {
 	return &pb.TimeRange{From: new(uint64(m.From)), To: new(uint64(m.To))}
 }
@@ -129,12 +117,6 @@ type Object struct {
 	Class      Class
 	Serialized []byte // nil where there is none
 }
-
-// Append implements Message.
-func (m *Object) Append(dst []byte) []byte { return encode(dst, m.message()) }
-
-// Decode implements Message.
-func (m *Object) Decode(b []byte) error { return decode(b, m.read) }
 
 func (m *Object) message() *pb.Filter {
 	return &pb.Filter{Name: new(string(m.Class)), SerializedFilter: m.Serialized}

@@ -1,9 +1,6 @@
 package hbaserpc
 
-import (
-	"github.com/hquorum/hquorum/hbasemodel/payload"
-	"github.com/hquorum/hquorum/internal/hbase/pb"
-)
+import "github.com/hquorum/hquorum/internal/hbase/pb"
 
 // NamespaceRequest is the parameter of MasterService's GetNamespaceDescriptor,
 // ListTableDescriptorsByNamespace, which answers as GetTableDescriptors does, and
@@ -35,28 +32,4 @@ func (m *GetNamespaceDescriptorResponse) Append(dst []byte) []byte {
 // Decode implements Message.
 func (m *GetNamespaceDescriptorResponse) Decode(b []byte) error {
 	return decode(b, func(p *pb.GetNamespaceDescriptorResponse) error { return m.Namespace.read(p.NamespaceDescriptor) })
-}
-
-// TruncateTableRequest is the parameter of MasterService.TruncateTable, which answers
-// with a Procedure.
-type TruncateTableRequest struct {
-	Table             payload.TableName
-	PreserveSplits    bool
-	NonceGroup, Nonce uint64
-}
-
-// Append implements Message.
-func (m *TruncateTableRequest) Append(dst []byte) []byte {
-	return encode(dst, &pb.TruncateTableRequest{
-		TableName: tableName(&m.Table), PreserveSplits: unlessZero(&m.PreserveSplits),
-		NonceGroup: unlessZero(&m.NonceGroup), Nonce: unlessZero(&m.Nonce),
-	})
-}
-
-// Decode implements Message.
-func (m *TruncateTableRequest) Decode(b []byte) error {
-	return decode(b, func(p *pb.TruncateTableRequest) error {
-		m.PreserveSplits, m.NonceGroup, m.Nonce = p.GetPreserveSplits(), p.GetNonceGroup(), p.GetNonce()
-		return readTableName(&m.Table, p.TableName)
-	})
 }

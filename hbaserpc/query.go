@@ -12,12 +12,6 @@ type Column struct {
 	Qualifiers [][]byte
 }
 
-// Append implements Message.
-func (m *Column) Append(dst []byte) []byte { return encode(dst, m.message()) }
-
-// Decode implements Message.
-func (m *Column) Decode(b []byte) error { return decode(b, m.read) }
-
 func (m *Column) message() *pb.Column {
 	return &pb.Column{Family: present(m.Family), Qualifier: m.Qualifiers}
 }
@@ -42,12 +36,6 @@ type Get struct {
 	ClosestRowBefore bool // of 0.98
 	Timeline         bool // a replica's answer will do
 }
-
-// Append implements Message.
-func (m *Get) Append(dst []byte) []byte { return encode(dst, m.message()) }
-
-// Decode implements Message.
-func (m *Get) Decode(b []byte) error { return decode(b, m.read) }
 
 func (m *Get) message() *pb.Get {
 	return &pb.Get{
@@ -92,12 +80,6 @@ func together(inside []Cell, behind int32, block *Block) ([]Cell, error) {
 	}
 	return append(inside[:len(inside):len(inside)], more...), nil
 }
-
-// Append implements Message.
-func (m *Result) Append(dst []byte) []byte { return encode(dst, m.message()) }
-
-// Decode implements Message.
-func (m *Result) Decode(b []byte) error { return decode(b, m.read) }
 
 func (m *Result) message() *pb.Result {
 	p := &pb.Result{AssociatedCellCount: unlessZero(&m.Behind), Exists: m.Exists, Stale: unlessZero(&m.Stale), Partial: unlessZero(&m.Partial)}

@@ -31,11 +31,11 @@ func HandleRegistry(s *Server, r Registry) {
 	s.registry = r
 	Handle(s, ClientMetaService, "GetClusterId", func(ctx context.Context, _ *Call, _ *Empty) (Message, []Cell, error) {
 		id, err := r.ClusterID(ctx)
-		return &GetClusterIDResponse{ID: id}, nil, err
+		return &getClusterIDResponse{ID: id}, nil, err
 	})
 	Handle(s, ClientMetaService, "GetActiveMaster", func(ctx context.Context, _ *Call, _ *Empty) (Message, []Cell, error) {
 		masters, err := r.Masters(ctx)
-		out := &GetActiveMasterResponse{}
+		out := &getActiveMasterResponse{}
 		for _, m := range masters {
 			if m.Active {
 				out.Server = m.Server
@@ -45,45 +45,45 @@ func HandleRegistry(s *Server, r Registry) {
 	})
 	Handle(s, ClientMetaService, "GetMasters", func(ctx context.Context, _ *Call, _ *Empty) (Message, []Cell, error) {
 		masters, err := r.Masters(ctx)
-		return &GetMastersResponse{Masters: masters}, nil, err
+		return &getMastersResponse{Masters: masters}, nil, err
 	})
 	Handle(s, ClientMetaService, "GetMetaRegionLocations", func(ctx context.Context, _ *Call, _ *Empty) (Message, []Cell, error) {
 		locations, err := r.Meta(ctx)
-		return &GetMetaRegionLocationsResponse{Locations: locations}, nil, err
+		return &getMetaRegionLocationsResponse{Locations: locations}, nil, err
 	})
 	Handle(s, ClientMetaService, "GetBootstrapNodes", func(ctx context.Context, _ *Call, _ *Empty) (Message, []Cell, error) {
 		nodes, err := r.BootstrapNodes(ctx)
-		return &GetBootstrapNodesResponse{Servers: nodes}, nil, err
+		return &getBootstrapNodesResponse{Servers: nodes}, nil, err
 	})
 }
 
-// GetClusterIDResponse is the answer of ClientMetaService.GetClusterId, and of
+// getClusterIDResponse is the answer of ClientMetaService.GetClusterId, and of
 // ConnectionRegistryService.GetConnectionRegistry.
-type GetClusterIDResponse struct{ ID string } // "" where it is not known yet
+type getClusterIDResponse struct{ ID string } // "" where it is not known yet
 
 // Append implements Message.
-func (m *GetClusterIDResponse) Append(dst []byte) []byte {
+func (m *getClusterIDResponse) Append(dst []byte) []byte {
 	return encode(dst, &pb.GetClusterIdResponse{ClusterId: unlessZero(&m.ID)})
 }
 
 // Decode implements Message.
-func (m *GetClusterIDResponse) Decode(b []byte) error {
+func (m *getClusterIDResponse) Decode(b []byte) error {
 	return decode(b, func(p *pb.GetClusterIdResponse) error {
 		m.ID = p.GetClusterId()
 		return nil
 	})
 }
 
-// GetActiveMasterResponse is the answer of ClientMetaService.GetActiveMaster.
-type GetActiveMasterResponse struct{ Server payload.ServerName } // without a host: none is active
+// getActiveMasterResponse is the answer of ClientMetaService.GetActiveMaster.
+type getActiveMasterResponse struct{ Server payload.ServerName } // without a host: none is active
 
 // Append implements Message.
-func (m *GetActiveMasterResponse) Append(dst []byte) []byte {
+func (m *getActiveMasterResponse) Append(dst []byte) []byte {
 	return encode(dst, &pb.GetActiveMasterResponse{ServerName: knownServer(&m.Server)})
 }
 
 // Decode implements Message.
-func (m *GetActiveMasterResponse) Decode(b []byte) error {
+func (m *getActiveMasterResponse) Decode(b []byte) error {
 	return decode(b, func(p *pb.GetActiveMasterResponse) error { return readServerName(&m.Server, p.ServerName) })
 }
 
@@ -92,12 +92,6 @@ type MasterEntry struct {
 	Server payload.ServerName
 	Active bool
 }
-
-// Append implements Message.
-func (m *MasterEntry) Append(dst []byte) []byte { return encode(dst, m.message()) }
-
-// Decode implements Message.
-func (m *MasterEntry) Decode(b []byte) error { return decode(b, m.read) }
 
 func (m *MasterEntry) message() *pb.GetMastersResponseEntry {
 	return &pb.GetMastersResponseEntry{ServerName: serverName(&m.Server), IsActive: &m.Active}
@@ -108,16 +102,16 @@ func (m *MasterEntry) read(p *pb.GetMastersResponseEntry) error {
 	return readServerName(&m.Server, p.ServerName)
 }
 
-// GetMastersResponse is the answer of ClientMetaService.GetMasters.
-type GetMastersResponse struct{ Masters []MasterEntry }
+// getMastersResponse is the answer of ClientMetaService.GetMasters.
+type getMastersResponse struct{ Masters []MasterEntry }
 
 // Append implements Message.
-func (m *GetMastersResponse) Append(dst []byte) []byte {
+func (m *getMastersResponse) Append(dst []byte) []byte {
 	return encode(dst, &pb.GetMastersResponse{MasterServers: all(m.Masters, (*MasterEntry).message)})
 }
 
 // Decode implements Message.
-func (m *GetMastersResponse) Decode(b []byte) error {
+func (m *getMastersResponse) Decode(b []byte) error {
 	return decode(b, func(p *pb.GetMastersResponse) error { return readAll(&m.Masters, p.MasterServers, (*MasterEntry).read) })
 }
 
@@ -130,12 +124,6 @@ type RegionLocation struct {
 	Sequence int64
 }
 
-// Append implements Message.
-func (m *RegionLocation) Append(dst []byte) []byte { return encode(dst, m.message()) }
-
-// Decode implements Message.
-func (m *RegionLocation) Decode(b []byte) error { return decode(b, m.read) }
-
 func (m *RegionLocation) message() *pb.RegionLocation {
 	return &pb.RegionLocation{RegionInfo: m.Region.message(), ServerName: knownServer(&m.Server), SeqNum: &m.Sequence}
 }
@@ -145,32 +133,32 @@ func (m *RegionLocation) read(p *pb.RegionLocation) error {
 	return cmp.Or(m.Region.read(p.RegionInfo), readServerName(&m.Server, p.ServerName))
 }
 
-// GetMetaRegionLocationsResponse is the answer of
+// getMetaRegionLocationsResponse is the answer of
 // ClientMetaService.GetMetaRegionLocations.
-type GetMetaRegionLocationsResponse struct{ Locations []RegionLocation }
+type getMetaRegionLocationsResponse struct{ Locations []RegionLocation }
 
 // Append implements Message.
-func (m *GetMetaRegionLocationsResponse) Append(dst []byte) []byte {
+func (m *getMetaRegionLocationsResponse) Append(dst []byte) []byte {
 	return encode(dst, &pb.GetMetaRegionLocationsResponse{MetaLocations: all(m.Locations, (*RegionLocation).message)})
 }
 
 // Decode implements Message.
-func (m *GetMetaRegionLocationsResponse) Decode(b []byte) error {
+func (m *getMetaRegionLocationsResponse) Decode(b []byte) error {
 	return decode(b, func(p *pb.GetMetaRegionLocationsResponse) error {
 		return readAll(&m.Locations, p.MetaLocations, (*RegionLocation).read)
 	})
 }
 
-// GetBootstrapNodesResponse is the answer of ClientMetaService.GetBootstrapNodes
+// getBootstrapNodesResponse is the answer of ClientMetaService.GetBootstrapNodes
 // (2.5 and later).
-type GetBootstrapNodesResponse struct{ Servers []payload.ServerName }
+type getBootstrapNodesResponse struct{ Servers []payload.ServerName }
 
 // Append implements Message.
-func (m *GetBootstrapNodesResponse) Append(dst []byte) []byte {
+func (m *getBootstrapNodesResponse) Append(dst []byte) []byte {
 	return encode(dst, &pb.GetBootstrapNodesResponse{ServerName: all(m.Servers, serverName)})
 }
 
 // Decode implements Message.
-func (m *GetBootstrapNodesResponse) Decode(b []byte) error {
+func (m *getBootstrapNodesResponse) Decode(b []byte) error {
 	return decode(b, func(p *pb.GetBootstrapNodesResponse) error { return readAll(&m.Servers, p.ServerName, readServerName) })
 }

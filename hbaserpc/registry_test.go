@@ -36,11 +36,11 @@ func TestRegistry(t *testing.T) {
 		HandleRegistry(s, place{away})
 		addr, c := serve(t, s), client(t, Options{})
 		var (
-			id      GetClusterIDResponse
-			active  GetActiveMasterResponse
-			masters GetMastersResponse
-			meta    GetMetaRegionLocationsResponse
-			nodes   GetBootstrapNodesResponse
+			id      getClusterIDResponse
+			active  getActiveMasterResponse
+			masters getMastersResponse
+			meta    getMetaRegionLocationsResponse
+			nodes   getBootstrapNodesResponse
 		)
 		for method, out := range map[string]Message{
 			"GetClusterId": &id, "GetActiveMaster": &active, "GetMasters": &masters, "GetMetaRegionLocations": &meta, "GetBootstrapNodes": &nodes,

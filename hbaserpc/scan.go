@@ -42,12 +42,6 @@ type Scan struct {
 	NeedCursor      bool
 }
 
-// Append implements Message.
-func (m *Scan) Append(dst []byte) []byte { return encode(dst, m.message()) }
-
-// Decode implements Message.
-func (m *Scan) Decode(b []byte) error { return decode(b, m.read) }
-
 func (m *Scan) message() *pb.Scan {
 	return &pb.Scan{
 		Column: all(m.Columns, (*Column).message), Attribute: all(m.Attributes, (*NamedBytes).message),

@@ -67,12 +67,6 @@ type FamilySchema struct {
 	Unknown       []byte // fields of later versions, which are kept
 }
 
-// Append implements Message.
-func (m *FamilySchema) Append(dst []byte) []byte { return encode(dst, m.message()) }
-
-// Decode implements Message.
-func (m *FamilySchema) Decode(b []byte) error { return decode(b, m.read) }
-
 func (m *FamilySchema) message() *pb.ColumnFamilySchema {
 	p := &pb.ColumnFamilySchema{
 		Name: []byte(m.Name), Attributes: all(m.Attributes, attribute), Configuration: all(m.Configuration, setting),

@@ -253,7 +253,7 @@ func (c *session) introduce() error {
 	if err != nil {
 		return c.refuse(IOException, err.Error())
 	}
-	c.send(&responseHeader{CallID: noCall, Block: -1}, &GetClusterIDResponse{ID: id}, nil)
+	c.send(&responseHeader{CallID: noCall, Block: -1}, &getClusterIDResponse{ID: id}, nil)
 	return io.EOF
 }
 

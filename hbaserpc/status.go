@@ -93,12 +93,6 @@ func (m *GetClusterStatusResponse) Decode(b []byte) error {
 	return decode(b, func(p *pb.GetClusterStatusResponse) error { return m.Status.read(p.ClusterStatus) })
 }
 
-// Append implements Message.
-func (m *ClusterStatus) Append(dst []byte) []byte { return encode(dst, m.message()) }
-
-// Decode implements Message.
-func (m *ClusterStatus) Decode(b []byte) error { return decode(b, m.read) }
-
 func (m *ClusterStatus) message() *pb.ClusterStatus {
 	p := &pb.ClusterStatus{
 		LiveServers: all(m.Live, (*LiveServer).message), DeadServers: all(m.Dead, serverName),

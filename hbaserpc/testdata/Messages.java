@@ -185,8 +185,6 @@ public final class Messages {
         .build());
     print("GetNamespaceDescriptorResponse", MasterProtos.GetNamespaceDescriptorResponse.newBuilder()
         .setNamespaceDescriptor(HBaseProtos.NamespaceDescriptor.newBuilder().setName(b("default"))).build());
-    print("TruncateTableRequest", MasterProtos.TruncateTableRequest.newBuilder().setTableName(tn)
-        .setPreserveSplits(true).setNonceGroup(3).setNonce(4).build());
     var rpcSn = HBaseProtos.ServerName.newBuilder().setHostName("h").setPort(16020)
         .setStartCode(1700000000000L).build();
     var meta = HBaseProtos.RegionInfo.newBuilder().setRegionId(1).setTableName(HBaseProtos.TableName.newBuilder()
@@ -203,14 +201,5 @@ public final class Messages {
         .setSeqNum(-1)).build());
     print("GetBootstrapNodesResponse", RegistryProtos.GetBootstrapNodesResponse.newBuilder().addServerName(rpcSn)
         .addServerName(rpcSn).build());
-    print("RegionServerStartupRequest", RegionServerStatusProtos.RegionServerStartupRequest.newBuilder().setPort(16020)
-        .setServerStartCode(1700000000000L).setServerCurrentTime(1700000000001L).setUseThisHostnameInstead("h").build());
-    print("RegionServerStartupResponse", RegionServerStatusProtos.RegionServerStartupResponse.newBuilder()
-        .addMapEntries(HBaseProtos.NameStringPair.newBuilder().setName("hbase.rootdir").setValue("file:/x")).build());
-    print("RegionServerReportRequest", RegionServerStatusProtos.RegionServerReportRequest.newBuilder().setServer(rpcSn)
-        .setLoad(ClusterStatusProtos.ServerLoad.newBuilder().setNumberOfRequests(1).setTotalNumberOfRequests(2)
-        .setUsedHeapMB(3).setMaxHeapMB(4).setReportStartTime(5).setReportEndTime(6).setInfoServerPort(7)).build());
-    print("ReportRSFatalErrorRequest", RegionServerStatusProtos.ReportRSFatalErrorRequest.newBuilder().setServer(rpcSn)
-        .setErrorMessage("lost my session").build());
   }
 }

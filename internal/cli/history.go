@@ -11,8 +11,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/hquorum/hquorum/api"
-	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/base/pause"
+	"github.com/hquorum/hquorum/internal/hbase/chronicle"
 	"github.com/hquorum/hquorum/internal/hbase/lookout"
 	"github.com/hquorum/hquorum/internal/history/past"
 )
@@ -156,7 +156,7 @@ func showHistory(p *page, h *api.History) {
 	t := newTable("TIME", "CHANGE", "ZNODE", "BY", "WHAT")
 	for _, c := range h.Rows {
 		kind := cell{text: string(c.Kind)}
-		if c.Kind == hbasemodel.ZnodeDeleted {
+		if c.Kind == chronicle.ZnodeDeleted {
 			kind.hue = red
 		}
 		t.row(p.clock(c.Time), kind, c.Path, c.By(), c.Meaning())

@@ -23,6 +23,7 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
+	"github.com/hquorum/hquorum/internal/hbase/chronicle"
 	"github.com/hquorum/hquorum/internal/hbase/doctor"
 	"github.com/hquorum/hquorum/internal/hbase/inventory"
 	"github.com/hquorum/hquorum/internal/hbase/lookout"
@@ -81,7 +82,7 @@ func (*census) AddWatches(context.Context, *hbasemodel.Watches) []string    { re
 func (*census) AddTraffic(*hbasemodel.Traffic)                              {}
 func (*census) MemberName(string) string                                    { return "" }
 
-func (*census) Loads(context.Context, time.Time) (map[string][]hbasemodel.Load, []string) {
+func (*census) Loads(context.Context, time.Time) (map[string][]chronicle.Load, []string) {
 	return nil, nil
 }
 

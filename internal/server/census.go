@@ -20,6 +20,7 @@ import (
 	"github.com/hquorum/hquorum/internal/backend"
 	"github.com/hquorum/hquorum/internal/base/version"
 	"github.com/hquorum/hquorum/internal/etcd/fault"
+	"github.com/hquorum/hquorum/internal/hbase/chronicle"
 	"github.com/hquorum/hquorum/internal/hbase/incident"
 	"github.com/hquorum/hquorum/internal/hbase/shimsource"
 	"github.com/hquorum/hquorum/internal/history"
@@ -49,11 +50,11 @@ func (p *process) startCensus(ctx context.Context, group *errgroup.Group, back *
 		o.Members = relay.MembersOf(p.ports.relay.Listener)
 	}
 	dir := historyDir(p.Config)
-	o.Loads = func(time.Time) ([]hbasemodel.Load, error) { return nil, nil }
+	o.Loads = func(time.Time) ([]chronicle.Load, error) { return nil, nil }
 	o.Absences = func(time.Time) []incident.Absence { return nil }
 	if dir != "" {
 		o.Absences = func(since time.Time) []incident.Absence { return past.Absences(dir, since) }
-		o.Loads = func(since time.Time) ([]hbasemodel.Load, error) { return past.Loads(dir, since) }
+		o.Loads = func(since time.Time) ([]chronicle.Load, error) { return past.Loads(dir, since) }
 		o.Routes[historyPath] = shareHistory(dir)
 	}
 	c := census.New(o)

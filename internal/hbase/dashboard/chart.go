@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/internal/hbase/chronicle"
 	"github.com/hquorum/hquorum/internal/hbase/incident"
 	"github.com/hquorum/hquorum/internal/hbase/lookout"
 )
@@ -95,10 +96,10 @@ func (v *pageView) Chart() *chart {
 		c.Oldest = v.board.oldest()
 	}
 	alive := servers(s, c.From)
-	var loads []hbasemodel.Load
+	var loads []chronicle.Load
 	if v.board.load != nil {
 		loads = v.board.load(c.From.Add(-time.Minute))
-		loads = slices.DeleteFunc(loads, func(l hbasemodel.Load) bool { return l.At.After(c.To) })
+		loads = slices.DeleteFunc(loads, func(l chronicle.Load) bool { return l.At.After(c.To) })
 	}
 	begun := c.To.Add(-minChartInterval)
 	if len(alive) > 0 && alive[0].at.Before(begun) {
@@ -116,8 +117,8 @@ func (v *pageView) Chart() *chart {
 	c.Lanes = append(c.Lanes, c.lane("Region servers", alive))
 	if len(loads) > 0 {
 		c.Lanes = append(c.Lanes,
-			c.lane("Requests/s to hquorum", numbers(loads, func(l hbasemodel.Load) float64 { return l.Requests })),
-			c.lane("Slow requests/s to hquorum", numbers(loads, func(l hbasemodel.Load) float64 { return l.Slow })))
+			c.lane("Requests/s to hquorum", numbers(loads, func(l chronicle.Load) float64 { return l.Requests })),
+			c.lane("Slow requests/s to hquorum", numbers(loads, func(l chronicle.Load) float64 { return l.Slow })))
 	}
 	c.addTerms(s.Terms.Rows)
 	for _, l := range slices.Compact([]*lookout.Lookout{latest, v.board.l}) {
@@ -173,7 +174,7 @@ func (s stretch) Percent() float64 { return s.X / laneWidth * 100 }
 func (s stretch) Share() float64 { return s.Width / laneWidth * 100 }
 
 // addGaps adds the periods without recorded loads, in which this server did not run.
-func (c *chart) addGaps(loads []hbasemodel.Load) {
+func (c *chart) addGaps(loads []chronicle.Load) {
 	for i := 1; i < len(loads); i++ {
 		if from, until := loads[i-1].At.Add(maxLoadInterval), loads[i].At; until.After(from) {
 			c.Gaps = append(c.Gaps, c.stretch(loads[i-1].At.Add(time.Minute), until, "no data: hquorum was down"))
@@ -217,7 +218,7 @@ func servers(s *hbasemodel.Snapshot, from time.Time) (points []point) {
 	return points
 }
 
-func numbers(loads []hbasemodel.Load, of func(hbasemodel.Load) float64) (points []point) {
+func numbers(loads []chronicle.Load, of func(chronicle.Load) float64) (points []point) {
 	for _, l := range loads {
 		points = append(points, point{l.At, of(l)})
 	}

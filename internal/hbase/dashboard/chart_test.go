@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/internal/hbase/chronicle"
 	"github.com/hquorum/hquorum/internal/hbase/incident"
 )
 
@@ -19,7 +20,7 @@ func TestLane(t *testing.T) {
 	if got := c.lane("Servers", points); got != want {
 		t.Errorf("%+v, want %+v", got, want)
 	}
-	c.addGaps([]hbasemodel.Load{{At: hour(1)}, {At: hour(1).Add(time.Minute)}, {At: hour(3)}})
+	c.addGaps([]chronicle.Load{{At: hour(1)}, {At: hour(1).Add(time.Minute)}, {At: hour(3)}})
 	if len(c.Gaps) != 1 || !c.Gaps[0].From.Equal(hour(1).Add(2*time.Minute)) || !c.Gaps[0].Until.Equal(hour(3)) {
 		t.Errorf("%+v", c.Gaps)
 	}

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/internal/hbase/chronicle"
 	"github.com/hquorum/hquorum/internal/hbase/doctor"
 )
 
@@ -35,7 +36,7 @@ type Facts struct {
 	MemberPast     []Problem
 	Attendance     Attendance
 	// Loads are by member. A server that runs alone has the empty name.
-	Loads map[string][]hbasemodel.Load
+	Loads map[string][]chronicle.Load
 }
 
 // Problem is a finding of the doctor. Over is zero while it lasts.
@@ -50,7 +51,7 @@ type Problem struct {
 type Change struct {
 	Time              time.Time
 	Zxid              int64
-	Kind              hbasemodel.ChangeKind
+	Kind              chronicle.ChangeKind
 	Path, By, Meaning string
 }
 

@@ -11,6 +11,7 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/base/duration"
 	"github.com/hquorum/hquorum/internal/base/english"
+	"github.com/hquorum/hquorum/internal/hbase/chronicle"
 )
 
 // describeLoad says how busy the quorum was. It returns "" if that is not known.
@@ -64,7 +65,7 @@ func (f *Facts) troubleRows() (rows []Happening) {
 
 // unexplained removes the elections that have rows of their own, and what is normal when a member stops cleanly or
 // starts: a new leader, and its own absence.
-func (f *Facts) unexplained(member string, l hbasemodel.Load) hbasemodel.Load {
+func (f *Facts) unexplained(member string, l chronicle.Load) chronicle.Load {
 	for _, e := range f.Members {
 		during := within(e.Time, l.At.Add(-slack), l.At.Add(time.Minute+slack))
 		own := e.Member == member && (e.Stopped || e.Kind == hbasemodel.MemberUp)
@@ -82,7 +83,7 @@ func (f *Facts) unexplained(member string, l hbasemodel.Load) hbasemodel.Load {
 }
 
 // troubleOf describes what disrupted a member during a Load. It returns "" if nothing did.
-func troubleOf(l hbasemodel.Load) string {
+func troubleOf(l chronicle.Load) string {
 	var parts []string
 	if l.Away > 0 {
 		parts = append(parts, "no client was served for "+duration.Text(l.Away))

@@ -6,10 +6,11 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/internal/hbase/chronicle"
 )
 
 // loaded has the loads of members by their names.
-type loaded = map[string][]hbasemodel.Load
+type loaded = map[string][]chronicle.Load
 
 func minute(n int) time.Time { return time.Date(2026, 3, 1, 3, n, 0, 0, time.UTC) }
 
@@ -39,7 +40,7 @@ func TestTroubles(t *testing.T) {
 }
 
 func TestLoadsOfMembers(t *testing.T) {
-	a := []hbasemodel.Load{{At: minute(0), Requests: 10}, {At: minute(1), Requests: 20}}
+	a := []chronicle.Load{{At: minute(0), Requests: 10}, {At: minute(1), Requests: 20}}
 	for want, loads := range map[string]loaded{
 		"The quorum served 15 requests/s (peak 20), and none was slow.": {"": a},
 		"The quorum served 45 requests/s (peak 45), and none was slow.": {"a": a, "b": {{At: minute(0), Requests: 30}}},

@@ -7,6 +7,7 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
+	"github.com/hquorum/hquorum/internal/hbase/chronicle"
 	"github.com/hquorum/hquorum/internal/hbase/condition"
 	"github.com/hquorum/hquorum/internal/hbase/doctor"
 )
@@ -56,7 +57,7 @@ func (f *Facts) untold() (all []string) {
 	switch loads := slices.Concat(slices.Collect(maps.Values(f.Loads))...); {
 	case len(loads) == 0:
 		all = append(all, "Load, slow disks and leader changes of the quorum: see its own logs.")
-	case !slices.ContainsFunc(loads, func(l hbasemodel.Load) bool { return l.Leaders >= 0 }):
+	case !slices.ContainsFunc(loads, func(l chronicle.Load) bool { return l.Leaders >= 0 }):
 		all = append(all, "Changes of etcd's leader: see the logs of your etcd.")
 	}
 	all = append(all, "Region splits, merges and moves, and who changed a table: see the master's log (Client=…).")

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/internal/hbase/chronicle"
 	"github.com/hquorum/hquorum/internal/hbase/doctor"
 )
 
@@ -101,7 +102,7 @@ func strangerRows(changes []Change) (rows []Happening) {
 			Origin: hbasemodel.Origin{Path: top.Path},
 		})
 		h.Words, h.By = "Znode "+changeWords[top.Kind], top.By
-		if top.Kind == hbasemodel.ZnodeCreated { // such as the parents, by a server that has not registered yet
+		if top.Kind == chronicle.ZnodeCreated { // such as the parents, by a server that has not registered yet
 			h.Tone = Plain
 		}
 		if n > 1 {
@@ -112,7 +113,7 @@ func strangerRows(changes []Change) (rows []Happening) {
 	return rows
 }
 
-var changeWords = map[hbasemodel.ChangeKind]string{
-	hbasemodel.ZnodeCreated: "created", hbasemodel.ZnodeDeleted: "deleted", hbasemodel.DataSet: "written",
-	hbasemodel.ACLSet: "ACL changed",
+var changeWords = map[chronicle.ChangeKind]string{
+	chronicle.ZnodeCreated: "created", chronicle.ZnodeDeleted: "deleted", chronicle.DataSet: "written",
+	chronicle.ACLSet: "ACL changed",
 }

@@ -6,28 +6,29 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/internal/hbase/chronicle"
 	"github.com/hquorum/hquorum/internal/hbase/logbook"
 )
 
 // selector chooses changes by their path, kind, time and author. The other fields of c may not be set yet.
-type selector = func(path string, c *hbasemodel.Change) bool
+type selector = func(path string, c *chronicle.Change) bool
 
 // selective is a Historian that is cheaper if it knows which changes are wanted.
 type selective interface {
 	SomeChanges(
-		ctx context.Context, of hbasemodel.Changed, paths []string, selects selector, each func(hbasemodel.Change),
+		ctx context.Context, of chronicle.Changed, paths []string, selects selector, each func(chronicle.Change),
 	) (since time.Time, err error)
 }
 
 // someChanges is h.Changes for the changes that selects chooses. Unless paths is nil, it has the znodes of all those.
 func someChanges(
-	ctx context.Context, h hbasemodel.Historian, of hbasemodel.Changed, paths []string,
-	selects selector, each func(hbasemodel.Change),
+	ctx context.Context, h chronicle.Historian, of chronicle.Changed, paths []string,
+	selects selector, each func(chronicle.Change),
 ) (since time.Time, err error) {
 	if s, is := h.(selective); is {
 		return s.SomeChanges(ctx, of, paths, selects, each)
 	}
-	return h.Changes(ctx, of, func(c hbasemodel.Change) {
+	return h.Changes(ctx, of, func(c chronicle.Change) {
 		if selects(cmp.Or(c.After, c.Before).Path, &c) {
 			each(c)
 		}

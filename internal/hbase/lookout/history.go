@@ -14,6 +14,7 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
+	"github.com/hquorum/hquorum/internal/hbase/chronicle"
 	"github.com/hquorum/hquorum/internal/hbase/condition"
 	"github.com/hquorum/hquorum/internal/hbase/incident"
 	"github.com/hquorum/hquorum/internal/hbase/inventory"
@@ -38,10 +39,10 @@ type History struct {
 
 // Change is what a transaction did to a znode, and what that means.
 type Change struct {
-	Time time.Time             `json:"time"`
-	Zxid int64                 `json:"zxid"`
-	Kind hbasemodel.ChangeKind `json:"kind" enum:"created,deleted,data,acl"`
-	Path string                `json:"path"`
+	Time time.Time            `json:"time"`
+	Zxid int64                `json:"zxid"`
+	Kind chronicle.ChangeKind `json:"kind" enum:"created,deleted,data,acl"`
+	Path string               `json:"path"`
 	// Session is the session that made the change. Server is set if it belonged to a master or a region server.
 	Session hbasemodel.SessionID `json:"session,omitzero"`
 	Server  string               `json:"server,omitempty"`
@@ -90,7 +91,7 @@ func (c *Change) Meaning() string {
 	}
 	switch {
 	case len(parts) > 0:
-	case c.Kind == hbasemodel.DataSet, c.Kind == hbasemodel.ACLSet:
+	case c.Kind == chronicle.DataSet, c.Kind == chronicle.ACLSet:
 		parts = append(parts, "rewritten without a change")
 	default:
 		parts = append(parts, brief(c.Summary))
@@ -114,12 +115,12 @@ func brief(text string) string {
 
 // History returns the latest changes, up to most of them. If the quorum keeps no history, Told is false and there is no
 // error. An error matches ErrAway or hbasemodel.ErrBadPath, or says why the quorum could not answer.
-func (l *Lookout) History(ctx context.Context, of hbasemodel.Changed, most int) (*History, error) {
+func (l *Lookout) History(ctx context.Context, of chronicle.Changed, most int) (*History, error) {
 	if err := l.away(); err != nil {
 		return nil, err
 	}
 	h := &History{Rows: []*Change{}}
-	historian, is := l.o.Quorum.(hbasemodel.Historian)
+	historian, is := l.o.Quorum.(chronicle.Historian)
 	if !is {
 		h.Reason = l.whyNoHistory()
 		return h, nil
@@ -132,18 +133,18 @@ func (l *Lookout) History(ctx context.Context, of hbasemodel.Changed, most int) 
 	if !of.Below {
 		own, of.Below = []string{of.Path}, true
 	}
-	selects := func(path string, _ *hbasemodel.Change) bool {
+	selects := func(path string, _ *chronicle.Change) bool {
 		if own != nil && path != of.Path {
 			h.Below++
 			return false
 		}
 		return true
 	}
-	var last []hbasemodel.Change // a ring buffer once it is full
+	var last []chronicle.Change // a ring buffer once it is full
 	count := 0
 	rights, hidden := l.survey(ctx), 0
 	var err error
-	h.Since, err = someChanges(ctx, historian, of, own, selects, func(c hbasemodel.Change) {
+	h.Since, err = someChanges(ctx, historian, of, own, selects, func(c chronicle.Change) {
 		if !rights.showsChange(&c) {
 			hidden++
 			return
@@ -205,7 +206,7 @@ func (l *Lookout) Difference(ctx context.Context, from time.Time) (*Difference, 
 		return nil, err
 	}
 	d := &Difference{From: from, To: l.Now(), Rows: []incident.Happening{}}
-	historian, is := l.o.Quorum.(hbasemodel.Historian)
+	historian, is := l.o.Quorum.(chronicle.Historian)
 	if !is {
 		d.Reason = l.whyNoHistory()
 		return d, nil
@@ -231,16 +232,16 @@ func (l *Lookout) Difference(ctx context.Context, from time.Time) (*Difference, 
 }
 
 // attribute sets the time and the author of each row from the last change to its znode.
-func (l *Lookout) attribute(ctx context.Context, historian hbasemodel.Historian, d *Difference) error {
-	type fate struct{ last, deleted *hbasemodel.Change }
+func (l *Lookout) attribute(ctx context.Context, historian chronicle.Historian, d *Difference) error {
+	type fate struct{ last, deleted *chronicle.Change }
 	fates := map[string]*fate{} // by path
 	for _, h := range d.Rows {
 		fates[h.Origin.Path] = &fate{}
 	}
-	all := hbasemodel.Changed{Path: "/", Below: true, Since: d.From}
+	all := chronicle.Changed{Path: "/", Below: true, Since: d.From}
 	paths := slices.AppendSeq([]string{}, maps.Keys(fates)) // nil would mean all
-	differs := func(path string, _ *hbasemodel.Change) bool { return fates[path] != nil }
-	_, err := someChanges(ctx, historian, all, paths, differs, func(c hbasemodel.Change) {
+	differs := func(path string, _ *chronicle.Change) bool { return fates[path] != nil }
+	_, err := someChanges(ctx, historian, all, paths, differs, func(c chronicle.Change) {
 		f := fates[cmp.Or(c.After, c.Before).Path]
 		if f.last = &c; c.After == nil {
 			f.deleted = &c
@@ -290,7 +291,7 @@ func (e *explained) Reset() {
 }
 
 // change decodes a change for users.
-func (l *Lookout) change(c *hbasemodel.Change) (*Change, error) {
+func (l *Lookout) change(c *chronicle.Change) (*Change, error) {
 	shown := &Change{Time: c.Time, Zxid: c.Zxid, Kind: c.Kind, Session: c.Session, Address: c.Address, User: c.User, Cause: c.Cause}
 	shown.Crashed = c.Crashed
 	if c.Owned != nil {

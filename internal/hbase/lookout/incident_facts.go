@@ -11,6 +11,7 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/base/duration"
 	"github.com/hquorum/hquorum/internal/base/english"
+	"github.com/hquorum/hquorum/internal/hbase/chronicle"
 	"github.com/hquorum/hquorum/internal/hbase/incident"
 )
 
@@ -96,7 +97,7 @@ func (l *Lookout) collectEvents(ctx context.Context, f *incident.Facts, i *Incid
 			f.Events = append(f.Events, e)
 		}
 	}
-	if historian, is := l.o.Quorum.(hbasemodel.Historian); is {
+	if historian, is := l.o.Quorum.(chronicle.Historian); is {
 		return errors.Join(l.collectChanges(ctx, f, i, historian), l.collectGaps(f, i))
 	}
 	i.Untold = append(i.Untold, "Who changed which znode: "+l.whyNoHistory()+".")
@@ -110,7 +111,7 @@ func (l *Lookout) collectEvents(ctx context.Context, f *incident.Facts, i *Incid
 	return nil
 }
 
-func (l *Lookout) collectChanges(ctx context.Context, f *incident.Facts, i *Incident, h hbasemodel.Historian) error {
+func (l *Lookout) collectChanges(ctx context.Context, f *incident.Facts, i *Incident, h chronicle.Historian) error {
 	listed, servers := map[int64]bool{}, sessionsOf(f.Snapshot)
 	for _, e := range f.Events {
 		listed[e.Zxid] = true
@@ -118,14 +119,14 @@ func (l *Lookout) collectChanges(ctx context.Context, f *incident.Facts, i *Inci
 	var strangers []*Change
 	rights := l.survey(ctx)
 	f.Authors = map[int64]string{}
-	cluster := hbasemodel.Changed{Path: i.Cluster, Below: true, Since: f.From}
-	selects := func(_ string, c *hbasemodel.Change) bool {
+	cluster := chronicle.Changed{Path: i.Cluster, Below: true, Since: f.From}
+	selects := func(_ string, c *chronicle.Change) bool {
 		if c.Owned != nil {
 			servers[c.Session] = true
 		}
 		return listed[c.Zxid] || c.Owned == nil && c.Session != 0 && len(strangers) <= maxStrangers
 	}
-	known, err := someChanges(ctx, h, cluster, nil, selects, func(c hbasemodel.Change) {
+	known, err := someChanges(ctx, h, cluster, nil, selects, func(c chronicle.Change) {
 		switch change, err := l.change(&c); {
 		case err != nil: // there is nothing to show
 		case listed[c.Zxid]:
@@ -200,20 +201,20 @@ func (l *Lookout) readiness(parent string) map[int64]*hbasemodel.Readiness {
 }
 
 // loads returns how busy each member was during an incident. A server that runs alone has the empty name.
-func (l *Lookout) loads(ctx context.Context, i *Incident) (map[string][]hbasemodel.Load, error) {
-	teller, tells := l.o.Quorum.(hbasemodel.Loads)
+func (l *Lookout) loads(ctx context.Context, i *Incident) (map[string][]chronicle.Load, error) {
+	teller, tells := l.o.Quorum.(chronicle.Loads)
 	if !tells {
-		return map[string][]hbasemodel.Load{}, nil
+		return map[string][]chronicle.Load{}, nil
 	}
 	since := i.From.Add(-time.Minute)
 	// A minute is recorded only when it is over, and may then have trouble from after the incident.
-	unfinished := func(l hbasemodel.Load) bool {
+	unfinished := func(l chronicle.Load) bool {
 		return !l.At.Before(i.To) || l.Away == 0 && l.At.Add(time.Minute).After(i.To)
 	}
 	census := l.Latest().o.Census
 	if census == nil || len(census.Membership().Members) < 2 {
 		own, err := teller.Loads(since)
-		return map[string][]hbasemodel.Load{"": slices.DeleteFunc(own, unfinished)}, err
+		return map[string][]chronicle.Load{"": slices.DeleteFunc(own, unfinished)}, err
 	}
 	all, missing := census.Loads(ctx, since)
 	for name, loads := range all {

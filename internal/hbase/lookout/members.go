@@ -8,6 +8,7 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/base/supervisor"
+	"github.com/hquorum/hquorum/internal/hbase/chronicle"
 	"github.com/hquorum/hquorum/internal/hbase/doctor"
 	"github.com/hquorum/hquorum/internal/hbase/incident"
 	"github.com/hquorum/hquorum/internal/hbase/logbook"
@@ -24,7 +25,7 @@ type Census interface {
 	AddSessions(ctx context.Context, sessions []*hbasemodel.Session) (missing []string)
 	AddWatches(ctx context.Context, watches *hbasemodel.Watches) (missing []string)
 	// Loads returns how busy each member has been since a time.
-	Loads(ctx context.Context, since time.Time) (byMember map[string][]hbasemodel.Load, missing []string)
+	Loads(ctx context.Context, since time.Time) (byMember map[string][]chronicle.Load, missing []string)
 	// AddTraffic adds what the other members reported last. It must not block.
 	AddTraffic(traffic *hbasemodel.Traffic)
 	// MemberName returns the name of the server with an ID, or "" if it is not known. It must not block.

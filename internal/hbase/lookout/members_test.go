@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/internal/hbase/chronicle"
 	"github.com/hquorum/hquorum/internal/hbase/incident"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
 )
@@ -24,8 +25,8 @@ func (twoMembers) Membership() *hbasemodel.Membership {
 	return &hbasemodel.Membership{Members: []hbasemodel.Member{{Name: "zk1"}, {Name: "zk2"}}}
 }
 
-func (twoMembers) Loads(context.Context, time.Time) (map[string][]hbasemodel.Load, []string) {
-	return map[string][]hbasemodel.Load{"zk1": nil, "zk2": nil}, nil
+func (twoMembers) Loads(context.Context, time.Time) (map[string][]chronicle.Load, []string) {
+	return map[string][]chronicle.Load{"zk1": nil, "zk2": nil}, nil
 }
 
 func TestLossesNameTheirMember(t *testing.T) {
@@ -87,7 +88,7 @@ type loadFile struct {
 	reads int
 }
 
-func (f *loadFile) Loads(time.Time) ([]hbasemodel.Load, error) {
+func (f *loadFile) Loads(time.Time) ([]chronicle.Load, error) {
 	f.reads++
 	return nil, nil
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/internal/hbase/chronicle"
 	"github.com/hquorum/hquorum/internal/hbase/visitor"
 )
 
@@ -99,7 +100,7 @@ func (t *Telling) hide(n int) {
 }
 
 // showsChange reports whether the reader of l may see a change: the znode was public before and after it, and still is.
-func (s *survey) showsChange(c *hbasemodel.Change) bool {
+func (s *survey) showsChange(c *chronicle.Change) bool {
 	if !s.l.visitor {
 		return true
 	}

@@ -234,74 +234,6 @@ func (x *TableRequest) GetNonce() uint64 {
 	return 0
 }
 
-type TruncateTableRequest struct {
-	state          protoimpl.MessageState `protogen:"open.v1"`
-	TableName      *TableName             `protobuf:"bytes,1,req,name=table_name,json=tableName" json:"table_name,omitempty"`
-	PreserveSplits *bool                  `protobuf:"varint,2,opt,name=preserve_splits,json=preserveSplits" json:"preserve_splits,omitempty"`
-	NonceGroup     *uint64                `protobuf:"varint,3,opt,name=nonce_group,json=nonceGroup" json:"nonce_group,omitempty"`
-	Nonce          *uint64                `protobuf:"varint,4,opt,name=nonce" json:"nonce,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
-}
-
-func (x *TruncateTableRequest) Reset() {
-	*x = TruncateTableRequest{}
-	mi := &file_hquorum_hbase_master_proto_msgTypes[4]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *TruncateTableRequest) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*TruncateTableRequest) ProtoMessage() {}
-
-func (x *TruncateTableRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_hquorum_hbase_master_proto_msgTypes[4]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use TruncateTableRequest.ProtoReflect.Descriptor instead.
-func (*TruncateTableRequest) Descriptor() ([]byte, []int) {
-	return file_hquorum_hbase_master_proto_rawDescGZIP(), []int{4}
-}
-
-func (x *TruncateTableRequest) GetTableName() *TableName {
-	if x != nil {
-		return x.TableName
-	}
-	return nil
-}
-
-func (x *TruncateTableRequest) GetPreserveSplits() bool {
-	if x != nil && x.PreserveSplits != nil {
-		return *x.PreserveSplits
-	}
-	return false
-}
-
-func (x *TruncateTableRequest) GetNonceGroup() uint64 {
-	if x != nil && x.NonceGroup != nil {
-		return *x.NonceGroup
-	}
-	return 0
-}
-
-func (x *TruncateTableRequest) GetNonce() uint64 {
-	if x != nil && x.Nonce != nil {
-		return *x.Nonce
-	}
-	return 0
-}
-
 // Procedure is what the requests above are answered with, and GetProcedureResultRequest.
 type Procedure struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -312,7 +244,7 @@ type Procedure struct {
 
 func (x *Procedure) Reset() {
 	*x = Procedure{}
-	mi := &file_hquorum_hbase_master_proto_msgTypes[5]
+	mi := &file_hquorum_hbase_master_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -324,7 +256,7 @@ func (x *Procedure) String() string {
 func (*Procedure) ProtoMessage() {}
 
 func (x *Procedure) ProtoReflect() protoreflect.Message {
-	mi := &file_hquorum_hbase_master_proto_msgTypes[5]
+	mi := &file_hquorum_hbase_master_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -337,7 +269,7 @@ func (x *Procedure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Procedure.ProtoReflect.Descriptor instead.
 func (*Procedure) Descriptor() ([]byte, []int) {
-	return file_hquorum_hbase_master_proto_rawDescGZIP(), []int{5}
+	return file_hquorum_hbase_master_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *Procedure) GetProcId() uint64 {
@@ -360,7 +292,7 @@ type GetProcedureResultResponse struct {
 
 func (x *GetProcedureResultResponse) Reset() {
 	*x = GetProcedureResultResponse{}
-	mi := &file_hquorum_hbase_master_proto_msgTypes[6]
+	mi := &file_hquorum_hbase_master_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -372,7 +304,7 @@ func (x *GetProcedureResultResponse) String() string {
 func (*GetProcedureResultResponse) ProtoMessage() {}
 
 func (x *GetProcedureResultResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_hquorum_hbase_master_proto_msgTypes[6]
+	mi := &file_hquorum_hbase_master_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -385,7 +317,7 @@ func (x *GetProcedureResultResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetProcedureResultResponse.ProtoReflect.Descriptor instead.
 func (*GetProcedureResultResponse) Descriptor() ([]byte, []int) {
-	return file_hquorum_hbase_master_proto_rawDescGZIP(), []int{6}
+	return file_hquorum_hbase_master_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *GetProcedureResultResponse) GetState() int32 {
@@ -435,7 +367,7 @@ type GetTableDescriptorsRequest struct {
 
 func (x *GetTableDescriptorsRequest) Reset() {
 	*x = GetTableDescriptorsRequest{}
-	mi := &file_hquorum_hbase_master_proto_msgTypes[7]
+	mi := &file_hquorum_hbase_master_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -447,7 +379,7 @@ func (x *GetTableDescriptorsRequest) String() string {
 func (*GetTableDescriptorsRequest) ProtoMessage() {}
 
 func (x *GetTableDescriptorsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_hquorum_hbase_master_proto_msgTypes[7]
+	mi := &file_hquorum_hbase_master_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -460,7 +392,7 @@ func (x *GetTableDescriptorsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetTableDescriptorsRequest.ProtoReflect.Descriptor instead.
 func (*GetTableDescriptorsRequest) Descriptor() ([]byte, []int) {
-	return file_hquorum_hbase_master_proto_rawDescGZIP(), []int{7}
+	return file_hquorum_hbase_master_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *GetTableDescriptorsRequest) GetTableNames() []*TableName {
@@ -500,7 +432,7 @@ type GetTableDescriptorsResponse struct {
 
 func (x *GetTableDescriptorsResponse) Reset() {
 	*x = GetTableDescriptorsResponse{}
-	mi := &file_hquorum_hbase_master_proto_msgTypes[8]
+	mi := &file_hquorum_hbase_master_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -512,7 +444,7 @@ func (x *GetTableDescriptorsResponse) String() string {
 func (*GetTableDescriptorsResponse) ProtoMessage() {}
 
 func (x *GetTableDescriptorsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_hquorum_hbase_master_proto_msgTypes[8]
+	mi := &file_hquorum_hbase_master_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -525,7 +457,7 @@ func (x *GetTableDescriptorsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetTableDescriptorsResponse.ProtoReflect.Descriptor instead.
 func (*GetTableDescriptorsResponse) Descriptor() ([]byte, []int) {
-	return file_hquorum_hbase_master_proto_rawDescGZIP(), []int{8}
+	return file_hquorum_hbase_master_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *GetTableDescriptorsResponse) GetTableSchema() []*TableSchema {
@@ -546,7 +478,7 @@ type GetTableNamesRequest struct {
 
 func (x *GetTableNamesRequest) Reset() {
 	*x = GetTableNamesRequest{}
-	mi := &file_hquorum_hbase_master_proto_msgTypes[9]
+	mi := &file_hquorum_hbase_master_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -558,7 +490,7 @@ func (x *GetTableNamesRequest) String() string {
 func (*GetTableNamesRequest) ProtoMessage() {}
 
 func (x *GetTableNamesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_hquorum_hbase_master_proto_msgTypes[9]
+	mi := &file_hquorum_hbase_master_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -571,7 +503,7 @@ func (x *GetTableNamesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetTableNamesRequest.ProtoReflect.Descriptor instead.
 func (*GetTableNamesRequest) Descriptor() ([]byte, []int) {
-	return file_hquorum_hbase_master_proto_rawDescGZIP(), []int{9}
+	return file_hquorum_hbase_master_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *GetTableNamesRequest) GetRegex() string {
@@ -604,7 +536,7 @@ type GetTableNamesResponse struct {
 
 func (x *GetTableNamesResponse) Reset() {
 	*x = GetTableNamesResponse{}
-	mi := &file_hquorum_hbase_master_proto_msgTypes[10]
+	mi := &file_hquorum_hbase_master_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -616,7 +548,7 @@ func (x *GetTableNamesResponse) String() string {
 func (*GetTableNamesResponse) ProtoMessage() {}
 
 func (x *GetTableNamesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_hquorum_hbase_master_proto_msgTypes[10]
+	mi := &file_hquorum_hbase_master_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -629,7 +561,7 @@ func (x *GetTableNamesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetTableNamesResponse.ProtoReflect.Descriptor instead.
 func (*GetTableNamesResponse) Descriptor() ([]byte, []int) {
-	return file_hquorum_hbase_master_proto_rawDescGZIP(), []int{10}
+	return file_hquorum_hbase_master_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *GetTableNamesResponse) GetTableNames() []*TableName {
@@ -648,7 +580,7 @@ type GetTableStateResponse struct {
 
 func (x *GetTableStateResponse) Reset() {
 	*x = GetTableStateResponse{}
-	mi := &file_hquorum_hbase_master_proto_msgTypes[11]
+	mi := &file_hquorum_hbase_master_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -660,7 +592,7 @@ func (x *GetTableStateResponse) String() string {
 func (*GetTableStateResponse) ProtoMessage() {}
 
 func (x *GetTableStateResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_hquorum_hbase_master_proto_msgTypes[11]
+	mi := &file_hquorum_hbase_master_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -673,7 +605,7 @@ func (x *GetTableStateResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetTableStateResponse.ProtoReflect.Descriptor instead.
 func (*GetTableStateResponse) Descriptor() ([]byte, []int) {
-	return file_hquorum_hbase_master_proto_rawDescGZIP(), []int{11}
+	return file_hquorum_hbase_master_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *GetTableStateResponse) GetTableState() *TableState {
@@ -693,7 +625,7 @@ type NamespaceRequest struct {
 
 func (x *NamespaceRequest) Reset() {
 	*x = NamespaceRequest{}
-	mi := &file_hquorum_hbase_master_proto_msgTypes[12]
+	mi := &file_hquorum_hbase_master_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -705,7 +637,7 @@ func (x *NamespaceRequest) String() string {
 func (*NamespaceRequest) ProtoMessage() {}
 
 func (x *NamespaceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_hquorum_hbase_master_proto_msgTypes[12]
+	mi := &file_hquorum_hbase_master_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -718,7 +650,7 @@ func (x *NamespaceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NamespaceRequest.ProtoReflect.Descriptor instead.
 func (*NamespaceRequest) Descriptor() ([]byte, []int) {
-	return file_hquorum_hbase_master_proto_rawDescGZIP(), []int{12}
+	return file_hquorum_hbase_master_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *NamespaceRequest) GetNamespaceName() string {
@@ -737,7 +669,7 @@ type GetNamespaceDescriptorResponse struct {
 
 func (x *GetNamespaceDescriptorResponse) Reset() {
 	*x = GetNamespaceDescriptorResponse{}
-	mi := &file_hquorum_hbase_master_proto_msgTypes[13]
+	mi := &file_hquorum_hbase_master_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -749,7 +681,7 @@ func (x *GetNamespaceDescriptorResponse) String() string {
 func (*GetNamespaceDescriptorResponse) ProtoMessage() {}
 
 func (x *GetNamespaceDescriptorResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_hquorum_hbase_master_proto_msgTypes[13]
+	mi := &file_hquorum_hbase_master_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -762,7 +694,7 @@ func (x *GetNamespaceDescriptorResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetNamespaceDescriptorResponse.ProtoReflect.Descriptor instead.
 func (*GetNamespaceDescriptorResponse) Descriptor() ([]byte, []int) {
-	return file_hquorum_hbase_master_proto_rawDescGZIP(), []int{13}
+	return file_hquorum_hbase_master_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *GetNamespaceDescriptorResponse) GetNamespaceDescriptor() *NamespaceDescriptor {
@@ -781,7 +713,7 @@ type ListNamespaceDescriptorsResponse struct {
 
 func (x *ListNamespaceDescriptorsResponse) Reset() {
 	*x = ListNamespaceDescriptorsResponse{}
-	mi := &file_hquorum_hbase_master_proto_msgTypes[14]
+	mi := &file_hquorum_hbase_master_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -793,7 +725,7 @@ func (x *ListNamespaceDescriptorsResponse) String() string {
 func (*ListNamespaceDescriptorsResponse) ProtoMessage() {}
 
 func (x *ListNamespaceDescriptorsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_hquorum_hbase_master_proto_msgTypes[14]
+	mi := &file_hquorum_hbase_master_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -806,7 +738,7 @@ func (x *ListNamespaceDescriptorsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListNamespaceDescriptorsResponse.ProtoReflect.Descriptor instead.
 func (*ListNamespaceDescriptorsResponse) Descriptor() ([]byte, []int) {
-	return file_hquorum_hbase_master_proto_rawDescGZIP(), []int{14}
+	return file_hquorum_hbase_master_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *ListNamespaceDescriptorsResponse) GetNamespaceDescriptor() []*NamespaceDescriptor {
@@ -836,14 +768,7 @@ const file_hquorum_hbase_master_proto_rawDesc = "" +
 	"table_name\x18\x01 \x02(\v2\x18.hquorum.hbase.TableNameR\ttableName\x12\x1f\n" +
 	"\vnonce_group\x18\x02 \x01(\x04R\n" +
 	"nonceGroup\x12\x14\n" +
-	"\x05nonce\x18\x03 \x01(\x04R\x05nonce\"\xaf\x01\n" +
-	"\x14TruncateTableRequest\x127\n" +
-	"\n" +
-	"table_name\x18\x01 \x02(\v2\x18.hquorum.hbase.TableNameR\ttableName\x12'\n" +
-	"\x0fpreserve_splits\x18\x02 \x01(\bR\x0epreserveSplits\x12\x1f\n" +
-	"\vnonce_group\x18\x03 \x01(\x04R\n" +
-	"nonceGroup\x12\x14\n" +
-	"\x05nonce\x18\x04 \x01(\x04R\x05nonce\"$\n" +
+	"\x05nonce\x18\x03 \x01(\x04R\x05nonce\"$\n" +
 	"\tProcedure\x12\x17\n" +
 	"\aproc_id\x18\x01 \x01(\x04R\x06procId\"\xd8\x01\n" +
 	"\x1aGetProcedureResultResponse\x12\x14\n" +
@@ -890,45 +815,43 @@ func file_hquorum_hbase_master_proto_rawDescGZIP() []byte {
 	return file_hquorum_hbase_master_proto_rawDescData
 }
 
-var file_hquorum_hbase_master_proto_msgTypes = make([]protoimpl.MessageInfo, 15)
+var file_hquorum_hbase_master_proto_msgTypes = make([]protoimpl.MessageInfo, 14)
 var file_hquorum_hbase_master_proto_goTypes = []any{
 	(*Empty)(nil),                            // 0: hquorum.hbase.Empty
 	(*IsMasterRunningResponse)(nil),          // 1: hquorum.hbase.IsMasterRunningResponse
 	(*CreateTableRequest)(nil),               // 2: hquorum.hbase.CreateTableRequest
 	(*TableRequest)(nil),                     // 3: hquorum.hbase.TableRequest
-	(*TruncateTableRequest)(nil),             // 4: hquorum.hbase.TruncateTableRequest
-	(*Procedure)(nil),                        // 5: hquorum.hbase.Procedure
-	(*GetProcedureResultResponse)(nil),       // 6: hquorum.hbase.GetProcedureResultResponse
-	(*GetTableDescriptorsRequest)(nil),       // 7: hquorum.hbase.GetTableDescriptorsRequest
-	(*GetTableDescriptorsResponse)(nil),      // 8: hquorum.hbase.GetTableDescriptorsResponse
-	(*GetTableNamesRequest)(nil),             // 9: hquorum.hbase.GetTableNamesRequest
-	(*GetTableNamesResponse)(nil),            // 10: hquorum.hbase.GetTableNamesResponse
-	(*GetTableStateResponse)(nil),            // 11: hquorum.hbase.GetTableStateResponse
-	(*NamespaceRequest)(nil),                 // 12: hquorum.hbase.NamespaceRequest
-	(*GetNamespaceDescriptorResponse)(nil),   // 13: hquorum.hbase.GetNamespaceDescriptorResponse
-	(*ListNamespaceDescriptorsResponse)(nil), // 14: hquorum.hbase.ListNamespaceDescriptorsResponse
-	(*TableSchema)(nil),                      // 15: hquorum.hbase.TableSchema
-	(*TableName)(nil),                        // 16: hquorum.hbase.TableName
-	(*ForeignExceptionMessage)(nil),          // 17: hquorum.hbase.ForeignExceptionMessage
-	(*TableState)(nil),                       // 18: hquorum.hbase.TableState
-	(*NamespaceDescriptor)(nil),              // 19: hquorum.hbase.NamespaceDescriptor
+	(*Procedure)(nil),                        // 4: hquorum.hbase.Procedure
+	(*GetProcedureResultResponse)(nil),       // 5: hquorum.hbase.GetProcedureResultResponse
+	(*GetTableDescriptorsRequest)(nil),       // 6: hquorum.hbase.GetTableDescriptorsRequest
+	(*GetTableDescriptorsResponse)(nil),      // 7: hquorum.hbase.GetTableDescriptorsResponse
+	(*GetTableNamesRequest)(nil),             // 8: hquorum.hbase.GetTableNamesRequest
+	(*GetTableNamesResponse)(nil),            // 9: hquorum.hbase.GetTableNamesResponse
+	(*GetTableStateResponse)(nil),            // 10: hquorum.hbase.GetTableStateResponse
+	(*NamespaceRequest)(nil),                 // 11: hquorum.hbase.NamespaceRequest
+	(*GetNamespaceDescriptorResponse)(nil),   // 12: hquorum.hbase.GetNamespaceDescriptorResponse
+	(*ListNamespaceDescriptorsResponse)(nil), // 13: hquorum.hbase.ListNamespaceDescriptorsResponse
+	(*TableSchema)(nil),                      // 14: hquorum.hbase.TableSchema
+	(*TableName)(nil),                        // 15: hquorum.hbase.TableName
+	(*ForeignExceptionMessage)(nil),          // 16: hquorum.hbase.ForeignExceptionMessage
+	(*TableState)(nil),                       // 17: hquorum.hbase.TableState
+	(*NamespaceDescriptor)(nil),              // 18: hquorum.hbase.NamespaceDescriptor
 }
 var file_hquorum_hbase_master_proto_depIdxs = []int32{
-	15, // 0: hquorum.hbase.CreateTableRequest.table_schema:type_name -> hquorum.hbase.TableSchema
-	16, // 1: hquorum.hbase.TableRequest.table_name:type_name -> hquorum.hbase.TableName
-	16, // 2: hquorum.hbase.TruncateTableRequest.table_name:type_name -> hquorum.hbase.TableName
-	17, // 3: hquorum.hbase.GetProcedureResultResponse.exception:type_name -> hquorum.hbase.ForeignExceptionMessage
-	16, // 4: hquorum.hbase.GetTableDescriptorsRequest.table_names:type_name -> hquorum.hbase.TableName
-	15, // 5: hquorum.hbase.GetTableDescriptorsResponse.table_schema:type_name -> hquorum.hbase.TableSchema
-	16, // 6: hquorum.hbase.GetTableNamesResponse.table_names:type_name -> hquorum.hbase.TableName
-	18, // 7: hquorum.hbase.GetTableStateResponse.table_state:type_name -> hquorum.hbase.TableState
-	19, // 8: hquorum.hbase.GetNamespaceDescriptorResponse.namespace_descriptor:type_name -> hquorum.hbase.NamespaceDescriptor
-	19, // 9: hquorum.hbase.ListNamespaceDescriptorsResponse.namespace_descriptor:type_name -> hquorum.hbase.NamespaceDescriptor
-	10, // [10:10] is the sub-list for method output_type
-	10, // [10:10] is the sub-list for method input_type
-	10, // [10:10] is the sub-list for extension type_name
-	10, // [10:10] is the sub-list for extension extendee
-	0,  // [0:10] is the sub-list for field type_name
+	14, // 0: hquorum.hbase.CreateTableRequest.table_schema:type_name -> hquorum.hbase.TableSchema
+	15, // 1: hquorum.hbase.TableRequest.table_name:type_name -> hquorum.hbase.TableName
+	16, // 2: hquorum.hbase.GetProcedureResultResponse.exception:type_name -> hquorum.hbase.ForeignExceptionMessage
+	15, // 3: hquorum.hbase.GetTableDescriptorsRequest.table_names:type_name -> hquorum.hbase.TableName
+	14, // 4: hquorum.hbase.GetTableDescriptorsResponse.table_schema:type_name -> hquorum.hbase.TableSchema
+	15, // 5: hquorum.hbase.GetTableNamesResponse.table_names:type_name -> hquorum.hbase.TableName
+	17, // 6: hquorum.hbase.GetTableStateResponse.table_state:type_name -> hquorum.hbase.TableState
+	18, // 7: hquorum.hbase.GetNamespaceDescriptorResponse.namespace_descriptor:type_name -> hquorum.hbase.NamespaceDescriptor
+	18, // 8: hquorum.hbase.ListNamespaceDescriptorsResponse.namespace_descriptor:type_name -> hquorum.hbase.NamespaceDescriptor
+	9,  // [9:9] is the sub-list for method output_type
+	9,  // [9:9] is the sub-list for method input_type
+	9,  // [9:9] is the sub-list for extension type_name
+	9,  // [9:9] is the sub-list for extension extendee
+	0,  // [0:9] is the sub-list for field type_name
 }
 
 func init() { file_hquorum_hbase_master_proto_init() }
@@ -945,7 +868,7 @@ func file_hquorum_hbase_master_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_hquorum_hbase_master_proto_rawDesc), len(file_hquorum_hbase_master_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   15,
+			NumMessages:   14,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

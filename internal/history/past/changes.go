@@ -8,27 +8,28 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/internal/hbase/chronicle"
 	"github.com/hquorum/hquorum/internal/hbase/root"
 	"github.com/hquorum/hquorum/internal/shim/record"
 	"github.com/hquorum/hquorum/internal/zk/datatree"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
-var _ hbasemodel.Historian = (*Quorum)(nil)
+var _ chronicle.Historian = (*Quorum)(nil)
 
 // Changes implements hbasemodel.Historian. It reports changes up to the point that q shows, and reads the files
 // again to do so. Call it only after Follow has reached that point.
 func (q *Quorum) Changes(
-	ctx context.Context, of hbasemodel.Changed, each func(hbasemodel.Change),
+	ctx context.Context, of chronicle.Changed, each func(chronicle.Change),
 ) (since time.Time, err error) {
-	return q.SomeChanges(ctx, of, nil, func(string, *hbasemodel.Change) bool { return true }, each)
+	return q.SomeChanges(ctx, of, nil, func(string, *chronicle.Change) bool { return true }, each)
 }
 
 // SomeChanges is a cheaper Changes. It first shows each change to selects, with its kind, time and author, and reports
 // it only if that returns true. Unless paths is nil, selects may choose only changes of those znodes.
 func (q *Quorum) SomeChanges(
-	ctx context.Context, of hbasemodel.Changed, paths []string,
-	selects func(path string, c *hbasemodel.Change) bool, each func(hbasemodel.Change),
+	ctx context.Context, of chronicle.Changed, paths []string,
+	selects func(path string, c *chronicle.Change) bool, each func(chronicle.Change),
 ) (since time.Time, err error) {
 	if err := znode.Path(of.Path).Validate(); err != nil {
 		return since, fmt.Errorf("%q: %w: %w", of.Path, hbasemodel.ErrBadPath, err)
@@ -123,10 +124,10 @@ type historian struct {
 	left     map[record.Ephemeral]*record.Departure
 	reported znode.Zxid // the last transaction reported, so that none is reported twice
 	since    time.Time  // from when the reports are complete
-	of       hbasemodel.Changed
-	selects  func(path string, c *hbasemodel.Change) bool
-	each     func(hbasemodel.Change)
-	change   hbasemodel.Change // the one that is being reported
+	of       chronicle.Changed
+	selects  func(path string, c *chronicle.Change) bool
+	each     func(chronicle.Change)
+	change   chronicle.Change // the one that is being reported
 
 	// only has the znodes that may be selected, or is nil for all. above has their ancestors, and those of of.Path.
 	only, above map[znode.Path]bool
@@ -140,9 +141,9 @@ func (h *historian) wants(p znode.Path) bool {
 	return string(p) == h.of.Path || h.of.Below && root.Within(string(p), h.of.Path)
 }
 
-var kinds = map[record.ChangeKind]hbasemodel.ChangeKind{
-	record.ZnodeCreated: hbasemodel.ZnodeCreated, record.ZnodeDeleted: hbasemodel.ZnodeDeleted,
-	record.DataSet: hbasemodel.DataSet, record.ACLSet: hbasemodel.ACLSet,
+var kinds = map[record.ChangeKind]chronicle.ChangeKind{
+	record.ZnodeCreated: chronicle.ZnodeCreated, record.ZnodeDeleted: chronicle.ZnodeDeleted,
+	record.DataSet: chronicle.DataSet, record.ACLSet: chronicle.ACLSet,
 }
 
 // apply applies a transaction, and reports its changes.
@@ -160,7 +161,7 @@ func (h *historian) apply(txn *datatree.Txn) {
 		if !is || !h.wants(c.Path) {
 			continue
 		}
-		*change = hbasemodel.Change{
+		*change = chronicle.Change{
 			Kind: kind, Time: time.UnixMilli(txn.Time), Zxid: int64(txn.Zxid),
 			Session: hbasemodel.SessionID(txn.Session), Address: client.Address, User: client.User, Owned: owned,
 		}

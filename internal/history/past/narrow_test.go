@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/internal/hbase/chronicle"
 	"github.com/hquorum/hquorum/internal/hbase/root"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
@@ -191,25 +192,25 @@ func (h *randomHistory) checkReads(t *testing.T, q *Quorum) {
 }
 
 func (h *randomHistory) checkChanges(t *testing.T, q *Quorum) {
-	of := hbasemodel.Changed{
+	of := chronicle.Changed{
 		Path: string(pick(h.Rand, pick(h.Rand, everyPath()...), "/", "/app")), Below: h.IntN(4) > 0,
 		Since: timeOf(znode.Zxid(h.IntN(int(q.last)))),
 	}
 	only := pick(h.Rand, nil, []string{of.Path, string(pick(h.Rand, everyPath()...))})
-	var got, want []hbasemodel.Change
+	var got, want []chronicle.Change
 	var gotSeen, wantSeen []string
-	selector := func(seen *[]string) func(string, *hbasemodel.Change) bool {
-		return func(path string, c *hbasemodel.Change) bool {
+	selector := func(seen *[]string) func(string, *chronicle.Change) bool {
+		return func(path string, c *chronicle.Change) bool {
 			*seen = append(*seen, fmt.Sprint(c.Zxid, c.Kind, path, c.Owned))
 			return only == nil || slices.Contains(only, path)
 		}
 	}
-	collect := func(c hbasemodel.Change) { got = append(got, c) }
+	collect := func(c chronicle.Change) { got = append(got, c) }
 	_, err := q.SomeChanges(t.Context(), of, only, selector(&gotSeen), collect)
 	must(t, err)
 
 	whole := &historian{
-		of: of, selects: selector(&wantSeen), each: func(c hbasemodel.Change) { want = append(want, c) },
+		of: of, selects: selector(&wantSeen), each: func(c chronicle.Change) { want = append(want, c) },
 	}
 	whole.o = &q.o
 	h.replay(t, q.last, func(tree *datatree.Tree, txn *datatree.Txn) {
@@ -255,7 +256,7 @@ func TestReadingEndsWithItsContext(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	zxids := map[int64]bool{}
-	_, err = q.Changes(ctx, hbasemodel.Changed{Path: "/", Below: true}, func(c hbasemodel.Change) {
+	_, err = q.Changes(ctx, chronicle.Changed{Path: "/", Below: true}, func(c chronicle.Change) {
 		zxids[c.Zxid] = true
 		cancel()
 	})

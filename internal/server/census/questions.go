@@ -18,6 +18,7 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/base/dns"
+	"github.com/hquorum/hquorum/internal/hbase/chronicle"
 	"github.com/hquorum/hquorum/internal/shim/relay"
 )
 
@@ -81,7 +82,7 @@ func (c *Census) serve(ctx context.Context) {
 	}))
 	mux.HandleFunc(loadsPath, func(w http.ResponseWriter, r *http.Request) {
 		since, _ := strconv.ParseInt(r.FormValue("since"), 10, 64) // 0 on failure, which means all
-		loads := func(context.Context) ([]hbasemodel.Load, error) { return c.o.Loads(time.Unix(0, since)) }
+		loads := func(context.Context) ([]chronicle.Load, error) { return c.o.Loads(time.Unix(0, since)) }
 		answering(loads).ServeHTTP(w, r)
 	})
 	for path, handler := range c.o.Routes {
@@ -203,8 +204,8 @@ func silent[A any](c *Census, answers map[string]A) (names []string) {
 }
 
 // Loads implements lookout.Census.
-func (c *Census) Loads(ctx context.Context, since time.Time) (map[string][]hbasemodel.Load, []string) {
-	all := askAll[[]hbasemodel.Load](ctx, c, fmt.Sprintf("%s?since=%d", loadsPath, since.UnixNano()))
+func (c *Census) Loads(ctx context.Context, since time.Time) (map[string][]chronicle.Load, []string) {
+	all := askAll[[]chronicle.Load](ctx, c, fmt.Sprintf("%s?since=%d", loadsPath, since.UnixNano()))
 	own, err := c.o.Loads(since)
 	if err != nil {
 		return all, append(silent(c, all), c.o.Name)

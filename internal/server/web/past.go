@@ -13,9 +13,9 @@ import (
 
 	"github.com/rs/zerolog"
 
-	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/base/pause"
 	"github.com/hquorum/hquorum/internal/base/supervisor"
+	"github.com/hquorum/hquorum/internal/hbase/chronicle"
 	"github.com/hquorum/hquorum/internal/hbase/dashboard"
 	"github.com/hquorum/hquorum/internal/hbase/lookout"
 	"github.com/hquorum/hquorum/internal/history"
@@ -210,7 +210,7 @@ func historyOptions(dir string) dashboard.Options {
 	}
 	return dashboard.Options{
 		Remembers: true,
-		Load: func(since time.Time) []hbasemodel.Load {
+		Load: func(since time.Time) []chronicle.Load {
 			all, _ := past.Loads(dir, since) // leave out what cannot be read
 			return all
 		},

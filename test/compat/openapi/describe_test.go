@@ -13,6 +13,7 @@ import (
 
 	"github.com/hquorum/hquorum/api"
 	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/internal/hbase/chronicle"
 	"github.com/hquorum/hquorum/internal/hbase/doctor"
 	"github.com/hquorum/hquorum/internal/hbase/lookout"
 	"github.com/hquorum/hquorum/internal/testkit/apitest"
@@ -194,8 +195,8 @@ var words = []struct {
 	{"Place", "liveness", []any{locate.Unknown, locate.Live, locate.Gone}},
 	{"Left", "cause", causes},
 	{"LookoutChange", "cause", causes},
-	{"LookoutChange", "kind", []any{hbasemodel.ZnodeCreated, hbasemodel.ZnodeDeleted, hbasemodel.DataSet,
-		hbasemodel.ACLSet}},
+	{"LookoutChange", "kind", []any{chronicle.ZnodeCreated, chronicle.ZnodeDeleted, chronicle.DataSet,
+		chronicle.ACLSet}},
 }
 
 var (

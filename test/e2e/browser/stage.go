@@ -13,6 +13,7 @@ import (
 	"github.com/hquorum/hquorum/atlas"
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
+	"github.com/hquorum/hquorum/internal/hbase/chronicle"
 	"github.com/hquorum/hquorum/internal/hbase/dashboard"
 	"github.com/hquorum/hquorum/internal/hbase/inventory"
 	"github.com/hquorum/hquorum/internal/hbase/lookout"
@@ -121,9 +122,9 @@ func expired(address string) hbasemodel.Departure {
 }
 
 // busy is what there was to do: more and more, a stutter, and a time of which nothing is known.
-func busy(since time.Time) (all []hbasemodel.Load) {
+func busy(since time.Time) (all []chronicle.Load) {
 	for at := since; at.Before(time.Now()); at = at.Add(time.Minute) {
-		l := hbasemodel.Load{At: at, Requests: float64(100 + len(all)%600)}
+		l := chronicle.Load{At: at, Requests: float64(100 + len(all)%600)}
 		if len(all)%500 == 499 {
 			l.Slow = 2.5
 		}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/cli"
+	"github.com/hquorum/hquorum/internal/hbase/chronicle"
 	"github.com/hquorum/hquorum/internal/hbase/doctor"
 	"github.com/hquorum/hquorum/internal/hbase/lookout"
 )
@@ -65,7 +66,7 @@ func (d *day) explained(from, to time.Time, master string, left map[string]hbase
 	var history lookout.History
 	d.read(&history, append(slices.Clone(d.past), "history", "/hbase/master", "--at", at)...)
 	if !slices.ContainsFunc(history.Rows, func(c *lookout.Change) bool {
-		return c.Kind == hbasemodel.ZnodeDeleted && c.Server == master && c.Cause == hbasemodel.CauseExpired
+		return c.Kind == chronicle.ZnodeDeleted && c.Server == master && c.Cause == hbasemodel.CauseExpired
 	}) {
 		for _, c := range history.Rows {
 			d.t.Errorf("/hbase/master: %+v", c)
