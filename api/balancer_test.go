@@ -9,6 +9,8 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/hbase/lookout"
+	"github.com/hquorum/hquorum/internal/hbase/membership"
+	"github.com/hquorum/hquorum/internal/hbase/traffic"
 	front "github.com/hquorum/hquorum/lookout"
 )
 
@@ -18,10 +20,10 @@ type sized struct {
 	members int
 }
 
-func (sized) AddTraffic(*hbasemodel.Traffic) {}
+func (sized) AddTraffic(*traffic.Traffic) {}
 
-func (s sized) Membership() *hbasemodel.Membership {
-	return &hbasemodel.Membership{Members: make([]hbasemodel.Member, s.members)}
+func (s sized) Membership() *membership.Membership {
+	return &membership.Membership{Members: make([]membership.Member, s.members)}
 }
 
 func (sized) MemberName(string) string { return "" }

@@ -70,7 +70,6 @@ func marshal(w io.Writer, v any) error {
 // ofLookout lists the types of other packages that only a lookout produces.
 var ofLookout = []reflect.Type{
 	reflect.TypeFor[hbasemodel.State](), reflect.TypeFor[doctor.Verdict](), reflect.TypeFor[doctor.Ended](),
-	reflect.TypeFor[doctor.Members](),
 }
 
 // schemaName names the schema of a type. Those of lookout and catalog are named after

@@ -4,49 +4,34 @@ import (
 	"context"
 	"net/http"
 	"reflect"
-	"slices"
 	"strconv"
 	"strings"
-	"time"
 
 	"github.com/danielgtaylor/huma/v2"
 	"github.com/danielgtaylor/huma/v2/adapters/humago"
 
 	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/internal/hbase/query"
 )
 
 const eventStream = "text/event-stream"
 
-// EventsInput asks for events.
-type EventsInput struct {
-	After string    `query:"after" pattern:"^[0-9]{1,19}$" doc:"only events after this id, 0 for all that are kept; without it a list has the latest events, and a stream begins with the next one"`
-	Limit int       `query:"limit" default:"100" minimum:"1" maximum:"10000" doc:"the maximum length of a list; a stream has no limit"`
-	Kind  []string  `query:"kind" doc:"only these kinds, separated by commas" example:"[\"master-elected\"]"`
-	Since time.Time `query:"since" doc:"only what happened from then on"`
-	// LastEventID is what a browser says when it comes back.
-	LastEventID string `header:"Last-Event-ID" pattern:"^[0-9]{1,19}$" doc:"resume a stream after this id; overrides after"`
-	Accept      string `header:"Accept" hidden:"true"`
-
-	// parent is that of the cluster, empty for all.
-	parent string
-}
-
 // clusterEvents asks for the events of one cluster.
 type clusterEvents struct {
-	ClusterInput
-	EventsInput
+	query.ClusterInput
+	query.EventsInput
 }
 
 // events registers the events of all clusters and of each.
 func (s *service) events(api huma.API) {
-	register(api, "/v1/events", "What happened in all clusters", func(_ context.Context, in *EventsInput) (*huma.StreamResponse, error) {
+	register(api, "/v1/events", "What happened in all clusters", func(_ context.Context, in *query.EventsInput) (*huma.StreamResponse, error) {
 		return s.answer(api, in)
 	})
 	register(api, clusterPath+"/events", "What happened in a cluster", func(_ context.Context, in *clusterEvents) (*huma.StreamResponse, error) {
-		in.EventsInput.parent = in.ClusterInput.parent()
-		_, err := s.l.Model().Cluster(in.EventsInput.parent)
+		in.EventsInput.Parent = in.ClusterInput.Parent()
+		_, err := s.l.Model().Cluster(in.EventsInput.Parent)
 		if _, seen := s.l.Model().Observed(); err != nil && seen { // one that was not seen yet may come
-			return nil, s.unknown(in.EventsInput.parent)
+			return nil, s.unknown(in.EventsInput.Parent)
 		}
 		return s.answer(api, &in.EventsInput)
 	})
@@ -67,13 +52,8 @@ func register[I any](api huma.API, path, summary string, answer func(context.Con
 	huma.Register(api, op, answer)
 }
 
-// wants says whether an event was asked for.
-func (in *EventsInput) wants(e *hbasemodel.Event) bool {
-	return (in.parent == "" || e.Cluster == in.parent) && !e.Time.Before(in.Since) && (len(in.Kind) == 0 || slices.Contains(in.Kind, string(e.Kind)))
-}
-
 // answer answers with events.
-func (s *service) answer(api huma.API, in *EventsInput) (*huma.StreamResponse, error) {
+func (s *service) answer(api huma.API, in *query.EventsInput) (*huma.StreamResponse, error) {
 	if strings.Contains(in.Accept, eventStream) {
 		return s.open(in)
 	}
@@ -88,7 +68,7 @@ func (s *service) answer(api huma.API, in *EventsInput) (*huma.StreamResponse, e
 }
 
 // collect fills in a list: what is behind an id, else the latest.
-func (s *service) collect(to *Events, in *EventsInput) {
+func (s *service) collect(to *Events, in *query.EventsInput) {
 	const batch = 512
 	to.Rows = []hbasemodel.Event{}
 	to.Last = number(in.After)
@@ -108,7 +88,7 @@ func (s *service) collect(to *Events, in *EventsInput) {
 				return
 			}
 			to.Last = e.ID
-			if in.wants(&e) {
+			if in.Wants(&e) {
 				to.Rows = append(to.Rows, e)
 			}
 		}
@@ -136,7 +116,7 @@ func number(digits string) uint64 {
 }
 
 // open answers with a stream, if there may be one more.
-func (s *service) open(in *EventsInput) (*huma.StreamResponse, error) {
+func (s *service) open(in *query.EventsInput) (*huma.StreamResponse, error) {
 	select {
 	case s.streams <- struct{}{}:
 	default:

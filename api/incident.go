@@ -9,11 +9,12 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/hbase/lookout"
+	"github.com/hquorum/hquorum/internal/hbase/query"
 )
 
 // someIncident holds the parameters of …/incident.
 type someIncident struct {
-	ClusterInput
+	query.ClusterInput
 	Since time.Time `query:"since" doc:"the start, at most 8 days before the end; default: one hour before"`
 }
 
@@ -30,9 +31,9 @@ func (s *service) incident(api huma.API) {
 			return nil, huma.Error422UnprocessableEntity(
 				"an incident covers 8 days at most: give an earlier end (at) or a later start (since)")
 		}
-		i, err := s.l.Incident(ctx, in.parent(), in.Since)
+		i, err := s.l.Incident(ctx, in.Parent(), in.Since)
 		if errors.Is(err, hbasemodel.ErrNoCluster) {
-			return nil, s.unknown(in.parent())
+			return nil, s.unknown(in.Parent())
 		}
 		return &Incident{s.l.State(), i}, asked(err)
 	})

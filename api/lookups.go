@@ -11,6 +11,7 @@ import (
 	"github.com/hquorum/hquorum/catalog"
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
+	"github.com/hquorum/hquorum/internal/hbase/query"
 	"github.com/hquorum/hquorum/locate"
 )
 
@@ -45,28 +46,22 @@ type Schemas struct {
 
 // someRow asks where a row is.
 type someRow struct {
-	ClusterInput
+	query.ClusterInput
 	Table string `query:"table" required:"true" maxLength:"1024" doc:"the table; with its namespace before a colon unless that is default" example:"orders"`
 	Row   string `query:"row" maxLength:"131068" doc:"the row's key; bytes that are not text, and backslashes, as \\xNN" example:"user\\x00\\x01"`
 	Fresh bool   `query:"fresh" doc:"ask hbase:meta, and bypass the cache"`
 }
 
-// TableInput names a table.
-type TableInput struct {
-	ClusterInput
-	Table string `path:"table" maxLength:"1024" doc:"the table; with its namespace before a colon unless that is default" example:"orders"`
-}
-
 // someRegions asks for regions of a table.
 type someRegions struct {
-	TableInput
+	query.TableInput
 	From  string `query:"from" maxLength:"131068" doc:"only regions that start at or after this row: next of the previous page; \\xNN as for rows"`
 	Limit int    `query:"limit" default:"1000" minimum:"1" maximum:"10000" doc:"the maximum number of rows"`
 }
 
 // someSchemas asks what tables look like.
 type someSchemas struct {
-	ClusterInput
+	query.ClusterInput
 	Prefix string `query:"prefix" doc:"only names with this prefix"`
 	After  string `query:"after" doc:"only names after this one: next of the previous page"`
 	Limit  int    `query:"limit" default:"100" minimum:"1" maximum:"1000" doc:"the maximum number of tables"`
@@ -80,7 +75,7 @@ func lookup[I any, P ofCluster[I], A any](s *service, api huma.API, path, summar
 		}
 		a, err := answer(ctx, in)
 		if refused := huma.StatusError(nil); err != nil && !errors.As(err, &refused) {
-			return nil, s.astray(P(in).parent(), err)
+			return nil, s.astray(P(in).Parent(), err)
 		}
 		return a, err
 	})
@@ -92,7 +87,7 @@ func (s *service) lookups(api huma.API) {
 		if err != nil {
 			return nil, err
 		}
-		at, err := s.atlas.Locate(ctx, in.parent(), table, row, in.Fresh)
+		at, err := s.atlas.Locate(ctx, in.Parent(), table, row, in.Fresh)
 		return &Located{s.l.State(), at}, err
 	})
 	lookup(s, api, "/tables/{table}/regions", "The regions of a table, their servers, and whether those are up", func(ctx context.Context, in *someRegions) (*Regions, error) {
@@ -100,7 +95,7 @@ func (s *service) lookups(api huma.API) {
 		if err != nil {
 			return nil, err
 		}
-		rows, next, err := s.atlas.Regions(ctx, in.parent(), table, from, in.Limit)
+		rows, next, err := s.atlas.Regions(ctx, in.Parent(), table, from, in.Limit)
 		answer := &Regions{State: s.l.State(), Rows: full(rows)}
 		if next != nil {
 			answer.Next = (*payload.Bytes)(&next)
@@ -108,18 +103,18 @@ func (s *service) lookups(api huma.API) {
 		return answer, err
 	})
 	lookup(s, api, "/schema", "The column families and attributes of tables, from the active master", func(ctx context.Context, in *someSchemas) (*Schemas, error) {
-		page, err := s.atlas.Tables(ctx, in.parent(), catalog.Some{Prefix: in.Prefix, After: in.After, Limit: in.Limit})
+		page, err := s.atlas.Tables(ctx, in.Parent(), catalog.Some{Prefix: in.Prefix, After: in.After, Limit: in.Limit})
 		if err != nil {
 			return nil, err
 		}
 		return &Schemas{State: s.l.State(), Total: page.Total, Next: page.Next, Rows: full(page.Rows)}, nil
 	})
-	lookup(s, api, "/schema/{table}", "The schema of a table, from the active master", func(ctx context.Context, in *TableInput) (*Schema, error) {
+	lookup(s, api, "/schema/{table}", "The schema of a table, from the active master", func(ctx context.Context, in *query.TableInput) (*Schema, error) {
 		table, _, err := where(in.Table, "path.table", "", "")
 		if err != nil {
 			return nil, err
 		}
-		t, err := s.atlas.Table(ctx, in.parent(), table)
+		t, err := s.atlas.Table(ctx, in.Parent(), table)
 		return &Schema{s.l.State(), t}, err
 	})
 }

@@ -3,29 +3,19 @@ package api
 import (
 	"slices"
 	"strings"
+
+	"github.com/hquorum/hquorum/internal/hbase/query"
 )
 
-// PageInput is how much is wanted of a long list that is sorted by name.
-type PageInput struct {
-	Prefix string `query:"prefix" doc:"only names with this prefix"`
-	After  string `query:"after" doc:"only names after this one: next of the previous page"`
-	LimitInput
-}
-
-// LimitInput bounds a list.
-type LimitInput struct {
-	Limit int `query:"limit" minimum:"1" maximum:"1000000" doc:"the maximum number of rows; default: all"`
-}
-
 // cut keeps the first rows of a list.
-func cut[R any](l *List[R], want LimitInput) {
+func cut[R any](l *List[R], want query.LimitInput) {
 	if want.Limit > 0 && len(l.Rows) > want.Limit {
 		l.Rows = l.Rows[:want.Limit]
 	}
 }
 
 // only keeps the rows of a list that fit, nil for all, and that are wanted.
-func only[R any](l *List[R], want PageInput, name func(*R) string, fits func(*R) bool) {
+func only[R any](l *List[R], want query.PageInput, name func(*R) string, fits func(*R) bool) {
 	if fits != nil || want.Prefix != "" {
 		rows := []*R{} // those of the list are the model's
 		for _, r := range l.Rows {

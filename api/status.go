@@ -16,10 +16,10 @@ const maxStatusDepartures = 5
 
 // Status is the answer to /v1/status: the quorum and its clusters at a glance.
 type Status struct {
-	State    State           `json:"state"`
-	About    *About          `json:"about,omitempty" doc:"missing while the quorum is unreachable"`
-	Members  *doctor.Members `json:"members,omitempty" doc:"missing for a ZooKeeper, and in the past"`
-	Clusters []ClusterStatus `json:"clusters"`
+	State    State            `json:"state"`
+	About    *About           `json:"about,omitempty" doc:"missing while the quorum is unreachable"`
+	Members  *lookout.Members `json:"members,omitempty" doc:"missing for a ZooKeeper, and in the past"`
+	Clusters []ClusterStatus  `json:"clusters"`
 }
 
 // ClusterStatus is a cluster in a Status.

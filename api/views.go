@@ -8,15 +8,16 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/internal/hbase/query"
 )
 
 // view registers a view of a cluster. Whatever the model answers an error to is a
 // cluster that it does not know.
 func view[I any, P ofCluster[I], V, A any](s *service, api huma.API, name, summary string, read func(*hbasemodel.Model, string) (*V, error), answer func(P, *V) *A) {
 	get(api, clusterPath+name, tagCluster, summary, func(_ context.Context, in *I) (*A, error) {
-		v, err := read(s.l.Model(), P(in).parent())
+		v, err := read(s.l.Model(), P(in).Parent())
 		if err != nil {
-			return nil, s.unknown(P(in).parent())
+			return nil, s.unknown(P(in).Parent())
 		}
 		return answer(in, v), nil
 	})
@@ -24,7 +25,7 @@ func view[I any, P ofCluster[I], V, A any](s *service, api huma.API, name, summa
 
 // plain registers a view that is not cut.
 func plain[V, A any](s *service, api huma.API, name, summary string, read func(*hbasemodel.Model, string) (*V, error), answer func(*V) *A) {
-	view(s, api, name, summary, read, func(_ *ClusterInput, v *V) *A { return answer(v) })
+	view(s, api, name, summary, read, func(_ *query.ClusterInput, v *V) *A { return answer(v) })
 }
 
 // rows registers a view that is nothing but rows.
@@ -64,10 +65,10 @@ func (s *service) views(api huma.API) {
 	plain(s, api, "/sizes", "The longest lists of children and the largest znodes: what comes closest to jute.maxbuffer", (*hbasemodel.Model).Sizes, func(v *hbasemodel.Sizes) *Sizes {
 		return &Sizes{s.l.State(), v}
 	})
-	get(api, clusterPath+"/anomalies", tagCluster, "What is wrong, the worst first, and what to do", func(_ context.Context, in *ClusterInput) (*Anomalies, error) {
-		a, err := s.l.Anomalies(in.parent())
+	get(api, clusterPath+"/anomalies", tagCluster, "What is wrong, the worst first, and what to do", func(_ context.Context, in *query.ClusterInput) (*Anomalies, error) {
+		a, err := s.l.Anomalies(in.Parent())
 		if err != nil {
-			return nil, s.unknown(in.parent())
+			return nil, s.unknown(in.Parent())
 		}
 		return &Anomalies{s.l.State(), a}, nil
 	})
@@ -88,15 +89,15 @@ func (s *service) masters(api huma.API) {
 
 // someServers asks for region servers.
 type someServers struct {
-	ClusterInput
-	PageInput
+	query.ClusterInput
+	query.PageInput
 	Draining string `query:"draining" enum:"true,false" doc:"only those that drain, or that do not"`
 }
 
 // someDead asks for those that left.
 type someDead struct {
-	ClusterInput
-	LimitInput
+	query.ClusterInput
+	query.LimitInput
 	Role  hbasemodel.Role `query:"role" enum:"master,backup-master,region-server" doc:"only these"`
 	Since time.Time       `query:"since" doc:"only those that left from then on"`
 }
@@ -110,7 +111,7 @@ func (s *service) servers(api huma.API) {
 				fits = func(r *hbasemodel.RegionServer) bool { return r.Draining == (in.Draining == "true") }
 			}
 			only(l, in.PageInput, func(r *hbasemodel.RegionServer) string { return r.Name }, fits)
-			probes, _ := s.l.Model().Probes(in.parent()) // nil if the cluster has just been removed
+			probes, _ := s.l.Model().Probes(in.Parent()) // nil if the cluster has just been removed
 			census := probes.CurrentCensus(s.l.Now())
 			l.Rows = slices.Clone(l.Rows)
 			for i, r := range l.Rows {
@@ -120,16 +121,16 @@ func (s *service) servers(api huma.API) {
 		})
 	get(api, clusterPath+"/dead", tagCluster, "Which servers left and why, the latest first",
 		func(ctx context.Context, in *someDead) (*List[hbasemodel.Leaver], error) {
-			v, err := s.l.Model().Departures(in.parent())
+			v, err := s.l.Model().Departures(in.Parent())
 			if err != nil {
-				return nil, s.unknown(in.parent())
+				return nil, s.unknown(in.Parent())
 			}
 			l := list(s.l.State(), v)
 			if len(v.Rows) == 0 {
 				l.Keeping = s.whyNoDepartures(ctx, v.Keeping)
 			}
 			if in.Role != "" || !in.Since.IsZero() {
-				only(l, PageInput{}, func(r *hbasemodel.Leaver) string { return r.Name }, func(r *hbasemodel.Leaver) bool {
+				only(l, query.PageInput{}, func(r *hbasemodel.Leaver) string { return r.Name }, func(r *hbasemodel.Leaver) bool {
 					return (in.Role == "" || r.Role == in.Role) && !r.Left.Before(in.Since)
 				})
 			}
@@ -153,8 +154,8 @@ func (s *service) whyNoDepartures(ctx context.Context, none hbasemodel.Keeping) 
 
 // someTables asks for tables.
 type someTables struct {
-	ClusterInput
-	PageInput
+	query.ClusterInput
+	query.PageInput
 	State string `query:"state" enum:"ENABLED,DISABLED,DISABLING,ENABLING" doc:"only those in this state"`
 }
 

@@ -18,6 +18,7 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/internal/base/supervisor"
+	"github.com/hquorum/hquorum/internal/hbase/query"
 )
 
 // text is an answer that is not JSON.
@@ -33,12 +34,12 @@ func (s *service) zkdump(api huma.API) {
 	op.Responses = map[string]*huma.Response{"200": {Description: "OK", Content: map[string]*huma.MediaType{
 		"text/plain": {Schema: &huma.Schema{Type: huma.TypeString}},
 	}}}
-	huma.Register(api, op, func(ctx context.Context, in *ClusterInput) (*text, error) {
+	huma.Register(api, op, func(ctx context.Context, in *query.ClusterInput) (*text, error) {
 		ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 		defer cancel()
-		snapshot, err := s.l.Model().Snapshot(in.parent())
+		snapshot, err := s.l.Model().Snapshot(in.Parent())
 		if err != nil {
-			return nil, s.unknown(in.parent())
+			return nil, s.unknown(in.Parent())
 		}
 		d := &dump{s: s, ctx: ctx, of: snapshot}
 		d.cluster()

@@ -10,6 +10,7 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
+	"github.com/hquorum/hquorum/internal/hbase/symptom"
 	"github.com/hquorum/hquorum/locate"
 )
 
@@ -63,13 +64,13 @@ func (a *Atlas) places(ctx context.Context, parent string, found ...locate.Locat
 }
 
 // unanswered returns a failure as a clause, or nothing if it says nothing about the server.
-func unanswered(f hbasemodel.ProbeFailure) string {
+func unanswered(f symptom.ProbeFailure) string {
 	switch f.Kind {
-	case hbasemodel.FailureSilent:
+	case symptom.FailureSilent:
 		return "it " + f.Detail
-	case hbasemodel.FailureUnreachable:
+	case symptom.FailureUnreachable:
 		return "it accepts no connection: " + f.Detail
-	case hbasemodel.FailureUnresolved:
+	case symptom.FailureUnresolved:
 		return "its name does not resolve: " + f.Detail
 	default:
 		return ""

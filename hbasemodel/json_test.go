@@ -69,7 +69,6 @@ func TestJSONOfTheRest(t *testing.T) {
 	readAgain(t, snapshotOf(t, q.m, "/hbase"))
 	readAgain(t, &Session{ID: -1, Role: RoleTool, Heard: time.Now(), Servers: []string{"a"}})
 	readAgain(t, &Watches{Total: 1, BySession: []SessionCount{{0x1a, 1}}, ByPath: []PathCount{{"/a", 1}}})
-	readAgain(t, &Traffic{Misses: []Miss{{Path: "/x"}}, Refused: []Refusal{{Session: 3}}, Openings: []AddressCount{{"a", 1}}})
 	readAgain(t, About{Kind: "zookeeper", Servers: []string{"a:1"}})
 	readAgain(t, Event{Kind: DepartureExplained, Server: a1, Cause: CauseExpired, Note: "n"})
 }

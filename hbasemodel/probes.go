@@ -7,6 +7,7 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/internal/base/duration"
+	"github.com/hquorum/hquorum/internal/hbase/symptom"
 )
 
 // Probes are the results of calling the servers of a cluster. They reveal problems that znodes do not show.
@@ -14,54 +15,21 @@ type Probes struct {
 	// Master is nil until the active master has answered.
 	Master *MasterProbe `json:"master,omitempty"`
 	// Failures lists the live servers whose last call failed, sorted by server.
-	Failures []ProbeFailure `json:"failures,omitempty"`
+	Failures []symptom.ProbeFailure `json:"failures,omitempty"`
 	// Strays are regions that hbase:meta records on a dead server which the master does not recover.
-	Strays []Region `json:"strays,omitempty"`
+	Strays []symptom.Region `json:"strays,omitempty"`
 	// Unread says why the regions in hbase:meta have not been checked.
 	Unread string `json:"unread,omitempty"`
 	// Census is nil until hquorum has tried to read hbase:meta.
 	Census *Census `json:"census,omitempty"`
 	// Hung lists the servers on which writes hang, sorted by server. HungUnknown says why that is not known.
-	Hung        []HungWrites `json:"hung,omitempty"`
-	HungUnknown string       `json:"hungUnknown,omitempty"`
+	Hung        []symptom.HungWrites `json:"hung,omitempty"`
+	HungUnknown string               `json:"hungUnknown,omitempty"`
 	// Faults are sorted by server. FaultsOmitted says which could not be looked for, and why.
-	Faults        []Fault `json:"faults,omitempty"`
-	FaultsOmitted string  `json:"faultsOmitted,omitempty"`
+	Faults        []symptom.Fault `json:"faults,omitempty"`
+	FaultsOmitted string          `json:"faultsOmitted,omitempty"`
 	// Requests has the requests a second that each region server has reported to the master, by its full name.
 	Requests map[string]int `json:"requests,omitempty"`
-}
-
-// HungWrites are calls that a region server has begun, and does not finish.
-type HungWrites struct {
-	Server payload.ServerName `json:"server"`
-	// Since and Seen are when hquorum first and last saw writes hang there.
-	Since time.Time `json:"since"`
-	Seen  time.Time `json:"seen"`
-}
-
-// FailureKind says how a call to a server has failed.
-type FailureKind string
-
-// The kinds of failures.
-const (
-	// FailureUnresolved means that the server's host name does not resolve.
-	FailureUnresolved FailureKind = "unresolved"
-	// FailureUnreachable means that the server's port accepts no connection.
-	FailureUnreachable FailureKind = "unreachable"
-	// FailureSilent means that the server accepts connections, but answers no call.
-	FailureSilent FailureKind = "silent"
-	// FailureSkipped means that hquorum may not connect to the server, or cannot log in. The server may be healthy.
-	FailureSkipped FailureKind = "skipped"
-)
-
-// ProbeFailure is a server that could not be called.
-type ProbeFailure struct {
-	Server payload.ServerName `json:"server"`
-	Kind   FailureKind        `json:"kind" enum:"unresolved,unreachable,silent,skipped"`
-	// Detail is what happened, such as "it did not answer within 10 s".
-	Detail string `json:"detail"`
-	// Since is when calls began to fail in this way.
-	Since time.Time `json:"since"`
 }
 
 // MasterState says whether an active master serves.
@@ -113,7 +81,7 @@ type MasterProbe struct {
 	Step      string `json:"step,omitempty"`
 	Advancing bool   `json:"advancing,omitempty"`
 	// Transitions are the regions in transition, the oldest first.
-	Transitions []Region `json:"transitions,omitempty"`
+	Transitions []symptom.Region `json:"transitions,omitempty"`
 	// Unlisted are region servers with a znode that the master does not count as live. Ghosts are those that it counts
 	// although they have no znode.
 	Unlisted []payload.ServerName `json:"unlisted,omitempty"`
@@ -129,17 +97,6 @@ type MasterProbe struct {
 	Procedures *MasterProcedures `json:"procedures,omitempty"`
 	// ProceduresPaused means that Procedures is nil because the list is too large or too slow to ask for each time.
 	ProceduresPaused bool `json:"proceduresPaused,omitempty"`
-}
-
-// Region is a region that does not serve.
-type Region struct {
-	Table   string `json:"table"`
-	Encoded string `json:"encoded"`
-	// State is HBase's, such as OPENING.
-	State  string             `json:"state,omitempty"`
-	Server payload.ServerName `json:"server,omitzero"`
-	// Since is when a transition began, as far as that is known.
-	Since time.Time `json:"since,omitzero"`
 }
 
 // SetProbes replaces the probes of a cluster. It does nothing for an unknown cluster. The caller must not change the

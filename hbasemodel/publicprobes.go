@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 
+	"github.com/hquorum/hquorum/internal/hbase/symptom"
 	"github.com/hquorum/hquorum/internal/hbase/visitor"
 )
 
@@ -37,14 +38,14 @@ func (p *Probes) withoutNames() *Probes {
 			Unconfirmed: visitor.Withhold(c.Unconfirmed),
 		}
 		for _, g := range c.Unavailable {
-			shown.Census.Unavailable = append(shown.Census.Unavailable, RegionGroup{
+			shown.Census.Unavailable = append(shown.Census.Unavailable, symptom.RegionGroup{
 				Table: names.of(g.Table), Fault: g.Fault, Count: g.Count, Names: []string{hiddenName},
 				Server: g.Server, Since: g.Since, Abandoned: g.Abandoned,
 			})
 		}
 	}
 	for _, f := range p.Faults {
-		shown.Faults = append(shown.Faults, Fault{
+		shown.Faults = append(shown.Faults, symptom.Fault{
 			Server: f.Server, Kind: f.Kind, Table: names.of(f.Table), Region: names.of(f.Region),
 			Exception: names.of(f.Exception), Since: f.Since,
 		})
@@ -65,9 +66,9 @@ func (a aliases) of(name string) string {
 	return a[name]
 }
 
-func (a aliases) regions(all []Region) (shown []Region) {
+func (a aliases) regions(all []symptom.Region) (shown []symptom.Region) {
 	for _, r := range all {
-		shown = append(shown, Region{
+		shown = append(shown, symptom.Region{
 			Table: a.of(r.Table), Encoded: a.of(r.Encoded), State: r.State, Server: r.Server, Since: r.Since,
 		})
 	}

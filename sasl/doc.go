@@ -1,27 +1,19 @@
-// Package sasl is the server's side of SASL as ZooKeeper's clients speak it:
-// DIGEST-MD5 with users from the configuration, and GSSAPI (Kerberos 5) with a
-// keytab. It also reads the JAAS file that a ZooKeeper keeps both in.
+// Package sasl implements the logins of ZooKeeper's clients: DIGEST-MD5 with passwords, and GSSAPI with a Kerberos
+// keytab.
 //
-// Password is the client's side of DIGEST-MD5, for package access; package kerberos has
-// that of GSSAPI. It proves who it is without sending the password, and makes the server
-// prove that it knows it.
+//	users, err := sasl.Open(sasl.Options{Users: map[string]string{"ann": "secret"}})
+//	server, err := shim.New(ctx, shim.Config{SASL: users.Begin}, store)
 //
-// A Server stands for one mechanism, as a ZooKeeper does: GSSAPI if it has a keytab,
-// else DIGEST-MD5. Begin makes the Exchange of one connection. A Server is safe for
-// concurrent use, an Exchange is not. Nothing here has a goroutine or touches the
-// network: tickets are judged by the keytab alone, which is read again when it has
-// changed.
+//	me := access.Access{SASL: sasl.Password{User: "ann", Password: "secret"}.Begin} // the client
 //
-// It promises that what clients send never ends in a panic, that passwords and keys
-// are in no error and no log, that a nonce is good for one answer and an
-// authenticator for one exchange of this process, and that whoever is known has the
-// name that Names makes of it; whom the rules give no name is refused, where
-// ZooKeeper takes the name that the client asks for.
+// Package kerberos has the client's side of GSSAPI. ReadJAAS and ReadLogin read ZooKeeper's JAAS files.
 //
-// It asks that clocks agree to five minutes with the clients'. Of the encryption
-// types of Kerberos it takes AES; RC4, 3DES and DES are refused.
+// As in ZooKeeper, a Server has one mechanism: GSSAPI if it has a keytab, and otherwise DIGEST-MD5. It reads the keytab
+// again when that changes, and never uses the network. It accepts only AES, and clocks must agree within five minutes.
+// Unlike ZooKeeper, it refuses a principal for which the rules give no name.
 //
-// The truth is ZooKeeper 3.9 (ZooKeeperSaslServer, SaslServerCallbackHandler,
-// KerberosName, SecurityUtils), Java's own DigestMD5Server and GssKrb5Server, and
-// RFC 2831, 4752, 4120 and 4121.
+// Nothing that a client sends causes a panic. Passwords and keys never appear in errors or logs. A nonce or an
+// authenticator is accepted only once. A Server is safe for concurrent use, but an Exchange is not.
+//
+// The sources of truth are ZooKeeper 3.9's ZooKeeperSaslServer and KerberosName, and RFC 2831, 4752, 4120 and 4121.
 package sasl

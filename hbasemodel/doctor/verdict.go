@@ -36,14 +36,6 @@ type Verdict struct {
 // Health is a verdict in one word. Package lookout has its values.
 type Health string
 
-// Members are the quorum's own servers, and what is wrong with them.
-type Members struct {
-	hbasemodel.Membership
-	Summary  string    `json:"summary" example:"3 of 3 members, zk2 leads, survives 1 failure"`
-	Problems []Anomaly `json:"problems" doc:"the worst first"`
-	Silenced []Anomaly `json:"silenced,omitempty" doc:"findings that do not count, because of --silence"`
-}
-
 // Anomalies is the assessment of a cluster: what is wrong with it, and the verdict.
 type Anomalies struct {
 	// Cluster is its parent.

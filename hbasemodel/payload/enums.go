@@ -92,23 +92,6 @@ func (s SplitState) MarshalText() ([]byte, error) { return []byte(s.String()), n
 // those that a znode can hold have names, other numbers stay as they are.
 type EventType int32
 
-// The events.
-const (
-	RegionClosedByServer EventType = 2 + iota
-	RegionOpeningOnServer
-	RegionOpenedByServer
-	RegionSplittingOnServer
-	RegionSplitByServer
-	RegionFailedToOpen
-	RegionMergingOnServer
-	RegionMergedByServer
-	RegionSplitRequested
-	RegionMergeRequested
-
-	RegionSetOffline EventType = 50
-	RegionClosingSet EventType = 51
-)
-
 var eventNames = []string{
 	2: "RS_ZK_REGION_CLOSED", 3: "RS_ZK_REGION_OPENING", 4: "RS_ZK_REGION_OPENED", 5: "RS_ZK_REGION_SPLITTING",
 	6: "RS_ZK_REGION_SPLIT", 7: "RS_ZK_REGION_FAILED_OPEN", 8: "RS_ZK_REGION_MERGING", 9: "RS_ZK_REGION_MERGED",

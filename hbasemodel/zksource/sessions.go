@@ -74,8 +74,3 @@ func merge(sessions map[hbasemodel.SessionID]*hbasemodel.Session, dump map[hbase
 		}
 	}
 }
-
-// Traffic implements hbasemodel.Quorum: no quorum tells it by this protocol.
-func (s *Source) Traffic(context.Context) (*hbasemodel.Traffic, error) {
-	return nil, fmt.Errorf("%w: only hquorum records failed requests; ask it with --admin", hbasemodel.ErrNotTold)
-}

@@ -226,9 +226,6 @@ func TestNotTold(t *testing.T) {
 			}
 		}
 	}
-	if _, err := newWords(t, nil).Traffic(t.Context()); !errors.Is(err, hbasemodel.ErrNotTold) {
-		t.Error(err)
-	}
 }
 
 // TestNobodyAnswersWords: one that takes connections and says nothing costs

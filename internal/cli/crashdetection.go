@@ -12,9 +12,10 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/hquorum/hquorum/backend"
 	"github.com/hquorum/hquorum/hbasemodel"
-	"github.com/hquorum/hquorum/internal/backend"
 	"github.com/hquorum/hquorum/internal/hbase/root"
+	"github.com/hquorum/hquorum/internal/hbase/traffic"
 	"github.com/hquorum/hquorum/internal/server"
 )
 
@@ -85,7 +86,7 @@ func resumeDetection(ctx context.Context, m *backend.Manager, args []string) (an
 	}, err
 }
 
-func pausedClusters(mistakes []hbasemodel.Mistake) []string {
+func pausedClusters(mistakes []traffic.Mistake) []string {
 	clusters := []string{}
 	for _, m := range mistakes {
 		clusters = append(clusters, m.Cluster)

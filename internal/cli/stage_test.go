@@ -27,8 +27,10 @@ import (
 	"github.com/hquorum/hquorum/internal/hbase/doctor"
 	"github.com/hquorum/hquorum/internal/hbase/inventory"
 	"github.com/hquorum/hquorum/internal/hbase/lookout"
+	"github.com/hquorum/hquorum/internal/hbase/membership"
 	"github.com/hquorum/hquorum/internal/hbase/pb"
 	"github.com/hquorum/hquorum/internal/hbase/salt"
+	"github.com/hquorum/hquorum/internal/hbase/traffic"
 	"github.com/hquorum/hquorum/internal/server/web"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
 )
@@ -60,26 +62,26 @@ type process struct {
 // census is a lookout.Census whose members have no clients.
 type census struct {
 	mu sync.Mutex
-	m  hbasemodel.Membership
+	m  membership.Membership
 }
 
 // change edits the members between two examinations.
-func (c *census) change(edit func(*hbasemodel.Membership)) {
+func (c *census) change(edit func(*membership.Membership)) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	edit(&c.m)
 }
 
-func (c *census) Membership() *hbasemodel.Membership {
+func (c *census) Membership() *membership.Membership {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return &c.m
 }
 
-func (*census) Events() []hbasemodel.MemberEvent                            { return nil }
+func (*census) Events() []membership.MemberEvent                            { return nil }
 func (*census) AddSessions(context.Context, []*hbasemodel.Session) []string { return nil }
 func (*census) AddWatches(context.Context, *hbasemodel.Watches) []string    { return nil }
-func (*census) AddTraffic(*hbasemodel.Traffic)                              {}
+func (*census) AddTraffic(*traffic.Traffic)                                 {}
 func (*census) MemberName(string) string                                    { return "" }
 
 func (*census) Loads(context.Context, time.Time) (map[string][]chronicle.Load, []string) {
@@ -344,7 +346,7 @@ func (s *stage) changeFacts(verb, text string) bool {
 	case "answers":
 		s.answers = text
 	case "traffic":
-		var traffic hbasemodel.Traffic
+		var traffic traffic.Traffic
 		s.fill(&traffic, text)
 		s.SetTraffic(traffic)
 	case "settings":
@@ -353,18 +355,18 @@ func (s *stage) changeFacts(verb, text string) bool {
 		s.fill(&about, text)
 		s.SetAbout(about)
 	case "members":
-		m := hbasemodel.Membership{Survives: 1}
+		m := membership.Membership{Survives: 1}
 		for _, name := range []string{"zk1", "zk2", "zk3"} {
-			m.Members = append(m.Members, hbasemodel.Member{
+			m.Members = append(m.Members, membership.Member{
 				Name: name, Up: true, Version: "1", Settings: map[string]string{"guard": "true"},
 			})
 		}
 		s.fill(&m, text)
-		s.census.change(func(old *hbasemodel.Membership) { *old = m })
+		s.census.change(func(old *membership.Membership) { *old = m })
 	case "zk2", "zk3":
-		s.census.change(func(m *hbasemodel.Membership) { s.fill(&m.Members[verb[2]-'1'], text) })
+		s.census.change(func(m *membership.Membership) { s.fill(&m.Members[verb[2]-'1'], text) })
 	case "quorums":
-		s.census.change(func(m *hbasemodel.Membership) { s.fill(&m.Apart, text) })
+		s.census.change(func(m *membership.Membership) { s.fill(&m.Apart, text) })
 	case "away":
 		s.Go(errors.New(text))
 	case "back":

@@ -16,12 +16,13 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"golang.org/x/sync/errgroup"
 
+	"github.com/hquorum/hquorum/backend"
 	"github.com/hquorum/hquorum/hbasemodel"
-	"github.com/hquorum/hquorum/internal/backend"
 	"github.com/hquorum/hquorum/internal/base/version"
 	"github.com/hquorum/hquorum/internal/etcd/fault"
 	"github.com/hquorum/hquorum/internal/hbase/chronicle"
 	"github.com/hquorum/hquorum/internal/hbase/incident"
+	"github.com/hquorum/hquorum/internal/hbase/membership"
 	"github.com/hquorum/hquorum/internal/hbase/shimsource"
 	"github.com/hquorum/hquorum/internal/history"
 	"github.com/hquorum/hquorum/internal/history/past"
@@ -89,10 +90,10 @@ func (p *process) configuredName() string {
 
 // reporter returns a function that reports this server's state. That function is called often, so it never waits for
 // a disk.
-func (p *process) reporter() func() hbasemodel.Member {
+func (p *process) reporter() func() membership.Member {
 	settings := p.Config.Shared()
 	weaknesses := secretWeaknesses(p.Config)
-	slow := newSample(10*time.Second, func() (m hbasemodel.Member) {
+	slow := newSample(10*time.Second, func() (m membership.Member) {
 		m.SecretProblem = weaknesses()
 		if p.HBaseProblem != nil {
 			if err := p.HBaseProblem(); err != nil {
@@ -113,7 +114,7 @@ func (p *process) reporter() func() hbasemodel.Member {
 			ctx, cancel := context.WithTimeout(context.Background(), askTime)
 			defer cancel()
 			d := p.server.Backend.Databases(ctx)[0]
-			m.Database = hbasemodel.Database{Size: d.Size, InUse: d.InUse, Quota: d.Quota}
+			m.Database = membership.Database{Size: d.Size, InUse: d.InUse, Quota: d.Quota}
 		}
 		m.CertificateEnds = p.server.Backend.CertificateEnds()
 		if files := p.credentials.tls; files != nil && (m.CertificateEnds.IsZero() || files.NotAfter().Before(m.CertificateEnds)) {
@@ -121,7 +122,7 @@ func (p *process) reporter() func() hbasemodel.Member {
 		}
 		return m
 	})
-	return func() hbasemodel.Member {
+	return func() membership.Member {
 		m, load := slow.get(), p.server.Load()
 		m.Since, m.Version, m.Settings = began, version.Number, settings
 		m.Clients, m.LagMs = load.Connections, milliseconds(load.Lag)

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/internal/hbase/traffic"
 	"github.com/hquorum/hquorum/internal/migrate/trial"
 	"github.com/hquorum/hquorum/internal/server/census"
 	"github.com/hquorum/hquorum/sasl"
@@ -20,7 +21,7 @@ const trialPath = "/trial"
 type logins struct {
 	name   string
 	sasl   sasl.Options
-	own    hbasemodel.Quorum
+	own    traffic.Recorder
 	census *census.Census
 }
 
@@ -39,7 +40,7 @@ func (l *logins) Trials(ctx context.Context) []trial.Result {
 }
 
 // Clients implements move.Logins. What it cannot find out now is missing, because the move asks again.
-func (l *logins) Clients(ctx context.Context) ([]*hbasemodel.Session, []hbasemodel.RefusedLogin) {
+func (l *logins) Clients(ctx context.Context) ([]*hbasemodel.Session, []traffic.RefusedLogin) {
 	sessions, _ := l.own.Sessions(ctx)
 	l.census.AddSessions(ctx, sessions)
 	traffic, err := l.own.Traffic(ctx)

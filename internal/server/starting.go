@@ -14,9 +14,9 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/hquorum/hquorum/api"
-	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/base/version"
 	"github.com/hquorum/hquorum/internal/hbase/doctor"
+	"github.com/hquorum/hquorum/internal/hbase/membership"
 	"github.com/hquorum/hquorum/internal/server/config"
 	"github.com/hquorum/hquorum/internal/shim/admin"
 )
@@ -99,10 +99,10 @@ func (s *starting) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 // startProblems returns the doctor's problem for the reason why a server does not serve yet.
 func startProblems(reason waitReason) []doctor.Anomaly {
 	if !reason.noMajority {
-		own := hbasemodel.Member{Name: "This server", Up: true, Unready: "starting: " + reason.text}
-		return doctor.ExamineMembers(&hbasemodel.Membership{Members: []hbasemodel.Member{own}}, time.Now())
+		own := membership.Member{Name: "This server", Up: true, Unready: "starting: " + reason.text}
+		return doctor.ExamineMembers(&membership.Membership{Members: []membership.Member{own}}, time.Now())
 	}
-	lost := doctor.ExamineMembers(&hbasemodel.Membership{Survives: -1}, time.Now())[0]
+	lost := doctor.ExamineMembers(&membership.Membership{Survives: -1}, time.Now())[0]
 	lost.Summary = "This member cannot start"
 	lost.Message = lost.Summary + ": " + reason.text + "."
 	return []doctor.Anomaly{lost}
@@ -110,9 +110,9 @@ func startProblems(reason waitReason) []doctor.Anomaly {
 
 // portProblems returns the doctor's problem if a client port is in use.
 func portProblems(taken error) []doctor.Anomaly {
-	own := hbasemodel.Member{Name: "this member", Up: true}
+	own := membership.Member{Name: "this member", Up: true}
 	if taken != nil {
 		own.PortProblem = portCause(taken)
 	}
-	return doctor.ExamineMembers(&hbasemodel.Membership{Members: []hbasemodel.Member{own}}, time.Now())
+	return doctor.ExamineMembers(&membership.Membership{Members: []membership.Member{own}}, time.Now())
 }

@@ -16,12 +16,12 @@ import (
 	"go.uber.org/zap/zapcore"
 	"google.golang.org/grpc"
 
-	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/base/input"
 	"github.com/hquorum/hquorum/internal/etcd/fault"
 	"github.com/hquorum/hquorum/internal/etcd/finding"
 	"github.com/hquorum/hquorum/internal/etcd/keyspace"
 	"github.com/hquorum/hquorum/internal/etcd/zaplog"
+	"github.com/hquorum/hquorum/internal/hbase/membership"
 	"github.com/hquorum/hquorum/shim/store/etcd"
 )
 
@@ -110,7 +110,7 @@ func (c *Client) startInventory() {
 }
 
 // Describe returns etcd as the last polls found it. It fills in Etcd and EtcdUnlisted, and Survives for etcd alone.
-func (c *Client) Describe() hbasemodel.Membership {
+func (c *Client) Describe() membership.Membership {
 	c.startInventory()
 	return c.monitor.describe()
 }

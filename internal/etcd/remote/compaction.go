@@ -11,7 +11,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
-	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/internal/hbase/membership"
 )
 
 // compactionTime is how long etcd's size means little after a compaction, because that first rewrites pages.
@@ -29,7 +29,7 @@ type growth struct {
 //
 // The limit is half of the quota. It is higher if a compaction has left more than a third of the quota in use, because
 // that is current data, for which nobody's history should be dropped again and again.
-func (g growth) next(revision int64, d hbasemodel.Database) (_ growth, due bool) {
+func (g growth) next(revision int64, d membership.Database) (_ growth, due bool) {
 	if g.revision == 0 {
 		g = growth{revision, d.InUse, d.InUse, revision}
 	}
@@ -44,7 +44,7 @@ func (g growth) next(revision int64, d hbasemodel.Database) (_ growth, due bool)
 }
 
 // fullest returns the database that uses the largest part of its quota. Its Quota is 0 if no member tells both.
-func (m *monitor) fullest() (fullest hbasemodel.Database) {
+func (m *monitor) fullest() (fullest membership.Database) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	most := 0.0

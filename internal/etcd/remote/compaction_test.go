@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/internal/hbase/membership"
 )
 
 // filling simulates an etcd with a quota of 1,000 bytes.
@@ -28,7 +28,7 @@ func (f *filling) history() (bytes int64) {
 // write adds revisions of a size, and lets hquorum look once.
 func (f *filling) write(revisions int, size int64) {
 	f.sizes = append(f.sizes, slices.Repeat([]int64{size}, revisions)...)
-	d, due := hbasemodel.Database{InUse: f.current + f.history(), Quota: 1000}, false
+	d, due := membership.Database{InUse: f.current + f.history(), Quota: 1000}, false
 	f.peak = max(f.peak, d.InUse)
 	if f.growth, due = f.growth.next(int64(len(f.sizes)), d); due {
 		f.oldest, f.growth = max(f.oldest, int(f.growth.middle)), growth{}

@@ -8,11 +8,11 @@ import (
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
-	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/base/duration"
 	"github.com/hquorum/hquorum/internal/base/patience"
 	"github.com/hquorum/hquorum/internal/etcd/fault"
 	"github.com/hquorum/hquorum/internal/etcd/rescue"
+	"github.com/hquorum/hquorum/internal/hbase/membership"
 )
 
 const (
@@ -25,7 +25,7 @@ const (
 )
 
 // describe returns a Membership with only the fields that are about etcd.
-func (m *monitor) describe() (all hbasemodel.Membership) {
+func (m *monitor) describe() (all membership.Membership) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	now, r := time.Now(), callRoll(m.endpoints, m.members)
@@ -53,12 +53,12 @@ func (m *monitor) describe() (all hbasemodel.Membership) {
 }
 
 // figuresOf returns what a member has last said about itself, unless it is silent.
-func (m *monitor) figuresOf(e *endpoint) (d hbasemodel.EtcdMember) {
+func (m *monitor) figuresOf(e *endpoint) (d membership.EtcdMember) {
 	if e.silent {
 		return d
 	}
-	d = hbasemodel.EtcdMember{
-		Role: hbasemodel.MemberFollower, Version: e.status.GetVersion(), CertificateEnds: e.gauges.certificateEnds,
+	d = membership.EtcdMember{
+		Role: membership.MemberFollower, Version: e.status.GetVersion(), CertificateEnds: e.gauges.certificateEnds,
 		ReadMs: float64(e.latency.Microseconds()) / 1000, FlushMs: float64(e.gauges.flush.Microseconds()) / 1000,
 		Database: e.gauges.database(e.status, m.pd),
 	}
@@ -66,9 +66,9 @@ func (m *monitor) figuresOf(e *endpoint) (d hbasemodel.EtcdMember) {
 	d.Database.Revisions, d.Database.KeptSince, d.Database.NeverCompacted = h.last-h.oldest, h.since, h.oldest == 1
 	d.Database.CompactionProblem = h.refusal
 	if e == m.leader.Load() {
-		d.Role = hbasemodel.MemberLeader
+		d.Role = membership.MemberLeader
 	} else if e.status.GetIsLearner() {
-		d.Role = hbasemodel.MemberLearner
+		d.Role = membership.MemberLearner
 	}
 	if e.gauges.flush >= minSlowFlush {
 		d.DiskProblem = "the disk is slow: a flush takes " + duration.Text(e.gauges.flush)

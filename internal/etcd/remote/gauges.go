@@ -13,7 +13,7 @@ import (
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
-	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/internal/hbase/membership"
 )
 
 const (
@@ -109,8 +109,8 @@ func (g gauges) complete(s *pb.StatusResponse) {
 }
 
 // database describes a member's database. A negative quota means that etcd has none.
-func (g gauges) database(s *pb.StatusResponse, pd bool) hbasemodel.Database {
-	d := hbasemodel.Database{Size: s.GetDbSize(), InUse: s.GetDbSizeInUse(), Quota: cmp.Or(s.GetDbSizeQuota(), g.quota)}
+func (g gauges) database(s *pb.StatusResponse, pd bool) membership.Database {
+	d := membership.Database{Size: s.GetDbSize(), InUse: s.GetDbSizeInUse(), Quota: cmp.Or(s.GetDbSizeQuota(), g.quota)}
 	usual := int64(defaultQuota)
 	if pd {
 		usual = pdQuota

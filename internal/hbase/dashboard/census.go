@@ -8,6 +8,7 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/internal/base/english"
 	"github.com/hquorum/hquorum/internal/hbase/report"
+	"github.com/hquorum/hquorum/internal/hbase/symptom"
 )
 
 // Census returns the latest count of the regions, or nil if there is no current one.
@@ -23,15 +24,15 @@ func (v *pageView) RegionStates() []report.RegionState {
 	return report.RegionStates(v.Verdict().Regions)
 }
 
-var faultWords = map[hbasemodel.RegionFault]string{
-	hbasemodel.RegionInTransition: "in transition",
-	hbasemodel.RegionOnDeadServer: "on a dead server",
-	hbasemodel.RegionNotServed:    "not served",
-	hbasemodel.RegionMissing:      "missing from hbase:meta",
+var faultWords = map[symptom.RegionFault]string{
+	symptom.RegionInTransition: "in transition",
+	symptom.RegionOnDeadServer: "on a dead server",
+	symptom.RegionNotServed:    "not served",
+	symptom.RegionMissing:      "missing from hbase:meta",
 }
 
 // describeFault says why regions are unavailable.
-func describeFault(f hbasemodel.RegionFault) string { return cmp.Or(faultWords[f], string(f)) }
+func describeFault(f symptom.RegionFault) string { return cmp.Or(faultWords[f], string(f)) }
 
 // RegionsOf says how the regions of a table are. It returns nil for a table that is not enabled.
 func (v *pageView) RegionsOf(t *hbasemodel.Table) (all []cause) {
@@ -51,12 +52,12 @@ func (v *pageView) RegionsOf(t *hbasemodel.Table) (all []cause) {
 			continue
 		}
 		state := cause{english.Number(g.Count) + " " + describeFault(g.Fault), "critical"}
-		if g.Fault == hbasemodel.RegionInTransition {
+		if g.Fault == symptom.RegionInTransition {
 			state.Class = "warning"
 		}
 		all = append(all, state)
 	}
-	unreadable := func(f hbasemodel.Fault) bool { return f.Table == t.Name && f.Kind == hbasemodel.ReadsFail }
+	unreadable := func(f symptom.Fault) bool { return f.Table == t.Name && f.Kind == symptom.ReadsFail }
 	switch {
 	case slices.ContainsFunc(v.Snapshot.Probes.Faults, unreadable):
 		return append(all, cause{"reads fail", "critical"})

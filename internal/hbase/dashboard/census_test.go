@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/internal/hbase/symptom"
+	"github.com/hquorum/hquorum/internal/hbase/traffic"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
 )
 
@@ -46,10 +48,10 @@ func TestOverviewSaysOnlyWhatHBaseAnswered(t *testing.T) {
 
 		r.probe(func(p *hbasemodel.Probes) {
 			p.Census.Counts.Offline = 6
-			p.Census.Unavailable = []hbasemodel.RegionGroup{
-				{Table: "k", Fault: hbasemodel.RegionClosed, Count: 6, Names: []string{"1588230740"}},
+			p.Census.Unavailable = []symptom.RegionGroup{
+				{Table: "k", Fault: symptom.RegionClosed, Count: 6, Names: []string{"1588230740"}},
 			}
-			p.Hung = []hbasemodel.HungWrites{{Server: sourcetest.Server(1)}}
+			p.Hung = []symptom.HungWrites{{Server: sourcetest.Server(1)}}
 			p.Master.Procedures = &hbasemodel.MasterProcedures{
 				Count: 1, Rows: []hbasemodel.MasterProcedure{{ID: 7, Class: "<Stuck>", State: "WAITING"}},
 			}
@@ -86,7 +88,7 @@ func TestTablesShowTheirRegionsAndTilesTheirLoad(t *testing.T) {
 		r.shows(page, green)
 		r.shows("/", ">1,234 req/s<")
 		r.probe(func(p *hbasemodel.Probes) {
-			p.Census.Unavailable = hbasemodel.RegionGroups{{Table: "table00000", Fault: "closed", Count: 6}}
+			p.Census.Unavailable = symptom.RegionGroups{{Table: "table00000", Fault: "closed", Count: 6}}
 		})
 		r.shows(page, "6 closed")
 		r.hides(page, green)
@@ -114,7 +116,7 @@ func TestOutageStaysVisibleWhenItIsOver(t *testing.T) {
 
 func TestOwnServersAreNotUnusualClients(t *testing.T) {
 	staged(t, threeServers, func(r *rig) {
-		r.q.SetTraffic(hbasemodel.Traffic{Misses: []hbasemodel.Miss{
+		r.q.SetTraffic(traffic.Traffic{Misses: []traffic.Miss{
 			{Path: "/hbase/hbaseid", Address: "10.7.7.1", Count: 2},
 			{Path: "/x/hbaseid", Address: "10.7.7.2", Count: 1},
 		}})

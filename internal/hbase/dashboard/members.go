@@ -6,10 +6,11 @@ import (
 
 	"github.com/hquorum/hquorum/internal/hbase/doctor"
 	"github.com/hquorum/hquorum/internal/hbase/incident"
+	"github.com/hquorum/hquorum/internal/hbase/lookout"
 )
 
 // Members returns the quorum's own servers, or nil if they are not known.
-func (v *pageView) Members() *doctor.Members { return v.board.l.Members() }
+func (v *pageView) Members() *lookout.Members { return v.board.l.Members() }
 
 // MemberAlarm returns the worst problem of the quorum itself, which the other pages show in a banner, or nil.
 func (v *pageView) MemberAlarm() *doctor.Anomaly {

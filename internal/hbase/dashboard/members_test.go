@@ -10,22 +10,24 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/hbase/lookout"
+	"github.com/hquorum/hquorum/internal/hbase/membership"
+	"github.com/hquorum/hquorum/internal/hbase/traffic"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
 )
 
 // oneDown is a Census of three members, of which one is down.
 type oneDown struct{ lookout.Census }
 
-func (oneDown) Membership() *hbasemodel.Membership {
-	members := []hbasemodel.Member{{Name: "a", Up: true}, {Name: "b", Up: true}, {Name: "c"}}
-	return &hbasemodel.Membership{Members: members}
+func (oneDown) Membership() *membership.Membership {
+	members := []membership.Member{{Name: "a", Up: true}, {Name: "b", Up: true}, {Name: "c"}}
+	return &membership.Membership{Members: members}
 }
 
-func (oneDown) AddTraffic(*hbasemodel.Traffic) {}
+func (oneDown) AddTraffic(*traffic.Traffic) {}
 
 func (oneDown) MemberName(string) string { return "" }
 
-func (oneDown) Events() []hbasemodel.MemberEvent { return make([]hbasemodel.MemberEvent, 32) }
+func (oneDown) Events() []membership.MemberEvent { return make([]membership.MemberEvent, 32) }
 
 func (oneDown) AddSessions(context.Context, []*hbasemodel.Session) []string { return nil }
 

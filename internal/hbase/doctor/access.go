@@ -10,6 +10,7 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/base/english"
 	"github.com/hquorum/hquorum/internal/hbase/condition"
+	"github.com/hquorum/hquorum/internal/hbase/traffic"
 )
 
 // access are the rules about who may and who wants to reach the cluster.
@@ -24,7 +25,7 @@ func access(t Thresholds) []Rule {
 			Advice: "Set zookeeper.znode.parent in the client's hbase-site.xml to $PARENT, or put the cluster's " +
 				"hbase-site.xml on its classpath. If a replication peer names that parent, check its cluster key, " +
 				"and whether that cluster runs." + endsAfter(t.Recent),
-			look: &look{needs: traffic, check: mismatches},
+			look: &look{needs: attempts, check: mismatches},
 		},
 		{
 			ID: "Z2", Name: "access-mixed", Severity: Warning, outage: canCause,
@@ -42,7 +43,7 @@ func access(t Thresholds) []Rule {
 			Explanation: "A server that cannot log in loses its session and its znode, even if its process runs " +
 				"on. A new process is refused for the same reason, and exits.",
 			Advice: loginAdvice,
-			look:   &look{needs: traffic, check: refusedServers},
+			look:   &look{needs: attempts, check: refusedServers},
 		},
 	}
 }
@@ -95,7 +96,7 @@ func mismatches(x *examination) {
 }
 
 // wrongParent splits the path that a client has missed. root is empty unless it is a parent without a cluster.
-func (x *examination) wrongParent(m hbasemodel.Miss) (root, name string) {
+func (x *examination) wrongParent(m traffic.Miss) (root, name string) {
 	at := strings.LastIndexByte(m.Path, '/')
 	root, name = m.Path[:max(at, 0)], m.Path[at+1:]
 	if slices.Contains(x.Parents, root) || root == x.parent {
@@ -106,7 +107,7 @@ func (x *examination) wrongParent(m hbasemodel.Miss) (root, name string) {
 
 // strayServer returns a client that has looked for a master under a wrong parent, from about a time on, or nil. That is
 // all that the quorum sees of a region server with that parent.
-func (x *examination) strayServer(since time.Time) *hbasemodel.Miss {
+func (x *examination) strayServer(since time.Time) *traffic.Miss {
 	if x.Traffic == nil {
 		return nil
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
+	"github.com/hquorum/hquorum/internal/hbase/symptom"
 )
 
 // askMaster is the advice if it is not known that the master has given up.
@@ -96,8 +97,8 @@ func assignment(t Thresholds) []Rule {
 // probedMaster returns the last answer of the master that is active now, or nil.
 func (x *examination) probedMaster() *hbasemodel.MasterProbe {
 	active, m := x.Snapshot.Masters.Active, x.probes.Master
-	isActive := func(f hbasemodel.ProbeFailure) bool { return active != nil && f.Server == active.Server }
-	if slices.ContainsFunc(x.failures(hbasemodel.FailureSkipped), isActive) {
+	isActive := func(f symptom.ProbeFailure) bool { return active != nil && f.Server == active.Server }
+	if slices.ContainsFunc(x.failures(symptom.FailureSkipped), isActive) {
 		x.skip("", x.uncalled())
 		x.lacked |= masterAnswer
 		return nil
@@ -118,7 +119,7 @@ func (x *examination) readyMaster() *hbasemodel.MasterProbe {
 }
 
 // awaitedByMaster reports whether a master needs a region to finish its initialization.
-func awaitedByMaster(r hbasemodel.Region) bool {
+func awaitedByMaster(r symptom.Region) bool {
 	return r.Table == metaTable || r.Table == "hbase:namespace"
 }
 
@@ -199,7 +200,7 @@ func (x *examination) adviceByLog() string {
 		return ""
 	}
 	for _, g := range x.probes.Census.Unavailable {
-		if g.Fault == hbasemodel.RegionOnDeadServer && awaitedByMaster(hbasemodel.Region{Table: g.Table}) {
+		if g.Fault == symptom.RegionOnDeadServer && awaitedByMaster(symptom.Region{Table: g.Table}) {
 			return fmt.Sprintf("The master may still be recovering the server of %s, so look in its log. Only if that "+
 				"says \"%s has no matching ServerCrashProcedure\", %s", g.Table, g.Server, x.recoverForMaster(g.Server))
 		}
@@ -208,7 +209,7 @@ func (x *examination) adviceByLog() string {
 }
 
 // regionNames names up to two regions, such as "a1b2 of orders", optionally with their states. It counts more by table.
-func regionNames(regions []hbasemodel.Region, state bool) string {
+func regionNames(regions []symptom.Region, state bool) string {
 	var names []string
 	if len(regions) > 2 {
 		byTable := map[string]int{}
@@ -234,7 +235,7 @@ func stuckRegions(x *examination) {
 		return
 	}
 	f := finding{subject: "regions in transition", merged: true}
-	var stuck []hbasemodel.Region
+	var stuck []symptom.Region
 	for _, r := range m.Transitions { // the oldest first
 		if m.At.Sub(r.Since) < x.t.Transition {
 			break
@@ -260,7 +261,7 @@ func strayRegions(x *examination) {
 		return
 	}
 	x.readRegions("some regions")
-	byServer := map[payload.ServerName][]hbasemodel.Region{}
+	byServer := map[payload.ServerName][]symptom.Region{}
 	for _, r := range x.probes.Strays {
 		if x.wants(r.Table, r.Server.String()) {
 			byServer[r.Server] = append(byServer[r.Server], r)

@@ -54,7 +54,7 @@ func bounds(t Thresholds) []Rule {
 				"The next server that takes over the work sends the same request.",
 			Advice: "Change the setting that the message names, and restart hquorum's members one at a time. Then " +
 				"start the servers of HBase that have aborted.",
-			look: &look{needs: traffic, check: refusedRequests},
+			look: &look{needs: attempts, check: refusedRequests},
 		},
 	}
 }
@@ -119,7 +119,7 @@ func manyWatches(x *examination) {
 		}
 	}
 	manyConnections(x)
-	if x.lacks(traffic, "new sessions") {
+	if x.lacks(attempts, "new sessions") {
 		return
 	}
 	for _, o := range x.Traffic.Openings {

@@ -10,7 +10,9 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/internal/hbase/condition"
+	"github.com/hquorum/hquorum/internal/hbase/membership"
 	"github.com/hquorum/hquorum/internal/hbase/silence"
+	"github.com/hquorum/hquorum/internal/hbase/traffic"
 )
 
 // Case is all that is known of one cluster, or of the quorum itself, at one moment.
@@ -19,7 +21,7 @@ type Case struct {
 	Snapshot *hbasemodel.Snapshot
 	// Members makes this a case of the quorum itself, to which MemberRules apply. It then uses only Now, Silence and
 	// Traffic.
-	Members *hbasemodel.Membership
+	Members *membership.Membership
 	// Events are the cluster's, those that Remembers says yes to, of the last
 	// Memory.
 	Events []hbasemodel.Event
@@ -31,7 +33,7 @@ type Case struct {
 	// did not; Untold says why. Of the sessions the roles are filled in.
 	Sessions []*hbasemodel.Session
 	Watches  *hbasemodel.Watches
-	Traffic  *hbasemodel.Traffic
+	Traffic  *traffic.Traffic
 	Asked    time.Time
 	Untold   Untold
 	// Silence lists the findings that do not count. See CheckSilence.
@@ -59,7 +61,7 @@ type fact uint16
 const (
 	sessions fact = 1 << iota
 	watches
-	traffic
+	attempts
 	departures
 	probes
 	// These are parts of the probes. A rule that misses one calls without.
@@ -72,7 +74,7 @@ const (
 	readable
 )
 
-var facts = []fact{sessions, watches, traffic, departures, probes}
+var facts = []fact{sessions, watches, attempts, departures, probes}
 
 // missing gives why a fact is not known, empty if it is.
 func (c *Case) missing(f fact) string {
@@ -83,7 +85,7 @@ func (c *Case) missing(f fact) string {
 		known, why = c.Sessions != nil, c.Untold.Sessions
 	case watches:
 		known, why = c.Watches != nil, c.Untold.Watches
-	case traffic:
+	case attempts:
 		known, why = c.Traffic != nil, c.Untold.Traffic
 	case probes:
 		if c.Members != nil || c.Snapshot.Probes != nil || !c.Snapshot.Cluster.HasHBase() {

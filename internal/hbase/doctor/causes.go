@@ -6,6 +6,7 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/hbase/condition"
+	"github.com/hquorum/hquorum/internal/hbase/symptom"
 )
 
 // link says that the findings of one rule explain those of others.
@@ -47,7 +48,7 @@ var links = []link{
 	{"R6", []string{"A5"}, carriesMeta},
 	{"R11", []string{"A5"}, carriesMeta},
 	{"C5", []string{"C1"}, func(x *examination, _, effect Anomaly) bool {
-		hung := func(h hbasemodel.HungWrites) bool { return names(effect, h.Server.String()) }
+		hung := func(h symptom.HungWrites) bool { return names(effect, h.Server.String()) }
 		return slices.ContainsFunc(x.probes.Hung, hung)
 	}},
 	// These see the same stuck region or recovery from other sides.

@@ -7,6 +7,7 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/internal/hbase/salt"
+	"github.com/hquorum/hquorum/internal/hbase/traffic"
 )
 
 var masterAilments = []ailment{
@@ -227,7 +228,7 @@ var serverAilments = []ailment{
 	{
 		rule: "R10", how: "a server comes back",
 		cause: func(p *cluster) {
-			p.traffic.Mistakes = []hbasemodel.Mistake{
+			p.traffic.Mistakes = []traffic.Mistake{
 				{Cluster: "/hbase", Server: "b.example:16020", Session: 0x77, Returned: p.now},
 				{Cluster: "/other", Server: "c.example:16020", Session: 0x78, Returned: p.now},
 			}

@@ -12,6 +12,7 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/internal/hbase/inventory"
+	"github.com/hquorum/hquorum/internal/hbase/traffic"
 )
 
 var start = time.Date(2026, 11, 21, 10, 0, 0, 0, time.UTC)
@@ -32,7 +33,7 @@ type cluster struct {
 	others    []hbasemodel.Session
 	changes   map[int64]func(*hbasemodel.Session)
 	watches   *hbasemodel.Watches
-	traffic   *hbasemodel.Traffic
+	traffic   *traffic.Traffic
 	// untold: the quorum tells nothing but znodes.
 	untold bool
 }
@@ -41,7 +42,7 @@ func newCluster(t testing.TB) *cluster {
 	p := &cluster{
 		t: t, now: start, nodes: map[string]hbasemodel.Znode{}, addresses: map[int64]string{},
 		about:   hbasemodel.About{Kind: "hquorum", MaxClientCnxns: 60, MaxBuffer: 0xfffff, KeepsDepartures: true},
-		changes: map[int64]func(*hbasemodel.Session){}, watches: &hbasemodel.Watches{}, traffic: &hbasemodel.Traffic{},
+		changes: map[int64]func(*hbasemodel.Session){}, watches: &hbasemodel.Watches{}, traffic: &traffic.Traffic{},
 		examiner: NewExaminer(DefaultThresholds()),
 	}
 	p.m = hbasemodel.New(hbasemodel.Options{Now: func() time.Time { return p.now }})

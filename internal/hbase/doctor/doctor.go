@@ -15,7 +15,6 @@ type (
 	Tally       = doctor.Tally
 	Verdict     = doctor.Verdict
 	Health      = doctor.Health
-	Members     = doctor.Members
 	Anomalies   = doctor.Anomalies
 	Ended       = doctor.Ended
 )

@@ -248,7 +248,7 @@ func masterMalformed(x *examination) {
 }
 
 func zombies(x *examination) {
-	if !x.lacks(traffic, "whether a master reconnected after its session had expired") {
+	if !x.lacks(attempts, "whether a master reconnected after its session had expired") {
 		gone := map[hbasemodel.SessionID]*hbasemodel.Leaver{}
 		for _, d := range x.Snapshot.Departures.Rows {
 			if d.Role == hbasemodel.RoleMaster || d.Role == hbasemodel.RoleBackupMaster {

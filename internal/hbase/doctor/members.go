@@ -8,9 +8,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/base/duration"
 	"github.com/hquorum/hquorum/internal/etcd/rescue"
+	"github.com/hquorum/hquorum/internal/hbase/membership"
 )
 
 const (
@@ -25,7 +25,7 @@ const (
 )
 
 // ofQuorum returns how to look for a problem of the quorum itself.
-func ofQuorum(find func(m *hbasemodel.Membership, now time.Time) []finding) *look {
+func ofQuorum(find func(m *membership.Membership, now time.Time) []finding) *look {
 	return &look{check: func(x *examination) {
 		for _, f := range find(x.Members, x.Now) {
 			x.add(f)
@@ -85,7 +85,7 @@ var memberRules = slices.Concat([]Rule{
 		When:        "A member cannot listen on its client port.",
 		Explanation: "If a ZooKeeper has taken the port, the clients that connect there see old data.",
 		Advice:      "Stop and disable the program that has the port: `ss -ltnp` names it.",
-		look:        ofQuorum(eachMember(func(m hbasemodel.Member, _ time.Time) string { return m.PortProblem })),
+		look:        ofQuorum(eachMember(func(m membership.Member, _ time.Time) string { return m.PortProblem })),
 	},
 	{
 		ID: "Q8", Name: "peer-port-open", Severity: Warning, outage: cannotCause,
@@ -101,7 +101,7 @@ var memberRules = slices.Concat([]Rule{
 		Explanation: "Anyone who knows the secret can join the quorum and read everything.",
 		Advice: "Change the secret to one that `hquorum secret` has made, and let only the server's user read the " +
 			"file (chmod o-r).",
-		look: ofQuorum(eachMember(func(m hbasemodel.Member, _ time.Time) string { return m.SecretProblem })),
+		look: ofQuorum(eachMember(func(m membership.Member, _ time.Time) string { return m.SecretProblem })),
 	},
 	{
 		ID: "Q10", Name: "writes-lost", Severity: Critical, outage: canCause,
@@ -147,7 +147,7 @@ var memberRules = slices.Concat([]Rule{
 			"but the data of that one write may be wrong, too.",
 		Advice: "Test the memory of the member that led at that time, and look at `hquorum history` around it. " +
 			"The problem is reported until the member that has noticed it restarts.",
-		look: ofQuorum(eachMember(func(m hbasemodel.Member, _ time.Time) string { return m.ChecksumProblem })),
+		look: ofQuorum(eachMember(func(m membership.Member, _ time.Time) string { return m.ChecksumProblem })),
 	},
 	{
 		ID: "Q15", Name: "storage-fails", Severity: Critical, outage: canCause,
@@ -207,7 +207,7 @@ var memberRules = slices.Concat([]Rule{
 		When:        "A member cannot write its history.",
 		Explanation: "Clients are served, but a tree that you save from that history lacks the latest writes.",
 		Advice:      "Repair or free the directory that the message names. The member tries again every 10 s.",
-		look:        ofQuorum(eachMember(func(m hbasemodel.Member, _ time.Time) string { return m.HistoryProblem })),
+		look:        ofQuorum(eachMember(func(m membership.Member, _ time.Time) string { return m.HistoryProblem })),
 	},
 	{
 		ID: "Q24", Name: "no-admin-port", Severity: Warning, outage: cannotCause,
@@ -215,7 +215,7 @@ var memberRules = slices.Concat([]Rule{
 		Explanation: "Clients are served, but the member's dashboard, metrics and health checks are out of reach.",
 		Advice: "Move or stop the program that has the port: `ss -ltnp` names it. The member then takes the port by " +
 			"itself. Or restart it with another --admin-listen.",
-		look: ofQuorum(eachMember(func(m hbasemodel.Member, _ time.Time) string { return m.AdminProblem })),
+		look: ofQuorum(eachMember(func(m membership.Member, _ time.Time) string { return m.AdminProblem })),
 	},
 	{
 		ID: "Q25", Name: "restored-left-over", Severity: Warning, outage: cannotCause,
@@ -224,7 +224,7 @@ var memberRules = slices.Concat([]Rule{
 			"or accept a loss of data that it would otherwise refuse.",
 		Advice: "Remove --restored from the member's options, or HQUORUM_RESTORED from /etc/hquorum/hquorum.env. " +
 			"The problem is reported until the member has restarted without it.",
-		look: ofQuorum(eachMember(func(m hbasemodel.Member, _ time.Time) string { return m.RestoredProblem })),
+		look: ofQuorum(eachMember(func(m membership.Member, _ time.Time) string { return m.RestoredProblem })),
 	},
 })
 
@@ -235,7 +235,7 @@ func MemberRules() []Rule { return withMillis(slices.Clone(memberRules)) }
 func AllRules() []Rule { return append(Rules(), MemberRules()...) }
 
 // ExamineMembers returns the problems of the quorum itself, the worst first. Their Cluster is empty.
-func ExamineMembers(m *hbasemodel.Membership, now time.Time) []Anomaly {
+func ExamineMembers(m *membership.Membership, now time.Time) []Anomaly {
 	all := NewExaminer(DefaultThresholds()).Examine(&Case{Now: now, Members: m}).Anomalies
 	for i := range all {
 		if all[i].Since.Equal(now) { // a single look cannot tell when it began
@@ -256,8 +256,8 @@ var startEtcd = "Start the missing members of your etcd or PD, or repair their d
 	"what to do. Otherwise " + rescue.Steps(rescue.Server{History: "/var/lib/hquorum/history"}) + "."
 
 // adviceFor returns the advice for a member of m that does not count, or "" if that of the rule applies.
-func adviceFor(m *hbasemodel.Membership, member hbasemodel.Member) string {
-	if member.Hangs == hbasemodel.HangsOnDatabase {
+func adviceFor(m *membership.Membership, member membership.Member) string {
+	if member.Hangs == membership.HangsOnDatabase {
 		return "Restart this member, and no other. Wait only if its log says that it is still defragmenting, or if " +
 			"it is catching up on a database of several GiB."
 	}
@@ -277,7 +277,7 @@ func adviceFor(m *hbasemodel.Membership, member hbasemodel.Member) string {
 }
 
 // absentees returns a finding for each server that is down, or has stepped aside.
-func absentees(m *hbasemodel.Membership) (all []finding) {
+func absentees(m *membership.Membership) (all []finding) {
 	for _, member := range m.Members {
 		if !member.Up {
 			all = append(all, finding{
@@ -298,7 +298,7 @@ func absentees(m *hbasemodel.Membership) (all []finding) {
 	return all
 }
 
-func majorityLost(m *hbasemodel.Membership, _ time.Time) []finding {
+func majorityLost(m *membership.Membership, _ time.Time) []finding {
 	if m.Survives >= 0 {
 		return nil
 	}
@@ -311,7 +311,7 @@ func majorityLost(m *hbasemodel.Membership, _ time.Time) []finding {
 		}
 	}
 	lost.summary = "The quorum has lost its majority: " + strings.Join(parts, ", and ")
-	switch locked, stalled := hungOn(m, hbasemodel.HangsOnDatabase), hungOn(m, hbasemodel.HangsOnDisk); {
+	switch locked, stalled := hungOn(m, membership.HangsOnDatabase), hungOn(m, membership.HangsOnDisk); {
 	case locked != "":
 		lost.advice = "Restart " + locked + ", and start any member that is missing."
 	case stalled != "":
@@ -326,7 +326,7 @@ func majorityLost(m *hbasemodel.Membership, _ time.Time) []finding {
 }
 
 // hungOn names the members that hang for one cause.
-func hungOn(m *hbasemodel.Membership, cause string) string {
+func hungOn(m *membership.Membership, cause string) string {
 	var names []string
 	for _, member := range m.Members {
 		if member.Hangs == cause {
@@ -336,7 +336,7 @@ func hungOn(m *hbasemodel.Membership, cause string) string {
 	return strings.Join(names, " and ")
 }
 
-func memberDown(m *hbasemodel.Membership, _ time.Time) []finding {
+func memberDown(m *membership.Membership, _ time.Time) []finding {
 	if m.Survives < 0 {
 		return nil
 	}
@@ -359,7 +359,7 @@ func memberDown(m *hbasemodel.Membership, _ time.Time) []finding {
 }
 
 // differences lists each member's value, or returns "" if all that report one agree.
-func differences(m *hbasemodel.Membership, value func(hbasemodel.Member) (string, bool)) string {
+func differences(m *membership.Membership, value func(membership.Member) (string, bool)) string {
 	values, parts := map[string]bool{}, []string{}
 	for _, member := range m.Members {
 		if v, known := value(member); known {
@@ -374,13 +374,13 @@ func differences(m *hbasemodel.Membership, value func(hbasemodel.Member) (string
 	return strings.Join(parts, ", ")
 }
 
-func settingsDiffer(m *hbasemodel.Membership, _ time.Time) (all []finding) {
+func settingsDiffer(m *membership.Membership, _ time.Time) (all []finding) {
 	options := map[string]string{}
 	for _, member := range m.Members {
 		maps.Copy(options, member.Settings)
 	}
 	for _, option := range slices.Sorted(maps.Keys(options)) {
-		list := differences(m, func(member hbasemodel.Member) (string, bool) {
+		list := differences(m, func(member membership.Member) (string, bool) {
 			v, known := member.Settings[option]
 			return v, known
 		})
@@ -391,16 +391,16 @@ func settingsDiffer(m *hbasemodel.Membership, _ time.Time) (all []finding) {
 	return all
 }
 
-func versionsDiffer(m *hbasemodel.Membership, _ time.Time) []finding {
-	list := differences(m, func(member hbasemodel.Member) (string, bool) { return member.Version, member.Version != "" })
+func versionsDiffer(m *membership.Membership, _ time.Time) []finding {
+	list := differences(m, func(member membership.Member) (string, bool) { return member.Version, member.Version != "" })
 	if list == "" {
 		return nil
 	}
 	return []finding{{subject: "version", summary: "The versions differ: " + list}}
 }
 
-func eachMember(problem func(hbasemodel.Member, time.Time) string) func(*hbasemodel.Membership, time.Time) []finding {
-	return func(m *hbasemodel.Membership, now time.Time) (all []finding) {
+func eachMember(problem func(membership.Member, time.Time) string) func(*membership.Membership, time.Time) []finding {
+	return func(m *membership.Membership, now time.Time) (all []finding) {
 		for _, member := range m.Members {
 			if text := problem(member, now); text != "" {
 				all = append(all, finding{subject: member.Name, summary: "On " + member.Name + ", " + text})
@@ -410,14 +410,14 @@ func eachMember(problem func(hbasemodel.Member, time.Time) string) func(*hbasemo
 	}
 }
 
-func certificateProblem(m hbasemodel.Member, now time.Time) string {
+func certificateProblem(m membership.Member, now time.Time) string {
 	if m.CertificateEnds.IsZero() || m.CertificateEnds.Sub(now) > certificateWarningInterval {
 		return ""
 	}
 	return "a certificate is valid only until " + m.CertificateEnds.UTC().Format(time.DateOnly)
 }
 
-func peerPortsOpen(m *hbasemodel.Membership, _ time.Time) []finding {
+func peerPortsOpen(m *membership.Membership, _ time.Time) []finding {
 	var names []string
 	for _, member := range m.Members {
 		if member.PeerPortOpen {
@@ -431,7 +431,7 @@ func peerPortsOpen(m *hbasemodel.Membership, _ time.Time) []finding {
 		"without TLS, on " + strings.Join(names, ", ")}}
 }
 
-func writesLost(m *hbasemodel.Membership, now time.Time) []finding {
+func writesLost(m *membership.Membership, now time.Time) []finding {
 	lost, periods, proved := finding{subject: "quorum"}, []string(nil), false
 	for _, e := range m.Losses {
 		if now.Sub(e.Time).Abs() < lossInterval { // the clock that noted it may have been ahead
@@ -452,12 +452,12 @@ func writesLost(m *hbasemodel.Membership, now time.Time) []finding {
 }
 
 // clocksDiffer names the members with the earliest and the latest clock, because it cannot tell which one is wrong.
-func clocksDiffer(m *hbasemodel.Membership, _ time.Time) []finding {
-	up := slices.DeleteFunc(slices.Clone(m.Members), func(m hbasemodel.Member) bool { return m.Version == "" })
+func clocksDiffer(m *membership.Membership, _ time.Time) []finding {
+	up := slices.DeleteFunc(slices.Clone(m.Members), func(m membership.Member) bool { return m.Version == "" })
 	if len(up) == 0 {
 		return nil
 	}
-	byClock := func(a, b hbasemodel.Member) int { return cmp.Compare(a.ClockAheadMs, b.ClockAheadMs) }
+	byClock := func(a, b membership.Member) int { return cmp.Compare(a.ClockAheadMs, b.ClockAheadMs) }
 	first, last := slices.MinFunc(up, byClock), slices.MaxFunc(up, byClock)
 	apart := time.Duration(last.ClockAheadMs-first.ClockAheadMs) * time.Millisecond
 	if apart <= maxClockDifference {
@@ -467,7 +467,7 @@ func clocksDiffer(m *hbasemodel.Membership, _ time.Time) []finding {
 		last.Name, duration.Text(apart), first.Name)}}
 }
 
-func unlisted(m *hbasemodel.Membership, _ time.Time) (all []finding) {
+func unlisted(m *membership.Membership, _ time.Time) (all []finding) {
 	for _, member := range m.Members {
 		if member.Unlisted {
 			all = append(all, finding{
@@ -478,7 +478,7 @@ func unlisted(m *hbasemodel.Membership, _ time.Time) (all []finding) {
 	return all
 }
 
-func quorumsMixed(m *hbasemodel.Membership, _ time.Time) []finding {
+func quorumsMixed(m *membership.Membership, _ time.Time) []finding {
 	if len(m.Apart) < 2 {
 		return nil
 	}
@@ -490,7 +490,7 @@ func quorumsMixed(m *hbasemodel.Membership, _ time.Time) []finding {
 		len(groups), strings.Join(groups, "; "))}}
 }
 
-func oldZooKeeperRuns(m *hbasemodel.Membership, _ time.Time) []finding {
+func oldZooKeeperRuns(m *membership.Membership, _ time.Time) []finding {
 	if m.Move == nil || len(m.Move.Rivals) == 0 {
 		return nil
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/internal/hbase/condition"
+	"github.com/hquorum/hquorum/internal/hbase/symptom"
 )
 
 // reachability returns the rules that check whether clients get an answer from the servers that the znodes name.
@@ -78,11 +79,11 @@ const checkAddress = "Behind NAT or a NodePort, this is normal: add that network
 func (x *examination) answers(s payload.ServerName) bool {
 	p := x.probes
 	called := p.Master != nil && p.Master.Server == s || p.Census != nil && p.Census.Servers[s.String()] > 0
-	return called && !slices.ContainsFunc(p.Failures, func(f hbasemodel.ProbeFailure) bool { return f.Server == s })
+	return called && !slices.ContainsFunc(p.Failures, func(f symptom.ProbeFailure) bool { return f.Server == s })
 }
 
 // failures returns the probe failures of one kind whose servers are still live.
-func (x *examination) failures(kind hbasemodel.FailureKind) (live []hbasemodel.ProbeFailure) {
+func (x *examination) failures(kind symptom.FailureKind) (live []symptom.ProbeFailure) {
 	for _, f := range x.probes.Failures {
 		if f.Kind == kind && x.lives(f.Server) && x.latest(f.Server) == f.Server {
 			live = append(live, f)
@@ -104,7 +105,7 @@ func (x *examination) title(s payload.ServerName) (title, znode string) {
 }
 
 // failed returns the finding for a failure. format takes the server's title and the failure's detail.
-func (x *examination) failed(f hbasemodel.ProbeFailure, format string) finding {
+func (x *examination) failed(f symptom.ProbeFailure, format string) finding {
 	title, znode := x.title(f.Server)
 	return finding{
 		subject: f.Server.String(), since: f.Since, znodes: []string{znode},
@@ -113,7 +114,7 @@ func (x *examination) failed(f hbasemodel.ProbeFailure, format string) finding {
 }
 
 func silentServers(x *examination) {
-	silent, meta := x.failures(hbasemodel.FailureSilent), condition.Meta(x.Snapshot)
+	silent, meta := x.failures(symptom.FailureSilent), condition.Meta(x.Snapshot)
 	advice := x.adviceIfSeveralHang()
 	for _, f := range silent {
 		found := x.failed(f, "%s holds its session, but %s")
@@ -132,7 +133,7 @@ func silentServers(x *examination) {
 
 // uncalled says why some servers are not called. It returns "" if all are.
 func (x *examination) uncalled() string {
-	skipped := x.failures(hbasemodel.FailureSkipped)
+	skipped := x.failures(symptom.FailureSkipped)
 	switch len(skipped) {
 	case 0:
 		return ""
@@ -144,7 +145,7 @@ func (x *examination) uncalled() string {
 }
 
 func closedPorts(x *examination) {
-	for _, f := range x.failures(hbasemodel.FailureUnreachable) {
+	for _, f := range x.failures(symptom.FailureUnreachable) {
 		if !isLoopback(f.Server.Host) || !x.spansMachines() { // otherwise C4 reports the cause
 			x.add(x.failed(f, "%s accepts no connection: %s"))
 		}
@@ -152,7 +153,7 @@ func closedPorts(x *examination) {
 }
 
 func unresolvedNames(x *examination) {
-	for _, f := range x.failures(hbasemodel.FailureUnresolved) {
+	for _, f := range x.failures(symptom.FailureUnresolved) {
 		x.add(x.failed(f, "%s has a name that does not resolve on hquorum's machine: %s"))
 	}
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
+	"github.com/hquorum/hquorum/internal/hbase/symptom"
 )
 
 // maxUnavailable is how long a region may be unavailable while HBase may still be moving or recovering it.
@@ -27,7 +28,7 @@ func (x *examination) readRegions(part string) {
 }
 
 // unavailable returns the regions with one of these faults, the oldest first.
-func (x *examination) unavailable(faults ...hbasemodel.RegionFault) (groups hbasemodel.RegionGroups) {
+func (x *examination) unavailable(faults ...symptom.RegionFault) (groups symptom.RegionGroups) {
 	x.readRegions("")
 	if x.probes.Census != nil {
 		for _, g := range x.probes.Census.Unavailable {
@@ -41,8 +42,8 @@ func (x *examination) unavailable(faults ...hbasemodel.RegionFault) (groups hbas
 
 // lasts reports whether a fault is more than HBase's normal work. A server that is stopping denies its regions before
 // the master has a procedure for them.
-func (x *examination) lasts(g hbasemodel.RegionGroup) bool {
-	if g.Abandoned && g.Fault != hbasemodel.RegionNotServed {
+func (x *examination) lasts(g symptom.RegionGroup) bool {
+	if g.Abandoned && g.Fault != symptom.RegionNotServed {
 		return true
 	}
 	at, p := x.probes.Census.At, x.procedureOf(g)
@@ -50,7 +51,7 @@ func (x *examination) lasts(g hbasemodel.RegionGroup) bool {
 }
 
 // reportRegions adds one finding for all groups. It is early until one of them lasts, and then describes that one.
-func (x *examination) reportRegions(subject string, groups hbasemodel.RegionGroups) {
+func (x *examination) reportRegions(subject string, groups symptom.RegionGroups) {
 	if len(groups) == 0 {
 		return
 	}
@@ -67,7 +68,7 @@ func (x *examination) reportRegions(subject string, groups hbasemodel.RegionGrou
 	for _, g := range groups {
 		f.extent += g.Count
 	}
-	if group := x.desertedGroup(g.Table); group != "" && g.Fault != hbasemodel.RegionMissing {
+	if group := x.desertedGroup(g.Table); group != "" && g.Fault != symptom.RegionMissing {
 		f.detail += " The table's rsgroup, " + group + ", has no live server."
 		f.advice = "Start a server of that group, or add one to it: `move_servers_rsgroup` in `hbase shell`."
 	} else if p := x.procedureNear(g); p != nil {
@@ -99,64 +100,64 @@ func (x *examination) desertedGroup(table string) string {
 	return ""
 }
 
-func firstName(g hbasemodel.RegionGroup) string {
+func firstName(g symptom.RegionGroup) string {
 	return strings.Join(g.Names[:min(len(g.Names), 1)], "")
 }
 
 func offlineRegions(x *examination) {
-	groups := x.unavailable(hbasemodel.RegionInTransition, hbasemodel.RegionClosed, hbasemodel.RegionOnDeadServer,
-		hbasemodel.RegionNotServed)
+	groups := x.unavailable(symptom.RegionInTransition, symptom.RegionClosed, symptom.RegionOnDeadServer,
+		symptom.RegionNotServed)
 	// While hbase:meta is offline, nothing is known about the other regions.
 	subject := "offline regions"
 	if len(groups) == 1 && groups[0].Table == metaTable {
 		subject = metaTable
 	}
-	x.reportRegions(subject, slices.DeleteFunc(groups, func(g hbasemodel.RegionGroup) bool {
-		return g.Abandoned && g.Fault == hbasemodel.RegionOnDeadServer // A1 or A3 reports them
+	x.reportRegions(subject, slices.DeleteFunc(groups, func(g symptom.RegionGroup) bool {
+		return g.Abandoned && g.Fault == symptom.RegionOnDeadServer // A1 or A3 reports them
 	}))
 }
 
 func brokenChains(x *examination) {
-	x.reportRegions(metaTable, x.unavailable(hbasemodel.RegionMissing, hbasemodel.RegionOverlapping))
+	x.reportRegions(metaTable, x.unavailable(symptom.RegionMissing, symptom.RegionOverlapping))
 }
 
 // faultText says what is wrong with the first region of a group.
-func faultText(g hbasemodel.RegionGroup) string {
+func faultText(g symptom.RegionGroup) string {
 	name := firstName(g)
 	switch g.Fault {
-	case hbasemodel.RegionMissing:
+	case symptom.RegionMissing:
 		return name + " have no region"
-	case hbasemodel.RegionOverlapping:
+	case symptom.RegionOverlapping:
 		return "region " + name + " shares rows with another"
-	case hbasemodel.RegionOnDeadServer:
+	case symptom.RegionOnDeadServer:
 		return fmt.Sprintf("region %s was on %s, which is down", name, g.Server)
-	case hbasemodel.RegionNotServed:
+	case symptom.RegionNotServed:
 		return fmt.Sprintf("region %s is recorded on %s, which does not serve it", name, g.Server.Address())
-	case hbasemodel.RegionInTransition:
+	case symptom.RegionInTransition:
 		return "region " + name + " is opening or closing"
 	}
 	return "region " + name + " is closed"
 }
 
 // regionAdvice returns a repair only for regions that the master has abandoned. It returns "" for the rule's advice.
-func (x *examination) regionAdvice(g hbasemodel.RegionGroup) string {
+func (x *examination) regionAdvice(g symptom.RegionGroup) string {
 	switch p := x.procedureNear(g); {
 	case p != nil:
 		return waitAdvice(p)
-	case g.Fault == hbasemodel.RegionNotServed && g.Table == metaTable:
+	case g.Fault == symptom.RegionNotServed && g.Table == metaTable:
 		return "Look in the log of " + g.Server.Address() + " for a long pause, or for trouble with HDFS."
 	case !g.Abandoned || x.Snapshot.MasterProcedures() == nil:
 		return ""
 	case x.awaitsRecovery():
 		return recoverFirst
-	case g.Fault == hbasemodel.RegionNotServed:
+	case g.Fault == symptom.RegionNotServed:
 		return "If another region server's web UI lists the region, run `move 'REGION'` in `hbase shell`, which " +
 			"corrects hbase:meta. Otherwise look in the log of " + g.Server.Address() + ". Unless it is stopping or " +
 			"waits for HDFS, restart it, so that the master assigns its regions again."
-	case g.Fault == hbasemodel.RegionOverlapping:
+	case g.Fault == symptom.RegionOverlapping:
 		return "The master has no procedure for this table. Compare the regions' rows in hbase:meta with their " +
 			"folders in HDFS, to find the one that does not belong. Both may have data, so back them up first."
-	case g.Fault == hbasemodel.RegionMissing:
+	case g.Fault == symptom.RegionMissing:
 		if !strings.Contains(g.Table, ":") { // HBCK2 would take the name for a namespace
 			g.Table = "default:" + g.Table
 		}
@@ -165,7 +166,7 @@ func (x *examination) regionAdvice(g hbasemodel.RegionGroup) string {
 			"nothing. It also lists folders that splits and merges have left, so compare them with the hole before " +
 			"you follow \"Missing Regions in hbase:meta\" in HBCK2's README. Do not begin with fixMeta: it fills " +
 			"the hole with an empty region."
-	case g.Fault == hbasemodel.RegionInTransition:
+	case g.Fault == symptom.RegionInTransition:
 		return "The master has no procedure for this table. Search its log for the region, to find the server that " +
 			"was opening or closing it. If that server runs, restart it. Otherwise see scheduleRecoveries in " +
 			"HBCK2's README. Do not assign the region by hand: that server may have edits that are only in its WAL."

@@ -123,7 +123,7 @@ func regionServers(t Thresholds) []Rule {
 				"hquorum recognizes a sidecar if it can reach port 4 of the server's machine. When the mistake " +
 				"cannot happen again, run `hquorum crash-detection resume` on a machine of the quorum. If it can, " +
 				"also start all hquorum servers with --crash-detection=false.",
-			look: &look{needs: traffic, check: wrongVerdicts},
+			look: &look{needs: attempts, check: wrongVerdicts},
 		},
 		{
 			ID: "R11", Name: "machine-unreachable", Severity: Warning, outage: canCause,

@@ -5,22 +5,22 @@ import (
 	"testing"
 	"time"
 
-	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/internal/hbase/membership"
 )
 
 func TestSlowDiskIsOneFinding(t *testing.T) {
 	const slow = "the disk is slow"
 	for _, c := range []struct {
-		member hbasemodel.Member
+		member membership.Member
 		want   []string
 	}{
-		{hbasemodel.Member{DiskProblem: slow}, []string{"Q5"}},
-		{hbasemodel.Member{DiskProblem: slow, Problem: "serves no clients"}, []string{"Q16", "Q5"}},
-		{hbasemodel.Member{}, []string{"Q16"}},
+		{membership.Member{DiskProblem: slow}, []string{"Q5"}},
+		{membership.Member{DiskProblem: slow, Problem: "serves no clients"}, []string{"Q16", "Q5"}},
+		{membership.Member{}, []string{"Q16"}},
 	} {
 		c.member.Name, c.member.Up, c.member.Unready = "zk1", true, "not serving: etcd is slow"
 		var got []string
-		for _, a := range ExamineMembers(&hbasemodel.Membership{Members: []hbasemodel.Member{c.member}}, time.Now()) {
+		for _, a := range ExamineMembers(&membership.Membership{Members: []membership.Member{c.member}}, time.Now()) {
 			got = append(got, a.Rule)
 		}
 		if !slices.Equal(got, c.want) {

@@ -8,6 +8,7 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/hbase/condition"
 	"github.com/hquorum/hquorum/internal/hbase/doctor"
+	"github.com/hquorum/hquorum/internal/hbase/membership"
 )
 
 // forever is the end of what is not over.
@@ -19,7 +20,7 @@ type event struct {
 
 	row    *Happening
 	left   *hbasemodel.Leaver
-	member *hbasemodel.MemberEvent
+	member *membership.MemberEvent
 	gap    gap
 	// start has the steps by which a cluster started, and restart those by which several servers restarted.
 	start, restart []event
@@ -76,15 +77,15 @@ func (f *Facts) leavers() []*hbasemodel.Leaver {
 }
 
 // endOf returns when the quorum took writes again, or when a member that failed was back.
-func endOf(m hbasemodel.MemberEvent, next []hbasemodel.MemberEvent) time.Time {
-	if m.Kind == hbasemodel.MemberOutage {
+func endOf(m membership.MemberEvent, next []membership.MemberEvent) time.Time {
+	if m.Kind == membership.MemberOutage {
 		return m.Time.Add(time.Duration(m.LastedMs) * time.Millisecond)
 	}
-	if m.Kind != hbasemodel.MemberDown || m.Stopped {
+	if m.Kind != membership.MemberDown || m.Stopped {
 		return m.Time
 	}
 	for _, e := range next {
-		if e.Kind == hbasemodel.MemberUp && e.Member == m.Member {
+		if e.Kind == membership.MemberUp && e.Member == m.Member {
 			return e.Time
 		}
 	}
@@ -176,7 +177,7 @@ func (e event) severity() doctor.Severity {
 		return doctor.Warning
 	case m == nil || memberTone(*m) != Bad:
 		return ""
-	case m.Kind == hbasemodel.MemberOutage, m.Kind == hbasemodel.MemberLost:
+	case m.Kind == membership.MemberOutage, m.Kind == membership.MemberLost:
 		return doctor.Critical
 	}
 	return doctor.Warning
@@ -190,7 +191,7 @@ func (e event) unusual() bool { return e.row != nil && e.row.Tone == Bad && !e.f
 // recovery reports whether a server has taken up work.
 func (e event) recovery() bool {
 	if e.member != nil {
-		return e.member.Kind == hbasemodel.MemberUp || e.member.Kind == hbasemodel.MemberLeads
+		return e.member.Kind == membership.MemberUp || e.member.Kind == membership.MemberLeads
 	}
 	return e.start != nil || e.is(hbasemodel.MasterElected, hbasemodel.BackupJoined, hbasemodel.RegionServerOnline,
 		hbasemodel.RegionServerRestarted, hbasemodel.MetaMoved)

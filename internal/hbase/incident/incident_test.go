@@ -9,6 +9,7 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/hbase/doctor"
+	"github.com/hquorum/hquorum/internal/hbase/membership"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
 )
 
@@ -88,9 +89,9 @@ func TestRestartsOfMembers(t *testing.T) {
 		for n := range 6 {
 			name := fmt.Sprint("zk", n%3)
 			f.Members = append(f.Members,
-				hbasemodel.MemberEvent{Time: minute(2 * n), Kind: hbasemodel.MemberDown, Member: name, Stopped: clean},
-				hbasemodel.MemberEvent{Time: minute(2 * n), Kind: hbasemodel.MemberLeads, Member: "other"},
-				hbasemodel.MemberEvent{Time: minute(2*n + 1), Kind: hbasemodel.MemberUp, Member: name})
+				membership.MemberEvent{Time: minute(2 * n), Kind: membership.MemberDown, Member: name, Stopped: clean},
+				membership.MemberEvent{Time: minute(2 * n), Kind: membership.MemberLeads, Member: "other"},
+				membership.MemberEvent{Time: minute(2*n + 1), Kind: membership.MemberUp, Member: name})
 		}
 		const want = "Rolling restart of 3 quorum members in 11 min (6 restarts)"
 		got := Tell(f)

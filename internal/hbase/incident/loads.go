@@ -12,6 +12,7 @@ import (
 	"github.com/hquorum/hquorum/internal/base/duration"
 	"github.com/hquorum/hquorum/internal/base/english"
 	"github.com/hquorum/hquorum/internal/hbase/chronicle"
+	"github.com/hquorum/hquorum/internal/hbase/membership"
 )
 
 // describeLoad says how busy the quorum was. It returns "" if that is not known.
@@ -68,11 +69,11 @@ func (f *Facts) troubleRows() (rows []Happening) {
 func (f *Facts) unexplained(member string, l chronicle.Load) chronicle.Load {
 	for _, e := range f.Members {
 		during := within(e.Time, l.At.Add(-slack), l.At.Add(time.Minute+slack))
-		own := e.Member == member && (e.Stopped || e.Kind == hbasemodel.MemberUp)
+		own := e.Member == member && (e.Stopped || e.Kind == membership.MemberUp)
 		if during && (own || e.Stopped) {
 			l.Leaders = 0
 		}
-		if during && e.Kind == hbasemodel.MemberLeads && l.Leaders > 0 {
+		if during && e.Kind == membership.MemberLeads && l.Leaders > 0 {
 			l.Leaders--
 		}
 		if during && own {

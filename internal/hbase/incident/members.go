@@ -5,9 +5,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/base/duration"
 	"github.com/hquorum/hquorum/internal/hbase/doctor"
+	"github.com/hquorum/hquorum/internal/hbase/membership"
 	"github.com/hquorum/hquorum/internal/member/fitness"
 )
 
@@ -39,7 +39,7 @@ func (f *Facts) memberEntries() (all []Entry) {
 
 // describeMove describes an outage that the operator has planned, as a clause about the quorum. It returns "" for
 // other events.
-func describeMove(e hbasemodel.MemberEvent) string {
+func describeMove(e membership.MemberEvent) string {
 	lasted := duration.Text(time.Duration(e.LastedMs) * time.Millisecond)
 	switch e.Command {
 	case "move":
@@ -52,22 +52,22 @@ func describeMove(e hbasemodel.MemberEvent) string {
 	return ""
 }
 
-func memberTone(e hbasemodel.MemberEvent) Tone {
+func memberTone(e membership.MemberEvent) Tone {
 	switch {
-	case describeMove(e) != "", e.Stopped, e.Kind == hbasemodel.MemberLeads:
+	case describeMove(e) != "", e.Stopped, e.Kind == membership.MemberLeads:
 		return Plain
-	case e.Kind == hbasemodel.MemberUp && !e.Replaced:
+	case e.Kind == membership.MemberUp && !e.Replaced:
 		return Good
 	}
 	return Bad
 }
 
 // MemberEntry words an event of the quorum itself.
-func MemberEntry(e hbasemodel.MemberEvent) Entry {
+func MemberEntry(e membership.MemberEvent) Entry {
 	lasted := duration.Text(time.Duration(e.LastedMs) * time.Millisecond)
 	entry := Entry{Time: e.Time, Tone: memberTone(e), Count: 1}
 	switch e.Kind {
-	case hbasemodel.MemberDown:
+	case membership.MemberDown:
 		entry.Text = "Quorum member " + e.Member + " went down"
 		switch {
 		case e.Stopped:
@@ -75,7 +75,7 @@ func MemberEntry(e hbasemodel.MemberEvent) Entry {
 		case fitness.SaysAside(e.Reason):
 			entry.Text = "Quorum member " + e.Member + " left its clients to the others"
 		}
-	case hbasemodel.MemberUp:
+	case membership.MemberUp:
 		entry.Text = "Quorum member " + e.Member + " joined"
 		if e.LastedMs > 0 {
 			entry.Text = fmt.Sprintf("Quorum member %s came back after %s", e.Member, lasted)
@@ -83,19 +83,19 @@ func MemberEntry(e hbasemodel.MemberEvent) Entry {
 		if e.Replaced {
 			entry.Text += ", and was replaced with a new copy of the data"
 		}
-	case hbasemodel.MemberLost:
+	case membership.MemberLost:
 		entry.Text = "The quorum went back in time"
 		if e.Command == "survive" {
 			entry.Text = "The quorum may have lost writes between " + stamp(e.From) + " and " + stamp(e.To)
 		} else if !e.To.IsZero() {
 			entry.Text += ", and lost the writes between " + stamp(e.From) + " and " + stamp(e.To)
 		}
-	case hbasemodel.MemberLeads:
+	case membership.MemberLeads:
 		entry.Text = "Quorum member " + e.Member + " became the leader"
 		if e.LastedMs > 0 {
 			entry.Text += "; the election took " + lasted
 		}
-	case hbasemodel.MemberOutage:
+	case membership.MemberOutage:
 		entry.Text = "The quorum took no writes for " + lasted
 	}
 	if e.Reason != "" {

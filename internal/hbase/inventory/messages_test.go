@@ -49,7 +49,7 @@ func TestMessages(t *testing.T) {
 	}{
 		"region-in-transition/0123456789abcdef0123456789abcdef": {
 			KindTransition,
-			RegionTransition{payload.RegionOpenedByServer, []byte("t1,\x00row,1700000000000.0123456789abcdef0123456789abcdef."), 1700000000456, a, []byte{1, 2}, nil},
+			RegionTransition{4, []byte("t1,\x00row,1700000000000.0123456789abcdef0123456789abcdef."), 1700000000456, a, []byte{1, 2}, nil},
 			`RS_ZK_REGION_OPENED, t1,\x00row,1700000000000.0123456789abcdef0123456789abcdef. on a.example,16020,1700000000123`,
 		},
 		"table-lock/ns:t1/read-m.example:160000000000003": {

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/internal/hbase/traffic"
 )
 
 // ErrAway: the quorum is away, so that nothing can be asked of it. The error says
@@ -41,7 +42,7 @@ type Watches struct {
 // Traffic is what clients did that deserves a look.
 type Traffic struct {
 	Telling
-	hbasemodel.Traffic
+	traffic.Traffic
 }
 
 // Sessions asks for the quorum's sessions. Where the quorum does not tell them
@@ -94,13 +95,13 @@ func (l *Lookout) Traffic(ctx context.Context) (*Traffic, error) {
 	if t != nil {
 		answer.Traffic = *t
 		// A server that starts looks for znodes that its own cluster does not have yet.
-		answer.Misses = slices.DeleteFunc(slices.Clone(t.Misses), func(m hbasemodel.Miss) bool {
+		answer.Misses = slices.DeleteFunc(slices.Clone(t.Misses), func(m traffic.Miss) bool {
 			_, err := l.model.Cluster(path.Dir(m.Path))
 			return err == nil
 		})
 		rights, told := l.survey(ctx), &answer.Telling
-		answer.Misses = withhold(rights, told, answer.Misses, func(m hbasemodel.Miss) string { return m.Path })
-		answer.Mistakes = withhold(rights, told, t.Mistakes, func(m hbasemodel.Mistake) string { return m.Cluster })
+		answer.Misses = withhold(rights, told, answer.Misses, func(m traffic.Miss) string { return m.Path })
+		answer.Mistakes = withhold(rights, told, t.Mistakes, func(m traffic.Mistake) string { return m.Cluster })
 	}
 	return answer, nil
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/base/supervisor"
 	"github.com/hquorum/hquorum/internal/hbase/doctor"
+	"github.com/hquorum/hquorum/internal/hbase/traffic"
 )
 
 const (
@@ -63,7 +64,7 @@ type facts struct {
 	about    answer[hbasemodel.About]
 	sessions answer[[]*hbasemodel.Session]
 	watches  answer[*hbasemodel.Watches]
-	traffic  answer[*hbasemodel.Traffic]
+	traffic  answer[*traffic.Traffic]
 }
 
 // askOften asks the quorum, once a second at most, while it is there.

@@ -3,6 +3,7 @@ package lookout
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"sync"
 	"time"
 
@@ -12,14 +13,16 @@ import (
 	"github.com/hquorum/hquorum/internal/hbase/doctor"
 	"github.com/hquorum/hquorum/internal/hbase/incident"
 	"github.com/hquorum/hquorum/internal/hbase/logbook"
+	"github.com/hquorum/hquorum/internal/hbase/membership"
+	"github.com/hquorum/hquorum/internal/hbase/traffic"
 )
 
 // Census knows the members of a quorum, and asks each for what it alone knows about its clients.
 type Census interface {
 	// Membership returns the state of the servers. It does not wait, and works without a majority.
-	Membership() *hbasemodel.Membership
+	Membership() *membership.Membership
 	// Events returns the events of the quorum itself, the oldest first.
-	Events() []hbasemodel.MemberEvent
+	Events() []membership.MemberEvent
 	// AddSessions completes the sessions that other members keep, and AddWatches adds their clients' watches. Both
 	// return the names of the members that have not answered.
 	AddSessions(ctx context.Context, sessions []*hbasemodel.Session) (missing []string)
@@ -27,14 +30,18 @@ type Census interface {
 	// Loads returns how busy each member has been since a time.
 	Loads(ctx context.Context, since time.Time) (byMember map[string][]chronicle.Load, missing []string)
 	// AddTraffic adds what the other members reported last. It must not block.
-	AddTraffic(traffic *hbasemodel.Traffic)
+	AddTraffic(traffic *traffic.Traffic)
 	// MemberName returns the name of the server with an ID, or "" if it is not known. It must not block.
 	MemberName(id string) string
 }
 
 // allTraffic returns what the clients of all members did.
-func (l *Lookout) allTraffic(ctx context.Context) (*hbasemodel.Traffic, error) {
-	t, err := l.o.Quorum.Traffic(ctx)
+func (l *Lookout) allTraffic(ctx context.Context) (*traffic.Traffic, error) {
+	source, records := l.o.Quorum.(traffic.Recorder)
+	if !records {
+		return nil, fmt.Errorf("%w: only hquorum records failed requests; ask it with --admin", hbasemodel.ErrNotTold)
+	}
+	t, err := source.Traffic(ctx)
 	if l.o.Census != nil && t != nil {
 		l.o.Census.AddTraffic(t)
 	}
@@ -50,14 +57,22 @@ func (l *Lookout) namedSessions(ctx context.Context) ([]*hbasemodel.Session, err
 	return all, err
 }
 
+// Members are the quorum's own servers, and what is wrong with them.
+type Members struct {
+	membership.Membership
+	Summary  string           `json:"summary" example:"3 of 3 members, zk2 leads, survives 1 failure"`
+	Problems []doctor.Anomaly `json:"problems" doc:"the worst first"`
+	Silenced []doctor.Anomaly `json:"silenced,omitempty" doc:"findings that do not count, because of --silence"`
+}
+
 // Members returns the quorum's members and their problems. It returns nil for a ZooKeeper, and for a moment of the
 // past.
-func (l *Lookout) Members() *doctor.Members {
+func (l *Lookout) Members() *Members {
 	if l.o.Census == nil {
 		return nil
 	}
 	m := l.o.Census.Membership()
-	all := &doctor.Members{Membership: *m, Summary: m.String(), Problems: []doctor.Anomaly{}}
+	all := &Members{Membership: *m, Summary: m.String(), Problems: []doctor.Anomaly{}}
 	found, _ := supervisor.Call(l.parts.Load().Part("members"), examineTimeout, func() *doctor.Report {
 		return l.whole.examineMembers(m)
 	})
@@ -69,7 +84,7 @@ func (l *Lookout) Members() *doctor.Members {
 	return all
 }
 
-func (l *Lookout) examineMembers(m *hbasemodel.Membership) *doctor.Report {
+func (l *Lookout) examineMembers(m *membership.Membership) *doctor.Report {
 	l.own.mu.Lock()
 	defer l.own.mu.Unlock()
 	if l.own.examiner == nil {
@@ -100,7 +115,7 @@ func (l *Lookout) MemberEntries(from, to time.Time) (entries []incident.Entry) {
 	return entries
 }
 
-func (l *Lookout) memberEvents(from, to time.Time) (events []hbasemodel.MemberEvent) {
+func (l *Lookout) memberEvents(from, to time.Time) (events []membership.MemberEvent) {
 	census := l.Latest().o.Census
 	if census == nil {
 		return nil

@@ -9,6 +9,8 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/hbase/chronicle"
 	"github.com/hquorum/hquorum/internal/hbase/incident"
+	"github.com/hquorum/hquorum/internal/hbase/membership"
+	"github.com/hquorum/hquorum/internal/hbase/traffic"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
 )
 
@@ -19,10 +21,10 @@ type twoMembers struct{ Census }
 
 func (twoMembers) MemberName(id string) string { return map[string]string{zk2ID: "zk2"}[id] }
 
-func (twoMembers) AddTraffic(*hbasemodel.Traffic) {}
+func (twoMembers) AddTraffic(*traffic.Traffic) {}
 
-func (twoMembers) Membership() *hbasemodel.Membership {
-	return &hbasemodel.Membership{Members: []hbasemodel.Member{{Name: "zk1"}, {Name: "zk2"}}}
+func (twoMembers) Membership() *membership.Membership {
+	return &membership.Membership{Members: []membership.Member{{Name: "zk1"}, {Name: "zk2"}}}
 }
 
 func (twoMembers) Loads(context.Context, time.Time) (map[string][]chronicle.Load, []string) {

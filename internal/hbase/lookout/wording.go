@@ -11,6 +11,7 @@ import (
 	"github.com/hquorum/hquorum/internal/hbase/condition"
 	"github.com/hquorum/hquorum/internal/hbase/doctor"
 	"github.com/hquorum/hquorum/internal/hbase/root"
+	"github.com/hquorum/hquorum/internal/hbase/traffic"
 	"github.com/hquorum/hquorum/internal/hbase/visitor"
 )
 
@@ -62,7 +63,7 @@ func (l *Lookout) reword(x doctor.Case, report *doctor.Report, found *assessment
 	elsewhere, misses := rights.namesProtected(), Telling{}
 	if x.Traffic != nil && len(found.Rows)+len(found.Pending) > 0 { // findings quote the paths that clients miss
 		x.Traffic = new(*x.Traffic)
-		x.Traffic.Misses = withhold(rights, &misses, x.Traffic.Misses, func(m hbasemodel.Miss) string { return m.Path })
+		x.Traffic.Misses = withhold(rights, &misses, x.Traffic.Misses, func(m traffic.Miss) string { return m.Path })
 	}
 	secret := generation > 0 || w != nil || misses.Hidden > 0 || slices.ContainsFunc(report.Raised, elsewhere)
 	if !v.visitor || !secret {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
+	"github.com/hquorum/hquorum/internal/hbase/symptom"
 )
 
 // cluster is a Prober's state for one HBase cluster.
@@ -52,7 +53,7 @@ type target struct {
 	busy     bool      // a visit is under way
 	visited  time.Time // when the last visit began
 	answered bool      // it has answered at least one call
-	failure  *hbasemodel.ProbeFailure
+	failure  *symptom.ProbeFailure
 	// refusal is why the server refused the last login, and refused is when.
 	refusal *failure
 	refused time.Time
@@ -61,7 +62,7 @@ type target struct {
 	// delays follows the slow answers. delayFaults is immutable.
 	delays      trend
 	timed       survey
-	delayFaults []hbasemodel.Fault
+	delayFaults []symptom.Fault
 
 	// The rest is for region servers. counters are from the last full visit, and suspected is what they have shown.
 	fullyVisited time.Time
@@ -71,14 +72,14 @@ type target struct {
 	inspected    survey
 	inspection   inspection
 	// These are immutable.
-	visitFaults, inspectionFaults []hbasemodel.Fault
+	visitFaults, inspectionFaults []symptom.Fault
 }
 
 // answers reports whether the last visit to the server has succeeded.
 func (t *target) answers() bool { return t.answered && t.failure == nil }
 
 // silent reports whether the server has left the last visit unanswered.
-func (t *target) silent() bool { return t.failure != nil && t.failure.Kind == hbasemodel.FailureSilent }
+func (t *target) silent() bool { return t.failure != nil && t.failure.Kind == symptom.FailureSilent }
 
 // those returns the set of servers that have a property.
 func (c *cluster) those(has func(*target) bool) map[payload.ServerName]bool {
@@ -138,11 +139,11 @@ func (p *Prober) findServers(c *cluster) {
 }
 
 // inherited returns the failure that another member found for a server before this member took over, or nil.
-func (c *cluster) inherited(name payload.ServerName) *hbasemodel.ProbeFailure {
+func (c *cluster) inherited(name payload.ServerName) *symptom.ProbeFailure {
 	if c.probes == nil {
 		return nil
 	}
-	compare := func(f hbasemodel.ProbeFailure, s payload.ServerName) int { return compareNames(f.Server, s) }
+	compare := func(f symptom.ProbeFailure, s payload.ServerName) int { return compareNames(f.Server, s) }
 	at, found := slices.BinarySearchFunc(c.probes.Failures, name, compare)
 	if !found {
 		return nil
@@ -192,7 +193,7 @@ func (c *cluster) setFailure(t *target, f *failure, at time.Time) {
 		if was != nil && was.Kind == f.kind {
 			at = was.Since
 		}
-		t.failure = &hbasemodel.ProbeFailure{Server: t.name, Kind: f.kind, Detail: f.detail, Since: at}
+		t.failure = &symptom.ProbeFailure{Server: t.name, Kind: f.kind, Detail: f.detail, Since: at}
 	}
 	c.changed = c.changed || (was == nil) != (f == nil) || f != nil && *was != *t.failure
 }
@@ -218,7 +219,7 @@ func (c *cluster) compile() {
 			p.Failures = append(p.Failures, *t.failure)
 		}
 	}
-	slices.SortFunc(p.Failures, func(a, b hbasemodel.ProbeFailure) int { return compareNames(a.Server, b.Server) })
+	slices.SortFunc(p.Failures, func(a, b symptom.ProbeFailure) int { return compareNames(a.Server, b.Server) })
 	p.Faults, p.FaultsOmitted = c.faults()
 	c.probes, c.changed = p, false
 }

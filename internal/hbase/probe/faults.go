@@ -11,6 +11,7 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbaserpc"
+	"github.com/hquorum/hquorum/internal/hbase/symptom"
 )
 
 const (
@@ -44,28 +45,28 @@ func (t *trend) note(risen bool) {
 }
 
 // trends returns the counters by the fault that they show.
-func (i *inspection) trends() map[hbasemodel.FaultKind]*trend {
-	return map[hbasemodel.FaultKind]*trend{
-		hbasemodel.CallsFail: &i.failed, hbasemodel.TooBusy: &i.tooBusy, hbasemodel.ScansBreak: &i.scansBroken,
-		hbasemodel.BadFile: &i.badChecksums,
+func (i *inspection) trends() map[symptom.FaultKind]*trend {
+	return map[symptom.FaultKind]*trend{
+		symptom.CallsFail: &i.failed, symptom.TooBusy: &i.tooBusy, symptom.ScansBreak: &i.scansBroken,
+		symptom.BadFile: &i.badChecksums,
 	}
 }
 
 // faults returns what the inspection has found, without Server and Since.
-func (i *inspection) faults() (all []hbasemodel.Fault) {
+func (i *inspection) faults() (all []symptom.Fault) {
 	for table, b := range i.broken {
 		if b.lasting {
-			all = append(all, hbasemodel.Fault{
-				Kind: hbasemodel.ReadsFail, Table: table, Region: b.region, Exception: b.exception,
+			all = append(all, symptom.Fault{
+				Kind: symptom.ReadsFail, Table: table, Region: b.region, Exception: b.exception,
 			})
 		}
 	}
 	for _, table := range i.overQuota {
-		all = append(all, hbasemodel.Fault{Kind: hbasemodel.OverQuota, Table: table})
+		all = append(all, symptom.Fault{Kind: symptom.OverQuota, Table: table})
 	}
 	for kind, t := range i.trends() {
 		if t.rises >= trendReadings {
-			all = append(all, hbasemodel.Fault{Kind: kind})
+			all = append(all, symptom.Fault{Kind: kind})
 		}
 	}
 	slices.SortFunc(all, compareFaults)
@@ -79,9 +80,9 @@ func (t *target) inherit(probes *hbasemodel.Probes) {
 	for _, f := range cmp.Or(probes, &hbasemodel.Probes{}).Faults {
 		switch {
 		case f.Server != t.name:
-		case f.Kind == hbasemodel.CallsSlow:
+		case f.Kind == symptom.CallsSlow:
 			t.delays.rises, t.delayFaults = trendReadings, append(t.delayFaults, f)
-		case f.Kind == hbasemodel.ScansWait:
+		case f.Kind == symptom.ScansWait:
 			t.visitFaults = append(t.visitFaults, f)
 		default:
 			t.inspectionFaults = append(t.inspectionFaults, f)
@@ -90,18 +91,18 @@ func (t *target) inherit(probes *hbasemodel.Probes) {
 	for _, f := range t.inspectionFaults {
 		if trend := i.trends()[f.Kind]; trend != nil {
 			trend.rises = trendReadings
-		} else if f.Kind == hbasemodel.ReadsFail {
+		} else if f.Kind == symptom.ReadsFail {
 			i.broken[f.Table] = brokenRead{f.Region, f.Exception, f.Since, true}
 		}
 	}
 }
 
-func compareFaults(a, b hbasemodel.Fault) int {
+func compareFaults(a, b symptom.Fault) int {
 	return cmp.Or(compareNames(a.Server, b.Server), cmp.Compare(a.Table, b.Table), cmp.Compare(a.Kind, b.Kind))
 }
 
 // setFaults replaces one of a server's lists of faults. Those that were in it keep their age.
-func (c *cluster) setFaults(t *target, list *[]hbasemodel.Fault, found []hbasemodel.Fault) {
+func (c *cluster) setFaults(t *target, list *[]symptom.Fault, found []symptom.Fault) {
 	for n := range found {
 		f := &found[n]
 		f.Server, f.Since = t.name, time.Now()
@@ -113,7 +114,7 @@ func (c *cluster) setFaults(t *target, list *[]hbasemodel.Fault, found []hbasemo
 }
 
 // faults returns the faults of all servers, and says in one line where they could not be looked for.
-func (c *cluster) faults() (all []hbasemodel.Fault, omitted string) {
+func (c *cluster) faults() (all []symptom.Fault, omitted string) {
 	var unchecked []*target
 	for _, t := range c.targets {
 		all = append(all, slices.Concat(t.visitFaults, t.inspectionFaults, t.delayFaults)...)

@@ -17,6 +17,7 @@ import (
 	"github.com/hquorum/hquorum/hbaserpc"
 	"github.com/hquorum/hquorum/internal/base/pause"
 	"github.com/hquorum/hquorum/internal/base/supervisor"
+	"github.com/hquorum/hquorum/internal/hbase/symptom"
 )
 
 const (
@@ -302,7 +303,7 @@ func (p *Prober) launch(ctx context.Context, c *cluster, t *target, turns chan s
 				f = cmp.Or(p.reach(ctx, c.caller, name, origin), f)
 			}
 		}
-		if <-turns; f != nil && f.kind != hbasemodel.FailureSkipped {
+		if <-turns; f != nil && f.kind != symptom.FailureSkipped {
 			_ = pause.For(ctx, time.Until(began.Add(p.settle))) // ctx is checked below
 		}
 		p.deliver(ctx, func() { p.finish(c, t, began, f, record) })

@@ -13,6 +13,7 @@ import (
 	"github.com/hquorum/hquorum/hbaserpc"
 	"github.com/hquorum/hquorum/internal/hbase/lookup"
 	"github.com/hquorum/hquorum/internal/hbase/pb"
+	"github.com/hquorum/hquorum/internal/hbase/symptom"
 	"github.com/hquorum/hquorum/locate"
 )
 
@@ -88,8 +89,8 @@ func (r *roll) readMeta(ctx context.Context) map[string][]*locate.Region {
 		r.unread = "this needs HBase 2 or later"
 	case err != nil:
 		r.unread = fmt.Sprintf("hbase:meta cannot be read: %.200s", err)
-		if f := r.failureOf(err, true); f == nil || f.kind != hbasemodel.FailureSkipped {
-			r.suspects[metaKey] = suspect{fault: hbasemodel.RegionNotServed, server: r.meta.Server}
+		if f := r.failureOf(err, true); f == nil || f.kind != symptom.FailureSkipped {
+			r.suspects[metaKey] = suspect{fault: symptom.RegionNotServed, server: r.meta.Server}
 		}
 	}
 	if r.unread != "" {
@@ -138,7 +139,7 @@ func (r *roll) tableStates(ctx context.Context) (map[string]payload.TableState, 
 // checkChain finds the holes and overlaps between the regions of a table.
 func (r *roll) checkChain(table string, regions []*locate.Region) {
 	hole := func(from, to []byte) {
-		r.suspects[regionKey{table, rowRange(from, to)}] = suspect{fault: hbasemodel.RegionMissing}
+		r.suspects[regionKey{table, rowRange(from, to)}] = suspect{fault: symptom.RegionMissing}
 	}
 	// The regions so far cover the rows up to end, or all rows if complete is set.
 	var end []byte
@@ -146,8 +147,8 @@ func (r *roll) checkChain(table string, regions []*locate.Region) {
 	for _, region := range regions {
 		switch order := bytes.Compare(region.Start, end); {
 		case complete || order < 0:
-			r.suspects[regionKey{table, last}] = suspect{fault: hbasemodel.RegionOverlapping}
-			r.suspects[regionKey{table, region.Encoded}] = suspect{fault: hbasemodel.RegionOverlapping}
+			r.suspects[regionKey{table, last}] = suspect{fault: symptom.RegionOverlapping}
+			r.suspects[regionKey{table, region.Encoded}] = suspect{fault: symptom.RegionOverlapping}
 		case order > 0:
 			hole(end, region.Start)
 		}
@@ -183,13 +184,13 @@ func (r *roll) place(key regionKey, full []byte, state string, server payload.Se
 	case open && server.StartCode == payload.NoStartCode:
 		r.incomplete = max(r.incomplete, key.table)
 	case open && server.Host != "":
-		r.suspects[key] = suspect{fault: hbasemodel.RegionOnDeadServer, server: server, state: "OPEN"}
+		r.suspects[key] = suspect{fault: symptom.RegionOnDeadServer, server: server, state: "OPEN"}
 	case (state == "CLOSING" || state == "FAILED_CLOSE") && !lives && server.StartCode > 0: // it may not have flushed
-		r.suspects[key] = suspect{fault: hbasemodel.RegionOnDeadServer, server: server, state: state}
+		r.suspects[key] = suspect{fault: symptom.RegionOnDeadServer, server: server, state: state}
 	case state == "OPENING" || state == "CLOSING":
-		r.suspects[key] = suspect{fault: hbasemodel.RegionInTransition}
+		r.suspects[key] = suspect{fault: symptom.RegionInTransition}
 	default:
-		r.suspects[key] = suspect{fault: hbasemodel.RegionClosed}
+		r.suspects[key] = suspect{fault: symptom.RegionClosed}
 	}
 }
 
@@ -207,7 +208,7 @@ func (r *roll) callServers(ctx context.Context) {
 			r.unheard = append(r.unheard, server)
 		}
 		for key := range denied[i] {
-			r.suspects[key] = suspect{fault: hbasemodel.RegionNotServed, server: server}
+			r.suspects[key] = suspect{fault: symptom.RegionNotServed, server: server}
 		}
 		r.open[server] = slices.DeleteFunc(r.open[server], func(o openRegion) bool { return denied[i][o.key] })
 	}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/internal/hbase/traffic"
 	"github.com/hquorum/hquorum/internal/shim"
 	"github.com/hquorum/hquorum/shim/znode"
 )
@@ -109,33 +110,33 @@ func (s *Source) watches(ctx context.Context, count func() shim.Watches) (*hbase
 	return watches, nil
 }
 
-// Traffic implements hbasemodel.Quorum, of the clients of this server.
-func (s *Source) Traffic(ctx context.Context) (*hbasemodel.Traffic, error) {
+// Traffic implements traffic.Recorder, of the clients of this server.
+func (s *Source) Traffic(ctx context.Context) (*traffic.Traffic, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
 	seen := s.server.Traffic()
-	t := &hbasemodel.Traffic{
-		Misses: []hbasemodel.Miss{}, Refused: []hbasemodel.Refusal{}, Openings: []hbasemodel.AddressCount{},
+	t := &traffic.Traffic{
+		Misses: []traffic.Miss{}, Refused: []traffic.Refusal{}, Openings: []traffic.AddressCount{},
 	}
 	for _, m := range seen.Misses {
-		t.Misses = append(t.Misses, hbasemodel.Miss{Path: string(m.Path), Address: m.Address, Count: m.Count, Last: m.Last})
+		t.Misses = append(t.Misses, traffic.Miss{Path: string(m.Path), Address: m.Address, Count: m.Count, Last: m.Last})
 	}
 	for _, r := range seen.Refused {
-		t.Refused = append(t.Refused, hbasemodel.Refusal{
+		t.Refused = append(t.Refused, traffic.Refusal{
 			Session: hbasemodel.SessionID(r.Session), Address: r.Address, Count: r.Count, Last: r.Last,
 		})
 	}
 	for _, o := range seen.Openings {
-		t.Openings = append(t.Openings, hbasemodel.AddressCount{Address: o.Address, Count: o.Count})
+		t.Openings = append(t.Openings, traffic.AddressCount{Address: o.Address, Count: o.Count})
 	}
 	for _, r := range seen.Rejections {
-		t.Rejections = append(t.Rejections, hbasemodel.Rejection{
+		t.Rejections = append(t.Rejections, traffic.Rejection{
 			Session: hbasemodel.SessionID(r.Session), Why: r.Why, Remedy: r.Remedy, Last: r.Last,
 		})
 	}
 	for _, r := range seen.Logins {
-		t.Logins = append(t.Logins, hbasemodel.RefusedLogin{
+		t.Logins = append(t.Logins, traffic.RefusedLogin{
 			Address: r.Address, Session: hbasemodel.SessionID(r.Session), Anonymous: r.Anonymous,
 			Count: r.Count, Why: r.Why, First: r.First, Last: r.Last,
 		})
@@ -145,10 +146,10 @@ func (s *Source) Traffic(ctx context.Context) (*hbasemodel.Traffic, error) {
 }
 
 // Mistakes translates those of a server. The result is not nil.
-func Mistakes(all []shim.Mistake) []hbasemodel.Mistake {
-	list := []hbasemodel.Mistake{}
+func Mistakes(all []shim.Mistake) []traffic.Mistake {
+	list := []traffic.Mistake{}
 	for _, m := range all {
-		list = append(list, hbasemodel.Mistake{
+		list = append(list, traffic.Mistake{
 			Cluster: string(m.Cluster), Server: m.Port, Session: hbasemodel.SessionID(m.Session), Returned: m.Returned,
 		})
 	}

@@ -8,14 +8,16 @@ import (
 	"sync"
 	"time"
 
+	"github.com/rs/zerolog"
+
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/hbase/logbook"
 	"github.com/hquorum/hquorum/internal/hbase/root"
+	"github.com/hquorum/hquorum/internal/hbase/traffic"
 	"github.com/hquorum/hquorum/internal/history"
 	"github.com/hquorum/hquorum/internal/zk/datadir"
 	"github.com/hquorum/hquorum/internal/zk/datatree"
 	"github.com/hquorum/hquorum/shim/znode"
-	"github.com/rs/zerolog"
 )
 
 // Options select the files and the point in time. Dir is required.
@@ -208,8 +210,8 @@ func (q *Quorum) Watches(context.Context) (*hbasemodel.Watches, error) {
 	return nil, fmt.Errorf("%w: the history does not record watches", hbasemodel.ErrNotTold)
 }
 
-// Traffic implements hbasemodel.Quorum.
-func (q *Quorum) Traffic(context.Context) (*hbasemodel.Traffic, error) {
+// Traffic implements traffic.Recorder.
+func (q *Quorum) Traffic(context.Context) (*traffic.Traffic, error) {
 	return nil, fmt.Errorf("%w: the history does not record reads", hbasemodel.ErrNotTold)
 }
 

@@ -10,10 +10,11 @@ import (
 
 	"github.com/rs/zerolog"
 
+	"github.com/hquorum/hquorum/backend"
 	"github.com/hquorum/hquorum/hbasemodel"
-	"github.com/hquorum/hquorum/internal/backend"
 	"github.com/hquorum/hquorum/internal/base/patience"
 	"github.com/hquorum/hquorum/internal/base/pause"
+	"github.com/hquorum/hquorum/internal/hbase/membership"
 	"github.com/hquorum/hquorum/internal/migrate/ensemble"
 	"github.com/hquorum/hquorum/internal/migrate/mirror"
 	"github.com/hquorum/hquorum/internal/migrate/move"
@@ -51,7 +52,7 @@ type Host struct {
 	Open func(ctx context.Context, report func(error))
 	// Moved, Members and Logins are as in move.Move.
 	Moved   func(from, until time.Time)
-	Members func() *hbasemodel.Membership
+	Members func() *membership.Membership
 	Logins  move.Logins
 	// Stage returns the state of the move.
 	Stage func(context.Context) stage.Stage

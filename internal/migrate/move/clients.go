@@ -13,6 +13,7 @@ import (
 	"github.com/hquorum/hquorum/internal/base/english"
 	"github.com/hquorum/hquorum/internal/base/pause"
 	"github.com/hquorum/hquorum/internal/hbase/condition"
+	"github.com/hquorum/hquorum/internal/hbase/traffic"
 	"github.com/hquorum/hquorum/internal/shim"
 	"github.com/hquorum/hquorum/shim/znode"
 )
@@ -56,7 +57,7 @@ func (m *Move) reportClients(ctx context.Context, report func(Event)) {
 	all := len(c.waiting)
 	for time.Since(c.began) < clientsTimeout && len(c.waiting) > 0 && ctx.Err() == nil {
 		var connections []*hbasemodel.Session
-		var refused []hbasemodel.RefusedLogin
+		var refused []traffic.RefusedLogin
 		if c.logsIn || m.Config.TLS.Wanted() {
 			connections, refused = m.Logins.Clients(ctx)
 		}
@@ -81,7 +82,7 @@ func newRollCall(sessions []shim.Session, logsIn bool, report func(Event)) *roll
 }
 
 // noteRefusals reports each refusal once, and stops waiting for its session.
-func (c *rollCall) noteRefusals(all []hbasemodel.RefusedLogin) {
+func (c *rollCall) noteRefusals(all []traffic.RefusedLogin) {
 	for _, r := range all {
 		if condition.Casual(r) || r.Last.Before(c.began.Add(-clientsTimeout)) {
 			continue

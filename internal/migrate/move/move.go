@@ -9,9 +9,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/base/pause"
 	"github.com/hquorum/hquorum/internal/base/shell"
+	"github.com/hquorum/hquorum/internal/hbase/membership"
 	"github.com/hquorum/hquorum/internal/migrate/ensemble"
 	"github.com/hquorum/hquorum/internal/migrate/mirror"
 	"github.com/hquorum/hquorum/internal/migrate/stage"
@@ -35,7 +35,7 @@ type Move struct {
 	// Logs has the log directory of a standalone ZooKeeper that is copied from its files. It is empty for an ensemble.
 	Logs []string
 	// Members returns the state of hquorum's own servers.
-	Members func() *hbasemodel.Membership
+	Members func() *membership.Membership
 	Logins  Logins
 	// Halt stops Mirror.Run, and waits until it has returned.
 	Halt func()

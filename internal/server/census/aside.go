@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/internal/hbase/membership"
 	"github.com/hquorum/hquorum/internal/member/fitness"
 )
 
@@ -52,10 +52,10 @@ func (c *Census) unreached(now time.Time) (names []string) {
 
 // nameCuts marks each member that cannot reach another one, although both are up. Two such members cannot
 // be part of one majority, so the quorum survives one failure less.
-func (c *Census) nameCuts(m *hbasemodel.Membership, now time.Time) {
+func (c *Census) nameCuts(m *membership.Membership, now time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	steady := func(member hbasemodel.Member) bool {
+	steady := func(member membership.Member) bool {
 		o := c.others[member.Name]
 		return member.Up && o != nil && o.report != nil && now.Sub(o.silent) > evidenceTimeout
 	}

@@ -9,9 +9,10 @@ import (
 	"sync"
 	"time"
 
+	"github.com/hquorum/hquorum/backend"
 	"github.com/hquorum/hquorum/hbasemodel"
-	"github.com/hquorum/hquorum/internal/backend"
 	"github.com/hquorum/hquorum/internal/base/pause"
+	"github.com/hquorum/hquorum/internal/hbase/membership"
 	"github.com/hquorum/hquorum/internal/member/founding"
 	"github.com/hquorum/hquorum/shim/store"
 )
@@ -36,19 +37,19 @@ type Keys interface {
 // story holds the quorum's events, as this server last read them.
 type story struct {
 	mu     sync.Mutex
-	events []hbasemodel.MemberEvent
+	events []membership.MemberEvent
 	rev    store.Revision
 }
 
 // last returns the events, which the caller must not change.
-func (s *story) last() []hbasemodel.MemberEvent {
+func (s *story) last() []membership.MemberEvent {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.events
 }
 
 // Events implements lookout.Census. Without a majority, it returns the events that it read last.
-func (c *Census) Events() []hbasemodel.MemberEvent {
+func (c *Census) Events() []membership.MemberEvent {
 	if c.o.Server.Current() == nil {
 		ctx, cancel := context.WithTimeout(context.Background(), answerTimeout)
 		defer cancel()
@@ -57,7 +58,7 @@ func (c *Census) Events() []hbasemodel.MemberEvent {
 	return slices.Concat(c.story.last(), c.leaving())
 }
 
-func (c *Census) readStory(ctx context.Context) (events []hbasemodel.MemberEvent, rev store.Revision, err error) {
+func (c *Census) readStory(ctx context.Context) (events []membership.MemberEvent, rev store.Revision, err error) {
 	kv, err := c.o.Keys.Get(ctx, storyKey)
 	if err != nil {
 		return nil, 0, err
@@ -74,7 +75,7 @@ func (c *Census) readStory(ctx context.Context) (events []hbasemodel.MemberEvent
 // observer holds what one server has seen of the quorum, and would record if it were the leader.
 type observer struct {
 	failing time.Time                // since when writes have failed; zero while they work
-	outages []hbasemodel.MemberEvent // not recorded yet
+	outages []membership.MemberEvent // not recorded yet
 	led     time.Time                // since when this server leads; zero if it does not
 	facts   map[string]facts         // about the members, by name
 }
@@ -93,7 +94,7 @@ func (c *Census) record(ctx context.Context) {
 		case seen.led.IsZero():
 			recorded = ""
 		case !seen.failing.IsZero(), state == recorded && len(seen.outages) == 0:
-		case c.extend(ctx, func(story []hbasemodel.MemberEvent, ids map[string]string) []hbasemodel.MemberEvent {
+		case c.extend(ctx, func(story []membership.MemberEvent, ids map[string]string) []membership.MemberEvent {
 			return seen.news(story, ids, m, c.o.Name, c.o.Backend.LastFailover(), now)
 		}) == nil:
 			recorded, seen.outages = state, nil
@@ -102,7 +103,7 @@ func (c *Census) record(ctx context.Context) {
 }
 
 // stateOf returns a text that changes whenever there may be news.
-func (o *observer) stateOf(m *hbasemodel.Membership, now time.Time) string {
+func (o *observer) stateOf(m *membership.Membership, now time.Time) string {
 	state := fmt.Sprintln(len(m.Losses))
 	for _, member := range m.Members {
 		f := o.facts[member.Name]
@@ -112,13 +113,13 @@ func (o *observer) stateOf(m *hbasemodel.Membership, now time.Time) string {
 }
 
 // look records whether the quorum works, and whether this server leads it.
-func (o *observer) look(now time.Time, works, leads bool, m *hbasemodel.Membership) {
+func (o *observer) look(now time.Time, works, leads bool, m *membership.Membership) {
 	switch {
 	case !works && o.failing.IsZero():
 		o.failing = lastLoss(m, now)
 	case works && !o.failing.IsZero():
 		lasted := now.Sub(o.failing).Milliseconds()
-		o.outages = append(o.outages, hbasemodel.MemberEvent{Time: o.failing, Kind: hbasemodel.MemberOutage,
+		o.outages = append(o.outages, membership.MemberEvent{Time: o.failing, Kind: membership.MemberOutage,
 			LastedMs: lasted})
 		o.failing = time.Time{}
 	}
@@ -129,13 +130,13 @@ func (o *observer) look(now time.Time, works, leads bool, m *hbasemodel.Membersh
 	}
 	// A server that was cut off has seen an outage that did not happen. It is not the leader right afterwards, so a
 	// follower drops its outages after a short time.
-	o.outages = slices.DeleteFunc(o.outages, func(e hbasemodel.MemberEvent) bool {
+	o.outages = slices.DeleteFunc(o.outages, func(e membership.MemberEvent) bool {
 		return !leads && now.Sub(e.Time)-time.Duration(e.LastedMs)*time.Millisecond > answerTimeout
 	})
 }
 
 // lastLoss returns when the most recently lost member was first found missing, or now if no member is down.
-func lastLoss(m *hbasemodel.Membership, now time.Time) (last time.Time) {
+func lastLoss(m *membership.Membership, now time.Time) (last time.Time) {
 	for _, member := range m.Members {
 		if !member.Up && member.Since.After(last) {
 			last = member.Since
@@ -149,19 +150,19 @@ func lastLoss(m *hbasemodel.Membership, now time.Time) (last time.Time) {
 
 // news returns the events that bring the story up to date with the present, and updates ids.
 func (o *observer) news(
-	story []hbasemodel.MemberEvent, ids map[string]string, m *hbasemodel.Membership,
+	story []membership.MemberEvent, ids map[string]string, m *membership.Membership,
 	own string, failover time.Duration, now time.Time,
-) []hbasemodel.MemberEvent {
-	news, leader, down := slices.Clone(o.outages), "", map[string]*hbasemodel.MemberEvent{}
+) []membership.MemberEvent {
+	news, leader, down := slices.Clone(o.outages), "", map[string]*membership.MemberEvent{}
 	for i, e := range story {
 		switch e.Kind {
-		case hbasemodel.MemberLeads:
+		case membership.MemberLeads:
 			leader = e.Member
-		case hbasemodel.MemberDown:
+		case membership.MemberDown:
 			down[e.Member] = &story[i]
-		case hbasemodel.MemberUp:
+		case membership.MemberUp:
 			delete(down, e.Member)
-		case hbasemodel.MemberOutage, hbasemodel.MemberLost:
+		case membership.MemberOutage, membership.MemberLost:
 		}
 	}
 	for _, member := range m.Members {
@@ -179,24 +180,24 @@ func (o *observer) news(
 		}
 	}
 	if leader != own {
-		news = append(news, hbasemodel.MemberEvent{
-			Time: o.led, Kind: hbasemodel.MemberLeads, Member: own, LastedMs: failover.Milliseconds(),
+		news = append(news, membership.MemberEvent{
+			Time: o.led, Kind: membership.MemberLeads, Member: own, LastedMs: failover.Milliseconds(),
 		})
 	}
 	return news
 }
 
 // add appends one event to the story.
-func (c *Census) add(ctx context.Context, event hbasemodel.MemberEvent) (err error) {
+func (c *Census) add(ctx context.Context, event membership.MemberEvent) (err error) {
 	const attempts = 3 // the leader may be extending the story
 	for range attempts {
-		err = c.extend(ctx, func(story []hbasemodel.MemberEvent, _ map[string]string) []hbasemodel.MemberEvent {
+		err = c.extend(ctx, func(story []membership.MemberEvent, _ map[string]string) []membership.MemberEvent {
 			for _, e := range story {
 				if e.Kind == event.Kind && e.Member == event.Member && e.Time.Equal(event.Time) {
 					return nil // an earlier attempt has succeeded after all
 				}
 			}
-			return []hbasemodel.MemberEvent{event}
+			return []membership.MemberEvent{event}
 		})
 		if err == nil {
 			break
@@ -207,7 +208,7 @@ func (c *Census) add(ctx context.Context, event hbasemodel.MemberEvent) (err err
 
 // extend adds events to the story, unless another server has changed it meanwhile. news may change the IDs.
 func (c *Census) extend(
-	ctx context.Context, news func(story []hbasemodel.MemberEvent, ids map[string]string) []hbasemodel.MemberEvent,
+	ctx context.Context, news func(story []membership.MemberEvent, ids map[string]string) []membership.MemberEvent,
 ) error {
 	ctx, cancel := context.WithTimeout(ctx, answerTimeout)
 	defer cancel()

@@ -5,16 +5,16 @@ import (
 	"testing"
 	"time"
 
-	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/internal/hbase/membership"
 )
 
 func at(second int64) time.Time { return time.Unix(second, 0) }
 
 // TestNews follows member a while b, the leader, and then c fail and come back.
 func TestNews(t *testing.T) {
-	type event = hbasemodel.MemberEvent
+	type event = membership.MemberEvent
 	var seen observer
-	story := []event{{Time: at(0), Kind: hbasemodel.MemberLeads, Member: "b"}}
+	story := []event{{Time: at(0), Kind: membership.MemberLeads, Member: "b"}}
 	for _, c := range []struct {
 		now          int64
 		b, c         int64 // since when each is down; 0: it is up
@@ -23,15 +23,15 @@ func TestNews(t *testing.T) {
 	}{
 		{now: 1, works: true},
 		{11, 10, 0, true, true, []event{
-			{Time: at(10), Kind: hbasemodel.MemberDown, Member: "b"},
-			{Time: at(11), Kind: hbasemodel.MemberLeads, Member: "a", LastedMs: 50},
+			{Time: at(10), Kind: membership.MemberDown, Member: "b"},
+			{Time: at(11), Kind: membership.MemberLeads, Member: "a", LastedMs: 50},
 		}},
 		{12, 10, 0, true, true, nil},
 		{now: 24, b: 10, c: 20},
 		{30, 0, 20, true, true, []event{
-			{Time: at(20), Kind: hbasemodel.MemberOutage, LastedMs: 10_000},
-			{Time: at(30), Kind: hbasemodel.MemberUp, Member: "b", LastedMs: 20_000},
-			{Time: at(20), Kind: hbasemodel.MemberDown, Member: "c"},
+			{Time: at(20), Kind: membership.MemberOutage, LastedMs: 10_000},
+			{Time: at(30), Kind: membership.MemberUp, Member: "b", LastedMs: 20_000},
+			{Time: at(20), Kind: membership.MemberDown, Member: "c"},
 		}},
 		// Now a alone is cut off, and follows another leader afterwards.
 		{now: 41, b: 40, c: 20},
@@ -39,7 +39,7 @@ func TestNews(t *testing.T) {
 		{now: 60, c: 20, works: true},
 		{70, 0, 20, true, true, nil},
 	} {
-		m := &hbasemodel.Membership{Members: []hbasemodel.Member{
+		m := &membership.Membership{Members: []membership.Member{
 			{Name: "a", Up: true}, {Name: "b", Up: c.b == 0, Since: at(c.b)}, {Name: "c", Up: c.c == 0, Since: at(c.c)},
 		}}
 		if seen.look(at(c.now), c.works, c.leads, m); !c.leads {
@@ -62,11 +62,11 @@ func TestSurvives(t *testing.T) {
 		{"u", "", 0}, {"uuu", "", 1}, {"uud", "", 0}, {"udd", "", -1}, {"uul", "", 0}, {"uuuud", "", 1},
 		{"uuu", "uuu", 1}, {"udd", "uuu", 0}, {"uuu", "u", 0}, {"uuu", "udd", -1},
 	} {
-		m := &hbasemodel.Membership{}
+		m := &membership.Membership{}
 		for _, r := range c.members {
-			member := hbasemodel.Member{Up: r != 'd'}
+			member := membership.Member{Up: r != 'd'}
 			if r == 'l' {
-				member.Role = hbasemodel.MemberLearner
+				member.Role = membership.MemberLearner
 			}
 			m.Members = append(m.Members, member)
 		}

@@ -3,7 +3,7 @@ package census
 import (
 	"slices"
 
-	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/internal/hbase/membership"
 )
 
 // viewpoint describes the server that counts the members.
@@ -16,13 +16,13 @@ type viewpoint struct {
 
 // tally decides which members count, and how many more may fail. All screens show its answer. In m, Up only means that
 // a member answers, and Survives is the figure of an external etcd alone.
-func tally(m hbasemodel.Membership, from viewpoint) hbasemodel.Membership {
-	counts := func(member hbasemodel.Member) bool {
+func tally(m membership.Membership, from viewpoint) membership.Membership {
+	counts := func(member membership.Member) bool {
 		votes := from.embedded // even without a client port
 		return member.Up && member.Problem == "" && (votes || member.PortProblem == "")
 	}
-	serves := func(member hbasemodel.Member) bool { return counts(member) && member.Version != "" } // and has reported
-	ready := func(member hbasemodel.Member) bool { return serves(member) && member.Unready == "" }
+	serves := func(member membership.Member) bool { return counts(member) && member.Version != "" } // and has reported
+	ready := func(member membership.Member) bool { return serves(member) && member.Unready == "" }
 
 	majority := survives(&m, from.embedded) >= 0
 	etcdWorks := majority
@@ -41,7 +41,7 @@ func tally(m hbasemodel.Membership, from viewpoint) hbasemodel.Membership {
 		m.Survives = min(m.Survives, 0)
 	}
 	m.Survives = survives(&m, from.embedded)
-	if slices.ContainsFunc(m.Members, func(m hbasemodel.Member) bool { return m.Up && m.Full }) {
+	if slices.ContainsFunc(m.Members, func(m membership.Member) bool { return m.Up && m.Full }) {
 		m.Survives = min(m.Survives, 0) // it fails already
 	}
 	// A server that serves has a majority, whatever the polls say. If enough members are there, another one that serves
@@ -54,13 +54,13 @@ func tally(m hbasemodel.Membership, from viewpoint) hbasemodel.Membership {
 
 // survives returns how many more failures the quorum can survive, or -1. With an external etcd one server is enough,
 // and m.Survives must hold the number for etcd alone.
-func survives(m *hbasemodel.Membership, embedded bool) int {
+func survives(m *membership.Membership, embedded bool) int {
 	if !embedded {
 		return min(m.Survives, m.Present()-1)
 	}
 	voters, up := 0, 0
 	for _, member := range m.Members {
-		if member.Role == hbasemodel.MemberLearner {
+		if member.Role == membership.MemberLearner {
 			continue
 		}
 		if voters++; member.Up {

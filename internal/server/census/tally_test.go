@@ -3,11 +3,11 @@ package census
 import (
 	"testing"
 
-	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/internal/hbase/membership"
 )
 
 func TestTally(t *testing.T) {
-	kinds := map[rune]hbasemodel.Member{
+	kinds := map[rune]membership.Member{
 		'u': {Up: true, Version: "1"},
 		'c': {Up: true, Version: "1", Problem: "is cut off", Unready: "no"},
 		'a': {Up: true, Version: "1", Problem: "is slow", Unready: "no", Aside: true},
@@ -26,7 +26,7 @@ func TestTally(t *testing.T) {
 		{"fff", embedded, 3, 0}, {"fdd", embedded, 1, -1}, {"fff", 1, 3, 0},
 		{"cuc", -1, 1, 0}, {"ccc", -1, 3, -1}, {"c??", -1, 3, -1}, {"ccc", 1, 3, 0},
 	} {
-		m := hbasemodel.Membership{Survives: c.etcd}
+		m := membership.Membership{Survives: c.etcd}
 		for _, kind := range c.members {
 			m.Members = append(m.Members, kinds[kind])
 		}

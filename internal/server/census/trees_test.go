@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/internal/hbase/membership"
 	"github.com/hquorum/hquorum/internal/shim/record"
 )
 
@@ -66,7 +66,7 @@ func TestLastProblem(t *testing.T) {
 	}{
 		{&other{card: asked, heard: at(99)}, true},
 		{&other{card: asked, heard: at(80)}, false},
-		{&other{card: asked, heard: at(99), last: hbasemodel.Member{Problem: "serves no clients"}}, false},
+		{&other{card: asked, heard: at(99), last: membership.Member{Problem: "serves no clients"}}, false},
 		{&other{}, true}, // it has no port for questions
 		{nil, false},
 	} {

@@ -15,6 +15,7 @@ import (
 	"github.com/hquorum/hquorum/hbaserpc"
 	"github.com/hquorum/hquorum/internal/hbase/dashboard"
 	"github.com/hquorum/hquorum/internal/hbase/lookout"
+	"github.com/hquorum/hquorum/internal/hbase/symptom"
 	"github.com/hquorum/hquorum/internal/testkit/apitest"
 	"github.com/hquorum/hquorum/internal/testkit/atlastest"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
@@ -46,15 +47,15 @@ func answered(t *testing.T, rpc hbaserpc.Options) (*lookout.Lookout, *Site) {
 		},
 		Census: &hbasemodel.Census{
 			At: time.Now(), Expires: time.Now().Add(time.Hour), Counts: hbasemodel.RegionCounts{Open: 5, Offline: 27},
-			Unavailable: hbasemodel.RegionGroups{
+			Unavailable: symptom.RegionGroups{
 				{
-					Table: "zz_offline", Fault: hbasemodel.RegionClosed, Count: 27, Names: []string{"zz_region"},
+					Table: "zz_offline", Fault: symptom.RegionClosed, Count: 27, Names: []string{"zz_region"},
 					Since: long,
 				},
 			},
 		},
-		Faults: []hbasemodel.Fault{
-			{Server: apitest.RS1, Kind: hbasemodel.ReadsFail, Table: "zz_fault", Since: long},
+		Faults: []symptom.Fault{
+			{Server: apitest.RS1, Kind: symptom.ReadsFail, Table: "zz_fault", Since: long},
 		},
 		FaultsOmitted: "hquorum's own read of table zz_omitted was denied",
 	})

@@ -16,6 +16,7 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/internal/hbase/inventory"
 	"github.com/hquorum/hquorum/internal/hbase/lookout"
+	"github.com/hquorum/hquorum/internal/hbase/traffic"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
 )
 
@@ -42,10 +43,10 @@ func NewQuorum() *sourcetest.Quorum {
 		Total: 1, BySession: []hbasemodel.SessionCount{{Session: 0x12, Count: 1}},
 		ByPath: []hbasemodel.PathCount{{Path: "/hbase/master", Count: 1}},
 	})
-	q.SetTraffic(hbasemodel.Traffic{
-		Misses:   []hbasemodel.Miss{{Path: "/hbase-unsecure/hbaseid", Address: "10.0.0.9", Count: 3, Last: Start}},
-		Refused:  []hbasemodel.Refusal{{Session: 0x13, Address: "10.0.0.8:4000", Count: 1, Last: Start}},
-		Openings: []hbasemodel.AddressCount{{Address: "10.0.0.9", Count: 2}},
+	q.SetTraffic(traffic.Traffic{
+		Misses:   []traffic.Miss{{Path: "/hbase-unsecure/hbaseid", Address: "10.0.0.9", Count: 3, Last: Start}},
+		Refused:  []traffic.Refusal{{Session: 0x13, Address: "10.0.0.8:4000", Count: 1, Last: Start}},
+		Openings: []traffic.AddressCount{{Address: "10.0.0.9", Count: 2}},
 	})
 	return q
 }

@@ -178,9 +178,6 @@ func TestZooKeeperByDefault(t *testing.T) {
 	if _, err := quorum.Watches(t.Context()); !errors.Is(err, hbasemodel.ErrNotTold) || !strings.Contains(err.Error(), advice) {
 		t.Error(err)
 	}
-	if _, err := quorum.Traffic(t.Context()); !errors.Is(err, hbasemodel.ErrNotTold) {
-		t.Error(err)
-	}
 	readable(t, quorum)
 
 	if err := zookeeper.Kill(); err != nil {

@@ -1,4 +1,4 @@
-package hbasemodel
+package symptom
 
 import (
 	"time"

@@ -1,4 +1,5 @@
-package hbasemodel
+// Package membership describes the servers of a quorum, as the doctor and the screens see them.
+package membership
 
 import (
 	"fmt"
