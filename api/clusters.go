@@ -26,16 +26,17 @@ func (s *service) clusters(api huma.API) {
 	get(api, "/v1/clusters", tagCluster, "The clusters in this quorum", func(context.Context, *struct{}) (*Clusters, error) {
 		return &Clusters{State: s.l.State(), Rows: s.l.Model().Clusters()}, nil
 	})
-	get(api, clusterPath, tagCluster, "A cluster: is it up, who is master, where is hbase:meta, what is wrong", func(_ context.Context, in *query.ClusterInput) (*Summary, error) {
-		now, err1 := s.l.Model().Snapshot(in.Parent())
-		wrong, err2 := s.l.Anomalies(in.Parent())
-		if err1 != nil || err2 != nil { // it is gone, perhaps since the first was asked
-			return nil, s.unknown(in.Parent())
-		}
-		return &Summary{
-			State: s.l.State(), Cluster: now.Cluster, Master: now.Masters.Active, Meta: full(now.Meta.Rows), Anomalies: doctor.Count(wrong.Rows),
-		}, nil
-	})
+	get(api, clusterPath, tagCluster, "A cluster: is it up, who is master, where is hbase:meta, what is wrong",
+		func(_ context.Context, in *query.ClusterInput) (*Summary, error) {
+			now, err1 := s.l.Model().Snapshot(in.Parent())
+			wrong, err2 := s.l.Anomalies(in.Parent())
+			if err1 != nil || err2 != nil { // it is gone, perhaps since the first was asked
+				return nil, s.unknown(in.Parent())
+			}
+			return &Summary{
+				State: s.l.State(), Cluster: now.Cluster, Master: now.Masters.Active, Meta: full(now.Meta.Rows), Anomalies: doctor.Count(wrong.Rows),
+			}, nil
+		})
 }
 
 // full makes nil rows empty ones, which JSON tells apart.

@@ -24,9 +24,10 @@ type clusterEvents struct {
 
 // events registers the events of all clusters and of each.
 func (s *service) events(api huma.API) {
-	register(api, "/v1/events", "What happened in all clusters", func(_ context.Context, in *query.EventsInput) (*huma.StreamResponse, error) {
-		return s.answer(api, in)
-	})
+	register(api, "/v1/events", "What happened in all clusters",
+		func(_ context.Context, in *query.EventsInput) (*huma.StreamResponse, error) {
+			return s.answer(api, in)
+		})
 	register(api, clusterPath+"/events", "What happened in a cluster", func(_ context.Context, in *clusterEvents) (*huma.StreamResponse, error) {
 		in.EventsInput.Parent = in.ClusterInput.Parent()
 		_, err := s.l.Model().Cluster(in.EventsInput.Parent)

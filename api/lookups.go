@@ -109,14 +109,15 @@ func (s *service) lookups(api huma.API) {
 		}
 		return &Schemas{State: s.l.State(), Total: page.Total, Next: page.Next, Rows: full(page.Rows)}, nil
 	})
-	lookup(s, api, "/schema/{table}", "The schema of a table, from the active master", func(ctx context.Context, in *query.TableInput) (*Schema, error) {
-		table, _, err := where(in.Table, "path.table", "", "")
-		if err != nil {
-			return nil, err
-		}
-		t, err := s.atlas.Table(ctx, in.Parent(), table)
-		return &Schema{s.l.State(), t}, err
-	})
+	lookup(s, api, "/schema/{table}", "The schema of a table, from the active master",
+		func(ctx context.Context, in *query.TableInput) (*Schema, error) {
+			table, _, err := where(in.Table, "path.table", "", "")
+			if err != nil {
+				return nil, err
+			}
+			t, err := s.atlas.Table(ctx, in.Parent(), table)
+			return &Schema{s.l.State(), t}, err
+		})
 }
 
 var errNoLookups = huma.Error501NotImplemented("look-ups are not served here, because this server does not connect to HBase")

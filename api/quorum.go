@@ -24,13 +24,14 @@ func (s *service) state(api huma.API) {
 	get(api, "/v1/rules", tagQuorum, "The doctor's checks", func(context.Context, *struct{}) (*Rules, error) {
 		return &Rules{Rows: doctor.AllRules()}, nil
 	})
-	get(api, "/v1/members", tagQuorum, "The quorum's own servers, and their problems", func(context.Context, *struct{}) (*lookout.Members, error) {
-		members := s.l.Members()
-		if members == nil {
-			return nil, huma.Error404NotFound("only a running hquorum knows its members, and only in the present")
-		}
-		return members, nil
-	})
+	get(api, "/v1/members", tagQuorum, "The quorum's own servers, and their problems",
+		func(context.Context, *struct{}) (*lookout.Members, error) {
+			members := s.l.Members()
+			if members == nil {
+				return nil, huma.Error404NotFound("only a running hquorum knows its members, and only in the present")
+			}
+			return members, nil
+		})
 }
 
 func (s *service) now() *State {

@@ -26,7 +26,7 @@ type Status struct {
 type ClusterStatus struct {
 	Cluster   *hbasemodel.Cluster        `json:"cluster"`
 	Verdict   doctor.Verdict             `json:"verdict" doc:"whether the cluster is healthy, and what is missing"`
-	Losses    []*incident.Loss           `json:"losses" doc:"the last five groups of servers that left together, the latest first"`
+	Losses    []*incident.Loss           `json:"losses" doc:"the last five groups of servers that left together, the latest first"` //nolint:lll // a tag
 	Left      int                        `json:"left" doc:"how many departures are known"`
 	Active    *hbasemodel.Master         `json:"active,omitempty" doc:"missing if no master is active"`
 	Backups   []*hbasemodel.Master       `json:"backups"`

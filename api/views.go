@@ -65,13 +65,14 @@ func (s *service) views(api huma.API) {
 	plain(s, api, "/sizes", "The longest lists of children and the largest znodes: what comes closest to jute.maxbuffer", (*hbasemodel.Model).Sizes, func(v *hbasemodel.Sizes) *Sizes {
 		return &Sizes{s.l.State(), v}
 	})
-	get(api, clusterPath+"/anomalies", tagCluster, "What is wrong, the worst first, and what to do", func(_ context.Context, in *query.ClusterInput) (*Anomalies, error) {
-		a, err := s.l.Anomalies(in.Parent())
-		if err != nil {
-			return nil, s.unknown(in.Parent())
-		}
-		return &Anomalies{s.l.State(), a}, nil
-	})
+	get(api, clusterPath+"/anomalies", tagCluster, "What is wrong, the worst first, and what to do",
+		func(_ context.Context, in *query.ClusterInput) (*Anomalies, error) {
+			a, err := s.l.Anomalies(in.Parent())
+			if err != nil {
+				return nil, s.unknown(in.Parent())
+			}
+			return &Anomalies{s.l.State(), a}, nil
+		})
 }
 
 func (s *service) masters(api huma.API) {
@@ -130,9 +131,10 @@ func (s *service) servers(api huma.API) {
 				l.Keeping = s.whyNoDepartures(ctx, v.Keeping)
 			}
 			if in.Role != "" || !in.Since.IsZero() {
-				only(l, query.PageInput{}, func(r *hbasemodel.Leaver) string { return r.Name }, func(r *hbasemodel.Leaver) bool {
-					return (in.Role == "" || r.Role == in.Role) && !r.Left.Before(in.Since)
-				})
+				only(l, query.PageInput{}, func(r *hbasemodel.Leaver) string { return r.Name },
+					func(r *hbasemodel.Leaver) bool {
+						return (in.Role == "" || r.Role == in.Role) && !r.Left.Before(in.Since)
+					})
 			}
 			cut(l, in.LimitInput)
 			return l, nil

@@ -27,7 +27,8 @@ func large(b *testing.B) *quorum {
 		s := largeServer(i)
 		q.write("/hbase/rs/"+s.String(), info("2.5.13"), int64(i+2))
 		for w := range 3 {
-			q.write(fmt.Sprintf("/hbase/replication/rs/%s/1/%s.%d", s, s.Escaped(), 1000+w), inventory.Position{Position: 1}, 0)
+			q.write(fmt.Sprintf("/hbase/replication/rs/%s/1/%s.%d", s, s.Escaped(), 1000+w),
+				inventory.Position{Position: 1}, 0)
 		}
 	}
 	for i := range largeTables {

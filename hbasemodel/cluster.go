@@ -98,7 +98,8 @@ func newCluster(parent string, chosen bool) *cluster {
 		until: release{2, 6}, after: "snapshots and flushes are procedures of the master",
 		absent: "no snapshot or flush is in progress", homes: homes[inventory.KindProcedure],
 	}, c.procedure)
-	c.maintenance = znodeRows(c, inventory.KindMaintenance, support{absent: "no maintenance tool is running"}, c.maintaining)
+	c.maintenance = znodeRows(c, inventory.KindMaintenance, support{absent: "no maintenance tool is running"},
+		c.maintaining)
 	c.acl = znodeRows(c, inventory.KindACL, support{absent: "the AccessController is not in use"}, c.accessEntry)
 	c.tokens = znodeRows(c, inventory.KindTokenKey, support{absent: "no tokens are in use"}, c.tokenKey)
 	c.groups = znodeRows(c, inventory.KindRSGroup, support{absent: "RSGroups are not in use"}, c.group)
@@ -179,7 +180,8 @@ func (c *cluster) index(n *node, by int) {
 		if v := as[payload.RegionServerInfo](n).Version; v != nil {
 			count(c.versions, v.Version, by)
 		}
-	case inventory.KindQueue, inventory.KindQueueWAL, inventory.KindProcedureMember, inventory.KindProcedureReady, inventory.KindRecoveringStore:
+	case inventory.KindQueue, inventory.KindQueueWAL, inventory.KindProcedureMember, inventory.KindProcedureReady,
+		inventory.KindRecoveringStore:
 		c.children.update(above(n.rel), n.rel, by)
 	}
 }

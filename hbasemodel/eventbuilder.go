@@ -32,7 +32,8 @@ func (b *eventBuilder) change(old, now *node) {
 			return
 		}
 	}
-	if now != nil && now.kind != inventory.KindUnknown && now.origin.Err != nil && (old == nil || old.origin.Err == nil) && !unwritten(now) {
+	if now != nil && now.kind != inventory.KindUnknown && now.origin.Err != nil &&
+		(old == nil || old.origin.Err == nil) && !unwritten(now) {
 		b.add(Event{Kind: ZnodeBroken, Name: now.origin.Path, New: now.origin.Problem}, old, now)
 	}
 	if e := b.event(old, now); e.Kind != "" {
@@ -69,7 +70,8 @@ func (b *eventBuilder) add(e Event, old, now *node) {
 // matters, and otherwise those of its last write.
 func dated(old, now *node) (time.Time, int64) {
 	switch now.kind {
-	case inventory.KindTable, inventory.KindSwitch, inventory.KindPeerState, inventory.KindMeta, inventory.KindClusterID:
+	case inventory.KindTable, inventory.KindSwitch, inventory.KindPeerState, inventory.KindMeta,
+		inventory.KindClusterID:
 	default:
 		if old == nil {
 			return now.origin.Ctime, now.origin.Czxid
@@ -109,7 +111,8 @@ func (b *eventBuilder) event(old, now *node) Event {
 		return existence(old, now, ProcedureStarted, ProcedureEnded, Event{Name: procedureName(n)})
 	case inventory.KindProcedureAbort:
 		if aborts(now) && !aborts(old) {
-			return Event{Kind: ProcedureAborted, Name: procedureName(n), New: as[inventory.ForeignException](n).Summary()}
+			return Event{Kind: ProcedureAborted, Name: procedureName(n),
+				New: as[inventory.ForeignException](n).Summary()}
 		}
 	case inventory.KindTable:
 		return value(old, now, Event{Kind: TableState, Name: n.name})

@@ -32,7 +32,8 @@ var homes = map[inventory.Kind][]string{
 
 // byName reports whether the name of a znode is enough for its row.
 func (n *node) byName() bool {
-	return n.kind == inventory.KindRegionServer || n.kind == inventory.KindBackupMaster || n.kind == inventory.KindDraining
+	return n.kind == inventory.KindRegionServer || n.kind == inventory.KindBackupMaster ||
+		n.kind == inventory.KindDraining
 }
 
 // hiddenAs returns the entry of Cluster.Hidden for a znode.

@@ -44,7 +44,8 @@ func (e *digestExchange) Step(token []byte) (Progress, error) {
 				"but this server has users with passwords (DIGEST-MD5)")
 		}
 		e.nonce = newNonce()
-		return Progress{Answer: fmt.Appendf(nil, `realm="%s",nonce="%s",charset=utf-8,algorithm=md5-sess`, digestRealm, e.nonce)}, nil
+		return Progress{Answer: fmt.Appendf(nil, `realm="%s",nonce="%s",charset=utf-8,algorithm=md5-sess`, digestRealm,
+			e.nonce)}, nil
 	}
 	e.spent = true
 	d, err := parseDirectives(token)

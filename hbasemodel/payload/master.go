@@ -34,7 +34,8 @@ func DecodeMaster(body []byte) (Master, Form, error) {
 
 // AppendBody implements Encodable.
 func (m Master) AppendBody(dst []byte) []byte {
-	return codec.AppendPBUF(dst, &pb.Master{Master: m.Server.message(), RpcVersion: &m.RPCVersion, InfoPort: new(uint32(m.InfoPort))}, m.Unknown)
+	return codec.AppendPBUF(dst, &pb.Master{Master: m.Server.message(), RpcVersion: &m.RPCVersion,
+		InfoPort: new(uint32(m.InfoPort))}, m.Unknown)
 }
 
 // Summary implements Message.

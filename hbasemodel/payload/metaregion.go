@@ -25,7 +25,8 @@ type MetaRegionServer struct {
 // before protobuf, with FormLegacy: a server name or host:port as text.
 func DecodeMetaRegionServer(body []byte) (MetaRegionServer, Form, error) {
 	m, form, err := decodePBUF(body, func(p *pb.MetaRegionServer) MetaRegionServer {
-		return MetaRegionServer{serverName(p.Server), p.GetRpcVersion(), RegionState(p.GetState()), p.State == nil, codec.Unknown(p)}
+		return MetaRegionServer{serverName(p.Server), p.GetRpcVersion(), RegionState(p.GetState()), p.State == nil,
+			codec.Unknown(p)}
 	})
 	if form == FormUnknown {
 		if s, legacy := legacyServer(body); legacy == nil {

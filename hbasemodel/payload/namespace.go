@@ -29,7 +29,8 @@ func DecodeNamespace(body []byte) (Namespace, Form, error) {
 
 // AppendBody implements Encodable.
 func (n Namespace) AppendBody(dst []byte) []byte {
-	return codec.Marshal(dst, &pb.NamespaceDescriptor{Name: []byte(n.Name), Configuration: codec.Each(n.Configuration, Pair.message)}, n.Unknown)
+	return codec.Marshal(dst, &pb.NamespaceDescriptor{Name: []byte(n.Name),
+		Configuration: codec.Each(n.Configuration, Pair.message)}, n.Unknown)
 }
 
 // Summary implements Message.
@@ -37,5 +38,6 @@ func (n Namespace) Summary() string {
 	if len(n.Configuration) == 0 {
 		return codec.Clean(n.Name)
 	}
-	return codec.Clean(n.Name) + ", " + codec.List(n.Configuration, func(p Pair) string { return p.Name + "=" + p.Value })
+	return codec.Clean(n.Name) + ", " +
+		codec.List(n.Configuration, func(p Pair) string { return p.Name + "=" + p.Value })
 }

@@ -105,7 +105,8 @@ func examine(ctx context.Context, j *job, all bool) error {
 	if err != nil && doctor.Count(own).Critical == 0 && (len(own)+len(silenced) == 0 || !none) {
 		return err
 	}
-	found := findings{Rows: append([]doctor.Anomaly{}, own...), Pending: []doctor.Anomaly{}, NotExamined: []doctor.NotExamined{}, Ended: []doctor.Ended{}}
+	found := findings{Rows: append([]doctor.Anomaly{}, own...), Pending: []doctor.Anomaly{},
+		NotExamined: []doctor.NotExamined{}, Ended: []doctor.Ended{}}
 	found.Silenced, found.Verdicts = silenced, map[string]doctor.Verdict{}
 	for _, cluster := range clusters {
 		one, err := j.anomalies(ctx, cluster)

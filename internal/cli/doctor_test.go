@@ -159,7 +159,8 @@ func TestDoctorListsInstances(t *testing.T) {
 	for i := range 250 {
 		many.Instances = append(many.Instances, doctor.Instance{Message: fmt.Sprintf("Server %d.", i)})
 	}
-	url := canned(t, hbasemodel.State{Phase: lookout.Watching}, doctor.Anomalies{Rows: []doctor.Anomaly{many}, Examined: noon})
+	url := canned(t, hbasemodel.State{Phase: lookout.Watching},
+		doctor.Anomalies{Rows: []doctor.Anomaly{many}, Examined: noon})
 	for all, want := range map[string]string{
 		"--all=false": "and: Server 2.\n    and: 247 more; --all lists them.\n    why:",
 		"--all":       "and: Server 249.\n    why:",

@@ -66,7 +66,8 @@ Exit code: 0 there is an active master; 2 there is none; 1 an error.`,
 func (j *job) masters(ctx context.Context) ([]byte, error) {
 	body, err := j.getOfCluster(ctx, "/master", nil)
 	if errors.Is(err, errNoCluster) {
-		return json.Marshal(api.Masters{State: hbasemodel.State{Phase: lookout.Watching, Since: j.now}, Backups: []*hbasemodel.Master{}})
+		return json.Marshal(api.Masters{State: hbasemodel.State{Phase: lookout.Watching, Since: j.now},
+			Backups: []*hbasemodel.Master{}})
 	}
 	return body, err
 }

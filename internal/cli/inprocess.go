@@ -85,7 +85,8 @@ func serveAPI(ctx context.Context, l *lookout.Lookout, lookups *atlas.Atlas) *ap
 	running, stop := context.WithCancel(context.WithoutCancel(ctx))
 	var looking sync.WaitGroup
 	looking.Go(func() { _ = l.Run(running) })
-	client := &http.Client{Transport: inProcess{api.Handler((*front.Lookout)(l.Unrestricted()), api.Options{Atlas: lookups})}}
+	client := &http.Client{Transport: inProcess{api.Handler((*front.Lookout)(l.Unrestricted()),
+		api.Options{Atlas: lookups})}}
 	return &apiClient{base: "http://local", client: client, close: func() {
 		stop()
 		if lookups != nil {

@@ -71,7 +71,8 @@ func TestRefusalIsAudited(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var text bytes.Buffer
 		log := audit.New(&text, "ann", zerolog.Nop())
-		s := open(t, Config{Audit: log, Guard: func(conn.Guarded) error { return errors.New("no") }}, mem.NewServer(mem.Options{}).Open("/x/", nil))
+		s := open(t, Config{Audit: log, Guard: func(conn.Guarded) error { return errors.New("no") }},
+			mem.NewServer(mem.Options{}).Open("/x/", nil))
 		if r := client(t, s).Call(proto.OpCreate, create("/a", 0)); r.Err != proto.NoAuth {
 			t.Errorf("%+v", r)
 		}

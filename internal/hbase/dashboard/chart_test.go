@@ -29,7 +29,8 @@ func TestLane(t *testing.T) {
 // Events at about the same time share one mark, which has the tone of the worst.
 func TestMarks(t *testing.T) {
 	at := func(minute int, kind hbasemodel.EventKind) incident.Happening {
-		return incident.NewHappening(hbasemodel.Event{Kind: kind, Time: hour(1).Add(time.Duration(minute) * time.Minute), Name: "x"})
+		return incident.NewHappening(hbasemodel.Event{Kind: kind,
+			Time: hour(1).Add(time.Duration(minute) * time.Minute), Name: "x"})
 	}
 	all := []incident.Happening{
 		at(-120, hbasemodel.TableState), at(0, hbasemodel.RegionServerOnline), at(1, hbasemodel.RegionServerOffline), at(2, hbasemodel.DrainStart),

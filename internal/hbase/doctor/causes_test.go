@@ -133,7 +133,8 @@ func tableLock(s payload.ServerName) []byte {
 // queue makes a replication queue of so many WALs.
 func (p *cluster) queue(owner payload.ServerName, name string, wals int) {
 	for i := range wals {
-		p.write(fmt.Sprintf("replication/rs/%s/%s/%s.%d", owner, name, owner.Escaped(), 1000+i), inventory.Position{Position: 10})
+		p.write(fmt.Sprintf("replication/rs/%s/%s/%s.%d", owner, name, owner.Escaped(), 1000+i),
+			inventory.Position{Position: 10})
 	}
 }
 

@@ -38,7 +38,8 @@ func (x *examination) fold(r Rule, all []Anomaly, folded bool) []Anomaly {
 	one.Subject, one.Since, one.Znodes = several, since, nil
 	var servers []payload.ServerName
 	for _, a := range all {
-		one.Instances = append(one.Instances, Instance{Subject: a.Subject, Severity: a.Severity, Message: a.Message, Since: a.Since})
+		one.Instances = append(one.Instances,
+			Instance{Subject: a.Subject, Severity: a.Severity, Message: a.Message, Since: a.Since})
 		one.Znodes = few(append(one.Znodes, a.Znodes...))
 		if s, err := payload.ParseServerName(a.Subject); err == nil {
 			servers = append(servers, s)

@@ -392,7 +392,10 @@ func settingsDiffer(m *membership.Membership, _ time.Time) (all []finding) {
 }
 
 func versionsDiffer(m *membership.Membership, _ time.Time) []finding {
-	list := differences(m, func(member membership.Member) (string, bool) { return member.Version, member.Version != "" })
+	list := differences(m, func(member membership.Member) (string, bool) {
+		return member.Version,
+			member.Version != ""
+	})
 	if list == "" {
 		return nil
 	}

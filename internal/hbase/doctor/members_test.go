@@ -24,8 +24,10 @@ func TestMemberRules(t *testing.T) {
 			`Q3 warning --guard differs: "true" on a, "false" on c.`,
 		},
 		{membership.Member{Name: "c", Up: true, Version: "2"}, 1, `Q4 info The versions differ: "1" on a, "2" on c.`},
-		{membership.Member{Name: "c", Up: true, DiskFree: 1 << 20}, 1, "Q5 warning On c, the disk has only 1 MiB free."},
-		{membership.Member{Name: "c", Up: true, DiskProblem: "the disk is slow"}, 1, "Q5 warning On c, the disk is slow."},
+		{membership.Member{Name: "c", Up: true, DiskFree: 1 << 20}, 1,
+			"Q5 warning On c, the disk has only 1 MiB free."},
+		{membership.Member{Name: "c", Up: true, DiskProblem: "the disk is slow"}, 1,
+			"Q5 warning On c, the disk is slow."},
 		{
 			membership.Member{Name: "c", Up: true, DiskFree: 1 << 20, DiskProblem: "the disk is slow"}, 1,
 			"Q5 warning On c, the disk has only 1 MiB free, and the disk is slow.",
@@ -34,10 +36,12 @@ func TestMemberRules(t *testing.T) {
 			membership.Member{Name: "c", Up: true, CertificateEnds: now.AddDate(0, 0, 9)}, 1,
 			"Q6 warning On c, a certificate is valid only until 2026-01-10.",
 		},
-		{membership.Member{Name: "c", Up: true, PortProblem: ":2181 is in use"}, 1, "Q7 critical On c, :2181 is in use."},
+		{membership.Member{Name: "c", Up: true, PortProblem: ":2181 is in use"}, 1,
+			"Q7 critical On c, :2181 is in use."},
 	} {
 		first := membership.Member{Name: "a", Up: true, Version: "1", Settings: map[string]string{"guard": "true"}}
-		m := &membership.Membership{Members: []membership.Member{first, {Name: "b", Up: true}, c.third}, Survives: c.survives}
+		m := &membership.Membership{Members: []membership.Member{first, {Name: "b", Up: true}, c.third},
+			Survives: c.survives}
 		var got []string
 		for _, a := range ExamineMembers(m, now) {
 			got = append(got, a.Rule+" "+string(a.Severity)+" "+a.Message)

@@ -54,7 +54,8 @@ func grant(p *pb.Permission) Grant {
 	return Grant{
 		Scope: GrantScope(p.GetType()), Namespace: string(namespace.GetNamespaceName()),
 		Table: tableName(table.GetTableName()), Family: string(table.GetFamily()), Qualifier: string(table.GetQualifier()),
-		Actions: codec.Each(slices.Concat(global.GetAction(), namespace.GetAction(), table.GetAction()), func(a int32) Action { return Action(a) }),
+		Actions: codec.Each(slices.Concat(global.GetAction(), namespace.GetAction(), table.GetAction()),
+			func(a int32) Action { return Action(a) }),
 		Unknown: codec.Unknown(p),
 	}
 }

@@ -27,7 +27,8 @@ func BenchmarkDecodeQueueWAL(b *testing.B) {
 }
 
 func BenchmarkEncodeMaster(b *testing.B) {
-	m := payload.Master{Server: payload.ServerName{Host: "a.example", Port: 16000, StartCode: 1700000000123}, InfoPort: 16010}
+	m := payload.Master{Server: payload.ServerName{Host: "a.example", Port: 16000, StartCode: 1700000000123},
+		InfoPort: 16010}
 	b.ReportAllocs()
 	for b.Loop() {
 		if len(payload.Encode("master:16000", m)) == 0 {

@@ -110,7 +110,8 @@ var rows = byHead([]row{
 })
 
 // as makes a decoder of one message one of any.
-func as[M payload.Message](decode func([]byte) (M, payload.Form, error)) func([]byte) (payload.Message, payload.Form, error) {
+func as[M payload.Message](decode func([]byte) (M, payload.Form, error)) func([]byte) (payload.Message, payload.Form,
+	error) {
 	return func(body []byte) (payload.Message, payload.Form, error) {
 		m, form, err := decode(body)
 		if err != nil {

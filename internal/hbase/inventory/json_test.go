@@ -122,12 +122,15 @@ func TestTextRoundTrips(t *testing.T) {
 		round(payload.Form(max(n, 0)), &form, func() bool { return form == payload.Form(max(n, 0)) })
 	}
 	for _, name := range []payload.ServerName{
-		{}, {Host: "a.example", Port: 16020, StartCode: 1700000000123}, {Host: "[::1]", Port: 1, StartCode: payload.NoStartCode}, {Host: "odd, one", Port: 65535, StartCode: 0}, {Host: "", Port: 1, StartCode: 2},
+		{}, {Host: "a.example", Port: 16020, StartCode: 1700000000123}, {Host: "[::1]", Port: 1,
+			StartCode: payload.NoStartCode}, {Host: "odd, one", Port: 65535, StartCode: 0},
+		{Host: "", Port: 1, StartCode: 2},
 	} {
 		var s payload.ServerName
 		round(name, &s, func() bool { return s == name })
 	}
-	for _, name := range []payload.TableName{{}, {Namespace: "default", Qualifier: "t"}, {Namespace: "ns", Qualifier: "t"}} {
+	for _, name := range []payload.TableName{{}, {Namespace: "default", Qualifier: "t"},
+		{Namespace: "ns", Qualifier: "t"}} {
 		var n payload.TableName
 		round(name, &n, func() bool { return n == name })
 	}

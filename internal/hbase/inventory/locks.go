@@ -27,7 +27,8 @@ type TableLock struct {
 func DecodeTableLock(body []byte) (TableLock, payload.Form, error) {
 	return decodePBUF(body, func(p *pb.TableLock) TableLock {
 		return TableLock{
-			tableName(p.TableName), serverName(p.LockOwner), p.GetThreadId(), p.GetIsShared(), p.GetPurpose(), p.GetCreateTime(), codec.Unknown(p),
+			tableName(p.TableName), serverName(p.LockOwner), p.GetThreadId(), p.GetIsShared(), p.GetPurpose(),
+			p.GetCreateTime(), codec.Unknown(p),
 		}
 	})
 }

@@ -49,12 +49,14 @@ func TestMessages(t *testing.T) {
 	}{
 		"region-in-transition/0123456789abcdef0123456789abcdef": {
 			KindTransition,
-			RegionTransition{4, []byte("t1,\x00row,1700000000000.0123456789abcdef0123456789abcdef."), 1700000000456, a, []byte{1, 2}, nil},
+			RegionTransition{4, []byte("t1,\x00row,1700000000000.0123456789abcdef0123456789abcdef."), 1700000000456, a,
+				[]byte{1, 2}, nil},
 			`RS_ZK_REGION_OPENED, t1,\x00row,1700000000000.0123456789abcdef0123456789abcdef. on a.example,16020,1700000000123`,
 		},
 		"table-lock/ns:t1/read-m.example:160000000000003": {
 			KindTableLock,
-			TableLock{payload.TableName{Namespace: "ns", Qualifier: "t1"}, m, 77, true, "addColumn", 1700000000789, nil},
+			TableLock{payload.TableName{Namespace: "ns", Qualifier: "t1"}, m, 77, true, "addColumn", 1700000000789,
+				nil},
 			"lock shared, held by m.example,16000,1700000000123 for addColumn",
 		},
 		"replication/rs/a.example,16020,1700000000123/lock": {
@@ -70,17 +72,23 @@ func TestMessages(t *testing.T) {
 			"split WALs%2Fa.example%252C16020%252C1700000000123.1: OWNED by a.example,16020,1700000000123, LOG_REPLAY",
 		},
 		"backup-masters/m.example,16000,1700000000123": {
-			KindBackupMaster, payload.Master{Server: m, RPCVersion: 0, InfoPort: 16010, Unknown: nil}, "backup master m.example,16000,1700000000123, info port 16010",
+			KindBackupMaster, payload.Master{Server: m, RPCVersion: 0, InfoPort: 16010, Unknown: nil},
+			"backup master m.example,16000,1700000000123, info port 16010",
 		},
-		"master":                           {KindMaster, payload.Master{Server: m, RPCVersion: 0, InfoPort: -1, Unknown: nil}, "active master m.example,16000,1700000000123, no info port"},
-		"rs/a.example,16020,1700000000123": {KindRegionServer, payload.RegionServerInfo{InfoPort: -1, Version: nil, Unknown: nil}, "a.example,16020,1700000000123 up, no info port"},
+		"master": {KindMaster, payload.Master{Server: m, RPCVersion: 0, InfoPort: -1,
+			Unknown: nil}, "active master m.example,16000,1700000000123, no info port"},
+		"rs/a.example,16020,1700000000123": {KindRegionServer, payload.RegionServerInfo{InfoPort: -1, Version: nil,
+			Unknown: nil}, "a.example,16020,1700000000123 up, no info port"},
 		"meta-region-server-1": {
-			KindMeta, payload.MetaRegionServer{Server: a, RPCVersion: 0, State: payload.RegionAbnormallyClosed, StateAssumed: false, Unknown: nil},
+			KindMeta, payload.MetaRegionServer{Server: a, RPCVersion: 0, State: payload.RegionAbnormallyClosed,
+				StateAssumed: false, Unknown: nil},
 			"replica of hbase:meta on a.example,16020,1700000000123, ABNORMALLY_CLOSED",
 		},
-		"meta-region-server": {KindMeta, payload.MetaRegionServer{Server: a, RPCVersion: 0, State: payload.RegionOpen, StateAssumed: true, Unknown: nil}, "hbase:meta on a.example,16020,1700000000123, OPEN"},
+		"meta-region-server": {KindMeta, payload.MetaRegionServer{Server: a, RPCVersion: 0, State: payload.RegionOpen,
+			StateAssumed: true, Unknown: nil}, "hbase:meta on a.example,16020,1700000000123, OPEN"},
 		"splitWAL/RESCAN0000000012": {
-			KindSplitRescan, SplitLogTask{payload.SplitDone, m, RecoveryUnknown, nil}, "wakes the splitters, DONE by m.example,16000,1700000000123",
+			KindSplitRescan, SplitLogTask{payload.SplitDone, m, RecoveryUnknown, nil},
+			"wakes the splitters, DONE by m.example,16000,1700000000123",
 		},
 		"replication/peers/full": {
 			KindPeer,
@@ -88,15 +96,18 @@ func TestMessages(t *testing.T) {
 				ClusterKey: "zk1,zk2:2181:/hbase", Endpoint: "org.example.Endpoint",
 				Data:          []BytesPair{{[]byte("k\x00"), []byte("v")}},
 				Configuration: []payload.Pair{{Name: "hbase.x", Value: "y", Unknown: nil}},
-				Tables:        []TableFamilies{{payload.TableName{Namespace: "default", Qualifier: "t1"}, []string{"cf1", "cf2"}}, {payload.TableName{Namespace: "ns", Qualifier: "t2"}, nil}},
-				Namespaces:    []string{"ns3"}, Bandwidth: 1048576, ReplicateAll: &no,
-				ExcludeTables:     []TableFamilies{{payload.TableName{Namespace: "ns4", Qualifier: "t4"}, []string{"f"}}},
+				Tables: []TableFamilies{{payload.TableName{Namespace: "default", Qualifier: "t1"},
+					[]string{"cf1", "cf2"}}, {payload.TableName{Namespace: "ns", Qualifier: "t2"}, nil}},
+				Namespaces: []string{"ns3"}, Bandwidth: 1048576, ReplicateAll: &no,
+				ExcludeTables: []TableFamilies{{payload.TableName{Namespace: "ns4", Qualifier: "t4"},
+					[]string{"f"}}},
 				ExcludeNamespaces: []string{"ns5"}, Serial: true, RemoteWALDir: "hdfs://x/y",
 			},
 			"peer full to zk1,zk2:2181:/hbase by org.example.Endpoint, tables t1:cf1, cf2, ns:t2, namespaces ns3," +
 				" not tables ns4:t4:f, not namespaces ns5, serial, synchronous, at most 1048576 bytes a second",
 		},
-		"replication/peers/full/sync-rep-state": {KindPeerSync, SyncReplicationState{payload.SyncDowngradeActive, nil}, "synchronous replication DOWNGRADE_ACTIVE"},
+		"replication/peers/full/sync-rep-state": {KindPeerSync, SyncReplicationState{payload.SyncDowngradeActive, nil},
+			"synchronous replication DOWNGRADE_ACTIVE"},
 		"replication/peers/full/new-sync-rep-state": {
 			KindPeerSync, SyncReplicationState{payload.SyncNone, nil}, "synchronous replication is to be NONE",
 		},
@@ -105,7 +116,9 @@ func TestMessages(t *testing.T) {
 		},
 		"rsgroup/g1": {
 			KindRSGroup,
-			RSGroup{"g1", []payload.ServerName{{Host: "a.example", Port: 16020, StartCode: payload.NoStartCode}, {Host: "b.example", Port: 16020, StartCode: payload.NoStartCode}}, []payload.TableName{{Namespace: "ns", Qualifier: "t1"}}, []payload.Pair{{Name: "k", Value: "v", Unknown: nil}}, nil},
+			RSGroup{"g1", []payload.ServerName{{Host: "a.example", Port: 16020, StartCode: payload.NoStartCode},
+				{Host: "b.example", Port: 16020, StartCode: payload.NoStartCode}}, []payload.TableName{{Namespace: "ns",
+				Qualifier: "t1"}}, []payload.Pair{{Name: "k", Value: "v", Unknown: nil}}, nil},
 			"group g1, 2 servers, 1 table",
 		},
 		"online-snapshot/acquired/snap": {
@@ -125,7 +138,8 @@ func TestMessages(t *testing.T) {
 		"acl/ns:t1": {
 			KindACL,
 			Permissions{[]UserPermissions{
-				{"bob", []Grant{{Scope: GrantTable, Table: payload.TableName{Namespace: "ns", Qualifier: "t1"}, Family: "f", Qualifier: "q", Actions: []Action{ActionRead, ActionAdmin}}}, nil},
+				{"bob", []Grant{{Scope: GrantTable, Table: payload.TableName{Namespace: "ns", Qualifier: "t1"},
+					Family: "f", Qualifier: "q", Actions: []Action{ActionRead, ActionAdmin}}}, nil},
 				{"@ops", []Grant{
 					{Scope: GrantNamespace, Namespace: "ns", Actions: []Action{ActionWrite, ActionCreate}},
 					{Scope: GrantGlobal, Actions: []Action{ActionExec}},
@@ -136,7 +150,8 @@ func TestMessages(t *testing.T) {
 		"visibility/labels":     {KindLabels, VisibilityLabels{[]Label{{"system", 1}, {"secret", 2}}, nil}, "visibility labels: system, secret"},
 		"visibility/user_auths": {KindUserAuths, Authorizations{[]UserAuthorizations{{"bob", []uint32{1, 2}}}, nil}, "visibility of users: bob [1 2]"},
 		"namespace/ns": {
-			KindNamespace, payload.Namespace{Name: "ns", Configuration: []payload.Pair{{Name: "a", Value: "1", Unknown: nil}, {Name: "b", Value: "2", Unknown: nil}}, Unknown: nil}, "namespace ns, a=1, b=2",
+			KindNamespace, payload.Namespace{Name: "ns", Configuration: []payload.Pair{{Name: "a", Value: "1",
+				Unknown: nil}, {Name: "b", Value: "2", Unknown: nil}}, Unknown: nil}, "namespace ns, a=1, b=2",
 		},
 	}
 	data := encoded(t)

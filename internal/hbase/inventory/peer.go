@@ -72,10 +72,12 @@ func peer(p *pb.ReplicationPeer) Peer {
 	x := Peer{
 		ClusterKey: p.GetClusterkey(), Endpoint: p.GetReplicationEndpointImpl(),
 		Data: codec.Each(p.Data, bytesPair), Configuration: codec.Each(p.Configuration, pair),
-		Tables: codec.Each(p.TableCfs, tableFamilies), Namespaces: codec.Each(p.Namespaces, text), Bandwidth: p.GetBandwidth(),
+		Tables: codec.Each(p.TableCfs, tableFamilies), Namespaces: codec.Each(p.Namespaces, text),
+		Bandwidth:    p.GetBandwidth(),
 		ReplicateAll: p.ReplicateAll, ExcludeTables: codec.Each(p.ExcludeTableCfs, tableFamilies),
-		ExcludeNamespaces: codec.Each(p.ExcludeNamespaces, text), Serial: p.GetSerial(), RemoteWALDir: p.GetRemoteWalDir(),
-		Unknown: codec.Unknown(p),
+		ExcludeNamespaces: codec.Each(p.ExcludeNamespaces, text), Serial: p.GetSerial(),
+		RemoteWALDir: p.GetRemoteWalDir(),
+		Unknown:      codec.Unknown(p),
 	}
 	// 1.x has the bandwidth at another number.
 	var old pb.OldReplicationPeer

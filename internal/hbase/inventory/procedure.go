@@ -68,7 +68,8 @@ func (s StackElement) String() string {
 func DecodeForeignException(body []byte) (ForeignException, payload.Form, error) {
 	return decodeFilled(body, func(p *pb.ForeignExceptionMessage) ForeignException {
 		e := p.GetGenericException()
-		return ForeignException{p.GetSource(), e.GetClassName(), e.GetMessage(), e.GetErrorInfo(), codec.Each(e.GetTrace(), stackElement), codec.Unknown(p)}
+		return ForeignException{p.GetSource(), e.GetClassName(), e.GetMessage(), e.GetErrorInfo(),
+			codec.Each(e.GetTrace(), stackElement), codec.Unknown(p)}
 	})
 }
 

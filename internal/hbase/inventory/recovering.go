@@ -26,7 +26,8 @@ type StoreSequence struct {
 // DecodeRegionSequences reads a body.
 func DecodeRegionSequences(body []byte) (RegionSequences, payload.Form, error) {
 	return decodePBUF(body, func(p *pb.RegionStoreSequenceIds) RegionSequences {
-		return RegionSequences{p.GetLastFlushedSequenceId(), codec.Each(p.StoreSequenceId, storeSequence), codec.Unknown(p)}
+		return RegionSequences{p.GetLastFlushedSequenceId(), codec.Each(p.StoreSequenceId, storeSequence),
+			codec.Unknown(p)}
 	})
 }
 

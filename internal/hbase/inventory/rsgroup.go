@@ -21,11 +21,13 @@ type RSGroup struct {
 // DecodeRSGroup reads a body.
 func DecodeRSGroup(body []byte) (RSGroup, payload.Form, error) {
 	return decodePBUF(body, func(p *pb.RSGroupInfo) RSGroup {
-		return RSGroup{p.GetName(), codec.Each(p.Servers, serverName), codec.Each(p.Tables, tableName), codec.Each(p.Configuration, pair), codec.Unknown(p)}
+		return RSGroup{p.GetName(), codec.Each(p.Servers, serverName), codec.Each(p.Tables, tableName),
+			codec.Each(p.Configuration, pair), codec.Unknown(p)}
 	})
 }
 
 // Summary implements Message.
 func (g RSGroup) Summary() string {
-	return codec.Clean(g.Name) + ", " + countOf(len(g.Servers), "server", "servers") + ", " + countOf(len(g.Tables), "table", "tables")
+	return codec.Clean(g.Name) + ", " + countOf(len(g.Servers), "server", "servers") + ", " +
+		countOf(len(g.Tables), "table", "tables")
 }

@@ -15,7 +15,8 @@ func TestLetterCase(t *testing.T) {
 	if err != nil || name.String() != "rs1.example,16020,7" {
 		t.Errorf("%+v %v", name, err)
 	}
-	data := payload.MetaRegionServer{Server: payload.ServerName{Host: "RS1.Example", Port: 16020, StartCode: 7}, State: payload.RegionOpen}
+	data := payload.MetaRegionServer{Server: payload.ServerName{Host: "RS1.Example", Port: 16020, StartCode: 7},
+		State: payload.RegionOpen}
 	if meta, _, err := payload.DecodeMetaRegionServer(data.AppendBody(nil)); err != nil || meta.Server != name {
 		t.Errorf("%+v %v", meta, err)
 	}
@@ -32,8 +33,10 @@ func TestParseQueue(t *testing.T) {
 		{"1", Queue{Peer: "1"}},
 		{"peer_a", Queue{Peer: "peer_a"}},
 		{"1-a,16020,17", Queue{"1", []payload.ServerName{{Host: "a", Port: 16020, StartCode: 17}}}},
-		{"2-ip-10-46-221-101.ec2.internal,52170,1364333181125", Queue{"2", []payload.ServerName{{Host: "ip-10-46-221-101.ec2.internal", Port: 52170, StartCode: 1364333181125}}}},
-		{"2-a-b,1,2-c-d,3,4-e,5,6", Queue{"2", []payload.ServerName{{Host: "a-b", Port: 1, StartCode: 2}, {Host: "c-d", Port: 3, StartCode: 4}, {Host: "e", Port: 5, StartCode: 6}}}},
+		{"2-ip-10-46-221-101.ec2.internal,52170,1364333181125", Queue{"2",
+			[]payload.ServerName{{Host: "ip-10-46-221-101.ec2.internal", Port: 52170, StartCode: 1364333181125}}}},
+		{"2-a-b,1,2-c-d,3,4-e,5,6", Queue{"2", []payload.ServerName{{Host: "a-b", Port: 1, StartCode: 2},
+			{Host: "c-d", Port: 3, StartCode: 4}, {Host: "e", Port: 5, StartCode: 6}}}},
 		{"2-", Queue{Peer: "2"}},
 	} {
 		if got, err := ParseQueue(c.name); err != nil || !reflect.DeepEqual(got, c.want) {

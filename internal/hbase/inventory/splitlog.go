@@ -25,7 +25,8 @@ type SplitLogTask struct {
 // DecodeSplitLogTask reads a body.
 func DecodeSplitLogTask(body []byte) (SplitLogTask, payload.Form, error) {
 	return decodePBUF(body, func(p *pb.SplitLogTask) SplitLogTask {
-		return SplitLogTask{payload.SplitState(p.GetState()), serverName(p.ServerName), RecoveryMode(p.GetMode()), codec.Unknown(p)}
+		return SplitLogTask{payload.SplitState(p.GetState()), serverName(p.ServerName), RecoveryMode(p.GetMode()),
+			codec.Unknown(p)}
 	})
 }
 

@@ -41,5 +41,6 @@ func DecodeRPCThrottle(body []byte) (Switch, payload.Form, error) {
 	case 1:
 		return Switch{On: body[0] != 0}, payload.FormRaw, nil
 	}
-	return Switch{}, payload.FormUnknown, fmt.Errorf("%w: %d bytes where one byte says on or off", payload.ErrMalformed, len(body))
+	return Switch{}, payload.FormUnknown,
+		fmt.Errorf("%w: %d bytes where one byte says on or off", payload.ErrMalformed, len(body))
 }

@@ -26,7 +26,8 @@ type RegionTransition struct {
 func DecodeRegionTransition(body []byte) (RegionTransition, payload.Form, error) {
 	return decodePBUF(body, func(p *pb.RegionTransition) RegionTransition {
 		return RegionTransition{
-			payload.EventType(p.GetEventTypeCode()), p.RegionName, int64(p.GetCreateTime()), serverName(p.ServerName), p.Payload, codec.Unknown(p),
+			payload.EventType(p.GetEventTypeCode()), p.RegionName, int64(p.GetCreateTime()), serverName(p.ServerName),
+			p.Payload, codec.Unknown(p),
 		}
 	})
 }

@@ -84,7 +84,8 @@ func (a *assessment) same(b *assessment) bool {
 	}
 	return a.agrees(b) && a.EndedCut.Equal(b.EndedCut) && slices.EqualFunc(a.Silenced, b.Silenced, alike) &&
 		slices.EqualFunc(a.Rows, b.Rows, alike) && slices.EqualFunc(a.Pending, b.Pending, alike) &&
-		slices.Equal(a.NotExamined, b.NotExamined) && slices.EqualFunc(a.Ended, b.Ended, func(a, b doctor.Ended) bool { return alike(a.Anomaly, b.Anomaly) && a.Over.Equal(b.Over) })
+		slices.Equal(a.NotExamined, b.NotExamined) && slices.EqualFunc(a.Ended, b.Ended,
+		func(a, b doctor.Ended) bool { return alike(a.Anomaly, b.Anomaly) && a.Over.Equal(b.Over) })
 }
 
 // report adds events of anomalies to those of the cluster.

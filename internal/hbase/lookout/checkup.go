@@ -37,7 +37,8 @@ const maxRuleEvents = 256
 func newCheckup() *checkup {
 	answered := make(chan struct{})
 	return &checkup{
-		examiners: map[string]*doctor.Examiner{}, anomalies: map[string]*assessment{}, recalled: map[string][]doctor.Anomaly{},
+		examiners: map[string]*doctor.Examiner{}, anomalies: map[string]*assessment{},
+		recalled: map[string][]doctor.Anomaly{},
 		answered: answered, proceed: sync.OnceFunc(func() { close(answered) }),
 	}
 }

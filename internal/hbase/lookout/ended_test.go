@@ -42,7 +42,8 @@ func TestRecalledAnomalies(t *testing.T) {
 		if len(now.Ended) != 1 || now.Ended[0].Rule != "M2" || !now.Ended[0].Since.Equal(before.Rows[0].Since) || !now.Ended[0].Over.After(before.Examined) {
 			t.Errorf("over: %+v", now.Ended)
 		}
-		later := &assessment{Anomalies: doctor.Anomalies{Cluster: "/hbase", Rows: now.Rows, Examined: now.Ended[0].Over.Add(25 * time.Hour)}}
+		later := &assessment{Anomalies: doctor.Anomalies{Cluster: "/hbase", Rows: now.Rows,
+			Examined: now.Ended[0].Over.Add(25 * time.Hour)}}
 		if next.checkup.remember(later, &assessment{Anomalies: *now}, nil); len(later.Ended) != 0 {
 			t.Errorf("a day later: %+v", later.Ended)
 		}

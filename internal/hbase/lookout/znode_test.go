@@ -44,7 +44,8 @@ func TestZnode(t *testing.T) {
 			!strings.Contains(d.Summary, "10.0.0.101") || !strings.Contains(string(d.Message), "10.0.0.101,16000,1000") {
 			t.Errorf("master decoded %+v", d)
 		}
-		if rs := get("/hbase/rs"); len(rs.Children) != 1 || rs.Children[0] != server.String() || rs.Decoded.Kind != inventory.KindDirectory {
+		if rs := get("/hbase/rs"); len(rs.Children) != 1 || rs.Children[0] != server.String() ||
+			rs.Decoded.Kind != inventory.KindDirectory {
 			t.Errorf("rs %+v", rs)
 		}
 		if z := get("/zoo"); z.Text != "grüße\n" || z.Decoded != nil || z.Cluster != "" || len(z.ACL) != 2 || z.ACL[0].ID != "joe" {

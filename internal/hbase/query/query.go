@@ -1,5 +1,7 @@
 // Package query has the parameters that several routes of package api share. huma finds the fields of an embedded
 // struct only if its type is exported.
+//
+//nolint:lll // a struct tag cannot be wrapped
 package query
 
 import (
@@ -26,7 +28,8 @@ func (o *ClusterInput) Resolve(huma.Context) []error {
 	if parent != "/" && path.Clean(parent) == parent && !strings.ContainsFunc(parent, unicode.IsControl) {
 		return nil
 	}
-	return []error{huma.Error400BadRequest("the cluster's path is its parent znode without the first slash, such as hbase")}
+	const hint = "the cluster's path is its parent znode without the first slash, such as hbase"
+	return []error{huma.Error400BadRequest(hint)}
 }
 
 // Parent returns the cluster's parent znode.

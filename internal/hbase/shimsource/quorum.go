@@ -120,7 +120,8 @@ func (s *Source) Traffic(ctx context.Context) (*traffic.Traffic, error) {
 		Misses: []traffic.Miss{}, Refused: []traffic.Refusal{}, Openings: []traffic.AddressCount{},
 	}
 	for _, m := range seen.Misses {
-		t.Misses = append(t.Misses, traffic.Miss{Path: string(m.Path), Address: m.Address, Count: m.Count, Last: m.Last})
+		t.Misses = append(t.Misses, traffic.Miss{Path: string(m.Path), Address: m.Address, Count: m.Count,
+			Last: m.Last})
 	}
 	for _, r := range seen.Refused {
 		t.Refused = append(t.Refused, traffic.Refusal{

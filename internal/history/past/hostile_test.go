@@ -107,7 +107,8 @@ func TestPurgedMeanwhile(t *testing.T) {
 	must(t, err)
 	q.end, q.last = second(72), 12
 	ask := func() (paths []string) {
-		_, err := q.Changes(t.Context(), chronicle.Changed{Path: "/", Below: true, Since: began}, func(c chronicle.Change) { paths = append(paths, c.After.Path) })
+		_, err := q.Changes(t.Context(), chronicle.Changed{Path: "/", Below: true, Since: began},
+			func(c chronicle.Change) { paths = append(paths, c.After.Path) })
 		must(t, err)
 		return paths
 	}

@@ -75,7 +75,8 @@ func (m *Mirror) Finish(ctx context.Context, rest []*datatree.Txn) error {
 	if err := m.drain(ctx); err != nil {
 		return err
 	}
-	return m.server.Replica().CatchUp(ctx, m.server.Store()) // fails without a majority, even if nothing was left to write
+	return m.server.Replica().CatchUp(ctx,
+		m.server.Store()) // fails without a majority, even if nothing was left to write
 }
 
 // next builds a record from the queued transactions. It returns nil if there are none.

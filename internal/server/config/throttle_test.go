@@ -31,7 +31,8 @@ connection_throttle_decrease_ratio=0.25
 	}
 	want := conn.Throttle{
 		Requests: 20000, Stall: 50 * time.Millisecond, StaleAfterTimeout: true, OpWait: 1500 * time.Millisecond, Large: 65536, MaxLarge: 1000000,
-		Connections: conn.Rate{Tokens: 100, FillCount: 3, FillTime: 10 * time.Millisecond, DropIncrease: 0.5, DropDecrease: 0.002, DecreaseRatio: 0.25},
+		Connections: conn.Rate{Tokens: 100, FillCount: 3, FillTime: 10 * time.Millisecond, DropIncrease: 0.5,
+			DropDecrease: 0.002, DecreaseRatio: 0.25},
 	}
 	if o.Throttle != want || o.MaxCnxns != 5000 || o.DropStale || !o.EnforceQuota {
 		t.Errorf("%+v, quotas %v", o.Throttle, o.EnforceQuota)

@@ -139,7 +139,8 @@ func TestLookupsWithCredentialsAreProtected(t *testing.T) {
 	expect := func(l *lookout.Lookout, a *atlas.Atlas, want int) {
 		t.Helper()
 		for view := range strings.FieldsSeq("schema schema/orders tables/orders/regions locate?table=orders") {
-			if w := apitest.Ask(api.Handler((*front.Lookout)(l), api.Options{Atlas: a}), "/v1/clusters/hbase/"+view); w.Code != want {
+			if w := apitest.Ask(api.Handler((*front.Lookout)(l), api.Options{Atlas: a}),
+				"/v1/clusters/hbase/"+view); w.Code != want {
 				t.Errorf("GET %s = %d %s; want %d", view, w.Code, w.Body, want)
 			}
 		}

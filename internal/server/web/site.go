@@ -155,7 +155,8 @@ func show(
 	o.Atlas, o.Log = lookups, log.With().Str("part", "dashboard").Logger()
 	mux := ByAudience(l, func(view *lookout.Lookout, _ bool) http.Handler {
 		mux := http.NewServeMux()
-		mux.Handle("/v1/", api.Handler((*front.Lookout)(view), api.Options{Version: version.Number, Context: ctx, Atlas: lookups}))
+		mux.Handle("/v1/", api.Handler((*front.Lookout)(view),
+			api.Options{Version: version.Number, Context: ctx, Atlas: lookups}))
 		mux.Handle("/", dashboard.Handler(view, o))
 		return mux
 	})

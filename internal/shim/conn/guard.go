@@ -77,7 +77,8 @@ func (c *Conn) askGuard(v *replica.View, op tree.Op) error {
 	g := Guarded{Session: c.session.ID, Address: c.address, Tree: v}
 	switch op := op.(type) {
 	case tree.Create:
-		g.Op, g.Path, g.Data, g.Ephemeral = GuardedCreate, op.Path, op.Data, op.Mode.Ephemeral() && op.Kind != tree.KindContainer
+		g.Op, g.Path, g.Data, g.Ephemeral = GuardedCreate, op.Path, op.Data, op.Mode.Ephemeral() &&
+			op.Kind != tree.KindContainer
 		if op.Mode.Sequential() {
 			g.Path += "0000000000"
 		}

@@ -38,7 +38,8 @@ func TestBucket(t *testing.T) {
 
 func TestBucketRefusesAtRandom(t *testing.T) {
 	now := time.Unix(1000, 0)
-	b := newBucket(Rate{Tokens: 1, FillTime: time.Hour, Freeze: time.Second, DropIncrease: 0.5, DropDecrease: 0.25}, now)
+	b := newBucket(Rate{Tokens: 1, FillTime: time.Hour, Freeze: time.Second, DropIncrease: 0.5, DropDecrease: 0.25},
+		now)
 	if !b.take(now) {
 		t.Error("the only token is refused")
 	}

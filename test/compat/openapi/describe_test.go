@@ -210,7 +210,8 @@ var (
 // A schema that says nothing fits everything: what is in an answer is named in it.
 func TestSchemasSayWhatThereIs(t *testing.T) {
 	suite.In(t, suite.Quick, suite.LongRace)
-	doc := document(t, api.Handler((*front.Lookout)(apitest.Watched(t, apitest.Furnished())), api.Options{}), "/v1/openapi.json")
+	doc := document(t, api.Handler((*front.Lookout)(apitest.Watched(t, apitest.Furnished())), api.Options{}),
+		"/v1/openapi.json")
 	schema := doc.Components.Schemas["ListRegionServer"].Value
 	rows := schema.Properties["rows"].Value.Items.Value
 	for name, kind := range map[string]string{"server": "string", "session": "string", "draining": "boolean",

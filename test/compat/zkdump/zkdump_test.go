@@ -81,7 +81,8 @@ func compare(t *testing.T, l *lookout.Lookout, ctx context.Context, version, cla
 		t.Fatal(err)
 	}
 	w := httptest.NewRecorder()
-	api.Handler((*front.Lookout)(l), api.Options{}).ServeHTTP(w, httptest.NewRequest("GET", "/v1/clusters/hbase/zkdump", nil))
+	api.Handler((*front.Lookout)(l), api.Options{}).ServeHTTP(w,
+		httptest.NewRequest("GET", "/v1/clusters/hbase/zkdump", nil))
 	want, got := comparable(string(theirs)), comparable(w.Body.String())
 	if !slices.Equal(got, want) {
 		t.Errorf("%s: we print\n%s\nHBase prints\n%s", what, w.Body, theirs)

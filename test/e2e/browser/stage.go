@@ -90,8 +90,10 @@ func history(q *sourcetest.Quorum) {
 	q.Put("/hbase/replication/peers/backup", []byte("zk9.example:2181:/hbase"), 0)
 	q.Write("/hbase/replication/peers/backup/peer-state", inventory.ReplicationState{State: payload.PeerEnabled}, 0)
 	wal := sourcetest.Server(3)
-	q.Write("/hbase/replication/rs/"+wal.String()+"/backup/"+wal.Escaped()+".1795257565597", inventory.Position{Position: 1321}, 0)
-	q.Write("/hbase/replication/rs/"+wal.String()+"/gone/"+wal.Escaped()+".1795257565598", inventory.Position{Position: 0}, 0)
+	q.Write("/hbase/replication/rs/"+wal.String()+"/backup/"+wal.Escaped()+".1795257565597",
+		inventory.Position{Position: 1321}, 0)
+	q.Write("/hbase/replication/rs/"+wal.String()+"/gone/"+wal.Escaped()+".1795257565598",
+		inventory.Position{Position: 0}, 0)
 	q.Put("/hbase/draining/"+sourcetest.Server(5).String(), []byte{}, 0)
 	q.Meet(hbasemodel.Session{ID: 0x77, Address: "10.3.0.9:53412", Connected: true, TimeoutMs: 40000, Established: now, Heard: now, Expires: now.Add(40 * time.Second), Requests: 7})
 }

@@ -46,7 +46,8 @@ func (d *decoder) Put(n hbasemodel.Znode) {
 	d.sawDropped = d.sawDropped || n.Path == parent+"/table/made"
 	switch v := inventory.Decode(strings.TrimPrefix(n.Path, parent+"/"), n.Data); {
 	case n.Path == parent, v.Err == nil && v.Kind != inventory.KindUnknown:
-	case n.Stat.Version == 0 && len(n.Data) == 0 && (v.Kind == inventory.KindTable || v.Kind == inventory.KindNamespace):
+	case n.Stat.Version == 0 && len(n.Data) == 0 &&
+		(v.Kind == inventory.KindTable || v.Kind == inventory.KindNamespace):
 		d.empty[n.Path] = true
 	default:
 		d.t.Errorf("version %d of %s decodes as %s, %v; want a known kind", n.Stat.Version, n.Path, v.Kind, v.Err)

@@ -90,10 +90,12 @@ func (d *day) incident(onHquorum bool) {
 			d.t.Errorf("%s was heard last at %v, and left at %v", want.subject, h.Heard, h.Time)
 		}
 	}
-	if outage := slices.ContainsFunc(page.Rows, func(h incident.Happening) bool { return h.Kind == hbasemodel.OutageSeen }); outage != onHquorum {
+	if outage := slices.ContainsFunc(page.Rows,
+		func(h incident.Happening) bool { return h.Kind == hbasemodel.OutageSeen }); outage != onHquorum {
 		d.t.Errorf("an outage of the quorum is told: %v", outage)
 	}
-	if !slices.IsSortedFunc(page.Rows, func(a, b incident.Happening) int { return a.Time.Compare(b.Time) }) || len(page.Summary) < 4 || len(page.Untold) == 0 {
+	if !slices.IsSortedFunc(page.Rows, func(a, b incident.Happening) int { return a.Time.Compare(b.Time) }) ||
+		len(page.Summary) < 4 || len(page.Untold) == 0 {
 		d.t.Errorf("got %+v; want sorted rows, four sentences, and untold events", page)
 	}
 }
