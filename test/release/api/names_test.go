@@ -25,17 +25,7 @@ var private = regexp.MustCompile(`(^|/)(internal|testdata|\.[^/]+)(/|$)|^(test|c
 // of a line there count, so a type may follow them.
 func TestNamesAreAddedOnPurpose(t *testing.T) {
 	suite.In(t, suite.Upgrade, suite.Sample)
-	files := map[string]string{}
-	peer.Need(t, fs.WalkDir(os.DirFS(checkout), ".", func(file string, entry fs.DirEntry, err error) error {
-		if err == nil && entry.IsDir() && private.MatchString(file) {
-			return fs.SkipDir
-		}
-		if strings.HasSuffix(file, ".go") {
-			files[file] = read(t, path.Join(checkout, file))
-		}
-		return err
-	}))
-	known, now := exported(t, released(t, `\.go$`)), exported(t, files)
+	known, now := exported(t, released(t, `\.go$`)), exported(t, checkedOut(t))
 	for _, line := range lines(read(t, "testdata/added.txt")) {
 		words := strings.Fields(line)
 		name := strings.Join(words[:min(3, len(words))], " ")
@@ -48,6 +38,22 @@ func TestNamesAreAddedOnPurpose(t *testing.T) {
 			t.Errorf("got a new exported name; unexport it, or add this line to testdata/added.txt:\n%s", name)
 		}
 	}
+}
+
+// checkedOut returns the text of the Go files in the checkout's public folders.
+func checkedOut(t *testing.T) map[string]string {
+	t.Helper()
+	files := map[string]string{}
+	peer.Need(t, fs.WalkDir(os.DirFS(checkout), ".", func(file string, entry fs.DirEntry, err error) error {
+		if err == nil && entry.IsDir() && private.MatchString(file) {
+			return fs.SkipDir
+		}
+		if strings.HasSuffix(file, ".go") {
+			files[file] = read(t, path.Join(checkout, file))
+		}
+		return err
+	}))
+	return files
 }
 
 // exported returns the names that the public ones of these files declare, such as "election: method Term.Lost".
