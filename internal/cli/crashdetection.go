@@ -12,8 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/hquorum/hquorum/backend"
-	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/internal/backend"
 	"github.com/hquorum/hquorum/internal/hbase/root"
 	"github.com/hquorum/hquorum/internal/hbase/traffic"
 	"github.com/hquorum/hquorum/internal/server"

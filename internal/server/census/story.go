@@ -9,8 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/hquorum/hquorum/backend"
-	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/internal/backend"
 	"github.com/hquorum/hquorum/internal/base/pause"
 	"github.com/hquorum/hquorum/internal/hbase/membership"
 	"github.com/hquorum/hquorum/internal/member/founding"

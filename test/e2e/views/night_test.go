@@ -95,8 +95,8 @@ func (d *day) incident(onHquorum bool) {
 		d.t.Errorf("an outage of the quorum is told: %v", outage)
 	}
 	if !slices.IsSortedFunc(page.Rows, func(a, b incident.Happening) int { return a.Time.Compare(b.Time) }) ||
-		len(page.Summary) < 4 || len(page.Untold) == 0 {
-		d.t.Errorf("got %+v; want sorted rows, four sentences, and untold events", page)
+		page.Overview == "" || len(page.Untold) == 0 {
+		d.t.Errorf("got %+v; want sorted rows, an overview, and untold events", page)
 	}
 }
 
