@@ -153,6 +153,9 @@ func mayLive(me payload.ServerName, why string) error {
 // checkPortClosed returns why a process may listen at the address of s, or "". A name that cannot be looked up is no
 // sign of life: that of a deleted pod is gone, and a job may have any name.
 func checkPortClosed(ctx context.Context, s payload.ServerName, timeout time.Duration) (why string) {
+	if s.Port == 0 {
+		return "it has no port that could prove its death"
+	}
 	conn, err := (&net.Dialer{Timeout: timeout}).DialContext(ctx, "tcp", s.Address())
 	if err == nil {
 		_ = conn.Close()

@@ -91,20 +91,25 @@ func TestGoClusterMayHaveAGoMaster(t *testing.T) {
 	}
 }
 
-func TestCopiesOfAJobMayShareAnAddress(t *testing.T) {
+func TestAJobMayShareAnAddressAndHaveAShortTimeout(t *testing.T) {
 	for _, isJob := range []bool{true, false} {
 		p := healthy(t)
 		if isJob {
 			p.vanish("hbaseid")
 			p.vanish("running")
 		}
-		p.campaign("backup-masters/" + job.String())
-		later := payload.ServerName{Host: job.Host, Port: job.Port, StartCode: 2000}
-		p.join("backup-masters/"+later.String(), later, 104)
+		p.vanish("master")
+		p.campaign("master")
+		p.changes[103] = func(s *hbasemodel.Session) { s.TimeoutMs = 8000 }
+		earlier := payload.ServerName{Host: job.Host, Port: job.Port, StartCode: 1}
+		data := payload.SealSalted("master:1", payload.Master{Server: earlier}.AppendBody(nil), salt.OfCandidate())
+		p.own("backup-masters/"+earlier.String(), data, 104)
 		p.examine()
 		p.wait(time.Hour)
-		if got := of(p.examine().Anomalies, "M7"); (len(got) == 0) != isJob {
-			t.Errorf("in a job: %v, got %v; want a finding only in a cluster", isJob, got)
+		for _, rule := range []string{"M7", "R7"} {
+			if got := of(p.examine().Anomalies, rule); (len(got) == 0) != isJob {
+				t.Errorf("in a job: %v, got %v; want %s only in a cluster", isJob, got, rule)
+			}
 		}
 	}
 }

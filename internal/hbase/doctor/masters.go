@@ -284,9 +284,12 @@ func zombies(x *examination) {
 	}
 }
 
+// isJob reports whether a candidate is a copy of a job, and not a cluster's master.
+func (x *examination) isJob(m *hbasemodel.Master) bool { return m.Go && !x.Snapshot.Cluster.HasHBase() }
+
 // newerMaster gives a later process at the address of a backup, empty for none.
 func (x *examination) newerMaster(b *hbasemodel.Master) string {
-	if b.Go && !x.Snapshot.Cluster.HasHBase() { // copies of a job may share an address
+	if x.isJob(b) { // copies of a job may share an address
 		return ""
 	}
 	for _, m := range x.masters {

@@ -242,6 +242,9 @@ func serverUnseen(x *examination) {
 }
 
 func shortTimeouts(x *examination) {
+	if active := x.Snapshot.Masters.Active; active != nil && x.isJob(active) { // it wants a quick failover
+		return
+	}
 	byTimeout := map[int64][]string{}
 	for _, s := range x.Sessions {
 		if s.Cluster != x.parent || len(s.Servers) == 0 || s.TimeoutMs <= 0 || s.TimeoutMs >= x.t.ShortTimeout.Milliseconds() {
