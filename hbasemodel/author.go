@@ -9,11 +9,6 @@ type Author struct {
 	Address string
 }
 
-// Attributor is a Source that knows the authors of its recent transactions.
-type Attributor interface {
-	Author(zxid int64) (Author, bool)
-}
-
 // stranger describes the author of a change. It returns "" if the author is unknown or one of the cluster's servers.
 func (b *eventBuilder) stranger(zxid int64, deleted bool) string {
 	if b.author == nil || zxid == 0 {

@@ -22,12 +22,6 @@ func (o Outage) Has(at time.Time) bool {
 	return !o.From.IsZero() && at.After(o.From) && (o.Until.IsZero() || at.Before(o.Until))
 }
 
-// Outages is a Historian that knows the gaps in its history.
-type Outages interface {
-	// Outages returns the outages from since up to the moment that is shown.
-	Outages(since time.Time) ([]Outage, error)
-}
-
 // OutageSink is a Sink that also receives outages, each before the changes that followed it.
 type OutageSink interface {
 	Sink

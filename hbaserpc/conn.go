@@ -45,7 +45,7 @@ type answer struct {
 // open sends what is left of what a connection begins with, hello and the header.
 // Nothing is answered to it.
 func open(ctx context.Context, n net.Conn, to target, hello []byte, user string, most int) (*conn, error) {
-	header := connectionHeader{User: user, Service: to.service, Codec: Codec}
+	header := connectionHeader{User: user, Service: to.service, Codec: keyValueCodec}
 	at := len(hello)
 	hello = header.Append(append(hello, 0, 0, 0, 0))
 	binary.BigEndian.PutUint32(hello[at:], uint32(len(hello)-at-4))

@@ -58,9 +58,9 @@ const (
 	DoNotRetry        Class = "org.apache.hadoop.hbase.DoNotRetryIOException"
 	AccessDenied      Class = "org.apache.hadoop.hbase.security.AccessDeniedException"
 	FatalConnection   Class = "org.apache.hadoop.hbase.ipc.FatalConnectionException"
-	UnknownService    Class = "org.apache.hadoop.hbase.ipc.UnknownServiceException"
-	UnsupportedCodec  Class = "org.apache.hadoop.hbase.ipc.UnsupportedCellCodecException"
-	UnsupportedPacker Class = "org.apache.hadoop.hbase.ipc.UnsupportedCompressionCodecException"
+	unknownService    Class = "org.apache.hadoop.hbase.ipc.UnknownServiceException"
+	unsupportedCodec  Class = "org.apache.hadoop.hbase.ipc.UnsupportedCellCodecException"
+	unsupportedPacker Class = "org.apache.hadoop.hbase.ipc.UnsupportedCompressionCodecException"
 	IOException       Class = "java.io.IOException"
 	UnsupportedMethod Class = "java.lang.UnsupportedOperationException"
 )
@@ -123,7 +123,8 @@ func Passing(err error) bool {
 func (c Class) final() bool {
 	switch c {
 	case DoNotRetry, TableNotFound, TableExists, TableNotEnabled, TableNotDisabled, NamespaceNotFound, NoSuchFamily,
-		AccessDenied, FatalConnection, UnknownService, UnsupportedCodec, UnsupportedPacker, UnsupportedMethod, UnknownScanner:
+		AccessDenied, FatalConnection, unknownService, unsupportedCodec, unsupportedPacker, UnsupportedMethod,
+		UnknownScanner:
 		return true
 	}
 	return false

@@ -11,8 +11,8 @@ const (
 	MasterService Service = "MasterService"
 )
 
-// Codec is the Java class that wrote a block of cells.
-const Codec = "org.apache.hadoop.hbase.codec.KeyValueCodec"
+// keyValueCodec is the Java class that wrote a block of cells.
+const keyValueCodec = "org.apache.hadoop.hbase.codec.KeyValueCodec"
 
 // connectionHeader is RPC.proto's ConnectionHeader.
 type connectionHeader struct {

@@ -108,7 +108,8 @@ func TestExceptions(t *testing.T) {
 	if _, err = c.Call(t.Context(), addr, ClientService, "Nope", &Empty{}, nil, &Empty{}); !HasClass(err, UnsupportedMethod) || Passing(err) {
 		t.Errorf("%v", err)
 	}
-	if _, err = c.Call(t.Context(), addr, MasterService, "IsMasterRunning", &Empty{}, nil, &IsMasterRunningResponse{}); !HasClass(err, UnknownService) {
+	if _, err = c.Call(t.Context(), addr, MasterService, "IsMasterRunning", &Empty{}, nil,
+		&IsMasterRunningResponse{}); !HasClass(err, unknownService) {
 		t.Errorf("%v", err)
 	}
 	for _, final := range []Class{DoNotRetry, TableExists, AccessDenied} {
@@ -134,12 +135,14 @@ func TestGreeting(t *testing.T) {
 		sent string
 		want Class
 	}{
-		"HTTP":                 {hex.EncodeToString([]byte("GET / HTTP/1.1\r\n\r\n")), FatalConnection},
-		"another version":      {"4842617301" + "50", FatalConnection},
-		"Kerberos":             {"4842617300" + "51", AccessDenied},
-		"no such service":      {hello + header(connectionHeader{Service: "AdminService"}), UnknownService},
-		"another codec":        {hello + header(connectionHeader{Service: ClientService, Codec: "x.Y"}), UnsupportedCodec},
-		"compression":          {hello + header(connectionHeader{Service: ClientService, Compressor: "x.Gz"}), UnsupportedPacker},
+		"HTTP":            {hex.EncodeToString([]byte("GET / HTTP/1.1\r\n\r\n")), FatalConnection},
+		"another version": {"4842617301" + "50", FatalConnection},
+		"Kerberos":        {"4842617300" + "51", AccessDenied},
+		"no such service": {hello + header(connectionHeader{Service: "AdminService"}), unknownService},
+		"another codec": {hello + header(connectionHeader{Service: ClientService, Codec: "x.Y"}),
+			unsupportedCodec},
+		"compression": {hello + header(connectionHeader{Service: ClientService, Compressor: "x.Gz"}),
+			unsupportedPacker},
 		"encryption":           {hello + header(connectionHeader{Service: ClientService, Cipher: "AES"}), FatalConnection},
 		"broken header":        {hello + "00000002" + "0a05", FatalConnection},
 		"too large a call":     {hello + plain + "000003e9", FatalConnection},
@@ -215,7 +218,7 @@ func TestWhatAClientSends(t *testing.T) {
 		_, err := c.Call(t.Context(), "h:1", MasterService, "IsMasterRunning", &Empty{}, nil, &IsMasterRunningResponse{})
 		answered <- err
 	}()
-	codec := hex.EncodeToString([]byte(Codec))
+	codec := hex.EncodeToString([]byte(keyValueCodec))
 	want := "484261730050" + "00000042" + "0a04" + "0a02616c" + "120d" + hex.EncodeToString([]byte("MasterService")) + "1a2b" + codec
 	got := make([]byte, len(want)/2)
 	if _, err := io.ReadFull(far, got); err != nil || hex.EncodeToString(got) != want {

@@ -231,16 +231,16 @@ func (c *session) greet(in io.Reader) error {
 		return c.refuse(FatalConnection, err.Error())
 	}
 	switch h := &c.header; {
-	case h.Codec != "" && h.Codec != Codec:
-		return c.refuse(UnsupportedCodec, h.Codec)
+	case h.Codec != "" && h.Codec != keyValueCodec:
+		return c.refuse(unsupportedCodec, h.Codec)
 	case h.Compressor != "":
-		return c.refuse(UnsupportedPacker, h.Compressor)
+		return c.refuse(unsupportedPacker, h.Compressor)
 	case h.Cipher != "":
 		return c.refuse(FatalConnection, "no encryption is served: "+h.Cipher)
 	}
 	methods, ok := c.services[c.header.Service]
 	if !ok {
-		return c.refuse(UnknownService, string(c.header.Service))
+		return c.refuse(unknownService, string(c.header.Service))
 	}
 	c.methods = methods
 	return nil

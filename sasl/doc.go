@@ -6,7 +6,7 @@
 //
 //	me := access.Access{SASL: sasl.Password{User: "ann", Password: "secret"}.Begin} // the client
 //
-// Package kerberos has the client's side of GSSAPI. ReadJAAS and ReadLogin read ZooKeeper's JAAS files.
+// Package kerberos has the client's side of GSSAPI.
 //
 // As in ZooKeeper, a Server has one mechanism: GSSAPI if it has a keytab, and otherwise DIGEST-MD5. It reads the keytab
 // again when that changes, and never uses the network. It accepts only AES, and clocks must agree within five minutes.

@@ -1,7 +1,6 @@
 package sasl
 
 import (
-	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -33,27 +32,6 @@ func TestKeyVersions(t *testing.T) {
 		_, err = s.Begin().Step(newVisit().token(t))
 		if (err == nil) != (c.want == "") || err != nil && !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%s: got %v; want %q", name, err, c.want)
-		}
-	}
-}
-
-// TestOneJAASFileForAll uses _HOST, and a keytab next to the JAAS file.
-func TestOneJAASFileForAll(t *testing.T) {
-	host, _ := os.Hostname()
-	own, dir := "zookeeper/"+strings.ToLower(host), t.TempDir()
-	text := "Server { " + krb5Module + ` required useKeyTab=true keyTab="zk.keytab" principal="zookeeper/_HOST@R"; };`
-	if err := os.WriteFile(filepath.Join(dir, "jaas"), []byte(text), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	for name, want := range map[string]bool{own: true, own + ".example.org": true, own + "0.example.org": false} {
-		writeKeytab(t, filepath.Join(dir, "zk.keytab"), name, 0, 18)
-		j, err := ReadJAAS(filepath.Join(dir, "jaas"), "Server")
-		if err != nil {
-			t.Fatal(err)
-		}
-		s, err := Open(Options{Keytab: j.Keytab, Principal: j.Principal})
-		if (err == nil) != want || want && s.Principal() != name+"@R" {
-			t.Errorf("with a key of %s: got %v; want it to be used: %v", name, err, want)
 		}
 	}
 }

@@ -11,8 +11,8 @@ import (
 	"github.com/hquorum/hquorum/certs"
 	"github.com/hquorum/hquorum/internal/migrate/ensemble"
 	"github.com/hquorum/hquorum/internal/migrate/ensemble/login"
+	"github.com/hquorum/hquorum/internal/server/jaas"
 	"github.com/hquorum/hquorum/kerberos"
-	"github.com/hquorum/hquorum/sasl"
 )
 
 // ensembleLogin holds the TLS and SASL settings with which the servers of a ZooKeeper ensemble connect to each other.
@@ -42,7 +42,7 @@ func (m *ensembleLogin) dialer() (ensemble.Dialer, error) {
 	if m.jaas == "" {
 		return dialer, nil
 	}
-	who, err := sasl.ReadLogin(m.jaas, m.section)
+	who, err := jaas.ReadLogin(m.jaas, m.section)
 	if err != nil {
 		return nil, fmt.Errorf("--quorum-jaas: %w", err)
 	}

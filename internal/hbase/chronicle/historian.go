@@ -58,3 +58,14 @@ type Change struct {
 	// Crashed means that the session expired because its process had died.
 	Crashed bool
 }
+
+// Attributor is a Source that knows the authors of its recent transactions.
+type Attributor interface {
+	Author(zxid int64) (hbasemodel.Author, bool)
+}
+
+// Outages is a Historian that knows the gaps in its history.
+type Outages interface {
+	// Outages returns the outages from since up to the moment that is shown.
+	Outages(since time.Time) ([]hbasemodel.Outage, error)
+}

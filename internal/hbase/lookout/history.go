@@ -159,7 +159,7 @@ func (l *Lookout) History(ctx context.Context, of chronicle.Changed, most int) (
 	if err != nil {
 		return nil, err
 	}
-	if known, knows := historian.(hbasemodel.Outages); knows {
+	if known, knows := historian.(chronicle.Outages); knows {
 		if h.Outages, err = known.Outages(h.Since); err != nil {
 			return nil, err
 		}

@@ -3,8 +3,8 @@ package lookout
 import (
 	"time"
 
-	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/base/duration"
+	"github.com/hquorum/hquorum/internal/hbase/chronicle"
 	"github.com/hquorum/hquorum/internal/hbase/incident"
 )
 
@@ -16,7 +16,7 @@ func (l *Lookout) collectGaps(f *incident.Facts, i *Incident) error {
 		i.Untold = append(i.Untold, "The events of the first "+duration.Text(r.CompleteSince().Sub(f.From))+
 			": too much was written since, or a file is damaged. Ask for a report that ends earlier.")
 	}
-	history, knows := l.o.Quorum.(hbasemodel.Outages)
+	history, knows := l.o.Quorum.(chronicle.Outages)
 	if !knows {
 		return nil
 	}

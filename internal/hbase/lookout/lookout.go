@@ -12,6 +12,7 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/base/pause"
 	"github.com/hquorum/hquorum/internal/base/supervisor"
+	"github.com/hquorum/hquorum/internal/hbase/chronicle"
 	"github.com/hquorum/hquorum/internal/hbase/doctor"
 	"github.com/hquorum/hquorum/internal/hbase/logbook"
 )
@@ -120,7 +121,7 @@ func New(o Options) *Lookout {
 	if census != nil {
 		model.MemberName = census.MemberName
 	}
-	if quorum, knows := o.Quorum.(hbasemodel.Attributor); knows {
+	if quorum, knows := o.Quorum.(chronicle.Attributor); knows {
 		model.Author = quorum.Author
 	}
 	l := &Lookout{o: o, model: hbasemodel.New(model)}

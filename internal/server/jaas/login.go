@@ -1,10 +1,14 @@
-package sasl
+package jaas
 
-import "fmt"
+import (
+	"fmt"
+
+	"github.com/hquorum/hquorum/sasl"
+)
 
 // Login holds the credentials in a client's JAAS section: a user and password, or a keytab and principal.
 type Login struct {
-	Password
+	sasl.Password
 	Keytab, Principal string
 }
 
@@ -14,7 +18,7 @@ func ReadLogin(path, section string) (Login, error) {
 	var l Login
 	err := readSection(path, section, func(m jaasModule) error {
 		if m.class == digestModule {
-			l.Password = Password{User: m.options["username"], Password: m.options["password"]}
+			l.Password = sasl.Password{User: m.options["username"], Password: m.options["password"]}
 			return nil
 		}
 		var j JAAS

@@ -1,4 +1,5 @@
-package sasl
+// Package jaas reads the JAAS files in which ZooKeeper's servers keep their users, keytabs and logins.
+package jaas
 
 import (
 	"fmt"

@@ -1,4 +1,4 @@
-package sasl
+package jaas
 
 import (
 	"os"
@@ -6,6 +6,9 @@ import (
 	"reflect"
 	"strings"
 	"testing"
+
+	"github.com/hquorum/hquorum/internal/testkit/kerberostest"
+	"github.com/hquorum/hquorum/sasl"
 )
 
 func jaasFile(t *testing.T, text string) string {
@@ -92,4 +95,25 @@ func FuzzJAAS(f *testing.F) {
 	f.Add("Server { a.B required user_a=\"b\\\"\"; };")
 	f.Add("/* */ // \n\"")
 	f.Fuzz(func(_ *testing.T, text string) { _, _ = parseJAAS(text) })
+}
+
+// TestOneJAASFileForAll uses _HOST, and a keytab next to the JAAS file.
+func TestOneJAASFileForAll(t *testing.T) {
+	host, _ := os.Hostname()
+	own, dir := "zookeeper/"+strings.ToLower(host), t.TempDir()
+	text := "Server { " + krb5Module + ` required useKeyTab=true keyTab="zk.keytab" principal="zookeeper/_HOST@R"; };`
+	if err := os.WriteFile(filepath.Join(dir, "jaas"), []byte(text), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	for name, want := range map[string]bool{own: true, own + ".example.org": true, own + "0.example.org": false} {
+		kerberostest.WriteKeytab(t, filepath.Join(dir, "zk.keytab"), name+"@R", kerberostest.Key{Password: "secret"})
+		j, err := ReadJAAS(filepath.Join(dir, "jaas"), "Server")
+		if err != nil {
+			t.Fatal(err)
+		}
+		s, err := sasl.Open(sasl.Options{Keytab: j.Keytab, Principal: j.Principal})
+		if (err == nil) != want || want && s.Principal() != name+"@R" {
+			t.Errorf("with a key of %s: got %v; want it to be used: %v", name, err, want)
+		}
+	}
 }
