@@ -25,7 +25,7 @@ func inManual(t *testing.T, page, want string) {
 
 const rulesIntroduction = `# The doctor's rules
 
-<!-- Generated from the rules in internal/hbase/doctor: go test ./internal/cli -run Manual -update -->
+<!-- Generated from internal/hbase/doctor: go test ./internal/cli -run Manual -update -->
 
 Each finding of [the doctor](doctor.md) has the ID of one of these rules. Its advice is often more
 specific than the advice here. A finding with the severity info is called a notice, and does not

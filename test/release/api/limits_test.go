@@ -10,11 +10,13 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
 // TestPublicAPIIsSmall holds the limits of docs/adr/0057-a-small-public-api.md. Fields and methods count as names.
 func TestPublicAPIIsSmall(t *testing.T) {
+	suite.In(t, suite.Upgrade, suite.Sample)
 	const mostPackages, mostNames = 28, 2600
 	packages, names := map[string]int{}, 0
 	for name := range exported(t, checkedOut(t)) {
@@ -33,6 +35,7 @@ func TestPublicAPIIsSmall(t *testing.T) {
 
 // An alias of an internal type makes all its fields public, but go doc shows none of them.
 func TestNoAliasOfAnInternalType(t *testing.T) {
+	suite.In(t, suite.Upgrade, suite.Sample)
 	for file, text := range checkedOut(t) {
 		if private.MatchString(file) {
 			continue
