@@ -2,6 +2,7 @@
 package jaas
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -20,7 +21,7 @@ type JAAS struct {
 	Ignored []string
 }
 
-// The login modules that are understood.
+// ZooKeeper's own login modules. It also reads the users and passwords of any other, such as Kafka's PlainLoginModule.
 const (
 	digestModule = "org.apache.zookeeper.server.auth.DigestLoginModule"
 	krb5Module   = "com.sun.security.auth.module.Krb5LoginModule"
@@ -55,6 +56,9 @@ func readSection(path, section string, take func(jaasModule) error) error {
 		return fmt.Errorf("%s: there is no section %s", path, section)
 	}
 	for _, m := range modules {
+		if m.unsupported != nil {
+			return fmt.Errorf("%s:%w", path, m.unsupported)
+		}
 		if name := m.options["keyTab"]; name != "" {
 			m.options["keyTab"] = findKeytab(name, filepath.Dir(path))
 		}
@@ -80,24 +84,27 @@ func findKeytab(name, dir string) string {
 }
 
 func (j *JAAS) take(m jaasModule) error {
-	if m.class != digestModule && m.class != krb5Module {
-		return fmt.Errorf("the Java class %s cannot be loaded here; the supported ones are %s and %s",
-			m.class, digestModule, krb5Module)
-	}
+	hasUsers := false
 	for key, value := range m.options {
 		if user, is := strings.CutPrefix(key, "user_"); is {
 			if user == "" {
 				return fmt.Errorf("user_ without a name")
 			}
-			j.Users[user] = value
-		} else if m.class == digestModule {
+			j.Users[user], hasUsers = value, true
+		} else if m.class != krb5Module {
 			j.Ignored = append(j.Ignored, key)
 		}
 	}
-	if m.class == digestModule {
-		return nil
+	for _, key := range m.repeated {
+		j.Ignored = append(j.Ignored, "an earlier "+key)
 	}
-	if !strings.EqualFold(m.options["useKeyTab"], "true") {
+	switch {
+	case m.class == digestModule, m.class != krb5Module && hasUsers:
+		return nil
+	case m.class != krb5Module:
+		return fmt.Errorf("the Java class %s cannot be loaded here; the supported ones are %s and %s",
+			m.class, digestModule, krb5Module)
+	case !strings.EqualFold(m.options["useKeyTab"], "true"):
 		return fmt.Errorf("Krb5LoginModule without useKeyTab=true: keys come from a keytab here")
 	}
 	j.Keytab, j.Principal = m.options["keyTab"], m.options["principal"]
@@ -112,6 +119,10 @@ type jaasModule struct {
 	line    int
 	class   string
 	options map[string]string
+	// repeated are the options that were given more than once. As in Java, the last value counts.
+	repeated []string
+	// unsupported is about a value that only Java can read. It matters only in the section that is used.
+	unsupported error
 }
 
 // jaasReader cuts the text into words, quoted strings and signs.
@@ -125,6 +136,8 @@ type token struct {
 	text string
 	sign byte
 	line int
+	// unsupported is set if only Java can read the string.
+	unsupported error
 }
 
 func (t token) is(sign byte) bool { return t.sign == sign }
@@ -164,13 +177,13 @@ func (r *jaasReader) next() (token, error) {
 	case strings.ContainsAny(text[:1], "{};="):
 		t.sign = text[0]
 	case text[0] == '"':
-		return r.unquoted(t)
+		return r.unquoted(t), nil
 	}
 	return t, nil
 }
 
 // unquoted takes the quotes off t, and what is escaped in it for what it means.
-func (r *jaasReader) unquoted(t token) (token, error) {
+func (r *jaasReader) unquoted(t token) token {
 	digit := false
 	t.text = jaasEscape.ReplaceAllStringFunc(t.text[1:len(t.text)-1], func(escaped string) string {
 		c := escaped[1]
@@ -181,12 +194,11 @@ func (r *jaasReader) unquoted(t token) (token, error) {
 		return escaped[1:]
 	})
 	if digit {
-		return t, r.fail(t.line, `a \ before a digit`)
+		t.unsupported = r.fail(t.line, `a \ before a digit`)
+	} else if strings.Contains(t.text, "${") {
+		t.unsupported = r.fail(t.line, "${…} is not expanded here: write the value")
 	}
-	if strings.Contains(t.text, "${") {
-		return t, r.fail(t.line, "${…} is not expanded here: write the value")
-	}
-	return t, nil
+	return t
 }
 
 // want reads a word or a string (sign 0), or that sign.
@@ -251,7 +263,7 @@ func (r *jaasReader) section() ([]jaasModule, error) {
 		default:
 			return nil, r.fail(flag.line, "required, requisite, sufficient or optional is missing after the class")
 		}
-		if err := r.options(m.options); err != nil {
+		if err := r.options(&m); err != nil {
 			return nil, err
 		}
 		modules = append(modules, m)
@@ -259,7 +271,7 @@ func (r *jaasReader) section() ([]jaasModule, error) {
 }
 
 // options reads up to the module's semicolon.
-func (r *jaasReader) options(into map[string]string) error {
+func (r *jaasReader) options(m *jaasModule) error {
 	for {
 		key, err := r.next()
 		if err != nil {
@@ -278,9 +290,9 @@ func (r *jaasReader) options(into map[string]string) error {
 		if err != nil {
 			return err
 		}
-		if _, twice := into[key.text]; twice {
-			return r.fail(key.line, "an option is given twice")
+		if _, twice := m.options[key.text]; twice {
+			m.repeated = append(m.repeated, key.text)
 		}
-		into[key.text] = value.text
+		m.options[key.text], m.unsupported = value.text, cmp.Or(m.unsupported, key.unsupported, value.unsupported)
 	}
 }

@@ -11,6 +11,8 @@ import (
 	"github.com/hquorum/hquorum/sasl"
 )
 
+const plainModule = "org.apache.kafka.common.security.plain.PlainLoginModule"
+
 func jaasFile(t *testing.T, text string) string {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "jaas.conf")
@@ -41,6 +43,19 @@ func TestReadJAAS(t *testing.T) {
 			"Server { " + digestModule + " required user_a=b debug=true; };",
 			JAAS{Users: map[string]string{"a": "b"}, Ignored: []string{"debug"}},
 		},
+		"Kafka's module": {
+			"Server { " + plainModule + " required username=a user_a=b; };",
+			JAAS{Users: map[string]string{"a": "b"}, Ignored: []string{"username"}},
+		},
+		"a user given twice": {
+			"Server { " + digestModule + " required user_a=b user_a=c; };",
+			JAAS{Users: map[string]string{"a": "c"}, Ignored: []string{"an earlier user_a"}},
+		},
+		"what only Java can read, in another section": {
+			`Client { x.Y required keyTab="${user.home}/k" a="\052"; };` +
+				"Server { " + digestModule + " required user_a=b; };",
+			JAAS{Users: map[string]string{"a": "b"}},
+		},
 		"quoted names, no end of line": {
 			"\"Server\" { \"" + digestModule + "\" optional \"user_a b\"=\"c\"; } ;// end",
 			JAAS{Users: map[string]string{"a b": "c"}},
@@ -53,6 +68,13 @@ func TestReadJAAS(t *testing.T) {
 	}
 }
 
+func TestReadLoginOfKafkasModule(t *testing.T) {
+	got, err := ReadLogin(jaasFile(t, "Client { "+plainModule+" required username=a password=b; };"), "Client")
+	if want := (Login{Password: sasl.Password{User: "a", Password: "b"}}); err != nil || got != want {
+		t.Errorf("ReadLogin() = %+v, %v; want %+v", got, err, want)
+	}
+}
+
 // TestBadJAAS: the line and what is wrong are told, a password is not.
 func TestBadJAAS(t *testing.T) {
 	const d = digestModule
@@ -60,22 +82,21 @@ func TestBadJAAS(t *testing.T) {
 		"":         "there is no section Server",
 		"Server":   "1: the { after",
 		"Server {": "1: the class of a login module",
-		"Server { " + d + " required\nuser_a=\"hush\"\n}":                 "3: the ; after the last option",
-		"Server { " + d + " required\nuser_a=\"hush\";\n}":                "3: the ; after the }",
-		"Server { " + d + " required\nuser_a=\"hush\n;};":                 "2: a string that does not end on its line",
-		"Server { " + d + " required user_a=\"hush":                       "1: a string that does not end",
-		"Server { " + d + " required user_a \"hush\"; };":                 "1: the = of an option",
-		"Server { " + d + " required user_a=; };":                         "1: the value of an option",
-		"Server { " + d + " \nuser_a=\"hush\"; };":                        "2: required, requisite",
-		"Server { " + d + " required user_a=\"hush\" user_a=\"hush\"; };": "1: an option is given twice",
-		"Server { " + d + " required\nuser_a=\"h\xfcsh\"; };":             "2: not in UTF-8",
-		"Server { " + d + " required\nuser_\xfc=\"hush\"; };":             "2: not in UTF-8",
-		"Server { " + d + " required user_=\"hush\"; };":                  "1: user_ without a name",
-		"Server { " + d + " required user_a=hush!; };":                    `1: an unexpected "!"`,
-		"# hush\nServer { };":                                             `1: an unexpected "#"`,
-		"/* hush":                                                         "1: a comment that does not end",
-		"Server { " + d + " required user_a=\"${hush}\"; };":              "1: ${…} is not expanded",
-		"Server { " + d + " required user_a=\"hush\\052\"; };":            `1: a \ before a digit`,
+		"Server { " + d + " required\nuser_a=\"hush\"\n}":      "3: the ; after the last option",
+		"Server { " + d + " required\nuser_a=\"hush\";\n}":     "3: the ; after the }",
+		"Server { " + d + " required\nuser_a=\"hush\n;};":      "2: a string that does not end on its line",
+		"Server { " + d + " required user_a=\"hush":            "1: a string that does not end",
+		"Server { " + d + " required user_a \"hush\"; };":      "1: the = of an option",
+		"Server { " + d + " required user_a=; };":              "1: the value of an option",
+		"Server { " + d + " \nuser_a=\"hush\"; };":             "2: required, requisite",
+		"Server { " + d + " required\nuser_a=\"h\xfcsh\"; };":  "2: not in UTF-8",
+		"Server { " + d + " required\nuser_\xfc=\"hush\"; };":  "2: not in UTF-8",
+		"Server { " + d + " required user_=\"hush\"; };":       "1: user_ without a name",
+		"Server { " + d + " required user_a=hush!; };":         `1: an unexpected "!"`,
+		"# hush\nServer { };":                                  `1: an unexpected "#"`,
+		"/* hush":                                              "1: a comment that does not end",
+		"Server { " + d + " required user_a=\"${hush}\"; };":   "1: ${…} is not expanded",
+		"Server { " + d + " required user_a=\"hush\\052\"; };": `1: a \ before a digit`,
 		"Server { };":                              "neither user_NAME",
 		"Server { };\nServer { };":                 "2: there are two sections",
 		"Server { org.hush.Module required; };":    "1: the Java class org.hush.Module cannot be loaded",

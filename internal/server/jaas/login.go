@@ -17,7 +17,7 @@ type Login struct {
 func ReadLogin(path, section string) (Login, error) {
 	var l Login
 	err := readSection(path, section, func(m jaasModule) error {
-		if m.class == digestModule {
+		if m.class == digestModule || m.class != krb5Module && m.options["username"] != "" {
 			l.Password = sasl.Password{User: m.options["username"], Password: m.options["password"]}
 			return nil
 		}
