@@ -4,12 +4,15 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"regexp"
+	"strconv"
 	"strings"
 	"time"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/hquorum/hquorum/test/harness/manual"
+	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
 // recipe stages a disaster, follows the manual, and notes in the drill what the page promises.
@@ -23,7 +26,7 @@ var (
 		{"a restore", (*drill).lostQuorum}, {"two lost disks", (*drill).twoLostDisks},
 		{"a replaced machine", (*drill).replacedMachine}, {"a deleted /hbase", (*drill).deletedHBase},
 		{"two hung disks", (*drill).twoHungDisks}, {"a needless survivor", (*drill).needlessSurvivor},
-		{"data put back", (*drill).dataPutBack},
+		{"data put back", (*drill).dataPutBack}, {"new addresses", (*drill).newAddresses},
 	}
 	forEtcd = []recipe{
 		{"a restored etcd", (*drill).restoredEtcd}, {"a lost tree", (*drill).lostTree},
@@ -81,6 +84,31 @@ func (d *drill) replacedMachine() {
 	manual.Read(d.T, "operations.md", "## Replacing a lost machine").Says("Start it with an empty data directory")
 	d.each(wipe, lost)
 	d.each(launch, lost)
+}
+
+// newAddresses gives all members other peer ports at once.
+func (d *drill) newAddresses() {
+	page := manual.Read(d.T, "backups.md", "## All addresses have changed at once")
+	page.Says("Stop HBase and all members")
+	last, others := d.servers[0], d.servers[1:]
+	d.each(stop, others...)
+	d.each(stop, last)
+	page.Says("put the new addresses into `members`")
+	members := regexp.MustCompile(`:\d+`).ReplaceAllStringFunc(last.Option("--members"), func(string) string {
+		port, err := peer.FreePort()
+		d.must(err)
+		return ":" + strconv.Itoa(port)
+	})
+	for _, h := range d.servers {
+		h.Drop("--members")
+		h.Replace(h.Binary(), "--members", members)
+	}
+	page.Says("On the member that stopped last, run [the commands above]")
+	d.paste(last, d.survival())
+	d.each(launch, last)
+	page.Says("start them empty")
+	d.each(wipe, others...)
+	d.survived()
 }
 
 func (d *drill) lostTree() {
