@@ -16,6 +16,8 @@ type Probes struct {
 	Master *MasterProbe `json:"master,omitempty"`
 	// Failures lists the live servers whose last call failed, sorted by server.
 	Failures []symptom.ProbeFailure `json:"failures,omitempty"`
+	// Answered is a time since which every live server has answered a call. It is zero if one has not.
+	Answered time.Time `json:"answered,omitzero"`
 	// Strays are regions that hbase:meta records on a dead server which the master does not recover.
 	Strays []symptom.Region `json:"strays,omitempty"`
 	// Unread says why the regions in hbase:meta have not been checked.
@@ -80,6 +82,8 @@ type MasterProbe struct {
 	// changed since the previous call.
 	Step      string `json:"step,omitempty"`
 	Advancing bool   `json:"advancing,omitempty"`
+	// MaintenanceMode means that the master was started with hbase.master.maintenance_mode.
+	MaintenanceMode bool `json:"maintenanceMode,omitempty"`
 	// Transitions are the regions in transition, the oldest first.
 	Transitions []symptom.Region `json:"transitions,omitempty"`
 	// Unlisted are region servers with a znode that the master does not count as live. Ghosts are those that it counts

@@ -18,12 +18,14 @@ func (p *Probes) withoutNames() *Probes {
 	shown := &Probes{
 		Failures: p.Failures, Strays: names.regions(p.Strays), Unread: p.Unread, Hung: p.Hung,
 		HungUnknown: p.HungUnknown, FaultsOmitted: visitor.Withhold(p.FaultsOmitted), Requests: p.Requests,
+		Answered: p.Answered,
 	}
 	if m := p.Master; m != nil {
 		shown.Master = &MasterProbe{
 			Server: m.Server, Epoch: m.Epoch, At: m.At, Readiness: m.Readiness, Step: names.of(m.Step),
 			Advancing: m.Advancing, Transitions: names.regions(m.Transitions), Unlisted: m.Unlisted, Ghosts: m.Ghosts,
 			Cleared: m.Cleared, RefusesAt: m.RefusesAt, Version: m.Version, ProceduresPaused: m.ProceduresPaused,
+			MaintenanceMode: m.MaintenanceMode,
 		}
 		if m.Procedures != nil {
 			shown.Master.Procedures = &MasterProcedures{Count: m.Procedures.Count}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
+	"github.com/hquorum/hquorum/internal/hbase/condition"
 	"github.com/hquorum/hquorum/internal/hbase/symptom"
 )
 
@@ -183,6 +184,10 @@ func masterNotReady(x *examination) {
 				f.advice = "If its log keeps saying \"is NOT online\", hbase.rootdir is empty or wrong. " + fixRoot
 			}
 		}
+		meta := condition.Meta(x.Snapshot)
+		if meta != nil && !condition.Serves(meta) || slices.ContainsFunc(m.Transitions, awaitedByMaster) {
+			x.blameSettings(&f, metaTable)
+		}
 	}
 	x.add(f)
 }
@@ -240,7 +245,7 @@ func stuckRegions(x *examination) {
 		if m.At.Sub(r.Since) < x.t.Transition {
 			break
 		}
-		if r.State == payload.RegionOpen.String() || !x.wants(r.Table, r.Server.String()) { // an open one still serves
+		if x.atRest(r) || !x.wants(r.Table, r.Server.String()) {
 			continue
 		}
 		stuck = append(stuck, r)
@@ -252,8 +257,24 @@ func stuckRegions(x *examination) {
 		f.since, f.extent = stuck[0].Since, len(stuck)
 		f.summary = fmt.Sprintf("%s been in transition for more than %s: %s",
 			count(len(stuck), "region has", "regions have"), ongoing(x.t.Transition), regionNames(stuck, true))
+		x.blameSettings(&f, stuck[0].Table)
 		x.add(f)
 	}
+}
+
+// atRest reports whether a region that the master lists as in transition is neither opening nor closing. An open one
+// waits for its turn. Since HBASE-28158, the master also lists regions that need no server, if their last one is dead.
+// A5 reports a closed region that should be open.
+func (x *examination) atRest(r symptom.Region) bool {
+	switch r.State {
+	case payload.RegionOpen.String(), payload.RegionClosed.String(), payload.RegionSplit.String(),
+		payload.RegionMerged.String():
+		return true
+	}
+	return r.State == payload.RegionOffline.String() &&
+		slices.ContainsFunc(x.Snapshot.Tables.Rows, func(t *hbasemodel.Table) bool {
+			return t.Name == r.Table && t.State == payload.TableDisabled
+		})
 }
 
 func strayRegions(x *examination) {

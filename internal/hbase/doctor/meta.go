@@ -121,6 +121,7 @@ func metaOnDead(x *examination) {
 				f.detail += fmt.Sprintf(" A later process runs at that address: %s.", r.Name)
 			}
 		}
+		x.blameSettings(&f, metaTable)
 		x.add(f)
 	}
 }
@@ -138,6 +139,7 @@ func metaNotOpen(x *examination) {
 				m.Origin.Path, strings.TrimPrefix(m.Origin.Problem, "payload: "))
 		case m.State != payload.RegionOpen:
 			f.summary = fmt.Sprintf("%s is %s on %s", replica(m), m.State, short(m.Server.String()))
+			x.blameSettings(&f, metaTable)
 		default:
 			continue
 		}
@@ -191,6 +193,8 @@ func turningTables(x *examination) {
 			f.hold = time.Second // waiting will not help
 			f.advice = "The master has no procedure for this table, so " + x.hbck2("setTableState", t.Name, "ENABLED") +
 				". Then ask the doctor again, because some regions may be closed."
+		case t.State == payload.TableEnabling:
+			x.blameSettings(&f, t.Name)
 		}
 		x.add(f)
 	}

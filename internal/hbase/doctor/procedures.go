@@ -75,12 +75,16 @@ func stuckProcedures(x *examination) {
 	}
 	for _, p := range m.Procedures.Rows {
 		// A lock lasts as long as its owner wants.
-		if p.Class != "LockProcedure" && m.At.Sub(cmp.Or(p.WaitsFor, &p).Since) >= maxProcedureStep {
-			x.add(finding{
+		if step := cmp.Or(p.WaitsFor, &p); p.Class != "LockProcedure" && m.At.Sub(step.Since) >= maxProcedureStep {
+			f := finding{
 				subject: fmt.Sprint("procedure ", p.ID), since: p.Since, advice: waitAdvice(&p),
 				about:   []string{p.Table, p.Server.String()},
 				summary: fmt.Sprintf("The master has not finished %s", p),
-			})
+			}
+			if step.Region != "" {
+				x.blameSettings(&f, step.Table)
+			}
+			x.add(f)
 		}
 	}
 }

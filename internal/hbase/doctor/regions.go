@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel"
-	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/internal/hbase/symptom"
 )
 
@@ -68,10 +67,10 @@ func (x *examination) reportRegions(subject string, groups symptom.RegionGroups)
 	for _, g := range groups {
 		f.extent += g.Count
 	}
-	if group := x.desertedGroup(g.Table); group != "" && g.Fault != symptom.RegionMissing {
-		f.detail += " The table's rsgroup, " + group + ", has no live server."
-		f.advice = "Start a server of that group, or add one to it: `move_servers_rsgroup` in `hbase shell`."
-	} else if p := x.procedureNear(g); p != nil {
+	needsNoServer := g.Fault == symptom.RegionMissing || g.Fault == symptom.RegionOverlapping ||
+		g.Fault == symptom.RegionNotServed
+	blamed := !needsNoServer && x.blameSettings(&f, g.Table)
+	if p := x.procedureNear(g); p != nil && !blamed {
 		f.detail += fmt.Sprintf(" The master is running %s.", withoutRegion(*p, firstName(g)))
 	}
 	x.add(f)
@@ -86,18 +85,6 @@ func withoutRegion(p hbasemodel.MasterProcedure, region string) hbasemodel.Maste
 		p.WaitsFor = new(withoutRegion(*p.WaitsFor, region))
 	}
 	return p
-}
-
-// desertedGroup returns the name of a table's rsgroup if none of its servers is live, and otherwise "".
-func (x *examination) desertedGroup(table string) string {
-	for _, g := range x.Snapshot.Groups.Rows {
-		member := func(s payload.ServerName) bool { return slices.Contains(g.Servers, s.Address()) }
-		// The znode of the default group does not list the servers that have joined since it was written.
-		if g.Name != "default" && slices.Contains(g.Tables, table) && !slices.ContainsFunc(x.listed(), member) {
-			return g.Name
-		}
-	}
-	return ""
 }
 
 func firstName(g symptom.RegionGroup) string {

@@ -69,6 +69,7 @@ func (p *Prober) masterVisit(c *cluster, t *target) visit {
 			m.ProceduresPaused = m.Procedures == nil && !i.mayListProcedures()
 		}
 		if status != nil && err == nil {
+			m.MaintenanceMode = i.inMaintenanceMode(ctx, status.Version)
 			inventory = i.inventory(ctx, status.Version, inventory)
 		}
 		return func() {
@@ -78,6 +79,16 @@ func (p *Prober) masterVisit(c *cluster, t *target) visit {
 			c.recordMaster(m, status)
 		}, nil
 	}
+}
+
+// inMaintenanceMode asks a ready master for its mode, which never changes. Before HBase 2.2, the same call tells
+// whether hbck runs.
+func (i *interview) inMaintenanceMode(ctx context.Context, version string) bool {
+	if b := i.before; b != nil && b.Readiness.State == hbasemodel.MasterReady && b.Version != "" {
+		return b.MaintenanceMode
+	}
+	var out hbaserpc.Flag
+	return isAtLeast(version, 2, 2) && i.ask(ctx, "IsMasterInMaintenanceMode", &hbaserpc.Empty{}, &out) && out.On
 }
 
 // stateOf returns the master's state as the error of a call indicates it, or "" if it indicates none.
@@ -151,7 +162,8 @@ func (i *interview) transitions(now time.Time, reported []hbaserpc.Transition) (
 	began := map[string]time.Time{}
 	if i.before != nil {
 		for _, r := range i.before.Transitions {
-			if r.State != payload.RegionOpen.String() { // it only waited for its turn
+			// An open one only waited for its turn, and a closed one may belong to a table that was disabled.
+			if r.State != payload.RegionOpen.String() && r.State != payload.RegionClosed.String() {
 				began[r.Encoded] = r.Since
 			}
 		}

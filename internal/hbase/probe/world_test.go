@@ -156,7 +156,9 @@ func (w *world) serve() {
 	answer("ListNamespaceDescriptors", func() hbaserpc.Message {
 		return &hbaserpc.ListNamespaceDescriptorsResponse{Namespaces: []hbaserpc.Namespace{{Name: "default"}}}
 	})
-	for _, method := range []string{"GetTableNames", "GetTableState", "IsBalancerEnabled", "ListReplicationPeers"} {
+	for _, method := range []string{
+		"GetTableNames", "GetTableState", "IsBalancerEnabled", "IsMasterInMaintenanceMode", "ListReplicationPeers",
+	} {
 		answer(method, func() hbaserpc.Message { return w.reply(method, hbaserpc.Flag{}) })
 	}
 	hbaserpc.Handle(s, hbaserpc.MasterService, "ListTableNamesByState",
@@ -187,6 +189,8 @@ func (w *world) reply(method string, in hbaserpc.Flag) hbaserpc.Message {
 		return reply(in)
 	case method == "IsBalancerEnabled":
 		return &hbaserpc.Flag{On: true}
+	case method == "IsMasterInMaintenanceMode":
+		return &hbaserpc.Flag{}
 	}
 	return &hbaserpc.Empty{}
 }

@@ -51,7 +51,7 @@ func startStandIns(b *testing.B) *standIns {
 	b.Cleanup(s.Close)
 	for _, method := range []string{
 		"getProcedureResult", "GetProcedures", "IsBalancerEnabled", "IsNormalizerEnabled", "IsSplitOrMergeEnabled",
-		"IsSnapshotCleanupEnabled", "ListReplicationPeers",
+		"IsSnapshotCleanupEnabled", "IsMasterInMaintenanceMode", "ListReplicationPeers",
 	} {
 		standIn(f, s, hbaserpc.MasterService, method, func(*hbaserpc.Empty) reply { return reply{m: encoded{}} })
 	}
