@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/internal/hbase/condition"
 	"github.com/hquorum/hquorum/internal/hbase/doctor"
 	"github.com/hquorum/hquorum/internal/hbase/incident"
 	"github.com/hquorum/hquorum/internal/hbase/lookout"
@@ -19,7 +20,9 @@ type Status struct {
 	State    State            `json:"state"`
 	About    *About           `json:"about,omitempty" doc:"missing while the quorum is unreachable"`
 	Members  *lookout.Members `json:"members,omitempty" doc:"missing for a ZooKeeper, and in the past"`
-	Clusters []ClusterStatus  `json:"clusters"`
+	Clusters []ClusterStatus  `json:"clusters" doc:"without jobs, if there is an HBase"`
+
+	AbsentMembers []string `json:"absentMembers,omitempty" doc:"on an external etcd: down, and no longer listed"`
 }
 
 // ClusterStatus is a cluster in a Status.
@@ -40,12 +43,24 @@ type ClusterStatus struct {
 
 	RegionsCounted   time.Time `json:"regionsCounted,omitzero" doc:"when the verdict's regions were counted"`
 	ProceduresListed time.Time `json:"proceduresListed,omitzero" doc:"when the master listed the procedures"`
+
+	Absent []string `json:"absent,omitempty" doc:"servers that have left, and are neither back, replaced nor cleared"`
+
+	ConfirmedAgoMs int64 `json:"confirmedAgoMs,omitempty" doc:"age of the oldest answer; missing if a server gave none"`
+
+	MasterTroubles map[string]string `json:"masterTroubles,omitempty" doc:"why a master does not answer, by full name"`
+}
+
+type someClusters struct {
+	Parent string `query:"parent" doc:"only the cluster or job with this parent znode, such as /hbase"`
 }
 
 // status registers /v1/status.
 func (s *service) status(api asking) {
-	askQuorum(api, "/v1/status", tagQuorum, "The quorum and its clusters at a glance", func(ctx context.Context, _ *struct{}) (*Status, error) {
+	const summary = "The quorum and its clusters at a glance"
+	askQuorum(api, "/v1/status", tagQuorum, summary, func(ctx context.Context, in *someClusters) (*Status, error) {
 		answer := &Status{State: *s.now(), Members: s.l.Members(), Clusters: []ClusterStatus{}}
+		answer.AbsentMembers = s.l.ForgottenMembers(answer.Members)
 		switch about, err := s.l.About(ctx); {
 		case err == nil:
 			answer.About = &About{answer.State.State, about}
@@ -56,7 +71,14 @@ func (s *service) status(api asking) {
 		if all, err := s.l.Sessions(ctx); err == nil { // without sessions, servers are grouped by name alone
 			sessions = all.Rows
 		}
-		for _, c := range s.l.Model().Clusters() {
+		clusters := s.l.Model().Clusters()
+		if in.Parent == "" {
+			clusters = hbasemodel.WithoutJobs(clusters)
+		}
+		for _, c := range clusters {
+			if in.Parent != "" && c.Parent != in.Parent {
+				continue
+			}
 			if one, err := s.clusterStatus(c.Parent, sessions); err == nil { // else it was just removed
 				answer.Clusters = append(answer.Clusters, *one)
 			}
@@ -87,6 +109,13 @@ func (s *service) clusterStatus(parent string, sessions []*hbasemodel.Session) (
 		Anomalies: wrong.Rows,
 		Silenced:  wrong.Silenced,
 		Examined:  wrong.Examined,
+	}
+	c.Absent, c.MasterTroubles = c.Verdict.Absent, map[string]string{}
+	if at := c.Verdict.Confirmed; !at.IsZero() {
+		c.ConfirmedAgoMs = max(s.l.Now().Sub(at).Milliseconds(), 1)
+	}
+	for name, trouble := range condition.MasterTroubles(now, sessions) {
+		c.MasterTroubles[name] = string(trouble)
 	}
 	c.Procedures = now.MasterProcedures()
 	if c.Procedures != nil {

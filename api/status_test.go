@@ -28,3 +28,14 @@ func TestStatus(t *testing.T) {
 		t.Errorf("while the quorum is away: %+v", all)
 	}
 }
+
+func TestStatusOmitsJobs(t *testing.T) {
+	q := furnished()
+	q.Put("/a-job/backup-masters", []byte{}, 0)
+	h := Handler((*front.Lookout)(watched(t, q)), Options{})
+	for path, want := range map[string]string{"/v1/status": "/hbase", "/v1/status?parent=/a-job": "/a-job"} {
+		if got := read[Status](t, h, path).Clusters; len(got) != 1 || got[0].Cluster.Parent != want {
+			t.Errorf("%s: got %+v; want only %s", path, got, want)
+		}
+	}
+}

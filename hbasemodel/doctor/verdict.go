@@ -31,6 +31,10 @@ type Verdict struct {
 	Expected int `json:"expected" doc:"live region servers, and those that left recently and were not replaced"`
 	// Missing are the region servers that left recently and are not back, the latest first.
 	Missing []*hbasemodel.Leaver `json:"-"`
+	// Absent names all masters and region servers that are not back, however long ago they left.
+	Absent []string `json:"-"`
+	// Confirmed is a time since which all servers have answered, and the regions were counted. It may be zero.
+	Confirmed time.Time `json:"-"`
 }
 
 // Health is a verdict in one word. Package lookout has its values.

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"net/url"
 	"slices"
 	"strings"
 	"time"
@@ -154,19 +155,21 @@ func examine(ctx context.Context, j *job, all bool) error {
 
 // anomalies returns the problems of a cluster.
 func (j *job) anomalies(ctx context.Context, cluster string) (*api.Anomalies, error) {
-	return askExamined(ctx, j, below(cluster, "/anomalies"), func(found *api.Anomalies) bool {
+	return askExamined(ctx, j, below(cluster, "/anomalies"), nil, func(found *api.Anomalies) bool {
 		return !found.Examined.IsZero() || found.State.Phase == lookout.Gone || found.State.Stale
 	})
 }
 
 // askExamined repeats a request until examined accepts the answer. A lookout that has just loaded the tree has not run
 // the doctor yet.
-func askExamined[T any](ctx context.Context, j *job, path string, examined func(*T) bool) (*T, error) {
+func askExamined[T any](
+	ctx context.Context, j *job, path string, query url.Values, examined func(*T) bool,
+) (*T, error) {
 	ctx, cancel := context.WithTimeout(ctx, j.timeout)
 	defer cancel()
 	for {
 		found := new(T)
-		if err := ask(ctx, j, path, nil, found); err != nil {
+		if err := ask(ctx, j, path, query, found); err != nil {
 			return nil, err
 		}
 		if examined(found) {

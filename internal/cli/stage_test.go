@@ -63,6 +63,8 @@ type process struct {
 type census struct {
 	mu sync.Mutex
 	m  membership.Membership
+
+	events []membership.MemberEvent
 }
 
 // change edits the members between two examinations.
@@ -78,7 +80,7 @@ func (c *census) Membership() *membership.Membership {
 	return &c.m
 }
 
-func (*census) Events() []membership.MemberEvent                            { return nil }
+func (c *census) Events() []membership.MemberEvent                          { return c.events }
 func (*census) AddSessions(context.Context, []*hbasemodel.Session) []string { return nil }
 func (*census) AddWatches(context.Context, *hbasemodel.Watches) []string    { return nil }
 func (*census) AddTraffic(*traffic.Traffic)                                 {}
@@ -169,7 +171,7 @@ func (s *stage) answer() {
 			Readiness:  hbasemodel.Readiness{State: hbasemodel.MasterReady},
 		}
 	}
-	p.FaultsOmitted = s.omitted
+	p.FaultsOmitted, p.Answered = s.omitted, s.now()
 	s.fill(&p, s.answers)
 	if p != nil && p.Census != nil {
 		for _, g := range p.Census.Unavailable {
@@ -365,6 +367,8 @@ func (s *stage) changeFacts(verb, text string) bool {
 		s.census.change(func(old *membership.Membership) { *old = m })
 	case "zk2", "zk3":
 		s.census.change(func(m *membership.Membership) { s.fill(&m.Members[verb[2]-'1'], text) })
+	case "story":
+		s.fill(&s.census.events, text)
 	case "quorums":
 		s.census.change(func(m *membership.Membership) { s.fill(&m.Apart, text) })
 	case "away":

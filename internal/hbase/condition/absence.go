@@ -37,9 +37,16 @@ func isMaster(l *hbasemodel.Leaver) bool {
 	return l.Role == hbasemodel.RoleMaster || l.Role == hbasemodel.RoleBackupMaster
 }
 
-// expected returns the servers that are down, and should come back. A server is not expected if it was drained or
-// cleared, or left long ago or before HBase's last start, or if HBase is shut down.
-func expected(s *hbasemodel.Snapshot, now time.Time) (all []*hbasemodel.Leaver) {
+// expected returns the absent servers that should come back: those that were not drained, and did not leave long ago.
+func expected(s *hbasemodel.Snapshot, now time.Time) []*hbasemodel.Leaver {
+	return slices.DeleteFunc(Absent(s), func(l *hbasemodel.Leaver) bool {
+		return l.Drained || now.Sub(l.Left) >= missedFor(l)
+	})
+}
+
+// Absent returns the servers that have left since HBase's last start, and are neither back, replaced nor cleared. The
+// latest is first. There are none while HBase is shut down.
+func Absent(s *hbasemodel.Snapshot) (all []*hbasemodel.Leaver) {
 	if s.Cluster.HasHBase() && !s.Cluster.Up {
 		return nil
 	}
@@ -49,8 +56,7 @@ func expected(s *hbasemodel.Snapshot, now time.Time) (all []*hbasemodel.Leaver) 
 	}
 	down := Down(s)
 	for _, l := range s.Departures.Rows {
-		recent := now.Sub(l.Left) < missedFor(l) && !l.Left.Before(s.Cluster.UpSince)
-		if down[l] && recent && !l.Drained && !slices.Contains(cleared, l.Server) {
+		if down[l] && !l.Left.Before(s.Cluster.UpSince) && !slices.Contains(cleared, l.Server) {
 			all = append(all, l)
 		}
 	}

@@ -7,6 +7,7 @@ package condition
 import (
 	"cmp"
 	"slices"
+	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
@@ -30,6 +31,70 @@ func (t Trouble) Answers() bool { return t == "" || t == Hung }
 
 // Troubles returns the live region servers that do not serve, by their full names. sessions may be nil.
 func Troubles(s *hbasemodel.Snapshot, sessions []*hbasemodel.Session) map[string]Trouble {
+	troubleOf, all := judge(s, sessions), map[string]Trouble{}
+	for _, r := range s.RegionServers.Rows {
+		if t := troubleOf(r.Server, r.Session); t != "" {
+			all[r.Name] = t
+		}
+	}
+	return all
+}
+
+// MasterTroubles is like Troubles, for the active master and the backups.
+func MasterTroubles(s *hbasemodel.Snapshot, sessions []*hbasemodel.Session) map[string]Trouble {
+	troubleOf, all := judge(s, sessions), map[string]Trouble{}
+	for _, m := range masters(s) {
+		if t := troubleOf(m.Server, m.Session); t != "" {
+			all[m.Server.String()] = t
+		}
+	}
+	return all
+}
+
+// Backups returns the backup masters that could take over.
+func Backups(s *hbasemodel.Snapshot, sessions []*hbasemodel.Session) []*hbasemodel.Master {
+	troubles := MasterTroubles(s, sessions)
+	return slices.DeleteFunc(slices.Clone(s.Masters.Backups), func(m *hbasemodel.Master) bool {
+		return m.AlsoActive || troubles[m.Server.String()] != ""
+	})
+}
+
+// masters returns the active master, if there is one, and the backups.
+func masters(s *hbasemodel.Snapshot) []*hbasemodel.Master {
+	if s.Masters.Active == nil {
+		return s.Masters.Backups
+	}
+	return append([]*hbasemodel.Master{s.Masters.Active}, s.Masters.Backups...)
+}
+
+// Superseded returns the servers that still have a znode, although a later process has registered at their address.
+func Superseded(s *hbasemodel.Snapshot) map[payload.ServerName]bool {
+	latest, all := make(map[place]payload.ServerName, len(s.RegionServers.Rows)), map[payload.ServerName]bool{}
+	add := func(server payload.ServerName, role hbasemodel.Role) {
+		at := placeOf(server, role)
+		switch other, taken := latest[at]; {
+		case server.Host == "", other == server:
+		case !taken:
+			latest[at] = server
+		case other.StartCode < server.StartCode:
+			latest[at], all[other] = server, true
+		default:
+			all[server] = true
+		}
+	}
+	for _, r := range s.RegionServers.Rows {
+		add(r.Server, hbasemodel.RoleRegionServer)
+	}
+	for _, m := range masters(s) {
+		add(m.Server, hbasemodel.RoleMaster)
+	}
+	return all
+}
+
+// judge returns a function that gives the trouble of a live server, or "".
+func judge(
+	s *hbasemodel.Snapshot, sessions []*hbasemodel.Session,
+) func(payload.ServerName, hbasemodel.SessionID) Trouble {
 	called, heard := map[payload.ServerName]Trouble{}, map[hbasemodel.SessionID]Trouble{}
 	if p := s.Probes; p != nil {
 		for _, h := range p.Hung {
@@ -51,13 +116,13 @@ func Troubles(s *hbasemodel.Snapshot, sessions []*hbasemodel.Session) map[string
 			heard[session.ID] = Paused
 		}
 	}
-	all := map[string]Trouble{}
-	for _, r := range s.RegionServers.Rows {
-		if t := cmp.Or(heard[r.Session], called[r.Server]); t != "" {
-			all[r.Name] = t
+	superseded := Superseded(s)
+	return func(server payload.ServerName, session hbasemodel.SessionID) Trouble {
+		if superseded[server] { // its successor answers at its port
+			return Dead
 		}
+		return cmp.Or(heard[session], called[server])
 	}
-	return all
 }
 
 // CountDead returns how many of the servers in troubles are probably dead. They do not count as up.
@@ -81,6 +146,21 @@ func SeemsDead(s *hbasemodel.Snapshot, session *hbasemodel.Session) bool {
 			slices.Contains(session.Servers, f.Server.String())
 	}
 	return len(session.Unreachable) > 0 || s.Probes != nil && slices.ContainsFunc(s.Probes.Failures, closed)
+}
+
+// Confirmed returns a time since which all live servers have answered, and the regions were counted. It returns zero
+// if a server has joined since then.
+func Confirmed(s *hbasemodel.Snapshot) time.Time {
+	if s.Probes == nil || s.Probes.Census == nil {
+		return time.Time{}
+	}
+	since := slices.MinFunc([]time.Time{s.Probes.Answered, s.Probes.Census.At}, time.Time.Compare)
+	joined := func(r *hbasemodel.RegionServer) bool { return r.Since.After(since) }
+	if slices.ContainsFunc(s.RegionServers.Rows, joined) ||
+		slices.ContainsFunc(masters(s), func(m *hbasemodel.Master) bool { return m.Since.After(since) }) {
+		return time.Time{}
+	}
+	return since
 }
 
 // Meta returns the location of hbase:meta itself, not of a replica, or nil if that is not known.

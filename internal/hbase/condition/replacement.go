@@ -93,10 +93,8 @@ func moves(s *hbasemodel.Snapshot) (all []move) {
 	for _, r := range s.RegionServers.Rows {
 		arrived[placeOf(r.Server, hbasemodel.RoleRegionServer)] = r.Since
 	}
-	for _, m := range append([]*hbasemodel.Master{s.Masters.Active}, s.Masters.Backups...) {
-		if m != nil {
-			arrived[placeOf(m.Server, hbasemodel.RoleMaster)] = m.Server.StartTime()
-		}
+	for _, m := range masters(s) {
+		arrived[placeOf(m.Server, hbasemodel.RoleMaster)] = m.Server.StartTime()
 	}
 	var departures []move
 	for _, l := range s.Departures.Rows { // the latest first

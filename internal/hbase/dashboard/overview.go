@@ -23,11 +23,12 @@ type tenure struct {
 	Term    *hbasemodel.Term // the active master's, nil where it is not known
 	Past    []*hbasemodel.Term
 	Backups []*hbasemodel.Master
+	Ready   int // the backups that could take over
 }
 
 // Master is for the card of that name.
 func (v *pageView) Master() tenure {
-	t := tenure{Past: v.Snapshot.Terms.Rows}
+	t := tenure{Past: v.Snapshot.Terms.Rows, Ready: len(condition.Backups(v.Snapshot, v.knownSessions()))}
 	if len(t.Past) > 0 && t.Past[0].Until.IsZero() {
 		t.Term, t.Past = t.Past[0], t.Past[1:]
 	}

@@ -9,6 +9,11 @@ import (
 	"github.com/hquorum/hquorum/internal/hbase/condition"
 )
 
+// titles go before the address of a server at the start of a sentence.
+var titles = map[hbasemodel.Role]string{
+	hbasemodel.RoleMaster: "The active master ", hbasemodel.RoleBackupMaster: "Backup master ",
+}
+
 func nearExpiry(x *examination) {
 	heard := false
 	for _, s := range x.Sessions {
@@ -32,7 +37,7 @@ func nearExpiry(x *examination) {
 		}
 		who := "A " + string(s.Role)
 		if len(s.Servers) > 0 {
-			f.subject, who = s.Servers[0], short(s.Servers[0])
+			f.subject, who = s.Servers[0], titles[s.Role]+short(s.Servers[0])
 		}
 		if s.Paused {
 			who += " is paused: its machine answers, but the process"
@@ -58,7 +63,7 @@ func presumeDead(f *finding, s *hbasemodel.Session) {
 	if s.Role == hbasemodel.RoleBackupMaster { // no client needs it
 		f.severity = Warning
 	}
-	f.summary, f.together = short(f.subject)+" has probably died", "have probably died"
+	f.summary, f.together = titles[s.Role]+short(f.subject)+" has probably died", "have probably died"
 	f.detail = fmt.Sprintf(" Its connection has ended, and its port accepts no new ones. Its session expires after "+
 		"%s of silence.", duration.Text(millis(s.TimeoutMs)))
 	f.advice = "Check whether the process runs (`jps`). If not, look at the end of its log, and in `dmesg` for the " +

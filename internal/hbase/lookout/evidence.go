@@ -19,10 +19,20 @@ const probation = 30 * time.Second
 func gather(c *doctor.Case) doctor.Verdict {
 	s := c.Snapshot
 	v := doctor.Verdict{Up: len(s.RegionServers.Rows), Missing: condition.Missing(s, c.Now)}
-	v.Expected = v.Up + len(v.Missing)
-	silent := condition.Troubles(s, c.Sessions)
+	silent, superseded := condition.Troubles(s, c.Sessions), condition.Superseded(s)
 	maps.DeleteFunc(silent, func(_ string, t condition.Trouble) bool { return t.Answers() })
-	v.Text = describeServers(s, v, silent)
+	for _, r := range s.RegionServers.Rows {
+		if superseded[r.Server] { // its successor counts in its place
+			v.Up--
+			delete(silent, r.Name)
+		}
+	}
+	v.Expected, v.Absent, v.Confirmed = v.Up+len(v.Missing), absentNames(s), condition.Confirmed(s)
+	var ofMaster condition.Trouble
+	if m := s.Masters.Active; m != nil {
+		ofMaster = condition.MasterTroubles(s, c.Sessions)[m.Server.String()]
+	}
+	v.Text = describeServers(s, v, silent, ofMaster)
 	v.Unchecked, v.Headline = uncounted(c, silent), v.Text
 	if v.Unchecked != "" {
 		if s.Cluster.Up {
@@ -31,7 +41,7 @@ func gather(c *doctor.Case) doctor.Verdict {
 		return v
 	}
 	v.Omitted = s.Probes.FaultsOmitted
-	v.Regions, v.Unchecked = &s.Probes.Census.Counts, unconfirmed(s, len(silent), c.Now)
+	v.Regions, v.Unchecked = &s.Probes.Census.Counts, unconfirmed(s, len(silent), ofMaster, c.Now)
 	if v.Unchecked != "" {
 		v.Headline += "; regions not fully checked"
 		return v
@@ -46,11 +56,21 @@ func gather(c *doctor.Case) doctor.Verdict {
 	return v
 }
 
+// absentNames returns the verdict's Absent.
+func absentNames(s *hbasemodel.Snapshot) (names []string) {
+	for _, l := range condition.Absent(s) {
+		names = append(names, l.Name)
+	}
+	return names
+}
+
 // describeServers returns the verdict's Text.
-func describeServers(s *hbasemodel.Snapshot, v doctor.Verdict, troubles map[string]condition.Trouble) string {
+func describeServers(
+	s *hbasemodel.Snapshot, v doctor.Verdict, troubles map[string]condition.Trouble, ofMaster condition.Trouble,
+) string {
 	dead := condition.CountDead(troubles)
 	text := english.Count(v.Expected, "region server", "region servers") + " up"
-	if up := v.Up - dead; up < v.Expected {
+	if up := v.Up - len(troubles); up < v.Expected {
 		text = english.Number(up) + " of " + text
 	}
 	if s.RegionServers.Keeping.Hidden {
@@ -75,6 +95,8 @@ func describeServers(s *hbasemodel.Snapshot, v doctor.Verdict, troubles map[stri
 		return "HBase is shut down, " + text
 	case master == nil:
 		text += ", no active master"
+	case !ofMaster.Answers():
+		text += ", active master " + string(ofMaster)
 	case master.Readiness != nil && master.Readiness.State != hbasemodel.MasterReady:
 		text += ", master not ready"
 	}
@@ -111,7 +133,10 @@ func uncounted(c *doctor.Case, silent map[string]condition.Trouble) string {
 }
 
 // unconfirmed says why regions that were counted as open may not serve. It returns "" if there is no such doubt.
-func unconfirmed(s *hbasemodel.Snapshot, silent int, now time.Time) string {
+func unconfirmed(s *hbasemodel.Snapshot, silent int, ofMaster condition.Trouble, now time.Time) string {
+	if !ofMaster.Answers() {
+		return "the active master does not answer"
+	}
 	if master := s.Masters.Active; master != nil && master.Readiness == nil {
 		return "the active master has not answered yet"
 	} else if master != nil && master.Readiness.State != hbasemodel.MasterReady {
@@ -124,6 +149,12 @@ func unconfirmed(s *hbasemodel.Snapshot, silent int, now time.Time) string {
 	for _, r := range s.RegionServers.Rows {
 		if now.Sub(r.Since) < probation {
 			young[r.Server.Address()] = true
+		}
+	}
+	superseded := condition.Superseded(s)
+	for _, r := range s.RegionServers.Rows {
+		if superseded[r.Server] && young[r.Server.Address()] {
+			return r.Server.Address() + " has just restarted"
 		}
 	}
 	for _, l := range s.Departures.Rows {

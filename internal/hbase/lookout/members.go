@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
+	"slices"
 	"sync"
 	"time"
 
@@ -82,6 +84,26 @@ func (l *Lookout) Members() *Members {
 	}
 	all.Problems, all.Silenced = found.Anomalies, found.Silenced
 	return all
+}
+
+// ForgottenMembers returns the servers on an external etcd that went down in the last week, and that m does not list. A
+// server lists only those that it has seen lately.
+func (l *Lookout) ForgottenMembers(m *Members) (names []string) {
+	const maxAge = 7 * 24 * time.Hour
+	if m == nil || len(m.Etcd) == 0 {
+		return nil
+	}
+	down := map[string]bool{}
+	for _, e := range l.o.Census.Events() {
+		if e.Kind == membership.MemberDown || e.Kind == membership.MemberUp {
+			down[e.Member] = e.Kind == membership.MemberDown && l.Now().Sub(e.Time) < maxAge
+		}
+	}
+	for _, listed := range m.Members {
+		delete(down, listed.Name)
+	}
+	maps.DeleteFunc(down, func(_ string, is bool) bool { return !is })
+	return slices.Sorted(maps.Keys(down))
 }
 
 func (l *Lookout) examineMembers(m *membership.Membership) *doctor.Report {

@@ -221,11 +221,15 @@ func (l *Lookout) publicAssessment(a *assessment) {
 	if v.Regions != nil && v.Unchecked != second.Unchecked {
 		v.Unchecked = visitor.Withhold(v.Unchecked)
 	}
-	v.Missing = nil
+	all := len(v.Absent)
+	v.Missing, v.Absent = nil, nil
 	public, err := l.model.Snapshot(a.Cluster)
 	whole, gone := l.whole.model.Cluster(a.Cluster)
 	if err != nil || gone != nil {
 		return
+	}
+	if v.Absent = absentNames(public); len(v.Absent) < all {
+		v.Absent = append(v.Absent, "a server that is "+visitor.Hidden)
 	}
 	v.Missing, a.NotExamined = condition.Missing(public, l.Now()), slices.Clone(a.NotExamined)
 	for i, n := range a.NotExamined {

@@ -53,6 +53,7 @@ type target struct {
 	busy     bool      // a visit is under way
 	visited  time.Time // when the last visit began
 	answered bool      // it has answered at least one call
+	running  bool      // at the last visit, it was neither starting nor stopping
 	failure  *symptom.ProbeFailure
 	// refusal is why the server refused the last login, and refused is when.
 	refusal *failure
@@ -198,6 +199,19 @@ func (c *cluster) setFailure(t *target, f *failure, at time.Time) {
 	c.changed = c.changed || (was == nil) != (f == nil) || f != nil && *was != *t.failure
 }
 
+// answeredSince returns the time of the oldest among the servers' last visits, or zero if one of those has failed.
+func (c *cluster) answeredSince() (since time.Time) {
+	for _, t := range c.targets {
+		if !t.answers() || !t.running {
+			return time.Time{}
+		}
+		if since.IsZero() || t.visited.Before(since) {
+			since = t.visited
+		}
+	}
+	return since
+}
+
 // compile brings c.probes up to date.
 func (c *cluster) compile() {
 	if !c.changed {
@@ -205,7 +219,7 @@ func (c *cluster) compile() {
 	}
 	p := &hbasemodel.Probes{
 		Master: c.master, Census: c.census.result, Strays: c.census.strays, Unread: c.census.unread,
-		Hung: c.writes.hung, HungUnknown: c.writes.unknown,
+		Hung: c.writes.hung, HungUnknown: c.writes.unknown, Answered: c.answeredSince(),
 	}
 	if c.masterAnswers() {
 		p.Requests = c.writes.requests

@@ -7,6 +7,7 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
+	"github.com/hquorum/hquorum/hbaserpc"
 )
 
 // Only the master that has seen a server die can show that an operator has cleared it.
@@ -42,5 +43,36 @@ func TestStepCountsFromItsTurn(t *testing.T) {
 			t.Errorf("visit %d: got a step from second %d, want %d", visit, got, c.want)
 		}
 		before.At, before.Procedures.Rows = time.Unix(30*int64(visit), 0), rows
+	}
+}
+
+func TestMaintenanceMode(t *testing.T) {
+	for version, want := range map[string]bool{"3.0.0": true, "2.6.4": true, "2.1.0": false} {
+		inWorld(t, version, 3, func(w *world) {
+			on := func(hbaserpc.Flag) hbaserpc.Message { return &hbaserpc.Flag{On: true} }
+			w.set(func() { w.replies["IsMasterInMaintenanceMode"] = on })
+			time.Sleep(3 * visitInterval)
+			if got := w.snapshot(0).Probes.Master.MaintenanceMode; got != want {
+				t.Errorf("HBase %s: got MaintenanceMode %t; want %t", version, got, want)
+			}
+		})
+	}
+}
+
+// An exception is an answer, but not one that shows a server to run. The last server has no regions.
+func TestAnswered(t *testing.T) {
+	for _, class := range []hbaserpc.Class{hbaserpc.ServerStopped, hbaserpc.ServerNotRunning} {
+		inWorld(t, "2.6.4", 3, func(w *world) {
+			w.set(w.openOrders)
+			for _, answer := range []error{nil, exception(class), nil} {
+				changed := time.Now()
+				w.set(func() { w.answers[w.servers[2].Host] = answer })
+				time.Sleep(2*visitInterval + firstVisitDelay)
+				if got := w.snapshot(0).Probes.Answered; got.After(changed) != (answer == nil) {
+					t.Errorf("with the answer %v since %v, got Answered %v; want it later only without an error",
+						answer, changed, got)
+				}
+			}
+		})
 	}
 }

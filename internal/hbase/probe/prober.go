@@ -289,6 +289,7 @@ func (p *Prober) launch(ctx context.Context, c *cluster, t *target, turns chan s
 		defer supervisor.Within(ctx, longestCalls)()
 		began, record := time.Now(), func() {}
 		var f *failure
+		idle := false
 		if !brief {
 			f = p.reach(ctx, c.caller, name, origin)
 		}
@@ -299,6 +300,7 @@ func (p *Prober) launch(ctx context.Context, c *cluster, t *target, turns chan s
 			if f = p.failureOf(err, answered); found != nil {
 				record = found
 			}
+			idle = hbaserpc.HasClass(err, hbaserpc.ServerNotRunning, hbaserpc.ServerStopped)
 			if brief && f != nil { // a firewall also silences the open connection
 				f = cmp.Or(p.reach(ctx, c.caller, name, origin), f)
 			}
@@ -306,7 +308,10 @@ func (p *Prober) launch(ctx context.Context, c *cluster, t *target, turns chan s
 		if <-turns; f != nil && f.kind != symptom.FailureSkipped {
 			_ = pause.For(ctx, time.Until(began.Add(p.settle))) // ctx is checked below
 		}
-		p.deliver(ctx, func() { p.finish(c, t, began, f, record) })
+		p.deliver(ctx, func() {
+			t.running = !idle || t.backup // a backup master answers so while it waits
+			p.finish(c, t, began, f, record)
+		})
 	})
 }
 
