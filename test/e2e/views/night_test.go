@@ -95,8 +95,8 @@ func (d *day) incident(onHquorum bool) {
 		d.t.Errorf("an outage of the quorum is told: %v", outage)
 	}
 	if !slices.IsSortedFunc(page.Rows, func(a, b incident.Happening) int { return a.Time.Compare(b.Time) }) ||
-		page.Overview == "" || len(page.Untold) == 0 {
-		d.t.Errorf("got %+v; want sorted rows, an overview, and untold events", page)
+		page.Verdict.Headline == "" || len(page.Outages) == 0 || len(page.Untold) == 0 {
+		d.t.Errorf("got %+v; want sorted rows, a verdict, outages, and untold events", page)
 	}
 }
 

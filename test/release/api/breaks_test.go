@@ -23,6 +23,12 @@ type change struct {
 
 var breaks = []change{
 	{what: "running hquorum procedures", changelog: "That includes `procedures` from HBase 2.6 on."},
+	{what: "hquorum (serve|join) --alone|key alone|variable HQUORUM_ALONE", changelog: "Remove `--alone`"},
+	{what: "hquorum member (add|promote)", changelog: "`member add` and `member promote` are gone."},
+	{
+		what:      "key (initial-cluster|discovery).*|variable HQUORUM_INITIAL_CLUSTER_(STATE|TOKEN)",
+		changelog: "`--members` is the one way to form a quorum",
+	},
 }
 
 func (c change) covers(what string) bool {
