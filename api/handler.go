@@ -8,7 +8,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 	"github.com/danielgtaylor/huma/v2/adapters/humago"
 
-	"github.com/hquorum/hquorum/atlas"
+	"github.com/hquorum/hquorum/internal/hbase/atlas"
 	"github.com/hquorum/hquorum/internal/hbase/lookout"
 	front "github.com/hquorum/hquorum/lookout"
 )
@@ -23,9 +23,6 @@ type Options struct {
 	// Streams bounds the streams of events at a time, 256 if it is 0. Those beyond
 	// are answered 503.
 	Streams int
-	// Atlas answers where rows are and what tables look like; without one that is
-	// answered 501. The caller closes it.
-	Atlas *atlas.Atlas
 }
 
 // service is what the operations share.
@@ -37,11 +34,12 @@ type service struct {
 }
 
 // Handler serves /v1 from a lookout. It has no login, and hides what ACLs protect. Behind a login of your own, pass
-// from.Unrestricted().
+// from.Unrestricted(). From now on, the lookout checks HBase's servers.
 func Handler(from *front.Lookout, o Options) http.Handler {
 	l := (*lookout.Lookout)(from).Public()
 	s := &service{l: l, life: o.Context, streams: make(chan struct{}, cmp.Or(max(o.Streams, 0), 256))}
-	s.atlas = o.Atlas.For(l.Model())
+	s.atlas = l.Atlas()
+	l.WantVerdict()
 	if s.life == nil {
 		s.life = context.Background()
 	}

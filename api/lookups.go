@@ -7,10 +7,10 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
-	"github.com/hquorum/hquorum/atlas"
 	"github.com/hquorum/hquorum/catalog"
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
+	"github.com/hquorum/hquorum/internal/hbase/atlas"
 	"github.com/hquorum/hquorum/internal/hbase/query"
 	"github.com/hquorum/hquorum/locate"
 )

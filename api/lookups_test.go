@@ -19,8 +19,8 @@ import (
 // looking is a /v1 over a cluster whose servers answer look-ups, or do not.
 func looking(t *testing.T, meta, master payload.ServerName) http.Handler {
 	t.Helper()
-	l, a := apitest.Looking(t, meta, master)
-	return Handler((*front.Lookout)(l), Options{Atlas: a})
+	l := apitest.Looking(t, meta, master)
+	return Handler((*front.Lookout)(l), Options{})
 }
 
 func TestLookups(t *testing.T) {

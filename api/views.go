@@ -8,6 +8,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/internal/base/advice"
 	"github.com/hquorum/hquorum/internal/hbase/query"
 )
 
@@ -147,7 +148,7 @@ func (s *service) whyNoDepartures(ctx context.Context, none hbasemodel.Keeping) 
 	if err != nil || about.KeepsDepartures { // the answer's state says that the quorum is away
 		return none
 	}
-	why := "ZooKeeper does not record that; --zk-data reads it from ZooKeeper's files"
+	why := "ZooKeeper does not record that" + advice.Either("; --zk-data reads it from ZooKeeper's files", "")
 	if about.Kind == "hquorum" {
 		why = "hquorum tells that through --admin, not through --zk, and only with --keep-departures above 0"
 	}

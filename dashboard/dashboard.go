@@ -14,7 +14,6 @@ import (
 
 	"github.com/rs/zerolog"
 
-	"github.com/hquorum/hquorum/atlas"
 	pages "github.com/hquorum/hquorum/internal/hbase/dashboard"
 	engine "github.com/hquorum/hquorum/internal/hbase/lookout"
 	"github.com/hquorum/hquorum/lookout"
@@ -24,12 +23,11 @@ import (
 type Options struct {
 	// Log receives the errors of pages.
 	Log zerolog.Logger
-	// Atlas lets the dashboard show the schemas and regions of tables. The caller closes it.
-	Atlas *atlas.Atlas
 }
 
 // Handler returns the dashboard of l. It has no login, and hides what ACLs protect. Behind a login of your own, pass
-// l.Unrestricted().
+// l.Unrestricted(). From now on, l checks HBase's servers.
 func Handler(l *lookout.Lookout, o Options) http.Handler {
-	return pages.Handler((*engine.Lookout)(l), pages.Options{Log: o.Log, Atlas: o.Atlas})
+	(*engine.Lookout)(l).WantVerdict()
+	return pages.Handler((*engine.Lookout)(l), pages.Options{Log: o.Log})
 }

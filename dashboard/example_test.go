@@ -20,9 +20,6 @@ import (
 )
 
 // A program serves the dashboard of any ZooKeeper or hquorum below /hq/.
-//
-// A lookout does not call HBase's servers, so it has no evidence that regions are served. Its verdict on a working
-// HBase is therefore unchecked, never healthy. Problems that znodes show still make it a warning or critical.
 func ExampleHandler() {
 	address, stopCluster := startCluster()
 	defer stopCluster()
@@ -42,13 +39,13 @@ func ExampleHandler() {
 
 	for changes := l.Changes(); ctx.Err() == nil; _ = changes.Next(ctx) {
 		if found, err := l.Anomalies("/hbase"); err == nil && !found.Examined.IsZero() {
-			fmt.Printf("%s: %s\n", found.Verdict.State, found.Verdict.Unchecked)
+			fmt.Println(found.Verdict.State)
 			break
 		}
 	}
 	// Output:
 	// 200 OK text/html; charset=utf-8
-	// unchecked: HBase checks are turned off
+	// unchecked
 }
 
 // startCluster starts a quorum in this process, and gives it the znodes of a small HBase.
@@ -60,8 +57,8 @@ func startCluster() (address string, stop func()) {
 	if err != nil {
 		log.Fatal(err)
 	}
-	m1 := payload.ServerName{Host: "m1", Port: 16000, StartCode: 1}
-	rs1 := payload.ServerName{Host: "rs1", Port: 16020, StartCode: 2}
+	m1 := payload.ServerName{Host: "127.0.0.1", Port: 16000, StartCode: 1}
+	rs1 := payload.ServerName{Host: "127.0.0.1", Port: 16020, StartCode: 2}
 	meta := payload.MetaRegionServer{Server: rs1, State: payload.RegionOpen}
 	open := zk.WorldACL(zk.PermAll)
 	must(client.Create("/hbase", nil, 0, open))

@@ -59,9 +59,9 @@ func (c *cluster) hides(rels ...string) bool {
 
 // hiddenKeeping returns the Keeping of a view for which hides is true.
 func (c *cluster) hiddenKeeping(rows int) Keeping {
-	why := "ACLs hide znodes; log in as HBase's user, for example with --zk-sasl-keytab"
+	why := "ACLs hide znodes; " + visitor.LogIn()
 	if c.whole != nil {
-		why = "protected data is " + visitor.Hidden + "; " + visitor.Advice
+		why = "protected data is " + visitor.Hidden + "; " + visitor.Advice()
 	}
 	if rows > 0 {
 		return Keeping{Availability: Kept, Hidden: true, Reason: "incomplete, because " + why}

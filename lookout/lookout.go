@@ -2,11 +2,14 @@ package lookout
 
 import (
 	"context"
+	"net/netip"
 
 	"github.com/rs/zerolog"
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/doctor"
+	"github.com/hquorum/hquorum/hbaserpc"
+	"github.com/hquorum/hquorum/internal/hbase/inquiry"
 	engine "github.com/hquorum/hquorum/internal/hbase/lookout"
 )
 
@@ -18,6 +21,15 @@ type Options struct {
 	Parents []string
 	// Silence lists the findings that do not count, in the form of hquorum's option silence.
 	Silence []string
+	// RPC configures the calls to HBase's servers, such as a Kerberos login. Its Log is not used. Name a secure cluster
+	// in Parents: any client of the quorum could make up a cluster, so others may get no login.
+	RPC hbaserpc.Options
+	// Networks lists where the checks may call a server even if the quorum does not show that it connects from there.
+	Networks []netip.Prefix
+	// Counters lets the checks read /jmx, which resets a region server's histograms.
+	Counters bool
+	// NoChecks turns the checks of HBase's servers off. The verdict is then Unchecked at best.
+	NoChecks bool
 	// Log receives warnings, such as that the quorum is away.
 	Log zerolog.Logger
 }
@@ -45,14 +57,26 @@ type Lookout engine.Lookout
 
 // New returns a Lookout that has seen nothing yet. Call Run to start it.
 func New(o Options) *Lookout {
-	return (*Lookout)(engine.New(engine.Options{Quorum: o.Quorum, Parents: o.Parents, Silence: o.Silence, Log: o.Log}))
+	hbase := inquiry.Options{RPC: o.RPC, Named: o.Parents, Networks: o.Networks, Counters: o.Counters, Log: o.Log}
+	options := engine.Options{Quorum: o.Quorum, Parents: o.Parents, Silence: o.Silence, Log: o.Log}
+	if !o.NoChecks {
+		options.Checks = hbase.Check
+	}
+	l := engine.New(options)
+	hbase.LookUp(l).Close() // it is open while Run runs
+	return (*Lookout)(l)
 }
 
 func (l *Lookout) engine() *engine.Lookout { return (*engine.Lookout)(l) }
 
 // Run follows the quorum, and reconnects after each outage. When ctx ends, it waits for its goroutines and returns
 // ctx's error. Only one call may run at a time.
-func (l *Lookout) Run(ctx context.Context) error { return l.engine().Run(ctx) }
+func (l *Lookout) Run(ctx context.Context) error {
+	lookups := l.engine().Atlas()
+	lookups.Reopen()
+	defer lookups.Close()
+	return l.engine().Run(ctx)
+}
 
 // State says whether the views are current, and if not, why.
 func (l *Lookout) State() hbasemodel.State { return l.engine().State() }
@@ -64,8 +88,10 @@ func (l *Lookout) Away() error { return l.engine().Away() }
 func (l *Lookout) Model() *hbasemodel.Model { return l.engine().Model() }
 
 // Anomalies returns the latest findings and the verdict for the cluster under parent, or hbasemodel.ErrNoCluster. For
-// a cluster that has just appeared, it may wait for a second. Do not modify the result.
+// a cluster that has just appeared, it may wait for a second. Do not modify the result. The first call starts the
+// checks of HBase's servers.
 func (l *Lookout) Anomalies(parent string) (*doctor.Anomalies, error) {
+	l.engine().WantVerdict()
 	return l.engine().Anomalies(parent)
 }
 

@@ -10,14 +10,13 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/internal/base/advice"
 )
-
-// advice says what makes a quorum tell more.
-const advice = "add cons, dump and wchc to 4lw.commands.whitelist, or ask hquorum with --admin"
 
 func advised(err error) error {
 	if errors.Is(err, hbasemodel.ErrNotTold) {
-		return fmt.Errorf("%w; %s", err, advice)
+		return fmt.Errorf("%w; add cons, dump and wchc to 4lw.commands.whitelist, or ask hquorum %s", err,
+			advice.AdminPort())
 	}
 	return err
 }

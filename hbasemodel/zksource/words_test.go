@@ -221,7 +221,8 @@ func TestNotTold(t *testing.T) {
 		_, err := source.Sessions(t.Context())
 		_, also := source.Watches(t.Context())
 		for _, err := range []error{err, also} {
-			if !errors.Is(err, hbasemodel.ErrNotTold) || !strings.Contains(err.Error(), "add cons, dump and wchc to 4lw.commands.whitelist, or ask hquorum with --admin") {
+			const want = "add cons, dump and wchc to 4lw.commands.whitelist, or ask hquorum on its admin port"
+			if !errors.Is(err, hbasemodel.ErrNotTold) || !strings.Contains(err.Error(), want) {
 				t.Errorf("%s: %v", name, err)
 			}
 		}

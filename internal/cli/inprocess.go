@@ -15,8 +15,8 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/hquorum/hquorum/api"
-	"github.com/hquorum/hquorum/atlas"
 	"github.com/hquorum/hquorum/hbasemodel/zksource"
+	"github.com/hquorum/hquorum/internal/hbase/atlas"
 	"github.com/hquorum/hquorum/internal/hbase/lookout"
 	"github.com/hquorum/hquorum/internal/hbase/lookup"
 	front "github.com/hquorum/hquorum/lookout"
@@ -85,8 +85,8 @@ func serveAPI(ctx context.Context, l *lookout.Lookout, lookups *atlas.Atlas) *ap
 	running, stop := context.WithCancel(context.WithoutCancel(ctx))
 	var looking sync.WaitGroup
 	looking.Go(func() { _ = l.Run(running) })
-	client := &http.Client{Transport: inProcess{api.Handler((*front.Lookout)(l.Unrestricted()),
-		api.Options{Atlas: lookups})}}
+	l.UseAtlas(lookups)
+	client := &http.Client{Transport: inProcess{api.Handler((*front.Lookout)(l.Unrestricted()), api.Options{})}}
 	return &apiClient{base: "http://local", client: client, close: func() {
 		stop()
 		if lookups != nil {

@@ -8,8 +8,8 @@ import (
 	"testing"
 
 	"github.com/hquorum/hquorum/api"
-	"github.com/hquorum/hquorum/atlas"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
+	"github.com/hquorum/hquorum/internal/hbase/atlas"
 	"github.com/hquorum/hquorum/internal/testkit/atlastest"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
 	front "github.com/hquorum/hquorum/lookout"
@@ -23,7 +23,8 @@ func lookups(t *testing.T, change func(*sourcetest.Quorum)) string {
 	change(q)
 	_, l := serve(t, q)
 	a := atlas.New(atlas.Options{Model: l.Model(), Away: l.Away})
-	server := httptest.NewServer(api.Handler((*front.Lookout)(l), api.Options{Atlas: a}))
+	l.UseAtlas(a)
+	server := httptest.NewServer(api.Handler((*front.Lookout)(l), api.Options{}))
 	t.Cleanup(func() {
 		server.Close()
 		a.Close()

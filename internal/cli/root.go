@@ -12,6 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/hquorum/hquorum/internal/base/advice"
 	"github.com/hquorum/hquorum/internal/base/input"
 	"github.com/hquorum/hquorum/internal/base/signals"
 	"github.com/hquorum/hquorum/internal/server/config"
@@ -60,6 +61,7 @@ func administers(cmd *cobra.Command) bool {
 
 // Command returns hquorum with all its commands. commit is as for Main. An error may be an ExitCode.
 func Command(commit string) *cobra.Command {
+	advice.ForCommand()
 	cmd := &cobra.Command{
 		Use:   "hquorum",
 		Short: "A quorum for HBase, with its data in etcd",

@@ -27,7 +27,7 @@ func matches(pattern, name string) bool {
 var (
 	engine = group{"shim.", "internal/shim"}
 	hbase  = group{
-		"hbasemodel", "hbaserpc", "internal/hbase", "lookout", "locate", "catalog", "atlas", "api", "dashboard",
+		"hbasemodel", "hbaserpc", "internal/hbase", "lookout", "locate", "catalog", "api", "dashboard",
 		"roster",
 	}
 	libraries = slices.Concat(hbase, group{

@@ -20,7 +20,7 @@ func Casual(r traffic.RefusedLogin) bool {
 func Unread(c *hbasemodel.Cluster) string {
 	switch {
 	case len(c.Hidden) == 0 && c.Withheld:
-		return "Names from HBase's own servers are " + visitor.Hidden + "; " + visitor.Advice
+		return "Names from HBase's own servers are " + visitor.Hidden + "; " + visitor.Advice()
 	case len(c.Hidden) == 0:
 		return ""
 	}
@@ -30,7 +30,7 @@ func Unread(c *hbasemodel.Cluster) string {
 		names += " and more"
 	}
 	if c.Withheld {
-		return "Protected in " + c.Parent + ", and " + visitor.Hidden + ": " + names + "; " + visitor.Advice
+		return "Protected in " + c.Parent + ", and " + visitor.Hidden + ": " + names + "; " + visitor.Advice()
 	}
-	return "ACLs hide " + names + " in " + c.Parent + "; log in as HBase's user, for example with --zk-sasl-keytab"
+	return "ACLs hide " + names + " in " + c.Parent + "; " + visitor.LogIn()
 }

@@ -3,8 +3,8 @@ package dashboard
 import (
 	"strings"
 
-	"github.com/hquorum/hquorum/atlas"
 	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/internal/hbase/atlas"
 	"github.com/hquorum/hquorum/internal/hbase/condition"
 )
 

@@ -5,10 +5,10 @@ import (
 	"errors"
 	"strings"
 
-	"github.com/hquorum/hquorum/atlas"
 	"github.com/hquorum/hquorum/catalog"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/internal/base/supervisor"
+	"github.com/hquorum/hquorum/internal/hbase/atlas"
 	"github.com/hquorum/hquorum/locate"
 )
 

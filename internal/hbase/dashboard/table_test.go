@@ -12,9 +12,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/hquorum/hquorum/atlas"
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
+	"github.com/hquorum/hquorum/internal/hbase/atlas"
 	"github.com/hquorum/hquorum/internal/hbase/lookout"
 	"github.com/hquorum/hquorum/internal/testkit/atlastest"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
@@ -46,7 +46,8 @@ func tabled(t *testing.T, h *atlastest.HBase) (*board, *sourcetest.Quorum) {
 			t.Fatal(err)
 		}
 	}
-	return newBoard(l, Options{Atlas: a}), q
+	l.UseAtlas(a)
+	return newBoard(l, Options{}), q
 }
 
 func see(t *testing.T, b *board, query string, status int) string {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/internal/base/advice"
 	"github.com/hquorum/hquorum/internal/base/english"
 	"github.com/hquorum/hquorum/internal/hbase/condition"
 	"github.com/hquorum/hquorum/internal/hbase/traffic"
@@ -42,7 +43,7 @@ func access(t Thresholds) []Rule {
 			When: "hquorum has refused the login of a master or region server, by SASL or TLS.",
 			Explanation: "A server that cannot log in loses its session and its znode, even if its process runs " +
 				"on. A new process is refused for the same reason, and exits.",
-			Advice: loginAdvice,
+			Advice: advice.Serve(loginAdvice),
 			look:   &look{needs: attempts, check: refusedServers},
 		},
 	}

@@ -158,9 +158,9 @@ func masterNotReady(x *examination) {
 			f.advice += "Then " + x.recoverForMaster(r.Server)
 		case x.metaOfFormerRoot():
 			f.detail += " The cluster's id has changed since, so hbase.rootdir is empty or not the earlier one."
-			f.advice = fixRoot
+			f.advice = fixRoot()
 		default:
-			f.advice += checkRoot + x.recoverForMaster(r.Server)
+			f.advice += checkRoot() + x.recoverForMaster(r.Server)
 		}
 	default:
 		if m.At.Sub(active.Since) < x.t.Starting { // a large cluster may take this long
@@ -181,7 +181,7 @@ func masterNotReady(x *examination) {
 		} else if f.hold == 0 && x.Snapshot.MasterProcedures() == nil { // HBase 2.2 tells nothing until it is ready
 			f.advice = x.adviceByLog()
 			if x.metaOfFormerRoot() {
-				f.advice = "If its log keeps saying \"is NOT online\", hbase.rootdir is empty or wrong. " + fixRoot
+				f.advice = "If its log keeps saying \"is NOT online\", hbase.rootdir is empty or wrong. " + fixRoot()
 			}
 		}
 		meta := condition.Meta(x.Snapshot)

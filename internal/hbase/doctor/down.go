@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/internal/base/advice"
 	"github.com/hquorum/hquorum/internal/base/english"
 	"github.com/hquorum/hquorum/internal/hbase/condition"
 )
@@ -92,5 +93,6 @@ func (x *examination) wayOut() string {
 	if len(x.masters)+len(x.servers) > 0 || len(x.Parents) < 2 {
 		return ""
 	}
-	return " If you have given this cluster up, name only the others in hquorum's --znode-parent."
+	return " If you have given this cluster up, name only the others in " +
+		advice.Either("hquorum's --znode-parent", "lookout.Options.Parents") + "."
 }

@@ -219,7 +219,7 @@ func masterUnowned(x *examination) {
 	if elsewhere(owner, a.Server) && !x.answers(a.Server) {
 		f.summary = fmt.Sprintf("%s names %s, but the session that owns it comes from %s",
 			a.Origin.Path, a.Server.Address(), owner.Address)
-		f.severity, f.advice = Info, checkAddress
+		f.severity, f.advice = Info, checkAddress()
 		x.add(f)
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/hquorum/hquorum/internal/base/advice"
 	"github.com/hquorum/hquorum/internal/base/duration"
 	"github.com/hquorum/hquorum/internal/etcd/rescue"
 	"github.com/hquorum/hquorum/internal/hbase/membership"
@@ -132,11 +133,11 @@ var memberRules = slices.Concat([]Rule{
 	},
 	{
 		ID: "Q13", Name: "quorums-mixed", Severity: Critical, outage: canCause,
-		When: "The servers in --zk belong to different quorums.",
+		When: "The listed servers belong to different quorums.",
 		Explanation: "Clients with this list see one tree or another, depending on the server that they reach. " +
 			"HBase can then have two active masters.",
-		Advice: "List the servers of one quorum only, in --zk and in hbase.zookeeper.quorum. If they should be one " +
-			"quorum, keep the one whose data HBase uses. Save a snapshot of the others, and then let their " +
+		Advice: "List the servers of one quorum only, for hquorum and in hbase.zookeeper.quorum. If they should be " +
+			"one quorum, keep the one whose data HBase uses. Save a snapshot of the others, and then let their " +
 			"servers join it with empty directories.",
 		look: ofQuorum(quorumsMixed),
 	},
@@ -229,7 +230,13 @@ var memberRules = slices.Concat([]Rule{
 })
 
 // MemberRules returns the rules about the quorum itself, which belong to no cluster.
-func MemberRules() []Rule { return withMillis(slices.Clone(memberRules)) }
+func MemberRules() []Rule {
+	all := withMillis(slices.Clone(memberRules))
+	for i := range all {
+		all[i].When, all[i].Advice = advice.Serve(all[i].When), advice.Serve(all[i].Advice)
+	}
+	return all
+}
 
 // AllRules returns the rules about a cluster, followed by those about the quorum itself.
 func AllRules() []Rule { return append(Rules(), MemberRules()...) }

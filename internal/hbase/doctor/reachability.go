@@ -8,6 +8,7 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
+	"github.com/hquorum/hquorum/internal/base/advice"
 	"github.com/hquorum/hquorum/internal/hbase/condition"
 	"github.com/hquorum/hquorum/internal/hbase/symptom"
 )
@@ -72,8 +73,11 @@ const setHostname = "hbase.unsafe.regionserver.hostname (before 2.4: hbase.regio
 	"hbase.master.hostname."
 
 // checkAddress is the advice for a server that connects from another address than it has registered.
-const checkAddress = "Behind NAT or a NodePort, this is normal: add that network to --crash-detection-networks, so " +
-	"that hquorum can call the server. If the address is wrong, set " + setHostname
+func checkAddress() string {
+	return "Behind NAT or a NodePort, this is normal: add that network to " +
+		advice.Either("--crash-detection-networks", "lookout.Options.Networks") +
+		", so that hquorum can call the server. If the address is wrong, set " + setHostname
+}
 
 // answers reports whether a server answers hquorum's calls as the active master, or for its regions.
 func (x *examination) answers(s payload.ServerName) bool {

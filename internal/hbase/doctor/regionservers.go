@@ -11,6 +11,7 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
+	"github.com/hquorum/hquorum/internal/base/advice"
 	"github.com/hquorum/hquorum/internal/base/duration"
 	"github.com/hquorum/hquorum/internal/hbase/servername"
 )
@@ -103,7 +104,7 @@ func regionServers(t Thresholds) []Rule {
 		{
 			ID: "R9", Name: "crash-unseen", Severity: Info, outage: cannotCause,
 			When: "hquorum cannot or may not connect to a server's RPC port, a proxy answers for that port, or " +
-				"hquorum cannot keep the connection that --unreachable-timeout needs.",
+				"hquorum cannot keep the connection that " + advice.Serve("--unreachable-timeout") + " needs.",
 			Explanation: "To notice that a server has crashed, hquorum connects to the RPC port that the server's " +
 				"znode names. That does not work for this one. So if it crashes, hquorum notices it only " +
 				"after the session's timeout, and until then its regions are offline.",
@@ -122,7 +123,7 @@ func regionServers(t Thresholds) []Rule {
 			Advice: "Start the server again, and find the proxy or firewall that was between it and hquorum. " +
 				"hquorum recognizes a sidecar if it can reach port 4 of the server's machine. When the mistake " +
 				"cannot happen again, run `hquorum crash-detection resume` on a machine of the quorum. If it can, " +
-				"also start all hquorum servers with --crash-detection=false.",
+				"also start all hquorum servers with " + advice.Serve("--crash-detection=false") + ".",
 			look: &look{needs: attempts, check: wrongVerdicts},
 		},
 		{
@@ -131,7 +132,8 @@ func regionServers(t Thresholds) []Rule {
 			Explanation: "The machine has lost power or its network. This is not a pause, during which the kernel " +
 				"would still answer. HBase replaces the server only when its session has ended.",
 			Advice: "Check the machine and its switch. If you know that it is off, run `hquorum expire HOST` on a " +
-				"machine of the quorum. With --unreachable-timeout, hquorum does that by itself.",
+				"machine of the quorum. With " + advice.Serve("--unreachable-timeout") +
+				", hquorum does that by itself.",
 			look: &look{needs: sessions, urgent: true, check: unreachableMachines, together: "are unreachable"},
 		},
 		{
@@ -150,8 +152,8 @@ func regionServers(t Thresholds) []Rule {
 			Explanation: "A region server has failed, and is neither back nor replaced. Its regions need another " +
 				"server. This is reported for 24 hours, unless the server was decommissioned before it left.",
 			Advice: "Check the logs of the servers that are down, and start them again. If one is gone for good, run " +
-				"`clear_deadservers` in `hbase shell`. If the master has changed since, add --silence R13=HOST " +
-				"instead.",
+				"`clear_deadservers` in `hbase shell`. If the master has changed since, add " +
+				advice.Silence("R13=HOST") + " instead.",
 			look: &look{repaired: true, check: serversDown},
 		},
 	}
@@ -233,7 +235,7 @@ func serverUnseen(x *examination) {
 		}
 		s := x.sessions[r.Session]
 		if elsewhere(s, r.Server) {
-			f.severity, f.advice = Info, checkAddress
+			f.severity, f.advice = Info, checkAddress()
 			f.summary = fmt.Sprintf("%s names %s, but the session that owns it comes from %s",
 				r.Origin.Path, r.Server.Host, s.Address)
 			x.add(f)

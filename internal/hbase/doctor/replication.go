@@ -9,6 +9,7 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
+	"github.com/hquorum/hquorum/internal/base/advice"
 	"github.com/hquorum/hquorum/internal/base/duration"
 	"github.com/hquorum/hquorum/internal/hbase/inventory"
 )
@@ -71,7 +72,7 @@ func replication(t Thresholds) []Rule {
 				"(ReplicationSourceManager). This is about 20 s after the quorum has gone. Without peers, it waits for its session's timeout.",
 			Advice: "Restart the quorum's servers one at a time. If there is only one, it has to be back within 15 s. To outlast a minute, set zookeeper.recovery.retry to " +
 				"5 in the region servers' hbase-site.xml. The default is 3. hquorum cannot see that setting, so " +
-				"add --silence P6 afterwards.",
+				"add " + advice.Silence("P6") + " afterwards.",
 			look: &look{check: needQuorum},
 		},
 		{
@@ -83,8 +84,9 @@ func replication(t Thresholds) []Rule {
 				"assumes that HBase has the quorum's jute.maxbuffer.",
 			Advice: "Do not stop the queue's server. Let the peer catch up (`enable_peer` in `hbase shell`). " +
 				"Otherwise raise jute.maxbuffer to more than twice the claim's size, first in " +
-				"the quorum (--jute-maxbuffer) and then in HBASE_OPTS (`-Djute.maxbuffer=16777216`). A ZooKeeper " +
-				"does not report its setting, so there, add --silence P7 afterwards." + keepPeer,
+				"the quorum (" + advice.Serve("--jute-maxbuffer") + ") and then in " +
+				"HBASE_OPTS (`-Djute.maxbuffer=16777216`). A ZooKeeper " +
+				"does not report its setting, so there, add " + advice.Silence("P7") + " afterwards." + keepPeer,
 			look: &look{check: longQueues},
 		},
 	}

@@ -4,18 +4,23 @@ import (
 	"slices"
 
 	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/internal/base/advice"
 	"github.com/hquorum/hquorum/internal/hbase/condition"
 )
 
-// The advice for znodes that belong to another root directory than the master's. The master has copied the location of
-// hbase:meta by then, so its new directory is of no use either.
-const (
-	fixRoot = "Kill HBase's servers, and repair nothing. If the earlier files still exist, correct hbase.rootdir or " +
+// fixRoot is the advice for znodes that belong to another root directory than the master's. The master has copied the
+// location of hbase:meta by then, so its new directory is of no use either.
+func fixRoot() string {
+	return "Kill HBase's servers, and repair nothing. If the earlier files still exist, correct hbase.rootdir or " +
 		"its mount, and start HBase. If they are gone, as after formatting HDFS, set both hbase.rootdir and " +
-		"zookeeper.znode.parent to new values, and start HBase. Give hquorum that parent in --znode-parent."
-	checkRoot = "Then check that hbase.rootdir has the folder data/hbase/meta/1588230740. If not, it is empty or " +
-		"wrong. " + fixRoot + " Only if the folder is there, "
-)
+		"zookeeper.znode.parent to new values, and start HBase. Give hquorum that parent in " +
+		advice.Either("--znode-parent", "its options") + "."
+}
+
+func checkRoot() string {
+	return "Then check that hbase.rootdir has the folder data/hbase/meta/1588230740. If not, it is empty or " +
+		"wrong. " + fixRoot() + " Only if the folder is there, "
+}
 
 // idChange returns the event that gave the cluster its id. It returns nil if there is none, or if the cluster has only
 // got its earlier id back.

@@ -40,8 +40,8 @@ func TestAbandonedClusterHasAWayOut(t *testing.T) {
 		c.Parents, c.Snapshot.Masters = parents, &hbasemodel.Masters{}
 		c.Snapshot.RegionServers = &hbasemodel.View[hbasemodel.RegionServer]{}
 		got := p.examiner.Examine(c).Anomalies[0].Advice
-		if strings.Contains(got, "--znode-parent") != (len(parents) > 1) {
-			t.Errorf("among %q: got %q; want --znode-parent only beside another cluster", parents, got)
+		if strings.Contains(got, "Options.Parents") != (len(parents) > 1) {
+			t.Errorf("among %q: got %q; want Options.Parents only beside another cluster", parents, got)
 		}
 	}
 }

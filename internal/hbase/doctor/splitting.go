@@ -7,6 +7,7 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
+	"github.com/hquorum/hquorum/internal/base/advice"
 )
 
 // splitting are the rules about work that servers do together: WALs of the dead
@@ -21,7 +22,8 @@ func splitting(t Thresholds) []Rule {
 				"gives the task of a dead worker to another one. HBase 2.4 and later split by procedures by default, so tasks there were left behind.",
 			Advice: "To see the tasks and their workers, run `hquorum tree $PARENT/splitWAL`. If the master is " +
 				"active and does not reassign anything, look for SplitLogManager in its log. Leave a task in place " +
-				"while its WAL is in HDFS. If the WALs are gone, the tasks are harmless: add --silence S1=TASK.",
+				"while its WAL is in HDFS. If the WALs are gone, the tasks are harmless: add " +
+				advice.Silence("S1=TASK") + ".",
 			look: &look{repaired: true, check: stuckSplits},
 		},
 		{

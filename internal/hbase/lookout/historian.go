@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/internal/base/advice"
 	"github.com/hquorum/hquorum/internal/hbase/chronicle"
 	"github.com/hquorum/hquorum/internal/hbase/logbook"
 )
@@ -52,8 +53,9 @@ func (l *Lookout) peek(ctx context.Context, path string) (hbasemodel.Znode, erro
 // whyNoHistory explains why the quorum is not an hbasemodel.Historian.
 func (l *Lookout) whyNoHistory() string {
 	if server, is := l.o.Quorum.(logbook.Holder); is && server.Logbook() == nil {
-		return "this hquorum keeps no history: set --keep-history"
+		return "this hquorum keeps no history: set " + advice.Serve("--keep-history")
 	}
-	return "the client port does not show the past: use --admin URL for an hquorum server, " +
-		"or --zk-data DIR for the files of a ZooKeeper"
+	return "the client port does not show the past: " + advice.Either(
+		"use --admin URL for an hquorum server, or --zk-data DIR for the files of a ZooKeeper",
+		"ask an hquorum server on its admin port")
 }

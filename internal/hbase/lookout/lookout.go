@@ -12,6 +12,7 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/base/pause"
 	"github.com/hquorum/hquorum/internal/base/supervisor"
+	"github.com/hquorum/hquorum/internal/hbase/atlas"
 	"github.com/hquorum/hquorum/internal/hbase/chronicle"
 	"github.com/hquorum/hquorum/internal/hbase/doctor"
 	"github.com/hquorum/hquorum/internal/hbase/logbook"
@@ -37,7 +38,9 @@ type Options struct {
 	Silence []string
 	// Restore is that of doctor.Case.
 	Restore func(zxid int64) string
-	Log     zerolog.Logger
+	// Checks, if set, calls HBase's servers for the doctor until ctx ends. See WantVerdict.
+	Checks func(ctx context.Context, l *Lookout)
+	Log    zerolog.Logger
 	// Now is the clock, time.Now if nil.
 	Now func() time.Time
 	// Past is set if the Quorum shows a moment of the past. It is the clock, then.
@@ -72,6 +75,10 @@ type watch struct {
 	live    atomic.Bool   // the model shows the quorum as it is
 	dirty   chan struct{} // something changed since it was read last; holds one
 	woken   chan struct{} // the quorum is there, ask it; holds one
+
+	atlas    atomic.Pointer[atlas.Atlas]
+	wanted   chan struct{} // closed by WantVerdict
+	wantOnce sync.Once
 
 	ancestors ancestors
 	wordings  sync.Map // *wording by parent
@@ -126,7 +133,7 @@ func New(o Options) *Lookout {
 	}
 	l := &Lookout{o: o, model: hbasemodel.New(model)}
 	l.watch = &watch{
-		whole: l, began: o.Now(),
+		whole: l, began: o.Now(), wanted: make(chan struct{}),
 		checkup: newCheckup(), changes: changes{next: make(chan struct{})}, dirty: make(chan struct{}, 1), woken: make(chan struct{}, 1),
 		state: hbasemodel.State{Phase: Starting, Since: o.Now()},
 	}
@@ -153,6 +160,9 @@ func (l *Lookout) Run(ctx context.Context) error {
 	var group supervisor.Group
 	group.Go(ctx, func() { parts.Part("doctor").Run(ctx, l.examineOften) })
 	group.Go(ctx, func() { parts.Part("doctor").Run(ctx, l.askOften) })
+	if l.o.Checks != nil {
+		group.Go(ctx, func() { parts.Part("prober").Run(ctx, l.checkIfWanted) })
+	}
 	if l.book != nil {
 		group.Go(ctx, func() { parts.Part("history").Run(ctx, l.book.Run) })
 	}

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/internal/base/advice"
 	"github.com/hquorum/hquorum/internal/base/supervisor"
 	"github.com/hquorum/hquorum/internal/hbase/chronicle"
 	"github.com/hquorum/hquorum/internal/hbase/doctor"
@@ -41,7 +42,8 @@ type Census interface {
 func (l *Lookout) allTraffic(ctx context.Context) (*traffic.Traffic, error) {
 	source, records := l.o.Quorum.(traffic.Recorder)
 	if !records {
-		return nil, fmt.Errorf("%w: only hquorum records failed requests; ask it with --admin", hbasemodel.ErrNotTold)
+		return nil, fmt.Errorf("%w: only hquorum records failed requests; ask it %s", hbasemodel.ErrNotTold,
+			advice.AdminPort())
 	}
 	t, err := source.Traffic(ctx)
 	if l.o.Census != nil && t != nil {

@@ -86,7 +86,7 @@ func (l *Lookout) searchAt(r *reader, at string, found *Others) []string {
 	r.hidden = false
 	names := r.children(at)
 	if r.hidden && l.visitor {
-		found.Note = "Protected znodes were not searched; " + visitor.Advice
+		found.Note = "Protected znodes were not searched; " + visitor.Advice()
 	}
 	own := []string{"zookeeper"}
 	for _, p := range knownPrograms {

@@ -69,14 +69,14 @@ func (l *Lookout) hiddenNote() string {
 	if !l.visitor || !l.model.HasSecrets() && !l.ancestors.anyDenied() && !l.Latest().ancestors.anyDenied() {
 		return ""
 	}
-	return "Protected names and data are " + visitor.Hidden + "; " + visitor.Advice
+	return "Protected names and data are " + visitor.Hidden + "; " + visitor.Advice()
 }
 
 // read reads a znode for the reader of l.
 func (l *Lookout) read(ctx context.Context, path string) (hbasemodel.Znode, []string, error) {
 	z, children, err := l.o.Quorum.Read(ctx, path)
 	if err == nil && l.visitor && (!z.Public() || l.requiresLogin() || l.hiddenNow(path)) {
-		err = fmt.Errorf("%s %w without a login; %s", path, hbasemodel.ErrHidden, visitor.Advice)
+		err = fmt.Errorf("%s %w without a login; %s", path, hbasemodel.ErrHidden, visitor.Advice())
 		return hbasemodel.Znode{}, nil, err
 	}
 	return z, children, err
@@ -95,7 +95,7 @@ func withhold[R any](s *survey, t *Telling, rows []R, pathOf func(R) string) []R
 // hide notes that an answer lacks n more rows.
 func (t *Telling) hide(n int) {
 	if t.Hidden += n; t.Hidden > 0 {
-		t.Note = fmt.Sprintf("Protected entries are %s (%d); %s", visitor.Hidden, t.Hidden, visitor.Advice)
+		t.Note = fmt.Sprintf("Protected entries are %s (%d); %s", visitor.Hidden, t.Hidden, visitor.Advice())
 	}
 }
 

@@ -171,7 +171,7 @@ func (l *Lookout) publicFinding(s *survey, a doctor.Anomaly) doctor.Anomaly {
 	}
 	twin, known := l.twin(a)
 	if !known {
-		twin.Subject, twin.Advice = hiddenSubject, "You need the details; "+visitor.Advice+"."
+		twin.Subject, twin.Advice = hiddenSubject, "You need the details; "+visitor.Advice()+"."
 		twin.Summary = "The doctor has found " + strings.ReplaceAll(a.Name, "-", " ") + " (" + a.Rule + ")"
 		twin.Message = twin.Summary + ". The details are " + visitor.Hidden + "."
 	}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbaserpc"
+	"github.com/hquorum/hquorum/internal/base/advice"
 )
 
 // UntrustedError means that hquorum has withheld its Kerberos credentials from a cluster.
@@ -17,8 +18,11 @@ func (e *UntrustedError) Error() string {
 }
 
 // TrustAdvice says what to do about an UntrustedError.
-const TrustAdvice = "if the cluster is yours, name it: with --cluster for a command without --admin, and with " +
-	"--znode-parent for hquorum serve and hquorum dashboard"
+func TrustAdvice() string {
+	return "if the cluster is yours, name it" + advice.Either(
+		": with --cluster for a command without --admin, and with --znode-parent for hquorum serve and hquorum dashboard",
+		" in lookout.Options.Parents")
+}
 
 // defaultParent is HBase's default for zookeeper.znode.parent.
 const defaultParent = "/hbase"
@@ -37,9 +41,13 @@ type Trust struct {
 
 // Options returns o, limited to the logins that the cluster under parent may get.
 func (t Trust) Options(o hbaserpc.Options, parent string) hbaserpc.Options {
+	callers := o.MayLogIn
 	o.MayLogIn = func(protected bool) error {
 		if why := t.doubt(parent, protected); why != "" {
 			return &UntrustedError{why}
+		}
+		if callers != nil {
+			return callers(protected)
 		}
 		return nil
 	}

@@ -28,7 +28,7 @@ const (
 )
 
 var (
-	errNotAllowed = errors.New("--hbase-counters is off")
+	errNotAllowed = errors.New("the counters are off")
 	errNoWebPort  = errors.New("the web port is turned off")
 	errHiddenPort = errors.New("an ACL hides the number of the web port")
 	errNoCounters = errors.New("the web port shows no counters")

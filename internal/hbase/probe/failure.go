@@ -100,7 +100,7 @@ func (p *Prober) failureOf(err error, answered bool) *failure {
 	var untrusted *lookup.UntrustedError
 	switch {
 	case errors.As(err, &untrusted):
-		return &failure{symptom.FailureSkipped, untrusted.Error() + "; " + lookup.TrustAdvice, loginRetryDelay}
+		return &failure{symptom.FailureSkipped, untrusted.Error() + "; " + lookup.TrustAdvice(), loginRetryDelay}
 	case hbaserpc.HasClass(err, hbaserpc.AccessDenied, hbaserpc.FatalConnection),
 		errors.Is(err, hbaserpc.ErrAuthentication):
 		return p.loginFailure(err)

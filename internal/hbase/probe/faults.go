@@ -11,6 +11,7 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbaserpc"
+	"github.com/hquorum/hquorum/internal/base/advice"
 	"github.com/hquorum/hquorum/internal/hbase/symptom"
 )
 
@@ -135,7 +136,7 @@ func (c *cluster) faults() (all []symptom.Fault, omitted string) {
 			andMore(first.name.Address(), len(unchecked)), first.inspection.omitted))
 	}
 	if c.web == nil {
-		gaps = append(gaps, "rejected writes: "+errNotAllowed.Error())
+		gaps = append(gaps, "rejected writes: "+advice.Counters()+" is off")
 	}
 	return all, strings.Join(gaps, "; ")
 }

@@ -27,7 +27,7 @@ func TestDefaultChecksOnlyReadSamples(t *testing.T) {
 		w.raise("exceptions")
 		time.Sleep(2 * time.Minute)
 		w.expectVerdict(allWell)
-		w.expectOmitted("--hbase-counters is off")
+		w.expectOmitted("lookout.Options.Counters is off")
 		w.expectCalls("rs1 web", 0, 0)
 		w.expectCalls("rs1 Mutate", 0, 0)
 		w.expectOnlySamples(2 * time.Minute)

@@ -1,13 +1,23 @@
 // Package visitor has the words that tell a visitor, who has no login, that something is hidden and how to see it.
 package visitor
 
-const (
-	// Advice says how to see what is hidden.
-	Advice = "to see everything, run hquorum as root on a server without --admin or --zk, " +
-		"or set --admin-show-protected behind a proxy with a login"
-	// Hidden completes a sentence such as "the reason is".
-	Hidden = "hidden from visitors"
-)
+import "github.com/hquorum/hquorum/internal/base/advice"
+
+// Hidden completes a sentence such as "the reason is".
+const Hidden = "hidden from visitors"
+
+// Advice says how to see what is hidden.
+func Advice() string {
+	return "to see everything, " + advice.Either(
+		"run hquorum as root on a server without --admin or --zk, "+
+			"or set --admin-show-protected behind a proxy with a login",
+		"serve Lookout.Unrestricted behind a login")
+}
+
+// LogIn says how to read the znodes that ACLs hide from this process.
+func LogIn() string {
+	return "log in as HBase's user, for example with " + advice.Either("--zk-sasl-keytab", "access.Access")
+}
 
 // Withhold replaces a text that says what was not checked, and may name something protected. It keeps an empty one.
 func Withhold(text string) string {

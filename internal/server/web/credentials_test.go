@@ -10,9 +10,9 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/hquorum/hquorum/api"
-	"github.com/hquorum/hquorum/atlas"
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbaserpc"
+	"github.com/hquorum/hquorum/internal/hbase/atlas"
 	"github.com/hquorum/hquorum/internal/hbase/dashboard"
 	"github.com/hquorum/hquorum/internal/hbase/lookout"
 	"github.com/hquorum/hquorum/internal/hbase/symptom"
@@ -114,7 +114,7 @@ func TestAnswersToCredentialsAreProtected(t *testing.T) {
 			if at := strings.Index(got, "zz_"); at >= 0 {
 				t.Errorf("with %s, a visitor sees %q; want no name", name, got[max(at-200, 0):at+20])
 			}
-			for _, want := range []string{"27 regions of table (hidden", "aborted", "--admin-show-protected"} {
+			for _, want := range []string{"27 regions of table (hidden", "aborted", "Lookout.Unrestricted"} {
 				if !strings.Contains(got, want) {
 					t.Errorf("with %s, a visitor does not see %q; want it shown", name, want)
 				}
@@ -135,12 +135,13 @@ func TestAnswersToCredentialsAreProtected(t *testing.T) {
 func TestLookupsWithCredentialsAreProtected(t *testing.T) {
 	hbase := atlastest.Start(t)
 	hbase.Stock(apitest.RS1, apitest.RS2)
-	l, lookups := apitest.Looking(t, hbase.Meta, hbase.Master)
+	l := apitest.Looking(t, hbase.Meta, hbase.Master)
+	lookups := l.Atlas()
 	expect := func(l *lookout.Lookout, a *atlas.Atlas, want int) {
 		t.Helper()
+		l.UseAtlas(a)
 		for view := range strings.FieldsSeq("schema schema/orders tables/orders/regions locate?table=orders") {
-			if w := apitest.Ask(api.Handler((*front.Lookout)(l), api.Options{Atlas: a}),
-				"/v1/clusters/hbase/"+view); w.Code != want {
+			if w := apitest.Ask(api.Handler((*front.Lookout)(l), api.Options{}), "/v1/clusters/hbase/"+view); w.Code != want {
 				t.Errorf("GET %s = %d %s; want %d", view, w.Code, w.Body, want)
 			}
 		}

@@ -15,7 +15,7 @@ import (
 
 // explainExits asks HBase's masters why region servers have exited, until ctx ends. It needs Checks.Server.
 func explainExits(ctx context.Context, o Options) {
-	l, server := o.Lookout, o.Checks.Server
+	l, server, hbase := o.Lookout, o.Checks.Server, o.inquiry()
 	abort.Watch(ctx, abort.Options{
 		Model: l.Model(),
 		Record: func(ctx context.Context, exits []hbasemodel.Departure) error {
@@ -36,7 +36,7 @@ func explainExits(ctx context.Context, o Options) {
 			}
 			return n
 		},
-		Origins:  func(ctx context.Context) map[hbasemodel.SessionID]netip.Addr { return origins(ctx, l, server) },
+		Origins:  func(ctx context.Context) map[hbasemodel.SessionID]netip.Addr { return hbase.Origins(ctx, l) },
 		Networks: o.Checks.Networks,
 		Resolve:  net.DefaultResolver.LookupNetIP,
 		Credentials: func(parent string) hbaserpc.Options {

@@ -238,7 +238,7 @@ func oldestIn(dir string) func() time.Time {
 func newPastViews(ctx context.Context, present *lookout.Lookout, o past.Options, log zerolog.Logger) *pastViews {
 	return &pastViews{
 		o: o, present: present, life: ctx, turn: make(chan struct{}, 1),
-		serve: func(l *lookout.Lookout) http.Handler { return show(ctx, l, nil, o.Dir, log) },
+		serve: func(l *lookout.Lookout) http.Handler { return show(ctx, l, o.Dir, log) },
 	}
 }
 

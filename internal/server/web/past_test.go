@@ -96,7 +96,7 @@ func masterLeft(t *testing.T, dir string, store *mem.Store) znode.Zxid {
 func TestNoHistory(t *testing.T) {
 	v := visit(t, mem.New(), "")
 	for _, target := range []string{"/v1/history?path=/", "/v1/diff?from=2026-01-01T00:00:00Z"} {
-		if body := v.get(target).Body.String(); !strings.Contains(body, "set --keep-history") {
+		if body := v.get(target).Body.String(); !strings.Contains(body, "--keep-history") {
 			t.Errorf("GET %s = %s; want the advice to set --keep-history", target, body)
 		}
 	}

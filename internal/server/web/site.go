@@ -13,14 +13,13 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/hquorum/hquorum/api"
-	"github.com/hquorum/hquorum/atlas"
 	"github.com/hquorum/hquorum/hbaserpc"
 	"github.com/hquorum/hquorum/internal/base/supervisor"
 	"github.com/hquorum/hquorum/internal/base/version"
+	"github.com/hquorum/hquorum/internal/hbase/atlas"
 	"github.com/hquorum/hquorum/internal/hbase/dashboard"
 	"github.com/hquorum/hquorum/internal/hbase/logbook"
 	"github.com/hquorum/hquorum/internal/hbase/lookout"
-	"github.com/hquorum/hquorum/internal/hbase/lookup"
 	"github.com/hquorum/hquorum/internal/hbase/shimsource"
 	"github.com/hquorum/hquorum/internal/history"
 	"github.com/hquorum/hquorum/internal/history/past"
@@ -100,27 +99,16 @@ func New(ctx context.Context, o Options) *Site {
 	start := func(name string, loop func(context.Context, Options)) {
 		s.checks.Go(ctx, func() { parts.Part(name).Run(ctx, func(ctx context.Context) { loop(ctx, o) }) })
 	}
-	if lookup.HasCredentials(o.HBase) { // before the first call, because the history has earlier answers
-		o.Lookout.Model().NoteLogin("")
+	if !o.Lookout.IsPast() {
+		s.lookups = o.inquiry().LookUp(o.Lookout)
 	}
 	if o.Checks.On {
-		start("prober", check)
+		start("prober", func(ctx context.Context, o Options) { o.inquiry().Check(ctx, o.Lookout) })
 		if o.Checks.Server != nil {
 			start("aborts", explainExits)
 		}
 	}
-	if !o.Lookout.IsPast() {
-		rpc := o.HBase
-		rpc.Log = o.Log.With().Str("part", "atlas").Logger()
-		s.lookups = atlas.New(atlas.Options{
-			Model:      o.Lookout.Model(),
-			Away:       o.Lookout.Away,
-			RPC:        rpc,
-			ClusterRPC: lookup.Trust{Model: o.Lookout.Model(), Named: o.Named}.Options,
-			Log:        rpc.Log,
-		})
-	}
-	s.Present = show(ctx, o.Lookout, s.lookups, o.Past.Dir, o.Log)
+	s.Present = show(ctx, o.Lookout, o.Past.Dir, o.Log)
 	if o.Past.Dir == "" {
 		s.Handler = withoutPast(s.Present, o.NoPast)
 		return s
@@ -148,15 +136,12 @@ func (s *Site) Close() {
 
 // show returns a handler for a lookout's view: the API under /v1, and the dashboard elsewhere. Its streams end with
 // ctx. history is the history's directory, or "".
-func show(
-	ctx context.Context, l *lookout.Lookout, lookups *atlas.Atlas, history string, log zerolog.Logger,
-) *http.ServeMux {
+func show(ctx context.Context, l *lookout.Lookout, history string, log zerolog.Logger) *http.ServeMux {
 	o := historyOptions(history)
-	o.Atlas, o.Log = lookups, log.With().Str("part", "dashboard").Logger()
+	o.Log = log.With().Str("part", "dashboard").Logger()
 	mux := ByAudience(l, func(view *lookout.Lookout, _ bool) http.Handler {
 		mux := http.NewServeMux()
-		mux.Handle("/v1/", api.Handler((*front.Lookout)(view),
-			api.Options{Version: version.Number, Context: ctx, Atlas: lookups}))
+		mux.Handle("/v1/", api.Handler((*front.Lookout)(view), api.Options{Version: version.Number, Context: ctx}))
 		mux.Handle("/", dashboard.Handler(view, o))
 		return mux
 	})

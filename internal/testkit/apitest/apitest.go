@@ -11,9 +11,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/hquorum/hquorum/atlas"
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
+	"github.com/hquorum/hquorum/internal/hbase/atlas"
 	"github.com/hquorum/hquorum/internal/hbase/inventory"
 	"github.com/hquorum/hquorum/internal/hbase/lookout"
 	"github.com/hquorum/hquorum/internal/hbase/traffic"
@@ -161,7 +161,7 @@ func Ask(h http.Handler, target string, header ...string) *httptest.ResponseReco
 }
 
 // Looking follows a Furnished cluster in which meta holds hbase:meta and master is active, and makes look-ups there.
-func Looking(t testing.TB, meta, master payload.ServerName) (*lookout.Lookout, *atlas.Atlas) {
+func Looking(t testing.TB, meta, master payload.ServerName) *lookout.Lookout {
 	t.Helper()
 	q := Furnished()
 	q.Write("/hbase/rs/"+meta.String(), payload.RegionServerInfo{}, 0x91)
@@ -170,5 +170,6 @@ func Looking(t testing.TB, meta, master payload.ServerName) (*lookout.Lookout, *
 	l := Watched(t, q, "/hbase")
 	a := atlas.New(atlas.Options{Model: l.Model(), Away: l.Away, Timeout: 2 * time.Second})
 	t.Cleanup(a.Close)
-	return l, a
+	l.UseAtlas(a)
+	return l
 }

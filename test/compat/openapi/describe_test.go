@@ -123,8 +123,8 @@ func TestLookupsFitTheirSchemas(t *testing.T) {
 	suite.In(t, suite.Quick, suite.LongRace)
 	hbase := atlastest.Start(t)
 	hbase.Stock(apitest.RS1, apitest.Dead)
-	l, a := apitest.Looking(t, hbase.Meta, hbase.Master)
-	h := api.Handler((*front.Lookout)(l), api.Options{Atlas: a})
+	l := apitest.Looking(t, hbase.Meta, hbase.Master)
+	h := api.Handler((*front.Lookout)(l), api.Options{})
 	doc := document(t, h, "/v1/openapi.json")
 	for path, target := range map[string]string{
 		"/locate": "locate?table=orders&row=h", "/tables/{table}/regions": "tables/orders/regions",

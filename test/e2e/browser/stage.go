@@ -10,9 +10,9 @@ import (
 
 	"github.com/rs/zerolog"
 
-	"github.com/hquorum/hquorum/atlas"
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
+	"github.com/hquorum/hquorum/internal/hbase/atlas"
 	"github.com/hquorum/hquorum/internal/hbase/chronicle"
 	"github.com/hquorum/hquorum/internal/hbase/dashboard"
 	"github.com/hquorum/hquorum/internal/hbase/inventory"
@@ -143,7 +143,9 @@ func NewStage(log zerolog.Logger) *Stage {
 	q := sourcetest.NewQuorum(time.Now)
 	l := lookout.New(lookout.Options{Quorum: q, Log: log})
 	a := atlas.New(atlas.Options{Model: l.Model(), Away: l.Away, Log: log})
-	s := &Stage{Quorum: q, Page: dashboard.Handler(l, dashboard.Options{Log: log, Atlas: a, Remembers: true, Load: busy}), l: l, atlas: a, props: props{log: log}}
+	l.UseAtlas(a)
+	page := dashboard.Handler(l, dashboard.Options{Log: log, Remembers: true, Load: busy})
+	s := &Stage{Quorum: q, Page: page, l: l, atlas: a, props: props{log: log}}
 	s.ctx, s.stop = context.WithCancel(context.Background())
 	mux := http.NewServeMux()
 	mux.HandleFunc("POST /begin", func(http.ResponseWriter, *http.Request) { s.Begin() })

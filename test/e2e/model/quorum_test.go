@@ -171,7 +171,7 @@ func TestZooKeeperByDefault(t *testing.T) {
 	if err != nil || about.Kind != "zookeeper" || !strings.HasPrefix(about.Version, peer.ZooKeeperVersion) || about.KeepsDepartures {
 		t.Errorf("%+v %v", about, err)
 	}
-	const advice = "add cons, dump and wchc to 4lw.commands.whitelist, or ask hquorum with --admin"
+	const advice = "add cons, dump and wchc to 4lw.commands.whitelist, or ask hquorum on its admin port"
 	if _, err := quorum.Sessions(t.Context()); !errors.Is(err, hbasemodel.ErrNotTold) || !strings.Contains(err.Error(), advice) {
 		t.Error(err)
 	}

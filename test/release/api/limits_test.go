@@ -20,11 +20,9 @@ func TestPublicAPIIsSmall(t *testing.T) {
 	const mostPackages, mostNames = 28, 2600
 	packages, names := map[string]int{}, 0
 	for name := range exported(t, checkedOut(t)) {
-		// atlas is public only until a dashboard can do without it.
-		if dir, _, _ := strings.Cut(name, ":"); dir != "atlas" {
-			packages[dir]++
-			names++
-		}
+		dir, _, _ := strings.Cut(name, ":")
+		packages[dir]++
+		names++
 	}
 	t.Logf("%d packages, %d names", len(packages), names)
 	if len(packages) > mostPackages || names > mostNames {

@@ -122,11 +122,18 @@ func (a *Atlas) Close() {
 	a.mu.Lock()
 	a.closed = true
 	clusters := a.clusters
-	a.clusters = nil
+	a.clusters = map[string]*cluster{}
 	a.mu.Unlock()
 	for _, c := range clusters {
 		c.close()
 	}
+}
+
+// Reopen lets a closed Atlas answer again.
+func (a *Atlas) Reopen() {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.closed = false
 }
 
 // cluster gives who answers for a cluster that the model knows. The error matches

@@ -1,0 +1,13 @@
+package cli
+
+import (
+	"testing"
+
+	"github.com/hquorum/hquorum/internal/base/advice"
+)
+
+// TestMain gives the command's words also to the tests that start a lookout before a command.
+func TestMain(m *testing.M) {
+	advice.ForCommand()
+	m.Run()
+}
