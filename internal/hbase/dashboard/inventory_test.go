@@ -39,7 +39,7 @@ func TestInventory(t *testing.T) {
 		r.l.Reexamine()
 		r.shows("/", "<b>2</b> tables", "ready after 24 s", "7 WALs", "</span>off</span>")
 		r.hides("/", "normalizer")
-		r.shows("/", "1 region server up, 1 not answering")
+		r.shows("/", "0 of 1 region server up, 1 not answering")
 		r.shows("/timeline", "ready after 24 s")
 		r.shows("/tables", "orders", "DISABLED", "default")
 		r.shows("/replication", "9 s behind")
