@@ -118,6 +118,7 @@ func (s *Server) newHub(outbox *conn.Outbox) *conn.Hub {
 
 		Audit:           c.Audit,
 		CountsAsMissing: c.Sought,
+		Departures:      s.answerInquiry,
 		Disconnected:    s.crashes.Disconnected,
 		Returned:        s.crashes.Returned,
 		Slow:            s.spans.slow(),

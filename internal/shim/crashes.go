@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/internal/shim/crash"
+	"github.com/hquorum/hquorum/internal/shim/record"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
@@ -22,11 +23,20 @@ func (s *Server) newCrashDetector() *crash.Detector {
 		Cluster:    s.cfg.ProcessCluster,
 		Networks:   s.cfg.ProcessNetworks,
 		LastReport: s.cfg.Reports,
-		Corrected:  s.followers.retell,
+		Corrected:  s.onMistake,
 		Log:        s.log,
 		Dial:       s.cfg.dial,
 
 		UnreachableTimeout: s.cfg.UnreachableTimeout,
+	})
+}
+
+// onMistake has the departures reported again that a mistake has corrected.
+func (s *Server) onMistake() {
+	s.followers.retell()
+	s.renewFeed(func(e record.Ephemeral) bool {
+		_, made := s.crashes.Mistake(e.Session)
+		return made
 	})
 }
 

@@ -120,6 +120,7 @@ func departures(v *replica.View, of func(znode.Path) bool) []Departure {
 
 // onDeparted is the replica's hook.
 func (s *Server) onDeparted(stay record.Ephemeral, d *record.Departure) {
+	s.feed.add(stay)
 	if out, ok := departureOf(stay, d); ok {
 		s.tellFollowers(treeEvent{path: stay.Path, departure: &out})
 	}

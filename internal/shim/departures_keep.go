@@ -22,11 +22,9 @@ const (
 // pruneDepartures forgets the departures that are too old or too many, until Close. The server
 // that writes does so for all.
 func (s *Server) pruneDepartures() {
-	if s.cfg.Noted == nil {
-		return
-	}
 	s.every(pruneInterval, func() {
-		if _, writes := s.committer.Head(); !writes {
+		s.renewFeed(noDepartures)
+		if _, writes := s.committer.Head(); !writes || s.cfg.Noted == nil {
 			return
 		}
 		old := s.oldDepartures(time.Now().Add(-s.cfg.KeepDepartures).UnixMilli())

@@ -7,6 +7,7 @@ import (
 	"strconv"
 
 	"github.com/hquorum/hquorum/internal/shim/board"
+	"github.com/hquorum/hquorum/internal/shim/record"
 	"github.com/hquorum/hquorum/internal/shim/replica"
 	"github.com/hquorum/hquorum/shim/store"
 	"github.com/hquorum/hquorum/shim/znode"
@@ -57,7 +58,10 @@ func (s *Server) announceExits(ctx context.Context) {
 	for {
 		changed := s.notes.Changed()
 		if now := exits.Names(s.notes); !maps.Equal(now, known) {
-			s.repeatDepartures(func(name string) bool { return now[name] && !known[name] })
+			s.repeatDepartures(func(e record.Ephemeral) bool {
+				name := exitName(e.Session, e.Since)
+				return now[name] && !known[name]
+			})
 			known = now
 		}
 		select {
@@ -68,12 +72,9 @@ func (s *Server) announceExits(ctx context.Context) {
 	}
 }
 
-func (s *Server) repeatDepartures(chosen func(exitName string) bool) {
+func (s *Server) repeatDepartures(chosen func(record.Ephemeral) bool) {
 	s.replica.View(func(v *replica.View) {
-		for stay, stored := range v.Departures() {
-			if !chosen(exitName(stay.Session, stay.Since)) {
-				continue
-			}
+		for stay, stored := range s.feed.renew(v, chosen) {
 			if d, ok := departureOf(stay, stored); ok {
 				s.followers.repeat(&d)
 			}

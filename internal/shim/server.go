@@ -48,6 +48,8 @@ type Server struct {
 	words     *admin.Words
 	observers observers
 	followers treeFollowers
+	feed      departureFeed
+	publicity atomic.Pointer[Publicity]
 	authors   authors
 	founded   bool                          // New has made the tree
 	state     atomic.Pointer[serving.State] // only step changes it
@@ -159,6 +161,7 @@ func (s *Server) onReplaced(v *replica.View) {
 // start takes part in the quorum. Clients are not served yet if the store has no room, or the tree is a copy.
 func (s *Server) start(ctx context.Context) error {
 	s.replica.View(s.authors.begin)
+	s.renewFeed(allDepartures)
 	s.ctx, s.cancel = context.WithCancel(context.Background())
 	err := s.sessions.Register(ctx)
 	s.run()

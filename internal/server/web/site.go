@@ -102,6 +102,9 @@ func New(ctx context.Context, o Options) *Site {
 	if !o.Lookout.IsPast() {
 		s.lookups = o.inquiry().LookUp(o.Lookout)
 	}
+	if o.Checks.Server != nil {
+		s.checks.Go(ctx, func() { publish(ctx, o) })
+	}
 	if o.Checks.On {
 		start("prober", func(ctx context.Context, o Options) { o.inquiry().Check(ctx, o.Lookout) })
 		if o.Checks.Server != nil {

@@ -100,6 +100,7 @@ type Conn struct {
 	pending    int                 // bytes appended since the last flush
 	frame      []byte              // the request that reads starts with
 	reads      func(*replica.View) // readBurst, bound once
+	inquiry    *Inquiry            // the read that has ended a burst, and is not answered yet
 }
 
 func newConn(h *Hub, nc net.Conn, addr netip.Addr, transport Transport) *Conn {

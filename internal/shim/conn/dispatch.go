@@ -64,7 +64,9 @@ func (c *Conn) handle(frame []byte) error {
 			}
 		}
 		c.frame = frame
-		c.o.Replica.View(c.reads)
+		if c.o.Replica.View(c.reads); c.inquiry != nil {
+			c.answerInquiry()
+		}
 		return nil
 	case h.Type == proto.OpDeleteContainer:
 		return errContainer
@@ -118,7 +120,9 @@ func isRead(op proto.OpCode) bool {
 func (c *Conn) readBurst(v *replica.View) {
 	h, body := header(c.frame)
 	for n, began := 1, time.Now(); ; n++ {
-		c.read(v, h, body)
+		if c.read(v, h, body); c.inquiry != nil {
+			return
+		}
 		if c.pending >= outBurst || n%8 == 0 && time.Since(began) >= viewTime { // the clock costs, too
 			return
 		}

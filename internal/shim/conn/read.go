@@ -64,6 +64,9 @@ func (c *Conn) readNode(v *replica.View, h proto.RequestHeader, cur *jute.Cursor
 		c.tellOwner(v, h, p[len(proto.OwnerPrefix):])
 		return
 	}
+	if code == proto.NoNode && h.Type == proto.OpGetData && c.inquire(v, h, p) {
+		return
+	}
 	children := h.Type == proto.OpGetChildren || h.Type == proto.OpGetChildren2
 	if n != nil || h.Type == proto.OpExists && code == proto.NoNode {
 		switch {

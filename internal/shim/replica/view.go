@@ -148,6 +148,9 @@ func (v *View) Departures() iter.Seq2[record.Ephemeral, *record.Departure] {
 	return maps.All(v.departures)
 }
 
+// Departure returns why one of them is gone, nil if that is not known.
+func (v *View) Departure(s record.Ephemeral) *record.Departure { return v.departures[s] }
+
 // NodeCount returns the number of znodes as ZooKeeper counts them in mntr: the
 // root twice, once under its alias "".
 func (v *View) NodeCount() int { return len(v.nodes) + 1 }

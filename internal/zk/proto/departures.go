@@ -1,0 +1,42 @@
+package proto
+
+import (
+	"strconv"
+	"strings"
+
+	"github.com/hquorum/hquorum/shim/znode"
+)
+
+// DeparturesPrefix is an extension of hquorum. A getData of a DeparturesPath returns Departures as JSON.
+const DeparturesPrefix = "/zookeeper/departures/"
+
+// DeparturesPath returns the path that asks why znodes at or below root are gone. cursor is 0, or comes from the last
+// answer on the same connection.
+//
+// The path has an empty name, as in /zookeeper/departures/0//hbase. So nobody can create a znode there, and ZooKeeper
+// always answers NoNode.
+func DeparturesPath(cursor uint64, root znode.Path) znode.Path {
+	return znode.Path(DeparturesPrefix+strconv.FormatUint(cursor, 10)+"/") + root
+}
+
+// ParseDeparturesPath is the inverse of DeparturesPath. ok is false for any other path.
+func ParseDeparturesPath(p znode.Path) (cursor uint64, root znode.Path, ok bool) {
+	rest, ok := strings.CutPrefix(string(p), DeparturesPrefix)
+	if !ok {
+		return 0, "", false
+	}
+	number, rest, _ := strings.Cut(rest, "/")
+	cursor, err := strconv.ParseUint(number, 10, 64)
+	return cursor, znode.Path(rest), err == nil && strings.HasPrefix(rest, "/")
+}
+
+// Departures is one answer to a DeparturesPath. A row has the JSON form of hbasemodel.Departure.
+type Departures[Row any] struct {
+	// Rows are the departures that were recorded or corrected after the request's cursor.
+	Rows []Row `json:"rows,omitempty"`
+	// Cursor is for the next request. More means that it has further rows already.
+	Cursor uint64 `json:"cursor"`
+	More   bool   `json:"more,omitempty"`
+	// Withheld means that rows were left out because of ACLs.
+	Withheld bool `json:"withheld,omitempty"`
+}
