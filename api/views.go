@@ -150,7 +150,7 @@ func (s *service) whyNoDepartures(ctx context.Context, none hbasemodel.Keeping) 
 	}
 	why := "ZooKeeper does not record that" + advice.Either("; --zk-data reads it from ZooKeeper's files", "")
 	if about.Kind == "hquorum" {
-		why = "hquorum tells that through --admin, not through --zk, and only with --keep-departures above 0"
+		why = "hquorum keeps no departures here, hides them because of ACLs, or is of release 1.7"
 	}
 	return hbasemodel.Keeping{Availability: hbasemodel.NotKept, Reason: "cannot tell which servers have left: " + why}
 }

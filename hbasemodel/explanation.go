@@ -48,7 +48,7 @@ func (l *Leaver) explain(by payload.ServerName) string {
 		}
 		return l.machine() + shim + " stopped, and the session was not resumed" + within(l.TimeoutMs) + l.lockout()
 	}
-	return "cause unknown: this quorum does not record it"
+	return "cause unknown: the quorum has not reported it"
 }
 
 const machineLost = "its machine stopped answering"

@@ -91,7 +91,7 @@ func TestExplanations(t *testing.T) {
 			"its shim died, nothing told", aliveA, Departure{Cause: CauseShimDied},
 			"the hquorum server that kept its session stopped, and the session was not resumed in time",
 		},
-		{"unknown", aliveA, Departure{Cause: CauseUnknown}, "cause unknown: this quorum does not record it"},
+		{"unknown", aliveA, Departure{Cause: CauseUnknown}, "cause unknown: the quorum has not reported it"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			q, _ := small(t, "/hbase", Options{})

@@ -68,11 +68,20 @@ func (c *cluster) explain(rel string, d Departure, at time.Time, late bool) []Ev
 		d.Left = at
 	}
 	h := c.history
-	if n := c.nodes[rel]; n != nil && n.key() == d.key() {
+	n, named := c.nodes[rel], roleAt(rel) != RoleMaster
+	if n != nil && n.key() == d.key() {
 		h.expected[rel] = d
 		return nil
 	}
+	// Of a hidden znode only the path is known. That identifies a server if it has the start code.
+	if n != nil && n.anonymous() && named {
+		h.expected[rel] = d
+	}
 	was := cmp.Or(h.departures[d.key()], &Leaver{})
+	if hidden := (&Departure{Path: d.Path}).key(); named && was.Cause == "" && h.departures[hidden] != nil {
+		was = h.departures[hidden]
+		delete(h.departures, hidden)
+	}
 	d.Member = cmp.Or(d.Member, was.Member) // the name of a member that is gone is forgotten after a while
 	if d.Czxid = cmp.Or(d.Czxid, was.Czxid); d == was.Departure {
 		return nil
@@ -98,7 +107,7 @@ func (c *cluster) left(n *node, at time.Time) *Leaver {
 		Left: at, Czxid: n.origin.Czxid, Cause: c.causeOf(n),
 	}
 	h := c.history
-	if told := h.expected[n.rel]; told.key() == d.key() {
+	if told, is := h.expected[n.rel]; is && (told.key() == d.key() || n.anonymous()) {
 		d = told
 	} else if was := h.departures[d.key()]; was != nil && d.Cause == CauseUnknown {
 		d = was.Departure
@@ -117,7 +126,7 @@ func (c *cluster) causeOf(n *node) Cause {
 	switch {
 	case n.kind == inventory.KindBackupMaster && master != nil && masterServer(master) == masterServer(n):
 		return CauseWithdrawn
-	case n.origin.Session == 0: // a persistent znode can only be deleted
+	case n.origin.Session == 0 && !n.anonymous(): // a persistent znode can only be deleted
 		return CauseDeleted
 	}
 	return CauseUnknown

@@ -143,6 +143,7 @@ func (m *Model) LastEvent() uint64 {
 // Subscribe gives the events behind the one with the id, from the oldest that is
 // held for 0. A subscription holds no events of its own: one that is slower than
 // the log is long learns from Batch.Missed that it lost some. It needs no closing.
+// To miss nothing after a Snapshot, subscribe to what follows LastEvent before you take it.
 func (m *Model) Subscribe(after uint64) *Subscription { return &Subscription{m.log, m, after} }
 
 // Subscription is a place in the events. It is for one goroutine at a time.

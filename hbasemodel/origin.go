@@ -97,6 +97,9 @@ func newNode(rel string, z Znode) *node {
 	return n
 }
 
+// anonymous reports whether the source could not read the znode's Stat, so that its owner is not known.
+func (n *node) anonymous() bool { return n.origin.Hidden && n.origin.Czxid == 0 }
+
 // fail notes why a znode means nothing; the first reason stays.
 func (n *node) fail(err error) {
 	if err != nil && n.origin.Err == nil {

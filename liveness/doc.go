@@ -6,9 +6,9 @@
 // It works over a quorum.Session. A program that holds hquorum gets one without a
 // socket (quorum.Options.Dial: shim.Server.Dial). One that has only etcd's or PD's
 // endpoints holds a shim.Server without a listener on the same etcd and prefix; it is
-// then a server of the quorum like the others. Over a ZooKeeper everything works but
-// causes: ZooKeeper does not say why a znode is gone, so Offline.Cause is unknown and
-// no BackendStall is recognised.
+// then a server of the quorum like the others. A zksource learns the causes from
+// hquorum's client port. ZooKeeper and hquorum 1.7 report none, and ACLs can hide them.
+// Then Offline.Cause is unknown, and no BackendStall is recognised.
 //
 // Register promises that
 //   - State, Left and Changes never say more than is certain. A session that was

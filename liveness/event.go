@@ -76,7 +76,7 @@ type Offline struct {
 
 func (e Offline) String() string { return e.Server.String() + " went offline: " + e.Explanation }
 
-// Explained: why a server went is known now, after its Offline said unknown.
+// Explained follows an Offline if the cause becomes known later, or if the server turns out to have aborted.
 type Explained struct{ Offline }
 
 func (e Explained) String() string { return e.Server.String() + " had gone offline: " + e.Explanation }

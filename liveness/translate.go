@@ -81,7 +81,8 @@ func offline(at Occurrence, e *hbasemodel.Event, rows []*hbasemodel.Leaver) Offl
 	o := Offline{Occurrence: at, Server: e.Server, Explanation: e.Note}
 	o.Departure = hbasemodel.Departure{Path: e.Origin.Path, Session: e.Origin.Session, Since: e.Origin.Ctime, Left: e.Time, Czxid: e.Origin.Czxid}
 	for _, l := range rows {
-		if l.Path == e.Origin.Path && l.Session == e.Origin.Session && l.Czxid == e.Origin.Czxid {
+		same := l.Session == e.Origin.Session && l.Czxid == e.Origin.Czxid
+		if l.Path == e.Origin.Path && (same || e.Origin.Hidden) {
 			o.Departure = l.Departure
 			break
 		}

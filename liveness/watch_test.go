@@ -236,36 +236,51 @@ func TestBackendStalls(t *testing.T) {
 	})
 }
 
+// silentFleet returns the events that a zksource gives when all five servers of a cluster fall silent.
+func silentFleet(t *testing.T, srv *shim.Server) []Event {
+	defer srv.Close()
+	sessions, lines := fleet(t, srv, 5)
+	defer closeAll(sessions)
+	source, err := zksource.New(zksource.Options{
+		Servers: []string{"127.0.0.1:2181"}, Roots: []string{"/hbase"}, Dial: (&line{server: srv}).dialTo,
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	w := WatchSource(source, WatchOptions{})
+	defer w.Close()
+	if events := told(t, w, 10*time.Second); len(events) != 5 {
+		t.Fatal(texts(events))
+	}
+	for _, l := range lines {
+		l.cut()
+	}
+	return told(t, w, 5*timeout)
+}
+
 // TestZooKeeper does not tell causes: departures are told one by one.
 func TestZooKeeper(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		srv := serve(t, "here", mem.New())
-		defer srv.Close()
-		sessions, lines := fleet(t, srv, 5)
-		defer closeAll(sessions)
-		source, err := zksource.New(zksource.Options{
-			Servers: []string{"127.0.0.1:2181"}, Roots: []string{"/hbase"}, Dial: (&line{server: srv}).dialTo,
-		})
+		srv, err := shim.New(t.Context(), shim.Config{}, mem.New())
 		if err != nil {
 			t.Fatal(err)
 		}
-		w := WatchSource(source, WatchOptions{})
-		defer w.Close()
-		if events := told(t, w, 10*time.Second); len(events) != 5 {
-			t.Fatal(texts(events))
-		}
-		for _, l := range lines {
-			l.cut()
-		}
-		events := told(t, w, 5*timeout)
+		events := silentFleet(t, srv)
 		for _, e := range events {
-			if o, ok := e.(Offline); !ok || o.Cause != hbasemodel.CauseUnknown || !strings.Contains(o.Explanation, "this quorum does not record it") {
+			o, ok := e.(Offline)
+			if !ok || o.Cause != hbasemodel.CauseUnknown || !strings.HasPrefix(o.Explanation, "cause unknown") {
 				t.Error(e)
 			}
 		}
 		if len(events) != 5 {
 			t.Error(texts(events))
 		}
+	})
+}
+
+func TestCausesOverTheClientPort(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		expect(t, silentFleet(t, serve(t, "here", mem.New())), "BackendStall 5 of 5 region servers lost their sessions")
 	})
 }
 

@@ -7,8 +7,8 @@
 //	}
 //
 // It works with hquorum and with ZooKeeper, only reads, and does not link etcd. Each loop has its own session, which
-// ends with the loop, as do all its goroutines. For more than names, such as tables or the causes of failures, use
-// package lookout.
+// ends with the loop, as do all its goroutines. To learn why a region server has left, use package liveness. For
+// the same about masters, and for all other views, use package lookout.
 //
 // A loop sets three watches, however large the cluster is.
 //

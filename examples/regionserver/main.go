@@ -1,6 +1,6 @@
 // Command regionserver does what a region server of an HBase cluster does to be
 // one: it registers, stops in time when it loses its place, and watches the others
-// come and go. Through a quorum that listens, be it hquorum or ZooKeeper:
+// come and go. On hquorum it also says why they went. Through a quorum that listens, be it hquorum or ZooKeeper:
 //
 //	go run ./examples/regionserver -quorum 127.0.0.1:2181
 //

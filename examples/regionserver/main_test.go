@@ -14,11 +14,13 @@ import (
 	"github.com/hquorum/hquorum/quorum"
 	"github.com/hquorum/hquorum/shim"
 	"github.com/hquorum/hquorum/shim/store/mem"
+	"github.com/hquorum/hquorum/shim/znode"
 )
 
 // TestQuorum is two region servers and an operator at a server with a port.
 func TestQuorum(t *testing.T) {
-	server, err := shim.New(t.Context(), shim.Config{}, mem.New())
+	noted := func(p znode.Path) bool { return p.Parent() == "/hbase/rs" }
+	server, err := shim.New(t.Context(), shim.Config{Noted: noted}, mem.New())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -28,7 +30,7 @@ func TestQuorum(t *testing.T) {
 	}
 	served := make(chan error, 1)
 	go func() { served <- server.Serve(listener) }()
-	contest(t, options{quorum: listener.Addr().String()})
+	contest(t, options{quorum: listener.Addr().String()}, "exited")
 	if err := server.Close(); err != nil {
 		t.Error(err)
 	}
@@ -36,7 +38,7 @@ func TestQuorum(t *testing.T) {
 }
 
 // TestEtcd is the same with an etcd and no port.
-func TestEtcd(t *testing.T) { contest(t, options{etcd: etcdtest.Start(t).Endpoint()}) }
+func TestEtcd(t *testing.T) { contest(t, options{etcd: etcdtest.Start(t).Endpoint()}, "exited") }
 
 var zookeeper = flag.String("zookeeper", "", "host:port of the ZooKeeper for TestZooKeeper")
 
@@ -45,10 +47,10 @@ func TestZooKeeper(t *testing.T) {
 	if *zookeeper == "" {
 		t.Skip("needs -zookeeper, which test/compat/libraries provides")
 	}
-	contest(t, options{quorum: *zookeeper})
+	contest(t, options{quorum: *zookeeper}, "cause unknown")
 }
 
-func contest(t *testing.T, o options) {
+func contest(t *testing.T, o options, wantCause string) {
 	o.prefix, o.parent, o.port, o.timeout = "/hquorum/", "/hbase", 16020, 10*time.Second
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
@@ -65,7 +67,7 @@ func contest(t *testing.T, o options) {
 	if err := <-b.ended; err != nil {
 		t.Error(err)
 	}
-	if line := a.await(t, "b,16020,"); !strings.Contains(line, "went offline") {
+	if line := a.await(t, "b,16020,"); !strings.Contains(line, "went offline: "+wantCause) {
 		t.Error(line)
 	}
 

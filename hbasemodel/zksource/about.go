@@ -12,9 +12,10 @@ import (
 
 // About implements hbasemodel.Quorum from the four-letter words srvr and conf, as
 // far as the first server that answers allows them. It takes three seconds at
-// most; the error matches ErrUnreachable.
+// most; the error matches ErrUnreachable. KeepsDepartures is known only during a Follow.
 func (s *Source) About(ctx context.Context) (hbasemodel.About, error) {
 	about := hbasemodel.About{Kind: "zookeeper", Servers: slices.Clone(s.o.Servers)}
+	about.KeepsDepartures = s.keepsDepartures()
 	srvr, err := s.ask(ctx, "srvr")
 	if errors.Is(err, hbasemodel.ErrNotTold) {
 		return about, nil

@@ -10,7 +10,11 @@
 //
 // A znode that the session may not read is reported as Hidden, without its children. An unreadable root is an error.
 // Without a login, ACLs are read only down to two levels below a root. Only RecheckACLs notices a change of an ACL
-// alone. Why ephemeral znodes are gone is never told.
+// alone.
+//
+// hquorum reports why a master or region server has left, unless ACLs hide that from the session. The cause comes
+// before the deletion. A correction, such as an abort, comes within a second, or within ten if nobody has left for
+// half a minute. That costs one read each time. ZooKeeper and hquorum 1.7 report no causes, and are asked only once.
 //
 // Each call of Follow is one session, and ends when the connection is lost. Its error says what each server did. You
 // may call it in a loop, because it waits for up to ten seconds after failures. Use one Follow at a time.

@@ -44,6 +44,10 @@ type follower struct {
 	noQueues  bool // see Source.WithoutQueues
 	loggedIn  bool // the session may read what others may not
 
+	// inquiries has the roots that were told. The value is nil until the first request.
+	inquiries map[*node]*inquiry
+	ticks     int
+
 	// See recheckACLs.
 	recheck   *atomic.Bool
 	unchecked []*node
@@ -51,7 +55,7 @@ type follower struct {
 
 func newFollower(l *link, sink hbasemodel.Sink, roots []string) *follower {
 	f := &follower{
-		link: l, sink: sink, nodes: map[string]*node{}, news: true,
+		link: l, sink: sink, nodes: map[string]*node{}, inquiries: map[*node]*inquiry{}, news: true,
 		jobs: make(chan visit), results: make(chan visit, readers),
 	}
 	for _, r := range roots {
@@ -80,19 +84,23 @@ func (f *follower) run(ctx context.Context) error {
 	for {
 		f.absorb()
 		if f.settled() {
-			f.tell()
+			if err := f.tell(ctx); err != nil {
+				return err
+			}
 		}
 		next, out := f.next()
 		select {
 		case out <- next:
 			f.sent(next.n)
 		case v := <-f.results:
-			if err := f.received(v); err != nil {
+			if err := f.received(ctx, v); err != nil {
 				return err
 			}
 		case <-f.link.wake:
 		case <-clock.C:
-			f.tick()
+			if err := f.tick(ctx); err != nil {
+				return err
+			}
 		case <-f.link.Context().Done():
 			return fmt.Errorf("%w: %s", ErrLost, f.link.Server())
 		case <-ctx.Done():
@@ -207,23 +215,30 @@ func (f *follower) prune() {
 	}
 }
 
-func (f *follower) tell() {
+func (f *follower) tell(ctx context.Context) error {
+	if err := f.inquireNew(ctx); err != nil {
+		return err
+	}
 	f.news, f.overdue, f.ready = false, false, true
 	zxid := f.lastZxid
 	if zxid == 0 { // there is nothing to read
 		zxid = f.link.LastZxid()
 	}
 	f.sink.Ready(int64(zxid), time.Now())
+	return nil
 }
 
-// tick looks at candidates, and tells a state that never settles.
-func (f *follower) tick() {
+// tick looks at candidates and departures, and tells a state that never settles.
+func (f *follower) tick(ctx context.Context) error {
 	f.looks = append(f.looks, f.later...)
 	f.later = nil
 	f.recheckACLs()
+	if err := f.inquireDue(ctx); err != nil {
+		return err
+	}
 	if f.news && f.overdue && f.awaited == 0 && f.surveyed() {
-		f.tell()
-		return
+		return f.tell(ctx)
 	}
 	f.overdue = f.news
+	return nil
 }

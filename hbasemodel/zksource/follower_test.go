@@ -36,7 +36,7 @@ func (d *desk) send(path string, want need) visit {
 
 func (d *desk) answer(v visit) {
 	d.t.Helper()
-	if err := d.received(v); err != nil {
+	if err := d.received(d.t.Context(), v); err != nil {
 		d.t.Fatal(err)
 	}
 }
@@ -154,13 +154,16 @@ func TestTornVisit(t *testing.T) {
 func TestChangesThatNeverPause(t *testing.T) {
 	d := newDesk(t)
 	d.answer(found(d.send("/a", needAll), 1))
-	d.link.mark("/a", needData) // it has changed again
+	d.inquiries[d.nodes["/a"]] = &inquiry{refused: true} // there is no server to ask
+	d.link.mark("/a", needData)                          // it has changed again
 	d.absorb()
 	for range 2 {
 		if _, ready := d.m.Tree(); ready || d.settled() {
 			t.Error("ready at once")
 		}
-		d.tick()
+		if err := d.tick(t.Context()); err != nil {
+			t.Fatal(err)
+		}
 	}
 	if _, ready := d.m.Tree(); !ready {
 		t.Error("not ready after two ticks")

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 
 	"github.com/hquorum/hquorum/internal/base/dns"
 	"github.com/hquorum/hquorum/internal/base/supervisor"
@@ -20,6 +21,9 @@ import (
 type link struct {
 	*client.Session
 	wake chan struct{} // holds a token if there are marks; 1
+
+	// told means that the server has answered a request for departures, and withheld that it has left some out.
+	told, withheld atomic.Bool
 
 	mu    sync.Mutex
 	marks map[string]need

@@ -30,6 +30,7 @@ type Options struct {
 	// it is deleted. The search goes three levels deep, and not below a znode with more than 32 children.
 	Roots []string
 	// NamesOnly limits the Source to the roots and the names of their children, which it tells as Hidden.
+	// It asks for no departures.
 	NamesOnly bool
 	// SessionTimeout is asked for: 30 s if it is 0. A server that is silent for two
 	// thirds of it is given up.

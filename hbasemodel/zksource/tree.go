@@ -1,6 +1,7 @@
 package zksource
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"slices"
@@ -72,6 +73,7 @@ func (f *follower) drop(n *node, zxid znode.Zxid) {
 	}
 	n.dropped = true
 	delete(f.nodes, n.path)
+	delete(f.inquiries, n)
 	if n.parent != nil {
 		delete(n.parent.children, n.name())
 	}
@@ -93,7 +95,7 @@ func (f *follower) replant(n *node) {
 }
 
 // received notes what a visit has found, after what came before its answer.
-func (f *follower) received(v visit) error {
+func (f *follower) received(ctx context.Context, v visit) error {
 	f.absorb()
 	n := v.n
 	n.busy = false
@@ -101,6 +103,11 @@ func (f *follower) received(v visit) error {
 		f.reading--
 	} else {
 		f.looking--
+	}
+	if v.loses() && !n.dropped { // a departure is recorded with the deletion, so the server knows it by now
+		if err := f.inquire(ctx, n.root()); err != nil {
+			return err
+		}
 	}
 	switch {
 	case v.err != nil && (!v.denied || n.parent == nil):
@@ -185,6 +192,9 @@ func (f *follower) show(v visit) {
 		f.shrink(v)
 	}
 	if !n.told || n.znode().Stat != before.Stat || n.hidden != before.Hidden || !slices.Equal(n.acl, before.ACL) {
+		if !n.told && n.depth == 0 {
+			f.inquiries[n] = nil
+		}
 		f.arrived(n)
 		n.told, f.news = true, true
 		f.sink.Put(n.znode())

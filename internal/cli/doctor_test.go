@@ -21,7 +21,7 @@ import (
 
 // These are reasons that the doctor gives for a ZooKeeper.
 const (
-	noDepartures = "only hquorum records why servers left: use --admin, with --keep-departures above 0"
+	noDepartures = "the quorum does not report why servers left"
 	noTraffic    = "the quorum does not report this: only hquorum records failed requests; ask it with --admin"
 )
 

@@ -95,7 +95,7 @@ func (c *Case) missing(f fact) string {
 	case departures:
 		known = c.About.KeepsDepartures
 		if c.About.Kind != "" {
-			why = "only hquorum records why servers left: use --admin, with --keep-departures above 0"
+			why = "the quorum does not report why servers left"
 		}
 	}
 	if known {
