@@ -2,6 +2,7 @@ package backend_test
 
 import (
 	"errors"
+	"strings"
 	"testing"
 	"time"
 
@@ -35,8 +36,8 @@ func TestOpenRefuses(t *testing.T) {
 		backend.ErrCluster:     {Embedded: backend.EmbeddedConfig{Dir: t.TempDir(), Member: member}},
 		backend.ErrUnreachable: {External: nobody},
 	} {
-		if _, err := backend.Open(t.Context(), o); !errors.Is(err, want) {
-			t.Errorf("Open(%+v) = %v; want %v", o, err, want)
+		if _, err := backend.Open(t.Context(), o); !errors.Is(err, want) || strings.Contains(err.Error(), " --") {
+			t.Errorf("Open(%+v) = %v; want %v, without a flag", o, err, want)
 		}
 	}
 }

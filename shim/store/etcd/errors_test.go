@@ -74,7 +74,7 @@ func TestClassify(t *testing.T) {
 // TestClassifyPassword: who changed the password learns how servers get to know it.
 func TestClassifyPassword(t *testing.T) {
 	err := Classify(rpctypes.ErrGRPCAuthFailed, store.ErrUnavailable)
-	if !errors.Is(err, rpctypes.ErrAuthFailed) || !strings.Contains(err.Error(), "--etcd-password-file") {
+	if !errors.Is(err, rpctypes.ErrAuthFailed) || !strings.Contains(err.Error(), "PasswordFile") {
 		t.Error(err)
 	}
 }
