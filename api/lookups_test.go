@@ -11,7 +11,7 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/internal/testkit/apitest"
-	"github.com/hquorum/hquorum/internal/testkit/atlastest"
+	"github.com/hquorum/hquorum/internal/testkit/fakehbase"
 	"github.com/hquorum/hquorum/locate"
 	front "github.com/hquorum/hquorum/lookout"
 )
@@ -24,7 +24,7 @@ func looking(t *testing.T, meta, master payload.ServerName) http.Handler {
 }
 
 func TestLookups(t *testing.T) {
-	h := atlastest.Start(t)
+	h := fakehbase.Start(t)
 	h.Stock(rs1, dead)
 	v1 := looking(t, h.Meta, h.Master)
 	const at = "/v1/clusters/hbase/"
@@ -70,9 +70,9 @@ func TestLookups(t *testing.T) {
 
 // TestProblemsOfLookups: each has a status, a kind, what is unreachable, and what to check.
 func TestProblemsOfLookups(t *testing.T) {
-	h := atlastest.Start(t)
+	h := fakehbase.Start(t)
 	h.Stock(rs1, dead)
-	refused, silent := atlastest.Listener(t, true), atlastest.Listener(t, false)
+	refused, silent := fakehbase.Listener(t, true), fakehbase.Listener(t, false)
 	well, ill, mute := looking(t, h.Meta, h.Master), looking(t, refused, refused), looking(t, silent, h.Master)
 	none := Handler((*front.Lookout)(watched(t, furnished(), "/hbase")), Options{})
 	for _, c := range []struct {

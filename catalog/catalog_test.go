@@ -9,7 +9,7 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/hbaserpc"
-	"github.com/hquorum/hquorum/internal/testkit/atlastest"
+	"github.com/hquorum/hquorum/internal/testkit/fakehbase"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
 	"github.com/hquorum/hquorum/locate"
 )
@@ -35,10 +35,10 @@ func open(t *testing.T, o Options) *Catalog {
 var stock = payload.ServerName{Host: "rs1", Port: 16020, StartCode: 1}
 
 func TestTable(t *testing.T) {
-	h := atlastest.Start(t)
+	h := fakehbase.Start(t)
 	h.Stock(stock, stock)
 	c := open(t, Options{Model: quorum(h.Master)})
-	v, err := c.Table(t.Context(), atlastest.Orders)
+	v, err := c.Table(t.Context(), fakehbase.Orders)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -66,7 +66,7 @@ func TestTable(t *testing.T) {
 	if shell.String() != want {
 		t.Errorf("got  %swant %s", shell.String(), want)
 	}
-	if v, err := c.Table(t.Context(), atlastest.Old); err != nil || v.State != "DISABLED" {
+	if v, err := c.Table(t.Context(), fakehbase.Old); err != nil || v.State != "DISABLED" {
 		t.Errorf("%+v %v", v, err)
 	}
 	if _, err := c.Table(t.Context(), payload.TableName{Qualifier: "nope"}); !errors.Is(err, locate.ErrNoTable) {
@@ -75,7 +75,7 @@ func TestTable(t *testing.T) {
 }
 
 func TestTablesByPages(t *testing.T) {
-	h := atlastest.Start(t)
+	h := fakehbase.Start(t)
 	h.Stock(stock, stock)
 	c := open(t, Options{Model: quorum(h.Master)})
 	for _, row := range []struct {
@@ -107,7 +107,7 @@ func TestTablesByPages(t *testing.T) {
 // TestMastersThatCannotBeAsked: each is named, without a wait where none is needed.
 func TestMastersThatCannotBeAsked(t *testing.T) {
 	away := errors.New("127.0.0.1:2181 refuses")
-	silent := atlastest.Listener(t, false)
+	silent := fakehbase.Listener(t, false)
 	broken := quorum(payload.ServerName{})
 	broken.Put(hbasemodel.Znode{Path: "/hbase/master", Data: []byte{0xff}})
 	for name, row := range map[string]struct {
@@ -119,10 +119,10 @@ func TestMastersThatCannotBeAsked(t *testing.T) {
 		"no master":   {Options{Model: quorum(payload.ServerName{})}, ErrNoMaster, "the quorum has no /hbase/master"},
 		"no cluster":  {Options{Model: quorum(stock), Parent: "/other"}, ErrNoMaster, "no HBase under /other"},
 		"broken":      {Options{Model: broken}, ErrNoMaster, "/hbase/master"},
-		"refused":     {Options{Model: quorum(atlastest.Listener(t, true))}, ErrMaster, "connection refused"},
+		"refused":     {Options{Model: quorum(fakehbase.Listener(t, true))}, ErrMaster, "connection refused"},
 		"silent":      {Options{Model: quorum(silent), Timeout: 50 * time.Millisecond}, ErrMaster, silent.String()},
 	} {
-		_, err := open(t, row.o).Table(t.Context(), atlastest.Orders)
+		_, err := open(t, row.o).Table(t.Context(), fakehbase.Orders)
 		if !errors.Is(err, row.is) || !strings.Contains(err.Error(), row.says) {
 			t.Errorf("%s: %v", name, err)
 		}

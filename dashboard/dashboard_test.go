@@ -19,9 +19,10 @@ import (
 	"github.com/hquorum/hquorum/dashboard"
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
+	"github.com/hquorum/hquorum/hbasemodel/zksource"
 	"github.com/hquorum/hquorum/hbaserpc"
+	"github.com/hquorum/hquorum/hbasetest"
 	"github.com/hquorum/hquorum/internal/testkit/apitest"
-	"github.com/hquorum/hquorum/internal/testkit/atlastest"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
 	"github.com/hquorum/hquorum/lookout"
 )
@@ -35,6 +36,13 @@ func quorumOf(master, server payload.ServerName) *sourcetest.Quorum {
 	q.Write("/hbase/rs/"+server.String(), payload.RegionServerInfo{}, 2)
 	q.Write("/hbase/meta-region-server", payload.MetaRegionServer{Server: server, State: payload.RegionOpen}, 0)
 	return q
+}
+
+// startHBase starts an HBase with the table orders, and returns its quorum.
+func startHBase(t *testing.T) *zksource.Source {
+	hbase := hbasetest.Start(t, 2)
+	hbase.CreateTable("orders", "g\x00")
+	return must(zksource.New(zksource.Options{Servers: hbase.Quorum()}))
 }
 
 // run runs l until stop is called or the test ends, and waits for its first look.
@@ -57,9 +65,7 @@ func mount(l *lookout.Lookout) http.Handler {
 }
 
 func TestRegionsAreShownWhileTheLookoutRuns(t *testing.T) {
-	hbase := atlastest.Start(t)
-	hbase.Stock(hbase.Meta, hbase.Meta)
-	l := lookout.New(lookout.Options{Quorum: quorumOf(hbase.Master, hbase.Meta)})
+	l := lookout.New(lookout.Options{Quorum: startHBase(t)})
 	site := mount(l)
 	const regions = "/v1/clusters/hbase/tables/orders/regions"
 	stop := run(t, l)
@@ -75,10 +81,7 @@ func TestRegionsAreShownWhileTheLookoutRuns(t *testing.T) {
 }
 
 func TestCredentialsHideRegionsFromVisitors(t *testing.T) {
-	hbase := atlastest.Start(t)
-	l := lookout.New(lookout.Options{
-		Quorum: quorumOf(hbase.Master, hbase.Meta), RPC: hbaserpc.Options{Authentication: hbaserpc.Kerberos},
-	})
+	l := lookout.New(lookout.Options{Quorum: startHBase(t), RPC: hbaserpc.Options{Authentication: hbaserpc.Kerberos}})
 	run(t, l)
 	w := apitest.Ask(mount(l), "/v1/clusters/hbase/tables/orders/regions")
 	if w.Code != http.StatusForbidden || !strings.Contains(w.Body.String(), "Lookout.Unrestricted") {
@@ -106,7 +109,7 @@ func TestServersAreCheckedOnlyForAVerdict(t *testing.T) {
 		noChecks, want bool
 	}{
 		"model":     {use: func(l *lookout.Lookout) { l.Model() }},
-		"dashboard": {use: func(l *lookout.Lookout) { dashboard.Handler(l.Unrestricted(), dashboard.Options{}) }, want: true},
+		"dashboard": {use: func(l *lookout.Lookout) { dashboard.Handler(l, dashboard.Options{}) }, want: true},
 		"api":       {use: func(l *lookout.Lookout) { api.Handler(l, api.Options{}) }, want: true},
 		"anomalies": {use: func(l *lookout.Lookout) { _, _ = l.Anomalies("/hbase") }, want: true},
 		"no checks": {use: func(l *lookout.Lookout) { mount(l) }, noChecks: true},
@@ -136,9 +139,9 @@ func TestNoPageAdvisesAFlag(t *testing.T) {
 		time.Sleep(time.Minute)
 		const cluster = "/v1/clusters/hbase"
 		for _, target := range []string{
-			"/", "/servers", "/incident", "/timeline", "/tables", "/table?name=a", "/replication", "/sessions", "/quorum",
-			"/doctor", "/znodes", "/others", "/v1/status", "/v1/sessions", "/v1/traffic", cluster, cluster + "/anomalies",
-			cluster + "/dead", cluster + "/locate?table=a", cluster + "/schema",
+			"/", "/servers", "/incident", "/timeline", "/tables", "/table?name=a", "/replication", "/sessions",
+			"/quorum", "/doctor", "/znodes", "/others", "/v1/status", "/v1/sessions", "/v1/traffic", cluster,
+			cluster + "/anomalies", cluster + "/dead", cluster + "/locate?table=a", cluster + "/schema",
 		} {
 			w := apitest.Ask(site, target)
 			text := command.ReplaceAllString(html.UnescapeString(w.Body.String()), "")

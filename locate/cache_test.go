@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel/payload"
-	"github.com/hquorum/hquorum/internal/testkit/atlastest"
+	"github.com/hquorum/hquorum/internal/testkit/fakehbase"
 )
 
 // TestCacheAgainstAList: random splits, merges, moves and deaths, compared with a
@@ -81,10 +81,11 @@ func TestCacheIsBounded(t *testing.T) {
 // big is a Locator that knows a table of 10,000 regions, and some rows of it.
 func big(t testing.TB) (*Locator, [][]byte) {
 	s, _ := small(t)
-	var rows []atlastest.Region
+	var rows []fakehbase.Region
 	var keys [][]byte
 	for i := range 10_000 {
-		r := atlastest.Region{Table: t1, ID: int64(i + 1), Server: rs1, State: "OPEN", Start: fmt.Sprintf("user%06d", i), End: fmt.Sprintf("user%06d", i+1)}
+		r := fakehbase.Region{Table: t1, ID: int64(i + 1), Server: rs1, State: "OPEN",
+			Start: fmt.Sprintf("user%06d", i), End: fmt.Sprintf("user%06d", i+1)}
 		keys = append(keys, []byte(r.Start+"-1"))
 		rows = append(rows, r)
 	}

@@ -13,7 +13,7 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/hbaserpc"
-	"github.com/hquorum/hquorum/internal/testkit/atlastest"
+	"github.com/hquorum/hquorum/internal/testkit/fakehbase"
 	"github.com/hquorum/hquorum/internal/testkit/poll"
 	"github.com/hquorum/hquorum/internal/testkit/porttest"
 )
@@ -80,12 +80,12 @@ func TestFailuresNameWhatIsAway(t *testing.T) {
 		},
 		"a split under way": {
 			func(s *stage, _ payload.ServerName) {
-				s.set(atlastest.Region{Table: t1, ID: 1, Split: true, Server: rs1})
+				s.set(fakehbase.Region{Table: t1, ID: 1, Split: true, Server: rs1})
 			}, Options{},
 			[]error{ErrNoRegion}, "was split, and its daughters are not there yet", 10,
 		},
 		"a broken row": {
-			func(s *stage, _ payload.ServerName) { s.set(atlastest.Region{Table: t1, ID: 1, Broken: true}) }, Options{},
+			func(s *stage, _ payload.ServerName) { s.set(fakehbase.Region{Table: t1, ID: 1, Broken: true}) }, Options{},
 			[]error{ErrMeta, hbaserpc.ErrMalformed}, "regioninfo", 2,
 		},
 	} {
@@ -306,7 +306,7 @@ func TestLittleTime(t *testing.T) {
 }
 
 func TestParse(t *testing.T) {
-	good := atlastest.Region{Table: t2, Start: "a", End: "b", ID: 5, Server: rs1, State: "OPEN"}.Cells()
+	good := fakehbase.Region{Table: t2, Start: "a", End: "b", ID: 5, Server: rs1, State: "OPEN"}.Cells()
 	set := func(qualifier, value string) []hbaserpc.Cell {
 		cells := append([]hbaserpc.Cell{}, good...)
 		for i := range cells {

@@ -12,7 +12,7 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/hbaserpc"
-	"github.com/hquorum/hquorum/internal/testkit/atlastest"
+	"github.com/hquorum/hquorum/internal/testkit/fakehbase"
 	"github.com/hquorum/hquorum/internal/testkit/poll"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
 )
@@ -98,8 +98,9 @@ func TestTTLAndFresh(t *testing.T) {
 	}
 	same("[g,p,q) b,16020,2 live ", l.Locate)
 	moved := usual()
-	moved[2] = atlastest.Region{Table: t1, Start: "g", End: "k", ID: 4, Server: rs1, State: "OPEN"}
-	s.set(slices.Insert(moved, 3, atlastest.Region{Table: t1, Start: "k", End: "p,q", ID: 5, Server: rs2, State: "OPEN"})...)
+	moved[2] = fakehbase.Region{Table: t1, Start: "g", End: "k", ID: 4, Server: rs1, State: "OPEN"}
+	s.set(slices.Insert(moved, 3,
+		fakehbase.Region{Table: t1, Start: "k", End: "p,q", ID: 5, Server: rs2, State: "OPEN"})...)
 	now = now.Add(time.Minute - 1)
 	same("[g,p,q) b,16020,2 live  cached", l.Locate)
 	now = now.Add(1)
@@ -150,10 +151,10 @@ func TestNotKept(t *testing.T) {
 	s, _ := small(t)
 	gone := payload.ServerName{Host: "gone", Port: 1, StartCode: 1}
 	s.set(
-		atlastest.Region{Table: t1, End: "g", ID: 1, Server: gone, State: "OPEN"},
-		atlastest.Region{Table: t1, Start: "g", End: "m", ID: 2, State: "OPENING"},
-		atlastest.Region{Table: t1, Start: "m", End: "t", ID: 3, Server: rs1, State: "CLOSED"},
-		atlastest.Region{Table: t1, Start: "t", ID: 4, State: "OPEN"},
+		fakehbase.Region{Table: t1, End: "g", ID: 1, Server: gone, State: "OPEN"},
+		fakehbase.Region{Table: t1, Start: "g", End: "m", ID: 2, State: "OPENING"},
+		fakehbase.Region{Table: t1, Start: "m", End: "t", ID: 3, Server: rs1, State: "CLOSED"},
+		fakehbase.Region{Table: t1, Start: "t", ID: 4, State: "OPEN"},
 	)
 	l := s.locator(Options{})
 	for range 2 {
@@ -181,7 +182,8 @@ func TestRegions(t *testing.T) {
 	s, _ := small(t)
 	s.Page(2)
 	rows := usual()
-	s.set(slices.Insert(rows, 1, atlastest.Region{Table: t1, End: "p,q", ID: 0, Server: rs1, State: "SPLIT", Split: true})...)
+	s.set(slices.Insert(rows, 1,
+		fakehbase.Region{Table: t1, End: "p,q", ID: 0, Server: rs1, State: "SPLIT", Split: true})...)
 	l := s.locator(Options{MaxRegions: 3})
 	all, err := l.Regions(t.Context(), payload.TableName{Qualifier: "t1"})
 	if err != nil || len(all) != 3 || string(all[1].Start) != "g" || all[1].Liveness != Live || s.asked() != 2 {

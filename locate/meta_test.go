@@ -5,11 +5,11 @@ import (
 	"fmt"
 	"testing"
 
-	"github.com/hquorum/hquorum/internal/testkit/atlastest"
+	"github.com/hquorum/hquorum/internal/testkit/fakehbase"
 )
 
 func TestRowsThatAreNoRegionsAreSkipped(t *testing.T) {
-	for name, stray := range map[string]atlastest.Region{
+	for name, stray := range map[string]fakehbase.Region{
 		"split parents": {Split: true}, "leftovers": {Leftover: true}, "damaged rows": {Broken: true},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -38,7 +38,7 @@ func TestRowsThatAreNoRegionsAreSkipped(t *testing.T) {
 func TestLeftoverHidesNoHoleAndMakesNoTable(t *testing.T) {
 	s, _ := small(t)
 	l := s.locator(Options{})
-	leftover := atlastest.Region{Table: t1, Start: "g", State: "CLOSED", Leftover: true}
+	leftover := fakehbase.Region{Table: t1, Start: "g", State: "CLOSED", Leftover: true}
 	s.set(usual()[1], leftover)
 	if _, err := l.Locate(t.Context(), t1, []byte("h")); !errors.Is(err, ErrNoRegion) {
 		t.Errorf("Locate() in a hole = %v; want ErrNoRegion", err)

@@ -7,13 +7,13 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
-	"github.com/hquorum/hquorum/internal/testkit/atlastest"
+	"github.com/hquorum/hquorum/internal/testkit/fakehbase"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
 )
 
 // stage is a cluster: its znodes, which a model shows, and region servers that know hbase:meta.
 type stage struct {
-	*atlastest.HBase
+	*fakehbase.HBase
 	*sourcetest.Quorum
 	t     testing.TB
 	model *hbasemodel.Model
@@ -38,7 +38,7 @@ func (s *stage) meta(server payload.ServerName) {
 }
 
 // set makes these the regions of the cluster.
-func (s *stage) set(regions ...atlastest.Region) { s.Set(regions, nil) }
+func (s *stage) set(regions ...fakehbase.Region) { s.Set(regions, nil) }
 
 // asked counts the questions to hbase:meta.
 func (s *stage) asked() int {
@@ -68,8 +68,8 @@ var (
 )
 
 // three regions of t1, one of t2.
-func usual() []atlastest.Region {
-	return []atlastest.Region{
+func usual() []fakehbase.Region {
+	return []fakehbase.Region{
 		{Table: t2, ID: 9, Server: rs2, State: "OPEN"},
 		{Table: t1, End: "g", ID: 1, Server: rs1, State: "OPEN"},
 		{Table: t1, Start: "g", End: "p,q", ID: 2, Server: rs2},
@@ -79,7 +79,7 @@ func usual() []atlastest.Region {
 
 // small is a cluster that runs.
 func small(t testing.TB) (s *stage, meta payload.ServerName) {
-	s = &stage{HBase: atlastest.Start(t), t: t, model: hbasemodel.New(hbasemodel.Options{Parents: []string{"/hbase"}})}
+	s = &stage{HBase: fakehbase.Start(t), t: t, model: hbasemodel.New(hbasemodel.Options{Parents: []string{"/hbase"}})}
 	s.begin()
 	meta = s.Meta
 	s.join(meta)

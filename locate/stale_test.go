@@ -9,7 +9,7 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/hbaserpc"
-	"github.com/hquorum/hquorum/internal/testkit/atlastest"
+	"github.com/hquorum/hquorum/internal/testkit/fakehbase"
 	"github.com/hquorum/hquorum/internal/testkit/poll"
 )
 
@@ -102,7 +102,7 @@ func TestHungMetaIsAskedOnceASecond(t *testing.T) {
 			t.Errorf("got %d look-ups that waited; want %d", got, want+1)
 		}
 	}
-	s.set(atlastest.Region{Table: t1, ID: 7, Server: rs2})
+	s.set(fakehbase.Region{Table: t1, ID: 7, Server: rs2})
 	close(hold)
 	poll.Until(t, time.Minute, "the late answer to be used", func() bool {
 		at, err := a.Locate(t.Context(), t1, []byte("a"))
@@ -123,7 +123,7 @@ func TestMetaThatHasMovedIsAskedAgain(t *testing.T) {
 }
 
 func TestRefutedPlaceIsNotGivenAgain(t *testing.T) {
-	for name, regions := range map[string][]atlastest.Region{
+	for name, regions := range map[string][]fakehbase.Region{
 		"dropped":          nil,
 		"a hole":           usual()[:2],
 		"damaged":          {{Table: t1, ID: 1, Broken: true}},

@@ -10,7 +10,7 @@ import (
 	"github.com/hquorum/hquorum/api"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/internal/hbase/atlas"
-	"github.com/hquorum/hquorum/internal/testkit/atlastest"
+	"github.com/hquorum/hquorum/internal/testkit/fakehbase"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
 	front "github.com/hquorum/hquorum/lookout"
 )
@@ -40,7 +40,7 @@ func appoint(q *sourcetest.Quorum, meta, master payload.ServerName) {
 }
 
 func TestLookups(t *testing.T) {
-	h := atlastest.Start(t)
+	h := fakehbase.Start(t)
 	h.Stock(named(rs1), named(rs3))
 	url := lookups(t, func(q *sourcetest.Quorum) { appoint(q, h.Meta, h.Master) })
 	for _, c := range []struct {
@@ -91,9 +91,9 @@ func TestLookups(t *testing.T) {
 
 // TestLookupsThatFail: each says what is unreachable, and what to check.
 func TestLookupsThatFail(t *testing.T) {
-	h := atlastest.Start(t)
+	h := fakehbase.Start(t)
 	h.Stock(named(rs1), named(rs3))
-	refused, silent := atlastest.Listener(t, true), atlastest.Listener(t, false)
+	refused, silent := fakehbase.Listener(t, true), fakehbase.Listener(t, false)
 	for name, c := range map[string]struct {
 		change func(*sourcetest.Quorum)
 		args   string

@@ -19,7 +19,7 @@ import (
 	"github.com/hquorum/hquorum/api"
 	"github.com/hquorum/hquorum/internal/base/version"
 	"github.com/hquorum/hquorum/internal/hbase/membership"
-	"github.com/hquorum/hquorum/internal/testkit/atlastest"
+	"github.com/hquorum/hquorum/internal/testkit/fakehbase"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
 	front "github.com/hquorum/hquorum/lookout"
 )
@@ -135,9 +135,9 @@ func outputIn(t *testing.T, scene string, args []string) string {
 
 // outputOfLookup runs a command that reads hbase:meta. The output names that server without its random port.
 func outputOfLookup(t *testing.T, args []string) string {
-	h := atlastest.Start(t)
-	h.Set([]atlastest.Region{{
-		Table: atlastest.Orders, Start: "user3", End: "user6", Encoded: "6ec2a1e2a9ad3a2c1f6c2b7f6d4a1c55",
+	h := fakehbase.Start(t)
+	h.Set([]fakehbase.Region{{
+		Table: fakehbase.Orders, Start: "user3", End: "user6", Encoded: "6ec2a1e2a9ad3a2c1f6c2b7f6d4a1c55",
 		Server: named(rs1), State: "OPEN",
 	}}, nil)
 	url := lookups(t, func(q *sourcetest.Quorum) { appoint(q, h.Meta, h.Master) })

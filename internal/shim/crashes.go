@@ -7,6 +7,7 @@ import (
 
 	"github.com/hquorum/hquorum/internal/shim/crash"
 	"github.com/hquorum/hquorum/internal/shim/record"
+	"github.com/hquorum/hquorum/internal/shim/replica"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
@@ -38,6 +39,16 @@ func (s *Server) onMistake() {
 		_, made := s.crashes.Mistake(e.Session)
 		return made
 	})
+}
+
+// EndCrashed ends a session as crash detection would, for a caller that has killed its client. It does not wait, and
+// does nothing while the client's connection still seems open.
+func (s *Server) EndCrashed(id znode.SessionID) {
+	var session *record.Session
+	s.replica.View(func(v *replica.View) { session = v.Session(id) })
+	if session != nil {
+		s.sessions.EndCrashed(id, session.Epoch, time.Now())
+	}
 }
 
 // Mistake describes a process that was considered crashed, but came back with its session's password.

@@ -115,7 +115,7 @@ var rules = []rule{{
 	packages: program, but: group{"internal/cli"}, never: group{"internal/cli", "."},
 }, {
 	reason:   "a released binary contains no test code",
-	packages: product, never: group{"test", "internal/testkit"},
+	packages: product, never: group{"test", "hbasetest", "internal/testkit"},
 }, {
 	reason: "a judge that shares code with the product shares its mistakes",
 	packages: group{
@@ -182,7 +182,7 @@ func TestRulesAreCurrent(t *testing.T) {
 	var names []string
 	for name, p := range list(t) {
 		names = append(names, name)
-		others := group{"test", "internal/testkit", "deploy", "examples"}
+		others := group{"test", "hbasetest", "internal/testkit", "deploy", "examples"}
 		if strings.HasPrefix(p.ImportPath, module) && !product.has(name) && !others.has(name) {
 			t.Errorf("%s is in no layer; want it in one of %q", name, product)
 		}

@@ -11,7 +11,7 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/internal/hbase/symptom"
-	"github.com/hquorum/hquorum/internal/testkit/atlastest"
+	"github.com/hquorum/hquorum/internal/testkit/fakehbase"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
 	"github.com/hquorum/hquorum/locate"
 )
@@ -53,35 +53,37 @@ func open(t *testing.T, o Options) *Atlas {
 }
 
 func TestPlaces(t *testing.T) {
-	h, q := atlastest.Start(t), newQuorum("/hbase")
+	h, q := fakehbase.Start(t), newQuorum("/hbase")
 	h.Stock(live, dead)
 	q.up(h.Meta, h.Master)
 	a := open(t, Options{Model: q.model})
-	at, err := a.Locate(t.Context(), "/hbase", atlastest.Orders, []byte("a"), false)
+	at, err := a.Locate(t.Context(), "/hbase", fakehbase.Orders, []byte("a"), false)
 	if err != nil || at.Server != live || at.Problem != "" || at.Left != nil || at.Source != h.Meta {
 		t.Errorf("%+v %v", at, err)
 	}
-	if at, err = a.Locate(t.Context(), "/hbase", atlastest.Orders, []byte("a"), false); err != nil || !at.Cached {
+	if at, err = a.Locate(t.Context(), "/hbase", fakehbase.Orders, []byte("a"), false); err != nil || !at.Cached {
 		t.Errorf("%+v %v", at, err)
 	}
-	if at, err = a.Locate(t.Context(), "/hbase", atlastest.Orders, []byte("a"), true); err != nil || at.Cached {
+	if at, err = a.Locate(t.Context(), "/hbase", fakehbase.Orders, []byte("a"), true); err != nil || at.Cached {
 		t.Errorf("%+v %v", at, err)
 	}
-	at, err = a.Locate(t.Context(), "/hbase", atlastest.Orders, []byte("h"), false)
+	at, err = a.Locate(t.Context(), "/hbase", fakehbase.Orders, []byte("h"), false)
 	if err != nil || at.Problem == "" || at.Left == nil || at.Left.Cause != hbasemodel.CauseExpired || !at.Left.At.Equal(noon) || at.Left.Explanation == "" {
 		t.Errorf("%+v %+v %v", at, at.Left, err)
 	}
-	if at, err = a.Locate(t.Context(), "/hbase", atlastest.Old, nil, false); err != nil || at.Problem == "" || at.Left != nil {
+	if at, err = a.Locate(t.Context(), "/hbase", fakehbase.Old, nil, false); err != nil || at.Problem == "" ||
+		at.Left != nil {
 		t.Errorf("%+v %v", at, err)
 	}
-	all, next, err := a.Regions(t.Context(), "/hbase", atlastest.Orders, nil, 2)
+	all, next, err := a.Regions(t.Context(), "/hbase", fakehbase.Orders, nil, 2)
 	if err != nil || len(all) != 2 || string(next) != "p" || string(all[1].Start) != "g\x00" || all[1].Left == nil {
 		t.Errorf("%+v %q %v", all, next, err)
 	}
-	if all, next, err = a.Regions(t.Context(), "/hbase", atlastest.Orders, next, 2); err != nil || len(all) != 1 || next != nil || string(all[0].Start) != "p" {
+	if all, next, err = a.Regions(t.Context(), "/hbase", fakehbase.Orders, next, 2); err != nil || len(all) != 1 ||
+		next != nil || string(all[0].Start) != "p" {
 		t.Errorf("%+v %q %v", all, next, err)
 	}
-	if v, err := a.Table(t.Context(), "/hbase", atlastest.Orders); err != nil || v.Name != "orders" {
+	if v, err := a.Table(t.Context(), "/hbase", fakehbase.Orders); err != nil || v.Name != "orders" {
 		t.Errorf("%+v %v", v, err)
 	}
 	if page, err := a.Tables(t.Context(), "/hbase", catalog.Some{Limit: 1}); err != nil || page.Total != 2 || len(page.Rows) != 1 {
@@ -91,15 +93,15 @@ func TestPlaces(t *testing.T) {
 
 // TestFaults: each thing that may be unreachable is told from the others, and named.
 func TestFaults(t *testing.T) {
-	h := atlastest.Start(t)
+	h := fakehbase.Start(t)
 	h.Stock(live, dead)
-	refused, silent := atlastest.Listener(t, true), atlastest.Listener(t, false)
+	refused, silent := fakehbase.Listener(t, true), fakehbase.Listener(t, false)
 	const quick = 200 * time.Millisecond
 	locating := func(a *Atlas) error {
-		_, err := a.Locate(t.Context(), "/hbase", atlastest.Orders, []byte("a"), false)
+		_, err := a.Locate(t.Context(), "/hbase", fakehbase.Orders, []byte("a"), false)
 		return err
 	}
-	describing := func(a *Atlas) error { _, err := a.Table(t.Context(), "/hbase", atlastest.Orders); return err }
+	describing := func(a *Atlas) error { _, err := a.Table(t.Context(), "/hbase", fakehbase.Orders); return err }
 	for name, row := range map[string]struct {
 		prepare func(quorum)
 		o       Options
@@ -121,11 +123,11 @@ func TestFaults(t *testing.T) {
 		"master silent": {func(q quorum) { q.up(h.Meta, silent) }, Options{Timeout: quick}, describing, MasterSilent, silent},
 		"master fails":  {func(q quorum) { q.up(h.Meta, h.Meta) }, Options{}, describing, MasterFailed, h.Meta},
 		"no row": {func(q quorum) { q.up(h.Meta, h.Master) }, Options{}, func(a *Atlas) error {
-			_, err := a.Locate(t.Context(), "/hbase", atlastest.Orders, make([]byte, 1<<16), false)
+			_, err := a.Locate(t.Context(), "/hbase", fakehbase.Orders, make([]byte, 1<<16), false)
 			return err
 		}, BadQuestion, payload.ServerName{}},
 		"no cluster": {func(quorum) {}, Options{}, func(a *Atlas) error {
-			_, err := a.Locate(t.Context(), "/nope", atlastest.Orders, nil, false)
+			_, err := a.Locate(t.Context(), "/nope", fakehbase.Orders, nil, false)
 			return err
 		}, NoCluster, payload.ServerName{}},
 		"busy": {func(q quorum) { q.up(h.Meta, h.Master) }, Options{AtOnce: 1}, func(a *Atlas) error {
@@ -165,7 +167,9 @@ func TestClusters(t *testing.T) {
 	q := newQuorum("/hbase", "/other")
 	a := open(t, Options{Model: q.model})
 	for _, parent := range []string{"/hbase", "/other", "/hbase"} {
-		if _, err := a.Locate(t.Context(), parent, atlastest.Orders, nil, false); !errors.Is(err, locate.ErrUnassigned) || !strings.Contains(err.Error(), parent+"/meta-region-server") {
+		_, err := a.Locate(t.Context(), parent, fakehbase.Orders, nil, false)
+		if !errors.Is(err, locate.ErrUnassigned) ||
+			!strings.Contains(err.Error(), parent+"/meta-region-server") {
 			t.Error(err)
 		}
 	}
@@ -175,22 +179,23 @@ func TestClusters(t *testing.T) {
 	for _, path := range []string{"/hbaseid", "/rs/" + live.String(), ""} {
 		q.Delete("/hbase" + path)
 	}
-	if _, err := a.Locate(t.Context(), "/hbase", atlastest.Orders, nil, false); !errors.Is(err, hbasemodel.ErrNoCluster) {
+	_, err := a.Locate(t.Context(), "/hbase", fakehbase.Orders, nil, false)
+	if !errors.Is(err, hbasemodel.ErrNoCluster) {
 		t.Error(err)
 	}
 	q.Write("/third/hbaseid", payload.ClusterID{ID: "3"}, 7)
-	if _, err := a.Locate(t.Context(), "/third", atlastest.Orders, nil, false); err == nil || len(a.clusters) != 2 {
+	if _, err := a.Locate(t.Context(), "/third", fakehbase.Orders, nil, false); err == nil || len(a.clusters) != 2 {
 		t.Errorf("%v, %d clusters", err, len(a.clusters))
 	}
 	a.Close()
-	if _, err := a.Locate(t.Context(), "/third", atlastest.Orders, nil, false); !errors.Is(err, locate.ErrClosed) {
+	if _, err := a.Locate(t.Context(), "/third", fakehbase.Orders, nil, false); !errors.Is(err, locate.ErrClosed) {
 		t.Error(err)
 	}
 }
 
 // A server that holds its session and does not answer serves no region.
 func TestUnanswered(t *testing.T) {
-	h, q := atlastest.Start(t), newQuorum("/hbase")
+	h, q := fakehbase.Start(t), newQuorum("/hbase")
 	h.Stock(live, dead)
 	q.up(h.Meta, h.Master)
 	for kind, want := range map[symptom.FailureKind]string{
@@ -200,7 +205,7 @@ func TestUnanswered(t *testing.T) {
 			failure := symptom.ProbeFailure{Server: servers[0], Kind: kind, Detail: "is slow"}
 			q.model.SetProbes("/hbase", &hbasemodel.Probes{Failures: []symptom.ProbeFailure{failure}})
 		}})
-		at, err := a.Locate(t.Context(), "/hbase", atlastest.Orders, []byte("a"), false)
+		at, err := a.Locate(t.Context(), "/hbase", fakehbase.Orders, []byte("a"), false)
 		if err != nil || at.Unanswered != want || (at.Problem == "") != (want == "") {
 			t.Errorf("%s: got %+v, %v, want %q", kind, at, err, want)
 		}
@@ -209,12 +214,12 @@ func TestUnanswered(t *testing.T) {
 
 // The quorum of hbase.client.zookeeper.quorum lists no servers, which does not mean that they are gone.
 func TestClientCopy(t *testing.T) {
-	h, q := atlastest.Start(t), newQuorum()
+	h, q := fakehbase.Start(t), newQuorum()
 	h.Stock(live, dead)
 	q.Write("/hbase/hbaseid", payload.ClusterID{ID: "a"}, 0)
 	q.Write("/hbase/meta-region-server", payload.MetaRegionServer{Server: h.Meta, State: payload.RegionOpen}, 0)
 	q.Write("/hbase/master", payload.Master{Server: h.Master}, 0)
-	at, err := open(t, Options{Model: q.model}).Locate(t.Context(), "/hbase", atlastest.Orders, []byte("a"), false)
+	at, err := open(t, Options{Model: q.model}).Locate(t.Context(), "/hbase", fakehbase.Orders, []byte("a"), false)
 	if err != nil || at.Server != live || at.Liveness != locate.Unknown || at.Problem != "" {
 		t.Errorf("got %+v, %v, want a region on %s, whose liveness is unknown", at, err, live)
 	}
@@ -222,15 +227,15 @@ func TestClientCopy(t *testing.T) {
 
 // A locator falls back on the last known place. An Atlas reports the trouble instead.
 func TestNoStalePlace(t *testing.T) {
-	h, q := atlastest.Start(t), newQuorum("/hbase")
+	h, q := fakehbase.Start(t), newQuorum("/hbase")
 	h.Stock(live, dead)
 	q.up(h.Meta, h.Master)
 	a := open(t, Options{Model: q.model, TTL: time.Nanosecond})
-	if _, err := a.Locate(t.Context(), "/hbase", atlastest.Orders, []byte("a"), false); err != nil {
+	if _, err := a.Locate(t.Context(), "/hbase", fakehbase.Orders, []byte("a"), false); err != nil {
 		t.Fatal(err)
 	}
 	q.Delete("/hbase/rs/" + h.Meta.String())
-	at, err := a.Locate(t.Context(), "/hbase", atlastest.Orders, []byte("a"), false)
+	at, err := a.Locate(t.Context(), "/hbase", fakehbase.Orders, []byte("a"), false)
 	if !errors.Is(err, locate.ErrMeta) {
 		t.Errorf("Locate() = %+v, %v; want ErrMeta", at, err)
 	}

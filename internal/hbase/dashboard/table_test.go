@@ -16,13 +16,13 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/internal/hbase/atlas"
 	"github.com/hquorum/hquorum/internal/hbase/lookout"
-	"github.com/hquorum/hquorum/internal/testkit/atlastest"
+	"github.com/hquorum/hquorum/internal/testkit/fakehbase"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
 )
 
 // tabled is a dashboard over a cluster whose servers answer look-ups. It is not in a
 // bubble, as they are asked over the network.
-func tabled(t *testing.T, h *atlastest.HBase) (*board, *sourcetest.Quorum) {
+func tabled(t *testing.T, h *fakehbase.HBase) (*board, *sourcetest.Quorum) {
 	q := sourcetest.NewQuorum(time.Now)
 	q.Cluster(2, 3)
 	q.Write("/hbase/rs/"+h.Meta.String(), payload.RegionServerInfo{}, 0x77)
@@ -61,7 +61,7 @@ func see(t *testing.T, b *board, query string, status int) string {
 }
 
 func TestTable(t *testing.T) {
-	h := atlastest.Start(t)
+	h := fakehbase.Start(t)
 	h.Stock(sourcetest.Server(1), sourcetest.Server(9))
 	b, q := tabled(t, h)
 	for query, texts := range map[string][]string{
@@ -102,7 +102,7 @@ func TestTable(t *testing.T) {
 
 // TestNoTable: what is none is called so, once, with the way back; what cannot be told now is not.
 func TestNoTable(t *testing.T) {
-	h := atlastest.Start(t)
+	h := fakehbase.Start(t)
 	h.Stock(sourcetest.Server(1), sourcetest.Server(1))
 	b, q := tabled(t, h)
 	for query, title := range map[string]string{
@@ -130,7 +130,7 @@ func TestNoTable(t *testing.T) {
 // TestTableIsNotPolled: a stream keeps what of the page is the quorum's up to date, and asks HBase
 // nothing.
 func TestTableIsNotPolled(t *testing.T) {
-	h := atlastest.Start(t)
+	h := fakehbase.Start(t)
 	h.Stock(sourcetest.Server(1), sourcetest.Server(1))
 	b, _ := tabled(t, h)
 	page := see(t, b, "name=orders", http.StatusOK)

@@ -20,7 +20,8 @@ func (e *UntrustedError) Error() string {
 // TrustAdvice says what to do about an UntrustedError.
 func TrustAdvice() string {
 	return "if the cluster is yours, name it" + advice.Either(
-		": with --cluster for a command without --admin, and with --znode-parent for hquorum serve and hquorum dashboard",
+		": with --cluster for a command without --admin, and with --znode-parent for hquorum serve "+
+			"and hquorum dashboard",
 		" in lookout.Options.Parents")
 }
 

@@ -13,7 +13,7 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/hbaserpc"
 	"github.com/hquorum/hquorum/internal/hbase/inventory"
-	"github.com/hquorum/hquorum/internal/testkit/atlastest"
+	"github.com/hquorum/hquorum/internal/testkit/fakehbase"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
 )
 
@@ -50,21 +50,21 @@ func TestOutages(t *testing.T) {
 		"hbase:namespace on a dead server": {
 			func(w *world) {
 				w.answers["m getProcedureResult"] = exception(hbaserpc.PleaseHold)
-				w.regions = []atlastest.Region{{Table: namespace, ID: 7, Server: dead, State: "OPEN"}}
+				w.regions = []fakehbase.Region{{Table: namespace, ID: 7, Server: dead, State: "OPEN"}}
 			},
 			[]string{"A1", "waits for hbase:namespace", "dead server gone,1,1", "-s scheduleRecoveries gone,1,1"},
 		},
 		"a region on a dead server": {
-			func(w *world) { w.regions = []atlastest.Region{{Table: orders, Server: dead, State: "OPEN"}} },
+			func(w *world) { w.regions = []fakehbase.Region{{Table: orders, Server: dead, State: "OPEN"}} },
 			[]string{"A3 1 region is recorded on the dead server gone,1,1", "scheduleRecoveries gone,1,1"},
 		},
 		"a closing region on a dead server": {
-			func(w *world) { w.regions = []atlastest.Region{{Table: orders, Server: dead, State: "CLOSING"}} },
+			func(w *world) { w.regions = []fakehbase.Region{{Table: orders, Server: dead, State: "CLOSING"}} },
 			[]string{"A3", "scheduleRecoveries gone,1,1"},
 		},
 		"a closing region on a live server": {
 			func(w *world) {
-				w.regions = []atlastest.Region{{Table: orders, Server: w.servers[1], State: "CLOSING"}}
+				w.regions = []fakehbase.Region{{Table: orders, Server: w.servers[1], State: "CLOSING"}}
 			},
 			[]string{"A5", "Do not assign the region by hand"},
 		},
@@ -151,14 +151,14 @@ func TestNoFalseAlarms(t *testing.T) {
 		},
 		"a dead server is being recovered": func(w *world) {
 			w.set(func() {
-				w.regions = []atlastest.Region{{Table: orders, Server: dead, State: "OPEN"}}
+				w.regions = []fakehbase.Region{{Table: orders, Server: dead, State: "OPEN"}}
 				w.work.Procedure = recovery()
 			})
 			w.staysQuiet(0, 45*time.Second)
 			w.set(func() { w.regions[0].Server, w.work.Procedure = w.servers[1], nil })
 		},
 		"a disabled table was last on a dead server": func(w *world) {
-			w.set(func() { w.regions = []atlastest.Region{{Table: orders, Server: dead, State: "CLOSED"}} })
+			w.set(func() { w.regions = []fakehbase.Region{{Table: orders, Server: dead, State: "CLOSED"}} })
 			w.set(func() { w.states = map[string]payload.TableState{"orders": payload.TableDisabled} })
 		},
 		"a slow start makes progress": func(w *world) {

@@ -10,7 +10,7 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/hbaserpc"
-	"github.com/hquorum/hquorum/internal/testkit/atlastest"
+	"github.com/hquorum/hquorum/internal/testkit/fakehbase"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
 )
 
@@ -19,7 +19,7 @@ func (w *world) openTables(tables, regionsEach int, on []payload.ServerName) {
 	w.regions = nil
 	for n := range tables * regionsEach {
 		at := n % regionsEach
-		r := atlastest.Region{
+		r := fakehbase.Region{
 			Table: orders, ID: int64(n + 1), Start: fmt.Sprint(100_000 + at), End: fmt.Sprint(100_001 + at),
 			Server: on[n%len(on)], State: "OPEN",
 		}

@@ -12,7 +12,7 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/hbaserpc"
 	"github.com/hquorum/hquorum/internal/hbase/pb"
-	"github.com/hquorum/hquorum/internal/testkit/atlastest"
+	"github.com/hquorum/hquorum/internal/testkit/fakehbase"
 )
 
 const allWell = "healthy: 2 region servers up, 4 regions open ()"
@@ -42,7 +42,7 @@ func recovery() []*pb.ListedProcedure {
 func (w *world) openOrders() {
 	w.regions, w.denied, w.work.Procedure = nil, "", nil
 	for i, rows := range [][2]string{{"", "a"}, {"a", "b"}, {"b", ""}} {
-		w.regions = append(w.regions, atlastest.Region{
+		w.regions = append(w.regions, fakehbase.Region{
 			Table: orders, ID: int64(i + 1), Start: rows[0], End: rows[1], Server: w.servers[1], State: "OPEN",
 		})
 	}

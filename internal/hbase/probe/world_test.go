@@ -26,7 +26,7 @@ import (
 	"github.com/hquorum/hquorum/internal/hbase/doctor"
 	"github.com/hquorum/hquorum/internal/hbase/lookout"
 	"github.com/hquorum/hquorum/internal/hbase/pb"
-	"github.com/hquorum/hquorum/internal/testkit/atlastest"
+	"github.com/hquorum/hquorum/internal/testkit/fakehbase"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
 )
 
@@ -53,7 +53,7 @@ type world struct {
 	visits    map[string][]time.Time
 	hanging   int
 	status    hbaserpc.ClusterStatus
-	regions   []atlastest.Region
+	regions   []fakehbase.Region
 	states    map[string]payload.TableState
 	denied    string // a region that no server has
 	damaged   string // a region whose scans fail

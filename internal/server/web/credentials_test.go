@@ -17,7 +17,7 @@ import (
 	"github.com/hquorum/hquorum/internal/hbase/lookout"
 	"github.com/hquorum/hquorum/internal/hbase/symptom"
 	"github.com/hquorum/hquorum/internal/testkit/apitest"
-	"github.com/hquorum/hquorum/internal/testkit/atlastest"
+	"github.com/hquorum/hquorum/internal/testkit/fakehbase"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
 	front "github.com/hquorum/hquorum/lookout"
 )
@@ -133,7 +133,7 @@ func TestAnswersToCredentialsAreProtected(t *testing.T) {
 }
 
 func TestLookupsWithCredentialsAreProtected(t *testing.T) {
-	hbase := atlastest.Start(t)
+	hbase := fakehbase.Start(t)
 	hbase.Stock(apitest.RS1, apitest.RS2)
 	l := apitest.Looking(t, hbase.Meta, hbase.Master)
 	lookups := l.Atlas()
@@ -141,7 +141,8 @@ func TestLookupsWithCredentialsAreProtected(t *testing.T) {
 		t.Helper()
 		l.UseAtlas(a)
 		for view := range strings.FieldsSeq("schema schema/orders tables/orders/regions locate?table=orders") {
-			if w := apitest.Ask(api.Handler((*front.Lookout)(l), api.Options{}), "/v1/clusters/hbase/"+view); w.Code != want {
+			w := apitest.Ask(api.Handler((*front.Lookout)(l), api.Options{}), "/v1/clusters/hbase/"+view)
+			if w.Code != want {
 				t.Errorf("GET %s = %d %s; want %d", view, w.Code, w.Body, want)
 			}
 		}

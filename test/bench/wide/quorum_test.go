@@ -16,7 +16,7 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/hbaserpc"
 	"github.com/hquorum/hquorum/internal/hbase/inventory"
-	"github.com/hquorum/hquorum/internal/testkit/atlastest"
+	"github.com/hquorum/hquorum/internal/testkit/fakehbase"
 	"github.com/hquorum/hquorum/internal/testkit/wire"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
@@ -103,7 +103,7 @@ func (q *quorum) startHBase(b *testing.B) (rest []any) {
 		r.Flags = zk.FlagEphemeral
 		peer.Need(b, send(peer.Client(b, q.Addr(), patience), r))
 	}
-	hbase := atlastest.Start(b)
+	hbase := fakehbase.Start(b)
 	join(node("/hbase/master", payload.Master{Server: hbase.Master}))
 	const clusterKeyField = "PBUF\x0a"
 	replicationPeer := protowire.AppendString([]byte(clusterKeyField), q.Addr()+":/dr")
@@ -133,12 +133,12 @@ func (q *quorum) startHBase(b *testing.B) (rest []any) {
 		}
 		q.positions = append(q.positions, fmt.Sprint(wal, s.StartCode))
 	}
-	var regions []atlastest.Region
+	var regions []fakehbase.Region
 	var schemas []hbaserpc.TableSchema
 	for n := range q.size * tables {
 		name := payload.TableName{Namespace: "default", Qualifier: fmt.Sprint("table", n)}
 		rest = append(rest, node("/hbase/table/"+name.String(), payload.Table{}))
-		regions = append(regions, atlastest.Region{Table: name, Server: names[n%len(names)]})
+		regions = append(regions, fakehbase.Region{Table: name, Server: names[n%len(names)]})
 		schemas = append(schemas, hbaserpc.TableSchema{Table: name})
 	}
 	hbase.Set(regions, schemas)

@@ -17,7 +17,7 @@ import (
 	"github.com/hquorum/hquorum/internal/hbase/doctor"
 	"github.com/hquorum/hquorum/internal/hbase/lookout"
 	"github.com/hquorum/hquorum/internal/testkit/apitest"
-	"github.com/hquorum/hquorum/internal/testkit/atlastest"
+	"github.com/hquorum/hquorum/internal/testkit/fakehbase"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/locate"
@@ -121,7 +121,7 @@ func TestAnswersFitTheirSchemas(t *testing.T) {
 
 func TestLookupsFitTheirSchemas(t *testing.T) {
 	suite.In(t, suite.Quick, suite.LongRace)
-	hbase := atlastest.Start(t)
+	hbase := fakehbase.Start(t)
 	hbase.Stock(apitest.RS1, apitest.Dead)
 	l := apitest.Looking(t, hbase.Meta, hbase.Master)
 	h := api.Handler((*front.Lookout)(l), api.Options{})

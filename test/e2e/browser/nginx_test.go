@@ -14,7 +14,7 @@ import (
 	"github.com/go-zookeeper/zk"
 
 	"github.com/hquorum/hquorum/hbasemodel/payload"
-	"github.com/hquorum/hquorum/internal/testkit/atlastest"
+	"github.com/hquorum/hquorum/internal/testkit/fakehbase"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
@@ -85,7 +85,7 @@ func playHBase(t *testing.T, addr string) (addTable func(name string)) {
 	for _, path := range []string{"/prod", nested, nested + "/rs", nested + "/table"} {
 		create(path, nil, 0)
 	}
-	h := atlastest.Start(t)
+	h := fakehbase.Start(t)
 	h.Stock(h.Meta, h.Meta)
 	meta := payload.MetaRegionServer{Server: h.Meta, State: payload.RegionOpen}
 	create(nested+"/hbaseid", payload.Encode("master", payload.ClusterID{ID: "proxied"}), 0)

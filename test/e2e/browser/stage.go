@@ -17,7 +17,7 @@ import (
 	"github.com/hquorum/hquorum/internal/hbase/dashboard"
 	"github.com/hquorum/hquorum/internal/hbase/inventory"
 	"github.com/hquorum/hquorum/internal/hbase/lookout"
-	"github.com/hquorum/hquorum/internal/testkit/atlastest"
+	"github.com/hquorum/hquorum/internal/testkit/fakehbase"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
 )
 
@@ -184,7 +184,7 @@ func (s *Stage) beat() {
 // lookups adds a cluster whose servers answer look-ups; one of its regions is on a server
 // that has expired.
 func (s *Stage) lookups() {
-	q, h := s.Quorum, atlastest.Start(&s.props)
+	q, h := s.Quorum, fakehbase.Start(&s.props)
 	one, gone := sourcetest.Server(201), sourcetest.Server(202)
 	h.Stock(one, gone)
 	const at = "/hbase-tables/"

@@ -19,7 +19,7 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/internal/hbase/inventory"
-	"github.com/hquorum/hquorum/internal/testkit/atlastest"
+	"github.com/hquorum/hquorum/internal/testkit/fakehbase"
 	"github.com/hquorum/hquorum/internal/testkit/poll"
 )
 
@@ -93,7 +93,7 @@ func hbase(ts *testscript.TestScript, neg bool, args []string) {
 	}
 }
 
-// scripted is a script as atlastest wants it.
+// scripted is a script as fakehbase wants it.
 type scripted struct{ *testscript.TestScript }
 
 func (s scripted) Helper()           {}
@@ -107,13 +107,13 @@ func lookups(ts *testscript.TestScript, m1, rs1 *zk.Conn, how string) {
 	var meta, active payload.ServerName
 	switch t := (scripted{ts}); how {
 	case "answer":
-		h := atlastest.Start(t)
+		h := fakehbase.Start(t)
 		one, err := payload.ParseServerName(regionServer)
 		ts.Check(err)
 		h.Stock(one, payload.ServerName{Host: "rs9.example", Port: 16020, StartCode: 9})
 		meta, active = h.Meta, h.Master
 	default:
-		meta = atlastest.Listener(t, how == "refused")
+		meta = fakehbase.Listener(t, how == "refused")
 		active = meta
 	}
 	info := payload.RegionServerInfo{Version: &payload.VersionInfo{Version: "2.4.18"}}

@@ -16,7 +16,7 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/hbaserpc"
-	"github.com/hquorum/hquorum/internal/testkit/atlastest"
+	"github.com/hquorum/hquorum/internal/testkit/fakehbase"
 )
 
 const fakeServers, fakeRegions = 1_000, 100_000
@@ -29,7 +29,7 @@ type standIns struct {
 	closing chan struct{}
 
 	sync.Mutex
-	regions []atlastest.Region
+	regions []fakehbase.Region
 	loads   encoded
 	next    int            // row of the only scanner
 	counts  map[string]int // of calls and bytes
@@ -99,7 +99,7 @@ func (f *standIns) assign() {
 	}
 	for i := range fakeRegions {
 		n := i % fakeServers
-		f.regions = append(f.regions, atlastest.Region{
+		f.regions = append(f.regions, fakehbase.Region{
 			Table: payload.TableName{Namespace: "default", Qualifier: fmt.Sprintf("t%03d", i/fakeServers)},
 			ID:    1772359200000 + int64(i), Start: keys[n], End: keys[n+1], Server: f.names[1+n], State: "OPEN",
 		})

@@ -11,7 +11,7 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/hbasemodel/zksource"
-	"github.com/hquorum/hquorum/internal/testkit/atlastest"
+	"github.com/hquorum/hquorum/internal/testkit/fakehbase"
 	"github.com/hquorum/hquorum/internal/testkit/poll"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/locate"
@@ -36,7 +36,7 @@ func TestEtcdGone(t *testing.T) {
 	server, err := peer.StartHquorum(t.Context(), peer.HquorumOptions{EtcdEndpoints: []string{etcd.Endpoint()}, Admin: true})
 	must(err)
 	defer server.Stop()
-	hbase := atlastest.Start(t)
+	hbase := fakehbase.Start(t)
 	hbase.Stock(hbase.Meta, hbase.Meta)
 	play(t, server.Addr(), hbase)
 
@@ -45,7 +45,7 @@ func TestEtcdGone(t *testing.T) {
 	locator, err := locate.New(locate.Options{Source: source})
 	must(err)
 	defer locator.Close()
-	if at, err := locator.Locate(t.Context(), atlastest.Orders, nil); err != nil || at.Liveness != locate.Live {
+	if at, err := locator.Locate(t.Context(), fakehbase.Orders, nil); err != nil || at.Liveness != locate.Live {
 		t.Fatalf("%+v %v", at, err)
 	}
 	ask := func(args ...string) (string, error) {
@@ -62,12 +62,12 @@ func TestEtcdGone(t *testing.T) {
 
 	must(etcd.Kill())
 	poll.Until(t, time.Minute, "a look-up to fail with ErrQuorum", func() bool {
-		_, err := locator.Fresh(t.Context(), atlastest.Orders, nil)
+		_, err := locator.Fresh(t.Context(), fakehbase.Orders, nil)
 		return errors.Is(err, locate.ErrQuorum)
 	})
 	for range 3 {
 		begun := time.Now()
-		_, err := locator.Fresh(t.Context(), atlastest.Orders, nil)
+		_, err := locator.Fresh(t.Context(), fakehbase.Orders, nil)
 		if took := time.Since(begun); !errors.Is(err, locate.ErrQuorum) || took > time.Second {
 			t.Errorf("after %v: %v", took, err)
 		}
@@ -90,7 +90,7 @@ func TestEtcdGone(t *testing.T) {
 }
 
 // play makes the znodes of a cluster.
-func play(t *testing.T, addr string, hbase *atlastest.HBase) {
+func play(t *testing.T, addr string, hbase *fakehbase.HBase) {
 	t.Helper()
 	conn := peer.Client(t, addr, 30*time.Second)
 	for _, z := range []struct {

@@ -10,7 +10,7 @@ import (
 	"github.com/go-zookeeper/zk"
 
 	"github.com/hquorum/hquorum/hbasemodel/zksource"
-	"github.com/hquorum/hquorum/internal/testkit/atlastest"
+	"github.com/hquorum/hquorum/internal/testkit/fakehbase"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/locate"
 	"github.com/hquorum/hquorum/test/harness/peer"
@@ -21,7 +21,7 @@ func TestBacklogIsReadOnlyWhereNeeded(t *testing.T) {
 	suite.In(t, suite.Lookups)
 	const backlog, few = 50_000, 200
 	server := peer.Serve(t, 1, peer.HquorumOptions{})[0]
-	hbase := atlastest.Start(t)
+	hbase := fakehbase.Start(t)
 	hbase.Stock(hbase.Meta, hbase.Meta)
 	play(t, server.Addr(), hbase)
 	enqueue(t, peer.Client(t, server.Addr(), time.Minute), hbase.Meta.String(), backlog)
@@ -54,7 +54,7 @@ func TestBacklogIsReadOnlyWhereNeeded(t *testing.T) {
 	locator, err := locate.New(locate.Options{Source: source})
 	peer.Need(t, err)
 	defer locator.Close()
-	_, err = locator.Locate(t.Context(), atlastest.Orders, nil)
+	_, err = locator.Locate(t.Context(), fakehbase.Orders, nil)
 	if n := requests(); err != nil || n > few {
 		t.Errorf("Locate() = %v after %d requests; want a region after at most %d", err, n, few)
 	}

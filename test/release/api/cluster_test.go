@@ -10,7 +10,7 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/hbaserpc"
-	"github.com/hquorum/hquorum/internal/testkit/atlastest"
+	"github.com/hquorum/hquorum/internal/testkit/fakehbase"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
@@ -30,7 +30,7 @@ func startHBase(t *testing.T, quorum string) {
 // playHBase is like startHBase, but needs no Java. Its servers answer only look-ups.
 func playHBase(t *testing.T, quorum string) {
 	t.Helper()
-	hbase, client := atlastest.Start(t), peer.Client(t, quorum, 40*time.Second)
+	hbase, client := fakehbase.Start(t), peer.Client(t, quorum, 40*time.Second)
 	hbase.Stock(hbase.Meta, hbase.Meta)
 	hbase.Before(func(in *hbaserpc.ScanRequest) error {
 		if in.Scan != nil && len(in.Scan.StartRow) == 0 {

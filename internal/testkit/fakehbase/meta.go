@@ -1,4 +1,4 @@
-package atlastest
+package fakehbase
 
 import (
 	"bytes"
@@ -102,6 +102,8 @@ func (h *HBase) scan(_ context.Context, call *hbaserpc.Call, in *hbaserpc.ScanRe
 		return end, nil, nil
 	case in.Scan == nil:
 		return h.page(int(*in.ScannerID))
+	case len(in.Scan.StartRow) == 0 && len(in.Scan.Columns) == 1:
+		return h.sweep(string(in.Scan.Columns[0].Family))
 	case string(in.Region.Name) != "hbase:meta,,1" || !call.TakesBlocks || len(in.Scan.Columns) != 1 || string(in.Scan.Columns[0].Family) != "info":
 		return nil, nil, fmt.Errorf("asked for %+v", in)
 	}
@@ -133,6 +135,24 @@ func (h *HBase) scan(_ context.Context, call *hbaserpc.Call, in *hbaserpc.ScanRe
 		}
 	}
 	return end, nil, nil
+}
+
+// sweep returns one answer with a whole family of hbase:meta.
+func (h *HBase) sweep(family string) (hbaserpc.Message, []hbaserpc.Cell, error) {
+	out := &hbaserpc.ScanResponse{MoreResults: new(bool)}
+	if family == "info" {
+		for _, r := range h.regions {
+			out.Results = append(out.Results, hbaserpc.Result{Cells: r.Cells()})
+		}
+		return out, nil, nil
+	}
+	for _, s := range h.tables {
+		out.Results = append(out.Results, hbaserpc.Result{Cells: []hbaserpc.Cell{{
+			Row: []byte(s.Table.String()), Family: []byte(family), Qualifier: []byte("state"), Type: hbaserpc.CellPut,
+			Value: []byte{8, byte(h.states[s.Table])}, // HBase.proto's TableState
+		}}})
+	}
+	return out, nil, nil
 }
 
 // page returns one answer with rows of a table, starting at the i-th row of hbase:meta.

@@ -1,4 +1,4 @@
-package atlastest
+package fakehbase
 
 import (
 	"github.com/hquorum/hquorum/hbasemodel/payload"

@@ -1,9 +1,8 @@
-// Package atlastest plays the servers of an HBase that look-ups ask: a region server
-// with hbase:meta and an active master, over HBase's RPC on loopback.
+// Package fakehbase has the RPC servers of package hbasetest, without a quorum. They answer the calls of the packages
+// locate, catalog and probe.
 //
-// It promises no more of HBase than the scans of package locate and the questions of
-// package catalog. It is for tests.
-package atlastest
+// Use it only for what hbasetest hides: damaged rows, counts of calls, or znodes that the test writes itself.
+package fakehbase
 
 import (
 	"cmp"
@@ -33,6 +32,7 @@ type HBase struct {
 	Meta, Master payload.ServerName
 
 	mu      sync.Mutex
+	metaAt  payload.ServerName
 	regions []Region
 	tables  []hbaserpc.TableSchema
 	states  map[payload.TableName]payload.TableState
@@ -43,33 +43,31 @@ type HBase struct {
 	closed  int
 }
 
-// Start starts the servers, which end with the test.
+// New returns an HBase without servers and tables.
+func New() *HBase { return &HBase{states: map[payload.TableName]payload.TableState{}} }
+
+// Start starts Meta and Master, which end with the test.
 func Start(t Test) *HBase {
 	t.Helper()
-	h := &HBase{states: map[payload.TableName]payload.TableState{}}
-	h.Meta = h.RegionServer(t)
-	h.Master = serve(t, func(s *hbaserpc.Server) {
-		hbaserpc.Handle(s, hbaserpc.MasterService, "GetTableNames", h.names)
-		hbaserpc.Handle(s, hbaserpc.MasterService, "GetTableDescriptors", h.describe)
-		hbaserpc.Handle(s, hbaserpc.MasterService, "GetTableState", h.state)
-	})
+	h := New()
+	h.Meta, h.Master = h.RegionServer(t), serve(t, h.MasterServer)
 	return h
 }
 
 // RegionServer starts another server that answers for hbase:meta.
 func (h *HBase) RegionServer(t Test) payload.ServerName {
 	t.Helper()
-	return serve(t, func(s *hbaserpc.Server) { hbaserpc.Handle(s, hbaserpc.ClientService, "Scan", h.scan) })
+	return serve(t, h.RegionServerAt)
 }
 
-func serve(t Test, handle func(*hbaserpc.Server)) payload.ServerName {
+func serve(t Test, newServer func(payload.ServerName) *hbaserpc.Server) payload.ServerName {
 	t.Helper()
-	server := hbaserpc.NewServer(hbaserpc.ServerOptions{})
-	handle(server)
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
+	name := payload.ServerName{Host: "127.0.0.1", Port: uint16(l.Addr().(*net.TCPAddr).Port), StartCode: someTime}
+	server := newServer(name)
 	ended := make(chan error, 1)
 	go func() { ended <- server.Serve(l) }()
 	t.Cleanup(func() {
@@ -78,7 +76,7 @@ func serve(t Test, handle func(*hbaserpc.Server)) payload.ServerName {
 			t.Error(err)
 		}
 	})
-	return payload.ServerName{Host: "127.0.0.1", Port: uint16(l.Addr().(*net.TCPAddr).Port), StartCode: 1772359200000}
+	return name
 }
 
 // Set makes these all regions and tables; tables are enabled.

@@ -1,0 +1,116 @@
+package fakehbase
+
+import (
+	"context"
+	"slices"
+
+	"github.com/hquorum/hquorum/hbasemodel/payload"
+	"github.com/hquorum/hquorum/hbaserpc"
+)
+
+// Version is the release of HBase that the servers claim to be.
+const Version = "2.6.4"
+
+// answer makes s give the same answer to every call of a method.
+func answer(s *hbaserpc.Server, service hbaserpc.Service, method string, out hbaserpc.Message) {
+	hbaserpc.Handle(s, service, method,
+		func(context.Context, *hbaserpc.Call, *hbaserpc.Empty) (hbaserpc.Message, []hbaserpc.Cell, error) {
+			return out, nil, nil
+		})
+}
+
+// MasterServer returns the RPC server of a master that is ready, and has nothing to do.
+func (h *HBase) MasterServer(name payload.ServerName) *hbaserpc.Server {
+	s := hbaserpc.NewServer(hbaserpc.ServerOptions{})
+	hbaserpc.Handle(s, hbaserpc.MasterService, "GetTableNames", h.names)
+	hbaserpc.Handle(s, hbaserpc.MasterService, "GetTableDescriptors", h.describe)
+	hbaserpc.Handle(s, hbaserpc.MasterService, "GetTableState", h.state)
+	for method, out := range map[string]hbaserpc.Message{
+		"IsMasterRunning":      &hbaserpc.Flag{On: true},
+		"getProcedureResult":   &hbaserpc.GetProcedureResultResponse{},
+		"GetProcedures":        &hbaserpc.Empty{},
+		"ListReplicationPeers": &hbaserpc.Empty{},
+		"GetClusterStatus": &hbaserpc.GetClusterStatusResponse{
+			Status: hbaserpc.ClusterStatus{Version: Version, Master: name},
+		},
+	} {
+		answer(s, hbaserpc.MasterService, method, out)
+	}
+	return s
+}
+
+// RegionServerAt returns the RPC server of the region server with that name. Its regions are empty.
+func (h *HBase) RegionServerAt(name payload.ServerName) *hbaserpc.Server {
+	s, r := hbaserpc.NewServer(hbaserpc.ServerOptions{}), regionServer{h, name}
+	hbaserpc.Handle(s, hbaserpc.ClientService, "Scan", r.scan)
+	hbaserpc.Handle(s, hbaserpc.ClientService, "Get", r.get)
+	hbaserpc.Handle(s, hbaserpc.ClientService, "Multi", r.multi)
+	answer(s, hbaserpc.AdminService, "GetSpaceQuotaSnapshots", &hbaserpc.Empty{})
+	return s
+}
+
+// PlaceMeta makes one region server the only one that answers for hbase:meta. Until then, all of them do.
+func (h *HBase) PlaceMeta(server payload.ServerName) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.metaAt = server
+}
+
+type regionServer struct {
+	hbase *HBase
+	name  payload.ServerName
+}
+
+func isMeta(region *hbaserpc.RegionSpecifier) bool {
+	return region.EncodedName() == hbaserpc.MetaInfo.Encoded()
+}
+
+// check returns NotServingRegionException unless the server has the region.
+func (s regionServer) check(region *hbaserpc.RegionSpecifier) error {
+	h := s.hbase
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	has := func(r Region) bool { return r.Server == s.name && r.name() == string(region.Name) }
+	if isMeta(region) && (h.metaAt.Host == "" || h.metaAt == s.name) || slices.ContainsFunc(h.regions, has) {
+		return nil
+	}
+	return &hbaserpc.RemoteError{
+		Class: hbaserpc.NotServingRegion, Trace: region.EncodedName() + " is not online on " + s.name.String(),
+	}
+}
+
+func (s regionServer) scan(
+	ctx context.Context, call *hbaserpc.Call, in *hbaserpc.ScanRequest,
+) (hbaserpc.Message, []hbaserpc.Cell, error) {
+	if in.Region != nil { // otherwise it continues a scan, and only those of hbase:meta have rows
+		if err := s.check(in.Region); err != nil {
+			return nil, nil, err
+		}
+		if !isMeta(in.Region) || in.Scan != nil && in.Scan.TimeRange != nil { // the doctor's sample
+			return &hbaserpc.ScanResponse{MoreResults: new(bool)}, nil, nil
+		}
+	}
+	return s.hbase.scan(ctx, call, in)
+}
+
+func (s regionServer) get(
+	_ context.Context, _ *hbaserpc.Call, in *hbaserpc.GetRequest,
+) (hbaserpc.Message, []hbaserpc.Cell, error) {
+	return &hbaserpc.GetResponse{}, nil, s.check(&in.Region)
+}
+
+// multi answers only empty batches, with which the doctor asks a server for its regions.
+func (s regionServer) multi(
+	_ context.Context, _ *hbaserpc.Call, in *hbaserpc.MultiRequest,
+) (hbaserpc.Message, []hbaserpc.Cell, error) {
+	out := &hbaserpc.MultiResponse{Regions: make([]hbaserpc.RegionActionResult, len(in.Regions))}
+	for i, r := range in.Regions {
+		if len(r.Actions) > 0 {
+			return nil, nil, &hbaserpc.RemoteError{Class: hbaserpc.DoNotRetry, Trace: "no rows here", DoNotRetry: true}
+		}
+		if s.check(&r.Region) != nil {
+			out.Regions[i].Exception = &hbaserpc.NamedBytes{Name: string(hbaserpc.NotServingRegion)}
+		}
+	}
+	return out, nil, nil
+}
