@@ -129,25 +129,34 @@ func TestServersAreCheckedOnlyForAVerdict(t *testing.T) {
 }
 
 func TestNoPageAdvisesAFlag(t *testing.T) {
-	command := regexp.MustCompile("(<code>|`)hquorum [^<`]*") // whoever has hquorum can run it
-	flag := regexp.MustCompile(`.{0,60}[ (>"]--[a-z].{0,60}`)
+	l := lookout.New(lookout.Options{Quorum: startHBase(t)})
+	run(t, l)
+	expectNoFlags(t, mount(l))
+
 	synctest.Test(t, func(t *testing.T) {
 		o, _ := unreachable()
 		l := lookout.New(o)
 		site := mount(l)
 		run(t, l)
-		time.Sleep(time.Minute)
-		const cluster = "/v1/clusters/hbase"
-		for _, target := range []string{
-			"/", "/servers", "/incident", "/timeline", "/tables", "/table?name=a", "/replication", "/sessions",
-			"/quorum", "/doctor", "/znodes", "/others", "/v1/status", "/v1/sessions", "/v1/traffic", cluster,
-			cluster + "/anomalies", cluster + "/dead", cluster + "/locate?table=a", cluster + "/schema",
-		} {
-			w := apitest.Ask(site, target)
-			text := command.ReplaceAllString(html.UnescapeString(w.Body.String()), "")
-			if got := flag.FindAllString(text, -1); got != nil || w.Code == http.StatusNotFound {
-				t.Errorf("GET %s = %d with %q; want a page without a flag", target, w.Code, got)
-			}
-		}
+		time.Sleep(time.Minute) // the checks have been skipped by then
+		expectNoFlags(t, site)
 	})
+}
+
+func expectNoFlags(t *testing.T, site http.Handler) {
+	t.Helper()
+	command := regexp.MustCompile("(<code>|`)hquorum [^<`]*") // whoever has hquorum can run it
+	flag := regexp.MustCompile(`[ (>"]--[a-z].{0,60}`)
+	const cluster = "/v1/clusters/hbase"
+	for _, target := range []string{
+		"/", "/servers", "/incident", "/timeline", "/tables", "/table?name=orders", "/replication", "/sessions",
+		"/quorum", "/doctor", "/znodes", "/others", "/v1/status", "/v1/sessions", "/v1/traffic", cluster,
+		cluster + "/anomalies", cluster + "/dead", cluster + "/locate?table=orders", cluster + "/schema",
+	} {
+		w := apitest.Ask(site, target)
+		text := command.ReplaceAllString(html.UnescapeString(w.Body.String()), "")
+		if got := flag.FindAllString(text, -1); got != nil || w.Code == http.StatusNotFound {
+			t.Errorf("GET %s = %d with %q; want a page without a flag", target, w.Code, got)
+		}
+	}
 }

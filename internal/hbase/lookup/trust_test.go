@@ -1,6 +1,7 @@
 package lookup
 
 import (
+	"errors"
 	"strings"
 	"testing"
 	"time"
@@ -46,6 +47,16 @@ func TestTrust(t *testing.T) {
 		}
 		if got != c.want {
 			t.Errorf("%+v: got a login %s; want %s", c, got, c.want)
+		}
+	}
+}
+
+func TestTrustObeysTheCallersRefusal(t *testing.T) {
+	trust := Trust{Model: hbasemodel.New(hbasemodel.Options{}), Named: []string{"/hbase"}}
+	for _, want := range []error{nil, errors.New("not with this program")} {
+		o := trust.Options(hbaserpc.Options{MayLogIn: func(bool) error { return want }}, "/hbase")
+		if got := o.MayLogIn(true); !errors.Is(got, want) {
+			t.Errorf("MayLogIn() = %v; want %v", got, want)
 		}
 	}
 }
