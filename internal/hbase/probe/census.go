@@ -9,6 +9,7 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
+	"github.com/hquorum/hquorum/internal/hbase/condition"
 	"github.com/hquorum/hquorum/internal/hbase/symptom"
 )
 
@@ -18,7 +19,8 @@ const maxGroups, maxNames, maxStrays = 2_000, 10, 10_000
 // census is the survey of the regions.
 type census struct {
 	survey
-	rows     int // of hbase:meta, at the last complete reading
+	rows     int   // of hbase:meta, at the last complete reading
+	metaZxid int64 // of the location of hbase:meta that the last reading has used
 	suspects map[regionKey]suspect
 	// open is from the last complete reading.
 	open map[payload.ServerName][]openRegion
@@ -87,10 +89,20 @@ func (p *Prober) meta(c *cluster) *hbasemodel.MetaLocation {
 	return nil
 }
 
+// metaReopened reports whether hbase:meta has opened since the last reading, and the next one may begin early. Until
+// then, the census contradicts the znodes.
+func (p *Prober) metaReopened(c *cluster) bool {
+	if c.census.metaZxid == 0 || time.Since(c.census.began) < c.surveyInterval(time.Second) {
+		return false
+	}
+	meta := p.meta(c)
+	return meta != nil && condition.Serves(meta) && meta.Origin.Mzxid != c.census.metaZxid
+}
+
 // recordCensus compares a reading with the one before. work is what the master did between the two, or nil.
 func (c *cluster) recordCensus(r *roll, work *workload) {
 	s := &c.census
-	s.rows = cmp.Or(r.rows, s.rows)
+	s.rows, s.metaZxid = cmp.Or(r.rows, s.rows), r.meta.Origin.Mzxid
 	result := &hbasemodel.Census{At: s.began, Expires: time.Now().Add(c.surveyInterval(visitInterval) + visitInterval)}
 	var confirmed []regionKey
 	// A new suspect has probably just begun to move, but only if a recent reading has found all regions open.

@@ -31,7 +31,7 @@ func (c *cluster) surveyInterval(least time.Duration) time.Duration {
 
 // surveyDue starts the readings that are due.
 func (p *Prober) surveyDue(ctx context.Context, c *cluster, due func(*survey) bool) {
-	if s := &c.census.survey; !s.busy && due(s) {
+	if s := &c.census.survey; !s.busy && (due(s) || p.metaReopened(c)) {
 		p.startReading(ctx, s, p.censusReading(c))
 	}
 	if s := &c.writes.survey; !s.busy && due(s) {

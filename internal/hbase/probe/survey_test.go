@@ -9,6 +9,7 @@ import (
 
 	"google.golang.org/protobuf/encoding/protowire"
 
+	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/hbaserpc"
 	"github.com/hquorum/hquorum/internal/hbase/pb"
@@ -136,6 +137,27 @@ func TestMissingEvidence(t *testing.T) {
 			w.expectVerdict("unchecked: 2 region servers up; regions not " + why)
 		})
 	}
+}
+
+func TestCensusFollowsMeta(t *testing.T) {
+	inWorld(t, "2.5.0", 1, func(w *world) {
+		move := func(state payload.RegionState) *hbasemodel.Census {
+			w.quorum.Write("/hbase/meta-region-server", payload.MetaRegionServer{Server: w.servers[0], State: state}, 0)
+			time.Sleep(2 * tickInterval)
+			return w.snapshot(0).Probes.Census
+		}
+		move(payload.RegionOpening)
+		time.Sleep(2 * time.Minute)
+		w.expect(0, "hbase:meta is offline")
+		opened := move(payload.RegionOpen)
+		if len(opened.Unavailable) > 0 {
+			t.Errorf("got %v after hbase:meta has opened; want no unavailable region", opened.Unavailable)
+		}
+		time.Sleep(recheckDelay / 2)
+		if got := w.snapshot(0).Probes.Census.At; !got.Equal(opened.At) {
+			t.Errorf("got another reading at %v; want none soon after that of %v", got, opened.At)
+		}
+	})
 }
 
 func TestShutdownEndsTheCensus(t *testing.T) {
