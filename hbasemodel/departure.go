@@ -95,7 +95,8 @@ type Departure struct {
 	// Returned is when an owner that was taken for crashed came back. Crashed is false then.
 	Returned time.Time `json:"returned,omitzero" doc:"when it came back, after it was taken for crashed by mistake"`
 	// EndedBy is for CauseExpired: the operator who ended the session, or the option "--unreachable-timeout".
-	EndedBy string `json:"endedBy,omitempty" doc:"the user@host who ran hquorum expire, or --unreachable-timeout"`
+	// For CauseShimDied, it is "restore" or "member survive" if that has ended all sessions.
+	EndedBy string `json:"endedBy,omitempty" doc:"user@host of expire, --unreachable-timeout, restore or member survive"`
 	// Paused and MachineLost are those of the Session when it expired.
 	Paused      bool      `json:"paused,omitempty" doc:"it was silent while its machine answered"`
 	MachineLost time.Time `json:"machineLost,omitzero" doc:"when its machine last answered, if it answered no member"`

@@ -42,6 +42,9 @@ func (l *Leaver) explain(by payload.ServerName) string {
 	case CauseDeleted:
 		return l.deletion(by)
 	case CauseShimDied:
+		if l.EndedBy != "" {
+			return "left when the quorum went back to older data (" + l.EndedBy + ")"
+		}
 		shim := "the hquorum server that kept its session"
 		if name := l.Keeper(); name != "" {
 			shim = "hquorum server " + name + ", which kept its session,"

@@ -1,6 +1,10 @@
 package hbasemodel
 
-import "github.com/hquorum/hquorum/internal/hbase/inventory"
+import (
+	"slices"
+
+	"github.com/hquorum/hquorum/internal/hbase/inventory"
+)
 
 // lasting reports whether the views show how long znodes of a kind have had their current value.
 func lasting(kind inventory.Kind) bool {
@@ -36,6 +40,7 @@ func (m *Model) Recall(earlier *Model) {
 			}
 		}
 	}
+	slices.SortStableFunc(events, func(a, b Event) int { return a.Time.Compare(b.Time) })
 	m.log.prepend(events)
 }
 

@@ -120,7 +120,9 @@ func examine(ctx context.Context, j *job, all bool) error {
 			found.Verdicts[cluster] = one.Verdict
 		}
 		found.Pending = append(found.Pending, one.Pending...)
-		found.Ended = append(found.Ended, one.Ended...)
+		found.Ended = append(found.Ended, slices.DeleteFunc(one.Ended, func(e doctor.Ended) bool {
+			return e.Cluster == "" && cluster != clusters[0] // each cluster repeats those of the quorum itself
+		})...)
 		if one.EndedCut.After(found.EndedCut) {
 			found.EndedCut = one.EndedCut
 		}

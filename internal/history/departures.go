@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/internal/shim/record"
+	"github.com/hquorum/hquorum/internal/shim/replica"
 )
 
 // departuresFile names the file that records why the ephemeral znodes of masters and region servers are gone,
@@ -52,6 +53,24 @@ func (k *Keeper) Departed(s record.Ephemeral, d *record.Departure) {
 	defer k.mu.Unlock()
 	if len(k.left) < maxWaitingBytes {
 		k.left = appendDeparture(k.left, s, d)
+	}
+}
+
+// addRestored records the departures that a restore has put into the tree, and that no transaction shows.
+func (k *Keeper) addRestored() {
+	restored, first := map[record.Ephemeral]*record.Departure{}, time.Now().UnixMilli()
+	k.r.View(func(v *replica.View) {
+		for s, d := range v.Departures() {
+			if _, by := d.Authors(); by == record.ByRestore {
+				restored[s], first = d, min(first, d.Left)
+			}
+		}
+	})
+	known, _ := Departures(k.o.Dir, time.UnixMilli(first), time.Time{}) // a second line would do no harm
+	for s, d := range restored {
+		if known[s] == nil {
+			k.Departed(s, d)
+		}
 	}
 }
 

@@ -165,6 +165,7 @@ func (k *Keeper) takeEntries(emptied entries) (waiting entries, left []byte, who
 
 // Run writes the history until ctx ends.
 func (k *Keeper) Run(ctx context.Context) error {
+	k.addRestored()
 	for {
 		err := newWriter(k).run(ctx)
 		if ctx.Err() != nil {

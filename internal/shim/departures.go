@@ -65,7 +65,7 @@ type Departure struct {
 	// then.
 	Returned time.Time
 	// EndedBy is for CauseExpired: who has ended the session with Server.Expire. It is "--unreachable-timeout" if
-	// Config.UnreachableTimeout has.
+	// Config.UnreachableTimeout has. For CauseShimDied, it is record.ByRestore, record.BySurvive or empty.
 	EndedBy string
 	// Paused and MachineLost are those of the Session when it expired.
 	Paused      bool

@@ -11,6 +11,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/hquorum/hquorum/internal/etcd/rescue"
+	"github.com/hquorum/hquorum/internal/shim/record"
 	"github.com/hquorum/hquorum/internal/shim/replica"
 	"github.com/hquorum/hquorum/internal/shim/rollback"
 	"github.com/hquorum/hquorum/shim/store"
@@ -88,6 +89,11 @@ func (s *Server) Losses() []rollback.Loss {
 	return all
 }
 
+// Restores returns the restores of snapshots that the tree has gone through, in no order.
+func (s *Server) Restores() []rollback.Restore {
+	return slices.Collect(maps.Values(rollback.Restores.All(s.notes)))
+}
+
 // Disputants names the servers that have seen writes that the store lacks, and wait for the operator.
 func (s *Server) Disputants() []string {
 	return rollback.Disputants(rollback.Disputes.All(s.notes), s.Losses(), time.Now())
@@ -132,11 +138,15 @@ func (s *Server) settle(ctx context.Context, loss rollback.Loss) error {
 	}
 	s.log.Error().Time("from", loss.From).Time("to", loss.To).Int("sessions", len(outdated)).
 		Msg(loss.Cause() + ", and writes may be lost: the sessions from before end; restart HBase")
+	by := record.ByRestore
+	if loss.Survived {
+		by = record.BySurvive
+	}
 	const atOnce = 256
 	var ending errgroup.Group
 	ending.SetLimit(atOnce)
 	for _, id := range outdated {
-		ending.Go(func() error { return s.sessions.EndOutdated(ctx, id) })
+		ending.Go(func() error { return s.sessions.EndOutdated(ctx, id, by) })
 	}
 	if err := ending.Wait(); err != nil {
 		return err

@@ -1,15 +1,18 @@
 package snapshot_test
 
 import (
+	"bytes"
 	"errors"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"github.com/hquorum/hquorum/internal/shim/mem"
+	"github.com/hquorum/hquorum/internal/shim/record"
 	"github.com/hquorum/hquorum/internal/shim/rollback"
 	"github.com/hquorum/hquorum/internal/snapshot"
 	"github.com/hquorum/hquorum/internal/zk/proto"
+	"github.com/hquorum/hquorum/shim/store"
 )
 
 // TestKeepSessionsAfterLoss saves a tree whose loss no server has settled yet. A stopped quorum can only be saved
@@ -55,6 +58,51 @@ func TestKeepSessionsAfterLoss(t *testing.T) {
 					t.Errorf("Get(%s) = %v; want %v", ephemeral, err, row.want)
 				}
 			})
+		})
+	}
+}
+
+// A server may have worked for long after the snapshot. So it leaves at the restore, unless its session is kept.
+func TestRestoreDatesItsDepartures(t *testing.T) {
+	for _, keep := range []bool{false, true} {
+		synctest.Test(t, func(t *testing.T) {
+			a := serve(t, mem.New())
+			c := connect(t, pointTo(a))
+			fill(t, c)
+			ids := store.Op{Key: record.MemberIDsKey, Value: []byte(`{"n0":"1"}`)}
+			if _, err := a.store.Commit(t.Context(), store.Txn{Ops: []store.Op{ids}}); err != nil {
+				t.Fatal(err)
+			}
+			made, file, st := time.Now(), save(t, a.store), other()
+			c.Close()
+			a.close(t)
+			time.Sleep(time.Hour)
+			restored := time.Now()
+			restore(t, st, file, snapshot.RestoreOptions{KeepSessions: keep})
+
+			var left []record.Departure
+			var notes []rollback.Restore
+			_, err := snapshot.Read(bytes.NewReader(save(t, st)), func(r snapshot.Record) error {
+				if note, is := rollback.Restores.Decode(store.KV{Key: store.Key(r.Key), Value: r.Value}); is {
+					notes = append(notes, note)
+				}
+				if r.Key == record.MemberIDsKey {
+					t.Errorf("got the IDs %s; want none of the former members", r.Value)
+				}
+				if kind, _, _ := record.ParseKey(r.Key); kind != record.KindDeparture {
+					return nil
+				}
+				d, err := record.DecodeDeparture(r.Value)
+				left = append(left, d)
+				return err
+			})
+			if err != nil || len(notes) != 1 || !notes[0].Time.Equal(restored) || !notes[0].Made.Equal(made) {
+				t.Errorf("got %v and %v; want one restore at %v of a snapshot from %v", notes, err, restored, made)
+			}
+			dated := len(left) == 1 && left[0].Left == restored.UnixMilli() && left[0].ByAddress == record.ByRestore
+			if keep && len(left) > 0 || !keep && !dated {
+				t.Errorf("keeping sessions: %t: got %+v; want a departure at the restore only without", keep, left)
+			}
 		})
 	}
 }

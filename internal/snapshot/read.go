@@ -4,9 +4,11 @@ import (
 	"fmt"
 	"io"
 	"strings"
+	"time"
 
 	"github.com/hquorum/hquorum/internal/shim/record"
 	"github.com/hquorum/hquorum/internal/shim/replica"
+	"github.com/hquorum/hquorum/internal/shim/rollback"
 	"github.com/hquorum/hquorum/shim/store"
 	"github.com/hquorum/hquorum/shim/znode"
 )
@@ -20,6 +22,8 @@ func (r *restore) read(file io.Reader) (err error) {
 				r.largest.key, r.largest.bytes = rec.Key, n
 			}
 			switch kind, _, _ := record.ParseKey(rec.Key); {
+			case rec.Key == record.MemberIDsKey: // with new IDs, the members would seem to have lost their data
+				return nil
 			case kind == record.KindOther:
 				op := store.Op{Key: store.Key(rec.Key), Value: rec.Value}
 				// Renumber past versions from 1, so that they keep their order and stay below all future revisions.
@@ -40,6 +44,7 @@ func (r *restore) read(file io.Reader) (err error) {
 		// Return the revision whose zxids start at the floor.
 		return store.Revision(r.floor-znode.Zxid(info.Base)) >> 12, err
 	}, r.o.Log)
+	r.others = append(r.others, rollback.Restore{Time: time.Now(), Made: r.info.Made}.Put())
 	return err
 }
 

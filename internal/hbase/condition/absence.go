@@ -66,6 +66,11 @@ func Absent(s *hbasemodel.Snapshot) (all []*hbasemodel.Leaver) {
 // Unplanned reports whether a departure cannot have been a normal stop. A master's normal stop can look like a crash.
 func Unplanned(l *hbasemodel.Leaver) bool { return l.Failed() && (!l.Crashed || !isMaster(l)) }
 
+// Restored reports whether a server's session ended because the quorum went back to older data.
+func Restored(l *hbasemodel.Leaver) bool {
+	return l.Cause == hbasemodel.CauseShimDied && l.EndedBy != ""
+}
+
 // EndOf returns how a master left at the end of its term.
 func EndOf(t *hbasemodel.Term) *hbasemodel.Leaver {
 	return &hbasemodel.Leaver{
@@ -93,5 +98,6 @@ var particulars = regexp.MustCompile(`\S*\d\S*`)
 // Fate returns a key that is equal for servers of one role that left for the same reason.
 func Fate(l *hbasemodel.Leaver) string {
 	reason, _, _ := strings.Cut(l.AbortReason, ";") // the cause that follows names the server's own files
-	return fmt.Sprint(l.Role, l.Words(), l.Paused, l.MachineLost.IsZero(), particulars.ReplaceAllString(reason, ""))
+	return fmt.Sprint(l.Role, l.Words(), l.Paused, l.MachineLost.IsZero(), Restored(l),
+		particulars.ReplaceAllString(reason, ""))
 }

@@ -29,7 +29,7 @@ type chart struct {
 	Lanes           []lane
 	Terms           []stretch
 	Vacancies       []stretch // without an active master
-	Gaps            []stretch // without data
+	Gaps            []stretch // in which this server was down
 	Problems        []problemSpan
 	Marks           []mark
 	Ticks           []tick
@@ -64,12 +64,8 @@ type point struct {
 	value float64
 }
 
-const (
-	// minChartInterval is the shortest span to which a chart with little data shrinks.
-	minChartInterval = 10 * time.Minute
-	// maxLoadInterval is the longest time between two Loads of a running server: a minute, plus some slack.
-	maxLoadInterval = 90 * time.Second
-)
+// minChartInterval is the shortest span to which a chart with little data shrinks.
+const minChartInterval = 10 * time.Minute
 
 // end returns the latest time that the chart shows.
 func (v *pageView) end() time.Time {
@@ -113,7 +109,9 @@ func (v *pageView) Chart() *chart {
 	}
 	c.Step = max(int(c.To.Sub(c.From).Seconds())/1440, 1)
 	c.ZoomIn, c.ZoomOut = v.zoom(c, 1.0/3, v.end()), v.zoom(c, 3, v.end())
-	c.addGaps(loads)
+	if v.board.down != nil {
+		c.addGaps(v.board.down(c.From))
+	}
 	c.Lanes = append(c.Lanes, c.lane("Region servers", alive))
 	if len(loads) > 0 {
 		c.Lanes = append(c.Lanes,
@@ -130,7 +128,6 @@ func (v *pageView) Chart() *chart {
 	if latest != v.board.l {
 		happened = append(happened, happenings(latest, s.Cluster.Parent, v.now)...)
 	}
-	slices.SortStableFunc(happened, func(a, b incident.Happening) int { return a.Time.Compare(b.Time) })
 	c.Marks = marks(c, happened)
 	c.Ticks = ticks(c)
 	return c
@@ -173,11 +170,11 @@ func (s stretch) Percent() float64 { return s.X / laneWidth * 100 }
 // Share returns the stretch's width, in percent.
 func (s stretch) Share() float64 { return s.Width / laneWidth * 100 }
 
-// addGaps adds the periods without recorded loads, in which this server did not run.
-func (c *chart) addGaps(loads []chronicle.Load) {
-	for i := 1; i < len(loads); i++ {
-		if from, until := loads[i-1].At.Add(maxLoadInterval), loads[i].At; until.After(from) {
-			c.Gaps = append(c.Gaps, c.stretch(loads[i-1].At.Add(time.Minute), until, "no data: hquorum was down"))
+// addGaps adds the periods in which this server did not run. The other members may have served meanwhile.
+func (c *chart) addGaps(down []incident.Absence) {
+	for _, a := range down {
+		if a.Until.After(c.From) && a.From.Before(c.To) {
+			c.Gaps = append(c.Gaps, c.stretch(a.From, a.Until, "this hquorum server was down"))
 		}
 	}
 }

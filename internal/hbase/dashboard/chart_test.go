@@ -6,13 +6,12 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel"
-	"github.com/hquorum/hquorum/internal/hbase/chronicle"
 	"github.com/hquorum/hquorum/internal/hbase/incident"
 )
 
 func hour(h int) time.Time { return time.Date(2026, 3, 1, h, 0, 0, 0, time.UTC) }
 
-// A lane shows its value at the cursor, and a period without recorded loads is a gap.
+// A lane shows its value at the cursor, and a gap is as long as the server was down.
 func TestLane(t *testing.T) {
 	c := &chart{From: hour(0), To: hour(10), At: hour(4)}
 	points := []point{{hour(1), 3}, {hour(3), 2}, {hour(5), 4}}
@@ -20,9 +19,10 @@ func TestLane(t *testing.T) {
 	if got := c.lane("Servers", points); got != want {
 		t.Errorf("%+v, want %+v", got, want)
 	}
-	c.addGaps([]chronicle.Load{{At: hour(1)}, {At: hour(1).Add(time.Minute)}, {At: hour(3)}})
-	if len(c.Gaps) != 1 || !c.Gaps[0].From.Equal(hour(1).Add(2*time.Minute)) || !c.Gaps[0].Until.Equal(hour(3)) {
-		t.Errorf("%+v", c.Gaps)
+	down := incident.Absence{From: hour(1), Until: hour(1).Add(22 * time.Second)}
+	c.addGaps([]incident.Absence{{From: hour(-2), Until: hour(-1)}, down})
+	if len(c.Gaps) != 1 || !c.Gaps[0].From.Equal(down.From) || !c.Gaps[0].Until.Equal(down.Until) {
+		t.Errorf("got the gaps %+v; want only %+v", c.Gaps, down)
 	}
 }
 

@@ -82,5 +82,11 @@ func happenings(l *lookout.Lookout, cluster string, after time.Time) (all []inci
 			all = append(all, h)
 		}
 	}
+	for _, e := range l.MemberEntries(after, l.Now()) {
+		all = append(all, incident.Happening{
+			Event: hbasemodel.Event{Time: e.Time}, Topic: incident.TopicQuorum, Tone: e.Tone, Words: e.Text,
+		})
+	}
+	slices.SortStableFunc(all, func(a, b incident.Happening) int { return a.Time.Compare(b.Time) })
 	return all
 }

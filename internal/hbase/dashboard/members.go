@@ -21,6 +21,9 @@ func (v *pageView) MemberAlarm() *doctor.Anomaly {
 	return &m.Problems[0]
 }
 
+// KnowsMembers reports whether the quorum records its own events.
+func (v *pageView) KnowsMembers() bool { return v.board.l.Latest().Members() != nil }
+
 // MemberEntries returns the events of the quorum itself, the latest first.
 func (v *pageView) MemberEntries() []incident.Entry {
 	all := v.board.l.MemberEntries(time.Time{}, v.now)

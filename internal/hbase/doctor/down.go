@@ -46,6 +46,9 @@ func serversDown(x *examination) {
 	if !alike {
 		f.summary = who + " are down; " + short(lead.Name) + " " + departureVerb(lead)
 	}
+	if alike && condition.Restored(lead) {
+		f.advice = startAfterRestore
+	}
 	if lead.AbortReason != "" {
 		f.summary += ": " + lead.AbortReason
 		f.advice = "Fix the cause first: search the log of " + short(lead.Name) + " for \"ABORTING\". Then start " +

@@ -7,6 +7,7 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/base/duration"
 	"github.com/hquorum/hquorum/internal/base/english"
+	"github.com/hquorum/hquorum/internal/hbase/condition"
 	"github.com/hquorum/hquorum/internal/hbase/kinship"
 )
 
@@ -21,6 +22,10 @@ const (
 		"another member: hbase.zookeeper.quorum has to list all of them." + restartThem
 	checkQuorum = "Check the quorum first: `hquorum incident`, and the metrics of its disks and its network. Then " +
 		"check the switches between the quorum and the servers." + restartThem
+	checkReturn = "To see why the quorum was down, run `hquorum incident`. If the servers still ran, check that " +
+		"hbase.zookeeper.quorum names its present members." + restartThem
+	startAfterRestore = "That ends all sessions, and a server stops when its session has ended. Start HBase again: " +
+		"first its masters, then its region servers."
 )
 
 func massExpiry(x *examination) {
@@ -32,9 +37,10 @@ func massExpiry(x *examination) {
 	f := finding{subject: x.path("rs"), merged: true, since: mass[len(mass)-1].Left, extent: len(mass)}
 	var names []string
 	var lost, others []kinship.Server
-	crashed := true
+	crashed, orphaned := true, true
 	for _, d := range mass {
 		crashed = crashed && d.Connection == hbasemodel.ConnectionEnded
+		orphaned = orphaned && d.Cause == hbasemodel.CauseShimDied
 		names, f.znodes = append(names, short(d.Name)), few(append(f.znodes, d.Path))
 		lost = append(lost, kinship.Server{Host: d.Server.Host, Address: d.Address, Member: d.Keeper()})
 	}
@@ -51,6 +57,12 @@ func massExpiry(x *examination) {
 		known[len(known)-1] == mass[len(mass)-1] {
 		who = "at least " + count(len(mass), "region server", "region servers")
 	}
+	if !slices.ContainsFunc(mass, func(d *hbasemodel.Leaver) bool { return !condition.Restored(d) }) {
+		f.summary = count(len(mass), "region server", "region servers") + " " + departureVerb(mass[0])
+		f.advice = startAfterRestore
+		x.add(f)
+		return
+	}
 	f.summary = fmt.Sprintf("%s %s within %s of each other", english.Capital(who), what,
 		duration.Text(max(mass[0].Left.Sub(f.since), millis(1))))
 	if len(bonds) == 0 { // otherwise what they share says more than a few names
@@ -59,6 +71,9 @@ func massExpiry(x *examination) {
 	switch suffered := x.othersSuffered(mass); {
 	case crashed:
 		f.advice = checkKiller
+	case orphaned && len(others) == 0:
+		f.detail += " They did not come back after their hquorum servers had stopped."
+		f.advice = checkReturn
 	case suffered != "":
 		f.detail += " " + suffered + " Suspect the quorum or the network."
 		f.advice = checkQuorum

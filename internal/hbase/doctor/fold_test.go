@@ -2,6 +2,7 @@ package doctor
 
 import (
 	"fmt"
+	"maps"
 	"strings"
 	"testing"
 	"time"
@@ -87,6 +88,31 @@ func TestMassExpiryBlames(t *testing.T) {
 		if len(got) != 1 || !strings.HasPrefix(got[0].Message, rack) || !strings.Contains(got[0].Message, c.says) ||
 			got[0].Advice != c.advice {
 			t.Errorf("got %+v, want %q, %q and the advice %q", got, rack, c.says, c.advice)
+		}
+	}
+}
+
+// If all servers go with the quorum, the switches are not to blame.
+func TestMassExpiryAfterARestore(t *testing.T) {
+	for _, c := range []struct {
+		cause            hbasemodel.Cause
+		by, says, advice string
+	}{
+		{hbasemodel.CauseShimDied, "restore", "went back to older data (restore)", startAfterRestore},
+		{hbasemodel.CauseShimDied, "member survive", "older data (member survive)", startAfterRestore},
+		{hbasemodel.CauseShimDied, "", "did not come back after their hquorum servers had stopped", checkReturn},
+		{hbasemodel.CauseExpired, "", "Suspect the quorum or the network", checkQuorum},
+	} {
+		p, _ := racks(t)
+		p.endedBy = c.by
+		for path, z := range maps.Clone(p.nodes) {
+			if z.Stat.EphemeralOwner != 0 {
+				p.leave(strings.TrimPrefix(path, "/hbase/"), c.cause, 0)
+			}
+		}
+		got := of(p.examine().Anomalies, "R5")
+		if len(got) != 1 || !strings.Contains(got[0].Message, c.says) || got[0].Advice != c.advice {
+			t.Errorf("got %+v; want %q and the advice %q", got, c.says, c.advice)
 		}
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/internal/base/duration"
 	"github.com/hquorum/hquorum/internal/base/english"
+	"github.com/hquorum/hquorum/internal/hbase/condition"
 )
 
 // count gives "1 table" or "3 tables".
@@ -54,6 +55,8 @@ func departureVerb(d *hbasemodel.Leaver) string {
 	switch {
 	case d.Crashed, d.Exit != "", !d.Failed():
 		return d.Words()
+	case condition.Restored(d):
+		return d.Explanation
 	case d.Paused:
 		return "timed out in a pause"
 	case d.Cause == hbasemodel.CauseExpired, d.Cause == hbasemodel.CauseShimDied:

@@ -9,6 +9,7 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/base/duration"
 	"github.com/hquorum/hquorum/internal/base/english"
+	"github.com/hquorum/hquorum/internal/hbase/condition"
 	"github.com/hquorum/hquorum/internal/hbase/doctor"
 	"github.com/hquorum/hquorum/internal/hbase/membership"
 )
@@ -70,13 +71,14 @@ func (o *outage) group(e event) []event {
 func (f *Facts) heading(o *outage, effect event) (text string, details []string) {
 	group, until := o.group(effect), o.worstUntil()
 	text, isState := f.happened(group)
-	length := f.length(o.from, until)
-	if o.unseen() {
-		length = "at least " + length
-	}
+	length := o.atLeast() + f.length(o.from, until)
 	throughout := effect.from.Sub(o.from) < time.Second && until.Sub(effect.until) < time.Second
 	whole := ", with effects for " + length
-	switch {
+	switch back := lastUntil(group); {
+	case effect.left != nil && isState && back.Sub(until) >= time.Second: // it stayed down after the worst was over
+		text, until = text+" for "+f.downtime(group)+", of which "+length+" were critical", back
+	case effect.left != nil && isState && throughout && !o.unseen():
+		text += " for " + f.downtime(group)
 	case !until.After(o.from):
 	case !isState && effect.member != nil && throughout: // its words have the length
 	case !isState:
@@ -100,6 +102,24 @@ func (f *Facts) heading(o *outage, effect event) (text string, details []string)
 		details = []string{strings.TrimSuffix("found by "+a.Rule+repeats(group, 1)+": "+rest, ": ")}
 	}
 	return text, details
+}
+
+func lastUntil(events []event) time.Time {
+	return slices.MaxFunc(events, func(a, b event) int { return a.until.Compare(b.until) }).until
+}
+
+// downtime says how long it took until the last server of a group of departures was back.
+func (f *Facts) downtime(group []event) string {
+	length := f.length(group[0].from, lastUntil(group))
+	if l := group[0].left; condition.Restored(l) || l.Cause == hbasemodel.CauseUnknown && group[0].from.Equal(l.Left) {
+		return "at least " + length // nobody knows when it stopped working
+	}
+	return length
+}
+
+// measurable reports whether each server of a group of departures has one absence, whose end is known or still to come.
+func measurable(group []event) bool {
+	return !group[0].until.Equal(group[0].left.Left) && len(addresses(group)) == len(group)
 }
 
 // pastTense has the verbs with which the doctor describes a state.
@@ -140,7 +160,7 @@ func (f *Facts) happened(group []event) (text string, isState bool) {
 		if len(names) > 1 {
 			verb = " were"
 		}
-		if e.until.Equal(e.left.Left) || len(names) < len(group) { // there is no one absence to measure
+		if !measurable(group) {
 			return f.who(group) + verb + " lost" + repeats(group, len(names)), false
 		}
 		return f.who(group) + verb + " down", true
@@ -185,6 +205,9 @@ func (f *Facts) describeLoss(group []event, start time.Time, named bool) []strin
 		subject = "they"
 	}
 	lines := []string{"cause: " + subject + " " + f.fate(group[len(group)-1].left)}
+	if !named && measurable(group) {
+		lines = append(lines, "down for "+f.downtime(group))
+	}
 	if !first.left.Crashed && first.from.Before(first.left.Left) {
 		lines = append(lines, "check the log at the last heartbeat"+after(first.from.Sub(start)))
 	}
@@ -206,7 +229,7 @@ func (f *Facts) fate(l *hbasemodel.Leaver) string {
 	switch {
 	case l.AbortReason != "" && slices.ContainsFunc(f.open(), quotes):
 		return "aborted, for the reason above"
-	case l.Exit == hbasemodel.ExitAborted, strings.HasPrefix(l.Explanation, "paused"):
+	case l.Exit == hbasemodel.ExitAborted, condition.Restored(l), strings.HasPrefix(l.Explanation, "paused"):
 		return l.Explanation
 	case l.Crashed:
 		verb = l.Words()

@@ -3,6 +3,7 @@ package incident
 import (
 	"cmp"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel"
@@ -42,7 +43,7 @@ func (f *Facts) events(rows []Happening) (all []event) {
 	for n, m := range f.Members {
 		all = append(all, event{from: m.Time, until: endOf(m, f.Members[n+1:]), member: &m})
 	}
-	for _, g := range append(masterGaps(f.Snapshot), metaGaps(f.Snapshot, rows)...) {
+	for _, g := range append(masterGaps(f.Snapshot), alignMeta(metaGaps(f.Snapshot, rows), all)...) {
 		if !g.until.Before(f.From) {
 			all = append(all, g)
 		}
@@ -59,7 +60,7 @@ func (f *Facts) departures(rows []Happening) (all []event) {
 		}
 	}
 	for _, l := range slices.Backward(f.leavers()) {
-		e := event{from: earlier(lastSign(l), l.Left), until: l.Left, left: l}
+		e := event{from: earlier(stoppedWorking(l, rows), l.Left), until: l.Left, left: l}
 		if back := slices.IndexFunc(joined[address(l)], e.from.Before); back >= 0 {
 			e.until = later(l.Left, joined[address(l)][back])
 		} else if slices.Contains(missing, l) {
@@ -68,6 +69,20 @@ func (f *Facts) departures(rows []Happening) (all []event) {
 		all = append(all, e)
 	}
 	return all
+}
+
+// stoppedWorking is lastSign. If the quorum does not tell that, it is when the doctor last found the server silent.
+func stoppedWorking(l *hbasemodel.Leaver, rows []Happening) time.Time {
+	if l.Cause != hbasemodel.CauseUnknown {
+		return lastSign(l)
+	}
+	for _, h := range rows { // the earliest first
+		silent := h.problem != nil && h.problem.Rule == "C1" && h.problem.Subject == l.Server.String()
+		if silent && (h.Over.IsZero() || h.Over.After(l.Left.Add(-slack))) {
+			return h.Time
+		}
+	}
+	return l.Left
 }
 
 // leavers returns the servers that left during the incident, the latest first.
@@ -159,6 +174,9 @@ func (e event) bystander() bool {
 // killed reports whether the event is the death of a process that gave no reason.
 func (e event) killed() bool { return e.left != nil && e.left.Crashed && e.left.Exit == "" }
 
+// restored reports whether the event is a departure that a restore has caused.
+func (e event) restored() bool { return e.left != nil && condition.Restored(e.left) }
+
 // foreshadowedBy reports whether a departure follows a finding about the same server, or the loss of one like it.
 func (e event) foreshadowedBy(before event) bool {
 	if a := before.problem(); a != nil {
@@ -175,7 +193,7 @@ func (e event) severity() doctor.Severity {
 		return e.problem().Severity
 	case e.left != nil && e.left.Failed(): // outside a rolling restart, a master may well have crashed
 		return doctor.Warning
-	case m == nil || memberTone(*m) != Bad:
+	case m == nil || memberTone(*m) != Bad || m.Kind == membership.MemberRestored:
 		return ""
 	case m.Kind == membership.MemberOutage, m.Kind == membership.MemberLost:
 		return doctor.Critical
@@ -183,10 +201,15 @@ func (e event) severity() doctor.Severity {
 	return doctor.Warning
 }
 
+// stopsQuorum reports whether the event is a failure of the whole quorum.
+func (e event) stopsQuorum() bool { return e.member != nil && e.severity() == doctor.Critical }
+
 func (e event) failure() bool { return e.severity() != "" }
 
 // unusual reports whether the event is bad news, although it is no failure.
-func (e event) unusual() bool { return e.row != nil && e.row.Tone == Bad && !e.failure() }
+func (e event) unusual() bool {
+	return !e.failure() && (e.row != nil && e.row.Tone == Bad || e.member != nil && memberTone(*e.member) == Bad)
+}
 
 // recovery reports whether a server has taken up work.
 func (e event) recovery() bool {
@@ -201,4 +224,12 @@ func (e event) recovery() bool {
 func (e event) change() bool {
 	return e.restart != nil || e.is(hbasemodel.TableState, hbasemodel.SwitchFlip, hbasemodel.PeerAdded,
 		hbasemodel.PeerRemoved, hbasemodel.PeerState, hbasemodel.ClusterDown)
+}
+
+// touches reports whether the event is a client's change of a znode that a finding names, or of an ancestor.
+func (e event) touches(finding event) bool {
+	a := finding.problem()
+	return a != nil && e.is(hbasemodel.ZnodeChanged) && slices.ContainsFunc(a.Znodes, func(znode string) bool {
+		return strings.HasPrefix(znode+"/", e.row.Origin.Path+"/")
+	})
 }

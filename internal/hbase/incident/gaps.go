@@ -89,3 +89,31 @@ func metaFailed(rows []Happening, from time.Time) time.Time {
 	}
 	return from
 }
+
+// maxCensusDelay is how long the doctor may need to see that a region has opened.
+const maxCensusDelay = 30 * time.Second
+
+// alignMeta gives a gap, and the finding among the events that hbase:meta is offline, the same start and end. The
+// znodes have the exact times, unless hbase:meta did not serve although they called it open. It returns the gaps.
+func alignMeta(gaps, events []event) []event {
+	for n := range events {
+		e := &events[n]
+		if e.rule() != "A5" || e.problem().Subject != "hbase:meta" || e.row.unseen {
+			continue
+		}
+		overlaps := func(g event) bool { return g.from.Before(e.until) && e.from.Before(g.until) }
+		at := slices.IndexFunc(gaps, overlaps)
+		if at < 0 || slices.ContainsFunc(gaps[at+1:], overlaps) || e.until.Equal(forever) {
+			continue
+		}
+		g := &gaps[at]
+		if e.until.Sub(g.until) > maxCensusDelay {
+			g.until = e.until
+		}
+		if g.until.Sub(e.until) <= maxCensusDelay {
+			e.from, e.until, e.row = g.from, g.until, new(*e.row)
+			e.row.Time, e.row.Over = e.from, e.until
+		}
+	}
+	return gaps
+}

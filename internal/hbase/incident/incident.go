@@ -82,6 +82,9 @@ func Tell(f *Facts) *Story {
 	f = new(*f)
 	f.Members = f.membersWithOutages()
 	rows := f.rows()
-	outages, rest := findOutages(foldRestarts(foldStarts(f.events(rows))))
-	return f.story(rows, outages, rest)
+	events := f.events(rows)
+	outages, rest := findOutages(foldRestarts(foldStarts(events)))
+	s := f.story(rows, outages, rest)
+	s.Overview = f.overview(outages, events)
+	return s
 }

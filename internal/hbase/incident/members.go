@@ -90,6 +90,9 @@ func MemberEntry(e membership.MemberEvent) Entry {
 		} else if !e.To.IsZero() {
 			entry.Text += ", and lost the writes between " + stamp(e.From) + " and " + stamp(e.To)
 		}
+	case membership.MemberRestored:
+		entry.Text = "The quorum was restored from a snapshot that was " + duration.Text(max(e.Time.Sub(e.From), 0)) +
+			" old"
 	case membership.MemberLeads:
 		entry.Text = "Quorum member " + e.Member + " became the leader"
 		if e.LastedMs > 0 {

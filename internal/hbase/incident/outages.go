@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/hbase/doctor"
 )
 
@@ -127,6 +128,9 @@ func (o *outage) take(events []event, taken []bool, belongs func(event) bool) {
 // includes reports whether a later failure belongs to a recent outage: it begins with it, takes over at its end, or is
 // a consequence. Mere overlap is not enough, because a warning can last for days.
 func (o *outage) includes(e event) bool {
+	if !o.concerns(e) && (e.member != nil || !slices.ContainsFunc(o.events, event.stopsQuorum)) {
+		return false // the other members serve HBase, even if its server has shared a machine with the one that failed
+	}
 	explains := func(c event) bool { return c.problem() != nil && c.problem().Rule == e.problem().Cause }
 	if e.killed() && o.severity != doctor.Critical && !slices.ContainsFunc(o.events, e.foreshadowedBy) {
 		return e.from.Sub(o.spread) <= slack
@@ -172,24 +176,40 @@ func (o *outage) endsWith(e event) bool {
 	return e.until.After(o.from) && within(o.until, e.from.Add(-time.Second), e.until.Add(burstInterval))
 }
 
-// findEnds sets the prelude and the cure. A recovery is a more likely cure than a change.
+// findEnds sets the prelude and the cure, each to the latest of the likeliest events.
 func (o *outage) findEnds(events []event) {
+	likelier := func(e event, than *event) bool {
+		return o.likelihood(e) > 0 && o.concerns(e) && (than == nil || o.likelihood(e) >= o.likelihood(*than))
+	}
 	for n, e := range events {
-		if e.change() && within(o.from, e.from, e.until.Add(maxEffectDelay)) && o.concerns(e) {
+		if !e.recovery() && within(o.from, e.from, e.until.Add(maxEffectDelay)) && likelier(e, o.prelude) {
 			o.prelude = &events[n]
 		}
-		likelier := e.recovery() || e.change() && (o.cure == nil || o.cure.change())
-		if likelier && o.endsWith(e) && o.concerns(e) && !o.unseen() {
+		if o.endsWith(e) && !o.unseen() && likelier(e, o.cure) {
 			o.cure = &events[n]
 		}
 	}
+}
+
+// likelihood ranks an event as the outage's prelude or cure. It is 0 if the event can be neither.
+func (o *outage) likelihood(e event) int {
+	switch first := o.events[0]; {
+	case o.severity == doctor.Warning && e.touches(first):
+		return 3
+	case e.recovery():
+		return 2
+	case e.change() && (!first.bystander() || !e.is(hbasemodel.TableState)):
+		return 1
+	}
+	return 0
 }
 
 // cause returns a departure that has a reason, or else the first failure that nothing explains.
 func (o *outage) cause() event {
 	rank := func(e event) int {
 		switch {
-		case e.left != nil && (e.left.AbortReason != "" || e.left.Paused || !e.left.MachineLost.IsZero()):
+		case e.restored() && e.left.Role == hbasemodel.RoleRegionServer,
+			e.left != nil && (e.left.AbortReason != "" || e.left.Paused || !e.left.MachineLost.IsZero()):
 			return 0
 		case e.failure() && !e.consequence() && !e.bystander():
 			return 1
@@ -244,4 +264,12 @@ func (o *outage) unseen() bool {
 	return slices.ContainsFunc(o.events, func(e event) bool {
 		return e.row != nil && e.row.unseen && e.until.Equal(until)
 	})
+}
+
+// atLeast returns "at least " if the outage may have been longer. Nobody knows when a restored quorum had been lost.
+func (o *outage) atLeast() string {
+	if o.unseen() || slices.ContainsFunc(o.events, event.restored) {
+		return "at least "
+	}
+	return ""
 }

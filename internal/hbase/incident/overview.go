@@ -1,17 +1,20 @@
 package incident
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
+	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/base/duration"
 	"github.com/hquorum/hquorum/internal/base/english"
 	"github.com/hquorum/hquorum/internal/hbase/doctor"
 )
 
 // overview sums the period up: "2 outages, 3 min 7 s in all; watched for 17 of 60 min".
-func (f *Facts) overview(outages []*outage) string {
+func (f *Facts) overview(outages []*outage, events []event) string {
 	var critical []Period
 	atLeast := ""
 	for _, o := range outages {
@@ -19,18 +22,20 @@ func (f *Facts) overview(outages []*outage) string {
 			continue
 		}
 		critical = append(critical, Period{From: o.from, Until: o.worstUntil()})
-		if o.unseen() {
-			atLeast = "at least "
-		}
+		atLeast = cmp.Or(atLeast, o.atLeast())
 	}
 	var parts []string
 	absence, alone := f.ownAbsence()
+	unread := f.unreadRows(events, critical)
 	switch {
 	case len(critical) > 0:
 		length := atLeast + duration.Text(f.total(critical))
 		parts = append(parts, count(len(critical), "outage", "outages")+", "+length+" in all")
-	case alone:
+	case alone && unread == "":
 		parts = append(parts, "no outage on record")
+	}
+	if unread != "" {
+		parts = append(parts, unread)
 	}
 	if absence != "" {
 		parts = append(parts, absence)
@@ -39,7 +44,35 @@ func (f *Facts) overview(outages []*outage) string {
 		parts = append(parts, count(warnings, "warning", "warnings"))
 	}
 	parts = append(parts, describeWatch(f.total(f.Verdicts), f.To.Sub(f.From)))
-	return english.Capital(strings.Join(parts, "; "))
+	if parts[0] != unread { // the name hbase:meta keeps its case
+		parts[0] = english.Capital(parts[0])
+	}
+	return strings.Join(parts, "; ")
+}
+
+// unreadRows says what kept clients from their rows outside the critical periods, or returns "". Nobody records when
+// the regions of a failed server opened again.
+func (f *Facts) unreadRows(events []event, critical []Period) string {
+	var gaps []Period
+	failed := map[string]bool{}
+	for _, e := range events {
+		if e.gap == noMeta {
+			gaps = append(gaps, Period{From: e.from, Until: e.until})
+		}
+		if l := e.left; l != nil && l.Role == hbasemodel.RoleRegionServer && l.Failed() && !l.Drained {
+			failed[address(l)] = true
+		}
+	}
+	both := slices.SortedFunc(slices.Values(slices.Concat(gaps, critical)), func(a, b Period) int {
+		return a.From.Compare(b.From)
+	})
+	switch {
+	case f.total(both)-f.total(critical) >= time.Second:
+		return string(noMeta) + " for " + duration.Text(f.total(gaps))
+	case len(critical) == 0 && len(failed) > 0:
+		return count(len(failed), "region server", "region servers") + " failed"
+	}
+	return ""
 }
 
 // total returns how much of the incident some periods cover. They are in the order of their starts, and may overlap.
@@ -67,7 +100,7 @@ func describeWatch(watched, whole time.Duration) string {
 	}
 	all := whole.Round(unit) / unit
 	switch {
-	case watched >= whole:
+	case whole-watched < time.Millisecond:
 		return fmt.Sprintf("watched for all %d %s", all, name)
 	case watched < unit:
 		return fmt.Sprintf("watched for %s of %d %s", duration.Text(watched), all, name)

@@ -17,7 +17,7 @@ const (
 	anyPause = math.MaxInt64
 )
 
-// story words the outages, and the rest of the events.
+// story words the outages, and the rest of the events. It leaves the overview to its caller.
 func (f *Facts) story(rows []Happening, outages []*outage, rest []event) *Story {
 	s := &Story{Rows: rows, Verdicts: f.verdicts(outages), Open: f.openEntries(), Untold: f.untold()}
 	unusual, routine := split(rest, event.unusual)
@@ -37,7 +37,7 @@ func (f *Facts) story(rows []Happening, outages []*outage, rest []event) *Story 
 	for _, p := range f.open() {
 		s.Severity = worse(s.Severity, p.Severity)
 	}
-	s.Overview, s.Normal = f.overview(outages), f.normal(s)
+	s.Normal = f.normal(s)
 	return s
 }
 

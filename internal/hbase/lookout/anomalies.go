@@ -35,7 +35,8 @@ func unexamined(parent string) *assessment {
 // Anomalies gives what is wrong with the cluster under parent, as it was examined
 // last; while the quorum is away that is not done. Of a cluster that was found
 // just now it is done at once, which takes a second at most. What is handed out is
-// shared by all readers. The error is hbasemodel.ErrNoCluster.
+// shared by all readers. Ended includes the problems of the quorum itself.
+// The error is hbasemodel.ErrNoCluster.
 func (l *Lookout) Anomalies(parent string) (*doctor.Anomalies, error) {
 	a, err := l.assess(parent)
 	if err != nil {
@@ -44,6 +45,7 @@ func (l *Lookout) Anomalies(parent string) (*doctor.Anomalies, error) {
 	if l.visitor {
 		l.publicAssessment(a)
 	}
+	a.Ended = latestFirst(a.Ended, l.ownEnded())
 	return &a.Anomalies, nil
 }
 

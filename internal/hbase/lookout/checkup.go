@@ -29,6 +29,8 @@ type checkup struct {
 	anomalies map[string]*assessment // the values are immutable
 	// recalled holds, by parent, the anomalies that an earlier process last found, until they are resolved.
 	recalled map[string][]doctor.Anomaly
+	// ownEnded are the resolved problems of the quorum itself, the latest first. The slice is immutable.
+	ownEnded []doctor.Ended
 }
 
 // maxRuleEvents bounds the events that are kept for the rules.

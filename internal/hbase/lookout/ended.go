@@ -38,6 +38,35 @@ func (c *checkup) remember(found, before *assessment, cleared []doctor.Anomaly) 
 	found.trimEnded()
 }
 
+// rememberOwn adds resolved problems of the quorum itself.
+func (c *checkup) rememberOwn(ended ...doctor.Ended) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	all := latestFirst(ended, c.ownEnded)
+	c.ownEnded = all[:min(len(all), MaxEnded)]
+}
+
+// ownEnded returns the resolved problems of the quorum itself.
+func (l *Lookout) ownEnded() (all []doctor.Ended) {
+	for _, p := range l.records(l.Now())[""].Ended {
+		if !p.Unseen {
+			all = append(all, doctor.Ended{Anomaly: p.Anomaly, Over: p.Over})
+		}
+	}
+	l.checkup.mu.Lock()
+	defer l.checkup.mu.Unlock()
+	return slices.DeleteFunc(append(all, l.checkup.ownEnded...), func(e doctor.Ended) bool {
+		return l.Now().Sub(e.Over) > maxEndedAge
+	})
+}
+
+// latestFirst returns a new slice with the problems of both.
+func latestFirst(some, others []doctor.Ended) []doctor.Ended {
+	all := append(append([]doctor.Ended{}, some...), others...)
+	slices.SortStableFunc(all, func(a, b doctor.Ended) int { return b.Over.Compare(a.Over) })
+	return all
+}
+
 // trimEnded drops the resolved anomalies that are too old or too many.
 func (a *assessment) trimEnded() {
 	tooOld := func(resolved time.Time) bool { return a.Examined.Sub(resolved) > maxEndedAge }
@@ -84,6 +113,7 @@ func isSame(a, b doctor.Anomaly) bool { return a.Rule == b.Rule && a.Subject == 
 func (l *Lookout) Recall(earlier *Lookout) {
 	l.model.Recall(earlier.model)
 	c := l.checkup
+	c.rememberOwn(earlier.ownEnded()...)
 	c.running.Lock()
 	defer c.running.Unlock()
 	for _, cluster := range earlier.model.Clusters() {

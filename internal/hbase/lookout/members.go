@@ -24,7 +24,7 @@ import (
 type Census interface {
 	// Membership returns the state of the servers. It does not wait, and works without a majority.
 	Membership() *membership.Membership
-	// Events returns the events of the quorum itself, the oldest first.
+	// Events returns the events of the quorum itself. Those of one member are in the order in which they happened.
 	Events() []membership.MemberEvent
 	// AddSessions completes the sessions that other members keep, and AddWatches adds their clients' watches. Both
 	// return the names of the members that have not answered.
@@ -108,6 +108,10 @@ func (l *Lookout) ForgottenMembers(m *Members) (names []string) {
 	return slices.Sorted(maps.Keys(down))
 }
 
+// Members never start at the same moment. So a problem that a new process finds within firstPoll, and that ends within
+// maxStart, does not enter the list of resolved ones.
+const firstPoll, maxStart = 5 * time.Second, time.Minute
+
 func (l *Lookout) examineMembers(m *membership.Membership) *doctor.Report {
 	l.own.mu.Lock()
 	defer l.own.mu.Unlock()
@@ -121,6 +125,12 @@ func (l *Lookout) examineMembers(m *membership.Membership) *doctor.Report {
 	report := l.own.examiner.Examine(c)
 	l.own.announced = l.announce(l.own.announced, report.Anomalies, c.Now)
 	l.record(logbook.Examination{At: c.Now}, report)
+	for _, a := range report.Cleared {
+		if starting := c.Now.Sub(l.began) < maxStart && a.Since.Sub(l.began) < firstPoll; !starting {
+			l.checkup.rememberOwn(doctor.Ended{Anomaly: a, Over: c.Now})
+			l.changes.add()
+		}
+	}
 	return report
 }
 
@@ -136,6 +146,7 @@ func (l *Lookout) MemberEntries(from, to time.Time) (entries []incident.Entry) {
 	for _, e := range l.memberEvents(from, to) {
 		entries = append(entries, incident.MemberEntry(e))
 	}
+	slices.SortStableFunc(entries, func(a, b incident.Entry) int { return a.Time.Compare(b.Time) })
 	return entries
 }
 

@@ -3,6 +3,7 @@ package lookout
 import (
 	"context"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -102,6 +103,42 @@ func TestOwnLoadsAreReadOnce(t *testing.T) {
 		_, err := New(Options{Quorum: file, Census: census}).loads(t.Context(), &Incident{})
 		if err != nil || file.reads != want {
 			t.Errorf("with the census %v: got %d reads and %v, want %d", census, file.reads, err, want)
+		}
+	}
+}
+
+// changingCensus is a Census whose second member can be switched off.
+type changingCensus struct {
+	keeper
+	down *atomic.Bool
+}
+
+func (c changingCensus) Membership() *membership.Membership {
+	return &membership.Membership{Members: []membership.Member{
+		{Name: "zk1", Up: true}, {Name: "zk2", Up: !c.down.Load()}, {Name: "zk3", Up: true},
+	}}
+}
+
+func TestResolvedProblemsIncludeTheQuorums(t *testing.T) {
+	q, census, now := quiet(), changingCensus{down: new(atomic.Bool)}, time.Now()
+	q.Cluster(3, 0)
+	l := New(Options{Quorum: q, Census: census, Now: func() time.Time { return now }})
+	q.Tell(l.model)
+	for _, step := range []struct {
+		down  bool
+		lasts time.Duration
+		want  int
+	}{
+		{true, 10 * time.Second, 0}, {false, 10 * time.Second, 0}, // it has only started later
+		{true, 10 * time.Second, 0}, {false, 10 * time.Second, 1}, {false, 25 * time.Hour, 0},
+	} {
+		census.down.Store(step.down)
+		l.Members()
+		now = now.Add(step.lasts)
+		l.Members()
+		found, err := l.Anomalies("/hbase")
+		if err != nil || len(found.Ended) != step.want || step.want > 0 && found.Ended[0].Rule != "Q2" {
+			t.Fatalf("after %+v: got %+v and %v; want %d resolved Q2", step, found, err, step.want)
 		}
 	}
 }

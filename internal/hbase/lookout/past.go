@@ -44,6 +44,7 @@ func (p *player) Ready(zxid int64, at time.Time) {
 	p.l.checkup.set(p.facts)
 	p.l.examine(p.ctx)
 	if p.l.o.Past.There() {
+		p.l.reportRecorded()
 		problem := ""
 		if p.outage.Has(at) {
 			problem = p.outage.Note() + "; this is the last state before that"

@@ -2,9 +2,11 @@ package lookout
 
 import (
 	"encoding/json"
+	"math"
 	"slices"
 	"time"
 
+	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/hbase/doctor"
 	"github.com/hquorum/hquorum/internal/hbase/incident"
 	"github.com/hquorum/hquorum/internal/hbase/logbook"
@@ -82,4 +84,32 @@ func (a *assessment) over(r logbook.Record) []incident.Problem {
 	}
 	slices.SortStableFunc(all, func(p, q incident.Problem) int { return p.Over.Compare(q.Over) })
 	return all
+}
+
+// reportRecorded adds events for the recorded problems that a replay of the znodes cannot find.
+func (l *Lookout) reportRecorded() {
+	events := l.model.Events(0, math.MaxInt).Events
+	events = slices.DeleteFunc(events, func(e hbasemodel.Event) bool { return e.Kind != hbasemodel.AnomalyRaised })
+	for cluster, r := range l.records(l.Now()) {
+		if cluster == "" {
+			continue
+		}
+		problems := slices.Clone(r.Ended)
+		for _, a := range r.Found {
+			problems = append(problems, incident.Problem{Anomaly: a, Over: l.Now(), Unseen: true})
+		}
+		for _, p := range problems {
+			replayed := slices.ContainsFunc(events, func(e hbasemodel.Event) bool {
+				during := !e.Time.Before(p.Since.Add(-period)) && !e.Time.After(p.Over.Add(period))
+				return during && e.Cluster == cluster && e.Name == p.Rule
+			})
+			if replayed || p.Early {
+				continue
+			}
+			l.report(hbasemodel.AnomalyRaised, []doctor.Anomaly{p.Anomaly}, p.Since)
+			if !p.Unseen {
+				l.report(hbasemodel.AnomalyCleared, []doctor.Anomaly{p.Anomaly}, p.Over)
+			}
+		}
+	}
 }

@@ -209,7 +209,7 @@ func (m *Membership) String() string {
 // MemberEvent is something that happened to the quorum itself.
 type MemberEvent struct {
 	Time time.Time       `json:"time"`
-	Kind MemberEventKind `json:"kind" enum:"down,up,leads,outage,lost"`
+	Kind MemberEventKind `json:"kind" enum:"down,up,leads,outage,lost,restored"`
 	// Member is empty for an outage.
 	Member string `json:"member,omitempty"`
 	// LastedMs is how long the member was down, or no client could write; 0 if that is not known.
@@ -241,4 +241,6 @@ const (
 	MemberOutage MemberEventKind = "outage"
 	// MemberLost means that a member has found that the quorum went back in time.
 	MemberLost MemberEventKind = "lost"
+	// MemberRestored means that a snapshot was restored, which had been made at From.
+	MemberRestored MemberEventKind = "restored"
 )

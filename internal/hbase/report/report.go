@@ -35,7 +35,9 @@ type Section struct {
 // Remark is a list below the entries.
 type Remark struct {
 	Title string
-	Lines []string
+	// Before is set if the first of the Lines says that nothing is known before that time.
+	Before time.Time
+	Lines  []string
 }
 
 // New lays out an incident. With all, each event has its own entry.
@@ -64,7 +66,7 @@ func New(i *lookout.Incident, zone *time.Location, all bool) *Report {
 		known := r.Clock(i.Known) + i.Known.In(zone).Format(" MST")
 		unknown = append([]string{"What happened before " + known + "."}, unknown...)
 	}
-	for _, remark := range []Remark{{"Normal", i.Normal}, {"Not known", unknown}} {
+	for _, remark := range []Remark{{Title: "Normal", Lines: i.Normal}, {"Not known", i.Known, unknown}} {
 		if len(remark.Lines) > 0 {
 			r.Remarks = append(r.Remarks, remark)
 		}
@@ -99,8 +101,8 @@ func endSection(i *lookout.Incident) Section {
 		label, message, _ := strings.Cut(item.Text, ": ")
 		if start, clipped := strings.CutSuffix(headline, "…"); clipped && strings.HasPrefix(message, start) {
 			headline, _, _ = strings.Cut(headline, ": ")
-		} else if rest, repeated := strings.CutPrefix(message, headline+"."); repeated {
-			end.Items[n].Text = strings.TrimSuffix(label+":"+rest, ":")
+		} else if rest, repeated := strings.CutPrefix(message, headline+"."); repeated && rest != "" {
+			end.Items[n].Text = label + ":" + rest
 		}
 	}
 	end.Paragraphs = []string{strings.ToUpper(word) + ": " + headline}

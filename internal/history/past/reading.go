@@ -127,11 +127,11 @@ func (r *reading) resolve(ctx context.Context, at Point) (err error) {
 		}
 		return err
 	case at.Zxid != 0 && at.Zxid < r.files.Oldest():
-		return fmt.Errorf("%w: %s goes back to 0x%x", ErrNotRecorded, r.o.Dir, int64(r.files.Oldest()))
+		return fmt.Errorf("%w: the history goes back to 0x%x", ErrNotRecorded, int64(r.files.Oldest()))
 	case at.Zxid != 0:
 		err = r.files.Scan(at.Zxid-1, datatree.Headers, func(next *datatree.Txn) bool { txn = next; return false })
 		if err == nil && txn == nil {
-			err = fmt.Errorf("%w %s yet in %s", errNoTransaction, at, r.o.Dir)
+			err = fmt.Errorf("%w %s yet in the history", errNoTransaction, at)
 		}
 	default:
 		txn, err = r.files.Last()
@@ -276,7 +276,7 @@ func (r *reading) treeTime(tree *datatree.Tree) (time.Time, error) {
 	case !made.After(r.end):
 		return made, nil
 	case tree.Zxid > r.last:
-		return made, fmt.Errorf("%w: %s goes back to %s", ErrNotRecorded, r.o.Dir, Format(made))
+		return made, fmt.Errorf("%w: the history goes back to %s", ErrNotRecorded, Format(made))
 	}
 	return r.end, nil // the clock has been set back since
 }

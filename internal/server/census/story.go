@@ -13,14 +13,15 @@ import (
 	"github.com/hquorum/hquorum/internal/base/pause"
 	"github.com/hquorum/hquorum/internal/hbase/membership"
 	"github.com/hquorum/hquorum/internal/member/founding"
+	"github.com/hquorum/hquorum/internal/shim/record"
 	"github.com/hquorum/hquorum/shim/store"
 )
 
 const (
 	// storyKey holds the events as JSON.
 	storyKey store.Key = "m/note/quorum/story"
-	// idsKey holds the ID under which each member was last up, by name, as JSON. It changes only with storyKey.
-	idsKey store.Key = "m/note/quorum/ids"
+	// idsKey changes only with storyKey.
+	idsKey store.Key = record.MemberIDsKey
 	// maxEvents limits the length of the story.
 	maxEvents = 500
 	// checkInterval is the time between two checks of whether the quorum accepts writes.
@@ -47,6 +48,12 @@ func (s *story) last() []membership.MemberEvent {
 	return s.events
 }
 
+func (s *story) revision() store.Revision {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.rev
+}
+
 // Events implements lookout.Census. Without a majority, it returns the events that it read last.
 func (c *Census) Events() []membership.MemberEvent {
 	if c.o.Server.Current() == nil {
@@ -54,7 +61,11 @@ func (c *Census) Events() []membership.MemberEvent {
 		defer cancel()
 		_, _, _ = c.readStory(ctx)
 	}
-	return slices.Concat(c.story.last(), c.leaving())
+	all := c.withRestores(slices.Concat(c.story.last(), c.leaving())) // a single server's story has no losses
+	for _, r := range c.o.Server.Restores() {
+		all = append(all, membership.MemberEvent{Time: r.Time, Kind: membership.MemberRestored, From: r.Made})
+	}
+	return all
 }
 
 func (c *Census) readStory(ctx context.Context) (events []membership.MemberEvent, rev store.Revision, err error) {
@@ -75,28 +86,32 @@ func (c *Census) readStory(ctx context.Context) (events []membership.MemberEvent
 type observer struct {
 	failing time.Time                // since when writes have failed; zero while they work
 	outages []membership.MemberEvent // not recorded yet
-	led     time.Time                // since when this server leads; zero if it does not
-	facts   map[string]facts         // about the members, by name
+	missed  []membership.MemberEvent // the members that were missed in those outages, or in the current one
+	// proven means that most members were down in the last outage, so this server was not just cut off.
+	proven bool
+	led    time.Time        // since when this server leads; zero if it does not
+	facts  map[string]facts // about the members, by name
 }
 
-// record appends to the story while this server is the leader. A single server records only its moves.
+// record appends to the story while this server is the leader, and after it has outlived a majority.
+// A single server records only its moves.
 func (c *Census) record(ctx context.Context) {
 	var seen observer
 	var recorded string // the last state that the story is known to contain
 	for c.o.Backend.Kind != backend.KindEmbedded && pause.For(ctx, checkInterval) == nil {
 		now, m := time.Now(), c.Membership()
 		copied := c.o.Server.Source() != nil // a ZooKeeper takes the writes
-		seen.look(now, m.Survives >= 0 && !m.Refused() || c.o.Server.Current() == nil || copied, c.leads(), m)
 		seen.facts = c.factsOf(c.poller.Members())
-		state := seen.stateOf(m, now)
+		seen.look(now, m.Survives >= 0 && !m.Refused() || c.o.Server.Current() == nil || copied, c.leads(), m)
+		state := seen.stateOf(m, now) + fmt.Sprint(c.story.revision())
 		switch {
-		case seen.led.IsZero():
+		case seen.led.IsZero() && !seen.proven:
 			recorded = ""
 		case !seen.failing.IsZero(), state == recorded && len(seen.outages) == 0:
 		case c.extend(ctx, func(story []membership.MemberEvent, ids map[string]string) []membership.MemberEvent {
 			return seen.news(story, ids, m, c.o.Name, c.o.Backend.LastFailover(), now)
 		}) == nil:
-			recorded, seen.outages = state, nil
+			recorded, seen.outages, seen.missed, seen.proven = state, nil, nil, false
 		}
 	}
 }
@@ -122,6 +137,9 @@ func (o *observer) look(now time.Time, works, leads bool, m *membership.Membersh
 			LastedMs: lasted})
 		o.failing = time.Time{}
 	}
+	if !works {
+		o.noteMissing(m, now)
+	}
 	if !leads {
 		o.led = time.Time{}
 	} else if o.led.IsZero() {
@@ -130,8 +148,61 @@ func (o *observer) look(now time.Time, works, leads bool, m *membership.Membersh
 	// A server that was cut off has seen an outage that did not happen. It is not the leader right afterwards, so a
 	// follower drops its outages after a short time.
 	o.outages = slices.DeleteFunc(o.outages, func(e membership.MemberEvent) bool {
-		return !leads && now.Sub(e.Time)-time.Duration(e.LastedMs)*time.Millisecond > answerTimeout
+		return !leads && now.Sub(endOf(e)) > answerTimeout
 	})
+	if works && len(o.outages) == 0 {
+		o.missed = nil
+	}
+	o.proven = works && len(o.outages) > 0 && mostWereDown(m, o.outages[len(o.outages)-1].Time)
+}
+
+func endOf(outage membership.MemberEvent) time.Time {
+	return outage.Time.Add(time.Duration(outage.LastedMs) * time.Millisecond)
+}
+
+// noteMissing remembers the members that do not answer while nothing can be recorded.
+func (o *observer) noteMissing(m *membership.Membership, now time.Time) {
+	for _, member := range m.Members {
+		f := o.facts[member.Name]
+		known := slices.ContainsFunc(o.missed, func(e membership.MemberEvent) bool { return e.Member == member.Name })
+		if e, down := change(member, f, nil, "", now); down && !f.present && !known {
+			o.missed = append(o.missed, e)
+		}
+	}
+}
+
+// mostWereDown reports whether a quorum with embedded etcd has a majority again, and most of its members are still
+// down, or have started after a time.
+func mostWereDown(m *membership.Membership, since time.Time) bool {
+	down := 0
+	for _, member := range m.Members {
+		if member.Role != membership.MemberLearner && (!member.Up || member.Since.After(since)) {
+			down++
+		}
+	}
+	return len(m.Etcd) == 0 && m.Survives >= 0 && 2*down > len(m.Members)
+}
+
+// untold returns the outages, and the members that were missed in them, which the story does not have yet.
+func (o *observer) untold(story []membership.MemberEvent) (all []membership.MemberEvent) {
+	for _, e := range slices.Concat(o.outages, o.missed) {
+		told := false
+		for _, s := range story {
+			switch {
+			case s.Member != e.Member:
+			case s.Kind == membership.MemberOutage:
+				told = told || s.Time.Before(endOf(e)) && e.Time.Before(endOf(s))
+			case s.Kind == membership.MemberDown:
+				told = true
+			case s.Kind == membership.MemberUp:
+				told = s.Time.After(e.Time)
+			}
+		}
+		if !told {
+			all = append(all, e)
+		}
+	}
+	return all
 }
 
 // lastLoss returns when the most recently lost member was first found missing, or now if no member is down.
@@ -152,17 +223,20 @@ func (o *observer) news(
 	story []membership.MemberEvent, ids map[string]string, m *membership.Membership,
 	own string, failover time.Duration, now time.Time,
 ) []membership.MemberEvent {
-	news, leader, down := slices.Clone(o.outages), "", map[string]*membership.MemberEvent{}
-	for i, e := range story {
+	news, leader, down := o.untold(story), "", map[string]*membership.MemberEvent{}
+	for _, e := range slices.Concat(story, news) {
 		switch e.Kind {
 		case membership.MemberLeads:
 			leader = e.Member
 		case membership.MemberDown:
-			down[e.Member] = &story[i]
+			down[e.Member] = &e
 		case membership.MemberUp:
 			delete(down, e.Member)
-		case membership.MemberOutage, membership.MemberLost:
+		case membership.MemberOutage, membership.MemberLost, membership.MemberRestored:
 		}
+	}
+	if o.proven && o.led.IsZero() { // the leader tells who is back
+		return news
 	}
 	for _, member := range m.Members {
 		f := o.facts[member.Name]

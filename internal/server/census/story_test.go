@@ -1,7 +1,9 @@
 package census
 
 import (
+	"fmt"
 	"reflect"
+	"strings"
 	"testing"
 	"time"
 
@@ -30,8 +32,8 @@ func TestNews(t *testing.T) {
 		{now: 24, b: 10, c: 20},
 		{30, 0, 20, true, true, []event{
 			{Time: at(20), Kind: membership.MemberOutage, LastedMs: 10_000},
-			{Time: at(30), Kind: membership.MemberUp, Member: "b", LastedMs: 20_000},
 			{Time: at(20), Kind: membership.MemberDown, Member: "c"},
+			{Time: at(30), Kind: membership.MemberUp, Member: "b", LastedMs: 20_000},
 		}},
 		// Now a alone is cut off, and follows another leader afterwards.
 		{now: 41, b: 40, c: 20},
@@ -49,7 +51,37 @@ func TestNews(t *testing.T) {
 		if len(got)+len(c.want) > 0 && !reflect.DeepEqual(got, c.want) {
 			t.Errorf("at second %d: got %+v, want %+v", c.now, got, c.want)
 		}
-		story, seen.outages = append(story, got...), nil
+		story, seen.outages, seen.missed = append(story, got...), nil, nil
+	}
+}
+
+// Member a misses b and c from second 10 to 32. They have either restarted, or a was cut off from them.
+func TestLostMajoritySaysWhoWasDown(t *testing.T) {
+	const down = "outage  10, down b 10, down c 10"
+	for _, c := range []struct {
+		leads   bool
+		started int64
+		want    string
+	}{{true, 30, down + ", up b 32, up c 32"}, {false, 30, down}, {false, 1, ""}} {
+		members := func(up bool, since int64) *membership.Membership {
+			return &membership.Membership{Members: []membership.Member{
+				{Name: "a", Up: true}, {Name: "b", Up: up, Since: at(since)}, {Name: "c", Up: up, Since: at(since)},
+			}}
+		}
+		var seen observer
+		seen.look(at(11), false, false, members(false, 10))
+		m := members(true, c.started)
+		seen.look(at(32), true, c.leads, m)
+		story := []membership.MemberEvent{{Kind: membership.MemberLeads, Member: "a"}}
+		var got []string
+		for round := 0; round < 2 && (c.leads || seen.proven); round++ { // the second one must add nothing
+			for _, e := range seen.news(story, nil, m, "a", 0, at(32)) {
+				story, got = append(story, e), append(got, fmt.Sprint(e.Kind, " ", e.Member, " ", e.Time.Unix()))
+			}
+		}
+		if strings.Join(got, ", ") != c.want {
+			t.Errorf("leads: %t, the others started at %d: got %q; want %q", c.leads, c.started, got, c.want)
+		}
 	}
 }
 

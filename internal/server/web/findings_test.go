@@ -1,12 +1,14 @@
 package web
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"fmt"
 	"io"
 	"net/http"
 	"os"
+	"path/filepath"
 	"strings"
 	"sync"
 	"testing"
@@ -26,6 +28,7 @@ import (
 	"github.com/hquorum/hquorum/internal/shim"
 	"github.com/hquorum/hquorum/internal/shim/mem"
 	"github.com/hquorum/hquorum/internal/shim/record"
+	"github.com/hquorum/hquorum/internal/snapshot"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
 	"github.com/hquorum/hquorum/internal/zk/datadir"
 	"github.com/hquorum/hquorum/internal/zk/datatree"
@@ -50,10 +53,12 @@ type watcher struct {
 	stop   func()
 }
 
+func noted(p znode.Path) bool { return p.Parent() == "/hbase/rs" }
+
 func startWatcher(t *testing.T, dir string, store *mem.Store) *watcher {
 	w, kept, began := &watcher{}, shim.History{Dir: dir, Age: week, Size: 1e9}, time.Now()
 	var err error
-	w.server, err = shim.New(t.Context(), shim.Config{History: kept}, store)
+	w.server, err = shim.New(t.Context(), shim.Config{History: kept, Noted: noted}, store)
 	noError(t, err)
 	w.seen, err = Watch(w.server, kept, lookout.Options{Log: zerolog.New(zerolog.SyncWriter(&w.log))})
 	noError(t, err)
@@ -153,8 +158,44 @@ func TestOutageOutlivesTheServer(t *testing.T) {
 		restart(killed, time.Second)
 		restart(dir, time.Minute)
 		w.shows(t, api+"anomalies", "orders is offline")
+		events := w.shows(t, "/timeline?topic=anomalies&q=A5", "this hquorum server was down")
+		_, events, _ = strings.Cut(events, `<ol class="events">`)
+		if got := strings.Count(events, "orders is offline"); got != 2 {
+			t.Errorf("got A5 %d times in the events %s; want its start and its end", got, events)
+		}
 		restart(dir, 6*24*time.Hour)
 		w.shows(t, "/incident?last=168h", heading, "Cluster started", "not known for 6 d", "did not watch")
+	})
+}
+
+// The history of a restored quorum has no transaction in which the servers leave.
+func TestIncidentHasTheDeparturesOfARestore(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		lost, restored, dir := mem.New(), mem.New(), t.TempDir()
+		w := startWatcher(t, t.TempDir(), lost)
+		hbase := w.startHBase(t)
+		var file bytes.Buffer
+		_, err := snapshot.Save(t.Context(), lost, &file, snapshot.Options{})
+		noError(t, err)
+		hbase.Close()
+		w.stop()
+		time.Sleep(10 * time.Minute)
+		_, err = snapshot.Restore(t.Context(), restored, &file, snapshot.RestoreOptions{})
+		noError(t, err)
+		for range 2 {
+			time.Sleep(time.Second)
+			w = startWatcher(t, dir, restored)
+			time.Sleep(time.Minute)
+			page := w.shows(t, "/v1/clusters/hbase/incident", "cause: ", "older data (restore)", "down for at least")
+			if strings.Contains(page, "No region server was lost") {
+				t.Errorf("got %s; want it not to deny the loss", page)
+			}
+			w.stop()
+		}
+		lines, err := os.ReadFile(filepath.Join(dir, "departures"))
+		if got := bytes.Count(lines, []byte("\n")); got != 1 {
+			t.Errorf("after two starts: got %d departures and %v; want 1", got, err)
+		}
 	})
 }
 

@@ -17,6 +17,7 @@ import (
 	"github.com/hquorum/hquorum/internal/base/supervisor"
 	"github.com/hquorum/hquorum/internal/hbase/chronicle"
 	"github.com/hquorum/hquorum/internal/hbase/dashboard"
+	"github.com/hquorum/hquorum/internal/hbase/incident"
 	"github.com/hquorum/hquorum/internal/hbase/lookout"
 	"github.com/hquorum/hquorum/internal/history"
 	"github.com/hquorum/hquorum/internal/history/past"
@@ -214,6 +215,7 @@ func historyOptions(dir string) dashboard.Options {
 			all, _ := past.Loads(dir, since) // leave out what cannot be read
 			return all
 		},
+		Down:   func(since time.Time) []incident.Absence { return past.Downtimes(dir, since) },
 		Oldest: oldestIn(dir),
 	}
 }

@@ -61,6 +61,12 @@ func (c Connection) String() string {
 	}
 }
 
+// What can end all sessions. See Departure.ByAddress.
+const (
+	ByRestore = "restore"
+	BySurvive = "member survive"
+)
+
 // connectionShift is where the Connection is in the byte of the Cause.
 const connectionShift = 4
 
@@ -79,7 +85,7 @@ type Departure struct {
 	// Connection is for CauseExpired. Of a CauseDeleted the Arrival may tell it.
 	Connection Connection
 	// By is the session that deleted the znode, ByAddress its client's address. For CauseExpired ByAddress
-	// names the operator who has ended the session, if one has.
+	// names the operator who has ended the session, if one has. For CauseServerDied it may be ByRestore or BySurvive.
 	By        znode.SessionID
 	ByAddress string
 	// Address is the client's, Server the id of the server that kept the session.
@@ -95,9 +101,9 @@ func (d *Departure) Crashed() bool {
 	return d.Cause == CauseExpired && d.Connection == ConnectionEnded && d.Left-d.Heard < int64(d.Timeout)-clockError
 }
 
-// Authors returns the address of the client that has deleted the znode, and the operator who has ended its session.
+// Authors returns the address of the client that has deleted the znode, and who or what has ended its session.
 func (d *Departure) Authors() (byAddress, endedBy string) {
-	if d.Cause == CauseExpired {
+	if d.Cause == CauseExpired || d.Cause == CauseServerDied {
 		return "", d.ByAddress
 	}
 	return d.ByAddress, ""

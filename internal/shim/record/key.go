@@ -22,6 +22,8 @@ const (
 	ReturnKey = "m/back"
 	// ProvenanceKey is written with the first record of an empty tree, and with each record that skips zxids.
 	ProvenanceKey = "m/provenance"
+	// MemberIDsKey holds the ID under which each member was last up, by name, as JSON. A restore leaves it out.
+	MemberIDsKey = "m/note/quorum/ids"
 	// Keys of build 70f9f03. The current format does not use them.
 	ClockKey   = "m/clock"
 	WriterKey  = "m/writer"

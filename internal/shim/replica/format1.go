@@ -18,7 +18,7 @@ import (
 // A value that cannot be decoded is logged, and does not stop the read. Such a znode has no data and only the super
 // user can access it, a counter is recomputed, and a session counts as ended.
 func ReadFormat1(load func(each func(store.KV) error) (store.Revision, error), log zerolog.Logger) (*Image, error) {
-	f := format1Reader{contents: newContents(), log: log}
+	f := format1Reader{contents: newContents(), log: log, orphans: map[record.Ephemeral]bool{}}
 	rev, err := load(f.each)
 	if err != nil {
 		return nil, err
@@ -37,6 +37,8 @@ type format1Reader struct {
 	meta     record.Meta
 	clock    record.Clock
 	deferred []store.KV // decoded last, because they depend on the meta record or on znodes that come later
+	// orphans are the ephemeral znodes that came without their sessions, as in a restore.
+	orphans map[record.Ephemeral]bool
 }
 
 // denyAll is the ACL of a znode that could not be decoded. It is not empty, because an empty ACL allows everyone
@@ -102,6 +104,7 @@ func (f *format1Reader) setCounters(last znode.Zxid) {
 	}
 	for p, n := range f.nodes {
 		if n.Owner.Kind() == znode.Ephemeral && f.sessions[n.Owner.Session()] == nil {
+			f.orphans[record.EphemeralOf(p, n.Node.Node)] = true
 			f.remove(p) // its session is gone, so nothing would ever delete it
 		} else if p != znode.Root {
 			children[p.Parent()]++
@@ -119,6 +122,7 @@ func (f *format1Reader) setCounters(last znode.Zxid) {
 }
 
 // setDepartures fills in the arrivals and departures. If a znode is gone and has no departure, its lease has expired.
+// An orphan leaves now: its owner may have worked for long after the snapshot.
 func (f *format1Reader) setDepartures() {
 	for _, kv := range f.deferred {
 		s, ok := record.ParseEphemeral(string(kv.Key))
@@ -146,12 +150,18 @@ func (f *format1Reader) setDepartures() {
 		c = s.About(c)
 		f.set(&c) // arrivals sort before departures
 	}
+	now := time.Now().UnixMilli()
 	for s, a := range f.arrivals {
 		if f.exists(s) {
 			continue
 		}
-		left := min(max(f.clock.Time, s.Since)+int64(a.Timeout), time.Now().UnixMilli())
-		c := s.About(record.Change{Kind: record.DepartureSet, Departure: &record.Departure{Cause: record.CauseServerDied, Czxid: a.Czxid, Left: left}})
+		d := &record.Departure{Cause: record.CauseServerDied, Czxid: a.Czxid, Left: now}
+		if f.orphans[s] {
+			d.ByAddress = record.ByRestore
+		} else {
+			d.Left = min(max(f.clock.Time, s.Since)+int64(a.Timeout), now)
+		}
+		c := s.About(record.Change{Kind: record.DepartureSet, Departure: d})
 		f.set(&c)
 	}
 }

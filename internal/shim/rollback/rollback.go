@@ -82,6 +82,19 @@ func (l Loss) Cause() string {
 // Put returns the op that writes the note of l.
 func (l Loss) Put() store.Op { return Losses.Put(fmt.Sprintf("%x", int64(l.After)), l) }
 
+// Restores holds a note for each Restore.
+const Restores board.Topic[Restore] = "restore"
+
+// Restore says that the tree was restored at Time from a snapshot of hquorum's that was Made earlier. Nobody knows
+// whether writes were lost.
+type Restore struct {
+	Time time.Time `json:"time"`
+	Made time.Time `json:"made"`
+}
+
+// Put returns the op that writes the note of r.
+func (r Restore) Put() store.Op { return Restores.Put(fmt.Sprint(r.Time.UnixMilli()), r) }
+
 // Check returns what st lacks of the state at m. The result is nil if it lacks nothing, or if the log is too short to
 // tell. Check writes nothing. st must not hide the checksums.
 func Check(ctx context.Context, st store.Store, m Mark) (*Claim, error) {

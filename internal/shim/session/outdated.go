@@ -5,6 +5,7 @@ import (
 	"context"
 
 	"github.com/hquorum/hquorum/internal/shim/commit"
+	"github.com/hquorum/hquorum/internal/shim/record"
 	"github.com/hquorum/hquorum/internal/shim/tree"
 	"github.com/hquorum/hquorum/shim/znode"
 )
@@ -17,16 +18,20 @@ func (m *Manager) RefuseOutdated(ctx context.Context, id znode.SessionID, passwo
 	}
 	m.o.Log.Warn().Str("session", id.Hex()).
 		Msg("a session ends, because its client has seen writes that the quorum has lost, as after a restore")
-	return cmp.Or(m.EndOutdated(ctx, id), ErrExpired)
+	return cmp.Or(m.EndOutdated(ctx, id, record.ByRestore), ErrExpired)
 }
 
 // EndOutdated ends a session of any server, even if its client resumes it meanwhile. It returns nil once the replica
-// no longer has the session.
-func (m *Manager) EndOutdated(ctx context.Context, id znode.SessionID) error {
+// no longer has the session. by is record.ByRestore or record.BySurvive.
+func (m *Manager) EndOutdated(ctx context.Context, id znode.SessionID, by string) error {
 	for rec, there := m.record(id); there; rec, there = m.record(id) {
 		ended := make(chan error, 1)
 		end := tree.CloseSession{ID: id, Expired: true, Orphaned: true}
-		m.end(Session{ID: id, Epoch: rec.Epoch}, end, func(out commit.Outcome) { ended <- out.Err })
+		request := m.request(Session{ID: id, Epoch: rec.Epoch}, end)
+		request.From = tree.FromOperator + by
+		if err := m.close(m.ctx, request, func(out commit.Outcome) { ended <- out.Err }); err != nil {
+			return err
+		}
 		if err := <-ended; err != nil {
 			return err
 		}

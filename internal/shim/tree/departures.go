@@ -35,6 +35,8 @@ func (p *plan) recordDeparture(path znode.Path, n *Node) {
 	case ends:
 		d.Cause = record.CauseClosed
 		switch operator, ordered := strings.CutPrefix(p.From, FromOperator); {
+		case ordered && op.Orphaned:
+			d.Cause, d.ByAddress = record.CauseServerDied, operator
 		case ordered:
 			d.Cause, d.ByAddress = record.CauseExpired, operator
 		case op.Orphaned:

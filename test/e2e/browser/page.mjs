@@ -158,7 +158,7 @@ await check('the chart tells what is under the pointer, and a click shows that m
   holds(/20\d\d.*requests\/s to hquorum: \d+/.test(read), 'it reads ' + read);
   const gap = await page.locator('#chart .terms .gap').boundingBox();
   await page.mouse.move(gap.x + gap.width / 2, lane.y + 10);
-  await shows(page, 'no data: hquorum was down', 1000, '#chart [data-under]');
+  await shows(page, 'this hquorum server was down', 1000, '#chart [data-under]');
   await page.mouse.click(lane.x + lane.width * 0.5, lane.y + 10);
   await page.waitForURL(/timeline\?at=20\d\d-/);
   await marked(page);
@@ -213,7 +213,8 @@ await check('an incident begins with the verdict, and is copied as Markdown', as
   await reader.locator('[data-copy]').click();
   await shows(reader, 'Copied', 1000, '[data-copy]');
   const text = await reader.evaluate(() => navigator.clipboard.readText());
-  holds(/^## .*outage.*; watched for .*\n\n\/hbase from .*\n\n```\n[_?!#]+\n/.test(text), 'it copied ' + text);
+  holds(/^## .*(outage|unavailable|failed).*; watched for .*\n\n\/hbase from .*\n\n```\n[_?!#]+\n/.test(text),
+    'it copied ' + text);
   for (const media of ['screen', 'print']) {
     await reader.emulateMedia({ media });
     const entry = reader.locator('#incident .events > li').first();

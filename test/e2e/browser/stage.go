@@ -15,6 +15,7 @@ import (
 	"github.com/hquorum/hquorum/internal/hbase/atlas"
 	"github.com/hquorum/hquorum/internal/hbase/chronicle"
 	"github.com/hquorum/hquorum/internal/hbase/dashboard"
+	"github.com/hquorum/hquorum/internal/hbase/incident"
 	"github.com/hquorum/hquorum/internal/hbase/inventory"
 	"github.com/hquorum/hquorum/internal/hbase/lookout"
 	"github.com/hquorum/hquorum/internal/testkit/fakehbase"
@@ -138,13 +139,18 @@ func busy(since time.Time) (all []chronicle.Load) {
 	return all
 }
 
+// down is the time for which busy has nothing.
+func down(time.Time) []incident.Absence {
+	return []incident.Absence{{From: time.Now().Add(-3 * time.Hour), Until: time.Now().Add(-2 * time.Hour), Down: true}}
+}
+
 // NewStage makes a stage without any znode, which nobody looks at before Begin.
 func NewStage(log zerolog.Logger) *Stage {
 	q := sourcetest.NewQuorum(time.Now)
 	l := lookout.New(lookout.Options{Quorum: q, Log: log})
 	a := atlas.New(atlas.Options{Model: l.Model(), Away: l.Away, Log: log})
 	l.UseAtlas(a)
-	page := dashboard.Handler(l, dashboard.Options{Log: log, Remembers: true, Load: busy})
+	page := dashboard.Handler(l, dashboard.Options{Log: log, Remembers: true, Load: busy, Down: down})
 	s := &Stage{Quorum: q, Page: page, l: l, atlas: a, props: props{log: log}}
 	s.ctx, s.stop = context.WithCancel(context.Background())
 	mux := http.NewServeMux()

@@ -127,7 +127,9 @@ func (w *ward) problems(view []string) (now, resolved []string) {
 		add(&now, a)
 	}
 	for _, a := range found.Ended {
-		add(&resolved, a.Anomaly)
+		if a.Cluster != "" { // the members may have started one after the other
+			add(&resolved, a.Anomaly)
+		}
 	}
 	return now, resolved
 }
