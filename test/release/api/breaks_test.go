@@ -29,6 +29,10 @@ var breaks = []change{
 		what:      "key (initial-cluster|discovery).*|variable HQUORUM_INITIAL_CLUSTER_(STATE|TOKEN)",
 		changelog: "`--members` is the one way to form a quorum",
 	},
+	{
+		what: "dashboard/example_test.go", changelog: "Set `NoChecks` to prevent that.",
+		old: "lookout.Options{Quorum:", new: "lookout.Options{NoChecks: true, Quorum:",
+	},
 }
 
 func (c change) covers(what string) bool {
