@@ -5,8 +5,7 @@
 //	l := lookout.New(lookout.Options{Quorum: source})
 //
 // A slow reader delays nobody: it skips states. While the server's store is unreachable, the source fails with the
-// error of Server.Health. It knows why a master or region server has left if shim.Config.Noted selects its znode, as
-// it does in package hquorum.
+// error of Server.Health. It knows why a master or region server has left.
 package shimsource
 
 import (

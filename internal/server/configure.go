@@ -52,7 +52,7 @@ func configureHBase(c *shim.Config, o config.Options, observers *supervisor.Supe
 	}
 	c.Sought = func(p znode.Path) bool { return root.Sought(string(p), parents) }
 	if o.KeepDepartures > 0 {
-		c.Noted = instance.Noted(parents)
+		c.Noted = root.Filter(parents)
 		c.KeepDepartures = o.KeepDepartures
 		c.ProcessPort, c.ProcessCluster = instance.ProcessPort, instance.ProcessCluster
 		c.NoCrashDetection = !o.CrashDetection

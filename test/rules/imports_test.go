@@ -81,7 +81,10 @@ var rules = []rule{{
 	except: group{"internal/base", "internal/zk", "access", "shim/znode", "internal/shim/record"},
 }, {
 	reason:   "the engine is a ZooKeeper for any client; what it knows of HBase comes in through shim.Config",
-	packages: group{"shim", "internal/shim"}, never: hbase, indirectly: true,
+	packages: group{"shim", "internal/shim"}, but: group{"shim."}, never: hbase, indirectly: true,
+}, {
+	reason:   "the engine's front knows only which znodes are those of HBase's servers",
+	packages: group{"shim."}, never: hbase, except: group{"internal/hbase/root"}, indirectly: true,
 }, {
 	reason:   "the engine also runs on a store in memory, which the simulation depends on",
 	packages: engine, never: etcd, indirectly: true,

@@ -1,6 +1,18 @@
 package root
 
-import "strings"
+import (
+	"strings"
+
+	"github.com/hquorum/hquorum/internal/zk/programs"
+	"github.com/hquorum/hquorum/shim/znode"
+)
+
+// Filter selects the znodes whose creator and departure are recorded: those of HBase's servers under the given parents
+// (under any znode if parents is nil), and those of other programs' servers. All servers of a quorum must use the same
+// filter.
+func Filter(parents []string) func(znode.Path) bool {
+	return func(p znode.Path) bool { return Noted(string(p), parents) || programs.Server(string(p)) }
+}
 
 // Below splits a path into the parent of a cluster and the rest, without the
 // slash between them. The parents are roots. Without any, the parent is the child of / above the path, but for
