@@ -126,6 +126,9 @@ func (p *process) reporter() func() membership.Member {
 		m.Since, m.Version, m.Settings = began, version.Number, settings
 		m.Clients, m.LagMs = load.Connections, milliseconds(load.Lag)
 		m.Move = string(p.Join.Activity())
+		if listen := p.server.About().Listen; len(listen) > 0 {
+			m.ClientAddress = listen[0]
+		}
 		suspended, aside := p.server.Suspended(), p.server.Aside()
 		m.Aside = aside != nil
 		_, m.Full = errors.AsType[fault.NoSpace](p.server.Backend.Trouble())

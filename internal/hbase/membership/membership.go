@@ -63,6 +63,9 @@ type Member struct {
 	Since   time.Time `json:"since,omitzero" doc:"when it started, or when it was first missed"`
 	Problem string    `json:"problem,omitempty" doc:"why it is down, or serves no clients"`
 
+	// ClientAddress is host:port of its client port. It is empty if that is not known.
+	ClientAddress string `json:"clientAddress,omitempty" doc:"where clients connect to it"`
+
 	Version string `json:"version,omitempty"`
 	// Aside means that the member leaves its clients to faster ones. It serves them again if it is needed.
 	Aside bool `json:"aside,omitempty" doc:"it has stepped aside"`
