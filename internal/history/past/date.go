@@ -3,6 +3,7 @@ package past
 import (
 	"cmp"
 	"fmt"
+	"regexp"
 	"strconv"
 	"strings"
 	"time"
@@ -109,10 +110,17 @@ func (d *date) readClock(word string) bool {
 	return false
 }
 
+// browserZone matches an offset as browsers write it, such as GMT+5:30.
+var browserZone = regexp.MustCompile(`^(?:GMT|UTC)([+-])(\d\d?)(:\d\d)?$`)
+
 // setZone parses a zone: an offset, a name such as Europe/Berlin, or an abbreviation.
 func (d *date) setZone(zone string) error {
+	offset := strings.ToUpper(zone)
+	if m := browserZone.FindStringSubmatch(offset); m != nil {
+		offset = fmt.Sprintf("%s%02s%s", m[1], m[2], m[3])
+	}
 	for _, form := range []string{"Z07:00", "Z0700", "Z07"} {
-		if t, err := time.Parse(form, strings.ToUpper(zone)); err == nil {
+		if t, err := time.Parse(form, offset); err == nil {
 			d.offset = true
 			if _, offset := t.Zone(); offset != 0 {
 				d.zone = time.FixedZone("", offset)

@@ -60,6 +60,7 @@ func TestParsePrinted(t *testing.T) {
 		"Sat 2026-02-28 04:12:05 CET;": "systemctl status", "2026-02-28 04:12:05,000": "a log of HBase", "2026-02-28T04:12:05,000": "one of 2.5",
 		"2026-02-28T03:12:05.000+0000": "a log of the garbage collector", "2026/02/28 04:12:05": "a log of Go",
 		Format(want): "hquorum", "2026-02-28 12:12:05 Asia/Tokyo": "the dashboard",
+		"28 Feb 2026, 08:42:05 GMT+5:30": "the dashboard", "Feb 27, 2026, 23:12:05 GMT-4": "the dashboard in the west",
 		"Sat, 28 Feb 2026 04:12:05 +0100": "date -R here", "2026-02-28 04:12:05 +0100 CET": "Go",
 		Format(want.In(time.FixedZone("+03", 3*3600))): "hquorum in a zone without a name",
 	} {

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"net/http"
 	"net/url"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -86,7 +87,7 @@ func (m *pastViews) beside(next http.Handler) http.Handler {
 			next.ServeHTTP(w, r)
 			return
 		}
-		at, err := canonical(query, said, isAPI)
+		at, err := canonical(query, said, isAPI, time.Now())
 		if err != nil {
 			refuse(next, w, r, http.StatusUnprocessableEntity, err.Error())
 			return
@@ -148,15 +149,18 @@ func earlyStart(path string, query url.Values, at past.Point) time.Time {
 
 // canonical parses the requested moment. For a dashboard request, it also rewrites at and since in query as absolute
 // values, so that a link means the same tomorrow.
-func canonical(query url.Values, said string, isAPI bool) (at past.Point, err error) {
+func canonical(query url.Values, said string, isAPI bool, now time.Time) (at past.Point, err error) {
 	zone, err := time.LoadLocation(cmp.Or(query.Get("zone"), "Local"))
 	if err != nil {
 		return at, err
 	}
-	now := time.Now().In(zone)
+	now = now.In(zone)
 	query.Del("zone")
 	if at, err = past.Parse(said, now); err != nil || isAPI {
 		return at, err
+	}
+	if began, err := past.Parse(query.Get("since"), now); err == nil && began.Time.After(at.Time) && isClock(said) {
+		at.Time = now // the period has begun today, and its end is yet to come
 	}
 	query.Set("at", at.String())
 	if since := query.Get("since"); since != "" {
@@ -172,6 +176,9 @@ func canonical(query url.Values, said string, isAPI bool) (at past.Point, err er
 	}
 	return at, nil
 }
+
+// isClock matches a time of day without a date.
+var isClock = regexp.MustCompile(`^\s*\d\d?(:\d\d){1,2}\s*$`).MatchString
 
 // incidentPage is the path of the dashboard's incident page.
 const incidentPage = "/incident"

@@ -253,3 +253,20 @@ func TestWaitingRequestsShareTheirMoment(t *testing.T) {
 		t.Errorf("got %v, %v and %v; want two equal moments, and one not before %v", first, second, fresh, now)
 	}
 }
+
+func TestAPeriodThatIsUnderWayIsToday(t *testing.T) {
+	now := time.Date(2027, 1, 5, 8, 45, 0, 0, time.UTC)
+	for _, c := range []struct{ since, at, want string }{
+		{"08:35", "08:59", "2027-01-05T08:35:00Z 2027-01-05T08:45:00Z"},
+		{"08:35", "08:40", "2027-01-05T08:35:00Z 2027-01-05T08:40:00Z"},
+		{"08:50", "08:59", "2027-01-04T08:50:00Z 2027-01-04T08:59:00Z"},
+		{"23:00", "01:00", "2027-01-04T23:00:00Z 2027-01-05T01:00:00Z"},
+		{"08:35", "yesterday 08:59", "2027-01-04T08:35:00Z 2027-01-04T08:59:00Z"},
+	} {
+		query := url.Values{"since": {c.since}, "zone": {"UTC"}}
+		_, err := canonical(query, c.at, false, now)
+		if got := query.Get("since") + " " + query.Get("at"); err != nil || got != c.want {
+			t.Errorf("from %s to %s at 08:45 = %s, %v; want %s", c.since, c.at, got, err, c.want)
+		}
+	}
+}
