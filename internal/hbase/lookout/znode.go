@@ -199,10 +199,14 @@ func (z *Znode) preview(data []byte) {
 	z.Hex = hex.EncodeToString(head)
 }
 
+// isJoiner reports whether r is one of the invisible characters of ordinary text: a zero-width joiner or non-joiner,
+// or a byte order mark.
+func isJoiner(r rune) bool { return r == '\u200c' || r == '\u200d' || r == '\ufeff' }
+
 func isText(data []byte) bool {
 	for rest := data; len(rest) > 0; {
 		r, size := utf8.DecodeRune(rest)
-		if r == utf8.RuneError && size == 1 || !unicode.IsPrint(r) && !unicode.IsSpace(r) {
+		if r == utf8.RuneError && size == 1 || !unicode.IsPrint(r) && !unicode.IsSpace(r) && !isJoiner(r) {
 			return false
 		}
 		rest = rest[size:]

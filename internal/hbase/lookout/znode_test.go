@@ -109,6 +109,16 @@ func TestSecrets(t *testing.T) {
 	})
 }
 
+func TestInvisibleCharactersOfText(t *testing.T) {
+	for data, want := range map[string]bool{
+		"می\u200cخواهم": true, "👩\u200d👧": true, "\ufeff{}": true, "a\u202eb": false, "a\x00": false,
+	} {
+		if got := isText([]byte(data)); got != want {
+			t.Errorf("isText(%q) = %v; want %v", data, got, want)
+		}
+	}
+}
+
 // TestDataForOthers: what an ACL keeps for some is not shown to whoever asks, but for what
 // HBase means by it.
 func TestDataForOthers(t *testing.T) {
