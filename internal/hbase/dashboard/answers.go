@@ -98,14 +98,14 @@ func (v *pageView) Session(id hbasemodel.SessionID) *hbasemodel.Session {
 // untold gives why the times of sessions are not known, "" if they are.
 func (v *pageView) untold() string {
 	if v.Gone() {
-		return "no current data is arriving."
+		return "no current data is arriving"
 	}
 	s, err := v.sessions()
 	switch {
 	case err != nil:
 		return err.Error()
 	case !s.Told:
-		return s.Reason + "."
+		return s.Reason
 	}
 	return ""
 }

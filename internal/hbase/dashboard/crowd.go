@@ -48,8 +48,9 @@ func (s *stream) keepAlive(ctx context.Context) (stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	var sending supervisor.Group
 	sending.Go(ctx, func() {
-		for pause.For(ctx, calm) == nil {
-			_ = s.update(update{Now: s.board.now().UnixMilli()}) // the next real update fails too
+		for pause.For(ctx, s.untilHeartbeat()) == nil {
+			// If this fails, the next real update fails too.
+			_ = s.update(update{Now: s.board.now().UnixMilli(), Outdated: s.outdated})
 		}
 	})
 	return func() {

@@ -9,8 +9,8 @@
 //   - a page works without JavaScript. With it, only what changed is sent again, and
 //     the reader keeps focus, place and what was opened;
 //   - a page of a quorum that is away shows what was seen last, since when and why;
-//   - HBase's own servers are asked, for what a table looks like and where its regions
-//     are, when somebody loads that page, and not to keep it up to date;
+//   - an open page follows all changes, or says that it is out of date. HBase's own servers
+//     and the history's files are read only when a page is fetched: see dependencies;
 //   - what it costs is bounded: lists are cut to a few hundred rows on the server, a
 //     card that is large is sent the less often, and there are at most 128 streams.
 //

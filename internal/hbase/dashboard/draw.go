@@ -59,6 +59,10 @@ func (v *pageView) draw(ids []string) ([]drawn, error) {
 			all = append(all, drawn{ID: id, Hash: hash(nil)})
 			continue
 		}
+		var revision string
+		if isCostly(id) && !v.IsPast() { // first, so that a change during the drawing outdates the card
+			revision = v.revision(id)
+		}
 		html, err := execute(id, v)
 		if problem := (unanswered{}); errors.As(err, &problem) {
 			html, err = execute("problem", struct{ Card, Problem string }{cmp.Or(headings[id], id), problem.Error()})
@@ -66,7 +70,7 @@ func (v *pageView) draw(ids []string) ([]drawn, error) {
 		if err != nil {
 			return nil, fmt.Errorf("the card %s: %w", id, err)
 		}
-		all = append(all, drawn{ID: id, Hash: hash([]byte(html)), HTML: html})
+		all = append(all, drawn{ID: id, Hash: cmp.Or(revision, hash([]byte(html))), HTML: html})
 	}
 	return all, nil
 }

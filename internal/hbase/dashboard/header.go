@@ -34,6 +34,9 @@ func (v *pageView) Tallies() map[string]doctor.Tally {
 	return tallies
 }
 
+// Badges counts the problems that the page Doctor lists.
+func (v *pageView) Badges() doctor.Tally { return report.Tally(v.problems().Rows) }
+
 // Gone says that the quorum is away, and what is shown was seen last.
 func (v *pageView) Gone() bool { return v.State.Phase == lookout.Gone }
 

@@ -16,6 +16,15 @@ func (v *pageView) Tables() part[*hbasemodel.Table] {
 	})
 }
 
+// StateChoices returns the states to filter by. The chosen one is among them, even if no table has it any more.
+func (v *pageView) StateChoices() []stateCount {
+	all, chosen := v.TableCounts(), v.Ask("state")
+	if chosen != "" && !slices.ContainsFunc(all, func(c stateCount) bool { return c.State == chosen }) {
+		all = append(all, stateCount{State: chosen})
+	}
+	return all
+}
+
 func (v *pageView) Namespaces() part[*hbasemodel.Namespace] {
 	return partOf(v, "ns", v.Snapshot.Namespaces, nil)
 }

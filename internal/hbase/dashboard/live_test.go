@@ -199,11 +199,7 @@ func TestAPageIsNotSentAgain(t *testing.T) {
 	staged(t, func(q *sourcetest.Quorum) { q.Cluster(3, 3) }, func(r *rig) {
 		r.pass(time.Minute)
 		for _, p := range pages {
-			var have []drawn
-			for _, m := range regexp.MustCompile(`<section id="([^"]*)"[^>]* data-hash="([^"]*)"`).FindAllStringSubmatch(r.page("/"+p.path), -1) {
-				have = append(have, drawn{ID: m[1], Hash: m[2]})
-			}
-			to, stop := r.listen("/live?page="+p.path+"&have="+formatHave(have), "")
+			to, stop := r.open(p.path, "")
 			r.pass(time.Second)
 			stop()
 			messages := to.read(t)

@@ -1,6 +1,7 @@
 package dashboard
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -9,8 +10,23 @@ import (
 	"github.com/hquorum/hquorum/internal/hbase/lookout"
 )
 
-// Members returns the quorum's own servers, or nil if they are not known.
-func (v *pageView) Members() *lookout.Members { return v.board.l.Members() }
+// Members returns the quorum's own servers, or nil if they are not known. All cards of a page get the same.
+func (v *pageView) Members() *lookout.Members {
+	if v.members == nil {
+		v.members = v.board.l.Members()
+	}
+	return v.members
+}
+
+// problems returns the cluster's findings together with the quorum's own, as `hquorum doctor` lists them.
+func (v *pageView) problems() *doctor.Anomalies {
+	all := *v.assessment()
+	if m := v.Members(); m != nil {
+		all.Rows, all.Silenced = slices.Concat(m.Problems, all.Rows), slices.Concat(m.Silenced, all.Silenced)
+		slices.SortStableFunc(all.Rows, func(a, b doctor.Anomaly) int { return a.Severity.Rank() - b.Severity.Rank() })
+	}
+	return &all
+}
 
 // MemberAlarm returns the worst problem of the quorum itself, which the other pages show in a banner, or nil.
 func (v *pageView) MemberAlarm() *doctor.Anomaly {
@@ -23,6 +39,20 @@ func (v *pageView) MemberAlarm() *doctor.Anomaly {
 
 // KnowsMembers reports whether the quorum records its own events.
 func (v *pageView) KnowsMembers() bool { return v.board.l.Latest().Members() != nil }
+
+// QuorumAddresses returns the value for hbase.zookeeper.quorum. An address that is not known has a placeholder.
+func (v *pageView) QuorumAddresses() (all []string) {
+	if m := v.Members(); m != nil && len(m.Members) > 1 {
+		for _, member := range m.Members {
+			all = append(all, toDial(cmp.Or(member.ClientAddress, "ADDRESS-OF-"+member.Name)))
+		}
+		return all
+	}
+	for _, address := range v.About().Servers {
+		all = append(all, toDial(address))
+	}
+	return all
+}
 
 // MemberEntries returns the events of the quorum itself, the latest first.
 func (v *pageView) MemberEntries() []incident.Entry {

@@ -19,7 +19,9 @@ import (
 type oneDown struct{ lookout.Census }
 
 func (oneDown) Membership() *membership.Membership {
-	members := []membership.Member{{Name: "a", Up: true}, {Name: "b", Up: true}, {Name: "c"}}
+	members := []membership.Member{
+		{Name: "a", Up: true, ClientAddress: "a:2181"}, {Name: "b", Up: true, ClientAddress: "b:2182"}, {Name: "c"},
+	}
 	return &membership.Membership{Members: members}
 }
 
@@ -45,6 +47,30 @@ func TestRulesIncludeTheQuorums(t *testing.T) {
 			t.Errorf("got\n%s\nwant %q in it", got, want)
 		}
 	})
+}
+
+func TestProblemsIncludeTheQuorums(t *testing.T) {
+	for _, census := range []lookout.Census{oneDown{}, nil} {
+		q := sourcetest.NewQuorum(time.Now)
+		q.Cluster(1, 0)
+		l := lookout.New(lookout.Options{Quorum: q, Census: census})
+		q.Tell(l.Model())
+		r := &rig{t: t, http: Handler(l, Options{})}
+		for _, path := range []string{"/", "/doctor"} {
+			if census == nil {
+				r.hides(path, `id="f-Q2-`, `class="badge`)
+			} else {
+				r.shows(path, `id="f-Q2-`, `class="badge warning"`)
+			}
+		}
+	}
+}
+
+func TestTheAddressesOfAllMembers(t *testing.T) {
+	v := &pageView{board: &board{l: lookout.New(lookout.Options{Census: oneDown{}})}}
+	if got, want := strings.Join(v.QuorumAddresses(), ","), "a:2181,b:2182,ADDRESS-OF-c"; got != want {
+		t.Errorf("QuorumAddresses() = %s; want %s", got, want)
+	}
 }
 
 func TestListsSayThatTheyAreCut(t *testing.T) {

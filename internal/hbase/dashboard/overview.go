@@ -23,12 +23,13 @@ type tenure struct {
 	Term    *hbasemodel.Term // the active master's, nil where it is not known
 	Past    []*hbasemodel.Term
 	Backups []*hbasemodel.Master
-	Ready   int // the backups that could take over
+	// Troubles says why masters do not serve, by their full names.
+	Troubles map[string]condition.Trouble
 }
 
 // Master is for the card of that name.
 func (v *pageView) Master() tenure {
-	t := tenure{Past: v.Snapshot.Terms.Rows, Ready: len(condition.Backups(v.Snapshot, v.knownSessions()))}
+	t := tenure{Past: v.Snapshot.Terms.Rows, Troubles: condition.MasterTroubles(v.Snapshot, v.knownSessions())}
 	if len(t.Past) > 0 && t.Past[0].Until.IsZero() {
 		t.Term, t.Past = t.Past[0], t.Past[1:]
 	}
@@ -49,7 +50,7 @@ type findings struct {
 
 // Findings gives the worst of what is wrong on the overview, and a page of it elsewhere.
 func (v *pageView) Findings() findings {
-	a := v.assessment()
+	a := v.problems()
 	f := findings{
 		Anomalies: a, pageView: v, Tally: report.Tally(a.Rows), Problems: report.Problems(a.Rows),
 		Skipped: doctor.Blind(a.NotExamined), Gaps: doctor.Gaps(a.NotExamined),

@@ -52,10 +52,6 @@ var headings = map[string]string{
 	"incident": "Incident",
 }
 
-// once are the cards that stay as they are when the page is loaded: HBase's servers, or files, are
-// asked for them.
-var once = map[string]bool{"schema": true, "regions": true, "no-moment": true, "incident": true}
-
 // lost is shown for an address that is none, noTable for a table that is none, and noMoment for a moment of which
 // nothing is known.
 var (

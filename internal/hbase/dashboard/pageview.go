@@ -6,6 +6,7 @@ import (
 	"maps"
 	"net/url"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel"
@@ -17,9 +18,12 @@ import (
 type pageView struct {
 	ctx   context.Context
 	board *board
-	Page  *page
-	query url.Values
-	now   time.Time
+	// Page is what is shown. It differs from the requested page if that has no such table or moment.
+	Page, requested *page
+	query           url.Values
+	now             time.Time
+	// lastEvent is the ID of the present's last event, from before anything else was read.
+	lastEvent uint64
 	// refused says why the requested moment cannot be shown. It is zero for most requests.
 	refused refusal
 
@@ -33,13 +37,15 @@ type pageView struct {
 	znodes   map[string]readZnode // read so far, by path
 	lookup   *lookup              // nil until it is needed
 	assessed *doctor.Anomalies    // nil until it is needed
+	members  *lookout.Members     // nil until it is needed
 	// shownSessions are the rows of the sessions card, in order.
 	shownSessions []*hbasemodel.Session
 }
 
 // view returns the current view of a page.
 func (b *board) view(ctx context.Context, p *page, query url.Values) *pageView {
-	v := &pageView{ctx: ctx, board: b, Page: p, query: query, now: b.now(), State: b.l.State()}
+	v := &pageView{ctx: ctx, board: b, Page: p, requested: p, query: query, now: b.now()}
+	v.lastEvent, v.State = b.l.Latest().Model().LastEvent(), b.l.State()
 	if b.crowded() {
 		v.State.Problem = cmp.Or(v.State.Problem, crowdNotice)
 	}
@@ -161,21 +167,29 @@ func (v *pageView) Class() string { return cmp.Or(v.Page.path, "overview") }
 // Then returns a link to the page as it was at a moment.
 func (v *pageView) Then(moment string) string { return v.with("at", moment) }
 
-// Present returns a link to the page as it is now, or "" if the request names no moment.
-func (v *pageView) Present() string {
-	if !v.query.Has("at") {
-		return ""
-	}
+// Place returns the parameters that say what the page shows, such as a znode or a filter, but not when.
+func (v *pageView) Place() url.Values {
 	q := maps.Clone(v.query)
-	q.Del("at")
-	return v.Address() + "?" + q.Encode()
+	for _, name := range []string{"at", "since", "zone", "page", "have"} {
+		delete(q, name)
+	}
+	if q.Has("to") { // the chart's range; on a table's page, from is a row
+		delete(q, "from")
+		delete(q, "to")
+	}
+	return q
+}
+
+// Present returns a link to the page as it is now.
+func (v *pageView) Present() string {
+	return strings.TrimSuffix(v.Address()+"?"+v.Place().Encode(), "?")
 }
 
 // Remembers reports whether the dashboard can show the past.
 func (v *pageView) Remembers() bool { return v.board.remembers }
 
 // Address returns the page's relative URL, without parameters.
-func (v *pageView) Address() string { return addressOf(v.Page.path) }
+func (v *pageView) Address() string { return addressOf(v.requested.path) }
 
 // IsPast reports whether the page shows a moment of the past. An incident without an end is read from the history, too,
 // but is about the present.

@@ -35,6 +35,8 @@ type update struct {
 	// order: the page is another one than before.
 	Cards []drawn `json:"cards,omitempty"`
 	Whole bool    `json:"whole,omitempty"`
+	// Outdated means that the browser must fetch the page again, for its costly cards.
+	Outdated bool `json:"outdated,omitempty"`
 	// Figures are for the bars.
 	Figures []figures `json:"figures,omitempty"`
 }
@@ -51,6 +53,8 @@ type stream struct {
 	ready map[string]time.Time
 	// counted is when figures were sent last, sent is when anything was.
 	counted, sent time.Time
+	// outdated is the last update's Outdated.
+	outdated bool
 }
 
 // stream serves a page's changes.
@@ -99,7 +103,7 @@ func (s *stream) run(r *http.Request) error {
 		if err != nil {
 			return err
 		}
-		wait := s.page.beat
+		wait := min(s.page.beat, s.untilHeartbeat())
 		if late > 0 {
 			wait = min(wait, late)
 		}
@@ -108,6 +112,9 @@ func (s *stream) run(r *http.Request) error {
 		}
 	}
 }
+
+// untilHeartbeat returns how long the stream may stay silent. Only sending extends that.
+func (s *stream) untilHeartbeat() time.Duration { return calm - time.Since(s.sent) }
 
 // await returns when something changed, or after the wait. The error is ctx's.
 func await(ctx context.Context, next func(context.Context) error, wait time.Duration) error {
@@ -130,15 +137,17 @@ func (s *stream) look(ctx context.Context, r *http.Request) (late time.Duration,
 	v := s.board.view(ctx, s.page, r.URL.Query())
 	all := slices.Concat(always, v.cards())
 	u := update{Now: v.now.UnixMilli(), Whole: !slices.EqualFunc(s.have, all, func(d drawn, id string) bool { return d.ID == id })}
-	if !u.Whole {
-		all = slices.DeleteFunc(all, func(id string) bool { return once[id] }) // it stays as the reader has it
-	}
-	cards, err := v.draw(all)
+	cards, err := v.draw(slices.DeleteFunc(slices.Clone(all), isCostly))
 	if err != nil {
 		return 0, err
 	}
 	now := time.Now()
 	if u.Whole {
+		for i, id := range all {
+			if isCostly(id) { // empty until it is fetched
+				cards = slices.Insert(cards, i, drawn{ID: id})
+			}
+		}
 		u.Cards, s.have = cards, cards
 	} else {
 		for _, c := range cards {
@@ -158,10 +167,10 @@ func (s *stream) look(ctx context.Context, r *http.Request) (late time.Duration,
 	if now.Sub(s.counted) >= lively-together || u.Whole || hasBars(u.Cards) {
 		u.Figures, s.counted = v.figures(cards), now
 	}
-	if len(u.Cards) == 0 && len(u.Figures) == 0 && now.Sub(s.sent) < calm-together {
+	u.Outdated = slices.ContainsFunc(s.have, func(d drawn) bool { return isCostly(d.ID) && d.Hash != v.revision(d.ID) })
+	if len(u.Cards)+len(u.Figures) == 0 && u.Outdated == s.outdated && s.untilHeartbeat() > together {
 		return late, nil
 	}
-	s.sent = now
 	return late, s.update(u)
 }
 
@@ -172,6 +181,7 @@ func hasBars(cards []drawn) bool {
 
 // update sends one, empty as the sign that the stream lives.
 func (s *stream) update(u update) error {
+	s.sent, s.outdated = time.Now(), u.Outdated
 	var out bytes.Buffer
 	out.WriteString("id: " + formatHave(s.have) + "\ndata: ")
 	body := json.NewEncoder(&out) // one line, which it ends

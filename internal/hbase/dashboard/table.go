@@ -25,7 +25,14 @@ type lookup struct {
 	placesErr error
 }
 
-var errNoLookups = errors.New("look-ups are not served here")
+var (
+	errNoLookups   = errors.New("look-ups are not served here")
+	errBadRow      = errors.New(`the row has a backslash without xNN: write a backslash itself as \x5C`)
+	errNotRecorded = errors.New("schemas and regions are not recorded in the history")
+)
+
+// TableName returns the requested table's name, without the spaces that were pasted with it.
+func (v *pageView) TableName() string { return strings.TrimSpace(v.Ask("name")) }
 
 // ask asks for the table and the regions that the page is about.
 func (v *pageView) ask() *lookup {
@@ -34,12 +41,11 @@ func (v *pageView) ask() *lookup {
 	}
 	v.lookup = &lookup{}
 	l, a := v.lookup, v.board.atlas
-	table, err := locate.ParseTable(v.Ask("name"))
-	var from, row payload.Bytes
-	if err == nil {
-		err = errors.Join(from.UnmarshalText([]byte(v.Ask("from"))), row.UnmarshalText([]byte(v.Ask("row"))))
-	}
-	if a == nil {
+	table, err := locate.ParseTable(v.TableName())
+	switch {
+	case a == nil && v.IsPast():
+		err = errNotRecorded
+	case a == nil:
 		err = errNoLookups
 	}
 	if err != nil {
@@ -51,7 +57,13 @@ func (v *pageView) ask() *lookup {
 	var asking supervisor.Group
 	asking.Go(ctx, func() { l.table, l.tableErr = a.Table(ctx, v.Cluster, table) })
 	asking.Go(ctx, func() {
-		if v.query.Has("row") && v.Ask("row") != "" {
+		var from, row payload.Bytes
+		err := errors.Join(from.UnmarshalText([]byte(v.Ask("from"))), row.UnmarshalText([]byte(v.Ask("row"))))
+		if err != nil {
+			l.placesErr = errBadRow
+			return
+		}
+		if len(row) > 0 {
 			var at atlas.Place
 			at, l.placesErr = a.Locate(ctx, v.Cluster, table, row, true)
 			l.places = []atlas.Place{at}
@@ -93,15 +105,22 @@ func (v *pageView) Schema() (any, error) {
 	l := v.ask()
 	d := struct {
 		Name     string
+		State    string
 		Fault    *fault
 		Table    *catalog.Table
 		Set      []string
 		Families []familyRow
 		Shell    string
-	}{Name: v.Ask("name"), Fault: newFault(l.tableErr), Table: l.table}
+	}{Name: v.TableName(), Fault: newFault(l.tableErr), Table: l.table}
 	if l.table == nil {
+		for _, t := range v.Snapshot.Tables.Rows {
+			if t.Name == d.Name && v.IsPast() {
+				d.State = stateOf(t)
+			}
+		}
 		return d, nil
 	}
+	d.State = l.table.State
 	d.Set, _ = attributes(l.table.Attributes, l.table.Configuration)
 	for _, f := range l.table.Families {
 		row := familyRow{Name: f.Name}
@@ -139,12 +158,14 @@ func (v *pageView) Regions() any {
 		Fault     *fault
 		Rows      []atlas.Place
 		Unserved  int
+		Disabled  bool   // so that no region is meant to be served
 		First     string // a link, empty on the first page
 		Next      string
-	}{Name: v.Ask("name"), Row: v.Ask("row"), Fault: newFault(l.placesErr), Rows: l.places}
+	}{Name: v.TableName(), Row: v.Ask("row"), Fault: newFault(l.placesErr), Rows: l.places}
 	if d.Fault != nil {
 		return d
 	}
+	d.Disabled = l.table != nil && l.table.State == payload.TableDisabled.String()
 	for _, at := range l.places {
 		if at.Problem != "" {
 			d.Unserved++

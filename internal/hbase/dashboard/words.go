@@ -38,7 +38,7 @@ var words = template.FuncMap{
 	"minus":   func(a, b int64) int64 { return a - b },
 	"capital": english.Capital,
 	"short":   short,
-	"toDial":  toDial,
+	"visible": visible,
 	"count":   count,
 	"many":    english.Count,
 	"bytes":   func(n int64) string { return humanize.IBytes(uint64(n)) },
@@ -80,6 +80,14 @@ func short(name string) string {
 		return server.Address()
 	}
 	return name
+}
+
+// hiddenSpaces matches the spaces that a browser would drop.
+var hiddenSpaces = regexp.MustCompile(`^ +| +$|  +`)
+
+// visible returns a name with a symbol for each space that could not be seen.
+func visible(name string) string {
+	return hiddenSpaces.ReplaceAllStringFunc(name, func(s string) string { return strings.Repeat("␣", len(s)) })
 }
 
 // quoted matches a command or an option between backticks.

@@ -5,6 +5,7 @@ import (
 	"encoding/hex"
 	"encoding/json"
 	"errors"
+	"path"
 	"slices"
 	"strings"
 
@@ -43,6 +44,27 @@ func (v *pageView) ZnodePath() string {
 		return v.Cluster
 	}
 	return "/"
+}
+
+// Filtered returns the znode whose children the filter is for. That is the open one, or its parent if it has no
+// children. It stays while there is a filter, so that the reader can open one match after the other.
+func (v *pageView) Filtered() string {
+	if in := v.Ask("in"); in != "" && v.sought() != "" {
+		return in
+	}
+	if z, err := v.read(v.ZnodePath()); err == nil && len(z.Children) == 0 {
+		return path.Dir(v.ZnodePath())
+	}
+	return v.ZnodePath()
+}
+
+// Link returns a link to the znode. It keeps a filter that is for the znode's siblings or ancestors.
+func (b branch) Link() string {
+	in := b.Filtered()
+	if b.sought() != "" && b.Path != in && strings.HasPrefix(b.Path, strings.TrimSuffix(in, "/")+"/") {
+		return b.To("znodes", "path", b.Path, "in", in, "q", b.Ask("q"))
+	}
+	return b.To("znodes", "path", b.Path)
 }
 
 // read asks for a znode; for a page each is asked for once.
@@ -88,14 +110,16 @@ func (v *pageView) branch(path, name, goal string, level int) branch {
 	rest, onward := strings.CutPrefix(goal, below)
 	next, _, _ := strings.Cut(rest, "/")
 	names := z.Children
-	if sought := v.sought(); b.Here && sought != "" {
+	if sought := v.sought(); sought != "" && path == v.Filtered() {
 		names = slices.DeleteFunc(slices.Clone(names), func(name string) bool { return !contains(name, sought) })
 	}
 	shown := names[:min(len(names), mostChildren)]
 	b.Unshown = len(names) - len(shown)
 	if onward && next != "" && slices.Contains(z.Children, next) && !slices.Contains(shown, next) {
 		shown = append(slices.Clone(shown), next)
-		b.Unshown--
+		if slices.Contains(names, next) {
+			b.Unshown--
+		}
 	}
 	for _, name := range shown {
 		child := branch{pageView: v, Path: below + name, Name: name, Level: level + 1}

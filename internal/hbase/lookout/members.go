@@ -128,8 +128,10 @@ func (l *Lookout) examineMembers(m *membership.Membership) *doctor.Report {
 	for _, a := range report.Cleared {
 		if starting := c.Now.Sub(l.began) < maxStart && a.Since.Sub(l.began) < firstPoll; !starting {
 			l.checkup.rememberOwn(doctor.Ended{Anomaly: a, Over: c.Now})
-			l.changes.add()
 		}
+	}
+	if len(report.Raised)+len(report.Cleared) > 0 {
+		l.changes.add()
 	}
 	return report
 }

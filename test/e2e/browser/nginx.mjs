@@ -47,7 +47,7 @@ for (const javaScriptEnabled of [true, false]) {
 
   await check(`a query arrives unchanged, JavaScript ${javaScriptEnabled}`, async () => {
     await page.goto(base + 'table?name=orders&row=' + encodeURIComponent(typed.row));
-    equal(await page.locator('input[name=row]').inputValue(), typed.row, 'the row');
+    equal(await page.locator('main input[name=row]').inputValue(), typed.row, 'the row');
   });
   await page.close();
 }

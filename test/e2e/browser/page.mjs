@@ -76,7 +76,8 @@ await check('who dies is shown within two seconds, and the reader keeps focus, p
   await page.locator('#anomalies summary').first().click();
   await page.locator('.tile', { hasText: 'rs0003' }).focus();
   await page.evaluate(() => scrollTo(0, 200));
-  const before = await page.evaluate(() => ({ y: scrollY, open: document.querySelector('#anomalies details').id }));
+  const place = async () => Math.round((await page.locator('#census').boundingBox()).y); // the first card in sight
+  const before = { y: await place(), open: await page.locator('#anomalies details').first().getAttribute('id') };
   await cue('kill');
   const took = await shows(page, 'rs0007.dc1.example', 2000, '#departures');
   console.log('note a death was shown after ' + Math.round(took) + ' ms');
@@ -84,7 +85,7 @@ await check('who dies is shown within two seconds, and the reader keeps focus, p
   await page.locator('.tile.dead', { hasText: 'rs0007' }).waitFor({ timeout: 2000 });
   await shows(page, '23 of ', 1000, '#verdict');
   holds((await focused(page)).startsWith('rs0003'), 'the focus is on ' + await focused(page));
-  equal(await page.evaluate(() => scrollY), before.y, 'place');
+  equal(await place(), before.y, 'place');
   holds(await page.evaluate(id => document.getElementById(id).open, before.open), 'what was opened is closed');
   await marked(page);
 });
@@ -349,9 +350,20 @@ await check('a filter works while it is typed into', async () => {
   await page.waitForFunction(() => document.querySelectorAll('#tables tbody tr').length === 10, null, { timeout: 3000 });
   await marked(page);
   equal(await page.evaluate(() => document.activeElement.name), 'q', 'focus');
-  equal(await page.locator('input[name=q]').inputValue(), 'table0005', 'what was typed');
+  equal(await page.locator('main input[name=q]').inputValue(), 'table0005', 'what was typed');
   holds(page.url().includes('q=table0005'), 'the address is ' + page.url());
   await marked(page);
+});
+await check('a filter waits for a server that is down', async () => {
+  quiet = true;
+  await cue('cut');
+  await page.keyboard.type('1');
+  await shows(page, 'No contact with this page', 6000);
+  await cue('mend');
+  await page.waitForURL(/q=table00051/);
+  equal(await page.locator('#tables tbody tr').count(), 1, 'rows');
+  await marked(page);
+  quiet = false;
 });
 await check('several clusters', async () => {
   await cue('second');

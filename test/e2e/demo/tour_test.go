@@ -62,7 +62,7 @@ func firstHour(t *testing.T, target string, taken bool) {
 		peer.Need(t, lacks(u.screen, "http://127.0.0.1:8080/"))
 	}
 
-	u.dashboardShows("Healthy", "1 backup master", "2 up")
+	u.dashboardShows("Healthy", "Backup master localhost:", "2 up")
 	u.runExamples(quorum)
 	u.runPrograms(quorum)
 	peer.Need(t, lacks(u.run(u.found(`(client put .*?),`, u.screen)[0]), "done"))
@@ -171,7 +171,7 @@ func (u *user) takeTour() {
 	texts, commands := u.found(`(?m)^\d\. (.*)`, u.screen), u.found(`(?m)^\d\. .*\n +(.*)`, u.screen)
 	onDashboard := map[string][]string{
 		"pid master": {"over in", "crashed"}, "pid meta": {"1 up, 1 down"}, "pid leader": {"2 of 3 members"},
-		"hquorum incident": {"Servers that left"}, "client scan": {"Healthy", "1 backup master", "2 up"},
+		"hquorum incident": {"Servers that left"}, "client scan": {"Healthy", "Backup master localhost:", "2 up"},
 	}
 	for i, command := range commands {
 		out, want := u.run(command), u.found(`"([^"]+)"`, texts[i])

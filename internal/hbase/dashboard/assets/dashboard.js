@@ -78,7 +78,8 @@
   function drawBars() {
     for (const [id, f] of figures) {
       const card = document.getElementById(id);
-      if (!card || card.dataset.hash !== f.hash) continue;
+      if (!card) continue;
+      if (card.dataset.hash !== f.hash) f.left = []; // they were for other rows
       const passed = gone() || lostSince !== null ? 0 : now() - f.at;
       const rows = id === "grid" ? $$("[data-n]", card).concat($$("#servers [data-n]")) : $$("[data-n]", card);
       for (const el of rows) drawBar(el, f, passed);
@@ -92,11 +93,11 @@
     const left = known ? Math.min(total || Infinity, Math.max(0, f.left[n] - passed)) : 0;
     el.classList.toggle("measured", known);
     el.classList.toggle("late", known && total > 0 && left < total / 3);
+    const words = $(".left-words", el);
+    if (words) { words.textContent = known ? span(total - left) + " ago" : "unknown"; words.classList.toggle("dim", !known); }
     if (!known) { delete el.dataset.left; return; }
     $(".bar i", el)?.style.setProperty("--left", String(total > 0 ? Math.min(1, left / total) : 0));
     el.dataset.left = span(total - left) + " ago";
-    const words = $(".left-words", el);
-    if (words) { words.textContent = el.dataset.left; words.classList.remove("dim"); }
   }
   function readOut(tile) {
     const out = tile.closest(".card").querySelector(".readout");
@@ -111,36 +112,6 @@
   const gone = () => !!$("#state .banner.gone");
 
   // --- swapping what changed ---------------------------------------------------------
-  // What the reader does is kept: focus, places, what was opened, what was typed.
-  function memory(card) {
-    const active = document.activeElement, inside = active && card.contains(active);
-    return {
-      open: new Map($$("details[id]", card).map(d => [d.id, d.open])),
-      scroll: $$(".list, pre, .tree", card).map(e => [e.scrollLeft, e.scrollTop]),
-      typed: new Map($$("input[name], select[name]", card).map(e => [e.name, e.value])),
-      focus: inside ? handle(active) : null,
-      caret: inside && active.selectionStart !== undefined ? [active.selectionStart, active.selectionEnd] : null,
-    };
-  }
-  function handle(el) {
-    if (el.id) return "#" + CSS.escape(el.id);
-    const href = el.getAttribute("href");
-    if (href !== null) return "a[href=" + CSS.escape(href) + "]";
-    if (el.name) return "[name=" + CSS.escape(el.name) + "]";
-    const details = el.closest("details[id]");
-    return details && el.tagName === "SUMMARY" ? "#" + CSS.escape(details.id) + " > summary" : el.tagName.toLowerCase();
-  }
-  function recall(card, kept, keepTyped) {
-    for (const d of $$("details[id]", card)) if (kept.open.has(d.id)) d.open = kept.open.get(d.id);
-    $$(".list, pre, .tree", card).forEach((e, i) => { if (kept.scroll[i]) [e.scrollLeft, e.scrollTop] = kept.scroll[i]; });
-    if (keepTyped) for (const e of $$("input[name], select[name]", card)) if (kept.typed.has(e.name)) e.value = kept.typed.get(e.name);
-    if (!kept.focus) return;
-    const el = $(kept.focus, card) || $("a, button, input, summary", card);
-    if (!el) return;
-    el.focus({ preventScroll: true });
-    if (kept.caret && el.setSelectionRange) try { el.setSelectionRange(...kept.caret); } catch { /* a select has none */ }
-  }
-  const inert = document.createElement("template");
   // While the reader drags, the chart and everything above it stay as they are, so that nothing moves away.
   function held(card) {
     const chart = (drawing || sliding) && $("#chart");
@@ -150,22 +121,28 @@
   function swap(id, hash, html, keepTyped) {
     const card = document.getElementById(id);
     if (!card || card.dataset.hash === hash || held(card)) return;
-    const kept = memory(card);
-    inert.innerHTML = html;
-    card.replaceChildren(inert.content);
+    patchCard(card, html);
     card.dataset.hash = hash;
+    for (const field of $$("input:not([type=hidden]), select", card)) {
+      if (!keepTyped || field.type === "range" && field !== document.activeElement) reset(field);
+    }
     prepare(card);
-    recall(card, kept, keepTyped);
+  }
+  function reset(field) {
+    if (field.options) for (const option of field.options) option.selected = option.defaultSelected;
+    else field.value = field.defaultValue;
   }
   const outer = new Set(["nav", "state", "headline"]);
-  function rebuild(cards) {
-    const wanted = cards.filter(c => !outer.has(c.id));
-    $("#cards").replaceChildren(...wanted.map(c => {
-      const card = document.createElement("section");
-      card.id = c.id; card.className = "card c-" + c.id; card.dataset.hash = "";
-      return card;
-    }));
-    for (const c of cards) swap(c.id, c.hash, c.html, true);
+  // Makes these the page's cards. Those that it has already stay where they are.
+  function rebuild(cards, keepTyped) {
+    const wanted = cards.filter(c => !outer.has(c.id)), all = $("#cards");
+    for (const card of [...all.children]) if (!wanted.some(c => c.id === card.id)) card.remove();
+    wanted.forEach(({ id }, i) => {
+      const card = $("#" + id, all) ?? Object.assign(document.createElement("section"), { id, className: "card c-" + id });
+      card.dataset.hash ??= "";
+      if (all.children[i] !== card) all.insertBefore(card, all.children[i] ?? null);
+    });
+    for (const c of cards) swap(c.id, c.hash, c.html, keepTyped);
   }
   function prepare(from) {
     tellTimes(from);
@@ -173,6 +150,7 @@
     $$("[data-chart]", from).forEach(showSelection);
     for (const zone of $$("[data-zone]", from)) zone.value = momentOf.resolvedOptions().timeZone; // as times are shown
     $$("[data-moment]", from).forEach(tellMoment);
+    $$("input[name=at], input[name=since]", from).filter(e => e.type !== "hidden").forEach(inZone);
     for (const grid of $$("[data-grid]", from)) rove($$(".tile", grid));
     root.classList.toggle("gone-now", gone());
   }
@@ -181,14 +159,14 @@
   // The server sends something at least every 10 s. All times are in ms.
   const silenceLimit = 15000, reconnectAfter = 30000, hiddenInterval = 30000;
   const grace = 1500; // a shorter break is not shown
-  let source = null, retry = 0, heard = Date.now(), waitingSince = 0, lostSince = null;
+  const updateLimit = 5000; // nor is a shorter wait for an outdated card
+  let source = null, retry = 0, heard = Date.now(), waitingSince = 0, lostSince = null, outdatedSince = null;
   const offline = () => lostSince !== null && Date.now() - lostSince >= grace;
   const have = () => $$("[data-hash]").map(e => e.id + "." + e.dataset.hash).join("~");
   function status(state, words) {
     const el = $("#live");
-    if (el.dataset.state === state) return;
     el.dataset.state = state;
-    $(".words", el).textContent = words;
+    if ($(".words", el).textContent !== words) $(".words", el).textContent = words;
   }
   function connect() {
     disconnect();
@@ -226,7 +204,9 @@
   function tell() {
     const away = gone(), critical = $("#nav .badge.critical")?.textContent.trim();
     const why = $("#state .banner.gone")?.dataset.status ?? "quorum unreachable";
-    status(away ? "gone" : "live", away ? why : "live");
+    if (away) status("gone", why);
+    else if (outdatedSince !== null && Date.now() - outdatedSince > updateLimit) status("lost", "out of date, updating");
+    else status("live", "live");
     const worst = away ? why : critical;
     document.title = worst ? "(" + worst + ") " + title : title;
   }
@@ -243,47 +223,80 @@
   }
   function apply(update) {
     skew = update.now - Date.now();
-    if (update.whole) rebuild(update.cards);
+    if (update.whole) rebuild(update.cards, true);
     else for (const c of update.cards || []) swap(c.id, c.hash, c.html, true);
     for (const f of update.figures || []) figures.set(f.card, { hash: f.hash, left: f.left, total: f.total, at: now() });
     if (update.figures || update.cards) drawBars();
+    outdatedSince = update.outdated ? outdatedSince ?? Date.now() : null;
+    refresh();
   }
   // A server that hangs, or a connection that dies, raises no error.
   function watch() {
     const silence = source ? Date.now() - waitingSince : 0;
     if (silence > silenceLimit) lost();
     if (silence > reconnectAfter) connect();
+    if (outdatedSince !== null && lostSince === null) { tell(); refresh(); }
     tellOffline();
   }
 
   // --- going on within a page without loading it anew -------------------------------------
   let asked = 0, place = location.pathname + location.search; // of what is shown
-  // What fails is asked for as a page of its own, which says why, unless it is only tried.
-  async function go(address, push, keepTyped = !push, tried = false) {
-    const mine = ++asked;
-    let text;
+  // Returns the page at an address, or null if the dashboard does not answer.
+  async function load(address) {
     try {
-      const answer = await fetch(address, { headers: { Accept: "text/html" } });
-      if (!answer.ok) throw new Error(answer.status);
-      text = await answer.text();
-    } catch { if (!tried && mine === asked) location.href = address; return; }
-    if (mine !== asked) return; // another was asked for since
-    const next = new DOMParser().parseFromString(text, "text/html");
-    const cards = $$("[data-hash]", next);
+      const answer = await fetch(address, { headers: { Accept: "text/html" }, signal: AbortSignal.timeout(loadLimit) });
+      const next = new DOMParser().parseFromString(await answer.text(), "text/html");
+      return answer.status > 500 && !$("#cards", next) ? null : { next, ok: answer.ok }; // a proxy has answered
+    } catch { return null; }
+  }
+  const loadLimit = 150000; // the server gives up on the past before that
+  const cardsOf = from => $$("[data-hash]", from).map(c => ({ id: c.id, hash: c.dataset.hash, html: c.innerHTML }));
+  // Shows some cards of a loaded page, and follows that page's stream.
+  function adopt(next, cards, keepTyped) {
     disconnect();
     found();
-    if (push) history.pushState(null, "", address); else history.replaceState(null, "", address);
-    place = location.pathname + location.search;
+    outdatedSince = null;
     for (const name of ["live", "now", "past"]) {
       if (name in next.body.dataset) document.body.dataset[name] = next.body.dataset[name]; else delete document.body.dataset[name];
     }
-    const moment = $(".moment input[name=at]");
-    if (moment) { moment.value = $(".moment input[name=at]", next)?.value ?? ""; inZone(moment); }
     document.title = title = next.title;
-    const same = cards.length === $$("[data-hash]").length && cards.every(c => document.getElementById(c.id));
-    if (same) for (const c of cards) swap(c.id, c.dataset.hash, c.innerHTML, keepTyped);
-    else if (!tried) { location.href = address; return; }
+    $("#cards").className = $("#cards", next).className;
+    if (past()) figures.clear();
+    rebuild(cards, keepTyped);
     connect();
+  }
+  // What is refused is asked for as a page of its own, which says why, unless it is only tried.
+  async function go(address, push, keepTyped = !push, tried = false) {
+    const mine = ++asked, loaded = await load(address);
+    if (mine !== asked) return; // another was asked for since
+    if (!loaded) {
+      lost();
+      setTimeout(() => { if (mine === asked) go(address, push, keepTyped, tried); }, 2000);
+      return;
+    }
+    const { next, ok } = loaded, cards = cardsOf(next);
+    if (tried && !(ok && cards.every(c => document.getElementById(c.id)))) return;
+    if (!ok) { location.href = address; return; }
+    if (push) history.pushState(null, "", address); else history.replaceState(null, "", address);
+    place = location.pathname + location.search;
+    const moment = $(".moment input[name=at]");
+    if (moment) {
+      moment.value = $(".moment input[name=at]", next).value;
+      inZone(moment);
+      $("#place").replaceWith($("#place", next));
+    }
+    adopt(next, cards, keepTyped);
+  }
+  // Fetches the cards that the stream has called outdated. The longer that takes, the longer the pause after it.
+  let refreshAt = 0;
+  async function refresh() {
+    if (outdatedSince === null || document.hidden || Date.now() < refreshAt) return;
+    const began = Date.now(), shown = place;
+    refreshAt = Infinity;
+    const next = (await load(location.href))?.next;
+    refreshAt = Date.now() + Math.max(1000, 2 * (Date.now() - began));
+    if (shown !== place || !next || !$("#cards", next) || $("#no-moment", next)) return;
+    adopt(next, cardsOf(next).filter(c => !outer.has(c.id)), true);
   }
 
   // --- the chart: what is under the pointer, moments of the past, and spans ------------------
@@ -348,7 +361,7 @@
     clearTimeout(following);
     const address = addressOf(plots(slider.closest(".card")), Number(slider.value));
     if (done) go(address, !past());
-    else following = setTimeout(() => go(address, false, true, true), 300);
+    else following = setTimeout(() => go(address, !past(), true, true), 300);
   }
   function tellUnder(chart, words) {
     const out = $("[data-under]", chart.closest(".card"));
@@ -394,6 +407,11 @@
     address.searchParams.set("to", selected[1]);
     zoom.href = address.href;
     zoom.hidden = false;
+  }
+
+  // On a narrow screen, a znode's data is below the whole tree.
+  function revealZnode() {
+    if ($("#znode").getBoundingClientRect().top > innerHeight) $("#znode").scrollIntoView();
   }
 
   // --- copying: the clipboard's own API exists only on localhost and with TLS ---------------
@@ -488,7 +506,7 @@
       button.hidden = false;
       button.addEventListener("click", act);
     }
-    $$(".moment input[name=at]").forEach(inZone);
+    $$("[data-hash]").forEach(rememberCard);
     prepare(document);
     title = document.title;
     status("connecting", "connecting");
@@ -504,7 +522,7 @@
       if (!a || e.button || e.ctrlKey || e.metaKey || e.shiftKey) return;
       e.preventDefault();
       selected = null;
-      go(a.href, true);
+      go(a.href, true).then(() => { if (e.detail && a.matches("[role=treeitem].leaf")) revealZnode(); });
     });
     document.addEventListener("click", e => { if (e.target.matches("[data-copy]")) copy(e.target); });
     document.addEventListener("pointerdown", e => { sliding = e.target.matches("[data-moment]"); });
