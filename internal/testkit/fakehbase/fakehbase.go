@@ -89,11 +89,11 @@ func (h *HBase) Set(regions []Region, tables []hbaserpc.TableSchema) {
 	})
 }
 
-// Disable disables a table.
-func (h *HBase) Disable(table payload.TableName) {
+// SetState sets the state that the master reports for a table.
+func (h *HBase) SetState(table payload.TableName, state payload.TableState) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	h.states[table] = payload.TableDisabled
+	h.states[table] = state
 }
 
 // Asked counts the scans of hbase:meta, and the questions to the master.

@@ -37,5 +37,5 @@ func (h *HBase) Stock(one, other payload.ServerName) {
 		},
 		{Table: Old, Families: []hbaserpc.FamilySchema{{Name: "f"}}},
 	})
-	h.Disable(Old)
+	h.SetState(Old, payload.TableDisabled)
 }

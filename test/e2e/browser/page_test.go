@@ -49,6 +49,11 @@ func TestPage(t *testing.T) {
 	runChecks(t, "page.mjs", 20, "PAGE="+page.URL, "CUES="+director.URL)
 }
 
+func TestTypesOfScripts(t *testing.T) {
+	suite.In(t, suite.Views)
+	runChecks(t, "types.mjs", 1)
+}
+
 // runChecks runs a script that prints a line for each of its checks, and must make at least so many.
 func runChecks(t *testing.T, name string, least int, env ...string) {
 	t.Helper()

@@ -1,0 +1,131 @@
+package browser
+
+import (
+	"context"
+	"encoding/json"
+	"math/rand/v2"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/hquorum/hquorum/hbasemodel/payload"
+	"github.com/hquorum/hquorum/internal/testkit/suite"
+	"github.com/hquorum/hquorum/test/harness/peer"
+)
+
+// step tells live.mjs what has happened.
+type step struct {
+	Name string `json:"name"`
+	// Shows has, by address, a text that the open page must come to show.
+	Shows map[string]string `json:"shows,omitempty"`
+	// QuietMs is how long the script waits first.
+	QuietMs int `json:"quietMs,omitempty"`
+}
+
+const tablePage = "table?name=orders"
+
+// TestOpenPagesStayTrue keeps every page open while things happen in a random order. After each step, live.mjs checks
+// that each page equals a fresh load of it, agrees with the commands, and has kept what the reader did.
+func TestOpenPagesStayTrue(t *testing.T) {
+	suite.In(t, suite.Views)
+	seed := suite.Seed()
+	t.Logf("to repeat this: make test-all SUITE=views TEST=%s SEED=%d", t.Name(), seed)
+	random := rand.New(rand.NewPCG(seed, 0))
+	members := peer.Serve(t, 3, peer.HquorumOptions{Admin: true})
+	p := newPlayer(t, members[0].Addr())
+	settle := startReader(t, members[0])
+	pause := func(victim *process, shows map[string]string) {
+		victim.running.Lock()
+		defer victim.running.Unlock()
+		settle(step{Name: "a server is paused", Shows: shows})
+	}
+	stories := []func(){
+		func() {
+			i := 1 + random.IntN(len(p.servers)-1)
+			victim := p.servers[i]
+			victim.crash()
+			p.servers = slices.Delete(p.servers, i, i+1)
+			p.assign()
+			who := victim.name.Address()
+			settle(step{Name: "a region server crashes", Shows: map[string]string{"": "2 of 3", "incident": who}})
+			p.startServer(victim.name.Port)
+			p.assign()
+			settle(step{Name: "it restarts", Shows: map[string]string{tablePage: p.servers[2].name.String()}})
+		},
+		func() {
+			p.master.crash()
+			settle(step{Name: "the master crashes", Shows: map[string]string{"": "No master is active"}})
+			p.failOver()
+			backup := "Backup master " + p.backup.name.Address()
+			settle(step{Name: "the backup takes over", Shows: map[string]string{"": backup}})
+		},
+		func() {
+			victim := []*process{p.master, p.backup, p.servers[1]}[random.IntN(3)]
+			pause(victim, map[string]string{"": "paused", "doctor": victim.name.Address()})
+			settle(step{Name: "it continues", Shows: map[string]string{"": "Healthy"}})
+		},
+		func() {
+			p.setState(payload.TableDisabled)
+			settle(step{Name: "the table is disabled", Shows: map[string]string{tablePage: "DISABLED"}})
+			p.dropTable()
+			settle(step{Name: "it is dropped", Shows: map[string]string{tablePage: "There is no such table"}})
+			p.createTable()
+			settle(step{Name: "it is created again", Shows: map[string]string{tablePage: "ENABLED"}})
+		},
+		func() {
+			p.splits = append(p.splits, "the-split")
+			p.assign()
+			settle(step{Name: "a region splits", Shows: map[string]string{tablePage: "the-split"}})
+		},
+		func() {
+			victim := members[1+random.IntN(2)]
+			p.need(victim.Kill())
+			settle(step{Name: "a member dies", Shows: map[string]string{"doctor": "Q2 member-down", "": "2 of 3 members"}})
+			p.need(victim.Restart())
+			settle(step{Name: "it returns", Shows: map[string]string{"quorum": "3 of 3 members"}})
+		},
+		func() { settle(step{Name: "two quiet minutes", QuietMs: 120_000}) },
+	}
+	settle(step{Name: "at the start", Shows: map[string]string{"": "Healthy"}})
+	for _, i := range random.Perm(len(stories)) {
+		stories[i]()
+	}
+}
+
+// startReader runs live.mjs on a member's dashboard. The result has a step checked, and ends the test if that fails.
+func startReader(t *testing.T, member *peer.Hquorum) (settle func(step)) {
+	input, steps, err := os.Pipe()
+	if err != nil {
+		t.Fatal(err)
+	}
+	verdicts := make(chan string)
+	script := Script{
+		Name: "live.mjs", Input: input, Progress: logTo(t),
+		Env:  []string{"ADMIN=" + member.AdminAddr(), "HQUORUM=" + member.Binary()},
+		Line: func(line string) { verdicts <- line },
+	}
+	go func() {
+		defer close(verdicts)
+		defer input.Close()
+		if err := script.Run(context.Background()); err != nil {
+			t.Error(err)
+		}
+	}()
+	t.Cleanup(func() {
+		steps.Close()
+		for range verdicts {
+		}
+	})
+	return func(s step) {
+		t.Helper()
+		if err := json.NewEncoder(steps).Encode(s); err != nil {
+			t.Fatal(err)
+		}
+		got := <-verdicts
+		if want := "ok " + s.Name; got != want {
+			t.Fatalf("got %s\nwant %s", strings.ReplaceAll(got, `\n`, "\n"), want)
+		}
+		t.Log(got)
+	}
+}
