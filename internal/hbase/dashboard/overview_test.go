@@ -58,3 +58,19 @@ func TestZoomTakesAnyAddress(t *testing.T) {
 		}
 	})
 }
+
+func TestMastersAreNamedWithTheirTroubles(t *testing.T) {
+	const paused = ` <span class="state bad"><span class="sign critical" aria-hidden="true"></span>paused`
+	active, backup := "Active master <b>m1.dc1.example:16000</b>", "Backup master <b>m2.dc1.example:16000</b>"
+	staged(t, func(q *sourcetest.Quorum) { q.Cluster(1, 0) }, func(r *rig) {
+		r.shows("/", active, backup)
+		r.hides("/", paused)
+		r.q.Meet(hbasemodel.Session{ID: sourcetest.MasterSession, Paused: true})
+		r.pass(3 * time.Second)
+		r.shows("/", active+paused, `<p class="big">m1.dc1.example:16000`+paused)
+		r.hides("/", backup+paused)
+		r.q.Meet(hbasemodel.Session{ID: sourcetest.MasterSession + 1, Paused: true})
+		r.pass(3 * time.Second)
+		r.shows("/", backup+paused, "m2.dc1.example:16000"+paused)
+	})
+}

@@ -172,6 +172,15 @@ func TestPast(t *testing.T) {
 			}
 		}
 	})
+	t.Run("what was not recorded", func(t *testing.T) {
+		for _, page := range []string{"/sessions?at=" + at, "/table?at=" + at + "&name=t"} {
+			got := v.get(page).Body.String()
+			if !strings.Contains(got, "are not recorded") || strings.Contains(got, `data-label="Requests"`) ||
+				strings.Contains(got, "on another member") {
+				t.Errorf("%s shows\n%s\nwant it to say what is not recorded, and to invent nothing", page, got)
+			}
+		}
+	})
 }
 
 // TestLinksToThePast checks that a shared link means the same tomorrow, and in another time zone.

@@ -8,7 +8,7 @@ import { promisify } from 'node:util';
 import { launch, check, equal, holds } from './driver.mjs';
 
 /** @typedef {import('playwright-core').Page} Page */
-/** @typedef {{name: string, shows?: Record<string, string>, quietMs?: number}} Step */
+/** @typedef {{name: string, shows?: Record<string, string>, quietMs?: number, travels?: boolean}} Step */
 
 const { ADMIN = '', HQUORUM = '' } = process.env;
 const paths = [
@@ -129,11 +129,36 @@ async function keepsTheReadersWork() {
   holds(await pages.doctor.locator('#all-rules[open]').count() === 1, 'the fold has closed');
 }
 
+async function keepsThePlace() {
+  /** @param {string} state */
+  const reaches = state => fresh.locator(`#live[data-state=${state}]`).waitFor({ timeout: patience });
+  const places = [['znodes?path=/hbase/running', '.crumbs', 'running'], ['table?name=orders', '#schema h2', 'orders']];
+  for (const [path, title, want] of places) {
+    await load(fresh, path);
+    await fresh.locator('.moment [name=at]').fill('1s ago');
+    await fresh.locator('.moment button').click();
+    await reaches('past');
+    holds((await fresh.locator(title).innerText()).includes(want), `the past of /${path} is at ${fresh.url()}`);
+    await fresh.getByRole('link', { name: 'Back to live' }).click();
+    await reaches('live');
+    equal(decodeURIComponent(fresh.url()), `http://${ADMIN}/${path}`, 'the address');
+  }
+  await load(fresh, 'timeline');
+  await fresh.locator('[data-moment]').hover();
+  await fresh.mouse.down();
+  await reaches('past'); // the page follows a slider that rests
+  await fresh.mouse.up();
+  await fresh.goBack();
+  await reaches('live');
+  equal(fresh.url(), `http://${ADMIN}/timeline`, 'the address after Back');
+}
+
 for await (const line of createInterface({ input: process.stdin })) {
   /** @type {Step} */
   const step = JSON.parse(line);
   await check(step.name, async () => {
     await sleep(step.quietMs ?? 0);
+    if (step.travels) await keepsThePlace();
     for (const [path, want] of Object.entries(step.shows ?? {})) {
       await eventually(async () => {
         const got = (await texts(path, '#cards > :not(#rules)')).join('\n');

@@ -21,6 +21,8 @@ type step struct {
 	Shows map[string]string `json:"shows,omitempty"`
 	// QuietMs is how long the script waits first.
 	QuietMs int `json:"quietMs,omitempty"`
+	// Travels means that the reader goes to the past and back, in a tab of their own.
+	Travels bool `json:"travels,omitempty"`
 }
 
 const tablePage = "table?name=orders"
@@ -81,7 +83,8 @@ func TestOpenPagesStayTrue(t *testing.T) {
 		func() {
 			victim := members[1+random.IntN(2)]
 			p.need(victim.Kill())
-			settle(step{Name: "a member dies", Shows: map[string]string{"doctor": "Q2 member-down", "": "2 of 3 members"}})
+			shows := map[string]string{"doctor": "Q2 member-down", "": "2 of 3 members"}
+			settle(step{Name: "a member dies", Shows: shows})
 			p.need(victim.Restart())
 			settle(step{Name: "it returns", Shows: map[string]string{"quorum": "3 of 3 members"}})
 		},
@@ -91,6 +94,7 @@ func TestOpenPagesStayTrue(t *testing.T) {
 	for _, i := range random.Perm(len(stories)) {
 		stories[i]()
 	}
+	settle(step{Name: "the reader moves in time", Travels: true})
 }
 
 // startReader runs live.mjs on a member's dashboard. The result has a step checked, and ends the test if that fails.
