@@ -22,6 +22,8 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel/zksource"
 	"github.com/hquorum/hquorum/hbaserpc"
 	"github.com/hquorum/hquorum/hbasetest"
+	"github.com/hquorum/hquorum/internal/hbase/inquiry"
+	engine "github.com/hquorum/hquorum/internal/hbase/lookout"
 	"github.com/hquorum/hquorum/internal/testkit/apitest"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
 	"github.com/hquorum/hquorum/lookout"
@@ -77,6 +79,16 @@ func TestRegionsAreShownWhileTheLookoutRuns(t *testing.T) {
 	stop()
 	if w := apitest.Ask(site, regions); w.Code != http.StatusServiceUnavailable {
 		t.Errorf("after Run, GET %s = %d %s; want 503", regions, w.Code, w.Body)
+	}
+}
+
+// The quorum allows no word that shows addresses, as by default.
+func TestChecksKnowWhereServersConnectFrom(t *testing.T) {
+	l := lookout.New(lookout.Options{Quorum: startHBase(t)})
+	run(t, l)
+	got := inquiry.Options{}.Origins(t.Context(), (*engine.Lookout)(l))
+	if len(got) < 3 {
+		t.Errorf("got the addresses %v; want those of the master and both region servers", got)
 	}
 }
 

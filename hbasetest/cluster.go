@@ -88,7 +88,7 @@ func (c *Cluster) startQuorum() {
 	c.t.Cleanup(cancel)
 	var err error
 	c.server, err = shim.New(ctx, shim.Settings{
-		Whitelist: []string{"*"}, MaxClientCnxns: -1,
+		MaxClientCnxns: -1,
 		Noted: func(p znode.Path) bool { return root.Noted(string(p), nil) },
 	}.Config(), mem.New())
 	c.need(err)

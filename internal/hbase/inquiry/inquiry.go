@@ -76,10 +76,12 @@ func (o Options) Origins(ctx context.Context, l *lookout.Lookout) map[hbasemodel
 			all[id] = from.Addr().Unmap()
 		}
 	}
+	told := l.Origins(ctx)
 	if o.Member != nil {
-		for id, address := range o.Member.Origins() {
-			add(id, address)
-		}
+		told = o.Member.Origins()
+	}
+	for id, address := range told {
+		add(id, address)
 	}
 	if len(all) > 0 {
 		return all

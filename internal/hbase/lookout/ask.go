@@ -67,6 +67,19 @@ func (l *Lookout) Sessions(ctx context.Context) (*Sessions, error) {
 	return &Sessions{Telling: told, Rows: rows}, nil
 }
 
+// Origins returns the host:port from which the sessions of HBase's servers connect, if the quorum tells them apart
+// from Sessions.
+func (l *Lookout) Origins(ctx context.Context) map[hbasemodel.SessionID]string {
+	teller, ok := l.o.Quorum.(interface {
+		Origins(context.Context) (map[hbasemodel.SessionID]string, error)
+	})
+	if !ok {
+		return nil
+	}
+	origins, _ := teller.Origins(ctx) // ZooKeeper has none
+	return origins
+}
+
 // Watches asks who waits for what.
 func (l *Lookout) Watches(ctx context.Context) (*Watches, error) {
 	w, told, err := ask(ctx, l, l.o.Quorum.Watches)

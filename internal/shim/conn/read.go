@@ -64,6 +64,10 @@ func (c *Conn) readNode(v *replica.View, h proto.RequestHeader, cur *jute.Cursor
 		c.tellOwner(v, h, p[len(proto.OwnerPrefix):])
 		return
 	}
+	if code == proto.NoNode && h.Type == proto.OpGetData && p == proto.OriginsPath {
+		c.tellOrigins(v, h)
+		return
+	}
 	if code == proto.NoNode && h.Type == proto.OpGetData && c.inquire(v, h, p) {
 		return
 	}

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"net/http"
 	"net/http/httptest"
-	"net/netip"
 	"slices"
 	"strings"
 	"sync"
@@ -124,9 +123,7 @@ func startProgram(t *testing.T, hbase steered) *program {
 	p.locator, err = locate.New(locate.Options{Servers: p.servers, TTL: -1, Timeout: time.Minute})
 	peer.Need(t, err)
 	t.Cleanup(p.locator.Close)
-	p.lookout = lookout.New(lookout.Options{
-		Quorum: source, Networks: []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")},
-	})
+	p.lookout = lookout.New(lookout.Options{Quorum: source})
 	var running sync.WaitGroup
 	running.Go(func() { _ = p.lookout.Run(t.Context()) }) // until the test ends
 	t.Cleanup(running.Wait)

@@ -18,7 +18,6 @@ func (d *demo) startQuorum(ctx context.Context) error {
 	if d.three {
 		size, start, options.Secret = 3, peer.StartHquorumCluster, []byte(rand.Text()+rand.Text())
 	}
-	options.Args = []string{"--4lw-whitelist", "srvr,stat,ruok,cons,dump,wchc"} // for dashboards in other processes
 	options.Each = func(i int, own *peer.HquorumOptions) {
 		own.Dir = filepath.Join(d.dir, fmt.Sprint("n", i))
 		own.Addr, own.AdminAddr = addressIfFree(clientPort+i), addressIfFree(adminPort+i)
