@@ -89,7 +89,7 @@ func (c *Cluster) startQuorum() {
 	var err error
 	c.server, err = shim.New(ctx, shim.Settings{
 		MaxClientCnxns: -1,
-		Noted: func(p znode.Path) bool { return root.Noted(string(p), nil) },
+		Noted:          func(p znode.Path) bool { return root.Noted(string(p), nil) },
 	}.Config(), mem.New())
 	c.need(err)
 	c.t.Cleanup(func() {
