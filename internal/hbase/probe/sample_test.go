@@ -213,6 +213,9 @@ func TestDeniedReadsAreQuietAndRare(t *testing.T) {
 		"a coprocessor, with a cause":  thrown("com.example.Forbidden", inHook, because),
 		"a server that lacks the call": exception(hbaserpc.UnsupportedMethod),
 	} {
+		if testing.Short() && name != "access control" { // one is enough for the race detector
+			continue
+		}
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				w := newWorld(t, "2.6.4", 8, 1)

@@ -30,6 +30,9 @@ func TestOddAddresses(t *testing.T) {
 		strings.Repeat("/a", 4000), "/" + strings.Repeat("n", 7000) + strings.Repeat("/a", 500), deep,
 		"/a//b/c/", "/hbase/../\x00\xff", "-99999999999999999999",
 	}
+	if testing.Short() { // the race detector makes the long ones slow, and they take the same locks
+		odd = odd[3:]
+	}
 	synctest.Test(t, func(t *testing.T) {
 		h := &randomHistory{t: t, Rand: rand.New(rand.NewPCG(1, 0))}
 		v := h.start()
