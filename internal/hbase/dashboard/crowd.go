@@ -48,7 +48,11 @@ func (s *stream) keepAlive(ctx context.Context) (stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	var sending supervisor.Group
 	sending.Go(ctx, func() {
-		for pause.For(ctx, s.untilHeartbeat()) == nil {
+		wait := s.untilHeartbeat()
+		if s.sent.IsZero() { // a tab in the background takes only the first update, so that should be a real one
+			wait = calm
+		}
+		for ; pause.For(ctx, wait) == nil; wait = calm {
 			// If this fails, the next real update fails too.
 			_ = s.update(update{Now: s.board.now().UnixMilli(), Outdated: s.outdated})
 		}

@@ -246,7 +246,8 @@
     try {
       const answer = await fetch(address, { headers: { Accept: "text/html" }, signal: AbortSignal.timeout(loadLimit) });
       const next = new DOMParser().parseFromString(await answer.text(), "text/html");
-      return answer.status > 500 && !$("#cards", next) ? null : { next, ok: answer.ok }; // a proxy has answered
+      if ($("#cards", next)) return { next, ok: answer.ok };
+      return answer.status > 500 ? null : { next, ok: false }; // a proxy has answered, maybe with its login page
     } catch { return null; }
   }
   const loadLimit = 150000; // the server gives up on the past before that
