@@ -15,7 +15,7 @@ const paths = [
   '', 'doctor', 'table?name=orders', 'incident', 'servers', 'timeline', 'tables?q=ord', 'replication', 'sessions',
   'quorum', 'znodes?path=/hbase/rs', 'others',
 ];
-const patience = 75000;
+const patience = 120000;
 const browser = await launch();
 /** @type {string[]} */
 const faults = [];
@@ -49,6 +49,9 @@ async function open(path) {
   return page;
 }
 
+/** @type {(text: string) => string} */
+const timeless = text => text.replace(/(\d[\d.]* (ms|s|min|h)\b ?)+/g, 'A WHILE ');
+
 /**
  * Returns the text of each card, without what changes with every heartbeat or second.
  * @param {Page} page
@@ -60,9 +63,8 @@ const cardsOf = page => page.locator('[data-hash]').evaluateAll(cards => cards.m
   const ticking = ['.axis', '.lane figcaption', '.scale', '.period', '.verdicts-legend', '#markdown', '#incident .remarks'];
   for (const el of copy.querySelectorAll([...ticking, ...measured.map(m => `[data-label="${m}"]`)].join())) el.remove();
   for (const el of copy.querySelectorAll('time')) el.textContent = el.closest('#census, #chart, #incident') ? '' : el.dateTime;
-  const text = (copy.textContent ?? '').replace(/\s+/g, ' ');
-  return card.id + ': ' + text.replace(/(\d[\d.]* (ms|s|min|h)\b ?)+/g, 'A WHILE ');
-}));
+  return card.id + ': ' + (copy.textContent ?? '').replace(/\s+/g, ' ');
+})).then(all => all.map(timeless));
 
 /**
  * Repeats a check until it passes, and fails with its last error if it does not.
@@ -104,7 +106,7 @@ async function agreesWithCommands() {
   const shown = await texts('doctor', '.findings .why > .dim > code, .findings .consequences code.dim');
   equal(listed(shown), listed(doctor.rows.map((/** @type {{rule: string}} */ r) => r.rule)), 'the problems on /doctor');
   const headline = doctor.verdicts['/hbase'].headline.replaceAll('`', '');
-  equal((await texts('', '#verdict h2')).join(), headline, 'the verdict on /');
+  equal(timeless((await texts('', '#verdict h2')).join()), timeless(headline), 'the verdict on /');
   equal((await texts('quorum', '#members h2')).join(), (await command('quorum')).summary, 'the members on /quorum');
   const [table] = (await command('tables')).rows;
   equal((await texts('tables?q=ord', '[data-label=State]')).join(), table?.state ?? '', 'the state on /tables');

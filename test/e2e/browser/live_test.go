@@ -34,7 +34,8 @@ func TestOpenPagesStayTrue(t *testing.T) {
 	seed := suite.Seed()
 	t.Logf("to repeat this: make test-all SUITE=views TEST=%s SEED=%d", t.Name(), seed)
 	random := rand.New(rand.NewPCG(seed, 0))
-	members := peer.Serve(t, 3, peer.HquorumOptions{Admin: true})
+	args := []string{"--max-session-timeout", sessionTimeout.String()}
+	members := peer.Serve(t, 3, peer.HquorumOptions{Admin: true, Args: args})
 	p := newPlayer(t, members[0].Addr())
 	settle := startReader(t, members[0])
 	pause := func(victim *process, shows map[string]string) {

@@ -17,6 +17,9 @@ import (
 	"github.com/hquorum/hquorum/quorum"
 )
 
+// sessionTimeout bounds a pause. A server is called paused after a third of it, and the pages are checked in the rest.
+const sessionTimeout = 4 * time.Minute
+
 var orders = payload.TableName{Namespace: "default", Qualifier: "orders"}
 
 // player plays an HBase with one table on a real quorum. The first region server has hbase:meta.
@@ -89,7 +92,7 @@ func (p *player) start(port uint16, newServer func(payload.ServerName) *hbaserpc
 		context.AfterFunc(alive, func() { _ = c.Close() })
 		return pausingConn{c, started}, nil
 	}
-	started.session, err = quorum.Connect(p.t.Context(), quorum.Options{Timeout: 90 * time.Second, Dial: dial})
+	started.session, err = quorum.Connect(p.t.Context(), quorum.Options{Timeout: sessionTimeout, Dial: dial})
 	p.need(err)
 	p.t.Cleanup(func() {
 		started.crash()
