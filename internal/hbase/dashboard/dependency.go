@@ -40,7 +40,7 @@ func (v *pageView) incidentDependency() string {
 	}
 	var verdict string
 	if found, err := present.Anomalies(v.Cluster); err == nil {
-		verdict = found.Verdict.Headline
+		verdict = string(found.Verdict.State) + found.Verdict.Text // its headline may count seconds
 	}
 	members := len(present.MemberEntries(time.Time{}, v.now))
 	return fmt.Sprintln(v.lastEvent, present.State().Phase, verdict, members, v.now.Truncate(maxIncidentAge).Unix())
