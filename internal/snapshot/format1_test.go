@@ -91,7 +91,7 @@ func TestRestoreOverTheFirstRelease(t *testing.T) {
 		st := firstRelease(t)
 		before := st.Server().Revision()
 		r := restore(t, st, format1(t), snapshot.RestoreOptions{Clear: true, KeepSessions: true})
-		if znode.Zxid(r.Floor) <= znode.LastZxid(0, int64(before)) {
+		if znode.Zxid(r.Floor) <= record.LastZxid(0, int64(before)) {
 			t.Errorf("the floor %v is below what was there", r.Floor)
 		}
 		for key := range keys(t, st) {

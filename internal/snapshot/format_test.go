@@ -40,7 +40,10 @@ func made(t *testing.T, packing snapshot.Packing, records ...snapshot.Record) []
 func several() []snapshot.Record {
 	all := []snapshot.Record{{Key: "c/", Value: record.Counter{Creates: 2, Children: 2}.Append(nil), Revision: 3}}
 	for i := range 3 {
-		n := record.Node{Data: bytes.Repeat([]byte{byte(i)}, 700_000), ACL: znode.OpenACL, Czxid: znode.PendingZxid(i), Mzxid: znode.PendingZxid(i)}
+		n := record.Node{
+			Data: bytes.Repeat([]byte{byte(i)}, 700_000), ACL: znode.OpenACL,
+			Czxid: record.PendingZxid(i), Mzxid: record.PendingZxid(i),
+		}
 		all = append(all, snapshot.Record{Key: fmt.Sprintf("z/n%d", i), Value: record.AppendNode(nil, n), Revision: 5})
 	}
 	return all

@@ -106,7 +106,7 @@ func save(ctx context.Context, st store.Store, w *Writer, o Options) (Info, erro
 
 // baseOf returns the zxid base with which a tree of build 70f9f03, at that revision, continues above last.
 func baseOf(last znode.Zxid, revision int64) znode.Zxid {
-	return max(last-znode.LastZxid(0, revision)+znode.MaxPosition, 0) &^ znode.MaxPosition
+	return max(last-record.LastZxid(0, revision)+record.MaxPosition, 0) &^ record.MaxPosition
 }
 
 // format1Globals returns the records about the whole tree that build 70f9f03 needs and the current format
@@ -240,7 +240,7 @@ func saveFormer(ctx context.Context, st store.Store, w *Writer, o Options) (Info
 	if err != nil {
 		return Info{}, err
 	}
-	return w.Close(int64(rev), meta.Base, znode.LastZxid(meta.Base, int64(rev)))
+	return w.Close(int64(rev), meta.Base, record.LastZxid(meta.Base, int64(rev)))
 }
 
 // transient reports whether kv matters only to the servers and clients that are running now.

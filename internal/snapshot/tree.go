@@ -71,10 +71,11 @@ func Open(in io.Reader) (*Tree, error) {
 	base := znode.Zxid(info.Base)
 	for p, s := range nodes {
 		n := datatree.Node{Node: s.value}
-		n.Czxid, n.Mzxid = n.Czxid.Resolve(base, s.revision), n.Mzxid.Resolve(base, s.revision)
+		n.Czxid = record.ResolveZxid(n.Czxid, base, s.revision)
+		n.Mzxid = record.ResolveZxid(n.Mzxid, base, s.revision)
 		n.Pzxid = n.Czxid
 		if c, ok := counters[p]; ok {
-			n.Creates, n.Pzxid = c.value.Creates, c.value.Pzxid.Resolve(base, c.revision)
+			n.Creates, n.Pzxid = c.value.Creates, record.ResolveZxid(c.value.Pzxid, base, c.revision)
 		}
 		t.Put(p, n)
 	}

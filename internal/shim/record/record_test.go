@@ -17,14 +17,19 @@ var (
 		{},
 		{Data: []byte{}, ACL: znode.OpenACL},
 		{Data: []byte("data"), ACL: acl, Czxid: 1, Mzxid: 2, Ctime: 3, Mtime: 4, Version: 5, Aversion: -1, Owner: 7},
-		{Data: []byte{0}, ACL: znode.ReadACL, Czxid: znode.PendingZxid(0), Mzxid: znode.PendingZxid(znode.MaxPosition), Owner: znode.ContainerOwner},
+		{
+			Data: []byte{0}, ACL: znode.ReadACL, Czxid: PendingZxid(0), Mzxid: PendingZxid(MaxPosition),
+			Owner: znode.ContainerOwner,
+		},
 		{Czxid: math.MaxInt64, Mzxid: math.MinInt64, Ctime: math.MinInt64, Mtime: math.MaxInt64, Version: math.MinInt32, Aversion: math.MaxInt32, Owner: -1},
 	}
-	counters   = []Counter{{}, {1, 2, 3}, {math.MinInt32, math.MaxInt32, math.MinInt64}}
-	sessions   = []Session{{}, {Timeout: 90000, Password: [16]byte{1, 15: 2}, Server: "shim-1", Epoch: 3}, {Timeout: -1, Epoch: math.MinInt64}}
-	metas      = []Meta{{}, {Base: 1 << 50, Cluster: math.MaxUint64, Time: 1700000000000}, {Base: -1, Time: -1}}
-	clocks     = []Clock{{}, {Time: 1700000000000, Age: math.MaxUint64}, {Time: -1}}
-	arrivals   = []Arrival{{}, {znode.PendingZxid(3), 90000, "10.0.0.1:5000", "shim-1"}, {math.MinInt64, math.MinInt32, "", "s"}}
+	counters = []Counter{{}, {1, 2, 3}, {math.MinInt32, math.MaxInt32, math.MinInt64}}
+	sessions = []Session{{}, {Timeout: 90000, Password: [16]byte{1, 15: 2}, Server: "shim-1", Epoch: 3}, {Timeout: -1, Epoch: math.MinInt64}}
+	metas    = []Meta{{}, {Base: 1 << 50, Cluster: math.MaxUint64, Time: 1700000000000}, {Base: -1, Time: -1}}
+	clocks   = []Clock{{}, {Time: 1700000000000, Age: math.MaxUint64}, {Time: -1}}
+	arrivals = []Arrival{
+		{}, {PendingZxid(3), 90000, "10.0.0.1:5000", "shim-1"}, {math.MinInt64, math.MinInt32, "", "s"},
+	}
 	departures = []Departure{
 		{Cause: CauseClosed},
 		{CauseDeleted, 1 << 40, 1700000000000, 90000, 1699999999000, 31000, 0, -1, "[::1]:2", "10.0.0.1:5000", "shim-1"},

@@ -23,7 +23,7 @@ func ReadFormat1(load func(each func(store.KV) error) (store.Revision, error), l
 	if err != nil {
 		return nil, err
 	}
-	last := znode.LastZxid(f.meta.Base, int64(rev))
+	last := record.LastZxid(f.meta.Base, int64(rev))
 	f.setCounters(last)
 	f.setDepartures()
 	r := New(log, Hooks{})
@@ -65,7 +65,7 @@ func (f *format1Reader) each(kv store.KV) error {
 		var n record.Node
 		if n, err = record.DecodeNode(kv.Value); err != nil {
 			n = record.Node{
-				ACL: denyAll, Czxid: znode.PendingZxid(0), Mzxid: znode.PendingZxid(0), Owner: znode.Owner(kv.Lease),
+				ACL: denyAll, Czxid: record.PendingZxid(0), Mzxid: record.PendingZxid(0), Owner: znode.Owner(kv.Lease),
 			}
 		}
 		n.Czxid, n.Mzxid = f.zxid(n.Czxid, kv), f.zxid(n.Mzxid, kv)
@@ -84,7 +84,7 @@ func (f *format1Reader) logUnreadable(kv store.KV, err error) {
 
 // zxid resolves z if it is a placeholder for the revision of its key.
 func (f *format1Reader) zxid(z znode.Zxid, kv store.KV) znode.Zxid {
-	return z.Resolve(f.meta.Base, int64(kv.ModRevision))
+	return record.ResolveZxid(z, f.meta.Base, int64(kv.ModRevision))
 }
 
 // setCounters fills in the child counters. A stored counter is wrong if an expired lease has deleted children. The time

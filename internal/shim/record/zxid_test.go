@@ -1,13 +1,17 @@
-package znode
+package record
 
-import "testing"
+import (
+	"testing"
+
+	"github.com/hquorum/hquorum/shim/znode"
+)
 
 func TestZxidResolve(t *testing.T) {
 	for _, tt := range []struct {
-		zxid     Zxid
-		base     Zxid
+		zxid     znode.Zxid
+		base     znode.Zxid
 		revision int64
-		want     Zxid
+		want     znode.Zxid
 	}{
 		{PendingZxid(0), 0, 1, 0x1000},
 		{PendingZxid(5), 0, 1, 0x1005},
@@ -16,20 +20,9 @@ func TestZxidResolve(t *testing.T) {
 		{0, 7, 9, 0},
 		{0x1234, 7, 9, 0x1234},
 	} {
-		if got := tt.zxid.Resolve(tt.base, tt.revision); got != tt.want {
+		if got := ResolveZxid(tt.zxid, tt.base, tt.revision); got != tt.want {
 			t.Errorf("%d with base %#x at %d: %#x, want %#x", tt.zxid, tt.base, tt.revision, got, tt.want)
 		}
-	}
-}
-
-func TestZxidPending(t *testing.T) {
-	for _, pos := range []int{0, 1, MaxPosition} {
-		if !PendingZxid(pos).Pending() {
-			t.Errorf("position %d is not pending", pos)
-		}
-	}
-	if Zxid(0).Pending() || Zxid(1).Pending() {
-		t.Error("a final zxid is pending")
 	}
 }
 
@@ -39,7 +32,7 @@ func TestZxidsRise(t *testing.T) {
 	const base = 42
 	last := LastZxid(base, 6)
 	for _, pos := range []int{0, 1, 2, MaxPosition} {
-		z := PendingZxid(pos).Resolve(base, 7)
+		z := ResolveZxid(PendingZxid(pos), base, 7)
 		if z <= last {
 			t.Errorf("position %d: %#x after %#x", pos, z, last)
 		}
