@@ -19,6 +19,7 @@ import (
 	"github.com/hquorum/hquorum/internal/zk/gozk"
 	"github.com/hquorum/hquorum/quorum"
 	"github.com/hquorum/hquorum/shim"
+	"github.com/hquorum/hquorum/shim/znode"
 )
 
 // fleet registers n servers, each in a session of its own, s000 to s199.
@@ -261,7 +262,7 @@ func silentFleet(t *testing.T, srv *shim.Server) []Event {
 // TestZooKeeper does not tell causes: departures are told one by one.
 func TestZooKeeper(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		srv, err := shim.New(t.Context(), shim.Config{}, mem.New())
+		srv, err := shim.New(t.Context(), shim.Config{Noted: func(znode.Path) bool { return false }}, mem.New())
 		if err != nil {
 			t.Fatal(err)
 		}
