@@ -34,7 +34,8 @@ func (s *service) clusters(api huma.API) {
 				return nil, s.unknown(in.Parent())
 			}
 			return &Summary{
-				State: s.l.State(), Cluster: now.Cluster, Master: now.Masters.Active, Meta: full(now.Meta.Rows), Anomalies: doctor.Count(wrong.Rows),
+				State: s.l.State(), Cluster: now.Cluster, Master: now.Masters.Active, Meta: full(now.Meta.Rows),
+				Anomalies: doctor.Count(wrong.Rows),
 			}, nil
 		})
 }

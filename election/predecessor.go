@@ -34,7 +34,7 @@ func (c *candidacy) depose(ctx context.Context, s gozk.Observation) (deposed boo
 		return false, nil
 	}
 	if l := leaderOf(s.Data, s.Stat); l.Err != nil || !l.Server.SameAddress(c.Server) {
-		return false, nil
+		return false, nil //nolint:nilerr // a znode that names nobody is no predecessor's
 	}
 	if may, err := c.mayReplace(ctx, s); !may {
 		return false, err

@@ -101,7 +101,9 @@ func TestRunKeepsTheZnodeWhileTheWorkStops(t *testing.T) {
 		c := &copies{rig: r}
 		a, _ := c.startTwo()
 		a.set(true)
-		<-a.stopped
+		if why := <-a.stopped; !errors.Is(why, election.ErrDoubt) {
+			t.Errorf("the work was stopped by %v; want ErrDoubt", why)
+		}
 		a.set(false)
 		time.Sleep(stopTime + 100*time.Millisecond)
 		if working, terms := c.working.Load(), c.terms.Load(); working != 1 || terms != 2 {
@@ -140,7 +142,8 @@ func TestRunReturnsTheResultOfTheWork(t *testing.T) {
 				return err
 			})
 			if there, _, _ := see.Exists("/job/master"); !errors.Is(got, want) || calls != 2 || there {
-				t.Errorf("Run() = %v after %d calls, znode left: %v; want %v after 2, and none", got, calls, there, want)
+				t.Errorf("Run() = %v after %d calls, znode left: %v; want %v after 2, and none", got, calls, there,
+					want)
 			}
 		}
 	})

@@ -96,7 +96,7 @@ type Departure struct {
 	Returned time.Time `json:"returned,omitzero" doc:"when it came back, after it was taken for crashed by mistake"`
 	// EndedBy is for CauseExpired: the operator who ended the session, or the option "--unreachable-timeout".
 	// For CauseShimDied, it is "restore" or "member survive" if that has ended all sessions.
-	EndedBy string `json:"endedBy,omitempty" doc:"user@host of expire, --unreachable-timeout, restore or member survive"`
+	EndedBy string `json:"endedBy,omitempty" doc:"user@host of expire, --unreachable-timeout, restore or member survive"` //nolint:lll // a tag
 	// Paused and MachineLost are those of the Session when it expired.
 	Paused      bool      `json:"paused,omitempty" doc:"it was silent while its machine answered"`
 	MachineLost time.Time `json:"machineLost,omitzero" doc:"when its machine last answered, if it answered no member"`

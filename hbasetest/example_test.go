@@ -20,13 +20,13 @@ func Example() {
 	hbase.CreateTable("orders", "g", "p")
 	locator, err := locate.New(locate.Options{Servers: hbase.Quorum()})
 	if err != nil {
-		log.Fatal(err)
+		log.Panic(err)
 	}
 	defer locator.Close()
 	show := func() {
 		at, err := locator.Fresh(context.Background(), payload.TableName{Qualifier: "orders"}, []byte("m"))
 		if err != nil {
-			log.Fatal(err)
+			log.Panic(err)
 		}
 		fmt.Printf("from %s to %s, on one of %d live servers: %v\n", at.Start, at.End, len(hbase.RegionServers()),
 			slices.Contains(hbase.RegionServers(), at.Server))

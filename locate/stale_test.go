@@ -76,7 +76,8 @@ func TestLastKnownPlace(t *testing.T) {
 			poll.Until(t, time.Minute, "the locator knows", func() bool { return a.cache.lives(rs2) == Gone })
 			_, gone := a.Locate(t.Context(), t1, []byte("h"))
 			for what, err := range map[string]error{
-				"Fresh": fresh, "Regions": regions, "an unknown row": unknown, "no cache": unkept, "a dead server": gone,
+				"Fresh": fresh, "Regions": regions, "an unknown row": unknown, "no cache": unkept,
+				"a dead server": gone,
 			} {
 				if !errors.Is(err, test.strict) {
 					t.Errorf("%s: got %v; want %v", what, err, test.strict)

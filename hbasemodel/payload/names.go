@@ -68,10 +68,6 @@ func checkLetters(what, name, also string) error {
 	return nil
 }
 
-func tableName(p *pb.TableName) TableName {
-	return TableName{string(p.GetNamespace()), string(p.GetQualifier())}
-}
-
 // Pair is HBase.proto's NameStringPair, one entry of a configuration.
 type Pair struct {
 	Name    string `json:"name"`

@@ -114,11 +114,13 @@ func (r Report) running(c Cluster) Report {
 			answering++
 		}
 	}
-	members := Finding{"members", fmt.Sprintf("%d of %d answer", answering, len(c.Members)), Good, "a server runs on the directory"}
+	members := Finding{"members", fmt.Sprintf("%d of %d answer", answering, len(c.Members)), Good,
+		"a server runs on the directory"}
 	if answering < len(c.Members) {
 		members.Verdict, members.Note = Unknown, "see hquorum member list"
 	}
-	space := Finding{"database", fmt.Sprintf("%d MiB in use, %d MiB on disk, quota %d MiB", c.Database.InUse>>20, c.Database.Size>>20, c.Database.Quota>>20), Good, ""}
+	space := Finding{"database", fmt.Sprintf("%d MiB in use, %d MiB on disk, quota %d MiB", c.Database.InUse>>20,
+		c.Database.Size>>20, c.Database.Quota>>20), Good, ""}
 	if c.Trouble != "" {
 		space.Verdict, space.Note = Refused, c.Trouble
 	}

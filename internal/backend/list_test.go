@@ -206,7 +206,10 @@ func TestFormerMemberFoundsNothing(t *testing.T) {
 	c.start("n1", "n2", "n3")
 	c.stop("n1")
 	c.write("n2", "k")
-	c.change("n1", func(config *EmbeddedConfig) { config.Dir, config.Member.List = t.TempDir(), config.Member.List[:1] })
+	c.change("n1", func(config *EmbeddedConfig) {
+		config.Dir, config.Member.List = t.TempDir(),
+			config.Member.List[:1]
+	})
 	c.start("n1")
 	c.see("n1", "k")
 }

@@ -88,7 +88,7 @@ func TestCheckEmbedded(t *testing.T) {
 	subjects := func(r Report, err error) (all string) {
 		t.Helper()
 		if err != nil || !r.Usable {
-			t.Errorf("%+v, %v", r, err)
+			t.Errorf("got %+v, %v; want a usable backend", r, err)
 		}
 		for _, f := range r.Findings {
 			all += f.Subject + ": " + f.Note + "\n"
@@ -103,7 +103,8 @@ func TestCheckEmbedded(t *testing.T) {
 		t.Error("looking made the directory")
 	}
 	b := mustEmbed(t, c)
-	if said := subjects(Check(t.Context(), Options{Embedded: c})); !strings.Contains(said, "a server runs on the directory") || strings.Contains(said, "synced") {
+	if said := subjects(Check(t.Context(), Options{Embedded: c})); strings.Contains(said, "synced") ||
+		!strings.Contains(said, "a server runs on the directory") {
 		t.Error(said)
 	}
 	if err := b.Close(); err != nil {

@@ -79,7 +79,8 @@ func creates(prefix string, n int) func([]byte) []byte {
 	var r proto.MultiRequest
 	for i := range n {
 		p := znode.Path(prefix + strconv.Itoa(i))
-		r.Ops = append(r.Ops, proto.MultiOp{Type: proto.OpCreate, Request: proto.CreateRequest{Path: p, ACL: znode.OpenACL, Data: make([]byte, 30)}})
+		r.Ops = append(r.Ops, proto.MultiOp{Type: proto.OpCreate,
+			Request: proto.CreateRequest{Path: p, ACL: znode.OpenACL, Data: make([]byte, 30)}})
 	}
 	return r.Append
 }

@@ -46,7 +46,8 @@ func firstRelease(t *testing.T) *mem.Store {
 			op.Lease = store.LeaseID(id)
 		}
 		if op.Lease != 0 {
-			if _, err := st.Grant(t.Context(), op.Lease, time.Hour); err != nil && !errors.Is(err, store.ErrLeaseExists) {
+			if _, err := st.Grant(t.Context(), op.Lease, time.Hour); err != nil &&
+				!errors.Is(err, store.ErrLeaseExists) {
 				t.Fatal(err)
 			}
 		}
@@ -68,7 +69,9 @@ func TestSaveTheFirstRelease(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		st := firstRelease(t)
 		// The leftovers of an interrupted conversion are not part of the tree.
-		left := []store.Op{{Key: "m/writer", Value: record.Writer{ID: "a"}.Append(nil)}, {Key: store.Key(record.PageKey(1)), Value: []byte("p")}, {Key: store.Key(record.OfficeKey("/hbase/master", 1)), Value: []byte("o")}}
+		left := []store.Op{{Key: "m/writer", Value: record.Writer{ID: "a"}.Append(nil)},
+			{Key: store.Key(record.PageKey(1)), Value: []byte("p")},
+			{Key: store.Key(record.OfficeKey("/hbase/master", 1)), Value: []byte("o")}}
 		if _, err := st.Commit(t.Context(), store.Txn{Ops: left}); err != nil {
 			t.Fatal(err)
 		}
@@ -99,7 +102,8 @@ func TestRestoreOverTheFirstRelease(t *testing.T) {
 				t.Errorf("%s is left over", key)
 			}
 		}
-		if office := record.OfficeKey("/hbase/rs/alive,16020,1", 0); !slices.ContainsFunc(slices.Collect(maps.Keys(keys(t, st))), func(key store.Key) bool {
+		if office := record.OfficeKey("/hbase/rs/alive,16020,1",
+			0); !slices.ContainsFunc(slices.Collect(maps.Keys(keys(t, st))), func(key store.Key) bool {
 			return strings.HasPrefix(string(key), office[:len(office)-16])
 		}) {
 			t.Error("a region server has lost its office")
@@ -127,7 +131,8 @@ func TestTooLarge(t *testing.T) {
 	if _, err := st.Commit(t.Context(), store.Txn{Ops: []store.Op{{Key: "t/old", Value: []byte("x")}}}); err != nil {
 		t.Fatal(err)
 	}
-	_, err := snapshot.Restore(t.Context(), st, bytes.NewReader(made(t, "", several()...)), snapshot.RestoreOptions{Clear: true})
+	_, err := snapshot.Restore(t.Context(), st, bytes.NewReader(made(t, "", several()...)),
+		snapshot.RestoreOptions{Clear: true})
 	if !errors.Is(err, store.ErrTooLarge) || !strings.Contains(err.Error(), "z/n0") {
 		t.Error(err)
 	}
@@ -142,7 +147,8 @@ func TestUnreadable(t *testing.T) {
 	file := made(t, "", snapshot.Record{Key: "z/", Value: root}, snapshot.Record{Key: "z/torn", Value: []byte{9}})
 	var log strings.Builder
 	restore(t, mem.New(), file, snapshot.RestoreOptions{Log: zerolog.New(&log)})
-	if text := log.String(); strings.Count(text, "\n") != 1 || !strings.Contains(text, "cannot be read") || !strings.Contains(text, "z/torn") {
+	if text := log.String(); strings.Count(text, "\n") != 1 || !strings.Contains(text, "cannot be read") ||
+		!strings.Contains(text, "z/torn") {
 		t.Error(text)
 	}
 }

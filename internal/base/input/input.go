@@ -15,7 +15,8 @@ import (
 )
 
 // ErrEncoding means that Check has found text that is not UTF-8.
-var ErrEncoding = errors.New("not in UTF-8, but perhaps in Latin-1 or Windows-1252: save it as UTF-8 (iconv -f WINDOWS-1252 -t UTF-8)")
+var ErrEncoding = errors.New("not in UTF-8, but perhaps in Latin-1 or Windows-1252: save it as UTF-8 (iconv -f " +
+	"WINDOWS-1252 -t UTF-8)")
 
 // ErrBinary means that text has a zero byte.
 var ErrBinary = errors.New("it is not text, or it is in UTF-32, or in UTF-16 without a byte order mark: " +

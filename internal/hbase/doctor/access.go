@@ -21,8 +21,9 @@ func access(t Thresholds) []Rule {
 			ID: "Z1", Name: "znode-parent-mismatch", Severity: Warning, outage: cannotCause,
 			When: figures("In the last %v, a client asked for HBase's znodes under a parent that has no cluster.",
 				t.Recent),
-			Explanation: "A client looks for a cluster under a parent znode that does not exist. Its zookeeper.znode.parent differs from the cluster's, such as /hbase-unsecure " +
-				"instead of /hbase. It waits until it gives up, and does not say why.",
+			Explanation: "A client looks for a cluster under a parent znode that does not exist. Its " +
+				"zookeeper.znode.parent differs from the cluster's, such as /hbase-unsecure instead of /hbase. It " +
+				"waits until it gives up, and does not say why.",
 			Advice: "Set zookeeper.znode.parent in the client's hbase-site.xml to $PARENT, or put the cluster's " +
 				"hbase-site.xml on its classpath. If a replication peer names that parent, check its cluster key, " +
 				"and whether that cluster runs." + endsAfter(t.Recent),
@@ -31,8 +32,9 @@ func access(t Thresholds) []Rule {
 		{
 			ID: "Z2", Name: "access-mixed", Severity: Warning, outage: canCause,
 			When: "Some znodes of the cluster are open to everybody, and others are protected.",
-			Explanation: "Everybody can write some znodes of the cluster, but not the others. This happens when security was turned on or off. Servers fail at znodes that they " +
-				"may not write, and znodes that everybody may write are not protected.",
+			Explanation: "Everybody can write some znodes of the cluster, but not the others. This happens when " +
+				"security was turned on or off. Servers fail at znodes that they may not write, and znodes that " +
+				"everybody may write are not protected.",
 			Advice: "To see who has access, run `hquorum zk getAcl PATH`. If HBase's security is on, its user should " +
 				"own the znodes. If it is off, they must be open to everybody: protecting them would lock the " +
 				"servers out. See \"Securing ZooKeeper Data\" in HBase's manual, and its tool ZKAclReset.",

@@ -12,16 +12,18 @@ func locks(t Thresholds) []Rule {
 		{
 			ID: "L1", Name: "hbck-lock", Severity: Info, outage: cannotCause,
 			When: "A tool has a znode below `master-maintenance`.",
-			Explanation: "A tool, usually hbck of HBase 1, has asked the master to leave the regions alone. Until it ends, the master does not balance, normalize or clean up " +
-				"anything.",
-			Advice: "Wait for the tool to end. Its znode disappears with its session. `hquorum sessions --role tool` shows where it runs.",
-			look:   &look{check: maintained},
+			Explanation: "A tool, usually hbck of HBase 1, has asked the master to leave the regions alone. Until it " +
+				"ends, the master does not balance, normalize or clean up anything.",
+			Advice: "Wait for the tool to end. Its znode disappears with its session. `hquorum sessions --role tool` " +
+				"shows where it runs.",
+			look: &look{check: maintained},
 		},
 		{
 			ID: "L2", Name: "table-lock-held", Severity: Warning, For: t.TableLock, outage: cannotCause,
 			When: figures("A live server has held a table's lock for %v, or a dead one for %v.",
 				t.TableLock, t.DeadWorker),
-			Explanation: "A table of an HBase 1 cluster has been locked for a long time, or by a dead server. Until the lock is released, nobody can change the table.",
+			Explanation: "A table of an HBase 1 cluster has been locked for a long time, or by a dead server. Until " +
+				"the lock is released, nobody can change the table.",
 			Advice: "If the owner is alive, look in its log for what it does with the table. If not, the lock " +
 				"disappears with the owner's session. `hbase hbck` reports locks that have expired.",
 			look: &look{repaired: true, check: heldLocks},

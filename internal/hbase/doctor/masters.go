@@ -17,10 +17,11 @@ func masters(t Thresholds) []Rule {
 		{
 			ID: "M1", Name: "master-znode-deleted-by-other", Severity: Critical, For: time.Second, outage: canCause,
 			When: "Another client has deleted the active master's znode, and that master is still connected.",
-			Explanation: "The active master sees that its znode is gone, but stays active: HBase only wakes up the waiting masters (ActiveMasterManager.handleMasterNodeChange). " +
-				"The next one takes the lock, and then there are two active masters.",
-			Advice: "Stop the old master process now. The other one carries on. To find out who deleted the znode, run `hquorum events`. `hquorum serve --guard` refuses " +
-				"such deletions.",
+			Explanation: "The active master sees that its znode is gone, but stays active: HBase only wakes up the " +
+				"waiting masters (ActiveMasterManager.handleMasterNodeChange). The next one takes the lock, and then " +
+				"there are two active masters.",
+			Advice: "Stop the old master process now. The other one carries on. To find out who deleted the znode, " +
+				"run `hquorum events`. `hquorum serve --guard` refuses such deletions.",
 			look: &look{needs: departures | sessions, check: masterDeleted},
 		},
 		{
@@ -40,39 +41,43 @@ func masters(t Thresholds) []Rule {
 			ID: "M3", Name: "master-without-session", Severity: Critical, outage: canCause,
 			When: "The znode `master` has no live session. If its session comes from another host, this is a " +
 				"notice, unless the master answers.",
-			Explanation: "The znode `master` is the lock of the election. HBase makes it ephemeral, so that it disappears with its owner's session. Without a session it stays " +
-				"forever: no master can be elected, and all clients talk to a master that may not exist.",
-			Advice: "Make sure that no master process runs at the address in the znode. Then delete it: `hbase zkcli delete $PARENT/master`. Find the tool that wrote it, " +
-				"because masters never make it persistent.",
+			Explanation: "The znode `master` is the lock of the election. HBase makes it ephemeral, so that it " +
+				"disappears with its owner's session. Without a session it stays forever: no master can be elected, " +
+				"and all clients talk to a master that may not exist.",
+			Advice: "Make sure that no master process runs at the address in the znode. Then delete it: `hbase zkcli " +
+				"delete $PARENT/master`. Find the tool that wrote it, because masters never make it persistent.",
 			look: &look{check: masterUnowned},
 		},
 		{
 			ID: "M4", Name: "master-data-malformed", Severity: Critical, outage: canCause,
 			When: "The znode `master` names no server process. If only HBase's header is missing, this is a warning.",
-			Explanation: "All clients read the master's address from this znode. If its data is malformed, a backup master retries without a pause and floods its log with stack " +
-				"traces. If its data is null, a starting master dies of a stack overflow. If only HBase's header is missing, Java clients can still read it, but " +
-				"gohbase and asynchbase cannot.",
+			Explanation: "All clients read the master's address from this znode. If its data is malformed, a backup " +
+				"master retries without a pause and floods its log with stack traces. If its data is null, a " +
+				"starting master dies of a stack overflow. If only HBase's header is missing, Java clients can still " +
+				"read it, but gohbase and asynchbase cannot.",
 			Advice: "To see the data, run `hquorum znode $PARENT/master`. Stop the process that owns it, or there " +
-				"may be two active masters. If the znode stays, delete it: `hbase zkcli delete $PARENT/master`. " +
-				"If a program of your own wrote it, let it write the header as well (payload.Encode). `hquorum serve --guard` refuses such writes.",
+				"may be two active masters. If the znode stays, delete it: `hbase zkcli delete $PARENT/master`. If a " +
+				"program of your own wrote it, let it write the header as well (payload.Encode). `hquorum serve " +
+				"--guard` refuses such writes.",
 			look: &look{check: masterMalformed},
 		},
 		{
 			ID: "M5", Name: "old-master-zombie", Severity: Warning, outage: canCause,
 			When: figures("A master reconnected with an expired session in the last %v, or is still connected "+
 				"although a newer process has its address.", t.Recent),
-			Explanation: "A master that has lost its session does not notice before it reaches the quorum again. Until then it acts as the active master. HBase's fencing on " +
-				"HDFS prevents damage, but clients and region servers may still talk to it.",
-			Advice: "Check whether the old process still runs, and kill it if it does not exit by itself. The usual reason is a long pause: look in its garbage collection " +
-				"log. Then start that master again.",
+			Explanation: "A master that has lost its session does not notice before it reaches the quorum again. " +
+				"Until then it acts as the active master. HBase's fencing on HDFS prevents damage, but clients and " +
+				"region servers may still talk to it.",
+			Advice: "Check whether the old process still runs, and kill it if it does not exit by itself. The usual " +
+				"reason is a long pause: look in its garbage collection log. Then start that master again.",
 			look: &look{check: zombies},
 		},
 		{
 			ID: "M6", Name: "master-flapping", Severity: Warning, outage: cannotCause,
 			When: figures("%v masters were elected within %v, none of them after an orderly exit.",
 				t.Elections, t.ElectionsWithin),
-			Explanation: "Several masters were elected within a few minutes. Each new one reads the state of the cluster again and restarts unfinished work. Often the same " +
-				"fault kills one after the other.",
+			Explanation: "Several masters were elected within a few minutes. Each new one reads the state of the " +
+				"cluster again and restarts unfinished work. Often the same fault kills one after the other.",
 			Advice: "To see which masters were active and why each one left, run `hquorum masters`. Then look in " +
 				"the log of the one that left last." + endsAfter(t.ElectionsWithin),
 			look: &look{check: flapping},
@@ -81,10 +86,10 @@ func masters(t Thresholds) []Rule {
 			ID: "M7", Name: "stale-backup-master", Severity: Info, For: t.StaleBackup, outage: cannotCause,
 			When: figures("The active master, or an earlier process, has been listed as a backup master for %v.",
 				t.StaleBackup),
-			Explanation: "A master deletes its backup znode right after it has won the election. If the znode stays, or belongs to an earlier process at the same address, it " +
-				"shows a backup master that does not exist.",
-			Advice: "If the session of its owner is alive, look at that process. Otherwise the znode disappears when the session expires. `hquorum sessions` shows the " +
-				"owner.",
+			Explanation: "A master deletes its backup znode right after it has won the election. If the znode stays, " +
+				"or belongs to an earlier process at the same address, it shows a backup master that does not exist.",
+			Advice: "If the session of its owner is alive, look at that process. Otherwise the znode disappears when " +
+				"the session expires. `hquorum sessions` shows the owner.",
 			look: &look{check: staleBackups},
 		},
 		{

@@ -16,16 +16,17 @@ func metaAndTables(t Thresholds) []Rule {
 			ID: "T1", Name: "meta-on-dead-server", Severity: Critical, For: t.MetaOnDead, outage: canCause,
 			When: figures("The location of hbase:meta names a dead server. For the first %v, this is a warning.",
 				t.MetaOnDead),
-			Explanation: "The location of hbase:meta names a dead server. The znode stays when that server is gone, until the master has assigned hbase:meta again and " +
-				"updates it. Until then, clients cannot find regions that they do not know yet.",
+			Explanation: "The location of hbase:meta names a dead server. The znode stays when that server is gone, " +
+				"until the master has assigned hbase:meta again and updates it. Until then, clients cannot find " +
+				"regions that they do not know yet.",
 			Advice: askMaster,
 			look:   &look{repaired: true, check: metaOnDead},
 		},
 		{
 			ID: "T2", Name: "meta-not-open", Severity: Critical, For: t.MetaNotOpen, outage: canCause,
 			When: figures("hbase:meta is not open. For the first %v, this is a warning.", t.MetaNotOpen),
-			Explanation: "hbase:meta is not open, so clients cannot find regions. Normally it opens within seconds. If it takes longer, the server cannot open it, or no server " +
-				"tries.",
+			Explanation: "hbase:meta is not open, so clients cannot find regions. Normally it opens within seconds. " +
+				"If it takes longer, the server cannot open it, or no server tries.",
 			Advice: "Look in the log of the server that the znode names for why the region does not open (HDFS, " +
 				"missing blocks), and then in the master's log.",
 			look: &look{repaired: true, check: metaNotOpen},
@@ -33,8 +34,8 @@ func metaAndTables(t Thresholds) []Rule {
 		{
 			ID: "T3", Name: "meta-replica-gap", Severity: Warning, For: t.ReplicaGap, outage: cannotCause,
 			When: figures("A replica of hbase:meta has had no location for %v.", t.ReplicaGap),
-			Explanation: "A replica of hbase:meta has no location, although one with a higher number has. So it is not assigned, and clients that read from replicas have one " +
-				"less to ask.",
+			Explanation: "A replica of hbase:meta has no location, although one with a higher number has. So it is " +
+				"not assigned, and clients that read from replicas have one less to ask.",
 			Advice: "To see the replicas, run `hquorum meta`. The master writes the missing location when it assigns " +
 				"the replica: look in its log. The number of replicas is hbase.meta.replica.count in the master's " +
 				"hbase-site.xml. From HBase 2.4 on, it is REGION_REPLICATION in `describe 'hbase:meta'`.",
@@ -44,16 +45,18 @@ func metaAndTables(t Thresholds) []Rule {
 			ID: "T4", Name: "table-turning", Severity: Warning, For: t.TableTurning, outage: cannotCause,
 			When: figures("A table has been ENABLING or DISABLING for %v, or is so without a procedure of the "+
 				"master.", t.TableTurning),
-			Explanation: "A table is being enabled or disabled, and this does not finish. Until it does, nobody can change the table, and only some of its regions serve. Up to " +
-				"HBase 1.x the znode decides the table's state. In 2.x it is a copy of what hbase:meta says.",
+			Explanation: "A table is being enabled or disabled, and this does not finish. Until it does, nobody can " +
+				"change the table, and only some of its regions serve. Up to HBase 1.x the znode decides the table's " +
+				"state. In 2.x it is a copy of what hbase:meta says.",
 			Advice: askMaster,
 			look:   &look{repaired: true, check: turningTables},
 		},
 		{
 			ID: "T5", Name: "cluster-id-changed", Severity: Critical, outage: canCause,
 			When: figures("The cluster's id changed in the last %v, and has not changed back.", t.IDChanged),
-			Explanation: "The cluster under this parent has another id than before. Either a cluster with other data has replaced it, or two clusters share the parent. Clients " +
-				"and peers still use the old id, and the masters of two clusters would fight for one lock.",
+			Explanation: "The cluster under this parent has another id than before. Either a cluster with other data " +
+				"has replaced it, or two clusters share the parent. Clients and peers still use the old id, and the " +
+				"masters of two clusters would fight for one lock.",
 			Advice: "If the master does not become ready, hbase.rootdir is empty or wrong: follow A1. If a new " +
 				"installation works, there is nothing to do. If two clusters run, compare `hdfs dfs -cat " +
 				"ROOTDIR/hbase.id` of both clusters, and stop the one that came later. Leave the earlier one's " +
@@ -82,8 +85,8 @@ func metaAndTables(t Thresholds) []Rule {
 		{
 			ID: "D1", Name: "draining-dead-server", Severity: Info, For: t.DrainingDead, outage: cannotCause,
 			When: figures("A dead server has been marked as draining for %v.", t.DrainingDead),
-			Explanation: "A dead server is marked as draining. The mark is for one process, identified by its start code. It does not apply to a process that was " +
-				"started later at the same address.",
+			Explanation: "A dead server is marked as draining. The mark is for one process, identified by its start " +
+				"code. It does not apply to a process that was started later at the same address.",
 			Advice: "If the server was restarted and should stay empty, decommission it again. Keep the mark if " +
 				"hbase.master.reject.decommissioned.hosts should keep that host out. Otherwise remove it: `hbase " +
 				"zkcli delete $PARENT/draining/SERVER`.",

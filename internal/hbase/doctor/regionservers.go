@@ -24,19 +24,23 @@ func regionServers(t Thresholds) []Rule {
 			ID: "R1", Name: "two-incarnations", Severity: Warning, outage: canCause,
 			When: "Two region servers with the same host and port are listed, and the older one is still connected " +
 				"or has outlived its session timeout.",
-			Explanation: "A region server restarted before the session of its earlier process had expired, so both are listed. The master declares the old one dead when the new " +
-				"one reports (ServerManager.checkAndRecordNewServer). Until then the regions of the old one are not recovered.",
-			Advice: "Wait for the old session to expire. If both processes run, stop the older one. `hquorum rs` shows both with their start times.",
-			look:   &look{check: twoIncarnations},
+			Explanation: "A region server restarted before the session of its earlier process had expired, so both " +
+				"are listed. The master declares the old one dead when the new one reports " +
+				"(ServerManager.checkAndRecordNewServer). Until then the regions of the old one are not recovered.",
+			Advice: "Wait for the old session to expire. If both processes run, stop the older one. `hquorum rs` " +
+				"shows both with their start times.",
+			look: &look{check: twoIncarnations},
 		},
 		{
 			ID: "R2", Name: "rs-znode-deleted-by-other", Severity: Critical, outage: canCause,
 			When: figures("Another client deleted the znode of a live region server in the last %v, and the server "+
 				"is not back.", t.Recent),
-			Explanation: "The master considers a region server dead within milliseconds after its znode is gone, and starts to recover its regions. If the server is still " +
-				"alive, it learns this at its next report and aborts, and all its regions move for nothing.",
-			Advice: "Start the region server again. To find out who deleted the znode, run `hquorum events`. To take a server out of service, use " +
-				"decommission_regionservers in `hbase shell`, or graceful_stop.sh. `hquorum serve --guard` refuses such deletions.",
+			Explanation: "The master considers a region server dead within milliseconds after its znode is gone, and " +
+				"starts to recover its regions. If the server is still alive, it learns this at its next report and " +
+				"aborts, and all its regions move for nothing.",
+			Advice: "Start the region server again. To find out who deleted the znode, run `hquorum events`. To take " +
+				"a server out of service, use decommission_regionservers in `hbase shell`, or graceful_stop.sh. " +
+				"`hquorum serve --guard` refuses such deletions.",
 			look: &look{needs: departures, repaired: true, check: serverDeleted},
 		},
 		{
@@ -54,10 +58,10 @@ func regionServers(t Thresholds) []Rule {
 			ID: "R4", Name: "rs-znode-unseen-by-master", Severity: Warning, For: 5 * time.Second, outage: canCause,
 			When: "For 5 s, a znode below `rs` has belonged to another kind of program. A session from another " +
 				"host is a notice, unless the server answers.",
-			Explanation: "The master knows a region server by its reports over RPC, and only logs a new znode. But a new master takes every znode below `rs` for a server, so it " +
-				"would assign regions to this one.",
-			Advice: "If the program that wrote the znode is not a region server, let it delete the znode. If it is one, let it register with the master first " +
-				"(RegionServerStartup).",
+			Explanation: "The master knows a region server by its reports over RPC, and only logs a new znode. But a " +
+				"new master takes every znode below `rs` for a server, so it would assign regions to this one.",
+			Advice: "If the program that wrote the znode is not a region server, let it delete the znode. If it is " +
+				"one, let it register with the master first (RegionServerStartup).",
 			look: &look{check: serverUnseen},
 		},
 		{
@@ -86,20 +90,23 @@ func regionServers(t Thresholds) []Rule {
 		{
 			ID: "R7", Name: "short-session-timeout", Severity: Info, outage: cannotCause,
 			When: figures("A server's session timeout is below %v.", t.ShortTimeout),
-			Explanation: "HBase asks for a session timeout of 90 s by default, and accepts what the quorum grants. ZooKeeper grants 20 ticks at most, which is 40 s by default. " +
-				"With a short timeout, a pause can kill a server. It helps only when a machine hangs or loses power: " +
-				"hquorum notices a crashed process without the timeout.",
-			Advice: "Raise zookeeper.session.timeout in hbase-site.xml, and set the quorum's maxSessionTimeout (`hquorum serve --max-session-timeout`) above it. `hquorum " +
-				"sessions` shows the timeout of each session.",
+			Explanation: "HBase asks for a session timeout of 90 s by default, and accepts what the quorum grants. " +
+				"ZooKeeper grants 20 ticks at most, which is 40 s by default. With a short timeout, a pause can kill " +
+				"a server. It helps only when a machine hangs or loses power: hquorum notices a crashed process " +
+				"without the timeout.",
+			Advice: "Raise zookeeper.session.timeout in hbase-site.xml, and set the quorum's maxSessionTimeout " +
+				"(`hquorum serve --max-session-timeout`) above it. `hquorum sessions` shows the timeout of each " +
+				"session.",
 			look: &look{needs: sessions, check: shortTimeouts},
 		},
 		{
 			ID: "R8", Name: "no-region-servers", Severity: Critical, For: t.NoServers, outage: canCause,
 			When: figures("HBase was not shut down, and has no region server. For the first %v, this is a warning, "+
 				"or nothing if HBase is starting.", t.NoServers),
-			Explanation: "The cluster is up, because the znode `running` exists, but it has no region server. Clients cannot read or write anything.",
-			Advice:      findServers,
-			look:        &look{check: noServers},
+			Explanation: "The cluster is up, because the znode `running` exists, but it has no region server. " +
+				"Clients cannot read or write anything.",
+			Advice: findServers,
+			look:   &look{check: noServers},
 		},
 		{
 			ID: "R9", Name: "crash-unseen", Severity: Info, outage: cannotCause,
@@ -249,10 +256,12 @@ func shortTimeouts(x *examination) {
 	}
 	byTimeout := map[int64][]string{}
 	for _, s := range x.Sessions {
-		if s.Cluster != x.parent || len(s.Servers) == 0 || s.TimeoutMs <= 0 || s.TimeoutMs >= x.t.ShortTimeout.Milliseconds() {
+		if s.Cluster != x.parent || len(s.Servers) == 0 || s.TimeoutMs <= 0 ||
+			s.TimeoutMs >= x.t.ShortTimeout.Milliseconds() {
 			continue
 		}
-		if s.Role == hbasemodel.RoleMaster || s.Role == hbasemodel.RoleBackupMaster || s.Role == hbasemodel.RoleRegionServer {
+		if s.Role == hbasemodel.RoleMaster || s.Role == hbasemodel.RoleBackupMaster ||
+			s.Role == hbasemodel.RoleRegionServer {
 			byTimeout[s.TimeoutMs] = append(byTimeout[s.TimeoutMs], s.Servers...)
 		}
 	}

@@ -45,7 +45,8 @@ func wantOutages(t *testing.T, f *Facts, want ...string) {
 		got = append(got, fmt.Sprint(o.Text, ". ", o.Details, o.Entries))
 	}
 	hasAll := func(text, parts string) bool {
-		return !slices.ContainsFunc(strings.Split(parts, "|"), func(p string) bool { return !strings.Contains(text, p) })
+		return !slices.ContainsFunc(strings.Split(parts, "|"),
+			func(p string) bool { return !strings.Contains(text, p) })
 	}
 	if !slices.EqualFunc(got, want, hasAll) {
 		t.Errorf("got the outages %q; want %q", got, want)

@@ -97,13 +97,13 @@ func TestForms(t *testing.T) {
 	} {
 		v := Decode(c.path, []byte(c.data))
 		if v.Form != c.form || !reflect.DeepEqual(v.Message, c.message) || !errors.Is(v.Err, c.err) {
-			t.Errorf("%s %q: %v %+v %v", c.path, c.data, v.Form, v.Message, v.Err)
+			t.Errorf("%s %q: got %v %+v %v; want %+v", c.path, c.data, v.Form, v.Message, v.Err, c)
 		}
 		if got := v.Summary(); got != c.summary {
 			t.Errorf("%s %q:\n%q, want\n%q", c.path, c.data, got, c.summary)
 		}
 		if got := Decode("/"+c.path, []byte(c.data)).Summary(); got != c.summary {
-			t.Errorf("/%s: %q", c.path, got)
+			t.Errorf("/%s: got %q; want %q", c.path, got, c.summary)
 		}
 	}
 	if v := Decode("master", nil); v.Form != payload.FormNull || !errors.Is(v.Err, payload.ErrNoPayload) ||
@@ -126,10 +126,10 @@ func TestSecret(t *testing.T) {
 			m, ok := v.Message.(Secret)
 			if v.Kind != KindTokenKey || v.Form != payload.FormWritable || !ok || m.Length < len(secret) ||
 				v.Body != nil || v.Err != nil {
-				t.Errorf("%s: %+v", path, v)
+				t.Errorf("%s: got %+v; want a token key without its body", path, v)
 			}
 			if strings.Contains(v.Summary(), secret) {
-				t.Errorf("%s: %s", path, v.Summary())
+				t.Errorf("%s: got %s; want no secret", path, v.Summary())
 			}
 		}
 		if v := Decode(path, []byte("\xff\x00s3cr3t-k3y")); v.Body != nil || strings.Contains(v.Summary(), secret) {
@@ -188,11 +188,11 @@ func TestUnknownNested(t *testing.T) {
 	m, _, err := payload.DecodeMaster([]byte(body))
 	if err != nil || m.Server != (payload.ServerName{Host: "a", Port: 1, StartCode: 2}) ||
 		string(m.Unknown) != "\x0a\x02\x48\x05" {
-		t.Fatalf("%+v %v", m, err)
+		t.Fatalf("got %+v, %v; want a,1,2 and its unknown field", m, err)
 	}
 	again, _, err := payload.DecodeMaster(m.AppendBody(nil))
 	if err != nil || !reflect.DeepEqual(again, m) {
-		t.Fatalf("%+v %v", again, err)
+		t.Fatalf("got %+v, %v; want %+v", again, err, m)
 	}
 }
 
@@ -200,7 +200,7 @@ func TestUnknownNested(t *testing.T) {
 func TestWrongWireType(t *testing.T) {
 	table, _, err := payload.DecodeTable([]byte("PBUF\x0a\x01x\x08\x01"))
 	if err != nil || table.State != payload.TableDisabled || string(table.Unknown) != "\x0a\x01x" {
-		t.Fatalf("%+v %v", table, err)
+		t.Fatalf("got %+v, %v; want a disabled table and its unknown field", table, err)
 	}
 	if _, _, err = payload.DecodeTable([]byte("PBUF\x0a\x01x")); !errors.Is(err, payload.ErrMalformed) {
 		t.Fatal(err)
@@ -228,7 +228,7 @@ func TestErrorsSayWhere(t *testing.T) {
 		v := Decode(c.path, []byte(c.body))
 		var wire *codec.WireError
 		if !errors.As(v.Err, &wire) || !errors.Is(v.Err, payload.ErrMalformed) || v.Message != nil {
-			t.Errorf("%s %q: %+v", c.path, c.body, v)
+			t.Errorf("%s %q: got %+v; want a WireError", c.path, c.body, v)
 			continue
 		}
 		if got := v.Err.Error(); got != c.text {

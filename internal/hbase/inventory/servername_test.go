@@ -13,12 +13,12 @@ import (
 func TestLetterCase(t *testing.T) {
 	name, err := payload.ParseServerName("RS1.Example,16020,7")
 	if err != nil || name.String() != "rs1.example,16020,7" {
-		t.Errorf("%+v %v", name, err)
+		t.Errorf("got %+v, %v; want the name in lower case", name, err)
 	}
 	data := payload.MetaRegionServer{Server: payload.ServerName{Host: "RS1.Example", Port: 16020, StartCode: 7},
 		State: payload.RegionOpen}
 	if meta, _, err := payload.DecodeMetaRegionServer(data.AppendBody(nil)); err != nil || meta.Server != name {
-		t.Errorf("%+v %v", meta, err)
+		t.Errorf("got %+v, %v; want the server %v", meta, err, name)
 	}
 	if got := (payload.ServerName{Host: "RS1.Example", Port: 16020, StartCode: 7}).String(); got != name.String() {
 		t.Errorf("a name with capitals: %s", got)
@@ -40,12 +40,12 @@ func TestParseQueue(t *testing.T) {
 		{"2-", Queue{Peer: "2"}},
 	} {
 		if got, err := ParseQueue(c.name); err != nil || !reflect.DeepEqual(got, c.want) {
-			t.Errorf("%s: %+v %v", c.name, got, err)
+			t.Errorf("%s: got %+v, %v; want %+v", c.name, got, err, c.want)
 		}
 	}
 	for _, bad := range []string{"1-a", "1-a,2", "1-a,2,3-b", "1--a,2,x"} {
 		if q, err := ParseQueue(bad); !errors.Is(err, payload.ErrServerName) || q.Peer != "1" {
-			t.Errorf("%s: %+v %v", bad, q, err)
+			t.Errorf("%s: got %+v, %v; want peer 1 and ErrServerName", bad, q, err)
 		}
 	}
 }
@@ -62,12 +62,12 @@ func TestParseWAL(t *testing.T) {
 		{"h.example,31183,1795257560091.1795257565597.syncrep", WAL{s, "", 1795257565597, "syncrep"}},
 	} {
 		if got, err := ParseWAL(c.name); err != nil || got != c.want {
-			t.Errorf("%s: %+v %v", c.name, got, err)
+			t.Errorf("%s: got %+v, %v; want %+v", c.name, got, err, c.want)
 		}
 	}
 	for _, bad := range []string{"", ".", "a", "a.1", "a,1.2", "a%2C1%2C2", "a%2C1%2C2.x.y", "%zz.1"} {
 		if w, err := ParseWAL(bad); !errors.Is(err, payload.ErrMalformed) {
-			t.Errorf("%q: %+v %v", bad, w, err)
+			t.Errorf("%q: got %+v, %v; want ErrMalformed", bad, w, err)
 		}
 	}
 }

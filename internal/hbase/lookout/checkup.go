@@ -159,7 +159,8 @@ func (l *Lookout) examineOne(parent string, parents []string, known facts) (chan
 	}
 	report := c.examiners[parent].Examine(x)
 	found := &assessment{evidence: gather(x), Anomalies: doctor.Anomalies{
-		Cluster: parent, Rows: report.Anomalies, Pending: report.Pending, NotExamined: report.NotExamined, Examined: now,
+		Cluster: parent, Rows: report.Anomalies, Pending: report.Pending, NotExamined: report.NotExamined,
+		Examined: now,
 		Silenced: report.Silenced,
 	}}
 	before := c.latest(parent)

@@ -23,7 +23,7 @@ func TestRecalledAnomalies(t *testing.T) {
 		pass(time.Minute)
 		before, err := l.Anomalies("/hbase")
 		if err != nil || rules(before) != "M2 /hbase/master, R3 whatever" {
-			t.Fatalf("%+v, %v", before, err)
+			t.Fatalf("got %+v, %v; want M2 and R3", before, err)
 		}
 		f.Write("/hbase/master", payload.Master{Server: master}, 101)
 		next := New(Options{Quorum: f})
@@ -37,9 +37,10 @@ func TestRecalledAnomalies(t *testing.T) {
 		pass(2 * time.Second)
 		now, err := next.Anomalies("/hbase")
 		if err != nil || rules(now) != "R3 whatever" || !now.Rows[0].Since.Equal(before.Rows[1].Since) {
-			t.Errorf("%+v, %v", now, err)
+			t.Errorf("got %+v, %v; want R3, since the same time", now, err)
 		}
-		if len(now.Ended) != 1 || now.Ended[0].Rule != "M2" || !now.Ended[0].Since.Equal(before.Rows[0].Since) || !now.Ended[0].Over.After(before.Examined) {
+		if len(now.Ended) != 1 || now.Ended[0].Rule != "M2" || !now.Ended[0].Since.Equal(before.Rows[0].Since) ||
+			!now.Ended[0].Over.After(before.Examined) {
 			t.Errorf("over: %+v", now.Ended)
 		}
 		later := &assessment{Anomalies: doctor.Anomalies{Cluster: "/hbase", Rows: now.Rows,

@@ -21,7 +21,8 @@ func TestIncident(t *testing.T) {
 		}
 		pass(time.Minute)
 		heard := time.Now().Add(-10 * time.Second)
-		f.Leave("/hbase/rs/"+server.String(), hbasemodel.Departure{Cause: hbasemodel.CauseExpired, Heard: heard, TimeoutMs: 10_000})
+		f.Leave("/hbase/rs/"+server.String(),
+			hbasemodel.Departure{Cause: hbasemodel.CauseExpired, Heard: heard, TimeoutMs: 10_000})
 		pass(time.Minute)
 		f.Delete("/hbase/master")
 		pass(20 * time.Second)
@@ -42,23 +43,26 @@ func TestIncident(t *testing.T) {
 			}
 		}
 		text := strings.Join(told, "\n")
-		for _, want := range []string{"Table created: orders", "Region server left: 10.0.0.1:16020, session expired", "Doctor: critical: M2 no-master", "Master became active"} {
+		for _, want := range []string{"Table created: orders", "Region server left: 10.0.0.1:16020, session expired",
+			"Doctor: critical: M2 no-master", "Master became active"} {
 			if strings.Count(text, want) != 1 {
 				t.Errorf("%q is not told once:\n%s", want, text)
 			}
 		}
-		if normal := strings.Join(i.Normal, "\n"); strings.Contains(normal, "server") || strings.Contains(normal, "master") {
+		if normal := strings.Join(i.Normal, "\n"); strings.Contains(normal, "server") ||
+			strings.Contains(normal, "master") {
 			t.Errorf("got %q under Normal, want neither the region servers nor the master", normal)
 		}
 		if got, want := i.Verdict.Headline, "Region server 10.0"; !strings.Contains(got, want) {
 			t.Errorf("got the headline\n%s\nwant %q in it", got, want)
 		}
-		if untold := strings.Join(i.Untold, "\n"); !strings.Contains(untold, "does not show the past") || !strings.Contains(untold, "Load, slow disks") {
+		if untold := strings.Join(i.Untold, "\n"); !strings.Contains(untold, "does not show the past") ||
+			!strings.Contains(untold, "Load, slow disks") {
 			t.Errorf("untold: %s", untold)
 		}
 		if later, err := l.Incident(t.Context(), "/hbase", time.Now()); err != nil ||
 			!strings.Contains(strings.Join(later.Normal, "\n"), "master did not change") {
-			t.Errorf("%+v, %v", later, err)
+			t.Errorf("got %+v, %v; want that the master did not change", later, err)
 		}
 	})
 }

@@ -134,7 +134,8 @@ func New(o Options) *Lookout {
 	l := &Lookout{o: o, model: hbasemodel.New(model)}
 	l.watch = &watch{
 		whole: l, began: o.Now(), wanted: make(chan struct{}),
-		checkup: newCheckup(), changes: changes{next: make(chan struct{})}, dirty: make(chan struct{}, 1), woken: make(chan struct{}, 1),
+		checkup: newCheckup(), changes: changes{next: make(chan struct{})}, dirty: make(chan struct{}, 1),
+		woken: make(chan struct{}, 1),
 		state: hbasemodel.State{Phase: Starting, Since: o.Now()},
 	}
 	l.book = logbookOf(o)

@@ -19,7 +19,7 @@ import (
 // ClusterInput names a cluster. It and the other inputs are exported because huma finds
 // only such fields.
 type ClusterInput struct {
-	Cluster string `path:"cluster" maxLength:"1024" doc:"the cluster's parent znode without its first slash, URL-escaped: hbase for /hbase, a%2Fb for /a/b" example:"hbase"`
+	Cluster string `path:"cluster" maxLength:"1024" doc:"the cluster's parent znode without its first slash, URL-escaped: hbase for /hbase, a%2Fb for /a/b" example:"hbase"` //nolint:lll // a tag
 }
 
 // Resolve refuses what is no path of a znode (huma.Resolver).
@@ -38,7 +38,7 @@ func (o *ClusterInput) Parent() string { return "/" + o.Cluster }
 // TableInput names a table.
 type TableInput struct {
 	ClusterInput
-	Table string `path:"table" maxLength:"1024" doc:"the table; with its namespace before a colon unless that is default" example:"orders"`
+	Table string `path:"table" maxLength:"1024" doc:"the table; with its namespace before a colon unless that is default" example:"orders"` //nolint:lll // a tag
 }
 
 // PageInput is how much is wanted of a long list that is sorted by name.
@@ -55,12 +55,12 @@ type LimitInput struct {
 
 // EventsInput asks for events.
 type EventsInput struct {
-	After string    `query:"after" pattern:"^[0-9]{1,19}$" doc:"only events after this id, 0 for all that are kept; without it a list has the latest events, and a stream begins with the next one"`
-	Limit int       `query:"limit" default:"100" minimum:"1" maximum:"10000" doc:"the maximum length of a list; a stream has no limit"`
+	After string    `query:"after" pattern:"^[0-9]{1,19}$" doc:"only events after this id, 0 for all that are kept; without it a list has the latest events, and a stream begins with the next one"` //nolint:lll // a tag
+	Limit int       `query:"limit" default:"100" minimum:"1" maximum:"10000" doc:"the maximum length of a list; a stream has no limit"`                                                              //nolint:lll // a tag
 	Kind  []string  `query:"kind" doc:"only these kinds, separated by commas" example:"[\"master-elected\"]"`
 	Since time.Time `query:"since" doc:"only what happened from then on"`
 	// LastEventID is what a browser says when it comes back.
-	LastEventID string `header:"Last-Event-ID" pattern:"^[0-9]{1,19}$" doc:"resume a stream after this id; overrides after"`
+	LastEventID string `header:"Last-Event-ID" pattern:"^[0-9]{1,19}$" doc:"resume a stream after this id; overrides after"` //nolint:lll // a tag
 	Accept      string `header:"Accept" hidden:"true"`
 
 	// Parent is that of the cluster, empty for all.

@@ -88,9 +88,11 @@ func (t translator) Delete(path znode.Path, zxid znode.Zxid) {
 
 func (t translator) Departed(d shim.Departure) {
 	t.Sink.Departed(hbasemodel.Departure{
-		Path: string(d.Path), Session: hbasemodel.SessionID(d.Session), Czxid: int64(d.Czxid), Since: d.Since, Left: d.Left,
+		Path: string(d.Path), Session: hbasemodel.SessionID(d.Session), Czxid: int64(d.Czxid), Since: d.Since,
+		Left:  d.Left,
 		Cause: hbasemodel.Cause(d.Cause), Address: d.Address, TimeoutMs: d.Timeout.Milliseconds(),
-		Heard: d.Heard, SilenceMs: d.Silence.Milliseconds(), Connection: hbasemodel.Connection(d.Connection), Crashed: d.Crashed,
+		Heard: d.Heard, SilenceMs: d.Silence.Milliseconds(), Connection: hbasemodel.Connection(d.Connection),
+		Crashed:  d.Crashed,
 		Returned: d.Returned, EndedBy: d.EndedBy, Limit: d.Limit, Paused: d.Paused, MachineLost: d.MachineLost,
 		By: hbasemodel.SessionID(d.By), ByAddress: d.ByAddress, Shim: d.Shim,
 		Exit: hbasemodel.Exit(d.Exit), AbortReason: d.AbortReason,

@@ -40,10 +40,12 @@ func TestCopyMadeAnew(t *testing.T) {
 				Join: func(ctx context.Context, _ znode.Zxid) (mirror.Stream, *datatree.Tree, error) {
 					tree := datatree.New()
 					tree.Zxid = zxid
-					tree.Put(path, datatree.Node{Node: record.Node{ACL: znode.OpenACL, Czxid: zxid, Mzxid: zxid}, Pzxid: zxid})
+					tree.Put(path, datatree.Node{Node: record.Node{ACL: znode.OpenACL, Czxid: zxid, Mzxid: zxid},
+						Pzxid: zxid})
 					return unwritten{ctx}, tree, nil
 				},
-				Servers: func() string { return "a:1" }, Replace: mirror.ReplaceOlder, Restore: snapshot.RestoreOptions{Log: zerolog.Nop()},
+				Servers: func() string { return "a:1" }, Replace: mirror.ReplaceOlder,
+				Restore: snapshot.RestoreOptions{Log: zerolog.Nop()},
 			})
 			if err != nil {
 				t.Fatal(err)
@@ -78,7 +80,8 @@ func TestCopyMadeAnew(t *testing.T) {
 		}
 		c := conntest.New(t, nc)
 		c.Open(time.Minute)
-		c.Must(proto.OpCreate2, proto.CreateRequest{Path: "/new/child", ACL: znode.OpenACL}.Append, &proto.Create2Response{})
+		c.Must(proto.OpCreate2, proto.CreateRequest{Path: "/new/child", ACL: znode.OpenACL}.Append,
+			&proto.Create2Response{})
 	})
 }
 

@@ -84,7 +84,8 @@ func (m *Mirror) next() (*record.Record, error) {
 	m.mu.Lock()
 	waiting := m.queue[:min(len(m.queue), maxRecordTxns)]
 	m.mu.Unlock()
-	r := &record.Record{Head: record.Head{Term: m.head.Term, Number: m.head.Number + 1, Writer: record.Writer{ID: m.id}}, Before: m.head.Zxid}
+	r := &record.Record{Head: record.Head{Term: m.head.Term, Number: m.head.Number + 1,
+		Writer: record.Writer{ID: m.id}}, Before: m.head.Zxid}
 	size := 0
 	for _, txn := range waiting {
 		if len(r.Txns) > 0 && txn.Zxid != r.Zxid+1 { // zxids jump after an election
@@ -209,7 +210,8 @@ func (m *Mirror) apply(txn *datatree.Txn) ([]record.Change, error) {
 			continue
 		}
 		if c.Why != nil && m.server.Noted() != nil && m.server.Noted()(c.Path) {
-			departures = append(departures, record.EphemeralOf(c.Path, c.Old.Node).About(record.Change{Kind: record.DepartureSet, Departure: c.Why}))
+			departures = append(departures, record.EphemeralOf(c.Path,
+				c.Old.Node).About(record.Change{Kind: record.DepartureSet, Departure: c.Why}))
 		}
 		changes = append(changes, c.Change)
 	}

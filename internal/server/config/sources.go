@@ -240,7 +240,8 @@ func onlyDocument(text string) (top *yaml.Node, err error) {
 		case errors.Is(err, io.EOF):
 			return top, nil
 		case err != nil:
-			return nil, errors.New(": " + anchorName.ReplaceAllString(err.Error(), "(quote a value that begins with *)"))
+			return nil, errors.New(": " +
+				anchorName.ReplaceAllString(err.Error(), "(quote a value that begins with *)"))
 		case len(document.Content) == 0 || document.Content[0].ShortTag() == "!!null":
 		case top != nil:
 			return nil, fmt.Errorf(":%d: a second document begins after ---: put all settings into one, without that line", document.Content[0].Line)

@@ -28,11 +28,14 @@ func TestReadJAAS(t *testing.T) {
 		want JAAS
 	}{
 		"users": {
-			"// a comment\nClient { x.Y required; };\nServer {\n  " + digestModule + " Required\n  user_super=\"adminsecret\" /* two\nlines */\n  user_bob=bobs3cret user_ann=\"a \\\"b\\\\c\\t;}\";\n};\n",
+			"// a comment\nClient { x.Y required; };\nServer {\n  " + digestModule + " Required\n  " +
+				"user_super=\"adminsecret\" /* two\nlines */\n  user_bob=bobs3cret user_ann=\"a " +
+				"\\\"b\\\\c\\t;}\";\n};\n",
 			JAAS{Users: map[string]string{"super": "adminsecret", "bob": "bobs3cret", "ann": "a \"b\\c\t;}"}},
 		},
 		"a keytab": {
-			"Server{" + krb5Module + " required useKeyTab=true keyTab=\"FILE:/etc/k.keytab\" storeKey=true useTicketCache=false principal=\"zookeeper/h@R\";};",
+			"Server{" + krb5Module + " required useKeyTab=true keyTab=\"FILE:/etc/k.keytab\" storeKey=true " +
+				"useTicketCache=false principal=\"zookeeper/h@R\";};",
 			JAAS{Users: map[string]string{}, Keytab: "/etc/k.keytab", Principal: "zookeeper/h@R"},
 		},
 		"a byte order mark, and a comment in Latin-1": {
@@ -63,7 +66,7 @@ func TestReadJAAS(t *testing.T) {
 	} {
 		got, err := ReadJAAS(jaasFile(t, test.text), "Server")
 		if err != nil || !reflect.DeepEqual(got, test.want) {
-			t.Errorf("%s: %+v, %v", name, got, err)
+			t.Errorf("%s: got %+v, %v; want %+v", name, got, err, test.want)
 		}
 	}
 }

@@ -57,9 +57,11 @@ func visit(t *testing.T, store *mem.Store, history string) visitor {
 	if err != nil {
 		t.Fatal(err)
 	}
-	site := New(t.Context(), Options{Lookout: seen, Past: past.Options{Dir: history, Kind: "hquorum"}, Log: zerolog.Nop()})
+	site := New(t.Context(),
+		Options{Lookout: seen, Past: past.Options{Dir: history, Kind: "hquorum"}, Log: zerolog.Nop()})
 	t.Cleanup(site.Close)
-	site.Present.HandleFunc("/present", func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusTeapot) })
+	site.Present.HandleFunc("/present",
+		func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusTeapot) })
 	return visitor{site}
 }
 
@@ -146,7 +148,7 @@ func TestPast(t *testing.T) {
 		var h api.History
 		w := v.get("/v1/history?path=/hbase/master")
 		if err := json.Unmarshal(w.Body.Bytes(), &h); err != nil || len(h.Rows) != 2 {
-			t.Fatalf("%v: %d %s", err, w.Code, w.Body)
+			t.Fatalf("got %d %s, %v; want two changes", w.Code, w.Body, err)
 		}
 		if user, address := h.Rows[0].User, h.Rows[1].Address; user != "digest:joe" || address != "in-process" {
 			t.Errorf("by %s, from %s", user, address)
@@ -156,10 +158,11 @@ func TestPast(t *testing.T) {
 		var i api.Incident
 		w := v.trusted("/v1/clusters/hbase/incident")
 		if err := json.Unmarshal(w.Body.Bytes(), &i); err != nil || i.Incident == nil {
-			t.Fatalf("%v: %d %s", err, w.Code, w.Body)
+			t.Fatalf("got %d %s, %v; want an incident", w.Code, w.Body, err)
 		}
 		if !slices.ContainsFunc(i.Rows, func(h incident.Happening) bool {
-			return h.Subject == "/hbase/rs" && h.Words == "Znode ACL changed" && strings.HasSuffix(h.By, "from in-process as digest:joe")
+			return h.Subject == "/hbase/rs" && h.Words == "Znode ACL changed" &&
+				strings.HasSuffix(h.By, "from in-process as digest:joe")
 		}) {
 			t.Errorf("not told is what a stranger did: %s", w.Body)
 		}
@@ -195,7 +198,7 @@ func TestLinksToThePast(t *testing.T) {
 		t.Errorf("an incident: %d %s", incident.Code, link)
 	}
 	if w := v.trusted(link); w.Code != http.StatusOK || !strings.Contains(w.Body.String(), "Znode ACL changed") {
-		t.Errorf("%s: %d %s", link, w.Code, w.Body)
+		t.Errorf("%s: got %d %s; want the change of the ACL", link, w.Code, w.Body)
 	}
 	w := v.get("/servers?at=now")
 	if w.Code != http.StatusFound || !strings.HasPrefix(w.Header().Get("Location"), "?at=20") { // under any prefix

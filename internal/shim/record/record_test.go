@@ -24,7 +24,8 @@ var (
 		{Czxid: math.MaxInt64, Mzxid: math.MinInt64, Ctime: math.MinInt64, Mtime: math.MaxInt64, Version: math.MinInt32, Aversion: math.MaxInt32, Owner: -1},
 	}
 	counters = []Counter{{}, {1, 2, 3}, {math.MinInt32, math.MaxInt32, math.MinInt64}}
-	sessions = []Session{{}, {Timeout: 90000, Password: [16]byte{1, 15: 2}, Server: "shim-1", Epoch: 3}, {Timeout: -1, Epoch: math.MinInt64}}
+	sessions = []Session{{}, {Timeout: 90000, Password: [16]byte{1, 15: 2}, Server: "shim-1", Epoch: 3},
+		{Timeout: -1, Epoch: math.MinInt64}}
 	metas    = []Meta{{}, {Base: 1 << 50, Cluster: math.MaxUint64, Time: 1700000000000}, {Base: -1, Time: -1}}
 	clocks   = []Clock{{}, {Time: 1700000000000, Age: math.MaxUint64}, {Time: -1}}
 	arrivals = []Arrival{

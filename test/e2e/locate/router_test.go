@@ -110,7 +110,8 @@ func (r *router) read(row string) (o outcome) {
 		if o.read = at.Err(); o.read != nil {
 			break
 		}
-		get := &hbaserpc.GetRequest{Region: hbaserpc.RegionSpecifier{Name: at.Name}, Get: hbaserpc.Get{Row: []byte(row)}}
+		get := &hbaserpc.GetRequest{Region: hbaserpc.RegionSpecifier{Name: at.Name},
+			Get: hbaserpc.Get{Row: []byte(row)}}
 		var answer hbaserpc.GetResponse
 		_, o.read = r.rpc.Call(ctx, at.Server.Address(), hbaserpc.ClientService, "Get", get, nil, &answer)
 		if !hbaserpc.Elsewhere(o.read) {

@@ -80,7 +80,8 @@ func (d *day) incident(onHquorum bool) {
 		{hbasemodel.ZnodeChanged, "/hbase/flush-table-proc/abort", ""},
 	} {
 		at := slices.IndexFunc(page.Rows, func(h incident.Happening) bool {
-			return h.Kind == want.kind && h.Subject == want.subject && (h.Cause == want.cause || h.Cause == hbasemodel.CauseWithdrawn && want.cause == hbasemodel.CauseClosed)
+			return h.Kind == want.kind && h.Subject == want.subject &&
+				(h.Cause == want.cause || h.Cause == hbasemodel.CauseWithdrawn && want.cause == hbasemodel.CauseClosed)
 		})
 		if at < 0 {
 			d.t.Errorf("the page lacks %+v", want)

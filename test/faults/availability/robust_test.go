@@ -96,8 +96,10 @@ func TestRobust(t *testing.T) {
 			}
 		})
 	}
-	t.Logf("%d rounds in %v, %d of them invalid: %d requests, %d events; %d region servers, %d crashes, %d noticed at once, %d times one was shaken and lived",
-		rounds, time.Since(began).Round(time.Second), invalid, sum.Requests, sum.Events, sum.Servers, sum.Crashes, sum.Noticed, sum.Shaken)
+	t.Logf("%d rounds in %v, %d of them invalid: %d requests, %d events; %d region servers, %d crashes, %d noticed "+
+		"at once, %d times one was shaken and lived",
+		rounds, time.Since(began).Round(time.Second), invalid, sum.Requests, sum.Events, sum.Servers, sum.Crashes,
+		sum.Noticed, sum.Shaken)
 	if invalid*20 > rounds && invalid > 1 {
 		t.Errorf("%d of %d rounds have shown nothing", invalid, rounds)
 	}

@@ -12,7 +12,7 @@ import (
 func run(t *testing.T, command string, args ...string) {
 	t.Helper()
 	if said, err := exec.CommandContext(t.Context(), command, args...).CombinedOutput(); err != nil {
-		t.Fatalf("%s: %v: %s", strings.Join(args[:2], " "), err, said)
+		t.Fatalf("%s failed: %v: %s", strings.Join(args[:2], " "), err, said)
 	}
 }
 
