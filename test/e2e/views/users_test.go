@@ -27,9 +27,8 @@ func (s *scene) command(name string, args ...string) string {
 func (s *scene) example() {
 	binary := filepath.Join(s.t.TempDir(), "example")
 	s.command("go", "build", "-o", binary, "github.com/hquorum/hquorum/examples/hbase")
-	for i, flag := range []string{"-quorum", "-zk"} { // the second is the old spelling
-		created := i == 0
-		out := s.command(binary, flag, peer.ConnectString(s.quorum))
+	for _, created := range []bool{true, false} {
+		out := s.command(binary, "-quorum", peer.ConnectString(s.quorum))
 		s.t.Log("\n" + out)
 		at, err := s.java.Locate(s.t.Context(), "myTable2", "15")
 		s.must(err)

@@ -177,7 +177,8 @@ func (s *stage) timed(what string, f func()) {
 func (s *stage) example() {
 	s.t.Helper()
 	for _, made := range []bool{true, false} {
-		out, err := exec.CommandContext(s.t.Context(), "go", "run", "github.com/hquorum/hquorum/examples/hbase", "-zk", s.quorum.Addr()).CombinedOutput()
+		out, err := exec.CommandContext(s.t.Context(), "go", "run", "github.com/hquorum/hquorum/examples/hbase",
+			"-quorum", s.quorum.Addr()).CombinedOutput()
 		said := string(out)
 		if err != nil || !strings.Contains(said, `get row "15": cf1:a = "Hello Word"`) || !strings.Contains(said, "which is live") ||
 			strings.Contains(said, "created table myTable2") != made {
