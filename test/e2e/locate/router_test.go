@@ -56,6 +56,10 @@ func TestRouter(t *testing.T) {
 	})
 	r.through("a lost quorum", true, func() {
 		peer.Need(t, errors.Join(c.members[0].Kill(), c.members[1].Kill()))
+		poll.Until(t, time.Minute, "the survivor to send its clients away", func() bool {
+			_, err := locator.Fresh(ctx, routed, []byte("a"))
+			return errors.Is(err, locate.ErrQuorum)
+		})
 		time.Sleep(troubleTime)
 		r.wantStale(locate.ErrQuorum)
 		peer.Need(t, errors.Join(c.members[0].Launch(), c.members[1].Launch()))
