@@ -76,9 +76,11 @@ func (o Options) Origins(ctx context.Context, l *lookout.Lookout) map[hbasemodel
 			all[id] = from.Addr().Unmap()
 		}
 	}
-	told := l.Origins(ctx)
+	var told map[hbasemodel.SessionID]string
 	if o.Member != nil {
 		told = o.Member.Origins()
+	} else {
+		told = l.Origins(ctx)
 	}
 	for id, address := range told {
 		add(id, address)

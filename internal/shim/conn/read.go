@@ -47,6 +47,19 @@ func (c *Conn) readable(v *replica.View, p znode.Path, perms znode.Perms) (*tree
 	return n, proto.OK
 }
 
+// readReserved takes a getData of one of hquorum's reserved paths, and reports whether p is one.
+func (c *Conn) readReserved(v *replica.View, h proto.RequestHeader, p znode.Path) bool {
+	switch {
+	case strings.HasPrefix(string(p), proto.OwnerPrefix+"/"):
+		c.tellOwner(v, h, p[len(proto.OwnerPrefix):])
+	case p == proto.OriginsPath:
+		c.tellOrigins(v, h)
+	default:
+		return c.inquire(v, h, p)
+	}
+	return true
+}
+
 // readNode answers exists, getData and getChildren: a path, and whether to watch it. exists
 // arms the watch on a znode that is not there, too.
 func (c *Conn) readNode(v *replica.View, h proto.RequestHeader, cur *jute.Cursor) {
@@ -60,15 +73,7 @@ func (c *Conn) readNode(v *replica.View, h proto.RequestHeader, cur *jute.Cursor
 		return
 	}
 	n, code := c.readable(v, p, znode.Read)
-	if code == proto.NoNode && h.Type == proto.OpGetData && strings.HasPrefix(string(p), proto.OwnerPrefix+"/") {
-		c.tellOwner(v, h, p[len(proto.OwnerPrefix):])
-		return
-	}
-	if code == proto.NoNode && h.Type == proto.OpGetData && p == proto.OriginsPath {
-		c.tellOrigins(v, h)
-		return
-	}
-	if code == proto.NoNode && h.Type == proto.OpGetData && c.inquire(v, h, p) {
+	if code == proto.NoNode && h.Type == proto.OpGetData && c.readReserved(v, h, p) {
 		return
 	}
 	children := h.Type == proto.OpGetChildren || h.Type == proto.OpGetChildren2
