@@ -2,7 +2,12 @@
 //
 // Each line says that the doctor saw one thing from one time until another, and needs no other line. While the thing
 // lasts, the line's end is overwritten in place. So a crash leaves nothing to repair, and time without a line is time
-// that nobody watched. docs/keyspace.md describes the format.
+// that nobody watched.
+//
+// The files are named after their start, and the oldest are deleted first. Each line is "CRC FROM UNTIL JSON": the
+// CRC-32 of the rest in hex, and two times in Unix milliseconds. The JSON has cluster (empty for the quorum), and one
+// of state with details, found, silenced, resolved, skipped or masters. A finding lists at most 50 subjects. UNTIL is
+// overwritten each second while the line is true. Readers skip bad lines.
 //
 // The doctor never waits for the disk. A Book is safe for concurrent use.
 package logbook
