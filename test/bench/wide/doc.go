@@ -4,5 +4,7 @@
 //
 //	make bench NAME=wide BENCHFLAGS='-sizes 10 -only snapshot'
 //
-// It needs Linux's /proc. docs/benchmarks.md says how to read its table.
+// It needs Linux's /proc. A cell of its table has one figure for each size. Memory includes what earlier calls have
+// left, and the row "idle" shows a member's background work. Calls that need less than 1.5 s of CPU, and let the client
+// wait 100 ms at most, share one row. docs/benchmarks.md has the results.
 package wide
