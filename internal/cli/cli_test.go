@@ -52,6 +52,7 @@ func serve(t *testing.T, q *sourcetest.Quorum) (string, *lookout.Lookout) {
 			t.Fatal(err)
 		}
 	}
+	l.Reexamine() // the first examination publishes events, which must not fall between two commands
 	return server.URL, l
 }
 
