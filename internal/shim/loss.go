@@ -37,14 +37,14 @@ func (s *Server) checkContinuity(ctx context.Context) error {
 	s.checks.judging <- struct{}{}
 	defer func() { <-s.checks.judging }()
 	if s.checks.lost.get() == nil && s.cfg.Journal == nil { // with a journal, the tree is ahead by design
-		claim, err := rollback.Check(ctx, s.checksums.Store, rollback.MarkOf(s.replica, s.confirmed.Time()))
-		switch {
-		case errors.Is(err, rollback.ErrEmpty), errors.Is(err, rollback.ErrForeign):
-			s.onLost(err)
+		facts, err := rollback.Check(ctx, s.checksums.Store, rollback.MarkOf(s.replica, s.confirmed.Time()))
+		switch step := rollback.Decide(facts).Step; {
 		case err != nil:
 			return err
-		case claim != nil:
-			s.setLost(s.report(claim))
+		case step == rollback.Refuse:
+			s.onLost(facts.Gone)
+		case step != rollback.Serve:
+			s.setLost(s.report(facts.Claim))
 		}
 	}
 	lost := s.checks.lost.get()

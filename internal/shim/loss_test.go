@@ -44,13 +44,13 @@ func TestLossEndsOnlyOlderSessions(t *testing.T) {
 			{lost, "1 losses, /old false, /new true, <nil>"},
 			{lost, "1 losses, /old false, /new true, <nil>"},
 		} {
-			claim, err := rollback.Check(t.Context(), restored.Open("/x/", nil), step.mark)
-			if claim != nil {
-				err = claim.Note(t.Context())
+			facts, err := rollback.Check(t.Context(), restored.Open("/x/", nil), step.mark)
+			if facts.Claim != nil {
+				err = facts.Claim.Note(t.Context())
 			}
 			time.Sleep(2 * time.Second)
 			got := fmt.Sprintf("%d losses, /old %t, /new %t, %v",
-				len(s.Losses()), node(s, "/old") != nil, node(s, "/new") != nil, err)
+				len(s.Losses()), node(s, "/old") != nil, node(s, "/new") != nil, errors.Join(err, facts.Gone))
 			if !strings.HasPrefix(got, step.want) {
 				t.Errorf("after %+v: got %s; want %s", step.mark, got, step.want)
 			}
@@ -71,9 +71,9 @@ func TestClaimNeedsAnUnservedStore(t *testing.T) {
 			if !served {
 				s.Close()
 			}
-			claim, err := rollback.Check(t.Context(), server.Open("/x/", nil), mark)
+			facts, err := rollback.Check(t.Context(), server.Open("/x/", nil), mark)
 			if err == nil {
-				err = claim.Report(t.Context(), s.limits)
+				err = facts.Claim.Report(t.Context(), s.limits)
 			}
 			next := open(t, Config{ID: "next"}, server.Open("/x/", nil))
 			defer next.Close()

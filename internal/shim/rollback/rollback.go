@@ -3,7 +3,7 @@
 // A server keeps a Mark of the last record that it has seen. Records leave the log oldest first, so a log that has an
 // earlier record, but not that one, has either lost it or never had it: the server may have seen it in a copy of the
 // store. So the server has only a Claim. If nobody else serves the store, it leaves a note there, and any server that
-// serves the older tree then ends the sessions that have lived through the loss.
+// serves the older tree then ends the sessions that have lived through the loss. Decide has the whole table.
 //
 // The package has no state, and starts no goroutines.
 package rollback
@@ -28,8 +28,8 @@ import (
 
 // These errors say that the store does not have the Mark's tree at all.
 var (
-	ErrEmpty   = errors.New("hquorum's keys are gone from etcd")
-	ErrForeign = errors.New("another tree has replaced this one in etcd")
+	errEmpty   = errors.New("hquorum's keys are gone from etcd")
+	errForeign = errors.New("another tree has replaced this one in etcd")
 )
 
 // Mark is a state that a tree has reached. The zero value claims nothing.
@@ -95,26 +95,27 @@ type Restore struct {
 // Put returns the op that writes the note of r.
 func (r Restore) Put() store.Op { return Restores.Put(fmt.Sprint(r.Time.UnixMilli()), r) }
 
-// Check returns what st lacks of the state at m. The result is nil if it lacks nothing, or if the log is too short to
-// tell. Check writes nothing. st must not hide the checksums.
-func Check(ctx context.Context, st store.Store, m Mark) (*Claim, error) {
+// Check returns what st lacks of the state at m. That is nothing if the log is too short to tell. Check writes nothing.
+// st must not hide the checksums.
+func Check(ctx context.Context, st store.Store, m Mark) (f Facts, err error) {
 	if m.Zxid == 0 {
-		return nil, nil
+		return f, nil
 	}
 	missing := store.Compare{Key: store.Key(record.LogKey(m.Zxid))}
 	lacks, err := replica.Holds(ctx, st, missing)
 	if !lacks {
-		return nil, err
+		return f, err
 	}
 	c, err := read(ctx, st)
 	if err != nil {
-		return nil, err
+		return f, err
 	}
-	last, err := c.lastBefore(m)
+	last, gone := c.lastBefore(m)
 	if last == nil {
-		return nil, err
+		return Facts{Gone: gone}, nil
 	}
-	return c.claim(st, *last, m.Time, missing, store.Compare{Key: last.Key, ModRevision: last.ModRevision})
+	f.Claim, err = c.claim(st, *last, m.Time, missing, store.Compare{Key: last.Key, ModRevision: last.ModRevision})
+	return f, err
 }
 
 // Assume returns the Claim of an operator who says that st has older data: anything after its last record may be lost.
@@ -217,11 +218,11 @@ func (c contents) unfinished() bool {
 func (c contents) lastBefore(m Mark) (*store.KV, error) {
 	switch n := c.upTo(m.Zxid); {
 	case c.others[record.MetaKey] == nil:
-		return nil, ErrEmpty
+		return nil, errEmpty
 	case c.unfinished():
 		return nil, nil
 	case m.Tree != "" && m.Tree != fingerprint(c.others[record.RelayKey]), m.Tree == "" && n == 0 && c.complete():
-		return nil, ErrForeign
+		return nil, errForeign
 	case n > 0 && record.ZxidOf(string(c.log[n-1].Key)) < m.Zxid:
 		return &c.log[n-1], nil
 	}
