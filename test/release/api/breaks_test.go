@@ -76,7 +76,7 @@ func TestBreaksAreInTheChangelog(t *testing.T) {
 	}
 	var steps []string
 	for _, section := range strings.Split(since, "\n### Upgrading\n")[1:] {
-		section, _, _ = strings.Cut(section, "\n#")
+		section = regexp.MustCompile(`\n#{2,3} `).Split(section, 2)[0] // with its subsections
 		steps = append(steps, strings.Fields(section)...)
 	}
 	for _, c := range breaks {
