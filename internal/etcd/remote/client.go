@@ -186,7 +186,7 @@ func reach(ctx context.Context, c *Config) (*clientv3.Client, survey, error) {
 	if err := c.readPassword(); err != nil {
 		return nil, survey{}, err
 	}
-	interceptors := []grpc.UnaryClientInterceptor{once}
+	interceptors := []grpc.UnaryClientInterceptor{once, oneLogin()}
 	if c.PasswordFile != "" {
 		interceptors = append(interceptors, login(func() (string, error) { return input.ReadSecret(c.PasswordFile) }))
 	}

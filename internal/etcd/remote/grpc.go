@@ -3,6 +3,7 @@ package remote
 import (
 	"context"
 	"fmt"
+	"sync/atomic"
 	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
@@ -33,6 +34,29 @@ func login(password func() (string, error)) grpc.UnaryClientInterceptor {
 			r.Password = current
 		}
 		return invoke(ctx, method, req, reply, conn, options...)
+	}
+}
+
+// oneLogin gives the last token to those who ask for one during a login. etcd's client logs in for each new stream, and
+// renewals open more streams when etcd is slow. Hashing all those passwords would keep it slow.
+func oneLogin() grpc.UnaryClientInterceptor {
+	var pending atomic.Bool
+	var last atomic.Pointer[string]
+	return func(ctx context.Context, method string, req, reply any, conn *grpc.ClientConn, invoke grpc.UnaryInvoker,
+		options ...grpc.CallOption,
+	) error {
+		answer, isLogin := reply.(*pb.AuthenticateResponse)
+		if isLogin && pending.CompareAndSwap(false, true) {
+			defer pending.Store(false)
+		} else if token := last.Load(); isLogin && token != nil {
+			answer.Token = *token
+			return nil
+		}
+		err := invoke(ctx, method, req, reply, conn, options...)
+		if isLogin && err == nil {
+			last.Store(&answer.Token)
+		}
+		return err
 	}
 }
 
