@@ -1,10 +1,11 @@
-// Command regionserver does what a region server of an HBase cluster does to be
-// one: it registers, stops in time when it loses its place, and watches the others
-// come and go. On hquorum it also says why they went. Through a quorum that listens, be it hquorum or ZooKeeper:
+// Command regionserver registers as a region server, stops when its registration is lost, and reports the servers
+// that come and go. Start it twice, with different ports, and stop or kill one:
 //
-//	go run ./examples/regionserver -quorum 127.0.0.1:2181
+//	go run ./examples/regionserver -quorum 127.0.0.1:2181 -port 16020
+//	go run ./examples/regionserver -quorum 127.0.0.1:2181 -port 16021
 //
-// or on the etcd or PD that hquorum keeps its state in, with no quorum between:
+// The client port is all that it needs to learn why a server left. On ZooKeeper, it says that the cause is unknown.
+// It can also run hquorum in its own process, on an etcd or PD:
 //
 //	go run ./examples/regionserver -etcd 127.0.0.1:2379
 //
@@ -42,8 +43,8 @@ func main() {
 	flag.StringVar(&o.etcd, "etcd", "", "instead: host:port of the etcd or PD that hquorum keeps its state in")
 	flag.StringVar(&o.prefix, "prefix", "/hquorum/", "with -etcd: hquorum's prefix")
 	flag.StringVar(&o.parent, "parent", "/example", "the parent znode; with /hbase, this program joins that HBase")
-	flag.StringVar(&o.host, "host", "localhost", "this server's name")
-	flag.UintVar(&o.port, "port", 16020, "the port of its RPC")
+	flag.StringVar(&o.host, "host", "localhost", "this server's host name")
+	flag.UintVar(&o.port, "port", 16020, "its RPC port")
 	flag.UintVar(&o.infoPort, "info-port", 16030, "the port of its web UI")
 	flag.DurationVar(&o.timeout, "timeout", 30*time.Second, "the session timeout to ask for")
 	flag.Parse()
@@ -55,7 +56,7 @@ func main() {
 	}
 }
 
-var errLost = errors.New("this server is none any more")
+var errLost = errors.New("the registration is lost")
 
 func run(ctx context.Context, o options, out io.Writer) (err error) {
 	place, err := locate(ctx, o)
@@ -80,7 +81,7 @@ func run(ctx context.Context, o options, out io.Writer) (err error) {
 	if err != nil {
 		return err
 	}
-	defer func() { // in good order, if there still is a way
+	defer func() { // if the quorum is in reach, the others see an orderly exit
 		goodbye, cancel := context.WithTimeout(context.Background(), 2*time.Second)
 		defer cancel()
 		err = errors.Join(err, me.Close(goodbye))
@@ -102,15 +103,14 @@ func run(ctx context.Context, o options, out io.Writer) (err error) {
 		case s := <-me.Changes():
 			say(out, "%s: %v left", s.Phase, s.Left().Round(time.Millisecond))
 			if s.Phase == liveness.Lost {
-				// Here a region server closes its regions, within s.Left, and exits:
-				// they are about to be somebody else's. It never goes on.
+				// A real server closes its regions within s.Left, and exits: the master will reassign them.
 				return fmt.Errorf("%w: %s", errLost, s.Explanation)
 			}
 		}
 	}
 }
 
-// watch says what happens to all servers, this one included.
+// watch prints what happens to all servers, including this one.
 func watch(ctx context.Context, w *liveness.Watcher, out io.Writer) {
 	for {
 		e, err := w.Next(ctx)
@@ -119,7 +119,7 @@ func watch(ctx context.Context, w *liveness.Watcher, out io.Writer) {
 		}
 		say(out, "%s", e)
 		if stall, ok := e.(liveness.BackendStall); ok {
-			say(out, "%d servers are gone at once: look at the quorum before you recover them all", len(stall.Servers))
+			say(out, "%d servers left at once: check the quorum before you recover them", len(stall.Servers))
 		}
 	}
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/hquorum/hquorum/quorum"
 )
 
-// place is where the quorum is.
+// place says how to reach the quorum, for a session and for watching.
 type place struct {
 	quorum quorum.Options
 	source hbasemodel.Source
@@ -32,7 +32,7 @@ func locate(ctx context.Context, o options) (p place, err error) {
 	return p, nil
 }
 
-// within makes this process a server of the quorum, without a port.
+// within runs a server of the quorum in this process, without a client port.
 func within(ctx context.Context, o options, p place) (place, error) {
 	q, err := hquorum.Open(ctx, hquorum.Options{Endpoints: strings.Split(o.etcd, ","), Prefix: o.prefix, Parent: o.parent})
 	if err != nil {
