@@ -52,7 +52,7 @@ func TestJobFailover(t *testing.T) {
 	}
 	t.Run("three members", func(t *testing.T) {
 		members := peer.Serve(t, 3, peer.HquorumOptions{})
-		j := jobs{t, binary, members}
+		j := jobs{t, binary, []string{members[0].Addr(), members[1].Addr(), members[2].Addr()}}
 		j.kill()
 		leader, other := j.start("/lasting", false)
 		member, _, err := peer.Leader(t.Context(), members)
@@ -74,7 +74,14 @@ func TestJobFailover(t *testing.T) {
 		etcd, err := peer.StartEtcd(t.Context(), peer.EtcdOptions{})
 		peer.Need(t, err)
 		peer.Own(t, etcd)
-		jobs{t, binary, peer.Serve(t, 1, peer.HquorumOptions{EtcdEndpoints: []string{etcd.Endpoint()}})}.kill()
+		server := peer.Serve(t, 1, peer.HquorumOptions{EtcdEndpoints: []string{etcd.Endpoint()}})[0]
+		jobs{t, binary, []string{server.Addr()}}.kill()
+	})
+	t.Run("ZooKeeper", func(t *testing.T) {
+		z, err := peer.StartZooKeeper(t.Context(), peer.ZooKeeperOptions{})
+		peer.Need(t, err)
+		peer.Own(t, z)
+		jobs{t, binary, []string{z.Addr()}}.failOver(false, 11*time.Second) // 8 s, a tick, and the election
 	})
 }
 
@@ -82,18 +89,14 @@ func TestJobFailover(t *testing.T) {
 type jobs struct {
 	t       *testing.T
 	binary  string
-	servers []*peer.Hquorum
+	servers []string
 }
 
 // start starts two copies, and waits until the servers have found their ports.
 func (j jobs) start(parent string, listen bool) (leader, other *peer.Process) {
-	var servers []string
-	for _, s := range j.servers {
-		servers = append(servers, s.Addr())
-	}
 	start := func() *peer.Process {
 		p, err := peer.Command(j.t.TempDir(), "job", nil, j.binary,
-			"-quorum", strings.Join(servers, ","), "-parent", parent, fmt.Sprint("-listen=", listen))
+			"-quorum", strings.Join(j.servers, ","), "-parent", parent, fmt.Sprint("-listen=", listen))
 		peer.Need(j.t, err)
 		peer.EndWith(j.t, p.Kill)
 		return p
@@ -115,15 +118,18 @@ func (j jobs) await(p *peer.Process, text string) {
 
 // kill measures the failover with and without a port.
 func (j jobs) kill() {
-	for listen, limit := range map[bool]time.Duration{false: 10 * time.Second, true: time.Second} {
-		leader, other := j.start(fmt.Sprint("/port-", listen), listen)
-		killed := time.Now()
-		peer.Need(j.t, leader.Kill())
-		j.await(other, "leads")
-		took := time.Since(killed)
-		j.t.Logf("port: %v, failover after %v", listen, took)
-		if took > limit {
-			j.t.Errorf("port: %v, got a failover after %v; want it within %v", listen, took, limit)
-		}
+	j.failOver(false, 10*time.Second)
+	j.failOver(true, time.Second)
+}
+
+func (j jobs) failOver(listen bool, limit time.Duration) {
+	leader, other := j.start(fmt.Sprint("/port-", listen), listen)
+	killed := time.Now()
+	peer.Need(j.t, leader.Kill())
+	j.await(other, "leads")
+	took := time.Since(killed)
+	j.t.Logf("port: %v, failover after %v", listen, took)
+	if took > limit {
+		j.t.Errorf("port: %v, got a failover after %v; want it within %v", listen, took, limit)
 	}
 }
