@@ -7,8 +7,6 @@ import (
 )
 
 const (
-	// Slow is the shortest wait that counts as a delay. A healthy disk or store takes milliseconds.
-	Slow = 250 * time.Millisecond
 	// Memory is how long a delay counts.
 	Memory = 4 * Silence
 	// sampleInterval is the longest time between two measurements. Each stands for that time, too.

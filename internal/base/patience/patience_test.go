@@ -30,6 +30,18 @@ func TestLimits(t *testing.T) {
 	}
 }
 
+func TestThresholds(t *testing.T) {
+	for inequality, holds := range map[string]bool{
+		"Slow < Election":       Slow < Election,
+		"HungFlush < Silence":   HungFlush < Silence,
+		"2 × Answer < Evidence": 2*Answer < Evidence,
+	} {
+		if !holds {
+			t.Errorf("%s is false; want it to hold", inequality)
+		}
+	}
+}
+
 func TestAsk(t *testing.T) {
 	errAway, errNo := errors.New("away"), errors.New("no")
 	type attempt struct {

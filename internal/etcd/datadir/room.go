@@ -18,8 +18,7 @@ import (
 )
 
 const (
-	syncs    = 20                    // to find out how fast the disk is
-	slowSync = 50 * time.Millisecond // a quorum on it can be used, but hesitates
+	syncs    = 20 // to find out how fast the disk is
 	lameSync = patience.Election / 2
 	fewBytes = 1 << 30 // free on the disk
 
@@ -71,7 +70,7 @@ func checkDisk(dir string, needed int64) ([]finding.Finding, error) {
 	switch median := took[len(took)/2]; {
 	case median > lameSync:
 		sync.Verdict, sync.Note = finding.Refused, "a leader on this disk will keep losing leadership: use another disk"
-	case median > slowSync:
+	case median > patience.Hesitant:
 		sync.Verdict, sync.Note = finding.Around, "every client write waits for at least one synced write, "+
 			"so a faster disk would help"
 	}

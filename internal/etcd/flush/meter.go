@@ -18,14 +18,8 @@ import (
 
 const (
 	flushInterval = time.Second
-	// A disk is slow if most of the last flushSamples flushes took minSlowFlush or longer, and until they take half
-	// of that. A healthy disk takes milliseconds, and etcd's leader should send a heartbeat every 250 ms.
+	// A disk is slow if most of the last flushSamples flushes were patience.Slow, and until they take half of that.
 	flushSamples = 5
-	minSlowFlush = patience.Slow
-	// flushTimeout is how long a single flush may take before the disk counts as hung.
-	flushTimeout = 3 * time.Second
-	// clearlyFaster is how many times faster a disk must be for its member to take over leadership.
-	clearlyFaster = 4
 )
 
 // Disk has the fields of backend.Disk.
@@ -37,7 +31,7 @@ type Disk struct {
 
 // SlowerThan reports whether d, which has a problem, is clearly slower than a disk whose Meter.Slowest is other.
 func (d Disk) SlowerThan(other time.Duration) bool {
-	return other > 0 && clearlyFaster*other <= max(d.Flush, minSlowFlush)
+	return other > 0 && patience.Clearly*other <= max(d.Flush, patience.Slow)
 }
 
 // NewMeter returns a Meter for the disk of dir.
@@ -95,15 +89,15 @@ func (f *Meter) end(now time.Time, err error) {
 	f.delays.Observe(now.Sub(f.began))
 	f.began, f.failed = time.Time{}, err
 	f.usual = slices.Sorted(slices.Values(f.took))[len(f.took)/2]
-	f.slow = len(f.took) == flushSamples && f.usual >= minSlowFlush || f.slow && f.usual >= minSlowFlush/2
+	f.slow = len(f.took) == flushSamples && f.usual >= patience.Slow || f.slow && f.usual >= patience.Slow/2
 }
 
 func (f *Meter) state(now time.Time) Disk {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	d := Disk{Dir: f.dir, Flush: f.usual}
-	switch pending := now.Sub(f.began); {
-	case !f.began.IsZero() && pending >= flushTimeout:
+	switch pending := f.pending(now); {
+	case pending >= patience.HungFlush:
 		d.Flush = pending
 		d.Problem = fmt.Errorf("the disk of %s hangs: a flush has been waiting for %v", f.dir,
 			pending.Round(time.Second))
@@ -120,15 +114,19 @@ func (f *Meter) state(now time.Time) Disk {
 func (f *Meter) Slowest() time.Duration {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	switch {
-	case f.failed == nil && !f.began.IsZero() && time.Since(f.began) >= flushTimeout: // even the first may hang
-		return slices.Max(append(slices.Clip(f.took), time.Since(f.began)))
-	case f.failed != nil, len(f.took) == 0:
+	pending := f.pending(time.Now())
+	if f.failed != nil || len(f.took) == 0 && pending < patience.HungFlush { // even the first may hang
 		return 0
-	case f.began.IsZero():
-		return slices.Max(f.took)
 	}
-	return max(slices.Max(f.took), time.Since(f.began))
+	return slices.Max(append(slices.Clip(f.took), pending))
+}
+
+// pending returns for how long the current flush has been waiting, or 0.
+func (f *Meter) pending(now time.Time) time.Duration {
+	if f.began.IsZero() {
+		return 0
+	}
+	return now.Sub(f.began)
 }
 
 // Latest returns the duration of the last flush, or of the current one if that is longer. It rises and falls at once.
@@ -138,20 +136,14 @@ func (f *Meter) Latest() (took time.Duration) {
 	if len(f.took) > 0 {
 		took = f.took[len(f.took)-1]
 	}
-	if f.began.IsZero() {
-		return took
-	}
-	return max(took, time.Since(f.began))
+	return max(took, f.pending(time.Now()))
 }
 
 // Delays returns for how long the disk has been slow lately. A flush that is still waiting counts in full.
 func (f *Meter) Delays() time.Duration {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if f.began.IsZero() {
-		return f.delays.Total()
-	}
-	return f.delays.Total() + time.Since(f.began)
+	return f.delays.Total() + f.pending(time.Now())
 }
 
 // Watch logs when a disk problem begins and ends, until ctx ends. While there is a problem, a leader tries to hand

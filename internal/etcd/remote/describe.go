@@ -18,8 +18,6 @@ import (
 const (
 	// minReportedReads is the number of late reads from which an endpoint counts as down. A hiccup does not reach it.
 	minReportedReads = 10
-	// minSlowFlush is the mean flush from which a disk is slow, as for an embedded etcd.
-	minSlowFlush = 250 * time.Millisecond
 	// minForeignPolls is how often another etcd must answer at most endpoints before ours counts as replaced.
 	minForeignPolls = int(patience.Silence / pollInterval)
 )
@@ -70,7 +68,7 @@ func (m *monitor) figuresOf(e *endpoint) (d membership.EtcdMember) {
 	} else if e.status.GetIsLearner() {
 		d.Role = membership.MemberLearner
 	}
-	if e.gauges.flush >= minSlowFlush {
+	if e.gauges.flush >= patience.Slow {
 		d.DiskProblem = "the disk is slow: a flush takes " + duration.Text(e.gauges.flush)
 	}
 	return d
@@ -82,9 +80,9 @@ func (m *monitor) problemOf(e *endpoint, now time.Time) string {
 		return len(without(m.endpoints, bad)) >= majority(len(m.endpoints))
 	}
 	asLate := func(o *endpoint) bool {
-		return o.lags(now) && lateFactor*o.late > e.late || o.gauges.flush >= minSlowFlush
+		return o.lags(now) && patience.Late*o.late > e.late || o.gauges.flush >= patience.Slow
 	}
-	asSlow := func(o *endpoint) bool { return o.gauges.flush == 0 || lateFactor*o.gauges.flush > e.gauges.flush }
+	asSlow := func(o *endpoint) bool { return o.gauges.flush == 0 || patience.Late*o.gauges.flush > e.gauges.flush }
 	switch {
 	case e.foreign > 0:
 		return "belongs to another etcd"
@@ -100,7 +98,7 @@ func (m *monitor) problemOf(e *endpoint, now time.Time) string {
 		return "has damaged data"
 	case (e.failed || e.stuck >= minReportedReads) && now.Sub(e.read) >= patience.Silence:
 		return "answers, but completes no read"
-	case e.gauges.flush >= minSlowFlush && minority(asSlow): // reads do not reveal a slow leader, who delays them all
+	case e.gauges.flush >= patience.Slow && minority(asSlow): // reads do not reveal a slow leader, who delays them all
 		return "has a much slower disk than the others"
 	case e.lags(now) && e.late >= minReportedReads && minority(asLate):
 		return "has not kept up with the others in the last " + duration.Text(quietPeriod)

@@ -26,9 +26,6 @@ const (
 	// Even a member without a leader answers a poll at once, unless it is committing to a slow disk.
 	pollInterval = 500 * time.Millisecond
 	pollTimeout  = 2 * time.Second
-	// A read is late if it takes lateFactor times as long as those of a majority, and lateMargin more.
-	lateFactor = 3
-	lateMargin = 250 * time.Millisecond
 	// paceRaces is twice the number of races that an election delays, and one more.
 	paceRaces = 9
 )
@@ -113,7 +110,7 @@ func (m *monitor) poll(e *endpoint) {
 
 // answersPing makes a call that needs no disk. Any answer, even an error, shows that the connection works.
 func (m *monitor) answersPing(e *endpoint) bool {
-	ctx, cancel := context.WithTimeout(m.ctx, lateMargin)
+	ctx, cancel := context.WithTimeout(m.ctx, patience.Slow)
 	defer cancel()
 	_, err := health.NewHealthClient(e.conn).Check(ctx, &health.HealthCheckRequest{})
 	return !timedOut(ctx, err)
@@ -190,7 +187,7 @@ func (m *monitor) race() {
 				answers++
 			}
 			if deadline == nil && answers == majority(len(m.endpoints)) {
-				deadline = time.After(lateFactor*m.pace(time.Since(sent)) + lateMargin - time.Since(sent))
+				deadline = time.After(patience.Late*m.pace(time.Since(sent)) + patience.Slow - time.Since(sent))
 			}
 		case <-deadline:
 			waiting = 0

@@ -33,13 +33,6 @@ const steppedAside = "the server has stepped aside"
 // SaysAside reports whether the text of a problem includes a Judge's verdict. Stored events have only this text.
 func SaysAside(problem string) bool { return strings.Contains(problem, steppedAside) }
 
-const (
-	// clearly is how many times longer than another server's a server's delays must be.
-	clearly = 4
-	// still replaces it once the server has stepped aside, so that one more wait elsewhere does not bring it back.
-	still = 2
-)
-
 // Judge judges one server. The zero value has not stepped aside. It is not safe for concurrent use.
 type Judge struct {
 	verdict error
@@ -59,9 +52,9 @@ func (j *Judge) Round(own Delays, others []Delays, size int) error {
 
 func (j *Judge) compare(own Delays, others []Delays, size int) error {
 	for part, delay := range own.parts() {
-		better, limit, fast := 0, patience.Silence, delay/clearly
+		better, limit, fast := 0, patience.Silence, delay/patience.Clearly
 		if errors.Is(j.verdict, troubles[part]) { // it returns only after a quiet period
-			limit, fast = limit/clearly, delay/still
+			limit, fast = limit/patience.Clearly, delay/patience.Still
 		}
 		for _, other := range others {
 			if other.within(part, fast) {

@@ -18,6 +18,7 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/base/dns"
+	"github.com/hquorum/hquorum/internal/base/patience"
 	"github.com/hquorum/hquorum/internal/hbase/chronicle"
 	"github.com/hquorum/hquorum/internal/shim/relay"
 )
@@ -27,8 +28,6 @@ const (
 	sessionsPath = "/sessions"
 	watchesPath  = "/watches"
 	loadsPath    = "/loads"
-	// answerTimeout is how long another member may take to answer.
-	answerTimeout = 2 * time.Second
 	// maxCacheAge is how long answers are reused, so that many open dashboard pages cost no more than one.
 	maxCacheAge = 500 * time.Millisecond
 )
@@ -92,7 +91,8 @@ func (c *Census) serve(ctx context.Context) {
 		return c.o.trust().QuestionConfig()
 	}}
 	server := &http.Server{
-		Handler: mux, ReadHeaderTimeout: answerTimeout, IdleTimeout: time.Minute, ErrorLog: log.New(io.Discard, "", 0),
+		Handler: mux, ReadHeaderTimeout: patience.Answer, IdleTimeout: time.Minute,
+		ErrorLog: log.New(io.Discard, "", 0),
 	}
 	defer context.AfterFunc(ctx, func() { _ = server.Close() })()
 	_ = server.Serve(opaque{tls.NewListener(c.o.Listener, config)}) // returns when it is closed
@@ -157,7 +157,7 @@ func askAll[A any](ctx context.Context, c *Census, path string) map[string]A {
 
 // AskAll is like askAll, for a path of Options.Routes whose handler needs up to extra time.
 func AskAll[A any](ctx context.Context, c *Census, path string, extra time.Duration) map[string]A {
-	ctx, cancel := context.WithTimeout(ctx, answerTimeout+extra)
+	ctx, cancel := context.WithTimeout(ctx, patience.Answer+extra)
 	defer cancel()
 	answers := map[string]A{}
 	var mu sync.Mutex

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/internal/backend"
+	"github.com/hquorum/hquorum/internal/base/patience"
 	"github.com/hquorum/hquorum/internal/base/pause"
 	"github.com/hquorum/hquorum/internal/hbase/membership"
 	"github.com/hquorum/hquorum/internal/member/founding"
@@ -57,7 +58,7 @@ func (s *story) revision() store.Revision {
 // Events implements lookout.Census. Without a majority, it returns the events that it read last.
 func (c *Census) Events() []membership.MemberEvent {
 	if c.o.Server.Current() == nil {
-		ctx, cancel := context.WithTimeout(context.Background(), answerTimeout)
+		ctx, cancel := context.WithTimeout(context.Background(), patience.Answer)
 		defer cancel()
 		_, _, _ = c.readStory(ctx)
 	}
@@ -148,7 +149,7 @@ func (o *observer) look(now time.Time, works, leads bool, m *membership.Membersh
 	// A server that was cut off has seen an outage that did not happen. It is not the leader right afterwards, so a
 	// follower drops its outages after a short time.
 	o.outages = slices.DeleteFunc(o.outages, func(e membership.MemberEvent) bool {
-		return !leads && now.Sub(endOf(e)) > answerTimeout
+		return !leads && now.Sub(endOf(e)) > patience.Answer
 	})
 	if works && len(o.outages) == 0 {
 		o.missed = nil
@@ -283,7 +284,7 @@ func (c *Census) add(ctx context.Context, event membership.MemberEvent) (err err
 func (c *Census) extend(
 	ctx context.Context, news func(story []membership.MemberEvent, ids map[string]string) []membership.MemberEvent,
 ) error {
-	ctx, cancel := context.WithTimeout(ctx, answerTimeout)
+	ctx, cancel := context.WithTimeout(ctx, patience.Answer)
 	defer cancel()
 	story, rev, err := c.readStory(ctx)
 	if err != nil {

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/hquorum/hquorum/internal/base/patience"
 	"github.com/hquorum/hquorum/internal/hbase/membership"
 	"github.com/hquorum/hquorum/internal/shim/record"
 )
@@ -52,7 +53,7 @@ func TestStanding(t *testing.T) {
 		if proven != c.proven || (got == "") != (c.stops == "") || !strings.Contains(got, c.stops) {
 			t.Errorf("%s: got proven %t and %q; want %t and %q", c.name, proven, got, c.proven, c.stops)
 		}
-		if err := s.hear(heard("", nil), at(maxObjections).Add(evidenceTimeout)); err != nil {
+		if err := s.hear(heard("", nil), at(maxObjections).Add(patience.Evidence)); err != nil {
 			t.Errorf("%s: got %v after the objections have ended; want it to serve", c.name, err)
 		}
 	}
