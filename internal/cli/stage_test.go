@@ -31,6 +31,7 @@ import (
 	"github.com/hquorum/hquorum/internal/hbase/pb"
 	"github.com/hquorum/hquorum/internal/hbase/salt"
 	"github.com/hquorum/hquorum/internal/hbase/traffic"
+	"github.com/hquorum/hquorum/internal/member/fitness"
 	"github.com/hquorum/hquorum/internal/server/web"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
 )
@@ -72,6 +73,10 @@ func (c *census) change(edit func(*membership.Membership)) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	edit(&c.m)
+	for i, m := range c.m.Members { // a scenario describes them in text
+		report := &fitness.Report{Causes: m.CausesInText()}
+		c.m.Members[i].Condition = fitness.Judge(fitness.Evidence{Missing: !m.Up && m.Unready == "", Report: report})
+	}
 }
 
 func (c *census) Membership() *membership.Membership {

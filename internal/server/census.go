@@ -11,6 +11,7 @@ import (
 	"net/url"
 	"os"
 	"strings"
+	"syscall"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -25,6 +26,7 @@ import (
 	"github.com/hquorum/hquorum/internal/hbase/shimsource"
 	"github.com/hquorum/hquorum/internal/history"
 	"github.com/hquorum/hquorum/internal/history/past"
+	"github.com/hquorum/hquorum/internal/member/fitness"
 	"github.com/hquorum/hquorum/internal/member/integrity"
 	"github.com/hquorum/hquorum/internal/server/census"
 	"github.com/hquorum/hquorum/internal/shim/relay"
@@ -108,7 +110,7 @@ func (p *process) reporter() func() membership.Member {
 			free, err := backend.Free(p.Config.DataDir) // a disk that fails is reported below
 			m.DiskFree = free
 			if err == nil && free == 0 { // DiskFree cannot say so, because 0 also means unknown
-				m.DiskProblem = "the disk has no space left"
+				m.DiskProblem, m.Condition.Causes = "the disk has no space left", fitness.BadDisk|fitness.DiskFull
 			}
 			ctx, cancel := context.WithTimeout(context.Background(), askTime)
 			defer cancel()
@@ -130,33 +132,38 @@ func (p *process) reporter() func() membership.Member {
 			m.ClientAddress = listen[0]
 		}
 		suspended, aside := p.server.Suspended(), p.server.Aside()
-		m.Aside = aside != nil
-		_, m.Full = errors.AsType[fault.NoSpace](p.server.Backend.Trouble())
+		_, full := errors.AsType[fault.NoSpace](p.server.Backend.Trouble())
+		c := m.Condition.Causes | fitness.Aside.If(aside != nil) | fitness.Full.If(full)
 		switch {
-		case errors.Is(suspended, store.ErrNoSpace): // it cannot get a lease, but is as sound as the others
+		case errors.Is(suspended, store.ErrNoSpace):
+			c |= fitness.NoLease
 		case suspended != nil:
-			m.Problem = "serves no clients: " + cmp.Or(p.server.Health(), suspended).Error()
+			c, m.Problem = c|fitness.Suspended, "serves no clients: "+cmp.Or(p.server.Health(), suspended).Error()
 		case aside != nil:
 			m.Problem = "is slow: " + aside.Error()
 		}
-		if ready, verdict := p.server.Words().Health(); !ready {
-			m.Unready, m.Standby = verdict, p.server.Source() != nil
-		}
-		if err := cmp.Or(p.server.Words().StorageProblem(), p.disputeProblem()); err != nil {
+		storage, standby := p.server.Words().StorageProblem(), p.server.Source() != nil
+		if err := cmp.Or(storage, p.disputeProblem()); err != nil {
 			m.StorageProblem = err.Error()
 		}
 		if err := p.server.HistoryProblem(); err != nil {
 			m.HistoryProblem = "the history cannot be written: " + err.Error()
 		}
-		if err := p.portProblem.Load(); err != nil && p.server.Source() == nil {
-			m.PortProblem = portCause(*err)
+		if err := p.portProblem.Load(); err != nil && !standby {
+			c, m.PortProblem = c|fitness.NoPort, portCause(*err)
+		}
+		if ready, verdict := p.server.Words().Health(); !ready {
+			explained := storage != nil || c.Has(fitness.NoPort) && p.server.Current() == nil
+			c, m.Unready = c|fitness.Unready|fitness.Unexplained.If(!explained)|fitness.Standby.If(standby), verdict
 		}
 		m.AdminProblem, m.RestoredProblem = p.adminProblem(), p.leftover
 		for _, d := range p.server.Backend.Disks() {
 			if m.FlushMs = max(m.FlushMs, milliseconds(d.Flush)); d.Problem != nil {
 				m.DiskProblem = strings.TrimPrefix(m.DiskProblem+", and "+d.Problem.Error(), ", and ")
+				c |= fitness.BadDisk | fitness.DiskFull.If(errors.Is(d.Problem, syscall.ENOSPC))
 			}
 		}
+		m.Condition = fitness.Judge(fitness.Evidence{Report: &fitness.Report{Causes: c}})
 		return m
 	}
 }

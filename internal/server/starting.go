@@ -17,6 +17,7 @@ import (
 	"github.com/hquorum/hquorum/internal/base/version"
 	"github.com/hquorum/hquorum/internal/hbase/doctor"
 	"github.com/hquorum/hquorum/internal/hbase/membership"
+	"github.com/hquorum/hquorum/internal/member/fitness"
 	"github.com/hquorum/hquorum/internal/server/config"
 	"github.com/hquorum/hquorum/internal/shim/admin"
 )
@@ -100,6 +101,7 @@ func (s *starting) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 func startProblems(reason waitReason) []doctor.Anomaly {
 	if !reason.noMajority {
 		own := membership.Member{Name: "This server", Up: true, Unready: "starting: " + reason.text}
+		own.Condition.Causes = fitness.Unready | fitness.Unexplained
 		return doctor.ExamineMembers(&membership.Membership{Members: []membership.Member{own}}, time.Now())
 	}
 	lost := doctor.ExamineMembers(&membership.Membership{Survives: -1}, time.Now())[0]

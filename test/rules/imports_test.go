@@ -40,7 +40,8 @@ var (
 	etcd    = group{"go.etcd.io/etcd"}
 
 	decisions = group{
-		"internal/member/founding", "internal/member/peerport", "internal/member/roster", "internal/member/secret",
+		"internal/member/fitness", "internal/member/founding", "internal/member/peerport", "internal/member/roster",
+		"internal/member/secret",
 	}
 )
 
@@ -61,7 +62,7 @@ var rules = []rule{{
 	packages: group{"internal/base"}, never: product, except: group{"internal/base"},
 }, {
 	reason:   "the model of founding runs these decisions without a network, a store or etcd",
-	packages: decisions, never: slices.Concat(product, etcd), except: group{"internal/base"},
+	packages: decisions, never: slices.Concat(product, etcd), except: group{"internal/base", "internal/member/fitness"},
 }, {
 	reason:   "an upgrade of etcd touches only two packages: see docs/etcd-upgrade.md",
 	packages: product, but: group{"internal/etcd/embedded", "internal/etcd/files", "internal/base/boltfile"},

@@ -146,18 +146,11 @@ func (f *Meter) Delays() time.Duration {
 	return f.delays.Total() + f.pending(time.Now())
 }
 
-// Watch logs when a disk problem begins and ends, until ctx ends. While there is a problem, a leader tries to hand
-// leadership over, because every write in the cluster waits for the leader's disk.
-// handOver reports whether it has done so.
-func (f *Meter) Watch(ctx context.Context, handOver func(context.Context, Disk) bool, log zerolog.Logger) {
+// Watch logs when a disk problem begins and ends, until ctx ends.
+func (f *Meter) Watch(ctx context.Context, log zerolog.Logger) {
 	var known bool
 	for pause.For(ctx, flushInterval) == nil {
-		disk := f.State()
-		problem := disk.Problem
-		handedOver := problem != nil && handOver(ctx, disk)
-		if handedOver {
-			log.Warn().Err(problem).Msg("this member has handed over leadership because of its disk")
-		}
+		problem := f.State().Problem
 		switch {
 		case problem != nil && !known:
 			log.Warn().Err(problem).Msg("writes are waiting for a disk: check it, and what else uses it")

@@ -6,27 +6,31 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/internal/hbase/membership"
+	"github.com/hquorum/hquorum/internal/member/fitness"
 )
 
 func TestAdviceForOneBadMember(t *testing.T) {
-	const aside = "the server has stepped aside, because its process keeps pausing"
+	const unready = fitness.Unready | fitness.Unexplained
 	for name, c := range map[string]struct {
-		member       membership.Member
+		state        fitness.State
+		causes       fitness.Causes
+		free         int64
 		rule, advice string
 	}{
-		"aside": {membership.Member{Aside: true, Problem: aside, Unready: aside}, "Q2",
-			"The other members serve"},
-		"cut off": {membership.Member{Problem: "serves no clients", Unready: "no"}, "Q2", "The member runs"},
-		"locked":  {membership.Member{Problem: "hangs", Unready: "no", Hangs: "database"}, "Q2", "Restart this member"},
-		"hung disk": {membership.Member{Problem: "serves no clients", Unready: "no", Hangs: "disk"}, "Q2",
-			"The member runs"},
-		"dead":             {membership.Member{Problem: "does not answer"}, "Q2", "Start the member"},
-		"slow disk":        {membership.Member{Up: true, DiskProblem: "slow", DiskFree: 70 << 30}, "Q5", "Keep"},
-		"nearly full disk": {membership.Member{Up: true, DiskFree: 1 << 20}, "Q5", "Free some space"},
-		"full disk":        {membership.Member{Up: true, DiskProblem: "no space left on device"}, "Q5", "Free"},
+		"aside":            {fitness.Slow, fitness.Aside | unready, 0, "Q2", "The other members serve"},
+		"cut off":          {fitness.Away, fitness.Suspended | unready, 0, "Q2", "The member runs"},
+		"locked":           {fitness.Hung, fitness.DatabaseHangs | unready, 0, "Q2", "Restart this member"},
+		"hung disk":        {fitness.Hung, fitness.DiskHangs | unready, 0, "Q2", "The member runs"},
+		"dead":             {fitness.Down, 0, 0, "Q2", "Start the member"},
+		"slow disk":        {fitness.Serving, fitness.BadDisk, 70 << 30, "Q5", "Keep"},
+		"nearly full disk": {fitness.Serving, 0, 1 << 20, "Q5", "Free some space"},
+		"full disk":        {fitness.Serving, fitness.BadDisk | fitness.DiskFull, 0, "Q5", "Free"},
 	} {
-		c.member.Name = "zk3"
-		all := []membership.Member{{Name: "zk1", Up: true}, {Name: "zk2", Up: true}, c.member}
+		bad := membership.Member{Name: "zk3", Up: c.state == fitness.Serving, DiskFree: c.free}
+		if bad.Condition = (fitness.Condition{State: c.state, Causes: c.causes}); c.causes.Has(fitness.BadDisk) {
+			bad.DiskProblem = "the disk is bad"
+		}
+		all := []membership.Member{{Name: "zk1", Up: true}, {Name: "zk2", Up: true}, bad}
 		got := ExamineMembers(&membership.Membership{Members: all}, time.Now())
 		if len(got) != 1 || got[0].Rule != c.rule || got[0].Severity != Warning ||
 			!strings.HasPrefix(got[0].Advice, c.advice) {
@@ -47,16 +51,17 @@ func TestOnlyVotersAreAdvisedToBeRemoved(t *testing.T) {
 }
 
 func TestAdviceWithoutMajority(t *testing.T) {
-	for hangs, want := range map[string]string{
-		"": "Start the missing members", "disk": "Repair the disks that hang, on zk2 and zk3",
-		"database": "Restart zk2 and zk3",
+	for hangs, want := range map[fitness.Causes]string{
+		0: "Start the missing members", fitness.DiskHangs: "Repair the disks that hang, on zk2 and zk3",
+		fitness.DatabaseHangs: "Restart zk2 and zk3",
 	} {
-		all := []membership.Member{{Name: "zk1", Up: true}, {Name: "zk2", Hangs: hangs}, {Name: "zk3", Hangs: hangs}}
+		all := []membership.Member{{Name: "zk1", Up: true}, {Name: "zk2"}, {Name: "zk3"}}
+		all[1].Condition.Causes, all[2].Condition.Causes = hangs, hangs
 		got := ExamineMembers(&membership.Membership{Members: all, Survives: -1}, time.Now())
-		survive := hangs != "database" // their data is intact
+		survive := hangs != fitness.DatabaseHangs // their data is intact
 		if len(got) != 1 || !strings.HasPrefix(got[0].Advice, want) ||
 			strings.Contains(got[0].Advice, "member survive") != survive {
-			t.Errorf("hung on %q: got %+v; want the advice %q, with `member survive`: %t", hangs, got, want, survive)
+			t.Errorf("causes %b: got %+v; want the advice %q, with `member survive`: %t", hangs, got, want, survive)
 		}
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/hquorum/hquorum/internal/base/duration"
 	"github.com/hquorum/hquorum/internal/etcd/rescue"
 	"github.com/hquorum/hquorum/internal/hbase/membership"
+	"github.com/hquorum/hquorum/internal/member/fitness"
 )
 
 const (
@@ -264,23 +265,21 @@ var startEtcd = "Start the missing members of your etcd or PD, or repair their d
 
 // adviceFor returns the advice for a member of m that does not count, or "" if that of the rule applies.
 func adviceFor(m *membership.Membership, member membership.Member) string {
-	if member.Hangs == membership.HangsOnDatabase {
+	switch c := member.Condition; {
+	case c.Has(fitness.DatabaseHangs):
 		return "Restart this member, and no other. Wait only if its log says that it is still defragmenting, or if " +
 			"it is catching up on a database of several GiB."
-	}
-	if member.Aside {
+	case c.State == fitness.Slow:
 		return "The other members serve, so this is not urgent. Check this machine's disk, network, CPU and memory. " +
 			"It returns by itself when it is fast again, or is needed. If you restart another member " +
 			"meanwhile, writes may become as slow as this one."
-	}
-	if member.Unready == "" && len(m.Etcd) > 0 { // it has no vote to remove
+	case c.Has(fitness.Unready):
+		return "The member runs, and serves again by itself when the cause is gone. Check its log, disk, network, " +
+			"CPU and memory. Restart no other member until it is back."
+	case len(m.Etcd) > 0: // it has no vote to remove
 		return "Start the member, or replace its machine. Restart no other member until it is back."
 	}
-	if member.Unready == "" {
-		return ""
-	}
-	return "The member runs, and serves again by itself when the cause is gone. Check its log, disk, network, CPU " +
-		"and memory. Restart no other member until it is back."
+	return ""
 }
 
 // absentees returns a finding for each server that is down, or has stepped aside.
@@ -318,7 +317,7 @@ func majorityLost(m *membership.Membership, _ time.Time) []finding {
 		}
 	}
 	lost.summary = "The quorum has lost its majority: " + strings.Join(parts, ", and ")
-	switch locked, stalled := hungOn(m, membership.HangsOnDatabase), hungOn(m, membership.HangsOnDisk); {
+	switch locked, stalled := hungOn(m, fitness.DatabaseHangs), hungOn(m, fitness.DiskHangs); {
 	case locked != "":
 		lost.advice = "Restart " + locked + ", and start any member that is missing."
 	case stalled != "":
@@ -333,10 +332,10 @@ func majorityLost(m *membership.Membership, _ time.Time) []finding {
 }
 
 // hungOn names the members that hang for one cause.
-func hungOn(m *membership.Membership, cause string) string {
+func hungOn(m *membership.Membership, cause fitness.Causes) string {
 	var names []string
 	for _, member := range m.Members {
-		if member.Hangs == cause {
+		if member.Condition.Has(cause) {
 			names = append(names, member.Name)
 		}
 	}

@@ -6,19 +6,23 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/internal/hbase/membership"
+	"github.com/hquorum/hquorum/internal/member/fitness"
 )
 
 func TestSlowDiskIsOneFinding(t *testing.T) {
 	const slow = "the disk is slow"
+	away := fitness.Condition{State: fitness.Away}
 	for _, c := range []struct {
 		member membership.Member
 		want   []string
 	}{
 		{membership.Member{DiskProblem: slow}, []string{"Q5"}},
-		{membership.Member{DiskProblem: slow, Problem: "serves no clients"}, []string{"Q16", "Q5"}},
+		{membership.Member{DiskProblem: slow, Condition: away}, []string{"Q16", "Q5"}},
 		{membership.Member{}, []string{"Q16"}},
 	} {
 		c.member.Name, c.member.Up, c.member.Unready = "zk1", true, "not serving: etcd is slow"
+		c.member.Condition.Causes = fitness.Unready | fitness.Unexplained
+		c.member.Condition.Causes |= fitness.BadDisk.If(c.member.DiskProblem != "")
 		var got []string
 		for _, a := range ExamineMembers(&membership.Membership{Members: []membership.Member{c.member}}, time.Now()) {
 			got = append(got, a.Rule)

@@ -10,6 +10,7 @@ import (
 	"github.com/dustin/go-humanize"
 
 	"github.com/hquorum/hquorum/internal/hbase/membership"
+	"github.com/hquorum/hquorum/internal/member/fitness"
 )
 
 // These are the cures for an external etcd, which only its administrator can apply.
@@ -48,21 +49,20 @@ func storageFailing(m *membership.Membership, _ time.Time) []finding {
 
 // notReady reports the failures of `hquorum health` whose cause no other rule names.
 func notReady(m *membership.Membership, _ time.Time) (all []finding) {
-	someReady := slices.ContainsFunc(m.Members, func(m membership.Member) bool { return m.Up && m.Unready == "" })
+	ready := func(m membership.Member) bool { return m.Up && !m.Condition.Has(fitness.Unready) }
 	slowEtcd := slices.ContainsFunc(m.Etcd, func(e membership.EtcdMember) bool { return e.DiskProblem != "" })
 	for _, member := range m.Members {
 		// On slow disks, late answers come and go. They are no news until the member disconnects its clients.
-		onlySlow := (slowEtcd || member.DiskProblem != "") && member.Problem == "" && !member.Standby
-		named := func(cause string) bool { return cause != "" && strings.Contains(member.Unready, cause) }
-		if member.Unready == "" || !member.Up || m.Survives < 0 || named(member.StorageProblem) ||
-			named(member.PortProblem) || onlySlow {
+		c := member.Condition
+		onlySlow := (slowEtcd || c.Has(fitness.BadDisk)) && c.State == fitness.Serving && !c.Has(fitness.Standby)
+		if !c.Has(fitness.Unexplained) || !member.Up || m.Survives < 0 || onlySlow {
 			continue
 		}
 		f := finding{subject: member.Name, summary: member.Name + " is " + member.Unready}
 		switch {
-		case member.Standby:
+		case c.Has(fitness.Standby):
 			f.severity, f.advice = Info, "That is normal until `hquorum move`, and after `hquorum leave`."
-		case !someReady:
+		case !slices.ContainsFunc(m.Members, ready):
 			f.severity = Critical
 		}
 		all = append(all, f)
@@ -84,7 +84,7 @@ func badDisks(m *membership.Membership, now time.Time) []finding {
 
 // cramped reports whether a member is short of space. A DiskFree of 0 may also mean that it is not known.
 func cramped(m membership.Member) bool {
-	return m.DiskFree > 0 && m.DiskFree < minDiskFreeBytes || strings.Contains(m.DiskProblem, "no space left")
+	return m.DiskFree > 0 && m.DiskFree < minDiskFreeBytes || m.Condition.Has(fitness.DiskFull)
 }
 
 func diskProblem(m membership.Member, _ time.Time) string {

@@ -4,7 +4,10 @@ package membership
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
+
+	"github.com/hquorum/hquorum/internal/member/fitness"
 )
 
 // Membership is the state of an hquorum's own servers.
@@ -46,14 +49,11 @@ const (
 	MemberLearner  MemberRole = "learner"
 )
 
-// The values of Member.Hangs.
-const (
-	HangsOnDisk     = "disk"
-	HangsOnDatabase = "database"
-)
-
 // Member is one hquorum server. The fields after Problem are zero if the member has not reported them.
 type Member struct {
+	// Condition is what logic reads. The other fields are for people, and for other programs.
+	Condition fitness.Condition `json:"-"`
+
 	Name string     `json:"name"`
 	Role MemberRole `json:"role" enum:"leader,follower,learner"`
 	// Up means that the member counts. It must serve, have the quorum's tree, and not have stepped aside.
@@ -113,6 +113,27 @@ type Member struct {
 	Move string `json:"move,omitempty" doc:"copying or moving, if the member does that now"`
 	// Settings are the options that must be equal on all members.
 	Settings map[string]string `json:"settings,omitempty"`
+}
+
+// SetCondition sets the condition, and the fields that show it. Up then means that the member answers.
+func (m *Member) SetCondition(c fitness.Condition) {
+	m.Condition, m.Up, m.Hangs = c, c.State != fitness.Down, ""
+	m.Aside, m.Full, m.Standby = c.Has(fitness.Aside), c.Has(fitness.Full), c.Has(fitness.Standby)
+	if c.Has(fitness.DatabaseHangs) {
+		m.Hangs = "database"
+	} else if c.Has(fitness.DiskHangs) {
+		m.Hangs = "disk"
+	}
+}
+
+// CausesInText returns the causes in a report of release 1.7.0, which has only these fields.
+func (m *Member) CausesInText() fitness.Causes {
+	named := func(cause string) bool { return cause != "" && strings.Contains(m.Unready, cause) }
+	return fitness.Suspended.If(!m.Aside && m.Problem != "") | fitness.NoLease.If(m.Aside && m.Problem == "") |
+		fitness.Aside.If(m.Aside) | fitness.Full.If(m.Full) | fitness.Standby.If(m.Standby) |
+		fitness.BadDisk.If(m.DiskProblem != "") | fitness.DiskFull.If(strings.Contains(m.DiskProblem, "no space left")) |
+		fitness.NoPort.If(m.PortProblem != "") | fitness.Unready.If(m.Unready != "") |
+		fitness.Unexplained.If(m.Unready != "" && !named(m.StorageProblem) && !named(m.PortProblem))
 }
 
 // EtcdMember is an endpoint of an external etcd. Its figures are zero if etcd does not report them.

@@ -1,21 +1,15 @@
 package founding
 
-import "github.com/hquorum/hquorum/internal/base/patience"
+import "github.com/hquorum/hquorum/internal/member/fitness"
 
-// Hangs reports whether the server's disk or its database has been silent for so long that its clients are gone.
-//
-// That is a third state, beside serving and not serving. The server still answers greetings, but what it says of its
-// quorum may be as old as the hang. So it is no witness against anybody. It may wake up at any moment, so nobody may
-// count on its absence either.
-func (g *Greeting) Hangs() bool { return max(g.Flush, g.Locked) >= patience.Silence }
+// Condition returns what the greeting alone says of the server.
+func (g *Greeting) Condition() fitness.Condition {
+	return fitness.Judge(fitness.Evidence{Flush: g.Flush, Locked: g.Locked})
+}
 
-// DatabaseLocked reports whether the database has been silent for the length of an election, and for much longer than
-// the few flushes of a commit would explain.
-func (g *Greeting) DatabaseLocked() bool { return g.Locked >= max(patience.Election, 8*g.Flush) }
-
-// CouldLead reports whether the server is in a state to take over from the leader. That asks for much more than not to
-// hang, because a leader that waits for the length of an election loses its followers.
-func (g *Greeting) CouldLead() bool { return g.Serves && max(g.Flush, g.Locked) < patience.Election }
+// Hangs reports whether the server is fitness.Hung, and so no witness against anybody. It may wake up at any moment, so
+// nobody may count on its absence either.
+func (g *Greeting) Hangs() bool { return g.Condition().State == fitness.Hung }
 
 // Lags reports whether the server has yet to apply writes that other has.
 func (g *Greeting) Lags(other *Greeting) bool {

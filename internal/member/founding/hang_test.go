@@ -6,30 +6,6 @@ import (
 	"time"
 )
 
-func TestWhatAGreetingSaysOfItsWaits(t *testing.T) {
-	const ms, s = time.Millisecond, time.Second
-	for name, c := range map[string]struct {
-		flush, locked              time.Duration
-		hangs, database, couldLead bool
-	}{
-		"sound":                        {ms, 0, false, false, true},
-		"a slow disk":                  {1500 * ms, s, false, false, true},
-		"a commit on a slow disk":      {1500 * ms, 4 * s, false, false, false},
-		"a disk that has just stalled": {3 * s, 0, false, false, false},
-		"a hung disk":                  {10 * s, 0, true, false, false},
-		"a commit on a hung disk":      {60 * s, 61 * s, true, false, false},
-		"a new lock":                   {ms, 2 * s, false, true, false},
-		"a lasting lock":               {ms, 10 * s, true, true, false},
-		"the same on a slow disk":      {2 * s, 20 * s, true, true, false},
-	} {
-		g := &Greeting{Serves: true, Flush: c.flush, Locked: c.locked}
-		if g.Hangs() != c.hangs || g.DatabaseLocked() != c.database || g.CouldLead() != c.couldLead {
-			t.Errorf("%s: it hangs: %t, its database is locked: %t, and it could lead: %t; want %t, %t and %t",
-				name, g.Hangs(), g.DatabaseLocked(), g.CouldLead(), c.hangs, c.database, c.couldLead)
-		}
-	}
-}
-
 // Nobody may act on the word of a hung member, nor on its absence.
 func TestOthersWaitForHungMembers(t *testing.T) {
 	hung := func(i int) *Greeting {

@@ -8,6 +8,7 @@ import (
 	"github.com/hquorum/hquorum/internal/base/pause"
 	"github.com/hquorum/hquorum/internal/etcd/embedded"
 	"github.com/hquorum/hquorum/internal/etcd/flush"
+	"github.com/hquorum/hquorum/internal/member/fitness"
 	"github.com/hquorum/hquorum/internal/member/founding"
 	"github.com/hquorum/hquorum/internal/member/peerclient"
 )
@@ -15,8 +16,8 @@ import (
 const (
 	// stopTimeout is how long a stopping leader tries to hand leadership over. The others may be stopping, too.
 	stopTimeout = time.Second
-	// lockInterval is the time between two looks of a leader at its own database.
-	lockInterval = 500 * time.Millisecond
+	// lookInterval is the time between two looks of a leader at its own database and disk.
+	lookInterval = 500 * time.Millisecond
 	// lagInterval is the time between two greetings of a member that has yet to apply the latest writes.
 	lagInterval = 25 * time.Millisecond
 )
@@ -29,29 +30,29 @@ func (s *Server) Resign() {
 	}
 }
 
-// resignWhenUnfit hands leadership over after Resign, and while the database is locked, until ctx ends. Raft does not
-// notice such a lock, but under that leader no member can renew its lease.
+// resignWhenUnfit hands leadership over until ctx ends: after Resign, while the database is locked, and while the disk
+// has a problem. Raft notices none of these, but all writes and all renewals of leases wait for the leader.
 func (s *Server) resignWhenUnfit(ctx context.Context) {
-	for {
+	for log := s.member.Log; ctx.Err() == nil; {
 		select {
 		case <-s.resigning:
 			s.handOver(ctx, s.works)
-		case <-time.After(lockInterval):
-			if !s.Etcd.Leads() || !s.member.Greeting().DatabaseLocked() {
-				continue
-			}
-			if handedOver := s.handOver(ctx, s.works); handedOver {
-				s.member.Log.Warn().Msg("this member has handed over leadership, because its database is locked")
+		case <-time.After(lookInterval):
+			switch disk := s.member.disk.State(); {
+			case !s.Etcd.Leads():
+			case s.member.Greeting().Condition().Has(fitness.DatabaseLocked) && s.handOver(ctx, s.works):
+				log.Warn().Msg("this member has handed over leadership, because its database is locked")
+			case disk.Problem != nil && s.handOver(ctx, s.fasterThan(disk)):
+				log.Warn().Err(disk.Problem).Msg("this member has handed over leadership because of its disk")
 			}
 		case <-ctx.Done():
-			return
 		}
 	}
 }
 
-// handOverToFaster hands leadership to a member whose disk is clearly faster than own.
-func (s *Server) handOverToFaster(ctx context.Context, own flush.Disk) bool {
-	return s.handOver(ctx, func(ctx context.Context, other founding.Member) error {
+// fasterThan returns the check for a member that works, and whose disk is clearly faster than own.
+func (s *Server) fasterThan(own flush.Disk) embedded.Check {
+	return func(ctx context.Context, other founding.Member) error {
 		g, err := s.member.peers.Reach(ctx, s.Etcd.Quorum(), other)
 		if err != nil {
 			return err
@@ -60,15 +61,12 @@ func (s *Server) handOverToFaster(ctx context.Context, own flush.Disk) bool {
 			return errors.New("its disk is not clearly faster")
 		}
 		return s.works(ctx, other)
-	})
+	}
 }
 
 // handOver hands leadership to a member that suits, and reports whether it has done so.
 func (s *Server) handOver(ctx context.Context, suits embedded.Check) bool {
-	if s.member == nil || !s.Etcd.Leads() {
-		return false
-	}
-	return s.maintenance.HandOver(ctx, func(ctx context.Context, other founding.Member) error {
+	return s.Etcd.Leads() && s.maintenance.HandOver(ctx, func(ctx context.Context, other founding.Member) error {
 		if err := suits(ctx, other); err != nil {
 			return err
 		}
@@ -110,7 +108,7 @@ func (s *Server) works(ctx context.Context, other founding.Member) error {
 		switch g, err := s.member.peers.Reach(ctx, self.Quorum, other); {
 		case err != nil:
 			return err
-		case !g.CouldLead():
+		case !g.Serves || g.Condition().Has(fitness.Waits):
 			return errors.New("it has no leader, or waits for its disk or its database")
 		case !g.Lags(self):
 			return s.member.peers.ReadDatabase(ctx, other)

@@ -110,7 +110,7 @@ func (s *Server) startTasks(c Config, disk *flush.Meter) {
 	}
 	for _, meter := range s.disks {
 		s.running.Go(func() { meter.Run(ctx) })
-		s.running.Go(func() { meter.Watch(ctx, s.handOverToFaster, c.Log) })
+		s.running.Go(func() { meter.Watch(ctx, c.Log) })
 	}
 	if s.member == nil {
 		return

@@ -19,6 +19,7 @@ import (
 	"github.com/hquorum/hquorum/internal/base/pause"
 	"github.com/hquorum/hquorum/internal/etcd/embedded"
 	"github.com/hquorum/hquorum/internal/etcd/fault"
+	"github.com/hquorum/hquorum/internal/member/fitness"
 	"github.com/hquorum/hquorum/internal/member/founding"
 	"github.com/hquorum/hquorum/internal/member/peerclient"
 	"github.com/hquorum/hquorum/internal/member/poll"
@@ -82,7 +83,8 @@ func checkRemains(leaving founding.Member, all []poll.Member) error {
 	voters, answering := 0, 0
 	for _, m := range all {
 		if !m.Learner && m.ID != leaving.ID {
-			if voters++; m.Problem == "" && !m.Hangs() {
+			voters++
+			if state := m.Judge(nil).State; state != fitness.Down && state != fitness.Hung {
 				answering++
 			}
 		}

@@ -28,11 +28,13 @@ func (c *Census) compareDelays(reports map[string]report) {
 			continue
 		}
 		size++
-		if r := reports[m.Name]; r.Delays != nil && r.Problem == "" && r.PortProblem == "" {
+		r := reports[m.Name]
+		said := fitness.Judge(fitness.Evidence{Report: r.judged(0, false)})
+		if r.Delays != nil && said.State == fitness.Serving && !said.Has(fitness.NoPort) {
 			serving = append(serving, *r.Delays)
 		}
 	}
-	why := c.fitness.Round(c.delays(), serving, size)
+	why := c.race.Round(c.delays(), serving, size)
 	c.o.Server.StepAside(why)
 	if why != nil && c.poller.Local != nil {
 		c.poller.Local.Resign()
@@ -58,12 +60,12 @@ func (c *Census) nameCuts(m *membership.Membership, now time.Time) {
 	defer c.mu.Unlock()
 	steady := func(member membership.Member) bool {
 		o := c.others[member.Name]
-		return member.Up && o != nil && o.report != nil && now.Sub(o.silent) > patience.Evidence
+		return member.Up && o != nil && !member.Condition.Has(fitness.Quiet) && now.Sub(o.silent) > patience.Evidence
 	}
 	reduced := min(m.Survives, max(m.Survives-1, 0))
 	for i, from := range m.Members {
 		for _, to := range m.Members {
-			if steady(from) && steady(to) && slices.Contains(c.others[from.Name].unreached, to.Name) {
+			if steady(from) && steady(to) && slices.Contains(c.others[from.Name].last.Unreached, to.Name) {
 				m.Members[i].CutFrom = to.Name
 				m.Survives = reduced
 			}

@@ -69,7 +69,8 @@ func (l opaque) Accept() (net.Conn, error) {
 func (c *Census) serve(ctx context.Context) {
 	mux := http.NewServeMux()
 	mux.Handle(reportPath, answering(func(context.Context) (report, error) {
-		return report{c.own(), time.Now(), new(c.delays()), c.unreached(time.Now())}, nil
+		own := c.own()
+		return report{own, &own.Condition.Causes, time.Now(), new(c.delays()), c.unreached(time.Now())}, nil
 	}))
 	mux.HandleFunc(treePath, c.testify)
 	mux.HandleFunc(absencesPath, c.serveAbsences)

@@ -15,14 +15,7 @@ import (
 	"github.com/hquorum/hquorum/shim/store"
 )
 
-// tooOld says why a server of a release must not run beside this one, or returns "".
-func tooOld(release string) string {
-	if !version.TooOld(release) {
-		return ""
-	}
-	return refusal(release)
-}
-
+// refusal says why a server of a release must not run beside this one.
 func refusal(release string) string {
 	return fmt.Sprintf("runs %s, which cannot run beside %s (upgrade all members to %s first, or stop all members)",
 		release, version.Number, version.Oldest)
@@ -58,8 +51,8 @@ func TooOld(ctx context.Context, meta store.Store, name string, members *relay.M
 	maps.DeleteFunc(c.others, func(_ string, o *other) bool { return o.Version != "" && !version.TooOld(o.Version) })
 	reports := askAll[report](ctx, c, reportPath)
 	for _, name := range slices.Sorted(maps.Keys(reports)) {
-		if problem := tooOld(reports[name].Version); problem != "" {
-			return name + " " + problem, nil
+		if release := reports[name].Version; version.TooOld(release) {
+			return name + " " + refusal(release), nil
 		}
 	}
 	return "", nil

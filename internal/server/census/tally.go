@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/hquorum/hquorum/internal/hbase/membership"
+	"github.com/hquorum/hquorum/internal/member/fitness"
 )
 
 // viewpoint describes the server that counts the members.
@@ -14,23 +15,22 @@ type viewpoint struct {
 	suspended bool // it has disconnected them
 }
 
-// tally decides which members count, and how many more may fail. All screens show its answer. In m, Up only means that
-// a member answers, and Survives is the figure of an external etcd alone.
-func tally(m membership.Membership, from viewpoint) membership.Membership {
-	counts := func(member membership.Member) bool {
-		votes := from.embedded // even without a client port
-		return member.Up && member.Problem == "" && (votes || member.PortProblem == "")
+// tally decides which members count, and how many more may fail. All screens show its answer. Until then, Up only
+// means that a member answers, and Survives is the figure of an external etcd alone.
+func tally(m *membership.Membership, from viewpoint) {
+	counts := func(o membership.Member) bool { // with an etcd of its own, it votes even without a client port
+		return o.Condition.State == fitness.Serving && (from.embedded || !o.Condition.Has(fitness.NoPort))
 	}
-	serves := func(member membership.Member) bool { return counts(member) && member.Version != "" } // and has reported
-	ready := func(member membership.Member) bool { return serves(member) && member.Unready == "" }
+	serves := func(o membership.Member) bool { return counts(o) && !o.Condition.Has(fitness.Quiet) }
+	ready := func(o membership.Member) bool { return serves(o) && !o.Condition.Has(fitness.Unready) }
+	full := func(o membership.Member) bool { return o.Up && o.Condition.Has(fitness.Full) }
 
-	majority := survives(&m, from.embedded) >= 0
+	majority := survives(m, from.embedded) >= 0
 	etcdWorks := majority
 	if !from.embedded { // this server may be the one that is cut off
 		majority = majority || slices.ContainsFunc(m.Members, ready)
 		etcdWorks = slices.ContainsFunc(m.Members, serves)
 	}
-	m.Members = slices.Clone(m.Members)
 	switch {
 	case from.standby, len(m.Members) == 1:
 	case etcdWorks:
@@ -40,8 +40,8 @@ func tally(m membership.Membership, from viewpoint) membership.Membership {
 	default: // no member is to blame, and it is more useful to know who answers
 		m.Survives = min(m.Survives, 0)
 	}
-	m.Survives = survives(&m, from.embedded)
-	if slices.ContainsFunc(m.Members, func(m membership.Member) bool { return m.Up && m.Full }) {
+	m.Survives = survives(m, from.embedded)
+	if slices.ContainsFunc(m.Members, full) {
 		m.Survives = min(m.Survives, 0) // it fails already
 	}
 	// A server that serves has a majority, whatever the polls say. If enough members are there, another one that serves
@@ -49,7 +49,6 @@ func tally(m membership.Membership, from viewpoint) membership.Membership {
 	if from.healthy || majority && (m.Present() > 0 || !from.suspended) {
 		m.Survives = max(m.Survives, 0)
 	}
-	return m
 }
 
 // survives returns how many more failures the quorum can survive, or -1. With an external etcd one server is enough,

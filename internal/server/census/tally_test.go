@@ -4,17 +4,18 @@ import (
 	"testing"
 
 	"github.com/hquorum/hquorum/internal/hbase/membership"
+	"github.com/hquorum/hquorum/internal/member/fitness"
 )
 
 func TestTally(t *testing.T) {
-	kinds := map[rune]membership.Member{
-		'u': {Up: true, Version: "1"},
-		'c': {Up: true, Version: "1", Problem: "is cut off", Unready: "no"},
-		'a': {Up: true, Version: "1", Problem: "is slow", Unready: "no", Aside: true},
-		'p': {Up: true, Version: "1", PortProblem: "the port is taken", Unready: "no"},
-		'f': {Up: true, Version: "1", Unready: "no", Full: true},
-		'?': {Up: true}, // it cannot be asked
-		'd': {Problem: "does not answer"},
+	kinds := map[rune]fitness.Condition{
+		'u': {},
+		'c': {State: fitness.Away, Causes: fitness.Suspended | fitness.Unready},
+		'a': {State: fitness.Slow, Causes: fitness.Aside | fitness.Unready},
+		'p': {Causes: fitness.NoPort | fitness.Unready},
+		'f': {Causes: fitness.Full | fitness.Unready},
+		'?': {Causes: fitness.Quiet}, // it cannot be asked
+		'd': {State: fitness.Down},
 	}
 	const embedded = 9
 	for _, c := range []struct {
@@ -26,12 +27,14 @@ func TestTally(t *testing.T) {
 		{"fff", embedded, 3, 0}, {"fdd", embedded, 1, -1}, {"fff", 1, 3, 0},
 		{"cuc", -1, 1, 0}, {"ccc", -1, 3, -1}, {"c??", -1, 3, -1}, {"ccc", 1, 3, 0},
 	} {
-		m := membership.Membership{Survives: c.etcd}
+		got := &membership.Membership{Survives: c.etcd}
 		for _, kind := range c.members {
-			m.Members = append(m.Members, kinds[kind])
+			var m membership.Member
+			m.SetCondition(kinds[kind])
+			got.Members = append(got.Members, m)
 		}
 		serves := c.members[0] == 'u'
-		got := tally(m, viewpoint{embedded: c.etcd == embedded, healthy: serves, suspended: !serves})
+		tally(got, viewpoint{embedded: c.etcd == embedded, healthy: serves, suspended: !serves})
 		if got.Present() != c.count || got.Survives != c.survives {
 			t.Errorf("%s on an etcd that survives %d: got %d that survive %d; want %d and %d",
 				c.members, c.etcd, got.Present(), got.Survives, c.count, c.survives)

@@ -14,7 +14,7 @@ func TestRounds(t *testing.T) {
 	good, slow := []Delays{{}, {}}, Delays{Disk: 10 * s, Store: 10 * s}
 	process, disk, store := troubles[0], troubles[1], troubles[2]
 	waiting := func(d time.Duration) []Delays { return []Delays{{Store: d}, {Store: d}} }
-	var j Judge
+	var j Race
 	for _, round := range []struct {
 		name   string
 		own    Delays
@@ -58,7 +58,7 @@ func TestOnlyAMinorityStepsAside(t *testing.T) {
 			all[i] = Delays{delay(), delay(), delay()}
 		}
 		for i, own := range all {
-			if new(Judge).Round(own, slices.Concat(all[:i], all[i+1:]), len(all)) != nil {
+			if new(Race).Round(own, slices.Concat(all[:i], all[i+1:]), len(all)) != nil {
 				aside++
 			}
 		}

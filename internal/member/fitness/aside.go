@@ -1,5 +1,3 @@
-// Package fitness decides when a server steps aside: it does so while it is clearly slower than a majority that
-// serves. The package does no I/O.
 package fitness
 
 import (
@@ -30,30 +28,31 @@ var troubles = [...]error{
 
 const steppedAside = "the server has stepped aside"
 
-// SaysAside reports whether the text of a problem includes a Judge's verdict. Stored events have only this text.
+// SaysAside reports whether the text of a problem includes a Race's verdict. Stored events have only this text.
 func SaysAside(problem string) bool { return strings.Contains(problem, steppedAside) }
 
-// Judge judges one server. The zero value has not stepped aside. It is not safe for concurrent use.
-type Judge struct {
+// Race has a server step aside while it is clearly slower than a majority that serves. The zero value has not stepped
+// aside. It is not safe for concurrent use.
+type Race struct {
 	verdict error
 	doubted bool // the last round did not confirm the verdict
 }
 
 // Round returns why the server should ask its clients to leave, or nil. others are the delays of the other servers
 // that serve now, and size is the number of all servers.
-func (j *Judge) Round(own Delays, others []Delays, size int) error {
-	verdict := j.compare(own, others, size)
-	j.doubted = verdict == nil && j.verdict != nil && !j.doubted // its own pause can spoil one round
-	if !j.doubted {
-		j.verdict = verdict
+func (r *Race) Round(own Delays, others []Delays, size int) error {
+	verdict := r.compare(own, others, size)
+	r.doubted = verdict == nil && r.verdict != nil && !r.doubted // its own pause can spoil one round
+	if !r.doubted {
+		r.verdict = verdict
 	}
-	return j.verdict
+	return r.verdict
 }
 
-func (j *Judge) compare(own Delays, others []Delays, size int) error {
+func (r *Race) compare(own Delays, others []Delays, size int) error {
 	for part, delay := range own.parts() {
 		better, limit, fast := 0, patience.Silence, delay/patience.Clearly
-		if errors.Is(j.verdict, troubles[part]) { // it returns only after a quiet period
+		if errors.Is(r.verdict, troubles[part]) { // it returns only after a quiet period
 			limit, fast = limit/patience.Clearly, delay/patience.Still
 		}
 		for _, other := range others {
