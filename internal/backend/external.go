@@ -5,7 +5,6 @@ import (
 	"errors"
 	"net/http"
 	"os"
-	"sync"
 	"time"
 
 	"github.com/rs/zerolog"
@@ -46,13 +45,9 @@ func External(ctx context.Context, c ExternalConfig) (*Backend, error) {
 		return nil, err
 	}
 	poller := &poll.Poller{External: client.Describe, Log: c.Log}
-	polling, cancel := context.WithCancel(context.Background())
-	var running sync.WaitGroup
-	running.Go(func() { poller.Run(polling) })
 	b := &Backend{
 		Conn: client.Conn, Kind: externalKind(client.PD), Version: client.Version, Poller: poller,
-		remote:  client,
-		closers: []func() error{client.Close, func() error { cancel(); running.Wait(); return nil }},
+		remote: client, closers: []func() error{client.Close},
 	}
 	if c.Dir == "" {
 		return b, nil

@@ -317,7 +317,10 @@ func majorityLost(m *membership.Membership, _ time.Time) []finding {
 		}
 	}
 	lost.summary = "The quorum has lost its majority: " + strings.Join(parts, ", and ")
-	switch locked, stalled := hungOn(m, fitness.DatabaseHangs), hungOn(m, fitness.DiskHangs); {
+	with := func(c fitness.Causes) string {
+		return strings.Join(namesOf(m, func(o membership.Member) bool { return o.Condition.Has(c) }), " and ")
+	}
+	switch locked, stalled := with(fitness.DatabaseHangs), with(fitness.DiskHangs); {
 	case locked != "":
 		lost.advice = "Restart " + locked + ", and start any member that is missing."
 	case stalled != "":
@@ -331,15 +334,14 @@ func majorityLost(m *membership.Membership, _ time.Time) []finding {
 	return []finding{lost}
 }
 
-// hungOn names the members that hang for one cause.
-func hungOn(m *membership.Membership, cause fitness.Causes) string {
-	var names []string
+// namesOf returns the names of the members that fit.
+func namesOf(m *membership.Membership, fits func(membership.Member) bool) (names []string) {
 	for _, member := range m.Members {
-		if member.Condition.Has(cause) {
+		if fits(member) {
 			names = append(names, member.Name)
 		}
 	}
-	return strings.Join(names, " and ")
+	return names
 }
 
 func memberDown(m *membership.Membership, _ time.Time) []finding {
@@ -427,12 +429,7 @@ func certificateProblem(m membership.Member, now time.Time) string {
 }
 
 func peerPortsOpen(m *membership.Membership, _ time.Time) []finding {
-	var names []string
-	for _, member := range m.Members {
-		if member.PeerPortOpen {
-			names = append(names, member.Name)
-		}
-	}
+	names := namesOf(m, func(o membership.Member) bool { return o.PeerPortOpen })
 	if len(names) == 0 {
 		return nil
 	}
@@ -477,12 +474,9 @@ func clocksDiffer(m *membership.Membership, _ time.Time) []finding {
 }
 
 func unlisted(m *membership.Membership, _ time.Time) (all []finding) {
-	for _, member := range m.Members {
-		if member.Unlisted {
-			all = append(all, finding{
-				subject: member.Name, summary: member.Name + " is a member, but no other member has it in its list",
-			})
-		}
+	for _, name := range namesOf(m, func(o membership.Member) bool { return o.Unlisted }) {
+		summary := name + " is a member, but no other member has it in its list"
+		all = append(all, finding{subject: name, summary: summary})
 	}
 	return all
 }

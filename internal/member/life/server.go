@@ -10,6 +10,7 @@ import (
 	"net"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"go.etcd.io/etcd/api/v3/version"
@@ -40,7 +41,7 @@ type Server struct {
 	maintenance *embedded.Maintenance
 	succession  *succession.Succession
 	disks       []*flush.Meter
-	resigning   chan struct{}
+	resigning   atomic.Bool
 	ctx         context.Context // ends with Close
 	cancel      context.CancelFunc
 	running     sync.WaitGroup
@@ -90,8 +91,7 @@ func (s *Server) startMember(ctx context.Context, c Config, disk *flush.Meter) e
 	if err := m.live(ctx); err != nil {
 		return errors.Join(err, m.closePort())
 	}
-	s.member, s.Etcd, s.Changes, s.Poller.Quorum = m, m.etcd.Load(), m.changes, m
-	s.resigning, s.Poller.Local = make(chan struct{}), s
+	s.member, s.Etcd, s.Changes, s.Poller.Quorum, s.Poller.Local = m, m.etcd.Load(), m.changes, m, s
 	return nil
 }
 
@@ -100,7 +100,6 @@ func (s *Server) startTasks(c Config, disk *flush.Meter) {
 	s.ctx, s.cancel = context.WithCancel(context.Background())
 	ctx := s.ctx
 	s.running.Go(func() { s.maintenance.Run(ctx) })
-	s.running.Go(func() { s.Poller.Run(ctx) })
 	switch {
 	case c.UnsafeNoSync:
 	case c.JournalDir == "":
@@ -119,6 +118,7 @@ func (s *Server) startTasks(c Config, disk *flush.Meter) {
 	s.Conn = leaders.Bound(s.Conn, nil)
 	s.succession = succession.New(s.Etcd, s.member.peers, s.Poller.Refuses, c.Log)
 	s.running.Go(func() { leaders.Follow(ctx, s.Etcd.TermBegun, s.Etcd.Stopped()) })
+	s.running.Go(func() { poll.Rounds(ctx, s.Poller.Greet) })
 	s.running.Go(func() { s.Changes.Settle(ctx) })
 	s.running.Go(func() { s.succession.Run(ctx) })
 	s.running.Go(func() { s.resignWhenUnfit(ctx) })

@@ -20,9 +20,6 @@ func absent(err error) bool {
 	return errors.Is(err, syscall.ECONNREFUSED) || errors.As(err, &unknown) && unknown.IsNotFound
 }
 
-// RefusalHint helps while a quorum is being set up.
-const RefusalHint = " (does hquorum run there, with this list?)"
-
 // Explain turns the error of a greeting into founding.Reply's Failure.
 func (p *Client) Explain(err error) string {
 	var (
@@ -33,7 +30,7 @@ func (p *Client) Explain(err error) string {
 	)
 	switch {
 	case errors.Is(err, syscall.ECONNREFUSED):
-		return "refuses connections" + RefusalHint
+		return "refuses connections (does hquorum run there, with this list?)"
 	case errors.As(err, new(*net.DNSError)):
 		return "does not resolve (is the name right?)"
 	case errors.Is(err, errStalls):

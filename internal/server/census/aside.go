@@ -23,7 +23,7 @@ func (c *Census) delays() (d fitness.Delays) {
 func (c *Census) compareDelays(reports map[string]report) {
 	var serving []fitness.Delays
 	size := 1
-	for _, m := range c.poller.Members() {
+	for _, m := range c.members() {
 		if m.Self || m.Learner {
 			continue
 		}

@@ -57,6 +57,9 @@ func TestViewOfAnotherMember(t *testing.T) {
 	}{
 		"unknown":        {want: shown{up: true, problem: "serves no clients yet"}},
 		"without a port": {other: &other{}, want: shown{up: true}},
+		"serving":        {other: heard(report{}, 0, s), want: shown{up: true}},
+		"suspended": {other: heard(report{Member: membership.Member{Problem: "serves no clients"}}, 0, s),
+			want: shown{up: true, problem: "serves no clients"}},
 		"aside":          {other: heard(aside, 0, s), want: shown{true, true, "is slow", "", 1}},
 		"a missed round": {other: heard(aside, s, 0), want: shown{true, true, "is slow", "", 0}},
 		"an old report": {other: heard(aside, 9*s, 0),

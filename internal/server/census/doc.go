@@ -2,7 +2,7 @@
 // quorum.
 //
 // Every server posts a note with its name and address, and answers requests at that address. It uses the port for
-// forwarded writes, and authenticates as they do. In each round of package poll, it asks the other servers for their
+// forwarded writes, and authenticates as they do. Once a second, it asks the other servers for their
 // reports. That needs no majority, and works with both an embedded and an external etcd. The leader writes the
 // quorum's events to the store, so that all members show the same list, the story.
 //

@@ -102,7 +102,7 @@ func (c *Census) record(ctx context.Context) {
 	for c.o.Backend.Kind != backend.KindEmbedded && pause.For(ctx, checkInterval) == nil {
 		now, m := time.Now(), c.Membership()
 		copied := c.o.Server.Source() != nil // a ZooKeeper takes the writes
-		seen.facts = c.factsOf(c.poller.Members())
+		seen.facts = c.factsOf(c.members())
 		seen.look(now, m.Survives >= 0 && !m.Refused() || c.o.Server.Current() == nil || copied, c.leads(), m)
 		state := seen.stateOf(m, now) + fmt.Sprint(c.story.revision())
 		switch {

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/internal/base/patience"
-	"github.com/hquorum/hquorum/internal/hbase/membership"
 	"github.com/hquorum/hquorum/internal/shim/record"
 )
 
@@ -55,25 +54,6 @@ func TestStanding(t *testing.T) {
 		}
 		if err := s.hear(heard("", nil), at(maxObjections).Add(patience.Evidence)); err != nil {
 			t.Errorf("%s: got %v after the objections have ended; want it to serve", c.name, err)
-		}
-	}
-}
-
-func TestLastProblem(t *testing.T) {
-	now, asked := at(100), card{Address: "b:2380"}
-	for _, c := range []struct {
-		b    *other
-		want bool
-	}{
-		{&other{card: asked, heard: at(99)}, true},
-		{&other{card: asked, heard: at(80)}, false},
-		{&other{card: asked, heard: at(99), last: membership.Member{Problem: "serves no clients"}}, false},
-		{&other{}, true}, // it has no port for questions
-		{nil, false},
-	} {
-		census := &Census{others: map[string]*other{"b": c.b}}
-		if got, _ := census.lastProblem("b", now); (got == "") != c.want {
-			t.Errorf("with %+v: got the problem %q; want none: %t", c.b, got, c.want)
 		}
 	}
 }
