@@ -9,6 +9,7 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/hquorum/hquorum/internal/etcd/embedded"
+	"github.com/hquorum/hquorum/internal/etcd/flush"
 	"github.com/hquorum/hquorum/internal/etcd/remote"
 )
 
@@ -66,21 +67,12 @@ func (b *Backend) ownDatabase(ctx context.Context) Fare {
 }
 
 // Disk is the state of a disk that holds an embedded etcd or its journal.
-type Disk struct {
-	Dir string
-	// Flush is the median duration of the last flushes, or how long the disk has been hung.
-	Flush time.Duration
-	// Problem is nil unless the disk is slow, hangs or fails.
-	Problem error
-}
+type Disk = flush.Disk
 
 // Disks returns the last measured state of the disks. It does no I/O.
 func (b *Backend) Disks() []Disk {
-	disks := []Disk{}
-	if b.local != nil {
-		for _, d := range b.local.Disks() {
-			disks = append(disks, Disk(d))
-		}
+	if b.local == nil {
+		return nil
 	}
-	return disks
+	return b.local.Disks()
 }

@@ -28,7 +28,7 @@ func (m *Maintenance) moveLeader(ctx context.Context, suits Check) {
 	var asking sync.WaitGroup
 	defer asking.Wait()
 	defer cancel()
-	others := m.otherVoters()
+	others := m.etcd.OtherVoters()
 	heirs := make(chan string, len(others)) // "" for a member that does not suit
 	for _, other := range others {
 		asking.Go(func() {
@@ -66,11 +66,9 @@ func (m *Maintenance) transfer(ctx context.Context, heir string) {
 	watching.Wait()
 }
 
-// otherVoters returns the other members that count towards a majority.
-func (m *Maintenance) otherVoters() []founding.Member {
-	return slices.DeleteFunc(m.etcd.Members(), func(other founding.Member) bool {
-		return other.Learner || other.ID == m.etcd.ID()
-	})
+// OtherVoters returns the other members that count towards a majority.
+func (s *Server) OtherVoters() []founding.Member {
+	return slices.DeleteFunc(s.Members(), func(m founding.Member) bool { return m.Learner || m.ID == s.ID() })
 }
 
 // ConfirmLead returns nil as soon as raft has committed another entry with this member as the leader. While raft waits

@@ -101,7 +101,8 @@ func TestLockedMemberIsNoHeir(t *testing.T) {
 	locked.lock()
 	for range 4 { // the two pass it back and forth
 		term := leader.Etcd.Term()
-		poll.Until(t, time.Minute, "a handover", func() bool { leader.Resign(); return !leader.Etcd.Leads() })
+		resign := leader.Poller.Quorum.Resign
+		poll.Until(t, time.Minute, "a handover", func() bool { resign(); return !leader.Etcd.Leads() })
 		if heir := awaitLeader(t, locked, sound); heir == locked && heir.Etcd.Term() == term+1 {
 			t.Fatal("the locked member leads; want the sound one")
 		}

@@ -116,7 +116,7 @@ func (m *Maintenance) leads() bool { return m.server.Leader() == m.server.Member
 
 // mayPause reports whether the quorum can do without this member for a while. A leader hands over first.
 func (m *Maintenance) mayPause(ctx context.Context) bool {
-	others := m.otherVoters()
+	others := m.etcd.OtherVoters()
 	fails := func(other founding.Member) bool { return m.others.Works(ctx, other) != nil }
 	return len(m.etcd.Members()) == 1 || !slices.ContainsFunc(others, fails) && m.HandOver(ctx, m.others.Works)
 }

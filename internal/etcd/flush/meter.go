@@ -22,11 +22,11 @@ const (
 	flushSamples = 5
 )
 
-// Disk has the fields of backend.Disk.
+// Disk is the state of a disk.
 type Disk struct {
 	Dir     string
-	Flush   time.Duration
-	Problem error
+	Flush   time.Duration // the median of the last flushes, or how long the disk has been hung
+	Problem error         // nil unless the disk is slow, hangs or fails
 }
 
 // SlowerThan reports whether d, which has a problem, is clearly slower than a disk whose Meter.Slowest is other.

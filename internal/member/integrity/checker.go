@@ -50,7 +50,7 @@ func (c *Checker) Verify(ctx context.Context, s *embedded.Server) error {
 // member for its finding.
 func (c *Checker) Compare(ctx context.Context, s *embedded.Server) error {
 	s.AnswerChecks(c.findings(s))
-	for told := false; len(otherVoters(s)) > 0; told = true {
+	for told := false; len(s.OtherVoters()) > 0; told = true {
 		err := c.checkSums(ctx, s)
 		if fatal := cmp.Or(c.Fatal(), s.Crash()); fatal != nil {
 			return fatal

@@ -42,7 +42,7 @@ func (c *Checker) checkSums(ctx context.Context, s *embedded.Server) error {
 	if found == nil {
 		c.wasIntact.Store(true)
 	}
-	others := otherVoters(s)
+	others := s.OtherVoters()
 	if !errors.Is(found, record.ErrDamaged) || len(others) == 0 {
 		return c.conclude(s, found)
 	}

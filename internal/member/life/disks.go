@@ -31,5 +31,5 @@ func AwaitRoom(ctx context.Context, c Config) error {
 // roomInterval is the time between two checks of a full disk.
 const roomInterval = 500 * time.Millisecond
 
-// DiskDelays implements poll.Local.
-func (s *Server) DiskDelays() time.Duration { return s.member.disk.Delays() }
+// DiskDelays implements poll.Quorum.
+func (m *member) DiskDelays() time.Duration { return m.disk.Delays() }

@@ -22,23 +22,30 @@ const (
 	lagInterval = 25 * time.Millisecond
 )
 
-// Resign implements poll.Local.
-func (s *Server) Resign() { s.resigning.Store(true) }
+// Resign implements poll.Quorum.
+func (m *member) Resign() {
+	select {
+	case m.resigning <- struct{}{}:
+	default: // it is already trying
+	}
+}
 
 // resignWhenUnfit hands leadership over until ctx ends: after Resign, while the database is locked, and while the disk
 // has a problem. Raft notices none of these, but all writes and all renewals of leases wait for the leader.
 func (s *Server) resignWhenUnfit(ctx context.Context) {
-	for log := s.member.Log; pause.For(ctx, lookInterval) == nil; {
-		switch aside, disk := s.resigning.Swap(false), s.member.disk.State(); {
-		case !s.Etcd.Leads():
-		case s.member.Greeting().Condition().Has(fitness.DatabaseLocked):
-			if s.handOver(ctx, s.works) {
-				log.Warn().Msg("this member has handed over leadership, because its database is locked")
-			}
-		case disk.Problem != nil && s.handOver(ctx, s.fasterThan(disk)):
-			log.Warn().Err(disk.Problem).Msg("this member has handed over leadership because of its disk")
-		case aside:
+	for m := s.member; ctx.Err() == nil; {
+		select {
+		case <-m.resigning:
 			s.handOver(ctx, s.works)
+		case <-time.After(lookInterval):
+			switch disk := m.disk.State(); {
+			case !s.Etcd.Leads():
+			case m.Greeting().Condition().Has(fitness.DatabaseLocked) && s.handOver(ctx, s.works):
+				m.Log.Warn().Msg("this member has handed over leadership, because its database is locked")
+			case disk.Problem != nil && s.handOver(ctx, s.fasterThan(disk)):
+				m.Log.Warn().Err(disk.Problem).Msg("this member has handed over leadership because of its disk")
+			}
+		case <-ctx.Done():
 		}
 	}
 }

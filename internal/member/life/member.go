@@ -30,11 +30,12 @@ const callerTimeout = 10 * time.Second
 // member is what the states of a member share.
 type member struct {
 	Config
-	own     setup.Place
-	process string // see founding.Greeting
-	checker *integrity.Checker
-	waiting waiting
-	disk    *flush.Meter // of the data directory
+	own       setup.Place
+	process   string // see founding.Greeting
+	checker   *integrity.Checker
+	waiting   waiting
+	disk      *flush.Meter  // of the data directory
+	resigning chan struct{} // see Resign
 
 	// The port stays open from the first check on.
 	tls   transport.TLSInfo

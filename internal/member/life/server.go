@@ -10,7 +10,6 @@ import (
 	"net"
 	"slices"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"go.etcd.io/etcd/api/v3/version"
@@ -41,7 +40,6 @@ type Server struct {
 	maintenance *embedded.Maintenance
 	succession  *succession.Succession
 	disks       []*flush.Meter
-	resigning   atomic.Bool
 	ctx         context.Context // ends with Close
 	cancel      context.CancelFunc
 	running     sync.WaitGroup
@@ -87,11 +85,11 @@ func (s *Server) startMember(ctx context.Context, c Config, disk *flush.Meter) e
 		return err
 	}
 	m := &member{Config: c, own: own, checker: s.checker, process: rand.Text(), disk: disk}
-	m.waiting = waiting{log: c.Log, tell: c.Waiting}
+	m.waiting, m.resigning = waiting{log: c.Log, tell: c.Waiting}, make(chan struct{})
 	if err := m.live(ctx); err != nil {
 		return errors.Join(err, m.closePort())
 	}
-	s.member, s.Etcd, s.Changes, s.Poller.Quorum, s.Poller.Local = m, m.etcd.Load(), m.changes, m, s
+	s.member, s.Etcd, s.Changes, s.Poller.Quorum = m, m.etcd.Load(), m.changes, m
 	return nil
 }
 

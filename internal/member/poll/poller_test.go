@@ -14,7 +14,9 @@ type greeted struct{ caller string }
 
 func (q greeted) CalledBy(url string) bool { return url == q.caller }
 
-func (greeted) Leader() string { return "a" }
+func (greeted) Leader() string            { return "a" }
+func (greeted) DiskDelays() time.Duration { return 0 }
+func (greeted) Resign()                   {}
 
 func (greeted) Greeting() *founding.Greeting {
 	g := &founding.Greeting{ID: "a", Quorum: "q", List: []string{"a:1", "b:1"}}

@@ -13,8 +13,8 @@ import (
 // delays returns this server's recent delays.
 func (c *Census) delays() (d fitness.Delays) {
 	d.Process, d.Store = c.o.Server.Delays()
-	if c.poller.Local != nil {
-		d.Disk = c.poller.Local.DiskDelays()
+	if c.poller.Quorum != nil {
+		d.Disk = c.poller.Quorum.DiskDelays()
 	}
 	return d
 }
@@ -36,8 +36,8 @@ func (c *Census) compareDelays(reports map[string]report) {
 	}
 	why := c.race.Round(c.delays(), serving, size)
 	c.o.Server.StepAside(why)
-	if why != nil && c.poller.Local != nil {
-		c.poller.Local.Resign()
+	if why != nil && c.poller.Quorum != nil {
+		c.poller.Quorum.Resign()
 	}
 }
 
