@@ -135,7 +135,7 @@ func (j *job) event(raw []byte) error {
 func describe(e *hbasemodel.Event) (text string, look hue) {
 	h := incident.NewHappening(*e)
 	parts := []string{h.Who(), h.Change, h.Why()}
-	if strings.HasPrefix(h.Change, "before: ") && e.Kind != hbasemodel.RegionServerRestarted {
+	if h.Replaces() && e.Kind != hbasemodel.RegionServerRestarted {
 		parts[1] = h.Detail()
 	}
 	parts = slices.DeleteFunc(parts, func(p string) bool { return p == "" || p == e.Cluster })

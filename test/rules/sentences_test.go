@@ -14,14 +14,37 @@ import (
 )
 
 var (
-	search = regexp.MustCompile(`^strings\.(Contains|Has(Pre|Suf)fix|Cut(Prefix|Suffix)?|(Last)?Index|Count|Replace(All)?)$`)
+	search = regexp.MustCompile(
+		`^strings\.(Contains|Has(Pre|Suf)fix|Cut(Prefix|Suffix)?|(Last)?Index|Count|Replace(All)?)$|SaysAside$`)
 	// sentence matches the source of a string with several words, or of an error or a field that holds such text.
-	sentence = regexp.MustCompile(`"[^"]*[a-z:;] [^"]*"|\.Error\(\)|Problem\b|` +
+	sentence = regexp.MustCompile(`"[^"]*[a-z:;] [^"]*"|\.Error\(\)|[Pp]roblem\b|api\.Starting|` +
 		`\.(Unready|Summary|Message|Explanation|Reason|Why|Note|Headline|Failure)\b`)
 )
 
-// readers are the files that may search sentences, by reason.
-var readers = map[string]group{}
+// readers are the files and folders that may search sentences, by reason.
+var readers = map[string]group{
+	"ZooKeeper wrote them": {
+		"hbasemodel/zksource", "internal/cli/probe.go", "internal/cli/zk/ask.go", "internal/migrate/ensemble",
+	},
+	"HBase wrote them": {"internal/hbase/abort", "internal/hbase/probe"},
+	"etcd or a library wrote them": {
+		"access/error.go", "internal/cli/zk.go", "internal/etcd/embedded/crashes.go", "internal/etcd/embedded/raft.go",
+		"internal/etcd/fault/crash.go", "internal/etcd/remote/explain.go", "internal/etcd/zaplog", "shim/store/etcd",
+		"internal/shim/conn/logins.go", "internal/shim/conn/refusal.go", "internal/zk/hosts/dial.go",
+	},
+	"they are stored": {
+		"internal/cli/events.go", "internal/etcd/datadir/mark.go", "internal/hbase/incident",
+		"internal/member/fitness/aside.go",
+	},
+	"release 1.7.0 reports only text": {"internal/hbase/membership"},
+	"the admin port's documented answer has only text": {
+		"internal/cli/activity.go", "internal/cli/apiclient.go", "internal/cli/command.go", "internal/cli/health.go",
+		"internal/hbase/doctor/rejections.go",
+	},
+	"it lays out a sentence, and decides nothing": {
+		"internal/cli/zk/errors.go", "internal/hbase/doctor/storage.go", "internal/hbase/report",
+	},
+}
 
 // A verdict that depends on a sentence changes when somebody improves the wording.
 func TestNoLogicSearchesSentences(t *testing.T) {
@@ -40,7 +63,8 @@ func TestNoLogicSearchesSentences(t *testing.T) {
 			if !is || !search.MatchString(types.ExprString(call.Fun)) {
 				continue
 			}
-			if !slices.ContainsFunc(call.Args[:2], func(e ast.Expr) bool { return sentence.MatchString(types.ExprString(e)) }) {
+			isSentence := func(e ast.Expr) bool { return sentence.MatchString(types.ExprString(e)) }
+			if !slices.ContainsFunc(call.Args[:min(2, len(call.Args))], isSentence) {
 				continue
 			}
 			if searching = append(searching, name); !allowed.has(name) {

@@ -2,7 +2,6 @@ package finding
 
 import (
 	"fmt"
-	"strings"
 
 	"github.com/hquorum/hquorum/internal/etcd/fault"
 )
@@ -24,6 +23,7 @@ type Finding struct {
 	Subject, Found string
 	Verdict        Verdict
 	Note           string
+	Denied         bool // it is Refused for lack of a permission
 }
 
 // Of returns a Finding without a note.
@@ -42,7 +42,7 @@ func Refuse(findings []Finding) error {
 			continue
 		}
 		kind := fault.ErrUnsupported
-		if strings.HasPrefix(f.Subject, "access") {
+		if f.Denied {
 			kind = fault.ErrRefused
 		}
 		return fmt.Errorf("%w: %s: %s; %s", kind, f.Subject, f.Found, f.Note)

@@ -133,7 +133,7 @@ func (s *survey) judgeAccess(c Config) finding.Finding {
 	switch {
 	case s.access == nil:
 	case denied(s.access):
-		f.Found, f.Verdict = s.access.Error(), finding.Refused
+		f.Found, f.Verdict, f.Denied = s.access.Error(), finding.Refused, true
 		f.Note = fmt.Sprintf("grant the permission to one of the user's roles: etcdctl role grant-permission ROLE "+
 			"--prefix=true readwrite %s; or check --etcd-user and --etcd-password", c.Prefix)
 	default:

@@ -17,12 +17,10 @@ import (
 	"github.com/hquorum/hquorum/internal/hbase/condition"
 	"github.com/hquorum/hquorum/internal/hbase/incident"
 	"github.com/hquorum/hquorum/internal/hbase/report"
-	"github.com/hquorum/hquorum/internal/member/fitness"
 )
 
 // words are the functions of the templates.
 var words = template.FuncMap{
-	"aside":   fitness.SaysAside,
 	"asset":   asset,
 	"time":    timeTag,
 	"prose":   prose,

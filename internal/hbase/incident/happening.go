@@ -210,12 +210,15 @@ func (h *Happening) Why() string {
 // Remark returns Note, without the words that Why already says.
 func (h *Happening) Remark() string { return strings.TrimPrefix(h.Note, h.Why()+": ") }
 
+// Replaces reports whether Change names the predecessor of the subject.
+func (h *Happening) Replaces() bool { return replaces(h.Kind) && h.Change != "" }
+
 // Detail returns Change, without the parts that Words already says.
 func (h *Happening) Detail() string {
 	switch {
 	case h.Kind == hbasemodel.RegionServerRestarted, h.Kind == hbasemodel.TableState && h.Words != "Table":
 		return ""
-	case replaces(h.Kind) && h.Change != "":
+	case h.Replaces():
 		return "was " + short(h.Old)
 	}
 	return h.Change

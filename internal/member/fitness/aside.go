@@ -2,6 +2,7 @@ package fitness
 
 import (
 	"errors"
+	"fmt"
 	"strings"
 	"time"
 
@@ -20,16 +21,17 @@ func (d Delays) parts() [len(troubles)]time.Duration {
 	return [...]time.Duration{d.Process, d.Disk, d.Store}
 }
 
+// ErrAside matches each verdict of a Race. Stored events have its text, which must not change.
+var ErrAside = errors.New("the server has stepped aside")
+
 var troubles = [...]error{
-	errors.New(steppedAside + ", because its process keeps pausing"),
-	errors.New(steppedAside + ", because its disk is much slower than the others'"),
-	errors.New(steppedAside + ", because it waits much longer for etcd than the others"),
+	fmt.Errorf("%w, because its process keeps pausing", ErrAside),
+	fmt.Errorf("%w, because its disk is much slower than the others'", ErrAside),
+	fmt.Errorf("%w, because it waits much longer for etcd than the others", ErrAside),
 }
 
-const steppedAside = "the server has stepped aside"
-
-// SaysAside reports whether the text of a problem includes a Race's verdict. Stored events have only this text.
-func SaysAside(problem string) bool { return strings.Contains(problem, steppedAside) }
+// SaysAside reports whether a text includes ErrAside. It is for stored events and the API's JSON, which have no more.
+func SaysAside(text string) bool { return strings.Contains(text, ErrAside.Error()) }
 
 // Race has a server step aside while it is clearly slower than a majority that serves. The zero value has not stepped
 // aside. It is not safe for concurrent use.

@@ -10,8 +10,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/spf13/pflag"
-
 	"github.com/hquorum/hquorum/internal/hbase/doctor"
 	"github.com/hquorum/hquorum/shim/store/etcd"
 )
@@ -21,16 +19,6 @@ const sessionTimeoutLimit = 24 * time.Hour
 
 // Check validates the options as a whole. The error is one line that names the option. Check opens nothing.
 func (o *Options) Check() error {
-	err := o.check()
-	o.flags.VisitAll(func(f *pflag.Flag) {
-		if err != nil && strings.HasPrefix(err.Error(), "--"+f.Name+" ") && missingUnit(f) != "" {
-			err = fmt.Errorf("%w; %s", err, missingUnit(f))
-		}
-	})
-	return err
-}
-
-func (o *Options) check() error {
 	if len(o.Listen) == 0 && len(o.TLS.Listen) == 0 {
 		return fmt.Errorf("--listen is empty: give an address such as :2181")
 	}
@@ -70,7 +58,8 @@ func (o *Options) check() error {
 	case (o.External.TLS.Cert == "") != (o.External.TLS.Key == ""):
 		return fmt.Errorf("--etcd-cert and --etcd-key go together: give both or neither")
 	case o.MaxSessionTimeout < o.MinSession():
-		return fmt.Errorf("--max-session-timeout %v is shorter than the minimum of %v", o.MaxSessionTimeout, o.MinSession())
+		return refuseValue(o.flags.Lookup("max-session-timeout"),
+			fmt.Sprintf("is shorter than the minimum of %v", o.MinSession()))
 	case o.MaxSessionTimeout > sessionTimeoutLimit:
 		return fmt.Errorf("--max-session-timeout %v is too long: at most 24h", o.MaxSessionTimeout)
 	case o.MaxBuffer > 1<<28:

@@ -14,8 +14,8 @@ func (o *Options) checkUnreachableTimeout() error {
 	switch {
 	case o.UnreachableTimeout == 0:
 	case o.UnreachableTimeout < minUnreachableTimeout:
-		return fmt.Errorf("--unreachable-timeout %v is too short: give at least %v, such as 10s, or 0 to turn it off",
-			o.UnreachableTimeout, minUnreachableTimeout)
+		return refuseValue(o.flags.Lookup("unreachable-timeout"),
+			fmt.Sprintf("is too short: give at least %v, such as 10s, or 0 to turn it off", minUnreachableTimeout))
 	case !o.CrashDetection || o.KeepDepartures == 0:
 		return errors.New("--unreachable-timeout needs crash detection: " +
 			"remove --crash-detection=false and --keep-departures 0")

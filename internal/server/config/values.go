@@ -39,11 +39,19 @@ func checkValues(fs *pflag.FlagSet) (err error) {
 	fs.VisitAll(func(f *pflag.Flag) {
 		if v, checked := f.Value.(interface{ check() string }); checked && err == nil {
 			if wrong := v.check(); wrong != "" {
-				err = fmt.Errorf("--%s %v %s", f.Name, f.Value, wrong)
+				err = refuseValue(f, wrong)
 			}
 		}
 	})
 	return err
+}
+
+// refuseValue says what is wrong with an option's value, and whether it seems to lack a unit.
+func refuseValue(f *pflag.Flag, wrong string) error {
+	if hint := missingUnit(f); hint != "" {
+		wrong += "; " + hint
+	}
+	return fmt.Errorf("--%s %v %s", f.Name, f.Value, wrong)
 }
 
 func (v *value[T]) check() string {
