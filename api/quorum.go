@@ -94,6 +94,7 @@ func (s *service) questions(api asking) {
 		watches, err := s.l.Watches(ctx)
 		return &Watches{s.l.State(), watches}, err
 	})
+	get(api, "/v1/watchers", tagQuorum, "Which session watches which path", s.watchers)
 	askQuorum(api, "/v1/traffic", tagQuorum, "Unusual behaviour of clients", func(ctx context.Context, _ *struct{}) (*Traffic, error) {
 		traffic, err := s.l.Traffic(ctx)
 		return &Traffic{s.l.State(), traffic}, err

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/internal/hbase/watching"
 )
 
 // Watches implements hbasemodel.Quorum from the four-letter word wchc of every
@@ -24,7 +25,12 @@ func (s *Source) Watches(ctx context.Context) (*hbasemodel.Watches, error) {
 	if err != nil {
 		return nil, advised(err)
 	}
-	t := tally{sessions: map[hbasemodel.SessionID]int{}, paths: map[string]int{}}
+	t := tally{sessions: map[hbasemodel.SessionID]int{}, paths: map[string]int{}, trace: watching.TraceOf(ctx)}
+	for _, server := range s.o.Servers {
+		if !slices.ContainsFunc(answers, func(a said) bool { return a.server == server }) {
+			t.trace.Miss(server)
+		}
+	}
 	for _, a := range answers {
 		t.add(a.text)
 	}
@@ -36,6 +42,7 @@ type tally struct {
 	total    int
 	sessions map[hbasemodel.SessionID]int
 	paths    map[string]int
+	trace    *watching.Trace
 }
 
 // add reads lines, each of them a session with its paths below it, or a path with
@@ -57,6 +64,7 @@ func (t *tally) add(text string) {
 		if !ok || !strings.HasPrefix(path, "/") {
 			continue
 		}
+		t.trace.Add(id, path)
 		t.total++
 		t.sessions[id]++
 		t.paths[path]++

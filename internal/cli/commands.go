@@ -154,11 +154,22 @@ expires if it stays silent, and its longest recent silence. A ZooKeeper shows le
 }
 
 func watchesCommand(e environment) *cobra.Command {
-	return e.apiCommand(&cobra.Command{
-		Use: "watches", Short: "The watches: how many, on which znodes, by which clients",
+	var session string
+	cmd := &cobra.Command{
+		Use: "watches [PATH]", Short: "The watches: how many, on which znodes, by which clients",
+		Long: `Counts the watches by znode and by session. With PATH, it lists the sessions that watch that path,
+also by a recursive watch above it. With --session, it lists the paths that a session watches.`,
 		Example: `  hquorum watches
+  hquorum watches /hbase/master
+  hquorum watches --session 0x100000a5
   hquorum watches -o json | jq .total`,
-	}, &options{}, func(ctx context.Context, j *job, _ []string) error {
+		Args: cobra.MaximumNArgs(1),
+	}
+	cmd.Flags().StringVar(&session, "session", "", "list the watches of the session with this ID")
+	return e.apiCommand(cmd, &options{}, func(ctx context.Context, j *job, args []string) error {
+		if len(args) > 0 || session != "" {
+			return ofQuorum(ctx, j, "/watchers", url.Values{"path": args, "session": {session}}, showWatchers)
+		}
 		return ofQuorum(ctx, j, "/watches", nil, func(p *page, w *api.Watches) {
 			p.missing(w.Telling)
 			showWatches(p, &w.Watches.Watches)

@@ -86,6 +86,18 @@ func showWatches(p *page, w *hbasemodel.Watches) {
 	p.more(len(sessions))
 }
 
+func showWatchers(p *page, w *lookout.Watchers) {
+	p.missing(w.Telling)
+	t := newTable("ZNODE", "SESSION", "KIND")
+	for _, r := range w.Rows {
+		t.row(r.Path, r.Session, strings.Join(r.Kinds, ", "))
+	}
+	p.printOr(t, "no watches are known")
+	if limits := w.Limits(); limits != "" {
+		p.note("%s", limits)
+	}
+}
+
 // more says how many rows were left out.
 func (p *page) more(all int) {
 	if all > shown {

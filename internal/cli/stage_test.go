@@ -31,6 +31,7 @@ import (
 	"github.com/hquorum/hquorum/internal/hbase/pb"
 	"github.com/hquorum/hquorum/internal/hbase/salt"
 	"github.com/hquorum/hquorum/internal/hbase/traffic"
+	"github.com/hquorum/hquorum/internal/hbase/watching"
 	"github.com/hquorum/hquorum/internal/member/fitness"
 	"github.com/hquorum/hquorum/internal/server/web"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
@@ -90,6 +91,10 @@ func (*census) AddSessions(context.Context, []*hbasemodel.Session) []string { re
 func (*census) AddWatches(context.Context, *hbasemodel.Watches) []string    { return nil }
 func (*census) AddTraffic(*traffic.Traffic)                                 {}
 func (*census) MemberName(string) string                                    { return "" }
+
+func (*census) Watchers(context.Context, watching.Filter) ([]watching.Watch, []string) {
+	return nil, nil
+}
 
 func (*census) Loads(context.Context, time.Time) (map[string][]chronicle.Load, []string) {
 	return nil, nil

@@ -3,6 +3,7 @@ package shim
 import (
 	"github.com/hquorum/hquorum/internal/shim/replica"
 	"github.com/hquorum/hquorum/internal/shim/tree"
+	"github.com/hquorum/hquorum/internal/shim/watch"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
@@ -61,6 +62,11 @@ func (s *Server) Watches() Watches {
 
 // WatchTotals is Watches without ByPath. Its cost grows with the connections, and not with the watches.
 func (s *Server) WatchTotals() Watches { return watchesOf(s.watches.CountBySession()) }
+
+// ListWatches is watch.Manager.List for the clients of this server.
+func (s *Server) ListWatches(sessions []znode.SessionID, path znode.Path) []watch.Watch {
+	return s.watches.List(sessions, path)
+}
 
 func watchesOf(bySession map[znode.SessionID]int) Watches {
 	w := Watches{BySession: bySession}

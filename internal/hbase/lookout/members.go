@@ -18,6 +18,7 @@ import (
 	"github.com/hquorum/hquorum/internal/hbase/logbook"
 	"github.com/hquorum/hquorum/internal/hbase/membership"
 	"github.com/hquorum/hquorum/internal/hbase/traffic"
+	"github.com/hquorum/hquorum/internal/hbase/watching"
 )
 
 // Census knows the members of a quorum, and asks each for what it alone knows about its clients.
@@ -30,6 +31,8 @@ type Census interface {
 	// return the names of the members that have not answered.
 	AddSessions(ctx context.Context, sessions []*hbasemodel.Session) (missing []string)
 	AddWatches(ctx context.Context, watches *hbasemodel.Watches) (missing []string)
+	// Watchers returns the watches of the other members' clients, in any order.
+	Watchers(ctx context.Context, f watching.Filter) (rows []watching.Watch, missing []string)
 	// Loads returns how busy each member has been since a time.
 	Loads(ctx context.Context, since time.Time) (byMember map[string][]chronicle.Load, missing []string)
 	// AddTraffic adds what the other members reported last. It must not block.

@@ -76,6 +76,7 @@ func (c *Census) serve(ctx context.Context) {
 	mux.HandleFunc(absencesPath, c.serveAbsences)
 	mux.Handle(trafficPath, answering(c.o.Own.Traffic))
 	mux.Handle(watchesPath, answering(c.o.Own.Watches))
+	mux.HandleFunc(watchersPath, c.serveWatchers)
 	mux.Handle(sessionsPath, answering(func(ctx context.Context) ([]*hbasemodel.Session, error) {
 		all, err := c.o.Own.Sessions(ctx)
 		return slices.DeleteFunc(all, func(s *hbasemodel.Session) bool { return !s.Told() }), err

@@ -30,7 +30,7 @@ const clusterPath = "/v1/clusters/{cluster}"
 var (
 	served = []string{
 		"/v1/state", "/v1/status", "/v1/about", "/v1/rules", "/v1/clusters", "/v1/events", "/v1/sessions",
-		"/v1/watches", "/v1/traffic", "/v1/others",
+		"/v1/watches", "/v1/watchers", "/v1/traffic", "/v1/others",
 		"/v1/members", "/v1/znode", "/v1/tree", "/v1/history", "/v1/diff", "/v1/openapi.json", "/v1/openapi.yaml",
 	}
 	servedOfClusters = []string{

@@ -1,0 +1,35 @@
+package shimsource
+
+import (
+	"cmp"
+	"context"
+
+	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/internal/hbase/watching"
+	"github.com/hquorum/hquorum/internal/shim/watch"
+	"github.com/hquorum/hquorum/shim/znode"
+)
+
+var watchKinds = map[watch.Kind]string{
+	watch.Data: "data", watch.Children: "children", watch.Persistent: "persistent", watch.Recursive: "recursive",
+}
+
+// ListWatches implements watching.Lister.
+func (s *Source) ListWatches(ctx context.Context, f watching.Filter) ([]watching.Watch, error) {
+	if err := cmp.Or(f.Validate(), s.health(ctx)); err != nil {
+		return nil, err
+	}
+	var sessions []znode.SessionID
+	for _, id := range f.Sessions {
+		sessions = append(sessions, znode.SessionID(id))
+	}
+	var all []watching.Watch
+	for _, w := range s.server.ListWatches(sessions, znode.Path(f.Path)) {
+		row := watching.Watch{Path: string(w.Path), Session: hbasemodel.SessionID(w.Session)}
+		for _, k := range w.Kinds {
+			row.Kinds = append(row.Kinds, watchKinds[k])
+		}
+		all = append(all, row)
+	}
+	return all, nil
+}
