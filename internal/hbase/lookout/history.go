@@ -87,7 +87,8 @@ func (c *Change) By() string {
 func (c *Change) Meaning() string {
 	var parts []string
 	for _, f := range c.Fields {
-		parts = append(parts, fmt.Sprintf("%s: %s → %s", f.Name, brief(f.Old), brief(f.New)))
+		before, after := fromDifference(f.Old, f.New)
+		parts = append(parts, fmt.Sprintf("%s: %s → %s", f.Name, brief(before), brief(after)))
 	}
 	switch {
 	case len(parts) > 0:
@@ -111,6 +112,19 @@ func brief(text string) string {
 		return string(letters[:maxValueRunes]) + "…"
 	}
 	return text
+}
+
+// fromDifference drops most of the common start of two values, if brief would cut them off before they differ.
+func fromDifference(a, b string) (string, string) {
+	const kept = maxValueRunes / 4
+	x, y, common := []rune(a), []rune(b), 0
+	for common < min(len(x), len(y)) && x[common] == y[common] {
+		common++
+	}
+	if common < maxValueRunes-kept || max(len(x), len(y)) <= maxValueRunes {
+		return a, b
+	}
+	return "…" + string(x[common-kept:]), "…" + string(y[common-kept:])
 }
 
 // History returns the latest changes, up to most of them. If the quorum keeps no history, Told is false and there is no
@@ -315,6 +329,14 @@ func (l *Lookout) change(c *chronicle.Change) (*Change, error) {
 		return shown, nil
 	}
 	before, after := fieldsOf(sides[0]), fieldsOf(sides[1])
+	// What is not shown may differ too: a secret, the end of a large value, or the hash of a password.
+	if text, raw := after["data"]; raw && text == before["data"] && !bytes.Equal(c.Before.Data, c.After.Data) {
+		before["data"] = fmt.Sprintf("%d bytes", len(c.Before.Data))
+		after["data"] = fmt.Sprintf("%d other bytes", len(c.After.Data))
+	}
+	if after["acl"] == before["acl"] && !slices.Equal(c.Before.ACL, c.After.ACL) {
+		after["acl"] += " (another password)"
+	}
 	names := maps.Clone(before)
 	maps.Copy(names, after)
 	for _, name := range slices.Sorted(maps.Keys(names)) {

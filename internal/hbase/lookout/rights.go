@@ -50,6 +50,22 @@ func (l *Lookout) rightTo(ctx context.Context, at string) right {
 	return granted
 }
 
+// protectedLater reports whether a znode of the past has been protected since. If it is still there, its ACL decides.
+func (l *Lookout) protectedLater(ctx context.Context, at string) bool {
+	files, knows := l.o.Quorum.(interface {
+		ProtectedLater(ctx context.Context, path string) bool
+	})
+	if !knows || !l.IsPast() || !l.o.Past.There() {
+		return false
+	}
+	if l.o.Present != nil {
+		if z, err := l.o.Present.peek(ctx, at); err == nil && !z.Stat.Ctime.After(l.Now()) {
+			return false
+		}
+	}
+	return files.ProtectedLater(ctx, at)
+}
+
 // everyAncestor reports whether is holds for all ancestors of a znode.
 func everyAncestor(at string, is func(dir string) bool) bool {
 	dir := path.Dir(at)
@@ -81,7 +97,7 @@ func (s *survey) readable(at string) bool {
 		if s.then && (r == granted || r == absent) {
 			r = s.l.rightTo(s.ctx, at)
 		}
-		s.known[at] = r == granted || r == absent
+		s.known[at] = (r == granted || r == absent) && !s.l.protectedLater(s.ctx, at)
 	}
 	return s.known[at]
 }

@@ -83,6 +83,21 @@ func (l *Lookout) Znode(ctx context.Context, path string) (*Znode, error) {
 	return l.show(z, children)
 }
 
+// Data returns all the data of a znode. It returns the same errors as Znode, and hbasemodel.ErrHidden for a secret.
+func (l *Lookout) Data(ctx context.Context, path string) ([]byte, error) {
+	if err := l.away(); err != nil {
+		return nil, err
+	}
+	z, _, err := l.read(ctx, path)
+	if err != nil {
+		return nil, err
+	}
+	if secret(path) || !l.showsData(&z) {
+		return nil, fmt.Errorf("%s %w: its data is secret", path, hbasemodel.ErrHidden)
+	}
+	return z.Data, nil
+}
+
 // show says what a znode means, without secrets.
 func (l *Lookout) show(z hbasemodel.Znode, children []string) (*Znode, error) {
 	if children == nil {
@@ -117,13 +132,13 @@ func (l *Lookout) show(z hbasemodel.Znode, children []string) (*Znode, error) {
 	return shown, nil
 }
 
-// hiddenNow reports of a znode of the past whether not everybody may read it now.
+// hiddenNow reports of a znode of the past whether not everybody may read it now, or could before its deletion.
 func (l *Lookout) hiddenNow(path string) bool {
-	if l.o.Present == nil {
-		return false
+	r := absent
+	if l.o.Present != nil {
+		r = l.o.Present.rightTo(context.Background(), path)
 	}
-	r := l.o.Present.rightTo(context.Background(), path)
-	return r == denied || r == unknown
+	return r == denied || r == unknown || l.protectedLater(context.Background(), path)
 }
 
 // clusterOf finds the cluster that a path is in.

@@ -48,6 +48,8 @@ type Quorum struct {
 	excerpting chan struct{} // capacity 1
 	excerpt    *excerpt      // the last one, or nil; a writer holds both excerpting and mu
 
+	later protections
+
 	mu    sync.Mutex
 	tree  *datatree.Tree // nil until the replay begins
 	scope *clusters      // that of tree

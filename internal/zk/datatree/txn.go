@@ -147,6 +147,17 @@ func (t *Txn) read(c *jute.Cursor, op proto.OpCode) {
 	}
 }
 
+// NewACLs returns the znodes whose ACLs t sets, with those ACLs.
+func (t *Txn) NewACLs() iter.Seq2[znode.Path, []znode.ACL] {
+	return func(yield func(znode.Path, []znode.ACL) bool) {
+		for _, s := range t.steps {
+			if s.Kind == record.ACLSet && !yield(s.Path, s.ACL) {
+				return
+			}
+		}
+	}
+}
+
 func (t *Txn) add(s step) { t.steps = append(t.steps, s) }
 
 func (t *Txn) create(c *jute.Cursor, op proto.OpCode) {
