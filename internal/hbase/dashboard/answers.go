@@ -22,6 +22,7 @@ const (
 type answers struct {
 	sessions cached[*sessions]
 	about    cached[hbasemodel.About]
+	watchers sync.Map // *cached[*lookout.Watchers] by filter
 }
 
 // cached is the last answer to a question. Whoever asks for it while it is old waits

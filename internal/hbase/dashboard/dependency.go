@@ -15,6 +15,7 @@ var dependencies = map[string]func(*pageView) string{
 	"regions":   (*pageView).tableDependency,
 	"no-table":  (*pageView).tableDependency,
 	"incident":  (*pageView).incidentDependency,
+	"changes":   (*pageView).changesDependency,
 	"no-moment": func(*pageView) string { return "" },
 }
 
@@ -48,6 +49,15 @@ func (v *pageView) incidentDependency() string {
 
 // isCostly reports whether a card is drawn only when its page is fetched.
 func isCostly(card string) bool { return dependencies[card] != nil }
+
+// A card is deferred if it takes long, and the rest of its page is useful without it. The page first has a placeholder,
+// whose hash is the revision followed by deferredMark. So the stream calls the card outdated, and the browser fetches
+// the page again, with completeParameter.
+const deferredMark, completeParameter = "-", "complete"
+
+func (v *pageView) defers(card string) bool {
+	return card == "changes" && v.readsRecent() && !v.complete
+}
 
 // revision returns the hash that a costly card has if it is drawn now.
 func (v *pageView) revision(card string) string { return hash([]byte(dependencies[card](v))) }

@@ -55,15 +55,19 @@ func (v *pageView) render(w io.Writer) error {
 func (v *pageView) draw(ids []string) ([]drawn, error) {
 	all := make([]drawn, 0, len(ids))
 	for _, id := range ids {
-		if v.isEmpty(id) {
-			all = append(all, drawn{ID: id, Hash: hash(nil)})
-			continue
-		}
 		var revision string
 		if isCostly(id) && !v.IsPast() { // first, so that a change during the drawing outdates the card
 			revision = v.revision(id)
 		}
-		html, err := execute(id, v)
+		if v.isEmpty(id) {
+			all = append(all, drawn{ID: id, Hash: cmp.Or(revision, hash(nil))})
+			continue
+		}
+		name := id
+		if v.defers(id) {
+			name, revision = "deferred", revision+deferredMark
+		}
+		html, err := execute(name, v)
 		if problem := (unanswered{}); errors.As(err, &problem) {
 			html, err = execute("problem", struct{ Card, Problem string }{cmp.Or(headings[id], id), problem.Error()})
 		}

@@ -99,28 +99,20 @@ func (v *pageView) Sessions() (sessionList, error) {
 	if err != nil {
 		return sessionList{}, err
 	}
-	sought, role := v.sought(), v.Ask("role")
 	l := sessionList{Telling: all.Telling, Roles: hbasemodel.AllRoles()}
-	l.Rows, l.Paging = paged(v, "part", all.Rows, func(s *hbasemodel.Session) bool {
-		if role != "" && string(s.Role) != role {
-			return false
-		}
-		return contains(s.ID.String()+" "+s.Address, sought) ||
-			slices.ContainsFunc(s.Servers, func(name string) bool { return contains(name, sought) })
-	})
+	l.Rows, l.Paging = paged(v, "part", all.Rows, v.matchesSession)
 	v.shownSessions = l.Rows
 	return l, nil
 }
 
-// Watches counts who waits for what, the znodes with the most watches first.
-func (v *pageView) Watches() (*lookout.Watches, error) {
-	w, err := answered(v.board.l.Watches(v.ctx))
-	if err != nil {
-		return nil, err
+// matchesSession reports whether the page's filter matches a session.
+func (v *pageView) matchesSession(s *hbasemodel.Session) bool {
+	if role := v.Ask("role"); role != "" && string(s.Role) != role {
+		return false
 	}
-	sorted := *w
-	sorted.ByPath = slices.SortedStableFunc(slices.Values(w.ByPath), func(a, b hbasemodel.PathCount) int { return b.Count - a.Count })
-	return &sorted, nil
+	sought := v.sought()
+	return contains(s.ID.String()+" "+s.Address, sought) ||
+		slices.ContainsFunc(s.Servers, func(name string) bool { return contains(name, sought) })
 }
 
 // Traffic gives what clients did that HBase's own never do.

@@ -2,6 +2,7 @@ package dashboard
 
 import (
 	"cmp"
+	"errors"
 	"maps"
 	"slices"
 	"time"
@@ -155,6 +156,9 @@ func (v *pageView) isEmpty(card string) bool {
 		return len(s.Draining.Rows) == 0
 	case "replication-brief", "queues":
 		return len(s.Replication.Peers.Rows)+len(s.Replication.Queues.Rows) == 0
+	case "changes", "watchers":
+		_, err := v.read(v.ZnodePath())
+		return errors.Is(err, hbasemodel.ErrBadPath) || errors.Is(err, hbasemodel.ErrHidden)
 	case "work":
 		running := s.MasterProcedures()
 		return (running == nil || running.Count == 0) && len(s.Procedures.Rows)+len(s.SplitTasks.Rows)+

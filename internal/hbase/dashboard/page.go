@@ -41,7 +41,9 @@ var pages = []*page{
 	{path: "sessions", title: "Sessions", short: "Sessions", key: "s", beat: lively, whole: true, cards: []string{"roles", "sessions", "watches", "traffic"}},
 	{path: "quorum", title: "Quorum", short: "Quorum", key: "q", beat: lively, whole: true, cards: []string{"members", "member-events"}},
 	{path: "doctor", title: "Doctor", short: "Doctor", key: "d", beat: calm, cards: []string{"findings", "rules", "sizes"}},
-	{path: "znodes", title: "Znodes", short: "Znodes", key: "z", beat: lively, whole: true, cards: []string{"tree", "znode"}},
+	{path: "znodes", title: "Znodes", short: "Znodes", key: "z", beat: lively, whole: true, cards: []string{
+		"tree", "znode", "changes", "watchers",
+	}},
 	{path: "others", title: "Other applications", short: "Others", key: "h", beat: calm, whole: true, cards: []string{"others"}},
 	{path: "table", title: "Table", below: "tables", beat: calm, cards: []string{"schema", "regions"}},
 }
@@ -49,7 +51,7 @@ var pages = []*page{
 // headings are those of cards where the quorum, which is asked for them, does not answer.
 var headings = map[string]string{
 	"roles": "Sessions by role", "sessions": "Sessions", "watches": "Watches", "traffic": "Unusual clients", "tree": "Tree", "others": "Other applications",
-	"incident": "Incident",
+	"incident": "Incident", "changes": "Changes", "watchers": "Watchers",
 }
 
 // lost is shown for an address that is none, noTable for a table that is none, and noMoment for a moment of which

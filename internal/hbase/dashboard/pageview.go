@@ -26,6 +26,8 @@ type pageView struct {
 	lastEvent uint64
 	// refused says why the requested moment cannot be shown. It is zero for most requests.
 	refused refusal
+	// complete means that the request asks for deferred cards too.
+	complete bool
 
 	State    hbasemodel.State
 	Observed hbasemodel.Observed
@@ -147,9 +149,8 @@ func (v *pageView) Live() string {
 // Ask returns a query parameter.
 func (v *pageView) Ask(name string) string { return v.query.Get(name) }
 
-// Moment returns the requested moment as the user typed it. Refusal returns why it cannot be shown.
-func (v *pageView) Moment() string  { return cmp.Or(v.refused.typed, v.Ask("at")) }
-func (v *pageView) Refusal() string { return v.refused.why }
+// Moment returns the requested moment as the user typed it.
+func (v *pageView) Moment() string { return cmp.Or(v.refused.typed, v.Ask("at")) }
 
 // Several reports whether there is more than one cluster.
 func (v *pageView) Several() bool { return len(v.Clusters) > 1 }

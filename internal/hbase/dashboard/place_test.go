@@ -1,6 +1,7 @@
 package dashboard
 
 import (
+	"errors"
 	"net/http"
 	"net/http/httptest"
 	"strings"
@@ -19,7 +20,8 @@ func TestMovingInTimeKeepsThePlace(t *testing.T) {
 			"/table?name=t&at=never": "table?name=t", "/incident?since=x&at=never": "incident", "/?at=never": "./",
 		} {
 			got := httptest.NewRecorder()
-			r.http.ServeHTTP(got, Refused(httptest.NewRequest(http.MethodGet, address, nil), http.StatusNotFound, "no"))
+			request := httptest.NewRequest(http.MethodGet, address, nil)
+			r.http.ServeHTTP(got, Refused(request, http.StatusNotFound, errors.New("no")))
 			if !strings.Contains(got.Body.String(), `<a href="`+want+`">back to live`) {
 				t.Errorf("%s shows\n%s\nwant a link back to %s", address, got.Body, want)
 			}

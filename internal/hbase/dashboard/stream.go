@@ -60,7 +60,7 @@ type stream struct {
 // stream serves a page's changes.
 func (b *board) stream(w http.ResponseWriter, r *http.Request) {
 	if refused, is := refusalOf(r); is {
-		http.Error(w, refused.why, refused.status)
+		http.Error(w, refused.why.Error(), refused.status)
 		return
 	}
 	query := r.URL.Query()

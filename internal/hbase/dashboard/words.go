@@ -14,6 +14,7 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/internal/base/duration"
 	"github.com/hquorum/hquorum/internal/base/english"
+	"github.com/hquorum/hquorum/internal/hbase/chronicle"
 	"github.com/hquorum/hquorum/internal/hbase/condition"
 	"github.com/hquorum/hquorum/internal/hbase/incident"
 	"github.com/hquorum/hquorum/internal/hbase/report"
@@ -46,8 +47,12 @@ var words = template.FuncMap{
 	"join":    func(parts []string) string { return strings.Join(parts, ", ") },
 	"bytes64": func(n int) string { return humanize.IBytes(uint64(n)) },
 	"latest":  latest,
-	"dump":    dump,
-	"binary":  binary,
+
+	"changed":     func(k chronicle.ChangeKind) string { return changeWords[k] },
+	"permissions": permissions,
+
+	"dump":   dump,
+	"binary": binary,
 	"first": func(n int, rows any) any {
 		return reflect.ValueOf(rows).Slice(0, min(n, reflect.ValueOf(rows).Len())).Interface()
 	},

@@ -2,6 +2,7 @@ package dashboard
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/hex"
 	"encoding/json"
 	"errors"
@@ -179,6 +180,17 @@ func (v *pageView) Znode() any {
 		}
 	}
 	return d
+}
+
+// permissions spells out the letters of an ACL's entry, such as "rw".
+func permissions(letters string) string {
+	var all []string
+	for _, word := range []string{"create", "delete", "read", "write", "administer"} {
+		if strings.Contains(letters, word[:1]) {
+			all = append(all, word)
+		}
+	}
+	return cmp.Or(strings.Join(all, ", "), "do nothing")
 }
 
 // indent writes a message over several lines, empty for one that says nothing.

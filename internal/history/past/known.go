@@ -3,7 +3,6 @@ package past
 import (
 	"context"
 	"errors"
-	"fmt"
 	"path/filepath"
 	"slices"
 	"time"
@@ -48,12 +47,12 @@ func (o Options) waitForRuns(ctx context.Context, at time.Time) ([]history.Run, 
 		case !latest.Until.Before(at):
 			return runs, nil
 		case at.After(now):
-			return nil, fmt.Errorf("%s is %w", Format(at), ErrFuture)
+			return nil, refuse("%s is %w", at, ErrFuture)
 		case now.After(at.Add(patience)) && latest.End == history.Stopped:
 			return runs, nil // Outages reports it
 		case now.After(at.Add(patience)):
-			return nil, fmt.Errorf("%w: the history ends at %s, when %s",
-				ErrNotRecorded, Format(latest.Until), endReasons[latest.End])
+			return nil, refuse("%w: the history ends at %s, when %s",
+				ErrNotRecorded, latest.Until, endReasons[latest.End])
 		}
 		if err := pause.For(ctx, pollInterval); err != nil {
 			return nil, err

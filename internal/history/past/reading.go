@@ -116,7 +116,7 @@ func (r *reading) resolve(ctx context.Context, at Point) (err error) {
 	var txn *datatree.Txn
 	switch {
 	case r.abandoned && r.inOutage(at.Time):
-		return fmt.Errorf("%w: this server recorded nothing at %s", ErrNotRecorded, Format(at.Time))
+		return refuse("%w: this server recorded nothing at %s", ErrNotRecorded, at.Time)
 	case !at.Time.IsZero():
 		if len(r.runs) == 0 {
 			err = r.checkNotFuture(at.Time)
@@ -151,7 +151,7 @@ func (r *reading) checkNotFuture(at time.Time) error {
 	}
 	last, err := r.files.Last()
 	if err == nil && (last == nil || at.After(time.UnixMilli(last.Time))) {
-		err = fmt.Errorf("%s is %w", Format(at), ErrFuture)
+		err = refuse("%s is %w", at, ErrFuture)
 	}
 	return err
 }
@@ -181,8 +181,8 @@ func (r *reading) lastBy(ctx context.Context, end time.Time) (last znode.Zxid, e
 	if gap := (*datadir.Gap)(nil); errors.As(err, &gap) && gap.Next.Time > end.UnixMilli() {
 		err = nil // unless end lies in the gap, and changes before it may be missing
 		if r.inOutage(end) || end.After(gap.Until) && !r.covered(end) {
-			err = fmt.Errorf("%w: the changes between %s and %s are not in any log",
-				ErrNotRecorded, Format(gap.Until), Format(time.UnixMilli(gap.Next.Time)))
+			err = refuse("%w: the changes between %s and %s are not in any log",
+				ErrNotRecorded, gap.Until, time.UnixMilli(gap.Next.Time))
 		}
 	}
 	return last, err
@@ -213,8 +213,7 @@ func (r *reading) fromSnapshot(from znode.Zxid, load loader, use func(*datatree.
 		case err != nil:
 			return err
 		case tree == nil:
-			return fmt.Errorf("%w: %s has no snapshot, and its logs do not go back to the beginning",
-				ErrNotRecorded, r.o.Dir)
+			return fmt.Errorf("%w: there is no snapshot, and the logs do not go back to the beginning", ErrNotRecorded)
 		}
 		begun := tree.Zxid
 		switch err = use(tree); {
@@ -276,7 +275,7 @@ func (r *reading) treeTime(tree *datatree.Tree) (time.Time, error) {
 	case !made.After(r.end):
 		return made, nil
 	case tree.Zxid > r.last:
-		return made, fmt.Errorf("%w: the history goes back to %s", ErrNotRecorded, Format(made))
+		return made, refuse("%w: the history goes back to %s", ErrNotRecorded, made)
 	}
 	return r.end, nil // the clock has been set back since
 }

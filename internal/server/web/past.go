@@ -89,7 +89,7 @@ func (m *pastViews) beside(next http.Handler) http.Handler {
 		}
 		at, err := canonical(query, said, isAPI, time.Now())
 		if err != nil {
-			refuse(next, w, r, http.StatusUnprocessableEntity, err.Error())
+			refuse(next, w, r, http.StatusUnprocessableEntity, err)
 			return
 		}
 		// The menu's link to the incident page has no times. Do not redirect it, so that the page links to the
@@ -103,7 +103,7 @@ func (m *pastViews) beside(next http.Handler) http.Handler {
 		}
 		end, err := m.awaitTurn(r.Context())
 		if err != nil {
-			refuse(next, w, r, http.StatusServiceUnavailable, err.Error())
+			refuse(next, w, r, http.StatusServiceUnavailable, err)
 			return
 		}
 		defer end()
@@ -115,7 +115,7 @@ func (m *pastViews) beside(next http.Handler) http.Handler {
 			end()
 		}
 		if err != nil {
-			refuse(next, w, r, http.StatusNotFound, err.Error())
+			refuse(next, w, r, http.StatusNotFound, err)
 			return
 		}
 		if isAPI { // the API does not know this parameter
@@ -125,6 +125,25 @@ func (m *pastViews) beside(next http.Handler) http.Handler {
 		}
 		shown.handler.ServeHTTP(w, r)
 	})
+}
+
+// recent returns dashboard.Options.Recent, for visitors or for trusted readers.
+func (m *pastViews) recent(trusted bool) func(context.Context) (*lookout.Lookout, func(), error) {
+	return func(ctx context.Context) (l *lookout.Lookout, end func(), err error) {
+		asked := time.Now()
+		if end, err = m.awaitTurn(ctx); err != nil {
+			return nil, nil, err
+		}
+		shown, err := m.show(ctx, moment{Point: past.Point{Time: m.shareNow(asked)}})
+		if err != nil {
+			end()
+			return nil, nil, err
+		}
+		if trusted {
+			return shown.lookout.Unrestricted(), end, nil
+		}
+		return shown.lookout.Public(), end, nil
+	}
 }
 
 // moment is what a view shows. See past.Options for since.
@@ -192,9 +211,9 @@ func needsHistory(path string) bool {
 func isAPI(r *http.Request) bool { return strings.HasPrefix(r.URL.Path, "/v1/") }
 
 // refuse sends an error response. A browser gets the error on a dashboard page of the present.
-func refuse(present http.Handler, w http.ResponseWriter, r *http.Request, status int, why string) {
+func refuse(present http.Handler, w http.ResponseWriter, r *http.Request, status int, why error) {
 	if isAPI(r) || !strings.Contains(r.Header.Get("Accept"), "text/html") {
-		refusePlainly(w, r, status, why)
+		refusePlainly(w, r, status, why.Error())
 		return
 	}
 	present.ServeHTTP(w, dashboard.Refused(r, status, why))
@@ -204,7 +223,7 @@ func refuse(present http.Handler, w http.ResponseWriter, r *http.Request, status
 func withoutPast(present http.Handler, why string) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Query().Has("at") {
-			refuse(present, w, r, http.StatusNotFound, why)
+			refuse(present, w, r, http.StatusNotFound, errors.New(why))
 			return
 		}
 		present.ServeHTTP(w, r)
@@ -247,7 +266,7 @@ func oldestIn(dir string) func() time.Time {
 func newPastViews(ctx context.Context, present *lookout.Lookout, o past.Options, log zerolog.Logger) *pastViews {
 	return &pastViews{
 		o: o, present: present, life: ctx, turn: make(chan struct{}, 1),
-		serve: func(l *lookout.Lookout) http.Handler { return show(ctx, l, o.Dir, log) },
+		serve: func(l *lookout.Lookout) http.Handler { return show(ctx, l, o.Dir, nil, log) },
 	}
 }
 
@@ -306,8 +325,8 @@ func (m *pastViews) read(ctx context.Context, at moment) (*pastView, error) {
 		case lookout.Watching:
 			return shown, nil
 		case lookout.Gone:
-			shown.end()
-			return nil, errors.New(state.Problem)
+			defer shown.end()
+			return nil, cmp.Or(shown.lookout.Away(), errors.New(state.Problem))
 		}
 		if err := changes.Next(ctx); err != nil {
 			if shown.Err() != nil {

@@ -111,12 +111,13 @@ func New(ctx context.Context, o Options) *Site {
 			start("aborts", explainExits)
 		}
 	}
-	s.Present = show(ctx, o.Lookout, o.Past.Dir, o.Log)
 	if o.Past.Dir == "" {
+		s.Present = show(ctx, o.Lookout, "", nil, o.Log)
 		s.Handler = withoutPast(s.Present, o.NoPast)
 		return s
 	}
 	s.past = newPastViews(ctx, o.Lookout, o.Past, o.Log)
+	s.Present = show(ctx, o.Lookout, o.Past.Dir, s.past, o.Log)
 	if !o.Began.IsZero() {
 		s.past.o.MaxBytes = maxPastBytes
 		start("past", func(ctx context.Context, o Options) { s.past.recall(ctx, o.Began) })
@@ -138,11 +139,17 @@ func (s *Site) Close() {
 }
 
 // show returns a handler for a lookout's view: the API under /v1, and the dashboard elsewhere. Its streams end with
-// ctx. history is the history's directory, or "".
-func show(ctx context.Context, l *lookout.Lookout, history string, log zerolog.Logger) *http.ServeMux {
+// ctx. history is the history's directory, or "". views is nil without one, and if l is one of them.
+func show(
+	ctx context.Context, l *lookout.Lookout, history string, views *pastViews, log zerolog.Logger,
+) *http.ServeMux {
 	o := historyOptions(history)
 	o.Log = log.With().Str("part", "dashboard").Logger()
-	mux := ByAudience(l, func(view *lookout.Lookout, _ bool) http.Handler {
+	mux := ByAudience(l, func(view *lookout.Lookout, trusted bool) http.Handler {
+		o := o
+		if views != nil {
+			o.Recent = views.recent(trusted)
+		}
 		mux := http.NewServeMux()
 		mux.Handle("/v1/", api.Handler((*front.Lookout)(view), api.Options{Version: version.Number, Context: ctx}))
 		mux.Handle("/", dashboard.Handler(view, o))

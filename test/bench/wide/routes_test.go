@@ -19,7 +19,7 @@ import (
 )
 
 // unlinked are the addresses that neither the API's description nor a page leads to.
-var unlinked = []string{"/healthz", "/readyz", "/metrics", "/live", "/?at=THEN"}
+var unlinked = []string{"/healthz", "/readyz", "/metrics", "/live", "/data", "/?at=THEN"}
 
 // registered matches where the source gives a handler a fixed path.
 var registered = regexp.MustCompile(`\.Handle(?:Func)?\("(?:GET )?(/[^"]*)"`)

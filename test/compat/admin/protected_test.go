@@ -201,6 +201,7 @@ func (s site) routes(since time.Time) []string {
 		s.t.Fatalf("the description has %d routes, %v; want at least 40", len(described.Paths), err)
 	}
 	all := []string{"/", "/metrics", "/healthz?verbose", "/readyz?verbose", "/table?name=t", "/incident?all=1"}
+	all = append(all, "/v1/watchers", "/sessions?q=0x", "/live?page=sessions&q=0x")
 	for route, op := range described.Paths {
 		query := url.Values{}
 		for _, p := range op.Get.Parameters {
@@ -223,7 +224,8 @@ func (s site) routes(since time.Time) []string {
 		}
 	}
 	for _, at := range strings.Fields("/private /open/closed /hbase/hbaseid /hbase/master /hbase/namespace /gone") {
-		all = append(all, "/v1/znode?path="+at, "/znodes?path="+at, "/v1/history?below=true&path="+at)
+		all = append(all, "/v1/znode?path="+at, "/znodes?path="+at, "/v1/history?below=true&path="+at,
+			"/znodes?complete=1&path="+at, "/data?path="+at, "/v1/watchers?path="+at)
 	}
 	slices.Sort(all)
 	return slices.DeleteFunc(slices.Compact(all), markers.MatchString) // an answer may repeat the question

@@ -13,7 +13,7 @@ import { launch, check, equal, holds } from './driver.mjs';
 const { ADMIN = '', HQUORUM = '' } = process.env;
 const paths = [
   '', 'doctor', 'table?name=orders', 'incident', 'servers', 'timeline', 'tables?q=ord', 'replication', 'sessions',
-  'quorum', 'znodes?path=/hbase/rs', 'others',
+  'quorum', 'znodes?path=/hbase/rs', 'others', 'znodes?path=/hbase/table/orders', 'sessions?role=client',
 ];
 const patience = 120000;
 const browser = await launch();
@@ -28,6 +28,7 @@ const faults = [];
 async function load(page, path) {
   await page.goto(`http://${ADMIN}/${path}`, { timeout: patience });
   await page.locator('#live[data-state=live]').waitFor({ timeout: patience });
+  await page.locator('[data-deferred]').waitFor({ state: 'detached', timeout: patience });
 }
 
 /**

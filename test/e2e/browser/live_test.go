@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
@@ -25,7 +26,11 @@ type step struct {
 	Travels bool `json:"travels,omitempty"`
 }
 
-const tablePage = "table?name=orders"
+const (
+	tablePage   = "table?name=orders"
+	znodePage   = "znodes?path=/hbase/table/orders"
+	clientsPage = "sessions?role=client"
+)
 
 // TestOpenPagesStayTrue keeps every page open while things happen in a random order. After each step, live.mjs checks
 // that each page equals a fresh load of it, agrees with the commands, and has kept what the reader did.
@@ -70,9 +75,11 @@ func TestOpenPagesStayTrue(t *testing.T) {
 		},
 		func() {
 			p.setState(payload.TableDisabled)
-			settle(step{Name: "the table is disabled", Shows: map[string]string{tablePage: "DISABLED"}})
+			shows := map[string]string{tablePage: "DISABLED", znodePage: "ENABLED → DISABLED"}
+			settle(step{Name: "the table is disabled", Shows: shows})
 			p.dropTable()
-			settle(step{Name: "it is dropped", Shows: map[string]string{tablePage: "There is no such table"}})
+			shows = map[string]string{tablePage: "There is no such table", znodePage: "Deleted by"}
+			settle(step{Name: "it is dropped", Shows: shows})
 			p.createTable()
 			settle(step{Name: "it is created again", Shows: map[string]string{tablePage: "ENABLED"}})
 		},
@@ -88,6 +95,16 @@ func TestOpenPagesStayTrue(t *testing.T) {
 			settle(step{Name: "a member dies", Shows: shows})
 			p.need(victim.Restart())
 			settle(step{Name: "it returns", Shows: map[string]string{"quorum": "3 of 3 members"}})
+		},
+		func() {
+			client := peer.Client(t, members[1+random.IntN(2)].Addr(), sessionTimeout)
+			_, _, _, err := client.ExistsW("/hbase/table/orders")
+			p.need(err)
+			id := hbasemodel.SessionID(client.SessionID()).String()
+			shows := map[string]string{znodePage: id, clientsPage: "orders"}
+			settle(step{Name: "a client of another member sets a watch", Shows: shows})
+			client.Close()
+			settle(step{Name: "it leaves", Shows: map[string]string{znodePage: "Watchers None."}})
 		},
 		func() { settle(step{Name: "two quiet minutes", QuietMs: 120_000}) },
 	}

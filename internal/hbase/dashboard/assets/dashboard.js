@@ -31,10 +31,12 @@
   const hourOf = new Intl.DateTimeFormat(undefined, { hour: "2-digit", minute: "2-digit", hourCycle: "h23" });
   const monthDayOf = new Intl.DateTimeFormat(undefined, { month: "short", day: "numeric" });
   const two = n => String(n).padStart(2, "0");
-  // A moment as people type it, in their zone.
+  // A moment as people type it, in their zone. An hour that comes twice, as the clocks go back, needs its offset.
   function typed(ms) {
-    const d = new Date(ms);
-    return [d.getFullYear(), two(d.getMonth() + 1), two(d.getDate())].join("-") + " " + clockOf.format(d);
+    const d = new Date(ms), clock = clockOf.format(d), east = -d.getTimezoneOffset();
+    const twice = [-60, -30, 30, 60].some(minutes => clockOf.format(ms + minutes * 60000) === clock);
+    const offset = (east < 0 ? " -" : " +") + two(Math.floor(Math.abs(east) / 60)) + ":" + two(Math.abs(east) % 60);
+    return [d.getFullYear(), two(d.getMonth() + 1), two(d.getDate())].join("-") + " " + clock + (twice ? offset : "");
   }
   function span(ms) {
     const s = Math.max(0, Math.floor(ms / 1000)), m = Math.floor(s / 60), h = Math.floor(m / 60), d = Math.floor(h / 24);
@@ -121,6 +123,7 @@
   function swap(id, hash, html, keepTyped) {
     const card = document.getElementById(id);
     if (!card || card.dataset.hash === hash || held(card)) return;
+    if (card.dataset.hash + "-" === hash) return; // the placeholder of a deferred card that is here already
     patchCard(card, html);
     card.dataset.hash = hash;
     for (const field of $$("input:not([type=hidden]), select", card)) {
@@ -294,7 +297,9 @@
     if (outdatedSince === null || document.hidden || Date.now() < refreshAt) return;
     const began = Date.now(), shown = place;
     refreshAt = Infinity;
-    const next = (await load(location.href))?.next;
+    const address = new URL(location.href);
+    address.searchParams.set("complete", "1");
+    const next = (await load(address))?.next;
     refreshAt = Date.now() + Math.max(1000, 2 * (Date.now() - began));
     if (shown !== place || !next || !$("#cards", next) || $("#no-moment", next)) return;
     adopt(next, cardsOf(next).filter(c => !outer.has(c.id)), true);
@@ -331,7 +336,9 @@
     const step = [2, 5, 15, minute, 2 * minute, 5 * minute, 15 * minute, hour, 3 * hour, 6 * hour, 12 * hour, day, 2 * day].find(s => (to - from) / s <= room) || 7 * day;
     const at = new Date(from * 1000), ticks = [];
     if (step < minute) at.setSeconds(0, 0); else at.setHours(0, 0, 0, 0);
-    for (; shareOf(chart, at / 1000) < 0.97; step < day ? at.setTime(at.getTime() + step * 1000) : at.setDate(at.getDate() + step / day)) {
+    // Long steps go by the wall clock, so that they still meet midnight after a change of daylight saving time.
+    const advance = () => step <= hour ? at.setTime(at.getTime() + step * 1000) : at.setHours(at.getHours() + step / hour);
+    for (; shareOf(chart, at / 1000) < 0.97; advance()) {
       if (shareOf(chart, at / 1000) < 0.03) continue;
       const tick = document.createElementNS("http://www.w3.org/2000/svg", "text");
       tick.setAttribute("x", shareOf(chart, at / 1000) * 100 + "%");

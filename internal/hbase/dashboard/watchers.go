@@ -1,0 +1,83 @@
+package dashboard
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/internal/hbase/lookout"
+	"github.com/hquorum/hquorum/internal/hbase/watching"
+)
+
+// watchesPerPage is how many rows a list of watches shows at once.
+const watchesPerPage = 20
+
+// watchCounts is a page of the watched znodes.
+type watchCounts struct {
+	*lookout.Watches
+	Rows   []hbasemodel.PathCount
+	Paging paging
+}
+
+// Watches counts the watches, the znodes with the most first.
+func (v *pageView) Watches() (watchCounts, error) {
+	w, err := answered(v.board.l.Watches(v.ctx))
+	if err != nil {
+		return watchCounts{}, err
+	}
+	most := func(a, b hbasemodel.PathCount) int { return b.Count - a.Count }
+	rows, p := pagedBy(v, "watches", watchesPerPage, slices.SortedStableFunc(slices.Values(w.ByPath), most), nil)
+	return watchCounts{w, rows, p}, nil
+}
+
+// watchList is a page of watches.
+type watchList struct {
+	*lookout.Watchers
+	Rows   []watching.Watch
+	Paging paging
+	// Sessions are those whose watches are listed. It is empty for the watchers of a znode.
+	Sessions []hbasemodel.SessionID
+}
+
+// SessionWatches returns the watches of the sessions that the filter matches, or nil if there is no filter.
+func (v *pageView) SessionWatches() (*watchList, error) {
+	if v.sought() == "" && v.Ask("role") == "" {
+		return nil, nil
+	}
+	all, err := v.sessions()
+	if err != nil || !all.Told {
+		return nil, err
+	}
+	var f watching.Filter
+	for _, s := range all.Rows {
+		if v.matchesSession(s) {
+			f.Sessions = append(f.Sessions, s.ID)
+		}
+	}
+	if len(f.Sessions) == 0 {
+		return &watchList{Watchers: &lookout.Watchers{Telling: lookout.Telling{Told: true}}}, nil
+	}
+	return v.watchList(f)
+}
+
+// Watchers returns the sessions that watch the open znode.
+func (v *pageView) Watchers() (*watchList, error) {
+	return v.watchList(watching.Filter{Path: v.ZnodePath()})
+}
+
+func (v *pageView) watchList(f watching.Filter) (*watchList, error) {
+	key, shared := fmt.Sprint(f), &v.board.answers.watchers
+	entry, known := shared.LoadOrStore(key, &cached[*lookout.Watchers]{})
+	if !known { // there is no end to the questions, so none may stay
+		defer time.AfterFunc(freshSessions, func() { shared.Delete(key) })
+	}
+	ask := func(ctx context.Context) (*lookout.Watchers, error) { return v.board.l.Watchers(ctx, f) }
+	w, err := answered(entry.(*cached[*lookout.Watchers]).get(v, freshSessions, ask))
+	if err != nil {
+		return nil, err
+	}
+	rows, p := pagedBy(v, "watches", watchesPerPage, w.Rows, nil)
+	return &watchList{w, rows, p, f.Sessions}, nil
+}
