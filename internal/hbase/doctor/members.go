@@ -308,7 +308,9 @@ func majorityLost(m *membership.Membership, _ time.Time) []finding {
 	if m.Survives >= 0 {
 		return nil
 	}
-	lost := finding{subject: "quorum"}
+	// Members that come back are absent for a moment, too. The resolved problem names those that were down.
+	down := namesOf(m, func(o membership.Member) bool { return o.Condition.State == fitness.Down })
+	lost := finding{subject: "quorum", extent: len(down)}
 	var parts []string
 	for _, f := range absentees(m) {
 		parts = append(parts, f.summary)

@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/internal/hbase/membership"
+	"github.com/hquorum/hquorum/internal/member/fitness"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
 )
 
@@ -64,5 +66,22 @@ func TestOutageWithoutAnyMasterIsRememberedSo(t *testing.T) {
 	}
 	if got, want := resolved(), "no master is running"; len(got) != 1 || !strings.Contains(got[0].Message, want) {
 		t.Errorf("Cleared = %+v; want one problem with %q", got, want)
+	}
+}
+
+func TestResolvedLossOfTheMajorityNamesWhoWasDown(t *testing.T) {
+	quorum := func(state fitness.State, problem string) *membership.Membership {
+		absent := membership.Member{Name: "c", Problem: problem, Condition: fitness.Condition{State: state}}
+		return &membership.Membership{Survives: -1, Members: []membership.Member{{Name: "a", Up: true}, absent}}
+	}
+	e := NewExaminer(DefaultThresholds())
+	var cleared []Anomaly
+	for _, m := range []*membership.Membership{
+		quorum(fitness.Away, "is slow"), quorum(fitness.Down, "is dead"), quorum(fitness.Away, "is starting"), {},
+	} {
+		cleared = append(cleared, e.Examine(&Case{Now: time.Now(), Members: m}).Cleared...)
+	}
+	if want := "The quorum has lost its majority: c is dead."; len(cleared) != 1 || cleared[0].Message != want {
+		t.Errorf("Cleared = %+v; want one problem, %q", cleared, want)
 	}
 }
