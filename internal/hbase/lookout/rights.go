@@ -53,17 +53,17 @@ func (l *Lookout) rightTo(ctx context.Context, at string) right {
 // protectedLater reports whether a znode of the past has been protected since. If it is still there, its ACL decides.
 func (l *Lookout) protectedLater(ctx context.Context, at string) bool {
 	files, knows := l.o.Quorum.(interface {
-		ProtectedLater(ctx context.Context, path string) bool
+		ProtectedLater(ctx context.Context, path string, present *hbasemodel.Stat) bool
 	})
 	if !knows || !l.IsPast() || !l.o.Past.There() {
 		return false
 	}
 	if l.o.Present != nil {
-		if z, err := l.o.Present.peek(ctx, at); err == nil && !z.Stat.Ctime.After(l.Now()) {
-			return false
+		if z, err := l.o.Present.peek(ctx, at); err == nil {
+			return files.ProtectedLater(ctx, at, &z.Stat)
 		}
 	}
-	return files.ProtectedLater(ctx, at)
+	return files.ProtectedLater(ctx, at, nil)
 }
 
 // everyAncestor reports whether is holds for all ancestors of a znode.

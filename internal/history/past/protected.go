@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/shim/record"
 	"github.com/hquorum/hquorum/internal/zk/datadir"
 	"github.com/hquorum/hquorum/internal/zk/datatree"
@@ -24,7 +25,15 @@ type protections struct {
 
 // ProtectedLater reports whether an ACL was set on path after the point in time that kept visitors out. It also reports
 // true if it cannot read the logs. Call it only after Follow has reached that point.
-func (q *Quorum) ProtectedLater(ctx context.Context, path string) bool {
+//
+// present describes the znode that is at path now, or is nil. If that was there at the point already, its own ACL
+// decides, and the answer is false.
+func (q *Quorum) ProtectedLater(ctx context.Context, path string, present *hbasemodel.Stat) bool {
+	var stayed bool
+	q.set(func() { stayed = present != nil && present.Czxid <= int64(q.tree.Zxid) && !present.Ctime.After(q.end) })
+	if stayed {
+		return false
+	}
 	p := &q.later
 	p.mu.Lock()
 	defer p.mu.Unlock()
