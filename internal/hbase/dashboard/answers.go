@@ -22,7 +22,8 @@ const (
 type answers struct {
 	sessions cached[*sessions]
 	about    cached[hbasemodel.About]
-	watchers sync.Map // *cached[*lookout.Watchers] by filter
+	// watchers has a *cached[*lookout.Watchers] for each filter. The whole map is replaced, so that it stays small.
+	watchers cached[*sync.Map]
 }
 
 // cached is the last answer to a question. Whoever asks for it while it is old waits

@@ -4,7 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"time"
+	"sync"
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/hbase/lookout"
@@ -68,11 +68,9 @@ func (v *pageView) Watchers() (*watchList, error) {
 }
 
 func (v *pageView) watchList(f watching.Filter) (*watchList, error) {
-	key, shared := fmt.Sprint(f), &v.board.answers.watchers
-	entry, known := shared.LoadOrStore(key, &cached[*lookout.Watchers]{})
-	if !known { // there is no end to the questions, so none may stay
-		defer time.AfterFunc(freshSessions, func() { shared.Delete(key) })
-	}
+	fresh := func(context.Context) (*sync.Map, error) { return new(sync.Map), nil }
+	byFilter, _ := v.board.answers.watchers.get(v, freshSessions, fresh) // cannot fail
+	entry, _ := byFilter.LoadOrStore(fmt.Sprint(f), &cached[*lookout.Watchers]{})
 	ask := func(ctx context.Context) (*lookout.Watchers, error) { return v.board.l.Watchers(ctx, f) }
 	w, err := answered(entry.(*cached[*lookout.Watchers]).get(v, freshSessions, ask))
 	if err != nil {

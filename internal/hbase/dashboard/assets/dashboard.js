@@ -289,6 +289,7 @@
       inZone(moment);
       $("#place").replaceWith($("#place", next));
     }
+    if (push && refreshAt !== Infinity) refreshAt = 0; // the pause was for the page before
     adopt(next, cards, keepTyped);
   }
   // Fetches the cards that the stream has called outdated. The longer that takes, the longer the pause after it.
