@@ -145,3 +145,35 @@ func TestSessionsDoNotAgeWhileOnlyLeasesWork(t *testing.T) {
 		}
 	})
 }
+
+// A welcome promises a whole timeout, too. A server without a lease must void what the others have counted so far.
+func TestResumingWithoutALeaseKeepsItsPromise(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const timeout = 12 * time.Second
+		server := mem.NewServer(mem.Options{})
+		hook, stall := stalling()
+		s := open(t, Config{ID: "a"}, server.Open("/x/", func(c mem.Call) mem.Fault {
+			if c.Method == mem.Renew || c.Method == mem.Grant {
+				return hook(c)
+			}
+			return mem.Fault{}
+		}))
+		other := open(t, Config{ID: "b"}, server.Open("/x/", nil))
+		defer s.Close()
+		defer other.Close()
+		c := dial(t, s)
+		session := c.Open(timeout)
+		mustCreate(c, "/lock", znode.ModeEphemeral)
+		stall(30 * time.Second)
+		time.Sleep(10 * time.Second)
+		if got, _ := dial(t, s).Handshake(proto.ConnectRequest{
+			SessionID: session.SessionID, Password: session.Password, Timeout: session.Timeout,
+		}); got.SessionID != session.SessionID {
+			t.Fatalf("got %+v; want the session to be resumed", got)
+		}
+		time.Sleep(timeout - time.Millisecond)
+		if node(other, "/lock") == nil {
+			t.Errorf("the session has ended less than %v after its welcome; want it to live that long", timeout)
+		}
+	})
+}
