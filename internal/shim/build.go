@@ -37,6 +37,7 @@ func (s *Server) newCommitter(outbox *conn.Outbox) *commit.Committer {
 		Log:          s.log,
 		Journal:      s.store.Journal(c.Journal),
 		Timeout:      s.limits.Request,
+		Slack:        s.slack,
 		Sizes:        replica.Sizes(c.Pages),
 		Floor:        c.ZxidFloor,
 		PlainTypes:   c.PlainTypes,

@@ -55,7 +55,7 @@ func (s *Server) monitorStore() {
 			if due && !copying {
 				asked = time.Now()
 				s.silentSince.CompareAndSwap(nil, new(asked))
-				start(2 * s.limits.Request)
+				start(2*s.limits.Request + s.slack())
 				// While answers are late, an extra probe gives up early, because its error names the cause.
 				if pending > 1 && asked.Sub(diagnosed) >= patience.Tick {
 					diagnosed = asked
@@ -120,6 +120,9 @@ func (s *Server) silence() time.Duration {
 	}
 	return 0
 }
+
+// slack returns by how much slow disks now extend the limits on silence and on requests.
+func (s *Server) slack() time.Duration { return s.limits.Slack(s.cfg.Flush()) }
 
 // endSilence records that the replica is following the store.
 func (s *Server) endSilence() {

@@ -150,3 +150,41 @@ func TestPatienceWithWriterFollowsDisk(t *testing.T) {
 		})
 	}
 }
+
+// Clients and their requests outlast a silence that slow disks explain, but none that a fast or hung disk does not.
+func TestPatienceWithStoreFollowsDisk(t *testing.T) {
+	const s = time.Second
+	for _, tc := range []struct {
+		flush, silence time.Duration
+		served         bool
+	}{
+		{2 * s, 18 * s, true},
+		{4 * s, 28 * s, true},
+		{2 * s, 21 * s, false},
+		{time.Millisecond, 11 * s, false},
+		{9 * s, 11 * s, false},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			hook, stall := stalling()
+			c := Config{Flush: func() time.Duration { return tc.flush }}
+			server := open(t, c, mem.NewServer(mem.Options{}).Open("/x/", hook))
+			defer server.Close()
+			writer, syncer := dial(t, server), dial(t, server)
+			writer.Open(90 * s)
+			syncer.Open(90 * s)
+			stall(tc.silence)
+			writer.Send(proto.OpCreate, create("/during", znode.ModePersistent))
+			syncer.Send(proto.OpSync, proto.SyncRequest{Path: "/"}.Append)
+			time.Sleep(tc.silence - time.Millisecond)
+			if err := server.Suspended(); (err == nil) != tc.served {
+				t.Fatalf("flushes of %v, silent for %v: got %v; want served = %t", tc.flush, tc.silence, err, tc.served)
+			}
+			if !tc.served {
+				return
+			}
+			if wrote, synced := writer.Recv().Err, syncer.Recv().Err; wrote != proto.OK || synced != proto.OK {
+				t.Errorf("flushes of %v: the write ends with %v, and the sync with %v; want OK", tc.flush, wrote, synced)
+			}
+		})
+	}
+}

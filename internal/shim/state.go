@@ -6,12 +6,12 @@ import (
 	"github.com/hquorum/hquorum/internal/shim/serving"
 )
 
-// facts takes no lock, so it works even if the rest of the server hangs.
+// facts takes no lock that is held during I/O, so it works even if the rest of the server hangs.
 func (s *Server) facts() serving.Facts {
 	return serving.Facts{
 		Tick: s.cfg.TickTime, Silence: s.silence(), Unconfirmed: time.Since(s.confirmed.Time()),
 		Unanswered: s.gauges.silence(), Journal: s.committer.JournalStall(), Unleased: time.Duration(s.unleased.Load()),
-		Probe: s.probed.get(), Lease: s.sessions.Alive(),
+		Probe: s.probed.get(), Lease: s.sessions.Alive(), Slack: s.slack(),
 		Withheld: s.withheld.get(), Aside: s.aside.get(), Retired: s.store.reason(),
 		Copy: s.replica.Source() != nil, Listening: s.listening.Load() || !s.cfg.AwaitListener, Stopping: s.stopped(),
 	}

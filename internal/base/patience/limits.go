@@ -6,7 +6,8 @@ package patience
 
 import "time"
 
-// Limits holds the durations that decide whether a server serves. TestLimits checks the following inequalities.
+// Limits holds the durations that decide whether a server serves. TestLimits checks the following inequalities, with
+// and without Slack.
 //
 // Safety rests on these:
 //
@@ -16,6 +17,7 @@ import "time"
 //
 // These keep slow from being taken for dead. The last two need at least the default tick.
 //
+//	Slack ≤ 10 ticks          slow disks hold no client for ever
 //	Stale < Silence           a server holds its clients before it disconnects them
 //	Silence ≤ Request         a single request does not give up before the server does
 //	2 × Election ≤ Stale      reads go on until the followers replace a hung leader

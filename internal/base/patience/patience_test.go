@@ -13,18 +13,23 @@ import (
 
 func TestLimits(t *testing.T) {
 	for _, tick := range []time.Duration{time.Millisecond, 100 * time.Millisecond, time.Second, Tick, time.Minute} {
-		l := For(tick)
-		for inequality, holds := range map[string]bool{
-			"Stale ≤ 2 ticks":        l.Stale <= 2*tick,
-			"0 < Margin":             0 < Margin,
-			"Stale ≤ Lease - Margin": l.Stale <= l.Lease-Margin,
-			"Stale < Silence":        l.Stale < l.Silence,
-			"Silence ≤ Request":      l.Silence <= l.Request,
-			"2 × Election ≤ Stale":   tick < Tick || 2*Election <= l.Stale,
-			"4 × Election < Silence": tick < Tick || 4*Election < l.Silence,
-		} {
-			if !holds {
-				t.Errorf("For(%v) = %+v; want %s", tick, l, inequality)
+		for _, flush := range []time.Duration{0, Slow, tick, 3 * tick, time.Hour} {
+			l := For(tick)
+			slack := l.Slack(flush)
+			l.Silence, l.Request = l.Silence+slack, l.Request+slack
+			for inequality, holds := range map[string]bool{
+				"Stale ≤ 2 ticks":        l.Stale <= 2*tick,
+				"0 < Margin":             0 < Margin,
+				"Stale ≤ Lease - Margin": l.Stale <= l.Lease-Margin,
+				"Slack ≤ 10 ticks":       slack <= 10*tick,
+				"Stale < Silence":        l.Stale < l.Silence,
+				"Silence ≤ Request":      l.Silence <= l.Request,
+				"2 × Election ≤ Stale":   tick < Tick || 2*Election <= l.Stale,
+				"4 × Election < Silence": tick < Tick || 4*Election < l.Silence,
+			} {
+				if !holds {
+					t.Errorf("For(%v) = %+v with flushes of %v; want %s", tick, l, flush, inequality)
+				}
 			}
 		}
 	}
@@ -34,6 +39,7 @@ func TestThresholds(t *testing.T) {
 	for inequality, holds := range map[string]bool{
 		"Slow < Election":       Slow < Election,
 		"HungFlush < Silence":   HungFlush < Silence,
+		"Stuck + 2 s < Silence": Stuck+2*time.Second < Silence,
 		"2 × Answer < Evidence": 2*Answer < Evidence,
 	} {
 		if !holds {

@@ -137,6 +137,12 @@ func (c *Client) Trouble() error { return c.monitor.trouble() }
 // Warnings returns an error for each damaged member that the client avoids.
 func (c *Client) Warnings() []error { return c.monitor.warnings() }
 
+// Flush returns how long the disks of etcd's members take while reads wait, or 0 unless a majority is known to work.
+func (c *Client) Flush() time.Duration {
+	c.startInventory()
+	return time.Duration(c.monitor.flush.Load())
+}
+
 // Verify checks hquorum's keys at every endpoint, and avoids damaged members as long as another one is intact.
 func (c *Client) Verify(ctx context.Context) error { return c.monitor.verify(ctx) }
 

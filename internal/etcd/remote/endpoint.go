@@ -35,6 +35,7 @@ type endpoint struct {
 	leaderless int                // answers in a row without a leader
 	refusal    error              // of a certificate, login or permission
 	gauges     gauges
+	disk       disk
 
 	read    time.Time     // when the last read succeeded
 	latency time.Duration // of that read

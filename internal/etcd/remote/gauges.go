@@ -26,12 +26,13 @@ const (
 
 // gauges holds what a member tells only at /metrics of its client port. A field is zero if it is not known.
 type gauges struct {
-	id, version           string
-	leads                 bool
-	size, inUse, quota    int64
-	flushes, flushSeconds float64       // since the member started
-	flush                 time.Duration // the mean since the scrape before
-	certificateEnds       time.Time
+	id, version            string
+	leads                  bool
+	size, inUse, quota     int64
+	flushes, flushSeconds  float64       // since the member started
+	commits, commitSeconds float64       // of the database, likewise
+	flush                  time.Duration // the mean since the scrape before
+	certificateEnds        time.Time
 }
 
 // get asks for a page at an endpoint, on a new connection.
@@ -86,6 +87,10 @@ func parseGauges(text io.Reader) (g gauges) {
 			g.flushes = value
 		case "etcd_disk_wal_fsync_duration_seconds_sum":
 			g.flushSeconds = value
+		case "etcd_disk_backend_commit_duration_seconds_count":
+			g.commits = value
+		case "etcd_disk_backend_commit_duration_seconds_sum":
+			g.commitSeconds = value
 		}
 	}
 	return g

@@ -85,6 +85,17 @@ func (m *monitor) keepInventory(conn grpc.ClientConnInterface, files TLS) {
 	})
 	for _, e := range m.endpoints {
 		m.running.Go(func() {
+			for pause.For(m.ctx, diskInterval) == nil {
+				m.followDisk(e, func() gauges {
+					secrets, err := files.config([]string{e.name})
+					if err != nil {
+						return gauges{}
+					}
+					return scrape(m.ctx, secrets, e.name)
+				})
+			}
+		})
+		m.running.Go(func() {
 			for pause.For(m.ctx, scrapeInterval) == nil {
 				if secrets, err := files.config([]string{e.name}); err == nil {
 					g := scrape(m.ctx, secrets, e.name)

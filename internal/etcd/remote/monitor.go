@@ -48,6 +48,7 @@ type monitor struct {
 	cancel  context.CancelFunc
 	running sync.WaitGroup
 	leader  atomic.Pointer[endpoint] // nil if no leader is known, or it is avoided
+	flush   atomic.Int64             // see Client.Flush
 
 	mu      sync.Mutex
 	alarms  []string

@@ -60,7 +60,8 @@ func (m *member) Greeting() *founding.Greeting {
 	select {
 	case <-e.Stopped():
 	default:
-		g.Serves = g.Token == "" && e.Leader() != ""
+		g.Leader = e.Leader()
+		g.Serves = g.Token == "" && g.Leader != ""
 	}
 	return &g
 }

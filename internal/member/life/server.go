@@ -66,6 +66,7 @@ func Start(ctx context.Context, c Config) (_ *Server, err error) {
 		return nil, err
 	}
 	s.Conn = s.Etcd.Conn()
+	s.Conn.Lease = s.Etcd.Leases(s.unopposed)
 	s.maintenance = embedded.NewMaintenance(s.Etcd, embedded.Others{Present: s.present, Works: s.works}, c.Turn, c.Log)
 	if err = s.checker.Compare(ctx, s.Etcd); err == nil {
 		if err = s.Etcd.Guard(func() error { return s.maintenance.MakeRoom(ctx) }); err != nil {

@@ -38,6 +38,8 @@ type Options struct {
 	Journal store.Journal
 	// Timeout is how long a write waits for its outcome. The default is 10 s.
 	Timeout time.Duration
+	// Slack, if set, returns by how much slow disks extend that.
+	Slack Gauge
 	// MaxBatch limits the number of requests in a batch. The default is 1000. It also limits how long planning, at a
 	// few microseconds per request, blocks changes to the replica.
 	MaxBatch int
@@ -128,6 +130,9 @@ type Committer struct {
 func New(o Options) *Committer {
 	o.Timeout = cmp.Or(o.Timeout, defaultTimeout)
 	o.MaxBatch = cmp.Or(o.MaxBatch, defaultMaxBatch)
+	if o.Slack == nil {
+		o.Slack = unknown
+	}
 	if o.Flush == nil {
 		o.Flush = func() {}
 	}

@@ -21,6 +21,9 @@ type gauges struct{ flush, distance Gauge }
 
 func unknown() time.Duration { return 0 }
 
+// Slack returns by how much slow disks now extend a wait for the store.
+func (c *Committer) Slack() time.Duration { return c.o.Slack() }
+
 // stretch lengthens a timeout to what a write takes on this server's disk. Each repetition would cost another flush.
 func (c *Committer) stretch(timeout time.Duration) time.Duration {
 	return min(max(timeout, flushesPerWrite*c.etcd.Load().flush()), patience.Silence/2)

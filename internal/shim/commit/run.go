@@ -219,14 +219,15 @@ type progress struct {
 	at        time.Time
 }
 
-// expire fails the writes that have waited longer than Options.Timeout, with an error that wraps why. As long as other
-// writes complete, it fails none: they are just queued.
+// expire fails the writes that have waited longer than Options.Timeout and the slack, with an error that wraps why. As
+// long as other writes complete, it fails none: they are just queued.
 func (c *Committer) expire(writes []*Write, why error) {
 	now := time.Now()
 	if completed := c.counts.writes.Load() + c.counts.forwarded.Load(); completed != c.progress.completed {
 		c.progress = progress{completed, now}
 	}
-	cutoff := now.Add(-c.o.Timeout)
+	limit := c.o.Timeout + c.Slack()
+	cutoff := now.Add(-limit)
 	if c.progress.at.After(cutoff) {
 		return
 	}
@@ -234,7 +235,7 @@ func (c *Committer) expire(writes []*Write, why error) {
 	for n < len(writes) && writes[n].since.Before(cutoff) { // writes are ordered by arrival
 		n++
 	}
-	c.fail(writes[:n], fmt.Errorf("%w: no answer for %v", why, c.o.Timeout))
+	c.fail(writes[:n], fmt.Errorf("%w: no answer for %v", why, limit.Round(time.Millisecond)))
 }
 
 // pruneWaiting ends abandoned writes and those of blocked sessions. It then removes the writes that have ended, and

@@ -71,7 +71,7 @@ func (c *Committer) commit(ctx context.Context, txn store.Txn, resend time.Durat
 		return c.o.Store.Commit(ctx, txn)
 	}
 	for delay := minRetryDelay; ; delay = min(2*delay, maxRetryDelay) {
-		limited, cancel := context.WithTimeout(ctx, patience.Silence)
+		limited, cancel := context.WithTimeout(ctx, patience.Silence+c.Slack())
 		rev, err := patience.Ask(limited, resend, undecided, send)
 		cancel()
 		if !undecided(err) || ctx.Err() != nil {

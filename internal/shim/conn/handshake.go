@@ -143,7 +143,7 @@ func (c *Conn) catchUpWith(r proto.ConnectRequest) error {
 	if seen <= shown.Zxid() {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(c.ctx, max(min(timeout/3, c.o.Limits.Request), 0))
+	ctx, cancel := context.WithTimeout(c.ctx, max(min(timeout/3, c.o.Limits.Request+c.o.Committer.Slack()), 0))
 	defer cancel()
 	if err := shown.CatchUp(ctx, c.o.Store); err != nil {
 		return c.zxidAhead(seen)

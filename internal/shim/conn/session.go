@@ -67,7 +67,7 @@ func (c *Conn) sync(h proto.RequestHeader, body []byte) error {
 func (c *Conn) catchUp() error {
 	c.outstanding.add(1) // the client waits for the store
 	defer c.outstanding.done(1)
-	ctx, cancel := context.WithTimeout(c.ctx, c.o.Limits.Request)
+	ctx, cancel := context.WithTimeout(c.ctx, c.o.Limits.Request+c.o.Committer.Slack())
 	defer cancel()
 	return replica.Retry(ctx, func() error {
 		if c.inProcess { // should the process die, its session counts from the last sign of life

@@ -32,7 +32,7 @@ func (s State) Duties(f Facts) Duties {
 		ReadOnly: !open && s.Mode < Retired && f.Withheld == nil && !f.Stopping,
 		// A silent store admits nobody, although it may still renew leases: that needs no disk.
 		Ages:   open && f.Silence < f.Tick && f.Listening && !f.Stopping,
-		Renews: f.Silence < patience.For(f.Tick).Silence && f.Withheld == nil,
+		Renews: f.Silence < f.limit() && f.Withheld == nil,
 		Relays: open && !s.Aside,
 		Sheds:  s.Aside,
 	}

@@ -19,6 +19,7 @@ type Facts struct {
 	Unanswered  time.Duration // since the last answer to a probe, however late that came
 	Journal     time.Duration // for which the journal's disk has not answered
 	Unleased    time.Duration // since the lease ended
+	Slack       time.Duration // by which slow disks extend the limit of silence
 
 	Probe    error // why the last probe failed
 	Lease    error // why the server has no lease
@@ -30,6 +31,9 @@ type Facts struct {
 	Listening bool // clients have a way to connect
 	Stopping  bool
 }
+
+// limit returns how long the store may be silent.
+func (f Facts) limit() time.Duration { return patience.For(f.Tick).Silence + f.Slack }
 
 // refused reports whether the store has refused connections for half a tick. Unlike silence, that is evidence.
 func (f Facts) refused() bool {

@@ -51,7 +51,7 @@ func parseFacts(t *testing.T, args []datadriven.CmdArg) (f Facts, disks []fitnes
 	fields := map[string]any{
 		"silence": &f.Silence, "unconfirmed": &f.Unconfirmed, "journal": &f.Journal, "unleased": &f.Unleased,
 		"probe": &f.Probe, "lease": &f.Lease, "withheld": &f.Withheld, "retired": &f.Retired,
-		"copy": &f.Copy, "stopping": &f.Stopping, "disks": &disks,
+		"copy": &f.Copy, "stopping": &f.Stopping, "disks": &disks, "slack": &f.Slack,
 	}
 	parse := func(text string) time.Duration {
 		d, err := time.ParseDuration(text)

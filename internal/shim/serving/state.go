@@ -63,7 +63,7 @@ func (s State) Next(e Event, f Facts) State {
 
 // nextMode returns the next Mode and its reason. The first case that applies wins.
 func (s State) nextMode(e Event, f Facts) State {
-	limit := patience.For(f.Tick).Silence
+	limit := f.limit()
 	switch {
 	case e == Close, s.Mode == Closed:
 		return State{Mode: Closed, Why: ErrClosed}
@@ -87,7 +87,8 @@ func (s State) nextMode(e Event, f Facts) State {
 
 	case f.Silence >= limit:
 		return away(f.silent())
-	case f.Journal >= limit, f.Unleased >= limit, errors.Is(f.Lease, store.ErrNoSpace):
+	case f.Journal >= patience.For(f.Tick).Silence, // that is a single flush
+		f.Unleased >= limit, errors.Is(f.Lease, store.ErrNoSpace):
 		return away(f.obstacle())
 	case f.Stopping: // its clients have to move anyway
 		return away(f.doubt())

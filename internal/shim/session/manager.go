@@ -31,7 +31,7 @@ type Options struct {
 	// and maxSessionTimeout).
 	Min, Max time.Duration
 	// StoreTimeout limits each call to the store for a client that opens or resumes a session. The default is
-	// 10 s. The client's write may wait longer if other writes are queued before it.
+	// 10 s, and the Committer's Slack is added. The client's write may wait longer if other writes are queued before it.
 	StoreTimeout time.Duration
 	Log          zerolog.Logger
 	// Ended, if set, is called with the outcome of each attempt to end a session, or of each of its steps. The rules of
@@ -298,6 +298,11 @@ func (m *Manager) add(s Session, registration int64) {
 	if conn != nil {
 		conn.Kick(ErrMoved)
 	}
+}
+
+// limit bounds a call to the store.
+func (m *Manager) limit(ctx context.Context) (context.Context, context.CancelFunc) {
+	return context.WithTimeout(ctx, m.o.StoreTimeout+m.o.Committer.Slack())
 }
 
 // now returns the monotonic time since m.start.

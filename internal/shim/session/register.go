@@ -94,7 +94,7 @@ func (m *Manager) register(ctx context.Context) (err error) {
 
 // grant creates a lease. Raft may drop the request, so it is repeated.
 func (m *Manager) grant(ctx context.Context, lease store.LeaseID) (ttl time.Duration, err error) {
-	ctx, cancel := context.WithTimeout(ctx, m.o.StoreTimeout)
+	ctx, cancel := m.limit(ctx)
 	defer cancel()
 	grant := func(ctx context.Context) (time.Duration, error) { return m.o.Store.Grant(ctx, lease, m.o.Lease) }
 	ttl, err = patience.Ask(ctx, patience.Tick, func(error) bool { return true }, grant)
@@ -111,7 +111,7 @@ func (m *Manager) announcement(r registration) string {
 
 // announce writes the key of r.
 func (m *Manager) announce(ctx context.Context, r registration) (store.Revision, error) {
-	ctx, cancel := context.WithTimeout(ctx, m.o.StoreTimeout)
+	ctx, cancel := m.limit(ctx)
 	defer cancel()
 	put := store.Op{Key: store.Key(record.ServerKey(m.o.Server)), Value: []byte(m.announcement(r)), Lease: r.lease}
 	return patience.Ask(ctx, patience.Tick, store.Unanswered, func(ctx context.Context) (store.Revision, error) {

@@ -2,6 +2,7 @@ package session
 
 import (
 	"context"
+	"errors"
 	"time"
 
 	"github.com/hquorum/hquorum/shim/store"
@@ -118,9 +119,12 @@ func (m *Manager) current() registration {
 }
 
 func (m *Manager) renewLease(ctx context.Context, lease store.LeaseID) (gone bool, err error) {
-	ctx, cancel := context.WithTimeout(ctx, m.o.StoreTimeout)
+	ctx, cancel := m.limit(ctx)
 	defer cancel()
 	ended, err := m.o.Store.Renew(ctx, []store.LeaseID{lease})
+	if err != nil && errors.Is(ctx.Err(), context.DeadlineExceeded) { // the store would only say "context canceled"
+		err = errLeaseOver
+	}
 	return len(ended) > 0, err
 }
 

@@ -23,6 +23,9 @@ import (
 // itself takes to give up (7 s, 11 s with PD's settings).
 const callTimeout = 15 * time.Second
 
+// maxCallTimeout is the longest deadline that counts as the call's own. A read of slow disks may need that long.
+const maxCallTimeout = time.Minute
+
 // fences holds the keys that Watch writes where it cannot ask for progress.
 const fences = "m/fence/"
 
@@ -118,7 +121,11 @@ func (s *Store) call(ctx context.Context) (context.Context, context.CancelFunc, 
 	if err := ctx.Err(); err != nil {
 		return nil, nil, fmt.Errorf("%w: %w", store.ErrUnavailable, err)
 	}
-	ctx, cancel := context.WithTimeout(ctx, callTimeout)
+	limit := callTimeout
+	if deadline, ok := ctx.Deadline(); ok && time.Until(deadline) <= maxCallTimeout {
+		limit = maxCallTimeout
+	}
+	ctx, cancel := context.WithTimeout(ctx, limit)
 	stop := context.AfterFunc(s.ctx, cancel)
 	return ctx, func() { stop(); cancel() }, nil
 }
