@@ -25,6 +25,9 @@ func (w *world) newClient(i int) *recorded.Client {
 		c.Auth, digest = user, digestOf(user)
 	}
 	c.Rest = func() time.Duration { return latency(c.Rand, 200*time.Millisecond) }
+	if w.o.Slow && w.rng.IntN(2) == 0 { // the others give up long before their server
+		c.Timeout *= 5
+	}
 	c.Beat = func() time.Duration { return c.Timeout/3 - latency(c.Rand, 50*time.Millisecond) }
 	last := -1
 	c.Dial = func(context.Context) (_ net.Conn, log *judge.Conn, err error) {

@@ -12,7 +12,7 @@ func (r *Result) Report(o Options) string {
 	var flags []string
 	for name, set := range map[string]bool{
 		"journal": o.Journal, "contention": o.Contention, "disks": o.Disks, "silence": o.Silence,
-		"distant": o.Distant, "lasting": o.Lasting, "aside": o.Aside,
+		"distant": o.Distant, "lasting": o.Lasting, "aside": o.Aside, "slow": o.Slow,
 	} {
 		if set {
 			flags = append(flags, " -"+name)

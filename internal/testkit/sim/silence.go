@@ -28,6 +28,9 @@ func (w *world) silentStep(c *recorded.Client, s *server, n int) {
 // the limit after which they disconnect their clients.
 func (w *world) silence(s *server) {
 	silent, d := []*server{s}, 2*time.Second+latency(w.rng, 6*time.Second)
+	if w.o.Slow {
+		d *= 3
+	}
 	if w.rng.IntN(4) == 0 {
 		silent = w.servers
 	}

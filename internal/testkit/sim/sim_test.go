@@ -25,6 +25,7 @@ var (
 	flagContention = flag.Bool("contention", false, "with -seed: as TestContention does")
 	flagDisks      = flag.Bool("disks", false, "with -seed: as TestDisks does")
 	flagSilence    = flag.Bool("silence", false, "with -seed: as TestSilence does")
+	flagSlow       = flag.Bool("slow", false, "with -seed and -silence: as TestSlowSilence does")
 	flagDistant    = flag.Bool("distant", false, "with -seed: as TestDistant does")
 	flagLasting    = flag.Bool("lasting", false, "with -seed: as TestLasting does")
 	flagAside      = flag.Bool("aside", false, "with -seed: as TestAside does")
@@ -59,6 +60,7 @@ func TestSimulation(t *testing.T) {
 	if *flagSeed != 0 {
 		o.Seed, o.Journal, o.Contention, o.Disks = *flagSeed, *flagJournal, *flagContention, *flagDisks
 		o.Silence, o.Distant, o.Lasting, o.Aside = *flagSilence, *flagDistant, *flagLasting, *flagAside
+		o.Slow = *flagSlow
 		if testing.Verbose() {
 			console := zerolog.ConsoleWriter{Out: os.Stderr, NoColor: true, TimeFormat: "15:04:05.000000"}
 			o.Log = zerolog.New(console).With().Timestamp().Logger()
@@ -129,22 +131,33 @@ func TestDisks(t *testing.T) {
 // TestSilence checks that the guarantees hold for the connections that a server keeps while the store is silent.
 func TestSilence(t *testing.T) {
 	suite.In(t, suite.Quick, suite.LongRace, suite.Seeds)
+	wantHeld(t, Options{Silence: true}, 2*time.Second)
+}
+
+// TestSlowSilence checks the same for servers that wait longer than five ticks, because their disks are slow.
+func TestSlowSilence(t *testing.T) {
+	suite.In(t, suite.Seeds)
+	wantHeld(t, Options{Silence: true, Slow: true}, 10*time.Second)
+}
+
+// wantHeld judges some seeds, and fails unless a request was answered after more than least.
+func wantHeld(t *testing.T, o Options, least time.Duration) {
 	held := 0
-	for _, out := range judgeSome(t, Options{Silence: true}) {
+	for _, out := range judgeSome(t, o) {
 		for _, c := range out.History.Conns {
 			sent := map[int32]time.Duration{}
 			for _, e := range c.Log {
 				switch at, asked := sent[e.Frame.Xid]; {
 				case e.Kind == judge.Sent && e.Xid > 0:
 					sent[e.Xid] = e.At
-				case e.Kind == judge.Got && asked && e.At-at > out.History.Stale:
+				case e.Kind == judge.Got && asked && e.At-at > least:
 					held++
 				}
 			}
 		}
 	}
 	if held == 0 {
-		t.Error("no request was answered after more than two ticks; want some connections to be held that long")
+		t.Errorf("no request was answered after more than %v; want some connections to be held that long", least)
 	}
 }
 

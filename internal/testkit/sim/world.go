@@ -37,6 +37,8 @@ type Options struct {
 	Disks bool
 	// Silence has a store that does not answer some servers for seconds, so that they hold their clients.
 	Silence bool
+	// Slow, with Silence, has disks that are known to be slow, and silences that last three times as long.
+	Slow bool
 	// Distant has three servers and a store that is far away, so that several records are in flight.
 	Distant bool
 	// Lasting has three servers, and ends with a minute of a fault that never heals.
@@ -124,6 +126,10 @@ func newWorld(o Options) *world {
 	if o.Seed%2 == 1 {                                                                        // half of the runs keep why ephemeral znodes are gone
 		w.config.Noted = func(znode.Path) bool { return true }
 		w.rec.History().Noted = true
+	}
+	if o.Slow {
+		w.config.Flush = func() time.Duration { return 2 * time.Second }
+		w.config.MaxSessionTimeout = 30 * time.Second
 	}
 	w.relay = newRelays(w.split(), w.rng.IntN(4) == 0)
 	w.rough.distant, w.relay.allLead = o.Distant, o.Distant

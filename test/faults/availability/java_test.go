@@ -91,6 +91,9 @@ func (c *clients) count(o *outcome, served map[string]bool) error {
 			o.read = max(o.read, waited)
 		case role == "writer":
 			o.write = max(o.write, waited)
+			if ended := time.UnixMilli(at); ended.After(o.began) && ended.Before(o.repaired) {
+				o.writes++
+			}
 			if c.servers[home] != c.leader {
 				o.followers = max(o.followers, waited)
 			}

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"flag"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -27,7 +28,8 @@ func options(t *testing.T, seed uint64) Options {
 	o := Options{Setup: etcds, Seed: seed, Calm: *flagCalm, Hold: *flagHold, Log: t.Logf}
 	if *flagFaults != "" {
 		o.Faults = strings.Split(*flagFaults, ",")
-	} else if seed%2 == 0 {
+	}
+	if seed%2 == 0 && !slices.ContainsFunc(o.Faults, func(name string) bool { return commonFaults[name] == nil }) {
 		o.Setup = []setup{members, distant}[seed/2%2]
 	}
 	return o

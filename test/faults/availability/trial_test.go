@@ -20,6 +20,8 @@ type outcome struct {
 	slow        time.Duration // from the start of the trouble until the last slow answer
 	whole       time.Duration // from the end of the trouble until each server had taken a new session's write
 
+	writes int // those that the writers have finished during the trouble
+
 	disconnects, expired, elections, exits int
 	deposed                                error // why the Go master has lost its office
 
@@ -43,7 +45,7 @@ func (o *outcome) noteWait(ended time.Time, waited time.Duration) {
 }
 
 const columns = "  write  on followers    read  slow for  overdue  disconnects  expired  elections  exits" +
-	"  whole after  pinned lost"
+	"  whole after  pinned lost  writes"
 
 // String returns a row under columns.
 func (o *outcome) String() string {
@@ -51,9 +53,9 @@ func (o *outcome) String() string {
 	for _, s := range o.silent {
 		overdue = max(overdue, s.overdue)
 	}
-	return fmt.Sprintf("%7.2f %13.2f %7.2f %9.1f %8.1f %12d %8d %10d %6d %12.1f %10d+%d", o.write.Seconds(),
+	return fmt.Sprintf("%7.2f %13.2f %7.2f %9.1f %8.1f %12d %8d %10d %6d %12.1f %10d+%d %7d", o.write.Seconds(),
 		o.followers.Seconds(), o.read.Seconds(), o.slow.Seconds(), overdue.Seconds(), o.disconnects, o.expired,
-		o.elections, o.exits, o.whole.Seconds(), o.pinned.writers, o.pinned.idlers)
+		o.elections, o.exits, o.whole.Seconds(), o.pinned.writers, o.pinned.idlers, o.writes)
 }
 
 // suffer causes the trouble of a cell, and waits until the quorum and the clients have recovered. It fails if the

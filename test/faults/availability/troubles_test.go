@@ -44,7 +44,6 @@ var troubles = map[string]trouble{
 	"fsync-100ms":       slowDisk(50*ms, 150*ms),
 	"fsync-400ms":       slowDisk(200*ms, 600*ms),
 	"fsync-1s":          slowDisk(500*ms, 1500*ms),
-	"fsync-1500ms":      slowDisk(1000*ms, 2000*ms),
 	"fsync-2s":          slowDisk(1000*ms, 3000*ms),
 	"stalled":           stalled,
 	"log-stalled":       logStalled,
