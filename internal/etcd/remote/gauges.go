@@ -49,8 +49,8 @@ func get(ctx context.Context, secrets *tls.Config, endpoint, path string) (*http
 }
 
 // scrape reads a member's gauges. It is no error if the member serves none.
-func scrape(ctx context.Context, secrets *tls.Config, endpoint string) gauges {
-	ctx, cancel := context.WithTimeout(ctx, pollTimeout)
+func scrape(ctx context.Context, secrets *tls.Config, endpoint string, limit time.Duration) gauges {
+	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	resp, err := get(ctx, secrets, endpoint, "/metrics")
 	if err != nil {

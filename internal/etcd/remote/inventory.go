@@ -91,14 +91,14 @@ func (m *monitor) keepInventory(conn grpc.ClientConnInterface, files TLS) {
 					if err != nil {
 						return gauges{}
 					}
-					return scrape(m.ctx, secrets, e.name)
+					return scrape(m.ctx, secrets, e.name, patience.Stuck) // the metrics wait for a commit
 				})
 			}
 		})
 		m.running.Go(func() {
 			for pause.For(m.ctx, scrapeInterval) == nil {
 				if secrets, err := files.config([]string{e.name}); err == nil {
-					g := scrape(m.ctx, secrets, e.name)
+					g := scrape(m.ctx, secrets, e.name, pollTimeout)
 					m.update(func() { e.gauges = g.after(e.gauges) })
 				}
 			}

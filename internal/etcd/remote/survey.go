@@ -126,7 +126,7 @@ func inspectEndpoint(ctx context.Context, client *clientv3.Client, secrets *tls.
 	kv := pb.NewKVClient(conn)
 	p.limits = measure(ctx, kv, c)
 	p.pd, p.isPD = isPD(ctx, kv, secrets, endpoint)
-	p.gauges = scrape(ctx, secrets, endpoint)
+	p.gauges = scrape(ctx, secrets, endpoint, pollTimeout)
 	if p.restricted {
 		p.gauges.complete(p.status)
 	}
