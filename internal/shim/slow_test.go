@@ -183,7 +183,8 @@ func TestPatienceWithStoreFollowsDisk(t *testing.T) {
 				return
 			}
 			if wrote, synced := writer.Recv().Err, syncer.Recv().Err; wrote != proto.OK || synced != proto.OK {
-				t.Errorf("flushes of %v: the write ends with %v, and the sync with %v; want OK", tc.flush, wrote, synced)
+				t.Errorf("flushes of %v: the write ends with %v, and the sync with %v; want OK", tc.flush, wrote,
+					synced)
 			}
 		})
 	}

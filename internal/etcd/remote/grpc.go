@@ -17,7 +17,8 @@ import (
 // two minutes, and an attempt to reach a member that is cut off (not stopped) takes 20 s.
 func reconnect() grpc.DialOption {
 	return grpc.WithConnectParams(grpc.ConnectParams{
-		Backoff:           backoff.Config{BaseDelay: 50 * time.Millisecond, Multiplier: 2, Jitter: 0.2, MaxDelay: 250 * time.Millisecond},
+		Backoff: backoff.Config{BaseDelay: 50 * time.Millisecond, Multiplier: 2, Jitter: 0.2,
+			MaxDelay: 250 * time.Millisecond},
 		MinConnectTimeout: 2 * time.Second,
 	})
 }
@@ -25,7 +26,8 @@ func reconnect() grpc.DialOption {
 // login makes each login at etcd use the current password. etcd's client keeps the password that it started with, so
 // after a password change it would be refused until a restart.
 func login(password func() (string, error)) grpc.UnaryClientInterceptor {
-	return func(ctx context.Context, method string, req, reply any, conn *grpc.ClientConn, invoke grpc.UnaryInvoker, options ...grpc.CallOption) error {
+	return func(ctx context.Context, method string, req, reply any, conn *grpc.ClientConn, invoke grpc.UnaryInvoker,
+		options ...grpc.CallOption) error {
 		if r, ok := req.(*pb.AuthenticateRequest); ok {
 			current, err := password()
 			if err != nil {
@@ -64,9 +66,11 @@ func oneLogin() grpc.UnaryClientInterceptor {
 // for its own timeout, and retries. But a server also sends these codes when it gives up on a transaction that may
 // still be applied. This interceptor runs below the client's retries and changes the codes to Unknown, which is not
 // retried.
-func once(ctx context.Context, method string, req, reply any, conn *grpc.ClientConn, invoke grpc.UnaryInvoker, options ...grpc.CallOption) error {
+func once(ctx context.Context, method string, req, reply any, conn *grpc.ClientConn, invoke grpc.UnaryInvoker,
+	options ...grpc.CallOption) error {
 	err := invoke(ctx, method, req, reply, conn, options...)
-	if code := status.Code(err); method == "/etcdserverpb.KV/Txn" && ctx.Err() == nil && (code == codes.Canceled || code == codes.DeadlineExceeded) {
+	if code := status.Code(err); method == "/etcdserverpb.KV/Txn" && ctx.Err() == nil &&
+		(code == codes.Canceled || code == codes.DeadlineExceeded) {
 		return status.Error(codes.Unknown, status.Convert(err).Message())
 	}
 	return err

@@ -188,7 +188,8 @@ func TestRefused(t *testing.T) {
 	staged(t, func(q *sourcetest.Quorum) { q.Cluster(2, 1) }, func(r *rig) {
 		for path, want := range map[string]int{"/": http.StatusNotFound, "/timeline": http.StatusNotFound, "/live": http.StatusNotFound} {
 			answer := httptest.NewRecorder()
-			r.http.ServeHTTP(answer, Refused(httptest.NewRequest(http.MethodGet, path+"?page=&at=half+past+<b>", nil), want, errors.New("nobody knows")))
+			r.http.ServeHTTP(answer, Refused(httptest.NewRequest(http.MethodGet, path+"?page=&at=half+past+<b>", nil),
+				want, errors.New("nobody knows")))
 			page := answer.Body.String()
 			if answer.Code != want || !strings.Contains(page, "nobody knows") {
 				t.Errorf("%s: %d %s", path, answer.Code, page)

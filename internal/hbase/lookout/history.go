@@ -306,7 +306,8 @@ func (e *explained) Reset() {
 
 // change decodes a change for users.
 func (l *Lookout) change(c *chronicle.Change) (*Change, error) {
-	shown := &Change{Time: c.Time, Zxid: c.Zxid, Kind: c.Kind, Session: c.Session, Address: c.Address, User: c.User, Cause: c.Cause}
+	shown := &Change{Time: c.Time, Zxid: c.Zxid, Kind: c.Kind, Session: c.Session, Address: c.Address, User: c.User,
+		Cause: c.Cause}
 	shown.Crashed = c.Crashed
 	if c.Owned != nil {
 		shown.Server = l.serverOf(c.Owned)

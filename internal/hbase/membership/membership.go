@@ -131,7 +131,8 @@ func (m *Member) CausesInText() fitness.Causes {
 	named := func(cause string) bool { return cause != "" && strings.Contains(m.Unready, cause) }
 	return fitness.Suspended.If(!m.Aside && m.Problem != "") | fitness.NoLease.If(m.Aside && m.Problem == "") |
 		fitness.Aside.If(m.Aside) | fitness.Full.If(m.Full) | fitness.Standby.If(m.Standby) |
-		fitness.BadDisk.If(m.DiskProblem != "") | fitness.DiskFull.If(strings.Contains(m.DiskProblem, "no space left")) |
+		fitness.BadDisk.If(m.DiskProblem != "") |
+		fitness.DiskFull.If(strings.Contains(m.DiskProblem, "no space left")) |
 		fitness.NoPort.If(m.PortProblem != "") | fitness.Unready.If(m.Unready != "") |
 		fitness.Unexplained.If(m.Unready != "" && !named(m.StorageProblem) && !named(m.PortProblem))
 }

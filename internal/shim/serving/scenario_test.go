@@ -27,17 +27,17 @@ var (
 )
 
 // TestScenarios runs the files in testdata. Each command is an event, and its arguments are the facts that differ from
-// those of a healthy server. With disks=(own,other,…), a fitness.Judge first compares the delays of the servers that
+// those of a healthy server. With disks=(own,other,…), a fitness.Race first compares the delays of the servers that
 // serve, out of three. Its verdict stays until the next comparison. Update the files with -rewrite.
 func TestScenarios(t *testing.T) {
 	datadriven.Walk(t, "testdata", func(t *testing.T, path string) {
 		var state State
-		var judge fitness.Judge
+		var race fitness.Race
 		var verdict error
 		datadriven.RunTest(t, path, func(t *testing.T, d *datadriven.TestData) string {
 			f, disks := parseFacts(t, d.CmdArgs)
 			if disks != nil {
-				verdict = judge.Round(disks[0], disks[1:], 3)
+				verdict = race.Round(disks[0], disks[1:], 3)
 			}
 			f.Aside = verdict
 			state = state.Next(lookUp(t, events, d.Cmd), f)

@@ -31,7 +31,7 @@ type Options struct {
 	// and maxSessionTimeout).
 	Min, Max time.Duration
 	// StoreTimeout limits each call to the store for a client that opens or resumes a session. The default is
-	// 10 s, and the Committer's Slack is added. The client's write may wait longer if other writes are queued before it.
+	// 10 s, plus the Committer's Slack. The client's write may wait longer if other writes are queued before it.
 	StoreTimeout time.Duration
 	Log          zerolog.Logger
 	// Ended, if set, is called with the outcome of each attempt to end a session, or of each of its steps. The rules of

@@ -161,7 +161,8 @@ func (t *Txn) NewACLs() iter.Seq2[znode.Path, []znode.ACL] {
 func (t *Txn) add(s step) { t.steps = append(t.steps, s) }
 
 func (t *Txn) create(c *jute.Cursor, op proto.OpCode) {
-	s := step{Change: record.Change{Kind: record.ZnodeCreated, Path: pathOf(c.String()), Data: c.Buffer(), ACL: proto.DecodeACL(c)}, number: oneMore}
+	s := step{Change: record.Change{Kind: record.ZnodeCreated, Path: pathOf(c.String()), Data: c.Buffer(),
+		ACL: proto.DecodeACL(c)}, number: oneMore}
 	switch op {
 	case proto.OpCreateContainer:
 		s.Owner, s.number = znode.ContainerOwner, c.Int()
