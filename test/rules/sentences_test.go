@@ -48,7 +48,7 @@ var readers = map[string]group{
 
 // A verdict that depends on a sentence changes when somebody improves the wording.
 func TestNoLogicSearchesSentences(t *testing.T) {
-	allowed, searching := group(slices.Concat(slices.Collect(maps.Values(readers))...)), []string{}
+	allowed, searching := slices.Concat(slices.Collect(maps.Values(readers))...), []string{}
 	goFiles(t, func(path string, text []byte) {
 		name := strings.TrimPrefix(filepath.ToSlash(path), root+"/")
 		if strings.HasSuffix(name, "_test.go") || !product.has(filepath.Dir(name)) {

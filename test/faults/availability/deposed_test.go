@@ -60,7 +60,7 @@ func depose(t *testing.T, cause trouble) {
 	}
 	struck := time.Now()
 	var trouble errgroup.Group
-	defer trouble.Wait()
+	defer func() { _ = trouble.Wait() }() // only if the test fails early
 	trouble.Go(func() error { return cause(q, []*server{old}, 25*time.Second) })
 
 	time.Sleep(5 * time.Second)
