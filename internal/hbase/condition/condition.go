@@ -51,14 +51,6 @@ func MasterTroubles(s *hbasemodel.Snapshot, sessions []*hbasemodel.Session) map[
 	return all
 }
 
-// Backups returns the backup masters that could take over.
-func Backups(s *hbasemodel.Snapshot, sessions []*hbasemodel.Session) []*hbasemodel.Master {
-	troubles := MasterTroubles(s, sessions)
-	return slices.DeleteFunc(slices.Clone(s.Masters.Backups), func(m *hbasemodel.Master) bool {
-		return m.AlsoActive || troubles[m.Server.String()] != ""
-	})
-}
-
 // masters returns the active master, if there is one, and the backups.
 func masters(s *hbasemodel.Snapshot) []*hbasemodel.Master {
 	if s.Masters.Active == nil {

@@ -49,13 +49,6 @@ func Rules() []Rule { return slices.Clone(defaultRules()) }
 
 var defaultRules = sync.OnceValue(func() []Rule { return table(DefaultThresholds()) })
 
-// NeedsProbes reports whether the rule with that ID goes by the answers of HBase's servers.
-func NeedsProbes(id string) bool {
-	return slices.ContainsFunc(Rules(), func(r Rule) bool {
-		return r.ID == id && r.look.needs&probes != 0
-	})
-}
-
 // CanCauseOutage reports whether what the rule with that ID finds can make servers fail, or keep regions from serving.
 // It is true for an unknown ID, which a later release may have recorded.
 func CanCauseOutage(id string) bool {
