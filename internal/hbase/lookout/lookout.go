@@ -159,11 +159,12 @@ func (l *Lookout) Run(ctx context.Context) error {
 	}
 	l.parts.Store(parts)
 	var group supervisor.Group
+	if l.o.Checks != nil {
+		prober := parts.Part("prober") // before the doctor asks whether there is one
+		group.Go(ctx, func() { prober.Run(ctx, l.checkIfWanted) })
+	}
 	group.Go(ctx, func() { parts.Part("doctor").Run(ctx, l.examineOften) })
 	group.Go(ctx, func() { parts.Part("doctor").Run(ctx, l.askOften) })
-	if l.o.Checks != nil {
-		group.Go(ctx, func() { parts.Part("prober").Run(ctx, l.checkIfWanted) })
-	}
 	if l.book != nil {
 		group.Go(ctx, func() { parts.Part("history").Run(ctx, l.book.Run) })
 	}

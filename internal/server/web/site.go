@@ -97,7 +97,8 @@ func New(ctx context.Context, o Options) *Site {
 	ctx, s.end = context.WithCancel(ctx)
 	parts := supervisor.Of(ctx, o.Log)
 	start := func(name string, loop func(context.Context, Options)) {
-		s.checks.Go(ctx, func() { parts.Part(name).Run(ctx, func(ctx context.Context) { loop(ctx, o) }) })
+		part := parts.Part(name) // at once: without a prober, the doctor says that the checks are turned off
+		s.checks.Go(ctx, func() { part.Run(ctx, func(ctx context.Context) { loop(ctx, o) }) })
 	}
 	if !o.Lookout.IsPast() {
 		s.lookups = o.inquiry().LookUp(o.Lookout)
