@@ -13,9 +13,6 @@ import (
 	"github.com/hquorum/hquorum/internal/hbase/lookout"
 )
 
-// Starting begins what a server answers, with 503, until it serves.
-const Starting = "starting: "
-
 // Refuse answers with a problem where no operation is in charge.
 func Refuse(w http.ResponseWriter, status int, detail string) {
 	text, err := json.Marshal(huma.NewError(status, detail))

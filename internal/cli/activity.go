@@ -2,7 +2,6 @@ package cli
 
 import (
 	"fmt"
-	"strings"
 
 	"github.com/hquorum/hquorum/api"
 	"github.com/hquorum/hquorum/hbasemodel"
@@ -35,7 +34,7 @@ func showSwitches(p *page, s *api.Switches) {
 			is = cell{"off", amber}
 		}
 		if r.Origin == nil {
-			t.row(r.Name, is, strings.Replace(r.Keeping.Reason, "it has never been changed", "default", 1))
+			t.row(r.Name, is, r.Keeping.Reason)
 			continue
 		}
 		t.row(r.Name, is, r.Keeping.Reason, p.ago(r.Origin.Mtime), r.Origin.Writer, broken(*r.Origin))

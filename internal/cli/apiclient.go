@@ -46,7 +46,8 @@ type problem struct {
 		Location string `json:"location"`
 		Value    any    `json:"value"`
 	} `json:"errors"`
-	// Problems are those of the quorum that keep a server from starting.
+	// Starting means that the server does not serve yet. Problems are those of the quorum that keep it from starting.
+	Starting bool             `json:"starting"`
 	Problems []doctor.Anomaly `json:"problems"`
 }
 
@@ -61,14 +62,14 @@ var (
 type refusal struct {
 	status   int
 	text     string
+	starting bool
 	problems []doctor.Anomaly
 }
 
 func (r *refusal) Error() string { return r.text }
 
 func (r *refusal) Is(target error) bool {
-	return target == errNotFound && r.status == http.StatusNotFound ||
-		target == errStarting && r.status == http.StatusServiceUnavailable && strings.HasPrefix(r.text, api.Starting)
+	return target == errNotFound && r.status == http.StatusNotFound || target == errStarting && r.starting
 }
 
 // connect returns a client of the API at --admin, or of one that this process serves from the quorum or from its files.
@@ -201,7 +202,7 @@ func (a *apiClient) getOnce(ctx context.Context, path string, query url.Values) 
 		if answer.StatusCode == http.StatusForbidden {
 			text += a.denied()
 		}
-		return nil, &refusal{answer.StatusCode, text, p.Problems}
+		return nil, &refusal{answer.StatusCode, text, p.Starting, p.Problems}
 	case answer.StatusCode >= http.StatusBadRequest && answer.StatusCode != http.StatusNotFound:
 		return nil, fmt.Errorf("%s answered %s%s", a.source, answer.Status, reason(answer))
 	}

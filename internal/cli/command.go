@@ -21,7 +21,6 @@ import (
 	"github.com/hquorum/hquorum/internal/base/pause"
 	"github.com/hquorum/hquorum/internal/base/signals"
 	"github.com/hquorum/hquorum/internal/hbase/lookout"
-	"github.com/hquorum/hquorum/internal/member/fitness"
 )
 
 // environment is what commands take from the process that they run in.
@@ -205,7 +204,7 @@ func (j *job) warn(body []byte) error {
 	if err != nil || of.State.Phase != lookout.Gone {
 		return err
 	}
-	who, how := j.absence(of.State.Problem, of.State.Since)
+	who, how := j.absence(of.State)
 	warning := fmt.Sprintf("The %s has been %s (%s). This is the last known state.", who, how, of.State.Problem)
 	j.line("%s", j.paint(cell{Clean(warning), red}))
 	return nil
@@ -213,11 +212,11 @@ func (j *job) warn(body []byte) error {
 
 // absence says what is at fault in the phase lookout.Gone, and for how long. A server that has stepped aside has just
 // heard that the others serve.
-func (p *page) absence(problem string, since time.Time) (who, how string) {
-	if fitness.SaysAside(problem) {
-		return "server", "behind the others for " + p.lasted(since)
+func (p *page) absence(s hbasemodel.State) (who, how string) {
+	if s.Aside {
+		return "server", "behind the others for " + p.lasted(s.Since)
 	}
-	return "quorum", "unreachable for " + p.lasted(since)
+	return "quorum", "unreachable for " + p.lasted(s.Since)
 }
 
 // view sets up a command that prints the API's answer for one path, which is relative to the cluster.

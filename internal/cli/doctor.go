@@ -137,7 +137,7 @@ func examine(ctx context.Context, j *job, all bool) error {
 	var blind error
 	switch {
 	case found.State.Phase == lookout.Gone:
-		who, how := j.absence(found.State.Problem, found.State.Since)
+		who, how := j.absence(found.State)
 		blind = fmt.Errorf("cannot check %s, because its %s has been %s: %s", j.source, who, how, found.State.Problem)
 	case found.State.Stale:
 		blind = fmt.Errorf("cannot check %s: %s", j.source, found.State.Problem)

@@ -14,7 +14,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/hquorum/hquorum/api"
 	"github.com/hquorum/hquorum/internal/base/input"
 	"github.com/hquorum/hquorum/internal/server/config"
 	"github.com/hquorum/hquorum/internal/server/nearby"
@@ -160,8 +159,8 @@ func isHealthAnswer(response *http.Response, said string) bool {
 	plain := strings.HasPrefix(response.Header.Get("Content-Type"), "text/plain")
 	switch response.StatusCode {
 	case http.StatusOK:
-		return plain && (said == "ok" || strings.HasPrefix(said, api.Starting) ||
-			response.Header.Get("Cache-Control") == "no-store")
+		old := said == "ok" || strings.HasPrefix(said, "starting: ") // release 1.7.0 sends these without the header
+		return plain && (old || response.Header.Get("Cache-Control") == "no-store")
 	case http.StatusForbidden, http.StatusServiceUnavailable:
 		return plain
 	}

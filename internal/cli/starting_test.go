@@ -7,14 +7,18 @@ import (
 	"strings"
 	"testing"
 	"time"
-
-	"github.com/hquorum/hquorum/api"
 )
+
+func answerStarting(w http.ResponseWriter, reason string) {
+	w.Header().Set("Content-Type", "application/problem+json")
+	w.WriteHeader(http.StatusServiceUnavailable)
+	_, _ = io.WriteString(w, `{"status": 503, "starting": true, "detail": "starting: `+reason+`"}`)
+}
 
 // TestSaysWhyNothingIsServed checks that the error says what a server is waiting for if it does not start in time.
 func TestSaysWhyNothingIsServed(t *testing.T) {
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-		api.Refuse(w, http.StatusServiceUnavailable, api.Starting+"it has a reason")
+		answerStarting(w, "it has a reason")
 	}))
 	defer server.Close()
 	_, _, err := run(t, nil, "status", "--admin", server.URL, "--timeout", "300ms")
@@ -28,7 +32,7 @@ func TestWaitsForAStart(t *testing.T) {
 	asked := 0
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		if asked++; asked < 3 {
-			api.Refuse(w, http.StatusServiceUnavailable, api.Starting+"opening the database")
+			answerStarting(w, "opening the database")
 			return
 		}
 		_, _ = io.WriteString(w, "here")

@@ -13,7 +13,6 @@ import (
 
 	"github.com/rs/zerolog"
 
-	"github.com/hquorum/hquorum/api"
 	"github.com/hquorum/hquorum/internal/base/version"
 	"github.com/hquorum/hquorum/internal/hbase/doctor"
 	"github.com/hquorum/hquorum/internal/hbase/membership"
@@ -75,7 +74,7 @@ func (s *starting) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	reason := *s.reason.Load()
-	text, status := api.Starting+reason.text, http.StatusServiceUnavailable
+	text, status := "starting: "+reason.text, http.StatusServiceUnavailable
 	if s.portProblem != nil {
 		text += "; " + s.portProblem.Error()
 	}
@@ -87,12 +86,13 @@ func (s *starting) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Content-Type", "application/problem+json")
 		w.WriteHeader(status)
 		_ = json.NewEncoder(w).Encode(map[string]any{ // the caller may have gone
-			"title": http.StatusText(status), "status": status, "detail": text,
+			"title": http.StatusText(status), "status": status, "detail": text, "starting": true,
 			"problems": append(portProblems(s.portProblem), startProblems(reason)...),
 		})
 		return
 	}
 	w.Header().Set("Content-Type", "text/plain")
+	w.Header().Set("Cache-Control", "no-store")
 	w.WriteHeader(status)
 	_, _ = io.WriteString(w, text+"\n") // the caller may have gone
 }

@@ -17,7 +17,7 @@ var (
 	search = regexp.MustCompile(
 		`^strings\.(Contains|Has(Pre|Suf)fix|Cut(Prefix|Suffix)?|(Last)?Index|Count|Replace(All)?)$|SaysAside$`)
 	// sentence matches the source of a string with several words, or of an error or a field that holds such text.
-	sentence = regexp.MustCompile(`"[^"]*[a-z:;] [^"]*"|\.Error\(\)|[Pp]roblem\b|api\.Starting|` +
+	sentence = regexp.MustCompile(`"[^"]*[a-z:;] [^"]*"|\.Error\(\)|[Pp]roblem\b|` +
 		`\.(Unready|Summary|Message|Explanation|Reason|Why|Note|Headline|Failure)\b`)
 )
 
@@ -28,7 +28,8 @@ var readers = map[string]group{
 	},
 	"HBase wrote them": {"internal/hbase/abort", "internal/hbase/probe"},
 	"etcd or a library wrote them": {
-		"access/error.go", "internal/cli/zk.go", "internal/etcd/embedded/crashes.go", "internal/etcd/embedded/raft.go",
+		"access/error.go", "internal/cli/apiclient.go", "internal/cli/zk.go",
+		"internal/etcd/embedded/crashes.go", "internal/etcd/embedded/raft.go",
 		"internal/etcd/fault/crash.go", "internal/etcd/remote/explain.go", "internal/etcd/zaplog", "shim/store/etcd",
 		"internal/shim/conn/logins.go", "internal/shim/conn/refusal.go", "internal/zk/hosts/dial.go",
 	},
@@ -36,11 +37,7 @@ var readers = map[string]group{
 		"internal/cli/events.go", "internal/etcd/datadir/mark.go", "internal/hbase/incident",
 		"internal/member/fitness/aside.go",
 	},
-	"release 1.7.0 reports only text": {"internal/hbase/membership"},
-	"the admin port's documented answer has only text": {
-		"internal/cli/activity.go", "internal/cli/apiclient.go", "internal/cli/command.go", "internal/cli/health.go",
-		"internal/hbase/doctor/rejections.go",
-	},
+	"release 1.7.0 reports only text": {"internal/cli/health.go", "internal/hbase/membership"},
 	"it lays out a sentence, and decides nothing": {
 		"internal/cli/zk/errors.go", "internal/hbase/doctor/storage.go", "internal/hbase/report",
 	},

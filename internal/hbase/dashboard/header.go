@@ -2,13 +2,11 @@ package dashboard
 
 import (
 	"cmp"
-	"errors"
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/hbase/doctor"
 	"github.com/hquorum/hquorum/internal/hbase/lookout"
 	"github.com/hquorum/hquorum/internal/hbase/report"
-	"github.com/hquorum/hquorum/internal/member/fitness"
 )
 
 // way is what the links to a page need.
@@ -41,9 +39,6 @@ func (v *pageView) Badges() doctor.Tally { return report.Tally(v.problems().Rows
 
 // Gone says that the quorum is away, and what is shown was seen last.
 func (v *pageView) Gone() bool { return v.State.Phase == lookout.Gone }
-
-// Aside reports whether this server is Gone by its own fault.
-func (v *pageView) Aside() bool { return errors.Is(v.board.l.Away(), fitness.ErrAside) }
 
 // Blind says that the findings may be out of date.
 func (v *pageView) Blind() bool { return v.Gone() || v.State.Stale }

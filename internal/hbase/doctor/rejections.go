@@ -1,10 +1,10 @@
 package doctor
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel"
@@ -26,7 +26,7 @@ func refusedRequests(x *examination) {
 		if name == "" || !x.wants(name) {
 			continue
 		}
-		reason, _, _ := strings.Cut(r.Why, ":") // without the figures
+		reason := cmp.Or(r.Cause, r.Why)
 		senders[reason] = append(senders[reason], short(name))
 		if r.Last.After(latest[reason].Last) {
 			latest[reason] = r

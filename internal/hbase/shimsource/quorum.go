@@ -133,7 +133,7 @@ func (s *Source) Traffic(ctx context.Context) (*traffic.Traffic, error) {
 	}
 	for _, r := range seen.Rejections {
 		t.Rejections = append(t.Rejections, traffic.Rejection{
-			Session: hbasemodel.SessionID(r.Session), Why: r.Why, Remedy: r.Remedy, Last: r.Last,
+			Session: hbasemodel.SessionID(r.Session), Cause: r.Cause, Why: r.Why, Remedy: r.Remedy, Last: r.Last,
 		})
 	}
 	for _, r := range seen.Logins {

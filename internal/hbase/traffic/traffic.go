@@ -43,7 +43,8 @@ type RefusedLogin struct {
 // Rejection is a request that a limit or a setting of the quorum has refused.
 type Rejection struct {
 	Session hbasemodel.SessionID `json:"session"`
-	// Why names the limit or the setting. Any figures follow after a colon.
+	// Cause names the limit or the setting, and Why adds the figures. Release 1.7.0 reports only Why.
+	Cause  string    `json:"cause,omitempty"`
 	Why    string    `json:"why"`
 	Remedy string    `json:"remedy"`
 	Last   time.Time `json:"last"`

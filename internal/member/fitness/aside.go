@@ -30,7 +30,7 @@ var troubles = [...]error{
 	fmt.Errorf("%w, because it waits much longer for etcd than the others", ErrAside),
 }
 
-// SaysAside reports whether a text includes ErrAside. It is for stored events and the API's JSON, which have no more.
+// SaysAside reports whether a text includes ErrAside. It is for stored events, which have no more.
 func SaysAside(text string) bool { return strings.Contains(text, ErrAside.Error()) }
 
 // Race has a server step aside while it is clearly slower than a majority that serves. The zero value has not stepped

@@ -181,8 +181,8 @@ func (c *Conn) missing(p znode.Path, code proto.Code) {
 // noteRejection records err if it means that a limit or a setting has refused a request.
 func (c *Conn) noteRejection(err error) {
 	settings := []error{errLong, errLarge, errStale, errThrottledOp, errTransaction, errQuota, errGuarded}
-	if slices.ContainsFunc(settings, func(s error) bool { return errors.Is(err, s) }) {
+	if r, is := errors.AsType[*refusal](err); is && slices.Contains(settings, error(r)) {
 		why := strings.TrimPrefix(err.Error(), "conn: ")
-		c.hub.traffic.reject(Rejection{Session: c.SessionID(), Why: why, Remedy: hintOf(err), Last: time.Now()})
+		c.hub.traffic.reject(Rejection{Session: c.SessionID(), Cause: r.why, Why: why, Remedy: r.hint, Last: time.Now()})
 	}
 }

@@ -34,6 +34,7 @@ type RefusedLogin struct {
 // Rejection is a request that a limit or a setting has refused.
 type Rejection struct {
 	Session     znode.SessionID
+	Cause       string    // Why without its figures
 	Why, Remedy string    // clauses for operators, without any text from the client
 	Last        time.Time // when it was refused
 }
