@@ -89,6 +89,26 @@ func TestNewClientIsServedBeforeItIsAskedToLeave(t *testing.T) {
 	})
 }
 
+func TestOnlyAClientWithAChoiceIsHeld(t *testing.T) {
+	for _, c := range []struct {
+		aside    error
+		password string
+		want     time.Duration
+	}{{errGuess, proto.HasChoice, 2 * time.Second}, {errGuess, "", 0}, {nil, proto.HasChoice, 0}} {
+		synctest.Test(t, func(t *testing.T) {
+			s := open(t, Config{}, mem.New())
+			defer s.Close()
+			s.StepAside(c.aside)
+			time.Sleep(time.Minute)
+			began := time.Now()
+			got, _ := dial(t, s).Handshake(proto.ConnectRequest{Timeout: 30000, Password: []byte(c.password)})
+			if took := time.Since(began).Round(time.Second); got.SessionID == 0 || took != c.want {
+				t.Errorf("%+v: got %+v after %v; want a session after %v", c, got, took, c.want)
+			}
+		})
+	}
+}
+
 func TestSilentSessionEndsOnAServerThatStandsAside(t *testing.T) {
 	const timeout = 20 * time.Second
 	for name, c := range map[string]struct {

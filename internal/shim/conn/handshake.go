@@ -7,6 +7,7 @@ import (
 	"os"
 	"time"
 
+	"github.com/hquorum/hquorum/internal/base/pause"
 	"github.com/hquorum/hquorum/internal/shim/replica"
 	"github.com/hquorum/hquorum/internal/shim/session"
 	"github.com/hquorum/hquorum/internal/zk/jute"
@@ -173,6 +174,9 @@ func (c *Conn) zxidAhead(seen znode.Zxid) error {
 
 // openSession opens or resumes the session and tells the client so.
 func (c *Conn) openSession(r proto.ConnectRequest) error {
+	if err := c.letOthersWin(r); err != nil {
+		return err
+	}
 	ctx, timeout := c.ctx, time.Duration(r.Timeout)*time.Millisecond
 	c.registration = c.o.Sessions.Registration()
 	var s session.Session
@@ -204,6 +208,16 @@ func (c *Conn) openSession(r proto.ConnectRequest) error {
 	}
 	c.respond(r, s)
 	return nil
+}
+
+// letOthersWin holds a client that has a choice while this server stands aside, so that a faster one answers first.
+func (c *Conn) letOthersWin(r proto.ConnectRequest) error {
+	if !c.o.Sessions.StandsAside() || string(r.Password) != proto.HasChoice {
+		return nil
+	}
+	waiting, cancel := c.untilHangUp()
+	defer cancel()
+	return pause.For(waiting, 2*proto.HeadStart(time.Duration(r.Timeout)*time.Millisecond))
 }
 
 // expired answers that there is no such session. The client learns nothing else:

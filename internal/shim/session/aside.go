@@ -27,6 +27,9 @@ func (m *Manager) StandAside(aside bool) {
 	}
 }
 
+// StandsAside returns what StandAside was last told.
+func (m *Manager) StandsAside() bool { return m.aside.Load() }
+
 // askToLeave returns the connections to close now, and gives their clients a full timeout to move. It spares a new
 // connection for as long as a request may take, because many clients do not repeat their first request.
 func (m *Manager) askToLeave() (conns []Conn) {

@@ -8,10 +8,8 @@ import (
 
 	"github.com/hquorum/hquorum/access"
 	"github.com/hquorum/hquorum/internal/zk/hosts"
+	"github.com/hquorum/hquorum/internal/zk/proto"
 )
-
-// maxHeadStart is what a hung or dead server costs a new session.
-const maxHeadStart = time.Second
 
 // list returns the servers that the options name.
 func (o Options) list() *hosts.List {
@@ -31,8 +29,7 @@ func (s *Session) connect() (*connection, error) {
 	s.mu.Lock()
 	h, established := s.newHandshake(), s.established
 	search := s.hosts.Search(hosts.Options{
-		// After a silent server, only a third of the timeout is left to find another one.
-		HeadStart:   cmp.Or(s.o.HeadStart, min(h.timeout/10, maxHeadStart)),
+		HeadStart:   cmp.Or(s.o.HeadStart, proto.HeadStart(h.timeout)),
 		DialTimeout: cmp.Or(s.o.DialTimeout, s.o.CallTimeout),
 		Greet:       h.greet,
 		GiveUp: func(faults hosts.Faults) bool {

@@ -45,6 +45,9 @@ func Connect(ctx context.Context, o Options) (*Session, error) {
 		o: o, hosts: o.list(), password: make([]byte, 16), changed: make(chan struct{}), identities: o.Identities,
 		watches: watches{},
 	}
+	if s.hosts.Len() > 1 {
+		s.password = []byte(proto.HasChoice)
+	}
 	s.ctx, s.end = context.WithCancelCause(context.WithoutCancel(ctx))
 	s.running.Go(s.run)
 	if _, err := s.waitForConnection(ctx); err != nil {

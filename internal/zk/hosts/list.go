@@ -61,6 +61,9 @@ func New(names []string, dial DialFunc) *List {
 	return &List{names: names, dial: dial, lookUp: lookUp, known: map[string][]string{}}
 }
 
+// Len returns the number of names.
+func (l *List) Len() int { return len(l.names) }
+
 // Dial makes another connection to a server that a Search has found.
 func (l *List) Dial(ctx context.Context, s Server) (net.Conn, error) {
 	return l.dial(pin(ctx, s), "tcp", s.Name)

@@ -1,9 +1,19 @@
 package proto
 
 import (
+	"time"
+
 	"github.com/hquorum/hquorum/internal/zk/jute"
 	"github.com/hquorum/hquorum/shim/znode"
 )
+
+// HasChoice is the password with which hquorum's own client asks for a new session if it knows several servers. It says
+// that the client tries another one after its HeadStart. ZooKeeper ignores the password of a new session.
+const HasChoice = "tries the others"
+
+// HeadStart returns how long such a client waits for one server alone. After a silent server, only a third of the
+// timeout is left to find another one.
+func HeadStart(timeout time.Duration) time.Duration { return min(timeout/10, time.Second) }
 
 // ConnectRequest is a client's first frame: it asks for a new session
 // (SessionID 0) or to resume one. It has no RequestHeader.
