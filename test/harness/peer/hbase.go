@@ -151,6 +151,9 @@ func (h *HBase) startAll(ctx context.Context, firstMaster int) error {
 	return h.classes.write(ctx, h.options.Progress)
 }
 
+// Options returns those with which the cluster was started.
+func (h *HBase) Options() HBaseOptions { return h.options }
+
 // Start starts one more server and does not wait for it to join.
 func (h *HBase) Start(role Role) (*HBaseServer, error) {
 	port, err := h.nextPort()

@@ -1,0 +1,69 @@
+package hbase
+
+import (
+	"os"
+	"regexp"
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/hquorum/hquorum/internal/testkit/suite"
+	"github.com/hquorum/hquorum/test/harness/manual"
+	"github.com/hquorum/hquorum/test/harness/peer"
+)
+
+// TestAllAddressesChange follows the manual's steps, and then reads the earlier rows.
+func TestAllAddressesChange(t *testing.T) {
+	suite.In(t, suite.Routine)
+	w := startWard(t, peer.HBaseOptions{})
+	page := manual.Read(t, "backups.md", "## All addresses have changed at once")
+	last, others := w.members[0], w.members[1:]
+
+	page.Says("Stop HBase and all members")
+	for _, server := range w.cluster.Alive() {
+		w.terminate(server)
+	}
+	for _, m := range []*peer.Hquorum{others[0], others[1], last} {
+		w.must(m.Terminate(spare))
+	}
+
+	page.Says("put the new addresses into `members`, and into any option that has an old one")
+	members, quorum := w.otherPorts(last.Option("--members")), []string{}
+	for _, m := range w.members {
+		m.Drop("--members")
+		m.Replace(m.Binary(), "--members", members)
+		m.MoveTo(w.otherPorts(m.Addr()))
+		quorum = append(quorum, m.Addr())
+	}
+
+	page.Says("On the member that stopped last, run [the commands above]")
+	w.must(command(w.scenario, last, "member", "survive", "--data-dir", last.DataDir()))
+	w.must(last.Restart())
+
+	page.Says("start them empty")
+	for _, m := range others {
+		w.must(os.RemoveAll(m.DataDir()))
+		w.must(m.Restart())
+	}
+
+	page.Says("Put the new addresses into `hbase.zookeeper.quorum`")
+	options := w.cluster.Options()
+	options.Quorum = strings.Join(quorum, ",")
+	w.startCluster(options)
+
+	page.Says("`hquorum quorum` says 3 of 3, and `hquorum status` says HEALTHY")
+	w.awaitHealthy()
+	if said := w.ask(w.views()[0], "quorum"); !strings.Contains(said, "3 of 3") {
+		t.Errorf("hquorum quorum: got %s; want 3 of 3", said)
+	}
+	w.must(w.readable())
+}
+
+// otherPorts replaces each port in a text with a free one.
+func (w *ward) otherPorts(text string) string {
+	return regexp.MustCompile(`:\d+`).ReplaceAllStringFunc(text, func(string) string {
+		port, err := peer.FreePort()
+		w.must(err)
+		return ":" + strconv.Itoa(port)
+	})
+}
