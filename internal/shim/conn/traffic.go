@@ -183,6 +183,8 @@ func (c *Conn) noteRejection(err error) {
 	settings := []error{errLong, errLarge, errStale, errThrottledOp, errTransaction, errQuota, errGuarded}
 	if r, is := errors.AsType[*refusal](err); is && slices.Contains(settings, error(r)) {
 		why := strings.TrimPrefix(err.Error(), "conn: ")
-		c.hub.traffic.reject(Rejection{Session: c.SessionID(), Cause: r.why, Why: why, Remedy: r.hint, Last: time.Now()})
+		c.hub.traffic.reject(Rejection{
+			Session: c.SessionID(), Cause: r.why, Why: why, Remedy: r.hint, Last: time.Now(),
+		})
 	}
 }

@@ -172,7 +172,9 @@ func (h *Hquorum) Drop(flag string) {
 }
 
 // MoveTo has the server restarted at another client address from now on.
-func (h *Hquorum) MoveTo(addr string) { h.addr, h.command[slices.Index(h.command, h.addr)] = addr, addr }
+func (h *Hquorum) MoveTo(addr string) {
+	h.addr, h.command[slices.Index(h.command, h.addr)] = addr, addr
+}
 
 // Restart implements Quorum.
 func (h *Hquorum) Restart() error {
