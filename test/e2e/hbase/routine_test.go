@@ -48,7 +48,8 @@ func TestRoutineShowsNothingRed(t *testing.T) {
 			w := startWard(t, peer.HBaseOptions{
 				Version: version, Masters: 2, RegionServers: 2, SessionTimeout: usualTimeout,
 			})
-			since := time.Now().Format(time.RFC3339)
+			w.awaitHealthy() // a slow start of HBase is no routine work
+			since := time.Now().Format(time.RFC3339Nano)
 			w.byDefault(true)
 			w.awaitHealthy()
 			w.doRoutine()
