@@ -31,6 +31,7 @@ func TestDoctorReadsASample(t *testing.T) {
 	} {
 		w.sample(command)
 	}
+	w.must(w.client.Do(w.ctx, nil, "balancer-off")) // a region that moves skips an empty file, and then fails no read
 	w.run(createTable)
 	w.run(putGetScan)
 	w.fillsNoCache()
