@@ -2,8 +2,6 @@ package hbase
 
 import (
 	"os"
-	"regexp"
-	"strconv"
 	"strings"
 	"testing"
 
@@ -28,11 +26,11 @@ func TestAllAddressesChange(t *testing.T) {
 	}
 
 	page.Says("put the new addresses into `members`, and into any option that has an old one")
-	members, quorum := w.otherPorts(last.Option("--members")), []string{}
+	members, quorum := peer.OtherPorts(t, last.Option("--members")), []string{}
 	for _, m := range w.members {
 		m.Drop("--members")
 		m.Replace(m.Binary(), "--members", members)
-		m.MoveTo(w.otherPorts(m.Addr()))
+		m.MoveTo(peer.OtherPorts(t, m.Addr()))
 		quorum = append(quorum, m.Addr())
 	}
 
@@ -57,13 +55,4 @@ func TestAllAddressesChange(t *testing.T) {
 		t.Errorf("hquorum quorum: got %s; want 3 of 3", said)
 	}
 	w.must(w.readable())
-}
-
-// otherPorts replaces each port in a text with a free one.
-func (w *ward) otherPorts(text string) string {
-	return regexp.MustCompile(`:\d+`).ReplaceAllStringFunc(text, func(string) string {
-		port, err := peer.FreePort()
-		w.must(err)
-		return ":" + strconv.Itoa(port)
-	})
 }

@@ -4,8 +4,6 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
-	"regexp"
-	"strconv"
 	"strings"
 	"time"
 
@@ -94,11 +92,7 @@ func (d *drill) newAddresses() {
 	d.each(stop, others...)
 	d.each(stop, last)
 	page.Says("put the new addresses into `members`")
-	members := regexp.MustCompile(`:\d+`).ReplaceAllStringFunc(last.Option("--members"), func(string) string {
-		port, err := peer.FreePort()
-		d.must(err)
-		return ":" + strconv.Itoa(port)
-	})
+	members := peer.OtherPorts(d.T, last.Option("--members"))
 	for _, h := range d.servers {
 		h.Drop("--members")
 		h.Replace(h.Binary(), "--members", members)

@@ -3,8 +3,10 @@ package peer
 import (
 	"io"
 	"net"
+	"regexp"
 	"strconv"
 	"strings"
+	"testing"
 	"time"
 
 	"github.com/hquorum/hquorum/internal/testkit/porttest"
@@ -12,6 +14,13 @@ import (
 
 // FreePort returns a free port of 127.0.0.1, as porttest.Free does.
 func FreePort() (int, error) { return porttest.Free() }
+
+// OtherPorts replaces each port in a list of addresses with a free one.
+func OtherPorts(t testing.TB, addresses string) string {
+	return regexp.MustCompile(`:\d+`).ReplaceAllStringFunc(addresses, func(string) string {
+		return strings.TrimPrefix(porttest.Address(t), "127.0.0.1")
+	})
+}
 
 func loopback(port int) string { return net.JoinHostPort("127.0.0.1", strconv.Itoa(port)) }
 
