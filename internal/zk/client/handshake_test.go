@@ -1,6 +1,7 @@
 package client
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"net"
@@ -13,6 +14,7 @@ import (
 	"github.com/hquorum/hquorum/access"
 	"github.com/hquorum/hquorum/internal/base/pause"
 	"github.com/hquorum/hquorum/internal/zk/hosts"
+	"github.com/hquorum/hquorum/internal/zk/proto"
 )
 
 // delayed is a connection whose first request takes a while to reach the server.
@@ -93,6 +95,29 @@ func TestTroubledServers(t *testing.T) {
 					t.Errorf("connected = %t after %v; want true from %v on", connected, since.Sub(began), row.resumed)
 				}
 			})
+		})
+	}
+}
+
+// Only a client that can go elsewhere invites a slow server to keep it waiting.
+func TestClientSaysWhetherItHasAChoice(t *testing.T) {
+	for servers, want := range map[int]bool{1: false, 3: true} {
+		synctest.Test(t, func(t *testing.T) {
+			ctx, cancel := context.WithCancel(t.Context())
+			var request []byte
+			list := hosts.New(three[:servers], func(context.Context, string, string) (net.Conn, error) {
+				c, far := net.Pipe()
+				go func() {
+					defer cancel()
+					request = make([]byte, 100)
+					_, _ = far.Read(request) // a failure leaves it blank
+				}()
+				return c, nil
+			})
+			_, _ = Connect(ctx, Options{Hosts: list, Timeout: time.Minute}) // nobody answers
+			if got := bytes.Contains(request, []byte(proto.HasChoice)); got != want {
+				t.Errorf("with %d servers, the client sent %q; want HasChoice in it: %t", servers, request, want)
+			}
 		})
 	}
 }
