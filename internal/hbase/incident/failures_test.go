@@ -90,6 +90,20 @@ func TestMemberAndServerFailSeparately(t *testing.T) {
 	wantOutages(t, f, "took no writes|n0 went down|crashed")
 }
 
+func TestCrashDoesNotCauseAPause(t *testing.T) {
+	f := serverLeft(t, 1, crashAt(10))
+	f.Problems = []Problem{problem("R6", doctor.Critical, 11, 15), problem("C1", doctor.Critical, 12, 15)}
+	wantOutages(t, f, "was down for 3 min.|it crashed|probably “Region server restarted", "4 min|found by R6|(C1)")
+
+	// A master may well stop answering calls because a region server is gone.
+	f.Problems = f.Problems[1:]
+	wantOutages(t, f, "found by C1|crashed")
+
+	// What begins together may have a common cause.
+	f.Problems = []Problem{problem("R6", doctor.Critical, 10, 15)}
+	wantOutages(t, f, "found by R6|crashed")
+}
+
 func TestRestoreIsNamed(t *testing.T) {
 	restore := []membership.MemberEvent{{Time: minute(10), Kind: membership.MemberRestored, From: minute(5)}}
 	const named = "restored from a snapshot that was 5 min old"

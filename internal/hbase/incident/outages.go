@@ -132,11 +132,16 @@ func (o *outage) includes(e event) bool {
 		return false // the other members serve HBase, even if its server has shared a machine with the one that failed
 	}
 	explains := func(c event) bool { return c.problem() != nil && c.problem().Rule == e.problem().Cause }
-	if e.killed() && o.severity != doctor.Critical && !slices.ContainsFunc(o.events, e.foreshadowedBy) {
+	if o.severity != doctor.Critical && o.cannotCause(e) {
 		return e.from.Sub(o.spread) <= slack
 	}
 	return e.from.Sub(o.until) >= -slack || e.from.Sub(o.spread) <= maxEffectDelay ||
 		e.consequence() && slices.ContainsFunc(o.events, explains)
+}
+
+// cannotCause reports whether a failure is a crash that nothing foreshadowed, or a server's silence after a crash.
+func (o *outage) cannotCause(e event) bool {
+	return e.killed() && !slices.ContainsFunc(o.events, e.foreshadowedBy) || e.rule() == "R6" && o.cause().killed()
 }
 
 // leaves reports whether a bystander is the aftermath of the outage, because it began as one of its servers left.
