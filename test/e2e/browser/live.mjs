@@ -51,7 +51,7 @@ async function open(path) {
 }
 
 /** @type {(text: string) => string} */
-const timeless = text => text.replace(/(\d[\d.]* (ms|s|min|h)\b ?)+/g, 'A WHILE ');
+const timeless = text => text.replace(/(\d[\d.]* (of \d+ )?(ms|s|min|h)\b ?)+/g, 'A WHILE ');
 
 /**
  * Returns the text of each card, without what changes with every heartbeat or second.
