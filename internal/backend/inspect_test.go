@@ -289,3 +289,19 @@ func TestFollowerAhead(t *testing.T) {
 		t.Errorf("ahead of a snapshot: got %v; want ErrDir", err)
 	}
 }
+
+// TestDamagedIndexAfterRepeatedPut covers a database whose last two puts are equal, so that they do not show which
+// entry it ends with. A member that trusted a damaged index would skip all later entries.
+func TestDamagedIndexAfterRepeatedPut(t *testing.T) {
+	c := newTrio(t, nil)
+	c.start("n1", "n2", "n3")
+	putMarks(t, c.running["n1"], 0, 2)
+	putMarks(t, c.running["n1"], 1, 2)
+	c.stop("n1")
+	s := stopped{t, c.configs["n1"].Dir}
+	s.must(CheckData(s.dir))
+	s.shiftApplied(1 << 51)
+	if err := CheckData(s.dir); !errors.Is(err, ErrDir) {
+		t.Errorf("CheckData() = %v; want ErrDir", err)
+	}
+}

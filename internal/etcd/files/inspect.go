@@ -103,7 +103,8 @@ func (f *Files) compare() error {
 	if index := f.sharedIndex(); index > 0 {
 		return checkApplied(f.db, l, index)
 	}
-	if l.snapshot.index > 0 && !l.hasTwoPuts() { // a damaged index would look the same, and would mislead the others
+	// Only a put that the WAL lacks confirms the index. A damaged index would mislead this member and the others.
+	if newest, _ := f.db.newestPuts(); lastPut(l.entries, newest) >= 0 || l.snapshot.index > 0 && !l.hasTwoPuts() {
 		return fmt.Errorf("the database claims entry %d, and the WAL ends with %d", applied.index, l.lastIndex())
 	}
 	return nil
