@@ -8,6 +8,8 @@ import (
 	"slices"
 
 	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/internal/base/patience"
+	"github.com/hquorum/hquorum/internal/base/pause"
 	"github.com/hquorum/hquorum/internal/hbase/traffic"
 	"github.com/hquorum/hquorum/internal/migrate/trial"
 	"github.com/hquorum/hquorum/internal/server/census"
@@ -35,6 +37,8 @@ func (l *logins) Trials(ctx context.Context) []trial.Result {
 	if l.sasl.Keytab == "" {
 		return nil
 	}
+	// After a start, the servers need up to two rounds of the census to learn each other's addresses.
+	_ = pause.For(ctx, patience.Answer) // if ctx has ended, the trials say so
 	others := census.AskAll[trial.Result](ctx, l.census, trialPath, trial.Timeout)
 	return append(slices.Collect(maps.Values(others)), trial.Run(ctx, l.name, l.sasl))
 }
