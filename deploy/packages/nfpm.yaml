@@ -24,7 +24,9 @@ scripts:
   postremove: postremove
 contents:
   - {src: hquorum, dst: /usr/bin/hquorum}
-  - {src: hquorum.yaml, dst: /etc/hquorum/hquorum.yaml, type: config|noreplace}
+  - {src: hquorum.yaml, dst: /etc/hquorum/hquorum.yaml, type: config|noreplace, packager: rpm}
+  # Not a conffile: dpkg would stop an upgrade to ask whether this one should replace the user's.
+  - {src: hquorum.yaml, dst: /usr/share/hquorum/hquorum.yaml, packager: deb}
   - {src: systemd/hquorum.env, dst: /etc/hquorum/hquorum.env, type: config|noreplace, file_info: {mode: 0600}}
   - {src: systemd/hquorum.service, dst: /usr/lib/systemd/system/hquorum.service}
   - {src: systemd/hquorum.sysusers, dst: /usr/lib/sysusers.d/hquorum.conf}

@@ -6,6 +6,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"runtime"
 )
 
 // Commits that the tests build.
@@ -19,8 +20,20 @@ const (
 // ReleasedHquorum returns the binary of an earlier commit. The first call builds it, which takes a
 // few minutes and needs a clone that contains the commit.
 func ReleasedHquorum(ctx context.Context, commit string, progress Progress) (binary string, err error) {
-	built, err := cached(ctx, "hquorum-"+commit, []byte(commit), func(dir string) error {
-		progress.say("building hquorum of %s", commit)
+	built, err := builtAt(ctx, "hquorum", commit, progress, "build", "-o", "../hquorum", "./cmd/hquorum")
+	return filepath.Join(built, "hquorum"), err
+}
+
+// ReleasedPackages is like ReleasedHquorum, but returns a folder with the output of `make dist` for this machine.
+func ReleasedPackages(ctx context.Context, commit string, progress Progress) (folder string, err error) {
+	return builtAt(ctx, "packages", commit, progress,
+		"run", "./deploy/dist", "--targets", "linux/"+runtime.GOARCH, "--commit", commit, "--epoch", "1", "--out", "..")
+}
+
+// builtAt runs go with args in the sources of a commit, and returns the folder above those.
+func builtAt(ctx context.Context, what, commit string, progress Progress, args ...string) (string, error) {
+	return cached(ctx, what+"-"+commit, []byte(commit), func(dir string) error {
+		progress.say("building %s of %s", what, commit)
 		sources := filepath.Join(dir, "sources")
 		if err := os.Mkdir(sources, 0o755); err != nil {
 			return err
@@ -29,16 +42,16 @@ func ReleasedHquorum(ctx context.Context, commit string, progress Progress) (bin
 		if err != nil {
 			return err
 		}
-		unpack := exec.CommandContext(ctx, "sh", "-c", `git -C "$1" archive "$2" | tar -x -C "$3"`, "sh", top, commit, sources)
+		const script = `git -C "$1" archive "$2" | tar -x -C "$3"`
+		unpack := exec.CommandContext(ctx, "sh", "-c", script, "sh", top, commit, sources)
 		if said, err := unpack.CombinedOutput(); err != nil || len(said) > 0 {
 			return fmt.Errorf("take commit %s out of git: %w: %s", commit, err, said)
 		}
-		build := exec.CommandContext(ctx, "go", "build", "-o", filepath.Join(dir, "hquorum"), "./cmd/hquorum")
+		build := exec.CommandContext(ctx, "go", args...)
 		build.Dir = sources
 		if said, err := build.CombinedOutput(); err != nil {
-			return fmt.Errorf("build hquorum of %s: %w\n%s", commit, err, lastLines(said, 30))
+			return fmt.Errorf("build %s of %s: %w\n%s", what, commit, err, lastLines(said, 30))
 		}
 		return os.RemoveAll(sources)
 	})
-	return filepath.Join(built, "hquorum"), err
 }
