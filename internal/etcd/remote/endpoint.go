@@ -26,7 +26,8 @@ type endpoint struct {
 	conn grpc.ClientConnInterface
 
 	avoided bool
-	damage  error // as the last check found
+	dropped time.Time // when it was last disconnected in order to avoid it
+	damage  error     // as the last check found
 
 	status     *pb.StatusResponse // the last answer; nil before the first
 	restricted bool               // only root may ask for the status

@@ -93,7 +93,7 @@ func (m *monitor) poll(e *endpoint) {
 		s, standIn, err := askStatus(ctx, e.conn, restricted)
 		late := timedOut(ctx, err)
 		cancel()
-		if late && m.answersPing(e) {
+		if (late || err != nil && m.justDropped(e)) && m.answersPing(e) {
 			continue // the member waits for its disk, so only its reads can tell whether it works
 		}
 		if late && len(m.endpoints) > 1 {
@@ -107,6 +107,13 @@ func (m *monitor) poll(e *endpoint) {
 			}
 		})
 	}
+}
+
+// justDropped reports whether the monitor has just closed the connection to e, which fails a waiting poll.
+func (m *monitor) justDropped(e *endpoint) bool {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return time.Since(e.dropped) < pollInterval
 }
 
 // answersPing makes a call that needs no disk. Any answer, even an error, shows that the connection works.
@@ -261,7 +268,7 @@ func (m *monitor) choose() (dropped, added []string) {
 	for _, e := range m.endpoints {
 		switch avoid := !slices.Contains(use, e); {
 		case avoid && !e.avoided:
-			e.avoided, dropped = true, append(dropped, e.name)
+			e.avoided, e.dropped, dropped = true, time.Now(), append(dropped, e.name)
 		case !avoid && e.avoided:
 			e.avoided, added = false, append(added, e.name)
 		}

@@ -64,6 +64,7 @@ type scene struct {
 	used         string
 	changes      int
 	disconnected map[string]bool
+	pending      map[string][]context.CancelCauseFunc // the calls that a disconnect fails
 }
 
 type scripted struct {
@@ -78,7 +79,10 @@ func (c scripted) Invoke(ctx context.Context, _ string, _, reply any, _ ...grpc.
 		s.Header, s.Leader = &pb.ResponseHeader{MemberId: uint64(c.name[0])}, 'a'
 	}
 	_, isPing := reply.(*health.HealthCheckResponse)
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
 	c.scene.lock.Lock()
+	c.scene.pending[c.name] = append(c.scene.pending[c.name], cancel)
 	delay, err := c.scene.behaviours[c.name](!isStatus && !isPing)
 	if isStatus {
 		delay += c.scene.statusDelay
@@ -88,13 +92,17 @@ func (c scripted) Invoke(ctx context.Context, _ string, _, reply any, _ ...grpc.
 	if err != nil {
 		return err
 	}
-	return pause.For(ctx, delay)
+	_ = pause.For(ctx, delay)
+	return context.Cause(ctx)
 }
 
 func play(t *testing.T, story func(*scene)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		s := &scene{t: t, used: "abc", behaviours: map[string]behaviour{}, disconnected: map[string]bool{}}
+		s := &scene{
+			t: t, used: "abc", behaviours: map[string]behaviour{}, disconnected: map[string]bool{},
+			pending: map[string][]context.CancelCauseFunc{},
+		}
 		s.monitor = &monitor{log: zerolog.Nop(), use: func(names ...string) {
 			s.lock.Lock()
 			defer s.lock.Unlock()
@@ -103,6 +111,9 @@ func play(t *testing.T, story func(*scene)) {
 			s.lock.Lock()
 			defer s.lock.Unlock()
 			s.disconnected[name] = true
+			for _, cancel := range s.pending[name] {
+				cancel(status.Error(codes.Unavailable, "use of closed network connection"))
+			}
 		}}
 		for _, name := range []string{"a", "b", "c"} {
 			s.endpoints = append(s.endpoints, &endpoint{name: name, conn: scripted{scene: s, name: name}})
@@ -238,6 +249,23 @@ func TestLateStatusIsNoSilence(t *testing.T) {
 		s.expect(3*time.Second, "counts ab, survives 0, 1 changes, disconnected map[c:true]")
 		s.set("ab", slow(time.Hour, time.Hour))
 		s.expect(11*time.Second, "counts , survives -1")
+	})
+}
+
+// Avoiding a member closes the connection on which a poll waits for the member's disk.
+func TestAvoidedMemberStillAnswers(t *testing.T) {
+	play(t, func(s *scene) {
+		s.lock.Lock()
+		s.statusDelay = 2 * pollTimeout
+		s.lock.Unlock()
+		s.flushing(1, 1, 1)
+		s.set("c", slow(time.Second, time.Second))
+		for range 50 {
+			s.expect(100*time.Millisecond, "counts abc, survives 1")
+		}
+		s.expect(0, "uses ab, counts abc, survives 1, 1 changes, disconnected map[c:true]")
+		s.set("c", dead)
+		s.expect(pollTimeout+pollInterval, "counts ab, survives 0")
 	})
 }
 
