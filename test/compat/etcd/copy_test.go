@@ -48,6 +48,7 @@ func TestVisitorOfACopyStopsOnlyItself(t *testing.T) {
 	suite.In(t, suite.Compat)
 	s := newSite(t)
 	holder, visitor := s.create("/lock", zk.FlagEphemeral), s.servers[1]
+	peer.Need(s, visitor.Terminate(patience)) // or it may see a write that the copy lacks, and refuse the copy
 	rehearsal := s.clone()
 	rehearsal.servers = s.servers[1:]
 	point(visitor, rehearsal.etcd.Endpoint())
