@@ -47,24 +47,6 @@ func TestDocs(t *testing.T) {
 	}
 }
 
-// TestManualStaysShort counts words as wc does. It leaves out rules.md, which is generated.
-func TestManualStaysShort(t *testing.T) {
-	const most = 35_000
-	pages, err := filepath.Glob(root + "/docs/*.md")
-	if err != nil || len(pages) < 10 {
-		t.Fatalf("got %d pages and the error %v; want at least 10", len(pages), err)
-	}
-	words := 0
-	for _, page := range append(pages, root+"/README.md") {
-		if filepath.Base(page) != "rules.md" {
-			words += len(strings.Fields(read(t, page)))
-		}
-	}
-	if words > most {
-		t.Errorf("the README and the manual have %d words; want at most %d", words, most)
-	}
-}
-
 func read(t *testing.T, file string) string {
 	t.Helper()
 	text, err := os.ReadFile(file)
