@@ -30,6 +30,8 @@ type Probes struct {
 	// Faults are sorted by server. FaultsOmitted says which could not be looked for, and why.
 	Faults        []symptom.Fault `json:"faults,omitempty"`
 	FaultsOmitted string          `json:"faultsOmitted,omitempty"`
+	// LeftAlone has the tables that the checks do not read, each with the reason.
+	LeftAlone map[string]string `json:"leftAlone,omitempty"`
 	// Requests has the requests a second that each region server has reported to the master, by its full name.
 	Requests map[string]int `json:"requests,omitempty"`
 }
@@ -97,6 +99,8 @@ type MasterProbe struct {
 	RefusesAt []string `json:"refusesAt,omitempty"`
 	// Version is HBase's version on the master, if it has reported it.
 	Version string `json:"version,omitempty"`
+	// Coprocessor names a coprocessor of the master that is not HBase's own. The checks then ask for no lists.
+	Coprocessor string `json:"coprocessor,omitempty"`
 	// Procedures is nil if the master has not listed them.
 	Procedures *MasterProcedures `json:"procedures,omitempty"`
 	// ProceduresPaused means that Procedures is nil because the list is too large or too slow to ask for each time.

@@ -25,7 +25,7 @@ func (p *Probes) withoutNames() *Probes {
 			Server: m.Server, Epoch: m.Epoch, At: m.At, Readiness: m.Readiness, Step: names.of(m.Step),
 			Advancing: m.Advancing, Transitions: names.regions(m.Transitions), Unlisted: m.Unlisted, Ghosts: m.Ghosts,
 			Cleared: m.Cleared, RefusesAt: m.RefusesAt, Version: m.Version, ProceduresPaused: m.ProceduresPaused,
-			MaintenanceMode: m.MaintenanceMode,
+			MaintenanceMode: m.MaintenanceMode, Coprocessor: m.Coprocessor,
 		}
 		if m.Procedures != nil {
 			shown.Master.Procedures = &MasterProcedures{Count: m.Procedures.Count}

@@ -18,6 +18,8 @@ type Verdict struct {
 	Unchecked string `json:"unchecked,omitempty" doc:"why the regions were not checked, or not all of them"`
 	// Omitted says which optional evidence is missing. The verdict can be Healthy without it.
 	Omitted string `json:"omitted,omitempty" doc:"what was not checked, although the verdict can be healthy without it"`
+	// LeftAlone has the tables that the checks do not read, each with the reason. The history does not keep it.
+	LeftAlone map[string]string `json:"leftAlone,omitempty" doc:"why the checks do not read a table, by its name"`
 	// Stale means that hquorum no longer sees the cluster, so that the verdict is about what it saw last.
 	Stale bool `json:"stale,omitempty" doc:"the verdict is about the last known state"`
 	// Severity is that of the worst problem, and empty if none is known. Notices do not count.

@@ -244,8 +244,26 @@ func showAnomalies(p *page, found *findings, blind, all bool) {
 		p.note("Only the latest %d resolved problems of a cluster are kept.", lookout.MaxEnded)
 	}
 	showBriefly(p, "Not a problem yet", found.Pending, all)
+	for _, cluster := range slices.Sorted(maps.Keys(found.Verdicts)) {
+		showLeftAlone(p, cluster, found.Verdicts[cluster].LeftAlone)
+	}
 	for _, g := range doctor.Gaps(found.NotExamined) {
 		p.note("Skipped %s: %s", g, g.Reason)
+	}
+}
+
+// showLeftAlone names the tables of a cluster that the checks do not read. reasons are by table.
+func showLeftAlone(p *page, cluster string, reasons map[string]string) {
+	if len(reasons) == 0 {
+		return
+	}
+	tables := map[string][]string{}
+	for _, table := range slices.Sorted(maps.Keys(reasons)) {
+		tables[reasons[table]] = append(tables[reasons[table]], table)
+	}
+	p.heading("Tables of " + Clean(cluster) + " that the checks do not read")
+	for _, reason := range slices.Sorted(maps.Keys(tables)) {
+		p.paragraph("", cell{text: strings.Join(tables[reason], ", ") + ": " + reason + "."})
 	}
 }
 

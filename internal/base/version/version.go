@@ -5,7 +5,7 @@ package version
 import "github.com/coreos/go-semver/semver"
 
 // Number is the release's version, as defined by https://semver.org/.
-const Number = "1.8.0"
+const Number = "1.9.0"
 
 // Oldest is the oldest release that may run beside this one.
 const Oldest = "1.7.0"

@@ -24,7 +24,7 @@ func faults() []Rule {
 				"checksums, in three readings.",
 			Explanation: "A region is open, but answers reads with an error. HBase does not repair that by itself.",
 			Advice: "Search the server's log for the exception. `hdfs fsck` on hbase.rootdir finds lost and corrupt " +
-				"blocks. If the files are intact, check the table's coprocessors.",
+				"blocks.",
 			look: check(symptom.ReadsFail, symptom.ScansBreak, symptom.BadFile),
 		},
 		{

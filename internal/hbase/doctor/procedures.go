@@ -58,18 +58,24 @@ func waitAdvice(p *hbasemodel.MasterProcedure) string {
 	return advice + "."
 }
 
+// whyUnlisted says why a master's procedures are not known.
+func whyUnlisted(m *hbasemodel.MasterProbe) string {
+	switch {
+	case m.Coprocessor != "":
+		return "asking for the master's procedures would run its coprocessor " + m.Coprocessor
+	case m.ProceduresPaused:
+		return "the master's list of procedures is very large or slow, so hquorum asks for it less often"
+	}
+	return "the master does not list its procedures; with access control, that needs admin rights"
+}
+
 func stuckProcedures(x *examination) {
 	m := x.readyMaster()
 	if m == nil {
 		return
 	}
-	if m.ProceduresPaused {
-		x.skip("", "the master's list of procedures is very large or slow, so hquorum asks for it less often")
-		x.lacked |= procedureList
-		return
-	}
 	if m.Procedures == nil {
-		x.skip("", "the master does not list its procedures; with access control, that needs admin rights")
+		x.skip("", whyUnlisted(m))
 		x.lacked |= procedureList
 		return
 	}

@@ -93,7 +93,7 @@ func firstName(g symptom.RegionGroup) string {
 
 func offlineRegions(x *examination) {
 	groups := x.unavailable(symptom.RegionInTransition, symptom.RegionClosed, symptom.RegionOnDeadServer,
-		symptom.RegionNotServed)
+		symptom.RegionNotServed, symptom.RegionNotOpen)
 	// While hbase:meta is offline, nothing is known about the other regions.
 	subject := "offline regions"
 	if len(groups) == 1 && groups[0].Table == metaTable {
@@ -114,6 +114,8 @@ func faultText(g symptom.RegionGroup) string {
 	switch g.Fault {
 	case symptom.RegionMissing:
 		return name + " have no region"
+	case symptom.RegionNotOpen:
+		return name + " are on no region server"
 	case symptom.RegionOverlapping:
 		return "region " + name + " shares rows with another"
 	case symptom.RegionOnDeadServer:
@@ -141,6 +143,9 @@ func (x *examination) regionAdvice(g symptom.RegionGroup) string {
 		return "If another region server's web UI lists the region, run `move 'REGION'` in `hbase shell`, which " +
 			"corrects hbase:meta. Otherwise look in the log of " + g.Server.Address() + ". Unless it is stopping or " +
 			"waits for HDFS, restart it, so that the master assigns its regions again."
+	case g.Fault == symptom.RegionNotOpen:
+		return "The master has no procedure for this table. The table's page in the master's web UI shows the " +
+			"regions of these rows, and their states. Search the master's log for their names."
 	case g.Fault == symptom.RegionOverlapping:
 		return "The master has no procedure for this table. Compare the regions' rows in hbase:meta with their " +
 			"folders in HDFS, to find the one that does not belong. Both may have data, so back them up first."

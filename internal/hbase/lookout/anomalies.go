@@ -2,6 +2,7 @@ package lookout
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"time"
 
@@ -86,6 +87,7 @@ func (a *assessment) same(b *assessment) bool {
 	}
 	return a.agrees(b) && a.EndedCut.Equal(b.EndedCut) && slices.EqualFunc(a.Silenced, b.Silenced, alike) &&
 		slices.EqualFunc(a.Rows, b.Rows, alike) && slices.EqualFunc(a.Pending, b.Pending, alike) &&
+		maps.Equal(a.Verdict.LeftAlone, b.Verdict.LeftAlone) &&
 		slices.Equal(a.NotExamined, b.NotExamined) && slices.EqualFunc(a.Ended, b.Ended,
 		func(a, b doctor.Ended) bool { return alike(a.Anomaly, b.Anomaly) && a.Over.Equal(b.Over) })
 }

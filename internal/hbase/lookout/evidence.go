@@ -40,7 +40,7 @@ func gather(c *doctor.Case) doctor.Verdict {
 		}
 		return v
 	}
-	v.Omitted = s.Probes.FaultsOmitted
+	v.Omitted, v.LeftAlone = s.Probes.FaultsOmitted, s.Probes.LeftAlone
 	v.Regions, v.Unchecked = &s.Probes.Census.Counts, unconfirmed(s, len(silent), ofMaster, c.Now)
 	if v.Unchecked != "" {
 		v.Headline += "; regions not fully checked"

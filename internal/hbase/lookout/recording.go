@@ -52,6 +52,7 @@ func logbookOf(o Options) *logbook.Book {
 
 // recordCluster gives the logbook an examination of a cluster.
 func (l *Lookout) recordCluster(c *doctor.Case, v doctor.Verdict, r *doctor.Report) {
+	v.LeftAlone = nil // it can have thousands of tables, and Omitted sums them up
 	d := details{Verdict: v, Outline: outlineOf(c.Snapshot)}
 	x := logbook.Examination{Cluster: c.Snapshot.Cluster.Parent, At: c.Now}
 	if m := c.Snapshot.Masters.Active; m != nil && m.Readiness != nil {

@@ -222,7 +222,7 @@ func (l *Lookout) publicAssessment(a *assessment) {
 		v.Unchecked = visitor.Withhold(v.Unchecked)
 	}
 	all := len(v.Absent)
-	v.Missing, v.Absent = nil, nil
+	v.Missing, v.Absent, v.LeftAlone = nil, nil, nil
 	public, err := l.model.Snapshot(a.Cluster)
 	whole, gone := l.whole.model.Cluster(a.Cluster)
 	if err != nil || gone != nil {

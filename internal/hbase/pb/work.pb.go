@@ -204,7 +204,7 @@ func (x *ProcedureData) GetValue() []byte {
 	return nil
 }
 
-// ClusterWork is the part of a GetClusterStatusResponse that shows calls in progress.
+// ClusterWork is the part of a GetClusterStatusResponse that shows calls in progress, coprocessors and tables.
 type ClusterWork struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	ClusterStatus *ClusterWork_Status    `protobuf:"bytes,1,opt,name=cluster_status,json=clusterStatus" json:"cluster_status,omitempty"`
@@ -249,6 +249,95 @@ func (x *ClusterWork) GetClusterStatus() *ClusterWork_Status {
 	return nil
 }
 
+// MasterCoprocessors is the part of a GetClusterStatusResponse that names the master's coprocessors.
+type MasterCoprocessors struct {
+	state         protoimpl.MessageState     `protogen:"open.v1"`
+	ClusterStatus *MasterCoprocessors_Status `protobuf:"bytes,1,opt,name=cluster_status,json=clusterStatus" json:"cluster_status,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *MasterCoprocessors) Reset() {
+	*x = MasterCoprocessors{}
+	mi := &file_hquorum_hbase_work_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *MasterCoprocessors) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*MasterCoprocessors) ProtoMessage() {}
+
+func (x *MasterCoprocessors) ProtoReflect() protoreflect.Message {
+	mi := &file_hquorum_hbase_work_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use MasterCoprocessors.ProtoReflect.Descriptor instead.
+func (*MasterCoprocessors) Descriptor() ([]byte, []int) {
+	return file_hquorum_hbase_work_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *MasterCoprocessors) GetClusterStatus() *MasterCoprocessors_Status {
+	if x != nil {
+		return x.ClusterStatus
+	}
+	return nil
+}
+
+type Coprocessor struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Name          *string                `protobuf:"bytes,1,opt,name=name" json:"name,omitempty"` // of the class, without its package
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Coprocessor) Reset() {
+	*x = Coprocessor{}
+	mi := &file_hquorum_hbase_work_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Coprocessor) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Coprocessor) ProtoMessage() {}
+
+func (x *Coprocessor) ProtoReflect() protoreflect.Message {
+	mi := &file_hquorum_hbase_work_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Coprocessor.ProtoReflect.Descriptor instead.
+func (*Coprocessor) Descriptor() ([]byte, []int) {
+	return file_hquorum_hbase_work_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *Coprocessor) GetName() string {
+	if x != nil && x.Name != nil {
+		return *x.Name
+	}
+	return ""
+}
+
 // SpaceQuotas is the part of a GetSpaceQuotaSnapshotsResponse that shows which tables exceed their quotas.
 type SpaceQuotas struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -259,7 +348,7 @@ type SpaceQuotas struct {
 
 func (x *SpaceQuotas) Reset() {
 	*x = SpaceQuotas{}
-	mi := &file_hquorum_hbase_work_proto_msgTypes[4]
+	mi := &file_hquorum_hbase_work_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -271,7 +360,7 @@ func (x *SpaceQuotas) String() string {
 func (*SpaceQuotas) ProtoMessage() {}
 
 func (x *SpaceQuotas) ProtoReflect() protoreflect.Message {
-	mi := &file_hquorum_hbase_work_proto_msgTypes[4]
+	mi := &file_hquorum_hbase_work_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -284,7 +373,7 @@ func (x *SpaceQuotas) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SpaceQuotas.ProtoReflect.Descriptor instead.
 func (*SpaceQuotas) Descriptor() ([]byte, []int) {
-	return file_hquorum_hbase_work_proto_rawDescGZIP(), []int{4}
+	return file_hquorum_hbase_work_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *SpaceQuotas) GetSnapshots() []*SpaceQuotas_Table {
@@ -295,15 +384,16 @@ func (x *SpaceQuotas) GetSnapshots() []*SpaceQuotas_Table {
 }
 
 type ClusterWork_Status struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	LiveServers   []*ClusterWork_Server  `protobuf:"bytes,2,rep,name=live_servers,json=liveServers" json:"live_servers,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state                  protoimpl.MessageState `protogen:"open.v1"`
+	LiveServers            []*ClusterWork_Server  `protobuf:"bytes,2,rep,name=live_servers,json=liveServers" json:"live_servers,omitempty"`
+	TableRegionStatesCount []*ClusterWork_Table   `protobuf:"bytes,12,rep,name=table_region_states_count,json=tableRegionStatesCount" json:"table_region_states_count,omitempty"`
+	unknownFields          protoimpl.UnknownFields
+	sizeCache              protoimpl.SizeCache
 }
 
 func (x *ClusterWork_Status) Reset() {
 	*x = ClusterWork_Status{}
-	mi := &file_hquorum_hbase_work_proto_msgTypes[5]
+	mi := &file_hquorum_hbase_work_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -315,7 +405,7 @@ func (x *ClusterWork_Status) String() string {
 func (*ClusterWork_Status) ProtoMessage() {}
 
 func (x *ClusterWork_Status) ProtoReflect() protoreflect.Message {
-	mi := &file_hquorum_hbase_work_proto_msgTypes[5]
+	mi := &file_hquorum_hbase_work_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -338,6 +428,109 @@ func (x *ClusterWork_Status) GetLiveServers() []*ClusterWork_Server {
 	return nil
 }
 
+func (x *ClusterWork_Status) GetTableRegionStatesCount() []*ClusterWork_Table {
+	if x != nil {
+		return x.TableRegionStatesCount
+	}
+	return nil
+}
+
+type ClusterWork_Table struct {
+	state             protoimpl.MessageState `protogen:"open.v1"`
+	TableName         *TableName             `protobuf:"bytes,1,opt,name=table_name,json=tableName" json:"table_name,omitempty"`
+	RegionStatesCount *ClusterWork_Counts    `protobuf:"bytes,2,opt,name=region_states_count,json=regionStatesCount" json:"region_states_count,omitempty"`
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
+}
+
+func (x *ClusterWork_Table) Reset() {
+	*x = ClusterWork_Table{}
+	mi := &file_hquorum_hbase_work_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ClusterWork_Table) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ClusterWork_Table) ProtoMessage() {}
+
+func (x *ClusterWork_Table) ProtoReflect() protoreflect.Message {
+	mi := &file_hquorum_hbase_work_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ClusterWork_Table.ProtoReflect.Descriptor instead.
+func (*ClusterWork_Table) Descriptor() ([]byte, []int) {
+	return file_hquorum_hbase_work_proto_rawDescGZIP(), []int{3, 1}
+}
+
+func (x *ClusterWork_Table) GetTableName() *TableName {
+	if x != nil {
+		return x.TableName
+	}
+	return nil
+}
+
+func (x *ClusterWork_Table) GetRegionStatesCount() *ClusterWork_Counts {
+	if x != nil {
+		return x.RegionStatesCount
+	}
+	return nil
+}
+
+type ClusterWork_Counts struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	TotalRegions  *uint32                `protobuf:"varint,5,opt,name=total_regions,json=totalRegions" json:"total_regions,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ClusterWork_Counts) Reset() {
+	*x = ClusterWork_Counts{}
+	mi := &file_hquorum_hbase_work_proto_msgTypes[9]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ClusterWork_Counts) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ClusterWork_Counts) ProtoMessage() {}
+
+func (x *ClusterWork_Counts) ProtoReflect() protoreflect.Message {
+	mi := &file_hquorum_hbase_work_proto_msgTypes[9]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ClusterWork_Counts.ProtoReflect.Descriptor instead.
+func (*ClusterWork_Counts) Descriptor() ([]byte, []int) {
+	return file_hquorum_hbase_work_proto_rawDescGZIP(), []int{3, 2}
+}
+
+func (x *ClusterWork_Counts) GetTotalRegions() uint32 {
+	if x != nil && x.TotalRegions != nil {
+		return *x.TotalRegions
+	}
+	return 0
+}
+
 type ClusterWork_Server struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Server        *ServerName            `protobuf:"bytes,1,opt,name=server" json:"server,omitempty"`
@@ -348,7 +541,7 @@ type ClusterWork_Server struct {
 
 func (x *ClusterWork_Server) Reset() {
 	*x = ClusterWork_Server{}
-	mi := &file_hquorum_hbase_work_proto_msgTypes[6]
+	mi := &file_hquorum_hbase_work_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -360,7 +553,7 @@ func (x *ClusterWork_Server) String() string {
 func (*ClusterWork_Server) ProtoMessage() {}
 
 func (x *ClusterWork_Server) ProtoReflect() protoreflect.Message {
-	mi := &file_hquorum_hbase_work_proto_msgTypes[6]
+	mi := &file_hquorum_hbase_work_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -373,7 +566,7 @@ func (x *ClusterWork_Server) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClusterWork_Server.ProtoReflect.Descriptor instead.
 func (*ClusterWork_Server) Descriptor() ([]byte, []int) {
-	return file_hquorum_hbase_work_proto_rawDescGZIP(), []int{3, 1}
+	return file_hquorum_hbase_work_proto_rawDescGZIP(), []int{3, 3}
 }
 
 func (x *ClusterWork_Server) GetServer() *ServerName {
@@ -394,6 +587,8 @@ type ClusterWork_Load struct {
 	state            protoimpl.MessageState `protogen:"open.v1"`
 	NumberOfRequests *uint64                `protobuf:"varint,1,opt,name=number_of_requests,json=numberOfRequests" json:"number_of_requests,omitempty"` // a second
 	RegionLoads      []*ClusterWork_Region  `protobuf:"bytes,5,rep,name=region_loads,json=regionLoads" json:"region_loads,omitempty"`
+	Coprocessors     []*Coprocessor         `protobuf:"bytes,6,rep,name=coprocessors" json:"coprocessors,omitempty"`
+	ReportStartTime  *uint64                `protobuf:"varint,7,opt,name=report_start_time,json=reportStartTime" json:"report_start_time,omitempty"`
 	ReportEndTime    *uint64                `protobuf:"varint,8,opt,name=report_end_time,json=reportEndTime" json:"report_end_time,omitempty"`
 	Tasks            []*ServerTask          `protobuf:"bytes,15,rep,name=tasks" json:"tasks,omitempty"`
 	unknownFields    protoimpl.UnknownFields
@@ -402,7 +597,7 @@ type ClusterWork_Load struct {
 
 func (x *ClusterWork_Load) Reset() {
 	*x = ClusterWork_Load{}
-	mi := &file_hquorum_hbase_work_proto_msgTypes[7]
+	mi := &file_hquorum_hbase_work_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -414,7 +609,7 @@ func (x *ClusterWork_Load) String() string {
 func (*ClusterWork_Load) ProtoMessage() {}
 
 func (x *ClusterWork_Load) ProtoReflect() protoreflect.Message {
-	mi := &file_hquorum_hbase_work_proto_msgTypes[7]
+	mi := &file_hquorum_hbase_work_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -427,7 +622,7 @@ func (x *ClusterWork_Load) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClusterWork_Load.ProtoReflect.Descriptor instead.
 func (*ClusterWork_Load) Descriptor() ([]byte, []int) {
-	return file_hquorum_hbase_work_proto_rawDescGZIP(), []int{3, 2}
+	return file_hquorum_hbase_work_proto_rawDescGZIP(), []int{3, 4}
 }
 
 func (x *ClusterWork_Load) GetNumberOfRequests() uint64 {
@@ -442,6 +637,20 @@ func (x *ClusterWork_Load) GetRegionLoads() []*ClusterWork_Region {
 		return x.RegionLoads
 	}
 	return nil
+}
+
+func (x *ClusterWork_Load) GetCoprocessors() []*Coprocessor {
+	if x != nil {
+		return x.Coprocessors
+	}
+	return nil
+}
+
+func (x *ClusterWork_Load) GetReportStartTime() uint64 {
+	if x != nil && x.ReportStartTime != nil {
+		return *x.ReportStartTime
+	}
+	return 0
 }
 
 func (x *ClusterWork_Load) GetReportEndTime() uint64 {
@@ -467,7 +676,7 @@ type ClusterWork_Name struct {
 
 func (x *ClusterWork_Name) Reset() {
 	*x = ClusterWork_Name{}
-	mi := &file_hquorum_hbase_work_proto_msgTypes[8]
+	mi := &file_hquorum_hbase_work_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -479,7 +688,7 @@ func (x *ClusterWork_Name) String() string {
 func (*ClusterWork_Name) ProtoMessage() {}
 
 func (x *ClusterWork_Name) ProtoReflect() protoreflect.Message {
-	mi := &file_hquorum_hbase_work_proto_msgTypes[8]
+	mi := &file_hquorum_hbase_work_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -492,7 +701,7 @@ func (x *ClusterWork_Name) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClusterWork_Name.ProtoReflect.Descriptor instead.
 func (*ClusterWork_Name) Descriptor() ([]byte, []int) {
-	return file_hquorum_hbase_work_proto_rawDescGZIP(), []int{3, 3}
+	return file_hquorum_hbase_work_proto_rawDescGZIP(), []int{3, 5}
 }
 
 func (x *ClusterWork_Name) GetValue() []byte {
@@ -512,7 +721,7 @@ type ClusterWork_Region struct {
 
 func (x *ClusterWork_Region) Reset() {
 	*x = ClusterWork_Region{}
-	mi := &file_hquorum_hbase_work_proto_msgTypes[9]
+	mi := &file_hquorum_hbase_work_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -524,7 +733,7 @@ func (x *ClusterWork_Region) String() string {
 func (*ClusterWork_Region) ProtoMessage() {}
 
 func (x *ClusterWork_Region) ProtoReflect() protoreflect.Message {
-	mi := &file_hquorum_hbase_work_proto_msgTypes[9]
+	mi := &file_hquorum_hbase_work_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -537,7 +746,7 @@ func (x *ClusterWork_Region) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClusterWork_Region.ProtoReflect.Descriptor instead.
 func (*ClusterWork_Region) Descriptor() ([]byte, []int) {
-	return file_hquorum_hbase_work_proto_rawDescGZIP(), []int{3, 4}
+	return file_hquorum_hbase_work_proto_rawDescGZIP(), []int{3, 6}
 }
 
 func (x *ClusterWork_Region) GetRegionSpecifier() *ClusterWork_Name {
@@ -554,6 +763,50 @@ func (x *ClusterWork_Region) GetWriteRequestsCount() uint64 {
 	return 0
 }
 
+type MasterCoprocessors_Status struct {
+	state              protoimpl.MessageState `protogen:"open.v1"`
+	MasterCoprocessors []*Coprocessor         `protobuf:"bytes,6,rep,name=master_coprocessors,json=masterCoprocessors" json:"master_coprocessors,omitempty"`
+	unknownFields      protoimpl.UnknownFields
+	sizeCache          protoimpl.SizeCache
+}
+
+func (x *MasterCoprocessors_Status) Reset() {
+	*x = MasterCoprocessors_Status{}
+	mi := &file_hquorum_hbase_work_proto_msgTypes[14]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *MasterCoprocessors_Status) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*MasterCoprocessors_Status) ProtoMessage() {}
+
+func (x *MasterCoprocessors_Status) ProtoReflect() protoreflect.Message {
+	mi := &file_hquorum_hbase_work_proto_msgTypes[14]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use MasterCoprocessors_Status.ProtoReflect.Descriptor instead.
+func (*MasterCoprocessors_Status) Descriptor() ([]byte, []int) {
+	return file_hquorum_hbase_work_proto_rawDescGZIP(), []int{4, 0}
+}
+
+func (x *MasterCoprocessors_Status) GetMasterCoprocessors() []*Coprocessor {
+	if x != nil {
+		return x.MasterCoprocessors
+	}
+	return nil
+}
+
 type SpaceQuotas_Table struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	TableName     *TableName             `protobuf:"bytes,1,opt,name=table_name,json=tableName" json:"table_name,omitempty"`
@@ -564,7 +817,7 @@ type SpaceQuotas_Table struct {
 
 func (x *SpaceQuotas_Table) Reset() {
 	*x = SpaceQuotas_Table{}
-	mi := &file_hquorum_hbase_work_proto_msgTypes[10]
+	mi := &file_hquorum_hbase_work_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -576,7 +829,7 @@ func (x *SpaceQuotas_Table) String() string {
 func (*SpaceQuotas_Table) ProtoMessage() {}
 
 func (x *SpaceQuotas_Table) ProtoReflect() protoreflect.Message {
-	mi := &file_hquorum_hbase_work_proto_msgTypes[10]
+	mi := &file_hquorum_hbase_work_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -589,7 +842,7 @@ func (x *SpaceQuotas_Table) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SpaceQuotas_Table.ProtoReflect.Descriptor instead.
 func (*SpaceQuotas_Table) Descriptor() ([]byte, []int) {
-	return file_hquorum_hbase_work_proto_rawDescGZIP(), []int{4, 0}
+	return file_hquorum_hbase_work_proto_rawDescGZIP(), []int{6, 0}
 }
 
 func (x *SpaceQuotas_Table) GetTableName() *TableName {
@@ -615,7 +868,7 @@ type SpaceQuotas_Snapshot struct {
 
 func (x *SpaceQuotas_Snapshot) Reset() {
 	*x = SpaceQuotas_Snapshot{}
-	mi := &file_hquorum_hbase_work_proto_msgTypes[11]
+	mi := &file_hquorum_hbase_work_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -627,7 +880,7 @@ func (x *SpaceQuotas_Snapshot) String() string {
 func (*SpaceQuotas_Snapshot) ProtoMessage() {}
 
 func (x *SpaceQuotas_Snapshot) ProtoReflect() protoreflect.Message {
-	mi := &file_hquorum_hbase_work_proto_msgTypes[11]
+	mi := &file_hquorum_hbase_work_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -640,7 +893,7 @@ func (x *SpaceQuotas_Snapshot) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SpaceQuotas_Snapshot.ProtoReflect.Descriptor instead.
 func (*SpaceQuotas_Snapshot) Descriptor() ([]byte, []int) {
-	return file_hquorum_hbase_work_proto_rawDescGZIP(), []int{4, 1}
+	return file_hquorum_hbase_work_proto_rawDescGZIP(), []int{6, 1}
 }
 
 func (x *SpaceQuotas_Snapshot) GetQuotaStatus() *SpaceQuotas_Status {
@@ -659,7 +912,7 @@ type SpaceQuotas_Status struct {
 
 func (x *SpaceQuotas_Status) Reset() {
 	*x = SpaceQuotas_Status{}
-	mi := &file_hquorum_hbase_work_proto_msgTypes[12]
+	mi := &file_hquorum_hbase_work_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -671,7 +924,7 @@ func (x *SpaceQuotas_Status) String() string {
 func (*SpaceQuotas_Status) ProtoMessage() {}
 
 func (x *SpaceQuotas_Status) ProtoReflect() protoreflect.Message {
-	mi := &file_hquorum_hbase_work_proto_msgTypes[12]
+	mi := &file_hquorum_hbase_work_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -684,7 +937,7 @@ func (x *SpaceQuotas_Status) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SpaceQuotas_Status.ProtoReflect.Descriptor instead.
 func (*SpaceQuotas_Status) Descriptor() ([]byte, []int) {
-	return file_hquorum_hbase_work_proto_rawDescGZIP(), []int{4, 2}
+	return file_hquorum_hbase_work_proto_rawDescGZIP(), []int{6, 2}
 }
 
 func (x *SpaceQuotas_Status) GetInViolation() bool {
@@ -711,25 +964,40 @@ const file_hquorum_hbase_work_proto_rawDesc = "" +
 	"\rstate_message\x18\x0f \x03(\v2\x1c.hquorum.hbase.ProcedureDataR\fstateMessage\"@\n" +
 	"\rProcedureData\x12\x19\n" +
 	"\btype_url\x18\x01 \x01(\tR\atypeUrl\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\fR\x05value\"\xa3\x05\n" +
+	"\x05value\x18\x02 \x01(\fR\x05value\"\xb2\b\n" +
 	"\vClusterWork\x12H\n" +
-	"\x0ecluster_status\x18\x01 \x01(\v2!.hquorum.hbase.ClusterWork.StatusR\rclusterStatus\x1aN\n" +
+	"\x0ecluster_status\x18\x01 \x01(\v2!.hquorum.hbase.ClusterWork.StatusR\rclusterStatus\x1a\xab\x01\n" +
 	"\x06Status\x12D\n" +
-	"\flive_servers\x18\x02 \x03(\v2!.hquorum.hbase.ClusterWork.ServerR\vliveServers\x1a}\n" +
+	"\flive_servers\x18\x02 \x03(\v2!.hquorum.hbase.ClusterWork.ServerR\vliveServers\x12[\n" +
+	"\x19table_region_states_count\x18\f \x03(\v2 .hquorum.hbase.ClusterWork.TableR\x16tableRegionStatesCount\x1a\x93\x01\n" +
+	"\x05Table\x127\n" +
+	"\n" +
+	"table_name\x18\x01 \x01(\v2\x18.hquorum.hbase.TableNameR\ttableName\x12Q\n" +
+	"\x13region_states_count\x18\x02 \x01(\v2!.hquorum.hbase.ClusterWork.CountsR\x11regionStatesCount\x1a-\n" +
+	"\x06Counts\x12#\n" +
+	"\rtotal_regions\x18\x05 \x01(\rR\ftotalRegions\x1a}\n" +
 	"\x06Server\x121\n" +
 	"\x06server\x18\x01 \x01(\v2\x19.hquorum.hbase.ServerNameR\x06server\x12@\n" +
 	"\vserver_load\x18\x02 \x01(\v2\x1f.hquorum.hbase.ClusterWork.LoadR\n" +
-	"serverLoad\x1a\xd3\x01\n" +
+	"serverLoad\x1a\xbf\x02\n" +
 	"\x04Load\x12,\n" +
 	"\x12number_of_requests\x18\x01 \x01(\x04R\x10numberOfRequests\x12D\n" +
-	"\fregion_loads\x18\x05 \x03(\v2!.hquorum.hbase.ClusterWork.RegionR\vregionLoads\x12&\n" +
+	"\fregion_loads\x18\x05 \x03(\v2!.hquorum.hbase.ClusterWork.RegionR\vregionLoads\x12>\n" +
+	"\fcoprocessors\x18\x06 \x03(\v2\x1a.hquorum.hbase.CoprocessorR\fcoprocessors\x12*\n" +
+	"\x11report_start_time\x18\a \x01(\x04R\x0freportStartTime\x12&\n" +
 	"\x0freport_end_time\x18\b \x01(\x04R\rreportEndTime\x12/\n" +
 	"\x05tasks\x18\x0f \x03(\v2\x19.hquorum.hbase.ServerTaskR\x05tasks\x1a\x1c\n" +
 	"\x04Name\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\fR\x05value\x1a\x86\x01\n" +
 	"\x06Region\x12J\n" +
 	"\x10region_specifier\x18\x01 \x01(\v2\x1f.hquorum.hbase.ClusterWork.NameR\x0fregionSpecifier\x120\n" +
-	"\x14write_requests_count\x18\t \x01(\x04R\x12writeRequestsCount\"\xd0\x02\n" +
+	"\x14write_requests_count\x18\t \x01(\x04R\x12writeRequestsCount\"\xbc\x01\n" +
+	"\x12MasterCoprocessors\x12O\n" +
+	"\x0ecluster_status\x18\x01 \x01(\v2(.hquorum.hbase.MasterCoprocessors.StatusR\rclusterStatus\x1aU\n" +
+	"\x06Status\x12K\n" +
+	"\x13master_coprocessors\x18\x06 \x03(\v2\x1a.hquorum.hbase.CoprocessorR\x12masterCoprocessors\"!\n" +
+	"\vCoprocessor\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\"\xd0\x02\n" +
 	"\vSpaceQuotas\x12>\n" +
 	"\tsnapshots\x18\x01 \x03(\v2 .hquorum.hbase.SpaceQuotas.TableR\tsnapshots\x1a\x81\x01\n" +
 	"\x05Table\x127\n" +
@@ -753,44 +1021,55 @@ func file_hquorum_hbase_work_proto_rawDescGZIP() []byte {
 	return file_hquorum_hbase_work_proto_rawDescData
 }
 
-var file_hquorum_hbase_work_proto_msgTypes = make([]protoimpl.MessageInfo, 13)
+var file_hquorum_hbase_work_proto_msgTypes = make([]protoimpl.MessageInfo, 18)
 var file_hquorum_hbase_work_proto_goTypes = []any{
-	(*GetProceduresResponse)(nil), // 0: hquorum.hbase.GetProceduresResponse
-	(*ListedProcedure)(nil),       // 1: hquorum.hbase.ListedProcedure
-	(*ProcedureData)(nil),         // 2: hquorum.hbase.ProcedureData
-	(*ClusterWork)(nil),           // 3: hquorum.hbase.ClusterWork
-	(*SpaceQuotas)(nil),           // 4: hquorum.hbase.SpaceQuotas
-	(*ClusterWork_Status)(nil),    // 5: hquorum.hbase.ClusterWork.Status
-	(*ClusterWork_Server)(nil),    // 6: hquorum.hbase.ClusterWork.Server
-	(*ClusterWork_Load)(nil),      // 7: hquorum.hbase.ClusterWork.Load
-	(*ClusterWork_Name)(nil),      // 8: hquorum.hbase.ClusterWork.Name
-	(*ClusterWork_Region)(nil),    // 9: hquorum.hbase.ClusterWork.Region
-	(*SpaceQuotas_Table)(nil),     // 10: hquorum.hbase.SpaceQuotas.Table
-	(*SpaceQuotas_Snapshot)(nil),  // 11: hquorum.hbase.SpaceQuotas.Snapshot
-	(*SpaceQuotas_Status)(nil),    // 12: hquorum.hbase.SpaceQuotas.Status
-	(*ServerName)(nil),            // 13: hquorum.hbase.ServerName
-	(*ServerTask)(nil),            // 14: hquorum.hbase.ServerTask
-	(*TableName)(nil),             // 15: hquorum.hbase.TableName
+	(*GetProceduresResponse)(nil),     // 0: hquorum.hbase.GetProceduresResponse
+	(*ListedProcedure)(nil),           // 1: hquorum.hbase.ListedProcedure
+	(*ProcedureData)(nil),             // 2: hquorum.hbase.ProcedureData
+	(*ClusterWork)(nil),               // 3: hquorum.hbase.ClusterWork
+	(*MasterCoprocessors)(nil),        // 4: hquorum.hbase.MasterCoprocessors
+	(*Coprocessor)(nil),               // 5: hquorum.hbase.Coprocessor
+	(*SpaceQuotas)(nil),               // 6: hquorum.hbase.SpaceQuotas
+	(*ClusterWork_Status)(nil),        // 7: hquorum.hbase.ClusterWork.Status
+	(*ClusterWork_Table)(nil),         // 8: hquorum.hbase.ClusterWork.Table
+	(*ClusterWork_Counts)(nil),        // 9: hquorum.hbase.ClusterWork.Counts
+	(*ClusterWork_Server)(nil),        // 10: hquorum.hbase.ClusterWork.Server
+	(*ClusterWork_Load)(nil),          // 11: hquorum.hbase.ClusterWork.Load
+	(*ClusterWork_Name)(nil),          // 12: hquorum.hbase.ClusterWork.Name
+	(*ClusterWork_Region)(nil),        // 13: hquorum.hbase.ClusterWork.Region
+	(*MasterCoprocessors_Status)(nil), // 14: hquorum.hbase.MasterCoprocessors.Status
+	(*SpaceQuotas_Table)(nil),         // 15: hquorum.hbase.SpaceQuotas.Table
+	(*SpaceQuotas_Snapshot)(nil),      // 16: hquorum.hbase.SpaceQuotas.Snapshot
+	(*SpaceQuotas_Status)(nil),        // 17: hquorum.hbase.SpaceQuotas.Status
+	(*TableName)(nil),                 // 18: hquorum.hbase.TableName
+	(*ServerName)(nil),                // 19: hquorum.hbase.ServerName
+	(*ServerTask)(nil),                // 20: hquorum.hbase.ServerTask
 }
 var file_hquorum_hbase_work_proto_depIdxs = []int32{
 	1,  // 0: hquorum.hbase.GetProceduresResponse.procedure:type_name -> hquorum.hbase.ListedProcedure
 	2,  // 1: hquorum.hbase.ListedProcedure.state_message:type_name -> hquorum.hbase.ProcedureData
-	5,  // 2: hquorum.hbase.ClusterWork.cluster_status:type_name -> hquorum.hbase.ClusterWork.Status
-	10, // 3: hquorum.hbase.SpaceQuotas.snapshots:type_name -> hquorum.hbase.SpaceQuotas.Table
-	6,  // 4: hquorum.hbase.ClusterWork.Status.live_servers:type_name -> hquorum.hbase.ClusterWork.Server
-	13, // 5: hquorum.hbase.ClusterWork.Server.server:type_name -> hquorum.hbase.ServerName
-	7,  // 6: hquorum.hbase.ClusterWork.Server.server_load:type_name -> hquorum.hbase.ClusterWork.Load
-	9,  // 7: hquorum.hbase.ClusterWork.Load.region_loads:type_name -> hquorum.hbase.ClusterWork.Region
-	14, // 8: hquorum.hbase.ClusterWork.Load.tasks:type_name -> hquorum.hbase.ServerTask
-	8,  // 9: hquorum.hbase.ClusterWork.Region.region_specifier:type_name -> hquorum.hbase.ClusterWork.Name
-	15, // 10: hquorum.hbase.SpaceQuotas.Table.table_name:type_name -> hquorum.hbase.TableName
-	11, // 11: hquorum.hbase.SpaceQuotas.Table.snapshot:type_name -> hquorum.hbase.SpaceQuotas.Snapshot
-	12, // 12: hquorum.hbase.SpaceQuotas.Snapshot.quota_status:type_name -> hquorum.hbase.SpaceQuotas.Status
-	13, // [13:13] is the sub-list for method output_type
-	13, // [13:13] is the sub-list for method input_type
-	13, // [13:13] is the sub-list for extension type_name
-	13, // [13:13] is the sub-list for extension extendee
-	0,  // [0:13] is the sub-list for field type_name
+	7,  // 2: hquorum.hbase.ClusterWork.cluster_status:type_name -> hquorum.hbase.ClusterWork.Status
+	14, // 3: hquorum.hbase.MasterCoprocessors.cluster_status:type_name -> hquorum.hbase.MasterCoprocessors.Status
+	15, // 4: hquorum.hbase.SpaceQuotas.snapshots:type_name -> hquorum.hbase.SpaceQuotas.Table
+	10, // 5: hquorum.hbase.ClusterWork.Status.live_servers:type_name -> hquorum.hbase.ClusterWork.Server
+	8,  // 6: hquorum.hbase.ClusterWork.Status.table_region_states_count:type_name -> hquorum.hbase.ClusterWork.Table
+	18, // 7: hquorum.hbase.ClusterWork.Table.table_name:type_name -> hquorum.hbase.TableName
+	9,  // 8: hquorum.hbase.ClusterWork.Table.region_states_count:type_name -> hquorum.hbase.ClusterWork.Counts
+	19, // 9: hquorum.hbase.ClusterWork.Server.server:type_name -> hquorum.hbase.ServerName
+	11, // 10: hquorum.hbase.ClusterWork.Server.server_load:type_name -> hquorum.hbase.ClusterWork.Load
+	13, // 11: hquorum.hbase.ClusterWork.Load.region_loads:type_name -> hquorum.hbase.ClusterWork.Region
+	5,  // 12: hquorum.hbase.ClusterWork.Load.coprocessors:type_name -> hquorum.hbase.Coprocessor
+	20, // 13: hquorum.hbase.ClusterWork.Load.tasks:type_name -> hquorum.hbase.ServerTask
+	12, // 14: hquorum.hbase.ClusterWork.Region.region_specifier:type_name -> hquorum.hbase.ClusterWork.Name
+	5,  // 15: hquorum.hbase.MasterCoprocessors.Status.master_coprocessors:type_name -> hquorum.hbase.Coprocessor
+	18, // 16: hquorum.hbase.SpaceQuotas.Table.table_name:type_name -> hquorum.hbase.TableName
+	16, // 17: hquorum.hbase.SpaceQuotas.Table.snapshot:type_name -> hquorum.hbase.SpaceQuotas.Snapshot
+	17, // 18: hquorum.hbase.SpaceQuotas.Snapshot.quota_status:type_name -> hquorum.hbase.SpaceQuotas.Status
+	19, // [19:19] is the sub-list for method output_type
+	19, // [19:19] is the sub-list for method input_type
+	19, // [19:19] is the sub-list for extension type_name
+	19, // [19:19] is the sub-list for extension extendee
+	0,  // [0:19] is the sub-list for field type_name
 }
 
 func init() { file_hquorum_hbase_work_proto_init() }
@@ -806,7 +1085,7 @@ func file_hquorum_hbase_work_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_hquorum_hbase_work_proto_rawDesc), len(file_hquorum_hbase_work_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   13,
+			NumMessages:   18,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

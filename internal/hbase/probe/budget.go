@@ -37,9 +37,13 @@ func (b *budget) charge(method string, in hbaserpc.Message, bytes int, err error
 		bytes = 2 * maxReplyBytes // a guess
 	}
 	if bytes >= largeReplyBytes {
-		rest := time.Duration(bytes) * time.Second / bytesPerSecond
-		b.next.Store(question{method, string(in.Append(nil))}, time.Now().Add(rest))
+		b.postpone(method, in, time.Duration(bytes)*time.Second/bytesPerSecond)
 	}
+}
+
+// postpone disallows a question for some time.
+func (b *budget) postpone(method string, in hbaserpc.Message, rest time.Duration) {
+	b.next.Store(question{method, string(in.Append(nil))}, time.Now().Add(rest))
 }
 
 // measured is a reply that notes its size.

@@ -12,12 +12,13 @@ import (
 // TestLargeRepliesAreRare gives the master replies that are worth 100 s each.
 func TestLargeRepliesAreRare(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w, large, readings := newWorld(t, "2.6.4", 1, 1), strings.Repeat("x", 100*bytesPerSecond), 0
+		w, large, readings := newWorld(t, "2.6.4", 2, 1), strings.Repeat("x", 100*bytesPerSecond), 0
+		w.openOrders()
 		w.work.Procedure = recovery()
 		w.work.Procedure[0].ClassName = &large
-		w.loads = func() []*pb.ClusterWork_Server {
+		w.load = func() *pb.ClusterWork_Load {
 			readings++
-			return []*pb.ClusterWork_Server{{Server: &pb.ServerName{HostName: &large}}}
+			return &pb.ClusterWork_Load{Tasks: []*pb.ServerTask{{Description: &large, Status: new(""), State: new(int32)}}}
 		}
 		defer w.run(0)()
 		time.Sleep(200 * time.Second)

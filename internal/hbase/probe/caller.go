@@ -25,8 +25,9 @@ type caller struct {
 	rpc *hbaserpc.Client
 	// patient reads the users' regions. It has its own connections, because a call that times out can close one.
 	patient    *hbaserpc.Client
-	web        *webui.Client // nil without Options.Counters
+	web        *webui.Client
 	webTimeout time.Duration
+	mayCount   bool     // Options.Counters
 	routes     sync.Map // by host:port
 	budget     budget
 }
@@ -40,9 +41,7 @@ type route struct {
 // newCaller returns a caller for the cluster under parent. It must be closed.
 func (p *Prober) newCaller(parent string) *caller {
 	c, o := &caller{}, lookup.Trust{Model: p.o.Model, Named: p.o.Named}.Options(p.o.RPC, parent)
-	if p.o.Counters {
-		c.web, c.webTimeout = webui.New(o), p.deadline/3
-	}
+	c.web, c.webTimeout, c.mayCount = webui.New(o), p.deadline/3, p.o.Counters
 	o.ConnectTimeout, o.CallTimeout = p.deadline, p.deadline
 	o.Indirect = func(name string) bool { return c.routeTo(name).guessed }
 	// It connects to the address that reach has found, whatever the name resolves to by now.
@@ -101,4 +100,8 @@ func serverName(p *pb.ServerName) payload.ServerName {
 	return payload.ServerName{
 		Host: strings.ToLower(p.GetHostName()), Port: uint16(p.GetPort()), StartCode: int64(p.GetStartCode()),
 	}
+}
+
+func tableName(p *pb.TableName) string {
+	return payload.TableName{Namespace: string(p.GetNamespace()), Qualifier: string(p.GetQualifier())}.String()
 }

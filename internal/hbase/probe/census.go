@@ -22,8 +22,11 @@ type census struct {
 	rows     int   // of hbase:meta, at the last complete reading
 	metaZxid int64 // of the location of hbase:meta that the last reading has used
 	suspects map[regionKey]suspect
-	// open is from the last complete reading.
-	open map[payload.ServerName][]openRegion
+	// open and tables are from the last complete reading. tables are the enabled ones.
+	open   map[payload.ServerName][]openRegion
+	tables []string
+	// scanned means that the last complete reading has read hbase:meta.
+	scanned bool
 	// well means that the last reading covered all tables, and confirmed no suspect.
 	well bool
 
@@ -51,7 +54,16 @@ func (p *Prober) censusReading(c *cluster) reading {
 		c.census, c.changed = census{}, c.changed || c.census.result != nil
 		return nil
 	}
-	r := &roll{Prober: p, caller: c.caller, parent: c.parent, meta: meta, callable: c.those((*target).answers)}
+	if !c.coprocessors.cover(meta) && c.writes.busy && time.Since(c.writes.began) < p.deadline/2 {
+		return nil // the reports that are under way may allow a scan
+	}
+	r := &roll{
+		Prober: p, caller: c.caller, parent: c.parent, meta: meta, scan: c.coprocessors.allowMeta(meta),
+		callable: c.those((*target).answers),
+	}
+	if c.masterAnswers() {
+		r.master = c.master.Server
+	}
 	if t := c.targets[meta.Server]; t != nil && t.visited.IsZero() {
 		return nil
 	} else if t != nil && t.failure != nil && !t.silent() {
@@ -127,7 +139,7 @@ func (c *cluster) recordCensus(r *roll, work *workload) {
 	})
 	if r.unread == "" {
 		result.Counts, result.Servers = r.count(confirmed)
-		s.open = r.open
+		s.open, s.tables, s.scanned = r.open, r.tables, r.scan
 	}
 	result.Unavailable, s.strays = group(confirmed, r.suspects, func(key regionKey) bool {
 		// While HDFS hangs, a master cannot store the procedure for a dead server, and so does not list it.

@@ -27,6 +27,8 @@ type cluster struct {
 	known  map[payload.ServerName]bool
 	census census
 	writes writes
+	// coprocessors are from the last reading of the writes.
+	coprocessors coprocessors
 	// overdue is the address of a server that is slow to answer the reads of an inspection.
 	overdue string
 	spared  spared
@@ -234,6 +236,7 @@ func (c *cluster) compile() {
 		}
 	}
 	slices.SortFunc(p.Failures, func(a, b symptom.ProbeFailure) int { return compareNames(a.Server, b.Server) })
-	p.Faults, p.FaultsOmitted = c.faults()
+	p.LeftAlone = c.leftAlone()
+	p.Faults, p.FaultsOmitted = c.faults(p.LeftAlone)
 	c.probes, c.changed = p, false
 }

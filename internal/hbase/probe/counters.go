@@ -85,42 +85,47 @@ type refusal struct {
 
 func (r *refusal) holds() bool { return r != nil && time.Now().Before(r.until) }
 
-// page reads a bean that has an attribute, at the address where the server has accepted a connection.
-func (c *caller) page(ctx context.Context, w *webPort, path, attribute string) (page, error) {
-	if c.web == nil {
-		return nil, errNotAllowed
-	}
+// get reads a page at the address where the server has accepted a connection.
+func (c *caller) get(ctx context.Context, w *webPort, path string, maxBytes int64, read func(io.Reader) error) error {
 	if w.hidden {
-		return nil, errHiddenPort
+		return errHiddenPort
 	}
 	if w.number <= 0 || w.number > math.MaxUint16 {
-		return nil, errNoWebPort
+		return errNoWebPort
 	}
 	if r := w.refusal.Load(); r.holds() {
-		return nil, r.err
+		return r.err
 	}
 	route := c.routeTo(w.server.Address())
 	address, err := netip.ParseAddrPort(route.address)
 	if err != nil {
-		return nil, errLeft
+		return errLeft
 	}
 	ctx, cancel := context.WithTimeout(ctx, c.webTimeout)
 	defer cancel()
 	address = netip.AddrPortFrom(address.Addr(), uint16(w.number))
-	at := webui.Port{Host: w.server.Host, Address: address, Guessed: route.guessed}
-	text := bytes.NewBuffer(make([]byte, 0, usualPageBytes))
-	err = c.web.Get(ctx, at, path, maxPageBytes, func(r io.Reader) error {
-		_, err := text.ReadFrom(r)
-		return err
-	})
-	switch {
-	case errors.Is(err, hbaserpc.ErrAuthentication):
+	err = c.web.Get(ctx, webui.Port{Host: w.server.Host, Address: address, Guessed: route.guessed}, path, maxBytes, read)
+	if errors.Is(err, hbaserpc.ErrAuthentication) {
 		pause, last := webLoginDelay, w.refusal.Load()
 		if errors.Is(err, webui.ErrTicket) && (last == nil || time.Since(last.until) > webLoginDelay) {
 			pause = visitInterval // a new ticket may help
 		}
 		w.refusal.Store(&refusal{err, time.Now().Add(pause)})
-	case err == nil && !bytes.Contains(text.Bytes(), []byte(attribute)):
+	}
+	return err
+}
+
+// page reads a bean that has an attribute.
+func (c *caller) page(ctx context.Context, w *webPort, path, attribute string) (page, error) {
+	if !c.mayCount {
+		return nil, errNotAllowed
+	}
+	text := bytes.NewBuffer(make([]byte, 0, usualPageBytes))
+	err := c.get(ctx, w, path, maxPageBytes, func(r io.Reader) error {
+		_, err := text.ReadFrom(r)
+		return err
+	})
+	if err == nil && !bytes.Contains(text.Bytes(), []byte(attribute)) {
 		err = errNoCounters
 	}
 	return text.Bytes(), err

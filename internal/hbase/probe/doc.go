@@ -5,6 +5,7 @@
 //
 // Run visits the servers periodically. It promises that
 //   - it only reads, asks for no value of a user's table, and keeps no row key of one;
+//   - it runs no coprocessor but HBase's own, except in the master's hooks for the cluster's status;
 //   - its reads of users' tables put nothing into the block cache, and a denied one is not repeated for an hour;
 //   - a server is visited at most once in 30 s, by one member on behalf of the whole quorum;
 //   - a server that has answered slowly also gets an empty call every 8 s;

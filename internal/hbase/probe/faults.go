@@ -115,7 +115,7 @@ func (c *cluster) setFaults(t *target, list *[]symptom.Fault, found []symptom.Fa
 }
 
 // faults returns the faults of all servers, and says in one line where they could not be looked for.
-func (c *cluster) faults() (all []symptom.Fault, omitted string) {
+func (c *cluster) faults(leftAlone map[string]string) (all []symptom.Fault, omitted string) {
 	var unchecked []*target
 	for _, t := range c.targets {
 		all = append(all, slices.Concat(t.visitFaults, t.inspectionFaults, t.delayFaults)...)
@@ -125,17 +125,19 @@ func (c *cluster) faults() (all []symptom.Fault, omitted string) {
 	}
 	slices.SortFunc(all, compareFaults)
 	var gaps []string
-	if len(c.spared) > 0 {
-		first := slices.Min(slices.Collect(maps.Keys(c.spared)))
-		gaps = append(gaps, fmt.Sprintf("failing reads of table %s: hquorum's own read got %s",
-			andMore(first, len(c.spared)), c.spared[first].err))
+	if len(leftAlone) > 0 {
+		first := slices.Min(slices.Collect(maps.Keys(leftAlone)))
+		gaps = append(gaps, fmt.Sprintf("failing reads of table %s: %s", andMore(first, len(leftAlone)), leftAlone[first]))
+	}
+	if c.census.tables != nil && !c.census.scanned && c.coprocessors.on(metaKey.table) == "" {
+		gaps = append(gaps, "failing reads: the coprocessors of hbase:meta are not known yet")
 	}
 	if len(unchecked) > 0 {
 		first := slices.MinFunc(unchecked, func(a, b *target) int { return compareNames(a.name, b.name) })
 		gaps = append(gaps, fmt.Sprintf("failing calls on %s: %s",
 			andMore(first.name.Address(), len(unchecked)), first.inspection.omitted))
 	}
-	if c.web == nil {
+	if !c.mayCount {
 		gaps = append(gaps, "rejected writes: "+advice.Counters()+" is off")
 	}
 	return all, strings.Join(gaps, "; ")

@@ -89,41 +89,23 @@ func TestSuspicionReadsAllRegionsOnce(t *testing.T) {
 		}
 		w.set(func() { w.counters["exceptions"] = failures(1) })
 		time.Sleep(2 * time.Minute)
-		w.expectCalls("rs1 Get", regions, regions+6*sampleSize)
+		w.expectCalls("rs1 Scan", regions, regions+6*sampleSize)
 		w.set(func() { w.damaged, w.counters["exceptions"] = fmt.Sprintf("%032x", regions), failures(3) })
 		time.Sleep(40 * time.Second)
 		w.expectVerdict(lostBlocks)
 	})
 }
 
-func TestGetNamesOnlyTheCellThatTheScanFound(t *testing.T) {
-	var got hbaserpc.Get
-	err := reader(func(_ string, in, _ hbaserpc.Message) (hbaserpc.Block, error) {
-		if get, is := in.(*hbaserpc.GetRequest); is {
-			got = get.Get
-		}
-		return hbaserpc.Block{{Row: []byte("r"), Family: []byte("f"), Qualifier: []byte("q"), Timestamp: 7}}, nil
+func TestSampleAsksForNoRow(t *testing.T) {
+	var got []*hbaserpc.ScanRequest
+	err := reader(func(in *hbaserpc.ScanRequest, _ *hbaserpc.ScanResponse) (hbaserpc.Block, error) {
+		got = append(got, in)
+		return nil, nil
 	}).try("region")
-	const want = "r [{f [q]}] &{0 0}" // a time range that no file has
-	if text := fmt.Sprintf("%s %s %v", got.Row, got.Columns, got.TimeRange); err != nil || text != want {
-		t.Errorf("got a get of %s and %v, want %s", text, err, want)
+	if err != nil || len(got) != 1 {
+		t.Fatalf("got %d requests and %v; want one", len(got), err)
 	}
-}
-
-func TestLongSearchSparesItsTable(t *testing.T) {
-	for givesUp, want := range map[bool]int{true: 1, false: 4} {
-		scans, i := 0, &inspection{}
-		c, regions := &cluster{}, []openRegion{{key: regionKey{"t", "a"}}, {key: regionKey{"t", "b"}}}
-		for range 2 {
-			i.sample.due = time.Time{}
-			c.spare(i.read(func(_ string, _, out hbaserpc.Message) (hbaserpc.Block, error) {
-				scans++
-				out.(*hbaserpc.ScanResponse).Heartbeat = givesUp
-				return nil, nil
-			}, nil, i.choose(regions, sampleSize, c.spared), time.Hour))
-		}
-		if scans != want {
-			t.Errorf("if the server gives up (%t): got %d scans, want %d", givesUp, scans, want)
-		}
+	if in := got[0]; *in.NumberOfRows != 0 || !in.CloseScanner || !in.Scan.BypassCache || in.Scan.TimeRange != nil {
+		t.Errorf("got %+v with %+v; want a scanner on all files that is closed at once, and caches nothing", in, in.Scan)
 	}
 }

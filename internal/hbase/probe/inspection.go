@@ -109,7 +109,8 @@ func (c *cluster) findOverdue(limit time.Duration) {
 func (p *Prober) inspectionReading(c *cluster, t *target) reading {
 	i, regions := t.inspection, slices.Clone(c.census.open[t.name])
 	i.broken = maps.Clone(i.broken)
-	timeout, size, spared, moved := readTimeout, sampleSize, c.spared, c.failedElsewhere(t)
+	timeout, size, spared, moved, readers := readTimeout, sampleSize, c.spared, c.failedElsewhere(t), p.readers(c)
+	leftAlone := func(table string) bool { return spared[table].holds() || readers.coprocessors.on(table) != "" }
 	if p.quorum == nil {
 		timeout, size = p.deadline/2, max(sampleSize, oneLookSize/len(c.census.open))
 	}
@@ -120,8 +121,8 @@ func (p *Prober) inspectionReading(c *cluster, t *target) reading {
 		if suspicious {
 			i.sweep.renew(regions, rate)
 		}
-		suspects, chosen := append(i.suspects(regions), moved...), i.choose(regions, size, spared)
-		denials := i.read(c.reader(ctx, t.name, timeout), suspects, chosen, p.deadline)
+		suspects, chosen := append(i.suspects(regions), moved...), i.choose(regions, size, leftAlone)
+		denials := i.read(readers.of(ctx, t.name, timeout), suspects, chosen, p.deadline)
 		return func() {
 			c.spare(denials)
 			for table, b := range i.broken {
@@ -175,9 +176,8 @@ func (i *inspection) askQuotas(ctx context.Context, c *caller, server payload.Se
 	}
 	i.overQuota = nil
 	for _, s := range out.Snapshots {
-		if name := s.GetTableName(); s.GetSnapshot().GetQuotaStatus().GetInViolation() {
-			table := payload.TableName{Namespace: string(name.GetNamespace()), Qualifier: string(name.GetQualifier())}
-			i.overQuota = append(i.overQuota, table.String())
+		if s.GetSnapshot().GetQuotaStatus().GetInViolation() {
+			i.overQuota = append(i.overQuota, tableName(s.TableName))
 		}
 	}
 	return time.Since(began)

@@ -54,9 +54,8 @@ func TestFaults(t *testing.T) {
 		want    string
 	}{
 		"scans fail":        {"exceptions", answer("Scan", errLostBlock), lostBlocks},
-		"only gets fail":    {"exceptions", answer("Get", errLostBlock), lostBlocks},
-		"calls are slow":    {"numActiveGeneralHandler", answer("Get", errLostBlock), lostBlocks},
-		"slow on HBase 2.1": {"numActiveHandler", answer("Get", errLostBlock), lostBlocks},
+		"calls are slow":    {"numActiveGeneralHandler", answer("Scan", errLostBlock), lostBlocks},
+		"slow on HBase 2.1": {"numActiveHandler", answer("Scan", errLostBlock), lostBlocks},
 		"scans break":       {"exceptions.ScannerResetException", func(*world) {}, "warning: Scans keep failing"},
 		"a damaged file":    {"fsChecksumFailureCount", func(*world) {}, "warning: Reads keep finding"},
 		"puts rejected":     {"exceptions.RegionTooBusyException", func(*world) {}, "warning: Writes are rejected"},
@@ -159,7 +158,7 @@ func TestShortTroubleIsNoFault(t *testing.T) {
 		for range 10 { // in every phase of the inspections
 			w.staysQuiet(0, 127*time.Second)
 			w.raise("exceptions", "blockedRequestCount")
-			w.set(func() { w.answers["rs1 Get"] = errLostBlock })
+			w.set(func() { w.answers["rs1 Scan"] = errLostBlock })
 			w.staysQuiet(0, 9*time.Second)
 			w.set(func() {
 				clear(w.answers)
@@ -198,14 +197,14 @@ func TestSlowReadIsNotHealthy(t *testing.T) {
 		w.set(w.openOrders)
 		time.Sleep(time.Minute)
 		w.raise("exceptions")
-		w.set(func() { w.answers["rs1 Get"], w.visits["rs1 Get"] = errHang, nil })
+		w.set(func() { w.answers["rs1 Scan"], w.visits["rs1 Scan"] = errHang, nil })
 		w.staysQuiet(0, 45*time.Second)
 		w.set(func() { clear(w.counters) })
 		for range 2 * readTimeout / recheckDelay { // a timeout is no answer
 			w.expectVerdict(slowReads)
 			time.Sleep(recheckDelay)
 		}
-		w.expectCalls("rs1 Get", 3, 3)
+		w.expectCalls("rs1 Scan", 3, 3)
 		w.set(func() { clear(w.answers) })
 		time.Sleep(recheckDelay)
 		w.expectVerdict(allWell)
@@ -218,7 +217,7 @@ func TestOneLookAtReads(t *testing.T) {
 			w := newWorld(t, "2.6.4", 2, 1)
 			w.openOrders()
 			w.raise("exceptions")
-			w.answers["rs1 Get"] = answer
+			w.answers["rs1 Scan"] = answer
 			w.lookOnce()
 			w.expectVerdict(want)
 		})

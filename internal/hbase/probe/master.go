@@ -1,6 +1,7 @@
 package probe
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -13,6 +14,7 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/hbaserpc"
 	"github.com/hquorum/hquorum/internal/hbase/condition"
+	"github.com/hquorum/hquorum/internal/hbase/pb"
 	"github.com/hquorum/hquorum/internal/hbase/symptom"
 )
 
@@ -24,7 +26,16 @@ const (
 	maxAgeForTasks = 2 * time.Minute
 	// registrationDelay is how long the master and the quorum may disagree about a server that joins or leaves.
 	registrationDelay = 15 * time.Second
+	// statusMasterCoprocessors is the option MASTER_COPROCESSORS.
+	statusMasterCoprocessors hbaserpc.StatusOption = 6
 )
+
+// safeMethods are those that ask may call on a master with a foreign coprocessor. They have no hooks, except for
+// GetClusterStatus, which is the only way to learn of any coprocessor.
+var safeMethods = []string{
+	"GetClusterStatus", "IsBalancerEnabled", "IsMasterInMaintenanceMode", "IsNormalizerEnabled",
+	"IsSnapshotCleanupEnabled", "IsSplitOrMergeEnabled",
+}
 
 // interview is one visit to the active master.
 type interview struct {
@@ -38,6 +49,8 @@ type interview struct {
 	before *hbasemodel.MasterProbe
 	// lastQueues are the replication queues of the previous visit.
 	lastQueues []*hbasemodel.Queue
+	// coprocessor is a foreign coprocessor of the master, or "".
+	coprocessor string
 	// lost means that the master has stopped answering, so that further calls would only time out.
 	lost bool
 }
@@ -112,6 +125,7 @@ func (i *interview) status(ctx context.Context, m *hbasemodel.MasterProbe) *hbas
 	}
 	in := &hbaserpc.GetClusterStatusRequest{Options: []hbaserpc.StatusOption{
 		hbaserpc.StatusVersion, hbaserpc.StatusServersName, hbaserpc.StatusDeadServers, hbaserpc.StatusTransitions,
+		statusMasterCoprocessors,
 	}}
 	ready, age := m.Readiness.State == hbasemodel.MasterReady, m.At.Sub(i.since)
 	switch {
@@ -127,10 +141,12 @@ func (i *interview) status(ctx context.Context, m *hbasemodel.MasterProbe) *hbas
 		}
 	}
 	listed := i.liveServers(i.parent)
-	var out hbaserpc.GetClusterStatusResponse
+	var out masterStatus
 	if i.callMaster(ctx, i.name, "GetClusterStatus", in, &out) != nil {
 		return nil
 	}
+	i.coprocessor = cmp.Or(foreign(out.loaded.GetClusterStatus().GetMasterCoprocessors())...)
+	m.Coprocessor = i.coprocessor
 	i.readTasks(m, out.Status.Tasks)
 	m.Transitions = i.transitions(m.At, out.Status.Transitions)
 	for _, live := range out.Status.Live { // masters before 2.1 do not have the short list
@@ -140,6 +156,17 @@ func (i *interview) status(ctx context.Context, m *hbasemodel.MasterProbe) *hbas
 		i.compare(m, listed, out.Status.Servers)
 	}
 	return &out.Status
+}
+
+// masterStatus is the status of a cluster with the master's coprocessors.
+type masterStatus struct {
+	hbaserpc.GetClusterStatusResponse
+	loaded pb.MasterCoprocessors
+}
+
+// Decode implements hbaserpc.Message.
+func (m *masterStatus) Decode(b []byte) error {
+	return cmp.Or(m.GetClusterStatusResponse.Decode(b), generated{&m.loaded}.Decode(b))
 }
 
 // readTasks sets the current step of the master's initialization, or how long the initialization took.
@@ -277,7 +304,7 @@ func isAtLeast(version string, major, minor int) bool {
 // ask calls a method that the master may deny, and reports whether it succeeded. It never repeats a denied call,
 // because each denial appears in the master's audit log. HBase wraps the exception for an unknown method.
 func (i *interview) ask(ctx context.Context, method string, in, out hbaserpc.Message) bool {
-	if i.denied[method] || i.lost {
+	if i.denied[method] || i.lost || i.coprocessor != "" && !slices.Contains(safeMethods, method) {
 		return false
 	}
 	err := i.callMaster(ctx, i.name, method, in, out)

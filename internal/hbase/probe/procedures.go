@@ -80,7 +80,7 @@ func describe(p *pb.ListedProcedure) hbasemodel.MasterProcedure {
 	for _, data := range p.StateMessage {
 		at := subjects[lastPart(data.GetTypeUrl(), '.')]
 		if t := new(pb.TableName); at.table != nil && (generated{t}).Decode(at.table.in(data.Value)) == nil {
-			row.Table = payload.TableName{Namespace: string(t.Namespace), Qualifier: string(t.Qualifier)}.String()
+			row.Table = tableName(t)
 		}
 		if r := new(hbaserpc.RegionInfo); at.region != nil && r.Decode(at.region.in(data.Value)) == nil {
 			row.Table, row.Region = r.Table.String(), r.Encoded()

@@ -74,11 +74,10 @@ func (p *progress) count(load *pb.ClusterWork_Load, silent bool) {
 	p.begun, p.used, p.written = make(map[uint64]uint64, len(was)), nil, nil
 	p.before, p.counted = p.counted, time.Now()
 	for _, r := range load.GetRegionLoads() {
-		n := r.GetWriteRequestsCount()
-		if n == 0 {
+		n, region := r.GetWriteRequestsCount(), r.GetRegionSpecifier().GetValue()
+		if n == 0 || isReplica(region) {
 			continue
 		}
-		region := r.GetRegionSpecifier().GetValue()
 		key := maphash.Bytes(seed, region)
 		p.begun[key] = n
 		if len(p.used) < maxWatched {
@@ -97,6 +96,12 @@ func (p *progress) count(load *pb.ClusterWork_Load, silent bool) {
 	}
 }
 
+// isReplica reports whether a full name is that of a read replica, which has no row of its own in hbase:meta.
+func isReplica(region []byte) bool {
+	const suffix = len("_0001.") + 32 + len(".")
+	return len(region) > suffix && region[len(region)-suffix] == '_'
+}
+
 // advance reads some read points, and reports whether one has moved.
 func (p *progress) advance(r reader) (moved bool, err error) {
 	unwatched := func(region string) bool { return p.points[region].since.IsZero() }
@@ -106,14 +111,17 @@ func (p *progress) advance(r reader) (moved bool, err error) {
 		regions = p.used
 	}
 	points, still := map[string]point{}, false
+	var unread error
 	for _, region := range regions {
 		if _, done := points[region]; done || len(points) == maxWatched || p.begun[maphash.String(seed, region)] == 0 {
 			continue
 		}
 		value, err := r.readPoint(region)
 		switch was, watched := p.points[region]; {
-		case hbaserpc.Elsewhere(err):
+		case hbaserpc.Elsewhere(err), errors.Is(err, errReopened):
 			p.stalls = 0 // they may have been this region's
+		case errors.Is(err, errCoprocessor):
+			unread = err
 		case err != nil:
 			return false, err
 		case !watched:
@@ -127,7 +135,10 @@ func (p *progress) advance(r reader) (moved bool, err error) {
 		}
 	}
 	p.points, p.still = points, still
-	return false, nil
+	if p.stalls > 0 { // the other regions are evidence enough
+		return false, nil
+	}
+	return false, unread
 }
 
 // weigh takes in the calls in progress. unmoved means that the read points have just been found unchanged.
@@ -165,8 +176,8 @@ func (p *progress) verify(r reader, mayFail bool) error {
 		return nil
 	}
 	for _, region := range p.written {
-		cell, err := r.firstKey(region, p.before.Add(-reportDelay).UnixMilli())
-		if cell != nil {
+		stored, err := r.hasCell(region, p.before.Add(-reportDelay).UnixMilli())
+		if stored {
 			p.troubled, p.failing = time.Time{}, false
 			return nil
 		} else if err != nil && !hbaserpc.Elsewhere(err) {
@@ -174,8 +185,8 @@ func (p *progress) verify(r reader, mayFail bool) error {
 		}
 	}
 	if mayFail && !p.failing && len(p.written) > 0 { // unless access control hides all cells
-		cell, err := r.firstKey(p.written[0], 0)
-		p.failing = p.hasHung || cell != nil || timedOut(err)
+		visible, err := r.hasCell(p.written[0], 0)
+		p.failing = p.hasHung || visible || timedOut(err)
 	}
 	if p.failing {
 		return nil

@@ -57,7 +57,7 @@ func (w *world) write(version string, f traffic) {
 		w.openOrders()
 		w.readPoint = func() uint64 { return uint64(f.ended(second(0))) }
 		w.counters["numActiveGeneralHandler"] = func() int { return len(f.busy(second(0))) }
-		w.loads = func() []*pb.ClusterWork_Server {
+		w.load = func() *pb.ClusterWork_Load {
 			tasks := []*pb.ServerTask{{Description: new("idle"), Status: new("Waiting"), State: new(int32(1))}}
 			for _, n := range f.busy(second(3)) {
 				tasks = append(tasks, &pb.ServerTask{
@@ -75,7 +75,7 @@ func (w *world) write(version string, f traffic) {
 			load := &pb.ClusterWork_Load{Tasks: tasks, RegionLoads: []*pb.ClusterWork_Region{region}}
 			load.NumberOfRequests = new(uint64(f.begun(1)))
 			load.ReportEndTime = new(uint64(second(3)))
-			return []*pb.ClusterWork_Server{{Server: wireName(w.servers[1]), ServerLoad: load}}
+			return load
 		}
 	})
 }

@@ -1,30 +1,75 @@
 package probe
 
 import (
-	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"math"
 	"time"
 
+	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/hbaserpc"
 )
 
-// A reader calls the ClientService of one server. Its methods take the full name of a region, and ask for no value.
-type reader func(method string, in, out hbaserpc.Message) (hbaserpc.Block, error)
+// A reader sends scans to one server. Its methods take the full name of a region, and ask for no value.
+type reader func(*hbaserpc.ScanRequest, *hbaserpc.ScanResponse) (hbaserpc.Block, error)
 
-func (c *caller) reader(ctx context.Context, server payload.ServerName, timeout time.Duration) reader {
-	return func(method string, in, out hbaserpc.Message) (hbaserpc.Block, error) {
+// With these errors, a reader has not sent the scan.
+var (
+	errCoprocessor = errors.New("a read might run a coprocessor that is not HBase's own")
+	errReopened    = errors.New("the region has opened since its server's last report")
+	errUnreported  = errors.New("its coprocessors are not known yet")
+)
+
+// readers makes the readers of a cluster, which pass no foreign coprocessor. It is immutable.
+type readers struct {
+	*caller
+	coprocessors coprocessors
+	meta         *hbasemodel.MetaLocation // may be nil
+}
+
+func (p *Prober) readers(c *cluster) readers { return readers{c.caller, c.coprocessors, p.meta(c)} }
+
+// of returns the reader of a server. timeout bounds each read.
+func (r readers) of(ctx context.Context, server payload.ServerName, timeout time.Duration) reader {
+	return func(in *hbaserpc.ScanRequest, out *hbaserpc.ScanResponse) (hbaserpc.Block, error) {
 		ctx, cancel := context.WithTimeout(ctx, timeout)
 		defer cancel()
-		return c.patient.Call(ctx, server.Address(), hbaserpc.ClientService, method, in, nil, out)
+		if err := r.check(ctx, server, in.Region.Name); err != nil {
+			return nil, err
+		}
+		return r.patient.Call(ctx, server.Address(), hbaserpc.ClientService, "Scan", in, nil, out)
 	}
+}
+
+// check returns why a region must not be read now, or nil.
+func (r readers) check(ctx context.Context, server payload.ServerName, region []byte) error {
+	since, reported := r.coprocessors.reported[server]
+	switch {
+	case r.coprocessors.on(tableOf(region)) != "":
+		return errCoprocessor
+	case !reported || !r.coprocessors.cover(r.meta):
+		return errUnreported
+	}
+	// The time range excludes all older files, so this usually needs no HDFS.
+	in := &hbaserpc.GetRequest{Region: hbaserpc.MetaRegion, Get: hbaserpc.Get{
+		Row: region, Columns: []hbaserpc.Column{{Family: []byte("info")}},
+		TimeRange: &hbaserpc.TimeRange{From: since, To: math.MaxInt64}, ExistenceOnly: true, BypassCache: true,
+	}}
+	var out hbaserpc.GetResponse
+	if _, err := r.patient.Call(ctx, r.meta.Server.Address(), hbaserpc.ClientService, "Get", in, nil, &out); err != nil {
+		return fmt.Errorf("%w, because hbase:meta cannot be read", errUnreported) // err is not the region's failure
+	}
+	if out.Result != nil && out.Result.Exists != nil && *out.Result.Exists {
+		return errReopened
+	}
+	return nil
 }
 
 // refusing returns a reader that fails without a call.
 func refusing(err error) reader {
-	return func(string, hbaserpc.Message, hbaserpc.Message) (hbaserpc.Block, error) { return nil, err }
+	return func(*hbaserpc.ScanRequest, *hbaserpc.ScanResponse) (hbaserpc.Block, error) { return nil, err }
 }
 
 // scanOnce returns a request that opens a scanner, reads at most so many rows, and closes it.
@@ -35,10 +80,16 @@ func scanOnce(region string, scan *hbaserpc.Scan, rows uint32) *hbaserpc.ScanReq
 	}
 }
 
+// try opens a scanner on a region, and closes it. The server reads the first block of each file, but no row.
+func (r reader) try(region string) error {
+	_, err := r(scanOnce(region, &hbaserpc.Scan{BypassCache: true}, 0), &hbaserpc.ScanResponse{})
+	return err
+}
+
 // readPoint returns a region's MVCC read point. The empty time range excludes all files, so the server reads no row.
 func (r reader) readPoint(region string) (uint64, error) {
 	var out hbaserpc.ScanResponse
-	_, err := r("Scan", scanOnce(region, &hbaserpc.Scan{TimeRange: &hbaserpc.TimeRange{}}, 0), &out)
+	_, err := r(scanOnce(region, &hbaserpc.Scan{TimeRange: &hbaserpc.TimeRange{}}, 0), &out)
 	return out.ReadPoint, err
 }
 
@@ -49,48 +100,20 @@ var (
 	raw = []hbaserpc.NamedBytes{{Name: "_raw_", Value: []byte{0xff}}}
 )
 
-// errLongSearch means that a server has searched for long, and found no cell. Access control, visibility labels and
-// time ranges skip cells before a filter could end the scan, so only the server's time limit bounds it.
+// errLongSearch means that a server has given up a search without a cell. Access control, visibility labels and time
+// ranges skip cells before a filter could end the scan.
 var errLongSearch = errors.New("no cell after a long search")
 
-// errNoCell means that a region is empty, or that hquorum may see none of its cells.
-var errNoCell = errors.New("no cell")
-
-// firstKey returns a region's first cell with a timestamp from since on, or nil if hquorum sees none.
-func (r reader) firstKey(region string, since int64) (*hbaserpc.Cell, error) {
+// hasCell reports whether hquorum sees a cell in a region with a timestamp from since on.
+func (r reader) hasCell(region string, since int64) (bool, error) {
 	scan := &hbaserpc.Scan{
 		TimeRange: &hbaserpc.TimeRange{From: since, To: math.MaxInt64}, BatchSize: 1, BypassCache: true,
 		Filter: &keyOnly, Attributes: raw,
 	}
 	var out hbaserpc.ScanResponse
-	block, err := r("Scan", scanOnce(region, scan, 1), &out)
+	block, err := r(scanOnce(region, scan, 1), &out)
 	if err == nil && len(block) == 0 && out.Heartbeat {
-		return nil, errLongSearch
+		return false, errLongSearch
 	}
-	if err != nil || len(block) == 0 {
-		return nil, err
-	}
-	cells, err := block.Take(1)
-	if err != nil {
-		return nil, err
-	}
-	return &cells[0], nil
-}
-
-// try reads a region in both ways that clients do: the scan opens each file, and the get passes other coprocessors. It
-// invents no row key, because a coprocessor that stumbles over one can abort the server. The get's empty time range
-// excludes all files, because HBase caches the Bloom filters and the indexes that a get reads, even if told not to.
-func (r reader) try(region string) error {
-	cell, err := r.firstKey(region, 0)
-	if cell == nil {
-		return cmp.Or(err, errNoCell)
-	}
-	_, err = r("Get", &hbaserpc.GetRequest{
-		Region: hbaserpc.RegionSpecifier{Name: []byte(region)},
-		Get: hbaserpc.Get{
-			Row: cell.Row, Columns: []hbaserpc.Column{{Family: cell.Family, Qualifiers: [][]byte{cell.Qualifier}}},
-			TimeRange: &hbaserpc.TimeRange{}, ExistenceOnly: true, BypassCache: true,
-		},
-	}, &hbaserpc.Empty{})
-	return err
+	return len(block) > 0, err
 }

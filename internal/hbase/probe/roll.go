@@ -29,10 +29,14 @@ type roll struct {
 	parent   string
 	meta     *hbasemodel.MetaLocation
 	callable map[payload.ServerName]bool
+	// scan means that hbase:meta may be read. master is the zero value unless the active master answers.
+	scan   bool
+	master payload.ServerName
 
 	// unread says why hbase:meta could not be read.
 	unread   string
 	rows     int
+	tables   []string
 	open     map[payload.ServerName][]openRegion
 	suspects map[regionKey]suspect
 	// turning is a table that is being enabled or disabled, or "". Its regions are not checked.
@@ -59,10 +63,15 @@ func (r *roll) read(ctx context.Context) {
 	if r.unread != "" {
 		return
 	}
-	tables := r.readMeta(ctx)
+	list, hole := r.readMeta, symptom.RegionMissing
+	if !r.scan {
+		list, hole = r.askForRegions, symptom.RegionNotOpen
+	}
+	tables := list(ctx)
 	live := r.liveServers(r.parent)
+	r.tables = slices.AppendSeq([]string{metaKey.table}, maps.Keys(tables))
 	for table, regions := range tables {
-		r.checkChain(table, regions)
+		r.checkChain(table, regions, hole)
 		for _, region := range regions {
 			_, lives := live[region.Server]
 			r.place(regionKey{table, region.Encoded}, region.Name, region.State, region.Server, lives)
@@ -136,10 +145,10 @@ func (r *roll) tableStates(ctx context.Context) (map[string]payload.TableState, 
 	return states, err
 }
 
-// checkChain finds the holes and overlaps between the regions of a table.
-func (r *roll) checkChain(table string, regions []*locate.Region) {
+// checkChain finds the holes and overlaps between the regions of a table. A hole has the given fault.
+func (r *roll) checkChain(table string, regions []*locate.Region, fault symptom.RegionFault) {
 	hole := func(from, to []byte) {
-		r.suspects[regionKey{table, rowRange(from, to)}] = suspect{fault: symptom.RegionMissing}
+		r.suspects[regionKey{table, rowRange(from, to)}] = suspect{fault: fault}
 	}
 	// The regions so far cover the rows up to end, or all rows if complete is set.
 	var end []byte

@@ -16,16 +16,13 @@ const (
 	sampleSize = 8
 	// oneLookSize is how many the servers of a small cluster share during Once, which gets no next turn.
 	oneLookSize = sampleSize * maxInspections
-	// restFactor is how many times as long as it has searched in vain a server is left alone, up to sweepInterval.
-	restFactor = 20
 )
 
 // sample takes the regions of one server in turn, in the order of their encoded names. Those are hashes, so each
 // sample is spread over the tables.
 type sample struct {
-	// last is the encoded name after which the next sample begins, and due is the earliest time for that.
+	// last is the encoded name after which the next sample begins.
 	last string
-	due  time.Time
 }
 
 // newSample begins anywhere, so that commands and members that restart do not always read the same regions.
@@ -59,12 +56,12 @@ func (c *cluster) failedElsewhere(t *target) (all []openRegion) {
 }
 
 // choose returns the rest of the sweep. Between sweeps it returns the next size regions.
-func (i *inspection) choose(regions []openRegion, size int, spared spared) (chosen []openRegion) {
+func (i *inspection) choose(regions []openRegion, size int, leftAlone func(table string) bool) (chosen []openRegion) {
 	slices.SortFunc(regions, func(a, b openRegion) int { return cmp.Compare(a.key.name, b.key.name) })
 	next := max(0, slices.IndexFunc(regions, func(r openRegion) bool { return r.key.name > i.sample.last }))
-	sampling := len(i.sweep.left) == 0 && !time.Now().Before(i.sample.due)
+	sampling := len(i.sweep.left) == 0
 	for _, r := range slices.Concat(regions[next:], regions[:next]) {
-		if spared[r.key.table].holds() {
+		if leftAlone(r.key.table) {
 			delete(i.sweep.left, r.key)
 		} else if i.sweep.left[r.key] || sampling && len(chosen) < size {
 			chosen = append(chosen, r)
@@ -83,6 +80,7 @@ func (i *inspection) read(r reader, suspects, chosen []openRegion, limit time.Du
 		if began.Sub(start) >= limit/2 {
 			break
 		}
+		suspected := n < len(suspects) || i.sweep.left[region.key]
 		if delete(i.sweep.left, region.key); n >= len(suspects) {
 			i.sample.last = region.key.name
 		}
@@ -91,19 +89,17 @@ func (i *inspection) read(r reader, suspects, chosen []openRegion, limit time.Du
 		}
 		var remote *hbaserpc.RemoteError
 		switch err := r.try(string(region.full)); {
-		case err == nil:
+		case err == nil, errors.Is(err, errCoprocessor):
 			delete(i.broken, table)
-		case errors.Is(err, errNoCell): // finding that out can cost a scan of the whole region
-			delete(i.broken, table)
-			i.sample.rest(time.Since(began))
+		case errors.Is(err, errReopened), errors.Is(err, errUnreported):
+			if suspected { // it keeps its turn until the next report
+				i.sweep.left[region.key] = true
+			}
 		case hbaserpc.Elsewhere(err),
 			hbaserpc.HasClass(err, hbaserpc.RegionOpening, hbaserpc.CallQueueTooBig, hbaserpc.CallDropped):
 		case timedOut(err):
 			i.slow = region.key.name
 			return denials
-		case errors.Is(err, errLongSearch):
-			delete(i.broken, table)
-			denials[table] = err
 		case !errors.As(err, &remote), errors.Is(err, hbaserpc.ErrAuthentication): // the next visit judges that
 			return denials
 		case denies(remote):
@@ -116,10 +112,4 @@ func (i *inspection) read(r reader, suspects, chosen []openRegion, limit time.Du
 		}
 	}
 	return denials
-}
-
-// rest puts off the next sample after a search that has taken some time.
-func (s *sample) rest(searched time.Duration) {
-	wait := max(time.Until(s.due), 0) + restFactor*searched
-	s.due = time.Now().Add(min(wait, sweepInterval))
 }

@@ -39,9 +39,8 @@ func (w *world) openTables(tables, regionsEach int, on []payload.ServerName) {
 // expectOnlySamples fails unless rs1 has got one read of each region of orders in each inspection.
 func (w *world) expectOnlySamples(during time.Duration) {
 	w.t.Helper()
-	for _, method := range []string{"Scan", "Get"} {
-		w.expectCalls("rs1 "+method, 3*int((during-time.Minute)/inspectionInterval), 3*int(during/inspectionInterval))
-	}
+	w.expectCalls("rs1 Scan", 3*int((during-time.Minute)/inspectionInterval), 3*int(during/inspectionInterval))
+	w.expectCalls("rs1 Get", 0, 0)
 }
 
 // reads returns when each region of the users' tables was read.
@@ -55,19 +54,17 @@ func (w *world) reads() (all [][]time.Time) {
 }
 
 func TestFailingReadsAreFoundByDefault(t *testing.T) {
-	for _, method := range []string{"Scan", "Get"} {
-		byDefault(t, "2.6.4", func(w *world) {
-			time.Sleep(time.Minute)
-			w.expectVerdict(allWell)
-			w.set(func() { w.answers["rs1 "+method] = errLostBlock })
-			time.Sleep(inspectionInterval + counterDelay + 2*tickInterval)
-			w.expectVerdict(lostBlocks)
-			w.set(func() { clear(w.answers) })
-			time.Sleep(counterDelay + 2*tickInterval)
-			w.expectVerdict(allWell)
-			w.expectCalls("rs1 web", 0, 0)
-		})
-	}
+	byDefault(t, "2.6.4", func(w *world) {
+		time.Sleep(time.Minute)
+		w.expectVerdict(allWell)
+		w.set(func() { w.answers["rs1 Scan"] = errLostBlock })
+		time.Sleep(inspectionInterval + counterDelay + 2*tickInterval)
+		w.expectVerdict(lostBlocks)
+		w.set(func() { clear(w.answers) })
+		time.Sleep(counterDelay + 2*tickInterval)
+		w.expectVerdict(allWell)
+		w.expectCalls("rs1 web", 0, 0)
+	})
 }
 
 func TestServerWithoutAWebPortIsRead(t *testing.T) {
@@ -77,7 +74,7 @@ func TestServerWithoutAWebPortIsRead(t *testing.T) {
 			s, info := w.name("rs1"), payload.RegionServerInfo{InfoPort: -1}
 			w.quorum.Put("/hbase/rs/"+s.String(), payload.Encode("regionserver:1", info), w.session())
 			w.servers = append(w.servers, s)
-			w.uncounted, w.status.Servers, w.answers["rs1 Get"] = uncounted, w.servers, errLostBlock
+			w.uncounted, w.status.Servers, w.answers["rs1 Scan"] = uncounted, w.servers, errLostBlock
 			w.openOrders()
 			w.run(0)
 			time.Sleep(time.Minute)
@@ -152,33 +149,14 @@ func TestSlowReadsStillCoverAllRegions(t *testing.T) {
 		}
 		i, seen := &inspection{sample: newSample()}, map[string]bool{}
 		for range 10 {
-			i.read(func(_ string, in, _ hbaserpc.Message) (hbaserpc.Block, error) {
-				if scan, is := in.(*hbaserpc.ScanRequest); is {
-					seen[string(scan.Region.Name)] = true
-				}
-				time.Sleep(time.Second)
-				return hbaserpc.Block{{}}, nil
-			}, nil, i.choose(regions, sampleSize, nil), 10*time.Second)
+			i.read(func(in *hbaserpc.ScanRequest, _ *hbaserpc.ScanResponse) (hbaserpc.Block, error) {
+				seen[string(in.Region.Name)] = true
+				time.Sleep(2 * time.Second)
+				return nil, nil
+			}, nil, i.choose(regions, sampleSize, func(string) bool { return false }), 10*time.Second)
 		}
 		if len(seen) != len(regions) {
 			t.Errorf("got %d regions in 10 samples of 3; want all %d", len(seen), len(regions))
-		}
-	})
-}
-
-// Where access control hides all cells, each read is a scan of a whole region.
-func TestSearchesInVainAreRare(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		i, regions, searched := &inspection{}, []openRegion{{key: regionKey{"t", "a"}}}, time.Duration(0)
-		for began := time.Now(); time.Since(began) < time.Hour; time.Sleep(inspectionInterval) {
-			i.read(func(string, hbaserpc.Message, hbaserpc.Message) (hbaserpc.Block, error) {
-				searched += 4 * time.Second
-				time.Sleep(4 * time.Second)
-				return nil, nil
-			}, nil, i.choose(regions, sampleSize, nil), 10*time.Second)
-		}
-		if searched < time.Minute || searched > time.Hour/restFactor {
-			t.Errorf("got searches for %v in an hour; want one to three minutes", searched)
 		}
 	})
 }
@@ -222,7 +200,7 @@ func TestDeniedReadsAreQuietAndRare(t *testing.T) {
 				w.uncounted = true
 				w.openTables(1, 70, w.servers[1:])
 				for _, s := range w.servers[1:] {
-					w.answers[s.Host+" Get"] = denial
+					w.answers[s.Host+" Scan"] = denial
 				}
 				w.run(0)
 				time.Sleep(2 * tickInterval)
@@ -262,7 +240,7 @@ func TestManyDeniedTablesCostADenialAMinute(t *testing.T) {
 		for hour := range 30 {
 			for n := range tables {
 				if table := fmt.Sprint(n); !c.spared[table].holds() {
-					c.spare(map[string]error{table: errLongSearch})
+					c.spare(map[string]error{table: exception(hbaserpc.AccessDenied)})
 					denials += min(hour/10, 1)
 				}
 			}

@@ -120,7 +120,7 @@ func (s *sharing) lead(p *Prober, now time.Time) {
 		s.mayVisit = now.Add(claimDelay)
 	}
 	for _, c := range p.clusters {
-		if c.changed = true; c.probes == nil {
+		if c.changed, c.coprocessors = true, (coprocessors{}); c.probes == nil {
 			continue
 		}
 		last := c.probes

@@ -31,24 +31,24 @@ func (c *cluster) surveyInterval(least time.Duration) time.Duration {
 
 // surveyDue starts the readings that are due.
 func (p *Prober) surveyDue(ctx context.Context, c *cluster, due func(*survey) bool) {
-	if s := &c.census.survey; !s.busy && (due(s) || p.metaReopened(c)) {
-		p.startReading(ctx, s, p.censusReading(c))
-	}
 	if s := &c.writes.survey; !s.busy && due(s) {
 		p.startReading(ctx, s, p.writesReading(c))
+	}
+	if s := &c.census.survey; !s.busy && (due(s) || p.metaReopened(c)) {
+		c.writes.doubtful = c.writes.doubtful || p.metaReopened(c) // the reports do not show it yet
+		p.startReading(ctx, s, p.censusReading(c))
 	}
 }
 
 // surveyOnce takes one reading of each survey, and a second one where the first leaves a doubt.
 func (p *Prober) surveyOnce(ctx context.Context, clusters []*cluster) {
 	read := func(due func(*survey) bool) {
-		for _, c := range clusters {
-			p.surveyDue(ctx, c, due)
-		}
 		start := time.Now()
+		once := func(s *survey) bool { return s.began.Before(start) && due(s) }
 		for more := true; more; more = p.awaitResult(ctx) {
 			for _, c := range clusters {
-				p.inspectDue(ctx, c, maxInspections, func(s *survey) bool { return s.began.Before(start) && due(s) })
+				p.surveyDue(ctx, c, once)
+				p.inspectDue(ctx, c, maxInspections, once)
 			}
 		}
 	}

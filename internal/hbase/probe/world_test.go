@@ -20,6 +20,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/hbaserpc"
@@ -59,12 +61,13 @@ type world struct {
 	damaged   string // a region whose scans fail
 	pool      string // the name of the handlers that work on writes
 	work      pb.GetProceduresResponse
-	loads     func() []*pb.ClusterWork_Server
-	readPoint func() uint64 // nil denies it
-	failing   bool          // writes store no cells
-	hidden    bool          // scans see no cells
-	shortRows bool          // hbase:meta leaves out some of the named columns
+	load      func() *pb.ClusterWork_Load // of rs1, if it is not idle
+	readPoint func() uint64               // nil denies it
+	failing   bool                        // writes store no cells
+	hidden    bool                        // scans see no cells
+	shortRows bool                        // hbase:meta leaves out some of the named columns
 	denials   int
+	hooks     hooks
 	quotas    []*pb.SpaceQuotas_Table
 	counters  map[string]func() int                           // of rs1
 	webAnswer string                                          // instead of the counters; the connection then stays open
@@ -133,7 +136,7 @@ func (w *world) serve() {
 	answer := func(method string, reply func() hbaserpc.Message) {
 		service := hbaserpc.MasterService
 		switch method {
-		case "Mutate", "Get":
+		case "Mutate":
 			service = hbaserpc.ClientService
 		case "GetSpaceQuotaSnapshots":
 			service = hbaserpc.AdminService
@@ -144,7 +147,7 @@ func (w *world) serve() {
 			})
 	}
 	answer("Mutate", func() hbaserpc.Message { return &hbaserpc.Empty{} })
-	answer("Get", func() hbaserpc.Message { return &hbaserpc.Empty{} })
+	w.serveHooks(s)
 	answer("IsMasterRunning", func() hbaserpc.Message { return &hbaserpc.Empty{} })
 	answer("GetSpaceQuotaSnapshots", func() hbaserpc.Message { return generated{&pb.SpaceQuotas{Snapshots: w.quotas}} })
 	answer("GetProcedures", func() hbaserpc.Message {
@@ -170,7 +173,8 @@ func (w *world) serve() {
 			if in.Scan.TimeRange != nil && in.Scan.Filter == nil && w.deniesReadPoint() {
 				return nil, nil, exception(hbaserpc.AccessDenied)
 			}
-			if in.Scan.Filter != nil {
+			w.set(func() { w.pass(in.Region) })
+			if in.Scan.TimeRange == nil && len(in.Scan.Columns) == 0 {
 				key := "read " + in.Region.EncodedName()
 				w.set(func() { w.visits[key] = append(w.visits[key], time.Now()) })
 			}
@@ -216,11 +220,34 @@ func (w *world) clusterStatus(
 	_ context.Context, c *hbaserpc.Call, in *hbaserpc.GetClusterStatusRequest,
 ) (hbaserpc.Message, []hbaserpc.Cell, error) {
 	return w.answer(c, func() (hbaserpc.Message, []hbaserpc.Cell) {
-		if w.loads != nil && len(in.Options) == 1 {
-			return generated{&pb.ClusterWork{ClusterStatus: &pb.ClusterWork_Status{LiveServers: w.loads()}}}, nil
+		status := &pb.ClusterWork_Status{}
+		switch {
+		case in.Options[0] == statusRegionCounts:
+			status.TableRegionStatesCount = w.regionCounts()
+		case in.Options[0] == hbaserpc.StatusTasks,
+			in.Options[0] == hbaserpc.StatusLiveServers && !isAtLeast(w.status.Version, 2, 5):
+			status.LiveServers = w.reports()
+		default:
+			out := &masterStatus{GetClusterStatusResponse: hbaserpc.GetClusterStatusResponse{Status: w.status}}
+			out.loaded.ClusterStatus = &pb.MasterCoprocessors_Status{MasterCoprocessors: named(w.hooks.master)}
+			return sentStatus{out}, nil
 		}
-		return &hbaserpc.GetClusterStatusResponse{Status: w.status}, nil
+		return generated{&pb.ClusterWork{ClusterStatus: status}}, nil
 	})
+}
+
+// reports returns what the region servers have reported to the master.
+func (w *world) reports() []*pb.ClusterWork_Server {
+	all := fakehbase.Reports(w.servers[0], w.regions)
+	for _, report := range all {
+		load := report.ServerLoad
+		if w.load != nil && serverName(report.Server) == w.servers[1] {
+			load.Tasks = nil
+			proto.Merge(load, w.load())
+		}
+		load.Coprocessors = named(w.hooks.loaded(load.RegionLoads))
+	}
+	return all
 }
 
 func (w *world) isDamaged(region *hbaserpc.RegionSpecifier) bool {
@@ -355,7 +382,8 @@ func (w *world) dial(_ context.Context, _, address string) (net.Conn, error) {
 // showCounters answers one request to a web port.
 func (w *world) showCounters(c net.Conn, host string) {
 	defer c.Close()
-	if _, err := http.ReadRequest(bufio.NewReader(c)); err != nil {
+	request, err := http.ReadRequest(bufio.NewReader(c))
+	if err != nil {
 		return
 	}
 	bean, answer := map[string]int{"TotalCallTime_num_ops": 0, "blockedRequestCount": 0}, ""
@@ -368,6 +396,9 @@ func (w *world) showCounters(c net.Conn, host string) {
 		}
 	})
 	page, _ := json.MarshalIndent(map[string]any{"beans": []any{bean}}, "", " ")
+	if request.URL.Path == "/conf" {
+		w.set(func() { page = w.hooks.settings() })
+	}
 	fmt.Fprint(c, cmp.Or(answer, fmt.Sprintf("HTTP/1.0 200 OK\r\nContent-Length: %d\r\n\r\n%s", len(page), page)))
 	_, _ = io.Copy(io.Discard, c) // until the client closes
 }

@@ -107,16 +107,18 @@ func (w *writes) hungSince(server payload.ServerName) time.Time {
 	return time.Time{}
 }
 
-// writesReading returns the next reading of the writes, or nil if the master cannot provide one now.
+// writesReading returns the next reading of the writes, or nil if the master cannot provide one now. The same reports
+// show the coprocessors.
 func (p *Prober) writesReading(c *cluster) reading {
 	if !c.masterAnswers() || c.master.Version == "" && c.master.Readiness.State != hbasemodel.MasterReady {
 		return nil
 	}
-	was, master, silent := c.writes, c.master, c.those((*target).silent)
-	all := map[payload.ServerName]*writer{}
+	was, master, silent, readers := c.writes, c.master, c.those((*target).silent), p.readers(c)
+	all, ports := map[payload.ServerName]*writer{}, map[payload.ServerName]*webPort{}
 	for name, t := range c.targets {
 		if t.web != nil {
 			all[name] = was.writer(t)
+			ports[name] = all[name].web
 		}
 	}
 	option := hbaserpc.StatusLiveServers
@@ -135,9 +137,13 @@ func (p *Prober) writesReading(c *cluster) reading {
 				c.setHung(nil, fmt.Sprintf("the master does not report the servers' writes: %.200s", err))
 			}
 		}
+		reports := out.GetClusterStatus().GetLiveServers()
+		readers.coprocessors = readers.coprocessors.update(reports,
+			func() descriptors { return c.describeTables(ctx, master) },
+			func(servers []payload.ServerName) []settings { return p.askSettings(ctx, c.caller, ports, servers) })
 		var reported, suspects []*writer
 		regions, requests := 0, map[string]int{}
-		for _, report := range out.GetClusterStatus().GetLiveServers() {
+		for _, report := range reports {
 			load, s := report.ServerLoad, all[serverName(report.Server)]
 			regions += len(load.GetRegionLoads())
 			if s == nil {
@@ -151,7 +157,7 @@ func (p *Prober) writesReading(c *cluster) reading {
 				suspects = append(suspects, s)
 			}
 		}
-		p.checkWriters(ctx, c.caller, suspects, was.denial)
+		p.checkWriters(ctx, readers, suspects, was.denial)
 		for _, s := range reported {
 			if p.quorum == nil && (!s.listsCalls || s.pile.stands() && s.pile.readings > 0) {
 				s.unknown = errOneLook
@@ -160,16 +166,17 @@ func (p *Prober) writesReading(c *cluster) reading {
 		return func() {
 			c.writes.regions, c.writes.requests = regions, requests
 			c.recordWrites(reported)
+			c.recordCoprocessors(readers.coprocessors, p.meta(c))
 		}
 	}
 }
 
-func (p *Prober) checkWriters(ctx context.Context, c *caller, suspects []*writer, denial *refusal) {
+func (p *Prober) checkWriters(ctx context.Context, c readers, suspects []*writer, denial *refusal) {
 	for _, s := range suspects {
 		s.unknown = errNoAnswer // unless it gets its turn
 	}
 	p.inTurns(ctx, len(suspects), func(i int) {
-		s, r := suspects[i], c.reader(ctx, suspects[i].name, p.deadline)
+		s, r := suspects[i], c.of(ctx, suspects[i].name, p.deadline)
 		if s.web == nil {
 			return
 		}

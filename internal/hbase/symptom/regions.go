@@ -20,14 +20,16 @@ const (
 	RegionNotServed   RegionFault = "not-served"
 	RegionMissing     RegionFault = "missing"
 	RegionOverlapping RegionFault = "overlapping"
+	// RegionNotOpen means that no server lists a region for some rows. hbase:meta, which knows why, was not read.
+	RegionNotOpen RegionFault = "not-open"
 )
 
 // RegionGroup is a number of regions of one table that have the same fault.
 type RegionGroup struct {
 	Table string      `json:"table"`
-	Fault RegionFault `json:"fault" enum:"in-transition,closed,on-dead-server,not-served,missing,overlapping"`
+	Fault RegionFault `json:"fault" enum:"in-transition,closed,on-dead-server,not-served,missing,overlapping,not-open"`
 	Count int         `json:"count"`
-	// Names has the encoded names of the first few. For RegionMissing it has ranges of rows.
+	// Names has the encoded names of the first few. For RegionMissing and RegionNotOpen it has ranges of rows.
 	Names []string `json:"names"`
 	// Server is the first region's server, for RegionOnDeadServer and RegionNotServed.
 	Server payload.ServerName `json:"server,omitzero"`
@@ -59,6 +61,8 @@ func (groups RegionGroups) String() string {
 		state = "missing from hbase:meta"
 	case faults[RegionOverlapping]:
 		state = "overlapping"
+	case faults[RegionNotOpen]: // a range of rows can have any number of regions
+		return fmt.Sprintf("Some rows of %s are offline", of)
 	}
 	if n == 1 {
 		return fmt.Sprintf("1 region of %s is %s", of, state)

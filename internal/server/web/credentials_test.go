@@ -58,6 +58,7 @@ func answered(t *testing.T, rpc hbaserpc.Options) (*lookout.Lookout, *Site) {
 			{Server: apitest.RS1, Kind: symptom.ReadsFail, Table: "zz_fault", Since: long},
 		},
 		FaultsOmitted: "hquorum's own read of table zz_omitted was denied",
+		LeftAlone:     map[string]string{"zz_unread": "a read might run the coprocessor zz_class"},
 	})
 	abortServer(q)
 	l.Reexamine()
@@ -93,7 +94,7 @@ func mount(l *lookout.Lookout) http.Handler {
 func TestAnswersToCredentialsAreProtected(t *testing.T) {
 	showsAll := func(who string, h http.Handler) {
 		got := everything(h)
-		for name := range strings.FieldsSeq("table namespace procedure offline region fault omitted reason") {
+		for name := range strings.FieldsSeq("table namespace procedure offline region fault omitted unread reason") {
 			if !strings.Contains(got, "zz_"+name) {
 				t.Errorf("%s does not see zz_%s; want everything", who, name)
 			}

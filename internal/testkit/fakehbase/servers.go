@@ -1,11 +1,16 @@
 package fakehbase
 
 import (
+	"cmp"
 	"context"
 	"slices"
+	"time"
+
+	"google.golang.org/protobuf/proto"
 
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/hbaserpc"
+	"github.com/hquorum/hquorum/internal/hbase/pb"
 )
 
 // Version is the release of HBase that the servers claim to be.
@@ -30,13 +35,57 @@ func (h *HBase) MasterServer(name payload.ServerName) *hbaserpc.Server {
 		"getProcedureResult":   &hbaserpc.GetProcedureResultResponse{},
 		"GetProcedures":        &hbaserpc.Empty{},
 		"ListReplicationPeers": &hbaserpc.Empty{},
-		"GetClusterStatus": &hbaserpc.GetClusterStatusResponse{
-			Status: hbaserpc.ClusterStatus{Version: Version, Master: name},
-		},
 	} {
 		answer(s, hbaserpc.MasterService, method, out)
 	}
+	hbaserpc.Handle(s, hbaserpc.MasterService, "GetClusterStatus", func(
+		_ context.Context, _ *hbaserpc.Call, in *hbaserpc.GetClusterStatusRequest,
+	) (hbaserpc.Message, []hbaserpc.Cell, error) {
+		if !slices.Equal(in.Options, []hbaserpc.StatusOption{hbaserpc.StatusTasks}) {
+			return &hbaserpc.GetClusterStatusResponse{Status: hbaserpc.ClusterStatus{Version: Version, Master: name}}, nil, nil
+		}
+		h.mu.Lock()
+		defer h.mu.Unlock()
+		reports := Reports(cmp.Or(h.metaAt, h.Meta), h.regions)
+		return work{&pb.ClusterWork{ClusterStatus: &pb.ClusterWork_Status{LiveServers: reports}}}, nil, nil
+	})
 	return s
+}
+
+// work makes a pb.ClusterWork an hbaserpc.Message.
+type work struct{ *pb.ClusterWork }
+
+// Append implements hbaserpc.Message.
+func (m work) Append(dst []byte) []byte {
+	dst, _ = proto.MarshalOptions{}.MarshalAppend(dst, m.ClusterWork) // Reports sets all required fields
+	return dst
+}
+
+// Decode implements hbaserpc.Message.
+func (m work) Decode(b []byte) error { return proto.Unmarshal(b, m.ClusterWork) }
+
+// Reports returns what idle region servers report to their master now. meta is the server of hbase:meta.
+func Reports(meta payload.ServerName, regions []Region) (all []*pb.ClusterWork_Server) {
+	loads := map[payload.ServerName]*pb.ClusterWork_Load{}
+	add := func(s payload.ServerName, region []byte) {
+		if loads[s] == nil {
+			loads[s] = &pb.ClusterWork_Load{
+				ReportStartTime: new(uint64(time.Now().UnixMilli())),
+				Tasks:           []*pb.ServerTask{{Description: new("handler"), Status: new("Waiting"), State: new(int32(1))}},
+			}
+			name := &pb.ServerName{HostName: &s.Host, Port: new(uint32(s.Port)), StartCode: new(uint64(s.StartCode))}
+			all = append(all, &pb.ClusterWork_Server{Server: name, ServerLoad: loads[s]})
+		}
+		loads[s].RegionLoads = append(loads[s].RegionLoads,
+			&pb.ClusterWork_Region{RegionSpecifier: &pb.ClusterWork_Name{Value: region}})
+	}
+	add(meta, hbaserpc.MetaRegion.Name)
+	for _, r := range regions {
+		if r.Server.Host != "" {
+			add(r.Server, []byte(r.name()))
+		}
+	}
+	return all
 }
 
 // RegionServerAt returns the RPC server of the region server with that name. Its regions are empty.
@@ -86,7 +135,7 @@ func (s regionServer) scan(
 		if err := s.check(in.Region); err != nil {
 			return nil, nil, err
 		}
-		if !isMeta(in.Region) || in.Scan != nil && in.Scan.TimeRange != nil { // the doctor's sample
+		if !isMeta(in.Region) || in.NumberOfRows != nil && *in.NumberOfRows == 0 { // the doctor's sample
 			return &hbaserpc.ScanResponse{MoreResults: new(bool)}, nil, nil
 		}
 	}

@@ -3,6 +3,7 @@ package sasl
 import (
 	"context"
 	"maps"
+	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
@@ -81,20 +82,30 @@ func TestDoctorWithGrants(t *testing.T) {
 	peer.Prints(t, 0, binary, direct("doctor", ops), noProcedures)
 	peer.Prints(t, 0, binary, append(direct("locate", ops), "t", "row"), "status up")
 
-	must(driver.Do(ctx, nil, "run", "Grants", "break"))
+	must(driver.Create(ctx, "broken", "f"))
 	must(driver.Put(ctx, "broken", "row", "f:q", "value"))
-	_, _ = driver.Get(ctx, "broken", "row", "f:q") // it fails, and the server counts that
+	must(driver.Do(ctx, nil, "run", "Grants", "flush", "broken"))
+	files, err := filepath.Glob(filepath.Join(h.Dir, "root/data/default/broken/*/f/*"))
+	if len(files) != 1 {
+		t.Fatalf("got the files %q and %v; want one", files, err)
+	}
+	must(os.Truncate(files[0], 0))
 	peer.Prints(t, time.Minute, binary, direct("status", ops), "HEALTHY", "AccessDeniedException")
 
 	must(driver.Do(ctx, nil, "run", "Grants", "grant", "ops", "R"))
 	peer.Prints(t, time.Minute, binary, direct("doctor", ops), "Reads of table broken fail", noProcedures)
 
+	// Only a descriptor shows that a coprocessor belongs to one table.
+	must(driver.Do(ctx, nil, "run", "Grants", "hook"))
+	peer.Prints(t, time.Minute, binary, direct("status", ops), "HEALTHY", "table broken and", "coprocessor Grants")
+
 	must(driver.Do(ctx, nil, "run", "Grants", "grant", "ops", "RA"))
 	peer.Prints(t, time.Minute, binary, append(direct("schema", ops), "t"), "ENABLED")
 	out, _ := exec.CommandContext(ctx, binary, direct("doctor", ops)...).Output() // it finds the broken table
 	if got := strings.Join(strings.Fields(string(out)), " "); !strings.Contains(got, "C6") ||
+		!strings.Contains(got, "do not read hooked: ") ||
 		strings.Contains(got, noProcedures) {
-		t.Errorf("with all rights, got\n%s\nwant C6, and the procedures checked", out)
+		t.Errorf("with all rights, got\n%s\nwant C6, one table left alone, and the procedures checked", out)
 	}
 
 	for _, m := range members { // they remember denials
@@ -106,6 +117,6 @@ func TestDoctorWithGrants(t *testing.T) {
 
 	brief, cancel := context.WithTimeout(ctx, 10*time.Second)
 	defer cancel()
-	_, _ = driver.Get(brief, "broken", "abort", "f:q") // its server aborts
+	_, _ = driver.Get(brief, "hooked", "row", "f:q") // its server aborts
 	peer.Prints(t, time.Minute, binary, []string{"rs", "--dead", "--admin", members[2].AdminAddr()}, "a staged abort")
 }

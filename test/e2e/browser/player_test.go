@@ -57,6 +57,7 @@ func newPlayer(t *testing.T, address string) *player {
 	for range 3 {
 		p.startServer(0)
 	}
+	p.hbase.PlaceMeta(p.servers[0].name)
 	p.write("/meta-region-server", payload.MetaRegionServer{Server: p.servers[0].name, State: payload.RegionOpen})
 	p.createTable()
 	return p

@@ -75,7 +75,7 @@ func startWard(t *testing.T, options peer.HBaseOptions, etcd ...string) *ward {
 	options.Properties["hbase.regionserver.info.bindAddress"] = "127.0.0.1"
 	maps.Copy(options.Properties, own)
 	w.startCluster(options)
-	for _, class := range []string{"Stage", "Judge", "Repair", "Mixed", "Ledger"} {
+	for _, class := range []string{"Stage", "Export", "Judge", "Repair", "Mixed", "Ledger"} {
 		w.must(w.cluster.AddClass(w.ctx, "testdata/"+class+".java"))
 	}
 	w.run(createTable)

@@ -138,8 +138,8 @@ var regionOutages = []outage{
 }
 
 var serverOutages = []outage{
-	{name: "gets-fail", main: true, says: says("C6 Reads of table judged fail with IOException on localhost"),
-		cause: func(s *set) func() { return s.tell(s.victim, "fail-gets") }},
+	{name: "reads-fail", main: true, says: says("C6 Reads of table judged fail with IOException on localhost"),
+		cause: func(s *set) func() { return s.tell(s.victim, "fail-reads") }},
 	{name: "one-server-loops", main: true, spares: true, says: says("R12"), cause: loopVictim},
 	{name: "meta-server-blocked", main: true, says: says("C1", "It carries hbase:meta"), cause: func(s *set) func() {
 		defer s.stage("begin-gets", "0")

@@ -2,7 +2,9 @@ package hbase
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
@@ -25,8 +27,9 @@ func TestDoctorReadsASample(t *testing.T) {
 		"hbase.quota.enabled": "true", "hbase.quota.refresh.period": "5000", "hfile.index.block.max.size": "1024",
 	}})
 	w.must(w.cluster.AddClass(w.ctx, "testdata/Sampled.java"))
+	w.must(w.cluster.AddClass(w.ctx, "testdata/Export.java"))
 	for _, command := range []string{
-		"create " + sampled + " 20", "create large 2 mob", "create private 4 denying", "create strict 4 denying",
+		"create " + sampled + " 20 hooked", "create large 2 mob", "create private 4 hooked", "create strict 4 hooked",
 		"create throttled 2", "throttle throttled",
 	} {
 		w.sample(command)
@@ -47,12 +50,26 @@ func (w *ward) sample(command string) (n int) {
 	return n
 }
 
+// scanned returns the region of each scanner that was opened on a table, as testdata/Export.java has noted them.
+func (w *ward) scanned(table string) (regions []string) {
+	notes, err := os.ReadFile(filepath.Join(w.cluster.Dir, "scanners"))
+	if !errors.Is(err, fs.ErrNotExist) {
+		w.must(err)
+	}
+	for line := range strings.Lines(string(notes)) {
+		if region, found := strings.CutPrefix(line, table+" "); found {
+			regions = append(regions, region)
+		}
+	}
+	return regions
+}
+
 func (w *ward) fillsNoCache() {
 	w.sample("evict " + sampled)
-	before := w.sample("fewest-reads " + sampled)
+	before := len(w.scanned(sampled))
 	w.must(w.await(2*spare, "a read of each region", func(context.Context) (bool, error) {
 		time.Sleep(2 * time.Second)
-		return w.sample("fewest-reads "+sampled) > before, nil
+		return len(slices.Compact(slices.Sorted(slices.Values(w.scanned(sampled)[before:])))) == 20, nil
 	}))
 	byDoctor := w.sample("evict " + sampled)
 	w.sample("get " + sampled)
@@ -101,10 +118,9 @@ func (w *ward) staysQuietAboutReads() {
 			w.t.Errorf("doctor %s: got %q; want no failing reads", view, all)
 		}
 	}
-	denials, err := os.ReadFile(filepath.Join(w.cluster.Dir, "denials"))
-	w.must(err)
+	denials := slices.Concat(w.scanned("private"), w.scanned("strict"))
 	w.log("denied reads: %q", denials)
-	if got := len(strings.Fields(string(denials))); got > 4 {
+	if len(denials) > 4 {
 		w.t.Errorf("got the denied reads %q; want at most one of each table on each server", denials)
 	}
 }

@@ -51,13 +51,15 @@ func startStandIns(b *testing.B) *standIns {
 	b.Cleanup(s.Close)
 	for _, method := range []string{
 		"getProcedureResult", "GetProcedures", "IsBalancerEnabled", "IsNormalizerEnabled", "IsSplitOrMergeEnabled",
-		"IsSnapshotCleanupEnabled", "IsMasterInMaintenanceMode", "ListReplicationPeers",
+		"IsSnapshotCleanupEnabled", "IsMasterInMaintenanceMode", "ListReplicationPeers", "GetTableDescriptors",
 	} {
 		standIn(f, s, hbaserpc.MasterService, method, func(*hbaserpc.Empty) reply { return reply{m: encoded{}} })
 	}
 	standIn(f, s, hbaserpc.MasterService, "GetClusterStatus", f.status)
 	standIn(f, s, hbaserpc.ClientService, "Scan", f.scan)
-	standIn(f, s, hbaserpc.ClientService, "Mutate", func(*hbaserpc.Empty) reply { return reply{m: encoded{}} })
+	for _, method := range []string{"Mutate", "Get"} {
+		standIn(f, s, hbaserpc.ClientService, method, func(*hbaserpc.Empty) reply { return reply{m: encoded{}} })
+	}
 	standIn(f, s, hbaserpc.ClientService, "Multi", func(in *hbaserpc.MultiRequest) reply {
 		return reply{m: &hbaserpc.MultiResponse{Regions: make([]hbaserpc.RegionActionResult, len(in.Regions))}}
 	})
@@ -109,7 +111,9 @@ func (f *standIns) assign() {
 		}
 		loads[n] = loads[n].with(5, load)
 	}
+	loads[0] = loads[0].with(5, encoded{}.with(1, encoded{}.with(2, hbaserpc.MetaRegion.Name)))
 	for i, load := range loads {
+		load = protowire.AppendVarint(append(load, 7<<3), uint64(time.Now().Add(time.Hour).UnixMilli())) // always new
 		name := encoded{}.with(1, []byte("localhost"))
 		name = append(protowire.AppendVarint(append(name, 2<<3), uint64(f.names[1+i].Port)), 3<<3, 1)
 		f.loads = f.loads.with(2, encoded{}.with(1, name).with(2, load))

@@ -2,6 +2,8 @@ package peer
 
 import (
 	"context"
+	"errors"
+	"io/fs"
 	"os"
 	"path/filepath"
 )
@@ -16,6 +18,11 @@ func (h *HBase) AddClass(ctx context.Context, file string) error {
 	if err != nil {
 		return err
 	}
-	name := filepath.Base(file[:len(file)-len(".java")]) + ".class"
-	return os.Symlink(filepath.Join(dir, name), filepath.Join(h.Dir, "conf", name))
+	return fs.WalkDir(os.DirFS(dir), ".", func(name string, _ fs.DirEntry, err error) error {
+		if filepath.Ext(name) != ".class" {
+			return err
+		}
+		link := filepath.Join(h.Dir, "conf", name)
+		return errors.Join(os.MkdirAll(filepath.Dir(link), 0o750), os.Symlink(filepath.Join(dir, name), link))
+	})
 }

@@ -5,19 +5,20 @@ import org.apache.hadoop.hbase.Cell;
 import org.apache.hadoop.hbase.TableName;
 import org.apache.hadoop.hbase.client.*;
 import org.apache.hadoop.hbase.coprocessor.*;
-import org.apache.hadoop.hbase.io.hfile.CorruptHFileException;
 import org.apache.hadoop.hbase.security.access.*;
 import org.apache.hadoop.hbase.util.Bytes;
 
-/** Grants rights, and is the coprocessor of the table "broken": gets fail, and one for the row "abort" aborts. */
+/** Grants rights, flushes a table, and is the coprocessor of the table "hooked", whose gets abort the server. */
 public class Grants implements RegionCoprocessor, RegionObserver {
   public static Object run(Connection connection, String[] args) throws IOException {
     try (Admin admin = connection.getAdmin()) {
       if (args[0].equals("grant")) {
         Permission global = Permission.newBuilder().withActionCodes(Bytes.toBytes(args[2])).build();
         admin.grant(new UserPermission(args[1], global), false);
+      } else if (args[0].equals("flush")) {
+        admin.flush(TableName.valueOf(args[1]));
       } else {
-        admin.createTable(TableDescriptorBuilder.newBuilder(TableName.valueOf("broken"))
+        admin.createTable(TableDescriptorBuilder.newBuilder(TableName.valueOf("hooked"))
             .setColumnFamily(ColumnFamilyDescriptorBuilder.of("f")).setCoprocessor("Grants").build());
       }
     }
@@ -30,11 +31,7 @@ public class Grants implements RegionCoprocessor, RegionObserver {
   }
 
   @Override
-  public void preGetOp(ObserverContext<RegionCoprocessorEnvironment> context, Get get, List<Cell> result)
-      throws IOException {
-    if (Bytes.toString(get.getRow()).equals("abort")) {
-      throw new IllegalStateException("a staged abort");
-    }
-    throw new CorruptHFileException("a staged failure");
+  public void preGetOp(ObserverContext<RegionCoprocessorEnvironment> context, Get get, List<Cell> result) {
+    throw new IllegalStateException("a staged abort");
   }
 }

@@ -1,19 +1,13 @@
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.apache.hadoop.hbase.*;
 import org.apache.hadoop.hbase.client.*;
-import org.apache.hadoop.hbase.coprocessor.*;
 import org.apache.hadoop.hbase.quotas.*;
-import org.apache.hadoop.hbase.security.AccessDeniedException;
 
-/** Makes and examines tables for the doctor's reads. As a coprocessor it denies scans, and notes that in a file. */
-public final class Sampled implements RegionCoprocessor, RegionObserver {
+/** Makes and examines tables for the doctor's reads. Export.java is the coprocessor of the "hooked" ones. */
+public final class Sampled {
   private static final byte[] F = {'f'};
 
   /** Runs a command on a table. */
@@ -28,15 +22,6 @@ public final class Sampled implements RegionCoprocessor, RegionObserver {
         return admin.clearBlockCache(name).getEvictedBlocks();
       }
       case "get" -> c.getTable(name).get(new Get("0-1".getBytes()).setCacheBlocks(false));
-      case "fewest-reads" -> {
-        long fewest = Long.MAX_VALUE;
-        for (ServerName server : admin.getRegionServers()) {
-          for (RegionMetrics region : admin.getRegionMetrics(server, name)) {
-            fewest = Math.min(fewest, region.getReadRequestCount());
-          }
-        }
-        return fewest;
-      }
       default -> throw new IllegalArgumentException("unknown command " + a[0]);
     }
     return null;
@@ -47,28 +32,13 @@ public final class Sampled implements RegionCoprocessor, RegionObserver {
     TableDescriptorBuilder table = TableDescriptorBuilder.newBuilder(name).setColumnFamily(
         ColumnFamilyDescriptorBuilder.newBuilder(F).setBlocksize(1024).setMobEnabled(options.contains("mob"))
             .setMobThreshold(10).build());
-    if (options.contains("denying")) {
-      table.setCoprocessor("Sampled");
+    if (options.contains("hooked")) {
+      table.setCoprocessor("org.apache.hadoop.hbase.staged.Export");
     }
     byte[][] keys = IntStream.range(1, regions).mapToObj(i -> (i + "-").getBytes()).toArray(byte[][]::new);
     c.getAdmin().createTable(table.build(), keys);
     c.getTable(name).put(IntStream.range(0, regions * 500)
         .mapToObj(i -> new Put((i % regions + "-" + i / regions).getBytes()).addColumn(F, F, new byte[500])).toList());
     c.getAdmin().flush(name);
-  }
-
-  @Override
-  public Optional<RegionObserver> getRegionObserver() {
-    return Optional.of(this);
-  }
-
-  @Override
-  public void preScannerOpen(ObserverContext<RegionCoprocessorEnvironment> context, Scan scan) throws IOException {
-    String table = context.getEnvironment().getRegionInfo().getTable().getNameAsString();
-    Files.writeString(Path.of("denials"), table + "\n", StandardOpenOption.CREATE, StandardOpenOption.APPEND);
-    if (table.equals("private")) {
-      throw new AccessDeniedException("not for you");
-    }
-    throw new DoNotRetryIOException("a scan needs a start row", new IllegalArgumentException());
   }
 }

@@ -1,28 +1,21 @@
 import java.io.IOException;
 import java.io.OutputStream;
 import java.util.List;
-import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.Callable;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import java.util.stream.IntStream;
 import org.apache.hadoop.fs.FileStatus;
 import org.apache.hadoop.fs.FileSystem;
 import org.apache.hadoop.fs.Path;
 import org.apache.hadoop.hbase.*;
 import org.apache.hadoop.hbase.client.*;
-import org.apache.hadoop.hbase.coprocessor.*;
 import org.apache.hadoop.hbase.quotas.*;
-import org.apache.hadoop.hbase.regionserver.FlushLifeCycleTracker;
-import org.apache.hadoop.hbase.regionserver.HRegion;
-import org.apache.hadoop.hbase.regionserver.MutableOnlineRegions;
-import org.apache.hadoop.hbase.wal.WALEdit;
 import org.apache.hadoop.hdfs.client.HdfsDataInputStream;
 
-/** Causes outages: run in a client, and the rest as a coprocessor that obeys files in the configuration's folder. */
-public final class Stage implements RegionCoprocessor, RegionObserver {
+/** Causes outages from a client. Export.java is the coprocessor of its table. */
+public final class Stage {
   private static final TableName TABLE = TableName.valueOf("judged");
   private static final byte[] F = {'f'};
   private static final RegionInfo STALE = RegionInfoBuilder.newBuilder(TABLE)
@@ -35,7 +28,8 @@ public final class Stage implements RegionCoprocessor, RegionObserver {
     FileSystem files = new Path(c.getConfiguration().get("hbase.rootdir")).getFileSystem(c.getConfiguration());
     switch (a[0]) {
       case "create" -> admin.createTable(
-          TableDescriptorBuilder.newBuilder(TABLE).setCoprocessor("Stage").setMemStoreFlushSize(1 << 20)
+          TableDescriptorBuilder.newBuilder(TABLE).setCoprocessor("org.apache.hadoop.hbase.staged.Export")
+              .setMemStoreFlushSize(1 << 20)
               .setRegionSplitPolicyClassName("org.apache.hadoop.hbase.regionserver.DisabledRegionSplitPolicy")
               .setColumnFamily(ColumnFamilyDescriptorBuilder.newBuilder(F).setBlockCacheEnabled(false).build()).build(),
           new byte[][] {{'1'}, {'2'}, {'3'}, {'4'}, {'5'}});
@@ -130,57 +124,5 @@ public final class Stage implements RegionCoprocessor, RegionObserver {
 
   private static void begin(Callable<Object> call) {
     new Thread(new FutureTask<>(call)).start();
-  }
-
-  private static boolean told(ObserverContext<RegionCoprocessorEnvironment> context, String what) {
-    return new java.io.File("conf", what + "-" + context.getEnvironment().getServerName().getPort()).exists();
-  }
-
-  private static void hold(ObserverContext<RegionCoprocessorEnvironment> context, String what) {
-    while (told(context, what)) {
-      LockSupport.parkNanos(500_000_000);
-    }
-  }
-
-  @Override
-  public Optional<RegionObserver> getRegionObserver() {
-    return Optional.of(this);
-  }
-
-  @Override
-  public void preGetOp(ObserverContext<RegionCoprocessorEnvironment> context, Get get, List<Cell> cells)
-      throws IOException {
-    if (told(context, "fail-gets")) {
-      throw new IOException("a service that the coprocessor needs is down");
-    }
-    hold(context, "hold-gets");
-    if (told(context, "forget")) {
-      RegionCoprocessorEnvironment e = context.getEnvironment();
-      ((MutableOnlineRegions) e.getOnlineRegions()).removeRegion((HRegion) e.getRegion(), null);
-    }
-  }
-
-  @Override
-  public void prePut(ObserverContext<RegionCoprocessorEnvironment> context, Put put, WALEdit edit, Durability d) {
-    hold(context, "hold-puts");
-    if (told(context, "abort")) {
-      throw new IllegalStateException("a bug in a coprocessor");
-    }
-  }
-
-  @Override
-  public Result preIncrement(ObserverContext<RegionCoprocessorEnvironment> context, Increment increment) {
-    hold(context, "hold-puts");
-    return null;
-  }
-
-  @Override
-  public void preFlush(ObserverContext<RegionCoprocessorEnvironment> context, FlushLifeCycleTracker tracker) {
-    hold(context, "hold-flush");
-  }
-
-  @Override
-  public void postClose(ObserverContext<RegionCoprocessorEnvironment> context, boolean aborting) {
-    hold(context, "hold-close");
   }
 }
