@@ -18,7 +18,8 @@ func TestLargeRepliesAreRare(t *testing.T) {
 		w.work.Procedure[0].ClassName = &large
 		w.load = func() *pb.ClusterWork_Load {
 			readings++
-			return &pb.ClusterWork_Load{Tasks: []*pb.ServerTask{{Description: &large, Status: new(""), State: new(int32)}}}
+			task := &pb.ServerTask{Description: &large, Status: new(""), State: new(int32)}
+			return &pb.ClusterWork_Load{Tasks: []*pb.ServerTask{task}}
 		}
 		defer w.run(0)()
 		time.Sleep(200 * time.Second)

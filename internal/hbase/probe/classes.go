@@ -108,8 +108,8 @@ func (c *caller) settings(ctx context.Context, port *webPort) settings {
 			Value string `xml:"value"`
 		} `xml:"property"`
 	}
-	err := c.get(ctx, port, "/conf", maxSettingsBytes, func(r io.Reader) error { return xml.NewDecoder(r).Decode(&conf) })
-	if err != nil && !errors.Is(err, errNoWebPort) {
+	decode := func(r io.Reader) error { return xml.NewDecoder(r).Decode(&conf) }
+	if err := c.get(ctx, port, "/conf", maxSettingsBytes, decode); err != nil && !errors.Is(err, errNoWebPort) {
 		return settingsUnreadable
 	}
 	for _, p := range conf.Properties {

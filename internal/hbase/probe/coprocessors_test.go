@@ -85,7 +85,8 @@ func TestForeignCoprocessorsAreLeftAlone(t *testing.T) {
 			w.alter("orders", masking)
 		}, []string{"orders", "t1"}},
 		"only HBase's own": {func(w *world) {
-			w.hooks.master, w.hooks.everywhere, w.hooks.undescribed = []string{controller}, []string{controller}, allTables
+			w.hooks.master, w.hooks.everywhere = []string{controller}, []string{controller}
+			w.hooks.undescribed = allTables
 		}, nil},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -159,7 +160,8 @@ func TestMetaIsNotReadBeforeItsServerHasReported(t *testing.T) {
 		w.run(0)
 		time.Sleep(time.Minute + tickInterval/2)
 		w.set(func() { w.hooks.everywhere = []string{masking} })
-		w.quorum.Write("/hbase/meta-region-server", payload.MetaRegionServer{Server: w.servers[0], State: payload.RegionOpen}, 0)
+		reopened := payload.MetaRegionServer{Server: w.servers[0], State: payload.RegionOpen}
+		w.quorum.Write("/hbase/meta-region-server", reopened, 0)
 		time.Sleep(time.Minute)
 		w.expectLeftAlone(allTables...)
 	})
@@ -206,7 +208,8 @@ func TestOfflineRowsAreFoundWithoutMeta(t *testing.T) {
 }
 
 func TestHangingWritesBesideACoprocessor(t *testing.T) {
-	for table, want := range map[string]string{"t1": hang, "orders": "unchecked: 2 region servers up, 7 regions open; writes"} {
+	const unknown = "unchecked: 2 region servers up, 7 regions open; writes not checked"
+	for table, want := range map[string]string{"t1": hang, "orders": unknown} {
 		withTwoTables(t, func(w *world) {
 			w.write("2.6.4", traffic{begun: steadily, ended: untilOneMinute})
 			w.openTables(2, 3, w.servers[1:])
@@ -228,7 +231,8 @@ func TestMastersCoprocessorGetsNoRequestForAList(t *testing.T) {
 			time.Sleep(2 * time.Minute)
 			w.expectVerdict(allWell)
 			for _, method := range []string{
-				"GetProcedures", "GetTableDescriptors", "GetTableNames", "ListNamespaceDescriptors", "ListReplicationPeers",
+				"GetProcedures", "GetTableDescriptors", "GetTableNames", "ListNamespaceDescriptors",
+				"ListReplicationPeers",
 			} {
 				w.expectCalls("m "+method, least, 4*least)
 			}

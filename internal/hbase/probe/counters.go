@@ -104,7 +104,8 @@ func (c *caller) get(ctx context.Context, w *webPort, path string, maxBytes int6
 	ctx, cancel := context.WithTimeout(ctx, c.webTimeout)
 	defer cancel()
 	address = netip.AddrPortFrom(address.Addr(), uint16(w.number))
-	err = c.web.Get(ctx, webui.Port{Host: w.server.Host, Address: address, Guessed: route.guessed}, path, maxBytes, read)
+	at := webui.Port{Host: w.server.Host, Address: address, Guessed: route.guessed}
+	err = c.web.Get(ctx, at, path, maxBytes, read)
 	if errors.Is(err, hbaserpc.ErrAuthentication) {
 		pause, last := webLoginDelay, w.refusal.Load()
 		if errors.Is(err, webui.ErrTicket) && (last == nil || time.Since(last.until) > webLoginDelay) {

@@ -127,7 +127,8 @@ func (c *cluster) faults(leftAlone map[string]string) (all []symptom.Fault, omit
 	var gaps []string
 	if len(leftAlone) > 0 {
 		first := slices.Min(slices.Collect(maps.Keys(leftAlone)))
-		gaps = append(gaps, fmt.Sprintf("failing reads of table %s: %s", andMore(first, len(leftAlone)), leftAlone[first]))
+		gaps = append(gaps, fmt.Sprintf("failing reads of table %s: %s",
+			andMore(first, len(leftAlone)), leftAlone[first]))
 	}
 	if c.census.tables != nil && !c.census.scanned && c.coprocessors.on(metaKey.table) == "" {
 		gaps = append(gaps, "failing reads: the coprocessors of hbase:meta are not known yet")

@@ -106,6 +106,6 @@ func TestSampleAsksForNoRow(t *testing.T) {
 		t.Fatalf("got %d requests and %v; want one", len(got), err)
 	}
 	if in := got[0]; *in.NumberOfRows != 0 || !in.CloseScanner || !in.Scan.BypassCache || in.Scan.TimeRange != nil {
-		t.Errorf("got %+v with %+v; want a scanner on all files that is closed at once, and caches nothing", in, in.Scan)
+		t.Errorf("got %+v with %+v; want a scanner on all files that closes at once, and no caching", in, in.Scan)
 	}
 }

@@ -58,7 +58,8 @@ func (r readers) check(ctx context.Context, server payload.ServerName, region []
 		TimeRange: &hbaserpc.TimeRange{From: since, To: math.MaxInt64}, ExistenceOnly: true, BypassCache: true,
 	}}
 	var out hbaserpc.GetResponse
-	if _, err := r.patient.Call(ctx, r.meta.Server.Address(), hbaserpc.ClientService, "Get", in, nil, &out); err != nil {
+	_, err := r.patient.Call(ctx, r.meta.Server.Address(), hbaserpc.ClientService, "Get", in, nil, &out)
+	if err != nil {
 		return fmt.Errorf("%w, because hbase:meta cannot be read", errUnreported) // err is not the region's failure
 	}
 	if out.Result != nil && out.Result.Exists != nil && *out.Result.Exists {

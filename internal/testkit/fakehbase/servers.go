@@ -42,7 +42,8 @@ func (h *HBase) MasterServer(name payload.ServerName) *hbaserpc.Server {
 		_ context.Context, _ *hbaserpc.Call, in *hbaserpc.GetClusterStatusRequest,
 	) (hbaserpc.Message, []hbaserpc.Cell, error) {
 		if !slices.Equal(in.Options, []hbaserpc.StatusOption{hbaserpc.StatusTasks}) {
-			return &hbaserpc.GetClusterStatusResponse{Status: hbaserpc.ClusterStatus{Version: Version, Master: name}}, nil, nil
+			status := hbaserpc.ClusterStatus{Version: Version, Master: name}
+			return &hbaserpc.GetClusterStatusResponse{Status: status}, nil, nil
 		}
 		h.mu.Lock()
 		defer h.mu.Unlock()
@@ -67,11 +68,12 @@ func (m work) Decode(b []byte) error { return proto.Unmarshal(b, m.ClusterWork) 
 // Reports returns what idle region servers report to their master now. meta is the server of hbase:meta.
 func Reports(meta payload.ServerName, regions []Region) (all []*pb.ClusterWork_Server) {
 	loads := map[payload.ServerName]*pb.ClusterWork_Load{}
+	idle := &pb.ServerTask{Description: new("handler"), Status: new("Waiting"), State: new(int32(1))}
 	add := func(s payload.ServerName, region []byte) {
 		if loads[s] == nil {
 			loads[s] = &pb.ClusterWork_Load{
 				ReportStartTime: new(uint64(time.Now().UnixMilli())),
-				Tasks:           []*pb.ServerTask{{Description: new("handler"), Status: new("Waiting"), State: new(int32(1))}},
+				Tasks:           []*pb.ServerTask{idle},
 			}
 			name := &pb.ServerName{HostName: &s.Host, Port: new(uint32(s.Port)), StartCode: new(uint64(s.StartCode))}
 			all = append(all, &pb.ClusterWork_Server{Server: name, ServerLoad: loads[s]})
