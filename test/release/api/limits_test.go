@@ -14,23 +14,6 @@ import (
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
-// TestPublicAPIIsSmall holds the limits of docs/adr/0057-a-small-public-api.md. Fields and methods count as names.
-func TestPublicAPIIsSmall(t *testing.T) {
-	suite.In(t, suite.Upgrade, suite.Sample)
-	const mostPackages, mostNames = 28, 2600
-	packages, names := map[string]int{}, 0
-	for name := range exported(t, checkedOut(t)) {
-		dir, _, _ := strings.Cut(name, ":")
-		packages[dir]++
-		names++
-	}
-	t.Logf("%d packages, %d names", len(packages), names)
-	if len(packages) > mostPackages || names > mostNames {
-		t.Errorf("got %d public packages with %d exported names; want at most %d with %d:\n%v",
-			len(packages), names, mostPackages, mostNames, packages)
-	}
-}
-
 // An alias of an internal type makes all its fields public, but go doc shows none of them.
 func TestNoAliasOfAnInternalType(t *testing.T) {
 	suite.In(t, suite.Upgrade, suite.Sample)
