@@ -28,7 +28,7 @@ var faultWords = map[symptom.RegionFault]string{
 	symptom.RegionInTransition: "in transition",
 	symptom.RegionOnDeadServer: "on a dead server",
 	symptom.RegionNotServed:    "not served",
-	symptom.RegionNotOpen:      "or more not open",
+	symptom.RegionNotOpen:      "not open",
 	symptom.RegionMissing:      "missing from hbase:meta",
 }
 

@@ -47,6 +47,14 @@ func TestOverviewSaysOnlyWhatHBaseAnswered(t *testing.T) {
 		r.shows("/", "answer good", "Not checked: failing calls on &lt;rs1&gt;")
 
 		r.probe(func(p *hbasemodel.Probes) {
+			p.Census.Counts.Offline = 1
+			p.Census.Unavailable = []symptom.RegionGroup{
+				{Table: "k", Fault: symptom.RegionNotOpen, Count: 1, Names: []string{"all rows"}},
+			}
+		})
+		r.shows("/", "Some rows of table k are offline", "1 range of rows of table <b>k</b>: not open")
+
+		r.probe(func(p *hbasemodel.Probes) {
 			p.Census.Counts.Offline = 6
 			p.Census.Unavailable = []symptom.RegionGroup{
 				{Table: "k", Fault: symptom.RegionClosed, Count: 6, Names: []string{"1588230740"}},

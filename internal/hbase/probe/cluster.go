@@ -125,6 +125,9 @@ func (p *Prober) findServers(c *cluster) {
 	if c.active = nil; masters.Active != nil {
 		c.active = add(masters.Active.Server, masters.Active.Origin, false)
 	}
+	if found, err := p.o.Model.Cluster(c.parent); err == nil && masters.Active != nil {
+		c.coprocessors.none = masters.Active.Go && !found.Java
+	}
 	for _, b := range masters.Backups {
 		add(b.Server, b.Origin, true)
 	}

@@ -29,6 +29,8 @@ const unloadTime = time.Hour
 
 // coprocessors says where a cluster has foreign coprocessors. It is immutable. Its zero value allows no read.
 type coprocessors struct {
+	// none means that the servers are Go programs, which can have no coprocessors, and need not report any.
+	none bool
 	// reported has the time at which each server's report began, in milliseconds. metaOn has reported hbase:meta.
 	reported map[payload.ServerName]int64
 	metaOn   payload.ServerName
@@ -60,7 +62,7 @@ func (c coprocessors) on(table string) string {
 
 // cover reports whether the reports show hbase:meta as it has last opened. meta may be nil.
 func (c coprocessors) cover(meta *hbasemodel.MetaLocation) bool {
-	return meta != nil && meta.Server == c.metaOn && meta.Origin.Mtime.UnixMilli() < c.reported[c.metaOn]
+	return c.none || meta != nil && meta.Server == c.metaOn && meta.Origin.Mtime.UnixMilli() < c.reported[c.metaOn]
 }
 
 // allowMeta reports whether hbase:meta may be read. meta may be nil.
@@ -72,7 +74,7 @@ func (c coprocessors) allowMeta(meta *hbasemodel.MetaLocation) bool {
 func (c coprocessors) update(
 	reports []*pb.ClusterWork_Server, describe func() descriptors, ask func([]payload.ServerName) []settings,
 ) coprocessors {
-	next := coprocessors{reported: make(map[payload.ServerName]int64, len(reports))}
+	next := coprocessors{none: c.none, reported: make(map[payload.ServerName]int64, len(reports))}
 	names, isMeta := map[string]bool{}, func(r *pb.ClusterWork_Region) bool {
 		return bytes.Equal(r.GetRegionSpecifier().GetValue(), hbaserpc.MetaRegion.Name)
 	}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/hbaserpc"
+	"github.com/hquorum/hquorum/internal/hbase/salt"
 )
 
 const (
@@ -282,4 +283,24 @@ func TestUnreadableMetaIsNoFailureOfTheSample(t *testing.T) {
 		w.staysQuiet(0, 2*time.Minute)
 		w.expectCalls("rs1 Scan", 0, 0)
 	})
+}
+
+// A Go program can also become the master of Java's region servers, whose first one creates the znode splitWAL.
+func TestGoServersNeedNoReports(t *testing.T) {
+	for java, want := range map[bool]string{false: "critical: Reads of table orders fail", true: "unchecked"} {
+		synctest.Test(t, func(t *testing.T) {
+			w := newWorld(t, "zetta", 2, 1)
+			w.openOrders()
+			w.damaged, w.answers["m GetClusterStatus"] = fmt.Sprintf("%032x", 1), exception(hbaserpc.UnsupportedMethod)
+			w.quorum.Delete("/hbase/master")
+			frame, _ := payload.Open(payload.Encode("master:1", payload.Master{Server: w.master}))
+			w.quorum.Put("/hbase/master", payload.SealSalted("master:1", frame.Body, salt.OfCandidate()), 1)
+			if java {
+				w.quorum.Put("/hbase/splitWAL", nil, 0)
+			}
+			w.run(0)
+			time.Sleep(2 * time.Minute)
+			w.expectVerdict(want)
+		})
+	}
 }

@@ -47,6 +47,8 @@ func (r readers) of(ctx context.Context, server payload.ServerName, timeout time
 func (r readers) check(ctx context.Context, server payload.ServerName, region []byte) error {
 	since, reported := r.coprocessors.reported[server]
 	switch {
+	case r.coprocessors.none:
+		return nil
 	case r.coprocessors.on(tableOf(region)) != "":
 		return errCoprocessor
 	case !reported || !r.coprocessors.cover(r.meta):
