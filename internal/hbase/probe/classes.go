@@ -88,12 +88,12 @@ const (
 
 // askSettings reads the settings of some servers, as far as they answer and there is time.
 func (p *Prober) askSettings(
-	ctx context.Context, c *caller, ports map[payload.ServerName]*webPort, servers []payload.ServerName,
+	ctx context.Context, c *caller, live map[payload.ServerName]*writer, servers []payload.ServerName,
 ) []settings {
 	all := make([]settings, len(servers))
 	p.inTurns(ctx, len(servers), func(i int) {
-		if port := ports[servers[i]]; port != nil {
-			all[i] = c.settings(ctx, port)
+		if s := live[servers[i]]; s != nil && s.web != nil {
+			all[i] = c.settings(ctx, s.web)
 		}
 	})
 	return all

@@ -34,8 +34,8 @@ func (p *Prober) surveyDue(ctx context.Context, c *cluster, due func(*survey) bo
 	if s := &c.writes.survey; !s.busy && due(s) {
 		p.startReading(ctx, s, p.writesReading(c))
 	}
-	if s := &c.census.survey; !s.busy && (due(s) || p.metaReopened(c)) {
-		c.writes.doubtful = c.writes.doubtful || p.metaReopened(c) // the reports do not show it yet
+	if s, reopened := &c.census.survey, p.metaReopened(c); !s.busy && (due(s) || reopened) {
+		c.writes.doubtful = c.writes.doubtful || reopened // the reports do not show it yet
 		p.startReading(ctx, s, p.censusReading(c))
 	}
 }

@@ -114,11 +114,10 @@ func (p *Prober) writesReading(c *cluster) reading {
 		return nil
 	}
 	was, master, silent, readers := c.writes, c.master, c.those((*target).silent), p.readers(c)
-	all, ports := map[payload.ServerName]*writer{}, map[payload.ServerName]*webPort{}
+	all := map[payload.ServerName]*writer{}
 	for name, t := range c.targets {
 		if t.web != nil {
 			all[name] = was.writer(t)
-			ports[name] = all[name].web
 		}
 	}
 	option := hbaserpc.StatusLiveServers
@@ -140,7 +139,7 @@ func (p *Prober) writesReading(c *cluster) reading {
 		reports := out.GetClusterStatus().GetLiveServers()
 		readers.coprocessors = readers.coprocessors.update(reports,
 			func() descriptors { return c.describeTables(ctx, master) },
-			func(servers []payload.ServerName) []settings { return p.askSettings(ctx, c.caller, ports, servers) })
+			func(servers []payload.ServerName) []settings { return p.askSettings(ctx, c.caller, all, servers) })
 		var reported, suspects []*writer
 		regions, requests := 0, map[string]int{}
 		for _, report := range reports {
