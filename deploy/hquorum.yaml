@@ -4,7 +4,7 @@
 # Put passwords into hquorum.env, next to this file. Only systemd reads that file, so a command that
 # you type does not know them.
 
-# Clients connect to port 2181. With listen-tls, this plain port opens only if you name it.
+# Clients connect to port 2181. With listen-tls, you must set this too. "" closes the plain port.
 # listen: ":2181"
 data-dir: /var/lib/hquorum
 # Health, metrics and the dashboard. There is no login and no TLS, so keep it on this machine.

@@ -111,6 +111,11 @@ func (s *serving) run(cmd *cobra.Command) error {
 	if err := s.options.CheckDir(); err != nil {
 		return err
 	}
+	if !sameDir(s.file, installed.File) { // the service itself may have the default directory
+		if err := installed.CheckBeside(&s.options); err != nil {
+			return err
+		}
+	}
 	if s.check {
 		return checkStart(cmd, s.options, found)
 	}

@@ -15,7 +15,8 @@ import (
 
 // installed is the service that the packages and the archive install.
 var installed = config.Service{
-	File: "/etc/hquorum/hquorum.yaml", EnvFile: "/etc/hquorum/hquorum.env", Dir: nearby.ServiceDir,
+	File: "/etc/hquorum/hquorum.yaml", EnvFile: "/etc/hquorum/hquorum.env",
+	Dir: nearby.ServiceDir, User: nearby.ServiceUser,
 }
 
 // serviceIn returns the installed service's storage options if dir is known to be its data directory, or else nil.

@@ -119,6 +119,9 @@ func (o *Options) GivenMaxBuffer() int {
 	return o.MaxBuffer
 }
 
+// MayStartEmpty reports whether a source turns --require-data off, rather than leaving it off.
+func (o *Options) MayStartEmpty() bool { return o.flags.Changed("require-data") && !o.RequireData }
+
 // GivenDataDir reports whether a source sets --data-dir.
 func (o *Options) GivenDataDir() bool { return o.flags.Changed("data-dir") }
 

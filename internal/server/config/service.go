@@ -3,9 +3,12 @@ package config
 import (
 	"cmp"
 	"errors"
+	"fmt"
 	"io/fs"
+	"net"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/hquorum/hquorum/internal/base/input"
@@ -17,11 +20,47 @@ type Service struct {
 	File, EnvFile string
 	// Dir is its data directory, unless those name another.
 	Dir string
+	// User is the user that it runs as.
+	User string
 }
 
 // Storage returns the options that say where the service keeps its data, by name, or nil if it is not installed.
 // They always include data-dir.
 func (s Service) Storage() (map[string]string, error) {
+	return s.options(append(declared(groupTrait, etcdGroup.Title), "jute-maxbuffer")...)
+}
+
+// CheckBeside refuses a single server that would take a port of the service with the default data directory. The
+// service's clients would find another tree there, and HBase would elect a second master in it.
+func (s Service) CheckBeside(o *Options) error {
+	if !o.Alone() || o.GivenDataDir() || len(o.Join) > 0 {
+		return nil
+	}
+	service, _ := s.options("listen", "listen-tls") // a file that cannot be read proves nothing
+	_, noFile := os.Stat(s.File)
+	if _, neverStarted := os.Stat(service["data-dir"]); noFile != nil || neverStarted != nil {
+		return nil
+	}
+	taken := strings.Split(cmp.Or(service["listen"], defaultListen)+","+service["listen-tls"], ",")
+	for _, address := range slices.Concat(o.Listen, o.TLS.Listen) {
+		_, port, _ := net.SplitHostPort(address) // Check has validated it
+		if slices.ContainsFunc(taken, func(other string) bool { return strings.HasSuffix(bare(other), ":"+port) }) {
+			return fmt.Errorf("port %s belongs to the installed service, and this server would give its clients "+
+				"another tree. To run the service in the foreground, stop it, and run as root `%s`. For a trial, "+
+				"choose another port with --listen", port, s.foreground())
+		}
+	}
+	return nil
+}
+
+// foreground returns a command that runs the service's settings in a terminal, as the service's user.
+func (s Service) foreground() string {
+	return "systemd-run --quiet --pty --pipe --wait --collect -p User=" + s.User + " -p EnvironmentFile=-" + s.EnvFile +
+		" hquorum serve --config " + s.File + " --log-format console"
+}
+
+// options returns data-dir, and those of the named options that the service sets, or nil if it is not installed.
+func (s Service) options(names ...string) (map[string]string, error) {
 	var settings []setting
 	if _, err := os.Stat(s.File); !errors.Is(err, fs.ErrNotExist) {
 		if settings, err = readYAML(s.File); err != nil {
@@ -34,17 +73,17 @@ func (s Service) Storage() (map[string]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	keys, storage := map[string]string{}, map[string]string{}
+	keys, options := map[string]string{}, map[string]string{}
 	for _, v := range settings {
 		keys[v.name] = v.value
 	}
-	for _, name := range append(declared(groupTrait, etcdGroup.Title), "data-dir", "jute-maxbuffer") {
+	for _, name := range append(names, "data-dir") {
 		if value := cmp.Or(variables[input.EnvName(name)], keys[name]); value != "" {
-			storage[name] = value
+			options[name] = value
 		}
 	}
-	storage["data-dir"] = filepath.Join("/", cmp.Or(bare(storage["data-dir"]), s.Dir)) // systemd starts it in /
-	return storage, nil
+	options["data-dir"] = filepath.Join("/", cmp.Or(bare(options["data-dir"]), s.Dir)) // systemd starts it in /
+	return options, nil
 }
 
 // variables returns the assignments in EnvFile, or none if it is missing or this user may not read it.

@@ -100,7 +100,7 @@ func (s Sources) Fill(set *pflag.FlagSet) (Found, error) {
 	if err != nil {
 		return Found{}, err
 	}
-	if err := closePlainPort(set, origins); err != nil {
+	if err := checkPlainPort(set, origins); err != nil {
 		return Found{}, err
 	}
 	if err := zoo.followQuorumPort(set, origins); err != nil {

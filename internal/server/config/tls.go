@@ -2,12 +2,12 @@ package config
 
 import (
 	"crypto/tls"
-	"errors"
 	"fmt"
 	"strings"
 	"time"
 
 	"github.com/hquorum/hquorum/certs"
+	"github.com/hquorum/hquorum/internal/base/input"
 	"github.com/spf13/pflag"
 )
 
@@ -28,8 +28,8 @@ func (t *TLS) Wanted() bool { return len(t.Listen) > 0 || t.Both }
 func (o *Options) registerTLS(fs *pflag.FlagSet) {
 	t := &o.TLS
 	listVar(fs, &t.Listen, "listen-tls", nil,
-		"addresses that ZooKeeper clients connect to with TLS (secureClientPort), such as :2281; a plain port then "+
-			"opens only if --listen names it").
+		"addresses that ZooKeeper clients connect to with TLS (secureClientPort), such as :2281; needs --listen, "+
+			"which may be empty").
 		in(tlsGroup)
 	boolVar(fs, &t.Both, "port-unification", false,
 		"accept clients with and without TLS at --listen (client.portUnification)").
@@ -79,18 +79,21 @@ func (o *Options) registerTLS(fs *pflag.FlagSet) {
 		in(tlsGroup).zooKey("X509AuthenticationProvider.superUser")
 }
 
-// closePlainPort takes away the default of --listen if there is a TLS port. Like ZooKeeper, a server then opens a plain
-// port only if a source names it.
-func closePlainPort(set *pflag.FlagSet, origins map[string]string) error {
+// checkPlainPort refuses to guess whether the plain port stays open beside a TLS port. One guess lets clients bypass
+// TLS, and the other locks out those that have not moved yet. A zoo.cfg always says which it means.
+func checkPlainPort(set *pflag.FlagSet, origins map[string]string) error {
 	if set.Changed("listen") || text(set.Lookup("listen-tls").Value) == "" {
 		return nil
 	}
-	if text(set.Lookup("port-unification").Value) == "true" {
-		return errors.New("--port-unification is for a plain port, and beside --listen-tls there is none " +
-			"unless you name it: add --listen :2181")
+	origin, form := origins["listen-tls"], `listen: "%s"`
+	switch origin {
+	case "--listen-tls":
+		form = `--listen "%s"`
+	case input.EnvName("listen-tls"):
+		form = input.EnvName("listen") + `='"%s"'` // an empty variable counts as unset
 	}
-	origins["listen"] = origins["listen-tls"]
-	return set.Set("listen", "")
+	return fmt.Errorf("%s needs a decision about the plain port: add `%s` to keep it open, or `%s` to close it, "+
+		"once HBase and all other clients use TLS", origin, fmt.Sprintf(form, ":2181"), fmt.Sprintf(form, ""))
 }
 
 func (o *Options) checkTLS() error {

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"fmt"
 	"reflect"
 	"slices"
 	"strings"
@@ -89,15 +90,15 @@ func TestNoPlainPortWithoutOne(t *testing.T) {
 func TestBadTLS(t *testing.T) {
 	const files = " --tls-cert-file=c --tls-client-ca-file=a"
 	for name, c := range map[string]struct{ args, zoo, want string }{
-		"address":                  {"--listen-tls=2281" + files, "", `--listen-tls "2281" is not host:port`},
-		"no certificate":           {"--listen-tls=:1", "", "need --tls-cert-file"},
-		"no authorities":           {"--listen-tls=:1 --tls-cert-file=c", "", "needs --tls-client-ca-file"},
+		"address":                  {"--listen= --listen-tls=2281" + files, "", `--listen-tls "2281" is not host:port`},
+		"no certificate":           {"--listen= --listen-tls=:1", "", "need --tls-cert-file"},
+		"no authorities":           {"--listen= --listen-tls=:1 --tls-cert-file=c", "", "needs --tls-client-ca-file"},
 		"files for nothing":        {"--tls-cert-file=c", "", "give one of these"},
-		"who shows what":           {"--listen-tls=:1 --tls-client-auth=maybe" + files, "", "use need, want or none"},
-		"old version":              {"--listen-tls=:1 --tls-min-version=TLS1.1" + files, "", "use TLS1.2 or TLS1.3"},
-		"versions":                 {"--listen-tls=:1 --tls-min-version=1.3 --tls-max-version=1.2" + files, "", "is below"},
-		"handshakes":               {"--listen-tls=:1 --tls-max-handshakes=0" + files, "", "at least 1"},
-		"detection":                {"--listen-tls=:1 --tls-detection-timeout=0" + files, "", "--tls-detection-timeout 0s is too small: at least 1ms"},
+		"who shows what":           {"--listen= --listen-tls=:1 --tls-client-auth=maybe" + files, "", "use need, want or none"},
+		"old version":              {"--listen= --listen-tls=:1 --tls-min-version=TLS1.1" + files, "", "use TLS1.2 or TLS1.3"},
+		"versions":                 {"--listen= --listen-tls=:1 --tls-min-version=1.3 --tls-max-version=1.2" + files, "", "is below"},
+		"handshakes":               {"--listen= --listen-tls=:1 --tls-max-handshakes=0" + files, "", "at least 1"},
+		"detection":                {"--listen= --listen-tls=:1 --tls-detection-timeout=0" + files, "", "--tls-detection-timeout 0s is too small: at least 1ms"},
 		"crl":                      {"", zooTLSFiles + "ssl.crl=true", "not checked for revocation"},
 		"ocsp":                     {"", zooTLSFiles + "ssl.ocsp=true", "not checked for revocation"},
 		"a class":                  {"", zooTLSFiles + "ssl.context.supplier.class=a.B", "Java classes cannot be loaded"},
@@ -114,7 +115,7 @@ func TestBadTLS(t *testing.T) {
 	}
 	// None of these is a fault.
 	for name, c := range map[string]struct{ args, zoo string }{
-		"nobody shows anything":  {"--listen-tls=:1 --tls-cert-file=c --tls-client-auth=none", ""},
+		"nobody shows anything":  {"--listen= --listen-tls=:1 --tls-cert-file=c --tls-client-auth=none", ""},
 		"both on one port":       {"--port-unification" + files, ""},
 		"no limit in ZooKeeper":  {"", zooTLSFiles + "netty.server.outstandingHandshake.limit=-1"},
 		"what is always so":      {"", zooTLSFiles + "client.certReload=true\nssl.authProvider=x509\nssl.x509.clientCertIdType=SDN\nfips-mode=false"},
@@ -129,11 +130,9 @@ func TestBadTLS(t *testing.T) {
 func TestPlainPortBesideTLS(t *testing.T) {
 	files := map[string]string{"HQUORUM_TLS_CERT_FILE": "c", "HQUORUM_TLS_CLIENT_AUTH": "none"}
 	for _, c := range []struct{ args, variable, yaml, zoo, want string }{
-		{args: "--listen-tls=:2281"},
-		{variable: ":2281"},
-		{yaml: "listen-tls: :2281"},
+		{args: "--listen-tls=:2281 --listen="},
 		{zoo: "secureClientPort=2281"},
-		{args: "--listen-tls=:2281", zoo: "tickTime=2000"},
+		{zoo: "secureClientPort=2281\nclientPort=2181", want: ":2181"},
 		{args: "--listen-tls=:2281 --listen=:2181", want: ":2181"},
 		{variable: ":2281", yaml: "listen: :2181", want: ":2181"},
 		{args: "--listen-tls=:2281", zoo: "clientPort=2181", want: ":2181"},
@@ -151,8 +150,36 @@ func TestPlainPortBesideTLS(t *testing.T) {
 			t.Errorf("%+v, printed and read again: got %q, %v, %v; want %q", c, got, err, failed, c.want)
 		}
 	}
-	_, _, err := fill(t, []string{"--listen-tls=:2281", "--port-unification"}, files, "", "")
-	if err == nil || !strings.Contains(err.Error(), "add --listen") {
-		t.Errorf("port unification without a plain port: got %v; want a refusal", err)
+}
+
+// The refusal has both lines in the form of the source, and each works as a shell or an editor passes it on.
+func TestTLSPortAlone(t *testing.T) {
+	const files = "tls-cert-file: c\ntls-client-auth: none\n"
+	for name, try := range map[string]func(line string) (*Options, []string, error){
+		"flag": func(line string) (*Options, []string, error) {
+			args := strings.Fields("--listen-tls=:2281 " + line)
+			for i := range args {
+				args[i] = bare(args[i])
+			}
+			return fill(t, args, nil, files, "tickTime=2000")
+		},
+		"variable": func(line string) (*Options, []string, error) {
+			name, value, _ := strings.Cut(line, "=")
+			return fill(t, nil, map[string]string{"HQUORUM_LISTEN_TLS": ":2281", name: bare(value)}, files, "")
+		},
+		"file": func(line string) (*Options, []string, error) {
+			return fill(t, nil, nil, files+"listen-tls: :2281\n"+line, "")
+		},
+	} {
+		_, _, err := try("")
+		parts := strings.Split(fmt.Sprint(err), "`")
+		if len(parts) != 5 {
+			t.Fatalf("%s: got %v; want a refusal with two lines", name, err)
+		}
+		for line, want := range map[string]string{parts[1]: ":2181", parts[3]: ""} {
+			if o, _, err := try(line); err != nil || strings.Join(o.Listen, ",") != want {
+				t.Errorf("%s with %s: got the plain port %q, %v; want %q", name, line, o.Listen, err, want)
+			}
+		}
 	}
 }

@@ -54,7 +54,7 @@ func TestAway(t *testing.T) {
 				suite.In(t, suite.Faults)
 			}
 			b := f.setUp(t)
-			s := &story{T: t, fault: f, backend: b, shim: startShim(t, b.endpoints)}
+			s := &story{T: t, fault: f, backend: b, shim: startShim(t, b.endpoints, "--read-only-mode")}
 			s.begin()
 			s.goesAway()
 			s.refusesWriters()

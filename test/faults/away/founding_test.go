@@ -32,7 +32,7 @@ func TestLookUpWithoutStore(t *testing.T) {
 		}
 		t.Run(f.name, func(t *testing.T) {
 			b := f.setUp(t)
-			h := startShim(t, b.endpoints, "--read-only-mode=false")
+			h := startShim(t, b.endpoints)
 			if took, err := lookUp(t, h.Addr()); !errors.Is(err, zk.ErrNoNode) {
 				t.Fatalf("with the store: %v after %v", err, took)
 			}

@@ -123,7 +123,7 @@ func TestJavaOverThree(t *testing.T) {
 func TestJavaReadOnly(t *testing.T) {
 	suite.In(t, suite.Faults, suite.Sample)
 	b := killed(t)
-	h := startShim(t, b.endpoints)
+	h := startShim(t, b.endpoints, "--read-only-mode")
 	j := startJava(t, h.Addr(), 20*time.Second, true)
 	j.await("state SyncConnected", patience)
 	session := j.must("session")
@@ -167,7 +167,7 @@ func TestCutOffServers(t *testing.T) {
 	var addrs []string
 	for range 3 {
 		l := newLink(t, e.Endpoint())
-		links, addrs = append(links, l), append(addrs, startShim(t, []string{l.Addr()}).Addr())
+		links, addrs = append(links, l), append(addrs, startShim(t, []string{l.Addr()}, "--read-only-mode").Addr())
 	}
 	open(t, addrs[0], long).create("/w", 0)
 	j := startJava(t, strings.Join(addrs, ","), 20*time.Second, false)
