@@ -4,6 +4,7 @@ import (
 	"crypto/tls"
 	"fmt"
 	"net"
+	"strings"
 	"testing"
 	"time"
 
@@ -97,6 +98,45 @@ func TestReload(t *testing.T) {
 	if name := shown(); name != "second" || m.process() != before {
 		t.Errorf("%s shows %s, and was %s", m.process(), name, before)
 	}
+}
+
+// TestRefusedSettings checks that an upgrade leaves a server running if the new program would not start.
+func TestRefusedSettings(t *testing.T) {
+	suite.In(t, suite.Packages)
+	m := installed(t, "")
+	m.run("systemctl start hquorum")
+	before := m.process()
+	m.run("echo HQUORUM_DRAIN_TIMEOUT=30 >>/etc/hquorum/hquorum.env")
+	folder, name := made(t, latest)
+	upgrade := apt.upgrade + " " + folder + "/" + name + ".deb"
+	if said := m.run("! " + upgrade + " 2>&1"); !strings.Contains(said, "HQUORUM_DRAIN_TIMEOUT") {
+		t.Errorf("the installation said %s; want the reason", said)
+	}
+	m.healthy()
+	if now := m.process(); now != before {
+		t.Fatalf("process %s has become %s; want the old server", before, now)
+	}
+	m.run("sed -i s/TIMEOUT=30/TIMEOUT=30s/ /etc/hquorum/hquorum.env && " + upgrade)
+	m.until("another process serves", func() bool { now := m.process(); return now != before && now != "0" })
+	m.healthy()
+}
+
+// TestForeground checks that a second tree does not get the port of a stopped service, and follows the advice.
+func TestForeground(t *testing.T) {
+	suite.In(t, suite.Packages)
+	m := installed(t, "")
+	m.run("systemctl start hquorum")
+	client := peer.Client(t, m.listen, 30*time.Second)
+	create(t, client, "/kept", 0)
+	m.run("systemctl stop hquorum")
+	said := strings.Split(m.run("cd /tmp && ! timeout 20 hquorum serve --listen "+m.listen+" 2>&1"), "`")
+	if len(said) != 3 {
+		t.Fatalf("got %q; want a refusal with one command", said)
+	}
+	m.run(said[1] + " </dev/null >/tmp/log 2>&1 &")
+	m.healthy()
+	has(t, client, "/kept")
+	m.run("grep 'starting hquorum' /tmp/log")
 }
 
 // TestFullDisk checks that a server reports a full disk, and has every acknowledged write once there is space again.
