@@ -5,6 +5,8 @@
 #
 # This policy does not limit outgoing connections. If HBase's pods have a policy of their own, it
 # must admit hquorum to ports 16000 and 16010 of masters, and 16020 and 16030 of region servers.
+# It must also admit hquorum to TCP port 4 of both. Nothing listens there, and only that refusal
+# proves that a pod has no sidecar, so that hquorum may end a crashed server's session early.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:

@@ -115,11 +115,11 @@ func TestLateSidecarWithoutLine(t *testing.T) {
 	})
 }
 
-// A firewall lets only one member see the proxy. That member objects.
+// A firewall rejects two members, so only the third sees the proxy. That member objects.
 func TestOneMemberSeesTheProxy(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		q, fromC := openSplitTrio(t)
-		q.ports.set(unused, silent)
+		q.ports.set(unused, refuses)
 		fromC.set(unused, accepts)
 		p := q.start(q.a, 2)
 		fromC.close(unused)
@@ -143,23 +143,53 @@ func TestProxyInFrontOfTheMember(t *testing.T) {
 	})
 }
 
-// Without a proxy, a crash is known at once, whatever a firewall does at other ports, and even while a look hangs.
+// Without a proxy, a crash is known at once.
+func TestRefusalAtTheUnusedPort(t *testing.T) {
+	for _, age := range []time.Duration{600 * time.Millisecond, 5 * time.Second, 60700 * time.Millisecond} {
+		synctest.Test(t, func(t *testing.T) {
+			q := openTrio(t, nil)
+			p := &process{t: t, ports: q.ports, address: "10.0.0.2:16020", client: connectTo(t, q.a, machine(2))}
+			q.ports.set(p.address, accepts)
+			p.client.Open(time.Hour)
+			mustCreate(p.client, p.znode(), znode.ModeEphemeral)
+			time.Sleep(min(age, time.Minute))
+			q.ports.set(unused, silent) // a look that still hangs does not undo the last refusal
+			time.Sleep(age - min(age, time.Minute))
+			q.wantUnseen(p, "")
+			p.kill()
+			q.wantListed(p, 410*time.Millisecond, false)
+		})
+	}
+}
+
+// A firewall that drops packets may hide a sidecar. Detection begins when it admits the members, and ends again.
 func TestFirewallAtTheUnusedPort(t *testing.T) {
-	for _, answer := range []portAnswer{refuses, silent} {
-		for _, age := range []time.Duration{600 * time.Millisecond, 5 * time.Second, 60700 * time.Millisecond} {
-			synctest.Test(t, func(t *testing.T) {
-				q := openTrio(t, nil)
-				p := &process{t: t, ports: q.ports, address: "10.0.0.2:16020", client: connectTo(t, q.a, machine(2))}
-				q.ports.set(unused, answer)
-				q.ports.set(p.address, accepts)
-				p.client.Open(time.Hour)
-				mustCreate(p.client, p.znode(), znode.ModeEphemeral)
-				time.Sleep(age)
-				q.wantUnseen(p, "")
+	for _, port := range []portAnswer{accepts, hangsUp} {
+		synctest.Test(t, func(t *testing.T) {
+			q := openTrio(t, nil)
+			q.ports.set(unused, silent)
+			p := startProcess(t, q.a, q.ports, 2, port, time.Hour)
+			restart := func() {
+				q.wantUnseen(p, "admit hquorum to that port")
 				p.kill()
-				q.wantListed(p, 410*time.Millisecond, false)
-			})
-		}
+				q.wantListed(p, 20*time.Second, true)
+				q.ports.set(p.address, port)
+				p.resume(q.a)
+			}
+			restart()
+			q.ports.close(unused)
+			time.Sleep(70 * time.Second)
+			q.wantUnseen(p, "")
+			if port == accepts {
+				q.ports.set(unused, silent)
+				time.Sleep(70 * time.Second)
+				restart()
+				q.ports.close(unused)
+				time.Sleep(70 * time.Second)
+			}
+			p.kill()
+			q.wantListed(p, 410*time.Millisecond, false)
+		})
 	}
 }
 

@@ -110,12 +110,13 @@ func regionServers(t Thresholds) []Rule {
 		},
 		{
 			ID: "R9", Name: "crash-unseen", Severity: Info, outage: cannotCause,
-			When: "hquorum cannot or may not connect to a server's RPC port, a proxy answers for that port, or " +
-				"hquorum cannot keep the connection that " + advice.Serve("--unreachable-timeout") + " needs.",
+			When: "hquorum cannot or may not connect to a server's RPC port, a proxy answers for that port, a " +
+				"firewall hides whether one does, or hquorum cannot keep the connection that " + advice.Serve("--unreachable-timeout") + " needs.",
 			Explanation: "To notice that a server has crashed, hquorum connects to the RPC port that the server's " +
 				"znode names. That does not work for this one. So if it crashes, hquorum notices it only " +
 				"after the session's timeout, and until then its regions are offline.",
-			Advice: "Remove the cause that the message names; hquorum tries again every minute. If it is a service " +
+			Advice: "Remove the cause that the message names; hquorum tries again every minute. A firewall must " +
+				"admit all hquorum servers to the RPC port and to TCP port 4, where nothing listens. In a service " +
 				"mesh, exempt the RPC port and port 4 from the sidecars of that server and of hquorum. Or leave " +
 				"it, and wait for the timeout as with ZooKeeper.",
 			look: &look{needs: sessions, check: unseenCrashes},
@@ -128,7 +129,7 @@ func regionServers(t Thresholds) []Rule {
 				"and if its WALs are not on HDFS, puts may be lost. hquorum now waits for the session's " +
 				"timeout after every crash in this cluster.",
 			Advice: "Start the server again, and find the proxy or firewall that was between it and hquorum. " +
-				"hquorum recognizes a sidecar if it can reach port 4 of the server's machine. When the mistake " +
+				"hquorum recognizes only a proxy that takes all ports, including port 4. When the mistake " +
 				"cannot happen again, run `hquorum crash-detection resume` on a machine of the quorum. If it can, " +
 				"also start all hquorum servers with " + advice.Serve("--crash-detection=false") + ".",
 			look: &look{needs: attempts, check: wrongVerdicts},

@@ -89,6 +89,8 @@ type process struct {
 	guessed    bool         // a port is at the client's address, to which its name does not resolve
 	shared     bool         // guessed, and another process has had the same port
 	proxySeen  time.Time    // when a proxy last answered for its machine; zero if there is none
+	unused     reply        // what its machine last did at unusedPort
+	looked     time.Time    // when that was
 	failure    portFailure
 	line       lineState
 	closure    closure
@@ -217,7 +219,9 @@ func (d *Detector) update(ctx context.Context) {
 		d.byHost[host] = append(d.byHost[host], p)
 		switch e, known := disconnects[id]; {
 		case found.absent.IsZero():
-			if p.ports != nil && p.client != found.client {
+			again := p.unused == ignored && time.Since(p.looked) >= lineRenewInterval // it may have no line
+			if p.ports != nil && (p.client != found.client || again) {
+				p.looked = time.Now()
 				d.lookForProxy(ctx, p, p.ports[0])
 			}
 			p.absent, p.disconnect, p.client = time.Time{}, disconnect{}, found.client

@@ -12,7 +12,8 @@
 //   - if there are other processes, a connected one accepts a connection. If none responds, this machine may be the
 //     one that is cut off;
 //   - no other server of the quorum sees a sign of life at the port;
-//   - no server has found a transparent proxy between itself and the port, whose end would look the same;
+//   - its machine has refused a connection at an unused port, and no server has found a transparent proxy there, whose
+//     end would look the same;
 //   - no verdict in the same cluster has turned out to be a Mistake.
 //
 // If the client closed its connection cleanly, the port must refuse connections for a third of a second. Otherwise it

@@ -154,7 +154,7 @@ func (d *Detector) looksDead(ctx context.Context, p *process) (dead, vanished bo
 	if vanished {
 		unprompted = p.closure.covers(p.disconnect)
 	}
-	return !accepts && unprompted && !p.shared && !p.proxied(), vanished
+	return !accepts && unprompted && !p.shared && p.direct(), vanished
 }
 
 // othersAnswer reports whether this machine's network still works, that is, whether another connected process accepts a

@@ -14,6 +14,19 @@ const (
 	unusedPort = 4
 	// proxyHeadStart is how long discovery waits for unusedPort, which a firewall may keep from answering.
 	proxyHeadStart = 50 * time.Millisecond
+	// lookAttempts is how often unusedPort must be silent in a row. One lost packet does not undo a refusal.
+	lookAttempts = 3
+)
+
+// reply is what the machine of a process does at unusedPort, unless a proxy accepts there.
+type reply int
+
+const (
+	noReplyYet reply = iota
+	// refusal proves that no proxy takes all ports, or that it is restarting.
+	refusal
+	// ignored proves nothing, because a firewall can hide a proxy.
+	ignored
 )
 
 // lookForProxy starts to find out whether a proxy answers for the machine of a port. The end of such a proxy would look
@@ -21,13 +34,22 @@ const (
 //
 // A proxy can arrive at any time, so each new connection whose end would be evidence needs a look of its own.
 func (d *Detector) lookForProxy(ctx context.Context, p *process, to port) <-chan struct{} {
-	done := make(chan struct{})
+	done, unused := make(chan struct{}), port(netip.AddrPortFrom(hostOf(string(to)), unusedPort).String())
 	supervisor.Go(ctx, func() {
 		defer close(done)
-		if d.probe(ctx, port(netip.AddrPortFrom(hostOf(string(to)), unusedPort).String())) == nil {
-			d.mu.Lock()
-			defer d.mu.Unlock()
-			p.proxySeen = time.Now()
+		err := d.probe(ctx, unused)
+		for n := 1; n < lookAttempts && err != nil && !refused(err); n++ {
+			err = d.probe(ctx, unused)
+		}
+		d.mu.Lock()
+		defer d.mu.Unlock()
+		switch p.looked = time.Now(); {
+		case err == nil:
+			p.proxySeen = p.looked
+		case refused(err):
+			p.unused = refusal
+		case p.absent.IsZero() && p.line != lineBroken: // a machine may vanish with its process
+			p.unused = ignored
 		}
 	})
 	return done
@@ -45,3 +67,6 @@ func (d *Detector) forgetProxy(p *process, opened time.Time) {
 
 // proxied reports whether a proxy answers for the machine of p.
 func (p *process) proxied() bool { return !p.proxySeen.IsZero() }
+
+// direct reports whether there is proof that no proxy answers for the machine of p.
+func (p *process) direct() bool { return p.unused == refusal && !p.proxied() }
