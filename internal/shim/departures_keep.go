@@ -8,10 +8,11 @@ import (
 	"github.com/hquorum/hquorum/internal/shim/record"
 	"github.com/hquorum/hquorum/internal/shim/replica"
 	"github.com/hquorum/hquorum/internal/shim/tree"
+	"github.com/hquorum/hquorum/shim/znode"
 )
 
 const (
-	// maxDepartures is how many departures are kept: the latest.
+	// maxDepartures is how many departures are kept for each cluster: the latest.
 	maxDepartures = 10_000
 	// pruneInterval is the time between two looks for those to be forgotten, and pruneAtOnce
 	// how many a request forgets.
@@ -40,28 +41,34 @@ func internalRequest(op tree.Op) tree.Request {
 	return tree.Request{Internal: true, Now: time.Now().UnixMilli(), Op: op}
 }
 
-// oldDepartures returns those that were before the time since, or are not among
-// the latest.
+// oldDepartures returns those that were before the time since, or are not among the latest of their cluster. The
+// clusters that have been deleted count as one, so the size of the tree bounds what is kept.
 func (s *Server) oldDepartures(since int64) []record.Ephemeral {
 	type departure struct {
-		stay record.Ephemeral
-		left int64
+		stay    record.Ephemeral
+		left    int64
+		cluster znode.Path
 	}
 	var all []departure
 	s.replica.View(func(v *replica.View) {
 		for stay, d := range v.Departures() {
-			all = append(all, departure{stay, d.Left})
+			cluster := s.clusterOf(stay.Path)
+			if v.Node(cluster) == nil {
+				cluster = ""
+			}
+			all = append(all, departure{stay, d.Left, cluster})
 		}
 	})
 	slices.SortFunc(all, func(a, b departure) int {
 		return cmp.Or(cmp.Compare(a.left, b.left), a.stay.Compare(b.stay))
 	})
-	tooMany := len(all) - maxDepartures
 	var old []record.Ephemeral
-	for i, d := range all {
-		if d.left < since || i < tooMany {
+	newer := map[znode.Path]int{}
+	for _, d := range slices.Backward(all) {
+		if newer[d.cluster]++; d.left < since || newer[d.cluster] > maxDepartures {
 			old = append(old, d.stay)
 		}
 	}
+	slices.Reverse(old)
 	return old
 }

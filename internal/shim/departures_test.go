@@ -419,15 +419,20 @@ func TestPruning(t *testing.T) {
 	})
 }
 
-// TestTooManyDepartures: the latest are kept.
+// TestTooManyDepartures: the latest are kept, and those of another cluster.
 func TestTooManyDepartures(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		server := mem.NewServer(mem.Options{})
-		s := open(t, Config{Noted: underRS}, server.Open("/x/", nil))
+		s := open(t, Config{Noted: func(p znode.Path) bool { return underRS(p) || p == "/quiet/master" }},
+			server.Open("/x/", nil))
 		defer s.Close()
 		c := client(t, s)
 		mustCreate(c, "/hbase", 0)
 		mustCreate(c, "/hbase/rs", 0)
+		mustCreate(c, "/quiet", 0)
+		mustCreate(c, "/quiet/master", znode.ModeEphemeral)
+		remove(c, "/quiet/master")
+		time.Sleep(time.Second)
 		const atOnce = 100
 		name := func(i int) znode.Path { return znode.Path(fmt.Sprintf("/hbase/rs/%05d", i)) }
 		for i := 0; i < maxDepartures+atOnce; i += atOnce {
@@ -446,10 +451,11 @@ func TestTooManyDepartures(t *testing.T) {
 			time.Sleep(pruneInterval / 2)
 			exists(c, "/")
 		}
-		if got := known(s); len(got) != maxDepartures || got[0].Path != name(atOnce) {
-			t.Errorf("%d are kept, the first is %+v", len(got), got[0])
+		if got := known(s); len(got) != maxDepartures+1 || got[0].Path != "/quiet/master" ||
+			got[1].Path != name(atOnce) {
+			t.Errorf("%d are kept, the first are %+v", len(got), got[:2])
 		}
-		if a, d := stored(t, server); a > 0 || d != maxDepartures {
+		if a, d := stored(t, server); a > 0 || d != maxDepartures+1 {
 			t.Errorf("%d arrivals and %d departures are stored", a, d)
 		}
 	})
