@@ -146,8 +146,8 @@ func (c *Conn) catchUpWith(r proto.ConnectRequest) error {
 	}
 	ctx, cancel := context.WithTimeout(c.ctx, max(min(timeout/3, c.o.Limits.Request+c.o.Committer.Slack()), 0))
 	defer cancel()
-	if err := shown.CatchUp(ctx, c.o.Store); err != nil {
-		return c.zxidAhead(seen)
+	if err := shown.CatchUp(ctx, c.o.Store); err != nil { // as during an election, which says nothing of the client
+		return fmt.Errorf("%w: it cannot catch up with the client: %w", errNotServing, err)
 	}
 	if seen > shown.Zxid() && seen <= replica.NextZxid(0, time.Now()) {
 		_ = c.o.Committer.AppendNoOp(ctx) // what it has done is seen below
@@ -158,7 +158,7 @@ func (c *Conn) catchUpWith(r proto.ConnectRequest) error {
 	case r.SessionID != 0 && c.sessionGone(r.SessionID):
 		return session.ErrExpired
 	}
-	return c.zxidAhead(seen)
+	return fmt.Errorf("%w: 0x%x, this server is at 0x%x", errZxidAhead, int64(seen), int64(shown.Zxid()))
 }
 
 // sessionGone reports whether a session has ended. The server must have caught up. That may have revealed that it
@@ -166,10 +166,6 @@ func (c *Conn) catchUpWith(r proto.ConnectRequest) error {
 func (c *Conn) sessionGone(id znode.SessionID) (gone bool) {
 	c.o.Replica.View(func(v *replica.View) { gone = v.Session(id) == nil })
 	return gone && c.o.Replica.Source() == nil && c.hub.serving()
-}
-
-func (c *Conn) zxidAhead(seen znode.Zxid) error {
-	return fmt.Errorf("%w: 0x%x, this server is at 0x%x", errZxidAhead, int64(seen), int64(c.o.Replica.Zxid()))
 }
 
 // openSession opens or resumes the session and tells the client so.

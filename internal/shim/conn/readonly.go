@@ -16,7 +16,7 @@ import (
 // gets no answer and tries another server.
 func (c *Conn) enterReadOnly(r proto.ConnectRequest) error {
 	if r.LastZxidSeen > c.o.Replica.Zxid() || c.o.Replica.Provenance().Skipped(r.LastZxidSeen) {
-		return c.zxidAhead(r.LastZxidSeen)
+		return fmt.Errorf("%w: it cannot catch up with the client", errNotServing)
 	}
 	s, err := c.o.Sessions.OpenReadOnly(r.SessionID, r.Password, time.Duration(r.Timeout)*time.Millisecond)
 	switch {

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -34,6 +35,31 @@ func (w *warnings) String() string {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return w.text.String()
+}
+
+// A server that cannot catch up, as in an election, does not know that the client is from another history.
+func TestNoAdviceToRestoreInAnElection(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		log, electing := &warnings{}, atomic.Bool{}
+		st := mem.NewServer(mem.Options{}).Open("/hquorum/", func(c mem.Call) mem.Fault {
+			if c.Method == mem.Sync && electing.Load() {
+				return mem.Fault{Outcome: mem.Unavailable}
+			}
+			return mem.Fault{}
+		})
+		server, err := shim.New(t.Context(), shim.Config{Log: zerolog.New(log).Level(zerolog.WarnLevel)}, st)
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer server.Close()
+		electing.Store(true)
+		ahead := proto.ConnectRequest{Timeout: 10000, Password: make([]byte, 16), LastZxidSeen: server.Zxid() + 1}
+		_, served := (&rig{T: t, server: server}).dial().Handshake(ahead)
+		time.Sleep(5 * time.Second)
+		if served || strings.Contains(log.String(), "--restored") {
+			t.Errorf("got a session: %t, and the log %s; want neither a session nor that advice", served, log)
+		}
+	})
 }
 
 // TestRefusalsSayWhatHelps checks that the log names the problem, the limit and the remedy for each refusal.
