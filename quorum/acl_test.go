@@ -17,6 +17,8 @@ func TestCreateInheritsTheACL(t *testing.T) {
 	const noAdmin = zk.PermAll &^ zk.PermAdmin
 	ann := func(perms int32) []zk.ACL { return zk.DigestACL(perms, "ann", "secret") }
 	bob, readers := zk.DigestACL(zk.PermAll, "bob", "other"), zk.WorldACL(zk.PermRead)
+	const createRead = zk.PermCreate | zk.PermRead
+	creators := zk.WorldACL(createRead)
 	for name, c := range map[string]struct {
 		parent, want []zk.ACL // want is nil if the create must fail
 		anonymous    bool
@@ -27,6 +29,11 @@ func TestCreateInheritsTheACL(t *testing.T) {
 		"unreadable":      {parent: ann(zk.PermCreate), want: ann(zk.PermAll)},
 		"without a login": {parent: zk.WorldACL(zk.PermCreate), anonymous: true},
 		"another user's":  {parent: slices.Concat(bob, readers)},
+
+		"anyone creates":            {parent: slices.Concat(bob, creators), want: append(creators, ann(zk.PermAll)...)},
+		"only ann creates":          {parent: ann(createRead), want: slices.Concat(ann(createRead), ann(zk.PermAll))},
+		"ann may delete, too":       {parent: append(ann(noAdmin), creators...), want: append(ann(noAdmin), creators...)},
+		"anyone creates, anonymous": {parent: creators, want: zk.WorldACL(createRead | zk.PermDelete), anonymous: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			ctx := t.Context()

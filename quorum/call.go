@@ -48,6 +48,7 @@ func statOf(s znode.Stat) *zk.Stat {
 //
 // With an empty acl, the znode is as protected as its parent: it gets a copy of the parent's ACL. A quorum masks
 // digests unless the session has the permission ADMIN there. The copy then has only the session's own digests.
+// If the copy would keep the session from deleting the children that it may create, the session gets that right.
 func (s *Session) Create(ctx context.Context, path string, data []byte, flags int32, acl []zk.ACL) (string, error) {
 	mode, whole := znode.CreateMode(flags), path
 	if !mode.Valid() || mode.TTL() {
