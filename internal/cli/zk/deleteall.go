@@ -27,10 +27,8 @@ func deleteAll(ctx context.Context, c *call) error {
 	if err != nil {
 		return err
 	}
-	if !c.has("force") {
-		if err := c.refuseLiving(ctx, c.path, names); err != nil {
-			return err
-		}
+	if err := c.spareHBase(ctx, tree, names); err != nil {
+		return err
 	}
 	batch, _ := c.options.GetInt("batch") // it is one
 	slices.Reverse(tree)                  // leaves first
@@ -100,40 +98,6 @@ func (c *call) tree(ctx context.Context, p znode.Path) ([]znode.Path, map[znode.
 		}
 	}
 	return all, names, nil
-}
-
-// refuseLiving refuses what belongs to an HBase cluster that lives.
-func (c *call) refuseLiving(ctx context.Context, p znode.Path, names map[znode.Path][]string) error {
-	parent, ok := c.cluster(ctx, p)
-	if ok {
-		return c.refuseLivingCluster(ctx, p, parent)
-	}
-	for below, children := range names {
-		if marked(children) {
-			if err := c.refuseLivingCluster(ctx, p, below); err != nil {
-				return err
-			}
-		}
-	}
-	return nil
-}
-
-// refuseLivingCluster refuses if the cluster at parent has a master or region servers.
-func (c *call) refuseLivingCluster(ctx context.Context, p, parent znode.Path) error {
-	_, err := c.Exists(ctx, parent.Child("master"), false)
-	why := "has a master"
-	if errors.Is(err, proto.NoNode) {
-		var servers []string
-		servers, _, err = c.Children(ctx, parent.Child("rs"), false)
-		if errors.Is(err, proto.NoNode) || err == nil && len(servers) == 0 {
-			return nil
-		}
-		why = "has region servers"
-	}
-	if err != nil && !errors.Is(err, proto.NoAuth) { // what may not be read may live
-		return err
-	}
-	return fmt.Errorf("deleteall %s: the HBase cluster in %s is running (it %s) and needs these znodes; stop it first, or use --force", p, parent, why)
 }
 
 // often is how many znodes are between two words of progress.

@@ -41,11 +41,11 @@ func TestGuarded(t *testing.T) {
 		guard   bool
 		want    string
 	}{
-		{"delete /hbase/master", true, "Refused : /hbase/master; hquorum's guard (--guard) refuses it, not the ACL"},
+		{"delete --force /hbase/master", true, "Refused : /hbase/master; hquorum's guard (--guard) refuses it, not the ACL"},
 		{"deleteall --force /hbase", true, "0 of 4 are gone: Refused : /hbase/master; hquorum's guard"},
 		{"set /hbase/master down", true, "HBase could not read this data"},
 		{"create -e /hbase/rs/r1 x", true, "HBase could not read this data"},
-		{"delete /secure/master", false, "Insufficient permission : /secure/master"},
+		{"delete --force /secure/master", false, "Insufficient permission : /secure/master"},
 	} {
 		var out strings.Builder
 		err := zk.Run(t.Context(), zk.Options{

@@ -40,14 +40,14 @@ func verbs() []*verb {
 			path:    true, do: set,
 		},
 		{
-			name: "delete", usage: "[-v version] path", short: "delete a znode that has no children", least: 1, most: 1,
-			path: true, options: versionOption, do: deleteOne,
+			name: "delete", usage: "[-v version] [--force] path", short: "delete a znode that has no children",
+			least: 1, most: 1, path: true, options: options(versionOption, forceOption), do: deleteOne,
 		},
 		{
 			name: "deleteall", usage: "[-b batch size] [--force] path", short: "delete a znode and everything below it", least: 1, most: 1,
 			options: func(f *pflag.FlagSet) {
 				f.IntP("batch", "b", 1000, "how many to delete in one transaction (0: each by itself)")
-				f.Bool("force", false, "even if they belong to a live HBase cluster")
+				forceOption(f)
 			},
 			path: true, do: deleteAll,
 		},
@@ -168,6 +168,9 @@ func statOption(f *pflag.FlagSet)  { f.BoolP("stat", "s", false, "also print the
 func watchOption(f *pflag.FlagSet) { f.BoolP("watch", "w", false, "report its next change") }
 func versionOption(f *pflag.FlagSet) {
 	f.Int32P("version", "v", -1, "only if it has this version (-1: any)")
+}
+func forceOption(f *pflag.FlagSet) {
+	f.Bool("force", false, "even if it belongs to a running HBase, or to HBase's replication peers and queues")
 }
 func modeOption(f *pflag.FlagSet) {
 	f.StringP("mode", "m", recursive, "PERSISTENT watches the znode and its list of children, PERSISTENT_RECURSIVE everything below it")
