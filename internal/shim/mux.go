@@ -7,4 +7,4 @@ import (
 )
 
 // Prometheus's client imports expvar, which puts the command line on the default mux.
-var _ = debugpages.Confine(http.DefaultServeMux, "/debug/vars")
+var _ = debugpages.Remove(http.DefaultServeMux, "/debug/vars")

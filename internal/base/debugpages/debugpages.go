@@ -1,39 +1,42 @@
-// Package debugpages keeps other machines away from the debug pages that libraries put on Go's default mux when they
-// are imported. Those pages show the command line, and the program's memory.
+// Package debugpages removes the debug pages that libraries put on Go's default mux when they are imported. Those pages
+// show the command line, and the program's memory.
 package debugpages
 
 import (
-	"net"
 	"net/http"
-	"net/netip"
 	"reflect"
 	"slices"
 	"strings"
 )
 
-// Confine makes the handlers that mux has for these exact paths refuse other machines. It reports whether there were
-// any. Other handlers stay, and more can be registered later. Nobody else may use mux during the call.
+// Remove takes the handlers for these exact paths off mux, and reports whether there were any. Other handlers stay, and
+// the paths can be registered again. Nobody else may use mux during the call.
 //
-// A mux can neither replace nor forget a handler. So Confine moves its content to a second mux, and registers each
-// pattern again, with a handler that passes the request on. The address of mux stays, because others may have kept it.
-func Confine(mux *http.ServeMux, paths ...string) bool {
-	confined := func(pattern string) bool { return slices.Contains(paths, strings.TrimPrefix(pattern, "GET ")) }
+// A mux cannot forget a handler. So Remove moves its content to a second mux, and registers each other pattern again,
+// with a handler that passes the request on. The address of mux stays, because others may have kept it.
+func Remove(mux *http.ServeMux, paths ...string) bool {
+	removed := func(pattern string) bool { return slices.Contains(paths, strings.TrimPrefix(pattern, "GET ")) }
 	all := patterns(mux)
-	if !slices.ContainsFunc(all, confined) {
+	if !slices.ContainsFunc(all, removed) {
 		return false
 	}
 	former, content := new(http.ServeMux), reflect.ValueOf(mux).Elem()
 	reflect.ValueOf(former).Elem().Set(content)
 	content.SetZero()
-	for _, pattern := range all {
-		if confined(pattern) {
-			mux.Handle(pattern, onlyLocal(former))
-		} else {
-			mux.Handle(pattern, former)
-		}
+	for _, pattern := range slices.DeleteFunc(all, removed) {
+		mux.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) {
+			if _, chosen := former.Handler(r); removed(chosen) { // through a wider pattern, such as /
+				http.NotFound(w, r)
+				return
+			}
+			former.ServeHTTP(w, r)
+		})
 	}
 	return true
 }
+
+// RemoveGRPC removes the pages that etcd's client brings to the default mux, through gRPC.
+func RemoveGRPC() bool { return Remove(http.DefaultServeMux, "/debug/requests", "/debug/events") }
 
 // patterns lists what is registered with mux, for which net/http has no function. If a release of Go changes these
 // private fields, the list is empty, and the tests fail.
@@ -61,35 +64,4 @@ func patterns(mux *http.ServeMux) (all []string) {
 	}
 	slices.Sort(all)
 	return slices.Compact(all)
-}
-
-func onlyLocal(next http.Handler) http.Handler {
-	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if !local(r) {
-			http.Error(w, "hquorum shows this debug page only to the machine that serves it", http.StatusForbidden)
-			return
-		}
-		next.ServeHTTP(w, r)
-	})
-}
-
-// proxyHeaders reveal that a request has come through a proxy, which may run on this machine.
-var proxyHeaders = []string{"Forwarded", "Via", "X-Forwarded-For", "X-Forwarded-Proto", "X-Real-Ip", "True-Client-Ip"}
-
-// local reports whether r comes from this machine: through a Unix socket, from a loopback address, or from the address
-// that it goes to.
-func local(r *http.Request) bool {
-	if slices.ContainsFunc(proxyHeaders, func(name string) bool { return r.Header[name] != nil }) {
-		return false
-	}
-	from, _ := netip.ParseAddrPort(r.RemoteAddr) // the zero value matches nothing below
-	switch to := r.Context().Value(http.LocalAddrContextKey).(type) {
-	case *net.UnixAddr:
-		return true
-	case *net.TCPAddr:
-		if to.IP.Equal(from.Addr().AsSlice()) {
-			return true
-		}
-	}
-	return from.Addr().IsLoopback()
 }

@@ -1,0 +1,5 @@
+package schema
+
+import "github.com/hquorum/hquorum/internal/base/debugpages"
+
+var _ = debugpages.RemoveGRPC()

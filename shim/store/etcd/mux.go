@@ -1,0 +1,5 @@
+package etcd
+
+import "github.com/hquorum/hquorum/internal/base/debugpages"
+
+var _ = debugpages.RemoveGRPC()
