@@ -153,7 +153,7 @@ func (m *Model) Put(z Znode) {
 		return
 	}
 	n := newNode(rel, z)
-	n.closed = m.closed || !z.Public()
+	n.closed = m.closed || z.Hidden || !z.Public()
 	m.set(parent, rel, n, z.Stat.Mzxid)
 }
 

@@ -9,8 +9,8 @@
 // changed since. If changes never pause, Ready still comes every two seconds, and some znodes may be newer than others.
 //
 // A znode that the session may not read is reported as Hidden, without its children. An unreadable root is an error.
-// Without a login, ACLs are read only down to two levels below a root. Only RecheckACLs notices a change of an ACL
-// alone.
+// Without a login or RecheckACLs, ACLs are read only down to two levels below a root. Only RecheckACLs notices a
+// change of an ACL alone.
 //
 // hquorum reports why a master or region server has left, unless ACLs hide that from the session. The cause comes
 // before the deletion. A correction, such as an abort, comes within a second, or within ten if nobody has left for

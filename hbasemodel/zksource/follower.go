@@ -56,7 +56,7 @@ type follower struct {
 func newFollower(l *link, sink hbasemodel.Sink, roots []string) *follower {
 	f := &follower{
 		link: l, sink: sink, nodes: map[string]*node{}, inquiries: map[*node]*inquiry{}, news: true,
-		jobs: make(chan visit), results: make(chan visit, readers),
+		jobs: make(chan visit), results: make(chan visit, readers), recheck: new(atomic.Bool),
 	}
 	for _, r := range roots {
 		f.plant(nil, r, shown, needAll)
@@ -170,7 +170,7 @@ func (f *follower) next() (visit, chan<- visit) {
 	}
 	n := (*queue)[0]
 	v := visit{n: n, want: n.need, wait: n.parent == nil}
-	v.rights = (n.depth <= deepestACL || f.loggedIn) && !f.namesOnly
+	v.rights = (n.depth <= deepestACL || f.loggedIn || f.recheck.Load()) && !f.namesOnly
 	if n.kind != shown {
 		v.want = needChildren
 	}

@@ -17,7 +17,7 @@ type rights struct {
 	recheck  atomic.Bool // see RecheckACLs
 }
 
-// RecheckACLs makes a Source with a login notice new ACLs, which no watch reports. It then reads those of up to 200
+// RecheckACLs makes a Source notice new ACLs, which no watch reports. It then reads those of up to 200
 // znodes a second in turn, but none below a protected znode.
 func (s *Source) RecheckACLs() { s.recheck.Store(true) }
 
@@ -34,7 +34,7 @@ func (s *Source) noticeLogins(dial hosts.DialFunc) hosts.DialFunc {
 
 // recheckACLs has the next ACLs read again. It rests for one tick between two rounds.
 func (f *follower) recheckACLs() {
-	if !f.loggedIn || !f.recheck.Load() {
+	if !f.recheck.Load() {
 		return
 	}
 	if len(f.unchecked) == 0 {

@@ -1,6 +1,7 @@
 package zksource
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -110,6 +111,9 @@ func (f *follower) received(ctx context.Context, v visit) error {
 		}
 	}
 	switch {
+	case v.denied && n.parent == nil && n.kind == shown && n.told: // what was read before must not stay on show
+		f.show(visit{n: n, denied: true, listed: true})
+		return cmp.Or(f.tell(ctx), readError(n.path, v.err))
 	case v.err != nil && (!v.denied || n.parent == nil):
 		return readError(n.path, v.err)
 	case n.dropped:

@@ -95,6 +95,7 @@ func (a *assessment) same(b *assessment) bool {
 // report adds events of anomalies to those of the cluster.
 func (l *Lookout) report(kind hbasemodel.EventKind, anomalies []doctor.Anomaly, at time.Time) {
 	for _, a := range anomalies {
+		l.quoted.add(a)
 		l.model.Report(hbasemodel.Event{
 			Kind: kind, Cluster: a.Cluster, Time: at, Name: a.Rule, New: string(a.Severity), Note: a.Message,
 		})

@@ -62,6 +62,7 @@ func (l *Lookout) Sessions(ctx context.Context) (*Sessions, error) {
 	l.model.Roles(rows)
 	rights := l.survey(ctx)
 	for _, s := range rows {
+		l.hidePorts(s)
 		s.Ephemerals = withhold(rights, &told, s.Ephemerals, func(at string) string { return at })
 	}
 	return &Sessions{Telling: told, Rows: rows}, nil

@@ -128,7 +128,7 @@ func fromDifference(a, b string) (string, string) {
 }
 
 // History returns the latest changes, up to most of them. If the quorum keeps no history, Told is false and there is no
-// error. An error matches ErrAway or hbasemodel.ErrBadPath, or says why the quorum could not answer.
+// error. An error matches ErrAway, hbasemodel.ErrBadPath or ErrHidden, or says why the quorum could not answer.
 func (l *Lookout) History(ctx context.Context, of chronicle.Changed, most int) (*History, error) {
 	if err := l.away(); err != nil {
 		return nil, err
@@ -157,7 +157,10 @@ func (l *Lookout) History(ctx context.Context, of chronicle.Changed, most int) (
 	var last []chronicle.Change // a ring buffer once it is full
 	count := 0
 	rights, hidden := l.survey(ctx), 0
-	var err error
+	err := rights.refuseUnlisted(of.Path)
+	if err != nil {
+		return nil, err
+	}
 	h.Since, err = someChanges(ctx, historian, of, own, selects, func(c chronicle.Change) {
 		if !rights.showsChange(&c) {
 			hidden++

@@ -83,6 +83,7 @@ type watch struct {
 	wantOnce sync.Once
 
 	ancestors ancestors
+	quoted    quoted
 	wordings  sync.Map // *wording by parent
 
 	mu    sync.Mutex

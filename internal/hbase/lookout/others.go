@@ -50,7 +50,7 @@ func (l *Lookout) Others(ctx context.Context) (*Others, error) {
 	if err := l.away(); err != nil {
 		return nil, err
 	}
-	r := &reader{l: l, ctx: ctx}
+	r := &reader{survey: l.patientSurvey(ctx)}
 	found := &Others{Rows: []*Other{}}
 	clusters := map[string][]string{} // their names, by the znode above them
 	for _, c := range l.model.Clusters() {
@@ -117,8 +117,7 @@ func (l *Lookout) searchAt(r *reader, at string, found *Others) []string {
 
 // reader reads znodes until the first error. It treats a missing or hidden znode as empty.
 type reader struct {
-	l   *Lookout
-	ctx context.Context
+	*survey
 	err error
 	// hidden is set when a znode exists but may not be read, or may not be shown to everyone.
 	hidden bool
@@ -128,7 +127,7 @@ func (r *reader) read(path string) (hbasemodel.Znode, []string) {
 	if r.err != nil {
 		return hbasemodel.Znode{}, nil
 	}
-	z, names, err := r.l.read(r.ctx, path)
+	z, names, err := r.survey.read(path)
 	switch {
 	case errors.Is(err, hbasemodel.ErrHidden):
 		r.hidden = true

@@ -1,13 +1,14 @@
 package lookout
 
 import (
-	"context"
 	"fmt"
 	"slices"
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/hbase/chronicle"
+	"github.com/hquorum/hquorum/internal/hbase/root"
 	"github.com/hquorum/hquorum/internal/hbase/visitor"
+	"github.com/hquorum/hquorum/shim/znode"
 )
 
 // Public returns the view of l for visitors. It has no name or data that a client without a login could not read, and
@@ -72,14 +73,41 @@ func (l *Lookout) hiddenNote() string {
 	return "Protected names and data are " + visitor.Hidden + "; " + visitor.Advice()
 }
 
-// read reads a znode for the reader of l.
-func (l *Lookout) read(ctx context.Context, path string) (hbasemodel.Znode, []string, error) {
-	z, children, err := l.o.Quorum.Read(ctx, path)
-	if err == nil && l.visitor && (!z.Public() || l.requiresLogin() || l.hiddenNow(path)) {
-		err = fmt.Errorf("%s %w without a login; %s", path, hbasemodel.ErrHidden, visitor.Advice())
+// read reads a znode for the reader of the survey. Every route that takes a path reads through it.
+func (s *survey) read(path string) (hbasemodel.Znode, []string, error) {
+	if err := s.refuseUnlisted(path); err != nil {
 		return hbasemodel.Znode{}, nil, err
 	}
-	return z, children, err
+	z, children, err := s.l.o.Quorum.Read(s.ctx, path)
+	if err != nil || !s.l.visitor {
+		return z, children, err
+	}
+	if s.known[path] = z.Public() && !s.l.requiresLogin() && !s.l.hiddenNow(path); !s.known[path] {
+		return hbasemodel.Znode{}, nil, errHidden(path)
+	}
+	return z, children, nil
+}
+
+// refuseUnlisted keeps a visitor from asking about a path below a protected znode. Even an empty answer would tell
+// whether a guessed name is in use.
+func (s *survey) refuseUnlisted(path string) error {
+	if s.l.visitor && znode.Path(path).Validate() == nil && !s.listed(path) {
+		return errHidden(path)
+	}
+	return nil
+}
+
+func errHidden(path string) error {
+	return fmt.Errorf("%s %w without a login; %s", path, hbasemodel.ErrHidden, visitor.Advice())
+}
+
+// hidePorts removes what a session says about the ports of its process, unless all its znodes belong to a cluster
+// that the reader of l sees. Call it after Roles, and before the znodes are withheld.
+func (l *Lookout) hidePorts(s *hbasemodel.Session) {
+	foreign := func(at string) bool { return !root.Within(at, s.Cluster) }
+	if l.visitor && (s.Cluster == "" || slices.ContainsFunc(s.Ephemerals, foreign) && l.hiddenNote() != "") {
+		s.Unreachable, s.Unseen = nil, ""
+	}
 }
 
 // withhold removes the rows that name a path which the reader of l cannot list, and counts them in t.
@@ -87,7 +115,7 @@ func withhold[R any](s *survey, t *Telling, rows []R, pathOf func(R) string) []R
 	if !s.l.visitor {
 		return rows
 	}
-	shown := slices.DeleteFunc(slices.Clone(rows), func(r R) bool { return !s.listed(pathOf(r)) })
+	shown := slices.DeleteFunc(slices.Clone(rows), func(r R) bool { return !s.mayName(pathOf(r)) })
 	t.hide(len(rows) - len(shown))
 	return shown
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/internal/hbase/inventory"
 )
 
 // right says whether a client without a login may read a znode. Of two opinions, the higher one counts.
@@ -78,16 +79,25 @@ type survey struct {
 	ctx   context.Context
 	until time.Time // zero for no limit
 	known map[string]bool
+	// absent holds the znodes that were asked about, and do not exist.
+	absent map[string]bool
 	// then means that the ACLs of the moment that a view of the past shows count, too.
 	then bool
 }
 
 func (l *Lookout) survey(ctx context.Context) *survey {
-	s := &survey{l: l, ctx: ctx, known: map[string]bool{}, then: l.IsPast() && l.o.Past.There()}
+	s := l.patientSurvey(ctx)
 	if !l.IsPast() { // reading the history takes longer, but its ACLs come from this process
 		s.until = time.Now().Add(rightsTimeout)
 	}
 	return s
+}
+
+// patientSurvey returns a survey that only ctx limits, for an answer that cannot do without a row.
+func (l *Lookout) patientSurvey(ctx context.Context) *survey {
+	return &survey{
+		l: l, ctx: ctx, known: map[string]bool{}, absent: map[string]bool{}, then: l.IsPast() && l.o.Past.There(),
+	}
 }
 
 // readable reports whether a znode is public, or does not exist.
@@ -97,6 +107,7 @@ func (s *survey) readable(at string) bool {
 		if s.then && (r == granted || r == absent) {
 			r = s.l.rightTo(s.ctx, at)
 		}
+		s.absent[at] = r == absent
 		s.known[at] = (r == granted || r == absent) && !s.l.protectedLater(s.ctx, at)
 	}
 	return s.known[at]
@@ -106,6 +117,20 @@ func (s *survey) exists(at string) bool { return s.l.Latest().rightTo(s.ctx, at)
 
 // listed reports whether a client can find a znode's name, starting at the root.
 func (s *survey) listed(at string) bool { return everyAncestor(at, s.readable) }
+
+// mayName reports whether a path that a client has named, as in a watch, may be shown. A missing ancestor may have been
+// protected until its deletion. So below one, only the names that every HBase has are shown.
+func (s *survey) mayName(at string) bool {
+	if !s.listed(at) {
+		return false
+	}
+	for ; s.absent[path.Dir(at)] && at != "/"; at = path.Dir(at) {
+		if name := path.Base(at); name != "hbase" && inventory.Decode(name, nil).Kind == inventory.KindUnknown {
+			return false
+		}
+	}
+	return true
+}
 
 // ancestors remembers the rights to the znodes above clusters, for when the quorum is away or they are deleted.
 type ancestors struct {

@@ -2,11 +2,8 @@ package lookout
 
 import (
 	"context"
-	"fmt"
 	"slices"
 
-	"github.com/hquorum/hquorum/hbasemodel"
-	"github.com/hquorum/hquorum/internal/hbase/visitor"
 	"github.com/hquorum/hquorum/internal/hbase/watching"
 )
 
@@ -42,9 +39,8 @@ func (l *Lookout) Watchers(ctx context.Context, f watching.Filter) (*Watchers, e
 	if !told.Told {
 		return w, nil
 	}
-	// Even the number of hidden rows would tell whether a guessed name is in use.
-	if f.Path != "" && l.visitor && !l.survey(ctx).listed(f.Path) {
-		return nil, fmt.Errorf("%s %w without a login; %s", f.Path, hbasemodel.ErrHidden, visitor.Advice())
+	if err := l.survey(ctx).refuseUnlisted(f.Path); err != nil {
+		return nil, err
 	}
 	w.Rows, w.Missing, w.DataOnly = append(w.Rows, own.Rows...), own.Missing, own.DataOnly
 	if l.o.Census != nil {

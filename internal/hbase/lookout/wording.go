@@ -1,7 +1,6 @@
 package lookout
 
 import (
-	"cmp"
 	"context"
 	"slices"
 	"strings"
@@ -84,9 +83,12 @@ func (l *Lookout) reword(x doctor.Case, report *doctor.Report, found *assessment
 	x.Sessions = slices.Clone(x.Sessions)
 	for i, s := range x.Sessions {
 		x.Sessions[i] = new(*s)
-		x.Sessions[i].Ephemerals = nil
 	}
 	v.model.Roles(x.Sessions)
+	for _, s := range x.Sessions {
+		v.hidePorts(s)
+		s.Ephemerals = nil
+	}
 	second := w.examiner.Examine(&x)
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -120,7 +122,7 @@ func (w *wording) pair(key func(doctor.Anomaly) findingKey, first, second []doct
 func (s *survey) namesProtected() func(doctor.Anomaly) bool {
 	return func(a doctor.Anomaly) bool {
 		return slices.ContainsFunc(a.Znodes, func(at string) bool {
-			return !root.Within(at, a.Cluster) && !s.listed(at)
+			return !root.Within(at, a.Cluster) && !s.mayName(at)
 		})
 	}
 }
@@ -170,7 +172,8 @@ func (l *Lookout) publicFinding(s *survey, a doctor.Anomaly) doctor.Anomaly {
 		return a
 	}
 	twin, known := l.twin(a)
-	if !known {
+	if !known || s.namesProtected()(twin) { // a znode may have been protected since
+		twin = doctor.Anomaly{}
 		twin.Subject, twin.Advice = hiddenSubject, "You need the details; "+visitor.Advice()+"."
 		twin.Summary = "The doctor has found " + strings.ReplaceAll(a.Name, "-", " ") + " (" + a.Rule + ")"
 		twin.Message = twin.Summary + ". The details are " + visitor.Hidden + "."
@@ -190,11 +193,49 @@ func (l *Lookout) publicFinding(s *survey, a doctor.Anomaly) doctor.Anomaly {
 
 // publicNote implements hbasemodel.Visitor.Note.
 func (l *Lookout) publicNote(e hbasemodel.Event) string {
-	if !l.hasSecrets(e.Cluster) {
+	a := doctor.Anomaly{Cluster: e.Cluster, Rule: e.Name, Message: e.Note}
+	var forgotten bool
+	a.Znodes, forgotten = l.quoted.get(a)
+	elsewhere := l.survey(context.Background()).namesProtected()
+	if !forgotten && !l.hasSecrets(e.Cluster) && !elsewhere(a) {
 		return e.Note
 	}
-	twin, _ := l.twin(doctor.Anomaly{Cluster: e.Cluster, Rule: e.Name, Message: e.Note})
-	return cmp.Or(twin.Message, "The details are "+visitor.Hidden+".")
+	if twin, known := l.twin(a); known && !elsewhere(twin) {
+		return twin.Message
+	}
+	return "The details are " + visitor.Hidden + "."
+}
+
+// quoted remembers the znodes outside their cluster that the findings in events name. An event has only the message.
+type quoted struct {
+	mu     sync.Mutex
+	znodes map[findingKey][]string
+	lossy  map[string]bool // the rules of which some findings were forgotten
+}
+
+func (q *quoted) add(a doctor.Anomaly) {
+	if !slices.ContainsFunc(a.Znodes, func(at string) bool { return !root.Within(at, a.Cluster) }) {
+		return
+	}
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	if q.znodes == nil {
+		q.znodes, q.lossy = map[findingKey][]string{}, map[string]bool{}
+	}
+	if len(q.znodes) >= maxTwins {
+		for key := range q.znodes {
+			q.lossy[key.rule] = true
+		}
+		clear(q.znodes)
+	}
+	q.znodes[byMessage(a)] = a.Znodes
+}
+
+func (q *quoted) get(a doctor.Anomaly) (znodes []string, forgotten bool) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	znodes, known := q.znodes[byMessage(a)]
+	return znodes, !known && q.lossy[a.Rule]
 }
 
 // publicAssessment replaces what a visitor may not see of an assessment, whose slices it does not change.

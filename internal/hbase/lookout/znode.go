@@ -76,7 +76,7 @@ func (l *Lookout) Znode(ctx context.Context, path string) (*Znode, error) {
 	if err := l.away(); err != nil {
 		return nil, err
 	}
-	z, children, err := l.read(ctx, path)
+	z, children, err := l.patientSurvey(ctx).read(path)
 	if err != nil {
 		return nil, err
 	}
@@ -88,7 +88,7 @@ func (l *Lookout) Data(ctx context.Context, path string) ([]byte, error) {
 	if err := l.away(); err != nil {
 		return nil, err
 	}
-	z, _, err := l.read(ctx, path)
+	z, _, err := l.patientSurvey(ctx).read(path)
 	if err != nil {
 		return nil, err
 	}

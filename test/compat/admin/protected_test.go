@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/hex"
 	"encoding/json"
+	"fmt"
 	"html"
 	"io"
 	"maps"
@@ -105,6 +106,8 @@ func (p planter) plant() {
 	p.put("/private/$nested/hbaseid", message("$nestedid"), 0, readable)
 	p.put("/private/$kafka/brokers/ids", nil, 0, readable)
 	p.put("/job/rs/$job,1,1", nil, zk.FlagEphemeral, private)
+	p.put("/private/below/child", []byte(marked("$below")), 0, readable)
+	p.put("/private/below/$sibling", nil, 0, readable)
 	p.put("/open", nil, 0, readable)
 	p.put("/open/closed", []byte(marked("$value")), 0, private)
 	p.put("/zookeeper/quota/$quota/zookeeper_limits", []byte("count=5,bytes=-1"), 0, private)
@@ -119,6 +122,8 @@ func (p planter) plant() {
 	p.must(p.Delete(marked("/hbase/namespace/$deleted"), -1))
 	p.put("/gone", nil, 0, private)
 	p.put("/gone/$gone", nil, 0, readable)
+	_, _, _, err = p.ExistsW(marked("/gone/$orphan"))
+	p.must(err)
 	_, err = p.Multi(&zk.DeleteRequest{Path: marked("/gone/$gone"), Version: -1},
 		&zk.DeleteRequest{Path: "/gone", Version: -1})
 	p.must(err)
@@ -223,9 +228,10 @@ func (s site) routes(since time.Time) []string {
 			all = append(all, "/"+to, "/live?page="+page)
 		}
 	}
-	for _, at := range strings.Fields("/private /open/closed /hbase/hbaseid /hbase/master /hbase/namespace /gone") {
+	for _, at := range strings.Fields(`/private /private/below /private/below/child /open/closed /hbase/hbaseid
+		/hbase/master /hbase/namespace /hbase/replication/peers /gone /lease/below`) {
 		all = append(all, "/v1/znode?path="+at, "/znodes?path="+at, "/v1/history?below=true&path="+at,
-			"/znodes?complete=1&path="+at, "/data?path="+at, "/v1/watchers?path="+at)
+			"/znodes?complete=1&path="+at, "/data?path="+at, "/v1/watchers?path="+at, "/v1/tree?path="+at)
 	}
 	slices.Sort(all)
 	return slices.DeleteFunc(slices.Compact(all), markers.MatchString) // an answer may repeat the question
@@ -270,7 +276,7 @@ func (s site) showsAll(since, then time.Time, but string) {
 	found := s.search(since, then)
 	for name := range strings.FieldsSeq(`id writer version builder meta namespace table draining wal peer owner queue
 		log hfile snapshot flush tool grant key group lock region recovering archive stranger unknown data open
-		keymaster ephemeral nested nestedid kafka job value quota watched missed deleted gone lease`) {
+		keymaster ephemeral nested nestedid kafka job value quota watched missed deleted gone lease below sibling orphan`) {
 		if found[marker+name] == nil && !slices.Contains(strings.Fields(but), name) {
 			s.t.Errorf("%s shows %q; want %s, too", s.base, slices.Sorted(maps.Keys(found)), marker+name)
 		}
@@ -309,10 +315,12 @@ func TestVisitorsSeeNothingProtected(t *testing.T) {
 	port.await("/v1/clusters/hbase/events", "anomaly-raised")
 	p.put("/lease", nil, 0, private)
 	p.put("/lease/$lease", nil, zk.FlagEphemeral, readable)
+	p.put("/lease/below", []byte(marked("$lease")), 0, readable)
 	port.await("/v1/history?path=/lease", `"hidden"`)
 	then := time.Now()
 	port.await("/v1/state?at=now", "watching") // that takes more than a millisecond
 	p.must(p.Delete(marked("/lease/$lease"), -1))
+	p.must(p.Delete("/lease/below", -1))
 	p.must(p.Delete("/lease", -1))
 	port.hidesAll(since, then)
 	socketOf(t, h).showsAll(since, then, "")
@@ -344,6 +352,7 @@ func TestVisitorsFollowACLs(t *testing.T) {
 	sites := []site{
 		portOf(t, h.AdminAddr()),
 		startDashboard(t, h, "--zk", h.Addr(), "--zk-auth", "digest:ann:pw", "--hbase-checks=false"),
+		startDashboard(t, h, "--zk", h.Addr(), "--hbase-checks=false"),
 	}
 	const events, namespaces = "/v1/clusters/hbase/events", "/v1/clusters/hbase/namespaces"
 	sites[0].await("/v1/history?path=/hbase", "created")
@@ -381,8 +390,73 @@ func TestVisitorsFollowACLs(t *testing.T) {
 	}
 	_, err := p.SetACL("/hbase/namespace", readable, -1)
 	p.must(err)
+	p.put("/hbase/table", nil, 0, readable) // without a login, only a new list leads to a hidden znode again
 	for _, s := range sites {
 		s.await(namespaces, marked("$late"))
+	}
+}
+
+// A dashboard without a login loses its cluster when the parent is protected, and must not keep what it has read.
+func TestVisitorsLoseAProtectedParent(t *testing.T) {
+	suite.In(t, suite.Compat)
+	h := startHquorum(t, "--hbase-checks=false")
+	p, since := newPlanter(t, h.Addr()), time.Now()
+	p.put("/hbase/hbaseid", message("$id"), 0, readable)
+	p.put("/hbase/namespace/$early", message("$early"), 0, readable)
+	for _, args := range [][]string{nil, {"--cluster", "/hbase"}} {
+		s := startDashboard(t, h, append(args, "--zk", h.Addr(), "--hbase-checks=false")...)
+		s.await("/v1/clusters/hbase/namespaces", marked("$early"))
+		p.protect("/hbase")
+		poll.UntilNil(t, time.Minute, "nothing protected", func() error {
+			if found := s.search(since, time.Now()); len(found) > 0 {
+				return fmt.Errorf("the dashboard with %q shows %q", args, found)
+			}
+			return nil
+		})
+		_, err := p.SetACL("/hbase", readable, -1)
+		p.must(err)
+	}
+}
+
+// What a member says about a hidden job's port would name the job's machine.
+func TestVisitorsSeeNoPortOfAHiddenJob(t *testing.T) {
+	suite.In(t, suite.Compat)
+	h := startHquorum(t, "--hbase-checks=false")
+	port, p, since := portOf(t, h.AdminAddr()), newPlanter(t, h.Addr()), time.Now()
+	const host = "127.77.66.55" // it is not where the session comes from
+	leader := payload.Master{Server: payload.ServerName{Host: host, Port: 9, StartCode: 1}}
+	p.put("/job/backup-masters", nil, 0, private)
+	p.put("/job/master", payload.Encode("m", leader), zk.FlagEphemeral, private)
+	socketOf(t, h).await("/v1/sessions", host)
+	for _, route := range port.routes(since) {
+		if got := port.get(route); strings.Contains(got, host) {
+			t.Errorf("%s shows %s; want no address of the job", route, got)
+		}
+	}
+}
+
+// A finding about an open cluster can quote a protected path, also in the events of the past after a restart.
+func TestVisitorsSeeNoProtectedPathInAFinding(t *testing.T) {
+	suite.In(t, suite.Compat)
+	h := startHquorum(t, "--hbase-checks=false")
+	port, p, since := portOf(t, h.AdminAddr()), newPlanter(t, h.Addr()), time.Now()
+	p.put("/hbase/hbaseid", message("id"), 0, readable)
+	p.put("/later", nil, 0, readable)
+	for range 20 {
+		_, _, _ = p.Get(marked("/later/$missed/hbaseid")) // it does not exist
+	}
+	port.await("/v1/clusters/hbase/events", marked("$missed"))
+	p.protect("/later")
+	then := time.Now()
+	for _, restart := range []bool{false, true} {
+		if restart {
+			p.must(h.Terminate(time.Minute))
+			p.must(h.Restart())
+		}
+		socketOf(t, h).await("/v1/events?at="+then.UTC().Format(time.RFC3339Nano), marked("$missed"))
+		if found := port.search(since, then); len(found) > 0 {
+			t.Errorf("after a restart: %t, the admin port shows %q; want nothing protected", restart, found)
+		}
 	}
 }
 
