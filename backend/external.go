@@ -28,7 +28,7 @@ type ExternalConfig struct {
 	// DialTimeout bounds the first contact. Default: 5 s.
 	DialTimeout time.Duration
 	// NoCompaction leaves etcd's history alone, as a program that only inspects etcd should. Otherwise the older part
-	// is compacted once half of etcd's quota is used.
+	// is compacted once hquorum's own revisions fill half of the room in etcd's quota.
 	NoCompaction bool
 	// Log receives compactions, changes of the endpoints in use, and the errors of etcd's client.
 	Log zerolog.Logger

@@ -19,7 +19,7 @@
 // member whose disk is much faster.
 //
 // An external etcd is only ever used through its client port. Its auth and members stay as they
-// are. Its history is compacted only once half of its quota is used.
+// are. Its history is compacted only if hquorum's own revisions fill its quota.
 //
 // It asks: Close after the stores made from Conn are closed. Whoever embeds an
 // etcd watches Done: the server can stop by itself, for example on a full disk.

@@ -100,6 +100,8 @@ func newClient(client *clientv3.Client, s survey, config Config) (*Client, error
 	m.start()
 	c.Conn = m.terms.Bound(c.Conn, m.toLeader)
 	if m.compacts {
+		m.written = &written{KVClient: c.KV, prefix: config.Prefix}
+		c.KV = m.written
 		c.startInventory()
 	}
 	return c, nil
@@ -150,6 +152,11 @@ func (c *Client) Verify(ctx context.Context) error { return c.monitor.verify(ctx
 func (c *Client) Close() error {
 	c.inventory.Do(func() {}) // it must not start later
 	c.monitor.close()
+	if c.monitor.compacts {
+		ctx, cancel := context.WithTimeout(context.Background(), pollInterval)
+		defer cancel()
+		c.monitor.written.save(ctx, pb.NewKVClient(c.Client.ActiveConnection()))
+	}
 	return c.disconnect()
 }
 

@@ -62,7 +62,7 @@ func (m *monitor) figuresOf(e *endpoint) (d membership.EtcdMember) {
 	}
 	h := m.history
 	d.Database.Revisions, d.Database.KeptSince, d.Database.NeverCompacted = h.last-h.oldest, h.since, h.oldest == 1
-	d.Database.CompactionProblem = h.refusal
+	d.Database.CompactionProblem = h.problem
 	if e == m.leader.Load() {
 		d.Role = membership.MemberLeader
 	} else if e.status.GetIsLearner() {

@@ -2,6 +2,6 @@
 //
 // It uses only the client port, and changes neither auth nor members. It finds out at the start what that etcd cannot
 // do, and works around it or refuses. It polls each endpoint, so that requests avoid members that hang, lag, are cut
-// off, or are damaged. The same polls describe etcd for the doctor. It compacts an etcd that has used half of its
-// quota. A Client is safe for concurrent use.
+// off, or are damaged. The same polls describe etcd for the doctor. It compacts an etcd whose quota hquorum's own
+// revisions fill. A Client is safe for concurrent use.
 package remote

@@ -24,8 +24,8 @@ const (
 type history struct {
 	oldest, last int64     // two revisions that etcd has; oldest is 1 if it was never compacted
 	since        time.Time // when oldest was first seen
-	growth       growth
-	refusal      string // why etcd refuses a compaction that is due, or ""
+	exact        bool      // etcd has no revision before oldest
+	problem      string    // why hquorum does not compact an etcd that is half full, or ""
 }
 
 // historyFrom returns the history of an etcd that has just been compacted, and is at a revision.
@@ -47,7 +47,7 @@ func (h history) next(ctx context.Context, kv pb.KVClient, prefix string) histor
 	case err != nil:
 		return h
 	case h.oldest == 0:
-		h = history{oldest: 1, since: time.Now(), growth: growth{revision: 1}}
+		h = history{oldest: 1, since: time.Now(), exact: true}
 	}
 	h.last = last
 	return h
@@ -113,6 +113,7 @@ func (m *monitor) followHistory(kv pb.KVClient) {
 	h := m.history
 	m.mu.Unlock()
 	if h = h.next(ctx, kv, m.prefix); m.compacts {
+		m.written.save(ctx, kv)
 		h = m.compactIfDue(ctx, kv, h)
 	}
 	m.update(func() { m.history = h })

@@ -185,7 +185,7 @@ func (s *survey) judgeSpace() finding.Finding {
 }
 
 func (s *survey) judgeHistory() finding.Finding {
-	const note = "hquorum compacts it once half of the quota is used, if its etcd user may"
+	const note = "hquorum compacts it if its own revisions fill the quota, and its etcd user may"
 	switch s.history.oldest {
 	case 0:
 		return finding.Of("history", "?").With(finding.Unknown, note)

@@ -31,6 +31,10 @@ func Check(ctx context.Context, c Config) (Report, error) {
 		return Report{}, err
 	}
 	findings := s.judge(c)
+	if found, _ := HasZetcd(ctx, client.KV); found { // the other findings say if etcd does not answer
+		findings = append(findings, finding.Of("zetcd", "has znodes below /zk/").With(finding.Good,
+			"hquorum does not read them: docs/etcd.md says how to take them over"))
+	}
 	r := Report{PD: s.pd, Version: s.oldest.String(), Cluster: s.cluster, Findings: findings,
 		Usable: s.usable(findings)}
 	for _, p := range s.endpoints {

@@ -177,11 +177,13 @@ var memberRules = slices.Concat([]Rule{
 	},
 	{
 		ID: "Q18", Name: "etcd-not-compacted", Severity: Warning, outage: cannotCause,
-		When: "An external etcd has used half of its quota, and does not let hquorum compact it.",
-		Explanation: "etcd keeps every write until somebody compacts it. With authentication, recent releases allow " +
-			"that only to root. Ten writes a second fill the other half of the default quota in about two days.",
-		Advice: "As root of etcd, run `etcdctl compact` at the current revision. Then restart etcd's members one at " +
-			"a time with auto-compaction-retention set to 1h" + etcdSetting,
+		When: "An external etcd has used half of its quota, and hquorum does not compact it.",
+		Explanation: "etcd keeps every write until somebody compacts it, and takes none once it is full. A " +
+			"compaction drops the history of all programs. So hquorum leaves it to etcd's owner, unless its own " +
+			"revisions fill a quota that etcd reports. With authentication, recent releases let only root compact.",
+		Advice: "If etcd needs all that data and history, raise its quota-backend-bytes. Otherwise, as root of etcd, " +
+			"run `etcdctl compact` at the current revision. Then restart etcd's members one at a time with " +
+			"auto-compaction-retention set to 1h" + etcdSetting,
 		look: ofQuorum(notCompacted),
 	},
 	{

@@ -121,8 +121,8 @@ func fullness(d membership.Database) string {
 func notCompacted(m *membership.Membership, _ time.Time) []finding {
 	for _, e := range m.Etcd {
 		if d := e.Database; d.CompactionProblem != "" {
-			return []finding{{subject: "etcd", detail: " It answers: " + d.CompactionProblem + ".",
-				summary: "hquorum may not compact etcd, whose database has " + fullness(d)}}
+			return []finding{{subject: "etcd", detail: " The reason: " + d.CompactionProblem + ".",
+				summary: "hquorum does not compact etcd, whose database has " + fullness(d)}}
 		}
 	}
 	return nil

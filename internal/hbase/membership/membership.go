@@ -169,8 +169,8 @@ type Database struct {
 	Revisions      int64     `json:"revisions,omitempty" doc:"how many revisions etcd keeps at least"`
 	KeptSince      time.Time `json:"keptSince,omitzero" doc:"nothing that was written since then is compacted"`
 	NeverCompacted bool      `json:"neverCompacted,omitempty"`
-	// CompactionProblem is the error with which an external etcd refuses a compaction that is due.
-	CompactionProblem string `json:"compactionProblem,omitempty" doc:"why etcd refuses a compaction that is due"`
+	// CompactionProblem says why hquorum does not compact an external etcd that is half full.
+	CompactionProblem string `json:"compactionProblem,omitempty" doc:"why hquorum does not compact it"`
 }
 
 // NearlyFull reports whether the file has reached 80% of the quota.

@@ -28,25 +28,39 @@ func (s *site) startSmallEtcd() {
 	s.startEtcd(peer.EtcdOptions{Args: []string{fmt.Sprint("--quota-backend-bytes=", smallQuota)}})
 }
 
-// fill lets a neighbour write until etcd uses a number of bytes, or is full. It returns the last revision. key names
-// the key of each write: what a neighbour overwrites is history, and the rest is current data.
-func (s *site) fill(bytes int64, key func(i int) string) (revision int64) {
+// fill calls write until etcd uses a percentage of its quota, or a server compacts it. It returns the last revision.
+func (s *site) fill(percent int64, write func(i int)) (revision int64) {
 	s.Helper()
 	ctx, i := s.Context(), 0
 	poll.Until(s, patience, "a larger database", func() bool {
 		i++
-		_, full := s.admin.Put(ctx, key(i), strings.Repeat("x", 200<<10))
+		write(i)
 		s.must(pb.NewMaintenanceClient(s.admin.ActiveConnection()).Hash(ctx, &pb.HashRequest{})) // commits
 		status, err := s.admin.Status(ctx, s.etcd.Endpoint())
 		peer.Need(s, err)
 		revision = status.Header.Revision
-		return full != nil || status.DbSizeInUse >= bytes
+		return status.DbSizeInUse >= smallQuota/100*percent || s.compacted()
 	})
 	return revision
 }
 
-func sameKey(int) string  { return "/neighbour" }
-func newKey(i int) string { return fmt.Sprint("/neighbour/", time.Now().UnixNano(), "/", i) }
+func (s *site) put(key string) { s.must(s.admin.Put(s.Context(), key, strings.Repeat("x", 200<<10))) }
+
+// What a neighbour overwrites is history, and the rest is current data.
+func (s *site) neighboursHistory(int) { s.put("/neighbour") }
+func (s *site) neighboursData(i int)  { s.put(fmt.Sprint("/neighbour/", i)) }
+
+// ownHistory returns a function that sets a znode a number of times, to values of a size.
+func (s *site) ownHistory(times, size int) func(int) {
+	c := peer.Client(s, s.servers[0].Addr(), patience)
+	path, err := c.Create("/position", nil, zk.FlagSequence, zk.WorldACL(zk.PermAll))
+	peer.Need(s, err)
+	return func(int) {
+		for range times {
+			s.must(c.Set(path, make([]byte, size), -1))
+		}
+	}
+}
 
 // keeps reports whether etcd still has a revision.
 func (s *site) keeps(revision int64) bool {
@@ -90,14 +104,14 @@ func TestCompactionWaitsForHalfOfTheQuota(t *testing.T) {
 	onBothVersions(t, func(s *site) {
 		s.startSmallEtcd()
 		s.serve(s.etcd.Endpoint())
-		recent := s.fill(smallQuota/100*40, sameKey)
+		recent := s.fill(42, s.ownHistory(2, 100<<10))
 		if time.Sleep(severalLooks); !s.keeps(2) || s.compacted() {
-			s.Fatal("got a compaction at 40% of the quota; want none")
+			s.Fatal("got a compaction at 42% of the quota; want none")
 		}
 		s.stopServers()
-		s.fill(smallQuota/100*55, sameKey)
-		s.must(s.run("snapshot", "save", "--etcd-endpoints", s.etcd.Endpoint(), "tree.snap"))
+		s.forget(s.servers...) // etcd alone knows whose history it has
 		s.restartServers()
+		s.fill(56, s.ownHistory(2, 100<<10))
 		poll.Until(s, patience, "a compaction", s.compacted)
 		if time.Sleep(severalLooks); s.keeps(2) || !s.keeps(recent) {
 			s.Errorf("revision 2 is kept: %t, and %d: %t; want only the newer", s.keeps(2), recent, s.keeps(recent))
@@ -105,18 +119,40 @@ func TestCompactionWaitsForHalfOfTheQuota(t *testing.T) {
 	})
 }
 
-func TestCompactionSparesALargeNeighbour(t *testing.T) {
+// Most of a small write is etcd's own overhead, which hquorum estimates.
+func TestSmallWritesAreCompactedInTime(t *testing.T) {
 	suite.In(t, suite.Compat)
-	onBothVersions(t, func(s *site) {
-		s.startSmallEtcd()
-		revision := s.fill(smallQuota/100*60, newKey)
-		s.must(s.admin.Compact(s.Context(), revision))
-		s.serve(s.etcd.Endpoint())
-		s.fill(smallQuota/100*65, sameKey)
-		if time.Sleep(severalLooks); !s.keeps(revision) || s.compacted() {
-			s.Error("got a compaction of an etcd that has mostly current data; want none")
-		}
-	})
+	s := &site{T: t}
+	s.startEtcd(peer.EtcdOptions{Args: []string{fmt.Sprint("--quota-backend-bytes=", smallQuota), "--unsafe-no-fsync"}})
+	s.serve(s.etcd.Endpoint())
+	write := s.ownHistory(1000, 10)
+	s.fill(25, write)
+	s.fill(62, write)
+	poll.Until(s, patience, "a compaction", s.compacted)
+	t.Log(s.servers[0].LogTail(1), s.servers[1].LogTail(1))
+}
+
+func TestCompactionSparesANeighbour(t *testing.T) {
+	suite.In(t, suite.Compat)
+	for name, write := range map[string]func(*site, int){
+		"data": (*site).neighboursData, "history": (*site).neighboursHistory,
+	} {
+		t.Run(name, func(t *testing.T) {
+			onBothVersions(t, func(s *site) {
+				s.startSmallEtcd()
+				s.fill(40, func(i int) { write(s, i) })
+				s.serve(s.etcd.Endpoint())
+				s.fill(56, func(i int) { write(s, -i) })
+				own := s.ownHistory(2, 100<<10)
+				s.fill(66, own)
+				if s.finds("Q18", "its own revisions take only"); !s.keeps(2) || s.compacted() {
+					s.Fatal("got a compaction of an etcd that another program fills; want none")
+				}
+				s.fill(85, own)
+				poll.Until(s, patience, "a compaction for hquorum's own revisions", s.compacted)
+			})
+		})
+	}
 }
 
 func TestCompactionIsRefused(t *testing.T) {
@@ -125,9 +161,10 @@ func TestCompactionIsRefused(t *testing.T) {
 	s.startSmallEtcd()
 	s.requireLogins()
 	s.serve(s.etcd.Endpoint(), "--etcd-user", "hq", "--etcd-password", "hq")
-	s.fill(smallQuota/100*40, sameKey)
+	write := s.ownHistory(2, 100<<10)
+	s.fill(40, write)
 	s.finds("", "")
-	revision := s.fill(smallQuota/100*55, sameKey)
+	revision := s.fill(56, write)
 	s.finds("Q18", "permission denied")
 	s.exports(`hquorum_quorum_problems{name="etcd-not-compacted",rule="Q18"} 1`)
 	s.must(s.admin.Compact(s.Context(), revision))

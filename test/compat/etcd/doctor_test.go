@@ -2,6 +2,7 @@ package etcd_test
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 	"time"
 
@@ -25,11 +26,14 @@ func TestEtcdFillsUp(t *testing.T) {
 		s.finds("", "")
 		s.says("history +never compacted.* ok", "check-backend", "--etcd-endpoints", endpoint)
 		s.exports(fmt.Sprintf("hquorum_database_quota_bytes{endpoint=%q} %g", endpoint, float64(smallQuota)))
-		s.fill(smallQuota/100*81, newKey)
-		s.finds("Q17", "of its quota of 32 MiB")
+		s.fill(81, s.neighboursData)
+		s.finds("Q17 Q18", "of its quota of 32 MiB")
 		s.says("database .* of 32 MiB +risky", "check-backend", "--etcd-endpoints", endpoint)
-		s.fill(2*smallQuota, newKey)
-		s.finds("Q15 Q17", "alarm disarm")
+		poll.Until(s, patience, "a full database", func() bool {
+			_, full := s.admin.Put(ctx, fmt.Sprint("/neighbour/", time.Now()), strings.Repeat("x", 200<<10))
+			return full != nil
+		})
+		s.finds("Q15 Q17 Q18", "alarm disarm")
 		s.says("NOSPACE", "health")
 		s.says("NOSPACE", "doctor")
 
