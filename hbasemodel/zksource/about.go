@@ -17,6 +17,9 @@ func (s *Source) About(ctx context.Context) (hbasemodel.About, error) {
 	about := hbasemodel.About{Kind: "zookeeper", Servers: slices.Clone(s.o.Servers)}
 	about.KeepsDepartures = s.keepsDepartures()
 	srvr, err := s.ask(ctx, "srvr")
+	if errors.Is(err, errZetcd) {
+		about.Servers = []string{} // so that nobody else sends them a word
+	}
 	if errors.Is(err, hbasemodel.ErrNotTold) {
 		return about, nil
 	}

@@ -14,7 +14,7 @@ import (
 )
 
 func advised(err error) error {
-	if errors.Is(err, hbasemodel.ErrNotTold) {
+	if errors.Is(err, errRefused) {
 		return fmt.Errorf("%w; add cons, dump and wchc to 4lw.commands.whitelist, or ask hquorum %s", err,
 			advice.AdminPort())
 	}

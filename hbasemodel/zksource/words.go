@@ -21,6 +21,9 @@ const wordTimeout = 3 * time.Second
 // errRefused: the word is not on the server's whitelist.
 var errRefused = errors.New("not in the server's 4lw.commands.whitelist")
 
+// errZetcd: no whitelist would help.
+var errZetcd = fmt.Errorf("%w: zetcd has no four-letter words for it", hbasemodel.ErrNotTold)
+
 // said is what one server answers.
 type said struct {
 	server, text string
@@ -31,6 +34,9 @@ type said struct {
 // there is one. The error matches hbasemodel.ErrNotTold if a server refused it, else
 // ErrUnreachable.
 func (s *Source) ask(ctx context.Context, word string) ([]said, error) {
+	if l := s.session.Load(); l != nil && l.NoWords() {
+		return nil, errZetcd
+	}
 	byName := make([][]said, len(s.o.Servers))
 	var group supervisor.Group
 	for i, server := range s.o.Servers {

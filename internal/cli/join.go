@@ -98,7 +98,7 @@ func (j *joining) copy() (*join.Copy, error) {
 	}
 	return join.New(join.Options{
 		Client:  j.credentials.ClientOptions(j.zk, answerTimeout),
-		Probe:   func(ctx context.Context) error { return j.credentials.Probe(ctx, j.zk, answerTimeout) },
+		Probe:   func(ctx context.Context) error { return j.credentials.probeAll(ctx, j.zk, answerTimeout, "srvr") },
 		Dialer:  j.login.dialer,
 		Dir:     j.files,
 		Logs:    j.logs,

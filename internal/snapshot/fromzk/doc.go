@@ -5,9 +5,11 @@
 // data, ACLs, versions, times and zxids, and that sequential names go on; it fails
 // rather than leave out what the session may not read. Ephemeral znodes are left
 // out, since their sessions stay behind. Containers and znodes with a time to live
-// come out as persistent ones: no server tells which they are. It reads hundreds of
-// znodes at a time, but not all at one moment. Changes in the meantime may be saved in
-// part, so stop the writers first, or treat the snapshot as a rehearsal.
+// come out as persistent ones: no server tells which they are.
+//
+// It reads hundreds of znodes at a time, but not all at one moment. If no znode's data or
+// children are newer than the zxid at which it began, the snapshot shows exactly that
+// moment. It reports every other znode. A new ACL has no zxid, and can go unnoticed.
 //
 // It asks for a session that may read everything. It owns no goroutine.
 //

@@ -20,14 +20,21 @@ import (
 var ErrHidden = errors.New("may not be read by this session, and a snapshot must be complete; " +
 	"log in with --zk-auth (--zk-sasl-user, --zk-cert), or as the super user")
 
-// Save reads the tree through s, and writes it to out as a snapshot. It holds the whole tree in memory.
-func Save(ctx context.Context, s *client.Session, out io.Writer, o snapshot.Options) (snapshot.Info, error) {
-	if err := s.Sync(ctx, znode.Root); errors.Is(err, proto.SessionClosedRequireSASLAuth) {
+// Save reads the tree through s, and writes it to out as a snapshot. It holds the whole tree in memory. It calls
+// changed for each znode that has changed since it began, and fails if that returns an error.
+func Save(
+	ctx context.Context, s *client.Session, out io.Writer, o snapshot.Options, changed func(znode.Path) error,
+) (snapshot.Info, error) {
+	err := s.Sync(ctx, znode.Root)
+	if err == nil {
+		_, err = s.Exists(ctx, znode.Root, false) // its reply has the zxid that the sync has waited for
+	}
+	if errors.Is(err, proto.SessionClosedRequireSASLAuth) || errors.Is(err, proto.NoAuth) {
 		return snapshot.Info{}, fmt.Errorf("%s %w", znode.Root, ErrHidden)
 	} else if err != nil {
 		return snapshot.Info{}, err
 	}
-	w := &walk{s: s, tree: datatree.New(), progress: o.Progress}
+	w := &walk{s: s, tree: datatree.New(), progress: o.Progress, began: s.LastZxid(), changed: changed}
 	read := func(paths []znode.Path) ([]client.Listing, error) { return w.read(ctx, paths) }
 	if err := client.Walk(znode.Root, read, func(client.Listing) error { return nil }); err != nil {
 		return snapshot.Info{}, err
@@ -39,6 +46,8 @@ type walk struct {
 	s        *client.Session
 	tree     *datatree.Tree
 	progress func(int)
+	began    znode.Zxid // the moment that the snapshot shows
+	changed  func(znode.Path) error
 }
 
 // maxDataInFlight bounds the data that one batch asks for, because a server keeps its replies in memory until they are
@@ -57,7 +66,7 @@ func (w *walk) read(ctx context.Context, paths []znode.Path) ([]client.Listing, 
 	size := 0
 	for i, a := range acls {
 		listings[i].Path = a.Path
-		if err := failure(a.Path, a.Err); err != nil {
+		if err := w.failure(a.Path, a.Err); err != nil {
 			return nil, err
 		}
 		if a.Err == nil && a.Response.Stat.EphemeralOwner.Kind() != znode.Ephemeral {
@@ -108,44 +117,66 @@ func (w *walk) complete(ctx context.Context, batch []part) error {
 		if c.Response.Stat.NumChildren > 0 {
 			*p.Listing, listings = listings[0], listings[1:]
 		}
-		if err := failure(p.Path, p.Err); err != nil {
+		if err := w.failure(p.Path, p.Err); err != nil {
 			return err
 		}
 		switch was, is := p.first.Stat, c.Response.Stat; {
 		case p.Err != nil:
 		case is.Czxid == was.Czxid && is.Aversion == was.Aversion:
-			w.put(p, c.Response.Data, is)
+			err = w.put(p, c.Response.Data, is)
 		default: // the data must not be saved with an ACL that it no longer has
-			again, err := w.read(ctx, []znode.Path{p.Path})
-			if err != nil {
-				return err
-			}
-			*p.Listing = again[0]
+			err = w.readAgain(ctx, p)
+		}
+		if err != nil {
+			return err
 		}
 	}
 	return nil
 }
 
-func (w *walk) put(p part, data []byte, stat znode.Stat) {
+func (w *walk) readAgain(ctx context.Context, p part) error {
+	if err := w.changed(p.Path); err != nil {
+		return err
+	}
+	again, err := w.read(ctx, []znode.Path{p.Path})
+	if err == nil {
+		*p.Listing = again[0]
+	}
+	return err
+}
+
+func (w *walk) put(p part, data []byte, stat znode.Stat) error {
 	listed := p.Response.Stat
+	for _, zxid := range []znode.Zxid{stat.Mzxid, listed.Pzxid} {
+		if zxid > w.began && zxid <= w.s.LastZxid() { // a restored quorum can have znodes from its future
+			if err := w.changed(p.Path); err != nil {
+				return err
+			}
+		}
+	}
+	made := creates(listed.Cversion, len(p.Response.Children))
+	if w.s.Zetcd() { // its cversion misses expired children, so this upper bound repeats no sequence number
+		made = listed.Cversion + 1
+	}
 	w.tree.Put(p.Path, datatree.Node{
 		Node: record.Node{
 			Data: data, ACL: p.first.ACL, Czxid: stat.Czxid, Mzxid: stat.Mzxid, Ctime: stat.Ctime, Mtime: stat.Mtime,
 			Version: stat.Version, Aversion: stat.Aversion, Owner: stat.EphemeralOwner,
 		},
-		Creates: creates(listed.Cversion, len(p.Response.Children)), Pzxid: listed.Pzxid,
+		Creates: made, Pzxid: listed.Pzxid,
 	})
 	w.tree.Zxid = max(w.tree.Zxid, stat.Czxid, stat.Mzxid, listed.Pzxid)
 	if w.progress != nil && w.tree.Len()%1000 == 0 {
 		w.progress(w.tree.Len())
 	}
+	return nil
 }
 
 // failure returns the error with which a request about p ends the walk, or nil if it does not.
-func failure(p znode.Path, err error) error {
+func (w *walk) failure(p znode.Path, err error) error {
 	switch {
 	case errors.Is(err, proto.NoNode):
-		return nil
+		return w.changed(p)
 	case errors.Is(err, proto.NoAuth):
 		return fmt.Errorf("%s %w", p, ErrHidden)
 	}

@@ -50,12 +50,23 @@ func TestSaveWhileTheTreeChanges(t *testing.T) {
 		// Progress is reported at 1,000 znodes, early in the batch that has the last 400.
 		readOnly := []znode.ACL{{Perms: znode.Read, ID: znode.OpenACL[0].ID}}
 		var file bytes.Buffer
+		var changed []znode.Path
 		_, err = Save(t.Context(), s, &file, snapshot.Options{Progress: func(int) {
 			check(s.Delete(t.Context(), path(800), -1))
 			_, err := s.SetACL(t.Context(), path(850), readOnly, -1)
 			check(err)
-		}})
+			_, err = s.Set(t.Context(), path(2), nil, -1) // it is saved already, as it was at the start
+			check(err)
+			_, err = s.Set(t.Context(), path(860), bytes.Repeat([]byte{860 % 256}, size), -1)
+			check(err)
+			_, err = s.Create(t.Context(), path(870).Child("moved"), nil, znode.OpenACL, 0, 0)
+			check(err)
+		}}, func(p znode.Path) error { changed = append(changed, p); return nil })
 		check(err)
+		if want := []znode.Path{path(800), path(850), path(860), path(870), "/n0870/moved"}; !slices.Equal(
+			slices.Compact(slices.Sorted(slices.Values(changed))), want) {
+			t.Errorf("got the changes %v; want %v", changed, want)
+		}
 		tree, err := snapshot.Open(&file)
 		check(err)
 		for n := range znodes {

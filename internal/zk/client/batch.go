@@ -36,8 +36,11 @@ func (s *Session) GetEach(ctx context.Context, paths []znode.Path) ([]Result[pro
 	})
 }
 
-// ACLOfEach is ACL for a batch of znodes.
+// ACLOfEach is ACL for a batch of znodes. On zetcd, it needs a Sync of the root first.
 func (s *Session) ACLOfEach(ctx context.Context, paths []znode.Path) ([]Result[proto.GetACLResponse], error) {
+	if s.Zetcd() {
+		return s.openACLs(ctx, paths)
+	}
 	return batch[proto.GetACLResponse](ctx, s, proto.OpGetACL, paths, func(p znode.Path) appender {
 		return proto.GetACLRequest{Path: p}
 	})

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/hquorum/hquorum/internal/zk/jute"
 	"github.com/hquorum/hquorum/internal/zk/proto"
@@ -136,8 +137,13 @@ func (s *Session) Set(ctx context.Context, p znode.Path, data []byte, version in
 // ACL reads a znode's ACL.
 func (s *Session) ACL(ctx context.Context, p znode.Path) ([]znode.ACL, znode.Stat, error) {
 	var r proto.GetACLResponse
-	err := s.call(ctx, proto.OpGetACL, p, proto.GetACLRequest{Path: p}, &r)
-	return r.ACL, r.Stat, err
+	if !s.Zetcd() {
+		if err := s.call(ctx, proto.OpGetACL, p, proto.GetACLRequest{Path: p}, &r); !s.isZetcds(err, proto.APIError) {
+			return r.ACL, r.Stat, err
+		}
+	}
+	stat, err := s.Exists(ctx, p, false)
+	return slices.Clone(znode.OpenACL), stat, err
 }
 
 // SetACL replaces the ACL of a znode whose ACL has this version; -1 is any.
@@ -149,7 +155,11 @@ func (s *Session) SetACL(ctx context.Context, p znode.Path, acl []znode.ACL, ver
 
 // Sync waits until the server has seen all that was written anywhere before.
 func (s *Session) Sync(ctx context.Context, p znode.Path) error {
-	return s.call(ctx, proto.OpSync, p, proto.SyncRequest{Path: p}, &proto.SyncResponse{})
+	err := s.call(ctx, proto.OpSync, p, proto.SyncRequest{Path: p}, &proto.SyncResponse{})
+	if s.isZetcds(err, proto.NoNode) {
+		return nil
+	}
+	return err
 }
 
 // WhoAmI lists the session's identities.

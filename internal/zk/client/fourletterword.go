@@ -14,6 +14,9 @@ func (s *Session) Word(ctx context.Context, word string) (string, error) {
 	if _, err := s.waitForConnection(ctx); err != nil {
 		return "", err
 	}
+	if s.NoWords() {
+		return "", errNoWords
+	}
 	socket, err := s.hosts.Dial(ctx, s.Server())
 	if err != nil {
 		return "", err

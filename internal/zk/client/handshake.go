@@ -134,6 +134,7 @@ func (h *handshake) exchange(ctx context.Context, w *welcomed) error {
 	err := w.ask(h.request)
 	kept := keep()
 	if kept && err == nil {
+		h.session.oldGreeting.Store(!w.HasReadOnly)
 		return nil
 	}
 	_ = w.socket.Close()

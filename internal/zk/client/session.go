@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/hquorum/hquorum/internal/base/pause"
@@ -22,6 +23,9 @@ type Session struct {
 	ctx     context.Context // ends with the session
 	end     context.CancelCauseFunc
 	running sync.WaitGroup
+
+	zetcd       atomic.Bool // see Zetcd
+	oldGreeting atomic.Bool // a server has left out the readOnly byte, which ZooKeeper has sent since 3.4
 
 	mu          sync.Mutex
 	id          znode.SessionID

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"fmt"
 	"testing"
 	"time"
 
@@ -50,12 +51,13 @@ func TestSnapshotOfZooKeeper(t *testing.T) {
 		znode.ModePersistent, 0))
 
 	var file bytes.Buffer
+	changed := func(p znode.Path) error { return fmt.Errorf("%s has changed; want a quiet tree", p) }
 	anyone := connect(t, from)
-	if _, err := fromzk.Save(ctx, anyone, &file, snapshot.Options{}); !errors.Is(err, fromzk.ErrHidden) {
+	if _, err := fromzk.Save(ctx, anyone, &file, snapshot.Options{}, changed); !errors.Is(err, fromzk.ErrHidden) {
 		t.Errorf("a session that may not read all: %v", err)
 	}
 	file.Reset()
-	info, err := fromzk.Save(ctx, s, &file, snapshot.Options{})
+	info, err := fromzk.Save(ctx, s, &file, snapshot.Options{}, changed)
 	if err != nil {
 		t.Fatal(err)
 	}
