@@ -31,10 +31,10 @@ func Check(o config.Options, log zerolog.Logger) error {
 	if err := o.Backend(log).Verify(); err != nil {
 		return err
 	}
+	if err := checkDataDir(o); err != nil {
+		return err
+	}
 	if o.Embedded() {
-		if err := writable(o.DataDir); err != nil {
-			return fmt.Errorf("--data-dir: %w", err)
-		}
 		if dir := journalDir(o); dir != "" {
 			if err := writable(dir); err != nil {
 				return fmt.Errorf("--journal-dir: %w", err)
@@ -55,6 +55,19 @@ func Check(o config.Options, log zerolog.Logger) error {
 		}
 	}
 	return nil
+}
+
+// checkDataDir refuses a data directory that the server cannot write to.
+func checkDataDir(o config.Options) error {
+	err := writable(o.DataDir)
+	switch {
+	case err == nil:
+		return nil
+	case o.Embedded():
+		return fmt.Errorf("--data-dir: %w", err)
+	}
+	return fmt.Errorf("--data-dir: %w; give the server a directory that it can write to, or it could not recognise "+
+		"a restored or rebuilt etcd", err)
 }
 
 // checkMembers refuses a list of members that cannot work, and warns of one that looks wrong. A server that has data

@@ -10,6 +10,7 @@ import (
 
 	"github.com/hquorum/hquorum/internal/base/patience"
 	"github.com/hquorum/hquorum/internal/base/pause"
+	"github.com/hquorum/hquorum/internal/etcd/remote"
 	"github.com/hquorum/hquorum/internal/etcd/rescue"
 	"github.com/hquorum/hquorum/internal/server/instance"
 	"github.com/hquorum/hquorum/internal/shim"
@@ -27,6 +28,7 @@ type continuity struct {
 	seen    lastSeen
 	dispute rollback.Dispute // the note that this server has left
 	hasTree bool
+	zetcd   bool // zetcd's znodes are why a tree is Required
 }
 
 // checkContinuity carries out what rollback.Decide says about an external etcd. Zxids must continue above floor.
@@ -91,14 +93,33 @@ func (p *process) gather(ctx context.Context, s *instance.Instance) (c continuit
 	c.Remembers, c.Elsewhere = c.seen.Zxid != 0, c.seen.elsewhere(p.Config.External.Endpoints)
 	c.Disputed, c.Posted = c.seen.Disputed, c.dispute.After != 0
 	c.Restored, c.Again = p.Config.Restored, p.restoredAgain()
-	if p.Config.RequireData && p.ports.relay != nil { // every server with a relay stores this key, and no job does
-		c.Required, err = replica.Holds(ctx, s.Store, store.Compare{Key: record.RelayKey})
+	if c.Remembers {
+		return c, nil
 	}
-	return c, err
+	unserved := !c.hasTree
+	if p.ports.relay != nil { // every server with a relay stores this key, and no job does
+		if unserved, err = replica.Holds(ctx, s.Store, store.Compare{Key: record.RelayKey}); err != nil {
+			return c, err
+		}
+	}
+	if unserved && !p.Config.MayStartEmpty() {
+		if c.zetcd, err = remote.HasZetcd(ctx, s.Backend.Client); err != nil {
+			return c, etcd.Classify(err, store.ErrUnavailable)
+		}
+	}
+	c.Required = unserved && (p.Config.RequireData || c.zetcd)
+	return c, nil
 }
 
 // refuseEtcd says why the server does not start on a prefix without its tree.
 func (p *process) refuseEtcd(c continuity) error {
+	if c.zetcd {
+		own := rescue.Server{Endpoints: p.Config.External.Endpoints, Prefix: p.Config.External.Prefix}
+		return fmt.Errorf("this etcd has zetcd's znodes, and HBase would not find them in an empty tree: to take "+
+			"them over, stop HBase, run `hquorum snapshot save --zk ZETCD:2181 tree.snap` while zetcd runs, stop "+
+			"zetcd, and %s; to start an empty quorum beside zetcd, start once with --require-data=false",
+			rescue.Restore(own, "tree.snap"))
+	}
 	found, why, accept := "there is no data", "--require-data is set", "start once without that option"
 	if c.hasTree {
 		found = "another program has founded a new tree"

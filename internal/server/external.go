@@ -12,24 +12,22 @@ import (
 	"github.com/hquorum/hquorum/internal/server/config"
 )
 
-// lockExternalDir takes the data directory of a server on an external etcd. The tree is not there, so a server that
-// cannot write to it serves all the same, unless it needs the directory for the order to move.
+// lockExternalDir takes the data directory of a server on an external etcd. The tree is not there, but only what the
+// server writes there tells it later that etcd was restored or rebuilt.
 func (p *process) lockExternalDir() error {
 	if p.Config.Embedded() {
 		return nil
 	}
-	release, err := datadir.Lock(p.Config.DataDir)
-	switch {
-	case errors.Is(err, backend.ErrInUse):
-		return fmt.Errorf("%w: each server needs a --data-dir of its own", err)
-	case err != nil && p.Join == nil:
-		p.Log.Warn().Err(err).Msg("this server keeps no history, and cannot recognise a restored etcd: " +
-			"give it a --data-dir that it can write to")
-		return nil
-	case err != nil:
+	if err := checkDataDir(p.Config); err != nil {
 		return err
 	}
-	p.locked = true
+	release, err := datadir.Lock(p.Config.DataDir)
+	if errors.Is(err, backend.ErrInUse) {
+		return fmt.Errorf("%w: each server needs a --data-dir of its own", err)
+	}
+	if err != nil {
+		return err
+	}
 	p.whenClosed(func() { p.failed = errors.Join(p.failed, release()) })
 	return nil
 }

@@ -64,7 +64,8 @@ func verifyFiles(ctx context.Context, o config.Options) (Verdict, error) {
 	case errors.Is(err, backend.ErrInUse):
 		return Verdict{}, fmt.Errorf("a server is starting on %s: try again when it is serving, or stop it", o.DataDir)
 	case errors.Is(err, backend.ErrDir) && !errors.Is(err, os.ErrPermission):
-		return Verdict{Location: o.Location(), Problems: []string{err.Error()}}, nil
+		v := Verdict{Location: o.Location(), Problems: []string{err.Error()}}
+		return v.withSteps(o, err), nil
 	case err != nil:
 		return Verdict{}, err
 	}
@@ -119,7 +120,15 @@ func judge(o config.Options, tree shim.Checked, err error, warnings ...error) (V
 		}
 	}
 	v.Intact = len(v.Problems) == 0
-	return v, nil
+	return v.withSteps(o, errors.Join(append(warnings, err)...)), nil
+}
+
+// withSteps adds the way back from the history, if that helps against err.
+func (v Verdict) withSteps(o config.Options, err error) Verdict {
+	if steps := stepsFromHistory(o); lostTree(err) && steps != "" {
+		v.Problems = append(v.Problems, steps)
+	}
+	return v
 }
 
 // verifyHandler returns a handler that answers with the Verdict of a running server.

@@ -59,8 +59,13 @@ func DamagedDirs(dataDir string) []string {
 
 // SetAside moves damaged data to a new directory, and returns that directory's path.
 func SetAside(dataDir string) (string, error) {
-	aside := filepath.Join(dataDir, "damaged-"+time.Now().UTC().Format("20060102T150405.000Z"))
+	aside := AsidePath(dataDir)
 	return aside, moveEtcd(dataDir, aside)
+}
+
+// AsidePath returns a new path for damaged data.
+func AsidePath(dataDir string) string {
+	return filepath.Join(dataDir, "damaged-"+time.Now().UTC().Format("20060102T150405.000Z"))
 }
 
 // PutBack says how to continue from the data that SetAside has moved to aside.

@@ -1,6 +1,7 @@
 package datadir
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -9,6 +10,9 @@ import (
 	"github.com/hquorum/hquorum/internal/etcd/fault"
 	"github.com/hquorum/hquorum/internal/shim/journal/journalfile"
 )
+
+// ErrMissing means that a directory which a server has used no longer has etcd's data.
+var ErrMissing = errors.New("etcd's data is missing")
 
 // traces are the paths that a server creates in its data directory once its etcd has data.
 var traces = []string{"ZXID", filepath.Join(journalfile.Link, "0"), filepath.Join("history", "version-2")}
@@ -35,10 +39,10 @@ func (d Dir) checkEmpty() error {
 	switch found := d.tracesFound(); {
 	case d.Listed > 0 && d.HadData():
 	case len(found) > 0 && !d.Replace:
-		return fmt.Errorf("%w: etcd's data is missing from %s, although a server has left %s there: put etcd/ back, "+
+		return fmt.Errorf("%w: %w from %s, although a server has left %s there: put etcd/ back, "+
 			"or restore a snapshot (hquorum snapshot restore), or, if there are other members, set --members as on "+
 			"them; to start an empty quorum, move the directory aside",
-			fault.ErrDir, d.Path, strings.Join(found, ", "))
+			fault.ErrDir, ErrMissing, d.Path, strings.Join(found, ", "))
 	case d.RequireData:
 		return fmt.Errorf("%w: there is no hquorum data in %s: is the volume mounted, "+
 			"and is this the right directory?",

@@ -32,16 +32,15 @@ func TestServersShareNoDirectory(t *testing.T) {
 	s.create("/precious/child", 0)
 }
 
-func TestServerWithoutAWritableDirectoryServes(t *testing.T) {
+func TestServerNeedsAWritableDirectory(t *testing.T) {
 	suite.In(t, suite.Compat)
 	s := newSite(t)
-	h := s.servers[0]
-	h.Replace(h.Binary(), "--data-dir", filepath.Join(h.LogFile, "below-a-file"))
-	s.restartServers()
-	s.create("/precious", 0)
-	if !h.Said("cannot recognise a restored etcd") {
-		t.Errorf("got the log %s; want a warning", h.LogTail(10))
+	serve := []string{
+		"serve", "--etcd-endpoints", s.etcd.Endpoint(), "--listen", "127.0.0.1:0",
+		"--data-dir", filepath.Join(s.servers[0].LogFile, "below-a-file"),
 	}
+	s.says("give the server a directory that it can write to", serve...)
+	s.says("give the server a directory that it can write to", append(serve, "--check")...)
 }
 
 // The real etcd looks restored to a server that has used a copy, and nobody is there to dispute that.

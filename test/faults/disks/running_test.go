@@ -141,6 +141,48 @@ func TestSingleServerFindsDamage(t *testing.T) {
 	wantBalance(t, s)
 }
 
+// A single server that has not noticed the damage in time gets its tree back by the commands that it prints.
+func TestSingleServerRestoresFromItsHistory(t *testing.T) {
+	suite.In(t, suite.Disks, suite.Sample)
+	for name, damage := range map[string]func(etcd string) error{
+		"a flipped bit": func(etcd string) error {
+			db, err := os.ReadFile(etcd + "/member/snap/db")
+			db = bytes.ReplaceAll(db, []byte("amount=1000"), []byte("amount=9000"))
+			return errors.Join(err, os.WriteFile(etcd+"/member/snap/db", db, 0o600))
+		},
+		"a short database": func(etcd string) error { return os.Truncate(etcd+"/member/snap/db", 9000) },
+		"no etcd":          os.RemoveAll,
+	} {
+		for _, adviser := range []string{"serve", "check"} {
+			t.Run(name+"/"+adviser, func(t *testing.T) {
+				t.Parallel()
+				s := startQuorum(t, 1)[0]
+				writeBalance(t, s)
+				peer.Need(t, s.Terminate(patience))
+				peer.Need(t, damage(filepath.Join(s.DataDir(), "etcd")))
+				_, said := check(s)
+				if adviser == "serve" {
+					if err := s.Restart(); err == nil {
+						t.Fatal("the server has started; want a refusal")
+					}
+					said = s.LogTail(1)
+				}
+				for _, command := range regexp.MustCompile("`([^`]+)`").FindAllStringSubmatch(said, -1) {
+					shell := exec.Command("sh", "-c", strings.Replace(command[1], "hquorum ", s.Binary()+" ", 1))
+					shell.Dir = s.Dir
+					if out, err := shell.CombinedOutput(); err != nil {
+						t.Fatalf("%s: %v: %s", command[1], err, out)
+					}
+				}
+				if err := s.Restart(); err != nil {
+					t.Fatalf("after the advice %s: %v", said, err)
+				}
+				wantBalance(t, s)
+			})
+		}
+	}
+}
+
 // The leader's database is damaged just before the leader sends it to a member that was down.
 func TestDamageDoesNotSpread(t *testing.T) {
 	suite.In(t, suite.Disks)

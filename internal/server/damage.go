@@ -1,0 +1,36 @@
+package server
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+
+	"github.com/hquorum/hquorum/internal/base/shell"
+	"github.com/hquorum/hquorum/internal/etcd/datadir"
+	"github.com/hquorum/hquorum/internal/etcd/fault"
+	"github.com/hquorum/hquorum/internal/server/config"
+	"github.com/hquorum/hquorum/internal/shim"
+)
+
+// lostTree reports whether err says that the stored tree is damaged or gone, rather than out of reach.
+func lostTree(err error) bool {
+	return errors.Is(err, shim.ErrDamaged) || errors.Is(err, datadir.ErrMissing) || errors.As(err, new(fault.DamageError))
+}
+
+// stepsFromHistory says how a single server gets its tree back from its history, or returns "" if it has none. The
+// data directory stays in place, because it may be a mount point.
+func stepsFromHistory(o config.Options) string {
+	history := historyDir(o)
+	if _, err := os.Stat(filepath.Join(history, "version-2")); !o.Alone() || history == "" || err != nil {
+		return ""
+	}
+	aside, etcd := "", datadir.Dir{Path: o.DataDir}.Etcd()
+	if _, err := os.Stat(etcd); err == nil {
+		aside = fmt.Sprintf("`mv %s %s`, ", pathArgument(etcd), pathArgument(datadir.AsidePath(o.DataDir)))
+	}
+	return fmt.Sprintf("A single server needs no backup for that, because its history has the tree: stop the server "+
+		"and HBase, run `hquorum snapshot save --zk-data %s tree.snap`, %sand `hquorum snapshot restore --data-dir %s "+
+		"--prefix %s tree.snap`, and start them again",
+		pathArgument(history), aside, pathArgument(o.DataDir), shell.Quote(o.External.Prefix))
+}

@@ -1,0 +1,126 @@
+package etcd_test
+
+import (
+	"encoding/binary"
+	"io"
+	"net"
+	"strings"
+	"sync"
+	"testing"
+
+	"github.com/go-zookeeper/zk"
+
+	"github.com/hquorum/hquorum/internal/testkit/suite"
+	"github.com/hquorum/hquorum/internal/zk/proto"
+	"github.com/hquorum/hquorum/test/harness/peer"
+)
+
+// likeZetcd returns the address of a proxy that gives a quorum the quirks of zetcd.
+func likeZetcd(t *testing.T, quorum string) string {
+	t.Helper()
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	peer.Need(t, err)
+	peer.EndWith(t, l.Close)
+	go func() {
+		for client, err := l.Accept(); err == nil; client, err = l.Accept() {
+			go serveLikeZetcd(t, client, quorum)
+		}
+	}()
+	return l.Addr().String()
+}
+
+func serveLikeZetcd(t *testing.T, client net.Conn, quorum string) {
+	defer client.Close()
+	first := make([]byte, 4)
+	switch _, err := io.ReadFull(client, first); {
+	case err != nil:
+		return
+	case string(first) == "ruok":
+		_, _ = io.WriteString(client, "imok")
+		return
+	case first[0] != 0:
+		t.Errorf("got the word %q, for which zetcd allocates 2 GB; want only ruok", first)
+		return
+	}
+	server, err := net.Dial("tcp", quorum)
+	if err != nil {
+		return
+	}
+	defer server.Close()
+	var refusals sync.Map // by xid
+	go relay(server, io.MultiReader(strings.NewReader(string(first)), client), func(n int, request []byte) []byte {
+		switch op := proto.OpCode(binary.BigEndian.Uint32(request[4:])); {
+		case n > 0 && op == proto.OpGetACL:
+			refusals.Store(string(request[:4]), proto.APIError)
+		case n > 0 && op == proto.OpSync && string(request[12:]) == "/":
+			refusals.Store(string(request[:4]), proto.NoNode)
+		}
+		return request
+	})
+	relay(client, server, func(n int, reply []byte) []byte {
+		if n == 0 {
+			return reply[:len(reply)-1] // without the readOnly byte
+		}
+		if code, refused := refusals.LoadAndDelete(string(reply[:4])); refused {
+			return binary.BigEndian.AppendUint32(reply[:12], uint32(code.(proto.Code)))
+		}
+		return reply
+	})
+}
+
+// relay copies frames, and lets change replace each.
+func relay(to net.Conn, from io.Reader, change func(n int, frame []byte) []byte) {
+	defer to.Close()
+	for n := 0; ; n++ {
+		frame, err := proto.ReadFrame(from, 1<<20)
+		if err != nil {
+			return
+		}
+		frame = change(n, frame)
+		_, _ = to.Write(append(binary.BigEndian.AppendUint32(nil, uint32(len(frame))), frame...))
+	}
+}
+
+func TestTheWayFromZetcd(t *testing.T) {
+	suite.In(t, suite.Compat, suite.Sample)
+	s := newSite(t)
+	old := peer.Serve(t, 1, peer.HquorumOptions{})[0]
+	zetcd, c := likeZetcd(t, old.Addr()), peer.Client(t, old.Addr(), patience)
+	for _, path := range []string{"/hbase", "/hbase/hbaseid", "/hbase/rs", "/hbase/replication"} {
+		s.must(c.Create(path, []byte(path), 0, zk.WorldACL(zk.PermAll)))
+		s.must(s.admin.Put(t.Context(), "/zk/\x01\x01"+path, path))
+	}
+	for command, want := range map[string]string{
+		"status": "/hbase", "sessions": "zetcd has no", "zk getAcl /hbase": "cdrwa", "zk sync /": "Sync is OK",
+		"zk version": "it does not say", "znode /hbase/rs": "/hbase/rs",
+		"elect campaign --cluster /job --server a.example,1 -- /bin/echo worked": "worked",
+	} {
+		verb := strings.Fields(command)
+		at := min(len(verb), 2)
+		s.says(want, append(append(verb[:at:at], "--zk", zetcd), verb[at:]...)...)
+	}
+	s.says("zetcd", "check-backend", "--etcd-endpoints", s.etcd.Endpoint())
+
+	// A quorum that was there before goes on, also on a server with a new data directory.
+	s.stopServers()
+	s.forget(s.servers[0])
+	s.restartServers()
+
+	// A new one does not start, even if a job has been there first.
+	s.stopServers()
+	s.forget(s.servers...)
+	h := s.servers[0]
+	h.Replace(h.Binary(), "--prefix", "/new/")
+	s.refuses(h, "zetcd's znodes")
+	s.says("zookeeper", "zk", "--etcd-endpoints", s.etcd.Endpoint(), "--prefix", "/new/", "ls", "/")
+	for _, command := range s.printed(strings.ReplaceAll(s.refuses(h, "zetcd's znodes"), "ZETCD:2181", zetcd)) {
+		s.must(s.run(command...))
+	}
+	peer.Need(t, h.Restart())
+	s.says("/hbase/replication", "zk", "--zk", h.Addr(), "get", "--raw", "/hbase/replication")
+
+	// Unless it is told to.
+	other := s.servers[1]
+	other.Replace(other.Binary(), "--prefix", "/beside/", "--require-data=false")
+	peer.Need(t, other.Restart())
+}
