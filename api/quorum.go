@@ -128,7 +128,7 @@ func (s *service) questions(api asking) {
 	})
 	askQuorum(api, "/v1/tree", tagZnodes, "A znode and what is below it", func(ctx context.Context, in *someTree) (*Tree, error) {
 		t := &Tree{State: s.l.State(), Rows: []Branch{}}
-		return t, s.walk(ctx, t, in, in.Path, 0)
+		return t, walk(ctx, lookout.Znodes(s.l), t, in, in.Path, 0)
 	})
 }
 
@@ -172,12 +172,12 @@ type someTree struct {
 
 // walk adds the znode at a path and its descendants. It skips a descendant that has just been deleted, and lists only
 // the path of one that may not be read.
-func (s *service) walk(ctx context.Context, t *Tree, in *someTree, at string, depth int) error {
+func walk(ctx context.Context, read lookout.ZnodeFunc, t *Tree, in *someTree, at string, depth int) error {
 	if len(t.Rows) == in.Limit {
 		t.Cut = true
 		return nil
 	}
-	z, err := s.l.Znode(ctx, at)
+	z, err := read(ctx, at)
 	if depth > 0 && errors.Is(err, hbasemodel.ErrNoZnode) {
 		return nil
 	}
@@ -193,7 +193,7 @@ func (s *service) walk(ctx context.Context, t *Tree, in *someTree, at string, de
 		return nil
 	}
 	for _, name := range z.Children {
-		if err := s.walk(ctx, t, in, path.Join(at, name), depth+1); err != nil || t.Cut {
+		if err := walk(ctx, read, t, in, path.Join(at, name), depth+1); err != nil || t.Cut {
 			return err
 		}
 	}

@@ -111,7 +111,7 @@ func (x adminSource) Protected(p znode.Path) (protected bool) {
 	x.s.replica.View(func(v *replica.View) {
 		for ; !protected; p = p.Parent() {
 			n := v.Node(p)
-			protected = n != nil && len(n.ACL) > 0 && !slices.ContainsFunc(n.ACL, public)
+			protected = n == nil || len(n.ACL) > 0 && !slices.ContainsFunc(n.ACL, public)
 			if p == znode.Root {
 				return
 			}

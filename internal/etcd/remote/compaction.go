@@ -68,7 +68,7 @@ func (m *monitor) compactIfDue(ctx context.Context, kv pb.KVClient, h history) h
 	if err != nil {
 		return h
 	}
-	then, err := m.written.at(ctx, kv, max(h.oldest, now.created)) // a snapshot may have brought the key
+	then, err := m.written.at(ctx, kv, max(h.oldest, now.created))
 	if err != nil {
 		return h
 	}

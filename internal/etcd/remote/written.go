@@ -70,6 +70,9 @@ func (w *written) save(ctx context.Context, kv pb.KVClient) {
 	if err != nil {
 		return
 	}
+	if was.created == 0 { // the first value is where counting begins, because a snapshot can bring one
+		bytes = 0
+	}
 	put := &pb.PutRequest{Key: key, Value: strconv.AppendInt(nil, was.bytes+bytes, 10)}
 	answer, err := kv.Txn(ctx, &pb.TxnRequest{
 		Compare: []*pb.Compare{

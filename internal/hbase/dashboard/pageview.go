@@ -36,10 +36,11 @@ type pageView struct {
 	Cluster  string
 	Snapshot *hbasemodel.Snapshot
 
-	znodes   map[string]readZnode // read so far, by path
-	lookup   *lookup              // nil until it is needed
-	assessed *doctor.Anomalies    // nil until it is needed
-	members  *lookout.Members     // nil until it is needed
+	znodes    map[string]readZnode // read so far, by path
+	readZnode lookout.ZnodeFunc
+	lookup    *lookup           // nil until it is needed
+	assessed  *doctor.Anomalies // nil until it is needed
+	members   *lookout.Members  // nil until it is needed
 	// shownSessions are the rows of the sessions card, in order.
 	shownSessions []*hbasemodel.Session
 }

@@ -75,10 +75,10 @@ func (v *pageView) read(path string) (*lookout.Znode, error) {
 	}
 	ctx, cancel := v.asking(v.ctx)
 	defer cancel()
-	z, err := v.board.l.Znode(ctx, path)
 	if v.znodes == nil {
-		v.znodes = map[string]readZnode{}
+		v.znodes, v.readZnode = map[string]readZnode{}, lookout.Znodes(v.board.l)
 	}
+	z, err := v.readZnode(ctx, path)
 	v.znodes[path] = readZnode{z, err}
 	return z, err
 }

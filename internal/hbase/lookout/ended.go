@@ -111,6 +111,7 @@ func isSame(a, b doctor.Anomaly) bool { return a.Rule == b.Rule && a.Subject == 
 
 // Recall imports the events and anomalies of a Lookout that watched the same quorum at an earlier time.
 func (l *Lookout) Recall(earlier *Lookout) {
+	l.quoted.recall(&earlier.quoted)
 	l.model.Recall(earlier.model)
 	c := l.checkup
 	c.rememberOwn(earlier.ownEnded()...)

@@ -206,38 +206,6 @@ func (l *Lookout) publicNote(e hbasemodel.Event) string {
 	return "The details are " + visitor.Hidden + "."
 }
 
-// quoted remembers the znodes outside their cluster that the findings in events name. An event has only the message.
-type quoted struct {
-	mu     sync.Mutex
-	znodes map[findingKey][]string
-	lossy  map[string]bool // the rules of which some findings were forgotten
-}
-
-func (q *quoted) add(a doctor.Anomaly) {
-	if !slices.ContainsFunc(a.Znodes, func(at string) bool { return !root.Within(at, a.Cluster) }) {
-		return
-	}
-	q.mu.Lock()
-	defer q.mu.Unlock()
-	if q.znodes == nil {
-		q.znodes, q.lossy = map[findingKey][]string{}, map[string]bool{}
-	}
-	if len(q.znodes) >= maxTwins {
-		for key := range q.znodes {
-			q.lossy[key.rule] = true
-		}
-		clear(q.znodes)
-	}
-	q.znodes[byMessage(a)] = a.Znodes
-}
-
-func (q *quoted) get(a doctor.Anomaly) (znodes []string, forgotten bool) {
-	q.mu.Lock()
-	defer q.mu.Unlock()
-	znodes, known := q.znodes[byMessage(a)]
-	return znodes, !known && q.lossy[a.Rule]
-}
-
 // publicAssessment replaces what a visitor may not see of an assessment, whose slices it does not change.
 func (l *Lookout) publicAssessment(a *assessment) {
 	s := l.survey(context.Background())

@@ -73,14 +73,26 @@ type Decoded struct {
 // Znode asks for the znode at path. The error matches hbasemodel.ErrNoZnode,
 // hbasemodel.ErrHidden, hbasemodel.ErrBadPath or ErrAway, or says why the quorum could not answer.
 func (l *Lookout) Znode(ctx context.Context, path string) (*Znode, error) {
-	if err := l.away(); err != nil {
-		return nil, err
+	return Znodes(l)(ctx, path)
+}
+
+// ZnodeFunc is Lookout.Znode for one goroutine.
+type ZnodeFunc = func(ctx context.Context, path string) (*Znode, error)
+
+// Znodes returns l.Znode for an answer with many znodes. It reads the ACL of each ancestor only once.
+func Znodes(l *Lookout) ZnodeFunc {
+	s := l.patientSurvey(context.Background())
+	return func(ctx context.Context, path string) (*Znode, error) {
+		if err := l.away(); err != nil {
+			return nil, err
+		}
+		s.ctx = ctx
+		z, children, err := s.read(path)
+		if err != nil {
+			return nil, err
+		}
+		return l.show(z, children)
 	}
-	z, children, err := l.patientSurvey(ctx).read(path)
-	if err != nil {
-		return nil, err
-	}
-	return l.show(z, children)
 }
 
 // Data returns all the data of a znode. It returns the same errors as Znode, and hbasemodel.ErrHidden for a secret.

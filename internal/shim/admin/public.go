@@ -15,7 +15,7 @@ func (w *Words) RequiresLogin() bool { return w.closed.Load() }
 // Public returns words that name only what a client without a login can list.
 func (w *Words) Public() *Words { return &Words{answerer: w.answerer, public: true} }
 
-// readable reports whether a client without a login may read a znode and all its ancestors, as far as they exist.
+// readable reports whether a client without a login may read a znode and all its ancestors.
 func (w *Words) readable(p znode.Path) bool {
 	return !w.public || !w.RequiresLogin() && !w.source.Protected(p)
 }
@@ -35,7 +35,7 @@ func withHidden(o object, hidden int) object {
 	if hidden == 0 {
 		return o
 	}
-	const note = "ACLs protect these paths; hquorum serve --admin-show-protected shows them"
+	const note = "ACLs may protect these paths; hquorum serve --admin-show-protected shows them"
 	return append(o, member{"hidden_paths", hidden}, member{"hidden_note", note})
 }
 

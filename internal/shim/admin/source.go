@@ -35,7 +35,8 @@ type Source interface {
 	Sessions() []session.Info
 	// Ephemerals returns the sessions that have ephemeral znodes, sorted.
 	Ephemerals() []Owner
-	// Protected reports whether a client without a login may not read the znode at p, or one of its ancestors.
+	// Protected reports whether a client without a login may not read the znode at p, or one of its ancestors. A
+	// missing znode counts as protected, because it may have been until its deletion.
 	Protected(p znode.Path) bool
 	Watches() *watch.Manager
 	ResetConnections()

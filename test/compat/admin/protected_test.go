@@ -403,7 +403,7 @@ func TestVisitorsLoseAProtectedParent(t *testing.T) {
 	p, since := newPlanter(t, h.Addr()), time.Now()
 	p.put("/hbase/hbaseid", message("$id"), 0, readable)
 	p.put("/hbase/namespace/$early", message("$early"), 0, readable)
-	for _, args := range [][]string{nil, {"--cluster", "/hbase"}} {
+	for _, args := range [][]string{nil, {"--znode-parent", "/hbase"}} {
 		s := startDashboard(t, h, append(args, "--zk", h.Addr(), "--hbase-checks=false")...)
 		s.await("/v1/clusters/hbase/namespaces", marked("$early"))
 		p.protect("/hbase")

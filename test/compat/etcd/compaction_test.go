@@ -59,6 +59,7 @@ func (s *site) ownHistory(times, size int) func(int) {
 		for range times {
 			s.must(c.Set(path, make([]byte, size), -1))
 		}
+		time.Sleep(100 * time.Millisecond) // a server looks twice a second, and this quota is tiny
 	}
 }
 
@@ -126,10 +127,9 @@ func TestSmallWritesAreCompactedInTime(t *testing.T) {
 	s.startEtcd(peer.EtcdOptions{Args: []string{fmt.Sprint("--quota-backend-bytes=", smallQuota), "--unsafe-no-fsync"}})
 	s.serve(s.etcd.Endpoint())
 	write := s.ownHistory(1000, 10)
-	s.fill(25, write)
+	s.fill(25, write) // in two steps, because each has a time limit
 	s.fill(62, write)
 	poll.Until(s, patience, "a compaction", s.compacted)
-	t.Log(s.servers[0].LogTail(1), s.servers[1].LogTail(1))
 }
 
 func TestCompactionSparesANeighbour(t *testing.T) {
