@@ -30,10 +30,10 @@ func TestCreateInheritsTheACL(t *testing.T) {
 		"without a login": {parent: zk.WorldACL(zk.PermCreate), anonymous: true},
 		"another user's":  {parent: slices.Concat(bob, readers)},
 
-		"anyone creates":            {parent: slices.Concat(bob, creators), want: append(creators, ann(zk.PermAll)...)},
-		"only ann creates":          {parent: ann(createRead), want: slices.Concat(ann(createRead), ann(zk.PermAll))},
-		"ann may delete, too":       {parent: append(ann(noAdmin), creators...), want: append(ann(noAdmin), creators...)},
-		"anyone creates, anonymous": {parent: creators, want: zk.WorldACL(createRead | zk.PermDelete), anonymous: true},
+		"anyone creates":   {parent: slices.Concat(bob, creators), want: append(creators, ann(zk.PermAll)...)},
+		"only ann creates": {parent: ann(createRead), want: slices.Concat(ann(createRead), ann(zk.PermAll))},
+		"ann may delete":   {parent: append(ann(noAdmin), creators...), want: append(ann(noAdmin), creators...)},
+		"no login, anyone": {parent: creators, want: zk.WorldACL(createRead | zk.PermDelete), anonymous: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			ctx := t.Context()

@@ -15,7 +15,8 @@ import (
 
 // lostTree reports whether err says that the stored tree is damaged or gone, rather than out of reach.
 func lostTree(err error) bool {
-	return errors.Is(err, shim.ErrDamaged) || errors.Is(err, datadir.ErrMissing) || errors.As(err, new(fault.DamageError))
+	return errors.Is(err, shim.ErrDamaged) || errors.Is(err, datadir.ErrMissing) ||
+		errors.As(err, new(fault.DamageError))
 }
 
 // stepsFromHistory says how a single server gets its tree back from its history, or returns "" if it has none. The

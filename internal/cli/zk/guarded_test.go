@@ -41,7 +41,8 @@ func TestGuarded(t *testing.T) {
 		guard   bool
 		want    string
 	}{
-		{"delete --force /hbase/master", true, "Refused : /hbase/master; hquorum's guard (--guard) refuses it, not the ACL"},
+		{"delete --force /hbase/master", true,
+			"Refused : /hbase/master; hquorum's guard (--guard) refuses it, not the ACL"},
 		{"deleteall --force /hbase", true, "0 of 4 are gone: Refused : /hbase/master; hquorum's guard"},
 		{"set /hbase/master down", true, "HBase could not read this data"},
 		{"create -e /hbase/rs/r1 x", true, "HBase could not read this data"},

@@ -111,7 +111,8 @@ func regionServers(t Thresholds) []Rule {
 		{
 			ID: "R9", Name: "crash-unseen", Severity: Info, outage: cannotCause,
 			When: "hquorum cannot or may not connect to a server's RPC port, a proxy answers for that port, a " +
-				"firewall hides whether one does, or hquorum cannot keep the connection that " + advice.Serve("--unreachable-timeout") + " needs.",
+				"firewall hides whether one does, or hquorum cannot keep the connection that " +
+				advice.Serve("--unreachable-timeout") + " needs.",
 			Explanation: "To notice that a server has crashed, hquorum connects to the RPC port that the server's " +
 				"znode names. That does not work for this one. So if it crashes, hquorum notices it only " +
 				"after the session's timeout, and until then its regions are offline.",

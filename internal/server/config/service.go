@@ -36,9 +36,8 @@ func (s Service) CheckBeside(o *Options) error {
 	if !o.Alone() || o.GivenDataDir() || len(o.Join) > 0 {
 		return nil
 	}
-	service, _ := s.options("listen", "listen-tls") // a file that cannot be read proves nothing
-	_, noFile := os.Stat(s.File)
-	if _, neverStarted := os.Stat(service["data-dir"]); noFile != nil || neverStarted != nil {
+	service, _ := s.options("listen", "listen-tls")      // a file that cannot be read proves nothing
+	if !exists(s.File) || !exists(service["data-dir"]) { // it was removed, or has never started
 		return nil
 	}
 	taken := strings.Split(cmp.Or(service["listen"], defaultListen)+","+service["listen-tls"], ",")
@@ -51,6 +50,11 @@ func (s Service) CheckBeside(o *Options) error {
 		}
 	}
 	return nil
+}
+
+func exists(path string) bool {
+	_, err := os.Stat(path)
+	return err == nil
 }
 
 // foreground returns a command that runs the service's settings in a terminal, as the service's user.

@@ -88,17 +88,17 @@ func TestNoPlainPortWithoutOne(t *testing.T) {
 }
 
 func TestBadTLS(t *testing.T) {
-	const files = " --tls-cert-file=c --tls-client-ca-file=a"
+	const files, plain = " --tls-cert-file=c --tls-client-ca-file=a", "listen: :2181"
 	for name, c := range map[string]struct{ args, zoo, want string }{
-		"address":                  {"--listen= --listen-tls=2281" + files, "", `--listen-tls "2281" is not host:port`},
-		"no certificate":           {"--listen= --listen-tls=:1", "", "need --tls-cert-file"},
-		"no authorities":           {"--listen= --listen-tls=:1 --tls-cert-file=c", "", "needs --tls-client-ca-file"},
+		"address":                  {"--listen-tls=2281" + files, "", `--listen-tls "2281" is not host:port`},
+		"no certificate":           {"--listen-tls=:1", "", "need --tls-cert-file"},
+		"no authorities":           {"--listen-tls=:1 --tls-cert-file=c", "", "needs --tls-client-ca-file"},
 		"files for nothing":        {"--tls-cert-file=c", "", "give one of these"},
-		"who shows what":           {"--listen= --listen-tls=:1 --tls-client-auth=maybe" + files, "", "use need, want or none"},
-		"old version":              {"--listen= --listen-tls=:1 --tls-min-version=TLS1.1" + files, "", "use TLS1.2 or TLS1.3"},
-		"versions":                 {"--listen= --listen-tls=:1 --tls-min-version=1.3 --tls-max-version=1.2" + files, "", "is below"},
-		"handshakes":               {"--listen= --listen-tls=:1 --tls-max-handshakes=0" + files, "", "at least 1"},
-		"detection":                {"--listen= --listen-tls=:1 --tls-detection-timeout=0" + files, "", "--tls-detection-timeout 0s is too small: at least 1ms"},
+		"who shows what":           {"--listen-tls=:1 --tls-client-auth=maybe" + files, "", "use need, want or none"},
+		"old version":              {"--listen-tls=:1 --tls-min-version=TLS1.1" + files, "", "use TLS1.2 or TLS1.3"},
+		"versions":                 {"--listen-tls=:1 --tls-min-version=1.3 --tls-max-version=1.2" + files, "", "is below"},
+		"handshakes":               {"--listen-tls=:1 --tls-max-handshakes=0" + files, "", "at least 1"},
+		"detection":                {"--listen-tls=:1 --tls-detection-timeout=0" + files, "", "--tls-detection-timeout 0s is too small: at least 1ms"},
 		"crl":                      {"", zooTLSFiles + "ssl.crl=true", "not checked for revocation"},
 		"ocsp":                     {"", zooTLSFiles + "ssl.ocsp=true", "not checked for revocation"},
 		"a class":                  {"", zooTLSFiles + "ssl.context.supplier.class=a.B", "Java classes cannot be loaded"},
@@ -109,19 +109,20 @@ func TestBadTLS(t *testing.T) {
 		"a port without files":     {"", "secureClientPort=2281", "need --tls-cert-file"},
 		"a port without authority": {"", "secureClientPort=2281\nssl.keyStore.location=/s.pem", "needs --tls-client-ca-file"},
 	} {
-		if _, _, err := fill(t, strings.Fields(c.args), nil, "", c.zoo); err == nil || !strings.Contains(err.Error(), c.want) {
+		_, _, err := fill(t, strings.Fields(c.args), nil, plain, c.zoo)
+		if err == nil || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%s: %v, want %q", name, err, c.want)
 		}
 	}
 	// None of these is a fault.
 	for name, c := range map[string]struct{ args, zoo string }{
-		"nobody shows anything":  {"--listen= --listen-tls=:1 --tls-cert-file=c --tls-client-auth=none", ""},
+		"nobody shows anything":  {"--listen-tls=:1 --tls-cert-file=c --tls-client-auth=none", ""},
 		"both on one port":       {"--port-unification" + files, ""},
 		"no limit in ZooKeeper":  {"", zooTLSFiles + "netty.server.outstandingHandshake.limit=-1"},
 		"what is always so":      {"", zooTLSFiles + "client.certReload=true\nssl.authProvider=x509\nssl.x509.clientCertIdType=SDN\nfips-mode=false"},
 		"names of hosts are off": {"", zooTLSFiles + "ssl.hostnameVerification=false\nssl.clientHostnameVerification=true"},
 	} {
-		if o, _, err := fill(t, strings.Fields(c.args), nil, "", c.zoo); err != nil || o.TLS.ClientAddress {
+		if o, _, err := fill(t, strings.Fields(c.args), nil, plain, c.zoo); err != nil || o.TLS.ClientAddress {
 			t.Errorf("%s: %v, %+v", name, err, o.TLS)
 		}
 	}

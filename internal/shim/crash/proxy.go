@@ -18,13 +18,12 @@ const (
 	lookAttempts = 3
 )
 
-// reply is what the machine of a process does at unusedPort, unless a proxy accepts there.
+// reply is what the machine of a process does at unusedPort, unless a proxy accepts there. 0 means none yet.
 type reply int
 
 const (
-	noReplyYet reply = iota
 	// refusal proves that no proxy takes all ports, or that it is restarting.
-	refusal
+	refusal reply = iota + 1
 	// ignored proves nothing, because a firewall can hide a proxy.
 	ignored
 )

@@ -62,7 +62,8 @@ func (d *Detector) unseen() map[znode.SessionID]Unseen {
 			unseen[id] = Unseen{Why: err.Error(), Unreachable: p.names}
 		case err == nil && p.unused == ignored && p.ports != nil:
 			unseen[id] = Unseen{Why: fmt.Sprintf("%s does not refuse connections at the unused port %d, so it may "+
-				"be behind a proxy; let its firewall admit hquorum to that port", hostOf(string(p.ports[0])), unusedPort)}
+				"be behind a proxy; let its firewall admit hquorum to that port",
+				hostOf(string(p.ports[0])), unusedPort)}
 		case time.Now().Before(p.pulse.gaps) && d.o.UnreachableTimeout(p.paths[0]) > 0:
 			unseen[id] = Unseen{Why: fmt.Sprintf("%s closes idle connections within 3 s, so --unreachable-timeout "+
 				"cannot tell when its machine is off", p.ports[0])}

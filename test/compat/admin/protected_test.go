@@ -276,7 +276,8 @@ func (s site) showsAll(since, then time.Time, but string) {
 	found := s.search(since, then)
 	for name := range strings.FieldsSeq(`id writer version builder meta namespace table draining wal peer owner queue
 		log hfile snapshot flush tool grant key group lock region recovering archive stranger unknown data open
-		keymaster ephemeral nested nestedid kafka job value quota watched missed deleted gone lease below sibling orphan`) {
+		keymaster ephemeral nested nestedid kafka job value quota watched missed deleted gone lease
+		below sibling orphan`) {
 		if found[marker+name] == nil && !slices.Contains(strings.Fields(but), name) {
 			s.t.Errorf("%s shows %q; want %s, too", s.base, slices.Sorted(maps.Keys(found)), marker+name)
 		}

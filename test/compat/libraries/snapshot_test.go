@@ -5,13 +5,19 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os/exec"
+	"regexp"
+	"strings"
 	"testing"
 	"time"
+
+	"github.com/go-zookeeper/zk"
 
 	"github.com/hquorum/hquorum/internal/shim"
 	"github.com/hquorum/hquorum/internal/shim/mem"
 	"github.com/hquorum/hquorum/internal/snapshot"
 	"github.com/hquorum/hquorum/internal/snapshot/fromzk"
+	"github.com/hquorum/hquorum/internal/testkit/poll"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/internal/zk/client"
 	"github.com/hquorum/hquorum/shim/znode"
@@ -106,6 +112,58 @@ func TestSnapshotOfZooKeeper(t *testing.T) {
 	if _, stat, err := moved.Get(ctx, next, false); err != nil || uint64(stat.Czxid) <= uint64(info.LastZxid) {
 		t.Errorf("zxid %x after %v: %v", stat.Czxid, info.LastZxid, err)
 	}
+}
+
+// A client moves a znode from one end of the tree to the other, and back. No snapshot may silently lack it.
+func TestSnapshotOfABusyZooKeeper(t *testing.T) {
+	suite.In(t, suite.Compat, suite.Sample)
+	zookeeper, err := peer.StartQuorum(t.Context(), peer.KindZooKeeper, peer.QuorumOptions{})
+	peer.Need(t, err)
+	peer.Own(t, zookeeper)
+	c, open := peer.Client(t, zookeeper.Addr(), 30*time.Second), zk.WorldACL(zk.PermAll)
+	var creates []any
+	for _, path := range []string{"/a", "/a/token", "/z", "/z/deep"} {
+		creates = append(creates, &zk.CreateRequest{Path: path, Acl: open})
+	}
+	for n := range 2000 {
+		creates = append(creates, &zk.CreateRequest{Path: fmt.Sprint("/m", n), Acl: open})
+	}
+	_, err = c.Multi(creates...)
+	peer.Need(t, err)
+	go func() { // until the client is closed
+		for from, to := "/a/token", "/z/deep/token"; ; from, to = to, from {
+			move := []any{&zk.DeleteRequest{Path: from, Version: -1}, &zk.CreateRequest{Path: to, Acl: open}}
+			if _, err := c.Multi(move...); err != nil {
+				return
+			}
+		}
+	}()
+	save := func(more ...string) (file *bytes.Buffer, said string, err error) {
+		args := append([]string{"snapshot", "save", "--zk", zookeeper.Addr(), "-"}, more...)
+		cmd, stderr := exec.Command(peer.Current(t), args...), &strings.Builder{}
+		file = &bytes.Buffer{}
+		cmd.Stdout, cmd.Stderr = file, stderr
+		err = cmd.Run()
+		return file, stderr.String(), err
+	}
+	changed := regexp.MustCompile(`/(a|z/deep)\b.*--incomplete`)
+	poll.Until(t, time.Minute, "a save that meets a move", func() bool {
+		file, said, err := save()
+		if err != nil {
+			return changed.MatchString(said)
+		}
+		tree, err := snapshot.Open(file)
+		peer.Need(t, err)
+		if first, last := tree.Node("/a/token") != nil, tree.Node("/z/deep/token") != nil; first == last {
+			t.Fatalf("the snapshot has the znode first: %t, and last: %t; want exactly one", first, last)
+		}
+		return false
+	})
+	poll.Until(t, time.Minute, "a warning from --incomplete", func() bool {
+		_, said, err := save("--incomplete")
+		peer.Need(t, err)
+		return strings.Contains(said, "may be missing")
+	})
 }
 
 func connect(t *testing.T, o client.Options) *client.Session {
