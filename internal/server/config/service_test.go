@@ -39,7 +39,7 @@ func TestBesideTheService(t *testing.T) {
 		}
 		o, _, err := fill(t, strings.Fields(c.args), nil, "", "")
 		if err != nil {
-			t.Fatalf("%s: %v", name, err)
+			t.Fatalf("%s: got %v; want valid options", name, err)
 		}
 		if err := s.CheckBeside(o); (err != nil) != c.refused {
 			t.Errorf("%s: got %v; want a refusal: %v", name, err, c.refused)

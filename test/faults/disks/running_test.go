@@ -171,7 +171,7 @@ func TestSingleServerRestoresFromItsHistory(t *testing.T) {
 					shell := exec.Command("sh", "-c", strings.Replace(command[1], "hquorum ", s.Binary()+" ", 1))
 					shell.Dir = s.Dir
 					if out, err := shell.CombinedOutput(); err != nil {
-						t.Fatalf("%s: %v: %s", command[1], err, out)
+						t.Fatalf("%s: got %v: %s; want the advice to work", command[1], err, out)
 					}
 				}
 				if err := s.Restart(); err != nil {
