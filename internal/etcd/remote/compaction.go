@@ -56,8 +56,11 @@ func (m *monitor) fullest() (fullest membership.Database) {
 // compactIfDue drops the older half of hquorum's revisions before they fill the quota. It returns what remains of h.
 func (m *monitor) compactIfDue(ctx context.Context, kv pb.KVClient, h history) history {
 	d := m.fullest()
-	if d.Quota == 0 || d.InUse < d.Quota/2 || time.Since(h.since) < compactionTime {
+	if d.Quota == 0 || d.InUse < d.Quota/2 {
 		h.problem = ""
+		return h
+	}
+	if time.Since(h.since) < compactionTime {
 		return h
 	}
 	now, err := m.written.at(ctx, kv, 0)

@@ -43,7 +43,9 @@ func (h history) next(ctx context.Context, kv pb.KVClient, prefix string) histor
 	_, err = kv.Range(ctx, &pb.RangeRequest{Key: []byte(prefix), CountOnly: true, Revision: max(h.oldest, 1)})
 	switch err = rpctypes.Error(err); {
 	case errors.Is(err, rpctypes.ErrCompacted), errors.Is(err, rpctypes.ErrFutureRev):
-		return historyFrom(last)
+		next := historyFrom(last)
+		next.problem = h.problem // a neighbour's data outlasts etcd's own compactions
+		return next
 	case err != nil:
 		return h
 	case h.oldest == 0:

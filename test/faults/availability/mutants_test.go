@@ -68,7 +68,7 @@ var planted = []mutant{
 		"	for _, p := range r.Data {\n		switch n := lookup(v, p); {\n		case n == nil:\n			c.o.Watches.AddData(p, c)",
 	}}},
 	{name: "a region server is taken for dead when it loses its connection", faults: []string{"client-reset"}, edits: []edit{{
-		"internal/shim/crash/judge.go", "return !accepts && unprompted && !p.shared && !p.proxied(),",
+		"internal/shim/crash/judge.go", "return !accepts && unprompted && !p.shared && p.direct(),",
 		"return true || unprompted,",
 	}, {
 		"internal/shim/crash/judge.go", "if t.Lives || s.vanished && t.LineOpen {", "if t.Lives && false {",

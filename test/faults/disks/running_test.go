@@ -285,7 +285,8 @@ func TestSlowLeaderHandsOver(t *testing.T) {
 	if said := get(slow, "/readyz"); !strings.Contains(said, named) {
 		t.Errorf("/readyz = %q; want %q", said, named)
 	}
-	if want := fmt.Sprintf("hquorum_disk_trouble{dir=%q} 1", slow.DataDir()); !strings.Contains(get(slow, "/metrics"), want) {
+	want := fmt.Sprintf("hquorum_disk_trouble{dir=%q} 1", slow.DataDir())
+	if !strings.Contains(get(slow, "/metrics"), want) {
 		t.Errorf("/metrics lacks %s", want)
 	}
 }
