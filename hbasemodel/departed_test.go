@@ -314,10 +314,12 @@ func TestDeparturesAreBounded(t *testing.T) {
 		t.Errorf("%d departures are remembered", n)
 	}
 	q.m.Reset()
+	q.m.Put(Znode{Path: "/other/hbaseid"})
+	q.m.Departed(Departure{Path: "/other/rs/b,1,1"})
 	for range mostTold + 10 {
 		q.m.Departed(Departure{Path: "/hbase/rs/a,1,1"})
 	}
-	if n := len(q.m.told); n != mostTold {
-		t.Errorf("%d departures are held until Ready", n)
+	if n, other := len(q.m.told["/hbase"]), len(q.m.told["/other"]); n != mostTold || other != 1 {
+		t.Errorf("%d and %d departures are held until Ready; want %d and 1", n, other, mostTold)
 	}
 }

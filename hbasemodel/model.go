@@ -69,7 +69,7 @@ type knowledge struct {
 	secrets  map[string]*secrets // by parent
 	// coming is the tree that is being told, from New or Reset to Ready, else nil.
 	coming map[string]*cluster
-	told   []Departure // since Reset
+	told   map[string][]Departure // since Reset
 }
 
 var _ Sink = (*Model)(nil)
@@ -153,7 +153,7 @@ func (m *Model) Put(z Znode) {
 		return
 	}
 	n := newNode(rel, z)
-	n.closed = m.closed || z.Hidden || !z.Public()
+	n.closed = m.closed || !z.Public()
 	m.set(parent, rel, n, z.Stat.Mzxid)
 }
 
@@ -165,7 +165,7 @@ func (m *Model) Delete(path string, zxid int64) {
 	}
 }
 
-// mostTold bounds the departures that are held between Reset and Ready; it is more than
+// mostTold bounds the departures that are held for one cluster between Reset and Ready; it is more than
 // hquorum keeps.
 const mostTold = 16384
 
@@ -180,9 +180,11 @@ func (m *Model) Departed(d Departure) {
 		return
 	}
 	if m.coming != nil {
-		if m.told = append(m.told, d); len(m.told) > mostTold {
-			m.told = m.told[1:]
+		if m.told == nil {
+			m.told = map[string][]Departure{}
 		}
+		told := append(m.told[parent], d)
+		m.told[parent] = told[max(len(told)-mostTold, 0):]
 		return
 	}
 	if c := m.clusters[parent]; c != nil {
@@ -285,7 +287,11 @@ func (m *Model) Ready(zxid int64, at time.Time) {
 // explain gives the departures that were told since Reset to the clusters as they were
 // before it, where the znodes that are gone meanwhile still are, or else to the new ones.
 func (m *Model) explain(at time.Time) (events []Event) {
-	for _, d := range m.told {
+	var all []Departure
+	for _, parent := range slices.Sorted(maps.Keys(m.told)) {
+		all = append(all, m.told[parent]...)
+	}
+	for _, d := range all {
 		parent, rel, _ := m.locate(d.Path, false)
 		now := m.coming[parent]
 		if now == nil { // what is gone has no views

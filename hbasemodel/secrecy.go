@@ -67,6 +67,11 @@ func (m *Model) NoteLogin(parent string) {
 
 // noteACL follows the ACL of a znode that is about to be set. m.mu is held.
 func (m *Model) noteACL(parent string, n *node) {
+	if c := m.clusters[parent]; c != nil && n.origin.Hidden {
+		// The source cannot read the ACL that hides what it has shown before.
+		was := c.held(n.rel)
+		n.closed = n.closed || was != nil && (was.closed || !was.origin.Hidden)
+	}
 	if !n.closed {
 		if s := m.secrets[parent]; s != nil {
 			delete(s.tightened, n.rel)

@@ -155,7 +155,7 @@ func (c *Client) Close() error {
 	if c.monitor.compacts {
 		ctx, cancel := context.WithTimeout(context.Background(), pollInterval)
 		defer cancel()
-		c.monitor.written.save(ctx, pb.NewKVClient(c.Client.ActiveConnection()))
+		c.monitor.written.save(ctx, pb.NewKVClient(c.Client.ActiveConnection()), minWritten)
 	}
 	return c.disconnect()
 }

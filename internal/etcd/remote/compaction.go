@@ -61,6 +61,7 @@ func (m *monitor) compactIfDue(ctx context.Context, kv pb.KVClient, h history) h
 		return h
 	}
 	if time.Since(h.since) < compactionTime {
+		m.written.save(ctx, kv, 0) // an idle etcd would keep reporting its size from before the compaction
 		return h
 	}
 	now, err := m.written.at(ctx, kv, 0)

@@ -115,7 +115,7 @@ func (m *monitor) followHistory(kv pb.KVClient) {
 	h := m.history
 	m.mu.Unlock()
 	if h = h.next(ctx, kv, m.prefix); m.compacts {
-		m.written.save(ctx, kv)
+		m.written.save(ctx, kv, minWritten)
 		h = m.compactIfDue(ctx, kv, h)
 	}
 	m.update(func() { m.history = h })

@@ -60,10 +60,11 @@ func (w *written) at(ctx context.Context, kv pb.KVClient, revision int64) (count
 	return count{bytes, found.Kvs[0].CreateRevision, found.Kvs[0].ModRevision}, nil
 }
 
-// save adds the pending bytes to the key, unless the tree is gone. If that fails, they stay pending.
-func (w *written) save(ctx context.Context, kv pb.KVClient) {
+// save adds the pending bytes to the key, unless they are fewer than least, or the tree is gone. If that fails, they
+// stay pending.
+func (w *written) save(ctx context.Context, kv pb.KVClient, least int64) {
 	bytes, key := w.pending.Load(), []byte(w.prefix+writtenKey)
-	if bytes < minWritten {
+	if bytes < least {
 		return
 	}
 	was, err := w.at(ctx, kv, 0)

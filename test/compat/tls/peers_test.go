@@ -120,7 +120,7 @@ func TestJavaAsWithZooKeeper(t *testing.T) {
 	super := p.ca.Issue(t, certstest.Spec{Name: "root"}).Write(t, p.dir, "super.pem")
 	secure, theirs := freePort(t), freePort(t)
 	more := map[string]string{"ssl.clientAuth": "want", "X509AuthenticationProvider.superUser": "CN=root"}
-	h := server(t, p.zooCfg(secure, more))
+	h := server(t, p.zooCfg(secure, more), "--4lw-whitelist", "*") // as that ZooKeeper has
 	z := zookeeper(t, p.zooCfg(theirs, more))
 	for _, c := range []struct {
 		name, trust, identity string
