@@ -183,8 +183,9 @@ func (m *Model) Departed(d Departure) {
 		if m.told == nil {
 			m.told = map[string][]Departure{}
 		}
-		told := append(m.told[parent], d)
-		m.told[parent] = told[max(len(told)-mostTold, 0):]
+		if m.told[parent] = append(m.told[parent], d); len(m.told[parent]) > mostTold {
+			m.told[parent] = m.told[parent][1:]
+		}
 		return
 	}
 	if c := m.clusters[parent]; c != nil {
