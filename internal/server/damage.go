@@ -19,11 +19,14 @@ func lostTree(err error) bool {
 		errors.As(err, new(fault.DamageError))
 }
 
-// stepsFromHistory says how a single server gets its tree back from its history, or returns "" if it has none. The
-// data directory stays in place, because it may be a mount point.
-func stepsFromHistory(o config.Options) string {
+// stepsFromHistory says how a single server gets its tree back from its history, or returns "" if it has none, or if
+// that does not help against cause. The data directory stays in place, because it may be a mount point.
+func stepsFromHistory(o config.Options, cause error) string {
 	history := historyDir(o)
-	if _, err := os.Stat(filepath.Join(history, "version-2")); !o.Alone() || history == "" || err != nil {
+	if !lostTree(cause) || !o.Alone() || history == "" {
+		return ""
+	}
+	if _, err := os.Stat(filepath.Join(history, "version-2")); err != nil {
 		return ""
 	}
 	aside, etcd := "", datadir.Dir{Path: o.DataDir}.Etcd()

@@ -125,7 +125,7 @@ func judge(o config.Options, tree shim.Checked, err error, warnings ...error) (V
 
 // withSteps adds the way back from the history, if that helps against err.
 func (v Verdict) withSteps(o config.Options, err error) Verdict {
-	if steps := stepsFromHistory(o); lostTree(err) && steps != "" {
+	if steps := stepsFromHistory(o, err); steps != "" {
 		v.Problems = append(v.Problems, steps)
 	}
 	return v

@@ -102,10 +102,11 @@ func set(ctx context.Context, c *call) error {
 }
 
 func deleteOne(ctx context.Context, c *call) error {
-	if _, err := c.Exists(ctx, c.path, false); !errors.Is(err, proto.NoNode) {
-		if err := c.spareHBase(ctx, []znode.Path{c.path}, nil); err != nil {
+	if refusal := c.spareHBase(ctx, []znode.Path{c.path}, nil); refusal != nil {
+		if _, err := c.Exists(ctx, c.path, false); errors.Is(err, proto.NoNode) {
 			return err
 		}
+		return refusal
 	}
 	if err := c.Delete(ctx, c.path, c.version()); err != nil {
 		return err

@@ -82,7 +82,6 @@ func newClient(client *clientv3.Client, s survey, config Config) (*Client, error
 	m := &monitor{
 		prefix: config.Prefix, endpoints: s.states(), use: client.SetEndpoints, disconnect: config.dialer.disconnect,
 		log: config.Log, members: s.members, history: s.history, cluster: s.cluster, pd: s.pd,
-		compacts: !config.NoCompaction,
 	}
 	c := &Client{PD: s.pd, Version: s.oldest.String(), config: config, monitor: m, Conn: etcd.Conn{
 		Client: client, KV: pb.NewKVClient(client.ActiveConnection()),
@@ -99,7 +98,7 @@ func newClient(client *clientv3.Client, s survey, config Config) (*Client, error
 	}
 	m.start()
 	c.Conn = m.terms.Bound(c.Conn, m.toLeader)
-	if m.compacts {
+	if !config.NoCompaction {
 		m.written = &written{KVClient: c.KV, prefix: config.Prefix}
 		c.KV = m.written
 		c.startInventory()
@@ -152,7 +151,7 @@ func (c *Client) Verify(ctx context.Context) error { return c.monitor.verify(ctx
 func (c *Client) Close() error {
 	c.inventory.Do(func() {}) // it must not start later
 	c.monitor.close()
-	if c.monitor.compacts {
+	if c.monitor.written != nil {
 		ctx, cancel := context.WithTimeout(context.Background(), pollInterval)
 		defer cancel()
 		c.monitor.written.save(ctx, pb.NewKVClient(c.Client.ActiveConnection()), minWritten)

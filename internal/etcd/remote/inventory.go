@@ -114,7 +114,7 @@ func (m *monitor) followHistory(kv pb.KVClient) {
 	m.mu.Lock()
 	h := m.history
 	m.mu.Unlock()
-	if h = h.next(ctx, kv, m.prefix); m.compacts {
+	if h = h.next(ctx, kv, m.prefix); m.written != nil {
 		m.written.save(ctx, kv, minWritten)
 		h = m.compactIfDue(ctx, kv, h)
 	}

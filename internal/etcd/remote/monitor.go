@@ -37,7 +37,6 @@ type monitor struct {
 	prefix     string
 	cluster    uint64 // the ID of the etcd that the client started on
 	pd         bool
-	compacts   bool
 	written    *written // nil unless it compacts
 	endpoints  []*endpoint
 	use        func(endpoints ...string) // sets the client's endpoints
