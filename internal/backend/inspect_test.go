@@ -118,6 +118,18 @@ func (s stopped) shiftApplied(by int64) {
 	})
 }
 
+// endsWithTwoPutsOf reports whether the two newest revisions of the database both contain mark.
+func (s stopped) endsWithTwoPutsOf(mark string) (both bool) {
+	s.update(schema.Key, func(b *bbolt.Bucket) error {
+		revisions := b.Cursor()
+		_, last := revisions.Last()
+		_, previous := revisions.Prev()
+		both = bytes.Contains(last, []byte(mark)) && bytes.Contains(previous, []byte(mark))
+		return nil
+	})
+	return both
+}
+
 // putMarks puts the keys k/from to k/to-1, whose values have 3 kB and begin with "mark<number>.".
 func putMarks(t *testing.T, b *Backend, from, to int) {
 	t.Helper()
@@ -295,10 +307,16 @@ func TestFollowerAhead(t *testing.T) {
 func TestDamagedIndexAfterRepeatedPut(t *testing.T) {
 	c := newTrio(t, nil)
 	c.start("n1", "n2", "n3")
-	putMarks(t, c.running["n1"], 0, 2)
-	putMarks(t, c.running["n1"], 1, 2)
-	c.stop("n1")
 	s := stopped{t, c.configs["n1"].Dir}
+	for {
+		putMarks(t, c.running["n1"], 0, 2)
+		putMarks(t, c.running["n1"], 1, 2)
+		c.stop("n1")
+		if s.endsWithTwoPutsOf("mark1.") {
+			break
+		}
+		c.start("n1") // a new leader has put its generation between the marks, or after them
+	}
 	s.must(CheckData(s.dir))
 	s.shiftApplied(1 << 51)
 	if err := CheckData(s.dir); !errors.Is(err, ErrDir) {
