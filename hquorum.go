@@ -13,7 +13,7 @@ import (
 	"github.com/hquorum/hquorum/backend"
 	"github.com/hquorum/hquorum/hbasemodel"
 	whole "github.com/hquorum/hquorum/internal/backend"
-	"github.com/hquorum/hquorum/internal/base/advice"
+	"github.com/hquorum/hquorum/internal/base/textfmt"
 	"github.com/hquorum/hquorum/internal/server/instance"
 	"github.com/hquorum/hquorum/locate"
 	"github.com/hquorum/hquorum/quorum"
@@ -62,7 +62,7 @@ func Open(ctx context.Context, o Options) (_ *Quorum, err error) {
 	q.ctx, q.cancel = context.WithCancel(context.Background())
 	defer func() {
 		if err != nil {
-			err = errors.Join(fmt.Errorf("hquorum: %w", advice.Fields(err)), q.Close())
+			err = errors.Join(fmt.Errorf("hquorum: %w", textfmt.FlagsAsFields(err)), q.Close())
 		}
 	}()
 	if o.Listen == "" {
@@ -171,12 +171,12 @@ func (q *Quorum) Done() <-chan struct{} { return q.failed }
 func (q *Quorum) Err() error {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	return advice.Fields(q.why)
+	return textfmt.FlagsAsFields(q.why)
 }
 
 // Health is nil while requests are answered, and otherwise says why they are not. That can pass by itself, unless Done
 // is closed.
-func (q *Quorum) Health() error { return advice.Fields(q.server.Health()) }
+func (q *Quorum) Health() error { return textfmt.FlagsAsFields(q.server.Health()) }
 
 // Addr is where ZooKeeper's clients connect, nil without Options.Listen.
 func (q *Quorum) Addr() net.Addr { return q.address }

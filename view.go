@@ -7,9 +7,9 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/shimsource"
-	"github.com/hquorum/hquorum/internal/base/pause"
 	"github.com/hquorum/hquorum/internal/base/supervisor"
-	"github.com/hquorum/hquorum/internal/shim/record"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
+	"github.com/hquorum/hquorum/internal/storage/record"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
@@ -50,7 +50,7 @@ func (q *Quorum) show(ctx context.Context, zxid int64) error {
 		if q.Err() != nil {
 			return q.Err()
 		}
-		if err := pause.For(ctx, time.Millisecond); err != nil {
+		if err := timeouts.Sleep(ctx, time.Millisecond); err != nil {
 			return err
 		}
 	}

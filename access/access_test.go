@@ -18,7 +18,7 @@ import (
 	"github.com/hquorum/hquorum/certs"
 	"github.com/hquorum/hquorum/hbasemodel/zksource"
 	"github.com/hquorum/hquorum/internal/testkit/certstest"
-	"github.com/hquorum/hquorum/internal/zk/client"
+	"github.com/hquorum/hquorum/internal/zkclient"
 	"github.com/hquorum/hquorum/quorum"
 	"github.com/hquorum/hquorum/sasl"
 	"github.com/hquorum/hquorum/shim"
@@ -99,7 +99,7 @@ func bounded(t *testing.T, d time.Duration) context.Context {
 // whoAmI asks the server over package client.
 func whoAmI(t *testing.T, address string, a access.Access) []string {
 	t.Helper()
-	s, err := client.Connect(bounded(t, 20*time.Second), client.Options{Servers: []string{address}, Access: a, Timeout: 10 * time.Second, CallTimeout: 10 * time.Second})
+	s, err := zkclient.Connect(bounded(t, 20*time.Second), zkclient.Options{Servers: []string{address}, Access: a, Timeout: 10 * time.Second, CallTimeout: 10 * time.Second})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -198,7 +198,7 @@ func TestGoZookeeperComesIn(t *testing.T) {
 func enter(t *testing.T, address string, a access.Access) error {
 	t.Helper()
 	if a.SASL != nil {
-		s, err := client.Connect(bounded(t, 20*time.Second), client.Options{Servers: []string{address}, Access: a, Timeout: 10 * time.Second, CallTimeout: 10 * time.Second})
+		s, err := zkclient.Connect(bounded(t, 20*time.Second), zkclient.Options{Servers: []string{address}, Access: a, Timeout: 10 * time.Second, CallTimeout: 10 * time.Second})
 		if err == nil {
 			s.Close()
 		}

@@ -8,7 +8,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/hquorum/hquorum/hbasemodel"
-	"github.com/hquorum/hquorum/internal/base/advice"
+	"github.com/hquorum/hquorum/internal/base/textfmt"
 	"github.com/hquorum/hquorum/internal/hbase/query"
 )
 
@@ -148,7 +148,7 @@ func (s *service) whyNoDepartures(ctx context.Context, none hbasemodel.Keeping) 
 	if err != nil || about.KeepsDepartures { // the answer's state says that the quorum is away
 		return none
 	}
-	why := "ZooKeeper does not record that" + advice.Either("; --zk-data reads it from ZooKeeper's files", "")
+	why := "ZooKeeper does not record that" + textfmt.FlagOrField("; --zk-data reads it from ZooKeeper's files", "")
 	if about.Kind == "hquorum" {
 		why = "hquorum keeps no departures here, hides them because of ACLs, or is of release 1.7"
 	}

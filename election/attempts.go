@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/base/pause"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
 )
 
 const (
@@ -16,7 +16,7 @@ const (
 func attempts(ctx context.Context) func(yield func() bool) {
 	return func(yield func() bool) {
 		wait := time.Duration(0)
-		for pause.For(ctx, wait) == nil && yield() {
+		for timeouts.Sleep(ctx, wait) == nil && yield() {
 			wait = min(max(2*wait, minRetryDelay), maxRetryDelay)
 		}
 	}

@@ -10,7 +10,7 @@ import (
 	"github.com/go-zookeeper/zk"
 
 	"github.com/hquorum/hquorum/hbasemodel/payload"
-	"github.com/hquorum/hquorum/internal/zk/gozk"
+	"github.com/hquorum/hquorum/internal/zkclient"
 	"github.com/hquorum/hquorum/quorum"
 )
 
@@ -84,11 +84,11 @@ func (c *candidacy) takeOffice(ctx, first context.Context) (*Term, error) {
 
 // contend makes the znode, unless somebody has, and returns it. The error is errPassed if the
 // candidate is no longer the first, and has not made it.
-func (c *candidacy) contend(ctx, first context.Context) (s gozk.Observation, err error) {
+func (c *candidacy) contend(ctx, first context.Context) (s zkclient.Observation, err error) {
 	for range attempts(ctx) {
 		passed := first.Err() != nil
 		if passed {
-			s, err = gozk.Look(ctx, c.Client, c.master()) // a create of unknown outcome is over then
+			s, err = zkclient.Look(ctx, c.Client, c.master()) // a create of unknown outcome is over then
 		} else if err = c.create(ctx, first); err == nil {
 			s, err = c.look(ctx)
 		}
@@ -119,7 +119,7 @@ func (c *candidacy) create(ctx, first context.Context) error {
 	mayBeThere := errors.Is(err, zk.ErrNodeExists) || again(err) || first.Err() != nil
 	switch {
 	case errors.Is(err, zk.ErrNoNode):
-		return gozk.MakeDirectories(ctx, c.Client, c.backups(), c.ACL)
+		return zkclient.MakeDirectories(ctx, c.Client, c.backups(), c.ACL)
 	case mayBeThere:
 		return nil
 	}
@@ -128,7 +128,7 @@ func (c *candidacy) create(ctx, first context.Context) error {
 
 // await waits while another one is in office. As in HBase a look now and then makes up
 // for an event that is lost.
-func (c *candidacy) await(ctx context.Context, s gozk.Observation) {
+func (c *candidacy) await(ctx context.Context, s zkclient.Observation) {
 	t := time.NewTimer(c.Client.Timeout())
 	defer t.Stop()
 	select {
@@ -138,7 +138,7 @@ func (c *candidacy) await(ctx context.Context, s gozk.Observation) {
 	}
 }
 
-func (c *candidacy) look(ctx context.Context) (s gozk.Observation, err error) {
+func (c *candidacy) look(ctx context.Context) (s zkclient.Observation, err error) {
 	s.Data, s.Stat, s.Changed, err = c.Client.Watch(ctx, c.master())
 	return s, err
 }
@@ -150,10 +150,10 @@ func (c *candidacy) sync(ctx context.Context) (asked time.Time, err error) {
 }
 
 // get reads a znode, with a nil Stat if there is none.
-func (c *candidacy) get(ctx context.Context, path string) (s gozk.Observation, err error) {
+func (c *candidacy) get(ctx context.Context, path string) (s zkclient.Observation, err error) {
 	s.Data, s.Stat, err = c.Client.Get(ctx, path)
 	if errors.Is(err, zk.ErrNoNode) {
-		return gozk.Observation{}, nil
+		return zkclient.Observation{}, nil
 	}
 	return s, err
 }
@@ -168,13 +168,13 @@ func again(err error) bool {
 }
 
 // mine says that the candidacy made the znode.
-func (c *candidacy) mine(s gozk.Observation) bool {
+func (c *candidacy) mine(s zkclient.Observation) bool {
 	return s.Stat != nil && s.Stat.EphemeralOwner == c.Client.ID() && bytes.Equal(s.Data, c.data)
 }
 
 // copied reports whether a master znode is the persistent copy that HBase keeps in the quorum of
 // hbase.client.zookeeper.quorum (ClientZKSyncer). Package stayout finds no splitWAL there.
-func copied(s gozk.Observation) bool {
+func copied(s zkclient.Observation) bool {
 	return s.Stat != nil && s.Stat.EphemeralOwner == 0 && leaderOf(s.Data, s.Stat).Err == nil
 }
 
@@ -187,7 +187,7 @@ func (c *candidacy) register(ctx context.Context) error {
 		_, err := c.Client.Create(ctx, c.backup(), c.data, zk.FlagEphemeral, c.ACL)
 		switch {
 		case errors.Is(err, zk.ErrNoNode):
-			return cmp.Or(gozk.MakeDirectories(ctx, c.Client, c.backups(), c.ACL), errAgain)
+			return cmp.Or(zkclient.MakeDirectories(ctx, c.Client, c.backups(), c.ACL), errAgain)
 		case !errors.Is(err, zk.ErrNodeExists):
 			return err
 		}

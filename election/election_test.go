@@ -13,7 +13,7 @@ import (
 
 	"github.com/hquorum/hquorum/election"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
-	"github.com/hquorum/hquorum/internal/shim/mem"
+	"github.com/hquorum/hquorum/internal/storage/memstore"
 	"github.com/hquorum/hquorum/quorum"
 )
 
@@ -188,7 +188,7 @@ func TestJava(t *testing.T) {
 // Whatever became of the create that lost its answer, there is one term, and the
 // znode is its own.
 func TestUnknownOutcome(t *testing.T) {
-	for _, outcome := range []mem.Outcome{mem.LostAnswer, mem.LostRequest, mem.Late, mem.Unavailable} {
+	for _, outcome := range []memstore.Outcome{memstore.LostAnswer, memstore.LostRequest, memstore.Late, memstore.Unavailable} {
 		bubble(t, func(t *testing.T, r *rig) {
 			a, see := r.candidate("a", 1), plain(t, r.server)
 			r.failing(outcome, 200*time.Millisecond)
@@ -210,12 +210,12 @@ func TestGivenUpInMidCreate(t *testing.T) {
 	bubble(t, func(t *testing.T, r *rig) {
 		a, see := r.candidate("a", 1), plain(t, r.server)
 		ctx, cancel := context.WithCancel(t.Context())
-		h := mem.Hook(func(c mem.Call) mem.Fault {
+		h := memstore.Hook(func(c memstore.Call) memstore.Fault {
 			if elects(c) {
 				cancel()
-				return mem.Fault{Before: time.Second}
+				return memstore.Fault{Before: time.Second}
 			}
-			return mem.Fault{}
+			return memstore.Fault{}
 		})
 		r.hook.Store(&h)
 		if _, err := a.Campaign(ctx); !errors.Is(err, context.Canceled) {

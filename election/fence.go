@@ -8,7 +8,7 @@ import (
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 
-	"github.com/hquorum/hquorum/internal/zk/gozk"
+	"github.com/hquorum/hquorum/internal/zkclient"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
@@ -37,7 +37,7 @@ func (c *candidacy) fence(ctx context.Context, t *Term) ([]clientv3.Cmp, error) 
 
 // checkEtcd makes sure that the etcd knows the master that the candidate waits for: it
 // would find out that it has no fence when it is needed, else. Once is enough.
-func (c *candidacy) checkEtcd(ctx context.Context, s gozk.Observation) error {
+func (c *candidacy) checkEtcd(ctx context.Context, s zkclient.Observation) error {
 	if c.Etcd == nil || c.checked || znode.Owner(s.Stat.EphemeralOwner).Kind() != znode.Ephemeral {
 		return nil
 	}
@@ -58,7 +58,7 @@ func (c *candidacy) recorded(ctx context.Context, epoch int64, data []byte) erro
 	if err != nil || len(resp.Kvs) > 0 && bytes.HasSuffix(resp.Kvs[0].Value, data) {
 		return err
 	}
-	s, err := gozk.Look(ctx, c.Client, c.master())
+	s, err := zkclient.Look(ctx, c.Client, c.master())
 	switch {
 	case err != nil:
 		return err

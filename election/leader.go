@@ -9,7 +9,7 @@ import (
 	"github.com/go-zookeeper/zk"
 
 	"github.com/hquorum/hquorum/hbasemodel/payload"
-	"github.com/hquorum/hquorum/internal/zk/gozk"
+	"github.com/hquorum/hquorum/internal/zkclient"
 )
 
 // Leader is who is in office: a Go candidate or a Java master.
@@ -56,7 +56,7 @@ func (e *Election) Observe(ctx context.Context, tell func(Leader)) error {
 	last := Leader{Epoch: -1}
 	c := &candidacy{Options: e.o}
 	for {
-		var s gozk.Observation
+		var s zkclient.Observation
 		err := persist(ctx, func() (err error) {
 			s, err = c.look(ctx)
 			return err

@@ -8,7 +8,7 @@ import (
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
 
-	"github.com/hquorum/hquorum/internal/base/pause"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
 )
 
 // renewals is how many times a lease is renewed within one session timeout.
@@ -48,7 +48,7 @@ func newLease(ctx context.Context, o Options) (*lease, error) {
 func (l *lease) keep() {
 	defer close(l.done)
 	defer l.cancel()
-	for pause.For(l.ctx, max(l.o.Client.Timeout()/renewals, minRetryDelay)) == nil && l.prolong() {
+	for timeouts.Sleep(l.ctx, max(l.o.Client.Timeout()/renewals, minRetryDelay)) == nil && l.prolong() {
 	}
 }
 

@@ -10,7 +10,7 @@ import (
 
 	"github.com/hquorum/hquorum/election"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
-	"github.com/hquorum/hquorum/internal/shim/mem"
+	"github.com/hquorum/hquorum/internal/storage/memstore"
 	"github.com/hquorum/hquorum/quorum"
 	"github.com/hquorum/hquorum/shim"
 )
@@ -96,7 +96,7 @@ func TestTheServerLosesTheStore(t *testing.T) {
 			for before := term.Deadline(); term.Deadline().Equal(before); { // until it has just heard from the quorum
 				time.Sleep(time.Millisecond)
 			}
-			away := mem.Hook(func(mem.Call) mem.Fault { return mem.Fault{Outcome: mem.Unavailable} })
+			away := memstore.Hook(func(memstore.Call) memstore.Fault { return memstore.Fault{Outcome: memstore.Unavailable} })
 			r.hook.Store(&away)
 			time.Sleep(time.Until(term.Deadline()))
 			if !exists(t, see, master) {

@@ -10,7 +10,7 @@ import (
 
 	"github.com/hquorum/hquorum/election"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
-	"github.com/hquorum/hquorum/internal/zk/gozk"
+	"github.com/hquorum/hquorum/internal/zkclient"
 )
 
 const splitWAL = "/hbase/splitWAL"
@@ -23,7 +23,7 @@ func under(parent string) func(*election.Options) {
 func (r *rig) put(path string) {
 	r.t.Helper()
 	s, _ := connect(r.t, r.server, timeout)
-	if err := gozk.MakeDirectories(r.t.Context(), s, path, open); err != nil {
+	if err := zkclient.MakeDirectories(r.t.Context(), s, path, open); err != nil {
 		r.t.Fatal(err)
 	}
 }

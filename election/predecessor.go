@@ -8,7 +8,7 @@ import (
 	"github.com/go-zookeeper/zk"
 
 	"github.com/hquorum/hquorum/internal/hbase/root"
-	"github.com/hquorum/hquorum/internal/zk/gozk"
+	"github.com/hquorum/hquorum/internal/zkclient"
 )
 
 // removePredecessor deposes a predecessor before queueing, so that nobody has to wait for
@@ -29,7 +29,7 @@ func (c *candidacy) removePredecessor(ctx context.Context) error {
 
 // depose deletes the master's znode s if it is that of an earlier process at the candidate's address
 // (blockUntilBecomingActiveMaster in HBase's ActiveMasterManager).
-func (c *candidacy) depose(ctx context.Context, s gozk.Observation) (deposed bool, err error) {
+func (c *candidacy) depose(ctx context.Context, s zkclient.Observation) (deposed bool, err error) {
 	if s.Stat == nil || c.mine(s) {
 		return false, nil
 	}
@@ -47,7 +47,7 @@ func (c *candidacy) depose(ctx context.Context, s gozk.Observation) (deposed boo
 // mayReplace reports whether the candidate may delete s, a znode that has its address. The session's own, of an
 // earlier campaign, would stay for ever. Another session's may belong to a living copy of the same job: only a
 // cluster's master has its address to itself.
-func (c *candidacy) mayReplace(ctx context.Context, s gozk.Observation) (bool, error) {
+func (c *candidacy) mayReplace(ctx context.Context, s zkclient.Observation) (bool, error) {
 	switch {
 	case s.Stat.EphemeralOwner == c.Client.ID():
 		return true, nil

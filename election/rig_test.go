@@ -15,8 +15,8 @@ import (
 
 	"github.com/hquorum/hquorum/election"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
-	"github.com/hquorum/hquorum/internal/shim/mem"
-	"github.com/hquorum/hquorum/internal/shim/record"
+	"github.com/hquorum/hquorum/internal/storage/memstore"
+	"github.com/hquorum/hquorum/internal/storage/record"
 	"github.com/hquorum/hquorum/quorum"
 	"github.com/hquorum/hquorum/shim"
 	"github.com/hquorum/hquorum/shim/store"
@@ -35,17 +35,17 @@ var open = zk.WorldACL(zk.PermAll)
 type rig struct {
 	t      *testing.T
 	server *shim.Server
-	store  *mem.Server
-	hook   atomic.Pointer[mem.Hook]
+	store  *memstore.Server
+	hook   atomic.Pointer[memstore.Hook]
 }
 
 func newRig(t *testing.T) *rig {
-	r := &rig{t: t, store: mem.NewServer(mem.Options{})}
-	st := r.store.Open("/hquorum/", func(c mem.Call) mem.Fault {
+	r := &rig{t: t, store: memstore.NewServer(memstore.Options{})}
+	st := r.store.Open("/hquorum/", func(c memstore.Call) memstore.Fault {
 		if h := r.hook.Load(); h != nil {
 			return (*h)(c)
 		}
-		return mem.Fault{}
+		return memstore.Fault{}
 	})
 	var err error
 	if r.server, err = shim.New(t.Context(), shim.Config{}, st); err != nil {
@@ -268,18 +268,18 @@ func (j *java) stand() {
 }
 
 // elects says that a call is the commit that puts a master's znode.
-func elects(c mem.Call) bool {
+func elects(c memstore.Call) bool {
 	return slices.ContainsFunc(c.Txn.Ops, func(op store.Op) bool {
 		return strings.HasPrefix(string(op.Key), record.OfficePrefix+master+"/") && !op.Delete
 	})
 }
 
 // failing makes the commits that put the master's znode end so, once.
-func (r *rig) failing(outcome mem.Outcome, delay time.Duration) {
+func (r *rig) failing(outcome memstore.Outcome, delay time.Duration) {
 	var once sync.Once
-	h := mem.Hook(func(c mem.Call) (f mem.Fault) {
+	h := memstore.Hook(func(c memstore.Call) (f memstore.Fault) {
 		if elects(c) {
-			once.Do(func() { f = mem.Fault{Outcome: outcome, Delay: delay} })
+			once.Do(func() { f = memstore.Fault{Outcome: outcome, Delay: delay} })
 		}
 		return f
 	})

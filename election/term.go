@@ -9,8 +9,8 @@ import (
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 
-	"github.com/hquorum/hquorum/internal/base/pause"
-	"github.com/hquorum/hquorum/internal/zk/gozk"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
+	"github.com/hquorum/hquorum/internal/zkclient"
 )
 
 // Term is a candidate's time in office. It ends once, and for good.
@@ -31,7 +31,7 @@ type Term struct {
 	heard time.Time // the session lives for its timeout from here on
 }
 
-func newTerm(c *candidacy, s gozk.Observation) *Term {
+func newTerm(c *candidacy, s zkclient.Observation) *Term {
 	t := &Term{c: c, epoch: s.Stat.Czxid, heard: s.Asked, over: make(chan struct{})}
 	t.ctx, t.lose = context.WithCancelCause(context.Background())
 	t.busy, t.release = context.WithCancel(context.Background())
@@ -121,7 +121,7 @@ func (t *Term) hold(closing, hbase context.Context) {
 		}
 	})
 	defer doubt.Stop()
-	for s, err := range gozk.Keep(t.ctx, t.c.Client, t.c.master(), t.epoch, nil) {
+	for s, err := range zkclient.Keep(t.ctx, t.c.Client, t.c.master(), t.epoch, nil) {
 		if err != nil {
 			continue
 		}
@@ -140,6 +140,6 @@ func (t *Term) hold(closing, hbase context.Context) {
 func (t *Term) awaitHolder(closing context.Context) {
 	if errors.Is(t.Reason(), ErrDoubt) {
 		defer context.AfterFunc(closing, t.release)()
-		_ = pause.For(t.busy, t.c.margin()) // it is over either way
+		_ = timeouts.Sleep(t.busy, t.c.margin()) // it is over either way
 	}
 }

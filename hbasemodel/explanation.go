@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel/payload"
-	"github.com/hquorum/hquorum/internal/base/duration"
+	"github.com/hquorum/hquorum/internal/base/textfmt"
 )
 
 // explain says in a sentence why a server left. by is the server that deleted the
@@ -20,18 +20,18 @@ func (l *Leaver) explain(by payload.ServerName) string {
 	case CauseExpired:
 		if !l.Returned.IsZero() {
 			return "taken for crashed by mistake: its connection ended and its port accepted no new ones, " +
-				"but it came back " + duration.Text(max(l.Returned.Sub(l.Left), 0)) + " later"
+				"but it came back " + textfmt.Duration(max(l.Returned.Sub(l.Left), 0)) + " later"
 		}
 		if l.EndedBy == "--unreachable-timeout" {
-			return machineLost + "; ended by " + l.EndedBy + " after " + duration.Text(l.Left.Sub(l.Heard))
+			return machineLost + "; ended by " + l.EndedBy + " after " + textfmt.Duration(l.Left.Sub(l.Heard))
 		}
 		if l.EndedBy != "" {
 			return l.machine() + "ended by " + l.EndedBy + " with hquorum expire, after " +
-				duration.Text(l.Left.Sub(l.Heard)) + " of silence"
+				textfmt.Duration(l.Left.Sub(l.Heard)) + " of silence"
 		}
 		if l.Crashed {
 			return l.Words() + ": its connection ended and its port accepts no new ones; noticed after " +
-				duration.Text(l.Left.Sub(l.Heard)) + ", the timeout is " + duration.Text(millis(l.TimeoutMs))
+				textfmt.Duration(l.Left.Sub(l.Heard)) + ", the timeout is " + textfmt.Duration(millis(l.TimeoutMs))
 		}
 		return l.machine() + l.silence()
 	case CauseWithdrawn:
@@ -72,12 +72,12 @@ func (l *Leaver) silence() string {
 	switch silent := l.Left.Sub(l.Heard); {
 	case l.Heard.IsZero() || silent <= 0:
 		if l.TimeoutMs > 0 {
-			text += " of " + duration.Text(millis(l.TimeoutMs))
+			text += " of " + textfmt.Duration(millis(l.TimeoutMs))
 		}
 	default:
-		text = "silent for " + duration.Text(silent)
+		text = "silent for " + textfmt.Duration(silent)
 		if l.TimeoutMs > 0 {
-			text += ", timeout " + duration.Text(millis(l.TimeoutMs))
+			text += ", timeout " + textfmt.Duration(millis(l.TimeoutMs))
 		}
 	}
 	if l.Limit != "" {
@@ -91,7 +91,7 @@ func (l *Leaver) silence() string {
 		text += "; its connection was open, as when a process is paused (garbage collection) or the network fails"
 	}
 	if l.SilenceMs > l.TimeoutMs/10 { // else it left before its first ping
-		text += "; pings had been up to " + duration.Text(millis(l.SilenceMs)) + " apart"
+		text += "; pings had been up to " + textfmt.Duration(millis(l.SilenceMs)) + " apart"
 	}
 	return text
 }
@@ -140,7 +140,7 @@ func within(timeout int64) string {
 	if timeout <= 0 {
 		return " in time"
 	}
-	return " within its timeout of " + duration.Text(millis(timeout))
+	return " within its timeout of " + textfmt.Duration(millis(timeout))
 }
 
 func millis(ms int64) time.Duration { return time.Duration(ms) * time.Millisecond }

@@ -5,8 +5,8 @@ import (
 	"errors"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/base/pause"
 	"github.com/hquorum/hquorum/internal/base/supervisor"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
 	"github.com/hquorum/hquorum/internal/zk/hosts"
 )
 
@@ -34,7 +34,7 @@ func Follow(ctx context.Context, source Source, sink Sink, away func(why error, 
 		began := !f.away
 		f.away = true
 		away(err, began)
-		if pause.For(ctx, followRetryDelay) != nil {
+		if timeouts.Sleep(ctx, followRetryDelay) != nil {
 			return
 		}
 	}

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/hquorum/hquorum/internal/base/textfmt"
 	"github.com/hquorum/hquorum/internal/hbase/inventory"
-	"github.com/hquorum/hquorum/internal/hbase/visitor"
 )
 
 // homes are the znodes that the rows of each kind are read from, or from whose descendants.
@@ -59,9 +59,9 @@ func (c *cluster) hides(rels ...string) bool {
 
 // hiddenKeeping returns the Keeping of a view for which hides is true.
 func (c *cluster) hiddenKeeping(rows int) Keeping {
-	why := "ACLs hide znodes; " + visitor.LogIn()
+	why := "ACLs hide znodes; " + textfmt.LoginAdvice()
 	if c.whole != nil {
-		why = "protected data is " + visitor.Hidden + "; " + visitor.Advice()
+		why = "protected data is " + textfmt.HiddenFromVisitors + "; " + textfmt.VisitorAdvice()
 	}
 	if rows > 0 {
 		return Keeping{Availability: Kept, Hidden: true, Reason: "incomplete, because " + why}

@@ -3,7 +3,7 @@ package hbasemodel
 import (
 	"time"
 
-	"github.com/hquorum/hquorum/internal/base/duration"
+	"github.com/hquorum/hquorum/internal/base/textfmt"
 )
 
 // Outage is a period for which a source has no data.
@@ -35,7 +35,7 @@ func (o Outage) Note() string {
 	if o.Until.IsZero() {
 		return "hquorum was stopped"
 	}
-	lasted := duration.Text(o.Until.Sub(o.From))
+	lasted := textfmt.Duration(o.Until.Sub(o.From))
 	if o.Skipped {
 		return "what happened in the next " + lasted + " is left out: too much was written; ask for an earlier moment"
 	}

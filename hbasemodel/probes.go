@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel/payload"
-	"github.com/hquorum/hquorum/internal/base/duration"
+	"github.com/hquorum/hquorum/internal/base/textfmt"
 	"github.com/hquorum/hquorum/internal/hbase/symptom"
 )
 
@@ -61,7 +61,7 @@ func (r *Readiness) String() string {
 	if r == nil {
 		return ""
 	}
-	after := duration.Text(time.Duration(r.AfterMs) * time.Millisecond)
+	after := textfmt.Duration(time.Duration(r.AfterMs) * time.Millisecond)
 	switch {
 	case r.State != MasterReady:
 		return "not ready"

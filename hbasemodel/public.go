@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"github.com/hquorum/hquorum/hbasemodel/payload"
+	"github.com/hquorum/hquorum/internal/base/textfmt"
 	"github.com/hquorum/hquorum/internal/hbase/inventory"
-	"github.com/hquorum/hquorum/internal/hbase/visitor"
 )
 
 // Visitor is what Model.Public has to know beyond the clusters' own znodes.
@@ -177,7 +177,7 @@ func (now Inventory) homes() (all []string) {
 	return all
 }
 
-const hiddenAbort = "aborted: the reason is " + visitor.Hidden
+const hiddenAbort = "aborted: the reason is " + textfmt.HiddenFromVisitors
 
 // publicLeavers returns the departures without the reasons that HBase has given in confidence.
 func (c *cluster) publicLeavers(all []*Leaver) []*Leaver {

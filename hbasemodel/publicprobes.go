@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"fmt"
 
+	"github.com/hquorum/hquorum/internal/base/textfmt"
 	"github.com/hquorum/hquorum/internal/hbase/symptom"
-	"github.com/hquorum/hquorum/internal/hbase/visitor"
 )
 
 // withoutNames returns the servers, states and counts of p, which may be nil, but no table, region, file or step. It
@@ -17,7 +17,7 @@ func (p *Probes) withoutNames() *Probes {
 	names := aliases{}
 	shown := &Probes{
 		Failures: p.Failures, Strays: names.regions(p.Strays), Unread: p.Unread, Hung: p.Hung,
-		HungUnknown: p.HungUnknown, FaultsOmitted: visitor.Withhold(p.FaultsOmitted), Requests: p.Requests,
+		HungUnknown: p.HungUnknown, FaultsOmitted: textfmt.Withhold(p.FaultsOmitted), Requests: p.Requests,
 		Answered: p.Answered,
 	}
 	if m := p.Master; m != nil {
@@ -37,7 +37,7 @@ func (p *Probes) withoutNames() *Probes {
 	if c := p.Census; c != nil {
 		shown.Census = &Census{
 			At: c.At, Expires: c.Expires, Counts: c.Counts, Servers: c.Servers,
-			Unconfirmed: visitor.Withhold(c.Unconfirmed),
+			Unconfirmed: textfmt.Withhold(c.Unconfirmed),
 		}
 		for _, g := range c.Unavailable {
 			shown.Census.Unavailable = append(shown.Census.Unavailable, symptom.RegionGroup{

@@ -12,7 +12,7 @@ import (
 
 	"github.com/rs/zerolog"
 
-	"github.com/hquorum/hquorum/internal/base/gss"
+	"github.com/hquorum/hquorum/internal/base/krb5"
 	"github.com/hquorum/hquorum/internal/testkit/kerberostest"
 	"github.com/hquorum/hquorum/kerberos"
 	"github.com/hquorum/hquorum/sasl"
@@ -290,7 +290,7 @@ func TestLastToken(t *testing.T) {
 func FuzzToken(f *testing.F) {
 	f.Add(success([]byte("token")))
 	f.Add(failure("class", "message"))
-	f.Add(success(gss.Frame(gss.Reply, nil)))
+	f.Add(success(krb5.Frame(krb5.Reply, nil)))
 	f.Fuzz(func(t *testing.T, b []byte) {
 		if token, err := readToken(strings.NewReader(string(b))); err == nil && len(token) > len(b) {
 			t.Error(token)

@@ -13,7 +13,7 @@ import (
 
 	"github.com/rs/zerolog"
 
-	"github.com/hquorum/hquorum/internal/base/dns"
+	"github.com/hquorum/hquorum/internal/base/dialer"
 	"github.com/hquorum/hquorum/internal/base/supervisor"
 	"github.com/hquorum/hquorum/kerberos"
 )
@@ -214,7 +214,7 @@ func (c *Client) lockLine(ctx context.Context, to target) (*line, error) {
 }
 
 func (c *Client) dial(ctx context.Context, to target, proof bool) (*conn, error) {
-	ctx, cancel := dns.WithTimeout(ctx, c.o.ConnectTimeout)
+	ctx, cancel := dialer.WithTimeout(ctx, c.o.ConnectTimeout)
 	defer cancel()
 	defer context.AfterFunc(c.ctx, cancel)()
 	n, err := c.o.Dial(ctx, "tcp", to.addr)

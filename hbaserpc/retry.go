@@ -6,7 +6,7 @@ import (
 	"math/rand/v2"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/base/pause"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
 )
 
 // backoff multiplies the pause from attempt to attempt; its last entry holds for
@@ -47,7 +47,7 @@ func Retry(ctx context.Context, r Retries, f func(attempt int) error) error {
 			}
 			return err
 		}
-		if ended := pause.For(ctx, r.Wait(attempt)); ended != nil {
+		if ended := timeouts.Sleep(ctx, r.Wait(attempt)); ended != nil {
 			return fmt.Errorf("after %d attempts: %w: %w", attempt+1, ended, err)
 		}
 	}

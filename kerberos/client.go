@@ -16,8 +16,7 @@ import (
 	"github.com/jcmturner/gokrb5/v8/types"
 
 	"github.com/hquorum/hquorum/access"
-	"github.com/hquorum/hquorum/internal/base/gss"
-	"github.com/hquorum/hquorum/internal/base/krb5conf"
+	"github.com/hquorum/hquorum/internal/base/krb5"
 )
 
 // spare is how long a ticket must be good for to be used once more.
@@ -42,7 +41,7 @@ type Options struct {
 // Client gets tickets for one principal. Make it with Open.
 type Client struct {
 	o     Options
-	conf  *krb5conf.Config
+	conf  *krb5.Config
 	who   principal // of the keytab; of the cache as it was last read
 	now   func() time.Time
 	turn  chan struct{} // holds one token; who has it may ask, and touch what is below
@@ -58,11 +57,11 @@ func Open(o Options) (*Client, error) {
 	if o.Dial == nil {
 		o.Dial = new(net.Dialer).DialContext
 	}
-	conf, err := krb5conf.Read(o.Config)
+	conf, err := krb5.ReadConfig(o.Config)
 	if err != nil {
 		return nil, fmt.Errorf("%w: krb5.conf: %w", ErrOptions, err)
 	}
-	conf.LibDefaults.DefaultTGSEnctypeIDs = gss.Preferred()
+	conf.LibDefaults.DefaultTGSEnctypeIDs = krb5.PreferredEncTypes()
 	if o.Keytab == "" {
 		o.Cache = cmp.Or(o.Cache, os.Getenv("KRB5CCNAME"), defaultCache(conf.Cache, javaCache()))
 	}

@@ -8,7 +8,7 @@ import (
 	"github.com/jcmturner/gokrb5/v8/iana/errorcode"
 	"github.com/jcmturner/gokrb5/v8/messages"
 
-	"github.com/hquorum/hquorum/internal/base/lockout"
+	"github.com/hquorum/hquorum/internal/base/krb5"
 )
 
 // The errors, found by errors.Is. The text behind them says what to check.
@@ -43,7 +43,7 @@ func refusal(e *messages.KRBError, client, service string, now time.Time) error 
 		what = fmt.Sprintf("%q is locked or has expired", client)
 	case errorcode.KDC_ERR_PREAUTH_FAILED:
 		return fmt.Errorf("%w: the key of %q is not the one that the KDC has: %w (%s)",
-			ErrRefused, client, lockout.ErrWrongKey, errorcode.Lookup(e.ErrorCode))
+			ErrRefused, client, krb5.ErrWrongKey, errorcode.Lookup(e.ErrorCode))
 	case errorcode.KDC_ERR_ETYPE_NOSUPP:
 		what = fmt.Sprintf("it has no common AES key for %q and %q: RC4, 3DES and DES are not supported",
 			client, service)

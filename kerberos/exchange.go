@@ -11,7 +11,7 @@ import (
 	"github.com/jcmturner/gokrb5/v8/messages"
 	"github.com/jcmturner/gokrb5/v8/types"
 
-	"github.com/hquorum/hquorum/internal/base/gss"
+	"github.com/hquorum/hquorum/internal/base/krb5"
 )
 
 // Exchange is the client's side of one authentication: a ticket, an empty token once
@@ -22,9 +22,9 @@ type Exchange struct {
 	client   string
 	service  string
 	who      types.Authenticator
-	first    []byte  // the token with the ticket
-	session  gss.Key // the KDC's
-	key      gss.Key // of messages
+	first    []byte   // the token with the ticket
+	session  krb5.Key // the KDC's
+	key      krb5.Key // of messages
 	sequence uint64
 	layers   byte // that may be chosen
 	layer    *Layer
@@ -45,12 +45,12 @@ const wanted = 2 | 4 | 8 | 16 | 32
 
 // begin makes the first token of an exchange.
 func begin(t *ticket, now time.Time) (*Exchange, error) {
-	session, err := gss.NewKey(t.key, "the session key")
+	session, err := krb5.NewKey(t.key, "the session key")
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrNoCredentials, err)
 	}
 	own := session.Another()
-	number := gss.Sequence()
+	number := krb5.Sequence()
 	bound := make([]byte, 24) // no channel is bound
 	bound[0] = 16
 	binary.LittleEndian.PutUint32(bound[20:], wanted)
@@ -70,7 +70,7 @@ func begin(t *ticket, now time.Time) (*Exchange, error) {
 		return nil, fmt.Errorf("%w: AP-REQ: %w", ErrOptions, err)
 	}
 	return &Exchange{
-		client: t.client.String(), service: t.service.String(), who: who, first: gss.Frame(gss.Request, body),
+		client: t.client.String(), service: t.service.String(), who: who, first: krb5.Frame(krb5.Request, body),
 		session: session, key: own, sequence: uint64(number), layers: noLayer, ticket: t,
 	}, nil
 }
@@ -116,13 +116,13 @@ func (e *Exchange) Accepted() { e.ticket.unproven.Store(false) }
 
 // prove looks whether the server could read the ticket (AP-REP).
 func (e *Exchange) prove(token []byte) error {
-	if body, ok := gss.Body(token, gss.Failure); ok {
+	if body, ok := krb5.Body(token, krb5.Failure); ok {
 		var said messages.KRBError
 		if said.Unmarshal(body) == nil {
 			return fmt.Errorf("%w does not accept the ticket for %s: %s", ErrServer, e.service, said.Error())
 		}
 	}
-	body, ok := gss.Body(token, gss.Reply)
+	body, ok := krb5.Body(token, krb5.Reply)
 	var reply messages.APRep
 	if !ok || reply.Unmarshal(body) != nil {
 		return fmt.Errorf("%w does not prove that it is %s: its reply is not an AP-REP", ErrServer, e.service)
@@ -133,7 +133,7 @@ func (e *Exchange) prove(token []byte) error {
 		return fmt.Errorf("%w does not prove that it is %s", ErrServer, e.service)
 	}
 	if len(part.Subkey.KeyValue) > 0 {
-		own, err := gss.NewKey(part.Subkey, "the subkey of the server")
+		own, err := krb5.NewKey(part.Subkey, "the subkey of the server")
 		if err != nil {
 			return fmt.Errorf("%w: %w", ErrServer, err)
 		}
@@ -150,7 +150,7 @@ func (e *Exchange) AllowLayers() { e.layers |= integrity | privacy }
 func (e *Exchange) Layer() *Layer { return e.layer }
 
 func (e *Exchange) choose(token []byte) ([]byte, error) {
-	offer, err := e.key.Unwrap(gss.Acceptor, token)
+	offer, err := e.key.Unwrap(krb5.Acceptor, token)
 	switch {
 	case err != nil:
 		return nil, fmt.Errorf("%w: %w", ErrServer, err)
@@ -162,9 +162,9 @@ func (e *Exchange) choose(token []byte) ([]byte, error) {
 	choice := []byte{noLayer, 0, 0, 0}
 	if offer[0]&noLayer == 0 {
 		choice = []byte{max(offer[0]&privacy, integrity), 0xff, 0xff, 0xff} // tokens of any size
-		e.layer = newLayer(choice[0], e.key, e.sequence, gss.Number(token))
+		e.layer = newLayer(choice[0], e.key, e.sequence, krb5.Number(token))
 	}
-	answer, err := e.key.Wrap(gss.Initiator, e.sequence, choice)
+	answer, err := e.key.Wrap(krb5.Initiator, e.sequence, choice)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrServer, err)
 	}

@@ -16,7 +16,7 @@ import (
 
 	"github.com/rs/zerolog"
 
-	"github.com/hquorum/hquorum/internal/base/gss"
+	"github.com/hquorum/hquorum/internal/base/krb5"
 	"github.com/hquorum/hquorum/internal/testkit/kerberostest"
 	"github.com/hquorum/hquorum/sasl"
 )
@@ -116,10 +116,10 @@ func TestImpostors(t *testing.T) {
 	}{
 		"nothing":                  {nil, "not an AP-REP"},
 		"nonsense":                 {[]byte("nonsense"), "not an AP-REP"},
-		"an empty frame":           {gss.Frame(gss.Reply, nil), "not an AP-REP"},
+		"an empty frame":           {krb5.Frame(krb5.Reply, nil), "not an AP-REP"},
 		"the ticket itself":        {token, "not an AP-REP"},
 		"another exchange's proof": {replay.Answer, "does not prove that it is " + atService},
-		"an error":                 {gss.Frame(gss.Failure, said), "does not accept the ticket"},
+		"an error":                 {krb5.Frame(krb5.Failure, said), "does not accept the ticket"},
 	} {
 		e := begun(t, c)
 		if _, _, err := e.Step(nil); err != nil {
@@ -142,16 +142,16 @@ func TestLayers(t *testing.T) {
 	s := acceptor(t, r)
 	for name, test := range map[string]struct {
 		offer []byte
-		from  gss.Side
+		from  krb5.Side
 		want  error
 	}{
-		"none":             {[]byte{1, 0, 0, 0}, gss.Acceptor, nil},
-		"any":              {[]byte{7, 0, 255, 255}, gss.Acceptor, nil},
-		"integrity":        {[]byte{2, 0, 255, 255}, gss.Acceptor, ErrLayer},
-		"privacy":          {[]byte{4, 0, 255, 255}, gss.Acceptor, ErrLayer},
-		"nothing":          {[]byte{}, gss.Acceptor, ErrServer},
-		"too much":         {[]byte{1, 0, 0, 0, 0}, gss.Acceptor, ErrServer},
-		"the client's own": {[]byte{1, 0, 0, 0}, gss.Initiator, ErrServer},
+		"none":             {[]byte{1, 0, 0, 0}, krb5.Acceptor, nil},
+		"any":              {[]byte{7, 0, 255, 255}, krb5.Acceptor, nil},
+		"integrity":        {[]byte{2, 0, 255, 255}, krb5.Acceptor, ErrLayer},
+		"privacy":          {[]byte{4, 0, 255, 255}, krb5.Acceptor, ErrLayer},
+		"nothing":          {[]byte{}, krb5.Acceptor, ErrServer},
+		"too much":         {[]byte{1, 0, 0, 0, 0}, krb5.Acceptor, ErrServer},
+		"the client's own": {[]byte{1, 0, 0, 0}, krb5.Initiator, ErrServer},
 	} {
 		e := proved(t, c, s)
 		offer, err := e.key.Wrap(test.from, 1, test.offer)
@@ -162,12 +162,12 @@ func TestLayers(t *testing.T) {
 		if !errors.Is(err, test.want) || done != (test.want == nil) {
 			t.Errorf("%s: %v %v", name, done, err)
 		}
-		if choice, _ := e.key.Unwrap(gss.Initiator, token); test.want == nil && string(choice) != "\x01\x00\x00\x00" {
+		if choice, _ := e.key.Unwrap(krb5.Initiator, token); test.want == nil && string(choice) != "\x01\x00\x00\x00" {
 			t.Errorf("%s: %q", name, choice)
 		}
 	}
 	e := proved(t, c, s)
-	offer, err := e.session.Wrap(gss.Acceptor, 1, []byte{1, 0, 0, 0})
+	offer, err := e.session.Wrap(krb5.Acceptor, 1, []byte{1, 0, 0, 0})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -196,10 +196,10 @@ func TestSubkey(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, _, err := e.Step(gss.Frame(gss.Reply, asn1tools.AddASNAppTag(reply, asnAppTag.APREP))); err != nil {
+	if _, _, err := e.Step(krb5.Frame(krb5.Reply, asn1tools.AddASNAppTag(reply, asnAppTag.APREP))); err != nil {
 		t.Fatal(err)
 	}
-	offer, err := own.ByAcceptor().Wrap(gss.Acceptor, 7, []byte{1, 0, 0, 0})
+	offer, err := own.ByAcceptor().Wrap(krb5.Acceptor, 7, []byte{1, 0, 0, 0})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -207,7 +207,7 @@ func TestSubkey(t *testing.T) {
 	if err != nil || !done || token[2] != 4 {
 		t.Fatalf("% x %v %v", token, done, err)
 	}
-	if choice, err := own.Unwrap(gss.Initiator, token); err != nil || choice[0] != 1 {
+	if choice, err := own.Unwrap(krb5.Initiator, token); err != nil || choice[0] != 1 {
 		t.Error(choice, err)
 	}
 }

@@ -14,8 +14,7 @@ import (
 	"github.com/jcmturner/gokrb5/v8/messages"
 	"github.com/jcmturner/gokrb5/v8/types"
 
-	"github.com/hquorum/hquorum/internal/base/gss"
-	"github.com/hquorum/hquorum/internal/base/lockout"
+	"github.com/hquorum/hquorum/internal/base/krb5"
 )
 
 // login gets the ticket with which all others are got, with the keytab's keys.
@@ -26,7 +25,7 @@ func (c *Client) login(ctx context.Context) (*ticket, error) {
 	}
 	c.become(who)
 	var tgt *ticket
-	err = lockout.Of(who.String(), c.o.Keytab).Try(ctx, c.now(), func() (answered bool, err error) {
+	err = krb5.AccountOf(who.String(), c.o.Keytab).Try(ctx, c.now(), func() (answered bool, err error) {
 		tgt, err = c.loginAtAny(ctx, keys)
 		return !errors.Is(err, ErrKDC), err
 	})
@@ -62,8 +61,8 @@ func (c *Client) loginAt(ctx context.Context, kdcs []string, keys *keytab.Keytab
 		return nil, fmt.Errorf("%w: %w", ErrOptions, err)
 	}
 	request.ReqBody.EType = nil
-	for _, kind := range gss.Preferred() {
-		if len(gss.KeysOf(keys, who.String(), kind)) > 0 {
+	for _, kind := range krb5.PreferredEncTypes() {
+		if len(krb5.KeysOf(keys, who.String(), kind)) > 0 {
 			request.ReqBody.EType = append(request.ReqBody.EType, kind)
 		}
 	}
@@ -83,7 +82,7 @@ func (c *Client) loginAt(ctx context.Context, kdcs []string, keys *keytab.Keytab
 	if reply.Unmarshal(b) != nil {
 		return nil, nonsense(who.realm)
 	}
-	own := gss.KeysOf(keys, who.String(), reply.EncPart.EType)
+	own := krb5.KeysOf(keys, who.String(), reply.EncPart.EType)
 	return c.took(&reply.KDCRepFields, &request.ReqBody, own, keyusage.AS_REP_ENCPART, to)
 }
 
@@ -93,7 +92,7 @@ func (c *Client) proof(keys *keytab.Keytab, kinds []int32, told []byte) (types.P
 	if err != nil {
 		return nil, fmt.Errorf("%w for %s", err, c.who)
 	}
-	newest := gss.KeysOf(keys, c.who.String(), kind)[0] // trying the others could lock the account
+	newest := krb5.KeysOf(keys, c.who.String(), kind)[0] // trying the others could lock the account
 	stamp, err := types.GetPAEncTSEncAsnMarshalled()
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrOptions, err)
@@ -136,7 +135,7 @@ func wantedKind(have []int32, told []byte) (int32, error) {
 
 // grant gets a ticket for a service from the KDC of a realm.
 func (c *Client) grant(ctx context.Context, tgt *ticket, realm string, to principal) (*ticket, error) {
-	session, err := gss.NewKey(tgt.key, "the session key")
+	session, err := krb5.NewKey(tgt.key, "the session key")
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrNoCredentials, err)
 	}
@@ -156,18 +155,18 @@ func (c *Client) grant(ctx context.Context, tgt *ticket, realm string, to princi
 	if reply.Unmarshal(b) != nil {
 		return nil, nonsense(realm)
 	}
-	return c.took(&reply.KDCRepFields, &request.ReqBody, gss.Keys{session}, keyusage.TGS_REP_ENCPART_SESSION_KEY, to)
+	return c.took(&reply.KDCRepFields, &request.ReqBody, krb5.Keys{session}, keyusage.TGS_REP_ENCPART_SESSION_KEY, to)
 }
 
 // took looks whether an answer is the one to a request (RFC 4120, 3.1.5 and 3.3.4).
 func (c *Client) took(
-	reply *messages.KDCRepFields, request *messages.KDCReqBody, keys gss.Keys, usage uint32, to principal,
+	reply *messages.KDCRepFields, request *messages.KDCReqBody, keys krb5.Keys, usage uint32, to principal,
 ) (*ticket, error) {
 	text, ok := keys.Open(reply.EncPart, usage)
 	in := &reply.DecryptedEncPart
 	if !ok || in.Unmarshal(text) != nil {
 		return nil, fmt.Errorf("%w: the KDC's reply was not encrypted with the local key of %s: %w",
-			ErrNoCredentials, c.who, lockout.ErrWrongKey)
+			ErrNoCredentials, c.who, krb5.ErrWrongKey)
 	}
 	client, service := principal{reply.CName, reply.CRealm}, principal{in.SName, in.SRealm}
 	switch off := c.now().Sub(in.AuthTime); {

@@ -9,8 +9,8 @@ import (
 
 	"github.com/jcmturner/gokrb5/v8/keytab"
 
-	"github.com/hquorum/hquorum/internal/base/gss"
 	"github.com/hquorum/hquorum/internal/base/input"
+	"github.com/hquorum/hquorum/internal/base/krb5"
 )
 
 // keys reads the keytab, and says whose keys are used. The library's errors have keys
@@ -25,7 +25,7 @@ func (c *Client) keys() (principal, *keytab.Keytab, error) {
 	if keys.Unmarshal(text) != nil || len(keys.Entries) == 0 {
 		return none, nil, fmt.Errorf("%w: %s is not a keytab", ErrNoCredentials, c.o.Keytab)
 	}
-	known := gss.Principals(keys)
+	known := krb5.Principals(keys)
 	who, err := c.parseOwn(cmp.Or(c.o.Principal, known[0]), known)
 	if err != nil {
 		return none, nil, err
@@ -35,7 +35,7 @@ func (c *Client) keys() (principal, *keytab.Keytab, error) {
 		switch name := strings.Join(e.Principal.Components, "/") + "@" + e.Principal.Realm; {
 		case name != who.String():
 			others[name] = true
-		case gss.Known(e.Key.KeyType):
+		case krb5.KnownEncType(e.Key.KeyType):
 			return who, keys, nil
 		}
 	}

@@ -5,7 +5,7 @@ import (
 	"errors"
 	"testing"
 
-	"github.com/hquorum/hquorum/internal/base/gss"
+	"github.com/hquorum/hquorum/internal/base/krb5"
 )
 
 // A layer carries messages both ways, and notices those that were changed, repeated or reflected.
@@ -18,21 +18,21 @@ func TestLayer(t *testing.T) {
 		if offered == integrity {
 			wrap, unwrap, want = e.key.Wrap, e.key.Unwrap, integrity
 		}
-		offer, _ := e.key.Wrap(gss.Acceptor, 7, []byte{offered, 1, 0, 0})
+		offer, _ := e.key.Wrap(krb5.Acceptor, 7, []byte{offered, 1, 0, 0})
 		token, _, err := e.Step(offer)
-		if choice, _ := e.key.Unwrap(gss.Initiator, token); err != nil || len(choice) != 4 || choice[0] != want {
+		if choice, _ := e.key.Unwrap(krb5.Initiator, token); err != nil || len(choice) != 4 || choice[0] != want {
 			t.Fatalf("offer %d: got the choice %v, %v, want %d", offered, choice, err, want)
 		}
 		message := []byte("the row of a secret")
 		sent, _ := e.Layer().Wrap(message)
-		if got, err := unwrap(gss.Initiator, sent); !bytes.Equal(got, message) ||
-			gss.Number(sent) != gss.Number(token)+1 {
+		if got, err := unwrap(krb5.Initiator, sent); !bytes.Equal(got, message) ||
+			krb5.Number(sent) != krb5.Number(token)+1 {
 			t.Errorf("offer %d: the server got %q, %v, want %q with the next number", offered, got, err, message)
 		}
 		if got := bytes.Contains(sent, message); got != (want == integrity) {
 			t.Errorf("offer %d: got plain text %v, want it for integrity only", offered, got)
 		}
-		answer, _ := wrap(gss.Acceptor, 8, message)
+		answer, _ := wrap(krb5.Acceptor, 8, message)
 		for i := range answer {
 			changed := bytes.Clone(answer)
 			changed[i] ^= 1

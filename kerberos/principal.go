@@ -8,7 +8,7 @@ import (
 	"github.com/jcmturner/gokrb5/v8/iana/nametype"
 	"github.com/jcmturner/gokrb5/v8/types"
 
-	"github.com/hquorum/hquorum/internal/base/gss"
+	"github.com/hquorum/hquorum/internal/base/krb5"
 )
 
 // principal is a name in a realm.
@@ -41,7 +41,7 @@ func parsePrincipal(text, realm string) (principal, error) {
 // parseOwn reads the client's own name, which may contain _HOST. known are the principals that it has credentials for.
 func (c *Client) parseOwn(text string, known []string) (principal, error) {
 	host, _ := os.Hostname() // without one, the principal is malformed
-	return parsePrincipal(gss.ExpandHost(text, host, known), c.conf.LibDefaults.DefaultRealm)
+	return parsePrincipal(krb5.ExpandHost(text, host, known), c.conf.LibDefaults.DefaultRealm)
 }
 
 // grantor is the service by which the KDC of one realm gives tickets for another, or

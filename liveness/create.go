@@ -9,8 +9,8 @@ import (
 	"github.com/go-zookeeper/zk"
 
 	"github.com/hquorum/hquorum/hbasemodel/payload"
-	"github.com/hquorum/hquorum/internal/base/pause"
-	"github.com/hquorum/hquorum/internal/zk/gozk"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
+	"github.com/hquorum/hquorum/internal/zkclient"
 	"github.com/hquorum/hquorum/quorum"
 )
 
@@ -19,17 +19,17 @@ const between = 100 * time.Millisecond
 
 // create makes the znode and says what it is; one that somebody has deleted at once is
 // not there.
-func (r *Registration) create(ctx context.Context) (gozk.Observation, error) {
+func (r *Registration) create(ctx context.Context) (zkclient.Observation, error) {
 	data := payload.Encode(fmt.Sprintf("regionserver:%d", r.o.Server.Port), r.o.Info)
 	for {
-		var s gozk.Observation
+		var s zkclient.Observation
 		_, err := r.client.Create(ctx, r.path, data, zk.FlagEphemeral, r.o.ACL)
 		made := err == nil
 		switch {
 		case made, errors.Is(err, zk.ErrNodeExists):
 			s, err = r.mine(ctx)
 		case errors.Is(err, zk.ErrNoNode):
-			if err = gozk.MakeDirectories(ctx, r.client, r.o.Parent+"/rs", r.o.ACL); err == nil {
+			if err = zkclient.MakeDirectories(ctx, r.client, r.o.Parent+"/rs", r.o.ACL); err == nil {
 				continue
 			}
 		}
@@ -40,15 +40,15 @@ func (r *Registration) create(ctx context.Context) (gozk.Observation, error) {
 		if !errors.Is(err, quorum.ErrDisconnected) && !errors.Is(err, zk.ErrNoNode) {
 			return s, err
 		}
-		if err := pause.For(ctx, between); err != nil {
+		if err := timeouts.Sleep(ctx, between); err != nil {
 			return s, err
 		}
 	}
 }
 
 // mine looks whether the znode is this session's, and notes which it is.
-func (r *Registration) mine(ctx context.Context) (gozk.Observation, error) {
-	s, err := gozk.Look(ctx, r.client, r.path)
+func (r *Registration) mine(ctx context.Context) (zkclient.Observation, error) {
+	s, err := zkclient.Look(ctx, r.client, r.path)
 	switch {
 	case err != nil:
 		return s, err

@@ -11,7 +11,7 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/internal/hbase/root"
-	"github.com/hquorum/hquorum/internal/zk/gozk"
+	"github.com/hquorum/hquorum/internal/zkclient"
 )
 
 // Draining is the list of region servers that take no more regions: the znodes
@@ -57,7 +57,7 @@ func (d Draining) Add(ctx context.Context, s payload.ServerName) error {
 	case errors.Is(err, zk.ErrNoNode):
 		err = ErrNotRegistered
 	case err == nil:
-		err = gozk.MakeDirectories(ctx, d.Client, d.path("draining", s.String()), d.ACL)
+		err = zkclient.MakeDirectories(ctx, d.Client, d.path("draining", s.String()), d.ACL)
 	}
 	if err != nil {
 		return fmt.Errorf("liveness: drain %s: %w", s, err)

@@ -5,12 +5,12 @@ import (
 	"errors"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/zk/gozk"
+	"github.com/hquorum/hquorum/internal/zkclient"
 	"github.com/hquorum/hquorum/quorum"
 )
 
 // A third of the timeout without an answer is suspect: at least two looks in a row brought none.
-const doubts = gozk.Looks / 2
+const doubts = zkclient.Looks / 2
 
 var (
 	errUnanswered   = errors.New("liveness: the quorum does not answer")
@@ -19,7 +19,7 @@ var (
 
 // looked is what a look at the znode brought.
 type looked struct {
-	gozk.Observation
+	zkclient.Observation
 	err error
 }
 
@@ -30,7 +30,7 @@ func (r *Registration) keep(ctx, hbase context.Context) {
 	seen, again := make(chan looked), make(chan struct{}, 1)
 	r.group.Go(func() {
 		defer close(seen)
-		for s, err := range gozk.Keep(ctx, r.client, r.path, r.czxid, again) {
+		for s, err := range zkclient.Keep(ctx, r.client, r.path, r.czxid, again) {
 			select {
 			case seen <- looked{s, err}:
 			case <-ctx.Done():

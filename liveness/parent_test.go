@@ -5,12 +5,12 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"github.com/hquorum/hquorum/internal/shim/mem"
+	"github.com/hquorum/hquorum/internal/storage/memstore"
 )
 
 func TestOnlyANamedParentJoinsHBase(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		ctx, q := t.Context(), serve(t, "a", mem.NewServer(mem.Options{}).Open("/hquorum/", nil))
+		ctx, q := t.Context(), serve(t, "a", memstore.NewServer(memstore.Options{}).Open("/hquorum/", nil))
 		defer q.Close()
 		s, _ := join(t, q)
 		defer s.Close()

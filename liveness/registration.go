@@ -11,10 +11,10 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/hquorum/hquorum/hbasemodel/payload"
-	"github.com/hquorum/hquorum/internal/base/pause"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
 	"github.com/hquorum/hquorum/internal/hbase/root"
 	"github.com/hquorum/hquorum/internal/hbase/stayout"
-	"github.com/hquorum/hquorum/internal/zk/gozk"
+	"github.com/hquorum/hquorum/internal/zkclient"
 	"github.com/hquorum/hquorum/quorum"
 )
 
@@ -100,7 +100,7 @@ func Register(ctx context.Context, c Client, o Options) (*Registration, error) {
 		o: o, client: c, path: o.Parent + "/rs/" + o.Server.String(),
 		lost: make(chan struct{}), changes: make(chan State, 1),
 	}
-	var made gozk.Observation
+	var made zkclient.Observation
 	hbase, stopWatching, err := stayout.Watch(ctx, c, parent)
 	if err == nil {
 		made, err = r.create(ctx)
@@ -120,7 +120,7 @@ func Register(ctx context.Context, c Client, o Options) (*Registration, error) {
 		defer stopWatching()
 		r.keep(keeping, hbase)
 		// Do not wait for Close: HBase's master is about to list the region servers.
-		for r.State().Reason == HBaseStarted && r.leave(keeping) != nil && pause.For(keeping, time.Second) == nil {
+		for r.State().Reason == HBaseStarted && r.leave(keeping) != nil && timeouts.Sleep(keeping, time.Second) == nil {
 		}
 	})
 	return r, nil
@@ -159,7 +159,7 @@ func (r *Registration) leave(ctx context.Context) error {
 	defer stop()
 	err := r.withdraw(ctx)
 	for errors.Is(err, quorum.ErrDisconnected) {
-		if err = pause.For(ctx, between); err == nil {
+		if err = timeouts.Sleep(ctx, between); err == nil {
 			err = r.withdraw(ctx)
 		}
 	}

@@ -12,8 +12,8 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
-	"github.com/hquorum/hquorum/internal/shim/mem"
-	"github.com/hquorum/hquorum/internal/zk/gozk"
+	"github.com/hquorum/hquorum/internal/storage/memstore"
+	"github.com/hquorum/hquorum/internal/zkclient"
 )
 
 // next waits for a change of phase. Who is lost may be suspect for a moment before.
@@ -31,7 +31,7 @@ func next(t *testing.T, r *Registration, want Phase) State {
 
 func TestRegister(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		srv := serve(t, "here", mem.New())
+		srv := serve(t, "here", memstore.New())
 		defer srv.Close()
 		c, _ := join(t, srv)
 		defer c.Close()
@@ -88,7 +88,7 @@ func TestRegister(t *testing.T) {
 // TestComesBack: suspect while the connection is cut, connected when it is not.
 func TestComesBack(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		srv := serve(t, "here", mem.New())
+		srv := serve(t, "here", memstore.New())
 		defer srv.Close()
 		c, l := join(t, srv)
 		defer c.Close()
@@ -103,7 +103,7 @@ func TestComesBack(t *testing.T) {
 			t.Errorf("told %v later", time.Since(cut))
 		}
 		// Heard last a look ago at most.
-		if left := s.Left(); left > timeout-timeout/10 || left < timeout-timeout/10-timeout/gozk.Looks || s.Err == nil {
+		if left := s.Left(); left > timeout-timeout/10 || left < timeout-timeout/10-timeout/zkclient.Looks || s.Err == nil {
 			t.Errorf("%+v, left %v", s, left)
 		}
 		time.Sleep(timeout / 2)
@@ -122,13 +122,13 @@ func TestComesBack(t *testing.T) {
 // TestShortBreak: connected as soon as the connection is back, and not at the next look.
 func TestShortBreak(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		srv := serve(t, "here", mem.New())
+		srv := serve(t, "here", memstore.New())
 		defer srv.Close()
 		c, l := join(t, srv)
 		defer c.Close()
 		r := register(t, c, server("a", 100))
 		defer closing(t, r)
-		time.Sleep(time.Minute + timeout/gozk.Looks/2) // between two looks
+		time.Sleep(time.Minute + timeout/zkclient.Looks/2) // between two looks
 		l.cut()
 		next(t, r, Suspect)
 		l.mend()
@@ -146,7 +146,7 @@ func TestShortBreak(t *testing.T) {
 // TestDeadline: lost before the session expires, with the margin left, for good.
 func TestDeadline(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		srv := serve(t, "here", mem.New())
+		srv := serve(t, "here", memstore.New())
 		defer srv.Close()
 		witness, _ := join(t, srv)
 		defer witness.Close()
@@ -189,7 +189,7 @@ func TestDeadline(t *testing.T) {
 // TestSilence: the connection stands, and nobody answers.
 func TestSilence(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		srv := serve(t, "here", mem.New())
+		srv := serve(t, "here", memstore.New())
 		defer srv.Close()
 		c, _ := join(t, srv)
 		defer c.Close()
@@ -228,7 +228,7 @@ func (f *frozen) Sync(ctx context.Context, path string) error {
 // does not bring it back, however young, since it may have been looked at meanwhile.
 func TestTooLate(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		srv := serve(t, "here", mem.New())
+		srv := serve(t, "here", memstore.New())
 		defer srv.Close()
 		c, _ := join(t, srv)
 		defer c.Close()
@@ -246,7 +246,7 @@ func TestTooLate(t *testing.T) {
 // before its deadline, since the server that kept it cannot be asked.
 func TestExpired(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		srv := serve(t, "here", mem.New())
+		srv := serve(t, "here", memstore.New())
 		defer srv.Close()
 		w := watchServer(t, srv)
 		defer w.Close()
@@ -284,7 +284,7 @@ func (p *patient) Timeout() time.Duration { return 10 * timeout }
 // TestDeletedByAnother is told at once, and by whom.
 func TestDeletedByAnother(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		srv := serve(t, "here", mem.New())
+		srv := serve(t, "here", memstore.New())
 		defer srv.Close()
 		w := watchServer(t, srv)
 		defer w.Close()
@@ -314,7 +314,7 @@ func TestDeletedByAnother(t *testing.T) {
 // where that has been away for long.
 func TestCloseWhileAway(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		srv := serve(t, "here", mem.New())
+		srv := serve(t, "here", memstore.New())
 		defer srv.Close()
 		for _, test := range []struct {
 			before, after time.Duration // Close
@@ -345,7 +345,7 @@ func TestCloseWhileAway(t *testing.T) {
 // TestMadeAnew by another is as good as deleted; the other's znode is left alone.
 func TestMadeAnew(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		srv := serve(t, "here", mem.New())
+		srv := serve(t, "here", memstore.New())
 		defer srv.Close()
 		c, l := join(t, srv)
 		defer c.Close()
@@ -374,7 +374,7 @@ func TestMadeAnew(t *testing.T) {
 // TestDataChanged by another is no loss, and the watch goes on.
 func TestDataChanged(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		srv := serve(t, "here", mem.New())
+		srv := serve(t, "here", memstore.New())
 		defer srv.Close()
 		c, _ := join(t, srv)
 		defer c.Close()
@@ -418,7 +418,7 @@ func (d *deposing) Create(ctx context.Context, path string, data []byte, flags i
 // TestDeletedAtOnce: the master has seen it go, and takes this start code for dead.
 func TestDeletedAtOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		srv := serve(t, "here", mem.New())
+		srv := serve(t, "here", memstore.New())
 		defer srv.Close()
 		c, _ := join(t, srv)
 		defer c.Close()
@@ -437,7 +437,7 @@ func TestDeletedAtOnce(t *testing.T) {
 
 func TestClientClosed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		srv := serve(t, "here", mem.New())
+		srv := serve(t, "here", memstore.New())
 		defer srv.Close()
 		c, _ := join(t, srv)
 		r := register(t, c, server("a", 100))
@@ -452,7 +452,7 @@ func TestClientClosed(t *testing.T) {
 // TestRegisterGivesUp with its context.
 func TestRegisterGivesUp(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		srv := serve(t, "here", mem.New())
+		srv := serve(t, "here", memstore.New())
 		defer srv.Close()
 		c, l := join(t, srv)
 		defer c.Close()

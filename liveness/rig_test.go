@@ -11,7 +11,7 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/hbasemodel/shimsource"
 	"github.com/hquorum/hquorum/internal/hbase/root"
-	"github.com/hquorum/hquorum/internal/shim/mem"
+	"github.com/hquorum/hquorum/internal/storage/memstore"
 	"github.com/hquorum/hquorum/quorum"
 	"github.com/hquorum/hquorum/shim"
 	"github.com/hquorum/hquorum/shim/znode"
@@ -20,7 +20,7 @@ import (
 // timeout is what sessions ask for and get.
 const timeout = 12 * time.Second
 
-func serve(t *testing.T, id string, store *mem.Store) *shim.Server {
+func serve(t *testing.T, id string, store *memstore.Store) *shim.Server {
 	t.Helper()
 	server, err := shim.New(t.Context(), shim.Config{
 		ID: id, MaxClientCnxns: -1, Noted: func(p znode.Path) bool { return root.Noted(string(p), nil) },

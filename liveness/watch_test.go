@@ -15,8 +15,8 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/hbasemodel/zksource"
-	"github.com/hquorum/hquorum/internal/shim/mem"
-	"github.com/hquorum/hquorum/internal/zk/gozk"
+	"github.com/hquorum/hquorum/internal/storage/memstore"
+	"github.com/hquorum/hquorum/internal/zkclient"
 	"github.com/hquorum/hquorum/quorum"
 	"github.com/hquorum/hquorum/shim"
 	"github.com/hquorum/hquorum/shim/znode"
@@ -29,7 +29,7 @@ func fleet(t *testing.T, srv *shim.Server, n int) (sessions []*quorum.Session, l
 		c, l := join(t, srv)
 		path := "/hbase/rs/" + server(fmt.Sprintf("s%03d", i), 100).String()
 		if i == 0 {
-			if err := gozk.MakeDirectories(t.Context(), c, "/hbase/rs", zk.WorldACL(zk.PermAll)); err != nil {
+			if err := zkclient.MakeDirectories(t.Context(), c, "/hbase/rs", zk.WorldACL(zk.PermAll)); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -67,7 +67,7 @@ func expect(t *testing.T, events []Event, want ...string) {
 
 func TestComeAndGo(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		srv := serve(t, "here", mem.New())
+		srv := serve(t, "here", memstore.New())
 		defer srv.Close()
 		c, _ := join(t, srv)
 		defer c.Close()
@@ -111,7 +111,7 @@ func TestComeAndGo(t *testing.T) {
 // TestOneExpires: it is told by itself, after it was held.
 func TestOneExpires(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		srv := serve(t, "here", mem.New())
+		srv := serve(t, "here", memstore.New())
 		defer srv.Close()
 		sessions, lines := fleet(t, srv, 10)
 		defer closeAll(sessions)
@@ -130,7 +130,7 @@ func TestOneExpires(t *testing.T) {
 // TestStall: 200 that expire together are one event.
 func TestStall(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		srv := serve(t, "here", mem.New())
+		srv := serve(t, "here", memstore.New())
 		defer srv.Close()
 		sessions, lines := fleet(t, srv, 210)
 		defer closeAll(sessions)
@@ -155,7 +155,7 @@ func TestStall(t *testing.T) {
 func TestGraceful(t *testing.T) {
 	for _, between := range []time.Duration{0, 20 * time.Millisecond} {
 		synctest.Test(t, func(t *testing.T) {
-			srv := serve(t, "here", mem.New())
+			srv := serve(t, "here", memstore.New())
 			defer srv.Close()
 			sessions, _ := fleet(t, srv, 200)
 			w := watchServer(t, srv)
@@ -181,7 +181,7 @@ func TestGraceful(t *testing.T) {
 // TestShimDies with the sessions of three of four servers: one event, that says so.
 func TestShimDies(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		disk := mem.NewServer(mem.Options{})
+		disk := memstore.NewServer(memstore.Options{})
 		stays, dies := serve(t, "stays", disk.Open("/x/", nil)), serve(t, "dies", disk.Open("/x/", nil))
 		defer stays.Close()
 		one, _ := join(t, stays)
@@ -210,7 +210,7 @@ func TestShimDies(t *testing.T) {
 // back: one late event. The sixth stopped in time.
 func TestBackendStalls(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		disk := mem.NewServer(mem.Options{})
+		disk := memstore.NewServer(memstore.Options{})
 		srv := serve(t, "here", disk.Open("/x/", nil))
 		defer srv.Close()
 		c, _ := join(t, srv)
@@ -262,7 +262,7 @@ func silentFleet(t *testing.T, srv *shim.Server) []Event {
 // TestZooKeeper does not tell causes: departures are told one by one.
 func TestZooKeeper(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		srv, err := shim.New(t.Context(), shim.Config{Noted: func(znode.Path) bool { return false }}, mem.New())
+		srv, err := shim.New(t.Context(), shim.Config{Noted: func(znode.Path) bool { return false }}, memstore.New())
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -281,14 +281,14 @@ func TestZooKeeper(t *testing.T) {
 
 func TestCausesOverTheClientPort(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		expect(t, silentFleet(t, serve(t, "here", mem.New())), "BackendStall 5 of 5 region servers lost their sessions")
+		expect(t, silentFleet(t, serve(t, "here", memstore.New())), "BackendStall 5 of 5 region servers lost their sessions")
 	})
 }
 
 // TestOutagesAreToldOnce: not with each attempt to reach the quorum.
 func TestOutagesAreToldOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		srv := serve(t, "here", mem.New())
+		srv := serve(t, "here", memstore.New())
 		defer srv.Close()
 		l := &line{server: srv}
 		source, err := zksource.New(zksource.Options{Servers: []string{"127.0.0.1:2181"}, Roots: []string{"/hbase"}, Dial: l.dialTo})
@@ -375,7 +375,7 @@ func TestNextEnds(t *testing.T) {
 
 func TestDraining(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		srv := serve(t, "here", mem.New())
+		srv := serve(t, "here", memstore.New())
 		defer srv.Close()
 		c, _ := join(t, srv)
 		defer c.Close()

@@ -7,17 +7,16 @@ import (
 
 	"github.com/go-zookeeper/zk"
 
-	"github.com/hquorum/hquorum/internal/zk/client"
-	"github.com/hquorum/hquorum/internal/zk/gozk"
 	"github.com/hquorum/hquorum/internal/zk/proto"
+	"github.com/hquorum/hquorum/internal/zkclient"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
 // explain gives go-zookeeper's error for a refusal upon which nothing has changed, and
 // tells others from it.
 func explain(err error) error {
-	err = gozk.Error(err)
-	var refused *client.Error
+	err = zkclient.ToGoZK(err)
+	var refused *zkclient.Error
 	switch {
 	case !errors.As(err, &refused):
 		return err

@@ -10,8 +10,8 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/hquorum/hquorum/access"
-	"github.com/hquorum/hquorum/internal/zk/client"
 	"github.com/hquorum/hquorum/internal/zk/hosts"
+	"github.com/hquorum/hquorum/internal/zkclient"
 )
 
 // The errors of a Session, as errors.Is finds them. What the quorum answers is
@@ -19,11 +19,11 @@ import (
 var (
 	// ErrDisconnected: the connection broke before the answer came. The request
 	// may have been carried out or not.
-	ErrDisconnected = client.ErrConnectionLoss
+	ErrDisconnected = zkclient.ErrConnectionLoss
 	// ErrExpired: the quorum has ended the session; its ephemeral znodes are gone.
-	ErrExpired = client.ErrExpired
+	ErrExpired = zkclient.ErrExpired
 	// ErrClosed: Close was called.
-	ErrClosed = client.ErrClosed
+	ErrClosed = zkclient.ErrClosed
 	// ErrUnproven: the quorum lets in only those who prove who they are, and ends the
 	// session (SESSIONCLOSEDREQUIRESASLAUTH).
 	ErrUnproven = errors.New("the quorum requires authentication (enforce.auth.schemes)")

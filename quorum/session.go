@@ -9,12 +9,12 @@ import (
 
 	"github.com/rs/zerolog"
 
-	"github.com/hquorum/hquorum/internal/zk/client"
+	"github.com/hquorum/hquorum/internal/zkclient"
 )
 
 // Session is one session at a quorum.
 type Session struct {
-	client  *client.Session
+	client  *zkclient.Session
 	running sync.WaitGroup
 	log     zerolog.Logger
 
@@ -35,7 +35,7 @@ func Connect(ctx context.Context, o Options) (*Session, error) {
 		return nil, err
 	}
 	s := &Session{log: o.Log, watches: map[string]chan struct{}{}}
-	s.client, err = client.Connect(ctx, client.Options{
+	s.client, err = zkclient.Connect(ctx, zkclient.Options{
 		Servers: o.Servers, Access: o.Access, Dial: o.Dial, DialTimeout: dialTimeout, Timeout: o.Timeout, OnEvent: s.handleEvent,
 		OnConnection: func(why error) {
 			o.Log.Debug().Bool("connected", why == nil).AnErr("cause", why).Msg("connection to the quorum")
@@ -49,7 +49,7 @@ func Connect(ctx context.Context, o Options) (*Session, error) {
 		s.release()
 	})
 	for _, a := range o.Auth {
-		if err := s.client.AddIdentity(ctx, client.Identity(a)); err != nil {
+		if err := s.client.AddIdentity(ctx, zkclient.Identity(a)); err != nil {
 			s.Close()
 			return nil, fmt.Errorf("quorum: no session at %q: authenticate by %s: %w", o.Servers, a.Scheme, explain(err))
 		}

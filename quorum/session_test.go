@@ -12,7 +12,7 @@ import (
 
 	"github.com/go-zookeeper/zk"
 
-	"github.com/hquorum/hquorum/internal/shim/mem"
+	"github.com/hquorum/hquorum/internal/storage/memstore"
 	"github.com/hquorum/hquorum/shim"
 )
 
@@ -21,7 +21,7 @@ var open = zk.WorldACL(zk.PermAll)
 // rig is a quorum in this process that can be reached or not.
 type rig struct {
 	t      *testing.T
-	store  *mem.Server
+	store  *memstore.Server
 	server *shim.Server
 
 	mu    sync.Mutex
@@ -32,7 +32,7 @@ type rig struct {
 
 func bubble(t *testing.T, test func(t *testing.T, r *rig)) {
 	synctest.Test(t, func(t *testing.T) {
-		r := &rig{t: t, store: mem.NewServer(mem.Options{})}
+		r := &rig{t: t, store: memstore.NewServer(memstore.Options{})}
 		var err error
 		if r.server, err = shim.New(t.Context(), shim.Config{MaxSessionTimeout: 20 * time.Second}, r.store.Open("/x/", nil)); err != nil {
 			t.Fatal(err)

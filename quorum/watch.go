@@ -6,8 +6,8 @@ import (
 
 	"github.com/go-zookeeper/zk"
 
-	"github.com/hquorum/hquorum/internal/zk/client"
 	"github.com/hquorum/hquorum/internal/zk/proto"
+	"github.com/hquorum/hquorum/internal/zkclient"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
@@ -48,7 +48,7 @@ func (s *Session) watched(path string) <-chan struct{} {
 }
 
 // handleEvent is called for each event, before anything that the server sent later is seen.
-func (s *Session) handleEvent(e client.Event) {
+func (s *Session) handleEvent(e zkclient.Event) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if changed, ok := s.watches[string(e.Path)]; ok && e.Type != znode.EventChildrenChanged {

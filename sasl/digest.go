@@ -11,7 +11,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"github.com/hquorum/hquorum/internal/base/gss"
+	"github.com/hquorum/hquorum/internal/base/krb5"
 )
 
 // What ZooKeeper calls itself, and what it takes. digestURI is compared without
@@ -39,7 +39,7 @@ func (e *digestExchange) Step(token []byte) (Progress, error) {
 		return Progress{}, refuse("this connection has already had its SASL exchange")
 	case e.nonce == "":
 		// Anything else that comes first is an answer to a challenge of long ago, which is not remembered.
-		if len(token) > 0 && token[0] == gss.First {
+		if len(token) > 0 && token[0] == krb5.First {
 			return Progress{}, refuse("the client has a Kerberos ticket (GSSAPI), " +
 				"but this server has users with passwords (DIGEST-MD5)")
 		}

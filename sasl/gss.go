@@ -3,7 +3,7 @@ package sasl
 import (
 	"fmt"
 
-	"github.com/hquorum/hquorum/internal/base/gss"
+	"github.com/hquorum/hquorum/internal/base/krb5"
 )
 
 // noLayer is the only security layer that is offered, none (RFC 4752, 3.3).
@@ -32,7 +32,7 @@ const (
 // gssContext is what both sides know behind the ticket.
 type gssContext struct {
 	client string
-	key    gss.Key
+	key    krb5.Key
 	// sequence is the number of the server's next message.
 	sequence uint64
 	// proof is the server's token for a client that wants one.
@@ -68,7 +68,7 @@ func (e *gssExchange) Step(token []byte) (Progress, error) {
 		}
 		return e.offer()
 	case awaitsChoice:
-		choice, err := e.context.key.Unwrap(gss.Initiator, token)
+		choice, err := e.context.key.Unwrap(krb5.Initiator, token)
 		if err != nil {
 			return Progress{}, refuse("%w", err)
 		}
@@ -83,7 +83,7 @@ func (e *gssExchange) Step(token []byte) (Progress, error) {
 
 // offer answers with the security layers that there are.
 func (e *gssExchange) offer() (Progress, error) {
-	answer, err := e.context.key.Wrap(gss.Acceptor, e.context.sequence, []byte{noLayer, 0, 0, 0})
+	answer, err := e.context.key.Wrap(krb5.Acceptor, e.context.sequence, []byte{noLayer, 0, 0, 0})
 	if err != nil {
 		return Progress{}, fmt.Errorf("%w: %w", ErrRefused, err)
 	}

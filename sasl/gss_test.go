@@ -21,7 +21,7 @@ import (
 	"github.com/jcmturner/gokrb5/v8/types"
 	"github.com/rs/zerolog"
 
-	"github.com/hquorum/hquorum/internal/base/gss"
+	"github.com/hquorum/hquorum/internal/base/krb5"
 )
 
 const (
@@ -128,7 +128,7 @@ func (v *visit) token(t testing.TB) []byte {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return gss.Frame(gss.Request, body)
+	return krb5.Frame(krb5.Request, body)
 }
 
 func TestGSS(t *testing.T) {
@@ -169,7 +169,7 @@ func TestGSS(t *testing.T) {
 // checkProof reads the AP-REP as a client does.
 func (v *visit) checkProof(t *testing.T, token []byte) (sequence int64) {
 	t.Helper()
-	body, ok := gss.Body(token, gss.Reply)
+	body, ok := krb5.Body(token, krb5.Reply)
 	var reply messages.APRep
 	if !ok || reply.Unmarshal(body) != nil {
 		t.Fatalf("% x", token)
@@ -467,14 +467,14 @@ func FuzzUnwrap(f *testing.F) {
 	if _, err := s.kerberos.accept(v.token(f)); err != nil {
 		f.Fatal(err)
 	}
-	k, err := gss.NewKey(v.subkey, "the subkey")
+	k, err := krb5.NewKey(v.subkey, "the subkey")
 	if err != nil {
 		f.Fatal(err)
 	}
 	good := v.wrap(f, "\x01\x00\x00\x00hbase", 3)
 	f.Add(good)
 	f.Fuzz(func(t *testing.T, token []byte) {
-		if text, err := k.Unwrap(gss.Initiator, token); err == nil && string(text) != "\x01\x00\x00\x00hbase" {
+		if text, err := k.Unwrap(krb5.Initiator, token); err == nil && string(text) != "\x01\x00\x00\x00hbase" {
 			t.Errorf("% x is %q", token, text)
 		}
 	})

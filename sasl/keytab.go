@@ -15,8 +15,8 @@ import (
 	"github.com/jcmturner/gokrb5/v8/types"
 	"github.com/rs/zerolog"
 
-	"github.com/hquorum/hquorum/internal/base/gss"
 	"github.com/hquorum/hquorum/internal/base/input"
+	"github.com/hquorum/hquorum/internal/base/krb5"
 )
 
 // glance is how often at most the file is looked at while its keys will do.
@@ -68,7 +68,7 @@ func (f *keytabFile) read() ([]byte, *keytab.Keytab, error) {
 // findService returns an error unless there is a usable key for the service. It completes the service's name and realm.
 func (f *keytabFile) findService(keys *keytab.Keytab) error {
 	host, _ := os.Hostname() // without one, no key matches
-	f.service, _, _ = strings.Cut(gss.ExpandHost(f.service, host, gss.Principals(keys)), "@")
+	f.service, _, _ = strings.Cut(krb5.ExpandHost(f.service, host, krb5.Principals(keys)), "@")
 	realms, others, weak := map[string]bool{}, map[string]bool{}, false
 	for _, e := range keys.Entries {
 		name := strings.Join(e.Principal.Components, "/")
@@ -76,7 +76,7 @@ func (f *keytabFile) findService(keys *keytab.Keytab) error {
 			others[name+"@"+e.Principal.Realm] = true
 			continue
 		}
-		if _, err := gss.NewKey(e.Key, "the key"); err == nil {
+		if _, err := krb5.NewKey(e.Key, "the key"); err == nil {
 			realms[e.Principal.Realm] = true
 		} else {
 			weak = true
@@ -108,7 +108,7 @@ func (f *keytabFile) open(principal string, ticket types.EncryptedData) ([]byte,
 	var problem error
 	for _, age := range []time.Duration{glance, 0} { // a new key may be there since the last glance
 		keys, problem = f.current(age)
-		if text, ok := gss.KeysOf(keys, principal, ticket.EType).Open(ticket, keyusage.KDC_REP_TICKET); ok {
+		if text, ok := krb5.KeysOf(keys, principal, ticket.EType).Open(ticket, keyusage.KDC_REP_TICKET); ok {
 			return text, nil
 		}
 	}

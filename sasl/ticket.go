@@ -19,7 +19,7 @@ import (
 	"github.com/jcmturner/gokrb5/v8/types"
 	"github.com/rs/zerolog"
 
-	"github.com/hquorum/hquorum/internal/base/gss"
+	"github.com/hquorum/hquorum/internal/base/krb5"
 )
 
 const (
@@ -59,7 +59,7 @@ func (a *acceptor) accept(token []byte) (gssContext, error) {
 	if len(token) > maxToken {
 		return gssContext{}, refuse("a ticket of %d bytes: at most %d", len(token), maxToken)
 	}
-	body, ok := gss.Body(token, gss.Request)
+	body, ok := krb5.Body(token, krb5.Request)
 	if !ok {
 		return gssContext{}, refuse("the client's token is not a Kerberos ticket")
 	}
@@ -75,27 +75,27 @@ func (a *acceptor) accept(token []byte) (gssContext, error) {
 }
 
 // ticket looks whether the ticket is good, and returns its session key.
-func (a *acceptor) ticket(request *messages.APReq) (gss.Key, error) {
+func (a *acceptor) ticket(request *messages.APReq) (krb5.Key, error) {
 	t := &request.Ticket
 	asked := strings.Join(t.SName.NameString, "/") + "@" + t.Realm
 	switch {
 	case flag(request.APOptions, flags.APOptionUseSessionKey):
-		return gss.Key{}, refuse("user-to-user tickets are not supported")
+		return krb5.Key{}, refuse("user-to-user tickets are not supported")
 	case t.Realm != a.realm:
-		return gss.Key{}, refuse("the ticket is for %q, in another realm; this server is %s", asked, a.principal())
+		return krb5.Key{}, refuse("the ticket is for %q, in another realm; this server is %s", asked, a.principal())
 	case asked != a.principal():
-		return gss.Key{}, refuse("the ticket is for %q, but this server is %s", asked, a.principal())
+		return krb5.Key{}, refuse("the ticket is for %q, but this server is %s", asked, a.principal())
 	}
-	if !gss.Known(t.EncPart.EType) {
-		return gss.Key{}, refuse("the ticket has encryption type %d: only AES (17 to 20) is supported, "+
+	if !krb5.KnownEncType(t.EncPart.EType) {
+		return krb5.Key{}, refuse("the ticket has encryption type %d: only AES (17 to 20) is supported, "+
 			"not RC4, 3DES or DES", t.EncPart.EType)
 	}
 	text, err := a.keys.open(asked, t.EncPart)
 	if err != nil {
-		return gss.Key{}, err
+		return krb5.Key{}, err
 	}
 	if t.DecryptedEncPart.Unmarshal(text) != nil {
-		return gss.Key{}, refuse("the ticket for %q is malformed", asked)
+		return krb5.Key{}, refuse("the ticket for %q is malformed", asked)
 	}
 	in, now := &t.DecryptedEncPart, a.now()
 	start := in.StartTime
@@ -104,23 +104,23 @@ func (a *acceptor) ticket(request *messages.APReq) (gss.Key, error) {
 	}
 	switch client := principalOf(in.CName, in.CRealm); {
 	case flag(in.Flags, flags.Invalid) || start.Sub(now) > maxSkew:
-		return gss.Key{}, refuse("the ticket of %q is not valid before %s: is a clock wrong?", client, start.Format(time.RFC3339))
+		return krb5.Key{}, refuse("the ticket of %q is not valid before %s: is a clock wrong?", client, start.Format(time.RFC3339))
 	case now.Sub(in.EndTime) > maxSkew:
-		return gss.Key{}, refuse("the ticket of %q expired at %s", client, in.EndTime.Format(time.RFC3339))
+		return krb5.Key{}, refuse("the ticket of %q expired at %s", client, in.EndTime.Format(time.RFC3339))
 	case len(in.CAddr) > 0:
-		return gss.Key{}, refuse("the ticket of %q is bound to addresses: ask for one without (noaddresses=true)", client)
+		return krb5.Key{}, refuse("the ticket of %q is bound to addresses: ask for one without (noaddresses=true)", client)
 	case in.CRealm != a.realm && len(in.Transited.Contents) > 0 && !flag(in.Flags, flags.TransitedPolicyChecked):
-		return gss.Key{}, refuse("the ticket of %q came through realms that no KDC has checked", client)
+		return krb5.Key{}, refuse("the ticket of %q came through realms that no KDC has checked", client)
 	}
-	session, err := gss.NewKey(in.Key, "the session key")
+	session, err := krb5.NewKey(in.Key, "the session key")
 	if err != nil {
-		return gss.Key{}, refuse("%w", err)
+		return krb5.Key{}, refuse("%w", err)
 	}
 	return session, nil
 }
 
 // authenticator looks whether who sends the ticket owns it.
-func (a *acceptor) authenticator(request *messages.APReq, session gss.Key) (gssContext, error) {
+func (a *acceptor) authenticator(request *messages.APReq, session krb5.Key) (gssContext, error) {
 	in, who := &request.Ticket.DecryptedEncPart, &request.Authenticator
 	client := principalOf(in.CName, in.CRealm)
 	text, ok := session.Open(request.EncryptedAuthenticator, keyusage.AP_REQ_AUTHENTICATOR)
@@ -148,13 +148,13 @@ func (a *acceptor) authenticator(request *messages.APReq, session gss.Key) (gssC
 	c := gssContext{client: name, key: session, sequence: uint64(who.SeqNumber) & 0xffffffff}
 	if len(who.SubKey.KeyValue) > 0 {
 		var err error
-		if c.key, err = gss.NewKey(who.SubKey, "the subkey of the client"); err != nil {
+		if c.key, err = krb5.NewKey(who.SubKey, "the subkey of the client"); err != nil {
 			return gssContext{}, refuse("%w", err)
 		}
 	}
 	const mutual = 2 // of the GSSAPI flags, RFC 4121, 4.1.1
 	if binary.LittleEndian.Uint32(wanted.Checksum[20:24])&mutual != 0 || flag(request.APOptions, flags.APOptionMutualRequired) {
-		own := gss.Sequence()
+		own := krb5.Sequence()
 		c.sequence = uint64(own)
 		var err error
 		if c.proof, err = proof(who, session, own); err != nil {
@@ -166,7 +166,7 @@ func (a *acceptor) authenticator(request *messages.APReq, session gss.Key) (gssC
 
 // proof is the token that shows the client that the server could read the ticket
 // (AP-REP).
-func proof(who *types.Authenticator, session gss.Key, sequence int64) ([]byte, error) {
+func proof(who *types.Authenticator, session krb5.Key, sequence int64) ([]byte, error) {
 	part, err := asn1.Marshal(messages.EncAPRepPart{CTime: who.CTime, Cusec: who.Cusec, SequenceNumber: sequence})
 	if err != nil {
 		return nil, fmt.Errorf("AP-REP: %w", err)
@@ -179,7 +179,7 @@ func proof(who *types.Authenticator, session gss.Key, sequence int64) ([]byte, e
 	if err != nil {
 		return nil, fmt.Errorf("AP-REP: %w", err)
 	}
-	return gss.Frame(gss.Reply, asn1tools.AddASNAppTag(reply, asnAppTag.APREP)), nil
+	return krb5.Frame(krb5.Reply, asn1tools.AddASNAppTag(reply, asnAppTag.APREP)), nil
 }
 
 // flag reports whether a bit is set that may not be there.

@@ -10,7 +10,7 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/hbaserpc"
 	"github.com/hquorum/hquorum/internal/hbase/pb"
-	"github.com/hquorum/hquorum/internal/shim/checksum"
+	"github.com/hquorum/hquorum/internal/storage/checksum"
 )
 
 // encode gives the value of a key, with the fields that a later hquorum added.

@@ -13,7 +13,7 @@ import (
 	"google.golang.org/grpc/metadata"
 
 	"github.com/hquorum/hquorum/hbasemodel/payload"
-	"github.com/hquorum/hquorum/internal/base/pause"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
 	"github.com/hquorum/hquorum/shim/store"
 )
 
@@ -56,7 +56,7 @@ func (s *Store) Watch(ctx context.Context, known Catalog, tell func(Change) erro
 			s.o.Log.Warn().Err(err).Str("parent", s.o.Parent).Msg("the schema is not being watched at the moment")
 		}
 		w.away = true
-		if err := pause.For(ctx, again); err != nil {
+		if err := timeouts.Sleep(ctx, again); err != nil {
 			return err
 		}
 	}

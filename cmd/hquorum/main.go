@@ -6,7 +6,7 @@ import (
 	"log"
 	"os"
 
-	"github.com/hquorum/hquorum/internal/base/dns"
+	"github.com/hquorum/hquorum/internal/base/dialer"
 	"github.com/hquorum/hquorum/internal/cli"
 )
 
@@ -14,6 +14,6 @@ import (
 var commit string
 
 func main() {
-	dns.Install(func(warning string) { log.Print("hquorum: warning: ", warning) }) // a server redirects this log
+	dialer.InstallResolver(func(warning string) { log.Print("hquorum: warning: ", warning) }) // a server redirects this log
 	os.Exit(cli.Main(commit))
 }

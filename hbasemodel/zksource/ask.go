@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel"
-	"github.com/hquorum/hquorum/internal/zk/gozk"
 	"github.com/hquorum/hquorum/internal/zk/proto"
+	"github.com/hquorum/hquorum/internal/zkclient"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
@@ -68,7 +68,7 @@ func lookError(ctx context.Context, path string, err error) error {
 	case errors.Is(err, proto.NoNode):
 		return fmt.Errorf("%s: %w", path, hbasemodel.ErrNoZnode)
 	case errors.Is(err, proto.NoAuth):
-		return fmt.Errorf("%s: %w: %w", path, hbasemodel.ErrHidden, gozk.Error(err))
+		return fmt.Errorf("%s: %w: %w", path, hbasemodel.ErrHidden, zkclient.ToGoZK(err))
 	}
 	return readError(path, err)
 }

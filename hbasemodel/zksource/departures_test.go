@@ -19,7 +19,7 @@ import (
 	"github.com/hquorum/hquorum/internal/hbase/root"
 	"github.com/hquorum/hquorum/internal/hbase/shimsource"
 	"github.com/hquorum/hquorum/internal/shim"
-	"github.com/hquorum/hquorum/internal/shim/mem"
+	"github.com/hquorum/hquorum/internal/storage/memstore"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
 	"github.com/hquorum/hquorum/internal/zk/proto"
 	"github.com/hquorum/hquorum/shim/znode"
@@ -43,7 +43,7 @@ type pair struct {
 
 // newPair returns a quorum with a cluster under /hbase. Unless secondTells, that server is like one of release 1.7.
 func newPair(t *testing.T, secondTells bool) *pair {
-	store := mem.NewServer(mem.Options{})
+	store := memstore.NewServer(memstore.Options{})
 	open := func(id string, tells bool) *shim.Server {
 		c := shim.Config{ID: id, MaxClientCnxns: -1}
 		if tells {

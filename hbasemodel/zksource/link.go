@@ -9,17 +9,16 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"github.com/hquorum/hquorum/internal/base/dns"
+	"github.com/hquorum/hquorum/internal/base/dialer"
 	"github.com/hquorum/hquorum/internal/base/supervisor"
-	"github.com/hquorum/hquorum/internal/zk/client"
-	"github.com/hquorum/hquorum/internal/zk/gozk"
 	"github.com/hquorum/hquorum/internal/zk/hosts"
+	"github.com/hquorum/hquorum/internal/zkclient"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
 // link is one session over one connection, and the events that it has brought.
 type link struct {
-	*client.Session
+	*zkclient.Session
 	wake chan struct{} // holds a token if there are marks; 1
 
 	// told means that the server has answered a request for departures, and withheld that it has left some out.
@@ -54,9 +53,9 @@ func newLink() *link {
 // longer if a server says that it serves, or if the last attempt has met a silent server too.
 func (s *Source) patience(ctx context.Context) (context.Context, context.CancelFunc) {
 	ctx, end := context.WithCancel(ctx)
-	short, endShort := dns.WithTimeout(ctx, connectTimeout)
+	short, endShort := dialer.WithTimeout(ctx, connectTimeout)
 	// Look-ups stop both clocks, because long inherits the values of short.
-	long, endLong := dns.WithTimeout(context.WithoutCancel(short), max(s.o.SessionTimeout*2/3, connectTimeout))
+	long, endLong := dialer.WithTimeout(context.WithoutCancel(short), max(s.o.SessionTimeout*2/3, connectTimeout))
 	var deciding supervisor.Group
 	deciding.Go(ctx, func() {
 		defer endLong()
@@ -86,7 +85,7 @@ func (s *Source) connect(ctx context.Context) (*link, error) {
 	defer cancel()
 	l := newLink()
 	var err error
-	l.Session, err = client.Connect(trying, client.Options{
+	l.Session, err = zkclient.Connect(trying, zkclient.Options{
 		Hosts: s.hosts, DialTimeout: dialTimeout, Timeout: s.o.SessionTimeout, NoReconnect: true, OnEvent: l.hear,
 	})
 	s.o.Log.Debug().Err(err).Msg("asked for a session")
@@ -104,16 +103,16 @@ func (s *Source) connect(ctx context.Context) (*link, error) {
 // authenticate shows the server who the client is, and closes the link if it refuses.
 func (l *link) authenticate(ctx context.Context, all []Auth) error {
 	for _, a := range all {
-		if err := l.AddIdentity(ctx, client.Identity(a)); err != nil {
+		if err := l.AddIdentity(ctx, zkclient.Identity(a)); err != nil {
 			l.Close()
-			return fmt.Errorf("authenticate by %s: %w", a.Scheme, gozk.Error(err))
+			return fmt.Errorf("authenticate by %s: %w", a.Scheme, zkclient.ToGoZK(err))
 		}
 	}
 	return nil
 }
 
 // hear is called for each event, before anything that the server sent later is seen.
-func (l *link) hear(e client.Event) {
+func (l *link) hear(e zkclient.Event) {
 	l.mark(string(e.Path), needs[e.Type])
 }
 

@@ -10,7 +10,7 @@ import (
 	"github.com/go-zookeeper/zk"
 
 	"github.com/hquorum/hquorum/hbasemodel"
-	"github.com/hquorum/hquorum/internal/shim/mem"
+	"github.com/hquorum/hquorum/internal/storage/memstore"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
 	"github.com/hquorum/hquorum/shim"
 )
@@ -18,7 +18,7 @@ import (
 // rig is hquorum in this process, without sockets, that can be restarted.
 type rig struct {
 	t     *testing.T
-	store *mem.Store
+	store *memstore.Store
 
 	mu     sync.Mutex
 	server *shim.Server // nil: down
@@ -27,7 +27,7 @@ type rig struct {
 }
 
 func newRig(t *testing.T) *rig {
-	r := &rig{t: t, store: mem.New()}
+	r := &rig{t: t, store: memstore.New()}
 	r.up()
 	return r
 }

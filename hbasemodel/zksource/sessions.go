@@ -10,13 +10,13 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel"
-	"github.com/hquorum/hquorum/internal/base/advice"
+	"github.com/hquorum/hquorum/internal/base/textfmt"
 )
 
 func advised(err error) error {
 	if errors.Is(err, errRefused) {
 		return fmt.Errorf("%w; add cons, dump and wchc to 4lw.commands.whitelist, or ask hquorum %s", err,
-			advice.AdminPort())
+			textfmt.AdminPort())
 	}
 	return err
 }

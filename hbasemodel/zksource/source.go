@@ -14,7 +14,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/hquorum/hquorum/hbasemodel"
-	"github.com/hquorum/hquorum/internal/base/pause"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
 	"github.com/hquorum/hquorum/internal/hbase/root"
 	"github.com/hquorum/hquorum/internal/zk/hosts"
 )
@@ -152,7 +152,7 @@ func (s *Source) wait(ctx context.Context) error {
 	if wait > 0 {
 		wait = wait/2 + rand.N(wait/2)
 	}
-	return pause.For(ctx, wait)
+	return timeouts.Sleep(ctx, wait)
 }
 
 // atMost lets the next session wait no longer than that.

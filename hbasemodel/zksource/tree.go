@@ -9,9 +9,8 @@ import (
 	"strings"
 
 	"github.com/hquorum/hquorum/internal/hbase/root"
-	"github.com/hquorum/hquorum/internal/zk/client"
-	"github.com/hquorum/hquorum/internal/zk/gozk"
 	"github.com/hquorum/hquorum/internal/zk/proto"
+	"github.com/hquorum/hquorum/internal/zkclient"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
@@ -137,11 +136,11 @@ func (f *follower) received(ctx context.Context, v visit) error {
 
 // readError tells an answer, in go-zookeeper's words, from the end of the session.
 func readError(path string, err error) error {
-	var refused *client.Error
+	var refused *zkclient.Error
 	if !errors.As(err, &refused) || refused.Code == proto.SessionClosedRequireSASLAuth {
 		return fmt.Errorf("%w: %w", ErrLost, err)
 	}
-	return fmt.Errorf("read %s: %w", path, gozk.Error(err))
+	return fmt.Errorf("read %s: %w", path, zkclient.ToGoZK(err))
 }
 
 // missing notes that there is no znode where one was to be read.

@@ -10,8 +10,8 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/base/supervisor"
-	"github.com/hquorum/hquorum/internal/zk/client"
 	"github.com/hquorum/hquorum/internal/zk/hosts"
+	"github.com/hquorum/hquorum/internal/zkclient"
 )
 
 // wordTimeout bounds one server's answer to a four-letter word, so that one that hangs
@@ -74,7 +74,7 @@ func (s *Source) word(ctx context.Context, server, word string) (string, error) 
 	if err != nil {
 		return "", err
 	}
-	text, err := client.Ask(ctx, nc, word)
+	text, err := zkclient.Ask(ctx, nc, word)
 	switch {
 	case ctx.Err() != nil:
 		return "", fmt.Errorf("%s does not answer %s: %w", server, word, ctx.Err())

@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"strconv"
 
-	"github.com/hquorum/hquorum/internal/etcd/finding"
 	"github.com/hquorum/hquorum/internal/etcd/remote"
 	"github.com/hquorum/hquorum/internal/member/life"
+	"github.com/hquorum/hquorum/internal/storage/fault"
 )
 
 // Verdict is what a Finding means for hquorum.
@@ -78,7 +78,7 @@ func checkDir(ctx context.Context, c life.Config) (Report, error) {
 		if err != nil {
 			return r, err
 		}
-		r = r.with(finding.Of("peer port", own.Listen.String()))
+		r = r.with(fault.NewFinding("peer port", own.Listen.String()))
 	}
 	if cluster, err := Manage(c.Dir.Path).Cluster(ctx); err == nil {
 		return r.running(cluster), nil
@@ -91,10 +91,10 @@ func checkDir(ctx context.Context, c life.Config) (Report, error) {
 }
 
 // with adds findings to r, which is unusable if one of them is refused.
-func (r Report) with(found ...finding.Finding) Report {
+func (r Report) with(found ...fault.Finding) Report {
 	for _, f := range found {
 		r.Findings = append(r.Findings, Finding{f.Subject, f.Found, Verdict(f.Verdict), f.Note})
-		r.Usable = r.Usable && f.Verdict != finding.Refused
+		r.Usable = r.Usable && f.Verdict != fault.Refused
 	}
 	return r
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/hquorum/hquorum/internal/etcd/embedded"
 	"github.com/hquorum/hquorum/internal/member/life"
 	"github.com/hquorum/hquorum/internal/member/setup"
-	"github.com/hquorum/hquorum/internal/shim/journal/journalfile"
+	"github.com/hquorum/hquorum/internal/storage/journal"
 	"github.com/hquorum/hquorum/shim/store"
 	"github.com/hquorum/hquorum/shim/store/etcd"
 )
@@ -105,12 +105,12 @@ func startEmbedded(ctx context.Context, c life.Config) (*Backend, error) {
 
 // recoverJournal writes to etcd what a killed server has left in its journal, whether or not this one will have one.
 func (b *Backend) recoverJournal(ctx context.Context, c life.Config) error {
-	home := &journalfile.Home{DataDir: c.Dir.Path, Place: c.JournalDir, Crashed: b.local.Etcd.Fail, Log: c.Log}
+	home := &journal.Home{DataDir: c.Dir.Path, Place: c.JournalDir, Crashed: b.local.Etcd.Fail, Log: c.Log}
 	if c.Journal {
 		b.journal, b.closers = home, append(b.closers, func() error { home.Close(); return nil })
 	}
-	return home.Recover(ctx, func(prefix string) (journalfile.Store, error) {
-		return etcd.New(b.Conn, etcd.Options{Prefix: prefix, ID: journalfile.Link})
+	return home.Recover(ctx, func(prefix string) (journal.HomeStore, error) {
+		return etcd.New(b.Conn, etcd.Options{Prefix: prefix, ID: journal.Link})
 	})
 }
 

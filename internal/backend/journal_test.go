@@ -8,9 +8,8 @@ import (
 
 	"github.com/rs/zerolog"
 
-	"github.com/hquorum/hquorum/internal/shim/journal"
-	"github.com/hquorum/hquorum/internal/shim/journal/journalfile"
-	"github.com/hquorum/hquorum/internal/shim/record"
+	"github.com/hquorum/hquorum/internal/storage/journal"
+	"github.com/hquorum/hquorum/internal/storage/record"
 )
 
 // TestDamagedJournal checks that CheckData reads the journal that etcd names. A start must leave damaged files
@@ -32,7 +31,7 @@ func TestDamagedJournal(t *testing.T) {
 		s.must(errors.Join(j.Append(rec.Append(nil)), b.Close(), CheckData(s.dir)))
 	}
 	useJournal()
-	s.write(filepath.Join(s.dir, journalfile.Link, "0"), 2<<12, []byte("where the next record would be"))
+	s.write(filepath.Join(s.dir, journal.Link, "0"), 2<<12, []byte("where the next record would be"))
 	b, err := Embedded(t.Context(), c)
 	s.must(err)
 	s.must(b.Close())

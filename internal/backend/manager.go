@@ -12,8 +12,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/base/control"
-	"github.com/hquorum/hquorum/internal/etcd/fault"
+	"github.com/hquorum/hquorum/internal/storage/fault"
 )
 
 // Manager changes the members of an embedded cluster, through a server that runs
@@ -26,7 +25,7 @@ type Manager struct {
 // Manage returns the Manager for the server that has the data directory dir open.
 // Nothing is sent before its methods are called.
 func Manage(dir string) *Manager {
-	dial := func(ctx context.Context, _, _ string) (net.Conn, error) { return control.Dial(ctx, dir) }
+	dial := func(ctx context.Context, _, _ string) (net.Conn, error) { return DialControl(ctx, dir) }
 	return &Manager{http.Client{Transport: &http.Transport{DialContext: dial, DisableKeepAlives: true}}, dir}
 }
 

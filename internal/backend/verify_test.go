@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/internal/etcd/files"
-	"github.com/hquorum/hquorum/internal/shim/record"
+	"github.com/hquorum/hquorum/internal/storage/record"
 )
 
 // No checksum covers this key, so only the other members can tell that it is wrong.

@@ -16,7 +16,7 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/api"
-	"github.com/hquorum/hquorum/internal/base/pause"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
 	"github.com/hquorum/hquorum/internal/hbase/doctor"
 	"github.com/hquorum/hquorum/internal/history/past"
 )
@@ -146,7 +146,7 @@ func (a *apiClient) get(ctx context.Context, path string, query url.Values) ([]b
 			return body, err
 		}
 		starting = err
-		_ = pause.For(ctx, startingDelay) // once ctx has ended, the next attempt fails at once
+		_ = timeouts.Sleep(ctx, startingDelay) // once ctx has ended, the next attempt fails at once
 	}
 }
 

@@ -6,7 +6,6 @@ import (
 	"github.com/dustin/go-humanize"
 	"github.com/spf13/cobra"
 
-	"github.com/hquorum/hquorum/internal/base/signals"
 	"github.com/hquorum/hquorum/internal/server"
 )
 
@@ -38,7 +37,7 @@ Exit code: 0 the data is intact; 1 it could not be checked; 2 it is damaged.`,
 			if err := storage.load(cmd, byAsking); err != nil {
 				return err
 			}
-			ctx, stop := signals.Working(cmd.Context())
+			ctx, stop := server.NotifyWorking(cmd.Context())
 			defer stop()
 			if Device(cmd.ErrOrStderr()) {
 				cmd.PrintErrf("reading all data in %s\n", storage.options.Location())

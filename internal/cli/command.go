@@ -18,9 +18,9 @@ import (
 
 	"github.com/hquorum/hquorum/api"
 	"github.com/hquorum/hquorum/hbasemodel"
-	"github.com/hquorum/hquorum/internal/base/pause"
-	"github.com/hquorum/hquorum/internal/base/signals"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
 	"github.com/hquorum/hquorum/internal/hbase/lookout"
+	"github.com/hquorum/hquorum/internal/server"
 )
 
 // environment is what commands take from the process that they run in.
@@ -98,15 +98,15 @@ func (e environment) command(cmd *cobra.Command, o *options, run func(context.Co
 		}
 		out, errOut := cmd.OutOrStdout(), cmd.ErrOrStderr()
 		o.remark(errOut)
-		ctx, stop := signals.Working(cmd.Context())
+		ctx, stop := server.NotifyWorking(cmd.Context())
 		defer stop()
 		j := &job{
 			options: o, env: e, errOut: errOut, events: out, flags: cmd.Flags(),
 			page: page{w: out, now: e.now().In(e.zone), zone: e.zone, colour: Colours(out, e.lookup)},
 		}
 		if o.lasting {
-			signals.OutliveReaders()
-			second, forget := signals.Second()
+			server.IgnoreSIGPIPE()
+			second, forget := server.NotifySecond()
 			defer forget()
 			if j.kill = second; len(args) > 0 {
 				j.events = errOut
@@ -287,7 +287,7 @@ func (j *job) clusters(ctx context.Context) ([]*hbasemodel.Cluster, error) {
 		if err := ask(ctx, j, "/clusters", nil, &list); err != nil {
 			return nil, err
 		}
-		if list.State.Phase != lookout.Starting || pause.For(waiting, 50*time.Millisecond) != nil {
+		if list.State.Phase != lookout.Starting || timeouts.Sleep(waiting, 50*time.Millisecond) != nil {
 			break
 		}
 	}

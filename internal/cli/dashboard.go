@@ -10,7 +10,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/hquorum/hquorum/internal/base/input"
-	"github.com/hquorum/hquorum/internal/base/signals"
 	"github.com/hquorum/hquorum/internal/hbase/doctor"
 	"github.com/hquorum/hquorum/internal/hbase/lookout"
 	"github.com/hquorum/hquorum/internal/hbase/silence"
@@ -123,7 +122,7 @@ proxy with a login, add --admin-show-protected.`,
 
 // serveDashboard serves the dashboard at address until a signal arrives.
 func serveDashboard(ctx context.Context, address string, hosts []string, o web.Options) error {
-	ctx, stop := signals.Serving(ctx)
+	ctx, stop := server.NotifyServing(ctx)
 	defer stop()
 	l, err := server.Listen("--listen", address)
 	if err != nil {

@@ -15,8 +15,8 @@ import (
 
 	"github.com/hquorum/hquorum/api"
 	"github.com/hquorum/hquorum/hbasemodel"
-	"github.com/hquorum/hquorum/internal/base/english"
-	"github.com/hquorum/hquorum/internal/base/pause"
+	"github.com/hquorum/hquorum/internal/base/textfmt"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
 	"github.com/hquorum/hquorum/internal/hbase/doctor"
 	"github.com/hquorum/hquorum/internal/hbase/lookout"
 	"github.com/hquorum/hquorum/internal/hbase/report"
@@ -177,7 +177,7 @@ func askExamined[T any](
 		if examined(found) {
 			return found, nil
 		}
-		if err := pause.For(ctx, 20*time.Millisecond); err != nil {
+		if err := timeouts.Sleep(ctx, 20*time.Millisecond); err != nil {
 			return nil, j.explain(err)
 		}
 	}
@@ -228,7 +228,7 @@ func showAnomalies(p *page, found *findings, blind, all bool) {
 	if len(found.Rows) == 0 && !blind {
 		text := "No problems found."
 		if n := doctor.Blind(found.NotExamined); n > 0 {
-			text += " " + english.Count(n, "check was", "checks were") + " skipped."
+			text += " " + textfmt.Count(n, "check was", "checks were") + " skipped."
 		}
 		p.line("%s", p.paint(cell{text, green}))
 	}

@@ -7,7 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/hquorum/hquorum/internal/backend"
-	"github.com/hquorum/hquorum/internal/base/duration"
+	"github.com/hquorum/hquorum/internal/base/textfmt"
 	"github.com/hquorum/hquorum/internal/server"
 )
 
@@ -33,7 +33,7 @@ func expire(ctx context.Context, m *backend.Manager, args []string) (any, lines,
 	return map[string]any{"expired": all}, func(row func(...any)) {
 		row("EXPIRED", "SESSION", "SILENT FOR")
 		for _, e := range all {
-			row(e.Znodes[0], e.Session, duration.Text(time.Since(e.Heard)))
+			row(e.Znodes[0], e.Session, textfmt.Duration(time.Since(e.Heard)))
 		}
 	}, err
 }

@@ -12,10 +12,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/hquorum/hquorum/internal/base/signals"
+	"github.com/hquorum/hquorum/internal/server"
 	"github.com/hquorum/hquorum/internal/snapshot"
-	"github.com/hquorum/hquorum/internal/zk/datadir"
 	"github.com/hquorum/hquorum/internal/zk/datatree"
+	"github.com/hquorum/hquorum/internal/zk/persistence"
 )
 
 // exported is the output of export and leave.
@@ -51,9 +51,9 @@ To go back to ZooKeeper, run hquorum leave instead: after an export, hquorum is 
   hquorum export --etcd-endpoints etcd1:2379 --prefix /hquorum/ /var/lib/zookeeper`,
 		Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			ctx, stop := signals.Working(cmd.Context())
+			ctx, stop := server.NotifyWorking(cmd.Context())
 			defer stop()
-			done, err := w.run(ctx, cmd, args[0], datadir.Write)
+			done, err := w.run(ctx, cmd, args[0], persistence.Write)
 			if err != nil {
 				return err
 			}
@@ -84,7 +84,7 @@ func (w *writing) register(cmd *cobra.Command, how approach) {
 	w.out.Register(cmd)
 }
 
-// writer writes a ZooKeeper's data directory, as datadir.Write does.
+// writer writes a ZooKeeper's data directory, as persistence.Write does.
 type writer func(dir, logs string, t *datatree.Tree) error
 
 // run loads the quorum's tree, and calls write to store it in dir.
@@ -110,7 +110,7 @@ func (w *writing) run(ctx context.Context, cmd *cobra.Command, dir string, write
 	}
 	_, missing := os.Stat(dir)
 	err = write(dir, w.logs, t.Tree)
-	if errors.Is(err, datadir.ErrNewerData) {
+	if errors.Is(err, persistence.ErrNewerData) {
 		err = fmt.Errorf("%w; if you do not need that data, rename its directory", err)
 	}
 	if info, there := os.Stat(dir); missing != nil && there == nil && info.Sys().(*syscall.Stat_t).Uid == 0 {

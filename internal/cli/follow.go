@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel"
-	"github.com/hquorum/hquorum/internal/base/pause"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
 	"github.com/hquorum/hquorum/internal/hbase/lookout"
 )
 
@@ -39,7 +39,7 @@ func (j *job) followEvents(ctx context.Context, path, afterID string) error {
 		query.Set("after", afterID)
 	}
 	following, lost, away := false, false, false
-	for wait := eventPollInterval; ctx.Err() == nil; _ = pause.For(ctx, wait) {
+	for wait := eventPollInterval; ctx.Err() == nil; _ = timeouts.Sleep(ctx, wait) {
 		var events heldEvents
 		err := ask(ctx, j, path, query, &events)
 		var refused *refusal

@@ -8,7 +8,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/hquorum/hquorum/hbaserpc"
-	"github.com/hquorum/hquorum/internal/base/lockout"
+	"github.com/hquorum/hquorum/internal/base/krb5"
 	"github.com/hquorum/hquorum/kerberos"
 )
 
@@ -28,7 +28,7 @@ func serverHBaseOptions(lookup func(string) (string, bool), log zerolog.Logger) 
 		if err != nil {
 			return err
 		}
-		return lockout.Of(own.Principal(), c.own.Keytab).Refusal(time.Now())
+		return krb5.AccountOf(own.Principal(), c.own.Keytab).Refusal(time.Now())
 	}
 	if err := problem(); err != nil {
 		log.Warn().Err(err).Msg("cannot log in to HBase")

@@ -17,7 +17,7 @@ import (
 	"github.com/hquorum/hquorum/internal/hbase/dashboard"
 	"github.com/hquorum/hquorum/internal/hbase/lookout"
 	"github.com/hquorum/hquorum/internal/shim"
-	"github.com/hquorum/hquorum/internal/shim/mem"
+	"github.com/hquorum/hquorum/internal/storage/memstore"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
 )
@@ -38,7 +38,7 @@ func (g *guarded) must(err error) {
 
 func newGuarded(t *testing.T) *guarded {
 	g := &guarded{t: t}
-	server, err := shim.New(t.Context(), shim.Config{}, mem.New())
+	server, err := shim.New(t.Context(), shim.Config{}, memstore.New())
 	g.must(err)
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	g.must(err)

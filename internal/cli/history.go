@@ -11,7 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/hquorum/hquorum/api"
-	"github.com/hquorum/hquorum/internal/base/pause"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
 	"github.com/hquorum/hquorum/internal/hbase/chronicle"
 	"github.com/hquorum/hquorum/internal/hbase/lookout"
 	"github.com/hquorum/hquorum/internal/history/past"
@@ -71,7 +71,7 @@ const historyPollInterval = 3 * time.Second
 
 // followHistory prints changes as they happen, until ctx ends.
 func (j *job) followHistory(ctx context.Context, query url.Values) error {
-	for last := int64(0); ctx.Err() == nil; _ = pause.For(ctx, historyPollInterval) {
+	for last := int64(0); ctx.Err() == nil; _ = timeouts.Sleep(ctx, historyPollInterval) {
 		var h struct {
 			lookout.Telling
 			Rows []json.RawMessage `json:"rows"`

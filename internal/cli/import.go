@@ -6,16 +6,16 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/hquorum/hquorum/internal/base/signals"
+	"github.com/hquorum/hquorum/internal/server"
 	"github.com/hquorum/hquorum/internal/snapshot"
-	"github.com/hquorum/hquorum/internal/zk/datadir"
 	"github.com/hquorum/hquorum/internal/zk/datatree"
+	"github.com/hquorum/hquorum/internal/zk/persistence"
 	shimstore "github.com/hquorum/hquorum/shim/store"
 )
 
 func importCommand() *cobra.Command {
 	var r restoring
-	var o datadir.Options
+	var o persistence.Options
 	var incomplete bool
 	cmd := &cobra.Command{
 		Use:   "import DIR",
@@ -42,15 +42,15 @@ like those of a server that lost power.`,
 			if err := r.options.CheckDir(); err != nil {
 				return err
 			}
-			ctx, stop := signals.Working(cmd.Context())
+			ctx, stop := server.NotifyWorking(cmd.Context())
 			defer stop()
 			o.Log = Log(cmd.ErrOrStderr())
 			if incomplete {
 				o.Missing = func(err error) { cmd.PrintErrln("hquorum: warning: this is incomplete:", err) }
 			}
-			t, err := datadir.Read(args[0], o)
+			t, err := persistence.Read(args[0], o)
 			switch {
-			case errors.Is(err, datadir.ErrNoLogs):
+			case errors.Is(err, persistence.ErrNoLogs):
 				return fmt.Errorf("%w: name the ZooKeeper's dataLogDir (zoo.cfg) with --log-dir, "+
 					"or this directory if there is no other", err)
 			case errors.Is(err, datatree.ErrDamaged) && !incomplete:

@@ -9,9 +9,8 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/hquorum/hquorum/certs"
-	"github.com/hquorum/hquorum/internal/migrate/ensemble"
-	"github.com/hquorum/hquorum/internal/migrate/ensemble/login"
 	"github.com/hquorum/hquorum/internal/server/jaas"
+	"github.com/hquorum/hquorum/internal/zkclient/ensemble"
 	"github.com/hquorum/hquorum/kerberos"
 )
 
@@ -47,7 +46,7 @@ func (m *ensembleLogin) dialer() (ensemble.Dialer, error) {
 		return nil, fmt.Errorf("--quorum-jaas: %w", err)
 	}
 	if who.Keytab == "" {
-		return login.Dialer{Dialer: dialer, Begin: who.BeginMember}, nil
+		return ensemble.LoginDialer{Dialer: dialer, Begin: who.BeginMember}, nil
 	}
 	tickets, err := kerberos.Open(kerberos.Options{Keytab: who.Keytab, Principal: who.Principal})
 	if err != nil {
@@ -55,5 +54,5 @@ func (m *ensembleLogin) dialer() (ensemble.Dialer, error) {
 	}
 	// The principals of all servers have the same service name, and differ only in the host.
 	service, _, _ := strings.Cut(who.Principal, "/")
-	return login.Dialer{Dialer: dialer, Begin: tickets.For(service)}, nil
+	return ensemble.LoginDialer{Dialer: dialer, Begin: tickets.For(service)}, nil
 }

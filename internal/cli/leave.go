@@ -10,12 +10,11 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/hquorum/hquorum/internal/backend"
-	"github.com/hquorum/hquorum/internal/base/shell"
-	"github.com/hquorum/hquorum/internal/base/signals"
+	"github.com/hquorum/hquorum/internal/base/textfmt"
 	"github.com/hquorum/hquorum/internal/migrate/wayback"
 	"github.com/hquorum/hquorum/internal/server"
 	"github.com/hquorum/hquorum/internal/snapshot"
-	"github.com/hquorum/hquorum/internal/zk/datadir"
+	"github.com/hquorum/hquorum/internal/zk/persistence"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
@@ -41,7 +40,7 @@ all sessions.`,
   hquorum leave --data-dir /var/lib/hquorum --log-dir /log/zookeeper /data/zookeeper`,
 		Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			ctx, stop := signals.Working(cmd.Context())
+			ctx, stop := server.NotifyWorking(cmd.Context())
 			defer stop()
 			return w.leave(ctx, cmd, args[0])
 		},
@@ -67,7 +66,7 @@ func (l *leaving) leave(ctx context.Context, cmd *cobra.Command, dir string) err
 	case route != nil && route.Refusal != "":
 		return errors.New(route.Refusal)
 	}
-	target, err := datadir.Inspect(dir, l.logs)
+	target, err := persistence.Inspect(dir, l.logs)
 	if err := cmp.Or(err, route.Served()); err != nil {
 		return err
 	}
@@ -105,15 +104,15 @@ func (l *leaving) leaveStopped(ctx context.Context, cmd *cobra.Command, dir stri
 	if err != nil {
 		return fmt.Errorf("nothing has changed: no server answers in %s, and %w. Start a majority of the members. If "+
 			"you cannot, stop them all, run `hquorum member survive --data-dir %s`, and repeat this command",
-			l.options.DataDir, err, shell.Quote(l.options.DataDir))
+			l.options.DataDir, err, textfmt.ShellQuote(l.options.DataDir))
 	}
 	l.stopped = true
 	return errors.Join(l.leave(ctx, cmd, dir), end())
 }
 
 // rehearse checks that the directory can be written.
-func (l *leaving) rehearse(ctx context.Context, cmd *cobra.Command, to datadir.Target, route *server.Route) error {
-	tried, err := l.run(ctx, cmd, to.Dir, datadir.Try)
+func (l *leaving) rehearse(ctx context.Context, cmd *cobra.Command, to persistence.Target, route *server.Route) error {
+	tried, err := l.run(ctx, cmd, to.Dir, persistence.Try)
 	switch {
 	case err != nil && (route == nil || route.Left || l.stopped):
 		return fmt.Errorf("nothing has changed: %w", err)
@@ -127,14 +126,14 @@ func (l *leaving) rehearse(ctx context.Context, cmd *cobra.Command, to datadir.T
 }
 
 // handBack disconnects the clients, and writes the directory. If that fails, it cancels its own leave.
-func (l *leaving) handBack(ctx context.Context, cmd *cobra.Command, to datadir.Target) (exported, error) {
+func (l *leaving) handBack(ctx context.Context, cmd *cobra.Command, to persistence.Target) (exported, error) {
 	dir, regardless := l.options.DataDir, context.WithoutCancel(ctx)
 	before, err := server.Leave(regardless, dir, to.Member)
 	if err != nil {
 		return exported{}, fmt.Errorf("%w; hquorum status says who serves now", err)
 	}
 	cmd.PrintErrln("hquorum: clients are disconnected; to cancel, run hquorum stay")
-	done, err := l.run(ctx, cmd, to.Dir, datadir.Write)
+	done, err := l.run(ctx, cmd, to.Dir, persistence.Write)
 	if err == nil {
 		route, _ := server.FindRoute(regardless, dir) // the files are complete, even if the server has stopped
 		if route != nil && route.Refusal == "" && (!route.Left || route.Zxid != znode.Zxid(done.Zxid)) {

@@ -14,7 +14,7 @@ import (
 	"github.com/hquorum/hquorum/api"
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
-	"github.com/hquorum/hquorum/internal/base/english"
+	"github.com/hquorum/hquorum/internal/base/textfmt"
 	"github.com/hquorum/hquorum/internal/hbase/atlas"
 	"github.com/hquorum/hquorum/locate"
 )
@@ -137,7 +137,7 @@ func showPlaces(p *page, v *api.Regions) {
 	if len(v.Rows) > 0 {
 		note := count(len(v.Rows), "region") + ", according to " + sourceName(v.Rows[0].Source) + "."
 		if bad > 0 {
-			note += " " + english.Count(bad, "is", "are") + " not served."
+			note += " " + textfmt.Count(bad, "is", "are") + " not served."
 		}
 		p.note("%s", note)
 	}

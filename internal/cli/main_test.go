@@ -3,11 +3,11 @@ package cli
 import (
 	"testing"
 
-	"github.com/hquorum/hquorum/internal/base/advice"
+	"github.com/hquorum/hquorum/internal/base/textfmt"
 )
 
 // TestMain gives the command's words also to the tests that start a lookout before a command.
 func TestMain(m *testing.M) {
-	advice.ForCommand()
+	textfmt.AdviseFlags()
 	m.Run()
 }

@@ -8,7 +8,7 @@ import (
 	"github.com/hquorum/hquorum/api"
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
-	"github.com/hquorum/hquorum/internal/base/duration"
+	"github.com/hquorum/hquorum/internal/base/textfmt"
 	"github.com/hquorum/hquorum/internal/hbase/condition"
 )
 
@@ -81,7 +81,7 @@ func showTerms(p *page, terms *hbasemodel.View[hbasemodel.Term]) {
 	t := newTable("SERVER", "EPOCH", "BEGAN", "STATE", "LASTED", "FAILOVER", "END", "WHY")
 	names := newServerNames(terms.Rows, func(term *hbasemodel.Term) payload.ServerName { return term.Server })
 	for _, term := range terms.Rows {
-		lasted := duration.Text(term.Until.Sub(term.Since))
+		lasted := textfmt.Duration(term.Until.Sub(term.Since))
 		end, why := causeCells(condition.EndOf(term))
 		switch {
 		case term.Until.IsZero():

@@ -5,9 +5,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/hquorum/hquorum/internal/base/signals"
 	"github.com/hquorum/hquorum/internal/migrate/join"
 	"github.com/hquorum/hquorum/internal/migrate/move"
+	"github.com/hquorum/hquorum/internal/server"
 )
 
 func moveCommand() *cobra.Command {
@@ -33,7 +33,7 @@ the command: the message says which; 2 it has taken over, but has refused the lo
   hquorum move --data-dir /var/lib/hquorum --logs /var/lib/zookeeper,/mnt/zk2/zookeeper`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			ctx, stop := signals.Working(cmd.Context())
+			ctx, stop := server.NotifyWorking(cmd.Context())
 			defer stop()
 			dir, err := dataDir(cmd)
 			if err != nil {

@@ -13,7 +13,7 @@ import (
 	"github.com/mattn/go-isatty"
 
 	"github.com/hquorum/hquorum/hbasemodel"
-	"github.com/hquorum/hquorum/internal/base/duration"
+	"github.com/hquorum/hquorum/internal/base/textfmt"
 )
 
 // page writes the human-readable output of a command.
@@ -204,9 +204,9 @@ func (p *page) ago(t time.Time) string {
 		// The clocks of two machines can easily differ by that much.
 		return "just now"
 	case d < 0:
-		return "in " + duration.Text(d)
+		return "in " + textfmt.Duration(d)
 	default:
-		return duration.Text(d) + " ago"
+		return textfmt.Duration(d) + " ago"
 	}
 }
 
@@ -231,7 +231,7 @@ func (p *page) lasted(since time.Time) string {
 	if since.IsZero() {
 		return ""
 	}
-	return duration.Text(max(p.now.Sub(since), 0))
+	return textfmt.Duration(max(p.now.Sub(since), 0))
 }
 
 // millis formats a duration in milliseconds. It returns "" for 0.
@@ -239,7 +239,7 @@ func millis(ms int64) string {
 	if ms == 0 {
 		return ""
 	}
-	return duration.Text(time.Duration(ms) * time.Millisecond)
+	return textfmt.Duration(time.Duration(ms) * time.Millisecond)
 }
 
 // clock formats t like a timestamp in a log, in the user's time zone.

@@ -11,14 +11,14 @@ import (
 	"github.com/rs/zerolog"
 	"github.com/spf13/pflag"
 
-	"github.com/hquorum/hquorum/internal/base/pause"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
 	"github.com/hquorum/hquorum/internal/hbase/lookout"
 	"github.com/hquorum/hquorum/internal/history/past"
 	"github.com/hquorum/hquorum/internal/shim"
-	"github.com/hquorum/hquorum/internal/shim/mem"
 	"github.com/hquorum/hquorum/internal/snapshot"
-	"github.com/hquorum/hquorum/internal/zk/datadir"
+	"github.com/hquorum/hquorum/internal/storage/memstore"
 	"github.com/hquorum/hquorum/internal/zk/datatree"
+	"github.com/hquorum/hquorum/internal/zk/persistence"
 )
 
 // readFilesTimeout is the timeout for requests that read the files again.
@@ -55,7 +55,7 @@ func (f *Files) Check(other bool) error {
 // Options returns the options for reading the clusters at parents. log receives warnings about unreadable data.
 func (f *Files) Options(parents []string, now time.Time, log zerolog.Logger) (past.Options, error) {
 	o := past.Options{Dir: f.dir, Logs: f.logs, Since: f.since, Roots: parents, Log: log}
-	if f.logs == "" && datadir.OnlySnapshot(f.dir) {
+	if f.logs == "" && persistence.OnlySnapshot(f.dir) {
 		o.Logs = f.dir
 		log.Warn().Msgf("%s has one snapshot and no transaction logs, as after hquorum export; "+
 			"if the ZooKeeper has a dataLogDir, name it with --zk-data-log", f.dir)
@@ -70,7 +70,7 @@ func (f *Files) Options(parents []string, now time.Time, log zerolog.Logger) (pa
 
 // explain adds advice to an error from reading the files.
 func (f *Files) explain(err error) error {
-	if errors.Is(err, datadir.ErrNoLogs) {
+	if errors.Is(err, persistence.ErrNoLogs) {
 		return fmt.Errorf("%w: name their directory with --zk-data-log (dataLogDir in zoo.cfg), "+
 			"or this directory if there is no other", err)
 	}
@@ -139,7 +139,7 @@ func everyTwoSeconds(do func()) (end func()) {
 	ctx, cancel := context.WithCancel(context.Background())
 	var doing sync.WaitGroup
 	doing.Go(func() {
-		for pause.For(ctx, 2*time.Second) == nil {
+		for timeouts.Sleep(ctx, 2*time.Second) == nil {
 			do()
 		}
 	})
@@ -156,7 +156,7 @@ func (f *Files) serve(ctx context.Context, now time.Time, errOut io.Writer) (*sh
 	if err != nil {
 		return nil, err
 	}
-	store := mem.New()
+	store := memstore.New()
 	if _, err := snapshot.RestoreTree(ctx, store, tree, snapshot.RestoreOptions{KeepSessions: true, Alone: true}); err != nil {
 		return nil, err
 	}

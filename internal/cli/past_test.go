@@ -11,15 +11,15 @@ import (
 
 	"github.com/hquorum/hquorum/internal/history/past"
 	"github.com/hquorum/hquorum/internal/shim"
-	"github.com/hquorum/hquorum/internal/shim/mem"
+	"github.com/hquorum/hquorum/internal/storage/memstore"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
-	"github.com/hquorum/hquorum/internal/zk/datadir"
 	"github.com/hquorum/hquorum/internal/zk/datatree"
+	"github.com/hquorum/hquorum/internal/zk/persistence"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
 // during runs a server on the store while it calls do. history is the directory for its history, or "" for none.
-func during(t *testing.T, store *mem.Store, history string, do func(*zk.Conn)) {
+func during(t *testing.T, store *memstore.Store, history string, do func(*zk.Conn)) {
 	t.Helper()
 	server, err := shim.New(t.Context(), shim.Config{History: shim.History{Dir: history}}, store)
 	if err != nil {
@@ -51,7 +51,7 @@ func prints(t *testing.T, args ...string) string {
 func TestPast(t *testing.T) {
 	dir := t.TempDir()
 	var then znode.Zxid
-	during(t, mem.New(), dir, func(c *zk.Conn) {
+	during(t, memstore.New(), dir, func(c *zk.Conn) {
 		sourcetest.Create(t, c, "/hbase", "/hbase/master")
 		_, stat, err := c.Get("/hbase/master")
 		if err != nil {
@@ -76,7 +76,7 @@ func TestPast(t *testing.T) {
 
 // TestAbsence checks that a server that was down while others wrote still has its earlier history.
 func TestAbsence(t *testing.T) {
-	dir, store := t.TempDir(), mem.New()
+	dir, store := t.TempDir(), memstore.New()
 	during(t, store, dir, func(c *zk.Conn) { sourcetest.Create(t, c, "/a", "/a/before") })
 	during(t, store, "", func(c *zk.Conn) { sourcetest.Create(t, c, "/a/meanwhile") })
 	during(t, store, dir, func(c *zk.Conn) { sourcetest.Create(t, c, "/a/after") })
@@ -91,7 +91,7 @@ func TestAbsence(t *testing.T) {
 func TestExportCanBeRead(t *testing.T) {
 	dir, tree := t.TempDir(), datatree.New()
 	tree.Zxid = 5
-	if err := datadir.Write(dir, "", tree); err != nil {
+	if err := persistence.Write(dir, "", tree); err != nil {
 		t.Fatal(err)
 	}
 	out, warning, err := run(t, nil, "zk", "ls", "/", "--zk-data", dir)

@@ -8,7 +8,7 @@ import (
 
 	"github.com/hquorum/hquorum/internal/hbase/doctor"
 	"github.com/hquorum/hquorum/internal/hbase/membership"
-	"github.com/hquorum/hquorum/internal/zk/client"
+	"github.com/hquorum/hquorum/internal/zkclient"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
@@ -21,24 +21,24 @@ func (j *job) listProblems(ctx context.Context) []doctor.Anomaly {
 		return nil
 	}
 	patience := min(j.timeout, groupingTimeout)
-	sessions := make([]*client.Session, len(j.zk))
+	sessions := make([]*zkclient.Session, len(j.zk))
 	var connecting sync.WaitGroup
 	for i := range j.zk {
 		connecting.Go(func() {
 			ctx, cancel := context.WithTimeout(ctx, patience)
 			defer cancel()
-			sessions[i], _ = client.Connect(ctx, j.credentials.ClientOptions(j.zk[i:i+1], patience))
+			sessions[i], _ = zkclient.Connect(ctx, j.credentials.ClientOptions(j.zk[i:i+1], patience))
 		})
 	}
 	connecting.Wait()
 	var groups [][]string
-	var firsts []*client.Session // of each group
+	var firsts []*zkclient.Session // of each group
 	for i, s := range sessions {
 		if s == nil {
 			continue
 		}
 		defer s.Close()
-		at := slices.IndexFunc(firsts, func(first *client.Session) bool { return !apart(ctx, first, s) })
+		at := slices.IndexFunc(firsts, func(first *zkclient.Session) bool { return !apart(ctx, first, s) })
 		if at < 0 {
 			at, groups, firsts = len(groups), append(groups, nil), append(firsts, s)
 		}
@@ -49,11 +49,11 @@ func (j *job) listProblems(ctx context.Context) []doctor.Anomaly {
 
 // apart reports whether two sessions are known to be with different quorums. After a sync, no server of a quorum is
 // behind what another one has shown. That holds for ZooKeeper too, and it tells a quorum from its clone.
-func apart(ctx context.Context, a, b *client.Session) bool {
+func apart(ctx context.Context, a, b *zkclient.Session) bool {
 	const turns = 7 // of two quorums, the same one falls behind in every other turn
 	behind, last := 0, znode.Zxid(0)
 	for turn := range turns {
-		s := [2]*client.Session{a, b}[turn%2]
+		s := [2]*zkclient.Session{a, b}[turn%2]
 		if s.Sync(ctx, znode.Root) != nil {
 			return false
 		}

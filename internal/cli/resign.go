@@ -13,7 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/hquorum/hquorum/hbasemodel/payload"
-	"github.com/hquorum/hquorum/internal/base/pause"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
 	"github.com/hquorum/hquorum/internal/hbase/salt"
 	"github.com/hquorum/hquorum/internal/zk/proto"
 	"github.com/hquorum/hquorum/quorum"
@@ -96,7 +96,7 @@ const reconnectTime = 2 * time.Second
 func (j *job) deadMaster(ctx context.Context, c *quorum.Session, path string, me payload.ServerName) (*zk.Stat, error) {
 	patience := min(reconnectTime, j.timeout/4)
 	first, err := absentMaster(ctx, c, path, me)
-	if errors.Is(err, errMayLive) && pause.For(ctx, patience) == nil { // other members learn of a death a little later
+	if errors.Is(err, errMayLive) && timeouts.Sleep(ctx, patience) == nil { // other members learn of a death a little later
 		first, err = absentMaster(ctx, c, path, me)
 	}
 	if err != nil {
@@ -105,7 +105,7 @@ func (j *job) deadMaster(ctx context.Context, c *quorum.Session, path string, me
 	if why := checkPortClosed(ctx, me, patience); why != "" {
 		return nil, mayLive(me, why)
 	}
-	if err := pause.For(ctx, patience); err != nil {
+	if err := timeouts.Sleep(ctx, patience); err != nil {
 		return nil, err
 	}
 	second, err := absentMaster(ctx, c, path, me)

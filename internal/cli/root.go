@@ -12,9 +12,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/hquorum/hquorum/internal/base/advice"
 	"github.com/hquorum/hquorum/internal/base/input"
-	"github.com/hquorum/hquorum/internal/base/signals"
+	"github.com/hquorum/hquorum/internal/base/textfmt"
+	"github.com/hquorum/hquorum/internal/server"
 	"github.com/hquorum/hquorum/internal/server/config"
 )
 
@@ -61,7 +61,7 @@ func administers(cmd *cobra.Command) bool {
 
 // Command returns hquorum with all its commands. commit is as for Main. An error may be an ExitCode.
 func Command(commit string) *cobra.Command {
-	advice.ForCommand()
+	textfmt.AdviseFlags()
 	cmd := &cobra.Command{
 		Use:   "hquorum",
 		Short: "A quorum for HBase, with its data in etcd",
@@ -76,7 +76,7 @@ HBase and its clients run on it unchanged.`,
 		SilenceUsage:  true,
 		PersistentPreRun: func(cmd *cobra.Command, _ []string) {
 			if administers(cmd) {
-				signals.OutliveReaders()
+				server.IgnoreSIGPIPE()
 			}
 			for _, w := range misspelt(os.Environ()) {
 				cmd.PrintErrln("hquorum: warning:", w)

@@ -6,8 +6,7 @@ import (
 	"github.com/hquorum/hquorum/api"
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
-	"github.com/hquorum/hquorum/internal/base/duration"
-	"github.com/hquorum/hquorum/internal/base/english"
+	"github.com/hquorum/hquorum/internal/base/textfmt"
 )
 
 func showServers(p *page, v *api.List[hbasemodel.RegionServer]) {
@@ -22,7 +21,7 @@ func showServers(p *page, v *api.List[hbasemodel.RegionServer]) {
 		}
 		regions := ""
 		if s.Regions != nil {
-			regions = english.Number(*s.Regions)
+			regions = textfmt.Number(*s.Regions)
 		}
 		t.row(s.Name, regions, s.Version, p.when(s.Since), s.Session, draining, meta,
 			webUI(s.Server, s.InfoPort), broken(s.Origin))
@@ -37,7 +36,7 @@ func showDead(p *page, v *api.List[hbasemodel.Leaver]) {
 		name := cmp.Or(names.of(d.Server), d.Name)
 		lived := ""
 		if !d.Since.IsZero() && !d.Left.IsZero() {
-			lived = duration.Text(d.Left.Sub(d.Since))
+			lived = textfmt.Duration(d.Left.Sub(d.Since))
 		}
 		cause, why := causeCells(d)
 		t.row(name, d.Role, p.when(d.Left), lived, cause, d.Address, why)

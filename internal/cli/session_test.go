@@ -19,9 +19,9 @@ import (
 
 	"github.com/hquorum/hquorum/election"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
-	"github.com/hquorum/hquorum/internal/base/signals"
+	"github.com/hquorum/hquorum/internal/server"
 	"github.com/hquorum/hquorum/internal/testkit/etcdtest"
-	"github.com/hquorum/hquorum/internal/zk/client"
+	"github.com/hquorum/hquorum/internal/zkclient"
 	"github.com/hquorum/hquorum/quorum"
 )
 
@@ -73,9 +73,9 @@ func TestTheTerminalGoes(t *testing.T) {
 	heard := make(chan os.Signal, 1) // else the last may come when nobody listens for it
 	signal.Notify(heard, syscall.SIGHUP)
 	defer signal.Stop(heard)
-	ctx, stop := signals.Working(t.Context())
+	ctx, stop := server.NotifyWorking(t.Context())
 	defer stop()
-	second, forget := signals.Second()
+	second, forget := server.NotifySecond()
 	defer forget()
 	for range 3 {
 		if err := syscall.Kill(os.Getpid(), syscall.SIGHUP); err != nil {
@@ -100,7 +100,7 @@ func TestReasons(t *testing.T) {
 			t.Errorf("%v: %s", reason, got)
 		}
 	}
-	o := options{credentials: Credentials{identities: []client.Identity{{Scheme: "digest", Credentials: []byte("ann:secret")}}, user: "bob"}}
+	o := options{credentials: Credentials{identities: []zkclient.Identity{{Scheme: "digest", Credentials: []byte("ann:secret")}}, user: "bob"}}
 	err := o.explainDenied("deleting /hbase/master", fmt.Errorf("x: %w", zk.ErrNoAuth))
 	if text := err.Error(); !strings.Contains(text, "deleting /hbase/master: permission denied") || !strings.HasSuffix(text, "you are digest:ann and sasl:bob") {
 		t.Error(err)

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/hquorum/hquorum/hbasemodel"
-	"github.com/hquorum/hquorum/internal/base/english"
+	"github.com/hquorum/hquorum/internal/base/textfmt"
 	"github.com/hquorum/hquorum/internal/hbase/lookout"
 )
 
@@ -64,7 +64,7 @@ func some(n int) any {
 const shown = 20
 
 func showWatches(p *page, w *hbasemodel.Watches) {
-	p.line("%s", english.Count(w.Total, "watch", "watches"))
+	p.line("%s", textfmt.Count(w.Total, "watch", "watches"))
 	if w.Total == 0 {
 		return
 	}

@@ -10,7 +10,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/hquorum/hquorum/internal/base/signals"
 	"github.com/hquorum/hquorum/internal/server"
 	"github.com/hquorum/hquorum/internal/snapshot"
 	shimstore "github.com/hquorum/hquorum/shim/store"
@@ -111,7 +110,7 @@ If a restore is interrupted, no server starts on the incomplete data. Run it aga
 			if err != nil {
 				return err
 			}
-			ctx, stop := signals.Working(cmd.Context())
+			ctx, stop := server.NotifyWorking(cmd.Context())
 			defer stop()
 			return r.restore(ctx, cmd, func(st shimstore.Store) (snapshot.Report, error) { return snapshot.Restore(ctx, st, file, r.o) })
 		},

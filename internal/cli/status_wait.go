@@ -14,7 +14,7 @@ import (
 
 	"github.com/hquorum/hquorum/api"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
-	"github.com/hquorum/hquorum/internal/base/pause"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
 	"github.com/hquorum/hquorum/internal/hbase/lookout"
 	"github.com/hquorum/hquorum/internal/hbase/membership"
 	"github.com/hquorum/hquorum/internal/hbase/report"
@@ -115,7 +115,7 @@ func (g *gate) await(ctx context.Context, j *job, poll func(context.Context) (*a
 			j.logf("waiting for %s", text)
 			said = text
 		}
-		if err := pause.For(ctx, gateInterval); err != nil {
+		if err := timeouts.Sleep(ctx, gateInterval); err != nil {
 			return err
 		}
 	}

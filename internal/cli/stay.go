@@ -5,7 +5,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/hquorum/hquorum/internal/base/signals"
 	"github.com/hquorum/hquorum/internal/server"
 )
 
@@ -25,7 +24,7 @@ ends the search for the old ZooKeepers, so use it if another ensemble has their 
   hquorum stay --data-dir /var/lib/hquorum --for-good   # finish the move from ZooKeeper`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			ctx, stop := signals.Working(cmd.Context())
+			ctx, stop := server.NotifyWorking(cmd.Context())
 			defer stop()
 			dir, err := dataDir(cmd)
 			if err != nil {

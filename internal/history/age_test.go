@@ -13,9 +13,9 @@ import (
 
 	"github.com/hquorum/hquorum/internal/history"
 	"github.com/hquorum/hquorum/internal/history/past"
-	"github.com/hquorum/hquorum/internal/shim/record"
-	"github.com/hquorum/hquorum/internal/zk/datadir"
+	"github.com/hquorum/hquorum/internal/storage/record"
 	"github.com/hquorum/hquorum/internal/zk/datatree"
+	"github.com/hquorum/hquorum/internal/zk/persistence"
 )
 
 // undivided lets days pass as under release 1.6.0. On each, a region server is restarted.
@@ -84,7 +84,7 @@ func TestReaderDuringDivision(t *testing.T) {
 		w.must(w.stepper.Stop(true))
 		w.start()
 		w.secret()
-		files, err := datadir.Open(w.o.Dir, datadir.Options{})
+		files, err := persistence.Open(w.o.Dir, persistence.Options{})
 		w.must(err)
 		w.pass(time.Second)
 		err = files.ReadAfter(files.Oldest(), func(*datatree.Txn) bool { return true })

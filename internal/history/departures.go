@@ -8,8 +8,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/shim/record"
 	"github.com/hquorum/hquorum/internal/shim/replica"
+	"github.com/hquorum/hquorum/internal/storage/record"
 )
 
 // departuresFile names the file that records why the ephemeral znodes of masters and region servers are gone,

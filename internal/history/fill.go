@@ -13,9 +13,9 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/hquorum/hquorum/internal/base/disk"
-	"github.com/hquorum/hquorum/internal/base/pause"
-	"github.com/hquorum/hquorum/internal/zk/datadir"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
 	"github.com/hquorum/hquorum/internal/zk/datatree"
+	"github.com/hquorum/hquorum/internal/zk/persistence"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
@@ -79,7 +79,7 @@ type Filler struct {
 // Run fills gaps until ctx ends.
 func (f Filler) Run(ctx context.Context) {
 	done := map[time.Time]bool{} // filled gaps, by their end
-	for wait := minFillPause; pause.For(ctx, wait) == nil; wait = min(2*wait, maxFillPause) {
+	for wait := minFillPause; timeouts.Sleep(ctx, wait) == nil; wait = min(2*wait, maxFillPause) {
 		runs, err := Covered(f.Dir)
 		if err != nil || len(runs) == 0 || runs[len(runs)-1].Until.Before(f.Began) {
 			wait = minFillPause // the first snapshot is still being written
@@ -116,7 +116,7 @@ func (f Filler) fill(ctx context.Context, gap Request) error {
 		return errors.New("the logs are being divided")
 	}
 	defer olderLogs.RUnlock()
-	files, err := datadir.Open(f.Dir, datadir.Options{})
+	files, err := persistence.Open(f.Dir, persistence.Options{})
 	if err != nil {
 		return err
 	}
@@ -134,7 +134,7 @@ func (f Filler) fill(ctx context.Context, gap Request) error {
 }
 
 // lastBefore returns the last transaction before end that can be reached from the start of log without a gap.
-func lastBefore(files *datadir.Archive, log, end znode.Zxid) znode.Zxid {
+func lastBefore(files *persistence.Archive, log, end znode.Zxid) znode.Zxid {
 	last := log
 	_ = files.ReadAfter(log-1, func(txn *datatree.Txn) bool { // an error only marks the gap
 		if txn.Zxid < end {
@@ -150,7 +150,7 @@ type gapWriter struct {
 	dir      string
 	gap      Request
 	name     znode.Zxid // first zxid of the log that it appends to
-	log      *datadir.Log
+	log      *persistence.Log
 	snapshot *disk.File
 }
 
@@ -200,7 +200,7 @@ func (w *gapWriter) writeTxn(zxid znode.Zxid, entry []byte) (err error) {
 		before, w.name = w.gap.After, w.gap.After+1
 	}
 	if w.log == nil {
-		if w.log, err = datadir.NewLog(w.dir, before, w.name); err != nil {
+		if w.log, err = persistence.NewLog(w.dir, before, w.name); err != nil {
 			return err
 		}
 	}

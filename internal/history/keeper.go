@@ -10,12 +10,12 @@ import (
 
 	"github.com/rs/zerolog"
 
-	"github.com/hquorum/hquorum/internal/base/pause"
 	"github.com/hquorum/hquorum/internal/base/supervisor"
-	"github.com/hquorum/hquorum/internal/shim/record"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
 	"github.com/hquorum/hquorum/internal/shim/replica"
-	"github.com/hquorum/hquorum/internal/zk/datadir"
+	"github.com/hquorum/hquorum/internal/storage/record"
 	"github.com/hquorum/hquorum/internal/zk/datatree"
+	"github.com/hquorum/hquorum/internal/zk/persistence"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
@@ -173,7 +173,7 @@ func (k *Keeper) Run(ctx context.Context) error {
 		}
 		k.setProblem(err)
 		k.o.Log.Warn().Err(err).Str("dir", k.o.Dir).Msg("the history cannot be written; clients are still served")
-		if err := pause.For(ctx, retryDelay); err != nil {
+		if err := timeouts.Sleep(ctx, retryDelay); err != nil {
 			return err
 		}
 	}
@@ -195,7 +195,7 @@ func (k *Keeper) setProblem(err error) {
 // writer writes the files until an error occurs. It is not safe for concurrent use.
 type writer struct {
 	k       *Keeper
-	log     *datadir.Log
+	log     *persistence.Log
 	load    *meter
 	kept    *run       // the current run; if nil, the next snapshot starts one
 	begun   znode.Zxid // zxid of the last snapshot
@@ -370,7 +370,7 @@ func (w *writer) roll(first znode.Zxid) error {
 	if err := w.log.Close(); err != nil {
 		return err
 	}
-	log, err := datadir.NewLog(w.k.o.Dir, w.last, first)
+	log, err := persistence.NewLog(w.k.o.Dir, w.last, first)
 	if err == nil {
 		w.log, w.rolled = log, w.rolled+w.log.Size()
 	}

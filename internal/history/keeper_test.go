@@ -17,12 +17,12 @@ import (
 
 	"github.com/rs/zerolog"
 
-	"github.com/hquorum/hquorum/internal/shim/mem"
-	"github.com/hquorum/hquorum/internal/shim/record"
 	"github.com/hquorum/hquorum/internal/shim/replica"
 	"github.com/hquorum/hquorum/internal/shim/replica/replicatest"
-	"github.com/hquorum/hquorum/internal/zk/datadir"
+	"github.com/hquorum/hquorum/internal/storage/memstore"
+	"github.com/hquorum/hquorum/internal/storage/record"
 	"github.com/hquorum/hquorum/internal/zk/datatree"
+	"github.com/hquorum/hquorum/internal/zk/persistence"
 	"github.com/hquorum/hquorum/shim/store"
 	"github.com/hquorum/hquorum/shim/znode"
 )
@@ -79,7 +79,7 @@ func TestNextLog(t *testing.T) {
 	for zxid := range znode.Zxid(5) {
 		k.Applied(zxid+1, &record.Txn{Changes: []record.Change{{Kind: record.DataSet, Path: "/a"}}}, []int32{int32(zxid)})
 	}
-	log, err := datadir.NewLog(k.o.Dir, 0, 1)
+	log, err := persistence.NewLog(k.o.Dir, 0, 1)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -87,7 +87,7 @@ func TestNextLog(t *testing.T) {
 	if err := w.finishLog(3); err != nil {
 		t.Fatal(err)
 	}
-	files, err := datadir.Open(k.o.Dir, datadir.Options{})
+	files, err := persistence.Open(k.o.Dir, persistence.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -126,7 +126,7 @@ func TestLogIsReadableWhenItsRunBegins(t *testing.T) {
 	if err := w.startSnapshot(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	files, err := datadir.Open(w.k.o.Dir, datadir.Options{})
+	files, err := persistence.Open(w.k.o.Dir, persistence.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -162,7 +162,7 @@ func TestGapEndsAtItsSnapshot(t *testing.T) {
 // The larger the tree is, the longer a log may grow before the next snapshot.
 func TestLogLimit(t *testing.T) {
 	const mb = 1 << 20
-	st := mem.NewServer(mem.Options{}).Open("", nil)
+	st := memstore.NewServer(memstore.Options{}).Open("", nil)
 	replicatest.Create(t, st)
 	k := New(Options{Size: 1024 * mb})
 	k.r = replicatest.Stored(t, st)

@@ -8,7 +8,7 @@ import (
 
 	"github.com/hquorum/hquorum/internal/base/supervisor"
 	"github.com/hquorum/hquorum/internal/shim/replica"
-	"github.com/hquorum/hquorum/internal/zk/datadir"
+	"github.com/hquorum/hquorum/internal/zk/persistence"
 )
 
 const (
@@ -65,7 +65,7 @@ func (w *writer) purge() error {
 	oldest := time.Now().Add(-o.Age)
 	err := errors.Join(purgeLoads(o.Dir, oldest, o.Size/16), purgeDepartures(o.Dir, oldest, o.Size/16))
 	room := o.Size - FindingsSize(o.Size) - sizeOf(o.Dir, loadsFile) - sizeOf(o.Dir, departuresFile)
-	return errors.Join(err, datadir.Purge(o.Dir, o.Age, room))
+	return errors.Join(err, persistence.Purge(o.Dir, o.Age, room))
 }
 
 // olderLogs keeps Fillers from the logs while those are divided. Nobody waits for it: each side tries again later.
@@ -82,7 +82,7 @@ func (w *writer) adopt(ctx context.Context) error {
 	defer supervisor.Within(ctx, time.Duration(o.Size)*time.Microsecond)()
 	oldest, flushed := time.Now().Add(-o.Age), time.Now()
 	var failed error
-	err := datadir.Division{Dir: o.Dir, Every: w.k.snapshotInterval(), Since: oldest, Proceed: func() error {
+	err := persistence.Division{Dir: o.Dir, Every: w.k.snapshotInterval(), Since: oldest, Proceed: func() error {
 		if time.Since(flushed) >= flushInterval {
 			flushed = time.Now()
 			_, failed = w.flush()

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/shim/record"
+	"github.com/hquorum/hquorum/internal/storage/record"
 )
 
 func TestRuns(t *testing.T) {

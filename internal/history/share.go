@@ -10,8 +10,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/zk/datadir"
 	"github.com/hquorum/hquorum/internal/zk/datatree"
+	"github.com/hquorum/hquorum/internal/zk/persistence"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
@@ -48,7 +48,7 @@ func Share(dir string, r Request, to io.Writer) error {
 	if len(runs) == 0 || runs[len(runs)-1].Until.Before(r.Until) {
 		return errors.New("this history has not reached that time")
 	}
-	files, err := datadir.Open(dir, datadir.Options{})
+	files, err := persistence.Open(dir, persistence.Options{})
 	if err != nil {
 		return err
 	}
@@ -75,7 +75,7 @@ func Share(dir string, r Request, to io.Writer) error {
 
 // shareSnapshot sends the oldest snapshot from which the history is complete up to r.Until. It returns a
 // request for what remains to be sent.
-func shareSnapshot(dir string, files *datadir.Archive, runs []Run, r Request, out *gob.Encoder) (Request, error) {
+func shareSnapshot(dir string, files *persistence.Archive, runs []Run, r Request, out *gob.Encoder) (Request, error) {
 	i := slices.IndexFunc(runs, func(run Run) bool { return run.Since.Before(r.Until) && !run.Until.Before(r.Until) })
 	if i < 0 {
 		return r, errors.New("this history did not run then")
@@ -107,7 +107,7 @@ func shareSnapshot(dir string, files *datadir.Archive, runs []Run, r Request, ou
 }
 
 // shareTxns sends the requested transactions, and reads the logs for that from the one after from.
-func shareTxns(files *datadir.Archive, from znode.Zxid, r Request, out *gob.Encoder) error {
+func shareTxns(files *persistence.Archive, from znode.Zxid, r Request, out *gob.Encoder) error {
 	if r.After >= r.Last {
 		return nil
 	}

@@ -8,10 +8,10 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/internal/base/supervisor"
-	"github.com/hquorum/hquorum/internal/shim/record"
 	"github.com/hquorum/hquorum/internal/shim/replica"
-	"github.com/hquorum/hquorum/internal/zk/datadir"
+	"github.com/hquorum/hquorum/internal/storage/record"
 	"github.com/hquorum/hquorum/internal/zk/datatree"
+	"github.com/hquorum/hquorum/internal/zk/persistence"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
@@ -31,12 +31,12 @@ func (w *writer) startSnapshot(ctx context.Context) error {
 		tree = newScan(k.r)
 	}
 	if w.kept == nil { // a tree is loaded by a linearizable read, so it is behind its history only if it has gone back
-		if err := datadir.AbandonAfter(k.o.Dir, tree.begun); err != nil {
+		if err := persistence.AbandonAfter(k.o.Dir, tree.begun); err != nil {
 			return err
 		}
 	}
 	lead := w.lead(tree)
-	err := datadir.Keep(k.o.Dir, tree.begun, func(out io.Writer) (znode.Zxid, error) {
+	err := persistence.Keep(k.o.Dir, tree.begun, func(out io.Writer) (znode.Zxid, error) {
 		err := tree.write(ctx, out)
 		return tree.seen, err
 	})
@@ -72,7 +72,7 @@ func (w *writer) lead(tree *scan) (lead *datatree.Txn) {
 	if w.kept != nil && tree.begun != w.begun+1 {
 		return nil
 	}
-	files, err := datadir.Open(w.k.o.Dir, datadir.Options{})
+	files, err := persistence.Open(w.k.o.Dir, persistence.Options{})
 	if err != nil {
 		return nil
 	}
@@ -88,7 +88,7 @@ func (w *writer) lead(tree *scan) (lead *datatree.Txn) {
 // beginLog opens the log of a new snapshot. If the tree has not changed, that log exists, and only its first entry
 // matters.
 func (w *writer) beginLog(tree *scan, lead *datatree.Txn) error {
-	log, err := datadir.NewLog(w.k.o.Dir, 0, tree.begun)
+	log, err := persistence.NewLog(w.k.o.Dir, 0, tree.begun)
 	if err != nil {
 		return err
 	}

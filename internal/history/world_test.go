@@ -20,10 +20,10 @@ import (
 	"github.com/hquorum/hquorum/internal/hbase/lookout"
 	"github.com/hquorum/hquorum/internal/history"
 	"github.com/hquorum/hquorum/internal/history/past"
-	"github.com/hquorum/hquorum/internal/shim/mem"
-	"github.com/hquorum/hquorum/internal/shim/record"
 	"github.com/hquorum/hquorum/internal/shim/replica"
 	"github.com/hquorum/hquorum/internal/shim/replica/replicatest"
+	"github.com/hquorum/hquorum/internal/storage/memstore"
+	"github.com/hquorum/hquorum/internal/storage/record"
 	"github.com/hquorum/hquorum/internal/zk/datatree"
 	"github.com/hquorum/hquorum/shim/store"
 	"github.com/hquorum/hquorum/shim/znode"
@@ -62,7 +62,7 @@ func inWorld(t *testing.T, age time.Duration, size int64, test func(*world)) {
 			Applied:  func(zxid znode.Zxid, t *record.Txn, numbers []int32) { w.keeper.Applied(zxid, t, numbers) },
 			Departed: func(s record.Ephemeral, d *record.Departure) { w.keeper.Departed(s, d) },
 		})
-		st := mem.NewServer(mem.Options{}).Open("", nil)
+		st := memstore.NewServer(memstore.Options{}).Open("", nil)
 		replicatest.Create(t, st)
 		w.must(replicatest.Load(t.Context(), w.tree, st))
 		w.start()

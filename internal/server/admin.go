@@ -15,7 +15,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"golang.org/x/sync/errgroup"
 
-	"github.com/hquorum/hquorum/internal/base/pause"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
 	"github.com/hquorum/hquorum/internal/hbase/lookout"
 	"github.com/hquorum/hquorum/internal/hbase/shimsource"
 	"github.com/hquorum/hquorum/internal/history/past"
@@ -146,7 +146,7 @@ func (p *process) openAdmin(ctx context.Context) {
 	var waiting sync.WaitGroup
 	p.whenClosed(func() { cancel(); waiting.Wait() })
 	waiting.Go(func() {
-		for pause.For(waits, time.Second) == nil {
+		for timeouts.Sleep(waits, time.Second) == nil {
 			if l, err := net.Listen("tcp", p.Config.AdminAddress()); err == nil {
 				take(l)
 				p.logAdmin()

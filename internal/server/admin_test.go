@@ -11,13 +11,13 @@ import (
 
 	"github.com/hquorum/hquorum/internal/backend"
 	"github.com/hquorum/hquorum/internal/shim"
-	"github.com/hquorum/hquorum/internal/shim/mem"
+	"github.com/hquorum/hquorum/internal/storage/memstore"
 )
 
 // TestHealthTellsTrouble checks that the health endpoint reports a database problem even while the server itself is
 // healthy.
 func TestHealthTellsTrouble(t *testing.T) {
-	store := mem.New()
+	store := memstore.New()
 	defer store.Close()
 	var trouble error
 	server, err := shim.New(t.Context(), shim.Config{Log: zerolog.Nop(), Trouble: func() error { return trouble }}, store)
@@ -50,7 +50,7 @@ func TestHealthTellsTrouble(t *testing.T) {
 }
 
 func TestHealthTellsOfAMissingPort(t *testing.T) {
-	store, p := mem.New(), &process{}
+	store, p := memstore.New(), &process{}
 	defer store.Close()
 	server, err := shim.New(t.Context(), shim.Config{Log: zerolog.Nop(), PortProblem: p.missingPort}, store)
 	if err != nil {

@@ -19,7 +19,6 @@ import (
 
 	"github.com/hquorum/hquorum/internal/backend"
 	"github.com/hquorum/hquorum/internal/base/version"
-	"github.com/hquorum/hquorum/internal/etcd/fault"
 	"github.com/hquorum/hquorum/internal/hbase/chronicle"
 	"github.com/hquorum/hquorum/internal/hbase/incident"
 	"github.com/hquorum/hquorum/internal/hbase/membership"
@@ -30,6 +29,7 @@ import (
 	"github.com/hquorum/hquorum/internal/member/integrity"
 	"github.com/hquorum/hquorum/internal/server/census"
 	"github.com/hquorum/hquorum/internal/shim/relay"
+	"github.com/hquorum/hquorum/internal/storage/fault"
 	"github.com/hquorum/hquorum/shim/store"
 )
 

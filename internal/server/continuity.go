@@ -8,15 +8,14 @@ import (
 	"strings"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/base/patience"
-	"github.com/hquorum/hquorum/internal/base/pause"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
 	"github.com/hquorum/hquorum/internal/etcd/remote"
-	"github.com/hquorum/hquorum/internal/etcd/rescue"
 	"github.com/hquorum/hquorum/internal/server/instance"
 	"github.com/hquorum/hquorum/internal/shim"
-	"github.com/hquorum/hquorum/internal/shim/record"
 	"github.com/hquorum/hquorum/internal/shim/replica"
 	"github.com/hquorum/hquorum/internal/shim/rollback"
+	"github.com/hquorum/hquorum/internal/storage/fault"
+	"github.com/hquorum/hquorum/internal/storage/record"
 	"github.com/hquorum/hquorum/shim/store"
 	"github.com/hquorum/hquorum/shim/store/etcd"
 	"github.com/hquorum/hquorum/shim/znode"
@@ -76,7 +75,7 @@ func (p *process) gather(ctx context.Context, s *instance.Instance) (c continuit
 	if c.Facts, err = rollback.Check(ctx, s.Store, c.seen.Mark); err != nil && !errors.Is(err, shim.ErrDamaged) {
 		return c, err // after damage, loading looks for an intact copy, and says what to do
 	}
-	ctx, cancel := context.WithTimeout(ctx, patience.Silence)
+	ctx, cancel := context.WithTimeout(ctx, timeouts.Silence)
 	defer cancel()
 	note, err := s.Store.Get(ctx, rollback.Disputes.Delete(p.configuredName()).Key)
 	if err != nil {
@@ -114,11 +113,11 @@ func (p *process) gather(ctx context.Context, s *instance.Instance) (c continuit
 // refuseEtcd says why the server does not start on a prefix without its tree.
 func (p *process) refuseEtcd(c continuity) error {
 	if c.zetcd {
-		own := rescue.Server{Endpoints: p.Config.External.Endpoints, Prefix: p.Config.External.Prefix}
+		own := fault.LostServer{Endpoints: p.Config.External.Endpoints, Prefix: p.Config.External.Prefix}
 		return fmt.Errorf("this etcd has zetcd's znodes, and HBase would not find them in an empty tree: to take "+
 			"them over, stop HBase, run `hquorum snapshot save --zk ZETCD:2181 tree.snap` while zetcd runs, stop "+
 			"zetcd, and %s; to start an empty quorum beside zetcd, start once with --require-data=false",
-			rescue.Restore(own, "tree.snap"))
+			fault.RestoreSteps(own, "tree.snap"))
 	}
 	found, why, accept := "there is no data", "--require-data is set", "start once without that option"
 	if c.hasTree {
@@ -170,12 +169,12 @@ func (p *process) report(ctx context.Context, claim *rollback.Claim, why string)
 	why += ": finding out whether other servers serve it"
 	p.Log.Warn().Msg(why)
 	p.starting.setReason(why)
-	return claim.Report(ctx, patience.For(p.Config.TickTime))
+	return claim.Report(ctx, timeouts.ForTick(p.Config.TickTime))
 }
 
 // setDispute writes or removes this server's note for the servers that serve.
 func setDispute(ctx context.Context, s *instance.Instance, op store.Op) error {
-	ctx, cancel := context.WithTimeout(ctx, patience.Silence)
+	ctx, cancel := context.WithTimeout(ctx, timeouts.Silence)
 	defer cancel()
 	_, err := s.Store.Commit(ctx, store.Txn{Ops: []store.Op{op}})
 	return err
@@ -183,7 +182,7 @@ func setDispute(ctx context.Context, s *instance.Instance, op store.Op) error {
 
 // watchForDispute leaves the note if a dispute arises while the server runs. It returns then, or when ctx ends.
 func (p *process) watchForDispute(ctx context.Context) {
-	for !p.Config.Embedded() && pause.For(ctx, time.Second) == nil {
+	for !p.Config.Embedded() && timeouts.Sleep(ctx, time.Second) == nil {
 		d, disputed := errors.AsType[rollback.Dispute](p.server.Lost())
 		if disputed && setDispute(ctx, p.server, rollback.Disputes.Put(p.configuredName(), d)) == nil {
 			return
@@ -198,5 +197,5 @@ func (p *process) disputeProblem() error {
 		return nil
 	}
 	return fmt.Errorf("a lock may have two holders, because etcd lacks writes that were seen by %s; %s",
-		strings.Join(names, " and "), rescue.Decide(names[0]))
+		strings.Join(names, " and "), fault.DecideAdvice(names[0]))
 }

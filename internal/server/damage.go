@@ -6,11 +6,11 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/hquorum/hquorum/internal/base/shell"
+	"github.com/hquorum/hquorum/internal/base/textfmt"
 	"github.com/hquorum/hquorum/internal/etcd/datadir"
-	"github.com/hquorum/hquorum/internal/etcd/fault"
 	"github.com/hquorum/hquorum/internal/server/config"
 	"github.com/hquorum/hquorum/internal/shim"
+	"github.com/hquorum/hquorum/internal/storage/fault"
 )
 
 // lostTree reports whether err says that the stored tree is damaged or gone, rather than out of reach.
@@ -36,5 +36,5 @@ func stepsFromHistory(o config.Options, cause error) string {
 	return fmt.Sprintf("A single server needs no backup for that, because its history has the tree: stop the server "+
 		"and HBase, run `hquorum snapshot save --zk-data %s tree.snap`, %sand `hquorum snapshot restore --data-dir %s "+
 		"--prefix %s tree.snap`, and start them again",
-		pathArgument(history), aside, pathArgument(o.DataDir), shell.Quote(o.External.Prefix))
+		pathArgument(history), aside, pathArgument(o.DataDir), textfmt.ShellQuote(o.External.Prefix))
 }

@@ -8,8 +8,8 @@ import (
 
 	"github.com/hquorum/hquorum/internal/backend"
 	"github.com/hquorum/hquorum/internal/etcd/datadir"
-	"github.com/hquorum/hquorum/internal/etcd/rescue"
 	"github.com/hquorum/hquorum/internal/server/config"
+	"github.com/hquorum/hquorum/internal/storage/fault"
 )
 
 // lockExternalDir takes the data directory of a server on an external etcd. The tree is not there, but only what the
@@ -59,9 +59,9 @@ func checkOwner(o config.Options) error {
 
 // rescueAdvice says how to get the tree back into an external etcd that has lost it.
 func rescueAdvice(o config.Options) string {
-	s := rescue.Server{Endpoints: o.External.Endpoints, Prefix: o.External.Prefix}
+	s := fault.LostServer{Endpoints: o.External.Endpoints, Prefix: o.External.Prefix}
 	if dir := historyDir(o); dir != "" {
 		s.History, _ = filepath.Abs(dir) // the server could not have used it otherwise
 	}
-	return rescue.Steps(s)
+	return fault.RescueSteps(s)
 }

@@ -8,8 +8,7 @@ import (
 	"slices"
 
 	"github.com/hquorum/hquorum/hbasemodel"
-	"github.com/hquorum/hquorum/internal/base/patience"
-	"github.com/hquorum/hquorum/internal/base/pause"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
 	"github.com/hquorum/hquorum/internal/hbase/traffic"
 	"github.com/hquorum/hquorum/internal/migrate/trial"
 	"github.com/hquorum/hquorum/internal/server/census"
@@ -38,7 +37,7 @@ func (l *logins) Trials(ctx context.Context) []trial.Result {
 		return nil
 	}
 	// After a start, the servers need up to two rounds of the census to learn each other's addresses.
-	_ = pause.For(ctx, patience.Answer) // if ctx has ended, the trials say so
+	_ = timeouts.Sleep(ctx, timeouts.Answer) // if ctx has ended, the trials say so
 	others := census.AskAll[trial.Result](ctx, l.census, trialPath, trial.Timeout)
 	return append(slices.Collect(maps.Values(others)), trial.Run(ctx, l.name, l.sasl))
 }

@@ -12,7 +12,7 @@ import (
 
 	"github.com/hquorum/hquorum/internal/server/config"
 	"github.com/hquorum/hquorum/internal/testkit/porttest"
-	"github.com/hquorum/hquorum/internal/zk/client"
+	"github.com/hquorum/hquorum/internal/zkclient"
 )
 
 // TestNotify: a supervisor hears that the server is ready when it is, and of its end.
@@ -57,7 +57,7 @@ func TestNotify(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if reply, err := client.Ask(t.Context(), conn, "ruok"); reply != "imok" {
+	if reply, err := zkclient.Ask(t.Context(), conn, "ruok"); reply != "imok" {
 		t.Errorf("said to be ready, and answers %q, %v", reply, err)
 	}
 	stop()

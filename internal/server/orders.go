@@ -18,7 +18,7 @@ import (
 	"github.com/hquorum/hquorum/internal/server/instance"
 	"github.com/hquorum/hquorum/internal/shim"
 	"github.com/hquorum/hquorum/internal/snapshot"
-	"github.com/hquorum/hquorum/internal/zk/datadir"
+	"github.com/hquorum/hquorum/internal/zk/persistence"
 )
 
 // The paths of the orders that a server accepts on the socket in its data directory.
@@ -45,7 +45,7 @@ func FindRoute(ctx context.Context, dir string) (*Route, error) {
 
 // Leave orders the server running in dir to hand the tree back to a ZooKeeper. After that, no server of its quorum
 // serves clients. to names that ZooKeeper's directories. before is true if the quorum had already left.
-func Leave(ctx context.Context, dir string, to datadir.Member) (before bool, err error) {
+func Leave(ctx context.Context, dir string, to persistence.Member) (before bool, err error) {
 	query := url.Values{"dir": {to.Dir}, "logs": {to.Logs}}
 	said, err := order[string](ctx, backend.Manage(dir), leavePath+"?"+query.Encode())
 	return said == leftBefore, err
@@ -78,7 +78,7 @@ func Snapshot(ctx context.Context, dir string, packing snapshot.Packing) (io.Rea
 func takeOrders(s *instance.Instance, back *wayBack, o config.Options, log zerolog.Logger) {
 	s.Backend.Handle(http.MethodPost+" "+routePath, orderHandler(back.route))
 	s.Backend.Handle(http.MethodPost+" "+leavePath, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		to := datadir.Member{Dir: r.FormValue("dir"), Logs: r.FormValue("logs")}
+		to := persistence.Member{Dir: r.FormValue("dir"), Logs: r.FormValue("logs")}
 		orderHandler(func(ctx context.Context) (string, error) { return back.leave(ctx, to) }).ServeHTTP(w, r)
 	}))
 	for _, path := range []string{stayPath, forGoodPath} {

@@ -14,12 +14,12 @@ import (
 	"github.com/rs/zerolog"
 	"golang.org/x/sync/errgroup"
 
-	"github.com/hquorum/hquorum/internal/base/pause"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
 	"github.com/hquorum/hquorum/internal/etcd/datadir"
 	"github.com/hquorum/hquorum/internal/member/peerport"
-	"github.com/hquorum/hquorum/internal/migrate/ensemble"
 	"github.com/hquorum/hquorum/internal/server/config"
 	"github.com/hquorum/hquorum/internal/shim"
+	"github.com/hquorum/hquorum/internal/zkclient/ensemble"
 )
 
 // ports holds a server's listeners.
@@ -153,7 +153,7 @@ func (p *process) openWhenFree(ctx context.Context, report func(error)) []net.Li
 			report(err)
 			reported = time.Now()
 		}
-		_ = pause.For(ctx, 20*time.Millisecond) // the loop ends with ctx
+		_ = timeouts.Sleep(ctx, 20*time.Millisecond) // the loop ends with ctx
 	}
 	return nil
 }

@@ -8,12 +8,12 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/access"
-	"github.com/hquorum/hquorum/internal/base/pause"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
 	"github.com/hquorum/hquorum/internal/hbase/membership"
-	"github.com/hquorum/hquorum/internal/migrate/ensemble"
 	"github.com/hquorum/hquorum/internal/migrate/handover"
 	"github.com/hquorum/hquorum/internal/migrate/stage"
 	"github.com/hquorum/hquorum/internal/shim"
+	"github.com/hquorum/hquorum/internal/zkclient/ensemble"
 )
 
 // progress tracks the state of the move from ZooKeeper, and of the way back.
@@ -33,7 +33,7 @@ const formerInterval = 2 * time.Second
 func (p *progress) follow(ctx context.Context) error {
 	for ctx.Err() == nil {
 		p.look(ctx, formerInterval)
-		_ = pause.For(ctx, formerInterval) // the loop ends with ctx
+		_ = timeouts.Sleep(ctx, formerInterval) // the loop ends with ctx
 	}
 	return nil
 }
@@ -102,7 +102,7 @@ func (p *progress) describe(m *membership.Membership) *membership.Move {
 // of one of them would put two quorums behind the addresses of one.
 func (p *progress) awaitTurn(ctx context.Context) {
 	const settleTimeout, lookTimeout = time.Second, 200 * time.Millisecond
-	for began := time.Now(); ctx.Err() == nil; _ = pause.For(ctx, 10*time.Millisecond) {
+	for began := time.Now(); ctx.Err() == nil; _ = timeouts.Sleep(ctx, 10*time.Millisecond) {
 		switch {
 		case p.server.Source() != nil, p.waits() && p.last().Majority:
 			began = time.Now()

@@ -7,11 +7,11 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/internal/backend"
-	"github.com/hquorum/hquorum/internal/base/pause"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
 	"github.com/hquorum/hquorum/internal/server/census"
-	"github.com/hquorum/hquorum/internal/shim/record"
 	"github.com/hquorum/hquorum/internal/shim/relay"
 	"github.com/hquorum/hquorum/internal/shim/replica"
+	"github.com/hquorum/hquorum/internal/storage/record"
 	"github.com/hquorum/hquorum/shim/store/etcd"
 )
 
@@ -40,7 +40,7 @@ func (p *process) awaitOldServers(ctx context.Context, b *backend.Backend, membe
 			p.starting.setReason(reason)
 			p.Log.Error().Msg("waiting: " + reason)
 		}
-		if err := pause.For(ctx, time.Second); err != nil {
+		if err := timeouts.Sleep(ctx, time.Second); err != nil {
 			return fmt.Errorf("%s: %w", reason, err)
 		}
 	}

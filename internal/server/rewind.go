@@ -6,9 +6,9 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/hquorum/hquorum/internal/base/shell"
-	"github.com/hquorum/hquorum/internal/etcd/rescue"
+	"github.com/hquorum/hquorum/internal/base/textfmt"
 	"github.com/hquorum/hquorum/internal/server/config"
+	"github.com/hquorum/hquorum/internal/storage/fault"
 )
 
 // restoreSteps returns the doctor's words for restoring a zxid from this server's history, or nil if it keeps none.
@@ -23,9 +23,9 @@ func restoreSteps(o config.Options) func(zxid int64) string {
 		"snapshot restore --data-dir %s before.snap`. Start that member, and then the others.",
 		host, pathArgument(o.DataDir))
 	if !o.Embedded() {
-		own := rescue.Server{Endpoints: o.External.Endpoints, Prefix: o.External.Prefix}
+		own := fault.LostServer{Endpoints: o.External.Endpoints, Prefix: o.External.Prefix}
 		rest = "Stop all hquorum servers, and the programs that use their prefix in etcd. Then " +
-			rescue.Restore(own, "before.snap") + ". Start the servers."
+			fault.RestoreSteps(own, "before.snap") + ". Start the servers."
 	}
 	return func(zxid int64) string {
 		return fmt.Sprintf("On %s, save the moment before the deletion: `hquorum snapshot save --zk-data %s --at %#x "+
@@ -36,5 +36,5 @@ func restoreSteps(o config.Options) func(zxid int64) string {
 // pathArgument returns a path for a command that may run in another directory.
 func pathArgument(path string) string {
 	absolute, _ := filepath.Abs(path)
-	return shell.Quote(cmp.Or(absolute, path))
+	return textfmt.ShellQuote(cmp.Or(absolute, path))
 }

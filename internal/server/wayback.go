@@ -15,7 +15,7 @@ import (
 	"github.com/hquorum/hquorum/internal/migrate/handover"
 	"github.com/hquorum/hquorum/internal/migrate/stage"
 	"github.com/hquorum/hquorum/internal/server/census"
-	"github.com/hquorum/hquorum/internal/zk/datadir"
+	"github.com/hquorum/hquorum/internal/zk/persistence"
 	"github.com/hquorum/hquorum/shim/store"
 	"github.com/hquorum/hquorum/shim/znode"
 )
@@ -47,7 +47,7 @@ type Route struct {
 	// Left means that the quorum has left.
 	Left bool
 	// Written holds the directories of the last leave, and Zxid is the tree's last zxid.
-	Written datadir.Member
+	Written persistence.Member
 	Zxid    znode.Zxid
 }
 
@@ -57,8 +57,8 @@ func (r *Route) Served() error {
 	if r == nil || !r.Left || r.Written.Dir == "" {
 		return nil
 	}
-	err := datadir.CheckNothingNewer(r.Written.Dir, r.Written.Logs, r.Zxid)
-	if !errors.Is(err, datadir.ErrNewerData) { // files that cannot be read are no evidence
+	err := persistence.CheckNothingNewer(r.Written.Dir, r.Written.Logs, r.Zxid)
+	if !errors.Is(err, persistence.ErrNewerData) { // files that cannot be read are no evidence
 		return nil
 	}
 	host, _ := os.Hostname() // only for the message
@@ -130,7 +130,7 @@ func (w *wayBack) servedHere(ctx context.Context) (evidence string, err error) {
 }
 
 // leave carries out Leave. It returns leftBefore if the quorum had already left.
-func (w *wayBack) leave(ctx context.Context, to datadir.Member) (string, error) {
+func (w *wayBack) leave(ctx context.Context, to persistence.Member) (string, error) {
 	r, _, err := w.permit(ctx, stage.Leave)
 	if err != nil {
 		return "", err

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/internal/shim/conn/conntest"
-	"github.com/hquorum/hquorum/internal/shim/mem"
+	"github.com/hquorum/hquorum/internal/storage/memstore"
 	"github.com/hquorum/hquorum/internal/zk/proto"
 	"github.com/hquorum/hquorum/shim/znode"
 )
@@ -56,7 +56,7 @@ func comeBack(t *testing.T, s *Server, c *conntest.Client, rest time.Duration) *
 
 func TestWrongGuessCostsOneReconnect(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := open(t, Config{}, mem.New())
+		s := open(t, Config{}, memstore.New())
 		defer s.Close()
 		c := holder(t, s, 4*time.Second)
 		for range 2 {
@@ -79,7 +79,7 @@ func TestWrongGuessCostsOneReconnect(t *testing.T) {
 
 func TestNewClientIsServedBeforeItIsAskedToLeave(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := open(t, Config{}, mem.New())
+		s := open(t, Config{}, memstore.New())
 		defer s.Close()
 		s.StepAside(errGuess)
 		time.Sleep(time.Minute)
@@ -96,7 +96,7 @@ func TestOnlyAClientWithAChoiceIsHeld(t *testing.T) {
 		want     time.Duration
 	}{{errGuess, proto.HasChoice, 2 * time.Second}, {errGuess, "", 0}, {nil, proto.HasChoice, 0}} {
 		synctest.Test(t, func(t *testing.T) {
-			s := open(t, Config{}, mem.New())
+			s := open(t, Config{}, memstore.New())
 			defer s.Close()
 			s.StepAside(c.aside)
 			time.Sleep(time.Minute)
@@ -122,7 +122,7 @@ func TestSilentSessionEndsOnAServerThatStandsAside(t *testing.T) {
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			var slow atomic.Bool
-			s := open(t, Config{}, mem.NewServer(mem.Options{}).Open("/x/", func(mem.Call) (f mem.Fault) {
+			s := open(t, Config{}, memstore.NewServer(memstore.Options{}).Open("/x/", func(memstore.Call) (f memstore.Fault) {
 				if slow.Load() && c.delay > 0 { // the store answers only at multiples of the delay
 					f.Before = time.Until(time.Now().Add(c.delay - 1).Truncate(c.delay))
 				}
@@ -143,7 +143,7 @@ func TestSilentSessionEndsOnAServerThatStandsAside(t *testing.T) {
 // The verdict is out of date here: it takes some seconds to learn that the others do not serve either.
 func TestOutageEndsNoSessionOnAServerThatStandsAside(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		store := mem.NewServer(mem.Options{})
+		store := memstore.NewServer(memstore.Options{})
 		s := open(t, Config{}, store.Open("/x/", nil))
 		defer s.Close()
 		c := holder(t, s, 4*time.Second)

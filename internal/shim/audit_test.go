@@ -14,7 +14,7 @@ import (
 
 	"github.com/hquorum/hquorum/internal/shim/audit"
 	"github.com/hquorum/hquorum/internal/shim/conn"
-	"github.com/hquorum/hquorum/internal/shim/mem"
+	"github.com/hquorum/hquorum/internal/storage/memstore"
 	"github.com/hquorum/hquorum/internal/zk/proto"
 	"github.com/hquorum/hquorum/shim/znode"
 )
@@ -72,7 +72,7 @@ func TestRefusalIsAudited(t *testing.T) {
 		var text bytes.Buffer
 		log := audit.New(&text, "ann", zerolog.Nop())
 		s := open(t, Config{Audit: log, Guard: func(conn.Guarded) error { return errors.New("no") }},
-			mem.NewServer(mem.Options{}).Open("/x/", nil))
+			memstore.NewServer(memstore.Options{}).Open("/x/", nil))
 		if r := client(t, s).Call(proto.OpCreate, create("/a", 0)); r.Err != proto.NoAuth {
 			t.Errorf("%+v", r)
 		}

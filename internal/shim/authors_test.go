@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/internal/history"
-	"github.com/hquorum/hquorum/internal/shim/mem"
+	"github.com/hquorum/hquorum/internal/storage/memstore"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
@@ -16,7 +16,7 @@ import (
 func TestReplaced(t *testing.T) {
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
-		server := mem.NewServer(mem.Options{})
+		server := memstore.NewServer(memstore.Options{})
 		a := open(t, Config{History: History{Dir: dir, Age: time.Hour, Size: 1 << 30}}, server.Open("/x/", nil))
 		defer a.Close()
 		b := open(t, Config{Pages: Pages{Log: 1, Page: 4 << 10}}, server.Open("/x/", nil))

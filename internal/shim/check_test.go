@@ -9,15 +9,15 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/internal/shim/commit"
-	"github.com/hquorum/hquorum/internal/shim/mem"
 	"github.com/hquorum/hquorum/internal/shim/tree"
+	"github.com/hquorum/hquorum/internal/storage/memstore"
 	"github.com/hquorum/hquorum/shim/store"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
 func TestCheckOfALaggingServerEnds(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		server := mem.NewServer(mem.Options{})
+		server := memstore.NewServer(memstore.Options{})
 		deaf := &deafStore{Store: server.Open("/x/", nil), deaf: time.Now().Add(time.Second)}
 		lagging := open(t, Config{ID: "a"}, deaf)
 		defer lagging.Close()
@@ -50,7 +50,7 @@ func TestCheckWaitsForACalmSecond(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var checks atomic.Int32
 		count := func(context.Context) error { checks.Add(1); return nil }
-		s := open(t, Config{Verify: count}, mem.NewServer(mem.Options{}).Open("/x/", nil))
+		s := open(t, Config{Verify: count}, memstore.NewServer(memstore.Options{}).Open("/x/", nil))
 		defer s.Close()
 		mustCreate(client(t, s), "/a", znode.ModePersistent)
 

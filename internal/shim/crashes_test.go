@@ -13,7 +13,7 @@ import (
 
 	"github.com/hquorum/hquorum/internal/shim/conn"
 	"github.com/hquorum/hquorum/internal/shim/conn/conntest"
-	"github.com/hquorum/hquorum/internal/shim/mem"
+	"github.com/hquorum/hquorum/internal/storage/memstore"
 	"github.com/hquorum/hquorum/internal/zk/proto"
 	"github.com/hquorum/hquorum/shim/znode"
 )
@@ -246,7 +246,7 @@ func TestCrashes(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				all := &ports{}
-				s := open(t, crashConfig("a", all), mem.NewServer(mem.Options{}).Open("/x/", nil))
+				s := open(t, crashConfig("a", all), memstore.NewServer(memstore.Options{}).Open("/x/", nil))
 				defer s.Close()
 				admin := createRS(t, s)
 				other := startProcess(t, s, all, 1, accepts, time.Hour)
@@ -276,7 +276,7 @@ func TestCrashes(t *testing.T) {
 // If a process dies together with the hquorum server that kept its session, another server notices.
 func TestCrashWithItsServer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		all, store := &ports{}, mem.NewServer(mem.Options{})
+		all, store := &ports{}, memstore.NewServer(memstore.Options{})
 		a := open(t, crashConfig("a", all), store.Open("/x/", nil))
 		b := open(t, crashConfig("b", all), store.Open("/x/", nil))
 		defer b.Close()
@@ -301,7 +301,7 @@ func TestCrashWithItsServer(t *testing.T) {
 // The port of a process is known again soon after the process has reconnected to a restarted hquorum.
 func TestCrashAfterRestart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		all, store := &ports{}, mem.NewServer(mem.Options{})
+		all, store := &ports{}, memstore.NewServer(memstore.Options{})
 		s := open(t, crashConfig("a", all), store.Open("/x/", nil))
 		createRS(t, s)
 		other, p := startProcess(t, s, all, 1, accepts, time.Hour), startProcess(t, s, all, 2, accepts, time.Minute)
@@ -326,7 +326,7 @@ func TestCrashAfterRestart(t *testing.T) {
 func TestUnreachable(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		all := &ports{}
-		s := open(t, crashConfig("a", all), mem.NewServer(mem.Options{}).Open("/x/", nil))
+		s := open(t, crashConfig("a", all), memstore.NewServer(memstore.Options{}).Open("/x/", nil))
 		defer s.Close()
 		createRS(t, s)
 		startProcess(t, s, all, 1, accepts, time.Hour)
@@ -363,7 +363,7 @@ func TestUnreachable(t *testing.T) {
 func TestAllProcessesDie(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		all := &ports{}
-		s := open(t, crashConfig("a", all), mem.NewServer(mem.Options{}).Open("/x/", nil))
+		s := open(t, crashConfig("a", all), memstore.NewServer(memstore.Options{}).Open("/x/", nil))
 		defer s.Close()
 		createRS(t, s)
 		one, other := startProcess(t, s, all, 1, accepts, time.Hour), startProcess(t, s, all, 2, accepts, time.Hour)
@@ -386,7 +386,7 @@ func TestAllProcessesDie(t *testing.T) {
 // died in that time.
 func TestCrashWhileStoreIsAway(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		all, store := &ports{}, mem.NewServer(mem.Options{})
+		all, store := &ports{}, memstore.NewServer(memstore.Options{})
 		s := open(t, crashConfig("a", all), store.Open("/x/", nil))
 		defer s.Close()
 		createRS(t, s)
@@ -408,7 +408,7 @@ func TestCrashWhileStoreIsAway(t *testing.T) {
 // An outage of the store delays the end of a session, but does not change when its client was last heard from.
 func TestLastHeardBeforeStoreWasAway(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		all, store := &ports{}, mem.NewServer(mem.Options{})
+		all, store := &ports{}, memstore.NewServer(memstore.Options{})
 		s := open(t, crashConfig("a", all), store.Open("/x/", nil))
 		defer s.Close()
 		createRS(t, s)

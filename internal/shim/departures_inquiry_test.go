@@ -10,7 +10,7 @@ import (
 
 	"github.com/hquorum/hquorum/internal/shim/conn"
 	"github.com/hquorum/hquorum/internal/shim/conn/conntest"
-	"github.com/hquorum/hquorum/internal/shim/mem"
+	"github.com/hquorum/hquorum/internal/storage/memstore"
 	"github.com/hquorum/hquorum/internal/zk/proto"
 	"github.com/hquorum/hquorum/shim/znode"
 )
@@ -33,7 +33,7 @@ func comeAndGo(c *conntest.Client, p znode.Path) {
 
 // withDeparture returns a server from which /hbase/rs/x has left, and a client.
 func withDeparture(t *testing.T, cfg Config) (*Server, *conntest.Client) {
-	s := open(t, cfg, mem.New())
+	s := open(t, cfg, memstore.New())
 	t.Cleanup(func() { _ = s.Close() })
 	c := client(t, s)
 	mustCreate(c, "/hbase", 0)
@@ -166,7 +166,7 @@ func TestInquiryAfterAMistake(t *testing.T) {
 
 // BenchmarkInquiry asks a server that remembers as many departures as it can.
 func BenchmarkInquiry(b *testing.B) {
-	s, err := New(b.Context(), Config{Noted: underRS}, mem.New())
+	s, err := New(b.Context(), Config{Noted: underRS}, memstore.New())
 	if err != nil {
 		b.Fatal(err)
 	}

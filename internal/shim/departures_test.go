@@ -12,10 +12,10 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/internal/shim/conn/conntest"
-	"github.com/hquorum/hquorum/internal/shim/mem"
 	"github.com/hquorum/hquorum/internal/shim/replica"
 	"github.com/hquorum/hquorum/internal/shim/replica/replicatest"
 	"github.com/hquorum/hquorum/internal/shim/tree"
+	"github.com/hquorum/hquorum/internal/storage/memstore"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/internal/zk/proto"
 	"github.com/hquorum/hquorum/shim/store"
@@ -113,7 +113,7 @@ func remove(c *conntest.Client, p znode.Path) {
 // servers, and outlives them.
 func TestDepartures(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		server := mem.NewServer(mem.Options{})
+		server := memstore.NewServer(memstore.Options{})
 		a := open(t, Config{ID: "a", Noted: underRS}, server.Open("/x/", nil))
 		b := open(t, Config{ID: "b", Noted: underRS}, server.Open("/x/", nil))
 		admin := client(t, a)
@@ -220,7 +220,7 @@ func TestShimDied(t *testing.T) {
 	}{{"nobody is there", 0}, {"another notices", 1}, {"two others notice", 2}} {
 		t.Run(test.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				server := mem.NewServer(mem.Options{})
+				server := memstore.NewServer(memstore.Options{})
 				dying := open(t, Config{ID: "dying", Noted: underRS}, server.Open("/x/", nil))
 				c := client(t, dying)
 				mustCreate(c, "/hbase", 0)
@@ -274,7 +274,7 @@ func TestShimDied(t *testing.T) {
 // millisecond, and then went with its server, that is told.
 func TestComesBackAtOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		server := mem.NewServer(mem.Options{})
+		server := memstore.NewServer(memstore.Options{})
 		dying := open(t, Config{ID: "dying", Noted: underRS}, server.Open("/x/", nil))
 		other := open(t, Config{ID: "other", Noted: underRS}, server.Open("/x/", nil))
 		defer other.Close()
@@ -303,7 +303,7 @@ func TestComesBackAtOnce(t *testing.T) {
 // and where it went on is told when it ends.
 func TestMovedSessionDeparts(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		server := mem.NewServer(mem.Options{})
+		server := memstore.NewServer(memstore.Options{})
 		a := open(t, Config{ID: "a", Noted: underRS}, server.Open("/x/", nil))
 		b := open(t, Config{ID: "b", Noted: underRS}, server.Open("/x/", nil))
 		defer b.Close()
@@ -339,7 +339,7 @@ func TestMovedSessionDeparts(t *testing.T) {
 // deletion.
 func TestDepartureInAGap(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		server := mem.NewServer(mem.Options{})
+		server := memstore.NewServer(memstore.Options{})
 		a := open(t, Config{Noted: underRS}, server.Open("/x/", nil))
 		defer a.Close()
 		b := open(t, Config{Noted: underRS}, server.Open("/x/", nil))
@@ -363,7 +363,7 @@ func TestDepartureInAGap(t *testing.T) {
 }
 
 // stored counts the arrivals and departures that are stored.
-func stored(t *testing.T, server *mem.Server) (arrivals, departures int) {
+func stored(t *testing.T, server *memstore.Server) (arrivals, departures int) {
 	t.Helper()
 	replicatest.Stored(t, server.Open("/x/", nil)).View(func(v *replica.View) {
 		for range v.Arrivals() {
@@ -381,7 +381,7 @@ func stored(t *testing.T, server *mem.Server) (arrivals, departures int) {
 func TestPruning(t *testing.T) {
 	suite.In(t, suite.Quick, suite.LongRace)
 	synctest.Test(t, func(t *testing.T) {
-		server := mem.NewServer(mem.Options{})
+		server := memstore.NewServer(memstore.Options{})
 		s := open(t, Config{Noted: underRS, KeepDepartures: time.Hour}, server.Open("/x/", nil))
 		defer s.Close()
 		c := client(t, s)
@@ -422,7 +422,7 @@ func TestPruning(t *testing.T) {
 // TestTooManyDepartures: the latest are kept, and those of another cluster.
 func TestTooManyDepartures(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		server := mem.NewServer(mem.Options{})
+		server := memstore.NewServer(memstore.Options{})
 		s := open(t, Config{Noted: func(p znode.Path) bool { return underRS(p) || p == "/quiet/master" }},
 			server.Open("/x/", nil))
 		defer s.Close()
@@ -465,7 +465,7 @@ func TestTooManyDepartures(t *testing.T) {
 // meanwhile.
 func TestManyGoAtOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		server := mem.NewServer(mem.Options{Limits: store.Limits{Ops: 128, Compares: 128, Bytes: 64 << 10}})
+		server := memstore.NewServer(memstore.Options{Limits: store.Limits{Ops: 128, Compares: 128, Bytes: 64 << 10}})
 		dying := open(t, Config{ID: "dying", Noted: underRS}, server.Open("/x/", nil))
 		admin := client(t, dying)
 		mustCreate(admin, "/hbase", 0)
@@ -475,14 +475,14 @@ func TestManyGoAtOnce(t *testing.T) {
 			mustCreate(client(t, dying), znode.Path(fmt.Sprintf("/hbase/rs/%d", i)), znode.ModeEphemeral)
 		}
 		var tries atomic.Int64
-		a := open(t, Config{ID: "a", Noted: underRS}, server.Open("/x/", func(c mem.Call) mem.Fault {
-			if c.Method != mem.Commit || len(c.Txn.Compares) == 0 {
-				return mem.Fault{}
+		a := open(t, Config{ID: "a", Noted: underRS}, server.Open("/x/", func(c memstore.Call) memstore.Fault {
+			if c.Method != memstore.Commit || len(c.Txn.Compares) == 0 {
+				return memstore.Fault{}
 			}
 			if n := tries.Add(1); n <= 4 {
-				return mem.Fault{Outcome: []mem.Outcome{mem.Unavailable, mem.LostRequest, mem.LostAnswer}[n%3]}
+				return memstore.Fault{Outcome: []memstore.Outcome{memstore.Unavailable, memstore.LostRequest, memstore.LostAnswer}[n%3]}
 			}
-			return mem.Fault{}
+			return memstore.Fault{}
 		}))
 		defer a.Close()
 		b := open(t, Config{ID: "b", Noted: underRS}, server.Open("/x/", nil))
@@ -500,7 +500,7 @@ func TestManyGoAtOnce(t *testing.T) {
 // TestNothingIsNoted unless it is asked for.
 func TestNothingIsNoted(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		server := mem.NewServer(mem.Options{})
+		server := memstore.NewServer(memstore.Options{})
 		s := open(t, Config{}, server.Open("/x/", nil))
 		defer s.Close()
 		c := client(t, s)

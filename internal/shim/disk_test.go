@@ -11,11 +11,11 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/shim/journal"
-	"github.com/hquorum/hquorum/internal/shim/journal/journaltest"
-	"github.com/hquorum/hquorum/internal/shim/mem"
-	"github.com/hquorum/hquorum/internal/shim/record"
 	"github.com/hquorum/hquorum/internal/shim/replica"
+	"github.com/hquorum/hquorum/internal/storage/journal"
+	"github.com/hquorum/hquorum/internal/storage/journal/journaltest"
+	"github.com/hquorum/hquorum/internal/storage/memstore"
+	"github.com/hquorum/hquorum/internal/storage/record"
 	"github.com/hquorum/hquorum/internal/zk/proto"
 	"github.com/hquorum/hquorum/shim/store"
 	"github.com/hquorum/hquorum/shim/znode"
@@ -23,25 +23,25 @@ import (
 
 // hanging returns a hook under which the calls that hangs selects ignore their contexts and block,
 // from start until end.
-func hanging(hangs func(mem.Method) bool) (hook mem.Hook, start, end func()) {
+func hanging(hangs func(memstore.Method) bool) (hook memstore.Hook, start, end func()) {
 	var on atomic.Bool
 	over := make(chan struct{})
-	return func(c mem.Call) mem.Fault {
+	return func(c memstore.Call) memstore.Fault {
 		if on.Load() && hangs(c.Method) {
 			<-over
 		}
-		return mem.Fault{}
+		return memstore.Fault{}
 	}, func() { on.Store(true) }, func() { close(over) }
 }
 
 func TestHungServerStopsServing(t *testing.T) {
-	for name, hangs := range map[string]func(mem.Method) bool{
-		"every call":       func(mem.Method) bool { return true },
-		"all but renewals": func(m mem.Method) bool { return m != mem.Renew },
+	for name, hangs := range map[string]func(memstore.Method) bool{
+		"every call":       func(memstore.Method) bool { return true },
+		"all but renewals": func(m memstore.Method) bool { return m != memstore.Renew },
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				server := mem.NewServer(mem.Options{})
+				server := memstore.NewServer(memstore.Options{})
 				hook, start, end := hanging(hangs)
 				hung, other := open(t, Config{ID: "a"}, server.Open("/x/", hook)), open(t, Config{ID: "b"}, server.Open("/x/", nil))
 				defer hung.Close()
@@ -72,8 +72,8 @@ func TestHungServerStopsServing(t *testing.T) {
 // Nothing suspends the server here, so the connection must notice by itself.
 func TestConnectionChecksTheLease(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		hook, start, end := hanging(func(mem.Method) bool { return true })
-		s := open(t, Config{}, mem.NewServer(mem.Options{}).Open("/x/", hook))
+		hook, start, end := hanging(func(memstore.Method) bool { return true })
+		s := open(t, Config{}, memstore.NewServer(memstore.Options{}).Open("/x/", hook))
 		defer s.Close()
 		defer end()
 		c := client(t, s)
@@ -99,7 +99,7 @@ func TestHungJournalEndsNoSession(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			var latency atomic.Int64
 			disk := journaltest.Disk{Latency: func() time.Duration { return time.Duration(latency.Swap(0)) }}
-			server := mem.NewServer(mem.Options{})
+			server := memstore.NewServer(memstore.Options{})
 			serve := func() *Server {
 				return open(t, Config{ID: "a", Journal: journal.New(disk.Open, "/x/")}, server.Open("/x/", nil))
 			}
@@ -132,7 +132,7 @@ func TestHungJournalEndsNoSession(t *testing.T) {
 
 func TestNoSessionAgesWithoutAListener(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := open(t, Config{AwaitListener: true}, mem.New())
+		s := open(t, Config{AwaitListener: true}, memstore.New())
 		defer s.Close()
 		c := dial(t, s)
 		c.Open(4 * time.Second)
@@ -182,7 +182,7 @@ func (r *rotting) Load(ctx context.Context, each func(store.KV) error) (store.Re
 
 func TestDamageIsFoundInTheBackground(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		st := &rotting{Store: mem.New()}
+		st := &rotting{Store: memstore.New()}
 		s := open(t, Config{}, st)
 		defer s.Close()
 		mustCreate(client(t, s), "/orders", 0)
@@ -203,7 +203,7 @@ func TestDamageIsFoundInTheBackground(t *testing.T) {
 // A server whose disk has lost another server's key must not end that server's sessions.
 func TestLostServerKeyEndsNoSession(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		server := mem.NewServer(mem.Options{})
+		server := memstore.NewServer(memstore.Options{})
 		a := open(t, Config{ID: "a"}, server.Open("/x/", nil))
 		defer a.Close()
 		c := dial(t, a)
@@ -236,7 +236,7 @@ func corrupt(t *testing.T, s *Server, p znode.Path) {
 func TestDigest(t *testing.T) {
 	for wrong := range 2 {
 		synctest.Test(t, func(t *testing.T) {
-			server := mem.NewServer(mem.Options{})
+			server := memstore.NewServer(memstore.Options{})
 			var servers []*Server
 			for range 3 {
 				s := open(t, Config{}, server.Open("/x/", nil))
@@ -263,7 +263,7 @@ func TestDigest(t *testing.T) {
 // A tree that a release without checksums has written gets them without a client's write.
 func TestUnsealedTreeIsSealed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		st := mem.New()
+		st := memstore.New()
 		if _, err := replica.NewTree().Write(t.Context(), st, nil, 0, func() {}); err != nil {
 			t.Fatal(err)
 		}
@@ -280,16 +280,16 @@ func TestUnsealedTreeIsSealed(t *testing.T) {
 
 // A damaged leader stops, and the election ends the calls of a member that is just starting.
 func TestStartSurvivesAnElection(t *testing.T) {
-	for _, method := range []mem.Method{mem.Load, mem.Grant} {
+	for _, method := range []memstore.Method{memstore.Load, memstore.Grant} {
 		synctest.Test(t, func(t *testing.T) {
-			server := mem.NewServer(mem.Options{})
+			server := memstore.NewServer(memstore.Options{})
 			defer open(t, Config{}, server.Open("/x/", nil)).Close()
 			var failed atomic.Bool
-			s := open(t, Config{}, server.Open("/x/", func(c mem.Call) mem.Fault {
+			s := open(t, Config{}, server.Open("/x/", func(c memstore.Call) memstore.Fault {
 				if c.Method == method && !failed.Swap(true) {
-					return mem.Fault{Outcome: mem.LostAnswer}
+					return memstore.Fault{Outcome: memstore.LostAnswer}
 				}
-				return mem.Fault{}
+				return memstore.Fault{}
 			}))
 			defer s.Close()
 			if err := s.Health(); err != nil || !failed.Load() {

@@ -6,15 +6,15 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/hquorum/hquorum/internal/shim/board"
-	"github.com/hquorum/hquorum/internal/shim/record"
 	"github.com/hquorum/hquorum/internal/shim/replica"
+	"github.com/hquorum/hquorum/internal/storage/notes"
+	"github.com/hquorum/hquorum/internal/storage/record"
 	"github.com/hquorum/hquorum/shim/store"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
 // exits holds what RecordExits has added to departures. exitName names the notes.
-const exits board.Topic[exit] = "exit"
+const exits notes.Topic[exit] = "exit"
 
 type exit struct {
 	How    string `json:"how"`

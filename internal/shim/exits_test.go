@@ -5,14 +5,14 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/shim/mem"
+	"github.com/hquorum/hquorum/internal/storage/memstore"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
 // An exit reaches all servers, outlives them, and is deleted with its departure.
 func TestRecordExits(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		backend := mem.NewServer(mem.Options{})
+		backend := memstore.NewServer(memstore.Options{})
 		start := func(id string) *Server {
 			return open(t, Config{ID: id, Noted: underRS, KeepDepartures: 5 * time.Minute}, backend.Open("/x/", nil))
 		}

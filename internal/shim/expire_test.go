@@ -7,7 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/shim/mem"
+	"github.com/hquorum/hquorum/internal/storage/memstore"
 )
 
 // wantSilent checks, to the second, for how long each member knows p to be silent. 0 means that p is not silent.
@@ -99,11 +99,11 @@ func TestExpireWithASlowMember(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var delay atomic.Int64
 		q := openTrio(t, nil)
-		slow := open(t, crashConfig("slow", q.ports), q.store.Open("/x/", func(c mem.Call) mem.Fault {
-			if c.Method == mem.Commit {
+		slow := open(t, crashConfig("slow", q.ports), q.store.Open("/x/", func(c memstore.Call) memstore.Fault {
+			if c.Method == memstore.Commit {
 				time.Sleep(time.Duration(delay.Load()))
 			}
-			return mem.Fault{}
+			return memstore.Fault{}
 		}))
 		defer slow.Close()
 		p := q.start(slow, 2)

@@ -11,8 +11,8 @@ import (
 
 	"github.com/rs/zerolog"
 
-	"github.com/hquorum/hquorum/internal/shim/mem"
-	"github.com/hquorum/hquorum/internal/shim/record"
+	"github.com/hquorum/hquorum/internal/storage/memstore"
+	"github.com/hquorum/hquorum/internal/storage/record"
 	"github.com/hquorum/hquorum/internal/zk/proto"
 	"github.com/hquorum/hquorum/shim/store"
 )
@@ -33,7 +33,7 @@ func TestLaterFormat(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				var log bytes.Buffer
-				server := mem.NewServer(mem.Options{})
+				server := memstore.NewServer(memstore.Options{})
 				s := open(t, Config{Log: zerolog.New(zerolog.SyncWriter(&log)).Level(zerolog.InfoLevel)}, server.Open("/x/", nil))
 				defer s.Close()
 				synctest.Wait()
@@ -68,7 +68,7 @@ func TestLaterFormat(t *testing.T) {
 
 // A server refuses to start on a later format, and names the version that is needed.
 func TestStartOnLaterFormat(t *testing.T) {
-	server := mem.NewServer(mem.Options{})
+	server := memstore.NewServer(memstore.Options{})
 	st := server.Open("/x/", nil)
 	if _, err := st.Commit(t.Context(), store.Txn{Ops: []store.Op{{Key: record.MetaKey, Value: laterMeta}}}); err != nil {
 		t.Fatal(err)
@@ -82,7 +82,7 @@ func TestStartOnLaterFormat(t *testing.T) {
 // On a full store clients may read, and the server reports why they cannot write.
 func TestStartOnFullStore(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		server := mem.NewServer(mem.Options{})
+		server := memstore.NewServer(memstore.Options{})
 		st := server.Open("/x/", nil)
 		if err := open(t, Config{}, st).Close(); err != nil {
 			t.Fatal(err)
@@ -105,7 +105,7 @@ func TestStartOnFullStore(t *testing.T) {
 
 // With RequireData, an empty store is refused and stays empty. A store with a tree is accepted.
 func TestRequireData(t *testing.T) {
-	server := mem.NewServer(mem.Options{})
+	server := memstore.NewServer(memstore.Options{})
 	st := server.Open("/x/", nil)
 	if _, err := New(t.Context(), Config{Log: zerolog.Nop(), RequireData: true}, st); !errors.Is(err, ErrNoData) {
 		t.Errorf("%v", err)

@@ -12,8 +12,8 @@ import (
 
 	"github.com/rs/zerolog"
 
-	"github.com/hquorum/hquorum/internal/shim/mem"
-	"github.com/hquorum/hquorum/internal/shim/record"
+	"github.com/hquorum/hquorum/internal/storage/memstore"
+	"github.com/hquorum/hquorum/internal/storage/record"
 	"github.com/hquorum/hquorum/shim/store"
 )
 
@@ -23,7 +23,7 @@ func TestFormerRuns(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var log bytes.Buffer
 		var running atomic.Pointer[[]string]
-		server := mem.NewServer(mem.Options{})
+		server := memstore.NewServer(memstore.Options{})
 		s := open(t, Config{
 			Log: zerolog.New(zerolog.SyncWriter(&log)).Level(zerolog.ErrorLevel),
 			FormerRunning: func(_ context.Context, servers string) []string {

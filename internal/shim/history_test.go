@@ -5,7 +5,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/shim/mem"
+	"github.com/hquorum/hquorum/internal/storage/memstore"
 )
 
 // The history receives the total length of outages, including a current one, and the number of leader changes.
@@ -15,7 +15,7 @@ func TestCounts(t *testing.T) {
 		want    int64
 	}{{nil, -1}, {func() int64 { return 3 }, 3}} {
 		synctest.Test(t, func(t *testing.T) {
-			s, err := New(t.Context(), Config{History: History{Leaders: c.leaders}}, mem.New())
+			s, err := New(t.Context(), Config{History: History{Leaders: c.leaders}}, memstore.New())
 			if err != nil {
 				t.Fatal(err)
 			}

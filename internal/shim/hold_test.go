@@ -8,17 +8,19 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/internal/shim/conn/conntest"
-	"github.com/hquorum/hquorum/internal/shim/mem"
-	"github.com/hquorum/hquorum/internal/shim/record"
 	"github.com/hquorum/hquorum/internal/shim/replica"
+	"github.com/hquorum/hquorum/internal/storage/memstore"
+	"github.com/hquorum/hquorum/internal/storage/record"
 	"github.com/hquorum/hquorum/internal/zk/proto"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
 // stalling returns a hook, and a function after which the store is silent for a while.
-func stalling() (mem.Hook, func(time.Duration)) {
+func stalling() (memstore.Hook, func(time.Duration)) {
 	var until atomic.Int64
-	return func(mem.Call) mem.Fault { return mem.Fault{Before: max(0, time.Until(time.Unix(0, until.Load())))} },
+	return func(memstore.Call) memstore.Fault {
+			return memstore.Fault{Before: max(0, time.Until(time.Unix(0, until.Load())))}
+		},
 		func(d time.Duration) { until.Store(time.Now().Add(d).UnixNano()) }
 }
 
@@ -26,7 +28,7 @@ func TestStallKeepsClientsAndShowsNoOldData(t *testing.T) {
 	for d := 5 * time.Second; d < 10*time.Second; d += 700 * time.Millisecond {
 		t.Run(fmt.Sprint(d), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				server := mem.NewServer(mem.Options{})
+				server := memstore.NewServer(memstore.Options{})
 				hook, stall := stalling()
 				s := open(t, Config{ID: "a"}, server.Open("/x/", hook))
 				other := open(t, Config{ID: "b"}, server.Open("/x/", nil))
@@ -67,7 +69,7 @@ func TestStallKeepsClientsAndShowsNoOldData(t *testing.T) {
 func TestHeldSyncKeepsItsPromise(t *testing.T) {
 	for timeout, survives := range map[time.Duration]bool{4 * time.Second: false, 20 * time.Second: true} {
 		synctest.Test(t, func(t *testing.T) {
-			server := mem.NewServer(mem.Options{})
+			server := memstore.NewServer(memstore.Options{})
 			hook, stall := stalling()
 			s := open(t, Config{ID: "a"}, server.Open("/x/", hook))
 			other := open(t, Config{ID: "b"}, server.Open("/x/", nil))
@@ -96,11 +98,11 @@ func TestSlowStoreServes(t *testing.T) {
 	for _, d := range []time.Duration{600, 1500, 2500, 3500, 4500} {
 		t.Run(fmt.Sprint(d*time.Millisecond), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				s := open(t, Config{}, mem.NewServer(mem.Options{}).Open("/x/", func(c mem.Call) mem.Fault {
-					if c.Method == mem.Emit {
-						return mem.Fault{}
+				s := open(t, Config{}, memstore.NewServer(memstore.Options{}).Open("/x/", func(c memstore.Call) memstore.Fault {
+					if c.Method == memstore.Emit {
+						return memstore.Fault{}
 					}
-					return mem.Fault{Before: d * time.Millisecond / 2, After: d * time.Millisecond / 2}
+					return memstore.Fault{Before: d * time.Millisecond / 2, After: d * time.Millisecond / 2}
 				}))
 				defer s.Close()
 				c := client(t, s)
@@ -123,9 +125,9 @@ func TestSlowStoreServes(t *testing.T) {
 func TestSessionsDoNotAgeWhileOnlyLeasesWork(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		hook, stall := stalling()
-		s := open(t, Config{}, mem.NewServer(mem.Options{}).Open("/x/", func(call mem.Call) mem.Fault {
-			if call.Method == mem.Renew {
-				return mem.Fault{}
+		s := open(t, Config{}, memstore.NewServer(memstore.Options{}).Open("/x/", func(call memstore.Call) memstore.Fault {
+			if call.Method == memstore.Renew {
+				return memstore.Fault{}
 			}
 			return hook(call)
 		}))
@@ -150,13 +152,13 @@ func TestSessionsDoNotAgeWhileOnlyLeasesWork(t *testing.T) {
 func TestResumingWithoutALeaseKeepsItsPromise(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const timeout = 12 * time.Second
-		server := mem.NewServer(mem.Options{})
+		server := memstore.NewServer(memstore.Options{})
 		hook, stall := stalling()
-		s := open(t, Config{ID: "a"}, server.Open("/x/", func(c mem.Call) mem.Fault {
-			if c.Method == mem.Renew || c.Method == mem.Grant {
+		s := open(t, Config{ID: "a"}, server.Open("/x/", func(c memstore.Call) memstore.Fault {
+			if c.Method == memstore.Renew || c.Method == memstore.Grant {
 				return hook(c)
 			}
-			return mem.Fault{}
+			return memstore.Fault{}
 		}))
 		other := open(t, Config{ID: "b"}, server.Open("/x/", nil))
 		defer s.Close()

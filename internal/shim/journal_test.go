@@ -8,9 +8,9 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/shim/journal"
-	"github.com/hquorum/hquorum/internal/shim/journal/journaltest"
-	"github.com/hquorum/hquorum/internal/shim/mem"
+	"github.com/hquorum/hquorum/internal/storage/journal"
+	"github.com/hquorum/hquorum/internal/storage/journal/journaltest"
+	"github.com/hquorum/hquorum/internal/storage/memstore"
 )
 
 // Clients do not wait for a disk that hangs, and are served again once it answers.
@@ -18,7 +18,7 @@ func TestJournalHangs(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var latency atomic.Int64
 		disk := journaltest.Disk{Latency: func() time.Duration { return time.Duration(latency.Load()) }}
-		s := open(t, Config{Journal: journal.New(disk.Open, "/x/")}, mem.NewServer(mem.Options{}).Open("/x/", nil))
+		s := open(t, Config{Journal: journal.New(disk.Open, "/x/")}, memstore.NewServer(memstore.Options{}).Open("/x/", nil))
 		defer s.Close()
 		dial(t, s).Open(8 * time.Second) // this records the journal in the store
 		latency.Store(int64(10 * time.Second))

@@ -10,16 +10,16 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/hquorum/hquorum/internal/etcd/rescue"
-	"github.com/hquorum/hquorum/internal/shim/record"
 	"github.com/hquorum/hquorum/internal/shim/replica"
 	"github.com/hquorum/hquorum/internal/shim/rollback"
+	"github.com/hquorum/hquorum/internal/storage/fault"
+	"github.com/hquorum/hquorum/internal/storage/record"
 	"github.com/hquorum/hquorum/shim/store"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
 // rescueAdvice says how to bring the tree from a server's memory back into the store.
-var rescueAdvice = rescue.Steps(rescue.Server{})
+var rescueAdvice = fault.RescueSteps(fault.LostServer{})
 
 // onLost records that the store has lost data, of which the tree in memory may be the last copy.
 func (s *Server) onLost(what error) {
@@ -64,10 +64,10 @@ func (s *Server) report(claim *rollback.Claim) error {
 		err = claim.Report(s.ctx, s.limits)
 	}
 	if err != nil {
-		return fmt.Errorf("%w; %s; to keep its newer data, %s", err, rescue.Decide("this server"), rescueAdvice)
+		return fmt.Errorf("%w; %s; to keep its newer data, %s", err, fault.DecideAdvice("this server"), rescueAdvice)
 	}
 	s.checks.rolledBack.Store(&claim.Loss)
-	return errors.New("etcd went back in time, as if it was restored from a backup; " + rescue.AcceptRestore +
+	return errors.New("etcd went back in time, as if it was restored from a backup; " + fault.AcceptRestore +
 		"; to keep the newer data, " + rescueAdvice)
 }
 

@@ -8,9 +8,9 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/shim/mem"
-	"github.com/hquorum/hquorum/internal/shim/record"
 	"github.com/hquorum/hquorum/internal/shim/rollback"
+	"github.com/hquorum/hquorum/internal/storage/memstore"
+	"github.com/hquorum/hquorum/internal/storage/record"
 	"github.com/hquorum/hquorum/shim/store"
 	"github.com/hquorum/hquorum/shim/znode"
 )
@@ -19,7 +19,7 @@ import (
 // before it end, and later ones stay.
 func TestLossEndsOnlyOlderSessions(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		original, restored := mem.NewServer(mem.Options{}), mem.NewServer(mem.Options{})
+		original, restored := memstore.NewServer(memstore.Options{}), memstore.NewServer(memstore.Options{})
 		s := open(t, Config{}, original.Open("/x/", nil))
 		c := client(t, s)
 		mustCreate(c, "/old", znode.ModeEphemeral)
@@ -62,7 +62,7 @@ func TestLossEndsOnlyOlderSessions(t *testing.T) {
 func TestClaimNeedsAnUnservedStore(t *testing.T) {
 	for served, want := range map[bool]error{true: rollback.ErrDisputed, false: nil} {
 		synctest.Test(t, func(t *testing.T) {
-			server := mem.NewServer(mem.Options{})
+			server := memstore.NewServer(memstore.Options{})
 			s := open(t, Config{}, server.Open("/x/", nil))
 			defer s.Close()
 			mustCreate(client(t, s), "/old", znode.ModeEphemeral)
@@ -95,7 +95,7 @@ func TestDeletedKeysAreDamage(t *testing.T) {
 		{prefix: record.ServerPrefix, serves: true},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			server := mem.NewServer(mem.Options{})
+			server := memstore.NewServer(memstore.Options{})
 			s, stranger := open(t, Config{}, server.Open("/x/", nil)), server.Open("/x/", nil)
 			defer s.Close()
 			mustCreate(client(t, s), "/precious", 0)

@@ -12,7 +12,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/shim/mem"
+	"github.com/hquorum/hquorum/internal/storage/memstore"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/shim/znode"
 )
@@ -52,7 +52,7 @@ func (c probed) SinceLastPacket() time.Duration {
 }
 
 func openPlant(t *testing.T, timeout time.Duration, more ...func(*Config)) *plant {
-	q := &plant{trio: &trio{t: t, store: mem.NewServer(mem.Options{}), ports: &ports{}}}
+	q := &plant{trio: &trio{t: t, store: memstore.NewServer(memstore.Options{}), ports: &ports{}}}
 	change := func(c *Config) {
 		q.configure(timeout)(c)
 		for _, f := range more {

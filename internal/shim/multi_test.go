@@ -7,7 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/shim/mem"
+	"github.com/hquorum/hquorum/internal/storage/memstore"
 	"github.com/hquorum/hquorum/internal/zk/proto"
 	"github.com/hquorum/hquorum/shim/store"
 	"github.com/hquorum/hquorum/shim/znode"
@@ -31,7 +31,7 @@ func TestLongMulti(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				shared := mem.NewServer(mem.Options{Limits: store.Limits{Bytes: c.storeBytes}})
+				shared := memstore.NewServer(memstore.Options{Limits: store.Limits{Bytes: c.storeBytes}})
 				q, change := &trio{t: t, store: shared, ports: &ports{}}, func(o *Config) { o.MaxBuffer = c.maxBuffer }
 				q.a, q.b, q.c = q.open("a", change), q.open("b", change), q.open("c", change)
 				sender := createRS(t, q.a)

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/internal/shim/audit"
-	"github.com/hquorum/hquorum/internal/shim/mem"
+	"github.com/hquorum/hquorum/internal/storage/memstore"
 )
 
 // neighbour is one of several servers on a store.
@@ -23,7 +23,7 @@ type neighbour struct {
 // optional audit logs.
 func neighbours(t *testing.T, logs ...*audit.Log) (ann, bob *neighbour) {
 	t.Helper()
-	server := mem.NewServer(mem.Options{})
+	server := memstore.NewServer(memstore.Options{})
 	listeners := map[string]*listener{}
 	logs = append(logs, nil, nil)
 	start := func(name string, log *audit.Log) *neighbour {
@@ -40,11 +40,11 @@ func neighbours(t *testing.T, logs ...*audit.Log) (ann, bob *neighbour) {
 					return mine, nil
 				}
 			},
-		}}, server.Open("/x/", func(c mem.Call) mem.Fault {
+		}}, server.Open("/x/", func(c memstore.Call) memstore.Fault {
 			if n.cut.Load() {
-				return mem.Fault{Outcome: mem.Unavailable}
+				return memstore.Fault{Outcome: memstore.Unavailable}
 			}
-			return mem.Fault{Before: time.Duration(int64(c.Txn.Size()) * n.perByte.Load())}
+			return memstore.Fault{Before: time.Duration(int64(c.Txn.Size()) * n.perByte.Load())}
 		}))
 		return n
 	}

@@ -3,8 +3,8 @@ package shim
 import (
 	"context"
 
-	"github.com/hquorum/hquorum/internal/shim/board"
 	"github.com/hquorum/hquorum/internal/shim/replica"
+	"github.com/hquorum/hquorum/internal/storage/notes"
 	"github.com/hquorum/hquorum/shim/store"
 	"github.com/hquorum/hquorum/shim/znode"
 )
@@ -22,21 +22,21 @@ func (n Notes) ID() string { return n.s.cfg.ID }
 // Peers returns the notes of all other live servers on a topic, by server id. The value is nil for a server
 // without a note.
 func (n Notes) Peers(topic string) map[string][]byte {
-	notes := map[string][]byte{}
+	all := map[string][]byte{}
 	for id := range n.s.replica.Servers() {
 		if id != n.ID() {
-			notes[id], _ = board.Shared(topic).Get(n.s.notes, id)
+			all[id], _ = notes.Shared(topic).Get(n.s.notes, id)
 		}
 	}
-	return notes
+	return all
 }
 
 // Posted reports whether the server has a note on a topic.
-func (n Notes) Posted(topic string) bool { return board.Shared(topic).Names(n.s.notes)[n.ID()] }
+func (n Notes) Posted(topic string) bool { return notes.Shared(topic).Names(n.s.notes)[n.ID()] }
 
 // Post replaces the server's note on a topic, and removes those of servers that are gone.
 func (n Notes) Post(ctx context.Context, topic string, note []byte) error {
-	on, live := board.Shared(topic), n.s.replica.Servers()
+	on, live := notes.Shared(topic), n.s.replica.Servers()
 	ops := []store.Op{on.Put(n.ID(), note)}
 	for id := range on.All(n.s.notes) {
 		if _, lives := live[id]; !lives && id != n.ID() {

@@ -5,7 +5,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/shim/mem"
+	"github.com/hquorum/hquorum/internal/storage/memstore"
 )
 
 // A freeze counts once and in full, whichever method notices it first.
@@ -61,7 +61,7 @@ func TestFreezes(t *testing.T) {
 // An outage of the store includes the time that it takes to notice it.
 func TestOutageCountsFromItsOnset(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		store := mem.NewServer(mem.Options{})
+		store := memstore.NewServer(memstore.Options{})
 		s := open(t, Config{}, store.Open("/x/", nil))
 		defer s.Close()
 		time.Sleep(time.Minute)

@@ -5,7 +5,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/base/patience"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
 	"github.com/hquorum/hquorum/internal/shim/serving"
 )
 
@@ -57,9 +57,9 @@ func (s *Server) monitorStore() {
 				s.silentSince.CompareAndSwap(nil, new(asked))
 				start(2*s.limits.Request + s.slack())
 				// While answers are late, an extra probe gives up early, because its error names the cause.
-				if pending > 1 && asked.Sub(diagnosed) >= patience.Tick {
+				if pending > 1 && asked.Sub(diagnosed) >= timeouts.Tick {
 					diagnosed = asked
-					start(patience.Tick)
+					start(timeouts.Tick)
 				}
 			}
 			next.Reset(min(probeInterval, s.cfg.TickTime/4))

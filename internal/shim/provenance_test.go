@@ -10,7 +10,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/hquorum/hquorum/internal/shim/conn/conntest"
-	"github.com/hquorum/hquorum/internal/shim/mem"
+	"github.com/hquorum/hquorum/internal/storage/memstore"
 	"github.com/hquorum/hquorum/internal/zk/proto"
 	"github.com/hquorum/hquorum/shim/znode"
 )
@@ -53,7 +53,7 @@ func TestEmptyTreeTurnsAwayOtherSessions(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				right, wrong := mem.NewServer(mem.Options{}), mem.NewServer(mem.Options{})
+				right, wrong := memstore.NewServer(memstore.Options{}), memstore.NewServer(memstore.Options{})
 				if c.leftover {
 					open(t, Config{}, wrong.Open("/x/", nil)).Close()
 					time.Sleep(time.Hour)
@@ -85,7 +85,7 @@ func TestEmptyTreeTurnsAwayOtherSessions(t *testing.T) {
 
 func TestEmptyTreeExpiresItsOwnSessions(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		server := mem.NewServer(mem.Options{})
+		server := memstore.NewServer(memstore.Options{})
 		s := open(t, Config{}, server.Open("/x/", nil))
 		c := client(t, s)
 		request := comeback(c, mustCreate(c, "/master", znode.ModeEphemeral).Czxid)
@@ -106,7 +106,7 @@ func TestSkippedZxidEndsOnlyItsSession(t *testing.T) {
 	for name, first := range map[string]Config{"with the clock": {}, "ahead of the clock": {Restored: true}} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				original, backup := mem.NewServer(mem.Options{}), mem.NewServer(mem.Options{})
+				original, backup := memstore.NewServer(memstore.Options{}), memstore.NewServer(memstore.Options{})
 				s := open(t, first, original.Open("/x/", nil))
 				holder, bystander := client(t, s), client(t, s)
 				mustCreate(holder, "/holder", znode.ModeEphemeral)
@@ -143,7 +143,7 @@ func TestSkippedZxidEndsOnlyItsSession(t *testing.T) {
 
 func TestTakeoversExpireNobody(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		server := mem.NewServer(mem.Options{})
+		server := memstore.NewServer(memstore.Options{})
 		servers := []*Server{
 			open(t, Config{ID: "a"}, server.Open("/x/", nil)), open(t, Config{ID: "b"}, server.Open("/x/", nil)),
 		}

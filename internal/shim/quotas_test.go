@@ -8,14 +8,14 @@ import (
 	"testing"
 
 	"github.com/hquorum/hquorum/internal/shim/conn/conntest"
-	"github.com/hquorum/hquorum/internal/shim/mem"
+	"github.com/hquorum/hquorum/internal/storage/memstore"
 	"github.com/hquorum/hquorum/internal/zk/proto"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
 // A quota that a client of one server makes is kept by all, whoever writes.
 func TestQuotasOfSeveralServers(t *testing.T) {
-	server := mem.NewServer(mem.Options{})
+	server := memstore.NewServer(memstore.Options{})
 	var clients []*conntest.Client
 	var servers []*Server
 	for i := range 2 {

@@ -7,16 +7,16 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/internal/shim/conn/conntest"
-	"github.com/hquorum/hquorum/internal/shim/mem"
+	"github.com/hquorum/hquorum/internal/storage/memstore"
 	"github.com/hquorum/hquorum/internal/zk/proto"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
 // outage is a server whose store has gone, and a client's session from before with
 // the ephemeral znode /e.
-func outage(t *testing.T, test func(t *testing.T, store *mem.Server, s *Server, session proto.ConnectResponse)) {
+func outage(t *testing.T, test func(t *testing.T, store *memstore.Server, s *Server, session proto.ConnectResponse)) {
 	synctest.Test(t, func(t *testing.T) {
-		store := mem.NewServer(mem.Options{})
+		store := memstore.NewServer(memstore.Options{})
 		s := open(t, Config{Whitelist: []string{"*"}}, store.Open("/x/", nil))
 		defer s.Close()
 		c := client(t, s)
@@ -50,7 +50,7 @@ func word(t *testing.T, s *Server, w string) string {
 }
 
 func TestReadOnlyServes(t *testing.T) {
-	outage(t, func(t *testing.T, _ *mem.Server, s *Server, _ proto.ConnectResponse) {
+	outage(t, func(t *testing.T, _ *memstore.Server, s *Server, _ proto.ConnectResponse) {
 		if got := word(t, s, "isro"); got != "ro" {
 			t.Errorf("isro: %q", got)
 		}
@@ -76,7 +76,7 @@ func TestReadOnlyServes(t *testing.T) {
 }
 
 func TestReadOnlyKeepsItsOwnSession(t *testing.T) {
-	outage(t, func(t *testing.T, store *mem.Server, s *Server, was proto.ConnectResponse) {
+	outage(t, func(t *testing.T, store *memstore.Server, s *Server, was proto.ConnectResponse) {
 		mine := proto.ConnectRequest{SessionID: was.SessionID, Password: was.Password}
 		c, got, ok := connect(t, s, mine)
 		if !ok || !got.ReadOnly || got.SessionID != was.SessionID {
@@ -98,7 +98,7 @@ func TestReadOnlyKeepsItsOwnSession(t *testing.T) {
 }
 
 func TestReadOnlyRefuses(t *testing.T) {
-	outage(t, func(t *testing.T, store *mem.Server, s *Server, was proto.ConnectResponse) {
+	outage(t, func(t *testing.T, store *memstore.Server, s *Server, was proto.ConnectResponse) {
 		for name, r := range map[string]proto.ConnectRequest{
 			"a wrong password":    {SessionID: was.SessionID},
 			"an unknown session":  {SessionID: 5},
@@ -126,7 +126,7 @@ func TestReadOnlyRefuses(t *testing.T) {
 }
 
 func TestReadOnlyEnds(t *testing.T) {
-	outage(t, func(t *testing.T, store *mem.Server, s *Server, _ proto.ConnectResponse) {
+	outage(t, func(t *testing.T, store *memstore.Server, s *Server, _ proto.ConnectResponse) {
 		silent, _, _ := connect(t, s, proto.ConnectRequest{})
 		awake, _, _ := connect(t, s, proto.ConnectRequest{})
 		for range 4 {
@@ -160,7 +160,7 @@ func TestReadOnlyEnds(t *testing.T) {
 // left of it.
 func TestRefresh(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		store := mem.NewServer(mem.Options{})
+		store := memstore.NewServer(memstore.Options{})
 		s := open(t, Config{}, store.Open("/x/", nil))
 		defer s.Close()
 		c := dial(t, s)

@@ -5,14 +5,14 @@ import (
 	"testing"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/shim/mem"
 	"github.com/hquorum/hquorum/internal/shim/timed"
+	"github.com/hquorum/hquorum/internal/storage/memstore"
 	"github.com/hquorum/hquorum/shim/store"
 )
 
 // Once the server has retired, writes fail and do not count as calls. Reads still work.
 func TestRetiredStore(t *testing.T) {
-	s, ctx, why := &retiringStore{Store: timed.New(mem.New(), nil)}, t.Context(), errors.New("that is why")
+	s, ctx, why := &retiringStore{Store: timed.New(memstore.New(), nil)}, t.Context(), errors.New("that is why")
 	s.retire(why)
 	_, commit := s.Commit(ctx, store.Txn{})
 	_, grant := s.Grant(ctx, 1, time.Second)

@@ -13,21 +13,21 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/rs/zerolog"
 
-	"github.com/hquorum/hquorum/internal/base/patience"
 	"github.com/hquorum/hquorum/internal/base/supervisor"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
 	"github.com/hquorum/hquorum/internal/shim/admin"
-	"github.com/hquorum/hquorum/internal/shim/board"
-	"github.com/hquorum/hquorum/internal/shim/checksum"
 	"github.com/hquorum/hquorum/internal/shim/commit"
 	"github.com/hquorum/hquorum/internal/shim/conn"
 	"github.com/hquorum/hquorum/internal/shim/crash"
-	"github.com/hquorum/hquorum/internal/shim/record"
 	"github.com/hquorum/hquorum/internal/shim/relay"
 	"github.com/hquorum/hquorum/internal/shim/replica"
 	"github.com/hquorum/hquorum/internal/shim/serving"
 	"github.com/hquorum/hquorum/internal/shim/session"
 	"github.com/hquorum/hquorum/internal/shim/timed"
 	"github.com/hquorum/hquorum/internal/shim/watch"
+	"github.com/hquorum/hquorum/internal/storage/checksum"
+	"github.com/hquorum/hquorum/internal/storage/notes"
+	"github.com/hquorum/hquorum/internal/storage/record"
 	"github.com/hquorum/hquorum/shim/store"
 	"github.com/hquorum/hquorum/shim/znode"
 )
@@ -57,12 +57,12 @@ type Server struct {
 	withheld  health                        // see Withhold
 	aside     health                        // see StepAside
 	switching sync.Mutex                    // held by step
-	limits    patience.Limits
+	limits    timeouts.Limits
 	// confirmed is a time up to which the replica is known to have all changes of the store.
-	confirmed patience.Mark
+	confirmed timeouts.Mark
 	probed    health // the outcome of the last probe
 	// pauses are the delays of this process, and waits are those of the store.
-	pauses, waits patience.Delays
+	pauses, waits timeouts.Delays
 
 	// silentSince is when the first probe after the last answer began, or nil.
 	silentSince atomic.Pointer[time.Time]
@@ -71,7 +71,7 @@ type Server struct {
 	spans       *spans
 	history     recorder
 	crashes     *crash.Detector
-	notes       *board.Board
+	notes       *notes.Board
 	exceeded    *exceeded
 	// copyProgress says how far the tree is that somebody copies; nil: nobody does here.
 	copyProgress atomic.Pointer[func() Copy]
@@ -99,13 +99,13 @@ func New(ctx context.Context, c Config, st store.Store) (*Server, error) {
 	parts := newObservers(supervisor.Of(ctx, c.Log))
 	s := &Server{
 		cfg: parts.supervise(c), observers: parts, log: c.Log, started: time.Now(), watches: watch.New(conn.Frame),
-		limits:   patience.For(c.TickTime),
+		limits:   timeouts.ForTick(c.TickTime),
 		exceeded: newExceeded(c.Log), spans: newSpans(c.Tracer), listeners: map[net.Listener]struct{}{},
 	}
 	s.checksums, s.checks.wanted = checksum.New(st), make(chan struct{}, 1)
 	s.checks.judging = make(chan struct{}, 1)
 	s.state.Store(&serving.State{})
-	s.notes = board.New(s.checksums)
+	s.notes = notes.New(s.checksums)
 	s.store = &retiringStore{Store: timed.New(s.notes, s.spans.call)}
 	s.history = s.newRecorder()
 	s.replica = replica.New(c.Log, replica.Hooks{

@@ -10,7 +10,7 @@ import (
 
 	"github.com/hquorum/hquorum/internal/shim/conn"
 	"github.com/hquorum/hquorum/internal/shim/conn/conntest"
-	"github.com/hquorum/hquorum/internal/shim/mem"
+	"github.com/hquorum/hquorum/internal/storage/memstore"
 	"github.com/hquorum/hquorum/internal/zk/proto"
 	"github.com/hquorum/hquorum/shim/znode"
 )
@@ -21,7 +21,7 @@ func watchOf(c *conntest.Client, p znode.Path) {
 
 func TestSessions(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		server := mem.NewServer(mem.Options{})
+		server := memstore.NewServer(memstore.Options{})
 		s := open(t, Config{ID: "here"}, server.Open("/x/", nil))
 		defer s.Close()
 		other := open(t, Config{ID: "there"}, server.Open("/x/", nil))
@@ -67,7 +67,7 @@ func TestSessions(t *testing.T) {
 
 func TestReadAndWatches(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := open(t, Config{}, mem.New())
+		s := open(t, Config{}, memstore.New())
 		defer s.Close()
 		c, d := client(t, s), client(t, s)
 		mustCreate(c, "/p", 0)
@@ -93,7 +93,7 @@ func TestReadAndWatches(t *testing.T) {
 }
 
 func TestAbout(t *testing.T) {
-	s := open(t, Config{ID: "one", Version: "1.2", MaxClientCnxns: -1, MaxBuffer: 2000, Noted: func(znode.Path) bool { return false }}, mem.New())
+	s := open(t, Config{ID: "one", Version: "1.2", MaxClientCnxns: -1, MaxBuffer: 2000, Noted: func(znode.Path) bool { return false }}, memstore.New())
 	defer s.Close()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -110,7 +110,7 @@ func TestAbout(t *testing.T) {
 
 func BenchmarkSessions(b *testing.B) {
 	const sessions = 3000
-	s, err := New(b.Context(), Config{}, mem.New())
+	s, err := New(b.Context(), Config{}, memstore.New())
 	if err != nil {
 		b.Fatal(err)
 	}

@@ -11,9 +11,9 @@ import (
 
 	"github.com/hquorum/hquorum/internal/base/version"
 	"github.com/hquorum/hquorum/internal/shim/conn/conntest"
-	"github.com/hquorum/hquorum/internal/shim/mem"
 	"github.com/hquorum/hquorum/internal/shim/replica"
 	"github.com/hquorum/hquorum/internal/shim/tree"
+	"github.com/hquorum/hquorum/internal/storage/memstore"
 	"github.com/hquorum/hquorum/internal/zk/proto"
 	"github.com/hquorum/hquorum/shim/store"
 	"github.com/hquorum/hquorum/shim/znode"
@@ -65,7 +65,7 @@ func node(s *Server, p znode.Path) (n *tree.Node) {
 
 func TestBirth(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		server := mem.NewServer(mem.Options{})
+		server := memstore.NewServer(memstore.Options{})
 		a := open(t, Config{}, server.Open("/x/", nil))
 		defer a.Close()
 		c := client(t, a)
@@ -90,14 +90,14 @@ func TestBirth(t *testing.T) {
 func TestBirthWithAnUnsureStore(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		tries := 0
-		hook := func(c mem.Call) mem.Fault {
-			if c.Method == mem.Commit && tries < 3 {
+		hook := func(c memstore.Call) memstore.Fault {
+			if c.Method == memstore.Commit && tries < 3 {
 				tries++
-				return mem.Fault{Outcome: []mem.Outcome{mem.Unavailable, mem.LostRequest, mem.LostAnswer}[tries-1]}
+				return memstore.Fault{Outcome: []memstore.Outcome{memstore.Unavailable, memstore.LostRequest, memstore.LostAnswer}[tries-1]}
 			}
-			return mem.Fault{}
+			return memstore.Fault{}
 		}
-		s := open(t, Config{}, mem.NewServer(mem.Options{}).Open("/x/", hook))
+		s := open(t, Config{}, memstore.NewServer(memstore.Options{}).Open("/x/", hook))
 		defer s.Close()
 		if !exists(client(t, s), "/zookeeper/config") {
 			t.Error("no tree")
@@ -107,7 +107,7 @@ func TestBirthWithAnUnsureStore(t *testing.T) {
 
 func TestSessionsSurviveARestart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		server := mem.NewServer(mem.Options{})
+		server := memstore.NewServer(memstore.Options{})
 		s := open(t, Config{}, server.Open("/x/", nil))
 		c := client(t, s)
 		made := mustCreate(c, "/e", znode.ModeEphemeral)
@@ -140,7 +140,7 @@ func TestSessionsSurviveARestart(t *testing.T) {
 // Another server ends the session of one that died, and tells the watchers of its znodes.
 func TestDeathOfAServer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		server := mem.NewServer(mem.Options{})
+		server := memstore.NewServer(memstore.Options{})
 		dying := open(t, Config{}, server.Open("/x/", nil))
 		survivor := open(t, Config{}, server.Open("/x/", nil))
 		defer survivor.Close()
@@ -176,7 +176,7 @@ func TestDeathOfAServer(t *testing.T) {
 // start skips up to a minute of them.
 func TestZxidsNeverGoBack(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		server := mem.NewServer(mem.Options{})
+		server := memstore.NewServer(memstore.Options{})
 		s := open(t, Config{}, server.Open("/x/", nil))
 		last := mustCreate(client(t, s), "/a", 0).Czxid
 		s.Close()
@@ -226,11 +226,11 @@ func TestRestoredBackup(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				began := znode.Zxid(time.Now().Unix()) * aSecond
-				restored := mem.NewServer(mem.Options{ClusterID: 7})
+				restored := memstore.NewServer(memstore.Options{ClusterID: 7})
 				lost := proto.ConnectRequest{Timeout: 10000, SessionID: 7, LastZxidSeen: began + test.later}
 				want := turnedAway
 				if test.old {
-					old := mem.NewServer(mem.Options{})
+					old := memstore.NewServer(memstore.Options{})
 					s := open(t, Config{}, old.Open("/x/", nil))
 					mustCreate(client(t, s), "/a", 0)
 					copyTo(t, old, restored)
@@ -253,7 +253,7 @@ func TestRestoredBackup(t *testing.T) {
 	}
 }
 
-func copyTo(t *testing.T, from, to *mem.Server) {
+func copyTo(t *testing.T, from, to *memstore.Server) {
 	t.Helper()
 	var ops []store.Op
 	ctx := context.Background()
@@ -272,7 +272,7 @@ func copyTo(t *testing.T, from, to *mem.Server) {
 
 func TestStoreOutOfReach(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		server := mem.NewServer(mem.Options{})
+		server := memstore.NewServer(memstore.Options{})
 		s := open(t, Config{NoReadOnly: true}, server.Open("/x/", nil))
 		defer s.Close()
 		c := client(t, s)
@@ -322,7 +322,7 @@ func TestStoreOutOfReach(t *testing.T) {
 // What the store has forgotten is made up for by loading again; watchers are told.
 func TestCompaction(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		server := mem.NewServer(mem.Options{})
+		server := memstore.NewServer(memstore.Options{})
 		a, b := open(t, Config{}, server.Open("/x/", nil)), open(t, Config{}, server.Open("/x/", nil))
 		defer a.Close()
 		defer b.Close()
@@ -350,7 +350,7 @@ func TestCompaction(t *testing.T) {
 
 func TestReaping(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := open(t, Config{ContainerCheckInterval: 10 * time.Second}, mem.New())
+		s := open(t, Config{ContainerCheckInterval: 10 * time.Second}, memstore.New())
 		defer s.Close()
 		c := dial(t, s)
 		c.Open(3 * time.Minute)
@@ -380,12 +380,12 @@ func TestReaping(t *testing.T) {
 
 func TestDrain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		server := mem.NewServer(mem.Options{})
-		hook := func(c mem.Call) mem.Fault {
-			if c.Method == mem.Commit {
-				return mem.Fault{Before: time.Second}
+		server := memstore.NewServer(memstore.Options{})
+		hook := func(c memstore.Call) memstore.Fault {
+			if c.Method == memstore.Commit {
+				return memstore.Fault{Before: time.Second}
 			}
-			return mem.Fault{}
+			return memstore.Fault{}
 		}
 		s := open(t, Config{}, server.Open("/x/", hook))
 		c, idle := client(t, s), client(t, s)
@@ -432,11 +432,11 @@ func TestDrain(t *testing.T) {
 func TestDrainGivesUp(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var stuck atomic.Bool
-		s := open(t, Config{}, mem.NewServer(mem.Options{}).Open("/x/", func(c mem.Call) mem.Fault {
-			if stuck.Load() && c.Method == mem.Commit {
-				return mem.Fault{Before: time.Minute}
+		s := open(t, Config{}, memstore.NewServer(memstore.Options{}).Open("/x/", func(c memstore.Call) memstore.Fault {
+			if stuck.Load() && c.Method == memstore.Commit {
+				return memstore.Fault{Before: time.Minute}
 			}
-			return mem.Fault{}
+			return memstore.Fault{}
 		}))
 		c := client(t, s)
 		stuck.Store(true)
@@ -462,11 +462,11 @@ func TestDrainWhileTheStoreIsAway(t *testing.T) {
 
 func drainAway(t *testing.T, known, most time.Duration) {
 	var silent atomic.Bool
-	s := open(t, Config{}, mem.NewServer(mem.Options{}).Open("/x/", func(mem.Call) mem.Fault {
+	s := open(t, Config{}, memstore.NewServer(memstore.Options{}).Open("/x/", func(memstore.Call) memstore.Fault {
 		if silent.Load() {
-			return mem.Fault{Before: time.Hour}
+			return memstore.Fault{Before: time.Hour}
 		}
-		return mem.Fault{}
+		return memstore.Fault{}
 	}))
 	defer s.Close()
 	clients := []*conntest.Client{client(t, s), client(t, s), client(t, s)}

@@ -8,7 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/shim/mem"
+	"github.com/hquorum/hquorum/internal/storage/memstore"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/internal/zk/proto"
 	"github.com/hquorum/hquorum/shim/znode"
@@ -19,11 +19,11 @@ import (
 func TestSlowTransaction(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var done atomic.Int64 // when the store is done, in nanoseconds
-		st := mem.NewServer(mem.Options{}).Open("/x/", func(c mem.Call) mem.Fault {
-			if c.Method == mem.Commit && c.Txn.Size() > 100_000 {
+		st := memstore.NewServer(memstore.Options{}).Open("/x/", func(c memstore.Call) memstore.Fault {
+			if c.Method == memstore.Commit && c.Txn.Size() > 100_000 {
 				done.CompareAndSwap(0, time.Now().Add(3*time.Second).UnixNano())
 			}
-			return mem.Fault{Before: max(0, time.Until(time.Unix(0, done.Load())))}
+			return memstore.Fault{Before: max(0, time.Until(time.Unix(0, done.Load())))}
 		})
 		s := open(t, Config{}, st)
 		defer s.Close()
@@ -52,15 +52,15 @@ func TestLateAnswerCounts(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			var slow atomic.Bool
 			var end atomic.Pointer[time.Time] // of the second batch
-			st := mem.NewServer(mem.Options{}).Open("/x/", func(c mem.Call) mem.Fault {
-				if c.Method != mem.Sync || !slow.Load() {
-					return mem.Fault{}
+			st := memstore.NewServer(memstore.Options{}).Open("/x/", func(c memstore.Call) memstore.Fault {
+				if c.Method != memstore.Sync || !slow.Load() {
+					return memstore.Fault{}
 				}
 				first := end.CompareAndSwap(nil, new(time.Now().Add(tc.first+tc.second)))
 				if first {
-					return mem.Fault{Before: tc.first}
+					return memstore.Fault{Before: tc.first}
 				}
-				return mem.Fault{Before: max(0, time.Until(*end.Load()))}
+				return memstore.Fault{Before: max(0, time.Until(*end.Load()))}
 			})
 			s := open(t, Config{}, st)
 			defer s.Close()
@@ -167,7 +167,7 @@ func TestPatienceWithStoreFollowsDisk(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			hook, stall := stalling()
 			c := Config{Flush: func() time.Duration { return tc.flush }}
-			server := open(t, c, mem.NewServer(mem.Options{}).Open("/x/", hook))
+			server := open(t, c, memstore.NewServer(memstore.Options{}).Open("/x/", hook))
 			defer server.Close()
 			writer, syncer := dial(t, server), dial(t, server)
 			writer.Open(90 * s)

@@ -10,8 +10,8 @@ import (
 
 	"github.com/hquorum/hquorum/internal/shim/commit"
 	"github.com/hquorum/hquorum/internal/shim/conn"
-	"github.com/hquorum/hquorum/internal/shim/record"
 	"github.com/hquorum/hquorum/internal/shim/timed"
+	"github.com/hquorum/hquorum/internal/storage/record"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 

@@ -16,8 +16,8 @@ import (
 
 	"github.com/hquorum/hquorum/internal/shim/commit"
 	"github.com/hquorum/hquorum/internal/shim/conn"
-	"github.com/hquorum/hquorum/internal/shim/mem"
 	"github.com/hquorum/hquorum/internal/shim/timed"
+	"github.com/hquorum/hquorum/internal/storage/memstore"
 )
 
 func newRecorder(t *testing.T) (*spans, *tracetest.SpanRecorder) {
@@ -68,7 +68,7 @@ func TestSpansOfTrouble(t *testing.T) {
 func TestServerTellsSpans(t *testing.T) {
 	recorder := tracetest.NewSpanRecorder()
 	provider := sdk.NewTracerProvider(sdk.WithSpanProcessor(recorder))
-	store := mem.New()
+	store := memstore.New()
 	defer store.Close()
 	server, err := New(t.Context(), Config{Log: zerolog.Nop(), Tracer: provider.Tracer("test")}, store)
 	if err != nil {

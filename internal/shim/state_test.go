@@ -8,23 +8,23 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/shim/mem"
+	"github.com/hquorum/hquorum/internal/storage/memstore"
 	"github.com/hquorum/hquorum/internal/zk/proto"
 )
 
 // TestAdvertisedIsAdmitted compares what a server says with what a client gets, under each combination of troubles.
 func TestAdvertisedIsAdmitted(t *testing.T) {
 	why := errors.New("a cause")
-	troubles := []func(*Server, *mem.Server){
-		func(s *Server, _ *mem.Server) { s.StepAside(why) },
-		func(s *Server, _ *mem.Server) { s.Withhold(why) },
-		func(s *Server, _ *mem.Server) { s.retire(why) },
-		func(_ *Server, store *mem.Server) { store.SetDown(true) },
+	troubles := []func(*Server, *memstore.Server){
+		func(s *Server, _ *memstore.Server) { s.StepAside(why) },
+		func(s *Server, _ *memstore.Server) { s.Withhold(why) },
+		func(s *Server, _ *memstore.Server) { s.retire(why) },
+		func(_ *Server, store *memstore.Server) { store.SetDown(true) },
 	}
 	seen := map[string]bool{}
 	for set := range 2 << len(troubles) {
 		synctest.Test(t, func(t *testing.T) {
-			store := mem.NewServer(mem.Options{})
+			store := memstore.NewServer(memstore.Options{})
 			s := open(t, Config{Whitelist: []string{"*"}, NoReadOnly: set>>len(troubles) == 1}, store.Open("/x/", nil))
 			defer s.Close()
 			for i, cause := range troubles {

@@ -8,7 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/shim/mem"
+	"github.com/hquorum/hquorum/internal/storage/memstore"
 	"github.com/hquorum/hquorum/internal/zk/proto"
 	"github.com/hquorum/hquorum/shim/store"
 	"github.com/hquorum/hquorum/shim/znode"
@@ -17,14 +17,14 @@ import (
 // trio is three servers on one store, and a region server that stays alive.
 type trio struct {
 	t       *testing.T
-	store   *mem.Server
+	store   *memstore.Server
 	ports   *ports
 	a, b, c *Server
 }
 
 // openTrio opens a trio. change, if set, modifies the Config of each server.
 func openTrio(t *testing.T, change func(*Config)) *trio {
-	q := &trio{t: t, store: mem.NewServer(mem.Options{}), ports: &ports{}}
+	q := &trio{t: t, store: memstore.NewServer(memstore.Options{}), ports: &ports{}}
 	q.a, q.b, q.c = q.open("a", change), q.open("b", change), q.open("c", change)
 	createRS(t, q.a)
 	q.start(q.b, 1)

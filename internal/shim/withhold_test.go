@@ -6,13 +6,13 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/shim/mem"
+	"github.com/hquorum/hquorum/internal/storage/memstore"
 	"github.com/hquorum/hquorum/internal/zk/proto"
 )
 
 func TestWithheldTreeIsNotServed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s, why := open(t, Config{}, mem.New()), errors.New("its tree differs")
+		s, why := open(t, Config{}, memstore.New()), errors.New("its tree differs")
 		defer s.Close()
 		c := client(t, s)
 		s.Withhold(why)

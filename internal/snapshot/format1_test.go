@@ -10,9 +10,9 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/shim/mem"
-	"github.com/hquorum/hquorum/internal/shim/record"
 	"github.com/hquorum/hquorum/internal/snapshot"
+	"github.com/hquorum/hquorum/internal/storage/memstore"
+	"github.com/hquorum/hquorum/internal/storage/record"
 	"github.com/hquorum/hquorum/shim/store"
 	"github.com/hquorum/hquorum/shim/znode"
 	"github.com/rs/zerolog"
@@ -29,7 +29,7 @@ func recordsOf(t *testing.T, file []byte) (map[string]snapshot.Record, snapshot.
 }
 
 // firstRelease returns a store as build 70f9f03 left it when it saved format1.
-func firstRelease(t *testing.T) *mem.Store {
+func firstRelease(t *testing.T) *memstore.Store {
 	t.Helper()
 	st := other()
 	records, info := recordsOf(t, format1(t))
@@ -114,7 +114,7 @@ func TestRestoreOverTheFirstRelease(t *testing.T) {
 // TestZxidsTellTheTime checks that zxids after a restore follow the clock, and do not run ahead of it.
 func TestZxidsTellTheTime(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		a := serve(t, mem.New())
+		a := serve(t, memstore.New())
 		file := save(t, a.store)
 		a.close(t)
 		time.Sleep(30 * 24 * time.Hour)
@@ -127,7 +127,7 @@ func TestZxidsTellTheTime(t *testing.T) {
 
 // TestTooLarge checks that a record that is too large for the store is detected before anything is deleted.
 func TestTooLarge(t *testing.T) {
-	st := mem.NewServer(mem.Options{Limits: store.Limits{Ops: 8, Compares: 8, Bytes: 500_000}}).Open("/x/", nil)
+	st := memstore.NewServer(memstore.Options{Limits: store.Limits{Ops: 8, Compares: 8, Bytes: 500_000}}).Open("/x/", nil)
 	if _, err := st.Commit(t.Context(), store.Txn{Ops: []store.Op{{Key: "t/old", Value: []byte("x")}}}); err != nil {
 		t.Fatal(err)
 	}
@@ -146,7 +146,7 @@ func TestUnreadable(t *testing.T) {
 	root := record.AppendNode(nil, record.Node{ACL: znode.OpenACL})
 	file := made(t, "", snapshot.Record{Key: "z/", Value: root}, snapshot.Record{Key: "z/torn", Value: []byte{9}})
 	var log strings.Builder
-	restore(t, mem.New(), file, snapshot.RestoreOptions{Log: zerolog.New(&log)})
+	restore(t, memstore.New(), file, snapshot.RestoreOptions{Log: zerolog.New(&log)})
 	if text := log.String(); strings.Count(text, "\n") != 1 || !strings.Contains(text, "cannot be read") ||
 		!strings.Contains(text, "z/torn") {
 		t.Error(text)

@@ -7,10 +7,10 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/shim/mem"
-	"github.com/hquorum/hquorum/internal/shim/record"
 	"github.com/hquorum/hquorum/internal/shim/rollback"
 	"github.com/hquorum/hquorum/internal/snapshot"
+	"github.com/hquorum/hquorum/internal/storage/memstore"
+	"github.com/hquorum/hquorum/internal/storage/record"
 	"github.com/hquorum/hquorum/internal/zk/proto"
 	"github.com/hquorum/hquorum/shim/store"
 )
@@ -27,7 +27,7 @@ func TestKeepSessionsAfterLoss(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				a := serve(t, mem.New())
+				a := serve(t, memstore.New())
 				at := pointTo(a)
 				c := connect(t, at)
 				defer c.Close()
@@ -66,7 +66,7 @@ func TestKeepSessionsAfterLoss(t *testing.T) {
 func TestRestoreDatesItsDepartures(t *testing.T) {
 	for _, keep := range []bool{false, true} {
 		synctest.Test(t, func(t *testing.T) {
-			a := serve(t, mem.New())
+			a := serve(t, memstore.New())
 			c := connect(t, pointTo(a))
 			fill(t, c)
 			ids := store.Op{Key: record.MemberIDsKey, Value: []byte(`{"n0":"1"}`)}

@@ -10,12 +10,12 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/internal/shim"
-	"github.com/hquorum/hquorum/internal/shim/mem"
-	"github.com/hquorum/hquorum/internal/shim/record"
 	"github.com/hquorum/hquorum/internal/snapshot"
-	"github.com/hquorum/hquorum/internal/zk/client"
+	"github.com/hquorum/hquorum/internal/storage/memstore"
+	"github.com/hquorum/hquorum/internal/storage/record"
 	"github.com/hquorum/hquorum/internal/zk/datatree"
 	"github.com/hquorum/hquorum/internal/zk/proto"
+	"github.com/hquorum/hquorum/internal/zkclient"
 	"github.com/hquorum/hquorum/shim/store"
 	"github.com/hquorum/hquorum/shim/znode"
 )
@@ -25,7 +25,7 @@ import (
 // rise.
 func TestRestoreElsewhere(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		a := serve(t, mem.New())
+		a := serve(t, memstore.New())
 		at := pointTo(a)
 		c := connect(t, at)
 		fill(t, c)
@@ -74,7 +74,7 @@ func TestRestoreElsewhere(t *testing.T) {
 // along, which is noted.
 func TestSessionsRunOut(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		a := serve(t, mem.New())
+		a := serve(t, memstore.New())
 		at := pointTo(a)
 		c := connect(t, at)
 		fill(t, c)
@@ -105,7 +105,7 @@ func TestSessionsRunOut(t *testing.T) {
 // TestSessionsAreVoid: ephemerals are as if they had been deleted.
 func TestSessionsAreVoid(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		a := serve(t, mem.New())
+		a := serve(t, memstore.New())
 		at := pointTo(a)
 		c := connect(t, at)
 		fill(t, c)
@@ -124,7 +124,7 @@ func TestSessionsAreVoid(t *testing.T) {
 		b := serve(t, st)
 		defer b.close(t)
 		at.Store(b)
-		if _, _, err := c.Get(t.Context(), "/", false); !errors.Is(err, client.ErrExpired) {
+		if _, _, err := c.Get(t.Context(), "/", false); !errors.Is(err, zkclient.ErrExpired) {
 			t.Errorf("the old session: %v", err)
 		}
 		d := connect(t, at)
@@ -153,11 +153,11 @@ func TestSessionsAreVoid(t *testing.T) {
 // and not while a server works on it.
 func TestNotEmpty(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		a := serve(t, mem.New())
+		a := serve(t, memstore.New())
 		c := connect(t, pointTo(a))
 		fill(t, c)
 		file := save(t, a.store)
-		target := mem.NewServer(mem.Options{ClusterID: 3})
+		target := memstore.NewServer(memstore.Options{ClusterID: 3})
 		b := serve(t, target.Open("/other/", nil))
 		d := connect(t, pointTo(b))
 		old := create(t, d, "/old", znode.ModePersistent)
@@ -208,12 +208,12 @@ func TestNotEmpty(t *testing.T) {
 // TestRestoreFills: a store in which the snapshot has no room is told as such, and not waited for.
 func TestRestoreFills(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		a := serve(t, mem.New())
+		a := serve(t, memstore.New())
 		c := connect(t, pointTo(a))
 		fill(t, c)
 		c.Close()
 		defer a.close(t)
-		target := mem.NewServer(mem.Options{ClusterID: 2, Limits: store.Limits{Ops: 8, Compares: 8, Bytes: 4096}})
+		target := memstore.NewServer(memstore.Options{ClusterID: 2, Limits: store.Limits{Ops: 8, Compares: 8, Bytes: 4096}})
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
 		_, err := snapshot.Restore(ctx, target.Open("/other/", nil), bytes.NewReader(save(t, a.store)), snapshot.RestoreOptions{
@@ -241,7 +241,7 @@ func keys(t *testing.T, st store.Store) map[store.Key]string {
 // for a tree, and the next restore makes it whole, with zxids no lower.
 func TestInterrupted(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		a := serve(t, mem.New())
+		a := serve(t, memstore.New())
 		c := connect(t, pointTo(a))
 		fill(t, c)
 		for i := range 6 { // each fills a transaction
@@ -256,16 +256,16 @@ func TestInterrupted(t *testing.T) {
 		defer c.Close()
 		steps := 0
 		for last := 0; ; last++ {
-			server := mem.NewServer(mem.Options{ClusterID: 2, Limits: store.Limits{Ops: 8, Compares: 8, Bytes: 100 << 10}})
+			server := memstore.NewServer(memstore.Options{ClusterID: 2, Limits: store.Limits{Ops: 8, Compares: 8, Bytes: 100 << 10}})
 			step := 0
-			dying := server.Open("/x/", func(call mem.Call) mem.Fault {
-				if call.Method != mem.Commit {
-					return mem.Fault{}
+			dying := server.Open("/x/", func(call memstore.Call) memstore.Fault {
+				if call.Method != memstore.Commit {
+					return memstore.Fault{}
 				}
 				if step++; step > last {
-					return mem.Fault{Outcome: mem.Unavailable}
+					return memstore.Fault{Outcome: memstore.Unavailable}
 				}
-				return mem.Fault{}
+				return memstore.Fault{}
 			})
 			first, err := snapshot.Restore(t.Context(), dying, bytes.NewReader(file), snapshot.RestoreOptions{KeepSessions: true})
 			if err == nil {
@@ -320,7 +320,7 @@ func saves(t *testing.T, st store.Store) error {
 }
 
 func TestNothingToSave(t *testing.T) {
-	if err := saves(t, mem.New()); !errors.Is(err, snapshot.ErrNothing) {
+	if err := saves(t, memstore.New()); !errors.Is(err, snapshot.ErrNothing) {
 		t.Error(err)
 	}
 }
@@ -329,7 +329,7 @@ func TestNothingToSave(t *testing.T) {
 // are below all that are to come.
 func TestTablesOfGoClusters(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		a := serve(t, mem.New())
+		a := serve(t, memstore.New())
 		defer a.close(t)
 		var txn store.Txn
 		for i := range 40 {

@@ -13,20 +13,20 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/internal/shim"
-	"github.com/hquorum/hquorum/internal/shim/mem"
 	"github.com/hquorum/hquorum/internal/snapshot"
-	"github.com/hquorum/hquorum/internal/zk/client"
+	"github.com/hquorum/hquorum/internal/storage/memstore"
+	"github.com/hquorum/hquorum/internal/zkclient"
 	"github.com/hquorum/hquorum/shim/store"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
 // quorum is a server over a store in memory.
 type quorum struct {
-	store  *mem.Store
+	store  *memstore.Store
 	server *shim.Server
 }
 
-func serve(t *testing.T, st *mem.Store) *quorum {
+func serve(t *testing.T, st *memstore.Store) *quorum {
 	t.Helper()
 	server, err := shim.New(t.Context(), shim.Config{Noted: noted}, st)
 	if err != nil {
@@ -45,12 +45,14 @@ func (q *quorum) close(t *testing.T) {
 }
 
 // other is an empty store in another cluster.
-func other() *mem.Store { return mem.NewServer(mem.Options{ClusterID: 2}).Open("/other/", nil) }
+func other() *memstore.Store {
+	return memstore.NewServer(memstore.Options{ClusterID: 2}).Open("/other/", nil)
+}
 
 // connect opens a session at whatever quorum at points to.
-func connect(t *testing.T, at *atomic.Pointer[quorum]) *client.Session {
+func connect(t *testing.T, at *atomic.Pointer[quorum]) *zkclient.Session {
 	t.Helper()
-	s, err := client.Connect(t.Context(), client.Options{
+	s, err := zkclient.Connect(t.Context(), zkclient.Options{
 		Dial: func(ctx context.Context) (net.Conn, error) {
 			q := at.Load()
 			if q == nil {
@@ -72,7 +74,7 @@ func pointTo(q *quorum) *atomic.Pointer[quorum] {
 	return &at
 }
 
-func create(t *testing.T, s *client.Session, p znode.Path, mode znode.CreateMode) znode.Path {
+func create(t *testing.T, s *zkclient.Session, p znode.Path, mode znode.CreateMode) znode.Path {
 	t.Helper()
 	ttl := int64(0)
 	if mode.TTL() {
@@ -86,7 +88,7 @@ func create(t *testing.T, s *client.Session, p znode.Path, mode znode.CreateMode
 }
 
 // fill makes znodes of every kind.
-func fill(t *testing.T, s *client.Session) {
+func fill(t *testing.T, s *zkclient.Session) {
 	t.Helper()
 	for _, p := range []znode.Path{"/hbase", "/hbase/rs", "/hbase/table", "/hbase/table/t1", "/hbase/table/t2", "/empty", "/jobs"} {
 		create(t, s, p, znode.ModePersistent)
@@ -123,7 +125,7 @@ type seen struct {
 }
 
 // walk reads all znodes.
-func walk(t *testing.T, s *client.Session, p znode.Path, into map[znode.Path]seen) {
+func walk(t *testing.T, s *zkclient.Session, p znode.Path, into map[znode.Path]seen) {
 	t.Helper()
 	data, stat, err := s.Get(t.Context(), p, false)
 	if err != nil {

@@ -8,13 +8,13 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/shim/mem"
 	"github.com/hquorum/hquorum/internal/snapshot"
+	"github.com/hquorum/hquorum/internal/storage/memstore"
 )
 
 func TestOneSecondTreeAtATime(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		q := serve(t, mem.New())
+		q := serve(t, memstore.New())
 		defer q.close(t)
 		served := q.server.Replica()
 		try := func() (saved, checked error) {

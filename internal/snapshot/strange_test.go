@@ -5,14 +5,14 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"github.com/hquorum/hquorum/internal/shim/mem"
 	"github.com/hquorum/hquorum/internal/snapshot"
+	"github.com/hquorum/hquorum/internal/storage/memstore"
 )
 
 // ZooKeeper cannot resume a session that was opened while no move back to ZooKeeper was planned.
 func TestSessionsWithoutAWayBack(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		q := serve(t, mem.New())
+		q := serve(t, memstore.New())
 		defer q.close(t)
 		c := connect(t, pointTo(q))
 		defer c.Close()

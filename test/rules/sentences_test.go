@@ -24,13 +24,13 @@ var (
 // readers are the files and folders that may search sentences, by reason.
 var readers = map[string]group{
 	"ZooKeeper wrote them": {
-		"hbasemodel/zksource", "internal/cli/probe.go", "internal/cli/zk/ask.go", "internal/migrate/ensemble",
+		"hbasemodel/zksource", "internal/cli/probe.go", "internal/cli/zk/ask.go", "internal/zkclient/ensemble",
 	},
 	"HBase wrote them": {"internal/hbase/abort", "internal/hbase/probe"},
 	"etcd or a library wrote them": {
 		"access/error.go", "internal/cli/apiclient.go", "internal/cli/zk.go",
 		"internal/etcd/embedded/crashes.go", "internal/etcd/embedded/raft.go",
-		"internal/etcd/fault/crash.go", "internal/etcd/remote/explain.go", "internal/etcd/zaplog", "shim/store/etcd",
+		"internal/storage/fault/crash.go", "internal/etcd/remote/explain.go", "internal/etcd/zaplog", "shim/store/etcd",
 		"internal/shim/conn/logins.go", "internal/shim/conn/refusal.go", "internal/zk/hosts/dial.go",
 	},
 	"they are stored": {

@@ -9,7 +9,7 @@ import (
 
 	"github.com/rs/zerolog"
 
-	"github.com/hquorum/hquorum/internal/base/pause"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
 )
 
 const (
@@ -88,7 +88,7 @@ func (p *Part) repeat(ctx context.Context, loop func(context.Context)) {
 		if time.Since(began) > 2*maxPause {
 			wait = minPause
 		}
-		err := pause.For(ctx, wait)
+		err := timeouts.Sleep(ctx, wait)
 		p.beginProbation()
 		p.down.Add(-1)
 		if err != nil {

@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/hquorum/hquorum/internal/zk/client"
 	"github.com/hquorum/hquorum/internal/zk/proto"
+	"github.com/hquorum/hquorum/internal/zkclient"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
@@ -106,11 +106,11 @@ func setACL(ctx context.Context, c *call) error {
 	return err
 }
 
-func identity(parts []string) (client.Identity, error) {
+func identity(parts []string) (zkclient.Identity, error) {
 	if parts[0] == "" {
-		return client.Identity{}, errors.New("an identity is scheme:credentials, such as digest:user:password")
+		return zkclient.Identity{}, errors.New("an identity is scheme:credentials, such as digest:user:password")
 	}
-	i := client.Identity{Scheme: parts[0]}
+	i := zkclient.Identity{Scheme: parts[0]}
 	if len(parts) > 1 {
 		i.Credentials = []byte(parts[1])
 	}

@@ -7,8 +7,8 @@ import (
 	"slices"
 
 	"github.com/hquorum/hquorum/internal/hbase/root"
-	"github.com/hquorum/hquorum/internal/zk/client"
 	"github.com/hquorum/hquorum/internal/zk/proto"
+	"github.com/hquorum/hquorum/internal/zkclient"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
@@ -75,7 +75,7 @@ func (c *call) tree(ctx context.Context, p znode.Path) ([]znode.Path, map[znode.
 	var all []znode.Path
 	names := map[znode.Path][]string{}
 	for todo := []znode.Path{p}; len(todo) > 0; {
-		listings, err := c.ChildrenOfEach(ctx, todo[:min(len(todo), client.Window)], false)
+		listings, err := c.ChildrenOfEach(ctx, todo[:min(len(todo), zkclient.Window)], false)
 		if err != nil {
 			return nil, nil, err
 		}

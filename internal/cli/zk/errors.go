@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"github.com/hquorum/hquorum/internal/hbase/guard"
-	"github.com/hquorum/hquorum/internal/zk/client"
 	"github.com/hquorum/hquorum/internal/zk/proto"
+	"github.com/hquorum/hquorum/internal/zkclient"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
@@ -36,7 +36,7 @@ const loginAdvice = "this server requires a login (enforce.auth.schemes): use --
 
 // explain turns an error of the quorum into one that says what to do.
 func explain(err error) error {
-	var refused *client.Error
+	var refused *zkclient.Error
 	var already *reworded
 	switch {
 	case errors.As(err, &already):
@@ -45,11 +45,11 @@ func explain(err error) error {
 			return &reworded{strings.TrimRight(w[0]+string(refused.Path), " ") + "; " + w[1], err}
 		}
 		return fmt.Errorf("the quorum refused the request: %w", err)
-	case errors.Is(err, client.ErrExpired):
+	case errors.Is(err, zkclient.ErrExpired):
 		return fmt.Errorf("%w; `connect` opens another", err)
-	case errors.Is(err, client.ErrNoConnection):
+	case errors.Is(err, zkclient.ErrNoConnection):
 		return fmt.Errorf("%w (--timeout); nothing was sent; still connecting", err)
-	case errors.Is(err, client.ErrNoAnswer):
+	case errors.Is(err, zkclient.ErrNoAnswer):
 		return fmt.Errorf("%w (--timeout); the request may or may not have succeeded", err)
 	}
 	return err
@@ -62,7 +62,7 @@ const largeRequestBytes = 1<<20 - 1<<10
 // explainRefusal adds likely causes to an error: the size of a large request to a lost connection, the guard to its
 // refusals, and the client's identities to a permission error, if the server reports them.
 func (c *call) explainRefusal(ctx context.Context, err error) error {
-	if size := len(strings.Join(c.args, "")); size > largeRequestBytes && errors.Is(err, client.ErrConnectionLoss) {
+	if size := len(strings.Join(c.args, "")); size > largeRequestBytes && errors.Is(err, zkclient.ErrConnectionLoss) {
 		return fmt.Errorf("%w; the request has %d bytes, and servers refuse requests longer than their jute.maxbuffer (--jute-maxbuffer), which is 1048575 by default", err, size)
 	}
 	if other := c.guarded(ctx, err); other != nil {
@@ -104,7 +104,7 @@ const (
 
 // guarded rewords err, which explain has already processed, if the guard has caused it. Otherwise it returns nil.
 func (c *call) guarded(ctx context.Context, err error) error {
-	var refused *client.Error
+	var refused *zkclient.Error
 	if c.Session == nil || !errors.As(err, &refused) || !isGuarded(refused.Path) {
 		return nil
 	}

@@ -10,16 +10,16 @@ import (
 	"github.com/hquorum/hquorum/internal/hbase/guard"
 	"github.com/hquorum/hquorum/internal/hbase/shimsource"
 	"github.com/hquorum/hquorum/internal/shim"
-	"github.com/hquorum/hquorum/internal/shim/mem"
+	"github.com/hquorum/hquorum/internal/storage/memstore"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
-	"github.com/hquorum/hquorum/internal/zk/client"
+	"github.com/hquorum/hquorum/internal/zkclient"
 
 	gozk "github.com/go-zookeeper/zk"
 )
 
 // TestGuarded checks that the guard's refusals and missing permissions are not mistaken for each other.
 func TestGuarded(t *testing.T) {
-	server, err := shim.New(t.Context(), shim.Config{Guard: shimsource.Guard(new(guard.Policy))}, mem.New())
+	server, err := shim.New(t.Context(), shim.Config{Guard: shimsource.Guard(new(guard.Policy))}, memstore.New())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -50,7 +50,7 @@ func TestGuarded(t *testing.T) {
 	} {
 		var out strings.Builder
 		err := zk.Run(t.Context(), zk.Options{
-			Client: client.Options{Dial: server.Dial, CallTimeout: 5 * time.Second, Timeout: 10 * time.Second}, Command: strings.Fields(test.command), Out: &out, Err: &out,
+			Client: zkclient.Options{Dial: server.Dial, CallTimeout: 5 * time.Second, Timeout: 10 * time.Second}, Command: strings.Fields(test.command), Out: &out, Err: &out,
 		})
 		if err == nil || !strings.Contains(err.Error(), test.want) || strings.Contains(err.Error(), "Refused") != test.guard || test.guard && strings.Contains(err.Error(), "you are") {
 			t.Errorf("%s: %v, want %q", test.command, err, test.want)

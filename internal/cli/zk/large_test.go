@@ -7,20 +7,20 @@ import (
 
 	"github.com/hquorum/hquorum/internal/cli/zk"
 	"github.com/hquorum/hquorum/internal/shim"
-	"github.com/hquorum/hquorum/internal/shim/mem"
-	"github.com/hquorum/hquorum/internal/zk/client"
+	"github.com/hquorum/hquorum/internal/storage/memstore"
+	"github.com/hquorum/hquorum/internal/zkclient"
 )
 
 // TestTooLarge checks that the command names the likely cause when a server silently closes the connection after a
 // request that is too long.
 func TestTooLarge(t *testing.T) {
-	server, err := shim.New(t.Context(), shim.Config{}, mem.New())
+	server, err := shim.New(t.Context(), shim.Config{}, memstore.New())
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer server.Close()
 	err = zk.Run(t.Context(), zk.Options{
-		Client: client.Options{Dial: server.Dial, CallTimeout: 5 * time.Second, Timeout: 10 * time.Second}, Out: t.Output(), Err: t.Output(),
+		Client: zkclient.Options{Dial: server.Dial, CallTimeout: 5 * time.Second, Timeout: 10 * time.Second}, Out: t.Output(), Err: t.Output(),
 		In: strings.NewReader("create /large " + strings.Repeat("a", 1<<20)),
 	})
 	if err == nil || !strings.Contains(err.Error(), "1048582 bytes, and servers refuse requests longer than their jute.maxbuffer") {

@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/hquorum/hquorum/internal/zk/client"
 	"github.com/hquorum/hquorum/internal/zk/proto"
+	"github.com/hquorum/hquorum/internal/zkclient"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
@@ -62,7 +62,7 @@ func (c *call) visit(
 		return err
 	}
 	hidden := 0
-	list := func(paths []znode.Path) ([]client.Listing, error) {
+	list := func(paths []znode.Path) ([]zkclient.Listing, error) {
 		if prepare != nil {
 			if err := prepare(paths); err != nil {
 				return nil, err
@@ -70,7 +70,7 @@ func (c *call) visit(
 		}
 		return c.ChildrenOfEach(ctx, paths, watch)
 	}
-	err := client.Walk(p, list, func(l client.Listing) error {
+	err := zkclient.Walk(p, list, func(l zkclient.Listing) error {
 		switch {
 		case errors.Is(l.Err, proto.NoAuth):
 			hidden++

@@ -11,8 +11,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/zk/client"
 	"github.com/hquorum/hquorum/internal/zk/hosts"
+	"github.com/hquorum/hquorum/internal/zkclient"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
@@ -25,7 +25,7 @@ var ErrNoCommand = errors.New("Command not found")
 // Options describes the quorum to connect to and the commands to run.
 type Options struct {
 	// Client says how to connect; its CallTimeout bounds each answer.
-	Client client.Options
+	Client zkclient.Options
 	// Watching is how long `watch` waits for events. With 0 it waits until it is interrupted.
 	Watching time.Duration
 	// Past means that the tree is a read-only view of the past.
@@ -52,12 +52,12 @@ type Options struct {
 type shell struct {
 	o        Options
 	out      *output
-	session  *client.Session // nil until a command needs it, and after close
-	host     string          // for the prompt and for messages
-	history  []string        // the commands of this run, numbered as for redo
+	session  *zkclient.Session // nil until a command needs it, and after close
+	host     string            // for the prompt and for messages
+	history  []string          // the commands of this run, numbered as for redo
 	muted    atomic.Bool
 	eventsMu sync.Mutex
-	events   chan client.Event   // receives events while watch runs; otherwise nil
+	events   chan zkclient.Event // receives events while watch runs; otherwise nil
 	closed   bool                // after close, only connect opens a session
 	found    any                 // the result, for Options.Format
 	clusters map[znode.Path]bool // the parent znodes of the clusters seen so far
@@ -102,7 +102,7 @@ func (s *shell) logf(format string, args ...any) {
 }
 
 // open returns the session, and connects first if there is none yet.
-func (s *shell) open(ctx context.Context) (*client.Session, error) {
+func (s *shell) open(ctx context.Context) (*zkclient.Session, error) {
 	if s.session != nil {
 		if err := context.Cause(s.session.Context()); err != nil {
 			return nil, fmt.Errorf("%w; `connect` opens another", err)
@@ -115,7 +115,7 @@ func (s *shell) open(ctx context.Context) (*client.Session, error) {
 	return s.connect(ctx)
 }
 
-func (s *shell) connect(ctx context.Context) (*client.Session, error) {
+func (s *shell) connect(ctx context.Context) (*zkclient.Session, error) {
 	s.close()
 	o := s.o.Client
 	o.OnEvent, o.OnConnection = s.handleEvent, s.onConnection()
@@ -126,7 +126,7 @@ func (s *shell) connect(ctx context.Context) (*client.Session, error) {
 			return nil, err
 		}
 	}
-	session, err := client.Connect(starting, o)
+	session, err := zkclient.Connect(starting, o)
 	if errors.Is(err, context.DeadlineExceeded) && ctx.Err() == nil {
 		return nil, fmt.Errorf("%s opened no session within %v (--timeout): %w",
 			s.host, o.CallTimeout, hosts.Cause(err))

@@ -10,7 +10,7 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"github.com/hquorum/hquorum/internal/zk/client"
+	"github.com/hquorum/hquorum/internal/zkclient"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
@@ -32,11 +32,11 @@ var changing = []string{"create", "set", "delete", "deleteall", "setAcl", "setqu
 // call is a command under way.
 type call struct {
 	*shell
-	*client.Session // nil for a verb that is offline
-	verb            *verb
-	args            []string
-	path            znode.Path // of the znode that the verb is about
-	options         *pflag.FlagSet
+	*zkclient.Session // nil for a verb that is offline
+	verb              *verb
+	args              []string
+	path              znode.Path // of the znode that the verb is about
+	options           *pflag.FlagSet
 }
 
 func find(name string) (*verb, error) {

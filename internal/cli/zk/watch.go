@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/zk/client"
 	"github.com/hquorum/hquorum/internal/zk/proto"
+	"github.com/hquorum/hquorum/internal/zkclient"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
@@ -56,7 +56,7 @@ const maxQueuedEvents = 1024
 
 func watchPath(ctx context.Context, c *call) error {
 	most, _ := c.options.GetInt("events") // the flag is an int
-	events := make(chan client.Event, maxQueuedEvents)
+	events := make(chan zkclient.Event, maxQueuedEvents)
 	c.found = printed
 	c.sendEventsTo(events)
 	defer c.sendEventsTo(nil)
@@ -73,7 +73,7 @@ func watchPath(ctx context.Context, c *call) error {
 
 // wait prints events as they arrive, and stops after most events unless that is 0. Reaching Options.Watching is an
 // error only if a number of events was requested.
-func (c *call) wait(ctx context.Context, events <-chan client.Event, most int) error {
+func (c *call) wait(ctx context.Context, events <-chan zkclient.Event, most int) error {
 	var over <-chan time.Time
 	if c.o.Watching > 0 {
 		over = time.After(c.o.Watching)
@@ -102,7 +102,7 @@ func (c *call) wait(ctx context.Context, events <-chan client.Event, most int) e
 }
 
 // printEvent prints an event for the watch command.
-func (c *call) printEvent(e client.Event) error {
+func (c *call) printEvent(e zkclient.Event) error {
 	if c.o.Format == nil {
 		c.print("%s", eventText(e))
 		return c.out.flush()
@@ -119,7 +119,7 @@ var eventNames = map[znode.EventType]string{
 }
 
 // eventText formats an event like ZooKeeper's WatchedEvent.toString.
-func eventText(e client.Event) string {
+func eventText(e zkclient.Event) string {
 	return fmt.Sprintf("WatchedEvent state:SyncConnected type:%s path:%s zxid: %d", eventNames[e.Type], named(e.Path), e.Zxid)
 }
 
@@ -159,14 +159,14 @@ func printWatches(_ context.Context, c *call) error {
 }
 
 // sendEventsTo redirects events to a channel. With nil, the shell prints them again.
-func (s *shell) sendEventsTo(to chan client.Event) {
+func (s *shell) sendEventsTo(to chan zkclient.Event) {
 	s.eventsMu.Lock()
 	defer s.eventsMu.Unlock()
 	s.events = to
 }
 
 // handleEvent receives each event, before any reply that could show its change.
-func (s *shell) handleEvent(e client.Event) {
+func (s *shell) handleEvent(e zkclient.Event) {
 	s.eventsMu.Lock()
 	defer s.eventsMu.Unlock()
 	if s.events != nil {

@@ -7,13 +7,13 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/base/shell"
-	"github.com/hquorum/hquorum/internal/etcd/fault"
-	"github.com/hquorum/hquorum/internal/shim/journal/journalfile"
+	"github.com/hquorum/hquorum/internal/base/textfmt"
+	"github.com/hquorum/hquorum/internal/storage/fault"
+	"github.com/hquorum/hquorum/internal/storage/journal"
 )
 
 // derived names what a server derives from etcd's data in its data directory.
-var derived = []string{"ZXID", journalfile.Link, "history"}
+var derived = []string{"ZXID", journal.Link, "history"}
 
 // Discard deletes data that is neverElected or unused. It removes etcd's files last and atomically, so a crash leaves
 // all of them or none.
@@ -70,8 +70,8 @@ func AsidePath(dataDir string) string {
 
 // PutBack says how to continue from the data that SetAside has moved to aside.
 func (d Dir) PutBack(aside string) string {
-	etcd := shell.Quote(d.Etcd())
+	etcd := textfmt.ShellQuote(d.Etcd())
 	return fmt.Sprintf("if the other members are lost, stop all members, and put it back with `mv %s %s.$(date +%%s) "+
-		"&& mv %s %s && hquorum member survive --data-dir %s`", etcd, etcd, shell.Quote(aside), etcd,
-		shell.Quote(d.Path))
+		"&& mv %s %s && hquorum member survive --data-dir %s`", etcd, etcd, textfmt.ShellQuote(aside), etcd,
+		textfmt.ShellQuote(d.Path))
 }

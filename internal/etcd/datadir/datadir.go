@@ -11,10 +11,10 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/hquorum/hquorum/internal/base/disk"
-	"github.com/hquorum/hquorum/internal/etcd/fault"
 	"github.com/hquorum/hquorum/internal/etcd/files"
-	"github.com/hquorum/hquorum/internal/shim/journal/journalfile"
-	"github.com/hquorum/hquorum/internal/shim/record"
+	"github.com/hquorum/hquorum/internal/storage/fault"
+	"github.com/hquorum/hquorum/internal/storage/journal"
+	"github.com/hquorum/hquorum/internal/storage/record"
 )
 
 // Dir is a data directory, and what the server that uses it may do there.
@@ -96,7 +96,7 @@ func (d Dir) CheckFiles() error {
 	err := d.Inspect(func(f *files.Files) error {
 		for _, prefix := range Prefixes(f) {
 			meta, head := f.NextValue(prefix+record.MetaKey), f.NextValue(prefix+record.HeadKey)
-			journalErr = cmp.Or(journalErr, journalfile.Check(d.Path, meta, head))
+			journalErr = cmp.Or(journalErr, journal.CheckHome(d.Path, meta, head))
 		}
 		return nil
 	})

@@ -7,15 +7,15 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/hquorum/hquorum/internal/etcd/fault"
-	"github.com/hquorum/hquorum/internal/shim/journal/journalfile"
+	"github.com/hquorum/hquorum/internal/storage/fault"
+	"github.com/hquorum/hquorum/internal/storage/journal"
 )
 
 // ErrMissing means that a directory which a server has used no longer has etcd's data.
 var ErrMissing = errors.New("etcd's data is missing")
 
 // traces are the paths that a server creates in its data directory once its etcd has data.
-var traces = []string{"ZXID", filepath.Join(journalfile.Link, "0"), filepath.Join("history", "version-2")}
+var traces = []string{"ZXID", filepath.Join(journal.Link, "0"), filepath.Join("history", "version-2")}
 
 // tracesFound returns the traces that exist in the data directory.
 func (d Dir) tracesFound() (found []string) {

@@ -8,8 +8,8 @@ import (
 
 	"go.etcd.io/etcd/client/pkg/v3/fileutil"
 
-	"github.com/hquorum/hquorum/internal/etcd/fault"
 	"github.com/hquorum/hquorum/internal/etcd/files"
+	"github.com/hquorum/hquorum/internal/storage/fault"
 )
 
 // CheckRoom returns an error if the disk is too full for etcd to start with the data in d. It tries to allocate the

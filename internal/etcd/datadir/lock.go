@@ -12,7 +12,7 @@ import (
 	"syscall"
 
 	"github.com/hquorum/hquorum/internal/base/disk"
-	"github.com/hquorum/hquorum/internal/etcd/fault"
+	"github.com/hquorum/hquorum/internal/storage/fault"
 )
 
 // Lock creates dir and takes DIR/LOCK, without waiting. The lock goes with

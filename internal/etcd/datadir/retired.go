@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/internal/base/disk"
-	"github.com/hquorum/hquorum/internal/etcd/fault"
 	"github.com/hquorum/hquorum/internal/member/founding"
+	"github.com/hquorum/hquorum/internal/storage/fault"
 )
 
 // retiredMark is a file in etcd's directory that says why the data must not be served again.

@@ -10,16 +10,14 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/internal/base/disk"
-	"github.com/hquorum/hquorum/internal/base/patience"
-	"github.com/hquorum/hquorum/internal/etcd/fault"
-	"github.com/hquorum/hquorum/internal/etcd/finding"
-	"github.com/hquorum/hquorum/internal/shim/journal"
-	"github.com/hquorum/hquorum/internal/shim/journal/journalfile"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
+	"github.com/hquorum/hquorum/internal/storage/fault"
+	"github.com/hquorum/hquorum/internal/storage/journal"
 )
 
 const (
 	syncs    = 20 // to find out how fast the disk is
-	lameSync = patience.Election / 2
+	lameSync = timeouts.Election / 2
 	fewBytes = 1 << 30 // free on the disk
 
 	// leastMoreRoom is for the next file of the WAL, where the others exist.
@@ -27,9 +25,9 @@ const (
 )
 
 // Survey looks at d and its disk, and at journal, which is the journal's directory if that is elsewhere.
-func (d Dir) Survey(journal string) (_ []finding.Finding, err error) {
+func (d Dir) Survey(journal string) (_ []fault.Finding, err error) {
 	dir, there := existing(d.Path)
-	data := finding.Of("data directory", d.Path)
+	data := fault.NewFinding("data directory", d.Path)
 	if there {
 		release, locked := Lock(d.Path)
 		if locked != nil {
@@ -37,7 +35,7 @@ func (d Dir) Survey(journal string) (_ []finding.Finding, err error) {
 		}
 		defer func() { err = errors.Join(err, release()) }()
 		if damage := d.CheckFiles(); damage != nil {
-			data = data.With(finding.Refused, damage.Error())
+			data = data.With(fault.Refused, damage.Error())
 		}
 	} else {
 		data.Note = "it will be created"
@@ -47,7 +45,7 @@ func (d Dir) Survey(journal string) (_ []finding.Finding, err error) {
 		needed = fault.LeastRoom
 	}
 	found, err := checkDisk(dir, needed)
-	return slices.Concat([]finding.Finding{data}, found, d.checkJournalDir(journal)), err
+	return slices.Concat([]fault.Finding{data}, found, d.checkJournalDir(journal)), err
 }
 
 // existing returns dir if it is there, else what is nearest above it.
@@ -60,61 +58,61 @@ func existing(dir string) (nearest string, there bool) {
 }
 
 // checkDisk measures what a write costs and what room there is.
-func checkDisk(dir string, needed int64) ([]finding.Finding, error) {
+func checkDisk(dir string, needed int64) ([]fault.Finding, error) {
 	took, err := timeSyncs(dir)
 	if err != nil {
 		return nil, fault.Dir(dir, err)
 	}
-	sync := finding.Of("a synced write", fmt.Sprintf("%s, at most %s",
+	sync := fault.NewFinding("a synced write", fmt.Sprintf("%s, at most %s",
 		took[len(took)/2].Round(10*time.Microsecond), took[len(took)-1].Round(10*time.Microsecond)))
 	switch median := took[len(took)/2]; {
 	case median > lameSync:
-		sync.Verdict, sync.Note = finding.Refused, "a leader on this disk will keep losing leadership: use another disk"
-	case median > patience.Hesitant:
-		sync.Verdict, sync.Note = finding.Around, "every client write waits for at least one synced write, "+
+		sync.Verdict, sync.Note = fault.Refused, "a leader on this disk will keep losing leadership: use another disk"
+	case median > timeouts.Hesitant:
+		sync.Verdict, sync.Note = fault.Around, "every client write waits for at least one synced write, "+
 			"so a faster disk would help"
 	}
 	free, err := Free(dir)
 	if err != nil {
 		return nil, err
 	}
-	room := finding.Of("free disk", fmt.Sprintf("%d MiB", free>>20))
+	room := fault.NewFinding("free disk", fmt.Sprintf("%d MiB", free>>20))
 	if free < needed {
-		room.Verdict, room.Note = finding.Refused, fmt.Sprintf("etcd needs %d MiB to start: free some space",
+		room.Verdict, room.Note = fault.Refused, fmt.Sprintf("etcd needs %d MiB to start: free some space",
 			needed>>20)
 	} else if free < fewBytes {
-		room.Verdict, room.Note = finding.Around, "low: etcd's WAL alone grows to 450 MB, "+
+		room.Verdict, room.Note = fault.Around, "low: etcd's WAL alone grows to 450 MB, "+
 			"and the server stops on a full disk"
 	}
-	return append([]finding.Finding{sync, room}, checkLasting(dir)...), nil
+	return append([]fault.Finding{sync, room}, checkLasting(dir)...), nil
 }
 
 // checkLasting finds a directory whose files are lost when the machine restarts.
-func checkLasting(dir string) []finding.Finding {
+func checkLasting(dir string) []fault.Finding {
 	if !disk.InMemory(dir) {
 		return nil
 	}
-	f := finding.Of("file system", dir+" is in memory (tmpfs)").With(finding.Risky,
+	f := fault.NewFinding("file system", dir+" is in memory (tmpfs)").With(fault.Risky,
 		"a reboot loses all data: use a disk")
-	return []finding.Finding{f}
+	return []fault.Finding{f}
 }
 
 // checkJournalDir looks at the place of a journal that is outside of the data directory.
-func (d Dir) checkJournalDir(place string) []finding.Finding {
+func (d Dir) checkJournalDir(place string) []fault.Finding {
 	if place == "" {
 		return nil
 	}
 	dir, _ := existing(place)
-	f := finding.Of("journal directory", place)
-	inUse := filepath.Dir(journalfile.Dir(d.Path)) == filepath.Clean(place)
+	f := fault.NewFinding("journal directory", place)
+	inUse := filepath.Dir(journal.Dir(d.Path)) == filepath.Clean(place)
 	if _, err := timeSyncs(dir); err != nil {
-		f.Verdict, f.Note = finding.Around, fmt.Sprintf("writes would wait for etcd: %v", disk.Explain(err))
+		f.Verdict, f.Note = fault.Around, fmt.Sprintf("writes would wait for etcd: %v", disk.Explain(err))
 	} else if free, err := Free(dir); err == nil && !inUse && free < 2*journal.Size {
-		f.Verdict = finding.Around
+		f.Verdict = fault.Around
 		f.Note = fmt.Sprintf("writes would wait for etcd: the journal needs %d MiB, so free some space",
 			2*journal.Size>>20)
 	}
-	return append([]finding.Finding{f}, checkLasting(dir)...)
+	return append([]fault.Finding{f}, checkLasting(dir)...)
 }
 
 // timeSyncs are what single synced writes took, the shortest first.

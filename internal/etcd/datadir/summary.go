@@ -10,7 +10,7 @@ import (
 	"github.com/hquorum/hquorum/internal/etcd/files"
 	"github.com/hquorum/hquorum/internal/etcd/keyspace"
 	"github.com/hquorum/hquorum/internal/member/founding"
-	"github.com/hquorum/hquorum/internal/shim/record"
+	"github.com/hquorum/hquorum/internal/storage/record"
 )
 
 // Summary describes the data in a directory before its etcd starts.

@@ -11,7 +11,7 @@ import (
 	"go.etcd.io/etcd/client/pkg/v3/types"
 	"go.etcd.io/etcd/server/v3/embed"
 
-	"github.com/hquorum/hquorum/internal/base/patience"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
 	"github.com/hquorum/hquorum/internal/member/founding"
 )
 
@@ -101,7 +101,7 @@ func (c *Cluster) configure(cfg *embed.Config) {
 	// With the strict check, etcd refuses membership changes for 5 s after any member connects. The check is not
 	// needed: a learner is harmless, and package reconfig asks the others whether they would still be a majority.
 	cfg.StrictReconfigCheck = false
-	cfg.ElectionMs = uint(patience.Election.Milliseconds())
+	cfg.ElectionMs = uint(timeouts.Election.Milliseconds())
 	cfg.TickMs = cfg.ElectionMs / heartbeatsPerElection
 	// The advance can make a new leader step down. Package succession hurries the first election instead.
 	cfg.InitialElectionTickAdvance = false

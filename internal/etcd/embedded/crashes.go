@@ -10,8 +10,8 @@ import (
 	"go.etcd.io/raft/v3"
 	"go.uber.org/zap/zapcore"
 
-	"github.com/hquorum/hquorum/internal/etcd/fault"
 	"github.com/hquorum/hquorum/internal/etcd/zaplog"
+	"github.com/hquorum/hquorum/internal/storage/fault"
 )
 
 // ErrStillOpen means that etcd has crashed, and keeps its files open until the process ends.

@@ -12,7 +12,7 @@ import (
 
 	"go.etcd.io/bbolt"
 
-	"github.com/hquorum/hquorum/internal/base/pause"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
 	"github.com/hquorum/hquorum/internal/etcd/files"
 )
 
@@ -41,7 +41,7 @@ func (s *Server) defragment(ctx context.Context) error {
 	for {
 		s.defragmentation.file.Store(s.file())
 		for waits := true; waits; waits = s.defragmentation.readers() > 0 {
-			if err := pause.For(ctx, pollInterval); err != nil {
+			if err := timeouts.Sleep(ctx, pollInterval); err != nil {
 				return err
 			}
 		}

@@ -14,7 +14,7 @@ import (
 	"github.com/rs/zerolog"
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
-	"github.com/hquorum/hquorum/internal/base/pause"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
 	"github.com/hquorum/hquorum/internal/etcd/files"
 	"github.com/hquorum/hquorum/internal/testkit/poll"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
@@ -144,7 +144,7 @@ func TestFullDatabaseIsRelievedBetweenSnapshots(t *testing.T) {
 	var relieving sync.WaitGroup
 	t.Cleanup(relieving.Wait)
 	relieving.Go(func() {
-		for pause.For(t.Context(), pollInterval) == nil && len(maintenance.nospace()) > 0 {
+		for timeouts.Sleep(t.Context(), pollInterval) == nil && len(maintenance.nospace()) > 0 {
 			maintenance.checkSpace(t.Context())
 		}
 	})

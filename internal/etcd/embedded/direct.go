@@ -18,7 +18,7 @@ import (
 	"go.etcd.io/etcd/server/v3/storage"
 	"google.golang.org/grpc"
 
-	"github.com/hquorum/hquorum/internal/etcd/fault"
+	"github.com/hquorum/hquorum/internal/storage/fault"
 )
 
 // direct is the client of an embedded etcd. Its transactions go past the layer

@@ -6,8 +6,7 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/hquorum/hquorum/internal/base/patience"
-	"github.com/hquorum/hquorum/internal/base/pause"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
 	"github.com/hquorum/hquorum/internal/member/founding"
 )
 
@@ -47,7 +46,7 @@ func (m *Maintenance) moveLeader(ctx context.Context, suits Check) {
 
 // transfer returns when there is a new leader, whoever that is. etcd would keep waiting for heir.
 func (m *Maintenance) transfer(ctx context.Context, heir string) {
-	limited, cancel := context.WithTimeout(ctx, patience.Silence)
+	limited, cancel := context.WithTimeout(ctx, timeouts.Silence)
 	defer cancel()
 	changed := m.etcd.LeaderChanged()
 	var watching sync.WaitGroup
@@ -74,14 +73,14 @@ func (s *Server) OtherVoters() []founding.Member {
 // ConfirmLead returns nil as soon as raft has committed another entry with this member as the leader. While raft waits
 // for the disk, Leads cannot be trusted. Unlike a read, this needs no database.
 func (s *Server) ConfirmLead(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, patience.Silence)
+	ctx, cancel := context.WithTimeout(ctx, timeouts.Silence)
 	var proposing sync.WaitGroup
 	defer proposing.Wait()
 	defer cancel()
 	before := s.Committed()
 	proposing.Go(func() { _ = s.proposeNothing(ctx) }) // any other entry proves as much
 	for s.Committed() == before {
-		if err := pause.For(ctx, pollInterval); err != nil {
+		if err := timeouts.Sleep(ctx, pollInterval); err != nil {
 			return err
 		}
 	}

@@ -15,8 +15,8 @@ import (
 	"go.uber.org/zap"
 	"go.uber.org/zap/zapcore"
 
-	"github.com/hquorum/hquorum/internal/etcd/fault"
 	"github.com/hquorum/hquorum/internal/etcd/zaplog"
+	"github.com/hquorum/hquorum/internal/storage/fault"
 )
 
 // Version is that of the etcd in this build.

@@ -11,9 +11,8 @@ import (
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/client/pkg/v3/types"
 
-	"github.com/hquorum/hquorum/internal/base/patience"
-	"github.com/hquorum/hquorum/internal/base/pause"
-	"github.com/hquorum/hquorum/internal/etcd/fault"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
+	"github.com/hquorum/hquorum/internal/storage/fault"
 )
 
 const (
@@ -154,7 +153,7 @@ func (m *Maintenance) report(err error) {
 func (m *Maintenance) defragment(ctx context.Context) (tried bool) {
 	be, start := m.server.Backend(), time.Now()
 	before := be.Size()
-	slow := time.AfterFunc(patience.Silence, func() {
+	slow := time.AfterFunc(timeouts.Silence, func() {
 		m.log.Warn().Int64("mib", before>>20).
 			Msg("still defragmenting the database file, or waiting until it has been sent to another member")
 	})
@@ -182,7 +181,7 @@ func (m *Maintenance) MakeRoom(ctx context.Context) error {
 		if len(m.nospace()) == 0 || len(m.server.Cluster().Members()) > 1 {
 			break
 		}
-		if err := pause.For(ctx, sampleInterval); err != nil {
+		if err := timeouts.Sleep(ctx, sampleInterval); err != nil {
 			return err
 		}
 	}

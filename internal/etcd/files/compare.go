@@ -11,7 +11,7 @@ import (
 
 	"github.com/ncw/directio"
 
-	"github.com/hquorum/hquorum/internal/shim/record"
+	"github.com/hquorum/hquorum/internal/storage/record"
 )
 
 const (

@@ -16,8 +16,6 @@ import (
 	"go.etcd.io/etcd/server/v3/storage/schema"
 	"go.etcd.io/raft/v3/raftpb"
 	"google.golang.org/protobuf/proto"
-
-	"github.com/hquorum/hquorum/internal/base/boltfile"
 )
 
 // database is the content of etcd's database file.
@@ -48,7 +46,7 @@ func readDatabase(m *mappedFiles, name string) (*database, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err = boltfile.Walk(file, d.add); err == nil {
+	if err = WalkBolt(file, d.add); err == nil {
 		err = d.check()
 	}
 	if err != nil {

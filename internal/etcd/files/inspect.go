@@ -7,7 +7,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/hquorum/hquorum/internal/etcd/fault"
+	"github.com/hquorum/hquorum/internal/storage/fault"
 )
 
 // Files holds the files of a stopped etcd, after a check has found no damage.

@@ -12,8 +12,7 @@ import (
 	"github.com/rs/zerolog"
 	"go.etcd.io/etcd/client/pkg/v3/fileutil"
 
-	"github.com/hquorum/hquorum/internal/base/patience"
-	"github.com/hquorum/hquorum/internal/base/pause"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
 )
 
 const (
@@ -31,7 +30,7 @@ type Disk struct {
 
 // SlowerThan reports whether d, which has a problem, is clearly slower than a disk whose Meter.Slowest is other.
 func (d Disk) SlowerThan(other time.Duration) bool {
-	return other > 0 && patience.Clearly*other <= max(d.Flush, patience.Slow)
+	return other > 0 && timeouts.Clearly*other <= max(d.Flush, timeouts.Slow)
 }
 
 // NewMeter returns a Meter for the disk of dir.
@@ -44,7 +43,7 @@ func (f *Meter) State() Disk { return f.state(time.Now()) }
 // flush that never returns.
 type Meter struct {
 	dir    string
-	delays patience.Delays
+	delays timeouts.Delays
 
 	mu     sync.Mutex
 	took   []time.Duration // the last flushSamples flushes
@@ -59,7 +58,7 @@ func (f *Meter) Run(ctx context.Context) {
 	var file *os.File
 	defer func() { _ = file.Close() }() // its content does not matter
 	block := make([]byte, 4<<10)
-	for began := time.Now(); pause.For(ctx, flushInterval-time.Since(began)) == nil && ctx.Err() == nil; {
+	for began := time.Now(); timeouts.Sleep(ctx, flushInterval-time.Since(began)) == nil && ctx.Err() == nil; {
 		began = time.Now()
 		f.begin(began)
 		var err error
@@ -89,7 +88,7 @@ func (f *Meter) end(now time.Time, err error) {
 	f.delays.Observe(now.Sub(f.began))
 	f.began, f.failed = time.Time{}, err
 	f.usual = slices.Sorted(slices.Values(f.took))[len(f.took)/2]
-	f.slow = len(f.took) == flushSamples && f.usual >= patience.Slow || f.slow && f.usual >= patience.Slow/2
+	f.slow = len(f.took) == flushSamples && f.usual >= timeouts.Slow || f.slow && f.usual >= timeouts.Slow/2
 }
 
 func (f *Meter) state(now time.Time) Disk {
@@ -97,7 +96,7 @@ func (f *Meter) state(now time.Time) Disk {
 	defer f.mu.Unlock()
 	d := Disk{Dir: f.dir, Flush: f.usual}
 	switch pending := f.pending(now); {
-	case pending >= patience.HungFlush:
+	case pending >= timeouts.HungFlush:
 		d.Flush = pending
 		d.Problem = fmt.Errorf("the disk of %s hangs: a flush has been waiting for %v", f.dir,
 			pending.Round(time.Second))
@@ -115,7 +114,7 @@ func (f *Meter) Slowest() time.Duration {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	pending := f.pending(time.Now())
-	if f.failed != nil || len(f.took) == 0 && pending < patience.HungFlush { // even the first may hang
+	if f.failed != nil || len(f.took) == 0 && pending < timeouts.HungFlush { // even the first may hang
 		return 0
 	}
 	return slices.Max(append(slices.Clip(f.took), pending))
@@ -149,7 +148,7 @@ func (f *Meter) Delays() time.Duration {
 // Watch logs when a disk problem begins and ends, until ctx ends.
 func (f *Meter) Watch(ctx context.Context, log zerolog.Logger) {
 	var known bool
-	for pause.For(ctx, flushInterval) == nil {
+	for timeouts.Sleep(ctx, flushInterval) == nil {
 		problem := f.State().Problem
 		switch {
 		case problem != nil && !known:

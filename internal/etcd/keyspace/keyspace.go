@@ -8,7 +8,7 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/protobuf/proto"
 
-	"github.com/hquorum/hquorum/internal/shim/checksum"
+	"github.com/hquorum/hquorum/internal/storage/checksum"
 	"github.com/hquorum/hquorum/shim/store/etcd"
 )
 

@@ -17,11 +17,10 @@ import (
 	"google.golang.org/grpc"
 
 	"github.com/hquorum/hquorum/internal/base/input"
-	"github.com/hquorum/hquorum/internal/etcd/fault"
-	"github.com/hquorum/hquorum/internal/etcd/finding"
 	"github.com/hquorum/hquorum/internal/etcd/keyspace"
 	"github.com/hquorum/hquorum/internal/etcd/zaplog"
 	"github.com/hquorum/hquorum/internal/hbase/membership"
+	"github.com/hquorum/hquorum/internal/storage/fault"
 	"github.com/hquorum/hquorum/shim/store/etcd"
 )
 
@@ -36,7 +35,7 @@ type Config struct {
 	NoCompaction                 bool
 	Log                          zerolog.Logger
 
-	dialer *dialer // set by reach
+	dialer *endpointDialer // set by reach
 }
 
 // TLS names PEM files, as backend.TLS does.
@@ -65,12 +64,12 @@ func Connect(ctx context.Context, c Config) (*Client, error) {
 		return nil, err
 	}
 	findings := s.judge(c)
-	if err := finding.Refuse(findings); err != nil {
+	if err := fault.Refuse(findings); err != nil {
 		err = fmt.Errorf("%s at %s: %w", s.kind(), strings.Join(c.Endpoints, ","), err)
 		return nil, errors.Join(err, client.Close())
 	}
 	for _, f := range findings {
-		if f.Verdict != finding.Good {
+		if f.Verdict != fault.Good {
 			c.Log.Info().Str("found", f.Found).Str("verdict", string(f.Verdict)).Str("note", f.Note).Msg(f.Subject)
 		}
 	}
@@ -202,7 +201,7 @@ func reach(ctx context.Context, c *Config) (*clientv3.Client, survey, error) {
 	if c.PasswordFile != "" {
 		interceptors = append(interceptors, login(func() (string, error) { return input.ReadSecret(c.PasswordFile) }))
 	}
-	c.dialer = &dialer{}
+	c.dialer = &endpointDialer{}
 	dialing := []grpc.DialOption{
 		grpc.WithDefaultCallOptions(grpc.MaxCallSendMsgSize(sendBytes), grpc.MaxCallRecvMsgSize(recvBytes)),
 		grpc.WithChainUnaryInterceptor(interceptors...),

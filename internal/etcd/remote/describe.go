@@ -8,18 +8,17 @@ import (
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
-	"github.com/hquorum/hquorum/internal/base/duration"
-	"github.com/hquorum/hquorum/internal/base/patience"
-	"github.com/hquorum/hquorum/internal/etcd/fault"
-	"github.com/hquorum/hquorum/internal/etcd/rescue"
+	"github.com/hquorum/hquorum/internal/base/textfmt"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
 	"github.com/hquorum/hquorum/internal/hbase/membership"
+	"github.com/hquorum/hquorum/internal/storage/fault"
 )
 
 const (
 	// minReportedReads is the number of late reads from which an endpoint counts as down. A hiccup does not reach it.
 	minReportedReads = 10
 	// minForeignPolls is how often another etcd must answer at most endpoints before ours counts as replaced.
-	minForeignPolls = int(patience.Silence / pollInterval)
+	minForeignPolls = int(timeouts.Silence / pollInterval)
 )
 
 // describe returns a Membership with only the fields that are about etcd.
@@ -68,8 +67,8 @@ func (m *monitor) figuresOf(e *endpoint) (d membership.EtcdMember) {
 	} else if e.status.GetIsLearner() {
 		d.Role = membership.MemberLearner
 	}
-	if e.gauges.flush >= patience.Slow {
-		d.DiskProblem = "the disk is slow: a flush takes " + duration.Text(e.gauges.flush)
+	if e.gauges.flush >= timeouts.Slow {
+		d.DiskProblem = "the disk is slow: a flush takes " + textfmt.Duration(e.gauges.flush)
 	}
 	return d
 }
@@ -80,9 +79,9 @@ func (m *monitor) problemOf(e *endpoint, now time.Time) string {
 		return len(without(m.endpoints, bad)) >= majority(len(m.endpoints))
 	}
 	asLate := func(o *endpoint) bool {
-		return o.lags(now) && patience.Late*o.late > e.late || o.gauges.flush >= patience.Slow
+		return o.lags(now) && timeouts.Late*o.late > e.late || o.gauges.flush >= timeouts.Slow
 	}
-	asSlow := func(o *endpoint) bool { return o.gauges.flush == 0 || patience.Late*o.gauges.flush > e.gauges.flush }
+	asSlow := func(o *endpoint) bool { return o.gauges.flush == 0 || timeouts.Late*o.gauges.flush > e.gauges.flush }
 	switch {
 	case e.foreign > 0:
 		return "belongs to another etcd"
@@ -96,12 +95,12 @@ func (m *monitor) problemOf(e *endpoint, now time.Time) string {
 		return "has no leader"
 	case e.damage != nil && e.avoided:
 		return "has damaged data"
-	case (e.failed || e.stuck >= minReportedReads) && now.Sub(e.read) >= patience.Silence:
+	case (e.failed || e.stuck >= minReportedReads) && now.Sub(e.read) >= timeouts.Silence:
 		return "answers, but completes no read"
-	case e.gauges.flush >= patience.Slow && minority(asSlow): // reads do not reveal a slow leader, who delays them all
+	case e.gauges.flush >= timeouts.Slow && minority(asSlow): // reads do not reveal a slow leader, who delays them all
 		return "has a much slower disk than the others"
 	case e.lags(now) && e.late >= minReportedReads && minority(asLate):
-		return "has not kept up with the others in the last " + duration.Text(quietPeriod)
+		return "has not kept up with the others in the last " + textfmt.Duration(quietPeriod)
 	}
 	return ""
 }
@@ -115,8 +114,8 @@ func (m *monitor) trouble() error {
 	foreign := without(m.endpoints, func(e *endpoint) bool { return e.foreign < minForeignPolls })
 	switch {
 	case 2*len(foreign) > len(m.endpoints) && !works:
-		return fmt.Errorf("%w; to keep the tree, %s; %s", fault.ErrReplaced, rescue.Steps(rescue.Server{}),
-			rescue.AcceptRestore)
+		return fmt.Errorf("%w; to keep the tree, %s; %s", fault.ErrReplaced, fault.RescueSteps(fault.LostServer{}),
+			fault.AcceptRestore)
 	case refusing >= 0 && !works:
 		return fmt.Errorf("etcd refuses hquorum: %w; %s", m.endpoints[refusing].refusal,
 			cureOfRefusal(m.endpoints[refusing].refusal))

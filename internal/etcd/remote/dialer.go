@@ -6,11 +6,11 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/hquorum/hquorum/internal/base/dns"
+	"github.com/hquorum/hquorum/internal/base/dialer"
 )
 
-// dialer makes the client's connections, and can close those to one endpoint.
-type dialer struct {
+// endpointDialer makes the client's connections, and can close those to one endpoint.
+type endpointDialer struct {
 	open sync.Map // of *dialed
 }
 
@@ -18,15 +18,15 @@ type dialer struct {
 type dialed struct {
 	net.Conn
 	address string
-	dialer  *dialer
+	dialer  *endpointDialer
 }
 
-func (d *dialer) dial(ctx context.Context, address string) (net.Conn, error) {
+func (d *endpointDialer) dial(ctx context.Context, address string) (net.Conn, error) {
 	network, name := "tcp", address
 	if path, ok := strings.CutPrefix(address, "unix:"); ok {
 		network, name = "unix", strings.TrimPrefix(path, "//")
 	}
-	dns.Remember(address)
+	dialer.KeepResolved(address)
 	raw, err := (&net.Dialer{}).DialContext(ctx, network, name)
 	if err != nil {
 		return nil, err
@@ -43,7 +43,7 @@ func (c *dialed) Close() error {
 }
 
 // disconnect closes the connections to an endpoint. Requests that wait there fail, and a watch moves elsewhere.
-func (d *dialer) disconnect(endpoint string) {
+func (d *endpointDialer) disconnect(endpoint string) {
 	d.open.Range(func(key, _ any) bool {
 		if c := key.(*dialed); c.address == addressOf(endpoint) {
 			c.Close() // unread data is of no use

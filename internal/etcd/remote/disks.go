@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/base/patience"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
 )
 
 // diskInterval is the time between two scrapes while reads are slow.
@@ -37,7 +37,7 @@ func (d disk) after(g gauges, now time.Time) disk {
 func (m *monitor) followDisk(e *endpoint, scrape func() gauges) {
 	m.mu.Lock()
 	d, quick := e.disk, slices.ContainsFunc(m.endpoints, func(e *endpoint) bool {
-		return e.works(time.Now()) && e.latency < patience.Slow
+		return e.works(time.Now()) && e.latency < timeouts.Slow
 	})
 	m.mu.Unlock()
 	if quick {
@@ -53,7 +53,7 @@ func (m *monitor) followDisk(e *endpoint, scrape func() gauges) {
 
 // slowestFlush returns the longest flush among the members whose disks work, or 0 unless those are a majority.
 func slowestFlush(all []*endpoint, now time.Time) (slowest time.Duration) {
-	working := without(all, func(e *endpoint) bool { return now.Sub(e.disk.worked) >= patience.Stuck })
+	working := without(all, func(e *endpoint) bool { return now.Sub(e.disk.worked) >= timeouts.Stuck })
 	if len(working) < majority(len(all)) {
 		return 0
 	}

@@ -10,8 +10,7 @@ import (
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	"google.golang.org/grpc"
 
-	"github.com/hquorum/hquorum/internal/base/patience"
-	"github.com/hquorum/hquorum/internal/base/pause"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
 )
 
 const (
@@ -76,29 +75,29 @@ func listAlarms(ctx context.Context, conn grpc.ClientConnInterface) (all []strin
 // keepInventory starts to refresh the facts that operators and compaction need.
 func (m *monitor) keepInventory(conn grpc.ClientConnInterface, files TLS) {
 	m.running.Go(func() {
-		for pause.For(m.ctx, inventoryInterval) == nil {
+		for timeouts.Sleep(m.ctx, inventoryInterval) == nil {
 			m.takeInventory(conn)
 		}
 	})
 	m.running.Go(func() {
-		for pause.For(m.ctx, pollInterval) == nil { // a small quota can fill in seconds
+		for timeouts.Sleep(m.ctx, pollInterval) == nil { // a small quota can fill in seconds
 			m.followHistory(pb.NewKVClient(conn))
 		}
 	})
 	for _, e := range m.endpoints {
 		m.running.Go(func() {
-			for pause.For(m.ctx, diskInterval) == nil {
+			for timeouts.Sleep(m.ctx, diskInterval) == nil {
 				m.followDisk(e, func() gauges {
 					secrets, err := files.config([]string{e.name})
 					if err != nil {
 						return gauges{}
 					}
-					return scrape(m.ctx, secrets, e.name, patience.Stuck) // the metrics wait for a commit
+					return scrape(m.ctx, secrets, e.name, timeouts.Stuck) // the metrics wait for a commit
 				})
 			}
 		})
 		m.running.Go(func() {
-			for pause.For(m.ctx, scrapeInterval) == nil {
+			for timeouts.Sleep(m.ctx, scrapeInterval) == nil {
 				if secrets, err := files.config([]string{e.name}); err == nil {
 					g := scrape(m.ctx, secrets, e.name, pollTimeout)
 					m.update(func() { e.gauges = g.after(e.gauges) })
@@ -109,7 +108,7 @@ func (m *monitor) keepInventory(conn grpc.ClientConnInterface, files TLS) {
 }
 
 func (m *monitor) followHistory(kv pb.KVClient) {
-	ctx, cancel := context.WithTimeout(m.ctx, patience.Silence)
+	ctx, cancel := context.WithTimeout(m.ctx, timeouts.Silence)
 	defer cancel()
 	m.mu.Lock()
 	h := m.history

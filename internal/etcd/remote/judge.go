@@ -8,34 +8,34 @@ import (
 	"github.com/coreos/go-semver/semver"
 	"github.com/dustin/go-humanize"
 
-	"github.com/hquorum/hquorum/internal/etcd/finding"
+	"github.com/hquorum/hquorum/internal/storage/fault"
 )
 
 // judge says what s means for a server with c.
-func (s *survey) judge(c Config) []finding.Finding {
-	return []finding.Finding{
+func (s *survey) judge(c Config) []fault.Finding {
+	return []fault.Finding{
 		s.judgeKind(), s.judgeMembers(), s.judgeProgress(), s.judgeOps(), s.judgeBytes(c), s.judgeLease(),
 		s.judgeAccess(c), s.judgePrefix(c), s.judgeAlarms(), s.judgeSpace(), s.judgeHistory(), s.judgeRoll(),
 	}
 }
 
-func (s *survey) judgeKind() finding.Finding {
-	f := finding.Of("kind", "etcd "+s.oldest.String())
+func (s *survey) judgeKind() fault.Finding {
+	f := fault.NewFinding("kind", "etcd "+s.oldest.String())
 	if s.pd {
 		f.Found = strings.TrimSpace("PD "+s.pdVersion) + ", etcd " + s.oldest.String()
 		f.Note = "its keys are left alone; never turn etcd's auth on, PD fails with it"
 	}
 	switch {
 	case s.oldest.LessThan(semver.Version{Major: 3, Minor: 4}):
-		f.Verdict, f.Note = finding.Refused, "etcd 3.4 is needed"
+		f.Verdict, f.Note = fault.Refused, "etcd 3.4 is needed"
 	case !forProduction(*s.oldest):
-		f.Verdict, f.Note = finding.Risky, "etcd before 3.4.22 and 3.5.6, its own minimum versions for production, "+
+		f.Verdict, f.Note = fault.Risky, "etcd before 3.4.22 and 3.5.6, its own minimum versions for production, "+
 			"can lose or damage data: upgrade it"
 	}
 	return f
 }
 
-func (s *survey) judgeMembers() finding.Finding {
+func (s *survey) judgeMembers() fault.Finding {
 	var silent, apart []string
 	for _, p := range s.endpoints {
 		switch {
@@ -45,7 +45,7 @@ func (s *survey) judgeMembers() finding.Finding {
 			apart = append(apart, p.endpoint)
 		}
 	}
-	f := finding.Of("endpoints", fmt.Sprintf("%d of %d answer", len(s.endpoints)-len(silent), len(s.endpoints)))
+	f := fault.NewFinding("endpoints", fmt.Sprintf("%d of %d answer", len(s.endpoints)-len(silent), len(s.endpoints)))
 	var notes []string
 	if len(silent) > 0 {
 		notes = append(notes, "silent: "+strings.Join(silent, ", "))
@@ -54,33 +54,33 @@ func (s *survey) judgeMembers() finding.Finding {
 		notes = append(notes, "cut off from the others: "+strings.Join(apart, ", "))
 	}
 	if len(notes) > 0 {
-		f.Verdict, f.Note = finding.Unknown, strings.Join(notes, "; ")
+		f.Verdict, f.Note = fault.Unknown, strings.Join(notes, "; ")
 	}
 	if !s.leader() {
-		f.Verdict, f.Note = finding.Unknown, "there is no leader: most of the members are unreachable"
+		f.Verdict, f.Note = fault.Unknown, "there is no leader: most of the members are unreachable"
 	}
 	return f
 }
 
-func (s *survey) judgeProgress() finding.Finding {
+func (s *survey) judgeProgress() fault.Finding {
 	if proxied(s.members) {
-		return finding.Of("progress of watches", "dropped by grpc-proxy").With(finding.Around,
+		return fault.NewFinding("progress of watches", "dropped by grpc-proxy").With(fault.Around,
 			"sync writes a key of its own under the prefix instead")
 	}
 	if progressTrusted(*s.oldest) {
-		return finding.Of("progress of watches", "in order")
+		return fault.NewFinding("progress of watches", "in order")
 	}
-	return finding.Of("progress of watches", "overtakes events").With(finding.Around,
+	return fault.NewFinding("progress of watches", "overtakes events").With(fault.Around,
 		"fixed in etcd 3.4.25 and 3.5.8; sync writes a key of its own under the prefix instead")
 }
 
-func (s *survey) judgeOps() finding.Finding {
-	f := finding.Of("ops in a transaction", fmt.Sprint(s.txnOps))
+func (s *survey) judgeOps() fault.Finding {
+	f := fault.NewFinding("ops in a transaction", fmt.Sprint(s.txnOps))
 	switch {
 	case s.txnOps == 0:
-		f.Found, f.Verdict, f.Note = "?", finding.Unknown, fmt.Sprintf("%d are assumed", externalTxnOps)
+		f.Found, f.Verdict, f.Note = "?", fault.Unknown, fmt.Sprintf("%d are assumed", externalTxnOps)
 	case s.txnOps < leastTxnOps:
-		f.Verdict, f.Note = finding.Refused, fmt.Sprintf("start etcd with --max-txn-ops=%d, its default",
+		f.Verdict, f.Note = fault.Refused, fmt.Sprintf("start etcd with --max-txn-ops=%d, its default",
 			externalTxnOps)
 	case s.txnOps >= mostTxnOps:
 		f.Found = fmt.Sprintf("at least %d", mostTxnOps)
@@ -88,16 +88,16 @@ func (s *survey) judgeOps() finding.Finding {
 	return f
 }
 
-func (s *survey) judgeBytes(c Config) finding.Finding {
+func (s *survey) judgeBytes(c Config) fault.Finding {
 	want := c.wantedBytes()
-	f := finding.Of("bytes in a request", fmt.Sprintf("at least %d", max(want, s.requestBytes)))
+	f := fault.NewFinding("bytes in a request", fmt.Sprintf("at least %d", max(want, s.requestBytes)))
 	switch {
 	case s.requestBytes == 0 && want > externalBytes:
-		f.Found, f.Verdict, f.Note = "?", finding.Unknown, fmt.Sprintf("%d are assumed", externalBytes)
+		f.Found, f.Verdict, f.Note = "?", fault.Unknown, fmt.Sprintf("%d are assumed", externalBytes)
 	case s.requestBytes == 0:
-		f.Found, f.Verdict, f.Note = "?", finding.Unknown, "the default is assumed"
+		f.Found, f.Verdict, f.Note = "?", fault.Unknown, "the default is assumed"
 	case s.requestBytes < want:
-		f.Found, f.Verdict = fmt.Sprint(s.requestBytes), finding.Refused
+		f.Found, f.Verdict = fmt.Sprint(s.requestBytes), fault.Refused
 		f.Note = fmt.Sprintf("a request of --jute-maxbuffer %d does not fit; ", c.MaxBuffer)
 		if s.pd {
 			f.Note += fmt.Sprintf("start a PD newer than 4.0 with max-request-bytes = %d in its TOML file", want)
@@ -111,61 +111,61 @@ func (s *survey) judgeBytes(c Config) finding.Finding {
 	return f
 }
 
-func (s *survey) judgeLease() finding.Finding {
-	f := finding.Of("shortest lease", s.shortestLease.String())
+func (s *survey) judgeLease() fault.Finding {
+	f := fault.NewFinding("shortest lease", s.shortestLease.String())
 	switch {
 	case s.shortestLease == 0:
-		f.Found, f.Verdict = "?", finding.Unknown
+		f.Found, f.Verdict = "?", fault.Unknown
 	case s.shortestLease > 2*time.Second:
-		f.Verdict, f.Note = finding.Around, "sessions still expire to the millisecond; "+
+		f.Verdict, f.Note = fault.Around, "sessions still expire to the millisecond; "+
 			"only the failure of an hquorum server "+
 			"takes that long to detect"
 	}
 	return f
 }
 
-func (s *survey) judgeAccess(c Config) finding.Finding {
+func (s *survey) judgeAccess(c Config) fault.Finding {
 	who := "everybody"
 	if c.User != "" {
 		who = c.User
 	}
-	f := finding.Of("access to "+c.Prefix, "read and write as "+who)
+	f := fault.NewFinding("access to "+c.Prefix, "read and write as "+who)
 	switch {
 	case s.access == nil:
 	case denied(s.access):
-		f.Found, f.Verdict, f.Denied = s.access.Error(), finding.Refused, true
+		f.Found, f.Verdict, f.Denied = s.access.Error(), fault.Refused, true
 		f.Note = fmt.Sprintf("grant the permission to one of the user's roles: etcdctl role grant-permission ROLE "+
 			"--prefix=true readwrite %s; or check --etcd-user and --etcd-password", c.Prefix)
 	default:
-		f.Found, f.Verdict, f.Note = "?", finding.Unknown, s.access.Error()
+		f.Found, f.Verdict, f.Note = "?", fault.Unknown, s.access.Error()
 	}
 	return f
 }
 
-func (s *survey) judgePrefix(c Config) finding.Finding {
-	f := finding.Of("prefix", c.Prefix)
+func (s *survey) judgePrefix(c Config) fault.Finding {
+	f := fault.NewFinding("prefix", c.Prefix)
 	if s.pd && belongsToPD(c.Prefix) {
-		f.Verdict, f.Note = finding.Refused, "PD and its clients keep their own keys there; choose another --prefix, "+
+		f.Verdict, f.Note = fault.Refused, "PD and its clients keep their own keys there; choose another --prefix, "+
 			"such as /hquorum/"
 	}
 	return f
 }
 
-func (s *survey) judgeAlarms() finding.Finding {
-	f := finding.Of("alarms", "none")
+func (s *survey) judgeAlarms() fault.Finding {
+	f := fault.NewFinding("alarms", "none")
 	switch {
 	case len(s.alarms) > 0:
-		f.Found, f.Verdict = strings.Join(s.alarms, ", "), finding.Refused
+		f.Found, f.Verdict = strings.Join(s.alarms, ", "), fault.Refused
 		f.Note = "it refuses writes; " + cureOfAlarms(s.alarms)
 	case s.alarmsErr != nil:
-		f.Found, f.Verdict, f.Note = "?", finding.Unknown, s.alarmsErr.Error()
+		f.Found, f.Verdict, f.Note = "?", fault.Unknown, s.alarmsErr.Error()
 	}
 	return f
 }
 
 // judgeSpace judges the database that is closest to its quota.
-func (s *survey) judgeSpace() finding.Finding {
-	f, fullest := finding.Of("database", "?").With(finding.Unknown, "etcd reports no size, or no quota"), 0.0
+func (s *survey) judgeSpace() fault.Finding {
+	f, fullest := fault.NewFinding("database", "?").With(fault.Unknown, "etcd reports no size, or no quota"), 0.0
 	for _, p := range s.endpoints {
 		d := p.gauges.database(p.status, s.pd)
 		share := float64(d.Size) / float64(d.Quota)
@@ -173,46 +173,46 @@ func (s *survey) judgeSpace() finding.Finding {
 			continue
 		}
 		fullest = share
-		f = finding.Of("database", humanize.IBytes(uint64(d.Size))+" of "+humanize.IBytes(uint64(d.Quota)))
+		f = fault.NewFinding("database", humanize.IBytes(uint64(d.Size))+" of "+humanize.IBytes(uint64(d.Quota)))
 		switch {
 		case d.QuotaAssumed:
-			f = f.With(finding.Unknown, "etcd does not report its quota, so the default is assumed")
+			f = f.With(fault.Unknown, "etcd does not report its quota, so the default is assumed")
 		case d.NearlyFull():
-			f = f.With(finding.Risky, "compact and defragment etcd, or raise its setting quota-backend-bytes")
+			f = f.With(fault.Risky, "compact and defragment etcd, or raise its setting quota-backend-bytes")
 		}
 	}
 	return f
 }
 
-func (s *survey) judgeHistory() finding.Finding {
+func (s *survey) judgeHistory() fault.Finding {
 	const note = "hquorum compacts it if its own revisions fill the quota, and its etcd user may"
 	switch s.history.oldest {
 	case 0:
-		return finding.Of("history", "?").With(finding.Unknown, note)
+		return fault.NewFinding("history", "?").With(fault.Unknown, note)
 	case 1:
-		return finding.Of("history", fmt.Sprintf("never compacted, at revision %d", s.history.last)).
-			With(finding.Good, note)
+		return fault.NewFinding("history", fmt.Sprintf("never compacted, at revision %d", s.history.last)).
+			With(fault.Good, note)
 	}
-	return finding.Of("history", "compacted at least once").With(finding.Good, note)
+	return fault.NewFinding("history", "compacted at least once").With(fault.Good, note)
 }
 
-func (s *survey) judgeRoll() finding.Finding {
+func (s *survey) judgeRoll() fault.Finding {
 	r := callRoll(s.states(), s.members)
-	f := finding.Of("voting members", fmt.Sprint(r.voters))
+	f := fault.NewFinding("voting members", fmt.Sprint(r.voters))
 	switch {
 	case s.members == nil, proxied(s.members):
-		return finding.Of(f.Subject, "?").With(finding.Unknown, "the endpoint does not list etcd's members")
+		return fault.NewFinding(f.Subject, "?").With(fault.Unknown, "the endpoint does not list etcd's members")
 	case r.unlisted != nil:
-		return f.With(finding.Risky, "add "+strings.Join(r.unlisted, ",")+" to --etcd-endpoints")
+		return f.With(fault.Risky, "add "+strings.Join(r.unlisted, ",")+" to --etcd-endpoints")
 	case r.removed != nil:
-		return f.With(finding.Risky, "remove "+strings.Join(r.removed, ",")+" from --etcd-endpoints")
+		return f.With(fault.Risky, "remove "+strings.Join(r.removed, ",")+" from --etcd-endpoints")
 	case !r.direct && len(s.endpoints) < r.voters:
-		return f.With(finding.Unknown, "a load balancer is assumed; without one, list all members in --etcd-endpoints")
+		return f.With(fault.Unknown, "a load balancer is assumed; without one, list all members in --etcd-endpoints")
 	}
 	return f
 }
 
 // usable reports whether a server would start, and could write.
-func (s *survey) usable(findings []finding.Finding) bool {
-	return finding.Refuse(findings) == nil && s.leader()
+func (s *survey) usable(findings []fault.Finding) bool {
+	return fault.Refuse(findings) == nil && s.leader()
 }

@@ -9,7 +9,7 @@ import (
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 
-	"github.com/hquorum/hquorum/internal/etcd/finding"
+	"github.com/hquorum/hquorum/internal/storage/fault"
 )
 
 // TestJudge: what is found out, and what follows.
@@ -20,33 +20,33 @@ func TestJudge(t *testing.T) {
 	for name, c := range map[string]struct {
 		change  func(*survey)
 		subject string
-		want    finding.Verdict
+		want    fault.Verdict
 	}{
-		"all well":               {func(*survey) {}, "kind", finding.Good},
-		"too old":                {func(s *survey) { s.oldest = semver.New("3.3.27") }, "kind", finding.Refused},
-		"old":                    {func(s *survey) { s.oldest = old }, "progress of watches", finding.Around},
-		"not for production":     {func(s *survey) { s.oldest = semver.New("3.5.5") }, "kind", finding.Risky},
-		"just for production":    {func(s *survey) { s.oldest = semver.New("3.5.6") }, "kind", finding.Good},
-		"3.4 not for production": {func(s *survey) { s.oldest = semver.New("3.4.21") }, "kind", finding.Risky},
-		"few ops":                {func(s *survey) { s.txnOps = 8 }, "ops in a transaction", finding.Refused},
-		"many ops":               {func(s *survey) { s.txnOps = mostTxnOps }, "ops in a transaction", finding.Good},
-		"ops not known":          {func(s *survey) { s.txnOps = 0 }, "ops in a transaction", finding.Unknown},
-		"small requests":         {func(s *survey) { s.requestBytes = 1 << 20 }, "bytes in a request", finding.Refused},
+		"all well":               {func(*survey) {}, "kind", fault.Good},
+		"too old":                {func(s *survey) { s.oldest = semver.New("3.3.27") }, "kind", fault.Refused},
+		"old":                    {func(s *survey) { s.oldest = old }, "progress of watches", fault.Around},
+		"not for production":     {func(s *survey) { s.oldest = semver.New("3.5.5") }, "kind", fault.Risky},
+		"just for production":    {func(s *survey) { s.oldest = semver.New("3.5.6") }, "kind", fault.Good},
+		"3.4 not for production": {func(s *survey) { s.oldest = semver.New("3.4.21") }, "kind", fault.Risky},
+		"few ops":                {func(s *survey) { s.txnOps = 8 }, "ops in a transaction", fault.Refused},
+		"many ops":               {func(s *survey) { s.txnOps = mostTxnOps }, "ops in a transaction", fault.Good},
+		"ops not known":          {func(s *survey) { s.txnOps = 0 }, "ops in a transaction", fault.Unknown},
+		"small requests":         {func(s *survey) { s.requestBytes = 1 << 20 }, "bytes in a request", fault.Refused},
 		"slow lease": {func(s *survey) { s.shortestLease = 5 * time.Second }, "shortest lease",
-			finding.Around},
-		"no lease": {func(s *survey) { s.shortestLease = 0 }, "shortest lease", finding.Unknown},
+			fault.Around},
+		"no lease": {func(s *survey) { s.shortestLease = 0 }, "shortest lease", fault.Unknown},
 		"not allowed": {func(s *survey) { s.access = rpctypes.ErrPermissionDenied }, "access to /hquorum/",
-			finding.Refused},
+			fault.Refused},
 		"not answered": {func(s *survey) { s.access = context.DeadlineExceeded }, "access to /hquorum/",
-			finding.Unknown},
+			fault.Unknown},
 		"no leader": {func(s *survey) { s.endpoints[0].status = &pb.StatusResponse{} }, "endpoints",
-			finding.Unknown},
+			fault.Unknown},
 		"one silent": {func(s *survey) {
 			s.endpoints = append(s.endpoints, s.endpoints[0])
 			s.endpoints[1].err = context.DeadlineExceeded
-		}, "endpoints", finding.Unknown},
-		"full":             {func(s *survey) { s.alarms = []string{"NOSPACE"} }, "alarms", finding.Refused},
-		"PD and its clock": {func(s *survey) { s.pd = true }, "prefix", finding.Good},
+		}, "endpoints", fault.Unknown},
+		"full":             {func(s *survey) { s.alarms = []string{"NOSPACE"} }, "alarms", fault.Refused},
+		"PD and its clock": {func(s *survey) { s.pd = true }, "prefix", fault.Good},
 	} {
 		s := base
 		s.endpoints = append(s.endpoints, place)
@@ -56,17 +56,17 @@ func TestJudge(t *testing.T) {
 		for _, f := range findings {
 			if f.Subject == c.subject {
 				found = f.Verdict == c.want
-			} else if f.Verdict == finding.Refused {
+			} else if f.Verdict == fault.Refused {
 				t.Errorf("%s: got %+v; want no other refusal", name, f)
 			}
 		}
 		if !found {
 			t.Errorf("%s: %s is not %s: %+v", name, c.subject, c.want, findings)
 		}
-		if refused := finding.Refuse(findings); (refused != nil) != (c.want == finding.Refused) {
+		if refused := fault.Refuse(findings); (refused != nil) != (c.want == fault.Refused) {
 			t.Errorf("%s: refused with %v", name, refused)
 		}
-		if usable := s.usable(findings); usable == (c.want == finding.Refused || name == "no leader") {
+		if usable := s.usable(findings); usable == (c.want == fault.Refused || name == "no leader") {
 			t.Errorf("%s: usable: %t", name, usable)
 		}
 	}

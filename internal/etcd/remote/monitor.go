@@ -16,10 +16,9 @@ import (
 	health "google.golang.org/grpc/health/grpc_health_v1"
 	"google.golang.org/grpc/status"
 
-	"github.com/hquorum/hquorum/internal/base/patience"
-	"github.com/hquorum/hquorum/internal/base/pause"
-	"github.com/hquorum/hquorum/internal/etcd/fault"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
 	"github.com/hquorum/hquorum/internal/etcd/terms"
+	"github.com/hquorum/hquorum/internal/storage/fault"
 )
 
 const (
@@ -66,7 +65,7 @@ func (m *monitor) start() {
 		m.running.Go(func() { m.poll(e) })
 	}
 	m.running.Go(func() {
-		for pause.For(m.ctx, pollInterval) == nil {
+		for timeouts.Sleep(m.ctx, pollInterval) == nil {
 			m.running.Go(m.race) // races overlap, so that a slow answer still counts
 		}
 	})
@@ -88,7 +87,7 @@ func (m *monitor) toLeader() grpc.ClientConnInterface {
 // poll asks one member for its status until close is called. It disconnects an unreachable member if there are
 // others, because gRPC would wait for 15 s.
 func (m *monitor) poll(e *endpoint) {
-	for restricted := false; pause.For(m.ctx, pollInterval) == nil; {
+	for restricted := false; timeouts.Sleep(m.ctx, pollInterval) == nil; {
 		ctx, cancel := context.WithTimeout(m.ctx, pollTimeout)
 		s, standIn, err := askStatus(ctx, e.conn, restricted)
 		late := timedOut(ctx, err)
@@ -118,7 +117,7 @@ func (m *monitor) justDropped(e *endpoint) bool {
 
 // answersPing makes a call that needs no disk. Any answer, even an error, shows that the connection works.
 func (m *monitor) answersPing(e *endpoint) bool {
-	ctx, cancel := context.WithTimeout(m.ctx, patience.Slow)
+	ctx, cancel := context.WithTimeout(m.ctx, timeouts.Slow)
 	defer cancel()
 	_, err := health.NewHealthClient(e.conn).Check(ctx, &health.HealthCheckRequest{})
 	return !timedOut(ctx, err)
@@ -195,7 +194,7 @@ func (m *monitor) race() {
 				answers++
 			}
 			if deadline == nil && answers == majority(len(m.endpoints)) {
-				deadline = time.After(patience.Late*m.pace(time.Since(sent)) + patience.Slow - time.Since(sent))
+				deadline = time.After(timeouts.Late*m.pace(time.Since(sent)) + timeouts.Slow - time.Since(sent))
 			}
 		case <-deadline:
 			waiting = 0
@@ -222,7 +221,7 @@ func (m *monitor) pace(took time.Duration) time.Duration {
 
 // read makes one linearizable read at an endpoint, and records its outcome.
 func (m *monitor) read(e *endpoint) error {
-	ctx, cancel := context.WithTimeout(m.ctx, patience.Silence)
+	ctx, cancel := context.WithTimeout(m.ctx, timeouts.Silence)
 	defer cancel()
 	sent := time.Now()
 	answer, err := pb.NewKVClient(e.conn).Range(ctx, &pb.RangeRequest{Key: []byte(m.prefix), CountOnly: true})

@@ -19,8 +19,8 @@ import (
 	health "google.golang.org/grpc/health/grpc_health_v1"
 	"google.golang.org/grpc/status"
 
-	"github.com/hquorum/hquorum/internal/base/pause"
-	"github.com/hquorum/hquorum/internal/etcd/fault"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
+	"github.com/hquorum/hquorum/internal/storage/fault"
 )
 
 // behaviour says how long a member takes for a read or a status, and whether it fails.
@@ -92,7 +92,7 @@ func (c scripted) Invoke(ctx context.Context, _ string, _, reply any, _ ...grpc.
 	if err != nil {
 		return err
 	}
-	_ = pause.For(ctx, delay)
+	_ = timeouts.Sleep(ctx, delay)
 	return context.Cause(ctx)
 }
 

@@ -3,7 +3,7 @@ package remote
 import (
 	"context"
 
-	"github.com/hquorum/hquorum/internal/etcd/finding"
+	"github.com/hquorum/hquorum/internal/storage/fault"
 )
 
 // Report is what Check has found.
@@ -12,7 +12,7 @@ type Report struct {
 	Version   string
 	Cluster   uint64
 	Endpoints []Endpoint
-	Findings  []finding.Finding
+	Findings  []fault.Finding
 	Usable    bool
 }
 
@@ -32,7 +32,7 @@ func Check(ctx context.Context, c Config) (Report, error) {
 	}
 	findings := s.judge(c)
 	if found, _ := HasZetcd(ctx, client.KV); found { // the other findings say if etcd does not answer
-		findings = append(findings, finding.Of("zetcd", "has znodes below /zk/").With(finding.Good,
+		findings = append(findings, fault.NewFinding("zetcd", "has znodes below /zk/").With(fault.Good,
 			"hquorum does not read them: docs/etcd.md says how to take them over"))
 	}
 	r := Report{PD: s.pd, Version: s.oldest.String(), Cluster: s.cluster, Findings: findings,

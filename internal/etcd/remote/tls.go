@@ -17,7 +17,7 @@ import (
 
 	"github.com/hquorum/hquorum/certs"
 	"github.com/hquorum/hquorum/internal/base/input"
-	"github.com/hquorum/hquorum/internal/etcd/fault"
+	"github.com/hquorum/hquorum/internal/storage/fault"
 )
 
 // config returns nil when no endpoint wants TLS.

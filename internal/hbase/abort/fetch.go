@@ -9,7 +9,7 @@ import (
 	"slices"
 
 	"github.com/hquorum/hquorum/hbasemodel"
-	"github.com/hquorum/hquorum/internal/base/reach"
+	"github.com/hquorum/hquorum/internal/base/dialer"
 	"github.com/hquorum/hquorum/internal/hbase/webui"
 )
 
@@ -29,7 +29,7 @@ func (o *Options) fetch(
 	if err != nil {
 		return found, err
 	}
-	guess, allowed := reach.Addresses(resolved, o.Origins(ctx)[m.Session], o.Networks)
+	guess, allowed := dialer.AllowedAddresses(resolved, o.Origins(ctx)[m.Session], o.Networks)
 	if guess.IsValid() {
 		allowed = slices.Insert(allowed, 0, guess)
 	}

@@ -14,8 +14,8 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbaserpc"
-	"github.com/hquorum/hquorum/internal/base/pause"
 	"github.com/hquorum/hquorum/internal/base/supervisor"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
 	"github.com/hquorum/hquorum/internal/hbase/webui"
 )
 
@@ -75,7 +75,7 @@ func Watch(ctx context.Context, o Options) {
 	var requests supervisor.Group
 	clusters, turns := map[string]*cluster{}, make(chan struct{}, maxRequests)
 	events := o.Model.Subscribe(o.Model.LastEvent())
-	for pause.For(ctx, minInterval) == nil {
+	for timeouts.Sleep(ctx, minInterval) == nil {
 		awaitExit(ctx, events)
 		present := map[string]bool{}
 		for _, found := range o.Model.Clusters() {

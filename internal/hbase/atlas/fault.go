@@ -9,9 +9,8 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/hbaserpc"
-	"github.com/hquorum/hquorum/internal/base/advice"
+	"github.com/hquorum/hquorum/internal/base/textfmt"
 	"github.com/hquorum/hquorum/internal/hbase/lookup"
-	"github.com/hquorum/hquorum/internal/hbase/visitor"
 	"github.com/hquorum/hquorum/locate"
 )
 
@@ -57,7 +56,7 @@ func Explain(err error) Fault {
 	var master *catalog.MasterError
 	switch {
 	case errors.Is(err, errProtected):
-		return Fault{Kind: Protected, Check: visitor.Advice()}
+		return Fault{Kind: Protected, Check: textfmt.VisitorAdvice()}
 	case errors.Is(err, ErrBusy):
 		return Fault{Kind: Busy, Check: "ask again in a moment; if it stays so, a program asks without a pause"}
 	case errors.Is(err, hbasemodel.ErrNoCluster) && !errors.Is(err, locate.ErrMeta) && !errors.Is(err, catalog.ErrNoMaster):
@@ -65,14 +64,14 @@ func Explain(err error) Fault {
 	case errors.Is(err, locate.ErrQuorum):
 		return Fault{Kind: QuorumAway, What: "the quorum", Check: "do the quorum's servers run, with a majority " +
 			"(echo srvr | nc HOST 2181)? is the address right? does an hquorum reach its etcd (GET /readyz on its " +
-			advice.Either("--admin-listen", "admin port") + ", hquorum check-backend)?"}
+			textfmt.FlagOrField("--admin-listen", "admin port") + ", hquorum check-backend)?"}
 	case errors.As(err, &meta) && meta.Gone:
 		return Fault{Kind: MetaGone, What: metaServer.name, Server: meta.Server, Check: "hquorum rs --dead says why it went; a master moves hbase:meta within a minute: is one active (hquorum masters)?"}
 	case errors.As(err, &meta):
 		return metaServer.fault(meta.Server, meta.Err)
 	case errors.Is(err, locate.ErrUnassigned):
 		return Fault{Kind: MetaUnknown, What: "hbase:meta", Check: "is a master active (hquorum masters)? " +
-			"is it ready (hquorum doctor)? is " + advice.Either("--cluster", "the parent") +
+			"is it ready (hquorum doctor)? is " + textfmt.FlagOrField("--cluster", "the parent") +
 			" right (zookeeper.znode.parent)?"}
 	case errors.Is(err, locate.ErrMeta):
 		return Fault{Kind: MetaFailed, What: "hbase:meta", Check: "hquorum meta and hquorum doctor say what the quorum knows of it"}
@@ -128,12 +127,12 @@ func unproved(err error) string {
 	case errors.As(err, new(*lookup.UntrustedError)):
 		return lookup.TrustAdvice()
 	case hbaserpc.HasClass(err, hbaserpc.AccessDenied):
-		return "HBase requires Kerberos: " + advice.Either(
+		return "HBase requires Kerberos: " + textfmt.FlagOrField(
 			"run kinit, or pass --keytab FILE; add --hbase-principal if its servers are not "+
 				hbaserpc.DefaultPrincipal+", and --krb5-conf if that file is not in /etc",
 			"set Authentication and Credentials in lookout.Options.RPC")
 	case errors.Is(err, hbaserpc.ErrAuthentication):
-		return "check " + advice.Either(
+		return "check " + textfmt.FlagOrField(
 			"your ticket (kinit, --keytab), the servers' principal (--hbase-principal) and --krb5-conf, or for "+
 				"TLS --hbase-cacert and --hbase-cert",
 			"the credentials, the servers' principal and TLS in lookout.Options.RPC",

@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/internal/base/textfmt"
 	"github.com/hquorum/hquorum/internal/hbase/traffic"
-	"github.com/hquorum/hquorum/internal/hbase/visitor"
 )
 
 // Casual reports whether a refusal may be that of a port scanner: the client has shown neither credentials nor a
@@ -20,7 +20,7 @@ func Casual(r traffic.RefusedLogin) bool {
 func Unread(c *hbasemodel.Cluster) string {
 	switch {
 	case len(c.Hidden) == 0 && c.Withheld:
-		return "Names from HBase's own servers are " + visitor.Hidden + "; " + visitor.Advice()
+		return "Names from HBase's own servers are " + textfmt.HiddenFromVisitors + "; " + textfmt.VisitorAdvice()
 	case len(c.Hidden) == 0:
 		return ""
 	}
@@ -30,7 +30,7 @@ func Unread(c *hbasemodel.Cluster) string {
 		names += " and more"
 	}
 	if c.Withheld {
-		return "Protected in " + c.Parent + ", and " + visitor.Hidden + ": " + names + "; " + visitor.Advice()
+		return "Protected in " + c.Parent + ", and " + textfmt.HiddenFromVisitors + ": " + names + "; " + textfmt.VisitorAdvice()
 	}
-	return "ACLs hide " + names + " in " + c.Parent + "; " + visitor.LogIn()
+	return "ACLs hide " + names + " in " + c.Parent + "; " + textfmt.LoginAdvice()
 }

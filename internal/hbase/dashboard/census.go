@@ -6,7 +6,7 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
-	"github.com/hquorum/hquorum/internal/base/english"
+	"github.com/hquorum/hquorum/internal/base/textfmt"
 	"github.com/hquorum/hquorum/internal/hbase/report"
 	"github.com/hquorum/hquorum/internal/hbase/symptom"
 )
@@ -52,7 +52,7 @@ func (v *pageView) RegionsOf(t *hbasemodel.Table) (all []cause) {
 		if g.Table != t.Name {
 			continue
 		}
-		state := cause{english.Number(g.Count) + " " + describeFault(g.Fault), "critical"}
+		state := cause{textfmt.Number(g.Count) + " " + describeFault(g.Fault), "critical"}
 		if g.Fault == symptom.RegionInTransition {
 			state.Class = "warning"
 		}

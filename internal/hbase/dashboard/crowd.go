@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/base/pause"
 	"github.com/hquorum/hquorum/internal/base/supervisor"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
 )
 
 const (
@@ -52,7 +52,7 @@ func (s *stream) keepAlive(ctx context.Context) (stop func()) {
 		if s.sent.IsZero() { // a tab in the background takes only the first update, so that should be a real one
 			wait = calm
 		}
-		for ; pause.For(ctx, wait) == nil; wait = calm {
+		for ; timeouts.Sleep(ctx, wait) == nil; wait = calm {
 			// If this fails, the next real update fails too.
 			_ = s.update(update{Now: s.board.now().UnixMilli(), Outdated: s.outdated})
 		}

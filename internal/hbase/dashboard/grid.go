@@ -9,7 +9,7 @@ import (
 	"sync"
 
 	"github.com/hquorum/hquorum/hbasemodel"
-	"github.com/hquorum/hquorum/internal/base/english"
+	"github.com/hquorum/hquorum/internal/base/textfmt"
 	"github.com/hquorum/hquorum/internal/hbase/condition"
 	"github.com/hquorum/hquorum/internal/hbase/kinship"
 )
@@ -183,10 +183,10 @@ func (k keptGrid) tiles() []tile {
 			t.Trouble = string(k.troubles[r.Name])
 			t.Meta = k.meta != nil && k.meta.Server == r.Server
 			if n, known := k.requests[r.Name]; known && t.Trouble == "" {
-				t.Requests = english.Number(n) + " req/s"
+				t.Requests = textfmt.Number(n) + " req/s"
 			}
 			if n := r.Counted(k.census).Regions; n != nil {
-				t.Regions, t.Idle = english.Count(*n, "region", "regions"), *n == 0
+				t.Regions, t.Idle = textfmt.Count(*n, "region", "regions"), *n == 0
 			}
 		}
 		words := []string{address(r), t.Left, t.Trouble, t.Regions, t.Requests}

@@ -5,7 +5,7 @@ import (
 	"sort"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/base/duration"
+	"github.com/hquorum/hquorum/internal/base/textfmt"
 	"github.com/hquorum/hquorum/internal/hbase/doctor"
 	"github.com/hquorum/hquorum/internal/hbase/incident"
 	"github.com/hquorum/hquorum/internal/hbase/lookout"
@@ -83,7 +83,7 @@ func (n incidentView) Stripes() (all []stripe) {
 			lasted := p.Until.Sub(p.From)
 			width := max(lasted.Seconds()*scale, minProblemWidth)
 			x := min(p.From.Sub(from).Seconds()*scale, barWidth-width)
-			all = append(all, stripe{x, width, m.Level, m.Name + " for " + duration.Text(lasted), n.outageIn(p)})
+			all = append(all, stripe{x, width, m.Level, m.Name + " for " + textfmt.Duration(lasted), n.outageIn(p)})
 			drawn = x + width
 		}
 	}

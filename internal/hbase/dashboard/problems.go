@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/base/english"
+	"github.com/hquorum/hquorum/internal/base/textfmt"
 	"github.com/hquorum/hquorum/internal/hbase/doctor"
 )
 
@@ -28,7 +28,7 @@ func (c *chart) addProblems(found *doctor.Anomalies, latest bool) {
 		if a.Severity == doctor.Info || outside || slices.ContainsFunc(c.Problems, same) {
 			return
 		}
-		s := c.stretch(a.Since, until, english.Capital(string(a.Severity))+": "+a.Message)
+		s := c.stretch(a.Since, until, textfmt.Capitalize(string(a.Severity))+": "+a.Message)
 		s.Width = max(s.Width, minProblemWidth)
 		s.X = min(s.X, laneWidth-s.Width)
 		c.Problems = append(c.Problems, problemSpan{s, a.Severity, id})

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/base/pause"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
 )
 
 // How a stream is paced.
@@ -123,7 +123,7 @@ func await(ctx context.Context, next func(context.Context) error, wait time.Dura
 	if next(waiting) != nil { // the time is up
 		return ctx.Err()
 	}
-	return pause.For(ctx, together)
+	return timeouts.Sleep(ctx, together)
 }
 
 // look sends what is not as the reader has it. It gives how long a card that is

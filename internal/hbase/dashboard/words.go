@@ -12,8 +12,7 @@ import (
 	"github.com/dustin/go-humanize"
 
 	"github.com/hquorum/hquorum/hbasemodel/payload"
-	"github.com/hquorum/hquorum/internal/base/duration"
-	"github.com/hquorum/hquorum/internal/base/english"
+	"github.com/hquorum/hquorum/internal/base/textfmt"
 	"github.com/hquorum/hquorum/internal/hbase/chronicle"
 	"github.com/hquorum/hquorum/internal/hbase/condition"
 	"github.com/hquorum/hquorum/internal/hbase/incident"
@@ -32,16 +31,16 @@ var words = template.FuncMap{
 	"leaver":  leaverOf,
 	"when":    whenLost,
 	"fault":   describeFault,
-	"number":  english.Number,
-	"times":   english.Times,
+	"number":  textfmt.Number,
+	"times":   textfmt.Times,
 	"minus":   func(a, b int64) int64 { return a - b },
-	"capital": english.Capital,
+	"capital": textfmt.Capitalize,
 	"short":   short,
 	"visible": visible,
 	"count":   count,
-	"many":    english.Count,
+	"many":    textfmt.Count,
 	"bytes":   func(n int64) string { return humanize.IBytes(uint64(n)) },
-	"ms":      func(ms int64) string { return duration.Text(time.Duration(ms) * time.Millisecond) },
+	"ms":      func(ms int64) string { return textfmt.Duration(time.Duration(ms) * time.Millisecond) },
 	"text":    text,
 	"hex":     func(n int64) string { return fmt.Sprintf("0x%x", n) },
 	"join":    func(parts []string) string { return strings.Join(parts, ", ") },

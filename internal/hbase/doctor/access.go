@@ -8,8 +8,7 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel"
-	"github.com/hquorum/hquorum/internal/base/advice"
-	"github.com/hquorum/hquorum/internal/base/english"
+	"github.com/hquorum/hquorum/internal/base/textfmt"
 	"github.com/hquorum/hquorum/internal/hbase/condition"
 	"github.com/hquorum/hquorum/internal/hbase/traffic"
 )
@@ -45,7 +44,7 @@ func access(t Thresholds) []Rule {
 			When: "hquorum has refused the login of a master or region server, by SASL or TLS.",
 			Explanation: "A server that cannot log in loses its session and its znode, even if its process runs " +
 				"on. A new process is refused for the same reason, and exits.",
-			Advice: advice.Serve(loginAdvice),
+			Advice: textfmt.ServeFlags(loginAdvice),
 			look:   &look{needs: attempts, check: refusedServers},
 		},
 	}
@@ -86,7 +85,7 @@ func mismatches(x *examination) {
 		f := finding{
 			subject: root, znodes: few(l.paths),
 			summary: fmt.Sprintf("%s looked for HBase under %s (%s), but this cluster is under %s",
-				some(l.addresses), root, english.Times(l.count), x.parent),
+				some(l.addresses), root, textfmt.Times(l.count), x.parent),
 		}
 		for _, p := range x.Snapshot.Replication.Peers.Rows {
 			if strings.HasSuffix(p.ClusterKey, root) { // its region servers are the clients

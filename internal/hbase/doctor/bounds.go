@@ -7,7 +7,7 @@ import (
 	"github.com/dustin/go-humanize"
 
 	"github.com/hquorum/hquorum/hbasemodel"
-	"github.com/hquorum/hquorum/internal/base/advice"
+	"github.com/hquorum/hquorum/internal/base/textfmt"
 )
 
 // bounds are the rules about what comes close to a limit of ZooKeeper's.
@@ -20,7 +20,7 @@ func bounds(t Thresholds) []Rule {
 			Explanation: "The names of a znode's children come in one reply, which must not be longer than jute.maxbuffer: 1 MiB in a client by default. If it is longer, the " +
 				"client drops the connection, tries again, and fails again. HMasters have failed to start because of a long list of regions in transition.",
 			Advice: "Raise jute.maxbuffer in the quorum and in every client: `-Djute.maxbuffer=4194304` in " +
-				"HBASE_OPTS. A ZooKeeper does not report its setting, so there, add " + advice.Silence("B1") +
+				"HBASE_OPTS. A ZooKeeper does not report its setting, so there, add " + textfmt.SilenceOption("B1") +
 				". Then find out why " +
 				"the znodes pile up. Do not delete replication queues or WAL tasks by hand: that can lose edits.",
 			look: &look{check: longListings},
@@ -34,7 +34,7 @@ func bounds(t Thresholds) []Rule {
 			Advice: "To see the data, run `hquorum znode PATH`. HBase's own znodes stay below 100 KiB, except for access rights and groups of very many tables or servers. " +
 				"Larger ones usually come from a program that uses the quorum to store data. Move that data " +
 				"elsewhere, or silence this check for the znode: " +
-				advice.Either("", "add ") + advice.Silence("B2=PATH") + ".",
+				textfmt.FlagOrField("", "add ") + textfmt.SilenceOption("B2=PATH") + ".",
 			look: &look{check: largeZnodes},
 		},
 		{

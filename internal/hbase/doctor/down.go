@@ -5,8 +5,7 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel"
-	"github.com/hquorum/hquorum/internal/base/advice"
-	"github.com/hquorum/hquorum/internal/base/english"
+	"github.com/hquorum/hquorum/internal/base/textfmt"
 	"github.com/hquorum/hquorum/internal/hbase/condition"
 )
 
@@ -34,7 +33,7 @@ func serversDown(x *examination) {
 	}
 	who := "Region server " + names[0]
 	if len(down) > 1 {
-		who, f.detail = english.Number(len(down))+" region servers", " They are "+some(names)+"."
+		who, f.detail = textfmt.Number(len(down))+" region servers", " They are "+some(names)+"."
 	}
 	if len(x.servers) == 0 && x.Snapshot.Cluster.Up {
 		f.severity = Critical
@@ -97,5 +96,5 @@ func (x *examination) wayOut() string {
 		return ""
 	}
 	return " If you have given this cluster up, name only the others in " +
-		advice.Either("hquorum's --znode-parent", "lookout.Options.Parents") + "."
+		textfmt.FlagOrField("hquorum's --znode-parent", "lookout.Options.Parents") + "."
 }

@@ -5,8 +5,7 @@ import (
 	"slices"
 
 	"github.com/hquorum/hquorum/hbasemodel"
-	"github.com/hquorum/hquorum/internal/base/duration"
-	"github.com/hquorum/hquorum/internal/base/english"
+	"github.com/hquorum/hquorum/internal/base/textfmt"
 	"github.com/hquorum/hquorum/internal/hbase/condition"
 	"github.com/hquorum/hquorum/internal/hbase/kinship"
 )
@@ -63,8 +62,8 @@ func massExpiry(x *examination) {
 		x.add(f)
 		return
 	}
-	f.summary = fmt.Sprintf("%s %s within %s of each other", english.Capital(who), what,
-		duration.Text(max(mass[0].Left.Sub(f.since), millis(1))))
+	f.summary = fmt.Sprintf("%s %s within %s of each other", textfmt.Capitalize(who), what,
+		textfmt.Duration(max(mass[0].Left.Sub(f.since), millis(1))))
 	if len(bonds) == 0 { // otherwise what they share says more than a few names
 		f.summary += ": " + some(names)
 	}

@@ -6,13 +6,13 @@ import (
 	"slices"
 
 	"github.com/hquorum/hquorum/hbasemodel/payload"
-	"github.com/hquorum/hquorum/internal/base/advice"
+	"github.com/hquorum/hquorum/internal/base/textfmt"
 	"github.com/hquorum/hquorum/internal/hbase/symptom"
 )
 
 // faults returns the rules for region servers that answer, but fail their clients.
 func faults() []Rule {
-	needsCounters := " This needs " + advice.Counters() + "."
+	needsCounters := " This needs " + textfmt.CountersOption() + "."
 	check := func(kinds ...symptom.FaultKind) *look {
 		return &look{needs: probes, repaired: true, check: func(x *examination) { x.reportFaults(kinds) }}
 	}
@@ -20,7 +20,7 @@ func faults() []Rule {
 		{
 			ID: "C6", Name: "reads-fail", Severity: Critical, outage: canCause,
 			When: "hquorum's own reads of a region fail for 10 s. It reads a few regions at a time, in turn. " +
-				"With " + advice.Counters() + ", it is a warning if a server only counts broken scans or wrong " +
+				"With " + textfmt.CountersOption() + ", it is a warning if a server only counts broken scans or wrong " +
 				"checksums, in three readings.",
 			Explanation: "A region is open, but answers reads with an error. HBase does not repair that by itself.",
 			Advice: "Search the server's log for the exception. `hdfs fsck` on hbase.rootdir finds lost and corrupt " +
@@ -30,7 +30,7 @@ func faults() []Rule {
 		{
 			ID: "C7", Name: "writes-rejected", Severity: Warning, outage: cannotCause,
 			When: "A server enforces a space quota, or counts new RegionTooBusyExceptions in three readings. " +
-				"The latter needs " + advice.Counters() + ".",
+				"The latter needs " + textfmt.CountersOption() + ".",
 			Explanation: "HBase rejects writes to a region whose memstore is full, and to a table that exceeds its " +
 				"space quota.",
 			Advice: "Search the server's log for \"Over memstore limit\" and \"too many store files\", which name " +

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/hquorum/hquorum/hbasemodel/payload"
-	"github.com/hquorum/hquorum/internal/base/english"
+	"github.com/hquorum/hquorum/internal/base/textfmt"
 	"github.com/hquorum/hquorum/internal/hbase/kinship"
 )
 
@@ -26,9 +26,9 @@ func (x *examination) fold(r Rule, all []Anomaly, folded bool) []Anomaly {
 	switch together := x.togetherOf(r); { // the first one may become the headline
 	case len(all) < 2:
 	case together != "":
-		all[0].Summary = english.Number(len(all)) + " servers " + together
+		all[0].Summary = textfmt.Number(len(all)) + " servers " + together
 	default:
-		all[0].Summary += " (one of " + english.Number(len(all)) + " such cases)"
+		all[0].Summary += " (one of " + textfmt.Number(len(all)) + " such cases)"
 	}
 	if len(all) == 0 || len(all) <= maxUnfolded && !folded {
 		return all

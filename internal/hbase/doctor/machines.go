@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/hquorum/hquorum/internal/base/duration"
+	"github.com/hquorum/hquorum/internal/base/textfmt"
 )
 
 func unreachableMachines(x *examination) {
@@ -14,10 +14,10 @@ func unreachableMachines(x *examination) {
 		}
 		f := finding{subject: s.Servers[0], since: s.MachineLost, znodes: few(s.Ephemerals)}
 		f.summary = fmt.Sprintf("The machine of %s does not answer: no member has reached it for %s",
-			short(f.subject), duration.Text(max(x.Asked.Sub(s.MachineLost), 0)))
+			short(f.subject), textfmt.Duration(max(x.Asked.Sub(s.MachineLost), 0)))
 		if s.Spared != "" {
 			f.detail += fmt.Sprintf(" hquorum waits for the session timeout of %s, because %s.",
-				duration.Text(millis(s.TimeoutMs)), s.Spared)
+				textfmt.Duration(millis(s.TimeoutMs)), s.Spared)
 		}
 		if host, _, named := strings.Cut(f.subject, ","); named && plainHost(host) {
 			f.detail += " If the machine is off, run `hquorum expire " + host + "`."

@@ -7,7 +7,7 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
-	"github.com/hquorum/hquorum/internal/base/duration"
+	"github.com/hquorum/hquorum/internal/base/textfmt"
 	"github.com/hquorum/hquorum/internal/hbase/condition"
 )
 
@@ -190,7 +190,7 @@ func noMaster(x *examination) {
 		f.since = later(last.Until, x.Snapshot.Cluster.UpSince)
 		f.detail += departed(left)
 		if x.gaveUp(last) {
-			f.detail += " It was active for only " + duration.Text(last.Until.Sub(last.Since)) + "."
+			f.detail += " It was active for only " + textfmt.Duration(last.Until.Sub(last.Since)) + "."
 			f.advice = fixStart
 		}
 	}
@@ -324,7 +324,7 @@ func flapping(x *examination) {
 		x.add(finding{
 			subject: x.path("master"), since: last, znodes: []string{x.path("master")}, extent: len(servers),
 			summary: fmt.Sprintf("%s masters were elected within %s, none of them after an orderly exit",
-				elected, duration.Text(x.t.ElectionsWithin)),
+				elected, textfmt.Duration(x.t.ElectionsWithin)),
 			detail: " The latest first: " + some(servers) + ".",
 		})
 	}

@@ -8,11 +8,10 @@ import (
 	"strings"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/base/advice"
-	"github.com/hquorum/hquorum/internal/base/duration"
-	"github.com/hquorum/hquorum/internal/etcd/rescue"
+	"github.com/hquorum/hquorum/internal/base/textfmt"
 	"github.com/hquorum/hquorum/internal/hbase/membership"
 	"github.com/hquorum/hquorum/internal/member/fitness"
+	"github.com/hquorum/hquorum/internal/storage/fault"
 )
 
 const (
@@ -236,7 +235,7 @@ var memberRules = slices.Concat([]Rule{
 func MemberRules() []Rule {
 	all := withMillis(slices.Clone(memberRules))
 	for i := range all {
-		all[i].When, all[i].Advice = advice.Serve(all[i].When), advice.Serve(all[i].Advice)
+		all[i].When, all[i].Advice = textfmt.ServeFlags(all[i].When), textfmt.ServeFlags(all[i].Advice)
 	}
 	return all
 }
@@ -263,7 +262,7 @@ const lastResort = "Only if their disks are lost for good, stop all members, and
 var startEtcd = "Start the missing members of your etcd or PD, or repair their disks or the network to " +
 	"them. hquorum continues by itself. If they have been replaced, update --etcd-endpoints. If their data is " +
 	"lost, rebuild etcd. If hquorum's servers keep no history in a --data-dir, stop none of them: Q15 will say " +
-	"what to do. Otherwise " + rescue.Steps(rescue.Server{History: "/var/lib/hquorum/history"}) + "."
+	"what to do. Otherwise " + fault.RescueSteps(fault.LostServer{History: "/var/lib/hquorum/history"}) + "."
 
 // adviceFor returns the advice for a member of m that does not count, or "" if that of the rule applies.
 func adviceFor(m *membership.Membership, member membership.Member) string {
@@ -474,7 +473,7 @@ func clocksDiffer(m *membership.Membership, _ time.Time) []finding {
 		return nil
 	}
 	return []finding{{subject: "quorum", summary: fmt.Sprintf("The clock of %s is %s ahead of the clock of %s",
-		last.Name, duration.Text(apart), first.Name)}}
+		last.Name, textfmt.Duration(apart), first.Name)}}
 }
 
 func unlisted(m *membership.Membership, _ time.Time) (all []finding) {

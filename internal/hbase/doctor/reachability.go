@@ -8,7 +8,7 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
-	"github.com/hquorum/hquorum/internal/base/advice"
+	"github.com/hquorum/hquorum/internal/base/textfmt"
 	"github.com/hquorum/hquorum/internal/hbase/condition"
 	"github.com/hquorum/hquorum/internal/hbase/symptom"
 )
@@ -75,7 +75,7 @@ const setHostname = "hbase.unsafe.regionserver.hostname (before 2.4: hbase.regio
 // checkAddress is the advice for a server that connects from another address than it has registered.
 func checkAddress() string {
 	return "Behind NAT or a NodePort, this is normal: add that network to " +
-		advice.Either("--crash-detection-networks", "lookout.Options.Networks") +
+		textfmt.FlagOrField("--crash-detection-networks", "lookout.Options.Networks") +
 		", so that hquorum can call the server. If the address is wrong, set " + setHostname
 }
 

@@ -11,8 +11,7 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
-	"github.com/hquorum/hquorum/internal/base/advice"
-	"github.com/hquorum/hquorum/internal/base/duration"
+	"github.com/hquorum/hquorum/internal/base/textfmt"
 	"github.com/hquorum/hquorum/internal/hbase/servername"
 )
 
@@ -112,7 +111,7 @@ func regionServers(t Thresholds) []Rule {
 			ID: "R9", Name: "crash-unseen", Severity: Info, outage: cannotCause,
 			When: "hquorum cannot or may not connect to a server's RPC port, a proxy answers for that port, a " +
 				"firewall hides whether one does, or hquorum cannot keep the connection that " +
-				advice.Serve("--unreachable-timeout") + " needs.",
+				textfmt.ServeFlags("--unreachable-timeout") + " needs.",
 			Explanation: "To notice that a server has crashed, hquorum connects to the RPC port that the server's " +
 				"znode names. That does not work for this one. So if it crashes, hquorum notices it only " +
 				"after the session's timeout, and until then its regions are offline.",
@@ -132,7 +131,7 @@ func regionServers(t Thresholds) []Rule {
 			Advice: "Start the server again, and find the proxy or firewall that was between it and hquorum. " +
 				"hquorum recognizes only a proxy that takes all ports, including port 4. When the mistake " +
 				"cannot happen again, run `hquorum crash-detection resume` on a machine of the quorum. If it can, " +
-				"also start all hquorum servers with " + advice.Serve("--crash-detection=false") + ".",
+				"also start all hquorum servers with " + textfmt.ServeFlags("--crash-detection=false") + ".",
 			look: &look{needs: attempts, check: wrongVerdicts},
 		},
 		{
@@ -141,7 +140,7 @@ func regionServers(t Thresholds) []Rule {
 			Explanation: "The machine has lost power or its network. This is not a pause, during which the kernel " +
 				"would still answer. HBase replaces the server only when its session has ended.",
 			Advice: "Check the machine and its switch. If you know that it is off, run `hquorum expire HOST` on a " +
-				"machine of the quorum. With " + advice.Serve("--unreachable-timeout") +
+				"machine of the quorum. With " + textfmt.ServeFlags("--unreachable-timeout") +
 				", hquorum does that by itself.",
 			look: &look{needs: sessions, urgent: true, check: unreachableMachines, together: "are unreachable"},
 		},
@@ -162,7 +161,7 @@ func regionServers(t Thresholds) []Rule {
 				"server. This is reported for 24 hours, unless the server was decommissioned before it left.",
 			Advice: "Check the logs of the servers that are down, and start them again. If one is gone for good, run " +
 				"`clear_deadservers` in `hbase shell`. If the master has changed since, add " +
-				advice.Silence("R13=HOST") + " instead.",
+				textfmt.SilenceOption("R13=HOST") + " instead.",
 			look: &look{repaired: true, check: serversDown},
 		},
 	}
@@ -273,8 +272,8 @@ func shortTimeouts(x *examination) {
 			who = fmt.Sprintf("%d servers have", n)
 		}
 		x.add(finding{
-			subject: "timeout of " + duration.Text(millis(timeout)),
-			summary: fmt.Sprintf("%s a session timeout of only %s", who, duration.Text(millis(timeout))),
+			subject: "timeout of " + textfmt.Duration(millis(timeout)),
+			summary: fmt.Sprintf("%s a session timeout of only %s", who, textfmt.Duration(millis(timeout))),
 		})
 	}
 }

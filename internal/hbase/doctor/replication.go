@@ -9,8 +9,7 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
-	"github.com/hquorum/hquorum/internal/base/advice"
-	"github.com/hquorum/hquorum/internal/base/duration"
+	"github.com/hquorum/hquorum/internal/base/textfmt"
 	"github.com/hquorum/hquorum/internal/hbase/inventory"
 )
 
@@ -72,7 +71,7 @@ func replication(t Thresholds) []Rule {
 				"(ReplicationSourceManager). This is about 20 s after the quorum has gone. Without peers, it waits for its session's timeout.",
 			Advice: "Restart the quorum's servers one at a time. If there is only one, it has to be back within 15 s. To outlast a minute, set zookeeper.recovery.retry to " +
 				"5 in the region servers' hbase-site.xml. The default is 3. hquorum cannot see that setting, so " +
-				"add " + advice.Silence("P6") + " afterwards.",
+				"add " + textfmt.SilenceOption("P6") + " afterwards.",
 			look: &look{check: needQuorum},
 		},
 		{
@@ -84,9 +83,9 @@ func replication(t Thresholds) []Rule {
 				"assumes that HBase has the quorum's jute.maxbuffer.",
 			Advice: "Do not stop the queue's server. Let the peer catch up (`enable_peer` in `hbase shell`). " +
 				"Otherwise raise jute.maxbuffer to more than twice the claim's size, first in " +
-				"the quorum (" + advice.Serve("--jute-maxbuffer") + ") and then in " +
+				"the quorum (" + textfmt.ServeFlags("--jute-maxbuffer") + ") and then in " +
 				"HBASE_OPTS (`-Djute.maxbuffer=16777216`). A ZooKeeper " +
-				"does not report its setting, so there, add " + advice.Silence("P7") + " afterwards." + keepPeer,
+				"does not report its setting, so there, add " + textfmt.SilenceOption("P7") + " afterwards." + keepPeer,
 			look: &look{check: longQueues},
 		},
 	}
@@ -181,7 +180,7 @@ func stalled(x *examination) {
 		return "peer " + q.Peer, shipping[q.Peer] && q.OwnerLives && x.standsStill(q)
 	}
 	x.addBacklogs(still, func(peer string, b *backlog) string {
-		return fmt.Sprintf("Nothing was shipped to %s for %s from %s", peer, duration.Text(x.t.StalePosition), b)
+		return fmt.Sprintf("Nothing was shipped to %s for %s from %s", peer, textfmt.Duration(x.t.StalePosition), b)
 	})
 }
 

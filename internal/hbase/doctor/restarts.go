@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel"
-	"github.com/hquorum/hquorum/internal/base/duration"
+	"github.com/hquorum/hquorum/internal/base/textfmt"
 )
 
 // loop is a pattern of restarts: so many lives in a row, each shorter than a limit.
@@ -79,7 +79,7 @@ func restartLoops(x *examination) {
 			f := finding{subject: address, about: []string{s.last.Name}, since: s.first.Left}
 			f.summary = address + " restarts again and again"
 			f.detail = fmt.Sprintf(" It has left %d times in a row, lately within %s of its start. The last time: %s.",
-				s.lives, duration.Text(s.longest), s.last.Explanation)
+				s.lives, textfmt.Duration(s.longest), s.last.Explanation)
 			if l.failures || s.last.Exit == hbasemodel.ExitStopped {
 				f.severity = Warning
 			}

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/hquorum/hquorum/hbasemodel"
-	"github.com/hquorum/hquorum/internal/base/advice"
+	"github.com/hquorum/hquorum/internal/base/textfmt"
 	"github.com/hquorum/hquorum/internal/hbase/condition"
 )
 
@@ -14,7 +14,7 @@ func fixRoot() string {
 	return "Kill HBase's servers, and repair nothing. If the earlier files still exist, correct hbase.rootdir or " +
 		"its mount, and start HBase. If they are gone, as after formatting HDFS, set both hbase.rootdir and " +
 		"zookeeper.znode.parent to new values, and start HBase. Give hquorum that parent in " +
-		advice.Either("--znode-parent", "its options") + "."
+		textfmt.FlagOrField("--znode-parent", "its options") + "."
 }
 
 func checkRoot() string {

@@ -5,7 +5,7 @@ import (
 	"fmt"
 
 	"github.com/hquorum/hquorum/hbasemodel"
-	"github.com/hquorum/hquorum/internal/base/duration"
+	"github.com/hquorum/hquorum/internal/base/textfmt"
 	"github.com/hquorum/hquorum/internal/hbase/condition"
 )
 
@@ -43,7 +43,7 @@ func nearExpiry(x *examination) {
 			who += " is paused: its machine answers, but the process"
 		}
 		f.summary = fmt.Sprintf("%s has been silent for %s, and its session timeout is %s",
-			who, duration.Text(silent), duration.Text(timeout))
+			who, textfmt.Duration(silent), textfmt.Duration(timeout))
 		if s.Told() && !s.Connected {
 			f.detail += " It has no connection."
 		}
@@ -65,7 +65,7 @@ func presumeDead(f *finding, s *hbasemodel.Session) {
 	}
 	f.summary, f.together = titles[s.Role]+short(f.subject)+" has probably died", "have probably died"
 	f.detail = fmt.Sprintf(" Its connection has ended, and its port accepts no new ones. Its session expires after "+
-		"%s of silence.", duration.Text(millis(s.TimeoutMs)))
+		"%s of silence.", textfmt.Duration(millis(s.TimeoutMs)))
 	f.advice = "Check whether the process runs (`jps`). If not, look at the end of its log, and in `dmesg` for the " +
 		"OOM killer, and start it again. If it does, check its network."
 }

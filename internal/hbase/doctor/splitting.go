@@ -7,7 +7,7 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
-	"github.com/hquorum/hquorum/internal/base/advice"
+	"github.com/hquorum/hquorum/internal/base/textfmt"
 )
 
 // splitting are the rules about work that servers do together: WALs of the dead
@@ -23,7 +23,7 @@ func splitting(t Thresholds) []Rule {
 			Advice: "To see the tasks and their workers, run `hquorum tree $PARENT/splitWAL`. If the master is " +
 				"active and does not reassign anything, look for SplitLogManager in its log. Leave a task in place " +
 				"while its WAL is in HDFS. If the WALs are gone, the tasks are harmless: add " +
-				advice.Silence("S1=TASK") + ".",
+				textfmt.SilenceOption("S1=TASK") + ".",
 			look: &look{repaired: true, check: stuckSplits},
 		},
 		{

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel"
-	"github.com/hquorum/hquorum/internal/base/duration"
+	"github.com/hquorum/hquorum/internal/base/textfmt"
 	"github.com/hquorum/hquorum/internal/hbase/condition"
 )
 
@@ -71,7 +71,7 @@ func (x *examination) failedStart() (f finding, failed bool) {
 	}
 	f.since, f.hold = last.Since, time.Second
 	f.summary = "The master " + last.Server.Address() + " left before it had started HBase"
-	f.detail = " It was active for " + duration.Text(last.Until.Sub(last.Since)) + "."
+	f.detail = " It was active for " + textfmt.Duration(last.Until.Sub(last.Since)) + "."
 	return f, last.Server.StartTime().After(stopped) && x.recent(last.Until, maxFailedStartAge)
 }
 

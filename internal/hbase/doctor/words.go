@@ -7,13 +7,12 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
-	"github.com/hquorum/hquorum/internal/base/duration"
-	"github.com/hquorum/hquorum/internal/base/english"
+	"github.com/hquorum/hquorum/internal/base/textfmt"
 	"github.com/hquorum/hquorum/internal/hbase/condition"
 )
 
 // count gives "1 table" or "3 tables".
-func count(n int, one, many string) string { return english.Count(n, one, many) }
+func count(n int, one, many string) string { return textfmt.Count(n, one, many) }
 
 // some lists the first three items, and counts the rest.
 func some(items []string) string {
@@ -21,7 +20,7 @@ func some(items []string) string {
 	if len(items) <= most {
 		return strings.Join(items, ", ")
 	}
-	return strings.Join(items[:most], ", ") + " and " + english.Number(len(items)-most) + " more"
+	return strings.Join(items[:most], ", ") + " and " + textfmt.Number(len(items)-most) + " more"
 }
 
 // short returns host:port for the name of a server. Only where two processes have to be told apart does the start
@@ -67,7 +66,7 @@ func departureVerb(d *hbasemodel.Leaver) string {
 
 // endsAfter completes the advice of a rule about an event, which nobody can undo.
 func endsAfter(d time.Duration) string {
-	return " The problem clears " + duration.Text(d) + " after it last occurred."
+	return " The problem clears " + textfmt.Duration(d) + " after it last occurred."
 }
 
 // few bounds a list of paths.
@@ -79,7 +78,7 @@ func ongoing(d time.Duration) string {
 	if d > 2*time.Minute {
 		d = d.Truncate(time.Minute)
 	}
-	return duration.Text(d)
+	return textfmt.Duration(d)
 }
 
 // millis gives a duration of that many milliseconds.
@@ -98,11 +97,11 @@ func figures(text string, values ...any) string {
 	for i, value := range values {
 		switch v := value.(type) {
 		case time.Duration:
-			values[i] = duration.Text(v)
+			values[i] = textfmt.Duration(v)
 		case float64:
 			values[i] = fmt.Sprintf("%.0f%%", 100*v)
 		case int:
-			values[i] = english.Number(v)
+			values[i] = textfmt.Number(v)
 		}
 	}
 	return fmt.Sprintf(text, values...)

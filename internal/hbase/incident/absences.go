@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/base/duration"
+	"github.com/hquorum/hquorum/internal/base/textfmt"
 	"github.com/hquorum/hquorum/internal/hbase/membership"
 )
 
@@ -163,5 +163,5 @@ func (f *Facts) ownAbsence() (text string, alone bool) {
 	if total == 0 {
 		return "", true
 	}
-	return "this server served no client for " + duration.Text(total) + why, alone
+	return "this server served no client for " + textfmt.Duration(total) + why, alone
 }

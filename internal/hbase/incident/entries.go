@@ -6,8 +6,7 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel"
-	"github.com/hquorum/hquorum/internal/base/duration"
-	"github.com/hquorum/hquorum/internal/base/english"
+	"github.com/hquorum/hquorum/internal/base/textfmt"
 	"github.com/hquorum/hquorum/internal/hbase/condition"
 	"github.com/hquorum/hquorum/internal/hbase/doctor"
 )
@@ -33,10 +32,10 @@ func (h *Happening) Entry() Entry {
 	e := Entry{Time: h.Time, Tone: h.Tone, Text: h.String(), Count: 1}
 	note := h.Remark()
 	if h.Kind == hbasemodel.AnomalyRaised {
-		e.Text, note = english.Capital(h.New)+" ("+h.Name+"): "+h.Note, ""
+		e.Text, note = textfmt.Capitalize(h.New)+" ("+h.Name+"): "+h.Note, ""
 		e.Severity = doctor.Severity(h.New)
 	}
-	switch length := duration.Text(h.Over.Sub(h.Time)); {
+	switch length := textfmt.Duration(h.Over.Sub(h.Time)); {
 	case h.Over.IsZero():
 	case h.unseen:
 		e.Text += " (last seen after " + length + ")"
@@ -50,7 +49,7 @@ func (h *Happening) Entry() Entry {
 	}
 	if !h.Heard.IsZero() && !h.Crashed {
 		e.Details = append(e.Details,
-			"check its log at its last heartbeat, "+duration.Text(h.Time.Sub(h.Heard))+" earlier")
+			"check its log at its last heartbeat, "+textfmt.Duration(h.Time.Sub(h.Heard))+" earlier")
 	}
 	if ready := describeReadiness(h.Readiness); ready != "" {
 		e.Details = append(e.Details, ready)
@@ -122,7 +121,7 @@ func repeats(group []event, subjects int) string {
 	if subjects == len(group) && span <= burstInterval {
 		return ""
 	}
-	return " (" + english.Times(len(group)) + " in " + duration.Text(span) + ")"
+	return " (" + textfmt.Times(len(group)) + " in " + textfmt.Duration(span) + ")"
 }
 
 // distinct returns the names of events without repeats and empty ones.
@@ -176,15 +175,15 @@ func (g gap) sentence() string {
 	if g == noMeta {
 		return string(g)
 	}
-	return english.Capital(string(g))
+	return textfmt.Capitalize(string(g))
 }
 
 // length says how long something lasted within the incident.
 func (f *Facts) length(from, until time.Time) string {
 	if until.Equal(forever) {
-		return duration.Text(max(f.To.Sub(from), 0)) + " so far"
+		return textfmt.Duration(max(f.To.Sub(from), 0)) + " so far"
 	}
-	return duration.Text(max(until.Sub(from), 0))
+	return textfmt.Duration(max(until.Sub(from), 0))
 }
 
 // lengths returns words such as " for 2 s and 3 s".
@@ -195,7 +194,7 @@ func (f *Facts) lengths(gaps []event) string {
 		all, total = append(all, f.length(g.from, g.until)), total+max(earlier(g.until, f.To).Sub(g.from), 0)
 	}
 	if len(all) > maxNames {
-		return " " + english.Times(len(all)) + ", for " + duration.Text(total) + " in all"
+		return " " + textfmt.Times(len(all)) + ", for " + textfmt.Duration(total) + " in all"
 	}
 	return " for " + list(all)
 }
@@ -243,7 +242,7 @@ func (f *Facts) restartEntry(series event) Entry {
 	}
 	text += list(parts) + " in " + f.length(series.from, series.until)
 	if len(distinct(stops, event.stopped)) < len(stops) {
-		text += " (" + english.Number(len(stops)) + " restarts)"
+		text += " (" + textfmt.Number(len(stops)) + " restarts)"
 	}
 	for _, group := range fold(gaps, anyPause) {
 		text += "; " + string(group[0].gap) + f.lengths(group)

@@ -7,8 +7,7 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel"
-	"github.com/hquorum/hquorum/internal/base/duration"
-	"github.com/hquorum/hquorum/internal/base/english"
+	"github.com/hquorum/hquorum/internal/base/textfmt"
 	"github.com/hquorum/hquorum/internal/hbase/condition"
 	"github.com/hquorum/hquorum/internal/hbase/doctor"
 	"github.com/hquorum/hquorum/internal/hbase/membership"
@@ -177,7 +176,7 @@ func (f *Facts) who(group []event) string {
 	for _, e := range slices.Backward(group) {
 		leavers = append(leavers, e.left)
 	}
-	return english.Capital(who(f.Snapshot, leavers, f.Sessions))
+	return textfmt.Capitalize(who(f.Snapshot, leavers, f.Sessions))
 }
 
 // describeCause words the cause of an outage. named means that the heading has its subject.
@@ -219,7 +218,7 @@ func after(start time.Duration) string {
 	if start < time.Second {
 		return ", when this began"
 	}
-	return ", " + duration.Text(start) + " after this began"
+	return ", " + textfmt.Duration(start) + " after this began"
 }
 
 // fate says what a server did, as the predicate of a sentence.

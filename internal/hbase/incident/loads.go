@@ -9,8 +9,7 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel"
-	"github.com/hquorum/hquorum/internal/base/duration"
-	"github.com/hquorum/hquorum/internal/base/english"
+	"github.com/hquorum/hquorum/internal/base/textfmt"
 	"github.com/hquorum/hquorum/internal/hbase/chronicle"
 	"github.com/hquorum/hquorum/internal/hbase/membership"
 )
@@ -35,7 +34,7 @@ func (f *Facts) describeLoad() string {
 	}
 	peak := max(mean, slices.Max(slices.Collect(maps.Values(minutes))))
 	text := fmt.Sprintf("The quorum served %s (peak %s)",
-		count(int(math.Round(mean)), "request/s", "requests/s"), english.Number(int(math.Round(peak))))
+		count(int(math.Round(mean)), "request/s", "requests/s"), textfmt.Number(int(math.Round(peak))))
 	if slow == 0 {
 		text += ", and none was slow"
 	}
@@ -87,10 +86,10 @@ func (f *Facts) unexplained(member string, l chronicle.Load) chronicle.Load {
 func troubleOf(l chronicle.Load) string {
 	var parts []string
 	if l.Away > 0 {
-		parts = append(parts, "no client was served for "+duration.Text(l.Away))
+		parts = append(parts, "no client was served for "+textfmt.Duration(l.Away))
 	}
 	if l.Leaders > 0 {
-		parts = append(parts, "etcd changed its leader "+english.Times(int(l.Leaders)))
+		parts = append(parts, "etcd changed its leader "+textfmt.Times(int(l.Leaders)))
 	}
 	if l.SlowWrites > 0 {
 		parts = append(parts, count(int(l.SlowWrites), "write", "writes")+" took etcd half a second or longer")

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel"
-	"github.com/hquorum/hquorum/internal/base/english"
+	"github.com/hquorum/hquorum/internal/base/textfmt"
 	"github.com/hquorum/hquorum/internal/hbase/condition"
 	"github.com/hquorum/hquorum/internal/hbase/kinship"
 )
@@ -85,11 +85,11 @@ func (l *Loss) setStatus(absent map[string]bool) {
 	case l.Down == len(servers):
 		l.Status = "still down"
 	case l.Down > 0:
-		l.Status = english.Number(l.Down) + " still down"
+		l.Status = textfmt.Number(l.Down) + " still down"
 	case again == len(servers):
 		l.Status = "came back, and left again"
 	case again > 0:
-		l.Status = "came back, and " + english.Number(again) + " left again"
+		l.Status = "came back, and " + textfmt.Number(again) + " left again"
 	case !slices.ContainsFunc(l.Leavers, nameless):
 		l.Status = "back"
 	}
@@ -99,7 +99,7 @@ func (l *Loss) setStatus(absent map[string]bool) {
 func When(l *Loss, stamp func(time.Time) string) string {
 	switch {
 	case l.Repeated:
-		return english.Times(l.Count) + ", last at " + stamp(l.Until)
+		return textfmt.Times(l.Count) + ", last at " + stamp(l.Until)
 	case stamp(l.Time) != stamp(l.Until):
 		return "between " + stamp(l.Time) + " and " + stamp(l.Until)
 	}

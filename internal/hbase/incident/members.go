@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/base/duration"
+	"github.com/hquorum/hquorum/internal/base/textfmt"
 	"github.com/hquorum/hquorum/internal/hbase/doctor"
 	"github.com/hquorum/hquorum/internal/hbase/membership"
 	"github.com/hquorum/hquorum/internal/member/fitness"
@@ -40,7 +40,7 @@ func (f *Facts) memberEntries() (all []Entry) {
 // describeMove describes an outage that the operator has planned, as a clause about the quorum. It returns "" for
 // other events.
 func describeMove(e membership.MemberEvent) string {
-	lasted := duration.Text(time.Duration(e.LastedMs) * time.Millisecond)
+	lasted := textfmt.Duration(time.Duration(e.LastedMs) * time.Millisecond)
 	switch e.Command {
 	case "move":
 		return "moved from ZooKeeper to hquorum, and clients waited " + lasted + " for it"
@@ -64,7 +64,7 @@ func memberTone(e membership.MemberEvent) Tone {
 
 // MemberEntry words an event of the quorum itself.
 func MemberEntry(e membership.MemberEvent) Entry {
-	lasted := duration.Text(time.Duration(e.LastedMs) * time.Millisecond)
+	lasted := textfmt.Duration(time.Duration(e.LastedMs) * time.Millisecond)
 	entry := Entry{Time: e.Time, Tone: memberTone(e), Count: 1}
 	switch e.Kind {
 	case membership.MemberDown:
@@ -91,7 +91,7 @@ func MemberEntry(e membership.MemberEvent) Entry {
 			entry.Text += ", and lost the writes between " + stamp(e.From) + " and " + stamp(e.To)
 		}
 	case membership.MemberRestored:
-		entry.Text = "The quorum was restored from a snapshot that was " + duration.Text(max(e.Time.Sub(e.From), 0)) +
+		entry.Text = "The quorum was restored from a snapshot that was " + textfmt.Duration(max(e.Time.Sub(e.From), 0)) +
 			" old"
 	case membership.MemberLeads:
 		entry.Text = "Quorum member " + e.Member + " became the leader"

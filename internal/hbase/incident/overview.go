@@ -8,8 +8,7 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel"
-	"github.com/hquorum/hquorum/internal/base/duration"
-	"github.com/hquorum/hquorum/internal/base/english"
+	"github.com/hquorum/hquorum/internal/base/textfmt"
 	"github.com/hquorum/hquorum/internal/hbase/doctor"
 )
 
@@ -29,7 +28,7 @@ func (f *Facts) overview(outages []*outage, events []event) string {
 	unread := f.unreadRows(events, critical)
 	switch {
 	case len(critical) > 0:
-		length := atLeast + duration.Text(f.total(critical))
+		length := atLeast + textfmt.Duration(f.total(critical))
 		parts = append(parts, count(len(critical), "outage", "outages")+", "+length+" in all")
 	case alone && unread == "":
 		parts = append(parts, "no outage on record")
@@ -45,7 +44,7 @@ func (f *Facts) overview(outages []*outage, events []event) string {
 	}
 	parts = append(parts, describeWatch(f.total(f.Verdicts), f.To.Sub(f.From)))
 	if parts[0] != unread { // the name hbase:meta keeps its case
-		parts[0] = english.Capital(parts[0])
+		parts[0] = textfmt.Capitalize(parts[0])
 	}
 	return strings.Join(parts, "; ")
 }
@@ -68,7 +67,7 @@ func (f *Facts) unreadRows(events []event, critical []Period) string {
 	})
 	switch {
 	case f.total(both)-f.total(critical) >= time.Second:
-		return string(noMeta) + " for " + duration.Text(f.total(gaps))
+		return string(noMeta) + " for " + textfmt.Duration(f.total(gaps))
 	case len(critical) == 0 && len(failed) > 0:
 		return count(len(failed), "region server", "region servers") + " failed"
 	}
@@ -103,9 +102,9 @@ func describeWatch(watched, whole time.Duration) string {
 	case whole-watched < time.Millisecond:
 		return fmt.Sprintf("watched for all %d %s", all, name)
 	case watched < unit:
-		return fmt.Sprintf("watched for %s of %d %s", duration.Text(watched), all, name)
+		return fmt.Sprintf("watched for %s of %d %s", textfmt.Duration(watched), all, name)
 	case whole-watched < unit:
-		return fmt.Sprintf("watched for all but %s of %d %s", duration.Text(whole-watched), all, name)
+		return fmt.Sprintf("watched for all but %s of %d %s", textfmt.Duration(whole-watched), all, name)
 	}
 	return fmt.Sprintf("watched for %d of %d %s", watched/unit, all, name)
 }

@@ -10,7 +10,7 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbaserpc"
-	"github.com/hquorum/hquorum/internal/base/advice"
+	"github.com/hquorum/hquorum/internal/base/textfmt"
 	"github.com/hquorum/hquorum/internal/hbase/atlas"
 	"github.com/hquorum/hquorum/internal/hbase/lookout"
 	"github.com/hquorum/hquorum/internal/hbase/lookup"
@@ -57,7 +57,7 @@ func (o Options) Check(ctx context.Context, l *lookout.Lookout) {
 		Away: l.Away, Networks: o.Networks,
 		Origins: func(ctx context.Context) map[hbasemodel.SessionID]netip.Addr { return o.Origins(ctx, l) },
 		Advice: "allow the words cons and dump in the quorum's 4lw.commands.whitelist, or add its network to " +
-			advice.Either("--hbase-networks", "lookout.Options.Networks"),
+			textfmt.FlagOrField("--hbase-networks", "lookout.Options.Networks"),
 	}
 	if o.Member != nil {
 		q.Board, q.Advice = o.Member.Board, "add its network to --crash-detection-networks"

@@ -9,7 +9,7 @@ import (
 	"math"
 	"strings"
 
-	"github.com/hquorum/hquorum/internal/base/english"
+	"github.com/hquorum/hquorum/internal/base/textfmt"
 )
 
 // Server is what is known of a server. Any field may be empty.
@@ -115,7 +115,7 @@ func (b Bonds) Has(kind Kind) bool {
 // noun is a plural. Without bonds the result is "30 region servers".
 func (b Bonds) Describe(n int, noun string) string {
 	if len(b) == 0 {
-		return fmt.Sprintf("%s %s", english.Number(n), noun)
+		return fmt.Sprintf("%s %s", textfmt.Number(n), noun)
 	}
 	first := b[0]
 	where := first.phrase()
@@ -128,13 +128,13 @@ func (b Bonds) Describe(n int, noun string) string {
 	}
 	switch {
 	case first.Affected < n:
-		return fmt.Sprintf("%s %s, %s of them %s,", english.Number(n), noun, english.Number(first.Affected), where)
+		return fmt.Sprintf("%s %s, %s of them %s,", textfmt.Number(n), noun, textfmt.Number(first.Affected), where)
 	case first.Total == 0:
-		return fmt.Sprintf("%s %s %s", english.Number(n), noun, where)
+		return fmt.Sprintf("%s %s %s", textfmt.Number(n), noun, where)
 	case first.Total == 2 && n == 2:
 		return fmt.Sprintf("both %s %s", noun, where)
 	case first.Total == n:
-		return fmt.Sprintf("all %s %s %s", english.Number(n), noun, where)
+		return fmt.Sprintf("all %s %s %s", textfmt.Number(n), noun, where)
 	}
-	return fmt.Sprintf("%s of the %s %s %s", english.Number(n), english.Number(first.Total), noun, where)
+	return fmt.Sprintf("%s of the %s %s %s", textfmt.Number(n), textfmt.Number(first.Total), noun, where)
 }

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/base/pause"
 	"github.com/hquorum/hquorum/internal/base/supervisor"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
 )
 
 // flushInterval is how much a killed process may lose.
@@ -17,7 +17,7 @@ const flushInterval = time.Second
 func (b *Book) Run(ctx context.Context) {
 	defer b.writer.close()
 	for failed := false; ctx.Err() == nil; {
-		_ = pause.For(ctx, flushInterval) // a last flush follows the end of ctx
+		_ = timeouts.Sleep(ctx, flushInterval) // a last flush follows the end of ctx
 		err := cmp.Or(b.flush(ctx), b.writer.expire())
 		if err != nil && !failed {
 			b.o.Log.Warn().Err(err).Msg("the doctor's findings cannot be written; clients are still served")

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel"
-	"github.com/hquorum/hquorum/internal/base/english"
+	"github.com/hquorum/hquorum/internal/base/textfmt"
 	"github.com/hquorum/hquorum/internal/hbase/condition"
 	"github.com/hquorum/hquorum/internal/hbase/doctor"
 )
@@ -46,7 +46,7 @@ func gather(c *doctor.Case) doctor.Verdict {
 		v.Headline += "; regions not fully checked"
 		return v
 	}
-	v.Headline += ", " + english.Count(v.Regions.Open, "region", "regions") + " open"
+	v.Headline += ", " + textfmt.Count(v.Regions.Open, "region", "regions") + " open"
 	if n := v.Regions.InTransition; n > 0 {
 		v.Headline += fmt.Sprintf(", %d in transition", n)
 	}
@@ -69,9 +69,9 @@ func describeServers(
 	s *hbasemodel.Snapshot, v doctor.Verdict, troubles map[string]condition.Trouble, ofMaster condition.Trouble,
 ) string {
 	dead := condition.CountDead(troubles)
-	text := english.Count(v.Expected, "region server", "region servers") + " up"
+	text := textfmt.Count(v.Expected, "region server", "region servers") + " up"
 	if up := v.Up - len(troubles); up < v.Expected {
-		text = english.Number(up) + " of " + text
+		text = textfmt.Number(up) + " of " + text
 	}
 	if s.RegionServers.Keeping.Hidden {
 		text = "region servers unknown"
@@ -143,7 +143,7 @@ func unconfirmed(s *hbasemodel.Snapshot, silent int, ofMaster condition.Trouble,
 		return "the active master is not ready yet"
 	}
 	if silent > 0 {
-		return english.Count(silent, "region server does", "region servers do") + " not answer"
+		return textfmt.Count(silent, "region server does", "region servers do") + " not answer"
 	}
 	young := map[string]bool{}
 	for _, r := range s.RegionServers.Rows {

@@ -12,7 +12,7 @@ import (
 	"github.com/hquorum/hquorum/internal/hbase/lookout"
 	"github.com/hquorum/hquorum/internal/hbase/shimsource"
 	"github.com/hquorum/hquorum/internal/shim"
-	"github.com/hquorum/hquorum/internal/shim/mem"
+	"github.com/hquorum/hquorum/internal/storage/memstore"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
 )
 
@@ -35,7 +35,7 @@ func (q *watchQuestions) WatchTotals(ctx context.Context) (_ *hbasemodel.Watches
 
 func TestDoctorDoesNotListWatchedPaths(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		server, err := shim.New(t.Context(), shim.Config{}, mem.New())
+		server, err := shim.New(t.Context(), shim.Config{}, memstore.New())
 		if err != nil {
 			t.Fatal(err)
 		}

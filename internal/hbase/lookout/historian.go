@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel"
-	"github.com/hquorum/hquorum/internal/base/advice"
+	"github.com/hquorum/hquorum/internal/base/textfmt"
 	"github.com/hquorum/hquorum/internal/hbase/chronicle"
 	"github.com/hquorum/hquorum/internal/hbase/logbook"
 )
@@ -53,9 +53,9 @@ func (l *Lookout) peek(ctx context.Context, path string) (hbasemodel.Znode, erro
 // whyNoHistory explains why the quorum is not an hbasemodel.Historian.
 func (l *Lookout) whyNoHistory() string {
 	if server, is := l.o.Quorum.(logbook.Holder); is && server.Logbook() == nil {
-		return "this hquorum keeps no history: set " + advice.Serve("--keep-history")
+		return "this hquorum keeps no history: set " + textfmt.ServeFlags("--keep-history")
 	}
-	return "the client port does not show the past: " + advice.Either(
+	return "the client port does not show the past: " + textfmt.FlagOrField(
 		"use --admin URL for an hquorum server, or --zk-data DIR for the files of a ZooKeeper",
 		"ask an hquorum server on its admin port")
 }

@@ -9,8 +9,7 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel"
-	"github.com/hquorum/hquorum/internal/base/duration"
-	"github.com/hquorum/hquorum/internal/base/english"
+	"github.com/hquorum/hquorum/internal/base/textfmt"
 	"github.com/hquorum/hquorum/internal/hbase/chronicle"
 	"github.com/hquorum/hquorum/internal/hbase/incident"
 )
@@ -37,7 +36,7 @@ func (l *Lookout) collectProblems(f *incident.Facts, i *Incident, found *assessm
 		skipped[n.Rule] = true
 	}
 	if len(skipped) > 0 {
-		checks := english.Count(len(skipped), "check was", "checks were")
+		checks := textfmt.Count(len(skipped), "check was", "checks were")
 		i.Untold = append(i.Untold, checks+" skipped or incomplete: `hquorum doctor` says why.")
 	}
 }
@@ -73,7 +72,9 @@ func (l *Lookout) collectRemembered(f *incident.Facts, found *assessment) (lacks
 
 // forgotten says which problems between two times this Lookout may not know.
 func (l *Lookout) forgotten(from, to time.Time, found *assessment) (all []string) {
-	first := func(until time.Time) string { return "the first " + duration.Text(min(until.Sub(from), to.Sub(from))) }
+	first := func(until time.Time) string {
+		return "the first " + textfmt.Duration(min(until.Sub(from), to.Sub(from)))
+	}
 	switch dayAgo := l.Now().Add(-maxEndedAge - time.Minute); {
 	case l.began.After(later(from, dayAgo)):
 		all = append(all, onlyCalls+", in "+first(l.began)+": this process started later. Another member may know.")

@@ -3,7 +3,7 @@ package lookout
 import (
 	"time"
 
-	"github.com/hquorum/hquorum/internal/base/duration"
+	"github.com/hquorum/hquorum/internal/base/textfmt"
 	"github.com/hquorum/hquorum/internal/hbase/chronicle"
 	"github.com/hquorum/hquorum/internal/hbase/incident"
 )
@@ -13,7 +13,7 @@ func (l *Lookout) collectGaps(f *incident.Facts, i *Incident) error {
 	type replay interface{ CompleteSince() time.Time }
 	if r, is := l.o.Quorum.(replay); is && r.CompleteSince().After(f.From) {
 		i.Known = later(i.Known, r.CompleteSince())
-		i.Untold = append(i.Untold, "The events of the first "+duration.Text(r.CompleteSince().Sub(f.From))+
+		i.Untold = append(i.Untold, "The events of the first "+textfmt.Duration(r.CompleteSince().Sub(f.From))+
 			": too much was written since, or a file is damaged. Ask for a report that ends earlier.")
 	}
 	history, knows := l.o.Quorum.(chronicle.Outages)
@@ -33,7 +33,7 @@ func (l *Lookout) collectGaps(f *incident.Facts, i *Incident) error {
 		}
 	}
 	if missing > 0 {
-		i.Untold = append(i.Untold, "What changed during "+duration.Text(missing)+" that this server's history lacks.")
+		i.Untold = append(i.Untold, "What changed during "+textfmt.Duration(missing)+" that this server's history lacks.")
 	}
 	return err
 }

@@ -15,7 +15,7 @@ import (
 	"github.com/hquorum/hquorum/internal/hbase/lookout"
 	"github.com/hquorum/hquorum/internal/hbase/shimsource"
 	"github.com/hquorum/hquorum/internal/shim"
-	"github.com/hquorum/hquorum/internal/shim/mem"
+	"github.com/hquorum/hquorum/internal/storage/memstore"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
 	"github.com/hquorum/hquorum/shim/znode"
 )
@@ -27,7 +27,7 @@ func TestOverHquorum(t *testing.T) {
 		server, err := shim.New(t.Context(), shim.Config{
 			Noted:  func(znode.Path) bool { return true },
 			Sought: func(p znode.Path) bool { return strings.HasSuffix(string(p), "/hbaseid") },
-		}, mem.New())
+		}, memstore.New())
 		if err != nil {
 			t.Fatal(err)
 		}

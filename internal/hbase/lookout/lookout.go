@@ -11,8 +11,8 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/hquorum/hquorum/hbasemodel"
-	"github.com/hquorum/hquorum/internal/base/pause"
 	"github.com/hquorum/hquorum/internal/base/supervisor"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
 	"github.com/hquorum/hquorum/internal/hbase/atlas"
 	"github.com/hquorum/hquorum/internal/hbase/chronicle"
 	"github.com/hquorum/hquorum/internal/hbase/doctor"
@@ -205,7 +205,7 @@ func (l *Lookout) examineOften(ctx context.Context) {
 		}
 		l.examine(ctx)
 		l.effort.Store(int32(effortOf(l.model.Clusters())))
-		if pause.For(ctx, l.rest()) != nil {
+		if timeouts.Sleep(ctx, l.rest()) != nil {
 			return
 		}
 	}

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/hquorum/hquorum/internal/hbase/inventory"
-	"github.com/hquorum/hquorum/internal/zk/programs"
+	"github.com/hquorum/hquorum/internal/zk/apps"
 )
 
 // meanings describe the znodes of other programs. end matches the end of a path, with * for any name. say returns "" if
@@ -18,14 +18,14 @@ var meanings = []struct {
 	say     func(name string, data []byte) string
 }{
 	{"kafka", "brokers/ids/*", func(name string, data []byte) string {
-		return prefixed("Kafka broker "+name+" at ", programs.KafkaBroker(data))
+		return prefixed("Kafka broker "+name+" at ", apps.KafkaBroker(data))
 	}},
 	{"kafka", "controller", func(_ string, data []byte) string {
-		return prefixed("Kafka's controller is broker ", programs.KafkaController(data))
+		return prefixed("Kafka's controller is broker ", apps.KafkaController(data))
 	}},
 	{"solr", "live_nodes/*", func(name string, _ []byte) string { return "Solr node " + name + " lives" }},
 	{"solr", "overseer_elect/leader", func(_ string, data []byte) string {
-		return prefixed("Solr's overseer is ", programs.SolrOverseer(data))
+		return prefixed("Solr's overseer is ", apps.SolrOverseer(data))
 	}},
 	{"bookkeeper", "ledgers/available/readonly/*", func(name string, _ []byte) string { return "bookie " + name + " is up, but read-only" }},
 	{"bookkeeper", "ledgers/available/*", func(name string, _ []byte) string {
@@ -47,14 +47,14 @@ var meanings = []struct {
 		return prefixed("the last active ResourceManager was ", activeServer(data))
 	}},
 	{"flink", "leader/*/connection_info", func(name string, data []byte) string {
-		return prefixed("Flink's "+name+" is led from ", programs.FlinkLeader(data))
+		return prefixed("Flink's "+name+" is led from ", apps.FlinkLeader(data))
 	}},
 	{"flink", "leader/*", func(name string, data []byte) string {
 		component, is := strings.CutSuffix(name, flinkLockSuffix)
 		if !is {
 			return ""
 		}
-		return prefixed("Flink's "+component+" is led from ", programs.FlinkLeader(data))
+		return prefixed("Flink's "+component+" is led from ", apps.FlinkLeader(data))
 	}},
 	{"patroni", "service/*/leader", func(_ string, data []byte) string {
 		return prefixed("PostgreSQL's primary is ", string(data))

@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel"
-	"github.com/hquorum/hquorum/internal/base/advice"
 	"github.com/hquorum/hquorum/internal/base/supervisor"
+	"github.com/hquorum/hquorum/internal/base/textfmt"
 	"github.com/hquorum/hquorum/internal/hbase/chronicle"
 	"github.com/hquorum/hquorum/internal/hbase/doctor"
 	"github.com/hquorum/hquorum/internal/hbase/incident"
@@ -46,7 +46,7 @@ func (l *Lookout) allTraffic(ctx context.Context) (*traffic.Traffic, error) {
 	source, records := l.o.Quorum.(traffic.Recorder)
 	if !records {
 		return nil, fmt.Errorf("%w: only hquorum records failed requests; ask it %s", hbasemodel.ErrNotTold,
-			advice.AdminPort())
+			textfmt.AdminPort())
 	}
 	t, err := source.Traffic(ctx)
 	if l.o.Census != nil && t != nil {

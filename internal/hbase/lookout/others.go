@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel"
-	"github.com/hquorum/hquorum/internal/hbase/visitor"
+	"github.com/hquorum/hquorum/internal/base/textfmt"
 )
 
 // Others lists the programs other than HBase that keep znodes in the quorum.
@@ -86,7 +86,7 @@ func (l *Lookout) searchAt(r *reader, at string, found *Others) []string {
 	r.hidden = false
 	names := r.children(at)
 	if r.hidden && l.visitor {
-		found.Note = "Protected znodes were not searched; " + visitor.Advice()
+		found.Note = "Protected znodes were not searched; " + textfmt.VisitorAdvice()
 	}
 	own := []string{"zookeeper"}
 	for _, p := range knownPrograms {

@@ -5,7 +5,7 @@ import (
 	"path"
 	"slices"
 
-	"github.com/hquorum/hquorum/internal/zk/programs"
+	"github.com/hquorum/hquorum/internal/zk/apps"
 )
 
 // program describes how to recognize a program by its znodes.
@@ -28,7 +28,7 @@ var knownPrograms = []program{
 		root: []string{"admin", "config", "consumers", "isr_change_notification", "log_dir_event_notification"},
 		look: func(r *reader, o *Other) {
 			o.Members = append(o.Members, r.children(path.Join(o.Path, "brokers/ids"))...)
-			o.Leader = r.leader(path.Join(o.Path, "controller"), programs.KafkaController)
+			o.Leader = r.leader(path.Join(o.Path, "controller"), apps.KafkaController)
 		},
 	},
 	{
@@ -36,14 +36,14 @@ var knownPrograms = []program{
 		root: []string{"autoscaling", "collections", "configs", "overseer_elect"},
 		look: func(r *reader, o *Other) {
 			o.Members = append(o.Members, r.children(path.Join(o.Path, "live_nodes"))...)
-			o.Leader = r.leader(path.Join(o.Path, "overseer_elect/leader"), programs.SolrOverseer)
+			o.Leader = r.leader(path.Join(o.Path, "overseer_elect/leader"), apps.SolrOverseer)
 		},
 	},
 	{name: "BookKeeper", marks: []string{"available", "LAYOUT"}, look: lookAtBookies},
 	{name: "HDFS", leaderTitle: "active NameNode", parent: "hadoop-ha", look: lookAtHadoop},
 	{name: "YARN", leaderTitle: "active ResourceManager", parent: "yarn-leader-election", look: lookAtHadoop},
 	{name: "HDFS", leaderTitle: "active NameNode", marks: []string{activeBreadCrumb}, look: func(r *reader, o *Other) {
-		if programs.ActiveHadoopServer(r.data(path.Join(o.Path, activeBreadCrumb))).RPC == "" {
+		if apps.ActiveHadoopServer(r.data(path.Join(o.Path, activeBreadCrumb))).RPC == "" {
 			o.Program, o.Office = "YARN", "active ResourceManager"
 		}
 		lookAtHadoop(r, o)
@@ -51,9 +51,9 @@ var knownPrograms = []program{
 	{
 		name: "Flink", leaderTitle: "leading JobManager", marks: []string{"leader", "jobgraphs"},
 		look: func(r *reader, o *Other) {
-			o.Leader = r.leader(path.Join(o.Path, "leader/resource_manager/connection_info"), programs.FlinkLeader)
+			o.Leader = r.leader(path.Join(o.Path, "leader/resource_manager/connection_info"), apps.FlinkLeader)
 			if o.Leader == "" {
-				o.Leader = r.leader(path.Join(o.Path, "leader/resource_manager"+flinkLockSuffix), programs.FlinkLeader)
+				o.Leader = r.leader(path.Join(o.Path, "leader/resource_manager"+flinkLockSuffix), apps.FlinkLeader)
 			}
 		},
 	},
@@ -89,7 +89,7 @@ func lookAtHadoop(r *reader, o *Other) {
 
 // activeServer returns the name and the address of the Hadoop server in an election znode.
 func activeServer(data []byte) string {
-	s := programs.ActiveHadoopServer(data)
+	s := apps.ActiveHadoopServer(data)
 	if s.RPC == "" {
 		return s.Name
 	}

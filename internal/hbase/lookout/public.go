@@ -5,9 +5,9 @@ import (
 	"slices"
 
 	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/internal/base/textfmt"
 	"github.com/hquorum/hquorum/internal/hbase/chronicle"
 	"github.com/hquorum/hquorum/internal/hbase/root"
-	"github.com/hquorum/hquorum/internal/hbase/visitor"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
@@ -70,7 +70,7 @@ func (l *Lookout) hiddenNote() string {
 	if !l.visitor || !l.model.HasSecrets() && !l.ancestors.anyDenied() && !l.Latest().ancestors.anyDenied() {
 		return ""
 	}
-	return "Protected names and data are " + visitor.Hidden + "; " + visitor.Advice()
+	return "Protected names and data are " + textfmt.HiddenFromVisitors + "; " + textfmt.VisitorAdvice()
 }
 
 // read reads a znode for the reader of the survey. Every route that takes a path reads through it.
@@ -98,7 +98,7 @@ func (s *survey) refuseUnlisted(path string) error {
 }
 
 func errHidden(path string) error {
-	return fmt.Errorf("%s %w without a login; %s", path, hbasemodel.ErrHidden, visitor.Advice())
+	return fmt.Errorf("%s %w without a login; %s", path, hbasemodel.ErrHidden, textfmt.VisitorAdvice())
 }
 
 // hidePorts removes what a session says about the ports of its process, unless all its znodes belong to a cluster
@@ -123,7 +123,7 @@ func withhold[R any](s *survey, t *Telling, rows []R, pathOf func(R) string) []R
 // hide notes that an answer lacks n more rows.
 func (t *Telling) hide(n int) {
 	if t.Hidden += n; t.Hidden > 0 {
-		t.Note = fmt.Sprintf("Protected entries are %s (%d); %s", visitor.Hidden, t.Hidden, visitor.Advice())
+		t.Note = fmt.Sprintf("Protected entries are %s (%d); %s", textfmt.HiddenFromVisitors, t.Hidden, textfmt.VisitorAdvice())
 	}
 }
 

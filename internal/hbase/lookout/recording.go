@@ -9,7 +9,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/hquorum/hquorum/hbasemodel"
-	"github.com/hquorum/hquorum/internal/base/duration"
+	"github.com/hquorum/hquorum/internal/base/textfmt"
 	"github.com/hquorum/hquorum/internal/hbase/condition"
 	"github.com/hquorum/hquorum/internal/hbase/doctor"
 	"github.com/hquorum/hquorum/internal/hbase/logbook"
@@ -88,7 +88,7 @@ func (l *Lookout) announce(open, found []doctor.Anomaly, now time.Time) (still [
 			return a.Rule == b.Rule && logbook.Covers(b, a.Subject)
 		})
 		if at < 0 {
-			about(l.o.Log.Info(), a).Str("lasted", duration.Text(now.Sub(a.Since))).Msg("a problem has ended")
+			about(l.o.Log.Info(), a).Str("lasted", textfmt.Duration(now.Sub(a.Since))).Msg("a problem has ended")
 			continue
 		}
 		a.Severity = slices.MinFunc([]doctor.Anomaly{a, found[at]}, worstFirst).Severity

@@ -7,11 +7,11 @@ import (
 	"sync"
 
 	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/internal/base/textfmt"
 	"github.com/hquorum/hquorum/internal/hbase/condition"
 	"github.com/hquorum/hquorum/internal/hbase/doctor"
 	"github.com/hquorum/hquorum/internal/hbase/root"
 	"github.com/hquorum/hquorum/internal/hbase/traffic"
-	"github.com/hquorum/hquorum/internal/hbase/visitor"
 )
 
 // wording has words for the findings of a cluster that has secrets. They come from a second doctor, which sees only
@@ -174,9 +174,9 @@ func (l *Lookout) publicFinding(s *survey, a doctor.Anomaly) doctor.Anomaly {
 	twin, known := l.twin(a)
 	if !known || s.namesProtected()(twin) { // a znode may have been protected since
 		twin = doctor.Anomaly{}
-		twin.Subject, twin.Advice = hiddenSubject, "You need the details; "+visitor.Advice()+"."
+		twin.Subject, twin.Advice = hiddenSubject, "You need the details; "+textfmt.VisitorAdvice()+"."
 		twin.Summary = "The doctor has found " + strings.ReplaceAll(a.Name, "-", " ") + " (" + a.Rule + ")"
-		twin.Message = twin.Summary + ". The details are " + visitor.Hidden + "."
+		twin.Message = twin.Summary + ". The details are " + textfmt.HiddenFromVisitors + "."
 	}
 	twin.Rule, twin.Name, twin.Cluster, twin.Explanation = a.Rule, a.Name, a.Cluster, a.Explanation
 	twin.Severity, twin.Since, twin.Urgent, twin.Early, twin.Stale = a.Severity, a.Since, a.Urgent, a.Early, a.Stale
@@ -203,7 +203,7 @@ func (l *Lookout) publicNote(e hbasemodel.Event) string {
 	if twin, known := l.twin(a); known && !elsewhere(twin) {
 		return twin.Message
 	}
-	return "The details are " + visitor.Hidden + "."
+	return "The details are " + textfmt.HiddenFromVisitors + "."
 }
 
 // publicAssessment replaces what a visitor may not see of an assessment, whose slices it does not change.
@@ -225,10 +225,10 @@ func (l *Lookout) publicAssessment(a *assessment) {
 	}
 	v, second := &a.Verdict, l.wordingOf(a.Cluster).lastEvidence()
 	if v.Omitted != second.Omitted {
-		v.Omitted = visitor.Withhold(v.Omitted)
+		v.Omitted = textfmt.Withhold(v.Omitted)
 	}
 	if v.Regions != nil && v.Unchecked != second.Unchecked {
-		v.Unchecked = visitor.Withhold(v.Unchecked)
+		v.Unchecked = textfmt.Withhold(v.Unchecked)
 	}
 	all := len(v.Absent)
 	v.Missing, v.Absent, v.LeftAlone = nil, nil, nil
@@ -238,7 +238,7 @@ func (l *Lookout) publicAssessment(a *assessment) {
 		return
 	}
 	if v.Absent = absentNames(public); len(v.Absent) < all {
-		v.Absent = append(v.Absent, "a server that is "+visitor.Hidden)
+		v.Absent = append(v.Absent, "a server that is "+textfmt.HiddenFromVisitors)
 	}
 	v.Missing, a.NotExamined = condition.Missing(public, l.Now()), slices.Clone(a.NotExamined)
 	for i, n := range a.NotExamined {

@@ -6,7 +6,7 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbaserpc"
-	"github.com/hquorum/hquorum/internal/base/advice"
+	"github.com/hquorum/hquorum/internal/base/textfmt"
 )
 
 // UntrustedError means that hquorum has withheld its Kerberos credentials from a cluster.
@@ -19,7 +19,7 @@ func (e *UntrustedError) Error() string {
 
 // TrustAdvice says what to do about an UntrustedError.
 func TrustAdvice() string {
-	return "if the cluster is yours, name it" + advice.Either(
+	return "if the cluster is yours, name it" + textfmt.FlagOrField(
 		": with --cluster for a command without --admin, and with --znode-parent for hquorum serve "+
 			"and hquorum dashboard",
 		" in lookout.Options.Parents")

@@ -13,8 +13,8 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/hbaserpc"
-	"github.com/hquorum/hquorum/internal/base/duration"
-	"github.com/hquorum/hquorum/internal/base/reach"
+	"github.com/hquorum/hquorum/internal/base/dialer"
+	"github.com/hquorum/hquorum/internal/base/textfmt"
 	"github.com/hquorum/hquorum/internal/hbase/lookup"
 	"github.com/hquorum/hquorum/internal/hbase/symptom"
 	"github.com/hquorum/hquorum/kerberos"
@@ -47,7 +47,7 @@ func (p *Prober) reach(ctx context.Context, by *caller, name payload.ServerName,
 	}
 	if p.quorum != nil {
 		var guess netip.Addr
-		guess, named = reach.Addresses(named, origin, p.quorum.Networks)
+		guess, named = dialer.AllowedAddresses(named, origin, p.quorum.Networks)
 		switch {
 		case guess.IsValid() && p.connect(ctx, by, name, guess, true) == nil:
 			return nil
@@ -113,7 +113,7 @@ func (p *Prober) failureOf(err error, answered bool) *failure {
 	case err == nil, errors.Is(err, hbaserpc.ErrRemote):
 		return nil
 	case timedOut(err):
-		return silent("did not answer a call within " + duration.Text(p.deadline))
+		return silent("did not answer a call within " + textfmt.Duration(p.deadline))
 	case answered && errors.Is(err, hbaserpc.ErrTooLarge): // that ends all calls on the connection
 		return skipped("one of its replies was larger than 64 MiB")
 	case answered:

@@ -11,7 +11,7 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbaserpc"
-	"github.com/hquorum/hquorum/internal/base/advice"
+	"github.com/hquorum/hquorum/internal/base/textfmt"
 	"github.com/hquorum/hquorum/internal/hbase/symptom"
 )
 
@@ -139,7 +139,7 @@ func (c *cluster) faults(leftAlone map[string]string) (all []symptom.Fault, omit
 			andMore(first.name.Address(), len(unchecked)), first.inspection.omitted))
 	}
 	if !c.mayCount {
-		gaps = append(gaps, "rejected writes: "+advice.Counters()+" is off")
+		gaps = append(gaps, "rejected writes: "+textfmt.CountersOption()+" is off")
 	}
 	return all, strings.Join(gaps, "; ")
 }

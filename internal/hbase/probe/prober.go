@@ -15,8 +15,8 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/hbaserpc"
-	"github.com/hquorum/hquorum/internal/base/pause"
 	"github.com/hquorum/hquorum/internal/base/supervisor"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
 	"github.com/hquorum/hquorum/internal/hbase/symptom"
 )
 
@@ -306,7 +306,7 @@ func (p *Prober) launch(ctx context.Context, c *cluster, t *target, turns chan s
 			}
 		}
 		if <-turns; f != nil && f.kind != symptom.FailureSkipped {
-			_ = pause.For(ctx, time.Until(began.Add(p.settle))) // ctx is checked below
+			_ = timeouts.Sleep(ctx, time.Until(began.Add(p.settle))) // ctx is checked below
 		}
 		p.deliver(ctx, func() {
 			t.running = !idle || t.backup // a backup master answers so while it waits

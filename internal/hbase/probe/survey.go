@@ -7,8 +7,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/base/pause"
 	"github.com/hquorum/hquorum/internal/base/supervisor"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
 )
 
 // regionsPerSecond and serversPerSecond bound the load that a survey puts on HBase, on average.
@@ -58,7 +58,7 @@ func (p *Prober) surveyOnce(ctx context.Context, clusters []*cluster) {
 		return c.census.doubtful || c.writes.doubtful ||
 			slices.ContainsFunc(slices.Collect(maps.Values(c.targets)), suspect)
 	}
-	if slices.ContainsFunc(clusters, doubtful) && pause.For(ctx, p.deadline) == nil {
+	if slices.ContainsFunc(clusters, doubtful) && timeouts.Sleep(ctx, p.deadline) == nil {
 		read(func(s *survey) bool { return s.doubtful })
 	}
 	for _, c := range clusters {

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/hquorum/hquorum/hbasemodel"
-	"github.com/hquorum/hquorum/internal/base/english"
+	"github.com/hquorum/hquorum/internal/base/textfmt"
 	"github.com/hquorum/hquorum/internal/hbase/doctor"
 	"github.com/hquorum/hquorum/internal/hbase/lookout"
 )
@@ -49,7 +49,7 @@ func Word(v doctor.Verdict, c *hbasemodel.Cluster) (word, level string) {
 	case v.Stale:
 		return "Last seen", "unknown"
 	case v.Severity != "":
-		return english.Capital(string(v.Severity)), string(v.Severity)
+		return textfmt.Capitalize(string(v.Severity)), string(v.Severity)
 	case v.State == lookout.Healthy:
 		return "Healthy", "good"
 	case c != nil && !c.HasHBase():

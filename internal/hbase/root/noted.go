@@ -3,7 +3,7 @@ package root
 import (
 	"strings"
 
-	"github.com/hquorum/hquorum/internal/zk/programs"
+	"github.com/hquorum/hquorum/internal/zk/apps"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
@@ -11,7 +11,7 @@ import (
 // (under any znode if parents is nil), and those of other programs' servers. All servers of a quorum must use the same
 // filter.
 func Filter(parents []string) func(znode.Path) bool {
-	return func(p znode.Path) bool { return Noted(string(p), parents) || programs.Server(string(p)) }
+	return func(p znode.Path) bool { return Noted(string(p), parents) || apps.Server(string(p)) }
 }
 
 // Below splits a path into the parent of a cluster and the rest, without the

@@ -17,7 +17,7 @@ import (
 	"github.com/hquorum/hquorum/internal/hbase/root"
 	"github.com/hquorum/hquorum/internal/shim"
 	"github.com/hquorum/hquorum/internal/shim/conn/conntest"
-	"github.com/hquorum/hquorum/internal/shim/mem"
+	"github.com/hquorum/hquorum/internal/storage/memstore"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
 	"github.com/hquorum/hquorum/internal/zk/proto"
 	"github.com/hquorum/hquorum/shim/znode"
@@ -27,7 +27,7 @@ import (
 const superDigest = "super:eXJov8znpQ4dl1Mi6FnyKh1mSgw="
 
 // guarded is a server with the guard, that logs to the result's second.
-func guarded(t *testing.T, st *mem.Store, more ...func(*shim.Config)) (*shim.Server, *journal) {
+func guarded(t *testing.T, st *memstore.Store, more ...func(*shim.Config)) (*shim.Server, *journal) {
 	t.Helper()
 	policy, err := guard.New()
 	if err != nil {
@@ -103,7 +103,7 @@ func regionServerOf(t *testing.T, server *shim.Server) *conntest.Client {
 
 func TestGuardOfLiveServers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		server, log := guarded(t, mem.New())
+		server, log := guarded(t, memstore.New())
 		defer server.Close()
 		active, rival, hand := client(t, server), client(t, server), client(t, server)
 		defer active.Close()
@@ -138,7 +138,7 @@ func TestGuardOfLiveServers(t *testing.T) {
 // A server whose connection is gone is taken for crashed before its session ends.
 func TestGuardOfDeadServers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		server, _ := guarded(t, mem.New())
+		server, _ := guarded(t, memstore.New())
 		defer server.Close()
 		hand := client(t, server)
 		defer hand.Close()
@@ -155,7 +155,7 @@ func TestGuardOfDeadServers(t *testing.T) {
 // whichever server they reach, and a server that comes back is safe again.
 func TestGuardOfServersCrashedElsewhere(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		store := mem.NewServer(mem.Options{})
+		store := memstore.NewServer(memstore.Options{})
 		noted := func(cfg *shim.Config) { cfg.Noted = func(p znode.Path) bool { return root.Noted(string(p), nil) } }
 		here, _ := guarded(t, store.Open("/x/", nil), noted)
 		defer here.Close()
@@ -206,7 +206,7 @@ func resumed(t *testing.T, server *shim.Server, before *conntest.Client) *connte
 // there, if that shim cannot say more.
 func TestGuardOfServersElsewhere(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		store := mem.NewServer(mem.Options{})
+		store := memstore.NewServer(memstore.Options{})
 		here, _ := guarded(t, store.Open("/x/", nil))
 		defer here.Close()
 		there, _ := guarded(t, store.Open("/x/", nil))
@@ -226,7 +226,7 @@ func TestGuardOfServersElsewhere(t *testing.T) {
 
 func TestGuardOfContent(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		server, _ := guarded(t, mem.New())
+		server, _ := guarded(t, memstore.New())
 		defer server.Close()
 		c := client(t, server)
 		defer c.Close()
@@ -256,7 +256,7 @@ func TestGuardOfContent(t *testing.T) {
 
 func TestGuardOfMultis(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		server, _ := guarded(t, mem.New())
+		server, _ := guarded(t, memstore.New())
 		defer server.Close()
 		active, hand := client(t, server), client(t, server)
 		defer active.Close()

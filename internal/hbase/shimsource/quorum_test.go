@@ -15,12 +15,12 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/hbase/root"
 	"github.com/hquorum/hquorum/internal/shim"
-	"github.com/hquorum/hquorum/internal/shim/mem"
+	"github.com/hquorum/hquorum/internal/storage/memstore"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
-func startNoting(t *testing.T, st *mem.Store) *shim.Server {
+func startNoting(t *testing.T, st *memstore.Store) *shim.Server {
 	t.Helper()
 	server, err := shim.New(t.Context(), shim.Config{
 		ID: "here", Version: "1.2", MaxClientCnxns: 7, MaxBuffer: 1 << 20,
@@ -36,7 +36,7 @@ func startNoting(t *testing.T, st *mem.Store) *shim.Server {
 // TestDepartures are told with their znodes, and again to who comes later.
 func TestDepartures(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		server := startNoting(t, mem.New())
+		server := startNoting(t, memstore.New())
 		defer server.Close()
 		c, owner := client(t, server), client(t, server)
 		defer c.Close()
@@ -92,7 +92,7 @@ func TestDepartures(t *testing.T) {
 // TestTheStoreIsAway: what is told is not taken for the present any more.
 func TestTheStoreIsAway(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		store := mem.NewServer(mem.Options{})
+		store := memstore.NewServer(memstore.Options{})
 		server := startNoting(t, store.Open("/x/", nil))
 		defer server.Close()
 		m := &sourcetest.Mirror{}
@@ -130,7 +130,7 @@ func TestTheStoreIsAway(t *testing.T) {
 
 func TestQuorumTells(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		server := startNoting(t, mem.New())
+		server := startNoting(t, memstore.New())
 		defer server.Close()
 		c := client(t, server)
 		defer c.Close()

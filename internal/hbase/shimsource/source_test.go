@@ -15,12 +15,12 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/hbase/root"
 	"github.com/hquorum/hquorum/internal/shim"
-	"github.com/hquorum/hquorum/internal/shim/mem"
+	"github.com/hquorum/hquorum/internal/storage/memstore"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
 )
 
-func start(t *testing.T, st *mem.Store) *shim.Server {
+func start(t *testing.T, st *memstore.Store) *shim.Server {
 	t.Helper()
 	server, err := shim.New(t.Context(), shim.Config{}, st)
 	if err != nil {
@@ -55,7 +55,7 @@ func expect(t *testing.T, m *sourcetest.Mirror, want ...string) {
 
 func TestChangesAreTold(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		server := start(t, mem.New())
+		server := start(t, memstore.New())
 		defer server.Close()
 		c := client(t, server)
 		defer c.Close()
@@ -94,7 +94,7 @@ func TestChangesAreTold(t *testing.T) {
 
 func TestClustersAreFound(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		server := start(t, mem.New())
+		server := start(t, memstore.New())
 		defer server.Close()
 		c := client(t, server)
 		defer c.Close()
@@ -128,7 +128,7 @@ func TestClustersAreFound(t *testing.T) {
 func TestSlowSink(t *testing.T) {
 	suite.In(t, suite.Quick, suite.LongRace)
 	synctest.Test(t, func(t *testing.T) {
-		server := start(t, mem.New())
+		server := start(t, memstore.New())
 		defer server.Close()
 		c := client(t, server)
 		defer c.Close()
@@ -167,7 +167,7 @@ func (s *slowSink) Ready(zxid int64, at time.Time) {
 // told as deleted, too.
 func TestChangesWhileTheTreeIsTold(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		server := start(t, mem.New())
+		server := start(t, memstore.New())
 		defer server.Close()
 		c := client(t, server)
 		defer c.Close()
@@ -195,7 +195,7 @@ func TestChangesWhileTheTreeIsTold(t *testing.T) {
 func TestReplacedDuringFirstWalk(t *testing.T) {
 	for _, roots := range [][]string{{"/a", "/b"}, nil} {
 		synctest.Test(t, func(t *testing.T) {
-			server := start(t, mem.New())
+			server := start(t, memstore.New())
 			defer server.Close()
 			c := client(t, server)
 			defer c.Close()
@@ -249,7 +249,7 @@ func TestRandom(t *testing.T) {
 	for seed := range uint64(5) {
 		synctest.Test(t, func(t *testing.T) {
 			rnd := rand.New(rand.NewPCG(seed, 1))
-			store := mem.NewServer(mem.Options{})
+			store := memstore.NewServer(memstore.Options{})
 			server, other := start(t, store.Open("/x/", nil)), start(t, store.Open("/x/", nil))
 			defer server.Close()
 			near, far := client(t, server), client(t, other)
@@ -289,7 +289,7 @@ func TestRandom(t *testing.T) {
 
 func TestTheServerEnds(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		server := start(t, mem.New())
+		server := start(t, memstore.New())
 		m := &sourcetest.Mirror{}
 		ended := follow(t.Context(), t, server, m)
 		synctest.Wait()
@@ -312,7 +312,7 @@ func TestRootsAreChecked(t *testing.T) {
 // programs at that depth are not.
 func TestDeepClustersAreFound(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		server := start(t, mem.New())
+		server := start(t, memstore.New())
 		defer server.Close()
 		c := client(t, server)
 		defer c.Close()

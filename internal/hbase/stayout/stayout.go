@@ -12,8 +12,8 @@ import (
 
 	"github.com/go-zookeeper/zk"
 
-	"github.com/hquorum/hquorum/internal/base/pause"
 	"github.com/hquorum/hquorum/internal/base/supervisor"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
 	"github.com/hquorum/hquorum/internal/hbase/root"
 	"github.com/hquorum/hquorum/quorum"
 )
@@ -67,7 +67,7 @@ func await(ctx context.Context, c Client, parent string, changed <-chan struct{}
 			return true
 		case err == nil:
 			changed = next
-		case pause.For(ctx, retryDelay) != nil:
+		case timeouts.Sleep(ctx, retryDelay) != nil:
 			return false
 		}
 	}
@@ -84,7 +84,7 @@ func Check(ctx context.Context, c Client, parent string) (changed <-chan struct{
 		if !errors.Is(err, quorum.ErrDisconnected) {
 			return changed, err
 		}
-		if err := pause.For(ctx, retryDelay); err != nil {
+		if err := timeouts.Sleep(ctx, retryDelay); err != nil {
 			return nil, err
 		}
 	}

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel/payload"
-	"github.com/hquorum/hquorum/internal/base/english"
+	"github.com/hquorum/hquorum/internal/base/textfmt"
 )
 
 // RegionFault says why a region is not served.
@@ -54,7 +54,7 @@ func (groups RegionGroups) String() string {
 	}
 	of, state := "table "+groups[0].Table, "offline"
 	if len(tables) > 1 {
-		of = english.Number(len(tables)) + " tables"
+		of = textfmt.Number(len(tables)) + " tables"
 	}
 	switch n {
 	case faults[RegionMissing]:
@@ -67,5 +67,5 @@ func (groups RegionGroups) String() string {
 	if n == 1 {
 		return fmt.Sprintf("1 region of %s is %s", of, state)
 	}
-	return fmt.Sprintf("%s regions of %s are %s", english.Number(n), of, state)
+	return fmt.Sprintf("%s regions of %s are %s", textfmt.Number(n), of, state)
 }

@@ -7,8 +7,8 @@ import (
 	"testing"
 
 	"github.com/hquorum/hquorum/internal/hbase/chronicle"
-	"github.com/hquorum/hquorum/internal/zk/datadir"
 	"github.com/hquorum/hquorum/internal/zk/datatree"
+	"github.com/hquorum/hquorum/internal/zk/persistence"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
@@ -23,8 +23,8 @@ func away(t *testing.T) (dir string) {
 	}
 	write := func(first znode.Zxid, all ...*datatree.Txn) {
 		t.Helper()
-		must(t, datadir.Keep(dir, first, func(out io.Writer) (znode.Zxid, error) { return tree.Zxid, tree.Write(out) }))
-		log, err := datadir.NewLog(dir, 0, first)
+		must(t, persistence.Keep(dir, first, func(out io.Writer) (znode.Zxid, error) { return tree.Zxid, tree.Write(out) }))
+		log, err := persistence.NewLog(dir, 0, first)
 		must(t, err)
 		for _, txn := range all {
 			must(t, log.Write(txn.Append(nil)))

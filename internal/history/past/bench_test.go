@@ -9,10 +9,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/shim/record"
+	"github.com/hquorum/hquorum/internal/storage/record"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
-	"github.com/hquorum/hquorum/internal/zk/datadir"
 	"github.com/hquorum/hquorum/internal/zk/datatree"
+	"github.com/hquorum/hquorum/internal/zk/persistence"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
@@ -28,16 +28,16 @@ func day(b *testing.B, dir string, end time.Time) {
 		}
 	}
 	tree, zxid := datatree.New(), znode.Zxid(0)
-	var log *datadir.Log
+	var log *persistence.Log
 	write := func(c record.Change, number int32) {
 		zxid++
 		if zxid%100_000 == 1 {
-			must(datadir.Keep(dir, zxid-1, func(out io.Writer) (znode.Zxid, error) { return zxid - 1, tree.Write(out) }))
+			must(persistence.Keep(dir, zxid-1, func(out io.Writer) (znode.Zxid, error) { return zxid - 1, tree.Write(out) }))
 			if log != nil {
 				must(log.Close())
 			}
 			var err error
-			log, err = datadir.NewLog(dir, 0, zxid)
+			log, err = persistence.NewLog(dir, 0, zxid)
 			must(err)
 		}
 		t := &datatree.Txn{Session: 1, Request: 1, Zxid: zxid, Time: end.Add(time.Duration(int(zxid)-*records) * (24 * time.Hour / time.Duration(*records))).UnixMilli()}

@@ -4,14 +4,14 @@ import (
 	"slices"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/zk/datadir"
 	"github.com/hquorum/hquorum/internal/zk/datatree"
+	"github.com/hquorum/hquorum/internal/zk/persistence"
 )
 
 // branches opens the files that were abandoned when the tree went back, oldest first, and then the current ones.
-func (o Options) branches() (all []*datadir.Archive, err error) {
-	for _, dir := range datadir.Abandoned(o.historyDir()) {
-		files, err := datadir.Open(dir, datadir.Options{Log: o.Log})
+func (o Options) branches() (all []*persistence.Archive, err error) {
+	for _, dir := range persistence.Abandoned(o.historyDir()) {
+		files, err := persistence.Open(dir, persistence.Options{Log: o.Log})
 		if err != nil {
 			o.Log.Debug().Err(err).Msg("the time before a restore is left out")
 			all = nil // an older branch must not answer for this one's time
@@ -19,12 +19,12 @@ func (o Options) branches() (all []*datadir.Archive, err error) {
 		}
 		all = append(all, files)
 	}
-	current, err := datadir.Open(o.Dir, datadir.Options{Logs: o.Logs, Log: o.Log})
+	current, err := persistence.Open(o.Dir, persistence.Options{Logs: o.Logs, Log: o.Log})
 	return append(all, current), err
 }
 
 // branchOf returns the index of the newest branch that has a point. If none has it, reading that branch says why.
-func branchOf(all []*datadir.Archive, at Point) int {
+func branchOf(all []*persistence.Archive, at Point) int {
 	newest := len(all) - 1
 	if newest == 0 || at == (Point{}) {
 		return newest
@@ -41,7 +41,7 @@ func branchOf(all []*datadir.Archive, at Point) int {
 }
 
 // has reports whether the files have the point's transaction, or have begun by its time. Errors count as no.
-func has(files *datadir.Archive, at Point) (found bool) {
+func has(files *persistence.Archive, at Point) (found bool) {
 	if !at.Time.IsZero() {
 		log, _ := files.LogAt(at.Time)
 		return log != 0

@@ -11,8 +11,8 @@ import (
 	"github.com/hquorum/hquorum/internal/hbase/chronicle"
 	"github.com/hquorum/hquorum/internal/history"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
-	"github.com/hquorum/hquorum/internal/zk/datadir"
 	"github.com/hquorum/hquorum/internal/zk/datatree"
+	"github.com/hquorum/hquorum/internal/zk/persistence"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
@@ -24,9 +24,9 @@ func restoredTwice(t *testing.T) (dir string) {
 	for i, zxid := range []znode.Zxid{3, 2} {
 		at := 100 * (i + 1)
 		tree, _, err := Tree(t.Context(), Options{Dir: dir, At: Point{Zxid: zxid}})
-		must(t, errors.Join(err, datadir.AbandonAfter(dir, zxid)))
-		must(t, datadir.Keep(dir, zxid, func(out io.Writer) (znode.Zxid, error) { return zxid, tree.Write(out) }))
-		log, err := datadir.NewLog(dir, 0, zxid)
+		must(t, errors.Join(err, persistence.AbandonAfter(dir, zxid)))
+		must(t, persistence.Keep(dir, zxid, func(out io.Writer) (znode.Zxid, error) { return zxid, tree.Write(out) }))
+		log, err := persistence.NewLog(dir, 0, zxid)
 		must(t, err)
 		first := &datatree.Txn{Zxid: zxid, Time: second(at).UnixMilli()}
 		must(t, errors.Join(log.Write(first.Append(nil)), log.Write(created(zxid+1, at+5).Append(nil)), log.Close()))
@@ -75,8 +75,8 @@ func TestReplayBeginsInEarlierBranches(t *testing.T) {
 func TestOnlyATreeThatWentBackAbandonsFiles(t *testing.T) {
 	for zxid, want := range map[znode.Zxid]int{11: 1, 12: 0, 13: 0} {
 		dir := away(t)
-		must(t, datadir.AbandonAfter(dir, zxid))
-		if got := datadir.Abandoned(dir); len(got) != want {
+		must(t, persistence.AbandonAfter(dir, zxid))
+		if got := persistence.Abandoned(dir); len(got) != want {
 			t.Errorf("a tree at %d has abandoned %q; want %d directories", zxid, got, want)
 		}
 	}
@@ -90,7 +90,7 @@ func TestBranchesArePurged(t *testing.T) {
 		oldest int
 	}{{always, 1 << 20, 1}, {always, 1, 200}, {-time.Hour, 1 << 20, 200}} {
 		dir := restoredTwice(t)
-		must(t, datadir.Purge(dir, c.age, c.size))
+		must(t, persistence.Purge(dir, c.age, c.size))
 		if got := Oldest(dir); !got.Equal(second(c.oldest)) {
 			t.Errorf("after Purge(%v, %d), the history begins at %v; want %v", c.age, c.size, got, second(c.oldest))
 		}

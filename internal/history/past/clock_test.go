@@ -7,9 +7,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/shim/record"
-	"github.com/hquorum/hquorum/internal/zk/datadir"
+	"github.com/hquorum/hquorum/internal/storage/record"
 	"github.com/hquorum/hquorum/internal/zk/datatree"
+	"github.com/hquorum/hquorum/internal/zk/persistence"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
@@ -38,7 +38,7 @@ func files(t *testing.T, first znode.Zxid) (dir string) {
 	t.Helper()
 	dir = t.TempDir()
 	tree := datatree.New()
-	log, err := datadir.NewLog(dir, 0, max(first, 1))
+	log, err := persistence.NewLog(dir, 0, max(first, 1))
 	must(t, err)
 	for i, at := range []int{1, 2, 603, 604, 5, 6} {
 		txn := created(znode.Zxid(i+1), at)
@@ -50,7 +50,7 @@ func files(t *testing.T, first znode.Zxid) (dir string) {
 		}
 	}
 	must(t, log.Close())
-	must(t, datadir.Keep(dir, first, func(out io.Writer) (znode.Zxid, error) { return first, tree.Write(out) }))
+	must(t, persistence.Keep(dir, first, func(out io.Writer) (znode.Zxid, error) { return first, tree.Write(out) }))
 	return dir
 }
 
@@ -95,8 +95,8 @@ func restarted(t *testing.T, starts ...int) (dir string) {
 	for _, at := range starts {
 		tree.Apply(created(tree.Zxid+1, at))
 		first := tree.Zxid
-		must(t, datadir.Keep(dir, first, func(out io.Writer) (znode.Zxid, error) { return first, tree.Write(out) }))
-		log, err := datadir.NewLog(dir, 0, first)
+		must(t, persistence.Keep(dir, first, func(out io.Writer) (znode.Zxid, error) { return first, tree.Write(out) }))
+		log, err := persistence.NewLog(dir, 0, first)
 		must(t, err)
 		change := created(first+1, at+1)
 		must(t, log.Write((&datatree.Txn{Zxid: first, Time: second(at).UnixMilli()}).Append(nil)))

@@ -13,11 +13,11 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/hbase/chronicle"
-	"github.com/hquorum/hquorum/internal/shim/record"
+	"github.com/hquorum/hquorum/internal/storage/record"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
-	"github.com/hquorum/hquorum/internal/zk/datadir"
 	"github.com/hquorum/hquorum/internal/zk/datatree"
+	"github.com/hquorum/hquorum/internal/zk/persistence"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
@@ -58,8 +58,8 @@ func hostile(t *testing.T, random *rand.Rand) (dir string) {
 	paths := []znode.Path{"/", "", "hbase", "//", "/hbase", "/hbase/rs", "/hbase/rs/", "/hbase/master", "/hbase/rs/a,1,2", "/zookeeper", "/\x00"}
 	tree := datatree.New()
 	for first := znode.Zxid(0); first < 20; first += 5 {
-		must(t, datadir.Keep(dir, first, func(w io.Writer) (znode.Zxid, error) { return tree.Zxid, tree.Write(w) }))
-		log, err := datadir.NewLog(dir, 0, first+1)
+		must(t, persistence.Keep(dir, first, func(w io.Writer) (znode.Zxid, error) { return tree.Zxid, tree.Write(w) }))
+		log, err := persistence.NewLog(dir, 0, first+1)
 		must(t, err)
 		for zxid := first + 1; zxid <= first+5; zxid++ {
 			txn := &datatree.Txn{Session: znode.SessionID(random.IntN(3)), Request: int32(random.IntN(2)), Zxid: zxid, Time: second(int(zxid)).UnixMilli()}

@@ -8,10 +8,10 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel"
-	"github.com/hquorum/hquorum/internal/base/pause"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
 	"github.com/hquorum/hquorum/internal/history"
-	"github.com/hquorum/hquorum/internal/zk/datadir"
 	"github.com/hquorum/hquorum/internal/zk/datatree"
+	"github.com/hquorum/hquorum/internal/zk/persistence"
 )
 
 const (
@@ -54,7 +54,7 @@ func (o Options) waitForRuns(ctx context.Context, at time.Time) ([]history.Run, 
 			return nil, refuse("%w: the history ends at %s, when %s",
 				ErrNotRecorded, latest.Until, endReasons[latest.End])
 		}
-		if err := pause.For(ctx, pollInterval); err != nil {
+		if err := timeouts.Sleep(ctx, pollInterval); err != nil {
 			return nil, err
 		}
 	}
@@ -96,7 +96,7 @@ func (r *reading) inOutage(at time.Time) bool {
 // unexplained reports whether changes are missing before tree, with which a reading goes on after it has failed, and
 // no outage accounts for them. An outage does if it ends at the time of the next transaction.
 func (r *reading) unexplained(failed error, tree *datatree.Tree) bool {
-	gap, isGap := errors.AsType[*datadir.Gap](failed)
+	gap, isGap := errors.AsType[*persistence.Gap](failed)
 	if !isGap || gap.Next.Zxid != tree.Zxid {
 		return failed != nil
 	}

@@ -8,8 +8,8 @@ import (
 	"testing"
 
 	"github.com/hquorum/hquorum/internal/hbase/chronicle"
-	"github.com/hquorum/hquorum/internal/zk/datadir"
 	"github.com/hquorum/hquorum/internal/zk/datatree"
+	"github.com/hquorum/hquorum/internal/zk/persistence"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
@@ -23,8 +23,8 @@ func threeRuns(t *testing.T) (dir string) {
 		tree.Apply(created(1+zxid, int(1+zxid)))
 	}
 	for _, first := range []znode.Zxid{10, 20, 30} {
-		must(t, datadir.Keep(dir, first, func(out io.Writer) (znode.Zxid, error) { return tree.Zxid, tree.Write(out) }))
-		log, err := datadir.NewLog(dir, 0, first)
+		must(t, persistence.Keep(dir, first, func(out io.Writer) (znode.Zxid, error) { return tree.Zxid, tree.Write(out) }))
+		log, err := persistence.NewLog(dir, 0, first)
 		must(t, err)
 		must(t, log.Write((&datatree.Txn{Zxid: first, Time: second(int(first)).UnixMilli()}).Append(nil)))
 		for zxid := first + 1; zxid <= first+10; zxid++ {

@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel"
-	"github.com/hquorum/hquorum/internal/shim/record"
-	"github.com/hquorum/hquorum/internal/zk/datadir"
+	"github.com/hquorum/hquorum/internal/storage/record"
 	"github.com/hquorum/hquorum/internal/zk/datatree"
+	"github.com/hquorum/hquorum/internal/zk/persistence"
 	"github.com/hquorum/hquorum/internal/zk/proto"
 	"github.com/hquorum/hquorum/shim/znode"
 )
@@ -49,7 +49,7 @@ func (q *Quorum) ProtectedLater(ctx context.Context, path string, present *hbase
 }
 
 // readOn reads the transactions that it has not seen yet. What gaps and damage have taken stays unknown.
-func (p *protections) readOn(ctx context.Context, files *datadir.Archive) error {
+func (p *protections) readOn(ctx context.Context, files *persistence.Archive) error {
 	if p.paths == nil {
 		p.paths = map[znode.Path]bool{}
 	}
@@ -64,7 +64,7 @@ func (p *protections) readOn(ctx context.Context, files *datadir.Archive) error 
 			p.reached = txn.Zxid
 			return ctx.Err() == nil
 		})
-		var gap *datadir.Gap
+		var gap *persistence.Gap
 		switch {
 		case errors.As(err, &gap) && gap.Next.Zxid > p.reached:
 			p.reached = gap.Next.Zxid

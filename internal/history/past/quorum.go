@@ -15,8 +15,8 @@ import (
 	"github.com/hquorum/hquorum/internal/hbase/root"
 	"github.com/hquorum/hquorum/internal/hbase/traffic"
 	"github.com/hquorum/hquorum/internal/history"
-	"github.com/hquorum/hquorum/internal/zk/datadir"
 	"github.com/hquorum/hquorum/internal/zk/datatree"
+	"github.com/hquorum/hquorum/internal/zk/persistence"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
@@ -73,7 +73,7 @@ func New(o Options) (*Quorum, error) {
 		return nil, err
 	}
 	o.Roots = clean
-	_, err = datadir.Open(o.Dir, datadir.Options{Logs: o.Logs, Log: o.Log})
+	_, err = persistence.Open(o.Dir, persistence.Options{Logs: o.Logs, Log: o.Log})
 	return &Quorum{o: o, excerpting: make(chan struct{}, 1)}, err
 }
 

@@ -10,9 +10,9 @@ import (
 
 	"google.golang.org/protobuf/encoding/protowire"
 
-	"github.com/hquorum/hquorum/internal/shim/record"
-	"github.com/hquorum/hquorum/internal/zk/datadir"
+	"github.com/hquorum/hquorum/internal/storage/record"
 	"github.com/hquorum/hquorum/internal/zk/datatree"
+	"github.com/hquorum/hquorum/internal/zk/persistence"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
@@ -43,8 +43,8 @@ func newRandomHistory(t *testing.T, seed uint64) *randomHistory {
 	h := &randomHistory{Rand: rand.New(rand.NewPCG(seed, 0)), dir: t.TempDir(), tree: datatree.New()}
 	for range 3 {
 		last := h.tree.Zxid
-		must(t, datadir.Keep(h.dir, last, func(out io.Writer) (znode.Zxid, error) { return last, h.tree.Write(out) }))
-		log, err := datadir.NewLog(h.dir, 0, last+1)
+		must(t, persistence.Keep(h.dir, last, func(out io.Writer) (znode.Zxid, error) { return last, h.tree.Write(out) }))
+		log, err := persistence.NewLog(h.dir, 0, last+1)
 		must(t, err)
 		for range 100 {
 			must(t, log.Write(h.next()))

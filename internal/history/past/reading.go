@@ -10,9 +10,9 @@ import (
 
 	"github.com/hquorum/hquorum/internal/base/supervisor"
 	"github.com/hquorum/hquorum/internal/history"
-	"github.com/hquorum/hquorum/internal/shim/record"
-	"github.com/hquorum/hquorum/internal/zk/datadir"
+	"github.com/hquorum/hquorum/internal/storage/record"
 	"github.com/hquorum/hquorum/internal/zk/datatree"
+	"github.com/hquorum/hquorum/internal/zk/persistence"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
@@ -29,10 +29,10 @@ var errNoTransaction = errors.New("there is no transaction")
 // reading is one pass over the files, up to a point in time.
 type reading struct {
 	o     Options
-	files *datadir.Archive
+	files *persistence.Archive
 	runs  []history.Run
 	// earlier has the branches before files. abandoned means that another one follows.
-	earlier   []*datadir.Archive
+	earlier   []*persistence.Archive
 	abandoned bool
 	end       time.Time
 	last      znode.Zxid // the last transaction at or before end; 0 if the logs have none
@@ -88,7 +88,7 @@ func (o Options) readAtOnce(ctx context.Context, answer func(*reading) error) (e
 
 func (o Options) readFiles(answer func(*reading) error) (err error) {
 	for range maxAttempts {
-		var all []*datadir.Archive
+		var all []*persistence.Archive
 		if all, err = o.branches(); err != nil {
 			return err
 		}
@@ -178,7 +178,7 @@ func (r *reading) lastBy(ctx context.Context, end time.Time) (last znode.Zxid, e
 	if ahead > 0 && errors.Is(err, datatree.ErrDamaged) { // the gap or the damage comes after end
 		return last, nil
 	}
-	if gap := (*datadir.Gap)(nil); errors.As(err, &gap) && gap.Next.Time > end.UnixMilli() {
+	if gap := (*persistence.Gap)(nil); errors.As(err, &gap) && gap.Next.Time > end.UnixMilli() {
 		err = nil // unless end lies in the gap, and changes before it may be missing
 		if r.inOutage(end) || end.After(gap.Until) && !r.covered(end) {
 			err = refuse("%w: the changes between %s and %s are not in any log",
@@ -202,7 +202,7 @@ func (r *reading) loader(scope datatree.Scope) loader {
 //   - if a file is damaged, the last one before the point in time, without the changes that led to it.
 func (r *reading) fromSnapshot(from znode.Zxid, load loader, use func(*datatree.Tree) error) error {
 	var damaged error
-	var gap *datadir.Gap
+	var gap *persistence.Gap
 	crossed := znode.Zxid(0) // the last gap that was crossed
 	for {
 		tree, err := load(from)
@@ -294,7 +294,7 @@ func (r *reading) firstBy(zxid znode.Zxid) time.Time {
 }
 
 // firstFrom returns the time of the first transaction at or after zxid, or the zero time if the files have none.
-func firstFrom(files *datadir.Archive, zxid znode.Zxid) (at time.Time) {
+func firstFrom(files *persistence.Archive, zxid znode.Zxid) (at time.Time) {
 	err := files.Scan(max(zxid-1, 0), datatree.Headers, func(txn *datatree.Txn) bool {
 		at = time.UnixMilli(txn.Time)
 		return false
@@ -307,7 +307,7 @@ func firstFrom(files *datadir.Archive, zxid znode.Zxid) (at time.Time) {
 
 // madeAt returns the time of the last transaction in a snapshot's tree. For a new tree it returns the time of
 // the first transaction after it.
-func madeAt(files *datadir.Archive, tree *datatree.Tree) time.Time {
+func madeAt(files *persistence.Archive, tree *datatree.Tree) time.Time {
 	if at := firstFrom(files, tree.Zxid); !at.IsZero() {
 		return at
 	}

@@ -6,10 +6,10 @@ import (
 	"strings"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/base/patience"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
 )
 
-// Delays says for how long each part of a server has been slow, as patience.Delays measures it.
+// Delays says for how long each part of a server has been slow, as timeouts.Delays measures it.
 type Delays struct {
 	Process time.Duration `json:"process"`
 	Disk    time.Duration `json:"disk"`
@@ -53,9 +53,9 @@ func (r *Race) Round(own Delays, others []Delays, size int) error {
 
 func (r *Race) compare(own Delays, others []Delays, size int) error {
 	for part, delay := range own.parts() {
-		better, limit, fast := 0, patience.Silence, delay/patience.Clearly
+		better, limit, fast := 0, timeouts.Silence, delay/timeouts.Clearly
 		if errors.Is(r.verdict, troubles[part]) { // it returns only after a quiet period
-			limit, fast = limit/patience.Clearly, delay/patience.Still
+			limit, fast = limit/timeouts.Clearly, delay/timeouts.Still
 		}
 		for _, other := range others {
 			if other.within(part, fast) {
@@ -73,7 +73,7 @@ func (r *Race) compare(own Delays, others []Delays, size int) error {
 // qualifies, so two servers never step aside for each other.
 func (d Delays) within(part int, limit time.Duration) bool {
 	for i := range part + 1 {
-		if d.parts()[i] >= patience.Silence {
+		if d.parts()[i] >= timeouts.Silence {
 			return false
 		}
 	}

@@ -4,7 +4,7 @@ package fitness
 import (
 	"time"
 
-	"github.com/hquorum/hquorum/internal/base/patience"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
 	"github.com/hquorum/hquorum/internal/base/version"
 )
 
@@ -85,8 +85,8 @@ type Condition struct {
 // Judge returns the condition of a member.
 func Judge(e Evidence) Condition {
 	wait := max(e.Flush, e.Locked)
-	hangs, locked := wait >= patience.Silence, e.Locked >= max(patience.Election, patience.CommitFlushes*e.Flush)
-	c := e.Report.holding() | Waits.If(wait >= patience.Election) | DatabaseLocked.If(locked) |
+	hangs, locked := wait >= timeouts.Silence, e.Locked >= max(timeouts.Election, timeouts.CommitFlushes*e.Flush)
+	c := e.Report.holding() | Waits.If(wait >= timeouts.Election) | DatabaseLocked.If(locked) |
 		DatabaseHangs.If(hangs && locked) | DiskHangs.If(hangs && !locked)
 	switch {
 	case e.Missing:
@@ -113,7 +113,7 @@ func (r *Report) holding() Causes {
 	if r.Missed {
 		c = c&lasting | Quiet
 	}
-	if r.Age > patience.Evidence {
+	if r.Age > timeouts.Evidence {
 		return c&^lasting | Stale
 	}
 	return c | TooOld.If(version.TooOld(r.Release))

@@ -8,13 +8,13 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/base/pause"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
 	"github.com/hquorum/hquorum/internal/etcd/datadir"
 	"github.com/hquorum/hquorum/internal/etcd/embedded"
-	"github.com/hquorum/hquorum/internal/etcd/fault"
 	"github.com/hquorum/hquorum/internal/etcd/files"
 	"github.com/hquorum/hquorum/internal/member/peerclient"
-	"github.com/hquorum/hquorum/internal/shim/record"
+	"github.com/hquorum/hquorum/internal/storage/fault"
+	"github.com/hquorum/hquorum/internal/storage/record"
 )
 
 // verdictInterval is the time between two attempts to get the other members' verdict at a start.
@@ -61,7 +61,7 @@ func (c *Checker) Compare(ctx context.Context, s *embedded.Server) error {
 		if !told {
 			c.Dir.Log.Error().Err(err).Msg("this member serves nobody yet")
 		}
-		if err := pause.For(ctx, verdictInterval); err != nil {
+		if err := timeouts.Sleep(ctx, verdictInterval); err != nil {
 			return err
 		}
 	}

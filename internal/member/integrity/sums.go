@@ -12,8 +12,8 @@ import (
 	"github.com/hquorum/hquorum/internal/etcd/embedded"
 	"github.com/hquorum/hquorum/internal/etcd/keyspace"
 	"github.com/hquorum/hquorum/internal/member/peerclient"
-	"github.com/hquorum/hquorum/internal/shim/checksum"
-	"github.com/hquorum/hquorum/internal/shim/record"
+	"github.com/hquorum/hquorum/internal/storage/checksum"
+	"github.com/hquorum/hquorum/internal/storage/record"
 )
 
 // ErrWithdrawn is the alarm after a wrong checksum from the writer.

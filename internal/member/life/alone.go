@@ -6,8 +6,8 @@ import (
 	"fmt"
 
 	"github.com/hquorum/hquorum/internal/etcd/embedded"
-	"github.com/hquorum/hquorum/internal/etcd/fault"
 	"github.com/hquorum/hquorum/internal/member/integrity"
+	"github.com/hquorum/hquorum/internal/storage/fault"
 )
 
 // startAlone starts an etcd that has no port.

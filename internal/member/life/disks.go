@@ -5,7 +5,7 @@ import (
 	"errors"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/base/pause"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
 )
 
 // AwaitRoom waits until the disk has room for etcd to start with its data. etcd would crash on a full disk, and the
@@ -22,7 +22,7 @@ func AwaitRoom(ctx context.Context, c Config) error {
 			return full
 		}
 		w.report(full.Error())
-		if err := pause.For(ctx, roomInterval); err != nil {
+		if err := timeouts.Sleep(ctx, roomInterval); err != nil {
 			return errors.Join(full, err)
 		}
 	}

@@ -8,9 +8,9 @@ import (
 
 	"go.etcd.io/etcd/client/pkg/v3/types"
 
-	"github.com/hquorum/hquorum/internal/etcd/fault"
 	"github.com/hquorum/hquorum/internal/member/founding"
 	"github.com/hquorum/hquorum/internal/member/reconfig"
+	"github.com/hquorum/hquorum/internal/storage/fault"
 )
 
 // awaitStep greets the others until this empty server may found or join a quorum.

@@ -7,7 +7,7 @@ import (
 
 	"go.etcd.io/etcd/api/v3/version"
 
-	"github.com/hquorum/hquorum/internal/base/dns"
+	"github.com/hquorum/hquorum/internal/base/dialer"
 	"github.com/hquorum/hquorum/internal/member/founding"
 	"github.com/hquorum/hquorum/internal/member/reconfig"
 )
@@ -86,7 +86,7 @@ func (m *member) GreetOthers(ctx context.Context, self *founding.Greeting) []fou
 func (m *member) greetAtStart(ctx context.Context, self *founding.Greeting) []founding.Reply {
 	if self.HasMajorityOf(self.List) && m.retired == nil {
 		var cancel context.CancelFunc
-		ctx, cancel = dns.WithTimeout(ctx, 3*greetInterval)
+		ctx, cancel = dialer.WithTimeout(ctx, 3*greetInterval)
 		defer cancel()
 	}
 	return m.peers.GreetAll(ctx, m.othersOf(self))

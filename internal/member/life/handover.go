@@ -5,7 +5,7 @@ import (
 	"errors"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/base/pause"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
 	"github.com/hquorum/hquorum/internal/etcd/embedded"
 	"github.com/hquorum/hquorum/internal/etcd/flush"
 	"github.com/hquorum/hquorum/internal/member/fitness"
@@ -113,7 +113,7 @@ func (s *Server) works(ctx context.Context, other founding.Member) error {
 		case !g.Lags(self):
 			return s.member.peers.ReadDatabase(ctx, other)
 		}
-		if err := pause.For(ctx, lagInterval); err != nil {
+		if err := timeouts.Sleep(ctx, lagInterval); err != nil {
 			return err
 		}
 	}

@@ -7,12 +7,12 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/base/patience"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
 	"github.com/hquorum/hquorum/internal/etcd/embedded"
-	"github.com/hquorum/hquorum/internal/etcd/fault"
 	"github.com/hquorum/hquorum/internal/etcd/files"
 	"github.com/hquorum/hquorum/internal/member/founding"
 	"github.com/hquorum/hquorum/internal/member/roster"
+	"github.com/hquorum/hquorum/internal/storage/fault"
 )
 
 // A member goes through these states. Each is a method that returns the next one, and any of them may fail.
@@ -29,7 +29,7 @@ type state func(context.Context) (state, error)
 const (
 	// foundingTimeout is how long a founder waits for its quorum's first leader. After that it greets the others
 	// again, because they may have founded another quorum at the same moment.
-	foundingTimeout = patience.Silence
+	foundingTimeout = timeouts.Silence
 	// maxStartAttempts limits the failed starts of an empty etcd. A start fails if the membership changes during it.
 	maxStartAttempts = 5
 )

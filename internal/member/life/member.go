@@ -12,7 +12,6 @@ import (
 
 	"github.com/hquorum/hquorum/internal/etcd/datadir"
 	"github.com/hquorum/hquorum/internal/etcd/embedded"
-	"github.com/hquorum/hquorum/internal/etcd/fault"
 	"github.com/hquorum/hquorum/internal/etcd/flush"
 	"github.com/hquorum/hquorum/internal/member/founding"
 	"github.com/hquorum/hquorum/internal/member/integrity"
@@ -22,6 +21,7 @@ import (
 	"github.com/hquorum/hquorum/internal/member/reconfig"
 	"github.com/hquorum/hquorum/internal/member/setup"
 	"github.com/hquorum/hquorum/internal/member/succession"
+	"github.com/hquorum/hquorum/internal/storage/fault"
 )
 
 // callerTimeout is how long a call from another quorum is remembered and reported.

@@ -16,7 +16,6 @@ import (
 
 	"github.com/hquorum/hquorum/internal/etcd/datadir"
 	"github.com/hquorum/hquorum/internal/etcd/embedded"
-	"github.com/hquorum/hquorum/internal/etcd/fault"
 	"github.com/hquorum/hquorum/internal/etcd/flush"
 	"github.com/hquorum/hquorum/internal/etcd/terms"
 	"github.com/hquorum/hquorum/internal/member/founding"
@@ -24,6 +23,7 @@ import (
 	"github.com/hquorum/hquorum/internal/member/poll"
 	"github.com/hquorum/hquorum/internal/member/reconfig"
 	"github.com/hquorum/hquorum/internal/member/succession"
+	"github.com/hquorum/hquorum/internal/storage/fault"
 	"github.com/hquorum/hquorum/shim/store/etcd"
 )
 

@@ -5,7 +5,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/base/patience"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
 	"github.com/hquorum/hquorum/internal/member/founding"
 )
 
@@ -28,7 +28,7 @@ func (s *Server) ownFlush() (longest time.Duration) {
 
 // unopposed is for embedded.Server.Leases. It asks nobody while the disk is fast, because etcd then needs no help.
 func (s *Server) unopposed(ctx context.Context) bool {
-	return s.ownFlush() >= patience.Slow && (s.member == nil || s.member.unopposed(ctx))
+	return s.ownFlush() >= timeouts.Slow && (s.member == nil || s.member.unopposed(ctx))
 }
 
 // unopposed greets the other members, and reports whether a majority still names this one as its leader. Unlike a

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/internal/etcd/embedded"
-	"github.com/hquorum/hquorum/internal/etcd/fault"
 	"github.com/hquorum/hquorum/internal/member/founding"
+	"github.com/hquorum/hquorum/internal/storage/fault"
 )
 
 // turnPatience is how long a member lets members with newer data go first.

@@ -9,7 +9,7 @@ import (
 
 	"github.com/rs/zerolog"
 
-	"github.com/hquorum/hquorum/internal/base/pause"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
 	"github.com/hquorum/hquorum/internal/member/founding"
 )
 
@@ -45,7 +45,7 @@ func (w *waiting) report(reason string) {
 
 // pause waits for the next round of greetings.
 func (w *waiting) pause(ctx context.Context) error {
-	if err := pause.For(ctx, greetInterval); err != nil {
+	if err := timeouts.Sleep(ctx, greetInterval); err != nil {
 		return fmt.Errorf("%s: %w", w.reason, err)
 	}
 	return nil
@@ -74,7 +74,7 @@ func (m *member) whileUnready(ctx context.Context, judge func(*founding.Greeting
 	var greeting sync.WaitGroup
 	greeting.Go(func() {
 		defer cancel()
-		for !gaveUp && pause.For(ctx, explainInterval) == nil {
+		for !gaveUp && timeouts.Sleep(ctx, explainInterval) == nil {
 			self := m.Greeting()
 			others := m.peers.GreetAll(ctx, m.othersOf(self))
 			gaveUp = ctx.Err() == nil && judge(self, others)

@@ -12,8 +12,7 @@ import (
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 
-	"github.com/hquorum/hquorum/internal/base/patience"
-	"github.com/hquorum/hquorum/internal/base/pause"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
 	"github.com/hquorum/hquorum/internal/etcd/datadir"
 	"github.com/hquorum/hquorum/internal/etcd/embedded"
 	"github.com/hquorum/hquorum/internal/etcd/keyspace"
@@ -76,12 +75,12 @@ func (t *Tracker) Locked() time.Duration {
 // follow leaves the Past from the files alone while etcd replays its WAL. It would seem to go back meanwhile.
 func (t *Tracker) follow(ctx context.Context) {
 	for t.server.Applied() < t.data.Committed {
-		if err := pause.For(ctx, replayInterval); err != nil {
+		if err := timeouts.Sleep(ctx, replayInterval); err != nil {
 			return
 		}
 	}
 	var seen int64
-	for wait := time.Duration(0); pause.For(ctx, wait) == nil; wait = interval {
+	for wait := time.Duration(0); timeouts.Sleep(ctx, wait) == nil; wait = interval {
 		t.asked.Store(new(time.Now()))
 		seen = t.look(ctx, seen)
 		t.asked.Store(nil)
@@ -121,7 +120,7 @@ func (t *Tracker) Begin(ctx context.Context) error {
 	g := founding.Generation{ID: rand.Text()[:13], Time: time.Now().UTC().Truncate(time.Second), Idle: t.data.Written}
 	write := func(ctx context.Context) (bool, error) { return t.write(ctx, g) }
 	for {
-		done, err := patience.Ask(ctx, resendInterval, func(error) bool { return true }, write)
+		done, err := timeouts.Hedge(ctx, resendInterval, func(error) bool { return true }, write)
 		if done || errors.Is(rpctypes.Error(err), rpctypes.ErrNoSpace) {
 			t.owed.Store(!done)
 			return nil

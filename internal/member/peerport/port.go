@@ -15,7 +15,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/base/pause"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
 )
 
 const (
@@ -70,7 +70,7 @@ func (p *Port) accept() {
 	for p.ctx.Err() == nil {
 		c, err := p.listener.Accept()
 		if err != nil {
-			_ = pause.For(p.ctx, acceptRetryDelay) // the error may be temporary, such as too many open files
+			_ = timeouts.Sleep(p.ctx, acceptRetryDelay) // the error may be temporary, such as too many open files
 			continue
 		}
 		p.track(c)

@@ -18,12 +18,12 @@ import (
 	"go.etcd.io/etcd/client/pkg/v3/transport"
 
 	"github.com/hquorum/hquorum/internal/etcd/embedded"
-	"github.com/hquorum/hquorum/internal/etcd/fault"
 	"github.com/hquorum/hquorum/internal/member/founding"
 	"github.com/hquorum/hquorum/internal/member/peerclient"
 	"github.com/hquorum/hquorum/internal/member/peerport"
 	"github.com/hquorum/hquorum/internal/member/setup"
 	"github.com/hquorum/hquorum/internal/shim/relay"
+	"github.com/hquorum/hquorum/internal/storage/fault"
 )
 
 const (

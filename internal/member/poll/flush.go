@@ -3,12 +3,12 @@ package poll
 import (
 	"time"
 
-	"github.com/hquorum/hquorum/internal/base/patience"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
 )
 
 // flushMemory is how long a round counts. That bridges a lost greeting or an election. A member that is cut off has
 // still forgotten the slow disks before its limit of silence.
-const flushMemory = patience.Silence / 2
+const flushMemory = timeouts.Silence / 2
 
 // flush is what a round has found.
 type flush struct {

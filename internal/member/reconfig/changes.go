@@ -15,15 +15,14 @@ import (
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/client/pkg/v3/types"
 
-	"github.com/hquorum/hquorum/internal/base/patience"
-	"github.com/hquorum/hquorum/internal/base/pause"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
 	"github.com/hquorum/hquorum/internal/etcd/embedded"
-	"github.com/hquorum/hquorum/internal/etcd/fault"
 	"github.com/hquorum/hquorum/internal/member/fitness"
 	"github.com/hquorum/hquorum/internal/member/founding"
 	"github.com/hquorum/hquorum/internal/member/peerclient"
 	"github.com/hquorum/hquorum/internal/member/poll"
 	"github.com/hquorum/hquorum/internal/member/setup"
+	"github.com/hquorum/hquorum/internal/storage/fault"
 )
 
 // retryInterval is the time between attempts at a request that etcd refuses for now, for example while a learner
@@ -101,7 +100,7 @@ func (c *Changes) retry(ctx context.Context, change func() error) error {
 	c.awaitLeader(ctx)
 	for {
 		err := change()
-		if !errors.Is(err, embedded.ErrLeaderChanged) || ctx.Err() != nil || pause.For(ctx, retryInterval) != nil {
+		if !errors.Is(err, embedded.ErrLeaderChanged) || ctx.Err() != nil || timeouts.Sleep(ctx, retryInterval) != nil {
 			return embedded.ExplainRefusal(err)
 		}
 	}
@@ -110,11 +109,11 @@ func (c *Changes) retry(ctx context.Context, change func() error) error {
 // awaitLeader waits until a leader confirms a read, or stays silent for too long. Raft silently drops a change that is
 // sent to a leader that has just gone.
 func (c *Changes) awaitLeader(ctx context.Context) {
-	ctx, cancel := context.WithTimeout(ctx, patience.Silence)
+	ctx, cancel := context.WithTimeout(ctx, timeouts.Silence)
 	defer cancel()
 	for {
 		_, err := c.Server.KV().Range(ctx, &pb.RangeRequest{Key: []byte("/"), CountOnly: true})
-		if err == nil || pause.For(ctx, retryInterval) != nil {
+		if err == nil || timeouts.Sleep(ctx, retryInterval) != nil {
 			return
 		}
 	}

@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/hquorum/hquorum/internal/base/dns"
-	"github.com/hquorum/hquorum/internal/base/patience"
+	"github.com/hquorum/hquorum/internal/base/dialer"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
 )
 
 // Machine is what a server knows about the machine that it runs on.
@@ -28,8 +28,8 @@ func ThisMachine() Machine {
 }
 
 func resolve(host string) []net.IP {
-	dns.Remember(host)
-	ctx, cancel := context.WithTimeout(context.Background(), patience.Silence)
+	dialer.KeepResolved(host)
+	ctx, cancel := context.WithTimeout(context.Background(), timeouts.Silence)
 	defer cancel()
 	ips, _ := net.DefaultResolver.LookupIP(ctx, "ip", host) // the name of a member that is down may not exist
 	return ips

@@ -8,9 +8,9 @@ import (
 
 	"go.etcd.io/etcd/client/pkg/v3/types"
 
-	"github.com/hquorum/hquorum/internal/etcd/fault"
 	"github.com/hquorum/hquorum/internal/member/founding"
 	"github.com/hquorum/hquorum/internal/member/roster"
+	"github.com/hquorum/hquorum/internal/storage/fault"
 )
 
 // Place is where a member stands in its cluster.

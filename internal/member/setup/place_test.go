@@ -11,8 +11,8 @@ import (
 	"github.com/rs/zerolog"
 	"go.etcd.io/etcd/client/pkg/v3/types"
 
-	"github.com/hquorum/hquorum/internal/etcd/fault"
 	"github.com/hquorum/hquorum/internal/member/roster"
+	"github.com/hquorum/hquorum/internal/storage/fault"
 	"github.com/hquorum/hquorum/internal/testkit/certstest"
 )
 

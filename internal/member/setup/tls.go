@@ -14,8 +14,8 @@ import (
 	"github.com/hquorum/hquorum/certs"
 	"github.com/hquorum/hquorum/internal/base/disk"
 	"github.com/hquorum/hquorum/internal/base/input"
-	"github.com/hquorum/hquorum/internal/etcd/fault"
 	"github.com/hquorum/hquorum/internal/member/secret"
+	"github.com/hquorum/hquorum/internal/storage/fault"
 )
 
 const (

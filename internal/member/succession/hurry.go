@@ -5,7 +5,7 @@ import (
 	"math/rand/v2"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/base/patience"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
 	"github.com/hquorum/hquorum/internal/etcd/embedded"
 )
 
@@ -24,11 +24,11 @@ func Hurry(ctx context.Context, s *embedded.Server) {
 		}
 		return false
 	}
-	for d := patience.Election / 16; d <= patience.Election/4; d *= 2 {
+	for d := timeouts.Election / 16; d <= timeouts.Election/4; d *= 2 {
 		if !leaderless(d + rand.N(d)) { // at random, so that the members do not split the vote
 			return
 		}
 		s.PreVote(ctx)
 	}
-	leaderless(2 * patience.Election)
+	leaderless(2 * timeouts.Election)
 }

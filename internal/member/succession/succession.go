@@ -15,8 +15,8 @@ import (
 	"github.com/rs/zerolog"
 	"go.etcd.io/etcd/client/pkg/v3/types"
 
-	"github.com/hquorum/hquorum/internal/base/dns"
-	"github.com/hquorum/hquorum/internal/base/pause"
+	"github.com/hquorum/hquorum/internal/base/dialer"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
 	"github.com/hquorum/hquorum/internal/etcd/embedded"
 	"github.com/hquorum/hquorum/internal/member/founding"
 	"github.com/hquorum/hquorum/internal/member/peerclient"
@@ -118,7 +118,7 @@ func (s *Succession) follow(ctx context.Context, leader *founding.Member) {
 			s.noteCrash(leader)
 			s.campaign(ctx, leader)
 		}
-		if pause.For(ctx, redialInterval-time.Since(began)) != nil || ctx.Err() != nil {
+		if timeouts.Sleep(ctx, redialInterval-time.Since(began)) != nil || ctx.Err() != nil {
 			return
 		}
 	}
@@ -127,7 +127,7 @@ func (s *Succession) follow(ctx context.Context, leader *founding.Member) {
 // refuses reports whether a member's peer port refuses a connection. If hold is true and the port accepts, refuses
 // blocks until the connection ends.
 func refuses(ctx context.Context, m *founding.Member, hold bool) bool {
-	dialing, cancel := dns.WithTimeout(ctx, witnessTimeout)
+	dialing, cancel := dialer.WithTimeout(ctx, witnessTimeout)
 	defer cancel()
 	c, err := new(net.Dialer).DialContext(dialing, "tcp", founding.Address(m.URLs[0]))
 	if err != nil {
@@ -150,7 +150,7 @@ func (s *Succession) campaign(ctx context.Context, leader *founding.Member) {
 		return cmp.Or(cmp.Compare(b.Committed, a.Committed), cmp.Compare(a.ID, b.ID))
 	})
 	rank := slices.IndexFunc(agreed, func(t testimony) bool { return t.ID.String() == own })
-	if rank < 0 || pause.For(ctx, time.Duration(rank)*electionDelay) != nil {
+	if rank < 0 || timeouts.Sleep(ctx, time.Duration(rank)*electionDelay) != nil {
 		return
 	}
 	switch s.server.Leader() {

@@ -11,17 +11,16 @@ import (
 
 	"github.com/rs/zerolog"
 
-	"github.com/hquorum/hquorum/internal/base/pause"
-	"github.com/hquorum/hquorum/internal/migrate/ensemble"
-	"github.com/hquorum/hquorum/internal/migrate/ensemble/conf"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
 	"github.com/hquorum/hquorum/internal/migrate/mirror"
-	"github.com/hquorum/hquorum/internal/migrate/observer"
 	"github.com/hquorum/hquorum/internal/migrate/stage"
 	"github.com/hquorum/hquorum/internal/server/config"
 	"github.com/hquorum/hquorum/internal/snapshot"
-	"github.com/hquorum/hquorum/internal/zk/client"
-	"github.com/hquorum/hquorum/internal/zk/datadir"
 	"github.com/hquorum/hquorum/internal/zk/datatree"
+	"github.com/hquorum/hquorum/internal/zk/persistence"
+	"github.com/hquorum/hquorum/internal/zkclient"
+	"github.com/hquorum/hquorum/internal/zkclient/ensemble"
+	"github.com/hquorum/hquorum/internal/zkclient/observer"
 	"github.com/hquorum/hquorum/shim/store"
 	"github.com/hquorum/hquorum/shim/znode"
 )
@@ -29,7 +28,7 @@ import (
 // Options name the ZooKeeper to copy, and say how to reach it.
 type Options struct {
 	// Client configures a client of the ZooKeeper. It lists all servers of the ensemble.
-	Client client.Options
+	Client zkclient.Options
 	// Probe returns nil if one of these servers serves clients, and otherwise the reason why none does.
 	Probe func(context.Context) error
 	// Dialer returns a dialer that connects in the way the ensemble's servers connect to each other.
@@ -99,8 +98,8 @@ func (c *Copy) discover(ctx context.Context) error {
 	if err := c.Probe(limited); err != nil {
 		return err
 	}
-	voters, err := conf.Voters(limited, c.Client)
-	if errors.Is(err, conf.ErrStandalone) {
+	voters, err := ensemble.AskVoters(limited, c.Client)
+	if errors.Is(err, ensemble.ErrStandalone) {
 		err = fmt.Errorf("%w: name its data directory with --zk-data-dir", err)
 	}
 	if err != nil {
@@ -113,7 +112,7 @@ func (c *Copy) discover(ctx context.Context) error {
 func (c *Copy) setSource(v ensemble.Voters) error {
 	if c.Dir != "" {
 		c.ensemble = ensemble.New(ensemble.Voters{Servers: []ensemble.Server{{Election: c.Client.Servers[0]}}}, nil)
-		c.follow = mirror.Read(c.Dir, datadir.Options{Logs: c.Logs})
+		c.follow = mirror.Read(c.Dir, persistence.Options{Logs: c.Logs})
 		return nil
 	}
 	dialer, err := c.Dialer()
@@ -201,7 +200,7 @@ func (o *Options) retry(join mirror.Join, proven bool, log zerolog.Logger) mirro
 				return stream, tree, err
 			}
 			log.Info().Err(err).Msg("cannot copy the tree: trying again")
-			_ = pause.For(ctx, time.Second) // if ctx ends, the next attempt fails at once
+			_ = timeouts.Sleep(ctx, time.Second) // if ctx ends, the next attempt fails at once
 		}
 	}
 }

@@ -9,10 +9,10 @@ import (
 
 	"github.com/rs/zerolog"
 
-	"github.com/hquorum/hquorum/internal/migrate/ensemble"
 	"github.com/hquorum/hquorum/internal/migrate/mirror"
-	"github.com/hquorum/hquorum/internal/migrate/observer"
 	"github.com/hquorum/hquorum/internal/zk/datatree"
+	"github.com/hquorum/hquorum/internal/zkclient/ensemble"
+	"github.com/hquorum/hquorum/internal/zkclient/observer"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 

@@ -8,8 +8,8 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/hquorum/hquorum/internal/migrate/mirror"
-	"github.com/hquorum/hquorum/internal/zk/client"
-	"github.com/hquorum/hquorum/internal/zk/datadir"
+	"github.com/hquorum/hquorum/internal/zk/persistence"
+	"github.com/hquorum/hquorum/internal/zkclient"
 )
 
 // checkFiles returns an error unless the ZooKeeper at --zk writes to the directory that --zk-data-dir names.
@@ -35,13 +35,13 @@ func (c *Copy) checkFiles(ctx context.Context, log zerolog.Logger) error {
 	case err != nil:
 		return fmt.Errorf("%w; if the ZooKeeper has stopped for good, use `hquorum import`", err)
 	}
-	session, err := client.Connect(ctx, c.Client)
+	session, err := zkclient.Connect(ctx, c.Client)
 	if err != nil {
 		return fmt.Errorf("--zk %s: %w", c.servers(), err)
 	}
 	defer session.Close()
-	began, err := datadir.Began(c.Dir, datadir.Options{Logs: c.Logs}, session.ID())
-	if err != nil && !errors.Is(err, datadir.ErrNoLogs) {
+	began, err := persistence.Began(c.Dir, persistence.Options{Logs: c.Logs}, session.ID())
+	if err != nil && !errors.Is(err, persistence.ErrNoLogs) {
 		return fmt.Errorf("--zk-data-dir: %w", err)
 	}
 	if !began {

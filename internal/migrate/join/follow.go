@@ -11,18 +11,17 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/hquorum/hquorum/internal/backend"
-	"github.com/hquorum/hquorum/internal/base/patience"
-	"github.com/hquorum/hquorum/internal/base/pause"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
 	"github.com/hquorum/hquorum/internal/hbase/membership"
-	"github.com/hquorum/hquorum/internal/migrate/ensemble"
 	"github.com/hquorum/hquorum/internal/migrate/mirror"
 	"github.com/hquorum/hquorum/internal/migrate/move"
 	"github.com/hquorum/hquorum/internal/migrate/stage"
 	"github.com/hquorum/hquorum/internal/server/config"
 	"github.com/hquorum/hquorum/internal/server/instance"
 	"github.com/hquorum/hquorum/internal/shim"
-	"github.com/hquorum/hquorum/internal/zk/client"
 	"github.com/hquorum/hquorum/internal/zk/datatree"
+	"github.com/hquorum/hquorum/internal/zkclient"
+	"github.com/hquorum/hquorum/internal/zkclient/ensemble"
 	"github.com/hquorum/hquorum/shim/store"
 	"github.com/hquorum/hquorum/shim/znode"
 )
@@ -152,12 +151,12 @@ func (f *follower) awaitZooKeeper(ctx context.Context) {
 	defer stop()
 	connecting.Go(func() {
 		defer stop()
-		session, err := client.Connect(ctx, f.Client)
+		session, err := zkclient.Connect(ctx, f.Client)
 		if err == nil { // otherwise the copy reports why it cannot connect
 			session.Close()
 		}
 	})
-	for f.server.Left() && pause.For(ctx, 100*time.Millisecond) == nil {
+	for f.server.Left() && timeouts.Sleep(ctx, 100*time.Millisecond) == nil {
 	}
 }
 
@@ -282,7 +281,7 @@ func (f *follower) mirror(ctx context.Context) (*mirror.Mirror, error) {
 		return nil, fmt.Errorf("%w: it has gone back to a ZooKeeper", mirror.ErrBehind)
 	}
 	if f.ensemble == nil { // use the stored servers: the ensemble may have stopped already
-		err = f.setSource(ensemble.Parse(source.Servers))
+		err = f.setSource(ensemble.ParseVoters(source.Servers))
 	}
 	return m, err
 }
@@ -326,7 +325,7 @@ func (f *follower) move(ctx context.Context, o move.Options, report func(move.Ev
 	select {
 	case f.moves <- r:
 		return <-r.err
-	case <-time.After(patience.Silence):
+	case <-time.After(timeouts.Silence):
 		return errors.New("try again later: the server is waiting for ZooKeeper or etcd, and its log says why")
 	case <-f.ended:
 		return f.why

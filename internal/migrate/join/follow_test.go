@@ -11,8 +11,8 @@ import (
 	"github.com/hquorum/hquorum/internal/migrate/move"
 	"github.com/hquorum/hquorum/internal/migrate/stage"
 	"github.com/hquorum/hquorum/internal/shim"
-	"github.com/hquorum/hquorum/internal/shim/mem"
-	"github.com/hquorum/hquorum/internal/shim/record"
+	"github.com/hquorum/hquorum/internal/storage/memstore"
+	"github.com/hquorum/hquorum/internal/storage/record"
 	"github.com/hquorum/hquorum/shim/store"
 )
 
@@ -21,7 +21,7 @@ var moved = store.Txn{Ops: []store.Op{{Key: record.ReturnKey, Value: []byte("a:1
 
 // If another server has already made the move when a server gets the turn to copy, it goes on to serve clients.
 func TestCopyOfWhatHasMoved(t *testing.T) {
-	st := mem.New()
+	st := memstore.New()
 	defer st.Close()
 	server, err := shim.New(t.Context(), shim.Config{Log: zerolog.Nop()}, st)
 	if err != nil {
@@ -45,7 +45,7 @@ func TestCopyOfWhatHasMoved(t *testing.T) {
 // A request to move fails at once while the copy is being replaced.
 func TestMoveWhileCopied(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		st := mem.New()
+		st := memstore.New()
 		defer st.Close()
 		server, err := shim.New(t.Context(), shim.Config{Log: zerolog.Nop()}, st)
 		if err != nil {

@@ -8,10 +8,10 @@ import (
 	"slices"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/base/pause"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
 	"github.com/hquorum/hquorum/internal/migrate/handover"
-	"github.com/hquorum/hquorum/internal/shim/record"
 	"github.com/hquorum/hquorum/internal/snapshot"
+	"github.com/hquorum/hquorum/internal/storage/record"
 	"github.com/hquorum/hquorum/shim/store"
 	"github.com/hquorum/hquorum/shim/znode"
 )
@@ -73,7 +73,7 @@ func Begin(ctx context.Context, st store.Store, turn *Turn, c Copying) (*Turn, e
 		if !logged {
 			c.Restore.Log.Info().Msg("another server is copying the tree: waiting for it")
 		}
-		if err := pause.For(ctx, retryDelay); err != nil {
+		if err := timeouts.Sleep(ctx, retryDelay); err != nil {
 			return nil, err
 		}
 	}

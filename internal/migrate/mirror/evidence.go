@@ -3,7 +3,7 @@ package mirror
 import (
 	"time"
 
-	"github.com/hquorum/hquorum/internal/migrate/observer"
+	"github.com/hquorum/hquorum/internal/zkclient/observer"
 )
 
 // Evidence is what a Mirror knows about the leader that it follows, or followed last.

@@ -6,9 +6,9 @@ import (
 	"fmt"
 	"net"
 
-	"github.com/hquorum/hquorum/internal/migrate/observer"
-	"github.com/hquorum/hquorum/internal/zk/datadir"
 	"github.com/hquorum/hquorum/internal/zk/datatree"
+	"github.com/hquorum/hquorum/internal/zk/persistence"
+	"github.com/hquorum/hquorum/internal/zkclient/observer"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
@@ -63,9 +63,9 @@ func (o observed) Close() error {
 }
 
 // Read returns a Join that follows a ZooKeeper through its data directory. It is meant for a standalone server.
-func Read(dir string, o datadir.Options) Join {
+func Read(dir string, o persistence.Options) Join {
 	return func(ctx context.Context, last znode.Zxid) (Stream, *datatree.Tree, error) {
-		tail, t, err := datadir.Follow(ctx, dir, o, last)
+		tail, t, err := persistence.Follow(ctx, dir, o, last)
 		if errors.Is(err, datatree.ErrDamaged) && last != 0 {
 			err = fmt.Errorf("%w: %w", ErrBehind, err)
 		}

@@ -7,10 +7,10 @@ import (
 	"sync"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/base/pause"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
 	"github.com/hquorum/hquorum/internal/shim"
-	"github.com/hquorum/hquorum/internal/shim/record"
 	"github.com/hquorum/hquorum/internal/shim/replica"
+	"github.com/hquorum/hquorum/internal/storage/record"
 	"github.com/hquorum/hquorum/internal/zk/datatree"
 	"github.com/hquorum/hquorum/shim/store"
 	"github.com/hquorum/hquorum/shim/znode"
@@ -130,7 +130,7 @@ func (m *Mirror) listen(ctx context.Context) error {
 		if time.Since(began) > maxPause {
 			wait = minPause
 		}
-		if err := pause.For(ctx, wait); err != nil {
+		if err := timeouts.Sleep(ctx, wait); err != nil {
 			return err
 		}
 	}

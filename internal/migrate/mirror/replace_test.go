@@ -12,9 +12,9 @@ import (
 	"github.com/hquorum/hquorum/internal/migrate/mirror"
 	"github.com/hquorum/hquorum/internal/shim"
 	"github.com/hquorum/hquorum/internal/shim/conn/conntest"
-	"github.com/hquorum/hquorum/internal/shim/mem"
-	"github.com/hquorum/hquorum/internal/shim/record"
 	"github.com/hquorum/hquorum/internal/snapshot"
+	"github.com/hquorum/hquorum/internal/storage/memstore"
+	"github.com/hquorum/hquorum/internal/storage/record"
 	"github.com/hquorum/hquorum/internal/zk/datatree"
 	"github.com/hquorum/hquorum/internal/zk/proto"
 	"github.com/hquorum/hquorum/shim/store"
@@ -30,7 +30,7 @@ func (u unwritten) Close() error                 { return nil }
 // A server that has a copy switches to the copy that replaces it, and serves that one after Release.
 func TestCopyMadeAnew(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		server := mem.NewServer(mem.Options{})
+		server := memstore.NewServer(memstore.Options{})
 		st := server.Open("/x/", nil)
 		var turn *mirror.Turn
 		copying := func(zxid znode.Zxid, path znode.Path) {
@@ -88,7 +88,7 @@ func TestCopyMadeAnew(t *testing.T) {
 // A ZooKeeper that was restored from a backup looks like one that runs on old data by mistake.
 func TestOlderZooKeeperIsCopiedOnlyOnRequest(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		st := mem.New()
+		st := memstore.New()
 		defer st.Close()
 		for _, step := range []struct {
 			zxid    znode.Zxid
@@ -117,7 +117,7 @@ func TestOlderZooKeeperIsCopiedOnlyOnRequest(t *testing.T) {
 // ZooKeeper was replaced.
 func TestTreeThatIsNoCopy(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		server := mem.NewServer(mem.Options{})
+		server := memstore.NewServer(memstore.Options{})
 		s, err := shim.New(t.Context(), shim.Config{}, server.Open("/x/", nil))
 		if err != nil {
 			t.Fatal(err)
@@ -158,7 +158,7 @@ func (s interleaved) Load(ctx context.Context, each func(store.KV) error) (store
 // ErrUnused advises to delete the data, so it must not describe a copy that another server is replacing.
 func TestReplacedCopyIsNotUnused(t *testing.T) {
 	for _, finished := range []bool{false, true} {
-		st := mem.New()
+		st := memstore.New()
 		finish := func() {
 			o := snapshot.RestoreOptions{Source: &record.CopySource{Servers: "a:1"}}
 			if _, err := snapshot.RestoreTree(t.Context(), st, datatree.New(), o); err != nil {

@@ -7,11 +7,10 @@ import (
 	"slices"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/base/patience"
-	"github.com/hquorum/hquorum/internal/base/pause"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
 	"github.com/hquorum/hquorum/internal/migrate/handover"
-	"github.com/hquorum/hquorum/internal/shim/record"
 	"github.com/hquorum/hquorum/internal/shim/replica"
+	"github.com/hquorum/hquorum/internal/storage/record"
 	"github.com/hquorum/hquorum/internal/zk/datatree"
 	"github.com/hquorum/hquorum/shim/store"
 	"github.com/hquorum/hquorum/shim/znode"
@@ -144,8 +143,8 @@ func (m *Mirror) guards() []store.Compare {
 func (m *Mirror) commit(ctx context.Context, txn store.Txn, done func() bool) error {
 	send := func(ctx context.Context) (store.Revision, error) { return m.server.Store().Commit(ctx, txn) }
 	for {
-		limited, cancel := context.WithTimeout(ctx, patience.Silence)
-		rev, err := patience.Ask(limited, resendInterval, store.Unanswered, send)
+		limited, cancel := context.WithTimeout(ctx, timeouts.Silence)
+		rev, err := timeouts.Hedge(limited, resendInterval, store.Unanswered, send)
 		cancel()
 		switch {
 		case err == nil:
@@ -166,7 +165,7 @@ func (m *Mirror) commit(ctx context.Context, txn store.Txn, done func() bool) er
 		default:
 			return err
 		}
-		if err := pause.For(ctx, retryDelay); err != nil {
+		if err := timeouts.Sleep(ctx, retryDelay); err != nil {
 			return err
 		}
 	}

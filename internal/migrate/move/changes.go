@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/hquorum/hquorum/internal/migrate/ensemble/conf"
+	"github.com/hquorum/hquorum/internal/zkclient/ensemble"
 )
 
 // monitoringWords are the four-letter words that the move tries. The others reset counters, or can stall a server.
@@ -35,7 +35,7 @@ func (m *Move) checkWords(ctx context.Context) Event {
 		return slices.Contains(allowed, word) || slices.Contains(allowed, "*") ||
 			word == "isro" && m.Config.ReadOnlyMode
 	})
-	lost, err := conf.Answered(ctx, m.Client, refused)
+	lost, err := ensemble.AnsweredWords(ctx, m.Client, refused)
 	switch {
 	case err != nil:
 		return warning("cannot find out which four-letter words ZooKeeper answers: "+err.Error(),

@@ -10,11 +10,10 @@ import (
 	"strings"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/base/english"
-	"github.com/hquorum/hquorum/internal/base/pause"
-	"github.com/hquorum/hquorum/internal/migrate/ensemble"
-	"github.com/hquorum/hquorum/internal/migrate/ensemble/conf"
+	"github.com/hquorum/hquorum/internal/base/textfmt"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
 	"github.com/hquorum/hquorum/internal/server/config"
+	"github.com/hquorum/hquorum/internal/zkclient/ensemble"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
@@ -48,9 +47,9 @@ func (m *Move) check(ctx context.Context, k known) []Event {
 
 // checkRunning runs the checks that need a running ensemble.
 func (m *Move) checkRunning(ctx context.Context) []Event {
-	said, err := conf.Settings(ctx, m.Client) // its session is a transaction with a digest to compare
+	said, err := ensemble.AskSettings(ctx, m.Client) // its session is a transaction with a digest to compare
 	for began := time.Now(); err == nil && m.Mirror.Status().Compared == 0 && time.Since(began) < maxLag; {
-		err = pause.For(ctx, pollInterval)
+		err = timeouts.Sleep(ctx, pollInterval)
 	}
 	return slices.Concat([]Event{m.checkDigests(), m.checkWords(ctx)}, m.checkSettings(said),
 		m.checkAddresses(), m.checkLeader(ctx))
@@ -65,7 +64,7 @@ func (m *Move) checkProvable(ctx context.Context, k known) []Event {
 	}
 	unseen := slices.DeleteFunc(slices.Clone(voters.Servers), func(s ensemble.Server) bool { return s == leader || k.stopped(s) })
 	began := time.Now()
-	for len(unseen) > 0 && time.Since(began) < unknownDelay && pause.For(ctx, pollInterval) == nil {
+	for len(unseen) > 0 && time.Since(began) < unknownDelay && timeouts.Sleep(ctx, pollInterval) == nil {
 		for _, is := range m.Ensemble.Look(ctx) {
 			unseen = slices.DeleteFunc(unseen, func(s ensemble.Server) bool { return s == is.Server && is.State != ensemble.Unknown })
 		}
@@ -95,7 +94,7 @@ func (m *Move) checkLeader(ctx context.Context) []Event {
 	if len(m.Logs) > 0 { // a standalone server
 		return nil
 	}
-	for began := time.Now(); !m.Mirror.Ask().Led.After(began) && pause.For(ctx, pollInterval) == nil; {
+	for began := time.Now(); !m.Mirror.Ask().Led.After(began) && timeouts.Sleep(ctx, pollInterval) == nil; {
 		if time.Since(began) > patience {
 			return []Event{problem(
 				"the ensemble accepts no changes",
@@ -111,7 +110,7 @@ func (m *Move) awaitCopy(ctx context.Context) {
 	const catchUpTimeout = 10 * time.Second
 	ctx, cancel := context.WithTimeout(ctx, catchUpTimeout)
 	defer cancel()
-	for m.Mirror.Status().Behind > maxLag/2 && pause.For(ctx, pollInterval) == nil {
+	for m.Mirror.Status().Behind > maxLag/2 && timeouts.Sleep(ctx, pollInterval) == nil {
 	}
 }
 
@@ -162,7 +161,7 @@ func (m *Move) checkSessions() Event {
 			fmt.Sprintf("restart hquorum join with --max-session-timeout %v", longest),
 		)
 	}
-	return fine("%s will continue, with timeouts of up to %v", english.Count(len(all), "session", "sessions"), longest)
+	return fine("%s will continue, with timeouts of up to %v", textfmt.Count(len(all), "session", "sessions"), longest)
 }
 
 // checkPeers warns about HBase's replication peers, because their region servers tolerate only a short outage.

@@ -9,11 +9,11 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/access"
-	"github.com/hquorum/hquorum/internal/base/dns"
-	"github.com/hquorum/hquorum/internal/base/pause"
+	"github.com/hquorum/hquorum/internal/base/dialer"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
 	"github.com/hquorum/hquorum/internal/shim"
-	"github.com/hquorum/hquorum/internal/zk/client"
 	"github.com/hquorum/hquorum/internal/zk/hosts"
+	"github.com/hquorum/hquorum/internal/zkclient"
 	"github.com/hquorum/hquorum/shim/store"
 	"github.com/hquorum/hquorum/shim/znode"
 )
@@ -22,7 +22,7 @@ import (
 // ZooKeeper, held from the start of a move until hquorum has taken over. Every copy contains the sessions and
 // recognises a claim by its timeout, so no znode has to be written. A quorum takes over only if its complete
 // copy has no claim but its own.
-type claim struct{ session *client.Session }
+type claim struct{ session *zkclient.Session }
 
 // claimTimeouts are timeouts that no other client asks for. The second is for a ZooKeeper with a short tickTime.
 var claimTimeouts = []time.Duration{30_011 * time.Millisecond, 7_919 * time.Millisecond}
@@ -95,12 +95,12 @@ func (m *Move) claim(ctx context.Context, report func(Event)) (*claim, error) {
 	return &claim{session}, nil
 }
 
-func (m *Move) openClaim(ctx context.Context) (*client.Session, error) {
+func (m *Move) openClaim(ctx context.Context) (*zkclient.Session, error) {
 	o := m.Client
 	// A second session would look like a rival's claim, and a hung server would still open one when it wakes up.
 	o.HeadStart, o.Hosts = o.CallTimeout/3, hosts.New(hosts.Parse(o.Servers), skipHung(o.Access))
 	for _, o.Timeout = range claimTimeouts {
-		session, err := client.Connect(ctx, o)
+		session, err := zkclient.Connect(ctx, o)
 		if err != nil || session.Timeout() == o.Timeout {
 			return session, err
 		}
@@ -112,13 +112,13 @@ func (m *Move) openClaim(ctx context.Context) (*client.Session, error) {
 // skipHung returns a function that connects only to a server that has just answered a four-letter word.
 func skipHung(via access.Access) hosts.DialFunc {
 	return func(ctx context.Context, network, address string) (net.Conn, error) {
-		asking, cancel := dns.WithTimeout(ctx, wordTimeout)
+		asking, cancel := dialer.WithTimeout(ctx, wordTimeout)
 		defer cancel()
 		socket, err := access.Access{TLS: via.TLS}.Dial(asking, network, address) // a word needs no login
 		if err != nil {
 			return nil, err
 		}
-		if _, err := client.Ask(asking, socket, "srvr"); err != nil {
+		if _, err := zkclient.Ask(asking, socket, "srvr"); err != nil {
 			return nil, fmt.Errorf("it does not answer srvr: %w", err)
 		}
 		return via.Dial(ctx, network, address)
@@ -133,7 +133,7 @@ func (m *Move) confirm(ctx context.Context, id znode.SessionID) error {
 		return err
 	}
 	for !slices.ContainsFunc(m.Server.Sessions(), func(s shim.Session) bool { return s.ID == id }) {
-		if err := pause.For(ctx, pollInterval); err != nil {
+		if err := timeouts.Sleep(ctx, pollInterval); err != nil {
 			return fmt.Errorf("the copy is not keeping up with the ZooKeeper: %w", err)
 		}
 	}

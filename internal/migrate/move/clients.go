@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel"
-	"github.com/hquorum/hquorum/internal/base/english"
-	"github.com/hquorum/hquorum/internal/base/pause"
+	"github.com/hquorum/hquorum/internal/base/textfmt"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
 	"github.com/hquorum/hquorum/internal/hbase/condition"
 	"github.com/hquorum/hquorum/internal/hbase/traffic"
 	"github.com/hquorum/hquorum/internal/shim"
@@ -63,7 +63,7 @@ func (m *Move) reportClients(ctx context.Context, report func(Event)) {
 		}
 		c.noteRefusals(refused)
 		c.noteSessions(m.Server.Sessions(), connections)
-		_ = pause.For(ctx, 4*pollInterval) // the loop ends with ctx
+		_ = timeouts.Sleep(ctx, 4*pollInterval) // the loop ends with ctx
 	}
 	c.sumUp(all)
 }
@@ -158,7 +158,7 @@ func (a *absentee) session(id znode.SessionID) string {
 // sumUp reports how many of all clients are back, and which are still missing.
 func (c *rollCall) sumUp(all int) {
 	if c.ended > 0 {
-		c.report(note(english.Count(c.ended, "session", "sessions")+" without ephemeral znodes ended",
+		c.report(note(textfmt.Count(c.ended, "session", "sessions")+" without ephemeral znodes ended",
 			"programs that only read often open a new session instead"))
 	}
 	sum := fine("%d of %d clients are back", c.back, all)

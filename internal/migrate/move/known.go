@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/hquorum/hquorum/internal/migrate/ensemble"
-	"github.com/hquorum/hquorum/internal/zk/datadir"
+	"github.com/hquorum/hquorum/internal/zk/persistence"
+	"github.com/hquorum/hquorum/internal/zkclient/ensemble"
 )
 
 // known is what the operator has declared about the servers.
@@ -14,7 +14,7 @@ type known struct {
 	// gone lists the servers that count as stopped if they do not answer (--stopped). logged lists those whose
 	// files can be read here (--logs).
 	gone, logged []ensemble.Server
-	members      []datadir.Member // the directories of the servers in logged
+	members      []persistence.Member // the directories of the servers in logged
 }
 
 // learn matches the names and directories in o to the ensemble's servers.
@@ -30,7 +30,7 @@ func learn(v ensemble.Voters, o Options) (k known, err error) {
 			return k, fmt.Errorf("--stopped %s: the ensemble has %s", name, labels(v.Servers))
 		}
 	}
-	if k.members, err = datadir.Members(o.Logs); err != nil {
+	if k.members, err = persistence.Members(o.Logs); err != nil {
 		return k, fmt.Errorf("--logs: %w", err)
 	}
 	for _, m := range k.members {
@@ -56,7 +56,7 @@ func (k known) complete(v ensemble.Voters) bool {
 
 // rest returns the servers whose logs have the changes that the copy may lack. It returns nil if the logs are
 // not complete: the leader has then proved the copy, and the logs may end before it.
-func (k known) rest(v ensemble.Voters) []datadir.Member {
+func (k known) rest(v ensemble.Voters) []persistence.Member {
 	if !k.complete(v) {
 		return nil
 	}

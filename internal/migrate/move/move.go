@@ -9,16 +9,16 @@ import (
 	"strings"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/base/pause"
-	"github.com/hquorum/hquorum/internal/base/shell"
+	"github.com/hquorum/hquorum/internal/base/textfmt"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
 	"github.com/hquorum/hquorum/internal/hbase/membership"
-	"github.com/hquorum/hquorum/internal/migrate/ensemble"
 	"github.com/hquorum/hquorum/internal/migrate/mirror"
 	"github.com/hquorum/hquorum/internal/migrate/stage"
 	"github.com/hquorum/hquorum/internal/server/config"
 	"github.com/hquorum/hquorum/internal/shim"
-	"github.com/hquorum/hquorum/internal/zk/client"
-	"github.com/hquorum/hquorum/internal/zk/datadir"
+	"github.com/hquorum/hquorum/internal/zk/persistence"
+	"github.com/hquorum/hquorum/internal/zkclient"
+	"github.com/hquorum/hquorum/internal/zkclient/ensemble"
 )
 
 // Move replaces an ensemble with its copy. It can succeed only once.
@@ -29,7 +29,7 @@ type Move struct {
 	Mirror   *mirror.Mirror
 	Ensemble *ensemble.Ensemble
 	// Client configures a client of the ensemble.
-	Client client.Options
+	Client zkclient.Options
 	// Free returns the free bytes on the disk that holds the tree. It is nil if the tree is in an external etcd.
 	Free func() (int64, error)
 	// Logs has the log directory of a standalone ZooKeeper that is copied from its files. It is empty for an ensemble.
@@ -106,7 +106,7 @@ func (m *Move) Run(ctx context.Context, o Options, report func(Event)) error {
 	began := time.Now()
 	logs := k.rest(m.Ensemble.Voters())
 	for _, dir := range m.Logs {
-		logs = append(logs, datadir.Member{Dir: dir})
+		logs = append(logs, persistence.Member{Dir: dir})
 	}
 	if err := s.take(ctx, logs); err != nil {
 		return err
@@ -118,7 +118,7 @@ func (m *Move) Run(ctx context.Context, o Options, report func(Event)) error {
 		}
 		report(do("clients cannot connect yet: "+err.Error(), "stop the program that uses the address"))
 	})
-	for m.Server.Health() != nil && pause.For(ctx, time.Millisecond) == nil {
+	for m.Server.Health() != nil && timeouts.Sleep(ctx, time.Millisecond) == nil {
 	}
 	report(fine("hquorum has taken over, %v after the ensemble stopped", time.Since(began).Round(time.Millisecond)))
 	m.Moved(s.gone, cmp.Or(served, time.Now()))
@@ -150,7 +150,7 @@ func (m *Move) stopOrder(leader ensemble.Server) Event {
 	var hosts []string
 	var decisive ensemble.Server
 	for i, s := range order {
-		hosts = append(hosts, shell.Quote(s.Name()))
+		hosts = append(hosts, textfmt.ShellQuote(s.Name()))
 		if voters.Quorum(func(s ensemble.Server) bool { return slices.Contains(order[i:], s) }) {
 			decisive = s
 		}

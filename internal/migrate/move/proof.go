@@ -3,8 +3,8 @@ package move
 import (
 	"time"
 
-	"github.com/hquorum/hquorum/internal/migrate/ensemble"
 	"github.com/hquorum/hquorum/internal/migrate/mirror"
+	"github.com/hquorum/hquorum/internal/zkclient/ensemble"
 )
 
 const (

@@ -5,9 +5,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/migrate/ensemble"
 	"github.com/hquorum/hquorum/internal/migrate/mirror"
-	"github.com/hquorum/hquorum/internal/migrate/observer"
+	"github.com/hquorum/hquorum/internal/zkclient/ensemble"
+	"github.com/hquorum/hquorum/internal/zkclient/observer"
 )
 
 // TestProof runs scenarios with three servers, of which the third leads. Each gives the times at which servers
@@ -21,7 +21,7 @@ func TestProof(t *testing.T) {
 		}
 		return begin.Add(time.Duration(ms) * time.Millisecond)
 	}
-	voters := ensemble.Parse("server.1=a:1:2\nserver.2=b:1:2\nserver.3=c:1:2")
+	voters := ensemble.ParseVoters("server.1=a:1:2\nserver.2=b:1:2\nserver.3=c:1:2")
 	for _, c := range []struct {
 		story            string
 		stopped          map[int]string // at which time which servers had stopped

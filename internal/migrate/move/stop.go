@@ -9,9 +9,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/base/pause"
-	"github.com/hquorum/hquorum/internal/migrate/ensemble"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
 	"github.com/hquorum/hquorum/internal/migrate/mirror"
+	"github.com/hquorum/hquorum/internal/zkclient/ensemble"
 )
 
 // ErrUnproven means that the ZooKeeper servers have stopped, and the copy may lack changes that they acknowledged.
@@ -67,7 +67,7 @@ func (s *stopping) await(ctx context.Context) error {
 		if done, err := s.done(s.Mirror.Ask()); done || err != nil {
 			return err
 		}
-		if err := pause.For(ctx, pollInterval); err != nil {
+		if err := timeouts.Sleep(ctx, pollInterval); err != nil {
 			return err
 		}
 	}

@@ -5,15 +5,15 @@ import (
 	"testing"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/migrate/ensemble"
 	"github.com/hquorum/hquorum/internal/migrate/mirror"
+	"github.com/hquorum/hquorum/internal/zkclient/ensemble"
 )
 
 // The leader confirms that the copy is complete, and its connection ends before the next probe. If it has only
 // stepped down, it still holds its client port, and the operator must be asked to stop it.
 func TestLeaderConfirmsAndDisconnects(t *testing.T) {
 	for state, want := range map[ensemble.State]int{ensemble.Runs: 1, ensemble.Stopped: 0} {
-		servers := ensemble.New(ensemble.Parse("server.1=a:1:2\nserver.2=b:1:2\nserver.3=c:1:2"), nil)
+		servers := ensemble.New(ensemble.ParseVoters("server.1=a:1:2\nserver.2=b:1:2\nserver.3=c:1:2"), nil)
 		gone, asked := time.Now(), 0
 		s := &stopping{
 			Move: &Move{Ensemble: servers}, proof: proof{needed: gone, gone: gone},
@@ -30,7 +30,7 @@ func TestLeaderConfirmsAndDisconnects(t *testing.T) {
 }
 
 func TestOrderOfFive(t *testing.T) {
-	voters := ensemble.Parse("server.1=a:1:2\nserver.2=b:1:2\nserver.3=c:1:2\nserver.4=d:1:2\nserver.5=e:1:2\n" +
+	voters := ensemble.ParseVoters("server.1=a:1:2\nserver.2=b:1:2\nserver.3=c:1:2\nserver.4=d:1:2\nserver.5=e:1:2\n" +
 		"server.6=f:1:2:observer")
 	got := (&Move{Ensemble: ensemble.New(voters, nil)}).stopOrder(voters.Servers[1])
 	if !strings.Contains(got.Command, "in a c d e b;") || !strings.Contains(got.Remedy, "as soon as d stops") {
@@ -39,7 +39,7 @@ func TestOrderOfFive(t *testing.T) {
 }
 
 func TestProofStartsOverAfterAPause(t *testing.T) {
-	voters, began := ensemble.Parse("server.1=a:1:2"), time.Now()
+	voters, began := ensemble.ParseVoters("server.1=a:1:2"), time.Now()
 	for gap, want := range map[time.Duration]time.Duration{time.Second: 0, time.Minute: time.Minute} {
 		var p proof
 		for _, now := range []time.Time{began, began.Add(gap)} {

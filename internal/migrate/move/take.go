@@ -8,10 +8,10 @@ import (
 	"sync"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/migrate/ensemble"
 	"github.com/hquorum/hquorum/internal/migrate/handover"
 	"github.com/hquorum/hquorum/internal/migrate/mirror"
-	"github.com/hquorum/hquorum/internal/zk/datadir"
+	"github.com/hquorum/hquorum/internal/zk/persistence"
+	"github.com/hquorum/hquorum/internal/zkclient/ensemble"
 )
 
 // maxBlindTime is how long the move may lose sight of the stopped servers. In more time, they could start, elect a
@@ -35,7 +35,7 @@ func notTaken(why error) error {
 
 // take makes the copy the quorum, unless ctx ends before it reports Taken. Each step can wait for etcd, so it keeps
 // looking at the ZooKeepers throughout.
-func (s *stopping) take(ctx context.Context, logs []datadir.Member) error {
+func (s *stopping) take(ctx context.Context, logs []persistence.Member) error {
 	completing, giveUp := context.WithCancelCause(ctx)
 	defer giveUp(nil)
 	err := watching(func() error { return s.complete(completing, logs) }, func() {
@@ -91,9 +91,9 @@ func (m *Move) storeProblem() error {
 }
 
 // complete stores the last changes, and checks that this quorum may take over.
-func (s *stopping) complete(ctx context.Context, logs []datadir.Member) error {
+func (s *stopping) complete(ctx context.Context, logs []persistence.Member) error {
 	s.Halt()
-	rest, err := datadir.Rest(logs, s.Mirror.Status().Known)
+	rest, err := persistence.Rest(logs, s.Mirror.Status().Known)
 	if err != nil {
 		return notTaken(err)
 	}

@@ -11,15 +11,15 @@ import (
 
 	"github.com/rs/zerolog"
 
-	"github.com/hquorum/hquorum/internal/migrate/ensemble"
 	"github.com/hquorum/hquorum/internal/migrate/handover"
 	"github.com/hquorum/hquorum/internal/migrate/mirror"
 	"github.com/hquorum/hquorum/internal/shim"
-	"github.com/hquorum/hquorum/internal/shim/mem"
-	"github.com/hquorum/hquorum/internal/shim/record"
 	"github.com/hquorum/hquorum/internal/snapshot"
+	"github.com/hquorum/hquorum/internal/storage/memstore"
+	"github.com/hquorum/hquorum/internal/storage/record"
 	"github.com/hquorum/hquorum/internal/testkit/porttest"
 	"github.com/hquorum/hquorum/internal/zk/datatree"
+	"github.com/hquorum/hquorum/internal/zkclient/ensemble"
 	"github.com/hquorum/hquorum/shim/store"
 	"github.com/hquorum/hquorum/shim/znode"
 )
@@ -46,7 +46,7 @@ func (h *hookedStore) Commit(ctx context.Context, txn store.Txn) (store.Revision
 // stopped returns a move whose only ZooKeeper has stopped. restart opens that server's election port again.
 func stopped(t *testing.T) (s *stopping, st *hookedStore, restart func()) {
 	t.Helper()
-	memory := mem.New()
+	memory := memstore.New()
 	t.Cleanup(func() { memory.Close() })
 	st = &hookedStore{memory, func() {}}
 	follow := func(ctx context.Context, _ znode.Zxid) (mirror.Stream, *datatree.Tree, error) {

@@ -12,9 +12,7 @@ import (
 
 	"github.com/jcmturner/gokrb5/v8/keytab"
 
-	"github.com/hquorum/hquorum/internal/base/gss"
-	"github.com/hquorum/hquorum/internal/base/krb5conf"
-	"github.com/hquorum/hquorum/internal/base/lockout"
+	"github.com/hquorum/hquorum/internal/base/krb5"
 	"github.com/hquorum/hquorum/kerberos"
 	"github.com/hquorum/hquorum/sasl"
 )
@@ -44,7 +42,7 @@ func Run(ctx context.Context, member string, o sasl.Options) Result {
 	defer cancel()
 	if err := logIn(ctx, o); err != nil {
 		r.Failure = err.Error()
-		confirmed := errors.Is(err, lockout.ErrWrongKey) && !errors.Is(err, kerberos.ErrKDC)
+		confirmed := errors.Is(err, krb5.ErrWrongKey) && !errors.Is(err, kerberos.ErrKDC)
 		r.Proven = errors.Is(err, sasl.ErrRefused) || confirmed && !hasOtherKeys(o)
 	}
 	r.Unmapped = unmapped(o)
@@ -74,13 +72,13 @@ func logIn(ctx context.Context, o sasl.Options) error {
 // hasOtherKeys reports whether the keytab may have a key that the login has not tried.
 func hasOtherKeys(o sasl.Options) bool {
 	file, err := keytab.Load(o.Keytab)
-	return err != nil || slices.ContainsFunc(gss.Preferred(), func(kind int32) bool {
-		return len(gss.KeysOf(file, o.Principal, kind)) > 1
+	return err != nil || slices.ContainsFunc(krb5.PreferredEncTypes(), func(kind int32) bool {
+		return len(krb5.KeysOf(file, o.Principal, kind)) > 1
 	})
 }
 
 func unmapped(o sasl.Options) (realms []string) {
-	conf, err := krb5conf.Read("")
+	conf, err := krb5.ReadConfig("")
 	if err != nil { // the login has reported that
 		return nil
 	}

@@ -10,15 +10,15 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/hquorum/hquorum/internal/base/shell"
-	"github.com/hquorum/hquorum/internal/migrate/ensemble"
-	"github.com/hquorum/hquorum/internal/zk/datadir"
+	"github.com/hquorum/hquorum/internal/base/textfmt"
+	"github.com/hquorum/hquorum/internal/zk/persistence"
+	"github.com/hquorum/hquorum/internal/zkclient/ensemble"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
 // Plan describes a way back.
 type Plan struct {
-	target   datadir.Target
+	target   persistence.Target
 	others   []string // the hosts that need a copy
 	staged   bool     // the directory is not a ZooKeeper's dataDir
 	warnings []string
@@ -32,8 +32,8 @@ const (
 
 // New plans the way back through a directory. servers describes the former ZooKeeper as for ensemble.Former. If that
 // is unknown, the hosts of hquorum's other members stand in for it.
-func New(t datadir.Target, servers string, members []string) Plan {
-	p, voters := Plan{target: t}, ensemble.Parse(servers)
+func New(t persistence.Target, servers string, members []string) Plan {
+	p, voters := Plan{target: t}, ensemble.ParseVoters(servers)
 	all := slices.Concat(voters.Servers, voters.Observers)
 	for _, s := range all {
 		if s.ID != t.ID {
@@ -73,7 +73,7 @@ func (p *Plan) Warnings() []string { return p.warnings }
 
 // Steps returns the shell commands that start the ZooKeepers with the snapshot at zxid, each group after a comment.
 func (p *Plan) Steps(zxid znode.Zxid) (steps []string) {
-	dir, file := shell.Quote(p.target.Dir), fmt.Sprintf("snapshot.%x", uint64(zxid))
+	dir, file := textfmt.ShellQuote(p.target.Dir), fmt.Sprintf("snapshot.%x", uint64(zxid))
 	pack := fmt.Sprintf("tar -C %s/version-2 -cf - %s acceptedEpoch currentEpoch", dir, file)
 	if p.staged {
 		dir = anyDir
@@ -104,11 +104,11 @@ func (p *Plan) unpack(dir string, zxid znode.Zxid) string {
 	if p.target.Logs != "" && p.target.Logs != p.target.Dir {
 		// ZooKeeper may lack the permission to create the directory, or have zookeeper.datadir.autocreate=false.
 		create := "mkdir version-2 && chown --reference=" + dir + " version-2"
-		all = append(all, "(cd "+shell.Quote(p.target.Logs)+" && "+setAside+" && "+create+")")
+		all = append(all, "(cd "+textfmt.ShellQuote(p.target.Logs)+" && "+setAside+" && "+create+")")
 	}
 	return strings.Join(append(all, setAside, "mv incoming version-2"), " && ")
 }
 
 func remote(host, command string) string {
-	return "ssh " + shell.Quote(host) + " " + shell.Quote(command)
+	return "ssh " + textfmt.ShellQuote(host) + " " + textfmt.ShellQuote(command)
 }

@@ -4,17 +4,17 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/hquorum/hquorum/internal/zk/datadir"
+	"github.com/hquorum/hquorum/internal/zk/persistence"
 )
 
 const servers = "server.1=zk1:1:2\nserver.2=zk2:1:2\nserver.3=zk3:1:2:observer\n"
 
 func TestPlan(t *testing.T) {
-	used := func(id string, logged bool) datadir.Target {
-		return datadir.Target{Member: datadir.Member{ID: id, Dir: "/zk"}, Used: true, Logged: logged}
+	used := func(id string, logged bool) persistence.Target {
+		return persistence.Target{Member: persistence.Member{ID: id, Dir: "/zk"}, Used: true, Logged: logged}
 	}
 	for _, c := range []struct {
-		target                  datadir.Target
+		target                  persistence.Target
 		servers, hosts, warning string
 	}{
 		{used("2", true), servers, "zk1 zk3", ""},
@@ -22,7 +22,7 @@ func TestPlan(t *testing.T) {
 		{used("", true), servers, "zk1 zk2 zk3", "is not the dataDir"},
 		{used("9", true), servers, "zk1 zk2 zk3", "is not the dataDir"},
 		{used("", true), "zk1:2181", "", ""},
-		{datadir.Target{}, "zk1:2181", anyHost, "is not the dataDir"},
+		{persistence.Target{}, "zk1:2181", anyHost, "is not the dataDir"},
 		{used("1", true), "", "b c", "assumes those of its members"},
 	} {
 		p := New(c.target, c.servers, []string{"b", "c"})

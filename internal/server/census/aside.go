@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/base/patience"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
 	"github.com/hquorum/hquorum/internal/hbase/membership"
 	"github.com/hquorum/hquorum/internal/member/fitness"
 )
@@ -46,7 +46,7 @@ func (c *Census) unreached(now time.Time) (names []string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for _, name := range slices.Sorted(maps.Keys(c.others)) {
-		if missed := c.others[name].missed; !missed.IsZero() && now.Sub(missed) > patience.Evidence {
+		if missed := c.others[name].missed; !missed.IsZero() && now.Sub(missed) > timeouts.Evidence {
 			names = append(names, name)
 		}
 	}
@@ -60,7 +60,7 @@ func (c *Census) nameCuts(m *membership.Membership, now time.Time) {
 	defer c.mu.Unlock()
 	steady := func(member membership.Member) bool {
 		o := c.others[member.Name]
-		return member.Up && o != nil && !member.Condition.Has(fitness.Quiet) && now.Sub(o.silent) > patience.Evidence
+		return member.Up && o != nil && !member.Condition.Has(fitness.Quiet) && now.Sub(o.silent) > timeouts.Evidence
 	}
 	reduced := min(m.Survives, max(m.Survives-1, 0))
 	for i, from := range m.Members {

@@ -17,8 +17,8 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel"
-	"github.com/hquorum/hquorum/internal/base/dns"
-	"github.com/hquorum/hquorum/internal/base/patience"
+	"github.com/hquorum/hquorum/internal/base/dialer"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
 	"github.com/hquorum/hquorum/internal/hbase/chronicle"
 	"github.com/hquorum/hquorum/internal/shim/relay"
 )
@@ -46,7 +46,7 @@ func dialTLS(trust relay.Trust) dialFunc {
 		if err != nil {
 			return nil, err
 		}
-		dns.Remember(address)
+		dialer.KeepResolved(address)
 		return (&tls.Dialer{Config: config}).DialContext(ctx, network, address)
 	}
 }
@@ -93,7 +93,7 @@ func (c *Census) serve(ctx context.Context) {
 		return c.o.trust().QuestionConfig()
 	}}
 	server := &http.Server{
-		Handler: mux, ReadHeaderTimeout: patience.Answer, IdleTimeout: time.Minute,
+		Handler: mux, ReadHeaderTimeout: timeouts.Answer, IdleTimeout: time.Minute,
 		ErrorLog: log.New(io.Discard, "", 0),
 	}
 	defer context.AfterFunc(ctx, func() { _ = server.Close() })()
@@ -159,7 +159,7 @@ func askAll[A any](ctx context.Context, c *Census, path string) map[string]A {
 
 // AskAll is like askAll, for a path of Options.Routes whose handler needs up to extra time.
 func AskAll[A any](ctx context.Context, c *Census, path string, extra time.Duration) map[string]A {
-	ctx, cancel := context.WithTimeout(ctx, patience.Answer+extra)
+	ctx, cancel := context.WithTimeout(ctx, timeouts.Answer+extra)
 	defer cancel()
 	answers := map[string]A{}
 	var mu sync.Mutex

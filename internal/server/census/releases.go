@@ -8,10 +8,10 @@ import (
 	"strings"
 
 	"github.com/hquorum/hquorum/internal/base/version"
-	"github.com/hquorum/hquorum/internal/shim/board"
-	"github.com/hquorum/hquorum/internal/shim/record"
 	"github.com/hquorum/hquorum/internal/shim/relay"
 	"github.com/hquorum/hquorum/internal/shim/session"
+	"github.com/hquorum/hquorum/internal/storage/notes"
+	"github.com/hquorum/hquorum/internal/storage/record"
 	"github.com/hquorum/hquorum/shim/store"
 )
 
@@ -25,8 +25,8 @@ func refusal(release string) string {
 // said itself counts. name and members are as in Options. meta has the keys below record.MetaPrefix.
 func TooOld(ctx context.Context, meta store.Store, name string, members *relay.Members) (string, error) {
 	trust := relay.Trust{Secret: func() *record.Secret { return nil }, Members: members}
-	notes, registrations := board.New(withMetaPrefix{meta}), map[string][]byte{}
-	if _, err := notes.Load(ctx, func(kv store.KV) error {
+	board, registrations := notes.New(withMetaPrefix{meta}), map[string][]byte{}
+	if _, err := board.Load(ctx, func(kv store.KV) error {
 		if id, is := strings.CutPrefix(string(kv.Key), record.ServerPrefix); is && kv.Lease != 0 {
 			registrations[id] = kv.Value
 		} else if secret, err := record.DecodeSecret(kv.Value); kv.Key == record.RelayKey && err == nil {
@@ -41,7 +41,7 @@ func TooOld(ctx context.Context, meta store.Store, name string, members *relay.M
 		if session.Unnumbered(registration) {
 			return "another server " + refusal("1.3.0 or older"), nil
 		}
-		cards[id], _ = board.Shared(topic).Get(notes, id)
+		cards[id], _ = notes.Shared(topic).Get(board, id)
 	}
 	c := &Census{o: Options{Name: name}, others: map[string]*other{}, names: map[string]string{}}
 	c.client = newClient(dialTLS(trust))

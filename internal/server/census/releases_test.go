@@ -5,8 +5,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/shim/mem"
-	"github.com/hquorum/hquorum/internal/shim/record"
+	"github.com/hquorum/hquorum/internal/storage/memstore"
+	"github.com/hquorum/hquorum/internal/storage/record"
 	"github.com/hquorum/hquorum/shim/store"
 )
 
@@ -21,7 +21,7 @@ func TestRegistrationProvesAnOldRelease(t *testing.T) {
 		"1.7.0":           {numbered, 7, false},
 		"without a lease": {unnumbered, 0, false},
 	} {
-		server := mem.NewServer(mem.Options{})
+		server := memstore.NewServer(memstore.Options{})
 		st, meta := server.Open("/x/", nil), server.Open("/x/"+record.MetaPrefix, nil)
 		if _, err := st.Grant(t.Context(), 7, time.Hour); err != nil {
 			t.Fatal(err)

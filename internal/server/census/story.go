@@ -10,11 +10,10 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/internal/backend"
-	"github.com/hquorum/hquorum/internal/base/patience"
-	"github.com/hquorum/hquorum/internal/base/pause"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
 	"github.com/hquorum/hquorum/internal/hbase/membership"
 	"github.com/hquorum/hquorum/internal/member/founding"
-	"github.com/hquorum/hquorum/internal/shim/record"
+	"github.com/hquorum/hquorum/internal/storage/record"
 	"github.com/hquorum/hquorum/shim/store"
 )
 
@@ -58,7 +57,7 @@ func (s *story) revision() store.Revision {
 // Events implements lookout.Census. Without a majority, it returns the events that it read last.
 func (c *Census) Events() []membership.MemberEvent {
 	if c.o.Server.Current() == nil {
-		ctx, cancel := context.WithTimeout(context.Background(), patience.Answer)
+		ctx, cancel := context.WithTimeout(context.Background(), timeouts.Answer)
 		defer cancel()
 		_, _, _ = c.readStory(ctx)
 	}
@@ -99,7 +98,7 @@ type observer struct {
 func (c *Census) record(ctx context.Context) {
 	var seen observer
 	var recorded string // the last state that the story is known to contain
-	for c.o.Backend.Kind != backend.KindEmbedded && pause.For(ctx, checkInterval) == nil {
+	for c.o.Backend.Kind != backend.KindEmbedded && timeouts.Sleep(ctx, checkInterval) == nil {
 		now, m := time.Now(), c.Membership()
 		copied := c.o.Server.Source() != nil // a ZooKeeper takes the writes
 		seen.facts = c.factsOf(c.members())
@@ -149,7 +148,7 @@ func (o *observer) look(now time.Time, works, leads bool, m *membership.Membersh
 	// A server that was cut off has seen an outage that did not happen. It is not the leader right afterwards, so a
 	// follower drops its outages after a short time.
 	o.outages = slices.DeleteFunc(o.outages, func(e membership.MemberEvent) bool {
-		return !leads && now.Sub(endOf(e)) > patience.Answer
+		return !leads && now.Sub(endOf(e)) > timeouts.Answer
 	})
 	if works && len(o.outages) == 0 {
 		o.missed = nil
@@ -284,7 +283,7 @@ func (c *Census) add(ctx context.Context, event membership.MemberEvent) (err err
 func (c *Census) extend(
 	ctx context.Context, news func(story []membership.MemberEvent, ids map[string]string) []membership.MemberEvent,
 ) error {
-	ctx, cancel := context.WithTimeout(ctx, patience.Answer)
+	ctx, cancel := context.WithTimeout(ctx, timeouts.Answer)
 	defer cancel()
 	story, rev, err := c.readStory(ctx)
 	if err != nil {

@@ -7,13 +7,13 @@ import (
 	"testing"
 
 	"github.com/hquorum/hquorum/internal/shim"
-	"github.com/hquorum/hquorum/internal/shim/mem"
+	"github.com/hquorum/hquorum/internal/storage/memstore"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
 // A testimony without the asker's digest is an objection, so a member that lags must get none.
 func TestLaggingMemberGetsNoTestimony(t *testing.T) {
-	server, err := shim.New(t.Context(), shim.Config{}, mem.New())
+	server, err := shim.New(t.Context(), shim.Config{}, memstore.New())
 	if err != nil {
 		t.Fatal(err)
 	}

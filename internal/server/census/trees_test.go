@@ -5,8 +5,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/base/patience"
-	"github.com/hquorum/hquorum/internal/shim/record"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
+	"github.com/hquorum/hquorum/internal/storage/record"
 )
 
 var ownDigest = record.Digest{Zxid: 10, Sum: 1}
@@ -52,7 +52,7 @@ func TestStanding(t *testing.T) {
 		if proven != c.proven || (got == "") != (c.stops == "") || !strings.Contains(got, c.stops) {
 			t.Errorf("%s: got proven %t and %q; want %t and %q", c.name, proven, got, c.proven, c.stops)
 		}
-		if err := s.hear(heard("", nil), at(maxObjections).Add(patience.Evidence)); err != nil {
+		if err := s.hear(heard("", nil), at(maxObjections).Add(timeouts.Evidence)); err != nil {
 			t.Errorf("%s: got %v after the objections have ended; want it to serve", c.name, err)
 		}
 	}

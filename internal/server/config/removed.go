@@ -9,7 +9,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/hquorum/hquorum/internal/base/input"
-	"github.com/hquorum/hquorum/internal/base/shell"
+	"github.com/hquorum/hquorum/internal/base/textfmt"
 	"github.com/hquorum/hquorum/internal/member/founding"
 )
 
@@ -77,7 +77,7 @@ func formerMembers(set *pflag.FlagSet) string {
 func spell(name, value, like, origin string) string {
 	switch origin {
 	case "--" + like:
-		return "--" + name + " " + shell.Quote(value)
+		return "--" + name + " " + textfmt.ShellQuote(value)
 	case input.EnvName(like):
 		return input.EnvName(name) + "=" + value
 	}

@@ -5,7 +5,7 @@ import (
 	"errors"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/etcd/fault"
+	"github.com/hquorum/hquorum/internal/storage/fault"
 )
 
 // Replaced reports whether another etcd has taken the place of the one that the server started on.

@@ -9,7 +9,7 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/internal/hbase/inventory"
 	"github.com/hquorum/hquorum/internal/hbase/root"
-	"github.com/hquorum/hquorum/internal/zk/programs"
+	"github.com/hquorum/hquorum/internal/zk/apps"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
@@ -30,7 +30,7 @@ func ProcessPort(path znode.Path, data []byte) string {
 		}
 	}
 	if server.Host == "" || server.Port == 0 {
-		return programs.Port(string(path), data)
+		return apps.Port(string(path), data)
 	}
 	return net.JoinHostPort(server.Host, strconv.Itoa(int(server.Port)))
 }

@@ -26,12 +26,12 @@ import (
 	"github.com/hquorum/hquorum/internal/history"
 	"github.com/hquorum/hquorum/internal/history/past"
 	"github.com/hquorum/hquorum/internal/shim"
-	"github.com/hquorum/hquorum/internal/shim/mem"
-	"github.com/hquorum/hquorum/internal/shim/record"
 	"github.com/hquorum/hquorum/internal/snapshot"
+	"github.com/hquorum/hquorum/internal/storage/memstore"
+	"github.com/hquorum/hquorum/internal/storage/record"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
-	"github.com/hquorum/hquorum/internal/zk/datadir"
 	"github.com/hquorum/hquorum/internal/zk/datatree"
+	"github.com/hquorum/hquorum/internal/zk/persistence"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
@@ -55,7 +55,7 @@ type watcher struct {
 
 func noted(p znode.Path) bool { return p.Parent() == "/hbase/rs" }
 
-func startWatcher(t *testing.T, dir string, store *mem.Store) *watcher {
+func startWatcher(t *testing.T, dir string, store *memstore.Store) *watcher {
 	w, kept, began := &watcher{}, shim.History{Dir: dir, Age: week, Size: 1e9}, time.Now()
 	var err error
 	w.server, err = shim.New(t.Context(), shim.Config{History: kept, Noted: noted}, store)
@@ -124,7 +124,7 @@ func ago(d time.Duration) string { return past.Point{Time: time.Now().Add(-d)}.S
 func TestOutageOutlivesTheServer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const api, heading = "/v1/clusters/hbase/", "1 region of orders was offline for 95 s"
-		dir, killed, store := t.TempDir(), t.TempDir(), mem.New()
+		dir, killed, store := t.TempDir(), t.TempDir(), memstore.New()
 		w := startWatcher(t, dir, store)
 		hbase := w.startHBase(t)
 		w.answer(t, 10*time.Second, "[]")
@@ -171,7 +171,7 @@ func TestOutageOutlivesTheServer(t *testing.T) {
 // The history of a restored quorum has no transaction in which the servers leave.
 func TestIncidentHasTheDeparturesOfARestore(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		lost, restored, dir := mem.New(), mem.New(), t.TempDir()
+		lost, restored, dir := memstore.New(), memstore.New(), t.TempDir()
 		w := startWatcher(t, t.TempDir(), lost)
 		hbase := w.startHBase(t)
 		var file bytes.Buffer
@@ -201,8 +201,8 @@ func TestIncidentHasTheDeparturesOfARestore(t *testing.T) {
 
 // writeWeek writes the history of a week in which each minute has a change of a znode, and an outage.
 func writeWeek(b *testing.B, dir string, began time.Time) {
-	noError(b, datadir.Keep(dir, 0, func(out io.Writer) (znode.Zxid, error) { return 0, datatree.New().Write(out) }))
-	log, err := datadir.NewLog(dir, 0, 1)
+	noError(b, persistence.Keep(dir, 0, func(out io.Writer) (znode.Zxid, error) { return 0, datatree.New().Write(out) }))
+	log, err := persistence.NewLog(dir, 0, 1)
 	noError(b, err)
 	paths := []znode.Path{"/hbase", "/hbase/hbaseid", "/hbase/rs", "/hbase/busy"}
 	for n := range int(week / time.Minute) {

@@ -14,8 +14,8 @@ import (
 
 	"github.com/rs/zerolog"
 
-	"github.com/hquorum/hquorum/internal/base/pause"
 	"github.com/hquorum/hquorum/internal/base/supervisor"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
 	"github.com/hquorum/hquorum/internal/hbase/chronicle"
 	"github.com/hquorum/hquorum/internal/hbase/dashboard"
 	"github.com/hquorum/hquorum/internal/hbase/incident"
@@ -304,7 +304,7 @@ func (m *pastViews) show(ctx context.Context, at moment) (*pastView, error) {
 	ctx, cancel := context.WithTimeout(ctx, readTimeout)
 	defer cancel()
 	if !at.Time.After(time.Now()) { // a change may not have reached the files yet
-		if err := pause.For(ctx, time.Until(at.Time.Add(history.Delay))); err != nil {
+		if err := timeouts.Sleep(ctx, time.Until(at.Time.Add(history.Delay))); err != nil {
 			return nil, err
 		}
 	}

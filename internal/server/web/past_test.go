@@ -24,7 +24,7 @@ import (
 	"github.com/hquorum/hquorum/internal/history"
 	"github.com/hquorum/hquorum/internal/history/past"
 	"github.com/hquorum/hquorum/internal/shim"
-	"github.com/hquorum/hquorum/internal/shim/mem"
+	"github.com/hquorum/hquorum/internal/storage/memstore"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
 	"github.com/hquorum/hquorum/shim/znode"
 )
@@ -46,7 +46,7 @@ func (v visitor) trusted(target string) *httptest.ResponseRecorder {
 }
 
 // visit opens a Site for the store, with the history in a directory ("" for none).
-func visit(t *testing.T, store *mem.Store, history string) visitor {
+func visit(t *testing.T, store *memstore.Store, history string) visitor {
 	t.Helper()
 	server, err := shim.New(t.Context(), shim.Config{}, store)
 	if err != nil {
@@ -67,7 +67,7 @@ func visit(t *testing.T, store *mem.Store, history string) visitor {
 
 // masterLeft writes a history in which the master znode is deleted, and another znode gets an ACL. It returns the
 // zxid that created the master znode.
-func masterLeft(t *testing.T, dir string, store *mem.Store) znode.Zxid {
+func masterLeft(t *testing.T, dir string, store *memstore.Store) znode.Zxid {
 	t.Helper()
 	server, err := shim.New(t.Context(), shim.Config{History: shim.History{Dir: dir}}, store)
 	if err != nil {
@@ -96,7 +96,7 @@ func masterLeft(t *testing.T, dir string, store *mem.Store) znode.Zxid {
 }
 
 func TestNoHistory(t *testing.T) {
-	v := visit(t, mem.New(), "")
+	v := visit(t, memstore.New(), "")
 	for _, target := range []string{"/v1/history?path=/", "/v1/diff?from=2026-01-01T00:00:00Z"} {
 		if body := v.get(target).Body.String(); !strings.Contains(body, "--keep-history") {
 			t.Errorf("GET %s = %s; want the advice to set --keep-history", target, body)
@@ -115,7 +115,7 @@ func TestNoHistory(t *testing.T) {
 
 // TestPast requests the past through the API and the dashboard.
 func TestPast(t *testing.T) {
-	dir, store := t.TempDir(), mem.New()
+	dir, store := t.TempDir(), memstore.New()
 	at := past.Point{Zxid: masterLeft(t, dir, store)}.String() // it may have gone in the same millisecond
 	v := visit(t, store, dir)
 
@@ -188,7 +188,7 @@ func TestPast(t *testing.T) {
 
 // TestLinksToThePast checks that a shared link means the same tomorrow, and in another time zone.
 func TestLinksToThePast(t *testing.T) {
-	dir, store := t.TempDir(), mem.New()
+	dir, store := t.TempDir(), memstore.New()
 	masterLeft(t, dir, store)
 	v := visit(t, store, dir)
 
@@ -216,7 +216,7 @@ func TestLinksToThePast(t *testing.T) {
 }
 
 func TestTenIncidentsAtOnce(t *testing.T) {
-	dir, store := t.TempDir(), mem.New()
+	dir, store := t.TempDir(), memstore.New()
 	last := masterLeft(t, dir, store) + 2
 	v := visit(t, store, dir)
 	var asking sync.WaitGroup
@@ -232,7 +232,7 @@ func TestTenIncidentsAtOnce(t *testing.T) {
 }
 
 func TestLoadingEndsWithItsRequest(t *testing.T) {
-	dir, store := t.TempDir(), mem.New()
+	dir, store := t.TempDir(), memstore.New()
 	at := moment{Point: past.Point{Zxid: masterLeft(t, dir, store)}}
 	m := visit(t, store, dir).site.past
 	loaded, err := m.read(t.Context(), at)

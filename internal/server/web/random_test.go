@@ -28,7 +28,7 @@ import (
 	"github.com/hquorum/hquorum/internal/hbase/shimsource"
 	"github.com/hquorum/hquorum/internal/history/past"
 	"github.com/hquorum/hquorum/internal/shim"
-	"github.com/hquorum/hquorum/internal/shim/mem"
+	"github.com/hquorum/hquorum/internal/storage/memstore"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/shim/znode"
@@ -89,7 +89,7 @@ func (h *randomHistory) start() visitor {
 	t, dir := h.t, h.t.TempDir()
 	noted := func(p znode.Path) bool { return root.Noted(string(p), nil) }
 	var err error
-	h.server, err = shim.New(t.Context(), shim.Config{History: shim.History{Dir: dir}, Noted: noted}, mem.New())
+	h.server, err = shim.New(t.Context(), shim.Config{History: shim.History{Dir: dir}, Noted: noted}, memstore.New())
 	if err != nil {
 		t.Fatal(err)
 	}

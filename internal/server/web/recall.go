@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/base/pause"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
 	"github.com/hquorum/hquorum/internal/history"
 	"github.com/hquorum/hquorum/internal/history/past"
 )
@@ -14,7 +14,7 @@ import (
 func (m *pastViews) recall(ctx context.Context, began time.Time) {
 	ctx, cancel := context.WithTimeout(ctx, readTimeout)
 	defer cancel()
-	for ; ctx.Err() == nil; _ = pause.For(ctx, 50*time.Millisecond) {
+	for ; ctx.Err() == nil; _ = timeouts.Sleep(ctx, 50*time.Millisecond) {
 		runs, err := history.Runs(m.o.Dir, began)
 		if _, seen := m.present.Model().Observed(); err != nil || !seen || len(runs) == 0 {
 			continue

@@ -15,7 +15,7 @@ import (
 	"github.com/hquorum/hquorum/internal/hbase/lookout"
 	"github.com/hquorum/hquorum/internal/history/past"
 	"github.com/hquorum/hquorum/internal/shim"
-	"github.com/hquorum/hquorum/internal/shim/mem"
+	"github.com/hquorum/hquorum/internal/storage/memstore"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
 )
@@ -23,7 +23,7 @@ import (
 // TestRecall checks that a restarted server knows what happened before, who did it, and when it was down.
 func TestRecall(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		dir, store := t.TempDir(), mem.New()
+		dir, store := t.TempDir(), memstore.New()
 		start := func() *shim.Server {
 			t.Helper()
 			server, err := shim.New(t.Context(), shim.Config{History: shim.History{Dir: dir}}, store)
@@ -80,7 +80,7 @@ func recalled(t *testing.T, server *shim.Server, dir string, began time.Time) (s
 func TestRecalledAnomaly(t *testing.T) {
 	suite.In(t, suite.Quick, suite.LongRace, suite.Seeds)
 	synctest.Test(t, func(t *testing.T) {
-		dir, store := t.TempDir(), mem.New()
+		dir, store := t.TempDir(), memstore.New()
 		server, err := shim.New(t.Context(), shim.Config{History: shim.History{Dir: dir}}, store)
 		if err != nil {
 			t.Fatal(err)

@@ -17,7 +17,7 @@ import (
 	"github.com/hquorum/hquorum/internal/hbase/lookout"
 	"github.com/hquorum/hquorum/internal/history/past"
 	"github.com/hquorum/hquorum/internal/shim"
-	"github.com/hquorum/hquorum/internal/shim/mem"
+	"github.com/hquorum/hquorum/internal/storage/memstore"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
 	"github.com/hquorum/hquorum/shim/znode"
 )
@@ -64,7 +64,7 @@ func wantPage(t *testing.T, w *httptest.ResponseRecorder, status int, texts ...s
 }
 
 func TestPageOfAZnode(t *testing.T) {
-	dir, store, large := t.TempDir(), mem.New(), strings.Repeat("x", 5000)
+	dir, store, large := t.TempDir(), memstore.New(), strings.Repeat("x", 5000)
 	server, err := shim.New(t.Context(), shim.Config{History: shim.History{Dir: dir}}, store)
 	if err != nil {
 		t.Fatal(err)
@@ -110,7 +110,7 @@ func TestPageOfAZnode(t *testing.T) {
 }
 
 func TestWatchers(t *testing.T) {
-	server, err := shim.New(t.Context(), shim.Config{}, mem.New())
+	server, err := shim.New(t.Context(), shim.Config{}, memstore.New())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -3,7 +3,7 @@ package commit
 import (
 	"time"
 
-	"github.com/hquorum/hquorum/internal/shim/record"
+	"github.com/hquorum/hquorum/internal/storage/record"
 )
 
 const (

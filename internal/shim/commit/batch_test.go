@@ -11,25 +11,25 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/internal/shim/commit"
-	"github.com/hquorum/hquorum/internal/shim/mem"
 	"github.com/hquorum/hquorum/internal/shim/replica"
 	"github.com/hquorum/hquorum/internal/shim/tree"
+	"github.com/hquorum/hquorum/internal/storage/memstore"
 	"github.com/hquorum/hquorum/shim/store"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
 func TestWritesGatherWhileOneIsCommitted(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		server := mem.NewServer(mem.Options{})
+		server := memstore.NewServer(memstore.Options{})
 		seed(t, server)
 		var commits atomic.Int32
 		var observed []int
-		st := server.Open("", func(c mem.Call) mem.Fault {
-			if c.Method == mem.Commit {
+		st := server.Open("", func(c memstore.Call) memstore.Fault {
+			if c.Method == memstore.Commit {
 				commits.Add(1)
-				return mem.Fault{Before: 5 * time.Millisecond}
+				return memstore.Fault{Before: 5 * time.Millisecond}
 			}
-			return mem.Fault{}
+			return memstore.Fault{}
 		})
 		s := start(t, st, commit.Options{Observe: func(b commit.Committed) {
 			observed = append(observed, b.Writes)
@@ -73,25 +73,25 @@ func TestWritesGatherWhileOneIsCommitted(t *testing.T) {
 // client sees the same.
 func TestRepliesGoBetweenTheEvents(t *testing.T) {
 	slow := 5 * time.Millisecond
-	for name, fault := range map[string]func(mem.Call) mem.Fault{
-		"at once": func(mem.Call) mem.Fault { return mem.Fault{} },
-		"commit first": func(c mem.Call) mem.Fault {
-			if c.Method == mem.Emit {
-				return mem.Fault{Before: slow}
+	for name, fault := range map[string]func(memstore.Call) memstore.Fault{
+		"at once": func(memstore.Call) memstore.Fault { return memstore.Fault{} },
+		"commit first": func(c memstore.Call) memstore.Fault {
+			if c.Method == memstore.Emit {
+				return memstore.Fault{Before: slow}
 			}
-			return mem.Fault{}
+			return memstore.Fault{}
 		},
-		"watch first": func(c mem.Call) mem.Fault {
-			if c.Method == mem.Commit {
-				return mem.Fault{After: slow}
+		"watch first": func(c memstore.Call) memstore.Fault {
+			if c.Method == memstore.Commit {
+				return memstore.Fault{After: slow}
 			}
-			return mem.Fault{}
+			return memstore.Fault{}
 		},
 	} {
 		for _, foreign := range []bool{false, true} {
 			t.Run(fmt.Sprintf("%s/foreign=%v", name, foreign), func(t *testing.T) {
 				synctest.Test(t, func(t *testing.T) {
-					server := mem.NewServer(mem.Options{})
+					server := memstore.NewServer(memstore.Options{})
 					seed(t, server)
 					s := start(t, server.Open("", fault), commit.Options{})
 					other := start(t, server.Open("", nil), commit.Options{})
@@ -145,18 +145,18 @@ func TestRepliesGoBetweenTheEvents(t *testing.T) {
 // come and gone again since the request was planned.
 func TestAbsenceIsNotTakenBack(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		server := mem.NewServer(mem.Options{})
+		server := memstore.NewServer(memstore.Options{})
 		seed(t, server)
-		slow := server.Open("", func(c mem.Call) mem.Fault {
+		slow := server.Open("", func(c memstore.Call) memstore.Fault {
 			switch c.Method {
-			case mem.Emit:
+			case memstore.Emit:
 				if c.Rev > 3 {
-					return mem.Fault{Before: 5 * time.Second}
+					return memstore.Fault{Before: 5 * time.Second}
 				}
-			case mem.Commit:
-				return mem.Fault{Before: time.Second}
+			case memstore.Commit:
+				return memstore.Fault{Before: time.Second}
 			}
-			return mem.Fault{}
+			return memstore.Fault{}
 		})
 		s, other := start(t, slow, commit.Options{}), start(t, server.Open("", nil), commit.Options{})
 		told := s.submit("told", tree.Delete{Path: "/a", Version: -1})
@@ -178,13 +178,13 @@ func TestAbsenceIsNotTakenBack(t *testing.T) {
 // An error is true of the latest state, not of what the replica happens to show.
 func TestErrorsAreChecked(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		server := mem.NewServer(mem.Options{})
+		server := memstore.NewServer(memstore.Options{})
 		seed(t, server)
-		s := start(t, server.Open("", func(c mem.Call) mem.Fault {
-			if c.Method == mem.Emit {
-				return mem.Fault{Before: 50 * time.Millisecond}
+		s := start(t, server.Open("", func(c memstore.Call) memstore.Fault {
+			if c.Method == memstore.Emit {
+				return memstore.Fault{Before: 50 * time.Millisecond}
 			}
-			return mem.Fault{}
+			return memstore.Fault{}
 		}), commit.Options{})
 		other := start(t, server.Open("", nil), commit.Options{})
 		if out := other.do(create("/a")); out.Err != nil {
@@ -208,7 +208,7 @@ func TestBatchesKeepTheStoresLimits(t *testing.T) {
 	for _, limits := range []store.Limits{{Bytes: 6000}, {Bytes: 5000}} {
 		t.Run(fmt.Sprintf("%+v", limits), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				server := mem.NewServer(mem.Options{Limits: limits})
+				server := memstore.NewServer(memstore.Options{Limits: limits})
 				seed(t, server)
 				s := start(t, server.Open("", nil), commit.Options{MaxBatch: 50})
 				var replies []*reply
@@ -229,7 +229,7 @@ func TestBatchesKeepTheStoresLimits(t *testing.T) {
 	}
 	t.Run("too large alone", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
-			server := mem.NewServer(mem.Options{Limits: store.Limits{Bytes: 6000}})
+			server := memstore.NewServer(memstore.Options{Limits: store.Limits{Bytes: 6000}})
 			seed(t, server)
 			s := start(t, server.Open("", nil), commit.Options{})
 			op := create("/a")
@@ -246,7 +246,7 @@ func TestBatchesKeepTheStoresLimits(t *testing.T) {
 
 // strict takes less than its Limits say.
 type strict struct {
-	*mem.Store
+	*memstore.Store
 	bytes int
 }
 
@@ -264,7 +264,7 @@ func TestStoreThatTakesLess(t *testing.T) {
 	}{{600, nil}, {100, tree.ErrTooLarge}} {
 		t.Run(fmt.Sprint(c.bytes), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				server := mem.NewServer(mem.Options{})
+				server := memstore.NewServer(memstore.Options{})
 				seed(t, server)
 				s := start(t, strict{server.Open("", nil), c.bytes}, commit.Options{})
 				for i := range 20 {
@@ -284,7 +284,7 @@ func TestStoreThatTakesLess(t *testing.T) {
 func TestPlainTypes(t *testing.T) {
 	for _, plain := range []bool{false, true} {
 		synctest.Test(t, func(t *testing.T) {
-			server := mem.NewServer(mem.Options{})
+			server := memstore.NewServer(memstore.Options{})
 			seed(t, server)
 			s := start(t, server.Open("", nil), commit.Options{PlainTypes: plain})
 			out := s.do(tree.Create{Path: "/ttl", ACL: znode.OpenACL, Mode: znode.ModePersistentTTL, TTL: 1000, Kind: tree.KindTTL})
@@ -300,15 +300,15 @@ func TestPlansOnWhatIsUnderWay(t *testing.T) {
 	for _, foreign := range []bool{false, true} {
 		t.Run(fmt.Sprint(foreign), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				server := mem.NewServer(mem.Options{})
+				server := memstore.NewServer(memstore.Options{})
 				seed(t, server)
 				var commits atomic.Int64
-				s := start(t, server.Open("", func(c mem.Call) mem.Fault {
-					if c.Method == mem.Commit {
+				s := start(t, server.Open("", func(c memstore.Call) memstore.Fault {
+					if c.Method == memstore.Commit {
 						commits.Add(1)
-						return mem.Fault{Before: 5 * time.Millisecond}
+						return memstore.Fault{Before: 5 * time.Millisecond}
 					}
-					return mem.Fault{}
+					return memstore.Fault{}
 				}), commit.Options{})
 				var replies []*reply
 				add := func(op tree.Op) { replies = append(replies, s.submit("", op)) }

@@ -9,10 +9,10 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/hquorum/hquorum/internal/shim/commit"
-	"github.com/hquorum/hquorum/internal/shim/mem"
 	"github.com/hquorum/hquorum/internal/shim/replica"
 	"github.com/hquorum/hquorum/internal/shim/replica/replicatest"
 	"github.com/hquorum/hquorum/internal/shim/tree"
+	"github.com/hquorum/hquorum/internal/storage/memstore"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
@@ -22,7 +22,7 @@ import (
 func BenchmarkCommitter(b *testing.B) {
 	for _, clients := range []int{1, 16, 256} {
 		b.Run(fmt.Sprintf("%d under way", clients), func(b *testing.B) {
-			server := mem.NewServer(mem.Options{})
+			server := memstore.NewServer(memstore.Options{})
 			seed(b, server)
 			st := server.Open("", nil)
 			r := replica.New(zerolog.Nop(), replica.Hooks{})

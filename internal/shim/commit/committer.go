@@ -12,7 +12,7 @@ import (
 
 	"github.com/rs/zerolog"
 
-	"github.com/hquorum/hquorum/internal/base/patience"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
 	"github.com/hquorum/hquorum/internal/shim/quota"
 	"github.com/hquorum/hquorum/internal/shim/replica"
 	"github.com/hquorum/hquorum/internal/shim/tree"
@@ -24,7 +24,7 @@ import (
 const QueueSize = 4096
 
 const (
-	defaultTimeout  = patience.Silence
+	defaultTimeout  = timeouts.Silence
 	defaultMaxBatch = 1000
 )
 

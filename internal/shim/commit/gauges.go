@@ -3,7 +3,7 @@ package commit
 import (
 	"time"
 
-	"github.com/hquorum/hquorum/internal/base/patience"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
 )
 
 // flushesPerWrite is how many flushes a write may take when nothing is wrong: another record's, its own, and one for
@@ -26,5 +26,5 @@ func (c *Committer) Slack() time.Duration { return c.o.Slack() }
 
 // stretch lengthens a timeout to what a write takes on this server's disk. Each repetition would cost another flush.
 func (c *Committer) stretch(timeout time.Duration) time.Duration {
-	return min(max(timeout, flushesPerWrite*c.etcd.Load().flush()), patience.Silence/2)
+	return min(max(timeout, flushesPerWrite*c.etcd.Load().flush()), timeouts.Silence/2)
 }

@@ -13,9 +13,9 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/internal/shim/commit"
-	"github.com/hquorum/hquorum/internal/shim/mem"
 	"github.com/hquorum/hquorum/internal/shim/replica"
 	"github.com/hquorum/hquorum/internal/shim/tree"
+	"github.com/hquorum/hquorum/internal/storage/memstore"
 	"github.com/hquorum/hquorum/shim/store"
 	"github.com/hquorum/hquorum/shim/znode"
 )
@@ -37,15 +37,15 @@ type numbered struct {
 
 func sequence(t *testing.T, number uint64) {
 	const perShim = 60
-	server := mem.NewServer(mem.Options{})
+	server := memstore.NewServer(memstore.Options{})
 	seed(t, server)
 	var mu sync.Mutex
 	var all []numbered
 	var clients sync.WaitGroup
 	for i := range 2 {
 		r := &random{Rand: rand.New(rand.NewPCG(number, uint64(i)))}
-		s := start(t, server.Open("", func(c mem.Call) mem.Fault {
-			return mem.Fault{Before: r.upTo(3 * time.Millisecond), After: r.upTo(3 * time.Millisecond)}
+		s := start(t, server.Open("", func(c memstore.Call) memstore.Fault {
+			return memstore.Fault{Before: r.upTo(3 * time.Millisecond), After: r.upTo(3 * time.Millisecond)}
 		}), commit.Options{})
 		for k := range perShim {
 			clients.Add(1)
@@ -129,22 +129,22 @@ type fate struct {
 
 func hammer(t *testing.T, number uint64) {
 	const perClient = 60
-	server := mem.NewServer(mem.Options{})
+	server := memstore.NewServer(memstore.Options{})
 	seed(t, server)
 	var clients sync.WaitGroup
 	fates := make([][]*fate, 6)
 	calm := make(chan struct{})
 	for i := range 1 + int(number%3+1)/2 { // every third time alone
 		r := &random{Rand: rand.New(rand.NewPCG(number, uint64(i)))}
-		s := start(t, server.Open("", func(c mem.Call) mem.Fault {
-			f := mem.Fault{Before: r.upTo(3 * time.Millisecond), After: r.upTo(3 * time.Millisecond), Delay: r.upTo(100 * time.Millisecond)}
+		s := start(t, server.Open("", func(c memstore.Call) memstore.Fault {
+			f := memstore.Fault{Before: r.upTo(3 * time.Millisecond), After: r.upTo(3 * time.Millisecond), Delay: r.upTo(100 * time.Millisecond)}
 			select {
 			case <-calm:
 				return f
 			default:
 			}
 			if r.in(6) == 0 {
-				f.Outcome = mem.Outcome(1 + r.in(int(mem.Late)))
+				f.Outcome = memstore.Outcome(1 + r.in(int(memstore.Late)))
 			}
 			if r.in(40) == 0 {
 				f.Before = 50 * time.Millisecond // beyond the time limit
@@ -204,7 +204,7 @@ func hammer(t *testing.T, number uint64) {
 }
 
 // client creates znodes, several at a time, and moves its session when it must.
-func client(t *testing.T, server *mem.Server, s *shim, r *random, id znode.SessionID, n int) []*fate {
+func client(t *testing.T, server *memstore.Server, s *shim, r *random, id znode.SessionID, n int) []*fate {
 	who := s.open(id)
 	var all []*fate
 	for len(all) < n {
@@ -240,14 +240,14 @@ func client(t *testing.T, server *mem.Server, s *shim, r *random, id znode.Sessi
 // A compare-and-set loop by two servers loses no increment.
 func TestCountersOfTwoShims(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		server := mem.NewServer(mem.Options{})
+		server := memstore.NewServer(memstore.Options{})
 		seed(t, server)
 		var clients sync.WaitGroup
 		const rounds, perShim = 30, 3
 		for i := range 2 {
 			r := &random{Rand: rand.New(rand.NewPCG(7, uint64(i)))}
-			s := start(t, server.Open("", func(c mem.Call) mem.Fault {
-				return mem.Fault{Before: r.upTo(2 * time.Millisecond), After: r.upTo(2 * time.Millisecond)}
+			s := start(t, server.Open("", func(c memstore.Call) memstore.Fault {
+				return memstore.Fault{Before: r.upTo(2 * time.Millisecond), After: r.upTo(2 * time.Millisecond)}
 			}), commit.Options{})
 			for range perShim {
 				clients.Go(func() {

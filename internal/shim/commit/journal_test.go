@@ -9,11 +9,11 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/internal/shim/commit"
-	"github.com/hquorum/hquorum/internal/shim/journal"
-	"github.com/hquorum/hquorum/internal/shim/journal/journaltest"
-	"github.com/hquorum/hquorum/internal/shim/mem"
-	"github.com/hquorum/hquorum/internal/shim/record"
 	"github.com/hquorum/hquorum/internal/shim/tree"
+	"github.com/hquorum/hquorum/internal/storage/journal"
+	"github.com/hquorum/hquorum/internal/storage/journal/journaltest"
+	"github.com/hquorum/hquorum/internal/storage/memstore"
+	"github.com/hquorum/hquorum/internal/storage/record"
 	"github.com/hquorum/hquorum/shim/store"
 	"github.com/hquorum/hquorum/shim/znode"
 )
@@ -21,7 +21,7 @@ import (
 // journaled is a server with a journal that is registered in the store.
 type journaled struct {
 	*shim
-	server *mem.Server
+	server *memstore.Server
 	disk   journaltest.Disk
 	faults faults
 }
@@ -29,7 +29,7 @@ type journaled struct {
 func withJournal(t *testing.T, test func(t *testing.T, s *journaled)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		s := &journaled{server: mem.NewServer(mem.Options{})}
+		s := &journaled{server: memstore.NewServer(memstore.Options{})}
 		seed(t, s.server)
 		s.shim = start(t, s.server.Open("", s.faults.hook), commit.Options{Journal: journal.New(s.disk.Open, "/x/"), Timeout: 4 * time.Second})
 		s.do(create("/hbase"))
@@ -67,7 +67,7 @@ func (s *journaled) stored() map[znode.Path]int {
 // A write is answered even though the store is slow, and reaches the store shortly afterwards.
 func TestJournalAnswers(t *testing.T) {
 	withJournal(t, func(t *testing.T, s *journaled) {
-		s.faults.commit.Store(&mem.Fault{Before: 500 * time.Millisecond})
+		s.faults.commit.Store(&memstore.Fault{Before: 500 * time.Millisecond})
 		began := time.Now()
 		for i := range 5 {
 			if out := s.do(create(znode.Path(fmt.Sprint("/", i)))); out.Err != nil || out.Result.Err != nil {
@@ -95,7 +95,7 @@ func TestActiveMasterWaitsForStore(t *testing.T) {
 	withJournal(t, func(t *testing.T, s *journaled) {
 		ann := s.open(1)
 		s.do(create("/before"))
-		s.faults.commit.Store(&mem.Fault{Before: 300 * time.Millisecond})
+		s.faults.commit.Store(&memstore.Fault{Before: 300 * time.Millisecond})
 		office := create("/hbase/master")
 		office.Mode = znode.ModeEphemeral
 		r := s.submitFor(ann, "", office)
@@ -143,7 +143,7 @@ func TestWriteDuringBypass(t *testing.T) {
 	for _, path := range []znode.Path{"/hbase", "/new"} { // the first exists, so nothing changes
 		for _, early := range []bool{false, true} {
 			withJournal(t, func(t *testing.T, s *journaled) {
-				s.faults.commit.Store(&mem.Fault{Before: 100 * time.Millisecond})
+				s.faults.commit.Store(&memstore.Fault{Before: 100 * time.Millisecond})
 				ctx, cancel := context.WithCancel(t.Context())
 				ended := make(chan func())
 				go func() {
@@ -173,9 +173,9 @@ func TestWriteDuringBypass(t *testing.T) {
 
 // The store gets each record exactly once, no matter how its reply is lost.
 func TestTransfers(t *testing.T) {
-	for name, fault := range map[string]mem.Fault{
-		"not applied": {Outcome: mem.LostRequest}, "applied": {Outcome: mem.LostAnswer}, "unavailable": {Outcome: mem.Unavailable},
-		"applied later": {Outcome: mem.Late, Delay: 50 * time.Millisecond}, "applied much later": {Outcome: mem.Late, Delay: 1500 * time.Millisecond},
+	for name, fault := range map[string]memstore.Fault{
+		"not applied": {Outcome: memstore.LostRequest}, "applied": {Outcome: memstore.LostAnswer}, "unavailable": {Outcome: memstore.Unavailable},
+		"applied later": {Outcome: memstore.Late, Delay: 50 * time.Millisecond}, "applied much later": {Outcome: memstore.Late, Delay: 1500 * time.Millisecond},
 		"hanging": {Before: time.Minute},
 	} {
 		t.Run(name, func(t *testing.T) {

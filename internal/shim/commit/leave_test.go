@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/internal/shim/commit"
-	"github.com/hquorum/hquorum/internal/shim/mem"
 	"github.com/hquorum/hquorum/internal/shim/replica"
+	"github.com/hquorum/hquorum/internal/storage/memstore"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
@@ -24,7 +24,7 @@ func TestNoWritesAfterLeave(t *testing.T) {
 }
 
 func leave(t *testing.T, number uint64) {
-	server := mem.NewServer(mem.Options{})
+	server := memstore.NewServer(memstore.Options{})
 	seed(t, server)
 	var clients sync.WaitGroup
 	var mu sync.Mutex
@@ -32,8 +32,8 @@ func leave(t *testing.T, number uint64) {
 	servers := make([]*shim, 1+number%3)
 	for i := range servers {
 		r := &random{Rand: rand.New(rand.NewPCG(number, uint64(i)))}
-		s := start(t, server.Open("", func(mem.Call) mem.Fault {
-			return mem.Fault{Before: r.upTo(3 * time.Millisecond), After: r.upTo(3 * time.Millisecond), Delay: r.upTo(20 * time.Millisecond)}
+		s := start(t, server.Open("", func(memstore.Call) memstore.Fault {
+			return memstore.Fault{Before: r.upTo(3 * time.Millisecond), After: r.upTo(3 * time.Millisecond), Delay: r.upTo(20 * time.Millisecond)}
 		}), commit.Options{})
 		servers[i] = s
 		for k := range 3 {

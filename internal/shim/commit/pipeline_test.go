@@ -6,35 +6,35 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/shim/checksum"
 	"github.com/hquorum/hquorum/internal/shim/commit"
-	"github.com/hquorum/hquorum/internal/shim/mem"
+	"github.com/hquorum/hquorum/internal/storage/checksum"
+	"github.com/hquorum/hquorum/internal/storage/memstore"
 )
 
 // Two writes arrive half a round trip apart.
 func TestEarlyRecord(t *testing.T) {
 	const trip = 20 * time.Millisecond
-	usual := mem.Fault{Before: trip}
-	slow := mem.Fault{Before: 2 * trip}
-	late := mem.Fault{Outcome: mem.Late, Delay: 2 * trip}
+	usual := memstore.Fault{Before: trip}
+	slow := memstore.Fault{Before: 2 * trip}
+	late := memstore.Fault{Outcome: memstore.Late, Delay: 2 * trip}
 	for name, c := range map[string]struct {
 		follower bool
-		faults   []mem.Fault   // of the first commits
-		want     time.Duration // until the second write is answered
+		faults   []memstore.Fault // of the first commits
+		want     time.Duration    // until the second write is answered
 	}{
 		"takes one round trip":       {want: trip},
 		"is not sent by a follower":  {follower: true, want: trip * 3 / 2},
-		"overtakes its predecessor":  {faults: []mem.Fault{slow}, want: trip * 5 / 2},
-		"is refused but then stored": {faults: []mem.Fault{slow, late, {}}, want: 2 * trip},
+		"overtakes its predecessor":  {faults: []memstore.Fault{slow}, want: trip * 5 / 2},
+		"is refused but then stored": {faults: []memstore.Fault{slow, late, {}}, want: 2 * trip},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				server := mem.NewServer(mem.Options{})
+				server := memstore.NewServer(memstore.Options{})
 				seed(t, server)
 				var commits atomic.Int64
-				st := checksum.New(server.Open("", func(call mem.Call) mem.Fault {
-					if call.Method != mem.Commit {
-						return mem.Fault{}
+				st := checksum.New(server.Open("", func(call memstore.Call) memstore.Fault {
+					if call.Method != memstore.Commit {
+						return memstore.Fault{}
 					}
 					n := int(commits.Add(1)) - 2 // the first one opens the session
 					if n >= 0 && n < len(c.faults) {
@@ -67,9 +67,9 @@ func TestEarlyRecord(t *testing.T) {
 // TestRelayedWriteNeedsItsTerm relays writes while a record is in flight. Only the current term's may be done.
 func TestRelayedWriteNeedsItsTerm(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		server := mem.NewServer(mem.Options{})
+		server := memstore.NewServer(memstore.Options{})
 		seed(t, server)
-		slow := server.Open("", func(mem.Call) mem.Fault { return mem.Fault{Before: 20 * time.Millisecond} })
+		slow := server.Open("", func(memstore.Call) memstore.Fault { return memstore.Fault{Before: 20 * time.Millisecond} })
 		s := start(t, slow, commit.Options{})
 		ann := s.open(1)
 		head, _ := s.Head()

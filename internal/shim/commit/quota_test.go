@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/internal/shim/commit"
-	"github.com/hquorum/hquorum/internal/shim/mem"
 	"github.com/hquorum/hquorum/internal/shim/replica"
 	"github.com/hquorum/hquorum/internal/shim/tree"
+	"github.com/hquorum/hquorum/internal/storage/memstore"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
@@ -18,16 +18,16 @@ import (
 // batches are planned ahead, filled while others are under way, and folded.
 func TestAHardLimitIsExact(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		server := mem.NewServer(mem.Options{})
+		server := memstore.NewServer(memstore.Options{})
 		seed(t, server)
-		s := start(t, server.Open("", func(c mem.Call) mem.Fault {
+		s := start(t, server.Open("", func(c memstore.Call) memstore.Fault {
 			switch c.Method {
-			case mem.Commit:
-				return mem.Fault{Before: 3 * time.Millisecond, After: 2 * time.Millisecond}
-			case mem.Emit:
-				return mem.Fault{Before: 4 * time.Millisecond}
+			case memstore.Commit:
+				return memstore.Fault{Before: 3 * time.Millisecond, After: 2 * time.Millisecond}
+			case memstore.Emit:
+				return memstore.Fault{Before: 4 * time.Millisecond}
 			}
-			return mem.Fault{}
+			return memstore.Fault{}
 		}), commit.Options{EnforceQuota: true, MaxBatch: 7})
 		limits := create("/zookeeper/quota/q/zookeeper_limits")
 		limits.Data = []byte("count=-1,bytes=-1=;byteHardLimit=-1;countHardLimit=21")
@@ -81,16 +81,16 @@ func TestAHardLimitIsExact(t *testing.T) {
 func TestAHardLimitOfSeveralWriters(t *testing.T) {
 	const limit, batch = 60, 5
 	synctest.Test(t, func(t *testing.T) {
-		server := mem.NewServer(mem.Options{})
+		server := memstore.NewServer(memstore.Options{})
 		seed(t, server)
-		slow := func(c mem.Call) mem.Fault {
+		slow := func(c memstore.Call) memstore.Fault {
 			switch c.Method {
-			case mem.Commit:
-				return mem.Fault{Before: 3 * time.Millisecond, After: time.Millisecond}
-			case mem.Emit:
-				return mem.Fault{Before: 5 * time.Millisecond}
+			case memstore.Commit:
+				return memstore.Fault{Before: 3 * time.Millisecond, After: time.Millisecond}
+			case memstore.Emit:
+				return memstore.Fault{Before: 5 * time.Millisecond}
 			}
-			return mem.Fault{}
+			return memstore.Fault{}
 		}
 		o := commit.Options{EnforceQuota: true, MaxBatch: batch}
 		a, b := start(t, server.Open("", slow), o), start(t, server.Open("", slow), o)

@@ -13,11 +13,11 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/hquorum/hquorum/internal/shim/commit"
-	"github.com/hquorum/hquorum/internal/shim/mem"
-	"github.com/hquorum/hquorum/internal/shim/record"
 	"github.com/hquorum/hquorum/internal/shim/replica"
 	"github.com/hquorum/hquorum/internal/shim/replica/replicatest"
 	"github.com/hquorum/hquorum/internal/shim/tree"
+	"github.com/hquorum/hquorum/internal/storage/memstore"
+	"github.com/hquorum/hquorum/internal/storage/record"
 	"github.com/hquorum/hquorum/shim/store"
 	"github.com/hquorum/hquorum/shim/znode"
 )
@@ -35,7 +35,7 @@ type shim struct {
 }
 
 // seed puts the znodes of an empty tree into the server.
-func seed(t testing.TB, server *mem.Server) {
+func seed(t testing.TB, server *memstore.Server) {
 	t.Helper()
 	replicatest.Create(t, server.Open("", nil))
 }
@@ -170,7 +170,7 @@ func sequential(p znode.Path) tree.Create {
 }
 
 // paths returns what the server holds below a znode, by a connection of its own.
-func paths(t *testing.T, server *mem.Server, below znode.Path) map[znode.Path]*tree.Node {
+func paths(t *testing.T, server *memstore.Server, below znode.Path) map[znode.Path]*tree.Node {
 	t.Helper()
 	out := map[znode.Path]*tree.Node{}
 	replicatest.Stored(t, server.Open("", nil)).View(func(v *replica.View) {

@@ -8,7 +8,7 @@ import (
 	"runtime"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/base/pause"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
 	"github.com/hquorum/hquorum/internal/shim/replica"
 	"github.com/hquorum/hquorum/internal/shim/tree"
 	"github.com/hquorum/hquorum/shim/store"
@@ -260,4 +260,4 @@ func (c *Committer) pruneWaiting() {
 }
 
 // pause waits for d, or until the Committer is closed.
-func (c *Committer) pause(d time.Duration) { _ = pause.For(c.ctx, d) }
+func (c *Committer) pause(d time.Duration) { _ = timeouts.Sleep(c.ctx, d) }

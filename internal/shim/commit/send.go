@@ -7,8 +7,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/base/patience"
-	"github.com/hquorum/hquorum/internal/shim/checksum"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
+	"github.com/hquorum/hquorum/internal/storage/checksum"
 	"github.com/hquorum/hquorum/shim/store"
 )
 
@@ -71,8 +71,8 @@ func (c *Committer) commit(ctx context.Context, txn store.Txn, resend time.Durat
 		return c.o.Store.Commit(ctx, txn)
 	}
 	for delay := minRetryDelay; ; delay = min(2*delay, maxRetryDelay) {
-		limited, cancel := context.WithTimeout(ctx, patience.Silence+c.Slack())
-		rev, err := patience.Ask(limited, resend, undecided, send)
+		limited, cancel := context.WithTimeout(ctx, timeouts.Silence+c.Slack())
+		rev, err := timeouts.Hedge(limited, resend, undecided, send)
 		cancel()
 		if !undecided(err) || ctx.Err() != nil {
 			return reply{rev: rev, err: err}

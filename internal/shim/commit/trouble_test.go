@@ -15,32 +15,34 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/hquorum/hquorum/internal/shim/commit"
-	"github.com/hquorum/hquorum/internal/shim/mem"
 	"github.com/hquorum/hquorum/internal/shim/tree"
+	"github.com/hquorum/hquorum/internal/storage/memstore"
 	"github.com/hquorum/hquorum/shim/store"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
 // faults is a hook whose fault for commits can be set.
-type faults struct{ commit atomic.Pointer[mem.Fault] }
+type faults struct {
+	commit atomic.Pointer[memstore.Fault]
+}
 
-func (f *faults) hook(c mem.Call) mem.Fault {
-	if next := f.commit.Load(); c.Method == mem.Commit && next != nil {
+func (f *faults) hook(c memstore.Call) memstore.Fault {
+	if next := f.commit.Load(); c.Method == memstore.Commit && next != nil {
 		return *next
 	}
-	return mem.Fault{}
+	return memstore.Fault{}
 }
 
 // However the store's answer is lost, the write is done once, and its client is told so.
 func TestTrueAnswers(t *testing.T) {
-	for name, fault := range map[string]mem.Fault{
-		"not applied": {Outcome: mem.LostRequest}, "applied": {Outcome: mem.LostAnswer}, "unavailable": {Outcome: mem.Unavailable},
-		"applied later": {Outcome: mem.Late, Delay: 5 * time.Millisecond}, "applied much later": {Outcome: mem.Late, Delay: 500 * time.Millisecond},
+	for name, fault := range map[string]memstore.Fault{
+		"not applied": {Outcome: memstore.LostRequest}, "applied": {Outcome: memstore.LostAnswer}, "unavailable": {Outcome: memstore.Unavailable},
+		"applied later": {Outcome: memstore.Late, Delay: 5 * time.Millisecond}, "applied much later": {Outcome: memstore.Late, Delay: 500 * time.Millisecond},
 		"hanging": {Before: time.Minute},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				server := mem.NewServer(mem.Options{})
+				server := memstore.NewServer(memstore.Options{})
 				seed(t, server)
 				f := &faults{}
 				s := start(t, server.Open("", f.hook), commit.Options{Timeout: 4 * time.Second})
@@ -71,25 +73,25 @@ func TestTrueAnswers(t *testing.T) {
 // the session is moved, and whatever becomes of it later is fenced then.
 func TestUnansweredWriteCutsTheSession(t *testing.T) {
 	for name, c := range map[string]struct {
-		fault mem.Fault
+		fault memstore.Fault
 		full  bool
 		want  error
 		// applied says that the write is done, which is known when the session is moved.
 		applied bool
 	}{
-		"not applied": {fault: mem.Fault{Outcome: mem.LostRequest}, want: store.ErrUnknown},
-		"applied":     {fault: mem.Fault{Outcome: mem.LostAnswer}, want: store.ErrUnknown, applied: true},
-		"unavailable": {fault: mem.Fault{Outcome: mem.Unavailable}, want: store.ErrUnknown},
+		"not applied": {fault: memstore.Fault{Outcome: memstore.LostRequest}, want: store.ErrUnknown},
+		"applied":     {fault: memstore.Fault{Outcome: memstore.LostAnswer}, want: store.ErrUnknown, applied: true},
+		"unavailable": {fault: memstore.Fault{Outcome: memstore.Unavailable}, want: store.ErrUnknown},
 		"full":        {full: true, want: store.ErrNoSpace, applied: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				server := mem.NewServer(mem.Options{})
+				server := memstore.NewServer(memstore.Options{})
 				seed(t, server)
 				f := &faults{}
-				s := start(t, server.Open("", func(call mem.Call) mem.Fault {
-					if call.Method == mem.Emit && f.commit.Load() != nil { // or that would tell
-						return mem.Fault{Outcome: mem.Unavailable}
+				s := start(t, server.Open("", func(call memstore.Call) memstore.Fault {
+					if call.Method == memstore.Emit && f.commit.Load() != nil { // or that would tell
+						return memstore.Fault{Outcome: memstore.Unavailable}
 					}
 					return f.hook(call)
 				}), commit.Options{MaxBatch: 1, Timeout: 4 * time.Second})
@@ -155,7 +157,7 @@ func TestUnansweredWriteCutsTheSession(t *testing.T) {
 
 func TestShortOutageIsSatOut(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		server := mem.NewServer(mem.Options{})
+		server := memstore.NewServer(memstore.Options{})
 		seed(t, server)
 		s := start(t, server.Open("", nil), commit.Options{})
 		server.SetDown(true)
@@ -172,11 +174,11 @@ func TestShortOutageIsSatOut(t *testing.T) {
 // A server whose writes stand still says so when they have waited for the timeout.
 func TestStandstillIsSaid(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		server := mem.NewServer(mem.Options{})
+		server := memstore.NewServer(memstore.Options{})
 		seed(t, server)
 		f, said := &faults{}, &bytes.Buffer{}
 		s := start(t, server.Open("", f.hook), commit.Options{Timeout: 4 * time.Second, Log: zerolog.New(said)})
-		f.commit.Store(&mem.Fault{Before: time.Hour})
+		f.commit.Store(&memstore.Fault{Before: time.Hour})
 		r := s.submit("", create("/a"))
 		pass(5 * time.Second)
 		if !errors.Is(r.Err, store.ErrUnknown) || !strings.Contains(said.String(), `"writes":1`) {
@@ -189,7 +191,7 @@ func TestStandstillIsSaid(t *testing.T) {
 func TestLostConfirmationIsAskedForAgain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, f := startFaulty(t)
-		f.commit.Store(&mem.Fault{Outcome: mem.LostAnswer})
+		f.commit.Store(&memstore.Fault{Outcome: memstore.LostAnswer})
 		r := s.submit("", tree.Delete{Path: "/none", Version: -1})
 		synctest.Wait()
 		f.commit.Store(nil)
@@ -204,7 +206,7 @@ func TestOnlyATakeOverIsSentAgainSoon(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, f := startFaulty(t)
 		for i, want := range []time.Duration{500 * time.Millisecond, 2 * time.Second} {
-			f.commit.Store(&mem.Fault{Outcome: mem.LostRequest, After: time.Minute})
+			f.commit.Store(&memstore.Fault{Outcome: memstore.LostRequest, After: time.Minute})
 			time.AfterFunc(time.Millisecond, func() { f.commit.Store(nil) })
 			began := time.Now()
 			s.open(znode.SessionID(i + 1))
@@ -223,14 +225,14 @@ func TestSlowWriterGetsItsTurn(t *testing.T) {
 
 func slowWriterGetsItsTurn(t *testing.T, fastCommit, slowCommit, limit time.Duration) {
 	synctest.Test(t, func(t *testing.T) {
-		server := mem.NewServer(mem.Options{})
+		server := memstore.NewServer(memstore.Options{})
 		seed(t, server)
-		delay := func(d time.Duration) func(mem.Call) mem.Fault {
-			return func(c mem.Call) mem.Fault {
-				if c.Method != mem.Commit {
-					return mem.Fault{}
+		delay := func(d time.Duration) func(memstore.Call) memstore.Fault {
+			return func(c memstore.Call) memstore.Fault {
+				if c.Method != memstore.Commit {
+					return memstore.Fault{}
 				}
-				return mem.Fault{Before: d / 2, After: d / 2}
+				return memstore.Fault{Before: d / 2, After: d / 2}
 			}
 		}
 		fast := start(t, server.Open("", delay(fastCommit)), commit.Options{})
@@ -269,14 +271,14 @@ func slowWriterGetsItsTurn(t *testing.T, fastCommit, slowCommit, limit time.Dura
 // meanwhile is answered when the tree has been loaded again.
 func TestReloadAnswersWhatWasCommitted(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		server := mem.NewServer(mem.Options{})
+		server := memstore.NewServer(memstore.Options{})
 		seed(t, server)
 		var deaf atomic.Bool
-		s := start(t, server.Open("", func(c mem.Call) mem.Fault {
-			if (c.Method == mem.Emit || c.Method == mem.Load) && deaf.Load() {
-				return mem.Fault{Outcome: mem.Unavailable}
+		s := start(t, server.Open("", func(c memstore.Call) memstore.Fault {
+			if (c.Method == memstore.Emit || c.Method == memstore.Load) && deaf.Load() {
+				return memstore.Fault{Outcome: memstore.Unavailable}
 			}
-			return mem.Fault{}
+			return memstore.Fault{}
 		}), commit.Options{})
 		other := start(t, server.Open("", nil), commit.Options{})
 		deaf.Store(true)
@@ -301,10 +303,10 @@ func TestReloadAnswersWhatWasCommitted(t *testing.T) {
 
 func TestClose(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		server := mem.NewServer(mem.Options{})
+		server := memstore.NewServer(memstore.Options{})
 		seed(t, server)
 		f := &faults{}
-		f.commit.Store(&mem.Fault{Before: time.Hour})
+		f.commit.Store(&memstore.Fault{Before: time.Hour})
 		s := start(t, server.Open("", f.hook), commit.Options{Timeout: time.Minute})
 		replies := []*reply{s.submit("", create("/first"))}
 		synctest.Wait()
@@ -343,10 +345,10 @@ func TestClose(t *testing.T) {
 
 func TestDoGivesUpWaiting(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		server := mem.NewServer(mem.Options{})
+		server := memstore.NewServer(memstore.Options{})
 		seed(t, server)
 		f := &faults{}
-		f.commit.Store(&mem.Fault{Before: time.Second})
+		f.commit.Store(&memstore.Fault{Before: time.Second})
 		s := start(t, server.Open("", f.hook), commit.Options{})
 		ctx, cancel := context.WithTimeout(t.Context(), time.Millisecond)
 		defer cancel()
@@ -359,10 +361,10 @@ func TestDoGivesUpWaiting(t *testing.T) {
 // Each attempt takes less than the timeout, but both together take longer.
 func TestWriteOutlastsAChangeOfWriterOnASlowStore(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		server := mem.NewServer(mem.Options{})
+		server := memstore.NewServer(memstore.Options{})
 		seed(t, server)
 		f := &faults{}
-		f.commit.Store(&mem.Fault{Before: 6 * time.Second})
+		f.commit.Store(&memstore.Fault{Before: 6 * time.Second})
 		slow := start(t, server.Open("", f.hook), commit.Options{})
 		other := start(t, server.Open("", nil), commit.Options{})
 		r := slow.submit("", create("/a"))
@@ -378,7 +380,7 @@ func TestWriteOutlastsAChangeOfWriterOnASlowStore(t *testing.T) {
 // startFaulty starts a shim on a store of its own, and returns that store's faults.
 func startFaulty(t *testing.T) (*shim, *faults) {
 	t.Helper()
-	server, f := mem.NewServer(mem.Options{}), &faults{}
+	server, f := memstore.NewServer(memstore.Options{}), &faults{}
 	seed(t, server)
 	return start(t, server.Open("", f.hook), commit.Options{}), f
 }

@@ -8,18 +8,18 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/internal/shim/commit"
-	"github.com/hquorum/hquorum/internal/shim/mem"
+	"github.com/hquorum/hquorum/internal/storage/memstore"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
 // startLeader starts the leader of members that are next to each other. Each commit suffers what delay returns.
-func startLeader(t *testing.T, flush time.Duration, delay func() mem.Fault) *shim {
+func startLeader(t *testing.T, flush time.Duration, delay func() memstore.Fault) *shim {
 	t.Helper()
-	server := mem.NewServer(mem.Options{})
+	server := memstore.NewServer(memstore.Options{})
 	seed(t, server)
-	s := start(t, server.Open("", func(call mem.Call) mem.Fault {
-		if call.Method != mem.Commit {
-			return mem.Fault{}
+	s := start(t, server.Open("", func(call memstore.Call) memstore.Fault {
+		if call.Method != memstore.Commit {
+			return memstore.Fault{}
 		}
 		return delay()
 	}), commit.Options{ShouldWrite: func() bool { return true }})
@@ -33,9 +33,9 @@ func TestWriteCostsOneFlush(t *testing.T) {
 	for clients, want := range map[int]int64{1: writes, 3: writes + 1} {
 		synctest.Test(t, func(t *testing.T) {
 			var flushes atomic.Int64
-			s := startLeader(t, flush, func() mem.Fault {
+			s := startLeader(t, flush, func() memstore.Fault {
 				flushes.Add(1)
-				return mem.Fault{Before: flush}
+				return memstore.Fault{Before: flush}
 			})
 			began := time.Now()
 			var writing sync.WaitGroup
@@ -65,7 +65,7 @@ const fastCommit = 2 * time.Millisecond
 // startNearby starts a leader with a fast disk.
 func startNearby(t *testing.T) *shim {
 	t.Helper()
-	return startLeader(t, fastCommit/10, func() mem.Fault { return mem.Fault{Before: fastCommit} })
+	return startLeader(t, fastCommit/10, func() memstore.Fault { return memstore.Fault{Before: fastCommit} })
 }
 
 // write returns how long one write of a session takes.
@@ -134,7 +134,7 @@ func TestWaitForOthersIsLimited(t *testing.T) {
 func TestNoWaitForClientThatIsBack(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const late = fastCommit / 4
-		s := startLeader(t, fastCommit/10, func() mem.Fault { return mem.Fault{Before: fastCommit, After: late} })
+		s := startLeader(t, fastCommit/10, func() memstore.Fault { return memstore.Fault{Before: fastCommit, After: late} })
 		ann := s.open(1)
 		for i := range 10 {
 			if took := s.write(ann); took > fastCommit+late {

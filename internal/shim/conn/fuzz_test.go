@@ -7,7 +7,7 @@ import (
 
 	"github.com/hquorum/hquorum/internal/shim"
 	"github.com/hquorum/hquorum/internal/shim/conn/conntest"
-	"github.com/hquorum/hquorum/internal/shim/mem"
+	"github.com/hquorum/hquorum/internal/storage/memstore"
 	"github.com/hquorum/hquorum/internal/zk/proto"
 	"github.com/hquorum/hquorum/shim/znode"
 )
@@ -23,7 +23,7 @@ func FuzzRequest(f *testing.F) {
 	f.Add(int32(proto.OpSetWatches2), proto.SetWatches2{}.Append(nil))
 	f.Add(int32(proto.OpAuth), digest("u:p")(nil))
 	f.Add(int32(-1), []byte{0xff})
-	s, err := shim.New(context.Background(), shim.Config{}, mem.New())
+	s, err := shim.New(context.Background(), shim.Config{}, memstore.New())
 	if err != nil {
 		f.Fatal(err)
 	}

@@ -7,7 +7,7 @@ import (
 	"os"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/base/pause"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
 	"github.com/hquorum/hquorum/internal/shim/replica"
 	"github.com/hquorum/hquorum/internal/shim/session"
 	"github.com/hquorum/hquorum/internal/zk/jute"
@@ -213,7 +213,7 @@ func (c *Conn) letOthersWin(r proto.ConnectRequest) error {
 	}
 	waiting, cancel := c.untilHangUp()
 	defer cancel()
-	return pause.For(waiting, 2*proto.HeadStart(time.Duration(r.Timeout)*time.Millisecond))
+	return timeouts.Sleep(waiting, 2*proto.HeadStart(time.Duration(r.Timeout)*time.Millisecond))
 }
 
 // expired answers that there is no such session. The client learns nothing else:

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/base/patience"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
 	"github.com/hquorum/hquorum/internal/shim/replica"
 	"github.com/hquorum/hquorum/internal/zk/proto"
 )
@@ -47,7 +47,7 @@ func (c *Conn) reclaim() error {
 func (c *Conn) pingInDoubt() error {
 	// A deposed leader renews leases until it finds out. But its successor restarts every lease, and this server has
 	// had no confirmation since then.
-	if err := c.await(c.o.Confirmed, c.burst.start.Add(patience.Margin-c.o.Limits.Lease)); err != nil {
+	if err := c.await(c.o.Confirmed, c.burst.start.Add(timeouts.Margin-c.o.Limits.Lease)); err != nil {
 		return err
 	}
 	c.o.Replica.View(func(v *replica.View) { c.reply(proto.XidPing, v.Zxid(), proto.OK, nil) })
@@ -61,7 +61,7 @@ func (c *Conn) oldest() time.Time { return c.burst.start.Add(-c.o.Limits.Stale) 
 func (c *Conn) fresh() bool { return c.o.Confirmed.Covers(c.oldest()) || c.readOnly.Load() }
 
 // await waits until m covers t. Meanwhile the client does not count as silent.
-func (c *Conn) await(m *patience.Mark, t time.Time) error {
+func (c *Conn) await(m *timeouts.Mark, t time.Time) error {
 	if m.Covers(t) {
 		return nil
 	}

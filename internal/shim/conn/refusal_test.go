@@ -13,7 +13,7 @@ import (
 
 	"github.com/hquorum/hquorum/internal/shim"
 	"github.com/hquorum/hquorum/internal/shim/conn/conntest"
-	"github.com/hquorum/hquorum/internal/shim/mem"
+	"github.com/hquorum/hquorum/internal/storage/memstore"
 	"github.com/hquorum/hquorum/internal/zk/proto"
 	"github.com/hquorum/hquorum/shim/store"
 	"github.com/hquorum/hquorum/shim/znode"
@@ -41,11 +41,11 @@ func (w *warnings) String() string {
 func TestNoAdviceToRestoreInAnElection(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		log, electing := &warnings{}, atomic.Bool{}
-		st := mem.NewServer(mem.Options{}).Open("/hquorum/", func(c mem.Call) mem.Fault {
-			if c.Method == mem.Sync && electing.Load() {
-				return mem.Fault{Outcome: mem.Unavailable}
+		st := memstore.NewServer(memstore.Options{}).Open("/hquorum/", func(c memstore.Call) memstore.Fault {
+			if c.Method == memstore.Sync && electing.Load() {
+				return memstore.Fault{Outcome: memstore.Unavailable}
 			}
-			return mem.Fault{}
+			return memstore.Fault{}
 		})
 		server, err := shim.New(t.Context(), shim.Config{Log: zerolog.New(log).Level(zerolog.WarnLevel)}, st)
 		if err != nil {
@@ -96,7 +96,7 @@ func TestRefusalsSayWhatHelps(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				log := &warnings{}
-				r := &rig{T: t, store: mem.NewServer(mem.Options{Limits: store.Limits{Ops: 40, Compares: 40, Bytes: 40_000}})}
+				r := &rig{T: t, store: memstore.NewServer(memstore.Options{Limits: store.Limits{Ops: 40, Compares: 40, Bytes: 40_000}})}
 				r.server = r.start(shim.Config{Log: zerolog.New(log).Level(zerolog.WarnLevel)})
 				defer r.server.Close()
 				test.ask(r)

@@ -8,7 +8,7 @@ import (
 
 	"github.com/hquorum/hquorum/internal/shim"
 	"github.com/hquorum/hquorum/internal/shim/conn/conntest"
-	"github.com/hquorum/hquorum/internal/shim/mem"
+	"github.com/hquorum/hquorum/internal/storage/memstore"
 	"github.com/hquorum/hquorum/internal/zk/proto"
 	"github.com/hquorum/hquorum/shim/znode"
 )
@@ -18,13 +18,13 @@ import (
 type rig struct {
 	*testing.T
 	server *shim.Server
-	store  *mem.Server
+	store  *memstore.Server
 }
 
 func run(t *testing.T, cfg shim.Config, test func(r *rig)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		r := &rig{T: t, store: mem.NewServer(mem.Options{})}
+		r := &rig{T: t, store: memstore.NewServer(memstore.Options{})}
 		r.server = r.start(cfg)
 		defer r.server.Close()
 		test(r)

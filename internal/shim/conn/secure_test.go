@@ -18,7 +18,7 @@ import (
 	"github.com/hquorum/hquorum/certs"
 	"github.com/hquorum/hquorum/internal/shim"
 	"github.com/hquorum/hquorum/internal/shim/conn/conntest"
-	"github.com/hquorum/hquorum/internal/shim/mem"
+	"github.com/hquorum/hquorum/internal/storage/memstore"
 	"github.com/hquorum/hquorum/internal/testkit/certstest"
 	"github.com/hquorum/hquorum/internal/testkit/poll"
 	"github.com/hquorum/hquorum/internal/zk/proto"
@@ -73,7 +73,7 @@ func serveSecured(t *testing.T, cfg shim.Config, auth certs.ClientAuth) *secured
 		t.Fatal(err)
 	}
 	cfg.TLS, cfg.Log, cfg.Whitelist = files.Config(), zerolog.New(&x.log), []string{"*"}
-	if x.Server, err = shim.New(context.Background(), cfg, mem.New()); err != nil {
+	if x.Server, err = shim.New(context.Background(), cfg, memstore.New()); err != nil {
 		t.Fatal(err)
 	}
 	var serving sync.WaitGroup
@@ -176,7 +176,7 @@ func TestUncheckedCertificate(t *testing.T) {
 	ca, stranger := certstest.NewAuthority(t, "ca"), certstest.NewAuthority(t, "stranger")
 	s, err := shim.New(context.Background(), shim.Config{TLS: &tls.Config{
 		Certificates: []tls.Certificate{ca.Issue(t, certstest.Spec{Name: "server"}).TLS()}, ClientAuth: tls.RequestClientCert,
-	}}, mem.New())
+	}}, memstore.New())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -9,7 +9,7 @@ import (
 
 	"github.com/hquorum/hquorum/internal/shim"
 	"github.com/hquorum/hquorum/internal/shim/conn/conntest"
-	"github.com/hquorum/hquorum/internal/shim/mem"
+	"github.com/hquorum/hquorum/internal/storage/memstore"
 	"github.com/hquorum/hquorum/internal/zk/proto"
 	"github.com/hquorum/hquorum/shim/znode"
 )
@@ -198,13 +198,13 @@ func TestMoveToAnotherServer(t *testing.T) {
 func TestWritesOfTheOldConnection(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var slow atomic.Bool
-		hook := func(c mem.Call) mem.Fault {
-			if slow.Load() && c.Method == mem.Commit {
-				return mem.Fault{Before: 500 * time.Millisecond, After: 500 * time.Millisecond}
+		hook := func(c memstore.Call) memstore.Fault {
+			if slow.Load() && c.Method == memstore.Commit {
+				return memstore.Fault{Before: 500 * time.Millisecond, After: 500 * time.Millisecond}
 			}
-			return mem.Fault{}
+			return memstore.Fault{}
 		}
-		s, err := shim.New(context.Background(), shim.Config{}, mem.NewServer(mem.Options{}).Open("/x/", hook))
+		s, err := shim.New(context.Background(), shim.Config{}, memstore.NewServer(memstore.Options{}).Open("/x/", hook))
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -13,7 +13,7 @@ import (
 
 	"github.com/hquorum/hquorum/internal/shim"
 	"github.com/hquorum/hquorum/internal/shim/conn/conntest"
-	"github.com/hquorum/hquorum/internal/shim/mem"
+	"github.com/hquorum/hquorum/internal/storage/memstore"
 	"github.com/hquorum/hquorum/internal/zk/proto"
 )
 
@@ -87,7 +87,7 @@ func (v *volley) fire(tb testing.TB) {
 
 func serveData(tb testing.TB) string {
 	tb.Helper()
-	s, err := shim.New(context.Background(), shim.Config{MaxClientCnxns: -1}, mem.New())
+	s, err := shim.New(context.Background(), shim.Config{MaxClientCnxns: -1}, memstore.New())
 	if err != nil {
 		tb.Fatal(err)
 	}

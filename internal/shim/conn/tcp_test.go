@@ -11,7 +11,7 @@ import (
 
 	"github.com/hquorum/hquorum/internal/shim"
 	"github.com/hquorum/hquorum/internal/shim/conn/conntest"
-	"github.com/hquorum/hquorum/internal/shim/mem"
+	"github.com/hquorum/hquorum/internal/storage/memstore"
 	"github.com/hquorum/hquorum/internal/zk/proto"
 )
 
@@ -20,7 +20,7 @@ import (
 func listen(t *testing.T, cfg shim.Config) (addr string) {
 	t.Helper()
 	before := runtime.NumGoroutine()
-	s, err := shim.New(context.Background(), cfg, mem.New())
+	s, err := shim.New(context.Background(), cfg, memstore.New())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -12,7 +12,7 @@ import (
 	"github.com/hquorum/hquorum/internal/shim"
 	"github.com/hquorum/hquorum/internal/shim/conn"
 	"github.com/hquorum/hquorum/internal/shim/conn/conntest"
-	"github.com/hquorum/hquorum/internal/shim/mem"
+	"github.com/hquorum/hquorum/internal/storage/memstore"
 	"github.com/hquorum/hquorum/internal/zk/proto"
 	"github.com/hquorum/hquorum/shim/znode"
 )
@@ -21,15 +21,15 @@ import (
 func slowly(t *testing.T, throttle conn.Throttle, test func(r *rig)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		r := &rig{T: t, store: mem.NewServer(mem.Options{})}
+		r := &rig{T: t, store: memstore.NewServer(memstore.Options{})}
 		var slow atomic.Bool
 		var err error
 		r.server, err = shim.New(context.Background(), shim.Config{Whitelist: []string{"*"}, Throttle: throttle},
-			r.store.Open("/hquorum/", func(c mem.Call) mem.Fault {
-				if slow.Load() && c.Method == mem.Commit {
-					return mem.Fault{Before: time.Second}
+			r.store.Open("/hquorum/", func(c memstore.Call) memstore.Fault {
+				if slow.Load() && c.Method == memstore.Commit {
+					return memstore.Fault{Before: time.Second}
 				}
-				return mem.Fault{}
+				return memstore.Fault{}
 			}))
 		if err != nil {
 			t.Fatal(err)

@@ -11,10 +11,10 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/hquorum/hquorum/internal/base/supervisor"
-	"github.com/hquorum/hquorum/internal/shim/board"
-	"github.com/hquorum/hquorum/internal/shim/record"
 	"github.com/hquorum/hquorum/internal/shim/replica"
 	"github.com/hquorum/hquorum/internal/shim/session"
+	"github.com/hquorum/hquorum/internal/storage/notes"
+	"github.com/hquorum/hquorum/internal/storage/record"
 	"github.com/hquorum/hquorum/shim/store"
 	"github.com/hquorum/hquorum/shim/znode"
 )
@@ -26,7 +26,7 @@ type Options struct {
 	Replica  *replica.Replica
 	Sessions *session.Manager
 	// Board shows the notes that are written to Store.
-	Board *board.Board
+	Board *notes.Board
 	Store store.Store
 	// Server is this server's id among those that share the store.
 	Server string

@@ -4,13 +4,13 @@ import (
 	"context"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/shim/board"
+	"github.com/hquorum/hquorum/internal/storage/notes"
 	"github.com/hquorum/hquorum/shim/store"
 )
 
 // witnesses lists the servers that have begun to answer questions. Each note is named after its
 // server and repeats that server's registration, so it does not apply to a later process with the same id.
-const witnesses board.Topic[string] = "witness"
+const witnesses notes.Topic[string] = "witness"
 
 const (
 	// minQuestions is how many questions a keeper is asked before a verdict. Questions are counted because time also

@@ -9,7 +9,7 @@ import (
 	"os"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/base/pause"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
@@ -83,15 +83,15 @@ func (d *Detector) holdLine(ctx context.Context, p *process, to port) {
 			if justEnded && orderly {
 				d.setClosure(p, closure{from: time.Now(), until: time.Now()})
 			}
-			_ = pause.For(ctx, socketCloseDelay)
+			_ = timeouts.Sleep(ctx, socketCloseDelay)
 			continue
 		}
 		switch {
 		case line != nil:
 		case dropped > 0: // the line has only just ended, and the address may be about to vanish
-			_ = pause.For(ctx, retryDelay)
+			_ = timeouts.Sleep(ctx, retryDelay)
 		default:
-			_ = pause.For(ctx, maxProbeInterval)
+			_ = timeouts.Sleep(ctx, maxProbeInterval)
 		}
 		dropped = 0
 	}

@@ -3,13 +3,13 @@ package crash
 import (
 	"time"
 
-	"github.com/hquorum/hquorum/internal/shim/board"
+	"github.com/hquorum/hquorum/internal/storage/notes"
 	"github.com/hquorum/hquorum/shim/store"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
 // machines holds notes that are named after their sessions. A note outlives its session, to explain the departure.
-const machines board.Topic[Machine] = "machine"
+const machines notes.Topic[Machine] = "machine"
 
 // Machine tells a paused process from one whose machine is gone. The zero value means that neither is known.
 type Machine struct {

@@ -8,17 +8,17 @@ import (
 	"slices"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/shim/board"
-	"github.com/hquorum/hquorum/internal/shim/record"
 	"github.com/hquorum/hquorum/internal/shim/replica"
+	"github.com/hquorum/hquorum/internal/storage/notes"
+	"github.com/hquorum/hquorum/internal/storage/record"
 	"github.com/hquorum/hquorum/shim/store"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
 // The notes of both topics are named after their sessions.
 const (
-	verdicts board.Topic[verdict] = "verdict"
-	mistakes board.Topic[Mistake] = "mistake"
+	verdicts notes.Topic[verdict] = "verdict"
+	mistakes notes.Topic[Mistake] = "mistake"
 )
 
 // verdict is written before a session is ended because of a crash, so that any server can recognise the client if it

@@ -7,9 +7,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/base/pause"
-	"github.com/hquorum/hquorum/internal/shim/board"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
 	"github.com/hquorum/hquorum/internal/shim/replica"
+	"github.com/hquorum/hquorum/internal/storage/notes"
 	"github.com/hquorum/hquorum/shim/store"
 )
 
@@ -41,7 +41,7 @@ func (d *Detector) postSoon(note store.Op) {
 func (d *Detector) maintainNotes(ctx context.Context) {
 	var obsolete map[store.Key]bool
 	pruned, known := time.Now(), mistakes.All(d.o.Board)
-	for pause.For(ctx, updateInterval) == nil {
+	for timeouts.Sleep(ctx, updateInterval) == nil {
 		d.postUnposted(ctx)
 		_ = d.post(ctx, append(d.silenceOps(), d.witnessOps()...)...) // retried in the next round
 		now := mistakes.All(d.o.Board)
@@ -103,7 +103,7 @@ func (d *Detector) prune(ctx context.Context, before map[store.Key]bool) map[sto
 }
 
 // deleteOps returns the ops that delete all notes of a topic except those in needed.
-func deleteOps[T any](b *board.Board, t board.Topic[T], needed map[string]bool) (ops []store.Op) {
+func deleteOps[T any](b *notes.Board, t notes.Topic[T], needed map[string]bool) (ops []store.Op) {
 	for name := range t.All(b) {
 		if !needed[name] {
 			ops = append(ops, t.Delete(name))

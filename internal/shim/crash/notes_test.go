@@ -4,7 +4,7 @@ import (
 	"context"
 	"testing"
 
-	"github.com/hquorum/hquorum/internal/shim/mem"
+	"github.com/hquorum/hquorum/internal/storage/memstore"
 	"github.com/hquorum/hquorum/shim/store"
 )
 
@@ -20,7 +20,7 @@ func (s *interrupted) Commit(ctx context.Context, txn store.Txn) (store.Revision
 }
 
 func TestNoteQueuedDuringAPostIsKept(t *testing.T) {
-	st := &interrupted{Store: mem.New()}
+	st := &interrupted{Store: memstore.New()}
 	defer st.Close()
 	d := New(Options{Store: st})
 	newer := limits.Put("1", limit{Option: "newer"})

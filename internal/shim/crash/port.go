@@ -10,8 +10,8 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/base/pause"
-	"github.com/hquorum/hquorum/internal/base/reach"
+	"github.com/hquorum/hquorum/internal/base/dialer"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
 )
 
 // port is an IP address and port number at which a process has accepted a connection.
@@ -83,7 +83,7 @@ func (d *Detector) discoverPorts(ctx context.Context, p *process) []port {
 			d.o.Log.Debug().Err(err).Strs("ports", p.names).
 				Msg("a crash of this server would be noticed only when its session expires")
 		}
-		if pause.For(ctx, next) != nil {
+		if timeouts.Sleep(ctx, next) != nil {
 			return nil
 		}
 		if connected {
@@ -116,7 +116,7 @@ func (d *Detector) resolve(
 	}
 	// The name of a new pod may not resolve for half a minute. The client's own address needs no name.
 	addresses, unresolved := net.DefaultResolver.LookupNetIP(ctx, "ip", host)
-	guess, own := reach.Addresses(addresses, client, d.o.Networks)
+	guess, own := dialer.AllowedAddresses(addresses, client, d.o.Networks)
 	if guess.IsValid() {
 		if found, err = d.firstOpen(ctx, p, []netip.Addr{guess}, number); err == nil {
 			return found, false, nil

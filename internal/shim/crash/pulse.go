@@ -8,7 +8,7 @@ import (
 	"os"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/base/pause"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
 )
 
 const (
@@ -62,7 +62,7 @@ func (d *Detector) holdPulse(ctx context.Context, p *process, to port) {
 			}
 			d.setPulse(p, held)
 		}
-		_ = pause.For(ctx, time.Until(dialed.Add(wait)))
+		_ = timeouts.Sleep(ctx, time.Until(dialed.Add(wait)))
 	}
 }
 

@@ -5,12 +5,12 @@ import (
 	"net/netip"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/shim/board"
+	"github.com/hquorum/hquorum/internal/storage/notes"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
 // limits holds notes that are named after their sessions.
-const limits board.Topic[limit] = "limit"
+const limits notes.Topic[limit] = "limit"
 
 // limit records that a connection limit rejected a connection from the machine of a disconnected process.
 type limit struct {

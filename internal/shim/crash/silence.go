@@ -3,13 +3,13 @@ package crash
 import (
 	"time"
 
-	"github.com/hquorum/hquorum/internal/shim/board"
+	"github.com/hquorum/hquorum/internal/storage/notes"
 	"github.com/hquorum/hquorum/shim/store"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
 // silences holds notes that are named after their sessions. The keeper of a session writes and deletes its note.
-const silences board.Topic[silence] = "silence"
+const silences notes.Topic[silence] = "silence"
 
 // silence informs the other servers that a process is overdue.
 type silence struct {

@@ -5,17 +5,17 @@ import (
 	"crypto/rand"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/base/pause"
 	"github.com/hquorum/hquorum/internal/base/supervisor"
-	"github.com/hquorum/hquorum/internal/shim/board"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
+	"github.com/hquorum/hquorum/internal/storage/notes"
 	"github.com/hquorum/hquorum/shim/store"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
 const (
 	// Questions have random names. An answer's name is the question's name, a slash, and the answering server's id.
-	questions board.Topic[question]  = "question"
-	answers   board.Topic[testimony] = "answer"
+	questions notes.Topic[question]  = "question"
+	answers   notes.Topic[testimony] = "answer"
 	// answerTimeout is how long a server waits for the others to answer. A server that has just died does not answer.
 	answerTimeout = time.Second
 	// operatorTimeout is how long Expire waits when it asks a second time. The ports of a machine that is off drop
@@ -158,5 +158,5 @@ func (d *Detector) lineStaysOpen(ctx context.Context, id znode.SessionID) bool {
 		p, _ := d.process(id)
 		return p.line == lineOpen
 	}
-	return open() && pause.For(ctx, socketCloseDelay) == nil && open()
+	return open() && timeouts.Sleep(ctx, socketCloseDelay) == nil && open()
 }

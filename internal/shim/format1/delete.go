@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/base/pause"
-	"github.com/hquorum/hquorum/internal/shim/record"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
+	"github.com/hquorum/hquorum/internal/storage/record"
 	"github.com/hquorum/hquorum/shim/store"
 )
 
@@ -29,7 +29,7 @@ func DeleteKeys(ctx context.Context, st store.Store) error {
 		if _, err := st.Commit(ctx, store.Txn{Ops: part}); err != nil {
 			return err
 		}
-		if err := pause.For(ctx, deleteInterval); err != nil {
+		if err := timeouts.Sleep(ctx, deleteInterval); err != nil {
 			return err
 		}
 	}

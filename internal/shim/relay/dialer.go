@@ -8,9 +8,9 @@ import (
 	"sync"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/base/dns"
+	"github.com/hquorum/hquorum/internal/base/dialer"
 	"github.com/hquorum/hquorum/internal/shim/commit"
-	"github.com/hquorum/hquorum/internal/shim/record"
+	"github.com/hquorum/hquorum/internal/storage/record"
 	"github.com/hquorum/hquorum/internal/zk/jute"
 	"github.com/hquorum/hquorum/internal/zk/proto"
 )
@@ -55,7 +55,7 @@ func (d *Dialer) Dial(ctx context.Context, from string, to record.Head) (commit.
 	connect := d.Connect
 	if connect == nil {
 		connect = func(ctx context.Context, address string) (net.Conn, error) {
-			dns.Remember(address)
+			dialer.KeepResolved(address)
 			return new(net.Dialer).DialContext(ctx, "tcp", address)
 		}
 	}

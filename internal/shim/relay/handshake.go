@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/shim/record"
+	"github.com/hquorum/hquorum/internal/storage/record"
 )
 
 const handshakeTimeout = time.Second

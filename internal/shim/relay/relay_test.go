@@ -17,21 +17,21 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/hquorum/hquorum/internal/shim/commit"
-	"github.com/hquorum/hquorum/internal/shim/mem"
-	"github.com/hquorum/hquorum/internal/shim/record"
 	"github.com/hquorum/hquorum/internal/shim/relay"
 	"github.com/hquorum/hquorum/internal/shim/replica"
 	"github.com/hquorum/hquorum/internal/shim/tree"
+	"github.com/hquorum/hquorum/internal/storage/memstore"
+	"github.com/hquorum/hquorum/internal/storage/record"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
 // slow makes every change of the watch late.
-func slow(d time.Duration) func(mem.Call) mem.Fault {
-	return func(c mem.Call) mem.Fault {
-		if c.Method == mem.Emit {
-			return mem.Fault{Before: d}
+func slow(d time.Duration) func(memstore.Call) memstore.Fault {
+	return func(c memstore.Call) memstore.Fault {
+		if c.Method == memstore.Emit {
+			return memstore.Fault{Before: d}
 		}
-		return mem.Fault{}
+		return memstore.Fault{}
 	}
 }
 
@@ -127,19 +127,19 @@ func look(n *node, p znode.Path) (data []byte, version int32, ok bool) {
 // TestWriterDies: whenever the writer dies, what was handed to it is done once, in order, and
 // whoever asked hears what became of it.
 func TestWriterDies(t *testing.T) {
-	for name, fault := range map[string]mem.Fault{
-		"before it writes": {Outcome: mem.LostRequest}, "when it has written": {Outcome: mem.LostAnswer},
-		"while it writes": {Outcome: mem.Late, Delay: 30 * time.Millisecond}, "and its record comes late": {Outcome: mem.Late, Delay: 3 * time.Second},
+	for name, fault := range map[string]memstore.Fault{
+		"before it writes": {Outcome: memstore.LostRequest}, "when it has written": {Outcome: memstore.LostAnswer},
+		"while it writes": {Outcome: memstore.Late, Delay: 30 * time.Millisecond}, "and its record comes late": {Outcome: memstore.Late, Delay: 3 * time.Second},
 		"having heard nothing": {Before: time.Minute},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				var dying atomic.Bool
-				_, ann, bob := two(t, func(c mem.Call) mem.Fault {
-					if dying.Load() && c.Method == mem.Commit {
+				_, ann, bob := two(t, func(c memstore.Call) memstore.Fault {
+					if dying.Load() && c.Method == memstore.Commit {
 						return fault
 					}
-					return mem.Fault{}
+					return memstore.Fault{}
 				}, nil)
 				who := bob.open(1)
 				bob.must(who, create("/p/x"))
@@ -419,11 +419,11 @@ func TestTakesOver(t *testing.T) {
 func TestOutpaced(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var stuck atomic.Bool
-		_, _, bob := two(t, func(c mem.Call) mem.Fault {
-			if stuck.Load() && (c.Method == mem.Commit || c.Method == mem.Emit) {
-				return mem.Fault{Before: time.Minute}
+		_, _, bob := two(t, func(c memstore.Call) memstore.Fault {
+			if stuck.Load() && (c.Method == memstore.Commit || c.Method == memstore.Emit) {
+				return memstore.Fault{Before: time.Minute}
 			}
-			return mem.Fault{}
+			return memstore.Fault{}
 		}, nil)
 		bob.must(session{}, create("/p/before"))
 		stuck.Store(true)

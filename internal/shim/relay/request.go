@@ -4,8 +4,8 @@ import (
 	"errors"
 
 	"github.com/hquorum/hquorum/internal/shim/auth"
-	"github.com/hquorum/hquorum/internal/shim/record"
 	"github.com/hquorum/hquorum/internal/shim/tree"
+	"github.com/hquorum/hquorum/internal/storage/record"
 	"github.com/hquorum/hquorum/internal/zk/jute"
 	"github.com/hquorum/hquorum/shim/znode"
 )

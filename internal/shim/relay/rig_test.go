@@ -15,12 +15,12 @@ import (
 
 	"github.com/hquorum/hquorum/internal/shim/auth"
 	"github.com/hquorum/hquorum/internal/shim/commit"
-	"github.com/hquorum/hquorum/internal/shim/mem"
-	"github.com/hquorum/hquorum/internal/shim/record"
 	"github.com/hquorum/hquorum/internal/shim/relay"
 	"github.com/hquorum/hquorum/internal/shim/replica"
 	"github.com/hquorum/hquorum/internal/shim/replica/replicatest"
 	"github.com/hquorum/hquorum/internal/shim/tree"
+	"github.com/hquorum/hquorum/internal/storage/memstore"
+	"github.com/hquorum/hquorum/internal/storage/record"
 	"github.com/hquorum/hquorum/shim/store"
 	"github.com/hquorum/hquorum/shim/znode"
 )
@@ -28,7 +28,7 @@ import (
 // world is some servers of one store, in a bubble of synctest.
 type world struct {
 	t      *testing.T
-	server *mem.Server
+	server *memstore.Server
 
 	mu    sync.Mutex
 	nodes map[string]*node // those that can be reached, by address
@@ -36,7 +36,7 @@ type world struct {
 
 func newWorld(t *testing.T) *world {
 	t.Helper()
-	w := &world{t: t, server: mem.NewServer(mem.Options{}), nodes: map[string]*node{}}
+	w := &world{t: t, server: memstore.NewServer(memstore.Options{}), nodes: map[string]*node{}}
 	st := w.server.Open("", nil)
 	replicatest.Create(t, st)
 	secret := store.Op{Key: record.RelayKey, Value: record.Secret{7}.Append(nil)}
@@ -51,7 +51,7 @@ type node struct {
 	*commit.Committer
 	w        *world
 	address  string
-	store    *mem.Store
+	store    *memstore.Store
 	replica  *replica.Replica
 	relay    *relay.Server
 	listener *pipes
@@ -64,12 +64,12 @@ type node struct {
 }
 
 // start starts a server; hook decides what its store does.
-func (w *world) start(address string, hook func(mem.Call) mem.Fault) *node {
+func (w *world) start(address string, hook func(memstore.Call) memstore.Fault) *node {
 	w.t.Helper()
 	return w.startWith(address, hook, func(*commit.Options) {})
 }
 
-func (w *world) startWith(address string, hook func(mem.Call) mem.Fault, with func(*commit.Options)) *node {
+func (w *world) startWith(address string, hook func(memstore.Call) memstore.Fault, with func(*commit.Options)) *node {
 	w.t.Helper()
 	n := &node{w: w, address: address, store: w.server.Open("", hook), listener: &pipes{conns: make(chan net.Conn, 8), closed: make(chan struct{})}}
 	n.replica = replica.New(zerolog.Nop(), replica.Hooks{Event: func(_ znode.EventType, p znode.Path, _ znode.Zxid, _, _ []znode.ACL) {
@@ -244,7 +244,7 @@ func pass(d time.Duration) {
 }
 
 // two starts ann, who writes for all, and bob.
-func two(t *testing.T, ann, bob func(mem.Call) mem.Fault) (w *world, a, b *node) {
+func two(t *testing.T, ann, bob func(memstore.Call) memstore.Fault) (w *world, a, b *node) {
 	t.Helper()
 	w = newWorld(t)
 	a, b = w.start("ann", ann), w.start("bob", bob)

@@ -8,7 +8,7 @@ import (
 
 	"github.com/rs/zerolog"
 
-	"github.com/hquorum/hquorum/internal/base/pause"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
 	"github.com/hquorum/hquorum/internal/shim/commit"
 	"github.com/hquorum/hquorum/internal/shim/replica"
 )
@@ -65,7 +65,7 @@ func (s *Server) accept(l net.Listener) {
 			s.serveConn(nc)
 			continue
 		}
-		_ = pause.For(s.ctx, 100*time.Millisecond) // the error may be temporary, like "too many open files"
+		_ = timeouts.Sleep(s.ctx, 100*time.Millisecond) // the error may be temporary, like "too many open files"
 	}
 }
 

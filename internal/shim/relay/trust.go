@@ -10,7 +10,7 @@ import (
 	"fmt"
 	"net"
 
-	"github.com/hquorum/hquorum/internal/shim/record"
+	"github.com/hquorum/hquorum/internal/storage/record"
 )
 
 // certifiedName is the server name in the hello of a server that has a member's certificate.

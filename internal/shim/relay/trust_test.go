@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/hquorum/hquorum/internal/member/secret"
-	"github.com/hquorum/hquorum/internal/shim/record"
+	"github.com/hquorum/hquorum/internal/storage/record"
 )
 
 func withKey(key byte) Trust {

@@ -2,8 +2,8 @@ package replica
 
 import (
 	"github.com/hquorum/hquorum/internal/shim/quota"
-	"github.com/hquorum/hquorum/internal/shim/record"
 	"github.com/hquorum/hquorum/internal/shim/tree"
+	"github.com/hquorum/hquorum/internal/storage/record"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 

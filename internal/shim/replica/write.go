@@ -5,7 +5,7 @@ import (
 	"errors"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/base/pause"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
 	"github.com/hquorum/hquorum/shim/store"
 	"github.com/hquorum/hquorum/shim/znode"
 )
@@ -41,7 +41,7 @@ func Retry(ctx context.Context, call func() error) error {
 	for attempt := 1; ; attempt++ {
 		err := call()
 		if !store.Unanswered(err) || errors.Is(err, store.ErrNoSpace) || attempt == attempts ||
-			pause.For(ctx, retryInterval) != nil {
+			timeouts.Sleep(ctx, retryInterval) != nil {
 			return err
 		}
 	}
@@ -57,7 +57,7 @@ func CommitOnce(ctx context.Context, st store.Store, txn store.Txn) (committed b
 			return false, nil // an earlier attempt or another server has committed
 		case errors.Is(err, store.ErrNoSpace): // waiting would not help
 		case store.Unanswered(err):
-			if pause.For(ctx, retryInterval) == nil {
+			if timeouts.Sleep(ctx, retryInterval) == nil {
 				continue
 			}
 		}

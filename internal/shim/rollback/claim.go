@@ -6,8 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/base/patience"
-	"github.com/hquorum/hquorum/internal/base/pause"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
 	"github.com/hquorum/hquorum/internal/shim/replica"
 	"github.com/hquorum/hquorum/shim/store"
 )
@@ -25,7 +24,7 @@ type Claim struct {
 
 // Report leaves a note in the store as soon as the servers that were registered there are gone. A backup contains
 // their registrations, so that takes one lease. If somebody keeps renewing one, the error is a Dispute.
-func (c *Claim) Report(ctx context.Context, limits patience.Limits) error {
+func (c *Claim) Report(ctx context.Context, limits timeouts.Limits) error {
 	const interval = 250 * time.Millisecond
 	// A server that has not understood the restore stops renewing after limits.Silence.
 	for end := time.Now().Add(limits.Silence + 2*limits.Lease); time.Now().Before(end); {
@@ -36,7 +35,7 @@ func (c *Claim) Report(ctx context.Context, limits patience.Limits) error {
 		if !disputed {
 			return c.Note(ctx)
 		}
-		if err := pause.For(ctx, interval); err != nil {
+		if err := timeouts.Sleep(ctx, interval); err != nil {
 			return err
 		}
 	}

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/shim/board"
+	"github.com/hquorum/hquorum/internal/storage/notes"
 )
 
 // ErrDisputed means that other servers keep serving a store that one server takes for a restored one.
@@ -19,7 +19,7 @@ func (Dispute) Error() string { return ErrDisputed.Error() }
 func (Dispute) Unwrap() error { return ErrDisputed }
 
 // Disputes holds a note for each Dispute, under the name of the server that claims the loss.
-const Disputes board.Topic[Dispute] = "dispute"
+const Disputes notes.Topic[Dispute] = "dispute"
 
 // disputeLife is how long a Dispute is reported after its server's last attempt to start. That server may be gone.
 const disputeLife = 24 * time.Hour

@@ -18,10 +18,10 @@ import (
 	"strings"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/shim/board"
-	"github.com/hquorum/hquorum/internal/shim/checksum"
-	"github.com/hquorum/hquorum/internal/shim/record"
 	"github.com/hquorum/hquorum/internal/shim/replica"
+	"github.com/hquorum/hquorum/internal/storage/checksum"
+	"github.com/hquorum/hquorum/internal/storage/notes"
+	"github.com/hquorum/hquorum/internal/storage/record"
 	"github.com/hquorum/hquorum/shim/store"
 	"github.com/hquorum/hquorum/shim/znode"
 )
@@ -56,7 +56,7 @@ func MarkOf(r *replica.Replica, at time.Time) (m Mark) {
 func fingerprint(secret []byte) string { return fmt.Sprintf("%.8x", sha256.Sum256(secret)) }
 
 // Losses holds a note for each Loss.
-const Losses board.Topic[Loss] = "loss"
+const Losses notes.Topic[Loss] = "loss"
 
 // Loss describes acknowledged writes that the store no longer has.
 type Loss struct {
@@ -83,7 +83,7 @@ func (l Loss) Cause() string {
 func (l Loss) Put() store.Op { return Losses.Put(fmt.Sprintf("%x", int64(l.After)), l) }
 
 // Restores holds a note for each Restore.
-const Restores board.Topic[Restore] = "restore"
+const Restores notes.Topic[Restore] = "restore"
 
 // Restore says that the tree was restored at Time from a snapshot of hquorum's that was Made earlier. Nobody knows
 // whether writes were lost.

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"fmt"
 
-	"github.com/hquorum/hquorum/internal/base/patience"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
 )
 
 // Duties are what the other parts of a server do in a State.
@@ -22,7 +22,7 @@ type Duties struct {
 // Duties returns what follows from s.
 func (s State) Duties(f Facts) Duties {
 	open, patient := s.Mode == Open, f
-	if f.Unanswered <= patience.For(f.Tick).Stale {
+	if f.Unanswered <= timeouts.ForTick(f.Tick).Stale {
 		patient.Unconfirmed = 0
 	}
 	return Duties{

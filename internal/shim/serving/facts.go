@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/base/duration"
-	"github.com/hquorum/hquorum/internal/base/patience"
+	"github.com/hquorum/hquorum/internal/base/textfmt"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
 	"github.com/hquorum/hquorum/shim/store"
 )
 
@@ -33,7 +33,7 @@ type Facts struct {
 }
 
 // limit returns how long the store may be silent.
-func (f Facts) limit() time.Duration { return patience.For(f.Tick).Silence + f.Slack }
+func (f Facts) limit() time.Duration { return timeouts.ForTick(f.Tick).Silence + f.Slack }
 
 // refused reports whether the store has refused connections for half a tick. Unlike silence, that is evidence.
 func (f Facts) refused() bool {
@@ -42,7 +42,7 @@ func (f Facts) refused() bool {
 
 // obstacle returns why the server cannot serve even if the store answers, or nil.
 func (f Facts) obstacle() error {
-	if f.Journal >= patience.For(f.Tick).Stale {
+	if f.Journal >= timeouts.ForTick(f.Tick).Stale {
 		return fmt.Errorf("the disk of the journal has not answered for %v", f.Journal.Round(time.Second))
 	}
 	return cmp.Or(f.Withheld, f.Lease)
@@ -50,7 +50,7 @@ func (f Facts) obstacle() error {
 
 // doubt returns why the server cannot vouch for its answers, or nil.
 func (f Facts) doubt() error {
-	if f.Unconfirmed > patience.For(f.Tick).Stale {
+	if f.Unconfirmed > timeouts.ForTick(f.Tick).Stale {
 		return f.silent()
 	}
 	return f.obstacle()
@@ -73,7 +73,7 @@ func (e *awayError) Error() string {
 	if errors.As(e.cause, &worded) {
 		return worded.Lasting(e.lasted)
 	}
-	return fmt.Sprintf("the store has been out of reach for %s: %v", duration.Text(e.lasted), e.cause)
+	return fmt.Sprintf("the store has been out of reach for %s: %v", textfmt.Duration(e.lasted), e.cause)
 }
 
 func (e *awayError) Unwrap() error { return e.cause }

@@ -9,7 +9,7 @@ import (
 
 	"github.com/cockroachdb/datadriven"
 
-	"github.com/hquorum/hquorum/internal/base/patience"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
 	"github.com/hquorum/hquorum/internal/member/fitness"
 	"github.com/hquorum/hquorum/shim/store"
 )
@@ -47,7 +47,7 @@ func TestScenarios(t *testing.T) {
 }
 
 func parseFacts(t *testing.T, args []datadriven.CmdArg) (f Facts, disks []fitness.Delays) {
-	f = Facts{Tick: patience.Tick, Listening: true}
+	f = Facts{Tick: timeouts.Tick, Listening: true}
 	fields := map[string]any{
 		"silence": &f.Silence, "unconfirmed": &f.Unconfirmed, "journal": &f.Journal, "unleased": &f.Unleased,
 		"probe": &f.Probe, "lease": &f.Lease, "withheld": &f.Withheld, "retired": &f.Retired,

@@ -7,7 +7,7 @@ package serving
 import (
 	"errors"
 
-	"github.com/hquorum/hquorum/internal/base/patience"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
 	"github.com/hquorum/hquorum/shim/store"
 )
 
@@ -87,7 +87,7 @@ func (s State) nextMode(e Event, f Facts) State {
 
 	case f.Silence >= limit:
 		return away(f.silent())
-	case f.Journal >= patience.For(f.Tick).Silence, // that is a single flush
+	case f.Journal >= timeouts.ForTick(f.Tick).Silence, // that is a single flush
 		f.Unleased >= limit, errors.Is(f.Lease, store.ErrNoSpace):
 		return away(f.obstacle())
 	case f.Stopping: // its clients have to move anyway

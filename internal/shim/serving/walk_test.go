@@ -6,11 +6,11 @@ import (
 	"testing"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/base/patience"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
 	"github.com/hquorum/hquorum/shim/store"
 )
 
-var healthy = Facts{Tick: patience.Tick, Listening: true}
+var healthy = Facts{Tick: timeouts.Tick, Listening: true}
 
 // allFacts returns every combination of facts, with a value on each side of every limit.
 func allFacts() []Facts {

@@ -6,12 +6,12 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/shim/mem"
+	"github.com/hquorum/hquorum/internal/storage/memstore"
 )
 
 func TestAbandonedResumeDoesNotTakeTheSession(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		server := newServer(t, mem.Options{})
+		server := newServer(t, memstore.Options{})
 		a, b := start(t, "a", server.Open("", nil)), start(t, "b", server.Open("", nil))
 		got, c := a.open(time.Minute)
 		pass(time.Second)

@@ -3,7 +3,7 @@ package session
 import (
 	"time"
 
-	"github.com/hquorum/hquorum/internal/base/patience"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
 )
 
 // grace limits how far stalls of the store extend one silence of a client. A slow store stalls all the time.
@@ -24,8 +24,8 @@ func (o *owned) currentGrace() *grace {
 // extend returns how much of a gap in the service does not count against a session. Together, short gaps extend it
 // by its timeout, or by the limit of silence if that is more. A longer gap is an outage, and never counts.
 func (g *grace) extend(gap, timeout time.Duration) time.Duration {
-	if gap < patience.Silence {
-		gap = min(gap, max(timeout, patience.Silence)-g.used)
+	if gap < timeouts.Silence {
+		gap = min(gap, max(timeout, timeouts.Silence)-g.used)
 		g.used += gap
 	}
 	return gap
@@ -63,7 +63,7 @@ func (m *Manager) storeAnswered(at time.Time) (recent bool) {
 	m.mu.Unlock()
 	if long {
 		log := m.o.Log
-		if silence < patience.Silence { // a slow store stalls all the time
+		if silence < timeouts.Silence { // a slow store stalls all the time
 			log = log.Sample(&m.stalls)
 		}
 		log.Warn().Dur("silence", silence.Round(time.Millisecond)).Int("sessions", sessions).

@@ -4,11 +4,11 @@ import (
 	"errors"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/base/pause"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
 	"github.com/hquorum/hquorum/internal/shim/commit"
-	"github.com/hquorum/hquorum/internal/shim/record"
 	"github.com/hquorum/hquorum/internal/shim/replica"
 	"github.com/hquorum/hquorum/internal/shim/tree"
+	"github.com/hquorum/hquorum/internal/storage/record"
 )
 
 const (
@@ -70,7 +70,7 @@ func (m *Manager) dismantle(end tree.Request) commit.Outcome {
 		case errors.Is(err, tree.ErrTooLarge) && min(most, left) > 1:
 			most = min(most, left) / 2
 		case !errors.Is(err, tree.ErrSessionMoved) && !errors.Is(err, tree.ErrSessionExpired):
-			_ = pause.For(m.ctx, retryDelay) // the next step notices Close
+			_ = timeouts.Sleep(m.ctx, retryDelay) // the next step notices Close
 		}
 	}
 }

@@ -9,11 +9,11 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/internal/shim/commit"
-	"github.com/hquorum/hquorum/internal/shim/mem"
-	"github.com/hquorum/hquorum/internal/shim/record"
 	"github.com/hquorum/hquorum/internal/shim/replica"
 	"github.com/hquorum/hquorum/internal/shim/session"
 	"github.com/hquorum/hquorum/internal/shim/tree"
+	"github.com/hquorum/hquorum/internal/storage/memstore"
+	"github.com/hquorum/hquorum/internal/storage/record"
 	"github.com/hquorum/hquorum/shim/store"
 	"github.com/hquorum/hquorum/shim/znode"
 )
@@ -27,7 +27,7 @@ const (
 type crowded struct {
 	session.Session
 	t           *testing.T
-	server      *mem.Server
+	server      *memstore.Server
 	here, there *shim
 	conn        *conn
 	slow, down  atomic.Bool
@@ -36,15 +36,15 @@ type crowded struct {
 
 func newCrowded(t *testing.T, timeout time.Duration) *crowded {
 	t.Helper()
-	c := &crowded{t: t, server: newServer(t, mem.Options{Limits: store.Limits{Bytes: 7000}})}
-	faults := func(call mem.Call) mem.Fault {
-		if call.Method == mem.Commit && c.slow.Load() {
+	c := &crowded{t: t, server: newServer(t, memstore.Options{Limits: store.Limits{Bytes: 7000}})}
+	faults := func(call memstore.Call) memstore.Fault {
+		if call.Method == memstore.Commit && c.slow.Load() {
 			time.Sleep(writeTime)
 		}
-		if call.Method == mem.Commit && c.down.Load() {
-			return mem.Fault{Outcome: mem.LostRequest}
+		if call.Method == memstore.Commit && c.down.Load() {
+			return memstore.Fault{Outcome: memstore.LostRequest}
 		}
-		return mem.Fault{}
+		return memstore.Fault{}
 	}
 	audit := func(o *session.Options) {
 		o.Ended = func(_ znode.SessionID, out *commit.Outcome) { c.audited.Add(int64(len(out.Result.Multi))) }

@@ -14,9 +14,9 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/hquorum/hquorum/internal/shim/commit"
-	"github.com/hquorum/hquorum/internal/shim/mem"
 	"github.com/hquorum/hquorum/internal/shim/session"
 	"github.com/hquorum/hquorum/internal/shim/tree"
+	"github.com/hquorum/hquorum/internal/storage/memstore"
 	"github.com/hquorum/hquorum/shim/store"
 	"github.com/hquorum/hquorum/shim/znode"
 )
@@ -25,7 +25,7 @@ func TestExpiryIsNeitherEarlyNorLate(t *testing.T) {
 	for number := range uint64(10) {
 		synctest.Test(t, func(t *testing.T) {
 			r := rand.New(rand.NewPCG(number, 0))
-			server := newServer(t, mem.Options{})
+			server := newServer(t, memstore.Options{})
 			s := start(t, "here", server.Open("", nil))
 			timeout := minTimeout + time.Duration(r.IntN(60_000))*time.Millisecond
 			got, c := s.open(timeout)
@@ -64,7 +64,7 @@ func TestExpiryIsNeitherEarlyNorLate(t *testing.T) {
 func TestExpiryIsLogged(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var log strings.Builder
-		s := start(t, "here", newServer(t, mem.Options{}).Open("", nil), func(o *session.Options) { o.Log = zerolog.New(&log) })
+		s := start(t, "here", newServer(t, memstore.Options{}).Open("", nil), func(o *session.Options) { o.Log = zerolog.New(&log) })
 		got, _ := s.open(minTimeout)
 		pass(time.Second)
 		s.Touch(got.ID)
@@ -80,11 +80,11 @@ func TestExpiryIsLoggedOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var log strings.Builder
 		var full atomic.Bool
-		s := start(t, "here", newServer(t, mem.Options{}).Open("", func(c mem.Call) mem.Fault {
-			if c.Method == mem.Commit && full.Load() {
-				return mem.Fault{Outcome: mem.LostRequest}
+		s := start(t, "here", newServer(t, memstore.Options{}).Open("", func(c memstore.Call) memstore.Fault {
+			if c.Method == memstore.Commit && full.Load() {
+				return memstore.Fault{Outcome: memstore.LostRequest}
 			}
-			return mem.Fault{}
+			return memstore.Fault{}
 		}), func(o *session.Options) { o.Log = zerolog.New(&log) })
 		s.open(minTimeout)
 		full.Store(true)
@@ -102,7 +102,7 @@ func TestExpiryIsLoggedOnce(t *testing.T) {
 
 func TestExpiryTellsTheConnection(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := start(t, "here", newServer(t, mem.Options{}).Open("", nil))
+		s := start(t, "here", newServer(t, memstore.Options{}).Open("", nil))
 		opened := time.Now()
 		_, c := s.open(minTimeout)
 		pass(time.Minute)
@@ -115,7 +115,7 @@ func TestExpiryTellsTheConnection(t *testing.T) {
 
 func TestBusyConnectionDoesNotExpire(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		server := newServer(t, mem.Options{})
+		server := newServer(t, memstore.Options{})
 		s := start(t, "here", server.Open("", nil))
 		got, c := s.open(minTimeout)
 		c.setBusy(true)
@@ -139,7 +139,7 @@ func TestOutageDoesNotCount(t *testing.T) {
 		t.Run(outage.String(), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				const timeout, heardBefore = 6 * time.Second, 2 * time.Second
-				server := newServer(t, mem.Options{})
+				server := newServer(t, memstore.Options{})
 				s := start(t, "here", server.Open("", nil))
 				silent, _ := s.open(timeout)
 				alive, c := s.open(timeout)
@@ -172,21 +172,21 @@ func TestOutageDoesNotCount(t *testing.T) {
 // An expiry that the store leaves in doubt is asked for again, and one that it
 // has not taken leaves the session to its client.
 func TestExpiryIsTriedAgain(t *testing.T) {
-	for name, fault := range map[string]mem.Fault{
-		"not applied": {Outcome: mem.LostRequest},
-		"applied":     {Outcome: mem.LostAnswer},
-		"later":       {Outcome: mem.Late, Delay: 500 * time.Millisecond},
-		"refused":     {Outcome: mem.Unavailable},
+	for name, fault := range map[string]memstore.Fault{
+		"not applied": {Outcome: memstore.LostRequest},
+		"applied":     {Outcome: memstore.LostAnswer},
+		"later":       {Outcome: memstore.Late, Delay: 500 * time.Millisecond},
+		"refused":     {Outcome: memstore.Unavailable},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				server := newServer(t, mem.Options{})
+				server := newServer(t, memstore.Options{})
 				var broken atomic.Bool
-				s := start(t, "here", server.Open("", func(c mem.Call) mem.Fault {
-					if c.Method == mem.Commit && broken.Load() {
+				s := start(t, "here", server.Open("", func(c memstore.Call) memstore.Fault {
+					if c.Method == memstore.Commit && broken.Load() {
 						return fault
 					}
-					return mem.Fault{}
+					return memstore.Fault{}
 				}))
 				got, c := s.open(minTimeout)
 				if err := s.ephemeral(got, "/e"); err != nil {
@@ -208,17 +208,17 @@ func TestExpiryIsTriedAgain(t *testing.T) {
 func TestMassExpiryIsFewTransactions(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const n = 3000
-		server := newServer(t, mem.Options{})
+		server := newServer(t, memstore.Options{})
 		var commits, renewals atomic.Int32
-		s := start(t, "here", server.Open("", func(c mem.Call) mem.Fault {
+		s := start(t, "here", server.Open("", func(c memstore.Call) memstore.Fault {
 			switch c.Method {
-			case mem.Commit:
+			case memstore.Commit:
 				commits.Add(1)
-				return mem.Fault{Before: time.Millisecond}
-			case mem.Renew:
+				return memstore.Fault{Before: time.Millisecond}
+			case memstore.Renew:
 				renewals.Add(1)
 			}
-			return mem.Fault{}
+			return memstore.Fault{}
 		}))
 		opened := make(chan struct{})
 		for i := range n {
@@ -257,7 +257,7 @@ func TestMassExpiryIsFewTransactions(t *testing.T) {
 
 func TestEnd(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		server := newServer(t, mem.Options{})
+		server := newServer(t, memstore.Options{})
 		s := start(t, "here", server.Open("", nil))
 		got, c := s.open(minTimeout)
 		write := tree.Request{
@@ -299,13 +299,13 @@ func TestEnd(t *testing.T) {
 // A farewell that is in doubt ends the session all the same, when the store is back.
 func TestEndInDoubt(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		server := newServer(t, mem.Options{})
+		server := newServer(t, memstore.Options{})
 		var broken atomic.Bool
-		s := start(t, "here", server.Open("", func(c mem.Call) mem.Fault {
-			if c.Method == mem.Commit && broken.Load() {
-				return mem.Fault{Outcome: mem.LostRequest}
+		s := start(t, "here", server.Open("", func(c memstore.Call) memstore.Fault {
+			if c.Method == memstore.Commit && broken.Load() {
+				return memstore.Fault{Outcome: memstore.LostRequest}
 			}
-			return mem.Fault{}
+			return memstore.Fault{}
 		}))
 		got, c := s.open(minTimeout)
 		broken.Store(true)

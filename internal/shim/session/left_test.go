@@ -8,13 +8,13 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/shim/mem"
 	"github.com/hquorum/hquorum/internal/shim/session"
 	"github.com/hquorum/hquorum/internal/shim/tree"
+	"github.com/hquorum/hquorum/internal/storage/memstore"
 )
 
 // lives checks that a session lives for its timeout from now on, and no longer.
-func (s *shim) lives(server *mem.Server, of session.Session) {
+func (s *shim) lives(server *memstore.Server, of session.Session) {
 	s.t.Helper()
 	pass(of.Timeout - time.Millisecond)
 	if stored(s.t, server, of.ID) == nil {
@@ -29,7 +29,7 @@ func (s *shim) lives(server *mem.Server, of session.Session) {
 // A client outlives its server, which restarts with the same id.
 func TestLeftByAFormerLife(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		server := newServer(t, mem.Options{})
+		server := newServer(t, memstore.Options{})
 		s := start(t, "here", server.Open("", nil))
 		got, err := s.OpenInProcess(t.Context(), minTimeout)
 		if err != nil {
@@ -44,7 +44,7 @@ func TestLeftByAFormerLife(t *testing.T) {
 // There may have been such sessions before.
 func TestLeftByAMove(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		server := newServer(t, mem.Options{})
+		server := newServer(t, memstore.Options{})
 		a, b := start(t, "a", server.Open("", nil)), start(t, "b", server.Open("", nil))
 		for range 2 {
 			got, _ := a.open(minTimeout)
@@ -61,13 +61,13 @@ func TestLeftByAMove(t *testing.T) {
 func TestRegistrationsMeet(t *testing.T) {
 	for range 30 {
 		synctest.Test(t, func(t *testing.T) {
-			server := newServer(t, mem.Options{})
+			server := newServer(t, memstore.Options{})
 			var slow atomic.Bool
-			s := start(t, "here", server.Open("", func(c mem.Call) mem.Fault {
-				if !slow.Load() || c.Method != mem.Commit {
-					return mem.Fault{}
+			s := start(t, "here", server.Open("", func(c memstore.Call) memstore.Fault {
+				if !slow.Load() || c.Method != memstore.Commit {
+					return memstore.Fault{}
 				}
-				return mem.Fault{Before: rand.N(time.Second), Outcome: []mem.Outcome{mem.Answered, mem.Late}[rand.IntN(2)], Delay: rand.N(time.Second)}
+				return memstore.Fault{Before: rand.N(time.Second), Outcome: []memstore.Outcome{memstore.Answered, memstore.Late}[rand.IntN(2)], Delay: rand.N(time.Second)}
 			}))
 			there := start(t, "there", server.Open("", nil))
 			slow.Store(true)
@@ -92,7 +92,7 @@ func TestRegistrationsMeet(t *testing.T) {
 // Servers may have leases of different lengths (tickTime). The dead server's lease is the one that counts.
 func TestInsideWithAnotherLease(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		server := newServer(t, mem.Options{})
+		server := newServer(t, memstore.Options{})
 		s := start(t, "here", server.Open("", nil), func(o *session.Options) { o.Lease = 3 * time.Second })
 		there := start(t, "there", server.Open("", nil), func(o *session.Options) { o.Lease = 20 * time.Second })
 		got, err := s.OpenInProcess(t.Context(), 30*time.Second)

@@ -9,10 +9,10 @@ import (
 
 	"github.com/rs/zerolog"
 
-	"github.com/hquorum/hquorum/internal/base/patience"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
 	"github.com/hquorum/hquorum/internal/shim/commit"
-	"github.com/hquorum/hquorum/internal/shim/record"
 	"github.com/hquorum/hquorum/internal/shim/replica"
+	"github.com/hquorum/hquorum/internal/storage/record"
 	"github.com/hquorum/hquorum/shim/store"
 	"github.com/hquorum/hquorum/shim/znode"
 )
@@ -57,7 +57,7 @@ type Manager struct {
 	stalls                           zerolog.BurstSampler // limits the log lines about short gaps in the service
 
 	// These need no lock, so that a goroutine that hangs cannot keep the server from noticing that it is dead.
-	leased        patience.Mark         // patience.Margin before the lease may end
+	leased        timeouts.Mark         // patience.Margin before the lease may end
 	registrations atomic.Int64          // see Registration
 	aside         atomic.Bool           // see StandAside
 	refused       atomic.Pointer[error] // why the last renewal failed
@@ -107,8 +107,8 @@ func (o *owned) silentSince() time.Duration { return max(time.Duration(o.heard.L
 
 // New returns a Manager. The replica must be loaded.
 func New(o Options) *Manager {
-	o.StoreTimeout = cmp.Or(o.StoreTimeout, patience.Silence)
-	o.Lease = cmp.Or(o.Lease, patience.For(patience.Tick).Lease)
+	o.StoreTimeout = cmp.Or(o.StoreTimeout, timeouts.Silence)
+	o.Lease = cmp.Or(o.Lease, timeouts.ForTick(timeouts.Tick).Lease)
 	if o.Serving == nil {
 		o.Serving = func() bool { return true }
 	}

@@ -9,12 +9,12 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/shim/mem"
-	"github.com/hquorum/hquorum/internal/shim/record"
 	"github.com/hquorum/hquorum/internal/shim/replica"
 	"github.com/hquorum/hquorum/internal/shim/replica/replicatest"
 	"github.com/hquorum/hquorum/internal/shim/session"
 	"github.com/hquorum/hquorum/internal/shim/tree"
+	"github.com/hquorum/hquorum/internal/storage/memstore"
+	"github.com/hquorum/hquorum/internal/storage/record"
 	"github.com/hquorum/hquorum/shim/store"
 	"github.com/hquorum/hquorum/shim/znode"
 )
@@ -28,7 +28,7 @@ func TestOpen(t *testing.T) {
 		time.Hour:        maxTimeout,
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			server := newServer(t, mem.Options{})
+			server := newServer(t, memstore.Options{})
 			s := start(t, "here", server.Open("", nil))
 			got, err := s.Open(t.Context(), asked)
 			if err != nil {
@@ -56,7 +56,7 @@ func TestOpen(t *testing.T) {
 
 func TestIDsAndPasswordsDiffer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		server := newServer(t, mem.Options{})
+		server := newServer(t, memstore.Options{})
 		var mu sync.Mutex
 		ids, passwords := map[znode.SessionID]bool{}, map[[16]byte]bool{}
 		var clients sync.WaitGroup
@@ -91,7 +91,7 @@ func TestIDsAndPasswordsDiffer(t *testing.T) {
 func TestIDsOfTwins(t *testing.T) {
 	cryptotest.SetGlobalRandom(t, 1)
 	synctest.Test(t, func(t *testing.T) {
-		server := newServer(t, mem.Options{})
+		server := newServer(t, memstore.Options{})
 		ids := map[znode.SessionID]bool{}
 		const shims = 100
 		for range shims {
@@ -111,7 +111,7 @@ func TestIDsOfTwins(t *testing.T) {
 
 func TestTakenIDs(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := start(t, "here", newServer(t, mem.Options{}).Open("", nil))
+		s := start(t, "here", newServer(t, memstore.Options{}).Open("", nil))
 		first, _ := s.open(minTimeout)
 		take := func(from, to znode.SessionID) {
 			for id := from; id <= to; id++ {
@@ -133,21 +133,21 @@ func TestTakenIDs(t *testing.T) {
 
 // TestOpenThatFailsLeavesNothing: nobody keeps a session that its client never heard of.
 func TestOpenThatFailsLeavesNothing(t *testing.T) {
-	for name, fault := range map[string]mem.Fault{
-		"not applied": {Outcome: mem.LostRequest}, "applied": {Outcome: mem.LostAnswer}, "later": {Outcome: mem.Late, Delay: time.Second},
+	for name, fault := range map[string]memstore.Fault{
+		"not applied": {Outcome: memstore.LostRequest}, "applied": {Outcome: memstore.LostAnswer}, "later": {Outcome: memstore.Late, Delay: time.Second},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				server := newServer(t, mem.Options{})
+				server := newServer(t, memstore.Options{})
 				var broken atomic.Bool
-				s := start(t, "here", server.Open("", func(c mem.Call) mem.Fault {
-					if broken.Load() && c.Method == mem.Commit {
+				s := start(t, "here", server.Open("", func(c memstore.Call) memstore.Fault {
+					if broken.Load() && c.Method == memstore.Commit {
 						return fault
 					}
-					if broken.Load() && c.Method == mem.Emit {
-						return mem.Fault{Outcome: mem.Unavailable}
+					if broken.Load() && c.Method == memstore.Emit {
+						return memstore.Fault{Outcome: memstore.Unavailable}
 					}
-					return mem.Fault{}
+					return memstore.Fault{}
 				}))
 				broken.Store(true)
 				if _, err := s.Open(t.Context(), minTimeout); !errors.Is(err, store.ErrUnknown) {
@@ -167,7 +167,7 @@ func TestOpenThatFailsLeavesNothing(t *testing.T) {
 
 func TestResumeHere(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		server := newServer(t, mem.Options{})
+		server := newServer(t, memstore.Options{})
 		s := start(t, "here", server.Open("", nil))
 		first, old := s.open(30 * time.Second)
 		rev := server.Revision()
@@ -192,7 +192,7 @@ func TestResumeHere(t *testing.T) {
 
 func TestResumeTimeout(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		server := newServer(t, mem.Options{})
+		server := newServer(t, memstore.Options{})
 		s := start(t, "here", server.Open("", nil))
 		was, _ := s.open(30 * time.Second)
 		for _, c := range []struct{ asked, want time.Duration }{
@@ -217,7 +217,7 @@ func TestResumeTimeout(t *testing.T) {
 
 func TestResumeRefused(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		server := newServer(t, mem.Options{})
+		server := newServer(t, memstore.Options{})
 		s := start(t, "here", server.Open("", nil))
 		was, _ := s.open(minTimeout)
 		wrong := was.Password
@@ -245,7 +245,7 @@ func TestResumeRefused(t *testing.T) {
 
 func TestResumeDoesNotTakeTroubleForExpiry(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		server := newServer(t, mem.Options{})
+		server := newServer(t, memstore.Options{})
 		a, b := start(t, "a", server.Open("", nil)), start(t, "b", server.Open("", nil))
 		was, _ := a.open(30 * time.Second)
 		synctest.Wait()
@@ -267,17 +267,17 @@ func TestResumeDoesNotTakeTroubleForExpiry(t *testing.T) {
 func TestMove(t *testing.T) {
 	for _, lag := range []time.Duration{0, 3 * time.Second} {
 		synctest.Test(t, func(t *testing.T) {
-			server := newServer(t, mem.Options{})
+			server := newServer(t, memstore.Options{})
 			deaf := make(chan struct{})
-			a := start(t, "a", server.Open("", func(c mem.Call) mem.Fault {
+			a := start(t, "a", server.Open("", func(c memstore.Call) memstore.Fault {
 				select {
 				case <-deaf:
-					if c.Method == mem.Emit {
-						return mem.Fault{Before: lag}
+					if c.Method == memstore.Emit {
+						return memstore.Fault{Before: lag}
 					}
 				default:
 				}
-				return mem.Fault{}
+				return memstore.Fault{}
 			}))
 			b := start(t, "b", server.Open("", nil))
 			was, old := a.open(10 * time.Second)
@@ -325,7 +325,7 @@ func TestMove(t *testing.T) {
 // nothing.
 func TestMoveBack(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		server := newServer(t, mem.Options{})
+		server := newServer(t, memstore.Options{})
 		a, b := start(t, "a", server.Open("", nil)), start(t, "b", server.Open("", nil))
 		was, first := a.open(10 * time.Second)
 		second := b.resume(was)
@@ -353,13 +353,13 @@ func TestMoveBack(t *testing.T) {
 // client: it would ping here, and expire there.
 func TestResumeAtTheFormerOwner(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		server := newServer(t, mem.Options{})
+		server := newServer(t, memstore.Options{})
 		var deaf atomic.Bool
-		a := start(t, "a", server.Open("", func(c mem.Call) mem.Fault {
-			if c.Method == mem.Emit && deaf.Load() {
-				return mem.Fault{Before: 2 * time.Second}
+		a := start(t, "a", server.Open("", func(c memstore.Call) memstore.Fault {
+			if c.Method == memstore.Emit && deaf.Load() {
+				return memstore.Fault{Before: 2 * time.Second}
 			}
-			return mem.Fault{}
+			return memstore.Fault{}
 		}))
 		b := start(t, "b", server.Open("", nil))
 		was, _ := a.open(10 * time.Second)
@@ -380,13 +380,13 @@ func TestResumeAtTheFormerOwner(t *testing.T) {
 // will be.
 func TestResumeAfterDoubt(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		server := newServer(t, mem.Options{})
+		server := newServer(t, memstore.Options{})
 		var doubt atomic.Bool
-		s := start(t, "here", server.Open("", func(c mem.Call) mem.Fault {
-			if c.Method == mem.Commit && doubt.Load() {
-				return mem.Fault{Outcome: mem.Late, Delay: 15 * time.Second}
+		s := start(t, "here", server.Open("", func(c memstore.Call) memstore.Fault {
+			if c.Method == memstore.Commit && doubt.Load() {
+				return memstore.Fault{Outcome: memstore.Late, Delay: 15 * time.Second}
 			}
-			return mem.Fault{}
+			return memstore.Fault{}
 		}))
 		was, old := s.open(maxTimeout)
 		doubt.Store(true)
@@ -415,7 +415,7 @@ func TestResumeAfterDoubt(t *testing.T) {
 
 func TestEach(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := start(t, "here", newServer(t, mem.Options{}).Open("", nil))
+		s := start(t, "here", newServer(t, memstore.Options{}).Open("", nil))
 		first, c := s.open(minTimeout)
 		pass(time.Second)
 		second, _ := s.open(minTimeout)
@@ -437,16 +437,16 @@ func TestEach(t *testing.T) {
 // another has become it since, welcomes nobody.
 func TestResumeThatWasOvertaken(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		server := newServer(t, mem.Options{})
+		server := newServer(t, memstore.Options{})
 		var deaf atomic.Bool
-		a := start(t, "a", server.Open("", func(c mem.Call) mem.Fault {
+		a := start(t, "a", server.Open("", func(c memstore.Call) memstore.Fault {
 			switch {
-			case deaf.Load() && c.Method == mem.Commit:
-				return mem.Fault{Outcome: mem.LostAnswer}
-			case deaf.Load() && (c.Method == mem.Emit || c.Method == mem.Load):
-				return mem.Fault{Outcome: mem.Unavailable}
+			case deaf.Load() && c.Method == memstore.Commit:
+				return memstore.Fault{Outcome: memstore.LostAnswer}
+			case deaf.Load() && (c.Method == memstore.Emit || c.Method == memstore.Load):
+				return memstore.Fault{Outcome: memstore.Unavailable}
 			}
-			return mem.Fault{}
+			return memstore.Fault{}
 		}))
 		b := start(t, "b", server.Open("", nil))
 		s, _ := b.open(maxTimeout)

@@ -7,10 +7,10 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/base/patience"
-	"github.com/hquorum/hquorum/internal/shim/mem"
-	"github.com/hquorum/hquorum/internal/shim/record"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
 	"github.com/hquorum/hquorum/internal/shim/session"
+	"github.com/hquorum/hquorum/internal/storage/memstore"
+	"github.com/hquorum/hquorum/internal/storage/record"
 	"github.com/hquorum/hquorum/shim/store"
 	"github.com/hquorum/hquorum/shim/znode"
 )
@@ -24,7 +24,7 @@ func TestDeadServer(t *testing.T) {
 	for number := range uint64(40) {
 		synctest.Test(t, func(t *testing.T) {
 			r := rand.New(rand.NewPCG(number, 1))
-			server := newServer(t, mem.Options{})
+			server := newServer(t, memstore.Options{})
 			s := start(t, "here", server.Open("", nil))
 			start(t, "there", server.Open("", nil))
 			timeout := minTimeout + time.Duration(r.IntN(86_000))*time.Millisecond
@@ -59,7 +59,7 @@ func TestInside(t *testing.T) {
 	for number := range uint64(20) {
 		synctest.Test(t, func(t *testing.T) {
 			r := rand.New(rand.NewPCG(number, 1))
-			server := newServer(t, mem.Options{})
+			server := newServer(t, memstore.Options{})
 			s := start(t, "here", server.Open("", nil))
 			start(t, "there", server.Open("", nil))
 			timeout := lease + time.Duration(r.IntN(80_000))*time.Millisecond
@@ -98,7 +98,7 @@ func TestInside(t *testing.T) {
 // A session that is resumed at the last moment lives on.
 func TestResumeOfAnOrphan(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		server := newServer(t, mem.Options{})
+		server := newServer(t, memstore.Options{})
 		a, b := start(t, "a", server.Open("", nil)), start(t, "b", server.Open("", nil))
 		was, _ := a.open(minTimeout)
 		a.stop()
@@ -115,7 +115,7 @@ func TestResumeOfAnOrphan(t *testing.T) {
 // their full timeout to reconnect.
 func TestOutageOfAll(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		server := newServer(t, mem.Options{})
+		server := newServer(t, memstore.Options{})
 		a, b := start(t, "a", server.Open("", nil)), start(t, "b", server.Open("", nil))
 		kept, _ := a.open(10 * time.Second)
 		other, _ := b.open(10 * time.Second)
@@ -148,7 +148,7 @@ func TestOutageOfAll(t *testing.T) {
 // is resumed there gets a new epoch, because other servers may be about to end the old one.
 func TestRegistersAgain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		server := newServer(t, mem.Options{})
+		server := newServer(t, memstore.Options{})
 		s := start(t, "here", server.Open("", nil))
 		start(t, "there", server.Open("", nil))
 		got, c := s.open(10 * time.Second)
@@ -176,7 +176,7 @@ func TestRegistersAgain(t *testing.T) {
 // A server that cannot reach the store considers itself dead before the others do.
 func TestAlive(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		server := newServer(t, mem.Options{})
+		server := newServer(t, memstore.Options{})
 		s := start(t, "here", server.Open("", nil))
 		pass(time.Minute)
 		if err := s.Alive(); err != nil {
@@ -187,7 +187,7 @@ func TestAlive(t *testing.T) {
 		for s.Alive() == nil {
 			pass(10 * time.Millisecond)
 		}
-		if after := time.Since(down); after > lease-patience.Margin+10*time.Millisecond || after < 3*time.Second {
+		if after := time.Since(down); after > lease-timeouts.Margin+10*time.Millisecond || after < 3*time.Second {
 			t.Errorf("it takes itself for dead after %v", after)
 		}
 		if err := s.Alive(); !errors.Is(err, store.ErrUnavailable) {
@@ -204,7 +204,7 @@ func TestAlive(t *testing.T) {
 // Sessions whose clients are heard just in time never end, whatever the mix of timeouts.
 func TestManyTimeoutsForALongTime(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		server := newServer(t, mem.Options{})
+		server := newServer(t, memstore.Options{})
 		s := start(t, "here", server.Open("", nil))
 		all := map[znode.SessionID]bool{}
 		end := time.Now().Add(30 * time.Minute)

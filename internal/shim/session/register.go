@@ -8,10 +8,9 @@ import (
 	"sync"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/base/patience"
-	"github.com/hquorum/hquorum/internal/base/pause"
-	"github.com/hquorum/hquorum/internal/shim/record"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
 	"github.com/hquorum/hquorum/internal/shim/replica"
+	"github.com/hquorum/hquorum/internal/storage/record"
 	"github.com/hquorum/hquorum/shim/store"
 )
 
@@ -69,7 +68,7 @@ func (m *Manager) register(ctx context.Context) (err error) {
 	defer cancel()
 	lease := r.lease
 	renewing.Go(func() {
-		for pause.For(ctx, maxTick) == nil {
+		for timeouts.Sleep(ctx, maxTick) == nil {
 			if !m.o.Lagging() {
 				_, _ = m.renewLease(ctx, lease) // it may not exist yet
 			}
@@ -97,7 +96,7 @@ func (m *Manager) grant(ctx context.Context, lease store.LeaseID) (ttl time.Dura
 	ctx, cancel := m.limit(ctx)
 	defer cancel()
 	grant := func(ctx context.Context) (time.Duration, error) { return m.o.Store.Grant(ctx, lease, m.o.Lease) }
-	ttl, err = patience.Ask(ctx, patience.Tick, func(error) bool { return true }, grant)
+	ttl, err = timeouts.Hedge(ctx, timeouts.Tick, func(error) bool { return true }, grant)
 	if errors.Is(err, store.ErrLeaseExists) { // the answer to another attempt was lost
 		err = fmt.Errorf("%w: %w", store.ErrUnavailable, err)
 	}
@@ -114,7 +113,7 @@ func (m *Manager) announce(ctx context.Context, r registration) (store.Revision,
 	ctx, cancel := m.limit(ctx)
 	defer cancel()
 	put := store.Op{Key: store.Key(record.ServerKey(m.o.Server)), Value: []byte(m.announcement(r)), Lease: r.lease}
-	return patience.Ask(ctx, patience.Tick, store.Unanswered, func(ctx context.Context) (store.Revision, error) {
+	return timeouts.Hedge(ctx, timeouts.Tick, store.Unanswered, func(ctx context.Context) (store.Revision, error) {
 		return m.o.Store.Commit(ctx, store.Txn{Ops: []store.Op{put}})
 	})
 }
@@ -134,7 +133,7 @@ func (m *Manager) Alive() error {
 var errLeaseOver = fmt.Errorf("%w: this server could not renew its lease in time", store.ErrUnavailable)
 
 // Leased returns the time until which the lease is certain to last.
-func (m *Manager) Leased() *patience.Mark { return &m.leased }
+func (m *Manager) Leased() *timeouts.Mark { return &m.leased }
 
 // Registration returns a number that rises whenever this server has registered, before Leased advances. A session
 // from an earlier registration needs Reclaim.
@@ -143,7 +142,7 @@ func (m *Manager) Registration() int64 { return m.registrations.Load() }
 // setRegistered records a new or renewed registration. The caller holds m.mu.
 func (m *Manager) setRegistered(r registration) {
 	m.registered = r
-	m.leased.Advance(r.renewed.Add(r.ttl - patience.Margin))
+	m.leased.Advance(r.renewed.Add(r.ttl - timeouts.Margin))
 }
 
 // Lease returns how long a server stays registered after its last renewal.

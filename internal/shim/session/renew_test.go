@@ -6,9 +6,9 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/base/pause"
-	"github.com/hquorum/hquorum/internal/shim/mem"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
 	"github.com/hquorum/hquorum/internal/shim/session"
+	"github.com/hquorum/hquorum/internal/storage/memstore"
 	"github.com/hquorum/hquorum/shim/store"
 )
 
@@ -19,7 +19,7 @@ type slowRenewals struct {
 }
 
 func (s slowRenewals) Renew(ctx context.Context, leases []store.LeaseID) ([]store.LeaseID, error) {
-	_ = pause.For(ctx, s.delay) // the store checks ctx, too
+	_ = timeouts.Sleep(ctx, s.delay) // the store checks ctx, too
 	return s.Store.Renew(ctx, leases)
 }
 
@@ -28,7 +28,7 @@ func TestSessionsExpireOnASlowStore(t *testing.T) {
 	for _, timeout := range []time.Duration{250 * time.Millisecond, time.Second, minTimeout} {
 		t.Run(timeout.String(), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				slow := slowRenewals{newServer(t, mem.Options{}).Open("", nil), timeout / 2}
+				slow := slowRenewals{newServer(t, memstore.Options{}).Open("", nil), timeout / 2}
 				s := start(t, "one", slow, func(o *session.Options) { o.Min = timeout })
 				_, c := s.open(timeout)
 				pass(2 * timeout)

@@ -12,12 +12,12 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/hquorum/hquorum/internal/shim/commit"
-	"github.com/hquorum/hquorum/internal/shim/mem"
-	"github.com/hquorum/hquorum/internal/shim/record"
 	"github.com/hquorum/hquorum/internal/shim/replica"
 	"github.com/hquorum/hquorum/internal/shim/replica/replicatest"
 	"github.com/hquorum/hquorum/internal/shim/session"
 	"github.com/hquorum/hquorum/internal/shim/tree"
+	"github.com/hquorum/hquorum/internal/storage/memstore"
+	"github.com/hquorum/hquorum/internal/storage/record"
 	"github.com/hquorum/hquorum/shim/store"
 	"github.com/hquorum/hquorum/shim/znode"
 )
@@ -38,9 +38,9 @@ type shim struct {
 }
 
 // newServer holds the znodes of an empty tree.
-func newServer(t *testing.T, o mem.Options) *mem.Server {
+func newServer(t *testing.T, o memstore.Options) *memstore.Server {
 	t.Helper()
-	server := mem.NewServer(o)
+	server := memstore.NewServer(o)
 	replicatest.Create(t, server.Open("", nil))
 	return server
 }
@@ -169,14 +169,14 @@ func (c *conn) check(t *testing.T, want error) {
 }
 
 // stored returns the session's record in the server, nil if there is none.
-func stored(t *testing.T, server *mem.Server, id znode.SessionID) (rec *record.Session) {
+func stored(t *testing.T, server *memstore.Server, id znode.SessionID) (rec *record.Session) {
 	t.Helper()
 	replicatest.Stored(t, server.Open("", nil)).View(func(v *replica.View) { rec = v.Session(id) })
 	return rec
 }
 
 // znodes returns how many znodes are in the server.
-func znodes(t *testing.T, server *mem.Server) (n int) {
+func znodes(t *testing.T, server *memstore.Server) (n int) {
 	t.Helper()
 	replicatest.Stored(t, server.Open("", nil)).View(func(v *replica.View) { n = v.NodeCount() - 1 })
 	return n

@@ -6,11 +6,11 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/internal/shim/commit"
-	"github.com/hquorum/hquorum/internal/shim/mem"
-	"github.com/hquorum/hquorum/internal/shim/record"
 	"github.com/hquorum/hquorum/internal/shim/replica"
 	"github.com/hquorum/hquorum/internal/shim/replica/replicatest"
 	"github.com/hquorum/hquorum/internal/shim/session"
+	"github.com/hquorum/hquorum/internal/storage/memstore"
+	"github.com/hquorum/hquorum/internal/storage/record"
 )
 
 func (s *shim) info(of session.Session) (info session.Info) {
@@ -23,7 +23,7 @@ func (s *shim) info(of session.Session) (info session.Info) {
 }
 
 // departure returns why /noted is gone, nil if nobody has said so.
-func departure(t *testing.T, server *mem.Server) (d *record.Departure) {
+func departure(t *testing.T, server *memstore.Server) (d *record.Departure) {
 	t.Helper()
 	replicatest.Stored(t, server.Open("", nil)).View(func(v *replica.View) {
 		for stay, left := range v.Departures() {
@@ -39,7 +39,7 @@ func departure(t *testing.T, server *mem.Server) (d *record.Departure) {
 // which goes on, and forgotten in time.
 func TestSilence(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := start(t, "here", newServer(t, mem.Options{}).Open("", nil))
+		s := start(t, "here", newServer(t, memstore.Options{}).Open("", nil))
 		got, _ := s.open(30 * time.Second)
 		speak := func(gap time.Duration, times int) {
 			for range times {
@@ -81,7 +81,7 @@ func TestFarewell(t *testing.T) {
 		{true, false, record.ConnectionEnded}, {true, true, record.ConnectionOpen}, {false, false, record.ConnectionUnknown},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			server := newServer(t, mem.Options{})
+			server := newServer(t, memstore.Options{})
 			s := start(t, "here", server.Open("", nil))
 			got, c := s.open(minTimeout)
 			if err := s.ephemeral(got, "/noted"); err != nil {
@@ -122,7 +122,7 @@ func TestFarewell(t *testing.T) {
 // TestResumeRenewsArrivals: where a session goes on, its arrivals say so.
 func TestResumeRenewsArrivals(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		server := newServer(t, mem.Options{})
+		server := newServer(t, memstore.Options{})
 		a, b := start(t, "a", server.Open("", nil)), start(t, "b", server.Open("", nil))
 		got, _ := a.open(minTimeout)
 		if err := a.ephemeral(got, "/noted"); err != nil {

@@ -6,8 +6,8 @@ import (
 	"reflect"
 	"testing"
 
-	"github.com/hquorum/hquorum/internal/shim/record"
 	"github.com/hquorum/hquorum/internal/shim/tree"
+	"github.com/hquorum/hquorum/internal/storage/record"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 

@@ -3,7 +3,7 @@ package tree
 import (
 	"slices"
 
-	"github.com/hquorum/hquorum/internal/shim/record"
+	"github.com/hquorum/hquorum/internal/storage/record"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 

@@ -11,8 +11,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/hquorum/hquorum/internal/shim/record"
 	"github.com/hquorum/hquorum/internal/shim/tree"
+	"github.com/hquorum/hquorum/internal/storage/record"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/shim/znode"
 )

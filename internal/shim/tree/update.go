@@ -2,7 +2,7 @@ package tree
 
 import (
 	"github.com/hquorum/hquorum/internal/shim/quota"
-	"github.com/hquorum/hquorum/internal/shim/record"
+	"github.com/hquorum/hquorum/internal/storage/record"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 

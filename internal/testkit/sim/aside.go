@@ -4,7 +4,7 @@ import (
 	"errors"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/base/pause"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
 )
 
 // asideLate is how late a session may end on a server that stands aside: a new connection is spared for 10 s, and the
@@ -36,9 +36,9 @@ func (w *world) stepAside(s *server, d time.Duration) {
 func (w *world) keepAside(spell time.Duration) (late time.Duration) {
 	w.rec.Note("from now on, s1 stands aside for spells of " + spell.String())
 	w.running.Go(func() {
-		for ; w.ctx.Err() == nil; _ = pause.For(w.ctx, time.Second) {
+		for ; w.ctx.Err() == nil; _ = timeouts.Sleep(w.ctx, time.Second) {
 			w.servers[0].judgeFitness(errSlow)
-			_ = pause.For(w.ctx, spell)
+			_ = timeouts.Sleep(w.ctx, spell)
 			w.servers[0].judgeFitness(nil)
 		}
 	})

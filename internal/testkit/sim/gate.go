@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/shim/mem"
+	"github.com/hquorum/hquorum/internal/storage/memstore"
 	"github.com/hquorum/hquorum/internal/testkit/sim/judge"
 	"github.com/hquorum/hquorum/internal/testkit/sim/partition"
 	"github.com/hquorum/hquorum/shim/store"
@@ -92,13 +92,13 @@ func (g *gate) Renew(ctx context.Context, ids []store.LeaseID) ([]store.LeaseID,
 type faults struct {
 	world *rough
 	mu    sync.Mutex
-	rngs  [mem.Emit + 1]*rand.Rand // one for each method: they are called by several goroutines
+	rngs  [memstore.Emit + 1]*rand.Rand // one for each method: they are called by several goroutines
 	// stalled is until when no change reaches the process.
 	stalled time.Time
 	// away is until when it does not reach the store.
 	away time.Time
 	// silent is until when the calls of each method are delayed.
-	silent [mem.Emit + 1]time.Time
+	silent [memstore.Emit + 1]time.Time
 }
 
 func newFaults(rng *rand.Rand, world *rough) *faults {
@@ -132,29 +132,29 @@ func (r *rough) set(outcome int, latency time.Duration) {
 	r.outcome, r.latency = outcome, latency
 }
 
-func (f *faults) hook(c mem.Call) mem.Fault {
+func (f *faults) hook(c memstore.Call) memstore.Fault {
 	chance, most := f.world.get()
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	rng := f.rngs[c.Method]
-	out := mem.Fault{Before: latency(rng, most), After: latency(rng, most)}
+	out := memstore.Fault{Before: latency(rng, most), After: latency(rng, most)}
 	out.Before += max(time.Until(f.silent[c.Method]), 0)
 	bad := rng.IntN(1000) < chance
 	switch {
 	case time.Now().Before(f.away):
-		out.Outcome = mem.Unavailable
-	case c.Method == mem.Emit:
+		out.Outcome = memstore.Unavailable
+	case c.Method == memstore.Emit:
 		if until := time.Until(f.stalled); until > 0 {
 			out.Before += until
 		}
 		if bad && rng.IntN(3) == 0 {
-			out.Outcome = mem.Unavailable
+			out.Outcome = memstore.Unavailable
 		}
 	case bad:
-		out.Outcome = []mem.Outcome{mem.Unavailable, mem.LostRequest, mem.LostAnswer, mem.Late}[rng.IntN(4)]
+		out.Outcome = []memstore.Outcome{memstore.Unavailable, memstore.LostRequest, memstore.LostAnswer, memstore.Late}[rng.IntN(4)]
 		out.Delay = latency(rng, time.Second)
 	}
-	if f.world.distant && c.Method == mem.Commit {
+	if f.world.distant && c.Method == memstore.Commit {
 		return distant(rng, out)
 	}
 	return out

@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/shim/journal"
+	"github.com/hquorum/hquorum/internal/storage/journal"
 	"github.com/hquorum/hquorum/internal/testkit/sim/judge"
 	"github.com/hquorum/hquorum/shim/store"
 )

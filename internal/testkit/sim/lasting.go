@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/base/pause"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
 	"github.com/hquorum/hquorum/internal/testkit/sim/judge"
 	"github.com/hquorum/hquorum/internal/testkit/wire"
 )
@@ -40,7 +40,7 @@ func (w *world) beginLasting() (late time.Duration) {
 	}
 	w.rec.Note(fmt.Sprintf("from now on, %d servers lose the store for %v in every %v", len(victims), off, off+on))
 	w.running.Go(func() {
-		for ; w.ctx.Err() == nil; _ = pause.For(w.ctx, off+on) {
+		for ; w.ctx.Err() == nil; _ = timeouts.Sleep(w.ctx, off+on) {
 			for _, s := range victims {
 				if g := s.gate(); g != nil {
 					strike(g.faults)

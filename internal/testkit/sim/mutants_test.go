@@ -10,8 +10,8 @@ import (
 
 	"github.com/rs/zerolog"
 
-	"github.com/hquorum/hquorum/internal/shim/mem"
-	"github.com/hquorum/hquorum/internal/shim/record"
+	"github.com/hquorum/hquorum/internal/storage/memstore"
+	"github.com/hquorum/hquorum/internal/storage/record"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/internal/testkit/wire"
 	"github.com/hquorum/hquorum/shim/store"
@@ -203,8 +203,8 @@ var frameMutants = map[string]func(h *frames, rng *rand.Rand, f wire.Frame) []wi
 }
 
 // stepMutants are things that nobody may do to a store.
-var stepMutants = map[string]func(rng *rand.Rand, server *mem.Server){
-	"somebody else writes": func(rng *rand.Rand, server *mem.Server) {
+var stepMutants = map[string]func(rng *rand.Rand, server *memstore.Server){
+	"somebody else writes": func(rng *rand.Rand, server *memstore.Server) {
 		if rng.IntN(40) > 0 {
 			return
 		}

@@ -5,7 +5,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/shim/mem"
+	"github.com/hquorum/hquorum/internal/storage/memstore"
 	"github.com/hquorum/hquorum/internal/testkit/sim/judge"
 	"github.com/hquorum/hquorum/internal/testkit/sim/recorded"
 	"github.com/hquorum/hquorum/shim/store"
@@ -42,7 +42,7 @@ func (r *recorder) next(rev store.Revision) store.Revision {
 
 // follow records every change of the store, from the first revision until ctx ends. It sees a
 // change before any reader that the store delays even slightly. up blocks until the store works.
-func (r *recorder) follow(ctx context.Context, server *mem.Server, up func()) {
+func (r *recorder) follow(ctx context.Context, server *memstore.Server, up func()) {
 	st := server.Open(prefix, nil)
 	for ctx.Err() == nil {
 		_ = st.Watch(ctx, r.next(1), func(c store.Change) error {

@@ -7,9 +7,9 @@ import (
 	"sync"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/base/pause"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
 	"github.com/hquorum/hquorum/internal/shim"
-	"github.com/hquorum/hquorum/internal/shim/journal"
+	"github.com/hquorum/hquorum/internal/storage/journal"
 	"github.com/hquorum/hquorum/internal/testkit/sim/partition"
 	"github.com/hquorum/hquorum/shim/store"
 )
@@ -67,14 +67,14 @@ func (p *process) run(ctx context.Context, c shim.Config, st store.Store, relay 
 		c.Relay = relay()
 		if p.w.o.Journal {
 			if err := p.recover(ctx); err != nil {
-				_ = pause.For(ctx, 100*time.Millisecond)
+				_ = timeouts.Sleep(ctx, 100*time.Millisecond)
 				continue
 			}
 			c.Journal = recordedJournal{journal.New(p.w.disk.Open, prefix), p.w.rec}
 		}
 		srv, err := shim.New(ctx, c, st)
 		if err != nil {
-			_ = pause.For(ctx, 100*time.Millisecond)
+			_ = timeouts.Sleep(ctx, 100*time.Millisecond)
 			continue
 		}
 		p.gate.loaded()

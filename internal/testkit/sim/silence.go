@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/shim/mem"
+	"github.com/hquorum/hquorum/internal/storage/memstore"
 	"github.com/hquorum/hquorum/internal/testkit/sim/recorded"
 	"github.com/hquorum/hquorum/internal/testkit/wire"
 )
@@ -51,7 +51,7 @@ func (f *faults) silence(d time.Duration, onlyLeases bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	for method := range f.silent {
-		if !onlyLeases || mem.Method(method) == mem.Renew || mem.Method(method) == mem.Grant {
+		if !onlyLeases || memstore.Method(method) == memstore.Renew || memstore.Method(method) == memstore.Grant {
 			f.silent[method] = time.Now().Add(d)
 		}
 	}

@@ -13,10 +13,10 @@ import (
 
 	"github.com/rs/zerolog"
 
-	"github.com/hquorum/hquorum/internal/base/pause"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
 	"github.com/hquorum/hquorum/internal/shim"
-	"github.com/hquorum/hquorum/internal/shim/journal/journaltest"
-	"github.com/hquorum/hquorum/internal/shim/mem"
+	"github.com/hquorum/hquorum/internal/storage/journal/journaltest"
+	"github.com/hquorum/hquorum/internal/storage/memstore"
 	"github.com/hquorum/hquorum/internal/testkit/sim/judge"
 	"github.com/hquorum/hquorum/internal/testkit/sim/recorded"
 	"github.com/hquorum/hquorum/internal/testkit/wire"
@@ -57,7 +57,7 @@ type Mutant struct {
 	// Frame is what becomes of a frame on its way to a client.
 	Frame func(rng *rand.Rand, f wire.Frame) []wire.Frame
 	// Step is done before each step of the run.
-	Step func(rng *rand.Rand, server *mem.Server)
+	Step func(rng *rand.Rand, server *memstore.Server)
 }
 
 // world is a run.
@@ -67,7 +67,7 @@ type world struct {
 	log     zerolog.Logger
 	rec     *recorder
 	config  shim.Config
-	server  *mem.Server
+	server  *memstore.Server
 	servers []*server
 	clients []*recorded.Client
 	last    *recorded.Client // that was picked
@@ -116,7 +116,7 @@ func newWorld(o Options) *world {
 	if w.rng.IntN(4) == 0 {
 		limits = store.Limits{Ops: 128, Compares: 128, Bytes: 64 << 10}
 	}
-	w.server = mem.NewServer(mem.Options{Limits: limits, MinTTL: 2 * time.Second})
+	w.server = memstore.NewServer(memstore.Options{Limits: limits, MinTTL: 2 * time.Second})
 	w.load = &workload{rng: w.rng, digest: digestOf(user)}
 	w.config = shim.Config{
 		TickTime: time.Second, MinSessionTimeout: 2 * time.Second, MaxSessionTimeout: 10 * time.Second,
@@ -174,7 +174,7 @@ func newWorld(o Options) *world {
 	}
 	for _, c := range w.clients {
 		w.running.Go(func() {
-			_ = pause.For(ctx, latency(c.Rand, 10*time.Millisecond))
+			_ = timeouts.Sleep(ctx, latency(c.Rand, 10*time.Millisecond))
 			c.Run(ctx)
 		})
 	}

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel"
-	"github.com/hquorum/hquorum/internal/base/pause"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
 	"github.com/hquorum/hquorum/internal/hbase/traffic"
 )
 
@@ -154,7 +154,7 @@ func (q *Quorum) Sessions(ctx context.Context) ([]*hbasemodel.Session, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := pause.For(ctx, slow); err != nil {
+	if err := timeouts.Sleep(ctx, slow); err != nil {
 		return nil, err
 	}
 	q.mu.Lock()

@@ -4,7 +4,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/hquorum/hquorum/internal/shim/record"
+	"github.com/hquorum/hquorum/internal/storage/record"
 	"github.com/hquorum/hquorum/internal/zk/proto"
 	"github.com/hquorum/hquorum/shim/znode"
 )

@@ -1,7 +1,7 @@
 package datatree
 
 import (
-	"github.com/hquorum/hquorum/internal/shim/record"
+	"github.com/hquorum/hquorum/internal/storage/record"
 	"github.com/hquorum/hquorum/internal/zk/jute"
 	"github.com/hquorum/hquorum/shim/znode"
 )

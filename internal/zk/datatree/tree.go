@@ -7,7 +7,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/hquorum/hquorum/internal/shim/record"
+	"github.com/hquorum/hquorum/internal/storage/record"
 	"github.com/hquorum/hquorum/internal/zk/jute"
 	"github.com/hquorum/hquorum/shim/znode"
 )

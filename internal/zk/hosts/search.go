@@ -9,7 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/base/dns"
+	"github.com/hquorum/hquorum/internal/base/dialer"
 )
 
 const (
@@ -132,7 +132,7 @@ func (s *Search) try(ctx context.Context, c *candidate) error {
 	dialing = context.WithValue(dialing, credentialsKey{}, func() { s.update(func() { c.Err = errCredentials }) })
 	if s.o.DialTimeout > 0 {
 		var cancel context.CancelFunc
-		dialing, cancel = dns.WithTimeout(dialing, s.o.DialTimeout)
+		dialing, cancel = dialer.WithTimeout(dialing, s.o.DialTimeout)
 		defer cancel()
 	}
 	conn, err := s.list.dial(dialing, "tcp", c.Server.Name)
@@ -171,7 +171,7 @@ func (s *Search) finish(ctx context.Context, c *candidate, err error) {
 // leaves their answer for a later attempt.
 func (s *Search) resolve(search, dialing context.Context, host string) ([]string, error) {
 	if len(s.list.addresses(host)) > 0 {
-		refreshing, done := context.WithCancel(context.Background()) // it must not stop the clock of dns.WithTimeout
+		refreshing, done := context.WithCancel(context.Background()) // it must not stop the clock of dialer.WithTimeout
 		s.running.Go(func() {
 			defer done()
 			defer context.AfterFunc(search, done)()

@@ -11,7 +11,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
-	"github.com/hquorum/hquorum/internal/base/advice"
+	"github.com/hquorum/hquorum/internal/base/textfmt"
 	"github.com/hquorum/hquorum/shim/store"
 )
 
@@ -54,7 +54,7 @@ func Classify(err, unsure error) error {
 	err = fromGRPC(err)
 	if errors.Is(err, rpctypes.ErrAuthFailed) {
 		err = fmt.Errorf("%w; if the password was changed, start again with the new one, "+
-			"or with %s, which is read for every login", err, advice.Either("--etcd-password-file", "PasswordFile"))
+			"or with %s, which is read for every login", err, textfmt.FlagOrField("--etcd-password-file", "PasswordFile"))
 	}
 	for _, r := range refusals {
 		if errors.Is(err, r.etcd) {

@@ -9,7 +9,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
-	"github.com/hquorum/hquorum/internal/base/duration"
+	"github.com/hquorum/hquorum/internal/base/textfmt"
 	"github.com/hquorum/hquorum/shim/store"
 )
 
@@ -31,10 +31,10 @@ func (e *locatedError) Lasting(d time.Duration) string {
 	}
 	switch {
 	case strings.Contains(detail, "connection refused"):
-		return e.etcd + " has refused connections for " + duration.Text(d)
+		return e.etcd + " has refused connections for " + textfmt.Duration(d)
 	case errors.Is(e.err, context.DeadlineExceeded),
 		status.Code(e.err) == codes.DeadlineExceeded && !strings.Contains(detail, "transport: "):
-		return e.etcd + " has not answered for " + duration.Text(d)
+		return e.etcd + " has not answered for " + textfmt.Duration(d)
 	}
-	return e.etcd + " has been out of reach for " + duration.Text(d) + ": " + detail
+	return e.etcd + " has been out of reach for " + textfmt.Duration(d) + ": " + detail
 }

@@ -15,7 +15,7 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/protobuf/proto"
 
-	"github.com/hquorum/hquorum/internal/base/pause"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
 	"github.com/hquorum/hquorum/shim/store"
 )
 
@@ -144,7 +144,7 @@ func ask[Q any, A interface{ GetHeader() *pb.ResponseHeader }](
 		if answer, err = call(ctx, request); err == nil {
 			return answer, Classify(s.check(answer.GetHeader()), unsure)
 		}
-		if !errors.Is(fromGRPC(err), errBusy) || pause.For(ctx, wait) != nil {
+		if !errors.Is(fromGRPC(err), errBusy) || timeouts.Sleep(ctx, wait) != nil {
 			break
 		}
 	}

@@ -12,12 +12,12 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"google.golang.org/grpc/metadata"
 
-	"github.com/hquorum/hquorum/internal/base/patience"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
 	"github.com/hquorum/hquorum/shim/store"
 )
 
 // stalled is how long a Watch may owe a revision without hearing anything.
-const stalled = patience.Silence
+const stalled = timeouts.Silence
 
 var errWatching = errors.New("store: a Watch is already running")
 

@@ -6,9 +6,9 @@
 package mem
 
 import (
-	"github.com/hquorum/hquorum/internal/shim/mem"
+	"github.com/hquorum/hquorum/internal/storage/memstore"
 	"github.com/hquorum/hquorum/shim/store"
 )
 
 // New returns an empty store. It is safe for concurrent use.
-func New() store.Store { return mem.New() }
+func New() store.Store { return memstore.New() }

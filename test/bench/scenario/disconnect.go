@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/base/pause"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
 	"github.com/hquorum/hquorum/shim/znode"
 	"github.com/hquorum/hquorum/test/bench/histogram"
 	"github.com/hquorum/hquorum/test/bench/load"
@@ -61,7 +61,7 @@ func (d *disconnect) run(ctx context.Context) (err error) {
 		return err
 	}
 	// Some hours, so to speak, in which nothing happens.
-	before, err := d.others(ctx, "set, before", func() error { return pause.For(ctx, d.timeout*3/2) })
+	before, err := d.others(ctx, "set, before", func() error { return timeouts.Sleep(ctx, d.timeout*3/2) })
 	if err != nil {
 		return err
 	}
@@ -72,7 +72,7 @@ func (d *disconnect) run(ctx context.Context) (err error) {
 	if err := d.vanish(ctx); err != nil {
 		return err
 	}
-	if err := pause.For(ctx, d.timeout); err != nil {
+	if err := timeouts.Sleep(ctx, d.timeout); err != nil {
 		return err
 	}
 	early := d.alive("after the others had ended", len(d.staying.beats))
@@ -121,7 +121,7 @@ func (d *disconnect) join(ctx context.Context) (err error) {
 		if time.Since(began) > patience {
 			return fmt.Errorf("%d sessions have joined after %v", n, patience)
 		}
-		if err := pause.For(ctx, 2*time.Millisecond); err != nil {
+		if err := timeouts.Sleep(ctx, 2*time.Millisecond); err != nil {
 			return err
 		}
 	}
@@ -199,7 +199,7 @@ func (d *disconnect) vanish(ctx context.Context) error {
 // any time as have reached the end of their time.
 func (d *disconnect) watch(ctx context.Context, ends []time.Time) (gone []time.Time, err error) {
 	for len(gone) < len(ends) {
-		if err := pause.For(ctx, 2*time.Millisecond); err != nil {
+		if err := timeouts.Sleep(ctx, 2*time.Millisecond); err != nil {
 			return nil, err
 		}
 		alive, err := d.observer.NumChildren("/beats")

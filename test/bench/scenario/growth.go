@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/base/pause"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
 	"github.com/hquorum/hquorum/shim/znode"
 	"github.com/hquorum/hquorum/test/bench/load"
 	"github.com/hquorum/hquorum/test/bench/report"
@@ -206,7 +206,7 @@ func growIdle(g *growth) error {
 			return err
 		}
 		point := report.Point{Scenario: g.name, Op: fmt.Sprintf("%d sessions ping", n), Shape: shape{n, 1}.String()}
-		point, err = measure(pool, g.server, point, func() error { return pause.For(g.ctx, wait) })
+		point, err = measure(pool, g.server, point, func() error { return timeouts.Sleep(g.ctx, wait) })
 		after, err2 := g.server.Usage()
 		limited, cancel := context.WithTimeout(g.ctx, patience)
 		err = errors.Join(err, err2, pool.Stop(limited), leave(limited, pool))

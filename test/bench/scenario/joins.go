@@ -7,7 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/base/pause"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
 	"github.com/hquorum/hquorum/shim/znode"
 	"github.com/hquorum/hquorum/test/bench/load"
 	"github.com/hquorum/hquorum/test/bench/report"
@@ -90,7 +90,7 @@ func (b *Bench) joins(ctx context.Context, s *server.Server, watchers, joiners i
 		return &rereader{list: list, want: uint32(joiners), stale: true, armed: &armed}
 	})
 	for armed.Load() < int64(watchers) {
-		if err := pause.For(limited, time.Millisecond); err != nil {
+		if err := timeouts.Sleep(limited, time.Millisecond); err != nil {
 			return point, err
 		}
 	}

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/base/pause"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
 	"github.com/hquorum/hquorum/test/bench/load"
 	"github.com/hquorum/hquorum/test/bench/report"
 	"github.com/hquorum/hquorum/test/bench/server"
@@ -84,7 +84,7 @@ func (b *Bench) steady(ctx context.Context, pool *load.Pool, s *server.Server, p
 func (b *Bench) addSteady(ctx context.Context, m *measurement, window int, program func(i int) load.Program, d time.Duration) (over bool, err error) {
 	m.pool.Reset()
 	m.pool.Start(window, program)
-	if err := pause.For(ctx, d/8); err != nil {
+	if err := timeouts.Sleep(ctx, d/8); err != nil {
 		return false, err
 	}
 	m.sum.Lost += m.pool.Sample().Lost

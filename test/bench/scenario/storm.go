@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/base/pause"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
 	"github.com/hquorum/hquorum/shim/znode"
 	"github.com/hquorum/hquorum/test/bench/load"
 	"github.com/hquorum/hquorum/test/bench/report"
@@ -159,7 +159,7 @@ func (st *storm) leave(ctx context.Context, observer *load.Control, op string, l
 	go func() { left <- leave() }()
 	var first time.Duration
 	for n := alive; n > 0; {
-		if err := pause.For(ctx, 2*time.Millisecond); err != nil {
+		if err := timeouts.Sleep(ctx, 2*time.Millisecond); err != nil {
 			return errors.Join(err, <-left)
 		}
 		if n, err = observer.NumChildren("/storm"); err != nil {

@@ -15,7 +15,7 @@ import (
 
 	"github.com/hquorum/hquorum/internal/cli"
 	"github.com/hquorum/hquorum/internal/shim/admin"
-	"github.com/hquorum/hquorum/internal/zk/client"
+	"github.com/hquorum/hquorum/internal/zkclient"
 	"github.com/hquorum/hquorum/test/bench/server"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
@@ -126,7 +126,7 @@ func (q *quorum) word(word string) (string, error) {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), patience)
 	defer cancel()
-	return client.Ask(ctx, socket, word)
+	return zkclient.Ask(ctx, socket, word)
 }
 
 // measure makes a call while a client writes.

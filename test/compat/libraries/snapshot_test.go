@@ -14,12 +14,11 @@ import (
 	"github.com/go-zookeeper/zk"
 
 	"github.com/hquorum/hquorum/internal/shim"
-	"github.com/hquorum/hquorum/internal/shim/mem"
 	"github.com/hquorum/hquorum/internal/snapshot"
-	"github.com/hquorum/hquorum/internal/snapshot/fromzk"
+	"github.com/hquorum/hquorum/internal/storage/memstore"
 	"github.com/hquorum/hquorum/internal/testkit/poll"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
-	"github.com/hquorum/hquorum/internal/zk/client"
+	"github.com/hquorum/hquorum/internal/zkclient"
 	"github.com/hquorum/hquorum/shim/znode"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
@@ -35,10 +34,10 @@ func TestSnapshotOfZooKeeper(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
 	defer cancel()
 	peer.Own(t, zookeeper)
-	from := client.Options{Servers: []string{zookeeper.Addr()}, Timeout: 10 * time.Second,
+	from := zkclient.Options{Servers: []string{zookeeper.Addr()}, Timeout: 10 * time.Second,
 		CallTimeout: 20 * time.Second}
 	admin := from
-	admin.Identities = []client.Identity{{Scheme: "digest", Credentials: []byte("admin:secret")}}
+	admin.Identities = []zkclient.Identity{{Scheme: "digest", Credentials: []byte("admin:secret")}}
 	s := connect(t, admin)
 	for _, p := range []znode.Path{"/hbase", "/hbase/rs", "/hbase/gone", "/jobs"} {
 		must(t)(s.Create(ctx, p, []byte("data of "+p), znode.OpenACL, znode.ModePersistent, 0))
@@ -59,11 +58,11 @@ func TestSnapshotOfZooKeeper(t *testing.T) {
 	var file bytes.Buffer
 	changed := func(p znode.Path) error { return fmt.Errorf("%s has changed; want a quiet tree", p) }
 	anyone := connect(t, from)
-	if _, err := fromzk.Save(ctx, anyone, &file, snapshot.Options{}, changed); !errors.Is(err, fromzk.ErrHidden) {
+	if _, err := snapshot.SaveZooKeeper(ctx, anyone, &file, snapshot.Options{}, changed); !errors.Is(err, snapshot.ErrHidden) {
 		t.Errorf("a session that may not read all: %v", err)
 	}
 	file.Reset()
-	info, err := fromzk.Save(ctx, s, &file, snapshot.Options{}, changed)
+	info, err := snapshot.SaveZooKeeper(ctx, s, &file, snapshot.Options{}, changed)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -71,7 +70,7 @@ func TestSnapshotOfZooKeeper(t *testing.T) {
 		t.Errorf("got %+v; want a snapshot from ZooKeeper without ephemerals", info)
 	}
 
-	store := mem.New()
+	store := memstore.New()
 	defer store.Close()
 	if _, err := snapshot.Restore(ctx, store, bytes.NewReader(file.Bytes()), snapshot.RestoreOptions{}); err != nil {
 		t.Fatal(err)
@@ -166,9 +165,9 @@ func TestSnapshotOfABusyZooKeeper(t *testing.T) {
 	})
 }
 
-func connect(t *testing.T, o client.Options) *client.Session {
+func connect(t *testing.T, o zkclient.Options) *zkclient.Session {
 	t.Helper()
-	s, err := client.Connect(t.Context(), o)
+	s, err := zkclient.Connect(t.Context(), o)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -12,8 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/base/krb5conf"
-	"github.com/hquorum/hquorum/internal/base/lockout"
+	"github.com/hquorum/hquorum/internal/base/krb5"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
 	krb "github.com/hquorum/hquorum/kerberos"
 	"github.com/hquorum/hquorum/test/harness/peer"
@@ -24,7 +23,7 @@ func kdcWithAnn(t *testing.T) (k *peer.KDC, address, keys string) {
 	k = kdc(t)
 	keys = keytab(t, k, "ann", "ann", service)
 	_, err := k.Run(t.Context(), "kadmin.local", "modprinc", "+requires_preauth", "ann")
-	conf, unread := krb5conf.Read(k.Conf())
+	conf, unread := krb5.ReadConfig(k.Conf())
 	if err != nil || unread != nil {
 		t.Fatal(err, unread)
 	}
@@ -86,8 +85,8 @@ func TestTwoKDCs(t *testing.T) {
 
 	keytab(t, current, "newer", "ann")
 	for range 5 {
-		if err := logIn(confOfTwo(t, lagging, good, good), keys); !errors.Is(err, lockout.ErrWrongKey) {
-			t.Errorf("with an old key: got %v, want %v", err, lockout.ErrWrongKey)
+		if err := logIn(confOfTwo(t, lagging, good, good), keys); !errors.Is(err, krb5.ErrWrongKey) {
+			t.Errorf("with an old key: got %v, want %v", err, krb5.ErrWrongKey)
 		}
 	}
 	account, err := current.Run(t.Context(), "kadmin.local", "getprinc", "ann")

@@ -10,7 +10,7 @@ import (
 
 	"github.com/hquorum/hquorum/access"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
-	zk "github.com/hquorum/hquorum/internal/zk/client"
+	"github.com/hquorum/hquorum/internal/zkclient"
 	tickets "github.com/hquorum/hquorum/kerberos"
 	"github.com/hquorum/hquorum/sasl"
 	"github.com/hquorum/hquorum/shim/znode"
@@ -22,7 +22,7 @@ func own(t *testing.T, address string, login func(context.Context, string) (acce
 	ctx, cancel := context.WithTimeout(t.Context(), patience)
 	defer cancel()
 	_, port, _ := strings.Cut(address, ":")
-	s, err := zk.Connect(ctx, zk.Options{Servers: []string{"localhost:" + port}, Access: access.Access{SASL: login}, Timeout: 10 * time.Second, CallTimeout: 20 * time.Second})
+	s, err := zkclient.Connect(ctx, zkclient.Options{Servers: []string{"localhost:" + port}, Access: access.Access{SASL: login}, Timeout: 10 * time.Second, CallTimeout: 20 * time.Second})
 	if err != nil {
 		return "", err
 	}

@@ -19,7 +19,7 @@ import (
 	"github.com/go-zookeeper/zk"
 
 	"github.com/hquorum/hquorum/api"
-	"github.com/hquorum/hquorum/internal/base/pause"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
 	"github.com/hquorum/hquorum/internal/cli"
 	"github.com/hquorum/hquorum/internal/hbase/lookout"
 	"github.com/hquorum/hquorum/internal/testkit/poll"
@@ -131,7 +131,7 @@ func (s *stage) restart() {
 	if err := s.quorum.Kill(); err != nil {
 		s.Fatal(err)
 	}
-	if err := pause.For(s.Context(), 2*time.Second); err != nil {
+	if err := timeouts.Sleep(s.Context(), 2*time.Second); err != nil {
 		s.Fatal(err)
 	}
 	if err := s.quorum.Restart(); err != nil {

@@ -11,7 +11,7 @@ import (
 	"github.com/hquorum/hquorum/certs"
 	"github.com/hquorum/hquorum/internal/testkit/certstest"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
-	zk "github.com/hquorum/hquorum/internal/zk/client"
+	"github.com/hquorum/hquorum/internal/zkclient"
 )
 
 // TestOwnClient: hquorum's own client enters a ZooKeeper as it does an hquorum, and says
@@ -26,7 +26,7 @@ func TestOwnClient(t *testing.T) {
 	for name, at := range map[string]struct{ secure, plain string }{"hquorum": {at(portOf(ours)), h.Addr()}, "ZooKeeper": {at(portOf(theirs)), z.Addr()}} {
 		ctx, cancel := context.WithTimeout(t.Context(), patience)
 		defer cancel()
-		s, err := zk.Connect(ctx, zk.Options{
+		s, err := zkclient.Connect(ctx, zkclient.Options{
 			Servers: []string{at.secure}, Access: access.Access{TLS: certs.Client{CA: p.caPEM, Cert: me}.Config}, Timeout: 10 * time.Second, CallTimeout: 20 * time.Second,
 		})
 		if err != nil {

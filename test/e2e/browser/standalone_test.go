@@ -12,11 +12,11 @@ import (
 	"github.com/go-zookeeper/zk"
 
 	"github.com/hquorum/hquorum/hbasemodel/payload"
-	"github.com/hquorum/hquorum/internal/shim/record"
+	"github.com/hquorum/hquorum/internal/storage/record"
 	"github.com/hquorum/hquorum/internal/testkit/poll"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
-	"github.com/hquorum/hquorum/internal/zk/datadir"
 	"github.com/hquorum/hquorum/internal/zk/datatree"
+	"github.com/hquorum/hquorum/internal/zk/persistence"
 	"github.com/hquorum/hquorum/shim/znode"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
@@ -81,7 +81,7 @@ func TestDashboardOfAZooKeeper(t *testing.T) {
 func TestDaysWithAChangeOfClocks(t *testing.T) {
 	suite.In(t, suite.Views)
 	dir, tree, zxid := t.TempDir(), datatree.New(), znode.Zxid(99) // the earlier transactions have been purged
-	log, err := datadir.NewLog(dir, 0, zxid+1)
+	log, err := persistence.NewLog(dir, 0, zxid+1)
 	peer.Need(t, err)
 	write := func(when string, session znode.SessionID, changes ...record.Change) {
 		at, err := time.Parse(time.DateTime, "2025-10-"+when)
@@ -110,7 +110,7 @@ func TestDaysWithAChangeOfClocks(t *testing.T) {
 		create("/hbase/hbaseid", payload.Encode("master", payload.ClusterID{ID: "days"}), 0),
 		create("/config", []byte("first"), 0))
 	write("23 12:00:00", 3, connect, create("/hbase/rs/worker,16020,1", nil, 3))
-	peer.Need(t, datadir.Keep(dir, zxid, func(out io.Writer) (znode.Zxid, error) { return zxid, tree.Write(out) }))
+	peer.Need(t, persistence.Keep(dir, zxid, func(out io.Writer) (znode.Zxid, error) { return zxid, tree.Write(out) }))
 	write("26 00:20:00", 1, set("summer time"))
 	write("26 01:10:00", 1, set("winter time"), record.Change{Kind: record.ZnodeDeleted, Path: "/hbase/master"})
 	write("26 01:20:00", 2, connect, elect("winter", 2))

@@ -14,7 +14,7 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/hbaserpc"
-	"github.com/hquorum/hquorum/internal/base/pause"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
 	"github.com/hquorum/hquorum/internal/testkit/poll"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/locate"
@@ -149,7 +149,7 @@ func (r *router) through(name string, steady bool, trouble func()) {
 		readers.Go(func() {
 			var reads int
 			var worst outcome
-			for ; pause.For(ctx, 20*time.Millisecond) == nil; reads++ {
+			for ; timeouts.Sleep(ctx, 20*time.Millisecond) == nil; reads++ {
 				o := r.read(row)
 				worst = outcome{max(worst.wait, o.wait), cmp.Or(worst.locating, o.locating), cmp.Or(worst.read, o.read)}
 			}

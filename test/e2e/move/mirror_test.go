@@ -12,15 +12,14 @@ import (
 
 	"github.com/rs/zerolog"
 
-	"github.com/hquorum/hquorum/internal/migrate/ensemble"
-	"github.com/hquorum/hquorum/internal/migrate/ensemble/conf"
 	"github.com/hquorum/hquorum/internal/migrate/mirror"
 	"github.com/hquorum/hquorum/internal/shim"
-	"github.com/hquorum/hquorum/internal/shim/mem"
+	"github.com/hquorum/hquorum/internal/storage/memstore"
 	"github.com/hquorum/hquorum/internal/testkit/poll"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/internal/testkit/wire"
-	"github.com/hquorum/hquorum/internal/zk/client"
+	"github.com/hquorum/hquorum/internal/zkclient"
+	"github.com/hquorum/hquorum/internal/zkclient/ensemble"
 	"github.com/hquorum/hquorum/shim/store"
 	"github.com/hquorum/hquorum/shim/znode"
 	"github.com/hquorum/hquorum/test/harness/peer"
@@ -40,7 +39,7 @@ func TestMirror(t *testing.T) {
 		churn(t, e.servers[1].Addr(), 1)
 		churn(t, e.servers[2].Addr(), 2)
 	}()
-	st := mem.New()
+	st := memstore.New()
 	t.Cleanup(func() { st.Close() })
 	turn, err := mirror.Begin(t.Context(), st, nil, mirror.Copying{Join: mirror.Observe(e.Dial, e.Update), Servers: func() string { return "test" }})
 	if err != nil {
@@ -113,7 +112,7 @@ func startEnsembleWith(t *testing.T, o peer.ZooKeeperOptions) *zookeepers {
 	for _, z := range servers {
 		peer.Own(t, z)
 	}
-	voters, err := conf.Voters(t.Context(), client.Options{Servers: []string{servers[0].Addr(), servers[1].Addr(), servers[2].Addr()}, Timeout: 10 * time.Second, CallTimeout: 10 * time.Second})
+	voters, err := ensemble.AskVoters(t.Context(), zkclient.Options{Servers: []string{servers[0].Addr(), servers[1].Addr(), servers[2].Addr()}, Timeout: 10 * time.Second, CallTimeout: 10 * time.Second})
 	if err != nil || len(voters.Servers) != 3 {
 		t.Fatalf("%+v, %v", voters, err)
 	}

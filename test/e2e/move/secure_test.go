@@ -13,7 +13,7 @@ import (
 	"github.com/hquorum/hquorum/access"
 	"github.com/hquorum/hquorum/internal/testkit/kerberostest"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
-	"github.com/hquorum/hquorum/internal/zk/client"
+	"github.com/hquorum/hquorum/internal/zkclient"
 	"github.com/hquorum/hquorum/kerberos"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
@@ -121,7 +121,7 @@ func (r *realm) connect(server, keytab string) {
 	service, host, _ := strings.Cut(r.service, "/")
 	ctx, cancel := context.WithTimeout(r.t.Context(), 30*time.Second)
 	defer cancel()
-	session, err := client.Connect(ctx, client.Options{
+	session, err := zkclient.Connect(ctx, zkclient.Options{
 		Servers: []string{server}, Timeout: 40 * time.Second, CallTimeout: 20 * time.Second,
 		Access: access.Access{SASL: func(ctx context.Context, _ string) (access.Exchange, error) {
 			return own.For(service)(ctx, host+"@"+ownRealm)

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/internal/shim"
-	"github.com/hquorum/hquorum/internal/shim/mem"
+	"github.com/hquorum/hquorum/internal/storage/memstore"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
@@ -16,7 +16,7 @@ import (
 // TestOwnMoments is TestMoments for hquorum's own history, across restarts.
 func TestOwnMoments(t *testing.T) {
 	suite.In(t, suite.Views, suite.Sample)
-	dir, store := t.TempDir(), mem.New()
+	dir, store := t.TempDir(), memstore.New()
 	rnd := rand.New(rand.NewPCG(1, 2))
 	var moments []seen
 	for life := range 3 {

@@ -6,7 +6,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/base/pause"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
 	"github.com/hquorum/hquorum/test/harness/link"
 )
 
@@ -25,7 +25,7 @@ func (w *world) forwarded(out *Result) error {
 // cutSide breaks what the servers hear of each other.
 func (s *strike) cutSide(ctx context.Context, r link.Rule) error {
 	before := s.sides(r)
-	_ = pause.For(ctx, s.hold)
+	_ = timeouts.Sleep(ctx, s.hold)
 	s.bit += s.sides(link.Rule{}) - before
 	return nil
 }
@@ -42,9 +42,9 @@ func (s *strike) sides(r link.Rule) (bites int64) {
 // resetSide breaks the connections between servers again and again, after it has kept answers back.
 func (s *strike) resetSide(ctx context.Context) error {
 	before := s.sides(link.Rule{})
-	for began := time.Now(); time.Since(began) < s.hold && ctx.Err() == nil; _ = pause.For(ctx, 300*time.Millisecond) {
+	for began := time.Now(); time.Since(began) < s.hold && ctx.Err() == nil; _ = timeouts.Sleep(ctx, 300*time.Millisecond) {
 		s.sides(link.Rule{Down: link.Way{Cut: true}})
-		_ = pause.For(ctx, time.Duration(20+s.rng.IntN(100))*time.Millisecond)
+		_ = timeouts.Sleep(ctx, time.Duration(20+s.rng.IntN(100))*time.Millisecond)
 		s.sides(link.Rule{Reset: true})
 		s.sides(link.Rule{})
 	}

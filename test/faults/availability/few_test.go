@@ -15,7 +15,7 @@ import (
 
 	"github.com/hquorum/hquorum/election"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
-	"github.com/hquorum/hquorum/internal/base/pause"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
 	"github.com/hquorum/hquorum/internal/testkit/wire"
 	"github.com/hquorum/hquorum/quorum"
 	"github.com/hquorum/hquorum/test/harness/peer"
@@ -133,7 +133,7 @@ func (w *world) fallSilent() (ended func() []silentSession, err error) {
 
 // noticeEnds takes the znodes that are gone out of due, and reports how late each has gone.
 func (c *client) noticeEnds(ctx context.Context, due *sync.Map, late chan<- silentSession) {
-	for pause.For(ctx, 250*ms) == nil {
+	for timeouts.Sleep(ctx, 250*ms) == nil {
 		got, ok := c.Call(ctx, wire.Op{Code: wire.GetChildren, Path: "/"})
 		for name, entry := range due.Range {
 			if !ok || got[0].Lost || got[0].Err != wire.OK || slices.Contains(got[0].Reply.Children, name.(string)) {

@@ -15,7 +15,7 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/hbasemodel/zksource"
-	"github.com/hquorum/hquorum/internal/base/pause"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
 	"github.com/hquorum/hquorum/liveness"
 	"github.com/hquorum/hquorum/locate"
 	"github.com/hquorum/hquorum/quorum"
@@ -76,7 +76,7 @@ func (g *goClients) start(set string, delay time.Duration) {
 	} {
 		g.unready.Add(1)
 		g.running.Go(func() {
-			_ = pause.For(g.ctx, delay) // the program notices an early end
+			_ = timeouts.Sleep(g.ctx, delay) // the program notices an early end
 			g.run(set+" "+name, program)
 		})
 	}
@@ -130,7 +130,7 @@ func (g *goClients) locator(report func(error)) error {
 		return err
 	}
 	defer l.Close()
-	for pause.For(g.ctx, 50*ms) == nil {
+	for timeouts.Sleep(g.ctx, 50*ms) == nil {
 		_, err := l.Fresh(g.ctx, locate.MetaTable, nil)
 		report(err)
 	}

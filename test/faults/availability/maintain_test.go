@@ -16,7 +16,7 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"google.golang.org/grpc"
 
-	"github.com/hquorum/hquorum/internal/base/pause"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
 	"github.com/hquorum/hquorum/internal/testkit/poll"
 	"github.com/hquorum/hquorum/test/harness/link"
 	"github.com/hquorum/hquorum/test/harness/peer"
@@ -36,7 +36,7 @@ func (s *strike) noSpace(ctx context.Context) error {
 	if err := set(pb.AlarmRequest_ACTIVATE); err != nil {
 		return err
 	}
-	_ = pause.For(ctx, s.hold)
+	_ = timeouts.Sleep(ctx, s.hold)
 	within, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
 	if list, err := m.etcd.AlarmList(within); err == nil {
@@ -86,7 +86,7 @@ func (s *strike) compactBehind(ctx context.Context) error {
 	}
 	from := s.truth.revision()
 	for began := time.Now(); s.truth.revision() < from+10 && time.Since(began) < s.hold; {
-		_ = pause.For(ctx, 10*time.Millisecond)
+		_ = timeouts.Sleep(ctx, 10*time.Millisecond)
 	}
 	for _, l := range x.back { // what is on its way must not arrive
 		l.Set(link.Rule{Reset: true})
@@ -101,7 +101,7 @@ func (s *strike) compactBehind(ctx context.Context) error {
 	if err != nil && !errors.Is(err, rpctypes.ErrCompacted) { // compactOften may have done it
 		return fmt.Errorf("compact at %d: %w", rev, err)
 	}
-	for began := time.Now(); s.bit == 0 && time.Since(began) < 5*time.Second && ctx.Err() == nil; _ = pause.For(ctx, 50*time.Millisecond) {
+	for began := time.Now(); s.bit == 0 && time.Since(began) < 5*time.Second && ctx.Err() == nil; _ = timeouts.Sleep(ctx, 50*time.Millisecond) {
 		s.bit = int64(strings.Count(x.process.Load().LogTail(1<<20), loadedAgain) - before)
 	}
 	return nil
@@ -117,7 +117,7 @@ func (w *world) compactOften(ctx context.Context) (done int64) {
 			done++
 		}
 		if err == nil || within.Err() == nil { // else that member has made us wait
-			_ = pause.For(ctx, 200*time.Millisecond)
+			_ = timeouts.Sleep(ctx, 200*time.Millisecond)
 		}
 		cancel()
 	}

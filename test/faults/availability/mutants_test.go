@@ -76,7 +76,7 @@ var planted = []mutant{
 		"internal/shim/crash/judge.go", "time.Since(s.since) < s.report.patience():", "false:",
 	}}},
 	{name: "a tree is loaded without its checksum", faults: []string{"flipped-bits"}, edits: []edit{
-		{"internal/shim/checksum/verify.go", "s.sealed && s.total != s.seal.total", "false"},
+		{"internal/storage/checksum/verify.go", "s.sealed && s.total != s.seal.total", "false"},
 		{"internal/shim/check.go", "known && theirs.Zxid != 0", "known && false"},
 	}},
 	{name: "sessions age while the disks hang", faults: []string{"etcd-hung-disks"}, edits: []edit{{

@@ -6,7 +6,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/base/pause"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
 	"github.com/hquorum/hquorum/internal/testkit/sim/recorded"
 )
 
@@ -27,7 +27,7 @@ func settle(ctx context.Context, r *recorded.Recorder, t *truth) {
 				return
 			}
 			r.Release(n)
-			_ = pause.For(ctx, 3*time.Millisecond)
+			_ = timeouts.Sleep(ctx, 3*time.Millisecond)
 		}
 	}
 }

@@ -8,7 +8,7 @@ import (
 	"net"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/base/pause"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
 	"github.com/hquorum/hquorum/internal/testkit/sim/judge"
 	"github.com/hquorum/hquorum/internal/testkit/wire"
 	"github.com/hquorum/hquorum/test/harness/peer"
@@ -77,7 +77,7 @@ func (c *client) regionServer(ctx context.Context) {
 func (c *client) register(ctx context.Context, p *process) bool {
 	host, port, _ := net.SplitHostPort(p.port.Addr().String())
 	p.path = fmt.Sprintf("%s/%s,%s,%d", rsPath, host, port, time.Now().UnixMilli())
-	for ; ctx.Err() == nil; _ = pause.For(ctx, 50*time.Millisecond) {
+	for ; ctx.Err() == nil; _ = timeouts.Sleep(ctx, 50*time.Millisecond) {
 		c.Set(func() { p.session = c.Session })
 		if p.session == 0 {
 			continue
@@ -99,7 +99,7 @@ func (c *client) live(ctx context.Context, p *process) {
 	c.w.mu.Lock()
 	c.w.processes = append(c.w.processes, p)
 	c.w.mu.Unlock()
-	for ; ; _ = pause.For(ctx, 100*time.Millisecond) {
+	for ; ; _ = timeouts.Sleep(ctx, 100*time.Millisecond) {
 		a, ok := c.CallAs(ctx, p.session, wire.Op{Code: wire.Exists, Path: p.path, Watch: true}, wire.Op{Code: wire.GetChildren2, Path: rsPath, Watch: true})
 		what, rest, ended := 0, time.Duration(0), false
 		c.Set(func() {
@@ -124,12 +124,12 @@ func (c *client) live(ctx context.Context, p *process) {
 			p.disconnects(c.w.rec.Now())
 			c.Set(func() { c.Away = true })
 			c.HangUp()
-			_ = pause.For(ctx, rest)
+			_ = timeouts.Sleep(ctx, rest)
 			c.Set(func() { c.Away = false })
 		case what < 6:
 			p.shaken++
 			c.Set(func() { c.Frozen = true })
-			_ = pause.For(ctx, rest)
+			_ = timeouts.Sleep(ctx, rest)
 			c.Set(func() { c.Frozen = false })
 		case what < 11:
 			p.reused = what == 6

@@ -12,7 +12,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/base/pause"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
 	"github.com/hquorum/hquorum/internal/testkit/sim/judge"
 	"github.com/hquorum/hquorum/internal/testkit/sim/recorded"
 	"github.com/hquorum/hquorum/internal/testkit/wire"
@@ -81,7 +81,7 @@ func (w *world) round(o Options, out *Result) error {
 		return fmt.Errorf("client %s was not served at the start", c)
 	}
 	before := w.requests()
-	_ = pause.For(w.ctx, o.Calm)
+	_ = timeouts.Sleep(w.ctx, o.Calm)
 	out.Rate = float64(w.requests()-before) / o.Calm.Seconds()
 	if out.Turns = o.Turns; !o.Turns {
 		if err := w.forwarded(out); err != nil {
@@ -180,7 +180,7 @@ func (w *world) strikes(o Options, out *Result) error {
 		if s.bit == 0 {
 			out.Invalid = name + " did not bite"
 		}
-		_ = pause.For(w.ctx, 500*time.Millisecond)
+		_ = timeouts.Sleep(w.ctx, 500*time.Millisecond)
 	}
 	return w.failure()
 }
@@ -270,7 +270,7 @@ func (w *world) farewell() {
 			left = max(left, c.Timeout)
 		}
 	}
-	_ = pause.For(w.ctx, left+late)
+	_ = timeouts.Sleep(w.ctx, left+late)
 	w.retired = w.rec.Now()
 	w.retire()
 	w.serving.Wait()

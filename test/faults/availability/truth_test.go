@@ -14,7 +14,7 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/backoff"
 
-	"github.com/hquorum/hquorum/internal/base/pause"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
 	"github.com/hquorum/hquorum/internal/testkit/sim/judge"
 	"github.com/hquorum/hquorum/internal/testkit/sim/recorded"
 )
@@ -52,7 +52,7 @@ func dial(endpoint string) (*clientv3.Client, error) {
 func (t *truth) follow(ctx context.Context, client *clientv3.Client) {
 	for ctx.Err() == nil {
 		t.watch(ctx, client)
-		_ = pause.For(ctx, 20*time.Millisecond)
+		_ = timeouts.Sleep(ctx, 20*time.Millisecond)
 	}
 }
 
@@ -134,7 +134,7 @@ func (t *truth) catchUp(ctx context.Context) error {
 	for ctx.Err() == nil {
 		rev, err := t.committed(ctx)
 		if err != nil {
-			_ = pause.For(ctx, 20*time.Millisecond)
+			_ = timeouts.Sleep(ctx, 20*time.Millisecond)
 			continue
 		}
 		for {

@@ -8,7 +8,7 @@ import (
 	"math/rand/v2"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/base/pause"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
 	"github.com/hquorum/hquorum/internal/testkit/wire"
 )
 
@@ -145,14 +145,14 @@ func (c *client) mixed(ctx context.Context, rate time.Duration) {
 			c.Drop()
 		case what < 6 && !c.w.calm():
 			c.Set(func() { c.Frozen = true })
-			_ = pause.For(ctx, freeze)
+			_ = timeouts.Sleep(ctx, freeze)
 			c.Set(func() { c.Frozen = false })
 		case what < 8 && !c.w.calm():
 			c.Abandon()
 		case what < 10 && !c.w.calm():
 			c.Ask(wire.Op{Code: wire.CloseSession})
 		}
-		_ = pause.For(ctx, rest)
+		_ = timeouts.Sleep(ctx, rest)
 	}
 }
 
@@ -182,7 +182,7 @@ func (c *client) writer(ctx context.Context, rate time.Duration) {
 			rest = time.Duration(c.Rand.Int64N(2 * int64(rate)))
 		})
 		c.Call(ctx, ops...)
-		_ = pause.For(ctx, rest)
+		_ = timeouts.Sleep(ctx, rest)
 	}
 }
 
@@ -210,7 +210,7 @@ func (c *client) watcher(ctx context.Context) {
 				wire.Op{Code: wire.GetData, Path: p + pick(c.Rand, below), Watch: true})
 		})
 		c.Call(ctx, ops...)
-		_ = pause.For(ctx, 60*time.Millisecond)
+		_ = timeouts.Sleep(ctx, 60*time.Millisecond)
 	}
 }
 
@@ -223,7 +223,7 @@ const (
 // transaction that checks the master's znode. What it writes names its session. It resigns now and then.
 func (c *client) elector(ctx context.Context, rate time.Duration) {
 	number := 0
-	for ; ctx.Err() == nil; _ = pause.For(ctx, rate) {
+	for ; ctx.Err() == nil; _ = timeouts.Sleep(ctx, rate) {
 		var mine int64
 		resign := false
 		c.Set(func() { mine, resign = c.Session, c.Rand.IntN(30) == 0 })

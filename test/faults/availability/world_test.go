@@ -11,7 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/base/pause"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
 	"github.com/hquorum/hquorum/internal/testkit/sim/recorded"
 	"github.com/hquorum/hquorum/internal/testkit/wire"
 )
@@ -130,7 +130,7 @@ func (w *world) begin() {
 // intrude tries to take other clients' sessions with wrong passwords.
 func (w *world) intrude(ctx context.Context) {
 	rng := rand.New(rand.NewPCG(1, 1))
-	for ; ctx.Err() == nil; _ = pause.For(ctx, 150*time.Millisecond) {
+	for ; ctx.Err() == nil; _ = timeouts.Sleep(ctx, 150*time.Millisecond) {
 		victim := pick(rng, w.clients)
 		var id int64
 		victim.Set(func() { id = victim.Session })
@@ -163,7 +163,7 @@ func (w *world) idle() string {
 
 // await waits for something, for as long as patience at most, and reports whether it came.
 func (w *world) await(patience time.Duration, there func() bool) bool {
-	for began := time.Now(); time.Since(began) < patience && w.ctx.Err() == nil; _ = pause.For(w.ctx, 10*time.Millisecond) {
+	for began := time.Now(); time.Since(began) < patience && w.ctx.Err() == nil; _ = timeouts.Sleep(w.ctx, 10*time.Millisecond) {
 		if there() {
 			return true
 		}

@@ -12,7 +12,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/hquorum/hquorum/internal/base/boltfile"
+	"github.com/hquorum/hquorum/internal/etcd/files"
 )
 
 // damage is a flipped bit or a truncated file.
@@ -145,7 +145,7 @@ func partsInUse(random *rand.Rand, kind string, content []byte) ([]part, error) 
 func partsOfDatabase(random *rand.Rand, content []byte) ([]part, error) {
 	type item struct{ key, end int }
 	buckets := map[string][]item{}
-	err := boltfile.Walk(content, func(bucket string, key, value []byte) error {
+	err := files.WalkBolt(content, func(bucket string, key, value []byte) error {
 		if at := cap(content) - cap(key); key != nil {
 			buckets[bucket] = append(buckets[bucket], item{at, at + len(key) + len(value)})
 		}

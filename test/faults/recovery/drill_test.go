@@ -17,7 +17,7 @@ import (
 
 	"github.com/hquorum/hquorum/internal/testkit/poll"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
-	"github.com/hquorum/hquorum/internal/zk/datadir"
+	"github.com/hquorum/hquorum/internal/zk/persistence"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
@@ -109,7 +109,7 @@ func (d *drill) step(r recipe) {
 // restart stops or kills a server, which misses some writes. It must not take that for a restore.
 func (d *drill) restart() {
 	h := d.servers[0]
-	branches := func() []string { return datadir.Abandoned(filepath.Join(h.DataDir(), "history")) }
+	branches := func() []string { return persistence.Abandoned(filepath.Join(h.DataDir(), "history")) }
 	before := branches()
 	d.each([]func(*peer.Hquorum) error{kill, stop}[d.random.IntN(2)], h)
 	d.connect(d.servers[1]).Close()

@@ -9,7 +9,7 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/base/pause"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
 	"github.com/hquorum/hquorum/internal/testkit/cachetest"
 )
 
@@ -52,7 +52,7 @@ func lockFile(ctx context.Context, path string) (release func(), err error) {
 		if err != nil || release != nil {
 			return release, err
 		}
-		if err := pause.For(ctx, 100*time.Millisecond); err != nil {
+		if err := timeouts.Sleep(ctx, 100*time.Millisecond); err != nil {
 			return nil, fmt.Errorf("wait for lock %s: %w", path, err)
 		}
 	}

@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/base/pause"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
 )
 
@@ -73,7 +73,7 @@ func StartDebian(ctx context.Context, folder string, progress Progress) (*Debian
 		if err == nil || strings.Contains(state+err.Error(), "degraded") {
 			return d, nil
 		}
-		if pause.For(ctx, 100*time.Millisecond) != nil {
+		if timeouts.Sleep(ctx, 100*time.Millisecond) != nil {
 			return nil, fmt.Errorf("systemd has not booted: %w", err)
 		}
 	}

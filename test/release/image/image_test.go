@@ -12,7 +12,7 @@ import (
 
 	"github.com/go-zookeeper/zk"
 
-	"github.com/hquorum/hquorum/internal/base/pause"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
@@ -92,7 +92,7 @@ func (c *container) healthy() {
 		if err == nil {
 			return
 		}
-		if pause.For(ctx, 200*time.Millisecond) != nil {
+		if timeouts.Sleep(ctx, 200*time.Millisecond) != nil {
 			c.Fatalf("%v: %s", err, c.podman("logs", c.name))
 		}
 	}

@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/base/pause"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
@@ -69,7 +69,7 @@ func (c child) restart(ctx context.Context) error {
 	if err := os.Remove(c.pidFile); err != nil { // the system may give that id to another process
 		return err
 	}
-	if err := pause.For(ctx, downtime); err != nil {
+	if err := timeouts.Sleep(ctx, downtime); err != nil {
 		return err
 	}
 	next, err := (*c.process).Again()

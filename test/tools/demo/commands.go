@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/hquorum/hquorum/internal/base/shell"
+	"github.com/hquorum/hquorum/internal/base/textfmt"
 )
 
 //go:embed pid.sh
@@ -23,9 +23,9 @@ func (d *demo) installCommands(ctx context.Context) error {
 		return err
 	}
 	for i, word := range words {
-		words[i] = shell.Quote(word)
+		words[i] = textfmt.ShellQuote(word)
 	}
-	log := shell.Quote(filepath.Join(d.dir, "hbase", "client.log"))
+	log := textfmt.ShellQuote(filepath.Join(d.dir, "hbase", "client.log"))
 	client := "#!/bin/sh\nexec " + strings.Join(words, " ") + ` "${@:-status}" 2>>` + log + "\n"
 	binary, err := filepath.Abs(d.binary)
 	if err != nil {

@@ -5,7 +5,7 @@ import (
 	"os"
 	"strings"
 
-	"github.com/hquorum/hquorum/internal/base/shell"
+	"github.com/hquorum/hquorum/internal/base/textfmt"
 )
 
 // step is a step of the tour. The words in quotation marks are what its command prints.
@@ -65,7 +65,7 @@ func (d *demo) printTour() error {
 	}
 	line("\nPaste this tour into another terminal, one step at a time. Begin with:")
 	checkout = strings.TrimSuffix(checkout, "/test") // after go -C test run
-	line("     cd %s; export PATH=%s:$PATH", shell.Quote(checkout), shell.Quote(d.commands()))
+	line("     cd %s; export PATH=%s:$PATH", textfmt.ShellQuote(checkout), textfmt.ShellQuote(d.commands()))
 	line("     unset HQUORUM_ZK HQUORUM_ADMIN; export %s", target)
 	for i, s := range d.steps() {
 		line("%d. %s\n     %s", i+1, s.text, s.command)

@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/shim/journal"
+	"github.com/hquorum/hquorum/internal/storage/journal"
 	"github.com/hquorum/hquorum/shim/store"
 )
 

@@ -10,7 +10,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/base/pause"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
 	"github.com/hquorum/hquorum/internal/testkit/sim/judge"
 	"github.com/hquorum/hquorum/internal/testkit/sim/rearm"
 	"github.com/hquorum/hquorum/internal/testkit/wire"
@@ -85,7 +85,7 @@ func (c *Client) Run(ctx context.Context) {
 		if !away {
 			c.connect(ctx)
 		}
-		_ = pause.For(ctx, rest)
+		_ = timeouts.Sleep(ctx, rest)
 	}
 }
 
@@ -296,7 +296,7 @@ func (c *Client) ping(ctx context.Context, conn *connection) {
 	for {
 		var beat time.Duration
 		c.Set(func() { beat = c.Beat() })
-		_ = pause.For(ctx, beat)
+		_ = timeouts.Sleep(ctx, beat)
 		if ctx.Err() != nil {
 			return
 		}

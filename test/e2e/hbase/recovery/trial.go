@@ -10,7 +10,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/hquorum/hquorum/internal/base/pause"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
@@ -43,7 +43,7 @@ func (t *trial) loseRegionServer(ctx context.Context) (r result, err error) {
 	if err := errors.Join(t.client.StartLoad(ctx, table, column), t.acknowledged(ctx, 1000)); err != nil {
 		return r, err
 	}
-	if err := pause.For(ctx, t.delay); err != nil {
+	if err := timeouts.Sleep(ctx, t.delay); err != nil {
 		return r, err
 	}
 	err = t.strike(ctx, victim, func(ctx context.Context, struck time.Time) error {
@@ -153,7 +153,7 @@ func until(ctx context.Context, what string, reached func(context.Context) (bool
 		if done(); is && err == nil {
 			return nil
 		}
-		if over := pause.For(ctx, 100*time.Millisecond); over != nil {
+		if over := timeouts.Sleep(ctx, 100*time.Millisecond); over != nil {
 			return fmt.Errorf("waited in vain for %s: %w", what, errors.Join(over, err))
 		}
 	}

@@ -12,10 +12,10 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/hquorum/hquorum/hbasemodel"
-	"github.com/hquorum/hquorum/internal/base/pause"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
 	"github.com/hquorum/hquorum/internal/hbase/shimsource"
 	"github.com/hquorum/hquorum/internal/shim"
-	"github.com/hquorum/hquorum/internal/shim/journal/journaltest"
+	"github.com/hquorum/hquorum/internal/storage/journal/journaltest"
 	"github.com/hquorum/hquorum/test/faults/election/judge"
 )
 
@@ -87,7 +87,7 @@ func Run(o Options, ground Ground) (Result, error) {
 	}
 	for began := time.Now(); a.rec.terms() < o.Terms && time.Since(began) < o.For; {
 		a.step()
-		_ = pause.For(a.ctx, time.Duration(a.rng.Int64N(int64(o.Pause))))
+		_ = timeouts.Sleep(a.ctx, time.Duration(a.rng.Int64N(int64(o.Pause))))
 	}
 	a.heal()
 	a.close()
@@ -190,7 +190,7 @@ func Observe(ctx context.Context, server *shim.Server, parent string, tell func(
 	})
 	for ctx.Err() == nil {
 		_ = source.Follow(ctx, model)
-		_ = pause.For(ctx, 10*time.Millisecond)
+		_ = timeouts.Sleep(ctx, 10*time.Millisecond)
 	}
 	return nil
 }
@@ -198,7 +198,7 @@ func Observe(ctx context.Context, server *shim.Server, parent string, tell func(
 // later does something after a while, whatever happens meanwhile.
 func (a *Arena) later(d time.Duration, f func()) {
 	a.running.Go(func() {
-		_ = pause.For(a.ctx, d)
+		_ = timeouts.Sleep(a.ctx, d)
 		f()
 	})
 }
@@ -211,14 +211,14 @@ func (a *Arena) heal() {
 		a.o.AwaitOthers()
 	}
 	a.ground.Rough(0, a.o.Latency)
-	_ = pause.For(a.ctx, 2*a.o.Timeout+a.o.TTL) // what was to end later has ended, sessions of the dead included
+	_ = timeouts.Sleep(a.ctx, 2*a.o.Timeout+a.o.TTL) // what was to end later has ended, sessions of the dead included
 	for _, h := range a.hosts {
 		h.await(a.ctx)
 	}
 	a.rec.do(func(h *judge.History, at time.Duration) { h.Healed = at })
 	a.settle()
 	if a.o.Journal {
-		_ = pause.For(a.ctx, 2*time.Second) // the store has by then what was answered
+		_ = timeouts.Sleep(a.ctx, 2*time.Second) // the store has by then what was answered
 	}
 	a.rec.do(func(h *judge.History, at time.Duration) { h.End = at })
 }
@@ -254,7 +254,7 @@ func (a *Arena) settle() {
 	same := func(a, b []string) bool { return fmt.Sprint(a) == fmt.Sprint(b) }
 	for began := time.Now(); time.Since(began) < 20*a.o.Timeout+a.o.TTL; {
 		names, ok := calm()
-		_ = pause.For(a.ctx, a.o.Timeout/10+a.o.Slack/4)
+		_ = timeouts.Sleep(a.ctx, a.o.Timeout/10+a.o.Slack/4)
 		if again, still := calm(); ok && still && same(names, again) {
 			a.rec.do(func(h *judge.History, _ time.Duration) { h.Waiting = names })
 			return
@@ -296,6 +296,6 @@ func (a *Arena) catchUp() {
 		if !behind {
 			return
 		}
-		_ = pause.For(context.Background(), 10*time.Millisecond)
+		_ = timeouts.Sleep(context.Background(), 10*time.Millisecond)
 	}
 }

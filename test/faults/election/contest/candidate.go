@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel/payload"
-	"github.com/hquorum/hquorum/internal/base/pause"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
 	"github.com/hquorum/hquorum/test/faults/election/judge"
 )
 
@@ -96,11 +96,11 @@ func (c *candidate) run(ctx context.Context) {
 		c.mu.Unlock()
 		switch c.dice(4) {
 		case 0, 1:
-			_ = pause.For(ctx, c.span(c.a.o.Timeout/20))
+			_ = timeouts.Sleep(ctx, c.span(c.a.o.Timeout/20))
 		case 2:
-			_ = pause.For(ctx, c.span(c.a.o.Timeout/2))
+			_ = timeouts.Sleep(ctx, c.span(c.a.o.Timeout/2))
 		default:
-			_ = pause.For(ctx, c.span(3*c.a.o.Timeout/2))
+			_ = timeouts.Sleep(ctx, c.span(3*c.a.o.Timeout/2))
 		}
 	}
 }

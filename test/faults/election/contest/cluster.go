@@ -16,7 +16,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/hquorum/hquorum/backend"
-	"github.com/hquorum/hquorum/internal/shim/journal"
+	"github.com/hquorum/hquorum/internal/storage/journal"
 	"github.com/hquorum/hquorum/shim/store/etcd"
 	"github.com/hquorum/hquorum/test/faults/election/judge"
 	"github.com/hquorum/hquorum/test/harness/peer"

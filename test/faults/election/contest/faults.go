@@ -7,7 +7,7 @@ import (
 
 	"github.com/go-zookeeper/zk"
 
-	"github.com/hquorum/hquorum/internal/base/pause"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
 	"github.com/hquorum/hquorum/test/faults/election/judge"
 )
 
@@ -67,7 +67,7 @@ func (a *Arena) step() {
 		a.rec.bite("shims killed")
 		a.later(a.span(a.o.Timeout), func() {
 			for a.ctx.Err() == nil && h.start(true) != nil { // the store may be between two leaders
-				_ = pause.For(a.ctx, a.o.Timeout/10)
+				_ = timeouts.Sleep(a.ctx, a.o.Timeout/10)
 			}
 		})
 	case n < 78:
@@ -126,7 +126,7 @@ func (a *Arena) depose(coup bool) {
 			&zk.CreateRequest{Path: master, Data: pick(rng, junk), Flags: zk.FlagEphemeral, Acl: zk.WorldACL(zk.PermAll)})
 		over(err == nil || err == zk.ErrNoNode)
 		if err == nil {
-			_ = pause.For(a.ctx, time.Duration(rng.Int64N(int64(a.o.Timeout/4))))
+			_ = timeouts.Sleep(a.ctx, time.Duration(rng.Int64N(int64(a.o.Timeout/4))))
 		}
 	})
 }

@@ -6,7 +6,7 @@ import (
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 
-	"github.com/hquorum/hquorum/internal/shim/journal"
+	"github.com/hquorum/hquorum/internal/storage/journal"
 	"github.com/hquorum/hquorum/test/faults/election/judge"
 )
 

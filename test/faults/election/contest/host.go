@@ -7,10 +7,10 @@ import (
 	"sync"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/base/pause"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
 	"github.com/hquorum/hquorum/internal/hbase/root"
 	"github.com/hquorum/hquorum/internal/shim"
-	"github.com/hquorum/hquorum/internal/shim/journal"
+	"github.com/hquorum/hquorum/internal/storage/journal"
 	"github.com/hquorum/hquorum/internal/testkit/sim/partition"
 	"github.com/hquorum/hquorum/shim/znode"
 )
@@ -81,7 +81,7 @@ func (p *process) run(ctx context.Context, c shim.Config, recover func() error) 
 			s, err = shim.New(ctx, c, p.store)
 		}
 		if err != nil {
-			_ = pause.For(ctx, 50*time.Millisecond)
+			_ = timeouts.Sleep(ctx, 50*time.Millisecond)
 			continue
 		}
 		p.mu.Lock()
@@ -145,7 +145,7 @@ func (h *host) await(ctx context.Context) bool {
 		if s := h.server(); s != nil && s.Health() == nil {
 			return true
 		}
-		_ = pause.For(ctx, 10*time.Millisecond)
+		_ = timeouts.Sleep(ctx, 10*time.Millisecond)
 	}
 	return false
 }

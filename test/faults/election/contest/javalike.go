@@ -12,7 +12,7 @@ import (
 	"github.com/go-zookeeper/zk"
 
 	"github.com/hquorum/hquorum/hbasemodel/payload"
-	"github.com/hquorum/hquorum/internal/base/pause"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
 	"github.com/hquorum/hquorum/test/faults/election/judge"
 )
 
@@ -115,7 +115,7 @@ func (j *javalike) over() bool { return j.b.ctx.Err() != nil || j.expired() }
 // again is of a request that is made again (RecoverableZooKeeper).
 func (j *javalike) again(err error) bool {
 	if errors.Is(err, zk.ErrConnectionClosed) || errors.Is(err, zk.ErrNoServer) {
-		_ = pause.For(j.b.ctx, 20*time.Millisecond)
+		_ = timeouts.Sleep(j.b.ctx, 20*time.Millisecond)
 		return !j.over()
 	}
 	return false

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/election"
-	"github.com/hquorum/hquorum/internal/base/pause"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
 	"github.com/hquorum/hquorum/quorum"
 	"github.com/hquorum/hquorum/test/faults/election/judge"
 )
@@ -56,7 +56,7 @@ func (b *body) work(ctx context.Context, term *election.Term, life *judge.Life) 
 	t := a.rec.win(life, term.Epoch())
 	select {
 	case <-ctx.Done():
-		_ = pause.For(b.ctx, a.o.Timeout/8+b.c.span(a.o.Timeout/8-time.Millisecond))
+		_ = timeouts.Sleep(b.ctx, a.o.Timeout/8+b.c.span(a.o.Timeout/8-time.Millisecond))
 	case <-b.orders:
 	}
 	if why := term.Reason(); why != nil {

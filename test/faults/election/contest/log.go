@@ -3,7 +3,7 @@ package contest
 import (
 	"strings"
 
-	stored "github.com/hquorum/hquorum/internal/shim/record"
+	stored "github.com/hquorum/hquorum/internal/storage/record"
 	"github.com/hquorum/hquorum/test/faults/election/judge"
 )
 

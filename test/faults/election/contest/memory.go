@@ -9,16 +9,16 @@ import (
 	"go.etcd.io/etcd/api/v3/mvccpb"
 	clientv3 "go.etcd.io/etcd/client/v3"
 
-	"github.com/hquorum/hquorum/internal/shim/journal"
-	"github.com/hquorum/hquorum/internal/shim/mem"
+	"github.com/hquorum/hquorum/internal/storage/journal"
+	"github.com/hquorum/hquorum/internal/storage/memstore"
 	"github.com/hquorum/hquorum/test/faults/election/judge"
 	"github.com/hquorum/hquorum/test/faults/election/memetcd"
 )
 
-// Memory is a mem.Server as the ground of one contest, in a bubble of
+// Memory is a memstore.Server as the ground of one contest, in a bubble of
 // testing/synctest.
 type Memory struct {
-	server *mem.Server
+	server *memstore.Server
 	etcd   *memetcd.Etcd
 
 	mu      sync.Mutex
@@ -31,7 +31,7 @@ var _ Ground = (*Memory)(nil)
 
 // NewMemory returns an empty store.
 func NewMemory(seed uint64) *Memory {
-	server := mem.NewServer(mem.Options{MinTTL: 2 * time.Second})
+	server := memstore.NewServer(memstore.Options{MinTTL: 2 * time.Second})
 	return &Memory{server: server, etcd: memetcd.New(server), rng: rand.New(rand.NewPCG(seed, 2)), latency: time.Millisecond}
 }
 
@@ -48,19 +48,19 @@ func (m *Memory) Etcd(ctx context.Context, rough bool) (*clientv3.Client, error)
 	return m.etcd.Client(ctx, m.hook(rough)), nil
 }
 
-func (m *Memory) hook(rough bool) mem.Hook {
-	return func(c mem.Call) mem.Fault {
+func (m *Memory) hook(rough bool) memstore.Hook {
+	return func(c memstore.Call) memstore.Fault {
 		m.mu.Lock()
 		defer m.mu.Unlock()
 		most := int64(m.latency) + 1
-		f := mem.Fault{Before: time.Duration(m.rng.Int64N(most)), After: time.Duration(m.rng.Int64N(most))}
+		f := memstore.Fault{Before: time.Duration(m.rng.Int64N(most)), After: time.Duration(m.rng.Int64N(most))}
 		bad := rough && m.rng.IntN(1000) < m.chance
 		switch {
 		case !bad:
-		case c.Method == mem.Emit:
-			f.Outcome = mem.Unavailable
+		case c.Method == memstore.Emit:
+			f.Outcome = memstore.Unavailable
 		default:
-			f.Outcome = []mem.Outcome{mem.Unavailable, mem.LostRequest, mem.LostAnswer, mem.Late}[m.rng.IntN(4)]
+			f.Outcome = []memstore.Outcome{memstore.Unavailable, memstore.LostRequest, memstore.LostAnswer, memstore.Late}[m.rng.IntN(4)]
 			f.Delay = time.Duration(m.rng.Int64N(int64(time.Second)))
 		}
 		return f

@@ -9,7 +9,7 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/hquorum/hquorum/election"
-	"github.com/hquorum/hquorum/internal/base/pause"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
 	"github.com/hquorum/hquorum/quorum"
 	"github.com/hquorum/hquorum/test/faults/election/judge"
 )
@@ -159,7 +159,7 @@ func (b *body) write(term *election.Term, own *clientv3.Client) {
 			}
 			for late := range 6 {
 				b.writeOne(etcd, term.Epoch(), fence, fmt.Sprintf("%s%d", key, n+late))
-				_ = pause.For(a.ctx, rest*time.Duration(late+1))
+				_ = timeouts.Sleep(a.ctx, rest*time.Duration(late+1))
 			}
 		})
 	}

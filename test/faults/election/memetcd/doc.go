@@ -1,4 +1,4 @@
-// Package memetcd gives a mem.Server the face of etcd's own client, so that what
+// Package memetcd gives a memstore.Server the face of etcd's own client, so that what
 // takes an etcd client (election, concurrency.Election) can be tested together
 // with shims on the same store, in the fake time of testing/synctest, and with the
 // faults that the store's hooks inject.

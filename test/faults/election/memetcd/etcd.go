@@ -14,7 +14,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
-	"github.com/hquorum/hquorum/internal/shim/mem"
+	"github.com/hquorum/hquorum/internal/storage/memstore"
 	"github.com/hquorum/hquorum/shim/store"
 )
 
@@ -24,10 +24,10 @@ type Revision struct {
 	Events []*mvccpb.Event
 }
 
-// Etcd is a mem.Server as etcd.
+// Etcd is a memstore.Server as etcd.
 type Etcd struct {
-	server  *mem.Server
-	store   *mem.Store // that follow watches
+	server  *memstore.Server
+	store   *memstore.Store // that follow watches
 	cancel  context.CancelFunc
 	running sync.WaitGroup
 	granted atomic.Int64 // the id of the last lease
@@ -41,7 +41,7 @@ type Etcd struct {
 }
 
 // New follows server, which must be new.
-func New(server *mem.Server) *Etcd {
+func New(server *memstore.Server) *Etcd {
 	e := &Etcd{server: server, store: server.Open("", nil), rev: 1, items: map[string]*mvccpb.KeyValue{}, grown: make(chan struct{})}
 	ctx, cancel := context.WithCancel(context.Background())
 	e.cancel = cancel
@@ -152,7 +152,7 @@ func (e *Etcd) await(ctx context.Context, rev int64) error {
 
 // Client is a client of the Etcd whose calls end as hook says; a watch asks it
 // about each delivery, as mem.Emit. It lives as long as ctx.
-func (e *Etcd) Client(ctx context.Context, hook mem.Hook) *clientv3.Client {
+func (e *Etcd) Client(ctx context.Context, hook memstore.Hook) *clientv3.Client {
 	st := e.server.Open("", hook)
 	c := clientv3.NewCtxClient(ctx)
 	c.KV = clientv3.NewKVFromKVClient(&kv{etcd: e, store: st}, nil)

@@ -12,7 +12,7 @@ import (
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	"google.golang.org/grpc"
 
-	"github.com/hquorum/hquorum/internal/shim/mem"
+	"github.com/hquorum/hquorum/internal/storage/memstore"
 	"github.com/hquorum/hquorum/shim/store"
 )
 
@@ -25,7 +25,7 @@ var errUnsupported = errors.New("memetcd: not supported")
 type kv struct {
 	pb.KVClient // nil: what is not below is not there
 	etcd        *Etcd
-	store       *mem.Store
+	store       *memstore.Store
 }
 
 var _ pb.KVClient = (*kv)(nil)

@@ -6,7 +6,7 @@ import (
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 
-	"github.com/hquorum/hquorum/internal/shim/mem"
+	"github.com/hquorum/hquorum/internal/storage/memstore"
 	"github.com/hquorum/hquorum/shim/store"
 )
 
@@ -14,7 +14,7 @@ import (
 type lease struct {
 	clientv3.Lease // nil: the other methods are not implemented
 	etcd           *Etcd
-	store          *mem.Store
+	store          *memstore.Store
 }
 
 // Grant implements clientv3.Lease.

@@ -11,14 +11,14 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.etcd.io/etcd/client/v3/concurrency"
 
-	"github.com/hquorum/hquorum/internal/shim/mem"
+	"github.com/hquorum/hquorum/internal/storage/memstore"
 	"github.com/hquorum/hquorum/test/faults/election/memetcd"
 )
 
 // bubble gives test an Etcd with two leases, and a client.
-func bubble(t *testing.T, test func(ctx context.Context, server *mem.Server, e *memetcd.Etcd, c *clientv3.Client)) {
+func bubble(t *testing.T, test func(ctx context.Context, server *memstore.Server, e *memetcd.Etcd, c *clientv3.Client)) {
 	synctest.Test(t, func(t *testing.T) {
-		server := mem.NewServer(mem.Options{})
+		server := memstore.NewServer(memstore.Options{})
 		e := memetcd.New(server)
 		ctx, cancel := context.WithCancel(t.Context())
 		defer func() { cancel(); e.Close() }()
@@ -35,7 +35,7 @@ func bubble(t *testing.T, test func(ctx context.Context, server *mem.Server, e *
 // TestElection: etcd's own election works on it: who comes second waits for the end
 // of the first one's lease.
 func TestElection(t *testing.T) {
-	bubble(t, func(ctx context.Context, server *mem.Server, _ *memetcd.Etcd, c *clientv3.Client) {
+	bubble(t, func(ctx context.Context, server *memstore.Server, _ *memetcd.Etcd, c *clientv3.Client) {
 		campaign := func(lease clientv3.LeaseID) *concurrency.Election {
 			s, err := concurrency.NewSession(c, concurrency.WithLease(lease), concurrency.WithContext(ctx))
 			if err != nil {
@@ -70,7 +70,7 @@ func TestElection(t *testing.T) {
 // TestCompares: what a Txn compares, of a key that was written twice and of one
 // that is not there.
 func TestCompares(t *testing.T) {
-	bubble(t, func(ctx context.Context, _ *mem.Server, _ *memetcd.Etcd, c *clientv3.Client) {
+	bubble(t, func(ctx context.Context, _ *memstore.Server, _ *memetcd.Etcd, c *clientv3.Client) {
 		for _, lease := range []clientv3.LeaseID{1, 2} {
 			if _, err := c.Put(ctx, "k", "v", clientv3.WithLease(lease)); err != nil {
 				t.Fatal(err)
@@ -106,7 +106,7 @@ func TestCompares(t *testing.T) {
 
 // TestLeases: one lives as long as it is renewed, and its keys go with it.
 func TestLeases(t *testing.T) {
-	bubble(t, func(ctx context.Context, _ *mem.Server, _ *memetcd.Etcd, c *clientv3.Client) {
+	bubble(t, func(ctx context.Context, _ *memstore.Server, _ *memetcd.Etcd, c *clientv3.Client) {
 		lease, err := c.Grant(ctx, 10)
 		if err != nil {
 			t.Fatal(err)
@@ -143,7 +143,7 @@ func TestLeases(t *testing.T) {
 }
 
 func TestErrors(t *testing.T) {
-	bubble(t, func(ctx context.Context, server *mem.Server, e *memetcd.Etcd, c *clientv3.Client) {
+	bubble(t, func(ctx context.Context, server *memstore.Server, e *memetcd.Etcd, c *clientv3.Client) {
 		if _, err := c.Put(ctx, "k", "v", clientv3.WithLease(99)); !errors.Is(err, rpctypes.ErrLeaseNotFound) {
 			t.Errorf("lease: %v", err)
 		}

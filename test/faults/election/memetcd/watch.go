@@ -7,7 +7,7 @@ import (
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	clientv3 "go.etcd.io/etcd/client/v3"
 
-	"github.com/hquorum/hquorum/internal/shim/mem"
+	"github.com/hquorum/hquorum/internal/storage/memstore"
 	"github.com/hquorum/hquorum/shim/store"
 )
 
@@ -15,7 +15,7 @@ import (
 // them by itself.
 type watcher struct {
 	etcd *Etcd
-	hook mem.Hook
+	hook memstore.Hook
 }
 
 // Watch implements clientv3.Watcher.
@@ -37,7 +37,7 @@ func (w *watcher) run(ctx context.Context, op clientv3.Op, next int64, out chan<
 	send := func(r clientv3.WatchResponse) bool {
 		if w.hook != nil {
 			select {
-			case <-time.After(w.hook(mem.Call{Method: mem.Emit, Rev: store.Revision(r.Header.GetRevision())}).Before):
+			case <-time.After(w.hook(memstore.Call{Method: memstore.Emit, Rev: store.Revision(r.Header.GetRevision())}).Before):
 			case <-ctx.Done():
 				return false
 			}

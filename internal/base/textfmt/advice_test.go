@@ -1,0 +1,33 @@
+package textfmt
+
+import (
+	"errors"
+	"testing"
+)
+
+func TestFields(t *testing.T) {
+	for text, want := range map[string]string{
+		"start it or check --etcd-endpoints":           "start it or check Endpoints",
+		"check --etcd-user and --etcd-password-file":   "check User and PasswordFile",
+		"run `hquorum snapshot save --data-dir /a`":    "run `hquorum snapshot save --data-dir /a`",
+		"start etcd with --max-txn-ops=128":            "start etcd with --max-txn-ops=128",
+		"/tmp/a--name is not empty (check its --name)": "/tmp/a--name is not empty (check its Member.Name)",
+	} {
+		cause := errors.New(text)
+		if got := FlagsAsFields(cause); got.Error() != want || !errors.Is(got, cause) {
+			t.Errorf("Fields(%q) = %q; want %q, with the same cause", text, got, want)
+		}
+	}
+}
+
+func TestOnlyTheCommandIsToldOfFlags(t *testing.T) {
+	const text = "raise --etcd-quota, or run `hquorum rs --dead`"
+	if got, want := ServeFlags(text), "raise `hquorum serve --etcd-quota`, or run `hquorum rs --dead`"; got != want {
+		t.Errorf("in a program, Serve() = %q; want %q", got, want)
+	}
+	AdviseFlags()
+	defer command.Store(false)
+	if got := ServeFlags(text); got != text {
+		t.Errorf("in the command, Serve() = %q; want %q", got, text)
+	}
+}

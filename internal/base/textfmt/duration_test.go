@@ -1,0 +1,32 @@
+package textfmt_test
+
+import (
+	"testing"
+	"time"
+
+	"github.com/hquorum/hquorum/internal/base/textfmt"
+)
+
+func TestText(t *testing.T) {
+	for _, c := range []struct {
+		d    time.Duration
+		want string
+	}{
+		{0, "0 ms"},
+		{999 * time.Millisecond, "999 ms"},
+		{-time.Second, "1 s"},
+		{12399 * time.Millisecond, "12.3 s"},
+		{90 * time.Second, "90 s"},
+		{2*time.Minute - time.Millisecond, "1 min 59 s"},
+		{2 * time.Minute, "2 min"},
+		{2*time.Minute + 5*time.Second, "2 min 5 s"},
+		{time.Hour - time.Second, "59 min 59 s"},
+		{24*time.Hour - time.Second, "23 h 59 min"},
+		{24*time.Hour + 59*time.Minute, "1 d"},
+		{75 * time.Hour, "3 d 3 h"},
+	} {
+		if got := textfmt.Duration(c.d); got != c.want {
+			t.Errorf("%v: %q, want %q", c.d, got, c.want)
+		}
+	}
+}

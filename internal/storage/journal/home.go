@@ -1,0 +1,190 @@
+package journal
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"syscall"
+
+	"github.com/rs/zerolog"
+
+	"github.com/hquorum/hquorum/internal/base/disk"
+	"github.com/hquorum/hquorum/internal/storage/fault"
+	"github.com/hquorum/hquorum/internal/storage/record"
+	"github.com/hquorum/hquorum/shim/store"
+)
+
+// Link is the journal's name in the data directory. It is a directory, or a symbolic link into
+// Home.Place.
+const Link = "journal"
+
+// Dir returns the directory that holds the journal of the data directory dataDir.
+func Dir(dataDir string) string { return realPath(filepath.Join(dataDir, Link)) }
+
+// HomeStore is what Recover writes to.
+type HomeStore interface {
+	Store
+	io.Closer
+}
+
+// Home is where a server keeps its journal.
+type Home struct {
+	DataDir string
+	Place   string // a directory for the journal outside of DataDir, or ""
+	// Crashed is told of a write that has failed.
+	Crashed func(fault.Crash)
+	Log     zerolog.Logger
+
+	damaged bool // the files must be blanked before they are used
+	opened  []journalFiles
+}
+
+// Recover writes to the store the records that a killed server left in its journal. open returns the store at a prefix.
+// Call it once, before Open.
+func (h *Home) Recover(ctx context.Context, open func(prefix string) (HomeStore, error)) (err error) {
+	h.damaged, err = h.recover(ctx, open)
+	return err
+}
+
+// Close closes the files of the journals that Open has returned.
+func (h *Home) Close() {
+	for _, files := range h.opened {
+		files.close()
+	}
+}
+
+// recover reports whether the journal is missing or unusable. If etcd needed its records, loading the tree then fails
+// with record.ErrJournal.
+func (h *Home) recover(ctx context.Context, open func(string) (HomeStore, error)) (damaged bool, err error) {
+	dir := filepath.Join(h.DataDir, Link)
+	files, err := openJournal(dir, os.O_RDONLY)
+	if errors.Is(err, fs.ErrNotExist) {
+		return true, nil
+	}
+	prefix := ""
+	if err == nil {
+		defer files.close()
+		prefix, err = PrefixOf(files.all())
+	}
+	if err != nil || prefix == "" {
+		if err != nil {
+			h.Log.Error().Err(err).Str("journal", realPath(dir)).Msg("the journal cannot be read")
+		}
+		return true, nil
+	}
+	st, err := open(prefix)
+	if err != nil {
+		return false, err
+	}
+	defer st.Close()
+	n, err := Recover(ctx, files.all(), st)
+	if errors.Is(err, ErrDamaged) || errors.Is(err, record.ErrJournal) {
+		h.Log.Error().Err(err).Str("journal", realPath(dir)).Msg("the journal cannot be used")
+		return true, nil
+	}
+	if errors.Is(err, record.ErrDamaged) { // loading the tree finds this, too, and gives advice
+		return false, nil
+	}
+	if errors.Is(err, record.ErrCorrupt) {
+		return false, fault.Crash{Reason: err.Error()}.Advise(h.DataDir)
+	}
+	if n > 0 {
+		h.Log.Info().Int("writes", n).Msg("the last writes in the journal have reached etcd")
+	}
+	return false, err
+}
+
+// CheckHome returns the reason why Recover would fail to recover the last writes in a data directory, or nil. meta and head
+// are the values of those keys in the store.
+func CheckHome(dataDir string, meta, head []byte) error {
+	if !InUse(meta) {
+		return nil
+	}
+	files, err := openJournal(filepath.Join(dataDir, Link), os.O_RDONLY)
+	if err == nil {
+		err = Check(files.all(), meta, head)
+		files.close()
+	}
+	switch {
+	case errors.Is(err, record.ErrJournal):
+		return fmt.Errorf("%w: %s: %w", fault.ErrDir, Dir(dataDir), err)
+	case err != nil:
+		return fmt.Errorf("%w: %s: %w; %w", fault.ErrDir, Dir(dataDir), err, record.ErrJournal)
+	}
+	return nil
+}
+
+// realPath returns the target of a symbolic link. It returns any other path unchanged.
+func realPath(path string) string {
+	if target, err := os.Readlink(path); err == nil {
+		return target
+	}
+	return path
+}
+
+// Open returns the journal for the keys under prefix.
+func (h *Home) Open(prefix string) store.Journal {
+	return New(func() ([2]File, error) {
+		files, err := h.makeFiles()
+		if err != nil {
+			return [2]File{}, disk.Explain(err)
+		}
+		for _, f := range files {
+			f.crashed = h.Crashed
+		}
+		h.opened = append(h.opened, files)
+		return files.all(), nil
+	}, prefix)
+}
+
+// makeFiles opens the journal's files for writing.
+func (h *Home) makeFiles() (journalFiles, error) {
+	dir := filepath.Join(h.DataDir, Link)
+	if err := placeJournal(dir, h.Place); err != nil {
+		return journalFiles{}, err
+	}
+	files, err := openJournal(realPath(dir), os.O_CREATE|os.O_RDWR|syscall.O_DSYNC)
+	if err != nil {
+		return files, err
+	}
+	if err := files.prepare(h.damaged); err != nil {
+		files.close()
+		return files, err
+	}
+	return files, errors.Join(disk.SyncDir(dir), disk.SyncDir(h.DataDir))
+}
+
+// placeJournal creates the journal's directory dir. If place is not empty, dir becomes a link to a private
+// subdirectory of place. An old journal may be deleted, because etcd has all its records.
+func placeJournal(dir, place string) error {
+	was, err := os.Readlink(dir)
+	linked := err == nil
+	if place != "" {
+		if place, err = filepath.Abs(place); err != nil {
+			return err
+		}
+	}
+	if linked && place != "" && filepath.Dir(was) == place {
+		return disk.MakeDir(was)
+	}
+	if linked || place != "" {
+		if err := os.RemoveAll(dir); err != nil {
+			return err
+		}
+	}
+	if place == "" {
+		return os.MkdirAll(dir, 0o700)
+	}
+	if err := disk.MakeDir(place); err != nil {
+		return err
+	}
+	own, err := os.MkdirTemp(place, "hquorum-journal-*")
+	if err != nil {
+		return err
+	}
+	return errors.Join(disk.SyncDir(place), os.Symlink(own, dir))
+}

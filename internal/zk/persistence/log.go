@@ -1,0 +1,144 @@
+package persistence
+
+import (
+	"bufio"
+	"bytes"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"hash/adler32"
+	"io"
+	"os"
+
+	"github.com/hquorum/hquorum/internal/zk/datatree"
+	"github.com/hquorum/hquorum/internal/zk/jute"
+	"github.com/hquorum/hquorum/shim/znode"
+)
+
+const (
+	logMagic   = 0x5a4b4c47 // ZKLG
+	endOfEntry = 'B'
+	// bufferBytes is small, because a search by time reads only the first transaction of many logs.
+	bufferBytes = 64 << 10
+)
+
+// logFile is a log that may still grow.
+type logFile struct {
+	file
+	in     *os.File
+	at     int64      // offset of the next entry
+	count  int        // number of entries read
+	before znode.Zxid // the predecessor of the first transaction; 0 if the log does not record it
+}
+
+func openLog(f file) (*logFile, error) {
+	in, err := os.Open(f.path)
+	return &logFile{file: f, in: in}, err
+}
+
+// readLog calls each for the transactions of a log. For the first one, before is its predecessor if the log
+// records it; otherwise before is 0. Only an incomplete transaction may follow the last one: more is an error.
+func readLog(f file, each func(txn *datatree.Txn, before znode.Zxid) error) error {
+	return scanLog(f, decodeCopy, each)
+}
+
+// decoder decodes an entry of a log. The next entry overwrites it.
+type decoder func(entry []byte) (*datatree.Txn, error)
+
+// decodeCopy is the decoder for transactions that may be kept.
+func decodeCopy(entry []byte) (*datatree.Txn, error) { return datatree.Decode(bytes.Clone(entry)) }
+
+// decodeInPlace returns a decoder whose result is valid until the next entry is read.
+func decodeInPlace(selects datatree.Selector) decoder {
+	txn := &datatree.Txn{}
+	return func(entry []byte) (*datatree.Txn, error) { return txn, txn.Decode(entry, selects) }
+}
+
+// scanLog is readLog with a decoder.
+func scanLog(f file, decode decoder, each func(txn *datatree.Txn, before znode.Zxid) error) error {
+	if !f.moment.IsZero() {
+		return each(&datatree.Txn{Zxid: f.zxid, Time: f.moment.UnixMilli()}, 0)
+	}
+	l, err := openLog(f)
+	if err != nil {
+		return err
+	}
+	defer l.in.Close()
+	err = l.read(decode, func(txn *datatree.Txn) error {
+		before := l.before
+		l.before = 0
+		return each(txn, before)
+	})
+	if err != nil {
+		return err
+	}
+	return l.checkRest()
+}
+
+const (
+	logHeaderBytes    = 16 // magic, version and id
+	entryFramingBytes = 13 // checksum, length and end marker
+)
+
+// read calls each for the transactions that have not been read yet. The last one may be incomplete, which is
+// not an error: the server is still writing it, or stopped while writing it and never acknowledged it.
+func (l *logFile) read(decode decoder, each func(*datatree.Txn) error) error {
+	if _, err := l.in.Seek(l.at, io.SeekStart); err != nil {
+		return err
+	}
+	buffered := bufio.NewReaderSize(l.in, bufferBytes)
+	r := jute.NewReader(buffered)
+	if l.at == 0 {
+		magic := r.Int()
+		r.Int()
+		l.before = znode.Zxid(r.Long())
+		switch {
+		case isEOF(r.Err()):
+			return nil // the file was created, but has no header yet
+		case r.Err() == nil && magic != logMagic:
+			return fmt.Errorf("%s: %w: it is not a transaction log", l.path, datatree.ErrDamaged)
+		}
+		l.at = logHeaderBytes
+	}
+	for {
+		sum, entry, end := nextEntry(buffered, r)
+		switch {
+		case r.Err() == nil && sum == 0 && len(entry) == 0, errors.Is(r.Err(), io.EOF):
+			return nil
+		case r.Err() != nil && !isEOF(r.Err()) && !errors.Is(r.Err(), jute.ErrNegative):
+			return fmt.Errorf("%s: %w", l.path, r.Err())
+		case r.Err() != nil || end != endOfEntry:
+			return l.checkRest()
+		case sum != int64(adler32.Checksum(entry)):
+			return l.damaged()
+		}
+		txn, err := decode(entry)
+		if err == nil {
+			err = each(txn)
+		}
+		if err != nil {
+			return fmt.Errorf("%s: %w", l.path, err)
+		}
+		l.at += entryFramingBytes + int64(len(entry))
+		l.count++
+	}
+}
+
+// nextEntry reads an entry with r, which reads from in. It does not copy one that is in the buffer.
+func nextEntry(in *bufio.Reader, r *jute.Reader) (sum int64, entry []byte, end byte) {
+	if b, _ := in.Peek(in.Buffered()); len(b) >= entryFramingBytes && r.Err() == nil {
+		if size := int64(binary.BigEndian.Uint32(b[8:])); size <= int64(len(b)-entryFramingBytes) {
+			_, _ = in.Discard(entryFramingBytes + int(size)) // it is buffered
+			last := entryHeaderBytes + size
+			return int64(binary.BigEndian.Uint64(b)), b[entryHeaderBytes:last], b[last]
+		}
+	}
+	return r.Long(), r.Buffer(), r.Byte()
+}
+
+func (l *logFile) damaged() error {
+	return fmt.Errorf("%s: %w: transaction %d of this file", l.path, datatree.ErrDamaged, l.count+1)
+}
+
+// isEOF reports whether err means that the file has ended.
+func isEOF(err error) bool { return errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) }

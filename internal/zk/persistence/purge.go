@@ -1,0 +1,98 @@
+package persistence
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+)
+
+// Purge deletes the oldest snapshot, and the logs that no other snapshot needs, as long as the files together
+// exceed size bytes or are needed only for times older than age. Abandoned files go first. It always keeps the newest
+// snapshot.
+func Purge(dir string, age time.Duration, size int64) error {
+	removeLeftovers(dir)
+	var all []span
+	for _, where := range append(Abandoned(dir), versionOf(dir)) {
+		spans, err := spansIn(where)
+		if err != nil {
+			return err
+		}
+		all = append(all, spans...)
+	}
+	var whole int64
+	for _, s := range all {
+		whole += s.size
+	}
+	for oldest := time.Now().Add(-age); len(all) > 1 && (whole > size || all[0].endsBefore(oldest)); all = all[1:] {
+		for _, path := range all[0].paths {
+			if err := os.RemoveAll(path); err != nil {
+				return err
+			}
+		}
+		whole -= all[0].size
+	}
+	return nil
+}
+
+// removeLeftovers deletes the temporary files that a crash has left.
+func removeLeftovers(dir string) {
+	for _, where := range []string{dir, versionOf(dir)} {
+		entries, _ := os.ReadDir(where) // Purge reports a directory that cannot be read
+		for _, e := range entries {
+			path := filepath.Join(where, e.Name())
+			if strings.HasSuffix(path, ".part") && time.Since(modTime(path)) > time.Hour {
+				_ = os.Remove(path)
+			}
+		}
+	}
+}
+
+// span is a snapshot with the logs that no later snapshot needs.
+type span struct {
+	paths   []string
+	size    int64
+	written time.Time        // when its files were last written
+	next    func() time.Time // when the next span in its directory begins; nil if there is none
+}
+
+// endsBefore reports whether the span shows nothing from a time on. The server may have been down until the next one.
+func (s span) endsBefore(t time.Time) bool {
+	return s.written.Before(t) || s.next != nil && s.next().Before(t)
+}
+
+// spansIn returns the spans of a directory, oldest first. The last one includes the directory itself.
+func spansIn(where string) (all []span, err error) {
+	snapshots, err := list(where, snapshotPrefix)
+	logs, failed := list(where, logPrefix)
+	for ; len(snapshots) > 1; snapshots = snapshots[1:] {
+		files, next := []file{snapshots[0]}, snapshots[1]
+		later := logs
+		// The oldest log goes if it ends before the next snapshot, and is not that snapshot's own.
+		for len(logs) > 1 && logs[1].zxid <= next.zxid+1 && logs[0].zxid < next.zxid {
+			files, logs = append(files, logs[0]), logs[1:]
+		}
+		s := spanOf(files)
+		s.next = func() time.Time { return timeOf(later, next) }
+		all = append(all, s)
+	}
+	last := spanOf(slices.Concat(snapshots, logs))
+	last.paths = []string{where}
+	return append(all, last), errors.Join(err, failed)
+}
+
+func spanOf(files []file) (s span) {
+	for _, f := range files {
+		info, err := os.Stat(f.path)
+		if err != nil { // somebody has deleted it
+			continue
+		}
+		s.paths, s.size = append(s.paths, f.path), s.size+info.Size()
+		if info.ModTime().After(s.written) {
+			s.written = info.ModTime()
+		}
+	}
+	return s
+}

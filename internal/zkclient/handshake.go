@@ -1,0 +1,172 @@
+package zkclient
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"os"
+	"sync/atomic"
+	"time"
+
+	"github.com/hquorum/hquorum/access"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
+	"github.com/hquorum/hquorum/internal/zk/hosts"
+	"github.com/hquorum/hquorum/internal/zk/jute"
+	"github.com/hquorum/hquorum/internal/zk/proto"
+)
+
+const (
+	// maxReplyBytes limits the size of a server's reply.
+	maxReplyBytes = 64 << 20
+	// firstTurn is how long the first server may take to resume a session while another one waits.
+	firstTurn = 3 * time.Second
+)
+
+// handshake creates or resumes a session, on one of the servers that a search connects to.
+type handshake struct {
+	session *Session
+	request proto.ConnectRequest
+	timeout time.Duration // of the session
+	winner  atomic.Pointer[welcomed]
+
+	turn    chan time.Duration // holds the length of the next turn, unless a server has the turn
+	waiting chan struct{}      // those who wait for the turn send here
+}
+
+// welcomed is a connection on which a server has answered.
+type welcomed struct {
+	proto.ConnectResponse
+	server hosts.Server
+	socket net.Conn
+}
+
+// newHandshake prepares the next handshake. s.mu is held.
+func (s *Session) newHandshake() *handshake {
+	h := &handshake{
+		session: s, timeout: cmp.Or(s.granted, s.o.Timeout),
+		turn: make(chan time.Duration, 1), waiting: make(chan struct{}),
+		request: proto.ConnectRequest{
+			LastZxidSeen: s.lastZxid, Timeout: int32(s.o.Timeout.Milliseconds()), SessionID: s.id,
+			Password: s.password, HasReadOnly: true,
+		},
+	}
+	h.turn <- min(firstTurn, h.timeout/3)
+	return h
+}
+
+func (h *handshake) greet(ctx context.Context, server hosts.Server, socket net.Conn) error {
+	w := &welcomed{server: server, socket: socket}
+	if h.request.SessionID == 0 {
+		return h.create(ctx, w)
+	}
+	return h.resume(ctx, w)
+}
+
+// create asks for a new session. Several servers may be asked at once, and the first to answer wins. The other answers
+// are awaited in the background, so that their sessions can be closed.
+func (h *handshake) create(ctx context.Context, w *welcomed) error {
+	answered, decided := make(chan error), make(chan struct{})
+	defer close(decided)
+	h.session.running.Go(func() {
+		err := h.exchange(h.session.ctx, w)
+		select {
+		case answered <- err:
+			<-decided
+		case <-decided:
+		}
+		if err == nil && h.winner.Load() != w {
+			w.closeSession()
+		}
+	})
+	select {
+	case err := <-answered:
+		if err == nil {
+			h.winner.CompareAndSwap(nil, w)
+		}
+		return err
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}
+
+// resume moves the session to a server. The servers take turns, because a second move would undo the first. A silent
+// server loses its turn only to one that waits, and the next turn is longer, in case all are slow.
+func (h *handshake) resume(ctx context.Context, w *welcomed) error {
+	var length time.Duration
+	for length == 0 {
+		select {
+		case length = <-h.turn:
+		case h.waiting <- struct{}{}:
+		case <-ctx.Done():
+			_ = w.socket.Close()
+			return ctx.Err()
+		}
+	}
+	turn, end := context.WithCancel(ctx)
+	defer end()
+	h.session.running.Go(func() {
+		defer end()
+		_ = timeouts.Sleep(turn, length) // the select notices an early end
+		select {
+		case <-h.waiting:
+		case <-turn.Done():
+		}
+	})
+	err := h.exchange(turn, w)
+	switch {
+	case err == nil:
+		h.winner.Store(w)
+	case errors.Is(err, hosts.ErrSilent):
+		h.turn <- h.timeout / 3
+	default:
+		h.turn <- length
+	}
+	return err
+}
+
+// exchange sends the request and reads the answer. If that fails, it closes the socket.
+func (h *handshake) exchange(ctx context.Context, w *welcomed) error {
+	_ = w.socket.SetDeadline(time.Now().Add(readTimeout(h.timeout))) // if this fails, the write does too
+	keep := context.AfterFunc(ctx, func() { _ = w.socket.Close() })
+	err := w.ask(h.request)
+	kept := keep()
+	if kept && err == nil {
+		h.session.oldGreeting.Store(!w.HasReadOnly)
+		return nil
+	}
+	_ = w.socket.Close()
+	switch {
+	case !kept, errors.Is(err, os.ErrDeadlineExceeded):
+		return hosts.ErrSilent
+	case errors.As(err, new(*access.Error)):
+		return err
+	case errors.Is(err, io.EOF), errors.Is(err, io.ErrClosedPipe), errors.As(err, new(*net.OpError)):
+		return hosts.ErrHungUp
+	}
+	return fmt.Errorf("greeting the server: %w", err)
+}
+
+func (w *welcomed) ask(request proto.ConnectRequest) error {
+	frame, mark := proto.BeginFrame(nil)
+	if _, err := w.socket.Write(proto.EndFrame(request.Append(frame), mark)); err != nil {
+		return err
+	}
+	body, err := proto.ReadFrame(w.socket, maxReplyBytes)
+	if err != nil {
+		return err
+	}
+	cursor := jute.NewCursor(body)
+	w.Decode(&cursor)
+	return cursor.Err()
+}
+
+// closeSession ends a surplus session. If that fails, the session expires.
+func (w *welcomed) closeSession() {
+	_ = w.socket.SetDeadline(time.Now().Add(closeTimeout))
+	_, _ = w.socket.Write(encode(maxXid, proto.OpCloseSession, nil))
+	_, _ = proto.ReadFrame(w.socket, maxReplyBytes)
+	_ = w.socket.Close()
+}
