@@ -15,8 +15,8 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/hbaserpc"
 	"github.com/hquorum/hquorum/internal/hbase/root"
-	"github.com/hquorum/hquorum/internal/shim"
 	"github.com/hquorum/hquorum/internal/testkit/fakehbase"
+	"github.com/hquorum/hquorum/internal/zkserver"
 	"github.com/hquorum/hquorum/quorum"
 	"github.com/hquorum/hquorum/shim/store/mem"
 	"github.com/hquorum/hquorum/shim/znode"
@@ -36,7 +36,7 @@ type Cluster struct {
 	t       T
 	ctx     context.Context // ends with the test
 	running sync.WaitGroup
-	server  *shim.Server
+	server  *zkserver.Server
 	address string
 	session *quorum.Session // writes the persistent znodes
 	hbase   *fakehbase.HBase
@@ -87,7 +87,7 @@ func (c *Cluster) startQuorum() {
 	c.t.Cleanup(c.running.Wait)
 	c.t.Cleanup(cancel)
 	var err error
-	c.server, err = shim.New(ctx, shim.Settings{
+	c.server, err = zkserver.New(ctx, zkserver.Settings{
 		MaxClientCnxns: -1,
 		Noted:          func(p znode.Path) bool { return root.Noted(string(p), nil) },
 	}.Config(), mem.New())

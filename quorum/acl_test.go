@@ -7,8 +7,8 @@ import (
 
 	"github.com/go-zookeeper/zk"
 
-	"github.com/hquorum/hquorum/internal/shim"
 	"github.com/hquorum/hquorum/internal/storage/memstore"
+	"github.com/hquorum/hquorum/internal/zkserver"
 	"github.com/hquorum/hquorum/quorum"
 	"github.com/hquorum/hquorum/shim/znode"
 )
@@ -37,7 +37,7 @@ func TestCreateInheritsTheACL(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			ctx := t.Context()
-			server, err := shim.New(ctx, shim.Config{}, memstore.NewServer(memstore.Options{}).Open("/x/", nil))
+			server, err := zkserver.New(ctx, zkserver.Config{}, memstore.NewServer(memstore.Options{}).Open("/x/", nil))
 			if err != nil {
 				t.Fatal(err)
 			}

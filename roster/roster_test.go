@@ -11,7 +11,7 @@ import (
 
 	"github.com/go-zookeeper/zk"
 
-	engine "github.com/hquorum/hquorum/internal/shim"
+	"github.com/hquorum/hquorum/internal/zkserver"
 	"github.com/hquorum/hquorum/roster"
 )
 
@@ -68,7 +68,7 @@ func TestLoopsAreCheapAndSpread(t *testing.T) {
 	}
 	for range 60 { // chance leaves a port out once in ten billion runs
 		for now, away := range roster.Follow(t.Context(), o) {
-			newest := slices.MaxFunc((*engine.Server)(c.server).Sessions(), func(a, b engine.Session) int {
+			newest := slices.MaxFunc((*zkserver.Server)(c.server).Sessions(), func(a, b zkserver.Session) int {
 				return a.Established.Compare(b.Established)
 			})
 			if len(now.RegionServers) != 2 || newest.Watches != 3 {

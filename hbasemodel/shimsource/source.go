@@ -11,7 +11,7 @@ package shimsource
 import (
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/hbase/shimsource"
-	engine "github.com/hquorum/hquorum/internal/shim"
+	"github.com/hquorum/hquorum/internal/zkserver"
 	"github.com/hquorum/hquorum/shim"
 )
 
@@ -19,7 +19,7 @@ import (
 // HBase by itself. It fails only if a root is no valid path. The source is safe for concurrent use, and needs no
 // closing.
 func New(server *shim.Server, roots ...string) (hbasemodel.Quorum, error) {
-	source, err := shimsource.New((*engine.Server)(server), roots...)
+	source, err := shimsource.New((*zkserver.Server)(server), roots...)
 	if err != nil {
 		return nil, err
 	}

@@ -18,10 +18,10 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/hbase/root"
 	"github.com/hquorum/hquorum/internal/hbase/shimsource"
-	"github.com/hquorum/hquorum/internal/shim"
 	"github.com/hquorum/hquorum/internal/storage/memstore"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
 	"github.com/hquorum/hquorum/internal/zk/proto"
+	"github.com/hquorum/hquorum/internal/zkserver"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
@@ -35,8 +35,8 @@ var everybody, onlyMe = zk.WorldACL(zk.PermAll), zk.DigestACL(zk.PermAll, "me", 
 // pair is two servers of one quorum. The first one writes. Sources dial the one that current names.
 type pair struct {
 	*testing.T
-	first, second *shim.Server
-	current       atomic.Pointer[shim.Server]
+	first, second *zkserver.Server
+	current       atomic.Pointer[zkserver.Server]
 	admin         *zk.Conn
 	asked         atomic.Int32 // the sources' requests for departures
 }
@@ -44,8 +44,8 @@ type pair struct {
 // newPair returns a quorum with a cluster under /hbase. Unless secondTells, that server is like one of release 1.7.
 func newPair(t *testing.T, secondTells bool) *pair {
 	store := memstore.NewServer(memstore.Options{})
-	open := func(id string, tells bool) *shim.Server {
-		c := shim.Config{ID: id, MaxClientCnxns: -1}
+	open := func(id string, tells bool) *zkserver.Server {
+		c := zkserver.Config{ID: id, MaxClientCnxns: -1}
 		if tells {
 			c.Noted = func(p znode.Path) bool { return root.Noted(string(p), nil) }
 		}
@@ -53,7 +53,7 @@ func newPair(t *testing.T, secondTells bool) *pair {
 			parent, _, _ := root.Below(string(p), nil)
 			return znode.Path(parent)
 		}
-		s, err := shim.New(t.Context(), c, store.Open("/x/", nil))
+		s, err := zkserver.New(t.Context(), c, store.Open("/x/", nil))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -159,7 +159,7 @@ func (p *pair) wantCauses(m *hbasemodel.Model, want ...string) {
 }
 
 func (p *pair) abort(d hbasemodel.Departure) {
-	p.must(p.first.RecordExits(p.Context(), []shim.Departure{
+	p.must(p.first.RecordExits(p.Context(), []zkserver.Departure{
 		{Session: znode.SessionID(d.Session), Since: d.Since, Exit: "aborted", AbortReason: "no space"},
 	}))
 }
@@ -251,7 +251,7 @@ func TestCausesAcrossServers(t *testing.T) {
 
 func TestCorrections(t *testing.T) {
 	for _, c := range []struct {
-		public        shim.Publicity
+		public        zkserver.Publicity
 		after, within time.Duration
 		reason        string
 	}{

@@ -18,7 +18,7 @@ import (
 	"github.com/hquorum/hquorum/api"
 	"github.com/hquorum/hquorum/internal/base/timeouts"
 	"github.com/hquorum/hquorum/internal/hbase/doctor"
-	"github.com/hquorum/hquorum/internal/history/past"
+	"github.com/hquorum/hquorum/internal/monitor/replay"
 )
 
 // apiClient is a client of the HTTP API, /v1.
@@ -28,9 +28,9 @@ type apiClient struct {
 	identity string // the client's identity; empty if it does not matter
 	client   *http.Client
 	patience time.Duration
-	past     time.Time   // the moment that is shown, zero for the present
-	at       past.Point  // the same moment, if requests must name it
-	answered atomic.Bool // the server has answered once
+	past     time.Time    // the moment that is shown, zero for the present
+	at       replay.Point // the same moment, if requests must name it
+	answered atomic.Bool  // the server has answered once
 	// close stops everything that the client has started.
 	close func()
 }
@@ -114,7 +114,7 @@ func (o *options) connect(ctx context.Context, now time.Time, errOut io.Writer) 
 
 // goBack makes all further requests ask about a moment in the past.
 func (a *apiClient) goBack(ctx context.Context, at string, now time.Time) (err error) {
-	if a.at, err = past.Parse(at, now); err != nil {
+	if a.at, err = replay.Parse(at, now); err != nil {
 		return err
 	}
 	body, err := a.get(ctx, "/state", nil)
@@ -152,7 +152,7 @@ func (a *apiClient) get(ctx context.Context, path string, query url.Values) ([]b
 
 func (a *apiClient) getOnce(ctx context.Context, path string, query url.Values) ([]byte, error) {
 	where := a.base + "/v1" + path
-	if a.at != (past.Point{}) {
+	if a.at != (replay.Point{}) {
 		query = maps.Clone(query)
 		if query == nil {
 			query = url.Values{}

@@ -16,10 +16,10 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel/zksource"
 	"github.com/hquorum/hquorum/internal/hbase/dashboard"
 	"github.com/hquorum/hquorum/internal/hbase/lookout"
-	"github.com/hquorum/hquorum/internal/shim"
 	"github.com/hquorum/hquorum/internal/storage/memstore"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
+	"github.com/hquorum/hquorum/internal/zkserver"
 )
 
 // guarded is a server with the znodes of an HBase, and a client that may change their ACLs.
@@ -38,7 +38,7 @@ func (g *guarded) must(err error) {
 
 func newGuarded(t *testing.T) *guarded {
 	g := &guarded{t: t}
-	server, err := shim.New(t.Context(), shim.Config{}, memstore.New())
+	server, err := zkserver.New(t.Context(), zkserver.Config{}, memstore.New())
 	g.must(err)
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	g.must(err)

@@ -14,7 +14,7 @@ import (
 	"github.com/hquorum/hquorum/internal/base/timeouts"
 	"github.com/hquorum/hquorum/internal/hbase/chronicle"
 	"github.com/hquorum/hquorum/internal/hbase/lookout"
-	"github.com/hquorum/hquorum/internal/history/past"
+	"github.com/hquorum/hquorum/internal/monitor/replay"
 )
 
 func historyCommand(e environment) *cobra.Command {
@@ -171,13 +171,13 @@ func showHistory(p *page, h *api.History) {
 	if h.Cut {
 		p.note("There are earlier changes: raise --limit to see them.")
 	}
-	since := past.Format(h.Since.In(p.zone))
+	since := replay.Format(h.Since.In(p.zone))
 	if len(h.Outages) == 0 {
 		p.note("All changes are known since %s.", since)
 		return
 	}
 	p.note("Changes are known since %s. Some may be missing:", since)
 	for _, o := range h.Outages {
-		p.note("  %s: %s", past.Format(o.From.In(p.zone)), o.Note())
+		p.note("  %s: %s", replay.Format(o.From.In(p.zone)), o.Note())
 	}
 }

@@ -14,7 +14,7 @@ import (
 	"github.com/hquorum/hquorum/api"
 	"github.com/hquorum/hquorum/internal/hbase/incident"
 	"github.com/hquorum/hquorum/internal/hbase/report"
-	"github.com/hquorum/hquorum/internal/history/past"
+	"github.com/hquorum/hquorum/internal/monitor/replay"
 )
 
 // asMarkdown prints a page for a ticket.
@@ -70,16 +70,16 @@ An hquorum server keeps the last week. --zk-data goes back to a ZooKeeper's olde
 	cmd.PreRunE = func(*cobra.Command, []string) error {
 		now := e.now().In(e.zone)
 		if around == "" {
-			o.files.since, _ = past.ParseSince(o.since, now, now) // addSince reports a mistake
+			o.files.since, _ = replay.ParseSince(o.since, now, now) // addSince reports a mistake
 			return nil
 		}
-		at, err := past.ParseSince(around, now, now)
+		at, err := replay.ParseSince(around, now, now)
 		if err != nil {
 			return fmt.Errorf("--around: %w", err)
 		}
-		o.since = past.Point{Time: at.Add(-aroundBefore)}.String()
+		o.since = replay.Point{Time: at.Add(-aroundBefore)}.String()
 		if end := at.Add(aroundAfter); end.Before(now) {
-			o.files.at = past.Point{Time: end}.String()
+			o.files.at = replay.Point{Time: end}.String()
 		}
 		return nil
 	}

@@ -5,12 +5,12 @@ import (
 	"net/url"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/history/past"
+	"github.com/hquorum/hquorum/internal/monitor/replay"
 )
 
 // timeOf parses a flag for a time before the moment that is shown, and returns it in the API's format.
 func (j *job) timeOf(flag, text string) (string, error) {
-	at, err := past.ParseSince(text, j.now, j.env.now().In(j.zone))
+	at, err := replay.ParseSince(text, j.now, j.env.now().In(j.zone))
 	if err != nil {
 		return "", fmt.Errorf("--%s: %w", flag, err)
 	}

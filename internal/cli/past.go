@@ -13,12 +13,12 @@ import (
 
 	"github.com/hquorum/hquorum/internal/base/timeouts"
 	"github.com/hquorum/hquorum/internal/hbase/lookout"
-	"github.com/hquorum/hquorum/internal/history/past"
-	"github.com/hquorum/hquorum/internal/shim"
+	"github.com/hquorum/hquorum/internal/monitor/replay"
 	"github.com/hquorum/hquorum/internal/snapshot"
 	"github.com/hquorum/hquorum/internal/storage/memstore"
 	"github.com/hquorum/hquorum/internal/zk/datatree"
 	"github.com/hquorum/hquorum/internal/zk/persistence"
+	"github.com/hquorum/hquorum/internal/zkserver"
 )
 
 // readFilesTimeout is the timeout for requests that read the files again.
@@ -27,7 +27,7 @@ const readFilesTimeout = time.Hour
 // Files holds the flags that select a ZooKeeper's files and a moment in them.
 type Files struct {
 	dir, logs, at string
-	since         time.Time // see past.Options
+	since         time.Time // see replay.Options
 }
 
 // Register adds the flags. at is the name of the flag for the moment.
@@ -53,8 +53,8 @@ func (f *Files) Check(other bool) error {
 }
 
 // Options returns the options for reading the clusters at parents. log receives warnings about unreadable data.
-func (f *Files) Options(parents []string, now time.Time, log zerolog.Logger) (past.Options, error) {
-	o := past.Options{Dir: f.dir, Logs: f.logs, Since: f.since, Roots: parents, Log: log}
+func (f *Files) Options(parents []string, now time.Time, log zerolog.Logger) (replay.Options, error) {
+	o := replay.Options{Dir: f.dir, Logs: f.logs, Since: f.since, Roots: parents, Log: log}
 	if f.logs == "" && persistence.OnlySnapshot(f.dir) {
 		o.Logs = f.dir
 		log.Warn().Msgf("%s has one snapshot and no transaction logs, as after hquorum export; "+
@@ -64,7 +64,7 @@ func (f *Files) Options(parents []string, now time.Time, log zerolog.Logger) (pa
 		return o, nil
 	}
 	var err error
-	o.At, err = past.Parse(f.at, now)
+	o.At, err = replay.Parse(f.at, now)
 	return o, err
 }
 
@@ -78,13 +78,13 @@ func (f *Files) explain(err error) error {
 }
 
 // Watch returns a lookout that shows the moment of o once it runs.
-func (f *Files) Watch(o past.Options, silence []string, log zerolog.Logger) (*lookout.Lookout, error) {
-	quorum, err := past.New(o)
+func (f *Files) Watch(o replay.Options, silence []string, log zerolog.Logger) (*lookout.Lookout, error) {
+	quorum, err := replay.New(o)
 	if err != nil {
 		return nil, f.explain(err)
 	}
 	return lookout.New(lookout.Options{
-		Quorum: quorum, Past: quorum, Parents: o.Roots, Events: past.Events, Silence: silence, Log: log,
+		Quorum: quorum, Past: quorum, Parents: o.Roots, Events: replay.Events, Silence: silence, Log: log,
 	}), nil
 }
 
@@ -95,7 +95,7 @@ func (f *Files) Tree(ctx context.Context, now time.Time, log zerolog.Logger) (*d
 	if err != nil {
 		return nil, time.Time{}, err
 	}
-	tree, at, err := past.Tree(ctx, o)
+	tree, at, err := replay.Tree(ctx, o)
 	return tree, at, f.explain(err)
 }
 
@@ -116,7 +116,7 @@ func (f *Files) connect(
 	a := serveAPI(ctx, l, nil)
 	a.source, a.patience = f.dir, max(patience, readFilesTimeout)
 	read := everyTwoSeconds(func() {
-		log.Info().Msgf("reading %s, at %s", f.dir, past.Format(l.Now().In(now.Location())))
+		log.Info().Msgf("reading %s, at %s", f.dir, replay.Format(l.Now().In(now.Location())))
 	})
 	err = a.await(ctx, l)
 	read()
@@ -131,7 +131,7 @@ func (f *Files) connect(
 
 // asItWas returns the message that names the moment shown, in the time zone of now.
 func asItWas(source string, at, now time.Time) string {
-	return fmt.Sprintf("%s as it was at %s", source, past.Format(at.In(now.Location())))
+	return fmt.Sprintf("%s as it was at %s", source, replay.Format(at.In(now.Location())))
 }
 
 // everyTwoSeconds calls do repeatedly until end is called.
@@ -150,7 +150,7 @@ func everyTwoSeconds(do func()) (end func()) {
 }
 
 // serve starts a server in this process with the tree of the selected moment. The server has no listener.
-func (f *Files) serve(ctx context.Context, now time.Time, errOut io.Writer) (*shim.Server, error) {
+func (f *Files) serve(ctx context.Context, now time.Time, errOut io.Writer) (*zkserver.Server, error) {
 	log := Log(errOut)
 	tree, at, err := f.Tree(ctx, now, log)
 	if err != nil {
@@ -161,5 +161,5 @@ func (f *Files) serve(ctx context.Context, now time.Time, errOut io.Writer) (*sh
 		return nil, err
 	}
 	log.Info().Msg(asItWas(f.dir, at, now))
-	return shim.New(ctx, shim.Config{Log: zerolog.Nop()}, store)
+	return zkserver.New(ctx, zkserver.Config{Log: zerolog.Nop()}, store)
 }

@@ -9,19 +9,19 @@ import (
 
 	"github.com/go-zookeeper/zk"
 
-	"github.com/hquorum/hquorum/internal/history/past"
-	"github.com/hquorum/hquorum/internal/shim"
+	"github.com/hquorum/hquorum/internal/monitor/replay"
 	"github.com/hquorum/hquorum/internal/storage/memstore"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
 	"github.com/hquorum/hquorum/internal/zk/datatree"
 	"github.com/hquorum/hquorum/internal/zk/persistence"
+	"github.com/hquorum/hquorum/internal/zkserver"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
 // during runs a server on the store while it calls do. history is the directory for its history, or "" for none.
 func during(t *testing.T, store *memstore.Store, history string, do func(*zk.Conn)) {
 	t.Helper()
-	server, err := shim.New(t.Context(), shim.Config{History: shim.History{Dir: history}}, store)
+	server, err := zkserver.New(t.Context(), zkserver.Config{History: zkserver.History{Dir: history}}, store)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -67,7 +67,7 @@ func TestPast(t *testing.T) {
 		"tree /hbase":          "master",
 		"snapshot save " + filepath.Join(t.TempDir(), "then.snap"): "znodes",
 	} {
-		args := append(strings.Fields(words), "--zk-data", dir, "--at", past.Point{Zxid: then}.String())
+		args := append(strings.Fields(words), "--zk-data", dir, "--at", replay.Point{Zxid: then}.String())
 		if got := prints(t, args...); !strings.Contains(got, want) {
 			t.Errorf("%s: %s", words, got)
 		}

@@ -16,8 +16,8 @@ import (
 	"github.com/hquorum/hquorum/internal/backend"
 	"github.com/hquorum/hquorum/internal/hbase/root"
 	"github.com/hquorum/hquorum/internal/server/instance"
-	"github.com/hquorum/hquorum/internal/shim"
 	"github.com/hquorum/hquorum/internal/zk/hosts"
+	"github.com/hquorum/hquorum/internal/zkserver"
 	"github.com/hquorum/hquorum/quorum"
 	"github.com/hquorum/hquorum/shim/znode"
 )
@@ -55,9 +55,9 @@ func (o *options) serveEtcd(ctx context.Context) (*target, error) {
 	id := fmt.Sprintf("%s-%d-%.6s", cmp.Or(host, "hquorum"), os.Getpid(), rand.Text())
 	own, err := instance.Open(ctx, instance.Options{
 		Backend: backend.Options{External: o.etcd}, Prefix: o.etcd.Prefix, ID: id,
-		Configure: func(*instance.Instance) (shim.Config, error) {
+		Configure: func(*instance.Instance) (zkserver.Config, error) {
 			anywhere, there := root.Filter(nil), root.Filter([]string{o.cluster})
-			return shim.Config{ID: id, Noted: func(p znode.Path) bool { return anywhere(p) || there(p) }, Log: zerolog.Nop()}, nil
+			return zkserver.Config{ID: id, Noted: func(p znode.Path) bool { return anywhere(p) || there(p) }, Log: zerolog.Nop()}, nil
 		},
 	})
 	if err != nil {

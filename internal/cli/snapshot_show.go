@@ -9,7 +9,7 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/hbase/inventory"
-	"github.com/hquorum/hquorum/internal/history/past"
+	"github.com/hquorum/hquorum/internal/monitor/replay"
 	"github.com/hquorum/hquorum/internal/snapshot"
 	"github.com/hquorum/hquorum/internal/zk/datatree"
 	"github.com/hquorum/hquorum/shim/znode"
@@ -36,7 +36,7 @@ func summarise(t *snapshot.Tree) summary {
 		s.Largest = append(s.Largest, largest{string(p), len(t.Node(p).Data)})
 	}
 	model := hbasemodel.New(hbasemodel.Options{Now: func() time.Time { return t.Info.Made }})
-	t.Walk(znode.Root, func(p znode.Path, n *datatree.Node) { model.Put(past.Znode(p, n, len(t.Children[p]))) })
+	t.Walk(znode.Root, func(p znode.Path, n *datatree.Node) { model.Put(replay.Znode(p, n, len(t.Children[p]))) })
 	model.Ready(int64(t.Info.LastZxid), t.Info.Made)
 	s.Clusters = hbasemodel.WithoutJobs(model.Clusters())
 	return s

@@ -18,9 +18,9 @@ import (
 	"github.com/hquorum/hquorum/internal/base/timeouts"
 	"github.com/hquorum/hquorum/internal/hbase/lookout"
 	"github.com/hquorum/hquorum/internal/hbase/shimsource"
-	"github.com/hquorum/hquorum/internal/history/past"
+	"github.com/hquorum/hquorum/internal/monitor/replay"
 	"github.com/hquorum/hquorum/internal/server/web"
-	"github.com/hquorum/hquorum/internal/shim/admin"
+	"github.com/hquorum/hquorum/internal/zkserver/admin"
 )
 
 // addAdmin adds the routes for health, commands and metrics to mux. It adds Go's profiles only if profiles is true,
@@ -177,7 +177,7 @@ var began = time.Now()
 
 // serveAdmin makes the admin port serve health, metrics, and the lookout's view of the quorum.
 func (p *process) serveAdmin(ctx context.Context, group *errgroup.Group, seen *lookout.Lookout, members memberMetrics) {
-	files := past.Options{Dir: historyDir(p.Config), Roots: p.Config.ZnodeParents, Kind: "hquorum", Log: p.Log}
+	files := replay.Options{Dir: historyDir(p.Config), Roots: p.Config.ZnodeParents, Kind: "hquorum", Log: p.Log}
 	files.Corrected, files.KeepDepartures = shimsource.Corrector(p.server.Server), p.Config.KeepDepartures
 	networks, _ := p.Config.Networks() // validated at the start
 	checks := web.Checks{

@@ -10,8 +10,8 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/hquorum/hquorum/internal/backend"
-	"github.com/hquorum/hquorum/internal/shim"
 	"github.com/hquorum/hquorum/internal/storage/memstore"
+	"github.com/hquorum/hquorum/internal/zkserver"
 )
 
 // TestHealthTellsTrouble checks that the health endpoint reports a database problem even while the server itself is
@@ -20,7 +20,7 @@ func TestHealthTellsTrouble(t *testing.T) {
 	store := memstore.New()
 	defer store.Close()
 	var trouble error
-	server, err := shim.New(t.Context(), shim.Config{Log: zerolog.Nop(), Trouble: func() error { return trouble }}, store)
+	server, err := zkserver.New(t.Context(), zkserver.Config{Log: zerolog.Nop(), Trouble: func() error { return trouble }}, store)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -52,7 +52,7 @@ func TestHealthTellsTrouble(t *testing.T) {
 func TestHealthTellsOfAMissingPort(t *testing.T) {
 	store, p := memstore.New(), &process{}
 	defer store.Close()
-	server, err := shim.New(t.Context(), shim.Config{Log: zerolog.Nop(), PortProblem: p.missingPort}, store)
+	server, err := zkserver.New(t.Context(), zkserver.Config{Log: zerolog.Nop(), PortProblem: p.missingPort}, store)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -9,7 +9,7 @@ import (
 
 	"github.com/rs/zerolog"
 
-	"github.com/hquorum/hquorum/internal/shim/audit"
+	"github.com/hquorum/hquorum/internal/zkserver/audit"
 	"github.com/hquorum/hquorum/sasl"
 )
 

@@ -23,13 +23,13 @@ import (
 	"github.com/hquorum/hquorum/internal/hbase/incident"
 	"github.com/hquorum/hquorum/internal/hbase/membership"
 	"github.com/hquorum/hquorum/internal/hbase/shimsource"
-	"github.com/hquorum/hquorum/internal/history"
-	"github.com/hquorum/hquorum/internal/history/past"
 	"github.com/hquorum/hquorum/internal/member/fitness"
 	"github.com/hquorum/hquorum/internal/member/integrity"
+	"github.com/hquorum/hquorum/internal/monitor/replay"
 	"github.com/hquorum/hquorum/internal/server/census"
-	"github.com/hquorum/hquorum/internal/shim/relay"
 	"github.com/hquorum/hquorum/internal/storage/fault"
+	"github.com/hquorum/hquorum/internal/zkserver/history"
+	"github.com/hquorum/hquorum/internal/zkserver/relay"
 	"github.com/hquorum/hquorum/shim/store"
 )
 
@@ -55,8 +55,8 @@ func (p *process) startCensus(ctx context.Context, group *errgroup.Group, back *
 	o.Loads = func(time.Time) ([]chronicle.Load, error) { return nil, nil }
 	o.Absences = func(time.Time) []incident.Absence { return nil }
 	if dir != "" {
-		o.Absences = func(since time.Time) []incident.Absence { return past.Absences(dir, since) }
-		o.Loads = func(since time.Time) ([]chronicle.Load, error) { return past.Loads(dir, since) }
+		o.Absences = func(since time.Time) []incident.Absence { return replay.Absences(dir, since) }
+		o.Loads = func(since time.Time) ([]chronicle.Load, error) { return replay.Loads(dir, since) }
 		o.Routes[historyPath] = shareHistory(dir)
 	}
 	c := census.New(o)

@@ -10,15 +10,15 @@ import (
 	"github.com/hquorum/hquorum/internal/hbase/root"
 	"github.com/hquorum/hquorum/internal/server/config"
 	"github.com/hquorum/hquorum/internal/server/instance"
-	"github.com/hquorum/hquorum/internal/shim"
+	"github.com/hquorum/hquorum/internal/zkserver"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
-// shimConfig converts the options to a shim.Config. process.configure adds the parts that depend on the running
+// shimConfig converts the options to a zkserver.Config. process.configure adds the parts that depend on the running
 // process.
 func shimConfig(
 	o config.Options, own *credentials, observers *supervisor.Supervisor, log zerolog.Logger,
-) (shim.Config, error) {
+) (zkserver.Config, error) {
 	c := o.Config
 	c.Log = log
 	c.MaxBuffer = o.GivenMaxBuffer()
@@ -42,7 +42,7 @@ func shimConfig(
 }
 
 // configureHBase sets the parts of c that depend on HBase's znodes: departures, crash detection and the guard.
-func configureHBase(c *shim.Config, o config.Options, observers *supervisor.Supervisor) error {
+func configureHBase(c *zkserver.Config, o config.Options, observers *supervisor.Supervisor) error {
 	parents, err := root.Clean(o.ZnodeParents)
 	if err != nil {
 		return err

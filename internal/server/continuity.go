@@ -11,11 +11,11 @@ import (
 	"github.com/hquorum/hquorum/internal/base/timeouts"
 	"github.com/hquorum/hquorum/internal/etcd/remote"
 	"github.com/hquorum/hquorum/internal/server/instance"
-	"github.com/hquorum/hquorum/internal/shim"
-	"github.com/hquorum/hquorum/internal/shim/replica"
-	"github.com/hquorum/hquorum/internal/shim/rollback"
 	"github.com/hquorum/hquorum/internal/storage/fault"
 	"github.com/hquorum/hquorum/internal/storage/record"
+	"github.com/hquorum/hquorum/internal/zkserver"
+	"github.com/hquorum/hquorum/internal/zkserver/replica"
+	"github.com/hquorum/hquorum/internal/zkserver/rollback"
 	"github.com/hquorum/hquorum/shim/store"
 	"github.com/hquorum/hquorum/shim/store/etcd"
 	"github.com/hquorum/hquorum/shim/znode"
@@ -72,7 +72,7 @@ func (p *process) checkContinuity(ctx context.Context, s *instance.Instance) (fl
 // gather reads the facts. It writes nothing.
 func (p *process) gather(ctx context.Context, s *instance.Instance) (c continuity, err error) {
 	c.seen = p.readSeen()
-	if c.Facts, err = rollback.Check(ctx, s.Store, c.seen.Mark); err != nil && !errors.Is(err, shim.ErrDamaged) {
+	if c.Facts, err = rollback.Check(ctx, s.Store, c.seen.Mark); err != nil && !errors.Is(err, zkserver.ErrDamaged) {
 		return c, err // after damage, loading looks for an intact copy, and says what to do
 	}
 	ctx, cancel := context.WithTimeout(ctx, timeouts.Silence)
@@ -158,7 +158,7 @@ func (p *process) assumeLoss(ctx context.Context, s *instance.Instance, c contin
 	switch {
 	case errors.Is(err, rollback.ErrDisputed):
 		p.Log.Warn().Msg("other servers already serve this etcd, so --restored ends no further sessions")
-	case !errors.Is(err, shim.ErrDamaged): // loading says what to do about damage
+	case !errors.Is(err, zkserver.ErrDamaged): // loading says what to do about damage
 		return err
 	}
 	return nil

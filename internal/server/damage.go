@@ -9,13 +9,13 @@ import (
 	"github.com/hquorum/hquorum/internal/base/textfmt"
 	"github.com/hquorum/hquorum/internal/etcd/datadir"
 	"github.com/hquorum/hquorum/internal/server/config"
-	"github.com/hquorum/hquorum/internal/shim"
 	"github.com/hquorum/hquorum/internal/storage/fault"
+	"github.com/hquorum/hquorum/internal/zkserver"
 )
 
 // lostTree reports whether err says that the stored tree is damaged or gone, rather than out of reach.
 func lostTree(err error) bool {
-	return errors.Is(err, shim.ErrDamaged) || errors.Is(err, datadir.ErrMissing) ||
+	return errors.Is(err, zkserver.ErrDamaged) || errors.Is(err, datadir.ErrMissing) ||
 		errors.As(err, new(fault.DamageError))
 }
 

@@ -6,8 +6,8 @@ import (
 	"net"
 	"testing"
 
-	"github.com/hquorum/hquorum/internal/shim/admin"
 	"github.com/hquorum/hquorum/internal/testkit/certstest"
+	"github.com/hquorum/hquorum/internal/zkserver/admin"
 )
 
 // A starting server answers words with TLS and without it, as its ports will once it serves.

@@ -7,7 +7,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/hquorum/hquorum/internal/hbase/membership"
-	"github.com/hquorum/hquorum/internal/shim/admin"
+	"github.com/hquorum/hquorum/internal/zkserver/admin"
 )
 
 // ensembleOf returns what ZooKeeper's monitoring expects to hear about the quorum. embedded means that etcd runs in

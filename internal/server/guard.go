@@ -8,15 +8,15 @@ import (
 	"github.com/hquorum/hquorum/internal/base/supervisor"
 	"github.com/hquorum/hquorum/internal/hbase/guard"
 	"github.com/hquorum/hquorum/internal/hbase/shimsource"
-	"github.com/hquorum/hquorum/internal/shim/conn"
-	"github.com/hquorum/hquorum/internal/shim/tree"
+	"github.com/hquorum/hquorum/internal/zkserver/conn"
+	"github.com/hquorum/hquorum/internal/zkserver/tree"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
 // guardTimeout is how long a write waits for the guard. The tree stands still meanwhile.
 const guardTimeout = 500 * time.Millisecond
 
-// supervisedGuard returns a shim.Config.Guard that allows a write if the policy panics or hangs on it.
+// supervisedGuard returns a zkserver.Config.Guard that allows a write if the policy panics or hangs on it.
 func supervisedGuard(policy *guard.Policy, part *supervisor.Part) func(conn.Guarded) error {
 	check := shimsource.Guard(policy)
 	return func(g conn.Guarded) error {

@@ -11,7 +11,7 @@ import (
 	"github.com/hquorum/hquorum/internal/migrate/join"
 	"github.com/hquorum/hquorum/internal/migrate/stage"
 	"github.com/hquorum/hquorum/internal/server/config"
-	"github.com/hquorum/hquorum/internal/shim"
+	"github.com/hquorum/hquorum/internal/zkserver"
 )
 
 // leftFile is the path of a marker file next to the embedded etcd's directory. The file exists while the quorum has
@@ -34,7 +34,7 @@ func (f leftFile) exists() bool {
 const leftText = "This quorum has gone back to a ZooKeeper (hquorum leave). hquorum status says what to do.\n"
 
 // follow keeps the file up to date until ctx ends.
-func (f leftFile) follow(ctx context.Context, server *shim.Server) error {
+func (f leftFile) follow(ctx context.Context, server *zkserver.Server) error {
 	if f == "" {
 		return nil
 	}

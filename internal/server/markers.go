@@ -15,8 +15,8 @@ import (
 
 	"github.com/hquorum/hquorum/internal/base/disk"
 	"github.com/hquorum/hquorum/internal/server/config"
-	"github.com/hquorum/hquorum/internal/shim"
-	"github.com/hquorum/hquorum/internal/shim/rollback"
+	"github.com/hquorum/hquorum/internal/zkserver"
+	"github.com/hquorum/hquorum/internal/zkserver/rollback"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
@@ -140,7 +140,7 @@ func readZxidFile(o config.Options) (*zxidFile, error) {
 }
 
 // follow writes the server's zxid every second until ctx ends, and then one last time.
-func (f *zxidFile) follow(ctx context.Context, server *shim.Server) error {
+func (f *zxidFile) follow(ctx context.Context, server *zkserver.Server) error {
 	if f.path == "" {
 		return nil
 	}

@@ -13,7 +13,7 @@ import (
 	dto "github.com/prometheus/client_model/go"
 
 	"github.com/hquorum/hquorum/internal/backend"
-	"github.com/hquorum/hquorum/internal/shim"
+	"github.com/hquorum/hquorum/internal/zkserver"
 )
 
 // storage is where the data is kept, as metrics tell of it. A backend.Backend is one.
@@ -100,7 +100,7 @@ func (d databases) Collect(out chan<- prometheus.Metric) {
 		gauge(diskFlush, disk.Flush.Seconds(), disk.Dir)
 		gauge(diskTrouble, trouble, disk.Dir)
 	}
-	damaged := slices.DeleteFunc(d.of.Warnings(), func(err error) bool { return !errors.Is(err, shim.ErrDamaged) })
+	damaged := slices.DeleteFunc(d.of.Warnings(), func(err error) bool { return !errors.Is(err, zkserver.ErrDamaged) })
 	gauge(damagedMembers, float64(len(damaged)))
 	for _, f := range d.of.Databases(ctx) {
 		endpoint := f.Endpoint

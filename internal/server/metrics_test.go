@@ -15,8 +15,8 @@ import (
 	"github.com/prometheus/client_golang/prometheus/testutil/promlint"
 
 	"github.com/hquorum/hquorum/internal/backend"
-	"github.com/hquorum/hquorum/internal/shim"
-	"github.com/hquorum/hquorum/internal/shim/admin"
+	"github.com/hquorum/hquorum/internal/zkserver"
+	"github.com/hquorum/hquorum/internal/zkserver/admin"
 )
 
 // nowhere is a storage without members.
@@ -42,7 +42,7 @@ func (somewhere) Disks() []backend.Disk {
 	return []backend.Disk{{Dir: "/data", Flush: 600 * time.Millisecond, Problem: errors.New("slow")}}
 }
 
-func (somewhere) Warnings() []error { return []error{errors.New("slow"), shim.ErrDamaged} }
+func (somewhere) Warnings() []error { return []error{errors.New("slow"), zkserver.ErrDamaged} }
 
 func TestDatabases(t *testing.T) {
 	registry := prometheus.NewRegistry()

@@ -16,9 +16,9 @@ import (
 	"github.com/hquorum/hquorum/internal/base/version"
 	"github.com/hquorum/hquorum/internal/server/config"
 	"github.com/hquorum/hquorum/internal/server/instance"
-	"github.com/hquorum/hquorum/internal/shim"
 	"github.com/hquorum/hquorum/internal/snapshot"
 	"github.com/hquorum/hquorum/internal/zk/persistence"
+	"github.com/hquorum/hquorum/internal/zkserver"
 )
 
 // The paths of the orders that a server accepts on the socket in its data directory.
@@ -134,7 +134,7 @@ func snapshotHandler(s *instance.Instance, o config.Options, log zerolog.Logger)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		resume, err := s.AwaitStore(r.Context())
 		defer resume()
-		if err != nil && !errors.Is(s.Backend.Verify(r.Context()), shim.ErrDamaged) { // if damaged, use the replica
+		if err != nil && !errors.Is(s.Backend.Verify(r.Context()), zkserver.ErrDamaged) { // if damaged, use the replica
 			const why = "the last writes have not reached etcd, so no snapshot is made"
 			log.Warn().Err(err).Msg(why)
 			snapshot.Refuse(w, fmt.Sprintf("%s: %v", why, err))

@@ -18,16 +18,16 @@ import (
 	"github.com/hquorum/hquorum/internal/etcd/datadir"
 	"github.com/hquorum/hquorum/internal/member/peerport"
 	"github.com/hquorum/hquorum/internal/server/config"
-	"github.com/hquorum/hquorum/internal/shim"
 	"github.com/hquorum/hquorum/internal/zkclient/ensemble"
+	"github.com/hquorum/hquorum/internal/zkserver"
 )
 
 // ports holds a server's listeners.
 type ports struct {
-	clients []net.Listener // in the order of listenAll
-	taken   error          // why clients is nil, if another program has one of these ports
-	admin   net.Listener   // nil without --admin-listen, and if another program has that port
-	relay   *shim.Relay    // nil if no other server forwards writes
+	clients []net.Listener  // in the order of listenAll
+	taken   error           // why clients is nil, if another program has one of these ports
+	admin   net.Listener    // nil without --admin-listen, and if another program has that port
+	relay   *zkserver.Relay // nil if no other server forwards writes
 	// questions separates the census requests on the relay's port. It is set once the backend is open.
 	questions *peerport.Port
 }
@@ -125,7 +125,7 @@ func listenAll(o config.Options) (all []net.Listener, err error) {
 }
 
 // takeClients starts serving clients on the listeners that listenAll returned.
-func takeClients(group *errgroup.Group, server *shim.Server, o config.Options, listeners []net.Listener, log zerolog.Logger) {
+func takeClients(group *errgroup.Group, server *zkserver.Server, o config.Options, listeners []net.Listener, log zerolog.Logger) {
 	for i, l := range listeners {
 		take, speech := server.Serve, "plaintext"
 		switch {
@@ -190,7 +190,7 @@ func Listen(flag, address string) (net.Listener, error) {
 }
 
 // openRelay listens for the writes that other servers forward. It returns nil if the relay needs no port of its own.
-func openRelay(o config.Options, log zerolog.Logger) (*shim.Relay, error) {
+func openRelay(o config.Options, log zerolog.Logger) (*zkserver.Relay, error) {
 	address := o.Relays()
 	if address == "" {
 		return nil, nil
@@ -199,7 +199,7 @@ func openRelay(o config.Options, log zerolog.Logger) (*shim.Relay, error) {
 	if err != nil {
 		return nil, err
 	}
-	r := &shim.Relay{Listener: l, Address: o.RelayAdvertise}
+	r := &zkserver.Relay{Listener: l, Address: o.RelayAdvertise}
 	if r.Address == "" {
 		r.Address = reachable(l.Addr(), neighbours(o))
 	}

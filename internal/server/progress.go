@@ -12,13 +12,13 @@ import (
 	"github.com/hquorum/hquorum/internal/hbase/membership"
 	"github.com/hquorum/hquorum/internal/migrate/handover"
 	"github.com/hquorum/hquorum/internal/migrate/stage"
-	"github.com/hquorum/hquorum/internal/shim"
 	"github.com/hquorum/hquorum/internal/zkclient/ensemble"
+	"github.com/hquorum/hquorum/internal/zkserver"
 )
 
 // progress tracks the state of the move from ZooKeeper, and of the way back.
 type progress struct {
-	server  *shim.Server
+	server  *zkserver.Server
 	address string        // of the client port; empty without a plain one
 	via     access.Access // how the copy reached the ZooKeeper; zero without the option join
 	members func() *membership.Membership

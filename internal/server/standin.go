@@ -12,7 +12,7 @@ import (
 	"github.com/hquorum/hquorum/internal/hbase/membership"
 	"github.com/hquorum/hquorum/internal/server/config"
 	"github.com/hquorum/hquorum/internal/server/instance"
-	"github.com/hquorum/hquorum/internal/shim"
+	"github.com/hquorum/hquorum/internal/zkserver"
 )
 
 // StandIn opens the data of a stopped single server, such as the one that Survive leaves, and takes orders there until
@@ -25,8 +25,8 @@ func StandIn(ctx context.Context, o config.Options) (end func() error, err error
 	log := zerolog.Nop()
 	s, err := instance.Open(ctx, instance.Options{
 		Backend: o.Backend(log), Prefix: o.External.Prefix, ID: strconv.Itoa(os.Getpid()),
-		Configure: func(*instance.Instance) (shim.Config, error) {
-			return shim.Config{Log: log, ZxidFloor: file.zxid, RequireData: true, AwaitListener: true}, nil
+		Configure: func(*instance.Instance) (zkserver.Config, error) {
+			return zkserver.Config{Log: log, ZxidFloor: file.zxid, RequireData: true, AwaitListener: true}, nil
 		},
 	})
 	if err != nil {

@@ -18,7 +18,7 @@ import (
 	"github.com/hquorum/hquorum/internal/hbase/membership"
 	"github.com/hquorum/hquorum/internal/member/fitness"
 	"github.com/hquorum/hquorum/internal/server/config"
-	"github.com/hquorum/hquorum/internal/shim/admin"
+	"github.com/hquorum/hquorum/internal/zkserver/admin"
 )
 
 // starting stands in for a server that does not serve yet. A start can take long if it needs other members, or

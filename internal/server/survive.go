@@ -11,7 +11,7 @@ import (
 	"github.com/hquorum/hquorum/internal/base/disk"
 	"github.com/hquorum/hquorum/internal/etcd/datadir"
 	"github.com/hquorum/hquorum/internal/server/config"
-	"github.com/hquorum/hquorum/internal/shim/replica"
+	"github.com/hquorum/hquorum/internal/zkserver/replica"
 )
 
 // Survive makes the stopped member in dir a quorum of its own. Clients may have seen zxids of the lost members, so

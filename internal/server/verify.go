@@ -14,7 +14,7 @@ import (
 	"github.com/hquorum/hquorum/internal/backend"
 	"github.com/hquorum/hquorum/internal/server/config"
 	"github.com/hquorum/hquorum/internal/server/instance"
-	"github.com/hquorum/hquorum/internal/shim"
+	"github.com/hquorum/hquorum/internal/zkserver"
 	"github.com/hquorum/hquorum/shim/store/etcd"
 )
 
@@ -27,7 +27,7 @@ type Verdict struct {
 	// Problems lists what is damaged, and what to do about it.
 	Problems []string `json:"problems"`
 	// Tree is nil if the tree could not be read.
-	Tree *shim.Checked `json:"tree"`
+	Tree *zkserver.Checked `json:"tree"`
 }
 
 // Verify checks the data that o names. If a server is running in the data directory, Verify asks it to do the check.
@@ -55,7 +55,7 @@ func Verify(ctx context.Context, o config.Options) (Verdict, error) {
 func verifyFiles(ctx context.Context, o config.Options) (Verdict, error) {
 	entries, err := os.ReadDir(o.DataDir)
 	if errors.Is(err, os.ErrNotExist) || err == nil && !slices.ContainsFunc(entries, isOurs) {
-		return judge(o, shim.Checked{}, shim.ErrNoData)
+		return judge(o, zkserver.Checked{}, zkserver.ErrNoData)
 	}
 	if err == nil {
 		err = backend.CheckData(o.DataDir)
@@ -69,8 +69,8 @@ func verifyFiles(ctx context.Context, o config.Options) (Verdict, error) {
 	case err != nil:
 		return Verdict{}, err
 	}
-	tree, err := shim.CheckStore(ctx, backend.Stored{Dir: o.DataDir, Prefix: o.External.Prefix})
-	if errors.Is(err, shim.ErrDamaged) {
+	tree, err := zkserver.CheckStore(ctx, backend.Stored{Dir: o.DataDir, Prefix: o.External.Prefix})
+	if errors.Is(err, zkserver.ErrDamaged) {
 		err = fmt.Errorf("%w. If there are other members, move this one's data directory aside, and start it "+
 			"again. Otherwise restore a snapshot to another directory (hquorum snapshot restore)", err)
 	}
@@ -89,33 +89,33 @@ func verifyEtcd(ctx context.Context, o config.Options) (_ Verdict, err error) {
 	}
 	defer func() { err = errors.Join(err, b.Close()) }()
 	if err := b.Verify(ctx); err != nil {
-		return judge(o, shim.Checked{}, err)
+		return judge(o, zkserver.Checked{}, err)
 	}
 	st, err := etcd.New(b.Conn, etcd.Options{Prefix: o.External.Prefix})
 	if err != nil {
 		return Verdict{}, err
 	}
 	defer st.Close()
-	tree, err := shim.CheckStore(ctx, st)
+	tree, err := zkserver.CheckStore(ctx, st)
 	return judge(o, tree, err, b.Warnings()...)
 }
 
 // judge converts the results of a check to a Verdict. It ignores warnings that are not about damage.
-func judge(o config.Options, tree shim.Checked, err error, warnings ...error) (Verdict, error) {
+func judge(o config.Options, tree zkserver.Checked, err error, warnings ...error) (Verdict, error) {
 	v := Verdict{Location: o.Location(), Problems: []string{}}
 	switch {
 	case err == nil:
 		v.Tree = &tree
-	case errors.Is(err, shim.ErrDamaged), errors.Is(err, shim.ErrDiverged):
+	case errors.Is(err, zkserver.ErrDamaged), errors.Is(err, zkserver.ErrDiverged):
 		v.Problems = append(v.Problems, err.Error())
-	case errors.Is(err, shim.ErrNoData):
+	case errors.Is(err, zkserver.ErrNoData):
 		return v, fmt.Errorf("there is no hquorum data in %s: give its location with --data-dir or --prefix",
 			v.Location)
 	default:
 		return v, err
 	}
 	for _, w := range warnings {
-		if errors.Is(w, shim.ErrDamaged) {
+		if errors.Is(w, zkserver.ErrDamaged) {
 			v.Problems = append(v.Problems, w.Error())
 		}
 	}

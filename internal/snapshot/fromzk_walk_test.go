@@ -8,9 +8,9 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/shim"
 	"github.com/hquorum/hquorum/internal/storage/memstore"
 	"github.com/hquorum/hquorum/internal/zkclient"
+	"github.com/hquorum/hquorum/internal/zkserver"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
@@ -25,7 +25,7 @@ func TestSaveWhileTheTreeChanges(t *testing.T) {
 		}
 		store := memstore.New()
 		defer store.Close()
-		server, err := shim.New(t.Context(), shim.Config{}, store)
+		server, err := zkserver.New(t.Context(), zkserver.Config{}, store)
 		check(err)
 		defer server.Close()
 		s, err := zkclient.Connect(t.Context(), zkclient.Options{Dial: server.Dial, Timeout: 10 * time.Second})

@@ -9,13 +9,13 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/shim"
 	"github.com/hquorum/hquorum/internal/snapshot"
 	"github.com/hquorum/hquorum/internal/storage/memstore"
 	"github.com/hquorum/hquorum/internal/storage/record"
 	"github.com/hquorum/hquorum/internal/zk/datatree"
 	"github.com/hquorum/hquorum/internal/zk/proto"
 	"github.com/hquorum/hquorum/internal/zkclient"
+	"github.com/hquorum/hquorum/internal/zkserver"
 	"github.com/hquorum/hquorum/shim/store"
 	"github.com/hquorum/hquorum/shim/znode"
 )
@@ -274,7 +274,7 @@ func TestInterrupted(t *testing.T) {
 			steps++
 			st := server.Open("/x/", nil)
 			if last > 0 {
-				if _, err := shim.New(t.Context(), shim.Config{}, st); !errors.Is(err, record.ErrRestoring) {
+				if _, err := zkserver.New(t.Context(), zkserver.Config{}, st); !errors.Is(err, record.ErrRestoring) {
 					t.Fatalf("after %d steps: %v", last, err)
 				}
 				if err := saves(t, st); !errors.Is(err, record.ErrRestoring) {

@@ -12,10 +12,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/shim"
 	"github.com/hquorum/hquorum/internal/snapshot"
 	"github.com/hquorum/hquorum/internal/storage/memstore"
 	"github.com/hquorum/hquorum/internal/zkclient"
+	"github.com/hquorum/hquorum/internal/zkserver"
 	"github.com/hquorum/hquorum/shim/store"
 	"github.com/hquorum/hquorum/shim/znode"
 )
@@ -23,12 +23,12 @@ import (
 // quorum is a server over a store in memory.
 type quorum struct {
 	store  *memstore.Store
-	server *shim.Server
+	server *zkserver.Server
 }
 
 func serve(t *testing.T, st *memstore.Store) *quorum {
 	t.Helper()
-	server, err := shim.New(t.Context(), shim.Config{Noted: noted}, st)
+	server, err := zkserver.New(t.Context(), zkserver.Config{Noted: noted}, st)
 	if err != nil {
 		t.Fatal(err)
 	}

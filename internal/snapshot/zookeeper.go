@@ -6,11 +6,11 @@ import (
 	"fmt"
 	"io"
 
-	"github.com/hquorum/hquorum/internal/shim/replica"
-	"github.com/hquorum/hquorum/internal/shim/tree"
 	"github.com/hquorum/hquorum/internal/storage/record"
 	"github.com/hquorum/hquorum/internal/zk/datatree"
 	"github.com/hquorum/hquorum/internal/zk/proto"
+	"github.com/hquorum/hquorum/internal/zkserver/replica"
+	"github.com/hquorum/hquorum/internal/zkserver/tree"
 	"github.com/hquorum/hquorum/shim/store"
 	"github.com/hquorum/hquorum/shim/znode"
 )

@@ -55,7 +55,7 @@ type Options struct {
 	// Access is TLS and SASL with Servers. A login in vain (access.Final), or an
 	// identity that is refused, ends a Session that has not begun.
 	Access access.Access
-	// Dial makes connections instead, for example that of a shim.Server.
+	// Dial makes connections instead, for example that of a zkserver.Server.
 	Dial func(ctx context.Context) (net.Conn, error)
 	// Hosts replaces Servers, Access and Dial. It lets a session learn from the one before it.
 	Hosts *hosts.List

@@ -11,15 +11,15 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/shim"
 	"github.com/hquorum/hquorum/internal/storage/memstore"
 	"github.com/hquorum/hquorum/internal/zk/proto"
+	"github.com/hquorum/hquorum/internal/zkserver"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
 // rig is a quorum in this process that can be reached or not.
 type rig struct {
-	server *shim.Server
+	server *zkserver.Server
 
 	mu    sync.Mutex
 	down  bool
@@ -31,7 +31,7 @@ func bubble(t *testing.T, test func(t *testing.T, r *rig)) {
 	synctest.Test(t, func(t *testing.T) {
 		store := memstore.New()
 		defer store.Close()
-		server, err := shim.New(t.Context(), shim.Config{MaxSessionTimeout: 20 * time.Second}, store)
+		server, err := zkserver.New(t.Context(), zkserver.Config{MaxSessionTimeout: 20 * time.Second}, store)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -31,7 +31,7 @@ var readers = map[string]group{
 		"access/error.go", "internal/cli/apiclient.go", "internal/cli/zk.go",
 		"internal/etcd/embedded/crashes.go", "internal/etcd/embedded/raft.go",
 		"internal/storage/fault/crash.go", "internal/etcd/remote/explain.go", "internal/etcd/zaplog", "shim/store/etcd",
-		"internal/shim/conn/logins.go", "internal/shim/conn/refusal.go", "internal/zk/hosts/dial.go",
+		"internal/zkserver/conn/logins.go", "internal/zkserver/conn/refusal.go", "internal/zk/hosts/dial.go",
 	},
 	"they are stored": {
 		"internal/cli/events.go", "internal/etcd/datadir/mark.go", "internal/hbase/incident",

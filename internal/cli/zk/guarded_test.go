@@ -9,17 +9,17 @@ import (
 	"github.com/hquorum/hquorum/internal/cli/zk"
 	"github.com/hquorum/hquorum/internal/hbase/guard"
 	"github.com/hquorum/hquorum/internal/hbase/shimsource"
-	"github.com/hquorum/hquorum/internal/shim"
 	"github.com/hquorum/hquorum/internal/storage/memstore"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
 	"github.com/hquorum/hquorum/internal/zkclient"
+	"github.com/hquorum/hquorum/internal/zkserver"
 
 	gozk "github.com/go-zookeeper/zk"
 )
 
 // TestGuarded checks that the guard's refusals and missing permissions are not mistaken for each other.
 func TestGuarded(t *testing.T) {
-	server, err := shim.New(t.Context(), shim.Config{Guard: shimsource.Guard(new(guard.Policy))}, memstore.New())
+	server, err := zkserver.New(t.Context(), zkserver.Config{Guard: shimsource.Guard(new(guard.Policy))}, memstore.New())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -6,15 +6,15 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/internal/cli/zk"
-	"github.com/hquorum/hquorum/internal/shim"
 	"github.com/hquorum/hquorum/internal/storage/memstore"
 	"github.com/hquorum/hquorum/internal/zkclient"
+	"github.com/hquorum/hquorum/internal/zkserver"
 )
 
 // TestTooLarge checks that the command names the likely cause when a server silently closes the connection after a
 // request that is too long.
 func TestTooLarge(t *testing.T) {
-	server, err := shim.New(t.Context(), shim.Config{}, memstore.New())
+	server, err := zkserver.New(t.Context(), zkserver.Config{}, memstore.New())
 	if err != nil {
 		t.Fatal(err)
 	}

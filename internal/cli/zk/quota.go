@@ -9,8 +9,8 @@ import (
 	"strings"
 
 	"github.com/hquorum/hquorum/internal/hbase/root"
-	"github.com/hquorum/hquorum/internal/shim/quota"
 	"github.com/hquorum/hquorum/internal/zk/proto"
+	"github.com/hquorum/hquorum/internal/zkserver/quota"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/hquorum/hquorum/internal/shim/quota"
+	"github.com/hquorum/hquorum/internal/zkserver/quota"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 

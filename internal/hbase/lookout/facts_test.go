@@ -11,9 +11,9 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/hbase/lookout"
 	"github.com/hquorum/hquorum/internal/hbase/shimsource"
-	"github.com/hquorum/hquorum/internal/shim"
 	"github.com/hquorum/hquorum/internal/storage/memstore"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
+	"github.com/hquorum/hquorum/internal/zkserver"
 )
 
 // watchQuestions records how a source is asked for its watches.
@@ -35,7 +35,7 @@ func (q *watchQuestions) WatchTotals(ctx context.Context) (_ *hbasemodel.Watches
 
 func TestDoctorDoesNotListWatchedPaths(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		server, err := shim.New(t.Context(), shim.Config{}, memstore.New())
+		server, err := zkserver.New(t.Context(), zkserver.Config{}, memstore.New())
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -14,9 +14,9 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/internal/hbase/lookout"
 	"github.com/hquorum/hquorum/internal/hbase/shimsource"
-	"github.com/hquorum/hquorum/internal/shim"
 	"github.com/hquorum/hquorum/internal/storage/memstore"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
+	"github.com/hquorum/hquorum/internal/zkserver"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
@@ -24,7 +24,7 @@ import (
 // tells of departures, sessions and traffic.
 func TestOverHquorum(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		server, err := shim.New(t.Context(), shim.Config{
+		server, err := zkserver.New(t.Context(), zkserver.Config{
 			Noted:  func(znode.Path) bool { return true },
 			Sought: func(p znode.Path) bool { return strings.HasSuffix(string(p), "/hbaseid") },
 		}, memstore.New())

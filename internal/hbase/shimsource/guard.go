@@ -5,11 +5,11 @@ import (
 	"fmt"
 
 	"github.com/hquorum/hquorum/internal/hbase/guard"
-	"github.com/hquorum/hquorum/internal/shim/conn"
+	"github.com/hquorum/hquorum/internal/zkserver/conn"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
-// Guard makes p a shim.Config.Guard.
+// Guard makes p a zkserver.Config.Guard.
 func Guard(p *guard.Policy) func(conn.Guarded) error {
 	return func(g conn.Guarded) error {
 		if !p.Concerns(string(g.Path)) {

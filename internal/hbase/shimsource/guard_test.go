@@ -15,11 +15,11 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/internal/hbase/guard"
 	"github.com/hquorum/hquorum/internal/hbase/root"
-	"github.com/hquorum/hquorum/internal/shim"
-	"github.com/hquorum/hquorum/internal/shim/conn/conntest"
 	"github.com/hquorum/hquorum/internal/storage/memstore"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
 	"github.com/hquorum/hquorum/internal/zk/proto"
+	"github.com/hquorum/hquorum/internal/zkserver"
+	"github.com/hquorum/hquorum/internal/zkserver/conn/conntest"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
@@ -27,18 +27,18 @@ import (
 const superDigest = "super:eXJov8znpQ4dl1Mi6FnyKh1mSgw="
 
 // guarded is a server with the guard, that logs to the result's second.
-func guarded(t *testing.T, st *memstore.Store, more ...func(*shim.Config)) (*shim.Server, *journal) {
+func guarded(t *testing.T, st *memstore.Store, more ...func(*zkserver.Config)) (*zkserver.Server, *journal) {
 	t.Helper()
 	policy, err := guard.New()
 	if err != nil {
 		t.Fatal(err)
 	}
 	log := &journal{}
-	cfg := shim.Config{Guard: Guard(policy), SuperDigest: superDigest, Log: zerolog.New(log)}
+	cfg := zkserver.Config{Guard: Guard(policy), SuperDigest: superDigest, Log: zerolog.New(log)}
 	for _, set := range more {
 		set(&cfg)
 	}
-	server, err := shim.New(t.Context(), cfg, st)
+	server, err := zkserver.New(t.Context(), cfg, st)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -87,7 +87,7 @@ const regionServer = "/hbase/rs/r1,16020,1700000000000"
 
 // regionServerOf is the raw connection of a region server whose session lives on
 // when it closes.
-func regionServerOf(t *testing.T, server *shim.Server) *conntest.Client {
+func regionServerOf(t *testing.T, server *zkserver.Server) *conntest.Client {
 	t.Helper()
 	nc, err := server.Dial(t.Context())
 	if err != nil {
@@ -156,7 +156,7 @@ func TestGuardOfDeadServers(t *testing.T) {
 func TestGuardOfServersCrashedElsewhere(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		store := memstore.NewServer(memstore.Options{})
-		noted := func(cfg *shim.Config) { cfg.Noted = func(p znode.Path) bool { return root.Noted(string(p), nil) } }
+		noted := func(cfg *zkserver.Config) { cfg.Noted = func(p znode.Path) bool { return root.Noted(string(p), nil) } }
 		here, _ := guarded(t, store.Open("/x/", nil), noted)
 		defer here.Close()
 		there, _ := guarded(t, store.Open("/x/", nil), noted)
@@ -186,7 +186,7 @@ func TestGuardOfServersCrashedElsewhere(t *testing.T) {
 }
 
 // resumed is a new connection of a client's session.
-func resumed(t *testing.T, server *shim.Server, before *conntest.Client) *conntest.Client {
+func resumed(t *testing.T, server *zkserver.Server, before *conntest.Client) *conntest.Client {
 	t.Helper()
 	nc, err := server.Dial(t.Context())
 	if err != nil {

@@ -9,7 +9,7 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/hbase/traffic"
-	"github.com/hquorum/hquorum/internal/shim"
+	"github.com/hquorum/hquorum/internal/zkserver"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
@@ -90,7 +90,7 @@ func (s *Source) WatchTotals(ctx context.Context) (*hbasemodel.Watches, error) {
 	return s.watches(ctx, s.server.WatchTotals)
 }
 
-func (s *Source) watches(ctx context.Context, count func() shim.Watches) (*hbasemodel.Watches, error) {
+func (s *Source) watches(ctx context.Context, count func() zkserver.Watches) (*hbasemodel.Watches, error) {
 	if err := s.health(ctx); err != nil {
 		return nil, err
 	}
@@ -147,7 +147,7 @@ func (s *Source) Traffic(ctx context.Context) (*traffic.Traffic, error) {
 }
 
 // Mistakes translates those of a server. The result is not nil.
-func Mistakes(all []shim.Mistake) []traffic.Mistake {
+func Mistakes(all []zkserver.Mistake) []traffic.Mistake {
 	list := []traffic.Mistake{}
 	for _, m := range all {
 		list = append(list, traffic.Mistake{

@@ -14,15 +14,15 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/hbase/root"
-	"github.com/hquorum/hquorum/internal/shim"
 	"github.com/hquorum/hquorum/internal/storage/memstore"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
+	"github.com/hquorum/hquorum/internal/zkserver"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
-func startNoting(t *testing.T, st *memstore.Store) *shim.Server {
+func startNoting(t *testing.T, st *memstore.Store) *zkserver.Server {
 	t.Helper()
-	server, err := shim.New(t.Context(), shim.Config{
+	server, err := zkserver.New(t.Context(), zkserver.Config{
 		ID: "here", Version: "1.2", MaxClientCnxns: 7, MaxBuffer: 1 << 20,
 		Noted:  func(p znode.Path) bool { return root.Noted(string(p), nil) },
 		Sought: func(p znode.Path) bool { return root.Sought(string(p), nil) },

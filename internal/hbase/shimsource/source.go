@@ -7,15 +7,15 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/base/supervisor"
 	"github.com/hquorum/hquorum/internal/hbase/root"
-	"github.com/hquorum/hquorum/internal/shim"
-	"github.com/hquorum/hquorum/internal/shim/tree"
+	"github.com/hquorum/hquorum/internal/zkserver"
+	"github.com/hquorum/hquorum/internal/zkserver/tree"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
 // Source is an hbasemodel.Quorum.
 type Source struct {
-	server *shim.Server
-	scope  shim.TreeScope
+	server *zkserver.Server
+	scope  zkserver.TreeScope
 }
 
 var _ hbasemodel.Quorum = (*Source)(nil)
@@ -23,12 +23,12 @@ var _ hbasemodel.Quorum = (*Source)(nil)
 // New returns a source that tells all below roots, which need not exist yet.
 // Without roots it tells every znode that is the root of a cluster
 // (root.MarkedAt), from when it is until it is deleted. The error is root.Clean's.
-func New(server *shim.Server, roots ...string) (*Source, error) {
+func New(server *zkserver.Server, roots ...string) (*Source, error) {
 	clean, err := root.Clean(roots)
 	if err != nil {
 		return nil, err
 	}
-	s := &Source{server: server, scope: shim.TreeScope{Choose: root.Marked, Marks: root.DeepMarks()}}
+	s := &Source{server: server, scope: zkserver.TreeScope{Choose: root.Marked, Marks: root.DeepMarks()}}
 	for _, r := range clean {
 		s.scope.Roots = append(s.scope.Roots, znode.Path(r))
 	}
@@ -64,10 +64,10 @@ func (s *Source) Author(zxid int64) (hbasemodel.Author, bool) {
 func (s *Source) RequiresLogin() bool { return s.server.Words().RequiresLogin() }
 
 // Corrector returns a function that adds to a departure what a server has learned since that was recorded.
-func Corrector(server *shim.Server) func(hbasemodel.Departure) hbasemodel.Departure {
+func Corrector(server *zkserver.Server) func(hbasemodel.Departure) hbasemodel.Departure {
 	return func(d hbasemodel.Departure) hbasemodel.Departure {
-		now := server.Corrected(shim.Departure{
-			Session: znode.SessionID(d.Session), Cause: shim.Cause(d.Cause), Crashed: d.Crashed,
+		now := server.Corrected(zkserver.Departure{
+			Session: znode.SessionID(d.Session), Cause: zkserver.Cause(d.Cause), Crashed: d.Crashed,
 			Since: d.Since, Left: d.Left, Timeout: time.Duration(d.TimeoutMs) * time.Millisecond,
 		})
 		d.Crashed, d.Returned, d.Limit = now.Crashed, now.Returned, now.Limit
@@ -77,7 +77,7 @@ func Corrector(server *shim.Server) func(hbasemodel.Departure) hbasemodel.Depart
 	}
 }
 
-// translator tells an hbasemodel.Sink what a shim.TreeSink is told.
+// translator tells an hbasemodel.Sink what a zkserver.TreeSink is told.
 type translator struct{ hbasemodel.Sink }
 
 func (t translator) Put(path znode.Path, n *tree.Node) { t.Sink.Put(translated(path, n)) }
@@ -86,7 +86,7 @@ func (t translator) Delete(path znode.Path, zxid znode.Zxid) {
 	t.Sink.Delete(string(path), int64(zxid))
 }
 
-func (t translator) Departed(d shim.Departure) {
+func (t translator) Departed(d zkserver.Departure) {
 	t.Sink.Departed(hbasemodel.Departure{
 		Path: string(d.Path), Session: hbasemodel.SessionID(d.Session), Czxid: int64(d.Czxid), Since: d.Since,
 		Left:  d.Left,

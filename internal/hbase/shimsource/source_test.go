@@ -14,28 +14,28 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/hbase/root"
-	"github.com/hquorum/hquorum/internal/shim"
 	"github.com/hquorum/hquorum/internal/storage/memstore"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
+	"github.com/hquorum/hquorum/internal/zkserver"
 )
 
-func start(t *testing.T, st *memstore.Store) *shim.Server {
+func start(t *testing.T, st *memstore.Store) *zkserver.Server {
 	t.Helper()
-	server, err := shim.New(t.Context(), shim.Config{}, st)
+	server, err := zkserver.New(t.Context(), zkserver.Config{}, st)
 	if err != nil {
 		t.Fatal(err)
 	}
 	return server
 }
 
-func client(t *testing.T, server *shim.Server) *zk.Conn {
+func client(t *testing.T, server *zkserver.Server) *zk.Conn {
 	t.Helper()
 	return sourcetest.Connect(t, server.Dial)
 }
 
 // follow starts a Follow that ends with ctx.
-func follow(ctx context.Context, t *testing.T, server *shim.Server, to hbasemodel.Sink, roots ...string) <-chan error {
+func follow(ctx context.Context, t *testing.T, server *zkserver.Server, to hbasemodel.Sink, roots ...string) <-chan error {
 	t.Helper()
 	source, err := New(server, roots...)
 	if err != nil {

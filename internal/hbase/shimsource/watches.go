@@ -6,7 +6,7 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/hbase/watching"
-	"github.com/hquorum/hquorum/internal/shim/watch"
+	"github.com/hquorum/hquorum/internal/zkserver/watch"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 

@@ -7,7 +7,7 @@ import (
 
 	"go.etcd.io/etcd/client/pkg/v3/transport"
 
-	"github.com/hquorum/hquorum/internal/shim/relay"
+	"github.com/hquorum/hquorum/internal/zkserver/relay"
 )
 
 // listenTLS returns the listener for connections that begin with TLS.

@@ -13,9 +13,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/shim"
-	"github.com/hquorum/hquorum/internal/shim/replica"
 	"github.com/hquorum/hquorum/internal/storage/record"
+	"github.com/hquorum/hquorum/internal/zkserver"
+	"github.com/hquorum/hquorum/internal/zkserver/replica"
 	"github.com/hquorum/hquorum/shim/store"
 	"github.com/hquorum/hquorum/shim/znode"
 )
@@ -31,11 +31,11 @@ const (
 type Position struct {
 	record.Head
 	rev    store.Revision
-	server *shim.Server
+	server *zkserver.Server
 }
 
 // At returns the end of the log, as the server sees it now.
-func At(server *shim.Server) Position {
+func At(server *zkserver.Server) Position {
 	p := Position{server: server}
 	server.Replica().View(func(v *replica.View) { p.Head, p.rev = v.Head() })
 	return p

@@ -18,10 +18,10 @@ import (
 	"github.com/hquorum/hquorum/internal/migrate/stage"
 	"github.com/hquorum/hquorum/internal/server/config"
 	"github.com/hquorum/hquorum/internal/server/instance"
-	"github.com/hquorum/hquorum/internal/shim"
 	"github.com/hquorum/hquorum/internal/zk/datatree"
 	"github.com/hquorum/hquorum/internal/zkclient"
 	"github.com/hquorum/hquorum/internal/zkclient/ensemble"
+	"github.com/hquorum/hquorum/internal/zkserver"
 	"github.com/hquorum/hquorum/shim/store"
 	"github.com/hquorum/hquorum/shim/znode"
 )
@@ -31,7 +31,7 @@ import (
 type follower struct {
 	*Copy
 	Host
-	server *shim.Server
+	server *zkserver.Server
 	config config.Options        // the server's configuration
 	free   func() (int64, error) // see move.Move
 	log    zerolog.Logger

@@ -10,9 +10,9 @@ import (
 
 	"github.com/hquorum/hquorum/internal/migrate/move"
 	"github.com/hquorum/hquorum/internal/migrate/stage"
-	"github.com/hquorum/hquorum/internal/shim"
 	"github.com/hquorum/hquorum/internal/storage/memstore"
 	"github.com/hquorum/hquorum/internal/storage/record"
+	"github.com/hquorum/hquorum/internal/zkserver"
 	"github.com/hquorum/hquorum/shim/store"
 )
 
@@ -23,7 +23,7 @@ var moved = store.Txn{Ops: []store.Op{{Key: record.ReturnKey, Value: []byte("a:1
 func TestCopyOfWhatHasMoved(t *testing.T) {
 	st := memstore.New()
 	defer st.Close()
-	server, err := shim.New(t.Context(), shim.Config{Log: zerolog.Nop()}, st)
+	server, err := zkserver.New(t.Context(), zkserver.Config{Log: zerolog.Nop()}, st)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -47,7 +47,7 @@ func TestMoveWhileCopied(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		st := memstore.New()
 		defer st.Close()
-		server, err := shim.New(t.Context(), shim.Config{Log: zerolog.Nop()}, st)
+		server, err := zkserver.New(t.Context(), zkserver.Config{Log: zerolog.Nop()}, st)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -8,10 +8,10 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/internal/base/timeouts"
-	"github.com/hquorum/hquorum/internal/shim"
-	"github.com/hquorum/hquorum/internal/shim/replica"
 	"github.com/hquorum/hquorum/internal/storage/record"
 	"github.com/hquorum/hquorum/internal/zk/datatree"
+	"github.com/hquorum/hquorum/internal/zkserver"
+	"github.com/hquorum/hquorum/internal/zkserver/replica"
 	"github.com/hquorum/hquorum/shim/store"
 	"github.com/hquorum/hquorum/shim/znode"
 )
@@ -26,7 +26,7 @@ var (
 
 // Mirror keeps a copy up to date.
 type Mirror struct {
-	server *shim.Server
+	server *zkserver.Server
 	follow Join
 	turn   *Turn
 	id     string // the writer's ID in the records
@@ -73,7 +73,7 @@ type Status struct {
 
 // New returns a Mirror for the server's copy, after waiting until the server has the copy that turn belongs to.
 // Until ctx ends, the server's About reports the Mirror's progress.
-func New(ctx context.Context, server *shim.Server, follow Join, turn *Turn) (*Mirror, error) {
+func New(ctx context.Context, server *zkserver.Server, follow Join, turn *Turn) (*Mirror, error) {
 	m := &Mirror{server: server, follow: follow, turn: turn, id: rand.Text(), arrived: make(chan struct{}, 1)}
 	if err := m.server.Replica().Wait(ctx, turn.since); err != nil {
 		return nil, err
@@ -83,9 +83,9 @@ func New(ctx context.Context, server *shim.Server, follow Join, turn *Turn) (*Mi
 		m.tree = treeOf(v)
 	})
 	m.status.Zxid, m.status.Known = m.head.Zxid, m.head.Zxid
-	server.ShowCopy(ctx, func() shim.Copy {
+	server.ShowCopy(ctx, func() zkserver.Copy {
 		s := m.Status()
-		return shim.Copy{Connected: s.Connected, Behind: s.Behind, Waiting: s.Waiting, Compared: s.Compared}
+		return zkserver.Copy{Connected: s.Connected, Behind: s.Behind, Waiting: s.Waiting, Compared: s.Compared}
 	})
 	return m, nil
 }

@@ -10,13 +10,13 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/hquorum/hquorum/internal/migrate/mirror"
-	"github.com/hquorum/hquorum/internal/shim"
-	"github.com/hquorum/hquorum/internal/shim/conn/conntest"
 	"github.com/hquorum/hquorum/internal/snapshot"
 	"github.com/hquorum/hquorum/internal/storage/memstore"
 	"github.com/hquorum/hquorum/internal/storage/record"
 	"github.com/hquorum/hquorum/internal/zk/datatree"
 	"github.com/hquorum/hquorum/internal/zk/proto"
+	"github.com/hquorum/hquorum/internal/zkserver"
+	"github.com/hquorum/hquorum/internal/zkserver/conn/conntest"
 	"github.com/hquorum/hquorum/shim/store"
 	"github.com/hquorum/hquorum/shim/znode"
 )
@@ -53,7 +53,7 @@ func TestCopyMadeAnew(t *testing.T) {
 		}
 		copying(1, "/old")
 		defer func() { turn.End() }()
-		s, err := shim.New(t.Context(), shim.Config{}, server.Open("/x/", nil))
+		s, err := zkserver.New(t.Context(), zkserver.Config{}, server.Open("/x/", nil))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -118,7 +118,7 @@ func TestOlderZooKeeperIsCopiedOnlyOnRequest(t *testing.T) {
 func TestTreeThatIsNoCopy(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		server := memstore.NewServer(memstore.Options{})
-		s, err := shim.New(t.Context(), shim.Config{}, server.Open("/x/", nil))
+		s, err := zkserver.New(t.Context(), zkserver.Config{}, server.Open("/x/", nil))
 		if err != nil {
 			t.Fatal(err)
 		}

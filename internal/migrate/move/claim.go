@@ -11,9 +11,9 @@ import (
 	"github.com/hquorum/hquorum/access"
 	"github.com/hquorum/hquorum/internal/base/dialer"
 	"github.com/hquorum/hquorum/internal/base/timeouts"
-	"github.com/hquorum/hquorum/internal/shim"
 	"github.com/hquorum/hquorum/internal/zk/hosts"
 	"github.com/hquorum/hquorum/internal/zkclient"
+	"github.com/hquorum/hquorum/internal/zkserver"
 	"github.com/hquorum/hquorum/shim/store"
 	"github.com/hquorum/hquorum/shim/znode"
 )
@@ -41,7 +41,7 @@ func ownKey(id znode.SessionID) store.Key {
 	return store.Key(fmt.Sprintf("m/note/move/%x", uint64(id)))
 }
 
-func isClaim(s shim.Session) bool { return slices.Contains(claimTimeouts, s.Timeout) }
+func isClaim(s zkserver.Session) bool { return slices.Contains(claimTimeouts, s.Timeout) }
 
 // hasRival reports whether the copy contains another quorum's claim.
 func (m *Move) hasRival(ctx context.Context) (bool, error) {
@@ -132,7 +132,7 @@ func (m *Move) confirm(ctx context.Context, id znode.SessionID) error {
 	if _, err := m.Server.Store().Commit(ctx, note); err != nil {
 		return err
 	}
-	for !slices.ContainsFunc(m.Server.Sessions(), func(s shim.Session) bool { return s.ID == id }) {
+	for !slices.ContainsFunc(m.Server.Sessions(), func(s zkserver.Session) bool { return s.ID == id }) {
 		if err := timeouts.Sleep(ctx, pollInterval); err != nil {
 			return fmt.Errorf("the copy is not keeping up with the ZooKeeper: %w", err)
 		}

@@ -14,7 +14,7 @@ import (
 	"github.com/hquorum/hquorum/internal/base/timeouts"
 	"github.com/hquorum/hquorum/internal/hbase/condition"
 	"github.com/hquorum/hquorum/internal/hbase/traffic"
-	"github.com/hquorum/hquorum/internal/shim"
+	"github.com/hquorum/hquorum/internal/zkserver"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
@@ -68,7 +68,7 @@ func (m *Move) reportClients(ctx context.Context, report func(Event)) {
 	c.sumUp(all)
 }
 
-func newRollCall(sessions []shim.Session, logsIn bool, report func(Event)) *rollCall {
+func newRollCall(sessions []zkserver.Session, logsIn bool, report func(Event)) *rollCall {
 	c := &rollCall{
 		report: report, began: time.Now(), logsIn: logsIn,
 		waiting: map[znode.SessionID]*absentee{}, refused: map[string]bool{},
@@ -100,7 +100,7 @@ func (c *rollCall) noteRefusals(all []traffic.RefusedLogin) {
 }
 
 // noteSessions reports the sessions that are back, and those that have ended.
-func (c *rollCall) noteSessions(sessions []shim.Session, connections []*hbasemodel.Session) {
+func (c *rollCall) noteSessions(sessions []zkserver.Session, connections []*hbasemodel.Session) {
 	connected := map[znode.SessionID]*hbasemodel.Session{}
 	for _, s := range connections {
 		if s.Connected {
@@ -172,7 +172,7 @@ func (c *rollCall) sumUp(all int) {
 }
 
 // name identifies a client by the HBase role that its ephemeral znodes show. It returns "" if there is none.
-func name(s *shim.Session) string {
+func name(s *zkserver.Session) string {
 	for _, p := range s.Ephemerals {
 		if p.Office() {
 			if p.Name() == "master" {

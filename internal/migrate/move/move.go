@@ -15,17 +15,17 @@ import (
 	"github.com/hquorum/hquorum/internal/migrate/mirror"
 	"github.com/hquorum/hquorum/internal/migrate/stage"
 	"github.com/hquorum/hquorum/internal/server/config"
-	"github.com/hquorum/hquorum/internal/shim"
 	"github.com/hquorum/hquorum/internal/zk/persistence"
 	"github.com/hquorum/hquorum/internal/zkclient"
 	"github.com/hquorum/hquorum/internal/zkclient/ensemble"
+	"github.com/hquorum/hquorum/internal/zkserver"
 )
 
 // Move replaces an ensemble with its copy. It can succeed only once.
 type Move struct {
 	// Config is the configuration of Server.
 	Config   config.Options
-	Server   *shim.Server
+	Server   *zkserver.Server
 	Mirror   *mirror.Mirror
 	Ensemble *ensemble.Ensemble
 	// Client configures a client of the ensemble.

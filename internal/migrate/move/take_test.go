@@ -13,13 +13,13 @@ import (
 
 	"github.com/hquorum/hquorum/internal/migrate/handover"
 	"github.com/hquorum/hquorum/internal/migrate/mirror"
-	"github.com/hquorum/hquorum/internal/shim"
 	"github.com/hquorum/hquorum/internal/snapshot"
 	"github.com/hquorum/hquorum/internal/storage/memstore"
 	"github.com/hquorum/hquorum/internal/storage/record"
 	"github.com/hquorum/hquorum/internal/testkit/porttest"
 	"github.com/hquorum/hquorum/internal/zk/datatree"
 	"github.com/hquorum/hquorum/internal/zkclient/ensemble"
+	"github.com/hquorum/hquorum/internal/zkserver"
 	"github.com/hquorum/hquorum/shim/store"
 	"github.com/hquorum/hquorum/shim/znode"
 )
@@ -61,7 +61,7 @@ func stopped(t *testing.T) (s *stopping, st *hookedStore, restart func()) {
 		t.Fatal(err)
 	}
 	t.Cleanup(turn.End)
-	server, err := shim.New(t.Context(), shim.Config{Log: zerolog.Nop()}, st)
+	server, err := zkserver.New(t.Context(), zkserver.Config{Log: zerolog.Nop()}, st)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -8,10 +8,10 @@ import (
 	"strings"
 
 	"github.com/hquorum/hquorum/internal/base/version"
-	"github.com/hquorum/hquorum/internal/shim/relay"
-	"github.com/hquorum/hquorum/internal/shim/session"
 	"github.com/hquorum/hquorum/internal/storage/notes"
 	"github.com/hquorum/hquorum/internal/storage/record"
+	"github.com/hquorum/hquorum/internal/zkserver/relay"
+	"github.com/hquorum/hquorum/internal/zkserver/session"
 	"github.com/hquorum/hquorum/shim/store"
 )
 

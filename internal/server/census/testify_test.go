@@ -6,14 +6,14 @@ import (
 	"net/http/httptest"
 	"testing"
 
-	"github.com/hquorum/hquorum/internal/shim"
 	"github.com/hquorum/hquorum/internal/storage/memstore"
+	"github.com/hquorum/hquorum/internal/zkserver"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
 // A testimony without the asker's digest is an objection, so a member that lags must get none.
 func TestLaggingMemberGetsNoTestimony(t *testing.T) {
-	server, err := shim.New(t.Context(), shim.Config{}, memstore.New())
+	server, err := zkserver.New(t.Context(), zkserver.Config{}, memstore.New())
 	if err != nil {
 		t.Fatal(err)
 	}

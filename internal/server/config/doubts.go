@@ -10,7 +10,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/hquorum/hquorum/internal/hbase/silence"
-	"github.com/hquorum/hquorum/internal/shim/admin"
+	"github.com/hquorum/hquorum/internal/zkserver/admin"
 )
 
 // checkUnits refuses a time that is implausible without a unit, and warns of such a size. It leaves alone the values of

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/shim/conn"
+	"github.com/hquorum/hquorum/internal/zkserver/conn"
 )
 
 func TestZooCfgThrottle(t *testing.T) {

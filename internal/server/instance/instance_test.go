@@ -4,10 +4,10 @@ import (
 	"errors"
 	"testing"
 
-	"github.com/hquorum/hquorum/internal/shim"
 	"github.com/hquorum/hquorum/internal/snapshot"
 	"github.com/hquorum/hquorum/internal/storage/record"
 	"github.com/hquorum/hquorum/internal/zk/datatree"
+	"github.com/hquorum/hquorum/internal/zkserver"
 	"github.com/hquorum/hquorum/shim/store"
 )
 
@@ -20,7 +20,7 @@ func TestTreeIsReplacedDuringStart(t *testing.T) {
 	}
 	o := Options{Prefix: "/hquorum/", ID: "1"}
 	o.Backend.Embedded.Dir = t.TempDir()
-	o.Configure = func(s *Instance) (shim.Config, error) { return shim.Config{}, beginRestore(s) }
+	o.Configure = func(s *Instance) (zkserver.Config, error) { return zkserver.Config{}, beginRestore(s) }
 	if _, err := Open(t.Context(), o); !errors.Is(err, record.ErrRestoring) {
 		t.Fatalf("without Prepare: got %v, want %v", err, record.ErrRestoring)
 	}

@@ -46,7 +46,7 @@ func ProcessCluster(path znode.Path) znode.Path {
 	}
 }
 
-// UnreachableTimeout returns a shim.Config.UnreachableTimeout that applies to masters and region servers only.
+// UnreachableTimeout returns a zkserver.Config.UnreachableTimeout that applies to masters and region servers only.
 func UnreachableTimeout(timeout time.Duration) func(znode.Path) time.Duration {
 	return func(path znode.Path) time.Duration {
 		list := path.Parent().Name()

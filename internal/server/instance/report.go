@@ -28,7 +28,7 @@ type report struct {
 	interval time.Duration // 0 if it is unknown
 }
 
-// LastReport returns a shim.Config.Reports that asks HBase's active master when a region server last reported.
+// LastReport returns a zkserver.Config.Reports that asks HBase's active master when a region server last reported.
 // options returns how to call the servers of a cluster.
 //
 // It connects only to the address that crash detection has approved. If the master's name does not resolve to that

@@ -12,7 +12,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/history/past"
+	"github.com/hquorum/hquorum/internal/monitor/replay"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
 )
 
@@ -41,7 +41,7 @@ func TestOddAddresses(t *testing.T) {
 		}
 		h.write(h.creations(deep, nil, false)...)
 		time.Sleep(time.Minute)
-		then := "&at=" + url.QueryEscape(past.Point{Time: time.Now().Add(-time.Second)}.String())
+		then := "&at=" + url.QueryEscape(replay.Point{Time: time.Now().Add(-time.Second)}.String())
 		for route, names := range h.parameters(v) {
 			for _, value := range odd {
 				check := func(target string) {

@@ -5,7 +5,7 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/hbase/inquiry"
-	"github.com/hquorum/hquorum/internal/shim"
+	"github.com/hquorum/hquorum/internal/zkserver"
 )
 
 // Checks configures the health checks that a Site runs against HBase's servers in the background.
@@ -18,7 +18,7 @@ type Checks struct {
 	// another address.
 	Networks []netip.Prefix
 	// Server is the hquorum server in this process. It is nil if the Site shows another quorum.
-	Server *shim.Server
+	Server *zkserver.Server
 }
 
 // inquiry returns how the Site calls HBase's servers.

@@ -9,7 +9,7 @@ import (
 	"github.com/hquorum/hquorum/hbaserpc"
 	"github.com/hquorum/hquorum/internal/hbase/abort"
 	"github.com/hquorum/hquorum/internal/hbase/lookup"
-	"github.com/hquorum/hquorum/internal/shim"
+	"github.com/hquorum/hquorum/internal/zkserver"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
@@ -19,9 +19,9 @@ func explainExits(ctx context.Context, o Options) {
 	abort.Watch(ctx, abort.Options{
 		Model: l.Model(),
 		Record: func(ctx context.Context, exits []hbasemodel.Departure) error {
-			var all []shim.Departure
+			var all []zkserver.Departure
 			for _, d := range exits {
-				all = append(all, shim.Departure{
+				all = append(all, zkserver.Departure{
 					Session: znode.SessionID(d.Session), Since: d.Since,
 					Exit: string(d.Exit), AbortReason: d.AbortReason,
 				})

@@ -23,15 +23,15 @@ import (
 	"github.com/hquorum/hquorum/internal/hbase/doctor"
 	"github.com/hquorum/hquorum/internal/hbase/logbook"
 	"github.com/hquorum/hquorum/internal/hbase/lookout"
-	"github.com/hquorum/hquorum/internal/history"
-	"github.com/hquorum/hquorum/internal/history/past"
-	"github.com/hquorum/hquorum/internal/shim"
+	"github.com/hquorum/hquorum/internal/monitor/replay"
 	"github.com/hquorum/hquorum/internal/snapshot"
 	"github.com/hquorum/hquorum/internal/storage/memstore"
 	"github.com/hquorum/hquorum/internal/storage/record"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
 	"github.com/hquorum/hquorum/internal/zk/datatree"
 	"github.com/hquorum/hquorum/internal/zk/persistence"
+	"github.com/hquorum/hquorum/internal/zkserver"
+	"github.com/hquorum/hquorum/internal/zkserver/history"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
@@ -47,7 +47,7 @@ func noError(tb testing.TB, err error) {
 // watcher is a server with a history, a doctor and a site.
 type watcher struct {
 	visitor
-	server *shim.Server
+	server *zkserver.Server
 	seen   *lookout.Lookout
 	log    strings.Builder // read it only after stop
 	stop   func()
@@ -56,16 +56,16 @@ type watcher struct {
 func noted(p znode.Path) bool { return p.Parent() == "/hbase/rs" }
 
 func startWatcher(t *testing.T, dir string, store *memstore.Store) *watcher {
-	w, kept, began := &watcher{}, shim.History{Dir: dir, Age: week, Size: 1e9}, time.Now()
+	w, kept, began := &watcher{}, zkserver.History{Dir: dir, Age: week, Size: 1e9}, time.Now()
 	var err error
-	w.server, err = shim.New(t.Context(), shim.Config{History: kept, Noted: noted}, store)
+	w.server, err = zkserver.New(t.Context(), zkserver.Config{History: kept, Noted: noted}, store)
 	noError(t, err)
 	w.seen, err = Watch(w.server, kept, lookout.Options{Log: zerolog.New(zerolog.SyncWriter(&w.log))})
 	noError(t, err)
 	ctx, cancel := context.WithCancel(t.Context())
 	var running sync.WaitGroup
 	running.Go(func() { _ = w.seen.Run(ctx) })
-	w.site = New(ctx, Options{Lookout: w.seen, Past: past.Options{Dir: dir, Kind: "hquorum"}, Began: began})
+	w.site = New(ctx, Options{Lookout: w.seen, Past: replay.Options{Dir: dir, Kind: "hquorum"}, Began: began})
 	w.stop = sync.OnceFunc(func() {
 		cancel()
 		running.Wait()
@@ -119,7 +119,7 @@ func (v visitor) shows(tb testing.TB, target string, texts ...string) string {
 	return answer.Body.String()
 }
 
-func ago(d time.Duration) string { return past.Point{Time: time.Now().Add(-d)}.String() }
+func ago(d time.Duration) string { return replay.Point{Time: time.Now().Add(-d)}.String() }
 
 func TestOutageOutlivesTheServer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
@@ -236,9 +236,9 @@ func writeWeek(b *testing.B, dir string, began time.Time) {
 
 // BenchmarkWeek asks for the report on a week with 10,000 findings. Each request reads the files.
 func BenchmarkWeek(b *testing.B) {
-	files := past.Options{Dir: b.TempDir()}
+	files := replay.Options{Dir: b.TempDir()}
 	writeWeek(b, files.Dir, time.Now().Add(-week))
-	quorum, err := past.New(files)
+	quorum, err := replay.New(files)
 	noError(b, err)
 	site := New(b.Context(), Options{Lookout: lookout.New(lookout.Options{Quorum: quorum, Past: quorum}), Past: files})
 	defer site.Close()

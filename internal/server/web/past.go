@@ -20,8 +20,8 @@ import (
 	"github.com/hquorum/hquorum/internal/hbase/dashboard"
 	"github.com/hquorum/hquorum/internal/hbase/incident"
 	"github.com/hquorum/hquorum/internal/hbase/lookout"
-	"github.com/hquorum/hquorum/internal/history"
-	"github.com/hquorum/hquorum/internal/history/past"
+	"github.com/hquorum/hquorum/internal/monitor/replay"
+	"github.com/hquorum/hquorum/internal/zkserver/history"
 )
 
 const (
@@ -39,7 +39,7 @@ const (
 
 // pastViews serves the past. A request with at=TIME sees the quorum as it was at that time.
 type pastViews struct {
-	o       past.Options // At is set for each view
+	o       replay.Options // At is set for each view
 	present *lookout.Lookout
 	life    context.Context
 	// serve returns the handler for one moment.
@@ -65,7 +65,7 @@ func (m *pastViews) wait() {
 type pastView struct {
 	context.Context
 	at      string // the requested point, as a string
-	quorum  *past.Quorum
+	quorum  *replay.Quorum
 	lookout *lookout.Lookout
 	handler http.Handler
 	end     context.CancelFunc
@@ -82,7 +82,7 @@ func (m *pastViews) beside(next http.Handler) http.Handler {
 		case !m.present.IsPast() && needsHistory(r.URL.Path):
 			said = "now"
 		case r.URL.Path == incidentPage: // pin the time, so that the URL means the same tomorrow
-			said = past.Point{Time: m.present.Now()}.String()
+			said = replay.Point{Time: m.present.Now()}.String()
 		default:
 			next.ServeHTTP(w, r)
 			return
@@ -134,7 +134,7 @@ func (m *pastViews) recent(trusted bool) func(context.Context) (*lookout.Lookout
 		if end, err = m.awaitTurn(ctx); err != nil {
 			return nil, nil, err
 		}
-		shown, err := m.show(ctx, moment{Point: past.Point{Time: m.shareNow(asked)}})
+		shown, err := m.show(ctx, moment{Point: replay.Point{Time: m.shareNow(asked)}})
 		if err != nil {
 			end()
 			return nil, nil, err
@@ -146,21 +146,21 @@ func (m *pastViews) recent(trusted bool) func(context.Context) (*lookout.Lookout
 	}
 }
 
-// moment is what a view shows. See past.Options for since.
+// moment is what a view shows. See replay.Options for since.
 type moment struct {
-	past.Point
+	replay.Point
 	since time.Time
 }
 
 // earlyStart returns the start of a requested incident if a usual view does not go back that far, or else zero.
-func earlyStart(path string, query url.Values, at past.Point) time.Time {
+func earlyStart(path string, query url.Values, at replay.Point) time.Time {
 	end := cmp.Or(at.Time, time.Now())
 	since, err := time.Parse(time.RFC3339, query.Get("since"))
 	if err != nil {
 		last, _ := time.ParseDuration(query.Get("last")) // the default is short
 		since = end.Add(-last)
 	}
-	if !strings.HasSuffix(path, incidentPage) || end.Sub(since) <= past.LookBack {
+	if !strings.HasSuffix(path, incidentPage) || end.Sub(since) <= replay.LookBack {
 		return time.Time{}
 	}
 	return since
@@ -168,17 +168,17 @@ func earlyStart(path string, query url.Values, at past.Point) time.Time {
 
 // canonical parses the requested moment. For a dashboard request, it also rewrites at and since in query as absolute
 // values, so that a link means the same tomorrow.
-func canonical(query url.Values, said string, isAPI bool, now time.Time) (at past.Point, err error) {
+func canonical(query url.Values, said string, isAPI bool, now time.Time) (at replay.Point, err error) {
 	zone, err := time.LoadLocation(cmp.Or(query.Get("zone"), "Local"))
 	if err != nil {
 		return at, err
 	}
 	now = now.In(zone)
 	query.Del("zone")
-	if at, err = past.Parse(said, now); err != nil || isAPI {
+	if at, err = replay.Parse(said, now); err != nil || isAPI {
 		return at, err
 	}
-	if began, err := past.Parse(query.Get("since"), now); err == nil && began.Time.After(at.Time) && isClock(said) {
+	if began, err := replay.Parse(query.Get("since"), now); err == nil && began.Time.After(at.Time) && isClock(said) {
 		at.Time = now // the period has begun today, and its end is yet to come
 	}
 	query.Set("at", at.String())
@@ -187,11 +187,11 @@ func canonical(query url.Values, said string, isAPI bool, now time.Time) (at pas
 		if at.Zxid != 0 {
 			end = now
 		}
-		began, err := past.ParseSince(since, end, now)
+		began, err := replay.ParseSince(since, end, now)
 		if err != nil {
 			return at, err
 		}
-		query.Set("since", past.Point{Time: began}.String())
+		query.Set("since", replay.Point{Time: began}.String())
 	}
 	return at, nil
 }
@@ -238,15 +238,15 @@ func historyOptions(dir string) dashboard.Options {
 	return dashboard.Options{
 		Remembers: true,
 		Load: func(since time.Time) []chronicle.Load {
-			all, _ := past.Loads(dir, since) // leave out what cannot be read
+			all, _ := replay.Loads(dir, since) // leave out what cannot be read
 			return all
 		},
-		Down:   func(since time.Time) []incident.Absence { return past.Downtimes(dir, since) },
+		Down:   func(since time.Time) []incident.Absence { return replay.Downtimes(dir, since) },
 		Oldest: oldestIn(dir),
 	}
 }
 
-// oldestIn returns past.Oldest for dir. The longer the history is, the more files that lists, and the longer its result
+// oldestIn returns replay.Oldest for dir. The longer the history is, the more files that lists, and the longer its result
 // is reused.
 func oldestIn(dir string) func() time.Time {
 	var mu sync.Mutex
@@ -255,7 +255,7 @@ func oldestIn(dir string) func() time.Time {
 		mu.Lock()
 		defer mu.Unlock()
 		if oldest.IsZero() || time.Since(asked) > min(asked.Sub(oldest)/1000, time.Minute) {
-			oldest, asked = past.Oldest(dir), time.Now()
+			oldest, asked = replay.Oldest(dir), time.Now()
 		}
 		return oldest
 	}
@@ -263,7 +263,7 @@ func oldestIn(dir string) func() time.Time {
 
 // newPastViews returns the views of the history that o names. It ignores o.At. present is the lookout for the
 // quorum's current or last known state.
-func newPastViews(ctx context.Context, present *lookout.Lookout, o past.Options, log zerolog.Logger) *pastViews {
+func newPastViews(ctx context.Context, present *lookout.Lookout, o replay.Options, log zerolog.Logger) *pastViews {
 	return &pastViews{
 		o: o, present: present, life: ctx, turn: make(chan struct{}, 1),
 		serve: func(l *lookout.Lookout) http.Handler { return show(ctx, l, o.Dir, nil, log) },
@@ -361,12 +361,12 @@ func (m *pastViews) hold(at moment) (*pastView, error) {
 	}
 	o := m.o
 	o.At, o.Since = at.Point, at.since
-	quorum, err := past.New(o)
+	quorum, err := replay.New(o)
 	if err != nil {
 		return nil, err
 	}
 	l := lookout.New(lookout.Options{
-		Quorum: quorum, Past: quorum, Present: m.present, Parents: o.Roots, Events: past.Events, Log: zerolog.Nop(),
+		Quorum: quorum, Past: quorum, Present: m.present, Parents: o.Roots, Events: replay.Events, Log: zerolog.Nop(),
 	})
 	shown := &pastView{at: name, quorum: quorum, lookout: l, handler: m.serve(l)}
 	shown.Context, shown.end = context.WithCancel(m.life)

@@ -21,11 +21,11 @@ import (
 	"github.com/hquorum/hquorum/api"
 	"github.com/hquorum/hquorum/internal/hbase/incident"
 	"github.com/hquorum/hquorum/internal/hbase/lookout"
-	"github.com/hquorum/hquorum/internal/history"
-	"github.com/hquorum/hquorum/internal/history/past"
-	"github.com/hquorum/hquorum/internal/shim"
+	"github.com/hquorum/hquorum/internal/monitor/replay"
 	"github.com/hquorum/hquorum/internal/storage/memstore"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
+	"github.com/hquorum/hquorum/internal/zkserver"
+	"github.com/hquorum/hquorum/internal/zkserver/history"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
@@ -48,17 +48,17 @@ func (v visitor) trusted(target string) *httptest.ResponseRecorder {
 // visit opens a Site for the store, with the history in a directory ("" for none).
 func visit(t *testing.T, store *memstore.Store, history string) visitor {
 	t.Helper()
-	server, err := shim.New(t.Context(), shim.Config{}, store)
+	server, err := zkserver.New(t.Context(), zkserver.Config{}, store)
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { server.Close() })
-	seen, err := Watch(server, shim.History{Dir: history}, lookout.Options{Log: zerolog.Nop()})
+	seen, err := Watch(server, zkserver.History{Dir: history}, lookout.Options{Log: zerolog.Nop()})
 	if err != nil {
 		t.Fatal(err)
 	}
 	site := New(t.Context(),
-		Options{Lookout: seen, Past: past.Options{Dir: history, Kind: "hquorum"}, Log: zerolog.Nop()})
+		Options{Lookout: seen, Past: replay.Options{Dir: history, Kind: "hquorum"}, Log: zerolog.Nop()})
 	t.Cleanup(site.Close)
 	site.Present.HandleFunc("/present",
 		func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusTeapot) })
@@ -69,7 +69,7 @@ func visit(t *testing.T, store *memstore.Store, history string) visitor {
 // zxid that created the master znode.
 func masterLeft(t *testing.T, dir string, store *memstore.Store) znode.Zxid {
 	t.Helper()
-	server, err := shim.New(t.Context(), shim.Config{History: shim.History{Dir: dir}}, store)
+	server, err := zkserver.New(t.Context(), zkserver.Config{History: zkserver.History{Dir: dir}}, store)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -116,7 +116,7 @@ func TestNoHistory(t *testing.T) {
 // TestPast requests the past through the API and the dashboard.
 func TestPast(t *testing.T) {
 	dir, store := t.TempDir(), memstore.New()
-	at := past.Point{Zxid: masterLeft(t, dir, store)}.String() // it may have gone in the same millisecond
+	at := replay.Point{Zxid: masterLeft(t, dir, store)}.String() // it may have gone in the same millisecond
 	v := visit(t, store, dir)
 
 	t.Run("the present", func(t *testing.T) {
@@ -222,7 +222,7 @@ func TestTenIncidentsAtOnce(t *testing.T) {
 	var asking sync.WaitGroup
 	for i := range znode.Zxid(10) {
 		asking.Go(func() {
-			target := "/v1/clusters/hbase/incident?at=" + past.Point{Zxid: last - i%5}.String()
+			target := "/v1/clusters/hbase/incident?at=" + replay.Point{Zxid: last - i%5}.String()
 			if w := v.get(target); w.Code != http.StatusOK {
 				t.Errorf("GET %s = %d, %s; want 200", target, w.Code, w.Body)
 			}
@@ -233,14 +233,14 @@ func TestTenIncidentsAtOnce(t *testing.T) {
 
 func TestLoadingEndsWithItsRequest(t *testing.T) {
 	dir, store := t.TempDir(), memstore.New()
-	at := moment{Point: past.Point{Zxid: masterLeft(t, dir, store)}}
+	at := moment{Point: replay.Point{Zxid: masterLeft(t, dir, store)}}
 	m := visit(t, store, dir).site.past
 	loaded, err := m.read(t.Context(), at)
 	if err != nil || loaded.Err() != nil {
 		t.Fatalf("read() = %v; want a view that stays", err)
 	}
 
-	at.Point = past.Point{Time: time.Now()} // which a server that seems to run has yet to write
+	at.Point = replay.Point{Time: time.Now()} // which a server that seems to run has yet to write
 	run := fmt.Sprintf("1 %d %s\n", at.Time.UnixMilli()-1, history.Running)
 	if err := os.WriteFile(filepath.Join(dir, "runs"), []byte(run), 0o600); err != nil {
 		t.Fatal(err)

@@ -18,10 +18,10 @@ func publish(ctx context.Context, o Options) {
 	o.Checks.Server.SetPublicity(publicity{o.Lookout.Public().Model()})
 }
 
-// publicity is a shim.Publicity. Its Model is that of a visitor.
+// publicity is a zkserver.Publicity. Its Model is that of a visitor.
 type publicity struct{ *hbasemodel.Model }
 
-// Shows implements shim.Publicity.
+// Shows implements zkserver.Publicity.
 func (p publicity) Shows(cluster znode.Path) (servers, abortReasons bool) {
 	_, err := p.Masters(string(cluster))
 	return err == nil, err == nil && !p.Secrecy(string(cluster)).Answers

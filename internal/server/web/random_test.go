@@ -26,11 +26,11 @@ import (
 	"github.com/hquorum/hquorum/internal/hbase/lookout"
 	"github.com/hquorum/hquorum/internal/hbase/root"
 	"github.com/hquorum/hquorum/internal/hbase/shimsource"
-	"github.com/hquorum/hquorum/internal/history/past"
-	"github.com/hquorum/hquorum/internal/shim"
+	"github.com/hquorum/hquorum/internal/monitor/replay"
 	"github.com/hquorum/hquorum/internal/storage/memstore"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
+	"github.com/hquorum/hquorum/internal/zkserver"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
@@ -58,7 +58,7 @@ type randomHistory struct {
 	*rand.Rand
 	t        *testing.T
 	recorded []hbasemodel.Znode
-	server   *shim.Server
+	server   *zkserver.Server
 	clients  [3]*zk.Conn
 }
 
@@ -77,7 +77,7 @@ func (h *randomHistory) play() {
 		}
 		from := began.Add(time.Duration(h.Int64N(int64(time.Since(began)))))
 		h.visitAll(v, from, "")
-		h.visitAll(v, from, past.Point{Time: from.Add(time.Since(from) / 2)}.String())
+		h.visitAll(v, from, replay.Point{Time: from.Add(time.Since(from) / 2)}.String())
 	}
 	for _, c := range h.clients {
 		c.Close()
@@ -89,7 +89,7 @@ func (h *randomHistory) start() visitor {
 	t, dir := h.t, h.t.TempDir()
 	noted := func(p znode.Path) bool { return root.Noted(string(p), nil) }
 	var err error
-	h.server, err = shim.New(t.Context(), shim.Config{History: shim.History{Dir: dir}, Noted: noted}, memstore.New())
+	h.server, err = zkserver.New(t.Context(), zkserver.Config{History: zkserver.History{Dir: dir}, Noted: noted}, memstore.New())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -100,7 +100,7 @@ func (h *randomHistory) start() visitor {
 	source, _ := shimsource.New(h.server) // only roots can be invalid
 	seen := lookout.New(lookout.Options{Quorum: source})
 	go func() { _ = seen.Run(t.Context()) }()
-	files := past.Options{Dir: dir, Kind: "hquorum"}
+	files := replay.Options{Dir: dir, Kind: "hquorum"}
 	site := New(t.Context(), Options{Lookout: seen, Past: files, HBase: offline})
 	t.Cleanup(site.Close)
 	return visitor{site}

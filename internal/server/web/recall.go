@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/internal/base/timeouts"
-	"github.com/hquorum/hquorum/internal/history"
-	"github.com/hquorum/hquorum/internal/history/past"
+	"github.com/hquorum/hquorum/internal/monitor/replay"
+	"github.com/hquorum/hquorum/internal/zkserver/history"
 )
 
 // recall gives the present lookout what the history knows about the time before this server started at began. It
@@ -19,7 +19,7 @@ func (m *pastViews) recall(ctx context.Context, began time.Time) {
 		if _, seen := m.present.Model().Observed(); err != nil || !seen || len(runs) == 0 {
 			continue
 		}
-		if before, err := m.read(ctx, moment{Point: past.Point{Time: runs[0].Since}}); err == nil {
+		if before, err := m.read(ctx, moment{Point: replay.Point{Time: runs[0].Since}}); err == nil {
 			m.present.Recall(before.lookout)
 			before.end()
 		}

@@ -13,20 +13,20 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/internal/hbase/lookout"
-	"github.com/hquorum/hquorum/internal/history/past"
-	"github.com/hquorum/hquorum/internal/shim"
+	"github.com/hquorum/hquorum/internal/monitor/replay"
 	"github.com/hquorum/hquorum/internal/storage/memstore"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
+	"github.com/hquorum/hquorum/internal/zkserver"
 )
 
 // TestRecall checks that a restarted server knows what happened before, who did it, and when it was down.
 func TestRecall(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir, store := t.TempDir(), memstore.New()
-		start := func() *shim.Server {
+		start := func() *zkserver.Server {
 			t.Helper()
-			server, err := shim.New(t.Context(), shim.Config{History: shim.History{Dir: dir}}, store)
+			server, err := zkserver.New(t.Context(), zkserver.Config{History: zkserver.History{Dir: dir}}, store)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -60,16 +60,16 @@ func TestRecall(t *testing.T) {
 }
 
 // recalled runs a lookout for a server that started at began, and recalls the history before that. stop ends it.
-func recalled(t *testing.T, server *shim.Server, dir string, began time.Time) (seen *lookout.Lookout, stop func()) {
+func recalled(t *testing.T, server *zkserver.Server, dir string, began time.Time) (seen *lookout.Lookout, stop func()) {
 	t.Helper()
 	ctx, cancel := context.WithCancel(t.Context())
-	seen, err := Watch(server, shim.History{Dir: dir, Age: 168 * time.Hour, Size: 1e9},
+	seen, err := Watch(server, zkserver.History{Dir: dir, Age: 168 * time.Hour, Size: 1e9},
 		lookout.Options{Log: zerolog.Nop()})
 	if err != nil {
 		t.Fatal(err)
 	}
 	go func() { _ = seen.Run(ctx) }()
-	newPastViews(ctx, seen, past.Options{Dir: dir, Kind: "hquorum"}, zerolog.Nop()).recall(ctx, began)
+	newPastViews(ctx, seen, replay.Options{Dir: dir, Kind: "hquorum"}, zerolog.Nop()).recall(ctx, began)
 	return seen, func() {
 		cancel()
 		synctest.Wait()
@@ -81,7 +81,7 @@ func TestRecalledAnomaly(t *testing.T) {
 	suite.In(t, suite.Quick, suite.LongRace, suite.Seeds)
 	synctest.Test(t, func(t *testing.T) {
 		dir, store := t.TempDir(), memstore.New()
-		server, err := shim.New(t.Context(), shim.Config{History: shim.History{Dir: dir}}, store)
+		server, err := zkserver.New(t.Context(), zkserver.Config{History: zkserver.History{Dir: dir}}, store)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -112,7 +112,7 @@ func TestRecalledAnomaly(t *testing.T) {
 		}
 		time.Sleep(time.Minute)
 		began := time.Now()
-		if server, err = shim.New(t.Context(), shim.Config{History: shim.History{Dir: dir}}, store); err != nil {
+		if server, err = zkserver.New(t.Context(), zkserver.Config{History: zkserver.History{Dir: dir}}, store); err != nil {
 			t.Fatal(err)
 		}
 		defer server.Close()

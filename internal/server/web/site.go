@@ -21,16 +21,16 @@ import (
 	"github.com/hquorum/hquorum/internal/hbase/logbook"
 	"github.com/hquorum/hquorum/internal/hbase/lookout"
 	"github.com/hquorum/hquorum/internal/hbase/shimsource"
-	"github.com/hquorum/hquorum/internal/history"
-	"github.com/hquorum/hquorum/internal/history/past"
-	"github.com/hquorum/hquorum/internal/shim"
-	"github.com/hquorum/hquorum/internal/shim/admin"
+	"github.com/hquorum/hquorum/internal/monitor/replay"
+	"github.com/hquorum/hquorum/internal/zkserver"
+	"github.com/hquorum/hquorum/internal/zkserver/admin"
+	"github.com/hquorum/hquorum/internal/zkserver/history"
 	front "github.com/hquorum/hquorum/lookout"
 )
 
 // Watch returns a lookout with the options o for a server in this process. Its findings become part of the history h,
 // if that has a directory.
-func Watch(server *shim.Server, h shim.History, o lookout.Options) (*lookout.Lookout, error) {
+func Watch(server *zkserver.Server, h zkserver.History, o lookout.Options) (*lookout.Lookout, error) {
 	source, err := shimsource.New(server, o.Parents...)
 	if err != nil {
 		return nil, err
@@ -70,7 +70,7 @@ type Options struct {
 	Checks Checks
 	// Past names the files from which earlier moments are read. Its At is ignored. If its Dir is empty, requests for
 	// the past get the error message NoPast.
-	Past   past.Options
+	Past   replay.Options
 	NoPast string
 	// Began is the start time of the server that writes the history in Past, or zero if there is no such server. If
 	// it is set, the Lookout receives what the history knows about the time before.

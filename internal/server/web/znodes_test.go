@@ -15,10 +15,10 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/hbase/lookout"
-	"github.com/hquorum/hquorum/internal/history/past"
-	"github.com/hquorum/hquorum/internal/shim"
+	"github.com/hquorum/hquorum/internal/monitor/replay"
 	"github.com/hquorum/hquorum/internal/storage/memstore"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
+	"github.com/hquorum/hquorum/internal/zkserver"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
@@ -33,7 +33,7 @@ type joe struct {
 	t *testing.T
 }
 
-func connectJoe(t *testing.T, server *shim.Server) joe {
+func connectJoe(t *testing.T, server *zkserver.Server) joe {
 	j := joe{sourcetest.Connect(t, server.Dial), t}
 	j.must(nil, j.AddAuth("digest", []byte("joe:x")))
 	return j
@@ -65,7 +65,7 @@ func wantPage(t *testing.T, w *httptest.ResponseRecorder, status int, texts ...s
 
 func TestPageOfAZnode(t *testing.T) {
 	dir, store, large := t.TempDir(), memstore.New(), strings.Repeat("x", 5000)
-	server, err := shim.New(t.Context(), shim.Config{History: shim.History{Dir: dir}}, store)
+	server, err := zkserver.New(t.Context(), zkserver.Config{History: zkserver.History{Dir: dir}}, store)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -77,7 +77,7 @@ func TestPageOfAZnode(t *testing.T) {
 	j.must(j.Create("/deleted", []byte("public"), 0, openACL))
 	stat, err := j.Set("/config", []byte(large+"a"), -1)
 	j.must(stat, err)
-	then := "&at=" + past.Point{Zxid: znode.Zxid(stat.Mzxid)}.String()
+	then := "&at=" + replay.Point{Zxid: znode.Zxid(stat.Mzxid)}.String()
 	for _, path := range []string{"/protected", "/replaced"} {
 		j.must(j.SetACL(path, joeACL, -1))
 		j.must(nil, j.Delete(path, -1))
@@ -110,12 +110,12 @@ func TestPageOfAZnode(t *testing.T) {
 }
 
 func TestWatchers(t *testing.T) {
-	server, err := shim.New(t.Context(), shim.Config{}, memstore.New())
+	server, err := zkserver.New(t.Context(), zkserver.Config{}, memstore.New())
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer server.Close()
-	seen, err := Watch(server, shim.History{}, lookout.Options{Log: zerolog.Nop()})
+	seen, err := Watch(server, zkserver.History{}, lookout.Options{Log: zerolog.Nop()})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -10,8 +10,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/shim"
 	"github.com/hquorum/hquorum/internal/testkit/sim/judge"
+	"github.com/hquorum/hquorum/internal/zkserver"
 	"github.com/hquorum/hquorum/shim/store"
 )
 
@@ -127,8 +127,8 @@ func (w *world) journalLatency(rng *rand.Rand) time.Duration {
 // verify is a server's background check. It bypasses the faulty disk, so any damage that it finds
 // is in the store itself.
 func (p *process) verify(ctx context.Context) error {
-	_, err := shim.CheckStore(ctx, p.gate.Store)
-	if errors.Is(err, shim.ErrDamaged) {
+	_, err := zkserver.CheckStore(ctx, p.gate.Store)
+	if errors.Is(err, zkserver.ErrDamaged) {
 		p.w.violate("P1", err.Error())
 	}
 	return err
@@ -138,7 +138,7 @@ func (p *process) verify(ctx context.Context) error {
 func (w *world) checkServers() {
 	for _, s := range w.servers {
 		if srv := s.shim(); srv != nil {
-			if _, err := srv.Check(w.ctx); errors.Is(err, shim.ErrDamaged) || errors.Is(err, shim.ErrDiverged) {
+			if _, err := srv.Check(w.ctx); errors.Is(err, zkserver.ErrDamaged) || errors.Is(err, zkserver.ErrDiverged) {
 				w.violate("P6", s.name+": "+err.Error())
 			}
 		}

@@ -9,7 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/shim"
+	"github.com/hquorum/hquorum/internal/zkserver"
 )
 
 // relays are the links between servers by which one of them writes for all.
@@ -66,10 +66,10 @@ func (r *relays) down(p *process) {
 	}
 }
 
-// between returns what makes a process's shim.Config.Relay, for each server that it
+// between returns what makes a process's zkserver.Config.Relay, for each server that it
 // tries to start.
-func (r *relays) between(p *process) func() *shim.Relay {
-	return func() *shim.Relay {
+func (r *relays) between(p *process) func() *zkserver.Relay {
+	return func() *zkserver.Relay {
 		if r.off {
 			return nil
 		}
@@ -77,7 +77,7 @@ func (r *relays) between(p *process) func() *shim.Relay {
 		p.mu.Lock()
 		p.relayed = l
 		p.mu.Unlock()
-		return &shim.Relay{Listener: l, Address: p.name, Leads: func() bool { return r.leads(p) }, Dial: func(_ context.Context, address string) (net.Conn, error) {
+		return &zkserver.Relay{Listener: l, Address: p.name, Leads: func() bool { return r.leads(p) }, Dial: func(_ context.Context, address string) (net.Conn, error) {
 			return r.dial(p.name, address)
 		}}
 	}

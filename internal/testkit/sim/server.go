@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/internal/base/timeouts"
-	"github.com/hquorum/hquorum/internal/shim"
 	"github.com/hquorum/hquorum/internal/storage/journal"
 	"github.com/hquorum/hquorum/internal/testkit/sim/partition"
+	"github.com/hquorum/hquorum/internal/zkserver"
 	"github.com/hquorum/hquorum/shim/store"
 )
 
@@ -41,7 +41,7 @@ type process struct {
 
 	mu    sync.Mutex
 	links []*link
-	shim  *shim.Server
+	shim  *zkserver.Server
 }
 
 // start begins a life; it serves a moment later.
@@ -62,7 +62,7 @@ func (s *server) start() {
 	p.running.Go(func() { p.run(ctx, c, s.w.wrap(p.gate), s.w.relay.between(p)) })
 }
 
-func (p *process) run(ctx context.Context, c shim.Config, st store.Store, relay func() *shim.Relay) {
+func (p *process) run(ctx context.Context, c zkserver.Config, st store.Store, relay func() *zkserver.Relay) {
 	for ctx.Err() == nil {
 		c.Relay = relay()
 		if p.w.o.Journal {
@@ -72,7 +72,7 @@ func (p *process) run(ctx context.Context, c shim.Config, st store.Store, relay 
 			}
 			c.Journal = recordedJournal{journal.New(p.w.disk.Open, prefix), p.w.rec}
 		}
-		srv, err := shim.New(ctx, c, st)
+		srv, err := zkserver.New(ctx, c, st)
 		if err != nil {
 			_ = timeouts.Sleep(ctx, 100*time.Millisecond)
 			continue
@@ -142,7 +142,7 @@ func (s *server) drain() {
 }
 
 // shim is the server's own, nil while it takes no clients.
-func (s *server) shim() *shim.Server {
+func (s *server) shim() *zkserver.Server {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.current == nil {

@@ -14,12 +14,12 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/hquorum/hquorum/internal/base/timeouts"
-	"github.com/hquorum/hquorum/internal/shim"
 	"github.com/hquorum/hquorum/internal/storage/journal/journaltest"
 	"github.com/hquorum/hquorum/internal/storage/memstore"
 	"github.com/hquorum/hquorum/internal/testkit/sim/judge"
 	"github.com/hquorum/hquorum/internal/testkit/sim/recorded"
 	"github.com/hquorum/hquorum/internal/testkit/wire"
+	"github.com/hquorum/hquorum/internal/zkserver"
 	"github.com/hquorum/hquorum/shim/store"
 	"github.com/hquorum/hquorum/shim/znode"
 )
@@ -66,7 +66,7 @@ type world struct {
 	rng     *rand.Rand
 	log     zerolog.Logger
 	rec     *recorder
-	config  shim.Config
+	config  zkserver.Config
 	server  *memstore.Server
 	servers []*server
 	clients []*recorded.Client
@@ -118,12 +118,12 @@ func newWorld(o Options) *world {
 	}
 	w.server = memstore.NewServer(memstore.Options{Limits: limits, MinTTL: 2 * time.Second})
 	w.load = &workload{rng: w.rng, digest: digestOf(user)}
-	w.config = shim.Config{
+	w.config = zkserver.Config{
 		TickTime: time.Second, MinSessionTimeout: 2 * time.Second, MaxSessionTimeout: 10 * time.Second,
 		MaxClientCnxns: -1, ContainerCheckInterval: time.Second + latency(w.rng, time.Millisecond),
 	}
-	w.config.Pages = shim.Pages{Log: 1 + int64(w.rng.IntN(4000)), Page: 1 + w.rng.IntN(1000)} // nearly always under way
-	if o.Seed%2 == 1 {                                                                        // half of the runs keep why ephemeral znodes are gone
+	w.config.Pages = zkserver.Pages{Log: 1 + int64(w.rng.IntN(4000)), Page: 1 + w.rng.IntN(1000)} // nearly always under way
+	if o.Seed%2 == 1 {                                                                            // half of the runs keep why ephemeral znodes are gone
 		w.config.Noted = func(znode.Path) bool { return true }
 		w.rec.History().Noted = true
 	}

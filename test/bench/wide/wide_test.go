@@ -14,8 +14,8 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/internal/cli"
-	"github.com/hquorum/hquorum/internal/shim/admin"
 	"github.com/hquorum/hquorum/internal/zkclient"
+	"github.com/hquorum/hquorum/internal/zkserver/admin"
 	"github.com/hquorum/hquorum/test/bench/server"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )

@@ -13,12 +13,12 @@ import (
 
 	"github.com/go-zookeeper/zk"
 
-	"github.com/hquorum/hquorum/internal/shim"
 	"github.com/hquorum/hquorum/internal/snapshot"
 	"github.com/hquorum/hquorum/internal/storage/memstore"
 	"github.com/hquorum/hquorum/internal/testkit/poll"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/internal/zkclient"
+	"github.com/hquorum/hquorum/internal/zkserver"
 	"github.com/hquorum/hquorum/shim/znode"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
@@ -75,7 +75,7 @@ func TestSnapshotOfZooKeeper(t *testing.T) {
 	if _, err := snapshot.Restore(ctx, store, bytes.NewReader(file.Bytes()), snapshot.RestoreOptions{}); err != nil {
 		t.Fatal(err)
 	}
-	server, err := shim.New(ctx, shim.Config{}, store)
+	server, err := zkserver.New(ctx, zkserver.Config{}, store)
 	if err != nil {
 		t.Fatal(err)
 	}

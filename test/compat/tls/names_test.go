@@ -14,9 +14,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/hquorum/hquorum/internal/shim/auth"
 	"github.com/hquorum/hquorum/internal/testkit/certstest"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
+	"github.com/hquorum/hquorum/internal/zkserver/auth"
 	"github.com/hquorum/hquorum/shim/znode"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )

@@ -16,10 +16,10 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/zksource"
 	"github.com/hquorum/hquorum/internal/hbase/shimsource"
-	"github.com/hquorum/hquorum/internal/shim"
 	"github.com/hquorum/hquorum/internal/testkit/poll"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
+	"github.com/hquorum/hquorum/internal/zkserver"
 	"github.com/hquorum/hquorum/shim/store/etcd"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
@@ -94,17 +94,17 @@ func embedded(t *testing.T) *etcd.Store {
 }
 
 // serve serves at addr until t ends or the server is closed.
-func serve(t *testing.T, store *etcd.Store, addr string, settings ...func(*shim.Config)) *shim.Server {
+func serve(t *testing.T, store *etcd.Store, addr string, settings ...func(*zkserver.Config)) *zkserver.Server {
 	t.Helper()
 	l, err := net.Listen("tcp", addr)
 	if err != nil {
 		t.Fatal(err)
 	}
-	var config shim.Config
+	var config zkserver.Config
 	for _, set := range settings {
 		set(&config)
 	}
-	server, err := shim.New(t.Context(), config, store)
+	server, err := zkserver.New(t.Context(), config, store)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -147,7 +147,7 @@ func newScene(t *testing.T, addr string) *scene {
 }
 
 // near adds sources that need no socket, until the function returned is called.
-func (s *scene) near(t *testing.T, server *shim.Server) (stop func()) {
+func (s *scene) near(t *testing.T, server *zkserver.Server) (stop func()) {
 	t.Helper()
 	count := len(s.mirrors)
 	var stops []func()

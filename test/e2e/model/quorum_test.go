@@ -15,8 +15,8 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/zksource"
 	"github.com/hquorum/hquorum/internal/hbase/shimsource"
-	"github.com/hquorum/hquorum/internal/shim"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
+	"github.com/hquorum/hquorum/internal/zkserver"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
@@ -30,7 +30,7 @@ func TestQuorumTells(t *testing.T) {
 	}
 	peer.Own(t, zookeeper)
 	addr := peer.FreeAddress(t)
-	server := serve(t, embedded(t), addr, func(c *shim.Config) { c.Whitelist, c.Version = []string{"*"}, "test" })
+	server := serve(t, embedded(t), addr, func(c *zkserver.Config) { c.Whitelist, c.Version = []string{"*"}, "test" })
 	near, err := shimsource.New(server)
 	if err != nil {
 		t.Fatal(err)

@@ -13,13 +13,13 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/hquorum/hquorum/internal/migrate/mirror"
-	"github.com/hquorum/hquorum/internal/shim"
 	"github.com/hquorum/hquorum/internal/storage/memstore"
 	"github.com/hquorum/hquorum/internal/testkit/poll"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/internal/testkit/wire"
 	"github.com/hquorum/hquorum/internal/zkclient"
 	"github.com/hquorum/hquorum/internal/zkclient/ensemble"
+	"github.com/hquorum/hquorum/internal/zkserver"
 	"github.com/hquorum/hquorum/shim/store"
 	"github.com/hquorum/hquorum/shim/znode"
 	"github.com/hquorum/hquorum/test/harness/peer"
@@ -130,7 +130,7 @@ func (z *zookeepers) addresses() []string {
 
 // mirrored is a server that holds a copy, and the mirror that keeps it up to date.
 type mirrored struct {
-	server *shim.Server
+	server *zkserver.Server
 	mirror *mirror.Mirror
 	cancel context.CancelFunc
 	done   chan error
@@ -138,7 +138,7 @@ type mirrored struct {
 
 func follow(t *testing.T, st store.Store, e *zookeepers, turn *mirror.Turn) *mirrored {
 	t.Helper()
-	server, err := shim.New(t.Context(), shim.Config{Log: zerolog.New(zerolog.NewTestWriter(t)), SuperDigest: former.SuperDigest}, st)
+	server, err := zkserver.New(t.Context(), zkserver.Config{Log: zerolog.New(zerolog.NewTestWriter(t)), SuperDigest: former.SuperDigest}, st)
 	if err != nil {
 		t.Fatal(err)
 	}

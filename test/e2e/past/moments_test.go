@@ -12,7 +12,7 @@ import (
 	"github.com/go-zookeeper/zk"
 
 	"github.com/hquorum/hquorum/hbasemodel"
-	"github.com/hquorum/hquorum/internal/history/past"
+	"github.com/hquorum/hquorum/internal/monitor/replay"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/shim/znode"
@@ -23,7 +23,7 @@ const root = "/hbase"
 
 // seen is a moment, and the tree that ZooKeeper showed at that moment.
 type seen struct {
-	at   past.Point
+	at   replay.Point
 	tree map[string]hbasemodel.Znode
 }
 
@@ -69,9 +69,9 @@ func look(t *testing.T, client *zk.Conn, byTime bool) seen {
 	if err != nil {
 		t.Fatal(err)
 	}
-	m := seen{past.Point{Zxid: znode.Zxid(mark.Mzxid)}, map[string]hbasemodel.Znode{}}
+	m := seen{replay.Point{Zxid: znode.Zxid(mark.Mzxid)}, map[string]hbasemodel.Znode{}}
 	if byTime {
-		m.at = past.Point{Time: time.UnixMilli(mark.Mtime)}
+		m.at = replay.Point{Time: time.UnixMilli(mark.Mtime)}
 	}
 	if err := sourcetest.Walk(client, root, m.tree); err != nil {
 		t.Fatal(err)
@@ -85,7 +85,7 @@ func look(t *testing.T, client *zk.Conn, byTime bool) seen {
 // same fails unless the files show the recorded tree.
 func same(t *testing.T, data string, m seen) {
 	t.Helper()
-	quorum, err := past.New(past.Options{Dir: data, At: m.at})
+	quorum, err := replay.New(replay.Options{Dir: data, At: m.at})
 	if err != nil {
 		t.Fatal(err)
 	}

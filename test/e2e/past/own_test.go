@@ -6,10 +6,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/shim"
 	"github.com/hquorum/hquorum/internal/storage/memstore"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
+	"github.com/hquorum/hquorum/internal/zkserver"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
@@ -20,7 +20,7 @@ func TestOwnMoments(t *testing.T) {
 	rnd := rand.New(rand.NewPCG(1, 2))
 	var moments []seen
 	for life := range 3 {
-		server, err := shim.New(t.Context(), shim.Config{History: shim.History{Dir: dir, Size: 400_000}}, store)
+		server, err := zkserver.New(t.Context(), zkserver.Config{History: zkserver.History{Dir: dir, Size: 400_000}}, store)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -9,7 +9,7 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/hbase/inventory"
-	"github.com/hquorum/hquorum/internal/history/past"
+	"github.com/hquorum/hquorum/internal/monitor/replay"
 	"github.com/hquorum/hquorum/internal/testkit/poll"
 )
 
@@ -17,7 +17,7 @@ import (
 // client would miss short-lived values.
 func (d *day) allDecodes() {
 	d.flushHistory()
-	history, err := past.New(past.Options{Dir: filepath.Join(d.member.DataDir(), "history"), Roots: []string{parent}})
+	history, err := replay.New(replay.Options{Dir: filepath.Join(d.member.DataDir(), "history"), Roots: []string{parent}})
 	d.must(err)
 	sink := &decoder{Sink: hbasemodel.New(hbasemodel.Options{}), t: d.t, empty: map[string]bool{}}
 	ctx, cancel := context.WithCancel(d.t.Context())

@@ -27,14 +27,14 @@ type mutant struct {
 
 var planted = []mutant{
 	{name: "a write is answered before it is committed", faults: []string{"etcd-no-space", "etcd-kill-leader", "etcd-stop-leader"}, edits: []edit{{
-		"internal/shim/commit/send.go", "return c.o.Store.Commit(ctx, txn)\n",
+		"internal/zkserver/commit/send.go", "return c.o.Store.Commit(ctx, txn)\n",
 		"rev, err := c.o.Store.Commit(ctx, txn)\n" +
 			"if err != nil && !errors.Is(err, store.ErrConflict) && len(txn.Ops) > 0 {\n" +
 			"rev, err = c.o.Replica.Revision()+1, nil\n}\nreturn rev, err\n",
 	}}},
 	{name: "a session is resumed without regard to what its client has seen", faults: []string{"shim-late"}, edits: []edit{
-		{"internal/shim/conn/handshake.go", "if seen <= shown.Zxid() {", "if seen <= shown.Zxid() || true {"},
-		{"internal/shim/session/open.go", "return m.move(ctx, s, from)", "m.add(s, m.Registration())\nreturn s, nil"},
+		{"internal/zkserver/conn/handshake.go", "if seen <= shown.Zxid() {", "if seen <= shown.Zxid() || true {"},
+		{"internal/zkserver/session/open.go", "return m.move(ctx, s, from)", "m.add(s, m.Registration())\nreturn s, nil"},
 	}},
 	{name: "the store's watch is opened without a revision", faults: []string{"shim-kill"}, edits: []edit{{
 		// The first start is spared: servers that miss each other's registration fail before the round begins.
@@ -44,46 +44,46 @@ var planted = []mutant{
 			"s.delivered.Store(int64(from) - 1)",
 	}}},
 	{name: "watches do not fire for what was compacted away", faults: []string{"compaction"}, edits: []edit{
-		{"internal/shim/replica/load.go", "missed, ok := l.recordsAfter(old.head)", "missed, ok := l.recordsAfter(old.head)\nok = false"},
-		{"internal/shim/replica/load.go", "d.fire(r.hooks.Event)", "_ = d"},
+		{"internal/zkserver/replica/load.go", "missed, ok := l.recordsAfter(old.head)", "missed, ok := l.recordsAfter(old.head)\nok = false"},
+		{"internal/zkserver/replica/load.go", "d.fire(r.hooks.Event)", "_ = d"},
 	}},
 	{name: "a server writes behind a record that it does not know", faults: []string{"writer-stop"}, edits: []edit{{
-		"internal/shim/commit/pipeline.go", "c.propose(b, c.flights[:c.proposed])",
+		"internal/zkserver/commit/pipeline.go", "c.propose(b, c.flights[:c.proposed])",
 		"if c.number >= 100 {\nb.txn.Compares = nil\n}\nc.propose(b, c.flights[:c.proposed])",
 	}}},
 	{name: "any password resumes a session", faults: []string{"client-reset"}, edits: []edit{{
-		"internal/shim/session/open.go", "subtle.ConstantTimeCompare(rec.Password[:], password) != 1 {",
+		"internal/zkserver/session/open.go", "subtle.ConstantTimeCompare(rec.Password[:], password) != 1 {",
 		"subtle.ConstantTimeCompare(rec.Password[:], password) != 1 && len(password) == 0 {",
 	}}},
 	{name: "what may have been done is tried again", faults: []string{"shim-lost-answers"}, edits: []edit{
-		{"internal/shim/commit/applier.go", "return b.record.Head == rec.Head", "return false"},
-		{"internal/shim/replica/servers.go", "return r.recent[i] == h, true", "return false, true"},
+		{"internal/zkserver/commit/applier.go", "return b.record.Head == rec.Head", "return false"},
+		{"internal/zkserver/replica/servers.go", "return r.recent[i] == h, true", "return false, true"},
 	}},
 	{name: "the silence of clients is measured by the wall clock", faults: []string{"shim-clock"}, edits: []edit{{
-		"internal/shim/session/manager.go", "return time.Since(m.start)", "return time.Duration(time.Now().UnixNano() - m.start.UnixNano())",
+		"internal/zkserver/session/manager.go", "return time.Since(m.start)", "return time.Duration(time.Now().UnixNano() - m.start.UnixNano())",
 	}}},
 	{name: "a reconnected client is not told of a deleted znode", faults: []string{"client-reset", "shim-kill"}, edits: []edit{{
-		"internal/shim/conn/watches.go",
+		"internal/zkserver/conn/watches.go",
 		"	for _, p := range r.Data {\n		switch n := lookup(v, p); {\n		case n == nil:\n			c.sendMissed(nil, znode.EventDeleted, p)",
 		"	for _, p := range r.Data {\n		switch n := lookup(v, p); {\n		case n == nil:\n			c.o.Watches.AddData(p, c)",
 	}}},
 	{name: "a region server is taken for dead when it loses its connection", faults: []string{"client-reset"}, edits: []edit{{
-		"internal/shim/crash/judge.go", "return !accepts && unprompted && !p.shared && p.direct(),",
+		"internal/zkserver/crash/judge.go", "return !accepts && unprompted && !p.shared && p.direct(),",
 		"return true || unprompted,",
 	}, {
-		"internal/shim/crash/judge.go", "if t.Lives || s.vanished && t.LineOpen {", "if t.Lives && false {",
+		"internal/zkserver/crash/judge.go", "if t.Lives || s.vanished && t.LineOpen {", "if t.Lives && false {",
 	}, { // this wait outlasts the absences of the test's region servers
-		"internal/shim/crash/judge.go", "time.Since(s.since) < s.report.patience():", "false:",
+		"internal/zkserver/crash/judge.go", "time.Since(s.since) < s.report.patience():", "false:",
 	}}},
 	{name: "a tree is loaded without its checksum", faults: []string{"flipped-bits"}, edits: []edit{
 		{"internal/storage/checksum/verify.go", "s.sealed && s.total != s.seal.total", "false"},
-		{"internal/shim/check.go", "known && theirs.Zxid != 0", "known && false"},
+		{"internal/zkserver/check.go", "known && theirs.Zxid != 0", "known && false"},
 	}},
 	{name: "sessions age while the disks hang", faults: []string{"etcd-hung-disks"}, edits: []edit{{
-		"internal/shim/session/expire.go", "m.paused = !m.storeAnswers()", "m.paused = false",
+		"internal/zkserver/session/expire.go", "m.paused = !m.storeAnswers()", "m.paused = false",
 	}}},
 	{name: "no crash is noticed", faults: []string{"client-delay"}, edits: []edit{{
-		"internal/shim/crash/judge.go", "d.o.Sessions.EndCrashed(p.id, epoch, p.absent)", "_ = epoch",
+		"internal/zkserver/crash/judge.go", "d.o.Sessions.EndCrashed(p.id, epoch, p.absent)", "_ = epoch",
 	}}},
 }
 

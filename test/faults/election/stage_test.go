@@ -18,8 +18,8 @@ import (
 
 	"github.com/hquorum/hquorum/backend"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
-	"github.com/hquorum/hquorum/internal/shim"
 	"github.com/hquorum/hquorum/internal/testkit/poll"
+	"github.com/hquorum/hquorum/internal/zkserver"
 	"github.com/hquorum/hquorum/shim/store/etcd"
 	"github.com/hquorum/hquorum/test/faults/election/contest"
 	"github.com/hquorum/hquorum/test/faults/election/judge"
@@ -93,7 +93,7 @@ func (s *stage) observe(ctx context.Context) {
 	s.must(err)
 	st, err := etcd.New(b.Conn, etcd.Options{Prefix: s.h.Prefix, ID: "observer"})
 	s.must(err)
-	server, err := shim.New(s.ctx, shim.Config{ID: "observer", Log: zerolog.Nop()}, st)
+	server, err := zkserver.New(s.ctx, zkserver.Config{ID: "observer", Log: zerolog.Nop()}, st)
 	s.must(err)
 	s.follow.Go(func() {
 		_ = contest.Observe(ctx, server, s.h.Parent, func(epoch int64) {

@@ -30,12 +30,12 @@ var plants = []struct{ part, file, function, faults string }{
 	{"doctor", "internal/hbase/doctor/examiner.go", "Examine", "panic hang"},
 	{"prober", "internal/hbase/probe/prober.go", "findClusters", "panic hang"},
 	{"aborts", "internal/hbase/abort/fetch.go", "hasWebUI", "panic hang"},
-	{"history", "internal/history/load.go", "sample", "panic hang"},
-	{"history", "internal/history/keeper.go", "translate", "panic"},
-	{"past", "internal/history/past/reading.go", "readFiles", "panic hang"},
-	{"crash-detection", "internal/shim/crash/unseen.go", "markShared", "panic hang"}, // under the detector's lock
+	{"history", "internal/zkserver/history/load.go", "sample", "panic hang"},
+	{"history", "internal/zkserver/history/keeper.go", "translate", "panic"},
+	{"past", "internal/monitor/replay/reading.go", "readFiles", "panic hang"},
+	{"crash-detection", "internal/zkserver/crash/unseen.go", "markShared", "panic hang"}, // under the detector's lock
 	{"guard", "internal/hbase/guard/guard.go", "Check", "panic hang"},
-	{"hooks", "internal/shim/authors.go", "applied", "panic"},
+	{"hooks", "internal/zkserver/authors.go", "applied", "panic"},
 	{"pages", "internal/hbase/dashboard/pageview.go", "view", "panic hang"},
 	{"metrics", "internal/server/web/observers.go", "collectInner", "panic hang"},
 }

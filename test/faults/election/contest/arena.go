@@ -14,8 +14,8 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/base/timeouts"
 	"github.com/hquorum/hquorum/internal/hbase/shimsource"
-	"github.com/hquorum/hquorum/internal/shim"
 	"github.com/hquorum/hquorum/internal/storage/journal/journaltest"
+	"github.com/hquorum/hquorum/internal/zkserver"
 	"github.com/hquorum/hquorum/test/faults/election/judge"
 )
 
@@ -167,7 +167,7 @@ func (a *Arena) observe() {
 }
 
 // Observe tells the epochs of hbasemodel's MasterElected events, until ctx ends.
-func Observe(ctx context.Context, server *shim.Server, parent string, tell func(epoch int64)) error {
+func Observe(ctx context.Context, server *zkserver.Server, parent string, tell func(epoch int64)) error {
 	source, err := shimsource.New(server, parent)
 	if err != nil {
 		return err

@@ -9,9 +9,9 @@ import (
 
 	"github.com/hquorum/hquorum/internal/base/timeouts"
 	"github.com/hquorum/hquorum/internal/hbase/root"
-	"github.com/hquorum/hquorum/internal/shim"
 	"github.com/hquorum/hquorum/internal/storage/journal"
 	"github.com/hquorum/hquorum/internal/testkit/sim/partition"
+	"github.com/hquorum/hquorum/internal/zkserver"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
@@ -32,7 +32,7 @@ type process struct {
 	ended  chan struct{}
 
 	mu   sync.Mutex
-	shim *shim.Server // nil: it does not serve yet
+	shim *zkserver.Server // nil: it does not serve yet
 }
 
 // start begins a life; it serves a moment later.
@@ -46,7 +46,7 @@ func (h *host) start(rough bool) error {
 	h.mu.Lock()
 	h.lives++
 	h.now = p
-	c := shim.Config{
+	c := zkserver.Config{
 		ID: h.name, Log: h.a.o.Log.With().Str("shim", fmt.Sprintf("%s.%d", h.name, h.lives)).Logger(),
 		TickTime: h.a.o.Timeout / 2, MinSessionTimeout: h.a.o.Timeout, MaxSessionTimeout: 4 * h.a.o.Timeout,
 		MaxClientCnxns: -1, Noted: func(p znode.Path) bool { return root.Noted(string(p), nil) },
@@ -73,12 +73,12 @@ func (a *Arena) recover(ctx context.Context, st journal.Store) error {
 	return err
 }
 
-func (p *process) run(ctx context.Context, c shim.Config, recover func() error) {
+func (p *process) run(ctx context.Context, c zkserver.Config, recover func() error) {
 	for ctx.Err() == nil {
 		err := recover()
-		var s *shim.Server
+		var s *zkserver.Server
 		if err == nil {
-			s, err = shim.New(ctx, c, p.store)
+			s, err = zkserver.New(ctx, c, p.store)
 		}
 		if err != nil {
 			_ = timeouts.Sleep(ctx, 50*time.Millisecond)
@@ -108,7 +108,7 @@ func (h *host) kill() bool {
 	return true
 }
 
-func (h *host) server() *shim.Server {
+func (h *host) server() *zkserver.Server {
 	h.mu.Lock()
 	p := h.now
 	h.mu.Unlock()

@@ -11,7 +11,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/hquorum/hquorum/backend"
-	"github.com/hquorum/hquorum/internal/shim"
+	"github.com/hquorum/hquorum/internal/zkserver"
 	"github.com/hquorum/hquorum/quorum"
 	"github.com/hquorum/hquorum/shim/store/etcd"
 	"github.com/hquorum/hquorum/test/bench/server"
@@ -75,7 +75,7 @@ func start(ctx context.Context) (grounds []*ground, stop func() error, err error
 }
 
 // embedded is an hquorum in this process.
-func embedded(ctx context.Context) (*shim.Server, *clientv3.Client, func() error, error) {
+func embedded(ctx context.Context) (*zkserver.Server, *clientv3.Client, func() error, error) {
 	dir, err := os.MkdirTemp("", "hquorum-takeover-")
 	if err != nil {
 		return nil, nil, nil, err
@@ -88,7 +88,7 @@ func embedded(ctx context.Context) (*shim.Server, *clientv3.Client, func() error
 	if err != nil {
 		return nil, nil, nil, errors.Join(err, b.Close())
 	}
-	s, err := shim.New(ctx, shim.Config{Log: zerolog.Nop()}, st)
+	s, err := zkserver.New(ctx, zkserver.Config{Log: zerolog.Nop()}, st)
 	if err != nil {
 		return nil, nil, nil, errors.Join(err, st.Close(), b.Close())
 	}

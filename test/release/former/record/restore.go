@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum"
-	"github.com/hquorum/hquorum/internal/shim/rollback"
 	"github.com/hquorum/hquorum/internal/testkit/wire"
+	"github.com/hquorum/hquorum/internal/zkserver/rollback"
 	"github.com/hquorum/hquorum/test/harness/peer"
 	"github.com/hquorum/hquorum/test/release/former"
 )

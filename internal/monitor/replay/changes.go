@@ -1,0 +1,244 @@
+package replay
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/internal/hbase/chronicle"
+	"github.com/hquorum/hquorum/internal/hbase/root"
+	"github.com/hquorum/hquorum/internal/storage/record"
+	"github.com/hquorum/hquorum/internal/zk/datatree"
+	"github.com/hquorum/hquorum/shim/znode"
+)
+
+var _ chronicle.Historian = (*Quorum)(nil)
+
+// Changes implements hbasemodel.Historian. It reports changes up to the point that q shows, and reads the files
+// again to do so. Call it only after Follow has reached that point.
+func (q *Quorum) Changes(
+	ctx context.Context, of chronicle.Changed, each func(chronicle.Change),
+) (since time.Time, err error) {
+	return q.SomeChanges(ctx, of, nil, func(string, *chronicle.Change) bool { return true }, each)
+}
+
+// SomeChanges is a cheaper Changes. It first shows each change to selects, with its kind, time and author, and reports
+// it only if that returns true. Unless paths is nil, selects may choose only changes of those znodes.
+func (q *Quorum) SomeChanges(
+	ctx context.Context, of chronicle.Changed, paths []string,
+	selects func(path string, c *chronicle.Change) bool, each func(chronicle.Change),
+) (since time.Time, err error) {
+	if err := znode.Path(of.Path).Validate(); err != nil {
+		return since, fmt.Errorf("%q: %w: %w", of.Path, hbasemodel.ErrBadPath, err)
+	}
+	h := &historian{budget: budget{ctx, &q.o}, of: of, selects: selects, each: each, above: map[znode.Path]bool{}}
+	addAncestors(h.above, znode.Path(of.Path))
+	if paths != nil {
+		h.only = map[znode.Path]bool{}
+	}
+	for _, p := range paths {
+		h.only[znode.Path(p)] = true
+		addAncestors(h.above, znode.Path(p))
+	}
+	err = q.o.read(ctx, func(r *reading) error {
+		if err := q.again(r); err != nil {
+			return err
+		}
+		h.left, h.since = r.departures(of.Since), time.Time{}
+		r.eachEarlier(of.Since, func(earlier *reading) error {
+			err := h.read(ctx, earlier)
+			h.reported = 0 // the next branch has lower zxids
+			if err != nil {
+				h.since = time.Time{}
+			}
+			return err
+		})
+		return h.read(ctx, r)
+	})
+	if h.since.Before(of.Since) {
+		return of.Since, err
+	}
+	return h.since, err
+}
+
+// read reports the changes of one branch.
+func (h *historian) read(ctx context.Context, r *reading) error {
+	from, err := r.files.LogAt(h.of.Since)
+	if err != nil {
+		return err
+	}
+	h.changing = nil
+	if err = h.readFrom(ctx, r, from, r.loader(h)); !errors.Is(err, errCrowded) {
+		return err
+	}
+	h.tree = nil
+	return h.readFrom(ctx, r, from, func(from znode.Zxid) (*datatree.Tree, error) {
+		// Which snapshot is undamaged shows only when it is read, so try with none of the subtree's znodes.
+		h.changing = newPathSet()
+		tree, err := r.files.Tree(from, h)
+		if tree == nil {
+			return nil, err
+		}
+		if err := h.findChanging(r, tree); err != nil {
+			return nil, err
+		}
+		return r.files.Tree(from, h)
+	})
+}
+
+// readFrom reports the changes that follow the last snapshot at or before from.
+func (h *historian) readFrom(ctx context.Context, r *reading, from znode.Zxid, load loader) error {
+	var failed error // with the previous tree
+	return r.fromSnapshot(from, load, func(tree *datatree.Tree) error {
+		h.tree, h.owners = tree, map[znode.SessionID]*hbasemodel.Znode{}
+		tree.KeepOld = h.details
+		if r.unexplained(failed, tree) {
+			h.since = time.Time{}
+		}
+		if tree.Whole() && h.since.IsZero() {
+			h.since = madeAt(r.files, tree)
+		}
+		failed = r.apply(ctx, tree, func(txn *datatree.Txn) {
+			at := time.UnixMilli(txn.Time)
+			if !tree.Whole() || at.Before(h.of.Since) || txn.Zxid <= h.reported {
+				h.forgetOwners(tree.Apply(txn))
+				return
+			}
+			if h.since.IsZero() {
+				h.since = at
+			}
+			h.apply(txn)
+		})
+		return failed
+	})
+}
+
+// historian reports how transactions change the selected znodes.
+type historian struct {
+	budget
+	tree     *datatree.Tree
+	owners   map[znode.SessionID]*hbasemodel.Znode // the results of owned
+	left     map[record.Ephemeral]*record.Departure
+	reported znode.Zxid // the last transaction reported, so that none is reported twice
+	since    time.Time  // from when the reports are complete
+	of       chronicle.Changed
+	selects  func(path string, c *chronicle.Change) bool
+	each     func(chronicle.Change)
+	change   chronicle.Change // the one that is being reported
+
+	// only has the znodes that may be selected, or is nil for all. above has their ancestors, and those of of.Path.
+	only, above map[znode.Path]bool
+	changing    *pathSet // see findChanging; nil unless the subtree is large
+}
+
+// details reports whether the changes of p may be selected.
+func (h *historian) details(p znode.Path) bool { return h.wants(p) && (h.only == nil || h.only[p]) }
+
+func (h *historian) wants(p znode.Path) bool {
+	return string(p) == h.of.Path || h.of.Below && root.Within(string(p), h.of.Path)
+}
+
+var kinds = map[record.ChangeKind]chronicle.ChangeKind{
+	record.ZnodeCreated: chronicle.ZnodeCreated, record.ZnodeDeleted: chronicle.ZnodeDeleted,
+	record.DataSet: chronicle.DataSet, record.ACLSet: chronicle.ACLSet,
+}
+
+// apply applies a transaction, and reports its changes.
+func (h *historian) apply(txn *datatree.Txn) {
+	owned, client := h.owned(txn.Session), h.tree.Client(txn)
+	changes := h.tree.Apply(txn)
+	h.forgetOwners(changes)
+	h.reported = txn.Zxid
+	if owned == nil { // the transaction may have just created it
+		owned = h.owned(txn.Session)
+	}
+	for i := range changes {
+		c, change := &changes[i], &h.change
+		kind, is := kinds[c.Kind]
+		if !is || !h.wants(c.Path) {
+			continue
+		}
+		*change = chronicle.Change{
+			Kind: kind, Time: time.UnixMilli(txn.Time), Zxid: int64(txn.Zxid),
+			Session: hbasemodel.SessionID(txn.Session), Address: client.Address, User: client.User, Owned: owned,
+		}
+		if !h.selects(string(c.Path), change) {
+			continue
+		}
+		change.Unlisted = h.unlisted(c.Path, changes)
+		if c.Old != nil {
+			change.Before = withoutChildren(c.Path, c.Old)
+		}
+		if c.Why != nil {
+			d := departed(*c, h.left)
+			change.Cause, change.Crashed = d.Cause, d.Crashed
+		}
+		if c.New != nil {
+			change.After = withoutChildren(c.Path, c.New)
+		}
+		h.each(*change)
+	}
+}
+
+// unlisted reports whether an ancestor of p was protected during a transaction, which may have deleted it. One that
+// is not known counts as protected.
+func (h *historian) unlisted(p znode.Path, changes []datatree.Change) bool {
+	for p != znode.Root {
+		p = p.Parent()
+		n := h.tree.Node(p)
+		for i := 0; n == nil && i < len(changes); i++ {
+			if changes[i].Kind == record.ZnodeDeleted && changes[i].Path == p {
+				n = changes[i].Old
+			}
+		}
+		if n == nil || !slices.Equal(n.ACL, znode.OpenACL) && !withoutChildren(p, n).Public() {
+			return true
+		}
+	}
+	return false
+}
+
+// withoutChildren converts a znode, and leaves its number of children at 0.
+func withoutChildren(p znode.Path, n *datatree.Node) *hbasemodel.Znode {
+	z := Znode(p, n, 0)
+	return &z
+}
+
+// owned returns the znode that identifies a session's owner in HBase, or nil if the session has none.
+func (h *historian) owned(id znode.SessionID) *hbasemodel.Znode {
+	z, known := h.owners[id]
+	if known || !h.tree.HasEphemerals(id) {
+		return z
+	}
+	var first znode.Path
+	for p := range h.tree.Ephemerals(id) {
+		if (first == "" || p < first) && root.Noted(string(p), h.o.Roots) {
+			first = p
+		}
+	}
+	if first != "" {
+		z = withoutChildren(first, h.tree.Node(first))
+	}
+	h.owners[id] = z
+	return z
+}
+
+// forgetOwners makes owned look again at the sessions that the changes concern.
+func (h *historian) forgetOwners(changes []datatree.Change) {
+	for i := range changes {
+		c := &changes[i]
+		if c.Kind == record.SessionEnded {
+			delete(h.owners, c.ID)
+		}
+		n := c.Old
+		if n == nil {
+			n = h.tree.Node(c.Path)
+		}
+		if n != nil && n.Owner.Kind() == znode.Ephemeral && root.Noted(string(c.Path), h.o.Roots) {
+			delete(h.owners, n.Owner.Session())
+		}
+	}
+}

@@ -1,0 +1,28 @@
+package replay
+
+import (
+	"time"
+
+	"github.com/hquorum/hquorum/internal/hbase/chronicle"
+	"github.com/hquorum/hquorum/internal/zkserver/history"
+)
+
+var _ chronicle.Loads = (*Quorum)(nil)
+
+// Loads implements hbasemodel.Loads. ZooKeeper's files contain no loads.
+func (q *Quorum) Loads(since time.Time) ([]chronicle.Load, error) {
+	return loads(q.o.historyDir(), since, q.Now())
+}
+
+// Loads returns the loads that the history in dir has recorded from since until now.
+func Loads(dir string, since time.Time) ([]chronicle.Load, error) {
+	return loads(dir, since, time.Time{})
+}
+
+func loads(dir string, since, until time.Time) (all []chronicle.Load, err error) {
+	recorded, err := history.Loads(dir, since, until)
+	for _, l := range recorded {
+		all = append(all, chronicle.Load(l))
+	}
+	return all, err
+}

@@ -1,0 +1,189 @@
+package replay
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/internal/hbase/root"
+	"github.com/hquorum/hquorum/internal/storage/record"
+	"github.com/hquorum/hquorum/internal/zk/datatree"
+	"github.com/hquorum/hquorum/shim/znode"
+)
+
+// publisher sends the clusters in a tree to a sink.
+type publisher struct {
+	tree  *datatree.Tree
+	scope *clusters // that of tree
+	sink  hbasemodel.Sink
+	roots []string
+	// corrected is Options.Corrected.
+	corrected func(hbasemodel.Departure) hbasemodel.Departure
+	// chosen holds the parent znodes of the clusters that were discovered. It is used only if roots is empty.
+	chosen map[string]bool
+	// children holds the number of children of each znode.
+	children map[znode.Path]int
+	// left is the result of reading.departures.
+	left map[record.Ephemeral]*record.Departure
+
+	positions positions
+}
+
+func newPublisher(tree *datatree.Tree, scope *clusters, sink hbasemodel.Sink) *publisher {
+	return &publisher{
+		tree: tree, scope: scope, sink: sink, roots: scope.o.Roots, corrected: scope.o.Corrected,
+		positions: positions{plain: map[znode.Path]*position{}},
+		chosen:    map[string]bool{}, children: map[znode.Path]int{},
+	}
+}
+
+// publishDeparture sends a departure to the sink, corrected by anything that has become known since.
+func (p *publisher) publishDeparture(d hbasemodel.Departure) {
+	if p.corrected != nil {
+		d = p.corrected(d)
+	}
+	p.sink.Departed(d)
+}
+
+// publishAll sends the current state of all clusters.
+func (p *publisher) publishAll() {
+	for path := range p.tree.All() {
+		if path != znode.Root {
+			p.children[path.Parent()]++
+		}
+		p.choose(path)
+	}
+	p.putAll(p.follows)
+}
+
+// putAll sends the znodes for which of returns true, parents before their children.
+func (p *publisher) putAll(of func(znode.Path) bool) {
+	var paths []znode.Path
+	for path := range p.tree.All() {
+		if of(path) {
+			paths = append(paths, path)
+		}
+	}
+	slices.Sort(paths)
+	for _, path := range paths {
+		p.put(path)
+	}
+}
+
+func (p *publisher) put(path znode.Path) {
+	if n := p.tree.Node(path); n != nil && p.follows(path) {
+		p.sink.Put(Znode(path, n, p.children[path]))
+		p.notePosition(path, n)
+	}
+}
+
+// publish sends the changes of one transaction.
+func (p *publisher) publish(changes []datatree.Change) {
+	p.publishDepartures(changes)
+	for i := range changes {
+		c := &changes[i]
+		if !p.scope.covers(c.Path) || c.Kind == record.DataSet && p.positions.holdBack(c.Path, p.tree.Node(c.Path)) {
+			continue
+		}
+		p.publishPositions()
+		p.publishChange(c)
+	}
+}
+
+func (p *publisher) publishDepartures(changes []datatree.Change) {
+	for i := range changes {
+		if c := &changes[i]; c.Why != nil && p.follows(c.Path) && root.Noted(string(c.Path), p.roots) {
+			p.publishDeparture(departed(*c, p.left))
+		}
+	}
+}
+
+func (p *publisher) publishChange(c *datatree.Change) {
+	switch c.Kind {
+	case record.ZnodeCreated:
+		p.children[c.Path.Parent()]++
+		found := p.choose(c.Path)
+		if found && p.children[c.Path.Parent()] > 1 { // finding its siblings takes a pass over the whole tree
+			p.putAll(func(path znode.Path) bool { return root.Within(string(path), string(c.Path.Parent())) })
+			return
+		}
+		p.put(c.Path.Parent())
+		p.put(c.Path)
+	case record.ZnodeDeleted:
+		p.children[c.Path.Parent()]--
+		if p.follows(c.Path) {
+			p.sink.Delete(string(c.Path), int64(p.tree.Zxid))
+		}
+		delete(p.chosen, string(c.Path))
+		delete(p.positions.plain, c.Path)
+		p.put(c.Path.Parent())
+	case record.DataSet, record.ACLSet:
+		p.put(c.Path)
+	default:
+	}
+}
+
+// choose checks whether the existing znode at path marks its parent as a cluster, and if so follows the parent.
+// It reports whether the parent was not followed before.
+func (p *publisher) choose(path znode.Path) bool {
+	if len(p.roots) > 0 || !marksParent(path) {
+		return false
+	}
+	above := path.Parent()
+	told := p.follows(above)
+	p.chosen[string(above)] = true
+	return !told
+}
+
+// follows reports whether the sink receives the znode at path.
+func (p *publisher) follows(path znode.Path) bool {
+	for above := path; above != znode.Root; above = above.Parent() {
+		if p.chosen[string(above)] {
+			return true
+		}
+	}
+	return slices.ContainsFunc(p.roots, func(r string) bool { return root.Within(string(path), r) })
+}
+
+// departed returns why an ephemeral znode was deleted. It prefers the entry in known, and falls back on what
+// the transaction shows.
+func departed(c datatree.Change, known map[record.Ephemeral]*record.Departure) hbasemodel.Departure {
+	life := record.EphemeralOf(c.Path, c.Old.Node)
+	if why := known[life]; why != nil {
+		return departure(life, why)
+	}
+	return departure(life, c.Why)
+}
+
+func departure(life record.Ephemeral, why *record.Departure) hbasemodel.Departure {
+	d := hbasemodel.Departure{
+		Path: string(life.Path), Session: hbasemodel.SessionID(life.Session),
+		Since: time.UnixMilli(life.Since), Left: time.UnixMilli(why.Left),
+		Czxid: int64(why.Czxid), Cause: hbasemodel.Cause(why.Cause.String()),
+		TimeoutMs: int64(why.Timeout), SilenceMs: int64(why.Silence),
+		Connection: hbasemodel.Connection(why.Connection.String()),
+		Crashed:    why.Crashed(), By: hbasemodel.SessionID(why.By), Address: why.Address, Shim: why.Server,
+	}
+	d.ByAddress, d.EndedBy = why.Authors()
+	if why.Heard != 0 {
+		d.Heard = time.UnixMilli(why.Heard)
+	}
+	return d
+}
+
+// publishLeft sends the departures that hquorum recorded from since on, and before the given time.
+func (p *publisher) publishLeft(since, before time.Time) {
+	var all []hbasemodel.Departure
+	for life, why := range p.left {
+		if why.Left >= since.UnixMilli() && why.Left < before.UnixMilli() && p.follows(life.Path) {
+			all = append(all, departure(life, why))
+		}
+	}
+	slices.SortFunc(all, func(a, b hbasemodel.Departure) int {
+		return cmp.Or(a.Left.Compare(b.Left), cmp.Compare(a.Path, b.Path))
+	})
+	for _, d := range all {
+		p.publishDeparture(d)
+	}
+}

@@ -1,0 +1,237 @@
+package replay
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/rs/zerolog"
+
+	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/internal/hbase/logbook"
+	"github.com/hquorum/hquorum/internal/hbase/root"
+	"github.com/hquorum/hquorum/internal/hbase/traffic"
+	"github.com/hquorum/hquorum/internal/zk/datatree"
+	"github.com/hquorum/hquorum/internal/zk/persistence"
+	"github.com/hquorum/hquorum/internal/zkserver/history"
+	"github.com/hquorum/hquorum/shim/znode"
+)
+
+// Options select the files and the point in time. Dir is required.
+type Options struct {
+	// Dir is the data directory. Logs is the directory of the logs (dataLogDir), if that is a different one.
+	Dir, Logs string
+	At        Point
+	// Since, if set, makes the replay begin no later than that. It always covers the day before At.
+	Since time.Time
+	// KeepDepartures is for how long before At the departures are listed that precede the replay: a week if it is 0.
+	KeepDepartures time.Duration
+	// Roots are the parent znodes of the clusters. If it is empty, the clusters are discovered.
+	Roots []string
+	// Kind names the program that wrote the files: "zookeeper" (the default) or "hquorum".
+	Kind string
+	// Corrected, if set, adds to a departure what has become known since the files were written.
+	Corrected func(hbasemodel.Departure) hbasemodel.Departure
+	// MaxBytes, if set, limits the memory of the znodes that one question holds. More is an error.
+	MaxBytes int64
+	// Log receives debug messages about unreadable data that did not prevent an answer.
+	Log zerolog.Logger
+}
+
+// Quorum is an hbasemodel.Quorum that is frozen at a point in time. Follow replays the changes that led to that point.
+type Quorum struct {
+	o Options
+
+	excerpting chan struct{} // capacity 1
+	excerpt    *excerpt      // the last one, or nil; a writer holds both excerpting and mu
+
+	later protections
+
+	mu    sync.Mutex
+	tree  *datatree.Tree // nil until the replay begins
+	scope *clusters      // that of tree
+	now   time.Time      // the replay's clock
+	end   time.Time      // the point in time, as soon as it is known
+	last  znode.Zxid     // the last transaction at or before end; 0 if the logs have none
+	// complete is when the replay began, if it had to leave out earlier changes.
+	complete time.Time
+	// children holds the names below each znode. It is nil until the first Read after the replay.
+	children map[znode.Path][]string
+	there    bool
+	author   hbasemodel.Author // the author of the last transaction applied to tree
+}
+
+var _ hbasemodel.Quorum = (*Quorum)(nil)
+
+// New returns a Quorum, or an error if there are no files.
+func New(o Options) (*Quorum, error) {
+	clean, err := root.Clean(o.Roots)
+	if err != nil {
+		return nil, err
+	}
+	o.Roots = clean
+	_, err = persistence.Open(o.Dir, persistence.Options{Logs: o.Logs, Log: o.Log})
+	return &Quorum{o: o, excerpting: make(chan struct{}, 1)}, err
+}
+
+// Now returns the time that Follow has reached. It stops at the point that q shows.
+func (q *Quorum) Now() time.Time {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	return q.now
+}
+
+// There reports whether Follow has reached the point in time.
+func (q *Quorum) There() bool {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	return q.there
+}
+
+// again makes r end at the point that Follow has reached.
+func (q *Quorum) again(r *reading) (err error) {
+	q.set(func() { r.end, r.last = q.end, q.last })
+	r.runs, err = history.Covered(q.o.historyDir())
+	return err
+}
+
+// Bytes estimates the memory of the znodes that q holds.
+func (q *Quorum) Bytes() (bytes int64) {
+	q.set(func() {
+		if q.tree != nil {
+			bytes = q.tree.Bytes()
+		}
+		if q.excerpt != nil {
+			bytes += q.excerpt.tree.Bytes()
+		}
+	})
+	return bytes
+}
+
+// CompleteSince returns the time before which Follow has left out changes, because they were too many or damaged. It is
+// zero if there are none.
+func (q *Quorum) CompleteSince() time.Time {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	return q.complete
+}
+
+// Logbook implements logbook.Holder.
+func (q *Quorum) Logbook() *logbook.Book { return logbook.New(logbook.Options{Dir: q.o.historyDir()}) }
+
+// About implements hbasemodel.Quorum.
+func (q *Quorum) About(context.Context) (hbasemodel.About, error) {
+	return hbasemodel.About{Kind: cmp.Or(q.o.Kind, "zookeeper"), KeepsDepartures: true}, nil
+}
+
+// Author implements hbasemodel.Attributor. It knows only the transaction that is being published.
+func (q *Quorum) Author(zxid int64) (hbasemodel.Author, bool) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	return q.author, q.tree != nil && int64(q.tree.Zxid) == zxid
+}
+
+// Read implements hbasemodel.Quorum. For a znode outside the clusters, it may read the files again.
+func (q *Quorum) Read(ctx context.Context, path string) (hbasemodel.Znode, []string, error) {
+	return q.read(ctx, path, true)
+}
+
+// Peek is like Read, without the data and the children. It seldom has to read the files again.
+func (q *Quorum) Peek(ctx context.Context, path string) (hbasemodel.Znode, error) {
+	z, _, err := q.read(ctx, path, false)
+	z.Data = nil
+	return z, err
+}
+
+// read is Read if whole is set, and otherwise Peek.
+func (q *Quorum) read(ctx context.Context, path string, whole bool) (hbasemodel.Znode, []string, error) {
+	p := znode.Path(path)
+	if err := p.Validate(); err != nil {
+		return hbasemodel.Znode{}, nil, fmt.Errorf("%q: %w: %w", path, hbasemodel.ErrBadPath, err)
+	}
+	if !q.There() {
+		return hbasemodel.Znode{}, nil, fmt.Errorf("%s: %w yet: the files are being read", path, hbasemodel.ErrNotTold)
+	}
+	n, names, held := q.held(p, whole)
+	if !held {
+		e, err := q.excerptWith(ctx, p, whole)
+		if err != nil {
+			return hbasemodel.Znode{}, nil, err
+		}
+		if n = e.tree.Node(p); whole {
+			names = e.children[p]
+		}
+	}
+	if n == nil {
+		return hbasemodel.Znode{}, nil, fmt.Errorf("%s: %w", path, hbasemodel.ErrNoZnode)
+	}
+	return Znode(p, n, len(names)), names, nil
+}
+
+// held returns the znode at p, or nil, if Follow's tree can tell.
+func (q *Quorum) held(p znode.Path, whole bool) (n *datatree.Node, names []string, held bool) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	if !whole {
+		return q.tree.Node(p), nil, q.scope.covers(p) || q.scope.above[p]
+	}
+	if q.children == nil {
+		q.children = q.tree.Children()
+	}
+	return q.tree.Node(p), q.children[p], q.scope.covers(p)
+}
+
+// Sessions implements hbasemodel.Quorum. The files provide each session's timeout and ephemeral znodes, and
+// sometimes its address.
+func (q *Quorum) Sessions(context.Context) ([]*hbasemodel.Session, error) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	if q.tree == nil {
+		return nil, fmt.Errorf("%w yet: the files are being read", hbasemodel.ErrNotTold)
+	}
+	var all []*hbasemodel.Session
+	for id, timeout := range q.tree.Sessions {
+		s := &hbasemodel.Session{
+			ID: hbasemodel.SessionID(id), TimeoutMs: int64(timeout), Address: q.tree.Clients[id].Address,
+		}
+		for p := range q.tree.Ephemerals(id) {
+			s.Ephemerals = append(s.Ephemerals, string(p))
+		}
+		slices.Sort(s.Ephemerals)
+		all = append(all, s)
+	}
+	slices.SortFunc(all, func(a, b *hbasemodel.Session) int { return cmp.Compare(uint64(a.ID), uint64(b.ID)) })
+	return all, nil
+}
+
+// Watches implements hbasemodel.Quorum.
+func (q *Quorum) Watches(context.Context) (*hbasemodel.Watches, error) {
+	return nil, fmt.Errorf("%w: the history does not record watches", hbasemodel.ErrNotTold)
+}
+
+// Traffic implements traffic.Recorder.
+func (q *Quorum) Traffic(context.Context) (*traffic.Traffic, error) {
+	return nil, fmt.Errorf("%w: the history does not record reads", hbasemodel.ErrNotTold)
+}
+
+// Znode converts the znode n at p for an hbasemodel.Sink.
+func Znode(p znode.Path, n *datatree.Node, children int) hbasemodel.Znode {
+	z := hbasemodel.Znode{
+		Path: string(p), Data: n.Data, ACL: make([]hbasemodel.ACLEntry, 0, len(n.ACL)),
+		Stat: hbasemodel.Stat{
+			Czxid: int64(n.Czxid), Mzxid: int64(n.Mzxid),
+			Ctime: time.UnixMilli(n.Ctime), Mtime: time.UnixMilli(n.Mtime),
+			Version: n.Version, NumChildren: int32(children),
+		},
+	}
+	if n.Owner.Kind() == znode.Ephemeral {
+		z.Stat.EphemeralOwner = int64(n.Owner.Session())
+	}
+	for _, a := range n.ACL {
+		z.ACL = append(z.ACL, hbasemodel.ACLEntry{Scheme: a.ID.Scheme, ID: a.ID.ID, Perms: a.Perms.String()})
+	}
+	return z
+}

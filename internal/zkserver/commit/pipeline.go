@@ -1,0 +1,199 @@
+package commit
+
+import (
+	"slices"
+	"sort"
+	"time"
+
+	"github.com/hquorum/hquorum/internal/storage/record"
+	"github.com/hquorum/hquorum/internal/zkserver/replica"
+	"github.com/hquorum/hquorum/shim/store"
+)
+
+// maxFlights limits the batches in flight.
+const maxFlights = 8
+
+// send puts b in flight, after the batches that already are.
+func (c *Committer) send(b *batch) {
+	c.buildTxn(b)
+	c.applier.track(b)
+	c.inFlight += len(b.writes)
+	c.queue.setHeld(len(c.waiting) - c.inFlight)
+	c.flights = append(c.flights, b)
+	c.proposeNext(b.rev)
+}
+
+// proposeNext proposes the first batch in flight that needs it. rev is the revision of its predecessor, or a guess if
+// that is still in flight. A wrong guess only causes a conflict.
+func (c *Committer) proposeNext(rev store.Revision) {
+	b := c.flights[c.proposed]
+	b.txn.Compares = []store.Compare{{Key: record.HeadKey, ModRevision: rev, Value: b.head.Append(nil)}}
+	b.early, b.expected = c.proposed > 0, rev+1
+	if !b.early {
+		b.expected = max(rev, c.o.Replica.Revision()) + 1
+	}
+	c.propose(b, c.flights[:c.proposed])
+	c.proposed++
+}
+
+// awaitFlights handles the store's replies, oldest first, until no batch is in flight. Meanwhile it plans and sends
+// further batches.
+func (c *Committer) awaitFlights() {
+	ticker := time.NewTicker(checkInterval)
+	defer ticker.Stop()
+	for c.next = nil; len(c.flights) > 0; {
+		if c.proposed == 0 {
+			var rev store.Revision
+			c.o.Replica.View(func(v *replica.View) { _, rev = v.Head() })
+			c.proposeNext(rev)
+		}
+		due := c.sendEarly()
+		select {
+		case r := <-c.flights[0].replied:
+			c.handleReply(r)
+		case <-due:
+		case <-c.queue.awake:
+		case <-ticker.C:
+			c.expire(c.waiting[:c.inFlight], store.ErrUnknown)
+			c.expire(c.waiting[c.inFlight:], store.ErrUnavailable)
+		}
+	}
+}
+
+// sendEarly sends batches whose predecessors are still in flight, as fast as the pace allows. If one has to wait, the
+// returned channel says when it is due. Full batches do not overlap, because bandwidth limits them.
+func (c *Committer) sendEarly() (due <-chan time.Time) {
+	gap := c.pace.next(len(c.waiting), c.leads(), false).overlap
+	for gap > 0 && c.proposed < maxFlights {
+		c.gather()
+		last, again := c.flights[c.proposed-1], c.proposed < len(c.flights)
+		fresh := c.planNext() && len(c.next.tree.Txns()) > 0 && !c.next.full && !last.full
+		switch wait := gap - time.Since(last.sent); {
+		case !fresh && !again:
+			return nil
+		case wait > 0:
+			return time.After(wait)
+		case again:
+			c.proposeNext(last.expected)
+		default:
+			c.sendNext(last.expected, c.flights)
+		}
+	}
+	c.takeWaiting(planChunkWrites)
+	c.planNext()
+	return nil
+}
+
+// planNext plans new writes into c.next, as if the batches in flight were committed, and reports whether c.next can be
+// sent. It does not plan after a conflict, while a session is blocked or the journal is in use, or after a batch that
+// changes nothing or is the last record.
+func (c *Committer) planNext() bool {
+	last := c.flights[len(c.flights)-1]
+	if c.conflicts > 0 || !c.blocked.empty() || len(last.record.Txns) == 0 || last.last || c.useJournal() {
+		c.next = nil
+		return false
+	}
+	if c.next == nil {
+		c.next = &batch{}
+	}
+	c.plan(c.next, c.waiting[c.inFlight:])
+	return c.sendable(c.next) && len(c.o.Replica.Turns(c.id)) == 0
+}
+
+// sendNext sends c.next, whose predecessor has the revision rev. The replica does not show the unapplied batches yet,
+// so only one of them may carry a checkpoint.
+func (c *Committer) sendNext(rev store.Revision, unapplied []*batch) {
+	c.next.rev = rev
+	c.next.checkpoint = !slices.ContainsFunc(unapplied, func(b *batch) bool { return b.checkpoint })
+	c.send(c.next)
+	c.next = nil
+}
+
+// handleReply handles the store's reply to the oldest batch in flight.
+func (c *Committer) handleReply(r reply) {
+	defer c.o.Flush()
+	b := c.flights[0]
+	switch {
+	case r.err != nil && b.early:
+		// b may only have overtaken its predecessor, and another copy of it may still be stored. So the same records
+		// are proposed again, and their writes are not planned again.
+		c.counts.retries.Add(1)
+		c.proposed = 0
+	case r.err != nil:
+		c.handleStoreError(b, r)
+	case len(b.record.Txns) > 0:
+		c.handleStored(b, r)
+	default:
+		c.handleUnchanged(b, r)
+	}
+}
+
+// handleUnchanged answers the writes of a batch that changes nothing. If clients may already have seen a newer record,
+// the writes are planned again.
+func (c *Committer) handleUnchanged(b *batch, r reply) {
+	answered := c.applier.answerUnchanged(b)
+	if !answered {
+		c.dropFlights()
+		return
+	}
+	c.removeOldest()
+	c.completeBatch(b, r)
+}
+
+// handleStored answers the writes of b. If b was the only batch in flight, it first sends the next one, unless that
+// should wait for the clients of b.
+func (c *Committer) handleStored(b *batch, r reply) {
+	etcd := c.etcd.Load()
+	c.pace.observe(r.took)
+	c.pace.flush, c.pace.distance = etcd.flush(), etcd.distance()
+	c.journal.registered = b.journal // the next batch builds on this
+	c.takeWaiting(planChunkWrites)
+	hurry := b.full || c.leaving.Load() || c.takingOver.Load()
+	expected, wait := 0, c.pace.next(len(c.waiting), c.leads(), hurry).wait
+	if len(c.flights) == 1 && wait > 0 {
+		expected = c.regulars.answer(b.writes, time.Now(), wait)
+	}
+	ready := expected == 0 && c.planNext()
+	c.removeOldest()
+	if ready && len(c.flights) == 0 {
+		c.sendNext(r.rev, []*batch{b})
+	}
+	c.applier.applyCommitted(b, r.rev)
+	c.completeBatch(b, r)
+	if expected > 0 {
+		c.o.Flush()
+		c.linger(expected, b.answered, wait)
+	}
+}
+
+// linger returns once the expected number of writes have arrived since some clients were answered, or after limit.
+// If the store's watch has answered them, their next writes may already be waiting.
+func (c *Committer) linger(expected int, answered time.Time, limit time.Duration) {
+	older := sort.Search(len(c.waiting), func(i int) bool { return !c.waiting[i].since.Before(answered) })
+	n, timeout := min(older+expected, c.batchLimit), time.After(limit)
+	for {
+		open := c.takeWaiting(n - len(c.waiting))
+		if !open || len(c.waiting) >= n {
+			return
+		}
+		select {
+		case <-c.queue.awake:
+		case <-timeout:
+			return
+		}
+	}
+}
+
+func (c *Committer) removeOldest() {
+	c.flights, c.proposed = slices.Delete(c.flights, 0, 1), c.proposed-1
+}
+
+// dropFlights gives up the batches in flight, and returns their writes, which are waiting again.
+func (c *Committer) dropFlights() []*Write {
+	for _, b := range c.flights {
+		c.applier.forget(b)
+	}
+	writes := c.waiting[:c.inFlight]
+	c.flights, c.proposed, c.inFlight = nil, 0, 0
+	return writes
+}

@@ -1,0 +1,222 @@
+package conn
+
+import (
+	"cmp"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/hquorum/hquorum/internal/zkserver/metrics"
+)
+
+var (
+	// errLarge means that a large request arrived while other large requests held too many bytes.
+	errLarge = refuse("too many bytes of large requests",
+		"raise --large-request-max-bytes (largeRequestMaxBytes), or make clients send less at once")
+	// errStale means that a request has waited so long that its client no longer expects an answer.
+	errStale = refuse("a request has waited for longer than its session's timeout",
+		"raise --request-throttle-max-requests, or make clients send less at once")
+	// errThrottledOp means that a request was refused because it had waited too long.
+	errThrottledOp = refuse("a request has waited for too long",
+		"raise --throttled-op-wait-time or --request-throttle-max-requests, or make clients send less at once")
+)
+
+// Throttled counts the effects of a Throttle.
+type Throttled struct {
+	Waiting                int   // writes that are waiting now
+	Waits                  int64 // waits that the first write in the queue began or continued
+	Ops                    int64 // writes refused with THROTTLEDOP
+	Stale, Dropped         int64 // stale writes that were executed anyway, and dropped writes
+	Large                  int64 // large requests that were refused
+	QueueTimes             metrics.Snapshot
+	Deficits               metrics.Snapshot // missing tokens, sampled at each connection
+	ConnectionDropFraction float64
+}
+
+// throttle limits the writes and large requests of a Hub.
+type throttle struct {
+	o     Throttle
+	large atomic.Int64 // bytes of large requests in flight
+
+	times metrics.Distribution // nanoseconds
+
+	mu       sync.Mutex
+	counted  Throttled       // Waits excludes the first write in the queue
+	inFlight int             // writes that hold a turn
+	queue    []chan struct{} // waiting writes, oldest first; each is closed at its turn
+	since    time.Time       // when queue[0] became the first
+}
+
+func newThrottle(o Throttle) *throttle {
+	o.Stall = cmp.Or(o.Stall, 100*time.Millisecond)
+	o.MaxLarge = cmp.Or(o.MaxLarge, 100<<20)
+	return &throttle{o: o}
+}
+
+func (t *throttle) count(do func(*Throttled)) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	do(&t.counted)
+}
+
+// fits returns errLarge if there is no room for a request of n bytes
+// (ZooKeeperServer.checkRequestSizeWhenReceivingMessage).
+func (t *throttle) fits(n int) error {
+	if t.o.Large == 0 || n <= t.o.Large || t.large.Load()+int64(n) <= t.o.MaxLarge {
+		return nil
+	}
+	t.count(func(c *Throttled) { c.Large++ })
+	return errLarge
+}
+
+// hold counts a request of n bytes until release is called, or returns errLarge if there is no room.
+func (t *throttle) hold(n int) error {
+	if t.o.Large == 0 || n <= t.o.Large {
+		return nil
+	}
+	if t.large.Add(int64(n)) > t.o.MaxLarge {
+		t.large.Add(int64(-n))
+		t.count(func(c *Throttled) { c.Large++ })
+		return errLarge
+	}
+	return nil
+}
+
+func (t *throttle) release(n int) {
+	if t.o.Large > 0 && n > t.o.Large {
+		t.large.Add(int64(-n))
+	}
+}
+
+// enter waits for the turn of a write of c that arrived at start. The caller must call leave once the write
+// is answered. After an error, it must neither execute the write nor call leave.
+func (t *throttle) enter(c *Conn, start time.Time) error {
+	if t.o.Requests == 0 {
+		return nil
+	}
+	if ready := t.enqueue(); ready != nil {
+		err := c.flush() // pending replies must not wait
+		if err == nil {
+			err = t.wait(c, start, ready)
+		}
+		if err != nil {
+			t.count(func(c *Throttled) { c.Dropped++ })
+			t.giveUp(ready)
+			return err
+		}
+	}
+	waited := time.Since(start)
+	t.times.Observe(int64(waited))
+	if t.timedOut(c, start) {
+		t.count(func(c *Throttled) { c.Stale++ })
+	}
+	if t.o.OpWait > 0 && waited > t.o.OpWait {
+		t.count(func(c *Throttled) { c.Ops++ })
+		t.leave()
+		return errThrottledOp
+	}
+	return nil
+}
+
+// enqueue returns nil if a write may proceed, or else a channel that is closed at its turn.
+func (t *throttle) enqueue() chan struct{} {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.inFlight < t.o.Requests {
+		t.inFlight++
+		return nil
+	}
+	if len(t.queue) == 0 {
+		t.since = time.Now()
+	}
+	ready := make(chan struct{})
+	t.queue = append(t.queue, ready)
+	return ready
+}
+
+// remove takes the write at i out of the queue. The caller holds mu.
+func (t *throttle) remove(i int) {
+	if i == 0 {
+		now := time.Now()
+		t.counted.Waits += t.stalls(now)
+		t.since = now
+	}
+	t.queue = slices.Delete(t.queue, i, i+1)
+}
+
+// stalls returns how often ZooKeeper would have found the first write waiting. ZooKeeper checks only that
+// write: once immediately, and again after each Stall. The caller holds mu.
+func (t *throttle) stalls(now time.Time) int64 {
+	if len(t.queue) == 0 {
+		return 0
+	}
+	return 1 + int64(now.Sub(t.since)/t.o.Stall)
+}
+
+func (t *throttle) wait(c *Conn, start time.Time, ready chan struct{}) error {
+	ticker := time.NewTicker(t.o.Stall)
+	defer ticker.Stop()
+	for {
+		select {
+		case <-ready:
+			return t.outdated(c, start)
+		case <-c.ctx.Done():
+			return errAborted
+		case <-ticker.C:
+			if err := t.outdated(c, start); err != nil {
+				return err
+			}
+		}
+	}
+}
+
+// outdated returns errStale if a write has waited so long that it must be dropped.
+func (t *throttle) outdated(c *Conn, start time.Time) error {
+	if !t.o.KeepStale && t.timedOut(c, start) {
+		return errStale
+	}
+	return nil
+}
+
+// timedOut reports whether the session's timeout has passed since start
+// (Request.isStale).
+func (t *throttle) timedOut(c *Conn, start time.Time) bool {
+	return t.o.StaleAfterTimeout && time.Since(start) > c.session.Timeout
+}
+
+// giveUp removes a write from the queue, or returns its turn if it already has one.
+func (t *throttle) giveUp(ready chan struct{}) {
+	t.mu.Lock()
+	i := slices.Index(t.queue, ready)
+	if i >= 0 {
+		t.remove(i)
+	}
+	t.mu.Unlock()
+	if i < 0 {
+		t.leave()
+	}
+}
+
+// leave passes the turn of a write on to the next one.
+func (t *throttle) leave() {
+	if t.o.Requests == 0 {
+		return
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if len(t.queue) == 0 {
+		t.inFlight--
+		return
+	}
+	close(t.queue[0])
+	t.remove(0)
+}
+
+func (t *throttle) get(now time.Time) Throttled {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	c := t.counted
+	c.Waiting, c.Waits, c.QueueTimes = len(t.queue), c.Waits+t.stalls(now), t.times.Snapshot(now)
+	return c
+}

@@ -1,0 +1,106 @@
+package zkserver
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"time"
+
+	"github.com/hquorum/hquorum/internal/storage/record"
+	"github.com/hquorum/hquorum/internal/zkserver/serving"
+	"github.com/hquorum/hquorum/shim/store"
+)
+
+const (
+	// loadTimeout bounds the loading of the whole tree.
+	loadTimeout = 5 * time.Minute
+	// maxPause is the longest wait before the stream is asked for again: clients
+	// are served again when it flows.
+	maxPause = 200 * time.Millisecond
+)
+
+// follow brings every change of the store to the replica, until Close.
+func (s *Server) follow() {
+	pause := time.Duration(0)
+	for {
+		began := time.Now()
+		var foreign error
+		err := s.store.Watch(s.ctx, s.replica.Seen()+1, func(c store.Change) error {
+			if foreign = cmp.Or(s.store.reason(), s.readable(c)); foreign != nil {
+				return foreign
+			}
+			return s.committer.Apply(c)
+		})
+		if s.ctx.Err() != nil {
+			return
+		}
+		if foreign == nil && pause < maxPause { // else it has been said
+			s.log.Warn().Err(err).Msg("the store's stream ended")
+		}
+		if errors.Is(err, store.ErrCompacted) || errors.Is(err, record.ErrCorrupt) || errors.Is(err, ErrDamaged) {
+			if errors.Is(err, ErrDamaged) {
+				s.checkSoon()
+			}
+			switch err = s.reload(); {
+			case s.store.retired() != nil:
+				return
+			case errors.Is(err, record.ErrVersion), errors.Is(err, record.ErrRestoring):
+				foreign = err
+			case errors.Is(err, ErrDamaged):
+				s.checkSoon()
+				wait(s.ctx, minCheckDelay)
+			}
+		}
+		if errors.Is(foreign, record.ErrRestoring) && s.replica.Source() != nil {
+			foreign = s.awaitCopy()
+		}
+		if foreign != nil {
+			s.retire(foreign)
+			return
+		}
+		if err == nil || time.Since(began) > 10*time.Second {
+			pause = 0
+		}
+		pause = min(max(2*pause, 20*time.Millisecond), maxPause)
+		if !wait(s.ctx, pause) {
+			return
+		}
+	}
+}
+
+// reload makes up for changes that the store no longer has.
+func (s *Server) reload() error {
+	ctx, cancel := context.WithTimeout(s.ctx, loadTimeout)
+	defer cancel()
+	if err := s.checkContinuity(ctx); err != nil {
+		s.log.Error().Err(err).Msg("the tree is not loaded again")
+		return err
+	}
+	all, err := s.load(ctx)
+	if err != nil {
+		if !errors.Is(err, record.ErrRestoring) { // which is expected, or the reason to retire
+			s.log.Error().Err(err).Msg("the tree could not be loaded")
+		}
+		return err
+	}
+	s.committer.Load(all)
+	s.log.Info().Int64("revision", int64(s.replica.Revision())).Msg("the tree was loaded again")
+	return nil
+}
+
+// awaitCopy loads the tree, which is a copy that is being made anew, as soon as it is there. The error says that this
+// build cannot read it.
+func (s *Server) awaitCopy() error {
+	s.log.Info().Msg(serving.ErrCopying.Error())
+	s.step(serving.CopyBegins)
+	for wait(s.ctx, maxPause) {
+		switch err := s.reload(); {
+		case err == nil:
+			s.step(serving.CopyEnds) // until the store has been asked
+			return nil
+		case errors.Is(err, record.ErrVersion), s.store.retired() != nil:
+			return err
+		}
+	}
+	return nil
+}

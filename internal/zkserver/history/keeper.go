@@ -1,0 +1,378 @@
+package history
+
+import (
+	"context"
+	"errors"
+	"io/fs"
+	"os"
+	"sync"
+	"time"
+
+	"github.com/rs/zerolog"
+
+	"github.com/hquorum/hquorum/internal/base/supervisor"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
+	"github.com/hquorum/hquorum/internal/storage/record"
+	"github.com/hquorum/hquorum/internal/zk/datatree"
+	"github.com/hquorum/hquorum/internal/zk/persistence"
+	"github.com/hquorum/hquorum/internal/zkserver/replica"
+	"github.com/hquorum/hquorum/shim/znode"
+)
+
+// Options configure a Keeper. All fields except Log are required.
+type Options struct {
+	// Dir is the directory of the files.
+	Dir string
+	// Age and Size (in bytes) limit how much history is kept.
+	Age  time.Duration
+	Size int64
+	// Count returns the server's current load counters.
+	Count func() Counts
+	Log   zerolog.Logger
+}
+
+// Delay is how long it takes until a change can be read from the files.
+const Delay = 2 * flushInterval
+
+const (
+	// maxWaitingBytes limits the data that waits to be written.
+	maxWaitingBytes = 64 << 20
+	// flushBytes is the amount of data that triggers a write before flushInterval has passed. It keeps the
+	// buffers small, which matters because the tree is locked while a buffer grows.
+	flushBytes = 1 << 20
+	// flushInterval is the time between two regular flushes, which make the changes readable.
+	flushInterval = time.Second
+	// aliveInterval is the time between two log entries that record that nothing else has changed.
+	aliveInterval = time.Minute
+	// retryDelay is how long the Keeper waits after the disk has refused a write.
+	retryDelay = 10 * time.Second
+)
+
+// Keeper records the history of a tree.
+type Keeper struct {
+	o     Options
+	r     *replica.Replica
+	first *scan         // the scan that Begin started; nil once the writer has taken it
+	due   chan struct{} // size 1; signals that flushBytes more are waiting
+
+	mu      sync.Mutex
+	waiting entries
+	left    []byte       // lines for departuresFile, including departures that no transaction showed
+	dropped bool         // transactions were dropped since the last snapshot began
+	known   time.Time    // after Replaced, the time up to which the Keeper saw all changes
+	bug     error        // a panic in Applied
+	problem error        // see Problem
+	txn     datatree.Txn // reused for each transaction
+}
+
+// New returns a Keeper. Call Begin and then Run to make it write.
+func New(o Options) *Keeper { return &Keeper{o: o, due: make(chan struct{}, 1)} }
+
+// Begin starts the first scan of r's tree. The history contains every change from then on. r's Hooks must call
+// the Keeper.
+func (k *Keeper) Begin(r *replica.Replica) {
+	k.r = r
+	k.first = newScan(r)
+}
+
+// Applied queues a transaction for writing. It is a hook for replica.Hooks, so it leaves a panic to Run.
+func (k *Keeper) Applied(zxid znode.Zxid, t *record.Txn, numbers []int32) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	if k.dropped {
+		return
+	}
+	before := len(k.waiting)
+	k.bug = supervisor.Catch(func() {
+		translate(&k.txn, zxid, t, numbers)
+		k.waiting.add(&k.txn)
+	})
+	switch {
+	case k.bug != nil, len(k.waiting) > maxWaitingBytes:
+		k.dropped, k.waiting = true, nil // k.left stays: no snapshot restores departures
+	case before/flushBytes < len(k.waiting)/flushBytes:
+		select {
+		case k.due <- struct{}{}:
+		default:
+		}
+	}
+}
+
+// Replaced records that the tree was replaced, and that the Keeper has missed the changes after the time known.
+// It is a hook for replica.Hooks.
+func (k *Keeper) Replaced(known time.Time) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	if k.known.IsZero() {
+		k.known = known
+	}
+	k.dropped, k.waiting = true, nil
+}
+
+// takeMissing reports whether transactions were dropped since the last snapshot began, and returns the time up
+// to which the Keeper saw all changes, if that is known. It resets both, because the next snapshot covers the
+// loss.
+func (k *Keeper) takeMissing() (known time.Time, some bool) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	known, some = k.known, k.dropped
+	k.known, k.dropped = time.Time{}, false
+	return known, some
+}
+
+// takeBug returns the last panic of Applied, once.
+func (k *Keeper) takeBug() (bug error) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	bug, k.bug = k.bug, nil
+	return bug
+}
+
+// translate converts t to ZooKeeper's form, and stores the result in txn.
+func translate(txn *datatree.Txn, zxid znode.Zxid, t *record.Txn, numbers []int32) {
+	txn.Reset()
+	txn.Session, txn.Zxid, txn.Time, txn.Request = t.Session, zxid, t.Time, 1
+	for i := range t.Changes {
+		c := &t.Changes[i]
+		if c.Kind == record.SessionSet && c.Session.Client != (record.Client{}) {
+			txn.Clients = map[znode.SessionID]record.Client{c.ID: c.Session.Client}
+		}
+		if c.Kind == record.SessionSet && i > 0 { // only its client is of interest
+			continue
+		}
+		txn.Add(*c, numbers[i])
+		switch c.Kind {
+		case record.SessionEnded, record.SessionSet:
+			txn.Session = c.ID
+		case record.DepartureSet:
+			if c.Departure.Cause == record.CauseExpired || c.Departure.Cause == record.CauseServerDied {
+				txn.Request = 0 // no client asked for the end of the session
+			}
+		default:
+		}
+	}
+}
+
+// takeEntries returns the waiting entries and departures, and installs emptied as the buffer for new entries.
+// whole is true if nothing was dropped.
+func (k *Keeper) takeEntries(emptied entries) (waiting entries, left []byte, whole bool) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	waiting, k.waiting = k.waiting, emptied
+	left, k.left = k.left, nil
+	return waiting, left, !k.dropped
+}
+
+// Run writes the history until ctx ends.
+func (k *Keeper) Run(ctx context.Context) error {
+	k.addRestored()
+	for {
+		err := newWriter(k).run(ctx)
+		if ctx.Err() != nil {
+			return ctx.Err()
+		}
+		k.setProblem(err)
+		k.o.Log.Warn().Err(err).Str("dir", k.o.Dir).Msg("the history cannot be written; clients are still served")
+		if err := timeouts.Sleep(ctx, retryDelay); err != nil {
+			return err
+		}
+	}
+}
+
+// Problem returns why the history cannot be written now, or nil.
+func (k *Keeper) Problem() error {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	return k.problem
+}
+
+func (k *Keeper) setProblem(err error) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	k.problem = err
+}
+
+// writer writes the files until an error occurs. It is not safe for concurrent use.
+type writer struct {
+	k       *Keeper
+	log     *persistence.Log
+	load    *meter
+	kept    *run       // the current run; if nil, the next snapshot starts one
+	begun   znode.Zxid // zxid of the last snapshot
+	begunAt time.Time  // its time
+	rolled  int64      // bytes in the closed logs since then
+	adopted int64      // the size of filledFile after the last call of adopt; -1 before the first
+	last    znode.Zxid // the last transaction written
+	aliveAt time.Time  // when writeAlive was last called
+	spare   entries    // the buffer that was written last, for reuse
+}
+
+func newWriter(k *Keeper) *writer {
+	return &writer{k: k, load: newMeter(k.o.Dir, k.o.Count), adopted: -1}
+}
+
+func (w *writer) run(ctx context.Context) (err error) {
+	defer func() {
+		known, _ := w.k.takeMissing()
+		_ = w.fail(known) // err has the cause, unless the run has already ended
+		if w.log != nil {
+			if closing := w.log.Close(); err == nil {
+				err = closing
+			}
+		}
+	}()
+	if err := w.startSnapshot(context.WithoutCancel(ctx)); err != nil { // even if the server stops at once
+		return err
+	}
+	for ctx.Err() == nil {
+		if err := w.adopt(ctx); err != nil {
+			return err
+		}
+		if err := w.round(ctx); err != nil {
+			return err
+		}
+		w.k.setProblem(nil)
+	}
+	if err := w.load.sample(time.Second); err != nil { // the last, partial minute
+		return err
+	}
+	if w.kept == nil { // the waiting entries follow a gap
+		return nil
+	}
+	now := time.Now()
+	whole, err := w.flush()
+	if err != nil || !whole {
+		return err
+	}
+	return errors.Join(w.writeAlive(now), w.end(Stopped))
+}
+
+// round writes what is waiting and what is due, and returns after flushInterval.
+func (w *writer) round(ctx context.Context) error {
+	defer supervisor.Within(ctx, flushInterval+w.k.snapshotTime())()
+	now := time.Now()
+	whole, err := w.flush()
+	if err != nil {
+		return err
+	}
+	supervisor.Rethrow(w.k.takeBug()) // the pause before the restart keeps the snapshots apart
+	if whole && now.Sub(w.aliveAt) > aliveInterval {
+		if err := w.writeAlive(now); err != nil {
+			return err
+		}
+	}
+	if err := w.load.sample(time.Minute); err != nil {
+		return err
+	}
+	if w.snapshotDeleted() {
+		if err := w.end(Failed); err != nil {
+			return err
+		}
+	}
+	if !whole || w.kept == nil || w.snapshotDue() {
+		if err := w.startSnapshot(ctx); err != nil && ctx.Err() == nil {
+			return err
+		}
+	}
+	return w.wait(ctx)
+}
+
+// wait returns after flushInterval, or when the logs are full or ctx ends. Meanwhile it flushes whenever flushBytes are
+// waiting.
+func (w *writer) wait(ctx context.Context) error {
+	over := time.After(flushInterval)
+	for ctx.Err() == nil {
+		select {
+		case <-w.k.due:
+			if _, err := w.flush(); err != nil || w.logsFull() {
+				return err
+			}
+		case <-over:
+			return nil
+		case <-ctx.Done():
+		}
+	}
+	return nil
+}
+
+// flush writes the waiting entries and departures. If nothing was dropped, it extends the current run to now.
+func (w *writer) flush() (whole bool, err error) {
+	now := time.Now()
+	waiting, left, whole := w.k.takeEntries(w.spare[:0])
+	w.spare = waiting
+	if err := w.write(waiting); err != nil {
+		return false, err
+	}
+	if len(left) > 0 {
+		if err := writeLines(w.k.o.Dir, departuresFile, os.O_APPEND, left); err != nil {
+			return false, err
+		}
+	}
+	if whole && w.kept != nil {
+		err = w.kept.extend(now)
+	}
+	return whole, err
+}
+
+// end ends the current run, if there is one.
+func (w *writer) end(how End) error {
+	ending := w.kept
+	if w.kept = nil; ending == nil {
+		return nil
+	}
+	return ending.end(how)
+}
+
+// fail ends the current run because changes are missing. If known is set, the run ends at that time at the latest.
+func (w *writer) fail(known time.Time) error {
+	if r := w.kept; r != nil && !known.IsZero() && known.Before(r.Until) {
+		if r.Until = known; known.Before(r.Since) {
+			r.Until = r.Since
+		}
+	}
+	return w.end(Failed)
+}
+
+// snapshotDeleted reports whether someone has deleted the last snapshot or the log. Each needs the other.
+func (w *writer) snapshotDeleted() bool {
+	_, err := os.Stat(snapshotFile(w.k.o.Dir, w.begun))
+	return errors.Is(err, fs.ErrNotExist) || w.log.Deleted() // other errors prove nothing
+}
+
+// writeAlive logs that the last transaction was still the last one at the time then. Readers need this, because
+// other servers may write while this one is down.
+func (w *writer) writeAlive(then time.Time) error {
+	w.aliveAt = then
+	return w.log.Write((&datatree.Txn{Zxid: w.last, Time: then.UnixMilli()}).Append(nil))
+}
+
+// write writes transactions to the log.
+func (w *writer) write(waiting entries) error {
+	for zxid, entry := range waiting.all() {
+		if zxid <= w.last {
+			continue
+		}
+		if zxid != w.last+1 { // another server became the writer, and the zxids jumped
+			if err := w.roll(zxid); err != nil {
+				return err
+			}
+		}
+		if err := w.log.Write(entry); err != nil {
+			return err
+		}
+		w.last = zxid
+	}
+	return w.log.Flush()
+}
+
+// roll begins a new log.
+func (w *writer) roll(first znode.Zxid) error {
+	if err := w.log.Close(); err != nil {
+		return err
+	}
+	log, err := persistence.NewLog(w.k.o.Dir, w.last, first)
+	if err == nil {
+		w.log, w.rolled = log, w.rolled+w.log.Size()
+	}
+	return err
+}

@@ -1,0 +1,157 @@
+package zkserver
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/hquorum/hquorum/internal/storage/fault"
+	"github.com/hquorum/hquorum/internal/storage/record"
+	"github.com/hquorum/hquorum/internal/zkserver/replica"
+	"github.com/hquorum/hquorum/internal/zkserver/rollback"
+	"github.com/hquorum/hquorum/shim/store"
+	"github.com/hquorum/hquorum/shim/znode"
+)
+
+// rescueAdvice says how to bring the tree from a server's memory back into the store.
+var rescueAdvice = fault.RescueSteps(fault.LostServer{})
+
+// onLost records that the store has lost data, of which the tree in memory may be the last copy.
+func (s *Server) onLost(what error) {
+	s.setLost(fmt.Errorf("%w: %w; %s", ErrDamaged, what, rescueAdvice))
+}
+
+func (s *Server) setLost(why error) {
+	s.checks.lost.set(why)
+	s.log.Error().Err(why).Msg("the store has lost data")
+}
+
+// checkContinuity returns nil if the store still has the tree that is in memory, or a later state of it. If not, the
+// server retires, and keeps its tree.
+func (s *Server) checkContinuity(ctx context.Context) error {
+	s.checks.judging <- struct{}{}
+	defer func() { <-s.checks.judging }()
+	if s.checks.lost.get() == nil && s.cfg.Journal == nil { // with a journal, the tree is ahead by design
+		facts, err := rollback.Check(ctx, s.checksums.Store, rollback.MarkOf(s.replica, s.confirmed.Time()))
+		switch step := rollback.Decide(facts).Step; {
+		case err != nil:
+			return err
+		case step == rollback.Refuse:
+			s.onLost(facts.Gone)
+		case step != rollback.Serve:
+			s.setLost(s.report(facts.Claim))
+		}
+	}
+	lost := s.checks.lost.get()
+	if lost != nil {
+		s.retire(lost)
+	}
+	return lost
+}
+
+// report retires the server, and tries to make its claim known. It returns what the operator must be told.
+func (s *Server) report(claim *rollback.Claim) error {
+	s.setLost(errors.New("this server has seen writes that etcd lacks; do not restart it yet, because it needs some " +
+		"seconds to find out whether other servers still serve that etcd"))
+	s.retire(s.checks.lost.get())
+	err := claim.Report(s.ctx, s.limits)
+	for store.Unanswered(err) && wait(s.ctx, time.Second) {
+		err = claim.Report(s.ctx, s.limits)
+	}
+	if err != nil {
+		return fmt.Errorf("%w; %s; to keep its newer data, %s", err, fault.DecideAdvice("this server"), rescueAdvice)
+	}
+	s.checks.rolledBack.Store(&claim.Loss)
+	return errors.New("etcd went back in time, as if it was restored from a backup; " + fault.AcceptRestore +
+		"; to keep the newer data, " + rescueAdvice)
+}
+
+// Retired returns why the server will never serve again. It is nil while the server still has a loss to report.
+func (s *Server) Retired() error {
+	if s.store.reason() == nil || len(s.checks.judging) > 0 {
+		return nil
+	}
+	return s.store.reason() // the report may have just replaced it
+}
+
+// Losses returns the times at which the store is known to have gone back, the oldest first.
+func (s *Server) Losses() []rollback.Loss {
+	all := slices.Collect(maps.Values(rollback.Losses.All(s.notes)))
+	if own := s.checks.rolledBack.Load(); own != nil { // a server that has retired gets no more notes
+		all = append(all, *own)
+	}
+	slices.SortFunc(all, func(a, b rollback.Loss) int { return a.Noticed.Compare(b.Noticed) })
+	return all
+}
+
+// Restores returns the restores of snapshots that the tree has gone through, in no order.
+func (s *Server) Restores() []rollback.Restore {
+	return slices.Collect(maps.Values(rollback.Restores.All(s.notes)))
+}
+
+// Disputants names the servers that have seen writes that the store lacks, and wait for the operator.
+func (s *Server) Disputants() []string {
+	return rollback.Disputants(rollback.Disputes.All(s.notes), s.Losses(), time.Now())
+}
+
+// watchLosses settles the losses that other servers report, until Close.
+func (s *Server) watchLosses() {
+	s.every(time.Second, func() {
+		if err := s.settleLosses(s.ctx); err != nil && s.ctx.Err() == nil {
+			s.log.Warn().Err(err).Msg("the sessions from before the lost writes could not be ended yet")
+		}
+	})
+}
+
+// settleLosses ends the sessions whose clients may have seen writes that the store has lost.
+func (s *Server) settleLosses(ctx context.Context) error {
+	for _, loss := range rollback.Losses.All(s.notes) {
+		if loss.Settled {
+			continue
+		}
+		if err := s.settle(ctx, loss); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (s *Server) settle(ctx context.Context, loss rollback.Loss) error {
+	// This record separates the loss from any later one, which must get a note of its own.
+	if err := s.committer.AppendNoOp(ctx); err != nil {
+		return err
+	}
+	var all []znode.SessionID
+	s.replica.View(func(v *replica.View) {
+		for id := range v.Sessions() {
+			all = append(all, id)
+		}
+	})
+	outdated, err := loss.Outdated(ctx, s.checksums.Store, all)
+	if err != nil {
+		return err
+	}
+	s.log.Error().Time("from", loss.From).Time("to", loss.To).Int("sessions", len(outdated)).
+		Msg(loss.Cause() + ", and writes may be lost: the sessions from before end; restart HBase")
+	by := record.ByRestore
+	if loss.Survived {
+		by = record.BySurvive
+	}
+	const atOnce = 256
+	var ending errgroup.Group
+	ending.SetLimit(atOnce)
+	for _, id := range outdated {
+		ending.Go(func() error { return s.sessions.EndOutdated(ctx, id, by) })
+	}
+	if err := ending.Wait(); err != nil {
+		return err
+	}
+	loss.Settled = true
+	_, err = s.store.Commit(ctx, store.Txn{Ops: []store.Op{loss.Put()}})
+	return err
+}

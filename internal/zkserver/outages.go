@@ -1,0 +1,112 @@
+package zkserver
+
+import (
+	"sync"
+	"time"
+
+	"github.com/hquorum/hquorum/internal/zkserver/metrics"
+)
+
+const (
+	// pulseInterval is the time between two beats, which show that the process is running.
+	pulseInterval = 250 * time.Millisecond
+	// minFreeze is the shortest gap between two beats that counts as an outage.
+	minFreeze = 2 * time.Second
+)
+
+// outages measures the periods in which clients were not served, because they were disconnected or because
+// the process was frozen. No moment counts twice, and none counts while the clients belong to a ZooKeeper.
+type outages struct {
+	lengths metrics.Distribution // of finished outages, in nanoseconds
+
+	mu    sync.Mutex
+	ran   time.Time // the last beat; zero if pulse is not running
+	since time.Time // when the current outage began; zero if clients are served
+	until time.Time // when the last outage ended
+	idle  bool      // see standBy
+}
+
+// pulse calls beat regularly until Close. It does nothing else, so only a freeze can delay it.
+func (s *Server) pulse() {
+	defer s.gauges.away.beat(time.Time{})
+	for running := true; running; {
+		now := time.Now()
+		s.gauges.away.beat(now)
+		running = wait(s.ctx, pulseInterval)
+		s.pauses.Observe(time.Since(now) - pulseInterval)
+	}
+}
+
+// beat records that the process is running. The zero time means that no more beats follow.
+func (o *outages) beat(now time.Time) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	o.thaw(now)
+	o.ran = now
+}
+
+// thaw counts a freeze that has just ended. Any goroutine may be the first to run after it. o.mu is held.
+func (o *outages) thaw(now time.Time) {
+	if o.ran.IsZero() || now.Sub(o.ran) < minFreeze {
+		return
+	}
+	if o.since.IsZero() && !o.idle {
+		o.count(o.ran, now)
+	}
+	o.ran = now
+}
+
+// count adds an outage that is over. o.mu is held.
+func (o *outages) count(since, now time.Time) {
+	o.lengths.Observe(int64(max(now.Sub(o.uncounted(since)), 0)))
+	o.until = now
+}
+
+// uncounted returns the first moment from since on that is not part of an earlier outage. o.mu is held.
+func (o *outages) uncounted(since time.Time) time.Time {
+	if since.Before(o.until) {
+		return o.until
+	}
+	return since
+}
+
+// begin records that clients are disconnected now, because of a stall that began at since.
+func (o *outages) begin(since, now time.Time) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if o.thaw(now); o.since.IsZero() && !o.idle {
+		o.since = o.uncounted(since)
+	}
+}
+
+// end records that clients are served again.
+func (o *outages) end(now time.Time) { o.finish(now, false) }
+
+// standBy records that the tree is a copy, whose clients a ZooKeeper serves. Nothing counts until end is called.
+func (o *outages) standBy(now time.Time) { o.finish(now, true) }
+
+// finish ends the current outage, if there is one.
+func (o *outages) finish(now time.Time, idle bool) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if o.thaw(now); !o.since.IsZero() {
+		o.count(o.since, now)
+		o.since = time.Time{}
+	}
+	if o.idle && !idle { // a stall may have begun before
+		o.until = now
+	}
+	o.idle = idle
+}
+
+// total returns the length of all outages, including the current one.
+func (o *outages) total(now time.Time) time.Duration {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	o.thaw(now)
+	total := time.Duration(o.lengths.Snapshot(now).Sum)
+	if !o.since.IsZero() {
+		total += max(now.Sub(o.since), 0)
+	}
+	return total
+}

@@ -1,0 +1,134 @@
+package zkserver
+
+import (
+	"cmp"
+	"context"
+	"time"
+
+	"github.com/hquorum/hquorum/internal/base/timeouts"
+	"github.com/hquorum/hquorum/internal/zkserver/serving"
+)
+
+const (
+	// probeInterval is the time between two probes. awayInterval is that time while no client is served, and the
+	// probes fail at once.
+	probeInterval = 500 * time.Millisecond
+	awayInterval  = 100 * time.Millisecond
+	// maxProbes limits the probes that a store can hold if it ignores their deadlines.
+	maxProbes = 64
+)
+
+// monitorStore probes the store until Close. A probe does not wait for the earlier ones, and does not replace them:
+// it may reach another member of the store, and they may only be slow.
+func (s *Server) monitorStore() {
+	outcomes, pending := make(chan error, maxProbes), 0
+	start := func(timeout time.Duration) {
+		if pending < maxProbes {
+			pending++
+			s.running.Go(func() { outcomes <- s.probe(timeout) })
+		}
+	}
+	var confirmed, asked, diagnosed time.Time
+	next := time.NewTimer(0)
+	defer next.Stop()
+	for {
+		select {
+		case <-s.ctx.Done():
+			return
+		case err := <-outcomes:
+			pending--
+			if s.ctx.Err() != nil || s.store.retired() != nil {
+				return
+			}
+			s.handleProbe(err)
+			if pending == 0 && s.Suspended() != nil {
+				next.Reset(min(awayInterval, s.cfg.TickTime/4))
+			}
+		case <-next.C:
+			// A write is an answer, too. During a copy the store answers, but the tree does not follow it.
+			copying := s.state.Load().Mode == serving.Copying
+			if now := s.confirmed.Time(); copying || now.After(confirmed) {
+				confirmed = now
+				s.endSilence()
+			}
+			due := pending == 0 || time.Since(asked) >= probeInterval // a short tick must not flood a slow store
+			if due && !copying {
+				asked = time.Now()
+				s.silentSince.CompareAndSwap(nil, new(asked))
+				start(2*s.limits.Request + s.slack())
+				// While answers are late, an extra probe gives up early, because its error names the cause.
+				if pending > 1 && asked.Sub(diagnosed) >= timeouts.Tick {
+					diagnosed = asked
+					start(timeouts.Tick)
+				}
+			}
+			next.Reset(min(probeInterval, s.cfg.TickTime/4))
+		}
+	}
+}
+
+// handleProbe lets clients in as soon as the store answers. It disconnects them when the store has been silent for
+// the limit, or has refused connections for half a tick.
+func (s *Server) handleProbe(err error) {
+	if s.state.Load().Mode == serving.Copying {
+		return
+	}
+	s.probed.set(err)
+	if err != nil {
+		s.step(serving.Failed)
+		return
+	}
+	s.waits.Observe(s.silence()) // earlier probes may have been lost
+	s.endSilence()
+	s.gauges.heard()
+	s.step(serving.Answered)
+}
+
+// probe confirms that the replica shows all that the store holds now.
+func (s *Server) probe(timeout time.Duration) error {
+	asked := time.Now()
+	ctx, cancel := context.WithTimeout(s.ctx, timeout)
+	defer cancel()
+	verified := make(chan error, 1) // side by side, because each takes a round trip
+	go func() { verified <- s.verifyHead(ctx) }()
+	err := s.catchUpWithStore(ctx)
+	err = cmp.Or(err, <-verified)
+	if err == nil {
+		s.confirmed.Advance(asked)
+		s.waits.Observe(time.Since(asked))
+	}
+	return err
+}
+
+// catchUpWithStore waits for the replica, and measures its lag.
+func (s *Server) catchUpWithStore(ctx context.Context) error {
+	rev, err := s.store.Sync(ctx)
+	if err != nil {
+		return err
+	}
+	told := time.Now()
+	err = s.replica.Wait(ctx, rev)
+	s.gauges.lag.Store(int64(time.Since(told)))
+	return err
+}
+
+// silence returns how long the store has not answered. It counts from a question rather than from the last
+// answer, so a pause of this process is not blamed on the store.
+func (s *Server) silence() time.Duration {
+	if since := s.silentSince.Load(); since != nil {
+		return time.Since(*since)
+	}
+	return 0
+}
+
+// slack returns by how much slow disks now extend the limits on silence and on requests.
+func (s *Server) slack() time.Duration { return s.limits.Slack(s.cfg.Flush()) }
+
+// endSilence records that the replica is following the store.
+func (s *Server) endSilence() {
+	lagged := s.silence() >= s.limits.Silence
+	s.silentSince.Store(nil)
+	if lagged {
+		s.sessions.RenewSoon()
+	}
+}

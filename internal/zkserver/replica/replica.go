@@ -1,0 +1,131 @@
+package replica
+
+import (
+	"context"
+	"sync"
+	"sync/atomic"
+
+	"github.com/rs/zerolog"
+
+	"github.com/hquorum/hquorum/internal/storage/record"
+	"github.com/hquorum/hquorum/internal/zkserver/tree"
+	"github.com/hquorum/hquorum/shim/store"
+	"github.com/hquorum/hquorum/shim/znode"
+)
+
+// Hooks are called under the replica's write lock. See the package documentation for the rules. Any hook may be nil.
+type Hooks struct {
+	// Event reports a change to the znode at path. Events arrive in the order of the changes. acl is the znode's ACL at
+	// that moment, and parentACL is its parent's, for EventCreated and EventDeleted. These two events imply that the
+	// parent's children have changed. Only Load fires EventChildrenChanged, for a znode whose children have changed
+	// without any event for a child.
+	Event func(typ znode.EventType, path znode.Path, zxid znode.Zxid, acl, parentACL []znode.ACL)
+	// ACL reports that the znode at path has a new ACL, which fires no event.
+	ACL func(path znode.Path)
+	// Session reports the new state of a session, or that it has ended if rec is nil. It is called after all events and
+	// answers of the record.
+	Session func(id znode.SessionID, rec *record.Session)
+	// Departed reports why a noted ephemeral znode is gone. If the same record deletes the znode, Departed is called
+	// before the EventDeleted.
+	Departed func(s record.Ephemeral, d *record.Departure)
+	// Applied reports a transaction that was applied. numbers has one entry per change: for a new znode, how many
+	// children its parent has ever had, and for new data or a new ACL, the new version. t and numbers are valid only
+	// during the call.
+	Applied func(zxid znode.Zxid, t *record.Txn, numbers []int32)
+	// Replaced reports that Load has replaced the tree with v, so Applied is not called for the transactions in
+	// between. It is called before the hooks that report the differences, and not for the first Load.
+	Replaced func(v *View)
+}
+
+// Replica is the tree in memory. The zero value is not usable: use New.
+type Replica struct {
+	log   zerolog.Logger
+	hooks Hooks
+
+	mu          sync.RWMutex
+	view        *View
+	loaded      bool
+	format1Keys bool
+	resultNodes []*tree.Node      // the resulting nodes of the transaction being applied
+	numbersBuf  []int32           // scratch space for Hooks.Applied
+	sessions    []sessionChange   // the session changes of the record being applied
+	paths       []znode.Path      // scratch space for prefetch
+	lastParent  lastParent        // within the record being applied
+	servers     map[string]string // the registration of each server, by id
+	secret      *record.Secret    // nil if the store has none
+	recent      []record.Head     // the heads of the most recent records, oldest first
+	journal     []byte            // the value of record.MetaKey while the tree may be ahead of the store
+	turns       atomic.Pointer[[]string]
+	source      atomic.Pointer[record.CopySource]
+	former      atomic.Pointer[string]
+	provenance  record.Provenance
+
+	// These mirror the view's position for lock-free reads. They are written under mu.
+	rev  atomic.Int64
+	zxid atomic.Int64
+	seen atomic.Int64 // see Seen
+
+	waiters waiters
+	digests digests
+	copying chan struct{} // full during ReserveCopy; capacity 1
+}
+
+// New returns an empty Replica at revision 0.
+func New(log zerolog.Logger, hooks Hooks) *Replica {
+	if hooks.Event == nil {
+		hooks.Event = func(znode.EventType, znode.Path, znode.Zxid, []znode.ACL, []znode.ACL) {}
+	}
+	if hooks.ACL == nil {
+		hooks.ACL = func(znode.Path) {}
+	}
+	if hooks.Session == nil {
+		hooks.Session = func(znode.SessionID, *record.Session) {}
+	}
+	if hooks.Departed == nil {
+		hooks.Departed = func(record.Ephemeral, *record.Departure) {}
+	}
+	if hooks.Replaced == nil {
+		hooks.Replaced = func(*View) {}
+	}
+	return &Replica{
+		log: log, hooks: hooks, view: newView(), servers: map[string]string{}, copying: make(chan struct{}, 1),
+	}
+}
+
+// View calls fn with the tree, which does not change until fn returns. fn must be short, because it delays every
+// change, and must not call View again.
+func (r *Replica) View(fn func(v *View)) {
+	r.mu.RLock()
+	defer r.mu.RUnlock()
+	fn(r.view)
+}
+
+// ReserveCopy waits until no other caller is building a second tree beside this one, because each takes as much memory
+// again. The error is ctx's.
+func (r *Replica) ReserveCopy(ctx context.Context) (release func(), err error) {
+	select {
+	case r.copying <- struct{}{}:
+		return func() { <-r.copying }, nil
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	}
+}
+
+// Revision returns the store revision that the tree has reached. It does not lock.
+func (r *Replica) Revision() store.Revision { return store.Revision(r.rev.Load()) }
+
+// Seen returns the revision up to which the replica knows every change of the store, including keys outside the log.
+// The tree itself may be further ahead, by this server's own records. Seen does not lock.
+func (r *Replica) Seen() store.Revision { return store.Revision(r.seen.Load()) }
+
+// MarkSeen records that the store's Watch has delivered every change up to rev.
+func (r *Replica) MarkSeen(rev store.Revision) { r.seen.Store(int64(rev)) }
+
+// Zxid returns the last zxid. It does not lock.
+func (r *Replica) Zxid() znode.Zxid { return znode.Zxid(r.zxid.Load()) }
+
+// publish copies the view's position to the fields that lock-free methods read.
+func (r *Replica) publish() {
+	r.zxid.Store(int64(r.view.head.Zxid))
+	r.rev.Store(int64(r.view.rev))
+}

@@ -1,0 +1,172 @@
+package replica
+
+import (
+	"iter"
+	"maps"
+	"slices"
+
+	"github.com/hquorum/hquorum/internal/storage/record"
+	"github.com/hquorum/hquorum/internal/zkserver/tree"
+	"github.com/hquorum/hquorum/shim/store"
+	"github.com/hquorum/hquorum/shim/znode"
+)
+
+var _ tree.View = (*View)(nil)
+
+// View is the tree behind the last record that was applied. It is a tree.View.
+type View struct {
+	nodes      map[znode.Path]*node
+	ephemerals map[znode.SessionID]*listing
+	ephemeral  int // znodes in ephemerals
+	containers map[znode.Path]struct{}
+	ttls       map[znode.Path]struct{}
+	quotas     map[znode.Path]*quotaState // by whose quota it is
+	sessionData
+	acls   acls
+	size   int64 // bytes of paths and data
+	pages  pages
+	digest uint64 // the sum of the hashes of all znodes
+
+	head    record.Head    // of the last record
+	headRev store.Revision // the ModRevision of record.HeadKey, which has it
+	rev     store.Revision
+}
+
+func newView() *View {
+	return &View{
+		nodes:       map[znode.Path]*node{},
+		ephemerals:  map[znode.SessionID]*listing{},
+		containers:  map[znode.Path]struct{}{},
+		ttls:        map[znode.Path]struct{}{},
+		quotas:      map[znode.Path]*quotaState{},
+		sessionData: newSessionData(),
+		acls:        acls{known: map[string]*sharedACL{}},
+	}
+}
+
+// Node returns the znode at p, nil if there is none. It is never modified, also
+// after the View.
+func (v *View) Node(p znode.Path) *tree.Node {
+	n := v.nodes[p]
+	switch {
+	case n == nil:
+		return nil
+	case len(v.quotas) > 0:
+		return v.withUsage(p, n.Node)
+	}
+	return n.Node
+}
+
+// Children returns the names of p's children, sorted; nil if there is no znode
+// or no child. The slice is the caller's.
+func (v *View) Children(p znode.Path) []string {
+	if n := v.nodes[p]; n != nil {
+		return listed[string](n.children)
+	}
+	return nil
+}
+
+// AppendChildren writes the names of p's children behind dst, sorted, as a reply
+// to getChildren carries them: a vector of strings, empty if there is no znode or
+// no child (zookeeper.jute, GetChildrenResponse).
+func (v *View) AppendChildren(dst []byte, p znode.Path) []byte {
+	var l *listing
+	if n := v.nodes[p]; n != nil {
+		l = n.children
+	}
+	return l.append(dst)
+}
+
+// AllChildrenNumber returns the number of p's descendants (DataTree.getAllChildrenNumber).
+func (v *View) AllChildrenNumber(p znode.Path) int { return max(int(v.usage(p).Count)-1, 0) }
+
+// Nodes goes through all znodes, in no order.
+func (v *View) Nodes() iter.Seq2[znode.Path, *tree.Node] {
+	return func(yield func(znode.Path, *tree.Node) bool) {
+		for p, n := range v.nodes {
+			if !yield(p, n.Node) {
+				return
+			}
+		}
+	}
+}
+
+// Session returns a session's record, nil if there is none. It is never
+// modified, also after the View.
+func (v *View) Session(id znode.SessionID) *record.Session { return v.sessions[id] }
+
+// Sessions goes through all sessions, in no order.
+func (v *View) Sessions() iter.Seq2[znode.SessionID, *record.Session] { return maps.All(v.sessions) }
+
+// ACLs goes through all lists that znodes have but the open one, in no order.
+func (v *View) ACLs() iter.Seq[[]znode.ACL] {
+	return func(yield func([]znode.ACL) bool) {
+		for _, shared := range v.acls.known {
+			if !yield(shared.list) {
+				return
+			}
+		}
+	}
+}
+
+// SessionCount returns the number of sessions.
+func (v *View) SessionCount() int { return len(v.sessions) }
+
+// Ephemerals returns the paths of a session's ephemeral znodes, sorted. The
+// slice is the caller's.
+func (v *View) Ephemerals(id znode.SessionID) []znode.Path {
+	return listed[znode.Path](v.ephemerals[id])
+}
+
+// EphemeralOwners returns the sessions that have ephemeral znodes, sorted.
+func (v *View) EphemeralOwners() []znode.SessionID { return slices.Sorted(maps.Keys(v.ephemerals)) }
+
+// Containers goes through the container znodes, in no order.
+func (v *View) Containers() iter.Seq2[znode.Path, *tree.Node] { return v.each(v.containers) }
+
+// TTLs goes through the znodes with a time to live, in no order.
+func (v *View) TTLs() iter.Seq2[znode.Path, *tree.Node] { return v.each(v.ttls) }
+
+func (v *View) each(paths map[znode.Path]struct{}) iter.Seq2[znode.Path, *tree.Node] {
+	return func(yield func(znode.Path, *tree.Node) bool) {
+		for p := range paths {
+			if !yield(p, v.nodes[p].Node) {
+				return
+			}
+		}
+	}
+}
+
+// Arrivals goes through what is noted of the ephemeral znodes that are there, in no order.
+func (v *View) Arrivals() iter.Seq2[record.Ephemeral, *record.Arrival] { return maps.All(v.arrivals) }
+
+// Arrival returns what is noted of one of them, nil if nothing is.
+func (v *View) Arrival(s record.Ephemeral) *record.Arrival { return v.arrivals[s] }
+
+// Departures goes through the noted znodes that are gone, in no order.
+func (v *View) Departures() iter.Seq2[record.Ephemeral, *record.Departure] {
+	return maps.All(v.departures)
+}
+
+// Departure returns why one of them is gone, nil if that is not known.
+func (v *View) Departure(s record.Ephemeral) *record.Departure { return v.departures[s] }
+
+// NodeCount returns the number of znodes as ZooKeeper counts them in mntr: the
+// root twice, once under its alias "".
+func (v *View) NodeCount() int { return len(v.nodes) + 1 }
+
+// EphemeralCount returns the number of ephemeral znodes.
+func (v *View) EphemeralCount() int { return v.ephemeral }
+
+// DataSize returns the bytes of all paths and data
+// (DataTree.cachedApproximateDataSize).
+func (v *View) DataSize() int64 { return v.size }
+
+// Zxid returns the last zxid.
+func (v *View) Zxid() znode.Zxid { return v.head.Zxid }
+
+// Revision returns the revision of the store that the tree shows.
+func (v *View) Revision() store.Revision { return v.rev }
+
+// Head returns that of the last record, and the ModRevision of record.HeadKey, which holds it.
+func (v *View) Head() (record.Head, store.Revision) { return v.head, v.headRev }

@@ -1,0 +1,268 @@
+package zkserver
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"net/http"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/rs/zerolog"
+
+	"github.com/hquorum/hquorum/internal/base/supervisor"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
+	"github.com/hquorum/hquorum/internal/storage/checksum"
+	"github.com/hquorum/hquorum/internal/storage/notes"
+	"github.com/hquorum/hquorum/internal/storage/record"
+	"github.com/hquorum/hquorum/internal/zkserver/admin"
+	"github.com/hquorum/hquorum/internal/zkserver/commit"
+	"github.com/hquorum/hquorum/internal/zkserver/conn"
+	"github.com/hquorum/hquorum/internal/zkserver/crash"
+	"github.com/hquorum/hquorum/internal/zkserver/metrics"
+	"github.com/hquorum/hquorum/internal/zkserver/relay"
+	"github.com/hquorum/hquorum/internal/zkserver/replica"
+	"github.com/hquorum/hquorum/internal/zkserver/serving"
+	"github.com/hquorum/hquorum/internal/zkserver/session"
+	"github.com/hquorum/hquorum/internal/zkserver/watch"
+	"github.com/hquorum/hquorum/shim/store"
+	"github.com/hquorum/hquorum/shim/znode"
+)
+
+// Server serves the clients of one tree of znodes. Make it with New, and Close it.
+type Server struct {
+	cfg       Config
+	log       zerolog.Logger
+	started   time.Time
+	store     *retiringStore
+	checksums *checksum.Store // below store
+	checks    checks
+	replica   *replica.Replica
+	watches   *watch.Manager
+	committer *commit.Committer
+	sessions  *session.Manager
+	hub       *conn.Hub
+	words     *admin.Words
+	observers observers
+	followers treeFollowers
+	feed      departureFeed
+	publicity atomic.Pointer[Publicity]
+	authors   authors
+	founded   bool                          // New has made the tree
+	state     atomic.Pointer[serving.State] // only step changes it
+	unleased  atomic.Int64                  // see serving.Facts.Unleased
+	withheld  health                        // see Withhold
+	aside     health                        // see StepAside
+	switching sync.Mutex                    // held by step
+	limits    timeouts.Limits
+	// confirmed is a time up to which the replica is known to have all changes of the store.
+	confirmed timeouts.Mark
+	probed    health // the outcome of the last probe
+	// pauses are the delays of this process, and waits are those of the store.
+	pauses, waits timeouts.Delays
+
+	// silentSince is when the first probe after the last answer began, or nil.
+	silentSince atomic.Pointer[time.Time]
+	relay       *relay.Server // without Config.Relay nobody connects to it
+	gauges      gauges
+	spans       *spans
+	history     recorder
+	crashes     *crash.Detector
+	notes       *notes.Board
+	exceeded    *exceeded
+	// copyProgress says how far the tree is that somebody copies; nil: nobody does here.
+	copyProgress atomic.Pointer[func() Copy]
+
+	ctx     context.Context
+	cancel  context.CancelFunc
+	running sync.WaitGroup
+
+	mu            sync.Mutex
+	listeners     map[net.Listener]struct{}
+	formerRunning []string // see About.Former
+	// The ports for clients without TLS, or with either, and for those with it.
+	port, securePort    int
+	listening, stopping atomic.Bool
+}
+
+// New makes the tree in the store if there is none, loads it, and starts to
+// follow it. ctx bounds that start only. The Server serves when Serve or Dial
+// bring clients.
+func New(ctx context.Context, c Config, st store.Store) (*Server, error) {
+	c, err := c.withDefaults()
+	if err != nil {
+		return nil, err
+	}
+	parts := newObservers(supervisor.Of(ctx, c.Log))
+	s := &Server{
+		cfg: parts.supervise(c), observers: parts, log: c.Log, started: time.Now(), watches: watch.New(conn.Frame),
+		limits:   timeouts.ForTick(c.TickTime),
+		exceeded: newExceeded(c.Log), spans: newSpans(c.Tracer), listeners: map[net.Listener]struct{}{},
+	}
+	s.checksums, s.checks.wanted = checksum.New(st), make(chan struct{}, 1)
+	s.checks.judging = make(chan struct{}, 1)
+	s.state.Store(&serving.State{})
+	s.notes = notes.New(s.checksums)
+	s.store = &retiringStore{TimedStore: metrics.NewTimedStore(s.notes, s.spans.call)}
+	s.history = s.newRecorder()
+	s.replica = replica.New(c.Log, replica.Hooks{
+		Event: s.onEvent, Session: s.onSession, Applied: s.onApplied, Departed: s.onDeparted, Replaced: s.onReplaced,
+		ACL: s.onACL,
+	})
+	s.checksums.Digest, s.checksums.Compare = s.replica.Digest, s.compareDigest
+	s.checksums.Deleted = s.onLost
+	if err := s.createTree(ctx); err != nil {
+		return nil, fmt.Errorf("shim: make the tree: %w", err)
+	}
+	if err := s.storeSecret(ctx); err != nil {
+		return nil, fmt.Errorf("shim: store the secret of servers: %w", err)
+	}
+	s.confirmed.Advance(time.Now()) // the tree is about to be loaded
+	if err := s.open(ctx); err != nil {
+		return nil, fmt.Errorf("shim: load the tree: %w", err)
+	}
+	if c.Restored {
+		s.cfg.ZxidFloor = restoredFloor(max(s.cfg.ZxidFloor, s.replica.Zxid()), time.Now())
+	}
+	s.gauges.heard()
+	s.build()
+	if err := s.start(ctx); err != nil {
+		return nil, fmt.Errorf("shim: register with the other servers: %w", err)
+	}
+	return s, nil
+}
+
+// restoredFloor returns where zxids continue after a restore: a day later. If they are ahead of the clock, it adds up
+// to an hour. The lost writes may include the jump for an earlier restore, and if this one landed on their zxids, no
+// server could tell the two apart.
+func restoredFloor(last znode.Zxid, now time.Time) znode.Zxid {
+	next := replica.NextZxid(last, now)
+	if next > replica.NextZxid(0, now.Add(time.Minute)) {
+		next += znode.Zxid(now.Unix()%3600) << replica.ZxidTimeShift
+	}
+	return next + aDay
+}
+
+// onApplied is the replica's hook.
+func (s *Server) onApplied(zxid znode.Zxid, t *record.Txn, numbers []int32) {
+	s.observers.hooks.Try(func() { s.authors.applied(zxid, t) })
+	s.history.Applied(zxid, t, numbers)
+}
+
+// onReplaced is the replica's hook.
+func (s *Server) onReplaced(v *replica.View) {
+	s.authors.begin(v)
+	s.history.Replaced(time.Now().Add(-s.gauges.silence())) // until then the tree was as the store had it
+}
+
+// start takes part in the quorum. Clients are not served yet if the store has no room, or the tree is a copy.
+func (s *Server) start(ctx context.Context) error {
+	s.replica.View(s.authors.begin)
+	s.renewFeed(allDepartures)
+	s.ctx, s.cancel = context.WithCancel(context.Background())
+	err := s.sessions.Register(ctx)
+	s.run()
+	switch {
+	case errors.Is(err, store.ErrNoSpace): // clients may read meanwhile
+		s.step(serving.Tick)
+		return nil
+	case err == nil && s.replica.Source() != nil:
+		s.step(serving.Left)
+		return nil
+	case err == nil && s.replica.Zxid() < s.cfg.ZxidFloor: // clients that have seen more come at once
+		err = s.committer.AppendNoOp(ctx)
+	}
+	if err == nil {
+		err = replica.Retry(ctx, func() error { return s.settleLosses(ctx) })
+	}
+	if err != nil {
+		return errors.Join(err, s.Close())
+	}
+	// Loading may have taken long. If the store does not confirm the tree, Health says so.
+	ctx, cancel := context.WithTimeout(ctx, s.limits.Silence)
+	defer cancel()
+	_ = s.confirmed.Await(ctx, time.Now().Add(-s.limits.Stale/2))
+	return nil
+}
+
+// run starts what goes on until Close.
+func (s *Server) run() {
+	loops := []func(){
+		s.follow,
+		s.monitorStore,
+		s.watchdog,
+		s.pulse,
+		s.checkInBackground,
+		s.watchLosses,
+		s.deleteContainers,
+		s.pruneDepartures,
+		func() { s.observers.hooks.Run(s.ctx, s.announceExits) },
+		s.updateArrivals,
+		s.deleteLeftovers,
+		s.watchFormer,
+		func() { s.crashes.Run(s.ctx) },
+	}
+	if s.cfg.Relay != nil {
+		loops = append(loops, s.stayConnected)
+	}
+	for _, loop := range loops {
+		s.running.Go(loop)
+	}
+	s.observers.history.Try(func() { s.history.Begin(s.replica) })
+	s.running.Go(func() { s.observers.history.Run(s.ctx, func(ctx context.Context) { _ = s.history.Run(ctx) }) })
+}
+
+// aDay is by how much zxids are raised for a clock that may have been wrong.
+const aDay = replica.ZxidsPerDay
+
+// Health returns nil while clients are served, else why they are not. They may still be connected, and
+// waiting for their answers.
+func (s *Server) Health() error { return s.duties().Health }
+
+// Founded reports whether New found nothing in the store and made an empty tree.
+func (s *Server) Founded() bool { return s.founded }
+
+// Zxid returns the last zxid. A caller that keeps it may give it to the next
+// Server as Config.ZxidFloor.
+func (s *Server) Zxid() znode.Zxid { return s.replica.Zxid() }
+
+// onBatch hears of a batch that was committed and answered.
+func (s *Server) onBatch(b commit.Committed) {
+	s.gauges.batches.Observe(int64(b.Writes))
+	s.observers.hooks.Try(func() { s.spans.batch(b) })
+}
+
+// Collector returns the server's metrics: those of ZooKeeper's exporter that mean
+// something here, and hquorum_.
+func (s *Server) Collector() prometheus.Collector { return admin.Collector(s.words.Public()) }
+
+// Admin returns a handler of HTTP that tells how the server is. It changes nothing:
+//
+//	GET  /healthz             200 as long as the process lives, with the text of /readyz
+//	GET  /readyz              200 while clients are served, else 503 and why not
+//	     …?verbose            the same in JSON, check by check
+//	GET  /metrics             Prometheus
+//	GET  /commands            the commands there are
+//	GET  /commands/<command>  what ZooKeeper's AdminServer answers, in its JSON
+//
+// A command that would change something is answered with 403, another method than GET with 405, and
+// a command that does not exist with 404, all in ZooKeeper's JSON with a sentence in "error".
+//
+// The handler has no login, so it names only znodes that a client without a login can list. It shows the clients'
+// addresses, and believes no header about where a request comes from.
+func (s *Server) Admin() http.Handler { return admin.Handler(s.words.Public()) }
+
+// Close closes all connections as they are and ends everything that New started. It does
+// not wait for the store's answers. Sessions live on in the store as long as their timeouts.
+// The store stays open.
+func (s *Server) Close() error {
+	s.stopListening()
+	s.step(serving.Close)
+	err := errors.Join(s.hub.Close(), s.sessions.Close(), s.relay.Close(), s.committer.Close())
+	s.cancel()
+	s.running.Wait()
+	return err
+}
