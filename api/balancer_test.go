@@ -9,8 +9,8 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/hbase/lookout"
-	"github.com/hquorum/hquorum/internal/hbase/membership"
 	"github.com/hquorum/hquorum/internal/hbase/traffic"
+	"github.com/hquorum/hquorum/internal/memberstatus"
 	front "github.com/hquorum/hquorum/lookout"
 )
 
@@ -22,8 +22,8 @@ type sized struct {
 
 func (sized) AddTraffic(*traffic.Traffic) {}
 
-func (s sized) Membership() *membership.Membership {
-	return &membership.Membership{Members: make([]membership.Member, s.members)}
+func (s sized) Membership() *memberstatus.Membership {
+	return &memberstatus.Membership{Members: make([]memberstatus.Member, s.members)}
 }
 
 func (sized) MemberName(string) string { return "" }

@@ -6,7 +6,7 @@ import (
 	"github.com/rs/zerolog"
 
 	whole "github.com/hquorum/hquorum/internal/backend"
-	"github.com/hquorum/hquorum/internal/member/setup"
+	"github.com/hquorum/hquorum/internal/member/peers"
 )
 
 // EmbeddedConfig describes an embedded etcd. Only Dir is required.
@@ -60,8 +60,8 @@ func Embedded(ctx context.Context, c EmbeddedConfig) (*Backend, error) {
 	return wrap(whole.Embedded(ctx, whole.EmbeddedConfig{
 		Dir: c.Dir, Prefix: c.Prefix, MaxBuffer: c.MaxBuffer, Quota: c.Quota, RequireData: c.RequireData,
 		Journal: c.Journal, UnsafeNoSync: c.UnsafeNoSync, Log: c.Log, Waiting: c.Waiting,
-		Member: setup.Member{
-			List: m.List, SecretFile: m.SecretFile, Name: m.Name, Listen: m.Listen, TLS: setup.TLS(m.TLS),
+		Member: peers.Options{
+			List: m.List, SecretFile: m.SecretFile, Name: m.Name, Listen: m.Listen, TLS: peers.TLS(m.TLS),
 		},
 	}))
 }

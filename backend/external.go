@@ -7,7 +7,7 @@ import (
 	"github.com/rs/zerolog"
 
 	whole "github.com/hquorum/hquorum/internal/backend"
-	"github.com/hquorum/hquorum/internal/etcd/remote"
+	"github.com/hquorum/hquorum/internal/etcd/external"
 )
 
 // ExternalConfig says how to reach an etcd cluster, or TiKV's PD. Only Endpoints is required.
@@ -44,7 +44,7 @@ type TLS struct {
 // External connects to a cluster, and checks that hquorum can work on it. At least one member must answer.
 func External(ctx context.Context, c ExternalConfig) (*Backend, error) {
 	return wrap(whole.External(ctx, whole.ExternalConfig{
-		Endpoints: c.Endpoints, TLS: remote.TLS(c.TLS), User: c.User, Password: c.Password,
+		Endpoints: c.Endpoints, TLS: external.TLS(c.TLS), User: c.User, Password: c.Password,
 		PasswordFile: c.PasswordFile, Prefix: c.Prefix, MaxBuffer: c.MaxBuffer, DialTimeout: c.DialTimeout,
 		NoCompaction: c.NoCompaction, Log: c.Log,
 	}))

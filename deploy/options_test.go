@@ -12,7 +12,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/hquorum/hquorum/internal/base/input"
-	"github.com/hquorum/hquorum/internal/member/roster"
+	"github.com/hquorum/hquorum/internal/member/peers"
 	"github.com/hquorum/hquorum/internal/server/config"
 )
 
@@ -178,11 +178,11 @@ func TestStatefulSet(t *testing.T) {
 // member checks that a machine finds itself among three members by its host name, before DNS knows it.
 func member(t *testing.T, o config.Options, hostname, want string) {
 	t.Helper()
-	list, err := roster.Parse(o.Member.List)
+	list, err := peers.ParseList(o.Member.List)
 	if err != nil {
 		t.Fatal(err)
 	}
-	own, err := list.Find(roster.Machine{Hostname: hostname, Resolve: func(string) []net.IP { return nil }}, "")
+	own, err := list.Find(peers.Machine{Hostname: hostname, Resolve: func(string) []net.IP { return nil }}, "")
 	if err != nil || own.Name != want || len(list) != 3 || o.DataDir != "/var/lib/hquorum" {
 		t.Errorf("%s is %q of %v in %s, %v; want %s of three, on the volume", hostname, own.Name, list, o.DataDir, err, want)
 	}

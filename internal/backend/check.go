@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"strconv"
 
-	"github.com/hquorum/hquorum/internal/etcd/remote"
-	"github.com/hquorum/hquorum/internal/member/life"
+	"github.com/hquorum/hquorum/internal/etcd/external"
+	"github.com/hquorum/hquorum/internal/member"
 	"github.com/hquorum/hquorum/internal/storage/fault"
 )
 
@@ -56,7 +56,7 @@ func Check(ctx context.Context, o Options) (Report, error) {
 	if len(o.External.Endpoints) == 0 {
 		return checkDir(ctx, o.Embedded.life())
 	}
-	found, err := remote.Check(ctx, o.External.remote())
+	found, err := external.Check(ctx, o.External.remote())
 	if found.Findings == nil {
 		return Report{}, err
 	}
@@ -70,7 +70,7 @@ func Check(ctx context.Context, o Options) (Report, error) {
 }
 
 // checkDir looks at where an embedded etcd lives, or would.
-func checkDir(ctx context.Context, c life.Config) (Report, error) {
+func checkDir(ctx context.Context, c member.Config) (Report, error) {
 	r := Report{Kind: KindEmbedded, Usable: true}
 	if !c.Member.Alone() {
 		r.Kind = KindMember

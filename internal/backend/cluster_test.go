@@ -21,8 +21,7 @@ import (
 	"go.etcd.io/etcd/client/pkg/v3/types"
 
 	"github.com/hquorum/hquorum/internal/etcd/embedded"
-	"github.com/hquorum/hquorum/internal/member/secret"
-	"github.com/hquorum/hquorum/internal/member/setup"
+	"github.com/hquorum/hquorum/internal/member/peers"
 	"github.com/hquorum/hquorum/internal/testkit/certstest"
 	"github.com/hquorum/hquorum/internal/testkit/poll"
 	"github.com/hquorum/hquorum/internal/testkit/porttest"
@@ -51,13 +50,13 @@ func newTrio(t *testing.T, change func(*EmbeddedConfig)) *trio {
 	suite.In(t, suite.Sample, suite.LongRace)
 	t.Parallel()
 	c := &trio{t, map[string]EmbeddedConfig{}, map[string]*Backend{}}
-	shared := certstest.Write(t, t.TempDir(), "secret", secret.New())
+	shared := certstest.Write(t, t.TempDir(), "secret", peers.NewSecret())
 	var list []string
 	for _, name := range []string{"n1", "n2", "n3"} {
 		list = append(list, name+"="+porttest.Address(t))
 	}
 	for _, name := range []string{"n1", "n2", "n3"} {
-		config := c.config(setup.Member{Name: name, List: list, SecretFile: shared})
+		config := c.config(peers.Options{Name: name, List: list, SecretFile: shared})
 		if change != nil {
 			change(&config)
 		}
@@ -73,7 +72,7 @@ func newTrio(t *testing.T, change func(*EmbeddedConfig)) *trio {
 	return c
 }
 
-func (c *trio) config(m setup.Member) EmbeddedConfig {
+func (c *trio) config(m peers.Options) EmbeddedConfig {
 	return EmbeddedConfig{Dir: c.t.TempDir(), UnsafeNoSync: true, Member: m, Log: zerolog.New(zerolog.NewTestWriter(c.t)).Level(zerolog.ErrorLevel)}
 }
 
@@ -265,7 +264,7 @@ func TestClusterGrows(t *testing.T) {
 	c := newTrio(t, nil)
 	first := c.configs["n1"]
 	member := first.Member
-	first.Member = setup.Member{}
+	first.Member = peers.Options{}
 	c.configs["n1"] = first
 	c.start("n1")
 	c.write("n1", "alone")
@@ -285,7 +284,7 @@ func TestClusterGrows(t *testing.T) {
 	// A member's directory is not to be opened as if it were alone.
 	c.stop("n3")
 	alone := c.configs["n3"]
-	alone.Member = setup.Member{}
+	alone.Member = peers.Options{}
 	_, err := Open(t.Context(), Options{Embedded: alone})
 	if !errors.Is(err, ErrCluster) || !strings.Contains(err.Error(), "set --members") {
 		t.Errorf("a member alone: %v", err)
@@ -412,7 +411,7 @@ func TestSurvive(t *testing.T) {
 	c.see("n1", "kept")
 	c.write("n1", "alone")
 	c.await("n1", "alone", voting("n1"))
-	if err := Survive(t.Context(), c.config(setup.Member{})); !errors.Is(err, ErrDir) {
+	if err := Survive(t.Context(), c.config(peers.Options{})); !errors.Is(err, ErrDir) {
 		t.Errorf("of an empty directory: %v", err)
 	}
 }

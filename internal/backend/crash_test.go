@@ -10,8 +10,7 @@ import (
 
 	"github.com/rs/zerolog"
 
-	"github.com/hquorum/hquorum/internal/member/secret"
-	"github.com/hquorum/hquorum/internal/member/setup"
+	"github.com/hquorum/hquorum/internal/member/peers"
 	"github.com/hquorum/hquorum/internal/testkit/certstest"
 )
 
@@ -82,9 +81,9 @@ func TestEmptyDatabase(t *testing.T) {
 
 // TestPortRefused checks that an unusable port is not blamed on the data.
 func TestPortRefused(t *testing.T) {
-	c := EmbeddedConfig{Dir: t.TempDir(), Log: zerolog.Nop(), Member: setup.Member{
+	c := EmbeddedConfig{Dir: t.TempDir(), Log: zerolog.Nop(), Member: peers.Options{
 		List: []string{"127.0.0.1"}, Listen: "https://127.0.0.1:99999",
-		SecretFile: certstest.Write(t, t.TempDir(), "secret", secret.New()),
+		SecretFile: certstest.Write(t, t.TempDir(), "secret", peers.NewSecret()),
 	}}
 	if _, err := Embedded(t.Context(), c); err == nil || errors.Is(err, ErrDir) || !strings.Contains(err.Error(), "99999") {
 		t.Errorf("%v", err)

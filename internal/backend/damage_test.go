@@ -16,8 +16,8 @@ import (
 
 	"github.com/hquorum/hquorum/internal/etcd/datadir"
 	"github.com/hquorum/hquorum/internal/etcd/files"
-	"github.com/hquorum/hquorum/internal/etcd/keyspace"
-	"github.com/hquorum/hquorum/internal/member/integrity"
+	"github.com/hquorum/hquorum/internal/etcd/verify"
+	"github.com/hquorum/hquorum/internal/member"
 	"github.com/hquorum/hquorum/internal/storage/checksum"
 	"github.com/hquorum/hquorum/internal/storage/record"
 	"github.com/hquorum/hquorum/internal/testkit/poll"
@@ -31,7 +31,7 @@ func sealedTrio(t *testing.T) *trio {
 	c := newTrio(t, nil)
 	c.start("n1", "n2", "n3")
 	c.whole("n1")
-	st, err := etcd.New(c.running["n1"].Conn, etcd.Options{Prefix: keyspace.DefaultPrefix})
+	st, err := etcd.New(c.running["n1"].Conn, etcd.Options{Prefix: verify.DefaultPrefix})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -51,12 +51,12 @@ func (c *trio) spoilSum() {
 	c.t.Helper()
 	seal := append([]byte{1}, make([]byte, 32)...)
 	seal = binary.BigEndian.AppendUint32(seal, crc32.Checksum(seal, crc32.MakeTable(crc32.Castagnoli)))
-	request := &pb.PutRequest{Key: []byte(keyspace.DefaultPrefix + record.SumKey), Value: seal}
+	request := &pb.PutRequest{Key: []byte(verify.DefaultPrefix + record.SumKey), Value: seal}
 	if _, err := c.running["n1"].KV.Put(c.t.Context(), request); err != nil {
 		c.t.Fatal(err)
 	}
 	for name := range c.running {
-		c.see(name, keyspace.DefaultPrefix+record.SumKey)
+		c.see(name, verify.DefaultPrefix+record.SumKey)
 	}
 }
 
@@ -121,7 +121,7 @@ func TestWrongChecksumStopsNobody(t *testing.T) {
 	c := sealedTrio(t)
 	c.spoilSum()
 	c.wantIntact("n2", "n1", "n3")
-	withdrawn := func(err error) bool { return errors.Is(err, integrity.ErrWithdrawn) }
+	withdrawn := func(err error) bool { return errors.Is(err, member.ErrWithdrawn) }
 	if got := c.running["n2"].Warnings(); !slices.ContainsFunc(got, withdrawn) {
 		t.Errorf("Warnings = %v; want the alarm", got)
 	}

@@ -9,8 +9,8 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/hquorum/hquorum/internal/etcd/embedded"
-	"github.com/hquorum/hquorum/internal/etcd/flush"
-	"github.com/hquorum/hquorum/internal/etcd/remote"
+	"github.com/hquorum/hquorum/internal/etcd/external"
+	"github.com/hquorum/hquorum/internal/member"
 )
 
 // Fare is how the database of a member fares.
@@ -59,7 +59,7 @@ func (b *Backend) ownDatabase(ctx context.Context) Fare {
 		return f
 	}
 	f.Database = Database{Size: s.DbSize, InUse: s.DbSizeInUse, Quota: s.DbSizeQuota}
-	f.Alarms, f.HasLeader, f.Term = remote.Alarms((*pb.StatusResponse)(s)), s.Leader != 0, s.RaftTerm
+	f.Alarms, f.HasLeader, f.Term = external.Alarms((*pb.StatusResponse)(s)), s.Leader != 0, s.RaftTerm
 	for _, d := range b.Disks() {
 		f.Flush = max(f.Flush, d.Flush)
 	}
@@ -67,7 +67,7 @@ func (b *Backend) ownDatabase(ctx context.Context) Fare {
 }
 
 // Disk is the state of a disk that holds an embedded etcd or its journal.
-type Disk = flush.Disk
+type Disk = member.DiskState
 
 // Disks returns the last measured state of the disks. It does no I/O.
 func (b *Backend) Disks() []Disk {

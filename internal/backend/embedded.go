@@ -10,8 +10,8 @@ import (
 
 	"github.com/hquorum/hquorum/internal/etcd/datadir"
 	"github.com/hquorum/hquorum/internal/etcd/embedded"
-	"github.com/hquorum/hquorum/internal/member/life"
-	"github.com/hquorum/hquorum/internal/member/setup"
+	"github.com/hquorum/hquorum/internal/member"
+	"github.com/hquorum/hquorum/internal/member/peers"
 	"github.com/hquorum/hquorum/internal/storage/journal"
 	"github.com/hquorum/hquorum/shim/store"
 	"github.com/hquorum/hquorum/shim/store/etcd"
@@ -22,7 +22,7 @@ type EmbeddedConfig struct {
 	Dir, Prefix, Journal      string
 	MaxBuffer                 int
 	Quota                     int64
-	Member                    setup.Member
+	Member                    peers.Options
 	RequireData, UnsafeNoSync bool
 	Log                       zerolog.Logger
 	Waiting                   func(reason string)
@@ -37,9 +37,9 @@ type EmbeddedConfig struct {
 }
 
 // life converts c.
-func (c EmbeddedConfig) life() life.Config {
+func (c EmbeddedConfig) life() member.Config {
 	m := c.Member
-	config := life.Config{
+	config := member.Config{
 		Dir: datadir.Dir{
 			Path: c.Dir, Prefix: c.Prefix, Listed: len(m.List),
 			RequireData: c.RequireData, Replace: c.Replace, Log: c.Log,
@@ -61,7 +61,7 @@ func Embedded(ctx context.Context, c EmbeddedConfig) (*Backend, error) {
 	if err := c.life().Dir.Suits(); err != nil {
 		return nil, err
 	}
-	if err := life.AwaitRoom(ctx, c.life()); err != nil {
+	if err := member.AwaitRoom(ctx, c.life()); err != nil {
 		return nil, err
 	}
 	release, err := datadir.Lock(c.Dir)
@@ -79,8 +79,8 @@ func Embedded(ctx context.Context, c EmbeddedConfig) (*Backend, error) {
 	return b, nil
 }
 
-func startEmbedded(ctx context.Context, c life.Config) (*Backend, error) {
-	s, err := life.Start(ctx, c)
+func startEmbedded(ctx context.Context, c member.Config) (*Backend, error) {
+	s, err := member.Start(ctx, c)
 	if err != nil {
 		return nil, err
 	}
@@ -104,7 +104,7 @@ func startEmbedded(ctx context.Context, c life.Config) (*Backend, error) {
 }
 
 // recoverJournal writes to etcd what a killed server has left in its journal, whether or not this one will have one.
-func (b *Backend) recoverJournal(ctx context.Context, c life.Config) error {
+func (b *Backend) recoverJournal(ctx context.Context, c member.Config) error {
 	home := &journal.Home{DataDir: c.Dir.Path, Place: c.JournalDir, Crashed: b.local.Etcd.Fail, Log: c.Log}
 	if c.Journal {
 		b.journal, b.closers = home, append(b.closers, func() error { home.Close(); return nil })

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/hquorum/hquorum/internal/member/setup"
+	"github.com/hquorum/hquorum/internal/member/peers"
 )
 
 // TestEtcdGone checks that a directory that has lost only etcd/ does not become an empty quorum, unless the caller
@@ -24,7 +24,7 @@ func TestEtcdGone(t *testing.T) {
 		if _, err := os.Stat(s.etcd()); !errors.Is(err, os.ErrNotExist) {
 			t.Errorf("with %s: etcd/ gives %v; want it not to be made", trace, err)
 		}
-		member := setup.Member{List: []string{"a", "b"}}
+		member := peers.Options{List: []string{"a", "b"}}
 		for _, c := range []EmbeddedConfig{{Dir: s.dir, Replace: true}, {Dir: s.dir, Member: member}} {
 			if err := c.life().Dir.Suits(); err != nil {
 				t.Errorf("with %s and %+v: got %v; want no error", trace, c, err)

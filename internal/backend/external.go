@@ -9,14 +9,14 @@ import (
 
 	"github.com/rs/zerolog"
 
-	"github.com/hquorum/hquorum/internal/etcd/remote"
-	"github.com/hquorum/hquorum/internal/member/poll"
+	"github.com/hquorum/hquorum/internal/etcd/external"
+	"github.com/hquorum/hquorum/internal/member"
 )
 
 // ExternalConfig describes an external etcd. The public ExternalConfig explains the first fields.
 type ExternalConfig struct {
 	Endpoints                    []string
-	TLS                          remote.TLS
+	TLS                          external.TLS
 	User, Password, PasswordFile string
 	Prefix                       string
 	MaxBuffer                    int
@@ -29,8 +29,8 @@ type ExternalConfig struct {
 }
 
 // remote converts c.
-func (c ExternalConfig) remote() remote.Config {
-	return remote.Config{
+func (c ExternalConfig) remote() external.Config {
+	return external.Config{
 		Endpoints: c.Endpoints, TLS: c.TLS, User: c.User, Password: c.Password,
 		PasswordFile: c.PasswordFile, Prefix: c.Prefix, MaxBuffer: c.MaxBuffer, DialTimeout: c.DialTimeout, Log: c.Log,
 		NoCompaction: c.NoCompaction,
@@ -40,11 +40,11 @@ func (c ExternalConfig) remote() remote.Config {
 // External connects to a cluster, finds out what it can do, and refuses one that
 // cannot do what is needed. At least one member must answer.
 func External(ctx context.Context, c ExternalConfig) (*Backend, error) {
-	client, err := remote.Connect(ctx, c.remote())
+	client, err := external.Connect(ctx, c.remote())
 	if err != nil {
 		return nil, err
 	}
-	poller := &poll.Poller{External: client.Describe, Log: c.Log}
+	poller := &member.Poller{External: client.Describe, Log: c.Log}
 	b := &Backend{
 		Conn: client.Conn, Kind: externalKind(client.PD), Version: client.Version, Poller: poller,
 		remote: client, closers: []func() error{client.Close},

@@ -19,7 +19,7 @@ import (
 	"go.etcd.io/etcd/server/v3/storage/wal"
 
 	"github.com/hquorum/hquorum/internal/etcd/files"
-	"github.com/hquorum/hquorum/internal/etcd/keyspace"
+	"github.com/hquorum/hquorum/internal/etcd/verify"
 )
 
 func walDir(etcd string) string { return filepath.Join(etcd, "member", "wal") }
@@ -296,7 +296,7 @@ func TestFollowerAhead(t *testing.T) {
 	c.stop("n2")
 	s.must(CheckData(s.dir))
 	// No put after the snapshot is left, to compare the database with. The first one begins a generation.
-	s.zeroFrom(s.recordAt(s.placeAfter(torn, keyspace.Generations)))
+	s.zeroFrom(s.recordAt(s.placeAfter(torn, verify.GenerationsKey)))
 	if err := CheckData(s.dir); !errors.Is(err, ErrDir) {
 		t.Errorf("ahead of a snapshot: got %v; want ErrDir", err)
 	}

@@ -13,12 +13,11 @@ import (
 	"github.com/rs/zerolog"
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
+	"github.com/hquorum/hquorum/internal/etcd/bootstrap"
 	"github.com/hquorum/hquorum/internal/etcd/datadir"
 	"github.com/hquorum/hquorum/internal/etcd/embedded"
 	"github.com/hquorum/hquorum/internal/etcd/files"
-	"github.com/hquorum/hquorum/internal/member/founding"
-	"github.com/hquorum/hquorum/internal/member/secret"
-	"github.com/hquorum/hquorum/internal/member/setup"
+	"github.com/hquorum/hquorum/internal/member/peers"
 	"github.com/hquorum/hquorum/internal/testkit/certstest"
 )
 
@@ -119,7 +118,7 @@ func TestListedGrowth(t *testing.T) {
 	c := newTrio(t, nil)
 	for _, name := range []string{"n1", "n2", "n3"} {
 		member := c.configs[name].Member
-		c.change(name, func(config *EmbeddedConfig) { config.Member = setup.Member{} })
+		c.change(name, func(config *EmbeddedConfig) { config.Member = peers.Options{} })
 		if c.start(name); name != "n1" {
 			c.write(name, "of "+name)
 		}
@@ -138,7 +137,7 @@ func TestListedGrowth(t *testing.T) {
 func TestListedMistakes(t *testing.T) {
 	c := newTrio(t, nil)
 	right := c.configs["n3"]
-	c.change("n3", func(config *EmbeddedConfig) { giveSecrets(t, config, secret.New()) })
+	c.change("n3", func(config *EmbeddedConfig) { giveSecrets(t, config, peers.NewSecret()) })
 	c.waits("has another secret", "n1", "n2", "n3")
 	c.configs["n3"] = right
 	c.change("n3", func(config *EmbeddedConfig) { config.Member.List = config.Member.List[1:] })
@@ -172,13 +171,13 @@ func TestSwitchToSecret(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	old, next := secret.New(), secret.New()
+	old, next := peers.NewSecret(), peers.NewSecret()
 	for _, name := range names {
 		c.change(name, func(config *EmbeddedConfig) { giveSecrets(t, config, old) })
 	}
 	c.start(names...)
 	c.await("n1", "encrypted", func(c Cluster) bool {
-		return !slices.ContainsFunc(c.Members, func(m MemberInfo) bool { return founding.IsPlain(m.PeerURLs[0]) })
+		return !slices.ContainsFunc(c.Members, func(m MemberInfo) bool { return bootstrap.IsPlain(m.PeerURLs[0]) })
 	})
 	for _, secrets := range [][][]byte{{next, old}, {next}} {
 		for _, name := range names {
@@ -191,7 +190,7 @@ func TestSwitchToSecret(t *testing.T) {
 		}
 	}
 	plain := c.plainURLs("n1")["n1"].String()
-	stranger, err := peerClient(setup.TLS{})
+	stranger, err := peerClient(peers.TLS{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -215,7 +214,7 @@ func TestFormerMemberFoundsNothing(t *testing.T) {
 }
 
 func TestPeerPortNeedsAList(t *testing.T) {
-	c := EmbeddedConfig{Dir: t.TempDir(), Member: setup.Member{Listen: "http://127.0.0.1:1"}}
+	c := EmbeddedConfig{Dir: t.TempDir(), Member: peers.Options{Listen: "http://127.0.0.1:1"}}
 	if _, err := Embedded(t.Context(), c); !errors.Is(err, ErrCluster) {
 		t.Errorf("Embedded = %v; want ErrCluster", err)
 	}

@@ -10,8 +10,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/member/founding"
-	"github.com/hquorum/hquorum/internal/member/life"
+	"github.com/hquorum/hquorum/internal/etcd/bootstrap"
+	"github.com/hquorum/hquorum/internal/member"
 )
 
 // manageTimeout bounds a request.
@@ -23,7 +23,7 @@ const manageTimeout = 20 * time.Second
 //	DELETE /members/<member> MemberInfo
 //
 // An error response is {"error", "kind"}.
-func manageRoutes(s *life.Server) *http.ServeMux {
+func manageRoutes(s *member.Server) *http.ServeMux {
 	mux := http.NewServeMux()
 	route := func(pattern string, do func(context.Context, *http.Request) (any, error)) {
 		mux.HandleFunc(pattern, handleManage(do))
@@ -44,7 +44,7 @@ func manageRoutes(s *life.Server) *http.ServeMux {
 }
 
 // describe returns the cluster as of the last poll.
-func describe(s *life.Server) Cluster {
+func describe(s *member.Server) Cluster {
 	c := Cluster{ID: s.Etcd.Quorum(), Revision: s.Etcd.Revision(), Term: s.Etcd.Term(), Applied: s.Etcd.Applied()}
 	c.Database.Size, c.Database.InUse, c.Database.Quota = s.Etcd.Database()
 	if err := s.Trouble(); err != nil {
@@ -63,7 +63,7 @@ func describe(s *life.Server) Cluster {
 	return c
 }
 
-func infoOf(s *life.Server, m founding.Member) MemberInfo {
+func infoOf(s *member.Server, m bootstrap.Member) MemberInfo {
 	return MemberInfo{
 		ID: m.ID, Name: m.Name, PeerURLs: m.URLs, Learner: m.Learner,
 		Leader: m.ID == s.Etcd.Leader(), Self: m.ID == s.Etcd.ID(),

@@ -11,10 +11,9 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/hquorum/hquorum/internal/etcd/datadir"
-	"github.com/hquorum/hquorum/internal/member/peerclient"
-	"github.com/hquorum/hquorum/internal/member/reconfig"
-	"github.com/hquorum/hquorum/internal/member/setup"
-	"github.com/hquorum/hquorum/internal/member/succession"
+	"github.com/hquorum/hquorum/internal/member"
+	"github.com/hquorum/hquorum/internal/member/peers"
+	"github.com/hquorum/hquorum/internal/member/transport"
 	"github.com/hquorum/hquorum/internal/testkit/certstest"
 	"github.com/hquorum/hquorum/internal/testkit/porttest"
 )
@@ -25,8 +24,8 @@ func TestPeerFiles(t *testing.T) {
 	glued := bytes.TrimSpace(bytes.Repeat(ca, 2))
 	glued = bytes.ReplaceAll(glued, []byte("-----\n-----"), []byte("----------"))
 	path := certstest.Write(t, t.TempDir(), "peers.pem", glued)
-	c := EmbeddedConfig{Dir: t.TempDir(), Log: zerolog.Nop(), Member: setup.Member{
-		List: []string{porttest.Address(t)}, TLS: setup.TLS{CA: path, Cert: path, Key: path},
+	c := EmbeddedConfig{Dir: t.TempDir(), Log: zerolog.Nop(), Member: peers.Options{
+		List: []string{porttest.Address(t)}, TLS: peers.TLS{CA: path, Cert: path, Key: path},
 	}}
 	_, err := Embedded(t.Context(), c)
 	if !errors.Is(err, ErrCluster) || !strings.Contains(err.Error(), "a BEGIN or END") {
@@ -43,7 +42,7 @@ func TestClusterTLS(t *testing.T) {
 	ca, own := authority.Write(t, dir, "ca.pem"), authority.Issue(t, certstest.Spec{}).Write(t, dir, "own.pem")
 	stranger := certstest.NewAuthority(t, "ca").Issue(t, certstest.Spec{}).Write(t, dir, "stranger.pem")
 	c := newTrio(t, func(config *EmbeddedConfig) {
-		config.Member.SecretFile, config.Member.TLS = "", setup.TLS{CA: ca, Cert: own, Key: own}
+		config.Member.SecretFile, config.Member.TLS = "", peers.TLS{CA: ca, Cert: own, Key: own}
 		config.Log = zerolog.Nop()
 	})
 	c.start("n1", "n2", "n3")
@@ -51,7 +50,7 @@ func TestClusterTLS(t *testing.T) {
 	c.see("n3", "k")
 	c.await("n2", "complete", voting("n1", "n2", "n3"))
 	url := c.through("n1").Members[0].PeerURLs[0]
-	for name, tls := range map[string]setup.TLS{
+	for name, tls := range map[string]peers.TLS{
 		"nameless": {CA: ca, Insecure: true},
 		"stranger": {CA: ca, Cert: stranger, Key: stranger, Insecure: true},
 	} {
@@ -65,7 +64,7 @@ func TestClusterTLS(t *testing.T) {
 		// What a member sends others, and asks of them.
 		for _, path := range []string{"/raft", "/raft/stream/message/1", "/raft/snapshot", "/members",
 			"/members/promote/1", "/lease/internal", "/downgrade/enabled",
-			reconfig.AdmissionPath, succession.WitnessPath} {
+			member.AdmissionPath, member.WitnessPath} {
 			if answer, err := p.Post(url+path, "application/protobuf", strings.NewReader("x")); err == nil {
 				answer.Body.Close()
 				t.Errorf("%s reaches %s: %s", name, path, answer.Status)
@@ -125,10 +124,10 @@ func TestCheckEmbedded(t *testing.T) {
 }
 
 // peerClient returns a client of peer ports that presents the given certificate.
-func peerClient(t setup.TLS) (*peerclient.Client, error) {
-	files, err := setup.Member{TLS: t}.Credentials("", nil)
+func peerClient(t peers.TLS) (*transport.Client, error) {
+	files, err := peers.Options{TLS: t}.Credentials("", nil)
 	if err != nil {
 		return nil, err
 	}
-	return peerclient.New(setup.Member{}, files)
+	return transport.NewClient(peers.Options{}, files)
 }

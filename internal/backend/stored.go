@@ -7,7 +7,7 @@ import (
 
 	"github.com/hquorum/hquorum/internal/etcd/datadir"
 	"github.com/hquorum/hquorum/internal/etcd/files"
-	"github.com/hquorum/hquorum/internal/member/life"
+	"github.com/hquorum/hquorum/internal/member"
 	"github.com/hquorum/hquorum/shim/store"
 )
 
@@ -57,4 +57,4 @@ func Free(dir string) (int64, error) { return datadir.Free(dir) }
 // Survive makes the member whose data is in c.Dir, and which does not run, the only one
 // of its cluster: for when most are lost for good. What the others had agreed on without
 // it is gone, and if one of them lives there are two clusters. ctx bounds it.
-func Survive(ctx context.Context, c EmbeddedConfig) error { return life.Survive(ctx, c.life()) }
+func Survive(ctx context.Context, c EmbeddedConfig) error { return member.Survive(ctx, c.life()) }

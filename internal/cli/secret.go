@@ -8,7 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/hquorum/hquorum/internal/member/secret"
+	"github.com/hquorum/hquorum/internal/member/peers"
 )
 
 func secretCommand() *cobra.Command {
@@ -26,7 +26,7 @@ Members ignore comments in the file: lines that begin with "# ".`,
 		Args: cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) == 0 {
-				_, err := cmd.OutOrStdout().Write(secret.New())
+				_, err := cmd.OutOrStdout().Write(peers.NewSecret())
 				return err
 			}
 			return writeSecret(args[0])
@@ -43,7 +43,7 @@ func writeSecret(path string) error {
 	if err != nil {
 		return err
 	}
-	_, err = file.Write(secret.New())
+	_, err = file.Write(peers.NewSecret())
 	if err = errors.Join(err, giveToService(file.Chown), file.Sync(), file.Close()); err != nil {
 		return errors.Join(err, os.Remove(path))
 	}

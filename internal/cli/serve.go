@@ -17,7 +17,7 @@ import (
 	"github.com/hquorum/hquorum/internal/backend"
 	"github.com/hquorum/hquorum/internal/base/input"
 	"github.com/hquorum/hquorum/internal/base/version"
-	"github.com/hquorum/hquorum/internal/member/roster"
+	"github.com/hquorum/hquorum/internal/member/peers"
 	"github.com/hquorum/hquorum/internal/server"
 	"github.com/hquorum/hquorum/internal/server/config"
 )
@@ -205,8 +205,8 @@ func printEffective(cmd *cobra.Command, o config.Options, effective []config.Set
 				"change it to :%s", address, port))
 		}
 	}
-	members, _ := roster.Parse(o.Member.List) // Check has validated it
-	local := func(e roster.Entry) bool {
+	members, _ := peers.ParseList(o.Member.List) // Check has validated it
+	local := func(e peers.Entry) bool {
 		return net.ParseIP(e.Host).IsLoopback() || strings.HasPrefix(strings.ToLower(e.Host)+".", "localhost.")
 	}
 	if i := slices.IndexFunc(members, local); i >= 0 && len(members) > 1 {

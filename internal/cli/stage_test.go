@@ -27,12 +27,11 @@ import (
 	"github.com/hquorum/hquorum/internal/hbase/doctor"
 	"github.com/hquorum/hquorum/internal/hbase/inventory"
 	"github.com/hquorum/hquorum/internal/hbase/lookout"
-	"github.com/hquorum/hquorum/internal/hbase/membership"
 	"github.com/hquorum/hquorum/internal/hbase/pb"
 	"github.com/hquorum/hquorum/internal/hbase/salt"
 	"github.com/hquorum/hquorum/internal/hbase/traffic"
 	"github.com/hquorum/hquorum/internal/hbase/watching"
-	"github.com/hquorum/hquorum/internal/member/fitness"
+	"github.com/hquorum/hquorum/internal/memberstatus"
 	"github.com/hquorum/hquorum/internal/server/web"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
 )
@@ -64,29 +63,29 @@ type process struct {
 // census is a lookout.Census whose members have no clients.
 type census struct {
 	mu sync.Mutex
-	m  membership.Membership
+	m  memberstatus.Membership
 
-	events []membership.MemberEvent
+	events []memberstatus.MemberEvent
 }
 
 // change edits the members between two examinations.
-func (c *census) change(edit func(*membership.Membership)) {
+func (c *census) change(edit func(*memberstatus.Membership)) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	edit(&c.m)
 	for i, m := range c.m.Members { // a scenario describes them in text
-		report := &fitness.Report{Causes: m.CausesInText()}
-		c.m.Members[i].Condition = fitness.Judge(fitness.Evidence{Missing: !m.Up && m.Unready == "", Report: report})
+		report := &memberstatus.Report{Causes: m.CausesInText()}
+		c.m.Members[i].Condition = memberstatus.Evaluate(memberstatus.Evidence{Missing: !m.Up && m.Unready == "", Report: report})
 	}
 }
 
-func (c *census) Membership() *membership.Membership {
+func (c *census) Membership() *memberstatus.Membership {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return &c.m
 }
 
-func (c *census) Events() []membership.MemberEvent                          { return c.events }
+func (c *census) Events() []memberstatus.MemberEvent                        { return c.events }
 func (*census) AddSessions(context.Context, []*hbasemodel.Session) []string { return nil }
 func (*census) AddWatches(context.Context, *hbasemodel.Watches) []string    { return nil }
 func (*census) AddTraffic(*traffic.Traffic)                                 {}
@@ -367,20 +366,20 @@ func (s *stage) changeFacts(verb, text string) bool {
 		s.fill(&about, text)
 		s.SetAbout(about)
 	case "members":
-		m := membership.Membership{Survives: 1}
+		m := memberstatus.Membership{Survives: 1}
 		for _, name := range []string{"zk1", "zk2", "zk3"} {
-			m.Members = append(m.Members, membership.Member{
+			m.Members = append(m.Members, memberstatus.Member{
 				Name: name, Up: true, Version: "1", Settings: map[string]string{"guard": "true"},
 			})
 		}
 		s.fill(&m, text)
-		s.census.change(func(old *membership.Membership) { *old = m })
+		s.census.change(func(old *memberstatus.Membership) { *old = m })
 	case "zk2", "zk3":
-		s.census.change(func(m *membership.Membership) { s.fill(&m.Members[verb[2]-'1'], text) })
+		s.census.change(func(m *memberstatus.Membership) { s.fill(&m.Members[verb[2]-'1'], text) })
 	case "story":
 		s.fill(&s.census.events, text)
 	case "quorums":
-		s.census.change(func(m *membership.Membership) { s.fill(&m.Apart, text) })
+		s.census.change(func(m *memberstatus.Membership) { s.fill(&m.Apart, text) })
 	case "away":
 		s.Go(errors.New(text))
 	case "back":

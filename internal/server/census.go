@@ -21,10 +21,9 @@ import (
 	"github.com/hquorum/hquorum/internal/base/version"
 	"github.com/hquorum/hquorum/internal/hbase/chronicle"
 	"github.com/hquorum/hquorum/internal/hbase/incident"
-	"github.com/hquorum/hquorum/internal/hbase/membership"
 	"github.com/hquorum/hquorum/internal/hbase/shimsource"
-	"github.com/hquorum/hquorum/internal/member/fitness"
-	"github.com/hquorum/hquorum/internal/member/integrity"
+	"github.com/hquorum/hquorum/internal/member"
+	"github.com/hquorum/hquorum/internal/memberstatus"
 	"github.com/hquorum/hquorum/internal/monitor/replay"
 	"github.com/hquorum/hquorum/internal/server/census"
 	"github.com/hquorum/hquorum/internal/storage/fault"
@@ -91,10 +90,10 @@ func (p *process) configuredName() string {
 
 // reporter returns a function that reports this server's state. That function is called often, so it never waits for
 // a disk.
-func (p *process) reporter() func() membership.Member {
+func (p *process) reporter() func() memberstatus.Member {
 	settings := p.Config.Shared()
 	weaknesses := secretWeaknesses(p.Config)
-	slow := newSample(10*time.Second, func() (m membership.Member) {
+	slow := newSample(10*time.Second, func() (m memberstatus.Member) {
 		m.SecretProblem = weaknesses()
 		if p.HBaseProblem != nil {
 			if err := p.HBaseProblem(); err != nil {
@@ -102,7 +101,7 @@ func (p *process) reporter() func() membership.Member {
 			}
 		}
 		for _, warning := range p.server.Backend.Warnings() {
-			if errors.Is(warning, integrity.ErrWithdrawn) {
+			if errors.Is(warning, member.ErrWithdrawn) {
 				m.ChecksumProblem = warning.Error()
 			}
 		}
@@ -110,12 +109,12 @@ func (p *process) reporter() func() membership.Member {
 			free, err := backend.Free(p.Config.DataDir) // a disk that fails is reported below
 			m.DiskFree = free
 			if err == nil && free == 0 { // DiskFree cannot say so, because 0 also means unknown
-				m.DiskProblem, m.Condition.Causes = "the disk has no space left", fitness.BadDisk|fitness.DiskFull
+				m.DiskProblem, m.Condition.Causes = "the disk has no space left", memberstatus.BadDisk|memberstatus.DiskFull
 			}
 			ctx, cancel := context.WithTimeout(context.Background(), askTime)
 			defer cancel()
 			d := p.server.Backend.Databases(ctx)[0]
-			m.Database = membership.Database{Size: d.Size, InUse: d.InUse, Quota: d.Quota}
+			m.Database = memberstatus.Database{Size: d.Size, InUse: d.InUse, Quota: d.Quota}
 		}
 		m.CertificateEnds = p.server.Backend.CertificateEnds()
 		if files := p.credentials.tls; files != nil && (m.CertificateEnds.IsZero() || files.NotAfter().Before(m.CertificateEnds)) {
@@ -123,7 +122,7 @@ func (p *process) reporter() func() membership.Member {
 		}
 		return m
 	})
-	return func() membership.Member {
+	return func() memberstatus.Member {
 		m, load := slow.get(), p.server.Load()
 		m.Since, m.Version, m.Settings = began, version.Number, settings
 		m.Clients, m.LagMs = load.Connections, milliseconds(load.Lag)
@@ -133,12 +132,12 @@ func (p *process) reporter() func() membership.Member {
 		}
 		suspended, aside := p.server.Suspended(), p.server.Aside()
 		_, full := errors.AsType[fault.NoSpace](p.server.Backend.Trouble())
-		c := m.Condition.Causes | fitness.Aside.If(aside != nil) | fitness.Full.If(full)
+		c := m.Condition.Causes | memberstatus.Aside.If(aside != nil) | memberstatus.Full.If(full)
 		switch {
 		case errors.Is(suspended, store.ErrNoSpace):
-			c |= fitness.NoLease
+			c |= memberstatus.NoLease
 		case suspended != nil:
-			c, m.Problem = c|fitness.Suspended, "serves no clients: "+cmp.Or(p.server.Health(), suspended).Error()
+			c, m.Problem = c|memberstatus.Suspended, "serves no clients: "+cmp.Or(p.server.Health(), suspended).Error()
 		case aside != nil:
 			m.Problem = "is slow: " + aside.Error()
 		}
@@ -150,20 +149,20 @@ func (p *process) reporter() func() membership.Member {
 			m.HistoryProblem = "the history cannot be written: " + err.Error()
 		}
 		if err := p.portProblem.Load(); err != nil && !standby {
-			c, m.PortProblem = c|fitness.NoPort, portCause(*err)
+			c, m.PortProblem = c|memberstatus.NoPort, portCause(*err)
 		}
 		if ready, verdict := p.server.Words().Health(); !ready {
-			explained := storage != nil || c.Has(fitness.NoPort) && p.server.Current() == nil
-			c, m.Unready = c|fitness.Unready|fitness.Unexplained.If(!explained)|fitness.Standby.If(standby), verdict
+			explained := storage != nil || c.Has(memberstatus.NoPort) && p.server.Current() == nil
+			c, m.Unready = c|memberstatus.Unready|memberstatus.Unexplained.If(!explained)|memberstatus.Standby.If(standby), verdict
 		}
 		m.AdminProblem, m.RestoredProblem = p.adminProblem(), p.leftover
 		for _, d := range p.server.Backend.Disks() {
 			if m.FlushMs = max(m.FlushMs, milliseconds(d.Flush)); d.Problem != nil {
 				m.DiskProblem = strings.TrimPrefix(m.DiskProblem+", and "+d.Problem.Error(), ", and ")
-				c |= fitness.BadDisk | fitness.DiskFull.If(errors.Is(d.Problem, syscall.ENOSPC))
+				c |= memberstatus.BadDisk | memberstatus.DiskFull.If(errors.Is(d.Problem, syscall.ENOSPC))
 			}
 		}
-		m.Condition = fitness.Judge(fitness.Evidence{Report: &fitness.Report{Causes: c}})
+		m.Condition = memberstatus.Evaluate(memberstatus.Evidence{Report: &memberstatus.Report{Causes: c}})
 		return m
 	}
 }

@@ -13,7 +13,7 @@ import (
 	"github.com/hquorum/hquorum/internal/backend"
 	"github.com/hquorum/hquorum/internal/base/disk"
 	"github.com/hquorum/hquorum/internal/etcd/datadir"
-	"github.com/hquorum/hquorum/internal/member/roster"
+	"github.com/hquorum/hquorum/internal/member/peers"
 	"github.com/hquorum/hquorum/internal/server/config"
 )
 
@@ -74,8 +74,8 @@ func checkDataDir(o config.Options) error {
 // starts if it can, because its data names the members, and it may have run with this list for a long time.
 func checkMembers(o config.Options, log zerolog.Logger) error {
 	empty := !datadir.Dir{Path: o.DataDir}.HasEtcd()
-	for _, finding := range o.ReviewMembers(roster.ThisMachine()) {
-		if finding.Severity == roster.NoStart || finding.Severity == roster.WrongList && empty {
+	for _, finding := range o.ReviewMembers(peers.ThisMachine()) {
+		if finding.Severity == peers.NoStart || finding.Severity == peers.WrongList && empty {
 			return errors.New(finding.Message)
 		}
 		log.Warn().Msg(finding.Message)

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/internal/base/timeouts"
-	"github.com/hquorum/hquorum/internal/etcd/remote"
+	"github.com/hquorum/hquorum/internal/etcd/external"
 	"github.com/hquorum/hquorum/internal/server/instance"
 	"github.com/hquorum/hquorum/internal/storage/fault"
 	"github.com/hquorum/hquorum/internal/storage/record"
@@ -102,7 +102,7 @@ func (p *process) gather(ctx context.Context, s *instance.Instance) (c continuit
 		}
 	}
 	if unserved && !p.Config.MayStartEmpty() {
-		if c.zetcd, err = remote.HasZetcd(ctx, s.Backend.Client); err != nil {
+		if c.zetcd, err = external.HasZetcd(ctx, s.Backend.Client); err != nil {
 			return c, etcd.Classify(err, store.ErrUnavailable)
 		}
 	}

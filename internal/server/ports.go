@@ -16,7 +16,7 @@ import (
 
 	"github.com/hquorum/hquorum/internal/base/timeouts"
 	"github.com/hquorum/hquorum/internal/etcd/datadir"
-	"github.com/hquorum/hquorum/internal/member/peerport"
+	"github.com/hquorum/hquorum/internal/member/transport"
 	"github.com/hquorum/hquorum/internal/server/config"
 	"github.com/hquorum/hquorum/internal/zkclient/ensemble"
 	"github.com/hquorum/hquorum/internal/zkserver"
@@ -29,7 +29,7 @@ type ports struct {
 	admin   net.Listener    // nil without --admin-listen, and if another program has that port
 	relay   *zkserver.Relay // nil if no other server forwards writes
 	// questions separates the census requests on the relay's port. It is set once the backend is open.
-	questions *peerport.Port
+	questions *transport.Port
 }
 
 // openPorts opens all ports. It opens the client ports only if clients is true.

@@ -9,7 +9,7 @@ import (
 
 	"github.com/hquorum/hquorum/access"
 	"github.com/hquorum/hquorum/internal/base/timeouts"
-	"github.com/hquorum/hquorum/internal/hbase/membership"
+	"github.com/hquorum/hquorum/internal/memberstatus"
 	"github.com/hquorum/hquorum/internal/migrate/handover"
 	"github.com/hquorum/hquorum/internal/migrate/stage"
 	"github.com/hquorum/hquorum/internal/zkclient/ensemble"
@@ -21,7 +21,7 @@ type progress struct {
 	server  *zkserver.Server
 	address string        // of the client port; empty without a plain one
 	via     access.Access // how the copy reached the ZooKeeper; zero without the option join
-	members func() *membership.Membership
+	members func() *memberstatus.Membership
 	waits   func() bool // for the client port
 	seen    atomic.Pointer[ensemble.Sighting]
 }
@@ -59,7 +59,7 @@ func (p *progress) look(ctx context.Context, timeout time.Duration) ensemble.Sig
 // last returns the result of the last look.
 func (p *progress) last() ensemble.Sighting { return *cmp.Or(p.seen.Load(), &ensemble.Sighting{}) }
 
-func (p *progress) stage(m *membership.Membership) stage.Stage {
+func (p *progress) stage(m *memberstatus.Membership) stage.Stage {
 	left := p.server.Left()
 	f := stage.Facts{
 		Loaded: true, Left: left, Copy: !left && p.server.Source() != nil,
@@ -84,12 +84,12 @@ func (p *progress) now(ctx context.Context) stage.Stage {
 }
 
 // describe returns the stage for the API, or nil if no move is under way.
-func (p *progress) describe(m *membership.Membership) *membership.Move {
+func (p *progress) describe(m *memberstatus.Membership) *memberstatus.Move {
 	s := p.stage(m)
 	if s.State == stage.Settled {
 		return nil
 	}
-	move := &membership.Move{State: string(s.State), Serves: s.Serves, Next: s.Next}
+	move := &memberstatus.Move{State: string(s.State), Serves: s.Serves, Next: s.Next}
 	if s.State == stage.Contested {
 		move.Rivals = p.last().Running
 	}

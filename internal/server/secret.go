@@ -5,19 +5,19 @@ import (
 
 	"github.com/rs/zerolog"
 
-	"github.com/hquorum/hquorum/internal/member/secret"
+	"github.com/hquorum/hquorum/internal/member/peers"
 	"github.com/hquorum/hquorum/internal/server/config"
 )
 
 // secretWeaknesses reads the members' secret, and returns a function that says why strangers might know it, or "".
 // That function judges the secret that was read, because a member keeps using it until it restarts.
 func secretWeaknesses(o config.Options) func() string {
-	secrets, _ := secret.Read(o.Member.SecretFile) // there may be none, and the backend reports any other error
+	secrets, _ := peers.ReadSecrets(o.Member.SecretFile) // there may be none, and the backend reports any other error
 	return func() string { return strings.Join(secrets.Weaknesses(o.Member.SecretFile), ", and ") }
 }
 
 func warnOfSecret(o config.Options, log zerolog.Logger) {
 	if weaknesses := secretWeaknesses(o)(); weaknesses != "" {
-		log.Warn().Msg(weaknesses + ": " + secret.Cure)
+		log.Warn().Msg(weaknesses + ": " + peers.WeakSecretAdvice)
 	}
 }

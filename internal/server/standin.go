@@ -9,7 +9,7 @@ import (
 
 	"github.com/rs/zerolog"
 
-	"github.com/hquorum/hquorum/internal/hbase/membership"
+	"github.com/hquorum/hquorum/internal/memberstatus"
 	"github.com/hquorum/hquorum/internal/server/config"
 	"github.com/hquorum/hquorum/internal/server/instance"
 	"github.com/hquorum/hquorum/internal/zkserver"
@@ -34,7 +34,7 @@ func StandIn(ctx context.Context, o config.Options) (end func() error, err error
 	}
 	alone := &progress{
 		server:  s.Server,
-		members: func() *membership.Membership { return &membership.Membership{} },
+		members: func() *memberstatus.Membership { return &memberstatus.Membership{} },
 		waits:   func() bool { return false },
 	}
 	takeOrders(s, &wayBack{

@@ -30,14 +30,14 @@ var readers = map[string]group{
 	"etcd or a library wrote them": {
 		"access/error.go", "internal/cli/apiclient.go", "internal/cli/zk.go",
 		"internal/etcd/embedded/crashes.go", "internal/etcd/embedded/raft.go",
-		"internal/storage/fault/crash.go", "internal/etcd/remote/explain.go", "internal/etcd/zaplog", "shim/store/etcd",
+		"internal/storage/fault/crash.go", "internal/etcd/external/explain.go", "internal/etcd/zaplog", "shim/store/etcd",
 		"internal/zkserver/conn/logins.go", "internal/zkserver/conn/refusal.go", "internal/zk/hosts/dial.go",
 	},
 	"they are stored": {
 		"internal/cli/events.go", "internal/etcd/datadir/mark.go", "internal/hbase/incident",
-		"internal/member/fitness/aside.go",
+		"internal/memberstatus/aside.go",
 	},
-	"release 1.7.0 reports only text": {"internal/cli/health.go", "internal/hbase/membership"},
+	"release 1.7.0 reports only text": {"internal/cli/health.go", "internal/memberstatus"},
 	"it lays out a sentence, and decides nothing": {
 		"internal/cli/zk/errors.go", "internal/hbase/doctor/storage.go", "internal/hbase/report",
 	},

@@ -13,7 +13,7 @@ import (
 
 	"github.com/hquorum/hquorum/internal/base/disk"
 	"github.com/hquorum/hquorum/internal/etcd/files"
-	"github.com/hquorum/hquorum/internal/etcd/keyspace"
+	"github.com/hquorum/hquorum/internal/etcd/verify"
 	"github.com/hquorum/hquorum/internal/storage/checksum"
 	"github.com/hquorum/hquorum/internal/storage/fault"
 	"github.com/hquorum/hquorum/internal/storage/record"
@@ -76,7 +76,7 @@ type Keys struct {
 func (s Keys) Load(_ context.Context, each func(store.KV) error) (rev store.Revision, err error) {
 	for _, k := range s.Files.Keys() {
 		rev = max(rev, store.Revision(k.Modified))
-		if key, ours := strings.CutPrefix(k.Name, cmp.Or(s.Prefix, keyspace.DefaultPrefix)); ours && err == nil {
+		if key, ours := strings.CutPrefix(k.Name, cmp.Or(s.Prefix, verify.DefaultPrefix)); ours && err == nil {
 			err = each(store.KV{
 				Key: store.Key(key), Value: bytes.Clone(k.Value),
 				ModRevision: store.Revision(k.Modified), Lease: store.LeaseID(k.Lease),

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/internal/base/disk"
-	"github.com/hquorum/hquorum/internal/member/founding"
+	"github.com/hquorum/hquorum/internal/etcd/bootstrap"
 	"github.com/hquorum/hquorum/internal/storage/fault"
 )
 
@@ -18,7 +18,7 @@ import (
 const retiredMark = "RETIRED"
 
 // Retire records that d's data does not belong to the quorum.
-func (d Dir) Retire(why founding.Retirement) error {
+func (d Dir) Retire(why bootstrap.Retirement) error {
 	text, _ := json.Marshal(why) // it has only plain fields
 	if err := disk.Replace(filepath.Join(d.Etcd(), retiredMark), append(text, '\n')); err != nil {
 		return fault.Dir(d.Path, err)
@@ -27,7 +27,7 @@ func (d Dir) Retire(why founding.Retirement) error {
 }
 
 // Retired returns what Retire has recorded, or nil.
-func (d Dir) Retired() (*founding.Retirement, error) {
+func (d Dir) Retired() (*bootstrap.Retirement, error) {
 	text, err := os.ReadFile(filepath.Join(d.Etcd(), retiredMark))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil //nolint:nilnil // the data is in use
@@ -35,9 +35,9 @@ func (d Dir) Retired() (*founding.Retirement, error) {
 	if err != nil {
 		return nil, fault.Dir(d.Path, err)
 	}
-	why := &founding.Retirement{}
+	why := &bootstrap.Retirement{}
 	if json.Unmarshal(text, why) != nil || why.Reason == "" {
-		why = &founding.Retirement{Reason: "this member's data was retired"}
+		why = &bootstrap.Retirement{Reason: "this member's data was retired"}
 	}
 	return why, nil
 }

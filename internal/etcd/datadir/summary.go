@@ -7,18 +7,18 @@ import (
 	"strings"
 	"time"
 
+	"github.com/hquorum/hquorum/internal/etcd/bootstrap"
 	"github.com/hquorum/hquorum/internal/etcd/files"
-	"github.com/hquorum/hquorum/internal/etcd/keyspace"
-	"github.com/hquorum/hquorum/internal/member/founding"
+	"github.com/hquorum/hquorum/internal/etcd/verify"
 	"github.com/hquorum/hquorum/internal/storage/record"
 )
 
 // Summary describes the data in a directory before its etcd starts.
 type Summary struct {
 	Quorum, Member string
-	Members        []founding.Member
+	Members        []bootstrap.Member
 	Removed        []string // IDs
-	Past           *founding.Past
+	Past           *bootstrap.Past
 	// Committed is the index up to which etcd will replay its WAL. Written is when that was last written.
 	Committed uint64
 	Written   time.Time
@@ -32,8 +32,8 @@ func (d Dir) summarize(f *files.Files) *Summary {
 	s := &Summary{Members: f.Members(), NeverElected: f.NeverElected(), Unused: d.Listed > 0 && d.isUnused(f)}
 	s.Quorum, s.Member = f.IDs()
 	s.Removed, s.Committed, s.Written = f.Removed(), f.Committed(), f.Written()
-	generations := f.Key(keyspace.Generations)
-	s.Past = founding.DecodePast(generations.Value, generations.Modified, f.Revision())
+	generations := f.Key(verify.GenerationsKey)
+	s.Past = bootstrap.DecodePast(generations.Value, generations.Modified, f.Revision())
 	return s
 }
 
@@ -41,8 +41,8 @@ func (d Dir) summarize(f *files.Files) *Summary {
 // the database has not applied.
 func (d Dir) isUnused(f *files.Files) bool {
 	return f.Settled() && !slices.ContainsFunc(f.Keys(), func(k files.Key) bool {
-		key, ours := strings.CutPrefix(k.Name, cmp.Or(d.Prefix, keyspace.DefaultPrefix))
-		return k.Name != keyspace.Generations && (!ours || !isBuiltIn(key, k.Value))
+		key, ours := strings.CutPrefix(k.Name, cmp.Or(d.Prefix, verify.DefaultPrefix))
+		return k.Name != verify.GenerationsKey && (!ours || !isBuiltIn(key, k.Value))
 	})
 }
 

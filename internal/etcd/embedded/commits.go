@@ -5,7 +5,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/member/founding"
+	"github.com/hquorum/hquorum/internal/etcd/bootstrap"
 )
 
 // Raft's log makes a write durable. A commit of the database takes two more flushes, during which etcd applies nothing.
@@ -26,7 +26,7 @@ type commits struct {
 func (s *Server) commitRegularly() {
 	var (
 		index   uint64
-		members []founding.Member
+		members []bootstrap.Member
 		last    time.Time
 	)
 	for timer := time.NewTimer(minCommitInterval); ; timer.Reset(minCommitInterval) {

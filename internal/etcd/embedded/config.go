@@ -12,7 +12,7 @@ import (
 	"go.etcd.io/etcd/server/v3/embed"
 
 	"github.com/hquorum/hquorum/internal/base/timeouts"
-	"github.com/hquorum/hquorum/internal/member/founding"
+	"github.com/hquorum/hquorum/internal/etcd/bootstrap"
 )
 
 const (
@@ -110,10 +110,10 @@ func (c *Cluster) configure(cfg *embed.Config) {
 
 // configureAlone makes cfg that of a member without a port.
 func configureAlone(cfg *embed.Config) {
-	cfg.Name = founding.DefaultName
+	cfg.Name = bootstrap.DefaultName
 	// A member has a peer URL by which others would know it; alone it needs no
 	// listener there.
-	peer := url.URL{Scheme: "http", Host: founding.NoAddress}
+	peer := url.URL{Scheme: "http", Host: bootstrap.NoAddress}
 	cfg.AdvertisePeerUrls = []url.URL{peer}
 	cfg.InitialCluster = cfg.Name + "=" + peer.String()
 	// Only looked at when the directory is new: a new one is a new cluster id.

@@ -7,11 +7,11 @@ import (
 	"sync"
 
 	"github.com/hquorum/hquorum/internal/base/timeouts"
-	"github.com/hquorum/hquorum/internal/member/founding"
+	"github.com/hquorum/hquorum/internal/etcd/bootstrap"
 )
 
 // Check asks another member something, and returns an error unless the answer is yes. It returns when ctx ends.
-type Check func(context.Context, founding.Member) error
+type Check func(context.Context, bootstrap.Member) error
 
 // HandOver hands leadership to a voter that suits, if this member has it. It asks all at once, so that a silent one
 // delays nothing. It reports whether another member is the leader afterwards.
@@ -66,8 +66,8 @@ func (m *Maintenance) transfer(ctx context.Context, heir string) {
 }
 
 // OtherVoters returns the other members that count towards a majority.
-func (s *Server) OtherVoters() []founding.Member {
-	return slices.DeleteFunc(s.Members(), func(m founding.Member) bool { return m.Learner || m.ID == s.ID() })
+func (s *Server) OtherVoters() []bootstrap.Member {
+	return slices.DeleteFunc(s.Members(), func(m bootstrap.Member) bool { return m.Learner || m.ID == s.ID() })
 }
 
 // ConfirmLead returns nil as soon as raft has committed another entry with this member as the leader. While raft waits

@@ -13,9 +13,8 @@ import (
 
 	"github.com/hquorum/hquorum/internal/etcd/datadir"
 	"github.com/hquorum/hquorum/internal/etcd/embedded"
-	"github.com/hquorum/hquorum/internal/member/life"
-	"github.com/hquorum/hquorum/internal/member/secret"
-	"github.com/hquorum/hquorum/internal/member/setup"
+	life "github.com/hquorum/hquorum/internal/member"
+	"github.com/hquorum/hquorum/internal/member/peers"
 	"github.com/hquorum/hquorum/internal/testkit/certstest"
 	"github.com/hquorum/hquorum/internal/testkit/poll"
 	"github.com/hquorum/hquorum/internal/testkit/porttest"
@@ -36,7 +35,7 @@ type member struct {
 func startThree(t *testing.T) []*member {
 	suite.In(t, suite.Sample, suite.LongRace)
 	t.Parallel()
-	shared := certstest.Write(t, t.TempDir(), "secret", secret.New())
+	shared := certstest.Write(t, t.TempDir(), "secret", peers.NewSecret())
 	var cluster []string
 	for i := range 3 {
 		cluster = append(cluster, fmt.Sprintf("n%d=%s", i, porttest.Address(t)))
@@ -46,7 +45,7 @@ func startThree(t *testing.T) []*member {
 	for i := range all {
 		c := life.Config{
 			Dir: datadir.Dir{Path: t.TempDir(), Listed: 3}, UnsafeNoSync: true, Quota: quota, Turn: 3 * time.Second,
-			Member: setup.Member{Name: fmt.Sprint("n", i), List: cluster, SecretFile: shared},
+			Member: peers.Options{Name: fmt.Sprint("n", i), List: cluster, SecretFile: shared},
 		}
 		starting.Go(func() error {
 			s, err := life.Start(t.Context(), c)

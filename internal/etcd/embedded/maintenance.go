@@ -13,7 +13,7 @@ import (
 	"go.etcd.io/etcd/server/v3/etcdserver/api/membership"
 	"go.etcd.io/etcd/server/v3/storage/mvcc"
 
-	"github.com/hquorum/hquorum/internal/member/founding"
+	"github.com/hquorum/hquorum/internal/etcd/bootstrap"
 	"github.com/hquorum/hquorum/internal/storage/fault"
 )
 
@@ -117,7 +117,7 @@ func (m *Maintenance) leads() bool { return m.server.Leader() == m.server.Member
 // mayPause reports whether the quorum can do without this member for a while. A leader hands over first.
 func (m *Maintenance) mayPause(ctx context.Context) bool {
 	others := m.etcd.OtherVoters()
-	fails := func(other founding.Member) bool { return m.others.Works(ctx, other) != nil }
+	fails := func(other bootstrap.Member) bool { return m.others.Works(ctx, other) != nil }
 	return len(m.etcd.Members()) == 1 || !slices.ContainsFunc(others, fails) && m.HandOver(ctx, m.others.Works)
 }
 

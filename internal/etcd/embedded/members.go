@@ -9,8 +9,8 @@ import (
 	"go.etcd.io/etcd/server/v3/etcdserver/api/membership"
 	etcderrors "go.etcd.io/etcd/server/v3/etcdserver/errors"
 
+	"github.com/hquorum/hquorum/internal/etcd/bootstrap"
 	"github.com/hquorum/hquorum/internal/etcd/files"
-	"github.com/hquorum/hquorum/internal/member/founding"
 	"github.com/hquorum/hquorum/internal/storage/fault"
 )
 
@@ -27,10 +27,10 @@ func parseID(hex string) uint64 {
 }
 
 // Members returns the members as this one knows them, sorted by ID. A joining member knows none at first.
-func (s *Server) Members() []founding.Member { return files.Describe(s.server.Cluster().Members()) }
+func (s *Server) Members() []bootstrap.Member { return files.Describe(s.server.Cluster().Members()) }
 
 // Member returns the member with an ID, or nil.
-func (s *Server) Member(id string) *founding.Member {
+func (s *Server) Member(id string) *bootstrap.Member {
 	if m := s.server.Cluster().Member(types.ID(parseID(id))); m != nil {
 		return &files.Describe([]*membership.Member{m})[0]
 	}
@@ -45,17 +45,17 @@ func (s *Server) HasRemoved(id string) bool { return s.server.IsIDRemoved(parseI
 
 // AddLearner adds a member without a vote.
 func (s *Server) AddLearner(ctx context.Context, id, url string) error {
-	_, err := s.server.AddMember(ctx, record(founding.Member{ID: id, URLs: []string{url}, Learner: true}))
+	_, err := s.server.AddMember(ctx, record(bootstrap.Member{ID: id, URLs: []string{url}, Learner: true}))
 	return err
 }
 
 // Update publishes a member's URLs.
-func (s *Server) Update(ctx context.Context, m founding.Member) error {
+func (s *Server) Update(ctx context.Context, m bootstrap.Member) error {
 	_, err := s.server.UpdateMember(ctx, record(m))
 	return err
 }
 
-func record(m founding.Member) membership.Member {
+func record(m bootstrap.Member) membership.Member {
 	return membership.Member{
 		ID: types.ID(parseID(m.ID)), RaftAttributes: membership.RaftAttributes{PeerURLs: m.URLs, IsLearner: m.Learner},
 	}

@@ -15,7 +15,7 @@ import (
 	"go.etcd.io/raft/v3/raftpb"
 	"google.golang.org/protobuf/proto"
 
-	"github.com/hquorum/hquorum/internal/member/founding"
+	"github.com/hquorum/hquorum/internal/etcd/bootstrap"
 )
 
 // IsNew reports whether etcd has never run in dir.
@@ -67,15 +67,15 @@ func (f *Files) IDs() (cluster, member string) {
 }
 
 // Members returns the members that the database knows.
-func (f *Files) Members() []founding.Member {
+func (f *Files) Members() []bootstrap.Member {
 	return Describe(slices.Collect(maps.Values(f.db.members)))
 }
 
 // Describe converts etcd's records of members.
-func Describe(members []*membership.Member) []founding.Member {
-	all := make([]founding.Member, len(members))
+func Describe(members []*membership.Member) []bootstrap.Member {
+	all := make([]bootstrap.Member, len(members))
 	for i, m := range members {
-		all[i] = founding.Member{
+		all[i] = bootstrap.Member{
 			ID: m.ID.String(), Name: m.Name, URLs: m.PeerURLs, Learner: m.IsLearner, Started: len(m.ClientURLs) > 0,
 		}
 	}

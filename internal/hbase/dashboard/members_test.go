@@ -10,26 +10,26 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/hbase/lookout"
-	"github.com/hquorum/hquorum/internal/hbase/membership"
 	"github.com/hquorum/hquorum/internal/hbase/traffic"
+	"github.com/hquorum/hquorum/internal/memberstatus"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
 )
 
 // oneDown is a Census of three members, of which one is down.
 type oneDown struct{ lookout.Census }
 
-func (oneDown) Membership() *membership.Membership {
-	members := []membership.Member{
+func (oneDown) Membership() *memberstatus.Membership {
+	members := []memberstatus.Member{
 		{Name: "a", Up: true, ClientAddress: "a:2181"}, {Name: "b", Up: true, ClientAddress: "b:2182"}, {Name: "c"},
 	}
-	return &membership.Membership{Members: members}
+	return &memberstatus.Membership{Members: members}
 }
 
 func (oneDown) AddTraffic(*traffic.Traffic) {}
 
 func (oneDown) MemberName(string) string { return "" }
 
-func (oneDown) Events() []membership.MemberEvent { return make([]membership.MemberEvent, 32) }
+func (oneDown) Events() []memberstatus.MemberEvent { return make([]memberstatus.MemberEvent, 32) }
 
 func (oneDown) AddSessions(context.Context, []*hbasemodel.Session) []string { return nil }
 

@@ -10,9 +10,9 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/internal/hbase/condition"
-	"github.com/hquorum/hquorum/internal/hbase/membership"
 	"github.com/hquorum/hquorum/internal/hbase/silence"
 	"github.com/hquorum/hquorum/internal/hbase/traffic"
+	"github.com/hquorum/hquorum/internal/memberstatus"
 )
 
 // Case is all that is known of one cluster, or of the quorum itself, at one moment.
@@ -21,7 +21,7 @@ type Case struct {
 	Snapshot *hbasemodel.Snapshot
 	// Members makes this a case of the quorum itself, to which MemberRules apply. It then uses only Now, Silence and
 	// Traffic.
-	Members *membership.Membership
+	Members *memberstatus.Membership
 	// Events are the cluster's, those that Remembers says yes to, of the last
 	// Memory.
 	Events []hbasemodel.Event

@@ -8,8 +8,8 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/hbase/condition"
-	"github.com/hquorum/hquorum/internal/hbase/membership"
 	"github.com/hquorum/hquorum/internal/hbase/traffic"
+	"github.com/hquorum/hquorum/internal/memberstatus"
 )
 
 const loginAdvice = "Remove the cause that the message names before you start any server of HBase. hquorum reads " +
@@ -32,7 +32,7 @@ var loginRules = []Rule{
 		Explanation: "The member serves its clients, but cannot check HBase's servers and regions.",
 		Advice: "Repair the file that the message names. hquorum reads a keytab again by itself. After any other " +
 			"repair, restart the member.",
-		look: ofQuorum(eachMember(func(m membership.Member, _ time.Time) string { return m.CredentialsProblem })),
+		look: ofQuorum(eachMember(func(m memberstatus.Member, _ time.Time) string { return m.CredentialsProblem })),
 	},
 }
 

@@ -9,8 +9,7 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/internal/base/textfmt"
-	"github.com/hquorum/hquorum/internal/hbase/membership"
-	"github.com/hquorum/hquorum/internal/member/fitness"
+	"github.com/hquorum/hquorum/internal/memberstatus"
 	"github.com/hquorum/hquorum/internal/storage/fault"
 )
 
@@ -26,7 +25,7 @@ const (
 )
 
 // ofQuorum returns how to look for a problem of the quorum itself.
-func ofQuorum(find func(m *membership.Membership, now time.Time) []finding) *look {
+func ofQuorum(find func(m *memberstatus.Membership, now time.Time) []finding) *look {
 	return &look{check: func(x *examination) {
 		for _, f := range find(x.Members, x.Now) {
 			x.add(f)
@@ -86,7 +85,7 @@ var memberRules = slices.Concat([]Rule{
 		When:        "A member cannot listen on its client port.",
 		Explanation: "If a ZooKeeper has taken the port, the clients that connect there see old data.",
 		Advice:      "Stop and disable the program that has the port: `ss -ltnp` names it.",
-		look:        ofQuorum(eachMember(func(m membership.Member, _ time.Time) string { return m.PortProblem })),
+		look:        ofQuorum(eachMember(func(m memberstatus.Member, _ time.Time) string { return m.PortProblem })),
 	},
 	{
 		ID: "Q8", Name: "peer-port-open", Severity: Warning, outage: cannotCause,
@@ -102,7 +101,7 @@ var memberRules = slices.Concat([]Rule{
 		Explanation: "Anyone who knows the secret can join the quorum and read everything.",
 		Advice: "Change the secret to one that `hquorum secret` has made, and let only the server's user read the " +
 			"file (chmod o-r).",
-		look: ofQuorum(eachMember(func(m membership.Member, _ time.Time) string { return m.SecretProblem })),
+		look: ofQuorum(eachMember(func(m memberstatus.Member, _ time.Time) string { return m.SecretProblem })),
 	},
 	{
 		ID: "Q10", Name: "writes-lost", Severity: Critical, outage: canCause,
@@ -148,7 +147,7 @@ var memberRules = slices.Concat([]Rule{
 			"but the data of that one write may be wrong, too.",
 		Advice: "Test the memory of the member that led at that time, and look at `hquorum history` around it. " +
 			"The problem is reported until the member that has noticed it restarts.",
-		look: ofQuorum(eachMember(func(m membership.Member, _ time.Time) string { return m.ChecksumProblem })),
+		look: ofQuorum(eachMember(func(m memberstatus.Member, _ time.Time) string { return m.ChecksumProblem })),
 	},
 	{
 		ID: "Q15", Name: "storage-fails", Severity: Critical, outage: canCause,
@@ -210,7 +209,7 @@ var memberRules = slices.Concat([]Rule{
 		When:        "A member cannot write its history.",
 		Explanation: "Clients are served, but a tree that you save from that history lacks the latest writes.",
 		Advice:      "Repair or free the directory that the message names. The member tries again every 10 s.",
-		look:        ofQuorum(eachMember(func(m membership.Member, _ time.Time) string { return m.HistoryProblem })),
+		look:        ofQuorum(eachMember(func(m memberstatus.Member, _ time.Time) string { return m.HistoryProblem })),
 	},
 	{
 		ID: "Q24", Name: "no-admin-port", Severity: Warning, outage: cannotCause,
@@ -218,7 +217,7 @@ var memberRules = slices.Concat([]Rule{
 		Explanation: "Clients are served, but the member's dashboard, metrics and health checks are out of reach.",
 		Advice: "Move or stop the program that has the port: `ss -ltnp` names it. The member then takes the port by " +
 			"itself. Or restart it with another --admin-listen.",
-		look: ofQuorum(eachMember(func(m membership.Member, _ time.Time) string { return m.AdminProblem })),
+		look: ofQuorum(eachMember(func(m memberstatus.Member, _ time.Time) string { return m.AdminProblem })),
 	},
 	{
 		ID: "Q25", Name: "restored-left-over", Severity: Warning, outage: cannotCause,
@@ -227,7 +226,7 @@ var memberRules = slices.Concat([]Rule{
 			"or accept a loss of data that it would otherwise refuse.",
 		Advice: "Remove --restored from the member's options, or HQUORUM_RESTORED from /etc/hquorum/hquorum.env. " +
 			"The problem is reported until the member has restarted without it.",
-		look: ofQuorum(eachMember(func(m membership.Member, _ time.Time) string { return m.RestoredProblem })),
+		look: ofQuorum(eachMember(func(m memberstatus.Member, _ time.Time) string { return m.RestoredProblem })),
 	},
 })
 
@@ -244,7 +243,7 @@ func MemberRules() []Rule {
 func AllRules() []Rule { return append(Rules(), MemberRules()...) }
 
 // ExamineMembers returns the problems of the quorum itself, the worst first. Their Cluster is empty.
-func ExamineMembers(m *membership.Membership, now time.Time) []Anomaly {
+func ExamineMembers(m *memberstatus.Membership, now time.Time) []Anomaly {
 	all := NewExaminer(DefaultThresholds()).Examine(&Case{Now: now, Members: m}).Anomalies
 	for i := range all {
 		if all[i].Since.Equal(now) { // a single look cannot tell when it began
@@ -265,16 +264,16 @@ var startEtcd = "Start the missing members of your etcd or PD, or repair their d
 	"what to do. Otherwise " + fault.RescueSteps(fault.LostServer{History: "/var/lib/hquorum/history"}) + "."
 
 // adviceFor returns the advice for a member of m that does not count, or "" if that of the rule applies.
-func adviceFor(m *membership.Membership, member membership.Member) string {
+func adviceFor(m *memberstatus.Membership, member memberstatus.Member) string {
 	switch c := member.Condition; {
-	case c.Has(fitness.DatabaseHangs):
+	case c.Has(memberstatus.DatabaseHangs):
 		return "Restart this member, and no other. Wait only if its log says that it is still defragmenting, or if " +
 			"it is catching up on a database of several GiB."
-	case c.State == fitness.Slow:
+	case c.State == memberstatus.Slow:
 		return "The other members serve, so this is not urgent. Check this machine's disk, network, CPU and memory. " +
 			"It returns by itself when it is fast again, or is needed. If you restart another member " +
 			"meanwhile, writes may become as slow as this one."
-	case c.Has(fitness.Unready):
+	case c.Has(memberstatus.Unready):
 		return "The member runs, and serves again by itself when the cause is gone. Check its log, disk, network, " +
 			"CPU and memory. Restart no other member until it is back."
 	case len(m.Etcd) > 0: // it has no vote to remove
@@ -284,7 +283,7 @@ func adviceFor(m *membership.Membership, member membership.Member) string {
 }
 
 // absentees returns a finding for each server that is down, or has stepped aside.
-func absentees(m *membership.Membership) (all []finding) {
+func absentees(m *memberstatus.Membership) (all []finding) {
 	for _, member := range m.Members {
 		if !member.Up {
 			all = append(all, finding{
@@ -305,12 +304,12 @@ func absentees(m *membership.Membership) (all []finding) {
 	return all
 }
 
-func majorityLost(m *membership.Membership, _ time.Time) []finding {
+func majorityLost(m *memberstatus.Membership, _ time.Time) []finding {
 	if m.Survives >= 0 {
 		return nil
 	}
 	// Members that come back are absent for a moment, too. The resolved problem names those that were down.
-	down := namesOf(m, func(o membership.Member) bool { return o.Condition.State == fitness.Down })
+	down := namesOf(m, func(o memberstatus.Member) bool { return o.Condition.State == memberstatus.Down })
 	lost := finding{subject: "quorum", extent: len(down)}
 	var parts []string
 	for _, f := range absentees(m) {
@@ -320,10 +319,10 @@ func majorityLost(m *membership.Membership, _ time.Time) []finding {
 		}
 	}
 	lost.summary = "The quorum has lost its majority: " + strings.Join(parts, ", and ")
-	with := func(c fitness.Causes) string {
-		return strings.Join(namesOf(m, func(o membership.Member) bool { return o.Condition.Has(c) }), " and ")
+	with := func(c memberstatus.Causes) string {
+		return strings.Join(namesOf(m, func(o memberstatus.Member) bool { return o.Condition.Has(c) }), " and ")
 	}
-	switch locked, stalled := with(fitness.DatabaseHangs), with(fitness.DiskHangs); {
+	switch locked, stalled := with(memberstatus.DatabaseHangs), with(memberstatus.DiskHangs); {
 	case locked != "":
 		lost.advice = "Restart " + locked + ", and start any member that is missing."
 	case stalled != "":
@@ -338,7 +337,7 @@ func majorityLost(m *membership.Membership, _ time.Time) []finding {
 }
 
 // namesOf returns the names of the members that fit.
-func namesOf(m *membership.Membership, fits func(membership.Member) bool) (names []string) {
+func namesOf(m *memberstatus.Membership, fits func(memberstatus.Member) bool) (names []string) {
 	for _, member := range m.Members {
 		if fits(member) {
 			names = append(names, member.Name)
@@ -347,7 +346,7 @@ func namesOf(m *membership.Membership, fits func(membership.Member) bool) (names
 	return names
 }
 
-func memberDown(m *membership.Membership, _ time.Time) []finding {
+func memberDown(m *memberstatus.Membership, _ time.Time) []finding {
 	if m.Survives < 0 {
 		return nil
 	}
@@ -370,7 +369,7 @@ func memberDown(m *membership.Membership, _ time.Time) []finding {
 }
 
 // differences lists each member's value, or returns "" if all that report one agree.
-func differences(m *membership.Membership, value func(membership.Member) (string, bool)) string {
+func differences(m *memberstatus.Membership, value func(memberstatus.Member) (string, bool)) string {
 	values, parts := map[string]bool{}, []string{}
 	for _, member := range m.Members {
 		if v, known := value(member); known {
@@ -385,13 +384,13 @@ func differences(m *membership.Membership, value func(membership.Member) (string
 	return strings.Join(parts, ", ")
 }
 
-func settingsDiffer(m *membership.Membership, _ time.Time) (all []finding) {
+func settingsDiffer(m *memberstatus.Membership, _ time.Time) (all []finding) {
 	options := map[string]string{}
 	for _, member := range m.Members {
 		maps.Copy(options, member.Settings)
 	}
 	for _, option := range slices.Sorted(maps.Keys(options)) {
-		list := differences(m, func(member membership.Member) (string, bool) {
+		list := differences(m, func(member memberstatus.Member) (string, bool) {
 			v, known := member.Settings[option]
 			return v, known
 		})
@@ -402,8 +401,8 @@ func settingsDiffer(m *membership.Membership, _ time.Time) (all []finding) {
 	return all
 }
 
-func versionsDiffer(m *membership.Membership, _ time.Time) []finding {
-	list := differences(m, func(member membership.Member) (string, bool) {
+func versionsDiffer(m *memberstatus.Membership, _ time.Time) []finding {
+	list := differences(m, func(member memberstatus.Member) (string, bool) {
 		return member.Version,
 			member.Version != ""
 	})
@@ -413,8 +412,8 @@ func versionsDiffer(m *membership.Membership, _ time.Time) []finding {
 	return []finding{{subject: "version", summary: "The versions differ: " + list}}
 }
 
-func eachMember(problem func(membership.Member, time.Time) string) func(*membership.Membership, time.Time) []finding {
-	return func(m *membership.Membership, now time.Time) (all []finding) {
+func eachMember(problem func(memberstatus.Member, time.Time) string) func(*memberstatus.Membership, time.Time) []finding {
+	return func(m *memberstatus.Membership, now time.Time) (all []finding) {
 		for _, member := range m.Members {
 			if text := problem(member, now); text != "" {
 				all = append(all, finding{subject: member.Name, summary: "On " + member.Name + ", " + text})
@@ -424,15 +423,15 @@ func eachMember(problem func(membership.Member, time.Time) string) func(*members
 	}
 }
 
-func certificateProblem(m membership.Member, now time.Time) string {
+func certificateProblem(m memberstatus.Member, now time.Time) string {
 	if m.CertificateEnds.IsZero() || m.CertificateEnds.Sub(now) > certificateWarningInterval {
 		return ""
 	}
 	return "a certificate is valid only until " + m.CertificateEnds.UTC().Format(time.DateOnly)
 }
 
-func peerPortsOpen(m *membership.Membership, _ time.Time) []finding {
-	names := namesOf(m, func(o membership.Member) bool { return o.PeerPortOpen })
+func peerPortsOpen(m *memberstatus.Membership, _ time.Time) []finding {
+	names := namesOf(m, func(o memberstatus.Member) bool { return o.PeerPortOpen })
 	if len(names) == 0 {
 		return nil
 	}
@@ -440,7 +439,7 @@ func peerPortsOpen(m *membership.Membership, _ time.Time) []finding {
 		"without TLS, on " + strings.Join(names, ", ")}}
 }
 
-func writesLost(m *membership.Membership, now time.Time) []finding {
+func writesLost(m *memberstatus.Membership, now time.Time) []finding {
 	lost, periods, proved := finding{subject: "quorum"}, []string(nil), false
 	for _, e := range m.Losses {
 		if now.Sub(e.Time).Abs() < lossInterval { // the clock that noted it may have been ahead
@@ -461,12 +460,12 @@ func writesLost(m *membership.Membership, now time.Time) []finding {
 }
 
 // clocksDiffer names the members with the earliest and the latest clock, because it cannot tell which one is wrong.
-func clocksDiffer(m *membership.Membership, _ time.Time) []finding {
-	up := slices.DeleteFunc(slices.Clone(m.Members), func(m membership.Member) bool { return m.Version == "" })
+func clocksDiffer(m *memberstatus.Membership, _ time.Time) []finding {
+	up := slices.DeleteFunc(slices.Clone(m.Members), func(m memberstatus.Member) bool { return m.Version == "" })
 	if len(up) == 0 {
 		return nil
 	}
-	byClock := func(a, b membership.Member) int { return cmp.Compare(a.ClockAheadMs, b.ClockAheadMs) }
+	byClock := func(a, b memberstatus.Member) int { return cmp.Compare(a.ClockAheadMs, b.ClockAheadMs) }
 	first, last := slices.MinFunc(up, byClock), slices.MaxFunc(up, byClock)
 	apart := time.Duration(last.ClockAheadMs-first.ClockAheadMs) * time.Millisecond
 	if apart <= maxClockDifference {
@@ -476,15 +475,15 @@ func clocksDiffer(m *membership.Membership, _ time.Time) []finding {
 		last.Name, textfmt.Duration(apart), first.Name)}}
 }
 
-func unlisted(m *membership.Membership, _ time.Time) (all []finding) {
-	for _, name := range namesOf(m, func(o membership.Member) bool { return o.Unlisted }) {
+func unlisted(m *memberstatus.Membership, _ time.Time) (all []finding) {
+	for _, name := range namesOf(m, func(o memberstatus.Member) bool { return o.Unlisted }) {
 		summary := name + " is a member, but no other member has it in its list"
 		all = append(all, finding{subject: name, summary: summary})
 	}
 	return all
 }
 
-func quorumsMixed(m *membership.Membership, _ time.Time) []finding {
+func quorumsMixed(m *memberstatus.Membership, _ time.Time) []finding {
 	if len(m.Apart) < 2 {
 		return nil
 	}
@@ -496,7 +495,7 @@ func quorumsMixed(m *membership.Membership, _ time.Time) []finding {
 		len(groups), strings.Join(groups, "; "))}}
 }
 
-func oldZooKeeperRuns(m *membership.Membership, _ time.Time) []finding {
+func oldZooKeeperRuns(m *memberstatus.Membership, _ time.Time) []finding {
 	if m.Move == nil || len(m.Move.Rivals) == 0 {
 		return nil
 	}

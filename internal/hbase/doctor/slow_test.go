@@ -5,26 +5,25 @@ import (
 	"testing"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/hbase/membership"
-	"github.com/hquorum/hquorum/internal/member/fitness"
+	"github.com/hquorum/hquorum/internal/memberstatus"
 )
 
 func TestSlowDiskIsOneFinding(t *testing.T) {
 	const slow = "the disk is slow"
-	away := fitness.Condition{State: fitness.Away}
+	away := memberstatus.Condition{State: memberstatus.Away}
 	for _, c := range []struct {
-		member membership.Member
+		member memberstatus.Member
 		want   []string
 	}{
-		{membership.Member{DiskProblem: slow}, []string{"Q5"}},
-		{membership.Member{DiskProblem: slow, Condition: away}, []string{"Q16", "Q5"}},
-		{membership.Member{}, []string{"Q16"}},
+		{memberstatus.Member{DiskProblem: slow}, []string{"Q5"}},
+		{memberstatus.Member{DiskProblem: slow, Condition: away}, []string{"Q16", "Q5"}},
+		{memberstatus.Member{}, []string{"Q16"}},
 	} {
 		c.member.Name, c.member.Up, c.member.Unready = "zk1", true, "not serving: etcd is slow"
-		c.member.Condition.Causes = fitness.Unready | fitness.Unexplained
-		c.member.Condition.Causes |= fitness.BadDisk.If(c.member.DiskProblem != "")
+		c.member.Condition.Causes = memberstatus.Unready | memberstatus.Unexplained
+		c.member.Condition.Causes |= memberstatus.BadDisk.If(c.member.DiskProblem != "")
 		var got []string
-		for _, a := range ExamineMembers(&membership.Membership{Members: []membership.Member{c.member}}, time.Now()) {
+		for _, a := range ExamineMembers(&memberstatus.Membership{Members: []memberstatus.Member{c.member}}, time.Now()) {
 			got = append(got, a.Rule)
 		}
 		if !slices.Equal(got, c.want) {

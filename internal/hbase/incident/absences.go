@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/internal/base/textfmt"
-	"github.com/hquorum/hquorum/internal/hbase/membership"
+	"github.com/hquorum/hquorum/internal/memberstatus"
 )
 
 // minAbsence is the shortest absence that counts, and the shortest return between two. Their ends are known to a
@@ -80,7 +80,7 @@ func (f *Facts) jointAbsences() (all []Absence) {
 
 // moving reports whether the clients belonged to a ZooKeeper during an absence, or were on their way.
 func (f *Facts) moving(a Absence) bool {
-	return slices.ContainsFunc(f.Members, func(e membership.MemberEvent) bool {
+	return slices.ContainsFunc(f.Members, func(e memberstatus.MemberEvent) bool {
 		afterStart, beforeEnd := a.Until.After(e.Time), a.From.Before(endOf(e, nil))
 		return e.Command == "move" && beforeEnd || e.Command == "leave" && afterStart ||
 			e.Command == "stay" && afterStart && beforeEnd
@@ -89,7 +89,7 @@ func (f *Facts) moving(a Absence) bool {
 
 // strangerAfter reports whether a server that has not answered may have served an external etcd at a time.
 func (f *Facts) strangerAfter(at time.Time) bool {
-	return f.Attendance.External && slices.ContainsFunc(f.Members, func(e membership.MemberEvent) bool {
+	return f.Attendance.External && slices.ContainsFunc(f.Members, func(e memberstatus.MemberEvent) bool {
 		_, answered := f.Attendance.Absences[e.Member]
 		return e.Member != "" && !answered && e.Time.After(at)
 	})
@@ -97,21 +97,21 @@ func (f *Facts) strangerAfter(at time.Time) bool {
 
 // membersWithOutages returns the quorum's events, completed by the outages that the servers' absences prove. A leader
 // records only those that it has lived through.
-func (f *Facts) membersWithOutages() (all []membership.MemberEvent) {
+func (f *Facts) membersWithOutages() (all []memberstatus.MemberEvent) {
 	outages := f.jointAbsences()
 	if len(outages) == 0 {
 		return f.Members
 	}
 	for _, e := range f.Members {
-		if e.Kind == membership.MemberOutage && e.Command == "" {
+		if e.Kind == memberstatus.MemberOutage && e.Command == "" {
 			outages = append(outages, Absence{From: e.Time, Until: endOf(e, nil)})
 		} else {
 			all = append(all, e)
 		}
 	}
 	for _, p := range f.merged(outages) {
-		all = append(all, membership.MemberEvent{
-			Time: p.From, Kind: membership.MemberOutage, LastedMs: p.Until.Sub(p.From).Milliseconds(),
+		all = append(all, memberstatus.MemberEvent{
+			Time: p.From, Kind: memberstatus.MemberOutage, LastedMs: p.Until.Sub(p.From).Milliseconds(),
 			Reason: f.blame(p),
 		})
 	}
@@ -152,9 +152,9 @@ func (f *Facts) ownAbsence() (text string, alone bool) {
 		missed, told := false, false
 		for _, e := range f.Members {
 			during := !e.Time.After(p.Until) && !endOf(e, nil).Before(p.From)
-			down := e.Kind == membership.MemberDown && e.Member == f.Attendance.Self &&
+			down := e.Kind == memberstatus.MemberDown && e.Member == f.Attendance.Self &&
 				within(e.Time, p.From.Add(-slack), p.From.Add(slack))
-			missed, told = missed || down, told || down && e.Stopped || during && e.Kind == membership.MemberOutage
+			missed, told = missed || down, told || down && e.Stopped || during && e.Kind == memberstatus.MemberOutage
 		}
 		if length := p.Until.Sub(p.From); !told && length >= minAbsence {
 			total, alone = total+length, alone && missed

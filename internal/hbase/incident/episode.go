@@ -10,7 +10,7 @@ import (
 	"github.com/hquorum/hquorum/internal/base/textfmt"
 	"github.com/hquorum/hquorum/internal/hbase/condition"
 	"github.com/hquorum/hquorum/internal/hbase/doctor"
-	"github.com/hquorum/hquorum/internal/hbase/membership"
+	"github.com/hquorum/hquorum/internal/memberstatus"
 )
 
 // episode words an outage. Its heading says what happened, and its details add the cause and the cure.
@@ -163,7 +163,7 @@ func (f *Facts) happened(group []event) (text string, isState bool) {
 			return f.who(group) + verb + " lost" + repeats(group, len(names)), false
 		}
 		return f.who(group) + verb + " down", true
-	case e.member.Kind == membership.MemberDown:
+	case e.member.Kind == memberstatus.MemberDown:
 		return "Quorum member " + e.member.Member + " was out of service", true
 	default:
 		return f.entry(e).Text, false
@@ -184,7 +184,7 @@ func (f *Facts) describeCause(o *outage, cause event, named bool) []string {
 	switch e, group := cause, o.group(cause); {
 	case e.left != nil:
 		return f.describeLoss(group, o.from, named)
-	case named && e.member != nil && e.member.Kind == membership.MemberDown && e.member.Reason != "":
+	case named && e.member != nil && e.member.Kind == memberstatus.MemberDown && e.member.Reason != "":
 		return []string{"cause: " + e.member.Reason}
 	case named:
 		return nil

@@ -9,7 +9,7 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/hbase/condition"
 	"github.com/hquorum/hquorum/internal/hbase/doctor"
-	"github.com/hquorum/hquorum/internal/hbase/membership"
+	"github.com/hquorum/hquorum/internal/memberstatus"
 )
 
 // forever is the end of what is not over.
@@ -21,7 +21,7 @@ type event struct {
 
 	row    *Happening
 	left   *hbasemodel.Leaver
-	member *membership.MemberEvent
+	member *memberstatus.MemberEvent
 	gap    gap
 	// start has the steps by which a cluster started, and restart those by which several servers restarted.
 	start, restart []event
@@ -92,15 +92,15 @@ func (f *Facts) leavers() []*hbasemodel.Leaver {
 }
 
 // endOf returns when the quorum took writes again, or when a member that failed was back.
-func endOf(m membership.MemberEvent, next []membership.MemberEvent) time.Time {
-	if m.Kind == membership.MemberOutage {
+func endOf(m memberstatus.MemberEvent, next []memberstatus.MemberEvent) time.Time {
+	if m.Kind == memberstatus.MemberOutage {
 		return m.Time.Add(time.Duration(m.LastedMs) * time.Millisecond)
 	}
-	if m.Kind != membership.MemberDown || m.Stopped {
+	if m.Kind != memberstatus.MemberDown || m.Stopped {
 		return m.Time
 	}
 	for _, e := range next {
-		if e.Kind == membership.MemberUp && e.Member == m.Member {
+		if e.Kind == memberstatus.MemberUp && e.Member == m.Member {
 			return e.Time
 		}
 	}
@@ -193,9 +193,9 @@ func (e event) severity() doctor.Severity {
 		return e.problem().Severity
 	case e.left != nil && e.left.Failed(): // outside a rolling restart, a master may well have crashed
 		return doctor.Warning
-	case m == nil || memberTone(*m) != Bad || m.Kind == membership.MemberRestored:
+	case m == nil || memberTone(*m) != Bad || m.Kind == memberstatus.MemberRestored:
 		return ""
-	case m.Kind == membership.MemberOutage, m.Kind == membership.MemberLost:
+	case m.Kind == memberstatus.MemberOutage, m.Kind == memberstatus.MemberLost:
 		return doctor.Critical
 	}
 	return doctor.Warning
@@ -214,7 +214,7 @@ func (e event) unusual() bool {
 // recovery reports whether a server has taken up work.
 func (e event) recovery() bool {
 	if e.member != nil {
-		return e.member.Kind == membership.MemberUp || e.member.Kind == membership.MemberLeads
+		return e.member.Kind == memberstatus.MemberUp || e.member.Kind == memberstatus.MemberLeads
 	}
 	return e.start != nil || e.is(hbasemodel.MasterElected, hbasemodel.BackupJoined, hbasemodel.RegionServerOnline,
 		hbasemodel.RegionServerRestarted, hbasemodel.MetaMoved)

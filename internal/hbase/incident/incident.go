@@ -6,7 +6,7 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/hbase/chronicle"
 	"github.com/hquorum/hquorum/internal/hbase/doctor"
-	"github.com/hquorum/hquorum/internal/hbase/membership"
+	"github.com/hquorum/hquorum/internal/memberstatus"
 )
 
 // Facts are all that is known about a cluster between two moments.
@@ -32,7 +32,7 @@ type Facts struct {
 	Forgotten bool
 
 	// Members are the quorum's own events, and MemberProblems its problems at To. MemberPast ended before To.
-	Members        []membership.MemberEvent
+	Members        []memberstatus.MemberEvent
 	MemberProblems []doctor.Anomaly
 	MemberPast     []Problem
 	Attendance     Attendance

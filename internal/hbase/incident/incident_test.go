@@ -9,7 +9,7 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/hbase/doctor"
-	"github.com/hquorum/hquorum/internal/hbase/membership"
+	"github.com/hquorum/hquorum/internal/memberstatus"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
 )
 
@@ -89,9 +89,9 @@ func TestRestartsOfMembers(t *testing.T) {
 		for n := range 6 {
 			name := fmt.Sprint("zk", n%3)
 			f.Members = append(f.Members,
-				membership.MemberEvent{Time: minute(2 * n), Kind: membership.MemberDown, Member: name, Stopped: clean},
-				membership.MemberEvent{Time: minute(2 * n), Kind: membership.MemberLeads, Member: "other"},
-				membership.MemberEvent{Time: minute(2*n + 1), Kind: membership.MemberUp, Member: name})
+				memberstatus.MemberEvent{Time: minute(2 * n), Kind: memberstatus.MemberDown, Member: name, Stopped: clean},
+				memberstatus.MemberEvent{Time: minute(2 * n), Kind: memberstatus.MemberLeads, Member: "other"},
+				memberstatus.MemberEvent{Time: minute(2*n + 1), Kind: memberstatus.MemberUp, Member: name})
 		}
 		const want = "Rolling restart of 3 quorum members in 11 min (6 restarts)"
 		got := Tell(f)

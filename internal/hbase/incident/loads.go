@@ -11,7 +11,7 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/base/textfmt"
 	"github.com/hquorum/hquorum/internal/hbase/chronicle"
-	"github.com/hquorum/hquorum/internal/hbase/membership"
+	"github.com/hquorum/hquorum/internal/memberstatus"
 )
 
 // describeLoad says how busy the quorum was. It returns "" if that is not known.
@@ -68,11 +68,11 @@ func (f *Facts) troubleRows() (rows []Happening) {
 func (f *Facts) unexplained(member string, l chronicle.Load) chronicle.Load {
 	for _, e := range f.Members {
 		during := within(e.Time, l.At.Add(-slack), l.At.Add(time.Minute+slack))
-		own := e.Member == member && (e.Stopped || e.Kind == membership.MemberUp)
+		own := e.Member == member && (e.Stopped || e.Kind == memberstatus.MemberUp)
 		if during && (own || e.Stopped) {
 			l.Leaders = 0
 		}
-		if during && e.Kind == membership.MemberLeads && l.Leaders > 0 {
+		if during && e.Kind == memberstatus.MemberLeads && l.Leaders > 0 {
 			l.Leaders--
 		}
 		if during && own {

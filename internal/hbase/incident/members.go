@@ -7,8 +7,7 @@ import (
 
 	"github.com/hquorum/hquorum/internal/base/textfmt"
 	"github.com/hquorum/hquorum/internal/hbase/doctor"
-	"github.com/hquorum/hquorum/internal/hbase/membership"
-	"github.com/hquorum/hquorum/internal/member/fitness"
+	"github.com/hquorum/hquorum/internal/memberstatus"
 )
 
 // toldByEvents are the rules about lost majorities, members and writes. The quorum's events say the same, and can tell
@@ -39,7 +38,7 @@ func (f *Facts) memberEntries() (all []Entry) {
 
 // describeMove describes an outage that the operator has planned, as a clause about the quorum. It returns "" for
 // other events.
-func describeMove(e membership.MemberEvent) string {
+func describeMove(e memberstatus.MemberEvent) string {
 	lasted := textfmt.Duration(time.Duration(e.LastedMs) * time.Millisecond)
 	switch e.Command {
 	case "move":
@@ -52,30 +51,30 @@ func describeMove(e membership.MemberEvent) string {
 	return ""
 }
 
-func memberTone(e membership.MemberEvent) Tone {
+func memberTone(e memberstatus.MemberEvent) Tone {
 	switch {
-	case describeMove(e) != "", e.Stopped, e.Kind == membership.MemberLeads:
+	case describeMove(e) != "", e.Stopped, e.Kind == memberstatus.MemberLeads:
 		return Plain
-	case e.Kind == membership.MemberUp && !e.Replaced:
+	case e.Kind == memberstatus.MemberUp && !e.Replaced:
 		return Good
 	}
 	return Bad
 }
 
 // MemberEntry words an event of the quorum itself.
-func MemberEntry(e membership.MemberEvent) Entry {
+func MemberEntry(e memberstatus.MemberEvent) Entry {
 	lasted := textfmt.Duration(time.Duration(e.LastedMs) * time.Millisecond)
 	entry := Entry{Time: e.Time, Tone: memberTone(e), Count: 1}
 	switch e.Kind {
-	case membership.MemberDown:
+	case memberstatus.MemberDown:
 		entry.Text = "Quorum member " + e.Member + " went down"
 		switch {
 		case e.Stopped:
 			entry.Text = "Quorum member " + e.Member + " was stopped cleanly"
-		case fitness.SaysAside(e.Reason):
+		case memberstatus.SaysAside(e.Reason):
 			entry.Text = "Quorum member " + e.Member + " left its clients to the others"
 		}
-	case membership.MemberUp:
+	case memberstatus.MemberUp:
 		entry.Text = "Quorum member " + e.Member + " joined"
 		if e.LastedMs > 0 {
 			entry.Text = fmt.Sprintf("Quorum member %s came back after %s", e.Member, lasted)
@@ -83,22 +82,22 @@ func MemberEntry(e membership.MemberEvent) Entry {
 		if e.Replaced {
 			entry.Text += ", and was replaced with a new copy of the data"
 		}
-	case membership.MemberLost:
+	case memberstatus.MemberLost:
 		entry.Text = "The quorum went back in time"
 		if e.Command == "survive" {
 			entry.Text = "The quorum may have lost writes between " + stamp(e.From) + " and " + stamp(e.To)
 		} else if !e.To.IsZero() {
 			entry.Text += ", and lost the writes between " + stamp(e.From) + " and " + stamp(e.To)
 		}
-	case membership.MemberRestored:
+	case memberstatus.MemberRestored:
 		entry.Text = "The quorum was restored from a snapshot that was " + textfmt.Duration(max(e.Time.Sub(e.From), 0)) +
 			" old"
-	case membership.MemberLeads:
+	case memberstatus.MemberLeads:
 		entry.Text = "Quorum member " + e.Member + " became the leader"
 		if e.LastedMs > 0 {
 			entry.Text += "; the election took " + lasted
 		}
-	case membership.MemberOutage:
+	case memberstatus.MemberOutage:
 		entry.Text = "The quorum took no writes for " + lasted
 	}
 	if e.Reason != "" {

@@ -7,7 +7,7 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/hbase/condition"
 	"github.com/hquorum/hquorum/internal/hbase/doctor"
-	"github.com/hquorum/hquorum/internal/hbase/membership"
+	"github.com/hquorum/hquorum/internal/memberstatus"
 )
 
 // maxRestartStep is how long a server may take to come back in a rolling restart, and the next one to follow.
@@ -59,7 +59,7 @@ func (e event) stopped() string {
 // arrived returns the name of the server or member that has joined, or "".
 func (e event) arrived() string {
 	switch {
-	case e.member != nil && e.member.Kind == membership.MemberUp && !e.failure():
+	case e.member != nil && e.member.Kind == memberstatus.MemberUp && !e.failure():
 		return e.member.Member
 	case e.row != nil && e.recovery() && !e.is(hbasemodel.MetaMoved):
 		return e.row.Server.Address()

@@ -17,7 +17,7 @@ import (
 	"github.com/hquorum/hquorum/internal/hbase/chronicle"
 	"github.com/hquorum/hquorum/internal/hbase/doctor"
 	"github.com/hquorum/hquorum/internal/hbase/logbook"
-	"github.com/hquorum/hquorum/internal/member/fitness"
+	"github.com/hquorum/hquorum/internal/memberstatus"
 )
 
 // Options of a Lookout. Quorum is required.
@@ -270,7 +270,7 @@ func (l *Lookout) enter(p hbasemodel.Phase, problem string, cause error) {
 	if was.Phase != p {
 		l.state = hbasemodel.State{Phase: p, Since: l.o.Now()}
 	}
-	l.state.Problem, l.state.Aside, l.cause = problem, errors.Is(cause, fitness.ErrAside), cause
+	l.state.Problem, l.state.Aside, l.cause = problem, errors.Is(cause, memberstatus.ErrAside), cause
 	is := l.state
 	l.mu.Unlock()
 	if was != is {

@@ -16,17 +16,17 @@ import (
 	"github.com/hquorum/hquorum/internal/hbase/doctor"
 	"github.com/hquorum/hquorum/internal/hbase/incident"
 	"github.com/hquorum/hquorum/internal/hbase/logbook"
-	"github.com/hquorum/hquorum/internal/hbase/membership"
 	"github.com/hquorum/hquorum/internal/hbase/traffic"
 	"github.com/hquorum/hquorum/internal/hbase/watching"
+	"github.com/hquorum/hquorum/internal/memberstatus"
 )
 
 // Census knows the members of a quorum, and asks each for what it alone knows about its clients.
 type Census interface {
 	// Membership returns the state of the servers. It does not wait, and works without a majority.
-	Membership() *membership.Membership
+	Membership() *memberstatus.Membership
 	// Events returns the events of the quorum itself. Those of one member are in the order in which they happened.
-	Events() []membership.MemberEvent
+	Events() []memberstatus.MemberEvent
 	// AddSessions completes the sessions that other members keep, and AddWatches adds their clients' watches. Both
 	// return the names of the members that have not answered.
 	AddSessions(ctx context.Context, sessions []*hbasemodel.Session) (missing []string)
@@ -66,7 +66,7 @@ func (l *Lookout) namedSessions(ctx context.Context) ([]*hbasemodel.Session, err
 
 // Members are the quorum's own servers, and what is wrong with them.
 type Members struct {
-	membership.Membership
+	memberstatus.Membership
 	Summary  string           `json:"summary" example:"3 of 3 members, zk2 leads, survives 1 failure"`
 	Problems []doctor.Anomaly `json:"problems" doc:"the worst first"`
 	Silenced []doctor.Anomaly `json:"silenced,omitempty" doc:"findings that do not count, because of --silence"`
@@ -100,8 +100,8 @@ func (l *Lookout) ForgottenMembers(m *Members) (names []string) {
 	}
 	down := map[string]bool{}
 	for _, e := range l.o.Census.Events() {
-		if e.Kind == membership.MemberDown || e.Kind == membership.MemberUp {
-			down[e.Member] = e.Kind == membership.MemberDown && l.Now().Sub(e.Time) < maxAge
+		if e.Kind == memberstatus.MemberDown || e.Kind == memberstatus.MemberUp {
+			down[e.Member] = e.Kind == memberstatus.MemberDown && l.Now().Sub(e.Time) < maxAge
 		}
 	}
 	for _, listed := range m.Members {
@@ -115,7 +115,7 @@ func (l *Lookout) ForgottenMembers(m *Members) (names []string) {
 // maxStart, does not enter the list of resolved ones.
 const firstPoll, maxStart = 5 * time.Second, time.Minute
 
-func (l *Lookout) examineMembers(m *membership.Membership) *doctor.Report {
+func (l *Lookout) examineMembers(m *memberstatus.Membership) *doctor.Report {
 	l.own.mu.Lock()
 	defer l.own.mu.Unlock()
 	if l.own.examiner == nil {
@@ -155,7 +155,7 @@ func (l *Lookout) MemberEntries(from, to time.Time) (entries []incident.Entry) {
 	return entries
 }
 
-func (l *Lookout) memberEvents(from, to time.Time) (events []membership.MemberEvent) {
+func (l *Lookout) memberEvents(from, to time.Time) (events []memberstatus.MemberEvent) {
 	census := l.Latest().o.Census
 	if census == nil {
 		return nil

@@ -10,8 +10,8 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/hbase/chronicle"
 	"github.com/hquorum/hquorum/internal/hbase/incident"
-	"github.com/hquorum/hquorum/internal/hbase/membership"
 	"github.com/hquorum/hquorum/internal/hbase/traffic"
+	"github.com/hquorum/hquorum/internal/memberstatus"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
 )
 
@@ -24,8 +24,8 @@ func (twoMembers) MemberName(id string) string { return map[string]string{zk2ID:
 
 func (twoMembers) AddTraffic(*traffic.Traffic) {}
 
-func (twoMembers) Membership() *membership.Membership {
-	return &membership.Membership{Members: []membership.Member{{Name: "zk1"}, {Name: "zk2"}}}
+func (twoMembers) Membership() *memberstatus.Membership {
+	return &memberstatus.Membership{Members: []memberstatus.Member{{Name: "zk1"}, {Name: "zk2"}}}
 }
 
 func (twoMembers) Loads(context.Context, time.Time) (map[string][]chronicle.Load, []string) {
@@ -113,8 +113,8 @@ type changingCensus struct {
 	down *atomic.Bool
 }
 
-func (c changingCensus) Membership() *membership.Membership {
-	return &membership.Membership{Members: []membership.Member{
+func (c changingCensus) Membership() *memberstatus.Membership {
+	return &memberstatus.Membership{Members: []memberstatus.Member{
 		{Name: "zk1", Up: true}, {Name: "zk2", Up: !c.down.Load()}, {Name: "zk3", Up: true},
 	}}
 }

@@ -12,7 +12,7 @@ import (
 
 	"github.com/hquorum/hquorum/internal/backend"
 	"github.com/hquorum/hquorum/internal/base/timeouts"
-	"github.com/hquorum/hquorum/internal/hbase/membership"
+	"github.com/hquorum/hquorum/internal/memberstatus"
 	"github.com/hquorum/hquorum/internal/migrate/mirror"
 	"github.com/hquorum/hquorum/internal/migrate/move"
 	"github.com/hquorum/hquorum/internal/migrate/stage"
@@ -50,7 +50,7 @@ type Host struct {
 	Open func(ctx context.Context, report func(error))
 	// Moved, Members and Logins are as in move.Move.
 	Moved   func(from, until time.Time)
-	Members func() *membership.Membership
+	Members func() *memberstatus.Membership
 	Logins  move.Logins
 	// Stage returns the state of the move.
 	Stage func(context.Context) stage.Stage

@@ -11,7 +11,7 @@ import (
 
 	"github.com/hquorum/hquorum/internal/base/textfmt"
 	"github.com/hquorum/hquorum/internal/base/timeouts"
-	"github.com/hquorum/hquorum/internal/hbase/membership"
+	"github.com/hquorum/hquorum/internal/memberstatus"
 	"github.com/hquorum/hquorum/internal/migrate/mirror"
 	"github.com/hquorum/hquorum/internal/migrate/stage"
 	"github.com/hquorum/hquorum/internal/server/config"
@@ -35,7 +35,7 @@ type Move struct {
 	// Logs has the log directory of a standalone ZooKeeper that is copied from its files. It is empty for an ensemble.
 	Logs []string
 	// Members returns the state of hquorum's own servers.
-	Members func() *membership.Membership
+	Members func() *memberstatus.Membership
 	Logins  Logins
 	// Halt stops Mirror.Run, and waits until it has returned.
 	Halt func()

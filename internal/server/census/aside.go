@@ -6,12 +6,11 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/internal/base/timeouts"
-	"github.com/hquorum/hquorum/internal/hbase/membership"
-	"github.com/hquorum/hquorum/internal/member/fitness"
+	"github.com/hquorum/hquorum/internal/memberstatus"
 )
 
 // delays returns this server's recent delays.
-func (c *Census) delays() (d fitness.Delays) {
+func (c *Census) delays() (d memberstatus.Delays) {
 	d.Process, d.Store = c.o.Server.Delays()
 	if c.poller.Quorum != nil {
 		d.Disk = c.poller.Quorum.DiskDelays()
@@ -21,7 +20,7 @@ func (c *Census) delays() (d fitness.Delays) {
 
 // compareDelays leaves the clients and the leadership to the other servers while this one is clearly slower.
 func (c *Census) compareDelays(reports map[string]report) {
-	var serving []fitness.Delays
+	var serving []memberstatus.Delays
 	size := 1
 	for _, m := range c.members() {
 		if m.Self || m.Learner {
@@ -29,8 +28,8 @@ func (c *Census) compareDelays(reports map[string]report) {
 		}
 		size++
 		r := reports[m.Name]
-		said := fitness.Judge(fitness.Evidence{Report: r.judged(0, false)})
-		if r.Delays != nil && said.State == fitness.Serving && !said.Has(fitness.NoPort) {
+		said := memberstatus.Evaluate(memberstatus.Evidence{Report: r.judged(0, false)})
+		if r.Delays != nil && said.State == memberstatus.Serving && !said.Has(memberstatus.NoPort) {
 			serving = append(serving, *r.Delays)
 		}
 	}
@@ -55,12 +54,12 @@ func (c *Census) unreached(now time.Time) (names []string) {
 
 // nameCuts marks each member that cannot reach another one, although both are up. Two such members cannot
 // be part of one majority, so the quorum survives one failure less.
-func (c *Census) nameCuts(m *membership.Membership, now time.Time) {
+func (c *Census) nameCuts(m *memberstatus.Membership, now time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	steady := func(member membership.Member) bool {
+	steady := func(member memberstatus.Member) bool {
 		o := c.others[member.Name]
-		return member.Up && o != nil && !member.Condition.Has(fitness.Quiet) && now.Sub(o.silent) > timeouts.Evidence
+		return member.Up && o != nil && !member.Condition.Has(memberstatus.Quiet) && now.Sub(o.silent) > timeouts.Evidence
 	}
 	reduced := min(m.Survives, max(m.Survives-1, 0))
 	for i, from := range m.Members {

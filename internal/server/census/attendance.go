@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/internal/hbase/incident"
-	"github.com/hquorum/hquorum/internal/hbase/membership"
+	"github.com/hquorum/hquorum/internal/memberstatus"
 )
 
 const absencesPath = "/absences"
@@ -28,7 +28,7 @@ func (c *Census) Attendance(ctx context.Context, since time.Time) incident.Atten
 	answers := askAll[[]incident.Absence](ctx, c, fmt.Sprintf("%s?since=%d", absencesPath, since.Unix()))
 	answers[c.o.Name] = c.o.Absences(since)
 	for _, m := range c.Membership().Members {
-		if m.Role == membership.MemberLearner {
+		if m.Role == memberstatus.MemberLearner {
 			continue
 		}
 		a.Size++

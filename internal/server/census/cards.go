@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/member/poll"
+	"github.com/hquorum/hquorum/internal/member"
 )
 
 // card is the note that a server posts about itself.
@@ -47,7 +47,7 @@ func (c *Census) readCards(notes map[string][]byte) (live map[string]bool) {
 
 // presumeCards stands in for the cards of members that have started while etcd is full, and so cannot post one. Unless
 // --relay-listen says otherwise, a member takes questions at its peer port.
-func (c *Census) presumeCards(members []poll.Member) {
+func (c *Census) presumeCards(members []member.PeerState) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for _, m := range members {

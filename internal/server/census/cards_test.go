@@ -4,8 +4,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/hquorum/hquorum/internal/member/founding"
-	"github.com/hquorum/hquorum/internal/member/poll"
+	"github.com/hquorum/hquorum/internal/etcd/bootstrap"
+	"github.com/hquorum/hquorum/internal/member"
 )
 
 func TestRestartedServerIsKnownByItsNewCard(t *testing.T) {
@@ -39,9 +39,9 @@ func TestRestartedServerIsKnownByItsNewCard(t *testing.T) {
 
 func TestPresumedCardYieldsToARealOne(t *testing.T) {
 	c := &Census{o: Options{Name: "a"}, others: map[string]*other{}, names: map[string]string{}}
-	members := []poll.Member{
-		{Member: founding.Member{Name: "b"}, Greeting: &founding.Greeting{URL: "https://b:2380"}},
-		{Member: founding.Member{Name: "down"}},
+	members := []member.PeerState{
+		{Member: bootstrap.Member{Name: "b"}, Greeting: &bootstrap.Greeting{URL: "https://b:2380"}},
+		{Member: bootstrap.Member{Name: "down"}},
 	}
 	if c.presumeCards(members); len(c.others) != 1 || c.others["b"].Address != "b:2380" {
 		t.Fatalf("got the cards %+v; want only that of b, with its peer port", c.others)

@@ -3,8 +3,7 @@ package census
 import (
 	"slices"
 
-	"github.com/hquorum/hquorum/internal/hbase/membership"
-	"github.com/hquorum/hquorum/internal/member/fitness"
+	"github.com/hquorum/hquorum/internal/memberstatus"
 )
 
 // viewpoint describes the server that counts the members.
@@ -17,13 +16,13 @@ type viewpoint struct {
 
 // tally decides which members count, and how many more may fail. All screens show its answer. Until then, Up only
 // means that a member answers, and Survives is the figure of an external etcd alone.
-func tally(m *membership.Membership, from viewpoint) {
-	counts := func(o membership.Member) bool { // with an etcd of its own, it votes even without a client port
-		return o.Condition.State == fitness.Serving && (from.embedded || !o.Condition.Has(fitness.NoPort))
+func tally(m *memberstatus.Membership, from viewpoint) {
+	counts := func(o memberstatus.Member) bool { // with an etcd of its own, it votes even without a client port
+		return o.Condition.State == memberstatus.Serving && (from.embedded || !o.Condition.Has(memberstatus.NoPort))
 	}
-	serves := func(o membership.Member) bool { return counts(o) && !o.Condition.Has(fitness.Quiet) }
-	ready := func(o membership.Member) bool { return serves(o) && !o.Condition.Has(fitness.Unready) }
-	full := func(o membership.Member) bool { return o.Up && o.Condition.Has(fitness.Full) }
+	serves := func(o memberstatus.Member) bool { return counts(o) && !o.Condition.Has(memberstatus.Quiet) }
+	ready := func(o memberstatus.Member) bool { return serves(o) && !o.Condition.Has(memberstatus.Unready) }
+	full := func(o memberstatus.Member) bool { return o.Up && o.Condition.Has(memberstatus.Full) }
 
 	majority := survives(m, from.embedded) >= 0
 	etcdWorks := majority
@@ -53,13 +52,13 @@ func tally(m *membership.Membership, from viewpoint) {
 
 // survives returns how many more failures the quorum can survive, or -1. With an external etcd one server is enough,
 // and m.Survives must hold the number for etcd alone.
-func survives(m *membership.Membership, embedded bool) int {
+func survives(m *memberstatus.Membership, embedded bool) int {
 	if !embedded {
 		return min(m.Survives, m.Present()-1)
 	}
 	voters, up := 0, 0
 	for _, member := range m.Members {
-		if member.Role == membership.MemberLearner {
+		if member.Role == memberstatus.MemberLearner {
 			continue
 		}
 		if voters++; member.Up {

@@ -3,19 +3,18 @@ package census
 import (
 	"testing"
 
-	"github.com/hquorum/hquorum/internal/hbase/membership"
-	"github.com/hquorum/hquorum/internal/member/fitness"
+	"github.com/hquorum/hquorum/internal/memberstatus"
 )
 
 func TestTally(t *testing.T) {
-	kinds := map[rune]fitness.Condition{
+	kinds := map[rune]memberstatus.Condition{
 		'u': {},
-		'c': {State: fitness.Away, Causes: fitness.Suspended | fitness.Unready},
-		'a': {State: fitness.Slow, Causes: fitness.Aside | fitness.Unready},
-		'p': {Causes: fitness.NoPort | fitness.Unready},
-		'f': {Causes: fitness.Full | fitness.Unready},
-		'?': {Causes: fitness.Quiet}, // it cannot be asked
-		'd': {State: fitness.Down},
+		'c': {State: memberstatus.Away, Causes: memberstatus.Suspended | memberstatus.Unready},
+		'a': {State: memberstatus.Slow, Causes: memberstatus.Aside | memberstatus.Unready},
+		'p': {Causes: memberstatus.NoPort | memberstatus.Unready},
+		'f': {Causes: memberstatus.Full | memberstatus.Unready},
+		'?': {Causes: memberstatus.Quiet}, // it cannot be asked
+		'd': {State: memberstatus.Down},
 	}
 	const embedded = 9
 	for _, c := range []struct {
@@ -27,9 +26,9 @@ func TestTally(t *testing.T) {
 		{"fff", embedded, 3, 0}, {"fdd", embedded, 1, -1}, {"fff", 1, 3, 0},
 		{"cuc", -1, 1, 0}, {"ccc", -1, 3, -1}, {"c??", -1, 3, -1}, {"ccc", 1, 3, 0},
 	} {
-		got := &membership.Membership{Survives: c.etcd}
+		got := &memberstatus.Membership{Survives: c.etcd}
 		for _, kind := range c.members {
-			var m membership.Member
+			var m memberstatus.Member
 			m.SetCondition(kinds[kind])
 			got.Members = append(got.Members, m)
 		}

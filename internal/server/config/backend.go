@@ -7,14 +7,14 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/hquorum/hquorum/internal/backend"
-	"github.com/hquorum/hquorum/internal/member/roster"
+	"github.com/hquorum/hquorum/internal/member/peers"
 )
 
 // Backend returns the options for backend.Open.
 func (o *Options) Backend(log zerolog.Logger) backend.Options {
 	external, member := o.External, o.Member
 	external.MaxBuffer, external.Log = o.MaxBuffer, log
-	member.Name = o.ownName(roster.ThisMachine())
+	member.Name = o.ownName(peers.ThisMachine())
 	return backend.Options{External: external, Embedded: backend.EmbeddedConfig{
 		Dir:         o.DataDir,
 		Prefix:      external.Prefix,

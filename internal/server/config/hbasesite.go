@@ -13,7 +13,7 @@ import (
 	"github.com/magiconair/properties"
 	"github.com/spf13/pflag"
 
-	"github.com/hquorum/hquorum/internal/member/roster"
+	"github.com/hquorum/hquorum/internal/member/peers"
 )
 
 // The settings in hbase-site.xml from which HBase configures the ZooKeeper that it runs (HQuorumPeer).
@@ -91,7 +91,7 @@ func (z zooServers) takeQuorum(list string) error {
 
 // calledPorts returns the ports at which HBase may call this machine. It returns none unless hbase.zookeeper.quorum
 // names a port.
-func (z *zooCfg) calledPorts(m roster.Machine) []string {
+func (z *zooCfg) calledPorts(m peers.Machine) []string {
 	portsOf := func(servers []zooServer) (ports []string) {
 		for _, s := range servers {
 			ports = append(ports, cmp.Or(s.called, bare(z.said["clientPort"]), "2181"))
@@ -115,7 +115,7 @@ func (z *zooCfg) calledPorts(m roster.Machine) []string {
 // followQuorumPort makes the server listen on the port that hbase.zookeeper.quorum names. If another setting has
 // chosen a different port, that one stays, with a warning, because something may forward between the two.
 func (z *zooCfg) followQuorumPort(set *pflag.FlagSet, origins map[string]string) error {
-	called := z.calledPorts(roster.ThisMachine())
+	called := z.calledPorts(peers.ThisMachine())
 	isCalled := func(address string) bool {
 		_, port, _ := net.SplitHostPort(address)
 		return slices.Contains(called, port)

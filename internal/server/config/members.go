@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/hquorum/hquorum/internal/member/founding"
-	"github.com/hquorum/hquorum/internal/member/roster"
+	"github.com/hquorum/hquorum/internal/etcd/bootstrap"
+	"github.com/hquorum/hquorum/internal/member/peers"
 )
 
 // checkPeerPort validates --listen-peer and the certificates of a member.
@@ -24,7 +24,7 @@ func (o *Options) checkPeerPort() error {
 		return fmt.Errorf("--listen-peer %q is not a URL such as https://10.0.0.1:2380", m.Listen)
 	case len(m.List) == 0:
 		return fmt.Errorf("--listen-peer needs a list of all members: add --members %s=%s,… and --secret-file FILE. "+
-			"Make FILE with `hquorum secret FILE`, and copy it to all members", m.Name, founding.Address(m.Listen))
+			"Make FILE with `hquorum secret FILE`, and copy it to all members", m.Name, bootstrap.Address(m.Listen))
 	}
 	return nil
 }
@@ -43,7 +43,7 @@ func (o *Options) checkMembers() error {
 		return errors.New("--members needs --secret-file: make the file with `hquorum secret FILE`, and copy it to " +
 			"all members (or use --peer-cacert, --peer-cert and --peer-key)")
 	}
-	if _, err := roster.Parse(m.List); err != nil {
+	if _, err := peers.ParseList(m.List); err != nil {
 		return fmt.Errorf("--members: %w", err)
 	}
 	return nil
@@ -51,13 +51,13 @@ func (o *Options) checkMembers() error {
 
 // ownName returns this member's name. With --members and no --name, it looks for this machine in the list, and
 // returns "" if that fails.
-func (o *Options) ownName(m roster.Machine) string {
+func (o *Options) ownName(m peers.Machine) string {
 	name := o.Member.Name
-	list, _ := roster.Parse(o.Member.List) // Check has validated it
+	list, _ := peers.ParseList(o.Member.List) // Check has validated it
 	if len(list) == 0 || name != defaultName {
 		return name
 	}
-	if slices.ContainsFunc(list, func(e roster.Entry) bool { return e.Name == name }) && o.flags.Changed("name") {
+	if slices.ContainsFunc(list, func(e peers.Entry) bool { return e.Name == name }) && o.flags.Changed("name") {
 		return name
 	}
 	// Members on one machine differ in their client addresses.
@@ -71,11 +71,11 @@ func (o *Options) ownName(m roster.Machine) string {
 }
 
 // ReviewMembers looks for the usual mistakes in --members, as seen from m.
-func (o *Options) ReviewMembers(m roster.Machine) []roster.Finding {
+func (o *Options) ReviewMembers(m peers.Machine) []peers.Finding {
 	if len(o.Member.List) == 0 {
 		return nil
 	}
-	seat := roster.Seat{Listen: founding.Address(o.Member.Listen), Ports: map[string]string{}}
+	seat := peers.Seat{Listen: bootstrap.Address(o.Member.Listen), Ports: map[string]string{}}
 	for option, addresses := range map[string][]string{
 		"--listen": o.Listen, "--listen-tls": o.TLS.Listen, "--admin-listen": {o.AdminAddress()},
 	} {
@@ -85,7 +85,7 @@ func (o *Options) ReviewMembers(m roster.Machine) []roster.Finding {
 			}
 		}
 	}
-	seat.Members, _ = roster.Parse(o.Member.List)                 // Check has validated it
+	seat.Members, _ = peers.ParseList(o.Member.List)              // Check has validated it
 	seat.Own, _ = seat.Members.Find(m, o.ownName(m), seat.Listen) // the backend reports a failure
 	findings := seat.Review(m)
 	for i := range findings {
@@ -96,7 +96,7 @@ func (o *Options) ReviewMembers(m roster.Machine) []roster.Finding {
 
 // Peers returns the addresses of all members that the options name, including this one.
 func (o *Options) Peers() (addresses []string) {
-	list, _ := roster.Parse(o.Member.List) // Check has validated it
+	list, _ := peers.ParseList(o.Member.List) // Check has validated it
 	for _, e := range list {
 		addresses = append(addresses, e.Address())
 	}

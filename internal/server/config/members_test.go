@@ -6,17 +6,17 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/hquorum/hquorum/internal/member/roster"
+	"github.com/hquorum/hquorum/internal/member/peers"
 )
 
 // zk1 returns the machine zk1, which has the addresses 10.0.0.1 and 10.1.0.1.
-func zk1() roster.Machine {
+func zk1() peers.Machine {
 	names := map[string]string{
 		"localhost": "::1 127.0.0.1", "zk1": "10.0.0.1", "zk2": "10.0.0.2", "zk3": "10.0.0.3",
 		"all": "10.0.0.1 10.0.0.2 10.0.0.3", "twice": "10.0.0.1 10.1.0.1", "dual": "10.0.0.1 2001:db8::1",
 		"debian": "127.0.1.1", "both": "127.0.1.1 10.0.0.1",
 	}
-	return roster.Machine{
+	return peers.Machine{
 		Hostname: "zk1",
 		Owns: func(ip net.IP) bool {
 			return ip.IsLoopback() || ip.String() == "10.0.0.1" ||
@@ -35,8 +35,8 @@ func zk1() roster.Machine {
 
 func TestReviewMembers(t *testing.T) {
 	const list = "--secret-file s --members "
-	severities := map[roster.Severity]string{roster.Doubtful: "doubt", roster.WrongList: "wrong",
-		roster.NoStart: "stop"}
+	severities := map[peers.Severity]string{peers.Doubtful: "doubt", peers.WrongList: "wrong",
+		peers.NoStart: "stop"}
 	for _, c := range []struct{ args, want string }{
 		{"--listen :2181", ""},
 		{list + "zk1,zk2,zk3", ""},

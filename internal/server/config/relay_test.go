@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"github.com/hquorum/hquorum/internal/backend"
-	"github.com/hquorum/hquorum/internal/member/setup"
+	"github.com/hquorum/hquorum/internal/member/peers"
 )
 
 func TestRelays(t *testing.T) {
@@ -15,7 +15,7 @@ func TestRelays(t *testing.T) {
 	}{
 		{"alone", Options{RelayListen: RelayAuto, Listen: []string{":2181"}}, ""},
 		{"members use their peer port",
-			Options{RelayListen: RelayAuto, Listen: []string{":2181"}, Member: setup.Member{List: []string{"a"}}}, ""},
+			Options{RelayListen: RelayAuto, Listen: []string{":2181"}, Member: peers.Options{List: []string{"a"}}}, ""},
 		{"the first address", Options{RelayListen: RelayAuto, Listen: []string{"10.0.0.1:2181", ":2182"}, External: backend.ExternalConfig{Endpoints: []string{"e:2379"}}}, "10.0.0.1:0"},
 		{"an etcd", Options{RelayListen: RelayAuto, Listen: []string{":2181"}, External: backend.ExternalConfig{Endpoints: []string{"e:2379"}}}, ":0"},
 		{"off", Options{RelayListen: RelayOff, Listen: []string{":2181"}, External: backend.ExternalConfig{Endpoints: []string{"e:2379"}}}, ""},

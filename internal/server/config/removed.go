@@ -10,7 +10,7 @@ import (
 
 	"github.com/hquorum/hquorum/internal/base/input"
 	"github.com/hquorum/hquorum/internal/base/textfmt"
-	"github.com/hquorum/hquorum/internal/member/founding"
+	"github.com/hquorum/hquorum/internal/etcd/bootstrap"
 )
 
 // removedOptions formed a quorum up to release 1.7.0. They are declared only so that the error can use their values.
@@ -68,7 +68,7 @@ func formerMembers(set *pflag.FlagSet) string {
 	case cluster != "":
 		return strings.NewReplacer("http://", "", "https://", "").Replace(cluster)
 	case valueOf(set, "members") == "" && valueOf(set, "listen-peer") != "": // only the data knows the others
-		return valueOf(set, "name") + "=" + founding.Address(valueOf(set, "listen-peer")) + ",NAME=HOST:PORT,…"
+		return valueOf(set, "name") + "=" + bootstrap.Address(valueOf(set, "listen-peer")) + ",NAME=HOST:PORT,…"
 	}
 	return ""
 }

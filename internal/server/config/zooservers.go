@@ -11,7 +11,7 @@ import (
 	"strings"
 
 	"github.com/hquorum/hquorum/internal/base/input"
-	"github.com/hquorum/hquorum/internal/member/roster"
+	"github.com/hquorum/hquorum/internal/member/peers"
 )
 
 // zooServers holds the server.N=host:port:port;port lines of a zoo.cfg, or of its dynamicConfigFile. Since ZooKeeper
@@ -66,8 +66,8 @@ func (z zooServers) voters() (all []zooServer) {
 func (z zooServers) members() (list []string) {
 	before := map[string]int{}
 	for _, s := range z.voters() {
-		port := strconv.Itoa(roster.DefaultPort + before[s.host])
-		list = append(list, strings.TrimSuffix(net.JoinHostPort(s.host, port), ":"+strconv.Itoa(roster.DefaultPort)))
+		port := strconv.Itoa(peers.DefaultPort + before[s.host])
+		list = append(list, strings.TrimSuffix(net.JoinHostPort(s.host, port), ":"+strconv.Itoa(peers.DefaultPort)))
 		before[s.host]++
 	}
 	return list

@@ -7,7 +7,7 @@ import (
 	"net"
 	"testing"
 
-	"github.com/hquorum/hquorum/internal/member/secret"
+	"github.com/hquorum/hquorum/internal/member/peers"
 	"github.com/hquorum/hquorum/internal/storage/record"
 )
 
@@ -17,7 +17,7 @@ func withKey(key byte) Trust {
 
 func withSecret(t *testing.T, shared string, keyNeeded bool) Trust {
 	t.Helper()
-	files, err := secret.Secrets{[]byte(shared)}.Certify("zk1")
+	files, err := peers.Secrets{[]byte(shared)}.Certify("zk1")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -10,7 +10,7 @@ import (
 	"github.com/cockroachdb/datadriven"
 
 	"github.com/hquorum/hquorum/internal/base/timeouts"
-	"github.com/hquorum/hquorum/internal/member/fitness"
+	"github.com/hquorum/hquorum/internal/memberstatus"
 	"github.com/hquorum/hquorum/shim/store"
 )
 
@@ -27,12 +27,12 @@ var (
 )
 
 // TestScenarios runs the files in testdata. Each command is an event, and its arguments are the facts that differ from
-// those of a healthy server. With disks=(own,other,…), a fitness.Race first compares the delays of the servers that
+// those of a healthy server. With disks=(own,other,…), a memberstatus.Race first compares the delays of the servers that
 // serve, out of three. Its verdict stays until the next comparison. Update the files with -rewrite.
 func TestScenarios(t *testing.T) {
 	datadriven.Walk(t, "testdata", func(t *testing.T, path string) {
 		var state State
-		var race fitness.Race
+		var race memberstatus.Race
 		var verdict error
 		datadriven.RunTest(t, path, func(t *testing.T, d *datadriven.TestData) string {
 			f, disks := parseFacts(t, d.CmdArgs)
@@ -46,7 +46,7 @@ func TestScenarios(t *testing.T) {
 	})
 }
 
-func parseFacts(t *testing.T, args []datadriven.CmdArg) (f Facts, disks []fitness.Delays) {
+func parseFacts(t *testing.T, args []datadriven.CmdArg) (f Facts, disks []memberstatus.Delays) {
 	f = Facts{Tick: timeouts.Tick, Listening: true}
 	fields := map[string]any{
 		"silence": &f.Silence, "unconfirmed": &f.Unconfirmed, "journal": &f.Journal, "unleased": &f.Unleased,
@@ -70,7 +70,7 @@ func parseFacts(t *testing.T, args []datadriven.CmdArg) (f Facts, disks []fitnes
 			*field = parse(arg.Vals[0])
 		default:
 			for _, text := range arg.Vals {
-				disks = append(disks, fitness.Delays{Disk: parse(text)})
+				disks = append(disks, memberstatus.Delays{Disk: parse(text)})
 			}
 		}
 	}

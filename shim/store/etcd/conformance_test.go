@@ -11,7 +11,7 @@ import (
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
 	"github.com/hquorum/hquorum/backend"
-	"github.com/hquorum/hquorum/internal/member/secret"
+	"github.com/hquorum/hquorum/internal/member/peers"
 	"github.com/hquorum/hquorum/internal/testkit/certstest"
 	"github.com/hquorum/hquorum/internal/testkit/porttest"
 	"github.com/hquorum/hquorum/internal/testkit/storetest"
@@ -107,7 +107,7 @@ func trio(t *testing.T) []*backend.Backend {
 	if testing.Short() {
 		t.Skip("starts a cluster")
 	}
-	cluster, shared := make([]string, 3), certstest.Write(t, t.TempDir(), "secret", secret.New())
+	cluster, shared := make([]string, 3), certstest.Write(t, t.TempDir(), "secret", peers.NewSecret())
 	for i := range cluster {
 		cluster[i] = fmt.Sprintf("n%d=%s", i, porttest.Address(t))
 	}

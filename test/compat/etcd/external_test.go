@@ -20,7 +20,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/hquorum/hquorum/internal/backend"
-	"github.com/hquorum/hquorum/internal/etcd/remote"
+	remote "github.com/hquorum/hquorum/internal/etcd/external"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )

@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/hquorum/hquorum/internal/etcd/bootstrap"
 	"github.com/hquorum/hquorum/internal/etcd/datadir"
-	"github.com/hquorum/hquorum/internal/member/founding"
 	"github.com/hquorum/hquorum/internal/testkit/poll"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
@@ -125,7 +125,7 @@ func TestRefusedDataWaitsForAnswers(t *testing.T) {
 	leader, followers := q.whole()
 	victim, other := followers[0], followers[1]
 	q.each(kill, victim)
-	refused := founding.Retirement{Reason: "raft has refused it", Unsure: true}
+	refused := bootstrap.Retirement{Reason: "raft has refused it", Unsure: true}
 	q.check(datadir.Dir{Path: victim.DataDir()}.Retire(refused))
 	q.check(leader.Signal(syscall.SIGSTOP), other.Signal(syscall.SIGSTOP))
 	q.each(launch, victim)

@@ -21,7 +21,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/hquorum/hquorum/internal/base/version"
-	"github.com/hquorum/hquorum/internal/member/secret"
+	"github.com/hquorum/hquorum/internal/member/peers"
 	"github.com/hquorum/hquorum/internal/storage/record"
 	"github.com/hquorum/hquorum/internal/testkit/poll"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
@@ -35,7 +35,7 @@ func TestOldDiskOpensNothing(t *testing.T) {
 	suite.In(t, suite.Upgrade)
 	old, current := peer.Release(t, peer.LastRelease), peer.Current(t)
 	t.Parallel()
-	raw, next := []byte("\x00\xff\n"+rand.Text()+rand.Text()), secret.New()
+	raw, next := []byte("\x00\xff\n"+rand.Text()+rand.Text()), peers.NewSecret()
 	servers := peer.Serve(t, 3, peer.HquorumOptions{Binary: old, Admin: true, Secret: raw})
 	counters := startCounters(t, servers)
 	restart := func(s *peer.Hquorum, content []byte) {

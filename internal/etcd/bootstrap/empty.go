@@ -1,0 +1,139 @@
+package bootstrap
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+)
+
+// Action is what an empty server does next.
+type Action int
+
+// The actions.
+const (
+	Wait  Action = iota // greet the others again later
+	Found               // found a new quorum
+	Ask                 // ask Step.From for admission
+	Join                // join as the member that Step.From knows at this server's address
+)
+
+// Step is the decision of an empty server.
+type Step struct {
+	Action Action
+	From   Reply
+	// Reason tells the operator why the server waits, and what to do.
+	Reason string
+	// Patience is how long the decision must stay the same before the server acts on it.
+	Patience time.Duration
+	// witnesses lists the IDs of the empty servers on which a decision to found is based. If they are the same in two
+	// rounds of greetings, all these servers were empty at the same moment.
+	witnesses string
+}
+
+// Equal reports whether two rounds of greetings have led to the same decision.
+func (s Step) Equal(other Step) bool {
+	return s.Action == other.Action && s.From.Address == other.From.Address && s.witnesses == other.witnesses
+}
+
+const (
+	// listenTimeout is how long a server that lists only itself waits for calls from former peers, which call ten times
+	// a second.
+	listenTimeout = 1500 * time.Millisecond
+	// callTimeout is that time for servers that list others.
+	callTimeout = 400 * time.Millisecond
+)
+
+// ForEmpty returns the next step for a server without data. others has a reply for each other server in its list, and
+// for each server that has called it as a member.
+func ForEmpty(self *Greeting, others []Reply) Step {
+	holders := filter(others, Reply.HasData)
+	if formed := filter(holders, func(r Reply) bool { return r.Token == "" }); len(formed) > 0 {
+		return enter(self, formed)
+	}
+	if self.Former {
+		return wait("this server was a member, and none of the others has the quorum's data: %s. Start them, or "+
+			"restore a snapshot (hquorum snapshot restore)", describe(others))
+	}
+	if former := filter(others, func(r Reply) bool { return r.Greeting != nil && r.Former }); len(former) > 0 {
+		return wait("%s had data, which no server has now: restore a snapshot there (hquorum snapshot restore), "+
+			"or move its data directory aside to found a new quorum", names(former))
+	}
+	if callers := filter(others,
+		func(r Reply) bool { return !slices.Contains(self.List, r.Address) }); len(callers) > 0 {
+		return wait("%s contacted this server as a member, so it founds no quorum of its own: "+
+			"list that quorum's members in --members, or mount its data directory", names(callers))
+	}
+	if called := filter(others, func(r Reply) bool { return r.Greeting != nil && r.Called }); len(called) > 0 {
+		return wait("%s belongs to a quorum that still calls it, so these servers found none of their own: "+
+			"list that quorum's members, or stop them", names(called))
+	}
+	return foundWithAll(self, others)
+}
+
+func wait(format string, args ...any) Step { return Step{Reason: fmt.Sprintf(format, args...)} }
+
+// foundWithAll lets the first server of the list found the quorum alone. The others then join it.
+func foundWithAll(self *Greeting, others []Reply) Step {
+	if missing := filter(others, func(r Reply) bool { return !r.isEmptyPeerOf(self) }); len(missing) > 0 {
+		return wait("all %d members must meet to found the quorum, but %s", len(self.List), obstacles(self, missing))
+	}
+	var ids []string
+	for _, r := range others {
+		if r.Address < self.Own() {
+			return wait("%s is founding the quorum; if it does not, its log says why", r.label())
+		}
+		ids = append(ids, r.ID)
+	}
+	patience := callTimeout
+	if len(others) == 0 {
+		patience = listenTimeout
+	}
+	return Step{Action: Found, Patience: patience, witnesses: strings.Join(ids, ",")}
+}
+
+func (r Reply) isEmptyPeerOf(self *Greeting) bool {
+	return r.Greeting != nil && r.Quorum == "" && r.sameList(self) && r.Own() == r.Address
+}
+
+// enter decides how to join an existing quorum.
+func enter(self *Greeting, holders []Reply) Step {
+	serving, claiming := filter(holders, isServing), filter(holders, mayServe)
+	if len(serving) == 0 {
+		if len(quorums(holders)) > 1 {
+			return wait("%s", split(holders))
+		}
+		if hung := filter(holders, hangs); len(hung) > 0 {
+			return wait("no member can admit this server, because %s; %s", describe(holders), hangAdvice(hung))
+		}
+		return wait("the quorum of %s has no leader, so it cannot admit this server: start its other members. If "+
+			"their data is lost, run `hquorum member survive` on %s", names(holders), holders[0].label())
+	}
+	if len(quorums(claiming)) > 1 {
+		return wait("%s", split(claiming))
+	}
+	if twins := filter(claiming, func(r Reply) bool { return disputed(r, claiming) }); len(twins) > 0 {
+		return wait("%s serve copies of the same member's data, and only one can stay; if this persists, let them "+
+			"reach each other", names(twins))
+	}
+	holders = filter(holders, func(r Reply) bool { return r.Quorum == serving[0].Quorum })
+	if !slices.ContainsFunc(serving, func(r Reply) bool { return r.hasMember(self.ID) }) {
+		return seekAdmission(self, serving)
+	}
+	// etcd may take its member ID from any of them. With its predecessor's ID, this server could vote twice.
+	lagging := filter(holders, func(r Reply) bool { return r.memberAt(self.Own()) != nil && !r.hasMember(self.ID) })
+	if len(lagging) > 0 {
+		return wait("%s has not learned yet that this server was admitted; if this persists, stop it", names(lagging))
+	}
+	from := filter(serving, func(r Reply) bool { return r.hasMember(self.ID) })[0]
+	return Step{Action: Join, From: from}
+}
+
+func (g *Greeting) hasMember(id string) bool {
+	return slices.ContainsFunc(g.Members, func(m Member) bool { return m.ID == id })
+}
+
+func seekAdmission(self *Greeting, serving []Reply) Step {
+	listing := slices.IndexFunc(serving, func(r Reply) bool { return slices.Contains(r.List, self.Own()) })
+	return Step{Action: Ask, From: serving[max(listing, 0)]}
+}

@@ -1,0 +1,147 @@
+package bootstrap
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"time"
+)
+
+const (
+	// DefaultName is the name of a member that was given none.
+	DefaultName = "hquorum"
+	// NoAddress is the address under which a server without a peer port records itself.
+	NoAddress = "127.0.0.1:2380"
+)
+
+// Greeting is a server's description of itself. It is sent to the other servers as JSON.
+type Greeting struct {
+	Name string `json:"name"`
+	URL  string `json:"url"`  // of its peer port, as spelled in its list
+	Etcd string `json:"etcd"` // etcd's version
+	// ID is etcd's member ID. An empty server picks a new one at each attempt to start.
+	ID string `json:"id"`
+	// Process is random. It tells two servers with the same data from one server under two addresses.
+	Process string `json:"process,omitempty"`
+	// List holds the server's configured member addresses, sorted.
+	List []string `json:"list,omitempty"`
+	// Static means that the server runs release 1.7.0 with --initial-cluster, and has yet to switch to --members.
+	Static bool `json:"static,omitempty"`
+	// Certified means that the server presents its member's certificate for forwarded writes, too.
+	Certified bool `json:"certified,omitempty"`
+	// Former means that the server has lost or set aside its data, which may still exist elsewhere.
+	Former bool `json:"former,omitempty"`
+	// Called means that the server is empty, and that a quorum outside its list calls it as a member.
+	Called bool `json:"called,omitempty"`
+	// Replaced says why this process has set its data aside, or is waiting to: "its data is damaged: …".
+	Replaced string `json:"replaced,omitempty"`
+	// Lost is set if the data that it has set aside had writes that the quorum lacks.
+	Lost *Loss `json:"lost,omitempty"`
+
+	// Quorum is the identity of the quorum whose data the server has. It is empty for an empty server.
+	Quorum  string   `json:"quorum,omitempty"`
+	Members []Member `json:"members,omitempty"`
+	// Removed has the IDs of members that the quorum has removed.
+	Removed []string `json:"removed,omitempty"`
+	// Past is nil for an empty server. Written is when the data was last written, as far as the server knows.
+	Past    *Past     `json:"past,omitempty"`
+	Written time.Time `json:"-"`
+	// Runs means that the server's etcd is running, or about to. Replays means that Past does not cover its WAL yet.
+	Runs    bool `json:"runs,omitempty"`
+	Replays bool `json:"replays,omitempty"`
+	// Token is set until the quorum has elected its first leader. Until then, its data is not worth keeping.
+	Token string `json:"token,omitempty"`
+	// Serves means that the server's etcd is running and names a leader. One that Hangs may name it for ever.
+	Serves bool `json:"serves,omitempty"`
+	// Leader is that leader's ID. Release 1.7.0 does not tell it.
+	Leader string `json:"leader,omitempty"`
+	// Flush is the longest recent flush of the server's disk. It is 0 if that is unknown, or if the disk fails.
+	Flush time.Duration `json:"flush,omitempty"`
+	// Locked is how long a read of its database has been waiting.
+	Locked time.Duration `json:"locked,omitempty"`
+}
+
+// Loss describes writes that were acknowledged, and that the quorum no longer has because it went back in time.
+type Loss struct {
+	// The writes were made after From, and before To.
+	From time.Time `json:"from"`
+	To   time.Time `json:"to"`
+}
+
+// Member is a member of a quorum.
+type Member struct {
+	ID      string   `json:"id"`
+	Name    string   `json:"name,omitempty"`
+	URLs    []string `json:"urls"`
+	Learner bool     `json:"learner,omitempty"`
+	Started bool     `json:"started,omitempty"` // at least once; a Static server reads it
+}
+
+// Reply is the outcome of greeting an address.
+type Reply struct {
+	Address string
+	*Greeting
+	// Failure says why there is no Greeting, as the predicate of a sentence: "does not answer".
+	Failure string
+	// Absent means that the address has Refused the connection, or does not exist.
+	Absent, Refused bool
+	// Took is how long the Greeting took to arrive.
+	Took time.Duration
+}
+
+// Address returns host:port of a peer URL, in the form in which addresses are compared.
+func Address(url string) string {
+	if _, rest, ok := strings.Cut(url, "://"); ok {
+		url = rest
+	}
+	return strings.ToLower(url)
+}
+
+// Own returns the address that the server regards as its own.
+func (g *Greeting) Own() string { return Address(g.URL) }
+
+// At reports whether the others reach m at an address.
+func (m Member) At(address string) bool {
+	return slices.ContainsFunc(m.URLs, func(url string) bool { return Address(url) == address })
+}
+
+// memberAt returns the member that g knows at an address, or nil.
+func (g *Greeting) memberAt(address string) *Member {
+	if i := slices.IndexFunc(g.Members, func(m Member) bool { return m.At(address) }); i >= 0 {
+		return &g.Members[i]
+	}
+	return nil
+}
+
+// Voters returns the number of voting members.
+func (g *Greeting) Voters() int {
+	return len(filter(g.Members, func(m Member) bool { return !m.Learner }))
+}
+
+// Votes reports whether the server is one of its quorum's voters.
+func (g *Greeting) Votes() bool {
+	return slices.ContainsFunc(g.Members, func(m Member) bool { return m.ID == g.ID && !m.Learner })
+}
+
+// HasMajorityOf reports whether g's quorum has more voters than half of list. Only one quorum among those servers
+// can.
+func (g *Greeting) HasMajorityOf(list []string) bool { return 2*g.Voters() > len(list) }
+
+func (g *Greeting) sameList(other *Greeting) bool {
+	return slices.Equal(g.List, other.List) && g.Static == other.Static
+}
+
+// label returns the server's name for messages, or its address if the name is unknown.
+func (r Reply) label() string {
+	if r.Greeting == nil {
+		return r.Address
+	}
+	return cmp.Or(r.Name, r.Address)
+}
+
+// HasData reports whether the server has answered, and belongs to a quorum.
+func (r Reply) HasData() bool { return r.Greeting != nil && r.Quorum != "" }
+
+func filter[T any](all []T, keep func(T) bool) []T {
+	return slices.DeleteFunc(slices.Clone(all), func(v T) bool { return !keep(v) })
+}

@@ -1,0 +1,111 @@
+package bootstrap
+
+import (
+	"strings"
+	"testing"
+)
+
+// server returns the greeting of the i-th of three servers. If quorum is set, the server has data, and voters lists
+// that quorum's voters.
+func server(i int, quorum string, voters ...int) *Greeting {
+	g := &Greeting{Name: addresses[i][:1], URL: urls[i], ID: addresses[i], List: addresses[:3], Quorum: quorum}
+	for _, v := range voters {
+		g.Members = append(g.Members, Member{ID: addresses[v], Name: addresses[v][:1], URLs: urls[v : v+1], Started: true})
+	}
+	return g
+}
+
+func (g *Greeting) with(change func(*Greeting)) *Greeting {
+	change(g)
+	return g
+}
+
+func serves(g *Greeting) { g.Serves = true }
+
+func static(g *Greeting) { g.Static = true }
+
+// replies returns the replies of the second and third server. A nil greeting means no answer.
+func replies(greetings ...*Greeting) (all []Reply) {
+	for i, g := range greetings {
+		all = append(all, Reply{Address: addresses[i+1], Greeting: g, Failure: "does not answer"})
+	}
+	return all
+}
+
+func TestEmptyServerSaysWhy(t *testing.T) {
+	typo := func(g *Greeting) { g.List = []string{"a:1", "b:1", "x:1"} }
+	for _, c := range []struct {
+		self, b, c *Greeting
+		action     Action
+		want       string
+	}{
+		{server(0, ""), server(1, ""), nil, Wait, "all 3 members must meet to found the quorum, but c:1 does not answer"},
+		{server(0, ""), server(1, "").with(typo), server(2, ""), Wait, "b lists a:1,b:1,x:1 in --members"},
+		{server(0, ""), server(2, ""), server(2, ""), Wait, "answers at b:1, but identifies itself as c:1"},
+		{server(0, ""), server(1, "").with(static), server(2, ""), Wait, "b still runs with --initial-cluster"},
+		{server(0, ""), server(1, "q", 0, 1, 2), server(2, ""), Wait, "run `hquorum member survive` on b"},
+		{server(0, ""), server(1, "q", 1).with(serves), server(2, "r", 2).with(serves), Wait, "2 separate quorums (b; c)"},
+		{server(0, ""), server(1, "").with(func(g *Greeting) { g.Former = true }), server(2, ""), Wait, "b had data"},
+	} {
+		if got := ForEmpty(c.self, replies(c.b, c.c)); got.Action != c.action || !strings.Contains(got.Reason, c.want) {
+			t.Errorf("ForEmpty = action %d, %q; want %d, %q", got.Action, got.Reason, c.action, c.want)
+		}
+	}
+}
+
+func TestMemberSaysWhy(t *testing.T) {
+	whole := func(i int) *Greeting { return server(i, "q", 0, 1, 2) }
+	replaceable := func(self *Greeting, others []Reply) string { return Replaceable(self, others, Retirement{}) }
+	renumbered := func(g *Greeting) {
+		for i := range g.Members {
+			g.Members[i].URLs = []string{"https://old:1"}
+		}
+	}
+	for i, c := range []struct {
+		judge      func(*Greeting, []Reply) string
+		self, b, c *Greeting
+		want       string // "": no reason
+	}{
+		{whyLeaderless, whole(0), nil, nil, "needs 2 of its 3 members, but b:1 does not answer, and c:1"},
+		{whyLeaderless, whole(0), server(1, ""), server(2, ""), "hquorum member survive"},
+		{whyLeaderless, whole(0).with(renumbered), whole(1), nil, "the addresses in --members have changed"},
+		{whyLeaderless, whole(0), server(1, "r", 0, 1, 2), server(2, "r", 0, 1, 2), "separate quorums (a; b and c)"},
+		{Yield, server(0, "r", 0), whole(1), nil, "separate quorums"},
+		{Yield, server(0, "r", 0), server(1, "s", 1).with(serves), nil, ""},
+		{Yield, whole(0), server(1, "s", 1).with(serves), nil, ""},
+		{replaceable, server(0, ""), whole(1).with(serves), whole(2).with(serves), ""},
+		{replaceable, server(0, ""), whole(1).with(serves), nil, "but b serves, and c:1 does not answer"},
+	} {
+		if got := c.judge(c.self, replies(c.b, c.c)); !strings.Contains(got, c.want) || (got == "") != (c.want == "") {
+			t.Errorf("case %d: got %q, want %q", i, got, c.want)
+		}
+	}
+}
+
+// A learner names its last leader for ever, even when all voters are gone.
+func TestLearnerIsNoWitness(t *testing.T) {
+	learner := server(1, "q", 0, 1, 2).with(serves)
+	learner.Members[1].Learner = true
+	if got := ForEmpty(server(0, ""), replies(learner, nil)); !strings.Contains(got.Reason, "has no leader") {
+		t.Errorf("an empty server says %q; want it to say that the quorum has no leader", got.Reason)
+	}
+	self := server(0, "q", 0, 1, 2)
+	learner.Removed = []string{self.ID}
+	if got := Judge(self, replies(learner, nil)); got.Retire != nil {
+		t.Errorf("a member gives up its data because %s; want it to wait for a voter", got.Retire.Reason)
+	}
+}
+
+func TestStartingMemberCountsBeforeItMissesAMajority(t *testing.T) {
+	self, b := server(0, "q", 0, 1, 2), server(1, "q", 0, 1, 2)
+	for other, want := range map[*Greeting]bool{b: false, nil: true} {
+		if got, noMajority := Leaderless(self, replies(other, nil)); noMajority != want {
+			t.Errorf("got %q; want a lost majority only if two of three are missing", got)
+		}
+	}
+}
+
+func whyLeaderless(self *Greeting, others []Reply) string {
+	reason, _ := Leaderless(self, others)
+	return reason
+}

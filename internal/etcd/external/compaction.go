@@ -1,0 +1,123 @@
+package external
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sort"
+	"time"
+
+	"github.com/dustin/go-humanize"
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
+	"github.com/hquorum/hquorum/internal/memberstatus"
+)
+
+// compactionTime is how long etcd's size means little after a compaction, because that first rewrites pages.
+const compactionTime = 2 * time.Second
+
+// judgeGrowth decides about a database in which hquorum's revisions take own bytes. A compaction drops everybody's
+// history, so it is due only if those bytes are many, and at least as many as are free. Otherwise, problem may say why
+// etcd's owner has to act.
+func judgeGrowth(d memberstatus.Database, own int64) (due bool, problem string) {
+	switch {
+	case d.QuotaAssumed:
+		return false, "etcd does not report its quota, which may be larger"
+	case own >= max(d.Quota-d.InUse, d.Quota/8):
+		return true, ""
+	case d.InUse-own >= d.Quota/2:
+		return false, fmt.Sprintf("its own revisions take only about %s", humanize.IBytes(uint64(own)))
+	}
+	return false, ""
+}
+
+// fullest returns the database that uses the largest part of its quota. Its Quota is 0 if no member tells both. A
+// member whose quota is assumed counts only if no other reports one.
+func (m *monitor) fullest() (fullest memberstatus.Database) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	most := 0.0
+	for _, e := range m.endpoints {
+		d := e.gauges.database(e.status, m.pd)
+		share := float64(d.InUse) / float64(d.Quota)
+		if !d.QuotaAssumed {
+			share++
+		}
+		if !e.silent && d.Quota > 0 && share > most {
+			fullest, most = d, share
+		}
+	}
+	return fullest
+}
+
+// compactIfDue drops the older half of hquorum's revisions before they fill the quota. It returns what remains of h.
+func (m *monitor) compactIfDue(ctx context.Context, kv pb.KVClient, h history) history {
+	d := m.fullest()
+	if d.Quota == 0 || d.InUse < d.Quota/2 {
+		h.problem = ""
+		return h
+	}
+	if time.Since(h.since) < compactionTime {
+		m.written.save(ctx, kv, 0) // an idle etcd would keep reporting its size from before the compaction
+		return h
+	}
+	now, err := m.written.at(ctx, kv, 0)
+	if err == nil && !h.exact {
+		h.oldest, err = m.firstWith(ctx, kv, count{}, h.oldest)
+		h.exact = err == nil
+	}
+	if err != nil {
+		return h
+	}
+	then, err := m.written.at(ctx, kv, max(h.oldest, now.created))
+	if err != nil {
+		return h
+	}
+	own := now.bytes - then.bytes
+	due, problem := judgeGrowth(d, own)
+	if !due {
+		h.problem = problem
+		return h
+	}
+	middle, err := m.firstWith(ctx, kv, count{bytes: now.bytes - own/2, created: now.created}, now.revision)
+	if err != nil {
+		return h
+	}
+	log := m.log.With().Str("used", humanize.IBytes(uint64(d.InUse))).Str("quota", humanize.IBytes(uint64(d.Quota))).
+		Str("own", humanize.IBytes(uint64(own))).Int64("revision", middle).Logger()
+	_, err = kv.Compact(ctx, &pb.CompactionRequest{Revision: middle})
+	switch code := status.Code(err); {
+	case err == nil:
+		log.Warn().Msg("compacted the older part of etcd's history, because hquorum's revisions fill its quota")
+		return historyFrom(h.last)
+	case errors.Is(rpctypes.Error(err), rpctypes.ErrCompacted): // another server was faster
+		return historyFrom(h.last)
+	case code == codes.PermissionDenied || code == codes.Unimplemented:
+		if problem = "etcd refuses that (" + status.Convert(err).Message() + ")"; problem != h.problem {
+			log.Warn().Err(err).Msg("etcd fills up, and does not let hquorum compact it; " +
+				"set its auto-compaction-retention")
+		}
+		h.problem = problem
+	}
+	return h
+}
+
+// firstWith returns the oldest revision that etcd still has, and at which the count had reached least. That
+// must hold for last, which is also the result after an error.
+func (m *monitor) firstWith(ctx context.Context, kv pb.KVClient, least count, last int64) (int64, error) {
+	var failed error
+	first := 1 + int64(sort.Search(int(last-1), func(i int) bool {
+		then, err := m.written.at(ctx, kv, int64(i+1))
+		if err != nil && !errors.Is(rpctypes.Error(err), rpctypes.ErrCompacted) {
+			failed = err
+		}
+		return err == nil && then.created >= least.created && then.bytes >= least.bytes
+	}))
+	if failed != nil {
+		return last, failed
+	}
+	return first, nil
+}

@@ -1,0 +1,279 @@
+package external
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/rs/zerolog"
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
+	health "google.golang.org/grpc/health/grpc_health_v1"
+	"google.golang.org/grpc/status"
+
+	"github.com/hquorum/hquorum/internal/base/timeouts"
+	"github.com/hquorum/hquorum/internal/etcd/proposal"
+	"github.com/hquorum/hquorum/internal/storage/fault"
+)
+
+const (
+	// Even a member without a leader answers a poll at once, unless it is committing to a slow disk.
+	pollInterval = 500 * time.Millisecond
+	pollTimeout  = 2 * time.Second
+	// paceRaces is twice the number of races that an election delays, and one more.
+	paceRaces = 9
+)
+
+// monitor polls the endpoints of an external etcd, and keeps the client away from the bad ones. It asks each for its
+// status, which names the leader and the alarms. A stalled member still answers that, so the endpoints also race each
+// other with linearizable reads.
+type monitor struct {
+	prefix     string
+	cluster    uint64 // the ID of the etcd that the client started on
+	pd         bool
+	written    *written // nil unless it compacts
+	endpoints  []*endpoint
+	use        func(endpoints ...string) // sets the client's endpoints
+	disconnect func(endpoint string)
+	log        zerolog.Logger
+
+	terms   *proposal.Tracker
+	ctx     context.Context // ends with close
+	cancel  context.CancelFunc
+	running sync.WaitGroup
+	leader  atomic.Pointer[endpoint] // nil if no leader is known, or it is avoided
+	flush   atomic.Int64             // see Client.Flush
+
+	mu      sync.Mutex
+	alarms  []string
+	members []*pb.Member // as etcd last listed them; nil if it has not
+	history history
+	paces   []time.Duration // how long a majority took in the last races
+}
+
+// start begins to poll. Set the fields up to log first.
+func (m *monitor) start() {
+	m.terms = proposal.NewTracker()
+	m.ctx, m.cancel = context.WithCancel(context.Background())
+	m.update(func() {})
+	for _, e := range m.endpoints {
+		m.running.Go(func() { m.poll(e) })
+	}
+	m.running.Go(func() {
+		for timeouts.Sleep(m.ctx, pollInterval) == nil {
+			m.running.Go(m.race) // races overlap, so that a slow answer still counts
+		}
+	})
+}
+
+func (m *monitor) close() {
+	m.cancel()
+	m.running.Wait()
+}
+
+// toLeader returns the connection to the leader, or nil.
+func (m *monitor) toLeader() grpc.ClientConnInterface {
+	if e := m.leader.Load(); e != nil {
+		return e.conn
+	}
+	return nil
+}
+
+// poll asks one member for its status until close is called. It disconnects an unreachable member if there are
+// others, because gRPC would wait for 15 s.
+func (m *monitor) poll(e *endpoint) {
+	for restricted := false; timeouts.Sleep(m.ctx, pollInterval) == nil; {
+		ctx, cancel := context.WithTimeout(m.ctx, pollTimeout)
+		s, standIn, err := askStatus(ctx, e.conn, restricted)
+		late := timedOut(ctx, err)
+		cancel()
+		if (late || err != nil && m.justDropped(e)) && m.answersPing(e) {
+			continue // the member waits for its disk, so only its reads can tell whether it works
+		}
+		if late && len(m.endpoints) > 1 {
+			m.disconnect(e.name)
+		}
+		restricted = standIn
+		m.update(func() {
+			if e.silent = err != nil; err == nil {
+				e.restricted = standIn
+				m.noteStatus(e, s)
+			}
+		})
+	}
+}
+
+// justDropped reports whether the monitor has just closed the connection to e, which fails a waiting poll.
+func (m *monitor) justDropped(e *endpoint) bool {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return time.Since(e.dropped) < pollInterval
+}
+
+// answersPing makes a call that needs no disk. Any answer, even an error, shows that the connection works.
+func (m *monitor) answersPing(e *endpoint) bool {
+	ctx, cancel := context.WithTimeout(m.ctx, timeouts.Slow)
+	defer cancel()
+	_, err := health.NewHealthClient(e.conn).Check(ctx, &health.HealthCheckRequest{})
+	return !timedOut(ctx, err)
+}
+
+// timedOut reports whether a call has failed for lack of time. gRPC can notice that before ctx does.
+func timedOut(ctx context.Context, err error) bool {
+	return err != nil && errors.Is(ctx.Err(), context.DeadlineExceeded) || status.Code(err) == codes.DeadlineExceeded
+}
+
+// noteStatus records a member's answer. The caller holds m.mu.
+func (m *monitor) noteStatus(e *endpoint, s *pb.StatusResponse) {
+	if s.Header.GetClusterId() != m.cluster {
+		e.silent = true // as far as our etcd is concerned
+		e.foreign++
+		return
+	}
+	e.foreign = 0
+	m.terms.HandleStatus(s)
+	if e.restricted {
+		e.gauges.complete(s)
+	}
+	e.status = s
+	if e.leaderless++; s.Leader != 0 {
+		e.leaderless = 0
+	}
+	if s.Leader != 0 && !e.avoided && !e.restricted { // otherwise its alarms are stale, or unknown
+		m.alarms = Alarms(s)
+	}
+}
+
+// someLeader stands for the ID of a leader that is not known.
+const someLeader = 1<<64 - 1
+
+// askStatus asks a member for its status. Early releases of etcd 3.6 tell that only to root. The answer is then a
+// stand-in with only the IDs and the term. Pass the last call's standIn as restricted, so that it is not refused again.
+func askStatus(
+	ctx context.Context, conn grpc.ClientConnInterface, restricted bool,
+) (s *pb.StatusResponse, standIn bool, err error) {
+	if !restricted {
+		s, err = pb.NewMaintenanceClient(conn).Status(ctx, &pb.StatusRequest{})
+		if err = rpctypes.Error(err); !errors.Is(err, rpctypes.ErrPermissionDenied) {
+			return s, false, err
+		}
+	}
+	list, err := pb.NewClusterClient(conn).MemberList(ctx, &pb.MemberListRequest{})
+	if err != nil {
+		return nil, false, rpctypes.Error(err)
+	}
+	if list.Header == nil { // a proxy has answered
+		return nil, false, rpctypes.ErrPermissionDenied
+	}
+	s = &pb.StatusResponse{Header: list.Header, Version: "3.6.0", Leader: someLeader, RaftTerm: list.Header.RaftTerm}
+	return s, true, nil
+}
+
+// race sends a linearizable read to all endpoints at once. If a majority answers, it notes which others are late.
+func (m *monitor) race() {
+	type outcome struct {
+		at  *endpoint
+		err error
+	}
+	sent, outcomes := time.Now(), make(chan outcome, len(m.endpoints))
+	for _, e := range m.endpoints {
+		m.running.Go(func() { outcomes <- outcome{e, m.read(e)} })
+	}
+	var deadline <-chan time.Time // set once a majority has answered
+	answers, excused := 0, map[*endpoint]bool{}
+	for waiting := len(m.endpoints); waiting > 0; waiting-- {
+		select {
+		case o := <-outcomes:
+			excused[o.at] = o.err == nil || closedPort(o.err) || refusalOf(o.err) != nil // these delay nobody
+			if o.err == nil {
+				answers++
+			}
+			if deadline == nil && answers == majority(len(m.endpoints)) {
+				deadline = time.After(timeouts.Late*m.pace(time.Since(sent)) + timeouts.Slow - time.Since(sent))
+			}
+		case <-deadline:
+			waiting = 0
+		}
+	}
+	if deadline == nil {
+		return
+	}
+	m.update(func() {
+		for _, e := range m.endpoints {
+			e.noteRace(!excused[e], time.Now())
+		}
+	})
+}
+
+// pace records how long a majority has taken, and returns that or its usual time, whichever is longer. If all disks
+// are slow, a majority is sometimes fast by chance, which is not the fault of the others.
+func (m *monitor) pace(took time.Duration) time.Duration {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.paces = append(m.paces[max(len(m.paces)-paceRaces+1, 0):], took)
+	return max(took, slices.Sorted(slices.Values(m.paces))[len(m.paces)/2])
+}
+
+// read makes one linearizable read at an endpoint, and records its outcome.
+func (m *monitor) read(e *endpoint) error {
+	ctx, cancel := context.WithTimeout(m.ctx, timeouts.Silence)
+	defer cancel()
+	sent := time.Now()
+	answer, err := pb.NewKVClient(e.conn).Range(ctx, &pb.RangeRequest{Key: []byte(m.prefix), CountOnly: true})
+	if err == nil && answer.Header.GetClusterId() != m.cluster {
+		err = fault.ErrReplaced
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	e.noteRead(err, sent, time.Now())
+	return err
+}
+
+// update calls change under the lock, and then adapts the client to the new state.
+func (m *monitor) update(change func()) {
+	if m.ctx.Err() != nil {
+		return
+	}
+	m.mu.Lock()
+	change()
+	dropped, added := m.choose()
+	m.mu.Unlock()
+	for _, name := range dropped {
+		m.disconnect(name)
+		m.log.Warn().Str("member", addressOf(name)).Msg("an etcd member is avoided, because the others work better")
+	}
+	for _, name := range added {
+		m.log.Info().Str("member", addressOf(name)).Msg("an etcd member is used again")
+	}
+}
+
+// choose sets the client's endpoints and the leader, and returns the changes. The caller holds m.mu.
+func (m *monitor) choose() (dropped, added []string) {
+	use := usable(m.endpoints, time.Now())
+	var names []string
+	var leader *endpoint
+	for _, e := range use {
+		names = append(names, e.name)
+		if e.leads() && (leader == nil || e.status.RaftTerm > leader.status.RaftTerm) {
+			leader = e
+		}
+	}
+	m.leader.Store(leader)
+	for _, e := range m.endpoints {
+		switch avoid := !slices.Contains(use, e); {
+		case avoid && !e.avoided:
+			e.avoided, e.dropped, dropped = true, time.Now(), append(dropped, e.name)
+		case !avoid && e.avoided:
+			e.avoided, added = false, append(added, e.name)
+		}
+	}
+	if len(dropped)+len(added) > 0 {
+		m.use(names...)
+	}
+	return dropped, added
+}

@@ -1,0 +1,119 @@
+package member
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/hquorum/hquorum/internal/base/timeouts"
+	"github.com/hquorum/hquorum/internal/etcd/bootstrap"
+	"github.com/hquorum/hquorum/internal/etcd/embedded"
+	"github.com/hquorum/hquorum/internal/member/transport"
+	"github.com/hquorum/hquorum/internal/memberstatus"
+)
+
+const (
+	// stopTimeout is how long a stopping leader tries to hand leadership over. The others may be stopping, too.
+	stopTimeout = time.Second
+	// lookInterval is the time between two looks of a leader at its own database and disk.
+	lookInterval = 500 * time.Millisecond
+	// lagInterval is the time between two greetings of a member that has yet to apply the latest writes.
+	lagInterval = 25 * time.Millisecond
+)
+
+// Resign implements PolledQuorum.
+func (m *member) Resign() {
+	select {
+	case m.resigning <- struct{}{}:
+	default: // it is already trying
+	}
+}
+
+// resignWhenUnfit hands leadership over until ctx ends: after Resign, while the database is locked, and while the disk
+// has a problem. Raft notices none of these, but all writes and all renewals of leases wait for the leader.
+func (s *Server) resignWhenUnfit(ctx context.Context) {
+	for m := s.member; ctx.Err() == nil; {
+		select {
+		case <-m.resigning:
+			s.handOver(ctx, s.works)
+		case <-time.After(lookInterval):
+			switch disk := m.disk.State(); {
+			case !s.Etcd.Leads():
+			case m.Greeting().Condition().Has(memberstatus.DatabaseLocked) && s.handOver(ctx, s.works):
+				m.Log.Warn().Msg("this member has handed over leadership, because its database is locked")
+			case disk.Problem != nil && s.handOver(ctx, s.fasterThan(disk)):
+				m.Log.Warn().Err(disk.Problem).Msg("this member has handed over leadership because of its disk")
+			}
+		case <-ctx.Done():
+		}
+	}
+}
+
+// fasterThan returns the check for a member that works, and whose disk is clearly faster than own.
+func (s *Server) fasterThan(own DiskState) embedded.Check {
+	return func(ctx context.Context, other bootstrap.Member) error {
+		g, err := s.member.peers.Reach(ctx, s.Etcd.Quorum(), other)
+		if err != nil {
+			return err
+		}
+		if !own.SlowerThan(g.Flush) {
+			return errors.New("its disk is not clearly faster")
+		}
+		return s.works(ctx, other)
+	}
+}
+
+// handOver hands leadership to a member that suits, and reports whether it has done so.
+func (s *Server) handOver(ctx context.Context, suits embedded.Check) bool {
+	return s.Etcd.Leads() && s.maintenance.HandOver(ctx, func(ctx context.Context, other bootstrap.Member) error {
+		if err := suits(ctx, other); err != nil {
+			return err
+		}
+		// While raft waits for the disk, this member cannot know whether it still leads. Its request would be
+		// delivered later, and depose its successor.
+		return s.Etcd.ConfirmLead(ctx)
+	})
+}
+
+// handOverAtStop spares the others an election, if one of them works.
+func (s *Server) handOverAtStop() {
+	select {
+	case <-s.Etcd.Stopped():
+		if s.Etcd.Crash() == nil { // after a crash, raft usually still runs
+			return
+		}
+	default:
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), stopTimeout)
+	defer cancel()
+	s.maintenance.HandOver(ctx, s.works)
+}
+
+// present returns an error unless another member answers, and does not hang.
+func (s *Server) present(ctx context.Context, other bootstrap.Member) error {
+	g, err := s.member.peers.Reach(ctx, s.Etcd.Quorum(), other)
+	if err == nil && g.Hangs() {
+		return errors.New("it hangs")
+	}
+	return err
+}
+
+// works returns an error unless another member could lead now. It must catch up with this one, and read its database.
+// That also reveals a hang that has only just begun, and one in a release whose greeting does not tell.
+func (s *Server) works(ctx context.Context, other bootstrap.Member) error {
+	ctx, cancel := context.WithTimeout(ctx, transport.CallTimeout)
+	defer cancel()
+	for self := s.member.Greeting(); ; {
+		switch g, err := s.member.peers.Reach(ctx, self.Quorum, other); {
+		case err != nil:
+			return err
+		case !g.Serves || g.Condition().Has(memberstatus.Waits):
+			return errors.New("it has no leader, or waits for its disk or its database")
+		case !g.Lags(self):
+			return s.member.peers.ReadDatabase(ctx, other)
+		}
+		if err := timeouts.Sleep(ctx, lagInterval); err != nil {
+			return err
+		}
+	}
+}

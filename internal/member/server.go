@@ -1,0 +1,193 @@
+package member
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"net"
+	"slices"
+	"sync"
+	"time"
+
+	"go.etcd.io/etcd/api/v3/version"
+
+	"github.com/hquorum/hquorum/internal/etcd/bootstrap"
+	"github.com/hquorum/hquorum/internal/etcd/datadir"
+	"github.com/hquorum/hquorum/internal/etcd/embedded"
+	"github.com/hquorum/hquorum/internal/etcd/proposal"
+	"github.com/hquorum/hquorum/internal/storage/fault"
+	"github.com/hquorum/hquorum/shim/store/etcd"
+)
+
+// Server is an embedded etcd that serves, and all that goes on beside it.
+type Server struct {
+	Etcd *embedded.Server
+	// Conn is its only client.
+	Conn    etcd.Conn
+	Poller  *Poller
+	Changes *Reconfig
+
+	member      *member // nil for a server that is alone
+	checker     *IntegrityChecker
+	maintenance *embedded.Maintenance
+	succession  *Failover
+	disks       []*FsyncMeter
+	ctx         context.Context // ends with Close
+	cancel      context.CancelFunc
+	running     sync.WaitGroup
+}
+
+// Start starts etcd in a directory whose lock the caller holds, and waits until it serves. ctx bounds the start. If the
+// error matches embedded.ErrStillOpen, the directory stays in use until the process ends.
+func Start(ctx context.Context, c Config) (_ *Server, err error) {
+	if c.Member.Alone() && (c.Member.Listen != "" || c.Member.SecretFile != "") {
+		return nil, fmt.Errorf("%w: a member needs the list of all members", fault.ErrCluster)
+	}
+	if err := datadir.Writable(c.Dir.Etcd()); err != nil {
+		return nil, err
+	}
+	s := &Server{checker: &IntegrityChecker{Dir: c.Dir}, Poller: &Poller{Log: c.Log}, cancel: func() {}}
+	disk := NewFsyncMeter(c.Dir.Path)
+	if c.Member.Alone() {
+		s.Etcd, err = startAlone(ctx, c, s.checker)
+		s.Changes = &Reconfig{Server: s.Etcd, Log: c.Log}
+	} else {
+		err = s.startMember(ctx, c, disk)
+	}
+	if err != nil {
+		return nil, err
+	}
+	s.Conn = s.Etcd.Conn()
+	s.Conn.Lease = s.Etcd.Leases(s.unopposed)
+	s.maintenance = embedded.NewMaintenance(s.Etcd, embedded.Others{Present: s.present, Works: s.works}, c.Turn, c.Log)
+	if err = s.checker.Compare(ctx, s.Etcd); err == nil {
+		if err = s.Etcd.Guard(func() error { return s.maintenance.MakeRoom(ctx) }); err != nil {
+			err = cmp.Or(s.Etcd.Crash(), err)
+		}
+	}
+	if err != nil {
+		return nil, errors.Join(err, s.Etcd.Guard(s.Close))
+	}
+	s.startTasks(c, disk)
+	return s, nil
+}
+
+func (s *Server) startMember(ctx context.Context, c Config, disk *FsyncMeter) error {
+	own, err := c.Member.Place()
+	if err != nil {
+		return err
+	}
+	m := &member{Config: c, own: own, checker: s.checker, process: rand.Text(), disk: disk}
+	m.waiting, m.resigning = waiting{log: c.Log, tell: c.Waiting}, make(chan struct{})
+	if err := m.live(ctx); err != nil {
+		return errors.Join(err, m.closePort())
+	}
+	s.member, s.Etcd, s.Changes, s.Poller.Quorum = m, m.etcd.Load(), m.changes, m
+	return nil
+}
+
+// startTasks starts what goes on beside etcd, until Close.
+func (s *Server) startTasks(c Config, disk *FsyncMeter) {
+	s.ctx, s.cancel = context.WithCancel(context.Background())
+	ctx := s.ctx
+	s.running.Go(func() { s.maintenance.Run(ctx) })
+	switch {
+	case c.UnsafeNoSync:
+	case c.JournalDir == "":
+		s.disks = []*FsyncMeter{disk}
+	default:
+		s.disks = []*FsyncMeter{disk, NewFsyncMeter(c.JournalDir)}
+	}
+	for _, meter := range s.disks {
+		s.running.Go(func() { meter.Run(ctx) })
+		s.running.Go(func() { meter.Watch(ctx, c.Log) })
+	}
+	if s.member == nil {
+		return
+	}
+	leaders := proposal.NewTracker()
+	s.Conn = leaders.Bound(s.Conn, nil)
+	s.succession = NewFailover(s.Etcd, s.member.peers, s.Poller.Refuses, c.Log)
+	s.running.Go(func() { leaders.Follow(ctx, s.Etcd.TermBegun, s.Etcd.Stopped()) })
+	s.running.Go(func() { EverySecond(ctx, s.Poller.Greet) })
+	s.running.Go(func() { s.Changes.Settle(ctx) })
+	s.running.Go(func() { s.succession.Run(ctx) })
+	s.running.Go(func() { s.resignWhenUnfit(ctx) })
+}
+
+// Members returns the members as of the last poll. A server that is alone is its only member.
+func (s *Server) Members() []PeerState {
+	if s.member != nil {
+		return s.Poller.Members()
+	}
+	self := &bootstrap.Greeting{Etcd: version.Version}
+	return []PeerState{{Member: s.Etcd.Members()[0], Self: true, Leader: s.Etcd.Leads(), Greeting: self}}
+}
+
+// Relay returns the listener for forwarded writes and its address. The listener is nil for a server that is alone.
+func (s *Server) Relay() (net.Listener, string) {
+	if s.member == nil {
+		return nil, ""
+	}
+	return s.member.port.Relay(), s.member.own.Advertise[0].Host
+}
+
+// Certificate returns the operator's own certificate, or nil.
+func (s *Server) Certificate() *x509.Certificate {
+	if s.member == nil {
+		return nil
+	}
+	cert, _ := s.member.Member.Certificate() // a file that cannot be read is reported where it is used
+	return cert
+}
+
+// LastFailover is as in package succession.
+func (s *Server) LastFailover() time.Duration {
+	if s.member == nil {
+		return 0
+	}
+	return s.succession.LastFailover()
+}
+
+// Disks returns the last measured state of the disks.
+func (s *Server) Disks() (all []DiskState) {
+	for _, meter := range s.disks {
+		all = append(all, meter.State())
+	}
+	return all
+}
+
+// Trouble returns the reason why the database refuses writes, or nil.
+func (s *Server) Trouble() error { return s.maintenance.Trouble() }
+
+// Warnings returns the problems of a server that still works.
+func (s *Server) Warnings() (all []error) {
+	if m := s.member; m != nil {
+		all = append(all, m.foreign.Get(), m.Member.CertificateEnds(time.Now()))
+	}
+	for _, d := range s.Disks() {
+		all = append(all, d.Problem)
+	}
+	return slices.DeleteFunc(all, func(err error) bool { return err == nil })
+}
+
+// Verify checks the data, as package integrity describes.
+func (s *Server) Verify(ctx context.Context) error { return s.checker.Verify(ctx, s.Etcd) }
+
+// Close stops etcd and all that goes on beside it. It may never return after a crash, so call it through Etcd.Guard.
+func (s *Server) Close() error {
+	s.cancel()
+	s.handOverAtStop()
+	s.running.Wait()
+	if s.member != nil {
+		s.member.past.Load().Stop()
+	}
+	err := s.Conn.Client.Close()
+	if errors.Is(err, context.Canceled) {
+		err = nil // how a client without a connection says that it was open
+	}
+	return errors.Join(err, s.Etcd.Close(), s.member.closePort())
+}

@@ -1,0 +1,176 @@
+package transport
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"log"
+	"maps"
+	"net"
+	"net/http"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"syscall"
+	"time"
+
+	"go.etcd.io/etcd/client/pkg/v3/transport"
+
+	"github.com/hquorum/hquorum/internal/etcd/bootstrap"
+	"github.com/hquorum/hquorum/internal/etcd/embedded"
+	"github.com/hquorum/hquorum/internal/member/peers"
+	"github.com/hquorum/hquorum/internal/storage/fault"
+	"github.com/hquorum/hquorum/internal/zkserver/relay"
+)
+
+const (
+	// maxCallers exceeds the number of members in a quorum.
+	maxCallers = 8
+	// requestTimeout bounds a request on the peer port. Raft snapshots take the longest. etcd uses the same limit.
+	requestTimeout = 5 * time.Minute
+)
+
+// ServerConfig describes a peer port.
+type ServerConfig struct {
+	Member peers.Options
+	Place  peers.Place
+	TLS    transport.TLSInfo
+	// Greeting returns the server's current greeting.
+	Greeting func() *bootstrap.Greeting
+}
+
+// Server serves a member's peer port.
+type Server struct {
+	config  ServerConfig
+	port    *Port
+	members *relay.Members
+	http    *http.Server
+	serving sync.WaitGroup
+
+	etcd      atomic.Pointer[Etcd] // nil while etcd is not running
+	keyNeeded atomic.Bool          // see bootstrap.KeyNeeded
+
+	mu         sync.Mutex
+	callers    map[string]time.Time // by peer URL: when an etcd of another quorum last called this server
+	reachedBy  map[string]bool      // the addresses of all servers that have called
+	plainConns map[net.Conn]bool    // the connections without TLS
+}
+
+// Etcd answers all requests other than greetings while a member's etcd runs.
+type Etcd struct {
+	http.Handler
+	Quorum string
+}
+
+// NewServer opens the peer port.
+func NewServer(c ServerConfig) (_ *Server, err error) {
+	s := &Server{config: c, callers: map[string]time.Time{}, plainConns: map[net.Conn]bool{}}
+	s.reachedBy = map[string]bool{}
+	if s.members, err = s.relayMembers(); err != nil {
+		return nil, fmt.Errorf("%w: TLS between members: %w", fault.ErrCluster, err)
+	}
+	if s.port, err = Listen(c.Place.Listen.Host, relay.Protocol); err != nil {
+		return nil, listenError(c.Place.Listen.Host, err)
+	}
+	s.http = &http.Server{
+		Handler: s, ReadTimeout: requestTimeout, ErrorLog: log.New(io.Discard, "", 0), ConnState: s.track,
+	}
+	l, err := s.listenTLS()
+	if err != nil {
+		return nil, errors.Join(fmt.Errorf("%w: TLS between members: %w", fault.ErrCluster, err), s.Close())
+	}
+	s.serving.Go(func() { _ = s.http.Serve(l) })
+	s.serving.Go(func() { _ = s.http.Serve(s.port.Plain) })
+	return s, nil
+}
+
+// Attach passes requests on to e from now on. nil means that etcd no longer runs.
+func (s *Server) Attach(e *Etcd) { s.etcd.Store(e) }
+
+// Relay returns the listener for forwarded writes.
+func (s *Server) Relay() net.Listener {
+	return relay.Listener{Listener: s.port.Relay, Members: s.members}
+}
+
+// Tighten stops admitting what no member needs any more, going by a round of greetings.
+func (s *Server) Tighten(self *bootstrap.Greeting, others []bootstrap.Reply) {
+	s.keyNeeded.Store(bootstrap.KeyNeeded(self, others))
+	if !s.takesPlain() {
+		s.closePlain()
+	}
+}
+
+// ServeHTTP implements http.Handler.
+func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	switch e := s.etcd.Load(); {
+	case r.TLS == nil && !s.takesPlain():
+		http.Error(w, "this peer port requires TLS", http.StatusUpgradeRequired)
+	case r.URL.Path == GreetingPath:
+		s.noteReached(r.Header.Get(FromHeader))
+		_ = json.NewEncoder(w).Encode(s.config.Greeting()) // the caller may have gone
+	case e == nil:
+		s.noteCaller(r, "")
+		http.Error(w, "this member has not started its etcd yet", http.StatusServiceUnavailable)
+	default:
+		s.noteCaller(r, e.Quorum)
+		e.ServeHTTP(w, r)
+	}
+}
+
+func listenError(address string, err error) error {
+	switch {
+	case errors.Is(err, syscall.EADDRINUSE):
+		return fmt.Errorf("the peer address %s is in use; stop what listens there, or choose another", address)
+	case errors.Is(err, syscall.EADDRNOTAVAIL):
+		return fmt.Errorf("this machine does not have the peer address %s; check --name, or set --listen-peer", address)
+	}
+	return fmt.Errorf("listen for the other members: %w", err)
+}
+
+// noteCaller records a calling etcd whose cluster ID differs from quorum. Such a caller counts this server as a
+// member of another quorum.
+func (s *Server) noteCaller(r *http.Request, quorum string) {
+	url, theirs := embedded.Caller(r)
+	s.noteReached(url)
+	if url == "" || theirs == quorum {
+		return
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if _, known := s.callers[url]; known || len(s.callers) < maxCallers {
+		s.callers[url] = time.Now()
+	}
+}
+
+// noteReached records that the server at a peer URL can reach this one.
+func (s *Server) noteReached(url string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if url != "" && len(s.reachedBy) < maxCallers {
+		s.reachedBy[bootstrap.Address(url)] = true
+	}
+}
+
+// CalledBy reports whether the server at a peer URL has called since the port was opened.
+func (s *Server) CalledBy(url string) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.reachedBy[bootstrap.Address(url)]
+}
+
+// CallersSince returns the peer URLs that noteCaller has recorded since the given time, and forgets older ones.
+func (s *Server) CallersSince(since time.Time) []string {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	maps.DeleteFunc(s.callers, func(_ string, last time.Time) bool { return last.Before(since) })
+	return slices.Sorted(maps.Keys(s.callers))
+}
+
+// Close closes the port and its connections.
+func (s *Server) Close() error {
+	err := s.port.Close()
+	_ = s.http.Close() // its listeners are closed already
+	s.serving.Wait()
+	return err
+}
