@@ -94,7 +94,7 @@ bench.wide = $(MEASURE) ./bench/wide -run '^$$' -bench Wide -benchtime 1x
 bench.availability = TEST_SUITE=availability $(MEASURE) ./faults/availability -parallel 2 -compare \
   -run 'TestTroubles/$(CASES)'
 bench.disks = TEST_SUITE=availability $(MEASURE) ./faults/availability -compare -run 'TestSlowDisks/$(CASES)'
-bench.parts = go test ./shim/... ./internal/zkserver/... ./hbasemodel/... ./api ./internal/hbase/lookout ./internal/hbase/dashboard \
+bench.parts = go test ./shim/... ./internal/zkserver/... ./hbasemodel/... ./api ./internal/monitor ./internal/web/dashboard \
   -run '^$$' -bench . -benchmem
 NAME := one
 ifndef bench.$(NAME)

@@ -10,7 +10,7 @@ import (
 	"weak"
 
 	"github.com/hquorum/hquorum/election"
-	"github.com/hquorum/hquorum/internal/hbase/root"
+	"github.com/hquorum/hquorum/internal/hbase/znodepaths"
 	"github.com/hquorum/hquorum/liveness"
 	"github.com/hquorum/hquorum/quorum"
 )
@@ -107,7 +107,7 @@ func (q *Quorum) Draining(s *quorum.Session) liveness.Draining {
 // Watcher, for one goroutine, that begins with those that are there and needs no
 // Close. o.Parent is the Quorum's if it is empty.
 func (q *Quorum) Watch(o liveness.WatchOptions) *liveness.Watcher {
-	o.Parent = root.Parent(cmp.Or(o.Parent, q.o.Parent))
+	o.Parent = znodepaths.Parent(cmp.Or(o.Parent, q.o.Parent))
 	m, err := q.modelOf(o.Parent)
 	if err != nil {
 		q.o.Log.Error().Err(err).Msg("no region server can register under the parent to watch")

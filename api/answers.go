@@ -2,8 +2,8 @@ package api
 
 import (
 	"github.com/hquorum/hquorum/hbasemodel"
-	"github.com/hquorum/hquorum/internal/hbase/doctor"
-	"github.com/hquorum/hquorum/internal/hbase/lookout"
+	"github.com/hquorum/hquorum/internal/monitor"
+	"github.com/hquorum/hquorum/internal/monitor/doctor"
 )
 
 // State is the answer to /v1/state.
@@ -112,25 +112,25 @@ type Rules struct {
 // Sessions is the answer to /v1/sessions.
 type Sessions struct {
 	State hbasemodel.State `json:"state"`
-	*lookout.Sessions
+	*monitor.Sessions
 }
 
 // Watches is the answer to /v1/watches.
 type Watches struct {
 	State hbasemodel.State `json:"state"`
-	*lookout.Watches
+	*monitor.Watches
 }
 
 // Others is the answer to /v1/others.
 type Others struct {
 	State hbasemodel.State `json:"state"`
-	*lookout.Others
+	*monitor.Others
 }
 
 // Traffic is the answer to /v1/traffic.
 type Traffic struct {
 	State hbasemodel.State `json:"state"`
-	*lookout.Traffic
+	*monitor.Traffic
 }
 
 // Events is the answer to …/events where no stream is asked for.
@@ -152,19 +152,19 @@ type Missed struct {
 // History is the answer to /v1/history.
 type History struct {
 	State hbasemodel.State `json:"state"`
-	*lookout.History
+	*monitor.History
 }
 
 // Difference is the answer to /v1/diff.
 type Difference struct {
 	State hbasemodel.State `json:"state"`
-	*lookout.Difference
+	*monitor.Difference
 }
 
 // Incident is the answer to …/incident.
 type Incident struct {
 	State hbasemodel.State `json:"state"`
-	*lookout.Incident
+	*monitor.Incident
 }
 
 // Tree is the answer to /v1/tree.

@@ -8,19 +8,19 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel"
-	"github.com/hquorum/hquorum/internal/hbase/lookout"
-	"github.com/hquorum/hquorum/internal/hbase/traffic"
+	"github.com/hquorum/hquorum/internal/hbase/sourceapi"
 	"github.com/hquorum/hquorum/internal/memberstatus"
+	"github.com/hquorum/hquorum/internal/monitor"
 	front "github.com/hquorum/hquorum/lookout"
 )
 
 // sized is a lookout.Census that knows only how many members there are.
 type sized struct {
-	lookout.Census
+	monitor.Census
 	members int
 }
 
-func (sized) AddTraffic(*traffic.Traffic) {}
+func (sized) AddTraffic(*sourceapi.Traffic) {}
 
 func (s sized) Membership() *memberstatus.Membership {
 	return &memberstatus.Membership{Members: make([]memberstatus.Member, s.members)}
@@ -30,10 +30,10 @@ func (sized) MemberName(string) string { return "" }
 
 // threeProcesses returns the APIs of processes that started a minute apart, and a function that gives all an event.
 func threeProcesses(members int) (handlers []http.Handler, happen func(name string)) {
-	var all []*lookout.Lookout
+	var all []*monitor.Lookout
 	for i := range 3 {
 		now := func() time.Time { return time.Date(2026, 3, 1, 12, i, 0, 0, time.UTC) }
-		l := lookout.New(lookout.Options{Quorum: furnished(), Census: sized{members: members}, Now: now})
+		l := monitor.New(monitor.Options{Quorum: furnished(), Census: sized{members: members}, Now: now})
 		all, handlers = append(all, l), append(handlers, Handler((*front.Lookout)(l), Options{}))
 	}
 	return handlers, func(name string) {
@@ -73,9 +73,9 @@ func TestAnotherMemberRepeatsNoEvent(t *testing.T) {
 }
 
 func TestMembersThatStartTogetherKnowTheirOwnIDs(t *testing.T) {
-	start := func(name string, at time.Time) *lookout.Lookout {
+	start := func(name string, at time.Time) *monitor.Lookout {
 		now := func() time.Time { return at }
-		l := lookout.New(lookout.Options{Quorum: furnished(), Census: sized{members: 3}, Instance: name, Now: now})
+		l := monitor.New(monitor.Options{Quorum: furnished(), Census: sized{members: 3}, Instance: name, Now: now})
 		for range 100 {
 			l.Model().Report(hbasemodel.Event{Kind: hbasemodel.TableState, Cluster: "/hbase"})
 		}

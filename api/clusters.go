@@ -6,14 +6,14 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/hquorum/hquorum/hbasemodel"
-	"github.com/hquorum/hquorum/internal/hbase/doctor"
-	"github.com/hquorum/hquorum/internal/hbase/query"
+	"github.com/hquorum/hquorum/internal/monitor/doctor"
+	"github.com/hquorum/hquorum/internal/web/params"
 )
 
 // clusterPath is where a cluster's operations are.
 const clusterPath = "/v1/clusters/{cluster}"
 
-var _ huma.Resolver = (*query.ClusterInput)(nil)
+var _ huma.Resolver = (*params.ClusterInput)(nil)
 
 // ofCluster is a question about a cluster: a ClusterInput is in it.
 type ofCluster[I any] interface {
@@ -27,7 +27,7 @@ func (s *service) clusters(api huma.API) {
 		return &Clusters{State: s.l.State(), Rows: s.l.Model().Clusters()}, nil
 	})
 	get(api, clusterPath, tagCluster, "A cluster: is it up, who is master, where is hbase:meta, what is wrong",
-		func(_ context.Context, in *query.ClusterInput) (*Summary, error) {
+		func(_ context.Context, in *params.ClusterInput) (*Summary, error) {
 			now, err1 := s.l.Model().Snapshot(in.Parent())
 			wrong, err2 := s.l.Anomalies(in.Parent())
 			if err1 != nil || err2 != nil { // it is gone, perhaps since the first was asked

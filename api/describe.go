@@ -12,7 +12,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/hquorum/hquorum/hbasemodel"
-	"github.com/hquorum/hquorum/internal/hbase/doctor"
+	"github.com/hquorum/hquorum/internal/monitor/doctor"
 )
 
 // The tags group the operations in the description.
@@ -80,7 +80,7 @@ func schemaName(t reflect.Type, hint string) string {
 		t = t.Elem()
 	}
 	switch {
-	case strings.HasSuffix(t.PkgPath(), "/lookout"), slices.Contains(ofLookout, t):
+	case strings.HasSuffix(t.PkgPath(), "/monitor"), slices.Contains(ofLookout, t):
 		return "Lookout" + name
 	case strings.HasSuffix(t.PkgPath(), "/catalog"):
 		return "Catalog" + name

@@ -11,21 +11,21 @@ import (
 	"github.com/danielgtaylor/huma/v2/adapters/humago"
 
 	"github.com/hquorum/hquorum/hbasemodel"
-	"github.com/hquorum/hquorum/internal/hbase/query"
+	"github.com/hquorum/hquorum/internal/web/params"
 )
 
 const eventStream = "text/event-stream"
 
 // clusterEvents asks for the events of one cluster.
 type clusterEvents struct {
-	query.ClusterInput
-	query.EventsInput
+	params.ClusterInput
+	params.EventsInput
 }
 
 // events registers the events of all clusters and of each.
 func (s *service) events(api huma.API) {
 	register(api, "/v1/events", "What happened in all clusters",
-		func(_ context.Context, in *query.EventsInput) (*huma.StreamResponse, error) {
+		func(_ context.Context, in *params.EventsInput) (*huma.StreamResponse, error) {
 			return s.answer(api, in)
 		})
 	register(api, clusterPath+"/events", "What happened in a cluster", func(_ context.Context, in *clusterEvents) (*huma.StreamResponse, error) {
@@ -54,7 +54,7 @@ func register[I any](api huma.API, path, summary string, answer func(context.Con
 }
 
 // answer answers with events.
-func (s *service) answer(api huma.API, in *query.EventsInput) (*huma.StreamResponse, error) {
+func (s *service) answer(api huma.API, in *params.EventsInput) (*huma.StreamResponse, error) {
 	if strings.Contains(in.Accept, eventStream) {
 		return s.open(in)
 	}
@@ -69,7 +69,7 @@ func (s *service) answer(api huma.API, in *query.EventsInput) (*huma.StreamRespo
 }
 
 // collect fills in a list: what is behind an id, else the latest.
-func (s *service) collect(to *Events, in *query.EventsInput) {
+func (s *service) collect(to *Events, in *params.EventsInput) {
 	const batch = 512
 	to.Rows = []hbasemodel.Event{}
 	to.Last = number(in.After)
@@ -117,7 +117,7 @@ func number(digits string) uint64 {
 }
 
 // open answers with a stream, if there may be one more.
-func (s *service) open(in *query.EventsInput) (*huma.StreamResponse, error) {
+func (s *service) open(in *params.EventsInput) (*huma.StreamResponse, error) {
 	select {
 	case s.streams <- struct{}{}:
 	default:

@@ -17,7 +17,7 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
-	"github.com/hquorum/hquorum/internal/hbase/lookout"
+	"github.com/hquorum/hquorum/internal/monitor"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
 	front "github.com/hquorum/hquorum/lookout"
 )
@@ -89,7 +89,7 @@ func (r *reader) table() string {
 }
 
 // serveEvents serves q's clusters; tables are told in their order.
-func serveEvents(t *testing.T, q *sourcetest.Quorum, o Options) (base string, l *lookout.Lookout) {
+func serveEvents(t *testing.T, q *sourcetest.Quorum, o Options) (base string, l *monitor.Lookout) {
 	t.Helper()
 	l = told(q, "/hbase", "/a/b")
 	server := httptest.NewServer(Handler((*front.Lookout)(l), o))

@@ -8,8 +8,8 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 	"github.com/danielgtaylor/huma/v2/adapters/humago"
 
-	"github.com/hquorum/hquorum/internal/hbase/atlas"
-	"github.com/hquorum/hquorum/internal/hbase/lookout"
+	"github.com/hquorum/hquorum/internal/monitor"
+	"github.com/hquorum/hquorum/internal/monitor/regions"
 	front "github.com/hquorum/hquorum/lookout"
 )
 
@@ -27,16 +27,16 @@ type Options struct {
 
 // service is what the operations share.
 type service struct {
-	l       *lookout.Lookout
+	l       *monitor.Lookout
 	life    context.Context
-	streams chan struct{} // as full as there are streams
-	atlas   *atlas.Atlas  // nil: no look-ups
+	streams chan struct{}  // as full as there are streams
+	atlas   *regions.Atlas // nil: no look-ups
 }
 
 // Handler serves /v1 from a lookout. It has no login, and hides what ACLs protect. Behind a login of your own, pass
 // from.Unrestricted(). From now on, the lookout checks HBase's servers.
 func Handler(from *front.Lookout, o Options) http.Handler {
-	l := (*lookout.Lookout)(from).Public()
+	l := (*monitor.Lookout)(from).Public()
 	s := &service{l: l, life: o.Context, streams: make(chan struct{}, cmp.Or(max(o.Streams, 0), 256))}
 	s.atlas = l.Atlas()
 	l.WantVerdict()

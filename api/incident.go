@@ -8,13 +8,13 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/hquorum/hquorum/hbasemodel"
-	"github.com/hquorum/hquorum/internal/hbase/lookout"
-	"github.com/hquorum/hquorum/internal/hbase/query"
+	"github.com/hquorum/hquorum/internal/monitor"
+	"github.com/hquorum/hquorum/internal/web/params"
 )
 
 // someIncident holds the parameters of …/incident.
 type someIncident struct {
-	query.ClusterInput
+	params.ClusterInput
 	Since time.Time `query:"since" doc:"the start, at most 8 days before the end; default: one hour before"`
 }
 
@@ -27,7 +27,7 @@ func (s *service) incident(api huma.API) {
 		if err := s.before("since", in.Since); err != nil {
 			return nil, err
 		}
-		if s.l.Now().Sub(in.Since) > lookout.LongestIncident {
+		if s.l.Now().Sub(in.Since) > monitor.LongestIncident {
 			return nil, huma.Error422UnprocessableEntity(
 				"an incident covers 8 days at most: give an earlier end (at) or a later start (since)")
 		}

@@ -10,8 +10,8 @@ import (
 	"github.com/hquorum/hquorum/catalog"
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
-	"github.com/hquorum/hquorum/internal/hbase/atlas"
-	"github.com/hquorum/hquorum/internal/hbase/query"
+	"github.com/hquorum/hquorum/internal/monitor/regions"
+	"github.com/hquorum/hquorum/internal/web/params"
 	"github.com/hquorum/hquorum/locate"
 )
 
@@ -19,15 +19,15 @@ import (
 type Located struct {
 	State hbasemodel.State `json:"state"`
 	// Region is where the row is, as far as hbase:meta and the quorum know.
-	Region atlas.Place `json:"region"`
+	Region regions.Place `json:"region"`
 }
 
 // Regions is the answer to …/tables/{table}/regions.
 type Regions struct {
 	State hbasemodel.State `json:"state"`
 	// Next is to be asked for as from, nil where there are no more.
-	Next *payload.Bytes `json:"next,omitempty" doc:"ask for the next page with from=this; missing on the last"`
-	Rows []atlas.Place  `json:"rows" doc:"in the order of their rows"`
+	Next *payload.Bytes  `json:"next,omitempty" doc:"ask for the next page with from=this; missing on the last"`
+	Rows []regions.Place `json:"rows" doc:"in the order of their rows"`
 }
 
 // Schema is the answer to …/schema/{table}.
@@ -46,7 +46,7 @@ type Schemas struct {
 
 // someRow asks where a row is.
 type someRow struct {
-	query.ClusterInput
+	params.ClusterInput
 	Table string `query:"table" required:"true" maxLength:"1024" doc:"the table; with its namespace before a colon unless that is default" example:"orders"`
 	Row   string `query:"row" maxLength:"131068" doc:"the row's key; bytes that are not text, and backslashes, as \\xNN" example:"user\\x00\\x01"`
 	Fresh bool   `query:"fresh" doc:"ask hbase:meta, and bypass the cache"`
@@ -54,14 +54,14 @@ type someRow struct {
 
 // someRegions asks for regions of a table.
 type someRegions struct {
-	query.TableInput
+	params.TableInput
 	From  string `query:"from" maxLength:"131068" doc:"only regions that start at or after this row: next of the previous page; \\xNN as for rows"`
 	Limit int    `query:"limit" default:"1000" minimum:"1" maximum:"10000" doc:"the maximum number of rows"`
 }
 
 // someSchemas asks what tables look like.
 type someSchemas struct {
-	query.ClusterInput
+	params.ClusterInput
 	Prefix string `query:"prefix" doc:"only names with this prefix"`
 	After  string `query:"after" doc:"only names after this one: next of the previous page"`
 	Limit  int    `query:"limit" default:"100" minimum:"1" maximum:"1000" doc:"the maximum number of tables"`
@@ -110,7 +110,7 @@ func (s *service) lookups(api huma.API) {
 		return &Schemas{State: s.l.State(), Total: page.Total, Next: page.Next, Rows: full(page.Rows)}, nil
 	})
 	lookup(s, api, "/schema/{table}", "The schema of a table, from the active master",
-		func(ctx context.Context, in *query.TableInput) (*Schema, error) {
+		func(ctx context.Context, in *params.TableInput) (*Schema, error) {
 			table, _, err := where(in.Table, "path.table", "", "")
 			if err != nil {
 				return nil, err
@@ -136,7 +136,7 @@ func where(name, nameAt, text, textAt string) (table payload.TableName, row payl
 // astray turns an error of a look-up into a problem, which says what is unreachable and
 // what to check.
 func (s *service) astray(parent string, err error) error {
-	f := atlas.Explain(err)
+	f := regions.Explain(err)
 	var details []error
 	if f.What != "" {
 		d := &huma.ErrorDetail{Location: "unreachable", Message: f.What}
@@ -150,13 +150,13 @@ func (s *service) astray(parent string, err error) error {
 	}
 	status := 503
 	switch f.Kind {
-	case atlas.NoCluster:
+	case regions.NoCluster:
 		return s.unknown(parent)
-	case atlas.NoTable:
+	case regions.NoTable:
 		status = 404
-	case atlas.Protected:
+	case regions.Protected:
 		status = 403
-	case atlas.BadQuestion:
+	case regions.BadQuestion:
 		status = 400
 	}
 	problem := huma.NewError(status, err.Error(), details...)

@@ -4,18 +4,18 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/hquorum/hquorum/internal/hbase/query"
+	"github.com/hquorum/hquorum/internal/web/params"
 )
 
 // cut keeps the first rows of a list.
-func cut[R any](l *List[R], want query.LimitInput) {
+func cut[R any](l *List[R], want params.LimitInput) {
 	if want.Limit > 0 && len(l.Rows) > want.Limit {
 		l.Rows = l.Rows[:want.Limit]
 	}
 }
 
 // only keeps the rows of a list that fit, nil for all, and that are wanted.
-func only[R any](l *List[R], want query.PageInput, name func(*R) string, fits func(*R) bool) {
+func only[R any](l *List[R], want params.PageInput, name func(*R) string, fits func(*R) bool) {
 	if fits != nil || want.Prefix != "" {
 		rows := []*R{} // those of the list are the model's
 		for _, r := range l.Rows {

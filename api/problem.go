@@ -10,7 +10,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/hquorum/hquorum/hbasemodel"
-	"github.com/hquorum/hquorum/internal/hbase/lookout"
+	"github.com/hquorum/hquorum/internal/monitor"
 )
 
 // Refuse answers with a problem where no operation is in charge.
@@ -29,7 +29,7 @@ func asked(err error) error {
 	switch {
 	case err == nil:
 		return nil
-	case errors.Is(err, lookout.ErrAway): // first, because its cause may match the others
+	case errors.Is(err, monitor.ErrAway): // first, because its cause may match the others
 		return later(err.Error())
 	case errors.Is(err, hbasemodel.ErrBadPath):
 		return huma.Error400BadRequest(err.Error())

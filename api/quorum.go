@@ -10,10 +10,10 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/hquorum/hquorum/hbasemodel"
-	"github.com/hquorum/hquorum/internal/hbase/chronicle"
-	"github.com/hquorum/hquorum/internal/hbase/doctor"
-	"github.com/hquorum/hquorum/internal/hbase/incident"
-	"github.com/hquorum/hquorum/internal/hbase/lookout"
+	"github.com/hquorum/hquorum/internal/hbase/sourceapi"
+	"github.com/hquorum/hquorum/internal/monitor"
+	"github.com/hquorum/hquorum/internal/monitor/doctor"
+	"github.com/hquorum/hquorum/internal/monitor/incident"
 )
 
 // state registers the quorum's routes that are answered from memory.
@@ -25,7 +25,7 @@ func (s *service) state(api huma.API) {
 		return &Rules{Rows: doctor.AllRules()}, nil
 	})
 	get(api, "/v1/members", tagQuorum, "The quorum's own servers, and their problems",
-		func(context.Context, *struct{}) (*lookout.Members, error) {
+		func(context.Context, *struct{}) (*monitor.Members, error) {
 			members := s.l.Members()
 			if members == nil {
 				return nil, huma.Error404NotFound("only a running hquorum knows its members, and only in the present")
@@ -103,7 +103,7 @@ func (s *service) questions(api asking) {
 		others, err := s.l.Others(ctx)
 		return &Others{s.l.State(), others}, err
 	})
-	askQuorum(api, "/v1/znode", tagZnodes, "A znode, decoded; secrets are not shown", func(ctx context.Context, in *atPath) (*lookout.Znode, error) {
+	askQuorum(api, "/v1/znode", tagZnodes, "A znode, decoded; secrets are not shown", func(ctx context.Context, in *atPath) (*monitor.Znode, error) {
 		return s.l.Znode(ctx, in.Path)
 	})
 	get(api, "/v1/history", tagZnodes, "What was changed at a znode, or below it", func(ctx context.Context, in *someHistory) (*History, error) {
@@ -113,7 +113,7 @@ func (s *service) questions(api asking) {
 		if err := s.before("since", in.Since.Add(-maxClockSkew)); err != nil {
 			return nil, err
 		}
-		h, err := s.l.History(ctx, chronicle.Changed{Path: in.Path, Below: in.Below, Since: in.Since}, in.Limit)
+		h, err := s.l.History(ctx, sourceapi.Changed{Path: in.Path, Below: in.Below, Since: in.Since}, in.Limit)
 		return &History{s.l.State(), h}, asked(err)
 	})
 	get(api, "/v1/diff", tagQuorum, "What has changed since a given time", func(ctx context.Context, in *someDifference) (*Difference, error) {
@@ -128,7 +128,7 @@ func (s *service) questions(api asking) {
 	})
 	askQuorum(api, "/v1/tree", tagZnodes, "A znode and what is below it", func(ctx context.Context, in *someTree) (*Tree, error) {
 		t := &Tree{State: s.l.State(), Rows: []Branch{}}
-		return t, walk(ctx, lookout.Znodes(s.l), t, in, in.Path, 0)
+		return t, walk(ctx, monitor.Znodes(s.l), t, in, in.Path, 0)
 	})
 }
 
@@ -172,7 +172,7 @@ type someTree struct {
 
 // walk adds the znode at a path and its descendants. It skips a descendant that has just been deleted, and lists only
 // the path of one that may not be read.
-func walk(ctx context.Context, read lookout.ZnodeFunc, t *Tree, in *someTree, at string, depth int) error {
+func walk(ctx context.Context, read monitor.ZnodeFunc, t *Tree, in *someTree, at string, depth int) error {
 	if len(t.Rows) == in.Limit {
 		t.Cut = true
 		return nil
@@ -200,7 +200,7 @@ func walk(ctx context.Context, read lookout.ZnodeFunc, t *Tree, in *someTree, at
 	return nil
 }
 
-func branch(z *lookout.Znode, depth int) Branch {
+func branch(z *monitor.Znode, depth int) Branch {
 	b := Branch{
 		Path: z.Path, Depth: depth, Children: len(z.Children), Bytes: z.Stat.DataLength, Session: z.Stat.EphemeralOwner,
 	}

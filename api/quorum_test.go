@@ -5,7 +5,7 @@ import (
 	"net/http"
 	"testing"
 
-	"github.com/hquorum/hquorum/internal/hbase/lookout"
+	"github.com/hquorum/hquorum/internal/monitor"
 	"github.com/hquorum/hquorum/internal/testkit/apitest"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
 )
@@ -21,8 +21,8 @@ var (
 )
 
 // told knows a quorum without following it: nothing happens but what the test does.
-func told(q *sourcetest.Quorum, parents ...string) *lookout.Lookout {
-	l := lookout.New(lookout.Options{Quorum: q, Parents: parents, Events: 64})
+func told(q *sourcetest.Quorum, parents ...string) *monitor.Lookout {
+	l := monitor.New(monitor.Options{Quorum: q, Parents: parents, Events: 64})
 	q.Tell(l.Model())
 	return l
 }

@@ -6,10 +6,10 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel"
-	"github.com/hquorum/hquorum/internal/hbase/condition"
-	"github.com/hquorum/hquorum/internal/hbase/doctor"
-	"github.com/hquorum/hquorum/internal/hbase/incident"
-	"github.com/hquorum/hquorum/internal/hbase/lookout"
+	"github.com/hquorum/hquorum/internal/monitor"
+	"github.com/hquorum/hquorum/internal/monitor/doctor"
+	"github.com/hquorum/hquorum/internal/monitor/incident"
+	"github.com/hquorum/hquorum/internal/monitor/serverstate"
 )
 
 // maxStatusDepartures is how many departures, and how many losses, a ClusterStatus has at most.
@@ -19,7 +19,7 @@ const maxStatusDepartures = 5
 type Status struct {
 	State    State            `json:"state"`
 	About    *About           `json:"about,omitempty" doc:"missing while the quorum is unreachable"`
-	Members  *lookout.Members `json:"members,omitempty" doc:"missing for a ZooKeeper, and in the past"`
+	Members  *monitor.Members `json:"members,omitempty" doc:"missing for a ZooKeeper, and in the past"`
 	Clusters []ClusterStatus  `json:"clusters" doc:"without jobs, if there is an HBase"`
 
 	AbsentMembers []string `json:"absentMembers,omitempty" doc:"on an external etcd: down, and no longer listed"`
@@ -64,7 +64,7 @@ func (s *service) status(api asking) {
 		switch about, err := s.l.About(ctx); {
 		case err == nil:
 			answer.About = &About{answer.State.State, about}
-		case !errors.Is(err, lookout.ErrAway):
+		case !errors.Is(err, monitor.ErrAway):
 			return nil, err
 		}
 		var sessions []*hbasemodel.Session
@@ -114,7 +114,7 @@ func (s *service) clusterStatus(parent string, sessions []*hbasemodel.Session) (
 	if at := c.Verdict.Confirmed; !at.IsZero() {
 		c.ConfirmedAgoMs = max(s.l.Now().Sub(at).Milliseconds(), 1)
 	}
-	for name, trouble := range condition.MasterTroubles(now, sessions) {
+	for name, trouble := range serverstate.MasterTroubles(now, sessions) {
 		c.MasterTroubles[name] = string(trouble)
 	}
 	c.Procedures = now.MasterProcedures()

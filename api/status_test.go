@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/hquorum/hquorum/internal/hbase/lookout"
+	"github.com/hquorum/hquorum/internal/monitor"
 	front "github.com/hquorum/hquorum/lookout"
 )
 
@@ -13,7 +13,7 @@ func TestStatus(t *testing.T) {
 	l := watched(t, q)
 	h := Handler((*front.Lookout)(l), Options{})
 	all := read[Status](t, h, "/v1/status")
-	if all.State.Phase != lookout.Watching || all.About == nil || all.About.Kind != "hquorum" || len(all.Clusters) != 1 {
+	if all.State.Phase != monitor.Watching || all.About == nil || all.About.Kind != "hquorum" || len(all.Clusters) != 1 {
 		t.Fatalf("%+v", all)
 	}
 	c := all.Clusters[0]
@@ -23,8 +23,8 @@ func TestStatus(t *testing.T) {
 	}
 
 	q.Go(errGone)
-	reach(t, l, func() bool { return l.State().Phase == lookout.Gone })
-	if all := read[Status](t, h, "/v1/status"); all.State.Phase != lookout.Gone || all.About != nil || len(all.Clusters) != 1 {
+	reach(t, l, func() bool { return l.State().Phase == monitor.Gone })
+	if all := read[Status](t, h, "/v1/status"); all.State.Phase != monitor.Gone || all.About != nil || len(all.Clusters) != 1 {
 		t.Errorf("while the quorum is away: %+v", all)
 	}
 }

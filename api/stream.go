@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel"
-	"github.com/hquorum/hquorum/internal/hbase/query"
+	"github.com/hquorum/hquorum/internal/web/params"
 )
 
 // heartbeat is the longest silence of a stream: what is between a client and us
@@ -19,7 +19,7 @@ const heartbeat = 15 * time.Second
 
 // stream sends the events behind the id from that are wanted, until the client is
 // gone or slow, or the server's life ends.
-func (s *service) stream(ctx context.Context, w http.ResponseWriter, from uint64, in *query.EventsInput) {
+func (s *service) stream(ctx context.Context, w http.ResponseWriter, from uint64, in *params.EventsInput) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	defer context.AfterFunc(s.life, cancel)()
@@ -65,7 +65,7 @@ type frames struct {
 func (f *frames) place(id uint64) { fmt.Fprintf(&f.b, "id: %d\n\n", id) }
 
 // batch writes what is wanted of a batch that follows the event with the id from.
-func (f *frames) batch(b hbasemodel.Batch, from uint64, in *query.EventsInput) {
+func (f *frames) batch(b hbasemodel.Batch, from uint64, in *params.EventsInput) {
 	if b.Missed {
 		if len(b.Events) > 0 {
 			fmt.Fprintf(&f.b, "id: %d\n", b.Events[0].ID-1)

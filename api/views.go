@@ -9,7 +9,7 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/base/textfmt"
-	"github.com/hquorum/hquorum/internal/hbase/query"
+	"github.com/hquorum/hquorum/internal/web/params"
 )
 
 // view registers a view of a cluster. Whatever the model answers an error to is a
@@ -26,7 +26,7 @@ func view[I any, P ofCluster[I], V, A any](s *service, api huma.API, name, summa
 
 // plain registers a view that is not cut.
 func plain[V, A any](s *service, api huma.API, name, summary string, read func(*hbasemodel.Model, string) (*V, error), answer func(*V) *A) {
-	view(s, api, name, summary, read, func(_ *query.ClusterInput, v *V) *A { return answer(v) })
+	view(s, api, name, summary, read, func(_ *params.ClusterInput, v *V) *A { return answer(v) })
 }
 
 // rows registers a view that is nothing but rows.
@@ -67,7 +67,7 @@ func (s *service) views(api huma.API) {
 		return &Sizes{s.l.State(), v}
 	})
 	get(api, clusterPath+"/anomalies", tagCluster, "What is wrong, the worst first, and what to do",
-		func(_ context.Context, in *query.ClusterInput) (*Anomalies, error) {
+		func(_ context.Context, in *params.ClusterInput) (*Anomalies, error) {
 			a, err := s.l.Anomalies(in.Parent())
 			if err != nil {
 				return nil, s.unknown(in.Parent())
@@ -91,15 +91,15 @@ func (s *service) masters(api huma.API) {
 
 // someServers asks for region servers.
 type someServers struct {
-	query.ClusterInput
-	query.PageInput
+	params.ClusterInput
+	params.PageInput
 	Draining string `query:"draining" enum:"true,false" doc:"only those that drain, or that do not"`
 }
 
 // someDead asks for those that left.
 type someDead struct {
-	query.ClusterInput
-	query.LimitInput
+	params.ClusterInput
+	params.LimitInput
 	Role  hbasemodel.Role `query:"role" enum:"master,backup-master,region-server" doc:"only these"`
 	Since time.Time       `query:"since" doc:"only those that left from then on"`
 }
@@ -132,7 +132,7 @@ func (s *service) servers(api huma.API) {
 				l.Keeping = s.whyNoDepartures(ctx, v.Keeping)
 			}
 			if in.Role != "" || !in.Since.IsZero() {
-				only(l, query.PageInput{}, func(r *hbasemodel.Leaver) string { return r.Name },
+				only(l, params.PageInput{}, func(r *hbasemodel.Leaver) string { return r.Name },
 					func(r *hbasemodel.Leaver) bool {
 						return (in.Role == "" || r.Role == in.Role) && !r.Left.Before(in.Since)
 					})
@@ -157,8 +157,8 @@ func (s *service) whyNoDepartures(ctx context.Context, none hbasemodel.Keeping) 
 
 // someTables asks for tables.
 type someTables struct {
-	query.ClusterInput
-	query.PageInput
+	params.ClusterInput
+	params.PageInput
 	State string `query:"state" enum:"ENABLED,DISABLED,DISABLING,ENABLING" doc:"only those in this state"`
 }
 

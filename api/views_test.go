@@ -11,7 +11,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/hquorum/hquorum/hbasemodel"
-	"github.com/hquorum/hquorum/internal/hbase/lookout"
+	"github.com/hquorum/hquorum/internal/monitor"
 	front "github.com/hquorum/hquorum/lookout"
 )
 
@@ -98,7 +98,7 @@ func TestSessions(t *testing.T) {
 func TestSummary(t *testing.T) {
 	h := Handler((*front.Lookout)(watched(t, furnished(), "/hbase", "/a/b")), Options{})
 	s := read[Summary](t, h, "/v1/clusters/hbase")
-	if s.Cluster.Parent != "/hbase" || s.Master.Server != active || len(s.Meta) != 2 || s.State.Phase != lookout.Watching {
+	if s.Cluster.Parent != "/hbase" || s.Master.Server != active || len(s.Meta) != 2 || s.State.Phase != monitor.Watching {
 		t.Errorf("%+v", s)
 	}
 	if s := read[Summary](t, h, "/v1/clusters/a%2Fb"); s.Cluster.Parent != "/a/b" || s.Master != nil {
@@ -111,7 +111,7 @@ func TestSummary(t *testing.T) {
 
 func TestZnodes(t *testing.T) {
 	h := Handler((*front.Lookout)(watched(t, furnished())), Options{})
-	z := read[lookout.Znode](t, h, "/v1/znode?path=/hbase/master")
+	z := read[monitor.Znode](t, h, "/v1/znode?path=/hbase/master")
 	if z.Decoded == nil || !strings.Contains(z.Decoded.Summary, "m1") {
 		t.Errorf("%+v", z)
 	}
@@ -221,7 +221,7 @@ func TestQuorumGone(t *testing.T) {
 	l := watched(t, q, "/hbase")
 	h := Handler((*front.Lookout)(l), Options{})
 	q.Go(errors.New("it hung up"))
-	reach(t, l, func() bool { return l.State().Phase == lookout.Gone })
+	reach(t, l, func() bool { return l.State().Phase == monitor.Gone })
 
 	for _, target := range []string{"/v1/about", "/v1/sessions", "/v1/watches", "/v1/traffic", "/v1/znode?path=/hbase", "/v1/tree"} {
 		checkProblem(t, h, target, http.StatusServiceUnavailable, "it hung up")
@@ -231,22 +231,22 @@ func TestQuorumGone(t *testing.T) {
 	}
 	for _, target := range []string{"", "/master", "/tables", "/switches", "/replication", "/anomalies"} {
 		a := read[struct{ State hbasemodel.State }](t, h, "/v1/clusters/hbase"+target)
-		if a.State.Phase != lookout.Gone || a.State.Problem != "it hung up" {
+		if a.State.Phase != monitor.Gone || a.State.Problem != "it hung up" {
 			t.Errorf("%s: %+v", target, a.State)
 		}
 	}
-	if s := read[State](t, h, "/v1/state"); s.Phase != lookout.Gone || s.Observed == nil || s.Observed.Zxid != q.Zxid() {
+	if s := read[State](t, h, "/v1/state"); s.Phase != monitor.Gone || s.Observed == nil || s.Observed.Zxid != q.Zxid() {
 		t.Errorf("%+v", s)
 	}
 }
 
 // Before anything was seen nobody can say that a cluster does not exist.
 func TestNothingSeenYet(t *testing.T) {
-	l := lookout.New(lookout.Options{Quorum: newQuorum()})
+	l := monitor.New(monitor.Options{Quorum: newQuorum()})
 	h := Handler((*front.Lookout)(l), Options{})
 	checkProblem(t, h, "/v1/clusters/hbase", http.StatusServiceUnavailable, "the quorum has not been read yet")
 	checkProblem(t, h, "/v1/clusters/hbase/tables", http.StatusServiceUnavailable, "the quorum has not been read yet")
-	if s := read[State](t, h, "/v1/state"); s.Phase != lookout.Starting || s.Observed != nil {
+	if s := read[State](t, h, "/v1/state"); s.Phase != monitor.Starting || s.Observed != nil {
 		t.Errorf("%+v", s)
 	}
 	if c := read[Clusters](t, h, "/v1/clusters"); c.Rows == nil || len(c.Rows) != 0 {
@@ -260,7 +260,7 @@ func TestNotTold(t *testing.T) {
 	q.Conceal(errSilent)
 	h := Handler((*front.Lookout)(watched(t, q)), Options{})
 	for _, target := range []string{"/v1/sessions", "/v1/watches", "/v1/traffic"} {
-		if a := read[lookout.Telling](t, h, target); a.Told || !strings.Contains(a.Reason, "whitelist") {
+		if a := read[monitor.Telling](t, h, target); a.Told || !strings.Contains(a.Reason, "whitelist") {
 			t.Errorf("%s: %+v", target, a)
 		}
 	}

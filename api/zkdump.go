@@ -18,7 +18,7 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/internal/base/supervisor"
-	"github.com/hquorum/hquorum/internal/hbase/query"
+	"github.com/hquorum/hquorum/internal/web/params"
 )
 
 // text is an answer that is not JSON.
@@ -34,7 +34,7 @@ func (s *service) zkdump(api huma.API) {
 	op.Responses = map[string]*huma.Response{"200": {Description: "OK", Content: map[string]*huma.MediaType{
 		"text/plain": {Schema: &huma.Schema{Type: huma.TypeString}},
 	}}}
-	huma.Register(api, op, func(ctx context.Context, in *query.ClusterInput) (*text, error) {
+	huma.Register(api, op, func(ctx context.Context, in *params.ClusterInput) (*text, error) {
 		ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 		defer cancel()
 		snapshot, err := s.l.Model().Snapshot(in.Parent())

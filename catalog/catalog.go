@@ -15,8 +15,8 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/hbaserpc"
 	"github.com/hquorum/hquorum/internal/base/supervisor"
-	"github.com/hquorum/hquorum/internal/hbase/lookup"
-	"github.com/hquorum/hquorum/internal/hbase/root"
+	"github.com/hquorum/hquorum/internal/hbase/znodepaths"
+	"github.com/hquorum/hquorum/internal/hbaseclient"
 	"github.com/hquorum/hquorum/locate"
 )
 
@@ -42,15 +42,15 @@ type Options struct {
 // Catalog asks the active master of a cluster. Make it with New.
 type Catalog struct {
 	o       Options
-	quorum  *lookup.Quorum
+	quorum  *hbaseclient.Quorum
 	silence hbaserpc.Silence // of the master
 }
 
 // New makes a Catalog.
 func New(o Options) *Catalog {
-	o.Parent = root.Parent(o.Parent)
+	o.Parent = znodepaths.Parent(o.Parent)
 	o.Timeout = cmp.Or(o.Timeout, defaultTimeout)
-	return &Catalog{o: o, quorum: lookup.New(o.Model, o.Away)}
+	return &Catalog{o: o, quorum: hbaseclient.NewQuorum(o.Model, o.Away)}
 }
 
 // Table describes a table. The error matches locate.ErrNoTable where there is none.
@@ -172,7 +172,7 @@ func (c *Catalog) ask(ctx context.Context, method string, in, out hbaserpc.Messa
 		if err != nil {
 			return err
 		}
-		err = lookup.Ask(&c.silence, master, time.Now, func() error {
+		err = hbaseclient.Ask(&c.silence, master, time.Now, func() error {
 			_, err := c.o.RPC.Call(ctx, master.Address(), hbaserpc.MasterService, method, in, nil, out)
 			return err
 		})

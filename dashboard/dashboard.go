@@ -14,8 +14,8 @@ import (
 
 	"github.com/rs/zerolog"
 
-	pages "github.com/hquorum/hquorum/internal/hbase/dashboard"
-	engine "github.com/hquorum/hquorum/internal/hbase/lookout"
+	"github.com/hquorum/hquorum/internal/monitor"
+	"github.com/hquorum/hquorum/internal/web/dashboard"
 	"github.com/hquorum/hquorum/lookout"
 )
 
@@ -28,6 +28,6 @@ type Options struct {
 // Handler returns the dashboard of l. It has no login, and hides what ACLs protect. Behind a login of your own, pass
 // l.Unrestricted(). From now on, l checks HBase's servers.
 func Handler(l *lookout.Lookout, o Options) http.Handler {
-	(*engine.Lookout)(l).WantVerdict()
-	return pages.Handler((*engine.Lookout)(l), pages.Options{Log: o.Log})
+	(*monitor.Lookout)(l).WantVerdict()
+	return dashboard.Handler((*monitor.Lookout)(l), dashboard.Options{Log: o.Log})
 }

@@ -22,8 +22,7 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel/zksource"
 	"github.com/hquorum/hquorum/hbaserpc"
 	"github.com/hquorum/hquorum/hbasetest"
-	"github.com/hquorum/hquorum/internal/hbase/inquiry"
-	engine "github.com/hquorum/hquorum/internal/hbase/lookout"
+	"github.com/hquorum/hquorum/internal/monitor"
 	"github.com/hquorum/hquorum/internal/testkit/apitest"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
 	"github.com/hquorum/hquorum/lookout"
@@ -86,7 +85,7 @@ func TestRegionsAreShownWhileTheLookoutRuns(t *testing.T) {
 func TestChecksKnowWhereServersConnectFrom(t *testing.T) {
 	l := lookout.New(lookout.Options{Quorum: startHBase(t)})
 	run(t, l)
-	got := inquiry.Options{}.Origins(t.Context(), (*engine.Lookout)(l))
+	got := monitor.HBaseOptions{}.Origins(t.Context(), (*monitor.Lookout)(l))
 	if len(got) < 3 {
 		t.Errorf("got the addresses %v; want those of the master and both region servers", got)
 	}

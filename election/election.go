@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/hbase/stayout"
+	"github.com/hquorum/hquorum/internal/hbase/detect"
 )
 
 // Election is a candidate for the office of a cluster's active master.
@@ -84,7 +84,7 @@ func (e *Election) campaign(ctx context.Context) (*Term, error) {
 	}
 	c := &candidacy{Options: e.o, queue: e.o.queue(), data: e.o.data(), unnamed: e.parent == ""}
 	var t *Term
-	hbase, stopWatching, err := stayout.Watch(ctx, e.o.Client, e.parent)
+	hbase, stopWatching, err := detect.Watch(ctx, e.o.Client, e.parent)
 	if err == nil {
 		var withdraw context.CancelCauseFunc
 		ctx, withdraw = context.WithCancelCause(ctx)

@@ -3,7 +3,7 @@ package election
 import (
 	"errors"
 
-	"github.com/hquorum/hquorum/internal/hbase/stayout"
+	"github.com/hquorum/hquorum/internal/hbase/detect"
 )
 
 // The reasons why a term ends, as errors.Is finds them in Term.Reason.
@@ -19,7 +19,7 @@ var (
 	ErrDoubt = errors.New("the quorum is unreachable")
 	// ErrHBase means that Options.Parent is empty, and that HBase's Java servers use "/hbase", or have used it.
 	// Campaign returns it, too.
-	ErrHBase = stayout.ErrHBase
+	ErrHBase = detect.ErrHBase
 )
 
 // The other errors, as errors.Is finds them.

@@ -11,8 +11,8 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/hquorum/hquorum/hbasemodel/payload"
-	"github.com/hquorum/hquorum/internal/hbase/root"
-	"github.com/hquorum/hquorum/internal/hbase/salt"
+	"github.com/hquorum/hquorum/internal/hbase/znodepaths"
+	"github.com/hquorum/hquorum/internal/hbase/znodes"
 	"github.com/hquorum/hquorum/internal/storage/record"
 	"github.com/hquorum/hquorum/shim/store/etcd"
 	"github.com/hquorum/hquorum/shim/znode"
@@ -60,7 +60,7 @@ const (
 )
 
 func (o Options) withDefaults() (Options, error) {
-	o.Parent = root.Parent(o.Parent)
+	o.Parent = znodepaths.Parent(o.Parent)
 	if o.Prefix == "" {
 		o.Prefix = defaultPrefix
 	}
@@ -104,5 +104,5 @@ func (o Options) officeKey(epoch int64) string {
 // from another's.
 func (o Options) data() []byte {
 	body := payload.Master{Server: o.Server, InfoPort: o.InfoPort}.AppendBody(nil)
-	return payload.SealSalted("master:"+strconv.Itoa(int(o.Server.Port)), body, salt.OfCandidate())
+	return payload.SealSalted("master:"+strconv.Itoa(int(o.Server.Port)), body, znodes.CandidateSalt())
 }

@@ -7,7 +7,7 @@ import (
 
 	"github.com/go-zookeeper/zk"
 
-	"github.com/hquorum/hquorum/internal/hbase/root"
+	"github.com/hquorum/hquorum/internal/hbase/znodepaths"
 	"github.com/hquorum/hquorum/internal/zkclient"
 )
 
@@ -53,12 +53,12 @@ func (c *candidacy) mayReplace(ctx context.Context, s zkclient.Observation) (boo
 		return true, nil
 	case c.WaitForPredecessor:
 		return false, nil
-	case c.Parent == root.Parent("") && !c.unnamed:
+	case c.Parent == znodepaths.Parent("") && !c.unnamed:
 		return true, nil
 	}
 	cluster, err := c.has(ctx, "hbaseid")
 	if !cluster && err == nil && c.unnamed {
-		return c.has(ctx, root.RegionServers)
+		return c.has(ctx, znodepaths.RegionServers)
 	}
 	return cluster, err
 }

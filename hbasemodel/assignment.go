@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel/payload"
-	"github.com/hquorum/hquorum/internal/hbase/inventory"
+	"github.com/hquorum/hquorum/internal/hbase/znodes"
 )
 
 // Transition is a region on its way between servers: one of
@@ -20,7 +20,7 @@ type Transition struct {
 }
 
 func (c *cluster) transition(n *node) *Transition {
-	t := as[inventory.RegionTransition](n)
+	t := as[znodes.RegionTransition](n)
 	return &Transition{Region: n.name, Event: t.Event, Server: t.Server, Since: n.origin.Mtime, Origin: n.origin}
 }
 
@@ -39,7 +39,7 @@ type TableLock struct {
 }
 
 func (c *cluster) tableLock(n *node) *TableLock {
-	l := as[inventory.TableLock](n)
+	l := as[znodes.TableLock](n)
 	return &TableLock{
 		Table: base(above(n.rel)), Name: n.name, Owner: l.Owner, Shared: l.Shared, Purpose: l.Purpose,
 		Since: n.origin.Ctime, Session: n.origin.Session, Origin: n.origin,

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/hbase/inventory"
+	"github.com/hquorum/hquorum/internal/hbase/znodes"
 )
 
 // maxFullZnodes is the number of a cluster's znodes from which further backlog of replication is held in brief. The
@@ -21,7 +21,7 @@ type briefNode struct {
 // isBacklog reports whether n is a file that waits for replication, and fits into a briefNode.
 func (n *node) isBacklog() bool {
 	o := &n.origin
-	return (n.kind == inventory.KindQueueWAL || n.kind == inventory.KindHFileRef) &&
+	return (n.kind == znodes.KindQueueWAL || n.kind == znodes.KindHFileRef) &&
 		o.Length == 0 && o.Version == 0 && o.Session == 0 && !o.Hidden
 }
 

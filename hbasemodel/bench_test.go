@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/hquorum/hquorum/hbasemodel/payload"
-	"github.com/hquorum/hquorum/internal/hbase/inventory"
+	"github.com/hquorum/hquorum/internal/hbase/znodes"
 )
 
 const (
@@ -28,7 +28,7 @@ func large(b *testing.B) *quorum {
 		q.write("/hbase/rs/"+s.String(), info("2.5.13"), int64(i+2))
 		for w := range 3 {
 			q.write(fmt.Sprintf("/hbase/replication/rs/%s/1/%s.%d", s, s.Escaped(), 1000+w),
-				inventory.Position{Position: 1}, 0)
+				znodes.Position{Position: 1}, 0)
 		}
 	}
 	for i := range largeTables {
@@ -61,7 +61,7 @@ var changes = []struct {
 	},
 	{
 		"position", "/hbase/replication/rs/" + largeServer(77).String() + "/1/" + largeServer(77).Escaped() + ".1000",
-		inventory.Position{Position: 100}, inventory.Position{Position: 101},
+		znodes.Position{Position: 100}, znodes.Position{Position: 101},
 		func(m *Model) any { v, _ := m.Replication("/hbase"); return v },
 	},
 	{

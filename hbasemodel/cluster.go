@@ -4,7 +4,7 @@ import (
 	"strings"
 
 	"github.com/hquorum/hquorum/hbasemodel/payload"
-	"github.com/hquorum/hquorum/internal/hbase/inventory"
+	"github.com/hquorum/hquorum/internal/hbase/znodes"
 )
 
 // cluster holds the znodes below one parent that are HBase's, and what the views
@@ -21,15 +21,15 @@ type cluster struct {
 	nodes    map[string]*node     // by path below the parent
 	backlog  map[string]briefNode // the same for those beyond maxFullZnodes
 	children paths[string]        // of those whose rows list them, by path
-	counts   map[inventory.Kind]int
+	counts   map[znodes.Kind]int
 	serving  map[payload.ServerName]int // znodes of region servers that live
 	versions map[string]int             // of region servers
 	owned    paths[SessionID]           // that give their owner a role
 	listings map[string]listing         // by path
 	accesses map[Access]int
-	hidden   map[string]int         // by the entry of Cluster.Hidden
-	closed   map[inventory.Kind]int // znodes that a client without a login may not read
-	largest  largest                // the zero value: to be looked for anew
+	hidden   map[string]int      // by the entry of Cluster.Hidden
+	closed   map[znodes.Kind]int // znodes that a client without a login may not read
+	largest  largest             // the zero value: to be looked for anew
 
 	backups     *rowCache[Master]
 	servers     *rowCache[RegionServer]
@@ -49,7 +49,7 @@ type cluster struct {
 	locks       *rowCache[TableLock]
 	recovering  *rowCache[RecoveringRegion]
 	// byKind are those that have a row for each znode of a kind.
-	byKind map[inventory.Kind]interface{ invalidate(rel string) }
+	byKind map[znodes.Kind]interface{ invalidate(rel string) }
 
 	history *history
 	ending  ending // set by Model.shown
@@ -63,55 +63,55 @@ func newCluster(parent string, chosen bool) *cluster {
 	c := &cluster{
 		parent: parent, chosen: chosen,
 		nodes: map[string]*node{}, backlog: map[string]briefNode{}, children: paths[string]{},
-		counts: map[inventory.Kind]int{}, serving: map[payload.ServerName]int{}, versions: map[string]int{},
+		counts: map[znodes.Kind]int{}, serving: map[payload.ServerName]int{}, versions: map[string]int{},
 		owned: paths[SessionID]{}, listings: map[string]listing{}, accesses: map[Access]int{},
-		hidden: map[string]int{}, closed: map[inventory.Kind]int{},
-		history: newHistory(), byKind: map[inventory.Kind]interface{ invalidate(rel string) }{},
+		hidden: map[string]int{}, closed: map[znodes.Kind]int{},
+		history: newHistory(), byKind: map[znodes.Kind]interface{ invalidate(rel string) }{},
 	}
-	c.backups = znodeRows(c, inventory.KindBackupMaster, support{}, c.backup)
-	c.servers = znodeRows(c, inventory.KindRegionServer, support{absent: "no region server is up"}, c.regionServer)
-	c.draining = znodeRows(c, inventory.KindDraining, support{absent: "no region server is draining"}, c.drainingServer)
-	c.metas = znodeRows(c, inventory.KindMeta, support{absent: "hbase:meta has no location yet"}, c.metaLocation)
+	c.backups = znodeRows(c, znodes.KindBackupMaster, support{}, c.backup)
+	c.servers = znodeRows(c, znodes.KindRegionServer, support{absent: "no region server is up"}, c.regionServer)
+	c.draining = znodeRows(c, znodes.KindDraining, support{absent: "no region server is draining"}, c.drainingServer)
+	c.metas = znodeRows(c, znodes.KindMeta, support{absent: "hbase:meta has no location yet"}, c.metaLocation)
 	c.metas.order = replicaOrder
-	c.tables = znodeRows(c, inventory.KindTable, support{
+	c.tables = znodeRows(c, znodes.KindTable, support{
 		until: release{3, 0}, after: "table states are only in hbase:meta",
 		absent: "the quorum has no table states",
 	}, c.table)
-	c.namespaces = znodeRows(c, inventory.KindNamespace, support{
+	c.namespaces = znodeRows(c, znodes.KindNamespace, support{
 		until: release{3, 0}, after: "namespaces are in hbase:meta",
 		absent: "the quorum has no namespaces",
 	}, c.namespace)
-	c.peers = znodeRows(c, inventory.KindPeer, support{
+	c.peers = znodeRows(c, znodes.KindPeer, support{
 		absent: "there are no peers, or they are kept in files (hbase.replication.peer.storage.impl, since 2.6)",
 	}, c.peer)
-	c.queues = znodeRows(c, inventory.KindQueue, support{
+	c.queues = znodeRows(c, znodes.KindQueue, support{
 		until: release{3, 0}, after: "queues are in the table hbase:replication",
 		absent: "no server has a queue",
 	}, c.queue)
-	c.splits = znodeRows(c, inventory.KindSplitTask, support{
+	c.splits = znodeRows(c, znodes.KindSplitTask, support{
 		until:  release{2, 4},
 		after:  "the master's procedures split WALs, unless hbase.split.wal.zk.coordinated is set",
 		absent: "no WAL is waiting to be split",
 	}, c.splitTask)
-	c.byKind[inventory.KindSplitRescan] = c.splits
+	c.byKind[znodes.KindSplitRescan] = c.splits
 	c.procedures = newRowCache(c, support{
 		until: release{2, 6}, after: "snapshots and flushes are procedures of the master",
-		absent: "no snapshot or flush is in progress", homes: homes[inventory.KindProcedure],
+		absent: "no snapshot or flush is in progress", homes: homes[znodes.KindProcedure],
 	}, c.procedure)
-	c.maintenance = znodeRows(c, inventory.KindMaintenance, support{absent: "no maintenance tool is running"},
+	c.maintenance = znodeRows(c, znodes.KindMaintenance, support{absent: "no maintenance tool is running"},
 		c.maintaining)
-	c.acl = znodeRows(c, inventory.KindACL, support{absent: "the AccessController is not in use"}, c.accessEntry)
-	c.tokens = znodeRows(c, inventory.KindTokenKey, support{absent: "no tokens are in use"}, c.tokenKey)
-	c.groups = znodeRows(c, inventory.KindRSGroup, support{absent: "RSGroups are not in use"}, c.group)
-	c.transitions = znodeRows(c, inventory.KindTransition, support{
+	c.acl = znodeRows(c, znodes.KindACL, support{absent: "the AccessController is not in use"}, c.accessEntry)
+	c.tokens = znodeRows(c, znodes.KindTokenKey, support{absent: "no tokens are in use"}, c.tokenKey)
+	c.groups = znodeRows(c, znodes.KindRSGroup, support{absent: "RSGroups are not in use"}, c.group)
+	c.transitions = znodeRows(c, znodes.KindTransition, support{
 		until: release{2, 0}, after: "regions are assigned by procedures of the master, which knows those in transition",
 		absent: "no region is in transition",
 	}, c.transition)
-	c.locks = znodeRows(c, inventory.KindTableLock, support{
+	c.locks = znodeRows(c, znodes.KindTableLock, support{
 		until: release{2, 0}, after: "tables are locked by procedures of the master",
 		absent: "no table is locked",
 	}, c.tableLock)
-	c.recovering = znodeRows(c, inventory.KindRecovering, support{
+	c.recovering = znodeRows(c, znodes.KindRecovering, support{
 		until: release{2, 0}, after: "edits are replayed when a region opens, from files that split WALs leave",
 		absent: "no edits are replayed (hbase.master.distributed.log.replay)",
 	}, c.recoveringRegion)
@@ -173,15 +173,15 @@ func (c *cluster) index(n *node, by int) {
 		c.owned.update(n.origin.Session, n.rel, by)
 	}
 	switch n.kind {
-	case inventory.KindRegionServer:
+	case znodes.KindRegionServer:
 		if n.server != (payload.ServerName{}) {
 			count(c.serving, n.server, by)
 		}
 		if v := as[payload.RegionServerInfo](n).Version; v != nil {
 			count(c.versions, v.Version, by)
 		}
-	case inventory.KindQueue, inventory.KindQueueWAL, inventory.KindProcedureMember, inventory.KindProcedureReady,
-		inventory.KindRecoveringStore:
+	case znodes.KindQueue, znodes.KindQueueWAL, znodes.KindProcedureMember, znodes.KindProcedureReady,
+		znodes.KindRecoveringStore:
 		c.children.update(above(n.rel), n.rel, by)
 	}
 }
@@ -216,35 +216,35 @@ func (c *cluster) invalidate(n *node, exists bool) {
 		own.invalidate(n.rel)
 	}
 	switch n.kind {
-	case inventory.KindMaster:
+	case znodes.KindMaster:
 		c.backups.invalidateAll()
 		c.splits.invalidateAll()
-	case inventory.KindBackupMaster:
+	case znodes.KindBackupMaster:
 		c.splits.invalidateAll()
-	case inventory.KindRegionServer:
+	case znodes.KindRegionServer:
 		if exists {
 			c.draining.invalidate("draining/" + n.name)
 			c.metas.invalidateAll()
 			c.splits.invalidateAll()
 			c.invalidateQueues("replication/rs/" + n.name)
 		}
-	case inventory.KindDraining:
+	case znodes.KindDraining:
 		c.servers.invalidate("rs/" + n.name)
-	case inventory.KindMeta:
+	case znodes.KindMeta:
 		c.servers.invalidate("rs/" + as[payload.MetaRegionServer](n).Server.String())
-	case inventory.KindRecoveringStore:
+	case znodes.KindRecoveringStore:
 		c.recovering.invalidate(above(n.rel))
-	case inventory.KindPeer:
+	case znodes.KindPeer:
 		if exists {
 			c.queues.invalidateAll()
 		}
-	case inventory.KindPeerState, inventory.KindPeerTables, inventory.KindPeerSync:
+	case znodes.KindPeerState, znodes.KindPeerTables, znodes.KindPeerSync:
 		c.peers.invalidate(above(n.rel))
-	case inventory.KindHFileRef:
+	case znodes.KindHFileRef:
 		c.peers.invalidate("replication/peers/" + base(above(n.rel)))
-	case inventory.KindReplicationLock:
+	case znodes.KindReplicationLock:
 		c.invalidateQueues(above(n.rel))
-	case inventory.KindQueueWAL:
+	case znodes.KindQueueWAL:
 		c.queues.invalidate(above(n.rel))
 	default:
 		c.invalidateProcedure(n.rel)

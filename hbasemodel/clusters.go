@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel/payload"
-	"github.com/hquorum/hquorum/internal/hbase/inventory"
+	"github.com/hquorum/hquorum/internal/hbase/znodes"
 )
 
 // Flavour is a line of HBase's versions, which differ in what they keep in
@@ -145,24 +145,24 @@ func (c *cluster) view(o Observed) *Cluster {
 // (ZKWatcher.createBaseZNodes).
 func (c *cluster) isClientCopy() bool {
 	master := c.nodes["master"]
-	copied := master != nil && master.origin.Session == 0 || master == nil && c.counts[inventory.KindMeta] > 0
+	copied := master != nil && master.origin.Session == 0 || master == nil && c.counts[znodes.KindMeta] > 0
 	return copied && c.nodes["rs"] == nil && c.nodes["backup-masters"] == nil && c.nodes["running"] == nil
 }
 
 func (c *cluster) kinds() Counts {
 	return Counts{
-		ActiveMasters: c.counts[inventory.KindMaster],
-		BackupMasters: c.counts[inventory.KindBackupMaster],
-		RegionServers: c.counts[inventory.KindRegionServer],
-		Draining:      c.counts[inventory.KindDraining],
-		MetaReplicas:  c.counts[inventory.KindMeta],
-		Tables:        c.counts[inventory.KindTable],
-		Namespaces:    c.counts[inventory.KindNamespace],
-		Peers:         c.counts[inventory.KindPeer],
-		Queues:        c.counts[inventory.KindQueue],
-		QueueWALs:     c.counts[inventory.KindQueueWAL],
-		SplitTasks:    c.counts[inventory.KindSplitTask],
-		Znodes:        len(c.nodes) + len(c.backlog) - c.counts[inventory.KindUnknown],
+		ActiveMasters: c.counts[znodes.KindMaster],
+		BackupMasters: c.counts[znodes.KindBackupMaster],
+		RegionServers: c.counts[znodes.KindRegionServer],
+		Draining:      c.counts[znodes.KindDraining],
+		MetaReplicas:  c.counts[znodes.KindMeta],
+		Tables:        c.counts[znodes.KindTable],
+		Namespaces:    c.counts[znodes.KindNamespace],
+		Peers:         c.counts[znodes.KindPeer],
+		Queues:        c.counts[znodes.KindQueue],
+		QueueWALs:     c.counts[znodes.KindQueueWAL],
+		SplitTasks:    c.counts[znodes.KindSplitTask],
+		Znodes:        len(c.nodes) + len(c.backlog) - c.counts[znodes.KindUnknown],
 	}
 }
 

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/hbase/inventory"
+	"github.com/hquorum/hquorum/internal/hbase/znodes"
 )
 
 // found gives the events of a cluster that came to be: that, and what it holds.
@@ -73,7 +73,7 @@ func (b *eventBuilder) differences(before, now map[string]*node) {
 // say: one that was made anew is no other, unless another master made it.
 func (b *eventBuilder) same(old, now *node) bool {
 	if b.states && old.kind == now.kind {
-		return now.kind != inventory.KindMaster || masterServer(old) == masterServer(now)
+		return now.kind != znodes.KindMaster || masterServer(old) == masterServer(now)
 	}
 	return old.origin.Czxid == now.origin.Czxid
 }

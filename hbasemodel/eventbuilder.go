@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel/payload"
-	"github.com/hquorum/hquorum/internal/hbase/inventory"
+	"github.com/hquorum/hquorum/internal/hbase/znodes"
 )
 
 // eventBuilder turns changes of znodes into events.
@@ -32,7 +32,7 @@ func (b *eventBuilder) change(old, now *node) {
 			return
 		}
 	}
-	if now != nil && now.kind != inventory.KindUnknown && now.origin.Err != nil &&
+	if now != nil && now.kind != znodes.KindUnknown && now.origin.Err != nil &&
 		(old == nil || old.origin.Err == nil) && !unwritten(now) {
 		b.add(Event{Kind: ZnodeBroken, Name: now.origin.Path, New: now.origin.Problem}, old, now)
 	}
@@ -70,8 +70,8 @@ func (b *eventBuilder) add(e Event, old, now *node) {
 // matters, and otherwise those of its last write.
 func dated(old, now *node) (time.Time, int64) {
 	switch now.kind {
-	case inventory.KindTable, inventory.KindSwitch, inventory.KindPeerState, inventory.KindMeta,
-		inventory.KindClusterID:
+	case znodes.KindTable, znodes.KindSwitch, znodes.KindPeerState, znodes.KindMeta,
+		znodes.KindClusterID:
 	default:
 		if old == nil {
 			return now.origin.Ctime, now.origin.Czxid
@@ -84,46 +84,46 @@ func dated(old, now *node) (time.Time, int64) {
 func (b *eventBuilder) event(old, now *node) Event {
 	n := cmp.Or(now, old)
 	switch n.kind {
-	case inventory.KindMaster:
+	case znodes.KindMaster:
 		return b.master(old, now)
-	case inventory.KindRegionServer:
+	case znodes.KindRegionServer:
 		return b.regionServer(old, now)
-	case inventory.KindBackupMaster:
+	case znodes.KindBackupMaster:
 		if now == nil {
 			return b.departure(Event{Kind: BackupLeft}, old)
 		}
 		return existence(old, now, BackupJoined, "", Event{Server: masterServer(now)})
-	case inventory.KindMeta:
+	case znodes.KindMeta:
 		return b.meta(old, now)
-	case inventory.KindClusterID:
+	case znodes.KindClusterID:
 		return b.clusterID(now)
-	case inventory.KindDraining:
+	case znodes.KindDraining:
 		return existence(old, now, DrainStart, DrainStop, Event{Server: n.server})
-	case inventory.KindRunning:
+	case znodes.KindRunning:
 		return existence(old, now, ClusterUp, ClusterDown, Event{})
-	case inventory.KindNamespace:
+	case znodes.KindNamespace:
 		return existence(old, now, NamespaceAdded, NamespaceRemoved, Event{Name: n.name})
-	case inventory.KindMaintenance:
+	case znodes.KindMaintenance:
 		return existence(old, now, MaintenanceStart, MaintenanceStop, Event{Name: n.name})
-	case inventory.KindPeer:
+	case znodes.KindPeer:
 		return existence(old, now, PeerAdded, PeerRemoved, Event{Name: n.name})
-	case inventory.KindProcedure:
+	case znodes.KindProcedure:
 		return existence(old, now, ProcedureStarted, ProcedureEnded, Event{Name: procedureName(n)})
-	case inventory.KindProcedureAbort:
+	case znodes.KindProcedureAbort:
 		if aborts(now) && !aborts(old) {
 			return Event{Kind: ProcedureAborted, Name: procedureName(n),
-				New: as[inventory.ForeignException](n).Summary()}
+				New: as[znodes.ForeignException](n).Summary()}
 		}
-	case inventory.KindTable:
+	case znodes.KindTable:
 		return value(old, now, Event{Kind: TableState, Name: n.name})
-	case inventory.KindSwitch:
+	case znodes.KindSwitch:
 		return value(old, now, Event{Kind: SwitchFlip, Name: n.name})
-	case inventory.KindPeerState:
+	case znodes.KindPeerState:
 		if now != nil { // else the peer is gone, which is an event already
 			return value(old, now, Event{Kind: PeerState, Name: base(above(n.rel))})
 		}
-	case inventory.KindQueue:
-		if id, err := inventory.ParseQueue(n.name); old == nil && err == nil && len(id.Dead) > 0 {
+	case znodes.KindQueue:
+		if id, err := znodes.ParseQueue(n.name); old == nil && err == nil && len(id.Dead) > 0 {
 			owner, _ := payload.ParseServerName(base(above(n.rel))) // zero if it is not a server name
 			return Event{Kind: QueueClaimed, Server: owner, Name: n.name, Old: id.Dead[len(id.Dead)-1].String(), New: n.name}
 		}
@@ -193,7 +193,7 @@ func (b *eventBuilder) regionServer(old, now *node) Event {
 	}
 	e := existence(old, now, RegionServerOnline, "", Event{Server: now.server, Name: now.name})
 	if old == nil && now.server != (payload.ServerName{}) {
-		if before, ok := b.cluster.history.restarted(now.server, b.cluster.counts[inventory.KindRegionServer]); ok {
+		if before, ok := b.cluster.history.restarted(now.server, b.cluster.counts[znodes.KindRegionServer]); ok {
 			e.Kind, e.Old, e.New = RegionServerRestarted, before.String(), now.server.String()
 		}
 	}

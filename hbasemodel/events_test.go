@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel/payload"
-	"github.com/hquorum/hquorum/internal/hbase/inventory"
+	"github.com/hquorum/hquorum/internal/hbase/znodes"
 )
 
 var (
@@ -137,8 +137,8 @@ func TestEvents(t *testing.T) {
 		}, []string{"namespace-added /hbase ns", "namespace-removed /hbase ns"}},
 		{"a peer, and a queue that is claimed", func(q *quorum) {
 			q.put(p+"/replication/peers/1", []byte("zk:2181:/hbase"))
-			q.write(p+"/replication/peers/1/peer-state", inventory.ReplicationState{State: payload.PeerEnabled}, 0)
-			q.write(p+"/replication/peers/1/peer-state", inventory.ReplicationState{State: payload.PeerDisabled}, 0)
+			q.write(p+"/replication/peers/1/peer-state", znodes.ReplicationState{State: payload.PeerEnabled}, 0)
+			q.write(p+"/replication/peers/1/peer-state", znodes.ReplicationState{State: payload.PeerDisabled}, 0)
 			q.put(p+"/replication/rs/"+b1.String()+"/1", []byte{})
 			q.put(p+"/replication/rs/"+b1.String()+"/1-"+a1.String(), []byte{})
 			q.deleteAll(p + "/replication/peers/1")
@@ -147,9 +147,9 @@ func TestEvents(t *testing.T) {
 			"queue-claimed /hbase b,16020,500 1-a,16020,300 a,16020,300>1-a,16020,300", "peer-removed /hbase 1",
 		}},
 		{"switches", func(q *quorum) {
-			q.write(p+"/balancer", inventory.Switch{On: false}, 0)
-			q.write(p+"/balancer", inventory.Switch{On: true}, 0)
-			q.write(p+"/switch/split", inventory.Switch{On: false}, 0)
+			q.write(p+"/balancer", znodes.Switch{On: false}, 0)
+			q.write(p+"/balancer", znodes.Switch{On: true}, 0)
+			q.write(p+"/switch/split", znodes.Switch{On: false}, 0)
 			q.delete(p + "/balancer")
 		}, []string{
 			"switch-flip /hbase balancer >off", "switch-flip /hbase balancer off>on",

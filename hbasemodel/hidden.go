@@ -6,34 +6,34 @@ import (
 	"strings"
 
 	"github.com/hquorum/hquorum/internal/base/textfmt"
-	"github.com/hquorum/hquorum/internal/hbase/inventory"
+	"github.com/hquorum/hquorum/internal/hbase/znodes"
 )
 
 // homes are the znodes that the rows of each kind are read from, or from whose descendants.
-var homes = map[inventory.Kind][]string{
-	inventory.KindRegionServer: {"rs"},
-	inventory.KindBackupMaster: {"backup-masters"},
-	inventory.KindDraining:     {"draining"},
-	inventory.KindMeta:         {"meta-region-server"},
-	inventory.KindTable:        {"table"},
-	inventory.KindNamespace:    {"namespace"},
-	inventory.KindPeer:         {"replication/peers"},
-	inventory.KindQueue:        {"replication/rs"},
-	inventory.KindSplitTask:    {"splitWAL"},
-	inventory.KindProcedure:    slices.Sorted(maps.Keys(procedureKinds)),
-	inventory.KindMaintenance:  {"master-maintenance"},
-	inventory.KindACL:          {"acl"},
-	inventory.KindTokenKey:     {"tokenauth/keys"},
-	inventory.KindRSGroup:      {"rsgroup"},
-	inventory.KindTransition:   {"region-in-transition"},
-	inventory.KindTableLock:    {"table-lock"},
-	inventory.KindRecovering:   {"recovering-regions"},
+var homes = map[znodes.Kind][]string{
+	znodes.KindRegionServer: {"rs"},
+	znodes.KindBackupMaster: {"backup-masters"},
+	znodes.KindDraining:     {"draining"},
+	znodes.KindMeta:         {"meta-region-server"},
+	znodes.KindTable:        {"table"},
+	znodes.KindNamespace:    {"namespace"},
+	znodes.KindPeer:         {"replication/peers"},
+	znodes.KindQueue:        {"replication/rs"},
+	znodes.KindSplitTask:    {"splitWAL"},
+	znodes.KindProcedure:    slices.Sorted(maps.Keys(procedureKinds)),
+	znodes.KindMaintenance:  {"master-maintenance"},
+	znodes.KindACL:          {"acl"},
+	znodes.KindTokenKey:     {"tokenauth/keys"},
+	znodes.KindRSGroup:      {"rsgroup"},
+	znodes.KindTransition:   {"region-in-transition"},
+	znodes.KindTableLock:    {"table-lock"},
+	znodes.KindRecovering:   {"recovering-regions"},
 }
 
 // byName reports whether the name of a znode is enough for its row.
 func (n *node) byName() bool {
-	return n.kind == inventory.KindRegionServer || n.kind == inventory.KindBackupMaster ||
-		n.kind == inventory.KindDraining
+	return n.kind == znodes.KindRegionServer || n.kind == znodes.KindBackupMaster ||
+		n.kind == znodes.KindDraining
 }
 
 // hiddenAs returns the entry of Cluster.Hidden for a znode.

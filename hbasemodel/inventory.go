@@ -4,7 +4,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/hquorum/hquorum/internal/hbase/inventory"
+	"github.com/hquorum/hquorum/internal/hbase/znodes"
 )
 
 // Inventory holds what a master has reported about the state that its HBase version keeps outside the quorum. The views
@@ -120,7 +120,7 @@ func (c *cluster) queueRows(o Observed) *View[Queue] {
 
 // peerRows prefers znodes to the inventory, because they are always up to date.
 func (c *cluster) peerRows(o Observed) *View[Peer] {
-	if c.counts[inventory.KindPeer] > 0 {
+	if c.counts[znodes.KindPeer] > 0 {
 		return c.peers.view(o)
 	}
 	return viewOf(c.peers, c.history.inventory.Peers, "peers", o)
@@ -138,24 +138,24 @@ func (c *cluster) countInventory(n Counts) Counts {
 	flavour, _ := c.flavour()
 	version3 := known && low.major >= 3 || !known && flavour == FlavourUnknown && c.nodes["hbaseid"] != nil &&
 		n.Tables == 0
-	settle := func(count *int, kind inventory.Kind, reported bool, rows int, elsewhere bool) (unknown bool) {
+	settle := func(count *int, kind znodes.Kind, reported bool, rows int, elsewhere bool) (unknown bool) {
 		if reported {
 			*count = rows
 		}
 		return (elsewhere || c.hides(homes[kind]...)) && !reported
 	}
-	n.TablesUnknown = settle(&n.Tables, inventory.KindTable, told.Tables != nil, len(told.Tables), version3)
-	n.NamespacesUnknown = settle(&n.Namespaces, inventory.KindNamespace,
+	n.TablesUnknown = settle(&n.Tables, znodes.KindTable, told.Tables != nil, len(told.Tables), version3)
+	n.NamespacesUnknown = settle(&n.Namespaces, znodes.KindNamespace,
 		told.Namespaces != nil, len(told.Namespaces), version3)
-	n.QueuesUnknown = settle(&n.Queues, inventory.KindQueue,
+	n.QueuesUnknown = settle(&n.Queues, znodes.KindQueue,
 		told.Queues != nil, n.Queues+len(told.Queues), version3)
 	for _, q := range told.Queues {
 		n.QueueWALs += q.Size()
 	}
-	n.BackupMastersUnknown = c.hides(homes[inventory.KindBackupMaster]...)
+	n.BackupMastersUnknown = c.hides(homes[znodes.KindBackupMaster]...)
 	if n.Peers == 0 {
 		inFiles := version3 || known && !low.before(release{2, 6}) || !known && n.Queues > 0
-		n.PeersUnknown = settle(&n.Peers, inventory.KindPeer, told.Peers != nil, len(told.Peers), inFiles)
+		n.PeersUnknown = settle(&n.Peers, znodes.KindPeer, told.Peers != nil, len(told.Peers), inFiles)
 	}
 	return n
 }

@@ -3,7 +3,7 @@ package hbasemodel
 import (
 	"slices"
 
-	"github.com/hquorum/hquorum/internal/hbase/root"
+	"github.com/hquorum/hquorum/internal/hbase/znodepaths"
 )
 
 // WithoutJobs returns the clusters that a user means who names none. A job that elects a leader or registers workers
@@ -24,7 +24,7 @@ func (c *Cluster) rank() int {
 	switch {
 	case c.HasHBase() || c.Java && !isConsumer(c.IDOrigin, c.Counts) || c.Unplanned:
 		return 0
-	case c.Parent == root.Parent(""):
+	case c.Parent == znodepaths.Parent(""):
 		return 1
 	}
 	return 2

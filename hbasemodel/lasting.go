@@ -3,13 +3,13 @@ package hbasemodel
 import (
 	"slices"
 
-	"github.com/hquorum/hquorum/internal/hbase/inventory"
+	"github.com/hquorum/hquorum/internal/hbase/znodes"
 )
 
 // lasting reports whether the views show how long znodes of a kind have had their current value.
-func lasting(kind inventory.Kind) bool {
+func lasting(kind znodes.Kind) bool {
 	switch kind {
-	case inventory.KindMeta, inventory.KindTable:
+	case znodes.KindMeta, znodes.KindTable:
 		return true
 	}
 	return false

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel/payload"
-	"github.com/hquorum/hquorum/internal/hbase/inventory"
+	"github.com/hquorum/hquorum/internal/hbase/znodes"
 )
 
 // Leaver is a master, backup master or region server whose znode is gone. A backup master that became active does not
@@ -54,8 +54,8 @@ func (c *cluster) departures(o Observed) *View[Leaver] {
 
 // roleAt returns the role of the server that owns the znode at a path, or "" if it is not a server's znode.
 func roleAt(rel string) Role {
-	switch kind := inventory.KindAt(rel); kind {
-	case inventory.KindMaster, inventory.KindBackupMaster, inventory.KindRegionServer:
+	switch kind := znodes.KindAt(rel); kind {
+	case znodes.KindMaster, znodes.KindBackupMaster, znodes.KindRegionServer:
 		return roles[kind].role
 	}
 	return ""
@@ -114,7 +114,7 @@ func (c *cluster) left(n *node, at time.Time) *Leaver {
 	}
 	delete(h.expected, n.rel)
 	d.Czxid = cmp.Or(d.Czxid, n.origin.Czxid)
-	drained := n.kind == inventory.KindRegionServer && c.nodes["draining/"+n.name] != nil
+	drained := n.kind == znodes.KindRegionServer && c.nodes["draining/"+n.name] != nil
 	row := c.leaver(n.rel, d, Leaver{Server: masterServer(n), Drained: drained, origin: n.origin})
 	h.put(row)
 	return row
@@ -124,7 +124,7 @@ func (c *cluster) left(n *node, at time.Time) *Leaver {
 func (c *cluster) causeOf(n *node) Cause {
 	master := c.nodes["master"]
 	switch {
-	case n.kind == inventory.KindBackupMaster && master != nil && masterServer(master) == masterServer(n):
+	case n.kind == znodes.KindBackupMaster && master != nil && masterServer(master) == masterServer(n):
 		return CauseWithdrawn
 	case n.origin.Session == 0 && !n.anonymous(): // a persistent znode can only be deleted
 		return CauseDeleted

@@ -3,7 +3,7 @@ package hbasemodel
 import (
 	"time"
 
-	"github.com/hquorum/hquorum/internal/hbase/inventory"
+	"github.com/hquorum/hquorum/internal/hbase/znodes"
 )
 
 // Maintenance is a tool that holds the balancer, the normalizer and the janitor
@@ -30,7 +30,7 @@ type Group struct {
 }
 
 func (c *cluster) group(n *node) *Group {
-	g := as[inventory.RSGroup](n)
+	g := as[znodes.RSGroup](n)
 	row := &Group{Name: n.name, Origin: n.origin}
 	for _, s := range g.Servers {
 		row.Servers = append(row.Servers, s.Address())

@@ -9,7 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/hbase/inventory"
+	"github.com/hquorum/hquorum/internal/hbase/znodes"
 )
 
 // ErrNoCluster: no HBase cluster is known under that parent.
@@ -127,7 +127,7 @@ func (m *Model) locate(path string, told bool) (parent, rel string, ok bool) {
 			return parent, rel, true
 		}
 	}
-	if told && inventory.KindAt(rel) == inventory.KindUnknown { // parents come first, so a subtree begins here
+	if told && znodes.KindAt(rel) == znodes.KindUnknown { // parents come first, so a subtree begins here
 		return path, "", parent != "/zookeeper"
 	}
 	return parent, rel, parent != "/zookeeper"

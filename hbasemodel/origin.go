@@ -5,8 +5,7 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel/payload"
-	"github.com/hquorum/hquorum/internal/hbase/inventory"
-	"github.com/hquorum/hquorum/internal/hbase/salt"
+	"github.com/hquorum/hquorum/internal/hbase/znodes"
 )
 
 // SessionID is the id of a session with the quorum, 0 for none.
@@ -49,7 +48,7 @@ type node struct {
 	origin  Origin
 	rel     string // the path below the cluster's parent
 	name    string // the last element of it
-	kind    inventory.Kind
+	kind    znodes.Kind
 	server  payload.ServerName // of znodes that are named after one
 	message payload.Message
 	access  Access
@@ -64,9 +63,9 @@ type node struct {
 // newNode reads a znode. One that is not HBase's has KindUnknown: it counts for
 // sizes and access.
 func newNode(rel string, z Znode) *node {
-	v := inventory.Decode(rel, z.Data)
+	v := znodes.Decode(rel, z.Data)
 	if rel == "root-region-server" { // of versions before 1.0
-		v.Kind, v.Message = inventory.KindUnknown, nil
+		v.Kind, v.Message = znodes.KindUnknown, nil
 	}
 	n := &node{rel: rel, name: v.Name, kind: v.Kind, message: v.Message, access: accessOf(z.ACL)}
 	n.origin = Origin{
@@ -78,19 +77,19 @@ func newNode(rel string, z Znode) *node {
 		n.origin.Ctime, n.origin.Mtime = time.Time{}, time.Time{}
 	}
 	n.since = n.origin.Mtime
-	n.candidate = (n.kind == inventory.KindMaster || n.kind == inventory.KindBackupMaster) && salt.IsCandidate(z.Data)
+	n.candidate = (n.kind == znodes.KindMaster || n.kind == znodes.KindBackupMaster) && znodes.IsCandidate(z.Data)
 	if z.Hidden {
 		n.message = nil
 	} else {
 		n.fail(v.Err)
 	}
 	switch n.kind {
-	case inventory.KindRegionServer, inventory.KindBackupMaster, inventory.KindDraining, inventory.KindReplicator,
-		inventory.KindRecoveringStore:
+	case znodes.KindRegionServer, znodes.KindBackupMaster, znodes.KindDraining, znodes.KindReplicator,
+		znodes.KindRecoveringStore:
 		var err error
 		n.server, err = payload.ParseServerName(n.name)
 		n.fail(err)
-	case inventory.KindMeta:
+	case znodes.KindMeta:
 		_, err := replicaOf(n.name)
 		n.fail(err)
 	}

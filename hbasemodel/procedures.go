@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel/payload"
-	"github.com/hquorum/hquorum/internal/hbase/inventory"
+	"github.com/hquorum/hquorum/internal/hbase/znodes"
 )
 
 // ProcedureKind is what a barrier of servers is for.
@@ -73,14 +73,14 @@ func (c *cluster) procedure(key string) *Procedure {
 		return nil
 	}
 	p := &Procedure{
-		Kind: procedureKinds[head], Name: name, Table: as[inventory.Snapshot](at).Table,
+		Kind: procedureKinds[head], Name: name, Table: as[znodes.Snapshot](at).Table,
 		Acquired: c.members(acquired), Reached: c.members(reached), Origin: at.origin,
 	}
 	if n := c.nodes[acquired]; n != nil {
 		p.Since = n.origin.Ctime
 	}
 	if n := c.nodes[abort]; aborts(n) {
-		p.Aborted, p.Reason = true, as[inventory.ForeignException](n).Summary()
+		p.Aborted, p.Reason = true, as[znodes.ForeignException](n).Summary()
 		if n.origin.Err != nil {
 			p.Reason = n.origin.Problem
 		}

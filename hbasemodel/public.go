@@ -7,7 +7,7 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/internal/base/textfmt"
-	"github.com/hquorum/hquorum/internal/hbase/inventory"
+	"github.com/hquorum/hquorum/internal/hbase/znodes"
 )
 
 // Visitor is what Model.Public has to know beyond the clusters' own znodes.
@@ -109,7 +109,7 @@ func (c *cluster) publicCopy(closed func(rel string) bool, secrecy Secrecy) *clu
 // showsServers reports whether a znode is needed to tell which servers there are, and whether HBase runs.
 func (n *node) showsServers() bool {
 	switch n.kind {
-	case inventory.KindRegionServer, inventory.KindBackupMaster:
+	case znodes.KindRegionServer, znodes.KindBackupMaster:
 		return n.server != payload.ServerName{}
 	default:
 		return slices.Contains([]string{"", "master", "rs", "backup-masters"}, n.rel)
@@ -118,7 +118,7 @@ func (n *node) showsServers() bool {
 
 // hasFixedName reports whether a child of the parent has the same name in every HBase.
 func (n *node) hasFixedName() bool {
-	return n.kind != inventory.KindUnknown && (n.kind != inventory.KindMeta || n.rel == metaName)
+	return n.kind != znodes.KindUnknown && (n.kind != znodes.KindMeta || n.rel == metaName)
 }
 
 var releaseNumber = regexp.MustCompile(`^[0-9.]*`)
@@ -161,9 +161,9 @@ func (o Origin) withoutData() Origin {
 
 // homes returns the znodes for which an inventory stands in.
 func (now Inventory) homes() (all []string) {
-	for kind, rows := range map[inventory.Kind]int{
-		inventory.KindTable: len(now.Tables), inventory.KindNamespace: len(now.Namespaces),
-		inventory.KindPeer: len(now.Peers), inventory.KindQueue: len(now.Queues),
+	for kind, rows := range map[znodes.Kind]int{
+		znodes.KindTable: len(now.Tables), znodes.KindNamespace: len(now.Namespaces),
+		znodes.KindPeer: len(now.Peers), znodes.KindQueue: len(now.Queues),
 	} {
 		if rows > 0 {
 			all = append(all, homes[kind]...)

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel/payload"
-	"github.com/hquorum/hquorum/internal/hbase/inventory"
+	"github.com/hquorum/hquorum/internal/hbase/znodes"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
 )
 
@@ -80,15 +80,15 @@ func (l life) data(rel string) []byte {
 	case head == "namespace":
 		m = payload.Namespace{Name: "n", Configuration: []payload.Pair{{Name: "k", Value: "v"}}}
 	case strings.HasSuffix(rel, "peer-state"):
-		m = inventory.ReplicationState{State: payload.PeerState(l.IntN(2))}
+		m = znodes.ReplicationState{State: payload.PeerState(l.IntN(2))}
 	case strings.HasSuffix(rel, "/lock"):
 		return []byte("PBUF\x0a\x01" + l.pick("a", "b"))
 	case strings.HasPrefix(rel, "replication/rs"):
-		m = inventory.Position{Position: l.Int64N(100)}
+		m = znodes.Position{Position: l.Int64N(100)}
 	case strings.HasPrefix(rel, "replication/peers"):
 		return []byte("PBUF\x0a\x01k\x58" + l.pick("\x00", "\x01")) // serial or not
 	default:
-		m = inventory.Switch{On: l.IntN(2) == 0}
+		m = znodes.Switch{On: l.IntN(2) == 0}
 	}
 	return payload.Encode("w", m)
 }

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel/payload"
-	"github.com/hquorum/hquorum/internal/hbase/inventory"
+	"github.com/hquorum/hquorum/internal/hbase/znodes"
 )
 
 // RecoveringRegion is a region whose edits are replayed from the WALs of servers
@@ -39,7 +39,7 @@ func (c *cluster) recoveringRegion(n *node) *RecoveringRegion {
 		from := c.nodes[child]
 		row.From = append(row.From, RecoveringFrom{
 			Name: from.name, Server: from.server, Origin: from.origin,
-			LastFlushed: as[inventory.RegionSequences](from).LastFlushed,
+			LastFlushed: as[znodes.RegionSequences](from).LastFlushed,
 		})
 	}
 	return row

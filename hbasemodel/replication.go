@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel/payload"
-	"github.com/hquorum/hquorum/internal/hbase/inventory"
+	"github.com/hquorum/hquorum/internal/hbase/znodes"
 )
 
 // Replication shows what is below replication: peers, and the queues of WALs
@@ -67,7 +67,7 @@ type Peer struct {
 }
 
 // NewPeer returns the row of a peer with that configuration.
-func NewPeer(id string, p inventory.Peer) *Peer {
+func NewPeer(id string, p znodes.Peer) *Peer {
 	row := &Peer{
 		ID: id, ClusterKey: p.ClusterKey, Endpoint: p.Endpoint,
 		Tables: texts(p.Tables), Namespaces: p.Namespaces,
@@ -81,14 +81,14 @@ func NewPeer(id string, p inventory.Peer) *Peer {
 }
 
 func (c *cluster) peer(n *node) *Peer {
-	row := NewPeer(n.name, as[inventory.Peer](n))
+	row := NewPeer(n.name, as[znodes.Peer](n))
 	row.HFileRefs, row.Origin = c.listings["replication/hfile-refs/"+n.name].children, n.origin
 	row.SyncState, row.NextSyncState = c.syncState(n.rel+"/sync-rep-state"), c.syncState(n.rel+"/new-sync-rep-state")
-	if old := as[inventory.PeerTables](c.nodes[n.rel+"/tableCFs"]).Text; old != "" && row.Tables == nil {
+	if old := as[znodes.PeerTables](c.nodes[n.rel+"/tableCFs"]).Text; old != "" && row.Tables == nil {
 		row.Tables = strings.FieldsFunc(old, func(r rune) bool { return r == ';' || r == '\n' })
 	}
 	if state := c.nodes[n.rel+"/peer-state"]; state != nil && !state.origin.Hidden {
-		row.State, row.StateOrigin = as[inventory.ReplicationState](state).State, originOf(state)
+		row.State, row.StateOrigin = as[znodes.ReplicationState](state).State, originOf(state)
 	}
 	return row
 }
@@ -98,11 +98,11 @@ func (c *cluster) syncState(rel string) *payload.SyncState {
 	if n == nil || n.origin.Err != nil || n.origin.Hidden {
 		return nil
 	}
-	state := as[inventory.SyncReplicationState](n).State
+	state := as[znodes.SyncReplicationState](n).State
 	return &state
 }
 
-func texts(tables []inventory.TableFamilies) []string {
+func texts(tables []znodes.TableFamilies) []string {
 	var all []string
 	for _, t := range tables {
 		text := t.Table.String()
@@ -166,15 +166,15 @@ type WAL struct {
 }
 
 func (c *cluster) queue(n *node) *Queue {
-	if n.kind != inventory.KindQueue { // a lock's place is among the queues
+	if n.kind != znodes.KindQueue { // a lock's place is among the queues
 		return nil
 	}
 	owner := above(n.rel)
-	id, err := inventory.ParseQueue(n.name)
+	id, err := znodes.ParseQueue(n.name)
 	q := &Queue{
 		Name: n.name, Owner: base(owner), OwnerLives: c.nodes["rs/"+base(owner)] != nil,
 		Peer: id.Peer, Orphan: !c.hasPeer(id.Peer), RecoveredFrom: id.Dead,
-		ClaimedBy: as[inventory.ReplicationLock](c.nodes[owner+"/lock"]).Owner,
+		ClaimedBy: as[znodes.ReplicationLock](c.nodes[owner+"/lock"]).Owner,
 		WALs:      c.listedWALs(n.rel), Origin: n.origin,
 	}
 	if err != nil {
@@ -188,8 +188,8 @@ func (c *cluster) queue(n *node) *Queue {
 }
 
 func walOf(n *node) WAL {
-	w := WAL{Name: n.name, Position: as[inventory.Position](n).Position, Origin: n.origin}
-	name, err := inventory.ParseWAL(n.name)
+	w := WAL{Name: n.name, Position: as[znodes.Position](n).Position, Origin: n.origin}
+	name, err := znodes.ParseWAL(n.name)
 	switch {
 	case err == nil:
 		w.Created = payload.Moment(name.Created)
@@ -202,7 +202,7 @@ func walOf(n *node) WAL {
 func (c *cluster) replication(o Observed) *Replication {
 	return &Replication{
 		Observed: o, Peers: *c.peerRows(o), Queues: *c.queueRows(o),
-		RegionSequences: c.counts[inventory.KindRegionSequence],
-		HFileRefs:       c.counts[inventory.KindHFileRef],
+		RegionSequences: c.counts[znodes.KindRegionSequence],
+		HFileRefs:       c.counts[znodes.KindHFileRef],
 	}
 }

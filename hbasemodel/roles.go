@@ -6,19 +6,19 @@ import (
 	"slices"
 
 	"github.com/hquorum/hquorum/hbasemodel/payload"
-	"github.com/hquorum/hquorum/internal/hbase/inventory"
+	"github.com/hquorum/hquorum/internal/hbase/znodes"
 )
 
 // roles are what the owner of an ephemeral znode is, by its kind; the higher rank
 // counts.
-var roles = map[inventory.Kind]struct {
+var roles = map[znodes.Kind]struct {
 	role Role
 	rank int
 }{
-	inventory.KindMaster:       {RoleMaster, 4},
-	inventory.KindBackupMaster: {RoleBackupMaster, 3},
-	inventory.KindRegionServer: {RoleRegionServer, 2},
-	inventory.KindMaintenance:  {RoleTool, 1},
+	znodes.KindMaster:       {RoleMaster, 4},
+	znodes.KindBackupMaster: {RoleBackupMaster, 3},
+	znodes.KindRegionServer: {RoleRegionServer, 2},
+	znodes.KindMaintenance:  {RoleTool, 1},
 }
 
 // serverOf gives the server that has a session, the zero value if none has.
@@ -52,7 +52,7 @@ func (m *Model) Roles(sessions []*Session) {
 				if r := roles[n.kind]; r.rank > rank {
 					rank, s.Role, s.Cluster = r.rank, r.role, c.parent
 				}
-				if name := cmp.Or(masterServer(n).String(), n.name); n.kind != inventory.KindMaintenance {
+				if name := cmp.Or(masterServer(n).String(), n.name); n.kind != znodes.KindMaintenance {
 					s.Servers = append(s.Servers, name)
 				}
 			}

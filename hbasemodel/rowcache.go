@@ -5,7 +5,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/hquorum/hquorum/internal/hbase/inventory"
+	"github.com/hquorum/hquorum/internal/hbase/znodes"
 )
 
 // rowCache holds the rows of one view, sorted by key. A change only marks rows as invalid, and the next read rebuilds
@@ -28,10 +28,10 @@ func newRowCache[R any](c *cluster, s support, build func(key string) *R) *rowCa
 }
 
 // znodeRows returns a cache with a row for each znode of a kind, keyed by path.
-func znodeRows[R any](c *cluster, kind inventory.Kind, s support, build func(*node) *R) *rowCache[R] {
+func znodeRows[R any](c *cluster, kind znodes.Kind, s support, build func(*node) *R) *rowCache[R] {
 	s.homes = homes[kind]
 	r := newRowCache(c, s, func(rel string) *R {
-		if n := c.nodes[rel]; n != nil && (!n.origin.Hidden || n.byName() || kind == inventory.KindMeta) {
+		if n := c.nodes[rel]; n != nil && (!n.origin.Hidden || n.byName() || kind == znodes.KindMeta) {
 			return build(n)
 		}
 		return nil

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/hquorum/hquorum/internal/hbase/inventory"
-	"github.com/hquorum/hquorum/internal/hbase/root"
+	"github.com/hquorum/hquorum/internal/hbase/znodepaths"
+	"github.com/hquorum/hquorum/internal/hbase/znodes"
 )
 
 // Public reports whether the ACL of a znode lets a client without a login read it. An unknown ACL does.
@@ -136,8 +136,8 @@ func (m *Model) secrecy(parent string) (all Secrecy) {
 	}
 	all.Answers = all.Answers || all.Login
 	if c := m.clusters[parent]; c != nil && len(c.closed) > 0 {
-		all.Answers = all.Answers || c.closed[inventory.KindTable]+c.closed[inventory.KindNamespace] > 0 ||
-			c.closed[inventory.KindPeer] > 0 ||
+		all.Answers = all.Answers || c.closed[znodes.KindTable]+c.closed[znodes.KindNamespace] > 0 ||
+			c.closed[znodes.KindPeer] > 0 ||
 			slices.ContainsFunc(namesInAnswers, func(rel string) bool { return anyUp(rel, c.isClosed) })
 	}
 	return all
@@ -185,12 +185,12 @@ func anyUp(rel string, is func(rel string) bool) bool {
 
 // isHBase reports whether the cluster is an HBase rather than a job. Only then are its servers no secret.
 func (c *cluster) isHBase() bool {
-	return c.chosen || c.parent == root.Parent("") || c.stage() != noHBase || c.nodes["splitWAL"] != nil
+	return c.chosen || c.parent == znodepaths.Parent("") || c.stage() != noHBase || c.nodes["splitWAL"] != nil
 }
 
 // hidesServers reports whether the cluster is a job whose leader or workers are protected.
 func (c *cluster) hidesServers(closed func(rel string) bool) bool {
 	n := c.closed
 	return !c.isHBase() && (slices.ContainsFunc([]string{"", "master", "rs", "backup-masters"}, closed) ||
-		n[inventory.KindRegionServer]+n[inventory.KindBackupMaster] > 0)
+		n[znodes.KindRegionServer]+n[znodes.KindBackupMaster] > 0)
 }

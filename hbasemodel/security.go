@@ -3,7 +3,7 @@ package hbasemodel
 import (
 	"slices"
 
-	"github.com/hquorum/hquorum/internal/hbase/inventory"
+	"github.com/hquorum/hquorum/internal/hbase/znodes"
 )
 
 // Security shows names and counts, never a secret.
@@ -41,7 +41,7 @@ type TokenKey struct {
 
 func (c *cluster) accessEntry(n *node) *AccessEntry {
 	row := &AccessEntry{Name: n.name, Origin: n.origin}
-	users := as[inventory.Permissions](n).Users
+	users := as[znodes.Permissions](n).Users
 	row.Users = len(users)
 	for _, u := range users {
 		row.Grants += len(u.Grants)
@@ -57,10 +57,10 @@ func (c *cluster) security(o Observed) *Security {
 	labels, users, master := c.nodes["visibility/labels"], c.nodes["visibility/user_auths"], c.nodes["tokenauth/keymaster"]
 	v := &Security{
 		Observed: o, Access: *c.acl.view(o), TokenKeys: *c.tokens.view(o),
-		LabelUsers: len(as[inventory.Authorizations](users).Users),
-		KeyMaster:  as[inventory.KeyMaster](master).ID, KeyMasterOrigin: originOf(master),
+		LabelUsers: len(as[znodes.Authorizations](users).Users),
+		KeyMaster:  as[znodes.KeyMaster](master).ID, KeyMasterOrigin: originOf(master),
 	}
-	for _, l := range as[inventory.VisibilityLabels](labels).Labels {
+	for _, l := range as[znodes.VisibilityLabels](labels).Labels {
 		v.Labels = append(v.Labels, l.Label)
 	}
 	slices.Sort(v.Labels)

@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel/payload"
-	"github.com/hquorum/hquorum/internal/hbase/inventory"
+	"github.com/hquorum/hquorum/internal/hbase/znodes"
 )
 
 // SplitTask is a WAL of a dead server that is to be split: one of splitWAL
@@ -27,10 +27,10 @@ type SplitTask struct {
 }
 
 func (c *cluster) splitTask(n *node) *SplitTask {
-	task := as[inventory.SplitLogTask](n)
-	wal, _ := inventory.SplitTaskWAL(n.name)
+	task := as[znodes.SplitLogTask](n)
+	wal, _ := znodes.SplitTaskWAL(n.name)
 	return &SplitTask{
-		Name: n.name, WAL: wal, Rescan: n.kind == inventory.KindSplitRescan,
+		Name: n.name, WAL: wal, Rescan: n.kind == znodes.KindSplitRescan,
 		State: task.State, Server: task.Server, OwnerLives: c.serves(task.Server), Since: n.origin.Mtime, Origin: n.origin,
 	}
 }

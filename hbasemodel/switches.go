@@ -1,6 +1,6 @@
 package hbasemodel
 
-import "github.com/hquorum/hquorum/internal/hbase/inventory"
+import "github.com/hquorum/hquorum/internal/hbase/znodes"
 
 // Switch is a switch that a master keeps, on where it has never been changed.
 type Switch struct {
@@ -54,7 +54,7 @@ func (c *cluster) switchRows(o Observed) *Switches {
 			rows = 1
 		}
 		v.Rows = append(v.Rows, &Switch{
-			Name: s.name, On: as[inventory.Switch](n).On, Keeping: c.keeping(rows, s.support), Origin: originOf(n),
+			Name: s.name, On: as[znodes.Switch](n).On, Keeping: c.keeping(rows, s.support), Origin: originOf(n),
 		})
 	}
 	return v

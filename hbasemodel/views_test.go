@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"github.com/hquorum/hquorum/hbasemodel/payload"
-	"github.com/hquorum/hquorum/internal/hbase/inventory"
+	"github.com/hquorum/hquorum/internal/hbase/znodes"
 )
 
 func snapshotOf(t testing.TB, m *Model, parent string) *Snapshot {
@@ -133,12 +133,12 @@ func TestReplication(t *testing.T) {
 	claimed := "p-" + a2.String() + "-" + a1.String()
 	q.put("/hbase/replication/peers/p", []byte("PBUF"+ // serial, password=hush, n:t with f and g
 		"\x0a\x0azk:2181:/x"+"\x22\x10\x0a\x08password\x12\x04hush"+"\x2a\x0e\x0a\x06\x0a\x01n\x12\x01t\x12\x01f\x12\x01g"+"\x58\x01"))
-	q.write("/hbase/replication/peers/p/peer-state", inventory.ReplicationState{State: payload.PeerDisabled}, 0)
-	q.write(rs+b1.String()+"/p/"+b1.Escaped()+".2000", inventory.Position{Position: 7}, 0)
+	q.write("/hbase/replication/peers/p/peer-state", znodes.ReplicationState{State: payload.PeerDisabled}, 0)
+	q.write(rs+b1.String()+"/p/"+b1.Escaped()+".2000", znodes.Position{Position: 7}, 0)
 	q.put(rs+b1.String()+"/p/"+b1.Escaped()+".1000", []byte{})
 	q.put(rs+b1.String()+"/"+claimed+"/x.1", []byte{})
 	q.put(rs+"dead,1,1/gone", []byte{})
-	q.write(rs+"dead,1,1/lock", inventory.Position{}, 0) // not a lock, and not a queue
+	q.write(rs+"dead,1,1/lock", znodes.Position{}, 0) // not a lock, and not a queue
 	q.put("/hbase/replication/hfile-refs/p/f1", []byte{})
 	q.put("/hbase/replication/hfile-refs/p/f2", []byte{})
 	q.put("/hbase/replication/regions/aa/bb/cc-p", []byte{})

@@ -4,8 +4,8 @@ import (
 	"fmt"
 
 	"github.com/hquorum/hquorum/hbasemodel/payload"
-	"github.com/hquorum/hquorum/internal/hbase/inventory"
 	"github.com/hquorum/hquorum/internal/hbase/pb"
+	"github.com/hquorum/hquorum/internal/hbase/znodes"
 )
 
 // Transition is ClusterStatus.proto's RegionInTransition.
@@ -98,7 +98,7 @@ func (m *Flag) Decode(b []byte) error {
 type ReplicationPeer struct {
 	ID     string
 	State  payload.PeerState
-	Config inventory.Peer
+	Config znodes.Peer
 }
 
 // ListReplicationPeersResponse is the response of MasterService.ListReplicationPeers, whose request may be Empty.
@@ -119,7 +119,7 @@ func (m *ListReplicationPeersResponse) Append(dst []byte) []byte {
 func (m *ListReplicationPeersResponse) Decode(b []byte) error {
 	read := func(peer *ReplicationPeer, p *pb.ReplicationPeerDescription) (err error) {
 		peer.ID, peer.State = p.GetId(), payload.PeerState(p.State.GetState())
-		if peer.Config, _, err = inventory.DecodePeer(append([]byte("PBUF"), p.Config...)); err != nil {
+		if peer.Config, _, err = znodes.DecodePeer(append([]byte("PBUF"), p.Config...)); err != nil {
 			return fmt.Errorf("%w: peer %s: %w", ErrMalformed, peer.ID, err)
 		}
 		return nil

@@ -14,7 +14,7 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/hbaserpc"
-	"github.com/hquorum/hquorum/internal/hbase/root"
+	"github.com/hquorum/hquorum/internal/hbase/znodepaths"
 	"github.com/hquorum/hquorum/internal/testkit/fakehbase"
 	"github.com/hquorum/hquorum/internal/zkserver"
 	"github.com/hquorum/hquorum/quorum"
@@ -89,7 +89,7 @@ func (c *Cluster) startQuorum() {
 	var err error
 	c.server, err = zkserver.New(ctx, zkserver.Settings{
 		MaxClientCnxns: -1,
-		Noted:          func(p znode.Path) bool { return root.Noted(string(p), nil) },
+		Noted:          func(p znode.Path) bool { return znodepaths.Noted(string(p), nil) },
 	}.Config(), mem.New())
 	c.need(err)
 	c.t.Cleanup(func() {

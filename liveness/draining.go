@@ -10,7 +10,7 @@ import (
 	"github.com/go-zookeeper/zk"
 
 	"github.com/hquorum/hquorum/hbasemodel/payload"
-	"github.com/hquorum/hquorum/internal/hbase/root"
+	"github.com/hquorum/hquorum/internal/hbase/znodepaths"
 	"github.com/hquorum/hquorum/internal/zkclient"
 )
 
@@ -28,7 +28,7 @@ type Draining struct {
 }
 
 func (d Draining) path(below ...string) string {
-	return strings.Join(append([]string{root.Parent(d.Parent)}, below...), "/")
+	return strings.Join(append([]string{znodepaths.Parent(d.Parent)}, below...), "/")
 }
 
 // List gives the servers on the list, those included that are gone, sorted by name.

@@ -12,8 +12,8 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/internal/base/timeouts"
-	"github.com/hquorum/hquorum/internal/hbase/root"
-	"github.com/hquorum/hquorum/internal/hbase/stayout"
+	"github.com/hquorum/hquorum/internal/hbase/detect"
+	"github.com/hquorum/hquorum/internal/hbase/znodepaths"
 	"github.com/hquorum/hquorum/internal/zkclient"
 	"github.com/hquorum/hquorum/quorum"
 )
@@ -26,7 +26,7 @@ var (
 	// ErrNotRegistered: there is no such region server.
 	ErrNotRegistered = errors.New("liveness: no such region server is registered")
 	// ErrHBase means that Options.Parent is empty, and that HBase's Java servers use "/hbase", or have used it.
-	ErrHBase = stayout.ErrHBase
+	ErrHBase = detect.ErrHBase
 )
 
 // Options of a Registration. Server is required.
@@ -49,7 +49,7 @@ type Options struct {
 }
 
 func (o Options) complete() (Options, error) {
-	o.Parent = root.Parent(o.Parent)
+	o.Parent = znodepaths.Parent(o.Parent)
 	if o.Margin < 0 {
 		return o, fmt.Errorf("liveness: a margin of %v", o.Margin)
 	}
@@ -101,7 +101,7 @@ func Register(ctx context.Context, c Client, o Options) (*Registration, error) {
 		lost: make(chan struct{}), changes: make(chan State, 1),
 	}
 	var made zkclient.Observation
-	hbase, stopWatching, err := stayout.Watch(ctx, c, parent)
+	hbase, stopWatching, err := detect.Watch(ctx, c, parent)
 	if err == nil {
 		made, err = r.create(ctx)
 	}

@@ -10,7 +10,7 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/hbasemodel/shimsource"
-	"github.com/hquorum/hquorum/internal/hbase/root"
+	"github.com/hquorum/hquorum/internal/hbase/znodepaths"
 	"github.com/hquorum/hquorum/internal/storage/memstore"
 	"github.com/hquorum/hquorum/quorum"
 	"github.com/hquorum/hquorum/shim"
@@ -23,7 +23,7 @@ const timeout = 12 * time.Second
 func serve(t *testing.T, id string, store *memstore.Store) *shim.Server {
 	t.Helper()
 	server, err := shim.New(t.Context(), shim.Config{
-		ID: id, MaxClientCnxns: -1, Noted: func(p znode.Path) bool { return root.Noted(string(p), nil) },
+		ID: id, MaxClientCnxns: -1, Noted: func(p znode.Path) bool { return znodepaths.Noted(string(p), nil) },
 	}, store)
 	if err != nil {
 		t.Fatal(err)

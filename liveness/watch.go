@@ -9,7 +9,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/hquorum/hquorum/hbasemodel"
-	"github.com/hquorum/hquorum/internal/hbase/root"
+	"github.com/hquorum/hquorum/internal/hbase/znodepaths"
 )
 
 // WatchOptions of a Watcher.
@@ -51,7 +51,7 @@ type Watcher struct {
 // date. It begins with an Online for each server that is there. Names below rs that
 // are no server's are left out.
 func Watch(m *hbasemodel.Model, o WatchOptions) *Watcher {
-	o.Parent = root.Parent(o.Parent)
+	o.Parent = znodepaths.Parent(o.Parent)
 	o.Hold = max(cmp.Or(o.Hold, defaultHold), 0)
 	return &Watcher{
 		o: o, model: m, sub: m.Subscribe(m.LastEvent()),
@@ -63,7 +63,7 @@ func Watch(m *hbasemodel.Model, o WatchOptions) *Watcher {
 // WatchSource is Watch for a model that follows a source, again and again, until
 // Close. Of a zksource, pass WithoutQueues, unless you need the queues in Model.
 func WatchSource(source hbasemodel.Source, o WatchOptions) *Watcher {
-	w := Watch(hbasemodel.New(hbasemodel.Options{Parents: []string{root.Parent(o.Parent)}}), o)
+	w := Watch(hbasemodel.New(hbasemodel.Options{Parents: []string{znodepaths.Parent(o.Parent)}}), o)
 	ctx, cancel := context.WithCancel(context.Background())
 	w.stop = cancel
 	w.group.Go(func() {

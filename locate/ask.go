@@ -8,7 +8,7 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/hbaserpc"
-	"github.com/hquorum/hquorum/internal/hbase/lookup"
+	"github.com/hquorum/hquorum/internal/hbaseclient"
 )
 
 // attempt lets f ask the server of hbase:meta, again where that may help. It gives
@@ -32,7 +32,7 @@ func (l *Locator) attempt(ctx context.Context, f func(asker) error) (read time.T
 		}
 		fault := &MetaError{Server: m.Server, Gone: !m.ServerLives && !l.quorum.isCopy()}
 		if !fault.Gone {
-			err := lookup.Ask(&l.silence, m.Server, l.o.Now, func() error { return f(asker{l.rpc, m.Server}) })
+			err := hbaseclient.Ask(&l.silence, m.Server, l.o.Now, func() error { return f(asker{l.rpc, m.Server}) })
 			if err == nil || errors.Is(err, ErrNoTable) || errors.Is(err, ErrNoRegion) {
 				return err
 			}

@@ -5,13 +5,13 @@ import (
 	"fmt"
 
 	"github.com/hquorum/hquorum/hbasemodel/payload"
-	"github.com/hquorum/hquorum/internal/hbase/lookup"
+	"github.com/hquorum/hquorum/internal/hbaseclient"
 )
 
 // The errors, found by errors.Is.
 var (
 	// ErrQuorum: the quorum is unreachable.
-	ErrQuorum = lookup.ErrQuorum
+	ErrQuorum = hbaseclient.ErrQuorum
 	// ErrMeta: where hbase:meta is is not known, or its server is unreachable, or
 	// did not answer. hbaserpc's errors are inside where it is one of those.
 	ErrMeta = errors.New("hbase:meta cannot be read")

@@ -18,8 +18,8 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel/zksource"
 	"github.com/hquorum/hquorum/hbaserpc"
 	"github.com/hquorum/hquorum/internal/base/supervisor"
-	"github.com/hquorum/hquorum/internal/hbase/lookup"
-	"github.com/hquorum/hquorum/internal/hbase/root"
+	"github.com/hquorum/hquorum/internal/hbase/znodepaths"
+	"github.com/hquorum/hquorum/internal/hbaseclient"
 )
 
 // What holds where Options say nothing.
@@ -86,7 +86,7 @@ func New(o Options) (*Locator, error) {
 	if (o.Source == nil && len(o.Servers) == 0) == (o.Model == nil) || o.Source != nil && len(o.Servers) > 0 {
 		return nil, errors.New("locate: exactly one of Servers, Source and Model is needed")
 	}
-	o.Parent = root.Parent(o.Parent)
+	o.Parent = znodepaths.Parent(o.Parent)
 	if len(o.Servers) > 0 {
 		source, err := zksource.New(zksource.Options{Servers: o.Servers, Roots: []string{o.Parent}, Log: o.Log})
 		if err != nil {
@@ -106,9 +106,9 @@ func New(o Options) (*Locator, error) {
 		patience: defaultPatience,
 	}
 	l.ctx, l.stop = context.WithCancel(context.Background())
-	l.quorum = quorum{Quorum: lookup.New(o.Model, o.Away), parent: o.Parent}
+	l.quorum = quorum{Quorum: hbaseclient.NewQuorum(o.Model, o.Away), parent: o.Parent}
 	if o.Source != nil {
-		l.quorum.Quorum = lookup.Follow(l.ctx, &l.group, o.Source, o.Parent, o.Log)
+		l.quorum.Quorum = hbaseclient.Follow(l.ctx, &l.group, o.Source, o.Parent, o.Log)
 	}
 	events := l.quorum.Subscribe(l.quorum.LastEvent())
 	part := supervisor.New(o.Log).Part("locator")

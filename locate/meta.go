@@ -11,7 +11,7 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/hbaserpc"
-	"github.com/hquorum/hquorum/internal/hbase/lookup"
+	"github.com/hquorum/hquorum/internal/hbaseclient"
 )
 
 // The parts of hbase:meta's rows (HConstants).
@@ -82,13 +82,13 @@ type asker struct {
 // one returns the region of a row. The nearest row of hbase:meta is usually enough. If that is a split parent or a
 // leftover, a merged region that starts before it may have the row.
 func (ask asker) one(ctx context.Context, table payload.TableName, row []byte) (*Region, error) {
-	_, rows, err := lookup.Scan(ctx, ask.rpc, ask.server, regionBefore(table, row))
+	_, rows, err := hbaseclient.Scan(ctx, ask.rpc, ask.server, regionBefore(table, row))
 	if err != nil {
 		return nil, err
 	}
 	s := search{table: table, row: row}
 	if len(rows) > 0 && s.skips(rows[0]) {
-		if err := lookup.EachRow(ctx, ask.rpc, ask.server, regionsBefore(table, row), s.skips); err != nil {
+		if err := hbaseclient.EachRow(ctx, ask.rpc, ask.server, regionsBefore(table, row), s.skips); err != nil {
 			return nil, err
 		}
 	}
@@ -135,7 +135,7 @@ func (s *search) skips(cells []hbaserpc.Cell) bool {
 func (ask asker) part(ctx context.Context, table payload.TableName, from []byte, most int) ([]*Region, error) {
 	var regions []*Region
 	var broken error
-	err := lookup.EachRow(ctx, ask.rpc, ask.server, regionsFrom(table, from, most), func(cells []hbaserpc.Cell) bool {
+	err := hbaseclient.EachRow(ctx, ask.rpc, ask.server, regionsFrom(table, from, most), func(cells []hbaserpc.Cell) bool {
 		r, gone, err := parse(cells)
 		switch {
 		case errors.Is(err, errLeftover):

@@ -6,12 +6,12 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
-	"github.com/hquorum/hquorum/internal/hbase/lookup"
+	"github.com/hquorum/hquorum/internal/hbaseclient"
 )
 
 // quorum is what the Locator knows of the quorum.
 type quorum struct {
-	*lookup.Quorum
+	*hbaseclient.Quorum
 	parent string
 
 	// last are the rows of the region servers that were seen last. It is used under

@@ -6,7 +6,7 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/hbaserpc"
-	"github.com/hquorum/hquorum/internal/hbase/lookup"
+	"github.com/hquorum/hquorum/internal/hbaseclient"
 )
 
 // parsedColumns are the columns that parse reads.
@@ -45,7 +45,7 @@ func sweep(
 			BypassCache: true,
 		},
 	}
-	err = lookup.EachRow(ctx, rpc, server, in, func(cells []hbaserpc.Cell) bool {
+	err = hbaseclient.EachRow(ctx, rpc, server, in, func(cells []hbaserpc.Cell) bool {
 		if read++; read > most && len(cells) > 0 {
 			next = append([]byte{}, cells[0].Row...)
 			return false

@@ -9,8 +9,7 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/doctor"
 	"github.com/hquorum/hquorum/hbaserpc"
-	"github.com/hquorum/hquorum/internal/hbase/inquiry"
-	engine "github.com/hquorum/hquorum/internal/hbase/lookout"
+	"github.com/hquorum/hquorum/internal/monitor"
 )
 
 // Options configures a Lookout.
@@ -36,38 +35,38 @@ type Options struct {
 
 // The values of State().Phase.
 const (
-	Starting hbasemodel.Phase = engine.Starting // nothing has been seen yet
-	Watching hbasemodel.Phase = engine.Watching // the views are current
-	Gone     hbasemodel.Phase = engine.Gone     // the quorum is away, and the views show what was seen last
+	Starting hbasemodel.Phase = monitor.Starting // nothing has been seen yet
+	Watching hbasemodel.Phase = monitor.Watching // the views are current
+	Gone     hbasemodel.Phase = monitor.Gone     // the quorum is away, and the views show what was seen last
 )
 
 // The values of a verdict's State.
 const (
-	Healthy   doctor.Health = engine.Healthy   // there is no problem, and evidence that all regions are served
-	Unchecked doctor.Health = engine.Unchecked // no problem is known, but that evidence is missing
-	Warning   doctor.Health = engine.Warning   // the worst problem is a warning
-	Critical  doctor.Health = engine.Critical  // the worst problem is critical
+	Healthy   doctor.Health = monitor.Healthy   // there is no problem, and evidence that all regions are served
+	Unchecked doctor.Health = monitor.Unchecked // no problem is known, but that evidence is missing
+	Warning   doctor.Health = monitor.Warning   // the worst problem is a warning
+	Critical  doctor.Health = monitor.Critical  // the worst problem is critical
 )
 
 // ErrAway matches the error of Lookout.Away.
-var ErrAway = engine.ErrAway
+var ErrAway = monitor.ErrAway
 
 // Lookout follows a quorum. Create it with New.
-type Lookout engine.Lookout
+type Lookout monitor.Lookout
 
 // New returns a Lookout that has seen nothing yet. Call Run to start it.
 func New(o Options) *Lookout {
-	hbase := inquiry.Options{RPC: o.RPC, Named: o.Parents, Networks: o.Networks, Counters: o.Counters, Log: o.Log}
-	options := engine.Options{Quorum: o.Quorum, Parents: o.Parents, Silence: o.Silence, Log: o.Log}
+	hbase := monitor.HBaseOptions{RPC: o.RPC, Named: o.Parents, Networks: o.Networks, Counters: o.Counters, Log: o.Log}
+	options := monitor.Options{Quorum: o.Quorum, Parents: o.Parents, Silence: o.Silence, Log: o.Log}
 	if !o.NoChecks {
 		options.Checks = hbase.Check
 	}
-	l := engine.New(options)
+	l := monitor.New(options)
 	hbase.LookUp(l).Close() // it is open while Run runs
 	return (*Lookout)(l)
 }
 
-func (l *Lookout) engine() *engine.Lookout { return (*engine.Lookout)(l) }
+func (l *Lookout) engine() *monitor.Lookout { return (*monitor.Lookout)(l) }
 
 // Run follows the quorum, and reconnects after each outage. When ctx ends, it waits for its goroutines and returns
 // ctx's error. Only one call may run at a time.
@@ -100,11 +99,11 @@ func (l *Lookout) Anomalies(parent string) (*doctor.Anomalies, error) {
 func (l *Lookout) Unrestricted() *Lookout { return (*Lookout)(l.engine().Unrestricted()) }
 
 // Changes waits for changes of a Lookout. Use it in one goroutine at a time. It needs no closing.
-type Changes engine.Changes
+type Changes monitor.Changes
 
 // Changes starts to track changes of the views, the findings and the State.
 func (l *Lookout) Changes() *Changes { return (*Changes)(l.engine().Changes()) }
 
 // Next waits until something has changed since the last call, or since Lookout.Changes. Several changes may arrive as
 // one. The only error is ctx's.
-func (c *Changes) Next(ctx context.Context) error { return (*engine.Changes)(c).Next(ctx) }
+func (c *Changes) Next(ctx context.Context) error { return (*monitor.Changes)(c).Next(ctx) }

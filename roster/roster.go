@@ -12,7 +12,7 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/hbasemodel/zksource"
-	"github.com/hquorum/hquorum/internal/hbase/root"
+	"github.com/hquorum/hquorum/internal/hbase/znodepaths"
 )
 
 // Options names the cluster to follow.
@@ -48,9 +48,9 @@ const sessionTimeout = 10 * time.Second
 // A lost connection is not an outage if the next attempt to connect succeeds.
 func Follow(ctx context.Context, o Options) iter.Seq2[Roster, error] {
 	return func(yield func(Roster, error) bool) {
-		parent := root.Parent(o.Parent)
+		parent := znodepaths.Parent(o.Parent)
 		source, err := zksource.New(zksource.Options{
-			Servers: o.Servers, Roots: []string{parent + "/master", parent + "/" + root.RegionServers},
+			Servers: o.Servers, Roots: []string{parent + "/master", parent + "/" + znodepaths.RegionServers},
 			NamesOnly: true, SessionTimeout: sessionTimeout, Dial: o.Access.Dial,
 		})
 		if parent == "/" {

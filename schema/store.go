@@ -10,7 +10,7 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/hquorum/hquorum/hbasemodel/payload"
-	"github.com/hquorum/hquorum/internal/hbase/root"
+	"github.com/hquorum/hquorum/internal/hbase/znodepaths"
 	"github.com/hquorum/hquorum/shim/store/etcd"
 	"github.com/hquorum/hquorum/shim/znode"
 )
@@ -62,7 +62,7 @@ type Term interface {
 // ErrOptions.
 func New(o Options) (*Store, error) {
 	o.Prefix = cmp.Or(o.Prefix, defaultPrefix)
-	o.Parent = root.Parent(o.Parent)
+	o.Parent = znodepaths.Parent(o.Parent)
 	o.Versions = max(cmp.Or(o.Versions, defaultVersions), 0)
 	o.Timeout = cmp.Or(o.Timeout, defaultTimeout)
 	if o.Now == nil {

@@ -16,8 +16,8 @@ import (
 	"github.com/go-zookeeper/zk"
 
 	"github.com/hquorum/hquorum/hbasemodel"
-	"github.com/hquorum/hquorum/internal/hbase/root"
 	"github.com/hquorum/hquorum/internal/hbase/shimsource"
+	"github.com/hquorum/hquorum/internal/hbase/znodepaths"
 	"github.com/hquorum/hquorum/internal/storage/memstore"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
 	"github.com/hquorum/hquorum/internal/zk/proto"
@@ -47,10 +47,10 @@ func newPair(t *testing.T, secondTells bool) *pair {
 	open := func(id string, tells bool) *zkserver.Server {
 		c := zkserver.Config{ID: id, MaxClientCnxns: -1}
 		if tells {
-			c.Noted = func(p znode.Path) bool { return root.Noted(string(p), nil) }
+			c.Noted = func(p znode.Path) bool { return znodepaths.Noted(string(p), nil) }
 		}
 		c.ProcessCluster = func(p znode.Path) znode.Path {
-			parent, _, _ := root.Below(string(p), nil)
+			parent, _, _ := znodepaths.Below(string(p), nil)
 			return znode.Path(parent)
 		}
 		s, err := zkserver.New(t.Context(), c, store.Open("/x/", nil))

@@ -15,7 +15,7 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/base/timeouts"
-	"github.com/hquorum/hquorum/internal/hbase/root"
+	"github.com/hquorum/hquorum/internal/hbase/znodepaths"
 	"github.com/hquorum/hquorum/internal/zk/hosts"
 )
 
@@ -26,7 +26,7 @@ type Options struct {
 	Servers []string
 	// Roots are told with all that is below them, also when they come to exist
 	// later. Without roots every znode that is the root of a cluster
-	// (root.MarkedAt) is, from when that was seen, some seconds late at most, until
+	// (znodepaths.MarkedAt) is, from when that was seen, some seconds late at most, until
 	// it is deleted. The search goes three levels deep, and not below a znode with more than 32 children.
 	Roots []string
 	// NamesOnly limits the Source to the roots and the names of their children, which it tells as Hidden.
@@ -91,7 +91,7 @@ var _ hbasemodel.Quorum = (*Source)(nil)
 // is wrong with the options.
 func New(o Options) (*Source, error) {
 	o.Servers = hosts.Parse(o.Servers)
-	clean, err := root.Clean(o.Roots)
+	clean, err := znodepaths.Clean(o.Roots)
 	switch {
 	case err != nil:
 		return nil, err

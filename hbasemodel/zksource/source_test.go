@@ -14,7 +14,7 @@ import (
 	"github.com/go-zookeeper/zk"
 
 	"github.com/hquorum/hquorum/hbasemodel"
-	"github.com/hquorum/hquorum/internal/hbase/root"
+	"github.com/hquorum/hquorum/internal/hbase/znodepaths"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/internal/zk/hosts"
@@ -386,7 +386,7 @@ func TestOptionsAreChecked(t *testing.T) {
 			t.Errorf("%s: no error", name)
 		}
 	}
-	if _, err := New(Options{Servers: []string{"a"}, Roots: []string{"hbase"}}); !errors.Is(err, root.ErrPath) {
+	if _, err := New(Options{Servers: []string{"a"}, Roots: []string{"hbase"}}); !errors.Is(err, znodepaths.ErrPath) {
 		t.Error(err)
 	}
 }

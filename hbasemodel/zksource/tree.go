@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/hquorum/hquorum/internal/hbase/root"
+	"github.com/hquorum/hquorum/internal/hbase/znodepaths"
 	"github.com/hquorum/hquorum/internal/zk/proto"
 	"github.com/hquorum/hquorum/internal/zkclient"
 	"github.com/hquorum/hquorum/shim/znode"
@@ -47,7 +47,7 @@ func (f *follower) grow(parent *node, name string) {
 		f.show(visit{n: parent.children[name], denied: true})
 	case parent.kind == shown:
 		f.plant(parent, parent.child(name), shown, needAll)
-	case parent.kind != top || name != root.Reserved:
+	case parent.kind != top || name != znodepaths.Reserved:
 		f.plant(parent, parent.child(name), candidate, needAll)
 	}
 }
@@ -169,7 +169,7 @@ func (f *follower) looked(v visit) {
 		f.extend(v)
 		return
 	}
-	if !root.MarkedAt(n.path, func(name string) bool { return slices.Contains(v.names, name) }) {
+	if !znodepaths.MarkedAt(n.path, func(name string) bool { return slices.Contains(v.names, name) }) {
 		f.shrink(v)
 		if strings.Count(n.path, "/") < deepestRoot && len(v.names) <= mostCandidates {
 			f.extend(v)
@@ -243,7 +243,7 @@ func (f *follower) extend(v visit) {
 			f.grow(v.n, name)
 		case child.gone:
 			f.replant(child)
-		case child.hidden && !f.namesOnly && v.n.name() != root.RegionServers: // of which there can be thousands
+		case child.hidden && !f.namesOnly && v.n.name() != znodepaths.RegionServers: // of which there can be thousands
 			f.want(child, needAll) // no watch reports a new ACL
 		}
 	}

@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"github.com/hquorum/hquorum/hbasemodel"
-	"github.com/hquorum/hquorum/internal/hbase/watching"
+	"github.com/hquorum/hquorum/internal/hbase/sourceapi"
 )
 
 // Watches implements hbasemodel.Quorum from the four-letter word wchc of every
@@ -25,7 +25,7 @@ func (s *Source) Watches(ctx context.Context) (*hbasemodel.Watches, error) {
 	if err != nil {
 		return nil, advised(err)
 	}
-	t := tally{sessions: map[hbasemodel.SessionID]int{}, paths: map[string]int{}, trace: watching.TraceOf(ctx)}
+	t := tally{sessions: map[hbasemodel.SessionID]int{}, paths: map[string]int{}, trace: sourceapi.TraceOf(ctx)}
 	for _, server := range s.o.Servers {
 		if !slices.ContainsFunc(answers, func(a said) bool { return a.server == server }) {
 			t.trace.Miss(server)
@@ -42,7 +42,7 @@ type tally struct {
 	total    int
 	sessions map[hbasemodel.SessionID]int
 	paths    map[string]int
-	trace    *watching.Trace
+	trace    *sourceapi.Trace
 }
 
 // add reads lines, each of them a session with its paths below it, or a path with

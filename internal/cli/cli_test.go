@@ -22,7 +22,7 @@ import (
 	"github.com/hquorum/hquorum/api"
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
-	"github.com/hquorum/hquorum/internal/hbase/lookout"
+	"github.com/hquorum/hquorum/internal/monitor"
 	"github.com/hquorum/hquorum/internal/server/nearby"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
 	front "github.com/hquorum/hquorum/lookout"
@@ -31,9 +31,9 @@ import (
 var update = flag.Bool("update", false, "write testdata/*.golden")
 
 // serve gives the URL of a /v1 over a quorum, and what it looks at.
-func serve(t *testing.T, q *sourcetest.Quorum) (string, *lookout.Lookout) {
+func serve(t *testing.T, q *sourcetest.Quorum) (string, *monitor.Lookout) {
 	t.Helper()
-	l := lookout.New(lookout.Options{Quorum: q, Now: func() time.Time { return noon }})
+	l := monitor.New(monitor.Options{Quorum: q, Now: func() time.Time { return noon }})
 	ctx, stop := context.WithCancel(context.Background())
 	ended := make(chan struct{})
 	go func() {
@@ -47,7 +47,7 @@ func serve(t *testing.T, q *sourcetest.Quorum) (string, *lookout.Lookout) {
 		<-ended
 	})
 	changes := l.Changes()
-	for l.State().Phase != lookout.Watching {
+	for l.State().Phase != monitor.Watching {
 		if err := changes.Next(t.Context()); err != nil {
 			t.Fatal(err)
 		}

@@ -19,7 +19,7 @@ import (
 	"github.com/hquorum/hquorum/api"
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/base/timeouts"
-	"github.com/hquorum/hquorum/internal/hbase/lookout"
+	"github.com/hquorum/hquorum/internal/monitor"
 	"github.com/hquorum/hquorum/internal/server"
 )
 
@@ -198,10 +198,10 @@ func (j *job) warn(body []byte) error {
 	of, err := decode[struct {
 		State hbasemodel.State `json:"state"`
 	}](j.apiClient, body)
-	if err == nil && of.State.Phase != lookout.Gone && of.State.Problem != "" {
+	if err == nil && of.State.Phase != monitor.Gone && of.State.Problem != "" {
 		j.line("%s", j.paint(cell{Clean(of.State.Problem + "."), red}))
 	}
-	if err != nil || of.State.Phase != lookout.Gone {
+	if err != nil || of.State.Phase != monitor.Gone {
 		return err
 	}
 	who, how := j.absence(of.State)
@@ -250,10 +250,10 @@ func ofQuorum[T any](ctx context.Context, j *job, path string, query url.Values,
 // whyUntold returns an error if a response of the API is empty because the quorum does not know the answer.
 func whyUntold(body []byte) error {
 	a := struct {
-		lookout.Telling
+		monitor.Telling
 		Keeping hbasemodel.Keeping `json:"keeping"`
 		Rows    []struct{}         `json:"rows"`
-	}{Telling: lookout.Telling{Told: true}}
+	}{Telling: monitor.Telling{Told: true}}
 	_ = json.Unmarshal(body, &a) // each response has only some of these fields
 	switch {
 	case !a.Told:
@@ -287,11 +287,11 @@ func (j *job) clusters(ctx context.Context) ([]*hbasemodel.Cluster, error) {
 		if err := ask(ctx, j, "/clusters", nil, &list); err != nil {
 			return nil, err
 		}
-		if list.State.Phase != lookout.Starting || timeouts.Sleep(waiting, 50*time.Millisecond) != nil {
+		if list.State.Phase != monitor.Starting || timeouts.Sleep(waiting, 50*time.Millisecond) != nil {
 			break
 		}
 	}
-	if len(list.Rows) == 0 && list.State.Phase != lookout.Watching {
+	if len(list.Rows) == 0 && list.State.Phase != monitor.Watching {
 		return nil, fmt.Errorf("%s has not read its quorum yet: %s",
 			j.source, cmp.Or(list.State.Problem, "still loading"))
 	}

@@ -13,8 +13,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/hquorum/hquorum/internal/backend"
-	"github.com/hquorum/hquorum/internal/hbase/root"
-	"github.com/hquorum/hquorum/internal/hbase/traffic"
+	"github.com/hquorum/hquorum/internal/hbase/sourceapi"
+	"github.com/hquorum/hquorum/internal/hbase/znodepaths"
 	"github.com/hquorum/hquorum/internal/server"
 )
 
@@ -68,7 +68,7 @@ func showDetection(ctx context.Context, m *backend.Manager, _ []string) (any, li
 func resumeDetection(ctx context.Context, m *backend.Manager, args []string) (any, lines, error) {
 	cluster := ""
 	if len(args) > 0 {
-		cluster = root.Parent(args[0])
+		cluster = znodepaths.Parent(args[0])
 	}
 	settled, err := server.ResumeCrashDetection(ctx, m, cluster, operator())
 	clusters := pausedClusters(settled)
@@ -85,7 +85,7 @@ func resumeDetection(ctx context.Context, m *backend.Manager, args []string) (an
 	}, err
 }
 
-func pausedClusters(mistakes []traffic.Mistake) []string {
+func pausedClusters(mistakes []sourceapi.Mistake) []string {
 	clusters := []string{}
 	for _, m := range mistakes {
 		clusters = append(clusters, m.Cluster)

@@ -10,12 +10,11 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/hquorum/hquorum/internal/base/input"
-	"github.com/hquorum/hquorum/internal/hbase/doctor"
-	"github.com/hquorum/hquorum/internal/hbase/lookout"
-	"github.com/hquorum/hquorum/internal/hbase/silence"
+	"github.com/hquorum/hquorum/internal/monitor"
+	"github.com/hquorum/hquorum/internal/monitor/doctor"
 	"github.com/hquorum/hquorum/internal/server"
 	"github.com/hquorum/hquorum/internal/server/config"
-	"github.com/hquorum/hquorum/internal/server/web"
+	"github.com/hquorum/hquorum/internal/web"
 )
 
 func dashboardCommand() *cobra.Command {
@@ -89,7 +88,7 @@ proxy with a login, add --admin-show-protected.`,
 				return err
 			}
 			return serveDashboard(cmd.Context(), address, hosts, web.Options{
-				Lookout: lookout.New(lookout.Options{
+				Lookout: monitor.New(monitor.Options{
 					Quorum: source, Parents: parents, Silence: silenced, Instance: web.Instance(address), Log: log,
 				}),
 				ShowProtected: protected,
@@ -110,7 +109,7 @@ proxy with a login, add --admin-show-protected.`,
 	hbase.Register(flags)
 	flags.StringSliceVar(&networks, "hbase-networks", nil, "networks such as 10.2.0.0/16 in which HBase's servers may be "+
 		"called although ZooKeeper does not show that they connect from there")
-	flags.StringSliceVar(&silenced, "silence", nil, silence.Usage)
+	flags.StringSliceVar(&silenced, "silence", nil, doctor.SilenceUsage)
 	files.Register(flags, "at")
 	flags.StringVar(&address, "listen", "127.0.0.1:8080", "address to serve on")
 	flags.StringSliceVar(&hosts, "admin-hosts", nil, "host names that it accepts, besides localhost and IP addresses; *: any; empty: any, unless it listens on loopback")

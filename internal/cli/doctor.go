@@ -17,10 +17,9 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/base/textfmt"
 	"github.com/hquorum/hquorum/internal/base/timeouts"
-	"github.com/hquorum/hquorum/internal/hbase/doctor"
-	"github.com/hquorum/hquorum/internal/hbase/lookout"
-	"github.com/hquorum/hquorum/internal/hbase/report"
-	"github.com/hquorum/hquorum/internal/hbase/silence"
+	"github.com/hquorum/hquorum/internal/monitor"
+	"github.com/hquorum/hquorum/internal/monitor/doctor"
+	"github.com/hquorum/hquorum/internal/monitor/report"
 )
 
 // ExitCode is an error that only sets the exit code: the command has already printed everything. For example, doctor
@@ -94,7 +93,7 @@ func examine(ctx context.Context, j *job, all bool) error {
 		return err
 	}
 	for _, a := range j.listProblems(ctx) {
-		if silence.Of(j.silence, a.Rule, a.Name).Has(a.Subject) {
+		if doctor.SilencedBy(j.silence, a.Rule, a.Name).Has(a.Subject) {
 			silenced = append(silenced, a)
 		} else {
 			own = slices.Insert(own, 0, a)
@@ -136,7 +135,7 @@ func examine(ctx context.Context, j *job, all bool) error {
 	slices.SortStableFunc(found.Rows, func(a, b doctor.Anomaly) int { return a.Severity.Rank() - b.Severity.Rank() })
 	var blind error
 	switch {
-	case found.State.Phase == lookout.Gone:
+	case found.State.Phase == monitor.Gone:
 		who, how := j.absence(found.State)
 		blind = fmt.Errorf("cannot check %s, because its %s has been %s: %s", j.source, who, how, found.State.Problem)
 	case found.State.Stale:
@@ -158,7 +157,7 @@ func examine(ctx context.Context, j *job, all bool) error {
 // anomalies returns the problems of a cluster.
 func (j *job) anomalies(ctx context.Context, cluster string) (*api.Anomalies, error) {
 	return askExamined(ctx, j, below(cluster, "/anomalies"), nil, func(found *api.Anomalies) bool {
-		return !found.Examined.IsZero() || found.State.Phase == lookout.Gone || found.State.Stale
+		return !found.Examined.IsZero() || found.State.Phase == monitor.Gone || found.State.Stale
 	})
 }
 
@@ -233,7 +232,7 @@ func showAnomalies(p *page, found *findings, blind, all bool) {
 		p.line("%s", p.paint(cell{text, green}))
 	}
 	for _, cluster := range slices.Sorted(maps.Keys(found.Verdicts)) {
-		if v := found.Verdicts[cluster]; v.State == lookout.Unchecked && !blind {
+		if v := found.Verdicts[cluster]; v.State == monitor.Unchecked && !blind {
 			p.paragraph("", cell{text: "The regions of " + cluster + " are not fully checked: " + v.Unchecked + "."})
 		}
 	}
@@ -241,7 +240,7 @@ func showAnomalies(p *page, found *findings, blind, all bool) {
 	showBriefly(p, "Silenced", found.Silenced, all)
 	showEnded(p, slices.DeleteFunc(found.Ended, func(e doctor.Ended) bool { return e.Cause != "" && !all }))
 	if !found.EndedCut.IsZero() {
-		p.note("Only the latest %d resolved problems of a cluster are kept.", lookout.MaxEnded)
+		p.note("Only the latest %d resolved problems of a cluster are kept.", monitor.MaxEnded)
 	}
 	showBriefly(p, "Not a problem yet", found.Pending, all)
 	for _, cluster := range slices.Sorted(maps.Keys(found.Verdicts)) {

@@ -14,8 +14,8 @@ import (
 
 	"github.com/hquorum/hquorum/api"
 	"github.com/hquorum/hquorum/hbasemodel"
-	"github.com/hquorum/hquorum/internal/hbase/doctor"
-	"github.com/hquorum/hquorum/internal/hbase/lookout"
+	"github.com/hquorum/hquorum/internal/monitor"
+	"github.com/hquorum/hquorum/internal/monitor/doctor"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
 )
 
@@ -66,7 +66,7 @@ func canned(t *testing.T, state hbasemodel.State, found doctor.Anomalies) string
 }
 
 func TestDoctor(t *testing.T) {
-	watching := hbasemodel.State{Phase: lookout.Watching, Since: noon.Add(-time.Hour)}
+	watching := hbasemodel.State{Phase: monitor.Watching, Since: noon.Add(-time.Hour)}
 	for _, c := range []struct {
 		name  string
 		found []doctor.Anomaly
@@ -103,7 +103,7 @@ func TestDoctor(t *testing.T) {
 
 // TestDoctorOfWhatIsAway: that nothing was wrong is no good news then.
 func TestDoctorOfWhatIsAway(t *testing.T) {
-	gone := hbasemodel.State{Phase: lookout.Gone, Since: noon.Add(-time.Minute), Problem: "no server answers"}
+	gone := hbasemodel.State{Phase: monitor.Gone, Since: noon.Add(-time.Minute), Problem: "no server answers"}
 	url := canned(t, gone, doctor.Anomalies{Cluster: "/hbase", Rows: []doctor.Anomaly{hint}})
 	if _, _, err := run(t, nil, "doctor", "--admin", url); err == nil || errors.As(err, new(ExitCode)) || !strings.Contains(err.Error(), "no server answers") {
 		t.Errorf("got %v", err)
@@ -159,7 +159,7 @@ func TestDoctorListsInstances(t *testing.T) {
 	for i := range 250 {
 		many.Instances = append(many.Instances, doctor.Instance{Message: fmt.Sprintf("Server %d.", i)})
 	}
-	url := canned(t, hbasemodel.State{Phase: lookout.Watching},
+	url := canned(t, hbasemodel.State{Phase: monitor.Watching},
 		doctor.Anomalies{Rows: []doctor.Anomaly{many}, Examined: noon})
 	for all, want := range map[string]string{
 		"--all=false": "and: Server 2.\n    and: 247 more; --all lists them.\n    why:",
@@ -198,7 +198,7 @@ func TestAbortReasonStaysText(t *testing.T) {
 }
 
 func TestFailedDoctorIsNoGoodNews(t *testing.T) {
-	failed := hbasemodel.State{Phase: lookout.Watching, Problem: "the doctor hangs", Stale: true}
+	failed := hbasemodel.State{Phase: monitor.Watching, Problem: "the doctor hangs", Stale: true}
 	url := canned(t, failed, doctor.Anomalies{})
 	out, _, err := run(t, nil, "doctor", "--admin", url)
 	if err == nil || !strings.Contains(err.Error(), "the doctor hangs") || strings.Contains(out, "No problems") {

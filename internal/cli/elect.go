@@ -11,7 +11,7 @@ import (
 
 	"github.com/hquorum/hquorum/api"
 	"github.com/hquorum/hquorum/hbasemodel"
-	"github.com/hquorum/hquorum/internal/hbase/lookout"
+	"github.com/hquorum/hquorum/internal/monitor"
 )
 
 // Vacant is the exit code of elect status if there is no active master.
@@ -66,7 +66,7 @@ Exit code: 0 there is an active master; 2 there is none; 1 an error.`,
 func (j *job) masters(ctx context.Context) ([]byte, error) {
 	body, err := j.getOfCluster(ctx, "/master", nil)
 	if errors.Is(err, errNoCluster) {
-		return json.Marshal(api.Masters{State: hbasemodel.State{Phase: lookout.Watching, Since: j.now},
+		return json.Marshal(api.Masters{State: hbasemodel.State{Phase: monitor.Watching, Since: j.now},
 			Backups: []*hbasemodel.Master{}})
 	}
 	return body, err

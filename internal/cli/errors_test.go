@@ -14,7 +14,7 @@ import (
 
 	"github.com/hquorum/hquorum/api"
 	"github.com/hquorum/hquorum/hbasemodel"
-	"github.com/hquorum/hquorum/internal/hbase/lookout"
+	"github.com/hquorum/hquorum/internal/monitor"
 	front "github.com/hquorum/hquorum/lookout"
 )
 
@@ -225,7 +225,7 @@ func TestFollowSurvivesTheServer(t *testing.T) {
 }
 
 func TestWhatIsOldSaysSo(t *testing.T) {
-	state := hbasemodel.State{Phase: lookout.Gone, Since: noon.Add(-time.Minute), Problem: "no server answers"}
+	state := hbasemodel.State{Phase: monitor.Gone, Since: noon.Add(-time.Minute), Problem: "no server answers"}
 	var out strings.Builder
 	j := &job{page: page{w: &out, now: noon, zone: time.UTC}, apiClient: &apiClient{}, options: &options{output: asTable}}
 	if _, err := printAnswer(j, []byte(`{"state":{"phase":"gone","since":"2026-03-01T11:59:00Z","problem":"no server answers"},"rows":[]}`), showTree); err != nil {

@@ -11,7 +11,7 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/base/timeouts"
-	"github.com/hquorum/hquorum/internal/hbase/lookout"
+	"github.com/hquorum/hquorum/internal/monitor"
 )
 
 const (
@@ -54,7 +54,7 @@ func (j *job) followEvents(ctx context.Context, path, afterID string) error {
 			}
 			lost, wait = true, min(2*wait, maxRetryDelay)
 			continue
-		case lost && events.State.Phase == lookout.Starting:
+		case lost && events.State.Phase == monitor.Starting:
 			continue // the server reports no change until it has read the tree
 		case lost:
 			j.logf("reconnected, after event %s", query.Get("after"))
@@ -73,7 +73,7 @@ func (j *job) followEvents(ctx context.Context, path, afterID string) error {
 			}
 		}
 		following, lost, wait = true, false, eventPollInterval
-		if gone := events.State.Phase == lookout.Gone; gone != away {
+		if gone := events.State.Phase == monitor.Gone; gone != away {
 			if away = gone; away {
 				j.logf("the quorum cannot be reached (%s); changes will be shown when it is back", events.State.Problem)
 			} else {

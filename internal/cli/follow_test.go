@@ -10,11 +10,11 @@ import (
 
 	"github.com/hquorum/hquorum/api"
 	"github.com/hquorum/hquorum/hbasemodel"
-	"github.com/hquorum/hquorum/internal/hbase/lookout"
+	"github.com/hquorum/hquorum/internal/monitor"
 )
 
 func TestFollowReconnectsOnceTheServerHasReadTheTree(t *testing.T) {
-	reconnects := map[hbasemodel.Phase]bool{lookout.Starting: false, lookout.Watching: true, lookout.Gone: true}
+	reconnects := map[hbasemodel.Phase]bool{monitor.Starting: false, monitor.Watching: true, monitor.Gone: true}
 	for phase, want := range reconnects {
 		t.Run(string(phase), func(t *testing.T) {
 			t.Parallel()

@@ -9,9 +9,9 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/hquorum/hquorum/hbasemodel/payload"
-	"github.com/hquorum/hquorum/internal/hbase/lookout"
-	"github.com/hquorum/hquorum/internal/hbase/probe"
-	"github.com/hquorum/hquorum/internal/server/web"
+	"github.com/hquorum/hquorum/internal/monitor"
+	"github.com/hquorum/hquorum/internal/monitor/probe"
+	"github.com/hquorum/hquorum/internal/web"
 )
 
 // calledBy returns which of HBase's servers a command calls before it answers, or nil if it calls none. This applies
@@ -27,7 +27,7 @@ func calledBy(command string) probe.Wanted {
 }
 
 // call calls the wanted HBase servers once, and passes their answers to the lookout.
-func (o *options) call(ctx context.Context, l *lookout.Lookout, wanted probe.Wanted) {
+func (o *options) call(ctx context.Context, l *monitor.Lookout, wanted probe.Wanted) {
 	if wanted == nil || o.hbase == nil || !o.hbase.checks {
 		return
 	}
@@ -45,8 +45,8 @@ func (o *options) named() []string {
 	return []string{o.cluster}
 }
 
-// caller returns a function for atlas.Options.Call.
-func (o *options) caller(l *lookout.Lookout) func(context.Context, []payload.ServerName) {
+// caller returns a function for regions.Options.Call.
+func (o *options) caller(l *monitor.Lookout) func(context.Context, []payload.ServerName) {
 	return func(ctx context.Context, servers []payload.ServerName) {
 		o.call(ctx, l, func(s payload.ServerName, _ bool) bool { return slices.Contains(servers, s) })
 	}

@@ -14,11 +14,11 @@ import (
 	"github.com/go-zookeeper/zk"
 
 	"github.com/hquorum/hquorum/hbasemodel/zksource"
-	"github.com/hquorum/hquorum/internal/hbase/dashboard"
-	"github.com/hquorum/hquorum/internal/hbase/lookout"
+	"github.com/hquorum/hquorum/internal/monitor"
 	"github.com/hquorum/hquorum/internal/storage/memstore"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
+	"github.com/hquorum/hquorum/internal/web/dashboard"
 	"github.com/hquorum/hquorum/internal/zkserver"
 )
 
@@ -87,9 +87,9 @@ func (g *guarded) show(screen string) string {
 func (g *guarded) page(path string) string {
 	source, err := zksource.New(zksource.Options{Servers: []string{g.address}})
 	g.must(err)
-	l := lookout.New(lookout.Options{Quorum: source})
+	l := monitor.New(monitor.Options{Quorum: source})
 	defer serveAPI(g.t.Context(), l, nil).close()
-	for changes := l.Changes(); l.State().Phase != lookout.Watching; {
+	for changes := l.Changes(); l.State().Phase != monitor.Watching; {
 		g.must(changes.Next(g.t.Context()))
 	}
 	answer := httptest.NewRecorder()

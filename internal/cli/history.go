@@ -12,8 +12,8 @@ import (
 
 	"github.com/hquorum/hquorum/api"
 	"github.com/hquorum/hquorum/internal/base/timeouts"
-	"github.com/hquorum/hquorum/internal/hbase/chronicle"
-	"github.com/hquorum/hquorum/internal/hbase/lookout"
+	"github.com/hquorum/hquorum/internal/hbase/sourceapi"
+	"github.com/hquorum/hquorum/internal/monitor"
 	"github.com/hquorum/hquorum/internal/monitor/replay"
 )
 
@@ -73,7 +73,7 @@ const historyPollInterval = 3 * time.Second
 func (j *job) followHistory(ctx context.Context, query url.Values) error {
 	for last := int64(0); ctx.Err() == nil; _ = timeouts.Sleep(ctx, historyPollInterval) {
 		var h struct {
-			lookout.Telling
+			monitor.Telling
 			Rows []json.RawMessage `json:"rows"`
 		}
 		if err := ask(ctx, j, "/history", query, &h); err != nil {
@@ -84,7 +84,7 @@ func (j *job) followHistory(ctx context.Context, query url.Values) error {
 		}
 		printed := last
 		for _, raw := range h.Rows {
-			c, err := decode[lookout.Change](j.apiClient, raw)
+			c, err := decode[monitor.Change](j.apiClient, raw)
 			if err != nil {
 				return err
 			}
@@ -156,7 +156,7 @@ func showHistory(p *page, h *api.History) {
 	t := newTable("TIME", "CHANGE", "ZNODE", "BY", "WHAT")
 	for _, c := range h.Rows {
 		kind := cell{text: string(c.Kind)}
-		if c.Kind == chronicle.ZnodeDeleted {
+		if c.Kind == sourceapi.ZnodeDeleted {
 			kind.hue = red
 		}
 		t.row(p.clock(c.Time), kind, c.Path, c.By(), c.Meaning())

@@ -16,9 +16,9 @@ import (
 
 	"github.com/hquorum/hquorum/api"
 	"github.com/hquorum/hquorum/hbasemodel/zksource"
-	"github.com/hquorum/hquorum/internal/hbase/atlas"
-	"github.com/hquorum/hquorum/internal/hbase/lookout"
-	"github.com/hquorum/hquorum/internal/hbase/lookup"
+	"github.com/hquorum/hquorum/internal/hbaseclient"
+	"github.com/hquorum/hquorum/internal/monitor"
+	"github.com/hquorum/hquorum/internal/monitor/regions"
 	front "github.com/hquorum/hquorum/lookout"
 )
 
@@ -46,7 +46,7 @@ func (o *options) connectZK(ctx context.Context, parents []string, errOut io.Wri
 		source = source.WithoutQueues()
 	}
 	quorum := &loading{Quorum: source}
-	l := lookout.New(lookout.Options{
+	l := monitor.New(monitor.Options{
 		Quorum: quorum, Parents: parents, OwnSession: true, Silence: o.silence, Log: zerolog.Nop(),
 	})
 	connecting, cancel := context.WithTimeout(ctx, o.timeout)
@@ -55,14 +55,14 @@ func (o *options) connectZK(ctx context.Context, parents []string, errOut io.Wri
 		return nil, err
 	}
 	// The lookup times out before the command does, so that its error can name the unreachable server.
-	asking := atlas.Options{
+	asking := regions.Options{
 		Model: l.Model(), Away: l.Away, Timeout: min(lookupTimeout, o.timeout*9/10), Log: zerolog.Nop(),
 	}
 	if o.hbase != nil {
 		asking.RPC, asking.Call = o.hbase.Options(zerolog.Nop()), o.caller(l)
-		asking.ClusterRPC = lookup.Trust{Model: l.Model(), Named: o.named()}.Options
+		asking.ClusterRPC = hbaseclient.Trust{Model: l.Model(), Named: o.named()}.Options
 	}
-	a := serveAPI(ctx, l, atlas.New(asking))
+	a := serveAPI(ctx, l, regions.New(asking))
 	a.source, a.identity, a.patience = strings.Join(o.zk, ","), o.credentials.String(), o.timeout
 	loaded := quorum.showProgress(errOut)
 	err = a.await(connecting, l)
@@ -80,7 +80,7 @@ func (o *options) connectZK(ctx context.Context, parents []string, errOut io.Wri
 
 // serveAPI runs l, and returns a client of an API that this process serves from it. If lookups is nil, the API does not
 // call HBase's servers.
-func serveAPI(ctx context.Context, l *lookout.Lookout, lookups *atlas.Atlas) *apiClient {
+func serveAPI(ctx context.Context, l *monitor.Lookout, lookups *regions.Atlas) *apiClient {
 	// Run ends with the client, not with ctx, so that requests in progress can finish.
 	running, stop := context.WithCancel(context.WithoutCancel(ctx))
 	var looking sync.WaitGroup
@@ -131,10 +131,10 @@ func (r *recorder) Write(b []byte) (int, error) { return r.body.Write(b) }
 func (r *recorder) WriteHeader(status int) { r.status = status }
 
 // await waits until the lookout has loaded the tree, or until ctx ends.
-func (a *apiClient) await(ctx context.Context, l *lookout.Lookout) error {
+func (a *apiClient) await(ctx context.Context, l *monitor.Lookout) error {
 	changes := l.Changes()
 	for {
-		if l.State().Phase == lookout.Watching {
+		if l.State().Phase == monitor.Watching {
 			return nil
 		}
 		if away := l.Away(); away != nil {

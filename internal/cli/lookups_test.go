@@ -9,7 +9,7 @@ import (
 
 	"github.com/hquorum/hquorum/api"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
-	"github.com/hquorum/hquorum/internal/hbase/atlas"
+	"github.com/hquorum/hquorum/internal/monitor/regions"
 	"github.com/hquorum/hquorum/internal/testkit/fakehbase"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
 	front "github.com/hquorum/hquorum/lookout"
@@ -22,7 +22,7 @@ func lookups(t *testing.T, change func(*sourcetest.Quorum)) string {
 	q := small()
 	change(q)
 	_, l := serve(t, q)
-	a := atlas.New(atlas.Options{Model: l.Model(), Away: l.Away})
+	a := regions.New(regions.Options{Model: l.Model(), Away: l.Away})
 	l.UseAtlas(a)
 	server := httptest.NewServer(api.Handler((*front.Lookout)(l), api.Options{}))
 	t.Cleanup(func() {

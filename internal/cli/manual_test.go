@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/hquorum/hquorum/internal/hbase/doctor"
+	"github.com/hquorum/hquorum/internal/monitor/doctor"
 )
 
 // inManual checks that a page of the manual has the wanted text, or writes it with -update.
@@ -25,7 +25,7 @@ func inManual(t *testing.T, page, want string) {
 
 const rulesIntroduction = `# The doctor's rules
 
-<!-- Generated from internal/hbase/doctor: go test ./internal/cli -run Manual -update -->
+<!-- Generated from internal/monitor/doctor: go test ./internal/cli -run Manual -update -->
 
 Each finding of [the doctor](doctor.md) has the ID of one of these rules. Its advice is often more
 specific than the advice here. A finding with the severity info is called a notice, and does not

@@ -9,7 +9,7 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/internal/base/textfmt"
-	"github.com/hquorum/hquorum/internal/hbase/condition"
+	"github.com/hquorum/hquorum/internal/monitor/serverstate"
 )
 
 // serverName names a server, by its znode where the data do not tell.
@@ -82,7 +82,7 @@ func showTerms(p *page, terms *hbasemodel.View[hbasemodel.Term]) {
 	names := newServerNames(terms.Rows, func(term *hbasemodel.Term) payload.ServerName { return term.Server })
 	for _, term := range terms.Rows {
 		lasted := textfmt.Duration(term.Until.Sub(term.Since))
-		end, why := causeCells(condition.EndOf(term))
+		end, why := causeCells(serverstate.EndOf(term))
 		switch {
 		case term.Until.IsZero():
 			lasted, end = p.lasted(term.Since), cell{"active", green}
@@ -109,7 +109,7 @@ func causeCells(d *hbasemodel.Leaver) (cause cell, why string) {
 	switch {
 	case d.Cause == hbasemodel.CauseUnknown, d.Cause == "":
 		return cell{"unknown", faint}, why
-	case condition.Unplanned(d):
+	case serverstate.Unplanned(d):
 		return cell{d.Words(), red}, why
 	}
 	return cell{d.Words(), plain}, why

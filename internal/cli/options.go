@@ -12,8 +12,8 @@ import (
 
 	"github.com/hquorum/hquorum/internal/backend"
 	"github.com/hquorum/hquorum/internal/base/input"
-	"github.com/hquorum/hquorum/internal/hbase/probe"
-	"github.com/hquorum/hquorum/internal/hbase/silence"
+	"github.com/hquorum/hquorum/internal/monitor/doctor"
+	"github.com/hquorum/hquorum/internal/monitor/probe"
 	"github.com/hquorum/hquorum/internal/server/config"
 	"github.com/hquorum/hquorum/internal/server/nearby"
 	"github.com/hquorum/hquorum/shim/znode"
@@ -76,7 +76,7 @@ func (o *options) registerAPI(flags *pflag.FlagSet) {
 	}
 	flags.StringVar(&o.cluster, "cluster", "", "parent znode of the cluster, such as /hbase; needed only if there are several")
 	if o.judges {
-		flags.StringSliceVar(&o.silence, "silence", nil, "with --zk or --zk-data: "+silence.Usage)
+		flags.StringSliceVar(&o.silence, "silence", nil, "with --zk or --zk-data: "+doctor.SilenceUsage)
 	}
 	o.output.register(flags, o.formats...)
 	flags.DurationVar(&o.timeout, "timeout", 10*time.Second, "how long to wait for an answer")

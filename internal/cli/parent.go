@@ -5,8 +5,8 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/hquorum/hquorum/internal/hbase/root"
-	"github.com/hquorum/hquorum/internal/hbase/stayout"
+	"github.com/hquorum/hquorum/internal/hbase/detect"
+	"github.com/hquorum/hquorum/internal/hbase/znodepaths"
 	"github.com/hquorum/hquorum/quorum"
 )
 
@@ -16,18 +16,18 @@ func (o *options) parentToJoin(ctx context.Context, session *quorum.Session) (st
 	switch {
 	case o.flags.Changed("cluster"):
 		return o.cluster, nil
-	case o.cluster == root.Parent(""):
+	case o.cluster == znodepaths.Parent(""):
 		return "", nil
 	}
-	_, err := stayout.Check(ctx, session, o.cluster)
+	_, err := detect.Check(ctx, session, o.cluster)
 	return o.cluster, err
 }
 
 // explainHBase replaces the error for an unnamed parent with one that names the flag.
 func (o *options) explainHBase(err error) error {
-	if errors.Is(err, stayout.ErrHBase) {
+	if errors.Is(err, detect.ErrHBase) {
 		return fmt.Errorf("HBase uses %[1]s: name a parent znode of your own, such as --cluster /my-job, "+
-			"or pass --cluster %[1]s to join HBase", root.Parent(o.cluster))
+			"or pass --cluster %[1]s to join HBase", znodepaths.Parent(o.cluster))
 	}
 	return err
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/hquorum/hquorum/internal/base/timeouts"
-	"github.com/hquorum/hquorum/internal/hbase/lookout"
+	"github.com/hquorum/hquorum/internal/monitor"
 	"github.com/hquorum/hquorum/internal/monitor/replay"
 	"github.com/hquorum/hquorum/internal/snapshot"
 	"github.com/hquorum/hquorum/internal/storage/memstore"
@@ -78,12 +78,12 @@ func (f *Files) explain(err error) error {
 }
 
 // Watch returns a lookout that shows the moment of o once it runs.
-func (f *Files) Watch(o replay.Options, silence []string, log zerolog.Logger) (*lookout.Lookout, error) {
+func (f *Files) Watch(o replay.Options, silence []string, log zerolog.Logger) (*monitor.Lookout, error) {
 	quorum, err := replay.New(o)
 	if err != nil {
 		return nil, f.explain(err)
 	}
-	return lookout.New(lookout.Options{
+	return monitor.New(monitor.Options{
 		Quorum: quorum, Past: quorum, Parents: o.Roots, Events: replay.Events, Silence: silence, Log: log,
 	}), nil
 }

@@ -8,7 +8,7 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
-	"github.com/hquorum/hquorum/internal/hbase/inventory"
+	"github.com/hquorum/hquorum/internal/hbase/znodes"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
 )
 
@@ -61,9 +61,9 @@ func stock(q *sourcetest.Quorum, parent, version string) {
 	q.Put(at("table/torn"), []byte{0xff, 0, 0, 1}, 0)
 	q.Write(at("namespace/ns1"), payload.Namespace{Name: "ns1"}, 0)
 	q.Put(at("replication/peers/1"), []byte("other:2181:/hbase"), 0)
-	q.Write(at("replication/peers/1/peer-state"), inventory.ReplicationState{State: payload.PeerEnabled}, 0)
+	q.Write(at("replication/peers/1/peer-state"), znodes.ReplicationState{State: payload.PeerEnabled}, 0)
 	q.Write(at("replication/rs/"+rs1+"/1/rs1.example%2C16020%2C1772359200003.1772360000000"),
-		inventory.Position{Position: 123456}, 0)
+		znodes.Position{Position: 123456}, 0)
 	q.Put(at("replication/rs/"+rs3+"/gone/rs3.example%2C16020%2C1772359200005.1772350000000"), []byte{}, 0)
 }
 

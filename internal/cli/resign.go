@@ -14,7 +14,7 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/internal/base/timeouts"
-	"github.com/hquorum/hquorum/internal/hbase/salt"
+	"github.com/hquorum/hquorum/internal/hbase/znodes"
 	"github.com/hquorum/hquorum/internal/zk/proto"
 	"github.com/hquorum/hquorum/quorum"
 	"github.com/hquorum/hquorum/shim/znode"
@@ -134,7 +134,7 @@ func absentMaster(ctx context.Context, c *quorum.Session, path string, me payloa
 	switch told := owner != nil && about.Czxid == stat.Czxid; {
 	case told && string(owner) != proto.OwnerAbsent:
 		return nil, mayLive(me, "the quorum counts it as connected")
-	case !told && salt.IsCandidate(data): // a job need not listen at its port
+	case !told && znodes.IsCandidate(data): // a job need not listen at its port
 		return nil, mayLive(me, "this quorum does not say whether it is connected")
 	case !told && !portIsFreeHere(ctx, me):
 		return nil, mayLive(me, "its port is in use or on another machine, and this quorum does not say more")

@@ -18,9 +18,9 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/hquorum/hquorum/api"
-	"github.com/hquorum/hquorum/internal/hbase/doctor"
-	"github.com/hquorum/hquorum/internal/hbase/lookout"
-	"github.com/hquorum/hquorum/internal/hbase/report"
+	"github.com/hquorum/hquorum/internal/monitor"
+	"github.com/hquorum/hquorum/internal/monitor/doctor"
+	"github.com/hquorum/hquorum/internal/monitor/report"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
 )
 
@@ -99,7 +99,7 @@ func (s *stage) screens(full string, all bool) (string, []doctor.Anomaly) {
 	if lines := strings.Count(status, "\n"); v.Up == 0 && lines > 24 {
 		s.t.Errorf("got %d lines without a region server; want at most 24:\n%s", lines, status)
 	}
-	want := map[doctor.Health]int{lookout.Warning: 2, lookout.Critical: 3}[v.State]
+	want := map[doctor.Health]int{monitor.Warning: 2, monitor.Critical: 3}[v.State]
 	if v.State != "" && !v.Stale && len(s.l.Members().Problems) == 0 {
 		metric := fmt.Sprintf("hquorum_hbase_verdict{state=%q} 1", v.State)
 		word := strings.HasPrefix(strings.Replace(status, "NO HBASE", "UNCHECKED", 1), strings.ToUpper(string(v.State)))

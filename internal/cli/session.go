@@ -14,7 +14,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/hquorum/hquorum/internal/backend"
-	"github.com/hquorum/hquorum/internal/hbase/root"
+	"github.com/hquorum/hquorum/internal/hbase/znodepaths"
 	"github.com/hquorum/hquorum/internal/server/instance"
 	"github.com/hquorum/hquorum/internal/zk/hosts"
 	"github.com/hquorum/hquorum/internal/zkserver"
@@ -56,7 +56,7 @@ func (o *options) serveEtcd(ctx context.Context) (*target, error) {
 	own, err := instance.Open(ctx, instance.Options{
 		Backend: backend.Options{External: o.etcd}, Prefix: o.etcd.Prefix, ID: id,
 		Configure: func(*instance.Instance) (zkserver.Config, error) {
-			anywhere, there := root.Filter(nil), root.Filter([]string{o.cluster})
+			anywhere, there := znodepaths.Filter(nil), znodepaths.Filter([]string{o.cluster})
 			return zkserver.Config{ID: id, Noted: func(p znode.Path) bool { return anywhere(p) || there(p) }, Log: zerolog.Nop()}, nil
 		},
 	})

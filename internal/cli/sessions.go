@@ -7,7 +7,7 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/base/textfmt"
-	"github.com/hquorum/hquorum/internal/hbase/lookout"
+	"github.com/hquorum/hquorum/internal/monitor"
 )
 
 func showSessions(p *page, rows []*hbasemodel.Session) {
@@ -43,7 +43,7 @@ func showSessions(p *page, rows []*hbasemodel.Session) {
 }
 
 // missing names the members whose part of an answer is missing.
-func (p *page) missing(t lookout.Telling) {
+func (p *page) missing(t monitor.Telling) {
 	if len(t.Missing) > 0 {
 		p.note("No answer from %s: details about the clients there are missing.", strings.Join(t.Missing, " and "))
 	}
@@ -86,7 +86,7 @@ func showWatches(p *page, w *hbasemodel.Watches) {
 	p.more(len(sessions))
 }
 
-func showWatchers(p *page, w *lookout.Watchers) {
+func showWatchers(p *page, w *monitor.Watchers) {
 	p.missing(w.Telling)
 	t := newTable("ZNODE", "SESSION", "KIND")
 	for _, r := range w.Rows {

@@ -8,7 +8,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/hquorum/hquorum/hbasemodel"
-	"github.com/hquorum/hquorum/internal/hbase/inventory"
+	"github.com/hquorum/hquorum/internal/hbase/znodes"
 	"github.com/hquorum/hquorum/internal/monitor/replay"
 	"github.com/hquorum/hquorum/internal/snapshot"
 	"github.com/hquorum/hquorum/internal/zk/datatree"
@@ -115,7 +115,7 @@ func describeZnode(t *snapshot.Tree, p znode.Path) znodeDescription {
 	}
 	for _, c := range summarise(t).Clusters {
 		if rel, below := strings.CutPrefix(string(p), c.Parent); below && (rel == "" || rel[0] == '/') {
-			v := inventory.Decode(rel, n.Data)
+			v := znodes.Decode(rel, n.Data)
 			if z.Meaning = v.Summary(); v.Kind.Secret() {
 				return z
 			}

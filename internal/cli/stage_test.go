@@ -23,24 +23,21 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
-	"github.com/hquorum/hquorum/internal/hbase/chronicle"
-	"github.com/hquorum/hquorum/internal/hbase/doctor"
-	"github.com/hquorum/hquorum/internal/hbase/inventory"
-	"github.com/hquorum/hquorum/internal/hbase/lookout"
 	"github.com/hquorum/hquorum/internal/hbase/pb"
-	"github.com/hquorum/hquorum/internal/hbase/salt"
-	"github.com/hquorum/hquorum/internal/hbase/traffic"
-	"github.com/hquorum/hquorum/internal/hbase/watching"
+	"github.com/hquorum/hquorum/internal/hbase/sourceapi"
+	"github.com/hquorum/hquorum/internal/hbase/znodes"
 	"github.com/hquorum/hquorum/internal/memberstatus"
-	"github.com/hquorum/hquorum/internal/server/web"
+	"github.com/hquorum/hquorum/internal/monitor"
+	"github.com/hquorum/hquorum/internal/monitor/doctor"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
+	"github.com/hquorum/hquorum/internal/web"
 )
 
 // stage is an HBase on a quorum of three members, as a scenario changes it. All from the model on is the real code.
 type stage struct {
 	*sourcetest.Quorum
 	t        *testing.T
-	l        *lookout.Lookout
+	l        *monitor.Lookout
 	client   *apiClient
 	metrics  *prometheus.Registry
 	alerts   []*alert
@@ -60,7 +57,7 @@ type process struct {
 	session hbasemodel.Session
 }
 
-// census is a lookout.Census whose members have no clients.
+// census is a monitor.Census whose members have no clients.
 type census struct {
 	mu sync.Mutex
 	m  memberstatus.Membership
@@ -88,14 +85,14 @@ func (c *census) Membership() *memberstatus.Membership {
 func (c *census) Events() []memberstatus.MemberEvent                        { return c.events }
 func (*census) AddSessions(context.Context, []*hbasemodel.Session) []string { return nil }
 func (*census) AddWatches(context.Context, *hbasemodel.Watches) []string    { return nil }
-func (*census) AddTraffic(*traffic.Traffic)                                 {}
+func (*census) AddTraffic(*sourceapi.Traffic)                               {}
 func (*census) MemberName(string) string                                    { return "" }
 
-func (*census) Watchers(context.Context, watching.Filter) ([]watching.Watch, []string) {
+func (*census) Watchers(context.Context, sourceapi.WatchFilter) ([]sourceapi.Watch, []string) {
 	return nil, nil
 }
 
-func (*census) Loads(context.Context, time.Time) (map[string][]chronicle.Load, []string) {
+func (*census) Loads(context.Context, time.Time) (map[string][]sourceapi.Load, []string) {
 	return nil, nil
 }
 
@@ -118,7 +115,7 @@ func stageAfter(t *testing.T, steps, silence []string) *stage {
 	for _, line := range append([]string{"members"}, steps...) {
 		s.step(line)
 	}
-	s.l = lookout.New(lookout.Options{Quorum: s, Census: &s.census, Now: s.now, Silence: silence})
+	s.l = monitor.New(monitor.Options{Quorum: s, Census: &s.census, Now: s.now, Silence: silence})
 	s.client = serveAPI(t.Context(), s.l, nil)
 	s.client.patience = time.Second
 	t.Cleanup(s.client.close)
@@ -270,7 +267,7 @@ func (s *stage) start(host, version string) {
 		data = payload.Encode("master:16000", payload.Master{Server: p.name})
 	}
 	if host == "job" {
-		data = payload.SealSalted("master:16000", payload.Master{Server: p.name}.AppendBody(nil), salt.OfCandidate())
+		data = payload.SealSalted("master:16000", payload.Master{Server: p.name}.AppendBody(nil), znodes.CandidateSalt())
 	}
 	s.Put(p.znode, data, p.session.ID)
 }
@@ -294,7 +291,7 @@ func (s *stage) changeZnodes(verb string, args []string) bool {
 		s.Put(at, make([]byte, n), 0)
 	case "children":
 		for i := range n {
-			s.Write(fmt.Sprintf("%s/%01000d.1", at, i), inventory.Position{}, 0)
+			s.Write(fmt.Sprintf("%s/%01000d.1", at, i), znodes.Position{}, 0)
 		}
 	case "delete":
 		s.stranger.Store(true)
@@ -319,7 +316,7 @@ func (s *stage) changeZnodes(verb string, args []string) bool {
 		s.must(m.State.UnmarshalText([]byte(args[1])))
 		s.Write("/hbase/table/"+args[0], m, 0)
 	case "peer":
-		var m inventory.ReplicationState
+		var m znodes.ReplicationState
 		s.must(m.State.UnmarshalText([]byte(args[1])))
 		s.Put("/hbase/replication/peers/"+args[0], []byte("zk:2181:/hbase"), 0)
 		s.Write("/hbase/replication/peers/"+args[0]+"/peer-state", m, 0)
@@ -357,7 +354,7 @@ func (s *stage) changeFacts(verb, text string) bool {
 	case "answers":
 		s.answers = text
 	case "traffic":
-		var traffic traffic.Traffic
+		var traffic sourceapi.Traffic
 		s.fill(&traffic, text)
 		s.SetTraffic(traffic)
 	case "settings":

@@ -15,10 +15,10 @@ import (
 	"github.com/hquorum/hquorum/api"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/internal/base/timeouts"
-	"github.com/hquorum/hquorum/internal/hbase/lookout"
-	"github.com/hquorum/hquorum/internal/hbase/report"
-	"github.com/hquorum/hquorum/internal/hbase/silence"
 	"github.com/hquorum/hquorum/internal/memberstatus"
+	"github.com/hquorum/hquorum/internal/monitor"
+	"github.com/hquorum/hquorum/internal/monitor/doctor"
+	"github.com/hquorum/hquorum/internal/monitor/report"
 )
 
 const (
@@ -124,7 +124,7 @@ func (g *gate) await(ctx context.Context, j *job, poll func(context.Context) (*a
 // missing returns what the gate still waits for. The status was asked for when the gate had waited for elapsed.
 func (g *gate) missing(s *api.Status, elapsed time.Duration) []string {
 	switch {
-	case s.State.Phase != lookout.Watching || s.About == nil:
+	case s.State.Phase != monitor.Watching || s.About == nil:
 		return []string{"the quorum (" + cmp.Or(s.State.Problem, "it is starting") + ")"}
 	case s.Members == nil || !s.About.KeepsDepartures:
 		return []string{"a server that records who has left (hquorum serve, with --keep-departures above 0)"}
@@ -148,7 +148,7 @@ func (g *gate) missing(s *api.Status, elapsed time.Duration) []string {
 // missingIn returns what the gate waits for in a cluster. Evidence counts if it is younger than fresh.
 func (g *gate) missingIn(c *api.ClusterStatus, fresh time.Duration) (all []string) {
 	for _, name := range c.Absent {
-		if slices.ContainsFunc(g.without, func(gone string) bool { return gone != "" && silence.Matches(gone, name) }) {
+		if slices.ContainsFunc(g.without, func(gone string) bool { return gone != "" && doctor.SilenceMatches(gone, name) }) {
 			continue
 		}
 		if server, err := payload.ParseServerName(name); err == nil {
@@ -157,7 +157,7 @@ func (g *gate) missingIn(c *api.ClusterStatus, fresh time.Duration) (all []strin
 		all = append(all, name+" to come back")
 	}
 	switch v, age := c.Verdict, time.Duration(c.ConfirmedAgoMs)*time.Millisecond; {
-	case v.State != lookout.Healthy:
+	case v.State != monitor.Healthy:
 		word, _ := report.Word(v, c.Cluster)
 		why := v.Headline
 		if v.Severity == "" {

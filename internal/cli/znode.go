@@ -15,7 +15,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/hquorum/hquorum/api"
-	"github.com/hquorum/hquorum/internal/hbase/lookout"
+	"github.com/hquorum/hquorum/internal/monitor"
 )
 
 func znodeCommand(e environment) *cobra.Command {
@@ -47,7 +47,7 @@ or with --zk and a login that may read it.`,
 			_, err = printAnswer(j, body, showZnode)
 			return err
 		}
-		z, err := decode[lookout.Znode](j.apiClient, body)
+		z, err := decode[monitor.Znode](j.apiClient, body)
 		if err != nil {
 			return err
 		}
@@ -65,7 +65,7 @@ or with --zk and a login that may read it.`,
 }
 
 // bytesOf returns the complete data of a znode, or an error if the API has withheld or truncated it.
-func bytesOf(z *lookout.Znode) ([]byte, error) {
+func bytesOf(z *monitor.Znode) ([]byte, error) {
 	switch {
 	case z.Secret:
 		return nil, fmt.Errorf("the data of %s is secret, or its ACL does not let everybody read it: "+
@@ -79,7 +79,7 @@ func bytesOf(z *lookout.Znode) ([]byte, error) {
 	return []byte(z.Text), nil
 }
 
-func showZnode(p *page, z *lookout.Znode) {
+func showZnode(p *page, z *monitor.Znode) {
 	p.heading(Clean(z.Path))
 	field := func(name, value string) { p.field(12, name, value) }
 	if d := z.Decoded; d != nil {
@@ -131,7 +131,7 @@ func showZnode(p *page, z *lookout.Znode) {
 }
 
 // cut adds an ellipsis and the full size to the text of truncated data.
-func (p *page) cut(z *lookout.Znode, text string) string {
+func (p *page) cut(z *monitor.Znode, text string) string {
 	if z.Truncated {
 		return fmt.Sprintf("%s… (%s)", text, humanize.IBytes(uint64(z.Stat.DataLength)))
 	}

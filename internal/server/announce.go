@@ -12,7 +12,7 @@ import (
 	"github.com/hquorum/hquorum/internal/migrate/stage"
 	"github.com/hquorum/hquorum/internal/server/config"
 	"github.com/hquorum/hquorum/internal/server/nearby"
-	"github.com/hquorum/hquorum/internal/server/web"
+	"github.com/hquorum/hquorum/internal/web"
 )
 
 // announce lets commands on this machine find the server. Call it only once the server has its client ports: until

@@ -19,11 +19,11 @@ import (
 
 	"github.com/hquorum/hquorum/internal/backend"
 	"github.com/hquorum/hquorum/internal/base/version"
-	"github.com/hquorum/hquorum/internal/hbase/chronicle"
-	"github.com/hquorum/hquorum/internal/hbase/incident"
 	"github.com/hquorum/hquorum/internal/hbase/shimsource"
+	"github.com/hquorum/hquorum/internal/hbase/sourceapi"
 	"github.com/hquorum/hquorum/internal/member"
 	"github.com/hquorum/hquorum/internal/memberstatus"
+	"github.com/hquorum/hquorum/internal/monitor/incident"
 	"github.com/hquorum/hquorum/internal/monitor/replay"
 	"github.com/hquorum/hquorum/internal/server/census"
 	"github.com/hquorum/hquorum/internal/storage/fault"
@@ -51,11 +51,11 @@ func (p *process) startCensus(ctx context.Context, group *errgroup.Group, back *
 		o.Members = relay.MembersOf(p.ports.relay.Listener)
 	}
 	dir := historyDir(p.Config)
-	o.Loads = func(time.Time) ([]chronicle.Load, error) { return nil, nil }
+	o.Loads = func(time.Time) ([]sourceapi.Load, error) { return nil, nil }
 	o.Absences = func(time.Time) []incident.Absence { return nil }
 	if dir != "" {
 		o.Absences = func(since time.Time) []incident.Absence { return replay.Absences(dir, since) }
-		o.Loads = func(since time.Time) ([]chronicle.Load, error) { return replay.Loads(dir, since) }
+		o.Loads = func(since time.Time) ([]sourceapi.Load, error) { return replay.Loads(dir, since) }
 		o.Routes[historyPath] = shareHistory(dir)
 	}
 	c := census.New(o)

@@ -7,7 +7,7 @@ import (
 
 	"github.com/hquorum/hquorum/internal/base/supervisor"
 	"github.com/hquorum/hquorum/internal/hbase/guard"
-	"github.com/hquorum/hquorum/internal/hbase/root"
+	"github.com/hquorum/hquorum/internal/hbase/znodepaths"
 	"github.com/hquorum/hquorum/internal/server/config"
 	"github.com/hquorum/hquorum/internal/server/instance"
 	"github.com/hquorum/hquorum/internal/zkserver"
@@ -43,16 +43,16 @@ func shimConfig(
 
 // configureHBase sets the parts of c that depend on HBase's znodes: departures, crash detection and the guard.
 func configureHBase(c *zkserver.Config, o config.Options, observers *supervisor.Supervisor) error {
-	parents, err := root.Clean(o.ZnodeParents)
+	parents, err := znodepaths.Clean(o.ZnodeParents)
 	if err != nil {
 		return err
 	}
 	if c.ProcessNetworks, err = o.Networks(); err != nil {
 		return err
 	}
-	c.Sought = func(p znode.Path) bool { return root.Sought(string(p), parents) }
+	c.Sought = func(p znode.Path) bool { return znodepaths.Sought(string(p), parents) }
 	if o.KeepDepartures > 0 {
-		c.Noted = root.Filter(parents)
+		c.Noted = znodepaths.Filter(parents)
 		c.KeepDepartures = o.KeepDepartures
 		c.ProcessPort, c.ProcessCluster = instance.ProcessPort, instance.ProcessCluster
 		c.NoCrashDetection = !o.CrashDetection

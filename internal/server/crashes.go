@@ -10,7 +10,7 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/backend"
 	"github.com/hquorum/hquorum/internal/hbase/shimsource"
-	"github.com/hquorum/hquorum/internal/hbase/traffic"
+	"github.com/hquorum/hquorum/internal/hbase/sourceapi"
 	"github.com/hquorum/hquorum/internal/server/config"
 	"github.com/hquorum/hquorum/internal/server/instance"
 	"github.com/hquorum/hquorum/shim/znode"
@@ -28,7 +28,7 @@ type Detection struct {
 	// Off is the option that disables crash detection on this server, if any.
 	Off string `json:"off,omitempty"`
 	// Paused lists the wrong verdicts that have paused crash detection for their clusters.
-	Paused []traffic.Mistake `json:"paused"`
+	Paused []sourceapi.Mistake `json:"paused"`
 }
 
 // CrashDetection asks a server for the state of crash detection.
@@ -38,9 +38,9 @@ func CrashDetection(ctx context.Context, server *backend.Manager) (Detection, er
 
 // ResumeCrashDetection resumes crash detection for a cluster, or for all clusters if cluster is empty. by identifies
 // the requester. It returns the wrong verdicts that had paused the detection.
-func ResumeCrashDetection(ctx context.Context, m *backend.Manager, cluster, by string) ([]traffic.Mistake, error) {
+func ResumeCrashDetection(ctx context.Context, m *backend.Manager, cluster, by string) ([]sourceapi.Mistake, error) {
 	query := url.Values{"cluster": {cluster}, "by": {by}}
-	return order[[]traffic.Mistake](ctx, m, resumePath+"?"+query.Encode())
+	return order[[]sourceapi.Mistake](ctx, m, resumePath+"?"+query.Encode())
 }
 
 // Expired is a server whose session an operator has ended.
@@ -68,7 +68,7 @@ func takeCrashOrders(s *instance.Instance, o config.Options) {
 		}
 		return d, nil
 	})
-	takeOrder(s, resumePath, func(ctx context.Context, asked url.Values) ([]traffic.Mistake, error) {
+	takeOrder(s, resumePath, func(ctx context.Context, asked url.Values) ([]sourceapi.Mistake, error) {
 		settled, err := s.ResumeCrashDetection(ctx, znode.Path(asked.Get("cluster")), asked.Get("by"))
 		return shimsource.Mistakes(settled), err
 	})

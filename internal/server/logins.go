@@ -9,7 +9,7 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/base/timeouts"
-	"github.com/hquorum/hquorum/internal/hbase/traffic"
+	"github.com/hquorum/hquorum/internal/hbase/sourceapi"
 	"github.com/hquorum/hquorum/internal/migrate/trial"
 	"github.com/hquorum/hquorum/internal/server/census"
 	"github.com/hquorum/hquorum/sasl"
@@ -22,7 +22,7 @@ const trialPath = "/trial"
 type logins struct {
 	name   string
 	sasl   sasl.Options
-	own    traffic.Recorder
+	own    sourceapi.TrafficRecorder
 	census *census.Census
 }
 
@@ -43,7 +43,7 @@ func (l *logins) Trials(ctx context.Context) []trial.Result {
 }
 
 // Clients implements move.Logins. What it cannot find out now is missing, because the move asks again.
-func (l *logins) Clients(ctx context.Context) ([]*hbasemodel.Session, []traffic.RefusedLogin) {
+func (l *logins) Clients(ctx context.Context) ([]*hbasemodel.Session, []sourceapi.RefusedLogin) {
 	sessions, _ := l.own.Sessions(ctx)
 	l.census.AddSessions(ctx, sessions)
 	traffic, err := l.own.Traffic(ctx)

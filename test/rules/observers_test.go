@@ -12,7 +12,7 @@ import (
 )
 
 // observers are the packages whose bugs must not stop a server.
-var observers = slices.Concat(hbase, group{"internal/zkserver/history", "internal/zkserver/crash", "internal/server/web"})
+var observers = slices.Concat(hbase, group{"internal/zkserver/history", "internal/zkserver/crash", "internal/web"})
 
 // reviewed counts, by file, the places that start a goroutine without the supervisor.
 var reviewed = map[string]int{
@@ -20,8 +20,8 @@ var reviewed = map[string]int{
 	"catalog/catalog.go": 1, "locate/locator.go": 1, "hbaserpc/client.go": 2,
 	// These only set a deadline, or close or forget something.
 	"hbaserpc/authenticate.go": 1, "internal/zkserver/crash/line.go": 1, "internal/zkserver/crash/pulse.go": 1,
-	"internal/server/web/past.go": 3, "internal/hbase/lookout/lookout.go": 1, "internal/hbase/dashboard/crowd.go": 1,
-	"internal/hbase/webui/client.go": 1,
+	"internal/web/past.go": 3, "internal/monitor/lookout.go": 1, "internal/web/dashboard/crowd.go": 1,
+	"internal/hbaseclient/client.go": 1,
 	// Only programs that play an HBase server run this.
 	"hbaserpc/server.go": 3,
 }

@@ -26,7 +26,7 @@ var readers = map[string]group{
 	"ZooKeeper wrote them": {
 		"hbasemodel/zksource", "internal/cli/probe.go", "internal/cli/zk/ask.go", "internal/zkclient/ensemble",
 	},
-	"HBase wrote them": {"internal/hbase/abort", "internal/hbase/probe"},
+	"HBase wrote them": {"internal/monitor/probe", "internal/monitor/probe"},
 	"etcd or a library wrote them": {
 		"access/error.go", "internal/cli/apiclient.go", "internal/cli/zk.go",
 		"internal/etcd/embedded/crashes.go", "internal/etcd/embedded/raft.go",
@@ -34,12 +34,12 @@ var readers = map[string]group{
 		"internal/zkserver/conn/logins.go", "internal/zkserver/conn/refusal.go", "internal/zk/hosts/dial.go",
 	},
 	"they are stored": {
-		"internal/cli/events.go", "internal/etcd/datadir/mark.go", "internal/hbase/incident",
+		"internal/cli/events.go", "internal/etcd/datadir/mark.go", "internal/monitor/incident",
 		"internal/memberstatus/aside.go",
 	},
 	"release 1.7.0 reports only text": {"internal/cli/health.go", "internal/memberstatus"},
 	"it lays out a sentence, and decides nothing": {
-		"internal/cli/zk/errors.go", "internal/hbase/doctor/storage.go", "internal/hbase/report",
+		"internal/cli/zk/errors.go", "internal/monitor/doctor/storage.go", "internal/monitor/report",
 	},
 }
 

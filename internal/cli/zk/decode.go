@@ -5,20 +5,20 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/hquorum/hquorum/internal/hbase/inventory"
-	"github.com/hquorum/hquorum/internal/hbase/root"
+	"github.com/hquorum/hquorum/internal/hbase/znodepaths"
+	"github.com/hquorum/hquorum/internal/hbase/znodes"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
 // value decodes data of HBase's; nil if the znode is in no cluster or nobody knows
 // what it is.
-func (c *call) value(ctx context.Context, p znode.Path, data []byte) *inventory.Value {
+func (c *call) value(ctx context.Context, p znode.Path, data []byte) *znodes.Value {
 	parent, ok := c.cluster(ctx, p)
 	if !ok {
 		return nil
 	}
-	v := inventory.Decode(strings.TrimPrefix(string(p), string(parent)), data)
-	if v.Kind == inventory.KindUnknown {
+	v := znodes.Decode(strings.TrimPrefix(string(p), string(parent)), data)
+	if v.Kind == znodes.KindUnknown {
 		return nil
 	}
 	return &v
@@ -27,7 +27,7 @@ func (c *call) value(ctx context.Context, p znode.Path, data []byte) *inventory.
 // cluster gives the parent of the HBase cluster that a znode is part of, the
 // outermost if several are above it.
 func (c *call) cluster(ctx context.Context, p znode.Path) (parent znode.Path, ok bool) {
-	if root.Within(string(p), "/"+root.Reserved) {
+	if znodepaths.Within(string(p), "/"+znodepaths.Reserved) {
 		return "", false
 	}
 	var above []znode.Path
@@ -56,5 +56,5 @@ func (c *call) isCluster(ctx context.Context, p znode.Path) bool {
 }
 
 func marked(names []string) bool {
-	return root.Marked(func(name string) bool { return slices.Contains(names, name) })
+	return znodepaths.Marked(func(name string) bool { return slices.Contains(names, name) })
 }

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/hquorum/hquorum/internal/hbase/root"
+	"github.com/hquorum/hquorum/internal/hbase/znodepaths"
 	"github.com/hquorum/hquorum/internal/zk/proto"
 	"github.com/hquorum/hquorum/internal/zkclient"
 	"github.com/hquorum/hquorum/shim/znode"
@@ -20,7 +20,7 @@ func deleteAll(ctx context.Context, c *call) error {
 	switch {
 	case c.path == znode.Root:
 		return errors.New("deleteall / would delete the data of all applications: name a znode")
-	case root.Within(string(c.path), "/"+root.Reserved) && !root.Within(string(c.path), string(znode.Quota)+"/"):
+	case znodepaths.Within(string(c.path), "/"+znodepaths.Reserved) && !znodepaths.Within(string(c.path), string(znode.Quota)+"/"):
 		return fmt.Errorf("deleteall %s: that znode belongs to the quorum itself; `delquota` removes quotas", c.path)
 	}
 	tree, names, err := c.tree(ctx, c.path)

@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"github.com/hquorum/hquorum/hbasemodel/payload"
-	"github.com/hquorum/hquorum/internal/hbase/root"
+	"github.com/hquorum/hquorum/internal/hbase/znodepaths"
 	"github.com/hquorum/hquorum/internal/zk/proto"
 	"github.com/hquorum/hquorum/shim/znode"
 )
@@ -54,7 +54,7 @@ func (c *call) harm(ctx context.Context, parent znode.Path, doomed []znode.Path)
 	if err != nil {
 		return "", err
 	}
-	servers, _, err := c.Children(ctx, parent.Child(root.RegionServers), false)
+	servers, _, err := c.Children(ctx, parent.Child(znodepaths.RegionServers), false)
 	hidden := errors.Is(err, proto.NoAuth)
 	if err != nil && !hidden && !errors.Is(err, proto.NoNode) {
 		return "", err
@@ -77,7 +77,7 @@ func (c *call) harm(ctx context.Context, parent znode.Path, doomed []znode.Path)
 	return "", nil
 }
 
-func isHBasesAlone(name string) bool { return slices.Contains(root.DeepMarks(), name) }
+func isHBasesAlone(name string) bool { return slices.Contains(znodepaths.DeepMarks(), name) }
 
 func isServerName(name string) bool {
 	_, err := payload.ParseServerName(name)

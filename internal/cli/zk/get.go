@@ -11,7 +11,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"github.com/hquorum/hquorum/internal/hbase/inventory"
+	"github.com/hquorum/hquorum/internal/hbase/znodes"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
@@ -61,16 +61,16 @@ func get(ctx context.Context, c *call) error {
 type znodeFound struct {
 	about
 	// Text or Base64 are the data, unless they are null or a secret.
-	Null    bool             `json:"null,omitempty"`
-	Text    *string          `json:"text,omitempty"`
-	Base64  []byte           `json:"base64,omitempty"`
-	Decoded *inventory.Value `json:"decoded,omitempty"`
+	Null    bool          `json:"null,omitempty"`
+	Text    *string       `json:"text,omitempty"`
+	Base64  []byte        `json:"base64,omitempty"`
+	Decoded *znodes.Value `json:"decoded,omitempty"`
 }
 
-func described(p znode.Path, s znode.Stat, data []byte, value *inventory.Value) znodeFound {
+func described(p znode.Path, s znode.Stat, data []byte, value *znodes.Value) znodeFound {
 	f := znodeFound{about: of(p, &s), Null: data == nil, Decoded: value}
 	switch {
-	case data == nil, value != nil && value.Kind == inventory.KindTokenKey:
+	case data == nil, value != nil && value.Kind == znodes.KindTokenKey:
 	case isText(data):
 		text := string(data)
 		f.Text = &text
@@ -81,7 +81,7 @@ func described(p znode.Path, s znode.Stat, data []byte, value *inventory.Value) 
 }
 
 // decodedValue prints what data of HBase's mean.
-func (c *call) decodedValue(v *inventory.Value) {
+func (c *call) decodedValue(v *znodes.Value) {
 	c.print("%s: %s", v.Kind, v.Summary())
 	if body, err := json.MarshalIndent(v.Message, "", "  "); err == nil {
 		c.print("%s", body)
@@ -89,8 +89,8 @@ func (c *call) decodedValue(v *inventory.Value) {
 }
 
 // text prints data that are text, others in hex.
-func (c *call) text(data []byte, value *inventory.Value) {
-	if value != nil && value.Err != nil && len(data) > 0 && value.Kind != inventory.KindUnknown {
+func (c *call) text(data []byte, value *znodes.Value) {
+	if value != nil && value.Err != nil && len(data) > 0 && value.Kind != znodes.KindUnknown {
 		c.logf("this should be a %s, but: %v", value.Kind, value.Err)
 	}
 	if isText(data) {

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/hquorum/hquorum/internal/hbase/root"
+	"github.com/hquorum/hquorum/internal/hbase/znodepaths"
 	"github.com/hquorum/hquorum/internal/zk/proto"
 	"github.com/hquorum/hquorum/internal/zkserver/quota"
 	"github.com/hquorum/hquorum/shim/znode"
@@ -201,7 +201,7 @@ func (c *call) putQuota(ctx context.Context, p znode.Path, wanted track) error {
 // limits are there.
 func (c *call) makeQuota(ctx context.Context, at znode.Path, limits track) error {
 	var above []znode.Path
-	for a := at; root.Within(string(a), string(znode.Quota)); a = a.Parent() {
+	for a := at; znodepaths.Within(string(a), string(znode.Quota)); a = a.Parent() {
 		above = append(above, a)
 	}
 	for _, a := range slices.Backward(above) {

@@ -7,9 +7,8 @@ import (
 	"strings"
 
 	"github.com/hquorum/hquorum/hbasemodel/payload"
-	"github.com/hquorum/hquorum/internal/hbase/inventory"
-	"github.com/hquorum/hquorum/internal/hbase/root"
-	"github.com/hquorum/hquorum/internal/hbase/servername"
+	"github.com/hquorum/hquorum/internal/hbase/znodepaths"
+	"github.com/hquorum/hquorum/internal/hbase/znodes"
 )
 
 // What the errors of Check match with errors.Is; their text says more.
@@ -67,9 +66,9 @@ type Tree interface {
 type Policy struct{ roots []string }
 
 // New returns the policy for clusters below roots; without any it is the zero
-// value. The error is root.Clean's.
+// value. The error is znodepaths.Clean's.
 func New(roots ...string) (*Policy, error) {
-	clean, err := root.Clean(roots)
+	clean, err := znodepaths.Clean(roots)
 	if err != nil {
 		return nil, err
 	}
@@ -79,18 +78,18 @@ func New(roots ...string) (*Policy, error) {
 // Concerns reports whether Check may refuse a write of the znode at path. It does
 // not allocate.
 func (p *Policy) Concerns(path string) bool {
-	_, rel, ok := root.Below(path, p.roots)
-	return ok && guarded[inventory.KindAt(rel)] != ""
+	_, rel, ok := znodepaths.Below(path, p.roots)
+	return ok && guarded[znodes.KindAt(rel)] != ""
 }
 
 // Check returns nil if w may go on, else why not: an error that matches ErrAlive
 // or ErrMalformed.
 func (p *Policy) Check(w Write, t Tree) error {
-	parent, rel, ok := root.Below(w.Path, p.roots)
+	parent, rel, ok := znodepaths.Below(w.Path, p.roots)
 	if !ok {
 		return nil
 	}
-	kind := inventory.KindAt(rel)
+	kind := znodes.KindAt(rel)
 	if guarded[kind] == "" || !p.cluster(parent, t) {
 		return nil
 	}
@@ -98,7 +97,7 @@ func (p *Policy) Check(w Write, t Tree) error {
 		return checkDelete(w, t, kind, parent)
 	}
 	// The quorum of hbase.client.zookeeper.quorum has no servers, and a persistent copy of master (ClientZKSyncer).
-	copied := kind == inventory.KindMaster && !t.Exists(parent+"/rs") && !t.Exists(parent+"/backup-masters")
+	copied := kind == znodes.KindMaster && !t.Exists(parent+"/rs") && !t.Exists(parent+"/backup-masters")
 	return checkContent(w, kind, rel, copied)
 }
 
@@ -111,17 +110,17 @@ func (p *Policy) cluster(parent string, t Tree) bool {
 
 // guarded are the kinds of znodes whose writes are looked at, and what people call
 // them.
-var guarded = map[inventory.Kind]string{
-	inventory.KindMaster: "active master", inventory.KindBackupMaster: "backup master",
-	inventory.KindRegionServer: "region server", inventory.KindMeta: "location of hbase:meta",
+var guarded = map[znodes.Kind]string{
+	znodes.KindMaster: "active master", znodes.KindBackupMaster: "backup master",
+	znodes.KindRegionServer: "region server", znodes.KindMeta: "location of hbase:meta",
 }
 
-func checkDelete(w Write, t Tree, k inventory.Kind, parent string) error {
+func checkDelete(w Write, t Tree, k znodes.Kind, parent string) error {
 	f := w.Found
 	switch {
-	case k == inventory.KindMeta, f == nil, f.Owner == 0, f.Owner == w.Session, !f.OwnerConnected:
+	case k == znodes.KindMeta, f == nil, f.Owner == 0, f.Owner == w.Session, !f.OwnerConnected:
 		return nil
-	case k == inventory.KindMaster && succeeds(f.Data, t, parent):
+	case k == znodes.KindMaster && succeeds(f.Data, t, parent):
 		return nil
 	}
 	return fmt.Errorf("%s: the %s of session 0x%x is there: %w; stop it, or let it end its session, rather than delete its znode",
@@ -131,7 +130,7 @@ func checkDelete(w Write, t Tree, k inventory.Kind, parent string) error {
 // succeeds reports whether who deletes the master's znode with these data may: it
 // is about to be master at the same address, or no HBase has written them.
 func succeeds(data []byte, t Tree, parent string) bool {
-	m, ok := inventory.Decode("master", data).Message.(payload.Master)
+	m, ok := znodes.Decode("master", data).Message.(payload.Master)
 	if !ok {
 		return true
 	}
@@ -147,30 +146,30 @@ func succeeds(data []byte, t Tree, parent string) bool {
 	return false
 }
 
-func checkContent(w Write, k inventory.Kind, rel string, copied bool) error {
+func checkContent(w Write, k znodes.Kind, rel string, copied bool) error {
 	switch k {
-	case inventory.KindRegionServer:
+	case znodes.KindRegionServer:
 		name := strings.TrimPrefix(rel, "rs/")
-		if _, err := payload.ParseServerName(name); w.Op == Create && err != nil && !servername.Readable(name) {
+		if _, err := payload.ParseServerName(name); w.Op == Create && err != nil && !znodepaths.IsServerName(name) {
 			return malformed(w, k, err)
 		}
-	case inventory.KindMeta:
+	case znodes.KindMeta:
 		if n, replica := strings.CutPrefix(rel, "meta-region-server-"); replica && !isNumber(n) {
 			return malformed(w, k, fmt.Errorf("replica %q is no number", n))
 		}
-	case inventory.KindBackupMaster:
+	case znodes.KindBackupMaster:
 		return nil // HBase passes over a backup master that it cannot read
 	}
-	if k != inventory.KindMeta && !copied && w.Op == Create && !w.Ephemeral {
+	if k != znodes.KindMeta && !copied && w.Op == Create && !w.Ephemeral {
 		return malformed(w, k, errors.New("it would stay for ever, since it is not ephemeral"))
 	}
-	if v := inventory.Decode(rel, w.Data); v.Err != nil {
+	if v := znodes.Decode(rel, w.Data); v.Err != nil {
 		return malformed(w, k, v.Err)
 	}
 	return nil
 }
 
-func malformed(w Write, k inventory.Kind, why error) error {
+func malformed(w Write, k znodes.Kind, why error) error {
 	return fmt.Errorf("%s: no %s: %w: %w", w.Path, guarded[k], ErrMalformed, why)
 }
 

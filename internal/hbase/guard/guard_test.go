@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/hquorum/hquorum/hbasemodel/payload"
-	"github.com/hquorum/hquorum/internal/hbase/root"
+	"github.com/hquorum/hquorum/internal/hbase/znodepaths"
 )
 
 const me, other = 1, 2
@@ -142,7 +142,7 @@ func TestClusters(t *testing.T) {
 			t.Errorf("%s: %v", test.name, got)
 		}
 	}
-	if _, err := New("hbase"); !errors.Is(err, root.ErrPath) {
+	if _, err := New("hbase"); !errors.Is(err, znodepaths.ErrPath) {
 		t.Error(err)
 	}
 }

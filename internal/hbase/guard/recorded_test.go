@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/hquorum/hquorum/internal/hbase/inventory"
+	inventory "github.com/hquorum/hquorum/internal/hbase/znodes"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
 )
 

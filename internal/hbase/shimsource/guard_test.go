@@ -14,7 +14,7 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/internal/hbase/guard"
-	"github.com/hquorum/hquorum/internal/hbase/root"
+	"github.com/hquorum/hquorum/internal/hbase/znodepaths"
 	"github.com/hquorum/hquorum/internal/storage/memstore"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
 	"github.com/hquorum/hquorum/internal/zk/proto"
@@ -156,7 +156,9 @@ func TestGuardOfDeadServers(t *testing.T) {
 func TestGuardOfServersCrashedElsewhere(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		store := memstore.NewServer(memstore.Options{})
-		noted := func(cfg *zkserver.Config) { cfg.Noted = func(p znode.Path) bool { return root.Noted(string(p), nil) } }
+		noted := func(cfg *zkserver.Config) {
+			cfg.Noted = func(p znode.Path) bool { return znodepaths.Noted(string(p), nil) }
+		}
 		here, _ := guarded(t, store.Open("/x/", nil), noted)
 		defer here.Close()
 		there, _ := guarded(t, store.Open("/x/", nil), noted)

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel"
-	"github.com/hquorum/hquorum/internal/hbase/traffic"
+	"github.com/hquorum/hquorum/internal/hbase/sourceapi"
 	"github.com/hquorum/hquorum/internal/zkserver"
 	"github.com/hquorum/hquorum/shim/znode"
 )
@@ -110,34 +110,34 @@ func (s *Source) watches(ctx context.Context, count func() zkserver.Watches) (*h
 	return watches, nil
 }
 
-// Traffic implements traffic.Recorder, of the clients of this server.
-func (s *Source) Traffic(ctx context.Context) (*traffic.Traffic, error) {
+// Traffic implements sourceapi.TrafficRecorder, of the clients of this server.
+func (s *Source) Traffic(ctx context.Context) (*sourceapi.Traffic, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
 	seen := s.server.Traffic()
-	t := &traffic.Traffic{
-		Misses: []traffic.Miss{}, Refused: []traffic.Refusal{}, Openings: []traffic.AddressCount{},
+	t := &sourceapi.Traffic{
+		Misses: []sourceapi.Miss{}, Refused: []sourceapi.Refusal{}, Openings: []sourceapi.AddressCount{},
 	}
 	for _, m := range seen.Misses {
-		t.Misses = append(t.Misses, traffic.Miss{Path: string(m.Path), Address: m.Address, Count: m.Count,
+		t.Misses = append(t.Misses, sourceapi.Miss{Path: string(m.Path), Address: m.Address, Count: m.Count,
 			Last: m.Last})
 	}
 	for _, r := range seen.Refused {
-		t.Refused = append(t.Refused, traffic.Refusal{
+		t.Refused = append(t.Refused, sourceapi.Refusal{
 			Session: hbasemodel.SessionID(r.Session), Address: r.Address, Count: r.Count, Last: r.Last,
 		})
 	}
 	for _, o := range seen.Openings {
-		t.Openings = append(t.Openings, traffic.AddressCount{Address: o.Address, Count: o.Count})
+		t.Openings = append(t.Openings, sourceapi.AddressCount{Address: o.Address, Count: o.Count})
 	}
 	for _, r := range seen.Rejections {
-		t.Rejections = append(t.Rejections, traffic.Rejection{
+		t.Rejections = append(t.Rejections, sourceapi.Rejection{
 			Session: hbasemodel.SessionID(r.Session), Cause: r.Cause, Why: r.Why, Remedy: r.Remedy, Last: r.Last,
 		})
 	}
 	for _, r := range seen.Logins {
-		t.Logins = append(t.Logins, traffic.RefusedLogin{
+		t.Logins = append(t.Logins, sourceapi.RefusedLogin{
 			Address: r.Address, Session: hbasemodel.SessionID(r.Session), Anonymous: r.Anonymous,
 			Count: r.Count, Why: r.Why, First: r.First, Last: r.Last,
 		})
@@ -147,10 +147,10 @@ func (s *Source) Traffic(ctx context.Context) (*traffic.Traffic, error) {
 }
 
 // Mistakes translates those of a server. The result is not nil.
-func Mistakes(all []zkserver.Mistake) []traffic.Mistake {
-	list := []traffic.Mistake{}
+func Mistakes(all []zkserver.Mistake) []sourceapi.Mistake {
+	list := []sourceapi.Mistake{}
 	for _, m := range all {
-		list = append(list, traffic.Mistake{
+		list = append(list, sourceapi.Mistake{
 			Cluster: string(m.Cluster), Server: m.Port, Session: hbasemodel.SessionID(m.Session), Returned: m.Returned,
 		})
 	}

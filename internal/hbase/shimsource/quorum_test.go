@@ -13,7 +13,7 @@ import (
 	"github.com/go-zookeeper/zk"
 
 	"github.com/hquorum/hquorum/hbasemodel"
-	"github.com/hquorum/hquorum/internal/hbase/root"
+	"github.com/hquorum/hquorum/internal/hbase/znodepaths"
 	"github.com/hquorum/hquorum/internal/storage/memstore"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
 	"github.com/hquorum/hquorum/internal/zkserver"
@@ -24,8 +24,8 @@ func startNoting(t *testing.T, st *memstore.Store) *zkserver.Server {
 	t.Helper()
 	server, err := zkserver.New(t.Context(), zkserver.Config{
 		ID: "here", Version: "1.2", MaxClientCnxns: 7, MaxBuffer: 1 << 20,
-		Noted:  func(p znode.Path) bool { return root.Noted(string(p), nil) },
-		Sought: func(p znode.Path) bool { return root.Sought(string(p), nil) },
+		Noted:  func(p znode.Path) bool { return znodepaths.Noted(string(p), nil) },
+		Sought: func(p znode.Path) bool { return znodepaths.Sought(string(p), nil) },
 	}, st)
 	if err != nil {
 		t.Fatal(err)

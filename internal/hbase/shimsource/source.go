@@ -6,7 +6,7 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/base/supervisor"
-	"github.com/hquorum/hquorum/internal/hbase/root"
+	"github.com/hquorum/hquorum/internal/hbase/znodepaths"
 	"github.com/hquorum/hquorum/internal/zkserver"
 	"github.com/hquorum/hquorum/internal/zkserver/tree"
 	"github.com/hquorum/hquorum/shim/znode"
@@ -22,13 +22,13 @@ var _ hbasemodel.Quorum = (*Source)(nil)
 
 // New returns a source that tells all below roots, which need not exist yet.
 // Without roots it tells every znode that is the root of a cluster
-// (root.MarkedAt), from when it is until it is deleted. The error is root.Clean's.
+// (znodepaths.MarkedAt), from when it is until it is deleted. The error is znodepaths.Clean's.
 func New(server *zkserver.Server, roots ...string) (*Source, error) {
-	clean, err := root.Clean(roots)
+	clean, err := znodepaths.Clean(roots)
 	if err != nil {
 		return nil, err
 	}
-	s := &Source{server: server, scope: zkserver.TreeScope{Choose: root.Marked, Marks: root.DeepMarks()}}
+	s := &Source{server: server, scope: zkserver.TreeScope{Choose: znodepaths.Marked, Marks: znodepaths.DeepMarks()}}
 	for _, r := range clean {
 		s.scope.Roots = append(s.scope.Roots, znode.Path(r))
 	}

@@ -13,7 +13,7 @@ import (
 	"github.com/go-zookeeper/zk"
 
 	"github.com/hquorum/hquorum/hbasemodel"
-	"github.com/hquorum/hquorum/internal/hbase/root"
+	"github.com/hquorum/hquorum/internal/hbase/znodepaths"
 	"github.com/hquorum/hquorum/internal/storage/memstore"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
@@ -303,7 +303,7 @@ func TestTheServerEnds(t *testing.T) {
 }
 
 func TestRootsAreChecked(t *testing.T) {
-	if _, err := New(nil, "hbase"); !errors.Is(err, root.ErrPath) {
+	if _, err := New(nil, "hbase"); !errors.Is(err, znodepaths.ErrPath) {
 		t.Error(err)
 	}
 }

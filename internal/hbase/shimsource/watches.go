@@ -5,7 +5,7 @@ import (
 	"context"
 
 	"github.com/hquorum/hquorum/hbasemodel"
-	"github.com/hquorum/hquorum/internal/hbase/watching"
+	"github.com/hquorum/hquorum/internal/hbase/sourceapi"
 	"github.com/hquorum/hquorum/internal/zkserver/watch"
 	"github.com/hquorum/hquorum/shim/znode"
 )
@@ -14,8 +14,8 @@ var watchKinds = map[watch.Kind]string{
 	watch.Data: "data", watch.Children: "children", watch.Persistent: "persistent", watch.Recursive: "recursive",
 }
 
-// ListWatches implements watching.Lister.
-func (s *Source) ListWatches(ctx context.Context, f watching.Filter) ([]watching.Watch, error) {
+// ListWatches implements sourceapi.WatchLister.
+func (s *Source) ListWatches(ctx context.Context, f sourceapi.WatchFilter) ([]sourceapi.Watch, error) {
 	if err := cmp.Or(f.Validate(), s.health(ctx)); err != nil {
 		return nil, err
 	}
@@ -23,9 +23,9 @@ func (s *Source) ListWatches(ctx context.Context, f watching.Filter) ([]watching
 	for _, id := range f.Sessions {
 		sessions = append(sessions, znode.SessionID(id))
 	}
-	var all []watching.Watch
+	var all []sourceapi.Watch
 	for _, w := range s.server.ListWatches(sessions, znode.Path(f.Path)) {
-		row := watching.Watch{Path: string(w.Path), Session: hbasemodel.SessionID(w.Session)}
+		row := sourceapi.Watch{Path: string(w.Path), Session: hbasemodel.SessionID(w.Session)}
 		for _, k := range w.Kinds {
 			row.Kinds = append(row.Kinds, watchKinds[k])
 		}

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/hquorum/hquorum/hbasemodel"
-	"github.com/hquorum/hquorum/internal/hbase/traffic"
+	"github.com/hquorum/hquorum/internal/hbase/sourceapi"
 	"github.com/hquorum/hquorum/internal/migrate/trial"
 )
 
@@ -17,7 +17,7 @@ type Logins interface {
 	// Trials has each server try its keytab. It leaves out those that do not answer.
 	Trials(ctx context.Context) []trial.Result
 	// Clients returns all sessions with their connections, and the logins that were refused.
-	Clients(ctx context.Context) ([]*hbasemodel.Session, []traffic.RefusedLogin)
+	Clients(ctx context.Context) ([]*hbasemodel.Session, []sourceapi.RefusedLogin)
 }
 
 // checkLogins tries each member's keytab, and names the logins that ZooKeeper accepts and hquorum will refuse.

@@ -3,7 +3,7 @@ package replay
 import (
 	"time"
 
-	"github.com/hquorum/hquorum/internal/hbase/incident"
+	"github.com/hquorum/hquorum/internal/monitor/incident"
 	"github.com/hquorum/hquorum/internal/zkserver/history"
 )
 

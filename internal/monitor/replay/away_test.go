@@ -6,7 +6,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/hquorum/hquorum/internal/hbase/chronicle"
+	"github.com/hquorum/hquorum/internal/hbase/sourceapi"
 	"github.com/hquorum/hquorum/internal/zk/datatree"
 	"github.com/hquorum/hquorum/internal/zk/persistence"
 	"github.com/hquorum/hquorum/shim/znode"
@@ -63,8 +63,8 @@ func TestAway(t *testing.T) {
 	}
 	q.end, q.last = second(72), 12
 	var made []string
-	if _, err := q.Changes(t.Context(), chronicle.Changed{Path: "/", Below: true, Since: began},
-		func(c chronicle.Change) { made = append(made, c.After.Path) }); err != nil {
+	if _, err := q.Changes(t.Context(), sourceapi.Changed{Path: "/", Below: true, Since: began},
+		func(c sourceapi.Change) { made = append(made, c.After.Path) }); err != nil {
 		t.Fatal(err)
 	}
 	if want := []string{"/1", "/2", "/3", "/4", "/5", "/11", "/12"}; !slices.Equal(made, want) {

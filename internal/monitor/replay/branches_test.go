@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/hbase/chronicle"
+	"github.com/hquorum/hquorum/internal/hbase/sourceapi"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
 	"github.com/hquorum/hquorum/internal/zk/datatree"
 	"github.com/hquorum/hquorum/internal/zk/persistence"
@@ -54,8 +54,8 @@ func TestEveryBranchIsReadable(t *testing.T) {
 	must(t, err)
 	q.end, q.last = second(210), 3
 	var got []string
-	since, err := q.Changes(t.Context(), chronicle.Changed{Path: "/", Below: true, Since: second(5)},
-		func(c chronicle.Change) { got = append(got, c.After.Path) })
+	since, err := q.Changes(t.Context(), sourceapi.Changed{Path: "/", Below: true, Since: second(5)},
+		func(c sourceapi.Change) { got = append(got, c.After.Path) })
 	if want := []string{"/5", "/11", "/12", "/4", "/3"}; !slices.Equal(got, want) || !since.Equal(second(5)) {
 		t.Errorf("Changes = %q since %v, %v; want %q since %v", got, since, err, want, second(5))
 	}

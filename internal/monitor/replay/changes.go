@@ -8,28 +8,28 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel"
-	"github.com/hquorum/hquorum/internal/hbase/chronicle"
-	"github.com/hquorum/hquorum/internal/hbase/root"
+	"github.com/hquorum/hquorum/internal/hbase/sourceapi"
+	"github.com/hquorum/hquorum/internal/hbase/znodepaths"
 	"github.com/hquorum/hquorum/internal/storage/record"
 	"github.com/hquorum/hquorum/internal/zk/datatree"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
-var _ chronicle.Historian = (*Quorum)(nil)
+var _ sourceapi.Historian = (*Quorum)(nil)
 
 // Changes implements hbasemodel.Historian. It reports changes up to the point that q shows, and reads the files
 // again to do so. Call it only after Follow has reached that point.
 func (q *Quorum) Changes(
-	ctx context.Context, of chronicle.Changed, each func(chronicle.Change),
+	ctx context.Context, of sourceapi.Changed, each func(sourceapi.Change),
 ) (since time.Time, err error) {
-	return q.SomeChanges(ctx, of, nil, func(string, *chronicle.Change) bool { return true }, each)
+	return q.SomeChanges(ctx, of, nil, func(string, *sourceapi.Change) bool { return true }, each)
 }
 
 // SomeChanges is a cheaper Changes. It first shows each change to selects, with its kind, time and author, and reports
 // it only if that returns true. Unless paths is nil, selects may choose only changes of those znodes.
 func (q *Quorum) SomeChanges(
-	ctx context.Context, of chronicle.Changed, paths []string,
-	selects func(path string, c *chronicle.Change) bool, each func(chronicle.Change),
+	ctx context.Context, of sourceapi.Changed, paths []string,
+	selects func(path string, c *sourceapi.Change) bool, each func(sourceapi.Change),
 ) (since time.Time, err error) {
 	if err := znode.Path(of.Path).Validate(); err != nil {
 		return since, fmt.Errorf("%q: %w: %w", of.Path, hbasemodel.ErrBadPath, err)
@@ -124,10 +124,10 @@ type historian struct {
 	left     map[record.Ephemeral]*record.Departure
 	reported znode.Zxid // the last transaction reported, so that none is reported twice
 	since    time.Time  // from when the reports are complete
-	of       chronicle.Changed
-	selects  func(path string, c *chronicle.Change) bool
-	each     func(chronicle.Change)
-	change   chronicle.Change // the one that is being reported
+	of       sourceapi.Changed
+	selects  func(path string, c *sourceapi.Change) bool
+	each     func(sourceapi.Change)
+	change   sourceapi.Change // the one that is being reported
 
 	// only has the znodes that may be selected, or is nil for all. above has their ancestors, and those of of.Path.
 	only, above map[znode.Path]bool
@@ -138,12 +138,12 @@ type historian struct {
 func (h *historian) details(p znode.Path) bool { return h.wants(p) && (h.only == nil || h.only[p]) }
 
 func (h *historian) wants(p znode.Path) bool {
-	return string(p) == h.of.Path || h.of.Below && root.Within(string(p), h.of.Path)
+	return string(p) == h.of.Path || h.of.Below && znodepaths.Within(string(p), h.of.Path)
 }
 
-var kinds = map[record.ChangeKind]chronicle.ChangeKind{
-	record.ZnodeCreated: chronicle.ZnodeCreated, record.ZnodeDeleted: chronicle.ZnodeDeleted,
-	record.DataSet: chronicle.DataSet, record.ACLSet: chronicle.ACLSet,
+var kinds = map[record.ChangeKind]sourceapi.ChangeKind{
+	record.ZnodeCreated: sourceapi.ZnodeCreated, record.ZnodeDeleted: sourceapi.ZnodeDeleted,
+	record.DataSet: sourceapi.DataSet, record.ACLSet: sourceapi.ACLSet,
 }
 
 // apply applies a transaction, and reports its changes.
@@ -161,7 +161,7 @@ func (h *historian) apply(txn *datatree.Txn) {
 		if !is || !h.wants(c.Path) {
 			continue
 		}
-		*change = chronicle.Change{
+		*change = sourceapi.Change{
 			Kind: kind, Time: time.UnixMilli(txn.Time), Zxid: int64(txn.Zxid),
 			Session: hbasemodel.SessionID(txn.Session), Address: client.Address, User: client.User, Owned: owned,
 		}
@@ -215,7 +215,7 @@ func (h *historian) owned(id znode.SessionID) *hbasemodel.Znode {
 	}
 	var first znode.Path
 	for p := range h.tree.Ephemerals(id) {
-		if (first == "" || p < first) && root.Noted(string(p), h.o.Roots) {
+		if (first == "" || p < first) && znodepaths.Noted(string(p), h.o.Roots) {
 			first = p
 		}
 	}
@@ -237,7 +237,7 @@ func (h *historian) forgetOwners(changes []datatree.Change) {
 		if n == nil {
 			n = h.tree.Node(c.Path)
 		}
-		if n != nil && n.Owner.Kind() == znode.Ephemeral && root.Noted(string(c.Path), h.o.Roots) {
+		if n != nil && n.Owner.Kind() == znode.Ephemeral && znodepaths.Noted(string(c.Path), h.o.Roots) {
 			delete(h.owners, n.Owner.Session())
 		}
 	}

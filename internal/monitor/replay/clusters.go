@@ -3,7 +3,7 @@ package replay
 import (
 	"context"
 
-	"github.com/hquorum/hquorum/internal/hbase/root"
+	"github.com/hquorum/hquorum/internal/hbase/znodepaths"
 	"github.com/hquorum/hquorum/internal/storage/record"
 	"github.com/hquorum/hquorum/internal/zk/datatree"
 	"github.com/hquorum/hquorum/internal/zk/proto"
@@ -26,7 +26,7 @@ func newClusters(ctx context.Context, o *Options) *clusters {
 		c.add(znode.Path(parent))
 	}
 	if len(o.Roots) == 0 { // a right guess saves reading the snapshot again
-		c.add(znode.Path(root.Parent("")))
+		c.add(znode.Path(znodepaths.Parent("")))
 	}
 	return c
 }
@@ -77,8 +77,8 @@ func (c *clusters) discover(p znode.Path) {
 // marksParent reports whether the znode at p makes its parent that of a cluster.
 func marksParent(p znode.Path) bool {
 	above, name := p.Parent(), p.Name()
-	return root.MarkedAt(string(above), func(mark string) bool { return mark == name }) &&
-		above != znode.Root && !root.Within(string(above), "/"+root.Reserved)
+	return znodepaths.MarkedAt(string(above), func(mark string) bool { return mark == name }) &&
+		above != znode.Root && !znodepaths.Within(string(above), "/"+znodepaths.Reserved)
 }
 
 // loader returns the loader of the clusters that exist at any time from a snapshot to the end of r. A cluster may

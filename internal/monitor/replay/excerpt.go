@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/hquorum/hquorum/internal/hbase/root"
+	"github.com/hquorum/hquorum/internal/hbase/znodepaths"
 	"github.com/hquorum/hquorum/internal/zk/datatree"
 	"github.com/hquorum/hquorum/shim/znode"
 )
@@ -50,9 +50,9 @@ func depthOf(p znode.Path) int { return strings.Count(strings.TrimSuffix(string(
 func (e *excerpt) rank(p znode.Path) rank {
 	r := rank{following, depthOf(p), p}
 	switch {
-	case root.Within(string(p), string(e.asked)):
+	case znodepaths.Within(string(p), string(e.asked)):
 		r.group = subtree
-	case root.Within(string(e.asked), string(p)):
+	case znodepaths.Within(string(e.asked), string(p)):
 		r.group, r.depth = ancestors, -r.depth
 	case r.compare(rank{following, e.depth, e.asked}) < 0:
 		r.group = preceding

@@ -12,7 +12,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/hquorum/hquorum/hbasemodel"
-	"github.com/hquorum/hquorum/internal/hbase/chronicle"
+	"github.com/hquorum/hquorum/internal/hbase/sourceapi"
 	"github.com/hquorum/hquorum/internal/storage/record"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
@@ -40,7 +40,7 @@ func TestNoFilesEndAServer(t *testing.T) {
 			_ = q.Follow(ctx, &ready{&sourcetest.Mirror{}, q, stop})
 			stop()
 			for _, path := range []string{"/", "/hbase", ""} {
-				_, _ = q.Changes(t.Context(), chronicle.Changed{Path: path, Below: true}, func(chronicle.Change) {})
+				_, _ = q.Changes(t.Context(), sourceapi.Changed{Path: path, Below: true}, func(sourceapi.Change) {})
 			}
 			_ = q.Was(t.Context(), second(random.IntN(20)), hbasemodel.New(hbasemodel.Options{}))
 			_, _ = q.Sessions(t.Context())
@@ -107,8 +107,8 @@ func TestPurgedMeanwhile(t *testing.T) {
 	must(t, err)
 	q.end, q.last = second(72), 12
 	ask := func() (paths []string) {
-		_, err := q.Changes(t.Context(), chronicle.Changed{Path: "/", Below: true, Since: began},
-			func(c chronicle.Change) { paths = append(paths, c.After.Path) })
+		_, err := q.Changes(t.Context(), sourceapi.Changed{Path: "/", Below: true, Since: began},
+			func(c sourceapi.Change) { paths = append(paths, c.After.Path) })
 		must(t, err)
 		return paths
 	}

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel"
-	"github.com/hquorum/hquorum/internal/hbase/chronicle"
+	"github.com/hquorum/hquorum/internal/hbase/sourceapi"
 	"github.com/hquorum/hquorum/internal/storage/record"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
 	"github.com/hquorum/hquorum/internal/zkserver/history"
@@ -137,8 +137,8 @@ func TestHole(t *testing.T) {
 		q, err := New(Options{Dir: dir})
 		must(t, err)
 		q.end, q.last = second(72), 12
-		all := chronicle.Changed{Path: "/", Below: true, Since: began}
-		since, err := q.Changes(t.Context(), all, func(chronicle.Change) {})
+		all := sourceapi.Changed{Path: "/", Below: true, Since: began}
+		since, err := q.Changes(t.Context(), all, func(sourceapi.Change) {})
 		if err != nil || !since.Equal(c.since) {
 			t.Errorf("%s: since %v, %v, want %v", name, since, err, c.since)
 		}

@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel"
-	"github.com/hquorum/hquorum/internal/hbase/chronicle"
-	"github.com/hquorum/hquorum/internal/hbase/root"
+	"github.com/hquorum/hquorum/internal/hbase/sourceapi"
+	"github.com/hquorum/hquorum/internal/hbase/znodepaths"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/internal/zk/datatree"
@@ -192,25 +192,25 @@ func (h *randomHistory) checkReads(t *testing.T, q *Quorum) {
 }
 
 func (h *randomHistory) checkChanges(t *testing.T, q *Quorum) {
-	of := chronicle.Changed{
+	of := sourceapi.Changed{
 		Path: string(pick(h.Rand, pick(h.Rand, everyPath()...), "/", "/app")), Below: h.IntN(4) > 0,
 		Since: timeOf(znode.Zxid(h.IntN(int(q.last)))),
 	}
 	only := pick(h.Rand, nil, []string{of.Path, string(pick(h.Rand, everyPath()...))})
-	var got, want []chronicle.Change
+	var got, want []sourceapi.Change
 	var gotSeen, wantSeen []string
-	selector := func(seen *[]string) func(string, *chronicle.Change) bool {
-		return func(path string, c *chronicle.Change) bool {
+	selector := func(seen *[]string) func(string, *sourceapi.Change) bool {
+		return func(path string, c *sourceapi.Change) bool {
 			*seen = append(*seen, fmt.Sprint(c.Zxid, c.Kind, path, c.Owned))
 			return only == nil || slices.Contains(only, path)
 		}
 	}
-	collect := func(c chronicle.Change) { got = append(got, c) }
+	collect := func(c sourceapi.Change) { got = append(got, c) }
 	_, err := q.SomeChanges(t.Context(), of, only, selector(&gotSeen), collect)
 	must(t, err)
 
 	whole := &historian{
-		of: of, selects: selector(&wantSeen), each: func(c chronicle.Change) { want = append(want, c) },
+		of: of, selects: selector(&wantSeen), each: func(c sourceapi.Change) { want = append(want, c) },
 	}
 	whole.o = &q.o
 	h.replay(t, q.last, func(tree *datatree.Tree, txn *datatree.Txn) {
@@ -232,7 +232,7 @@ func TestOnlyTheClustersAreHeld(t *testing.T) {
 	_, err = follow(t.Context(), q)
 	must(t, err)
 	for p, n := range q.tree.All() {
-		if root.Within(string(p), "/app") && (n.Owner.Kind() != znode.Ephemeral || n.Data != nil) {
+		if znodepaths.Within(string(p), "/app") && (n.Owner.Kind() != znode.Ephemeral || n.Data != nil) {
 			t.Errorf("got %s with %d bytes; want only the names of ephemeral znodes", p, len(n.Data))
 		}
 	}
@@ -256,7 +256,7 @@ func TestReadingEndsWithItsContext(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	zxids := map[int64]bool{}
-	_, err = q.Changes(ctx, chronicle.Changed{Path: "/", Below: true}, func(c chronicle.Change) {
+	_, err = q.Changes(ctx, sourceapi.Changed{Path: "/", Below: true}, func(c sourceapi.Change) {
 		zxids[c.Zxid] = true
 		cancel()
 	})

@@ -7,7 +7,7 @@ import (
 	"google.golang.org/protobuf/encoding/protowire"
 
 	"github.com/hquorum/hquorum/hbasemodel/payload"
-	"github.com/hquorum/hquorum/internal/hbase/inventory"
+	"github.com/hquorum/hquorum/internal/hbase/znodes"
 	"github.com/hquorum/hquorum/internal/zk/datatree"
 	"github.com/hquorum/hquorum/shim/znode"
 )
@@ -67,6 +67,6 @@ func isPosition(data []byte) bool {
 // isWAL reports whether path is that of a WAL in a queue of one of the clusters.
 func (p *publisher) isWAL(path znode.Path) bool {
 	at := strings.Index(string(path), "/replication/")
-	return at > 0 && inventory.KindAt(string(path[at+1:])) == inventory.KindQueueWAL &&
+	return at > 0 && znodes.KindAt(string(path[at+1:])) == znodes.KindQueueWAL &&
 		p.follows(path[:at]) && !p.follows(path[:at].Parent())
 }

@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/hquorum/hquorum/internal/hbase/chronicle"
+	"github.com/hquorum/hquorum/internal/hbase/sourceapi"
 	"github.com/hquorum/hquorum/internal/zk/datatree"
 	"github.com/hquorum/hquorum/internal/zk/persistence"
 	"github.com/hquorum/hquorum/shim/znode"
@@ -63,8 +63,8 @@ func TestAfterPowerCuts(t *testing.T) {
 				must(t, err)
 				q.end, q.last = second(40), 40
 				var last int64
-				all := chronicle.Changed{Path: "/", Below: true, Since: began}
-				_, err = q.Changes(t.Context(), all, func(c chronicle.Change) { last = c.Zxid })
+				all := sourceapi.Changed{Path: "/", Below: true, Since: began}
+				_, err = q.Changes(t.Context(), all, func(c sourceapi.Change) { last = c.Zxid })
 				if err != nil || last != 40 {
 					t.Errorf("got changes up to %d and %v; want them up to 40", last, err)
 				}

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel"
-	"github.com/hquorum/hquorum/internal/hbase/root"
+	"github.com/hquorum/hquorum/internal/hbase/znodepaths"
 	"github.com/hquorum/hquorum/internal/storage/record"
 	"github.com/hquorum/hquorum/internal/zk/datatree"
 	"github.com/hquorum/hquorum/shim/znode"
@@ -93,7 +93,7 @@ func (p *publisher) publish(changes []datatree.Change) {
 
 func (p *publisher) publishDepartures(changes []datatree.Change) {
 	for i := range changes {
-		if c := &changes[i]; c.Why != nil && p.follows(c.Path) && root.Noted(string(c.Path), p.roots) {
+		if c := &changes[i]; c.Why != nil && p.follows(c.Path) && znodepaths.Noted(string(c.Path), p.roots) {
 			p.publishDeparture(departed(*c, p.left))
 		}
 	}
@@ -105,7 +105,7 @@ func (p *publisher) publishChange(c *datatree.Change) {
 		p.children[c.Path.Parent()]++
 		found := p.choose(c.Path)
 		if found && p.children[c.Path.Parent()] > 1 { // finding its siblings takes a pass over the whole tree
-			p.putAll(func(path znode.Path) bool { return root.Within(string(path), string(c.Path.Parent())) })
+			p.putAll(func(path znode.Path) bool { return znodepaths.Within(string(path), string(c.Path.Parent())) })
 			return
 		}
 		p.put(c.Path.Parent())
@@ -143,7 +143,7 @@ func (p *publisher) follows(path znode.Path) bool {
 			return true
 		}
 	}
-	return slices.ContainsFunc(p.roots, func(r string) bool { return root.Within(string(path), r) })
+	return slices.ContainsFunc(p.roots, func(r string) bool { return znodepaths.Within(string(path), r) })
 }
 
 // departed returns why an ephemeral znode was deleted. It prefers the entry in known, and falls back on what

@@ -11,9 +11,9 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/hquorum/hquorum/hbasemodel"
-	"github.com/hquorum/hquorum/internal/hbase/logbook"
-	"github.com/hquorum/hquorum/internal/hbase/root"
-	"github.com/hquorum/hquorum/internal/hbase/traffic"
+	"github.com/hquorum/hquorum/internal/hbase/sourceapi"
+	"github.com/hquorum/hquorum/internal/hbase/znodepaths"
+	"github.com/hquorum/hquorum/internal/monitor/incident"
 	"github.com/hquorum/hquorum/internal/zk/datatree"
 	"github.com/hquorum/hquorum/internal/zk/persistence"
 	"github.com/hquorum/hquorum/internal/zkserver/history"
@@ -68,7 +68,7 @@ var _ hbasemodel.Quorum = (*Quorum)(nil)
 
 // New returns a Quorum, or an error if there are no files.
 func New(o Options) (*Quorum, error) {
-	clean, err := root.Clean(o.Roots)
+	clean, err := znodepaths.Clean(o.Roots)
 	if err != nil {
 		return nil, err
 	}
@@ -119,8 +119,10 @@ func (q *Quorum) CompleteSince() time.Time {
 	return q.complete
 }
 
-// Logbook implements logbook.Holder.
-func (q *Quorum) Logbook() *logbook.Book { return logbook.New(logbook.Options{Dir: q.o.historyDir()}) }
+// Logbook implements incident.LogHolder.
+func (q *Quorum) Logbook() *incident.FindingLog {
+	return incident.NewFindingLog(incident.LogOptions{Dir: q.o.historyDir()})
+}
 
 // About implements hbasemodel.Quorum.
 func (q *Quorum) About(context.Context) (hbasemodel.About, error) {
@@ -212,8 +214,8 @@ func (q *Quorum) Watches(context.Context) (*hbasemodel.Watches, error) {
 	return nil, fmt.Errorf("%w: the history does not record watches", hbasemodel.ErrNotTold)
 }
 
-// Traffic implements traffic.Recorder.
-func (q *Quorum) Traffic(context.Context) (*traffic.Traffic, error) {
+// Traffic implements sourceapi.TrafficRecorder.
+func (q *Quorum) Traffic(context.Context) (*sourceapi.Traffic, error) {
 	return nil, fmt.Errorf("%w: the history does not record reads", hbasemodel.ErrNotTold)
 }
 

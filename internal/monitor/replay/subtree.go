@@ -4,7 +4,7 @@ import (
 	"errors"
 	"hash/maphash"
 
-	"github.com/hquorum/hquorum/internal/hbase/root"
+	"github.com/hquorum/hquorum/internal/hbase/znodepaths"
 	"github.com/hquorum/hquorum/internal/storage/record"
 	"github.com/hquorum/hquorum/internal/zk/datatree"
 	"github.com/hquorum/hquorum/shim/znode"
@@ -19,7 +19,7 @@ func (h *historian) Holds(p znode.Path, ephemeral bool) datatree.Extent {
 	switch {
 	case h.details(p) && (ephemeral || h.changing == nil || h.changing.has(p)):
 		return datatree.Full
-	case ephemeral && root.Noted(string(p), h.o.Roots):
+	case ephemeral && znodepaths.Noted(string(p), h.o.Roots):
 		return datatree.Full
 	case ephemeral && h.wants(p), h.above[p]:
 		return datatree.Stub

@@ -8,8 +8,8 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/hbase/incident"
 	"github.com/hquorum/hquorum/internal/memberstatus"
+	"github.com/hquorum/hquorum/internal/monitor/incident"
 )
 
 const absencesPath = "/absences"

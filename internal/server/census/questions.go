@@ -19,7 +19,7 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/base/dialer"
 	"github.com/hquorum/hquorum/internal/base/timeouts"
-	"github.com/hquorum/hquorum/internal/hbase/chronicle"
+	"github.com/hquorum/hquorum/internal/hbase/sourceapi"
 	"github.com/hquorum/hquorum/internal/zkserver/relay"
 )
 
@@ -83,7 +83,7 @@ func (c *Census) serve(ctx context.Context) {
 	}))
 	mux.HandleFunc(loadsPath, func(w http.ResponseWriter, r *http.Request) {
 		since, _ := strconv.ParseInt(r.FormValue("since"), 10, 64) // 0 on failure, which means all
-		loads := func(context.Context) ([]chronicle.Load, error) { return c.o.Loads(time.Unix(0, since)) }
+		loads := func(context.Context) ([]sourceapi.Load, error) { return c.o.Loads(time.Unix(0, since)) }
 		answering(loads).ServeHTTP(w, r)
 	})
 	for path, handler := range c.o.Routes {
@@ -205,9 +205,9 @@ func silent[A any](c *Census, answers map[string]A) (names []string) {
 	return names
 }
 
-// Loads implements lookout.Census.
-func (c *Census) Loads(ctx context.Context, since time.Time) (map[string][]chronicle.Load, []string) {
-	all := askAll[[]chronicle.Load](ctx, c, fmt.Sprintf("%s?since=%d", loadsPath, since.UnixNano()))
+// Loads implements monitor.Census.
+func (c *Census) Loads(ctx context.Context, since time.Time) (map[string][]sourceapi.Load, []string) {
+	all := askAll[[]sourceapi.Load](ctx, c, fmt.Sprintf("%s?since=%d", loadsPath, since.UnixNano()))
 	own, err := c.o.Loads(since)
 	if err != nil {
 		return all, append(silent(c, all), c.o.Name)
@@ -216,7 +216,7 @@ func (c *Census) Loads(ctx context.Context, since time.Time) (map[string][]chron
 	return all, silent(c, all)
 }
 
-// AddSessions implements lookout.Census.
+// AddSessions implements monitor.Census.
 func (c *Census) AddSessions(ctx context.Context, sessions []*hbasemodel.Session) (missing []string) {
 	answers, missing := c.sessions.ask(ctx, c, sessionsPath)
 	kept := map[hbasemodel.SessionID]*hbasemodel.Session{}
@@ -238,7 +238,7 @@ func (c *Census) AddSessions(ctx context.Context, sessions []*hbasemodel.Session
 	return missing
 }
 
-// AddWatches implements lookout.Census.
+// AddWatches implements monitor.Census.
 func (c *Census) AddWatches(ctx context.Context, w *hbasemodel.Watches) (missing []string) {
 	answers, missing := c.watches.ask(ctx, c, watchesPath)
 	for _, answer := range answers {

@@ -54,7 +54,7 @@ func (s *story) revision() store.Revision {
 	return s.rev
 }
 
-// Events implements lookout.Census. Without a majority, it returns the events that it read last.
+// Events implements monitor.Census. Without a majority, it returns the events that it read last.
 func (c *Census) Events() []memberstatus.MemberEvent {
 	if c.o.Server.Current() == nil {
 		ctx, cancel := context.WithTimeout(context.Background(), timeouts.Answer)

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/hbase/doctor"
+	"github.com/hquorum/hquorum/internal/monitor/doctor"
 	"github.com/hquorum/hquorum/shim/store/etcd"
 )
 

@@ -9,7 +9,7 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"github.com/hquorum/hquorum/internal/hbase/silence"
+	"github.com/hquorum/hquorum/internal/monitor/doctor"
 	"github.com/hquorum/hquorum/internal/zkserver/admin"
 )
 
@@ -39,7 +39,7 @@ func doubts(set *pflag.FlagSet, origins map[string]string) (warnings []string) {
 				origins["4lw-whitelist"], word, strings.Join(words, ",")))
 		}
 	}
-	return append(warnings, silence.Warnings(items("silence"))...)
+	return append(warnings, doctor.SilenceWarnings(items("silence"))...)
 }
 
 // missingUnit says that an option's number is implausible without a unit, or returns "".

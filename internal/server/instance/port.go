@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel/payload"
-	"github.com/hquorum/hquorum/internal/hbase/inventory"
-	"github.com/hquorum/hquorum/internal/hbase/root"
+	"github.com/hquorum/hquorum/internal/hbase/znodepaths"
+	"github.com/hquorum/hquorum/internal/hbase/znodes"
 	"github.com/hquorum/hquorum/internal/zk/apps"
 	"github.com/hquorum/hquorum/shim/znode"
 )
@@ -22,10 +22,10 @@ func ProcessPort(path znode.Path, data []byte) string {
 	}
 	var server payload.ServerName
 	switch last, parent := names[len(names)-1], names[len(names)-2]; {
-	case parent == root.RegionServers, parent == "backup-masters":
+	case parent == znodepaths.RegionServers, parent == "backup-masters":
 		server, _ = payload.ParseServerName(last) // an invalid name leaves the host empty
 	case last == "master":
-		if master, is := inventory.Decode(last, data).Message.(payload.Master); is {
+		if master, is := znodes.Decode(last, data).Message.(payload.Master); is {
 			server = master.Server
 		}
 	}
@@ -39,7 +39,7 @@ func ProcessPort(path znode.Path, data []byte) string {
 // HBase, that is the znode that lists their servers.
 func ProcessCluster(path znode.Path) znode.Path {
 	switch list := path.Parent(); list.Name() {
-	case root.RegionServers, "backup-masters":
+	case znodepaths.RegionServers, "backup-masters":
 		return list.Parent()
 	default:
 		return list
@@ -50,7 +50,7 @@ func ProcessCluster(path znode.Path) znode.Path {
 func UnreachableTimeout(timeout time.Duration) func(znode.Path) time.Duration {
 	return func(path znode.Path) time.Duration {
 		list := path.Parent().Name()
-		if list == root.RegionServers || list == "backup-masters" || path.Name() == "master" {
+		if list == znodepaths.RegionServers || list == "backup-masters" || path.Name() == "master" {
 			return timeout
 		}
 		return 0

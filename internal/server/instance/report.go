@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/hbaserpc"
-	"github.com/hquorum/hquorum/internal/hbase/root"
+	"github.com/hquorum/hquorum/internal/hbase/znodepaths"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
@@ -40,7 +40,7 @@ func LastReport(
 	var calls sharedCalls
 	return func(ctx context.Context, of znode.Path, find finder) (time.Time, time.Duration, error) {
 		master, address := find(ProcessCluster(of).Child("master"))
-		if master == "" || of.Parent().Name() != root.RegionServers {
+		if master == "" || of.Parent().Name() != znodepaths.RegionServers {
 			return time.Time{}, 0, errNoReports
 		}
 		all, err := calls.do(ctx, ProcessCluster(of), func() (reports, error) {

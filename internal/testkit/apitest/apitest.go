@@ -13,10 +13,10 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
-	"github.com/hquorum/hquorum/internal/hbase/atlas"
-	"github.com/hquorum/hquorum/internal/hbase/inventory"
-	"github.com/hquorum/hquorum/internal/hbase/lookout"
-	"github.com/hquorum/hquorum/internal/hbase/traffic"
+	"github.com/hquorum/hquorum/internal/hbase/sourceapi"
+	"github.com/hquorum/hquorum/internal/hbase/znodes"
+	"github.com/hquorum/hquorum/internal/monitor"
+	"github.com/hquorum/hquorum/internal/monitor/regions"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
 )
 
@@ -43,10 +43,10 @@ func NewQuorum() *sourcetest.Quorum {
 		Total: 1, BySession: []hbasemodel.SessionCount{{Session: 0x12, Count: 1}},
 		ByPath: []hbasemodel.PathCount{{Path: "/hbase/master", Count: 1}},
 	})
-	q.SetTraffic(traffic.Traffic{
-		Misses:   []traffic.Miss{{Path: "/hbase-unsecure/hbaseid", Address: "10.0.0.9", Count: 3, Last: Start}},
-		Refused:  []traffic.Refusal{{Session: 0x13, Address: "10.0.0.8:4000", Count: 1, Last: Start}},
-		Openings: []traffic.AddressCount{{Address: "10.0.0.9", Count: 2}},
+	q.SetTraffic(sourceapi.Traffic{
+		Misses:   []sourceapi.Miss{{Path: "/hbase-unsecure/hbaseid", Address: "10.0.0.9", Count: 3, Last: Start}},
+		Refused:  []sourceapi.Refusal{{Session: 0x13, Address: "10.0.0.8:4000", Count: 1, Last: Start}},
+		Openings: []sourceapi.AddressCount{{Address: "10.0.0.9", Count: 2}},
 	})
 	return q
 }
@@ -85,11 +85,11 @@ func Furnished() *sourcetest.Quorum {
 	}
 	q.Put("/hbase/table/broken", []byte("PBUF\x01"), 0)
 	q.Write("/hbase/namespace/ns", payload.Namespace{Name: "ns"}, 0)
-	q.Write("/hbase/balancer", inventory.Switch{On: true}, 0)
+	q.Write("/hbase/balancer", znodes.Switch{On: true}, 0)
 	q.Put("/hbase/replication/peers/1", []byte("PBUF\x0a\x0dzk1:2181:/far"), 0)
-	q.Write("/hbase/replication/peers/1/peer-state", inventory.ReplicationState{State: payload.PeerEnabled}, 0)
+	q.Write("/hbase/replication/peers/1/peer-state", znodes.ReplicationState{State: payload.PeerEnabled}, 0)
 	q.Write("/hbase/replication/rs/"+RS1.String()+"/1/"+RS1.Escaped()+".1700000001000",
-		inventory.Position{Position: 4711}, 0)
+		znodes.Position{Position: 4711}, 0)
 	q.Put("/hbase/replication/rs/"+RS1.String()+"/1/"+RS1.Escaped()+".1700000002000", []byte{}, 0)
 	q.Put("/hbase/replication/rs/"+RS1.String()+"/2-"+Dead.String()+"/"+Dead.Escaped()+".1700000000900", []byte{}, 0)
 	q.Put("/hbase/replication/rs/"+RS2.String(), []byte{}, 0)
@@ -126,19 +126,19 @@ func Furnished() *sourcetest.Quorum {
 }
 
 // Watched follows a quorum until the test ends, and is back when it has been seen.
-func Watched(t testing.TB, q *sourcetest.Quorum, parents ...string) *lookout.Lookout {
+func Watched(t testing.TB, q *sourcetest.Quorum, parents ...string) *monitor.Lookout {
 	t.Helper()
-	l := lookout.New(lookout.Options{Quorum: q, Parents: parents, Events: 64})
+	l := monitor.New(monitor.Options{Quorum: q, Parents: parents, Events: 64})
 	ctx, cancel := context.WithCancel(context.Background())
 	ended := make(chan struct{})
 	go func() { defer close(ended); _ = l.Run(ctx) }()
 	t.Cleanup(func() { cancel(); <-ended })
-	Reach(t, l, func() bool { return l.State().Phase == lookout.Watching })
+	Reach(t, l, func() bool { return l.State().Phase == monitor.Watching })
 	return l
 }
 
 // Reach waits until something holds.
-func Reach(t testing.TB, l *lookout.Lookout, holds func() bool) {
+func Reach(t testing.TB, l *monitor.Lookout, holds func() bool) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(context.Background(), 20*time.Second)
 	defer cancel()
@@ -161,14 +161,14 @@ func Ask(h http.Handler, target string, header ...string) *httptest.ResponseReco
 }
 
 // Looking follows a Furnished cluster in which meta holds hbase:meta and master is active, and makes look-ups there.
-func Looking(t testing.TB, meta, master payload.ServerName) *lookout.Lookout {
+func Looking(t testing.TB, meta, master payload.ServerName) *monitor.Lookout {
 	t.Helper()
 	q := Furnished()
 	q.Write("/hbase/rs/"+meta.String(), payload.RegionServerInfo{}, 0x91)
 	q.Write("/hbase/meta-region-server", payload.MetaRegionServer{Server: meta, State: payload.RegionOpen}, 0)
 	q.Write("/hbase/master", payload.Master{Server: master}, 0x92)
 	l := Watched(t, q, "/hbase")
-	a := atlas.New(atlas.Options{Model: l.Model(), Away: l.Away, Timeout: 2 * time.Second})
+	a := regions.New(regions.Options{Model: l.Model(), Away: l.Away, Timeout: 2 * time.Second})
 	t.Cleanup(a.Close)
 	l.UseAtlas(a)
 	return l

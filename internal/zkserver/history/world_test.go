@@ -17,7 +17,7 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/internal/base/disk"
-	"github.com/hquorum/hquorum/internal/hbase/lookout"
+	"github.com/hquorum/hquorum/internal/monitor"
 	"github.com/hquorum/hquorum/internal/monitor/replay"
 	"github.com/hquorum/hquorum/internal/storage/memstore"
 	"github.com/hquorum/hquorum/internal/storage/record"
@@ -177,19 +177,19 @@ func (w *world) files() (all []byte) {
 func (w *world) keeps(data []byte) bool { return bytes.Contains(w.files(), data) }
 
 // report returns the incident of a period that has just ended.
-func (w *world) report(last time.Duration) *lookout.Incident {
+func (w *world) report(last time.Duration) *monitor.Incident {
 	w.Helper()
 	end := time.Now()
 	w.pass(time.Second)
 	q, err := replay.New(replay.Options{Dir: w.o.Dir, At: replay.Point{Time: end}, Since: end.Add(-last), Kind: "hquorum"})
 	w.must(err)
-	l := lookout.New(lookout.Options{Quorum: q, Past: q, Events: replay.Events})
+	l := monitor.New(monitor.Options{Quorum: q, Past: q, Events: replay.Events})
 	ctx, stop := context.WithCancel(w.Context())
 	defer synctest.Wait()
 	defer stop()
 	go func() { _ = l.Run(ctx) }()
 	synctest.Wait()
-	if state := l.State(); state.Phase != lookout.Watching {
+	if state := l.State(); state.Phase != monitor.Watching {
 		w.Fatalf("the view of %v is %+v; want it to be loaded", end, state)
 	}
 	i, err := l.Incident(ctx, "/hbase", end.Add(-last))
@@ -207,7 +207,7 @@ func (w *world) effort() float64 {
 }
 
 // lost returns how many region servers have left according to a report.
-func lost(i *lookout.Incident) (count int) {
+func lost(i *monitor.Incident) (count int) {
 	for _, row := range i.Rows {
 		if row.Kind == hbasemodel.RegionServerOffline {
 			count++

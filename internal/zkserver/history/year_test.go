@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/hbase/condition"
 	"github.com/hquorum/hquorum/internal/monitor/replay"
+	"github.com/hquorum/hquorum/internal/monitor/serverstate"
 	"github.com/hquorum/hquorum/internal/storage/record"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
 )
@@ -113,7 +113,7 @@ func (y *year) replaceServer() {
 func (y *year) missing() int {
 	s, err := y.model.Snapshot("/hbase")
 	y.must(err)
-	return len(condition.Missing(s, time.Now()))
+	return len(serverstate.Missing(s, time.Now()))
 }
 
 func (y *year) leftSince(since time.Time) int {

@@ -15,7 +15,7 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/hbaserpc"
-	"github.com/hquorum/hquorum/internal/hbase/inventory"
+	"github.com/hquorum/hquorum/internal/hbase/znodes"
 	"github.com/hquorum/hquorum/internal/testkit/fakehbase"
 	"github.com/hquorum/hquorum/internal/testkit/wire"
 	"github.com/hquorum/hquorum/test/harness/peer"
@@ -112,7 +112,7 @@ func (q *quorum) startHBase(b *testing.B) (rest []any) {
 		node("/hbase/running", payload.NewClusterUp(time.Now())),
 		node("/hbase/meta-region-server", payload.MetaRegionServer{Server: hbase.Meta, State: payload.RegionOpen}),
 		&zk.CreateRequest{Path: "/hbase/replication/peers/dr", Data: payload.Seal("bench", replicationPeer), Acl: open},
-		node("/hbase/replication/peers/dr/peer-state", inventory.ReplicationState{}),
+		node("/hbase/replication/peers/dr/peer-state", znodes.ReplicationState{}),
 	}
 	names := []payload.ServerName{hbase.Meta}
 	for len(names) < q.size*servers {
@@ -156,7 +156,7 @@ func (q *quorum) flood(b *testing.B) (outcome, error) {
 			for done := 0; done < q.size*floodSets/clients; done += perMulti {
 				var sets []any
 				for n := done; n < done+perMulti; n++ {
-					data := payload.Encode("bench", inventory.Position{Position: int64(n)})
+					data := payload.Encode("bench", znodes.Position{Position: int64(n)})
 					wal := q.positions[n%len(q.positions)]
 					sets = append(sets, &zk.SetDataRequest{Path: wal, Data: data, Version: -1})
 				}

@@ -26,7 +26,7 @@ var registered = regexp.MustCompile(`\.Handle(?:Func)?\("(?:GET )?(/[^"]*)"`)
 
 func TestEveryRouteIsCalled(t *testing.T) {
 	called := append([]string{"/", "/v1/", "/assets/{name}", "/commands", "/commands/"}, unlinked...)
-	for _, dir := range []string{"api", "internal/hbase/dashboard", "internal/server", "internal/server/web",
+	for _, dir := range []string{"api", "internal/web/dashboard", "internal/server", "internal/web",
 		"internal/zkserver/admin"} {
 		files, err := filepath.Glob(filepath.Join("../../..", dir, "*.go"))
 		if err != nil || len(files) == 0 {

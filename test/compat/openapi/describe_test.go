@@ -13,9 +13,9 @@ import (
 
 	"github.com/hquorum/hquorum/api"
 	"github.com/hquorum/hquorum/hbasemodel"
-	"github.com/hquorum/hquorum/internal/hbase/chronicle"
-	"github.com/hquorum/hquorum/internal/hbase/doctor"
-	"github.com/hquorum/hquorum/internal/hbase/lookout"
+	"github.com/hquorum/hquorum/internal/hbase/sourceapi"
+	"github.com/hquorum/hquorum/internal/monitor"
+	"github.com/hquorum/hquorum/internal/monitor/doctor"
 	"github.com/hquorum/hquorum/internal/testkit/apitest"
 	"github.com/hquorum/hquorum/internal/testkit/fakehbase"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
@@ -177,7 +177,7 @@ var words = []struct {
 	schema, property string
 	one              []any
 }{
-	{"LookoutState", "phase", []any{lookout.Starting, lookout.Watching, lookout.Gone}},
+	{"LookoutState", "phase", []any{monitor.Starting, monitor.Watching, monitor.Gone}},
 	{"Keeping", "availability", []any{hbasemodel.Kept, hbasemodel.Absent, hbasemodel.NotKept}},
 	{"Cluster", "flavour", []any{hbasemodel.Flavour1, hbasemodel.Flavour2, hbasemodel.Flavour3, hbasemodel.FlavourMixed,
 		hbasemodel.FlavourUnknown}},
@@ -195,8 +195,8 @@ var words = []struct {
 	{"Place", "liveness", []any{locate.Unknown, locate.Live, locate.Gone}},
 	{"Left", "cause", causes},
 	{"LookoutChange", "cause", causes},
-	{"LookoutChange", "kind", []any{chronicle.ZnodeCreated, chronicle.ZnodeDeleted, chronicle.DataSet,
-		chronicle.ACLSet}},
+	{"LookoutChange", "kind", []any{sourceapi.ZnodeCreated, sourceapi.ZnodeDeleted, sourceapi.DataSet,
+		sourceapi.ACLSet}},
 }
 
 var (

@@ -17,8 +17,8 @@ import (
 	"github.com/hquorum/hquorum/api"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/hbasemodel/zksource"
-	"github.com/hquorum/hquorum/internal/hbase/inventory"
-	"github.com/hquorum/hquorum/internal/hbase/lookout"
+	"github.com/hquorum/hquorum/internal/hbase/znodes"
+	"github.com/hquorum/hquorum/internal/monitor"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
 	front "github.com/hquorum/hquorum/lookout"
 	"github.com/hquorum/hquorum/test/harness/peer"
@@ -64,7 +64,7 @@ func TestAgainstHBase(t *testing.T) {
 }
 
 // compare prints both and compares them.
-func compare(t *testing.T, l *lookout.Lookout, ctx context.Context, version, class, addr, what string) {
+func compare(t *testing.T, l *monitor.Lookout, ctx context.Context, version, class, addr, what string) {
 	t.Helper()
 	classpath, err := peer.Classpath(ctx, "hbase-"+version, func(line string) { t.Log(line) })
 	if err != nil {
@@ -106,22 +106,22 @@ func comparable(dump string) []string {
 }
 
 // look follows a ZooKeeper until the test ends, and is back when it was seen.
-func look(t *testing.T, addr string) *lookout.Lookout {
+func look(t *testing.T, addr string) *monitor.Lookout {
 	t.Helper()
 	source, err := zksource.New(zksource.Options{Servers: []string{addr}, SessionTimeout: 6 * time.Second})
 	if err != nil {
 		t.Fatal(err)
 	}
-	l := lookout.New(lookout.Options{Quorum: source})
+	l := monitor.New(monitor.Options{Quorum: source})
 	ctx, cancel := context.WithCancel(context.Background())
 	ended := make(chan struct{})
 	go func() { defer close(ended); _ = l.Run(ctx) }()
 	t.Cleanup(func() { cancel(); <-ended })
-	await(t, l, func() bool { return l.State().Phase == lookout.Watching })
+	await(t, l, func() bool { return l.State().Phase == monitor.Watching })
 	return l
 }
 
-func await(t *testing.T, l *lookout.Lookout, holds func() bool) {
+func await(t *testing.T, l *monitor.Lookout, holds func() bool) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), patience)
 	defer cancel()
@@ -164,10 +164,10 @@ func furnish(t *testing.T, client *zk.Conn, version string) {
 	}
 	write("/hbase/meta-region-server", payload.MetaRegionServer{Server: rs1, State: payload.RegionOpen})
 	queues := "/hbase/replication/rs/" + rs1.String()
-	write(queues+"/1/"+rs1.Escaped()+".1700000001000", inventory.Position{Position: 4711})
+	write(queues+"/1/"+rs1.Escaped()+".1700000001000", znodes.Position{Position: 4711})
 	put(queues+"/1/"+rs1.Escaped()+".1700000002000", []byte{})
 	put(queues+"/1-"+gone.String()+"/"+gone.Escaped()+".1700000000900", []byte{})
 	put("/hbase/replication/peers/1", []byte("PBUF\x0a\x0dzk1:2181:/far"))
-	write("/hbase/replication/peers/1/peer-state", inventory.ReplicationState{State: payload.PeerDisabled})
+	write("/hbase/replication/peers/1/peer-state", znodes.ReplicationState{State: payload.PeerDisabled})
 	put("/hbase/replication/hfile-refs/1/f1", []byte{})
 }

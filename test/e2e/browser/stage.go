@@ -12,14 +12,14 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
-	"github.com/hquorum/hquorum/internal/hbase/atlas"
-	"github.com/hquorum/hquorum/internal/hbase/chronicle"
-	"github.com/hquorum/hquorum/internal/hbase/dashboard"
-	"github.com/hquorum/hquorum/internal/hbase/incident"
-	"github.com/hquorum/hquorum/internal/hbase/inventory"
-	"github.com/hquorum/hquorum/internal/hbase/lookout"
+	"github.com/hquorum/hquorum/internal/hbase/sourceapi"
+	"github.com/hquorum/hquorum/internal/hbase/znodes"
+	"github.com/hquorum/hquorum/internal/monitor"
+	"github.com/hquorum/hquorum/internal/monitor/incident"
+	"github.com/hquorum/hquorum/internal/monitor/regions"
 	"github.com/hquorum/hquorum/internal/testkit/fakehbase"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
+	"github.com/hquorum/hquorum/internal/web/dashboard"
 )
 
 // Stage is a dashboard over a quorum that plays HBase's part. Make it with NewStage,
@@ -29,8 +29,8 @@ type Stage struct {
 	// Page is the dashboard, Cues what happens in the quorum: POST /NAME.
 	Page, Cues http.Handler
 
-	l     *lookout.Lookout
-	atlas *atlas.Atlas
+	l     *monitor.Lookout
+	atlas *regions.Atlas
 	props props
 	ctx   context.Context
 	stop  context.CancelFunc
@@ -89,12 +89,12 @@ func history(q *sourcetest.Quorum) {
 		q.Leave("/hbase/rs/"+name.String(), d)
 	}
 	q.Put("/hbase/replication/peers/backup", []byte("zk9.example:2181:/hbase"), 0)
-	q.Write("/hbase/replication/peers/backup/peer-state", inventory.ReplicationState{State: payload.PeerEnabled}, 0)
+	q.Write("/hbase/replication/peers/backup/peer-state", znodes.ReplicationState{State: payload.PeerEnabled}, 0)
 	wal := sourcetest.Server(3)
 	q.Write("/hbase/replication/rs/"+wal.String()+"/backup/"+wal.Escaped()+".1795257565597",
-		inventory.Position{Position: 1321}, 0)
+		znodes.Position{Position: 1321}, 0)
 	q.Write("/hbase/replication/rs/"+wal.String()+"/gone/"+wal.Escaped()+".1795257565598",
-		inventory.Position{Position: 0}, 0)
+		znodes.Position{Position: 0}, 0)
 	q.Put("/hbase/draining/"+sourcetest.Server(5).String(), []byte{}, 0)
 	q.Meet(hbasemodel.Session{ID: 0x77, Address: "10.3.0.9:53412", Connected: true, TimeoutMs: 40000, Established: now, Heard: now, Expires: now.Add(40 * time.Second), Requests: 7})
 }
@@ -125,9 +125,9 @@ func expired(address string) hbasemodel.Departure {
 }
 
 // busy is what there was to do: more and more, a stutter, and a time of which nothing is known.
-func busy(since time.Time) (all []chronicle.Load) {
+func busy(since time.Time) (all []sourceapi.Load) {
 	for at := since; at.Before(time.Now()); at = at.Add(time.Minute) {
-		l := chronicle.Load{At: at, Requests: float64(100 + len(all)%600)}
+		l := sourceapi.Load{At: at, Requests: float64(100 + len(all)%600)}
 		if len(all)%500 == 499 {
 			l.Slow = 2.5
 		}
@@ -147,8 +147,8 @@ func down(time.Time) []incident.Absence {
 // NewStage makes a stage without any znode, which nobody looks at before Begin.
 func NewStage(log zerolog.Logger) *Stage {
 	q := sourcetest.NewQuorum(time.Now)
-	l := lookout.New(lookout.Options{Quorum: q, Log: log})
-	a := atlas.New(atlas.Options{Model: l.Model(), Away: l.Away, Log: log})
+	l := monitor.New(monitor.Options{Quorum: q, Log: log})
+	a := regions.New(regions.Options{Model: l.Model(), Away: l.Away, Log: log})
 	l.UseAtlas(a)
 	page := dashboard.Handler(l, dashboard.Options{Log: log, Remembers: true, Load: busy, Down: down})
 	s := &Stage{Quorum: q, Page: page, l: l, atlas: a, props: props{log: log}}

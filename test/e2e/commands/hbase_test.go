@@ -18,7 +18,7 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 
 	"github.com/hquorum/hquorum/hbasemodel/payload"
-	"github.com/hquorum/hquorum/internal/hbase/inventory"
+	"github.com/hquorum/hquorum/internal/hbase/znodes"
 	"github.com/hquorum/hquorum/internal/testkit/fakehbase"
 	"github.com/hquorum/hquorum/internal/testkit/poll"
 )
@@ -154,8 +154,8 @@ func up(ts *testscript.TestScript, all clients, port string) {
 		State: payload.RegionOpen}, 0)
 	write("m1", "table/orders", payload.Table{State: payload.TableEnabled}, 0)
 	write("m1", "namespace/default", payload.Namespace{Name: "default"}, 0)
-	write("m1", "balancer", inventory.Switch{On: false}, 0)
-	write("m1", "replication/peers/1/peer-state", inventory.ReplicationState{State: payload.PeerEnabled}, 0)
+	write("m1", "balancer", znodes.Switch{On: false}, 0)
+	write("m1", "replication/peers/1/peer-state", znodes.ReplicationState{State: payload.PeerEnabled}, 0)
 	_, err := all["m1"].Set("/hbase/replication/peers/1", []byte("other:2181:/hbase"), -1)
 	ts.Check(err)
 	makeZnode(ts, all["m1"], "/hbase/replication/rs/"+regionServer+"/gone/"+strings.ReplaceAll(regionServer, ",",

@@ -14,7 +14,7 @@ import (
 
 	"github.com/hquorum/hquorum/api"
 	"github.com/hquorum/hquorum/hbasemodel"
-	"github.com/hquorum/hquorum/internal/hbase/lookout"
+	"github.com/hquorum/hquorum/internal/monitor"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
@@ -120,6 +120,6 @@ func (b *busy) leavers(h *peer.Hquorum) (left []*hbasemodel.Leaver, err error) {
 			return false, fmt.Errorf("%w: %s", err, text.String())
 		}
 		left = answer.Rows
-		return answer.State.Phase == lookout.Watching, nil
+		return answer.State.Phase == monitor.Watching, nil
 	})
 }

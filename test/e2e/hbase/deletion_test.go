@@ -14,7 +14,7 @@ import (
 	"github.com/go-zookeeper/zk"
 
 	"github.com/hquorum/hquorum/hbasemodel/payload"
-	"github.com/hquorum/hquorum/internal/hbase/lookout"
+	"github.com/hquorum/hquorum/internal/monitor"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
@@ -30,7 +30,7 @@ func (w *ward) zkcli(args ...string) error {
 func deleteRunning(s *set) {
 	s.must(s.zkcli("delete", "/hbase/running"))
 	advice := s.diagnosed("T7")
-	if verdicts, _ := s.verdicts(); verdicts[0].State != string(lookout.Critical) {
+	if verdicts, _ := s.verdicts(); verdicts[0].State != string(monitor.Critical) {
 		s.t.Errorf("got %q, want a critical verdict", verdicts[0])
 	}
 	s.must(errors.Join(s.keeper.Wait(spare), s.victim.Wait(spare)))

@@ -8,9 +8,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/hbase/doctor"
-	"github.com/hquorum/hquorum/internal/hbase/incident"
-	"github.com/hquorum/hquorum/internal/hbase/lookout"
+	"github.com/hquorum/hquorum/internal/monitor"
+	"github.com/hquorum/hquorum/internal/monitor/doctor"
+	"github.com/hquorum/hquorum/internal/monitor/incident"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
@@ -83,7 +83,7 @@ func (w *ward) expectNothingRed(since string) {
 	if !hasAll(text, want...) {
 		w.t.Errorf("got the incident above; want %q in it", want)
 	}
-	var page lookout.Incident
+	var page monitor.Incident
 	w.must(json.Unmarshal([]byte(w.ask(w.views()[0], "incident", "--since", since, "-o", "json")), &page))
 	for _, h := range page.Rows {
 		page.Members = append(page.Members, h.Entry())
@@ -94,7 +94,7 @@ func (w *ward) expectNothingRed(since string) {
 		}
 	}
 	for _, p := range page.Verdicts {
-		if p.State == string(lookout.Critical) {
+		if p.State == string(monitor.Critical) {
 			w.t.Errorf("got a critical verdict from %v to %v; want none", p.From, p.Until)
 		}
 	}

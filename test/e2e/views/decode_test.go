@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/hquorum/hquorum/hbasemodel"
-	"github.com/hquorum/hquorum/internal/hbase/inventory"
+	"github.com/hquorum/hquorum/internal/hbase/znodes"
 	"github.com/hquorum/hquorum/internal/monitor/replay"
 	"github.com/hquorum/hquorum/internal/testkit/poll"
 )
@@ -44,10 +44,10 @@ type decoder struct {
 func (d *decoder) Put(n hbasemodel.Znode) {
 	delete(d.empty, n.Path)
 	d.sawDropped = d.sawDropped || n.Path == parent+"/table/made"
-	switch v := inventory.Decode(strings.TrimPrefix(n.Path, parent+"/"), n.Data); {
-	case n.Path == parent, v.Err == nil && v.Kind != inventory.KindUnknown:
+	switch v := znodes.Decode(strings.TrimPrefix(n.Path, parent+"/"), n.Data); {
+	case n.Path == parent, v.Err == nil && v.Kind != znodes.KindUnknown:
 	case n.Stat.Version == 0 && len(n.Data) == 0 &&
-		(v.Kind == inventory.KindTable || v.Kind == inventory.KindNamespace):
+		(v.Kind == znodes.KindTable || v.Kind == znodes.KindNamespace):
 		d.empty[n.Path] = true
 	default:
 		d.t.Errorf("version %d of %s decodes as %s, %v; want a known kind", n.Stat.Version, n.Path, v.Kind, v.Err)

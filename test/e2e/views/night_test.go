@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel"
-	"github.com/hquorum/hquorum/internal/hbase/incident"
-	"github.com/hquorum/hquorum/internal/hbase/lookout"
+	"github.com/hquorum/hquorum/internal/monitor"
+	"github.com/hquorum/hquorum/internal/monitor/incident"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
@@ -64,7 +64,7 @@ func (d *day) incident(onHquorum bool) {
 	d.elected(backup)
 
 	args := slices.Concat([]string{"incident", "--since", begun.Format(time.RFC3339Nano)}, d.past)
-	var page lookout.Incident
+	var page monitor.Incident
 	d.read(&page, args...)
 	text, err := d.run(args...)
 	d.must(err)

@@ -12,9 +12,9 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/cli"
-	"github.com/hquorum/hquorum/internal/hbase/chronicle"
-	"github.com/hquorum/hquorum/internal/hbase/doctor"
-	"github.com/hquorum/hquorum/internal/hbase/lookout"
+	"github.com/hquorum/hquorum/internal/hbase/sourceapi"
+	"github.com/hquorum/hquorum/internal/monitor"
+	"github.com/hquorum/hquorum/internal/monitor/doctor"
 )
 
 // answer is the recorded output of a command.
@@ -54,7 +54,7 @@ func (d *day) explained(from, to time.Time, master string, left map[string]hbase
 	if !slices.ContainsFunc(slices.Concat(found.Rows, found.Pending), noBackup) {
 		d.t.Errorf("got the findings %v; want M9 for %s", found, master)
 	}
-	var difference lookout.Difference
+	var difference monitor.Difference
 	d.read(&difference, append(slices.Clone(d.past), "diff", "--from", from.Format(time.RFC3339Nano), "--to", at)...)
 	kinds := map[hbasemodel.EventKind]bool{}
 	for _, e := range difference.Rows {
@@ -63,10 +63,10 @@ func (d *day) explained(from, to time.Time, master string, left map[string]hbase
 	if !kinds[hbasemodel.MasterElected] || !kinds[hbasemodel.RegionServerOffline] || !kinds[hbasemodel.TableState] {
 		d.t.Errorf("different: %v", kinds)
 	}
-	var history lookout.History
+	var history monitor.History
 	d.read(&history, append(slices.Clone(d.past), "history", "/hbase/master", "--at", at)...)
-	if !slices.ContainsFunc(history.Rows, func(c *lookout.Change) bool {
-		return c.Kind == chronicle.ZnodeDeleted && c.Server == master && c.Cause == hbasemodel.CauseExpired
+	if !slices.ContainsFunc(history.Rows, func(c *monitor.Change) bool {
+		return c.Kind == sourceapi.ZnodeDeleted && c.Server == master && c.Cause == hbasemodel.CauseExpired
 	}) {
 		for _, c := range history.Rows {
 			d.t.Errorf("/hbase/master: %+v", c)

@@ -27,17 +27,17 @@ import (
 var plants = []struct{ part, file, function, faults string }{
 	{"model", "hbasemodel/origin.go", "newNode", "panic"},
 	{"model", "hbasemodel/cluster.go", "set", "hang"}, // under the model's lock
-	{"doctor", "internal/hbase/doctor/examiner.go", "Examine", "panic hang"},
-	{"prober", "internal/hbase/probe/prober.go", "findClusters", "panic hang"},
-	{"aborts", "internal/hbase/abort/fetch.go", "hasWebUI", "panic hang"},
+	{"doctor", "internal/monitor/doctor/examiner.go", "Examine", "panic hang"},
+	{"prober", "internal/monitor/probe/prober.go", "findClusters", "panic hang"},
+	{"aborts", "internal/monitor/probe/fetch.go", "hasWebUI", "panic hang"},
 	{"history", "internal/zkserver/history/load.go", "sample", "panic hang"},
 	{"history", "internal/zkserver/history/keeper.go", "translate", "panic"},
 	{"past", "internal/monitor/replay/reading.go", "readFiles", "panic hang"},
 	{"crash-detection", "internal/zkserver/crash/unseen.go", "markShared", "panic hang"}, // under the detector's lock
 	{"guard", "internal/hbase/guard/guard.go", "Check", "panic hang"},
 	{"hooks", "internal/zkserver/authors.go", "applied", "panic"},
-	{"pages", "internal/hbase/dashboard/pageview.go", "view", "panic hang"},
-	{"metrics", "internal/server/web/observers.go", "collectInner", "panic hang"},
+	{"pages", "internal/web/dashboard/pageview.go", "view", "panic hang"},
+	{"metrics", "internal/web/observers.go", "collectInner", "panic hang"},
 }
 
 // plantedSource is a package whose function fails while a file PART.FAULT exists.

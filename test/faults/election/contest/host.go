@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/internal/base/timeouts"
-	"github.com/hquorum/hquorum/internal/hbase/root"
+	"github.com/hquorum/hquorum/internal/hbase/znodepaths"
 	"github.com/hquorum/hquorum/internal/storage/journal"
 	"github.com/hquorum/hquorum/internal/testkit/sim/partition"
 	"github.com/hquorum/hquorum/internal/zkserver"
@@ -49,7 +49,7 @@ func (h *host) start(rough bool) error {
 	c := zkserver.Config{
 		ID: h.name, Log: h.a.o.Log.With().Str("shim", fmt.Sprintf("%s.%d", h.name, h.lives)).Logger(),
 		TickTime: h.a.o.Timeout / 2, MinSessionTimeout: h.a.o.Timeout, MaxSessionTimeout: 4 * h.a.o.Timeout,
-		MaxClientCnxns: -1, Noted: func(p znode.Path) bool { return root.Noted(string(p), nil) },
+		MaxClientCnxns: -1, Noted: func(p znode.Path) bool { return znodepaths.Noted(string(p), nil) },
 	}
 	h.mu.Unlock()
 	recover := func() error { return nil }

@@ -1,3 +1,0 @@
-package inventory
-
-func text(b []byte) string { return string(b) }

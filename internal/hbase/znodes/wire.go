@@ -1,0 +1,3 @@
+package znodes
+
+func text(b []byte) string { return string(b) }

@@ -1,0 +1,159 @@
+package monitor
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"path"
+	"slices"
+
+	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/internal/hbase/sourceapi"
+)
+
+// ErrAway: the quorum is away, so that nothing can be asked of it. The error says
+// why; what was seen last is still shown.
+var ErrAway = errors.New("the quorum is away")
+
+// Telling says whether the quorum tells what was asked.
+type Telling struct {
+	Told bool `json:"told"`
+	// Reason says why it does not and what would help, empty if it does.
+	Reason string `json:"reason,omitempty"`
+	// Missing names the members that have not answered, so that their clients' part is missing.
+	Missing []string `json:"missing,omitempty" doc:"members that have not answered for their clients"`
+	// Hidden counts the entries that are left out for a visitor. Note says so, and how to see them.
+	Hidden int    `json:"hidden,omitempty" doc:"entries that are left out, because ACLs protect them"`
+	Note   string `json:"note,omitempty" doc:"says that entries are hidden, and how to see them"`
+}
+
+// Sessions are the quorum's sessions with the roles of their clients.
+type Sessions struct {
+	Telling
+	Rows []*hbasemodel.Session `json:"rows"`
+}
+
+// Watches counts who waits for what.
+type Watches struct {
+	Telling
+	hbasemodel.Watches
+}
+
+// Traffic is what clients did that deserves a look.
+type Traffic struct {
+	Telling
+	sourceapi.Traffic
+}
+
+// Sessions asks for the quorum's sessions. Where the quorum does not tell them
+// that is no error. The error matches ErrAway, or says why the quorum could not
+// answer; so do those of Watches, Traffic and About.
+func (l *Lookout) Sessions(ctx context.Context) (*Sessions, error) {
+	rows, told, err := ask(ctx, l, l.o.Quorum.Sessions)
+	if err != nil {
+		return nil, err
+	}
+	if rows == nil {
+		rows = []*hbasemodel.Session{}
+	}
+	if l.o.Census != nil {
+		told.Missing = l.o.Census.AddSessions(ctx, rows)
+	}
+	l.model.Roles(rows)
+	rights := l.survey(ctx)
+	for _, s := range rows {
+		l.hidePorts(s)
+		s.Ephemerals = withhold(rights, &told, s.Ephemerals, func(at string) string { return at })
+	}
+	return &Sessions{Telling: told, Rows: rows}, nil
+}
+
+// Origins returns the host:port from which the sessions of HBase's servers connect, if the quorum tells them apart
+// from Sessions.
+func (l *Lookout) Origins(ctx context.Context) map[hbasemodel.SessionID]string {
+	teller, ok := l.o.Quorum.(interface {
+		Origins(context.Context) (map[hbasemodel.SessionID]string, error)
+	})
+	if !ok {
+		return nil
+	}
+	origins, _ := teller.Origins(ctx) // ZooKeeper has none
+	return origins
+}
+
+// Watches asks who waits for what.
+func (l *Lookout) Watches(ctx context.Context) (*Watches, error) {
+	w, told, err := ask(ctx, l, l.o.Quorum.Watches)
+	if err != nil {
+		return nil, err
+	}
+	answer := &Watches{Telling: told}
+	if w != nil {
+		answer.Watches = *w
+	}
+	if l.o.Census != nil {
+		answer.Missing = l.o.Census.AddWatches(ctx, &answer.Watches)
+	}
+	pathOf := func(c hbasemodel.PathCount) string { return c.Path }
+	answer.ByPath = withhold(l.survey(ctx), &answer.Telling, answer.ByPath, pathOf)
+	return answer, nil
+}
+
+// Traffic asks what clients did.
+func (l *Lookout) Traffic(ctx context.Context) (*Traffic, error) {
+	t, told, err := ask(ctx, l, l.allTraffic)
+	if err != nil {
+		return nil, err
+	}
+	answer := &Traffic{Telling: told}
+	if t != nil {
+		answer.Traffic = *t
+		// A server that starts looks for znodes that its own cluster does not have yet.
+		answer.Misses = slices.DeleteFunc(slices.Clone(t.Misses), func(m sourceapi.Miss) bool {
+			_, err := l.model.Cluster(path.Dir(m.Path))
+			return err == nil
+		})
+		rights, told := l.survey(ctx), &answer.Telling
+		answer.Misses = withhold(rights, told, answer.Misses, func(m sourceapi.Miss) string { return m.Path })
+		answer.Mistakes = withhold(rights, told, t.Mistakes, func(m sourceapi.Mistake) string { return m.Cluster })
+	}
+	return answer, nil
+}
+
+// About asks what answers.
+func (l *Lookout) About(ctx context.Context) (hbasemodel.About, error) {
+	if err := l.away(); err != nil {
+		return hbasemodel.About{}, err
+	}
+	return l.o.Quorum.About(ctx)
+}
+
+// ask asks the quorum, unless it is away.
+func ask[A any](ctx context.Context, l *Lookout, question func(context.Context) (A, error)) (answer A, told Telling, err error) {
+	if err := l.away(); err != nil {
+		return answer, told, err
+	}
+	answer, err = question(ctx)
+	switch {
+	case errors.Is(err, hbasemodel.ErrNotTold):
+		return answer, Telling{Reason: err.Error()}, nil
+	case err != nil:
+		return answer, told, err
+	}
+	return answer, Telling{Told: true}, nil
+}
+
+// away gives why the quorum cannot be asked, nil if it can.
+func (l *Lookout) away() error {
+	if err := l.Away(); err != nil {
+		return fmt.Errorf("%w: %w", ErrAway, err)
+	}
+	return nil
+}
+
+// Away says why the quorum is away, nil if it is not.
+func (l *Lookout) Away() error {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.cause
+}

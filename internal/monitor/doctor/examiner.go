@@ -1,0 +1,277 @@
+package doctor
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+)
+
+// look is how to look for what a Rule says.
+type look struct {
+	// needs are the facts without which there is nothing to look at.
+	needs fact
+	// repaired: a running cluster mends it by itself. After a shutdown it stays as it is, and
+	// nothing is wrong.
+	repaired bool
+	// cautious means that a finding's own advice is no repair, and so still holds when the finding is stale.
+	cautious bool
+	// urgent is the Urgent of its anomalies.
+	urgent bool
+	// together completes the summary "3 servers …" if several have the problem.
+	together string
+	check    func(*examination)
+}
+
+// table gives all rules, by their families.
+func table(t Thresholds) []Rule {
+	return withMillis(slices.Concat(
+		masters(t), regionServers(t), assignment(t), reachability(t), faults(), metaAndTables(t), splitting(t),
+		replication(t), bounds(t), locks(t), access(t),
+	))
+}
+
+// withMillis fills in the rules' ForMs.
+func withMillis(all []Rule) []Rule {
+	for i := range all {
+		all[i].ForMs = all[i].For.Milliseconds()
+	}
+	return all
+}
+
+// Rules gives all rules with the default thresholds. Advice says $PARENT where an
+// anomaly's says the cluster's parent.
+func Rules() []Rule { return slices.Clone(defaultRules()) }
+
+var defaultRules = sync.OnceValue(func() []Rule { return table(DefaultThresholds()) })
+
+// CanCauseOutage reports whether what the rule with that ID finds can make servers fail, or keep regions from serving.
+// It is true for an unknown ID, which a later release may have recorded.
+func CanCauseOutage(id string) bool {
+	cannot := func(r Rule) bool { return r.ID == id && r.outage == cannotCause }
+	return !slices.ContainsFunc(defaultRules(), cannot) && !slices.ContainsFunc(memberRules, cannot)
+}
+
+// CheckSilence returns an error unless each entry is RULE or RULE=NAME. RULE is a rule's ID or name. NAME is a host, a
+// host:port, a table, a cluster's parent, or the Subject of an anomaly.
+func CheckSilence(entries []string) error {
+	for _, entry := range SilenceEntries(entries) {
+		named := func(r Rule) bool { return SilencedBy([]string{entry}, r.ID, r.Name) != nil }
+		if !slices.ContainsFunc(AllRules(), named) || strings.HasSuffix(entry, "=") {
+			return fmt.Errorf("%q is not RULE, RULE=HOST, RULE=HOST:PORT or RULE=TABLE: "+
+				"hquorum doctor --rules lists the rules", entry)
+		}
+	}
+	return nil
+}
+
+// Examiner examines one cluster, or the quorum itself, again and again. Make it with NewExaminer.
+type Examiner struct {
+	thresholds Thresholds
+	table      []Rule
+	seen       map[run]map[string]sighting // in the last Case, by subject
+	raised     map[identity]record
+}
+
+// run is a rule's search for the findings that count, or for the silenced ones.
+type run struct {
+	rule  string
+	muted bool
+}
+
+// identity is what stays of an anomaly while it lasts.
+type identity struct{ rule, subject string }
+
+// sighting is a finding as it was last seen.
+type sighting struct {
+	finding
+	first  time.Time // when it was seen first
+	held   bool      // it has lasted long enough
+	lacked fact      // what the rule did not need to find it
+}
+
+// record is an anomaly that has been raised, as it was at its worst.
+type record struct {
+	worst  Anomaly
+	extent int  // how many things it affected then
+	stale  bool // it cannot be checked now
+}
+
+// NewExaminer makes an Examiner that has seen nothing yet.
+func NewExaminer(t Thresholds) *Examiner {
+	return &Examiner{thresholds: t, table: table(t), seen: map[run]map[string]sighting{}}
+}
+
+// Report is what an Examiner says of a Case.
+type Report struct {
+	// Anomalies are sorted: the worst first, causes before consequences, then as the rules are, the oldest
+	// first. So are Pending, which have not held for long enough yet.
+	Anomalies, Pending []Anomaly
+	// Silenced would be Anomalies but for the Case's Silence.
+	Silenced    []Anomaly
+	NotExamined []NotExamined
+	// Raised and Cleared are what came and went since the Case before. Doubtful is what has become Stale; it is raised
+	// again, or cleared, when the evidence is back.
+	// Cleared and Doubtful describe each problem as it was at its worst.
+	Raised, Cleared, Doubtful []Anomaly
+}
+
+// Examine looks at a Case, which must be later than the one before.
+func (e *Examiner) Examine(c *Case) *Report {
+	x := newExamination(c, e.thresholds)
+	report := &Report{Anomalies: []Anomaly{}, Pending: []Anomaly{}, NotExamined: []NotExamined{}}
+	rules := e.table
+	if c.Members != nil {
+		rules = memberRules
+	}
+	for _, r := range rules {
+		x.silence, x.muted = SilencedBy(c.Silence, r.ID, r.Name), false
+		x.unmatched = slices.Clone(x.silence)
+		found, pending := e.apply(r, x)
+		for _, n := range x.skipped {
+			n.Rule, n.Name = r.ID, r.Name
+			report.NotExamined = append(report.NotExamined, n)
+		}
+		if x.silence != nil {
+			var silenced []Anomaly
+			found, silenced = e.mute(r, x, found)
+			report.Silenced = append(report.Silenced, silenced...)
+		}
+		report.Anomalies, report.Pending = append(report.Anomalies, found...), append(report.Pending, pending...)
+	}
+	warnOfClaims(report.Anomalies)
+	x.link(report.Anomalies)
+	slices.SortStableFunc(report.Pending, worst)
+	e.compare(report)
+	return report
+}
+
+// mute runs a rule again for what is silenced. It also silences whole anomalies by their subject or their cluster, and
+// lets the others name the entries that have matched nothing.
+func (e *Examiner) mute(r Rule, x *examination, found []Anomaly) (counted, silenced []Anomaly) {
+	x.muted = true
+	silenced, _ = e.apply(r, x)
+	for _, a := range found {
+		if x.wants(a.Subject, a.Cluster) {
+			silenced = append(silenced, a)
+		} else {
+			counted = append(counted, a)
+		}
+	}
+	for i := range counted {
+		for _, name := range x.unmatched {
+			counted[i].Unmatched = append(counted[i].Unmatched, r.ID+"="+name)
+		}
+	}
+	return counted, silenced
+}
+
+// apply runs a rule, and returns the anomalies that count and those that do not yet.
+func (e *Examiner) apply(r Rule, x *examination) (found, pending []Anomaly) {
+	x.found, x.skipped, x.lacked = nil, nil, 0
+	for _, f := range facts {
+		if r.look.needs&f != 0 {
+			x.lacks(f, "")
+		}
+	}
+	x.skipHidden(r.ID)
+	if len(x.skipped) == 0 && (!r.look.repaired || x.runs()) {
+		r.look.check(x)
+	}
+	key := run{r.ID, x.muted}
+	e.seen[key] = x.sightings(r, e.seen[key])
+	for _, s := range e.seen[key] {
+		a := r.anomaly(s.finding, x.parent)
+		a.Advice += x.wayOut()
+		switch {
+		case s.held:
+			found = append(found, a)
+		case s.early != "" && !x.comingUp():
+			a.Severity, a.Early = s.early, true
+			found = append(found, a)
+		default:
+			pending = append(pending, a)
+		}
+	}
+	_, folded := e.raised[identity{r.ID, several}]
+	return x.fold(r, found, folded && !x.muted), x.fold(r, pending, false)
+}
+
+// sightings returns what the rule at work has found, by subject. Missing evidence resolves nothing: a finding stays if
+// the rule now lacks a fact that it had when it made that finding.
+func (x *examination) sightings(r Rule, before map[string]sighting) map[string]sighting {
+	if len(x.found)+len(before) == 0 {
+		return nil
+	}
+	all := map[string]sighting{}
+	for subject, s := range before {
+		if s.held && x.lacked&^s.lacked != 0 {
+			s.stale = true
+			if !r.look.cautious {
+				s.advice = "" // a repair needs current evidence
+			}
+			all[subject] = s
+		}
+	}
+	for _, f := range slices.Backward(x.found) { // the first finding for a subject counts
+		was := before[f.subject]
+		first := cmp.Or(was.first, x.Now)
+		if f.since.IsZero() || f.since.After(first) {
+			f.since = first
+		}
+		held := was.held || x.Now.Sub(f.since) >= cmp.Or(f.hold, r.For)
+		all[f.subject] = sighting{f, first, held, x.lacked | x.unknown()}
+	}
+	return all
+}
+
+// anomaly words a finding of the rule.
+func (r Rule) anomaly(f finding, parent string) Anomaly {
+	return Anomaly{
+		Rule: r.ID, Name: r.Name, Severity: cmp.Or(f.severity, r.Severity), Cluster: parent, Subject: f.subject,
+		Summary: clip(f.summary), Message: f.summary + "." + f.detail, Explanation: r.Explanation,
+		Advice: strings.ReplaceAll(cmp.Or(f.advice, r.Advice), "$PARENT", parent),
+		Since:  f.since, Znodes: f.paths(), Urgent: r.look.urgent, Stale: f.stale,
+	}
+}
+
+// worst sorts by severity; rules and their subjects stay in order.
+func worst(a, b Anomaly) int { return cmp.Compare(a.Severity.Rank(), b.Severity.Rank()) }
+
+// compare reports what came and went, and remembers each anomaly at its worst.
+func (e *Examiner) compare(report *Report) {
+	raised := map[identity]record{}
+	for _, a := range report.Anomalies {
+		if a.Early {
+			continue
+		}
+		id, seen := identity{a.Rule, a.Subject}, e.seen[run{rule: a.Rule}]
+		now := record{a, seen[a.Subject].extent, a.Stale}
+		for _, i := range a.Instances {
+			now.extent += max(seen[i.Subject].extent, 1)
+		}
+		before, known := e.raised[id]
+		if known && (a.Stale || cmp.Or(worst(before.worst, a), now.extent-before.extent) < 0) {
+			now.worst, now.extent = before.worst, before.extent
+		}
+		switch {
+		case a.Stale && !before.stale:
+			report.Doubtful = append(report.Doubtful, now.worst)
+		case !known, before.stale && !a.Stale:
+			report.Raised = append(report.Raised, a)
+		}
+		raised[id] = now
+	}
+	for id, before := range e.raised {
+		_, lasts := raised[id]
+		if folded := e.seen[run{rule: id.rule}][id.subject].held; !lasts && !folded {
+			report.Cleared = append(report.Cleared, before.worst)
+		}
+	}
+	slices.SortFunc(report.Cleared, func(a, b Anomaly) int {
+		return cmp.Or(worst(a, b), cmp.Compare(a.Rule, b.Rule), cmp.Compare(a.Subject, b.Subject))
+	})
+	e.raised = raised
+}

@@ -1,0 +1,313 @@
+package doctor
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/hbasemodel/payload"
+	"github.com/hquorum/hquorum/internal/base/textfmt"
+	"github.com/hquorum/hquorum/internal/hbase/znodepaths"
+)
+
+// regionServers are the rules about region servers' lives (RegionServerTracker,
+// ServerManager).
+func regionServers(t Thresholds) []Rule {
+	return []Rule{
+		{
+			ID: "R1", Name: "two-incarnations", Severity: Warning, outage: canCause,
+			When: "Two region servers with the same host and port are listed, and the older one is still connected " +
+				"or has outlived its session timeout.",
+			Explanation: "A region server restarted before the session of its earlier process had expired, so both " +
+				"are listed. The master declares the old one dead when the new one reports " +
+				"(ServerManager.checkAndRecordNewServer). Until then the regions of the old one are not recovered.",
+			Advice: "Wait for the old session to expire. If both processes run, stop the older one. `hquorum rs` " +
+				"shows both with their start times.",
+			look: &look{check: twoIncarnations},
+		},
+		{
+			ID: "R2", Name: "rs-znode-deleted-by-other", Severity: Critical, outage: canCause,
+			When: figures("Another client deleted the znode of a live region server in the last %v, and the server "+
+				"is not back.", t.Recent),
+			Explanation: "The master considers a region server dead within milliseconds after its znode is gone, and " +
+				"starts to recover its regions. If the server is still alive, it learns this at its next report and " +
+				"aborts, and all its regions move for nothing.",
+			Advice: "Start the region server again. To find out who deleted the znode, run `hquorum events`. To take " +
+				"a server out of service, use decommission_regionservers in `hbase shell`, or graceful_stop.sh. " +
+				"`hquorum serve --guard` refuses such deletions.",
+			look: &look{needs: departures, repaired: true, check: serverDeleted},
+		},
+		{
+			ID: "R3", Name: "rs-znode-malformed", Severity: Critical, outage: canCause,
+			When: "A znode below `rs` has a name or data that HBase cannot read.",
+			Explanation: "The master parses the names of all znodes below `rs` when one of them changes. If one is " +
+				"not a server name, the master no longer notices when servers come and go. A starting master also " +
+				"fails on data that begins like a protobuf message and is damaged.",
+			Advice: "To see its data and owner, run `hquorum znode PATH`. Stop the process that owns it. If the " +
+				"znode stays, delete it: `hbase zkcli delete PATH`. Find the tool that wrote it, because region " +
+				"servers never do.",
+			look: &look{check: serverMalformed},
+		},
+		{
+			ID: "R4", Name: "rs-znode-unseen-by-master", Severity: Warning, For: 5 * time.Second, outage: canCause,
+			When: "For 5 s, a znode below `rs` has belonged to another kind of program. A session from another " +
+				"host is a notice, unless the server answers.",
+			Explanation: "The master knows a region server by its reports over RPC, and only logs a new znode. But a " +
+				"new master takes every znode below `rs` for a server, so it would assign regions to this one.",
+			Advice: "If the program that wrote the znode is not a region server, let it delete the znode. If it is " +
+				"one, let it register with the master first (RegionServerStartup).",
+			look: &look{check: serverUnseen},
+		},
+		{
+			ID: "R5", Name: "mass-expiry", Severity: Critical, outage: canCause,
+			When: figures("%v region servers have lost their sessions within one session timeout. Two are enough if "+
+				"they are %v of all.", t.MassCount, t.MassShare),
+			Explanation: "When many servers are lost together, the cause is usually something that they share: " +
+				"a machine, a rack, the network or the quorum. HBase recovers all their regions at once, " +
+				"and that load can bring down more servers.",
+			Advice: "To see when each server was last heard from, run `hquorum rs --dead`. Look in their logs " +
+				"for long pauses, and check their machines and their network." + restartThem,
+			look: &look{needs: departures, repaired: true, check: massExpiry},
+		},
+		{
+			ID: "R6", Name: "session-near-expiry", Severity: Warning, outage: canCause,
+			When: figures("A server has been silent for %v of its session timeout. A shorter silence is a notice at "+
+				"most. It is critical at once if the server has lost its connection, and its port accepts none.",
+				t.NearExpiry),
+			Explanation: "HBase's client pings the quorum after a third of the session's timeout. A server that " +
+				"does not is dead, paused or cut off. HBase replaces it only when its session has ended, and a " +
+				"server that still runs then aborts.",
+			Advice: "Look at the process (`jstat -gcutil PID 1000`), the machine's swap, and its network. If " +
+				"it does not recover, kill the process. If such pauses are normal, raise zookeeper.session.timeout.",
+			look: &look{needs: sessions, urgent: true, check: nearExpiry, together: "are silent"},
+		},
+		{
+			ID: "R7", Name: "short-session-timeout", Severity: Info, outage: cannotCause,
+			When: figures("A server's session timeout is below %v.", t.ShortTimeout),
+			Explanation: "HBase asks for a session timeout of 90 s by default, and accepts what the quorum grants. " +
+				"ZooKeeper grants 20 ticks at most, which is 40 s by default. With a short timeout, a pause can kill " +
+				"a server. It helps only when a machine hangs or loses power: hquorum notices a crashed process " +
+				"without the timeout.",
+			Advice: "Raise zookeeper.session.timeout in hbase-site.xml, and set the quorum's maxSessionTimeout " +
+				"(`hquorum serve --max-session-timeout`) above it. `hquorum sessions` shows the timeout of each " +
+				"session.",
+			look: &look{needs: sessions, check: shortTimeouts},
+		},
+		{
+			ID: "R8", Name: "no-region-servers", Severity: Critical, For: t.NoServers, outage: canCause,
+			When: figures("HBase was not shut down, and has no region server. For the first %v, this is a warning, "+
+				"or nothing if HBase is starting.", t.NoServers),
+			Explanation: "The cluster is up, because the znode `running` exists, but it has no region server. " +
+				"Clients cannot read or write anything.",
+			Advice: findServers,
+			look:   &look{check: noServers},
+		},
+		{
+			ID: "R9", Name: "crash-unseen", Severity: Info, outage: cannotCause,
+			When: "hquorum cannot or may not connect to a server's RPC port, a proxy answers for that port, a " +
+				"firewall hides whether one does, or hquorum cannot keep the connection that " +
+				textfmt.ServeFlags("--unreachable-timeout") + " needs.",
+			Explanation: "To notice that a server has crashed, hquorum connects to the RPC port that the server's " +
+				"znode names. That does not work for this one. So if it crashes, hquorum notices it only " +
+				"after the session's timeout, and until then its regions are offline.",
+			Advice: "Remove the cause that the message names; hquorum tries again every minute. A firewall must " +
+				"admit all hquorum servers to the RPC port and to TCP port 4, where nothing listens. In a service " +
+				"mesh, exempt the RPC port and port 4 from the sidecars of that server and of hquorum. Or leave " +
+				"it, and wait for the timeout as with ZooKeeper.",
+			look: &look{needs: sessions, check: unseenCrashes},
+		},
+		{
+			ID: "R10", Name: "wrong-crash-verdict", Severity: Critical, outage: canCause,
+			When: "A server has come back after hquorum declared it crashed.",
+			Explanation: "hquorum ended the session of a living server, because something between them made it " +
+				"look crashed. The server aborts. Until then clients may have read stale rows from it, " +
+				"and if its WALs are not on HDFS, puts may be lost. hquorum now waits for the session's " +
+				"timeout after every crash in this cluster.",
+			Advice: "Start the server again, and find the proxy or firewall that was between it and hquorum. " +
+				"hquorum recognizes only a proxy that takes all ports, including port 4. When the mistake " +
+				"cannot happen again, run `hquorum crash-detection resume` on a machine of the quorum. If it can, " +
+				"also start all hquorum servers with " + textfmt.ServeFlags("--crash-detection=false") + ".",
+			look: &look{needs: attempts, check: wrongVerdicts},
+		},
+		{
+			ID: "R11", Name: "machine-unreachable", Severity: Warning, outage: canCause,
+			When: "No member of the quorum can reach the machine of a server that still has its session.",
+			Explanation: "The machine has lost power or its network. This is not a pause, during which the kernel " +
+				"would still answer. HBase replaces the server only when its session has ended.",
+			Advice: "Check the machine and its switch. If you know that it is off, run `hquorum expire HOST` on a " +
+				"machine of the quorum. With " + textfmt.ServeFlags("--unreachable-timeout") +
+				", hquorum does that by itself.",
+			look: &look{needs: sessions, urgent: true, check: unreachableMachines, together: "are unreachable"},
+		},
+		{
+			ID: "R12", Name: "restart-loop", Severity: Critical, outage: canCause,
+			When: "A server has died 3 times in a row, each time within 2 min of its start. 5 failures in a row, " +
+				"each within 10 min of a start, are a warning.",
+			Explanation: "A server dies soon after each start, and a supervisor starts it again. It looks well in " +
+				"between, but its regions go offline every time.",
+			Advice: "Search the server's log for \"ABORTING\", and the kernel's log for the OOM killer. If several " +
+				"servers restart, check HDFS, and look for a region that kills each server that opens it.",
+			look: &look{repaired: true, check: restartLoops, together: "restart again and again"},
+		},
+		{
+			ID: "R13", Name: "server-down", Severity: Warning, outage: canCause,
+			When: "A region server has crashed, aborted or lost its session. If no other is left, this is critical.",
+			Explanation: "A region server has failed, and is neither back nor replaced. Its regions need another " +
+				"server. This is reported for 24 hours, unless the server was decommissioned before it left.",
+			Advice: "Check the logs of the servers that are down, and start them again. If one is gone for good, run " +
+				"`clear_deadservers` in `hbase shell`. If the master has changed since, add " +
+				textfmt.SilenceOption("R13=HOST") + " instead.",
+			look: &look{repaired: true, check: serversDown},
+		},
+	}
+}
+
+func twoIncarnations(x *examination) {
+	latest := make(map[string]*hbasemodel.RegionServer, len(x.Snapshot.RegionServers.Rows))
+	for _, r := range x.Snapshot.RegionServers.Rows {
+		if r.Server.Host == "" {
+			continue
+		}
+		at := r.Server.Address()
+		other, older := latest[at], r
+		if other == nil || other.Server.StartCode < r.Server.StartCode {
+			latest[at], older = r, other
+		}
+		if other != nil {
+			x.add(finding{
+				subject: at, about: []string{r.Name}, hold: x.lingers(older.Session),
+				summary: fmt.Sprintf("%s and %s are both listed at %s", other.Name, r.Name, at),
+				znodes:  []string{other.Origin.Path, r.Origin.Path},
+			})
+		}
+	}
+}
+
+func serverDeleted(x *examination) {
+	for _, d := range x.down {
+		// If its connection had ended, it had died, and hbase-daemon.sh has cleaned up (ZNodeClearer).
+		if d.Cause != hbasemodel.CauseDeleted || d.Connection == hbasemodel.ConnectionEnded ||
+			!x.recent(d.Left, x.t.Recent) {
+			continue
+		}
+		x.add(finding{
+			subject: d.Name, since: d.Left, znodes: []string{d.Path},
+			summary: fmt.Sprintf("The znode of %s was deleted by session %s%s", short(d.Name), d.By, from(d.ByAddress)),
+		})
+	}
+}
+
+// unreadable reports whether HBase's master fails on a region server's znode.
+func unreadable(r *hbasemodel.RegionServer) bool {
+	if errors.Is(r.Origin.Err, payload.ErrServerName) {
+		return !znodepaths.IsServerName(r.Name)
+	}
+	return r.Origin.Err != nil
+}
+
+func serverMalformed(x *examination) {
+	for _, r := range x.Snapshot.RegionServers.Rows {
+		if unreadable(r) {
+			x.add(finding{
+				subject: r.Name, since: r.Origin.Mtime, znodes: []string{r.Origin.Path},
+				summary: fmt.Sprintf("HBase cannot read %s: %s",
+					r.Origin.Path, strings.TrimPrefix(r.Origin.Problem, "payload: ")),
+			})
+		}
+	}
+}
+
+// serverUnseen goes by what znodes tell: who wrote the data, and where from.
+func serverUnseen(x *examination) {
+	x.lacks(sessions, "whether servers run where they say")
+	for _, r := range x.Snapshot.RegionServers.Rows {
+		if unreadable(r) || r.Origin.Hidden || x.answers(r.Server) {
+			continue
+		}
+		f := finding{subject: r.Name, since: r.Since, znodes: []string{r.Origin.Path}}
+		// A master that carries regions writes one too.
+		process, _, _ := strings.Cut(r.Origin.Writer, ":")
+		if process != "regionserver" && process != "master" || r.Origin.Err != nil {
+			if !x.Snapshot.Cluster.HasHBase() { // no master will take it for one of its servers
+				continue
+			}
+			f.summary = fmt.Sprintf("%s was written by %q, not by a region server",
+				r.Origin.Path, cmp.Or(r.Origin.Writer, "an unknown program"))
+			x.add(f)
+			continue
+		}
+		s := x.sessions[r.Session]
+		if elsewhere(s, r.Server) {
+			f.severity, f.advice = Info, checkAddress()
+			f.summary = fmt.Sprintf("%s names %s, but the session that owns it comes from %s",
+				r.Origin.Path, r.Server.Host, s.Address)
+			x.add(f)
+		}
+	}
+}
+
+func shortTimeouts(x *examination) {
+	if active := x.Snapshot.Masters.Active; active != nil && x.isJob(active) { // it wants a quick failover
+		return
+	}
+	byTimeout := map[int64][]string{}
+	for _, s := range x.Sessions {
+		if s.Cluster != x.parent || len(s.Servers) == 0 || s.TimeoutMs <= 0 ||
+			s.TimeoutMs >= x.t.ShortTimeout.Milliseconds() {
+			continue
+		}
+		if s.Role == hbasemodel.RoleMaster || s.Role == hbasemodel.RoleBackupMaster ||
+			s.Role == hbasemodel.RoleRegionServer {
+			byTimeout[s.TimeoutMs] = append(byTimeout[s.TimeoutMs], s.Servers...)
+		}
+	}
+	for _, timeout := range slices.Sorted(maps.Keys(byTimeout)) {
+		who := short(byTimeout[timeout][0]) + " has"
+		if n := len(byTimeout[timeout]); n > 1 { // all of a cluster most often: names would only be long
+			who = fmt.Sprintf("%d servers have", n)
+		}
+		x.add(finding{
+			subject: "timeout of " + textfmt.Duration(millis(timeout)),
+			summary: fmt.Sprintf("%s a session timeout of only %s", who, textfmt.Duration(millis(timeout))),
+		})
+	}
+}
+
+func unseenCrashes(x *examination) {
+	for _, s := range x.Sessions {
+		if s.Cluster != x.parent || len(s.Servers) == 0 {
+			continue
+		}
+		f := finding{subject: s.Servers[0]}
+		switch {
+		case s.Paused, !s.MachineLost.IsZero(), !s.Connected && (s.Told() || !s.SilentSince.IsZero()):
+			// That explains why its port does not answer.
+			continue
+		case s.Unseen != "":
+			f.summary = fmt.Sprintf("A crash of %s would not be noticed: %s", short(s.Servers[0]), s.Unseen)
+		case len(s.Unreachable) > 0:
+			ports := strings.Join(s.Unreachable, " and ")
+			f.summary = fmt.Sprintf("hquorum cannot connect to %s at %s", short(s.Servers[0]), ports)
+		default:
+			continue
+		}
+		x.add(f)
+	}
+}
+
+func wrongVerdicts(x *examination) {
+	for _, m := range x.Traffic.Mistakes {
+		if m.Cluster == x.parent {
+			x.add(finding{
+				subject: m.Session.String(), since: m.Returned,
+				summary: m.Server + " was taken for crashed by mistake and came back",
+				detail:  " Crash detection is paused.", about: []string{m.Server, hostOf(m.Server)},
+			})
+		}
+	}
+}

@@ -1,0 +1,244 @@
+package doctor
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/hbasemodel/payload"
+	"github.com/hquorum/hquorum/internal/base/textfmt"
+	"github.com/hquorum/hquorum/internal/hbase/znodes"
+)
+
+// replication are the rules about peers and their queues
+// (ZKReplicationQueueStorage).
+func replication(t Thresholds) []Rule {
+	const keepPeer = " Keep the peer while the other cluster needs these edits: removing it drops them."
+	return []Rule{
+		{
+			ID: "P1", Name: "queue-unclaimed", Severity: Warning, For: t.Unclaimed, outage: cannotCause,
+			When: figures("No server has claimed the queues of a dead server for %v.", t.Unclaimed),
+			Explanation: "The replication queues of a dead region server wait until another server claims them. Until then, their edits are not shipped, and their WALs stay in " +
+				"HDFS.",
+			Advice: "To see the queues, run `hquorum replication`. From HBase 2.5 on, the master assigns them: look " +
+				"for ClaimReplicationQueuesProcedure in its log. Before that, a region server claims them when it " +
+				"starts, so restart one.",
+			look: &look{repaired: true, check: unclaimed},
+		},
+		{
+			ID: "P2", Name: "queue-orphaned", Severity: Warning, For: t.Orphaned, outage: cannotCause,
+			When:        figures("A queue has outlived its peer by %v.", t.Orphaned),
+			Explanation: "Queues belong to a peer that does not exist. Nothing ships or deletes them, and the WALs that they list are never cleaned up, so HDFS fills up.",
+			Advice: "To see them, run `hquorum replication --orphans`. Compare that with `list_peers` in `hbase " +
+				"shell`, and find out whether the peer was removed on purpose: only these queues say which edits it " +
+				"lacks. If it was, HBCK2's README describes the cleanup under \"replication\".",
+			look: &look{check: orphans},
+		},
+		{
+			ID: "P3", Name: "replication-stalled", Severity: Warning, outage: cannotCause,
+			When: figures("A queue of a disabled peer has more than %v WALs, or nothing was shipped from a "+
+				"closed WAL for %v.", t.DisabledWALs, t.StalePosition),
+			Explanation: "WALs pile up in a queue, because its peer is disabled, or because nothing was shipped from the oldest WAL for a long time. They stay in HDFS, and the " +
+				"other cluster falls behind.",
+			Advice: "If the peer was disabled by mistake, run `enable_peer` in `hbase shell`. Otherwise look for " +
+				"ReplicationSource in the log of a region server: is the other cluster up, and do the tables exist " +
+				"there?" + keepPeer,
+			look: &look{check: stalled},
+		},
+		{
+			ID: "P4", Name: "queue-claimed-often", Severity: Info, outage: cannotCause,
+			When:        figures("A queue has passed through more than %v servers.", t.Claims),
+			Explanation: "A queue has passed from one dead server to the next several times, and its name grows each time. Servers die faster than they ship their edits.",
+			Advice:      "To find out why region servers die, run `hquorum rs --dead`. The queue itself is shipped like any other.",
+			look:        &look{check: claimedOften},
+		},
+		{
+			ID: "P5", Name: "queues-left-behind", Severity: Info, outage: cannotCause,
+			When: "HBase 3 runs, and the quorum still has replication queues.",
+			Explanation: "HBase 3 keeps replication queues in its table hbase:replication, and moves those that it finds in ZooKeeper there. These were left behind, and nothing " +
+				"ships them.",
+			Advice: "Check whether MigrateReplicationQueueFromZkToTableProcedure has finished: look in `list_procedures` of `hbase shell`, and in the master's log. It " +
+				"waits until no region server of an earlier version is left.",
+			look: &look{check: leftBehind},
+		},
+		{
+			ID: "P6", Name: "peers-need-quorum", Severity: Info, outage: cannotCause,
+			When: "An HBase before version 3 has a replication peer.",
+			Explanation: "Up to HBase 2.x, a region server with replication peers writes to the quorum how far it has shipped, and aborts when that fails four times " +
+				"(ReplicationSourceManager). This is about 20 s after the quorum has gone. Without peers, it waits for its session's timeout.",
+			Advice: "Restart the quorum's servers one at a time. If there is only one, it has to be back within 15 s. To outlast a minute, set zookeeper.recovery.retry to " +
+				"5 in the region servers' hbase-site.xml. The default is 3. hquorum cannot see that setting, so " +
+				"add " + textfmt.SilenceOption("P6") + " afterwards.",
+			look: &look{check: needQuorum},
+		},
+		{
+			ID: "P7", Name: "queue-too-long-to-claim", Severity: Warning, outage: canCause,
+			When: figures("A queue has more than %v of the WALs that a server can claim. It is critical once the "+
+				"quorum would refuse the claim.", t.ListingWarning),
+			Explanation: "When a region server of HBase 1 or 2 stops, another one claims each of its queues with a " +
+				"single request. If that is too long for the quorum, all region servers abort in turn. The doctor " +
+				"assumes that HBase has the quorum's jute.maxbuffer.",
+			Advice: "Do not stop the queue's server. Let the peer catch up (`enable_peer` in `hbase shell`). " +
+				"Otherwise raise jute.maxbuffer to more than twice the claim's size, first in " +
+				"the quorum (" + textfmt.ServeFlags("--jute-maxbuffer") + ") and then in " +
+				"HBASE_OPTS (`-Djute.maxbuffer=16777216`). A ZooKeeper " +
+				"does not report its setting, so there, add " + textfmt.SilenceOption("P7") + " afterwards." + keepPeer,
+			look: &look{check: longQueues},
+		},
+	}
+}
+
+// backlog is several queues together.
+type backlog struct {
+	queues, wals int
+	since        time.Time // the zero time for when it is first seen
+	znodes       []string
+	claimedBy    string
+}
+
+// String gives "3 queues with 17 WALs".
+func (b *backlog) String() string {
+	return count(b.queues, "queue", "queues") + " with " + count(b.wals, "WAL", "WALs")
+}
+
+// addBacklogs adds a finding for each subject that pick gives to queues.
+func (x *examination) addBacklogs(pick func(*hbasemodel.Queue) (subject string, ok bool), message func(subject string, b *backlog) string) {
+	all := map[string]*backlog{}
+	for _, q := range x.Snapshot.Replication.Queues.Rows {
+		subject, ok := pick(q)
+		if !ok || !x.wants(subject, q.Owner) {
+			continue
+		}
+		b := all[subject]
+		if b == nil {
+			b = &backlog{}
+			all[subject] = b
+		}
+		b.queues++
+		b.wals += q.Size()
+		b.znodes = few(append(b.znodes, q.Origin.Path))
+		b.claimedBy = cmp.Or(q.ClaimedBy, b.claimedBy)
+	}
+	for _, subject := range slices.Sorted(maps.Keys(all)) {
+		b := all[subject]
+		text := message(subject, b)
+		x.add(finding{subject: subject, merged: true, summary: text, since: b.since, znodes: b.znodes})
+	}
+}
+
+func unclaimed(x *examination) {
+	pick := func(q *hbasemodel.Queue) (string, bool) { return q.Owner, !q.OwnerLives && !x.version3() }
+	x.addBacklogs(pick, func(owner string, b *backlog) string {
+		at := slices.IndexFunc(x.Snapshot.Departures.Rows, func(d *hbasemodel.Leaver) bool {
+			return d.Name == owner && d.Role == hbasemodel.RoleRegionServer
+		})
+		if at >= 0 {
+			b.since = x.Snapshot.Departures.Rows[at].Left
+		}
+		text := fmt.Sprintf("%s is down, and no server has claimed its %s", short(owner), b)
+		if x.replaced([]string{owner}) {
+			text = fmt.Sprintf("An earlier process at %s left %s, which no server has claimed", short(owner), b)
+		}
+		if b.claimedBy != "" {
+			text += fmt.Sprintf("; %s holds the lock for claiming them", b.claimedBy)
+		}
+		return text
+	})
+}
+
+func orphans(x *examination) {
+	if n := x.Snapshot.Cluster.Counts; n.PeersUnknown && n.Queues > 0 {
+		x.skip("", "HBase may keep its peers in files, and no master has listed them")
+	}
+	pick := func(q *hbasemodel.Queue) (string, bool) { return "peer " + q.Peer, q.Orphan && !x.version3() }
+	x.addBacklogs(pick, func(peer string, b *backlog) string {
+		wait := "wait"
+		if b.queues == 1 {
+			wait = "waits"
+		}
+		return fmt.Sprintf("%s %s for %s, which does not exist", b, wait, peer)
+	})
+}
+
+func stalled(x *examination) {
+	disabled, shipping := map[string]bool{}, map[string]bool{}
+	for _, p := range x.Snapshot.Replication.Peers.Rows {
+		disabled[p.ID] = p.StateOrigin != nil && p.StateOrigin.Err == nil && p.State == payload.PeerDisabled
+		justEnabled := p.StateOrigin != nil && x.recent(p.StateOrigin.Mtime, x.t.StalePosition)
+		shipping[p.ID] = !disabled[p.ID] && !justEnabled
+	}
+	grown := func(q *hbasemodel.Queue) (string, bool) {
+		return "peer " + q.Peer, disabled[q.Peer] && q.Size() > x.t.DisabledWALs
+	}
+	x.addBacklogs(grown, func(peer string, b *backlog) string {
+		return fmt.Sprintf("%s is disabled and has %s", peer, b)
+	})
+	still := func(q *hbasemodel.Queue) (string, bool) {
+		return "peer " + q.Peer, shipping[q.Peer] && q.OwnerLives && x.standsStill(q)
+	}
+	x.addBacklogs(still, func(peer string, b *backlog) string {
+		return fmt.Sprintf("Nothing was shipped to %s for %s from %s", peer, textfmt.Duration(x.t.StalePosition), b)
+	})
+}
+
+// standsStill reports whether a queue has a WAL that was closed long ago, and from which nothing is being shipped. An
+// open WAL proves nothing, because it may have no new edits. With MultiWAL, each group has an open one.
+func (x *examination) standsStill(q *hbasemodel.Queue) bool {
+	claimed := len(q.RecoveredFrom) > 0 // then all its WALs are closed
+	if q.Backlog != nil {
+		return (claimed || q.Size() > 1) && millis(q.Backlog.LagMs) >= x.t.StalePosition
+	}
+	groups := map[string][]hbasemodel.WAL{}
+	for _, w := range q.WALs {
+		name, _ := znodes.ParseWAL(w.Name) // names that do not parse share a group
+		groups[name.Group] = append(groups[name.Group], w)
+	}
+	for _, wals := range groups {
+		rolled := len(wals) > 1 && !x.recent(wals[1].Origin.Ctime, x.t.StalePosition) ||
+			len(wals) == 1 && q.Unlisted > 0
+		if (claimed || rolled) && !x.recent(wals[0].Origin.Mtime, x.t.StalePosition) {
+			return true
+		}
+	}
+	return false
+}
+
+func claimedOften(x *examination) {
+	for _, q := range x.Snapshot.Replication.Queues.Rows {
+		if n := len(q.RecoveredFrom); n > x.t.Claims {
+			x.add(finding{
+				subject: q.Origin.Path, since: q.Origin.Ctime, znodes: []string{q.Origin.Path},
+				summary: fmt.Sprintf("A queue of peer %s has passed through %s, and now belongs to %s",
+					q.Peer, count(n, "server", "servers"), q.Owner),
+			})
+		}
+	}
+}
+
+// version3 says that the region servers run 3.x, which ships nothing from here.
+func (x *examination) version3() bool {
+	return x.Snapshot.Cluster.Flavour == hbasemodel.Flavour3 && !x.Snapshot.Cluster.FlavourGuessed
+}
+
+func leftBehind(x *examination) {
+	all := func(q *hbasemodel.Queue) (string, bool) {
+		return x.path("replication/rs"), x.version3() && q.Backlog == nil
+	}
+	x.addBacklogs(all, func(path string, b *backlog) string {
+		return fmt.Sprintf("HBase 3 runs, and %s still holds %s", path, b)
+	})
+}
+
+func needQuorum(x *examination) {
+	peers := x.Snapshot.Replication.Peers.Rows
+	if len(peers) == 0 || x.version3() {
+		return
+	}
+	f := finding{subject: x.path("replication/peers"), znodes: []string{x.path("replication/peers")}}
+	f.summary = fmt.Sprintf("%s: region servers abort when the whole quorum is down for 20 s",
+		count(len(peers), "replication peer", "replication peers"))
+	x.add(f)
+}

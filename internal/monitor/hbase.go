@@ -1,0 +1,96 @@
+// Package inquiry lets a lookout ask HBase's own servers: for look-ups, and for the doctor's checks. hquorum serve,
+// hquorum dashboard and Go programs all use it, so they make the same calls and trust the same clusters.
+package monitor
+
+import (
+	"context"
+	"net/netip"
+
+	"github.com/rs/zerolog"
+
+	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/hbaserpc"
+	"github.com/hquorum/hquorum/internal/base/textfmt"
+	"github.com/hquorum/hquorum/internal/hbaseclient"
+	"github.com/hquorum/hquorum/internal/monitor/probe"
+	"github.com/hquorum/hquorum/internal/monitor/regions"
+)
+
+// HBaseOptions says how HBase's servers are called.
+type HBaseOptions struct {
+	// RPC, Named and Counters are those of probe.Options.
+	RPC      hbaserpc.Options
+	Named    []string
+	Counters bool
+	// Networks is that of probe.Quorum.
+	Networks []netip.Prefix
+	// Member is the hquorum server in this process, or nil.
+	Member *ProbingMember
+	Log    zerolog.Logger
+}
+
+// ProbingMember is what a server of the quorum contributes to the checks.
+type ProbingMember struct {
+	Board probe.Board
+	// Origins returns the client address of each session, including those of the other members.
+	Origins func() map[hbasemodel.SessionID]string
+}
+
+// LookUp gives l an atlas, and returns it. Call it before Check, and before l is served. The caller closes the atlas.
+func (o HBaseOptions) LookUp(l *Lookout) *regions.Atlas {
+	if hbaseclient.HasCredentials(o.RPC) { // before the first call, because the history has earlier answers
+		l.Model().NoteLogin("")
+	}
+	o.RPC.Log = o.Log.With().Str("part", "atlas").Logger()
+	a := regions.New(regions.Options{
+		Model: l.Model(), Away: l.Away, RPC: o.RPC, Log: o.RPC.Log,
+		ClusterRPC: hbaseclient.Trust{Model: l.Model(), Named: o.Named}.Options,
+	})
+	l.UseAtlas(a)
+	return a
+}
+
+// Check calls HBase's servers for the doctor of l, until ctx ends.
+func (o HBaseOptions) Check(ctx context.Context, l *Lookout) {
+	q := probe.Quorum{
+		Away: l.Away, Networks: o.Networks,
+		Origins: func(ctx context.Context) map[hbasemodel.SessionID]netip.Addr { return o.Origins(ctx, l) },
+		Advice: "allow the words cons and dump in the quorum's 4lw.commands.whitelist, or add its network to " +
+			textfmt.FlagOrField("--hbase-networks", "lookout.Options.Networks"),
+	}
+	if o.Member != nil {
+		q.Board, q.Advice = o.Member.Board, "add its network to --crash-detection-networks"
+	}
+	o.RPC.Log = o.Log.With().Str("part", "checks").Logger()
+	probe.New(probe.Options{
+		Model: l.Model(), Named: o.Named, RPC: o.RPC, Counters: o.Counters, Changed: l.Reexamine, Log: o.RPC.Log,
+	}).Run(ctx, q)
+}
+
+// Origins returns the client address of each session, as far as it is known.
+func (o HBaseOptions) Origins(ctx context.Context, l *Lookout) map[hbasemodel.SessionID]netip.Addr {
+	all := map[hbasemodel.SessionID]netip.Addr{}
+	add := func(id hbasemodel.SessionID, address string) {
+		if from, err := netip.ParseAddrPort(address); err == nil {
+			all[id] = from.Addr().Unmap()
+		}
+	}
+	var told map[hbasemodel.SessionID]string
+	if o.Member != nil {
+		told = o.Member.Origins()
+	} else {
+		told = l.Origins(ctx)
+	}
+	for id, address := range told {
+		add(id, address)
+	}
+	if len(all) > 0 {
+		return all
+	}
+	if sessions, err := l.Sessions(ctx); err == nil {
+		for _, s := range sessions.Rows {
+			add(s.ID, s.Address)
+		}
+	}
+	return all
+}

@@ -1,0 +1,251 @@
+package incident
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/internal/base/textfmt"
+	"github.com/hquorum/hquorum/internal/monitor/doctor"
+	"github.com/hquorum/hquorum/internal/monitor/serverstate"
+)
+
+// Entry describes one event, or several that belong together.
+type Entry struct {
+	// Time is the time of the first event.
+	Time time.Time `json:"time"`
+	Tone Tone      `json:"tone" enum:"good,bad,plain"`
+	Text string    `json:"text"`
+	// Severity is set if the entry is a problem that the doctor found.
+	Severity doctor.Severity `json:"severity,omitempty" enum:"critical,warning"`
+	// Details are further lines.
+	Details []string `json:"details,omitempty"`
+	// Count is how many events it stands for.
+	Count int `json:"count" doc:"how many events it stands for"`
+	// Told means that the entry belongs to an Episode whose heading or details already say the same.
+	Told bool `json:"told,omitempty" doc:"its outage's text or details already say this"`
+}
+
+// Entry returns an entry for this event alone.
+func (h *Happening) Entry() Entry {
+	e := Entry{Time: h.Time, Tone: h.Tone, Text: h.String(), Count: 1}
+	note := h.Remark()
+	if h.Kind == hbasemodel.AnomalyRaised {
+		e.Text, note = textfmt.Capitalize(h.New)+" ("+h.Name+"): "+h.Note, ""
+		e.Severity = doctor.Severity(h.New)
+	}
+	switch length := textfmt.Duration(h.Over.Sub(h.Time)); {
+	case h.Over.IsZero():
+	case h.unseen:
+		e.Text += " (last seen after " + length + ")"
+	case h.Kind == hbasemodel.QuorumTrouble: // the counters say neither when it began nor how long it took
+		e.Text += " (at some point in the next " + length + ")"
+	default:
+		e.Text += " (resolved after " + length + ")"
+	}
+	if note != "" {
+		e.Details = append(e.Details, note)
+	}
+	if !h.Heard.IsZero() && !h.Crashed {
+		e.Details = append(e.Details,
+			"check its log at its last heartbeat, "+textfmt.Duration(h.Time.Sub(h.Heard))+" earlier")
+	}
+	if ready := describeReadiness(h.Readiness); ready != "" {
+		e.Details = append(e.Details, ready)
+	}
+	if h.By != "" {
+		e.Details = append(e.Details, "by "+short(h.By))
+	}
+	return e
+}
+
+// describeReadiness says when a master that became active was ready. It returns "" if that is not known. r may be nil.
+func describeReadiness(r *hbasemodel.Readiness) string {
+	switch {
+	case r != nil && r.State != hbasemodel.MasterReady:
+		return "not ready when it last answered"
+	case r == nil, r.AfterMs == 0:
+		return ""
+	}
+	return r.String()
+}
+
+// likeness returns a key that is equal for events that can share an entry, or "" if the event needs its own.
+func (e event) likeness() string {
+	switch {
+	case e.left != nil:
+		return serverstate.Fate(e.left)
+	case e.problem() != nil:
+		return e.row.Words + e.problem().Rule + e.problem().Subject
+	case e.row != nil:
+		return e.row.Words
+	}
+	return string(e.gap)
+}
+
+// fold groups similar events that are at most pause apart.
+func fold(events []event, pause time.Duration) (groups [][]event) {
+	open := map[string]int{}
+	for _, e := range events {
+		key := e.likeness()
+		at, known := open[key]
+		if !known || key == "" || e.from.Sub(groups[at][len(groups[at])-1].from) > pause {
+			at, groups = len(groups), append(groups, nil)
+		}
+		open[key], groups[at] = at, append(groups[at], e)
+	}
+	return groups
+}
+
+// entry words a group of similar events.
+func (f *Facts) entry(group ...event) Entry {
+	switch e := group[0]; {
+	case e.left != nil:
+		return f.lossEntry(group)
+	case e.member != nil:
+		return MemberEntry(*e.member)
+	case e.gap != "":
+		return Entry{Time: e.from, Tone: Plain, Text: e.gap.sentence() + f.lengths(group)}
+	case e.start != nil:
+		return startEntry(e.start)
+	case e.restart != nil:
+		return f.restartEntry(e)
+	}
+	return rowsEntry(group)
+}
+
+// repeats returns words such as " (3 times in 5 min)", or "" if each of so many subjects had one event at that time.
+func repeats(group []event, subjects int) string {
+	span := group[len(group)-1].from.Sub(group[0].from)
+	if subjects == len(group) && span <= burstInterval {
+		return ""
+	}
+	return " (" + textfmt.Times(len(group)) + " in " + textfmt.Duration(span) + ")"
+}
+
+// distinct returns the names of events without repeats and empty ones.
+func distinct(events []event, name func(event) string) (names []string) {
+	seen := map[string]bool{"": true}
+	for _, e := range events {
+		if n := name(e); !seen[n] {
+			seen[n], names = true, append(names, n)
+		}
+	}
+	return names
+}
+
+func rowsEntry(group []event) Entry {
+	first := *group[0].row
+	if group[0].consequence() {
+		first.Note = first.problem.Summary + "."
+	}
+	e := first.Entry()
+	if len(group) == 1 {
+		return e
+	}
+	subjects := distinct(group, func(e event) string { return e.row.Who() })
+	if first.problem == nil && len(subjects) > 0 {
+		e.Text, e.Details = first.Words+": "+list(subjects), nil
+	}
+	e.Text, e.Count = e.Text+repeats(group, len(subjects)), len(group)
+	return e
+}
+
+func (f *Facts) lossEntry(group []event) Entry {
+	first, last := group[0], group[len(group)-1].left
+	why := last.Words()
+	if last.Paused && last.Exit == "" {
+		why = "paused"
+	}
+	e := Entry{Time: first.from, Tone: toneOf(last), Count: len(group)}
+	e.Text = f.who(group) + ": " + why +
+		repeats(group, len(addresses(group)))
+	if last.Failed() {
+		e.Details = []string{strings.TrimPrefix(last.Explanation, last.Words()+": ")}
+	}
+	if !last.Crashed && first.from.Before(first.left.Left) {
+		e.Details = append(e.Details, "this is the time of the last heartbeat: check the log there")
+	}
+	return e
+}
+
+// sentence returns the gap for the start of a line. The name hbase:meta keeps its case.
+func (g gap) sentence() string {
+	if g == noMeta {
+		return string(g)
+	}
+	return textfmt.Capitalize(string(g))
+}
+
+// length says how long something lasted within the incident.
+func (f *Facts) length(from, until time.Time) string {
+	if until.Equal(forever) {
+		return textfmt.Duration(max(f.To.Sub(from), 0)) + " so far"
+	}
+	return textfmt.Duration(max(until.Sub(from), 0))
+}
+
+// lengths returns words such as " for 2 s and 3 s".
+func (f *Facts) lengths(gaps []event) string {
+	var all []string
+	var total time.Duration
+	for _, g := range gaps {
+		all, total = append(all, f.length(g.from, g.until)), total+max(earlier(g.until, f.To).Sub(g.from), 0)
+	}
+	if len(all) > maxNames {
+		return " " + textfmt.Times(len(all)) + ", for " + textfmt.Duration(total) + " in all"
+	}
+	return " for " + list(all)
+}
+
+func startEntry(steps []event) Entry {
+	n := map[hbasemodel.EventKind]int{}
+	var parts, details []string
+	for _, e := range steps {
+		n[e.row.Kind]++
+		if e.is(hbasemodel.MasterElected) && n[e.row.Kind] == 1 {
+			parts = append(parts, "master "+e.row.Who())
+			if ready := describeReadiness(e.row.Readiness); ready != "" {
+				details = append(details, "the master was "+ready)
+			}
+		}
+	}
+	if servers := n[hbasemodel.RegionServerOnline] + n[hbasemodel.RegionServerRestarted]; servers > 0 {
+		parts = append(parts, count(servers, "region server", "region servers"))
+	}
+	if tables := n[hbasemodel.TableState]; tables > 0 {
+		parts = append(parts, count(tables, "table", "tables"))
+	}
+	text := strings.TrimSuffix("Cluster started: "+list(parts), ": ")
+	return Entry{Time: steps[0].from, Tone: Good, Text: text, Details: details, Count: len(steps)}
+}
+
+func (f *Facts) restartEntry(series event) Entry {
+	gaps, steps := split(series.restart, func(e event) bool { return e.gap != "" })
+	stops, _ := split(steps, func(e event) bool { return e.stopped() != "" })
+	members, servers := split(stops, func(e event) bool { return e.member != nil })
+	workers, masters := split(servers, func(e event) bool { return e.left.Role == hbasemodel.RoleRegionServer })
+	var parts []string
+	add := func(stops []event, noun string) {
+		if n := len(distinct(stops, event.stopped)); n > 0 {
+			parts = append(parts, count(n, noun, noun+"s"))
+		}
+	}
+	add(members, "quorum member")
+	add(workers, "region server")
+	add(masters, "master")
+	text := "Restart of "
+	firstBack := steps[slices.IndexFunc(steps, func(e event) bool { return e.arrived() != "" })]
+	if !firstBack.from.After(stops[len(stops)-1].from) {
+		text = "Rolling restart of "
+	}
+	text += list(parts) + " in " + f.length(series.from, series.until)
+	if len(distinct(stops, event.stopped)) < len(stops) {
+		text += " (" + textfmt.Number(len(stops)) + " restarts)"
+	}
+	for _, group := range fold(gaps, anyPause) {
+		text += "; " + string(group[0].gap) + f.lengths(group)
+	}
+	return Entry{Time: series.from, Tone: Plain, Text: text, Count: len(steps)}
+}

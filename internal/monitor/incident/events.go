@@ -1,0 +1,235 @@
+package incident
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/internal/memberstatus"
+	"github.com/hquorum/hquorum/internal/monitor/doctor"
+	"github.com/hquorum/hquorum/internal/monitor/serverstate"
+)
+
+// forever is the end of what is not over.
+var forever = time.Date(9999, 1, 1, 0, 0, 0, 0, time.UTC)
+
+// event is anything that has a place in the story. It has exactly one of the fields after until.
+type event struct {
+	from, until time.Time
+
+	row    *Happening
+	left   *hbasemodel.Leaver
+	member *memberstatus.MemberEvent
+	gap    gap
+	// start has the steps by which a cluster started, and restart those by which several servers restarted.
+	start, restart []event
+}
+
+// events returns the events in chronological order.
+func (f *Facts) events(rows []Happening) (all []event) {
+	all = f.departures(rows)
+	for n := range rows {
+		switch h := &rows[n]; {
+		case h.Cause != "", h.Kind == hbasemodel.MetaOpening, h.Kind == hbasemodel.MetaState,
+			h.Kind == hbasemodel.ProcedureEnded: // a departure, a gap or a procedure's start stands for these
+		case h.problem != nil:
+			all = append(all, event{from: h.Time, until: cmp.Or(h.Over, forever), row: h})
+		default:
+			all = append(all, event{from: h.Time, until: h.Time, row: h})
+		}
+	}
+	for n, m := range f.Members {
+		all = append(all, event{from: m.Time, until: endOf(m, f.Members[n+1:]), member: &m})
+	}
+	for _, g := range append(masterGaps(f.Snapshot), alignMeta(metaGaps(f.Snapshot, rows), all)...) {
+		if !g.until.Before(f.From) {
+			all = append(all, g)
+		}
+	}
+	return sorted(all)
+}
+
+// departures returns an event for each server that left. That of a region server lasts while the server is missed.
+func (f *Facts) departures(rows []Happening) (all []event) {
+	missing, joined := serverstate.Missing(f.Snapshot, f.To), map[string][]time.Time{}
+	for _, h := range rows {
+		if h.Kind == hbasemodel.RegionServerOnline || h.Kind == hbasemodel.RegionServerRestarted {
+			joined[h.Server.Address()] = append(joined[h.Server.Address()], h.Time)
+		}
+	}
+	for _, l := range slices.Backward(f.leavers()) {
+		e := event{from: earlier(stoppedWorking(l, rows), l.Left), until: l.Left, left: l}
+		if back := slices.IndexFunc(joined[address(l)], e.from.Before); back >= 0 {
+			e.until = later(l.Left, joined[address(l)][back])
+		} else if slices.Contains(missing, l) {
+			e.until = forever
+		}
+		all = append(all, e)
+	}
+	return all
+}
+
+// stoppedWorking is lastSign. If the quorum does not tell that, it is when the doctor last found the server silent.
+func stoppedWorking(l *hbasemodel.Leaver, rows []Happening) time.Time {
+	if l.Cause != hbasemodel.CauseUnknown {
+		return lastSign(l)
+	}
+	for _, h := range rows { // the earliest first
+		silent := h.problem != nil && h.problem.Rule == "C1" && h.problem.Subject == l.Server.String()
+		if silent && (h.Over.IsZero() || h.Over.After(l.Left.Add(-slack))) {
+			return h.Time
+		}
+	}
+	return l.Left
+}
+
+// leavers returns the servers that left during the incident, the latest first.
+func (f *Facts) leavers() []*hbasemodel.Leaver {
+	before := func(l *hbasemodel.Leaver) bool { return l.Left.Before(f.From) }
+	return slices.DeleteFunc(slices.Clone(f.Snapshot.Departures.Rows), before)
+}
+
+// endOf returns when the quorum took writes again, or when a member that failed was back.
+func endOf(m memberstatus.MemberEvent, next []memberstatus.MemberEvent) time.Time {
+	if m.Kind == memberstatus.MemberOutage {
+		return m.Time.Add(time.Duration(m.LastedMs) * time.Millisecond)
+	}
+	if m.Kind != memberstatus.MemberDown || m.Stopped {
+		return m.Time
+	}
+	for _, e := range next {
+		if e.Kind == memberstatus.MemberUp && e.Member == m.Member {
+			return e.Time
+		}
+	}
+	return forever
+}
+
+func sorted(events []event) []event {
+	slices.SortStableFunc(events, func(a, b event) int { return a.from.Compare(b.from) })
+	return events
+}
+
+// split separates the events that have a property from the others.
+func split(events []event, has func(event) bool) (with, without []event) {
+	for _, e := range events {
+		if has(e) {
+			with = append(with, e)
+		} else {
+			without = append(without, e)
+		}
+	}
+	return with, without
+}
+
+func within(t, from, until time.Time) bool { return !t.Before(from) && !t.After(until) }
+
+func later(a, b time.Time) time.Time { return slices.MaxFunc([]time.Time{a, b}, time.Time.Compare) }
+
+func earlier(a, b time.Time) time.Time { return slices.MinFunc([]time.Time{a, b}, time.Time.Compare) }
+
+func worse(a, b doctor.Severity) doctor.Severity {
+	if b.Rank() < a.Rank() {
+		return b
+	}
+	return a
+}
+
+func (e event) is(kinds ...hbasemodel.EventKind) bool {
+	return e.row != nil && slices.Contains(kinds, e.row.Kind)
+}
+
+// problem returns the doctor's finding, or nil if the event is something else.
+func (e event) problem() *doctor.Anomaly {
+	if e.row == nil {
+		return nil
+	}
+	return e.row.problem
+}
+
+// rule returns the rule of the doctor's finding, or "" if the event is something else.
+func (e event) rule() string {
+	if a := e.problem(); a != nil {
+		return a.Rule
+	}
+	return ""
+}
+
+// same reports whether both are copies of one event.
+func (e event) same(other event) bool {
+	return e.row == other.row && e.left == other.left && e.member == other.member && e.gap == other.gap &&
+		e.from.Equal(other.from)
+}
+
+func (e event) consequence() bool { return e.problem() != nil && e.problem().Cause != "" }
+
+// bystander reports whether the event is a warning that cannot cause an outage, and that no other finding explains.
+func (e event) bystander() bool {
+	a := e.problem()
+	return a != nil && a.Severity != doctor.Critical && a.Cause == "" && !doctor.CanCauseOutage(a.Rule)
+}
+
+// killed reports whether the event is the death of a process that gave no reason.
+func (e event) killed() bool { return e.left != nil && e.left.Crashed && e.left.Exit == "" }
+
+// restored reports whether the event is a departure that a restore has caused.
+func (e event) restored() bool { return e.left != nil && serverstate.Restored(e.left) }
+
+// foreshadowedBy reports whether a departure follows a finding about the same server, or the loss of one like it.
+func (e event) foreshadowedBy(before event) bool {
+	if a := before.problem(); a != nil {
+		return slices.Contains(a.Znodes, e.left.Path)
+	}
+	return before.left != nil && (before.left.Role == hbasemodel.RoleRegionServer) ==
+		(e.left.Role == hbasemodel.RoleRegionServer)
+}
+
+// severity returns "" unless the event is a failure.
+func (e event) severity() doctor.Severity {
+	switch m := e.member; {
+	case e.problem() != nil:
+		return e.problem().Severity
+	case e.left != nil && e.left.Failed(): // outside a rolling restart, a master may well have crashed
+		return doctor.Warning
+	case m == nil || memberTone(*m) != Bad || m.Kind == memberstatus.MemberRestored:
+		return ""
+	case m.Kind == memberstatus.MemberOutage, m.Kind == memberstatus.MemberLost:
+		return doctor.Critical
+	}
+	return doctor.Warning
+}
+
+// stopsQuorum reports whether the event is a failure of the whole quorum.
+func (e event) stopsQuorum() bool { return e.member != nil && e.severity() == doctor.Critical }
+
+func (e event) failure() bool { return e.severity() != "" }
+
+// unusual reports whether the event is bad news, although it is no failure.
+func (e event) unusual() bool {
+	return !e.failure() && (e.row != nil && e.row.Tone == Bad || e.member != nil && memberTone(*e.member) == Bad)
+}
+
+// recovery reports whether a server has taken up work.
+func (e event) recovery() bool {
+	if e.member != nil {
+		return e.member.Kind == memberstatus.MemberUp || e.member.Kind == memberstatus.MemberLeads
+	}
+	return e.start != nil || e.is(hbasemodel.MasterElected, hbasemodel.BackupJoined, hbasemodel.RegionServerOnline,
+		hbasemodel.RegionServerRestarted, hbasemodel.MetaMoved)
+}
+
+// change reports whether somebody has altered the cluster.
+func (e event) change() bool {
+	return e.restart != nil || e.is(hbasemodel.TableState, hbasemodel.SwitchFlip, hbasemodel.PeerAdded,
+		hbasemodel.PeerRemoved, hbasemodel.PeerState, hbasemodel.ClusterDown)
+}
+
+// touches reports whether the event is a client's change of a znode that a finding names, or of an ancestor.
+func (e event) touches(finding event) bool {
+	a := finding.problem()
+	return a != nil && e.is(hbasemodel.ZnodeChanged) && slices.ContainsFunc(a.Znodes, func(znode string) bool {
+		return strings.HasPrefix(znode+"/", e.row.Origin.Path+"/")
+	})
+}

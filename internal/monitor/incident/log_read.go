@@ -1,0 +1,172 @@
+package incident
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/internal/monitor/doctor"
+)
+
+// MaxBreak is how long a problem may be out of sight, as during a restart, and still count as the same one.
+const MaxBreak = 2 * time.Minute
+
+// LogRecord is what a FindingLog knows about a cluster between two times.
+type LogRecord struct {
+	// Assessment is that at the end. Its State is empty if that moment was not watched.
+	Assessment
+	// Verdicts cover the time that was watched, in chronological order.
+	Verdicts []Period
+	// Ended are the problems that were resolved or went out of sight, in the order of their ends.
+	Ended []Problem
+	// Masters has the last readiness of each master, by epoch.
+	Masters map[int64]*hbasemodel.Readiness
+
+	open []Problem // each at its worst; Over is when it was last seen
+}
+
+// Read returns the records between two times, by cluster. It leaves out whatever it cannot read.
+func (b *FindingLog) Read(from, to time.Time) map[string]LogRecord {
+	_ = b.flush(context.Background()) // Run reports failures
+	records, entries := map[string]LogRecord{}, decoder{}
+	all, _ := files(filepath.Join(b.o.Dir, folder))
+	for n, f := range all {
+		if n+1 < len(all) && all[n+1].began.Before(from) {
+			continue
+		}
+		content, _ := os.ReadFile(f.path)
+		for text := range bytes.Lines(content) {
+			began, until, intact := timesOf(text)
+			if !intact || until.Before(from) || began.After(to) {
+				continue
+			}
+			e, err := entries.decode(text[textColumn:], until.After(to))
+			if err != nil {
+				continue
+			}
+			r := records[e.Cluster]
+			r.add(e, began, until)
+			if until.After(to) {
+				r.addLast(e)
+			}
+			records[e.Cluster] = r
+		}
+	}
+	for cluster, r := range records {
+		r.finish(to)
+		records[cluster] = r
+	}
+	return records
+}
+
+func (r *LogRecord) add(e entry, from, until time.Time) {
+	switch {
+	case e.State != "" && until.After(from):
+		r.Verdicts = append(r.Verdicts, Period{From: from, Until: until, State: e.State})
+	case e.Found != nil && !e.Found.Early:
+		r.see(unpack(*e.Found), until)
+	case e.Masters != nil && r.Masters == nil:
+		r.Masters = e.Masters
+	case e.Masters != nil:
+		maps.Copy(r.Masters, e.Masters)
+	case e.Resolved != nil:
+		p := Problem{Anomaly: unpack(*e.Resolved), Over: until}
+		if at := r.find(p.Anomaly); at >= 0 {
+			p.Anomaly = worst(r.open[at].Anomaly, p.Anomaly)
+			r.open = slices.Delete(r.open, at, at+1)
+		}
+		r.Ended = append(r.Ended, p)
+	}
+}
+
+// addLast adds an entry that is true at the end.
+func (r *LogRecord) addLast(e entry) {
+	switch {
+	case e.State != "":
+		r.State, r.Details = e.State, e.Details
+	case e.Found != nil:
+		a := unpack(*e.Found)
+		if at := r.find(a); at >= 0 && !a.Early {
+			a.Since = r.open[at].Since
+		}
+		r.Found = append(r.Found, a)
+	case e.Silenced != nil:
+		r.Silenced = append(r.Silenced, unpack(*e.Silenced))
+	case e.Skipped != nil:
+		r.Skipped = e.Skipped
+	}
+}
+
+// see notes that a finding was there until a time.
+func (r *LogRecord) see(a doctor.Anomaly, until time.Time) {
+	r.open = slices.DeleteFunc(r.open, func(p Problem) bool {
+		switch {
+		case p.Rule != a.Rule || !Covers(a, p.Subject):
+			return false
+		case a.Since.Sub(p.Over) > MaxBreak:
+			r.Ended = append(r.Ended, p)
+		case p.Subject == a.Subject:
+			a = worst(p.Anomaly, a)
+		}
+		return true
+	})
+	r.open = append(r.open, Problem{Anomaly: a, Over: until, Unseen: true})
+}
+
+// Covers reports whether a finding is about a subject, alone or among several.
+func Covers(a doctor.Anomaly, subject string) bool {
+	return a.Subject == subject ||
+		slices.ContainsFunc(a.Instances, func(i doctor.Instance) bool { return i.Subject == subject })
+}
+
+func (r *LogRecord) find(a doctor.Anomaly) int {
+	return slices.IndexFunc(r.open, func(p Problem) bool { return p.Rule == a.Rule && p.Subject == a.Subject })
+}
+
+// worst returns the more severe state of a problem, or else the later one, with the earlier start.
+func worst(before, after doctor.Anomaly) doctor.Anomaly {
+	since := slices.MinFunc([]time.Time{before.Since, after.Since}, time.Time.Compare)
+	if before.Severity.Rank() < after.Severity.Rank() {
+		after = before
+	}
+	after.Since = since
+	return after
+}
+
+// finish ends the problems that went out of sight, and sorts everything.
+func (r *LogRecord) finish(to time.Time) {
+	for _, p := range r.open {
+		if !p.Over.After(to) {
+			r.Ended = append(r.Ended, p)
+		}
+	}
+	r.open = nil
+	slices.SortStableFunc(r.Ended, func(a, b Problem) int { return a.Over.Compare(b.Over) })
+	slices.SortStableFunc(r.Verdicts, func(a, b Period) int { return a.From.Compare(b.From) })
+	slices.SortStableFunc(r.Found, func(a, b doctor.Anomaly) int { // causes before their consequences
+		return cmp.Or(a.Severity.Rank()-b.Severity.Rank(), cmp.Compare(a.Cause, b.Cause), a.Since.Compare(b.Since))
+	})
+}
+
+// Watched reports whether the doctor watched without a break between two times.
+func (r *LogRecord) Watched(from, until time.Time) bool {
+	first, _ := slices.BinarySearchFunc(r.Verdicts, from, func(p Period, t time.Time) int {
+		return p.Until.Compare(t)
+	})
+	for _, p := range r.Verdicts[first:] {
+		if p.From.After(from) {
+			return false
+		}
+		if !p.Until.Before(until) {
+			return true
+		}
+		from = p.Until
+	}
+	return false
+}

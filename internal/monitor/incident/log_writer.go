@@ -1,0 +1,196 @@
+package incident
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"sync"
+	"time"
+)
+
+const (
+	// folder holds the files. Each is named after the time at which it was begun, in milliseconds.
+	folder = "findings"
+	// A file holds at most a quarter of the age and the size in LogOptions, and at most maxFileBytes. It has more
+	// room if the open spans, which each file repeats, would take over half of that.
+	fileShare, maxFileBytes = 4, 4 << 20
+	// minFileBytes is the space that even the shortest file takes.
+	minFileBytes = 4096
+)
+
+// writer puts spans into files. It never continues the file of an earlier process, whose end may be torn.
+type writer struct {
+	o LogOptions
+
+	mu      sync.Mutex // held during a flush
+	out     *os.File
+	began   time.Time
+	expired time.Time // when expire last looked
+	size    int64
+	limit   int64 // of the current file, in bytes
+	open    int64 // the bytes of the spans that are not over
+	places  map[*span]place
+}
+
+// place is where a span's latest line is, and what that covers.
+type place struct {
+	file        *os.File
+	offset      int64
+	from, until time.Time
+}
+
+// expect notes the spans of a flush.
+func (w *writer) expect(states []span) {
+	w.open = 0
+	for _, s := range states {
+		if !s.over {
+			w.open += int64(textColumn + len(s.text) + len("\n"))
+		}
+	}
+}
+
+// write records the state of a span. If its line is in an earlier file, a new line continues it.
+func (w *writer) write(s *span, state span) error {
+	p, known := w.places[s]
+	var err error
+	if known && p.file == w.out {
+		_, err = w.out.WriteAt(line{p.from, state.until, state.text}.encode()[:textColumn], p.offset)
+	} else {
+		if known {
+			state.from = p.until
+		}
+		p, err = w.append(state.line)
+	}
+	if err != nil {
+		return err
+	}
+	p.until = state.until
+	w.places[s] = p
+	if state.over {
+		delete(w.places, s)
+	}
+	return nil
+}
+
+// append adds a line. After a failure, the next attempt overwrites what this one has left.
+func (w *writer) append(l line) (place, error) {
+	text := l.encode()
+	if w.out == nil || w.size+int64(len(text)) > w.limit {
+		usual := min(w.o.Size/fileShare, maxFileBytes)
+		w.limit = max(usual, min(w.open+usual/2, w.o.Size), int64(len(text)))
+		err := w.begin(w.limit)
+		if err != nil {
+			return place{}, err
+		}
+	}
+	p := place{file: w.out, offset: w.size, from: l.from}
+	_, err := w.out.WriteAt(text, w.size)
+	if err == nil {
+		w.size += int64(len(text))
+	}
+	return p, err
+}
+
+// begin starts a new file, and makes room for so many bytes in it.
+func (w *writer) begin(room int64) error {
+	w.leaveFile()
+	dir := filepath.Join(w.o.Dir, folder)
+	err := os.MkdirAll(dir, 0o700)
+	if err != nil {
+		return err
+	}
+	old, err := files(dir)
+	if err != nil {
+		return err
+	}
+	w.began, w.size = time.Now(), 0
+	number := w.began.UnixMilli()
+	if len(old) > 0 { // the clock may have been set back
+		number = max(number, old[len(old)-1].began.UnixMilli()+1)
+	}
+	err = purge(old, w.began.Add(-w.o.Age), w.o.Size-room)
+	if err != nil {
+		return err
+	}
+	w.out, err = os.OpenFile(filepath.Join(dir, fmt.Sprintf("%013d", number)), os.O_CREATE|os.O_WRONLY, 0o600)
+	return err
+}
+
+// expire deletes old files while nothing is written, as after the last cluster is gone. Otherwise begin does that.
+func (w *writer) expire() error {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.out != nil || time.Since(w.expired) < w.o.Age/fileShare {
+		return nil
+	}
+	w.expired = time.Now()
+	all, _ := files(filepath.Join(w.o.Dir, folder)) // there may be none yet
+	var err error
+	for _, f := range all {
+		if time.Since(f.began) > w.o.Age+w.o.Age/fileShare { // a file is written for a share of the age
+			err = errors.Join(err, os.Remove(f.path))
+		}
+	}
+	return err
+}
+
+// checkFile leaves the current file if it is old, or if somebody has deleted or shortened it.
+func (w *writer) checkFile() {
+	if w.out == nil {
+		return
+	}
+	info, err := os.Stat(w.out.Name())
+	if err != nil || info.Size() < w.size || time.Since(w.began) > w.o.Age/fileShare {
+		w.leaveFile()
+	}
+}
+
+func (w *writer) leaveFile() {
+	if w.out != nil {
+		w.out.Close()
+		w.out = nil
+	}
+}
+
+func (w *writer) close() {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.leaveFile()
+}
+
+type file struct {
+	path  string
+	began time.Time
+	size  int64
+}
+
+// files lists the files in dir, the oldest first.
+func files(dir string) (all []file, err error) {
+	entries, err := os.ReadDir(dir)
+	for _, e := range entries {
+		ms, badName := strconv.ParseInt(e.Name(), 10, 64)
+		info, gone := e.Info()
+		if badName == nil && gone == nil && info.Mode().IsRegular() {
+			all = append(all, file{filepath.Join(dir, e.Name()), time.UnixMilli(ms), info.Size()})
+		}
+	}
+	return all, err
+}
+
+// purge deletes the files that ended before oldest, and those for which the later ones leave no room.
+func purge(all []file, oldest time.Time, room int64) error {
+	for n, f := range slices.Backward(all) {
+		room -= max(f.size, minFileBytes)
+		if room >= 0 && (n == len(all)-1 || !all[n+1].began.Before(oldest)) {
+			continue
+		}
+		err := os.Remove(f.path)
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}

@@ -1,0 +1,110 @@
+package incident
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/internal/base/textfmt"
+	"github.com/hquorum/hquorum/internal/monitor/doctor"
+)
+
+// overview sums the period up: "2 outages, 3 min 7 s in all; watched for 17 of 60 min".
+func (f *Facts) overview(outages []*outage, events []event) string {
+	var critical []Period
+	atLeast := ""
+	for _, o := range outages {
+		if o.severity != doctor.Critical {
+			continue
+		}
+		critical = append(critical, Period{From: o.from, Until: o.worstUntil()})
+		atLeast = cmp.Or(atLeast, o.atLeast())
+	}
+	var parts []string
+	absence, alone := f.ownAbsence()
+	unread := f.unreadRows(events, critical)
+	switch {
+	case len(critical) > 0:
+		length := atLeast + textfmt.Duration(f.total(critical))
+		parts = append(parts, count(len(critical), "outage", "outages")+", "+length+" in all")
+	case alone && unread == "":
+		parts = append(parts, "no outage on record")
+	}
+	if unread != "" {
+		parts = append(parts, unread)
+	}
+	if absence != "" {
+		parts = append(parts, absence)
+	}
+	if warnings := len(outages) - len(critical); warnings > 0 {
+		parts = append(parts, count(warnings, "warning", "warnings"))
+	}
+	parts = append(parts, describeWatch(f.total(f.Verdicts), f.To.Sub(f.From)))
+	if parts[0] != unread { // the name hbase:meta keeps its case
+		parts[0] = textfmt.Capitalize(parts[0])
+	}
+	return strings.Join(parts, "; ")
+}
+
+// unreadRows says what kept clients from their rows outside the critical periods, or returns "". Nobody records when
+// the regions of a failed server opened again.
+func (f *Facts) unreadRows(events []event, critical []Period) string {
+	var gaps []Period
+	failed := map[string]bool{}
+	for _, e := range events {
+		if e.gap == noMeta {
+			gaps = append(gaps, Period{From: e.from, Until: e.until})
+		}
+		if l := e.left; l != nil && l.Role == hbasemodel.RoleRegionServer && l.Failed() && !l.Drained {
+			failed[address(l)] = true
+		}
+	}
+	both := slices.SortedFunc(slices.Values(slices.Concat(gaps, critical)), func(a, b Period) int {
+		return a.From.Compare(b.From)
+	})
+	switch {
+	case f.total(both)-f.total(critical) >= time.Second:
+		return string(noMeta) + " for " + textfmt.Duration(f.total(gaps))
+	case len(critical) == 0 && len(failed) > 0:
+		return count(len(failed), "region server", "region servers") + " failed"
+	}
+	return ""
+}
+
+// total returns how much of the incident some periods cover. They are in the order of their starts, and may overlap.
+func (f *Facts) total(periods []Period) (sum time.Duration) {
+	reached := f.From
+	for _, p := range periods {
+		if from, until := later(p.From, reached), earlier(p.Until, f.To); until.After(from) {
+			sum, reached = sum+until.Sub(from), until
+		}
+	}
+	return sum
+}
+
+// describeWatch says how much of a period the doctor watched. Rounding never hides a break.
+func describeWatch(watched, whole time.Duration) string {
+	if watched == 0 {
+		return "not watched, so only the znodes tell"
+	}
+	unit, name := time.Second, "s"
+	switch {
+	case whole > 3*time.Hour:
+		unit, name = time.Hour, "h"
+	case whole > 3*time.Minute:
+		unit, name = time.Minute, "min"
+	}
+	all := whole.Round(unit) / unit
+	switch {
+	case whole-watched < time.Millisecond:
+		return fmt.Sprintf("watched for all %d %s", all, name)
+	case watched < unit:
+		return fmt.Sprintf("watched for %s of %d %s", textfmt.Duration(watched), all, name)
+	case whole-watched < unit:
+		return fmt.Sprintf("watched for all but %s of %d %s", textfmt.Duration(whole-watched), all, name)
+	}
+	return fmt.Sprintf("watched for %d of %d %s", watched/unit, all, name)
+}

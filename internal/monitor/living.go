@@ -1,0 +1,52 @@
+package monitor
+
+import (
+	"slices"
+	"time"
+
+	"github.com/hquorum/hquorum/hbasemodel"
+)
+
+// Number is a count that holds from At until the next Number.
+type Number struct {
+	At    time.Time
+	Count int
+}
+
+// Living returns the number of live region servers over time, beginning at from. It derives them from the live servers
+// and the departures.
+func Living(s *hbasemodel.Snapshot, from time.Time) []Number {
+	var changes []Number
+	add := func(since, left time.Time) {
+		if since.Before(from) {
+			since = from
+		}
+		if !left.IsZero() && left.Before(since) { // the clock was set back
+			since = left
+		}
+		changes = append(changes, Number{since, 1})
+		if !left.IsZero() {
+			changes = append(changes, Number{left, -1})
+		}
+	}
+	for _, r := range s.RegionServers.Rows {
+		add(r.Since, time.Time{})
+	}
+	for _, l := range s.Departures.Rows {
+		if l.Role == hbasemodel.RoleRegionServer && l.Left.After(from) {
+			add(l.Since, l.Left)
+		}
+	}
+	slices.SortStableFunc(changes, func(a, b Number) int { return a.At.Compare(b.At) })
+	lived := 0
+	numbers := changes[:0]
+	for _, c := range changes {
+		lived += c.Count
+		if n := len(numbers); n > 0 && numbers[n-1].At.Equal(c.At) {
+			numbers[n-1].Count = lived
+		} else {
+			numbers = append(numbers, Number{c.At, lived})
+		}
+	}
+	return numbers
+}

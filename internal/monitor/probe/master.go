@@ -1,0 +1,315 @@
+package probe
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/hbasemodel/payload"
+	"github.com/hquorum/hquorum/hbaserpc"
+	"github.com/hquorum/hquorum/internal/hbase/pb"
+	"github.com/hquorum/hquorum/internal/hbase/symptom"
+	"github.com/hquorum/hquorum/internal/monitor/serverstate"
+)
+
+const (
+	// startupTask is part of the description of the master's initialization task.
+	startupTask = "Master startup"
+	// maxAgeForTasks is the age up to which a master is asked how long its initialization took. That answer is large,
+	// because the tasks come with the load of every region.
+	maxAgeForTasks = 2 * time.Minute
+	// registrationDelay is how long the master and the quorum may disagree about a server that joins or leaves.
+	registrationDelay = 15 * time.Second
+	// statusMasterCoprocessors is the option MASTER_COPROCESSORS.
+	statusMasterCoprocessors hbaserpc.StatusOption = 6
+)
+
+// safeMethods are those that ask may call on a master with a foreign coprocessor. They have no hooks, except for
+// GetClusterStatus, which is the only way to learn of any coprocessor.
+var safeMethods = []string{
+	"GetClusterStatus", "IsBalancerEnabled", "IsMasterInMaintenanceMode", "IsNormalizerEnabled",
+	"IsSnapshotCleanupEnabled", "IsSplitOrMergeEnabled",
+}
+
+// interview is one visit to the active master.
+type interview struct {
+	*Prober
+	*caller
+	parent string
+	name   payload.ServerName
+	since  time.Time
+	denied map[string]bool
+	// before is the master's previous answer, or nil.
+	before *hbasemodel.MasterProbe
+	// lastQueues are the replication queues of the previous visit.
+	lastQueues []*hbasemodel.Queue
+	// coprocessor is a foreign coprocessor of the master, or "".
+	coprocessor string
+	// lost means that the master has stopped answering, so that further calls would only time out.
+	lost bool
+}
+
+// masterVisit returns the next visit to the active master.
+func (p *Prober) masterVisit(c *cluster, t *target) visit {
+	i := &interview{Prober: p, caller: c.caller, parent: c.parent, name: t.name, since: t.since, denied: t.denied}
+	if c.master != nil && c.master.Epoch == t.epoch {
+		i.before = c.master
+	}
+	epoch, inventory := t.epoch, c.inventory
+	if inventory != nil {
+		i.lastQueues = inventory.Queues
+	}
+	return func(ctx context.Context) (func(), error) {
+		m := &hbasemodel.MasterProbe{Server: i.name, Epoch: epoch, At: time.Now()}
+		// Most calls succeed while the master initializes, or wait for a system table while its region moves. This one
+		// does neither. It asks about a procedure that cannot exist.
+		none := &hbaserpc.Procedure{ID: math.MaxInt64}
+		err := i.callMaster(ctx, i.name, "getProcedureResult", none, &hbaserpc.Empty{})
+		if m.Readiness.State = i.stateOf(err); m.Readiness.State == "" {
+			return nil, err
+		}
+		took := time.Since(m.At)
+		m.RefusesAt = i.refusesAt(ctx)
+		status := i.status(ctx, m)
+		if status != nil {
+			m.Version, m.Procedures = status.Version, i.procedures(ctx)
+			m.ProceduresPaused = m.Procedures == nil && !i.mayListProcedures()
+		}
+		if status != nil && err == nil {
+			m.MaintenanceMode = i.inMaintenanceMode(ctx, status.Version)
+			inventory = i.inventory(ctx, status.Version, inventory)
+		}
+		return func() {
+			c.inventory = inventory
+			t.answeredAfter(took)
+			m.Cleared = p.cleared(c, m, status)
+			c.recordMaster(m, status)
+		}, nil
+	}
+}
+
+// inMaintenanceMode asks a ready master for its mode, which never changes. Before HBase 2.2, the same call tells
+// whether hbck runs.
+func (i *interview) inMaintenanceMode(ctx context.Context, version string) bool {
+	if b := i.before; b != nil && b.Readiness.State == hbasemodel.MasterReady && b.Version != "" {
+		return b.MaintenanceMode
+	}
+	var out hbaserpc.Flag
+	return isAtLeast(version, 2, 2) && i.ask(ctx, "IsMasterInMaintenanceMode", &hbaserpc.Empty{}, &out) && out.On
+}
+
+// stateOf returns the master's state as the error of a call indicates it, or "" if it indicates none.
+func (i *interview) stateOf(err error) hbasemodel.MasterState {
+	switch {
+	case err == nil:
+		return hbasemodel.MasterReady
+	case i.before != nil && i.before.Readiness.State == hbasemodel.MasterReady: // it is stopping
+	case hbaserpc.HasClass(err, hbaserpc.PleaseHold):
+		return hbasemodel.MasterInitializing
+	case hbaserpc.HasClass(err, hbaserpc.ServerNotRunning):
+		return hbasemodel.MasterNotRunning
+	}
+	return ""
+}
+
+// status asks for the status of the cluster, and completes m. It returns nil if the master does not provide it.
+func (i *interview) status(ctx context.Context, m *hbasemodel.MasterProbe) *hbaserpc.ClusterStatus {
+	if m.Readiness.State == hbasemodel.MasterNotRunning {
+		return nil
+	}
+	in := &hbaserpc.GetClusterStatusRequest{Options: []hbaserpc.StatusOption{
+		hbaserpc.StatusVersion, hbaserpc.StatusServersName, hbaserpc.StatusDeadServers, hbaserpc.StatusTransitions,
+		statusMasterCoprocessors,
+	}}
+	ready, age := m.Readiness.State == hbasemodel.MasterReady, m.At.Sub(i.since)
+	switch {
+	case ready && i.before != nil && i.before.Readiness.State == hbasemodel.MasterReady:
+		m.Readiness = i.before.Readiness
+	case !ready || age < maxAgeForTasks || i.before != nil:
+		in.Options = append(in.Options, hbaserpc.StatusTasks)
+		if !i.budget.allows("GetClusterStatus", in) {
+			in.Options = in.Options[:len(in.Options)-1]
+		}
+		if ready && (i.before != nil || age < visitInterval) {
+			m.Readiness.AfterMs, m.Readiness.AtMost = max(age.Milliseconds(), 1), true
+		}
+	}
+	listed := i.liveServers(i.parent)
+	var out masterStatus
+	if i.callMaster(ctx, i.name, "GetClusterStatus", in, &out) != nil {
+		return nil
+	}
+	i.coprocessor = cmp.Or(foreign(out.loaded.GetClusterStatus().GetMasterCoprocessors())...)
+	m.Coprocessor = i.coprocessor
+	i.readTasks(m, out.Status.Tasks)
+	m.Transitions = i.transitions(m.At, out.Status.Transitions)
+	for _, live := range out.Status.Live { // masters before 2.1 do not have the short list
+		out.Status.Servers = append(out.Status.Servers, live.Server)
+	}
+	if ready && len(out.Status.Servers) > 0 {
+		i.compare(m, listed, out.Status.Servers)
+	}
+	return &out.Status
+}
+
+// masterStatus is the status of a cluster with the master's coprocessors.
+type masterStatus struct {
+	hbaserpc.GetClusterStatusResponse
+	loaded pb.MasterCoprocessors
+}
+
+// Decode implements hbaserpc.Message.
+func (m *masterStatus) Decode(b []byte) error {
+	return cmp.Or(m.GetClusterStatusResponse.Decode(b), generated{&m.loaded}.Decode(b))
+}
+
+// readTasks sets the current step of the master's initialization, or how long the initialization took.
+func (i *interview) readTasks(m *hbasemodel.MasterProbe, tasks []hbaserpc.Task) {
+	at := slices.IndexFunc(tasks, func(t hbaserpc.Task) bool { return strings.Contains(t.Description, startupTask) })
+	if at < 0 {
+		return
+	}
+	if m.Readiness.State != hbasemodel.MasterReady {
+		m.Step = tasks[at].Status
+		m.Advancing = i.before != nil && i.before.Step != m.Step
+	} else if took := tasks[at].Completed - i.since.UnixMilli(); took > 0 {
+		m.Readiness.AfterMs, m.Readiness.AtMost = took, false
+	}
+}
+
+// transitions returns the regions in transition, the oldest first. One that fails to open again and again changes its
+// state each time, so it counts from when it was first seen.
+func (i *interview) transitions(now time.Time, reported []hbaserpc.Transition) (all []symptom.Region) {
+	began := map[string]time.Time{}
+	if i.before != nil {
+		for _, r := range i.before.Transitions {
+			// An open one only waited for its turn, and a closed one may belong to a table that was disabled.
+			if r.State != payload.RegionOpen.String() && r.State != payload.RegionClosed.String() {
+				began[r.Encoded] = r.Since
+			}
+		}
+	}
+	for _, t := range reported {
+		r := symptom.Region{
+			Table: t.Region.Table.String(), Encoded: t.Region.Encoded(), State: t.State.String(), Since: now,
+		}
+		if since, seen := began[r.Encoded]; seen {
+			r.Since = since
+		} else if t.Stamp > 0 && t.Stamp < now.UnixMilli() {
+			r.Since = time.UnixMilli(t.Stamp)
+		}
+		all = append(all, r)
+	}
+	slices.SortStableFunc(all, func(a, b symptom.Region) int { return a.Since.Compare(b.Since) })
+	return all
+}
+
+// liveServers returns the creation time of each region server's znode.
+func (p *Prober) liveServers(parent string) map[payload.ServerName]time.Time {
+	since := map[payload.ServerName]time.Time{}
+	if servers, err := p.o.Model.RegionServers(parent); err == nil {
+		for _, r := range servers.Rows {
+			since[r.Server] = r.Since
+		}
+	}
+	delete(since, payload.ServerName{})
+	return since
+}
+
+// compare notes where the master's live servers differ from those that had a znode when it was asked.
+func (i *interview) compare(
+	m *hbasemodel.MasterProbe, listed map[payload.ServerName]time.Time, live []payload.ServerName,
+) {
+	settled := m.At.Add(-registrationDelay)
+	counted := map[payload.ServerName]bool{}
+	for _, s := range live {
+		if _, has := listed[s]; !has && !counted[s] && s != i.name &&
+			s.StartCode < settled.Add(-visitInterval).UnixMilli() {
+			m.Ghosts = append(m.Ghosts, s)
+		}
+		counted[s] = true
+	}
+	if departures, err := i.o.Model.Departures(i.parent); err == nil {
+		m.Ghosts = slices.DeleteFunc(m.Ghosts, func(s payload.ServerName) bool {
+			justLeft := func(d *hbasemodel.Leaver) bool { return d.Server == s && d.Left.After(settled) }
+			return slices.ContainsFunc(departures.Rows, justLeft)
+		})
+	}
+	for s, since := range listed {
+		if !counted[s] && since.Before(settled) {
+			m.Unlisted = append(m.Unlisted, s)
+		}
+	}
+	slices.SortFunc(m.Ghosts, compareNames)
+	slices.SortFunc(m.Unlisted, compareNames)
+}
+
+// cleared returns the departed region servers that an operator has removed from the master's list of dead ones. A
+// master may never list those that left before its term, so for them the earlier answer stands. status may be nil.
+func (p *Prober) cleared(
+	c *cluster, m *hbasemodel.MasterProbe, status *hbaserpc.ClusterStatus,
+) (all []payload.ServerName) {
+	s, err := p.o.Model.Snapshot(c.parent)
+	if err != nil {
+		return nil
+	}
+	active := s.Masters.Active
+	lists := status != nil && len(status.Servers) > 0 && m.Readiness.State == hbasemodel.MasterReady &&
+		active != nil && active.Epoch == m.Epoch && !active.Go
+	for l := range serverstate.Down(s) {
+		gone := c.master != nil && slices.Contains(c.master.Cleared, l.Server)
+		if lists && l.Left.After(active.Since) && m.At.Sub(l.Left) > reportDelay {
+			gone = !slices.Contains(status.Dead, l.Server) && !slices.Contains(status.Servers, l.Server)
+		}
+		if gone && l.Role == hbasemodel.RoleRegionServer {
+			all = append(all, l.Server)
+		}
+	}
+	slices.SortFunc(all, compareNames)
+	return all
+}
+
+// recordMaster records the answer of the active master. status may be nil.
+func (c *cluster) recordMaster(m *hbasemodel.MasterProbe, status *hbaserpc.ClusterStatus) {
+	if !sameStage(c.master, m) {
+		c.census.masterChanged()
+	}
+	c.master, c.known, c.changed = m, nil, true
+	if status != nil && len(status.Servers) > 0 {
+		c.known = map[payload.ServerName]bool{}
+		for _, s := range slices.Concat(status.Servers, status.Dead) {
+			c.known[s] = true
+		}
+	}
+}
+
+// sameStage reports whether two answers are from the same master, and agree on whether it is ready.
+func sameStage(a, b *hbasemodel.MasterProbe) bool {
+	return a != nil && b != nil && a.Epoch == b.Epoch && a.Readiness.State == b.Readiness.State
+}
+
+// isAtLeast compares a version of HBase with a release. An unreadable version counts as an old one.
+func isAtLeast(version string, major, minor int) bool {
+	var a, b int
+	_, _ = fmt.Sscanf(version, "%d.%d", &a, &b)
+	return a > major || a == major && b >= minor
+}
+
+// ask calls a method that the master may deny, and reports whether it succeeded. It never repeats a denied call,
+// because each denial appears in the master's audit log. HBase wraps the exception for an unknown method.
+func (i *interview) ask(ctx context.Context, method string, in, out hbaserpc.Message) bool {
+	if i.denied[method] || i.lost || i.coprocessor != "" && !slices.Contains(safeMethods, method) {
+		return false
+	}
+	err := i.callMaster(ctx, i.name, method, in, out)
+	i.denied[method] = hbaserpc.HasClass(err, hbaserpc.AccessDenied, hbaserpc.UnsupportedMethod) ||
+		hbaserpc.HasClass(err, hbaserpc.DoNotRetry) && strings.Contains(err.Error(), string(hbaserpc.UnsupportedMethod))
+	i.lost = err != nil && !errors.Is(err, hbaserpc.ErrRemote)
+	return err == nil
+}

@@ -1,0 +1,170 @@
+// Package condition combines all that is known about each of HBase's servers: whether a live one serves, and whether
+// one that has left is still missed. The doctor, the verdict and the dashboard share it, so that they agree.
+//
+// All functions are pure.
+package serverstate
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/hbasemodel/payload"
+	"github.com/hquorum/hquorum/internal/hbase/symptom"
+)
+
+// Trouble is why a server that holds its znode does not serve.
+type Trouble string
+
+// The troubles. Each one explains those above it, and takes their place.
+const (
+	Hung        Trouble = "writes hang"
+	Silent      Trouble = "does not answer"
+	Paused      Trouble = "paused"
+	Dead        Trouble = "probably dead"
+	Unreachable Trouble = "machine unreachable"
+)
+
+// Answers reports whether a server with this trouble, which may be empty, still answers reads.
+func (t Trouble) Answers() bool { return t == "" || t == Hung }
+
+// Troubles returns the live region servers that do not serve, by their full names. sessions may be nil.
+func Troubles(s *hbasemodel.Snapshot, sessions []*hbasemodel.Session) map[string]Trouble {
+	troubleOf, all := judge(s, sessions), map[string]Trouble{}
+	for _, r := range s.RegionServers.Rows {
+		if t := troubleOf(r.Server, r.Session); t != "" {
+			all[r.Name] = t
+		}
+	}
+	return all
+}
+
+// MasterTroubles is like Troubles, for the active master and the backups.
+func MasterTroubles(s *hbasemodel.Snapshot, sessions []*hbasemodel.Session) map[string]Trouble {
+	troubleOf, all := judge(s, sessions), map[string]Trouble{}
+	for _, m := range masters(s) {
+		if t := troubleOf(m.Server, m.Session); t != "" {
+			all[m.Server.String()] = t
+		}
+	}
+	return all
+}
+
+// masters returns the active master, if there is one, and the backups.
+func masters(s *hbasemodel.Snapshot) []*hbasemodel.Master {
+	if s.Masters.Active == nil {
+		return s.Masters.Backups
+	}
+	return append([]*hbasemodel.Master{s.Masters.Active}, s.Masters.Backups...)
+}
+
+// Superseded returns the servers that still have a znode, although a later process has registered at their address.
+func Superseded(s *hbasemodel.Snapshot) map[payload.ServerName]bool {
+	latest, all := make(map[place]payload.ServerName, len(s.RegionServers.Rows)), map[payload.ServerName]bool{}
+	add := func(server payload.ServerName, role hbasemodel.Role) {
+		at := placeOf(server, role)
+		switch other, taken := latest[at]; {
+		case server.Host == "", other == server:
+		case !taken:
+			latest[at] = server
+		case other.StartCode < server.StartCode:
+			latest[at], all[other] = server, true
+		default:
+			all[server] = true
+		}
+	}
+	for _, r := range s.RegionServers.Rows {
+		add(r.Server, hbasemodel.RoleRegionServer)
+	}
+	for _, m := range masters(s) {
+		add(m.Server, hbasemodel.RoleMaster)
+	}
+	return all
+}
+
+// judge returns a function that gives the trouble of a live server, or "".
+func judge(
+	s *hbasemodel.Snapshot, sessions []*hbasemodel.Session,
+) func(payload.ServerName, hbasemodel.SessionID) Trouble {
+	called, heard := map[payload.ServerName]Trouble{}, map[hbasemodel.SessionID]Trouble{}
+	if p := s.Probes; p != nil {
+		for _, h := range p.Hung {
+			called[h.Server] = Hung
+		}
+		for _, f := range p.Failures {
+			if f.Kind != symptom.FailureSkipped {
+				called[f.Server] = Silent
+			}
+		}
+	}
+	for _, session := range sessions {
+		switch {
+		case !session.MachineLost.IsZero():
+			heard[session.ID] = Unreachable
+		case SeemsDead(s, session):
+			heard[session.ID] = Dead
+		case session.Paused:
+			heard[session.ID] = Paused
+		}
+	}
+	superseded := Superseded(s)
+	return func(server payload.ServerName, session hbasemodel.SessionID) Trouble {
+		if superseded[server] { // its successor answers at its port
+			return Dead
+		}
+		return cmp.Or(heard[session], called[server])
+	}
+}
+
+// CountDead returns how many of the servers in troubles are probably dead. They do not count as up.
+func CountDead(troubles map[string]Trouble) (dead int) {
+	for _, t := range troubles {
+		if t == Dead {
+			dead++
+		}
+	}
+	return dead
+}
+
+// SeemsDead reports whether a server has lost its connection to the quorum, and its port has accepted none since. A
+// paused process would still accept them. That is no proof, so the session stays until it expires.
+func SeemsDead(s *hbasemodel.Snapshot, session *hbasemodel.Session) bool {
+	if session.Connected || !session.Told() || !session.MachineLost.IsZero() || len(session.Servers) == 0 {
+		return false
+	}
+	closed := func(f symptom.ProbeFailure) bool {
+		return f.Kind == symptom.FailureUnreachable && f.Since.After(session.Heard) &&
+			slices.Contains(session.Servers, f.Server.String())
+	}
+	return len(session.Unreachable) > 0 || s.Probes != nil && slices.ContainsFunc(s.Probes.Failures, closed)
+}
+
+// Confirmed returns a time since which all live servers have answered, and the regions were counted. It returns zero
+// if a server has joined since then.
+func Confirmed(s *hbasemodel.Snapshot) time.Time {
+	if s.Probes == nil || s.Probes.Census == nil {
+		return time.Time{}
+	}
+	since := slices.MinFunc([]time.Time{s.Probes.Answered, s.Probes.Census.At}, time.Time.Compare)
+	joined := func(r *hbasemodel.RegionServer) bool { return r.Since.After(since) }
+	if slices.ContainsFunc(s.RegionServers.Rows, joined) ||
+		slices.ContainsFunc(masters(s), func(m *hbasemodel.Master) bool { return m.Since.After(since) }) {
+		return time.Time{}
+	}
+	return since
+}
+
+// Meta returns the location of hbase:meta itself, not of a replica, or nil if that is not known.
+func Meta(s *hbasemodel.Snapshot) *hbasemodel.MetaLocation {
+	known := func(m *hbasemodel.MetaLocation) bool { return m.Replica == 0 && !m.Origin.Hidden }
+	if i := slices.IndexFunc(s.Meta.Rows, known); i >= 0 {
+		return s.Meta.Rows[i]
+	}
+	return nil
+}
+
+// Serves reports whether hbase:meta is open on a live server.
+func Serves(m *hbasemodel.MetaLocation) bool {
+	return (m.ServerLives || m.ServerUnknown) && m.State == payload.RegionOpen
+}

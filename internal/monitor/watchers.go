@@ -1,0 +1,59 @@
+package monitor
+
+import (
+	"context"
+	"slices"
+
+	"github.com/hquorum/hquorum/internal/hbase/sourceapi"
+)
+
+// Watchers says which session watches which path.
+type Watchers struct {
+	Telling
+	DataOnly bool              `json:"dataOnly,omitempty" doc:"a ZooKeeper omits watches of children, and all kinds"`
+	Total    int               `json:"total" doc:"all rows that match"`
+	Rows     []sourceapi.Watch `json:"rows" doc:"by path, and then by session"`
+	Next     string            `json:"next,omitempty" doc:"pass it as after= to get the following page"`
+}
+
+// Limits returns a sentence about the watches that the quorum does not list, or "" if it lists all.
+func (w *Watchers) Limits() string {
+	if !w.DataOnly {
+		return ""
+	}
+	return "ZooKeeper lists no watches of children, and does not say which ones are recursive."
+}
+
+// Watchers lists the watches of all members' clients. It returns the same errors as Znode, but the path need not exist.
+func (l *Lookout) Watchers(ctx context.Context, f sourceapi.WatchFilter) (*Watchers, error) {
+	if err := f.Validate(); err != nil {
+		return nil, err
+	}
+	own, told, err := ask(ctx, l, func(ctx context.Context) (sourceapi.WatchList, error) {
+		return sourceapi.ListWatches(ctx, l.o.Quorum, f)
+	})
+	if err != nil {
+		return nil, err
+	}
+	w := &Watchers{Telling: told, Rows: []sourceapi.Watch{}}
+	if !told.Told {
+		return w, nil
+	}
+	if err := l.survey(ctx).refuseUnlisted(f.Path); err != nil {
+		return nil, err
+	}
+	w.Rows, w.Missing, w.DataOnly = append(w.Rows, own.Rows...), own.Missing, own.DataOnly
+	if l.o.Census != nil {
+		others, missing := l.o.Census.Watchers(ctx, f)
+		w.Rows, w.Missing = append(w.Rows, others...), missing
+	}
+	slices.SortFunc(w.Rows, sourceapi.CompareWatches)
+	// A session that moves has two connections for a moment.
+	w.Rows = slices.CompactFunc(w.Rows, func(a, b sourceapi.Watch) bool { return sourceapi.CompareWatches(a, b) == 0 })
+	// A member that hangs has used up ctx, and ACLs that cannot be read would hide every row.
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), rightsTimeout)
+	defer cancel()
+	w.Rows = withhold(l.survey(ctx), &w.Telling, w.Rows, func(w sourceapi.Watch) string { return w.Path })
+	w.Total = len(w.Rows)
+	return w, nil
+}

@@ -1,0 +1,33 @@
+package web
+
+import (
+	"context"
+	"net/http"
+	"sync"
+
+	"github.com/hquorum/hquorum/internal/monitor"
+)
+
+type trustedKey struct{}
+
+// Trusted returns a handler whose requests see everything. All other requests are those of visitors.
+func Trusted(next http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		next.ServeHTTP(w, r.WithContext(context.WithValue(r.Context(), trustedKey{}, true)))
+	})
+}
+
+// ByAudience returns a handler that answers each request from the view of l that it may see. It calls serve once for
+// each view, when that is first needed.
+func ByAudience(l *monitor.Lookout, serve func(view *monitor.Lookout, trusted bool) http.Handler) http.Handler {
+	visitors := l.Public() // at once, so that it follows the ACLs from the start
+	public := sync.OnceValue(func() http.Handler { return serve(visitors, false) })
+	whole := sync.OnceValue(func() http.Handler { return serve(l.Unrestricted(), true) })
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.Context().Value(trustedKey{}) != nil {
+			whole().ServeHTTP(w, r)
+			return
+		}
+		public().ServeHTTP(w, r)
+	})
+}

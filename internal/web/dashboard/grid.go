@@ -1,0 +1,205 @@
+package dashboard
+
+import (
+	"cmp"
+	"html/template"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/internal/base/textfmt"
+	"github.com/hquorum/hquorum/internal/monitor/serverstate"
+)
+
+// tile is a region server in the grid. N is its index among the live ones.
+type tile struct {
+	N                  int
+	Name, Label, Words string
+	Meta, Draining     bool
+	Broken             bool
+	// Regions counts its regions in words, if they were counted. Idle means that it has none.
+	Regions string
+	Idle    bool
+	// Requests is its load in words, if the master has reported that.
+	Requests string
+	// Trouble says why a live server does not serve.
+	Trouble string
+	// Left is why it left, and Fate is the class for that: dead, exited or stopped. Both are empty for a live server.
+	Left, Fate string
+}
+
+// rack is a group of tiles that share something.
+type rack struct {
+	Name  string
+	Tiles []tile
+	Up    int
+}
+
+// grids caches each cluster's rendered grid. It is the largest card, and changes only when a server does.
+type grids struct {
+	mu   sync.Mutex
+	kept map[string]keptGrid
+}
+
+// keptGrid is a rendered grid with its inputs. Rows are immutable, so equal pointers mean an equal grid.
+type keptGrid struct {
+	rows      []*hbasemodel.RegionServer
+	missing   []*hbasemodel.Leaver
+	addresses int // how many of the rows have one
+	several   bool
+	untold    string
+	census    *hbasemodel.Census
+	requests  map[string]int
+	troubles  map[string]serverstate.Trouble
+	meta      *hbasemodel.MetaLocation
+	html      template.HTML
+}
+
+func (k keptGrid) same(o keptGrid) bool {
+	return slices.Equal(k.rows, o.rows) && slices.Equal(k.missing, o.missing) &&
+		k.census == o.census && k.meta == o.meta && maps.Equal(k.troubles, o.troubles) &&
+		maps.Equal(k.requests, o.requests) &&
+		k.addresses == o.addresses && k.several == o.several && k.untold == o.untold
+}
+
+// The largest numbers of servers for which tiles are large, tiles are medium-sized, and the grid has no groups.
+const (
+	maxRoomyTiles     = 48
+	maxDenseTiles     = 160
+	maxUngroupedTiles = 8
+)
+
+// Grid returns the card that shows all region servers at a glance, including the missing ones.
+func (v *pageView) Grid() (template.HTML, error) {
+	now := keptGrid{
+		rows: v.Snapshot.RegionServers.Rows, missing: serverstate.Missing(v.Snapshot, v.now), several: v.Several(),
+		untold: v.untold(), census: v.Census(), troubles: v.Troubles(), meta: serverstate.Meta(v.Snapshot),
+	}
+	if now.census != nil { // otherwise the figures may be old
+		now.requests = v.Snapshot.Probes.Requests
+	}
+	var servers []serverstate.Placement
+	for _, r := range now.rows {
+		s := serverstate.Placement{Host: r.Server.Host}
+		if session := v.Session(r.Session); session != nil && session.Address != "" {
+			s.Address = session.Address
+			now.addresses++
+		}
+		servers = append(servers, s)
+	}
+	for _, l := range now.missing {
+		servers = append(servers, serverstate.Placement{Host: l.Server.Host, Address: l.Address})
+	}
+	grids := &v.board.grids
+	grids.mu.Lock()
+	defer grids.mu.Unlock()
+	key := v.Cluster + " " + v.Page.path
+	if last, ok := grids.kept[key]; ok && last.same(now) {
+		return last.html, nil
+	}
+	dead := serverstate.CountDead(now.troubles)
+	d := struct {
+		*pageView
+		Keeping hbasemodel.Keeping
+		Racks   []rack
+		Up      int
+		Dead    int // probably
+		Down    int
+		Density string
+		Untold  string
+	}{
+		v, v.Snapshot.RegionServers.Keeping, racks(now.tiles(), servers),
+		len(now.rows) - dead, dead, len(now.missing), "roomy", now.untold,
+	}
+	switch {
+	case len(servers) > maxDenseTiles:
+		d.Density = "tiny"
+	case len(servers) > maxRoomyTiles:
+		d.Density = "dense"
+	}
+	var err error
+	if now.html, err = execute("tiles", d); err != nil {
+		return "", err
+	}
+	if grids.kept == nil || len(grids.kept) > 64 { // clusters come and go
+		grids.kept = map[string]keptGrid{}
+	}
+	grids.kept[key] = now
+	return now.html, nil
+}
+
+// racks groups tiles by what their servers share. A tile keeps its place when its server dies.
+func racks(tiles []tile, servers []serverstate.Placement) (all []rack) {
+	names := make([]string, len(tiles))
+	if shared := serverstate.Partition(servers); shared != nil && len(tiles) > maxUngroupedTiles {
+		for i, name := range shared {
+			names[i] = cmp.Or(name, "others")
+		}
+	}
+	byName := map[string][]tile{}
+	for i, t := range tiles {
+		byName[names[i]] = append(byName[names[i]], t)
+	}
+	for name, tiles := range byName {
+		r := rack{Name: name, Tiles: tiles}
+		slices.SortFunc(tiles, func(a, b tile) int { return strings.Compare(a.Name, b.Name) })
+		for _, t := range tiles {
+			if t.Left == "" && t.Trouble != string(serverstate.Dead) {
+				r.Up++
+			}
+		}
+		all = append(all, r)
+	}
+	slices.SortFunc(all, func(a, b rack) int { // so that 10.0.9.0 comes before 10.0.10.0
+		return cmp.Or(len(a.Name)-len(b.Name), strings.Compare(a.Name, b.Name))
+	})
+	return all
+}
+
+// Troubles says in a few words why live servers do not serve, by their full names.
+func (v *pageView) Troubles() map[string]serverstate.Trouble {
+	return serverstate.Troubles(v.Snapshot, v.knownSessions())
+}
+
+// tiles returns the tiles of the live servers, followed by those of the missing ones.
+func (k keptGrid) tiles() []tile {
+	rows := slices.Clone(k.rows)
+	for _, l := range k.missing {
+		rows = append(rows, &hbasemodel.RegionServer{Name: l.Name, Server: l.Server})
+	}
+	label := labels(rows)
+	all := make([]tile, 0, len(rows))
+	for i, r := range rows {
+		t := tile{N: i, Name: r.Name, Label: label[i], Draining: r.Draining}
+		if i >= len(k.rows) {
+			l := k.missing[i-len(k.rows)]
+			if t.Left, t.Fate = l.Words(), l.Words(); l.Failed() {
+				t.Fate = "dead"
+			}
+		} else {
+			t.Trouble = string(k.troubles[r.Name])
+			t.Meta = k.meta != nil && k.meta.Server == r.Server
+			if n, known := k.requests[r.Name]; known && t.Trouble == "" {
+				t.Requests = textfmt.Number(n) + " req/s"
+			}
+			if n := r.Counted(k.census).Regions; n != nil {
+				t.Regions, t.Idle = textfmt.Count(*n, "region", "regions"), *n == 0
+			}
+		}
+		words := []string{address(r), t.Left, t.Trouble, t.Regions, t.Requests}
+		if t.Meta {
+			words = append(words, "hosts hbase:meta")
+		}
+		if t.Draining {
+			words = append(words, "draining")
+		}
+		if t.Broken = r.Origin.Err != nil; t.Broken {
+			words = append(words, "unreadable")
+		}
+		t.Words = strings.Join(slices.DeleteFunc(words, func(w string) bool { return w == "" }), ", ")
+		all = append(all, t)
+	}
+	return all
+}

@@ -1,0 +1,97 @@
+package dashboard
+
+import (
+	"context"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/internal/hbase/sourceapi"
+	"github.com/hquorum/hquorum/internal/memberstatus"
+	"github.com/hquorum/hquorum/internal/monitor"
+	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
+)
+
+// oneDown is a Census of three members, of which one is down.
+type oneDown struct{ monitor.Census }
+
+func (oneDown) Membership() *memberstatus.Membership {
+	members := []memberstatus.Member{
+		{Name: "a", Up: true, ClientAddress: "a:2181"}, {Name: "b", Up: true, ClientAddress: "b:2182"}, {Name: "c"},
+	}
+	return &memberstatus.Membership{Members: members}
+}
+
+func (oneDown) AddTraffic(*sourceapi.Traffic) {}
+
+func (oneDown) MemberName(string) string { return "" }
+
+func (oneDown) Events() []memberstatus.MemberEvent { return make([]memberstatus.MemberEvent, 32) }
+
+func (oneDown) AddSessions(context.Context, []*hbasemodel.Session) []string { return nil }
+
+func TestRulesIncludeTheQuorums(t *testing.T) {
+	for _, census := range []monitor.Census{oneDown{}, nil} {
+		v := &pageView{board: &board{l: monitor.New(monitor.Options{Census: census})}}
+		got := v.memberRules()[1]
+		if got.ID != "Q2" || (got.Found == 1) != (census != nil) || got.Blind != (census == nil) {
+			t.Errorf("with the census %v: got %s, found %d, skipped %v; want Q2, found with a census, else skipped",
+				census, got.ID, got.Found, got.Blind)
+		}
+	}
+	staged(t, func(q *sourcetest.Quorum) { q.Cluster(1, 0) }, func(r *rig) {
+		if got, want := r.page("/doctor"), "<code>Q2</code> member-down"; !strings.Contains(got, want) {
+			t.Errorf("got\n%s\nwant %q in it", got, want)
+		}
+	})
+}
+
+func TestProblemsIncludeTheQuorums(t *testing.T) {
+	for _, census := range []monitor.Census{oneDown{}, nil} {
+		q := sourcetest.NewQuorum(time.Now)
+		q.Cluster(1, 0)
+		l := monitor.New(monitor.Options{Quorum: q, Census: census})
+		q.Tell(l.Model())
+		r := &rig{t: t, http: Handler(l, Options{})}
+		for _, path := range []string{"/", "/doctor"} {
+			if census == nil {
+				r.hides(path, `id="f-Q2-`, `class="badge`)
+			} else {
+				r.shows(path, `id="f-Q2-`, `class="badge warning"`)
+			}
+		}
+	}
+}
+
+func TestTheAddressesOfAllMembers(t *testing.T) {
+	v := &pageView{board: &board{l: monitor.New(monitor.Options{Census: oneDown{}})}}
+	if got, want := strings.Join(v.QuorumAddresses(), ","), "a:2181,b:2182,ADDRESS-OF-c"; got != want {
+		t.Errorf("QuorumAddresses() = %s; want %s", got, want)
+	}
+}
+
+func TestListsSayThatTheyAreCut(t *testing.T) {
+	q := sourcetest.NewQuorum(time.Now)
+	q.Cluster(1, 0)
+	l := monitor.New(monitor.Options{Quorum: q, Census: oneDown{}, Events: 5})
+	q.Tell(l.Model())
+	for n := range 120 {
+		at := time.Unix(int64(n), 0)
+		l.Model().Departed(hbasemodel.Departure{Path: "/hbase/master", Since: at, Left: at})
+		l.Model().Report(hbasemodel.Event{Kind: hbasemodel.OutageSeen, Cluster: "/hbase", Time: at})
+	}
+	for want, path := range map[string]string{
+		"and 2 earlier events":                   "/quorum",
+		"only the latest 100 masters are listed": "/timeline",
+		"Only the latest 5 events are kept":      "/timeline",
+	} {
+		got := httptest.NewRecorder()
+		Handler(l, Options{}).ServeHTTP(got, httptest.NewRequest(http.MethodGet, path, nil))
+		if !strings.Contains(got.Body.String(), want) {
+			t.Errorf("%s: got\n%s\nwant %q in it", path, got.Body, want)
+		}
+	}
+}

@@ -1,0 +1,200 @@
+package dashboard
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/internal/monitor"
+	"github.com/hquorum/hquorum/internal/monitor/doctor"
+)
+
+// pageView is the data of one request for a page. The templates of the page's cards use its fields and methods.
+type pageView struct {
+	ctx   context.Context
+	board *board
+	// Page is what is shown. It differs from the requested page if that has no such table or moment.
+	Page, requested *page
+	query           url.Values
+	now             time.Time
+	// lastEvent is the ID of the present's last event, from before anything else was read.
+	lastEvent uint64
+	// refused says why the requested moment cannot be shown. It is zero for most requests.
+	refused refusal
+	// complete means that the request asks for deferred cards too.
+	complete bool
+
+	State    hbasemodel.State
+	Observed hbasemodel.Observed
+	Clusters []*hbasemodel.Cluster
+	// Cluster is the parent znode of the cluster that is shown. If there is none, it is empty and Snapshot is nil.
+	Cluster  string
+	Snapshot *hbasemodel.Snapshot
+
+	znodes    map[string]readZnode // read so far, by path
+	readZnode monitor.ZnodeFunc
+	lookup    *lookup           // nil until it is needed
+	assessed  *doctor.Anomalies // nil until it is needed
+	members   *monitor.Members  // nil until it is needed
+	// shownSessions are the rows of the sessions card, in order.
+	shownSessions []*hbasemodel.Session
+}
+
+// view returns the current view of a page.
+func (b *board) view(ctx context.Context, p *page, query url.Values) *pageView {
+	v := &pageView{ctx: ctx, board: b, Page: p, requested: p, query: query, now: b.now()}
+	v.lastEvent, v.State = b.l.Latest().Model().LastEvent(), b.l.State()
+	if b.crowded() {
+		v.State.Problem = cmp.Or(v.State.Problem, crowdNotice)
+	}
+	m := b.l.Model()
+	v.Observed, _ = m.Observed()
+	v.Clusters = m.Clusters()
+	if v.Cluster = query.Get("cluster"); !v.knows(v.Cluster) {
+		v.Cluster = ""
+		if len(v.Clusters) > 0 {
+			v.Cluster = v.Clusters[0].Parent
+		}
+	}
+	if v.Cluster != "" {
+		// Snapshot fails only if the cluster has just been removed.
+		if v.Snapshot, _ = m.Snapshot(v.Cluster); v.Snapshot == nil {
+			v.Cluster = ""
+		}
+	}
+	hbases := len(hbasemodel.WithoutJobs(v.Clusters)) // they come first
+	v.Clusters = append(v.Clusters[:hbases], slices.DeleteFunc(v.Clusters[hbases:], v.isEndedJob)...)
+	return v
+}
+
+// isEndedJob reports whether a job has no process left. The job that the page shows does not count as ended.
+func (v *pageView) isEndedJob(job *hbasemodel.Cluster) bool {
+	n := job.Counts
+	return job.Parent != v.Cluster && n.ActiveMasters+n.BackupMasters+n.RegionServers == 0
+}
+
+func (v *pageView) knows(parent string) bool {
+	return slices.ContainsFunc(v.Clusters, func(c *hbasemodel.Cluster) bool { return c.Parent == parent })
+}
+
+// cards returns the names of the cards in the page's main part.
+func (v *pageView) cards() []string {
+	switch {
+	case v.Snapshot != nil && v.Snapshot.Cluster.Deleted() && v.Page.path == "":
+		return deleted
+	case v.Snapshot != nil || v.Page.whole:
+		return v.Page.cards
+	case v.State.Phase != monitor.Watching && v.Observed.At.IsZero():
+		return waiting
+	default:
+		return nothing
+	}
+}
+
+// To returns a link to a page of the same cluster. pairs are the names and values of further parameters.
+func (v *pageView) To(path string, pairs ...any) string {
+	q := url.Values{}
+	if len(v.Clusters) > 1 && v.Cluster != "" {
+		q.Set("cluster", v.Cluster)
+	}
+	for i := 0; i+1 < len(pairs); i += 2 {
+		if value := text(pairs[i+1]); value != "" {
+			q.Set(text(pairs[i]), value)
+		}
+	}
+	return v.link(path, q)
+}
+
+// In returns a link to the same page of another cluster. For a subpage it links to the page above.
+func (v *pageView) In(cluster string) string {
+	return v.link(v.Path(), url.Values{"cluster": {cluster}})
+}
+
+// link returns a link to a page that keeps the moment that is shown.
+func (v *pageView) link(path string, q url.Values) string {
+	if at := v.query.Get("at"); at != "" && !q.Has("at") {
+		q.Set("at", at)
+	}
+	if len(q) == 0 {
+		return addressOf(path)
+	}
+	return addressOf(path) + "?" + q.Encode()
+}
+
+// addressOf returns the relative URL of the page with a path. Error pages have none, and map to the page above.
+func addressOf(path string) string {
+	if path == "" || path == lost.path || path == noMoment.path {
+		return "./"
+	}
+	if path == emptyTimeline.path {
+		return emptyTimeline.below
+	}
+	return path
+}
+
+// Live returns the URL of the page's stream of updates.
+func (v *pageView) Live() string {
+	q := maps.Clone(v.query)
+	q.Set("page", v.Page.path)
+	if v.Cluster != "" && v.Snapshot.Cluster.HasHBase() { // stay with this HBase, even if another appears
+		q.Set("cluster", v.Cluster)
+	}
+	return "live?" + q.Encode()
+}
+
+// Ask returns a query parameter.
+func (v *pageView) Ask(name string) string { return v.query.Get(name) }
+
+// Moment returns the requested moment as the user typed it.
+func (v *pageView) Moment() string { return cmp.Or(v.refused.typed, v.Ask("at")) }
+
+// Several reports whether there is more than one cluster.
+func (v *pageView) Several() bool { return len(v.Clusters) > 1 }
+
+// Now returns the server's time, in milliseconds since the Unix epoch.
+func (v *pageView) Now() int64 { return v.now.UnixMilli() }
+
+// Path returns the page's path or, for a subpage, the path of the page above. Title returns the page's title.
+func (v *pageView) Path() string  { return cmp.Or(v.Page.below, v.Page.path) }
+func (v *pageView) Title() string { return v.Page.title }
+
+// Class names the page's layout.
+func (v *pageView) Class() string { return cmp.Or(v.Page.path, "overview") }
+
+// Then returns a link to the page as it was at a moment.
+func (v *pageView) Then(moment string) string { return v.with("at", moment) }
+
+// Place returns the parameters that say what the page shows, such as a znode or a filter, but not when.
+func (v *pageView) Place() url.Values {
+	q := maps.Clone(v.query)
+	for _, name := range []string{"at", "since", "zone", "page", "have"} {
+		delete(q, name)
+	}
+	if q.Has("to") { // the chart's range; on a table's page, from is a row
+		delete(q, "from")
+		delete(q, "to")
+	}
+	return q
+}
+
+// Present returns a link to the page as it is now.
+func (v *pageView) Present() string {
+	return strings.TrimSuffix(v.Address()+"?"+v.Place().Encode(), "?")
+}
+
+// Remembers reports whether the dashboard can show the past.
+func (v *pageView) Remembers() bool { return v.board.remembers }
+
+// Address returns the page's relative URL, without parameters.
+func (v *pageView) Address() string { return addressOf(v.requested.path) }
+
+// IsPast reports whether the page shows a moment of the past. An incident without an end is read from the history, too,
+// but is about the present.
+func (v *pageView) IsPast() bool {
+	return v.board.l.Latest().IsPast() || v.board.l.IsPast() && v.query.Has("at")
+}

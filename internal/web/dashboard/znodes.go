@@ -1,0 +1,212 @@
+package dashboard
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/hex"
+	"encoding/json"
+	"errors"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/internal/monitor"
+)
+
+// mostChildren is how many children of a znode the tree shows; a filter finds the
+// others.
+const mostChildren = 200
+
+// maxLevels is how many levels of a path the tree and the crumbs show one by one. Each repeats the path so far, so the
+// rest is a single step.
+const maxLevels = 16
+
+// branch is a znode in the tree.
+type branch struct {
+	*pageView
+	Path, Name string
+	Level      int
+	Open, Here bool
+	Children   []branch
+	Unshown    int
+	Problem    string
+}
+
+// Leaf says that it is known to have no children.
+func (b branch) Leaf() bool { return b.Open && len(b.Children)+b.Unshown == 0 }
+
+// ZnodePath gives the znode that is asked for.
+func (v *pageView) ZnodePath() string {
+	if p := v.Ask("path"); strings.HasPrefix(p, "/") {
+		return p
+	}
+	if v.Cluster != "" {
+		return v.Cluster
+	}
+	return "/"
+}
+
+// Filtered returns the znode whose children the filter is for. That is the open one, or its parent if it has no
+// children. It stays while there is a filter, so that the reader can open one match after the other.
+func (v *pageView) Filtered() string {
+	if in := v.Ask("in"); in != "" && v.sought() != "" {
+		return in
+	}
+	if z, err := v.read(v.ZnodePath()); err == nil && len(z.Children) == 0 {
+		return path.Dir(v.ZnodePath())
+	}
+	return v.ZnodePath()
+}
+
+// Link returns a link to the znode. It keeps a filter that is for the znode's siblings or ancestors.
+func (b branch) Link() string {
+	in := b.Filtered()
+	if b.sought() != "" && b.Path != in && strings.HasPrefix(b.Path, strings.TrimSuffix(in, "/")+"/") {
+		return b.To("znodes", "path", b.Path, "in", in, "q", b.Ask("q"))
+	}
+	return b.To("znodes", "path", b.Path)
+}
+
+// read asks for a znode; for a page each is asked for once.
+func (v *pageView) read(path string) (*monitor.Znode, error) {
+	if r, ok := v.znodes[path]; ok {
+		return r.znode, r.err
+	}
+	ctx, cancel := v.asking(v.ctx)
+	defer cancel()
+	if v.znodes == nil {
+		v.znodes, v.readZnode = map[string]readZnode{}, monitor.Znodes(v.board.l)
+	}
+	z, err := v.readZnode(ctx, path)
+	v.znodes[path] = readZnode{z, err}
+	return z, err
+}
+
+type readZnode struct {
+	znode *monitor.Znode
+	err   error
+}
+
+// Tree gives the way from the root to the znode that is asked for, and what is
+// beside it on the way.
+func (v *pageView) Tree() (branch, error) {
+	if _, err := answered(v.read("/")); err != nil {
+		return branch{}, err
+	}
+	return v.branch("/", "/", v.ZnodePath(), 1), nil
+}
+
+// branch builds the tree below path, which is on the way to goal.
+func (v *pageView) branch(path, name, goal string, level int) branch {
+	b := branch{pageView: v, Path: path, Name: name, Level: level, Open: true, Here: path == goal}
+	z, err := v.read(path)
+	if err != nil {
+		if b.Problem = err.Error(); errors.Is(err, hbasemodel.ErrHidden) {
+			b.Problem = "protected by its ACL"
+		}
+		return b
+	}
+	below := strings.TrimSuffix(path, "/") + "/"
+	rest, onward := strings.CutPrefix(goal, below)
+	next, _, _ := strings.Cut(rest, "/")
+	names := z.Children
+	if sought := v.sought(); sought != "" && path == v.Filtered() {
+		names = slices.DeleteFunc(slices.Clone(names), func(name string) bool { return !contains(name, sought) })
+	}
+	shown := names[:min(len(names), mostChildren)]
+	b.Unshown = len(names) - len(shown)
+	if onward && next != "" && slices.Contains(z.Children, next) && !slices.Contains(shown, next) {
+		shown = append(slices.Clone(shown), next)
+		if slices.Contains(names, next) {
+			b.Unshown--
+		}
+	}
+	for _, name := range shown {
+		child := branch{pageView: v, Path: below + name, Name: name, Level: level + 1}
+		if onward && name == next {
+			if level >= maxLevels {
+				name = rest
+			}
+			child = v.branch(below+name, name, goal, level+1)
+		}
+		b.Children = append(b.Children, child)
+	}
+	return b
+}
+
+// crumb is one step on the way to a znode.
+type crumb struct{ Path, Name string }
+
+func crumbs(path string) []crumb {
+	steps := []crumb{{"/", "/"}}
+	at := ""
+	for _, name := range strings.SplitN(strings.Trim(path, "/"), "/", maxLevels) {
+		if name != "" {
+			at += "/" + name
+			steps = append(steps, crumb{at, name})
+		}
+	}
+	return steps
+}
+
+// Znode gives a znode and what it means.
+func (v *pageView) Znode() any {
+	path := v.ZnodePath()
+	z, err := v.read(path)
+	d := struct {
+		Path    string
+		Crumbs  []crumb
+		Z       *monitor.Znode
+		Message string
+		Owner   *hbasemodel.Session
+		Missing bool
+		Bad     bool
+		Problem string
+		// Protected means that the Problem is an ACL.
+		Protected bool
+	}{Protected: errors.Is(err, hbasemodel.ErrHidden), Path: path, Crumbs: crumbs(path), Z: z}
+	switch {
+	case errors.Is(err, hbasemodel.ErrNoZnode):
+		d.Missing = true
+	case errors.Is(err, hbasemodel.ErrBadPath):
+		d.Bad = true
+	case err != nil:
+		d.Problem = err.Error()
+	default:
+		d.Owner = v.Session(z.Stat.EphemeralOwner)
+		if z.Decoded != nil {
+			d.Message = indent(z.Decoded.Message)
+		}
+	}
+	return d
+}
+
+// permissions spells out the letters of an ACL's entry, such as "rw".
+func permissions(letters string) string {
+	var all []string
+	for _, word := range []string{"create", "delete", "read", "write", "administer"} {
+		if strings.Contains(letters, word[:1]) {
+			all = append(all, word)
+		}
+	}
+	return cmp.Or(strings.Join(all, ", "), "do nothing")
+}
+
+// indent writes a message over several lines, empty for one that says nothing.
+func indent(message json.RawMessage) string {
+	if len(message) == 0 || string(message) == "null" || string(message) == "{}" {
+		return ""
+	}
+	var out bytes.Buffer
+	if json.Indent(&out, message, "", "  ") != nil {
+		return string(message)
+	}
+	return out.String()
+}
+
+// dump lays out bytes that are told in hexadecimal.
+func dump(text string) string {
+	data, _ := hex.DecodeString(text) // lookout has written it
+	return hex.Dump(data)
+}

@@ -1,0 +1,210 @@
+package web
+
+import (
+	"context"
+	"errors"
+	"net"
+	"net/http"
+	"os"
+	"strings"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/rs/zerolog"
+
+	"github.com/hquorum/hquorum/api"
+	"github.com/hquorum/hquorum/hbaserpc"
+	"github.com/hquorum/hquorum/internal/base/supervisor"
+	"github.com/hquorum/hquorum/internal/base/version"
+	"github.com/hquorum/hquorum/internal/hbase/shimsource"
+	"github.com/hquorum/hquorum/internal/monitor"
+	"github.com/hquorum/hquorum/internal/monitor/incident"
+	"github.com/hquorum/hquorum/internal/monitor/regions"
+	"github.com/hquorum/hquorum/internal/monitor/replay"
+	"github.com/hquorum/hquorum/internal/web/dashboard"
+	"github.com/hquorum/hquorum/internal/zkserver"
+	"github.com/hquorum/hquorum/internal/zkserver/admin"
+	"github.com/hquorum/hquorum/internal/zkserver/history"
+	front "github.com/hquorum/hquorum/lookout"
+)
+
+// Watch returns a lookout with the options o for a server in this process. Its findings become part of the history h,
+// if that has a directory.
+func Watch(server *zkserver.Server, h zkserver.History, o monitor.Options) (*monitor.Lookout, error) {
+	source, err := shimsource.New(server, o.Parents...)
+	if err != nil {
+		return nil, err
+	}
+	log := o.Log.With().Str("part", "lookout").Logger()
+	quorum := recorded{Source: source}
+	if h.Dir != "" {
+		quorum.book = incident.NewFindingLog(incident.LogOptions{Dir: h.Dir, Age: h.Age, Size: history.FindingsSize(h.Size), Log: log})
+	}
+	o.Quorum, o.Log = quorum, log
+	return monitor.New(o), nil
+}
+
+// Instance returns a monitor.Options.Instance for the process on this machine that has these names or addresses.
+func Instance(names ...string) string {
+	host, _ := os.Hostname() // the names may be enough
+	return host + " " + strings.Join(names, " ")
+}
+
+// recorded is a server, with the logbook of its doctor.
+type recorded struct {
+	*shimsource.Source
+	book *incident.FindingLog
+}
+
+// Logbook implements incident.LogHolder.
+func (r recorded) Logbook() *incident.FindingLog { return r.book }
+
+// Options configures a Site.
+type Options struct {
+	// Lookout provides the quorum's current or last known state.
+	Lookout *monitor.Lookout
+	// HBase configures the calls to HBase's servers.
+	HBase hbaserpc.Options
+	// Named are the parents of the clusters that the operator has named. See hbaseclient.Trust.
+	Named  []string
+	Checks Checks
+	// Past names the files from which earlier moments are read. Its At is ignored. If its Dir is empty, requests for
+	// the past get the error message NoPast.
+	Past   replay.Options
+	NoPast string
+	// Began is the start time of the server that writes the history in Past, or zero if there is no such server. If
+	// it is set, the Lookout receives what the history knows about the time before.
+	Began time.Time
+	// ShowProtected makes Serve treat every request as Trusted.
+	ShowProtected bool
+	Log           zerolog.Logger
+}
+
+// Site is the HTTP handler for a quorum's dashboard and API.
+type Site struct {
+	http.Handler
+	// Present serves the present. The caller may add routes to it before the first request.
+	Present *http.ServeMux
+	lookups *regions.Atlas // nil if Lookout shows the past, which HBase's servers do not know
+	past    *pastViews     // nil without a history
+	end     context.CancelFunc
+	checks  supervisor.Group
+}
+
+// New returns a Site, which stops updating when ctx ends. The caller must close it.
+func New(ctx context.Context, o Options) *Site {
+	s := &Site{}
+	ctx, s.end = context.WithCancel(ctx)
+	parts := supervisor.Of(ctx, o.Log)
+	start := func(name string, loop func(context.Context, Options)) {
+		part := parts.Part(name) // at once: without a prober, the doctor says that the checks are turned off
+		s.checks.Go(ctx, func() { part.Run(ctx, func(ctx context.Context) { loop(ctx, o) }) })
+	}
+	if !o.Lookout.IsPast() {
+		s.lookups = o.inquiry().LookUp(o.Lookout)
+	}
+	if o.Checks.Server != nil {
+		s.checks.Go(ctx, func() { publish(ctx, o) })
+	}
+	if o.Checks.On {
+		start("prober", func(ctx context.Context, o Options) { o.inquiry().Check(ctx, o.Lookout) })
+		if o.Checks.Server != nil {
+			start("aborts", explainExits)
+		}
+	}
+	if o.Past.Dir == "" {
+		s.Present = show(ctx, o.Lookout, "", nil, o.Log)
+		s.Handler = withoutPast(s.Present, o.NoPast)
+		return s
+	}
+	s.past = newPastViews(ctx, o.Lookout, o.Past, o.Log)
+	s.Present = show(ctx, o.Lookout, o.Past.Dir, s.past, o.Log)
+	if !o.Began.IsZero() {
+		s.past.o.MaxBytes = maxPastBytes
+		start("past", func(ctx context.Context, o Options) { s.past.recall(ctx, o.Began) })
+	}
+	s.Handler = s.past.beside(s.Present)
+	return s
+}
+
+// Close stops the updates, the health checks and the lookups in HBase.
+func (s *Site) Close() {
+	s.end()
+	s.checks.Wait()
+	if s.past != nil {
+		s.past.wait()
+	}
+	if s.lookups != nil {
+		s.lookups.Close()
+	}
+}
+
+// show returns a handler for a lookout's view: the API under /v1, and the dashboard elsewhere. Its streams end with
+// ctx. history is the history's directory, or "". views is nil without one, and if l is one of them.
+func show(
+	ctx context.Context, l *monitor.Lookout, history string, views *pastViews, log zerolog.Logger,
+) *http.ServeMux {
+	o := historyOptions(history)
+	o.Log = log.With().Str("part", "dashboard").Logger()
+	mux := ByAudience(l, func(view *monitor.Lookout, trusted bool) http.Handler {
+		o := o
+		if views != nil {
+			o.Recent = views.recent(trusted)
+		}
+		mux := http.NewServeMux()
+		mux.Handle("/v1/", api.Handler((*front.Lookout)(view), api.Options{Version: version.Number, Context: ctx}))
+		mux.Handle("/", dashboard.Handler(view, o))
+		return mux
+	})
+	supervised := http.NewServeMux()
+	supervised.Handle("/", &pages{part: supervisor.Of(ctx, log).Part("pages"), model: l.Model(), next: mux})
+	return supervised
+}
+
+// NewHTTPServer returns an HTTP server for handler on l, whose requests end with ctx. It checks the Host header only
+// if hosts is not empty or l is on loopback, where a web page in a local browser could send requests on the user's
+// behalf.
+func NewHTTPServer(ctx context.Context, handler http.Handler, l net.Listener, hosts []string) *http.Server {
+	if at, ok := l.Addr().(*net.TCPAddr); ok && !at.IP.IsLoopback() && len(hosts) == 0 {
+		hosts = []string{"*"}
+	}
+	return &http.Server{
+		Handler:           admin.Named(handler, hosts),
+		BaseContext:       func(net.Listener) context.Context { return ctx },
+		ReadHeaderTimeout: 10 * time.Second,
+		IdleTimeout:       2 * time.Minute,
+		MaxHeaderBytes:    16 << 10,
+	}
+}
+
+// Serve runs the lookout and serves a Site on l until ctx ends. See NewHTTPServer for hosts.
+func Serve(ctx context.Context, l net.Listener, hosts []string, o Options) error {
+	running, stop := context.WithCancel(supervisor.New(o.Log).Context(ctx))
+	defer stop()
+	site := New(running, o)
+	defer site.Close()
+	if !o.Lookout.IsPast() {
+		site.Present.Handle("GET /metrics", ByAudience(o.Lookout, func(view *monitor.Lookout, _ bool) http.Handler {
+			metrics := prometheus.NewRegistry()
+			metrics.MustRegister(Supervised(supervisor.Of(running, o.Log), Metrics(view)))
+			return admin.MetricsHandler(metrics)
+		}))
+	}
+	if o.ShowProtected {
+		site.Handler = Trusted(site.Handler)
+	}
+	server := NewHTTPServer(running, site, l, hosts)
+	o.Log.Info().Stringer("address", l.Addr()).Msg("serving the dashboard")
+	var looking supervisor.Group
+	looking.Go(running, func() {
+		_ = o.Lookout.Run(running) // it returns only the context's error
+		server.Close()
+	})
+	err := server.Serve(l)
+	stop()
+	looking.Wait()
+	if !errors.Is(err, http.ErrServerClosed) {
+		return err
+	}
+	return nil
+}
