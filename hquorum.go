@@ -14,7 +14,7 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel"
 	whole "github.com/hquorum/hquorum/internal/backend"
 	"github.com/hquorum/hquorum/internal/base/textfmt"
-	"github.com/hquorum/hquorum/internal/server/instance"
+	"github.com/hquorum/hquorum/internal/instance"
 	"github.com/hquorum/hquorum/locate"
 	"github.com/hquorum/hquorum/quorum"
 	"github.com/hquorum/hquorum/schema"

@@ -12,8 +12,8 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/hquorum/hquorum/internal/base/input"
+	"github.com/hquorum/hquorum/internal/config"
 	"github.com/hquorum/hquorum/internal/member/peers"
-	"github.com/hquorum/hquorum/internal/server/config"
 )
 
 // effective is what a server would make of an environment and a file.

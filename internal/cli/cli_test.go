@@ -23,7 +23,7 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/internal/monitor"
-	"github.com/hquorum/hquorum/internal/server/nearby"
+	"github.com/hquorum/hquorum/internal/server/local"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
 	front "github.com/hquorum/hquorum/lookout"
 )
@@ -57,7 +57,7 @@ func serve(t *testing.T, q *sourcetest.Quorum) (string, *monitor.Lookout) {
 }
 
 // bare is a machine on which no server runs.
-var bare = machine{func() []nearby.Server { return nil }, func() []nearby.Server { return nil }, defaultZK}
+var bare = machine{func() []local.Server { return nil }, func() []local.Server { return nil }, defaultZK}
 
 func newTestRoot(env map[string]string) *cobra.Command {
 	given := env

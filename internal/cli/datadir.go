@@ -13,8 +13,8 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/hquorum/hquorum/internal/base/input"
-	"github.com/hquorum/hquorum/internal/server/config"
-	"github.com/hquorum/hquorum/internal/server/nearby"
+	"github.com/hquorum/hquorum/internal/config"
+	"github.com/hquorum/hquorum/internal/server/local"
 )
 
 // dataDirHelp is the help for --data-dir in all commands that start no server.
@@ -49,7 +49,7 @@ func (m machine) home(service config.Service) (home, error) {
 	case len(dirs) > 1:
 		return home{}, fmt.Errorf("several servers run on this machine, in %s", strings.Join(dirs, " and "))
 	}
-	return home{dir: config.DefaultDataDir, whose: "the default of serve"}, nearby.CheckFile(config.DefaultDataDir)
+	return home{dir: config.DefaultDataDir, whose: "the default of serve"}, local.CheckFile(config.DefaultDataDir)
 }
 
 // runningDirs returns the data directories of the servers on this machine that a command most likely means. That of a

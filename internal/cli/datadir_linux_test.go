@@ -10,8 +10,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/hquorum/hquorum/internal/server/config"
-	"github.com/hquorum/hquorum/internal/server/nearby"
+	"github.com/hquorum/hquorum/internal/config"
+	"github.com/hquorum/hquorum/internal/server/local"
 )
 
 // serviceWith returns a service with these files. An empty text stands for a missing file.
@@ -71,7 +71,7 @@ func TestHomeOfAServerThatHangs(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer port.Close()
-	socket, err := nearby.Listen([]net.Addr{port.Addr()})
+	socket, err := local.Listen([]net.Addr{port.Addr()})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -14,7 +14,7 @@
 // elect campaign, elect resign, rs register and rs drain open a session (environment.sessionCommand), and use the
 // packages election and liveness. With --zk they connect to any quorum. With --etcd-endpoints they run a server
 // without a listener inside the process. They write only what their help describes. The commands of hquorum zk are in
-// package internal/cli/zk; this package only finds the quorum for them and formats their output.
+// package internal/cli/zkcli; this package only finds the quorum for them and formats their output.
 //
 // The package promises that:
 //   - no client of a quorum hangs. --timeout limits every command, except those that run until they are stopped, such

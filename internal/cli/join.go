@@ -11,8 +11,8 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/hquorum/hquorum/internal/base/input"
-	"github.com/hquorum/hquorum/internal/migrate/join"
-	"github.com/hquorum/hquorum/internal/server/config"
+	"github.com/hquorum/hquorum/internal/config"
+	"github.com/hquorum/hquorum/internal/migrate"
 )
 
 // joining holds the flags that join has in addition to those of serve.
@@ -92,11 +92,11 @@ func (j *joining) settle(flags *pflag.FlagSet, o *config.Options, ensemble []str
 const answerTimeout = 15 * time.Second
 
 // copy returns the copy of the ZooKeeper that the server starts with.
-func (j *joining) copy() (*join.Copy, error) {
+func (j *joining) copy() (*migrate.Copy, error) {
 	if err := j.credentials.Load(input.LookupEnv); err != nil {
 		return nil, err
 	}
-	return join.New(join.Options{
+	return migrate.NewCopy(migrate.CopyOptions{
 		Client:  j.credentials.ClientOptions(j.zk, answerTimeout),
 		Probe:   func(ctx context.Context) error { return j.credentials.probeAll(ctx, j.zk, answerTimeout, "srvr") },
 		Dialer:  j.login.dialer,

@@ -9,7 +9,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/hquorum/hquorum/certs"
-	"github.com/hquorum/hquorum/internal/server/jaas"
+	jaas "github.com/hquorum/hquorum/internal/config"
 	"github.com/hquorum/hquorum/internal/zkclient/ensemble"
 	"github.com/hquorum/hquorum/kerberos"
 )

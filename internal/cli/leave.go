@@ -11,7 +11,7 @@ import (
 
 	"github.com/hquorum/hquorum/internal/backend"
 	"github.com/hquorum/hquorum/internal/base/textfmt"
-	"github.com/hquorum/hquorum/internal/migrate/wayback"
+	"github.com/hquorum/hquorum/internal/migrate"
 	"github.com/hquorum/hquorum/internal/server"
 	"github.com/hquorum/hquorum/internal/snapshot"
 	"github.com/hquorum/hquorum/internal/zk/persistence"
@@ -77,7 +77,7 @@ func (l *leaving) leave(ctx context.Context, cmd *cobra.Command, dir string) err
 		route, _ = server.FindRoute(ctx, l.options.DataDir) // without a route, the plan has placeholders
 		route = cmp.Or(route, &server.Route{})
 	}
-	plan := wayback.New(target, route.Servers, route.Members)
+	plan := migrate.PlanRollback(target, route.Servers, route.Members)
 	warn := func() {
 		for _, text := range plan.Warnings() {
 			cmd.PrintErrln("hquorum: warning:", text)

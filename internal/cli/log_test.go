@@ -6,7 +6,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/server/config"
+	"github.com/hquorum/hquorum/internal/config"
 )
 
 // TestLogTimes checks that timestamps have milliseconds, and that durations have a unit in the text format.

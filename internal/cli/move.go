@@ -5,13 +5,12 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/hquorum/hquorum/internal/migrate/join"
-	"github.com/hquorum/hquorum/internal/migrate/move"
+	"github.com/hquorum/hquorum/internal/migrate"
 	"github.com/hquorum/hquorum/internal/server"
 )
 
 func moveCommand() *cobra.Command {
-	var o move.Options
+	var o migrate.CutoverOptions
 	var out output
 	cmd := &cobra.Command{
 		Use:   "move",
@@ -40,8 +39,8 @@ the command: the message says which; 2 it has taken over, but has refused the lo
 				return err
 			}
 			var outcome error
-			err = join.Move(ctx, dir, o, func(e *move.Event) error {
-				if e.State == move.Problem { // before the takeover, Move fails too
+			err = migrate.RequestMove(ctx, dir, o, func(e *migrate.Event) error {
+				if e.State == migrate.EventProblem { // before the takeover, Move fails too
 					outcome = Warnings
 				}
 				return out.print(cmd.OutOrStdout(), e, func(row func(...any)) {

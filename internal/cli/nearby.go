@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/server/nearby"
+	"github.com/hquorum/hquorum/internal/server/local"
 )
 
 // nearbyTimeout limits each step of the search for a server on this machine.
@@ -18,21 +18,21 @@ const nearbyTimeout = time.Second
 
 // localServer is an hquorum server on this machine.
 type localServer struct {
-	nearby.Server
-	nearby.About
+	local.Server
+	local.About
 }
 
 // machine is the machine that a command runs on.
 type machine struct {
-	servers func() []nearby.Server // nearby.All
-	waiters func() []nearby.Server // nearby.Waiting
-	usual   string                 // the default of --zk
+	servers func() []local.Server // local.All
+	waiters func() []local.Server // local.Waiting
+	usual   string                // the default of --zk
 }
 
-var thisMachine = machine{nearby.All, nearby.Waiting, defaultZK}
+var thisMachine = machine{local.All, local.Waiting, defaultZK}
 
 // answering returns the servers that match and answer.
-func (m machine) answering(match func(nearby.Server) bool) (all []*localServer) {
+func (m machine) answering(match func(local.Server) bool) (all []*localServer) {
 	for _, s := range m.servers() {
 		if !match(s) {
 			continue
@@ -54,7 +54,7 @@ func (m machine) waiting() *localServer {
 	return nil
 }
 
-func (m machine) hasUsualPort(s nearby.Server) bool {
+func (m machine) hasUsualPort(s local.Server) bool {
 	_, port, _ := net.SplitHostPort(m.usual) // it is a constant
 	return strings.HasSuffix(s.Address(), ":"+port)
 }
@@ -66,7 +66,7 @@ func (m machine) at(addresses ...string) *localServer {
 	}
 	for _, address := range addresses {
 		resolved := resolve(address)
-		found := m.answering(func(s nearby.Server) bool { return slices.ContainsFunc(resolved, s.Serves) })
+		found := m.answering(func(s local.Server) bool { return slices.ContainsFunc(resolved, s.Serves) })
 		if found != nil {
 			return found[0]
 		}
@@ -97,8 +97,8 @@ func (m machine) find() (*localServer, string, error) {
 		return s, m.usual, nil
 	}
 	for _, usual := range resolve(m.usual) { // a ZooKeeper may belong to any user, but it has no socket
-		announced := slices.ContainsFunc(m.servers(), func(s nearby.Server) bool { return s.Serves(usual) })
-		if err := nearby.CheckPort(usual.Port()); announced && err != nil && m.waiting() == nil {
+		announced := slices.ContainsFunc(m.servers(), func(s local.Server) bool { return s.Serves(usual) })
+		if err := local.CheckPort(usual.Port()); announced && err != nil && m.waiting() == nil {
 			return nil, "", fmt.Errorf("%w; to use it, name it with --zk or --admin", err)
 		}
 	}
@@ -106,7 +106,7 @@ func (m machine) find() (*localServer, string, error) {
 		c.Close()
 		return nil, m.usual, nil
 	}
-	all := m.answering(func(nearby.Server) bool { return true })
+	all := m.answering(func(local.Server) bool { return true })
 	if len(all) == 0 {
 		return nil, m.usual, nil
 	}
@@ -130,7 +130,7 @@ func (o *options) askLocally(s *localServer) {
 	switch {
 	case s == nil:
 	case s.Allowed:
-		o.admin, o.socket = nearby.URL, &s.Server
+		o.admin, o.socket = local.URL, &s.Server
 	default:
 		o.admin = s.Admin
 	}

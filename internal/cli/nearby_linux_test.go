@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/hquorum/hquorum/internal/server/nearby"
+	"github.com/hquorum/hquorum/internal/server/local"
 )
 
 // localQuorums announces a server for each of the quorums, and returns a machine that has only those.
@@ -25,12 +25,12 @@ func localQuorums(t *testing.T, quorums ...string) (m machine, addresses []strin
 		if err != nil {
 			t.Fatal(err)
 		}
-		l, err := nearby.Listen([]net.Addr{port.Addr()})
+		l, err := local.Listen([]net.Addr{port.Addr()})
 		if err != nil {
 			t.Fatal(err)
 		}
-		about := func() nearby.About { return nearby.About{Quorum: quorum, DataDir: "/data/" + port.Addr().String()} }
-		server := nearby.NewHTTPServer(t.Context(), about, httputil.NewSingleHostReverseProxy(api))
+		about := func() local.About { return local.About{Quorum: quorum, DataDir: "/data/" + port.Addr().String()} }
+		server := local.NewHTTPServer(t.Context(), about, httputil.NewSingleHostReverseProxy(api))
 		go func() { _ = server.Serve(l) }()
 		t.Cleanup(func() { server.Close(); port.Close() })
 		addresses = append(addresses, port.Addr().String())
@@ -40,8 +40,8 @@ func localQuorums(t *testing.T, quorums ...string) (m machine, addresses []strin
 
 // machineWith returns a machine that has only the servers at these addresses.
 func machineWith(addresses ...string) machine {
-	foreign := func(s nearby.Server) bool { return !slices.Contains(addresses, s.Address()) }
-	own := func() []nearby.Server { return slices.DeleteFunc(nearby.All(), foreign) }
+	foreign := func(s local.Server) bool { return !slices.Contains(addresses, s.Address()) }
+	own := func() []local.Server { return slices.DeleteFunc(local.All(), foreign) }
 	return machine{own, bare.waiters, "127.0.0.1:0"}
 }
 

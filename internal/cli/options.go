@@ -12,10 +12,10 @@ import (
 
 	"github.com/hquorum/hquorum/internal/backend"
 	"github.com/hquorum/hquorum/internal/base/input"
+	"github.com/hquorum/hquorum/internal/config"
 	"github.com/hquorum/hquorum/internal/monitor/doctor"
 	"github.com/hquorum/hquorum/internal/monitor/probe"
-	"github.com/hquorum/hquorum/internal/server/config"
-	"github.com/hquorum/hquorum/internal/server/nearby"
+	"github.com/hquorum/hquorum/internal/server/local"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
@@ -28,10 +28,10 @@ type options struct {
 	calls       probe.Wanted      // which of them it calls before it answers, nil if none
 	queues      bool              // the command needs the queues of replication
 	admin       string
-	socket      *nearby.Server // the way to admin, if that is a server on this machine
-	waiting     *localServer   // the server on this machine, if it waits for the port of zk
-	parent      string         // the path of a cluster key in --zk
-	unusual     bool           // zk was found on this machine, but not at the default address
+	socket      *local.Server // the way to admin, if that is a server on this machine
+	waiting     *localServer  // the server on this machine, if it waits for the port of zk
+	parent      string        // the path of a cluster key in --zk
+	unusual     bool          // zk was found on this machine, but not at the default address
 	flags       *pflag.FlagSet
 	files       Files
 	etcd        backend.ExternalConfig

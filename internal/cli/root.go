@@ -14,8 +14,8 @@ import (
 
 	"github.com/hquorum/hquorum/internal/base/input"
 	"github.com/hquorum/hquorum/internal/base/textfmt"
+	"github.com/hquorum/hquorum/internal/config"
 	"github.com/hquorum/hquorum/internal/server"
-	"github.com/hquorum/hquorum/internal/server/config"
 )
 
 // Main runs the command that os.Args names, and returns the exit code. commit is the revision that the program was

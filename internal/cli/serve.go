@@ -17,9 +17,9 @@ import (
 	"github.com/hquorum/hquorum/internal/backend"
 	"github.com/hquorum/hquorum/internal/base/input"
 	"github.com/hquorum/hquorum/internal/base/version"
+	"github.com/hquorum/hquorum/internal/config"
 	"github.com/hquorum/hquorum/internal/member/peers"
 	"github.com/hquorum/hquorum/internal/server"
-	"github.com/hquorum/hquorum/internal/server/config"
 )
 
 // serveCommand returns serve. It also accepts the options of join, because it replaces that command after a move.

@@ -9,14 +9,14 @@ import (
 	"syscall"
 
 	"github.com/hquorum/hquorum/internal/base/disk"
-	"github.com/hquorum/hquorum/internal/server/config"
-	"github.com/hquorum/hquorum/internal/server/nearby"
+	"github.com/hquorum/hquorum/internal/config"
+	"github.com/hquorum/hquorum/internal/server/local"
 )
 
 // installed is the service that the packages and the archive install.
 var installed = config.Service{
 	File: "/etc/hquorum/hquorum.yaml", EnvFile: "/etc/hquorum/hquorum.env",
-	Dir: nearby.ServiceDir, User: nearby.ServiceUser,
+	Dir: local.ServiceDir, User: local.ServiceUser,
 }
 
 // serviceIn returns the installed service's storage options if dir is known to be its data directory, or else nil.
@@ -30,7 +30,7 @@ func serviceIn(dir string) map[string]string {
 
 // giveToService makes the service's user the owner of something that root has made, if there is such a user.
 func giveToService(chown func(uid, gid int) error) error {
-	owner, _ := user.Lookup(nearby.ServiceUser)
+	owner, _ := user.Lookup(local.ServiceUser)
 	if owner == nil || os.Geteuid() != 0 {
 		return nil
 	}

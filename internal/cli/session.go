@@ -15,7 +15,7 @@ import (
 
 	"github.com/hquorum/hquorum/internal/backend"
 	"github.com/hquorum/hquorum/internal/hbase/znodepaths"
-	"github.com/hquorum/hquorum/internal/server/instance"
+	"github.com/hquorum/hquorum/internal/instance"
 	"github.com/hquorum/hquorum/internal/zk/hosts"
 	"github.com/hquorum/hquorum/internal/zkserver"
 	"github.com/hquorum/hquorum/quorum"

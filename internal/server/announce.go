@@ -9,9 +9,9 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/hquorum/hquorum/internal/migrate/stage"
-	"github.com/hquorum/hquorum/internal/server/config"
-	"github.com/hquorum/hquorum/internal/server/nearby"
+	"github.com/hquorum/hquorum/internal/config"
+	"github.com/hquorum/hquorum/internal/migrate"
+	"github.com/hquorum/hquorum/internal/server/local"
 	"github.com/hquorum/hquorum/internal/web"
 )
 
@@ -22,7 +22,7 @@ func (p *process) announce(ctx context.Context, listeners []net.Listener) {
 	for _, l := range listeners {
 		clients = append(clients, l.Addr())
 	}
-	l, err := nearby.Listen(clients)
+	l, err := local.Listen(clients)
 	if errors.Is(err, errors.ErrUnsupported) {
 		return
 	}
@@ -30,18 +30,18 @@ func (p *process) announce(ctx context.Context, listeners []net.Listener) {
 		p.Log.Warn().Err(err).Msg("commands on this machine will need --admin or --zk to find this server")
 		return
 	}
-	p.admin.serve(nearby.NewHTTPServer(ctx, p.about, web.Trusted(p.admin)), l)
+	p.admin.serve(local.NewHTTPServer(ctx, p.about, web.Trusted(p.admin)), l)
 }
 
 // announceWaiting lets commands find a server that does not have its client ports yet, until endWaiting is called.
 func (p *process) announceWaiting(ctx context.Context) {
 	p.endWaiting = func() {}
 	_, port, _ := net.SplitHostPort(slices.Concat(p.Config.Listen, p.Config.TLS.Listen)[0]) // validated at the start
-	l, err := nearby.ListenWaiting(port)
+	l, err := local.ListenWaiting(port)
 	if err != nil { // commands need --admin
 		return
 	}
-	server := nearby.NewHTTPServer(ctx, p.aboutWaiting, web.Trusted(p.admin))
+	server := local.NewHTTPServer(ctx, p.aboutWaiting, web.Trusted(p.admin))
 	var serving sync.WaitGroup
 	serving.Go(func() { _ = server.Serve(l) }) // it ends with Close
 	p.endWaiting = func() {
@@ -51,14 +51,14 @@ func (p *process) announceWaiting(ctx context.Context) {
 	p.whenClosed(p.endWaiting)
 }
 
-func (p *process) about() nearby.About {
-	about := nearby.About{Admin: p.adminURL(), Quorum: quorumName(p.Config)}
+func (p *process) about() local.About {
+	about := local.About{Admin: p.adminURL(), Quorum: quorumName(p.Config)}
 	about.DataDir, _ = filepath.Abs(p.Config.DataDir) // without it, commands need --data-dir
 	return about
 }
 
-func (p *process) aboutWaiting() nearby.About {
-	about, now := p.about(), stage.Of(stage.Facts{})
+func (p *process) aboutWaiting() local.About {
+	about, now := p.about(), migrate.StageOf(migrate.StageFacts{})
 	about.Displaced = p.missingPort() != nil
 	if p.loaded.Load() {
 		now, about.Displaced = p.progress.stage(p.progress.members()), p.server.Source() == nil
@@ -73,7 +73,7 @@ func (p *process) adminURL() string {
 	if at == nil {
 		return ""
 	}
-	return "http://" + nearby.Reachable(at.AddrPort())
+	return "http://" + local.Reachable(at.AddrPort())
 }
 
 // quorumName returns a string that is the same on all servers of a quorum, or "" for a single server.

@@ -25,7 +25,7 @@ import (
 	"github.com/hquorum/hquorum/internal/memberstatus"
 	"github.com/hquorum/hquorum/internal/monitor/incident"
 	"github.com/hquorum/hquorum/internal/monitor/replay"
-	"github.com/hquorum/hquorum/internal/server/census"
+	"github.com/hquorum/hquorum/internal/server/peerstatus"
 	"github.com/hquorum/hquorum/internal/storage/fault"
 	"github.com/hquorum/hquorum/internal/zkserver/history"
 	"github.com/hquorum/hquorum/internal/zkserver/relay"
@@ -36,12 +36,12 @@ import (
 const historyPath = "/history"
 
 // startCensus starts tracking the other members, and filling the gaps in this server's history from theirs.
-func (p *process) startCensus(ctx context.Context, group *errgroup.Group, back *wayBack) (*census.Census, error) {
+func (p *process) startCensus(ctx context.Context, group *errgroup.Group, back *wayBack) (*peerstatus.Census, error) {
 	own, err := shimsource.New(p.server.Server)
 	if err != nil {
 		return nil, err
 	}
-	o := census.Options{
+	o := peerstatus.Options{
 		Server: p.server.Server, Backend: p.server.Backend, Keys: p.server.Store, Own: own,
 		Name: p.name(), Report: p.reporter(), Move: p.progress.describe,
 		Routes: map[string]http.Handler{servedPath: orderHandler(back.servedHere), trialPath: &p.logins},
@@ -58,7 +58,7 @@ func (p *process) startCensus(ctx context.Context, group *errgroup.Group, back *
 		o.Loads = func(since time.Time) ([]sourceapi.Load, error) { return replay.Loads(dir, since) }
 		o.Routes[historyPath] = shareHistory(dir)
 	}
-	c := census.New(o)
+	c := peerstatus.New(o)
 	p.logins = logins{name: o.Name, sasl: p.credentials.kerberos, own: own, census: c}
 	back.members, back.ask = c.Membership, c.Each
 	group.Go(func() error { c.Run(ctx); return nil })
@@ -178,7 +178,7 @@ func shareHistory(dir string) http.Handler {
 	})
 }
 
-func askForHistory(c *census.Census) func(context.Context, history.Request, func(io.Reader) error) error {
+func askForHistory(c *peerstatus.Census) func(context.Context, history.Request, func(io.Reader) error) error {
 	return func(ctx context.Context, request history.Request, read func(io.Reader) error) error {
 		const transferTimeout = 10 * time.Minute
 		ctx, cancel := context.WithTimeout(ctx, transferTimeout)
@@ -203,7 +203,7 @@ var (
 
 // memberMetrics exports the quorum's identity and member counts.
 type memberMetrics struct {
-	census *census.Census
+	census *peerstatus.Census
 	name   string
 }
 

@@ -12,9 +12,9 @@ import (
 
 	"github.com/hquorum/hquorum/internal/backend"
 	"github.com/hquorum/hquorum/internal/base/disk"
+	"github.com/hquorum/hquorum/internal/config"
 	"github.com/hquorum/hquorum/internal/etcd/datadir"
 	"github.com/hquorum/hquorum/internal/member/peers"
-	"github.com/hquorum/hquorum/internal/server/config"
 )
 
 // Check reads and validates everything that Run reads before it opens the data. It opens no port and writes nothing.

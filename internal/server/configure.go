@@ -6,10 +6,10 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/hquorum/hquorum/internal/base/supervisor"
+	"github.com/hquorum/hquorum/internal/config"
 	"github.com/hquorum/hquorum/internal/hbase/guard"
 	"github.com/hquorum/hquorum/internal/hbase/znodepaths"
-	"github.com/hquorum/hquorum/internal/server/config"
-	"github.com/hquorum/hquorum/internal/server/instance"
+	"github.com/hquorum/hquorum/internal/instance"
 	"github.com/hquorum/hquorum/internal/zkserver"
 	"github.com/hquorum/hquorum/shim/znode"
 )

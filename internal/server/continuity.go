@@ -10,7 +10,7 @@ import (
 
 	"github.com/hquorum/hquorum/internal/base/timeouts"
 	"github.com/hquorum/hquorum/internal/etcd/external"
-	"github.com/hquorum/hquorum/internal/server/instance"
+	"github.com/hquorum/hquorum/internal/instance"
 	"github.com/hquorum/hquorum/internal/storage/fault"
 	"github.com/hquorum/hquorum/internal/storage/record"
 	"github.com/hquorum/hquorum/internal/zkserver"

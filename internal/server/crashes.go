@@ -9,10 +9,10 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/backend"
+	"github.com/hquorum/hquorum/internal/config"
 	"github.com/hquorum/hquorum/internal/hbase/shimsource"
 	"github.com/hquorum/hquorum/internal/hbase/sourceapi"
-	"github.com/hquorum/hquorum/internal/server/config"
-	"github.com/hquorum/hquorum/internal/server/instance"
+	"github.com/hquorum/hquorum/internal/instance"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 

@@ -8,8 +8,7 @@ import (
 
 	"github.com/hquorum/hquorum/certs"
 	"github.com/hquorum/hquorum/internal/base/input"
-	"github.com/hquorum/hquorum/internal/server/config"
-	"github.com/hquorum/hquorum/internal/server/jaas"
+	"github.com/hquorum/hquorum/internal/config"
 	"github.com/hquorum/hquorum/sasl"
 )
 
@@ -80,7 +79,7 @@ func (c *credentials) openSASL(s config.SASL, log zerolog.Logger) error {
 		o.Users[name] = password
 	}
 	if s.JAAS != "" {
-		j, err := jaas.ReadJAAS(s.JAAS, s.Section)
+		j, err := config.ReadJAAS(s.JAAS, s.Section)
 		if err != nil {
 			return err
 		}

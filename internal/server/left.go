@@ -8,9 +8,8 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/hquorum/hquorum/internal/base/disk"
-	"github.com/hquorum/hquorum/internal/migrate/join"
-	"github.com/hquorum/hquorum/internal/migrate/stage"
-	"github.com/hquorum/hquorum/internal/server/config"
+	"github.com/hquorum/hquorum/internal/config"
+	"github.com/hquorum/hquorum/internal/migrate"
 	"github.com/hquorum/hquorum/internal/zkserver"
 )
 
@@ -54,8 +53,8 @@ func (f leftFile) set(left bool) {
 }
 
 // serveLater waits until no ZooKeeper serves the tree any more, and then opens the client ports.
-func serveLater(ctx context.Context, h join.Host, log zerolog.Logger) error {
-	if s := h.Stage(ctx); s.State != stage.Settled && s.State != stage.Moved {
+func serveLater(ctx context.Context, h migrate.Host, log zerolog.Logger) error {
+	if s := h.Stage(ctx); s.State != migrate.Settled && s.State != migrate.Moved {
 		log.Warn().Msg(s.String())
 	}
 	h.Open(ctx, func(err error) { log.Warn().Err(err).Msg("waiting for the address") })

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/internal/base/disk"
-	"github.com/hquorum/hquorum/internal/server/config"
+	"github.com/hquorum/hquorum/internal/config"
 	"github.com/hquorum/hquorum/internal/zkserver"
 	"github.com/hquorum/hquorum/internal/zkserver/rollback"
 	"github.com/hquorum/hquorum/shim/znode"

@@ -10,8 +10,8 @@ import (
 	"github.com/hquorum/hquorum/access"
 	"github.com/hquorum/hquorum/internal/base/timeouts"
 	"github.com/hquorum/hquorum/internal/memberstatus"
-	"github.com/hquorum/hquorum/internal/migrate/handover"
-	"github.com/hquorum/hquorum/internal/migrate/stage"
+	"github.com/hquorum/hquorum/internal/migrate"
+	"github.com/hquorum/hquorum/internal/migrate/mirror"
 	"github.com/hquorum/hquorum/internal/zkclient/ensemble"
 	"github.com/hquorum/hquorum/internal/zkserver"
 )
@@ -42,7 +42,7 @@ func (p *progress) follow(ctx context.Context) error {
 func (p *progress) look(ctx context.Context, timeout time.Duration) ensemble.Sighting {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	at, servers, via := handover.At(p.server), p.server.Replica().Former(), p.via
+	at, servers, via := mirror.PositionOf(p.server), p.server.Replica().Former(), p.via
 	if servers == "" && (p.server.Left() || p.waits()) { // its hosts are unknown, but it may have this server's port
 		servers, via = p.address, access.Access{}
 	}
@@ -59,26 +59,26 @@ func (p *progress) look(ctx context.Context, timeout time.Duration) ensemble.Sig
 // last returns the result of the last look.
 func (p *progress) last() ensemble.Sighting { return *cmp.Or(p.seen.Load(), &ensemble.Sighting{}) }
 
-func (p *progress) stage(m *memberstatus.Membership) stage.Stage {
+func (p *progress) stage(m *memberstatus.Membership) migrate.Stage {
 	left := p.server.Left()
-	f := stage.Facts{
+	f := migrate.StageFacts{
 		Loaded: true, Left: left, Copy: !left && p.server.Source() != nil,
-		Withdrawn: left && handover.At(p.server).Withdrawn(), CanReturn: p.server.Replica().CanReturn(),
+		Withdrawn: left && mirror.PositionOf(p.server).Withdrawn(), CanReturn: p.server.Replica().CanReturn(),
 		Majority: m.Survives >= 0, Running: p.last().Running,
 	}
 	for _, member := range m.Members {
-		if member.Move == string(stage.Copying) {
+		if member.Move == string(migrate.Copying) {
 			f.Copier = member.Name
 		}
-		if member.Move == string(stage.Moving) {
+		if member.Move == string(migrate.Moving) {
 			f.Mover = member.Name
 		}
 	}
-	return stage.Of(f)
+	return migrate.StageOf(f)
 }
 
 // now looks for the former ZooKeeper, and returns the stage.
-func (p *progress) now(ctx context.Context) stage.Stage {
+func (p *progress) now(ctx context.Context) migrate.Stage {
 	p.look(ctx, formerInterval)
 	return p.stage(p.members())
 }
@@ -86,11 +86,11 @@ func (p *progress) now(ctx context.Context) stage.Stage {
 // describe returns the stage for the API, or nil if no move is under way.
 func (p *progress) describe(m *memberstatus.Membership) *memberstatus.Move {
 	s := p.stage(m)
-	if s.State == stage.Settled {
+	if s.State == migrate.Settled {
 		return nil
 	}
 	move := &memberstatus.Move{State: string(s.State), Serves: s.Serves, Next: s.Next}
-	if s.State == stage.Contested {
+	if s.State == migrate.Contested {
 		move.Rivals = p.last().Running
 	}
 	return move
@@ -106,7 +106,7 @@ func (p *progress) awaitTurn(ctx context.Context) {
 		switch {
 		case p.server.Source() != nil, p.waits() && p.last().Majority:
 			began = time.Now()
-		case !handover.At(p.server).Pending():
+		case !mirror.PositionOf(p.server).Pending():
 			return
 		case time.Since(began) > settleTimeout: // the server that began the handover may have died
 			seen := p.look(ctx, lookTimeout)

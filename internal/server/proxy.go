@@ -6,7 +6,7 @@ import (
 	"os"
 	"strings"
 
-	"github.com/hquorum/hquorum/internal/server/config"
+	"github.com/hquorum/hquorum/internal/config"
 )
 
 // bypassProxy keeps the traffic between members away from the proxy in http_proxy. etcd has no option for that, and

@@ -8,7 +8,7 @@ import (
 
 	"github.com/hquorum/hquorum/internal/backend"
 	"github.com/hquorum/hquorum/internal/base/timeouts"
-	"github.com/hquorum/hquorum/internal/server/census"
+	"github.com/hquorum/hquorum/internal/server/peerstatus"
 	"github.com/hquorum/hquorum/internal/storage/record"
 	"github.com/hquorum/hquorum/internal/zkserver/relay"
 	"github.com/hquorum/hquorum/internal/zkserver/replica"
@@ -29,7 +29,7 @@ func (p *process) awaitOldServers(ctx context.Context, b *backend.Backend, membe
 	for logged := ""; ; {
 		var reason string
 		_ = replica.Retry(ctx, func() (err error) { // if etcd keeps failing, the load of the tree says why
-			reason, err = census.TooOld(ctx, meta, cmp.Or(b.Name(), p.configuredName()), members)
+			reason, err = peerstatus.TooOld(ctx, meta, cmp.Or(b.Name(), p.configuredName()), members)
 			return err
 		})
 		if reason == "" {

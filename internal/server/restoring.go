@@ -5,7 +5,7 @@ import (
 	"path/filepath"
 
 	"github.com/hquorum/hquorum/internal/base/disk"
-	"github.com/hquorum/hquorum/internal/server/config"
+	"github.com/hquorum/hquorum/internal/config"
 )
 
 // restoringFile returns the path of a marker file that exists while a restore fills a new data directory. The restore

@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 
 	"github.com/hquorum/hquorum/internal/base/textfmt"
-	"github.com/hquorum/hquorum/internal/server/config"
+	"github.com/hquorum/hquorum/internal/config"
 	"github.com/hquorum/hquorum/internal/storage/fault"
 )
 

@@ -5,8 +5,8 @@ import (
 
 	"github.com/rs/zerolog"
 
+	"github.com/hquorum/hquorum/internal/config"
 	"github.com/hquorum/hquorum/internal/member/peers"
-	"github.com/hquorum/hquorum/internal/server/config"
 )
 
 // secretWeaknesses reads the members' secret, and returns a function that says why strangers might know it, or "".

@@ -14,9 +14,9 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/hquorum/hquorum/internal/base/version"
+	"github.com/hquorum/hquorum/internal/config"
 	"github.com/hquorum/hquorum/internal/memberstatus"
 	"github.com/hquorum/hquorum/internal/monitor/doctor"
-	"github.com/hquorum/hquorum/internal/server/config"
 	"github.com/hquorum/hquorum/internal/zkserver/admin"
 )
 

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/internal/backend"
-	"github.com/hquorum/hquorum/internal/server/config"
+	"github.com/hquorum/hquorum/internal/config"
 )
 
 // waitingForEtcd returns the options of a server with one client port, which waits for an external etcd.

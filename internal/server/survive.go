@@ -9,8 +9,8 @@ import (
 
 	"github.com/hquorum/hquorum/internal/backend"
 	"github.com/hquorum/hquorum/internal/base/disk"
+	"github.com/hquorum/hquorum/internal/config"
 	"github.com/hquorum/hquorum/internal/etcd/datadir"
-	"github.com/hquorum/hquorum/internal/server/config"
 	"github.com/hquorum/hquorum/internal/zkserver/replica"
 )
 

@@ -17,7 +17,7 @@ import (
 	"go.opentelemetry.io/otel/trace"
 
 	"github.com/hquorum/hquorum/internal/base/version"
-	"github.com/hquorum/hquorum/internal/server/config"
+	"github.com/hquorum/hquorum/internal/config"
 )
 
 // flushTime bounds how long the end waits for spans to be sent.

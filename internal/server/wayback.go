@@ -12,9 +12,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/migrate/handover"
-	"github.com/hquorum/hquorum/internal/migrate/stage"
-	"github.com/hquorum/hquorum/internal/server/census"
+	"github.com/hquorum/hquorum/internal/migrate"
+	"github.com/hquorum/hquorum/internal/migrate/mirror"
+	"github.com/hquorum/hquorum/internal/server/peerstatus"
 	"github.com/hquorum/hquorum/internal/zk/persistence"
 	"github.com/hquorum/hquorum/shim/store"
 	"github.com/hquorum/hquorum/shim/znode"
@@ -23,10 +23,10 @@ import (
 // wayBack carries out the orders to go back to a ZooKeeper, or to stay.
 type wayBack struct {
 	*progress
-	keys   census.Keys
+	keys   peerstatus.Keys
 	name   string                                      // of this member
 	paused func(command string, from, until time.Time) // records a period in which no client was served
-	// ask requests a path from the other members, as census.Census.Each does.
+	// ask requests a path from the other members, as peerstatus.Census.Each does.
 	ask func(ctx context.Context, path string, read func(io.Reader) error) error
 }
 
@@ -69,7 +69,7 @@ func (r *Route) Served() error {
 
 // route carries out FindRoute.
 func (w *wayBack) route(ctx context.Context) (Route, error) {
-	if _, refusal := w.now(ctx).After(stage.Leave); refusal != nil {
+	if _, refusal := w.now(ctx).After(migrate.CommandLeave); refusal != nil {
 		return Route{Refusal: refusal.Error()}, nil //nolint:nilerr // the refusal is the answer
 	}
 	return w.read(ctx)
@@ -81,7 +81,7 @@ func (w *wayBack) read(ctx context.Context) (Route, error) {
 	note, failed := w.keys.Get(ctx, leaveKey)
 	if err := cmp.Or(err, failed); err != nil {
 		return Route{}, fmt.Errorf("the quorum does not answer (%w), and may have lost its majority. %s", err,
-			stage.WithoutMajority)
+			migrate.WithoutMajority)
 	}
 	r := Route{Servers: own.Replica().Former(), Left: w.server.Left(), Zxid: w.server.Zxid()}
 	_ = json.Unmarshal(note.Value, &r.Written) // without the note, the directories are unknown
@@ -96,7 +96,7 @@ func (w *wayBack) read(ctx context.Context) (Route, error) {
 
 // permit returns the route, and the state to which a command leads. It fails if the stage refuses, or if the files on
 // any member's machine show that one has served since the quorum left.
-func (w *wayBack) permit(ctx context.Context, c stage.Command) (Route, stage.State, error) {
+func (w *wayBack) permit(ctx context.Context, c migrate.Command) (Route, migrate.State, error) {
 	r, err := w.read(ctx)
 	if err == nil && r.Left {
 		err = cmp.Or(r.Served(), w.servedElsewhere(ctx))
@@ -131,7 +131,7 @@ func (w *wayBack) servedHere(ctx context.Context) (evidence string, err error) {
 
 // leave carries out Leave. It returns leftBefore if the quorum had already left.
 func (w *wayBack) leave(ctx context.Context, to persistence.Member) (string, error) {
-	r, _, err := w.permit(ctx, stage.Leave)
+	r, _, err := w.permit(ctx, migrate.CommandLeave)
 	if err != nil {
 		return "", err
 	}
@@ -147,18 +147,18 @@ func (w *wayBack) leave(ctx context.Context, to persistence.Member) (string, err
 
 // stay carries out Stay or StayForGood, and returns a description of what it did.
 func (w *wayBack) stay(ctx context.Context, forGood bool) (string, error) {
-	_, next, err := w.permit(ctx, stage.Stay)
-	if err == nil && next == stage.Moved {
+	_, next, err := w.permit(ctx, migrate.CommandStay)
+	if err == nil && next == migrate.Moved {
 		err = w.cancel(ctx)
 	}
 	running := strings.Join(w.last().Running, ", ")
 	switch {
 	case err != nil:
 		return "", err
-	case !forGood && next == stage.Moved:
+	case !forGood && next == migrate.Moved:
 		return "hquorum leave is cancelled: clients are served again, and you can still go back to ZooKeeper. " +
 			"Do not run the steps that it printed: their data is out of date. To keep the ZooKeepers from starting, " +
-			stage.Block, nil
+			migrate.Block, nil
 	case running != "" && (!forGood || !w.handedOver()):
 		return "", fmt.Errorf("cannot stay now: %v", w.stage(w.members()))
 	case !forGood:
@@ -174,18 +174,18 @@ func (w *wayBack) stay(ctx context.Context, forGood bool) (string, error) {
 
 // handedOver reports whether hquorum is the quorum, and running ZooKeepers can no longer make it step back.
 func (w *wayBack) handedOver() bool {
-	return !handover.At(w.server).Pending() && !w.server.Left()
+	return !mirror.PositionOf(w.server).Pending() && !w.server.Left()
 }
 
 // cancel makes hquorum the quorum again, and records how long it has not served.
 func (w *wayBack) cancel(ctx context.Context) error {
-	at, source := handover.At(w.server), w.server.Source()
+	at, source := mirror.PositionOf(w.server), w.server.Source()
 	if source == nil { // another order was faster
 		return nil
 	}
 	err := at.Commit(ctx, at.Begin())
 	if err == nil {
-		at = handover.At(w.server)
+		at = mirror.PositionOf(w.server)
 		err = at.Settle(ctx, w.look(ctx, formerInterval).Majority)
 	}
 	if err != nil {

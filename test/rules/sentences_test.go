@@ -24,11 +24,11 @@ var (
 // readers are the files and folders that may search sentences, by reason.
 var readers = map[string]group{
 	"ZooKeeper wrote them": {
-		"hbasemodel/zksource", "internal/cli/probe.go", "internal/cli/zk/ask.go", "internal/zkclient/ensemble",
+		"hbasemodel/zksource", "internal/cli/probe.go", "internal/cli/zkcli/ask.go", "internal/zkclient/ensemble",
 	},
 	"HBase wrote them": {"internal/monitor/probe", "internal/monitor/probe"},
 	"etcd or a library wrote them": {
-		"access/error.go", "internal/cli/apiclient.go", "internal/cli/zk.go",
+		"access/error.go", "internal/cli/apiclient.go", "internal/cli/zkcli.go",
 		"internal/etcd/embedded/crashes.go", "internal/etcd/embedded/raft.go",
 		"internal/storage/fault/crash.go", "internal/etcd/external/explain.go", "internal/etcd/zaplog", "shim/store/etcd",
 		"internal/zkserver/conn/logins.go", "internal/zkserver/conn/refusal.go", "internal/zk/hosts/dial.go",
@@ -39,7 +39,7 @@ var readers = map[string]group{
 	},
 	"release 1.7.0 reports only text": {"internal/cli/health.go", "internal/memberstatus"},
 	"it lays out a sentence, and decides nothing": {
-		"internal/cli/zk/errors.go", "internal/monitor/doctor/storage.go", "internal/monitor/report",
+		"internal/cli/zkcli/errors.go", "internal/monitor/doctor/storage.go", "internal/monitor/report",
 	},
 }
 

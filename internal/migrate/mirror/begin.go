@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/internal/base/timeouts"
-	"github.com/hquorum/hquorum/internal/migrate/handover"
 	"github.com/hquorum/hquorum/internal/snapshot"
 	"github.com/hquorum/hquorum/internal/storage/record"
 	"github.com/hquorum/hquorum/shim/store"
@@ -183,7 +182,7 @@ func lastZxid(ctx context.Context, st store.Store) (znode.Zxid, error) {
 	if errors.Is(err, errFound) {
 		err = nil
 	}
-	return handover.LastChange(head), err
+	return LastChange(head), err
 }
 
 func keyExists(ctx context.Context, st store.Store, key store.Key) (bool, error) {

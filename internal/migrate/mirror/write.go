@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/internal/base/timeouts"
-	"github.com/hquorum/hquorum/internal/migrate/handover"
 	"github.com/hquorum/hquorum/internal/storage/record"
 	"github.com/hquorum/hquorum/internal/zk/datatree"
 	"github.com/hquorum/hquorum/internal/zkserver/replica"
@@ -191,7 +190,7 @@ func (m *Mirror) Release(ctx context.Context) error {
 	if source := m.server.Replica().Source(); source != nil {
 		ops = append(ops, store.Op{Key: record.ReturnKey, Value: []byte(source.Servers)})
 	}
-	ops = append(handover.At(m.server).Begin().Ops, ops...)
+	ops = append(PositionOf(m.server).Begin().Ops, ops...)
 	released := func() bool { return m.server.Replica().Source() == nil }
 	err := m.commit(ctx, store.Txn{Compares: m.guards(), Ops: ops}, released)
 	if err != nil {

@@ -14,7 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/hquorum/hquorum/internal/cli"
-	"github.com/hquorum/hquorum/internal/cli/zk"
+	"github.com/hquorum/hquorum/internal/cli/zkcli"
 	"github.com/hquorum/hquorum/test/harness/link"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
@@ -130,7 +130,7 @@ func TestEveryCommandIsCalled(t *testing.T) {
 		}
 	}
 	called := strings.Fields(strings.Join(slices.Concat(arguments["zk"], last), " "))
-	for line := range strings.Lines(zk.Help()) {
+	for line := range strings.Lines(zkcli.Help()) {
 		if verb := strings.Fields(line)[0]; !slices.Contains(called, verb) && !slices.Contains(uncalledVerbs, verb) {
 			t.Errorf("the benchmark does not call `hquorum zk %s`; want it in arguments or in uncalledVerbs", verb)
 		}

@@ -23,7 +23,7 @@ import (
 	"github.com/go-zookeeper/zk"
 
 	"github.com/hquorum/hquorum/hbasemodel/payload"
-	"github.com/hquorum/hquorum/internal/server/nearby"
+	"github.com/hquorum/hquorum/internal/server/local"
 	"github.com/hquorum/hquorum/internal/testkit/poll"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
@@ -147,9 +147,9 @@ func portOf(t *testing.T, address string) site {
 }
 
 func socketOf(t *testing.T, h *peer.Hquorum) site {
-	for _, s := range nearby.All() {
+	for _, s := range local.All() {
 		if s.Serves(netip.MustParseAddrPort(h.Addr())) {
-			return site{t, &http.Client{Transport: s.Transport()}, nearby.URL}
+			return site{t, &http.Client{Transport: s.Transport()}, local.URL}
 		}
 	}
 	t.Fatalf("the server at %s has no socket", h.Addr())

@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/server/nearby"
+	"github.com/hquorum/hquorum/internal/server/local"
 	"github.com/hquorum/hquorum/internal/testkit/certstest"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
@@ -115,9 +115,9 @@ func protected(t *testing.T, properties map[string]string, env, flags []string, 
 // throughSocket returns the URL of a proxy for a server's local socket.
 func throughSocket(t *testing.T, server *peer.Hquorum) string {
 	t.Helper()
-	all := nearby.All()
-	i := slices.IndexFunc(all, func(s nearby.Server) bool { return s.Address() == server.Addr() })
-	target, err := url.Parse(nearby.URL)
+	all := local.All()
+	i := slices.IndexFunc(all, func(s local.Server) bool { return s.Address() == server.Addr() })
+	target, err := url.Parse(local.URL)
 	if i < 0 || err != nil {
 		t.Fatalf("found no socket for %s: %v", server.Addr(), err)
 	}

@@ -1,0 +1,219 @@
+package migrate
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/rs/zerolog"
+
+	"github.com/hquorum/hquorum/internal/base/timeouts"
+	"github.com/hquorum/hquorum/internal/config"
+	"github.com/hquorum/hquorum/internal/migrate/mirror"
+	"github.com/hquorum/hquorum/internal/snapshot"
+	"github.com/hquorum/hquorum/internal/zk/datatree"
+	"github.com/hquorum/hquorum/internal/zk/persistence"
+	"github.com/hquorum/hquorum/internal/zkclient"
+	"github.com/hquorum/hquorum/internal/zkclient/ensemble"
+	"github.com/hquorum/hquorum/internal/zkclient/observer"
+	"github.com/hquorum/hquorum/shim/store"
+	"github.com/hquorum/hquorum/shim/znode"
+)
+
+// CopyOptions name the ZooKeeper to copy, and say how to reach it.
+type CopyOptions struct {
+	// Client configures a client of the ZooKeeper. It lists all servers of the ensemble.
+	Client zkclient.Options
+	// Probe returns nil if one of these servers serves clients, and otherwise the reason why none does.
+	Probe func(context.Context) error
+	// Dialer returns a dialer that connects in the way the ensemble's servers connect to each other.
+	Dialer func() (ensemble.Dialer, error)
+	// Dir is the data directory of a standalone ZooKeeper, and Logs is its dataLogDir if it has one.
+	Dir, Logs string
+	// Replace deletes an existing copy and starts over.
+	Replace bool
+}
+
+// servers returns the ZooKeeper's addresses, for messages.
+func (o *CopyOptions) servers() string { return strings.Join(o.Client.Servers, ",") }
+
+// Copy is a server's copy of a ZooKeeper.
+type Copy struct {
+	CopyOptions
+	replace  mirror.Replace // what the next call of ensureCopy does with an existing copy
+	ensemble *ensemble.Ensemble
+	follow   mirror.Join
+	store    store.Store
+	turn     *mirror.Turn // nil while another server copies
+
+	following atomic.Pointer[mirror.Mirror] // the last one
+	moving    atomic.Bool
+}
+
+// Activity returns stage.Moving or Copying if this server does that now, and otherwise "". It is safe for
+// concurrent use, and c may be nil.
+func (c *Copy) Activity() State {
+	if c == nil {
+		return ""
+	}
+	switch m := c.following.Load(); {
+	case c.moving.Load():
+		return Moving
+	case m != nil && m.Status().Connected:
+		return Copying
+	}
+	return ""
+}
+
+// NewCopy returns a Copy that has not started yet.
+func NewCopy(o CopyOptions) *Copy {
+	c := &Copy{CopyOptions: o}
+	if o.Replace {
+		c.replace = mirror.ReplaceAny
+	}
+	return c
+}
+
+// Prepare makes sure that the store holds a copy, or a tree that used to be one. It reports its progress to log.
+func (c *Copy) Prepare(ctx context.Context, st store.Store, o config.Options, log zerolog.Logger) error {
+	c.store = st
+	if err := c.checkFiles(ctx, log); err != nil {
+		return err
+	}
+	return c.ensureCopy(ctx, o, log)
+}
+
+// discover finds the ensemble's servers, and prepares to follow them.
+func (c *Copy) discover(ctx context.Context) error {
+	if c.Dir != "" {
+		return c.setSource(ensemble.Voters{})
+	}
+	limited, cancel := context.WithTimeout(ctx, c.Client.CallTimeout)
+	defer cancel()
+	if err := c.Probe(limited); err != nil {
+		return err
+	}
+	voters, err := ensemble.AskVoters(limited, c.Client)
+	if errors.Is(err, ensemble.ErrStandalone) {
+		err = fmt.Errorf("%w: name its data directory with --zk-data-dir", err)
+	}
+	if err != nil {
+		return fmt.Errorf("--zk: %w", err)
+	}
+	return c.setSource(voters)
+}
+
+// setSource prepares to follow the ensemble with the voters v, or the files in Dir if that is set.
+func (c *Copy) setSource(v ensemble.Voters) error {
+	if c.Dir != "" {
+		c.ensemble = ensemble.New(ensemble.Voters{Servers: []ensemble.Server{{Election: c.Client.Servers[0]}}}, nil)
+		c.follow = mirror.Read(c.Dir, persistence.Options{Logs: c.Logs})
+		return nil
+	}
+	dialer, err := c.Dialer()
+	c.ensemble = ensemble.New(v, dialer)
+	c.follow = mirror.Observe(c.ensemble.Dial, c.ensemble.Update)
+	return err
+}
+
+// serversText returns the servers in the form in which they are stored.
+func (c *Copy) serversText() string {
+	if c.Dir != "" {
+		return c.Client.Servers[0]
+	}
+	return c.ensemble.Voters().String()
+}
+
+// ensureCopy makes sure that the store holds a copy, or a tree that used to be one.
+func (c *Copy) ensureCopy(ctx context.Context, o config.Options, log zerolog.Logger) (err error) {
+	join, copied := c.initialJoin(log)
+	defer copied()
+	c.turn, err = mirror.Begin(ctx, c.store, c.turn, mirror.Copying{
+		Join:    join,
+		Servers: c.serversText,
+		Replace: c.replace,
+		Restore: snapshot.RestoreOptions{
+			Prefix:   o.External.Prefix,
+			Alone:    o.Alone(),
+			Log:      log,
+			Progress: snapshot.Progress(log, "%d MB stored", 1<<20),
+		},
+	})
+	c.replace = mirror.ReplaceNone
+	switch {
+	case errors.Is(err, mirror.ErrOwn): // the move has already happened
+		return nil
+	case errors.Is(err, mirror.ErrNewer):
+		return fmt.Errorf("%w: the ZooKeepers may run on old data. To keep this tree, stop them, and run hquorum "+
+			"stay or hquorum leave. To delete it and copy the ZooKeeper anyway, add --anew, or %s", err,
+			StartOver)
+	case errors.Is(err, observer.ErrNoGreeting):
+		return fmt.Errorf("%w: if its servers use TLS among themselves (sslQuorum), add --quorum-cacert; "+
+			"if they use SASL (quorum.auth.enableSasl), add --quorum-jaas", err)
+	}
+	return err
+}
+
+// initialJoin returns a Join that fetches the whole tree. It logs how much has arrived, until copied is called.
+func (c *Copy) initialJoin(log zerolog.Logger) (join mirror.Join, copied func()) {
+	var done atomic.Bool
+	come := snapshot.Progress(log, "%d MB received", 1<<20)
+	dial := func(ctx context.Context) (net.Conn, error) {
+		conn, err := c.ensemble.Dial(ctx)
+		return &countedConn{Conn: conn, report: func(bytes int) {
+			if !done.Load() {
+				come(bytes)
+			}
+		}}, err
+	}
+	join = func(ctx context.Context, last znode.Zxid) (mirror.Stream, *datatree.Tree, error) {
+		log.Info().Msgf("copying the tree of the ZooKeeper at %s", c.servers())
+		proven := c.ensemble != nil
+		if !proven {
+			if err := c.discover(ctx); err != nil {
+				return nil, nil, err
+			}
+		}
+		source := c.follow
+		if c.Dir == "" {
+			source = mirror.Observe(dial, c.ensemble.Update)
+		}
+		return c.retry(source, proven, log)(ctx, last)
+	}
+	return join, func() { done.Store(true) }
+}
+
+// retry returns a Join that keeps trying if the options are proven to work. Otherwise it only outlasts a dropped
+// connection or a short election. Unreadable files, or a leader that does not greet us, need other options.
+func (o *CopyOptions) retry(join mirror.Join, proven bool, log zerolog.Logger) mirror.Join {
+	const attempts = 3 // each may cost the leader a snapshot
+	return func(ctx context.Context, last znode.Zxid) (mirror.Stream, *datatree.Tree, error) {
+		for attempt := 1; ; attempt++ {
+			stream, tree, err := join(ctx, last)
+			giveUp := !proven && (attempt == attempts || o.Dir != "" || errors.Is(err, observer.ErrNoGreeting))
+			if err == nil || giveUp || ctx.Err() != nil {
+				return stream, tree, err
+			}
+			log.Info().Err(err).Msg("cannot copy the tree: trying again")
+			_ = timeouts.Sleep(ctx, time.Second) // if ctx ends, the next attempt fails at once
+		}
+	}
+}
+
+// countedConn reports the total number of bytes read from a connection.
+type countedConn struct {
+	net.Conn
+	all    int
+	report func(bytes int)
+}
+
+func (c *countedConn) Read(b []byte) (int, error) {
+	n, err := c.Conn.Read(b)
+	c.all += n
+	c.report(c.all)
+	return n, err
+}

@@ -1,0 +1,146 @@
+package migrate
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"io"
+	"net/http"
+	"net/url"
+	"sync/atomic"
+	"time"
+
+	"github.com/hquorum/hquorum/internal/backend"
+)
+
+// The URL paths that start and cancel a move, on the socket in the server's data directory.
+const (
+	movePath   = "/move"
+	cancelPath = movePath + "/cancel"
+)
+
+// cancelTimeout is how long an interrupted command waits for the server to say how the move has ended.
+const cancelTimeout = 5 * time.Second
+
+var errMoving = errors.New("another hquorum move is already running")
+
+// moveLine is one line of the server's answer: an event, or the final result.
+type moveLine struct {
+	*Event
+	Taken bool   `json:"taken,omitempty"` // hquorum is taking over, or has done so
+	End   bool   `json:"end,omitempty"`
+	Error string `json:"error,omitempty"`
+}
+
+// RequestMove orders the server that runs on dir to replace the ZooKeeper, and calls tell with each event. An error
+// from tell cancels the move, unless the operator has already been told to stop the ZooKeepers.
+func RequestMove(ctx context.Context, dir string, o CutoverOptions, tell func(*Event) error) error {
+	query := url.Values{"logs": o.Logs, "stopped": o.Stopped}
+	if o.DryRun {
+		query.Set("dry-run", "true")
+	}
+	reading, hangUp := context.WithCancel(context.WithoutCancel(ctx))
+	defer hangUp()
+	defer context.AfterFunc(ctx, func() { // only the server knows whether it is too late to cancel
+		time.AfterFunc(cancelTimeout, hangUp)
+		answer, err := backend.Manage(dir).Order(reading, cancelPath)
+		if err != nil {
+			hangUp()
+			return
+		}
+		answer.Close()
+	})()
+	answer, err := backend.Manage(dir).Order(reading, movePath+"?"+query.Encode())
+	if err != nil {
+		return err
+	}
+	defer answer.Close()
+	return follow(ctx, answer, tell)
+}
+
+// follow reads the server's answer. ctx ends if the operator interrupts the command.
+func follow(ctx context.Context, answer io.Reader, tell func(*Event) error) error {
+	taken, told := false, false
+	for lines := json.NewDecoder(answer); ; {
+		var line moveLine
+		err := lines.Decode(&line)
+		taken = taken || line.Taken
+		switch {
+		case line.Error != "":
+			return errors.New(line.Error)
+		case ctx.Err() != nil && err != nil && !taken:
+			return errors.New("interrupted, and the server has not confirmed that: " +
+				"start the ZooKeepers that you stopped only if hquorum status still shows a copy")
+		case ctx.Err() != nil && taken:
+			return errors.New("hquorum is taking over: do not start any ZooKeeper again; " +
+				"hquorum sessions shows which clients are back")
+		case err != nil && taken:
+			return errors.New("the hquorum server stopped while taking over; its log says why. Start it again, " +
+				"and do not start any ZooKeeper. If hquorum status then still shows a copy, " +
+				"run hquorum move again with --logs")
+		case err != nil:
+			return errors.New("the hquorum server stopped before it took over, so nothing has changed; " +
+				"its log says why. " +
+				"Start it and the ZooKeepers that you stopped, and run hquorum move again")
+		case line.End:
+			return nil
+		}
+		if err := tell(line.Event); err != nil && !told {
+			return err
+		}
+		told = told || line.State == EventDo
+	}
+}
+
+// mover performs a move.
+type mover func(context.Context, CutoverOptions, func(Event)) error
+
+// RefuseMoves answers the orders to move on a server that has no Copy.
+func RefuseMoves(b *backend.Backend, h Host) {
+	takeOrders(b, func(ctx context.Context, _ CutoverOptions, _ func(Event)) error {
+		_, err := h.Stage(ctx).After(CommandMove)
+		return cmp.Or(err, errors.New("this server copies nothing: restart it with the line `join` in hquorum.yaml"))
+	})
+}
+
+// takeOrders registers the handlers that start and cancel a move.
+func takeOrders(b *backend.Backend, perform mover) {
+	var moving atomic.Pointer[context.CancelFunc]
+	b.Handle(http.MethodPost+" "+movePath, moveHandler(perform, &moving))
+	b.Handle(http.MethodPost+" "+cancelPath, http.HandlerFunc(func(http.ResponseWriter, *http.Request) {
+		if cancel := moving.Load(); cancel != nil {
+			(*cancel)()
+		}
+	}))
+}
+
+// moveHandler performs the move, and answers with lines of JSON. Meanwhile, moving holds the function that cancels it.
+func moveHandler(perform mover, moving *atomic.Pointer[context.CancelFunc]) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		// net/http notices that the client has gone only after the body has been read.
+		if _, err := io.Copy(io.Discard, r.Body); err != nil {
+			return
+		}
+		lines, flush := json.NewEncoder(w), http.NewResponseController(w)
+		answer := func(line moveLine) {
+			_ = errors.Join(lines.Encode(line), flush.Flush()) // the client may have gone
+		}
+		ctx, cancel := context.WithCancel(r.Context())
+		defer cancel()
+		err, first := errMoving, moving.CompareAndSwap(nil, &cancel)
+		if first {
+			defer moving.Store(nil)
+			query := r.URL.Query()
+			o := CutoverOptions{DryRun: query.Has("dry-run"), Stopped: query["stopped"], Logs: query["logs"]}
+			err = perform(ctx, o, func(e Event) {
+				answer(moveLine{Event: &e, Taken: e.State == EventTaken})
+			})
+		}
+		if err != nil {
+			answer(moveLine{Error: err.Error()})
+			return
+		}
+		answer(moveLine{End: true})
+	})
+}

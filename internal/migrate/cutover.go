@@ -1,0 +1,161 @@
+package migrate
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/hquorum/hquorum/internal/base/textfmt"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
+	"github.com/hquorum/hquorum/internal/config"
+	"github.com/hquorum/hquorum/internal/memberstatus"
+	"github.com/hquorum/hquorum/internal/migrate/mirror"
+	"github.com/hquorum/hquorum/internal/zk/persistence"
+	"github.com/hquorum/hquorum/internal/zkclient"
+	"github.com/hquorum/hquorum/internal/zkclient/ensemble"
+	"github.com/hquorum/hquorum/internal/zkserver"
+)
+
+// Cutover replaces an ensemble with its copy. It can succeed only once.
+type Cutover struct {
+	// Config is the configuration of Server.
+	Config   config.Options
+	Server   *zkserver.Server
+	Mirror   *mirror.Mirror
+	Ensemble *ensemble.Ensemble
+	// Client configures a client of the ensemble.
+	Client zkclient.Options
+	// Free returns the free bytes on the disk that holds the tree. It is nil if the tree is in an external etcd.
+	Free func() (int64, error)
+	// Logs has the log directory of a standalone ZooKeeper that is copied from its files. It is empty for an ensemble.
+	Logs []string
+	// Members returns the state of hquorum's own servers.
+	Members func() *memberstatus.Membership
+	Logins  Logins
+	// Halt stops Mirror.Run, and waits until it has returned.
+	Halt func()
+	// Open starts listening for clients. It calls report with the reason if it has to wait for an address.
+	Open func(report func(error))
+	// Moved is called after the takeover, with the period in which no server took clients.
+	Moved func(from, until time.Time)
+}
+
+// CutoverOptions configure a move.
+type CutoverOptions struct {
+	// DryRun runs all checks and reports the steps, but does not move.
+	DryRun bool
+	// Stopped names servers that count as stopped if they do not answer. hquorum cannot see for itself that a
+	// server has stopped if its machine is off.
+	Stopped []string
+	// Logs lists the data directories of the ensemble's servers that can be read from here, each followed by
+	// its dataLogDir if it has one. They are read after those servers have stopped.
+	Logs []string
+}
+
+// ErrProblems means that the move did not start, because a check failed.
+var ErrProblems = errors.New("the move was not begun")
+
+// pollInterval is the time between two probes of the ensemble.
+const pollInterval = 25 * time.Millisecond
+
+// Run performs the move, and reports each step. Until it reports EventTaken, ending ctx cancels the move and leaves
+// everything unchanged.
+func (m *Cutover) Run(ctx context.Context, o CutoverOptions, report func(Event)) error {
+	problems := 0
+	k, err := learn(m.Ensemble.Voters(), o)
+	if err != nil {
+		return fmt.Errorf("%w: %w", ErrProblems, err)
+	}
+	for _, e := range m.check(ctx, k) {
+		if report(e); e.State == EventProblem {
+			problems++
+		}
+	}
+	if problems > 0 {
+		return fmt.Errorf("%w: solve %s first", ErrProblems, count(problems))
+	}
+	if o.DryRun {
+		order := m.stopOrder(m.Ensemble.Leader())
+		report(note("in the move itself, you would now "+order.Text, order.Remedy))
+		report(note("this was a dry run: do not stop anything yet", ""))
+		return nil
+	}
+	claim, err := m.claim(ctx, report)
+	if err != nil {
+		return err
+	}
+	defer claim.release(ctx)
+	s := m.newStopping(k, report)
+	if err := s.beginProof(ctx); err != nil {
+		return err
+	}
+	err = s.await(ctx)
+	switch {
+	case errors.Is(err, ErrUnproven):
+		return fmt.Errorf("hquorum has not taken over, and nothing has changed: %w. "+
+			"Start the ZooKeepers again, run hquorum move again and stop the leader last, "+
+			"or name the data directories of a majority with --logs", err)
+	case err != nil:
+		return notTaken(err)
+	}
+	began := time.Now()
+	logs := k.rest(m.Ensemble.Voters())
+	for _, dir := range m.Logs {
+		logs = append(logs, persistence.Member{Dir: dir})
+	}
+	if err := s.take(ctx, logs); err != nil {
+		return err
+	}
+	var served time.Time
+	m.Open(func(err error) {
+		if served.IsZero() && len(m.Server.Notes().Peers("")) > 0 { // the other members take the clients meanwhile
+			served = time.Now()
+		}
+		report(do("clients cannot connect yet: "+err.Error(), "stop the program that uses the address"))
+	})
+	for m.Server.Health() != nil && timeouts.Sleep(ctx, time.Millisecond) == nil {
+	}
+	report(fine("hquorum has taken over, %v after the ensemble stopped", time.Since(began).Round(time.Millisecond)))
+	m.Moved(s.gone, cmp.Or(served, time.Now()))
+	report(note("a reboot or a cluster manager may start the ZooKeepers on their old data",
+		"to make that impossible, "+Block))
+	m.reportClients(ctx, report)
+	return nil
+}
+
+func count(problems int) string {
+	if problems == 1 {
+		return "the problem"
+	}
+	return fmt.Sprintf("the %d problems", problems)
+}
+
+// stopOrder returns the instruction that tells the operator in which order to stop the servers.
+func (m *Cutover) stopOrder(leader ensemble.Server) Event {
+	const apart = "make sure that nothing starts them again (systemctl disable --now)"
+	voters := m.Ensemble.Voters()
+	if len(voters.Servers) == 1 {
+		return do("stop the ZooKeeper: "+label(voters.Servers[0]), apart)
+	}
+	order := slices.DeleteFunc(slices.Clone(voters.Servers), func(s ensemble.Server) bool { return s == leader })
+	if len(order) == len(voters.Servers) { // the leader is unknown: it has already stopped
+		return do("stop the ZooKeepers that still run: "+labels(order), apart)
+	}
+	order = append(order, leader)
+	var hosts []string
+	var decisive ensemble.Server
+	for i, s := range order {
+		hosts = append(hosts, textfmt.ShellQuote(s.Name()))
+		if voters.Quorum(func(s ensemble.Server) bool { return slices.Contains(order[i:], s) }) {
+			decisive = s
+		}
+	}
+	e := do("stop the ZooKeepers, the leader last: "+labels(order),
+		"clients wait as soon as "+decisive.Name()+" stops; "+apart)
+	e.Command = "for host in " + strings.Join(hosts, " ") + "; do ssh $host systemctl disable --now zookeeper; done"
+	return e
+}

@@ -1,0 +1,326 @@
+package peerstatus
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"net"
+	"net/http"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/internal/backend"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
+	"github.com/hquorum/hquorum/internal/base/version"
+	"github.com/hquorum/hquorum/internal/etcd/bootstrap"
+	"github.com/hquorum/hquorum/internal/hbase/sourceapi"
+	"github.com/hquorum/hquorum/internal/member"
+	"github.com/hquorum/hquorum/internal/memberstatus"
+	"github.com/hquorum/hquorum/internal/monitor/incident"
+	"github.com/hquorum/hquorum/internal/storage/fault"
+	"github.com/hquorum/hquorum/internal/zkserver"
+	"github.com/hquorum/hquorum/internal/zkserver/relay"
+)
+
+const (
+	// forgetTimeout is how long a missing server on an external etcd is still listed. There is no member list that
+	// says whether it is still expected.
+	forgetTimeout = time.Hour
+	// topic is the topic of the notes through which the servers find each other.
+	topic = "census"
+)
+
+// Options configures a Census.
+type Options struct {
+	Server  *zkserver.Server
+	Backend *backend.Backend
+	Keys    Keys
+	// Own provides the sessions and watches of this server's own clients.
+	Own sourceapi.TrafficRecorder
+	// Name is this server's name. Address is where the others reach Listener. Address and Listener are unset if the
+	// server has no such port.
+	Name, Address string
+	Listener      net.Listener
+	// Members is as in relay.Trust.
+	Members *relay.Members
+	// Report returns this server's state. It need not fill in Name, Role, and the fields of SetCondition.
+	Report func() memberstatus.Member
+	// Move, if set, returns the state of the move from ZooKeeper.
+	Move func(*memberstatus.Membership) *memberstatus.Move
+	// Loads returns this server's load since the given time.
+	Loads func(since time.Time) ([]sourceapi.Load, error)
+	// Absences returns when this server served no client since the given time.
+	Absences func(since time.Time) []incident.Absence
+	// Routes holds extra handlers, which other members call with Each.
+	Routes map[string]http.Handler
+}
+
+// Census is one server's view of all servers of the quorum.
+type Census struct {
+	o        Options
+	began    time.Time
+	poller   *member.Poller
+	client   *http.Client
+	story    story
+	standing standing
+	race     memberstatus.Race // only count uses it
+
+	sessions cache[[]*hbasemodel.Session]
+	watches  cache[*hbasemodel.Watches]
+
+	mu      sync.Mutex
+	others  map[string]*other  // by name
+	names   map[string]string  // by server ID
+	asked   []member.PeerState // the others, as of the last round
+	posted  bool
+	doubted map[string]time.Time // since when each member is present, and does not count
+	// traffic holds the other servers' last answers, by name.
+	traffic map[string]sourceapi.Traffic
+}
+
+// report is a server's answer to the poll.
+type report struct {
+	memberstatus.Member
+	Causes    *memberstatus.Causes `json:"causes"` // nil from release 1.7.0
+	Clock     time.Time            `json:"clock,omitzero"`
+	Delays    *memberstatus.Delays `json:"delays,omitempty"`
+	Unreached []string             `json:"unreached,omitempty"`
+}
+
+// judged returns r as evidence.
+func (r *report) judged(age time.Duration, missed bool) *memberstatus.Report {
+	causes := r.Causes
+	if causes == nil {
+		causes = new(r.CausesInText())
+	}
+	return &memberstatus.Report{Causes: *causes, Release: r.Version, Age: age, Missed: missed}
+}
+
+// ahead returns how far the clock is at least ahead, given that it was read between two local times.
+func (r *report) ahead(from, until time.Time) time.Duration {
+	return max(r.Clock.Sub(until), min(r.Clock.Sub(from), 0))
+}
+
+// other is the known state of another server.
+type other struct {
+	card
+	id     string
+	missed time.Time // since when it is missing; zero while present
+	last   report    // its last report
+	heard  time.Time // when that came
+	silent time.Time // the last poll that it did not answer, or when it became known
+}
+
+// New returns a Census. It knows only this server until Run is called.
+func New(o Options) *Census {
+	c := &Census{o: o, others: map[string]*other{}, names: map[string]string{o.Server.Notes().ID(): o.Name}}
+	c.began, c.poller, c.client = time.Now(), o.Backend.Poller, newClient(dialTLS(o.trust()))
+	return c
+}
+
+// Run asks the other servers, and answers their requests, until ctx ends.
+func (c *Census) Run(ctx context.Context) {
+	var running sync.WaitGroup
+	defer running.Wait()
+	defer c.client.CloseIdleConnections()
+	if c.o.Listener != nil {
+		running.Go(func() { c.serve(ctx) })
+	}
+	running.Go(func() { c.record(ctx) })
+	running.Go(func() { member.EverySecond(ctx, c.count) })
+	<-ctx.Done()
+	c.farewell(ctx)
+}
+
+// count asks the other servers for their reports.
+func (c *Census) count(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, timeouts.Answer)
+	defer cancel()
+	var asking sync.WaitGroup
+	defer asking.Wait()
+	// A server that starts deletes the notes of those that have no lease at that moment.
+	c.posted = c.posted && (c.o.Server.Notes().Posted(topic) || c.o.Server.Health() != nil)
+	if !c.posted && c.o.Backend.Kind != backend.KindEmbedded {
+		note, _ := json.Marshal(card{c.o.Name, c.o.Address, true, c.began, version.Number}) // cannot fail
+		c.posted = c.o.Server.Notes().Post(ctx, topic, note) == nil
+	}
+	live, began := c.readCards(c.o.Server.Notes().Peers(topic)), time.Now()
+	if _, full := errors.AsType[fault.NoSpace](c.o.Backend.Trouble()); full && c.o.Address != "" {
+		c.presumeCards(c.members())
+	}
+	asking.Go(func() { c.countTraffic(ctx) })
+	if c.o.Backend.Kind == backend.KindMember {
+		asking.Go(func() { c.compareTrees(ctx) })
+		asking.Go(func() { _, _, _ = c.readStory(ctx) }) // for its losses; the next round tries again
+	}
+	reports := askAll[report](ctx, c, reportPath)
+	ended := time.Now()
+	c.compareDelays(reports)
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.asked = nil
+	for name, o := range c.others {
+		r, answered := reports[name]
+		if answered {
+			r.ClockAheadMs = r.ahead(began, ended).Milliseconds()
+			o.last, o.heard = r, ended
+		} else {
+			o.silent = ended
+		}
+		switch {
+		case answered, o.Address == "" && live[o.id]:
+			o.missed = time.Time{}
+		case o.missed.IsZero():
+			o.missed = began
+		case began.Sub(o.missed) > forgetTimeout && !live[o.id]:
+			delete(c.others, name)
+			delete(c.names, o.id)
+			continue
+		}
+		m := member.PeerState{Member: bootstrap.Member{Name: name}, Since: o.missed}
+		if !o.missed.IsZero() {
+			m.Problem = "does not answer at " + o.Address
+		}
+		c.asked = append(c.asked, m)
+	}
+}
+
+// members returns the members as of the last round. Unless an embedded etcd lists them, they lack this server.
+func (c *Census) members() []member.PeerState {
+	if c.poller.Quorum != nil {
+		return c.poller.Members()
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return slices.Clone(c.asked)
+}
+
+// own returns this server's report.
+func (c *Census) own() memberstatus.Member {
+	m := c.o.Report()
+	m.Name, m.Role = c.o.Name, memberstatus.MemberFollower
+	if host, port, _ := net.SplitHostPort(m.ClientAddress); net.ParseIP(host).IsUnspecified() {
+		if reached, _, err := net.SplitHostPort(c.o.Address); err == nil {
+			m.ClientAddress = net.JoinHostPort(reached, port)
+		}
+	}
+	if c.leads() {
+		m.Role = memberstatus.MemberLeader
+	}
+	causes := m.Condition.Causes
+	if m.Condition.State == memberstatus.Serving && c.comparesTrees() && !c.leads() && !c.standing.proven(time.Now()) {
+		causes, m.Problem = causes|memberstatus.Unproven, "has not shown that it has the leader's tree"
+	}
+	m.SetCondition(memberstatus.Evaluate(memberstatus.Evidence{Report: &memberstatus.Report{Causes: causes}}))
+	return m
+}
+
+// leads reports whether this server's etcd is the leader. With an external etcd, it reports whether this server
+// writes for all.
+func (c *Census) leads() bool {
+	if c.o.Backend.Kind == backend.KindMember {
+		return c.o.Backend.Leads()
+	}
+	return c.o.Backend.Embedded || c.o.Server.Writer().Here
+}
+
+// MemberName implements monitor.Census.
+func (c *Census) MemberName(id string) string {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.names[id]
+}
+
+// Membership implements monitor.Census.
+func (c *Census) Membership() *memberstatus.Membership {
+	m, own := &memberstatus.Membership{}, c.own()
+	if c.poller.External != nil {
+		*m = c.poller.External()
+	}
+	m.Quorum = c.o.Backend.Identity()
+	if c.poller.Quorum == nil {
+		m.Members = append(m.Members, own)
+	}
+	all, now := c.members(), time.Now()
+	for _, polled := range all {
+		member := c.view(polled, own, now)
+		member.Unlisted = polled.Unlisted(all)
+		m.Members = append(m.Members, member)
+	}
+	tally(m, viewpoint{
+		embedded: c.o.Backend.Embedded, standby: c.o.Server.Source() != nil,
+		healthy: c.o.Server.Health() == nil, suspended: c.o.Server.Suspended() != nil,
+	})
+	c.explainDoubts(m.Members, now)
+	m.Losses = c.withRestores(losses(c.story.last(), append(all, c.poller.Retired()...), now))
+	slices.SortFunc(m.Members, func(a, b memberstatus.Member) int { return strings.Compare(a.Name, b.Name) })
+	if c.poller.Quorum != nil {
+		c.nameCuts(m, now)
+	}
+	if c.o.Move != nil {
+		m.Move = c.o.Move(m)
+	}
+	return m
+}
+
+// explainDoubts sets why, and since when, a member that answers does not count.
+func (c *Census) explainDoubts(counted []memberstatus.Member, now time.Time) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	doubted := map[string]time.Time{}
+	for i := range counted {
+		if m := &counted[i]; m.Condition.State != memberstatus.Down && !m.Up {
+			m.Problem, m.Since = cmp.Or(m.Problem, "has no client port"), cmp.Or(c.doubted[m.Name], now)
+			doubted[m.Name] = m.Since
+		}
+	}
+	c.doubted = doubted
+}
+
+// view judges a member, and converts it to the form in which the API shows it. own is this server's report.
+func (c *Census) view(polled member.PeerState, own memberstatus.Member, now time.Time) memberstatus.Member {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	var last memberstatus.Member
+	var r *memberstatus.Report
+	switch o := c.others[polled.Label()]; {
+	case polled.Self:
+		last, r = own, &memberstatus.Report{Causes: own.Condition.Causes}
+	case o == nil:
+	case o.Address == "" && o.missed.IsZero(): // it cannot be asked, and it renews its lease
+		r = &memberstatus.Report{Missed: true}
+	default:
+		last, r = o.last.Member, o.last.judged(now.Sub(o.heard), !o.heard.After(o.silent))
+	}
+	m, condition := last, polled.Judge(r)
+	if condition.State == memberstatus.Down || condition.Has(memberstatus.Quiet) {
+		m = memberstatus.Member{Role: memberstatus.MemberFollower, Since: polled.Since, Problem: last.Problem}
+	}
+	m.Name, m.PeerPortOpen = polled.Label(), polled.Open
+	switch m.SetCondition(condition); {
+	case condition.State == memberstatus.Down:
+		m.Problem = polled.Problem
+	case condition.Has(memberstatus.DatabaseHangs):
+		m.Problem = "hangs, because its database is locked"
+	case condition.Has(memberstatus.Unheard):
+		m.Problem = "serves no clients yet"
+	case condition.Has(memberstatus.Stale):
+		m.Problem = "does not report that it serves clients"
+	case condition.Has(memberstatus.TooOld):
+		m.Problem = refusal(last.Version)
+	}
+	switch {
+	case c.poller.Quorum == nil: // the server that writes for all says so itself
+	case polled.Leader:
+		m.Role = memberstatus.MemberLeader
+	case polled.Learner:
+		m.Role = memberstatus.MemberLearner
+	default:
+		m.Role = memberstatus.MemberFollower
+	}
+	return m
+}

@@ -1,0 +1,315 @@
+package peerstatus
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/hquorum/hquorum/internal/backend"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
+	"github.com/hquorum/hquorum/internal/etcd/bootstrap"
+	"github.com/hquorum/hquorum/internal/memberstatus"
+	"github.com/hquorum/hquorum/internal/storage/record"
+	"github.com/hquorum/hquorum/shim/store"
+)
+
+const (
+	// storyKey holds the events as JSON.
+	storyKey store.Key = "m/note/quorum/story"
+	// idsKey changes only with storyKey.
+	idsKey store.Key = record.MemberIDsKey
+	// maxEvents limits the length of the story.
+	maxEvents = 500
+	// checkInterval is the time between two checks of whether the quorum accepts writes.
+	checkInterval = 250 * time.Millisecond
+)
+
+// Keys is the part of the store's interface that the story needs.
+type Keys interface {
+	Get(ctx context.Context, key store.Key) (store.KV, error)
+	Commit(ctx context.Context, txn store.Txn) (store.Revision, error)
+}
+
+// story holds the quorum's events, as this server last read them.
+type story struct {
+	mu     sync.Mutex
+	events []memberstatus.MemberEvent
+	rev    store.Revision
+}
+
+// last returns the events, which the caller must not change.
+func (s *story) last() []memberstatus.MemberEvent {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.events
+}
+
+func (s *story) revision() store.Revision {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.rev
+}
+
+// Events implements monitor.Census. Without a majority, it returns the events that it read last.
+func (c *Census) Events() []memberstatus.MemberEvent {
+	if c.o.Server.Current() == nil {
+		ctx, cancel := context.WithTimeout(context.Background(), timeouts.Answer)
+		defer cancel()
+		_, _, _ = c.readStory(ctx)
+	}
+	all := c.withRestores(slices.Concat(c.story.last(), c.leaving())) // a single server's story has no losses
+	for _, r := range c.o.Server.Restores() {
+		all = append(all, memberstatus.MemberEvent{Time: r.Time, Kind: memberstatus.MemberRestored, From: r.Made})
+	}
+	return all
+}
+
+func (c *Census) readStory(ctx context.Context) (events []memberstatus.MemberEvent, rev store.Revision, err error) {
+	kv, err := c.o.Keys.Get(ctx, storyKey)
+	if err != nil {
+		return nil, 0, err
+	}
+	c.story.mu.Lock()
+	defer c.story.mu.Unlock()
+	if kv.ModRevision != c.story.rev {
+		_ = json.Unmarshal(kv.Value, &events) // an unreadable story starts over
+		c.story.events, c.story.rev = events, kv.ModRevision
+	}
+	return c.story.events, kv.ModRevision, nil
+}
+
+// observer holds what one server has seen of the quorum, and would record if it were the leader.
+type observer struct {
+	failing time.Time                  // since when writes have failed; zero while they work
+	outages []memberstatus.MemberEvent // not recorded yet
+	missed  []memberstatus.MemberEvent // the members that were missed in those outages, or in the current one
+	// proven means that most members were down in the last outage, so this server was not just cut off.
+	proven bool
+	led    time.Time        // since when this server leads; zero if it does not
+	facts  map[string]facts // about the members, by name
+}
+
+// record appends to the story while this server is the leader, and after it has outlived a majority.
+// A single server records only its moves.
+func (c *Census) record(ctx context.Context) {
+	var seen observer
+	var recorded string // the last state that the story is known to contain
+	for c.o.Backend.Kind != backend.KindEmbedded && timeouts.Sleep(ctx, checkInterval) == nil {
+		now, m := time.Now(), c.Membership()
+		copied := c.o.Server.Source() != nil // a ZooKeeper takes the writes
+		seen.facts = c.factsOf(c.members())
+		seen.look(now, m.Survives >= 0 && !m.Refused() || c.o.Server.Current() == nil || copied, c.leads(), m)
+		state := seen.stateOf(m, now) + fmt.Sprint(c.story.revision())
+		switch {
+		case seen.led.IsZero() && !seen.proven:
+			recorded = ""
+		case !seen.failing.IsZero(), state == recorded && len(seen.outages) == 0:
+		case c.extend(ctx, func(story []memberstatus.MemberEvent, ids map[string]string) []memberstatus.MemberEvent {
+			return seen.news(story, ids, m, c.o.Name, c.o.Backend.LastFailover(), now)
+		}) == nil:
+			recorded, seen.outages, seen.missed, seen.proven = state, nil, nil, false
+		}
+	}
+}
+
+// stateOf returns a text that changes whenever there may be news.
+func (o *observer) stateOf(m *memberstatus.Membership, now time.Time) string {
+	state := fmt.Sprintln(len(m.Losses))
+	for _, member := range m.Members {
+		f := o.facts[member.Name]
+		state += fmt.Sprintln(member.Name, f.id, member.Up, member.Since.UnixNano(), starting(member, f, now))
+	}
+	return state
+}
+
+// look records whether the quorum works, and whether this server leads it.
+func (o *observer) look(now time.Time, works, leads bool, m *memberstatus.Membership) {
+	switch {
+	case !works && o.failing.IsZero():
+		o.failing = lastLoss(m, now)
+	case works && !o.failing.IsZero():
+		lasted := now.Sub(o.failing).Milliseconds()
+		o.outages = append(o.outages, memberstatus.MemberEvent{Time: o.failing, Kind: memberstatus.MemberOutage,
+			LastedMs: lasted})
+		o.failing = time.Time{}
+	}
+	if !works {
+		o.noteMissing(m, now)
+	}
+	if !leads {
+		o.led = time.Time{}
+	} else if o.led.IsZero() {
+		o.led = now
+	}
+	// A server that was cut off has seen an outage that did not happen. It is not the leader right afterwards, so a
+	// follower drops its outages after a short time.
+	o.outages = slices.DeleteFunc(o.outages, func(e memberstatus.MemberEvent) bool {
+		return !leads && now.Sub(endOf(e)) > timeouts.Answer
+	})
+	if works && len(o.outages) == 0 {
+		o.missed = nil
+	}
+	o.proven = works && len(o.outages) > 0 && mostWereDown(m, o.outages[len(o.outages)-1].Time)
+}
+
+func endOf(outage memberstatus.MemberEvent) time.Time {
+	return outage.Time.Add(time.Duration(outage.LastedMs) * time.Millisecond)
+}
+
+// noteMissing remembers the members that do not answer while nothing can be recorded.
+func (o *observer) noteMissing(m *memberstatus.Membership, now time.Time) {
+	for _, member := range m.Members {
+		f := o.facts[member.Name]
+		known := slices.ContainsFunc(o.missed, func(e memberstatus.MemberEvent) bool { return e.Member == member.Name })
+		if e, down := change(member, f, nil, "", now); down && !f.present && !known {
+			o.missed = append(o.missed, e)
+		}
+	}
+}
+
+// mostWereDown reports whether a quorum with embedded etcd has a majority again, and most of its members are still
+// down, or have started after a time.
+func mostWereDown(m *memberstatus.Membership, since time.Time) bool {
+	down := 0
+	for _, member := range m.Members {
+		if member.Role != memberstatus.MemberLearner && (!member.Up || member.Since.After(since)) {
+			down++
+		}
+	}
+	return len(m.Etcd) == 0 && m.Survives >= 0 && 2*down > len(m.Members)
+}
+
+// untold returns the outages, and the members that were missed in them, which the story does not have yet.
+func (o *observer) untold(story []memberstatus.MemberEvent) (all []memberstatus.MemberEvent) {
+	for _, e := range slices.Concat(o.outages, o.missed) {
+		told := false
+		for _, s := range story {
+			switch {
+			case s.Member != e.Member:
+			case s.Kind == memberstatus.MemberOutage:
+				told = told || s.Time.Before(endOf(e)) && e.Time.Before(endOf(s))
+			case s.Kind == memberstatus.MemberDown:
+				told = true
+			case s.Kind == memberstatus.MemberUp:
+				told = s.Time.After(e.Time)
+			}
+		}
+		if !told {
+			all = append(all, e)
+		}
+	}
+	return all
+}
+
+// lastLoss returns when the most recently lost member was first found missing, or now if no member is down.
+func lastLoss(m *memberstatus.Membership, now time.Time) (last time.Time) {
+	for _, member := range m.Members {
+		if !member.Up && member.Since.After(last) {
+			last = member.Since
+		}
+	}
+	if last.IsZero() {
+		return now
+	}
+	return last
+}
+
+// news returns the events that bring the story up to date with the present, and updates ids.
+func (o *observer) news(
+	story []memberstatus.MemberEvent, ids map[string]string, m *memberstatus.Membership,
+	own string, failover time.Duration, now time.Time,
+) []memberstatus.MemberEvent {
+	news, leader, down := o.untold(story), "", map[string]*memberstatus.MemberEvent{}
+	for _, e := range slices.Concat(story, news) {
+		switch e.Kind {
+		case memberstatus.MemberLeads:
+			leader = e.Member
+		case memberstatus.MemberDown:
+			down[e.Member] = &e
+		case memberstatus.MemberUp:
+			delete(down, e.Member)
+		case memberstatus.MemberOutage, memberstatus.MemberLost, memberstatus.MemberRestored:
+		}
+	}
+	if o.proven && o.led.IsZero() { // the leader tells who is back
+		return news
+	}
+	for _, member := range m.Members {
+		f := o.facts[member.Name]
+		if e, changed := change(member, f, down[member.Name], ids[member.Name], now); changed {
+			news = append(news, e)
+		}
+		if f.id != "" && (member.Up || ids[member.Name] == "") {
+			ids[member.Name] = f.id
+		}
+	}
+	for _, e := range m.Losses {
+		if !tells(story, bootstrap.Loss{From: e.From, To: e.To}) {
+			news = append(news, e)
+		}
+	}
+	if leader != own {
+		news = append(news, memberstatus.MemberEvent{
+			Time: o.led, Kind: memberstatus.MemberLeads, Member: own, LastedMs: failover.Milliseconds(),
+		})
+	}
+	return news
+}
+
+// add appends one event to the story.
+func (c *Census) add(ctx context.Context, event memberstatus.MemberEvent) (err error) {
+	const attempts = 3 // the leader may be extending the story
+	for range attempts {
+		err = c.extend(ctx, func(story []memberstatus.MemberEvent, _ map[string]string) []memberstatus.MemberEvent {
+			for _, e := range story {
+				if e.Kind == event.Kind && e.Member == event.Member && e.Time.Equal(event.Time) {
+					return nil // an earlier attempt has succeeded after all
+				}
+			}
+			return []memberstatus.MemberEvent{event}
+		})
+		if err == nil {
+			break
+		}
+	}
+	return err
+}
+
+// extend adds events to the story, unless another server has changed it meanwhile. news may change the IDs.
+func (c *Census) extend(
+	ctx context.Context, news func(story []memberstatus.MemberEvent, ids map[string]string) []memberstatus.MemberEvent,
+) error {
+	ctx, cancel := context.WithTimeout(ctx, timeouts.Answer)
+	defer cancel()
+	story, rev, err := c.readStory(ctx)
+	if err != nil {
+		return err
+	}
+	stored, err := c.o.Keys.Get(ctx, idsKey)
+	if err != nil {
+		return err
+	}
+	var before map[string]string
+	_ = json.Unmarshal(stored.Value, &before) // unreadable IDs start over
+	ids := map[string]string{}
+	maps.Copy(ids, before)
+	added := news(story, ids)
+	if len(added) == 0 && maps.Equal(ids, before) {
+		return nil
+	}
+	story = slices.Concat(story, added)
+	value, err := json.Marshal(story[max(len(story)-maxEvents, 0):])
+	if err != nil {
+		return err
+	}
+	idsValue, _ := json.Marshal(ids) // strings cannot fail
+	_, err = c.o.Keys.Commit(ctx, store.Txn{
+		Compares: []store.Compare{{Key: storyKey, ModRevision: rev}},
+		Ops:      []store.Op{{Key: storyKey, Value: value}, {Key: idsKey, Value: idsValue}},
+	})
+	return err
+}

@@ -1,0 +1,72 @@
+package peerstatus
+
+import (
+	"slices"
+
+	"github.com/hquorum/hquorum/internal/memberstatus"
+)
+
+// viewpoint describes the server that counts the members.
+type viewpoint struct {
+	embedded  bool // each member has an etcd of its own
+	standby   bool // a ZooKeeper serves the tree
+	healthy   bool // it answers its clients
+	suspended bool // it has disconnected them
+}
+
+// tally decides which members count, and how many more may fail. All screens show its answer. Until then, Up only
+// means that a member answers, and Survives is the figure of an external etcd alone.
+func tally(m *memberstatus.Membership, from viewpoint) {
+	counts := func(o memberstatus.Member) bool { // with an etcd of its own, it votes even without a client port
+		return o.Condition.State == memberstatus.Serving && (from.embedded || !o.Condition.Has(memberstatus.NoPort))
+	}
+	serves := func(o memberstatus.Member) bool { return counts(o) && !o.Condition.Has(memberstatus.Quiet) }
+	ready := func(o memberstatus.Member) bool { return serves(o) && !o.Condition.Has(memberstatus.Unready) }
+	full := func(o memberstatus.Member) bool { return o.Up && o.Condition.Has(memberstatus.Full) }
+
+	majority := survives(m, from.embedded) >= 0
+	etcdWorks := majority
+	if !from.embedded { // this server may be the one that is cut off
+		majority = majority || slices.ContainsFunc(m.Members, ready)
+		etcdWorks = slices.ContainsFunc(m.Members, serves)
+	}
+	switch {
+	case from.standby, len(m.Members) == 1:
+	case etcdWorks:
+		for i, member := range m.Members {
+			m.Members[i].Up = counts(member)
+		}
+	default: // no member is to blame, and it is more useful to know who answers
+		m.Survives = min(m.Survives, 0)
+	}
+	m.Survives = survives(m, from.embedded)
+	if slices.ContainsFunc(m.Members, full) {
+		m.Survives = min(m.Survives, 0) // it fails already
+	}
+	// A server that serves has a majority, whatever the polls say. If enough members are there, another one that serves
+	// proves it, too, and a server that only waits for them has no evidence to the contrary.
+	if from.healthy || majority && (m.Present() > 0 || !from.suspended) {
+		m.Survives = max(m.Survives, 0)
+	}
+}
+
+// survives returns how many more failures the quorum can survive, or -1. With an external etcd one server is enough,
+// and m.Survives must hold the number for etcd alone.
+func survives(m *memberstatus.Membership, embedded bool) int {
+	if !embedded {
+		return min(m.Survives, m.Present()-1)
+	}
+	voters, up := 0, 0
+	for _, member := range m.Members {
+		if member.Role == memberstatus.MemberLearner {
+			continue
+		}
+		if voters++; member.Up {
+			up++
+		}
+	}
+	if voters == 0 { // etcd has not been asked yet
+		return 0
+	}
+	return max(up-voters/2-1, -1)
+}

@@ -1,0 +1,42 @@
+package peerstatus
+
+import (
+	"testing"
+
+	"github.com/hquorum/hquorum/internal/memberstatus"
+)
+
+func TestTally(t *testing.T) {
+	kinds := map[rune]memberstatus.Condition{
+		'u': {},
+		'c': {State: memberstatus.Away, Causes: memberstatus.Suspended | memberstatus.Unready},
+		'a': {State: memberstatus.Slow, Causes: memberstatus.Aside | memberstatus.Unready},
+		'p': {Causes: memberstatus.NoPort | memberstatus.Unready},
+		'f': {Causes: memberstatus.Full | memberstatus.Unready},
+		'?': {Causes: memberstatus.Quiet}, // it cannot be asked
+		'd': {State: memberstatus.Down},
+	}
+	const embedded = 9
+	for _, c := range []struct {
+		members               string // the first one counts them
+		etcd, count, survives int
+	}{
+		{"uuu", embedded, 3, 1}, {"uuc", embedded, 2, 0}, {"uua", embedded, 2, 0}, {"cdd", embedded, 1, -1},
+		{"uuu", 1, 3, 1}, {"uuc", 1, 2, 1}, {"ucc", 1, 1, 0}, {"uap", 1, 1, 0}, {"u??", 1, 3, 1},
+		{"fff", embedded, 3, 0}, {"fdd", embedded, 1, -1}, {"fff", 1, 3, 0},
+		{"cuc", -1, 1, 0}, {"ccc", -1, 3, -1}, {"c??", -1, 3, -1}, {"ccc", 1, 3, 0},
+	} {
+		got := &memberstatus.Membership{Survives: c.etcd}
+		for _, kind := range c.members {
+			var m memberstatus.Member
+			m.SetCondition(kinds[kind])
+			got.Members = append(got.Members, m)
+		}
+		serves := c.members[0] == 'u'
+		tally(got, viewpoint{embedded: c.etcd == embedded, healthy: serves, suspended: !serves})
+		if got.Present() != c.count || got.Survives != c.survives {
+			t.Errorf("%s on an etcd that survives %d: got %d that survive %d; want %d and %d",
+				c.members, c.etcd, got.Present(), got.Survives, c.count, c.survives)
+		}
+	}
+}

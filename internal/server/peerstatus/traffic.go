@@ -1,0 +1,39 @@
+package peerstatus
+
+import (
+	"context"
+	"maps"
+	"slices"
+
+	"github.com/hquorum/hquorum/internal/hbase/sourceapi"
+)
+
+const trafficPath = "/traffic"
+
+// countTraffic asks the other servers what their clients did.
+func (c *Census) countTraffic(ctx context.Context) {
+	answers := askAll[sourceapi.Traffic](ctx, c, trafficPath)
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.traffic = answers
+}
+
+// AddTraffic implements monitor.Census.
+func (c *Census) AddTraffic(t *sourceapi.Traffic) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, name := range slices.Sorted(maps.Keys(c.traffic)) {
+		other := c.traffic[name]
+		t.Misses, t.Refused = append(t.Misses, other.Misses...), append(t.Refused, other.Refused...)
+		t.Rejections = append(t.Rejections, other.Rejections...)
+		t.Logins = append(t.Logins, other.Logins...)
+		for _, o := range other.Openings {
+			same := func(known sourceapi.AddressCount) bool { return known.Address == o.Address }
+			if i := slices.IndexFunc(t.Openings, same); i >= 0 {
+				t.Openings[i].Count += o.Count
+			} else {
+				t.Openings = append(t.Openings, o)
+			}
+		}
+	}
+}

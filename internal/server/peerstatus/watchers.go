@@ -1,0 +1,34 @@
+package peerstatus
+
+import (
+	"context"
+	"encoding/json"
+	"net/http"
+	"net/url"
+
+	"github.com/hquorum/hquorum/internal/hbase/sourceapi"
+)
+
+const watchersPath = "/watchers"
+
+// Watchers implements monitor.Census.
+func (c *Census) Watchers(ctx context.Context, f sourceapi.WatchFilter) (rows []sourceapi.Watch, missing []string) {
+	filter, _ := json.Marshal(f) // cannot fail for this type
+	answers := askAll[[]sourceapi.Watch](ctx, c, watchersPath+"?filter="+url.QueryEscape(string(filter)))
+	for _, answer := range answers {
+		rows = append(rows, answer...)
+	}
+	return rows, silent(c, answers)
+}
+
+// serveWatchers answers another member's call of Watchers.
+func (c *Census) serveWatchers(w http.ResponseWriter, r *http.Request) {
+	answering(func(ctx context.Context) ([]sourceapi.Watch, error) {
+		var f sourceapi.WatchFilter
+		if err := json.Unmarshal([]byte(r.FormValue("filter")), &f); err != nil {
+			return nil, err
+		}
+		own, err := sourceapi.ListWatches(ctx, c.o.Own, f)
+		return own.Rows, err
+	}).ServeHTTP(w, r)
+}
